@@ -28,13 +28,10 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	var err error
-	if cacheDir, err = os.MkdirTemp("", "gyrum-hub-*"); err != nil {
-		panic(err)
+	if dir, err := os.UserCacheDir(); err == nil {
+		cacheDir = filepath.Join(dir, "gyrum-tests")
 	}
-	code := m.Run()
-	os.RemoveAll(cacheDir)
-	os.Exit(code)
+	os.Exit(m.Run())
 }
 
 func freePort(t testing.TB) int {

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 // The scripts in testdata/script run the program and check its output. $UID and $GID are the current account, so that any
 // account can run the tests on files below $WORK. The command fill replaces variables in a file.
 func TestScripts(t *testing.T) {
-	cache := filepath.Join(scriptCache(t), "gyrum")
+	cache := scriptCache(t)
 	program := evaluator(t)
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
@@ -192,12 +192,12 @@ func openPTY() (master, terminal *os.File, err error) {
 func scriptCache(t *testing.T) string {
 	dir, err := os.UserCacheDir()
 	if err == nil {
-		dir = filepath.Join(dir, "gyrum-scripts")
+		dir = filepath.Join(dir, "gyrum-tests")
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if err != nil {
 		t.Logf("no cache folder between runs: %v", err)
-		return t.TempDir()
+		return filepath.Join(t.TempDir(), "cache")
 	}
 	return dir
 }

@@ -38,7 +38,7 @@ func TestASignalWhileTheCatalogIsRead(t *testing.T) {
 				t.Skipf("the kernel has no fanotify with permissions: %v", err)
 			}
 			defer unix.Close(guard) // which opens the file to everybody
-			args := []string{command, "--catalog", dir, "--state-dir", t.TempDir(), "--cache-dir", filepath.Join(scriptCache(t), "gyrum")}
+			args := []string{command, "--catalog", dir, "--state-dir", t.TempDir(), "--cache-dir", scriptCache(t)}
 			if command == "explain" {
 				args = append(args, "host", "a")
 			} else if command == "check" || command == "apply" {

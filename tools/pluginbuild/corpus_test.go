@@ -13,6 +13,7 @@ import (
 
 	"gyrum.ai/plugins/corpus"
 	"gyrum.ai/plugins/guest"
+	"gyrum.ai/tools/internal/plugincache"
 )
 
 // host answers requests as the current case defines it.
@@ -36,10 +37,7 @@ func TestCorpus(t *testing.T) {
 	if err := b.run(2, false); err != nil {
 		t.Fatal(err)
 	}
-	cache := filepath.Join(t.TempDir(), "cache")
-	if err := os.Mkdir(cache, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	cache := plugincache.New(t)
 	store, err := plugin.NewStore(os.DirFS(b.dist), plugin.CacheConfig{Dir: cache}, func(line string) { t.Log(line) }, plugin.ProgramsOwn())
 	if err != nil {
 		t.Fatal(err)

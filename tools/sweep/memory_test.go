@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/plugins"
+	"gyrum.ai/tools/internal/plugincache"
 	"gyrum.ai/tools/tests/needles"
 )
 
@@ -85,7 +86,7 @@ func TestNoPluginEverHoldsASecret(t *testing.T) {
 	h.FS.AddFile("/etc/b", secretive["credential:b"]+" and more", 0o600)
 	h.FS.AddFile("/etc/old.env", "LEVEL=other\nC_TOKEN="+secretive["age:secrets/c.age"]+"\nD_TOKEN=x\nEXTRA="+secretive["exec:d"]+"\n", 0o640)
 
-	store, err := plugin.NewStore(plugins.Modules(), plugin.CacheConfig{}, func(line string) { t.Log(line) }, plugin.ProgramsOwn())
+	store, err := plugin.NewStore(plugins.Modules(), plugin.CacheConfig{Dir: plugincache.New(t)}, func(line string) { t.Log(line) }, plugin.ProgramsOwn())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func boot(s *session, binary string, rounds int, peers bool) *bench {
 		}
 	}
 	b := &bench{session: s, rounds: rounds, peers: peers}
-	b.Host = realhost.Boot(s, realhost.Options{Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
+	b.Host = realhost.Boot(s, realhost.Options{Durable: true, Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
 		{Outside: program, Inside: "/opt/gyrum"}, {Outside: plainFolder(s), Inside: "/etc/many", Writable: true},
 	}})
 	b.Shell("systemctl disable -q --now cfengine3 puppet 2>/dev/null || true; mkdir -p /c/hosts /c/host-roles /etc/many; " +

@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/plugins"
 	"gyrum.ai/plugins/corpus"
 	"gyrum.ai/plugins/guest"
+	"gyrum.ai/tools/internal/plugincache"
 )
 
 func TestEveryPlugin(t *testing.T) {
@@ -20,7 +21,7 @@ func TestEveryPlugin(t *testing.T) {
 	if err != nil || len(manifests) == 0 {
 		t.Fatalf("no plugins: %v", err)
 	}
-	cache := filepath.Join(t.TempDir(), "cache")
+	cache := plugincache.New(t)
 	for _, m := range manifests {
 		dir := filepath.Dir(m)
 		typ := filepath.Base(dir)

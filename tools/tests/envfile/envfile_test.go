@@ -150,6 +150,7 @@ var value = rapid.OneOf(
 // TestSystemdReadsWhatIsWritten checks that systemd reads exactly the declared strings from the files that gyrum
 // writes.
 func TestSystemdReadsWhatIsWritten(t *testing.T) {
+	t.Parallel()
 	r := newReader(t)
 	rapid.Check(t, func(t *rapid.T) {
 		all := rapid.SliceOfN(rapid.MapOfN(name, value, 0, 40), 10, 25).Draw(t, "files")
@@ -175,6 +176,7 @@ func TestSystemdReadsWhatIsWritten(t *testing.T) {
 
 // TestLargestValue checks that the longest allowed value reaches a process, and that a longer one is refused.
 func TestLargestValue(t *testing.T) {
+	t.Parallel()
 	r := newReader(t)
 	vars := map[string]string{"A": strings.Repeat("x", 128<<10-3)}
 	raw, err := envfile.Write(vars)
@@ -222,6 +224,7 @@ var content = rapid.Custom(func(t *rapid.T) []byte {
 // TestReaderAgreesWithSystemd checks that gyrum reads the same variables as systemd from any file, or that both refuse
 // it.
 func TestReaderAgreesWithSystemd(t *testing.T) {
+	t.Parallel()
 	r := newReader(t)
 	rapid.Check(t, func(t *rapid.T) {
 		files := rapid.SliceOfN(content, 60, 120).Draw(t, "files")
@@ -245,6 +248,7 @@ func TestReaderAgreesWithSystemd(t *testing.T) {
 
 // TestReaderAgreesOnItsCorpus checks files on which the reader was wrong before, or that fuzzing found.
 func TestReaderAgreesOnItsCorpus(t *testing.T) {
+	t.Parallel()
 	r := newReader(t)
 	var files [][]byte
 	for _, text := range []string{

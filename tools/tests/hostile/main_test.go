@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"gyrum.ai/tools/internal/plugincache"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -50,7 +51,7 @@ func run(m *testing.M) int {
 	defer os.RemoveAll(dir)
 	shared = dir
 	own, err := os.Executable()
-	err = errors.Join(err, os.Chmod(dir, 0o755), os.Mkdir(filepath.Join(dir, "programs"), 0o755), os.Mkdir(filepath.Join(dir, "cache"), 0o700))
+	err = errors.Join(err, os.Chmod(dir, 0o755), os.Mkdir(filepath.Join(dir, "programs"), 0o755), plugincache.Fill(filepath.Join(dir, "cache")))
 	if err == nil {
 		err = errors.Join(install(own, "hostile"), install(filepath.Join(repository, "bin/gyrum"), "gyrum"), buildOwnType())
 	}

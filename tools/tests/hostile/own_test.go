@@ -21,6 +21,7 @@ var uses = []struct{ name, command string }{
 // TestOwnFiles names objects of the user as gyrum's own files. Root must not write into them or through them, and gyrum
 // must not believe them or wait for them.
 func TestOwnFiles(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.declare([]string{"{type: directory, path: /t/made}"})
 	plan, _ := m.gyrum("check")

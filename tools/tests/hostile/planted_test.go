@@ -13,6 +13,8 @@ import (
 // TestPlanted declares every resource at every place over every object. The user plants his objects, gyrum applies, and
 // the user tries everything that he can.
 func TestPlanted(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m, all := boot(t), spots()
 	var declared []string
 	for _, s := range all {

@@ -11,6 +11,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // rounds is how many names the user races for. All of them are managed by one apply.
@@ -176,6 +178,8 @@ func (w *watcher) loot() (names []string) {
 
 // TestRaces applies while the user exchanges every managed name with one of root's. He must never read what is root's.
 func TestRaces(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	var resources []string
 	for dir, r := range heats() {

@@ -32,6 +32,8 @@ type fleet struct {
 // TestGuideToAFleet takes a new machine from the user-data for cloud-init to a host that follows its catalog, and then removes the
 // unit that did it. It runs all commands of the guide.
 func TestGuideToAFleet(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	f := newFleet(t)
 	f.author("cat >host-roles/host.yaml", "gyrum bootstrap --cloud-init web-1")
 	f.cloudInit("web-1.user-data")

@@ -14,6 +14,8 @@ import (
 // TestGuideToAHub boots a hub and five hosts, and does what docs/hub.md says: it lets them join, breaks one, silences one, and rolls out a
 // change. make fleet runs it, too.
 func TestGuideToAHub(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	page, err := os.ReadFile(filepath.Join(repository, "docs/hub.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -23,7 +25,7 @@ func TestGuideToAHub(t *testing.T) {
 	recipe := realhost.WithArchive() // it has openssh-client
 	machine := func(name string) *realhost.Host {
 		h := realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: name, Network: network, Binds: []realhost.Bind{{Outside: work, Inside: "/w"}}})
-		h.Shell("dpkg -i " + file(newer) + " >/dev/null")
+		h.Shell("cp -r /w/cache /var/cache/gyrum; dpkg -i " + file(newer) + " >/dev/null")
 		return h
 	}
 	hub := machine("hub")

@@ -36,6 +36,7 @@ func files(h *realhost.Host) []string {
 
 // TestAPackageComesAndGoes installs, upgrades, removes and purges the package on one host, as its administrator would.
 func TestAPackageComesAndGoes(t *testing.T) {
+	t.Parallel()
 	h := boot(t)
 	before := files(h)
 	in := func(name string, test func(t *testing.T, h *realhost.Host)) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"gyrum.ai/tools/internal/plugincache"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -67,7 +68,7 @@ func prepare() error {
 		command(work, nil, "sed", "-i", "s/^Version: .*/Version: "+older+"/", filepath.Join(tree, "DEBIAN/control")),
 		command(work, nil, "sed", "-i", "s/"+newer+"/"+older+"/g", filepath.Join(tree, "usr/bin/gyrum")),
 		command(work, nil, "dpkg-deb", "-Znone", "--root-owner-group", "-b", tree, deb(older)),
-		command(work, nil, filepath.Join(tree, "usr/bin/gyrum"), "plugin", "prime", "--cache-dir", filepath.Join(work, "cache")),
+		plugincache.Fill(filepath.Join(work, "cache")),
 		os.RemoveAll(tree),
 	)
 }

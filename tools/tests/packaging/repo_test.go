@@ -57,6 +57,7 @@ func documentedSource(t *testing.T, address string) string {
 
 // TestARepositoryOverHTTP installs from a repository that is a folder of files behind a web server.
 func TestARepositoryOverHTTP(t *testing.T) {
+	t.Parallel()
 	h := boot(t)
 	keys, dir := newKeyring(t), t.TempDir()
 	public := keys.publish(t, dir)
@@ -109,6 +110,7 @@ func TestARepositoryOverHTTP(t *testing.T) {
 
 // TestTheRepositoryKeepsItsKey checks that nobody signs an existing repository with a new key by accident.
 func TestTheRepositoryKeepsItsKey(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	public := newKeyring(t).publish(t, dir)
 	if err := newKeyring(t).run("packaging/repo", filepath.Join(work, "dist"), dir); err == nil || !strings.Contains(err.Error(), "gpg --import") {

@@ -6,10 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // TestLintianReportsNothing runs Debian's own checks of packages.
 func TestLintianReportsNothing(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	out, err := exec.Command("lintian", "--allow-root", "--display-info", "--pedantic", deb(newer)).CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("lintian: %v\n%s", err, out)
@@ -18,6 +22,8 @@ func TestLintianReportsNothing(t *testing.T) {
 
 // TestTheSameSourcesGiveTheSamePackage builds a copy of the sources in another folder, at another time.
 func TestTheSameSourcesGiveTheSamePackage(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	dir := t.TempDir()
 	if err := command(repository, nil, "sh", "-c", `git ls-files -z --cached --others --exclude-standard | xargs -0 cp --parents -t "$1" && cp -r --parents bin/gyrum plugins/dist "$1" && chmod -R g+w "$1"`, "copy", dir); err != nil {
 		t.Fatal(err)
@@ -36,6 +42,7 @@ func TestTheSameSourcesGiveTheSamePackage(t *testing.T) {
 
 // TestHostsWithLess installs and purges the package on hosts that lack something.
 func TestHostsWithLess(t *testing.T) {
+	t.Parallel()
 	host := boot(t)
 	for name, mount := range map[string]string{
 		"no systemd":              "mount -t tmpfs none /run",

@@ -9,11 +9,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // TestUpgradesKilledOnTheWay lets gyrum upgrade itself several times in a row. Every second upgrade is killed with all its programs,
 // and the next apply has to complete it. GYRUM_SOAK_ROUNDS sets the number of upgrades.
 func TestUpgradesKilledOnTheWay(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	rounds := 4
 	if text := os.Getenv("GYRUM_SOAK_ROUNDS"); text != "" {
 		var err error

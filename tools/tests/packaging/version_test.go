@@ -10,6 +10,7 @@ import (
 
 // TestVersionsSortByAge reads the version of each commit of a small repository, and lets dpkg compare them.
 func TestVersionsSortByAge(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	run := func(name string, args ...string) string {
 		t.Helper()

@@ -31,6 +31,8 @@ type Options struct {
 	Binds []Bind
 	// Network connects the host to others. Nil means no network.
 	Network *Network
+	// Durable makes fsync wait for the disk, as benchmarks need it. Tests cannot tell the difference: PowerCut keeps the page cache.
+	Durable bool
 }
 
 // Host is a running Debian. If a method cannot do its work, it fails the test that booted the host.
@@ -111,7 +113,8 @@ fi
 own=$(sed -n 's/^0:://p' /proc/self/cgroup)
 mkdir -p "/sys/fs/cgroup$own/$CGROUP"
 echo $$ >"/sys/fs/cgroup$own/$CGROUP/cgroup.procs"
-mount -t overlay overlay -o "lowerdir=$LOWER,upperdir=$SCRATCH/upper,workdir=$SCRATCH/work,index=off,metacopy=off" "$SCRATCH/merged"
+rm -rf "$SCRATCH/work/work/incompat" # left by a volatile mount, and refused by the next one
+mount -t overlay overlay -o "lowerdir=$LOWER,upperdir=$SCRATCH/upper,workdir=$SCRATCH/work,index=off,metacopy=off$VOLATILE" "$SCRATCH/merged"
 exec systemd-nspawn --register=no --keep-unit -q -b -D "$SCRATCH/merged" --console=pipe --link-journal=no "$@"
 `
 
@@ -139,6 +142,9 @@ func (h *Host) boot() {
 	defer console.Close()
 	cmd := exec.Command("unshare", args...)
 	cmd.Env = append(os.Environ(), "CGROUP="+cgroupName(h.name), "LOWER="+h.root, "SCRATCH="+h.scratch)
+	if !h.options.Durable {
+		cmd.Env = append(cmd.Env, "VOLATILE=,volatile")
+	}
 	cmd.Stdout, cmd.Stderr = console, console
 	// When the test process is killed, its hosts must end too. The kernel sends this signal when the thread that
 	// forked ends, so that thread must stay alive.
@@ -169,6 +175,8 @@ func (h *Host) boot() {
 // waitForBoot waits until systemd inside the host has started everything.
 func (h *Host) waitForBoot() error {
 	deadline := time.Now().Add(bootTimeout)
+	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	defer cancel()
 	state := "no leader yet"
 	for time.Now().Before(deadline) {
 		select {
@@ -182,7 +190,7 @@ func (h *Host) waitForBoot() error {
 			}
 			continue
 		}
-		r := h.exec(context.Background(), "", nil, []string{"systemctl", "is-system-running"})
+		r := h.exec(ctx, "", nil, []string{"systemctl", "is-system-running", "--wait"})
 		state = strings.TrimSpace(r.Stdout)
 		if state == "running" || state == "degraded" {
 			return nil

@@ -19,6 +19,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestHostIsAWholeDebian(t *testing.T) {
+	t.Parallel()
 	h := Boot(t, Options{Hostname: "bare"})
 	if got := h.Shell("hostname"); got != "bare" {
 		t.Errorf("hostname %q", got)
@@ -35,6 +36,7 @@ func TestHostIsAWholeDebian(t *testing.T) {
 }
 
 func TestSnapshotSeesEveryChange(t *testing.T) {
+	t.Parallel()
 	h := Boot(t, Options{})
 	h.Shell("mkdir /t; for f in kept written touched chmodded replaced removed linked; do echo old >/t/$f; done; ln -s kept /t/link; sleep 0.1")
 	before := h.Snapshot("/t")
@@ -54,6 +56,7 @@ func TestSnapshotSeesEveryChange(t *testing.T) {
 }
 
 func TestPowerCutKeepsFiles(t *testing.T) {
+	t.Parallel()
 	h := Boot(t, Options{})
 	h.Write("/etc/left-behind", "x\n")
 	first := h.Shell("cat /proc/sys/kernel/random/boot_id; systemctl show -p InvocationID dbus.service")
@@ -68,6 +71,7 @@ func TestPowerCutKeepsFiles(t *testing.T) {
 }
 
 func TestHostsOfANetworkReachEachOther(t *testing.T) {
+	t.Parallel()
 	network := NewNetwork(t)
 	a, b := Boot(t, Options{Network: network}), Boot(t, Options{Network: network})
 	b.Write("/etc/systemd/system/hello.socket", "[Socket]\nListenStream="+b.Address()+":7000\nAccept=yes\n")

@@ -28,10 +28,20 @@ type Recipe struct {
 	Archive []string `json:",omitempty"`
 }
 
+const defaultSuite = "bookworm"
+
+// OneRelease skips the test unless the hosts run the default Debian release. It is for tests that name that release's packages, and for
+// slow tests whose result does not depend on the release.
+func OneRelease(t interface{ Skip(args ...any) }) {
+	if Base().Suite != defaultSuite {
+		t.Skip("runs on " + defaultSuite + " only")
+	}
+}
+
 // Base returns the recipe of ordinary test hosts: a small Debian with systemd and the tools that tests use.
 func Base() Recipe {
 	return Recipe{
-		Suite:    cmp.Or(os.Getenv(SuiteEnv), "bookworm"),
+		Suite:    cmp.Or(os.Getenv(SuiteEnv), defaultSuite),
 		Include:  []string{"systemd", "systemd-sysv", "dbus", "libpam-systemd", "strace", "attr", "acl", "e2fsprogs", "procps", "libnss-extrausers", "systemd-container"},
 		Packages: standardPackages(),
 	}
@@ -41,7 +51,8 @@ func Base() Recipe {
 // downloads them.
 func WithArchive() Recipe {
 	r := Base()
-	r.Archive = []string{"nginx", "curl", "openssl", "postgresql-15", "pgbouncer", "openssh-server", "sudo", "kmod", "ca-certificates", "prometheus-node-exporter", "git", "cloud-init"}
+	r.Archive = []string{"nginx", "curl", "openssl", "postgresql-15", "pgbouncer", "openssh-server", "sudo", "kmod", "ca-certificates", "prometheus-node-exporter", "git", "cloud-init",
+		"nftables", "libnss-ldapd", "make", "selinux-utils"}
 	return r
 }
 
@@ -70,14 +81,6 @@ func (r Recipe) Build(ctx context.Context) (string, error) {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return "", err
 	}
-	lock, err := os.OpenFile(filepath.Join(cache, "build.lock"), os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return "", err
-	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return "", fmt.Errorf("lock %s: %w", lock.Name(), err)
-	}
 	bare := filepath.Join(cache, "bare-"+digest([]any{r.Suite, r.Include}))
 	if err := once(bare, func(dir string) error { return r.bootstrap(ctx, dir) }); err != nil {
 		return "", err
@@ -88,6 +91,14 @@ func (r Recipe) Build(ctx context.Context) (string, error) {
 
 // once creates dir with build. Until it is complete, the folder has another name.
 func once(dir string, build func(dir string) error) error {
+	lock, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		return fmt.Errorf("lock %s: %w", lock.Name(), err)
+	}
 	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}

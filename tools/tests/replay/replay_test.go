@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/tape"
+	"gyrum.ai/tools/internal/plugincache"
 	"gyrum.ai/tools/tests/needles"
 )
 
@@ -24,7 +25,7 @@ import (
 // tries random manifests, hosts and changes between checks. It also damages trace files and lets two processes share
 // them.
 func TestEveryWayComesToTheSame(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "cache")
+	dir := plugincache.New(t)
 	// Two processes share the traces. A third one does not use them.
 	remembering := []*plugin.Store{openStore(t, dir), openStore(t, dir)}
 	plain := openStore(t, dir) // uses the compiled modules, but not the traces
@@ -128,7 +129,7 @@ func inSync() (*hosttest.Host, []string) {
 }
 
 func TestADriftedResourceLoadsItsOwnModuleOnly(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "cache")
+	dir := plugincache.New(t)
 	h, resources := inSync()
 	target := targetOf(t, resources...)
 	first := openStore(t, dir)
@@ -167,7 +168,7 @@ func TestADriftedResourceLoadsItsOwnModuleOnly(t *testing.T) {
 
 // Several processes use one cache at the same time while its traces are damaged.
 func TestProcessesSideBySide(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "cache")
+	dir := plugincache.New(t)
 	h, resources := inSync()
 	target := targetOf(t, resources...)
 	want := check(t, openStore(t, dir), h, target, plugin.Untraced())
@@ -189,7 +190,7 @@ func TestProcessesSideBySide(t *testing.T) {
 
 // A tape can be played with another catalog. What the tape does not contain is reported as unobservable.
 func TestAnotherCatalog(t *testing.T) {
-	store := openStore(t, filepath.Join(t.TempDir(), "cache"))
+	store := openStore(t, plugincache.New(t))
 	h := newHost()
 	h.FS.AddFile("/etc/motd", "hello\n", 0o644)
 	h.FS.AddFile("/etc/web.env", "PORT=80\n", 0o640)

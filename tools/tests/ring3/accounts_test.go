@@ -7,6 +7,7 @@ import (
 
 // TestAccountsInOnePlan has changes of accounts that depend on each other, or on what the host had before.
 func TestAccountsInOnePlan(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	for name, tt := range map[string]struct {
 		before, resources string
@@ -128,6 +129,7 @@ const laptop = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJfkNV4OS33ImTXvorZr72q4v5Xh
 
 // TestOneKeyUnderSeveralNames renames a key, and finds it several times in the file. The user can log in all the time.
 func TestOneKeyUnderSeveralNames(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell(`useradd -m ann; install -d -o ann -m 700 /home/ann/.ssh`)
 	const file = "/home/ann/.ssh/authorized_keys"
@@ -175,6 +177,7 @@ func TestOneKeyUnderSeveralNames(t *testing.T) {
 
 // TestUnlockingWithoutAPassword: usermod leaves such an account locked and reports success.
 func TestUnlockingWithoutAPassword(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell(`useradd u3; useradd -p '!$6$a$b' u4`)
 	m.resources(`
@@ -195,6 +198,7 @@ func TestUnlockingWithoutAPassword(t *testing.T) {
 
 // TestAPlanKnowsWhatCannotWork: a check blocks what the apply could not do. Otherwise half of the plan would be done before somebody notices.
 func TestAPlanKnowsWhatCannotWork(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell("useradd -m ann; mkdir -p -m 700 /etc/gyrum/secrets; echo plain >/etc/gyrum/secrets/p; chmod 600 /etc/gyrum/secrets/p; echo '# BEGIN gyrum k' >/etc/half")
 	for id, tt := range map[string]struct{ resource, says string }{

@@ -10,6 +10,8 @@ import (
 
 // TestExampleAdopt sets up a web server by hand, adopts it, and applies the manifests to a bare host.
 func TestExampleAdopt(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	catalog := t.TempDir()
 	if err := os.Chmod(catalog, 0o755); err != nil {
 		t.Fatal(err)

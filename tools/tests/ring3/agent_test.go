@@ -73,6 +73,7 @@ func slowest(t *testing.T, what string, limit time.Duration, times []time.Durati
 }
 
 func TestTheAgentKnowsTheHost(t *testing.T) {
+	t.Parallel()
 	o := &observed{state: t.TempDir(), files: t.TempDir()}
 	if err := os.Chmod(o.state, 0o700); err != nil {
 		t.Fatal(err)
@@ -286,6 +287,7 @@ func enforced(o *observed) {
 
 // TestProgramsHearOfAStateOnce runs what the agent, the weekly check and an apply start, as they do it one after another.
 func TestProgramsHearOfAStateOnce(t *testing.T) {
+	t.Parallel()
 	m := boot(t, realhost.Bind{Outside: filepath.Join(repository(), "packaging"), Inside: "/p"})
 	m.Shell(`ln -s /opt/gyrum/gyrum /usr/bin/gyrum; mkdir -p /etc/gyrum/hooks.d; printf '#!/bin/sh\ncat >/dev/null; echo >>/run/told; test ! -e /run/broken\n' >/etc/gyrum/hooks.d/a
 		chmod +x /etc/gyrum/hooks.d/a`)

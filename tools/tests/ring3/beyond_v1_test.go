@@ -3,9 +3,12 @@ package ring3
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 func TestSymlinksOnARealHost(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell(`mkdir -p /srv/l; echo one >/srv/l/one; echo two >/srv/l/two; ln -s two /srv/l/link; echo kept >/srv/l/file; ln -s one /srv/l/gone`)
 	m.unit("reader.service", "[Service]\nExecStart=/bin/sleep infinity\n")
@@ -35,6 +38,7 @@ func TestSymlinksOnARealHost(t *testing.T) {
 }
 
 func TestAccountsOnARealHost(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources(`
 	- {type: group, name: web, gid: 4321}
@@ -94,6 +98,7 @@ func TestAccountsOnARealHost(t *testing.T) {
 }
 
 func TestLinesOnARealHost(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell(`printf '# head\nPort 22\n[main]\nx=1\n' >/etc/own.conf; chmod 640 /etc/own.conf; chgrp adm /etc/own.conf; setfattr -n user.note -v kept /etc/own.conf 2>/dev/null; ln -s own.conf /etc/link.conf`)
 	m.resources(`
@@ -127,6 +132,8 @@ func TestLinesOnARealHost(t *testing.T) {
 // TestReportsNameTheLowestSchema checks that a report uses the first version of the schema when its items have only
 // the first six types.
 func TestReportsNameTheLowestSchema(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.resources(`
 	- {type: file, path: /srv/a, content: ""}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // blind declares resources of each type and in each state. If the host shows nothing, no check may report one of them
@@ -72,6 +74,8 @@ func resourceID(line string) string {
 // TestCheckWhereNothingCanBeSeen runs a check as a user without rights, in a tree without dpkg, systemd, /proc or a
 // cache. The report must be complete and say for every resource why it cannot be observed, in text and in JSON.
 func TestCheckWhereNothingCanBeSeen(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.resources(blind)
 	m.Shell("useradd --create-home someone; chmod 700 /root; install -d -m 700 /var/lib/gyrum")

@@ -13,6 +13,8 @@ import (
 // TestBootstrapKilledByPowerCuts cuts the power of a new machine at 20 points of its first run. The next run must end in sync, and the
 // markers must claim only what was done.
 func TestBootstrapKilledByPowerCuts(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	const points = 20
 	m := boot(t)
 	m.unit("app.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n")
@@ -71,6 +73,7 @@ func TestBootstrapKilledByPowerCuts(t *testing.T) {
 
 // TestABootstrapThatFailsWaitsLongerEachTime counts the attempts of a machine whose catalog is missing.
 func TestABootstrapThatFailsWaitsLongerEachTime(t *testing.T) {
+	t.Parallel()
 	m := boot(t, realhost.Bind{Outside: filepath.Join(repository(), "packaging"), Inside: "/p"})
 	m.Shell(`cp /p/units/gyrum-bootstrap.service /usr/lib/systemd/system; mkdir -p /etc/gyrum /run/systemd/system/gyrum-bootstrap.service.d
 		echo BOOTSTRAP_CATALOG=/srv/no >/etc/gyrum/bootstrap.env

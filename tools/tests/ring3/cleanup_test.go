@@ -6,10 +6,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // TestCleanupRemovesOnlyWhatGyrumMade checks that a cleanup removes exactly what gyrum created, nobody changed, and no manifest declares.
 func TestCleanupRemovesOnlyWhatGyrumMade(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.Write("/etc/before", "not by gyrum\n")
 	m.Write("/etc/hosts", "127.0.0.1 localhost\n")
@@ -66,6 +70,8 @@ func TestCleanupRemovesOnlyWhatGyrumMade(t *testing.T) {
 
 // TestCleanupKnowsWhatIsWhose checks things that gyrum wrote, but that are not its own.
 func TestCleanupKnowsWhatIsWhose(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	t.Run("what an undo brought back", func(t *testing.T) { broughtBack(m.in(t)) })
 	t.Run("what belongs to a package", func(t *testing.T) { packagedFiles(m.in(t)) })

@@ -3,11 +3,15 @@ package ring3
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // TestCommandsThatFollowInputs checks that a command runs when its inputs differ from those of its last successful run, also if a run
 // failed or was cut off in between, and that it runs as its user.
 func TestCommandsThatFollowInputs(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	declare := func(m *managed, content, run string) {
 		m.resources(`
@@ -69,6 +73,8 @@ func TestCommandsThatFollowInputs(t *testing.T) {
 
 // TestAFailureHoldsBackOnlyWhatNamesIt has a file that cannot be written, and what lists it in reload_on and run_on.
 func TestAFailureHoldsBackOnlyWhatNamesIt(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.Shell("mkdir /etc/app.d")
 	m.unit("named.service", "[Service]\nExecStart=/bin/sleep infinity\nExecReload=/bin/true\n")

@@ -3,12 +3,16 @@ package ring3
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // With -v, a check prints how it confines itself. Everything that asks the host must still work: apt's simulation,
 // dpkg, getent, systemd over D-Bus, and the program of a secret. That program can write a temporary file and nothing
 // else.
 func TestACheckThatConfinesItself(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := bare(t)
 	m.Shell(`mkdir -p -m 0755 /etc/gyrum/secrets.d && cat >/etc/gyrum/secrets.d/token <<'END'
 #!/bin/sh

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // roundsEnv names a variable with the number of rounds in TestSoak.
@@ -25,6 +27,8 @@ const largest = 1 << 20
 // it checks that no file is half written, that the journal is intact and reports the interrupted action, that one
 // apply converges, and that no command ran more often than the journal says.
 func TestSoak(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	rounds := soakRounds
 	if text := os.Getenv(roundsEnv); text != "" {
 		var err error

@@ -13,6 +13,7 @@ import (
 )
 
 func TestDoctorFindsWhatDoesNotWork(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("web.service", "[Service]\nExecStart=/usr/bin/perl -MIO::Socket::INET -e '$$s = IO::Socket::INET->new(LocalPort => 8080, Listen => 1); sleep 9999'\n")
 	m.unit("bad.service", "[Service]\nExecStart=/bin/sh -c 'echo password is $(cat /etc/gyrum/secrets/p); exit 3'\n")

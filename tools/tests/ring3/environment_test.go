@@ -11,6 +11,8 @@ import (
 // TestTheCallersEnvironmentChangesNothing runs gyrum as root with the environment of a user who wants root to run programs of
 // this user, or to read other files. Nothing of it may reach gyrum or what gyrum starts.
 func TestTheCallersEnvironmentChangesNothing(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.Publish(realhost.Deb{Name: "tells", Version: "1", Scripts: map[string]string{"postinst": "env >/var/package-env; ls -l /proc/self/fd >/dev/null"}})
 	m.Shell(`apt-get update -q >/dev/null
@@ -60,6 +62,7 @@ cp -r /c /home/evil/catalog; chown -R nobody /home/evil`)
 
 // TestADaemonDoesNotKeepTheCallersLock runs an apply under flock(1), as a cron job does. A command of the apply starts a daemon.
 func TestADaemonDoesNotKeepTheCallersLock(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources(`- {type: command, id: "command:daemon", run: "sleep 1000 & touch /var/started", creates: /var/started}`)
 	m.Shell("flock -n /run/cron.lock " + strings.Join(command("apply", "--auto-confirm"), " "))
@@ -68,6 +71,8 @@ func TestADaemonDoesNotKeepTheCallersLock(t *testing.T) {
 
 // TestADaemonHearsSignals runs an apply under nohup(1). What it starts must hear SIGHUP, by which daemons read their configuration again.
 func TestADaemonHearsSignals(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.resources(`- {type: command, id: "command:signals", run: "grep SigIgn /proc/self/status >/var/ignored", creates: /var/ignored}`)
 	m.Shell("nohup " + strings.Join(command("apply", "--auto-confirm"), " ") + " >/dev/null 2>&1")
@@ -80,6 +85,7 @@ func TestADaemonHearsSignals(t *testing.T) {
 // TestADaemonOutlivesTheServiceThatApplies runs an apply in a service with the KillMode of gyrum's own. A command of the apply
 // starts a daemon, which has no unit of its own.
 func TestADaemonOutlivesTheServiceThatApplies(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	for _, unit := range []string{"gyrum-apply@.service", "gyrum-bootstrap.service"} {
 		text, err := readRepository("packaging/units/" + unit)

@@ -13,6 +13,8 @@ import (
 
 // TestExampleServer applies the roles sshd, hardening, nginx, docker and node_exporter to a bare host, in one plan.
 func TestExampleServer(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := bootExample(t, "server-1")
 	m.replace("host-roles/docker.cue", "https://download.docker.com/linux/debian", "file:/srv/docker")
 	m.put("host-roles/docker/files/docker.asc", m.dockerRepository())

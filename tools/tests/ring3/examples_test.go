@@ -133,6 +133,8 @@ func pair(t *testing.T, days int, names ...string) (certificate, key string) {
 
 // TestExampleEdge applies the web server's role to a bare host.
 func TestExampleEdge(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := bootExample(t, "edge-1")
 	put := func(m *managed, days int) {
 		m.t.Helper()
@@ -226,6 +228,8 @@ func TestExampleEdge(t *testing.T) {
 
 // TestExampleDB applies the database's role to a bare host.
 func TestExampleDB(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := bootExample(t, "db-1")
 	const password = `it's "a\b" password`
 	m.secret("db-app-password", "the first password\n")
@@ -272,6 +276,8 @@ func TestExampleDB(t *testing.T) {
 
 // One role in CUE serves three hosts. This one has a port of its own, and the sites of its group.
 func TestExampleOneRoleManyHosts(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := bootExample(t, "web-1")
 	m.example("nginx.service")
 	m.Write("/srv/shop/index.html", "the shop")

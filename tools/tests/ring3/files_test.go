@@ -31,6 +31,7 @@ func (m *managed) blocked(id, folder string) {
 }
 
 func TestFileInAPlaceThatItCannotReplace(t *testing.T) {
+	t.Parallel()
 	shared := t.TempDir()
 	if err := os.Chmod(shared, 0o755); err != nil {
 		t.Fatal(err)
@@ -90,6 +91,7 @@ func TestFileInAPlaceThatItCannotReplace(t *testing.T) {
 }
 
 func TestSymlinkInAPlaceOfAFile(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	reset := "rm -rf /t; mkdir /t; echo keep >/t/real; chmod 600 /t/real; ln -s real /t/l"
 	m.Shell(reset)
@@ -120,6 +122,8 @@ func TestSymlinkInAPlaceOfAFile(t *testing.T) {
 // TestNamesOfAnyCharacters creates and removes files whose names contain spaces, line feeds and escape sequences. In
 // the list of removals, the folder stands before its contents.
 func TestNamesOfAnyCharacters(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	const names = `
 		- {type: directory, path: "/t/d\nx"}
@@ -145,6 +149,8 @@ x" && ls -A | wc -l && cat " a"* && readlink l*`); got != "6\nxa\nb" {
 }
 
 func TestAttributesSurviveAReplacement(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	shared := t.TempDir()
 	m := boot(t, realhost.Bind{Outside: shared, Inside: "/t", Writable: true})
 	m.Shell("chmod 755 /t; echo old >/t/f; setfattr -n user.note -v kept /t/f; setfacl -m u:daemon:r /t/f; ln /t/f /t/twin")
@@ -161,6 +167,8 @@ func TestAttributesSurviveAReplacement(t *testing.T) {
 
 // TestModesWhateverTheUmask also covers a directory whose parent has the set-group-id bit.
 func TestModesWhateverTheUmask(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.Shell("groupadd shared; mkdir /t; chgrp shared /t; chmod 2775 /t")
 	m.resources(`
@@ -182,6 +190,7 @@ func TestModesWhateverTheUmask(t *testing.T) {
 }
 
 func TestAccountsOutsideThePasswordFile(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources(`
 		- {type: file, path: /etc/by-number, content: x, owner: "12321", group: "32123"}
@@ -206,6 +215,7 @@ func TestAccountsOutsideThePasswordFile(t *testing.T) {
 
 // TestFilesBehindANewLink: a link to a folder makes a place for what is declared below it, also in the first apply.
 func TestFilesBehindANewLink(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell("mkdir -p /srv/old/conf.d")
 	m.resources(`
@@ -244,6 +254,7 @@ func TestFilesBehindANewLink(t *testing.T) {
 
 // TestLinesOfAFileWithAMode: one resource can manage the mode of a file, and others its lines.
 func TestLinesOfAFileWithAMode(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell("echo 'Port 1' >/etc/lines; printf 'off\non\n' >/etc/less")
 	m.resources(`
@@ -277,6 +288,7 @@ func TestLinesOfAFileWithAMode(t *testing.T) {
 
 // TestModesAndLinesAtOnce: two roles that run at the same time can manage the modes of files and lines in them.
 func TestModesAndLinesAtOnce(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	modes, lines := "role: t\nversion: 1\ndescription: modes\nresources:\n", "role: u\nversion: 1\ndescription: lines\nresources:\n"
 	for i := range 100 {

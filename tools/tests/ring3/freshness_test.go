@@ -39,6 +39,7 @@ func (m *managed) runs() string {
 
 // TestRunningUnitFollowsItsInputs checks that a unit is restarted when the files that it was started from change.
 func TestRunningUnitFollowsItsInputs(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources(echoer("V1", "info"))
 	m.converge()
@@ -205,6 +206,8 @@ func TestRunningUnitFollowsItsInputs(t *testing.T) {
 // TestApplyKilledBetweenWriteAndRestart checks that the next apply restarts the unit, even if the first one was killed
 // after it wrote the file. The engine finds that out from the host and not from its own records.
 func TestApplyKilledBetweenWriteAndRestart(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	for _, c := range []struct{ name, before, after, file, mark, want string }{
 		{"unit file", echoer("V1", "info"), echoer("V2", "info"), "/etc/systemd/system/echoer.service", "V2", "V2 info"},
 		{"environment file", echoer("V1", "info"), echoer("V1", "debug"), "/etc/echoer.env", "debug", "V1 debug"},

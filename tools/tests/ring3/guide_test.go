@@ -16,6 +16,8 @@ var blocks = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```")
 
 // The commands in docs/plugin-guide.md lead from an empty folder to a host with a new type.
 func TestGuideToANewType(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	page, err := os.ReadFile(filepath.Join(repository(), "docs/plugin-guide.md"))
 	if err != nil {
 		t.Fatal(err)

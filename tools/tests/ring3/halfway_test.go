@@ -18,6 +18,7 @@ const halfwayRounds = 16
 // scripts and activate triggers. The repository has only the newest versions, as Debian's has. Whatever dpkg left behind,
 // a check must not call the host in sync, and the next apply must repair it.
 func TestPackagesLeftHalfWay(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)

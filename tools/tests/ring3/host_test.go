@@ -156,7 +156,7 @@ func (m *managed) enabled(unit string) string {
 // await waits until a unit has the run state.
 func (m *managed) await(unit, state string) {
 	m.t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 		if m.active(unit) == state {
 			return
 		}

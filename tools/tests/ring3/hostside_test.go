@@ -11,6 +11,7 @@ import (
 // TestTheHostSide runs the tests of the packages that use systemd and dpkg. They run inside a host, where they may
 // change everything.
 func TestTheHostSide(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"systemd", "dpkg"} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

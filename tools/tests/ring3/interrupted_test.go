@@ -15,6 +15,8 @@ import (
 // TestKilledAppliesLeaveWholeFiles kills many applies at random moments. Each file must have the whole old or the
 // whole new content, no temporary file may stay, and the next apply must converge.
 func TestKilledAppliesLeaveWholeFiles(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	const size = 900 << 10
 	versions := []string{strings.Repeat("a", size), strings.Repeat("b", size)}
@@ -63,6 +65,7 @@ func TestKilledAppliesLeaveWholeFiles(t *testing.T) {
 // TestInterruptedActionIsReported checks that the next run reports an action that was interrupted, and the run after
 // that does not.
 func TestInterruptedActionIsReported(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources(`
 		- {type: command, id: "command:slow", run: "touch /run/begun; sleep 60; touch /var/slow", creates: /var/slow, timeout: "2m"}
@@ -91,6 +94,8 @@ func TestInterruptedActionIsReported(t *testing.T) {
 // TestOneApplyAtATime checks that a second apply ends at once and names the first one, that a check can run beside an
 // apply, and that a lock does not survive its process.
 func TestOneApplyAtATime(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	slow := func(n int) string {
 		return fmt.Sprintf("- {type: command, id: \"command:slow\", run: \"touch /run/begun%d; sleep 2; touch /var/slow%d\", creates: /var/slow%d}", n, n, n)
@@ -200,6 +205,8 @@ func TestOneApplyAtATime(t *testing.T) {
 // TestSignalFinishesTheActionInHand checks that after a signal the running action ends normally and the remaining
 // items are recorded as skipped.
 func TestSignalFinishesTheActionInHand(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.resources(`
 		- {type: command, id: "command:slow", run: "touch /run/begun; sleep 2; touch /var/slow", creates: /var/slow}
@@ -223,6 +230,8 @@ func TestSignalFinishesTheActionInHand(t *testing.T) {
 
 // TestStateThatCannotBeWrittenStopsApplyFirst checks that no action begins when its intent cannot be written to disk.
 func TestStateThatCannotBeWrittenStopsApplyFirst(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.resources("- {type: file, path: /etc/made, content: x}")
 	m.Shell("mkdir -p /var/lib/gyrum; chmod 700 /var/lib/gyrum; mount -t tmpfs -o size=4k,mode=700 none /var/lib/gyrum; head -c 8192 /dev/zero >/var/lib/gyrum/filler || true")

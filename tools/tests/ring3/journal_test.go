@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // call is a system call in the output of strace. begin and end are line numbers.
@@ -48,6 +50,8 @@ func calls(trace string) []call {
 // because its page cache survives. For the files of a group, the order must be: all intents are synced, all new files are
 // synced, the files are renamed, the folder is synced, all outcomes are synced.
 func TestIntentThenEffectThenOutcome(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.Shell("mkdir /etc/d; echo old >/etc/d/two")
 	m.resources(`
@@ -121,6 +125,8 @@ func TestIntentThenEffectThenOutcome(t *testing.T) {
 
 // TestAPlanFileConfirmsThatPlanOnce checks that a saved report confirms exactly its own plan, and only once.
 func TestAPlanFileConfirmsThatPlanOnce(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.resources(`
 		- {type: file, path: /etc/one, content: "1"}
@@ -164,6 +170,8 @@ func TestAPlanFileConfirmsThatPlanOnce(t *testing.T) {
 // TestTheSamePlanHasTheSameHashOnAnotherMachine uses another machine, time zone, umask, language, folder and order of
 // files.
 func TestTheSamePlanHasTheSameHashOnAnotherMachine(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	here, there := boot(t), boot(t)
 	roles := map[string]string{
 		"one": `{type: file, path: /etc/one, content: "1"}, {type: package, name: gyrum-prober}`,
@@ -206,6 +214,8 @@ func TestTheSamePlanHasTheSameHashOnAnotherMachine(t *testing.T) {
 // TestEachEffectIsOnRecord checks the record of each effect: the resource, the plan, the module, the digests before
 // and after, and who confirmed the plan.
 func TestEachEffectIsOnRecord(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.Shell("install -d -m 700 /etc/gyrum/secrets; printf 's3cret-value' >/etc/gyrum/secrets/token; chmod 600 /etc/gyrum/secrets/token; printf old >/etc/one")
 	m.resources(`

@@ -12,6 +12,7 @@ import (
 
 	"gyrum.ai/engine/plugin/tape"
 	"gyrum.ai/tools/tests/needles"
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // leaking has a secret for each provider.
@@ -162,6 +163,8 @@ func (m hunt) everyRecord() {
 }
 
 func TestSecretsDoNotLeak(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	host := boot(t)
 	m := hunt{host, host.secrets(), "none"}
 	m.Shell("mkdir /etc/app")
@@ -232,6 +235,7 @@ func TestSecretsDoNotLeak(t *testing.T) {
 
 // TestPrivateValuesDoNotLeak checks a manifest that nobody has approved, and that names files which not every user may read.
 func TestPrivateValuesDoNotLeak(t *testing.T) {
+	t.Parallel()
 	host := boot(t)
 	// An undo needs the old contents. Only root can read the copies.
 	m := hunt{host, map[string]needles.Needles{}, "/var/lib/gyrum/contents"}
@@ -287,6 +291,8 @@ func TestPrivateValuesDoNotLeak(t *testing.T) {
 
 // TestNoWayLeadsIntoGyrumsFolders tries names that only the host can connect with gyrum's folders.
 func TestNoWayLeadsIntoGyrumsFolders(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.Shell("install -d -m 700 /etc/gyrum/secrets.d /var/lib/gyrum; mkdir -p /srv/m /srv/p; ln -s /var/lib /srv/l; ln -s ../etc /srv/e;" +
 		"mount --bind /var/lib/gyrum /srv/m; mount --bind /etc /srv/p")
@@ -312,6 +318,8 @@ func TestNoWayLeadsIntoGyrumsFolders(t *testing.T) {
 
 // TestReferenceThatLeadsNowhereBlocksItsItem tests every provider, in files and environment files that exist or not.
 func TestReferenceThatLeadsNowhereBlocksItsItem(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.secrets()
 	m.secret("open", "x")

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"gyrum.ai/tools/internal/plugincache"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -41,7 +42,7 @@ func run(m *testing.M) int {
 	if err = errors.Join(err, missing); err != nil {
 		err = fmt.Errorf("these tests need the built program: run make build first: %w", err)
 	}
-	if err = errors.Join(err, os.Mkdir(program, 0o755), os.Mkdir(compiled, 0o700), os.WriteFile(filepath.Join(program, "gyrum"), binary, 0o755),
+	if err = errors.Join(err, os.Mkdir(program, 0o755), plugincache.Fill(compiled), os.WriteFile(filepath.Join(program, "gyrum"), binary, 0o755),
 		os.WriteFile(filepath.Join(program, "gyrum-eval"), evaluator, 0o755)); err != nil {
 		fmt.Println(err)
 		return 1

@@ -22,6 +22,7 @@ func (m *managed) apt(arguments string) {
 
 // TestPackageStates takes one host through the states that dpkg can report for a package.
 func TestPackageStates(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	for _, c := range []struct{ name, before, declared, want, after string }{
 		{"never seen, absent", "true", "name: plain, state: absent", "", ""},
@@ -86,6 +87,7 @@ func TestPackageStates(t *testing.T) {
 }
 
 func TestProvidersOfAVirtualPackageAreNamed(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources("- {type: package, name: mail-system}")
 	o := m.check()
@@ -102,6 +104,7 @@ func TestProvidersOfAVirtualPackageAreNamed(t *testing.T) {
 
 // TestPackageNamesAreNoPatterns uses names that dpkg or apt would read as a pattern, an option or a version.
 func TestPackageNamesAreNoPatterns(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	before := m.Shell("dpkg-query -W")
 	for _, name := range []string{"pl*", "-l", "lib++.", "pla.n", "plain+", "plain/stable", "plain=1.0"} {
@@ -116,6 +119,7 @@ func TestPackageNamesAreNoPatterns(t *testing.T) {
 }
 
 func TestRemovalThatTakesOthersAlong(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.apt("install needs-part")
 	for name, declared := range map[string]string{
@@ -151,6 +155,7 @@ func TestRemovalThatTakesOthersAlong(t *testing.T) {
 
 // TestOnePackageMakesRoomForAnother replaces a package that others need by one that does the same for them, such as a mail server.
 func TestOnePackageMakesRoomForAnother(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Publish(realhost.Deb{Name: "mail-user", Version: "1", Control: []string{"Depends: mail-one | mail-two"}})
 	m.Shell("apt-get update -qq")
@@ -169,6 +174,7 @@ func TestOnePackageMakesRoomForAnother(t *testing.T) {
 
 // TestAnotherPackageLacksWhatItNeeds installs a package by dpkg alone, as people do. apt then refuses everything until that is repaired.
 func TestAnotherPackageLacksWhatItNeeds(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	for _, state := range []string{"present", "absent"} {
 		m.Shell("dpkg -r needs-part base-part >/dev/null 2>&1; dpkg -i /srv/repo/needs-part_* >/dev/null 2>&1 || true")
@@ -181,6 +187,7 @@ func TestAnotherPackageLacksWhatItNeeds(t *testing.T) {
 
 // TestAnUnreachableRepositoryIsNamed checks that nobody looks for a mistake in the name of a package if its repository did not answer.
 func TestAnUnreachableRepositoryIsNamed(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Write("/etc/apt/sources.list.d/dead.list", "deb [trusted=yes] http://127.0.0.1:9/debian x main\n")
 	m.resources("- {type: package, name: plain}\n- {type: file, path: /etc/between, content: x}\n- {type: package, name: only-there}")
@@ -193,6 +200,7 @@ func TestAnUnreachableRepositoryIsNamed(t *testing.T) {
 // TestAptRunsUnattended checks that gyrum waits for apt's locks and never breaks them, and that apt never asks a
 // question.
 func TestAptRunsUnattended(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	hold := func(m *managed, seconds string) *realhost.Process {
 		p := m.Start("perl", "-MFcntl", "-e", `open(F, "+>>", "/var/lib/dpkg/lock-frontend") or die $!; `+
@@ -245,6 +253,7 @@ func TestAptRunsUnattended(t *testing.T) {
 // TestBrokenPackageDatabaseIsAnErrorAndNotAbsence checks that a package is unobservable, and not absent, when dpkg's
 // database cannot be read.
 func TestBrokenPackageDatabaseIsAnErrorAndNotAbsence(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources("- {type: package, name: plain, state: absent}\n- {type: file, path: /etc/made, content: x}")
 	m.Shell("mv /var/lib/dpkg/status /var/lib/dpkg/kept; printf 'Package plain\\nno colon\\n' >/var/lib/dpkg/status")

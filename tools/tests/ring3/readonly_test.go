@@ -86,6 +86,7 @@ const everything = `
 `
 
 func TestCheckIsReadOnly(t *testing.T) {
+	t.Parallel()
 	m := bare(t)
 	m.resources(everything)
 	trees := []string{"/etc", "/usr", "/var", "/root", "/home", "/tmp", "/srv", "/opt"}
@@ -141,6 +142,7 @@ func TestCheckIsReadOnly(t *testing.T) {
 }
 
 func TestCheckWithoutRootSaysWhatItCannotSee(t *testing.T) {
+	t.Parallel()
 	m := bare(t)
 	m.resources(`
 		- {type: file, path: /etc/hostname, content: "open to all\n"}
@@ -181,6 +183,7 @@ func TestCheckWithoutRootSaysWhatItCannotSee(t *testing.T) {
 }
 
 func TestCheckWithoutSystemdIsAnErrorAndNotAbsence(t *testing.T) {
+	t.Parallel()
 	m := bare(t)
 	m.resources(`
 		- {type: systemd_unit, name: dbus.service, state: stopped}

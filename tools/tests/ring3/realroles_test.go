@@ -16,6 +16,7 @@ import (
 
 // TestFilesOfRealRoles has what widely used roles do with files beyond writing them whole.
 func TestFilesOfRealRoles(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell(`mkdir -p /srv/conf.d /srv/old/deep; echo stale >/srv/conf.d/stale.conf; echo x >/srv/old/deep/file
 	echo secret >/srv/shadow; chgrp shadow /srv/shadow; chmod 644 /srv/shadow; echo theirs >/srv/once; echo dns >/srv/resolv.conf
@@ -66,6 +67,7 @@ kept`) {
 
 // TestARepositoryAndItsPackageInOneApply declares a repository with two keys, and a package that no list has yet.
 func TestARepositoryAndItsPackageInOneApply(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Repository("/srv/signed", realhost.Deb{Name: "only-there", Version: "1.0"})
 	text := func(key string) string {
@@ -115,6 +117,7 @@ func TestARepositoryAndItsPackageInOneApply(t *testing.T) {
 
 // TestSourcesOfOneRepositoryChangeTogether: no file has yet what the plan brings, so they must not block each other.
 func TestSourcesOfOneRepositoryChangeTogether(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Repository("/srv/signed", realhost.Deb{Name: "only-there", Version: "1.0"})
 	source := func(name, component string) string {
@@ -159,6 +162,7 @@ func (m *managed) sign(dir, index string) (key string) {
 }
 
 func TestLoginsOfRealRoles(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJfkNV4OS33ImTXvorZr72q4v5XhVEQKfvqsxOEJ/XaR"
 	m.Shell("useradd -m old; groupadd docker; groupadd Debian-exim; install -d -m 700 /etc/gyrum/secrets; umask 077; echo '$6$salt$hash' >/etc/gyrum/secrets/ann")
@@ -202,6 +206,7 @@ ann.smith Debian-exim
 // TestWhatADirectoryKeeps has things in folders that gyrum cleans. No resource manages them, but a rule of the catalog names them, or a
 // command makes them.
 func TestWhatADirectoryKeeps(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell(`mkdir -p /srv/web/team /srv/old /srv/mine; cd /srv; touch web/team.conf web/team/a old/team mine/stale; ln -s team.conf web/link; mkfifo mine/fifo`)
 	m.put("catalog.yaml", `ignore: [{resource: "file:/srv/web/**", reason: r, until: "2999-01-01"}, {resource: "file:/srv/old/team", reason: r, until: "2999-01-01"}]`)
@@ -225,6 +230,8 @@ func TestWhatADirectoryKeeps(t *testing.T) {
 
 // TestDownloads fetches a file and an archive from a web server. A check needs no server.
 func TestDownloads(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	dir := t.TempDir()
 	archive := func(version string) (digest string) {

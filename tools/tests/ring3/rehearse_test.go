@@ -38,6 +38,7 @@ func statuses(r *report) []string {
 }
 
 func TestARehearsalShowsWhatAnApplyWillDo(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("web.service", "[Unit]\nWants=network-online.target\nAfter=network-online.target\n[Service]\nExecStart=/bin/sh -c 'grep -q good /etc/web.conf || { echo web.conf:1: bad >&2; exit 1; }; exec sleep infinity'\n")
 	m.unit("backup.service", "[Service]\nType=oneshot\nExecStart=/bin/touch /var/lib/backup-ran\n")

@@ -25,6 +25,7 @@ const rereader = `
 // TestReload checks that a unit reads changed configuration again and keeps its process, also if the apply before had no time to
 // reload it.
 func TestReload(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources(rereader)
 	m.converge()

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // statuses returns the results of an apply's items, as "id status".
@@ -38,6 +40,8 @@ func (m *managed) roles(roles ...[3]string) {
 // TestAFailureHoldsBackWhatBuildsOnIt checks that a failure of a command or a package skips the rest of its role and the
 // roles that require it, and nothing else. A check must already report items that are blocked.
 func TestAFailureHoldsBackWhatBuildsOnIt(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	const rest = `
 		- {type: file, path: /etc/%[1]s, content: x}
@@ -86,6 +90,8 @@ func TestAFailureHoldsBackWhatBuildsOnIt(t *testing.T) {
 // TestWhatTheDiskRefuses checks applies on full and read-only disks. gyrum must not act without a record, must not
 // leave half-written files, and must not report a failed action as applied.
 func TestWhatTheDiskRefuses(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	verify := func(t *testing.T) {
 		t.Helper()
@@ -173,6 +179,8 @@ func TestWhatTheDiskRefuses(t *testing.T) {
 
 // TestWhatTakesTooLongIsEnded checks that every kind of action has a time limit and then counts as failed.
 func TestWhatTakesTooLongIsEnded(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.unit("slow.service", "[Service]\nType=notify\nTimeoutStartSec=2\nExecStart=/bin/sleep infinity\n")
 	m.unit("stubborn.service", "[Service]\nTimeoutStopSec=2\nExecStart=/bin/sh -c \"trap '' TERM; while :; do sleep 1; done\"\n")
@@ -202,6 +210,8 @@ func TestWhatTakesTooLongIsEnded(t *testing.T) {
 
 // TestASecondSignalCorruptsNothing checks that the running action ends normally, even after several signals.
 func TestASecondSignalCorruptsNothing(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.resources(`
 		- {type: command, id: "command:slow", run: "touch /run/begun; sleep 2; touch /var/slow", creates: /var/slow}
@@ -226,6 +236,7 @@ func TestASecondSignalCorruptsNothing(t *testing.T) {
 // TestWhatCannotConvergeIsForetold checks that gyrum reports resources that undo each other, before the apply and
 // after it.
 func TestWhatCannotConvergeIsForetold(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("door.socket", "[Socket]\nListenStream=/run/door\n")
 	m.unit("door.service", "[Service]\nExecStart=/bin/sleep infinity\n")

@@ -30,6 +30,7 @@ func services(replace ...string) string {
 // TestATypoStopsNoService has the mistakes of which administrators are afraid. Nothing on the host changes, the service runs on, and the
 // error names the file and the line.
 func TestATypoStopsNoService(t *testing.T) {
+	t.Parallel()
 	recipe := realhost.Base()
 	recipe.Archive = []string{"nginx", "openssh-server", "sudo"}
 	if _, err := recipe.Build(t.Context()); err != nil && !realhost.Required() {
@@ -40,7 +41,7 @@ func TestATypoStopsNoService(t *testing.T) {
 	m.put("hosts/t.yaml", "name: t\nroles: [t]\n")
 	m.resources(services())
 	m.Host = realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
-		{Outside: m.catalog, Inside: "/c"}, {Outside: program, Inside: "/opt/gyrum"},
+		{Outside: m.catalog, Inside: "/c"}, {Outside: program, Inside: "/opt/gyrum"}, {Outside: compiled, Inside: "/var/cache/gyrum", Writable: true},
 	}})
 	m.converge()
 	for name, tt := range map[string]struct{ right, typo, file, line, runs string }{

@@ -17,6 +17,7 @@ func (m *managed) undo(flags ...string) outcome {
 }
 
 func TestAnUndoBringsBackWhatWasThere(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("web.service", "[Service]\nExecStart=/bin/sh -c 'cp /etc/web.conf /run/web; exec sleep infinity'\n[Install]\nWantedBy=multi-user.target\n")
 	m.Write("/etc/web.conf", "old\n")
@@ -78,6 +79,8 @@ func withoutTimes(s realhost.Snapshot) realhost.Snapshot {
 }
 
 func TestAnApplyThatNobodyConfirmsIsUndone(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := boot(t)
 	m.Write("/etc/a", "old\n")
 	m.resources(`- {type: file, path: /etc/a, content: "new\n"}`)
@@ -152,6 +155,7 @@ func (m *managed) awaitOutput(shell, want string) {
 
 // TestAnUndoBringsBackWhoCanLogIn checks what could lock people out: keys, memberships, accounts and masked services.
 func TestAnUndoBringsBackWhoCanLogIn(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFfakekeyfakekeyfakekeyfakekeyfakekey00000000"
 	m.Write("/usr/lib/systemd/system/sshd2.service", sleeper) // systemd masks no unit of /etc
@@ -210,6 +214,7 @@ func TestAnUndoBringsBackWhoCanLogIn(t *testing.T) {
 
 // TestAnUndoTellsWhatStays checks what an undo says about things that cannot come back, or that have changed since.
 func TestAnUndoTellsWhatStays(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell(`groupadd -g 4242 crew; useradd -m -G crew ann; usermod -p '$6$salt$hash' ann; useradd gone; useradd odd; echo '~x:x:4747:odd' >>/etc/group; umask 077; mkdir -p /etc/gyrum/secrets /srv/tree/a
 		echo '$6$salt$other' >/etc/gyrum/secrets/ann; apt-get -qq install with-conf=1.0 plain; echo a=mine >/etc/with-conf.conf; echo file >/etc/link; mkdir /srv/closed /srv/clean; head -c 2000000 /dev/zero >/srv/clean/large; ln -s target /srv/closed/link

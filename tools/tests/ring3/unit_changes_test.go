@@ -7,6 +7,7 @@ import (
 
 // TestChangedUnits changes what units are made of, and checks what happens to the units.
 func TestChangedUnits(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 
 	t.Run("a socket whose service runs", func(t *testing.T) {

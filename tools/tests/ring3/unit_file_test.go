@@ -4,6 +4,7 @@ import "testing"
 
 // TestUnitFilePresentSaysWhetherTheFileIsThere also covers units whose manifest does not name the file.
 func TestUnitFilePresentSaysWhetherTheFileIsThere(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	for _, c := range []struct {
 		name, prepare, declared string

@@ -11,6 +11,7 @@ const sleeper = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=m
 
 // TestEnableWordsOfSystemd sets up one unit for each answer of systemctl is-enabled and declares each of them.
 func TestEnableWordsOfSystemd(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Shell(`cd /etc/systemd/system
 		mkdir -p /srv/units /run/systemd/system
@@ -76,6 +77,7 @@ func TestEnableWordsOfSystemd(t *testing.T) {
 }
 
 func TestUnitWhoseFileIsGoneStillRuns(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("vanish.service", sleeper)
 	m.Shell("systemctl start vanish; rm /etc/systemd/system/vanish.service; systemctl daemon-reload")
@@ -90,6 +92,7 @@ func TestUnitWhoseFileIsGoneStillRuns(t *testing.T) {
 }
 
 func TestCrashLoop(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("loop.service", "[Service]\nExecStart=/bin/sh -c 'exit 3'\nRestart=always\nRestartSec=30\n")
 	m.Shell("systemctl start loop || true; sleep 0.2")
@@ -133,6 +136,7 @@ func TestCrashLoop(t *testing.T) {
 // TestUnitThatIsNotMeantToStayUp covers a job that ends by itself and a unit whose condition is false. systemd does
 // not keep either of them running, so no report may say that they are started.
 func TestUnitThatIsNotMeantToStayUp(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("once.service", "[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo ran >>/var/once'\n")
 	m.unit("unmet.service", "[Unit]\nConditionPathExists=/nowhere\n[Service]\nExecStart=/bin/sleep infinity\n")
@@ -159,6 +163,7 @@ func TestUnitThatIsNotMeantToStayUp(t *testing.T) {
 }
 
 func TestInstancesAndOddNames(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("t@.service", "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n")
 	m.unit(`a\x2db.service`, sleeper)
@@ -195,6 +200,7 @@ func TestInstancesAndOddNames(t *testing.T) {
 }
 
 func TestStoppedServiceThatItsSocketRevives(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.unit("s.socket", "[Socket]\nListenStream=/run/s.sock\n")
 	m.unit("s.service", "[Service]\nExecStart=/bin/sleep infinity\n")
@@ -220,6 +226,7 @@ func TestStoppedServiceThatItsSocketRevives(t *testing.T) {
 }
 
 func TestMissingUnitDeclaredStoppedIsInSync(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources("- {type: systemd_unit, name: ghost.service, state: stopped, enabled: false}")
 	for range 2 {
@@ -235,6 +242,7 @@ func TestMissingUnitDeclaredStoppedIsInSync(t *testing.T) {
 
 // TestPackageThatStartsItsServiceOnInstall checks that one confirmed plan installs the package and stops its service.
 func TestPackageThatStartsItsServiceOnInstall(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources(`
 		- {type: package, name: eager-daemon}

@@ -6,6 +6,7 @@ import (
 
 // TestUntidyHosts checks hosts on which something is missing or strange that has nothing to do with the declared resources.
 func TestUntidyHosts(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 
 	t.Run("a container without systemd", func(t *testing.T) {

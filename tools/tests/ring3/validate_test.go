@@ -17,6 +17,7 @@ done
 `
 
 func TestABadFileDoesNotTakeItsPlace(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.Write("/usr/local/bin/webd-test", webd)
 	m.unit("webd.service", "[Service]\nExecStart=/bin/sleep infinity\n")
@@ -64,6 +65,7 @@ func TestABadFileDoesNotTakeItsPlace(t *testing.T) {
 }
 
 func TestAFileValidatesItself(t *testing.T) {
+	t.Parallel()
 	m := boot(t)
 	m.resources(`- {type: file, path: /etc/number, content: "x\n", validate: ["grep", "-q", "^[0-9]*$", "/etc/number"]}`)
 	if o := m.apply(); o.code != 1 || m.Run("test", "-e", "/etc/number").Code == 0 || m.Shell("ls -A /etc | grep gyrum- || true") != "" {

@@ -3,6 +3,8 @@ package ring3
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // fourItems are the items of the worked example on a bare host, in the order of execution.
@@ -13,6 +15,8 @@ var probed = []string{"/etc", "/usr", "/opt", "/srv", "/root", "/var/lib/dpkg", 
 
 // TestRoundTripOfTheWorkedExample takes a bare host to the declared state, changes it by hand, and takes it back.
 func TestRoundTripOfTheWorkedExample(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
 	m := bare(t)
 	m.prober()
 
