@@ -10,10 +10,12 @@ import (
 	"fmt"
 	"gyrum.ai/engine/internal/lazy"
 	"io"
+	"strconv"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 )
 
@@ -168,16 +170,22 @@ func readLines(r io.Reader, sealed bool) (*Tape, error) {
 func (t *Tape) readHeader(line []byte) error {
 	var format struct {
 		Format string `json:"format"`
+		Host   any    `json:"host"`
 	}
-	if err := json.Unmarshal(line, &format); err != nil || format.Format == "" {
+	if err := json.Unmarshal(line, &format); err != nil || format.Format == "" && format.Host == nil {
 		return errors.New("it is no tape: its first line is no header")
 	}
-	if format.Format != Format {
+	version, _ := strconv.Atoi(strings.TrimPrefix(format.Format, "gyrum-tape/"))
+	if err := drift.CheckVersion(version, 1); err != nil {
+		return fmt.Errorf("its format is %.40q: %w", format.Format, err)
+	}
+	if format.Format != "" && format.Format != Format {
 		return fmt.Errorf("its format is %.40q; this program reads %q", format.Format, Format)
 	}
 	if err := strict(line, &t.Header); err != nil {
 		return fmt.Errorf("line 1: %w", err)
 	}
+	t.Header.Format = Format // a header without a format has the first one
 	return nil
 }
 

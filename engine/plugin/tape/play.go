@@ -29,6 +29,8 @@ func Unknown(it drift.Item) bool {
 // type. For all other questions it returns an error reply with the code NotOnTape.
 type Player struct {
 	records records
+	// changes are those that the recorder of the tape did not know.
+	changes []change
 
 	mu sync.Mutex
 	// replies holds the replies by question. Each reply is also stored under the same question without a type.
@@ -42,7 +44,7 @@ type question struct{ typ, capability, request, about string }
 
 // Player returns a Player that answers the questions of a check of the resources rs.
 func (t *Tape) Player(rs []drift.Resource) *Player {
-	p := &Player{records: recordsOf(rs), replies: map[question][]json.RawMessage{}, others: map[question]bool{}}
+	p := &Player{records: recordsOf(rs), changes: t.changesSince(), replies: map[question][]json.RawMessage{}, others: map[question]bool{}}
 	for _, e := range t.Exchanges {
 		q := question{e.Type, e.Capability, string(e.Request), e.About}
 		p.replies[q] = append(p.replies[q], e.Reply)
@@ -72,6 +74,9 @@ func (p *Player) reply(q question) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if reply := p.find(q); reply != nil {
+		return reply
+	}
+	if reply := p.findEarlier(q); reply != nil {
 		return reply
 	}
 	p.missed++

@@ -87,5 +87,5 @@ func (r *Recorder) Tape(h Header) *Tape {
 	h.Format = Format
 	// Types ask concurrently. Sort by type, so that the order does not depend on which type asked first.
 	byType := func(a, b Exchange) int { return cmp.Compare(a.Type, b.Type) }
-	return &Tape{Header: h, Exchanges: slices.SortedStableFunc(slices.Values(r.exchanges), byType)}
+	return &Tape{Header: h, Exchanges: append(slices.SortedStableFunc(slices.Values(r.exchanges), byType), currentRevision())}
 }

@@ -14,6 +14,7 @@ package tape
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"gyrum.ai/engine/drift"
@@ -87,8 +88,8 @@ func recordsOf(rs []drift.Resource) records {
 }
 
 // about returns a digest of the declared fields that a reply depends on besides the request. It returns an empty string
-// if there are none.
-func (r records) about(capability string, request []byte) string {
+// if there are none. It leaves out the fields in without.
+func (r records) about(capability string, request []byte, without ...string) string {
 	fields := host.Find(capability).DependsOn
 	if len(fields) == 0 {
 		return ""
@@ -102,7 +103,7 @@ func (r records) about(capability string, request []byte) string {
 	}
 	part := map[string]json.RawMessage{}
 	for _, name := range fields {
-		if raw, ok := declared[name]; ok {
+		if raw, ok := declared[name]; ok && !slices.Contains(without, name) {
 			part[name] = raw
 		}
 	}

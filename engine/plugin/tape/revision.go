@@ -1,0 +1,82 @@
+package tape
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"gyrum.ai/engine/drift/canonical"
+)
+
+// change is one way in which the questions about an unchanged manifest differ from those of earlier versions of gyrum.
+type change struct {
+	capability string
+	// fields were added to the capability's DependsOn.
+	fields []string
+	// members were added to its request.
+	members []string
+	// reply is set if plugins began to ask the question. It is the reply with which they decide as they did without asking.
+	reply string
+}
+
+// changes lists all changes, oldest first. Only append to it: the revision of a tape is the number of changes that its recorder knew,
+// and a Player makes up for the later ones.
+var changes = []change{
+	{capability: "line_state", fields: []string{"key"}},
+}
+
+// revising is the name of the exchange that holds the revision. It is not in the header, where released versions of gyrum refuse
+// unknown fields.
+const revising = "revision"
+
+func currentRevision() Exchange {
+	return Exchange{Capability: revising, Request: []byte(`{}`), Reply: fmt.Appendf(nil, `{"revision":%d}`, len(changes))}
+}
+
+// changesSince returns the changes that were made after the tape was recorded.
+func (t *Tape) changesSince() []change {
+	var reply struct {
+		Revision uint `json:"revision"`
+	}
+	if i := slices.IndexFunc(t.Exchanges, func(e Exchange) bool { return e.Capability == revising }); i >= 0 {
+		if json.Unmarshal(t.Exchanges[i].Reply, &reply) != nil {
+			return nil // without a valid revision, only recorded replies count
+		}
+	}
+	return changes[min(reply.Revision, uint(len(changes))):]
+}
+
+// findEarlier undoes the changes to a question, newest first, until the tape has a reply. It returns nil if there is none.
+func (p *Player) findEarlier(q question) json.RawMessage {
+	var without []string
+	for _, c := range slices.Backward(p.changes) {
+		if c.capability != q.capability {
+			continue
+		}
+		if c.reply != "" {
+			return json.RawMessage(c.reply)
+		}
+		without = append(without, c.fields...)
+		q.request = withoutMembers(q.request, c.members)
+		q.about = p.records.about(q.capability, []byte(q.request), without...)
+		if reply := p.find(q); reply != nil {
+			return reply
+		}
+	}
+	return nil
+}
+
+func withoutMembers(request string, names []string) string {
+	var members map[string]json.RawMessage
+	if json.Unmarshal([]byte(request), &members) != nil {
+		return request
+	}
+	for _, name := range names {
+		delete(members, name)
+	}
+	raw, err := canonical.Marshal(members)
+	if err != nil {
+		return request
+	}
+	return string(raw)
+}
