@@ -18,6 +18,8 @@ type Catalog struct {
 	*catalog.Catalog
 	types *owntype.Catalog
 	store *plugin.Store
+	// restrictions limit the built-in types that are newer than gyrum.lock.
+	restrictions plugin.Restrictions
 	// replayed has the reports of Replay by what they depend on.
 	replayed sync.Map
 }
@@ -48,7 +50,7 @@ func OpenCatalog(root string, store *plugin.Store) (*Catalog, error) {
 			return nil, err
 		}
 	}
-	return &Catalog{Catalog: c, types: types, store: store}, nil
+	return &Catalog{Catalog: c, types: types, store: store, restrictions: types.Restrictions(store.Types())}, nil
 }
 
 // Host returns the roles and resources that the catalog declares for one host. It returns no plan, only findings, if gyrum.lock
@@ -69,14 +71,22 @@ func (c *Catalog) pluginProblems(used []string) []catalog.Finding {
 	if c.types.LockError != nil {
 		return c.types.LockFinding()
 	}
+	return append(c.types.CheckPlugins(c.plugins(used)), c.types.Changed(used)...)
+}
+
+// plugins returns the plugins of these types.
+func (c *Catalog) plugins(used []string) []plugin.Info {
 	var plugins []plugin.Info
 	for _, info := range c.store.Types() {
 		if slices.Contains(used, info.Type) {
 			plugins = append(plugins, info)
 		}
 	}
-	return append(c.types.CheckPlugins(plugins), c.types.Changed(used)...)
+	return plugins
 }
+
+// UpgradeNotes returns a warning if built-in types that the catalog uses run in place of the versions in gyrum.lock.
+func (c *Catalog) UpgradeNotes() []catalog.Finding { return c.types.UpgradeNotes(c.plugins(c.Types())) }
 
 // PluginFindings returns the mistakes in gyrum.lock and in the catalog's own types, and a finding for each plugin that
 // gyrum.lock does not accept. It covers all plugins, also those that no host uses.

@@ -168,6 +168,7 @@ func open(c Config, prepare func(*Engine) error) (*Engine, error) {
 		e.Close()
 		return nil, &CatalogError{c.Catalog, c.Host, findings}
 	}
+	findings = append(findings, e.catalog.types.UpgradeNotes(e.catalog.plugins(typesOf(p.Resources)))...)
 	e.target, e.warnings, e.declared = targetOf(p, commit), findings, p
 	return e, nil
 }

@@ -130,6 +130,7 @@ func (e *Engine) observer(ctx context.Context, options ...plugin.Option) *plugin
 	if e.asker == host.Querier(e.reader) { // otherwise there is a tape
 		options = append(options, plugin.Parallel())
 	}
+	options = append(options, plugin.Restricted(e.catalog.restrictions))
 	return e.store.Reading(ctx, countingAsker{Querier: e.asker, usage: &e.usage}, options...)
 }
 
@@ -159,7 +160,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		StateFS: writing.FS, Locker: e.config.Locker,
 		NewExecutor: func(ctx context.Context, on host.EffectFunc) (apply.Executor, error) {
 			w := host.NewWriter(e.reader, writing, on)
-			return executor{w, e.store}, nil
+			return executor{w, e.store.RestrictedRequest(e.catalog.restrictions)}, nil
 		},
 		Settings: o.Settings,
 	})
@@ -230,12 +231,12 @@ func (e *Engine) checked(selection plan.Selection) (checked []drift.Resource, wh
 // executor changes the host. The apply modules choose the calls, and the writer carries them out.
 type executor struct {
 	*host.Writer
-	store *plugin.Store
+	request host.Request
 }
 
 // Apply implements apply.Executor.
 func (e executor) Apply(ctx context.Context, actions []drift.ApplyInput) []drift.ApplyOutput {
-	return e.Together(ctx, actions, e.store.Request)
+	return e.Together(ctx, actions, e.request)
 }
 
 // Finish implements apply.Executor.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,8 +18,14 @@ import (
 	"gyrum.ai/engine/plugin/lock"
 )
 
+// lockFlags are the flags of gyrum lock. exactGiven distinguishes --exact=false from no flag.
+type lockFlags struct {
+	check, add, exact, exactGiven bool
+	keys                          []string
+}
+
 func newLockCmd(p *program) *cobra.Command {
-	var check, add bool
+	var o lockFlags
 	cmd := &cobra.Command{
 		Use:   "lock",
 		Short: "Write gyrum.lock, the list of plugins that the catalog accepts",
@@ -26,6 +33,10 @@ func newLockCmd(p *program) *cobra.Command {
 each resource type, and the capabilities that each module may use. From then on, check
 and apply refuse a plugin that has another digest or needs more capabilities. Without a
 gyrum.lock, they accept only the plugins that are part of gyrum.
+
+After an upgrade of gyrum, a built-in type replaces the released version that gyrum.lock
+names, with a note. It gets only the capabilities in the lock; resources that need more
+are blocked. --exact turns this off.
 
 The catalog's own types, in plugins/x_<type>/, can be used only after they were added to
 gyrum.lock. lock refuses a type that could not be used, such as one whose module cannot be
@@ -39,15 +50,25 @@ Exit codes: 0 written or up to date, 1 --check found it out of date.`,
   gyrum lock --add          # while some hosts still run the previous version
   gyrum lock --check        # in CI`,
 		Args: noArgs,
-		RunE: func(*cobra.Command, []string) error { return p.lock(check, add) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			o.exactGiven = cmd.Flags().Changed("exact")
+			return p.lock(o)
+		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&check, "check", false, "write nothing, and fail if gyrum.lock is out of date")
-	f.BoolVar(&add, "add", false, "keep the plugins that gyrum.lock accepts now")
+	f.BoolVar(&o.check, "check", false, "write nothing, and fail if gyrum.lock is out of date")
+	f.BoolVar(&o.add, "add", false, "keep the plugins that gyrum.lock accepts now")
+	f.BoolVar(&o.exact, "exact", false, "do not let built-in types replace the locked versions; stays until --exact=false")
+	f.StringArrayVar(&o.keys, "key", nil, "require that this minisign public `KEY` has signed the catalog's own modules (can be repeated)")
 	return cmd
 }
 
-func (p *program) lock(check, add bool) error {
+func (p *program) lock(o lockFlags) error {
+	for _, key := range o.keys {
+		if _, err := lock.ParseKey(key); err != nil {
+			return usage("--key: %w", err)
+		}
+	}
 	cat, err := catalog.Open(p.flags.catalog) // fail before anything is written if the folder is not a catalog
 	if err != nil {
 		return err
@@ -62,7 +83,7 @@ func (p *program) lock(check, add bool) error {
 		return fmt.Errorf("the catalog %s cannot be opened; name one with --catalog", p.flags.catalog)
 	}
 	defer types.Close()
-	if types.LockError != nil && (check || add) {
+	if types.LockError != nil && (o.check || o.add || errors.Is(types.LockError, drift.ErrNewer)) {
 		return fmt.Errorf("%s cannot be read: %w", lock.Name, types.LockError)
 	}
 	if len(store.Types()) == 0 {
@@ -71,16 +92,7 @@ func (p *program) lock(check, add bool) error {
 	if err := refuseWrongTypes(types); err != nil {
 		return err
 	}
-	now := lock.Make(store.Types(), types.Lock, add || check)
-	if check && types.Lock != nil {
-		// The lock may accept other plugins too. It is up to date if it accepts all current ones.
-		now = lock.Make(nil, types.Lock, true)
-		for _, info := range store.Types() {
-			if len(types.Lock.Check(info)) > 0 {
-				now = lock.Make(store.Types(), types.Lock, false)
-			}
-		}
-	}
+	now := o.next(store.Types(), types.Lock)
 	changes := lock.Changes(types.Lock, now)
 	for _, line := range changes {
 		fmt.Fprintln(p.out, line)
@@ -94,25 +106,47 @@ func (p *program) lock(check, add bool) error {
 		}
 	}
 	switch {
-	case types.Lock != nil && (bytes.Equal(have, text) || check && len(changes) == 0):
+	case types.Lock != nil && (bytes.Equal(have, text) || o.check && len(changes) == 0):
 		p.say("%s is up to date", file)
 		return nil
-	case check:
+	case o.check:
 		return &exit{drift.ExitError, fmt.Errorf("%s is out of date: run gyrum lock", file)}
 	}
 	if err := writeFile(file, text); err != nil {
 		return err
 	}
+	if types.LockError != nil {
+		p.say("the previous %s could not be read (%v); repeat --key and --exact if it had them", lock.Name, types.LockError)
+	}
 	p.say("wrote %s: %s", file, plural(len(now.Plugins), "plugin"))
 	return nil
 }
 
+// next returns the lock that the flags ask for. old is nil if the catalog has none.
+func (o lockFlags) next(plugins []plugin.Info, old *lock.Lock) *lock.Lock {
+	base := lock.Make(nil, old, true)
+	if o.exactGiven {
+		base.Exact = o.exact
+	}
+	for _, key := range o.keys {
+		if !slices.Contains(base.Keys, key) {
+			base.Keys = append(base.Keys, key)
+		}
+	}
+	outdated := func(info plugin.Info) bool { return len(base.Check(info)) > 0 && !base.Admit(info).Rebuilt }
+	if o.check && !slices.ContainsFunc(plugins, outdated) {
+		return base // it may accept other plugins too
+	}
+	return lock.Make(plugins, base, o.add && !o.check)
+}
+
 // refuseWrongTypes returns an error if one of the catalog's own types cannot be used for another reason than the lock itself.
+// Signatures do not count, because the new lock may have the key that they need.
 func refuseWrongTypes(types *owntype.Catalog) error {
 	var wrong []string
 	for _, t := range types.Types {
 		for _, p := range t.Verify() {
-			if p.File != lock.Name {
+			if p.File != lock.Name && !strings.HasSuffix(p.File, ".minisig") {
 				wrong = append(wrong, p.File+": "+p.Text)
 			}
 		}

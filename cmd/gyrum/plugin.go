@@ -84,6 +84,10 @@ type inspection struct {
 	Lock string `json:"lock"`
 	// Violations are imports that the manifest does not grant, and other reasons why the type cannot be used.
 	Violations []string `json:"violations"`
+	// Note says that the type runs in place of the version in gyrum.lock.
+	Note string `json:"note,omitempty"`
+	// Signed names the signer of each module of a catalog's own type.
+	Signed map[string]string `json:"signed,omitempty"`
 }
 
 func newPluginInspectCmd(p *program) *cobra.Command {
@@ -135,9 +139,10 @@ func inspect(store *plugin.Store, catalog *owntype.Catalog, typ string) (*inspec
 	in.ReadOnly = observe.Refusal == "" && !slices.ContainsFunc(observe.Imports, func(i plugin.Import) bool { return i.Module == "gyrum:write" })
 	v := verifyType(store, catalog, typ)
 	in.Origin, in.Violations, in.Lock = v.Origin, v.Problems, "none"
+	in.Note, in.Signed = v.Note, v.Signed
 	switch {
 	case catalog == nil:
-	case catalog.LockError != nil || catalog.Lock != nil && len(catalog.Lock.Check(info)) > 0:
+	case catalog.LockError != nil || catalog.Lock != nil && len(catalog.Lock.Admit(info).Problems) > 0:
 		in.Lock = "refused"
 	case catalog.Lock != nil:
 		in.Lock = "accepted"
@@ -162,6 +167,12 @@ func (in *inspection) print(p *program) {
 		{"from", in.Origin}, {"lock", in.Lock},
 	} {
 		fmt.Fprintf(p.out, "  %-9s %s\n", row[0], row[1])
+	}
+	if in.Note != "" {
+		fmt.Fprintf(p.out, "  %-9s %s\n", "note", in.Note)
+	}
+	for _, file := range slices.Sorted(maps.Keys(in.Signed)) {
+		fmt.Fprintf(p.out, "  %-9s %s by %s\n", "signed", file, in.Signed[file])
 	}
 	for _, m := range in.Modules {
 		fmt.Fprintf(p.out, "\n%s  %s  %d bytes\n", st.Bold(string(m.Phase)), m.Digest, m.Size)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -28,7 +29,7 @@ Exit codes: 0 valid, 1 mistakes found.`,
 				return err
 			}
 			defer c.Close()
-			found := append(c.Validate(), c.PluginFindings()...)
+			found := slices.Concat(c.Validate(), c.PluginFindings(), c.UpgradeNotes())
 			if err := findings.Write(p.out, format.value, p.flags.catalog, found); err != nil {
 				return err
 			}

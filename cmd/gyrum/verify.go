@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"gyrum.ai/engine/catalog/owntype"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/engine/plugin/lock"
 )
 
 // verdict is the result of plugin verify for one type.
@@ -19,6 +21,10 @@ type verdict struct {
 	Observe  string   `json:"observe"`
 	Apply    string   `json:"apply"`
 	Problems []string `json:"problems"`
+	// Note says that the type runs in place of the version in gyrum.lock.
+	Note string `json:"note,omitempty"`
+	// Signed names the signer of each module of a catalog's own type.
+	Signed map[string]string `json:"signed,omitempty"`
 }
 
 func newPluginVerifyCmd(p *program) *cobra.Command {
@@ -27,8 +33,8 @@ func newPluginVerifyCmd(p *program) *cobra.Command {
 		Short: "Check the digests of plugins against gyrum.lock",
 		Long: `verify computes the digests of both modules of each type, and compares them with the
 type's manifest and with the catalog's gyrum.lock. For the catalog's own types it also
-checks that the exported files match their sources, and that there is an accepted
-decision record.
+checks that the exported files match their sources, that there is an accepted decision
+record, and that the modules are signed if gyrum.lock has keys.
 
 Exit codes: 0 all types can be used, 1 a type cannot be used.`,
 		Example:           "  gyrum plugin verify\n  gyrum plugin verify x_note -o json",
@@ -96,12 +102,17 @@ func verifyType(store *plugin.Store, catalog *owntype.Catalog, name string) verd
 		v.Observe, v.Apply = info.Observe, info.Apply
 	}
 	if t := catalog.Type(name); t != nil {
-		v.Origin = owntype.Folder + "/" + name
+		v.Origin, v.Signed = owntype.Folder+"/"+name, t.Signed
 		for _, p := range t.Verify() {
 			v.Problems = append(v.Problems, p.File+": "+p.Text)
 		}
 	} else if catalog != nil && catalog.Lock != nil {
-		v.Problems = append(v.Problems, catalog.Lock.Check(info)...)
+		v.Problems = append(v.Problems, catalog.Lock.Admit(info).Problems...)
+		for _, f := range catalog.UpgradeNotes([]plugin.Info{info}) {
+			v.Note = lock.Name + " was " + f.Message
+		}
+	} else if catalog != nil && catalog.LockError != nil {
+		v.Problems = append(v.Problems, lock.Name+": "+catalog.LockError.Error())
 	}
 	if len(v.Problems) > 0 {
 		return v
@@ -124,6 +135,12 @@ func (p *program) printVerdict(v verdict) {
 		word = "refused"
 	}
 	fmt.Fprintf(p.out, "%-14s %-8s %s  observe %s  apply %s\n", v.Type, word, v.Origin, shortDigest(v.Observe), shortDigest(v.Apply))
+	for _, file := range slices.Sorted(maps.Keys(v.Signed)) {
+		fmt.Fprintf(p.out, "  %s: signed by %s\n", file, v.Signed[file])
+	}
+	if v.Note != "" {
+		fmt.Fprintf(p.out, "  %s\n", v.Note)
+	}
 	for _, why := range v.Problems {
 		fmt.Fprintf(p.out, "  %s\n", why)
 	}

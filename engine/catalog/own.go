@@ -31,6 +31,9 @@ var ownName = lazy.Regexp(`^x_[a-z0-9_]{1,61}$`)
 // ParseOwnType reads a type.json file, which is the exported form of a type.cue.
 func ParseOwnType(raw []byte) (t OwnType, err error) {
 	strict, err := canonical.Transform(raw)
+	if err == nil {
+		strict, err = currentOwnType(strict)
+	}
 	if err != nil {
 		return t, err
 	}

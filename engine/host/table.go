@@ -29,6 +29,9 @@ type Capability struct {
 	// Requires is what a resource must declare before its plugin can use the capability. Every effect needs a
 	// requirement, unless it can only do what the resource itself declares.
 	Requires Requirement
+	// Param is the parameter that an action has if it uses the effect. If gyrum.lock does not grant the effect, only these actions
+	// are blocked. Without Param, all actions on resources that meet Requires are.
+	Param string
 	// DependsOn names the declared fields that the reply depends on. It is needed for a question with an id in its
 	// request. A recorded reply is reused only if these fields have the same values.
 	DependsOn []string

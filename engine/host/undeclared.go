@@ -19,7 +19,7 @@ var undeclaredCapabilities = []Capability{
 		Doc: "lists what is in a directory although no resource of the host declares it",
 	},
 	{
-		Name: "directory_clean", Side: Write, Keys: []string{"path"}, Handler: joint((*Writer).directoryClean),
+		Name: "directory_clean", Side: Write, Param: "remove", Keys: []string{"path"}, Handler: joint((*Writer).directoryClean),
 		Requires: Requirement{Field: "only_declared", Value: "true", Explicit: true},
 		Doc: "removes what undeclared_entries lists: files and links, and folders only if the resource declares force. " +
 			"It removes nothing if the list is not the one that was seen",

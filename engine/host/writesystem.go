@@ -37,12 +37,12 @@ var systemEffects = []Capability{
 		Doc: "makes systemd start a unit at boot",
 	},
 	{
-		Name: "unit_mask", Side: Write, Keys: []string{"name"},
+		Name: "unit_mask", Side: Write, Param: "mask", Keys: []string{"name"},
 		Requires: Requirement{Field: "masked", Value: "true", Explicit: true}, Handler: joint(unitEffect("unit_mask")),
 		Doc: "makes it impossible to start a unit",
 	},
 	{
-		Name: "unit_refresh", Side: Write, Keys: []string{"name"},
+		Name: "unit_refresh", Side: Write, Param: "reload", Keys: []string{"name"},
 		Requires: Requirement{Field: "state", Value: `"started"`, Explicit: true, Or: "reload_on"},
 		Handler:  joint(unitEffect("unit_refresh")),
 		Doc:      "makes a running unit read its configuration again, as systemctl reload does, and checks that it keeps running",
@@ -68,7 +68,7 @@ var systemEffects = []Capability{
 		Doc: "stops a unit",
 	},
 	{
-		Name: "unit_unmask", Side: Write, Keys: []string{"name"},
+		Name: "unit_unmask", Side: Write, Param: "mask", Keys: []string{"name"},
 		Requires: Requirement{Field: "masked", Value: "false", Explicit: true}, Handler: joint(unitEffect("unit_unmask")),
 		Doc: "makes it possible again to start a unit",
 	},

@@ -20,6 +20,8 @@ type dialogue struct {
 	// doer is nil if the guest may not write.
 	doer  host.Mutator
 	scope *scope
+	// refusal returns the reply to a call that must not reach the host, and nil for other calls. It is nil without Restrictions.
+	refusal func(capability string, request []byte) []byte
 	// heard records the capability calls and their replies. It is nil if nothing is recorded.
 	heard *trace
 	// ahead holds capability calls that the engine has just made for this batch, in the order in which the guest will
@@ -61,6 +63,11 @@ func (d *dialogue) reply(ctx context.Context, capability string, request []byte)
 
 // put sends one capability call to the host.
 func (d *dialogue) put(ctx context.Context, capability string, request []byte) ([]byte, error) {
+	if d.refusal != nil {
+		if reply := d.refusal(capability, request); reply != nil {
+			return reply, nil
+		}
+	}
 	var reply []byte
 	var err error
 	switch c := host.Find(capability); {

@@ -103,7 +103,11 @@ var (
 // ParseManifest reads a manifest in its exported form, {"plugin": {...}}. It returns an error if the manifest is
 // invalid, for example if it grants an unknown capability.
 func ParseManifest(raw []byte) (*Manifest, error) {
+	if err := checkManifestFormat(raw); err != nil {
+		return nil, fmt.Errorf("plugin manifest: %w", err)
+	}
 	var file struct {
+		Format int       `json:"format"`
 		Plugin *Manifest `json:"plugin"`
 	}
 	dec := json.NewDecoder(bytes.NewReader(raw))
@@ -118,6 +122,15 @@ func ParseManifest(raw []byte) (*Manifest, error) {
 		return nil, fmt.Errorf("plugin manifest: something follows the record")
 	}
 	return file.Plugin, file.Plugin.check()
+}
+
+// checkManifestFormat returns an error if the file's format or the plugin's ABI is newer than this program.
+func checkManifestFormat(raw []byte) error {
+	var file struct{ Plugin struct{ ABI int } }
+	if json.Unmarshal(raw, &file) == nil && file.Plugin.ABI > ABI {
+		return fmt.Errorf("abi %d is not %d: %w", file.Plugin.ABI, ABI, drift.CheckVersion(file.Plugin.ABI, ABI))
+	}
+	return drift.CheckFormat(raw, "format", 1)
 }
 
 func (m *Manifest) check() error {

@@ -26,7 +26,8 @@ type Reading struct {
 	// untraced disables reading and writing traces.
 	untraced bool
 	// acting is set if the observations are followed by actions.
-	acting bool
+	acting       bool
+	restrictions Restrictions
 
 	mu    sync.Mutex
 	times map[string]time.Duration // the remaining time by type
@@ -131,7 +132,8 @@ func (r *Reading) Observe(ctx context.Context, typ string, rs []drift.Resource) 
 	f := &function[drift.Resource, drift.Observation]{reading: r, pair: p, export: "observe", read: readObservation,
 		resource: func(r drift.Resource) drift.Resource { return r }, size: observationSize}
 	f.request = func(batch []drift.Resource) ([]byte, *dialogue, error) {
-		return observeRequest(batch), &dialogue{asker: askerFor(r.asker, typ), scope: newScope(p.manifest.Observe, views(batch))}, nil
+		talk := &dialogue{asker: askerFor(r.asker, typ), scope: newScope(p.manifest.Observe, views(batch))}
+		return observeRequest(batch), r.restrictions.restrict(talk, typ, ObservePhase), nil
 	}
 	f.broken = func(why drift.Reason) drift.Observation { return drift.Observation{Unobservable: &why} }
 	return f.all(ctx, rs)
@@ -162,7 +164,9 @@ func (r *Reading) Diff(ctx context.Context, typ string, in []drift.DiffInput) ([
 	f.broken = func(why drift.Reason) *drift.Decision {
 		return &drift.Decision{Verb: drift.Noop, Severity: drift.SeverityError, Reason: why}
 	}
-	return f.all(ctx, in)
+	decisions, err := f.all(ctx, in)
+	r.restrictions.block(p.manifest, in, decisions)
+	return decisions, err
 }
 
 // begin sets the time of a type at the first call. The time grows with the number of batches, so that a type does not

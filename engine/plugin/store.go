@@ -33,6 +33,7 @@ type Store struct {
 type pair struct {
 	manifest       *Manifest
 	observe, apply *sandbox
+	lineage        *Lineage
 }
 
 // StoreOption configures a Store.
@@ -70,6 +71,12 @@ func NewStoreWithin(modules fs.FS, c CacheConfig, limits Limits, log func(string
 	if err != nil {
 		return nil, err
 	}
+	var lineage *Lineage
+	if s.own {
+		if lineage, err = readLineage(modules); err != nil {
+			return nil, err
+		}
+	}
 	for _, name := range names {
 		raw, err := fs.ReadFile(modules, name)
 		if err != nil {
@@ -83,6 +90,7 @@ func NewStoreWithin(modules fs.FS, c CacheConfig, limits Limits, log func(string
 			return nil, fmt.Errorf("%s: it is the manifest of the type %s and must be called %s.json", name, m.Type, m.Type)
 		}
 		s.types[m.Type] = s.plugin(m, modules, s.own)
+		s.types[m.Type].lineage = lineage
 	}
 	return s, nil
 }
@@ -130,6 +138,8 @@ type Info struct {
 	// cannot be read.
 	Observe string `json:"observe"`
 	Apply   string `json:"apply"`
+	// Lineage is nil unless the type is built into the program.
+	Lineage *Lineage `json:"-"`
 }
 
 // Types returns a description of every plugin, sorted by type. It loads no module. It reads a module file only if the
@@ -152,7 +162,7 @@ func (s *Store) Info(typ string) (Info, error) {
 	}
 	observe, err := p.observe.identity()
 	apply, applyErr := p.apply.identity()
-	return Info{Type: typ, Manifest: p.manifest, Observe: observe, Apply: apply}, errors.Join(err, applyErr)
+	return Info{Type: typ, Manifest: p.manifest, Observe: observe, Apply: apply, Lineage: p.lineage}, errors.Join(err, applyErr)
 }
 
 func (s *Store) pair(typ string) (*pair, error) {

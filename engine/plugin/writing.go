@@ -15,6 +15,8 @@ type Writing struct {
 	store *Store
 	asker host.Querier
 	doer  host.Mutator
+
+	restrictions Restrictions
 }
 
 // Writing returns a new Writing for the host behind asker and doer.
@@ -81,7 +83,7 @@ func (w *Writing) run(ctx context.Context, typ string, body []byte, views []json
 		return err
 	}
 	l := w.store.limits
-	talk := &dialogue{asker: w.asker, doer: w.doer, scope: newScope(p.manifest.Apply, views)}
+	talk := w.restrictions.restrict(&dialogue{asker: w.asker, doer: w.doer, scope: newScope(p.manifest.Apply, views)}, typ, ApplyPhase)
 	_, err = p.apply.run(ctx, request{export: "apply", body: body, talk: talk, budget: l.budget(len(views)), limit: l.Time, accept: accept})
 	return err
 }

@@ -13,6 +13,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/plugin"
 )
@@ -34,6 +35,9 @@ func Export(folder string, program *evaluate.Program, check bool) (changed []str
 	}
 	sources, digests := map[string]string{}, map[string]string{}
 	for _, dir := range found {
+		if err := refuseNewer(root, dir); err != nil {
+			return nil, err
+		}
 		for _, file := range []string{pluginCUE, typeCUE} {
 			raw, err := readIn(root, path.Join(dir, file), maxText)
 			if err != nil {
@@ -82,4 +86,17 @@ func Export(folder string, program *evaluate.Program, check bool) (changed []str
 		}
 	}
 	return changed, nil
+}
+
+// refuseNewer returns an error if a newer gyrum has exported the type in dir. Missing and damaged files may be written again.
+func refuseNewer(root *os.Root, dir string) error {
+	raw, _ := readIn(root, path.Join(dir, pluginJSON), maxText)
+	if _, err := plugin.ParseManifest(raw); errors.Is(err, drift.ErrNewer) {
+		return fmt.Errorf("%s/%s: %w", dir, pluginJSON, err)
+	}
+	raw, _ = readIn(root, path.Join(dir, typeJSON), maxText)
+	if _, err := catalog.ParseOwnType(raw); errors.Is(err, drift.ErrNewer) {
+		return fmt.Errorf("%s/%s: %w", dir, typeJSON, err)
+	}
+	return nil
 }

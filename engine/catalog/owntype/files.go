@@ -15,11 +15,15 @@ func (c *Catalog) Files(used []string) (map[string][]byte, error) {
 		if !slices.Contains(used, t.Name) || t.Manifest == nil {
 			continue
 		}
-		for name, limit := range map[string]int64{
+		limits := map[string]int64{
 			t.path(pluginCUE): maxText, t.path(typeCUE): maxText, t.path(pluginJSON): maxText, t.path(typeJSON): maxText,
 			t.path("observe.wasm"): maxModule, t.path("apply.wasm"): maxModule,
 			path.Join("docs/adr", t.Manifest.Decision+".md"): maxText, lock.Name: lock.MaxSize,
-		} {
+		}
+		for module := range t.Signed {
+			limits[t.path(module+signatureSuffix)] = maxText
+		}
+		for name, limit := range limits {
 			raw, err := c.read(name, limit)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)

@@ -1,6 +1,7 @@
 package owntype
 
 import (
+	"errors"
 	"slices"
 
 	"gyrum.ai/engine/catalog"
@@ -45,7 +46,9 @@ func (c *Catalog) LockFinding() []catalog.Finding {
 		return nil
 	}
 	f := Problem{lock.Name, c.LockError.Error()}.finding()
-	f.Hint = "run gyrum lock to write it again"
+	if !errors.Is(c.LockError, drift.ErrNewer) {
+		f.Hint = "run gyrum lock to write it again"
+	}
 	return []catalog.Finding{f}
 }
 
@@ -69,7 +72,7 @@ func (c *Catalog) CheckPlugins(plugins []plugin.Info) []catalog.Finding {
 	}
 	var out []catalog.Finding
 	for _, info := range plugins {
-		for _, why := range c.Lock.Check(info) {
+		for _, why := range c.Lock.Admit(info).Problems {
 			out = append(out, Problem{lock.Name, why}.finding())
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"syscall"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/lock"
@@ -54,7 +55,9 @@ type Type struct {
 	Definition *catalog.OwnType
 	// Problems are the reasons why the type is not used. There are none when it may be used.
 	Problems []Problem
-	catalog  *Catalog
+	// Signed names the key and the trusted comment of each signed module, by file name. It is empty if the lock has no keys.
+	Signed  map[string]string
+	catalog *Catalog
 	// verified holds the modules whose digests were checked, by file name. The engine loads these bytes, so a file
 	// that changes after the check has no effect.
 	verified map[string][]byte
@@ -214,6 +217,8 @@ func (t *Type) readManifest() {
 		err = fmt.Errorf("the key %s does not exist", bytes.TrimSuffix(key, []byte(":")))
 	}
 	switch {
+	case errors.Is(err, drift.ErrNewer):
+		t.wrong(pluginJSON, "%v", err)
 	case err != nil:
 		t.Manifest = nil
 		t.wrong(pluginJSON, "%v; it is exported from plugin.cue: %s", err, export)
@@ -233,6 +238,8 @@ func (t *Type) readDefinition(sources map[string]string) {
 		def, err = catalog.ParseOwnType(raw)
 	}
 	switch {
+	case errors.Is(err, drift.ErrNewer):
+		t.wrong(typeJSON, "%v", err)
 	case err != nil:
 		t.wrong(typeJSON, "%v; it is exported from type.cue: %s", err, export)
 	case def.Name != t.Name:
@@ -291,13 +298,16 @@ func (t *Type) checkPin() {
 	for _, why := range l.Check(t.Info()) {
 		t.Problems = append(t.Problems, Problem{lock.Name, why})
 	}
+	if len(l.Keys) > 0 {
+		t.checkSignatures(l)
+	}
 }
 
 // Verify returns all problems of a type. Unlike the field Problems, this includes modules that do not have their digest or that
 // cannot be loaded. It loads a type that has no other problem than that gyrum.lock does not pin it.
 func (t *Type) Verify() []Problem {
 	found := append(slices.Clone(t.Problems), t.Changed()...)
-	if slices.ContainsFunc(found, func(p Problem) bool { return p.File != lock.Name }) || t.Manifest == nil {
+	if slices.ContainsFunc(found, func(p Problem) bool { return p.File != lock.Name && path.Ext(p.File) != signatureSuffix }) || t.Manifest == nil {
 		return found
 	}
 	return append(found, t.load()...)

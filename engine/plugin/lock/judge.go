@@ -10,7 +10,7 @@ import (
 )
 
 // Check returns why the lock does not accept a plugin, one text for each reason. It returns nothing when the plugin
-// may be used. Every text names the type, what is not accepted, and what to do.
+// matches its pin exactly. Every text names the type, what is not accepted, and what to do.
 func (l *Lock) Check(info plugin.Info) []string {
 	pin := l.Plugins[info.Type]
 	if pin == nil {
@@ -79,6 +79,14 @@ func Changes(old, now *Lock) []string {
 	var out []string
 	if old == nil {
 		old = &Lock{}
+	}
+	if old.Exact != now.Exact {
+		out = append(out, fmt.Sprintf("exact: %t", now.Exact))
+	}
+	for _, key := range now.Keys {
+		if !slices.Contains(old.Keys, key) {
+			out = append(out, "keys: accepts "+key)
+		}
 	}
 	for _, typ := range slices.Sorted(maps.Keys(now.Plugins)) {
 		pin, before := now.Plugins[typ], old.Plugins[typ]

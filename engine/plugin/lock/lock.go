@@ -1,14 +1,16 @@
 // Package lock reads and writes gyrum.lock. The lock pins the plugins that a catalog accepts: the digests of their
-// modules and the capabilities that they may use. Check and apply refuse a plugin that differs from its pin.
+// modules and the capabilities that they may use. Check and apply refuse a plugin that differs from its pin,
+// unless it is a later version of a built-in type.
 //
 //	l, err := lock.Parse(raw)
-//	for _, problem := range l.Check(info) { ... } // nothing when the plugin may be used
+//	for _, problem := range l.Admit(info).Problems { ... } // nothing when the plugin may be used
 //
 // The package loads no module.
 package lock
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"gyrum.ai/engine/internal/lazy"
@@ -16,6 +18,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/plugin"
 )
@@ -26,13 +29,20 @@ const Name = "gyrum.lock"
 // MaxSize is the largest size of the file, in bytes.
 const MaxSize = 1 << 20
 
-// version is the version of the file format that this package reads and writes.
-const version = 1
+// The versions of the file format. Only an exact lock has the second one, so that earlier releases can read all others.
+const (
+	firstVersion = 1
+	exactVersion = 2
+)
 
 // Lock is the content of gyrum.lock.
 type Lock struct {
 	// Version is the version of the file format.
-	Version int `json:"lock"`
+	Version int `json:"lock,omitempty"`
+	// Exact keeps built-in types from replacing their predecessors; see Admit.
+	Exact bool `json:"exact,omitempty"`
+	// Keys are minisign public keys. If there are any, one of them must have signed each module of the catalog's own types.
+	Keys []string `json:"keys,omitempty"`
 	// Plugins are the pins, by resource type.
 	Plugins map[string]*Pin `json:"plugins"`
 }
@@ -68,14 +78,22 @@ func Parse(raw []byte) (*Lock, error) {
 	if err != nil {
 		return nil, fmt.Errorf("it is not valid JSON: %w", err)
 	}
+	if err := drift.CheckFormat(strict, "lock", exactVersion); err != nil {
+		return nil, err
+	}
 	l := new(Lock)
 	dec := json.NewDecoder(bytes.NewReader(strict))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(l); err != nil {
 		return nil, err
 	}
-	if l.Version != version {
-		return nil, fmt.Errorf("its format is %d; this gyrum reads %d", l.Version, version)
+	if found := cmp.Or(l.Version, firstVersion); found != l.version() {
+		return nil, fmt.Errorf("its format is %d; an exact lock has format %d, and any other has format %d", found, exactVersion, firstVersion)
+	}
+	for _, k := range l.Keys {
+		if _, err := ParseKey(k); err != nil {
+			return nil, fmt.Errorf("keys: %w", err)
+		}
 	}
 	for _, typ := range slices.Sorted(maps.Keys(l.Plugins)) {
 		if err := l.Plugins[typ].check(typ); err != nil {
@@ -86,7 +104,16 @@ func Parse(raw []byte) (*Lock, error) {
 	if again, err := canonical.Marshal(l); err != nil || !bytes.Equal(again, strict) {
 		return nil, fmt.Errorf("it differs from what gyrum lock writes: a field is missing, misspelt, or a list is not sorted")
 	}
+	l.Version = l.version()
 	return l, nil
+}
+
+// version returns the lowest version of the format that can express the lock.
+func (l *Lock) version() int {
+	if l.Exact {
+		return exactVersion
+	}
+	return firstVersion
 }
 
 func (p *Pin) check(typ string) error {
@@ -124,13 +151,23 @@ func (l *Lock) Format() []byte {
 }
 
 // Make returns a lock that accepts these plugins. With add, it also accepts everything that the old lock accepted.
-// That is needed while hosts run different versions of gyrum.
+// That is needed while hosts run different versions of gyrum. Keys and Exact are always those of the old lock.
 func Make(plugins []plugin.Info, old *Lock, add bool) *Lock {
-	l := &Lock{Version: version, Plugins: map[string]*Pin{}}
+	l := &Lock{Plugins: map[string]*Pin{}}
+	if old != nil {
+		l.Keys, l.Exact = slices.Clone(old.Keys), old.Exact
+	}
+	l.Version = l.version()
 	for _, info := range plugins {
 		p := &Pin{
 			Accept:  []Modules{{Observe: info.Observe, Apply: info.Apply}},
 			Observe: scopes(info.Manifest.Observe), Apply: scopes(info.Manifest.Apply),
+		}
+		if info.Lineage != nil && !l.Exact {
+			// The digests depend on the Go version. Other builds and later releases recognize the reference build.
+			if b, known := info.Lineage.Reference[info.Type]; known {
+				p.keep(&Pin{Accept: []Modules{{Observe: b.Observe, Apply: b.Apply}}})
+			}
 		}
 		if add && old != nil && old.Plugins[info.Type] != nil {
 			p.keep(old.Plugins[info.Type])
