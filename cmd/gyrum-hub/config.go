@@ -22,6 +22,8 @@ import (
 
 // config is the file /etc/gyrum-hub/config.yaml.
 type config struct {
+	// Format is the version of the file's format. The default is 1.
+	Format int `yaml:"format"`
 	// Listen is the address for pages and for hosts that join, and Messages the one for their messages.
 	Listen   string `yaml:"listen"`
 	Messages string `yaml:"messages"`
@@ -50,6 +52,10 @@ func readConfig(file string) (*config, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	var marker struct{ Format int }
+	if yaml.Unmarshal(raw, &marker) == nil && marker.Format > 1 {
+		return nil, fmt.Errorf("%s has format %d, which needs a newer gyrum-hub", file, marker.Format)
 	}
 	in := yaml.NewDecoder(bytes.NewReader(raw))
 	in.KnownFields(true)

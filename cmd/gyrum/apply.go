@@ -155,7 +155,11 @@ func parsePlan(r io.Reader, file string) (*savedPlan, error) {
 	limited := &io.LimitedReader{R: r, N: maxPlan}
 	dec := json.NewDecoder(limited)
 	plan := new(savedPlan)
-	if err := dec.Decode(plan); err != nil {
+	err := dec.Decode(plan) // it sets the schema even if other fields do not fit
+	if newer := drift.CheckReportSchema(plan.Schema); newer != nil {
+		return nil, usage("--plan %s: %w", file, newer)
+	}
+	if err != nil {
 		if limited.N == 0 {
 			return nil, usage("--plan %s has more than %d MiB; name the plan by its hash: --confirm-plan HASH", file, maxPlan>>20)
 		}

@@ -38,6 +38,9 @@ const waitForOthers = 30 * time.Second
 // Lock keeps a second agent from running, and returns what the last one remembered.
 func Lock(stateDir string) (last State, release func() error, err error) {
 	system := fsys.System("/")
+	if err := errors.Join(journal.CheckLayout(system, stateDir), statefile.Check(system, stateFile(stateDir))); err != nil {
+		return last, nil, err
+	}
 	if err := journal.Prepare(system, folder(stateDir)); err != nil {
 		return last, nil, err
 	}

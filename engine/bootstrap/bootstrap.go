@@ -44,6 +44,9 @@ type Bootstrap struct {
 
 // Run does what is left to do. The apply is always repeated, because it changes nothing on a host that is in sync.
 func (b *Bootstrap) Run(ctx context.Context) error {
+	if err := b.checkFormats(); err != nil {
+		return err
+	}
 	if err := journal.Prepare(b.System, b.folder()); err != nil {
 		return err
 	}

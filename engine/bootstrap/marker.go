@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/statefile"
+	"gyrum.ai/engine/journal"
 )
 
 // The stages, in their order.
@@ -84,3 +85,13 @@ func (b *Bootstrap) write(m Marker) error {
 
 // forget removes the marker of a stage.
 func (b *Bootstrap) forget(stage string) error { return statefile.Remove(b.System, b.path(stage)) }
+
+// checkFormats returns an error if a newer gyrum wrote a marker or changed the layout of the state directory.
+func (b *Bootstrap) checkFormats() error {
+	for _, stage := range append([]string{claimed}, stages...) {
+		if err := statefile.Check(b.System, b.path(stage)); err != nil {
+			return err
+		}
+	}
+	return journal.CheckLayout(b.System, b.StateDir)
+}

@@ -79,6 +79,9 @@ func (r *Reader) successfulRuns() (map[string]successfulRun, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := drift.CheckFormat(raw, "format", 1); err != nil {
+		return nil, fault.New(fault.Invalid, "%s: %w", at, err)
+	}
 	if err := json.Unmarshal(raw, &runs); err != nil {
 		return nil, fault.New(fault.Invalid, "%s is damaged; remove it, and the commands with run_on run again: %w", at, err)
 	}

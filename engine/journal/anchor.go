@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fsys"
 )
@@ -27,6 +28,9 @@ func loadAnchor(runs fsys.ReadDir) (Anchor, error) {
 	raw, err := readAll(runs, anchorName)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Anchor{}, nil
+	}
+	if err := drift.CheckFormat(raw, anchorFormat.member, anchorFormat.known); err != nil {
+		return Anchor{}, fmt.Errorf("%s/%s: %w", runsName, anchorName, err)
 	}
 	var anchor Anchor
 	if err == nil {

@@ -50,13 +50,19 @@ func Prune(system fsys.FS, dir string, keep Retention, now time.Time) (removed [
 		}
 	}
 	gone := keep.expired(ids[:max(0, len(ids)-1)], len(ids), now)
+	goneChecks := keep.expired(checks, len(checks), now)
+	if len(gone)+len(goneChecks) > 0 {
+		if _, err := Load(system, dir); errors.Is(err, ErrNewer) {
+			return nil, err
+		}
+	}
 	if err := updateAnchor(runs, gone); err != nil {
 		return nil, fmt.Errorf("state folder: %s: %w", dir, err)
 	}
 	for _, list := range []struct {
 		ids    []string
 		suffix string
-	}{{gone, runSuffix}, {keep.expired(checks, len(checks), now), savedSuffix}} {
+	}{{gone, runSuffix}, {goneChecks, savedSuffix}} {
 		for _, id := range list.ids {
 			if err := runs.Unlink(id + list.suffix); err != nil && !errors.Is(err, fs.ErrNotExist) { // PruneChecks can be faster
 				return removed, fmt.Errorf("state folder: %s: %w", dir, err)

@@ -70,6 +70,9 @@ func Read(system fsys.ReadFS, dir, id string) (*Log, error) {
 
 func read(runs fsys.ReadDir, id string) (*Log, error) {
 	raw, err := readRun(runs, id, runSuffix)
+	if err == nil {
+		err = checkRunFormat(id, raw)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,11 @@ func readSaved(runs fsys.ReadDir, id string) (*drift.Report, error) {
 		return nil, err
 	}
 	report := new(drift.Report)
-	if err := json.Unmarshal(raw, report); err != nil {
+	err = json.Unmarshal(raw, report) // it sets the schema even if other fields do not fit
+	if newer := drift.CheckReportSchema(report.Schema); newer != nil {
+		return nil, fmt.Errorf("%s%s: %w", id, savedSuffix, newer)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%w: %s%s: %w; remove it", errSaved, id, savedSuffix, err)
 	}
 	return report, nil

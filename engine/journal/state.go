@@ -3,7 +3,6 @@ package journal
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -19,7 +18,7 @@ import (
 )
 
 // ErrNewer is wrapped by the error for a journal in a format that this version of gyrum does not know.
-var ErrNewer = errors.New("a newer gyrum wrote it")
+var ErrNewer = drift.ErrNewer
 
 // State is what the next run has to know from the journal.
 type State struct {
@@ -62,6 +61,12 @@ func (s *State) IsCurrent(system fsys.ReadFS, dir string) bool {
 // interruption leaves behind, such as a torn line or a run without a record. It does not check for damage, which
 // would stop applies: Verify does.
 func Load(system fsys.ReadFS, dir string) (State, error) {
+	if err := checkFormats(system, dir, stateFormats...); err != nil {
+		return State{}, err
+	}
+	if err := checkFormats(system, dir+"/"+runsName, anchorFormat); err != nil {
+		return State{}, err
+	}
 	runs, names, err := openRuns(system, dir, own.Gyrum())
 	if runs == nil {
 		return State{}, err

@@ -41,6 +41,9 @@ func openTrusted(system fsys.ReadFS, dir string, trust own.Trust) (fsys.ReadDir,
 // openRuns opens the folder of the runs and lists its names, sorted. runs is nil without an error if there is no such
 // folder, because the host has seen no apply.
 func openRuns(system fsys.ReadFS, dir string, trust own.Trust) (runs fsys.ReadDir, names []string, err error) {
+	if err := CheckLayout(system, dir); err != nil {
+		return nil, nil, err
+	}
 	runs, err = openTrusted(system, dir+"/"+runsName, trust)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
@@ -111,5 +114,5 @@ func Prepare(system fsys.FS, dir string) error {
 			"state folder: %s has mode %04o, so others can write to it: chmod 0700 %s, or name another with --state-dir",
 			dir, info.Mode, dir)
 	}
-	return nil
+	return CheckLayout(system, dir)
 }

@@ -3,6 +3,7 @@ package journal
 import (
 	"fmt"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fsys"
 )
@@ -78,6 +79,9 @@ func Verify(system fsys.ReadFS, dir, anchor string) (*Verdict, error) {
 			return nil, fmt.Errorf("run %s: %w", id, err)
 		}
 		v.checkRun(id, raw, anchor)
+	}
+	if err := drift.CheckVersion(v.version, Version); err != nil && len(v.Damage) == 0 {
+		return nil, fmt.Errorf("run %s: %w", v.last, err)
 	}
 	if !v.found && v.newest.Hash != "" {
 		v.Damage = append(v.Damage, Damage{v.newest.Run, 0, fmt.Sprintf("its record %d (%s) was removed or changed, and all after it could be missing",

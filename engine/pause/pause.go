@@ -2,9 +2,11 @@
 package pause
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/statefile"
 )
@@ -25,6 +27,9 @@ func File(stateDir string) string { return stateDir + fileName }
 func Read(system fsys.ReadFS, stateDir string, now time.Time) (*Pause, error) {
 	p := &Pause{}
 	paused, err := statefile.Read(system, stateDir+fileName, p)
+	if errors.Is(err, drift.ErrNewer) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w; gyrum pause --end removes this file", err)
 	}

@@ -6,6 +6,7 @@
 package status
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/statefile"
+	"gyrum.ai/engine/journal"
 )
 
 const (
@@ -117,6 +119,9 @@ func Read(system fsys.ReadFS, stateDir string) (*Status, error) {
 
 func read(system fsys.ReadFS, stateDir string) (*file, error) {
 	f := &file{}
+	if err := journal.CheckLayout(system, stateDir); err != nil {
+		return f, err
+	}
 	_, err := statefile.Read(system, File(stateDir), f)
 	return f, err
 }
@@ -126,6 +131,9 @@ func read(system fsys.ReadFS, stateDir string) (*file, error) {
 func Record(system fsys.FS, stateDir string, run Run, report *drift.Report, checked []drift.Resource, whole, apply bool) error {
 	defer statefile.Lock(stateDir)()
 	f, err := read(system, stateDir)
+	if errors.Is(err, drift.ErrNewer) {
+		return err
+	}
 	if err != nil {
 		f = &file{}
 	}

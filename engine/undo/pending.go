@@ -39,7 +39,7 @@ func ReadPending(stateDir string) (*Pending, error) {
 	p := &Pending{}
 	waits, err := statefile.Read(fsys.System("/"), pendingFile(stateDir), p)
 	if err != nil {
-		if !errors.Is(err, fs.ErrPermission) {
+		if !errors.Is(err, fs.ErrPermission) && !errors.Is(err, drift.ErrNewer) {
 			err = fmt.Errorf("%w; if the file is damaged, remove it", err)
 		}
 		return nil, fmt.Errorf("the apply that waits for its confirmation: %w", err)

@@ -21,6 +21,7 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/pipe"
 )
 
@@ -72,6 +73,10 @@ func (i *Invite) String() string {
 
 // Parse reads an invitation.
 func Parse(word string) (*Invite, error) {
+	var version int
+	if _, err := fmt.Sscanf(strings.TrimSpace(word), "gj%d.", &version); err == nil && version > 1 {
+		return nil, fmt.Errorf("the invitation: %w", drift.CheckVersion(version, 1))
+	}
 	encoded, ok := strings.CutPrefix(strings.TrimSpace(word), prefix)
 	raw, err := base64.RawURLEncoding.DecodeString(encoded)
 	i := &Invite{}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"gyrum.ai/cmd/gyrum-hub/internal/keys"
 )
 
 const (
@@ -145,7 +146,11 @@ func Keys(from io.Reader) ([]byte, error) {
 	if err != nil || head.Name != keysName {
 		return nil, errors.New("this is no backup of a hub")
 	}
-	return io.ReadAll(in)
+	raw, err := io.ReadAll(in)
+	if err != nil {
+		return nil, err
+	}
+	return raw, keys.CheckFormat(raw)
 }
 
 // Restore puts all streams back. None of them may exist.

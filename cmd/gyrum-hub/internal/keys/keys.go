@@ -77,7 +77,7 @@ func Open(dir string) (*Keys, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		err = k.create()
 	case err == nil:
-		if err = json.Unmarshal(raw, &k.file); err == nil && k.file.Format > format {
+		if err = json.Unmarshal(raw, &k.file); k.file.Format > format {
 			err = fmt.Errorf("a newer gyrum-hub has used %s; install that version again", dir)
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"gyrum.ai/engine/drift"
 )
 
 // recordFile lists the files in a catalog that come from gyrum, with their digests.
@@ -141,6 +143,9 @@ func readRecord(root *os.Root) (record, error) {
 	}
 	if err != nil {
 		return r, err
+	}
+	if err := drift.CheckFormat(raw, "format", 1); err != nil {
+		return r, fmt.Errorf("%s: %w", recordFile, err)
 	}
 	if err := json.Unmarshal(raw, &r); err != nil {
 		return r, fmt.Errorf("%s: %w; delete the file, and gyrum writes it again", recordFile, err)
