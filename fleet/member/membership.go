@@ -57,7 +57,7 @@ func ReadSigners(file string) (signature.Signers, error) {
 	if err != nil {
 		return nil, err
 	}
-	signers, err := signature.ParseSigners(raw)
+	signers, err := signature.ParseStored(raw)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}

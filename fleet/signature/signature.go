@@ -10,14 +10,16 @@ package signature
 
 import (
 	"bytes"
-	"crypto/ed25519"
+	"crypto/rsa"
 	"crypto/sha256"
 	"crypto/sha512"
-	"encoding/binary"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"hash"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
 )
 
 // The namespaces say what a signature is for, so that a signature for one purpose is worthless for another.
@@ -33,37 +35,60 @@ const (
 const (
 	magic     = "SSHSIG"
 	armor     = "SSH SIGNATURE"
-	plainKey  = "ssh-ed25519"
-	tokenKey  = "sk-ssh-ed25519@openssh.com" // on a security key
-	maxLength = 4096
+	maxLength = 8192 // enough for RSA keys of 16384 bits
 )
 
-// signed is what a signature file contains, in the order of OpenSSH's PROTOCOL.sshsig.
+// signed is a parsed signature file.
 type signed struct {
-	key                  []byte
+	key                  ssh.PublicKey
 	namespace, algorithm string
-	signature            []byte
+	signature            ssh.Signature
 }
 
-// parse reads a signature file.
+// parse reads a signature file, as OpenSSH's PROTOCOL.sshsig describes it.
 func parse(file []byte) (*signed, error) {
 	block, rest := pem.Decode(file)
 	if block == nil || block.Type != armor || len(bytes.TrimSpace(rest)) > 0 || len(file) > maxLength {
 		return nil, errors.New("this is no signature of ssh-keygen -Y sign")
 	}
-	in := wire{block.Bytes}
-	if !bytes.HasPrefix(in.rest, []byte(magic)) {
-		return nil, errors.New("the signature is damaged")
+	var blob struct {
+		Version                        uint32
+		Key                            []byte
+		Namespace, Reserved, Algorithm string
+		Signature                      []byte
 	}
-	in.rest = in.rest[len(magic):]
-	version := in.number()
-	s := &signed{key: in.text(), namespace: string(in.text())}
-	in.text() // reserved
-	s.algorithm, s.signature = string(in.text()), in.text()
-	if version != 1 || in.rest == nil || len(in.rest) > 0 {
+	s := &signed{}
+	body, found := bytes.CutPrefix(block.Bytes, []byte(magic))
+	if !found || ssh.Unmarshal(body, &blob) != nil || blob.Version != 1 || ssh.Unmarshal(blob.Signature, &s.signature) != nil {
 		return nil, errors.New("the signature is damaged, or of a newer version")
 	}
-	return s, nil
+	s.namespace, s.algorithm = blob.Namespace, blob.Algorithm
+	var err error
+	s.key, err = parseKey(blob.Key)
+	return s, err
+}
+
+// minRSA is the length in bits of the shortest RSA key that OpenSSH accepts.
+const minRSA = 1024
+
+var errDamagedKey = errors.New("the public key is damaged; copy it again from the file that ends in .pub")
+
+// parseKey parses a public key in wire format, and refuses unsupported types.
+func parseKey(raw []byte) (ssh.PublicKey, error) {
+	key, err := ssh.ParsePublicKey(raw)
+	if err != nil {
+		return nil, errDamagedKey
+	}
+	switch key.Type() {
+	case ssh.KeyAlgoED25519, ssh.KeyAlgoSKED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoSKECDSA256:
+	case ssh.KeyAlgoRSA:
+		if bits := key.(ssh.CryptoPublicKey).CryptoPublicKey().(*rsa.PublicKey).N.BitLen(); bits < minRSA {
+			return nil, fmt.Errorf("the RSA key has %d bits; at least %d are required", bits, minRSA)
+		}
+	default:
+		return nil, fmt.Errorf("the key type %s is not supported; use a plain Ed25519, ECDSA or RSA key", key.Type())
+	}
+	return key, nil
 }
 
 // verify compares the signature with a message. It does not say whether anybody trusts the key.
@@ -81,60 +106,16 @@ func (s *signed) verify(namespace string, message []byte) error {
 		return fmt.Errorf("the signature uses the digest %q; sha512 is expected", s.algorithm)
 	}
 	digest.Write(message)
-	data := []byte(magic)
-	for _, part := range []string{namespace, "", s.algorithm, string(digest.Sum(nil))} {
-		data = appendText(data, part)
-	}
-	key, made := wire{s.key}, wire{s.signature}
-	kind, public := string(key.text()), key.text()
-	if string(made.text()) != kind || len(public) != ed25519.PublicKeySize {
-		return errors.New("the key is not of a known type")
-	}
-	signature := made.text()
-	switch kind {
-	case plainKey:
-	case tokenKey:
-		// A security key signs digests, whether somebody touched it, and how often it was used.
-		application := sha256.Sum256(key.text())
-		if len(made.rest) != 5 || made.rest[0]&1 == 0 {
-			return errors.New("nobody touched the security key")
-		}
-		content := sha256.Sum256(data)
-		data = append(append(application[:], made.rest...), content[:]...)
-		made.rest = made.rest[5:]
-	default:
-		return fmt.Errorf("a key of the type %q; use one of ssh-keygen -t ed25519 or -t ed25519-sk", kind)
-	}
-	if key.rest == nil || made.rest == nil || len(key.rest)+len(made.rest) > 0 || !ed25519.Verify(public, data, signature) {
+	data := ssh.Marshal(struct{ Namespace, Reserved, Algorithm, Digest string }{namespace, "", s.algorithm, string(digest.Sum(nil))})
+	// A security key appends flags and a counter. The lowest flag says that it was touched.
+	flags, onToken := s.signature.Rest, strings.HasPrefix(s.key.Type(), "sk-")
+	switch {
+	case s.signature.Format == ssh.KeyAlgoRSA:
+		return errors.New("RSA signatures with SHA-1 are not accepted")
+	case onToken && (len(flags) == 0 || flags[0]&1 == 0):
+		return errors.New("nobody touched the security key")
+	case !onToken && len(flags) > 0, s.key.Verify(append([]byte(magic), data...), &s.signature) != nil:
 		return errors.New("the signature does not fit the text")
 	}
 	return nil
-}
-
-// wire reads the strings and numbers of OpenSSH's formats. After an error rest is nil.
-type wire struct{ rest []byte }
-
-func (w *wire) number() uint32 {
-	if len(w.rest) < 4 {
-		w.rest = nil
-		return 0
-	}
-	n := binary.BigEndian.Uint32(w.rest)
-	w.rest = w.rest[4:]
-	return n
-}
-
-func (w *wire) text() []byte {
-	n := w.number()
-	if w.rest == nil || uint64(n) > uint64(len(w.rest)) {
-		w.rest = nil
-		return nil
-	}
-	text := w.rest[:n]
-	w.rest = w.rest[n:]
-	return text
-}
-
-func appendText(dst []byte, text string) []byte {
-	return append(binary.BigEndian.AppendUint32(dst, uint32(len(text))), text...)
 }

@@ -85,11 +85,13 @@ func TestFilesThatAreNoSigners(t *testing.T) {
 	good := public(t, key(t, "x"))
 	for _, tt := range []struct{ name, line, want string }{
 		{"a pattern", "*@example.org " + good, "without patterns"},
-		{"an option that would be lost", `x valid-before="20260101" ` + good, "the only option is namespaces"},
-		{"an authority", `x cert-authority ` + good, "the only option is namespaces"},
+		{"an option that would be lost", `x no-touch-required ` + good, "not supported"},
+		{"an authority", `x cert-authority ` + good, "cert-authority is not supported"},
 		{"only a name", "x", "write the name"},
 		{"a damaged key", "x ssh-ed25519 AAAA", "damaged"},
-		{"another type of key", "x ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQ", "ssh-keygen -t ed25519"},
+		{"a truncated RSA key", "x ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQ", "damaged"},
+		{"an authority after another option", `x namespaces="a",cert-authority ` + good, "cert-authority is not supported"},
+		{"two names", "x,y " + good, "one person"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if _, err := signature.ParseSigners([]byte("\n" + tt.line)); err == nil || !strings.Contains(err.Error(), tt.want) || !strings.HasPrefix(err.Error(), "line 2: ") {

@@ -2,110 +2,90 @@ package signature
 
 import (
 	"bytes"
-	"encoding/base64"
-	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Signer is a person or a program whose signatures count.
 type Signer struct {
 	Name string
-	// Namespaces are what the key may sign. None stands for everything.
+	// Namespaces are patterns for what the key may sign, as in ssh_config(5). None stands for everything.
 	Namespaces []string
 	// Key is the public key as OpenSSH encodes it.
 	Key []byte
+	// ValidAfter and ValidBefore are the first and the last second in which the key counts. The zero time sets no limit.
+	ValidAfter, ValidBefore time.Time
 }
 
 // Signers are the people and programs whose signatures a host or a hub accepts.
 type Signers []Signer
 
-// ParseSigners reads a file with a line for each key, as ssh-keygen(1) describes it under ALLOWED SIGNERS:
-//
-//	alice namespaces="approval@gyrum.ai" ssh-ed25519 AAAAC3…
-//
-// Of its options it knows namespaces. It refuses a file with another one, because all of them restrict what a key may do.
-func ParseSigners(file []byte) (Signers, error) {
-	var signers Signers
-	n := 0
-	for line := range strings.Lines(string(file)) {
-		n++
-		line = strings.TrimSpace(line)
-		if line == "" || line[0] == '#' {
-			continue
-		}
-		s, err := parseSigner(line)
-		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", n, err)
-		}
-		signers = append(signers, s)
-	}
-	return signers, signers.unique()
-}
-
-func parseSigner(line string) (s Signer, err error) {
-	words := strings.Fields(line)
-	s.Name = words[0]
-	if strings.ContainsAny(s.Name, `,*?!"`) {
-		return s, fmt.Errorf("%s: write the name of one person or program, without patterns", s.Name)
-	}
-	words = words[1:]
-	if len(words) > 0 && words[0] != plainKey && words[0] != tokenKey {
-		value, known := strings.CutPrefix(words[0], "namespaces=")
-		if value = strings.Trim(value, `"`); !known || value == "" {
-			return s, fmt.Errorf("%s: the only option is namespaces, and the key is one of ssh-keygen -t ed25519 or -t ed25519-sk", clip(words[0]))
-		}
-		s.Namespaces = strings.Split(value, ",")
-		words = words[1:]
-	}
-	if len(words) < 2 {
-		return s, errors.New("write the name, then the public key from the file that ends in .pub")
-	}
-	s.Key, err = base64.StdEncoding.DecodeString(words[1])
-	in := wire{s.Key}
-	if kind := in.text(); err != nil || string(kind) != words[0] || words[0] != plainKey && words[0] != tokenKey {
-		return s, errors.New("the public key is damaged; copy it again from the file that ends in .pub")
-	}
-	return s, nil
-}
-
-func clip(text string) string { return text[:min(len(text), 40)] }
-
-// Verify returns who has signed a message. An error says why the signature does not count.
+// Verify returns who has signed a message. An error says why the signature does not count now.
 func (s Signers) Verify(namespace string, message, signature []byte) (name string, err error) {
+	return s.VerifyAt(time.Now(), namespace, message, signature)
+}
+
+// VerifyAt is like Verify, but checks the key's validity dates against the given time. A signer can put any date into a message, so
+// such a date does not prove that the key was valid.
+func (s Signers) VerifyAt(at time.Time, namespace string, message, signature []byte) (name string, err error) {
 	made, err := parse(signature)
 	if err != nil {
 		return "", err
 	}
-	at := slices.IndexFunc(s, func(signer Signer) bool {
-		return bytes.Equal(signer.Key, made.key) && (len(signer.Namespaces) == 0 || slices.Contains(signer.Namespaces, namespace))
-	})
-	if at < 0 {
-		return "", fmt.Errorf("the key %s may not sign for %s", Fingerprint(made.key), namespace)
+	key := made.key.Marshal()
+	err = fmt.Errorf("the key %s may not sign for %s", Fingerprint(key), namespace)
+	for _, signer := range s { // a key can have several lines
+		if bytes.Equal(signer.Key, key) && signer.allows(namespace) {
+			if err = signer.validAt(at); err == nil {
+				return signer.Name, made.verify(namespace, message)
+			}
+		}
 	}
-	return s[at].Name, made.verify(namespace, message)
+	return "", err
 }
 
-// May returns the names of those who may sign something.
+// May returns the names of those who may sign something now.
 func (s Signers) May(namespace string) []string {
 	var names []string
 	for _, signer := range s {
-		if (len(signer.Namespaces) == 0 || slices.Contains(signer.Namespaces, namespace)) && !slices.Contains(names, signer.Name) {
+		if signer.allows(namespace) && signer.validAt(time.Now()) == nil && !slices.Contains(names, signer.Name) {
 			names = append(names, signer.Name)
 		}
 	}
 	return names
 }
 
-// unique refuses a key with two names: whoever has it could sign as two people.
-func (s Signers) unique() error {
-	names := map[string]string{}
-	for _, signer := range s {
-		if other := names[string(signer.Key)]; other != "" {
-			return fmt.Errorf("%s and %s have the same key; name it once", other, signer.Name)
-		}
-		names[string(signer.Key)] = signer.Name
+func (s *Signer) validAt(at time.Time) error {
+	const layout = time.DateTime + " MST"
+	switch at = at.Truncate(time.Second); {
+	case at.Before(s.ValidAfter):
+		return fmt.Errorf("the key of %s is not yet valid (valid-after %s)", s.Name, s.ValidAfter.Format(layout))
+	case !s.ValidBefore.IsZero() && at.After(s.ValidBefore):
+		return fmt.Errorf("the key of %s has expired (valid-before %s)", s.Name, s.ValidBefore.Format(layout))
 	}
 	return nil
+}
+
+// allows reports whether a pattern matches the namespace and no negated pattern does.
+func (s *Signer) allows(namespace string) bool {
+	allowed := len(s.Namespaces) == 0
+	for _, pattern := range s.Namespaces {
+		if pattern, negated := strings.CutPrefix(pattern, "!"); match(pattern, namespace) {
+			if negated {
+				return false
+			}
+			allowed = true
+		}
+	}
+	return allowed
+}
+
+// match reports whether text matches a pattern in which only * and ? are special.
+func match(pattern, text string) bool {
+	literal := strings.NewReplacer(`\`, `\\`, `[`, `\[`, "/", "\x00")
+	matched, _ := path.Match(literal.Replace(pattern), strings.ReplaceAll(text, "/", "\x00")) // escaped, so well-formed
+	return matched
 }

@@ -164,7 +164,7 @@ func (s *Server) catalogSigners(ctx context.Context) (signature.Signers, error) 
 	} else if err != nil {
 		return nil, err
 	}
-	return signature.ParseSigners(known)
+	return signature.ParseStored(known)
 }
 
 // signedBy returns who has signed an approval.
