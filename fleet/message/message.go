@@ -93,6 +93,10 @@ const (
 	FoundHeader = "Gyrum-Found"
 )
 
+// ProtocolPolicy is the lowest Report.Protocol of a host that verifies policy changes, follows signer changes and enforces all rules
+// for rollouts. Older hosts send no protocol number.
+const ProtocolPolicy = 1
+
 // Report is what a host reports.
 type Report struct {
 	Host string `json:"host"`
@@ -103,6 +107,8 @@ type Report struct {
 	// Gyrum is the version of the program, and Machine describes the host.
 	Gyrum   string  `json:"gyrum"`
 	Machine Machine `json:"machine"`
+	// Protocol says which rules the host enforces. See ProtocolPolicy.
+	Protocol int `json:"protocol,omitempty"`
 	// Status has what differs, and since when. It is nil before the first check.
 	Status *status.Status `json:"status,omitempty"`
 	// Resources has the ids of all declared resources, by role.

@@ -37,6 +37,17 @@ func (f *Fleet) ExitCode() int {
 	return drift.ExitOK
 }
 
+// Outdated returns the names of the hosts whose gyrum is too old to enforce the signing policy and all rollout rules.
+func (f *Fleet) Outdated() []string {
+	var names []string
+	for i := range f.Hosts {
+		if f.Hosts[i].Outdated {
+			names = append(names, f.Hosts[i].Name)
+		}
+	}
+	return names
+}
+
 // Plans returns the change digest of each host on which something can be applied, for a part of the changes.
 func (f *Fleet) Plans(s plan.Selection) map[string]string {
 	digests, drifts := map[string][]string{}, map[string]bool{}
@@ -116,6 +127,8 @@ type Host struct {
 	Digest   string `json:"digest,omitempty"`
 	Gyrum    string `json:"gyrum,omitempty"`
 	OS       string `json:"os,omitempty"`
+	// Outdated is set if the host's gyrum is too old to enforce the signing policy and all rollout rules.
+	Outdated bool `json:"outdated,omitempty"`
 	// Paused says why nothing can be applied on the host now.
 	Paused string `json:"paused,omitempty"`
 	// Note says in a sentence why the host is in this state, if that is not obvious.

@@ -41,6 +41,7 @@ type Found struct {
 	Number    int64
 	At        time.Time
 	Gyrum, OS string
+	Protocol  int
 	// Checked is false before the first check. The others are from it.
 	Checked          bool
 	Code             int
@@ -55,7 +56,7 @@ type Found struct {
 }
 
 func foundIn(r *message.Report, sequence uint64) *Found {
-	f := &Found{Sequence: sequence, Number: r.Number, At: r.At, Gyrum: short(r.Gyrum), OS: short(r.Machine.OS), Problem: short(r.Problem), Paused: short(r.Paused), Approvals: r.Approvals}
+	f := &Found{Sequence: sequence, Number: r.Number, At: r.At, Gyrum: short(r.Gyrum), Protocol: r.Protocol, OS: short(r.Machine.OS), Problem: short(r.Problem), Paused: short(r.Paused), Approvals: r.Approvals}
 	if s := r.Status; s != nil {
 		f.Apply, f.Ignored = s.Apply, s.Ignored
 	}
@@ -123,6 +124,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 		return row
 	}
 	row.Paused, row.Gyrum, row.OS, row.Revision, row.Digest, row.Reported = r.Paused, r.Gyrum, r.OS, r.Revision, r.Digest, later(r.At, h.checked)
+	row.Outdated = r.Protocol < message.ProtocolPolicy
 	if !r.Failed.IsZero() && row.Since.IsZero() {
 		row.Since = r.Failed
 	}

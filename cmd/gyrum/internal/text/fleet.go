@@ -57,6 +57,13 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 	for _, h := range rows {
 		b.WriteString(s.fleetHost(&h, width, now))
 	}
+	if names := v.Outdated(); len(names) > 0 {
+		if !all && len(names) > readable {
+			names = append(names[:readable], fmt.Sprintf("and %d more (-v lists all)", len(names)-readable))
+		}
+		b.WriteString("\nUpgrade gyrum on these hosts. It is too old to enforce the signing policy and all rollout rules:\n")
+		s.words(&b, "", "", strings.Join(names, ", "))
+	}
 	return b.String()
 }
 
