@@ -9,13 +9,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
+	"regexp"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
 )
@@ -29,53 +30,26 @@ const (
 	eventsKept = 2 * 365 * 24 * time.Hour
 )
 
-// Limits are those of the store.
-type Limits struct {
-	// Disk is how many bytes may be stored. Reports get most of it.
-	Disk int64
-	// Copies is on how many servers of a cluster everything is stored.
-	Copies int
-}
-
 // Store is a connection to what is stored.
 type Store struct {
+	conn    *nats.Conn
 	js      jetstream.JetStream
 	buckets map[string]jetstream.KeyValue
+	// sizes has the limit of each stream in bytes, and copies is how many replicas each should have.
+	sizes     map[string]int64
+	copies    int
+	clustered bool
+	outage    atomic.Pointer[error]
+	mu        sync.Mutex // guards followers
+	followers []*follower
 }
 
-// Open makes the streams and buckets that are missing.
-func Open(ctx context.Context, conn *nats.Conn, l Limits) (*Store, error) {
-	js, err := jetstream.New(conn)
-	if err != nil {
-		return nil, err
-	}
-	s := &Store{js, map[string]jetstream.KeyValue{}}
-	part := l.Disk / 10
-	streams := []jetstream.StreamConfig{
-		{Name: message.Reports, Subjects: []string{message.ReportPrefix + "*"}, MaxMsgsPerSubject: kept, MaxMsgSize: message.MaxReport + 4096, MaxBytes: 4 * part, Duplicates: remembered},
-		{Name: message.Tapes, Subjects: []string{message.TapePrefix + "*"}, MaxMsgsPerSubject: 1, MaxBytes: part},
-		{Name: message.Events, Subjects: []string{message.EventPrefix + "*"}, MaxAge: eventsKept, MaxBytes: part / 2},
-	}
-	for _, c := range streams {
-		c.Storage, c.Discard, c.Replicas = jetstream.FileStorage, jetstream.DiscardOld, l.Copies
-		if _, err := js.CreateOrUpdateStream(ctx, c); err != nil {
-			return nil, fmt.Errorf("stream %s: %w", c.Name, err)
-		}
-	}
-	buckets := []jetstream.KeyValueConfig{
-		{Bucket: message.Desired, MaxBytes: part}, {Bucket: message.Approvals, MaxBytes: part / 4, History: 10, TTL: approval.Longest + 24*time.Hour},
-		{Bucket: message.Hosts, MaxBytes: part / 4}, {Bucket: message.Invites, MaxBytes: part / 10, TTL: 7 * 24 * time.Hour},
-		{Bucket: message.Sessions, MaxBytes: part / 10, TTL: 24 * time.Hour},
-		{Bucket: message.Files, MaxBytes: part, MaxValueSize: -1},
-	}
-	for _, c := range buckets {
-		c.Storage, c.Replicas = jetstream.FileStorage, l.Copies
-		if s.buckets[c.Bucket], err = js.CreateOrUpdateKeyValue(ctx, c); err != nil {
-			return nil, fmt.Errorf("bucket %s: %w", c.Bucket, err)
-		}
-	}
-	return s, nil
-}
+// streamOf and subjectOf return the names that JetStream uses for a bucket and its keys.
+func streamOf(bucket string) string       { return "KV_" + bucket }
+func subjectOf(bucket, key string) string { return "$KV." + bucket + "." + key }
+
+// validKey matches the keys that a bucket can have. Keys come from requests, and a wildcard would match the values of others.
+var validKey = regexp.MustCompile(`^[-/_=a-zA-Z0-9]+(\.[-/_=a-zA-Z0-9]+)*$`)
 
 // ErrNone is the error for a key without a value.
 var ErrNone = errors.New("there is nothing with this name")
@@ -83,20 +57,43 @@ var ErrNone = errors.New("there is nothing with this name")
 // ErrChanged is the error for a value that somebody else has changed in the meantime.
 var ErrChanged = errors.New("somebody else has changed it in the meantime")
 
-// Get reads a value into v and returns its revision.
+// Get reads the last acknowledged value into v and returns its revision.
 func (s *Store) Get(ctx context.Context, bucket, key string, v any) (revision uint64, err error) {
-	e, err := s.buckets[bucket].Get(ctx, key)
-	if errors.Is(err, jetstream.ErrKeyNotFound) || errors.Is(err, jetstream.ErrInvalidKey) {
-		return 0, ErrNone
-	}
+	m, err := s.entry(ctx, bucket, key)
 	if err != nil {
 		return 0, err
 	}
-	if raw, is := v.(*[]byte); is {
-		*raw = e.Value()
-		return e.Revision(), nil
+	if m.deleted() {
+		return 0, ErrNone
 	}
-	return e.Revision(), json.Unmarshal(e.Value(), v)
+	return m.Sequence, decode(m.Body, v)
+}
+
+// entry returns the newest message of a key, which may mark its deletion.
+func (s *Store) entry(ctx context.Context, bucket, key string) (Stored, error) {
+	if !validKey.MatchString(key) {
+		return Stored{}, ErrNone
+	}
+	return s.Last(ctx, streamOf(bucket), subjectOf(bucket, key))
+}
+
+// Peek reads a value from any replica. It is cheaper than Get and needs no quorum, but can miss recent writes.
+func (s *Store) Peek(ctx context.Context, bucket, key string, v any) error {
+	ctx, cancel := context.WithTimeout(ctx, firstTimeout)
+	defer cancel()
+	e, err := s.buckets[bucket].Get(ctx, key)
+	if err != nil {
+		return err
+	}
+	return decode(e.Value(), v)
+}
+
+func decode(value []byte, v any) error {
+	if raw, is := v.(*[]byte); is {
+		*raw = value
+		return nil
+	}
+	return json.Unmarshal(value, v)
 }
 
 func encode(v any) ([]byte, error) {
@@ -108,25 +105,33 @@ func encode(v any) ([]byte, error) {
 
 // Put replaces a value.
 func (s *Store) Put(ctx context.Context, bucket, key string, v any) error {
-	raw, err := encode(v)
-	if err == nil {
-		_, err = s.buckets[bucket].Put(ctx, key, raw)
-	}
-	return err
+	return s.put(ctx, bucket, key, v)
 }
 
-// Update replaces a value if it still has this revision, which is 0 for a new one.
-func (s *Store) Update(ctx context.Context, bucket, key string, v any, revision uint64) error {
+func (s *Store) put(ctx context.Context, bucket, key string, v any, options ...jetstream.PublishOpt) error {
+	if !validKey.MatchString(key) {
+		return jetstream.ErrInvalidKey
+	}
 	raw, err := encode(v)
 	if err != nil {
 		return err
 	}
+	return s.write(ctx, streamOf(bucket), subjectOf(bucket, key), raw, options...)
+}
+
+// Update replaces a value if it still has this revision, which is 0 for a new one.
+func (s *Store) Update(ctx context.Context, bucket, key string, v any, revision uint64) error {
 	if revision == 0 {
-		_, err = s.buckets[bucket].Create(ctx, key, raw)
-	} else {
-		_, err = s.buckets[bucket].Update(ctx, key, raw, revision)
+		m, err := s.entry(ctx, bucket, key)
+		if err != nil && !errors.Is(err, ErrNone) {
+			return err
+		}
+		if m.deleted() {
+			revision = m.Sequence
+		}
 	}
-	if refused, is := errors.AsType[*jetstream.APIError](err); is && refused.ErrorCode == jetstream.JSErrCodeStreamWrongLastSequence || errors.Is(err, jetstream.ErrKeyExists) {
+	err := s.put(ctx, bucket, key, v, jetstream.WithExpectLastSequencePerSubject(revision))
+	if hasCode(err, jetstream.JSErrCodeStreamWrongLastSequence, jetstream.JSErrCodeStreamWrongLastSequenceConstant) {
 		return ErrChanged
 	}
 	return err
@@ -134,45 +139,8 @@ func (s *Store) Update(ctx context.Context, bucket, key string, v any, revision 
 
 // Delete removes a value. There may be none.
 func (s *Store) Delete(ctx context.Context, bucket, key string) error {
-	return s.buckets[bucket].Purge(ctx, key)
-}
-
-// Keys lists the keys of a bucket.
-func (s *Store) Keys(ctx context.Context, bucket string) ([]string, error) {
-	keys, err := s.buckets[bucket].Keys(ctx)
-	if errors.Is(err, jetstream.ErrNoKeysFound) {
-		return nil, nil
-	}
-	return keys, err
-}
-
-// Change is a new value. Value is nil if it was removed.
-type Change struct {
-	Key      string
-	Value    []byte
-	Revision uint64
-}
-
-// Watch calls do with all values of a bucket, then with each change. known is called once after the values that are there now.
-func (s *Store) Watch(ctx context.Context, bucket string, do func(Change), known func()) error {
-	w, err := s.buckets[bucket].WatchAll(ctx)
-	if err != nil {
-		return err
-	}
-	go func() {
-		defer w.Stop()
-		for e := range w.Updates() {
-			switch {
-			case e == nil:
-				known()
-			case e.Operation() == jetstream.KeyValuePut:
-				do(Change{e.Key(), e.Value(), e.Revision()})
-			default:
-				do(Change{Key: e.Key(), Revision: e.Revision()})
-			}
-		}
-	}()
-	return nil
+	_, err := retry(ctx, s, streamOf(bucket), func(ctx context.Context) (any, error) { return nil, s.buckets[bucket].Purge(ctx, key) })
+	return err
 }
 
 // Stored is a message of a stream.
@@ -186,45 +154,12 @@ type Stored struct {
 	Last bool
 }
 
-// Follow calls do with the newest message of each subject of a stream, then with each new one. known is called once after those that are
-// there now.
-func (s *Store) Follow(ctx context.Context, stream, subject string, do func(Stored), known func()) error {
-	found, err := s.js.Stream(ctx, stream)
-	if err != nil {
-		return err
-	}
-	info, err := found.Info(ctx)
-	if err != nil {
-		return err
-	}
-	last := info.State.LastSeq
-	if info.State.Msgs == 0 {
-		known()
-	}
-	consumer, err := s.js.OrderedConsumer(ctx, stream, jetstream.OrderedConsumerConfig{FilterSubjects: []string{subject}, DeliverPolicy: jetstream.DeliverLastPerSubjectPolicy})
-	if err != nil {
-		return err
-	}
-	running, err := consumer.Consume(func(m jetstream.Msg) {
-		about, err := m.Metadata()
-		if err != nil {
-			return
-		}
-		do(Stored{m.Subject(), m.Headers(), m.Data(), about.Sequence.Stream, about.Timestamp, about.NumPending == 0})
-		if about.Sequence.Stream >= last || about.NumPending == 0 {
-			known()
-		}
-	})
-	if err != nil {
-		return err
-	}
-	context.AfterFunc(ctx, running.Stop)
-	return nil
-}
+// deleted reports whether a message of a bucket marks the deletion of its key.
+func (m Stored) deleted() bool { return m.Header.Get("KV-Operation") != "" }
 
 // History returns the messages of a subject that are still there, the newest last.
 func (s *Store) History(ctx context.Context, stream, subject string, headersOnly bool) ([]Stored, error) {
-	found, err := s.js.Stream(ctx, stream)
+	found, err := s.stream(ctx, stream)
 	if err != nil {
 		return nil, err
 	}
@@ -237,7 +172,7 @@ func (s *Store) History(ctx context.Context, stream, subject string, headersOnly
 
 // Recent returns the last messages of a stream, the newest last.
 func (s *Store) Recent(ctx context.Context, stream string, most int) ([]Stored, error) {
-	found, err := s.js.Stream(ctx, stream)
+	found, err := s.stream(ctx, stream)
 	if err != nil {
 		return nil, err
 	}
@@ -255,7 +190,7 @@ func (s *Store) Recent(ctx context.Context, stream string, most int) ([]Stored, 
 // fetch returns the next messages of a consumer, and at most so many.
 func (s *Store) fetch(ctx context.Context, stream string, most int, c jetstream.ConsumerConfig) ([]Stored, error) {
 	c.AckPolicy, c.MemoryStorage, c.Replicas, c.InactiveThreshold = jetstream.AckNonePolicy, true, 1, time.Minute
-	consumer, err := s.js.CreateConsumer(ctx, stream, c)
+	consumer, err := retry(ctx, s, stream, func(ctx context.Context) (jetstream.Consumer, error) { return s.js.CreateConsumer(ctx, stream, c) })
 	if err != nil {
 		return nil, err
 	}
@@ -278,40 +213,18 @@ func (s *Store) fetch(ctx context.Context, stream string, most int, c jetstream.
 
 // Last returns the newest message of a subject.
 func (s *Store) Last(ctx context.Context, stream, subject string) (Stored, error) {
-	found, err := s.js.Stream(ctx, stream)
-	if err != nil {
-		return Stored{}, err
-	}
-	m, err := found.GetLastMsgForSubject(ctx, subject)
-	if errors.Is(err, jetstream.ErrMsgNotFound) {
-		return Stored{}, ErrNone
-	}
-	if err != nil {
-		return Stored{}, err
-	}
-	return Stored{Subject: m.Subject, Header: m.Header, Body: m.Data, Sequence: m.Sequence, At: m.Time}, nil
+	return s.read(ctx, stream, query{LastOf: subject})
 }
 
 // Message returns one message of a stream.
 func (s *Store) Message(ctx context.Context, stream string, sequence uint64) (Stored, error) {
-	found, err := s.js.Stream(ctx, stream)
-	if err != nil {
-		return Stored{}, err
-	}
-	m, err := found.GetMsg(ctx, sequence)
-	if errors.Is(err, jetstream.ErrMsgNotFound) {
-		return Stored{}, ErrNone
-	}
-	if err != nil {
-		return Stored{}, err
-	}
-	return Stored{Subject: m.Subject, Header: m.Header, Body: m.Data, Sequence: m.Sequence, At: m.Time}, nil
+	return s.read(ctx, stream, query{Sequence: sequence})
 }
 
 // Forget removes what a host has sent.
 func (s *Store) Forget(ctx context.Context, host string) error {
 	for stream, prefix := range map[string]string{message.Reports: message.ReportPrefix, message.Tapes: message.TapePrefix} {
-		found, err := s.js.Stream(ctx, stream)
+		found, err := s.stream(ctx, stream)
 		if err == nil {
 			err = found.Purge(ctx, jetstream.WithPurgeSubject(prefix+host))
 		}
@@ -327,7 +240,7 @@ func (s *Store) Record(ctx context.Context, e view.Event) error {
 	e.At = time.Now().UTC()
 	raw, err := json.Marshal(e)
 	if err == nil {
-		_, err = s.js.Publish(ctx, message.EventPrefix+e.Kind, raw)
+		err = s.write(ctx, message.Events, message.EventPrefix+e.Kind, raw)
 	}
 	return err
 }
@@ -337,9 +250,10 @@ const ProbeHost = "-"
 
 // Probe returns an error if a report could not be stored now.
 func (s *Store) Probe(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	_, err := s.js.Publish(ctx, message.ReportPrefix+ProbeHost, nil)
+	err := s.write(ctx, message.Reports, message.ReportPrefix+ProbeHost, nil)
+	if err == nil {
+		s.outage.Store(nil)
+	}
 	return err
 }
 
@@ -356,7 +270,7 @@ func (s *Store) Stats(ctx context.Context) (Stats, error) {
 	if err != nil {
 		return Stats{}, err
 	}
-	reports, err := s.js.Stream(ctx, message.Reports)
+	reports, err := s.stream(ctx, message.Reports)
 	if err != nil {
 		return Stats{}, err
 	}
