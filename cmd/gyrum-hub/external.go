@@ -14,8 +14,9 @@ func newNATSConfigCmd(f *flags) *cobra.Command {
 		Use:   "nats-config",
 		Short: "Print what an external cluster of NATS needs to know",
 		Long: `nats-config prints the part of a nats-server.conf with which servers of NATS accept this hub and
-its hosts. Include it on each server of the cluster, and start the hub with --nats. JetStream
-has to be on.`,
+its hosts. Include it on each server of the cluster, and start the hub with --nats. The servers
+need NATS 2.10 or newer, and a jetstream block with a store_dir. Every hub of the cluster needs
+a copy of this hub's keys.json.`,
 		Example: `  gyrum-hub nats-config >gyrum.conf
   gyrum-hub --nats tls://nats-1.example.org:4222,tls://nats-2.example.org:4222`,
 		Args: cobra.NoArgs,

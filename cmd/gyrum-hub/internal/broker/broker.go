@@ -9,7 +9,7 @@ package broker
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
+	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -31,6 +31,10 @@ const (
 	patience = 30 * time.Second
 	// begins is how long the server may take to read what it has stored.
 	begins = 5 * time.Minute
+	// ping is how often the hub tests its connection. It moves to another server after two unanswered pings.
+	ping = 3 * time.Second
+	// revokeTimeout limits a revocation, and revokePause lets an update reach all servers before it is read back.
+	revokeTimeout, revokePause = 20 * time.Second, 100 * time.Millisecond
 )
 
 // Folder is where a server in this process stores its messages, in the hub's state folder.
@@ -70,6 +74,12 @@ func Start(c Config) (*Broker, error) {
 	if err == nil {
 		b.Conn, err = b.connect(credentials, key)
 	}
+	if errors.Is(err, nats.ErrAuthorization) {
+		err = fmt.Errorf("%w: the servers do not know the keys in %s. Every hub needs the %s for which gyrum-hub nats-config was run", err, c.Keys.Dir(), keys.FileName)
+	}
+	if err == nil {
+		err = b.checkVersions()
+	}
 	if err != nil {
 		b.Close()
 		return nil, fmt.Errorf("NATS: %w", err)
@@ -79,29 +89,30 @@ func Start(c Config) (*Broker, error) {
 
 func (b *Broker) connect(credentials string, key nkeys.KeyPair) (*nats.Conn, error) {
 	options := []nats.Option{nats.Name("gyrum-hub"), nats.UserJWT(func() (string, error) { return credentials, nil }, key.Sign),
-		nats.MaxReconnects(-1), nats.Timeout(patience), nats.ReconnectWait(time.Second)}
+		nats.MaxReconnects(-1), nats.Timeout(patience), nats.ReconnectWait(time.Second), nats.IgnoreAuthErrorAbort(),
+		nats.ReconnectBufSize(-1)} // a write that was reported as failed must not be sent hours later
 	if b.server != nil {
-		options = append(options, nats.InProcessServer(b.server))
-	} else if strings.HasPrefix(b.config.URL, "tls:") {
-		options = append(options, nats.Secure(b.trusted()))
+		return nats.Connect("", append(options, nats.InProcessServer(b.server))...)
 	}
-	return nats.Connect(b.config.URL, options...)
+	options = append(options, nats.PingInterval(ping), nats.Timeout(2*ping))
+	if !strings.HasPrefix(b.config.URL, "tls:") {
+		return nats.Connect(b.config.URL, options...)
+	}
+	conn, err := nats.Connect(b.config.URL, append(options, nats.Secure(&tls.Config{MinVersion: tls.VersionTLS13}))...)
+	// A backup connects to the embedded server of a running hub, whose certificate has no CA.
+	if unknown, is := errors.AsType[*tls.CertificateVerificationError](err); is && b.verifyOwn(tls.ConnectionState{PeerCertificates: unknown.UnverifiedCertificates}) == nil {
+		return nats.Connect(b.config.URL, append(options, nats.Secure(&tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, VerifyConnection: b.verifyOwn}))...)
+	}
+	return conn, err
 }
 
-// trusted returns settings that accept the hub's own certificate, and those of the machine's authorities for an external cluster.
-func (b *Broker) trusted() *tls.Config {
-	return &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, VerifyConnection: func(s tls.ConnectionState) error {
-		own, err := b.config.Keys.Certificate()
-		if err != nil || keys.Pin(s.PeerCertificates[0]) == keys.Pin(own.Leaf) {
-			return err
-		}
-		o := x509.VerifyOptions{DNSName: s.ServerName, Intermediates: x509.NewCertPool()}
-		for _, c := range s.PeerCertificates[1:] {
-			o.Intermediates.AddCert(c)
-		}
-		_, err = s.PeerCertificates[0].Verify(o)
-		return err
-	}}
+// verifyOwn returns an error unless the peer has the hub's own key.
+func (b *Broker) verifyOwn(s tls.ConnectionState) error {
+	own, err := b.config.Keys.Certificate()
+	if err == nil && keys.Pin(s.PeerCertificates[0]) != keys.Pin(own.Leaf) {
+		return errors.New("the server does not have this hub's key")
+	}
+	return err
 }
 
 // serve starts the server in this process.
@@ -141,7 +152,7 @@ func (b *Broker) serve() error {
 		TrustedOperators: []*jwt.OperatorClaims{operator}, AccountResolver: accounts, SystemAccount: claims.System.ID,
 		JetStream: true, StoreDir: filepath.Join(b.config.Dir, Folder), JetStreamMaxMemory: 256 << 20, JetStreamMaxStore: b.config.MaxDisk,
 		SyncAlways: true, // an answer means that a report is on the disk
-		MaxPayload: keys.MaxReport, AuthTimeout: patience.Seconds(), TLSTimeout: patience.Seconds(), PingInterval: patience, MaxConn: 1 << 20,
+		MaxPayload: keys.MaxPayload, AuthTimeout: patience.Seconds(), TLSTimeout: patience.Seconds(), PingInterval: patience, MaxConn: 1 << 20,
 	}
 	if len(b.config.Certificate.Certificate) > 0 {
 		o.TLS, o.TLSConfig = true, &tls.Config{Certificates: []tls.Certificate{b.config.Certificate}, MinVersion: tls.VersionTLS13}
@@ -172,7 +183,10 @@ func (b *Broker) Revoke(ctx context.Context, key string) error {
 		return err
 	}
 	if b.server == nil {
-		return b.revokeAtCluster(ctx)
+		if err := b.revokeAtCluster(ctx); err != nil {
+			return fmt.Errorf("the NATS servers did not revoke the host's key: %w", err)
+		}
+		return nil
 	}
 	claims, err := b.config.Keys.Claims()
 	if err != nil {
@@ -195,16 +209,14 @@ func (b *Broker) Revoke(ctx context.Context, key string) error {
 
 // revokeAtCluster tells external servers which keys are revoked. Another hub can do the same at this moment, so it looks whether both are known.
 func (b *Broker) revokeAtCluster(ctx context.Context) error {
-	credentials, system, err := b.config.Keys.System()
-	if err != nil {
-		return err
-	}
-	conn, err := b.connect(credentials, system)
+	ctx, cancel := context.WithTimeout(ctx, revokeTimeout)
+	defer cancel()
+	conn, err := b.system()
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	for sent := ""; ; {
+	for sent := ""; ; time.Sleep(revokePause) {
 		claims, err := b.config.Keys.Claims()
 		if err != nil {
 			return err
@@ -225,7 +237,7 @@ func (b *Broker) revokeAtCluster(ctx context.Context) error {
 			return err
 		}
 		sent = claims.Members.Claims
-		if _, err := conn.RequestWithContext(ctx, "$SYS.REQ.CLAIMS.UPDATE", []byte(sent)); err != nil {
+		if err := updateAccount(ctx, conn, sent); err != nil {
 			return err
 		}
 	}

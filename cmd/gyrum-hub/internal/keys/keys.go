@@ -30,6 +30,7 @@ import (
 	"github.com/nats-io/jwt/v2"
 	"github.com/nats-io/nkeys"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/message"
 )
 
@@ -305,6 +306,9 @@ func hostScope(signer string) *jwt.UserScope {
 // MaxReport is the largest report that a host can send, in bytes. Reports are compressed.
 const MaxReport = 4 << 20
 
+// MaxPayload is the largest NATS message: a catalog file that does not compress, with the overhead of gzip and headers.
+const MaxPayload = catalog.MaxFile + 64<<10
+
 // Certificate returns the hub's own certificate. Hosts compare only its key, so a new one at each start is no problem.
 func (k *Keys) Certificate() (tls.Certificate, error) {
 	return certify(ed25519.NewKeyFromSeed(k.file.TLS), message.HubName)
@@ -359,5 +363,7 @@ resolver: {type: full, dir: "./accounts", allow_delete: false}
 resolver_preload: {
 %s}
 max_payload: %d
-`, c.Operator, c.System.ID, accounts, MaxReport), nil
+# Acknowledge a write only when it is on disk. In upper case, this adds to your jetstream block instead of replacing it.
+JETSTREAM: {sync_interval: always}
+`, c.Operator, c.System.ID, accounts, MaxPayload), nil
 }
