@@ -4,12 +4,14 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -101,24 +103,27 @@ type OIDC struct {
 type oidcLogin struct {
 	OIDC
 	config oauth2.Config
-	// mu guards provider, which is nil until somebody signs in.
-	mu       sync.Mutex
-	provider *oidc.Provider
+	// provider is nil until somebody signs in.
+	provider atomic.Pointer[oidc.Provider]
 }
 
-// reach returns the provider. The hub does not need it to start, so it looks for it only when somebody signs in.
-func (o *oidcLogin) reach(ctx context.Context) (*oidc.Provider, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.provider == nil {
-		provider, err := oidc.NewProvider(context.WithoutCancel(ctx), o.Issuer) // it also fetches keys later
-		if err != nil {
-			return nil, refuse(http.StatusBadGateway, "%s cannot be reached: %w", o.Name, err)
+// providerClient limits each request to a provider.
+var providerClient = &http.Client{Timeout: 15 * time.Second}
+
+// reach returns the provider and the client configuration for it. The hub does not need the provider to start, so discovery runs at the
+// first sign-in. Concurrent sign-ins do not wait for each other.
+func (o *oidcLogin) reach(ctx context.Context) (*oidc.Provider, *oauth2.Config, error) {
+	provider := o.provider.Load()
+	if provider == nil {
+		var err error
+		if provider, err = oidc.NewProvider(oidc.ClientContext(ctx, providerClient), o.Issuer); err != nil {
+			return nil, nil, refuse(http.StatusBadGateway, "%s cannot be reached: %w", o.Name, err)
 		}
-		o.provider = provider
+		o.provider.Store(provider)
 	}
-	o.config.Endpoint = o.provider.Endpoint()
-	return o.provider, nil
+	config := o.config
+	config.Endpoint = provider.Endpoint()
+	return provider, &config, nil
 }
 
 // UseOIDC lets people sign in at a provider. address is where browsers reach the hub.
@@ -149,14 +154,15 @@ func (s *Server) toProvider(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	if _, err := s.oidc.reach(r.Context()); err != nil {
+	_, config, err := s.oidc.reach(r.Context())
+	if err != nil {
 		s.fail(w, r, nil, err)
 		return
 	}
 	a := attempt{oauth2.GenerateVerifier(), oauth2.GenerateVerifier(), oauth2.GenerateVerifier(), inside(r.FormValue("to"))}
 	raw, _ := json.Marshal(a)
 	http.SetCookie(w, &http.Cookie{Name: attemptCookie, Value: base64.RawURLEncoding.EncodeToString(raw), Path: "/signin", MaxAge: int(linkValid.Seconds()), Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
-	http.Redirect(w, r, s.oidc.config.AuthCodeURL(a.State, oidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)), http.StatusSeeOther)
+	http.Redirect(w, r, config.AuthCodeURL(a.State, oidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)), http.StatusSeeOther)
 }
 
 func (s *Server) fromProvider(w http.ResponseWriter, r *http.Request) {
@@ -172,6 +178,9 @@ func (s *Server) fromProvider(w http.ResponseWriter, r *http.Request) {
 	http.SetCookie(w, &http.Cookie{Name: attemptCookie, Path: "/signin", MaxAge: -1, Secure: true, HttpOnly: true})
 	s.begin(w, r, view.Session{Name: name, Role: role, Until: time.Now().Add(signedIn)}, to)
 }
+
+// verifiedBy maps the claims that users can set themselves to the claim with which a provider vouches for the value.
+var verifiedBy = map[string]string{"email": "email_verified", "phone_number": "phone_number_verified"}
 
 // identify returns who comes back from the provider.
 func (s *Server) identify(r *http.Request) (name string, role view.Role, to string, err error) {
@@ -189,16 +198,17 @@ func (s *Server) identify(r *http.Request) (name string, role view.Role, to stri
 	if text := r.FormValue("error"); text != "" {
 		return "", "", "", refuse(http.StatusForbidden, "%s refuses: %s %s", s.oidc.Name, text, r.FormValue("error_description"))
 	}
-	provider, err := s.oidc.reach(r.Context())
+	ctx := oidc.ClientContext(r.Context(), providerClient)
+	provider, config, err := s.oidc.reach(ctx)
 	if err != nil {
 		return "", "", "", err
 	}
-	token, err := s.oidc.config.Exchange(r.Context(), r.FormValue("code"), oauth2.VerifierOption(a.Verifier))
+	token, err := config.Exchange(ctx, r.FormValue("code"), oauth2.VerifierOption(a.Verifier))
 	if err != nil {
 		return "", "", "", err
 	}
 	raw, _ := token.Extra("id_token").(string)
-	id, err := provider.Verifier(&oidc.Config{ClientID: s.oidc.ClientID}).Verify(r.Context(), raw)
+	id, err := provider.Verifier(&oidc.Config{ClientID: s.oidc.ClientID}).Verify(ctx, raw)
 	if err != nil {
 		return "", "", "", err
 	}
@@ -207,10 +217,20 @@ func (s *Server) identify(r *http.Request) (name string, role view.Role, to stri
 		return "", "", "", refuse(http.StatusForbidden, "the answer of %s is for another sign-in", s.oidc.Name)
 	}
 	// Many providers tell the groups and the address only here.
-	if info, err := provider.UserInfo(r.Context(), oauth2.StaticTokenSource(token)); err == nil && info.Subject == id.Subject {
-		if err := info.Claims(&claims); err != nil {
+	if info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(token)); err == nil && info.Subject == id.Subject {
+		more := map[string]any{}
+		if err := info.Claims(&more); err != nil {
 			return "", "", "", err
 		}
+		for claim, flag := range verifiedBy {
+			if value, has := more[claim]; has && !reflect.DeepEqual(value, claims[claim]) { // the token vouches for another value
+				delete(claims, flag)
+			}
+		}
+		maps.Copy(claims, more)
+	}
+	if flag := verifiedBy[s.oidc.Claim]; flag != "" && claims[flag] != true && claims[flag] != "true" {
+		return "", "", "", refuse(http.StatusForbidden, "%s has not verified your %s (%s is not true), so it cannot give you a role", s.oidc.Name, s.oidc.Claim, flag)
 	}
 	for _, claim := range []string{"preferred_username", "email", "sub"} {
 		if text, _ := claims[claim].(string); text != "" {
@@ -229,7 +249,7 @@ func (o *oidcLogin) role(groups any) view.Role {
 	var names []string
 	switch g := groups.(type) {
 	case string:
-		names = strings.Fields(g)
+		names = []string{g}
 	case []any:
 		for _, one := range g {
 			if text, is := one.(string); is {
