@@ -194,7 +194,50 @@ func (p *program) joinWith(ctx context.Context, join func(*pipe.Client) (*member
 		return err
 	}
 	p.say("%s has joined %s", m.Host, m.Hub.Address)
-	return agent.Restart(ctx)
+	if err := agent.Restart(ctx); err != nil {
+		return err
+	}
+	if err := reachNATS(ctx, m); err != nil {
+		return fmt.Errorf("this host cannot report, because it cannot connect to NATS at %s: %w. Check the firewall and the hub's configuration. "+
+			"The agent keeps trying, so you need not join again", strings.Join(m.URLs, ","), err)
+	}
+	return nil
+}
+
+// natsTimeout is how long join tries to connect to NATS.
+const natsTimeout = 15 * time.Second
+
+// reachNATS returns an error unless the host can connect to NATS. Joining itself uses only HTTPS, on another port.
+func reachNATS(ctx context.Context, m *member.Membership) error {
+	ctx, cancel := context.WithTimeout(ctx, natsTimeout)
+	defer cancel()
+	events := make(chan pipe.Event, 16)
+	link, err := pipe.Start(ctx, func(e pipe.Event) {
+		select {
+		case events <- e:
+		case <-ctx.Done():
+		}
+	})
+	if err != nil {
+		return err
+	}
+	defer link.Close()
+	if err := link.Login(ctx, pipe.Login{Host: m.Host, URLs: m.URLs, Pin: m.MessagesPin, Credentials: m.Credentials, Seed: m.Seed}); err != nil && ctx.Err() == nil {
+		return err
+	}
+	for why := "no answer within " + natsTimeout.String(); ; {
+		select {
+		case <-ctx.Done():
+			return errors.New(why)
+		case e := <-events:
+			if e.Connected {
+				return nil
+			}
+			if ctx.Err() == nil {
+				why = e.Why
+			}
+		}
+	}
 }
 
 // followCatalog lets the host's catalog be the one that comes from the hub. It reports whether the host keeps one of its own.

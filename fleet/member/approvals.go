@@ -153,11 +153,15 @@ func (m *Member) read(ctx context.Context, link Link, key string, v any) error {
 			Data string `json:"data"`
 		} `json:"message"`
 		Error *struct {
-			Code int `json:"code"`
+			Code        int    `json:"code"`
+			Description string `json:"description"`
 		} `json:"error"`
 	}
-	if err := json.Unmarshal(raw, &answer); err != nil || answer.Error != nil {
-		return err // there is no such record
+	if err := json.Unmarshal(raw, &answer); err != nil {
+		return err
+	}
+	if answer.Error != nil && answer.Error.Code != 404 { // 404 means that there is no such record
+		return errors.New("approvals cannot be read: " + answer.Error.Description)
 	}
 	data, err := base64.StdEncoding.DecodeString(answer.Message.Data)
 	if err != nil || len(data) == 0 {

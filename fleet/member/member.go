@@ -15,7 +15,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	random "math/rand/v2"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -188,19 +187,6 @@ func (m *Member) event(e pipe.Event) {
 	})
 }
 
-// Run talks to the hub until the context ends.
-func (m *Member) Run(ctx context.Context) {
-	for ctx.Err() == nil {
-		if err := m.session(ctx); err != nil && ctx.Err() == nil {
-			m.report(err)
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(reconnect):
-		}
-	}
-}
-
 // report logs a problem once.
 func (m *Member) report(err error) {
 	if text := err.Error(); text != m.outage.Text {
@@ -238,81 +224,6 @@ func ReadOutage(stateDir string) (*Outage, error) {
 		return nil, err
 	}
 	return t, nil
-}
-
-// session uses one connection to gyrum-link.
-func (m *Member) session(ctx context.Context) error {
-	link, err := m.Open(ctx, m.event)
-	if err != nil {
-		return err
-	}
-	defer link.Close()
-	m.connected.Store(false)
-	if err := m.login(ctx, link); err != nil {
-		return err
-	}
-	beats, stop := context.WithCancel(ctx)
-	defer stop()
-	go m.live(beats, link)
-	send, decide, renew := time.NewTimer(0), time.NewTimer(time.Hour), time.NewTimer(0)
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-m.wake:
-			m.mu.Lock()
-			n := m.news
-			m.news = news{}
-			m.mu.Unlock()
-			if n.connection != nil {
-				connected := n.connection.Connected
-				if m.connected.Store(connected); !connected {
-					m.report(errors.New(n.connection.Why))
-				} else {
-					m.recovered()
-				}
-				n.read, n.reported, n.beat = n.read || connected, n.reported || connected, n.beat || connected
-			}
-			for _, c := range n.checks {
-				m.please("somebody asked the hub for it")
-				if c.Reply != "" {
-					_ = link.Send(ctx, pipe.Message{Subject: c.Reply, Body: []byte(`{"accepted":true}`)})
-				}
-			}
-			if n.read && m.connected.Load() {
-				if err := m.follow(ctx, link); err != nil { // the hub says nothing again
-					m.report(err)
-					time.AfterFunc(readAgain, func() { m.happened(func(n *news) { n.read = true }) })
-				} else {
-					m.recovered()
-				}
-				decide.Reset(0)
-			}
-			if n.reported {
-				send.Reset(0)
-			}
-			if n.beat {
-				m.beat(ctx, link)
-			}
-		case <-send.C:
-			if more, err := m.publish(ctx, link); err != nil {
-				m.retry = min(max(2*m.retry, firstRetry), lastRetry)
-				send.Reset(time.Duration(random.Int64N(int64(m.retry))))
-			} else if m.retry = 0; more {
-				send.Reset(0)
-			}
-		case <-decide.C:
-			if again := m.decide(ctx, link); again > 0 {
-				decide.Reset(again)
-			}
-		case <-renew.C:
-			renew.Reset(m.renewal(ctx, link))
-		}
-	}
-}
-
-func (m *Member) login(ctx context.Context, link Link) error {
-	return link.Login(ctx, pipe.Login{Host: m.Host, URLs: m.URLs, Pin: m.MessagesPin, Credentials: m.Credentials, Seed: m.Seed, Subjects: message.Subscriptions(m.Host)})
 }
 
 // live sends heartbeats, also while the host makes a plan.
