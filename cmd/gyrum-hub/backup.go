@@ -1,14 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -18,6 +19,7 @@ import (
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/cmd/gyrum-hub/internal/keys"
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/fleet/message"
 )
 
 func newBackupCmd(f *flags) *cobra.Command {
@@ -45,11 +47,7 @@ func (f *flags) backup(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	url := f.nats
-	if url == "" {
-		url = "tls://" + c.Messages
-	}
-	b, err := broker.Start(broker.Config{Keys: k, URL: url})
+	b, err := broker.Start(broker.Config{Keys: k, URL: cmp.Or(f.nats, c.NATS, "tls://"+c.Messages)})
 	if err != nil {
 		return fmt.Errorf("%w; a backup needs the hub to run", err)
 	}
@@ -71,7 +69,10 @@ func newRestoreCmd(f *flags) *cobra.Command {
 		Short: "Put a backup in place of a hub that is lost",
 		Long: `restore makes a new hub from a backup. The state folder must be empty, and the hub must not
 run. Hosts find the restored hub without joining again, because it has the same keys. All rollouts
-are stopped, because some of them may have been stopped since the backup.`,
+are stopped, because some of them may have been stopped since the backup.
+
+Afterwards, publish the catalog again. A host that was removed after the backup is a member
+again: remove it once more. The number of replicas is that of this hub, not of the backup.`,
 		Example: `  systemctl stop gyrum-hub
   gyrum-hub restore /srv/backup/hub.tar
   systemctl start gyrum-hub`,
@@ -110,28 +111,49 @@ func (f *flags) restore(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	b, err := broker.Start(broker.Config{Keys: k, URL: f.nats, Dir: f.state, Listen: "127.0.0.1:0", Certificate: tls.Certificate{}, MaxDisk: c.Disk << 30})
-	if err != nil {
-		return err
-	}
-	_, err = from.Seek(0, io.SeekStart)
+	var members []string
+	b, err := broker.Start(broker.Config{Keys: k, URL: cmp.Or(f.nats, c.NATS), Dir: f.state, Listen: "127.0.0.1:0", MaxDisk: maxDisk})
 	if err == nil {
-		err = backup.Restore(ctx, b.Conn, from)
+		members, err = restoreStreams(ctx, b, store.Limits{Disk: c.store(), Copies: c.Copies}, from)
+		b.Close()
 	}
-	if err == nil {
-		var restored *store.Store
-		if restored, err = store.Open(ctx, b.Conn, store.Limits{Disk: c.store(), Copies: c.Copies}); err == nil {
-			err = fleet.StopAll(ctx, restored, "the hub was restored from a backup")
-		}
-	}
-	b.Close()
 	if err == nil && owner != nil {
 		err = giveTo(f.state, owner)
 	}
 	if err != nil { // half a hub would look like a whole one
 		return errors.Join(err, os.RemoveAll(filepath.Join(f.state, keys.FileName)), os.RemoveAll(filepath.Join(f.state, broker.Folder)))
 	}
+	say(fmt.Sprintf(afterRestore, name, cmp.Or(strings.Join(members, ", "), "none")))
 	return nil
+}
+
+// afterRestore says what a backup cannot know.
+const afterRestore = `restored %s. Unfinished rollouts are stopped. Start the hub, and then:
+  1. Run gyrum fleet publish. Hosts with a newer catalog than the backup's report an error until then.
+  2. Run gyrum fleet remove for each host that was removed after the backup: it is a member again.
+  3. Invite the hosts that joined after the backup again.
+Members: %s`
+
+// restoreStreams restores the streams with the limits of this hub, and returns the hosts that are members.
+func restoreStreams(ctx context.Context, b *broker.Broker, limits store.Limits, from io.ReadSeeker) ([]string, error) {
+	replicas, err := limits.Replicas(b.Conn)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := from.Seek(0, io.SeekStart); err != nil {
+		return nil, err
+	}
+	if err := backup.Restore(ctx, b.Conn, from, replicas); err != nil {
+		return nil, err
+	}
+	restored, err := store.Open(ctx, b.Conn, limits)
+	if err != nil {
+		return nil, err
+	}
+	if err := fleet.StopAll(ctx, restored, "the hub was restored from a backup"); err != nil {
+		return nil, err
+	}
+	return restored.Keys(ctx, message.Hosts)
 }
 
 // giveTo gives everything in a folder to the owner that the folder had. The hub is often another user than whoever restores it.

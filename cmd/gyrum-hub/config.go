@@ -35,7 +35,10 @@ type config struct {
 	// Heartbeat is the time between two signs of life of a host. A host that misses three is silent.
 	Heartbeat time.Duration `yaml:"heartbeat"`
 	// Disk is how many GiB the messages may take.
-	Disk   int64        `yaml:"disk"`
+	Disk int64 `yaml:"disk"`
+	// NATS has the URLs of external servers, separated by commas. The flag --nats overrides it.
+	NATS string `yaml:"nats"`
+	// Copies is the number of replicas on a cluster. See store.Limits for the default.
 	Copies int          `yaml:"copies"`
 	People []web.Person `yaml:"people"`
 	// Gate is a program with its arguments that decides before each wave of a rollout whether it may begin.
@@ -44,8 +47,12 @@ type config struct {
 	OIDC *web.OIDC `yaml:"oidc"`
 }
 
+// maxDisk is the upper bound of disk in bytes, and the limit of the embedded server. The streams enforce disk itself: a server with that
+// limit would refuse to shrink them after disk was lowered.
+const maxDisk = 1 << 50
+
 func readConfig(file string) (*config, error) {
-	c := &config{Listen: "127.0.0.1:8443", Messages: "127.0.0.1:4222", Heartbeat: 30 * time.Second, Disk: 10, Copies: 1}
+	c := &config{Listen: "127.0.0.1:8443", Messages: "127.0.0.1:4222", Heartbeat: 30 * time.Second, Disk: 10}
 	raw, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, nil
@@ -68,8 +75,8 @@ func readConfig(file string) (*config, error) {
 	if err := c.check(); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	if c.Disk < 1 || c.Copies < 1 || c.Copies > 5 {
-		return nil, fmt.Errorf("%s: disk is a number of GiB from 1, and copies a number from 1 to 5", file)
+	if c.Disk < 1 || c.Disk > maxDisk>>30 || c.Copies < 0 || c.Copies > 5 {
+		return nil, fmt.Errorf("%s: disk is a number of GiB from 1 to %d, and copies a number from 1 to 5", file, maxDisk>>30)
 	}
 	if c.Heartbeat < time.Second {
 		return nil, fmt.Errorf("%s: heartbeat is a time from 1s", file)
@@ -98,6 +105,9 @@ func (c *config) check() error {
 		if err != nil {
 			return fmt.Errorf("%s: %q is no address with a port, such as 0.0.0.0:8443", name, address)
 		}
+	}
+	if (c.Certificate == "") != (c.Key == "") {
+		return errors.New("certificate and key must be set together")
 	}
 	names := map[string]bool{}
 	for _, p := range c.People {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,6 +55,8 @@ type testFleet struct {
 	gate      []string
 	// others are signers besides alice.
 	others string
+	// nats has the URLs of external servers for the next start.
+	nats string
 }
 
 func newTestFleet(t *testing.T, files map[string]string) *testFleet {
@@ -92,11 +95,11 @@ func (f *testFleet) start(state string) {
 	ctx, stop := context.WithCancel(context.Background())
 	listen, messages := "127.0.0.1:0", "127.0.0.1:0"
 	if f.hub != nil { // hosts expect it at the same place
-		listen, messages = f.listen.Addr().String(), f.broker.Address()
+		listen, messages = f.listen.Addr().String(), cmp.Or(f.broker.Address(), messages)
 	}
-	settings := config{Listen: listen, Messages: messages, Address: "127.0.0.1", Heartbeat: f.heartbeat, Disk: 1, Copies: 1, Gate: f.gate,
+	settings := config{Listen: listen, Messages: messages, Address: "127.0.0.1", Heartbeat: f.heartbeat, Disk: 1, Gate: f.gate,
 		People: []web.Person{{Name: "alice", Role: view.Admin, Key: f.alice.Public()}}}
-	h, err := start(ctx, &settings, state, "")
+	h, err := start(ctx, &settings, state, f.nats)
 	if err != nil {
 		f.t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
 )
 
@@ -44,7 +47,7 @@ func shareOf(free, size uint64) (uint64, int) { return free, int(min(100, 100*fr
 func (h *hub) watch(ctx context.Context, stop context.CancelCauseFunc) {
 	tick := time.NewTicker(look)
 	defer tick.Stop()
-	failed := false
+	failed, reconnects := false, uint64(0)
 	for {
 		select {
 		case <-ctx.Done():
@@ -52,24 +55,32 @@ func (h *hub) watch(ctx context.Context, stop context.CancelCauseFunc) {
 		case <-tick.C:
 		}
 		_, free := space(h.state)
-		err := h.store.Probe(ctx)
+		err := h.verify(ctx)
 		if ctx.Err() != nil {
 			return
 		}
+		h.stale.Store(err != nil)
 		was := h.trouble.Load().(string)
 		text := ""
 		switch {
-		case free <= full:
+		case free <= full && !h.external():
 			text = "the disk with " + h.state + " is full; hosts keep their reports until there is space"
+		case errors.Is(err, store.ErrUnavailable), errors.Is(err, errBehind):
+			text = err.Error()
 		case err != nil:
 			text = "messages cannot be stored: " + err.Error()
 		}
-		if h.trouble.Store(text); text != "" && text != was {
-			say(text)
+		if h.trouble.Store(text); text != was {
+			say(cmp.Or(text, "the hub's storage works again"))
+			h.fleet.Refresh()
 		}
-		slow := errors.Is(err, context.DeadlineExceeded) || errors.Is(err, nats.ErrTimeout) // it writes, but not fast
+		if now := h.broker.Stats().Reconnects; text == "" && (was != "" || now != reconnects) { // hosts may have missed news, or hold reports
+			reconnects = now
+			_ = h.tell(message.NewsAll) // hosts also poll
+		}
+		slow := errors.Is(err, errBehind) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, nats.ErrTimeout) // it writes, but not fast
 		if failed = failed || text != "" && !slow; failed && free > full && err != nil {
-			if h.broker.Address() != "" { // an external cluster has its own people
+			if !h.external() { // an external cluster has its own people
 				say("the hub starts again, because its disk has space")
 				stop(errAgain)
 				return
@@ -83,13 +94,17 @@ func (h *hub) watch(ctx context.Context, stop context.CancelCauseFunc) {
 // health returns what the hub needs, and whether it has that.
 func (h *hub) health(ctx context.Context) []view.Health {
 	checks := []view.Health{{Name: "Messages", Good: h.broker.IsConnected(), Text: "the connection to NATS is " + strings.ToLower(h.broker.Status().String())}}
-	stats, err := h.store.Stats(ctx)
-	switch trouble := h.trouble.Load().(string); {
-	case trouble != "":
-		checks = append(checks, view.Health{Name: "Storage", Text: trouble})
-	case err != nil:
+	var stats store.Stats
+	err := h.current(ctx)
+	if trouble := h.trouble.Load().(string); trouble != "" {
+		err = errors.New(trouble)
+	}
+	if err == nil {
+		stats, err = h.store.Stats(ctx)
+	}
+	if err != nil {
 		checks = append(checks, view.Health{Name: "Storage", Text: err.Error()})
-	default:
+	} else {
 		checks = append(checks, view.Health{Name: "Storage", Good: true, Text: fmt.Sprintf("%d MiB of messages", stats.Bytes>>20)})
 		behind := max(0, int64(stats.Reports)-int64(h.fleet.Read()))
 		text := "all are on these pages"

@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
+
 	"gyrum.ai/cmd/gyrum-hub/internal/broker"
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/cmd/gyrum-hub/internal/keys"
@@ -41,6 +43,7 @@ type hub struct {
 	// own is the certificate that hosts know, and pin the fingerprint of its key.
 	own     tls.Certificate
 	pin     string
+	shown   tls.Certificate // for browsers
 	broker  *broker.Broker
 	store   *store.Store
 	fleet   *fleet.Fleet
@@ -49,6 +52,8 @@ type hub struct {
 	address string // for browsers and hosts
 	// trouble says what is wrong with the store. It is empty if it works.
 	trouble atomic.Value
+	// stale is set if the trouble keeps reports from the pages. A disk that is nearly full does not.
+	stale atomic.Bool
 }
 
 func (f *flags) serve(ctx context.Context) error {
@@ -57,12 +62,13 @@ func (f *flags) serve(ctx context.Context) error {
 		return err
 	}
 	for first := true; ; first = false {
-		h, err := start(ctx, c, f.state, f.nats)
+		h, err := start(ctx, c, f.state, cmp.Or(f.nats, c.NATS))
 		if err != nil {
 			return err
 		}
 		if first {
 			h.greet(ctx)
+			_, _ = daemon.SdNotify(true, daemon.SdNotifyReady+"\nSTATUS="+h.address+"#"+h.pin) // systemd reports a missing notification
 		}
 		if err := h.serve(ctx); !errors.Is(err, errAgain) {
 			return err
@@ -85,6 +91,9 @@ func (h *hub) greet(ctx context.Context) {
 
 // start starts a hub. It answers requests when serve is called.
 func start(ctx context.Context, c *config, state, url string) (*hub, error) {
+	if _, err := os.Stat(filepath.Join(state, keys.FileName)); url != "" && errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("%s has no %s, and external NATS servers would refuse new keys: copy it from the first hub, or set the servers up with gyrum-hub nats-config", state, keys.FileName)
+	}
 	if err := os.MkdirAll(state, 0o700); err != nil {
 		return nil, err
 	}
@@ -104,8 +113,11 @@ func start(ctx context.Context, c *config, state, url string) (*hub, error) {
 		return nil, err
 	}
 	h.pin = keys.Pin(h.own.Leaf)
-	disk := c.Disk << 30
-	if h.broker, err = broker.Start(broker.Config{Keys: k, URL: url, Dir: state, Listen: c.Messages, Certificate: h.own, MaxDisk: disk}); err != nil {
+	if h.shown, err = h.browserCertificate(); err != nil {
+		h.close()
+		return nil, err
+	}
+	if h.broker, err = broker.Start(broker.Config{Keys: k, URL: url, Dir: state, Listen: c.Messages, Certificate: h.own, MaxDisk: maxDisk}); err != nil {
 		h.close()
 		return nil, err
 	}
@@ -130,6 +142,21 @@ func start(ctx context.Context, c *config, state, url string) (*hub, error) {
 	return h, nil
 }
 
+// browserCertificate returns the configured certificate, or a self-signed one.
+func (h *hub) browserCertificate() (tls.Certificate, error) {
+	if h.Certificate == "" {
+		return h.keys.BrowserCertificate(h.Address)
+	}
+	pair, err := tls.LoadX509KeyPair(h.Certificate, h.Key)
+	switch {
+	case errors.Is(err, os.ErrPermission):
+		err = fmt.Errorf("%w; the hub's user must be able to read certificate and key, for example with group gyrum-hub and mode 0640", err)
+	case err != nil:
+		err = fmt.Errorf("certificate %s with key %s: %w", h.Certificate, h.Key, err)
+	}
+	return pair, err
+}
+
 // pages returns the configuration of the web server.
 func (h *hub) pages(k *keys.Keys, url string) web.Config {
 	urls, messagesPin := []string{url}, ""
@@ -139,7 +166,7 @@ func (h *hub) pages(k *keys.Keys, url string) web.Config {
 	}
 	return web.Config{
 		Fleet: h.fleet, Store: h.store, Keys: k, Pin: h.pin, Version: version, URLs: urls, MessagesPin: messagesPin, People: h.People,
-		Revoke: h.broker.Revoke, Tell: h.broker.Tell, Health: h.health, Log: say,
+		Revoke: h.broker.Revoke, Tell: h.tell, Health: h.health, Warnings: h.warnings, Current: h.current, Log: say,
 		Ask: func(ctx context.Context, subject string) ([]byte, error) {
 			m, err := h.broker.RequestWithContext(ctx, subject, []byte(message.FromHub))
 			if err != nil {
@@ -180,18 +207,11 @@ func (h *hub) serve(ctx context.Context) error {
 	defer stop(nil)
 	go h.watch(ctx, stop)
 	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, Gate: h.gate(), Log: say}) // hosts also look by themselves
-	shown, err := h.keys.BrowserCertificate(h.Address)
-	if h.Certificate != "" {
-		shown, err = tls.LoadX509KeyPair(h.Certificate, h.Key)
-	}
-	if err != nil {
-		return err
-	}
 	settings := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		if hello.ServerName == message.HubName {
 			return &h.own, nil
 		}
-		return &shown, nil
+		return &h.shown, nil
 	}}
 	s := &http.Server{Handler: h.server.Handler(), TLSConfig: settings, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute, ErrorLog: log.New(discard{}, "", 0)}
 	stopped := make(chan struct{})

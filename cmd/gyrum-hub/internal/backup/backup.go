@@ -2,7 +2,7 @@
 //
 //	err := backup.Write(ctx, conn, keys, file)
 //	keys, err := backup.Keys(file)              // first, because the server needs them to start
-//	err = backup.Restore(ctx, conn, file)
+//	err = backup.Restore(ctx, conn, file, replicas)
 //
 // The file is a tar archive with the keys and, for each stream, its settings and a snapshot as NATS makes it. So messages keep their numbers,
 // and with them the addresses in tickets.
@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -103,8 +104,10 @@ func take(ctx context.Context, conn *nats.Conn, name string, to io.Writer) ([]by
 		return nil, err
 	}
 	defer func() { _ = parts.Unsubscribe() }() // the connection may be closed
-	request, _ := json.Marshal(map[string]any{"deliver_subject": inbox, "chunk_size": chunk})
-	answer, err := conn.RequestWithContext(ctx, "$JS.API.STREAM.SNAPSHOT."+name, request)
+	request, _ := json.Marshal(map[string]any{"deliver_subject": inbox, "chunk_size": chunk, "no_consumers": true})
+	begin, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	answer, err := conn.RequestWithContext(begin, "$JS.API.STREAM.SNAPSHOT."+name, request)
 	if err != nil {
 		return nil, err
 	}
@@ -153,8 +156,21 @@ func Keys(from io.Reader) ([]byte, error) {
 	return raw, keys.CheckFormat(raw)
 }
 
-// Restore puts all streams back. None of them may exist.
-func Restore(ctx context.Context, conn *nats.Conn, from io.Reader) error {
+// Restore puts all streams back, each with this number of replicas. None of them may exist. If it fails, it deletes those that it has
+// restored, so that it can be repeated.
+func Restore(ctx context.Context, conn *nats.Conn, from io.Reader, replicas int) (err error) {
+	js, err := jetstream.New(conn)
+	if err != nil {
+		return err
+	}
+	var restored []string
+	defer func() {
+		if err != nil {
+			for _, name := range restored {
+				err = errors.Join(err, js.DeleteStream(context.WithoutCancel(ctx), name))
+			}
+		}
+	}()
 	in := tar.NewReader(from)
 	var about []byte
 	for {
@@ -169,8 +185,8 @@ func Restore(ctx context.Context, conn *nats.Conn, from io.Reader) error {
 			continue
 		}
 		if strings.HasSuffix(head.Name, settings) {
-			if about, err = io.ReadAll(in); err != nil {
-				return err
+			if about, err = restoreRequest(in, replicas); err != nil {
+				return fmt.Errorf("%s: %w", head.Name, err)
 			}
 			continue
 		}
@@ -178,11 +194,31 @@ func Restore(ctx context.Context, conn *nats.Conn, from io.Reader) error {
 		if err := put(ctx, conn, name, about, in); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
+		restored = append(restored, name)
 	}
 }
 
+// restoreRequest returns the saved settings and state of a stream with another number of replicas.
+func restoreRequest(saved io.Reader, replicas int) (request []byte, err error) {
+	var about snapshot
+	if err := json.NewDecoder(saved).Decode(&about); err != nil {
+		return nil, err
+	}
+	var config map[string]json.RawMessage // keeps the fields that this client does not know
+	if err := json.Unmarshal(about.Config, &config); err != nil || config == nil {
+		return nil, errors.New("the settings of the stream are damaged")
+	}
+	config["num_replicas"] = json.RawMessage(strconv.Itoa(replicas))
+	if about.Config, err = json.Marshal(config); err != nil {
+		return nil, err
+	}
+	return json.Marshal(about)
+}
+
 func put(ctx context.Context, conn *nats.Conn, name string, about []byte, from io.Reader) error {
-	answer, err := conn.RequestWithContext(ctx, "$JS.API.STREAM.RESTORE."+name, about)
+	begin, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	answer, err := conn.RequestWithContext(begin, "$JS.API.STREAM.RESTORE."+name, about)
 	if err != nil {
 		return err
 	}

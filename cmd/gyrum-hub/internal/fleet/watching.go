@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/cmd/gyrum-hub/internal/keys"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
@@ -13,6 +14,16 @@ import (
 
 // soon is how early people learn that something ends.
 const soon = 14 * 24 * time.Hour
+
+// overdue is the remaining lifetime of credentials that should have been renewed a day ago.
+const overdue = keys.Valid/2 - 24*time.Hour
+
+// Refresh makes open pages load their content again.
+func (f *Fleet) Refresh() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.touch()
+}
 
 // Applies returns the last applies that no approval began, and those that need a person.
 func (f *Fleet) Applies() []view.Event {
@@ -60,8 +71,8 @@ func (f *Fleet) Ending(now time.Time) []view.Ending {
 		all[i].Hosts = append(all[i].Hosts, host)
 	}
 	for _, h := range f.order {
-		if h.Registration != nil { // a host that is there has renewed them long before
-			add("the credentials of hosts that were away", h.Registration.Until, h.Name)
+		if h.Registration != nil && h.Registration.Until.Sub(now) < overdue {
+			add("host credentials whose renewal is overdue", h.Registration.Until, h.Name)
 		}
 		if h.Found != nil {
 			for _, ignored := range h.Found.Ignored {

@@ -124,7 +124,10 @@ func (s *Server) remove(r *http.Request, who *view.Session, _ struct{}) (any, er
 	} else if err != nil {
 		return nil, err
 	}
-	return struct{}{}, errors.Join(s.Revoke(r.Context(), known.Key), s.Store.Delete(r.Context(), message.Hosts, name), s.Store.Forget(r.Context(), name),
+	if err := s.Revoke(r.Context(), known.Key); err != nil { // the host stays listed, so that the command can be repeated
+		return nil, err
+	}
+	return struct{}{}, errors.Join(s.Store.Delete(r.Context(), message.Hosts, name), s.Store.Forget(r.Context(), name),
 		s.Store.Record(r.Context(), view.Event{Kind: "host-removed", Who: who.Name, Host: name, Text: who.Name + " has removed " + name}))
 }
 
@@ -250,6 +253,9 @@ func (s *Server) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /hub.json", api(s, "", func(*http.Request, *view.Session, struct{}) (any, error) {
 		return view.Hub{Pin: s.Pin, Version: s.Version}, nil
+	}))
+	mux.HandleFunc("GET "+message.EndpointPath, api(s, "", func(*http.Request, *view.Session, struct{}) (any, error) {
+		return message.Endpoint{URLs: s.URLs, Pin: s.MessagesPin}, nil
 	}))
 	mux.HandleFunc("POST /join", api(s, "", s.join))
 	mux.HandleFunc("POST /ask", api(s, "", s.ask))

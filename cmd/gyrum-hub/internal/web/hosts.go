@@ -21,6 +21,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/member"
 	"gyrum.ai/fleet/message"
@@ -247,7 +248,15 @@ var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
 func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 	digest := r.PathValue("digest")
 	var packed []byte
-	if _, err := s.Store.Get(r.Context(), message.Files, digest, &packed); err != nil || !isDigest.MatchString(digest) {
+	err := s.Store.Peek(r.Context(), message.Files, digest, &packed) // the content of a digest never changes
+	if err != nil {
+		_, err = s.Store.Get(r.Context(), message.Files, digest, &packed)
+	}
+	if errors.Is(err, store.ErrUnavailable) {
+		s.answer(w, nil, err)
+		return
+	}
+	if err != nil || !isDigest.MatchString(digest) {
 		http.Error(w, "there is no such file", http.StatusNotFound)
 		return
 	}
@@ -388,7 +397,10 @@ func (s *Server) upload(w http.ResponseWriter, r *http.Request) {
 		s.answer(w, nil, refuse(http.StatusForbidden, "publish the release first"))
 		return
 	}
-	raw, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxFile))
+	raw, err := io.ReadAll(http.MaxBytesReader(w, r.Body, catalog.MaxFile))
+	if _, is := errors.AsType[*http.MaxBytesError](err); is {
+		err = refuse(http.StatusRequestEntityTooLarge, "a file of a catalog can have at most %d MiB", catalog.MaxFile>>20)
+	}
 	if sum := sha256.Sum256(raw); err == nil && hex.EncodeToString(sum[:]) != digest {
 		err = refuse(http.StatusBadRequest, "the file has another digest than %s", digest)
 	}
@@ -402,6 +414,3 @@ func (s *Server) upload(w http.ResponseWriter, r *http.Request) {
 	}
 	s.answer(w, struct{}{}, err)
 }
-
-// maxFile is the largest file of a catalog.
-const maxFile = 8 << 20

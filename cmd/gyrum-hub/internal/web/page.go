@@ -105,12 +105,22 @@ func (s *Server) show(mux *http.ServeMux, pattern, name string, load loader) {
 		if !who.May(view.Viewer) {
 			if asJSON || asCSV || live {
 				s.answer(w, nil, s.forbid(who, view.Viewer))
+			} else if err := s.Store.Outage(); err != nil {
+				s.fail(w, r, nil, err)
 			} else {
 				http.Redirect(w, r, "/signin?to="+url.QueryEscape(r.URL.RequestURI()), http.StatusSeeOther)
 			}
 			return
 		}
+		var stale error
+		if pattern != healthPath {
+			stale = s.stale(r)
+		}
 		if asJSON || asCSV {
+			if stale != nil {
+				s.answer(w, nil, stale)
+				return
+			}
 			c, data, err := load(r, who)
 			if rows, is := c.(table); asCSV && is && err == nil {
 				writeTable(w, rows.Rows())
@@ -127,6 +137,9 @@ func (s *Server) show(mux *http.ServeMux, pattern, name string, load loader) {
 		if err != nil {
 			s.fail(w, r, who, err)
 			return
+		}
+		if stale != nil {
+			made.Content = staleNotice(stale) + made.Content
 		}
 		if live {
 			w.Header().Set("Content-Type", "text/html; charset=utf-8")

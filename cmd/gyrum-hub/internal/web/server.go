@@ -46,7 +46,11 @@ type Config struct {
 	Ask  func(ctx context.Context, subject string) ([]byte, error)
 	// Health returns what the hub needs, and whether it has that.
 	Health func(ctx context.Context) []view.Health
-	Log    func(text string)
+	// Warnings returns further checks, which do not keep hosts from joining.
+	Warnings func(ctx context.Context) []view.Health
+	// Current returns an error if Fleet may be out of date.
+	Current func(ctx context.Context) error
+	Log     func(text string)
 }
 
 // Server answers requests.
@@ -105,6 +109,8 @@ func (s *Server) status(err error) int {
 		return http.StatusNotFound
 	case errors.Is(err, store.ErrChanged):
 		return http.StatusConflict
+	case errors.Is(err, store.ErrUnavailable):
+		return http.StatusServiceUnavailable
 	}
 	s.Log(err.Error())
 	return http.StatusInternalServerError
@@ -165,6 +171,9 @@ func api[T any](s *Server, role view.Role, do func(r *http.Request, who *view.Se
 
 func (s *Server) forbid(who *view.Session, role view.Role) error {
 	if who == nil {
+		if err := s.Store.Outage(); err != nil { // the session could not be read, and signing in would fail
+			return err
+		}
 		return refuse(http.StatusUnauthorized, "sign in first")
 	}
 	return refuse(http.StatusForbidden, "%s has the role %s, and this needs the role %s", who.Name, who.Role, role)

@@ -48,7 +48,7 @@ func (s *Server) session(r *http.Request) *view.Session {
 	if word == "" {
 		return nil
 	}
-	if _, err := s.Store.Get(r.Context(), message.Sessions, word, session); err != nil || time.Now().After(session.Until) {
+	if err := s.readSession(r, word, session); err != nil || time.Now().After(session.Until) {
 		return nil
 	}
 	if session.Listed { // the configuration may have changed since

@@ -79,11 +79,12 @@ type healthPage struct {
 
 func (s *Server) healthPage(r *http.Request, _ *view.Session) (content, any, error) {
 	now := time.Now()
-	h := view.HubHealth{Checks: s.Health(r.Context()), Versions: []view.Version{}, Ending: s.Fleet.Ending(now)}
+	h := view.HubHealth{Checks: append(s.Health(r.Context()), s.Warnings(r.Context())...), Versions: []view.Version{}, Ending: s.Fleet.Ending(now)}
 	p := &healthPage{page: page{Title: "Health", Sentence: "The hub works."}}
 	for _, c := range h.Checks {
 		if !c.Good {
 			p.Sentence = "The hub needs a person: " + strings.TrimSuffix(c.Text, ".") + "."
+			break
 		}
 	}
 	counts := map[string]int{}

@@ -32,6 +32,7 @@ async function update() {
 		}
 		if (answer.redirected) { location.replace(answer.url); return; }
 		if (answer.status === 404) { location.reload(); return; }
+		if (answer.status === 503) notice("trouble", "This page is out of date: " + await answer.text());
 		if (!answer.ok) return;
 		shown = answer.headers.get("Gyrum-Revision");
 		place(new DOMParser().parseFromString(await answer.text(), "text/html").body);
