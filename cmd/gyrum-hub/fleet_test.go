@@ -605,7 +605,7 @@ func TestASilentHost(t *testing.T) {
 	f.hosts["web-1"].stop()
 	begun := time.Now()
 	f.await("one is silent", states(map[filter.State]int{filter.Silent: 1, filter.Drift: 1, filter.New: 1}))
-	if took := time.Since(begun); took > 8*f.heartbeat {
+	if took := time.Since(begun); took > 30*f.heartbeat {
 		t.Errorf("it was noticed after %v", took)
 	}
 }

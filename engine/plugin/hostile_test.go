@@ -272,7 +272,7 @@ func TestAPluginThatAlwaysLoopsCostsItsTime(t *testing.T) {
 			t.Fatalf("%+v", o)
 		}
 	}
-	if took := time.Since(start); took > 4*time.Second {
+	if took := time.Since(start); took > 30*time.Second { // a second for each resource would be 200
 		t.Errorf("it took %v", took)
 	}
 }

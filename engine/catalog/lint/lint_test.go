@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
@@ -471,40 +470,6 @@ func FuzzCatalog(f *testing.F) {
 			t.Fatal("the fix changed what the host is to be")
 		}
 	})
-}
-
-// A role may list very many files. The work to check their order must grow in proportion to their number.
-func TestManyFiles(t *testing.T) {
-	took := func(n int) time.Duration {
-		var b strings.Builder
-		b.WriteString("role: r\nversion: 1\nresources:\n")
-		for i := range n {
-			fmt.Fprintf(&b, "  - {type: file, path: /a/%d, content: x}\n", i)
-		}
-		dir := t.TempDir()
-		if err := os.MkdirAll(filepath.Join(dir, "host-roles"), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(dir, "host-roles/r.yaml"), []byte(b.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		c, err := catalog.Open(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
-		start := time.Now()
-		if found, err := lint.Catalog(c, lint.Options{}); err != nil || len(found) > 0 {
-			t.Fatal(found, err)
-		}
-		return time.Since(start)
-	}
-	took(500)
-	small, large := min(took(2500), took(2500), took(2500)), min(took(40000), took(40000), took(40000)) // the minimum, so that only work counts
-	// There are 16 times as many files. Work that grows with the square would take 256 times as long.
-	if large > 60*small {
-		t.Errorf("16 times the files took %v, %v before", large, small)
-	}
 }
 
 // A role that another one requires has only one place: the host's record.

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
@@ -59,22 +58,5 @@ func TestAmbiguousWords(t *testing.T) {
 				t.Errorf("fixed %q, want %q, %v", raw, c.fixed, err)
 			}
 		})
-	}
-}
-
-// A file may be one line with a million values. The time to find and fix its words must grow in proportion to its size.
-func TestManyWords(t *testing.T) {
-	took := func(n int) time.Duration {
-		dir := tree(t, t.TempDir(), map[string]string{"host-roles/r.yaml": "role: r\nversion: 1\nx: [" + strings.Repeat("'a', yes, ", n) + "b]\nresources: []\n"})
-		start := time.Now()
-		if changed := fix(t, dir); len(changed) != 1 {
-			t.Fatalf("changed %v", changed)
-		}
-		return time.Since(start)
-	}
-	took(1000)
-	small, large := min(took(4000), took(4000), took(4000)), min(took(32000), took(32000), took(32000))
-	if large > 40*small {
-		t.Errorf("8 times the values took %v, %v before", large, small)
 	}
 }

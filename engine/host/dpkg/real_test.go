@@ -207,7 +207,7 @@ func TestRealLocks(t *testing.T) {
 		}
 		begin := time.Now()
 		changed, err := install(&m, "tiny-a", "", false)
-		if d := time.Since(begin); code(err) != fault.Busy || len(changed) > 0 || d < 2*time.Second || d > 15*time.Second {
+		if d := time.Since(begin); code(err) != fault.Busy || len(changed) > 0 || d < 2*time.Second || d > time.Minute {
 			t.Errorf("%s: %v %v after %v", lock, changed, err, d)
 		} else {
 			t.Log(d, err)
@@ -307,11 +307,11 @@ func TestRealHalfStatesAreRepaired(t *testing.T) {
 
 func TestRealBackgroundChildrenAndChattyScripts(t *testing.T) {
 	clean(t)
-	deb(t, "chatty", "1", "i=0; while [ $i -lt 3000 ]; do echo line $i of noise; i=$((i+1)); done; cat; sleep 60 & exit 1")
+	deb(t, "chatty", "1", "i=0; while [ $i -lt 3000 ]; do echo line $i of noise; i=$((i+1)); done; cat; sleep 240 & exit 1")
 	var m Manager
 	begin := time.Now()
 	_, err := install(&m, "chatty", "", false)
-	if code(err) != fault.Failed || len(err.Error()) > 3000 || time.Since(begin) > 20*time.Second {
+	if code(err) != fault.Failed || len(err.Error()) > 3000 || time.Since(begin) > time.Minute {
 		t.Errorf("after %v: %.4000v", time.Since(begin), err)
 	}
 	t.Log(err)

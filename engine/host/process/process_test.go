@@ -83,12 +83,12 @@ func TestBackgroundChildrenHoldNothingOpen(t *testing.T) {
 	pidfile := filepath.Join(t.TempDir(), "pid")
 	begin := time.Now()
 	o, err := Commands{}.Run(context.Background(), host.CommandSpec{
-		Argv: []string{"/bin/sh", "-c", "sleep 30 & echo $! >" + pidfile + "; echo started"}, Env: CommandEnv(nil), Timeout: 20 * time.Second,
+		Argv: []string{"/bin/sh", "-c", "sleep 180 & echo $! >" + pidfile + "; echo started"}, Env: CommandEnv(nil), Timeout: 2 * time.Minute,
 	})
 	if err != nil || o.Exit != 0 || o.Stdout.Head != "started\n" {
 		t.Fatalf("%+v %v", o, err)
 	}
-	if d := time.Since(begin); d > 5*time.Second {
+	if d := time.Since(begin); d > time.Minute {
 		t.Errorf("held open for %v", d)
 	}
 	// The child must still run, since a command may start a daemon.

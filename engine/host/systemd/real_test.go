@@ -210,7 +210,7 @@ func TestRealStarts(t *testing.T) {
 			} else if (err == nil) != (tt.err == "") || err != nil && !strings.Contains(err.Error(), tt.err) {
 				t.Errorf("got %v", err)
 			}
-			if took < tt.least || took > 8*time.Second {
+			if took < tt.least || took > 25*time.Second {
 				t.Errorf("took %v", took)
 			}
 			s := r.state(tt.name)

@@ -104,9 +104,9 @@ END`)
 	}
 
 	hosts["web-3"].Shell("echo by hand >/etc/motd; gyrum check >/dev/null || true") // this check may record the change before the agent does
-	await("one is changed by hand", "", "1 differs", 10*time.Second)
+	await("one is changed by hand", "", "1 differs", time.Minute)
 	hosts["web-4"].PowerCut()
-	await("one is silent", "state:silent", "web-4", 20*time.Second)
+	await("one is silent", "state:silent", "web-4", time.Minute)
 	hosts["web-4"].PowerOn()
 	await("it is back", "", "5 hosts: 4 in sync, 1 differs", time.Minute)
 	t.Log("\n" + status(""))

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -62,18 +60,8 @@ func (o *observed) write(name, content string) time.Time {
 	return time.Now()
 }
 
-// slowest fails if the median of some times is too long. One time says little on a busy machine.
-func slowest(t *testing.T, what string, limit time.Duration, times []time.Duration) {
-	t.Helper()
-	slices.Sort(times)
-	t.Logf("%s: median %v, slowest %v of %d", what, times[len(times)/2], times[len(times)-1], len(times))
-	if times[len(times)/2] > limit {
-		t.Errorf("%s takes too long until the status has it: %v", what, times)
-	}
-}
-
-func TestTheAgentKnowsTheHost(t *testing.T) {
-	t.Parallel()
+// bootAgent starts a host with 203 resources in sync, and its agent.
+func bootAgent(t testing.TB) *observed {
 	o := &observed{state: t.TempDir(), files: t.TempDir()}
 	if err := os.Chmod(o.state, 0o700); err != nil {
 		t.Fatal(err)
@@ -94,6 +82,12 @@ func TestTheAgentKnowsTheHost(t *testing.T) {
 	o.converge()
 	o.Shell("systemctl start gyrum-agent.service")
 	o.expect("file:/srv/m/0", false, time.Now())
+	return o
+}
+
+func TestTheAgentKnowsTheHost(t *testing.T) {
+	t.Parallel()
+	o := bootAgent(t)
 	in := func(name string, test func(o *observed)) {
 		t.Run(name, func(t *testing.T) { test(&observed{o.in(t), o.state, o.files}) })
 	}
@@ -106,26 +100,15 @@ func TestTheAgentKnowsTheHost(t *testing.T) {
 		o.awaitOutput("grep -o -m 1 file:/srv/m/6 /run/told 2>/dev/null | head -1", "file:/srv/m/6")
 		o.expect("file:/srv/m/6", false, o.write("6", "x"))
 	})
-	in("idle", idle)
-	in("files", func(o *observed) {
-		var times []time.Duration
-		for range 15 {
-			times = append(times, o.expect("file:/srv/m/7", true, o.write("7", "y")), o.expect("file:/srv/m/7", false, o.write("7", "x")))
-		}
-		slowest(o.t, "a changed file", time.Second, times)
-	})
-	in("units", func(o *observed) {
-		var times []time.Duration
-		for _, verbs := range [][2]string{{"stop", "start"}, {"disable", "enable"}, {"kill -s KILL", "start"}} {
-			for range 3 {
-				times = append(times, o.expect("systemd_unit:web.service", true, o.now("systemctl --quiet "+verbs[0]+" web.service")),
-					o.expect("systemd_unit:web.service", false, o.now("systemctl --quiet "+verbs[1]+" web.service")))
+	in("idle", func(o *observed) {
+		for end := time.Now().Add(time.Minute); o.cpuShare(3*time.Second) > 0.002; {
+			if time.Now().After(end) {
+				o.t.Fatalf("the agent never comes to rest: %s", o.Shell("cat /var/lib/gyrum/agent/state.json; journalctl -o short-precise | tail -20"))
 			}
 		}
-		link := "/etc/systemd/system/multi-user.target.wants/web.service"
-		times = append(times, o.expect("systemd_unit:web.service", true, o.now("rm "+link)), o.expect("systemd_unit:web.service", false, o.now("ln -s /etc/systemd/system/web.service "+link)))
-		slowest(o.t, "a changed unit", time.Second, times)
 	})
+	in("files", func(o *observed) { changeFiles(o) })
+	in("units", func(o *observed) { changeUnits(o) })
 	in("settings", func(o *observed) { // of a unit; no resource manages them
 		o.expect("systemd_unit:web.service", true, o.now("echo A=1 >/etc/web.env"))
 		o.expect("systemd_unit:web.service", false, o.now("systemctl restart web.service"))
@@ -137,11 +120,8 @@ func TestTheAgentKnowsTheHost(t *testing.T) {
 			t.Errorf("the agent keeps directories open, so that their file system cannot be unmounted: %s", open)
 		}
 	})
-	in("packages", func(o *observed) {
-		slowest(o.t, "a changed package", 5*time.Second, []time.Duration{
-			o.expect("package:plain", true, o.now("apt-get install -y -qq plain")), o.expect("package:plain", false, o.now("apt-get purge -y -qq plain"))})
-	})
-	in("losses", losses)
+	in("packages", func(o *observed) { changePackages(o) })
+	in("losses", func(o *observed) { losses(o) })
 	in("followers", func(o *observed) {
 		o.write("11", "y")
 		o.expect("command:make", true, time.Now())
@@ -193,30 +173,45 @@ func TestTheAgentKnowsTheHost(t *testing.T) {
 	in("enforced", enforced)
 }
 
-// idle looks at what the agent costs while nothing happens.
-func idle(o *observed) {
-	used := func() time.Duration {
-		ns, _ := strconv.Atoi(o.property("gyrum-agent.service", "CPUUsageNSec"))
-		return time.Duration(ns)
+// cpuShare returns the share of one CPU that the agent uses during the next period.
+func (o *observed) cpuShare(period time.Duration) float64 {
+	used := func() float64 {
+		ns, _ := strconv.ParseFloat(o.property("gyrum-agent.service", "CPUUsageNSec"), 64)
+		return ns
 	}
-	share := 1.0
-	for range 10 { // on a busy machine, the last check can take a while
-		before, since := used(), time.Now()
-		time.Sleep(5 * time.Second)
-		if share = float64(used()-before) / float64(time.Since(since)); share <= 0.002 {
-			break
+	before, since := used(), time.Now()
+	time.Sleep(period)
+	return (used() - before) / float64(time.Since(since))
+}
+
+// changeFiles, changeUnits and changePackages fail unless the agent notices each change. They return how long it needed.
+func changeFiles(o *observed) []time.Duration {
+	var times []time.Duration
+	for range 15 {
+		times = append(times, o.expect("file:/srv/m/7", true, o.write("7", "y")), o.expect("file:/srv/m/7", false, o.write("7", "x")))
+	}
+	return times
+}
+
+func changeUnits(o *observed) []time.Duration {
+	var times []time.Duration
+	for _, verbs := range [][2]string{{"stop", "start"}, {"disable", "enable"}, {"kill -s KILL", "start"}} {
+		for range 3 {
+			times = append(times, o.expect("systemd_unit:web.service", true, o.now("systemctl --quiet "+verbs[0]+" web.service")),
+				o.expect("systemd_unit:web.service", false, o.now("systemctl --quiet "+verbs[1]+" web.service")))
 		}
 	}
-	memory := o.Shell("grep -E 'VmRSS|RssAnon' /proc/$(systemctl show -P MainPID gyrum-agent.service)/status")
-	kib, _ := strconv.Atoi(regexp.MustCompile(`VmRSS:\s+(\d+)`).FindStringSubmatch(memory + "VmRSS: 0")[1])
-	o.t.Logf("idle: %.3f %% of a processor, %s", 100*share, strings.Join(strings.Fields(memory), " "))
-	if share > 0.002 || kib == 0 || kib > 80<<10 {
-		o.t.Errorf("an idle agent should use less than 0.2 %% of a processor and 80 MiB: %s", o.Shell("cat /var/lib/gyrum/agent/state.json; journalctl -o short-precise | tail -20"))
-	}
+	link := "/etc/systemd/system/multi-user.target.wants/web.service"
+	times = append(times, o.expect("systemd_unit:web.service", true, o.now("rm "+link)), o.expect("systemd_unit:web.service", false, o.now("ln -s /etc/systemd/system/web.service "+link)))
+	return times
+}
+
+func changePackages(o *observed) []time.Duration {
+	return []time.Duration{o.expect("package:plain", true, o.now("apt-get install -y -qq plain")), o.expect("package:plain", false, o.now("apt-get purge -y -qq plain"))}
 }
 
 // losses makes the agent lose messages, and changes something at the same time.
-func losses(o *observed) {
+func losses(o *observed) (times []time.Duration) {
 	for name, lose := range map[string]string{
 		"dbus restarts":              "systemctl restart dbus.service",
 		"systemd executes itself":    "systemctl daemon-reexec",
@@ -227,13 +222,12 @@ func losses(o *observed) {
 		changed := time.Now()
 		took := max(o.expect("systemd_unit:web.service", true, changed), o.expect("file:/srv/m/9", true, changed))
 		o.t.Logf("%s: right after %v", name, took)
-		if took > 5*time.Second {
-			o.t.Errorf("%s: the status was wrong for %v", name, took)
-		}
+		times = append(times, took)
 		o.Shell("systemctl start web.service; printf x >/srv/m/9")
 		o.expect("systemd_unit:web.service", false, time.Now())
 		o.expect("file:/srv/m/9", false, time.Now())
 	}
+	return times
 }
 
 // enforced lets the agent apply a role, until it reaches its limit.

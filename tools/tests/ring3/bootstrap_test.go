@@ -86,8 +86,7 @@ func TestABootstrapThatFailsWaitsLongerEachTime(t *testing.T) {
 	if got := m.Shell("systemctl restart gyrum-bootstrap; sleep 1; wc -l </run/attempts"); got == "3" {
 		t.Error("a restart makes no attempt at once")
 	}
-	begun := time.Now()
-	if m.Shell("systemctl stop gyrum-bootstrap"); time.Since(begun) > 5*time.Second {
+	if m.Shell("systemctl stop gyrum-bootstrap"); m.property("gyrum-bootstrap", "Result") == "timeout" {
 		t.Error("a bootstrap that waits cannot be stopped")
 	}
 }

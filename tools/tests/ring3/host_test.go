@@ -14,19 +14,19 @@ import (
 // managed is a host that has the program and a catalog for the host t.
 type managed struct {
 	*realhost.Host
-	t       *testing.T
+	t       testing.TB
 	catalog string // the folder that the host sees as /c
 }
 
 // boot starts a host. It shares the cache of compiled plugins with the other hosts of this run, which saves some
 // seconds. Its role t has no resources yet.
-func boot(t *testing.T, binds ...realhost.Bind) *managed {
+func boot(t testing.TB, binds ...realhost.Bind) *managed {
 	t.Helper()
 	return bare(t, append(binds, realhost.Bind{Outside: compiled, Inside: "/var/cache/gyrum", Writable: true})...)
 }
 
 // bare starts a host on which gyrum has never run.
-func bare(t *testing.T, binds ...realhost.Bind) *managed {
+func bare(t testing.TB, binds ...realhost.Bind) *managed {
 	t.Helper()
 	m := &managed{t: t, catalog: t.TempDir()}
 	if err := os.Chmod(m.catalog, 0o755); err != nil {

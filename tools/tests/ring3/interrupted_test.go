@@ -101,13 +101,13 @@ func TestOneApplyAtATime(t *testing.T) {
 		return fmt.Sprintf("- {type: command, id: \"command:slow\", run: \"touch /run/begun%d; sleep 2; touch /var/slow%d\", creates: /var/slow%d}", n, n, n)
 	}
 
-	m.resources(slow(1))
+	// The first apply holds the lock until the test releases it, so a second one that waited would never exit.
+	m.resources(strings.Replace(slow(1), "sleep 2", "until test -e /run/release; do sleep 0.1; done", 1))
 	p := m.Start(command("apply", "--auto-confirm")...)
 	m.waitFor("test -e /run/begun1")
-	begun := time.Now()
 	second := m.Run(command("apply", "--auto-confirm")...)
-	if second.Code != 4 || time.Since(begun) > 2*time.Second {
-		t.Errorf("second apply, after %v: %s", time.Since(begun), second)
+	if second.Code != 4 {
+		t.Errorf("second apply: %s", second)
 	}
 	if holder := m.Shell("pgrep -x gyrum | head -1"); !strings.Contains(second.Stderr, holder) {
 		t.Errorf("the first apply is process %s, and the message is %s", holder, second.Stderr)
@@ -118,6 +118,7 @@ func TestOneApplyAtATime(t *testing.T) {
 	if said := m.Shell("gyrum pause --for 1h --reason lunch 2>&1; gyrum pause --end"); !strings.Contains(said, "still runs") {
 		t.Errorf("a pause hides the apply that runs: %s", said)
 	}
+	m.Shell("touch /run/release")
 	if r := p.Wait(); r.Code != 0 {
 		t.Errorf("first apply: %s", r)
 	}
