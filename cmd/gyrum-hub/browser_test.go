@@ -207,6 +207,9 @@ func (f *testFleet) simulate(hosts int) *simulated {
 }
 
 func TestThePagesInABrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("drives a browser")
+	}
 	f := newTestFleet(t, small)
 	b := newBrowser(t, f)
 	b.accessible("an empty fleet")

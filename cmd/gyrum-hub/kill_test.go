@@ -93,6 +93,9 @@ func (p *process) connect() *nats.Conn {
 
 // TestAKilledHubLosesNoReport kills the hub while reports flow. Each host sends a report again until it is acknowledged.
 func TestAKilledHubLosesNoReport(t *testing.T) {
+	if testing.Short() {
+		t.Skip("restarts the hub many times")
+	}
 	kills := 4
 	if text := os.Getenv(killsEnv); text != "" {
 		kills, _ = strconv.Atoi(text)
@@ -189,6 +192,9 @@ const hostEnv, cacheEnv = "GYRUM_HUB_TEST_HOST", "GYRUM_HUB_TEST_CACHE"
 
 // TestAKilledAgentLosesNothing kills a host's agent while it reports. What it has found last is on the hub in the end, and no report is there twice.
 func TestAKilledAgentLosesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("restarts the agent many times")
+	}
 	f, _ := joined(t, small)
 	h := f.hosts["web-1"]
 	h.stop()

@@ -20,6 +20,9 @@ func TestMain(m *testing.M) {
 
 // TestABuiltPlugin tries one with its own cases, and with a case that it does not meet.
 func TestABuiltPlugin(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles a plugin several times")
+	}
 	if _, err := plugins.Modules().Open("directory.observe.wasm"); err != nil {
 		t.Fatalf("%v: run make plugins", err)
 	}

@@ -36,6 +36,9 @@ func repository(t *testing.T) string {
 
 // TestWhatIsMadeWorks compiles a new type and plays its cases.
 func TestWhatIsMadeWorks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds a plugin")
+	}
 	for _, name := range []string{"cron", "login_shell", "read"} { // one word, two, and a word of the files themselves
 		root := repository(t)
 		r, err := New(root, name, now)
