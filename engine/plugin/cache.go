@@ -93,6 +93,9 @@ func (n *native) close(ctx context.Context) {
 // compile returns the native code of a module, from the cache if possible. entry is the name of the module's folder in
 // the cache. Modules with different bytes must have different entries.
 func (k *cache) compile(ctx context.Context, raw []byte, entry string, c wazero.RuntimeConfig) (*native, error) {
+	if k.dir != "" && !runsNativeCode() {
+		return compileIn(ctx, "", raw, c)
+	}
 	outline, err := outlineOf(raw)
 	if err != nil {
 		return nil, err
