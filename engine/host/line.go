@@ -7,6 +7,7 @@ import (
 	"errors"
 	"path"
 	"regexp"
+	"strings"
 	"sync"
 
 	"gyrum.ai/engine/drift"
@@ -68,8 +69,11 @@ func (r *Reader) lineState(_ context.Context, q idRequest) (lineReply, error) {
 	if err != nil {
 		return lineReply{}, err
 	}
-	if block, is := part.(lines.Block); is && canonical.Members(res.Declared).Text("state") != "absent" {
-		if err := block.Damage(text); err != nil {
+	if lines.UTF16(text) {
+		return lineReply{}, fault.New(fault.Invalid, "%s is encoded in UTF-16: convert it to UTF-8, or declare the whole file", pathOf(res))
+	}
+	if block, is := part.Part.(lines.Block); is && canonical.Members(res.Declared).Text("state") != "absent" {
+		if err := block.Damage(bytes.TrimPrefix(text, []byte(lines.BOM))); err != nil {
 			return lineReply{}, fault.New(fault.Invalid, "%s: %w", pathOf(res), err)
 		}
 	}
@@ -119,7 +123,12 @@ func (t *texts) forget() {
 }
 
 // managedPart returns the part of a file that a resource declares: a line or a block.
-func managedPart(res *drift.Resource) (lines.Part, error) {
+func managedPart(res *drift.Resource) (lines.AfterBOM, error) {
+	part, err := declaredPart(res)
+	return lines.AfterBOM{Part: part}, err
+}
+
+func declaredPart(res *drift.Resource) (lines.Part, error) {
 	var d struct {
 		Line    *string `json:"line"`
 		Block   string  `json:"block"`
@@ -154,7 +163,7 @@ func managedPart(res *drift.Resource) (lines.Part, error) {
 	case d.Line == nil:
 		return nil, misusef("%s declares no line", res.ID)
 	}
-	return lines.Rule{Line: *d.Line, Match: match, After: after, Before: before}, nil
+	return lines.Rule{Line: strings.TrimPrefix(*d.Line, lines.BOM), Match: match, After: after, Before: before}, nil
 }
 
 // newFile returns the owner and mode of the file that a resource makes if it does not exist. It is nil if the resource makes none.

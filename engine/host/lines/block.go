@@ -29,8 +29,8 @@ type Block struct {
 	After, Before *regexp.Regexp
 }
 
-func (b Block) begin() string { return b.Comment + " BEGIN gyrum " + b.Name }
-func (b Block) end() string   { return b.Comment + " END gyrum " + b.Name }
+func (b Block) begin() string { return comment(b.Comment, "BEGIN gyrum "+b.Name) }
+func (b Block) end() string   { return comment(b.Comment, "END gyrum "+b.Name) }
 
 // lines returns the whole block.
 func (b Block) lines() []string {
@@ -70,16 +70,18 @@ type found struct {
 func (b Block) find(text []byte) []found {
 	var all []found
 	want, open, at := b.lines(), false, 0
+	// Markers whose comments are not closed count too, so that Put repairs them.
+	openBegin, openEnd := b.Comment+" BEGIN gyrum "+b.Name, b.Comment+" END gyrum "+b.Name
 	for l := range bytes.Lines(text) {
 		line := lineText(l)
 		switch {
 		case len(all) > 0 && at < all[len(all)-1].to: // within the declared text, which may contain the comments itself
-		case string(line) == b.begin():
+		case string(line) == want[0] || string(line) == openBegin:
 			all, open = append(all, found{from: at, to: at + len(line)}), true
 			if length, same := beginsWith(text[at:], want); same {
 				all[len(all)-1], open = found{at, at + length, true, true}, false
 			}
-		case open && string(line) == b.end():
+		case open && (string(line) == want[len(want)-1] || string(line) == openEnd):
 			last := &all[len(all)-1]
 			last.to, last.whole, open = at+len(line), true, false
 		}
