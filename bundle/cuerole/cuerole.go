@@ -243,7 +243,7 @@ func (r *role) manifest(v cue.Value, partial bool, out *evaluate.Result) {
 			out.Problems = append(out.Problems, problems...)
 			continue
 		}
-		if problems := r.unsuitable(f); len(problems) > 0 {
+		if problems := r.unsuitable(f, v.LookupPath(cue.ParsePath("values"))); len(problems) > 0 {
 			out.Problems = append(out.Problems, problems...)
 			continue
 		}
@@ -271,7 +271,7 @@ func (r *role) manifest(v cue.Value, partial bool, out *evaluate.Result) {
 
 // unsuitable finds values that JSON can express, but that nobody means. CUE writes bytes as base64, and a template writes "<no value>"
 // for a name that does not exist.
-func (r *role) unsuitable(f cue.Value) []evaluate.Problem {
+func (r *role) unsuitable(f, values cue.Value) []evaluate.Problem {
 	var out []evaluate.Problem
 	f.Walk(func(v cue.Value) bool {
 		p := evaluate.Problem{Kind: kindRole}
@@ -288,7 +288,9 @@ func (r *role) unsuitable(f cue.Value) []evaluate.Problem {
 			case powerOfTen.MatchString(text) && insertsPower(v):
 				p.Message, p.Hint = "a number would stand in the text as "+powerOfTen.FindString(text), "write whole numbers without an exponent, and div(a, b) in place of a/b"
 			default:
-				return true
+				if p.Message, p.Hint = r.misprinted(text, values); p.Message == "" {
+					return true
+				}
 			}
 		default:
 			return true

@@ -91,16 +91,27 @@ func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []f
 				t.Host = hostObject(h)
 			}
 			ask[i].Name, ask[i].Tasks = c.absolute(h.file), append(ask[i].Tasks, t)
-			places[i] = append(places[i], &valuesOf{host: h, use: u, settings: values})
+			of := &valuesOf{host: h, use: u, settings: values, notations: values.notations("values." + u.name)}
+			places[i] = append(places[i], of)
+			for _, n := range of.notations {
+				t.Values = values.quoting(n.node).json(nil)
+				ask[i].Tasks = append(ask[i].Tasks, t)
+			}
 		}
 	}
 	results := c.evaluate(ask)
 	for i := range hosts {
 		out[i] = func() map[string]*manifest {
 			all := maps.Clone(failed[i])
-			for j, result := range results[i] {
-				of := places[i][j]
-				all[of.use.name] = c.manifest(of.use.name, of, result)
+			rest := results[i]
+			for _, of := range places[i] {
+				m := c.manifest(of.use.name, of, rest[0])
+				for j, n := range of.notations {
+					if !of.settings.secret(of.use.name) { // a finding would quote it
+						m.findings = append(m.findings, n.check(rest[0], rest[1+j])...)
+					}
+				}
+				all[of.use.name], rest = m, rest[1+len(of.notations):]
 			}
 			return all
 		}
@@ -113,6 +124,8 @@ type valuesOf struct {
 	host     *host
 	use      use
 	settings *setting
+	// notations each have a task, after that of the role.
+	notations []notation
 }
 
 // manifest decodes the result of an evaluation. of is nil for a role without a host.

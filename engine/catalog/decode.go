@@ -296,6 +296,9 @@ func appendNode(dst []byte, res *declared, n *node, at string) []byte {
 		if i, err := integer(n.text); err == nil {
 			return strconv.AppendInt(dst, i, 10)
 		}
+		if i := bigInteger(n.text); i != nil && res.typ == nil { // a role's values have any size
+			return i.Append(dst, 10)
+		}
 	case kindFloat:
 		text := n.text
 		if strings.HasPrefix(strings.TrimPrefix(text, "-"), ".") {

@@ -117,6 +117,8 @@ func (c *checker) value(n *node, v *value, path string) {
 		i, err := integer(n.text)
 		if a := same[0]; err != nil || i < a.Min || a.Max != 0 && i > a.Max {
 			c.at(n, RuleValue, path, c.quoted(n)+" is not allowed", "write "+v.Hint)
+		} else if leadingZero(n) {
+			c.at(n, RuleValue, path, c.quoted(n)+" would be read as an octal number", "write it without the leading zero")
 		}
 	case kindString:
 		c.text(n, v, same, path)

@@ -1,0 +1,85 @@
+package cuerole
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gyrum.ai/engine/catalog"
+)
+
+func TestAValueIsWrittenAsMeantOrRefused(t *testing.T) {
+	const (
+		inserted  = `"v=\(values.v)"`
+		templated = `template.Execute("v={{.v}}", values)`
+		reference = `{secret_ref: "file:/etc/gyrum/secrets/db"}`
+	)
+	for _, c := range []struct{ typ, content, value, want, refusal string }{
+		{"int | string", inserted, `"027"`, "v=027", ""},
+		{"int | string", inserted, "027", "", "octal number 23"},
+		{"int", inserted, "0644", "", "octal number 420"},
+		{"_", inserted, "007", "", "written as 7"},
+		{"_", inserted, "0x1F", "", "written as 31"},
+		{"_", inserted, "+4930123", "", "written as 4930123"},
+		{"_", inserted, "2024_01", "", "written as 202401"},
+		{"_", inserted, "12e3", "", "written as 12000"},
+		{"_", inserted, "True", "", "written as true"},
+		{"_", `"v=\(values.v[0].a)"`, "[{a: 0o27}]", "", "written as 23"},
+		{"int", inserted, "0x1F", "v=31", ""},
+		{"bool", inserted, "True", "v=true", ""},
+		{"_", inserted, "1_000", "v=1000", ""},
+		{"_", inserted, "22.10", "v=22.10", ""},
+		{"_", templated, "22.10", "", "written as 22.1"},
+		{"int", inserted, "18446744073692774399", "v=18446744073692774399", ""},
+		{"int", templated, "18446744073692774399", "v=18446744073692774399", ""},
+		{"int", inserted, "-98446744073692774399", "v=-98446744073692774399", ""},
+		{"_", templated, reference, "", "not the secret"},
+		{"_", "json.Marshal(values)", reference, "", "not the secret"},
+		{"_", "yaml.Marshal(values)", reference, "", "not the secret"},
+		{"_", `"secret_ref: other"`, reference, "secret_ref: other", ""},
+		{"_", templated, "{a: 1}", "", "whole mapping"},
+		{"_", templated, "[80, 443]", "", "whole mapping or list"},
+	} {
+		t.Run(c.value, func(t *testing.T) {
+			dir := t.TempDir()
+			for name, text := range map[string]string{
+				"hosts/h.yaml": "name: h\nroles: [r]\nvalues: {r: {v: " + c.value + "}}\n",
+				"host-roles/r.cue": fmt.Sprintf(`package r
+import (gyrum "gyrum.ai/cue:gyrum", "text/template", "encoding/json", "encoding/yaml")
+_used: [template.Execute("", {}), json.Marshal(1), yaml.Marshal(1)]
+gyrum.#Role & {role: "r", version: 1, resources: [{type: "file", path: "/srv/f", content: %s}]}
+values: v: %s
+`, c.content, c.typ),
+			} {
+				file := filepath.Join(dir, name)
+				if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			cat, err := catalog.Open(dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer cat.Close()
+			cat.SetEvaluator(Direct{})
+			host, found := cat.Host("h")
+			if c.refusal != "" {
+				if !catalog.HasErrors(found) || !strings.Contains(fmt.Sprint(found), c.refusal) {
+					t.Errorf("got %v, want %q", found, c.refusal)
+				}
+				return
+			}
+			if len(found) > 0 {
+				t.Fatal(found)
+			}
+			if got, err := host.Resources[0].Content.Open(); err != nil || string(got) != c.want {
+				t.Errorf("got %q, %v; want %q", got, err, c.want)
+			}
+		})
+	}
+}
