@@ -274,7 +274,7 @@ import "list"
 		comment?: #Text & !~"[:\\x00-\\x1f\\x7f]" | error("a string without colons, control characters and literal secrets (R11)")
 		// The hash of the password, as mkpasswd prints it; a reference, since a hash can be guessed. Left out, the password is not managed.
 		password?: {secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")} | error("R11: {secret_ref: \"provider:name\"}, which leads to the hash of the password")
-		// Whether the password is locked; left out, it is not managed. Keys for SSH still work.
+		// Whether the password is locked; left out, it is not managed. SSH keys still work, unless sshd has `UsePAM no`.
 		locked?: bool | error("true or false, without quotes")
 		// The day on which the account expires, such as "2027-12-31", or never. On that day nobody can log in any more. Left out, it is not managed.
 		expires?: =~"^([0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])|never)$" | error("a day in quotes, such as \"2027-12-31\", or never")

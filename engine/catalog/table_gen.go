@@ -225,7 +225,7 @@ var definitions = table{Role: &alt{Kind: "struct", Fields: []fieldValue{
 		{Name: "password", Doc: "The hash of the password, as mkpasswd prints it; a reference, since a hash can be guessed. Left out, the password is not managed.", value: value{Alts: []*alt{&alt{Kind: "struct", Fields: []fieldValue{
 			{Name: "secret_ref", Required: true, value: value{Alts: []*alt{&alt{Kind: "string", Match: []*pattern{&expr11}, Reject: []*pattern{&expr12}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
 		}}}, Hint: `R11: {secret_ref: "provider:name"}, which leads to the hash of the password`}},
-		{Name: "locked", Doc: "Whether the password is locked; left out, it is not managed. Keys for SSH still work.", value: value{Alts: []*alt{&alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
+		{Name: "locked", Doc: "Whether the password is locked; left out, it is not managed. SSH keys still work, unless sshd has `UsePAM no`.", value: value{Alts: []*alt{&alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "expires", Doc: `The day on which the account expires, such as "2027-12-31", or never. On that day nobody can log in any more. Left out, it is not managed.`, value: value{Alts: []*alt{&alt{Kind: "string", Match: []*pattern{&expr43}}}, Hint: `a day in quotes, such as "2027-12-31", or never`}},
 		{Name: "system", Doc: "Whether a new user is a system account; read only when the user is made.", value: value{Alts: []*alt{&alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
 		{Name: "state", Doc: "Whether the user is to exist; its home folder stays.", value: value{Alts: []*alt{&alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
@@ -326,7 +326,7 @@ var (
 	expr14 = pattern{text: `(^|/)\.\.?(/|$)`}
 	expr15 = pattern{text: "//|/$"}
 	expr16 = pattern{text: "^([0-7]{3,4}|0[0-7]{4})$"}
-	expr17 = pattern{text: `^([0-9]{1,9}|[1-3][0-9]{9}|4[01][0-9]{8}|42[0-8][0-9]{7}|429[0-3][0-9]{6}|4294[0-8][0-9]{5}|429490[0-9]{4}|42949[1-5][0-9]{4}|429496[0-6][0-9]{3}|4294967[01][0-9]{2}|42949672[0-8][0-9]|429496729[0-4])$|^[0-9]*[^\x00-\x20\x7f:/,0-9+~-][^\x00-\x20\x7f:/,]*$`}
+	expr17 = pattern{text: `^([0-9]{1,9}|[1-3][0-9]{9}|4[01][0-9]{8}|42[0-8][0-9]{7}|429[0-3][0-9]{6}|4294[0-8][0-9]{5}|429490[0-9]{4}|42949[1-5][0-9]{4}|429496[0-6][0-9]{3}|4294967[01][0-9]{2}|42949672[0-8][0-9]|429496729[0-4])$|^([0-9]+ ?)?[^\x00-\x20\x7f:/,0-9+~-]( ?[^\x00-\x20\x7f:/,])*$`}
 	expr18 = pattern{text: `[^ \t\r\n]`}
 	expr19 = pattern{text: `\x00`}
 	expr20 = pattern{text: "^/+(tmp|var/tmp|dev/shm)/*$", needs: []string{"tmp", "var/tmp", "dev/shm"}}

@@ -101,7 +101,7 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 func (w *Writer) stageFiles(ctx context.Context, batch *files.Batch, changes []*change) {
 	stage := func(batch *files.Batch, changes []*change) {
 		own := batch.Tree() // for copies of what is replaced
-		own.Fence = w.own.Fence
+		own.Fence, own.Label = w.own.Fence, nil
 		eachPossible(changes, func(c *change) { c.err = w.stageFile(ctx, batch, own, c) })
 	}
 	if slices.ContainsFunc(changes, func(c *change) bool { return c.file.when != staged || c.file.with != nil }) {

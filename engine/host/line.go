@@ -271,6 +271,8 @@ func (w *Writer) mergeEdits(changes []*change) {
 				owner := f.owner
 				if f.before == nil { // there is no file yet
 					owner = w.r.inFolder(p, owner)
+				} else {
+					t.Label = nil // an edit keeps the label, like the owner and mode
 				}
 				return t.Replace(p, f.after, owner)
 			}

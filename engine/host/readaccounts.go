@@ -135,6 +135,12 @@ type userReply struct {
 	Comment string `json:"comment,omitempty"`
 	// Joined are those of the groups that membership resources declare for the user.
 	Joined []string `json:"joined,omitempty"`
+	// Listed are further groups of membership resources whose member lists have the name, even if there is no such user.
+	Listed []string `json:"listed,omitempty"`
+	// Indirect are further groups that the user has through another source than /etc/group, or through a shared gid.
+	Indirect []string `json:"indirect,omitempty"`
+	// Unverified is why those are unknown, "" if they are known.
+	Unverified string `json:"unverified,omitempty"`
 	// TakenBy is the other user that has the declared uid, "" for none.
 	TakenBy string `json:"taken_by,omitempty"`
 	// Busy reports whether processes of the user run.
@@ -171,6 +177,9 @@ func (r *Reader) userEntry(_ context.Context, q userEntryRequest) (userReply, er
 			}
 			reply.Busy = &busy
 		}
+	}
+	if err := r.hiddenMemberships(q.Name, e, &reply); err != nil {
+		return reply, err
 	}
 	reply.TakenBy, err = takenBy(r.cfg.Accounts.UserName, q.Name, q.UID)
 	return reply, err

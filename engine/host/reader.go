@@ -36,6 +36,8 @@ type ReadConfig struct {
 	Packages Packages
 	Units    Units
 	Secrets  Secrets
+	// Labels is nil for a host without SELinux support.
+	Labels Labels
 }
 
 // Reader answers the questions of the read side about the resources of one run. It is safe for concurrent use if its
@@ -62,6 +64,9 @@ type Reader struct {
 	made    func() []string
 	ignored func(p string, folder bool) bool
 
+	// memberships has the groups that membership resources name, by user.
+	memberships map[string][]string
+
 	// wanted has the users with the keys that resources declare for them.
 	wantedOnce sync.Once
 	wanted     map[[2]string]bool
@@ -78,7 +83,7 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 	r := &Reader{
 		cfg: cfg, own: files.Tree{FS: cfg.FS, Self: cfg.Self, DirCache: &files.DirCache{}}, known: &secret.Known{},
 		resources: map[string]*drift.Resource{}, byPath: map[string]*drift.Resource{},
-		secretPaths: map[string]bool{}, closedPaths: map[string]bool{},
+		secretPaths: map[string]bool{}, closedPaths: map[string]bool{}, memberships: map[string][]string{},
 	}
 	r.tree = files.Tree{FS: cfg.FS, Self: cfg.Self, DirCache: &files.DirCache{}, Fence: r.own.NewFence(cfg.StateDir, cfg.CacheDir)}
 	r.once, r.onceAt = loadOnce(r.own, cfg.StateDir), map[string][]string{}
@@ -90,6 +95,7 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 		res := &resources[i]
 		r.resources[res.ID] = res
 		r.ordered = append(r.ordered, res)
+		r.noteMembership(res)
 		p := pathOf(res)
 		if p == "" {
 			continue
@@ -106,6 +112,9 @@ func (r *Reader) Forget() {
 	r.cfg.Packages.Forget()
 	r.cfg.Units.Forget()
 	r.cfg.Secrets.Forget()
+	if r.cfg.Labels != nil {
+		r.cfg.Labels.Forget()
+	}
 	r.CloseFolders()
 }
 

@@ -82,6 +82,10 @@ type statReply struct {
 	Empty *bool `json:"empty,omitempty"`
 	// Refused is why the path does not get what is declared, "" when it does.
 	Refused string `json:"refused,omitempty"`
+	// Label is the SELinux label if the policy wants another one, else "".
+	Label string `json:"label,omitempty"`
+	// PolicyLabel is that other label. A change of the mode or the owner sets it.
+	PolicyLabel string `json:"policy_label,omitempty"`
 	// MissingParent is the first ancestor that does not exist, "" when the parent does.
 	MissingParent string `json:"missing_parent,omitempty"`
 	// BadParent is an ancestor that is no directory.
@@ -126,7 +130,8 @@ func (r *Reader) describe(p string, s files.Stat) (statReply, error) {
 	if s.Private && slices.Contains([]string{fsys.KindFile, fsys.KindSymlink, fsys.KindDirectory}, s.Kind) {
 		reply.Private, reply.Size, reply.Target = true, nil, "" // a size would narrow the content down
 	}
-	return reply, nil
+	reply.Label, reply.PolicyLabel, err = r.wrongLabel(p, s.Kind)
+	return reply, err
 }
 
 // digestReply is the content of a file, as far as it is shown.

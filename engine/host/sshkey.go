@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/lines"
 	"gyrum.ai/engine/internal/lazy"
+	"gyrum.ai/engine/internal/sshdconfig"
 )
 
 var sshKeyCapabilities = []Capability{
@@ -39,9 +40,15 @@ type keyRequest struct {
 // keyFile is where a key belongs.
 type keyFile struct {
 	user  string
-	path  string
-	owner files.Owner
-	line  lines.Rule
+	entry UserEntry
+	sshd  *sshdconfig.Config
+	// path is the file that gets the key. It is empty while the user's home directory is unknown. read reports whether sshd reads it.
+	path string
+	read bool
+	// others are the user's other existing key files. sshd reads the shared ones for other users too, so they are never edited.
+	others, shared []string
+	line           lines.Rule
+	absent         bool
 	// renamed reports that the resource declares the key absent, and another one declares it under another name.
 	renamed bool
 }
@@ -89,21 +96,32 @@ func (r *Reader) keyFileOf(res *drift.Resource) (keyFile, error) {
 		err = fault.New(fault.Invalid, "%s has no home folder", d.User)
 	}
 	if err == nil && !u.Exists {
-		u.Home = r.homeOfNew(d.User)
+		u.Home, err = r.homeOfNew(d.User)
 	}
-	return keyFile{
-		user: d.User, path: path.Join(u.Home, ".ssh/authorized_keys"), owner: files.Owner{Mode: 0o600, UID: u.UID, GID: u.GID},
-		line: lines.Rule{Line: d.Key, Match: match}, renamed: d.State == "absent" && r.wantsKey(d.User, key[1]),
-	}, err
+	f := keyFile{user: d.User, entry: u, line: lines.Rule{Line: d.Key, Match: match}, absent: d.State == "absent"}
+	f.renamed = f.absent && r.wantsKey(d.User, key[1])
+	if err != nil || u.Home == "" {
+		return f, err
+	}
+	if f.sshd, err = r.sshdConfig(d.User, u); err == nil {
+		err = r.locate(&f)
+	}
+	return f, err
 }
 
-// homeOfNew returns the home folder that a user will have whom a resource creates, and "" if none does.
-func (r *Reader) homeOfNew(user string) string {
-	var d declaredAccount
-	if res := r.resources[typeUser+":"+user]; res == nil || declaredOf(res, &d) != nil {
-		return ""
+// inHome reports whether the key's file is in the user's home directory.
+func (f keyFile) inHome() bool {
+	home := path.Clean(f.entry.Home)
+	return strings.HasPrefix(f.path, home+"/") || home == "/" && path.Dir(f.path) == "/.ssh"
+}
+
+// owners returns the owner and mode of a new key file and of a new directory. Outside the home directory they belong to root, and are
+// readable because sshd opens them as the user.
+func (f keyFile) owners() (file, dir files.Owner) {
+	if u := f.entry; f.inHome() {
+		return files.Owner{Mode: 0o600, UID: u.UID, GID: u.GID}, files.Owner{Mode: 0o700, UID: u.UID, GID: u.GID}
 	}
-	return cmp.Or(d.Home, "/home/"+user) // as useradd does
+	return files.Owner{Mode: 0o644}, files.Owner{Mode: 0o755}
 }
 
 // declaredKey is the declared record of a key.
@@ -137,6 +155,14 @@ type keyReply struct {
 	// Open is the file or a folder on the way to it, from the home folder on, if others than the user can write to it; else "". sshd then
 	// ignores the file.
 	Open string `json:"open,omitempty"`
+	// Ignored is another reason why sshd will not accept a present key, else "".
+	Ignored string `json:"ignored,omitempty"`
+	// Copies are the user's other files that must change: they have an absent key, or a present one in another form.
+	Copies []string `json:"copies,omitempty"`
+	// Shared is a file with an absent key that sshd reads for other users too, else "".
+	Shared string `json:"shared,omitempty"`
+	// Unverified reports whether sshd's AuthorizedKeysCommand may still supply an absent key.
+	Unverified bool `json:"unverified,omitempty"`
 }
 
 func (r *Reader) sshKeyState(_ context.Context, q keyRequest) (keyReply, error) {
@@ -145,38 +171,78 @@ func (r *Reader) sshKeyState(_ context.Context, q keyRequest) (keyReply, error) 
 		return keyReply{}, err
 	}
 	reply := keyReply{Path: f.path}
-	if f.renamed || !path.IsAbs(f.path) { // of a user whom a package or a command creates, the home folder is unknown
+	if f.renamed || f.path == "" { // of a user whom a package or a command creates, the home folder is unknown
 		return reply, nil
 	}
-	if _, exists, err := r.cfg.Accounts.User(f.user); err == nil && exists {
-		reply.Open = r.openToOthers(f)
-	}
-	home := path.Dir(path.Dir(f.path))
-	s, err := r.tree.Stat(f.path)
-	switch {
-	case err != nil:
+	if reply.State, err = r.inspectKey(f, f.path); err != nil {
 		return reply, err
-	case s.BadParent != nil:
-		return reply, fault.New(fault.Invalid, "%s is a %s, not a directory", s.BadParent.Path, s.BadParent.Kind)
-	case !s.Exists:
-		if h, _, err := r.tree.Follow(home); err != nil || !h.Exists {
-			reply.Home = home
-			return reply, err
-		}
-		return reply, nil
-	case s.Kind != fsys.KindFile:
-		return reply, fault.New(fault.Invalid, "%s is a %s, not a file", f.path, s.Kind)
 	}
-	text, err := r.tree.Read(f.path, maxLineFile)
-	reply.State = f.line.Inspect(text)
+	if f.inHome() {
+		if h, _, err := r.tree.Follow(path.Clean(f.entry.Home)); err != nil {
+			return reply, err
+		} else if !h.Exists {
+			reply.Home = path.Clean(f.entry.Home)
+		}
+	}
+	if !f.entry.Exists {
+		return reply, nil
+	}
+	reply.Copies, err = r.keyCopies(f)
+	if !f.absent {
+		reply.Open, reply.Ignored = r.openToOthers(f), r.whyIgnored(f)
+		return reply, nil
+	}
+	if reply.Managed > 0 || len(reply.Copies) > 0 {
+		return reply, nil // an unreadable file must not keep the key in the others
+	}
+	for _, p := range f.shared {
+		text, unread := r.readSettings(p)
+		if err = cmp.Or(err, unread); f.line.Inspect(text).Managed > 0 {
+			reply.Shared = p
+		}
+	}
+	reply.Unverified = !f.sshd.Always("authorizedkeyscommand", "none", "none") && !r.revoked(f)
 	return reply, err
+}
+
+// inspectKey counts the lines with the key in a file, which need not exist.
+func (r *Reader) inspectKey(f keyFile, p string) (lines.State, error) {
+	s, err := r.tree.Stat(p)
+	switch {
+	case s.BadParent != nil:
+		return lines.State{}, fault.New(fault.Invalid, "%s is a %s, not a directory", s.BadParent.Path, s.BadParent.Kind)
+	case err != nil || !s.Exists:
+		return lines.State{}, err
+	case s.Kind != fsys.KindFile:
+		return lines.State{}, fault.New(fault.Invalid, "%s is a %s, not a file", p, s.Kind)
+	}
+	text, err := r.tree.Read(p, maxLineFile)
+	return f.line.Inspect(text), err
+}
+
+// keyCopies returns the other files that must change, and the error of the first one that cannot be read.
+func (r *Reader) keyCopies(f keyFile) (copies []string, unread error) {
+	for _, p := range f.others {
+		p, err := r.behindRootsLinks(p)
+		var s lines.State
+		if err == nil {
+			s, err = r.inspectKey(f, p)
+		}
+		if unread = cmp.Or(unread, err); s.Managed > s.Same || f.absent && s.Managed > 0 {
+			copies = append(copies, p)
+		}
+	}
+	return copies, unread
 }
 
 // openToOthers returns what sshd's StrictModes objects to. Debian's sshd accepts that a user's own group can write.
 func (r *Reader) openToOthers(f keyFile) string {
-	for _, p := range []string{path.Dir(path.Dir(f.path)), path.Dir(f.path), f.path} {
+	if f.sshd.Always("strictmodes", "no", "yes") {
+		return ""
+	}
+	for _, p := range f.keyPaths() {
 		s, _, err := r.tree.Follow(p)
-		if err == nil && s.Exists && s.UID != 0 && s.UID != f.owner.UID {
+		if err == nil && s.Exists && s.UID != 0 && s.UID != f.entry.UID {
 			return p // the owner can always write to it
 		}
 		if err != nil || !s.Exists || s.Mode&0o022 == 0 {
@@ -194,14 +260,19 @@ func (w *Writer) sshKeyWrite(ctx context.Context, q keyRequest) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	folder := path.Dir(f.path)
-	if s, err := w.r.tree.Stat(folder); err != nil {
-		return done{}, err
-	} else if !s.Exists && !w.makes(ctx, folder) {
-		owner := f.owner
-		owner.Mode = 0o700
-		e := Effect{Resource: q.ID, Name: "directory_make", Target: folder}
-		if _, err := w.changeFile(ctx, e, fileChange{when: atOnce, write: on(func(t files.WriteTree) error { return t.MakeDirectory(folder, owner) })}); err != nil {
+	if f.path == "" {
+		return done{}, fault.New(fault.Invalid, "there is no user %s", f.user)
+	}
+	_, owner := f.owners()
+	paths := f.keyPaths()
+	for _, dir := range paths[1:max(1, len(paths)-1)] {
+		if s, err := w.r.tree.Stat(dir); err != nil {
+			return done{}, err
+		} else if s.Exists || w.makes(ctx, dir) {
+			continue
+		}
+		e := Effect{Resource: q.ID, Name: "directory_make", Target: dir}
+		if _, err := w.changeFile(ctx, e, fileChange{when: atOnce, write: on(func(t files.WriteTree) error { return t.MakeDirectory(dir, owner) })}); err != nil {
 			return done{}, err
 		}
 	}
@@ -220,19 +291,31 @@ func (w *Writer) makes(ctx context.Context, folder string) bool {
 
 func (w *Writer) sshKeyRemove(ctx context.Context, q keyRequest) (done, error) {
 	f, err := w.r.keyFile(q)
-	if err != nil || f.renamed {
+	if err != nil || f.renamed || f.path == "" {
 		return done{}, err
 	}
 	return w.editKey(ctx, q, f, "line_remove", func(text []byte) ([]byte, error) { return f.line.Remove(text), nil })
 }
 
+// editKey edits the key's file and its copies.
 func (w *Writer) editKey(ctx context.Context, q keyRequest, f keyFile, effect string, edit func([]byte) ([]byte, error)) (done, error) {
-	return w.changeFile(ctx, Effect{Resource: q.ID, Name: effect, Target: f.path}, fileChange{when: staged, content: true, makes: &f.owner,
-		edit: func(text []byte) ([]byte, error) {
-			after, err := edit(text)
-			if err != nil {
-				return nil, fault.New(fault.Invalid, "%s: %w", f.path, err)
-			}
-			return after, nil
-		}})
+	paths, _ := w.r.keyCopies(f) // the next observation reports what cannot be read
+	if s, err := w.r.inspectKey(f, f.path); err != nil || !f.absent || s.Managed > 0 {
+		paths = append([]string{f.path}, paths...)
+	}
+	owner, _ := f.owners()
+	for _, p := range paths {
+		_, err := w.changeFile(ctx, Effect{Resource: q.ID, Name: effect, Target: p}, fileChange{when: staged, content: true, makes: &owner,
+			edit: func(text []byte) ([]byte, error) {
+				after, err := edit(text)
+				if err != nil {
+					return nil, fault.New(fault.Invalid, "%s: %w", p, err)
+				}
+				return after, nil
+			}})
+		if err != nil {
+			return done{}, err
+		}
+	}
+	return done{}, nil
 }

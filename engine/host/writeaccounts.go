@@ -127,7 +127,7 @@ func (w *Writer) userAdd(ctx context.Context, q ownRequest) (done, error) {
 	u := UserSpec{Name: d.Name, UID: d.UID, Group: d.Group, Groups: d.Groups, Home: d.Home, Shell: d.Shell, System: d.System,
 		Comment: d.Comment, Locked: d.Locked, Expires: d.Expires, Password: d.password}
 	if u.System { // by default, nobody can log in to a system account
-		u.Home, u.Shell = cmp.Or(u.Home, "/nonexistent"), cmp.Or(u.Shell, "/usr/sbin/nologin")
+		u.Home, u.Shell = cmp.Or(u.Home, noHome), cmp.Or(u.Shell, "/usr/sbin/nologin")
 	}
 	return w.changeAccount(q, "user_add", err, func() error { return w.cfg.Accounts.AddUser(ctx, u) })
 }

@@ -58,7 +58,7 @@ func NewWriter(r *Reader, cfg WriteConfig, on EffectFunc) *Writer {
 	}
 	own := files.NewWriteTree(cfg.FS, r.cfg.Self)
 	tree := own
-	tree.Fence = r.tree.Fence
+	tree.Fence, tree.Label = r.tree.Fence, r.wantLabel
 	return &Writer{r: r, cfg: cfg, tree: tree, own: own, onEffect: on, editing: make(chan struct{}, 1)}
 }
 

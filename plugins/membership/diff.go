@@ -11,7 +11,7 @@ import (
 func Diff(in guest.Input) *guest.Decision {
 	u, accounts := read.User{Value: in.Facts.Get("user")}, read.Accounts{Value: in.Facts.Get("accounts")}
 	user, group := in.Declared.GetText("user"), in.Declared.GetText("group")
-	is, absent := member(u, group), in.Declared.GetText("state") == "absent"
+	is, absent := member(u, in.Declared), in.Declared.GetText("state") == "absent"
 	if is != absent {
 		return nil
 	}
@@ -23,6 +23,11 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Reason = guest.Reason{Code: "present", Text: user + " is in the group " + group + ", declared absent"}
 		if u.GetText("group") == group {
 			d.Blocked = group + " is the primary group of " + user + "; declare another one for the user"
+		} else if !has(u, "groups", group) && !has(u, "listed", group) {
+			d.Blocked = "the membership comes from another source in nsswitch.conf, or from a group with the same gid; remove it there"
+		}
+		if !u.Exists() {
+			d.Reason.Text = "the group " + group + " still lists " + user + ", so a new account of that name would be a member"
 		}
 		return d
 	}
@@ -35,10 +40,15 @@ func Diff(in guest.Input) *guest.Decision {
 	return d
 }
 
-// member reports whether a user is in a group, which can be the primary one.
-func member(u read.User, group string) bool {
-	return u.Exists() && (u.GetText("group") == group || slices.Contains(u.Get("groups").Texts(), group))
+// member reports whether a user is in the declared group, which can be the primary one. A leftover in a member list counts against
+// an absent membership, but is not enough for a present one.
+func member(u read.User, declared guest.Value) bool {
+	group := declared.GetText("group")
+	return u.Exists() && (u.GetText("group") == group || has(u, "groups", group) || has(u, "indirect", group)) ||
+		declared.GetText("state") == "absent" && has(u, "listed", group)
 }
+
+func has(u read.User, list, group string) bool { return slices.Contains(u.Get(list).Texts(), group) }
 
 func missing(kind, name string) guest.Need {
 	return guest.Need{Kind: kind, Name: name, Text: "the " + kind + " " + name + " does not exist; declare it before this, or the package that creates it"}

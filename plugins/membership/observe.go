@@ -17,8 +17,10 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 		return guest.Unobservable(err)
 	}
 	o := guest.Observation{Facts: guest.Object().With("user", u.Value).With("accounts", a.Value)}
-	if member(u, declared.GetText("group")) {
+	if member(u, declared) {
 		o.Observed = guest.Object().With("exists", guest.Bool(true))
+	} else if why := u.Unverified(); why != "" && declared.GetText("state") == "absent" {
+		return guest.Unobservable(&guest.Error{Code: "unavailable", Text: why})
 	}
 	return o
 }

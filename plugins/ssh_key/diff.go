@@ -11,11 +11,10 @@ func Diff(in guest.Input) *guest.Decision {
 	user, name := in.Declared.GetText("user"), in.Declared.GetText("name")
 	there := exists && key.Managed() > 0
 	if in.Declared.GetText("state") == "absent" {
-		if !there {
+		if !exists {
 			return nil
 		}
-		return &guest.Decision{Verb: "remove", Params: guest.Record("path", key.Path()), Changes: []guest.Change{{What: "remove", To: "key " + name}},
-			Reason: guest.Reason{Code: "present", Text: "the key is in " + key.Path() + ", declared absent"}}
+		return revoke(key, name)
 	}
 	d := &guest.Decision{Verb: "write", Params: guest.Record("key", in.Declared.GetText("key")), Changes: []guest.Change{{What: "add", To: in.Declared.GetText("key")}},
 		Reason: guest.Reason{Code: "missing", Text: user + " cannot log in with this key"}}
@@ -25,7 +24,7 @@ func Diff(in guest.Input) *guest.Decision {
 	if key.Home() != "" {
 		d.Needs = append(d.Needs, guest.Need{Kind: guest.NeedPath, Name: key.Home(), Text: "the home folder " + key.Home() + " does not exist; declare it as a directory before this"})
 	}
-	if key.Open() != "" {
+	if d.Note = key.Ignored(); d.Note == "" && key.Open() != "" {
 		d.Note = "sshd ignores the file, because others than " + user + " can write to " + key.Open() + "; it must belong to " + user + ", and only the owner may write to it, as with mode 0700"
 	}
 	switch {
@@ -40,5 +39,34 @@ func Diff(in guest.Input) *guest.Decision {
 			d.Reason.Text = "the key is in several lines"
 		}
 	}
+	if copies := key.Get("copies").Texts(); len(copies) > 0 {
+		d.Params = d.Params.With("copies", key.Get("copies"))
+		d.Reason = guest.Reason{Code: "line-differs", Text: "the key has other options or another comment in " + guest.Words(copies)}
+	}
+	return d
+}
+
+// revoke decides about a key that is declared absent.
+func revoke(key read.Key, name string) *guest.Decision {
+	files := key.Get("copies").Texts()
+	if key.Managed() > 0 {
+		files = append([]string{key.Path()}, files...)
+	}
+	d := &guest.Decision{Verb: "remove", Changes: []guest.Change{{What: "remove", To: "key " + name}}}
+	switch {
+	case len(files) > 0:
+	case key.Shared() != "":
+		files = []string{key.Shared()}
+		d.Blocked = "sshd reads " + key.Shared() + " for other users too; remove the key there, for example with an absent line"
+	case key.Unverified():
+		return &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: guest.Reason{Code: "key-unverified",
+			Text: "sshd's AuthorizedKeysCommand may still supply the key; remove it at that source, and list it in sshd's RevokedKeys file"}}
+	default:
+		return nil
+	}
+	if d.Params = guest.Record("path", files[0]); len(files) > 1 {
+		d.Params = d.Params.With("copies", guest.Strings(files[1:]))
+	}
+	d.Reason = guest.Reason{Code: "present", Text: "the key is in " + guest.Words(files) + ", declared absent"}
 	return d
 }

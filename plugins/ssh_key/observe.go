@@ -19,8 +19,8 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 		return guest.Unobservable(err)
 	}
 	o.Facts = o.Facts.With("key", key.Value)
-	if n := key.Managed(); n > 0 && u.Exists() {
-		o.Observed = guest.Object().With("exists", guest.Bool(true)).With("same", guest.Bool(n == 1 && key.Same() == 1))
+	if n, elsewhere := key.Managed(), key.Has("copies") || key.Has("shared"); (n > 0 || elsewhere) && u.Exists() {
+		o.Observed = guest.Object().With("exists", guest.Bool(true)).With("same", guest.Bool(n == 1 && key.Same() == 1 && !elsewhere))
 	}
 	return o
 }

@@ -39,14 +39,17 @@ func Diff(in guest.Input) *guest.Decision {
 			Reason: guest.Reason{Code: "target-differs", Text: guest.Join(text+", declared is "+target, "; ", owners)},
 		}
 	}
-	if owners == "" {
+	reason := guest.Reason{Code: "owner-differs", Text: guest.Join(owners, "; ", p.Label())}
+	if reason.Text == "" {
 		return nil
+	}
+	if owners == "" {
+		reason.Code, from = "label-differs", from.WithText("label", p.Stat.Label())
 	}
 	d := in.Declared
 	return &guest.Decision{
 		Verb: "chown", Params: guest.Record("owner", d.GetText("owner"), "group", d.GetText("group")).With("from", from),
-		Changes: changes(from, d), Needs: p.Owners(),
-		Reason: guest.Reason{Code: "owner-differs", Text: owners},
+		Changes: append(changes(from, d), p.Relabeling()...), Needs: p.Owners(), Reason: reason,
 	}
 }
 

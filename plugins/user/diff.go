@@ -66,7 +66,7 @@ func change(in guest.Input, u read.User) *guest.Decision {
 		d.Reason.Text = guest.Join(d.Reason.Text, "; ", text)
 	}
 	if from.IsNull() {
-		return nil
+		return indirectGroups(in, u)
 	}
 	d.Params = d.Params.With("from", from)
 	d.Changes = guest.Changes(from, in.Declared, fields...)
@@ -88,6 +88,24 @@ func change(in guest.Input, u read.User) *guest.Decision {
 		}
 	}
 	return d
+}
+
+// indirectGroups returns an error for a local user who has, or may have, undeclared groups that no local change can remove.
+func indirectGroups(in guest.Input, u read.User) *guest.Decision {
+	if !in.Declared.Has("groups") || !u.Local() {
+		return nil
+	}
+	extra := slices.DeleteFunc(u.Get("indirect").Texts(), func(g string) bool {
+		return slices.Contains(in.Declared.Get("groups").Texts(), g) || slices.Contains(u.Get("joined").Texts(), g)
+	})
+	reason := guest.Reason{Code: "unobservable", Text: u.Unverified()}
+	if len(extra) > 0 {
+		reason = guest.Reason{Code: "account-differs", Text: "another source in nsswitch.conf adds the user to " + words(extra) + "; remove that there, or declare it"}
+	}
+	if reason.Text == "" {
+		return nil
+	}
+	return &guest.Decision{Verb: "noop", Severity: guest.SeverityError, Reason: reason}
 }
 
 const nothingToUnlock = "an account without a password cannot be unlocked; declare password, or leave locked out"
@@ -115,7 +133,12 @@ func difference(in guest.Input, u read.User, field string) (found guest.Value, t
 		have := slices.DeleteFunc(u.Get("groups").Texts(), func(g string) bool {
 			return slices.Contains(u.Get("joined").Texts(), g) && !slices.Contains(want, g)
 		})
-		if slices.Equal(have, want) {
+		for _, g := range u.Get("indirect").Texts() {
+			if slices.Contains(want, g) {
+				have = append(have, g)
+			}
+		}
+		if slices.Sort(have); slices.Equal(have, want) {
 			return guest.Null, ""
 		}
 		return guest.Strings(have), "groups are " + words(have) + ", declared " + words(want)

@@ -35,6 +35,8 @@ type Accounts struct {
 	lookup Lookup
 	// Processes reports whether a user has running processes; nil for a host without processes.
 	Processes func(uid uint32) (bool, error)
+	// Initgroups returns the gids of a user from all sources; nil for a host that has only /etc/group.
+	Initgroups func(ctx context.Context, user string) ([]uint32, error)
 
 	mu     sync.Mutex
 	tables map[string]*table // by database

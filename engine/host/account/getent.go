@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,11 +16,27 @@ import (
 // getentTimeout limits a lookup, so that a directory service that does not answer cannot block a check.
 const getentTimeout = 15 * time.Second
 
-// Getent is a Lookup that runs getent(1), which asks every source in nsswitch.conf.
+// Getent is a Lookup that runs getent(1), which asks every source in nsswitch.conf. An account counts as missing only if
+// all of them answer.
 func Getent(ctx context.Context, database, key string) (string, bool, error) {
+	line, found, err := getent(ctx, database, key)
+	if err != nil || found {
+		return line, found, err
+	}
+	others, err := sources(database)
+	if err == nil {
+		err = checkAnswering(ctx, database, others)
+	}
+	if err != nil {
+		return "", false, fault.Of(fmt.Errorf("cannot tell whether %s exists: %w", key, err))
+	}
+	return "", false, nil
+}
+
+func getent(ctx context.Context, database, key string, options ...string) (string, bool, error) {
 	var stdout, stderr bytes.Buffer
 	end, err := process.Run(ctx, process.Spec{
-		Argv: []string{"getent", database, "--", key}, Env: process.ToolEnv(), Timeout: getentTimeout,
+		Argv: slices.Concat([]string{"getent"}, options, []string{database, "--", key}), Env: process.ToolEnv(), Timeout: getentTimeout,
 		Stdout: &stdout, Stderr: &stderr,
 	})
 	if err != nil {

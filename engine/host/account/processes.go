@@ -13,7 +13,8 @@ import (
 )
 
 // Processes reports whether a user has running processes. It compares the real, effective and saved ids
-// (proc_pid_status(5)), as usermod(8) and userdel(8) do before they refuse to change a user.
+// (proc_pid_status(5)), as usermod(8) and userdel(8) do before they refuse to change a user. Like them, it ignores
+// processes in containers and chroots.
 func Processes(uid uint32) (bool, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
@@ -34,10 +35,33 @@ func Processes(uid uint32) (bool, error) {
 		_, ids, _ := bytes.Cut(raw, []byte("\nUid:"))
 		ids, _, _ = bytes.Cut(ids, []byte("\n"))
 		for _, id := range strings.Fields(string(ids)) {
-			if id == want {
+			if id == want && sharesRoot(e.Name()) {
 				return true, nil
 			}
 		}
 	}
 	return false, nil
+}
+
+// sharesRoot reports whether a process has the same root directory as this one. In doubt it has.
+func sharesRoot(pid string) bool {
+	ours, err := os.Stat("/")
+	if theirs, denied := os.Stat("/proc/" + pid + "/root"); err == nil && denied == nil {
+		return os.SameFile(ours, theirs)
+	}
+	// A check lacks the capability to follow that link, but every user can read a process's mounts.
+	own, ok := rootMount("self")
+	other, known := rootMount(pid)
+	return !ok || !known || own == other
+}
+
+// rootMount returns the device and the directory that a process has mounted at /. It is empty in a plain chroot.
+func rootMount(pid string) (mount string, ok bool) {
+	mounts, err := os.ReadFile("/proc/" + pid + "/mountinfo")
+	for line := range strings.Lines(string(mounts)) {
+		if fields := strings.Fields(line); len(fields) > 4 && fields[4] == "/" {
+			mount = fields[2] + fields[3]
+		}
+	}
+	return mount, err == nil
 }

@@ -49,7 +49,7 @@ func (t Tools) RemoveGroup(ctx context.Context, name string) error {
 // AddUser creates a user without a password and without a home folder. If no primary group is declared, it is the
 // group with the user's name, which is created if it is missing.
 func (t Tools) AddUser(ctx context.Context, u host.UserSpec) error {
-	args := []string{"-M"}
+	args := []string{"-M", "-p", "*"} // the default, "!", is a lock, for which sshd without PAM refuses keys too
 	if u.System {
 		args = append(args, "-r")
 	}
@@ -133,6 +133,8 @@ func userArgs(u host.UserSpec) []string {
 	}
 	if u.Expires == host.Never {
 		args = append(args, "-e", "")
+	} else if day, err := time.Parse(time.DateOnly, u.Expires); err == nil && day.Unix() >= 0 {
+		args = append(args, "-e", strconv.FormatInt(day.Unix()/(24*60*60), 10)) // shadow 4.13 reads a date in the local time zone
 	} else if u.Expires != "" {
 		args = append(args, "-e", u.Expires)
 	}

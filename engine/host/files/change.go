@@ -25,6 +25,8 @@ type WriteTree struct {
 	FS fsys.FS
 	// Run is in the names of this run's temporary files, so that only those of earlier runs are removed.
 	Run string
+	// Label chooses SELinux labels. If it is nil, a replaced file keeps its label and a new one inherits it.
+	Label Labeler
 	// swept has the directories from which old temporary files were already removed, by device and inode.
 	swept *sync.Map
 	// parents has the folders that Batch.Stage has opened. It is nil for all other changes.
@@ -143,6 +145,9 @@ func (t WriteTree) Chown(p string, o Owner, kind string) error {
 			"another user than root could have %s open, or could have put it there, and would keep access to it: "+
 				"replace it by a copy", printable(p))
 	}
+	if err := t.relabel(r.location, node, kind, false); err != nil {
+		return explain(p, err)
+	}
 	return explain(p, t.setAccess(node, info, o))
 }
 
@@ -250,6 +255,9 @@ func (t WriteTree) setNewAccess(r *writableParent, p string, o Owner) error {
 		return explain(p, err)
 	}
 	if err := node.RemoveACLs(); err != nil {
+		return explain(p, err)
+	}
+	if err := t.relabel(r.location, node, fsys.KindDirectory, true); err != nil {
 		return explain(p, err)
 	}
 	return explain(p, t.setAccess(node, info, o))

@@ -30,6 +30,9 @@ func (t WriteTree) Link(p, target string, uid, gid uint32, force bool) error {
 	}
 	err = r.dir.ChownLink(temp, uid, gid)
 	if err == nil {
+		err = t.labelLink(r, temp)
+	}
+	if err == nil {
 		err = r.dir.Rename(temp, r.base)
 	}
 	if err != nil {

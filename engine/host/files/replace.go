@@ -40,13 +40,20 @@ func (t WriteTree) Replace(p string, content []byte, o Owner) error {
 		return err
 	}
 	defer r.close()
-	attrs, err := t.attributes(r, p)
+	attrs, err := t.attributes(r, p, o.UID)
 	if err != nil {
 		return err
 	}
+	label, err := t.labelFor(r.location, fsys.KindFile, attrs)
+	if err != nil {
+		return explain(p, err)
+	}
+	if label != "" {
+		delete(attrs, fsys.LabelName)
+	}
 	t.removeStaleTemps(r.dir)
 	temp := tempPrefix + t.Run + "-" + random() + tempSuffix
-	if err := writeTemp(r.dir, temp, content, o, attrs); err != nil {
+	if err := writeTemp(r.dir, temp, content, o, attrs, label); err != nil {
 		return explain(p, err)
 	}
 	if err := r.dir.Rename(temp, r.base); err != nil {
@@ -66,7 +73,8 @@ func removeTemp(dir fsys.Dir, temp string, err error) error {
 
 // attributes returns the attributes that the new file gets from the old one. There are none if there is no old file, if
 // it is a symlink, or if another user could have set them. An ACL among them gives nobody any access before the next chmod.
-func (t WriteTree) attributes(r *writableParent, p string) (map[string][]byte, error) {
+// The SELinux label also stays if the file keeps its owner, uid.
+func (t WriteTree) attributes(r *writableParent, p string, uid uint32) (map[string][]byte, error) {
 	info, err := r.dir.Lstat(r.base)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -77,7 +85,7 @@ func (t WriteTree) attributes(r *writableParent, p string) (map[string][]byte, e
 		return nil, nil
 	case info.Kind != fsys.KindFile:
 		return nil, fault.New(fault.Invalid, "%s is a %s: only a file or a symlink is replaced", printable(p), info.Kind)
-	case !t.rootMade(r.location, info):
+	case !t.rootMade(r.location, info) && info.UID != uid:
 		return nil, nil
 	}
 	node, err := r.dir.Pin(r.base)
@@ -89,7 +97,8 @@ func (t WriteTree) attributes(r *writableParent, p string) (map[string][]byte, e
 	if err != nil {
 		return nil, explain(p, err)
 	}
-	maps.DeleteFunc(attrs, func(name string, _ []byte) bool { return !lasting(name) })
+	foreign := !t.rootMade(r.location, info)
+	maps.DeleteFunc(attrs, func(name string, _ []byte) bool { return !lasting(name) || foreign && name != fsys.LabelName })
 	if acl, ok := attrs[fsys.ACLName]; ok {
 		attrs[fsys.ACLName] = fsys.ClosedACL(acl)
 	}
@@ -110,13 +119,16 @@ func lasting(name string) bool {
 
 // writeTemp writes the temporary file and makes it durable. At no moment does anybody have more access to it than in the
 // end. After an error it is removed.
-func writeTemp(dir fsys.Dir, temp string, content []byte, o Owner, attrs map[string][]byte) error {
+func writeTemp(dir fsys.Dir, temp string, content []byte, o Owner, attrs map[string][]byte, label string) error {
 	f, err := dir.Create(temp, 0o600&o.Mode)
 	if err != nil {
 		return err
 	}
 	// The file may have got the default ACL of its directory. With this mode, it gives nobody anything yet.
 	err = f.SetAttributes(attrs)
+	if err == nil {
+		err = setLabel(f, label)
+	}
 	if err == nil {
 		_, err = f.Write(content)
 	}

@@ -25,6 +25,7 @@ import (
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/engine/internal/selinux"
 )
 
 // Options has the places of gyrum's files.
@@ -61,7 +62,7 @@ func Open(o Options) *Host {
 		Reloaded: systemd.LastReload,
 	})
 	h.accounts = account.New(tree, account.Getent)
-	h.accounts.Processes = account.Processes
+	h.accounts.Processes, h.accounts.Initgroups = account.Processes, account.Initgroups
 	h.secrets = &secret.Resolver{
 		Tree: tree, Credentials: os.Getenv("CREDENTIALS_DIRECTORY"), Catalog: o.Catalog, Run: runSecretProgram,
 		Kept: host.KeptPrivately(o.StateDir, ""),
@@ -79,6 +80,7 @@ func (h *Host) Reading() host.ReadConfig {
 	return host.ReadConfig{
 		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts,
 		Packages: struct{ host.Packages }{h.packages}, Units: struct{ host.Units }{h.units}, Secrets: h.secrets,
+		Labels: &selinux.Policy{},
 	}
 }
 

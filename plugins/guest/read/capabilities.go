@@ -277,6 +277,12 @@ func (e EnvFile) Empty() bool { return e.Value.Get("empty").True() }
 // Refused is why the path does not get what is declared, "" when it does.
 func (e EnvFile) Refused() string { return e.Value.GetText("refused") }
 
+// Label is the SELinux label if the policy wants another one, else "".
+func (e EnvFile) Label() string { return e.Value.GetText("label") }
+
+// PolicyLabel is that other label. A change of the mode or the owner sets it.
+func (e EnvFile) PolicyLabel() string { return e.Value.GetText("policy_label") }
+
 // MissingParent is the first ancestor that does not exist, "" when the parent does.
 func (e EnvFile) MissingParent() string { return e.Value.GetText("missing_parent") }
 
@@ -367,6 +373,18 @@ func (k Key) Path() string { return k.Value.GetText("path") }
 // Open is the file or a folder on the way to it, from the home folder on, if others than the user can write to it;
 // else "". sshd then ignores the file.
 func (k Key) Open() string { return k.Value.GetText("open") }
+
+// Ignored is another reason why sshd will not accept a present key, else "".
+func (k Key) Ignored() string { return k.Value.GetText("ignored") }
+
+// Copies are the user's other files that must change: they have an absent key, or a present one in another form.
+func (k Key) Copies() []string { return k.Value.Get("copies").Texts() }
+
+// Shared is a file with an absent key that sshd reads for other users too, else "".
+func (k Key) Shared() string { return k.Value.GetText("shared") }
+
+// Unverified reports whether sshd's AuthorizedKeysCommand may still supply an absent key.
+func (k Key) Unverified() bool { return k.Value.Get("unverified").True() }
 
 // Line describes the managed line in a file, and nothing else of the file.
 type Line struct{ guest.Value }
@@ -518,6 +536,12 @@ func (s Stat) Empty() bool { return s.Value.Get("empty").True() }
 // Refused is why the path does not get what is declared, "" when it does.
 func (s Stat) Refused() string { return s.Value.GetText("refused") }
 
+// Label is the SELinux label if the policy wants another one, else "".
+func (s Stat) Label() string { return s.Value.GetText("label") }
+
+// PolicyLabel is that other label. A change of the mode or the owner sets it.
+func (s Stat) PolicyLabel() string { return s.Value.GetText("policy_label") }
+
 // MissingParent is the first ancestor that does not exist, "" when the parent does.
 func (s Stat) MissingParent() string { return s.Value.GetText("missing_parent") }
 
@@ -641,6 +665,15 @@ func (u User) Comment() string { return u.Value.GetText("comment") }
 
 // Joined are those of the groups that membership resources declare for the user.
 func (u User) Joined() []string { return u.Value.Get("joined").Texts() }
+
+// Listed are further groups of membership resources whose member lists have the name, even if there is no such user.
+func (u User) Listed() []string { return u.Value.Get("listed").Texts() }
+
+// Indirect are further groups that the user has through another source than /etc/group, or through a shared gid.
+func (u User) Indirect() []string { return u.Value.Get("indirect").Texts() }
+
+// Unverified is why those are unknown, "" if they are known.
+func (u User) Unverified() string { return u.Value.GetText("unverified") }
 
 // TakenBy is the other user that has the declared uid, "" for none.
 func (u User) TakenBy() string { return u.Value.GetText("taken_by") }

@@ -56,6 +56,12 @@ func (p Place) Differences() (verb string, params guest.Value, reason guest.Reas
 			verb, reason.Code = "chmod", "mode-differs"
 		}
 	}
+	if label := p.Label(); label != "" {
+		if text = guest.Join(text, "; ", label); verb == "" {
+			verb, reason.Code = "chmod", "label-differs"
+		}
+		from = from.WithText("label", p.Stat.Label())
+	}
 	switch verb {
 	case "chown":
 		params = p.Params().With("from", from)
@@ -100,7 +106,7 @@ func (p Place) Metadata() *guest.Decision {
 
 // changes lists the changes of mode, owner and group that from has.
 func (p Place) changes(from guest.Value) []guest.Change {
-	return guest.Changes(from, p.Declared, "mode", "owner", "group")
+	return append(guest.Changes(from, p.Declared, "mode", "owner", "group"), p.Relabeling()...)
 }
 
 // ReplaceLink returns the decision to replace a symlink by a file. contents describes what the file contains.

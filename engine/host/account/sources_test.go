@@ -1,0 +1,26 @@
+package account
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+const nsswitch = "#passwd: nis\n passwd :files [ NOTFOUND = continue ]ldap # sss\ngroup: files\n"
+
+func TestSourcesIn(t *testing.T) {
+	if got := sourcesIn(nsswitch, "passwd"); !slices.Equal(got, []string{"files", "ldap"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func FuzzSourcesIn(f *testing.F) {
+	f.Add(nsswitch)
+	f.Fuzz(func(t *testing.T, conf string) {
+		for _, source := range sourcesIn(conf, "passwd") {
+			if source == "" || strings.ContainsAny(source, "# \n") {
+				t.Errorf("the source %q", source)
+			}
+		}
+	})
+}

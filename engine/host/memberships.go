@@ -1,0 +1,139 @@
+package host
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+)
+
+// GroupSources is an optional interface of Accounts, for hosts where /etc/group is not the only source of memberships.
+type GroupSources interface {
+	// OtherGroups returns the gids that the other sources give a user. It fails if a source does not answer.
+	OtherGroups(user string) ([]uint32, error)
+}
+
+// otherGroups returns the names of the groups that sources other than /etc/group give a user.
+func (r *Reader) otherGroups(user string) (names []string, err error) {
+	sources, ok := r.cfg.Accounts.(GroupSources)
+	if !ok {
+		return nil, nil
+	}
+	gids, err := sources.OtherGroups(user)
+	for _, gid := range gids {
+		name, err := r.cfg.Accounts.GroupName(gid)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, err
+}
+
+// loginGroups returns all groups that a user gets at a login. For a missing user they are the declared ones.
+func (r *Reader) loginGroups(user string, u UserEntry) ([]string, error) {
+	if !u.Exists {
+		d, _ := r.declaredUser(user)
+		return append(*cmp.Or(d.Groups, &[]string{}), cmp.Or(d.Group, user)), nil
+	}
+	primary, err := r.cfg.Accounts.GroupName(u.GID)
+	if err != nil {
+		return nil, err
+	}
+	others, err := r.otherGroups(user)
+	return slices.Concat([]string{primary}, u.Groups, others), err
+}
+
+func (r *Reader) declaredUser(user string) (d declaredAccount, ok bool) {
+	res := r.resources[typeUser+":"+user]
+	ok = res != nil && declaredOf(res, &d) == nil
+	return d, ok
+}
+
+// homeOfNew returns the home directory that a declared user will get, or "" if no resource declares the user.
+func (r *Reader) homeOfNew(user string) (string, error) {
+	d, ok := r.declaredUser(user)
+	switch {
+	case !ok || d.Home != "":
+		return d.Home, nil
+	case d.System:
+		return noHome, nil
+	}
+	base := "/home"
+	defaults, err := r.readSettings("/etc/default/useradd")
+	for line := range strings.Lines(string(defaults)) {
+		if value, ok := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "HOME="); ok {
+			base = value
+		}
+	}
+	return path.Join("/", base, user), err
+}
+
+// noHome is the default home directory of a system account.
+const noHome = "/nonexistent"
+
+// noteMembership indexes a membership resource by its user.
+func (r *Reader) noteMembership(res *drift.Resource) {
+	var d struct{ User, Group string }
+	if res.Type == typeMembership && declaredOf(res, &d) == nil {
+		r.memberships[d.User] = append(r.memberships[d.User], d.Group)
+	}
+}
+
+// hiddenMemberships adds the memberships that a user's entry does not show, if a resource depends on them.
+func (r *Reader) hiddenMemberships(user string, u UserEntry, reply *userReply) error {
+	open := slices.DeleteFunc(slices.Clone(r.memberships[user]), func(g string) bool { return g == reply.Group || slices.Contains(u.Groups, g) })
+	var err error
+	if reply.Listed, err = r.listing(user, open); err != nil {
+		return err
+	}
+	if d, _ := r.declaredUser(user); !u.Exists || len(open) == 0 && d.Groups == nil {
+		return nil
+	}
+	all, err := r.loginGroups(user, u)
+	if err != nil {
+		reply.Unverified = err.Error()
+		return nil
+	}
+	gids := map[uint32]bool{}
+	for i, group := range slices.Concat(all, open) {
+		gid, exists, err := r.cfg.Accounts.Group(group)
+		if err != nil {
+			return err
+		}
+		gids[gid] = gids[gid] || exists && i < len(all)
+		if exists && gids[gid] && group != reply.Group && !slices.Contains(u.Groups, group) { // two groups can share a gid
+			reply.Indirect = append(reply.Indirect, group)
+		}
+	}
+	slices.Sort(reply.Indirect)
+	reply.Indirect = slices.Compact(reply.Indirect)
+	reply.Joined = append(reply.Joined, r.joined(user, reply.Indirect)...)
+	return nil
+}
+
+// listing returns those of the groups that list a name as a member. A new account of that name would be a member at once, and
+// newgrp(1) accepts the members in /etc/gshadow.
+func (r *Reader) listing(user string, groups []string) (found []string, err error) {
+	if len(groups) == 0 {
+		return nil, nil
+	}
+	for _, file := range []string{"/etc/group", "/etc/gshadow"} {
+		text, err := r.readSettings(file)
+		if err != nil && !errors.Is(err, fs.ErrPermission) { // only root can read gshadow
+			return nil, err
+		}
+		for line := range strings.Lines(string(text)) {
+			fields := strings.Split(line, ":")
+			if len(fields) == 4 && slices.Contains(groups, fields[0]) && !slices.Contains(found, fields[0]) &&
+				slices.ContainsFunc(strings.Split(fields[3], ","), func(member string) bool { return strings.TrimSpace(member) == user }) {
+				found = append(found, fields[0])
+			}
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,114 @@
+package ring3
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// bootInstalled starts the host t with some of Debian's packages installed.
+func bootInstalled(t *testing.T, packages string) *managed {
+	t.Helper()
+	catalog := t.TempDir()
+	if err := os.Chmod(catalog, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	recipe := realhost.WithArchive()
+	if slices.ContainsFunc(strings.Fields(packages), func(name string) bool { return !slices.Contains(recipe.Archive, name) }) {
+		recipe.Archive = strings.Fields(packages)
+	}
+	if _, err := recipe.Build(t.Context()); err != nil && !realhost.Required() {
+		fmt.Println("skipped:", t.Name()+": Debian's packages cannot be fetched here:", err)
+		t.SkipNow()
+	}
+	m := &managed{t: t, catalog: catalog}
+	m.Host = realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
+		{Outside: catalog, Inside: "/c"}, {Outside: compiled, Inside: "/var/cache/gyrum", Writable: true}, {Outside: program, Inside: "/opt/gyrum"},
+	}})
+	m.put("hosts/t.yaml", "name: t\nroles: [t]\n")
+	m.Shell("apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends " + packages)
+	return m
+}
+
+func TestKeysAreWhereSSHDReadsThem(t *testing.T) {
+	t.Parallel()
+	host := bootInstalled(t, "openssh-server")
+	key := host.Shell("ssh-keygen -q -t ed25519 -N '' -C test -f /root/key; cat /root/key.pub")
+	configure := func(m *managed, settings string) {
+		m.Write("/etc/ssh/sshd_config.d/test.conf", settings+"\n")
+		m.Shell("systemctl reset-failed ssh; systemctl restart ssh")
+	}
+	declare := func(user, state string) string {
+		return fmt.Sprintf("- {type: ssh_key, user: %s, name: k, key: %q, state: %s}\n", user, key, state)
+	}
+	login := func(m *managed, user string, want bool) {
+		m.t.Helper()
+		r := m.Try("ssh -i /root/key -o BatchMode=yes -o StrictHostKeyChecking=no -o KexAlgorithms=curve25519-sha256 " + user + "@127.0.0.1 echo in")
+		if want && r.Stdout != "in\n" || !want && !strings.Contains(r.Stderr, "Permission denied") {
+			m.t.Fatalf("login of %s, want %v: %s", user, want, r)
+		}
+	}
+	const account = "useradd -m $u; install -d -o $u -m 700 /home/$u/.ssh; "
+
+	for _, c := range []struct{ name, user, settings, before, after string }{
+		{"authorized_keys2", "a", "", account + "install -o $u /root/key.pub /home/$u/.ssh/authorized_keys2", ""},
+		{"a central directory", "b", "AuthorizedKeysFile /etc/ssh/keys/%u/%U", "useradd $u", "test ! -e /home/b"},
+		{"a Match block", "c", "Match Group staff\nAuthorizedKeysFile \"%h/my keys\"", account + "usermod -aG staff $u", ""},
+		{"a file for some addresses", "d", "Match Address 127.0.0.1\nAuthorizedKeysFile /etc/ssh/%u.keys", account + "cp /root/key.pub /etc/ssh/d.keys", ""},
+		{"root's symlink", "root", "", "mkdir -p /etc/pve /root/.ssh; echo '# kept' >/etc/pve/keys; ln -s ../../etc/pve/keys /root/.ssh/authorized_keys",
+			"test -L /root/.ssh/authorized_keys && grep -q kept /etc/pve/keys"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			m := host.in(t)
+			m.Shell("u=" + c.user + "; " + c.before)
+			configure(m, c.settings)
+			for _, state := range []string{"present", "absent"} {
+				m.resources(declare(c.user, state))
+				m.converge()
+				login(m, c.user, state == "present")
+			}
+			if o := m.undo(); o.code != 0 {
+				t.Errorf("undo: %s", o)
+			}
+			login(m, c.user, true)
+			m.Shell(c.after)
+		})
+	}
+
+	t.Run("a new user, with useradd's defaults and without PAM", func(t *testing.T) {
+		m := host.in(t)
+		configure(m, "UsePAM no")
+		m.Shell("useradd -D -b /srv")
+		defer m.Shell("useradd -D -b /home")
+		m.resources("- {type: user, name: e}\n- {type: directory, path: /srv/e, owner: e}\n" + declare("e", "present"))
+		if o := m.check(); o.code != 2 {
+			t.Errorf("check: %s", o)
+		}
+		m.converge()
+		login(m, "e", true)
+	})
+
+	t.Run("what an apply cannot change is reported", func(t *testing.T) {
+		m := host.in(t)
+		m.Shell("cp /root/key.pub /etc/ssh/all; useradd g; u=f; " + account + "install -o f /root/key.pub /home/f/.ssh/authorized_keys")
+		for _, c := range []struct{ settings, user, state, reason string }{
+			{"UsePAM no", "f", "present", "key-ignored"},
+			{"AllowUsers a", "f", "present", "key-ignored"},
+			{"RevokedKeys /etc/ssh/all", "f", "present", "key-ignored"},
+			{"AuthorizedKeysFile /etc/ssh/everyone", "f", "present", "key-ignored"},
+			{"AuthorizedKeysFile /etc/ssh/all", "g", "absent", "present"},
+			{"AuthorizedKeysCommand /bin/cat /etc/ssh/all\nAuthorizedKeysCommandUser nobody", "g", "absent", "key-unverified"},
+		} {
+			configure(m, c.settings)
+			m.resources(declare(c.user, c.state))
+			if o := m.apply(); o.find("ssh_key:"+c.user+"#k").Reason.Code != c.reason {
+				t.Errorf("%s: %s", c.settings, o)
+			}
+			login(m, c.user, c.state == "absent")
+		}
+	})
+}
