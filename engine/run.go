@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"path"
 	"slices"
 	"time"
 
@@ -54,11 +56,12 @@ func (e *Engine) Validate(ctx context.Context, report *drift.Report, preview hos
 	refusals, err := e.reader.ValidatePlan(ctx, acting, host.Validation{Preview: preview, Env: process.CommandEnv(nil)})
 	refusals = slices.DeleteFunc(refusals, func(r host.Refusal) bool {
 		i := slices.IndexFunc(report.Items, func(it drift.Item) bool { return it.Resource.ID == r.Resource })
+		installer := e.installer(r, report.Items, acting)
 		if i < 0 {
-			return false
+			return installer != ""
 		}
 		it := &report.Items[i]
-		if first := e.firstWide(report.Items[:i]); first != "" {
+		if first := cmp.Or(e.firstWide(report.Items[:i]), installer); first != "" {
 			it.Note = "validate can judge the new files only after " + first + "; now it says: " + r.Text
 			return true
 		}
@@ -67,6 +70,20 @@ func (e *Engine) Validate(ctx context.Context, report *drift.Report, preview hos
 	})
 	report.Count(report.Stats.ResourcesChecked)
 	return refusals, err
+}
+
+// installer returns the id of a resource whose action may install a missing validator, or "". A file with a declared content does not
+// count, because the validator has seen it.
+func (e *Engine) installer(r host.Refusal, items []drift.Item, acting []drift.Resource) string {
+	if !r.Missing {
+		return ""
+	}
+	for _, res := range acting {
+		if _, name, _ := e.thingOf(&res); res.Content == nil && res.ID != r.Resource && path.IsAbs(name) && r.Runs(name) {
+			return res.ID
+		}
+	}
+	return e.firstWide(items)
 }
 
 // firstWide returns the id of the first resource whose action may bring anything to the host, or "" if there is none. A command that every

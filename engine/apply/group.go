@@ -47,7 +47,7 @@ func (r *run) applyGroup(ctx context.Context, g *plan.Group) {
 		for i, m := range acting {
 			inputs[i] = drift.ApplyInput{Resource: m.step.Resource, Observation: m.now.Observation, Action: m.item.Action}
 		}
-		outputs := r.executor.Apply(ctx, inputs)
+		outputs := r.executor.Apply(r.postponed.Context(ctx), inputs)
 		took := max(0, r.Now().Sub(started).Milliseconds())
 		for i, m := range acting {
 			m.item.Result = &drift.Result{Status: drift.Applied, Output: withoutEmpty(outputs[i].Output), Note: outputs[i].Note, DurationMS: took}
@@ -57,6 +57,7 @@ func (r *run) applyGroup(ctx context.Context, g *plan.Group) {
 		}
 	}
 	r.end(members)
+	r.validatePostponed()
 }
 
 // chooseMembers returns the members of a group. Those whose action is not executed, whatever the host is like now, have a result.
@@ -105,6 +106,11 @@ func (r *run) begin(members []*member) (acting []*member) {
 		}
 	}
 	defer r.mu.Unlock()
+	for _, m := range open {
+		if m.now == nil && m.step.IsUnit() {
+			r.noteFailure(m) // it may be the successor of an earlier member
+		}
+	}
 	var intents []journal.Intent
 	for _, m := range open {
 		if m.now == nil {

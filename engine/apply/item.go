@@ -25,6 +25,9 @@ func (r *run) withoutLooking(m *member) {
 		return
 	default:
 		by := r.failures.HoldBack(s, &r.Target)
+		if by == "" && it.HeldBack != "" { // the plan knows of a blocked successor that comes later
+			by = it.HeldBack + " " + string(drift.Blocked)
+		}
 		if by == "" {
 			return
 		}

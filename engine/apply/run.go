@@ -23,7 +23,8 @@ type run struct {
 	journal    *journal.Run
 	executor   Executor
 
-	pass pass
+	pass      pass
+	postponed host.Postponed
 
 	mu          sync.Mutex
 	items       []drift.Item    // of all passes
@@ -36,6 +37,7 @@ type run struct {
 	output      int             // how many bytes of output are recorded
 	reloaded    bool            // the init system read unit files again, which can change every unit
 	interrupted bool
+	refused     error // what postponed validators refused
 	broken      error // why the journal can record nothing any more
 }
 
@@ -47,6 +49,7 @@ func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, sta
 	}
 	r := &run{Options: o, stop: ctx, work: context.WithoutCancel(ctx), journal: j,
 		items: []drift.Item{}, failed: map[string]bool{}, ranOnce: map[string]bool{}}
+	r.postponed.Installer = r.installer
 	o.Prior = func() plan.PriorState { return plan.PriorState{State: j.State()} }
 	if o.Begun != nil && p.Acts() {
 		err = o.Begun(j.ID(), p.Report)
@@ -68,7 +71,7 @@ func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, sta
 	if o.Ended != nil && p.Acts() {
 		err = errors.Join(err, o.Ended())
 	}
-	result.Err = errors.Join(err, r.broken)
+	result.Err = errors.Join(err, r.refused, r.broken)
 	result.Interrupted = r.interrupted
 
 	executed := *p.Report

@@ -36,6 +36,8 @@ type fileChange struct {
 	edit func(text []byte) ([]byte, error)
 	// final is set if the old state is not recorded, so that an undo cannot bring it back.
 	final bool
+	// restores is set if the change puts back what a validator refused to replace. It is not validated.
+	restores bool
 	// makes is set if an edit makes a missing file, with this owner and mode.
 	makes *files.Owner
 	// with is the change that writes this one's edit too.

@@ -25,6 +25,8 @@ type CommandSpec struct {
 	Timeout time.Duration
 	// User runs the command. It is nil for the user who runs gyrum.
 	User *CommandUser
+	// Unit is the systemd unit whose directories and variables a Preview gives the command. It may be empty.
+	Unit string
 	// Secrets are hidden in the record of the output. It may be nil.
 	Secrets *secret.Known `json:"-"`
 }

@@ -53,6 +53,8 @@ type Refusal struct {
 	// Resource is the id of the resource that declares the validator.
 	Resource string
 	Text     string
+	// Missing reports that the validator needs a program that is not installed.
+	Missing bool
 }
 
 // validate runs the validators that concern the changes, on a copy of the host with the changes in place. The error wraps
@@ -62,6 +64,11 @@ func (r *Reader) validate(ctx context.Context, changes []PathChange, v Validatio
 	for _, c := range changes {
 		changed[path.Clean(c.Path)] = true
 	}
+	return r.validatePaths(ctx, changed, changes, v)
+}
+
+// validatePaths runs the validators that concern some paths. changes are those that have not happened yet.
+func (r *Reader) validatePaths(ctx context.Context, changed map[string]bool, changes []PathChange, v Validation) ([]Refusal, error) {
 	var resources []string
 	var commands []CommandSpec
 	for _, res := range r.ordered {
@@ -71,7 +78,7 @@ func (r *Reader) validate(ctx context.Context, changes []PathChange, v Validatio
 		}
 		if argv != nil && r.dependsOn(res, changed) {
 			resources = append(resources, res.ID)
-			commands = append(commands, CommandSpec{Argv: argv, Env: v.Env, Dir: "/", Timeout: validateTime})
+			commands = append(commands, CommandSpec{Argv: argv, Env: v.Env, Dir: "/", Timeout: validateTime, Unit: r.unitOfValidator(res)})
 		}
 	}
 	if len(commands) == 0 {
@@ -85,10 +92,33 @@ func (r *Reader) validate(ctx context.Context, changes []PathChange, v Validatio
 	var refusals []Refusal
 	for i, o := range outcomes {
 		if wrong := commandFault(o, validateTime); wrong != nil {
-			refusals = append(refusals, Refusal{resources[i], refusalText(known, o, wrong)})
+			refusals = append(refusals, Refusal{Resource: resources[i], Text: refusalText(known, o, wrong), Missing: o.Exit == 126 || o.Exit == 127})
 		}
 	}
 	return refusals, nil
+}
+
+// unitOfValidator returns the unit that a resource's validator is for: the resource itself, or the only unit that has it as an input.
+func (r *Reader) unitOfValidator(res *drift.Resource) (unit string) {
+	if res.Type == typeUnit {
+		return strings.TrimPrefix(res.ID, typeUnit+":")
+	}
+	paths := map[string]bool{pathOf(res): true}
+	for _, other := range r.ordered {
+		if other.Type != typeUnit || !r.dependsOn(other, paths) {
+			continue
+		}
+		if unit != "" {
+			return ""
+		}
+		unit = r.unitOfValidator(other)
+	}
+	return unit
+}
+
+// concerns reports whether the validator of a refusal checks a change.
+func (w *Writer) concerns(r Refusal, c *change) bool {
+	return c.err == nil && w.r.dependsOn(w.r.resources[r.Resource], map[string]bool{path.Clean(c.Target): true})
 }
 
 // validatorOf returns the command in a resource's field validate, and nil if it has none.
@@ -157,7 +187,7 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 	var paths []PathChange
 	for _, c := range changes {
 		switch {
-		case c.err != nil || c.file.when == atOnce || c.file.with != nil:
+		case c.err != nil || c.file.when == atOnce || c.file.with != nil || c.file.restores:
 		case c.file.staged != nil:
 			paths = append(paths, PathChange{Path: c.Target, From: c.file.staged.Waiting()})
 		case c.file.content:
@@ -166,8 +196,15 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 	}
 	refusals, err := w.r.validate(ctx, paths, w.cfg.Validation)
 	if errors.Is(err, ErrNoPreview) {
-		for _, c := range changes {
-			c.note = "not validated: " + err.Error()
+		for _, res := range w.r.ordered {
+			if argv, _ := validatorOf(res); argv == nil {
+				continue
+			}
+			for _, c := range changes {
+				if w.concerns(Refusal{Resource: res.ID}, c) {
+					c.note = "not validated: " + err.Error()
+				}
+			}
 		}
 		return nil, nil
 	}
@@ -177,9 +214,13 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 	if len(refusals) == 0 {
 		return nil, nil
 	}
-	first := refusals[0]
+	later, _ := ctx.Value(postponedKey{}).(*Postponed)
+	first := later.standing(refusals)
+	if first == nil {
+		return changes[0], later.add(w, changes, refusals)
+	}
 	for _, c := range changes {
-		if refused == nil && c.err == nil && w.r.dependsOn(w.r.resources[first.Resource], map[string]bool{path.Clean(c.Target): true}) {
+		if refused == nil && w.concerns(*first, c) {
 			refused = c
 		}
 	}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"path"
 	"slices"
 
@@ -54,8 +55,17 @@ func definitionKey(d systemdpath.Definition) string {
 
 // HoldBack returns the id of the failed resource that holds a step back, and an empty string if there is none. What lies below
 // the path of a failed resource waits for it, and so does what names it. After a package or a command, the rest of its role
-// waits, and the roles that require it.
+// waits, and the roles that require it. What is being replaced stays if its successor failed or will be held back.
 func (f *Failures) HoldBack(s *Step, target *Target) string {
+	cause := f.lacking(s, target)
+	for _, successor := range s.replacedBy {
+		cause = cmp.Or(cause, f.byName[successor.Resource.ID], f.lacking(successor, target))
+	}
+	return cause
+}
+
+// lacking returns the cause of a failure that the step itself may have needed, or "".
+func (f *Failures) lacking(s *Step, target *Target) string {
 	if len(f.byName) == 0 {
 		return ""
 	}
@@ -117,6 +127,13 @@ func Relying(earlier []*Step, target *Target) func(*Step) bool {
 
 // markHeldBack notes on every action that an apply would hold back, so that it is known before anything runs.
 func markHeldBack(steps []*Step, target *Target) {
+	markInOrder(steps, target)
+	if slices.ContainsFunc(steps, func(s *Step) bool { return len(s.replacedBy) > 0 }) {
+		markInOrder(steps, target) // a successor can come later than what it replaces
+	}
+}
+
+func markInOrder(steps []*Step, target *Target) {
 	failures := &Failures{}
 	for _, s := range steps {
 		if !s.Acts() {
@@ -125,9 +142,15 @@ func markHeldBack(steps []*Step, target *Target) {
 			}
 			continue
 		}
-		if by := failures.HoldBack(s, target); by != "" {
+		by := cmp.Or(s.heldBackBy, failures.HoldBack(s, target))
+		for _, successor := range s.replacedBy {
+			if by = cmp.Or(by, successor.heldBackBy); by == "" && successor.fails() {
+				by = successor.Resource.ID
+			}
+		}
+		if by != "" {
 			s.heldBackBy = by
-			s.addNote("an apply would hold this back: " + by + " cannot be brought about")
+			s.remark("an apply would hold this back: " + by + " cannot be brought about")
 			failures.Add(s, by)
 		}
 	}

@@ -52,6 +52,8 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 		return nil, fmt.Errorf("stopped while looking at the host: %w", context.Cause(ctx))
 	}
 	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, host: o.Target.Host}
+	findReplacements(steps)
+	retireLate(p.Steps)
 	markHeldBack(p.Steps, &o.Target)
 	if o.Simulate && len(p.Steps) > 0 {
 		simulate(steps, p.Steps)

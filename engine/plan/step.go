@@ -39,6 +39,8 @@ type Step struct {
 	expected string
 	// heldBackBy is the id of the step because of which an apply would not begin this one.
 	heldBackBy string
+	// replacedBy are the steps that may bring the successor of what this one retires.
+	replacedBy []*Step
 	// samePath is the message about another resource that owns the same path by another name.
 	samePath string
 	// realPath is the path that the resource owns, without the symlinks of the host. It is empty if that is no other one.

@@ -62,7 +62,7 @@ func serve() ([]host.CommandOutcome, error) {
 	}
 	var outcomes []host.CommandOutcome
 	for _, spec := range o.Commands {
-		outcome, err := process.Commands{}.Run(context.Background(), spec)
+		outcome, err := process.Commands{}.Run(context.Background(), provide(spec))
 		if err != nil {
 			return nil, fmt.Errorf("%v", err)
 		}

@@ -1,0 +1,46 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/plan"
+)
+
+// installer returns the id of the last action of the pass that has not ended and may install a validator, or "".
+func (r *run) installer(missing host.Refusal) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range slices.Backward(r.pass.todo) {
+		if !r.pass.done[s] && s.Resource.ID != missing.Resource && s.MayInstall(missing.Runs) && r.failures.HoldBack(s, &r.Target) == "" {
+			return s.Resource.ID
+		}
+	}
+	return ""
+}
+
+// validatePostponed runs the validators that are installed by now. A refused resource holds others back like one that failed.
+func (r *run) validatePostponed() {
+	step := func(id string) *plan.Step {
+		if i := slices.IndexFunc(r.pass.todo, func(s *plan.Step) bool { return s.Resource.ID == id }); i >= 0 {
+			return r.pass.todo[i]
+		}
+		return nil
+	}
+	r.postponed.Run(r.work, func(id string) bool {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		s := step(id)
+		return s == nil || r.pass.done[s]
+	}, func(id string, why error) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.failed[id], r.refused = true, errors.Join(r.refused, fmt.Errorf("%s: %w", id, why))
+		if s := step(id); s != nil {
+			r.failures.Add(s, id+" "+string(drift.Failed))
+		}
+	})
+}

@@ -1,0 +1,141 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+)
+
+// Runs reports whether the validator's error names a program at or below a path.
+func (r Refusal) Runs(p string) bool {
+	return slices.ContainsFunc(strings.Fields(r.Text), func(word string) bool {
+		word = strings.Trim(word, `"':`)
+		return word == path.Base(p) || strings.Contains(word+"/", p+"/")
+	})
+}
+
+// Postponed holds the validators that could not run because the plan has yet to install them. Their files take their places, since a
+// package may need them when it is installed. If a validator refuses later, the old files are restored.
+type Postponed struct {
+	// Installer returns the id of a pending action that may install a validator, or "".
+	Installer func(Refusal) string
+
+	mu      sync.Mutex
+	waiting []postponed
+}
+
+type postponed struct {
+	w *Writer
+	// done are the changes that await a validator. restores has the change that reverts each, or nil if another one does.
+	done, restores []*change
+}
+
+type postponedKey struct{}
+
+// Context returns a context in which a Writer may postpone validators.
+func (p *Postponed) Context(ctx context.Context) context.Context {
+	return context.WithValue(ctx, postponedKey{}, p)
+}
+
+// standing returns the first refusal that is not merely a validator which has yet to be installed, or nil.
+func (p *Postponed) standing(refusals []Refusal) *Refusal {
+	for i, r := range refusals {
+		if p == nil || !r.Missing || p.Installer(r) == "" {
+			return &refusals[i]
+		}
+	}
+	return nil
+}
+
+// add postpones the validators of the refusals. The changes have not happened yet.
+func (p *Postponed) add(w *Writer, changes []*change, refusals []Refusal) error {
+	entry := postponed{w: w}
+	for _, c := range changes {
+		i := slices.IndexFunc(refusals, func(r Refusal) bool { return w.concerns(r, c) })
+		if i < 0 || !c.file.content {
+			continue
+		}
+		restore, err := w.restoring(c)
+		if err != nil {
+			return err
+		}
+		c.note = "its validator is not installed yet, and runs after " + p.Installer(refusals[i])
+		entry.done, entry.restores = append(entry.done, c), append(entry.restores, restore)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waiting = append(p.waiting, entry)
+	return nil
+}
+
+// restoring returns a change that puts back what is at the target of another one now.
+func (w *Writer) restoring(c *change) (*change, error) {
+	p := c.Target
+	s, err := w.r.tree.Stat(p)
+	if err != nil || c.file.with != nil {
+		return nil, err
+	}
+	back := &change{Effect: Effect{Resource: c.Resource, Target: p, After: c.Before}, file: &fileChange{when: staged, content: true, restores: true}}
+	switch {
+	case !s.Exists:
+		back.Name, back.file.when, back.file.write = "file_remove", inTurn, on(func(t files.WriteTree) error { return t.Remove(p) })
+	case s.Kind == fsys.KindSymlink:
+		back.Name, back.file.write = "symlink_make", on(func(t files.WriteTree) error { return t.Link(p, s.Target, s.UID, s.GID, true) })
+	default:
+		content, owner, err := w.r.tree.ReadToEdit(p, files.MaxContent)
+		if err != nil {
+			return nil, err
+		}
+		back.Name, back.file.write = "file_replace", on(func(t files.WriteTree) error { return t.Replace(p, content, owner) })
+	}
+	return back, nil
+}
+
+// Run runs the postponed validators of the actions that have ended. It calls refused for each resource whose change it took back. Validators
+// that may still be installed stay postponed.
+func (p *Postponed) Run(ctx context.Context, ended func(resource string) bool, refused func(resource string, why error)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i := len(p.waiting) - 1; i >= 0; i-- { // of two edits of one file, the later is reverted first
+		entry := p.waiting[i]
+		if !slices.ContainsFunc(entry.done, func(c *change) bool { return !ended(c.Resource) }) && p.settle(ctx, entry, refused) {
+			p.waiting = slices.Delete(p.waiting, i, i+1)
+		}
+	}
+}
+
+// settle reports whether the entry's validators have decided.
+func (p *Postponed) settle(ctx context.Context, entry postponed, refused func(string, error)) bool {
+	w, changed := entry.w, map[string]bool{}
+	var restores []*change
+	for i, c := range entry.done {
+		if c.err == nil && entry.restores[i] != nil {
+			changed[path.Clean(c.Target)], restores = true, append(restores, entry.restores[i])
+		}
+	}
+	refusals, err := w.r.validatePaths(ctx, changed, nil, w.cfg.Validation)
+	if first := p.standing(refusals); first != nil {
+		err = errors.New(first.Resource + " refused the new files: " + first.Text)
+	}
+	if err == nil {
+		return len(refusals) == 0
+	}
+	(&Group{w: w, changes: restores}).perform(ctx)
+	outcome := errors.New("the old files were restored")
+	for _, c := range restores {
+		outcome = cmp.Or(c.err, outcome)
+	}
+	for _, c := range entry.done {
+		if c.err == nil {
+			refused(c.Resource, errors.Join(err, outcome))
+		}
+	}
+	return true
+}
