@@ -12,6 +12,8 @@ export PATH := $(PATH):/usr/local/go/bin:/usr/sbin:/sbin
 # The programs are built with -trimpath. Using it everywhere compiles each package once.
 export GOFLAGS += -trimpath -buildvcs=false
 export CGO_ENABLED = 0
+# Rarer garbage collection saves the compiler and the tests much CPU time.
+export GOGC ?= 300
 export GO
 
 MODULES     = engine plugins cue bundle fleet tools cmd/gyrum cmd/gyrum-hub examples/embed

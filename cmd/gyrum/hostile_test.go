@@ -90,7 +90,7 @@ func TestNothingThatIsReadControlsTheTerminal(t *testing.T) {
 	write(filepath.Join(catalog, "plugins", evil, "plugin.cue"), "plugin: {type: "+quoted+"}\n")
 	write(filepath.Join(strings.ToValidUTF8(host, ""), "f"), evil)
 	write(filepath.Join(strings.ToValidUTF8(host, ""), "e"), "A="+evil+"\n"+visible+"=1\n")
-	common := []string{"--catalog", catalog, "--state-dir", state, "--host", "web"}
+	common := []string{"--catalog", catalog, "--state-dir", state, "--cache-dir", scriptCache(t), "--host", "web"}
 	for _, args := range [][]string{
 		{"validate"}, {"lint"}, {"test"}, {"plugin", "list"}, {"plugin", "verify"}, {"lock"},
 		{"check", "--diff", "-v"}, {"check", "--save", "--record", filepath.Join(dir, evil+".tape")}, {"show", "last"},

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -22,6 +23,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/conformance"
+	"gyrum.ai/tools/internal/plugincache"
 )
 
 const root = "../../.."
@@ -53,7 +55,7 @@ func build(t *testing.T) string {
 				return
 			}
 		}
-		built.err = buildGuest(filepath.Join(built.dir, "guest"))
+		built.err = errors.Join(buildGuest(filepath.Join(built.dir, "guest")), plugincache.Fill(filepath.Join(built.dir, "cache")))
 	})
 	if built.err != nil {
 		t.Fatal(built.err)
