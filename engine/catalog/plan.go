@@ -86,6 +86,7 @@ func (c *Catalog) planOf(name string, h *host, rec *catalogRecord, evaluated map
 		}
 	}
 	expandInputs(p.Resources)
+	c.noteCiphertexts(p.Resources)
 	p.Digest = digest(p, roles)
 	return p, found
 }

@@ -99,3 +99,20 @@ func (c *Catalog) appendSealed(doc []byte, resources []drift.Resource) []byte {
 	}
 	return doc
 }
+
+// noteCiphertexts sets the Ciphertexts of resources. They are not the plain digests of the files, which a hub accepts as download URLs.
+func (c *Catalog) noteCiphertexts(resources []drift.Resource) {
+	for i := range resources {
+		r := &resources[i]
+		for _, ref := range r.Secrets {
+			if ref.Provider != "age" {
+				continue
+			}
+			if r.Ciphertexts == nil {
+				r.Ciphertexts = map[string]string{}
+			}
+			raw, _ := c.ReadFile(ref.Name) // the check reports a secret that cannot be read
+			r.Ciphertexts[ref.String()] = canonical.Digest(append([]byte("ciphertext "), raw...))
+		}
+	}
+}

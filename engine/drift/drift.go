@@ -49,6 +49,9 @@ type Item struct {
 	HeldBack string `json:"-"`
 	// Expected is the part of Note that says which earlier items bring what this one needs. The text output shows it with -v.
 	Expected string `json:"-"`
+	// Bound has the digests of the parts of the catalog that the action uses and Declared only names, such as encrypted secrets. It
+	// enters the change digest.
+	Bound map[string]string `json:"-"`
 	// Pass is the pass of the apply, counted from 1; zero in a check.
 	Pass int `json:"pass,omitempty"`
 }

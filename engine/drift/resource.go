@@ -28,6 +28,8 @@ type Resource struct {
 	// Secrets maps a field path within Declared ("content", "vars.TOKEN") to the reference that the manifest has
 	// there.
 	Secrets map[string]SecretRef
+	// Ciphertexts identifies the encrypted file behind each age reference in Secrets.
+	Ciphertexts map[string]string
 	// Why is the reason why every apply repeats a resource that is declared idempotent: false. It is one line for
 	// people: the declared reason, or else the beginning of the role's description.
 	Why string

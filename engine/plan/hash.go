@@ -110,7 +110,7 @@ func (o *Options) Fingerprint(steps []*Step) string {
 // Hosts on which the same would be done have the same digests. all is empty if an apply would bring nothing closer to what is declared.
 //
 // An approval can name them. So they have neither the host, the roles nor the versions of catalog and plugins, whose changes often have no
-// effect. They leave out the keyed digests of private files, because each host has its own key.
+// effect. They leave out the keyed digests of private files, because each host has its own key. They cover Item.Bound.
 func ChangeDigests(types []drift.Type, items []drift.Item) (each map[string]string, all string, err error) {
 	each = map[string]string{}
 	var together []string
@@ -118,6 +118,9 @@ func ChangeDigests(types []drift.Type, items []drift.Item) (each map[string]stri
 	for _, it := range items {
 		if it.Action.Verb == drift.Noop || it.Blocked != "" || it.Severity == drift.SeverityError {
 			continue
+		}
+		if it, err = Portable(it); err != nil {
+			return nil, "", err
 		}
 		var binds []string
 		if i := slices.IndexFunc(types, func(t drift.Type) bool { return t.Name == it.Resource.Type }); i >= 0 {

@@ -27,6 +27,7 @@ func (o *Options) report(p *Plan, types []string, started time.Time) (*drift.Rep
 	for _, name := range types {
 		r.Plugins = append(r.Plugins, drift.Plugin{Type: name, Digest: o.Type(name).Observe})
 	}
+	o.bindModules(r.Items)
 	type digest struct {
 		all string
 		err error

@@ -73,7 +73,7 @@ func (s *Step) item(host string) drift.Item {
 	it := drift.Item{
 		Host: host, Role: s.Resource.Role, Resource: drift.ResourceRef{Type: s.Resource.Type, ID: s.Resource.ID},
 		Declared: s.Resource.Declared, Observed: OrNull(s.Observation.Observed), DiscoveredAt: s.observedAt, Idempotent: true,
-		BecauseOf: s.becauseOf, Note: s.note, Expected: s.expected, HeldBack: s.heldBackBy,
+		BecauseOf: s.becauseOf, Note: s.note, Expected: s.expected, HeldBack: s.heldBackBy, Bound: s.Resource.Ciphertexts,
 	}
 	if reason := s.Observation.Unobservable; reason != nil {
 		it.Observed, it.Action, it.Severity, it.Reason = OrNull(nil), drift.Action{Verb: drift.Noop}, drift.SeverityError, *reason
