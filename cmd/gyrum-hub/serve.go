@@ -182,6 +182,7 @@ func (h *hub) close() {
 	if h.broker != nil {
 		h.broker.Close()
 	}
+	_ = syscall.Flock(int(h.lock.Fd()), syscall.LOCK_UN) // a child between fork and exec would keep it past Close
 	h.lock.Close()
 }
 
@@ -206,7 +207,9 @@ func (h *hub) serve(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	go h.watch(ctx, stop)
-	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, Gate: h.gate(), Log: say}) // hosts also look by themselves
+	check := func(host string) { _ = h.broker.Tell(message.CheckPrefix + host) } // it is repeated until the host answers
+
+	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, Check: check, Gate: h.gate(), Log: say}) // hosts also look by themselves
 	settings := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		if hello.ServerName == message.HubName {
 			return &h.own, nil

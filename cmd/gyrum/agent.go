@@ -86,6 +86,7 @@ func (p *program) runAgent(cmd *cobra.Command, c agent.Config) error {
 	}
 	if m != nil {
 		m.Log = func(text string) { c.Log(agent.Event{Text: text}) }
+		c.Open = reportingErrors(m, c.Open)
 		go m.Run(ctx)
 	}
 	return agent.Run(ctx, c)

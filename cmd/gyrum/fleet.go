@@ -112,7 +112,8 @@ func newFleetStatusCmd(p *program, f *fleetFlags) *cobra.Command {
 then a line for each host. Of more than 100 hosts, it lists only those with an error or without
 a report, unless you add words or -v.
 
-Exit codes: 0 all selected hosts are as declared, 1 one has an error or does not report, 2 one differs.`,
+Exit codes: 0 all selected hosts are as declared, 1 one has an error or a failed apply, or does
+not report, 2 one differs or has not checked the newest catalog.`,
 		Example: `  gyrum fleet status
   gyrum fleet status state:silent
   gyrum fleet status role:web label.site=fra --csv >hosts.csv`,

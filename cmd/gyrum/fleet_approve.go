@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -49,9 +50,10 @@ a single one, with the services that have to load it, on all hosts that need exa
 change. If the catalog wants more people to sign, the others run gyrum fleet approve ID.
 
 The first wave has one host for each distinct change. Hosts with the label rollout: first come
-before the others, and those with rollout: last after them. The next wave begins when these
-hosts are as declared, and not before --soak is over. The rollout stops when more hosts fail
-than --max-failures allows. gyrum fleet stop stops it at once.`,
+before the others, and those with rollout: last after them. The next wave begins, and the
+rollout ends, only when every host so far has passed a check and a health check after --soak.
+The rollout stops when more hosts fail, refuse or fall silent than --max-failures allows.
+gyrum fleet stop stops it at once. The approval ends with its rollout.`,
 		Example: `  gyrum fleet approve role:web --why "no root logins"
   gyrum fleet approve host:db-1 --only package
   gyrum fleet approve --change 4f2c91a0b7d3
@@ -75,7 +77,7 @@ than --max-failures allows. gyrum fleet stop stops it at once.`,
 	flags.StringVar(&a.change, "change", "", "the single change with this `KEY`, as the hub's pages and gyrum fleet status -o json show it")
 	flags.StringVar(&a.why, "why", "", "the reason, a `TEXT` for the others and for the records")
 	flags.StringSliceVar(&a.waves, "waves", []string{"1", "10%", "100%"}, "how many hosts have changed after each wave, as `NUMBERS` or shares")
-	flags.DurationVar(&a.soak, "soak", 10*time.Minute, "the least `TIME` between two waves")
+	flags.DurationVar(&a.soak, "soak", 10*time.Minute, "the `TIME` for which each wave must stay healthy, the last one too")
 	flags.IntVar(&a.failures, "max-failures", 0, "how many hosts may fail before the rollout stops")
 	flags.DurationVar(&a.valid, "valid", 12*time.Hour, "how long hosts may begin, a `TIME` of at most 720h")
 	flags.BoolVar(&a.yes, "yes", false, "sign without asking")
@@ -89,34 +91,11 @@ func (a *approveFlags) text(v *view.Fleet, words string, now time.Time) (*approv
 		return nil, nil, err
 	}
 	t := &approval.Text{ID: id, Only: a.only, Skip: a.skip, Hosts: words, Soak: a.soak.String(), MaxFailures: a.failures, Why: a.why, NotAfter: now.Add(a.valid).UTC().Truncate(time.Second)}
-	turn := byTurn(id, v.Hosts)
-	byChange := map[string][]string{}
-	for host, change := range v.Plans(plan.Selection{Only: a.only, Skip: a.skip}) {
-		byChange[change] = append(byChange[change], host)
+	plans, labels := v.Plans(plan.Selection{Only: a.only, Skip: a.skip}), map[string]string{}
+	for _, h := range v.Hosts {
+		labels[h.Name] = h.Labels["rollout"]
 	}
-	var order, all []string // the first host of each change comes first
-	for change, hosts := range byChange {
-		t.Changes = append(t.Changes, change)
-		slices.SortFunc(hosts, turn)
-		order, all = append(order, hosts[0]), append(all, hosts[1:]...)
-	}
-	slices.Sort(t.Changes)
-	slices.SortFunc(all, turn)
-	first := len(order)
-	all = append(order, all...)
-	t.Waves, err = approval.Waves(a.waves, all, first)
-	return t, all, err
-}
-
-// byTurn orders hosts in another way for each approval, so that it is not always the same host that changes first. A label moves a host to the
-// beginning or to the end.
-func byTurn(id string, hosts []view.Host) func(a, b string) int {
-	turn := map[string]string{}
-	for _, h := range hosts {
-		place := map[string]string{"first": "0", "last": "2"}[h.Labels["rollout"]]
-		turn[h.Name] = cmp.Or(place, "1") + approval.Turn(id, h.Name)
-	}
-	return func(a, b string) int { return strings.Compare(turn[a], turn[b]) }
+	return t, slices.Sorted(maps.Keys(plans)), t.Schedule(plans, labels, a.waves)
 }
 
 // exact lets each word without a colon stand for one host. In other commands it also finds longer names.
@@ -239,6 +218,11 @@ func (p *program) approve(ctx context.Context, c *operator.Client, key, words st
 	}
 	fmt.Fprintln(p.out, ".")
 	fmt.Fprint(p.out, p.style().Paused(v, hosts))
+	var earlier []view.Rollout
+	if err := c.Get(ctx, "/infra/rollouts.json", &earlier); err != nil {
+		return err
+	}
+	fmt.Fprint(p.out, p.style().ApprovalWarnings(v, earlier))
 	return p.signApproval(ctx, c, key, *text, a)
 }
 
@@ -253,21 +237,32 @@ func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id st
 		return usage("there is no approval %s", id)
 	}
 	r := all[i]
+	signed, err := approval.Read(r.Record.Signed) // an older hub drops the fields of Text that it does not know
+	if err != nil {
+		return err
+	}
+	r.Text = signed.Text
 	v := &view.Fleet{}
 	if err := c.Get(ctx, "/infra/hosts.json?q="+url.QueryEscape(r.Text.Hosts), v); err != nil {
 		return err
 	}
 	selection := plan.Selection{Only: r.Text.Only, Skip: r.Text.Skip}
 	var hosts []string
+	plans := v.Plans(selection)
 	unseen := slices.Clone(r.Text.Changes)
-	for host, change := range v.Plans(selection) {
-		if slices.Contains(r.Text.Changes, change) {
+	for host, change := range plans {
+		if r.Text.Covers(host, change) {
 			hosts = append(hosts, host)
 			unseen = slices.DeleteFunc(unseen, func(c string) bool { return c == change })
 		}
 	}
 	if len(unseen) > 0 { // nobody could see what they are
 		return fmt.Errorf("nothing was signed: the approval also has changes that no host needs now; begin a new one with gyrum fleet approve %s", r.Text.Hosts)
+	}
+	for change, names := range r.Text.Targets {
+		if i := slices.IndexFunc(names, func(name string) bool { return plans[name] != change }); i >= 0 {
+			return fmt.Errorf("nothing was signed: the approval includes %q, which is silent or has another plan now; begin a new one with gyrum fleet approve %s", names[i], r.Text.Hosts)
+		}
 	}
 	v.Keep(hosts, selection)
 	if err := p.matches(ctx, c, r.Text.Hosts, v); err != nil {
@@ -303,21 +298,12 @@ func (p *program) signApproval(ctx context.Context, c *operator.Client, key stri
 	return nil
 }
 
-// mayBegin reports whether hosts can still begin to change.
-func mayBegin(r *view.Rollout) bool {
-	if time.Now().After(r.Text.NotAfter) {
-		return false
-	}
-	return r.Record.State == approval.Running || r.Record.State == approval.Waiting || r.Record.State == approval.Done &&
-		slices.ContainsFunc(r.Progress, func(h approval.Progress) bool { return h.Result == approval.Gone || h.Result == approval.Pending })
-}
-
 func newFleetStopCmd(p *program, f *fleetFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "stop [ID...]",
 		Short: "Stop rollouts at once",
-		Long: `stop keeps every host from beginning that has not begun. Without an ID, it stops all rollouts,
-also those that only wait for silent hosts. Hosts that have begun finish their apply; gyrum undo takes it back.`,
+		Long: `stop keeps every host from beginning that has not begun. Without an ID, it stops all rollouts
+that have not ended. Hosts that have begun finish their apply; gyrum undo takes it back.`,
 		Example: `  gyrum fleet stop`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
@@ -327,21 +313,23 @@ also those that only wait for silent hosts. Hosts that have begun finish their a
 						return err
 					}
 					for _, r := range all {
-						if mayBegin(&r) {
+						if !r.Record.Ended() {
 							ids = append(ids, r.ID)
 						}
 					}
 				}
+				var failed []error
 				for _, id := range ids {
 					if err := c.Post(ctx, "/infra/rollouts/"+url.PathEscape(id)+"/stop", nil, nil); err != nil {
-						return err
+						failed = append(failed, fmt.Errorf("%s: %w", id, err)) // the others still have to stop
+						continue
 					}
 					p.say("stopped %s", id)
 				}
 				if len(ids) == 0 {
 					p.say("no rollout runs")
 				}
-				return nil
+				return errors.Join(failed...)
 			})
 		},
 	}

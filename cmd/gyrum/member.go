@@ -13,11 +13,13 @@ import (
 
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/agent"
+	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/machine"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/status"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/member"
@@ -70,11 +72,25 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 		Examine: func() (found []string) {
 			_ = open(func(e *engine.Engine) error { // without the catalog, it cannot be said what has to work
 				for _, f := range e.Examine(context.Background()) {
-					found = append(found, f.What)
+					if !ownJob(f) {
+						found = append(found, f.What)
+					}
 				}
 				return nil
 			})
 			return found
+		},
+		Restarts: func(ctx context.Context) (map[string]int, error) {
+			byResource := map[string]int{}
+			return byResource, open(func(e *engine.Engine) error {
+				byUnit, err := doctor.Restarts(ctx)
+				for _, w := range e.Watched() {
+					if n, loaded := byUnit[w.Unit]; loaded {
+						byResource[w.ID] = n
+					}
+				}
+				return err
+			})
 		},
 		Self: func() (site approval.Site, err error) {
 			err = open(func(e *engine.Engine) error {
@@ -105,4 +121,36 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 			return strings.Join(lines, "\n")
 		},
 	})
+}
+
+// ownJob reports whether a finding is about one of gyrum's short-lived units. The hub learns their outcome from the reports.
+func ownJob(f doctor.Finding) bool {
+	return strings.HasPrefix(f.What, "gyrum-apply@") || strings.HasPrefix(f.What, "gyrum-link@") || strings.HasPrefix(f.What, "gyrum-check.")
+}
+
+// reportingErrors wraps agent.Config.Open, so that the hub learns when the host cannot be checked.
+func reportingErrors(m *member.Member, open func(context.Context) (agent.Host, error)) func(context.Context) (agent.Host, error) {
+	return func(ctx context.Context) (agent.Host, error) {
+		host, err := open(ctx)
+		reporting := reportingHost{host, m}
+		return reporting, reporting.note(ctx, err)
+	}
+}
+
+type reportingHost struct {
+	agent.Host
+	member *member.Member
+}
+
+// Check implements agent.Host.
+func (h reportingHost) Check(ctx context.Context, ids map[string]bool, known []status.Difference) (agent.Result, error) {
+	result, err := h.Host.Check(ctx, ids, known)
+	return result, h.note(ctx, err)
+}
+
+func (h reportingHost) note(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() == nil && !errors.Is(err, journal.ErrLocked) {
+		h.member.CannotCheck(err)
+	}
+	return err
 }

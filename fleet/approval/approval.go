@@ -45,9 +45,12 @@ type Text struct {
 	Skip []string `json:"skip,omitempty"`
 	// Hosts is a filter that the host compares with its own record in the catalog.
 	Hosts string `json:"hosts"`
+	// Targets has the hosts that the approver saw, by their change digest. No other host applies the approval. If it is empty, as in
+	// approvals from older versions, Hosts alone selects them.
+	Targets map[string][]string `json:"targets,omitempty"`
 	// Waves has the names of the hosts that change before the others. All others follow after the last of these waves.
 	Waves [][]string `json:"waves,omitempty"`
-	// Soak is the least time between two waves, such as 10m.
+	// Soak is how long the hosts of a wave must stay healthy after their apply, such as 10m.
 	Soak string `json:"soak"`
 	// MaxFailures is how many hosts may fail before the rollout stops.
 	MaxFailures int    `json:"max_failures"`
@@ -143,7 +146,7 @@ func Verify(signed []Signed, signers signature.Signers, people int) (*Valid, err
 		if i == 0 {
 			v.Text = t
 		} else if !v.same(t) {
-			return nil, fmt.Errorf("%s and %s have signed different approvals", v.People[0], by)
+			return nil, fmt.Errorf("%s and %s have signed different approvals; if their versions of gyrum differ, upgrade the older one", v.People[0], by)
 		}
 		if !slices.Contains(v.People, by) {
 			v.People, times = append(v.People, by), append(times, t.At)
@@ -207,7 +210,20 @@ func (t *Text) Wave(host string) int {
 	return len(t.Waves)
 }
 
-// Concerns reports whether the approval is for a host.
+// Covers reports whether the approval lets a host apply the plan with this change digest.
+func (t *Text) Covers(host, change string) bool {
+	return slices.Contains(t.Changes, change) && (len(t.Targets) == 0 || slices.Contains(t.Targets[change], host))
+}
+
+// names reports whether the approval has a change for a host.
+func (t *Text) names(host string) bool {
+	return len(t.Targets) == 0 || slices.ContainsFunc(t.Changes, func(change string) bool { return slices.Contains(t.Targets[change], host) })
+}
+
+// SoakTime returns Soak as a duration.
+func (v *Valid) SoakTime() time.Duration { return v.soak }
+
+// Concerns reports whether a host matches the filter of the approval.
 func (v *Valid) Concerns(h *filter.Host) bool { return v.hosts.Match(h, v.Since) }
 
 // Begins is the earliest time at which a wave may begin. It follows from the signed text alone, so no hub can bring it forward.

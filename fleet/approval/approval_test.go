@@ -3,6 +3,8 @@ package approval_test
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -79,6 +81,9 @@ func TestWhatAHostDecides(t *testing.T) {
 	wave := func(n int) approval.Record { r := running; r.Wave = n; return r }
 	stopped, done, none := running.Stop("bob", signedAt), wave(2), running
 	done.State, none.Signed = approval.Done, nil
+	named, x := wave(2), text()
+	x.Changes, x.Targets = []string{"sha256:a", "sha256:b"}, map[string][]string{"sha256:a": {"web-1"}, "sha256:b": {"web-2"}}
+	named.Signed = []approval.Signed{sign(t, x, alice, signedAt)}
 	used, db := site("web-1", 0, "sha256:a"), site("web-1", 0, "sha256:a")
 	used.Used = func(id string) bool { return id == "01MA1EBZ7M3K5V9Q2W8XN4RTYD" }
 	db.Host.Roles = []string{"db"}
@@ -93,7 +98,10 @@ func TestWhatAHostDecides(t *testing.T) {
 		{"a hub cannot hurry", wave(2), site("web-2", 9, "sha256:a"), "other hosts change first"},
 		{"the second wave begins", wave(1), site("web-2", 10, "sha256:a"), "go"},
 		{"all others come last", wave(2), site("web-99", 19, "sha256:a"), "other hosts change first"},
-		{"a host that returns later", done, site("web-99", 300, "sha256:a"), "go"},
+		{"a host that returns later", done, site("web-99", 300, "sha256:a"), "the rollout is done"},
+		{"a host that was shown", named, site("web-1", 60, "sha256:a"), "go"},
+		{"a host that was not shown", named, site("web-3", 60, "sha256:a"), "it is for other hosts"},
+		{"the change of another host", named, site("web-1", 60, "sha256:b"), "refused: this host would change in another way than approved"},
 		{"another plan", running, site("web-1", 0, "sha256:b"), "refused: this host would change in another way than approved"},
 		{"nothing to do", running, site("web-1", 0, approval.NothingToDo), "there is nothing to do"},
 		{"without a plan", running, site("web-1", 0, ""), "a plan decides"},
@@ -109,7 +117,7 @@ func TestWhatAHostDecides(t *testing.T) {
 			if wait := d.Again.Sub(tt.site.Now); !d.Again.IsZero() && wait < time.Minute { // thousands of hosts may wait for one that is slow
 				t.Errorf("it decides again after %v", wait)
 			}
-			if final := tt.name == "stopped"; d.Stopped != final {
+			if final := tt.record.Ended(); d.Stopped != final {
 				t.Errorf("it never begins: %v", d.Stopped)
 			}
 			got := d.Why
@@ -147,20 +155,31 @@ func TestHowARolloutAdvances(t *testing.T) {
 		{"it has to prove itself", 0, 9, "gppp", ""},
 		{"the next wave", 0, 10, "gppp", "running 1"},
 		{"the first is silent, so nothing is tested", 0, 10, "xppp", ""},
-		{"the first refuses, so nothing is tested", 0, 10, "rppp", ""},
+		{"the first refuses, so nothing is tested", 0, 10, "rppp", "stopped 0"},
 		{"a silent one of the second wave", 1, 60, "gxpp", ""},
 		{"the first fails", 0, 1, "fppp", "stopped 0"},
 		{"one of the second wave works", 1, 60, "ggbp", ""},
 		{"the last wave", 1, 60, "gggp", "running 2"},
 		{"the last one works", 2, 60, "gggb", ""},
-		{"all have changed", 2, 60, "ggxg", "done 2"},
+		{"time alone verifies nothing", 0, 60, "uppp", ""},
+		{"a silent one beside a good one", 1, 60, "gxgp", ""},
+		{"an earlier wave is silent", 1, 60, "uggp", ""},
+		{"a refusal lets its wave finish", 1, 60, "grbp", ""},
+		{"and then stops the rollout", 1, 60, "grgp", "stopped 1"},
+		{"the first has nothing to do", 0, 60, "sppp", "stopped 0"},
+		{"one is silent at the end", 2, 60, "ggxg", ""},
+		{"the last wave soaks", 2, 60, "gggu", ""},
+		{"its soak may outlast the approval", 2, 365, "gggu", ""},
+		{"but nobody may begin then", 2, 365, "gggp", "stopped 2"},
+		{"all have changed", 2, 60, "ggsg", "done 2"},
 		{"the last one fails", 2, 60, "gggf", "stopped 2"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := approval.Record{State: approval.Running, Wave: tt.wave, Since: signedAt}
 			var hosts []approval.Progress
 			for i, letter := range tt.hosts {
-				hosts = append(hosts, approval.Progress{Host: "web-" + string(rune('1'+i)), Since: signedAt, Result: map[rune]approval.Result{
+				hosts = append(hosts, approval.Progress{Host: "web-" + string(rune('1'+i)), Since: signedAt, Unverified: letter == 'u', Result: map[rune]approval.Result{
+					'u': approval.Good, 's': approval.Skipped,
 					'p': approval.Pending, 'b': approval.Began, 'g': approval.Good, 'f': approval.Failed, 'r': approval.Refused, 'x': approval.Gone}[letter]})
 			}
 			next, changed := r.Advance(v, minute(tt.minute), hosts)
@@ -175,24 +194,52 @@ func TestHowARolloutAdvances(t *testing.T) {
 	}
 }
 
-// Silent hosts begin when they return. If these fail, the others must not begin any more.
-func TestFailuresAfterARollout(t *testing.T) {
+func TestDoneIsFinal(t *testing.T) {
 	v, err := approval.Verify([]approval.Signed{sign(t, text(), alice, signedAt)}, people, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := approval.Record{State: approval.Done, Wave: 2, Since: signedAt}
-	hosts := []approval.Progress{{Host: "web-1", Result: approval.Good}, {Host: "web-2", Result: approval.Gone}, {Host: "web-3", Result: approval.Gone}}
-	if _, changed := r.Advance(v, signedAt.Add(time.Hour), hosts); changed {
-		t.Error("a silent host changes something")
+	hosts := []approval.Progress{{Host: "web-1", Result: approval.Failed}, {Host: "web-2", Result: approval.Gone}}
+	if next, changed := r.Advance(v, signedAt.Add(time.Hour), hosts); changed || r.Stop("bob", signedAt).State != approval.Done {
+		t.Errorf("got %+v", next)
 	}
-	hosts[1].Result = approval.Failed
-	if next, changed := r.Advance(v, signedAt.Add(time.Hour), hosts); !changed || next.State != approval.Stopped {
-		t.Errorf("after a failure: %+v", next)
+}
+
+// A tolerated failure must not let a change go on that has worked nowhere.
+func TestEachChangeNeedsAVerifiedHost(t *testing.T) {
+	x := text()
+	x.MaxFailures, x.Waves, x.Targets = 1, [][]string{{"web-1", "db-1"}}, map[string][]string{"a": {"web-1", "web-2"}, "b": {"db-1", "db-2"}}
+	v, err := approval.Read([]approval.Signed{sign(t, x, alice, signedAt)})
+	if err != nil {
+		t.Fatal(err)
 	}
-	hosts[2].Result = approval.Good
-	if _, changed := r.Advance(v, signedAt.Add(time.Hour), hosts); changed {
-		t.Error("a rollout that nobody can stop any more looks stopped")
+	hosts := []approval.Progress{{Host: "web-1", Result: approval.Good}, {Host: "db-1", Result: approval.Failed}}
+	if next, _ := (approval.Record{State: approval.Running}).Advance(v, signedAt.Add(time.Hour), hosts); next.State != approval.Stopped {
+		t.Errorf("got %+v", next)
+	}
+}
+
+func TestLabelsOrderWaves(t *testing.T) {
+	order := []string{"first", "", "last"}
+	for seed := range uint64(500) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		plans, labels, x := map[string]string{}, map[string]string{}, text()
+		for i := range 1 + random.IntN(12) {
+			plans[fmt.Sprint(i)], labels[fmt.Sprint(i)] = fmt.Sprint(random.IntN(3)), order[random.IntN(3)]
+		}
+		if err := x.Schedule(plans, labels, [][]string{{"1", "10%", "100%"}, {"50%", "100%"}, {"100%"}}[seed%3]); err != nil {
+			t.Fatal(err)
+		}
+		for a := range plans {
+			for b := range plans {
+				early := slices.Index(order, labels[a]) < slices.Index(order, labels[b])
+				twoCanaries := seed%3 == 0 && a != b && plans[a] == plans[b] && x.Wave(a)+x.Wave(b) == 0
+				if early && x.Wave(a) >= x.Wave(b) || twoCanaries || x.Covers(a, plans[b]) != (plans[a] == plans[b]) {
+					t.Fatalf("seed %d, hosts %s and %s: plans %v, labels %v, waves %v", seed, a, b, plans, labels, x.Waves)
+				}
+			}
+		}
 	}
 }
 

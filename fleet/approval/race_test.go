@@ -196,7 +196,7 @@ func TestAllOrdersOfEvents(t *testing.T) {
 			}
 		}
 	}
-	for _, want := range []string{"done good good", "stopped failed idle", "stopped good idle", "done good refused", "running good marked"} {
+	for _, want := range []string{"done good good", "stopped failed idle", "stopped good idle", "stopped good refused", "running good marked"} {
 		if !reached[want] {
 			t.Errorf("never reached: %s", want)
 		}

@@ -3,7 +3,6 @@ package approval
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"gyrum.ai/fleet/filter"
@@ -21,7 +20,7 @@ const (
 	Running State = "running"
 	// Stopped is a rollout that somebody has stopped, or that had too many failures. No further host begins.
 	Stopped State = "stopped"
-	// Done is a rollout whose hosts have all changed, apart from those that are silent. They may still begin when they return.
+	// Done is a rollout whose hosts have changed and passed their soak. No further host begins.
 	Done State = "done"
 )
 
@@ -36,6 +35,10 @@ type Record struct {
 	Since time.Time `json:"since"`
 	// Note says who has stopped the rollout, or why it has stopped.
 	Note string `json:"note,omitempty"`
+	// People are those who have signed, by the names they had at the time. Hosts do not rely on it.
+	People []string `json:"people,omitempty"`
+	// Results identifies the results that the hub stored when the rollout ended.
+	Results string `json:"results,omitempty"`
 }
 
 // Site is what a host knows when it decides about an approval.
@@ -67,7 +70,7 @@ type Decision struct {
 	Why string
 	// Refused is set if a person has to know, because the hub or an approver meant this host and it does not follow. It is final, unless Again is set.
 	Refused bool
-	// Stopped is set if somebody has stopped the rollout. The host then never begins, whatever a hub says later.
+	// Stopped is set if the rollout has ended. The host then never begins, whatever a hub says later.
 	Stopped bool
 }
 
@@ -82,7 +85,7 @@ func Decide(r *Record, s Site) Decision {
 		return Decision{Why: err.Error()}
 	case err != nil: // perhaps the host gets the signers later
 		return Decision{Why: err.Error(), Refused: true, Again: s.Now.Add(soon)}
-	case !v.Concerns(&s.Host):
+	case !v.Concerns(&s.Host) || !v.names(s.Host.Name):
 		return Decision{Why: "it is for other hosts"}
 	case s.Used(v.ID):
 		return Decision{Why: "this host has used it"}
@@ -92,7 +95,9 @@ func Decide(r *Record, s Site) Decision {
 		return Decision{Why: fmt.Sprintf("it was signed at %s, which is in the future: one of the clocks is wrong", v.Since.Format(time.RFC3339)), Refused: true, Again: s.Now.Add(tolerance)}
 	case r.State == Stopped:
 		return Decision{Why: "the rollout was stopped", Stopped: true}
-	case r.State != Running && r.State != Done:
+	case r.State == Done:
+		return Decision{Why: "the rollout is done", Stopped: true}
+	case r.State != Running:
 		return Decision{Why: "the rollout is " + string(r.State)}
 	}
 	if s.Now.Before(s.Frozen) {
@@ -109,8 +114,8 @@ func Decide(r *Record, s Site) Decision {
 	case s.Change == "":
 		return Decision{NeedsPlan: true}
 	case s.Change == NothingToDo:
-		return Decision{Why: "there is nothing to do"}
-	case !slices.Contains(v.Changes, s.Change):
+		return Decision{Why: "there is nothing to do", Again: s.Now.Add(soon)}
+	case !v.Covers(s.Host.Name, s.Change):
 		return Decision{Why: "this host would change in another way than approved", Refused: true}
 	}
 	return Decision{Go: true}
@@ -125,17 +130,22 @@ const (
 	Pending Result = "pending"
 	// Began is a host that applies its plan.
 	Began Result = "began"
-	// Good is a host that is as declared after its apply, and still reports.
+	// Good is a host that is as declared and healthy after its apply.
 	Good Result = "good"
-	// Failed is a host whose apply failed, or that is not as declared after it.
+	// Failed is a host whose apply failed, or that drifted, became unhealthy or fell silent during the rollout.
 	Failed Result = "failed"
 	// Refused is a host that would change in another way than approved.
 	Refused Result = "refused"
-	// Gone is a host that does not report. It may change later.
+	// Gone is a host that has not begun and does not report.
 	Gone Result = "gone"
 	// Held is a host that has heard that the rollout was stopped. It never begins.
 	Held Result = "held"
+	// Skipped is a host that did not need the change when its turn came.
+	Skipped Result = "skipped"
 )
+
+// Final reports whether a result stays as it is once the rollout has ended.
+func (r Result) Final() bool { return r != Pending && r != Began && r != Gone }
 
 // Progress is what became of an approval on one host, and since when.
 type Progress struct {
@@ -144,70 +154,20 @@ type Progress struct {
 	Since  time.Time `json:"since"`
 	// Why explains a failure or a refusal.
 	Why string `json:"why,omitempty"`
+	// Changed is set if the apply executed an action, even if the host then failed.
+	Changed bool `json:"changed,omitempty"`
+	// Unverified is set for a good host until the hub has a check and a health result from after its soak, and while it is silent.
+	Unverified bool `json:"unverified,omitempty"`
 }
 
-// Advance returns the record as it should be now. hosts has all hosts that the approval concerns. changed is false if nothing is to be done.
-//
-// A wave tests the change for the next one. So the next one waits until at least one host has changed, if those before it do not answer. If they
-// need the change no longer, the rollout stops. Failures also stop a rollout that is done, if silent hosts may still begin.
-func (r Record) Advance(v *Valid, now time.Time, hosts []Progress) (next Record, changed bool) {
-	next = r
-	next.Since = now.UTC().Truncate(time.Second)
-	if now.After(v.NotAfter) && (r.State == Running || r.State == Waiting) {
-		next.State, next.Note = Stopped, "the approval has ended"
-		return next, true
-	}
-	if r.State != Running && r.State != Done {
-		return r, false
-	}
-	failed, good, away, left, busy, last := 0, 0, 0, 0, false, r.Since
-	for _, h := range hosts {
-		begun := v.Wave(h.Host) <= r.Wave
-		switch h.Result {
-		case Failed:
-			failed++
-		case Pending, Began:
-			busy = busy || begun
-			left++
-		case Gone, Refused:
-			if begun {
-				away++
-			}
-			if h.Result == Gone {
-				left++
-			}
-		case Good:
-			if begun {
-				good++
-			}
-			if h.Since.After(last) {
-				last = h.Since
-			}
-		}
-	}
-	switch {
-	case r.State == Done && (left == 0 || now.After(v.NotAfter)): // nobody begins any more
-		return r, false
-	case failed > v.MaxFailures:
-		next.State, next.Note = Stopped, fmt.Sprintf("%d failed, and %d may", failed, v.MaxFailures)
-	case r.State == Done || busy:
-		return r, false
-	case r.Wave >= len(v.Waves):
-		next.State = Done
-	case good == 0 && away > 0:
-		return r, false
-	case good == 0:
-		next.State, next.Note = Stopped, "the first hosts do not need the change any more, so nothing has tested it; approve it again"
-	case now.Before(last.Add(v.soak)) || now.Before(v.Begins(r.Wave+1)):
-		return r, false
-	default:
-		next.Wave++
-	}
-	return next, true
-}
+// Ended reports whether the rollout is done or stopped. Both are final.
+func (r Record) Ended() bool { return r.State == Done || r.State == Stopped }
 
-// Stop returns the record of a rollout on which no further host begins.
+// Stop returns the record of a rollout on which no further host begins. One that has ended stays as it is.
 func (r Record) Stop(by string, now time.Time) Record {
+	if r.Ended() {
+		return r
+	}
 	r.State, r.Note, r.Since = Stopped, "stopped by "+by, now.UTC().Truncate(time.Second)
 	return r
 }

@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -38,4 +40,55 @@ func Waves(sizes, hosts []string, first int) ([][]string, error) {
 		}
 	}
 	return waves, nil
+}
+
+// Schedule sets Changes, Targets and Waves. plans has the change digest of each host, labels its label "rollout", and sizes is as for Waves.
+//
+// Hosts labelled first or last never share a wave with others. Unless sizes asks for a single wave, each change has a host
+// in the earliest wave that the labels allow.
+func (t *Text) Schedule(plans, labels map[string]string, sizes []string) error {
+	t.Targets, t.Waves = map[string][]string{}, nil
+	var tiers [3][]string
+	turns := map[string]string{}
+	for _, host := range slices.Sorted(maps.Keys(plans)) {
+		t.Targets[plans[host]] = append(t.Targets[plans[host]], host)
+		tier := 1 + map[string]int{"first": -1, "last": 1}[labels[host]]
+		tiers[tier], turns[host] = append(tiers[tier], host), Turn(t.ID, host)
+	}
+	t.Changes = slices.Sorted(maps.Keys(t.Targets))
+	var order []string
+	var ends []int // how many hosts have changed after each wave
+	seen, first := map[string]bool{}, 0
+	for _, tier := range tiers {
+		slices.SortFunc(tier, func(a, b string) int { return strings.Compare(turns[a], turns[b]) })
+		var rest []string
+		for _, host := range tier {
+			if seen[plans[host]] {
+				rest = append(rest, host)
+			} else {
+				seen[plans[host]], order = true, append(order, host)
+			}
+		}
+		if first == 0 {
+			first = len(order)
+		} else if len(sizes) > 1 {
+			ends = append(ends, len(order))
+		}
+		order = append(order, rest...)
+		ends = append(ends, len(order))
+	}
+	sized, err := Waves(sizes, order, first)
+	done := 0
+	for _, wave := range sized {
+		done += len(wave)
+		ends = append(ends, done)
+	}
+	slices.Sort(ends)
+	done = 0
+	for _, end := range ends {
+		if end > done && end < len(order) {
+			t.Waves, done = append(t.Waves, order[done:end]), end
+		}
+	}
+	return err
 }

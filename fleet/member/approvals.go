@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/fleet/approval"
@@ -25,8 +24,9 @@ const (
 	forget = approval.Longest + 24*time.Hour
 	// begins is how long systemd may take to start an apply.
 	begins = time.Minute
-	// soon is when the host looks again if an apply keeps it from a plan.
-	soon = 30 * time.Second
+	// afterApply is when the host looks again if an apply keeps it from a plan, and soon if an error does.
+	afterApply = 5 * time.Second
+	soon       = 30 * time.Second
 )
 
 // use is what a host remembers of an approval.
@@ -34,6 +34,15 @@ type use struct {
 	message.Answer
 	// Before has what did not work on the host before the apply.
 	Before []string `json:"before,omitempty"`
+	// Restarts counts the automatic restarts of each unit that the apply has not caused.
+	Restarts map[string]int `json:"restarts,omitempty"`
+	// Resources are those that the apply changes, and Catalog is the digest of its catalog.
+	Resources []string      `json:"resources,omitempty"`
+	Catalog   string        `json:"catalog,omitempty"`
+	Soak      time.Duration `json:"soak,omitempty"`
+	// Until is the latest end of the rollout. Ended is set once the hub has said that it is over.
+	Until time.Time `json:"until,omitzero"`
+	Ended bool      `json:"ended,omitempty"`
 }
 
 // used returns the approvals that this host has used or refused.
@@ -42,104 +51,35 @@ func (m *Member) used() (used []use, err error) {
 	return used, err
 }
 
-// note remembers what the host did with an approval. It is on the disk when note returns.
+// update changes the remembered approvals. They are on the disk when it returns.
+func (m *Member) update(change func([]use) []use) error {
+	m.usedMu.Lock()
+	defer m.usedMu.Unlock()
+	used, err := m.used()
+	if err != nil {
+		return err
+	}
+	defer m.rewatch()
+	return m.folder.write(usedFile, change(used))
+}
+
+// note remembers what the host did with an approval.
 func (m *Member) note(a use) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	used, err := m.used()
-	if err != nil {
-		return err
-	}
-	used = slices.DeleteFunc(used, func(other use) bool { return other.ID == a.ID || a.At.Sub(other.At) > forget })
-	return m.folder.write(usedFile, append(used, a))
+	return m.update(func(used []use) []use {
+		return append(slices.DeleteFunc(used, func(other use) bool { return other.ID == a.ID || a.At.Sub(other.At) > forget }), a)
+	})
 }
 
-// answers returns what became of the approvals. The journal knows how their applies have ended.
-func (m *Member) answers() ([]message.Answer, error) {
-	used, err := m.used()
-	if err != nil {
-		return nil, err
-	}
-	if slices.ContainsFunc(used, func(u use) bool { return u.Result == string(approval.Began) }) {
-		if err := m.finish(used); err != nil {
-			return nil, err
+// begun returns what the host remembers when it starts to apply an approved plan.
+func begun(v *approval.Valid, planned *drift.Report, before health) use {
+	u := use{Answer: message.Answer{ID: v.ID, Result: string(approval.Began), At: time.Now().UTC()}, Before: before.findings, Restarts: before.restarts,
+		Catalog: planned.Catalog.Digest, Soak: v.SoakTime(), Until: v.NotAfter.Add(v.SoakTime() + approval.Overdue)}
+	for _, it := range planned.Items {
+		if it.Severity == drift.SeverityDrift {
+			u.Resources = append(u.Resources, it.Resource.ID)
 		}
 	}
-	answers := make([]message.Answer, len(used))
-	for i, u := range used {
-		answers[i] = u.Answer
-	}
-	return answers, nil
-}
-
-// finish looks how the applies have ended that the host has begun.
-func (m *Member) finish(used []use) error {
-	runs, err := journal.List(m.System, m.StateDir)
-	if err != nil {
-		return err
-	}
-	for i := range used {
-		u := &used[i]
-		if u.Result != string(approval.Began) {
-			continue
-		}
-		at := slices.IndexFunc(runs, func(r journal.Summary) bool { return r.Confirmed.Approval == u.ID })
-		why := ""
-		switch {
-		case at < 0 && time.Since(u.At) < begins:
-			continue
-		case at < 0:
-			why = "the apply did not begin; the log of the host says why"
-		case runs[at].ExitCode == nil && m.Applying():
-			continue
-		case runs[at].ExitCode == nil:
-			why = "the apply was interrupted"
-		default:
-			why = m.failure(&runs[at], u.Before)
-		}
-		if at >= 0 {
-			u.Run = runs[at].RunID
-		}
-		if u.Result, u.Why, u.At = string(approval.Good), why, time.Now().UTC(); why != "" {
-			u.Result = string(approval.Failed)
-		}
-	}
-	return m.folder.write(usedFile, used)
-}
-
-// failure returns what an apply did not reach, or what does not work since then. It is empty if all is well. Things that were blocked before are no
-// part of an approval.
-func (m *Member) failure(run *journal.Summary, before []string) string {
-	if *run.ExitCode != drift.ExitOK {
-		log, err := journal.Read(m.System, m.StateDir, run.RunID)
-		if err != nil {
-			return err.Error()
-		}
-		blocked := false
-		for _, it := range log.Items {
-			if it.Result == nil || it.Result.Status == drift.Failed || it.Result.Status == drift.Skipped {
-				return it.Resource.ID + " is not as declared after the apply"
-			}
-			blocked = blocked || it.Result.Status == drift.Blocked
-		}
-		if !blocked {
-			return "the host is not as declared after the apply"
-		}
-	}
-	for _, what := range m.examine() {
-		if !slices.Contains(before, what) {
-			return "since the apply: " + what
-		}
-	}
-	return ""
-}
-
-// examine returns what does not work on the host, apart from what is declared.
-func (m *Member) examine() []string {
-	if m.Examine == nil {
-		return nil
-	}
-	return m.Examine()
+	return u
 }
 
 // read returns a record of approvals from the hub.
@@ -183,6 +123,10 @@ func (m *Member) decide(ctx context.Context, link Link) (again time.Duration) {
 			again = d
 		}
 	}
+	if err := m.noteEnded(ctx, link); err != nil {
+		m.Log("approvals: " + err.Error())
+		later(readAgain)
+	}
 	for _, id := range open {
 		wait, err := m.consider(ctx, link, id)
 		if err != nil {
@@ -196,9 +140,7 @@ func (m *Member) decide(ctx context.Context, link Link) (again time.Duration) {
 
 // consider decides about one approval.
 func (m *Member) consider(ctx context.Context, link Link, id string) (again time.Duration, err error) {
-	m.mu.Lock()
 	used, err := m.used()
-	m.mu.Unlock()
 	isUsed := func(id string) bool {
 		return slices.ContainsFunc(used, func(u use) bool { return u.ID == id && !u.Passing })
 	}
@@ -229,8 +171,8 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 	if !first.NeedsPlan {
 		return m.settle(id, first)
 	}
-	if m.Applying() {
-		return soon, nil
+	if m.Applying() || slices.ContainsFunc(used, func(u use) bool { return u.Result == string(approval.Began) }) { // its unit may be starting
+		return afterApply, nil
 	}
 	valid, err := approval.Verify(record.Signed, site.Signers, site.People)
 	if err != nil {
@@ -245,7 +187,10 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 		return 0, errors.New(report.NoPlanHash)
 	}
 	site.Change = cmp.Or(report.ChangeDigest, approval.NothingToDo)
-	before := m.examine()
+	before, err := m.health(ctx)
+	if err != nil {
+		return 0, err
+	}
 	// The rollout may have been stopped in the meantime. From here on, nobody can stop this host.
 	if record, err = m.record(ctx, link, id); err != nil || record == nil {
 		return 0, err
@@ -255,7 +200,7 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 	if !decision.Go {
 		return m.settle(id, decision)
 	}
-	if err := m.note(use{message.Answer{ID: id, Result: string(approval.Began), At: time.Now().UTC()}, before}); err != nil {
+	if err := m.note(begun(valid, report, before)); err != nil {
 		return 0, err
 	}
 	m.Log(fmt.Sprintf("applying %s, which %v approved: %s", report.PlanHash, valid.People, valid.Why))
@@ -293,9 +238,7 @@ func (m *Member) settle(id string, d approval.Decision) (again time.Duration, er
 		result = approval.Held
 	}
 	if d.Refused || d.Stopped {
-		m.mu.Lock()
 		used, err := m.used()
-		m.mu.Unlock()
 		if err != nil {
 			return 0, err
 		}

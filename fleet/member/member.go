@@ -73,6 +73,8 @@ type Config struct {
 	Applying func() bool
 	// Examine returns what does not work on the host. It may be nil.
 	Examine func() []string
+	// Restarts returns how often systemd has restarted each managed unit automatically, by resource id. It may be nil.
+	Restarts func(ctx context.Context) (map[string]int, error)
 	// Self returns what a host knows of itself from its catalog, as approval.Decide needs it.
 	Self func() (approval.Site, error)
 	// Digest returns the catalog digest of this host in a folder.
@@ -90,8 +92,16 @@ type Member struct {
 	ask    chan string
 	series string // see last
 
+	// usedMu orders the writes of usedFile, and judged says that there was one.
+	usedMu sync.Mutex
+	judged chan struct{}
+	// retaping is set while a check for a new tape is scheduled.
+	retaping atomic.Bool
+
 	mu   sync.Mutex
 	last last
+	// cannotCheck says why the last check gave no report.
+	cannotCheck string
 	// compared has the lines that changes would change, by their change digests.
 	compared map[string]string
 	// news has what has happened since the loop looked last. wake says that there is something.
@@ -121,6 +131,7 @@ func New(c Config) (*Member, error) {
 		c.SignersFile = SignersFile
 	}
 	m := &Member{Config: c, folder: folder(cmp.Or(c.Folder, string(folderOf(c.StateDir)))), ask: make(chan string, 1), wake: make(chan struct{}, 1), paced: make(chan struct{}, 1)}
+	m.judged = make(chan struct{}, 1)
 	m.interval.Store(int64(beatEvery))
 	if _, err := ReadSigners(c.SignersFile); err != nil { // a host that accepts nothing should say so at once
 		return nil, err
@@ -244,7 +255,7 @@ func (m *Member) beat(ctx context.Context, link Link) {
 		return
 	}
 	m.mu.Lock()
-	beat := message.Beat{Number: m.last.Number, At: time.Now().UTC(), Checked: m.last.Checked}
+	beat := message.Beat{Number: m.last.Number, At: time.Now().UTC(), Checked: m.last.Checked, CannotCheck: m.cannotCheck}
 	m.mu.Unlock()
 	body, _ := json.Marshal(beat)
 	_ = link.Send(ctx, pipe.Message{Subject: message.BeatPrefix + m.Host, Body: body}) // if it fails, other requests say so

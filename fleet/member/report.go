@@ -6,7 +6,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,6 +32,8 @@ const (
 	tapeFile = "newest.tape"
 	// maxTape is the largest tape that a hub takes, in bytes.
 	maxTape = 4 << 20
+	// retape is how long after a partial check has found a change the host records a new tape.
+	retape = 5 * time.Second
 	// renewReport is when a host reports although nothing has changed. A hub with little space drops the oldest reports.
 	renewReport = 24 * time.Hour
 )
@@ -46,6 +50,8 @@ type last struct {
 	Sent time.Time `json:"sent"`
 	// Apply is the run id of the last apply that was reported.
 	Apply string `json:"apply"`
+	// ApplyError says why it failed.
+	ApplyError string `json:"apply_error,omitempty"`
 	// Problem is what keeps the host from following the hub.
 	Problem string `json:"problem,omitempty"`
 	// Paused is set if nothing could be applied.
@@ -55,13 +61,36 @@ type last struct {
 // Checked reports what a check has found. items has all that differs on the host, and recorded is the tape of a check of everything. The agent
 // calls it after each check that found something new, and after each check of everything.
 func (m *Member) Checked(ctx context.Context, e *engine.Engine, items []drift.Item, recorded *tape.Tape) {
-	err := m.compose(ctx, e, items)
+	answers, err := m.answers(ctx, e.Target().Catalog.Digest, items, recorded)
+	if err == nil {
+		err = m.compose(ctx, e, items, answers)
+	}
 	if err == nil && recorded != nil {
 		err = m.keep(recorded)
 	}
 	if err != nil {
-		m.Log("the hub: a report could not be stored: " + err.Error())
+		err = fmt.Errorf("a report could not be stored: %w", err)
+		m.Log("the hub: " + err.Error())
 	}
+	m.CannotCheck(err)
+	if recorded == nil && m.retaping.CompareAndSwap(false, true) {
+		time.AfterFunc(retape, func() {
+			m.retaping.Store(false)
+			m.please("the hub needs a tape of the new state")
+		})
+	}
+}
+
+// CannotCheck tells the hub why a check gave no report, so that it does not show the last one as current. A nil error withdraws that.
+func (m *Member) CannotCheck(err error) {
+	text := ""
+	if err != nil {
+		text = err.Error()
+	}
+	m.happened(func(n *news) {
+		n.beat = n.beat || m.cannotCheck != text
+		m.cannotCheck = text
+	})
 }
 
 // keep stores a tape until the hub has it. Only the newest one matters.
@@ -70,6 +99,10 @@ func (m *Member) keep(t *tape.Tape) error {
 	if err := t.Write(&out); err != nil {
 		return err
 	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.news.reported = true
+	m.awake()
 	return replace(filepath.Join(string(m.folder), tapeFile), out.Bytes(), 0o600)
 }
 
@@ -88,10 +121,21 @@ func (m *Member) sendTape(ctx context.Context, link Link) error {
 			return err
 		}
 	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if now, err := os.ReadFile(file); err != nil || !bytes.Equal(now, body) {
+		return err // a newer tape waits
+	}
 	return os.Remove(file)
 }
 
-func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.Item) error {
+func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.Item, answers []message.Answer) (err error) {
+	items = slices.Clone(items)
+	for i := range items {
+		if items[i], err = plan.Portable(items[i]); err != nil {
+			return err
+		}
+	}
 	known, err := status.Read(m.System, m.StateDir)
 	if err != nil {
 		return err
@@ -106,9 +150,9 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	}
 	r.Items, r.Diffs = items, m.diffs(ctx, e, items, r.Changes)
 	if known != nil && known.Apply != nil && known.Apply.ID != m.last.Apply {
-		next.Apply = known.Apply.ID
+		next.Apply, next.ApplyError = known.Apply.ID, ""
 		if log, err := journal.Read(m.System, m.StateDir, known.Apply.ID); err == nil {
-			r.Applied = log.Items
+			r.Applied, next.ApplyError = log.Items, applyFailure(log)
 		}
 	}
 	if p, err := pause.Read(m.System, m.StateDir, time.Now()); err == nil && p != nil {
@@ -121,12 +165,11 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		m.news.read = true
 		m.awake()
 	}
-	if r.Approvals, err = m.answers(); err != nil {
-		return err
-	}
+	r.Approvals, r.ApplyError, r.Ciphertexts = answers, next.ApplyError, map[string]string{}
 	r.Resources = map[string][]string{}
 	for _, res := range e.Target().Resources {
 		r.Resources[res.Role] = append(r.Resources[res.Role], res.ID)
+		maps.Copy(r.Ciphertexts, res.Ciphertexts)
 	}
 	if next.Digest, err = content(r); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"gyrum.ai/fleet/message"
@@ -44,6 +45,9 @@ func (l timedLink) Request(ctx context.Context, m pipe.Message) ([]byte, error) 
 
 // Run talks to the hub until the context ends.
 func (m *Member) Run(ctx context.Context) {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { m.watch(ctx) })
 	for ctx.Err() == nil {
 		err := m.session(ctx)
 		if errors.Is(err, errMoved) {

@@ -34,6 +34,8 @@ const (
 	Files   = "FILES"
 	// Sessions has the people who have signed in.
 	Sessions = "SESSIONS"
+	// Progress has what hubs share about rollouts: final results, leases for gates, and the silent hosts.
+	Progress = "PROGRESS"
 	// OpenApprovals is the key in Approvals that lists the ids of those that can still be used.
 	OpenApprovals = "open"
 )
@@ -122,6 +124,10 @@ type Report struct {
 	Diffs map[string]string `json:"diffs,omitempty"`
 	// Applied has the items of the last apply with their results, if no earlier report had them.
 	Applied []drift.Item `json:"applied,omitempty"`
+	// ApplyError says why the last apply failed.
+	ApplyError string `json:"apply_error,omitempty"`
+	// Ciphertexts identifies the encrypted secrets in the host's catalog, by reference.
+	Ciphertexts map[string]string `json:"ciphertexts,omitempty"`
 	// Paused says why nothing is applied on the host. It is empty if nobody has paused it.
 	Paused string `json:"paused,omitempty"`
 	// Problem is what keeps the host from following the hub or from seeing itself.
@@ -148,6 +154,14 @@ type Answer struct {
 	Run string `json:"run,omitempty"`
 	// Passing is set for a refusal that the host may take back, for example after its clock was set.
 	Passing bool `json:"passing,omitempty"`
+	// Changed is set if the apply executed an action.
+	Changed bool `json:"changed,omitempty"`
+	// SoakEnds is when the soak of a good apply ends. Old hosts do not send it.
+	SoakEnds time.Time `json:"soak_ends,omitzero"`
+	// Verified is when the host passed a check and a health check that both started after SoakEnds.
+	Verified time.Time `json:"verified,omitzero"`
+	// Ongoing is set for a failure from which the host has not recovered.
+	Ongoing bool `json:"ongoing,omitempty"`
 }
 
 // Beat is a heartbeat.
@@ -157,6 +171,8 @@ type Beat struct {
 	At     time.Time `json:"at"`
 	// Checked is when the host last checked everything. A check that finds what the last report has causes no report.
 	Checked time.Time `json:"checked,omitzero"`
+	// CannotCheck says why the agent's last attempt to check the host gave no report.
+	CannotCheck string `json:"cannot_check,omitempty"`
 }
 
 // DesiredRecord is what the hub has for one host.

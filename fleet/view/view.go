@@ -24,6 +24,8 @@ type Fleet struct {
 	// Revision is the commit of the newest release, and ReleasedAt is when it was made.
 	Revision   string    `json:"revision,omitempty"`
 	ReleasedAt time.Time `json:"released_at,omitzero"`
+	// Unknown has the hosts that a plan could not cover, with the cause.
+	Unknown map[string]string `json:"unknown,omitempty"`
 }
 
 // ExitCode returns what gyrum check would return for all hosts together. A host that does not report, or never did, is an error.
@@ -31,7 +33,7 @@ func (f *Fleet) ExitCode() int {
 	switch s := f.States; {
 	case s[filter.Error]+s[filter.Silent]+s[filter.New] > 0:
 		return drift.ExitError
-	case s[filter.Drift] > 0:
+	case s[filter.Drift]+s[filter.OldCatalog] > 0:
 		return drift.ExitDrift
 	}
 	return drift.ExitOK
@@ -131,6 +133,8 @@ type Host struct {
 	Outdated bool `json:"outdated,omitempty"`
 	// Paused says why nothing can be applied on the host now.
 	Paused string `json:"paused,omitempty"`
+	// Stale says why the last report may be out of date although the host sends heartbeats.
+	Stale string `json:"stale,omitempty"`
 	// Note says in a sentence why the host is in this state, if that is not obvious.
 	Note string `json:"note,omitempty"`
 }
@@ -187,6 +191,39 @@ type Rollout struct {
 	// CanSign has those who may still sign, if the approval waits for somebody.
 	CanSign  []string            `json:"can_sign,omitempty"`
 	Progress []approval.Progress `json:"progress"`
+}
+
+// Changed returns how many hosts the rollout has changed, including those that then failed.
+func (r *Rollout) Changed() (n int) {
+	for _, p := range r.Progress {
+		if p.Changed || p.Result == approval.Good {
+			n++
+		}
+	}
+	return n
+}
+
+// Unverified returns how many changed hosts have not passed their soak.
+func (r *Rollout) Unverified() (n int) {
+	for _, p := range r.Progress {
+		if p.Unverified {
+			n++
+		}
+	}
+	return n
+}
+
+// Failure returns the first host that failed, or nil.
+func (r *Rollout) Failure() *approval.Progress {
+	if i := slices.IndexFunc(r.Progress, func(p approval.Progress) bool { return p.Result == approval.Failed }); i >= 0 {
+		return &r.Progress[i]
+	}
+	return nil
+}
+
+// Includes reports whether a change is part of the rollout.
+func (r *Rollout) Includes(c Change) bool {
+	return slices.ContainsFunc(r.Text.What, func(w approval.What) bool { return w.Digest == c.Digest })
 }
 
 // The kinds of events about applies that no approval began.
@@ -310,6 +347,8 @@ type Link struct {
 type Tape struct {
 	Host string `json:"host"`
 	Tape []byte `json:"tape"`
+	// Ciphertexts identifies the encrypted secrets that the host has, by reference.
+	Ciphertexts map[string]string `json:"ciphertexts,omitempty"`
 }
 
 // Tapes are some tapes. From is where the next ones begin; it is 0 if there are none.

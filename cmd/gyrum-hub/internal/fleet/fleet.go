@@ -67,6 +67,12 @@ type Fleet struct {
 	rollouts map[string]*Rollout
 	waiting  map[string]bool // what has not been read yet
 	ready    chan struct{}
+	// results has those of the rollouts that have ended, by their key.
+	results map[string]results
+	absent  absences
+	// connected reports whether the hub is connected to NATS. It has missed no heartbeat since listening.
+	connected func() bool
+	listening time.Time
 	// sequence is that of the newest report in the store that is known.
 	sequence uint64
 	// revision grows with each change. news is closed and replaced then.
@@ -77,8 +83,8 @@ type Fleet struct {
 // New returns a fleet without hosts. interval is the time between two heartbeats.
 func New(now time.Time, interval time.Duration) *Fleet {
 	return &Fleet{started: now, Interval: interval, hosts: map[string]*Host{}, changes: shared{}, resources: map[string][]string{}, releases: map[string]*release.Text{}, rollouts: map[string]*Rollout{},
-		ready: make(chan struct{}), news: make(chan struct{}),
-		waiting: map[string]bool{message.Hosts: true, message.Desired: true, message.Approvals: true, message.Reports: true}}
+		ready: make(chan struct{}), news: make(chan struct{}), results: map[string]results{}, listening: now,
+		waiting: map[string]bool{message.Hosts: true, message.Desired: true, message.Approvals: true, message.Progress: true, message.Reports: true}}
 }
 
 // Ready is closed when everything that was stored is known.
@@ -97,7 +103,9 @@ func (f *Fleet) known(what string) {
 
 // Follow begins to follow the store and the heartbeats.
 func (f *Fleet) Follow(ctx context.Context, s *store.Store, conn *nats.Conn) error {
-	for bucket, do := range map[string]func(store.Change){message.Hosts: f.registered, message.Desired: f.desired, message.Approvals: f.approved} {
+	f.connected = conn.IsConnected
+	approved := func(c store.Change) { f.approved(ctx, s, c) }
+	for bucket, do := range map[string]func(store.Change){message.Hosts: f.registered, message.Desired: f.desired, message.Approvals: approved, message.Progress: f.progressed} {
 		if err := s.Watch(ctx, bucket, do, func() { f.known(bucket) }); err != nil {
 			return err
 		}
@@ -105,7 +113,7 @@ func (f *Fleet) Follow(ctx context.Context, s *store.Store, conn *nats.Conn) err
 	if _, err := conn.Subscribe(message.BeatPrefix+"*", func(m *nats.Msg) {
 		var beat message.Beat
 		if json.Unmarshal(m.Data, &beat) == nil {
-			f.beat(strings.TrimPrefix(m.Subject, message.BeatPrefix), beat.Checked, time.Now())
+			f.beat(strings.TrimPrefix(m.Subject, message.BeatPrefix), beat, time.Now())
 		}
 	}); err != nil {
 		return err
@@ -285,33 +293,18 @@ func (f *Fleet) reported(m store.Stored) {
 }
 
 // beat notes that a host is alive, and when it last found what its newest report says.
-func (f *Fleet) beat(name string, checked, now time.Time) {
+func (f *Fleet) beat(name string, beat message.Beat, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	h := f.hosts[name]
 	if h == nil {
 		return // it was removed a moment ago
 	}
-	silent := h.silent(now, f)
-	h.Seen, h.checked = now, checked
-	if silent {
+	news := h.silent(now, f) || h.cannotCheck != short(beat.CannotCheck)
+	h.Seen, h.checked, h.announced, h.cannotCheck = now, beat.Checked, beat.Number, short(beat.CannotCheck)
+	if news {
 		f.touch()
 	}
-}
-
-// Silenced returns the hosts that have become silent since a time, and tells everybody who waits.
-func (f *Fleet) Silenced(since, now time.Time) (names []string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, h := range f.order {
-		if h.silent(now, f) && !h.silent(since, f) {
-			names = append(names, h.Name)
-		}
-	}
-	if len(names) > 0 {
-		f.touch()
-	}
-	return names
 }
 
 // View returns the fleet at a time, as far as the words select it.

@@ -28,6 +28,11 @@ type Host struct {
 	Seen time.Time
 	// checked is when the host last found what Found says.
 	checked time.Time
+	// announced is the number of the host's newest report, and cannotCheck why it makes no new one. Both are from its last heartbeat.
+	announced   int64
+	cannotCheck string
+	// asked is when a rollout last asked the host for a check.
+	asked time.Time
 	// interval is the time between two heartbeats that the host knows.
 	interval  time.Duration
 	resources []string
@@ -53,10 +58,15 @@ type Found struct {
 	// Apply is the last apply, and Ignored are the resources that the host leaves alone. Apply is nil if there was none.
 	Apply   *status.Run
 	Ignored []drift.Ignored
+	// Failure is why an apply or a rollout failed, until the host recovers. Obstacle is why a resource cannot be checked or applied.
+	Failure, Obstacle string
+	// Ciphertexts identifies the encrypted secrets that the host has.
+	Ciphertexts map[string]string
 }
 
 func foundIn(r *message.Report, sequence uint64) *Found {
 	f := &Found{Sequence: sequence, Number: r.Number, At: r.At, Gyrum: short(r.Gyrum), Protocol: r.Protocol, OS: short(r.Machine.OS), Problem: short(r.Problem), Paused: short(r.Paused), Approvals: r.Approvals}
+	f.Failure, f.Obstacle, f.Ciphertexts = short(failureIn(r)), short(obstacleIn(r)), r.Ciphertexts
 	if s := r.Status; s != nil {
 		f.Apply, f.Ignored = s.Apply, s.Ignored
 	}
@@ -71,11 +81,13 @@ func foundIn(r *message.Report, sequence uint64) *Found {
 
 // silent reports whether a host that has reported before is not heard any more. After a start, the hub waits for the first heartbeats.
 func (h *Host) silent(now time.Time, f *Fleet) bool {
-	seen := later(h.Seen, f.started)
+	seen := h.Seen
 	if h.Registration != nil {
 		seen = later(seen, h.Registration.JoinedAt)
 	}
-	return (h.Found != nil || h.Registration != nil) && now.Sub(seen) > missed*max(h.interval, f.Interval)
+	since, absent := f.absent.since[h.Name]
+	return (h.Found != nil || h.Registration != nil) &&
+		(absent && seen.Before(since) && now.After(since) || now.Sub(later(seen, f.started)) > missed*max(h.interval, f.Interval))
 }
 
 // state returns the state of a host. The order of the cases is that of filter.States.
@@ -84,7 +96,7 @@ func (h *Host) state(now time.Time, f *Fleet) filter.State {
 	switch {
 	case h.silent(now, f):
 		return filter.Silent
-	case r != nil && (r.Problem != "" || r.Checked && r.Code == drift.ExitError):
+	case r != nil && (r.Problem != "" || r.Failure != "" || h.cannotCheck != "" || r.Checked && r.Code == drift.ExitError):
 		return filter.Error
 	case r == nil || !r.Checked:
 		return filter.New
@@ -139,7 +151,15 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 			row.Since = d.since
 		}
 	}
-	row.Note = cmp.Or(row.Note, r.Problem, r.Paused)
+	if h.cannotCheck != "" {
+		row.Stale = "cannot check the host: " + h.cannotCheck
+	} else if !r.Failed.IsZero() {
+		row.Stale = r.Problem
+	}
+	if !h.upToDate() { // the check that the heartbeat mentions has found something else
+		row.Reported = r.At
+	}
+	row.Note = cmp.Or(row.Note, r.Problem, row.Stale, r.Failure, r.Obstacle, r.Paused)
 	return row
 }
 

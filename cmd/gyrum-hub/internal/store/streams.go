@@ -51,6 +51,7 @@ func (l Limits) layout() ([]jetstream.StreamConfig, []jetstream.KeyValueConfig) 
 		{Bucket: message.Desired, MaxBytes: part}, {Bucket: message.Approvals, MaxBytes: part / 4, History: 10, TTL: approval.Longest + 24*time.Hour},
 		{Bucket: message.Hosts, MaxBytes: part / 4}, {Bucket: message.Invites, MaxBytes: part / 10, TTL: 7 * 24 * time.Hour},
 		{Bucket: message.Sessions, MaxBytes: part / 10, TTL: 24 * time.Hour},
+		{Bucket: message.Progress, MaxBytes: part / 2, TTL: approval.Longest + 48*time.Hour},
 		{Bucket: message.Files, MaxBytes: part, MaxValueSize: -1},
 	}
 	return streams, buckets

@@ -65,7 +65,11 @@ func (s *Server) tapes(r *http.Request, _ *view.Session, _ struct{}) (any, error
 		if err != nil {
 			return nil, err
 		}
-		out.Tapes = append(out.Tapes, view.Tape{Host: h.Name, Tape: m.Body})
+		tape := view.Tape{Host: h.Name, Tape: m.Body}
+		if known, _, _ := s.Fleet.Host(h.Name, time.Now()); known.Found != nil {
+			tape.Ciphertexts = known.Found.Ciphertexts
+		}
+		out.Tapes = append(out.Tapes, tape)
 	}
 	if to < len(hosts) {
 		out.From = to
@@ -212,6 +216,7 @@ func (s *Server) approve(r *http.Request, _ *view.Session, in approval.Signed) (
 	case !errors.Is(err, approval.ErrMoreSignatures):
 		return nil, &failure{http.StatusForbidden, err}
 	}
+	record.People = signedBy(signers, record.Signed)
 	record.Since = time.Now().UTC().Truncate(time.Second)
 	if err := s.Store.Update(ctx, message.Approvals, one.ID, record, revision); err != nil {
 		return nil, err
@@ -226,26 +231,17 @@ func (s *Server) approve(r *http.Request, _ *view.Session, in approval.Signed) (
 // stop keeps all hosts from beginning that have not begun.
 func (s *Server) stop(r *http.Request, who *view.Session, _ struct{}) (any, error) {
 	ctx, id := r.Context(), r.PathValue("id")
-	for {
-		var record approval.Record
-		revision, err := s.Store.Get(ctx, message.Approvals, id, &record)
-		if err != nil {
-			return nil, err
-		}
-		if record.State == approval.Stopped {
-			return nil, refuse(http.StatusConflict, "the rollout was stopped already: %s", record.Note)
-		}
-		record = record.Stop(who.Name, time.Now())
-		err = s.Store.Update(ctx, message.Approvals, id, record, revision)
-		if errors.Is(err, store.ErrChanged) { // a hub has begun the next wave
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		return record, errors.Join(s.Tell(message.NewsAll),
-			s.Store.Record(ctx, view.Event{Kind: "rollout-stopped", Who: who.Name, Approval: id, Text: who.Name + " has stopped the rollout"}))
+	record, err := s.Fleet.Stop(ctx, s.Store, id, who.Name)
+	switch {
+	case errors.Is(err, fleet.ErrEnded) && record.State == approval.Done:
+		return nil, refuse(http.StatusConflict, "the rollout is done, and its approval has ended")
+	case errors.Is(err, fleet.ErrEnded):
+		return nil, refuse(http.StatusConflict, "the rollout was stopped already: %s", record.Note)
+	case err != nil:
+		return nil, err
 	}
+	return record, errors.Join(s.Tell(message.NewsAll),
+		s.Store.Record(ctx, view.Event{Kind: "rollout-stopped", Who: who.Name, Approval: id, Text: who.Name + " has stopped the rollout"}))
 }
 
 // Handler returns all addresses of the hub.

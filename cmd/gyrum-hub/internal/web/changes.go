@@ -25,8 +25,9 @@ type changesPage struct {
 	// Waiting counts the changes that nobody has approved, and First is one of them.
 	Waiting int
 	First   *view.Change
-	// Unsigned are approvals that somebody else has to sign, too.
-	Unsigned []*rolloutPart
+	// Rollouts are those that need attention, and Errors the first hosts that do.
+	Rollouts []*rolloutPart
+	Errors   []view.Host
 	Groups   []changeGroup
 	Silent   []view.Host
 	More     int // how many silent hosts are not shown
@@ -46,6 +47,8 @@ type changeRow struct {
 	Then []string
 	// Rollout is the approval that brings the change to all its hosts.
 	Rollout string
+	// FailedIn is the rollout in which the change has failed.
+	FailedIn string
 }
 
 func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, error) {
@@ -56,12 +59,11 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 	now := time.Now()
 	v := s.Fleet.View(f, now)
 	p := &changesPage{page: page{Title: "Changes", Sentence: sentence(v)}, Fleet: v}
-	for _, ro := range s.Fleet.Rollouts() {
-		if ro.Record.State == approval.Waiting && now.Before(ro.NotAfter) {
-			p.Unsigned = append(p.Unsigned, s.rollout(ro, who))
-		}
-	}
+	p.Rollouts = s.currentRollouts(v, who)
 	for _, h := range v.Hosts {
+		if h.State == filter.Error && len(p.Errors) < shownHosts {
+			p.Errors = append(p.Errors, h)
+		}
 		if h.State == filter.Silent || h.State == filter.New {
 			p.Silent = append(p.Silent, h)
 		}
@@ -76,7 +78,10 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 			continue
 		}
 		row := changeRow{Change: c, Rollout: approved(c)}
-		if rows = append(rows, row); c.Digest != "" && row.Rollout == "" {
+		if i := slices.IndexFunc(p.Rollouts, func(ro *rolloutPart) bool { return ro.Includes(*c) }); i >= 0 && p.Rollouts[i].Failure() != nil {
+			row.FailedIn = p.Rollouts[i].ID
+		}
+		if rows = append(rows, row); c.Digest != "" && row.Rollout == "" && row.FailedIn == "" {
 			if p.Waiting++; p.First == nil {
 				p.First = c
 			}
@@ -101,6 +106,38 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 	return p, v, nil
 }
 
+// currentRollouts returns the rollouts that are open, and the stopped ones that have left a change pending or a host in trouble.
+func (s *Server) currentRollouts(v *view.Fleet, who *view.Session) (current []*rolloutPart) {
+	pending, troubled := map[string]bool{}, map[string]bool{}
+	for _, c := range v.Changes {
+		pending[c.Digest] = true
+	}
+	for _, h := range v.Hosts {
+		if h.State == filter.Error || h.State == filter.Silent {
+			troubled[h.Name] = true
+		}
+	}
+	for _, ro := range s.Fleet.Rollouts() { // only the newest rollout of a change or a host counts
+		unresolved := false
+		for _, what := range ro.What {
+			unresolved = unresolved || pending[what.Digest]
+			delete(pending, what.Digest)
+		}
+		if len(troubled) > 0 {
+			for _, p := range s.Fleet.Progress(ro, time.Now()) {
+				if failed := p.Result == approval.Failed; failed || p.Changed {
+					unresolved = unresolved || failed && troubled[p.Host]
+					delete(troubled, p.Host)
+				}
+			}
+		}
+		if !ro.Record.Ended() || ro.Record.State == approval.Stopped && unresolved {
+			current = append(current, s.rollout(ro, who))
+		}
+	}
+	return current
+}
+
 // Rows returns the changes as a table.
 func (p *changesPage) Rows() [][]string {
 	rows := [][]string{{"resource", "role", "what", "hosts", "since", "cause", "digest", "names"}}
@@ -119,12 +156,12 @@ func (s *Server) approved(now time.Time) func(c *view.Change) string {
 	}
 	byChange := map[string][]covered{}
 	for _, ro := range s.Fleet.Rollouts() {
-		if ro.Record.State == approval.Stopped || ro.Record.State == approval.Waiting || now.After(ro.NotAfter) {
+		if ro.Record.State != approval.Running || now.After(ro.NotAfter) {
 			continue
 		}
 		hosts := map[string]bool{}
 		for _, p := range s.Fleet.Progress(ro, now) {
-			hosts[p.Host] = p.Result != approval.Refused && p.Result != approval.Failed
+			hosts[p.Host] = !p.Result.Final()
 		}
 		for _, what := range ro.What {
 			byChange[what.Digest] = append(byChange[what.Digest], covered{ro.ID, hosts})
@@ -152,6 +189,8 @@ func sentence(v *view.Fleet) string {
 		return do(s[filter.Error], "host needs", "hosts need") + " a person."
 	case s[filter.Drift] > 0:
 		return do(s[filter.Drift], "host differs", "hosts differ") + " from the catalog."
+	case s[filter.OldCatalog] > 0:
+		return do(s[filter.OldCatalog], "host has", "hosts have") + " not checked the newest catalog."
 	case s[filter.New] > 0 && s[filter.New] == len(v.Hosts):
 		return "No host has reported yet."
 	case s[filter.New] > 0:

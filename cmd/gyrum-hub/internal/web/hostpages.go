@@ -107,12 +107,13 @@ type hostPage struct {
 	Report uint64
 	At     time.Time
 	// Known is set if the host still reports. Otherwise the page shows what was true once.
-	Known     bool
-	Roles     []roleItems
-	Ignored   []drift.Ignored
-	History   []view.Past
-	LastApply time.Time
-	May       bool
+	Known       bool
+	Roles       []roleItems
+	Ignored     []drift.Ignored
+	History     []view.Past
+	LastApply   time.Time
+	ApplyFailed bool
+	May         bool
 	// AskKey and AskCode are set if the host asks to join, and somebody looks who can let it in.
 	AskKey, AskCode string
 	// Before and After are the neighbours in the list that the reader came from.
@@ -151,6 +152,7 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 	}
 	p := &hostPage{page: page{Title: name, Sentence: row.State.Name()}, Host: row, History: data.History, Known: row.State != filter.Silent && row.State != filter.New}
 	p.May = p.Known && who.May(view.Approver)
+	p.Known = p.Known && row.Stale == ""
 	if row.State == filter.Drift {
 		p.Sentence = do(row.Differs, "thing differs", "things differ")
 	}
@@ -158,7 +160,7 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 		p.Report, p.At = h.Found.Sequence, row.Reported
 		if st := report.Status; st != nil {
 			if p.Ignored = st.Ignored; st.Apply != nil {
-				p.LastApply = st.Apply.At
+				p.LastApply, p.ApplyFailed = st.Apply.At, st.Apply.ExitCode != drift.ExitOK
 			}
 		}
 		p.Roles = byRole(report)

@@ -31,7 +31,9 @@ type rolloutPart struct {
 
 // wave is a group of hosts that change together.
 type wave struct {
-	Number, Hosts, Good, Busy, Failed, Refused int
+	Number, Hosts, Changed, Good, Busy, Failed int
+	// Names has the first of its hosts.
+	Names []string
 	// From is the earliest time at which it can begin. It is zero if it has begun.
 	From time.Time
 }
@@ -60,6 +62,9 @@ func (s *Server) rollout(r *fleet.Rollout, who *view.Session) *rolloutPart {
 			part.CanSign = slices.DeleteFunc(signers.May(signature.Approval), func(name string) bool { return slices.Contains(part.People, name) })
 		}
 	}
+	if r.Record.State != approval.Waiting && len(r.Record.People) > 0 { // a key may have been removed since
+		part.People = r.Record.People
+	}
 	part.Waves = make([]wave, len(r.Text.Waves)+1)
 	for i := range part.Waves {
 		part.Waves[i].Number = i + 1
@@ -72,17 +77,19 @@ func (s *Server) rollout(r *fleet.Rollout, who *view.Session) *rolloutPart {
 		counts[p.Result]++
 		w := &part.Waves[r.Wave(p.Host)]
 		w.Hosts++
-		switch p.Result {
-		case approval.Good:
-			w.Good++
-		case approval.Began:
+		if len(w.Names) < shownHosts {
+			w.Names = append(w.Names, p.Host)
+		}
+		if p.Changed {
+			w.Changed++
+		}
+		switch {
+		case p.Result == approval.Began || p.Unverified:
 			w.Busy++
-		case approval.Failed:
+		case p.Result == approval.Good:
+			w.Good++
+		case p.Result == approval.Failed:
 			w.Failed++
-		case approval.Refused:
-			w.Refused++
-		default:
-			continue
 		}
 		if p.Result != approval.Failed && p.Result != approval.Refused {
 			continue
@@ -99,19 +106,22 @@ func (s *Server) rollout(r *fleet.Rollout, who *view.Session) *rolloutPart {
 		}
 		return len(b.Hosts) - len(a.Hosts)
 	})
-	part.Sentence = fmt.Sprintf("%d of %s have changed.", counts[approval.Good], count(len(part.Progress)-counts[approval.Refused], "host"))
+	part.Sentence = fmt.Sprintf("%d of %s changed", part.Changed(), count(len(part.Progress), "host"))
+	soaking := "soaking"
+	if r.Record.Ended() {
+		soaking = "not verified"
+	}
 	for _, x := range []struct {
-		result approval.Result
-		words  string
-	}{{approval.Began, "change now"}, {approval.Failed, "failed"}, {approval.Gone, "are silent"}, {approval.Refused, "do nothing, because they would change in another way"}} {
-		if n := counts[x.result]; n > 0 {
-			part.Sentence += fmt.Sprintf(" %d %s.", n, x.words)
+		hosts int
+		words string
+	}{{counts[approval.Began], "applying"}, {part.Unverified(), soaking}, {counts[approval.Failed], "failed"}, {counts[approval.Gone], "silent"},
+		{counts[approval.Refused], "refused"}, {counts[approval.Skipped], "skipped"}} {
+		if x.hosts > 0 {
+			part.Sentence += fmt.Sprintf(", %d %s", x.hosts, x.words)
 		}
 	}
-	if r.Record.State == approval.Running && counts[approval.Good]+counts[approval.Began]+counts[approval.Failed] == 0 && part.Waves[0].Hosts > 0 && counts[approval.Gone]+counts[approval.Refused] > 0 {
-		part.Sentence += " The next wave waits until one of the first hosts has changed."
-	}
-	part.CanStop = who.May(view.Approver) && r.Record.State != approval.Stopped && time.Now().Before(r.NotAfter)
+	part.Sentence += "."
+	part.CanStop = who.May(view.Approver) && !r.Record.Ended()
 	return part
 }
 
@@ -138,7 +148,7 @@ func (r *rolloutPart) Drawing() template.HTML {
 		}
 		at += gap
 	}
-	label := fmt.Sprintf("%d of %d have changed, %d change now, %d failed", good, all, busy, failed)
+	label := fmt.Sprintf("%d of %d verified, %d not verified yet, %d failed", good, all, busy, failed)
 	return template.HTML(fmt.Sprintf(`<svg class="waves" role="img" aria-label="%s" viewBox="0 0 %.2f 1" preserveAspectRatio="none">%s</svg>`, label, max(1, at-gap), &b))
 }
 
@@ -148,6 +158,14 @@ func (r *rolloutPart) Title() string {
 		return r.Text.What[0].Text
 	}
 	return cmp.Or(r.Text.Why, r.ID)
+}
+
+// StopReason says why the rollout has stopped.
+func (r *rolloutPart) StopReason() string {
+	if strings.HasPrefix(r.Record.Note, "stopped ") {
+		return capital(r.Record.Note)
+	}
+	return "Stopped: " + r.Record.Note
 }
 
 // Open reports whether hosts can still begin.
@@ -185,10 +203,11 @@ func (s *Server) rolloutsPage(r *http.Request, who *view.Session) (content, any,
 
 // Rows returns what became of the open rollouts and the newest others, with a row for each host.
 func (p *rolloutsPage) Rows() [][]string {
-	rows := [][]string{{"rollout", "why", "state", "signed by", "host", "wave", "result", "since", "reason"}}
+	rows := [][]string{{"rollout", "why", "state", "signed by", "host", "wave", "result", "since", "reason", "changed", "verified"}}
 	for _, r := range slices.Concat(p.Running, p.Ended) {
 		for _, h := range r.Progress {
-			rows = append(rows, []string{r.ID, r.Text.Why, string(r.Record.State), strings.Join(r.People, " "), h.Host, strconv.Itoa(r.Text.Wave(h.Host) + 1), string(h.Result), stamp(h.Since), h.Why})
+			rows = append(rows, []string{r.ID, r.Text.Why, string(r.Record.State), strings.Join(r.People, " "), h.Host, strconv.Itoa(r.Text.Wave(h.Host) + 1), string(h.Result), stamp(h.Since), h.Why,
+				strconv.FormatBool(h.Changed), strconv.FormatBool(h.Result == approval.Good && !h.Unverified)})
 		}
 	}
 	return rows

@@ -75,7 +75,7 @@ var marks = map[filter.State]glyph{
 func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 	about := []string{h.State.Name()}
 	if h.Differs > 0 && h.State != filter.Silent {
-		about = append(about, findings.Count(h.Differs, "place"))
+		about = append(about, findings.Count(h.Differs, "difference"))
 	}
 	switch {
 	case h.State == filter.Silent && h.Seen.IsZero():
@@ -143,6 +143,34 @@ func (s Style) Paused(v *view.Fleet, hosts []string) string {
 	return fmt.Sprintf("%s of them cannot change now, such as %s: %s\n", findings.Count(len(names), "host"), Clean(names[len(names)-1]), Clean(oneLine(why)))
 }
 
+// ApprovalWarnings returns what an approver should know before signing the changes of a view. earlier has the newest rollout first.
+func (s Style) ApprovalWarnings(v *view.Fleet, earlier []view.Rollout) string {
+	var b strings.Builder
+	if n := v.States[filter.Silent]; n > 0 {
+		fmt.Fprintf(&b, "Not included: %s.\n", findings.Count(n, "silent host"))
+	}
+	if i := slices.IndexFunc(earlier, func(r view.Rollout) bool { return slices.ContainsFunc(v.Changes, r.Includes) }); i >= 0 {
+		if failed := earlier[i].Failure(); failed != nil {
+			fmt.Fprintln(&b, Clean(oneLine(fmt.Sprintf("Warning: rollout %s of this change failed on %s: %s", earlier[i].ID, failed.Host, failed.Why))))
+		}
+	}
+	return b.String()
+}
+
+// UnknownHosts returns a line for each cause that kept hosts out of a plan.
+func UnknownHosts(v *view.Fleet) (lines []string) {
+	byCause := map[string][]string{}
+	for host, cause := range v.Unknown {
+		byCause[cause] = append(byCause[cause], host)
+	}
+	for cause, hosts := range byCause {
+		slices.Sort(hosts)
+		lines = append(lines, Clean(oneLine(fmt.Sprintf("unknown on %s: %s: %s", findings.Count(len(hosts), "host"), strings.Join(hosts[:min(len(hosts), 10)], ", "), cause))))
+	}
+	slices.Sort(lines)
+	return lines
+}
+
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // recently is how long a rollout is shown after it has ended.
@@ -156,12 +184,17 @@ func (s Style) Rollouts(all []view.Rollout, now time.Time) string {
 		if !open && now.Sub(r.Record.Since) > recently {
 			continue
 		}
-		counts := map[approval.Result]int{}
-		for _, p := range r.Progress {
-			counts[p.Result]++
-		}
 		g := map[approval.State]glyph{approval.Done: gDone, approval.Stopped: gStop, approval.Running: gStart, approval.Waiting: gNote}[r.Record.State]
-		fmt.Fprintf(&b, "\n  %s %s   %s, %d of %s changed, %s\n", s.glyph(g), r.ID, r.Record.State, counts[approval.Good], findings.Count(len(r.Progress), "host"), ago(now, r.Record.Since))
+		if r.Failure() != nil {
+			g = gError
+		}
+		soaking := ""
+		if n := r.Unverified(); n > 0 && open {
+			soaking = fmt.Sprintf(", %d soaking", n)
+		} else if n > 0 {
+			soaking = fmt.Sprintf(", %d not verified", n)
+		}
+		fmt.Fprintf(&b, "\n  %s %s   %s, %d of %s changed%s, %s\n", s.glyph(g), r.ID, r.Record.State, r.Changed(), findings.Count(len(r.Progress), "host"), soaking, ago(now, r.Record.Since))
 		if r.Text.Why != "" {
 			s.words(&b, "", "", r.Text.Why)
 		}
@@ -213,6 +246,9 @@ func FleetMarkdown(v *view.Fleet, unknown []string) string {
 	}
 	if len(unknown) > 0 {
 		fmt.Fprintf(&b, "\nNot known: %s, %s.\n", findings.Count(len(unknown), "host"), strings.Join(unknown[:min(len(unknown), 10)], ", "))
+	}
+	for _, line := range UnknownHosts(v) {
+		fmt.Fprintf(&b, "- %s\n", markdownCode(line))
 	}
 	return b.String()
 }

@@ -1,0 +1,232 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/plugin/tape"
+	"gyrum.ai/fleet/view"
+)
+
+// tapeWait is how long a plan waits for tapes that may be on their way.
+const tapeWait = 15 * time.Second
+
+var errStaleTape = errors.New("the tape is missing or older than the last report; run gyrum fleet check")
+
+// replayFleet plays the hosts' newest tapes against another version of the catalog. It returns what that version would change and the hosts
+// do not change now.
+func (p *program) replayFleet(ctx context.Context, c hub, words, against string, wait time.Duration) (*view.Fleet, error) {
+	store, err := p.store()
+	if err != nil {
+		return nil, err
+	}
+	defer store.Close()
+	next, err := engine.OpenCatalog(against, store)
+	if err != nil {
+		return nil, err
+	}
+	defer next.Close()
+	bar := p.progress()
+	defer bar.Close()
+	bar.Say("reading the catalog")
+	plans := map[string]*catalog.HostPlan{}
+	var wrong []catalog.Finding
+	next.Plans(func(name string, plan *catalog.HostPlan, found []catalog.Finding) {
+		if plan == nil {
+			wrong = append(wrong, found...)
+		}
+		plans[name] = plan
+	})
+	if len(wrong) > 0 {
+		catalog.Sort(wrong)
+		p.printFindings(wrong)
+		return nil, &exit{code: drift.ExitError, err: fmt.Errorf("%s has mistakes", against)}
+	}
+	for deadline := time.Now().Add(min(wait, tapeWait)); ; {
+		r := &replayed{types: engine.Types(store), next: next, plans: plans}
+		v, err := r.fleet(ctx, c, words, bar.Say)
+		if err != nil || time.Now().After(deadline) || !slices.Contains(slices.Collect(maps.Values(v.Unknown)), errStaleTape.Error()) {
+			return v, err
+		}
+		bar.Say("waiting for newer tapes")
+		select {
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// replayed collects what another catalog would change on many hosts.
+type replayed struct {
+	types []drift.Type
+	next  *engine.Catalog
+	plans map[string]*catalog.HostPlan
+	// differs has what differs already, by host and resource id.
+	differs map[string]map[string]*view.Change
+	mu      sync.Mutex
+	known   map[string]*view.Change
+	unknown map[string]string
+}
+
+// fleet plays the tapes of the selected hosts. A host is unknown until its tape has been played.
+func (r *replayed) fleet(ctx context.Context, c hub, words string, say func(string)) (*view.Fleet, error) {
+	v, err := selected(ctx, c, words)
+	if err != nil {
+		return nil, err
+	}
+	r.differs, r.known, r.unknown = map[string]map[string]*view.Change{}, map[string]*view.Change{}, map[string]string{}
+	catalogs := map[string]string{} // the catalog digests of the hosts to play
+	for _, h := range v.Hosts {
+		if next := r.plans[h.Name]; next != nil && next.Digest != h.Digest {
+			if r.unknown[h.Name] = cmp.Or(unreliable(&h), errStaleTape.Error()); unreliable(&h) == "" {
+				catalogs[h.Name], r.differs[h.Name] = h.Digest, map[string]*view.Change{}
+			}
+		}
+	}
+	for i, ch := range v.Changes {
+		for _, h := range ch.Hosts {
+			if r.differs[h] != nil && ch.Severity != drift.SeverityWarn {
+				r.differs[h][ch.Resource.ID] = &v.Changes[i]
+			}
+		}
+	}
+	for from := 0; len(catalogs) > 0; {
+		var some view.Tapes
+		if err := c.Get(ctx, fmt.Sprintf("/infra/tapes.json?from=%d&q=%s", from, url.QueryEscape(words)), &some); err != nil {
+			return nil, err
+		}
+		say(fmt.Sprintf("trying it on host %d of %d", from, len(v.Hosts)))
+		r.playAll(ctx, catalogs, some.Tapes)
+		if from = some.From; from == 0 {
+			break
+		}
+	}
+	v.Changes, v.Unknown = r.changes(), r.unknown
+	return v, nil
+}
+
+func (r *replayed) changes() []view.Change {
+	all := []view.Change{}
+	for _, c := range r.known {
+		slices.Sort(c.Hosts)
+		all = append(all, *c)
+	}
+	slices.SortFunc(all, func(a, b view.Change) int {
+		if by := len(b.Hosts) - len(a.Hosts); by != 0 {
+			return by
+		}
+		return strings.Compare(a.Resource.ID+a.Digest, b.Resource.ID+b.Digest)
+	})
+	return all
+}
+
+// playAll plays some tapes in parallel.
+func (r *replayed) playAll(ctx context.Context, catalogs map[string]string, tapes []view.Tape) {
+	var running sync.WaitGroup
+	limit := make(chan struct{}, 4)
+	for _, one := range tapes {
+		digest, wanted := catalogs[one.Host]
+		if !wanted {
+			continue
+		}
+		limit <- struct{}{}
+		running.Go(func() {
+			defer func() { <-limit }()
+			err := r.play(ctx, one, digest)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if delete(r.unknown, one.Host); err != nil {
+				r.unknown[one.Host] = err.Error()
+			}
+		})
+	}
+	running.Wait()
+}
+
+// tapeIsCurrent reports whether a tape has found what the last report of its host says. Contents are compared, not times: a host sends
+// no report for a check that finds nothing new.
+func tapeIsCurrent(h *tape.Header, catalogDigest string, differs map[string]*view.Change) bool {
+	found := 0
+	for _, line := range h.Found.Items {
+		if line.Severity == drift.SeverityWarn {
+			continue
+		}
+		if c := differs[line.ID]; c == nil || c.Verb != line.Verb || c.Reason.Code != line.Reason {
+			return false
+		}
+		found++
+	}
+	return found == len(differs) && h.Catalog.Digest == catalogDigest
+}
+
+func (r *replayed) play(ctx context.Context, one view.Tape, catalogDigest string) error {
+	t, err := tape.Read(bytes.NewReader(one.Tape))
+	if err != nil {
+		return err
+	}
+	if !tapeIsCurrent(&t.Header, catalogDigest, r.differs[one.Host]) {
+		return errStaleTape
+	}
+	report, err := r.next.Replay(ctx, r.plans[one.Host], t)
+	if err != nil {
+		return err
+	}
+	digests, _, err := plan.ChangeDigests(r.types, report.Items)
+	if err != nil {
+		return err
+	}
+	for _, it := range report.Items {
+		c := view.Change{Digest: digests[it.Resource.ID], Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason, Changes: it.Changes, Blocked: it.Blocked}
+		if tape.Unknown(it) { // the old catalog did not have it, so nobody has looked yet
+			c.Digest, c.Blocked, c.Severity, c.Reason.Text = it.Resource.ID, "", drift.SeverityDrift, "new in the catalog; the hosts have not looked at it yet"
+		}
+		if already := r.differs[one.Host][it.Resource.ID]; it.Severity != drift.SeverityWarn && (already == nil || already.Digest != c.Digest) {
+			r.add(one.Host, c)
+		}
+	}
+	return r.addSecrets(one, report)
+}
+
+// addSecrets adds the resources whose encrypted secrets have changed. A tape says only that the host had the old value.
+func (r *replayed) addSecrets(one view.Tape, report *drift.Report) error {
+	for _, res := range r.plans[one.Host].Resources {
+		if len(res.Ciphertexts) == 0 || slices.ContainsFunc(report.Items, func(it drift.Item) bool { return it.Resource.ID == res.ID }) ||
+			slices.ContainsFunc(report.Ignored, func(i drift.Ignored) bool { return i.Resource == res.ID }) {
+			continue
+		}
+		for ref, digest := range res.Ciphertexts {
+			if len(one.Ciphertexts) == 0 {
+				return errors.New("encrypted secrets cannot be compared; upgrade gyrum on the host and the hub")
+			}
+			if one.Ciphertexts[ref] != digest {
+				r.add(one.Host, view.Change{Digest: digest, Resource: drift.ResourceRef{Type: res.Type, ID: res.ID}, Role: res.Role, Verb: drift.Write,
+					Severity: drift.SeverityDrift, Reason: drift.Reason{Code: "content-differs", Text: ref + " has changed"}})
+			}
+		}
+	}
+	return nil
+}
+
+func (r *replayed) add(host string, c view.Change) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	key := c.Resource.ID + " " + c.Digest + c.Blocked
+	if r.known[key] == nil {
+		r.known[key] = &c
+	}
+	r.known[key].Hosts = append(r.known[key].Hosts, host)
+}

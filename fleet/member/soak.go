@@ -1,0 +1,301 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/plugin/tape"
+	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/message"
+)
+
+// The shortest and the longest time between two health checks during a rollout.
+const minProbe, maxProbe = 2 * time.Second, 30 * time.Second
+
+// health is what works on a host, whatever is declared.
+type health struct {
+	findings []string
+	restarts map[string]int
+}
+
+// health examines the host. An error means that its health is unknown.
+func (m *Member) health(ctx context.Context) (h health, err error) {
+	if m.Examine != nil {
+		h.findings = m.Examine()
+	}
+	if m.Restarts != nil {
+		if h.restarts, err = m.Restarts(ctx); err != nil {
+			return h, fmt.Errorf("health check: %w", err)
+		}
+	}
+	return h, ctx.Err()
+}
+
+// watched reports whether a good result can still become a failure.
+func (u *use) watched(now time.Time) bool {
+	return u.Result == string(approval.Good) && now.Before(u.Until) && (u.Verified.IsZero() || !u.Ended)
+}
+
+// active reports whether the next check can change the answer.
+func (u *use) active(now time.Time) bool {
+	return u.Result == string(approval.Began) || u.watched(now) || u.Ongoing
+}
+
+// unhealthy returns what has stopped working since before the apply, or "".
+func (u *use) unhealthy(h health) string {
+	counters := regexp.MustCompile(`\d+ (times?|%)`) // they grow while the finding stays the same
+	for _, what := range h.findings {
+		if !slices.ContainsFunc(u.Before, func(old string) bool {
+			return counters.ReplaceAllString(old, "") == counters.ReplaceAllString(what, "")
+		}) {
+			return "since the apply: " + what
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(h.restarts)) {
+		before := u.Restarts[id]
+		if before > 0 && !slices.Contains(u.Resources, id) {
+			continue // it restarted before, and the apply left it alone
+		}
+		if h.restarts[id] < before { // systemd has reset the counter
+			before = 0
+		}
+		if n := h.restarts[id] - before; n > 0 {
+			return fmt.Sprintf("since the apply: %s exited and systemd restarted it %s", id, findings.Count(n, "time"))
+		}
+	}
+	return ""
+}
+
+// drifted describes the first resource of the apply that is not as declared, or returns "".
+func (u *use) drifted(items []drift.Item) string {
+	for _, it := range items {
+		if it.Severity != drift.SeverityWarn && slices.Contains(u.Resources, it.Resource.ID) {
+			return it.Resource.ID + " differs again: " + cmp.Or(it.Blocked, it.Reason.Text)
+		}
+	}
+	return ""
+}
+
+// answers updates what became of the approvals with the result of a check against the catalog with this digest. recorded is nil unless
+// the check covered everything.
+func (m *Member) answers(ctx context.Context, catalog string, items []drift.Item, recorded *tape.Tape) ([]message.Answer, error) {
+	m.usedMu.Lock()
+	defer m.usedMu.Unlock()
+	used, err := m.used()
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(used, func(u use) bool { return u.active(time.Now()) }) && !m.Applying() {
+		if err := m.judge(ctx, used, catalog, items, recorded); err != nil {
+			return nil, err
+		}
+		m.rewatch()
+	}
+	answers := make([]message.Answer, len(used))
+	for i, u := range used {
+		answers[i] = u.Answer
+	}
+	return answers, nil
+}
+
+// judge updates and stores the active answers. A failure is final.
+func (m *Member) judge(ctx context.Context, used []use, catalog string, items []drift.Item, recorded *tape.Tape) error {
+	h, unknown := m.health(ctx)
+	if unknown != nil {
+		m.Log(unknown.Error())
+	}
+	for i := range used {
+		u := &used[i]
+		switch {
+		case u.Result == string(approval.Began): // items may be older than the apply, so only later checks count
+			if err := m.finish(u, h); err != nil {
+				return err
+			}
+		case u.Ongoing:
+			u.Ongoing = unknown != nil || u.unhealthy(h) != "" || u.drifted(items) != ""
+		case !u.watched(time.Now()):
+		case u.unhealthy(h) != "":
+			u.fail(u.unhealthy(h))
+		case u.drifted(items) != "" && catalog != u.Catalog:
+			if !u.Ended { // the result cannot be verified, but nothing says that the host is broken
+				u.fail("a new catalog arrived during the rollout, and " + u.drifted(items))
+			}
+			u.Ongoing, u.Until = false, time.Time{}
+		case u.drifted(items) != "":
+			u.fail(u.drifted(items))
+		case u.Verified.IsZero() && unknown == nil && recorded != nil && !recorded.Header.RecordedAt.Before(u.SoakEnds):
+			u.Verified = time.Now().UTC()
+		}
+	}
+	return m.folder.write(usedFile, used)
+}
+
+func (u *use) fail(why string) {
+	u.Result, u.Why, u.At, u.Ongoing = string(approval.Failed), why, time.Now().UTC(), true
+}
+
+// finish reads from the journal how an apply has ended, and starts the soak.
+func (m *Member) finish(u *use, h health) error {
+	runs, err := journal.List(m.System, m.StateDir)
+	if err != nil {
+		return err
+	}
+	at := slices.IndexFunc(runs, func(r journal.Summary) bool { return r.Confirmed.Approval == u.ID })
+	if at < 0 {
+		if time.Since(u.At) >= begins {
+			u.fail("the apply did not start; see journalctl -u 'gyrum-apply@*' on the host")
+		}
+		return nil
+	}
+	if runs[at].ExitCode == nil && m.Applying() {
+		return nil
+	}
+	u.Run, u.Changed = runs[at].RunID, runs[at].Executed+runs[at].Interrupted > 0
+	log, err := journal.Read(m.System, m.StateDir, u.Run)
+	if err != nil {
+		u.fail(err.Error())
+		return nil
+	}
+	for id, before := range u.Restarts {
+		if now, known := h.restarts[id]; known && before > 0 { // restarts up to the end of the apply may have the old cause
+			u.Restarts[id] = now
+		}
+	}
+	if why := cmp.Or(applyFailure(log), u.unhealthy(h)); why != "" {
+		u.fail(why)
+		return nil
+	}
+	u.Result, u.At = string(approval.Good), time.Now().UTC()
+	if !u.Until.IsZero() { // otherwise an older agent began the apply
+		u.SoakEnds = u.At.Add(u.Soak + time.Second).Truncate(time.Second) // tapes record whole seconds
+	}
+	return nil
+}
+
+// applyFailure returns why an apply failed, or "". Items that were blocked from the start are not part of an approval.
+func applyFailure(log *journal.Log) string {
+	if log.End == nil {
+		return "the apply was interrupted"
+	}
+	if log.End.ExitCode == drift.ExitOK {
+		return ""
+	}
+	blocked, skipped := false, ""
+	for _, it := range log.Items {
+		switch {
+		case it.Result == nil || it.Result.Status == drift.Skipped:
+			skipped = cmp.Or(skipped, it.Resource.ID+" was not applied")
+		case it.Result.Status == drift.Failed:
+			return it.Resource.ID + ": " + strings.Join(strings.Fields(it.Result.Error), " ")
+		case it.Result.Status == drift.Blocked:
+			blocked = true
+		}
+	}
+	if why := cmp.Or(log.End.Error, skipped); why != "" {
+		return why
+	}
+	if log.After != nil {
+		for _, it := range log.After.Items {
+			if it.Severity == drift.SeverityDrift || it.Severity == drift.SeverityError && !blocked {
+				return it.Resource.ID + " is not as declared after the apply: " + cmp.Or(it.Blocked, it.Reason.Text)
+			}
+		}
+	}
+	if blocked {
+		return ""
+	}
+	return "the host is not as declared after the apply"
+}
+
+// rewatch tells watch that the answers have changed.
+func (m *Member) rewatch() {
+	select {
+	case m.judged <- struct{}{}:
+	default:
+	}
+}
+
+// watch requests a check when a soak ends or the health of a soaking host gets worse. It needs no hub, and sleeps between rollouts.
+func (m *Member) watch(ctx context.Context) {
+	for {
+		var due <-chan time.Time
+		if wait := m.nextProbe(); wait > 0 {
+			due = time.After(wait)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.judged:
+		case <-due:
+			if m.needsCheck(ctx) {
+				m.please("a rollout needs the state of this host")
+			}
+		}
+	}
+}
+
+// nextProbe returns how long watch may sleep, or 0 if there is nothing to watch.
+func (m *Member) nextProbe() (wait time.Duration) {
+	used, _ := m.used() // each check logs the error
+	for _, u := range used {
+		if u.Result != string(approval.Began) && !u.watched(time.Now()) {
+			continue
+		}
+		wait = min(cmp.Or(wait, maxProbe), max(u.Soak/4, minProbe))
+		if left := time.Until(u.SoakEnds); left > 0 {
+			wait = min(wait, left)
+		}
+	}
+	return wait
+}
+
+// needsCheck reports whether a check would change an answer.
+func (m *Member) needsCheck(ctx context.Context) bool {
+	used, _ := m.used() // each check logs the error
+	now := time.Now()
+	return !m.Applying() && slices.ContainsFunc(used, func(u use) bool {
+		if !u.watched(now) {
+			return u.Result == string(approval.Began)
+		}
+		if u.Verified.IsZero() && !now.Before(u.SoakEnds) {
+			return true
+		}
+		h, _ := m.health(ctx) // unknown health verifies nothing, see judge
+		return u.unhealthy(h) != ""
+	})
+}
+
+// noteEnded ends the watch for rollouts that are over.
+func (m *Member) noteEnded(ctx context.Context, link Link) error {
+	used, err := m.used()
+	if err != nil {
+		return err
+	}
+	for _, u := range used {
+		if u.Ended || u.Ongoing || !u.active(time.Now()) {
+			continue
+		}
+		record, err := m.record(ctx, link, u.ID)
+		if err == nil && record != nil && record.Ended() {
+			err = m.update(func(used []use) []use {
+				for i := range used {
+					used[i].Ended = used[i].Ended || used[i].ID == u.ID
+				}
+				return used
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
