@@ -57,6 +57,8 @@ type testFleet struct {
 	others string
 	// nats has the URLs of external servers for the next start.
 	nats string
+	// configure, if set, adjusts each member before it starts.
+	configure func(*testHost, *member.Config)
 }
 
 func newTestFleet(t *testing.T, files map[string]string) *testFleet {
@@ -187,6 +189,8 @@ type testHost struct {
 	mu     sync.Mutex
 	// applies counts the applies that the hub has caused, and checks all checks.
 	applies, checks int
+	// stopped waits for the end of the agent after stop.
+	stopped func()
 }
 
 // Reading, Writing and Close implement engine.Machine.
@@ -228,7 +232,7 @@ func (h *testHost) start(m member.Membership) {
 	t := h.f.t
 	t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
-	made, err := member.New(member.Config{
+	c := member.Config{
 		Membership: m, StateDir: hosttest.StateDir, System: h.FS, Folder: h.dir, SignersFile: filepath.Join(h.dir, signers), Version: "test",
 		Open: func(_ context.Context, events func(pipe.Event)) (member.Link, error) {
 			return direct{network.New(events)}, nil
@@ -268,12 +272,17 @@ func (h *testHost) start(m member.Membership) {
 		},
 		Diff: func(context.Context, *engine.Engine, drift.Item) string { return "" },
 		Log:  func(text string) { t.Logf("%s: %s", h.name, text) },
-	})
+	}
+	if h.f.configure != nil {
+		h.f.configure(h, &c)
+	}
+	made, err := member.New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	h.member, h.stop, h.joined = made, stop, m
 	var running sync.WaitGroup
+	h.stopped = running.Wait
 	running.Go(func() { made.Run(ctx) })
 	running.Go(func() { // the agent's loop
 		for {

@@ -1,0 +1,169 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/filter"
+	"gyrum.ai/fleet/member"
+	"gyrum.ai/fleet/message"
+	"gyrum.ai/fleet/view"
+)
+
+func hasEnded(r view.Rollout) bool { return r.Record.Ended() }
+
+func canaryIsGood(r view.Rollout) bool { return r.Progress[0].Result == approval.Good }
+
+func (f *testFleet) restartHub() {
+	f.stop()
+	<-f.end
+	f.start(f.state)
+}
+
+// rolloutFleet returns three hosts that differ and send a heartbeat each second.
+func rolloutFleet(t *testing.T, prepare func(*testFleet)) (*testFleet, *view.Fleet) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("waits for soaks and silences")
+	}
+	t.Parallel()
+	f := newTestFleet(t, small)
+	f.heartbeat = time.Second
+	prepare(f)
+	f.restartHub()
+	f.publish()
+	for _, name := range seededHosts {
+		f.join(name)
+	}
+	return f, f.await("all differ", states(map[filter.State]int{filter.Drift: 3}))
+}
+
+// approveCanary approves what differs as the command line does, with web-1 as the first wave.
+func (f *testFleet) approveCanary(v *view.Fleet, soak string) string {
+	return f.approve(v, "role:web", nil, func(x *approval.Text) {
+		x.Soak, x.What = soak, []approval.What{{Digest: v.Changes[0].Digest, Text: v.Changes[0].Resource.ID + ": content"}}
+		if err := x.Schedule(v.Plans(plan.Selection{}), map[string]string{"web-1": "first"}, []string{"100%"}); err != nil {
+			f.t.Fatal(err)
+		}
+	})
+}
+
+func TestPagesShowAFailedCanary(t *testing.T) {
+	var restarts atomic.Int32
+	var unknown atomic.Bool
+	f, v := rolloutFleet(t, func(f *testFleet) {
+		f.configure = func(_ *testHost, c *member.Config) {
+			c.Restarts = func(context.Context) (map[string]int, error) {
+				if unknown.Load() {
+					return nil, errors.New("systemd does not answer")
+				}
+				return map[string]int{"systemd_unit:app.service": int(restarts.Load())}, nil
+			}
+			start := c.Apply
+			c.Apply = func(ctx context.Context, hash string, s plan.Selection, id string, by []string) error {
+				unknown.Store(true)
+				return start(ctx, hash, s, id, by)
+			}
+		}
+	})
+	id := f.approveCanary(v, "0s")
+	f.rollout(id, "the canary has changed", canaryIsGood)
+	time.Sleep(2 * settled) // the soak is over, but its health is unknown
+	restarts.Store(2)
+	unknown.Store(false)
+	if r := f.rollout(id, "it ends", hasEnded); r.Record.Wave != 0 || f.hosts["web-2"].count() != 0 {
+		t.Fatalf("the second wave began: %+v", r.Progress)
+	}
+	c := f.client(t)
+	c.signIn(view.Viewer)
+	const cause = "systemd restarted it 2 times"
+	for path, texts := range map[string][]string{
+		"/infra":                {cause, ">1</b> with errors", "None</b> changes wait", "rollout failed</a>", "Stopped: 1 host failed (limit: 0)."},
+		"/infra/hosts/web-1":    {cause},
+		"/infra/rollouts/" + id: {cause, "1 of 3 hosts changed, 1 failed."},
+	} {
+		_, page := c.get(path)
+		for _, text := range texts {
+			if !strings.Contains(page, text) {
+				t.Errorf("%s lacks %q: %s", path, text, page)
+			}
+		}
+	}
+	restarts.Store(0)
+	f.hosts["web-1"].check(t.Context())
+	f.await("the canary has recovered", states(map[filter.State]int{filter.InSync: 1, filter.Drift: 2}))
+	f.hosts["web-1"].member.CannotCheck(errors.New("the catalog is damaged"))
+	f.await("heartbeats alone are not green", func(v *view.Fleet) bool {
+		return v.ExitCode() == 1 && strings.Contains(v.Hosts[0].Note, "the catalog is damaged")
+	})
+}
+
+func TestASilentCanaryFails(t *testing.T) {
+	f, v := rolloutFleet(t, func(*testFleet) {})
+	id := f.approveCanary(v, "10s")
+	f.rollout(id, "the canary has changed", canaryIsGood)
+	f.hosts["web-1"].stop()
+	if r := f.rollout(id, "it ends", hasEnded); r.Progress[0].Why != "the host stopped reporting" || f.hosts["web-2"].count() != 0 {
+		t.Errorf("got %+v", r.Progress)
+	}
+	f.restartHub()
+	if v := f.await("the hub answers", func(v *view.Fleet) bool { return v.States[filter.Drift] == 2 }); v.States[filter.InSync] != 0 {
+		t.Errorf("after a restart of the hub, the silent host is in sync: %v", v.States)
+	}
+}
+
+func TestTwoHubsActOnce(t *testing.T) {
+	runs := filepath.Join(t.TempDir(), "runs")
+	f, v := rolloutFleet(t, func(f *testFleet) { f.gate = []string{"sh", "-c", `echo $GYRUM_WAVE >>"$0"; sleep 2`, runs} })
+	second := fleet.New(time.Now(), f.heartbeat)
+	if err := second.Follow(t.Context(), f.hub.store, f.broker.Conn); err != nil {
+		t.Fatal(err)
+	}
+	go second.Advance(t.Context(), fleet.Watch{Store: f.hub.store, Tell: func() { _ = f.broker.Tell(message.NewsAll) }, Gate: f.hub.gate(), Log: say})
+	id := f.approveCanary(v, "0s")
+	done := f.rollout(id, "it ends", hasEnded)
+	if waves, _ := os.ReadFile(runs); string(waves) != "2\n" || done.Record.State != approval.Done {
+		t.Errorf("the rollout is %s, and the gate ran for the waves %q", done.Record.State, waves)
+	}
+	events := func(kind string) (n int) {
+		var all []view.Event
+		f.must(http.MethodGet, "/infra/events.json", nil, &all)
+		for _, e := range all {
+			if e.Kind == kind && strings.Contains(e.Text, "web-3") {
+				n++
+			}
+		}
+		return n
+	}
+	h := f.hosts["web-3"]
+	h.stop()
+	f.await("the silence is recorded", func(*view.Fleet) bool { return events("host-silent") > 0 })
+	if err := fleet.StopAll(t.Context(), f.hub.store, "restored"); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(settled)
+	if now := f.rollout(id, "it is there", hasEnded); fmt.Sprint(now) != fmt.Sprint(done) {
+		t.Errorf("a finished rollout has changed:\n%+v\n%+v", done, now)
+	}
+	var open []string
+	if _, err := f.hub.store.Get(t.Context(), message.Approvals, message.OpenApprovals, &open); err != nil || len(open) > 0 {
+		t.Errorf("old hosts still find %v: %v", open, err)
+	}
+	h.start(h.joined)
+	f.await("the return is recorded", func(*view.Fleet) bool { return events("host-back") > 0 })
+	time.Sleep(settled)
+	if silent, back := events("host-silent"), events("host-back"); silent != 1 || back != 1 {
+		t.Errorf("%d events for the silence, %d for the return", silent, back)
+	}
+}

@@ -1,0 +1,207 @@
+package packaging
+
+import (
+	"bytes"
+	"io"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// rolloutLab is three hosts. web-1 is the canary, and web-3, which changes last, also runs the hub.
+type rolloutLab struct {
+	t     *testing.T
+	hub   *realhost.Host
+	hosts []*realhost.Host
+	key   *age.X25519Identity
+}
+
+const operatorEnv = "cd /srv/catalog; export GYRUM_HUB=$(cat /srv/hub) GYRUM_CATALOG=/srv/catalog; "
+
+// TestRolloutsOnRealHosts judges rollouts by the files and services on the hosts. Each part begins where the one before has ended.
+func TestRolloutsOnRealHosts(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
+	l := newRolloutLab(t)
+	l.await(l.approve("0s") + "   done, 3 of 3")
+	l.want("cat /etc/motd /etc/db", "Aold-password", "Aold-password", "Aold-password")
+	l.planAgainst()
+	l.finishedApproval()
+	l.failingCanaries()
+}
+
+func (l *rolloutLab) planAgainst() {
+	l.declare("B", "")
+	l.publish("3 differ")
+	l.await(l.approve("0s") + "   done, 3 of 3")
+	l.want("cat /etc/motd", "B", "B", "B")
+	l.plan(0, "Nothing would change.")
+	l.declare("A", "")
+	l.plan(2, "/etc/motd", "web-1, web-2, web-3")
+	l.hosts[1].Shell("printf A >/etc/motd")
+	l.await("1 differs")
+	l.plan(2, "web-1, web-3")
+	l.hosts[1].Shell("printf B >/etc/motd")
+	l.await("3 in sync")
+	l.declare("B", "")
+}
+
+func (l *rolloutLab) finishedApproval() {
+	l.hosts[1].Shell("printf bad-password >/etc/db")
+	l.await("1 differs")
+	repair := l.approve("0s") + "   done, 1 of 1"
+	l.await(repair)
+	l.encrypt("new-password")
+	l.plan(2, "age:secrets/db.age has changed", "web-1, web-2, web-3")
+	l.publish("3 differ")
+
+	// An approval that is still open does not cover a later ciphertext either.
+	l.hosts[0].Shell("gyrum pause 1h --why test")
+	id := l.approve("0s")
+	l.encrypt("odd-password")
+	l.publish("3 differ")
+	l.hosts[0].Shell("gyrum resume")
+	l.await(id + "   stopped, 0 of 3")
+	l.await(repair)
+	l.want("cat /etc/db", "old-password", "old-password", "old-password")
+	l.encrypt("old-password")
+}
+
+func (l *rolloutLab) failingCanaries() {
+	for _, c := range []struct{ unit, service, cause string }{
+		{"dies", `ExecStart=/bin/sleep 1h`, "dies.service has failed"},
+		{"loops", `ExecStart=/bin/sleep 1h\nRestart=always\nRestartSec=0`, "loops.service"},
+		{"missing", `ExecStart=/no/such/program`, "203"},
+	} {
+		l.declare("B", "  - {type: file, path: /etc/systemd/system/"+c.unit+`.service, content: "[Service]\n`+c.service+`\n"}`+"\n"+
+			"  - {type: systemd_unit, name: "+c.unit+".service, state: started}\n")
+		l.publish("3 differ")
+		id := l.approve("20s")
+		if c.unit != "missing" {
+			l.await(id + "   running, 1 of 3 hosts changed, 1 soaking")
+			l.hosts[0].Shell("systemctl kill -s KILL " + c.unit)
+		}
+		status := l.await(id + "   stopped, 1 of 3")
+		_, note, _ := strings.Cut(status.Stdout, "rollout failed:")
+		if note, _, _ = strings.Cut(note, "web-2"); status.Code != 1 || !strings.Contains(note, c.cause) {
+			l.t.Errorf("the canary should have an error with %q: %s", c.cause, status)
+		}
+		l.want("systemctl show -P LoadState "+c.unit, "loaded", "not-found", "not-found")
+		if again := l.hub.Try(operatorEnv + "gyrum fleet approve role:web"); !strings.Contains(again.Stdout, "failed on web-1") {
+			l.t.Errorf("approve does not warn: %s", again)
+		}
+		l.t.Log("\n" + status.Stdout)
+		l.hosts[0].Shell("systemctl stop " + c.unit + "; systemctl reset-failed")
+	}
+}
+
+func newRolloutLab(t *testing.T) *rolloutLab {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, network, recipe := &rolloutLab{t: t, key: key}, realhost.NewNetwork(t), realhost.WithArchive()
+	for _, name := range []string{"web-1", "web-2", "web-3"} {
+		h := realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: name, Network: network, Binds: []realhost.Bind{{Outside: work, Inside: "/w"}}})
+		h.Shell("cp -r /w/cache /var/cache/gyrum; dpkg -i " + file(newer) + " >/dev/null; mkdir -p /etc/gyrum; umask 077; echo " + key.String() + " >/etc/gyrum/age.key")
+		l.hosts, l.hub = append(l.hosts, h), h
+	}
+	l.hub.Shell("dpkg -i /w/dist/gyrum-hub_" + newer + "_" + architecture + `.deb >/dev/null; apt-get install -y -qq openssh-client >/dev/null
+		mkdir -p ~/.ssh /srv/catalog; ssh-keygen -q -t ed25519 -N '' -C alice -f ~/.ssh/id_ed25519
+		echo "alice $(cat ~/.ssh/id_ed25519.pub)" >/srv/catalog/signers
+		address=` + l.hub.Address() + `
+		cat >/etc/gyrum-hub/config.yaml <<END
+listen: $address:8443
+messages: $address:4222
+address: $address
+people:
+  - {name: alice, role: admin, key: $(cat ~/.ssh/id_ed25519.pub)}
+END
+		systemctl restart gyrum-hub
+		for i in $(seq 300); do ! journalctl -u gyrum-hub -o cat | grep -om1 "https://$address:8443#[^ ]*" >/srv/hub || exit 0; sleep 0.2; done; exit 1`)
+	for name, labels := range map[string]string{"web-1": "rollout: first", "web-2": "site: a", "web-3": "rollout: last"} {
+		l.hub.Write("/srv/catalog/hosts/"+name+".yaml", "name: "+name+"\nroles: [web]\nlabels: {"+labels+"}\n")
+	}
+	l.declare("A", "")
+	l.encrypt("old-password")
+	l.hub.Shell(operatorEnv + "gyrum fleet publish")
+	for _, h := range l.hosts {
+		h.Shell(l.hub.Shell(operatorEnv + "gyrum fleet invite " + h.Name()))
+	}
+	l.await("3 differ")
+	return l
+}
+
+func (l *rolloutLab) declare(motd, more string) {
+	l.hub.Write("/srv/catalog/host-roles/web.yaml", "role: web\nversion: 1\nresources:\n  - {type: file, path: /etc/motd, content: "+motd+"}\n"+
+		"  - {type: file, path: /etc/db, mode: \"0600\", content: {secret_ref: \"age:secrets/db.age\"}}\n"+more)
+}
+
+func (l *rolloutLab) encrypt(value string) {
+	var sealed bytes.Buffer
+	w, err := age.Encrypt(&sealed, l.key.Recipient())
+	if err == nil {
+		_, _ = io.WriteString(w, value) // Close returns the error
+		err = w.Close()
+	}
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	l.hub.Write("/srv/catalog/secrets/db.age", sealed.String())
+}
+
+// publish publishes the catalog, and waits until the hosts have checked it and the status has a text.
+func (l *rolloutLab) publish(text string) {
+	l.t.Helper()
+	l.hub.Shell(operatorEnv + `digests() { gyrum fleet status -o json | sed 's/"changes".*//; T; q' | grep -o 'sha256:[0-9a-f]*'; }
+		digests >/srv/before; gyrum fleet publish
+		for i in $(seq 200); do digests | grep -qFf /srv/before || exit 0; sleep 0.3; done; exit 1`)
+	l.await(text)
+}
+
+// approve approves all that differs and returns the id of the rollout.
+func (l *rolloutLab) approve(soak string) string {
+	l.t.Helper()
+	said := l.hub.Shell(operatorEnv + "gyrum fleet approve role:web --yes --soak " + soak + " 2>&1")
+	l.t.Log("\n" + said)
+	return regexp.MustCompile(`fleet\s+stop\s+(\w{26})`).FindStringSubmatch(said)[1]
+}
+
+func (l *rolloutLab) plan(code int, texts ...string) {
+	l.t.Helper()
+	r := l.hub.Try(operatorEnv + "gyrum fleet plan --against .")
+	for _, text := range texts {
+		if r.Code != code || !strings.Contains(r.Stdout, text) {
+			l.t.Errorf("the plan should exit %d with %q: %s", code, text, r)
+		}
+	}
+}
+
+// await waits until the status has a text.
+func (l *rolloutLab) await(text string) realhost.Result {
+	l.t.Helper()
+	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(500 * time.Millisecond) {
+		r := l.hub.Try(operatorEnv + "gyrum fleet status")
+		if strings.Contains(r.Stdout, text) {
+			return r
+		}
+		if time.Now().After(deadline) {
+			l.t.Fatalf("the status never has %q: %s\n%s", text, r, l.hosts[0].Try("journalctl -o cat -u 'gyrum*' | tail -40"))
+		}
+	}
+}
+
+// want compares what a script prints on each host.
+func (l *rolloutLab) want(script string, outputs ...string) {
+	l.t.Helper()
+	for i, h := range l.hosts {
+		if got := strings.TrimSpace(h.Shell(script)); got != outputs[i] {
+			l.t.Errorf("%s: %s: got %q, want %q", h.Name(), script, got, outputs[i])
+		}
+	}
+}
