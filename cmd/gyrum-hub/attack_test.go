@@ -38,6 +38,7 @@ func everybody(t *testing.T) (f *testFleet, id string) {
 	})
 	id = f.approve(v, "", nil, nil)
 	f.await("all are as declared", states(map[filter.State]int{filter.InSync: 3}))
+	f.rollout(id, "the soak is over", hasEnded)
 	return f, id
 }
 

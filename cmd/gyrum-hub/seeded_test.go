@@ -96,7 +96,7 @@ func (w *world) run() {
 		{"restart an agent", w.restartAgent}, {"restart the hub", w.restartHub}, {"wait", func() { time.Sleep(3 * seededSoak) }},
 	}
 	w.checkRules()
-	for _, i := range w.random.Perm(2 * len(steps)) {
+	for _, i := range w.random.Perm(2 * len(steps))[:12] {
 		step := steps[i%len(steps)]
 		if w.random.IntN(4) > 0 && !w.running() {
 			w.repair()

@@ -99,6 +99,7 @@ END`)
 	t.Log("\n" + plan)
 	next("sh", func(s string) string { return strings.Replace(s, "approve", "approve --yes --soak 1s", 1) })
 	await("one signature changes all", "", "5 hosts: 5 in sync", time.Minute)
+	await("the last wave has passed its soak", "", "done, 5 of 5 hosts changed", time.Minute)
 	if motd := hosts["web-5"].Shell("cat /etc/motd; gyrum history | tail -1"); !strings.Contains(motd, "Welcome") {
 		t.Errorf("web-5: %s", motd)
 	}

@@ -61,11 +61,11 @@ func (l *rolloutLab) finishedApproval() {
 	l.publish("3 differ")
 
 	// An approval that is still open does not cover a later ciphertext either.
-	l.hosts[0].Shell("gyrum pause 1h --why test")
+	l.hosts[0].Shell("gyrum pause --for 1h --reason test")
 	id := l.approve("0s")
 	l.encrypt("odd-password")
 	l.publish("3 differ")
-	l.hosts[0].Shell("gyrum resume")
+	l.hosts[0].Shell("gyrum pause --end")
 	l.await(id + "   stopped, 0 of 3")
 	l.await(repair)
 	l.want("cat /etc/db", "old-password", "old-password", "old-password")
