@@ -1,0 +1,88 @@
+package upgrade
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// TestHostsGoOn restores the files of a host that a release has managed, and continues with the current programs.
+func TestHostsGoOn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it boots a host for each release")
+	}
+	if why := realhost.Missing(); why != "" && !realhost.Required() {
+		t.Skip(why)
+	}
+	realhost.OneRelease(t)
+	eachRelease(t, func(t *testing.T, release string) {
+		work := t.TempDir()
+		write(t, filepath.Join(work, "fixture.tar"), string(archive(t, release)))
+		h := boot(t, programs(t), realhost.Bind{Outside: work, Inside: "/w"})
+		h.Shell(`tar -C / -xf /w/fixture.tar; apt-get install -y -qq plain
+			groupadd -g 2000 site; useradd -u 2000 -g site -d /srv/site/home -s /bin/sh site
+			useradd -u 2001 -g site locked; usermod -aG site daemon
+			systemctl daemon-reload; systemctl enable --now site`)
+
+		// Nothing is downloaded, run or restarted again.
+		const marks = "systemctl show -P InvocationID site; cat /srv/site/count || true"
+		before := h.Shell(marks)
+		h.Shell("gyrum check --catalog /srv/catalog; gyrum apply --auto-confirm --catalog /srv/catalog")
+		if after := h.Shell(marks); after != before {
+			t.Errorf("before the apply: %s, after it: %s", before, after)
+		}
+
+		const killed = " --catalog /srv/killed --state-dir /srv/killed-state"
+		contains(t, h.Try("gyrum check -o json"+killed).Stdout, `"interrupted"`)
+		h.Shell("gyrum apply --auto-confirm" + killed + "; grep resumed /srv/site/resumed; systemctl start site-idle; test ! -e /srv/killed-state/reload-due.json")
+		if release == first {
+			return
+		}
+
+		h.Shell(`gyrum undo --auto-confirm --catalog /srv/catalog "$(cut -d '"' -f 4 /srv/out/pending.json)"; grep 'edited last' /srv/site/motd`)
+		h.Shell(`cd /var/lib/gyrum/bootstrap; cp fetch.done /root/; gyrum bootstrap --catalog /srv/catalog; cmp fetch.done /root/fetch.done`)
+		continueFleet(t, h)
+		refuseNewer(t, h)
+	})
+}
+
+const operator = `export GYRUM_HUB=$(head -n 1 /srv/out/hub) GYRUM_KEY=/srv/out/alice GYRUM_CATALOG=/srv/catalog
+	await() { timeout 180 sh -c "until $1; do sleep 0.5; done" 2>/dev/null || { journalctl -o cat -n 40; exit 1; }; }
+	`
+
+// continueFleet starts a hub from the backup, then from the stored directory, and lets the agent report to it.
+func continueFleet(t *testing.T, h *realhost.Host) {
+	h.Shell("gyrum-hub restore --state-dir /srv/restored /srv/out/hub.tar")
+	for _, dir := range []string{"/srv/restored", "/var/lib/gyrum-hub"} {
+		contains(t, h.Shell(operator+`systemctl stop hub || true; systemd-run --collect -u hub /opt/gyrum/gyrum-hub --state-dir `+dir+`
+			await "gyrum fleet status --csv role:site | grep web-1"`), "site")
+	}
+	h.Shell(operator + `systemctl start gyrum-link.socket gyrum-agent
+		await "! ls /var/lib/gyrum/fleet/spool/*.gz"; await "gyrum fleet status | grep '1 in sync'"
+		systemctl stop gyrum-agent hub`)
+}
+
+// refuseNewer covers the formats whose commands must not run outside a test host.
+func refuseNewer(t *testing.T, h *realhost.Host) {
+	const agent = "gyrum agent --catalog /srv/catalog"
+	for file, command := range map[string]string{
+		"/var/lib/gyrum/bootstrap/apply.done":  "gyrum bootstrap --catalog /srv/catalog",
+		"/var/lib/gyrum/agent/state.json":      agent,
+		"/var/lib/gyrum/fleet/membership.json": "gyrum agent status",
+		"/var/lib/gyrum-hub/keys.json":         "gyrum-hub",
+		"/etc/gyrum-hub/config.yaml":           "gyrum-hub",
+	} {
+		const newer = `{"format": 99, "shape": []}`
+		h.Shell("cp " + file + " /root/before; echo '" + newer + "' >" + file)
+		if r := h.Try("timeout 60 " + command + " 2>&1"); r.Code != 1 || !strings.Contains(r.Stdout, "newer gyrum") {
+			t.Errorf("%s: %s", file, r)
+		}
+		contains(t, h.Shell("cat "+file+"; cp /root/before "+file), newer)
+	}
+	contains(t, h.Shell(`cd /root; echo '{"format":99}' >keys.json; tar -cf newer.tar keys.json
+		gyrum-hub restore --state-dir /srv/newer newer.tar 2>&1 || test ! -e /srv/newer`), "newer gyrum")
+	contains(t, h.Try("gyrum join $(sed s/^gj1/gj99/ /srv/out/invitation)").Stderr, "newer gyrum")
+	contains(t, h.Try(`unshare -u sh -c 'hostname other; gyrum join $(cat /srv/out/invitation)'`).Stderr, "the invitation is for web-1")
+}
