@@ -208,6 +208,8 @@ import "list"
 
 // The settings of a catalog, in catalog.yaml.
 #Catalog: close({
+	// The format version of this file, the host records and the role manifests; 1 if left out.
+	format?: _
 	// The closed list of role names: each has a manifest, and no other manifest exists.
 	roles?: _
 	// Roles that every host carries.
@@ -229,6 +231,7 @@ import "list"
 // What is wrong with what #Catalog describes.
 #judgedCatalog: Self={
 	_wrong: {
+		if Self.format != _|_ if (Self.format & (int & >=1 & <=1)) == _|_ {format: error("\([if (Self.format & (int)) == _|_ {"wrong-type"}, "wrong-value"][0]): format: 1; a later format needs a newer gyrum")}
 		if Self.roles != _|_ if (Self.roles & [...]) == _|_ {roles: error("wrong-type: roles: a list")}
 		if Self.roles[0] != _|_ for i, x in Self.roles if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"roles[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): roles[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.defaults != _|_ if (Self.defaults & [...]) == _|_ {defaults: error("wrong-type: defaults: a list")}
@@ -248,6 +251,7 @@ import "list"
 
 // The fields that #Catalog has, and those that it must have.
 #hasCatalog: {
+	format:    true
 	roles:     true
 	defaults:  true
 	enforce:   true

@@ -48,6 +48,8 @@ package gyrum
 
 // The settings of a catalog, in catalog.yaml.
 #CatalogFields: {
+	// The format version of this file, the host records and the role manifests; 1 if left out.
+	format?: int & >=1 & <=1 | error("1; a later format needs a newer gyrum")
 	// The closed list of role names: each has a manifest, and no other manifest exists.
 	roles?: [...#Name]
 	// Roles that every host carries.

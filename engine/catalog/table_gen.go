@@ -37,6 +37,7 @@ var definitions = table{Role: &alt{Kind: "struct", Fields: []fieldValue{
 }, Labels: []label{
 	{Match: []*pattern{&expr3}, value: value{Alts: []*alt{&alt{Kind: "any"}}}},
 }}, Catalog: &alt{Kind: "struct", Fields: []fieldValue{
+	{Name: "format", Doc: "The format version of this file, the host records and the role manifests; 1 if left out.", value: value{Alts: []*alt{&alt{Kind: "int", Min: 1, Max: 1}}, Hint: "1; a later format needs a newer gyrum"}},
 	{Name: "roles", Doc: "The closed list of role names: each has a manifest, and no other manifest exists.", value: value{Alts: []*alt{&alt{Kind: "list", Items: &value{Alts: []*alt{&alt{Kind: "string", Match: []*pattern{&expr1}}}, Hint: "a role name: lower-case letters, digits, inner hyphens and underscores, at most 63"}}}}},
 	{Name: "defaults", Doc: "Roles that every host carries.", value: value{Alts: []*alt{&alt{Kind: "list", Items: &value{Alts: []*alt{&alt{Kind: "string", Match: []*pattern{&expr1}}}, Hint: "a role name: lower-case letters, digits, inner hyphens and underscores, at most 63"}}}}},
 	{Name: "enforce", Doc: "Roles that `gyrum agent` applies by itself when a host differs from them.", value: value{Alts: []*alt{&alt{Kind: "list", Items: &value{Alts: []*alt{&alt{Kind: "string", Match: []*pattern{&expr1}}}, Hint: "a role name: lower-case letters, digits, inner hyphens and underscores, at most 63"}}}}},

@@ -36,6 +36,8 @@ type Case struct {
 	Name string `json:"-"`
 	// File is the path of the case's file.
 	File string `json:"-"`
+	// Format is the version of the file's format. Zero means 1.
+	Format int `json:"format"`
 	// Tape is the tape's path, relative to the folder of the cases.
 	Tape string `json:"tape"`
 	// Host is the host record to check. When it is empty, the check uses the host that the tape was recorded on.
@@ -97,6 +99,9 @@ func (c *Case) parse(raw []byte) error {
 	doc, findings := catalog.Document(c.File, raw)
 	if len(findings) > 0 {
 		return errors.New(findings[0].String())
+	}
+	if err := drift.CheckFormat(doc, "format", 1); err != nil {
+		return fmt.Errorf("%s: %w", c.File, err)
 	}
 	d := json.NewDecoder(bytes.NewReader(doc))
 	d.DisallowUnknownFields()
