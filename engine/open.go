@@ -121,6 +121,7 @@ func Open(c Config) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
+	e.warnings = append(e.warnings, e.catalog.types.UpgradeNotes(e.catalog.plugins(typesOf(e.target.Resources)))...)
 	if c.Machine == nil {
 		e.warnings = append(e.warnings, otherMachine(e.declared.Machine(), machine.Read(os.DirFS("/")))...)
 	}
@@ -168,7 +169,6 @@ func open(c Config, prepare func(*Engine) error) (*Engine, error) {
 		e.Close()
 		return nil, &CatalogError{c.Catalog, c.Host, findings}
 	}
-	findings = append(findings, e.catalog.types.UpgradeNotes(e.catalog.plugins(typesOf(p.Resources)))...)
 	e.target, e.warnings, e.declared = targetOf(p, commit), findings, p
 	return e, nil
 }
