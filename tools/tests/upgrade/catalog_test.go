@@ -83,7 +83,8 @@ func TestOnlyNewFeaturesAreBlocked(t *testing.T) {
 			}
 		}
 	}
-	f.gyrum(1, "apply --auto-confirm")
+	f.gyrum(1, "apply --auto-confirm --only command")
+	f.gyrum(1, "apply --auto-confirm --skip command") // any command with an error holds back its role
 	contains(t, f.read("srv/site/new/file")+f.read("srv/site/private/plain")+f.read("srv/site/mark"), "appliedplain")
 
 	// With the query but without the effect, the drift is visible and its action is blocked.

@@ -68,14 +68,14 @@ func continueFleet(t *testing.T, h *realhost.Host) {
 func refuseNewer(t *testing.T, h *realhost.Host) {
 	const agent = "gyrum agent --catalog /srv/catalog"
 	for file, command := range map[string]string{
-		"/var/lib/gyrum/bootstrap/apply.done":  "gyrum bootstrap --catalog /srv/catalog",
-		"/var/lib/gyrum/agent/state.json":      agent,
-		"/var/lib/gyrum/fleet/membership.json": "gyrum agent status",
-		"/var/lib/gyrum-hub/keys.json":         "gyrum-hub",
-		"/etc/gyrum-hub/config.yaml":           "gyrum-hub",
+		"/var/lib/gyrum/bootstrap/apply.done": "gyrum bootstrap --catalog /srv/catalog",
+		"/var/lib/gyrum/agent/state.json":     agent,
+		"/var/lib/gyrum/fleet/outage.json":    "gyrum agent status",
+		"/var/lib/gyrum-hub/keys.json":        "gyrum-hub",
+		"/etc/gyrum-hub/config.yaml":          "gyrum-hub",
 	} {
 		const newer = `{"format": 99, "shape": []}`
-		h.Shell("cp " + file + " /root/before; echo '" + newer + "' >" + file)
+		h.Shell("touch " + file + "; cp " + file + " /root/before; echo '" + newer + "' >" + file)
 		if r := h.Try("timeout 60 " + command + " 2>&1"); r.Code != 1 || !strings.Contains(r.Stdout, "newer gyrum") {
 			t.Errorf("%s: %s", file, r)
 		}
