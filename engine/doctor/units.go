@@ -15,11 +15,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/internal/ports"
 	"gyrum.ai/engine/internal/statefile"
+	"gyrum.ai/engine/internal/unitlog"
 )
 
 const (
@@ -46,6 +47,9 @@ func properties(ctx context.Context, names ...string) map[string]map[string]stri
 
 // units finds units that failed, or that systemd starts again and again.
 func units(ctx context.Context, m Machine) []Finding {
+	if initroot.Check() != nil {
+		return nil
+	}
 	all := properties(ctx, "*")
 	var found []Finding
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -66,13 +70,7 @@ func units(ctx context.Context, m Machine) []Finding {
 	for i := range found[:min(len(found), maxUnits)] {
 		wait.Go(func() {
 			unit := strings.TrimPrefix(found[i].Next, "journalctl -u ")
-			text := output(ctx, "journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=5", "--unit="+unit)
-			if m.Hide != nil {
-				text = m.Hide(text)
-			}
-			for _, line := range lines(text) {
-				found[i].Details = append(found[i].Details, catalog.ConcealValues(line))
-			}
+			found[i].Details = unitlog.Last(ctx, unit, m.Hide)
 		})
 	}
 	wait.Wait()
