@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/initroot"
 )
 
 // Host is the machine that is read.
@@ -92,7 +93,12 @@ const toolTime = 30 * time.Second
 
 // ThisHost returns the machine that the program runs on.
 func ThisHost() Host {
-	h := Host{Root: "/", Run: func(ctx context.Context, argv ...string) string { return process.Ask(ctx, toolTime, argv...) }}
+	h := Host{Root: "/", Run: func(ctx context.Context, argv ...string) string {
+		if argv[0] == "systemctl" && initroot.Check() != nil {
+			return "" // the answer would describe the host around a chroot
+		}
+		return process.Ask(ctx, toolTime, argv...)
+	}}
 	if program, err := os.Executable(); err == nil {
 		h.Skip = append(h.Skip, program)
 	}

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/status"
 )
 
@@ -95,6 +96,9 @@ func firstLine(text string) string {
 
 // Restart enables the agent's unit and starts it anew.
 func Restart(ctx context.Context) error {
+	if err := initroot.Check(); err != nil {
+		return fmt.Errorf("gyrum-agent.service could not be started: %w", err)
+	}
 	for _, argv := range [][]string{{"enable", "--quiet", "--now", "gyrum-link.socket"}, {"enable", "--quiet", "gyrum-agent.service"}, {"restart", "gyrum-agent.service"}} {
 		if out, err := exec.CommandContext(ctx, "systemctl", argv...).CombinedOutput(); err != nil {
 			return fmt.Errorf("gyrum-agent.service could not be started: %s", strings.TrimSpace(string(out)))

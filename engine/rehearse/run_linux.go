@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/initroot"
 )
 
 // argument is what Run gives to the program as its only argument, so that it makes the copy.
@@ -101,7 +102,7 @@ func launcher() (*exec.Cmd, error) {
 
 func underSystemd() bool {
 	_, err := os.Stat("/run/systemd/system")
-	return err == nil
+	return err == nil && initroot.Check() == nil
 }
 
 // order is what Run sends to the process that makes the copy.

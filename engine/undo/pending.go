@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/internal/statefile"
 )
 
@@ -52,7 +53,7 @@ func ReadPending(stateDir string) (*Pending, error) {
 
 // Arm lets systemd undo a run after some time. If the machine reboots in the meantime, the time begins again.
 func Arm(ctx context.Context, stateDir, run string, within time.Duration) error {
-	if _, err := os.Stat("/run/systemd/system"); err != nil {
+	if _, err := os.Stat("/run/systemd/system"); err != nil || initroot.Check() != nil {
 		return errors.New("--confirm-within needs systemd, which does not run here")
 	}
 	program, err := os.Executable()
@@ -115,6 +116,9 @@ func Login() string {
 }
 
 func systemctl(ctx context.Context, args ...string) error {
+	if err := initroot.Check(); err != nil {
+		return err // in a chroot, systemctl does nothing and succeeds
+	}
 	var said process.Output
 	end, err := process.Run(ctx, process.Spec{Argv: append([]string{"systemctl", "--quiet"}, args...), Env: process.ToolEnv(), Timeout: time.Minute, Stderr: &said})
 	if err == nil && end.Exit != 0 {
