@@ -80,17 +80,19 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 		refused.err = err
 		return
 	}
-	var begun []*change
+	var begun, made []*change
 	eachPossible(changes, func(c *change) {
 		if c.file.when != atOnce {
 			begun = append(begun, c)
+		} else {
+			made = append(made, c)
 		}
 	})
 	if err := w.beginEffects(begun); err != nil {
 		w.dropFiles(batch, begun, err)
 		begun = nil
 	}
-	w.commitFiles(ctx, batch, begun)
+	w.commitFiles(ctx, batch, begun, made)
 	if err := batch.Sync(); err != nil {
 		for _, c := range changes {
 			c.err = errors.Join(c.err, err)
@@ -126,11 +128,19 @@ func (w *Writer) stageFiles(ctx context.Context, batch *files.Batch, changes []*
 	running.Wait()
 }
 
-// commitFiles has the changes happen. Nobody runs a daemon-reload meanwhile.
-func (w *Writer) commitFiles(ctx context.Context, batch *files.Batch, changes []*change) {
+// commitFiles has the changes happen. Nobody runs a daemon-reload meanwhile. made are the directories that exist already.
+func (w *Writer) commitFiles(ctx context.Context, batch *files.Batch, changes, made []*change) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	end, err := w.markReloads(changes)
+	if err == nil {
+		var withdraw func()
+		withdraw, err = w.logInputs(ctx, slices.Concat(made, changes))
+		defer withdraw()
+	}
+	for _, c := range made {
+		c.err = err
+	}
 	for _, c := range changes {
 		switch {
 		case err != nil && c.file.staged != nil:
@@ -223,7 +233,7 @@ func (w *Writer) dropFiles(batch *files.Batch, changes []*change, why error) {
 func (w *Writer) markReloads(changes []*change) (end func(ctx context.Context), err error) {
 	var units []*change
 	for _, c := range changes {
-		if w.r.needsReload(c) {
+		if w.needsReload(c) {
 			units = append(units, c)
 		}
 	}

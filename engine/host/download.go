@@ -217,7 +217,7 @@ func (w *Writer) download(ctx context.Context, q downloadRequest) (done, error) 
 	if err != nil {
 		return done{}, err
 	}
-	return done{}, w.effect(Effect{Resource: res.ID, Name: "download", Target: q.Path}, func() error {
+	return done{}, w.contentEffect(ctx, Effect{Resource: res.ID, Name: "download", Target: q.Path}, func() error {
 		return w.tree.Prepare(q.Path, owner, func(temp string) error {
 			if d.Unpack {
 				return w.fetchArchive(ctx, res, d, temp, owner)
@@ -334,8 +334,8 @@ func (w *Writer) runTool(ctx context.Context, limit time.Duration, argv ...strin
 	return nil
 }
 
-func (w *Writer) downloadRemove(_ context.Context, q pathRequest) (done, error) {
-	return done{}, w.effect(Effect{Resource: w.resourceAt(q.Path), Name: "download_remove", Target: q.Path}, func() error {
+func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error) {
+	return done{}, w.contentEffect(ctx, Effect{Resource: w.resourceAt(q.Path), Name: "download_remove", Target: q.Path}, func() error {
 		_, kind, err := w.r.tree.Exists(q.Path)
 		if err != nil {
 			return err

@@ -60,6 +60,7 @@ type Reader struct {
 	// lineTexts has files in which resources manage lines.
 	lineTexts texts
 	managed   managedPaths
+	logged    inputLogCache
 	// made and ignored are those of Spare.
 	made    func() []string
 	ignored func(p string, folder bool) bool
@@ -115,6 +116,7 @@ func (r *Reader) Forget() {
 	if r.cfg.Labels != nil {
 		r.cfg.Labels.Forget()
 	}
+	r.logged.forget()
 	r.CloseFolders()
 }
 

@@ -325,8 +325,8 @@ func (r *Reader) digestFile(p string, private bool) (digest, other string, err e
 	return digest, other, err
 }
 
-// InspectInput returns the facts about an input of a unit. It follows symlinks, as systemd does.
-func (r *Reader) InspectInput(p string) (InputFact, error) {
+// inspectContent returns the digest and the times of an input.
+func (r *Reader) inspectContent(p string) (InputFact, error) {
 	s, real, err := r.own.Follow(p)
 	if err != nil || !s.Exists {
 		return InputFact{}, err

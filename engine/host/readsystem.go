@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"path"
 	"slices"
 
@@ -155,8 +156,11 @@ func (r *Reader) unitQuery(res *drift.Resource) (UnitQuery, error) {
 	if err := declaredOf(res, &d); err != nil {
 		return UnitQuery{}, err
 	}
-	q := UnitQuery{Name: d.Name, UnitFile: d.UnitFile, Inspect: r.InspectInput, Declared: r.declaredLike}
-	var err error
+	log, err := r.inputLog()
+	if err != nil {
+		return UnitQuery{}, err
+	}
+	q := UnitQuery{Name: d.Name, UnitFile: d.UnitFile, Inspect: r.InspectInput, Declared: r.declaredLike, Definitions: log.definitionsOf(d.Name)}
 	if q.Inputs, err = r.namedInputs(res, slices.Concat(d.RestartOn, d.ReloadOn)); err != nil {
 		return UnitQuery{}, err
 	}
@@ -169,14 +173,16 @@ func (r *Reader) unitQuery(res *drift.Resource) (UnitQuery, error) {
 	return q, nil
 }
 
-// declaredLike returns the sorted paths of resources that match a shell pattern.
+// declaredLike returns the sorted paths that match a shell pattern, of resources and of files that applies have changed or removed.
 func (r *Reader) declaredLike(pattern string) []string {
-	var found []string
-	for p := range r.byPath {
-		if ok, err := path.Match(pattern, p); ok && err == nil {
-			found = append(found, p)
-		}
+	found := slices.Collect(maps.Keys(r.byPath))
+	if log, err := r.inputLog(); err == nil { // unitQuery has returned the error
+		found = slices.AppendSeq(found, maps.Keys(log.Changes))
 	}
+	found = slices.DeleteFunc(found, func(p string) bool {
+		ok, _ := path.Match(pattern, p)
+		return !ok || p != path.Clean(p)
+	})
 	slices.Sort(found)
-	return found
+	return slices.Compact(found)
 }

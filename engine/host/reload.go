@@ -35,8 +35,8 @@ func (r *Reader) isUnitFile(p string) bool {
 
 // needsReload reports whether systemd reads its units again after a change. Generators skip files that are not executable, so for their
 // sources the mode counts too.
-func (r *Reader) needsReload(c *change) bool {
-	return c.file.content && r.isUnitFile(c.Target) || systemdpath.IsSource(c.Target)
+func (w *Writer) needsReload(c *change) bool {
+	return (c.file.content || c.file.final) && (w.r.isUnitFile(c.Target) || w.mayFeedGenerator(c.Target)) || systemdpath.IsSource(c.Target)
 }
 
 func (w *Writer) markPath() string { return path.Join(w.r.cfg.StateDir, markFile) }
@@ -100,10 +100,14 @@ func (w *Writer) reload(ctx context.Context, asked *unitChange) error {
 		if s, err := w.r.own.Stat(bootedDir); err == nil && !s.Exists {
 			return w.writeMark(nil) // as in the container that builds an image: systemd reads all unit files when it starts
 		}
+		if w.cfg.Offline != nil && w.cfg.Offline() {
+			return nil // /run belongs to another system
+		}
 		asked = &changes[0]
 	}
 	defer w.r.cfg.Units.Forget()
 	e := Effect{Resource: asked.Resource, Name: DaemonReload, Target: asked.Path}
+	began := w.now()
 	err = w.effect(e, func() error { return w.cfg.Units.Reload(ctx) })
 	if err != nil {
 		return fault.Of(fmt.Errorf("daemon-reload: %w", err))
@@ -115,6 +119,9 @@ func (w *Writer) reload(ctx context.Context, asked *unitChange) error {
 	}
 	if len(changes) == 0 {
 		return nil
+	}
+	if err := w.logLoad(began); err != nil {
+		return err
 	}
 	return w.writeMark(nil)
 }

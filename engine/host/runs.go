@@ -30,6 +30,8 @@ type successfulRun struct {
 	// Command is the digest of the command itself. Inputs are those of the resources in run_on, by their ids.
 	Command string            `json:"command"`
 	Inputs  map[string]string `json:"inputs"`
+	// Changes has InputChange.At of the inputs that an apply had changed.
+	Changes map[string]string `json:"changes,omitempty"`
 }
 
 // commandInputsReply compares a command with its last successful run.
@@ -59,7 +61,8 @@ func (r *Reader) commandInputs(ctx context.Context, q idRequest) (commandInputsR
 	}
 	reply := commandInputsReply{HasRun: true}
 	for _, id := range slices.Sorted(maps.Keys(now.Inputs)) {
-		if was.Inputs[id] != now.Inputs[id] && (others[id] == "" || was.Inputs[id] != others[id]) {
+		rewritten := now.Changes[id] != "" && now.Changes[id] != was.Changes[id]
+		if rewritten || was.Inputs[id] != now.Inputs[id] && (others[id] == "" || was.Inputs[id] != others[id]) {
 			reply.Changed = append(reply.Changed, id)
 		}
 	}
@@ -106,7 +109,12 @@ func (r *Reader) presentRun(ctx context.Context, res *drift.Resource) (now succe
 		return now, nil, err
 	}
 	now = successfulRun{Command: canonical.Digest(fmt.Appendf(nil, "%s\n%s\n%q\n%q", d.Run, d.Env, d.Cwd, d.User)), Inputs: map[string]string{}}
-	others = map[string]string{}
+	others, now.Changes = map[string]string{}, map[string]string{}
+	note := func(id string, c InputChange) {
+		if c.At != 0 {
+			now.Changes[id] = fmt.Sprint(c.At) // canonical JSON has no 64-bit integers
+		}
+	}
 	if d.RunOn == nil {
 		now.Inputs = nil
 	}
@@ -116,12 +124,14 @@ func (r *Reader) presentRun(ctx context.Context, res *drift.Resource) (now succe
 			if err != nil {
 				return now, nil, err
 			}
+			note(in.ID, in.Change)
 			if now.Inputs[in.ID] = "absent"; p.Installed {
 				now.Inputs[in.ID] = p.Version
 			}
 			continue
 		}
 		fact, err := r.InspectInput(in.Path)
+		note(in.ID, fact.Change)
 		switch {
 		case err != nil:
 			return now, nil, err
@@ -138,6 +148,10 @@ func (r *Reader) presentRun(ctx context.Context, res *drift.Resource) (now succe
 
 // namedInputs returns the resources that a list such as restart_on or run_on names.
 func (r *Reader) namedInputs(res *drift.Resource, ids []string) ([]UnitInput, error) {
+	log, err := r.inputLog()
+	if err != nil {
+		return nil, err
+	}
 	var inputs []UnitInput
 	for _, id := range ids {
 		// An id is the resource's type and its natural key.
@@ -148,7 +162,7 @@ func (r *Reader) namedInputs(res *drift.Resource, ids []string) ([]UnitInput, er
 		if input := r.resources[id]; input != nil && pathOf(input) != "" {
 			key = inputPath(input)
 		}
-		in := UnitInput{ID: id, Package: key}
+		in := UnitInput{ID: id, Package: key, Change: log.Changes[id]}
 		if path.IsAbs(key) {
 			in.Path, in.Package = path.Clean(key), ""
 		}

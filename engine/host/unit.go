@@ -88,6 +88,8 @@ type UnitQuery struct {
 	Inspect func(path string) (InputFact, error)
 	// Declared returns the paths of resources that match an EnvironmentFile= pattern. The files need not exist yet.
 	Declared func(pattern string) []string
+	// Definitions are the unit files and drop-ins of the unit that applies have changed or removed.
+	Definitions []string
 }
 
 // UnitInput is one resource that restart_on or reload_on names.
@@ -99,6 +101,8 @@ type UnitInput struct {
 	// Path is set for a resource with a path. Package is set for a package, whose digest is its version.
 	Path    string
 	Package string
+	// Change is set for a package. That of a path is in its InputFact.
+	Change InputChange
 }
 
 // InputFact is the current state of an input.
@@ -117,6 +121,8 @@ type InputFact struct {
 	// MTime and CTime are in nanoseconds since the epoch. For a symlink they are the later ones of the link and its
 	// target. MTime is 0 for a directory, because it changes with the entries, which are not an input.
 	MTime, CTime int64
+	// Change is the last change that an apply made to the input.
+	Change InputChange
 }
 
 // PartlyEnabled is the UnitFileState of an enabled unit that lacks a link which its [Install] section asks for. systemd itself calls it

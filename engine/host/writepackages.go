@@ -54,7 +54,7 @@ func (w *Writer) changePackage(ctx context.Context, effect string, p PackageChan
 
 // changePackages makes several changes of packages, if possible in one transaction.
 func (w *Writer) changePackages(ctx context.Context, changes []*change) {
-	w.effects(changes, func() {
+	w.changingInputs(ctx, changes, func() {
 		defer w.r.Forget() // packages and commands can change accounts, units and other packages
 		wanted := make([]PackageChange, len(changes))
 		for i, c := range changes {

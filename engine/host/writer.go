@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
@@ -28,6 +29,12 @@ type WriteConfig struct {
 	Validation Validation
 	// CommandEnv returns the whole environment of a command, sorted, for the variables that the resource declares.
 	CommandEnv func(declared map[string]string) []string
+	// Now is the clock of the file system and the service manager. Nil means time.Now.
+	Now func() time.Time
+	// Offline reports whether no service manager runs on this root directory, as in a chroot. It may be nil.
+	Offline func() bool
+	// UnitLog returns the last lines that a unit logged since a time, after hide has replaced the secrets. It may be nil.
+	UnitLog func(ctx context.Context, unit string, since time.Time, hide func(string) string) []string
 }
 
 // Writer performs the effects of the write side. It reports each effect before and after it happens, and runs the
@@ -39,7 +46,9 @@ type Writer struct {
 	own      files.WriteTree // for gyrum's files
 	onEffect EffectFunc
 
-	mu sync.Mutex // guards the pending reload
+	consumers func() consumers
+
+	mu sync.Mutex // guards the pending reload and the input log
 	// editing allows only one group at a time to edit files, since items of different groups may want to edit the same one.
 	// It is a lock: the group that edits holds its only slot.
 	editing chan struct{}
@@ -59,7 +68,7 @@ func NewWriter(r *Reader, cfg WriteConfig, on EffectFunc) *Writer {
 	own := files.NewWriteTree(cfg.FS, r.cfg.Self)
 	tree := own
 	tree.Fence, tree.Label = r.tree.Fence, r.wantLabel
-	return &Writer{r: r, cfg: cfg, tree: tree, own: own, onEffect: on, editing: make(chan struct{}, 1)}
+	return &Writer{r: r, cfg: cfg, tree: tree, own: own, onEffect: on, editing: make(chan struct{}, 1), consumers: sync.OnceValue(r.findConsumers)}
 }
 
 // Do performs a capability of the write side.
@@ -220,7 +229,7 @@ func (w *Writer) Finish(ctx context.Context) error {
 // Remember records what later runs have to know, such as the inputs of the units that are known to run from them.
 func (w *Writer) Remember(ctx context.Context) error {
 	w.pruneContents()
-	return errors.Join(w.remember(ctx)...)
+	return errors.Join(slices.DeleteFunc(w.remember(ctx), isUnreachable)...)
 }
 
 // isUnreachable reports whether the service manager could not be asked. That must not stop the apply: the items of

@@ -3,6 +3,10 @@ package host
 import (
 	"context"
 	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/host/fault"
 )
 
 // unitEffect returns the handler for an action on a unit. It passes the action on to the group.
@@ -82,6 +86,9 @@ func (w *Writer) changeDefinitions(ctx context.Context, definitions, jobs []*cha
 			asked = last
 		}
 	}
+	if asked == nil {
+		asked = w.outdatedByGenerator(ctx, jobs)
+	}
 	if err := w.reload(ctx, asked); err != nil {
 		for _, c := range slices.Concat(definitions, jobs) {
 			if c.err == nil {
@@ -102,8 +109,21 @@ func (w *Writer) runJobs(ctx context.Context, jobs []*change) {
 				wanted[i].Query, _ = w.r.unitQuery(w.r.resources[c.Resource]) // observing the unit needed it too
 			}
 		}
+		began := time.Now()
 		for i, err := range w.cfg.Units.Run(ctx, wanted) {
-			jobs[i].err = err
+			jobs[i].err = w.withUnitLog(ctx, err, wanted[i], began)
 		}
 	})
+}
+
+// withUnitLog adds the service's own messages to the error of a start or reload.
+func (w *Writer) withUnitLog(ctx context.Context, err error, job UnitJob, since time.Time) error {
+	if err == nil || w.cfg.UnitLog == nil || job.Kind == StopUnit || fault.Of(err).Code == fault.Unavailable {
+		return err
+	}
+	lines := w.cfg.UnitLog(ctx, job.Name, since, w.r.knowSecrets(ctx).Hide)
+	if len(lines) == 0 {
+		return err
+	}
+	return fault.New(fault.Of(err).Code, "%w\n%s", err, strings.Join(lines, "\n"))
 }

@@ -25,7 +25,9 @@ import (
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/internal/selinux"
+	"gyrum.ai/engine/internal/unitlog"
 )
 
 // Options has the places of gyrum's files.
@@ -91,6 +93,7 @@ func (h *Host) Writing() host.WriteConfig {
 	return host.WriteConfig{
 		FS: fs, Packages: h.packages, Units: systemd.NewWriter(h.units, h.bus, save, systemd.Sleep),
 		Commands: process.Commands{}, Accounts: account.Tools{Lookup: h.accounts}, Validation: host.Validation{Preview: preview.Run, Env: process.CommandEnv(nil)}, CommandEnv: process.CommandEnv,
+		Offline: func() bool { return initroot.Check() != nil }, UnitLog: unitlog.Since,
 	}
 }
 

@@ -10,12 +10,14 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	sysd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
 
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/initroot"
 )
 
 // Names of systemd's D-Bus interface, org.freedesktop.systemd1(5).
@@ -44,6 +46,8 @@ type Bus struct {
 	conn    *dbus.Conn
 	dialErr error
 	control *sysd.Conn
+	// reached is set once a connection was made, and away while retry has given up.
+	reached, away atomic.Bool
 }
 
 // Connect connects to the manager, so that the first question need not wait for that.
@@ -78,8 +82,11 @@ func (b *Bus) close() {
 // dialer opens a connection.
 type dialer func() (*dbus.Conn, error)
 
-// dialFirst opens the first connection that works.
+// dialFirst opens the first connection that works. It opens none to the systemd of another root directory.
 func dialFirst(dialers ...dialer) (*dbus.Conn, error) {
+	if err := initroot.Check(); err != nil {
+		return nil, fmt.Errorf("%w; use --skip systemd_unit to leave out the units", err)
+	}
 	var failed []error
 	for _, d := range dialers {
 		conn, err := dialWithTimeout(d)
@@ -164,7 +171,7 @@ func (b *Bus) queryConn() (*dbus.Conn, error) {
 	if b.conn != nil && b.conn.Connected() {
 		return b.conn, nil
 	}
-	if b.dialErr != nil {
+	if b.dialErr != nil && (!b.reached.Load() || b.away.Load()) {
 		return nil, b.dialErr
 	}
 	// Only on the system bus a client can keep systemd from unloading a unit. Without it, root can use the private socket.
@@ -173,7 +180,8 @@ func (b *Bus) queryConn() (*dbus.Conn, error) {
 		b.dialErr = fault.New(fault.Unavailable, "systemd cannot be reached: %w", err)
 		return nil, b.dialErr
 	}
-	b.conn = conn
+	b.conn, b.dialErr = conn, nil
+	b.reached.Store(true)
 	return conn, nil
 }
 
@@ -186,6 +194,9 @@ func (b *Bus) changeConn() (*sysd.Conn, error) {
 	defer b.mu.Unlock()
 	if b.control != nil && b.control.Connected() {
 		return b.control, nil
+	}
+	if b.control != nil {
+		b.control.Close()
 	}
 	// The private socket survives a restart of the system bus.
 	conn, err := sysd.NewConnection(func() (*dbus.Conn, error) { return dialFirst(dialPrivate, dialSystem) })
@@ -220,8 +231,7 @@ func (c call) end(into ...any) error {
 	return c.Store(into...)
 }
 
-// Properties returns the properties of one unit.
-func (b *Bus) Properties(ctx context.Context, name string) (Properties, error) {
+func (b *Bus) properties(ctx context.Context, name string) (Properties, error) {
 	if err := checkName(name); err != nil {
 		return Properties{}, err
 	}
@@ -244,7 +254,7 @@ func (b *Bus) Properties(ctx context.Context, name string) (Properties, error) {
 	p := decode(u)
 	// Of a unit that was not loaded before, systemd has just found out the state of the file. It looks through all folders for that, which
 	// takes longer than everything else.
-	if state := get[string](u, "UnitFileState"); p.ID == name && (state == "enabled" || state == "disabled") && isNotLoaded(loaded.end()) {
+	if state := get[string](u, "UnitFileState"); p.ID == name && (state == "enabled" || state == "disabled") && isError(loaded.end(), busName+".NoSuchUnit") {
 		p.FileState = state
 	}
 	if job := jobPath(u); job != "" {
@@ -257,8 +267,7 @@ func (b *Bus) Properties(ctx context.Context, name string) (Properties, error) {
 	return p, nil
 }
 
-// Activity returns the properties that change when a unit starts, stops or crashes.
-func (b *Bus) Activity(ctx context.Context, name string) (Properties, error) {
+func (b *Bus) activity(ctx context.Context, name string) (Properties, error) {
 	if err := checkName(name); err != nil {
 		return Properties{}, err
 	}
@@ -281,17 +290,11 @@ func (b *Bus) Activity(ctx context.Context, name string) (Properties, error) {
 		var v dbus.Variant
 		if err := c.end(&v); err == nil {
 			u[property] = v
-		} else if property != "NRestarts" { // only services have it
+		} else if property != "NRestarts" || fault.Of(explain(name, err)).Code == fault.Unavailable { // only services have it
 			return Properties{}, explain(name, err)
 		}
 	}
 	return decode(u), nil
-}
-
-// isNotLoaded reports whether an error of GetUnit means that the manager has not loaded the unit.
-func isNotLoaded(err error) bool {
-	var e dbus.Error
-	return errors.As(err, &e) && e.Name == busName+".NoSuchUnit"
 }
 
 // template returns the properties of a template, for which the manager has no unit.
@@ -299,8 +302,7 @@ func template(name string) Properties {
 	return Properties{ID: name, LoadState: "template", ActiveState: "inactive", SubState: "dead"}
 }
 
-// FileState returns the enable state of a unit file, in systemd's word for it.
-func (b *Bus) FileState(ctx context.Context, name string) (string, error) {
+func (b *Bus) fileState(ctx context.Context, name string) (string, error) {
 	if err := checkName(name); err != nil {
 		return "", err
 	}
@@ -326,8 +328,7 @@ func (b *Bus) FileState(ctx context.Context, name string) (string, error) {
 	return "bad", nil // the file exists, but systemd cannot read it
 }
 
-// Loads returns when the manager read the unit files.
-func (b *Bus) Loads(ctx context.Context) (Loads, error) {
+func (b *Bus) loads(ctx context.Context) (Loads, error) {
 	conn, err := b.queryConn()
 	if err != nil {
 		return Loads{}, err
@@ -337,14 +338,29 @@ func (b *Bus) Loads(ctx context.Context) (Loads, error) {
 	first := begin(ctx, conn, managerPath, getOne, managerInterface, "UnitsLoadStartTimestamp")
 	last := begin(ctx, conn, managerPath, getOne, managerInterface, "UnitsLoadTimestamp")
 	var f, l dbus.Variant
-	if err := errors.Join(first.end(&f), last.end(&l)); err != nil {
+	if err = first.end(&f); err == nil {
+		err = last.end(&l)
+	}
+	if isError(err, "org.freedesktop.DBus.Error.UnknownProperty") {
+		return estimateLoads(nanoseconds(f)), nil
+	}
+	if err != nil {
 		return Loads{}, explain("the manager", err)
 	}
 	return Loads{Boot: nanoseconds(f), Last: nanoseconds(l)}, nil
 }
 
-// Failed lists the failed units that match a shell pattern.
-func (b *Bus) Failed(ctx context.Context, pattern string) ([]string, error) {
+// estimateLoads is for systemd before version 250, which does not report its last load. Each load begins by recreating the output directory
+// of the generators, and removes it if it stays empty.
+func estimateLoads(boot int64) Loads {
+	info, err := os.Stat("/run/systemd/generator")
+	if err != nil {
+		return Loads{Boot: boot, Last: boot, LastUnknown: true}
+	}
+	return Loads{Boot: boot, Last: max(boot, info.ModTime().UnixNano())}
+}
+
+func (b *Bus) failed(ctx context.Context, pattern string) ([]string, error) {
 	conn, err := b.queryConn()
 	if err != nil {
 		return nil, err
@@ -374,7 +390,7 @@ func unitPath(name string) dbus.ObjectPath {
 // isUnreachable reports whether a D-Bus error means that systemd could not be asked.
 func isUnreachable(name string) bool {
 	switch strings.TrimPrefix(name, "org.freedesktop.DBus.Error.") {
-	case "NoReply", "Disconnected", "ServiceUnknown", "NameHasNoOwner", "Timeout", "TimedOut", "NoServer", "LimitsExceeded":
+	case "NoReply", "Disconnected", "ServiceUnknown", "NameHasNoOwner", "Timeout", "TimedOut", "NoServer", "LimitsExceeded", "Spawn.ChildExited":
 		return true
 	}
 	return false

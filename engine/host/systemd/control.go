@@ -7,39 +7,32 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
 )
 
 // Job queues a job. If the context of wait ends first, systemd continues the job.
 func (b *Bus) Job(ctx context.Context, kind host.UnitJobKind, name string) (wait func(context.Context) (string, error), err error) {
-	if err := checkName(name); err != nil {
-		return nil, err
+	j := &queuedJob{bus: b, kind: kind, unit: name, done: make(chan string, 1)}
+	ask := (*sysd.Conn).StartUnitContext
+	switch kind {
+	case host.StopUnit:
+		ask = (*sysd.Conn).StopUnitContext
+	case host.RestartUnit:
+		before, err := b.Activity(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		ask, j.invocation = (*sysd.Conn).RestartUnitContext, before.Invocation
+	case host.ReloadUnit:
+		ask = (*sysd.Conn).ReloadUnitContext
 	}
-	conn, err := b.changeConn()
+	err = b.change(ctx, name, func(ctx context.Context, conn *sysd.Conn) (err error) {
+		j.id, err = ask(conn, ctx, name, "replace", j.done)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	done := make(chan string, 1)
-	ask := conn.StartUnitContext
-	switch kind {
-	case host.StopUnit:
-		ask = conn.StopUnitContext
-	case host.RestartUnit:
-		ask = conn.RestartUnitContext
-	case host.ReloadUnit:
-		ask = conn.ReloadUnitContext
-	}
-	if _, err := ask(ctx, name, "replace", done); err != nil {
-		return nil, explain(name, err)
-	}
-	return func(ctx context.Context) (string, error) {
-		select {
-		case result := <-done:
-			return result, nil
-		case <-ctx.Done():
-			return "", fault.New(fault.CodeOf(ctx.Err()), "%s: its %s job has not ended: %w", name, kind, ctx.Err())
-		}
-	}, nil
+	return j.wait, nil
 }
 
 // Hold keeps systemd from unloading a unit until release is called, so that the reason why it ended stays available.
@@ -59,13 +52,21 @@ func (b *Bus) change(ctx context.Context, name string, call func(context.Context
 	if err := checkName(name); err != nil {
 		return err
 	}
-	conn, err := b.changeConn()
-	if err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return explain(name, call(ctx, conn))
+	return b.send(ctx, name, call)
+}
+
+// send makes a call on the connection for changes. The call must be safe to repeat.
+func (b *Bus) send(ctx context.Context, what string, call func(context.Context, *sysd.Conn) error) error {
+	_, err := retry(ctx, b, func() (struct{}, error) {
+		conn, err := b.changeConn()
+		if err == nil {
+			err = explain(what, call(ctx, conn))
+		}
+		return struct{}{}, err
+	})
+	return err
 }
 
 // EnableFile creates the links in /etc that the unit file's [Install] section asks for. It never replaces an existing
@@ -105,11 +106,7 @@ func (b *Bus) MaskFile(ctx context.Context, name string, masked bool) error {
 
 // Reload runs a daemon-reload. It returns when the generators have run and all unit files are read.
 func (b *Bus) Reload(ctx context.Context) error {
-	conn, err := b.changeConn()
-	if err != nil {
-		return err
-	}
-	return explain("daemon-reload", conn.ReloadContext(ctx))
+	return b.send(ctx, "daemon-reload", func(ctx context.Context, conn *sysd.Conn) error { return conn.ReloadContext(ctx) })
 }
 
 // ResetFailed clears a unit's failed state and its start counter.

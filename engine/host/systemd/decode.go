@@ -24,6 +24,7 @@ func decode(u map[string]dbus.Variant) Properties {
 		Unmet:       append(unmet(u, "Condition"), unmet(u, "Assert")...),
 
 		Type: get[string](u, "Type"), RemainAfterExit: get[bool](u, "RemainAfterExit"), Result: get[string](u, "Result"),
+		ReloadResult: get[string](u, "ReloadResult"),
 		MainStart:    nanoseconds(u["ExecMainStartTimestamp"]),
 		ExecMainCode: int(get[int32](u, "ExecMainCode")), ExecMainStatus: int(get[int32](u, "ExecMainStatus")),
 		Restarts: get[uint32](u, "NRestarts"), MainPID: get[uint32](u, "MainPID"),

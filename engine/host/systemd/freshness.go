@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 
@@ -36,6 +37,8 @@ type Input struct {
 	Digest, Other string
 	// MTime and CTime are in nanoseconds since the epoch; zero if unknown.
 	MTime, CTime int64
+	// Change is the last change that an apply made to the input.
+	Change host.InputChange
 }
 
 // has reports whether the input still has the digest of a record.
@@ -47,6 +50,13 @@ func (in Input) has(digest string) bool {
 type Record struct {
 	Invocation string            `json:"invocation"`
 	Inputs     map[string]string `json:"inputs"` // digest by name
+	// Changes has host.InputChange.At of the inputs that an apply had changed.
+	Changes map[string]int64 `json:"changes,omitempty"`
+}
+
+// holds reports whether the record has the input's digest, and no apply has changed the input since.
+func (r Record) holds(in Input) bool {
+	return in.has(r.Inputs[in.Name]) && (in.Change.At == 0 || in.Change.At == r.Changes[in.Name])
 }
 
 // Process describes the running process of a unit.
@@ -79,8 +89,9 @@ type Freshness struct {
 // CheckFreshness reports whether a running unit was started from its inputs as they are now. For each input, the
 // first rule that applies decides:
 //
-//   - the input has the digest in the record: fresh, even if the record is of an earlier process;
-//   - the record is of the running process and has another digest: stale;
+//   - the input has the digest in the record, and no apply has changed it since: fresh, even if the record is of an earlier process;
+//   - the record is of the running process and has another version: stale;
+//   - an apply changed it after the start, or the daemon-reload that its change needs came after the start: stale;
 //   - its mtime and its ctime are later than the start: stale;
 //   - its ctime is before the start, and for a unit file the manager read all unit files in between: fresh;
 //   - otherwise it is unknown.
@@ -134,12 +145,13 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 }
 
 func checkInput(p Process, in Input, record *Record) string {
-	if in.Reload && !in.Absent && in.CTime != 0 && p.knew(in, p.Reloaded) {
+	p.Loads = append(slices.Clip(p.Loads), in.Change.Loaded)
+	if in.Reload && !in.Absent && in.CTime != 0 && in.Change.At < p.Reloaded && p.knew(in, p.Reloaded) {
 		return Fresh
 	}
 	if record != nil && in.Digest != "" {
-		switch was, ok := record.Inputs[in.Name]; {
-		case ok && in.has(was):
+		switch _, ok := record.Inputs[in.Name]; {
+		case ok && record.holds(in):
 			return Fresh
 		case ok && record.Invocation == p.Invocation && p.Invocation != "":
 			return Stale
@@ -149,6 +161,8 @@ func checkInput(p Process, in Input, record *Record) string {
 		p.Start = max(p.Start, p.MainStart)
 	}
 	switch {
+	case p.missed(in):
+		return Stale
 	case in.Absent:
 		return Fresh
 	case p.Start == 0 || in.CTime == 0:
@@ -166,6 +180,19 @@ func checkInput(p Process, in Input, record *Record) string {
 		return Fresh
 	}
 	return Unknown
+}
+
+// missed reports whether the process started before an apply's change of the input took effect.
+func (p Process) missed(in Input) bool {
+	switch c := in.Change; {
+	case c.At == 0 || p.Start == 0:
+		return false
+	case c.At >= p.Start:
+		return true
+	case !c.NeedsLoad || in.UnitFile && !in.Generated && p.SameDefinition:
+		return false
+	}
+	return !slices.ContainsFunc(p.Loads, func(load int64) bool { return in.Change.At < load && load < p.Start })
 }
 
 // knew reports whether an input was as it is now at a time when the process read it. Of a unit file, the manager must have read the
@@ -186,14 +213,16 @@ func removedInputs(inputs []Input, record *Record) []string {
 	return names
 }
 
-// digests returns the digests for a record. The second result is false if one of them is unknown.
-func digests(inputs []Input) (map[string]string, bool) {
-	m := map[string]string{}
+// recordOf returns a record of the inputs whose digests are known.
+func recordOf(invocation string, inputs []Input) Record {
+	r := Record{Invocation: invocation, Inputs: map[string]string{}, Changes: map[string]int64{}}
 	for _, in := range inputs {
 		if in.Digest == "" {
-			return nil, false
+			continue
 		}
-		m[in.Name] = in.Digest
+		if r.Inputs[in.Name] = in.Digest; in.Change.At != 0 {
+			r.Changes[in.Name] = in.Change.At
+		}
 	}
-	return m, true
+	return r
 }

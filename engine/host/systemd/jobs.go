@@ -15,13 +15,9 @@ import (
 // watchTime is how long a service must keep running if its type lets systemd report it as started at once.
 const watchTime = 2 * time.Second
 
-// longestStart and longestStop are the timeouts for a job if the unit sets none. slack is added to a unit's own
-// timeout for the units that it starts too.
-const (
-	longestStart = 15 * time.Minute
-	longestStop  = 5 * time.Minute
-	slack        = 30 * time.Second
-)
+// longestJob is how long a job may take beyond its unit's own timeouts. systemd enforces those, but they do not count the wait for other
+// units, and a service can extend them.
+const longestJob = 30 * time.Minute
 
 // job is a unit to start or stop, on its way to a result.
 type job struct {
@@ -168,18 +164,7 @@ func (w *Writer) limit(ctx context.Context, j *job) {
 	if p.LoadState == "" { // it comes from Activity
 		p, _ = w.units.manager.Properties(ctx, j.Name) // without an answer, the usual limits hold
 	}
-	j.bound = longestStart
-	switch {
-	case j.Kind == host.StopUnit && p.StopTimeout > 0:
-		j.bound = p.StopTimeout + slack
-	case j.Kind == host.StopUnit:
-		j.bound = longestStop
-	case p.StartTimeout > 0:
-		j.bound = p.StartTimeout + slack
-	}
-	if j.Kind == host.RestartUnit {
-		j.bound += p.StopTimeout
-	}
+	j.bound = longestJob + p.StartTimeout + p.StopTimeout
 }
 
 // isIncluded reports whether an earlier job has restarted the unit since Run began, or is about to.
@@ -339,6 +324,9 @@ func (w *Writer) noteInputs(ctx context.Context, j *job, p Properties) {
 	if j.Query.Inspect == nil || j.Kind != host.RestartUnit && !p.readsEarlier() {
 		return
 	}
+	if p.Invocation == j.before.Invocation {
+		return // the job joined a start that was under way, and that may have read older files
+	}
 	if _, _, now, err := w.units.inspect(ctx, j.Query); err == nil {
 		w.units.noteRead(j.Name, p.Invocation, now.inputs, func(in Input) bool {
 			same := slices.ContainsFunc(j.was.inputs, func(was Input) bool { return was.Name == in.Name && in.has(was.Digest) })
@@ -359,7 +347,7 @@ func (j *job) look(p Properties, spent time.Duration) {
 	switch {
 	case p.ActiveState == "activating" && !p.waitsToRestart():
 		// Another program may have restarted the unit after its job had ended. It can still become active.
-		if spent > j.first.StartTimeout+slack {
+		if spent > j.bound {
 			j.end(fault.New(fault.Timeout, "%s is still activating (%s) after %v", j.Name, p.SubState, spent))
 		}
 	case p.ActiveState != "active" && p.ActiveState != "reloading" && p.ActiveState != "refreshing":

@@ -43,6 +43,8 @@ type Control interface {
 type Loads struct {
 	// Boot is when it began to read them for the first time. Last is when it did so last (UnitsLoadTimestamp).
 	Boot, Last int64
+	// LastUnknown is set if Last is only a lower bound.
+	LastUnknown bool
 }
 
 // Properties are the properties of a unit that gyrum uses, in systemd's words (org.freedesktop.systemd1(5)). Times
@@ -82,6 +84,7 @@ type Properties struct {
 	Type             string
 	RemainAfterExit  bool
 	Result           string
+	ReloadResult     string
 	MainStart        int64 // when the main process last began, in nanoseconds since the epoch
 	ExecMainCode     int   // 1 exited, 2 killed, 3 dumped
 	ExecMainStatus   int

@@ -16,7 +16,7 @@ import (
 
 // recordFile is the name in the state folder. recordLimit is its largest size; a record has some hundred bytes.
 const (
-	recordFile  = "units.json"
+	recordFile  = host.UnitRecordFile
 	recordLimit = 16 << 20
 )
 
@@ -137,10 +137,9 @@ func (w *Writer) newRecord(ctx context.Context, q host.UnitQuery, was Record, lo
 		}
 	}
 	p, j := look.p, look.fresh
-	inputs, complete := digests(j.inputs)
-	switch now := (Record{Invocation: p.Invocation, Inputs: inputs}); {
-	case j.State == Fresh && complete && p.Invocation != "":
-		if was.Invocation != now.Invocation || !maps.Equal(was.Inputs, now.Inputs) {
+	switch now := recordOf(p.Invocation, j.inputs); {
+	case j.State == Fresh && len(now.Inputs) == len(j.inputs) && p.Invocation != "":
+		if was.Invocation != now.Invocation || !maps.Equal(was.Inputs, now.Inputs) || !maps.Equal(was.Changes, now.Changes) {
 			return &now, nil
 		}
 	case j.State == Unknown && w.units.withReload(nil, q.Name, p.Invocation) != nil:
@@ -148,8 +147,29 @@ func (w *Writer) newRecord(ctx context.Context, q host.UnitQuery, was Record, lo
 		return w.units.withReload(nil, q.Name, p.Invocation), nil
 	case was.Inputs != nil && isOutdated(was, p, j.inputs):
 		return &Record{}, nil
+	case (j.State == Stale || j.State == Outdated) && was.Invocation == p.Invocation:
+		return withoutDigests(was, j.Inputs), nil
 	}
 	return nil, nil
+}
+
+// diverged replaces the digest of an input that an apply has seen with another content. Somebody may have loaded that content, so the
+// restart stays due even if a command, a package or a generator restores the earlier one.
+const diverged = "diverged"
+
+// withoutDigests returns the record with the named inputs marked as diverged, or nil if that changes nothing.
+func withoutDigests(r Record, names []string) *Record {
+	inputs := maps.Clone(r.Inputs)
+	for _, name := range names {
+		if inputs[name] != "" {
+			inputs[name] = diverged
+		}
+	}
+	if maps.Equal(inputs, r.Inputs) {
+		return nil
+	}
+	r.Inputs = inputs
+	return &r
 }
 
 // isOutdated reports whether a record is of an earlier process and of other inputs than the current ones. Such a
@@ -163,9 +183,9 @@ func isOutdated(r Record, p Properties, inputs []Input) bool {
 	for _, in := range inputs {
 		now[in.Name] = in
 	}
-	for name, was := range r.Inputs {
+	for name := range r.Inputs {
 		in, there := now[name]
-		if !there || !in.has(was) && (in.Digest != "" || in.Absent) {
+		if !there || !r.holds(in) && (in.Digest != "" || in.Absent) {
 			return true
 		}
 	}

@@ -54,7 +54,7 @@ func (u *Units) settings(p Properties, section, name string) (values []string, o
 // since the unit was enabled; systemd calls it enabled as long as it has any link. More links than the section names are no
 // difference, because somebody can have added them on purpose (systemctl add-wants).
 func (u *Units) lacksLinks(p Properties) bool {
-	if u.Read == nil || p.Fragment == "" {
+	if u.Read == nil || p.Fragment == "" || systemdpath.Generated(p.Fragment) {
 		return false
 	}
 	// For this section, systemctl reads no drop-ins of a type of units, of a prefix or of an alias.

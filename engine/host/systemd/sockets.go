@@ -71,7 +71,7 @@ func (w *Writer) restartSockets(ctx context.Context, sockets, services []string)
 	}
 	// systemd lets these jobs wait for the services, so that no connection starts them again in between.
 	restarted, err := w.queueAll(ctx, host.RestartUnit, sockets)
-	bounded, cancel := context.WithTimeout(ctx, longestStop)
+	bounded, cancel := context.WithTimeout(ctx, longestJob)
 	defer cancel()
 	for _, wait := range stopped {
 		_, waited := wait(bounded)

@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/systemdpath"
 )
 
 // sysvInstall is the program by which systemctl(1) enables and disables init scripts.
@@ -34,6 +35,9 @@ func (w *Writer) switchScript(ctx context.Context, name, verb string) error {
 	p, err := w.units.manager.Properties(ctx, name)
 	if err != nil {
 		return err
+	}
+	if systemdpath.Quadlet(p.Source) {
+		return w.units.switchQuadlet(p, verb)
 	}
 	script := initScript(p)
 	if script == "" {

@@ -83,6 +83,8 @@ func (u *Units) queryUnit(ctx context.Context, name string) unitAnswer {
 		}
 		if script := initScript(a.p); a.state == "generated" && script != "" {
 			a.state, a.err = u.scriptState(script)
+		} else if a.state == "generated" && systemdpath.Quadlet(a.p.Source) {
+			a.state, a.err = u.quadletState(a.p.ID)
 		}
 	}
 	return a
@@ -125,6 +127,9 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 	u.mu.Unlock()
 	if state == "enabled" && u.lacksLinks(p) {
 		state = host.PartlyEnabled
+	}
+	if p.LoadState == "not-found" && u.awaitsGenerator(ctx, q) {
+		p.NeedReload, p.CanStart, state = true, true, "disabled"
 	}
 	s := host.UnitState{
 		LoadState: p.LoadState, ActiveState: p.ActiveState, SubState: p.SubState, UnitFileState: state,
@@ -250,7 +255,9 @@ func (u *Units) withReload(r *Record, name, invocation string) *Record {
 	if r == nil {
 		return &reloaded
 	}
-	merged := Record{r.Invocation, maps.Clone(r.Inputs)}
+	merged := Record{r.Invocation, maps.Clone(r.Inputs), map[string]int64{}}
+	maps.Copy(merged.Changes, r.Changes)
+	maps.Copy(merged.Changes, reloaded.Changes)
 	if slices.ContainsFunc(slices.Collect(maps.Keys(reloaded.Inputs)), systemdpath.Holds) {
 		// A mount has all its unit files from the reload, and none that it had before.
 		maps.DeleteFunc(merged.Inputs, func(name, _ string) bool { return systemdpath.Holds(name) })
@@ -261,12 +268,7 @@ func (u *Units) withReload(r *Record, name, invocation string) *Record {
 
 // noteRead remembers the inputs that a unit has read, when it was started or reloaded. isRead selects them.
 func (u *Units) noteRead(name, invocation string, inputs []Input, isRead func(Input) bool) {
-	read := Record{invocation, map[string]string{}}
-	for _, in := range inputs {
-		if isRead(in) && in.Digest != "" {
-			read.Inputs[in.Name] = in.Digest
-		}
-	}
+	read := recordOf(invocation, slices.DeleteFunc(slices.Clone(inputs), func(in Input) bool { return !isRead(in) }))
 	if len(read.Inputs) == 0 {
 		return
 	}
@@ -302,7 +304,7 @@ func (u *Units) process(name string, p Properties, l Loads) Process {
 
 // sameDefinition returns the value for Process.SameDefinition.
 func sameDefinition(p Properties, l Loads) bool {
-	return p.InactiveExit != 0 && p.InactiveEnter == 0 && l.Last < p.InactiveExit && !p.NeedReload
+	return p.InactiveExit != 0 && p.InactiveEnter == 0 && !l.LastUnknown && l.Last < p.InactiveExit && !p.NeedReload
 }
 
 // noteStart remembers what is known right after a start. After a later daemon-reload, it could no longer be found
@@ -342,6 +344,16 @@ func (u *Units) inputs(ctx context.Context, p Properties, q host.UnitQuery) ([]I
 			add(in, err)
 		}
 	}
+	for _, f := range q.Definitions {
+		if seen[f] || slice || systemdpath.Control(f) || slices.Contains(systemdpath.Outranked(q.Name, p.Fragment), f) {
+			continue
+		}
+		// The manager forgets a file that was removed, although the process still runs with its settings.
+		if in, err := u.unitFile(p, q, f); in.Absent {
+			in.Reload = same
+			add(in, err)
+		}
+	}
 	for _, e := range p.EnvironmentFiles {
 		paths := []string{e.Pattern}
 		if strings.ContainsAny(e.Pattern, "*?[") {
@@ -375,6 +387,9 @@ func (u *Units) unitFile(p Properties, q host.UnitQuery, f string) (Input, error
 		var source Input
 		source, err = u.file(q, p.Source, p.Source)
 		in.MTime, in.CTime = source.MTime, source.CTime
+		if initScript(p) != "" || systemdpath.Quadlet(p.Source) { // other sources, such as /etc/fstab, define several units
+			in.Change = source.Change
+		}
 	}
 	return in, err
 }
@@ -385,7 +400,8 @@ func (u *Units) file(q host.UnitQuery, name, path string) (Input, error) {
 	if err != nil {
 		return Input{}, err
 	}
-	in := Input{Name: name, LeadsTo: fact.LeadsTo, Absent: !fact.Exists, Digest: fact.Digest, Other: fact.Other, MTime: fact.MTime, CTime: fact.CTime}
+	in := Input{Name: name, LeadsTo: fact.LeadsTo, Absent: !fact.Exists, Digest: fact.Digest, Other: fact.Other, MTime: fact.MTime, CTime: fact.CTime,
+		Change: fact.Change}
 	if in.Absent {
 		in.Digest = absent
 	}
@@ -402,9 +418,9 @@ func (u *Units) resource(ctx context.Context, q host.UnitQuery, r host.UnitInput
 		return Input{}, err
 	}
 	if !s.Installed {
-		return Input{Name: r.ID, Absent: true, Digest: absent}, nil
+		return Input{Name: r.ID, Absent: true, Digest: absent, Change: r.Change}, nil
 	}
-	in := Input{Name: r.ID, Digest: s.Version}
+	in := Input{Name: r.ID, Digest: s.Version, Change: r.Change}
 	base, _, _ := strings.Cut(r.Package, ":")
 	for _, f := range installedFiles(base, s.Architecture) {
 		fact, err := q.Inspect(f)

@@ -52,8 +52,7 @@ func notUpText(name string, p Properties) string {
 	return fmt.Sprintf("%s did not stay up: it is %s (%s): %s%s", name, p.ActiveState, p.SubState, resultText(p, ""), logHint(name, p))
 }
 
-// logHint names the command that shows the unit's log, if systemd tried to start the unit. The log itself is not
-// copied into a report, since it may contain secrets.
+// logHint names the command that shows the unit's log, if systemd tried to start the unit.
 func logHint(name string, p Properties) string {
 	if p.LoadState != "" && p.LoadState != "loaded" && p.LoadState != "merged" || len(p.Unmet) > 0 {
 		return ""
@@ -104,6 +103,9 @@ func exitText(p Properties) string {
 func (w *Writer) Enable(ctx context.Context, name string) error {
 	defer w.units.Forget()
 	state, err := w.units.manager.FileState(ctx, name)
+	if err == nil && state == "" && len(w.units.quadletsOf(name)) > 0 {
+		state, err = "generated", w.Reload(ctx) // the generator has yet to read the quadlet
+	}
 	if err == nil && state == "generated" {
 		return w.switchScript(ctx, name, "enable")
 	}

@@ -72,6 +72,9 @@ type Definition struct {
 
 // DefinitionAt returns what a file defines. ok is false when systemd reads no unit from it.
 func DefinitionAt(file string) (d Definition, ok bool) {
+	if Quadlet(file) {
+		return quadletDefinition(file)
+	}
 	dir, base := path.Split(clean(file))
 	dir = path.Clean(dir)
 	if slices.Contains(folders, dir) {
@@ -125,10 +128,15 @@ func Outranked(unit, stands string) []string {
 
 // sources are the files of which systemd's generators make units (systemd.generator(7)), the folders with such files, and the folders of
 // the generators.
-var sources = []string{
-	"/etc/fstab", "/etc/crypttab", "/etc/rc.local", "/etc/init.d",
-	"/etc/systemd/system-generators", "/usr/local/lib/systemd/system-generators", "/usr/lib/systemd/system-generators", "/lib/systemd/system-generators",
+var sources = slices.Concat([]string{"/etc/fstab", "/etc/crypttab", "/etc/veritytab", "/etc/integritytab", "/etc/rc.local", "/etc/init.d"}, quadletDirs, generators)
+
+var generators = []string{
+	"/run/systemd/system-generators", "/etc/systemd/system-generators", "/usr/local/lib/systemd/system-generators",
+	"/usr/lib/systemd/system-generators", "/lib/systemd/system-generators",
 }
+
+// Generators returns the directories in which systemd looks for generators.
+func Generators() []string { return slices.Clone(generators) }
 
 // Sources returns the files and folders on which generated units depend.
 func Sources() []string { return slices.Clone(sources) }
@@ -136,7 +144,7 @@ func Sources() []string { return slices.Clone(sources) }
 // IsSource reports whether generated units depend on a file. systemd makes them anew on each daemon-reload.
 func IsSource(file string) bool {
 	file = clean(file)
-	return slices.Contains(sources, file) || slices.Contains(sources, path.Dir(file))
+	return slices.Contains(sources, file) || slices.Contains(sources, path.Dir(file)) || Quadlet(file)
 }
 
 // Generates reports whether systemd may make a unit of a file, as far as the names tell.
@@ -146,6 +154,13 @@ func Generates(file, unit string) bool {
 		return slices.Contains([]string{".mount", ".automount", ".swap"}, path.Ext(unit))
 	case file == "/etc/crypttab":
 		return strings.HasPrefix(unit, "systemd-cryptsetup@")
+	case file == "/etc/veritytab":
+		return strings.HasPrefix(unit, "systemd-veritysetup@")
+	case file == "/etc/integritytab":
+		return strings.HasPrefix(unit, "systemd-integritysetup@")
+	case Quadlet(file), slices.Contains(quadletDirs, file):
+		_, ok := quadletDefinition(file)
+		return ok && path.Ext(unit) == ".service" // ServiceName= can choose any name
 	case file == "/etc/rc.local":
 		return unit == "rc-local.service"
 	case path.Dir(file) == "/etc/init.d":

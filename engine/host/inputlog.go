@@ -1,0 +1,144 @@
+package host
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"path"
+	"slices"
+	"sync"
+
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/systemdpath"
+)
+
+// inputLogFile, in the state directory, records when an apply last changed each path and package. Digests cannot show that: after
+// somebody edits a file and loads it, the apply that repairs the file restores the digest that its service was started with.
+const inputLogFile = "input-changes.json"
+
+// maxLoggedInputs is the number of entries above which the oldest undeclared ones are dropped.
+const maxLoggedInputs = 20_000
+
+// InputChange is the last change that an apply made to an input. The zero value means that none is recorded.
+type InputChange struct {
+	// At is the time just before the change, in nanoseconds since the epoch. It also identifies the change.
+	At int64 `json:"at"`
+	// NeedsLoad is set if the change takes effect only after a daemon-reload. Loaded is the time of gyrum's first one after it.
+	NeedsLoad bool  `json:"needs_load,omitempty"`
+	Loaded    int64 `json:"loaded,omitempty"`
+}
+
+// inputLog is the content of inputLogFile. The reader's copy is never modified.
+type inputLog struct {
+	// Changes is keyed by resolved path or package ID. A path with a trailing slash is a tree that was removed.
+	Changes map[string]InputChange `json:"changes"`
+	// definitions are the keys that are unit files or drop-ins.
+	definitions map[systemdpath.Definition][]string
+}
+
+// inputLogCache holds the parsed log until it is written or the reader forgets its answers.
+type inputLogCache struct {
+	mu  sync.Mutex
+	log *inputLog
+}
+
+func (c *inputLogCache) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.log = nil
+}
+
+// inputLog returns the log. It is empty for a user who cannot read the state directory.
+func (r *Reader) inputLog() (*inputLog, error) {
+	r.logged.mu.Lock()
+	defer r.logged.mu.Unlock()
+	if r.logged.log != nil {
+		return r.logged.log, nil
+	}
+	log, err := r.readInputLog()
+	if err != nil && fault.Of(err).Code != fault.PermissionDenied {
+		return nil, err
+	}
+	log.definitions = map[systemdpath.Definition][]string{}
+	for p := range log.Changes {
+		if d, ok := systemdpath.DefinitionAt(p); ok {
+			log.definitions[d] = append(log.definitions[d], p)
+		}
+	}
+	r.logged.log = &log
+	return &log, nil
+}
+
+func (r *Reader) readInputLog() (log inputLog, err error) {
+	at := path.Join(r.cfg.StateDir, inputLogFile)
+	if exists, _, err := r.own.Exists(at); err != nil || !exists {
+		return log, err
+	}
+	raw, err := r.own.Read(at, 64<<20)
+	if err != nil {
+		return log, err
+	}
+	if err := json.Unmarshal(raw, &log); err != nil {
+		return log, fault.New(fault.Invalid, "%s is damaged; remove it, and restart the services whose files the last apply changed: %w", at, err)
+	}
+	return log, nil
+}
+
+// InspectInput returns the facts about an input of a unit or a command. It follows symlinks, as systemd does.
+func (r *Reader) InspectInput(p string) (InputFact, error) {
+	fact, err := r.inspectContent(p)
+	if err != nil {
+		return fact, err
+	}
+	log, err := r.inputLog()
+	if err != nil || len(log.Changes) == 0 {
+		return fact, err
+	}
+	keys := []string{r.realPath(p), fact.LeadsTo}
+	for dir := keys[0]; !fact.Exists && len(dir) > 1; dir = path.Dir(dir) {
+		keys = append(keys, dir+"/")
+	}
+	for _, key := range keys {
+		if c := log.Changes[key]; c.At > fact.Change.At {
+			fact.Change = c
+		}
+	}
+	return fact, nil
+}
+
+// definitionsOf returns the unit files and drop-ins of a unit that applies have changed, sorted.
+func (l *inputLog) definitionsOf(unit string) []string {
+	var paths []string
+	for _, d := range systemdpath.Definitions(unit) {
+		paths = append(paths, l.definitions[d]...)
+	}
+	slices.Sort(paths)
+	return paths
+}
+
+// editInputLog stores the log durably if edit changes it. The caller holds mu.
+func (w *Writer) editInputLog(edit func(map[string]InputChange)) error {
+	log, err := w.r.readInputLog()
+	if err != nil {
+		return err
+	}
+	changes := map[string]InputChange{}
+	maps.Copy(changes, log.Changes)
+	if edit(changes); maps.Equal(changes, log.Changes) {
+		return nil
+	}
+	if extra := len(log.Changes) - maxLoggedInputs; extra > 0 {
+		byAge := slices.SortedFunc(maps.Keys(changes), func(a, b string) int { return cmp.Compare(changes[a].At, changes[b].At) })
+		for _, key := range byAge[:min(extra, len(byAge))] {
+			if w.r.byPath[key] == nil && w.r.resources[key] == nil {
+				delete(changes, key)
+			}
+		}
+	}
+	raw, err := json.Marshal(inputLog{Changes: changes})
+	if err != nil {
+		return err
+	}
+	defer w.r.logged.forget()
+	return w.writeOwn(inputLogFile, raw)
+}

@@ -1,0 +1,122 @@
+package systemd
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/godbus/dbus/v5"
+
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/fault"
+)
+
+// A daemon-reexec, which upgrades of systemd and libc run, closes the private connections, drops the calls in flight and loses the signals
+// about jobs. The jobs themselves continue.
+const (
+	retryPause = 200 * time.Millisecond
+	jobPoll    = time.Second
+)
+
+// retry repeats a call while a manager that was reachable is away, for at most callTimeout. After that, calls fail at once until one succeeds.
+func retry[T any](ctx context.Context, b *Bus, call func() (T, error)) (T, error) {
+	for deadline := time.Now().Add(callTimeout); ; Sleep(ctx, retryPause) {
+		result, err := call()
+		if err == nil {
+			b.away.Store(false)
+		}
+		if err == nil || fault.Of(err).Code != fault.Unavailable || !b.reached.Load() || b.away.Load() || ctx.Err() != nil {
+			return result, err
+		}
+		if time.Now().After(deadline) {
+			b.away.Store(true)
+		}
+	}
+}
+
+// Properties returns the properties of one unit.
+func (b *Bus) Properties(ctx context.Context, name string) (Properties, error) {
+	return retry(ctx, b, func() (Properties, error) { return b.properties(ctx, name) })
+}
+
+// Activity returns the properties that change when a unit starts, stops or crashes.
+func (b *Bus) Activity(ctx context.Context, name string) (Properties, error) {
+	return retry(ctx, b, func() (Properties, error) { return b.activity(ctx, name) })
+}
+
+// FileState returns the enable state of a unit file, in systemd's word for it.
+func (b *Bus) FileState(ctx context.Context, name string) (string, error) {
+	return retry(ctx, b, func() (string, error) { return b.fileState(ctx, name) })
+}
+
+// Loads returns when the manager read the unit files.
+func (b *Bus) Loads(ctx context.Context) (Loads, error) {
+	return retry(ctx, b, func() (Loads, error) { return b.loads(ctx) })
+}
+
+// Failed lists the failed units that match a shell pattern.
+func (b *Bus) Failed(ctx context.Context, pattern string) ([]string, error) {
+	return retry(ctx, b, func() ([]string, error) { return b.failed(ctx, pattern) })
+}
+
+// queuedJob is a job that the manager has accepted.
+type queuedJob struct {
+	bus  *Bus
+	id   int
+	kind host.UnitJobKind
+	unit string
+	// invocation is that of the unit before a restart.
+	invocation string
+	done       chan string
+}
+
+// wait returns the result of the job. If the job ends without a signal, the state of its unit decides.
+func (j *queuedJob) wait(ctx context.Context) (string, error) {
+	for gone := false; ; gone = j.isGone(ctx) {
+		select {
+		case result := <-j.done:
+			return result, nil
+		case <-ctx.Done():
+		case <-time.After(jobPoll):
+		}
+		switch {
+		case len(j.done) > 0:
+			return <-j.done, nil
+		case ctx.Err() != nil:
+			return "", fault.New(fault.CodeOf(ctx.Err()), "%s: its %s job has not ended: %w", j.unit, j.kind, ctx.Err())
+		case gone:
+			p, err := j.bus.Properties(ctx, j.unit)
+			return j.resultFrom(p), err
+		}
+	}
+}
+
+// isGone reports whether the manager says that it no longer has the job.
+func (j *queuedJob) isGone(ctx context.Context) bool {
+	conn, err := j.bus.queryConn()
+	if err != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	var path dbus.ObjectPath
+	return isError(begin(ctx, conn, managerPath, managerInterface+".GetJob", uint32(j.id)).end(&path), busName+".NoSuchJob")
+}
+
+func (j *queuedJob) resultFrom(p Properties) string {
+	switch {
+	case j.kind == host.StopUnit && isDown(p):
+		return "done"
+	case j.kind == host.StopUnit, j.invocation != "" && j.invocation == p.Invocation && p.Running():
+		return "canceled"
+	case !p.Running(), j.kind == host.ReloadUnit && p.ReloadResult != "" && p.ReloadResult != "success":
+		return "failed"
+	}
+	return "done"
+}
+
+// isError reports whether err is the D-Bus error of that name.
+func isError(err error, name string) bool {
+	var e dbus.Error
+	return errors.As(err, &e) && e.Name == name
+}
