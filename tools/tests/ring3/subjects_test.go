@@ -74,7 +74,7 @@ func bootServer(t *testing.T) server {
 	m.Write("/etc/ssh/sshd_config.d/test.conf", "UsePAM no\n") // a login session costs more than an apply
 	m.Shell(`DEBIAN_FRONTEND=noninteractive apt-get -qq --no-install-recommends install nginx nftables openssh-server
 		useradd -m -p '*' ann; install -d -m 700 -o ann -g ann /home/ann/.ssh; mkdir /etc/systemd/system/dropin.service.d
-		systemctl daemon-reload; systemctl start ssh`)
+		systemctl daemon-reload; systemctl restart ssh nginx`)
 	s := server{managed: m}
 	for i := range keyCount {
 		s.publicKeys = append(s.publicKeys, m.Shell(fmt.Sprintf("ssh-keygen -q -t ed25519 -N '' -C test -f /srv/key%d; cat /srv/key%[1]d.pub", i)))
