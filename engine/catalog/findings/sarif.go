@@ -1,6 +1,8 @@
 package findings
 
 import (
+	"net/url"
+	"path"
 	"slices"
 
 	"gyrum.ai/engine/catalog"
@@ -25,7 +27,7 @@ func sarif(root string, fs []catalog.Finding, all []catalog.Rule) any {
 		if f.Severity == catalog.SeverityWarn {
 			level = "warning"
 		}
-		place := map[string]any{"artifactLocation": map[string]any{"uri": file(root, f)}}
+		place := map[string]any{"artifactLocation": map[string]any{"uri": uri(file(root, f))}}
 		if f.Pos.Line > 0 {
 			region := map[string]any{"startLine": f.Pos.Line}
 			if f.Pos.Column > 0 {
@@ -53,4 +55,13 @@ func sarif(root string, fs []catalog.Finding, all []catalog.Rule) any {
 			"results":    results,
 		}},
 	}
+}
+
+// uri returns a path as a URI reference (RFC 3986). An absolute path becomes a file URI.
+func uri(name string) string {
+	u := url.URL{Path: name}
+	if path.IsAbs(name) {
+		u.Scheme = "file"
+	}
+	return u.String()
 }
