@@ -77,6 +77,8 @@ import "time"
 		behind_upstream?: int & >=0
 		// When the checkout last heard from its upstream.
 		fetched_at?: time.Time
+		// True if the repository has no remote.
+		no_remote?: bool
 		...
 	}
 	plan_hash?:    #Digest

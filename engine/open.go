@@ -187,7 +187,7 @@ func targetOf(p *catalog.HostPlan, commit func() *catalog.Commit) plan.Target {
 		Catalog: drift.Catalog{Digest: p.Digest},
 		Checkout: func(c *drift.Catalog) {
 			found := commit()
-			c.Revision, c.BehindUpstream, c.FetchedAt = p.Revision(found), found.Behind, found.Fetched
+			c.Checkout = drift.Checkout{Revision: p.Revision(found), BehindUpstream: found.Behind, FetchedAt: found.Fetched, NoRemote: found.NoRemote}
 		},
 		Resources: p.Resources,
 	}

@@ -62,6 +62,8 @@ type Commit struct {
 	Behind *int
 	// Fetched is when the checkout last heard from its upstream. It is zero if it never fetched after it was cloned.
 	Fetched time.Time
+	// NoRemote is set if the repository has no remote.
+	NoRemote bool
 
 	files map[string]string // the object ids of the catalog's files
 	// released is set for a catalog without git that a hub has delivered. Nobody changes its files.
@@ -115,11 +117,21 @@ func Loses(dir, revision string) bool {
 
 // list notes the ids of files and of the files in folders, as the commit has them. dir is the catalog.
 func (c *Commit) list(dir string, names ...string) error {
-	listed, err := git.Checkout{Dir: dir, Foreign: true}.Run(nil, append([]string{"ls-tree", "-r", "-z", c.ID}, names...)...)
 	c.files = map[string]string{}
-	for entry := range strings.SplitSeq(strings.TrimSuffix(string(listed), "\x00"), "\x00") {
-		object, name, _ := strings.Cut(entry, "\t")
-		c.files[name] = object[strings.LastIndex(object, " ")+1:]
+	return c.listTree(git.Checkout{Dir: dir, Foreign: true}, c.ID, "", names...)
+}
+
+// listTree notes the files of a commit, and of its submodules, under a prefix.
+func (c *Commit) listTree(checkout git.Checkout, commit, prefix string, names ...string) error {
+	entries, err := checkout.Tree(commit, names...)
+	for _, e := range entries {
+		name := path.Join(prefix, e.Name)
+		if e.Submodule {
+			if sub, initialized := checkout.Submodule(e.Name); initialized && c.listTree(sub, e.ID, name) == nil {
+				continue
+			}
+		}
+		c.files[name] = e.ID
 	}
 	return err
 }
@@ -128,7 +140,7 @@ func (c *Commit) list(dir string, names ...string) error {
 // host can use with the commit: those of the roles, and its own record.
 func CheckoutOf(dir, host string) drift.Checkout {
 	c := CommitOf(dir)
-	found := drift.Checkout{Revision: c.ID, BehindUpstream: c.Behind, FetchedAt: c.Fetched}
+	found := drift.Checkout{Revision: c.ID, BehindUpstream: c.Behind, FetchedAt: c.Fetched, NoRemote: c.NoRemote}
 	if c.ID == "" || c.released || c.list(dir, catalogFile, path.Join(hostsDir, host+extension), rolesDir) != nil {
 		return found
 	}
@@ -137,11 +149,9 @@ func CheckoutOf(dir, host string) drift.Checkout {
 		return found
 	}
 	defer root.Close()
+	index := git.Index{}
 	for name, object := range c.files {
-		if name == "" {
-			continue // the commit has no catalog
-		}
-		if raw, err := root.ReadFile(name); err != nil || !slices.Contains(objectIDs(raw), object) {
+		if raw, err := root.ReadFile(name); err != nil || !slices.Contains(objectIDs(raw), object) && !index.Untouched(filepath.Join(dir, name), object) {
 			found.Revision += dirty
 			break
 		}
@@ -160,6 +170,10 @@ func CommitOf(dir string) *Commit {
 		return releasedCommit(dir)
 	}
 	commit := &Commit{ID: head}
+	if upstream == "" {
+		remotes, err := checkout.Line("remote")
+		commit.NoRemote = err == nil && remotes == ""
+	}
 	if !filepath.IsAbs(fetched) {
 		fetched = filepath.Join(dir, fetched)
 	}
@@ -209,13 +223,28 @@ func (p *HostPlan) Revision(commit *Commit) string {
 	}
 	p.catalog.mu.Lock()
 	defer p.catalog.mu.Unlock()
+	index := git.Index{}
 	for _, name := range p.files {
 		read, object := p.catalog.blobs[name], commit.files[name]
-		if (read != nil || object != "") && !slices.Contains(read, object) {
+		if (read != nil || object != "") && !slices.Contains(read, object) && !converted(index, p.catalog.path, name, object, read) {
 			return commit.ID + dirty
 		}
 	}
 	return commit.ID
+}
+
+// converted reports whether a file differs from its object only because git converted it. read identifies the bytes that the plan used.
+func converted(index git.Index, dir, name, object string, read []string) bool {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return false
+	}
+	defer root.Close()
+	if !index.Untouched(filepath.Join(dir, name), object) {
+		return false
+	}
+	raw, err := root.ReadFile(name)
+	return err == nil && slices.Equal(objectIDs(raw), read)
 }
 
 // Checkout writes the catalog as it was in a git revision into a folder. dir is the catalog's folder in a checkout.

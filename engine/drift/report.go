@@ -72,6 +72,8 @@ type Checkout struct {
 	BehindUpstream *int `json:"behind_upstream,omitempty"`
 	// FetchedAt is when that git fetch was; zero if unknown.
 	FetchedAt time.Time `json:"fetched_at,omitzero"`
+	// NoRemote is true if the repository has no remote that it could fall behind.
+	NoRemote bool `json:"no_remote,omitempty"`
 }
 
 // Plugin names a module that a run used.

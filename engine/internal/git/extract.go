@@ -1,52 +1,102 @@
 package git
 
 import (
-	"archive/tar"
-	"bytes"
 	"errors"
-	"io"
 	"os"
 	"path"
 	"path/filepath"
 	"strings"
 )
 
-// Extract writes files and folders of a commit into a folder. It leaves out names that the commit does not have.
+// Entry is a file, symlink or submodule of a commit.
+type Entry struct {
+	Name, ID  string
+	Submodule bool
+}
+
+// Tree lists what a commit has at and below the names, or everything if there are none.
+func (c Checkout) Tree(commit string, names ...string) ([]Entry, error) {
+	listed, err := c.Run(nil, append([]string{"ls-tree", "-r", "-z", commit, "--"}, names...)...)
+	var entries []Entry
+	for line := range strings.SplitSeq(string(listed), "\x00") {
+		object, name, _ := strings.Cut(line, "\t")
+		if fields := strings.Fields(object); len(fields) == 3 && filepath.IsLocal(name) && path.Clean(name) != "." {
+			entries = append(entries, Entry{Name: name, ID: fields[2], Submodule: fields[1] == "commit"})
+		}
+	}
+	return entries, err
+}
+
+// Submodule returns the checkout of a submodule, and reports whether it is initialized.
+func (c Checkout) Submodule(name string) (Checkout, bool) {
+	c.Dir = filepath.Join(c.Dir, name)
+	_, err := os.Stat(filepath.Join(c.Dir, ".git"))
+	return c, err == nil
+}
+
+// Extract writes files and directories of a commit into a directory, as a checkout would: with converted line endings, filters and
+// initialized submodules, and regardless of the export attributes. It leaves out names that the commit does not have.
 func (c Checkout) Extract(commit, into string, names ...string) error {
-	listed, err := c.Line(append([]string{"ls-tree", "--name-only", commit, "--"}, names...)...)
-	if err != nil || listed == "" {
-		return err
-	}
-	archive, err := c.Run(nil, append([]string{"archive", "--format=tar", commit, "--"}, strings.Split(listed, "\n")...)...)
-	if err != nil {
-		return err
-	}
 	root, err := os.OpenRoot(into)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	for files := tar.NewReader(bytes.NewReader(archive)); ; {
-		head, err := files.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		switch name := filepath.FromSlash(path.Clean(head.Name)); head.Typeflag {
-		case tar.TypeDir:
-			err = root.MkdirAll(name, 0o700)
-		case tar.TypeSymlink:
-			err = root.Symlink(head.Linkname, name)
-		case tar.TypeReg:
-			var raw []byte
-			if raw, err = io.ReadAll(files); err == nil {
-				err = root.WriteFile(name, raw, 0o600)
-			}
+	return c.extract(commit, root, "", names...)
+}
+
+// extract writes into the directory below of root.
+func (c Checkout) extract(commit string, root *os.Root, below string, names ...string) error {
+	entries, err := c.Tree(commit, names...)
+	if err != nil || len(entries) == 0 {
+		return err
+	}
+	scratch, err := os.MkdirTemp(root.Name(), ".checkout-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	dir, err := c.checkOut(commit, scratch, entries)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		to := path.Join(below, e.Name)
+		err := errors.Join(root.MkdirAll(path.Dir(to), 0o700), root.Rename(path.Join(filepath.Base(scratch), dir, e.Name), to))
+		if sub, initialized := c.Submodule(e.Name); err == nil && e.Submodule && initialized {
+			err = sub.extract(e.ID, root, to)
 		}
 		if err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// checkOut writes entries to a work tree in scratch, with an index of its own. It returns the directory in scratch that corresponds to c.Dir.
+func (c Checkout) checkOut(commit, scratch string, entries []Entry) (string, error) {
+	scratch, err := filepath.Abs(scratch)
+	if err != nil {
+		return "", err
+	}
+	found, err := c.Line("rev-parse", "--absolute-git-dir", "--show-prefix")
+	if err != nil {
+		return "", err
+	}
+	repository, prefix, _ := strings.Cut(found, "\n")
+	c.Dir = filepath.Join(scratch, "tree")
+	if err := os.Mkdir(c.Dir, 0o700); err != nil {
+		return "", err
+	}
+	env := []string{"GIT_DIR=" + repository, "GIT_WORK_TREE=" + c.Dir, "GIT_INDEX_FILE=" + filepath.Join(scratch, "index"),
+		"GIT_CONFIG_PARAMETERS='core.splitIndex=false' 'core.sparseCheckout=false' 'submodule.recurse=false'"}
+	if _, err := c.run(env, nil, "read-tree", commit); err != nil {
+		return "", err
+	}
+	var names strings.Builder
+	for _, e := range entries {
+		names.WriteString(prefix + e.Name + "\x00")
+	}
+	_, err = c.run(env, strings.NewReader(names.String()), "checkout-index", "-z", "--stdin")
+	return path.Join("tree", prefix), err
 }

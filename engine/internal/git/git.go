@@ -33,7 +33,10 @@ var hardened = []string{"--no-pager", "-c", "core.hooksPath=/dev/null", "-c", "c
 
 // Run runs a git command and returns what it printed, also when it failed. It removes the caller's GIT_* variables:
 // inside a hook they hold paths that are relative to another directory.
-func (c Checkout) Run(in io.Reader, args ...string) ([]byte, error) {
+func (c Checkout) Run(in io.Reader, args ...string) ([]byte, error) { return c.run(nil, in, args...) }
+
+// run is Run with additional environment variables.
+func (c Checkout) run(extra []string, in io.Reader, args ...string) ([]byte, error) {
 	ctx, options := context.Background(), slices.Clone(hardened)
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GIT_") })
 	if c.Foreign {
@@ -45,7 +48,7 @@ func (c Checkout) Run(in io.Reader, args ...string) ([]byte, error) {
 		ctx = limited
 	}
 	cmd := exec.CommandContext(ctx, "git", append(options, args...)...)
-	cmd.Dir, cmd.Stdin, cmd.Env = c.Dir, in, append(env, "GIT_OPTIONAL_LOCKS=0", "LC_ALL=C")
+	cmd.Dir, cmd.Stdin, cmd.Env = c.Dir, in, append(append(env, extra...), "GIT_OPTIONAL_LOCKS=0", "LC_ALL=C")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

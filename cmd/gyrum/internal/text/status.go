@@ -131,7 +131,10 @@ func (st Status) remarks(now time.Time) []string {
 func (st Status) catalog(at time.Time) string {
 	line := checkout(st.Catalog, at)
 	if line == "" {
-		return ""
+		if used := st.Check.Catalog.Revision; st.Catalog.Revision == "" || used == "" || used == st.Catalog.Revision {
+			return ""
+		}
+		line = "the catalog is at " + short(st.Catalog.Revision)
 	}
 	line = strings.ToUpper(line[:1]) + line[1:] + "."
 	now, changed := strings.CutSuffix(st.Catalog.Revision, dirty)
@@ -149,7 +152,8 @@ const dirty = "+dirty"
 
 func short(revision string) string { return revision[:min(7, len(revision))] }
 
-// checkout returns in one sentence how old the checkout of a catalog is. It is empty outside git.
+// checkout returns in one sentence how old the checkout of a catalog is. It is empty outside git, and for a clean checkout
+// without a remote.
 func checkout(c drift.Checkout, now time.Time) string {
 	revision, changed := strings.CutSuffix(c.Revision, dirty)
 	if revision == "" {
@@ -164,6 +168,10 @@ func checkout(c drift.Checkout, now time.Time) string {
 		heard = ", as of the last fetch " + ago(now, c.FetchedAt)
 	}
 	switch {
+	case c.NoRemote && changed:
+		return "catalog " + short(revision) + " has changes that are not committed"
+	case c.NoRemote:
+		return ""
 	case c.BehindUpstream == nil && heard != "": // such as the catalog that a hub has delivered
 		return "catalog " + short(revision) + " has no upstream that it could be compared with" + changes
 	case c.BehindUpstream == nil:
