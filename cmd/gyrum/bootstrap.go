@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/engine"
 	"gyrum.ai/engine/bootstrap"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
@@ -40,7 +41,7 @@ host uses of it, and applies it without asking. --catalog says where the catalog
 
   /srv/catalog                                a folder, used where it is
   https://git.example.org/catalog.git#main    a git repository and, if you like, a branch;
-                                              only its newest commit is fetched
+                                              its newest commit is fetched, with submodules
   /media/usb/catalog.bundle#main              the same, from a file of git bundle
   https://example.org/catalog.tar.gz#3f1a…    an archive and, if you like, its SHA-256 digest
 
@@ -48,7 +49,9 @@ The address has no password, because others on the machine could read it. git fi
 in /root/.netrc: machine HOST login USER password PASSWORD
 
 The host's name comes from --host, from BOOTSTRAP_HOST_NAME in the environment, or from the
-machine.
+machine. Afterwards the agent, the timer and later commands use the same name and catalog:
+bootstrap sets GYRUM_CATALOG in /etc/default/gyrum. If a user other than root can change
+the catalog's directory, they use a copy in the directory that --into names.
 
 Each stage leaves a marker in /var/lib/gyrum/bootstrap: fetch.done, validate.done and
 apply.done. A marker says what was done, when, by which version and from which catalog.
@@ -132,9 +135,6 @@ func (p *program) bootstrap(cmd *cobra.Command, f *bootstrapFlags) error {
 	if err != nil {
 		return err
 	}
-	if machine, err := engine.ShortHostName(); err == nil && machine != name {
-		p.say("this machine is called %s: name it %s, or add --host %[2]s to later commands", machine, name)
-	}
 	// The commands that this run prints name the folder, and not the place where the catalog came from.
 	use := func(folder string) { p.flags.catalog = folder }
 	into, err := filepath.Abs(f.into)
@@ -144,7 +144,9 @@ func (p *program) bootstrap(cmd *cobra.Command, f *bootstrapFlags) error {
 	if err != nil {
 		return fmt.Errorf("--into: whoever changes a catalog changes what it makes of this host: %w", err)
 	}
-	b := bootstrap.Bootstrap{
+	var b bootstrap.Bootstrap
+	var managesSettings bool
+	b = bootstrap.Bootstrap{
 		Source: source, Folder: into, Host: name, Version: buildInfo().engine(), StateDir: p.flags.stateDir, System: fsys.System("/"),
 		Fetch: source.Fetch, Sync: bootstrap.Sync, Now: time.Now, Say: p.say,
 		Validate: func(folder string) (drift.Catalog, error) {
@@ -154,13 +156,22 @@ func (p *program) bootstrap(cmd *cobra.Command, f *bootstrapFlags) error {
 				return drift.Catalog{}, err
 			}
 			defer e.Close()
+			managesSettings = slices.ContainsFunc(e.Target().Resources, func(r drift.Resource) bool { return strings.HasSuffix(r.ID, ":"+settings) })
 			return e.Catalog(), nil
 		},
 		Apply: func(folder string) error {
 			use(folder)
 			keep := journal.DefaultRetention
-			return p.apply(cmd, &applyFlags{autoConfirm: true, parallel: 1, keepDays: int(keep.MaxAge / day), keepRuns: keep.AtLeast, packageWait: packageWait})
+			err := p.apply(cmd, &applyFlags{autoConfirm: true, parallel: 1, keepDays: int(keep.MaxAge / day), keepRuns: keep.AtLeast, packageWait: packageWait})
+			if err != nil {
+				return err
+			}
+			return p.handOver(cmd.Context(), &b, folder, managesSettings)
 		},
 	}
-	return b.Run(cmd.Context())
+	before := [2]string{unitsCatalog(), bootstrap.HostOf(stateFS(), b.StateDir)}
+	if err := b.Run(cmd.Context()); err != nil || !p.sharesStateWithUnits() || before == [2]string{unitsCatalog(), name} {
+		return err
+	}
+	return restartAgent(cmd.Context())
 }

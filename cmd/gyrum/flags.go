@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -86,21 +87,23 @@ func (c *commonFlags) add(cmd *cobra.Command, getenv func(string) string) {
 const settings = "/etc/default/gyrum"
 
 // findHost fills in what a command about this host was not told. Outside a catalog, it uses the one that the units use. If that has no record
-// with the machine's name, it uses the one as which the host has joined a hub, or else the one of the last apply.
+// with the machine's name, it uses the one as which the host has joined a hub, or else the one of the last apply. The name that a
+// bootstrap was given takes precedence over the machine's name.
 func (p *program) findHost(cmd *cobra.Command) {
 	record := func(name string) bool {
 		_, err := os.Stat(filepath.Join(p.flags.catalog, "hosts", name))
 		return err == nil
 	}
 	if !cmd.Flags().Changed("catalog") && p.getenv("GYRUM_CATALOG") == "" && !record(".") {
-		raw, _ := os.ReadFile(settings)
-		for line := range strings.Lines(string(raw)) {
-			if dir, found := strings.CutPrefix(strings.TrimSpace(line), "GYRUM_CATALOG="); found {
-				p.flags.catalog = strings.Trim(dir, `"'`)
-			}
-		}
+		p.flags.catalog = cmp.Or(unitsCatalog(), p.flags.catalog)
 	}
-	if name, err := engine.ShortHostName(); p.flags.host+p.getenv(bootstrapHost) == "" && err == nil && record(".") && !record(name+".yaml") {
+	name, err := engine.ShortHostName()
+	if err != nil || p.flags.host != "" || cmd.Name() == "bootstrap" && p.getenv(bootstrapHost) != "" {
+		return
+	}
+	if host := p.bootstrappedAs(name); host != "" && (record(host+".yaml") || !record(name+".yaml")) {
+		p.flags.host = host
+	} else if record(".") && !record(name+".yaml") {
 		if joined := p.joinedAs(); joined != "" { // the hub's newest catalog may not be here yet
 			p.flags.host = joined
 		} else if last, err := journal.Load(stateFS(), p.flags.stateDir); err == nil && last.Machine == journal.Machine(stateFS()) {

@@ -31,6 +31,8 @@ type Marker struct {
 	// Version is the version of gyrum that did it.
 	Version string `json:"version"`
 	Host    string `json:"host"`
+	// Machine identifies the machine, as in the journal.
+	Machine string `json:"machine,omitempty"`
 	// Source is where the catalog came from, Folder where it is.
 	Source string `json:"source"`
 	Folder string `json:"folder"`
@@ -65,9 +67,9 @@ func (b *Bootstrap) marker(stage string) *Marker {
 // mark writes the marker of a stage, unless it has been done for the same catalog before. What was done with another catalog does not
 // count any more, so the markers of later stages go first.
 func (b *Bootstrap) mark(m Marker) error {
-	m.Source, m.Host = b.Source.String(), b.Host
+	m.Source, m.Host, m.Machine = b.Source.String(), b.Host, journal.Machine(b.System)
 	if before := b.marker(m.Stage); before != nil && before.Source == m.Source && before.Host == m.Host && before.Folder == m.Folder &&
-		before.Catalog.Digest == m.Catalog.Digest && before.Catalog.Revision == m.Catalog.Revision {
+		before.Machine == m.Machine && before.Catalog.Digest == m.Catalog.Digest && before.Catalog.Revision == m.Catalog.Revision {
 		return nil
 	}
 	for _, later := range slices.Backward(stages[slices.Index(stages, m.Stage)+1:]) {

@@ -110,15 +110,7 @@ func (s Source) Fetch(ctx context.Context, folder string) (drift.Catalog, error)
 	if s.Kind == Archive {
 		return s.unpack(ctx, folder)
 	}
-	argv := []string{"git", "clone", "--quiet", "--depth", "1"}
-	if s.Ref != "" {
-		argv = append(argv, "--branch", s.Ref)
-	}
-	place := s.Place
-	if filepath.IsAbs(place) && !strings.HasSuffix(place, bundle) {
-		place = "file://" + place // otherwise git copies all commits
-	}
-	if err := run(ctx, append(argv, "--", place, folder)...); err != nil {
+	if err := s.clone(ctx, folder); err != nil {
 		return drift.Catalog{}, err
 	}
 	commit := catalog.CommitOf(folder)
@@ -212,7 +204,7 @@ func Sync(ctx context.Context, folder string) error {
 // run runs a program that fetches or unpacks. Nobody is there to answer its questions.
 func run(ctx context.Context, argv ...string) error {
 	var said process.Output
-	env := append(process.ToolEnv("http_proxy", "https_proxy", "no_proxy"), "GIT_TERMINAL_PROMPT=0", "GIT_SSH_COMMAND=ssh -o BatchMode=yes")
+	env := append(process.ToolEnv("http_proxy", "https_proxy", "no_proxy"), "GIT_TERMINAL_PROMPT=0")
 	end, err := process.Run(ctx, process.Spec{Argv: argv, Env: env, Timeout: fetchTimeout, Stdout: &said, Stderr: &said})
 	name := filepath.Base(argv[0])
 	switch {
