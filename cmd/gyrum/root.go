@@ -126,7 +126,7 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 		if top == root || top.GroupID == everyDay || top.GroupID == theMachine {
 			p.findHost(cmd)
 		}
-		return nil
+		return p.checkModules(top.Name())
 	}
 	root.SetOut(p.out)
 	root.SetHelpCommand(newHelpCmd())
