@@ -116,7 +116,7 @@ lint: ## Check this repository's catalogs, and that each resource type is comple
 	$(GO) run ./tools/lint
 	$(GO) run ./tools/lint examples
 
-compat: build ## Check that the commands, flags, JSON fields, routes and Go names of each release remain
+compat: ## Check that the commands, flags, JSON fields, routes and Go names of each release remain
 	@scripts/compat
 
 clean-tree: ## Check that everything is committed
@@ -128,9 +128,8 @@ deb: build ## Build the Debian packages with checksums and SBOMs into dist/ (ARC
 	rm -rf dist
 	packaging/build dist $(ARCHITECTURES)
 
-release: ## Build everything that a release publishes
-	packaging/release
-	$(MAKE) --no-print-directory deb
+release: ## Tag the version in CHANGELOG.md, and build its packages and Go modules into dist/ (ARCHITECTURES)
+	@packaging/release $(ARCHITECTURES)
 
 repo: $(if $(wildcard dist/*.deb),,deb) ## Add dist/ to a signed apt repository (DIR, KEY); needs gnupg and apt-utils
 	@test -n "$(DIR)" || { echo 'name the directory of the repository: make repo DIR=/srv/www/gyrum'; exit 1; }

@@ -1,0 +1,86 @@
+package ring3
+
+import (
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// bootWithCheckout starts a host that has the built repository in /src, and a user alice.
+func bootWithCheckout(t *testing.T) *managed {
+	t.Helper()
+	m := bootDebian(t, "t", realhost.Bind{Outside: repository(), Inside: "/mnt"}, realhost.Bind{Outside: compiled, Inside: "/var/cache/gyrum", Writable: true})
+	m.Shell(`useradd -m alice; mkdir /src; cd /mnt; cp -r bin scripts packaging docs examples schemas *.md LICENSE /src; chmod -R a+rX /src`)
+	return m
+}
+
+func TestQuickstart(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := bootWithCheckout(t)
+	m.Shell("mkdir ~alice/.cache; cp -r /var/cache/gyrum ~alice/.cache || true; chown -R alice: ~alice") // other tests write to that cache
+	shows := func(command string, texts ...string) {
+		t.Helper()
+		out := m.Shell("cd /src; " + command + " 2>&1")
+		for _, text := range append(texts, "Goodbye!", "\nHello!\n", "hello is in sync") {
+			if !strings.Contains(out, text) {
+				t.Errorf("%s does not show %q:\n%s", command, text, out)
+			}
+		}
+		t.Log(out)
+		m.Shell("test ! -e /srv/hello; test ! -e /var/lib/gyrum; test ! -e /etc/nginx; ! ls -d /tmp/gyrum.*")
+	}
+	shows("runuser -u alice scripts/quickstart", "no root or sudo")
+	shows("setpriv --bounding-set=-sys_admin scripts/quickstart", "containers cannot run here")
+	m.Shell("apt-get install -y -qq sudo; echo 'alice ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/alice")
+	shows("runuser -u alice scripts/quickstart", "nginx.service", "The copy is removed")
+}
+
+func TestInstallFromSourceAndBootstrap(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := bootWithCheckout(t)
+	if r := m.Try("runuser -u alice /src/packaging/install"); r.Code == 0 || !strings.Contains(r.Stderr, "PREFIX=") {
+		t.Errorf("without root: %s", r)
+	}
+	m.Shell(`PREFIX='~/my programs' runuser -u alice /src/packaging/install
+		systemd-analyze verify --man=no '/home/alice/my programs'/lib/systemd/system/gyrum-agent.service
+		PREFIX=/usr DESTDIR=/stage /src/packaging/install
+		test -x /stage/usr/lib/gyrum/gyrum-eval; test -f /stage/etc/default/gyrum; test -z "$(grep -r /stage /stage/usr/lib/systemd)"
+		test ! -e /etc/default/gyrum; rm -r /stage '/home/alice/my programs'
+		umask 077; /src/packaging/install; systemctl start gyrum-hub; echo '# mine' >>/etc/default/gyrum; /src/packaging/install; rm -r /src
+		cd /; runuser -u alice -- /usr/local/bin/gyrum validate --catalog /usr/local/share/doc/gyrum/examples`)
+	m.awaitOutput("ls /var/lib/gyrum-hub | grep -x keys.json || true", "keys.json")
+	m.Shell("systemctl stop gyrum-hub")
+
+	// The catalog also has a record with the machine's own name, which the units must not use.
+	catalog := func(dir, content string) {
+		m.Shell("mkdir -p '" + dir + "/hosts' '" + dir + "/host-roles'")
+		m.Write(dir+"/catalog.yaml", "roles: [web]\nenforce: [web]\n")
+		m.Write(dir+"/hosts/t.yaml", "name: t\nroles: []\n")
+		m.Write(dir+"/hosts/web-1.yaml", "name: web-1\nroles: [web]\n")
+		m.Write(dir+"/host-roles/web.yaml", "role: web\nversion: 1\nresources:\n  - {type: file, path: /srv/"+content+", content: "+content+"}\n"+
+			"  - {type: systemd_unit, name: gyrum-agent.service, state: started}\n")
+	}
+	follows := func(arguments, content string) {
+		t.Helper()
+		m.Shell("BOOTSTRAP_HOST_NAME=web-1 /usr/local/bin/gyrum bootstrap " + arguments + "; grep -x '# mine' /etc/default/gyrum")
+		m.Shell("journalctl --rotate --vacuum-time=1us; systemctl start gyrum-check.service")
+		m.awaitOutput("journalctl -u gyrum-check -o cat | grep -o 'web-1 is in sync\\|^web-1:' | cut -c-5 | head -1", "web-1")
+		m.Write("/srv/"+content, "drift")
+		m.awaitOutput("cat /srv/"+content, content) // the agent repairs it
+	}
+	catalog("/srv/my catalog", "first")
+	follows("--catalog '/srv/my catalog'", "first")
+
+	catalog("/home/alice/catalog", "second")
+	m.Shell("chown -R alice: /home/alice")
+	follows("--catalog /home/alice/catalog", "second")
+
+	catalog("/srv/remote", "third")
+	m.Write("/srv/ssh", "#!/bin/sh\nexec sh -c \"$2\"\n")
+	m.Shell(`apt-get install -y -qq --no-install-recommends git; chmod +x /srv/ssh; git config --global core.sshCommand /srv/ssh; git config --global ssh.variant simple
+		cd /srv/remote; git init -q; git add .; git -c user.name=t -c user.email=t@example.org commit -qm one`)
+	follows("--catalog localhost:/srv/remote --into /srv/fetched", "third")
+}
