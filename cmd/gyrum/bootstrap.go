@@ -169,9 +169,9 @@ func (p *program) bootstrap(cmd *cobra.Command, f *bootstrapFlags) error {
 			return p.handOver(cmd.Context(), &b, folder, managesSettings)
 		},
 	}
-	before := [2]string{unitsCatalog(), bootstrap.HostOf(stateFS(), b.StateDir)}
+	before := [2]string{unitsCatalog(), bootstrap.Applied(stateFS(), b.StateDir).Host}
 	if err := b.Run(cmd.Context()); err != nil || !p.sharesStateWithUnits() || before == [2]string{unitsCatalog(), name} {
 		return err
 	}
-	return restartAgent(cmd.Context())
+	return bootstrap.RestartAgent(cmd.Context())
 }

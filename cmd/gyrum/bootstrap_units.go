@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 
 	"gyrum.ai/engine/bootstrap"
 	"gyrum.ai/engine/host/envfile"
@@ -33,7 +31,7 @@ func (p *program) handOver(ctx context.Context, b *bootstrap.Bootstrap, dir stri
 		return nil
 	}
 	// The units refuse a catalog that another user could replace, such as one in a home directory.
-	if _, unsafe := own.Gyrum().Resolve(own.Kernel, filepath.Join(dir, "hosts")); unsafe != nil {
+	if unsafe := checkOwners(dir); unsafe != nil {
 		if err := b.Copy(ctx, dir); err != nil {
 			return fmt.Errorf("the catalog is applied, but the agent and the timer need a copy of it (%v): %w", unsafe, err)
 		}
@@ -55,21 +53,27 @@ func (p *program) handOver(ctx context.Context, b *bootstrap.Bootstrap, dir stri
 	return nil
 }
 
-// restartAgent restarts the agent if it runs, because it reads its catalog directory and host name only when it starts.
-func restartAgent(ctx context.Context) error {
-	if exec.CommandContext(ctx, "systemctl", "is-active", "--quiet", "gyrum-agent.service").Run() != nil {
-		return nil
+// hostsCatalog returns the catalog of the units or, without them, that of the bootstrap unless another user could replace it.
+func (p *program) hostsCatalog() string {
+	if dir := unitsCatalog(); dir != "" {
+		return dir
 	}
-	if out, err := exec.CommandContext(ctx, "systemctl", "try-restart", "--no-block", "gyrum-agent.service").CombinedOutput(); err != nil {
-		return fmt.Errorf("gyrum-agent.service could not be restarted: %s", strings.TrimSpace(string(out)))
+	if dir := bootstrap.Applied(stateFS(), p.flags.stateDir).Folder; dir != "" && checkOwners(dir) == nil {
+		return dir
 	}
-	return nil
+	return ""
+}
+
+// checkOwners returns an error if another user could replace the catalog in dir.
+func checkOwners(dir string) error {
+	_, err := own.Gyrum().Resolve(own.Kernel, filepath.Join(dir, "hosts"))
+	return err
 }
 
 // bootstrappedAs returns the host name of this machine's bootstrap if it differs from the machine's name. A hub or a later apply under
 // another name overrides it.
 func (p *program) bootstrappedAs(machine string) string {
-	host := bootstrap.HostOf(stateFS(), p.flags.stateDir)
+	host := bootstrap.Applied(stateFS(), p.flags.stateDir).Host
 	if host == "" || host == machine || p.joinedAs() != "" {
 		return ""
 	}

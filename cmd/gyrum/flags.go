@@ -95,7 +95,7 @@ func (p *program) findHost(cmd *cobra.Command) {
 		return err == nil
 	}
 	if !cmd.Flags().Changed("catalog") && p.getenv("GYRUM_CATALOG") == "" && !record(".") {
-		p.flags.catalog = cmp.Or(unitsCatalog(), p.flags.catalog)
+		p.flags.catalog = cmp.Or(p.hostsCatalog(), p.flags.catalog)
 	}
 	name, err := engine.ShortHostName()
 	if err != nil || p.flags.host != "" || cmd.Name() == "bootstrap" && p.getenv(bootstrapHost) != "" {
@@ -128,7 +128,7 @@ func (p *program) checkCallersCatalog(cmd *cobra.Command) error {
 	}
 	dir, err := filepath.Abs(p.flags.catalog)
 	if err == nil {
-		_, err = own.Gyrum().Resolve(own.Kernel, filepath.Join(dir, "hosts")) // so that the folder itself is checked, too
+		err = checkOwners(dir)
 	}
 	if err != nil {
 		return fmt.Errorf("$GYRUM_CATALOG: %w; as root, name this catalog with --catalog", err)

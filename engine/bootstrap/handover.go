@@ -17,14 +17,22 @@ import (
 	"gyrum.ai/engine/journal"
 )
 
-// HostOf returns the name under which this machine was bootstrapped. It is empty if that never succeeded, or if the state directory is a
-// copy from another machine.
-func HostOf(system fsys.ReadFS, stateDir string) string {
+// Applied returns the marker of this machine's bootstrap. It is zero if that has not succeeded, or if the state directory is a copy from
+// another machine.
+func Applied(system fsys.ReadFS, stateDir string) Marker {
 	var m Marker
 	if _, err := statefile.Read(system, path.Join(stateDir, "bootstrap", Apply+".done"), &m); err != nil || m.Machine != journal.Machine(system) {
-		return ""
+		return Marker{}
 	}
-	return m.Host
+	return m
+}
+
+// RestartAgent restarts the agent if it runs, because it reads its catalog directory and host name only when it starts.
+func RestartAgent(ctx context.Context) error {
+	if run(ctx, "systemctl", "is-active", "--quiet", "gyrum-agent.service") != nil {
+		return nil
+	}
+	return run(ctx, "systemctl", "try-restart", "--no-block", "gyrum-agent.service")
 }
 
 // SetCatalog sets GYRUM_CATALOG in an existing environment file of systemd. The other lines stay.

@@ -29,6 +29,7 @@ func TestVersionsSortByAge(t *testing.T) {
 		t.Fatal(err)
 	}
 	run("cp", "-r", scripts, "packaging")
+	run("cp", "-r", filepath.Join(scripts, "../scripts"), "scripts")
 	run("git", "add", ".")
 	var last string
 	for _, tag := range []string{"", "v0.9.0", "", "v1.0.0-rc.1", "", "v1.0.0-rc.2", "v1.0.0", "", "", "v1.0.1", "v1.10.0"} {

@@ -28,13 +28,15 @@ func TestQuickstart(t *testing.T) {
 				t.Errorf("%s does not show %q:\n%s", command, text, out)
 			}
 		}
-		t.Log(out)
 		m.Shell("test ! -e /srv/hello; test ! -e /var/lib/gyrum; test ! -e /etc/nginx; ! ls -d /tmp/gyrum.*")
 	}
 	shows("runuser -u alice scripts/quickstart", "no root or sudo")
 	shows("setpriv --bounding-set=-sys_admin scripts/quickstart", "containers cannot run here")
 	m.Shell("apt-get install -y -qq sudo; echo 'alice ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/alice")
-	shows("runuser -u alice scripts/quickstart", "nginx.service", "The copy is removed")
+	// The host has no network, so a local package gives it systemd-nspawn back.
+	m.Repository("/srv/more", realhost.Deb{Name: "systemd-container", Version: "999", Scripts: map[string]string{"postinst": "cp /srv/systemd-nspawn /usr/bin"}})
+	m.Shell("mv /usr/bin/systemd-nspawn /srv; echo 'deb [trusted=yes] file:/srv/more ./' >/etc/apt/sources.list.d/more.list")
+	shows("runuser -u alice scripts/quickstart", "Installing Debian packages: systemd-container", "nginx.service", "The copy is removed")
 }
 
 func TestInstallFromSourceAndBootstrap(t *testing.T) {
@@ -83,4 +85,8 @@ func TestInstallFromSourceAndBootstrap(t *testing.T) {
 	m.Shell(`apt-get install -y -qq --no-install-recommends git; chmod +x /srv/ssh; git config --global core.sshCommand /srv/ssh; git config --global ssh.variant simple
 		cd /srv/remote; git init -q; git add .; git -c user.name=t -c user.email=t@example.org commit -qm one`)
 	follows("--catalog localhost:/srv/remote --into /srv/fetched", "third")
+
+	if got := m.Shell("rm /etc/default/gyrum; /usr/local/bin/gyrum check --only file"); !strings.Contains(got, "web-1") {
+		t.Errorf("without the units' settings: %s", got)
+	}
 }
