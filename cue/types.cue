@@ -290,13 +290,13 @@ import "list"
 		type!: "download"
 		// download:<path>; may be left out.
 		id?: "download:\(path)" | error("the id of a download is download:<path>, exactly")
-		// Where the file is to be, or the directory with the unpacked archive. Only root may be able to write to the folder above it.
+		// Where the file is to be, or the directory with the unpacked archive.
 		path!: #Path | error("an absolute path below /, without .. elements or NUL")
 		// The address. Only an apply needs it.
 		url?: =~"^https?://[!-~]+$" & !~#passwordURLs | error("an address without a password that begins with https:// or http://")
 		// The digest of the file or the archive, as sha256sum prints it.
 		sha256?: =~"^[0-9a-f]{64}$" | error("64 hexadecimal digits in lower case, as sha256sum prints them")
-		// Whether the file is an archive (tar, also compressed) that is unpacked at the path. The directory then belongs to gyrum whole.
+		// Whether the file is an archive (zip, or tar, also compressed) that is unpacked at the path. Resources declared inside it take precedence.
 		unpack?: bool | error("true or false, without quotes")
 		// How many leading folders of the names in the archive are left out.
 		strip?: int & >=0 & <=9 | error("a whole number from 0 to 9, without quotes")

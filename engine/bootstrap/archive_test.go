@@ -10,6 +10,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"syscall"
 	"testing"
 )
 
@@ -79,19 +80,22 @@ func TestChangesOfAFetchedCatalog(t *testing.T) {
 
 // The owner of an archive exchanges it when its digest has been compared. What is unpacked must have that digest.
 func TestAnArchiveThatIsExchanged(t *testing.T) {
-	real, err := exec.LookPath("tar")
-	if err != nil {
-		t.Skip(err)
-	}
 	dir := t.TempDir()
 	archive, folder, ours := dir+"/c.tar", dir+"/catalog", packed(t, "ours")
 	sum := sha256.Sum256(ours)
-	err = errors.Join(os.WriteFile(archive, ours, 0o644), os.WriteFile(dir+"/theirs", packed(t, "theirs"), 0o644),
-		os.WriteFile(dir+"/tar", []byte("#!/bin/sh\ncp "+dir+"/theirs "+archive+"\nexec "+real+" \"$@\"\n"), 0o755))
-	if err != nil {
+	if err := errors.Join(syscall.Mkfifo(archive, 0o644), os.WriteFile(dir+"/theirs", packed(t, "theirs"), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	go func() { // the first reader gets our archive, and every later one theirs
+		f, err := os.OpenFile(archive, os.O_WRONLY, 0)
+		if err == nil {
+			defer f.Close()
+			_, err = f.Write(ours)
+		}
+		if err := errors.Join(err, os.Rename(dir+"/theirs", archive)); err != nil {
+			t.Error(err)
+		}
+	}()
 	if _, err := (Source{Kind: Archive, Place: archive, Ref: hex.EncodeToString(sum[:])}).Fetch(t.Context(), folder); err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ type Source struct {
 }
 
 var (
-	archiveName = lazy.Regexp(`\.(tar|tgz|tar\.(gz|bz2|xz|zst))$`)
+	archiveName = lazy.Regexp(`\.(zip|tar|tgz|tar\.(gz|bz2|xz|zst))$`)
 	// remote matches an address, also in the short form of ssh: git@example.org:catalog.
 	remote  = lazy.Regexp(`^[a-z+]+://|^[^/:]+:`)
 	isSHA   = lazy.Regexp(`^[0-9a-f]{64}$`)
@@ -124,19 +124,13 @@ func (s Source) Fetch(ctx context.Context, folder string) (drift.Catalog, error)
 func (s Source) unpack(ctx context.Context, folder string) (drift.Catalog, error) {
 	file := folder + ".download"
 	defer os.Remove(file)
-	if !remote().MatchString(s.Place) {
+	if local := strings.TrimPrefix(s.Place, "file:"); !remote().MatchString(local) {
 		// Whoever owns the archive could exchange it after its digest was compared.
-		if err := copyFile(s.Place, file); err != nil {
+		if err := copyFile(local, file); err != nil {
 			return drift.Catalog{}, err
 		}
-	} else {
-		argv := []string{"/usr/lib/apt/apt-helper", "-o", "APT::Sandbox::User=root", "download-file", s.Place, file}
-		if s.Ref != "" {
-			argv = append(argv, "SHA256:"+s.Ref)
-		}
-		if err := run(ctx, argv...); err != nil {
-			return drift.Catalog{}, err
-		}
+	} else if err := download(ctx, s.Place, file); err != nil {
+		return drift.Catalog{}, err
 	}
 	sum, err := digestOf(file)
 	if err != nil {
@@ -145,8 +139,8 @@ func (s Source) unpack(ctx context.Context, folder string) (drift.Catalog, error
 	if s.Ref != "" && sum != s.Ref {
 		return drift.Catalog{}, fmt.Errorf("%s has the digest %s, and not the one that was named", s, sum)
 	}
-	if err := run(ctx, "tar", "--extract", "--file", file, "--directory", folder, "--no-same-owner", "--no-same-permissions"); err != nil {
-		return drift.Catalog{}, err
+	if err := extract(ctx, file, folder); err != nil {
+		return drift.Catalog{}, fmt.Errorf("%s could not be unpacked: %w", s, err)
 	}
 	if err := liftOut(folder); err != nil {
 		return drift.Catalog{}, err
@@ -201,7 +195,7 @@ func Sync(ctx context.Context, folder string) error {
 	return run(ctx, "sync", "--file-system", "/", "/etc", "/usr", "/var", folder)
 }
 
-// run runs a program that fetches or unpacks. Nobody is there to answer its questions.
+// run runs a program that fetches. Nobody is there to answer its questions.
 func run(ctx context.Context, argv ...string) error {
 	var said process.Output
 	env := append(process.ToolEnv("http_proxy", "https_proxy", "no_proxy"), "GIT_TERMINAL_PROMPT=0")

@@ -1,23 +1,21 @@
 package host
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"math"
-	"os"
+	"io"
 	"path"
-	"path/filepath"
-	"strconv"
-	"strings"
-	"time"
+	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/archive"
+	"gyrum.ai/engine/internal/fetch"
+	"gyrum.ai/engine/internal/unpack"
 )
 
 var downloadCapabilities = []Capability{
@@ -27,7 +25,7 @@ var downloadCapabilities = []Capability{
 	},
 	{
 		Name: "download", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: do((*Writer).download),
-		Doc: "fetches the resource's file or archive, compares its digest, and puts it into its place whole or not at all",
+		Doc: "fetches the resource's file or archive, compares its digest, and only then puts it into its place",
 	},
 	{
 		Name: "download_remove", Side: Write, Keys: []string{"path"}, Requires: declaredAbsent, Handler: do((*Writer).downloadRemove),
@@ -35,15 +33,8 @@ var downloadCapabilities = []Capability{
 	},
 }
 
-const (
-	// maxDownload is the largest file that is fetched, unpacked or compared. A server can send data without end.
-	maxDownload = 4 << 30
-	// fetchTime and unpackTime limit the two programs.
-	fetchTime, unpackTime = time.Hour, 10 * time.Minute
-	// contentsList is a file in the directory of an unpacked archive. Its first line has declaredDownload.origin and the owner. Each other
-	// line has the mode, the size, the digest and the name of a file.
-	contentsList = ".gyrum-download"
-)
+// maxChanged is how many changed entries of an archive a reply names.
+const maxChanged = 20
 
 // declaredDownload is the declared record of a download.
 type declaredDownload struct {
@@ -52,6 +43,7 @@ type declaredDownload struct {
 	SHA256 string `json:"sha256"`
 	Unpack bool   `json:"unpack"`
 	Strip  int    `json:"strip"`
+	State  string `json:"state"`
 }
 
 // origin returns what a directory was unpacked from: the digest of the archive, and how many folders were left out.
@@ -68,8 +60,16 @@ type downloadReply struct {
 	Found string `json:"found"`
 	// Changed is the first file of an unpacked archive that is not as it was in there.
 	Changed string `json:"changed,omitempty"`
-	// Shared is the folder above, if others than root can change names there. gyrum does not fetch anything into it.
+	// Shared is set only in old tapes, to a parent directory that others than root could change.
 	Shared string `json:"shared,omitempty"`
+	// AlsoChanged lists further such files. If there are many, the last element counts the rest.
+	AlsoChanged []string `json:"also_changed,omitempty"`
+	// Replaced counts the files of another archive that was unpacked there.
+	Replaced int `json:"replaced,omitempty"`
+	// Extra lists what a directory that is declared absent contains besides the archive.
+	Extra []string `json:"extra,omitempty"`
+	// Refused says why a directory that is declared absent must stay.
+	Refused string `json:"refused,omitempty"`
 }
 
 func (r *Reader) downloadState(_ context.Context, q idRequest) (downloadReply, error) {
@@ -85,11 +85,7 @@ func (r *Reader) downloadState(_ context.Context, q idRequest) (downloadReply, e
 	if err != nil {
 		return downloadReply{}, err
 	}
-	reply, err := r.findDownload(d, s)
-	if err == nil && reply.Found != match {
-		reply.Shared, err = r.tree.SharedFolder(d.Path)
-	}
-	return reply, err
+	return r.findDownload(d, s)
 }
 
 // findDownload compares what is at the path of a download with its digest.
@@ -98,7 +94,7 @@ func (r *Reader) findDownload(d declaredDownload, s files.Stat) (downloadReply, 
 	case !s.Exists:
 		return downloadReply{Found: absent}, nil
 	case s.Kind == fsys.KindFile && !d.Unpack:
-		sum, err := r.tree.Sum(d.Path, maxDownload)
+		sum, err := r.tree.Sum(d.Path, fetch.MaxSize)
 		if err != nil && !errors.Is(err, files.ErrTooLarge) {
 			return downloadReply{}, err
 		}
@@ -116,87 +112,37 @@ func matches(is bool) string {
 	return differs
 }
 
-// unpackedState compares the files of an unpacked archive with the list of its contents. The directory can belong to a user, who can
-// replace the list. Only one that he cannot have written counts.
 func (r *Reader) unpackedState(d declaredDownload) (downloadReply, error) {
-	p := path.Join(d.Path, contentsList)
-	s, err := r.tree.Stat(p)
-	switch {
-	case err != nil:
-		return downloadReply{}, err
-	case !s.Exists:
-		if ours, err := isOurs(r.tree, d.Path); err != nil || ours {
-			return downloadReply{Found: differs}, err
-		}
-		return downloadReply{Found: "foreign"}, nil
-	case s.Kind != fsys.KindFile || s.UID != 0 && s.UID != r.cfg.Self || s.Mode&0o022 != 0:
-		return downloadReply{Found: differs, Changed: contentsList}, nil
+	target := r.archiveAt(d.Path, d.origin())
+	s, err := target.Compare(r.tree)
+	if err != nil || s.Foreign {
+		return downloadReply{Found: "foreign"}, err
 	}
-	list, err := r.tree.Read(p, files.MaxContent)
-	if err != nil {
-		return downloadReply{}, err
+	reply := downloadReply{Found: matches(s.Current && s.Changed == nil), Replaced: s.Replaced}
+	if changed := readableNames(s.Changed, maxChanged); changed != nil {
+		reply.Changed, reply.AlsoChanged = changed[0], changed[1:]
 	}
-	first, rest, _ := strings.Cut(string(list), "\n")
-	if origin, _, _ := strings.Cut(first, " for "); origin != d.origin() {
-		return downloadReply{Found: differs}, nil
+	if d.State != absent {
+		return reply, nil
 	}
-	for line := range strings.Lines(rest) {
-		name, err := strconv.Unquote(strings.TrimSuffix(line[strings.LastIndexByte(line, ' ')+1:], "\n"))
-		if err != nil || !filepath.IsLocal(name) {
-			return downloadReply{Found: differs, Changed: contentsList}, nil
-		}
-		now, err := describeFile(r.tree, d.Path, name, line)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return downloadReply{}, err
-		}
-		if now != line {
-			return downloadReply{Found: differs, Changed: name}, nil
-		}
+	removal, err := target.PlanRemoval(r.tree)
+	reply.Extra, reply.Refused = readableNames(removal.Extra, maxEntries), removal.Refused
+	if len(removal.Extra) > maxEntries {
+		reply.Refused = "it has too many other files to list; move them away, or declare a directory with state: absent and force: true"
 	}
-	return downloadReply{Found: match}, nil
+	return reply, err
 }
 
-// isOurs reports whether gyrum has unpacked a directory. An empty one counts too: an interrupted removal can leave it.
-func isOurs(t files.Tree, dir string) (bool, error) {
-	if made, _, err := t.Exists(path.Join(dir, contentsList)); err != nil || made {
-		return made, err
-	}
-	names, _, err := t.Names(dir, 1)
-	return err == nil && len(names) == 0, err
-}
-
-// describeFile returns the line for a file in the list of contents. If the mode or the size is not that of the line want, describeFile
-// does not read the file. An empty want stands for any.
-func describeFile(t files.Tree, dir, name, want string) (string, error) {
-	s, err := t.Stat(path.Join(dir, name))
-	if err != nil || !s.Exists {
-		return "", err
-	}
-	sum, size := s.Target, int64(0)
-	switch s.Kind {
-	case fsys.KindFile:
-		size = s.Size
-	case fsys.KindSymlink:
-	default:
-		if want != "" {
-			return "", nil
+// readableNames returns the first names as valid text, followed by the number of the others.
+func readableNames(names []string, limit int) (readable []string) {
+	for i, name := range names {
+		if i == limit {
+			return append(readable, fmt.Sprintf("%d more", len(names)-limit))
 		}
-		return "", fault.New(fault.Invalid, "%s is a %s: an archive can only have files, directories and symlinks", strconv.Quote(name), s.Kind)
+		readable = append(readable, canonical.Text(name))
 	}
-	line := fmt.Sprintf("%s %d ", Mode(s.Mode), size)
-	if want != "" && !strings.HasPrefix(want, line) {
-		return line, nil
-	}
-	if s.Kind == fsys.KindFile {
-		if sum, err = t.Sum(path.Join(dir, name), maxDownload); err != nil {
-			return "", err
-		}
-	}
-	return line + quoted(sum) + " " + quoted(name) + "\n", nil
+	return readable
 }
-
-// quoted quotes a text so that it has no space.
-func quoted(text string) string { return strings.ReplaceAll(strconv.Quote(text), " ", `\x20`) }
 
 type downloadRequest struct {
 	ID   string `json:"id"`
@@ -218,120 +164,36 @@ func (w *Writer) download(ctx context.Context, q downloadRequest) (done, error) 
 		return done{}, err
 	}
 	return done{}, w.contentEffect(ctx, Effect{Resource: res.ID, Name: "download", Target: q.Path}, func() error {
-		return w.tree.Prepare(q.Path, owner, func(temp string) error {
-			if d.Unpack {
-				return w.fetchArchive(ctx, res, d, temp, owner)
-			}
-			return w.fetch(ctx, d, temp)
-		})
+		get := func(to io.Writer) error { return w.fetch(ctx, d, to) }
+		if !d.Unpack {
+			return w.tree.ReplaceFrom(q.Path, owner, get)
+		}
+		return w.tree.Spool(q.Path, get, func(content *io.SectionReader) error { return w.unpack(ctx, d, content, owner) })
 	})
 }
 
-// fetch downloads a file with apt's own program. So the host's settings for proxies and certificates count.
-func (w *Writer) fetch(ctx context.Context, d declaredDownload, to string) error {
-	err := w.runTool(ctx, fetchTime, "/usr/lib/apt/apt-helper", "-o", "APT::Sandbox::User=root", "download-file", d.URL, to, "SHA256:"+d.SHA256)
-	if err != nil {
-		return fmt.Errorf("%s could not be fetched: %w", d.URL, err)
+// fetch writes the content of a download, and returns an error unless it has the declared digest.
+func (w *Writer) fetch(ctx context.Context, d declaredDownload, to io.Writer) error {
+	get := w.cfg.Fetch
+	if get == nil {
+		get = fetch.Get
 	}
-	sum, err := w.r.tree.Sum(to, maxDownload)
+	sum, err := get(ctx, d.URL, to)
 	if err == nil && sum != d.SHA256 {
-		err = fault.New(fault.Invalid, "%s has the digest %s, declared is %s", d.URL, sum, d.SHA256)
+		return fault.New(fault.Invalid, "%s has the digest %s, declared is %s", d.URL, sum, d.SHA256)
 	}
-	if err != nil {
-		return err
-	}
-	return w.runTool(ctx, unpackTime, "touch", to) // it has the server's time, and a unit must see that it is new
+	return err
 }
 
-// fetchArchive unpacks an archive into a new directory and writes the list of its contents.
-func (w *Writer) fetchArchive(ctx context.Context, res *drift.Resource, d declaredDownload, dir string, owner files.Owner) error {
-	if err := w.tree.MakeDirectory(dir, files.Owner{Mode: 0o700, UID: w.r.cfg.Self, GID: uint32(os.Getegid())}); err != nil {
-		return err
-	}
-	archive := path.Join(dir, contentsList)
-	if err := w.fetch(ctx, d, archive); err != nil {
-		return err
-	}
-	err := w.runTool(ctx, unpackTime, "tar", "--extract", "--file", archive, "--directory", dir, "--no-same-owner", "--exclude", contentsList,
-		"--strip-components", strconv.Itoa(d.Strip))
+func (w *Writer) unpack(ctx context.Context, d declaredDownload, content *io.SectionReader, owner files.Owner) error {
+	a, err := archive.Open(ctx, content, d.Strip)
 	if err != nil {
-		return fmt.Errorf("%s could not be unpacked: %w", d.URL, err)
+		return fault.New(fault.Invalid, "%s could not be unpacked: %w", d.URL, err)
 	}
-	if err := w.tree.Remove(archive); err != nil {
-		return err
+	if !slices.ContainsFunc(a.Entries, func(e archive.Entry) bool { return e.Kind != fsys.KindDirectory }) {
+		return fault.New(fault.Invalid, "with strip: %d, nothing is left of the archive; no file in it lies below that many directories", d.Strip)
 	}
-	if owner.UID != w.r.cfg.Self || owner.GID != uint32(os.Getegid()) {
-		if err := w.runTool(ctx, unpackTime, "chown", "--recursive", "--no-dereference", fmt.Sprintf("%d:%d", owner.UID, owner.GID), dir); err != nil {
-			return err
-		}
-	}
-	var list strings.Builder
-	// With another owner, the list differs. So a unit notices that the directory in which it works was replaced.
-	fmt.Fprintf(&list, "%s for %d:%d\n", d.origin(), owner.UID, owner.GID)
-	empty := list.Len()
-	if err := w.listContents(&list, dir, ""); err != nil {
-		return err
-	}
-	if list.Len() == empty {
-		return fault.New(fault.Invalid, "%s: with strip: %d, nothing is left of the archive; no file in it lies below that many folders", res.ID, d.Strip)
-	}
-	if list.Len() > files.MaxContent {
-		return fault.New(fault.Invalid, "%s: the archive has too many files", res.ID)
-	}
-	return w.tree.Replace(archive, []byte(list.String()), files.Owner{Mode: listMode(list.String()), UID: w.r.cfg.Self, GID: uint32(os.Getegid())})
-}
-
-// listMode returns the mode of a list of contents. A digest can tell what is in a file, so not everybody may read the list if not
-// everybody may read all files.
-func listMode(list string) uint32 {
-	_, rest, _ := strings.Cut(list, "\n")
-	for line := range strings.Lines(rest) {
-		if mode, err := parseMode(line[:strings.IndexByte(line, ' ')]); err != nil || mode&0o004 == 0 {
-			return 0o600
-		}
-	}
-	return 0o644
-}
-
-func (w *Writer) listContents(list *strings.Builder, dir, below string) error {
-	names, _, err := w.tree.Names(path.Join(dir, below), math.MaxInt)
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		name = path.Join(below, name)
-		s, err := w.tree.Stat(path.Join(dir, name))
-		if err == nil && s.Kind == fsys.KindDirectory {
-			err = w.listContents(list, dir, name)
-		} else if err == nil {
-			var line string
-			line, err = describeFile(w.tree.Tree, dir, name, "")
-			list.WriteString(line)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// runTool runs a program of the system and returns an error with what it printed if it fails.
-func (w *Writer) runTool(ctx context.Context, limit time.Duration, argv ...string) error {
-	env := map[string]string{}
-	for _, name := range []string{"http_proxy", "https_proxy", "no_proxy"} {
-		if value := os.Getenv(name); value != "" {
-			env[name] = value
-		}
-	}
-	argv = append([]string{"prlimit", fmt.Sprint("--fsize=", int64(maxDownload))}, argv...)
-	o, err := w.cfg.Commands.Run(ctx, CommandSpec{Argv: argv, Env: w.cfg.CommandEnv(env), Dir: "/", Timeout: limit})
-	if err != nil {
-		return err
-	}
-	if wrong := commandFault(o, limit); wrong != nil {
-		return fault.New(fault.CodeOf(wrong), "%w: %s", wrong, strings.Join(strings.Fields(o.Stderr.Head+" "+o.Stderr.Tail), " "))
-	}
-	return nil
+	return w.r.archiveAt(d.Path, d.origin()).Install(ctx, w.tree, a, owner)
 }
 
 func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error) {
@@ -343,10 +205,7 @@ func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error
 		if kind != fsys.KindDirectory {
 			return w.tree.Remove(q.Path)
 		}
-		if ours, err := isOurs(w.r.tree, q.Path); err != nil || !ours {
-			return cmp.Or(err, error(fault.New(fault.Invalid, "gyrum has not unpacked %s, and does not remove it", q.Path)))
-		}
-		return w.tree.RemoveTree(q.Path)
+		return w.r.archiveAt(q.Path, "").Remove(w.tree)
 	})
 }
 
@@ -354,7 +213,7 @@ func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error
 func inputPath(res *drift.Resource) string {
 	var d declaredDownload
 	if declaredOf(res, &d) == nil && d.Unpack {
-		return path.Join(pathOf(res), contentsList)
+		return path.Join(pathOf(res), unpack.ListName)
 	}
 	return pathOf(res) // the key of a resource may be more than its path
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"slices"
 	"strconv"
@@ -35,6 +36,8 @@ type WriteConfig struct {
 	Offline func() bool
 	// UnitLog returns the last lines that a unit logged since a time, after hide has replaced the secrets. It may be nil.
 	UnitLog func(ctx context.Context, unit string, since time.Time, hide func(string) string) []string
+	// Fetch writes the content of a URL and returns its hexadecimal SHA-256 digest. If it is nil, this machine's network is used.
+	Fetch func(ctx context.Context, url string, to io.Writer) (digest string, err error)
 }
 
 // Writer performs the effects of the write side. It reports each effect before and after it happens, and runs the

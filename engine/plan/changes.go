@@ -163,7 +163,7 @@ func (s *Step) comesTooLate(by *Step) bool {
 func (c *Changes) Disturb(s *Step) bool {
 	f := s.footprint
 	switch {
-	case c.wide, f.path != "" && c.touched[f.path]:
+	case c.wide, f.path != "" && c.touched[f.path], s.inside != nil && c.touched[s.inside.footprint.path]:
 		return true
 	case len(c.accounts) > 0 && s.dependsOnAccounts(), slices.ContainsFunc(f.belongsTo, func(account string) bool { return c.accounts[account] }):
 		return true

@@ -98,6 +98,9 @@ func (g *Group) takes(s *Step, of map[*Step]*Group) bool {
 	if g.kind != drift.File {
 		return !slices.ContainsFunc(s.Follows, func(other *Step) bool { return of[other] == g })
 	}
+	if of[s.inside] == g {
+		return false // it is observed again once the archive is unpacked
+	}
 	if s.footprint.shared && g.shared[s.footprint.path] {
 		return true
 	}

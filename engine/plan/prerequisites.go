@@ -35,6 +35,9 @@ func resolvePrerequisites(steps []*Step) {
 				s.expected = JoinNotes(s.expected, note)
 			}
 		}
+		if archive := s.unpackedBy(); archive != nil {
+			s.Follows = append(s.Follows, archive)
+		}
 		if s.footprint.present {
 			earlier.add(s)
 		}
@@ -104,7 +107,7 @@ func (p *providers) find(s *Step, need drift.Need) (provider *Step, note string)
 		for _, dir := range missingFolders(need.Name, cmp.Or(s.realPath, s.footprint.path)) {
 			by := p.directories[cleanPath(dir)]
 			if by == nil {
-				by = link // the folder that it leads to may have this one
+				by = cmp.Or(link, s.unpackedBy()) // the folder that it leads to may have this one
 			}
 			if provider, note = p.certainOrWide(by, s, drift.Need{Kind: need.Kind, Name: dir}); provider == nil {
 				return nil, ""
@@ -115,7 +118,7 @@ func (p *providers) find(s *Step, need drift.Need) (provider *Step, note string)
 		}
 		return provider, note
 	case string(drift.File):
-		return p.certainOrWide(p.files[cleanPath(need.Name)], s, need)
+		return p.certainOrWide(cmp.Or(p.files[cleanPath(need.Name)], s.unpackedBy()), s, need)
 	case string(drift.Unit):
 		for _, d := range systemdpath.Definitions(need.Name) {
 			if by := p.definitions[d.Name]; by != nil && !d.DropIn {

@@ -45,6 +45,8 @@ type Step struct {
 	samePath string
 	// realPath is the path that the resource owns, without the symlinks of the host. It is empty if that is no other one.
 	realPath string
+	// inside is the step of the archive in whose directory the resource lies, or nil.
+	inside *Step
 }
 
 // Acts reports whether an apply will execute the step's action.

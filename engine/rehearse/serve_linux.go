@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/host/rootcopy"
+	"gyrum.ai/engine/internal/fetch"
 )
 
 // bootTime is how long the copy may take to start.
@@ -241,10 +242,10 @@ const noWaiting = "zz-gyrum-rehearsal.conf"
 // own is the folder of the rehearsal in the copy.
 const own = "/gyrum-rehearsal"
 
-// shareDownloads lets the programs with which apt downloads use the machine's network. Everything else in the copy has
+// shareDownloads lets gyrum-link and apt's methods use the machine's network. Everything else in the copy has
 // none.
 func shareDownloads(root string) error {
-	network := root + own + "/network"
+	network := root + fetch.RehearsalNetwork
 	if err := write(network, "", 0o600); err != nil {
 		return err
 	}

@@ -259,7 +259,7 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 	switch {
 	case !t.created && canonical.Members(t.Declared).Text("type") == "line":
 		return &c.Never, "it was there before gyrum wrote a line into it; declare the line absent, and an apply removes it"
-	case canonical.Members(t.Declared).Text("type") == "download" && string(t.Observed) == "null":
+	case t.isDownload() && string(t.Observed) == "null":
 		return &c.Never, "gyrum fetched it; declare the download absent, and an apply removes it"
 	case !t.created:
 		return &c.Never, "it was there before gyrum changed it"

@@ -110,8 +110,12 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 	var resources []map[string]any
 	byRole := map[string][]map[string]any{}
 	restored := map[string]bool{} // paths
+	unpacked := newArchives(things)
 	for i, t := range slices.Backward(things) {
 		r, err := t.Undo()
+		if err == nil && r.Declared["state"] != "absent" && t.below(unpacked) {
+			continue // it came with the archive, and goes with it
+		}
 		if err == nil && r.Declared["state"] != "absent" && t.isGoneAccount() {
 			err = errors.New("somebody has removed it since that run")
 		}
@@ -359,6 +363,9 @@ func realPath(name string) string {
 func (t *thing) String() string {
 	if t.Kind == "" {
 		return t.Name
+	}
+	if t.Kind == drift.Directory && t.isDownload() {
+		return "download " + t.Name
 	}
 	return string(t.Kind) + " " + t.Name
 }

@@ -14,7 +14,7 @@ func Apply(_ read.Host, h write.Host, declared guest.Value, action guest.Action)
 		kind = place.Directory
 	}
 	switch {
-	case action.Verb == "write", action.Verb == "chown" && kind == place.Directory: // everything in the directory gets the owner
+	case action.Verb == "write", action.Verb == "chown" && kind == place.Directory: // each entry of the archive gets the owner
 		return guest.Null, h.Download(declared.GetText("id"), path, place.Access(action))
 	case action.Verb == "chown":
 		return guest.Null, h.FileOwner(path, kind, place.Access(action))

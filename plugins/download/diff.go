@@ -1,6 +1,8 @@
 package download
 
 import (
+	"strings"
+
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/internal/place"
@@ -8,14 +10,6 @@ import (
 
 // Diff compares one download with its declaration.
 func Diff(in guest.Input) *guest.Decision {
-	d := compare(in)
-	if folder := (read.Download{Value: in.Facts.Get("download")}).Shared(); d != nil && d.Verb == "write" && d.Blocked == "" && folder != "" {
-		d.Note = guest.Join(d.Note, "; ", "others than root can change names in "+folder+", so apply refuses this; choose one in which only root can, such as /opt")
-	}
-	return d
-}
-
-func compare(in guest.Input) *guest.Decision {
 	p, state := place.FromInput(in), read.Download{Value: in.Facts.Get("download")}
 	params := p.Params().With("url", in.Declared.Get("url")).With("sha256", in.Declared.Get("sha256"))
 	source, kind := guest.Change{What: "from", To: in.Declared.GetText("url")}, place.File
@@ -27,12 +21,7 @@ func compare(in guest.Input) *guest.Decision {
 	case place.Absent(in.Declared) && !p.Stat.Exists():
 		return nil
 	case place.Absent(in.Declared) && p.Stat.Kind() == place.Directory:
-		d := &guest.Decision{Verb: "remove", Params: guest.Record("kind", place.Directory), Changes: []guest.Change{{What: "remove", To: "unpacked archive"}},
-			Reason: guest.Reason{Code: "present", Text: "exists, declared absent"}}
-		if state.Found() == "foreign" {
-			d.Blocked = "gyrum has not unpacked " + p.Path() + ", and does not remove it; check it and move it away"
-		}
-		return d
+		return removeUnpacked(p, state)
 	case place.Absent(in.Declared):
 		return p.Remove()
 	case !p.Stat.Exists():
@@ -40,15 +29,45 @@ func compare(in guest.Input) *guest.Decision {
 	case p.Stat.Kind() != kind || foreign:
 		return p.InTheWay("write", params, kind)
 	case state.Found() != "match":
-		reason := guest.Reason{Code: "content-differs", Text: "it is not from the declared " + kind}
-		if changed := state.Changed(); changed != "" {
-			reason.Text = changed + " is not as in the archive"
-		}
-		return p.Rewrite(params, guest.Object(), reason, guest.Change{What: "replace"}, source)
+		return replace(p, state, params, source)
 	}
 	d := p.Metadata()
 	if d != nil && d.Verb == "chown" && kind == place.Directory {
 		d.Changes = append(d.Changes, guest.Change{What: "replace"}, source)
+	}
+	return d
+}
+
+// replace returns the decision to fetch a download again. It names what is overwritten or removed.
+func replace(p place.Place, state read.Download, params guest.Value, source guest.Change) *guest.Decision {
+	reason, change := guest.Reason{Code: "content-differs", Text: "it is not from the declared file"}, guest.Change{What: "replace"}
+	if p.Stat.Kind() == place.Directory {
+		reason.Text = "the declared archive is not unpacked there as declared"
+	}
+	if first := state.Changed(); first != "" {
+		reason.Text, change.To = first+" is not as in the archive", strings.Join(append([]string{first}, state.AlsoChanged()...), ", ")
+	}
+	switch n := state.Replaced(); {
+	case state.Changed() == ".gyrum-download":
+		reason.Text, change.To = "the list .gyrum-download is damaged, or others than root can write to it", "all files of the archive"
+	case n > 0:
+		reason.Text = "another archive is unpacked there, or unpacking was interrupted"
+		change = guest.Change{What: "replace or remove", To: guest.Join("all files of the previous archive ("+guest.Shown(guest.Int(n))+")", ", including the changed ", change.To)}
+	}
+	return p.Rewrite(params, guest.Object(), reason, change, source)
+}
+
+// removeUnpacked returns the decision to remove the directory of an archive. What else is in it is a parameter, so that a confirmed
+// plan does not cover a file that appears later.
+func removeUnpacked(p place.Place, state read.Download) *guest.Decision {
+	d := &guest.Decision{Verb: "remove", Params: guest.Record("kind", place.Directory), Changes: []guest.Change{{What: "remove", To: "unpacked archive"}},
+		Reason: guest.Reason{Code: "present", Text: "exists, declared absent"}, Blocked: state.Refused()}
+	if extra := state.Extra(); len(extra) > 0 {
+		d.Params = d.Params.With("extra", guest.Strings(extra))
+		d.Changes = append(d.Changes, guest.Change{What: "also remove", To: strings.Join(extra, ", ")})
+	}
+	if state.Found() == "foreign" {
+		d.Blocked = "gyrum has not unpacked " + p.Path() + ", and does not remove it; check it and move it away"
 	}
 	return d
 }

@@ -14,6 +14,8 @@ import (
 // owner. What was there is removed, also a directory with everything in it.
 //
 // make gets the temporary path, and can run programs that write there. So the folder must be one in which only root can change names.
+//
+// Deprecated: Use ReplaceFrom or Spool, which work in any directory and delete nothing else.
 func (t WriteTree) Prepare(p string, o Owner, make func(temp string) error) error {
 	r, err := t.openParent(p)
 	if err != nil {
@@ -98,6 +100,8 @@ func (t WriteTree) place(r *writableParent, temp string, o Owner) error {
 
 // SharedFolder returns the folder of a path if others than root can change names there, and "" if they cannot or there is no such folder.
 // Prepare refuses such a folder.
+//
+// Deprecated: Only Prepare has this restriction.
 func (t Tree) SharedFolder(p string) (string, error) {
 	p, err := cleanPath(p)
 	if err != nil {

@@ -2,6 +2,8 @@ package hosttest
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"strings"
 
 	"gyrum.ai/engine/host"
@@ -29,4 +31,8 @@ func (c *Commands) Run(_ context.Context, spec host.CommandSpec) (host.CommandOu
 		return script(spec.Env)
 	}
 	return host.CommandOutcome{}, nil
+}
+
+func noNetwork(_ context.Context, url string, _ io.Writer) (string, error) {
+	return "", fmt.Errorf("%s could not be fetched: the model host has no network", url)
 }

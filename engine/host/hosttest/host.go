@@ -64,7 +64,7 @@ func (h *Host) Configs() (host.ReadConfig, host.WriteConfig) {
 	}
 	return read, host.WriteConfig{
 		FS: h.FS, Packages: h.Packages, Units: systemd.NewWriter(units, h.Units, save, h.Units.Sleep),
-		Commands: h.Commands, Accounts: h.Accounts, CommandEnv: process.CommandEnv, Now: h.FS.Now,
+		Commands: h.Commands, Accounts: h.Accounts, CommandEnv: process.CommandEnv, Now: h.FS.Now, Fetch: noNetwork,
 	}
 }
 

@@ -221,8 +221,20 @@ func (d Download) Found() string { return d.Value.GetText("found") }
 // Changed is the first file of an unpacked archive that is not as it was in there.
 func (d Download) Changed() string { return d.Value.GetText("changed") }
 
-// Shared is the folder above, if others than root can change names there. gyrum does not fetch anything into it.
+// Shared is set only in old tapes, to a parent directory that others than root could change.
 func (d Download) Shared() string { return d.Value.GetText("shared") }
+
+// AlsoChanged lists further such files. If there are many, the last element counts the rest.
+func (d Download) AlsoChanged() []string { return d.Value.Get("also_changed").Texts() }
+
+// Replaced counts the files of another archive that was unpacked there.
+func (d Download) Replaced() int64 { return d.Value.Get("replaced").Number() }
+
+// Extra lists what a directory that is declared absent contains besides the archive.
+func (d Download) Extra() []string { return d.Value.Get("extra").Texts() }
+
+// Refused says why a directory that is declared absent must stay.
+func (d Download) Refused() string { return d.Value.GetText("refused") }
 
 // Entries lists the names in a directory.
 type Entries struct{ guest.Value }

@@ -33,8 +33,7 @@ func (h Host) DirectoryRemove(path string) *guest.Error {
 	return err
 }
 
-// Download fetches the resource's file or archive, compares its digest, and puts it into its place whole or not at
-// all.
+// Download fetches the resource's file or archive, compares its digest, and only then puts it into its place.
 func (h Host) Download(id, path string, access Access) *guest.Error {
 	request := guest.Record("id", id, "path", path, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
 	_, err := guest.Reply(h.callDownload(guest.Encode(request)))

@@ -39,11 +39,12 @@ func run(m *testing.M) int {
 	program, compiled = filepath.Join(dir, "program"), filepath.Join(dir, "compiled")
 	binary, err := readRepository("bin/gyrum")
 	evaluator, missing := readRepository("bin/gyrum-eval")
-	if err = errors.Join(err, missing); err != nil {
+	link, noLink := readRepository("bin/gyrum-link")
+	if err = errors.Join(err, missing, noLink); err != nil {
 		err = fmt.Errorf("these tests need the built program: run make build first: %w", err)
 	}
 	if err = errors.Join(err, os.Mkdir(program, 0o755), plugincache.Fill(compiled), os.WriteFile(filepath.Join(program, "gyrum"), binary, 0o755),
-		os.WriteFile(filepath.Join(program, "gyrum-eval"), evaluator, 0o755)); err != nil {
+		os.WriteFile(filepath.Join(program, "gyrum-eval"), evaluator, 0o755), os.WriteFile(filepath.Join(program, "gyrum-link"), link, 0o755)); err != nil {
 		fmt.Println(err)
 		return 1
 	}

@@ -294,9 +294,10 @@ func TestDownloads(t *testing.T) {
 	m.Shell("mkdir /srv/slow")
 	p := m.Start(command("apply", "--auto-confirm")...)
 	m.Shell("until ls -A /srv/slow | grep -q gyrum; do sleep 0.1; done")
+	m.Shell("timeout 60 sh -c 'until pgrep -u _apt gyrum-link; do sleep 0.1; done'") // the HTTP client is not root
 	p.Signal(syscall.SIGKILL)
 	p.Wait()
-	m.Shell("pkill apt-helper; while pgrep apt-helper; do sleep 0.1; done; ls -A /srv/slow | grep gyrum")
+	m.Shell("ls -A /srv/slow | grep gyrum")
 	for strip, want := range []string{"app-2", "bin\nrun", "app"} {
 		m.resources(fmt.Sprintf(`- {type: download, path: /opt/app, url: "http://127.0.0.1/2.tar.gz", sha256: %s, unpack: true, strip: %d}`, second, strip))
 		m.converge()
@@ -324,7 +325,7 @@ func TestDownloads(t *testing.T) {
 	}
 	m.resources(`- {type: download, path: /srv/theirs/app, url: "http://127.0.0.1/2.tar.gz", sha256: ` + second + `}`)
 	m.Shell("install -d -o games /srv/theirs")
-	if o := m.check(); !strings.Contains(o.find("download:/srv/theirs/app").Note, "others than root can change names in /srv/theirs") || m.apply().code != 1 {
+	if o := m.apply(); o.code != 0 || m.Shell("sha256sum </srv/theirs/app") != second+"  -" {
 		t.Errorf("the folder of another user: %s", o)
 	}
 	// The host can be a container, in which an earlier layer has the first version.

@@ -1,0 +1,69 @@
+package host
+
+import (
+	"path"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/unpack"
+)
+
+// archiveAt returns the directory of an archive, with what other resources declare inside it.
+func (r *Reader) archiveAt(dir, origin string) unpack.Target {
+	t := unpack.Target{Path: path.Clean(dir), Origin: origin, Claims: map[string]unpack.Claim{}}
+	known := map[string]string{"/": "/"}
+	prefix := r.futurePath(t.Path, known) + "/"
+	for _, res := range r.ordered {
+		if p := pathOf(res); path.IsAbs(p) {
+			if name, inside := strings.CutPrefix(r.futurePath(p, known), prefix); inside {
+				t.Claims[name] = withClaim(t.Claims[name], res)
+			}
+		}
+	}
+	return t
+}
+
+// futurePath resolves the symlinks among the parents of a path as they will be after an apply: a declared link counts in place of the
+// host's. known has the directories that are resolved already.
+func (r *Reader) futurePath(p string, known map[string]string) string {
+	dir := path.Dir(p)
+	if known[dir] == "" {
+		known[dir] = dir // ends a loop of links
+		real, target := r.futurePath(dir, known), ""
+		if link := r.byPath[dir]; link != nil {
+			target = targetOf(link)
+		} else if s, err := r.tree.StatUnchecked(real); err == nil && (s.UID == 0 || s.UID == r.cfg.Self) {
+			target = s.Target
+		}
+		if target != "" {
+			if !path.IsAbs(target) {
+				target = path.Join(path.Dir(real), target)
+			}
+			real = path.Dir(r.futurePath(path.Join(target, "x"), known))
+		}
+		known[dir] = real
+	}
+	return path.Join(known[dir], path.Base(p))
+}
+
+// withClaim adds what a resource declares to the claim on its path.
+func withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
+	declared := canonical.Members(res.Declared)
+	gone := declared.Text("state") == absent
+	part, err := managedPart(res)
+	switch {
+	case err == nil && gone:
+		c.Edits = append(c.Edits, func(text []byte) ([]byte, error) { return part.Remove(text), nil })
+	case err == nil:
+		c.Edits = append(c.Edits, part.Put)
+	case gone:
+		c.Whole, c.Absent, c.Force = true, true, res.Type != fsys.KindDirectory || string(declared.Get("force")) == "true"
+	case res.Type == fsys.KindDirectory && !ownsEntries(res), res.Type == typeFile && res.Content == nil && declared.Get("content") == nil:
+		c.Access = res.Type
+	default:
+		c.Whole = true
+	}
+	return c
+}

@@ -1,0 +1,25 @@
+package undo
+
+import (
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift/canonical"
+)
+
+func (t *thing) isDownload() bool { return canonical.Members(t.Declared).Text("type") == "download" }
+
+// newArchives returns the paths of the downloads that did not exist before the run.
+func newArchives(things []*thing) (paths []string) {
+	for _, t := range things {
+		if t.isDownload() && string(t.Observed) == "null" {
+			paths = append(paths, t.place())
+		}
+	}
+	return paths
+}
+
+// below reports whether the thing lies in one of the directories.
+func (t *thing) below(dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(t.place(), dir+"/") })
+}
