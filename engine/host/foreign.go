@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/fetch"
 )
 
 // refused returns why a directory will not get the owner and mode that its resource declares, or "".
@@ -43,7 +44,8 @@ func (w *Writer) replaceForeign(ctx context.Context, p, kind string, a Access) (
 		return false, nil
 	}
 	name, content := w.r.newContent(res)
-	if content == nil {
+	var download declaredDownload
+	if content == nil && (declaredOf(res, &download) != nil || download.URL == "" || download.SHA256 == "") {
 		return false, nil
 	}
 	if a.Owner == "" { // only the mode changes
@@ -60,6 +62,13 @@ func (w *Writer) replaceForeign(ctx context.Context, p, kind string, a Access) (
 	}
 	if foreign, err := w.tree.Foreign(p, owner.UID); err != nil || !foreign {
 		return false, err
+	}
+	if content == nil {
+		e := Effect{Resource: res.ID, Name: "file_owner", Target: p}
+		_, err = w.changeFile(ctx, e, fileChange{when: inTurn, write: on(func(t files.WriteTree) error {
+			return t.ReplaceByCopy(p, owner, download.SHA256, fetch.MaxSize)
+		})})
+		return true, err
 	}
 	_, err = w.replace(ctx, name, replaceRequest{ID: res.ID, Path: p, Access: a}, content)
 	return true, err

@@ -2,6 +2,8 @@ package files
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"io"
 
@@ -23,6 +25,18 @@ func (t WriteTree) ReplaceFrom(p string, o Owner, write func(io.Writer) error) e
 			return err
 		}
 		return errors.Join(r.dir.Rename(temp, r.base), r.dir.Sync())
+	})
+}
+
+// ReplaceByCopy replaces a file by a copy with another mode or owner, provided that the copy has the hexadecimal SHA-256 digest.
+func (t WriteTree) ReplaceByCopy(p string, o Owner, digest string, limit int64) error {
+	return t.ReplaceFrom(p, o, func(w io.Writer) error {
+		hash := sha256.New()
+		_, _, err := t.copyTo(p, io.MultiWriter(w, hash), limit, false)
+		if err == nil && hex.EncodeToString(hash.Sum(nil)) != digest {
+			return fault.New(fault.Busy, "it has changed since the plan was made: apply again")
+		}
+		return err
 	})
 }
 
