@@ -106,6 +106,9 @@ func armored(raw []byte) (lines []string, ok bool) {
 	if at := bytes.Index(raw, []byte(keyBegin)); at >= 0 {
 		for line := range strings.Lines(string(raw[at:])) {
 			if line = strings.TrimSpace(line); strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r > '~' }) {
+				if len(lines) > 0 && strings.Contains(line, ": ") {
+					continue // an armor header, which is UTF-8 and not part of the key
+				}
 				return nil, false
 			}
 			if lines = append(lines, line); line == keyEnd {

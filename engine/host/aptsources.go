@@ -17,6 +17,8 @@ import (
 const (
 	aptMain  = "/etc/apt/sources.list"
 	aptParts = "/etc/apt/sources.list.d"
+	// aptLimitNames are options that apt compares only from the first source on that sets them.
+	aptLimitNames = "valid-until-min|valid-until-max|date-max-future"
 )
 
 // aptReads matches the names that apt reads in its folder.
@@ -105,6 +107,9 @@ func (r *Reader) aptFiles() ([]string, error) {
 // contradicts reports whether a source file gives another key for a repository that the file own declares. For a strict apt, one
 // without a key contradicts a file that apt has read before.
 func contradicts(p, text, own string, declared []aptSource, strict bool) bool {
+	if p > own {
+		text = aptLimits().ReplaceAllString(text, "ignored")
+	}
 	return slices.ContainsFunc(aptSources(p, text), func(other aptSource) bool {
 		return (other.key != "" || strict && p > own) && slices.ContainsFunc(declared, func(d aptSource) bool {
 			return d.repository == other.repository && d.key != other.key && (strict || d.key != "")
@@ -145,7 +150,8 @@ var (
 	aptLine = lazy.Regexp(`^\s*deb(?:-src)?\s+(?:\[([^\]]*)\]\s*)?"?([^\s"]+)"?\s+"?([^\s"]+)`)
 	aptOff  = lazy.Regexp(`(?i)^\s*(no|false|without|off|disable|0+)\s*$`)
 	// aptVerifies matches the options that change how apt verifies a repository.
-	aptVerifies = lazy.Regexp(`(?i)(?:^|\s)(?:trusted|check-valid-until|check-date|allow-insecure|allow-weak|allow-downgrade-to-insecure|inrelease-path)=`)
+	aptVerifies = lazy.Regexp(`(?i)(?:^|\s)(?:trusted|check-valid-until|check-date|allow-insecure|allow-weak|allow-downgrade-to-insecure|inrelease-path|` + aptLimitNames + `)=`)
+	aptLimits   = lazy.Regexp(`(?i)` + aptLimitNames)
 	aptSigned   = lazy.Regexp(`(?:^|\s)signed-by="?([^\s"]+)`)
 )
 

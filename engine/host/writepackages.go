@@ -56,6 +56,10 @@ func (w *Writer) changePackage(ctx context.Context, effect string, p PackageChan
 func (w *Writer) changePackages(ctx context.Context, changes []*change) {
 	w.changingInputs(ctx, changes, func() {
 		defer w.r.Forget() // packages and commands can change accounts, units and other packages
+		changes := w.withUsableSources(ctx, changes)
+		if len(changes) == 0 {
+			return
+		}
 		wanted := make([]PackageChange, len(changes))
 		for i, c := range changes {
 			wanted[i] = *c.pkg

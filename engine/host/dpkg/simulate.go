@@ -161,6 +161,11 @@ func (m *Manager) simulate(ctx context.Context, open []target, mayRemove []strin
 		m.causes = causes{}
 	}
 	m.causes.add(a.causes)
+	if !cause().MatchString(a.causes) {
+		if err := m.causes.derive(ctx, steps, open); err != nil {
+			return s, err
+		}
+	}
 	for i, own := range m.causes.divide(steps, open) {
 		s.each[i] = classify(own, db)
 	}
