@@ -137,7 +137,11 @@ func (c *Catalog) decodeRole(name string, n *node, r *report) (*role, []Finding)
 	d := &decoder{checker: ck, catalog: c, role: ro, sources: sync.OnceValue(func() *sources { return c.openSources(name) })}
 	ro.resources = make([]declared, 0, len(list.items))
 	ahead := d.ahead(list.items)
+	overrides := d.overrides(list.items)
 	for i, item := range list.items {
+		if overrides.has(item) {
+			continue
+		}
 		for items := []*node{item}; len(items) > 0; items = items[1:] {
 			var res declared
 			ok := ahead != nil && items[0] == item
@@ -151,7 +155,7 @@ func (c *Catalog) decodeRole(name string, n *node, r *report) (*role, []Finding)
 				continue
 			}
 			ro.add(res, r)
-			items = append(items, d.within(&res)...)
+			items = append(items, overrides.amend(d.within(&res))...)
 		}
 	}
 	architectures(ro, r)
