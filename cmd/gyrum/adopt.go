@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,8 @@ func newAdoptCmd(p *program) *cobra.Command {
 finds what somebody changed since Debian was installed: packages, configuration files,
 units, users and apt sources. Each application gets a role, with its package, its files
 and its units. What Debian installed and what the machine generates by itself is left out.
+Notes name edited files that are not adopted, such as /etc/fstab and crontabs. If there is no
+catalog, adopt creates one.
 
 adopt adds the new roles to the record of the host. It does not change roles that exist, and
 leaves out what the host's manifests declare already. Private files and values that look like
@@ -37,7 +40,8 @@ can read them, and the manifest refers to them. It changes nothing else on the m
 
 With --package, --unit or TYPE:NAME, adopt declares only these things, whoever changed them.
 It adds them to the role that --role names, or to the one that they belong to, also if that
-role exists. What its manifest says already stays as it is.
+role exists. What its manifest says already stays as it is. A package brings its changed
+configuration files.
 
 At the end, adopt checks the new roles. They should be in sync; adopt names what is not.
 
@@ -77,7 +81,7 @@ when they are no longer true.`,
 	cmd.Flags().BoolVar(&facts, "machine", false, "write what the machine is: its architecture, processors, memory and release")
 	cmd.Flags().StringVar(&playbook, "from-ansible", "", "convert the playbook or the folder of a role at `PATH`, and read no machine")
 	cmd.Flags().StringVar(&role, "role", "", "write only this `ROLE`, or put single things into it")
-	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` (can be repeated)")
+	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
 	return cmd
 }
@@ -102,7 +106,7 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 	if os.Geteuid() != 0 {
 		p.say("only root can read all configuration files: run the same command with sudo")
 	}
-	root, err := os.OpenRoot(p.flags.catalog)
+	root, err := p.openOrCreateCatalog()
 	if err != nil {
 		return err
 	}
@@ -134,6 +138,9 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 	if err != nil {
 		return err
 	}
+	if len(things) == 0 && role == "" {
+		result.Notes = append(result.Notes, machine.LeftOut(known)...)
+	}
 	if len(result.Written) > 0 {
 		if err := p.prove(cmd, result, roles); err != nil {
 			return err
@@ -146,12 +153,21 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 	return nil
 }
 
+// openOrCreateCatalog opens the catalog's directory. If there is no catalog, it creates an empty one.
+func (p *program) openOrCreateCatalog() (*os.Root, error) {
+	dir := p.flags.catalog
+	if info, err := os.Stat(filepath.Join(dir, "hosts")); err != nil || !info.IsDir() {
+		if err := os.MkdirAll(filepath.Join(dir, "hosts"), 0o755); err != nil {
+			return nil, fmt.Errorf("cannot create a catalog in %s: %w; choose another directory with --catalog", dir, err)
+		}
+		p.say("created a catalog in %s; gyrum init %s adds editor schemas, hooks and a CI check", text.Clean(dir), text.ShellQuote(dir))
+	}
+	return os.OpenRoot(dir)
+}
+
 // declared returns what the catalog declares for the host already.
 func (p *program) declared(cmd *cobra.Command, root *os.Root, host string) (adopt.Declared, error) {
 	if _, err := root.Stat("hosts/" + host + ".yaml"); errors.Is(err, fs.ErrNotExist) {
-		if _, err := root.Stat("hosts"); err != nil {
-			return adopt.Declared{}, fmt.Errorf("%s is no catalog; gyrum init creates one", p.flags.catalog)
-		}
 		return adopt.Declared{}, nil
 	}
 	e, err := p.openHost(cmd, p.config())
@@ -232,7 +248,7 @@ func (p *program) printAdopted(result *adopted) {
 	switch {
 	case len(result.Written) == 0 && len(result.Kept) > 0:
 	case len(result.Written) == 0:
-		fmt.Fprintln(p.out, "nothing was written: the manifests of this host declare everything that somebody changed")
+		fmt.Fprintln(p.out, "nothing was written: the manifests of this host declare everything that adopt would add")
 	case len(result.Drift) == 0:
 		fmt.Fprintln(p.out, "checked: this machine is in sync with the new roles")
 	default:

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -21,14 +20,11 @@ func (p *program) adoptAnsible(path string) error {
 	if len(roles) == 0 {
 		return fmt.Errorf("%s has no task or role that concerns a host with Debian", path)
 	}
-	root, err := os.OpenRoot(p.flags.catalog)
+	root, err := p.openOrCreateCatalog()
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	if _, err := root.Stat("hosts"); err != nil {
-		return fmt.Errorf("%s is no catalog; gyrum init creates one", p.flags.catalog)
-	}
 	var names []string
 	var exists error
 	for _, r := range roles {

@@ -273,14 +273,15 @@ func TestTake(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	const changed = " file:/etc/nginx/gone.conf file:/etc/nginx/nginx.conf file:/etc/nginx/sites-enabled/www symlink:/etc/nginx/sites-enabled/default"
 	for _, test := range []struct {
 		ids  []string
 		role string
 		want string // the roles with their resources
 	}{
-		{[]string{"package:nginx", "systemd_unit:nginx", "file:/etc/nginx/mime.types"}, "", "nginx: package:nginx file:/etc/nginx/mime.types systemd_unit:nginx.service"},
-		{[]string{"package:nginx", "user:deploy"}, "web", "web: package:nginx user:deploy"},
-		{[]string{"package:nginx", "user:deploy"}, "", "nginx: package:nginx, users: user:deploy"},
+		{[]string{"package:nginx", "systemd_unit:nginx", "file:/etc/nginx/mime.types"}, "", "nginx: package:nginx file:/etc/nginx/mime.types" + changed + " systemd_unit:nginx.service"},
+		{[]string{"package:nginx", "user:deploy"}, "web", "web: package:nginx user:deploy" + changed},
+		{[]string{"package:nginx", "user:deploy"}, "", "nginx: package:nginx" + changed + ", users: user:deploy"},
 		{[]string{"systemd_unit:app.service"}, "", "app: file:/etc/systemd/system/app.service systemd_unit:app.service"},
 		{[]string{"directory:/etc/nginx"}, "", "nginx: directory:/etc/nginx"},
 	} {

@@ -154,50 +154,12 @@ func (r *Role) secret(name string, value []byte) secretRef {
 // public matches files that only some may read, and that have no secrets: who may do what.
 var public = lazy.Regexp(`^/etc/sudoers(\.d/.*)?$|/\.ssh/authorized_keys$|^/etc/cron\.(d|allow|deny)|^/etc/postgresql/.*/pg_(hba|ident)\.conf$`)
 
-// setting matches a line that gives a name a value.
-var setting = lazy.Regexp(`^\s*(?:export\s+|set\s+)?["']?([A-Za-z_][A-Za-z0-9_.-]*)["']?\s*(?:[=:]\s*|\s+)["']?([^\s"',;]+)`)
-
-// option matches an option of a command with its value, such as --password=x.
-var option = lazy.Regexp(`\s--((?:[a-z0-9-]+-)?(?:pass(?:word|wd|phrase)?|token|secret))[= ]["']?([^\s"',;]+)`)
-
-// isGiven reports whether the value of a setting is itself there, and not only where it is.
-func isGiven(value string) bool {
-	return !strings.HasPrefix(value, "/") && !strings.HasPrefix(value, "$")
-}
-
-// password matches names of passwords in which the words are not set off, such as Redis's requirepass.
-var password = lazy.Regexp(`(?i)pass(wd|word|phrase)?$`)
-
 // isPrivate reports whether the content of a file must not be in a catalog: not everybody may read it, or it seems to have a secret.
 func isPrivate(f *file) bool {
 	if len(bytes.TrimSpace(f.raw)) == 0 {
 		return false // there is nothing to keep back, and an empty secret would be an error
 	}
 	return (f.closed || f.info.Mode()&0o004 == 0) && !public().MatchString(f.path) || HasSecret(f.raw)
-}
-
-// HasSecret reports whether a text seems to have a secret.
-func HasSecret(raw []byte) bool {
-	if catalog.Conceal(string(raw)) != string(raw) {
-		return true
-	}
-	for line := range strings.Lines(string(raw)) {
-		s := setting().FindStringSubmatch(line)
-		if s == nil || !isGiven(s[2]) {
-			s = option().FindStringSubmatch(line)
-		}
-		if s == nil || !isGiven(s[2]) {
-			continue
-		}
-		name := strings.NewReplacer(".", "_", "-", "_").Replace(s[1])
-		if password().MatchString(name) {
-			name = "PASSWORD"
-		}
-		if catalog.IsLiteralSecret(name, s[2]) {
-			return true
-		}
-	}
-	return false
 }
 
 // variables declares a file of variables with a secret as such, so that only the secret is kept back.

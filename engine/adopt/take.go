@@ -15,7 +15,7 @@ var takes = map[string]func(p *proposal, name string) (*Role, []Resource, error)
 }
 
 // Take declares single things by their ids, such as package:nginx, whoever installed or changed them. They go into the role with the
-// given name, or each into the role that Propose would choose.
+// given name, or each into the role that Propose would choose. A package brings its changed configuration files.
 func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, error) {
 	p := &proposal{m: m, known: known, roles: map[string]*Role{}, units: map[string][]*unit{}}
 	if role != "" && RoleName(role) != role {
@@ -40,6 +40,7 @@ func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, erro
 			}
 		}
 	}
+	p.packageFiles(ids)
 	var all []*Role
 	for _, r := range p.roles {
 		r.folders(m, p.known.Paths)

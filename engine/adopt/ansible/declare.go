@@ -119,6 +119,7 @@ func (c *converter) changed(n *yaml.Node, ids ...string) {
 
 // finish leaves out what a manifest need not or cannot say, and gives the units what their handlers wait for.
 func (c *converter) finish() {
+	c.addParents()
 	c.tidy()
 	for i := 0; i < len(c.order); i++ { // a handler can notify others, which come to the end of the list
 		for _, n := range c.handling(c.order[i]) {
