@@ -86,7 +86,7 @@ func hideSecrets(lines []string) {
 			lines[i] = l[:1] + "(hidden)"
 		default:
 			// In the rules of sudo, NOPASSWD: stands before the commands that need no password.
-			if m := secretLine().FindStringSubmatch(l); m != nil && !strings.HasSuffix(strings.TrimSpace(m[1]), "NOPASSWD:") {
+			if m := secretLine().FindStringSubmatch(l); m != nil && !strings.HasSuffix(strings.TrimSpace(m[1]), "NOPASSWD:") && !isPlainSetting(l) {
 				lines[i] = m[1] + "(hidden)"
 			} else if m := setting().FindStringSubmatch(l); m != nil && catalog.IsLiteralSecret(variable.Replace(m[2]), m[3]) {
 				lines[i] = m[1] + "(hidden)"
@@ -95,6 +95,12 @@ func hideSecrets(lines []string) {
 			}
 		}
 	}
+}
+
+// isPlainSetting reports whether a line only sets a name to a value that is never a secret, such as a switch.
+func isPlainSetting(line string) bool {
+	m := setting().FindStringSubmatch(line)
+	return m != nil && !catalog.IsLiteralSecret("PASSWORD", m[3])
 }
 
 // pattern returns a function that returns the compiled expression. Most commands need none, so nothing is compiled at the start.
