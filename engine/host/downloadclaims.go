@@ -62,6 +62,7 @@ func withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
 		c.Whole, c.Absent, c.Force = true, true, res.Type != fsys.KindDirectory || string(declared.Get("force")) == "true"
 	case res.Type == fsys.KindDirectory && !ownsEntries(res), res.Type == typeFile && res.Content == nil && declared.Get("content") == nil:
 		c.Access = res.Type
+		c.Mode, c.Owner, c.Group = declared.Text("mode") != "", declared.Text("owner") != "", declared.Text("group") != ""
 	default:
 		c.Whole = true
 	}

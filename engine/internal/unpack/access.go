@@ -96,7 +96,7 @@ func (in *installation) setDirectory(parent fsys.Dir, e archive.Entry) error {
 		return err
 	case info.Kind != fsys.KindDirectory:
 		return fault.New(fault.UnsafePath, "another user replaced this directory: apply again")
-	case hasAccess(info, e, in.next.owner):
+	case info.UID == in.owner.UID && info.GID == in.owner.GID && info.Mode == e.Mode:
 		return nil
 	}
 	if err := errors.Join(in.checkDirectory(e, info), in.tree.Fence.CheckDir(e.Name, info)); err != nil {

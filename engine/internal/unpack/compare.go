@@ -3,7 +3,9 @@ package unpack
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"path"
+	"strings"
 
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
@@ -65,7 +67,7 @@ func (d *directory) matches(e archive.Entry, owner string) (bool, error) {
 	switch {
 	case err != nil || info.Kind != e.Kind:
 		return false, err
-	case claim.Access == "" && !hasAccess(info, e, owner):
+	case !d.hasAccess(info, e, owner):
 		return false, nil
 	case e.Kind == fsys.KindFile && claim.Edits != nil:
 		return true, nil
@@ -73,11 +75,14 @@ func (d *directory) matches(e archive.Entry, owner string) (bool, error) {
 	return d.hasContent(info, e)
 }
 
-func hasAccess(info fsys.Info, e archive.Entry, owner string) bool {
-	if owner != "" && owner != ownerText(info.UID, info.GID) {
+// hasAccess compares those of mode, owner and group that no other resource declares.
+func (d *directory) hasAccess(info fsys.Info, e archive.Entry, owner string) bool {
+	claim := d.Claims[e.Name]
+	uid, gid, known := strings.Cut(owner, ":")
+	if known && (!claim.Owner && uid != fmt.Sprint(info.UID) || !claim.Group && gid != fmt.Sprint(info.GID)) {
 		return false
 	}
-	return e.Kind == fsys.KindSymlink || info.Mode&unsafeBits == 0 && (e.Mode == anyMode || e.Mode == info.Mode)
+	return claim.Mode || e.Kind == fsys.KindSymlink || info.Mode&unsafeBits == 0 && (e.Mode == anyMode || e.Mode == info.Mode)
 }
 
 func (d *directory) hasContent(info fsys.Info, e archive.Entry) (bool, error) {

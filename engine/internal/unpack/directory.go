@@ -23,8 +23,9 @@ type Claim struct {
 	Whole bool
 	// Absent means that the path is declared absent, and Force that this includes the contents of a directory.
 	Absent, Force bool
-	// Access is the kind of a file or directory whose mode and owners are declared.
-	Access string
+	// Access is the kind of a file or directory that is declared without content. Mode, Owner and Group report which of these it declares.
+	Access             string
+	Mode, Owner, Group bool
 	// Edits are the managed lines of a file. Each returns the text with its line as declared.
 	Edits []func([]byte) ([]byte, error)
 }

@@ -89,19 +89,11 @@ func (in *installation) writeEdited(w io.Writer, e archive.Entry, text []byte) e
 	return err
 }
 
-// finishFile sets the owners, the mode and the time of a staged file. Those that another resource declares carry over.
+// finishFile sets the owners, the mode and the time of a staged file.
 func (in *installation) finishFile(f fsys.File, e archive.Entry) error {
-	o := files.Owner{Mode: e.Mode, UID: in.owner.UID, GID: in.owner.GID}
-	if in.Claims[e.Name].Access != "" {
-		info, err := in.lstat(e.Name)
-		if err != nil {
-			return err
-		}
-		if info.Kind == fsys.KindFile {
-			if o = (files.Owner{Mode: info.Mode, UID: info.UID, GID: info.GID}); in.movable(e.Name, info) {
-				o.Mode &^= 0o6000
-			}
-		}
+	o, err := in.accessOf(e)
+	if err != nil {
+		return err
 	}
 	if err := errors.Join(f.SetAttributes(nil), f.Chown(o.UID, o.GID)); err != nil {
 		return err
@@ -112,4 +104,26 @@ func (in *installation) finishFile(f fsys.File, e archive.Entry) error {
 		}
 	}
 	return f.Chmod(o.Mode)
+}
+
+// accessOf returns the mode and owners for a file. Those that another resource declares carry over from the present file.
+func (in *installation) accessOf(e archive.Entry) (files.Owner, error) {
+	o, claim := files.Owner{Mode: e.Mode, UID: in.owner.UID, GID: in.owner.GID}, in.Claims[e.Name]
+	info, err := in.lstat(e.Name)
+	if err != nil || info.Kind != fsys.KindFile {
+		return o, err
+	}
+	if claim.Owner {
+		o.UID = info.UID
+	}
+	if claim.Group {
+		o.GID = info.GID
+	}
+	if claim.Mode {
+		o.Mode = info.Mode
+		if o.UID != info.UID || o.GID != info.GID || in.movable(e.Name, info) {
+			o.Mode &^= 0o6000 // these bits were set for another file or another owner
+		}
+	}
+	return o, nil
 }
