@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // serveApp serves a version of an application behind a relative redirect, and returns the fields that declare it.
@@ -114,4 +116,15 @@ func TestResourcesInsideAnArchive(t *testing.T) {
 	m.resources(strings.ReplaceAll(list, first, "state: absent"))
 	onePass()
 	expect("find /srv/theirs /tmp /usr/local/bin -name 'x*' -o -name '.gyrum*'", "")
+}
+
+func TestARehearsalCanDownload(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m, mux := boot(t), http.NewServeMux()
+	m.resources("- {type: download, path: /opt/a, unpack: true, " + serveApp(t, mux, "1") + "}")
+	go http.Serve(m.Listen("127.0.0.1:80"), mux)
+	if r := m.rehearse(); r.Exit != 0 || fmt.Sprint(statuses(r.Executed)) != "[download:/opt/a applied]" || m.Shell("ls -A /opt") != "gyrum" {
+		t.Errorf("%+v", r.Executed)
+	}
 }
