@@ -105,7 +105,11 @@ func (e *Engine) plan(ctx context.Context, o plan.Options) (*plan.Plan, error) {
 	if e.tape != nil {
 		return plan.Make(ctx, &o, e.observer(ctx, plugin.Untraced()))
 	}
-	return plan.Make(ctx, &o, e.observer(ctx))
+	p, err := plan.Make(ctx, &o, e.observer(ctx))
+	if err == nil && errors.Is(p.Prior.Unknown, journal.ErrNewer) {
+		return nil, p.Prior.Unknown // the unread state may hold due restarts and interrupted actions
+	}
+	return p, err
 }
 
 // planOptions returns the options for a plan. No writer can be reached from them.
