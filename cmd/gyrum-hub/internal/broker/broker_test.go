@@ -3,7 +3,6 @@ package broker_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/nats-io/jwt/v2"
-	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nkeys"
 
@@ -33,36 +31,9 @@ func both(t *testing.T, test func(t *testing.T, k *keys.Keys, b *broker.Broker, 
 		test(t, k, b, "nats://"+b.Address())
 	})
 	t.Run("external", func(t *testing.T) {
-		k, dir := newKeys(t)
-		text, err := k.ServerConfig()
-		if err != nil {
-			t.Fatal(err)
-		}
-		file := filepath.Join(dir, "nats.conf")
-		text = strings.Replace(text, "./accounts", filepath.Join(dir, "accounts"), 1) + fmt.Sprintf("listen: 127.0.0.1:-1\njetstream: {store_dir: %q}\n", dir)
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		o, err := server.ProcessConfigFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		o.NoSigs, o.NoLog = true, true
-		s, err := server.NewServer(o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.Start()
-		t.Cleanup(func() { s.Shutdown(); s.WaitForShutdown() })
-		if !s.ReadyForConnections(time.Minute) {
-			t.Fatal("the server does not start")
-		}
-		b, err := broker.Start(broker.Config{Keys: k, URL: s.ClientURL()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(b.Close)
-		test(t, k, b, s.ClientURL())
+		k, _ := newKeys(t)
+		url := external(t, k, nil)
+		test(t, k, connectHub(t, k, url), url)
 	})
 }
 
