@@ -6,7 +6,7 @@
 # messages: 0.0.0.0:4222
 # address: hub.example.org
 #
-# For browsers, a certificate that they accept. Hosts know the hub by its own key.
+# For browsers, a certificate that they accept. Hosts know the hub by its own key. The user gyrum-hub must be able to read both files.
 #
 # certificate: /etc/gyrum-hub/certificate.pem
 # key: /etc/gyrum-hub/key.pem
@@ -14,6 +14,15 @@
 # A host is silent after it has missed three heartbeats.
 #
 # heartbeat: 30s
+#
+# GiB for reports, catalogs and events.
+#
+# disk: 10
+#
+# A NATS cluster instead of the embedded server (see gyrum-hub nats-config --help), and the replicas of each stream on it.
+#
+# nats: tls://nats-1.example.org:4222,tls://nats-2.example.org:4222,tls://nats-3.example.org:4222
+# copies: 3
 #
 # Who may do what: a viewer looks, an approver also rolls out what was signed, an admin also invites hosts.
 #
@@ -27,4 +36,5 @@
 #   issuer: https://login.example.org
 #   client_id: gyrum-hub
 #   secret_file: /etc/gyrum-hub/oidc-secret
+#   claim: groups  # a list of groups, or one group as a string; email counts only with email_verified
 #   roles: {platform-team: approver, sre: admin}
