@@ -58,7 +58,13 @@ END`)
 		}
 		return hub.Shell("cd /srv/catalog; export GYRUM_HUB=$(cat /srv/hub 2>/dev/null) GYRUM_CATALOG=/srv/catalog\n" + script)
 	}
-	printed := next("console", func(s string) string { return strings.Replace(s, "\njournalctl", "\nsleep 2; journalctl", 1) })
+	hub.Shell(`cd /etc/gyrum-hub; cp config.yaml /srv/config.yaml; install -m 600 /dev/null tls.pem
+		printf 'certificate: %s\nkey: %s\n' $PWD/tls.pem $PWD/tls.pem >>config.yaml`)
+	if restart := hub.Try("systemctl restart gyrum-hub"); restart.Code == 0 {
+		t.Error("the restart succeeds although the hub cannot read its TLS key")
+	}
+	hub.Shell("journalctl --sync; journalctl -o cat | grep 'must be able to read'; cp /srv/config.yaml /etc/gyrum-hub; systemctl reset-failed gyrum-hub")
+	printed := next("console", nil)
 	hub.Write("/srv/hub", regexp.MustCompile(`https://\S+`).FindString(printed))
 
 	hub.Write("/srv/catalog/host-roles/web.yaml", "role: web\nversion: 1\nresources:\n  - {type: file, path: /etc/motd, content: \"Welcome\\n\"}\n")
@@ -120,6 +126,15 @@ END`)
 	hub.Shell("cd /srv/catalog; export GYRUM_HUB=$(cat /srv/hub); gyrum fleet publish --force")
 	hub.Shell("dpkg -i /w/dist/gyrum-hub_" + newer + "_" + architecture + ".deb >/dev/null")
 	await("an upgrade of the hub keeps everything", "", "5 hosts: 4 in sync, 1 differs", time.Minute)
+
+	hub.Shell("sed -i s/0.0.0.0:4222/127.0.0.1:4222/ /etc/gyrum-hub/config.yaml; systemctl restart gyrum-hub")
+	line = hub.Shell("export GYRUM_HUB=$(cat /srv/hub); gyrum fleet invite --replace --catalog /srv/catalog web-3")
+	if join := hosts["web-3"].Try(line); join.Code != 1 || !strings.Contains(join.Stderr, "cannot connect to NATS at tls://"+address+":4222") {
+		t.Errorf("join with a closed NATS port: %v", join)
+	}
+	hub.Shell("sed -i s/127.0.0.1:4222/0.0.0.0:4333/ /etc/gyrum-hub/config.yaml; systemctl restart gyrum-hub")
+	hosts["web-3"].Shell("echo Welcome >/etc/motd")
+	await("hosts find NATS on another port", "", "5 hosts: 5 in sync", 2*time.Minute)
 	if len(todo) > 0 {
 		t.Errorf("these commands of the page were not run: %q", todo)
 	}
