@@ -106,8 +106,8 @@ func (c *config) check() error {
 			return fmt.Errorf("%s: %q is no address with a port, such as 0.0.0.0:8443", name, address)
 		}
 	}
-	if (c.Certificate == "") != (c.Key == "") {
-		return errors.New("certificate and key must be set together")
+	if c.Certificate != "" && c.Key == "" {
+		return errors.New("certificate needs key, the file with its private key")
 	}
 	names := map[string]bool{}
 	for _, p := range c.People {

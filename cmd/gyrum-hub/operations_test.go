@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/cmd/gyrum-hub/internal/keys"
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
 )
@@ -72,6 +73,21 @@ func TestLargestCatalogFile(t *testing.T) {
 		t.Errorf("downloaded %d bytes", len(got))
 	}
 	noError(t, wantError(f.call(http.MethodPut, path, append(content, 0), nil), "at most 8 MiB"))
+}
+
+func TestHostFindsAPublishWithoutNews(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the host's next poll")
+	}
+	t.Parallel()
+	f := newTestFleet(t, small)
+	f.server.Tell = func(string) error { return nil }
+	f.publish()
+	f.join("web-1")
+	f.await("it differs", func(v *view.Fleet) bool { return v.States[filter.Drift] == 1 })
+	f.write("host-roles/web.yaml", strings.Replace(small["host-roles/web.yaml"], "/etc/motd", "/etc/issue", 1))
+	f.publish()
+	f.await("it has the new catalog", func(v *view.Fleet) bool { return len(v.Changes) == 1 && v.Changes[0].Resource.ID == "file:/etc/issue" })
 }
 
 func TestOnlyOverdueRenewalsAreListed(t *testing.T) {

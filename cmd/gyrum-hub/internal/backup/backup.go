@@ -33,6 +33,8 @@ const (
 	// chunk is how many bytes the server sends at once, and patience how long one may take.
 	chunk    = 128 << 10
 	patience = time.Minute
+	// restoreFailed is the error of a server that cannot use a snapshot.
+	restoreFailed jetstream.ErrorCode = 10062
 )
 
 // snapshot is the answer to a request for a snapshot, and the request for a restore.
@@ -192,6 +194,9 @@ func Restore(ctx context.Context, conn *nats.Conn, from io.Reader, replicas int)
 		}
 		name := strings.TrimSuffix(head.Name, data)
 		if err := put(ctx, conn, name, about, in); err != nil {
+			if failed, is := errors.AsType[*jetstream.APIError](err); is && failed.ErrorCode == restoreFailed {
+				err = fmt.Errorf("%w; the backup may be damaged, or come from a newer NATS than %s", err, conn.ConnectedServerVersion())
+			}
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		restored = append(restored, name)
