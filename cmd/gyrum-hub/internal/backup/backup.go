@@ -33,6 +33,8 @@ const (
 	// chunk is how many bytes the server sends at once, and patience how long one may take.
 	chunk    = 128 << 10
 	patience = time.Minute
+	// propagation is how long a subscription may take to reach all servers. NATS abandons an idle restore after this time.
+	propagation = 5 * time.Second
 	// restoreFailed is the error of a server that cannot use a snapshot.
 	restoreFailed jetstream.ErrorCode = 10062
 )
@@ -107,9 +109,7 @@ func take(ctx context.Context, conn *nats.Conn, name string, to io.Writer) ([]by
 	}
 	defer func() { _ = parts.Unsubscribe() }() // the connection may be closed
 	request, _ := json.Marshal(map[string]any{"deliver_subject": inbox, "chunk_size": chunk, "no_consumers": true})
-	begin, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	answer, err := conn.RequestWithContext(begin, "$JS.API.STREAM.SNAPSHOT."+name, request)
+	answer, err := send(ctx, conn, "$JS.API.STREAM.SNAPSHOT."+name, request)
 	if err != nil {
 		return nil, err
 	}
@@ -221,9 +221,7 @@ func restoreRequest(saved io.Reader, replicas int) (request []byte, err error) {
 }
 
 func put(ctx context.Context, conn *nats.Conn, name string, about []byte, from io.Reader) error {
-	begin, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	answer, err := conn.RequestWithContext(begin, "$JS.API.STREAM.RESTORE."+name, about)
+	answer, err := send(ctx, conn, "$JS.API.STREAM.RESTORE."+name, about)
 	if err != nil {
 		return err
 	}
@@ -240,9 +238,7 @@ func put(ctx context.Context, conn *nats.Conn, name string, about []byte, from i
 		if n == 0 {
 			break
 		}
-		within, cancel := context.WithTimeout(ctx, patience)
-		answer, failed := conn.RequestWithContext(within, to.Deliver, buffer[:n])
-		cancel()
+		answer, failed := send(ctx, conn, to.Deliver, buffer[:n])
 		if failed == nil && len(answer.Data) > 0 {
 			failed = refused(answer.Data)
 		}
@@ -258,6 +254,19 @@ func put(ctx context.Context, conn *nats.Conn, name string, about []byte, from i
 		return err
 	}
 	return refused(end.Data)
+}
+
+// send sends a request, and repeats it while nobody listens. In a cluster, the subject for a restore can reach the client before the
+// subscription reaches the client's server.
+func send(ctx context.Context, conn *nats.Conn, subject string, body []byte) (*nats.Msg, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for end := time.Now().Add(propagation); ; time.Sleep(50 * time.Millisecond) {
+		answer, err := conn.RequestWithContext(ctx, subject, body)
+		if !errors.Is(err, nats.ErrNoResponders) || time.Now().After(end) {
+			return answer, err
+		}
+	}
 }
 
 func refused(answer []byte) error {
