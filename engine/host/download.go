@@ -193,7 +193,7 @@ func (w *Writer) unpack(ctx context.Context, d declaredDownload, content *io.Sec
 	if !slices.ContainsFunc(a.Entries, func(e archive.Entry) bool { return e.Kind != fsys.KindDirectory }) {
 		return fault.New(fault.Invalid, "with strip: %d, nothing is left of the archive; no file in it lies below that many directories", d.Strip)
 	}
-	return w.r.archiveAt(d.Path, d.origin()).Install(ctx, w.tree, a, owner)
+	return w.r.archiveAt(d.Path, d.origin()).Install(ctx, w.treeForArchive(d.Path, a), a, owner)
 }
 
 func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error) {

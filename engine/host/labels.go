@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"path"
 
+	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/archive"
 )
 
 // Labels is a host's SELinux policy. Paths have no symlinks among their parents.
@@ -22,12 +24,49 @@ type Labels interface {
 
 func (r *Reader) hasLabels() bool { return r.cfg.Labels != nil && r.cfg.Labels.Active() }
 
-// wantLabel is a files.Labeler.
-func (r *Reader) wantLabel(p, kind, current string) (string, error) {
+// labelAmong returns the label that a path should have. A new path in a directory with a customizable type, such as a container's
+// volume, inherits that type instead of the policy's.
+func (r *Reader) labelAmong(p, kind, current string, soon func() []string) (string, error) {
 	if !r.hasLabels() {
 		return current, nil
 	}
-	return r.cfg.Labels.Want(p, kind, current, func() (declared []string) {
+	want, err := r.cfg.Labels.Want(p, kind, current, soon)
+	if err != nil || current != "" || want == "" {
+		return want, err
+	}
+	inherited, err := r.cfg.Labels.Current(path.Dir(p))
+	if err != nil || inherited == "" {
+		return want, err
+	}
+	accepted, err := r.cfg.Labels.Want(p, kind, inherited, soon)
+	if accepted == inherited {
+		want = inherited
+	}
+	return want, err
+}
+
+// treeForArchive returns a tree that looks up the labels of an archive's entries together.
+func (w *Writer) treeForArchive(dir string, a *archive.Archive) files.WriteTree {
+	tree, dir := w.tree, w.r.realPath(dir)
+	if tree.Label = nil; !w.r.hasLabels() {
+		return tree
+	}
+	tree.Label = func(p, kind, current string) (string, error) {
+		return w.r.labelAmong(p, kind, current, func() (paths []string) {
+			for _, e := range a.Entries {
+				if e.Kind == kind {
+					paths = append(paths, path.Join(dir, e.Name))
+				}
+			}
+			return paths
+		})
+	}
+	return tree
+}
+
+// wantLabel is a files.Labeler.
+func (r *Reader) wantLabel(p, kind, current string) (string, error) {
+	return r.labelAmong(p, kind, current, func() (declared []string) {
 		for p := range r.byPath {
 			declared = append(declared, r.realPath(p))
 		}

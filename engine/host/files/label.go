@@ -41,23 +41,34 @@ func (t WriteTree) relabel(at *location, node fsys.Node, kind string, isNew bool
 	return setLabel(node, label)
 }
 
-// labelLink labels a new symlink under its temporary name.
-func (t WriteTree) labelLink(r *writableParent, temp string) error {
-	label, err := t.labelFor(r.location, fsys.KindSymlink, nil)
-	dir := r.dir
+// LabelEntry gives a name in an open directory the label for the path p, where it is or will be. It skips what does not belong to
+// uid or has other hard links, because the directory's owner could have put it there.
+func (t WriteTree) LabelEntry(dir fsys.Dir, name, p, kind string, uid uint32) error {
+	at := &location{real: p}
+	if label, err := t.labelFor(at, kind, nil); err != nil || label == "" {
+		return err
+	}
 	if batched, ok := dir.(*batchDir); ok {
 		dir = batched.Dir
 	}
-	pinner, ok := dir.(fsys.LinkPinner)
-	if err != nil || label == "" || !ok {
-		return err
+	pin := dir.Pin
+	if kind == fsys.KindSymlink {
+		pinner, ok := dir.(fsys.LinkPinner)
+		if !ok {
+			return nil
+		}
+		pin = pinner.PinLink
 	}
-	node, err := pinner.PinLink(temp)
+	node, err := pin(name)
 	if err != nil {
 		return err
 	}
 	defer node.Close()
-	return setLabel(node, label)
+	info, err := node.Stat()
+	if err != nil || info.Kind != kind || info.UID != uid || kind != fsys.KindDirectory && info.Nlink > 1 {
+		return err
+	}
+	return t.relabel(at, node, kind, kind != fsys.KindDirectory)
 }
 
 // setLabel labels a Node or a File, unless the label is empty or cannot be stored. EPERM comes from a kernel without SELinux, to a

@@ -3,6 +3,7 @@ package files
 import (
 	"errors"
 	"io/fs"
+	"path"
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
@@ -30,7 +31,7 @@ func (t WriteTree) Link(p, target string, uid, gid uint32, force bool) error {
 	}
 	err = r.dir.ChownLink(temp, uid, gid)
 	if err == nil {
-		err = t.labelLink(r, temp)
+		err = t.LabelEntry(r.dir, temp, path.Join(r.real, r.base), fsys.KindSymlink, uid)
 	}
 	if err == nil {
 		err = r.dir.Rename(temp, r.base)

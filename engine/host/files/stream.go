@@ -18,7 +18,11 @@ func (t WriteTree) ReplaceFrom(p string, o Owner, write func(io.Writer) error) e
 		if err := write(f); err != nil {
 			return err
 		}
-		if err := f.Chown(o.UID, o.GID); err != nil {
+		label, err := t.labelFor(r.location, fsys.KindFile, nil)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(setLabel(f, label), f.Chown(o.UID, o.GID)); err != nil {
 			return err
 		}
 		if err := errors.Join(f.Chmod(o.Mode), f.Sync()); err != nil {

@@ -45,7 +45,7 @@ func (t Target) Install(ctx context.Context, tree files.WriteTree, a *archive.Ar
 		}
 	}
 	extract := func() error { return a.Extract(ctx, in.files, in.stageFiles) }
-	for _, step := range []func() error{in.sweep, in.begin, in.makeDirectories, extract, in.stageLinks, in.sync, in.commit, in.setAccess, in.sync} {
+	for _, step := range []func() error{in.sweep, in.begin, in.makeDirectories, extract, in.stageLinks, in.labelStaged, in.sync, in.commit, in.setAccess, in.labelDirectories, in.sync} {
 		if err := step(); err != nil {
 			return errors.Join(err, in.sweep())
 		}
