@@ -47,7 +47,7 @@ Where a command takes words, they select hosts. A host has to match all of them:
 	flags.StringVar(&f.hub, "hub", p.getenv("GYRUM_HUB"), "the `ADDRESS` of the hub, https://HOST:PORT#KEY; by default $GYRUM_HUB")
 	flags.StringVar(&f.key, "key", firstOf(p.getenv("GYRUM_KEY"), filepath.Join(home, ".ssh/id_ed25519")), "your key of OpenSSH, a `FILE`; by default $GYRUM_KEY")
 	cmd.AddCommand(newFleetStatusCmd(p, f), newFleetPlanCmd(p, f), newFleetPublishCmd(p, f), newFleetInviteCmd(p, f), newFleetRemoveCmd(p, f), newFleetCheckCmd(p, f),
-		newFleetApproveCmd(p, f), newFleetStopCmd(p, f), newFleetOpenCmd(p, f))
+		newFleetCosignCmd(p, f), newFleetApproveCmd(p, f), newFleetStopCmd(p, f), newFleetOpenCmd(p, f))
 	return cmd
 }
 
@@ -74,6 +74,10 @@ func (f *fleetFlags) open(ctx context.Context, p *program) (*operator.Client, er
 
 // ask connects with the hub for one command.
 func (f *fleetFlags) ask(cmd *cobra.Command, p *program, do func(ctx context.Context, c *operator.Client) error) error {
+	if cmd.Flags().Changed("host") { // ignoring it would act on all hosts
+		return usage("%s does not take --host. A catalog is published for all hosts; status, plan and approve select hosts with words such as host:%s",
+			cmd.CommandPath(), p.flags.host)
+	}
 	c, err := f.open(cmd.Context(), p)
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/fleet/member"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/pipe"
+	"gyrum.ai/fleet/signature"
 	"gyrum.ai/fleet/view"
 )
 
@@ -34,7 +35,13 @@ func (p *program) readSigners() (string, error) {
 		return "", fmt.Errorf("%s is missing. Hosts accept what the people in it sign. Write a line for each key:\n"+
 			"  alice namespaces=\"approval@gyrum.ai\" ssh-ed25519 AAAA…\n  ci namespaces=\"catalog@gyrum.ai\" ssh-ed25519 AAAA…", file)
 	}
-	return string(raw), err
+	if err != nil {
+		return "", err
+	}
+	if _, err := signature.ParseSigners(raw); err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
+	}
+	return string(raw), nil
 }
 
 func newFleetInviteCmd(p *program, f *fleetFlags) *cobra.Command {
@@ -191,6 +198,9 @@ func (p *program) joinWith(ctx context.Context, join func(*pipe.Client) (*member
 		return err
 	}
 	if err := m.Write(p.flags.stateDir); err != nil {
+		return err
+	}
+	if err := member.ResetPolicy(p.flags.stateDir); err != nil {
 		return err
 	}
 	p.say("%s has joined %s", m.Host, m.Hub.Address)

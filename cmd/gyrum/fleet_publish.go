@@ -18,8 +18,10 @@ import (
 	"gyrum.ai/fleet/view"
 )
 
+type publishFlags struct{ force, recover bool }
+
 func newFleetPublishCmd(p *program, f *fleetFlags) *cobra.Command {
-	var force bool
+	var o publishFlags
 	cmd := &cobra.Command{
 		Use:   "publish",
 		Short: "Sign the catalog and give it to all hosts",
@@ -30,19 +32,20 @@ compares itself with the new catalog. Nothing is applied by that, except roles u
 If the hub has a commit that this git checkout lacks, nothing is published, because that would
 take the changes of others back. To go back on purpose, use --force.
 
-The key has to stand in the file signers of the catalog. In CI, only this key is needed. When
-the file signers changes, an admin of the hub has to publish once.`,
+The key must be in the catalog's file signers. In CI, only this key is needed. Hosts follow
+changes of that file, which an admin of the hub publishes or approvers co-sign.
+
+If catalog.yaml sets approvals, a change of signers, approvals, freeze or enforced roles needs
+that many approvers. publish adds your signature if you are one, and exits with 3 until the
+others have run gyrum fleet cosign.`,
 		Example: `  gyrum fleet publish --catalog . --key ci-key`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			signers, err := p.readSigners()
-			if err != nil {
-				return err
-			}
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error { return p.publish(ctx, c, f.key, signers, force) })
+			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error { return p.publish(ctx, c, f.key, o) })
 		},
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "publish although the hub has a commit that this checkout lacks")
+	cmd.Flags().BoolVar(&o.force, "force", false, "publish although the hub has a commit that this checkout lacks")
+	cmd.Flags().BoolVar(&o.recover, "recover", false, "after keys were lost, replace the hub's policy as an admin; hosts have to join again")
 	return cmd
 }
 
@@ -65,7 +68,20 @@ func (p *program) prepare() (*release.Builder, error) {
 	return release.Pack(c, time.Now())
 }
 
-func (p *program) publish(ctx context.Context, c *operator.Client, key, signers string, force bool) error {
+// checkNothingLost refuses a checkout that lacks the commit which the hub has.
+func (p *program) checkNothingLost(published string, force bool) error {
+	if !force && catalog.Loses(p.flags.catalog, published) {
+		return &exit{drift.ExitRefused, fmt.Errorf("nothing was published: the hub has the catalog of commit %.12s, and this checkout does not contain it. "+
+			"Get it with git pull, or go back with --force", published)}
+	}
+	return nil
+}
+
+func (p *program) publish(ctx context.Context, c *operator.Client, key string, o publishFlags) error {
+	signers, err := p.readSigners()
+	if err != nil {
+		return err
+	}
 	bar := p.progress()
 	defer bar.Close()
 	bar.Say("reading the catalog")
@@ -74,12 +90,16 @@ func (p *program) publish(ctx context.Context, c *operator.Client, key, signers 
 		return err
 	}
 	bar.Pause()
+	if err := p.attachPolicy(ctx, c, parts, signers, o); err != nil {
+		return err
+	}
 	bundle, err := parts.Sign(signers, func(text []byte) ([]byte, error) { return signature.Sign(ctx, key, signature.Catalog, text) })
 	if err != nil {
 		return err
 	}
+	bundle.Recover = o.recover
 	var sender view.SignedIn
-	announcement := release.Bundle{Text: bundle.Text, Signature: bundle.Signature, Signers: bundle.Signers}
+	announcement := release.Bundle{Text: bundle.Text, Signature: bundle.Signature, Signers: bundle.Signers, Recover: o.recover}
 	err = c.Post(ctx, "/releases/announce", announcement, &sender)
 	if refusal, is := errors.AsType[*operator.Refusal](err); is && refusal.Status == pipe.StatusForbidden { // an admin may do it
 		if err := c.SignIn(ctx); err != nil {
@@ -90,9 +110,8 @@ func (p *program) publish(ctx context.Context, c *operator.Client, key, signers 
 	if err != nil {
 		return err
 	}
-	if !force && catalog.Loses(p.flags.catalog, sender.Revision) {
-		return &exit{drift.ExitRefused, fmt.Errorf("nothing was published: the hub has the catalog of commit %.12s, and this checkout does not contain it. "+
-			"Get it with git pull, or go back with --force", sender.Revision)}
+	if err := p.checkNothingLost(sender.Revision, o.force); err != nil {
+		return err
 	}
 	c = c.As(sender.Token)
 	var answer view.Released

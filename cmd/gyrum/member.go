@@ -66,6 +66,7 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 		Apply: func(ctx context.Context, planHash string, s plan.Selection, approval string, by []string) error {
 			return agent.StartApply(ctx, p.flags.stateDir, planHash, s, map[string]string{agent.ApprovalVariable: approval, agent.PeopleVariable: strings.Join(by, " ")})
 		},
+		InstallSigners: agent.InstallSigners,
 		Applying: func() bool {
 			return errors.Is(journal.KernelLock{}.Peek(filepath.Join(p.flags.stateDir, journal.LockName)), journal.ErrLocked)
 		},

@@ -151,7 +151,7 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 	if err != nil {
 		return 0, err
 	}
-	if site.Signers, err = ReadSigners(m.SignersFile); err != nil { // they may have changed a moment ago
+	if err := m.trust(&site); err != nil { // they may have changed a moment ago
 		return 0, err
 	}
 	paused, err := pause.Read(m.System, m.StateDir, time.Now())

@@ -41,9 +41,33 @@ func CatalogFolder(stateDir string) string {
 	return filepath.Join(string(folderOf(stateDir)), catalogLink)
 }
 
-// install puts a release in place of the last one, if it is newer. fetch returns the file with a digest.
-func (m *Member) install(ctx context.Context, t *release.Ticket, fetch func(ctx context.Context, sha256 string) ([]byte, error)) (changed bool, err error) {
-	signers, err := ReadSigners(m.SignersFile)
+// fetcher returns the hub's file with a digest.
+type fetcher func(ctx context.Context, sha256 string) ([]byte, error)
+
+// is reports whether a ticket describes the installed release.
+func (has installed) is(t *release.Ticket) bool {
+	var text release.Text
+	var entry release.Entry
+	return json.Unmarshal([]byte(t.Text), &text) == nil && json.Unmarshal(t.Entry, &entry) == nil && text.At.Equal(has.At) && entry.Digest == has.Digest
+}
+
+// install puts a release in place of the last one, if it is newer and the host's policy allows it.
+func (m *Member) install(ctx context.Context, t *release.Ticket, fetch fetcher) (changed bool, err error) {
+	var has installed
+	if _, err := m.folder.read(releaseFile, &has); err != nil {
+		return false, err
+	}
+	policy, err := m.readPolicy()
+	if err != nil {
+		return false, err
+	}
+	if has.is(t) && !policy.Joining { // it stays valid when its publisher's key expires
+		return false, nil
+	}
+	if err := m.followPolicy(ctx, policy, t, has.At, fetch); err != nil {
+		return false, err
+	}
+	signers, err := m.signers(policy)
 	if err != nil {
 		return false, err
 	}
@@ -51,26 +75,27 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch func(ctx 
 	if err != nil {
 		return false, err
 	}
-	var has installed
-	if _, err := m.folder.read(releaseFile, &has); err != nil {
-		return false, err
-	}
 	if text.At.After(time.Now().Add(clockTolerance)) { // it would make the host refuse all later ones
 		return false, fmt.Errorf("the release of the catalog is from the future, from %s: one of the clocks is wrong", text.At.Format(time.DateTime))
 	}
 	if text.At.Before(has.At) {
-		return false, fmt.Errorf("the hub offers the catalog of %s, and this host has a newer one, of %s", text.At.Format(time.DateTime), has.At.Format(time.DateTime))
+		return false, fmt.Errorf("the hub offers the catalog of %s, and this host has a newer one, of %s; if the hub was restored, run gyrum fleet publish", text.At.Format(time.DateTime), has.At.Format(time.DateTime))
 	}
 	files, err := json.Marshal(entry.Files)
 	if err != nil {
 		return false, err
 	}
 	next := installed{text.Revision, text.At, entry.Digest, sum(files)}
-	if next.At.Equal(has.At) && next.Digest == has.Digest {
-		return false, nil
+	if has.is(t) { // the host has joined again
+		return false, m.admit(policy, filepath.Join(string(m.folder), catalogLink), text.At)
 	}
-	into := filepath.Join(string(m.folder), "releases", text.At.Format("20060102T150405.000"))
-	if err := errors.Join(os.RemoveAll(into), os.MkdirAll(into, 0o700)); err != nil {
+	releases := filepath.Join(string(m.folder), "releases")
+	if err := os.MkdirAll(releases, 0o700); err != nil {
+		return false, err
+	}
+	// The name is unique, so that a release with the date of the installed one is not unpacked over it before it is admitted.
+	into, err := os.MkdirTemp(releases, text.At.UTC().Format("20060102T150405.000-"))
+	if err != nil {
 		return false, err
 	}
 	defer func() {
@@ -83,12 +108,8 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch func(ctx 
 		return false, err
 	}
 	defer root.Close()
-	known, _ := os.OpenRoot(filepath.Join(string(m.folder), catalogLink))
-	if known != nil {
-		defer known.Close()
-	}
 	for name, digest := range entry.Files {
-		if err := m.place(ctx, root, known, name, digest, fetch); err != nil {
+		if err := m.place(ctx, root, name, digest, fetch); err != nil {
 			return false, fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -101,6 +122,9 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch func(ctx 
 	} else if digest != entry.Digest {
 		return false, errors.New("this version of gyrum reads the release in another way than the one that signed it; upgrade gyrum")
 	}
+	if err := m.admit(policy, into, text.At); err != nil {
+		return false, err
+	}
 	link := filepath.Join(string(m.folder), "."+catalogLink)
 	_ = os.Remove(link)
 	if err := errors.Join(os.Symlink(into, link), os.Rename(link, filepath.Join(string(m.folder), catalogLink))); err != nil {
@@ -110,27 +134,37 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch func(ctx 
 	return has.Files != next.Files || has.Digest != next.Digest || has.Revision != next.Revision, m.folder.write(releaseFile, next)
 }
 
-// place writes one file of a release. It takes it from the last release if that has the same file.
-func (m *Member) place(ctx context.Context, root, known *os.Root, name, digest string, fetch func(context.Context, string) ([]byte, error)) error {
+// place writes one file of a release.
+func (m *Member) place(ctx context.Context, root *os.Root, name, digest string, fetch fetcher) error {
 	if dir, is := strings.CutSuffix(name, "/"); is {
 		return root.MkdirAll(dir, 0o700)
 	}
 	if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
-	if known != nil {
+	raw, err := m.content(ctx, name, digest, fetch)
+	if err != nil {
+		return err
+	}
+	return root.WriteFile(name, raw, 0o600)
+}
+
+// content returns one file of a release. It takes it from the installed release if that has the same file.
+func (m *Member) content(ctx context.Context, name, digest string, fetch fetcher) ([]byte, error) {
+	if known, err := os.OpenRoot(filepath.Join(string(m.folder), catalogLink)); err == nil {
+		defer known.Close()
 		if raw, err := known.ReadFile(name); err == nil && sum(raw) == digest {
-			return root.WriteFile(name, raw, 0o600)
+			return raw, nil
 		}
 	}
 	raw, err := fetch(ctx, digest)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if got := sum(raw); got != digest {
-		return fmt.Errorf("the hub sent other content: its SHA-256 is %s, and %s was signed", got, digest)
+		return nil, fmt.Errorf("the hub sent other content: its SHA-256 is %s, and %s was signed", got, digest)
 	}
-	return root.WriteFile(name, raw, 0o600)
+	return raw, nil
 }
 
 func sum(raw []byte) string {

@@ -61,8 +61,10 @@ type Config struct {
 	Folder   string
 	// SignersFile is the file with the keys that this host accepts. The default is SignersFile.
 	SignersFile string
-	Version     string
-	Machine     message.Machine
+	// InstallSigners starts what moves signers.new from Folder to SignersFile, if the member cannot write there. It may be nil.
+	InstallSigners func(ctx context.Context) error
+	Version        string
+	Machine        message.Machine
 	// Open opens the connection to gyrum-link.
 	Open func(ctx context.Context, events func(pipe.Event)) (Link, error)
 	// Plan makes a plan for a part of the host now.
@@ -358,7 +360,7 @@ func (m *Member) follow(ctx context.Context, link Link) error {
 		}
 		return reply.Body, err
 	})
-	if err != nil {
+	if err = errors.Join(err, m.writeSigners(ctx)); err != nil {
 		m.trouble(err.Error())
 		return err
 	}

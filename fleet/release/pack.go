@@ -1,8 +1,6 @@
 package release
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"strings"
@@ -27,10 +25,13 @@ func Pack(c *engine.Catalog, now time.Time) (*Builder, error) {
 		}
 		if b == nil {
 			b = New(p.Revision(commit), p.People(), now)
-			b.Content = map[string][]byte{}
+			b.Content, b.quorum, b.guards = map[string][]byte{}, c.Quorum(), Guards{}
 		}
 		var files map[string][]byte
-		if files, err = c.Alone(p, now); err != nil {
+		if files, err = c.Alone(p, now); err == nil {
+			b.guards[name], err = p.Guard()
+		}
+		if err != nil {
 			err = fmt.Errorf("%s: %w", name, err)
 			return
 		}
@@ -52,8 +53,7 @@ func (b *Builder) entry(p *catalog.HostPlan, files map[string][]byte) Entry {
 			e.Files[path] = ""
 			continue
 		}
-		sum := sha256.Sum256(raw)
-		digest := hex.EncodeToString(sum[:])
+		digest := sum(raw)
 		e.Files[path], b.Content[digest] = digest, raw
 	}
 	return e

@@ -69,6 +69,9 @@ type Builder struct {
 	Content map[string][]byte
 	text    Text
 	entries []Entry
+	// quorum and guards are the policy of the catalog, if Pack has made the builder.
+	quorum int
+	guards Guards
 }
 
 // New returns a builder for a release without hosts.
@@ -134,6 +137,8 @@ type Bundle struct {
 	Entries   []Entry `json:"entries"`
 	// Signers is the file with the signers that the hosts accept.
 	Signers string `json:"signers"`
+	// Recover asks the hub to take a policy that lacks signatures. Only an admin may do that, and hosts do not follow.
+	Recover bool `json:"recover,omitempty"`
 }
 
 // Sign signs the release and returns it with all entries.

@@ -262,6 +262,8 @@ func (s *Server) Handler() http.Handler {
 	mux.HandleFunc("PUT /files/{digest}", s.upload)
 	mux.HandleFunc("POST /releases/announce", api(s, "", s.announce))
 	mux.HandleFunc("POST /releases", api(s, "", s.release))
+	mux.HandleFunc("POST /policy", api(s, "", s.readPolicy))
+	mux.HandleFunc("POST /policy/signatures", api(s, "", s.cosign))
 	mux.HandleFunc("POST /session", api(s, "", s.signIn))
 
 	s.show(mux, "/infra", "changes", s.changesPage)

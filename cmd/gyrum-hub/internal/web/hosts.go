@@ -14,6 +14,7 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -274,17 +275,20 @@ func (s *Server) file(w http.ResponseWriter, r *http.Request) {
 // signersKey is where the file with the signers is, among the files of releases.
 const signersKey = "signers"
 
-// announce lets somebody send a release whose signature counts. Only an admin can change who may sign.
+// announce lets somebody send a release whose signature counts. Other signers need an admin, or the signatures of approvers.
 func (s *Server) announce(r *http.Request, who *view.Session, in release.Bundle) (any, error) {
 	ctx := r.Context()
-	var known []byte
-	if _, err := s.Store.Get(ctx, message.Files, signersKey, &known); err != nil && !errors.Is(err, store.ErrNone) {
+	status, _, err := s.policy(ctx)
+	if err != nil {
 		return nil, err
 	}
-	if string(known) != in.Signers && !who.May(view.Admin) {
-		return nil, refuse(http.StatusForbidden, "the file with the signers has changed, or the hub has none yet: an admin has to publish it once. Sign in with --key")
+	if in.Recover && !who.May(view.Admin) {
+		return nil, refuse(http.StatusForbidden, "only an admin of the hub can use --recover")
 	}
-	signers, err := signature.ParseSigners([]byte(in.Signers))
+	if status.Current.Signers != in.Signers && !who.May(view.Admin) && !slices.Contains(s.agreedSigners(status), in.Signers) {
+		return nil, refuse(http.StatusForbidden, "the file with the signers has changed, or the hub has none yet: an admin has to publish it once, or approvers run gyrum fleet cosign first")
+	}
+	signers, err := signature.ParseStored([]byte(in.Signers))
 	if err != nil {
 		return nil, refuse(http.StatusBadRequest, "signers: %w", err)
 	}
@@ -295,6 +299,9 @@ func (s *Server) announce(r *http.Request, who *view.Session, in release.Bundle)
 	var text release.Text
 	if err := json.Unmarshal([]byte(in.Text), &text); err != nil {
 		return nil, refuse(http.StatusBadRequest, "the release: %w", err)
+	}
+	if text.Schema != release.Schema {
+		return nil, refuse(http.StatusBadRequest, "the release has the unknown format %.80q; upgrade gyrum-hub", text.Schema)
 	}
 	if text.At.After(time.Now().Add(5 * time.Minute)) { // hosts would refuse all later ones
 		return nil, refuse(http.StatusBadRequest, "the release is from the future, from %s: set the clock of this machine", text.At.Format(time.DateTime))
@@ -312,7 +319,7 @@ func (s *Server) announce(r *http.Request, who *view.Session, in release.Bundle)
 
 // announced identifies what an announcement has of a release.
 func announced(b *release.Bundle) string {
-	sum := sha256.Sum256([]byte(b.Text + "\x00" + b.Signature + "\x00" + b.Signers))
+	sum := sha256.Sum256([]byte(b.Text + "\x00" + b.Signature + "\x00" + b.Signers + "\x00" + fmt.Sprint(b.Recover)))
 	return hex.EncodeToString(sum[:])
 }
 
@@ -345,6 +352,9 @@ func (s *Server) release(r *http.Request, who *view.Session, in release.Bundle) 
 	if len(out.Missing) > 0 {
 		return out, nil
 	}
+	if err := s.acceptPolicy(ctx, who.Name, &in, text); err != nil {
+		return nil, err
+	}
 	return out, s.publish(r, who.Name, text, tickets, in.Signers, stored, needed)
 }
 
@@ -375,7 +385,7 @@ func (s *Server) publish(r *http.Request, by string, text *release.Text, tickets
 		}
 	}
 	for digest := range stored {
-		if !needed[digest] && digest != signersKey {
+		if !needed[digest] && isDigest.MatchString(digest) {
 			if err := s.Store.Delete(ctx, message.Files, digest); err != nil {
 				return err
 			}

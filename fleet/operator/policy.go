@@ -1,0 +1,88 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"gyrum.ai/fleet/pipe"
+	"gyrum.ai/fleet/release"
+	"gyrum.ai/fleet/signature"
+)
+
+var (
+	// ErrNoPolicy is the error for a hub that predates signed policies.
+	ErrNoPolicy = errors.New("the hub is too old for signed policies; upgrade gyrum-hub")
+	// ErrNotCounted is wrapped by the error for a key that the policy in force does not allow to sign its successor.
+	ErrNotCounted = errors.New("your signature does not count for a policy change")
+)
+
+const statusNotFound = 404
+
+func hasStatus(err error, status int) bool {
+	refusal, is := errors.AsType[*Refusal](err)
+	return is && refusal.Status == status
+}
+
+// Draft compares the policy of a packed catalog with the hub's. Without a session, the client identifies itself with a signature
+// in the given namespace, so that signers need no account at the hub.
+func (c *Client) Draft(ctx context.Context, b *release.Builder, signers, namespace string) (*release.Draft, error) {
+	var status release.PolicyStatus
+	var query release.PolicyQuery
+	ask := func() error { return c.send(ctx, pipe.Post, "/policy", query, &status) }
+	err := ask()
+	if hasStatus(err, pipe.StatusForbidden) {
+		query = release.PolicyQuery{At: time.Now(), Namespace: namespace}
+		var signed []byte
+		if signed, err = signature.Sign(ctx, c.key, namespace, query.Signed(c.Hub.Pin)); err != nil {
+			return nil, err
+		}
+		query.Signature = string(signed)
+		err = ask()
+	}
+	if hasStatus(err, pipe.StatusForbidden) || hasStatus(err, pipe.StatusUnauthorized) {
+		if refused := c.SignIn(ctx); refused != nil {
+			return nil, errors.Join(err, refused)
+		}
+		err = ask()
+	}
+	if hasStatus(err, statusNotFound) {
+		return nil, ErrNoPolicy
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.Draft(c.Hub.Pin, signers, &status, func(digest string) ([]byte, error) {
+		var content string
+		err := c.Get(ctx, "/files/"+digest, &content)
+		return []byte(content), err
+	})
+}
+
+// SignPolicy adds the client's signature to a draft and returns it.
+func (c *Client) SignPolicy(ctx context.Context, d *release.Draft, namespace string) (string, error) {
+	signed, err := signature.Sign(ctx, c.key, namespace, []byte(d.Signed.Text))
+	if err != nil {
+		return "", err
+	}
+	if _, err := d.Authority.Signer(d.Signed.Text, string(signed), time.Now()); err != nil {
+		return "", fmt.Errorf("%w: %w", ErrNotCounted, err)
+	}
+	d.Signed.Signatures = append(d.Signed.Signatures, string(signed))
+	return string(signed), nil
+}
+
+// Cosign signs a draft and leaves the signature at the hub. Afterwards the draft has all signatures that the hub has collected.
+func (c *Client) Cosign(ctx context.Context, d *release.Draft, namespace string) error {
+	signed, err := c.SignPolicy(ctx, d, namespace)
+	if err != nil {
+		return err
+	}
+	var collected release.SignedPolicy
+	if err := c.Post(ctx, "/policy/signatures", release.SignedPolicy{Text: d.Signed.Text, Signatures: []string{signed}}, &collected); err != nil {
+		return err
+	}
+	d.Signed.Signatures = collected.Signatures
+	return nil
+}
