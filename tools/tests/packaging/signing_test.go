@@ -1,0 +1,127 @@
+package packaging
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// signingFleet is a hub whose machine also has the catalog and everybody's keys. Only alice and bob have accounts at the hub.
+// The programs of the previous release are in /previous/bin on every machine.
+type signingFleet struct {
+	t       *testing.T
+	network *realhost.Network
+	hub     *realhost.Host
+}
+
+// generation selects the programs of a machine.
+type generation bool
+
+const currentGyrum, previousGyrum generation = false, true
+
+func newSigningFleet(t *testing.T, hub generation) *signingFleet {
+	f := &signingFleet{t: t, network: realhost.NewNetwork(t)}
+	f.hub = f.boot("hub", currentGyrum)
+	f.hub.Shell("apt-get install -y -qq --no-install-recommends openssh-client >/dev/null; dpkg --unpack /w/dist/gyrum-hub_*.deb >/dev/null")
+	if hub == previousGyrum {
+		f.hub.Shell("install /previous/bin/gyrum-hub /usr/bin; cp /previous/packaging/hub/gyrum-hub.service /usr/lib/systemd/system")
+	}
+	f.hub.Shell(`dpkg --configure gyrum-hub >/dev/null
+		mkdir -p /keys /srv/catalog
+		for key in alice:ed25519 bob:ed25519 ci:ed25519 carol:ecdsa dave:rsa; do ssh-keygen -q -t ${key#*:} -N '' -f /keys/${key%:*}; done
+		cat >/etc/gyrum-hub/config.yaml <<END
+listen: 0.0.0.0:8443
+messages: 0.0.0.0:4222
+address: ` + f.hub.Address() + `
+heartbeat: 5s
+people:
+  - {name: alice, role: admin, key: $(cat /keys/alice.pub)}
+  - {name: bob, role: approver, key: $(cat /keys/bob.pub)}
+END
+		systemctl restart gyrum-hub`)
+	f.until(f.hub, "journalctl -u gyrum-hub -o cat | grep -om1 'https://"+f.hub.Address()+":8443#[^ ]*' >/srv/hub")
+	for _, name := range []string{"web-1", "web-2"} {
+		f.write("hosts/"+name+".yaml", "name: "+name+"\nroles: [web]\n")
+	}
+	return f
+}
+
+func (f *signingFleet) boot(name string, g generation) *realhost.Host {
+	previous, err := previousRelease()
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	recipe := realhost.WithArchive() // it has openssh-client
+	h := realhost.Boot(f.t, realhost.Options{Recipe: &recipe, Hostname: name, Network: f.network,
+		Binds: []realhost.Bind{{Outside: work, Inside: "/w"}, {Outside: previous, Inside: "/previous"}}})
+	h.Shell("cp -r /w/cache /var/cache/gyrum; dpkg -i " + file(newer) + " >/dev/null")
+	if g == previousGyrum {
+		h.Shell(`install /previous/bin/gyrum /usr/bin; install /previous/bin/gyrum-link /usr/lib/gyrum
+			rm /usr/lib/systemd/system/gyrum-*; cp /previous/packaging/units/* /usr/lib/systemd/system; systemctl daemon-reload`)
+	}
+	return h
+}
+
+// join boots a host and returns when it has a catalog.
+func (f *signingFleet) join(name string, g generation) *realhost.Host {
+	h := f.boot(name, g)
+	h.Shell(f.as("alice", "gyrum fleet invite "+name, 0, "").Stdout)
+	f.until(h, "test -e /etc/gyrum/catalog/hosts")
+	return h
+}
+
+func (f *signingFleet) write(name, text string) { f.hub.Write("/srv/catalog/"+name, text) }
+
+// declare sets the content of /srv/greeting in the role web.
+func (f *signingFleet) declare(greeting string) {
+	f.write("host-roles/web.yaml", "role: web\nversion: 1\nresources:\n  - {type: file, path: /srv/greeting, content: "+greeting+"}\n")
+}
+
+// signers writes the signers file and returns it. Each line is a name with options, to which it adds the key.
+func (f *signingFleet) signers(lines ...string) (text string) {
+	for _, line := range lines {
+		text += line + " " + strings.TrimSpace(f.hub.Shell("cat /keys/"+strings.Fields(line)[0]+".pub")) + "\n"
+	}
+	f.write("signers", text)
+	return text
+}
+
+func signerEnv(who string) string {
+	return "cd /srv/catalog; export GYRUM_HUB=$(cat /srv/hub) GYRUM_KEY=/keys/" + who + "\n"
+}
+
+// as runs a command with somebody's key and expects an exit code and a text in its output.
+func (f *signingFleet) as(who, command string, code int, says string) realhost.Result {
+	f.t.Helper()
+	r := f.hub.Try(signerEnv(who) + command)
+	if r.Code != code || !strings.Contains(r.Stdout+r.Stderr, says) {
+		f.t.Fatalf("%s: %s: want exit code %d and %q, got %s", who, command, code, says, r)
+	}
+	return r
+}
+
+func (f *signingFleet) until(h *realhost.Host, script string) {
+	f.t.Helper()
+	for deadline := time.Now().Add(3 * time.Minute); h.Try(script).Code != 0; time.Sleep(300 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			f.t.Fatalf("%s: never true: %s\n%s\n%s", h.Name(), script, h.Try("journalctl -o cat -u 'gyrum*' | tail -30"), f.hub.Try(signerEnv("alice")+"gyrum fleet status"))
+		}
+	}
+}
+
+// shows waits until gyrum fleet status prints a text, however it is wrapped.
+func (f *signingFleet) shows(words, text string) {
+	f.t.Helper()
+	f.until(f.hub, signerEnv("alice")+"gyrum fleet status "+words+` | tr -s '\n ' ' ' | grep -q '`+text+"'")
+}
+
+// has waits until a file has this content on all given hosts.
+func (f *signingFleet) has(path, content string, hosts ...*realhost.Host) {
+	f.t.Helper()
+	for _, h := range hosts {
+		h.Write("/run/expected", content)
+		f.until(h, "cmp /run/expected "+path)
+	}
+}
