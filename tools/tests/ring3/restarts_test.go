@@ -1,7 +1,9 @@
 package ring3
 
 import (
+	"crypto/sha256"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -41,12 +43,16 @@ func TestRepairedInputsAreLoaded(t *testing.T) {
 // repairInputs gives each kind of input a unit that restarts, one that reloads and a command. Somebody changes the inputs and loads them
 // behind systemd's back, so that the repair restores the recorded digests.
 func repairInputs(m *managed) {
+	tarball := m.Shell("mkdir /tmp/app; echo 1 >/tmp/app/version; tar -C /tmp/app -cf - version")
+	go http.Serve(m.Listen("127.0.0.1:80"), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, tarball) }))
+	download := fmt.Sprintf(`type: download, path: /srv/app, url: "http://127.0.0.1/app.tar", sha256: "%x", unpack: true`, sha256.Sum256([]byte(tarball)))
 	inputs := []struct{ id, declared, read, damage, want string }{
 		{"file:/srv/f", `type: file, path: /srv/f, content: "drop\n"`, "cat /srv/f", "echo accept >/srv/f", "drop"},
 		{"file:/srv/gone", "type: file, path: /srv/gone, state: absent", "cat /srv/gone || echo none", "echo x >/srv/gone", "none"},
 		{"line:/srv/l#a", `type: line, path: /srv/l, key: a, match: "^a=", line: a=1, create: "0644"`, "cat /srv/l", "echo a=2 >/srv/l", "a=1"},
 		{"symlink:/srv/s", "type: symlink, path: /srv/s, target: /etc/passwd", "readlink /srv/s", "ln -sf /etc/group /srv/s", "/etc/passwd"},
 		{"directory:/srv/d", "type: directory, path: /srv/d, only_declared: true", "ls /srv/d | wc -l", "touch /srv/d/x", "0"},
+		{"download:/srv/app", download, "cat /srv/app/version", "echo 2 >/srv/app/version", "1"},
 		{"package:with-conf", `type: package, name: with-conf, version: "2.0"`, "cat /etc/with-conf.conf", "dpkg -i /srv/repo/with-conf*1.0*.deb", "a=2"},
 	}
 	var declared, consumers, damage string
