@@ -42,10 +42,22 @@ func TestHostsGoOn(t *testing.T) {
 		}
 
 		h.Shell(`gyrum undo --auto-confirm --catalog /srv/catalog "$(cut -d '"' -f 4 /srv/out/pending.json)"; grep 'edited last' /srv/site/motd`)
-		h.Shell(`cd /var/lib/gyrum/bootstrap; cp fetch.done /root/; gyrum bootstrap --catalog /srv/catalog; cmp fetch.done /root/fetch.done`)
+		bootstrapAgain(t, h)
 		continueFleet(t, h)
 		refuseNewer(t, h)
 	})
+}
+
+// bootstrapAgain checks that the stored markers are read. They are then written again to name the machine, with a new time and version.
+func bootstrapAgain(t *testing.T, h *realhost.Host) {
+	const marker = "cat /var/lib/gyrum/bootstrap/apply.done"
+	then := decode[map[string]any](t, h.Shell(marker))
+	delete(then, "at")
+	delete(then, "version")
+	if said := h.Shell("gyrum bootstrap --catalog /srv/catalog 2>&1; grep hello /srv/site/motd"); strings.Contains(said, "marker") {
+		t.Errorf("bootstrap objects to a marker: %s", said)
+	}
+	keeps(t, "apply.done", then, decode[any](t, h.Shell(marker)))
 }
 
 const operator = `export GYRUM_HUB=$(head -n 1 /srv/out/hub) GYRUM_KEY=/srv/out/alice GYRUM_CATALOG=/srv/catalog
