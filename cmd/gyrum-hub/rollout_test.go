@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/filter"
@@ -100,6 +101,14 @@ func TestPagesShowAFailedCanary(t *testing.T) {
 			}
 		}
 	}
+	t.Run("in a browser", func(t *testing.T) {
+		b := newBrowser(t, f)
+		for name, path := range map[string]string{"failed-changes": "/infra", "failed-host": "/infra/hosts/web-1", "failed-rollout": "/infra/rollouts/" + id} {
+			b.open(path)
+			b.picture(name)
+			b.accessible(path)
+		}
+	})
 	restarts.Store(0)
 	f.hosts["web-1"].check(t.Context())
 	f.await("the canary has recovered", states(map[filter.State]int{filter.InSync: 1, filter.Drift: 2}))
@@ -165,5 +174,66 @@ func TestTwoHubsActOnce(t *testing.T) {
 	time.Sleep(settled)
 	if silent, back := events("host-silent"), events("host-back"); silent != 1 || back != 1 {
 		t.Errorf("%d events for the silence, %d for the return", silent, back)
+	}
+}
+
+// A host that does not verify itself is asked for a check after its soak, and judged by it.
+func TestTheSoakOfAnOldHost(t *testing.T) {
+	t.Parallel()
+	for _, want := range []approval.State{approval.Done, approval.Stopped} {
+		f := newTestFleet(t, small)
+		r := f.simulate(1).report(0)
+		asked, err := f.broker.Conn.SubscribeSync(message.CheckPrefix + r.Host)
+		if err != nil {
+			t.Fatal(err)
+		}
+		id := f.approveCanary(f.await("it differs", states(map[filter.State]int{filter.Drift: 1})), "1s")
+		again := r.Items[:1] // only a part of the approved plan
+		r.Protocol, r.Number, r.At, r.Items = 0, 2, time.Now(), nil
+		r.Approvals = []message.Answer{{ID: id, Result: string(approval.Good), At: r.At}}
+		publish(t, f.broker.Conn, r)
+		if _, err := asked.NextMsg(patience); err != nil || hasEnded(f.rollout(id, "it has changed", canaryIsGood)) {
+			t.Fatalf("the hub did not wait for a check: %v", err)
+		}
+		if r.Number, r.At = 3, time.Now(); want == approval.Stopped {
+			r.Items = again
+		}
+		publish(t, f.broker.Conn, r)
+		if got := f.rollout(id, "it ends", hasEnded); got.Record.State != want {
+			t.Errorf("got %s, want %s: %+v", got.Record.State, want, got.Progress)
+		}
+	}
+}
+
+func TestStatusNamesTheCause(t *testing.T) {
+	t.Parallel()
+	f := newTestFleet(t, small)
+	s := f.simulate(1)
+	for i, c := range []struct {
+		state  filter.State
+		note   string
+		change func(*message.Report)
+	}{
+		{filter.Error, "last apply failed: disk full", func(r *message.Report) { r.Status.Apply.At, r.ApplyError = s.now, "disk full" }},
+		{filter.Drift, "", func(r *message.Report) { r.ApplyError = "older than all differences" }},
+		{filter.Error, "last apply failed: command:sync: exit status 1", func(r *message.Report) {
+			r.Status.Apply.At, r.Status.Check.ExitCode, r.ApplyError = s.now, drift.ExitOK, "command:sync: exit status 1"
+			r.Items, r.Status.Differences = nil, r.Status.Differences[:1]
+			r.Status.Differences[0].Resource.ID, r.Status.Differences[0].Severity = "command:sync", drift.SeverityWarn
+		}},
+		{filter.Error, "file:/etc/ssh/sshd_config: no age key", func(r *message.Report) {
+			r.Status.Check.ExitCode, r.Items[0].Severity, r.Items[0].Reason.Text = drift.ExitError, drift.SeverityError, "no age key"
+		}},
+		{filter.OldCatalog, "", func(r *message.Report) {
+			r.Status.Check.ExitCode, r.Status.Check.Catalog.Digest = drift.ExitOK, "older"
+		}},
+	} {
+		r := s.report(0)
+		r.Number, r.Status.Apply.ExitCode = int64(2+i), drift.ExitError
+		c.change(r)
+		publish(t, f.broker.Conn, r)
+		f.await(string(c.state)+" "+c.note, func(v *view.Fleet) bool {
+			return v.Hosts[0].State == c.state && v.Hosts[0].Note == c.note && v.ExitCode() != 0
+		})
 	}
 }

@@ -214,7 +214,7 @@ func (p *program) approve(ctx context.Context, c *operator.Client, key, words st
 	fmt.Fprint(p.out, p.style().FleetPlan(v, true))
 	fmt.Fprintf(p.out, "\n%s", plural(len(hosts), "host"))
 	if len(text.Waves) > 0 {
-		fmt.Fprintf(p.out, " in %d waves, with %s between them", len(text.Waves)+1, text.Soak)
+		fmt.Fprintf(p.out, " in %d waves, each with a soak of %s", len(text.Waves)+1, text.Soak)
 	}
 	fmt.Fprintln(p.out, ".")
 	fmt.Fprint(p.out, p.style().Paused(v, hosts))

@@ -281,14 +281,14 @@ func (m *Member) noteEnded(ctx context.Context, link Link) error {
 		return err
 	}
 	for _, u := range used {
-		if u.Ended || u.Ongoing || !u.active(time.Now()) {
+		if u.Ended || !u.active(time.Now()) {
 			continue
 		}
 		record, err := m.record(ctx, link, u.ID)
 		if err == nil && record != nil && record.Ended() {
 			err = m.update(func(used []use) []use {
-				for i := range used {
-					used[i].Ended = used[i].Ended || used[i].ID == u.ID
+				if i := slices.IndexFunc(used, func(other use) bool { return other.ID == u.ID }); i >= 0 && used[i].end(record) {
+					m.please("a rollout has ended")
 				}
 				return used
 			})
@@ -298,4 +298,12 @@ func (m *Member) noteEnded(ctx context.Context, link Link) error {
 		}
 	}
 	return nil
+}
+
+// end notes that the rollout is over, and reports whether that changes the answer. What the host noticed after the rollout was done,
+// and before it heard so, is ordinary drift.
+func (u *use) end(r *approval.Record) bool {
+	late := u.Ongoing && r.State == approval.Done && !u.Verified.IsZero() && !u.At.Before(r.Since)
+	u.Ended, u.Ongoing = true, u.Ongoing && !late
+	return late
 }

@@ -95,7 +95,6 @@ func (l *rolloutLab) failingCanaries() {
 		if again := l.hub.Try(operatorEnv + "gyrum fleet approve role:web"); !strings.Contains(again.Stdout, "failed on web-1") {
 			l.t.Errorf("approve does not warn: %s", again)
 		}
-		l.t.Log("\n" + status.Stdout)
 		l.hosts[0].Shell("systemctl stop " + c.unit + "; systemctl reset-failed")
 	}
 }
@@ -168,7 +167,6 @@ func (l *rolloutLab) publish(text string) {
 func (l *rolloutLab) approve(soak string) string {
 	l.t.Helper()
 	said := l.hub.Shell(operatorEnv + "gyrum fleet approve role:web --yes --soak " + soak + " 2>&1")
-	l.t.Log("\n" + said)
 	return regexp.MustCompile(`fleet\s+stop\s+(\w{26})`).FindStringSubmatch(said)[1]
 }
 

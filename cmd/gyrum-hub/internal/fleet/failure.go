@@ -3,6 +3,7 @@ package fleet
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
@@ -21,7 +22,8 @@ func failureIn(r *message.Report) string {
 		return ""
 	}
 	if !slices.ContainsFunc(r.Status.Differences, func(d status.Difference) bool {
-		return d.Severity == drift.SeverityDrift && !d.Since.After(r.Status.Apply.At)
+		// A command that runs in every apply is only a warning, unless it is what failed.
+		return (d.Severity == drift.SeverityDrift || strings.HasPrefix(r.ApplyError, d.Resource.ID+": ")) && !d.Since.After(r.Status.Apply.At)
 	}) {
 		return "" // what it left undone has been repaired or withdrawn
 	}
