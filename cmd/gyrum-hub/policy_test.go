@@ -14,7 +14,8 @@ import (
 	"gyrum.ai/fleet/view"
 )
 
-// publishPolicy publishes the catalog with a new policy that follows status, whether or not these keys are enough.
+// publishPolicy publishes the catalog with a new policy that follows status, whether or not these keys are enough. Without keys, it
+// keeps the policy in force.
 func (f *testFleet) publishPolicy(status *release.PolicyStatus, keys ...*signaturetest.Key) error {
 	c, err := engine.OpenCatalog(f.dir, f.store)
 	if err != nil {
@@ -32,7 +33,11 @@ func (f *testFleet) publishPolicy(status *release.PolicyStatus, keys ...*signatu
 	for _, k := range keys {
 		d.Signed.Signatures = append(d.Signed.Signatures, string(k.Sign(signature.Approval, []byte(d.Signed.Text))))
 	}
-	d.Adopt()
+	if len(keys) == 0 {
+		d.Keep()
+	} else {
+		d.Adopt()
+	}
 	bundle, err := b.Sign(f.signers(), func(text []byte) ([]byte, error) { return f.alice.Sign(signature.Catalog, text), nil })
 	if err != nil {
 		return err

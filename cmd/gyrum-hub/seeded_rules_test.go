@@ -81,7 +81,7 @@ func (w *world) checkRules() *view.Fleet {
 		last = wrong
 		return wrong == ""
 	})
-	if w.t.Failed() {
+	if w.checkPolicy(); w.t.Failed() {
 		w.t.FailNow()
 	}
 	return v
@@ -140,6 +140,8 @@ func (w *world) untruth(v *view.Fleet) string {
 		case w.off[row.Name] != (row.State == filter.Silent):
 			return row.Name + " is shown as " + string(row.State)
 		case w.off[row.Name]:
+		case w.hosts[row.Name].trusted() != w.signers():
+			return row.Name + " has not followed the signers"
 		case row.Digest != published.Digest:
 			return row.Name + " has not reported on the catalog"
 		case differs != (row.Differs > 0) || differs && row.State == filter.InSync:

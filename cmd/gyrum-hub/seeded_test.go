@@ -20,6 +20,8 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/member"
+	"gyrum.ai/fleet/signature"
+	"gyrum.ai/fleet/signature/signaturetest"
 	"gyrum.ai/fleet/view"
 )
 
@@ -33,6 +35,8 @@ var seededHosts = []string{"web-1", "web-2", "web-3"}
 type world struct {
 	*testFleet
 	random *rand.Rand
+	// bob is the second of the two people who have to sign.
+	bob *signaturetest.Key
 	// motd and secret are the published contents. serial makes new ones.
 	motd, secret string
 	serial       int
@@ -79,6 +83,9 @@ func newWorld(t *testing.T, seed uint64) *world {
 		ended: map[string]view.Rollout{}, approvals: map[string]*shown{}, findings: map[string][]string{}, examined: map[string]time.Time{}, planned: map[string]time.Time{}}
 	w.heartbeat, w.configure = time.Second, w.instrument
 	w.restartHub()
+	w.bob = signaturetest.New("bob")
+	w.others = "bob " + w.bob.Public() + "\n"
+	w.write("catalog.yaml", twoPeople)
 	w.release()
 	for _, name := range seededHosts {
 		w.join(name)
@@ -92,11 +99,12 @@ func (w *world) run() {
 		do   func()
 	}{
 		{"publish a file", w.newMotd}, {"publish a secret", func() { w.secret = w.next("value"); w.release() }},
+		{"rotate a key", w.rotate}, {"weaken the policy", w.weaken},
 		{"stop", w.stopRollout}, {"crash", w.crash}, {"drift", w.tamper}, {"silence", w.silence},
 		{"restart an agent", w.restartAgent}, {"restart the hub", w.restartHub}, {"wait", func() { time.Sleep(3 * seededSoak) }},
 	}
 	w.checkRules()
-	for _, i := range w.random.Perm(2 * len(steps))[:12] {
+	for _, i := range w.random.Perm(2 * len(steps))[:14] {
 		step := steps[i%len(steps)]
 		if w.random.IntN(4) > 0 && !w.running() {
 			w.repair()
@@ -176,7 +184,9 @@ func (w *world) release() {
 	w.write("secrets/db.age", w.secret)
 	w.write("host-roles/web.yaml", "role: web\nversion: 1\nresources:\n  - {type: file, path: /etc/motd, content: "+w.motd+"}\n"+
 		"  - {type: file, path: /etc/db, mode: \"0600\", content: {secret_ref: \"age:secrets/db.age\"}}\n")
-	w.publish()
+	if err := w.publishWith(w.alice, w.bob); err != nil {
+		w.t.Fatal(err)
+	}
 }
 
 func (w *world) running() bool {
@@ -203,6 +213,11 @@ func (w *world) approveShown() {
 		defer w.mu.Unlock()
 		a.Text, w.approvals[x.ID], w.newest = *x, a, a
 	})
+	signed, err := a.Sign(time.Now(), func(raw []byte) ([]byte, error) { return w.bob.Sign(signature.Approval, raw), nil })
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.must(http.MethodPost, "/infra/approvals", signed, nil)
 	w.t.Log("approved:", a.ID, a.Waves)
 }
 
