@@ -200,7 +200,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		return err
 	}
 	m.last = begun
-	if err := m.spool.add(spooled{r.Number, found(known)}, body); err != nil {
+	if err := m.spool.add(spooled{r.Number, found(known, answers)}, body); err != nil {
 		return err
 	}
 	if err := m.folder.write(lastFile, next); err != nil {
@@ -254,7 +254,10 @@ func (m *Member) diffs(ctx context.Context, e *engine.Engine, items []drift.Item
 }
 
 // found returns in a word what a check has found.
-func found(known *status.Status) string {
+func found(known *status.Status, answers []message.Answer) string {
+	if slices.ContainsFunc(answers, func(a message.Answer) bool { return a.Ongoing }) {
+		return string(filter.Error)
+	}
 	if known == nil || known.Check == nil {
 		return string(filter.New)
 	}

@@ -133,7 +133,7 @@ setInterval(() => {
 const keys = document.getElementById("keys");
 let on = stored("keys") !== "no", first = "";
 const pages = { c: "/infra", h: "/infra/hosts", r: "/infra/rollouts", e: "/infra/events", x: "/infra/health" };
-const describe = () => { keys.hidden = false; keys.textContent = on ? "Switch keys off" : "Switch keys on"; };
+const describe = () => { keys.hidden = false; keys.textContent = on ? "Disable shortcuts" : "Enable shortcuts"; };
 keys?.addEventListener("click", () => { on = !on; store("keys", on ? "yes" : "no"); describe(); });
 if (keys) describe();
 
