@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/internal/statefile"
 	"gyrum.ai/engine/journal"
 )
@@ -29,7 +30,7 @@ func Applied(system fsys.ReadFS, stateDir string) Marker {
 
 // RestartAgent restarts the agent if it runs, because it reads its catalog directory and host name only when it starts.
 func RestartAgent(ctx context.Context) error {
-	if run(ctx, "systemctl", "is-active", "--quiet", "gyrum-agent.service") != nil {
+	if initroot.Check() != nil || run(ctx, "systemctl", "is-active", "--quiet", "gyrum-agent.service") != nil {
 		return nil
 	}
 	return run(ctx, "systemctl", "try-restart", "--no-block", "gyrum-agent.service")

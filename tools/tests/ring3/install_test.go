@@ -51,7 +51,8 @@ func TestInstallFromSourceAndBootstrap(t *testing.T) {
 		PREFIX=/usr DESTDIR=/stage /src/packaging/install
 		test -x /stage/usr/lib/gyrum/gyrum-eval; test -f /stage/etc/default/gyrum; test -z "$(grep -r /stage /stage/usr/lib/systemd)"
 		test ! -e /etc/default/gyrum; rm -r /stage '/home/alice/my programs'
-		umask 077; /src/packaging/install; systemctl start gyrum-hub; echo '# mine' >>/etc/default/gyrum; /src/packaging/install; rm -r /src
+		umask 077; /src/packaging/install; systemctl start gyrum-hub; echo '# mine' >>/etc/default/gyrum
+		old=$(systemctl show -P MainPID gyrum-hub); /src/packaging/install; test $old != $(systemctl show -P MainPID gyrum-hub); rm -r /src
 		cd /; runuser -u alice -- /usr/local/bin/gyrum validate --catalog /usr/local/share/doc/gyrum/examples`)
 	m.awaitOutput("ls /var/lib/gyrum-hub | grep -x keys.json || true", "keys.json")
 	m.Shell("systemctl stop gyrum-hub")
