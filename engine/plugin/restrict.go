@@ -23,7 +23,7 @@ func Restricted(to Restrictions) Option { return func(r *Reading) { r.restrictio
 func (s *Store) RestrictedRequest(to Restrictions) host.Request {
 	return func(ctx context.Context, g *host.Group, actions []drift.ApplyInput) ([]drift.ApplyOutput, error) {
 		w := s.Writing(ctx, g, g)
-		w.restrictions = to
+		w.restrictions = &to
 		return w.ApplyAll(ctx, actions)
 	}
 }

@@ -16,12 +16,12 @@ type Writing struct {
 	asker host.Querier
 	doer  host.Mutator
 
-	restrictions Restrictions
+	restrictions *Restrictions // a pointer keeps Writing comparable
 }
 
 // Writing returns a new Writing for the host behind asker and doer.
 func (s *Store) Writing(_ context.Context, asker host.Querier, doer host.Mutator) *Writing {
-	return &Writing{store: s, asker: asker, doer: doer}
+	return &Writing{store: s, asker: asker, doer: doer, restrictions: new(Restrictions)}
 }
 
 // Request is the host.Request of the store's plugins.

@@ -38,7 +38,7 @@ const (
 // Lock is the content of gyrum.lock.
 type Lock struct {
 	// Version is the version of the file format.
-	Version int `json:"lock,omitempty"`
+	Version int `json:"lock"`
 	// Exact keeps built-in types from replacing their predecessors; see Admit.
 	Exact bool `json:"exact,omitempty"`
 	// Keys are minisign public keys. If there are any, one of them must have signed each module of the catalog's own types.
@@ -101,7 +101,9 @@ func Parse(raw []byte) (*Lock, error) {
 		}
 	}
 	// encoding/json also accepts a field name in other letters, such as "Plugins". The comparison finds that.
-	if again, err := canonical.Marshal(l); err != nil || !bytes.Equal(again, strict) {
+	again, err := canonical.Marshal(l)
+	again = bytes.Replace(again, []byte(`"lock":0,`), nil, 1) // the marker may be missing
+	if err != nil || !bytes.Equal(again, strict) {
 		return nil, fmt.Errorf("it differs from what gyrum lock writes: a field is missing, misspelt, or a list is not sorted")
 	}
 	l.Version = l.version()
