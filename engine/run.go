@@ -192,7 +192,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 				run.Interrupted = state.Interrupted
 			}
 		}
-		result.Err = errors.Join(result.Err, e.remember(writing.FS, run, result.After, o.Selection, true))
+		result.Err = errors.Join(result.Err, e.rememberApply(ctx, writing.FS, run, result, o.Selection))
 	}
 	return result, err
 }
