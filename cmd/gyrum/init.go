@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/starter"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
+	"gyrum.ai/engine/catalog"
 )
 
 func newInitCmd(p *program) *cobra.Command {
@@ -53,6 +54,9 @@ catalog's own types; generate them again.`,
 				dir = p.flags.catalog
 			case len(args) == 1:
 				dir = args[0]
+			}
+			if err := catalog.CheckFormat(dir); err != nil {
+				return err
 			}
 			if update {
 				return p.updateCatalog(dir)

@@ -74,6 +74,9 @@ func (p *program) lock(o lockFlags) error {
 		return err
 	}
 	defer cat.Close()
+	if err := catalog.CheckFormat(p.flags.catalog); err != nil {
+		return err
+	}
 	store, types, err := p.plugins()
 	if err != nil {
 		return err

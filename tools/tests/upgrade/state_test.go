@@ -99,7 +99,7 @@ func TestNewerFormatsAreRefusedAndKept(t *testing.T) {
 		code                    int
 	}{
 		{lockFile, `{"lock":99,"pins":[]}`, "check; validate; lock; lock --add; plugin verify file; " + apply, 1},
-		{"srv/catalog/catalog.yaml", "format: 99\n", "check; validate; " + apply, 1},
+		{"srv/catalog/catalog.yaml", "format: 99\n", "check; validate; lock; init; init --update; " + apply, 1},
 		{"srv/catalog/cue.mod/pkg/gyrum.ai/vendored.json", newer, "init --update srv/catalog", 1},
 		{"srv/catalog/tests/bare.yaml", "format: 99\nshape: []\n", "test bare; test --update bare", 1},
 		{"srv/custom/plugins/x_note/type.json", newer, custom, 1},
