@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/sshdconfig"
@@ -62,10 +61,10 @@ func (r *Reader) expandGlob(pattern string) ([]string, error) {
 // sshdConfig returns sshd's configuration for a user.
 func (r *Reader) sshdConfig(user string, u UserEntry) (*sshdconfig.Config, error) {
 	groups := sync.OnceValues(func() ([]string, error) { return r.loginGroups(user, u) })
-	defaults, err := r.readSettings("/etc/default/ssh")
+	options, err := r.sshdOptions()
 	var c *sshdconfig.Config
 	if err == nil {
-		c, err = sshdconfig.Load(sshdconfig.Source{Read: r.readSettings, Glob: r.expandGlob, Groups: groups}, envfile.Read(defaults).Vars["SSHD_OPTS"], user)
+		c, err = sshdconfig.Load(sshdconfig.Source{Read: r.readSettings, Glob: r.expandGlob, Groups: groups}, options, user)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot tell where sshd reads keys: %w", err)

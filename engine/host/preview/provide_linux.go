@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/unitfile"
 )
 
 // credentials is where a validator finds its unit's credentials in the copy.
@@ -36,7 +37,7 @@ func provide(spec host.CommandSpec) host.CommandSpec {
 	if s.loadCredentials() {
 		vars["CREDENTIALS_DIRECTORY"] = credentials
 	}
-	for _, assignment := range words(strings.Join(s["Environment"], " ")) {
+	for _, assignment := range unitfile.Words(strings.Join(s["Environment"], " ")) {
 		if name, value, ok := strings.Cut(assignment, "="); ok {
 			vars[name] = value
 		}
@@ -86,7 +87,7 @@ func (s service) makeDirectories() map[string]string {
 	for kind, base := range map[string]string{"Runtime": "/run", "State": "/var/lib", "Cache": "/var/cache", "Logs": "/var/log", "Configuration": "/etc"} {
 		mode, _ := strconv.ParseUint(cmp.Or(s.last(kind+"DirectoryMode"), "0755"), 8, 12)
 		var dirs []string
-		for _, name := range words(strings.Join(s[kind+"Directory"], " ")) {
+		for _, name := range unitfile.Words(strings.Join(s[kind+"Directory"], " ")) {
 			name, _, _ = strings.Cut(name, ":")
 			dir := path.Join(base, name)
 			dirs = append(dirs, dir)

@@ -7,12 +7,12 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/coreos/go-systemd/v22/unit"
 
 	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/engine/internal/unitfile"
 )
 
 // service holds the [Service] settings of a unit. They are read from the copy, because the running systemd does not know the new unit files yet.
@@ -34,14 +34,7 @@ func loadService(name string) service {
 	s, expand := service{}, specifiers(name)
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // a missing or broken unit gives the validator nothing
-		options, _ := unit.DeserializeOptions(bytes.NewReader(text))
-		for _, o := range options {
-			if o.Section == "Service" && o.Value == "" {
-				delete(s, o.Name)
-			} else if o.Section == "Service" {
-				s[o.Name] = append(s[o.Name], expand.Replace(o.Value))
-			}
-		}
+		unitfile.Merge(s, text, expand)
 	}
 	return s
 }
@@ -91,7 +84,7 @@ func servicesRunning(argv []string) (found []service) {
 				continue
 			}
 			s := loadService(path.Base(file))
-			if start := words(s.last("ExecStart")); len(start) > 0 && named[path.Base(strings.TrimLeft(start[0], "@-:+!"))] {
+			if start := unitfile.Words(s.last("ExecStart")); len(start) > 0 && named[path.Base(strings.TrimLeft(start[0], "@-:+!"))] {
 				found = append(found, s)
 			}
 		}
@@ -104,34 +97,4 @@ func (s service) last(setting string) string {
 		return values[len(values)-1]
 	}
 	return ""
-}
-
-// words splits a value at unquoted blanks, and resolves C escapes.
-func words(text string) (all []string) {
-	for text = strings.TrimLeft(text, " \t"); text != ""; text = strings.TrimLeft(text, " \t") {
-		var word []byte
-		var quote byte
-		for text != "" && (quote != 0 || text[0] != ' ' && text[0] != '\t') {
-			c, rest := text[0], text[1:]
-			switch {
-			case c == '\\' && rest != "":
-				if r, wide, tail, err := strconv.UnquoteChar(text, '"'); err != nil {
-					word, rest = append(word, rest[0]), rest[1:]
-				} else if wide {
-					word, rest = append(word, string(r)...), tail
-				} else {
-					word, rest = append(word, byte(r)), tail
-				}
-			case quote == 0 && (c == '"' || c == '\''):
-				quote = c
-			case c == quote:
-				quote = 0
-			default:
-				word = append(word, c)
-			}
-			text = rest
-		}
-		all = append(all, string(word))
-	}
-	return all
 }

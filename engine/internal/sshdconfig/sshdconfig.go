@@ -49,6 +49,9 @@ func Load(source Source, options, user string) (*Config, error) {
 	c := &Config{source: source, user: user, global: map[string][]Setting{}, matched: map[string][]Setting{}, conditional: map[string][]Setting{}}
 	file := "/etc/ssh/sshd_config"
 	for args := words(options); len(args) > 0; args = args[1:] {
+		if flags, ok := strings.CutPrefix(args[0], "-"); ok {
+			args[0] = "-" + strings.TrimLeft(flags, "46Ddeiq") // as in -Df FILE
+		}
 		flag, value := args[0][:min(2, len(args[0]))], args[0][min(2, len(args[0])):]
 		if flag != "-f" && flag != "-o" {
 			continue

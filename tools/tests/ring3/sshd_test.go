@@ -79,6 +79,21 @@ func TestKeysAreWhereSSHDReadsThem(t *testing.T) {
 		})
 	}
 
+	t.Run("options in the unit", func(t *testing.T) {
+		m := host.in(t)
+		m.Shell("useradd h; mkdir -p /etc/systemd/system/ssh.service.d; echo 'AuthorizedKeysFile /etc/ssh/%u.unit' >/etc/ssh/other")
+		defer m.Shell("rm -r /etc/systemd/system/ssh.service.d; systemctl daemon-reload")
+		m.resources(declare("h", "absent"))
+		for _, options := range []string{`-D -o "AuthorizedKeysFile /etc/ssh/%%u.unit"`, "$MORE\nEnvironment='MORE=-oUsePAM=yes -Df /etc/ssh/other'"} {
+			m.Write("/etc/systemd/system/ssh.service.d/o.conf", "[Service]\nExecStart=\nExecStart=/usr/sbin/sshd "+options+"\n")
+			m.Shell("cp /root/key.pub /etc/ssh/h.unit; systemctl daemon-reload")
+			configure(m, "")
+			login(m, "h", true)
+			m.converge()
+			login(m, "h", false)
+		}
+	})
+
 	t.Run("a new user, with useradd's defaults and without PAM", func(t *testing.T) {
 		m := host.in(t)
 		configure(m, "UsePAM no")

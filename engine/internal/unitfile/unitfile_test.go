@@ -1,4 +1,4 @@
-package preview
+package unitfile
 
 import (
 	"slices"
@@ -9,8 +9,8 @@ import (
 func FuzzWords(f *testing.F) {
 	f.Add(`A="b c" 'D=\x41' \`)
 	f.Fuzz(func(t *testing.T, text string) {
-		words(text)
-		if got := words("a " + strconv.Quote(text) + " 'b c'"); !slices.Equal(got, []string{"a", text, "b c"}) {
+		Words(text)
+		if got := Words("a " + strconv.Quote(text) + " 'b c'"); !slices.Equal(got, []string{"a", text, "b c"}) {
 			t.Errorf("got %q", got)
 		}
 	})

@@ -1,0 +1,52 @@
+// Package unitfile parses the settings of a systemd service without asking systemd.
+package unitfile
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+
+	"github.com/coreos/go-systemd/v22/unit"
+)
+
+// Merge adds the [Service] section of a unit file or drop-in to settings. An empty value resets a setting, and a syntax error ends the file.
+func Merge(settings map[string][]string, text []byte, specifiers *strings.Replacer) {
+	options, _ := unit.DeserializeOptions(bytes.NewReader(text))
+	for _, o := range options {
+		if o.Section == "Service" && o.Value == "" {
+			delete(settings, o.Name)
+		} else if o.Section == "Service" {
+			settings[o.Name] = append(settings[o.Name], specifiers.Replace(o.Value))
+		}
+	}
+}
+
+// Words splits a value at unquoted blanks, and resolves C escapes.
+func Words(text string) (all []string) {
+	for text = strings.TrimLeft(text, " \t"); text != ""; text = strings.TrimLeft(text, " \t") {
+		var word []byte
+		var quote byte
+		for text != "" && (quote != 0 || text[0] != ' ' && text[0] != '\t') {
+			c, rest := text[0], text[1:]
+			switch {
+			case c == '\\' && rest != "":
+				if r, wide, tail, err := strconv.UnquoteChar(text, '"'); err != nil {
+					word, rest = append(word, rest[0]), rest[1:]
+				} else if wide {
+					word, rest = append(word, string(r)...), tail
+				} else {
+					word, rest = append(word, byte(r)), tail
+				}
+			case quote == 0 && (c == '"' || c == '\''):
+				quote = c
+			case c == quote:
+				quote = 0
+			default:
+				word = append(word, c)
+			}
+			text = rest
+		}
+		all = append(all, string(word))
+	}
+	return all
+}
