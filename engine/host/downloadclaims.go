@@ -6,6 +6,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/unpack"
 )
@@ -18,7 +19,7 @@ func (r *Reader) archiveAt(dir, origin string) unpack.Target {
 	for _, res := range r.ordered {
 		if p := pathOf(res); path.IsAbs(p) {
 			if name, inside := strings.CutPrefix(r.futurePath(p, known), prefix); inside {
-				t.Claims[name] = withClaim(t.Claims[name], res)
+				t.Claims[name] = r.withClaim(t.Claims[name], res)
 			}
 		}
 	}
@@ -49,7 +50,7 @@ func (r *Reader) futurePath(p string, known map[string]string) string {
 }
 
 // withClaim adds what a resource declares to the claim on its path.
-func withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
+func (r *Reader) withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
 	declared := canonical.Members(res.Declared)
 	gone := declared.Text("state") == absent
 	part, err := managedPart(res)
@@ -63,8 +64,29 @@ func withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
 	case res.Type == fsys.KindDirectory && !ownsEntries(res), res.Type == typeFile && res.Content == nil && declared.Get("content") == nil:
 		c.Access = res.Type
 		c.Mode, c.Owner, c.Group = declared.Text("mode") != "", declared.Text("owner") != "", declared.Text("group") != ""
+		c.Declared = func(o files.Owner) files.Owner {
+			return r.withAccess(o, Access{Mode: declared.Text("mode"), Owner: declared.Text("owner"), Group: declared.Text("group")})
+		}
 	default:
 		c.Whole = true
 	}
 	return c
+}
+
+// withAccess returns o with those parts of a that are set. An unknown account is left to the resource that names it.
+func (r *Reader) withAccess(o files.Owner, a Access) files.Owner {
+	if mode, err := parseMode(a.Mode); err == nil {
+		o.Mode = mode
+	}
+	if a.Owner != "" {
+		if uid, ok, err := r.cfg.Accounts.User(a.Owner); err == nil && ok {
+			o.UID = uid
+		}
+	}
+	if a.Group != "" {
+		if gid, ok, err := r.cfg.Accounts.Group(a.Group); err == nil && ok {
+			o.GID = gid
+		}
+	}
+	return o
 }

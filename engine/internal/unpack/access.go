@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/archive"
 )
@@ -25,20 +26,37 @@ func (d *directory) movable(name string, info fsys.Info) bool {
 // checkDirectory refuses to open up a private directory that a user could have renamed to the name of an entry.
 func (in *installation) checkDirectory(e archive.Entry, info fsys.Info) error {
 	more := info.UID != in.owner.UID || info.GID != in.owner.GID || e.Mode&^info.Mode != 0
-	if !more || info.Mode&0o005 == 0o005 || !in.movable(e.Name, info) {
+	if !more || info.Mode&0o005 == 0o005 || !in.movable(e.Name, info) || in.isEmpty(e.Name, info) {
 		return nil
-	}
-	dir, err := in.enter(e.Name)
-	if err != nil {
-		return err
-	}
-	if now, err := dir.Stat(); err == nil && now.Same(info) {
-		if empty, err := dir.Empty(); err != nil || empty {
-			return err
-		}
 	}
 	return fault.New(fault.UnsafePath, "this directory is private, and another user could have moved it here; check it, then give it the owner %s and the mode %04o",
 		in.next.owner, e.Mode)
+}
+
+// isEmpty reports whether a name still leads to the directory of info, and that is empty.
+func (in *installation) isEmpty(name string, info fsys.Info) bool {
+	dir, err := in.enter(name)
+	if err != nil {
+		return false
+	}
+	if now, err := dir.Stat(); err != nil || !now.Same(info) {
+		return false
+	}
+	empty, err := dir.Empty()
+	return err == nil && empty
+}
+
+func (in *installation) archiveAccess(e archive.Entry) files.Owner {
+	return files.Owner{Mode: e.Mode, UID: in.owner.UID, GID: in.owner.GID}
+}
+
+// initialAccess returns the mode and owners for an entry that does not exist yet. In a user's archive, a declared entry gets its own at once,
+// because its resource would refuse to take over what that user has owned.
+func (in *installation) initialAccess(e archive.Entry) files.Owner {
+	if c := in.Claims[e.Name]; c.Declared != nil && c.Access == e.Kind && !in.isRoot(in.owner.UID) {
+		return c.Declared(in.archiveAccess(e))
+	}
+	return in.archiveAccess(e)
 }
 
 // makeDirectories creates the missing directories.
@@ -58,8 +76,9 @@ func (in *installation) makeDirectories() error {
 			if err := parent.Mkdir(base, 0o700); err != nil {
 				return err
 			}
-			e.Mode |= 0o700 // until it is filled
-			return in.setDirectory(parent, e)
+			o := in.initialAccess(e)
+			o.Mode |= 0o700 // until it is filled
+			return in.setDirectory(parent, e, o)
 		})
 		if err != nil {
 			return err
@@ -74,7 +93,7 @@ func (in *installation) setAccess() error {
 		if in.Claims[e.Name].Access != "" {
 			continue
 		}
-		if err := in.change(e.Name, func(parent fsys.Dir, _ string) error { return in.setDirectory(parent, e) }); err != nil {
+		if err := in.change(e.Name, func(parent fsys.Dir, _ string) error { return in.setDirectory(parent, e, in.archiveAccess(e)) }); err != nil {
 			return err
 		}
 	}
@@ -84,7 +103,7 @@ func (in *installation) setAccess() error {
 	return in.tree.Chown(in.Path, in.owner, fsys.KindDirectory)
 }
 
-func (in *installation) setDirectory(parent fsys.Dir, e archive.Entry) error {
+func (in *installation) setDirectory(parent fsys.Dir, e archive.Entry, o files.Owner) error {
 	node, err := parent.Pin(path.Base(e.Name))
 	if err != nil {
 		return err
@@ -96,14 +115,17 @@ func (in *installation) setDirectory(parent fsys.Dir, e archive.Entry) error {
 		return err
 	case info.Kind != fsys.KindDirectory:
 		return fault.New(fault.UnsafePath, "another user replaced this directory: apply again")
-	case info.UID == in.owner.UID && info.GID == in.owner.GID && info.Mode == e.Mode:
+	case info.UID == o.UID && info.GID == o.GID && info.Mode == o.Mode:
 		return nil
+	}
+	if o != in.archiveAccess(e) && !in.isRoot(in.owner.UID) && !in.isEmpty(e.Name, info) {
+		return fault.New(fault.UnsafePath, "another user replaced this directory: apply again")
 	}
 	if err := errors.Join(in.checkDirectory(e, info), in.tree.Fence.CheckDir(e.Name, info)); err != nil {
 		return err
 	}
-	if err := node.Chown(in.owner.UID, in.owner.GID); err != nil {
+	if err := node.Chown(o.UID, o.GID); err != nil {
 		return err
 	}
-	return errors.Join(node.RemoveACLs(), node.Chmod(e.Mode))
+	return errors.Join(node.RemoveACLs(), node.Chmod(o.Mode))
 }

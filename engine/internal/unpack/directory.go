@@ -26,6 +26,8 @@ type Claim struct {
 	// Access is the kind of a file or directory that is declared without content. Mode, Owner and Group report which of these it declares.
 	Access             string
 	Mode, Owner, Group bool
+	// Declared returns its argument with the declared mode and owners. It may be nil.
+	Declared func(files.Owner) files.Owner
 	// Edits are the managed lines of a file. Each returns the text with its line as declared.
 	Edits []func([]byte) ([]byte, error)
 }

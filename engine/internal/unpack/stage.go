@@ -108,9 +108,11 @@ func (in *installation) finishFile(f fsys.File, e archive.Entry) error {
 
 // accessOf returns the mode and owners for a file. Those that another resource declares carry over from the present file.
 func (in *installation) accessOf(e archive.Entry) (files.Owner, error) {
-	o, claim := files.Owner{Mode: e.Mode, UID: in.owner.UID, GID: in.owner.GID}, in.Claims[e.Name]
+	o, claim := in.archiveAccess(e), in.Claims[e.Name]
 	info, err := in.lstat(e.Name)
 	if err != nil || info.Kind != fsys.KindFile {
+		o = in.initialAccess(e)
+		o.Mode &^= 0o6000 // only the resource's own action sets these
 		return o, err
 	}
 	if claim.Owner {

@@ -116,6 +116,18 @@ func TestResourcesInsideAnArchive(t *testing.T) {
 	m.resources(strings.ReplaceAll(list, first, "state: absent"))
 	onePass()
 	expect("find /srv/theirs /tmp /usr/local/bin -name 'x*' -o -name '.gyrum*'", "")
+
+	// Parts of a service user's archive that belong to others.
+	for _, source := range []string{first, second} {
+		m.resources(`
+		- {type: download, path: /opt/b, ` + source + `, unpack: true, strip: 1, owner: games}
+		- {type: directory, path: /opt/b/lib, owner: man, mode: "0750"}
+		- {type: directory, path: /opt/b/bin}
+		- {type: file, path: /opt/b/conf/app.conf, owner: root, group: games, mode: "0640"}
+		`)
+		onePass()
+		expect("cd /opt/b; stat -c %a:%U:%G lib bin conf/*", "750:man:root 755:root:root 640:root:games 755:games:root")
+	}
 }
 
 func TestARehearsalCanDownload(t *testing.T) {
