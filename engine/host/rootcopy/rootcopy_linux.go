@@ -94,7 +94,13 @@ func (c *Copy) openMounts() ([]mount, error) {
 		id, _ := strconv.ParseUint(fields[0], 10, 64)
 		mounts = append(mounts, mount{id: id, at: unescape(fields[4]), kind: kind[0]})
 	}
-	mounts = slices.DeleteFunc(mounts, mount.ofKernel)
+	kernel := []string{"/proc", "/sys", "/dev"}
+	for _, m := range mounts {
+		if m.kind == "proc" || m.kind == "sysfs" { // also those of a chroot
+			kernel = append(kernel, m.at)
+		}
+	}
+	mounts = slices.DeleteFunc(mounts, func(m mount) bool { return m.ofKernel(kernel) })
 	slices.SortStableFunc(mounts, func(a, b mount) int { return strings.Compare(a.at, b.at) })
 	var visible []mount
 	for _, m := range mounts {
@@ -121,8 +127,8 @@ func unescape(s string) string {
 }
 
 // ofKernel reports whether the file system shows the kernel's state or devices. Those are mounted anew.
-func (m mount) ofKernel() bool {
-	for _, dir := range []string{"/proc", "/sys", "/dev"} {
+func (m mount) ofKernel(dirs []string) bool {
+	for _, dir := range dirs {
 		if m.at == dir || strings.HasPrefix(m.at, dir+"/") {
 			return true
 		}
