@@ -99,6 +99,9 @@ type adopted struct {
 }
 
 func (p *program) adopt(cmd *cobra.Command, things []string, role string) error {
+	if err := adopt.CheckRequest(things, role); err != nil {
+		return err
+	}
 	host, err := p.hostName()
 	if err != nil {
 		return err

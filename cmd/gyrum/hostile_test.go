@@ -23,7 +23,7 @@ const evil = "a\x1b]0;x\a\r\b\x7f\u0080\u009b31m\u202e\u2066\u2028\xff\x9b"
 // onlyVisible runs the program and checks that nothing but text and line feeds leaves it.
 func onlyVisible(t *testing.T, dir string, args ...string) {
 	t.Helper()
-	cmd := exec.Command("gyrum", args...)
+	cmd := exec.Command("gyrum", append([]string{"--state-dir=" + filepath.Join(dir, "state")}, args...)...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "GYRUM_CATALOG=", "HOME="+dir, "XDG_CACHE_HOME="+filepath.Join(dir, "cache"))
 	out, _ := cmd.CombinedOutput() // most of these calls fail, with a message

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // takes has the resource types of which Take can find out everything on the host, and how.
@@ -14,23 +15,36 @@ var takes = map[string]func(p *proposal, name string) (*Role, []Resource, error)
 	"file": (*proposal).takeFile, "symlink": (*proposal).takeFile, "env": (*proposal).takeFile, "directory": (*proposal).takeFolder,
 }
 
+// CheckRequest returns an error for arguments of Take that are wrong on any machine. Reading a machine can take a minute.
+func CheckRequest(ids []string, role string) error {
+	if role != "" && RoleName(role) != role {
+		return fmt.Errorf("%q cannot be the name of a role; write lower-case letters, digits and hyphens", role)
+	}
+	for _, id := range ids {
+		typ, name, _ := strings.Cut(id, ":")
+		if takes[typ] == nil || name == "" {
+			return fmt.Errorf("%q: write TYPE:NAME with the type package, systemd_unit, file, directory, symlink, env, user or group, such as file:/etc/motd", id)
+		}
+		if !utf8.ValidString(name) {
+			return fmt.Errorf("%q cannot be declared, because manifests are UTF-8; rename it first", id)
+		}
+	}
+	return nil
+}
+
 // Take declares single things by their ids, such as package:nginx, whoever installed or changed them. They go into the role with the
 // given name, or each into the role that Propose would choose. A package brings its changed configuration files.
 func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, error) {
 	p := &proposal{m: m, known: known, roles: map[string]*Role{}, units: map[string][]*unit{}}
-	if role != "" && RoleName(role) != role {
-		return nil, fmt.Errorf("%q cannot be the name of a role; write lower-case letters, digits and hyphens", role)
+	if err := CheckRequest(ids, role); err != nil {
+		return nil, err
 	}
 	for _, id := range ids {
 		typ, name, _ := strings.Cut(id, ":")
-		take := takes[typ]
-		if take == nil || name == "" {
-			return nil, fmt.Errorf("%q: write TYPE:NAME with the type package, systemd_unit, file, directory, symlink, env, user or group, such as file:/etc/motd", id)
-		}
 		if role != "" {
 			p.only = p.role(role, "")
 		}
-		r, found, err := take(p, name)
+		r, found, err := takes[typ](p, name)
 		if err != nil {
 			return nil, err
 		}
