@@ -129,7 +129,7 @@ func FuzzPut(f *testing.F) {
 func TestManyLines(t *testing.T) {
 	text := bytes.Repeat([]byte("\n"), 4<<20)
 	r := rule("a", "", "", "")
-	if n := testing.AllocsPerRun(1, func() {
+	if n := testing.AllocsPerRun(4, func() { // the mean hides what the runtime allocates meanwhile
 		if s := r.Inspect(text); s.Managed != 0 {
 			t.Fatalf("%+v", s)
 		}
