@@ -149,7 +149,11 @@ func (s Style) ApprovalWarnings(v *view.Fleet, earlier []view.Rollout) string {
 	if n := v.States[filter.Silent]; n > 0 {
 		fmt.Fprintf(&b, "Not included: %s.\n", findings.Count(n, "silent host"))
 	}
-	if i := slices.IndexFunc(earlier, func(r view.Rollout) bool { return slices.ContainsFunc(v.Changes, r.Includes) }); i >= 0 {
+	// A restart has the same digest whatever causes it, so only its cause identifies a change.
+	causes := slices.DeleteFunc(slices.Clone(v.Changes), func(c view.Change) bool {
+		return len(c.BecauseOf) > 0 && slices.ContainsFunc(v.Changes, func(of view.Change) bool { return slices.Contains(c.BecauseOf, of.Resource.ID) })
+	})
+	if i := slices.IndexFunc(earlier, func(r view.Rollout) bool { return slices.ContainsFunc(causes, r.Includes) }); i >= 0 {
 		if failed := earlier[i].Failure(); failed != nil {
 			fmt.Fprintln(&b, Clean(oneLine(fmt.Sprintf("Warning: rollout %s of this change failed on %s: %s", earlier[i].ID, failed.Host, failed.Why))))
 		}
