@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin/tape"
+	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/view"
 )
 
@@ -28,7 +29,7 @@ var errStaleTape = errors.New("the tape is missing or older than the last report
 
 // replayFleet plays the hosts' newest tapes against another version of the catalog. It returns what that version would change and the hosts
 // do not change now.
-func (p *program) replayFleet(ctx context.Context, c hub, words, against string, wait time.Duration) (*view.Fleet, error) {
+func (p *program) replayFleet(ctx context.Context, c *operator.Client, words, against string, wait time.Duration) (*view.Fleet, error) {
 	store, err := p.store()
 	if err != nil {
 		return nil, err
@@ -55,8 +56,16 @@ func (p *program) replayFleet(ctx context.Context, c hub, words, against string,
 		p.printFindings(wrong)
 		return nil, &exit{code: drift.ExitError, err: fmt.Errorf("%s has mistakes", against)}
 	}
+	newSigners, err := signersDiffer(ctx, c, against)
+	if err != nil {
+		return nil, err
+	}
+	enforced := map[string][]string{}
+	for name, plan := range plans {
+		enforced[name] = plan.Enforced()
+	}
 	for deadline := time.Now().Add(min(wait, tapeWait)); ; {
-		r := &replayed{types: engine.Types(store), next: next, plans: plans}
+		r := &replayed{types: engine.Types(store), next: next, plans: plans, enforced: enforced, newSigners: newSigners}
 		v, err := r.fleet(ctx, c, words, bar.Say)
 		if err != nil || time.Now().After(deadline) || !slices.Contains(slices.Collect(maps.Values(v.Unknown)), errStaleTape.Error()) {
 			return v, err
@@ -75,6 +84,9 @@ type replayed struct {
 	types []drift.Type
 	next  *engine.Catalog
 	plans map[string]*catalog.HostPlan
+	// enforced has each host's enforced roles in next, and newSigners is set if next replaces the fleet's signers.
+	enforced   map[string][]string
+	newSigners bool
 	// differs has what differs already, by host and resource id.
 	differs map[string]map[string]*view.Change
 	mu      sync.Mutex
@@ -115,6 +127,7 @@ func (r *replayed) fleet(ctx context.Context, c hub, words string, say func(stri
 			break
 		}
 	}
+	r.addPolicyEffects(v)
 	v.Changes, v.Unknown = r.changes(), r.unknown
 	return v, nil
 }
@@ -194,7 +207,7 @@ func (r *replayed) play(ctx context.Context, one view.Tape, catalogDigest string
 		if tape.Unknown(it) { // the old catalog did not have it, so nobody has looked yet
 			c.Digest, c.Blocked, c.Severity, c.Reason.Text = it.Resource.ID, "", drift.SeverityDrift, "new in the catalog; the hosts have not looked at it yet"
 		}
-		if already := r.differs[one.Host][it.Resource.ID]; it.Severity != drift.SeverityWarn && (already == nil || already.Digest != c.Digest) {
+		if already := r.differs[one.Host][it.Resource.ID]; it.Severity != drift.SeverityWarn && (already == nil || already.Digest != c.Digest || r.enforces(one.Host, &c)) {
 			r.add(one.Host, c)
 		}
 	}

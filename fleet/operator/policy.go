@@ -25,6 +25,22 @@ func hasStatus(err error, status int) bool {
 	return is && refusal.Status == status
 }
 
+// Policy returns the policy in force, or ErrNoPolicy. The client needs an account at the hub.
+func (c *Client) Policy(ctx context.Context) (release.Policy, error) {
+	var status release.PolicyStatus
+	ask := func() error { return c.send(ctx, pipe.Post, "/policy", release.PolicyQuery{}, &status) }
+	err := ask()
+	if hasStatus(err, pipe.StatusForbidden) || hasStatus(err, pipe.StatusUnauthorized) {
+		if err = c.SignIn(ctx); err == nil {
+			err = ask()
+		}
+	}
+	if hasStatus(err, statusNotFound) {
+		err = ErrNoPolicy
+	}
+	return status.Current, err
+}
+
 // Draft compares the policy of a packed catalog with the hub's. Without a session, the client identifies itself with a signature
 // in the given namespace, so that signers need no account at the hub.
 func (c *Client) Draft(ctx context.Context, b *release.Builder, signers, namespace string) (*release.Draft, error) {

@@ -46,9 +46,24 @@ func (l *rolloutLab) planAgainst() {
 	l.hosts[1].Shell("printf A >/etc/motd")
 	l.await("1 differs")
 	l.plan(2, "web-1, web-3")
+	l.planPolicy()
 	l.hosts[1].Shell("printf B >/etc/motd")
 	l.await("3 in sync")
 	l.declare("B", "")
+}
+
+// planPolicy plans policy changes while /etc/motd differs on web-2.
+func (l *rolloutLab) planPolicy() {
+	l.declare("B", "")
+	l.plan(0, "adds no change")
+	l.hub.Write("/srv/catalog/catalog.yaml", "roles: [web]\nenforce: [web]\n")
+	l.plan(2, "/etc/motd", "web-2")
+	l.declare("B", "  - {type: file, path: /etc/new, content: x}\n")
+	l.plan(2, "/etc/motd", "/etc/new")
+	l.declare("B", "")
+	l.hub.Shell("cd /srv/catalog; rm catalog.yaml; sed -i s/^alice/bob/ signers")
+	l.plan(2, "/etc/gyrum/signers", "web-1, web-2, web-3")
+	l.hub.Shell("sed -i s/^bob/alice/ /srv/catalog/signers")
 }
 
 func (l *rolloutLab) finishedApproval() {
