@@ -33,7 +33,7 @@ func (o *observed) differs(id string) (bool, time.Time) {
 // expect waits until the status says whether a resource differs. It returns how long after the change that was.
 func (o *observed) expect(id string, differs bool, changed time.Time) time.Duration {
 	o.t.Helper()
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(2 * time.Millisecond) {
+	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if is, at := o.differs(id); is == differs && !at.IsZero() {
 			return max(0, at.Sub(changed))
 		}

@@ -157,7 +157,9 @@ func (m hunt) everyRecord() {
 		m.run(0, "show", id, "-v", "-o", "json")
 	}
 	m.look("the journal of the host", []byte(m.Shell("journalctl -o export --no-pager | tr -d '\\0'")))
-	for _, dir := range []string{"/var/lib/gyrum", "/var/cache/gyrum", "/tmp", "/var/tmp", "/run/gyrum", "/root", "/var/log"} {
+	// Files older than the copy of the program are the precompiled plugins: 200 MiB that were written before any host booted.
+	m.look("/var/cache/gyrum", []byte(m.Run("tar", "--create", "--ignore-failed-read", "--to-stdout", "--newer-mtime=/opt/gyrum/gyrum", "/var/cache/gyrum").Stdout))
+	for _, dir := range []string{"/var/lib/gyrum", "/tmp", "/var/tmp", "/run/gyrum", "/root", "/var/log"} {
 		m.look(dir, []byte(m.Run("tar", "--create", "--ignore-failed-read", "--to-stdout", "--exclude="+m.except, dir).Stdout))
 	}
 }
