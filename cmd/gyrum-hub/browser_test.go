@@ -117,7 +117,10 @@ func (f *testFleet) run(line string) (string, error) {
 // text returns what a part of the page says.
 func (b *browser) text(selector string) (text string) {
 	b.t.Helper()
-	b.do(chromedp.Text(selector, &text))
+	// A live update may replace the element, so it is found and read in one step.
+	element := "document.querySelector(" + strconv.Quote(selector) + ")"
+	b.await(element + " !== null")
+	b.do(chromedp.Evaluate(element+".innerText", &text))
 	return text
 }
 
@@ -211,6 +214,10 @@ func TestThePagesInABrowser(t *testing.T) {
 		t.Skip("drives a browser")
 	}
 	f := newTestFleet(t, small)
+	f.stop()
+	<-f.end
+	f.heartbeat = time.Hour // simulated hosts send none, and must not turn silent on a slow machine
+	f.start(f.state)
 	b := newBrowser(t, f)
 	b.accessible("an empty fleet")
 	b.picture("empty")
@@ -313,7 +320,8 @@ func TestThePagesInABrowser(t *testing.T) {
 			return slices.ContainsFunc(v.Changes, func(c view.Change) bool { return len(c.Diff) > 10_000 })
 		})
 		b.open("/infra/hosts/" + r.Host)
-		b.do(chromedp.Click("#item-0 a"), chromedp.WaitVisible("#what"))
+		b.do(chromedp.Evaluate(`document.querySelector("#item-0 a").click()`, nil))
+		b.await(`document.readyState === "complete" && document.querySelector("#what") !== null`)
 		var took float64
 		var open bool
 		b.do(chromedp.Evaluate(`performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd`, &took), chromedp.Evaluate(`document.querySelector("details").open`, &open))
