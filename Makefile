@@ -18,6 +18,7 @@ export GO
 
 MODULES     = engine plugins cue bundle fleet tools cmd/gyrum cmd/gyrum-hub examples/embed
 ALL         = $(MODULES:%=./%/...)
+ON_MACOS    = ./engine/... ./cmd/gyrum/... ./bundle/gyrum-eval ./fleet/gyrum-link/...
 MANIFESTS   = catalog.yaml 'hosts/*.yaml' 'host-roles/*.yaml' 'examples/**/*.yaml'
 # These are the settings that gyrum init writes into a new catalog.
 YAMLFMT     = $(GO) run github.com/google/yamlfmt/cmd/yamlfmt@v0.21.0 -conf cmd/gyrum/internal/starter/files/.yamlfmt
@@ -88,13 +89,14 @@ vet: ## Run go vet for Linux, real hosts and WebAssembly
 	GOOS=wasip1 GOARCH=wasm $(GO) vet ./plugins/guest/...
 
 cross: ## Run go vet for macOS and for Linux on arm64
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./engine/... ./cmd/gyrum/...
+	GOOS=darwin GOARCH=arm64 $(GO) vet $(ON_MACOS)
 	GOOS=linux GOARCH=arm64 $(GO) vet ./engine/... ./cmd/gyrum/...
 
+# Only the Linux run reports unused code: the others do not see the callers on Linux, or WebAssembly exports.
 static: ## Run staticcheck with every build tag
 	$(GO) run $(STATICCHECK) -tags realhost $(ALL)
-	$(GO) run -exec 'env GOOS=wasip1 GOARCH=wasm' $(STATICCHECK) ./plugins/guest/...
-	$(GO) run -exec 'env GOOS=darwin GOARCH=arm64' $(STATICCHECK) ./engine/... ./cmd/gyrum/...
+	$(GO) run -exec 'env GOOS=wasip1 GOARCH=wasm' $(STATICCHECK) -checks inherit,-U1000 ./plugins/guest/...
+	$(GO) run -exec 'env GOOS=darwin GOARCH=arm64' $(STATICCHECK) -checks inherit,-U1000 $(ON_MACOS)
 
 tidy: ## Check that each Go module is tidy and builds without the workspace
 	for module in $(MODULES); do \
