@@ -71,6 +71,7 @@ func boot(t *testing.T) *attacked {
 		{Outside: disk, Inside: "/e", Writable: true},
 	}})
 	m.Shell(fmt.Sprintf("mkdir /t; mount -t tmpfs tmpfs /t; groupadd -g %d crew; useradd -u %d -m -G crew mallory", crew, user))
+	m.serveArchive()
 	if fs := m.Shell("stat -f -c %T /e"); fs == "tmpfs" || fs == "overlayfs" {
 		t.Fatalf("/e is on %s, not on a disk: set %s to a folder on a disk", fs, realhost.CacheEnv)
 	}

@@ -53,7 +53,8 @@ func run(m *testing.M) int {
 	own, err := os.Executable()
 	err = errors.Join(err, os.Chmod(dir, 0o755), os.Mkdir(filepath.Join(dir, "programs"), 0o755), plugincache.Fill(filepath.Join(dir, "cache")))
 	if err == nil {
-		err = errors.Join(install(own, "hostile"), install(filepath.Join(repository, "bin/gyrum"), "gyrum"), buildOwnType())
+		err = errors.Join(install(own, "hostile"), install(filepath.Join(repository, "bin/gyrum"), "gyrum"),
+			install(filepath.Join(repository, "bin/gyrum-link"), "gyrum-link"), buildOwnType())
 	}
 	if err != nil {
 		fmt.Println("these tests need the built program: run make build first:", err)

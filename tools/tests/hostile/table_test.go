@@ -140,7 +140,7 @@ var resources = []resource{
 	{"forced-link", `{type: symlink, path: "PATH", target: "TEXT", force: true}`, "/nowhere", state{"symlink", 0o777, 0}},
 	{"only-declared", `{type: directory, path: "PATH", mode: "0700", only_declared: true, force: true}`, "", state{"directory", 0o700, 0}},
 	{"no-tree", `{type: directory, path: "PATH", state: absent, force: true}`, "", state{Kind: "nothing"}},
-	{"download", `{type: download, path: "PATH", url: "http://127.0.0.1:9/a", sha256: "` + strings.Repeat("0", 64) + `", unpack: true}`, "", state{"directory", 0o755, 0}},
+	{"download", `{type: download, path: "PATH", url: "http://127.0.0.1/a", sha256: "` + archiveDigest + `", unpack: true}`, "", state{"directory", 0o755, 0}},
 	{"once", `{type: file, path: "PATH", content: "TEXT", once: true}`, "#!/bin/sh\n", state{"file", 0o644, 0}},
 	{"access", `{type: file, path: "PATH", mode: "0600", owner: root}`, "#!/bin/sh\n", state{"file", 0o600, 0}},
 }
