@@ -93,10 +93,11 @@ cross: ## Run go vet for macOS and for Linux on arm64
 	GOOS=linux GOARCH=arm64 $(GO) vet ./engine/... ./cmd/gyrum/...
 
 # Only the Linux run reports unused code: the others do not see the callers on Linux, or WebAssembly exports.
+# SA4023 takes the macOS stubs, which always fail, for a bug.
 static: ## Run staticcheck with every build tag
 	$(GO) run $(STATICCHECK) -tags realhost $(ALL)
 	$(GO) run -exec 'env GOOS=wasip1 GOARCH=wasm' $(STATICCHECK) -checks inherit,-U1000 ./plugins/guest/...
-	$(GO) run -exec 'env GOOS=darwin GOARCH=arm64' $(STATICCHECK) -checks inherit,-U1000 $(ON_MACOS)
+	$(GO) run -exec 'env GOOS=darwin GOARCH=arm64' $(STATICCHECK) -checks inherit,-U1000,-SA4023 $(ON_MACOS)
 
 tidy: ## Check that each Go module is tidy and builds without the workspace
 	for module in $(MODULES); do \
