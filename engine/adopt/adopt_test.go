@@ -13,9 +13,12 @@ import (
 	"unicode/utf8"
 )
 
-// machine is a small Debian with nginx and a service of its own. Its files belong to the user who runs the test.
+// machine is a small Debian with nginx and a service of its own. Its files count as root's, whoever runs the test.
 func machine(t *testing.T, changes map[string]string) Host {
 	t.Helper()
+	actual := ownerOf
+	ownerOf = func(os.FileInfo) (uid, gid uint32) { return 0, 0 }
+	t.Cleanup(func() { ownerOf = actual })
 	sum := func(text string) string { return fmt.Sprintf("%x", md5.Sum([]byte(text))) }
 	files := map[string]string{
 		"/var/lib/dpkg/status": `Package: base-files
@@ -58,8 +61,8 @@ Description: not there any more
 		"/var/lib/dpkg/info/nginx.list":            "/.\n",
 		"/var/lib/dpkg/info/nginx-common.list":     "/etc\n/etc/nginx\n/etc/nginx/nginx.conf\n/etc/nginx/gone.conf\n/etc/nginx/mime.types\n/etc/nginx/sites-enabled\n/usr/lib/systemd/system/nginx.service\n",
 		"/var/lib/dpkg/info/nginx-common.postinst": "  ln -s /etc/nginx/sites-available/default /etc/nginx/sites-enabled/default\n  touch /etc/nginx/made-by-script\n",
-		"/etc/passwd":                             fmt.Sprintf("root:x:%d:%d::/root:/bin/bash\ndeploy:x:1000:1000::/home/deploy:/bin/bash\nleft:x:150:150::/:/bin/false\n", os.Getuid(), os.Getgid()),
-		"/etc/group":                              fmt.Sprintf("root:x:%d:\ndeploy:x:1000:\nadm:x:4:deploy\n", os.Getgid()),
+		"/etc/passwd":                             "root:x:0:0::/root:/bin/bash\ndeploy:x:1000:1000::/home/deploy:/bin/bash\nleft:x:150:150::/:/bin/false\n",
+		"/etc/group":                              "root:x:0:\ndeploy:x:1000:\nadm:x:4:deploy\n",
 		"/etc/nginx/nginx.conf":                   "changed\n",
 		"/etc/nginx/mime.types":                   "types\n",
 		"/etc/nginx/made-by-script":               "x\n",
@@ -370,7 +373,7 @@ func TestFilesOfWidelyUsedRoles(t *testing.T) {
 		"/var/lib/dpkg/info/base-files.list": "/etc/profile.d\n",
 		"/etc/ssh/sshd_config":               "Port 22\n", "/etc/postgresql/15/main/postgresql.conf": "port = 1\n",
 		"/etc/apt/apt.conf.d/50unattended-upgrades": "a\n", "/etc/apt/apt.conf.d/docker-clean": "b\n", "/etc/profile.d/extra.sh": "c\n",
-		"/etc/group": fmt.Sprintf("root:x:%d:\ndeploy:x:1000:\ndocker:x:999:deploy\n", os.Getgid()),
+		"/etc/group": "root:x:0:\ndeploy:x:1000:\ndocker:x:999:deploy\n",
 	}), Declared{})
 	for _, want := range []string{
 		"role: openssh\n", "role: postgresql\n", "role: unattended-upgrades\n", "requires: [tools]\n", // tools has docker-ce

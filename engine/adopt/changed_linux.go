@@ -15,7 +15,7 @@ func changed(info os.FileInfo) time.Time {
 }
 
 // ownerOf returns the numbers of a file's user and group.
-func ownerOf(info os.FileInfo) (uid, gid uint32) {
+var ownerOf = func(info os.FileInfo) (uid, gid uint32) {
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
 		return s.Uid, s.Gid
 	}

@@ -9,4 +9,4 @@ import (
 
 func changed(info os.FileInfo) time.Time { return info.ModTime() }
 
-func ownerOf(os.FileInfo) (uid, gid uint32) { return 0, 0 }
+var ownerOf = func(os.FileInfo) (uid, gid uint32) { return 0, 0 }

@@ -133,9 +133,6 @@ func TestFoldersThatAreNotTrusted(t *testing.T) {
 	}
 	chown := func(path string) {
 		t.Helper()
-		if os.Geteuid() != 0 {
-			t.Skip("needs root: makes a folder of another user")
-		}
 		if err := os.Lchown(path, 65534, 65534); err != nil {
 			t.Fatal(err)
 		}
@@ -170,6 +167,9 @@ func TestFoldersThatAreNotTrusted(t *testing.T) {
 		"no folder": {"no directory", func(b string) string { os.WriteFile(b+"/f", nil, 0o600); return b + "/f/c" }},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if os.Geteuid() != 0 && (strings.HasPrefix(name, "foreign") || name == "open group") {
+				t.Skip("needs root: an ordinary user cannot give files away, and that user's private group is trusted")
+			}
 			dir := c.setup(t.TempDir())
 			if log := cacheTry(t, dir); !strings.Contains(log, c.want) {
 				t.Errorf("the log lacks %q: %s", c.want, log)
