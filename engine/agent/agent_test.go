@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -40,11 +41,13 @@ type world struct {
 }
 
 func (w *world) Watch(_ context.Context, due *Due) error {
+	awaitTurn()
 	w.due = due
 	return w.watch
 }
 
 func (w *world) Check(ctx context.Context, ids map[string]bool, _ []status.Difference) (Result, error) {
+	awaitTurn()
 	w.cpu += 20 * time.Millisecond
 	looked := "all"
 	if ids != nil {
@@ -62,14 +65,15 @@ func (w *world) Check(ctx context.Context, ids map[string]bool, _ []status.Diffe
 	return Result{Resources: 3, Changes: w.changes}, nil
 }
 
-func (w *world) Plan(context.Context) (Apply, error) { return w.plan, nil }
+func (w *world) Plan(context.Context) (Apply, error) { awaitTurn(); return w.plan, nil }
 
 func (w *world) Apply(_ context.Context, a Apply) error {
+	awaitTurn()
 	w.applied = append(w.applied, a.PlanHash)
 	return nil
 }
 
-func (w *world) Enforced() []string { return w.roles }
+func (w *world) Enforced() []string { awaitTurn(); return w.roles }
 func (w *world) Close()             {}
 
 // run runs an agent while test changes the world.
@@ -82,6 +86,7 @@ func (w *world) run(t *testing.T, test func()) {
 		go func() {
 			ended <- Run(ctx, Config{
 				Open: func(context.Context) (Host, error) {
+					awaitTurn()
 					w.opened++
 					if w.open != nil {
 						return nil, w.open
@@ -89,15 +94,19 @@ func (w *world) run(t *testing.T, test func()) {
 					return w, nil
 				},
 				Interval: 30 * time.Minute, MaxChanges: 5, Watchdog: 10 * time.Minute, Reload: w.reload,
-				State: w.state, Remember: func(s State) error { w.state = s; return nil },
-				Notify: func(s string) { w.said = append(w.said, s) },
-				Log:    func(e Event) { w.log = append(w.log, e.Text) },
-				PassOn: func(context.Context) error { w.passed++; return nil },
-				CPU:    func() time.Duration { return w.cpu },
+				State: w.state, Remember: func(s State) error { awaitTurn(); w.state = s; return nil },
+				Notify: func(s string) { awaitTurn(); w.said = append(w.said, s) },
+				Log:    func(e Event) { awaitTurn(); w.log = append(w.log, e.Text) },
+				PassOn: func(context.Context) error { awaitTurn(); w.passed++; return nil },
+				CPU:    func() time.Duration { awaitTurn(); return w.cpu },
 			})
 		}()
-		pass(time.Second)
-		test()
+		func() {
+			turn.Lock()
+			defer turn.Unlock()
+			pass(time.Second)
+			test()
+		}()
 		stop()
 		if err := <-ended; err != nil {
 			t.Error(err)
@@ -105,7 +114,17 @@ func (w *world) run(t *testing.T, test func()) {
 	})
 }
 
+// turn is held by the test except while time passes, so that the agent sees the world only between the test's changes.
+var turn sync.Mutex
+
+func awaitTurn() {
+	turn.Lock()
+	defer turn.Unlock()
+}
+
 func pass(d time.Duration) {
+	turn.Unlock()
+	defer turn.Lock()
 	time.Sleep(d)
 	synctest.Wait()
 }

@@ -465,7 +465,10 @@ func TestTimesAreUTCAndNothingEndsBeforeItBegan(t *testing.T) {
 	b := newBench(t, "r", file("/a", "1"))
 	kolkata := time.FixedZone("IST", 5*3600+1800)
 	now := epoch.In(kolkata)
+	var mu sync.Mutex
 	b.o.Clock = func() time.Time {
+		mu.Lock()
+		defer mu.Unlock()
 		now = now.Add(-time.Hour) // a clock that is set back all the time, without a monotonic reading
 		return now
 	}

@@ -67,7 +67,8 @@ var lastLook = 10 * time.Second
 func (r *run) lookAgain(p *plan.Plan) (*plan.Plan, error) {
 	ctx, cancel := context.WithCancel(r.work)
 	defer cancel()
-	defer context.AfterFunc(r.stop, func() { time.AfterFunc(lastLook, cancel) })()
+	grace := lastLook // the function below may outlive the run
+	defer context.AfterFunc(r.stop, func() { time.AfterFunc(grace, cancel) })()
 	if !p.Acts() && !r.touched() {
 		return plan.Renew(&r.Options.Options, p)
 	}

@@ -12,7 +12,7 @@ import (
 
 // ownProgram returns a path to the running program. The path stays valid if the program's file was replaced by a newer
 // version.
-func ownProgram() (string, error) { return "/proc/self/exe", nil }
+var ownProgram = func() (string, error) { return "/proc/self/exe", nil }
 
 // isolate removes the rights that this process does not need to run a module. The process ends with the engine's
 // process, keeps no inherited descriptors except the pipes, and cannot gain privileges. If the kernel and the engine's
@@ -67,11 +67,11 @@ func closeInherited() error {
 }
 
 // forbidFiles removes all rights to files that the first version of Landlock controls. It does nothing if the kernel
-// has no Landlock.
+// has no Landlock, or a container's seccomp filter hides it.
 func forbidFiles() error {
 	attr := unix.LandlockRulesetAttr{Handled_access_fs: unix.LANDLOCK_ACCESS_FS_MAKE_SYM<<1 - 1}
 	set, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, uintptr(unsafe.Pointer(&attr)), unsafe.Sizeof(attr.Handled_access_fs), 0)
-	if errors.Is(errno, unix.ENOSYS) || errors.Is(errno, unix.EOPNOTSUPP) {
+	if errors.Is(errno, unix.ENOSYS) || errors.Is(errno, unix.EOPNOTSUPP) || errors.Is(errno, unix.EPERM) {
 		return nil
 	} else if errno != 0 {
 		return errno

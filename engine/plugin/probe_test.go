@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -33,6 +35,10 @@ var probe struct {
 
 func TestMain(m *testing.M) {
 	ServeModule()
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		// The race detector does not fit into the memory limit of a plugin's process, so the built program serves the modules.
+		ownProgram = func() (string, error) { return filepath.Abs("../../bin/gyrum") }
+	}
 	code := m.Run()
 	if probe.dir != "" {
 		os.RemoveAll(probe.dir)
