@@ -50,7 +50,7 @@ test: build ## Run the unit tests, the command-line tests, and the main job on o
 	@scripts/test unit main-job
 
 test-all: build ## Run every test
-	@scripts/test unit slow authoring race hosts
+	@scripts/test hosts unit slow authoring race
 
 unit: build ## Run the unit tests and the command-line tests
 	@scripts/test unit

@@ -46,7 +46,6 @@ Where a command takes words, they select hosts. A host has to match all of them:
 	flags := cmd.PersistentFlags()
 	flags.StringVar(&f.hub, "hub", p.getenv("GYRUM_HUB"), "the `ADDRESS` of the hub, https://HOST:PORT#KEY; by default $GYRUM_HUB")
 	flags.StringVar(&f.key, "key", firstOf(p.getenv("GYRUM_KEY"), filepath.Join(home, ".ssh/id_ed25519")), "your key of OpenSSH, a `FILE`; by default $GYRUM_KEY")
-	flags.Lookup("key").DefValue = "~/.ssh/id_ed25519" // the man pages must not depend on who builds them
 	cmd.AddCommand(newFleetStatusCmd(p, f), newFleetPlanCmd(p, f), newFleetPublishCmd(p, f), newFleetInviteCmd(p, f), newFleetRemoveCmd(p, f), newFleetCheckCmd(p, f),
 		newFleetCosignCmd(p, f), newFleetApproveCmd(p, f), newFleetStopCmd(p, f), newFleetOpenCmd(p, f))
 	return cmd

@@ -27,6 +27,7 @@ var update = flag.Bool("update", false, "write the pages in docs/reference")
 
 // The pages are generated from the texts in the program, so both always have the same content.
 func TestReferencePagesSayWhatTheProgramSays(t *testing.T) {
+	t.Setenv("HOME", "~") // a default names the home directory
 	pages := map[string]string{
 		"commands.md":  commandsPage(),
 		"manifests.md": manifestsPage(),
