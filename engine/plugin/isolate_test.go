@@ -10,12 +10,18 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 // The process of a module must reach no file, not even one that every user may read or a folder that every user may
 // write to. A process cannot leave its isolation, so a second test process isolates itself and tries.
 func TestAnIsolatedProcessReachesNoFile(t *testing.T) {
+	if _, _, errno := syscall.AllThreadsSyscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION); errno != 0 {
+		t.Skipf("needs Landlock and a build without cgo: %v", errno)
+	}
 	dir := os.Getenv("GYRUM_TEST_ISOLATED")
 	if dir != "" {
 		if err := isolate(); err != nil {
