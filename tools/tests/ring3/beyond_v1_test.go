@@ -56,7 +56,7 @@ func TestAccountsOnARealHost(t *testing.T) {
 		"getent group web":                         "web:x:4321:app",
 		"getent passwd app":                        "app:x:4320:4320::/srv/app:/bin/sh",
 		"getent passwd daemon-x | cut -d: -f6,7":   "/nonexistent:/usr/sbin/nologin",
-		"getent shadow app | cut -d: -f2":          "!",
+		"getent shadow app | cut -d: -f2":          "*",
 		"stat -c %U:%G /srv/app /srv/app/a":        "app:app\ndaemon-x:web",
 		"test $(id -u daemon-x) -lt 1000; echo $?": "0",
 	} {

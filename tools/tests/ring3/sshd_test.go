@@ -18,7 +18,8 @@ func bootInstalled(t *testing.T, packages string) *managed {
 		t.Fatal(err)
 	}
 	recipe := realhost.WithArchive()
-	if slices.ContainsFunc(strings.Fields(packages), func(name string) bool { return !slices.Contains(recipe.Archive, name) }) {
+	// The shared list names packages of Debian 12.
+	if recipe.Suite != "bookworm" || slices.ContainsFunc(strings.Fields(packages), func(name string) bool { return !slices.Contains(recipe.Archive, name) }) {
 		recipe.Archive = strings.Fields(packages)
 	}
 	if _, err := recipe.Build(t.Context()); err != nil && !realhost.Required() {
