@@ -92,3 +92,108 @@ type UserSpec struct {
 	// System lets the system choose the uid from the range for system accounts. It is used only for a new user.
 	System bool
 }
+
+var accountCapabilities = []Capability{
+	{
+		Name: "account", Side: Read, Keys: []string{"user", "group"}, Handler: ask((*Reader).account),
+		Doc: "looks up a user and a group, by name or by id; an empty one is left out",
+	},
+}
+
+type accountRequest struct {
+	User  string `json:"user,omitempty"`
+	Group string `json:"group,omitempty"`
+}
+
+// accountReply is a user or a group.
+type accountReply struct {
+	// Exists reports whether there is such an account.
+	Exists bool `json:"exists"`
+	// ID is its uid or gid.
+	ID *uint32 `json:"id,omitempty"`
+}
+
+// accountsReply is a user and a group.
+type accountsReply struct {
+	// User is the user that was asked for.
+	User *accountReply `json:"user,omitempty"`
+	// Group is the group that was asked for.
+	Group *accountReply `json:"group,omitempty"`
+}
+
+func (r *Reader) account(_ context.Context, q accountRequest) (accountsReply, error) {
+	var reply accountsReply
+	var err error
+	if q.User != "" {
+		if reply.User, err = newAccountReply(r.cfg.Accounts.User(q.User)); err != nil {
+			return reply, err
+		}
+	}
+	if q.Group != "" {
+		reply.Group, err = newAccountReply(r.cfg.Accounts.Group(q.Group))
+	}
+	return reply, err
+}
+
+func newAccountReply(id uint32, exists bool, err error) (*accountReply, error) {
+	if err != nil || !exists {
+		return &accountReply{}, err
+	}
+	return &accountReply{Exists: true, ID: &id}, nil
+}
+
+// ownRequest names a resource. The values come from what the resource declares, never from the plugin.
+type ownRequest struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+}
+
+// declaredAccount is the declared record of a user or a group.
+type declaredAccount struct {
+	Name   string    `json:"name"`
+	GID    *uint32   `json:"gid"`
+	UID    *uint32   `json:"uid"`
+	Group  string    `json:"group"`
+	Groups *[]string `json:"groups"`
+	Home   string    `json:"home"`
+	Shell  string    `json:"shell"`
+	System bool      `json:"system"`
+
+	Comment *string `json:"comment"`
+	Locked  *bool   `json:"locked"`
+	Expires string  `json:"expires"`
+	// password is the hash behind the reference.
+	password *secret.Value
+}
+
+// declaredAccount returns the declared record of a request's resource. It rejects a request for another name.
+func (w *Writer) declaredAccount(ctx context.Context, q ownRequest, typ string) (declaredAccount, error) {
+	var d declaredAccount
+	res, err := w.r.resource(q.ID)
+	if err == nil {
+		err = declaredOf(res, &d)
+	}
+	if err == nil && (d.Name != q.Name || res.Type != typ) {
+		err = misusef("%s is not about the %s %q", q.ID, typ, q.Name)
+	}
+	if err == nil && d.Home != "" {
+		err = w.r.tree.CheckFence(d.Home)
+	}
+	if err != nil {
+		return d, err
+	}
+	d.password, err = w.r.passwordHash(ctx, res)
+	return d, err
+}
+
+// changeAccount performs an effect on an account and drops the cached accounts afterwards. If err is set, it returns
+// that error and performs nothing.
+func (w *Writer) changeAccount(q ownRequest, effect string, err error, perform func() error) (done, error) {
+	if err != nil {
+		return done{}, err
+	}
+	return done{}, w.effect(Effect{Resource: q.ID, Name: effect, Target: q.Name}, func() error {
+		defer w.r.cfg.Accounts.Forget()
+		return perform()
+	})
+}

@@ -16,3 +16,24 @@ type Querier interface {
 type Mutator interface {
 	Do(ctx context.Context, capability string, request []byte) (reply []byte, err error)
 }
+
+type pathRequest struct {
+	Path string `json:"path"`
+}
+
+type idRequest struct {
+	ID string `json:"id"`
+}
+
+type nameRequest struct {
+	Name string `json:"name"`
+}
+
+// fillNil makes empty lists of those that are nil, since a reply has [] for them and not null.
+func fillNil(lists ...*[]string) {
+	for _, list := range lists {
+		if *list == nil {
+			*list = []string{}
+		}
+	}
+}

@@ -2,8 +2,14 @@ package host
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
+	"maps"
 	"time"
 
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/secret"
 )
 
@@ -56,4 +62,135 @@ type CommandOutput struct {
 	Tail string `json:"tail"`
 	// Bytes counts all that was written.
 	Bytes int64 `json:"bytes"`
+}
+
+var commandCapabilities = []Capability{
+	{
+		Name: "command_run", Side: Write, Keys: []string{"id"}, Handler: do((*Writer).commandRun),
+		Doc: "runs the resource's command and returns its record; after a failure the record is the error's detail",
+	},
+}
+
+// commandReply is the outcome of a command, with an error if the command failed.
+type commandReply struct {
+	CommandOutcome
+	Error *fault.Error `json:"error,omitempty"`
+}
+
+func (w *Writer) commandRun(ctx context.Context, q idRequest) (json.RawMessage, error) {
+	res, err := w.r.resource(q.ID)
+	if err != nil {
+		return nil, err
+	}
+	spec, err := w.commandSpec(res)
+	if err != nil {
+		return nil, err
+	}
+	spec.Secrets = w.r.knowSecrets(ctx)
+	run, _, err := w.r.presentRun(ctx, res) // from before the run: what changes meanwhile makes it due again
+	if err != nil {
+		return nil, err
+	}
+	var reply commandReply
+	e := Effect{Resource: q.ID, Name: "command_run", Target: q.ID}
+	err = w.effect(e, func() error {
+		defer w.r.Forget() // packages and commands can change accounts, units and other packages
+		err := w.watchUnitFiles(ctx, e, func() (err error) {
+			reply.CommandOutcome, err = w.cfg.Commands.Run(ctx, spec)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		reply.Error = commandFault(reply.CommandOutcome, spec.Timeout)
+		if reply.Error != nil {
+			return reply.Error
+		}
+		return w.rememberRun(q.ID, run)
+	})
+	if err != nil && (reply.Error == nil || !errors.Is(err, error(reply.Error))) {
+		return nil, err
+	}
+	return canonical.Marshal(reply)
+}
+
+// commandFault returns the fault for a command that did not succeed, and nil for one that did.
+func commandFault(o CommandOutcome, timeout time.Duration) *fault.Error {
+	switch {
+	case o.TimedOut:
+		return fault.New(fault.Timeout, "did not end within %s and was ended", timeout)
+	case o.Signal != "":
+		return fault.New(fault.Failed, "was ended by %s", o.Signal)
+	case o.Exit == 127:
+		return fault.New(fault.Failed, "exit status 127: a command was not found")
+	case o.Exit == 126:
+		return fault.New(fault.Failed, "exit status 126: a command could not be executed")
+	case o.Exit != 0:
+		return fault.New(fault.Failed, "exit status %d", o.Exit)
+	}
+	return nil
+}
+
+// commandUser looks up the user who runs a command, with its home folder.
+func (w *Writer) commandUser(name string) (user *CommandUser, home string, err error) {
+	if name == "" {
+		return nil, "", nil
+	}
+	e, err := w.r.cfg.Accounts.UserEntry(name)
+	if err == nil && !e.Exists {
+		err = fault.New(fault.Invalid, "the user %s does not exist", name)
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	user = &CommandUser{UID: e.UID, GID: e.GID, Groups: []uint32{}}
+	for _, group := range e.Groups {
+		gid, exists, err := w.r.cfg.Accounts.Group(group)
+		if err != nil {
+			return nil, "", err
+		}
+		if exists {
+			user.Groups = append(user.Groups, gid)
+		}
+	}
+	return user, e.Home, nil
+}
+
+// commandSpec returns the command that a resource declares.
+func (w *Writer) commandSpec(res *drift.Resource) (CommandSpec, error) {
+	var d struct {
+		Run     json.RawMessage   `json:"run"`
+		Timeout string            `json:"timeout"`
+		Env     map[string]string `json:"env"`
+		Cwd     string            `json:"cwd"`
+		User    string            `json:"user"`
+	}
+	if err := declaredOf(res, &d); err != nil {
+		return CommandSpec{}, err
+	}
+	user, home, err := w.commandUser(d.User)
+	if err != nil {
+		return CommandSpec{}, err
+	}
+	if _, given := d.Env["HOME"]; user != nil && !given {
+		d.Env = maps.Clone(d.Env)
+		if d.Env == nil {
+			d.Env = map[string]string{}
+		}
+		d.Env["HOME"] = home
+	}
+	spec := CommandSpec{Dir: d.Cwd, Env: w.cfg.CommandEnv(d.Env), User: user}
+	if spec.Dir == "" {
+		spec.Dir = "/"
+	}
+	if err := w.r.tree.CheckFence(spec.Dir); err != nil {
+		return CommandSpec{}, err
+	}
+	if spec.Argv, err = commandLine(d.Run); err != nil {
+		return CommandSpec{}, misusef("%s: run: %w", res.ID, err)
+	}
+	if spec.Timeout, err = time.ParseDuration(d.Timeout); err != nil {
+		return CommandSpec{}, misusef("%s: timeout: %w", res.ID, err)
+	}
+	return spec, nil
 }

@@ -2,6 +2,8 @@ package host
 
 import (
 	"context"
+	"encoding/json"
+	"slices"
 
 	"gyrum.ai/engine/host/fault"
 )
@@ -107,4 +109,186 @@ type PackageSimulation struct {
 	Removes []string `json:"removes"`
 	// Reason is why the change would not go through: not-available, virtual, held, would-remove, broken or lists-missing.
 	Reason *fault.Error `json:"reason,omitempty"`
+}
+
+var packageCapabilities = []Capability{
+	{
+		Name: "package", Side: Read, Keys: []string{"name"}, Handler: ask((*Reader).packageState),
+		Doc: "returns what dpkg knows of a package",
+	},
+	{
+		Name: "package_compare", Side: Read, Handler: ask((*Reader).packageCompare),
+		Doc: "returns the order of two versions by dpkg's rules",
+	},
+	{
+		Name: "package_simulate", Side: Read, Keys: []string{"name"}, Handler: ask((*Reader).packageSimulate),
+		Doc: "returns what a change of a package would do. State is present or absent; with an empty version apt chooses one",
+	},
+	{
+		Name: "package_install", Side: Write, Keys: []string{"name"}, Requires: declaredPresent, Handler: joint((*Writer).packageInstall),
+		Doc: "installs a package and returns what changed. With a version it installs exactly that one; " +
+			"only with downgrade may it replace a newer one",
+	},
+	{
+		Name: "package_remove", Side: Write, Keys: []string{"name"}, Requires: declaredAbsent, Handler: joint((*Writer).packageRemove),
+		Doc: "removes a package, keeps its configuration files, and returns what changed",
+	},
+}
+
+// packageReply is what dpkg knows of a package.
+type packageReply PackageState
+
+// simulationReply is what a change of a package would do.
+type simulationReply PackageSimulation
+
+func (r *Reader) packageState(ctx context.Context, q nameRequest) (packageReply, error) {
+	s, err := r.cfg.Packages.Package(ctx, q.Name)
+	if err == nil && q.Name == r.firstPackage() {
+		s.Interrupted, err = r.cfg.Packages.Interrupted(ctx)
+	}
+	fillNil(&s.Providers, &s.HalfNeeds)
+	return packageReply(s), err
+}
+
+// firstPackage returns the name of the declared package that reports an interrupted run of dpkg: the first one that is
+// declared present, or else the first one.
+func (r *Reader) firstPackage() string {
+	if changes := r.declaredPackages(); len(changes) > 0 {
+		return changes[max(0, slices.IndexFunc(changes, func(c PackageChange) bool { return !c.Absent }))].Name
+	}
+	return ""
+}
+
+// declaredPackages returns the changes that would bring all declared packages to their declared state.
+func (r *Reader) declaredPackages() []PackageChange {
+	var changes []PackageChange
+	for _, res := range r.ordered {
+		var d struct{ Name, Version, State string }
+		if res.Type != typePackage || json.Unmarshal(res.Declared, &d) != nil {
+			continue
+		}
+		if d.Version == "present" {
+			d.Version = ""
+		}
+		changes = append(changes, PackageChange{Name: d.Name, Version: d.Version, Absent: d.State == "absent"})
+	}
+	return changes
+}
+
+type compareRequest struct {
+	A string `json:"a"`
+	B string `json:"b"`
+}
+
+// orderReply is the order of two versions.
+type orderReply struct {
+	// Order is -1, 0 or 1.
+	Order int `json:"order"`
+}
+
+func (r *Reader) packageCompare(_ context.Context, q compareRequest) (orderReply, error) {
+	order, err := r.cfg.Packages.Compare(q.A, q.B)
+	return orderReply{order}, err
+}
+
+type simulateRequest struct {
+	Name    string `json:"name"`
+	Version string `json:"version,omitempty"`
+	State   string `json:"state"` // present or absent
+}
+
+func (r *Reader) packageSimulate(ctx context.Context, q simulateRequest) (simulationReply, error) {
+	if q.State != "present" && q.State != "absent" {
+		return simulationReply{}, fault.New(fault.Invalid, "a package is present or absent, not %q", q.State)
+	}
+	change := PackageChange{Name: q.Name, Version: q.Version, Absent: q.State == "absent"}
+	s, err := r.cfg.Packages.Simulate(ctx, change, r.declaredPackages()...)
+	fillNil(&s.Installs, &s.Upgrades, &s.Downgrades, &s.Removes)
+	return simulationReply(s), err
+}
+
+type installRequest struct {
+	Name      string `json:"name"`
+	Version   string `json:"version,omitempty"`
+	Downgrade bool   `json:"downgrade"`
+}
+
+// changedReply lists what changed, also when something failed.
+type changedReply struct {
+	Changed []string     `json:"changed"`
+	Error   *fault.Error `json:"error,omitempty"`
+}
+
+func (w *Writer) packageInstall(ctx context.Context, q installRequest) (changedReply, error) {
+	if q.Downgrade && q.Version == "" {
+		return changedReply{}, misusef("a downgrade of %s names no version", q.Name)
+	}
+	return w.changePackage(ctx, "package_install", PackageChange{Name: q.Name, Version: q.Version, Downgrade: q.Downgrade})
+}
+
+func (w *Writer) packageRemove(ctx context.Context, q nameRequest) (changedReply, error) {
+	return w.changePackage(ctx, "package_remove", PackageChange{Name: q.Name, Absent: true})
+}
+
+// changePackage passes a change of a package on to the group, with what the resource declares besides.
+func (w *Writer) changePackage(ctx context.Context, effect string, p PackageChange) (changedReply, error) {
+	id := typePackage + ":" + p.Name
+	if res := w.r.resources[id]; res != nil {
+		var d struct {
+			Hold  *bool
+			Purge bool
+		}
+		if err := declaredOf(res, &d); err != nil {
+			return changedReply{}, err
+		}
+		p.Purge = p.Absent && d.Purge
+		if d.Hold != nil {
+			p.Hold = Release
+			if *d.Hold {
+				p.Hold = OnHold
+			}
+		}
+	}
+	groupOf(ctx).add(&change{Effect: Effect{Resource: id, Name: effect, Target: p.Name}, pkg: &p})
+	return changedReply{Changed: []string{}}, nil
+}
+
+// changePackages makes several changes of packages, if possible in one transaction.
+func (w *Writer) changePackages(ctx context.Context, changes []*change) {
+	w.changingInputs(ctx, changes, func() {
+		defer w.r.Forget() // packages and commands can change accounts, units and other packages
+		changes := w.withUsableSources(ctx, changes)
+		if len(changes) == 0 {
+			return
+		}
+		wanted := make([]PackageChange, len(changes))
+		for i, c := range changes {
+			wanted[i] = *c.pkg
+		}
+		var results []PackageResult
+		err := w.watchUnitFiles(ctx, changes[0].Effect, func() error {
+			results = w.cfg.Packages.Change(ctx, wanted, w.declaredAbsentPackages()...)
+			return results[0].Err
+		})
+		results[0].Err = err
+		for i, r := range results {
+			reply := changedReply{Changed: append([]string{}, r.Changed...)}
+			if changes[i].err = r.Err; r.Err != nil {
+				reply.Error = fault.Of(w.r.concealed(r.Err)) // it may quote what a package's script printed
+			}
+			changes[i].output = reply
+		}
+	})
+}
+
+// declaredAbsentPackages lists the packages that are declared absent on this host. Another package's change may
+// remove them too, whatever the order of the resources is.
+func (w *Writer) declaredAbsentPackages() []string {
+	var names []string
+	for _, c := range w.r.declaredPackages() {
+		if c.Absent {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }

@@ -4,4 +4,4 @@ package host
 
 import "slices"
 
-var table = slices.Concat(downloadCapabilities, lineCapabilities, accountQuestions, envQuestions, fileQuestions, systemQuestions, commandCapabilities, sshKeyCapabilities, linkEffects, undeclaredCapabilities, accountEffects, fileEffects, systemEffects)
+var table = slices.Concat(accountCapabilities, groupCapabilities, memberCapabilities, userCapabilities, commandCapabilities, runCapabilities, directoryCapabilities, undeclaredCapabilities, downloadCapabilities, envCapabilities, fileCapabilities, accessCapabilities, digestCapabilities, lineCapabilities, packageCapabilities, sshKeyCapabilities, linkEffects, unitCapabilities)

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -10,19 +11,12 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/secret"
 )
 
-var accountQuestions = []Capability{
-	{
-		Name: "account", Side: Read, Keys: []string{"user", "group"}, Handler: ask((*Reader).account),
-		Doc: "looks up a user and a group, by name or by id; an empty one is left out",
-	},
-	{
-		Name: "group_entry", Side: Read, Keys: []string{"name"}, Handler: ask((*Reader).groupEntry),
-		Doc: "returns the group with a name. With the declared gid, null for none, it also names the other group that has this gid",
-	},
+var userCapabilities = []Capability{
 	{
 		Name: "shadow_entry", Side: Read, Keys: []string{"name"}, DependsOn: []string{"password"}, Handler: ask((*Reader).shadowEntry),
 		Doc: "returns what /etc/shadow has of a user. It compares the hash of the password with the declared one. " +
@@ -33,80 +27,18 @@ var accountQuestions = []Capability{
 		Doc: "returns a user. With the declared uid, null for none, it names the other user that has this uid; " +
 			"with processes it finds out whether the user has running processes",
 	},
-}
-
-type accountRequest struct {
-	User  string `json:"user,omitempty"`
-	Group string `json:"group,omitempty"`
-}
-
-// accountReply is a user or a group.
-type accountReply struct {
-	// Exists reports whether there is such an account.
-	Exists bool `json:"exists"`
-	// ID is its uid or gid.
-	ID *uint32 `json:"id,omitempty"`
-}
-
-// accountsReply is a user and a group.
-type accountsReply struct {
-	// User is the user that was asked for.
-	User *accountReply `json:"user,omitempty"`
-	// Group is the group that was asked for.
-	Group *accountReply `json:"group,omitempty"`
-}
-
-func (r *Reader) account(_ context.Context, q accountRequest) (accountsReply, error) {
-	var reply accountsReply
-	var err error
-	if q.User != "" {
-		if reply.User, err = newAccountReply(r.cfg.Accounts.User(q.User)); err != nil {
-			return reply, err
-		}
-	}
-	if q.Group != "" {
-		reply.Group, err = newAccountReply(r.cfg.Accounts.Group(q.Group))
-	}
-	return reply, err
-}
-
-func newAccountReply(id uint32, exists bool, err error) (*accountReply, error) {
-	if err != nil || !exists {
-		return &accountReply{}, err
-	}
-	return &accountReply{Exists: true, ID: &id}, nil
-}
-
-type groupEntryRequest struct {
-	Name string `json:"name"`
-	// GID is the declared id, so that the reply can name the group that has it.
-	GID *uint32 `json:"gid,omitempty"`
-}
-
-// groupReply is a group, or who has its declared gid.
-type groupReply struct {
-	// Exists reports whether there is such a group.
-	Exists bool `json:"exists"`
-	// Local reports whether it is a line of /etc/group.
-	Local bool    `json:"local"`
-	GID   *uint32 `json:"gid,omitempty"`
-	// TakenBy is the other group that has the declared gid, "" for none.
-	TakenBy string `json:"taken_by,omitempty"`
-	// PrimaryOf are the users whose primary group it is.
-	PrimaryOf []string `json:"primary_of,omitempty"`
-}
-
-func (r *Reader) groupEntry(_ context.Context, q groupEntryRequest) (groupReply, error) {
-	e, err := r.cfg.Accounts.GroupEntry(q.Name)
-	if err != nil {
-		return groupReply{}, err
-	}
-	reply := groupReply{Exists: e.Exists, Local: e.Local, PrimaryOf: e.PrimaryOf}
-	if e.Exists {
-		reply.GID = &e.GID
-	}
-	reply.TakenBy, err = takenBy(r.cfg.Accounts.GroupName, q.Name, q.GID)
-	return reply, err
+	{
+		Name: "user_add", Side: Write, Keys: []string{"name"}, Requires: declaredPresent, Handler: do((*Writer).userAdd),
+		Doc: "makes the user as the resource declares it, without a home folder",
+	},
+	{
+		Name: "user_change", Side: Write, Keys: []string{"name"}, Requires: declaredPresent, Handler: do((*Writer).userChange),
+		Doc: "changes these fields of a user to what the resource declares: uid, group, groups, home, shell, comment, password, locked, expires",
+	},
+	{
+		Name: "user_remove", Side: Write, Keys: []string{"name"}, Requires: declaredAbsent, Handler: do((*Writer).userRemove),
+		Doc: "removes a user and leaves its home folder",
+	},
 }
 
 type userEntryRequest struct {
@@ -274,3 +206,85 @@ func (r *Reader) shadow(name string) ([]string, error) {
 
 // maxShadow is the largest size of /etc/shadow that is read.
 const maxShadow = 64 << 20
+
+func (w *Writer) userAdd(ctx context.Context, q ownRequest) (done, error) {
+	d, err := w.declaredAccount(ctx, q, typeUser)
+	u := UserSpec{Name: d.Name, UID: d.UID, Group: d.Group, Groups: d.Groups, Home: d.Home, Shell: d.Shell, System: d.System,
+		Comment: d.Comment, Locked: d.Locked, Expires: d.Expires, Password: d.password}
+	if u.System { // by default, nobody can log in to a system account
+		u.Home, u.Shell = cmp.Or(u.Home, noHome), cmp.Or(u.Shell, "/usr/sbin/nologin")
+	}
+	return w.changeAccount(q, "user_add", err, func() error { return w.cfg.Accounts.AddUser(ctx, u) })
+}
+
+// userChangeRequest names the fields to change.
+type userChangeRequest struct {
+	ID     string   `json:"id"`
+	Name   string   `json:"name"`
+	Fields []string `json:"fields"`
+}
+
+func (w *Writer) userChange(ctx context.Context, q userChangeRequest) (done, error) {
+	own := ownRequest{q.ID, q.Name}
+	d, err := w.declaredAccount(ctx, own, typeUser)
+	if err != nil {
+		return done{}, err
+	}
+	u := UserSpec{Name: d.Name}
+	for _, field := range q.Fields {
+		switch {
+		case field == "uid" && d.UID != nil:
+			u.UID = d.UID
+		case field == "group" && d.Group != "":
+			u.Group = d.Group
+		case field == "groups" && d.Groups != nil:
+			entry, err := w.r.cfg.Accounts.UserEntry(d.Name)
+			if err != nil {
+				return done{}, err
+			}
+			all := slices.Concat(*d.Groups, w.r.joined(d.Name, entry.Groups)) // other resources decide about those
+			slices.Sort(all)
+			all = slices.Compact(all)
+			u.Groups = &all
+		case field == "comment" && d.Comment != nil:
+			u.Comment = d.Comment
+		case field == "password" && d.password != nil:
+			u.Password = d.password
+		case field == "locked" && d.Locked != nil:
+			u.Locked = d.Locked
+		case field == "expires" && d.Expires != "":
+			u.Expires = d.Expires
+		case field == "home" && d.Home != "":
+			u.Home = d.Home
+		case field == "shell" && d.Shell != "":
+			u.Shell = d.Shell
+		default:
+			return done{}, misusef("%s declares no %q that could be changed", q.ID, field)
+		}
+	}
+	if u.Password != nil {
+		u.Locked = d.Locked // the new hash is not locked, and a lock that somebody set must stay
+		fields, err := w.r.shadow(d.Name)
+		if err != nil {
+			return done{}, err
+		}
+		if locked := true; u.Locked == nil && len(fields) > 1 && strings.HasPrefix(fields[1], "!$") {
+			u.Locked = &locked
+		}
+	}
+	return w.changeAccount(own, "user_change", nil, func() error { return w.cfg.Accounts.ChangeUser(ctx, u) })
+}
+
+func (w *Writer) userRemove(ctx context.Context, q ownRequest) (done, error) {
+	d, err := w.declaredAccount(ctx, q, typeUser)
+	if err != nil {
+		return done{}, err
+	}
+	entry, err := w.r.cfg.Accounts.UserEntry(d.Name)
+	if err == nil && entry.Exists && entry.UID == 0 {
+		err = fault.New(fault.Invalid, "%s has the id 0, and gyrum does not remove such a user", d.Name)
+	}
+	group := w.r.resources[typeGroup+":"+d.Name]
+	keepGroup := group != nil && canonical.Members(group.Declared).Text("state") != "absent"
+	return w.changeAccount(q, "user_remove", err, func() error { return w.cfg.Accounts.RemoveUser(ctx, d.Name, keepGroup) })
+}

@@ -18,7 +18,7 @@ import (
 // was interrupted or failed is not in it, so the command is due again.
 const runsFile = "commands.json"
 
-var commandCapabilities = []Capability{
+var runCapabilities = []Capability{
 	{
 		Name: "command_inputs", Side: Read, Keys: []string{"id"}, DependsOn: []string{"run_on", "run", "env", "cwd", "user"}, Handler: ask((*Reader).commandInputs),
 		Doc: "lists what has changed since a command last succeeded: the resources in its run_on, and the command itself",

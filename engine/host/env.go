@@ -17,7 +17,11 @@ import (
 	"gyrum.ai/engine/host/secret"
 )
 
-var envQuestions = []Capability{
+var envCapabilities = []Capability{
+	{
+		Name: "env_replace", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).envReplace),
+		Doc: "writes the resource's variables to its path, whole or not at all",
+	},
 	{
 		Name: "env_file", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "vars"}, Handler: ask((*Reader).envFile),
 		Doc: "reads the resource's environment file as systemd would, and compares it with the declared variables",
@@ -228,4 +232,8 @@ func (r *Reader) renderEnv(ctx context.Context, res *drift.Resource) ([]byte, er
 		return nil, fault.New(fault.Invalid, "%s: %w", pathOf(res), err)
 	}
 	return out, nil
+}
+
+func (w *Writer) envReplace(ctx context.Context, q replaceRequest) (done, error) {
+	return w.replace(ctx, "env_replace", q, w.r.renderEnv)
 }

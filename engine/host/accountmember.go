@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io/fs"
 	"path"
@@ -10,6 +11,17 @@ import (
 
 	"gyrum.ai/engine/drift"
 )
+
+var memberCapabilities = []Capability{
+	{
+		Name: "member_add", Side: Write, Keys: []string{"user"}, Requires: declaredPresent, Handler: do((*Writer).memberAdd),
+		Doc: "adds a user to the group that the resource declares",
+	},
+	{
+		Name: "member_remove", Side: Write, Keys: []string{"user"}, Requires: declaredAbsent, Handler: do((*Writer).memberRemove),
+		Doc: "removes a user from the group that the resource declares",
+	},
+}
 
 // GroupSources is an optional interface of Accounts, for hosts where /etc/group is not the only source of memberships.
 type GroupSources interface {
@@ -136,4 +148,32 @@ func (r *Reader) listing(user string, groups []string) (found []string, err erro
 		}
 	}
 	return found, nil
+}
+
+// memberRequest names a resource with a membership, and its user.
+type memberRequest struct {
+	ID   string `json:"id"`
+	User string `json:"user"`
+}
+
+func (w *Writer) memberAdd(ctx context.Context, q memberRequest) (done, error) {
+	return w.setMember(ctx, q, "member_add", true)
+}
+
+func (w *Writer) memberRemove(ctx context.Context, q memberRequest) (done, error) {
+	return w.setMember(ctx, q, "member_remove", false)
+}
+
+func (w *Writer) setMember(ctx context.Context, q memberRequest, effect string, member bool) (done, error) {
+	var d struct{ User, Group string }
+	res, err := w.r.resource(q.ID)
+	if err == nil {
+		err = declaredOf(res, &d)
+	}
+	if err == nil && (d.User != q.User || d.Group == "") {
+		err = misusef("%s declares no membership of %s", q.ID, q.User)
+	}
+	return w.changeAccount(ownRequest{ID: q.ID, Name: d.User + "#" + d.Group}, effect, err, func() error {
+		return w.cfg.Accounts.SetMember(ctx, d.User, d.Group, member)
+	})
 }

@@ -13,6 +13,73 @@ import (
 	"gyrum.ai/engine/internal/fetch"
 )
 
+var accessCapabilities = []Capability{
+	{
+		Name: "file_mode", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).fileMode),
+		Doc: "changes the mode of what stands at a path, if it is of that kind (file or directory)",
+	},
+	{
+		Name: "file_owner", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).fileOwner),
+		Doc: "changes owner, group and then the mode, so that set-id bits survive, if what stands at the path is of that kind",
+	},
+}
+
+// Access is the mode (four octal digits), the owner and the group that a path gets.
+type Access struct {
+	Mode  string `json:"mode"`
+	Owner string `json:"owner"`
+	Group string `json:"group"`
+}
+
+type modeRequest struct {
+	Path string `json:"path"`
+	Mode string `json:"mode"`
+	Kind string `json:"kind"`
+}
+
+func (w *Writer) fileMode(ctx context.Context, q modeRequest) (done, error) {
+	bits, err := parseMode(q.Mode)
+	if err == nil {
+		err = checkKind(q.Kind)
+	}
+	if err != nil {
+		return done{}, err
+	}
+	if replaced, err := w.replaceForeign(ctx, q.Path, q.Kind, Access{Mode: q.Mode}); replaced || err != nil {
+		return done{}, err
+	}
+	e := Effect{Resource: w.resourceAt(q.Path), Name: "file_mode", Target: q.Path}
+	return w.changeFile(ctx, e, fileChange{when: inTurn, write: on(func(t files.WriteTree) error { return t.Chmod(q.Path, bits, q.Kind) })})
+}
+
+func checkKind(kind string) error {
+	if kind != fsys.KindFile && kind != fsys.KindDirectory {
+		return misusef("kind %q is neither file nor directory", kind)
+	}
+	return nil
+}
+
+type ownerRequest struct {
+	Path string `json:"path"`
+	Kind string `json:"kind"`
+	Access
+}
+
+func (w *Writer) fileOwner(ctx context.Context, q ownerRequest) (done, error) {
+	if err := checkKind(q.Kind); err != nil {
+		return done{}, err
+	}
+	owner, err := w.ownerOf(q.Access)
+	if err != nil {
+		return done{}, err
+	}
+	if replaced, err := w.replaceForeign(ctx, q.Path, q.Kind, q.Access); replaced || err != nil {
+		return done{}, err
+	}
+	e := Effect{Resource: w.resourceAt(q.Path), Name: "file_owner", Target: q.Path}
+	return w.changeFile(ctx, e, fileChange{when: inTurn, write: on(func(t files.WriteTree) error { return t.Chown(q.Path, owner, q.Kind) })})
+}
+
 // refused returns why a directory will not get the owner and mode that its resource declares, or "".
 func (r *Reader) refused(p string, s files.Stat) string {
 	res := r.byPath[path.Clean(p)]
