@@ -62,6 +62,7 @@ func Open(o Options) *Host {
 		Glob:     filepath.Glob,
 		Read:     os.ReadFile,
 		Reloaded: systemd.LastReload,
+		Rejected: systemd.ReloadRejected,
 	})
 	h.accounts = account.New(tree, account.Getent)
 	h.accounts.Processes, h.accounts.Initgroups = account.Processes, account.Initgroups

@@ -24,6 +24,7 @@ type job struct {
 	host.UnitJob
 	before Properties // of the unit before its job
 	bound  time.Duration
+	queued time.Time
 	// wait returns when the job has ended or bound is over; late is set then.
 	wait func() (result string, late bool, err error)
 	// first describes a started unit when its job has ended, and known the process that is watched, when all jobs have ended.
@@ -145,13 +146,13 @@ func (w *Writer) queue(ctx context.Context, j *job, jobs []*job) {
 	if (j.Kind == host.RestartUnit || j.Kind == host.ReloadUnit) && w.isIncluded(ctx, j) {
 		j.Kind = host.StartUnit // it joins the earlier job, and a restart would be a second one
 	}
-	queued := time.Now()
+	j.queued = time.Now()
 	wait, err := w.begin(ctx, j, jobs)
 	if err != nil {
 		j.end(err)
 	}
 	j.wait = func() (string, bool, error) {
-		bounded, cancel := context.WithDeadline(ctx, queued.Add(j.bound))
+		bounded, cancel := context.WithDeadline(ctx, j.queued.Add(j.bound))
 		defer cancel()
 		result, err := wait(bounded)
 		return result, err != nil && bounded.Err() != nil && ctx.Err() == nil, err
@@ -310,6 +311,9 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 		}
 	}
 	if j.look(p, spent-j.from); j.ended && j.err == nil && j.Kind == host.ReloadUnit {
+		if j.err = w.awaitReload(ctx, j, j.known); j.err != nil {
+			return
+		}
 		// The inputs are those from before the reload: if one changed during it, the unit counts as outdated.
 		w.units.noteRead(j.Name, p.Invocation, j.was.inputs, func(in Input) bool { return in.Reload })
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/systemdpath"
@@ -42,7 +43,7 @@ type startInfo struct {
 	sameDefinition bool
 }
 
-// Config has what Units needs besides the manager. Every field is required, except Read and Reloaded.
+// Config has what Units needs besides the manager. Every field is required, except Read, Reloaded and Rejected.
 type Config struct {
 	Packages host.Packages // for the packages that restart_on names
 	// Records returns the stored records, as LoadRecords does.
@@ -53,6 +54,8 @@ type Config struct {
 	Read func(path string) ([]byte, error)
 	// Reloaded returns when the last reload of a unit began that systemd completed, and zero if that is unknown.
 	Reloaded func(ctx context.Context, unit string) int64
+	// Rejected is as ReloadRejected.
+	Rejected func(ctx context.Context, mainPID uint32, since time.Time) (evidence string, logged bool)
 }
 
 // NewUnits returns the reading side.
@@ -231,7 +234,7 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 	}
 	running, record := u.process(q.Name, p, loads), u.withReload(u.record(q.Name), q.Name, p.Invocation)
 	if j.Freshness = CheckFreshness(running, inputs, record); j.State == Outdated && u.Reloaded != nil {
-		running.Reloaded = u.Reloaded(ctx, p.ID)
+		running.Reloaded = u.lastAcceptedReload(ctx, p)
 		j.Freshness = CheckFreshness(running, inputs, record)
 	}
 	if j.State == Outdated && u.unreadable() {
