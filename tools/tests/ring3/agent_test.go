@@ -114,8 +114,13 @@ func TestTheAgentKnowsTheHost(t *testing.T) {
 		o.expect("systemd_unit:web.service", false, o.now("systemctl restart web.service"))
 	})
 	in("descriptors", func(o *observed) {
-		o.Shell(`p=$(systemctl show -P MainPID gyrum-agent); for i in 1 2 3; do kill -HUP $p; sleep .3; done; before=$(ls /proc/$p/fd | wc -l)
-			for i in $(seq 20); do kill -HUP $p; sleep .3; done; now=$(ls /proc/$p/fd | wc -l); [ $now -le $((before + 3)) ] || { echo "$before open files became $now"; exit 1; }`)
+		// A check that is still running has files open too. Only those that stay open are a leak.
+		o.Shell(`p=$(systemctl show -P MainPID gyrum-agent)
+			reload() { for i in $(seq $1); do kill -HUP $p; sleep .3; done; }
+			fewest() { for i in $(seq 10); do ls /proc/$p/fd | wc -l; sleep .1; done | sort -n | head -1; }
+			reload 3; before=$(fewest); reload 20
+			for try in $(seq 20); do [ $(fewest) -gt $((before + 3)) ] || exit 0; done
+			echo "$before open files became:"; ls -l /proc/$p/fd; exit 1`)
 		if open := o.Shell("find /proc/$(systemctl show -P MainPID gyrum-agent)/fd -lname '/srv*'"); open != "" {
 			t.Errorf("the agent keeps directories open, so that their file system cannot be unmounted: %s", open)
 		}
