@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -118,7 +119,7 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 	if err != nil {
 		return err
 	}
-	machine, err := adopt.Read(cmd.Context(), adopt.ThisHost())
+	machine, err := untilCancelled(cmd.Context(), func() (*adopt.Machine, error) { return adopt.Read(cmd.Context(), adopt.ThisHost()) })
 	if err != nil {
 		return err
 	}
@@ -135,7 +136,10 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 			return err
 		}
 	} else {
-		roles = slices.DeleteFunc(machine.Propose(known), func(r *adopt.Role) bool { return role != "" && r.Name != role })
+		if roles, err = untilCancelled(cmd.Context(), func() ([]*adopt.Role, error) { return machine.Propose(known), nil }); err != nil {
+			return err
+		}
+		roles = slices.DeleteFunc(roles, func(r *adopt.Role) bool { return role != "" && r.Name != role })
 	}
 	result, err := p.writeRoles(root, host, roles, write)
 	if err != nil {
@@ -154,6 +158,24 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 		return &exit{code: drift.ExitDrift}
 	}
 	return nil
+}
+
+// untilCancelled abandons a scan of the machine when the context ends. The scan must change nothing.
+func untilCancelled[T any](ctx context.Context, scan func() (T, error)) (T, error) {
+	var found, none T
+	ended := make(chan error, 1)
+	go func() {
+		defer reportCrash()
+		var err error
+		found, err = scan()
+		ended <- err
+	}()
+	select {
+	case err := <-ended:
+		return found, err
+	case <-ctx.Done():
+		return none, fmt.Errorf("no role was written: %w", context.Cause(ctx))
+	}
 }
 
 // openOrCreateCatalog opens the catalog's directory. If there is no catalog, it creates an empty one.
