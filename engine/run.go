@@ -261,7 +261,9 @@ func (e executor) Apply(ctx context.Context, actions []drift.ApplyInput) []drift
 }
 
 // Finish implements apply.Executor.
-func (e executor) Finish(ctx context.Context) error { return e.ReloadUnits(ctx) }
+func (e executor) Finish(ctx context.Context) error {
+	return errors.Join(e.ReloadUnits(ctx), e.ValidateInterrupted(ctx))
+}
 
 // Examine finds out whether what is deployed on this machine works. It returns nothing for a tape.
 func (e *Engine) Examine(ctx context.Context) []doctor.Finding {

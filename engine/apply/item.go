@@ -2,6 +2,7 @@ package apply
 
 import (
 	"fmt"
+	"slices"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
@@ -27,6 +28,9 @@ func (r *run) withoutLooking(m *member) {
 		by := r.failures.HoldBack(s, &r.Target)
 		if by == "" && it.HeldBack != "" { // the plan knows of a blocked successor that comes later
 			by = it.HeldBack + " " + string(drift.Blocked)
+			if !slices.ContainsFunc(r.pass.todo, func(other *plan.Step) bool { return other.Resource.ID == it.HeldBack }) {
+				by = it.HeldBack + " " + string(drift.Skipped)
+			}
 		}
 		if by == "" {
 			return

@@ -33,6 +33,7 @@ func (r *run) passes(p *plan.Plan) (last *plan.Plan, err error) {
 	for number := 1; ; number++ {
 		begun := len(r.begun)
 		r.runPass(p, r.remaining(p, number), number)
+		r.restoreReplaced()
 		if finished := r.executor.Finish(r.work); finished != nil {
 			err = errors.Join(err, fmt.Errorf("at the end of pass %d: %w", number, finished))
 		}

@@ -37,7 +37,7 @@ type run struct {
 	output      int             // how many bytes of output are recorded
 	reloaded    bool            // the init system read unit files again, which can change every unit
 	interrupted bool
-	refused     error // what postponed validators refused
+	refused     error // why changes were taken back
 	broken      error // why the journal can record nothing any more
 }
 

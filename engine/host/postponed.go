@@ -72,7 +72,7 @@ func (p *Postponed) add(w *Writer, changes []*change, refusals []Refusal) error 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waiting = append(p.waiting, entry)
-	return nil
+	return w.markUnvalidated(entry.done, true)
 }
 
 // restoring returns a change that puts back what is at the target of another one now.
@@ -107,6 +107,7 @@ func (p *Postponed) Run(ctx context.Context, ended func(resource string) bool, r
 		entry := p.waiting[i]
 		if !slices.ContainsFunc(entry.done, func(c *change) bool { return !ended(c.Resource) }) && p.settle(ctx, entry, refused) {
 			p.waiting = slices.Delete(p.waiting, i, i+1)
+			_ = entry.w.markUnvalidated(entry.done, false) // otherwise the validators run once more
 		}
 	}
 }

@@ -29,6 +29,7 @@ var stateFormats = []stateFormat{
 	{"ports.json", "format", 1},
 	{"reload-due.json", "format", 1},
 	{"secret-places.json", "format", 1},
+	{"validation-due.json", "format", 1},
 	{"status.json", "format", 1},
 	{"units.json", "version", 1},
 }

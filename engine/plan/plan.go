@@ -54,6 +54,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	}
 	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, host: o.Target.Host}
 	findReplacements(steps)
+	keepForSkipped(ctx, o, observer, p.Steps)
 	retireLate(p.Steps)
 	markHeldBack(p.Steps, &o.Target)
 	if o.Simulate && len(p.Steps) > 0 {

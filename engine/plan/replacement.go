@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"context"
 	"encoding/json"
 	"path"
 	"slices"
@@ -30,10 +31,9 @@ func findReplacements(steps []*Step) {
 			}
 		}
 	}
-	stem := func(s *Step) string { return strings.TrimSuffix(s.footprint.unit, path.Ext(s.footprint.unit)) }
 	for _, old := range retiring {
 		for _, s := range arriving {
-			if stem(s) == stem(old) || slices.Contains(old.Resource.Roles(), s.Resource.Role) {
+			if s.mayReplace(old) {
 				old.replacedBy = append(old.replacedBy, s)
 			}
 		}
@@ -43,6 +43,73 @@ func findReplacements(steps []*Step) {
 			linkInputs(s, files)
 		}
 	}
+}
+
+func (s *Step) unitStem() string {
+	return strings.TrimSuffix(s.footprint.unit, path.Ext(s.footprint.unit))
+}
+
+func (s *Step) mayReplace(old *Step) bool {
+	return s.unitStem() == old.unitStem() || slices.Contains(old.Resource.Roles(), s.Resource.Role)
+}
+
+// keepForSkipped holds back a retiring unit if the selection leaves out its successor, unless --only names the unit itself.
+func keepForSkipped(ctx context.Context, o *Options, observer Observer, steps []*Step) {
+	keeps := o.Selection.Keeper()
+	for _, old := range steps {
+		if !old.IsUnit() || slices.Contains(o.Selection.Only, old.Resource.ID) {
+			continue
+		}
+		if _, retires := old.unitTransition(); !retires {
+			continue
+		}
+		for _, r := range o.Target.Resources {
+			if r.Type != old.Resource.Type || keeps(r) {
+				continue
+			}
+			successor := &Step{Resource: r, footprint: footprintOf(r, o.Type(r.Type))}
+			if !successor.mayReplace(old) {
+				continue
+			}
+			observeType(ctx, observer, r.Type, []*Step{successor})
+			if arrives, _ := successor.unitTransition(); arrives {
+				old.heldBackBy = r.ID
+				old.remark("this run leaves out its successor; to retire it anyway, use --only " + old.Resource.ID)
+				break
+			}
+		}
+	}
+}
+
+// Unreplaced returns the failed successor of a retiring unit, and a step that declares the unit as it was. Both are nil if another
+// successor may have taken its place.
+func (s *Step) Unreplaced(failed func(*Step) bool) (successor, before *Step) {
+	if !s.IsUnit() || len(s.replacedBy) == 0 {
+		return nil, nil
+	}
+	successors := s.replacedBy
+	if i := slices.IndexFunc(successors, func(n *Step) bool { return n.unitStem() == s.unitStem() }); i >= 0 {
+		successors = successors[i : i+1]
+	}
+	var was struct{ Active, Enabled bool }
+	var declared map[string]json.RawMessage
+	if slices.ContainsFunc(successors, func(n *Step) bool { return !failed(n) }) ||
+		json.Unmarshal(s.Observation.Observed, &was) != nil || json.Unmarshal(s.Resource.Declared, &declared) != nil {
+		return nil, nil
+	}
+	if was.Active && declared["state"] != nil {
+		declared["state"] = json.RawMessage(`"started"`)
+	}
+	if was.Enabled && declared["enabled"] != nil {
+		declared["enabled"] = json.RawMessage("true")
+	}
+	if declared["masked"] != nil {
+		declared["masked"] = json.RawMessage("false")
+	}
+	before = &Step{Resource: s.Resource, position: s.position, footprint: s.footprint, Derived: true}
+	before.Resource.Declared, _ = json.Marshal(declared) // every value is valid JSON
+	before.Resource.View = before.Resource.Declared      // a unit has neither contents nor secrets
+	return successors[0], before
 }
 
 // unitTransition reports whether a unit is to become active or enabled, or is to stop being so.

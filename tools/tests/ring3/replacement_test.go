@@ -31,6 +31,9 @@ func TestTheSSHDRoleOnASocketActivatedHost(t *testing.T) {
 		t.Fatalf("ssh.socket is %s after %s", m.enabled("ssh.socket"), o)
 	}
 	copyExample("sshd/files/sshd.conf")
+	if o := m.apply("--skip", "systemd_unit:ssh.service"); o.code != 2 || m.enabled("ssh.socket") != "enabled" {
+		t.Fatalf("ssh.socket is %s after %s", m.enabled("ssh.socket"), o)
+	}
 	m.converge()
 	if got := m.enabled("ssh.socket") + " " + m.enabled("ssh.service"); got != "disabled enabled" {
 		t.Errorf("socket and service are %s", got)
@@ -62,6 +65,16 @@ func TestTheOldThingStaysIfTheNewOneIsRefused(t *testing.T) {
 			t.Fatalf("%s\n%s", list, o)
 		}
 		m.Shell("test -e /srv/old.conf")
+	}
+	m.unit("broken.service", "[Service]\nExecStart=/bin/false\n")
+	for _, list := range []string{
+		old + "- {type: systemd_unit, name: broken.service, state: started}",
+		old + "- {type: command, id: 'command:between', run: touch /srv/between, creates: /srv/between}\n" + bad + successor,
+	} {
+		m.resources(list)
+		if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), "was restored") || m.active("old.service") != "active" || m.enabled("old.service") != "enabled" {
+			t.Fatalf("%s\n%s", list, o)
+		}
 	}
 	m.resources(old + strings.Replace(bad, "bad", "good", 1) + successor)
 	m.converge()
@@ -111,6 +124,13 @@ func TestAValidatorThatThePlanInstalls(t *testing.T) {
 		if o := m.apply(); o.code != 1 || m.Shell("cat /srv/a.conf; test ! -e /srv/read") != "old" || !strings.Contains(o.String(), "restored") {
 			t.Errorf("%s with %s: %s", content, validator, o)
 		}
+	}
+	m.resources(`
+	- {type: file, path: /srv/a.conf, content: bad, validate: late good /srv/a.conf}
+	- {type: command, id: "command:killed", run: "cp /bin/grep /usr/local/bin/late; kill -9 $PPID", creates: /usr/local/bin/late}`)
+	m.apply()
+	if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), "interrupted apply") {
+		t.Errorf("after a kill: %s", o)
 	}
 	declare("good", "verify")
 	if o := m.check("--validate"); o.code != 2 {

@@ -1,0 +1,44 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plan"
+)
+
+// restoreReplaced starts and enables again the units that the pass retired for a successor that then failed. A successor often needs the
+// old unit's port, so it cannot be tried first. No group is running.
+func (r *run) restoreReplaced() {
+	failed := func(s *plan.Step) bool { return r.failed[s.Resource.ID] || r.failures.HoldBack(s, &r.Target) != "" }
+	for _, old := range r.pass.todo {
+		successor, before := old.Unreplaced(failed)
+		if successor == nil || r.broken != nil || !slices.Contains(r.begun, old) {
+			continue
+		}
+		outcome := "was restored"
+		if err := r.restore(before); err != nil {
+			outcome = "could not be restored: " + err.Error()
+		}
+		r.failed[old.Resource.ID] = true
+		r.refused = errors.Join(r.refused, fmt.Errorf("%s did not replace %s, which %s", successor.Resource.ID, old.Resource.ID, outcome))
+	}
+}
+
+// restore brings a resource to what the step declares.
+func (r *run) restore(s *plan.Step) error {
+	now := plan.Recheck(r.work, r.BeforeAction(r.work), []*plan.Step{s}, nil)[0]
+	switch d := now.Decision; {
+	case now.Observation.Unobservable != nil:
+		return errors.New(now.Observation.Unobservable.Text)
+	case d == nil:
+		return nil
+	case !now.Acts():
+		return errors.New(d.Reason.Text)
+	default:
+		action := drift.Action{Verb: d.Verb, Params: d.Params}
+		return r.executor.Apply(r.work, []drift.ApplyInput{{Resource: s.Resource, Observation: now.Observation, Action: action}})[0].Err
+	}
+}

@@ -1,0 +1,74 @@
+package host
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"path"
+	"slices"
+
+	"gyrum.ai/engine/host/fault"
+)
+
+// unvalidatedFile, in the state directory, lists the paths whose validators are postponed, so that a kill does not lose them.
+const unvalidatedFile = "validation-due.json"
+
+func (w *Writer) readUnvalidated() (map[string]bool, error) {
+	at, paths := path.Join(w.r.cfg.StateDir, unvalidatedFile), map[string]bool{}
+	if exists, _, err := w.r.own.Exists(at); err != nil || !exists {
+		return paths, err
+	}
+	raw, err := w.r.own.Read(at, 16<<20)
+	if err != nil {
+		return nil, err
+	}
+	var list []string
+	if err := json.Unmarshal(raw, &list); err != nil {
+		return nil, fault.New(fault.Invalid, "%s is damaged; remove it: %w", at, err)
+	}
+	for _, p := range list {
+		paths[p] = true
+	}
+	return paths, nil
+}
+
+func (w *Writer) writeUnvalidated(paths map[string]bool) error {
+	if len(paths) == 0 {
+		return w.own.Remove(path.Join(w.r.cfg.StateDir, unvalidatedFile))
+	}
+	raw, err := json.Marshal(slices.Sorted(maps.Keys(paths)))
+	if err != nil {
+		return err
+	}
+	return w.writeOwn(unvalidatedFile, raw)
+}
+
+// markUnvalidated adds the targets of changes to the list, or removes them.
+func (w *Writer) markUnvalidated(changes []*change, due bool) error {
+	paths, err := w.readUnvalidated()
+	if err != nil || len(changes) == 0 {
+		return err
+	}
+	for _, c := range changes {
+		paths[path.Clean(c.Target)] = due
+	}
+	maps.DeleteFunc(paths, func(_ string, due bool) bool { return !due })
+	return w.writeUnvalidated(paths)
+}
+
+// ValidateInterrupted runs the validators that an interrupted apply had postponed. They stay due until they accept the files.
+func (w *Writer) ValidateInterrupted(ctx context.Context) error {
+	paths, err := w.readUnvalidated()
+	if err != nil || len(paths) == 0 {
+		return err
+	}
+	refusals, err := w.r.validatePaths(ctx, paths, nil, w.cfg.Validation)
+	if err != nil {
+		return err
+	}
+	if len(refusals) > 0 {
+		return fault.New(fault.Invalid, "%s refuses the files that an interrupted apply wrote; correct them in the catalog, or undo that run: %s",
+			refusals[0].Resource, refusals[0].Text)
+	}
+	return w.writeUnvalidated(nil)
+}
