@@ -76,6 +76,9 @@ func checkAnswering(ctx context.Context, database string, sources []string) erro
 			return fault.New(fault.Unavailable, "the %s source %s does not answer: restore it, or remove it from /etc/nsswitch.conf", database, source)
 		}
 	}
+	if slices.Contains(sources, "sss") {
+		return checkSSSDOnline(ctx)
+	}
 	return nil
 }
 
