@@ -65,7 +65,7 @@ type ResourceRef struct {
 // Verb is what an action does; the set is closed.
 type Verb string
 
-// The verbs, as the requirement has them.
+// The verbs of the drift item schema.
 const (
 	Install Verb = "install"
 	Upgrade Verb = "upgrade"
