@@ -3,84 +3,15 @@ package engine
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/machine"
 	"gyrum.ai/engine/undo"
 )
-
-// Watched says where a change on the host concerns a resource.
-type Watched struct {
-	ID string
-	// Paths are the files and directories that the resource manages, makes or uses. The one that it manages comes first.
-	Paths []string
-	// Entries reports whether it also manages which entries the first path has.
-	Entries bool
-	// Unit is the unit that it manages.
-	Unit string
-	// Follows reports whether its state can follow from other things than these paths. A unit, for example, has to be restarted when its
-	// settings change.
-	Follows bool
-}
-
-// Watched returns where a change concerns the host's resources, in the order of the plan.
-func (e *Engine) Watched() []Watched {
-	var all []Watched
-	for i := range e.target.Resources {
-		r := &e.target.Resources[i]
-		w := Watched{ID: r.ID}
-		info, err := e.store.Info(r.Type)
-		if err != nil {
-			w.Follows = true
-			all = append(all, w)
-			continue
-		}
-		declared, traits := declaredFields(r), info.Manifest.Traits
-		add := func(kind drift.ThingKind, field string) {
-			if name, _ := declared[field].(string); name != "" && kind.IsPath() {
-				w.Paths = append(w.Paths, name)
-			} else if kind == drift.Unit {
-				w.Unit = name
-			}
-		}
-		if traits.Owns != nil {
-			add(traits.Owns.Kind, traits.Owns.Field)
-			w.Entries = declared[host.Find("directory_clean").Requires.Field] == true
-		}
-		for _, made := range traits.Makes {
-			add(made.Kind, made.Field)
-		}
-		for _, field := range traits.Uses {
-			add(drift.File, field)
-		}
-		w.Follows = len(w.Paths) == 0 || w.Unit != "" || traits.Wide
-		all = append(all, w)
-	}
-	return all
-}
-
-// NoteFiles returns a function that lists the files and directories that checks of this engine have looked at since. They include those that
-// no resource manages, such as the settings of a unit.
-func (e *Engine) NoteFiles() func() []string {
-	var mu sync.Mutex
-	looked := map[string]bool{}
-	e.reader.OnFile(func(p string) {
-		mu.Lock()
-		defer mu.Unlock()
-		looked[p] = true
-	})
-	return func() []string {
-		mu.Lock()
-		defer mu.Unlock()
-		return slices.Sorted(maps.Keys(looked))
-	}
-}
 
 func declaredFields(r *drift.Resource) map[string]any {
 	var declared map[string]any
@@ -165,4 +96,22 @@ func (e *Engine) madePaths() []string {
 		}
 	}
 	return paths
+}
+
+// Units returns the names of the units that the host's resources manage.
+func (e *Engine) Units() []string {
+	var units []string
+	types := e.types()
+	for _, r := range e.target.Resources {
+		i := slices.IndexFunc(types, func(t drift.Type) bool { return t.Name == r.Type && t.OwnsA(drift.Unit) })
+		if i < 0 {
+			continue
+		}
+		var declared map[string]any
+		_ = json.Unmarshal(r.Declared, &declared) // the record was validated when it was read
+		if name, ok := declared[types[i].Owns.Field].(string); ok {
+			units = append(units, name)
+		}
+	}
+	return units
 }

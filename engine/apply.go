@@ -1,0 +1,72 @@
+package engine
+
+import (
+	"context"
+	"errors"
+
+	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/plugin"
+	"gyrum.ai/engine/status"
+)
+
+// ApplyOptions are the options of an apply.
+type ApplyOptions struct {
+	Selection plan.Selection
+	apply.Settings
+}
+
+// Apply plans again and executes the plan if it was confirmed. It returns an error only if it executed nothing.
+func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, error) {
+	if e.tape != nil {
+		return nil, errors.New("a tape can be checked, but not changed")
+	}
+	writing := e.machine.Writing()
+	result, err := apply.Run(ctx, &apply.Options{
+		Options:  e.planOptions(CheckOptions{Selection: o.Selection}),
+		Observer: e.observer(ctx),
+		NewObserver: func(ctx context.Context) plan.Observer {
+			e.reader.Forget()
+			return e.observer(ctx)
+		},
+		BeforeAction: func(ctx context.Context) plan.Observer {
+			e.reader.Forget()
+			return e.observer(ctx, plugin.BeforeAction())
+		},
+		StateFS: writing.FS, Locker: e.config.Locker,
+		NewExecutor: func(ctx context.Context, on host.EffectFunc) (apply.Executor, error) {
+			w := host.NewWriter(e.reader, writing, on)
+			return executor{w, e.store.RestrictedRequest(e.catalog.restrictions)}, nil
+		},
+		Settings: o.Settings,
+	})
+	if err == nil && result.After != nil {
+		run := status.Run{ID: result.Executed.RunID, At: result.After.FinishedAt, ExitCode: result.ExitCode(), Catalog: result.After.Catalog}
+		if len(result.Executed.Interrupted) > 0 { // the apply may not have settled all of them
+			if state, err := journal.Load(writing.FS, e.StateDir()); err == nil {
+				run.Interrupted = state.Interrupted
+			}
+		}
+		result.Err = errors.Join(result.Err, e.rememberApply(ctx, writing.FS, run, result, o.Selection))
+	}
+	return result, err
+}
+
+// executor changes the host. The apply modules choose the calls, and the writer carries them out.
+type executor struct {
+	*host.Writer
+	request host.Request
+}
+
+// Apply implements apply.Executor.
+func (e executor) Apply(ctx context.Context, actions []drift.ApplyInput) []drift.ApplyOutput {
+	return e.Together(ctx, actions, e.request)
+}
+
+// Finish implements apply.Executor.
+func (e executor) Finish(ctx context.Context) error {
+	return errors.Join(e.ReloadUnits(ctx), e.ValidateInterrupted(ctx))
+}

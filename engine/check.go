@@ -1,0 +1,152 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"time"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/plugin"
+)
+
+// CheckOptions are the options of a check.
+type CheckOptions struct {
+	Selection plan.Selection
+	// Simulate executes the plan on a model of the host, and adds a note to items that would not converge.
+	Simulate bool
+}
+
+// Check observes the host and reports how it differs from the catalog. It changes nothing.
+func (e *Engine) Check(ctx context.Context, o CheckOptions) (*drift.Report, error) {
+	if e.reader != nil {
+		e.reader.Forget() // what an earlier check of the same engine saw
+		defer e.reader.CloseFolders()
+	}
+	p, err := e.plan(ctx, e.planOptions(o))
+	if err != nil {
+		return nil, err
+	}
+	return p.Report, nil
+}
+
+// Validate runs the commands in the fields validate that concern a report's actions, as if those had been executed. It marks the
+// items of the resources whose command fails as blocked, and returns the failures of resources without an item. Where an earlier package or
+// command may bring what the command misses, the item gets a note instead. Nothing on the host changes.
+func (e *Engine) Validate(ctx context.Context, report *drift.Report, preview host.Preview) ([]host.Refusal, error) {
+	if e.tape != nil {
+		return nil, errors.New("a tape has no contents to validate")
+	}
+	var acting []drift.Resource
+	for _, it := range report.Items {
+		if r, ok := e.Resource(it.Resource.ID); ok && it.Blocked == "" && it.Severity != drift.SeverityError {
+			acting = append(acting, r)
+		}
+	}
+	refusals, err := e.reader.ValidatePlan(ctx, acting, host.Validation{Preview: preview, Env: process.CommandEnv(nil)})
+	refusals = slices.DeleteFunc(refusals, func(r host.Refusal) bool {
+		i := slices.IndexFunc(report.Items, func(it drift.Item) bool { return it.Resource.ID == r.Resource })
+		installer := e.installer(r, report.Items, acting)
+		if i < 0 {
+			return installer != ""
+		}
+		it := &report.Items[i]
+		if first := cmp.Or(e.firstWide(report.Items[:i]), installer); first != "" {
+			it.Note = "validate can judge the new files only after " + first + "; now it says: " + r.Text
+			return true
+		}
+		it.Blocked, it.Severity = "validate refuses the new files: "+r.Text, drift.SeverityError
+		return true
+	})
+	report.Count(report.Stats.ResourcesChecked)
+	return refusals, err
+}
+
+// installer returns the id of a resource whose action may install a missing validator, or "". A file with a declared content does not
+// count, because the validator has seen it.
+func (e *Engine) installer(r host.Refusal, items []drift.Item, acting []drift.Resource) string {
+	if !r.Missing {
+		return ""
+	}
+	for _, res := range acting {
+		if _, name, _ := e.thingOf(&res); res.Content == nil && res.ID != r.Resource && path.IsAbs(name) && r.Runs(name) {
+			return res.ID
+		}
+	}
+	return e.firstWide(items)
+}
+
+// firstWide returns the id of the first resource whose action may bring anything to the host, or "" if there is none. A command that every
+// apply runs does not count: what it brings is there already.
+func (e *Engine) firstWide(items []drift.Item) string {
+	wide := map[string]bool{}
+	for _, t := range e.types() {
+		wide[t.Name] = t.Wide
+	}
+	for _, it := range items {
+		if wide[it.Resource.Type] && it.Blocked == "" && it.Severity == drift.SeverityDrift && it.Action.Verb != drift.Remove {
+			return it.Resource.ID
+		}
+	}
+	return ""
+}
+
+func (e *Engine) plan(ctx context.Context, o plan.Options) (*plan.Plan, error) {
+	if e.tape != nil {
+		return plan.Make(ctx, &o, e.observer(ctx, plugin.Untraced()))
+	}
+	p, err := plan.Make(ctx, &o, e.observer(ctx))
+	if err == nil && errors.Is(p.Prior.Unknown, journal.ErrNewer) {
+		return nil, p.Prior.Unknown // the unread state may hold due restarts and interrupted actions
+	}
+	return p, err
+}
+
+// planOptions returns the options for a plan. No writer can be reached from them.
+func (e *Engine) planOptions(o CheckOptions) plan.Options {
+	options := plan.Options{
+		Target: e.target, Selection: e.withIgnored(o.Selection), Types: e.types(), Simulate: o.Simulate,
+		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,
+	}
+	if e.tape != nil {
+		e.tape.setOptions(&options)
+		return options
+	}
+	options.State, options.Resolve, options.PartOf = e.machine.Reading().FS, e.reader.Resolve, e.reader.KeyFile
+	if e.config.Locker != nil {
+		options.Running = e.config.Locker
+	}
+	return options
+}
+
+// withIgnored adds the resources that the catalog tells gyrum to leave alone at present.
+func (e *Engine) withIgnored(s plan.Selection) plan.Selection {
+	for _, i := range e.declared.Ignored(e.now()) {
+		if !slices.ContainsFunc(s.Ignore, func(other drift.Ignored) bool { return other.Resource == i.Resource }) {
+			s.Ignore = append(slices.Clone(s.Ignore), i)
+		}
+	}
+	return s
+}
+
+func (e *Engine) now() time.Time {
+	if e.config.Clock != nil {
+		return e.config.Clock()
+	}
+	return time.Now()
+}
+
+// observer returns an observer of the host.
+func (e *Engine) observer(ctx context.Context, options ...plugin.Option) *plugin.Reading {
+	if e.asker == host.Querier(e.reader) { // otherwise there is a tape
+		options = append(options, plugin.Parallel())
+	}
+	options = append(options, plugin.Restricted(e.catalog.restrictions))
+	return e.store.Reading(ctx, countingAsker{Querier: e.asker, usage: &e.usage}, options...)
+}

@@ -1,0 +1,41 @@
+package engine
+
+import (
+	"context"
+	"time"
+
+	"gyrum.ai/engine/doctor"
+	"gyrum.ai/engine/drift"
+)
+
+// Examine finds out whether what is deployed on this machine works. It returns nothing for a tape.
+func (e *Engine) Examine(ctx context.Context) []doctor.Finding {
+	if e.tape != nil {
+		return nil
+	}
+	return doctor.Examine(ctx, e.examined(ctx))
+}
+
+// RememberPorts records what Examine compares the open ports of this machine with. Call it after an apply.
+func (e *Engine) RememberPorts(ctx context.Context) error {
+	if e.config.Partial {
+		return nil
+	}
+	return doctor.RememberPorts(ctx, e.machine.Writing().FS, e.examined(ctx))
+}
+
+func (e *Engine) examined(ctx context.Context) doctor.Machine {
+	m := doctor.Machine{StateDir: e.config.StateDir, Secrets: e.reader.UnresolvedSecrets, Now: time.Now(),
+		Hide: func(text string) string { return e.reader.Hide(ctx, text) }}
+	for _, r := range e.target.Resources {
+		kind, name, state := e.thingOf(&r)
+		switch {
+		case state == "absent" || state == "stopped":
+		case kind == drift.Unit:
+			m.Units = append(m.Units, name)
+		case kind == drift.File:
+			m.Files = append(m.Files, name)
+		}
+	}
+	return m
+}

@@ -1,0 +1,107 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/status"
+)
+
+// rememberApply records an apply in the host's status. An apply of some resources can make a restart or a command due that it does not
+// cover. These are recorded too, or the status would keep calling them in sync.
+func (e *Engine) rememberApply(ctx context.Context, system fsys.FS, run status.Run, result *apply.Result, selection plan.Selection) error {
+	if e.config.Partial || result.Interrupted || len(result.Executed.Items) == 0 {
+		return e.remember(system, run, result.After, selection, true)
+	}
+	checked, whole := e.checked(selection)
+	due, err := e.dueOutside(ctx, selection)
+	for _, it := range due {
+		if r, ok := e.Resource(it.Resource.ID); ok {
+			checked = append(checked, r)
+		}
+	}
+	report := *result.After
+	report.Items = slices.Concat(report.Items, due)
+	return errors.Join(err, status.Record(system, e.StateDir(), run, &report, checked, whole, true))
+}
+
+// dueOutside returns the drift of the resources that react to inputs and that a selection omits.
+func (e *Engine) dueOutside(ctx context.Context, selection plan.Selection) ([]drift.Item, error) {
+	omitted, keeps := plan.Selection{Ignore: selection.Ignore}, selection.Keeper()
+	for _, r := range e.target.Resources {
+		if keeps(r) {
+			continue
+		}
+		if kind, _, _ := e.thingOf(&r); kind == drift.Unit || declaredFields(&r)["run_on"] != nil {
+			omitted.Only = append(omitted.Only, r.ID)
+		}
+	}
+	if len(omitted.Only) == 0 {
+		return nil, nil
+	}
+	report, err := e.Check(ctx, CheckOptions{Selection: omitted})
+	if err != nil {
+		return nil, fmt.Errorf("check which skipped restarts and commands are due: %w", err)
+	}
+	// An error may only mean that this check lacks the resource which installs the unit.
+	return slices.DeleteFunc(report.Items, func(it drift.Item) bool { return it.Severity != drift.SeverityDrift || it.Blocked != "" }), nil
+}
+
+// SaveCheck stores the report of a check with this selection in the journal, and in what status.Read returns.
+func (e *Engine) SaveCheck(system fsys.FS, report *drift.Report, selection plan.Selection) error {
+	if err := journal.SaveCheck(system, e.StateDir(), report); err != nil {
+		return err
+	}
+	return e.remember(system, runOf(report), report, selection, false)
+}
+
+// UpdateCheck does what SaveCheck does if the check found something else than the status of the host says. Otherwise, the journal gets no
+// further report, and only the time of the last check of all resources is recorded. It returns the resources that have changed since
+// the caller knew what differed.
+func (e *Engine) UpdateCheck(system fsys.FS, report *drift.Report, selection plan.Selection, known []status.Difference) ([]status.Change, error) {
+	checked, whole := e.checked(selection)
+	changes := status.Changes(known, report, checked)
+	recorded, err := status.Read(system, e.StateDir())
+	if err != nil || recorded == nil || recorded.Check.ID == "" || len(status.Changes(recorded.Differences, report, checked)) > 0 { // this check also replaces a damaged file
+		return changes, e.SaveCheck(system, report, selection)
+	}
+	if !whole {
+		return changes, nil
+	}
+	run := runOf(report)
+	run.ID = recorded.Check.ID
+	return changes, e.remember(system, run, report, selection, false)
+}
+
+func runOf(report *drift.Report) status.Run {
+	return status.Run{ID: report.RunID, At: report.FinishedAt, ExitCode: report.ExitCode(), Catalog: report.Catalog}
+}
+
+func (e *Engine) remember(system fsys.FS, run status.Run, report *drift.Report, selection plan.Selection, apply bool) error {
+	if e.config.Partial {
+		return status.RecordApply(system, e.StateDir(), run)
+	}
+	checked, whole := e.checked(selection)
+	return status.Record(system, e.StateDir(), run, report, checked, whole, apply)
+}
+
+// checked returns the resources that a check with this selection looks at. whole reports whether these are all resources, apart from
+// those that the catalog tells gyrum to leave alone.
+func (e *Engine) checked(selection plan.Selection) (checked []drift.Resource, whole bool) {
+	whole = true
+	looks, keeps := e.withIgnored(selection).Keeper(), selection.Keeper()
+	for _, r := range e.target.Resources {
+		if looks(r) {
+			checked = append(checked, r)
+		}
+		whole = whole && keeps(r)
+	}
+	return checked, whole
+}
