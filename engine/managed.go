@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"path"
-	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
@@ -101,15 +100,8 @@ func (e *Engine) madePaths() []string {
 // Units returns the names of the units that the host's resources manage.
 func (e *Engine) Units() []string {
 	var units []string
-	types := e.types()
 	for _, r := range e.target.Resources {
-		i := slices.IndexFunc(types, func(t drift.Type) bool { return t.Name == r.Type && t.OwnsA(drift.Unit) })
-		if i < 0 {
-			continue
-		}
-		var declared map[string]any
-		_ = json.Unmarshal(r.Declared, &declared) // the record was validated when it was read
-		if name, ok := declared[types[i].Owns.Field].(string); ok {
+		if kind, name, _ := e.thingOf(&r); kind == drift.Unit && name != "" {
 			units = append(units, name)
 		}
 	}

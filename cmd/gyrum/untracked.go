@@ -33,7 +33,7 @@ such as a configuration file that somebody added by hand. It deletes nothing.`,
 				return err
 			}
 			defer e.Close()
-			found, err := untracked.Below(dir, "/var/lib/dpkg/info", e.DeclaredPaths())
+			found, err := untracked.Below(dir, "", e.DeclaredPaths())
 			p.print(append([]string{}, found...), func() {
 				for _, path := range found {
 					fmt.Fprintln(p.out, path)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 // user and group are lines of /etc/passwd and /etc/group.
@@ -47,9 +49,13 @@ func (m *Machine) readAccounts() {
 			a.packaged[f[0]] = true
 		}
 	}
-	scripts, _ := filepath.Glob(m.host.path(dpkgInfo + "*.postinst"))
-	more, _ := filepath.Glob(m.host.path("/usr/lib/sysusers.d/*.conf"))
-	for _, script := range slices.Concat(scripts, more) {
+	scripts, _ := filepath.Glob(m.host.path("/usr/lib/sysusers.d/*.conf"))
+	for _, script := range pkgdb.Open(m.host.Root).Scripts() {
+		if script.Kind == "postinst" {
+			scripts = append(scripts, script.Path)
+		}
+	}
+	for _, script := range scripts {
 		raw, _ := os.ReadFile(script)
 		for _, word := range strings.FieldsFunc(string(raw), func(r rune) bool { return strings.ContainsRune(" \t\n\"'=:;{}()", r) }) {
 			a.packaged[word] = true

@@ -336,14 +336,15 @@ func TestExtend(t *testing.T) {
 }
 
 func TestFilesThatPackagesMakeWhenTheyAreConfigured(t *testing.T) {
-	spans := spansIn(strings.NewReader(`2026-01-02 10:00:00 configure pg:amd64 15 <none>
+	log := `2026-01-02 10:00:00 configure pg:amd64 15 <none>
 2026-01-02 10:00:00 status half-configured pg:amd64 15
 2026-01-02 10:00:03 status installed pg:amd64 15
 2026-01-02 10:00:04 status installed other:amd64 1
 no line of the log
-`))
-	h := machine(t, map[string]string{"/etc/pg/made": "x\n", "/etc/pg/later": "x\n"})
-	m := &Machine{configured: spans}
+`
+	h := machine(t, map[string]string{"/var/log/dpkg.log": log, "/etc/pg/made": "x\n", "/etc/pg/later": "x\n"})
+	m := &Machine{host: h}
+	m.readConfigured()
 	for name, at := range map[string]string{"made": "10:00:02", "later": "10:00:03"} {
 		when, err := time.ParseInLocation(time.DateTime, "2026-01-02 "+at, time.Local)
 		if err = errors.Join(err, os.Chtimes(h.path("/etc/pg/"+name), when, when)); err != nil {

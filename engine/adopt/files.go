@@ -53,7 +53,7 @@ func (m *Machine) changedFiles() []*file {
 	}
 	for path, owners := range m.owners {
 		for _, p := range owners {
-			if _, err := os.Lstat(m.host.path(path)); p.conffiles[path] != "" && os.IsNotExist(err) && !m.partOfImage(path) {
+			if _, err := os.Lstat(m.host.path(path)); p.Conffiles[path] != "" && os.IsNotExist(err) && !m.partOfImage(path) {
 				found = append(found, &file{path: path, of: p})
 			}
 		}
@@ -141,7 +141,7 @@ func (m *Machine) byHand(f *file) bool {
 	sum := md5.Sum(f.raw)
 	digest := hex.EncodeToString(sum[:])
 	for _, p := range m.owners[f.path] {
-		if shipped := p.conffiles[f.path]; shipped != "" {
+		if shipped := p.Conffiles[f.path]; shipped != "" {
 			return shipped != digest
 		}
 	}
@@ -176,7 +176,7 @@ func (m *Machine) ownerOf(path string) *pkg {
 			continue
 		}
 		for _, p := range owners {
-			if p.source != owners[0].source {
+			if p.Source != owners[0].Source {
 				return nil
 			}
 		}

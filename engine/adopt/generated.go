@@ -1,10 +1,12 @@
 package adopt
 
 import (
-	"gyrum.ai/engine/internal/lazy"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"gyrum.ai/engine/internal/lazy"
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 // generated matches the files that Debian's tools write, or that differ from machine to machine. No manifest should have them.
@@ -43,18 +45,14 @@ type link struct {
 // readScripts notes which files the scripts of packages create, and how ucf knows the files that it manages for them.
 func (m *Machine) readScripts() {
 	m.mentioned, m.links, m.shipped = map[string]bool{}, map[string]link{}, map[string]string{}
-	for _, kind := range []string{"preinst", "postinst", "prerm", "postrm", "config"} {
-		scripts, _ := filepath.Glob(m.host.path(dpkgInfo + "*." + kind))
-		for _, script := range scripts {
-			raw, _ := os.ReadFile(script)
-			for _, name := range inScript().FindAllString(string(raw), -1) {
-				m.mentioned[filepath.Clean(name)] = true
-			}
-			name, _, _ := strings.Cut(strings.TrimSuffix(filepath.Base(script), "."+kind), ":")
-			for _, made := range makesLink().FindAllStringSubmatch(string(raw), -1) {
-				if p := m.packages[name]; p != nil && kind == "postinst" {
-					m.links[made[2]] = link{made[1], p}
-				}
+	for _, script := range pkgdb.Open(m.host.Root).Scripts() {
+		raw, _ := os.ReadFile(script.Path)
+		for _, name := range inScript().FindAllString(string(raw), -1) {
+			m.mentioned[filepath.Clean(name)] = true
+		}
+		for _, made := range makesLink().FindAllStringSubmatch(string(raw), -1) {
+			if p := m.packages[script.Package]; p != nil && script.Kind == "postinst" {
+				m.links[made[2]] = link{made[1], p}
 			}
 		}
 	}

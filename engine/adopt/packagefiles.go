@@ -26,7 +26,7 @@ func (p *proposal) packageFiles(ids []string) {
 				r.addFile(p.m, f)
 			}
 		}
-		for _, path := range slices.Sorted(maps.Keys(of.conffiles)) { // also those that changedFiles takes for a part of the machine
+		for _, path := range slices.Sorted(maps.Keys(of.Conffiles)) { // also those that changedFiles takes for a part of the machine
 			if f := p.m.look(path); f != nil && !f.tooLarge && !p.m.asShipped(f) && !p.declares(path) {
 				r.addFile(p.m, f)
 			}
@@ -42,13 +42,13 @@ func (p *proposal) packageFiles(ids []string) {
 
 // configures reports whether a file belongs to a package, or to one that came with it, as nginx-common does with nginx.
 func (m *Machine) configures(f *file, p *pkg) bool {
-	if f.of != nil && (f.of == p || m.asked(f.of) == p || f.of.source == p.source && !f.of.base && m.reaches(p, f.of.name, map[string]bool{})) {
+	if f.of != nil && (f.of == p || m.asked(f.of) == p || f.of.Source == p.Source && !f.of.base && m.reaches(p, f.of.Name, map[string]bool{})) {
 		return true
 	}
 	words := strings.FieldsFunc(f.path, func(r rune) bool { return strings.ContainsRune("/._", r) })
 	return strings.HasPrefix(f.path, "/etc/") && len(m.owners[f.path]) == 0 && slices.ContainsFunc(words, func(word string) bool {
 		word = strings.TrimLeft(word, "0123456789-") // as in 50unattended-upgrades
-		return word == p.name || m.called(word) == p
+		return word == p.Name || m.called(word) == p
 	})
 }
 
@@ -65,5 +65,5 @@ func (p *proposal) declares(path string) bool {
 // asShipped reports whether a file has the content that dpkg or ucf recorded for it.
 func (m *Machine) asShipped(f *file) bool {
 	digest := fmt.Sprintf("%x", md5.Sum(f.raw))
-	return m.shipped[f.path] == digest || slices.ContainsFunc(m.owners[f.path], func(p *pkg) bool { return p.conffiles[f.path] == digest })
+	return m.shipped[f.path] == digest || slices.ContainsFunc(m.owners[f.path], func(p *pkg) bool { return p.Conffiles[f.path] == digest })
 }

@@ -73,7 +73,7 @@ func RoleName(name string) string {
 // ofPackage returns the role for a package and for what belongs to it.
 func (p *proposal) ofPackage(of *pkg) *Role {
 	asked := p.m.asked(of)
-	return p.role(p.m.titleOf(asked), sentence(asked.summary))
+	return p.role(p.m.titleOf(asked), sentence(asked.Summary))
 }
 
 // sentence makes a sentence of the summary of a package.
@@ -149,7 +149,7 @@ func (p *proposal) roleOf(f *file) *Role {
 	if strings.HasPrefix(f.path, "/etc/sudoers") {
 		return p.role(roleUsers, usersText)
 	}
-	if f.of != nil && f.of.byHand && !f.of.essential && len(f.of.conffiles) > 0 && f.of.conffiles[f.path] == "" {
+	if f.of != nil && !f.of.Automatic && !f.of.Essential && len(f.of.Conffiles) > 0 && f.of.Conffiles[f.path] == "" {
 		return p.ofPackage(f.of)
 	}
 	return p.role(roleSystem, systemText)
@@ -160,21 +160,21 @@ func (p *proposal) packages(files []*file) {
 	touched := map[string]bool{}
 	for _, f := range files {
 		if f.of != nil {
-			touched[p.m.asked(f.of).name] = true
+			touched[p.m.asked(f.of).Name] = true
 		}
 	}
 	for _, u := range p.m.units {
 		if u.of != nil && (u.runs() || p.m.switchedOff(u)) {
-			touched[p.m.asked(u.of).name] = true
+			touched[p.m.asked(u.of).Name] = true
 		}
 	}
-	for _, pkg := range p.m.wanted(func(q *pkg) bool { return touched[q.name] }) {
-		x := NewResource("package", "name", pkg.name)
+	for _, pkg := range p.m.wanted(func(q *pkg) bool { return touched[q.Name] }) {
+		x := NewResource("package", "name", pkg.Name)
 		if p.has(x.ID()) {
 			continue
 		}
 		var r *Role
-		if touched[pkg.name] || p.roles[RoleName(p.m.titleOf(pkg))] != nil {
+		if touched[pkg.Name] || p.roles[RoleName(p.m.titleOf(pkg))] != nil {
 			r = p.ofPackage(pkg)
 		} else {
 			r = p.role(roleTools, "Programs for the people who work on this host.")
@@ -274,7 +274,7 @@ func (r *Role) leaveOutInvalid() {
 // Invalid returns why no manifest can declare the resource, or "".
 func (r Resource) Invalid() string {
 	text := r.yaml()
-	if strings.Contains(text, "!!binary ") {
+	if strings.Contains(text, "binary ") {
 		return "it has a text that is not UTF-8"
 	}
 	if found := catalog.CheckResources([]byte(text)); r.Type != "" && len(found) > 0 {
@@ -292,7 +292,7 @@ func (p *proposal) requireGroups(all []*Role) {
 	for _, other := range all {
 		brings := slices.ContainsFunc(all[i].memberOf(), func(group string) bool {
 			of := p.m.called(group)
-			return of != nil && slices.ContainsFunc(other.Resources, func(x Resource) bool { return x.Type == "package" && x.Name() == of.name })
+			return of != nil && slices.ContainsFunc(other.Resources, func(x Resource) bool { return x.Type == "package" && x.Name() == of.Name })
 		})
 		if brings && other != all[i] && !slices.Contains(other.Requires, roleUsers) {
 			all[i].Requires = append(all[i].Requires, other.Name)

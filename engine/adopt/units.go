@@ -91,7 +91,7 @@ func (m *Machine) asInstalled(u *unit) bool {
 // main reports whether a service has the name of its package, as ssh.service of openssh-server.
 func (u *unit) main() bool {
 	stem, _, _ := strings.Cut(strings.TrimSuffix(u.name, ".service"), "@")
-	return u.of != nil && strings.HasSuffix(u.name, ".service") && strings.Contains(u.of.name, stem)
+	return u.of != nil && strings.HasSuffix(u.name, ".service") && strings.Contains(u.of.Name, stem)
 }
 
 // hasInstance reports whether instances do the work of a service, as postgresql@15-main.service for postgresql.service.

@@ -16,10 +16,10 @@ import (
 
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/dpkg"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/engine/host/watch"
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/statefile"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/pause"
@@ -152,8 +152,8 @@ func (m *thisMachine) watchFiles(due *Due) error {
 		files.Path("/etc/"+name, func() { due.Everything("users or groups have changed") })
 	}
 	packages := packagesChanged()
-	for _, name := range []string{"status", "lock", "lock-frontend"} {
-		files.Path(filepath.Join(dpkg.AdminDir(), name), func() {
+	for _, name := range pkgdb.Open("/").Watched() {
+		files.Path(name, func() {
 			if packages() {
 				due.Everything("packages have changed")
 			}
@@ -231,7 +231,7 @@ func (m *thisMachine) watchInputs() error {
 // database has states that do not last. It closes its locks at the end.
 func packagesChanged() func() bool {
 	modified := func() (t time.Time) {
-		if info, err := os.Stat(filepath.Join(dpkg.AdminDir(), "status")); err == nil {
+		if info, err := os.Stat(pkgdb.Open("/").Watched()[0]); err == nil {
 			t = info.ModTime()
 		}
 		return t
@@ -239,7 +239,7 @@ func packagesChanged() func() bool {
 	last := modified()
 	return func() bool {
 		now := modified()
-		if now.Equal(last) || dpkg.Running() {
+		if now.Equal(last) || pkgdb.Open("/").Busy() {
 			return false
 		}
 		last = now
@@ -336,7 +336,7 @@ func (m *thisMachine) Plan(ctx context.Context) (Apply, error) {
 	if len(changes(m.differ)) == 0 {
 		return Apply{}, nil
 	}
-	if dpkg.Running() {
+	if pkgdb.Open("/").Busy() {
 		return Apply{Waits: "another program installs packages", Again: waitForOthers}, nil
 	}
 	if paused, err := pause.Read(fsys.System("/"), m.StateDir(), time.Now()); err != nil {

@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/status"
 )
 
@@ -153,18 +154,11 @@ func stateFolder(_ context.Context, m Machine) []Finding {
 
 // packages finds packages that dpkg left half installed or half configured.
 func packages(ctx context.Context, _ Machine) []Finding {
-	var names []string
-	for _, line := range lines(output(ctx, "dpkg-query", "--show", "--showformat=${db:Status-Status} ${binary:Package}\\n")) {
-		state, name, _ := strings.Cut(line, " ")
-		switch state {
-		case "half-installed", "half-configured", "unpacked", "triggers-awaited", "triggers-pending":
-			names = append(names, name+" is "+state)
-		}
-	}
+	names, repair := pkgdb.Open("/").Unfinished(func(argv ...string) string { return output(ctx, argv...) })
 	if len(names) == 0 {
 		return nil
 	}
-	return []Finding{{What: "dpkg was interrupted, so some packages may not work", Details: names, Next: "dpkg --configure -a"}}
+	return []Finding{{What: "dpkg was interrupted, so some packages may not work", Details: names, Next: repair}}
 }
 
 // sources finds out whether apt can read its sources. One wrong file keeps it from reading all of them, and nothing can be installed.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/ports"
 )
 
@@ -18,27 +19,9 @@ func (m *machine) ports(ctx context.Context) []string {
 	return ports.Listening(m.run(ctx, "cat", "/proc/net/tcp", "/proc/net/tcp6").out, nil)
 }
 
-// listPackages returns the version of each installed package, in the copy or, without one, on the machine.
-func listPackages(ctx context.Context, m *machine) map[string]string {
-	query := []string{"dpkg-query", "--show", "--showformat=${db:Status-Status} ${binary:Package} ${Version}\\n"}
-	text := ""
-	if m == nil {
-		text = run(ctx, query...).out
-	} else {
-		text = m.run(ctx, query...).out
-	}
-	versions := map[string]string{}
-	for line := range strings.Lines(text) {
-		if f := strings.Fields(line); len(f) == 3 && f[0] == "installed" {
-			versions[f[1]] = f[2]
-		}
-	}
-	return versions
-}
-
 // changesOfItself are the places where a running system writes without anybody asking for it.
 var changesOfItself = []string{
-	"/run", "/tmp", "/var/tmp", "/var/run", "/var/log", "/var/cache", "/var/backups", "/var/lib/apt", "/var/lib/dpkg", "/var/lib/gyrum",
+	"/run", "/tmp", "/var/tmp", "/var/run", "/var/log", "/var/cache", "/var/backups", "/var/lib/apt", pkgdb.Dpkg{}.Path(""), "/var/lib/gyrum",
 	"/var/lib/systemd", "/var/lib/ucf", "/var/lib/update-rc.d", "/etc/ld.so.cache", "/etc/.pwd.lock", "/etc/mtab", "/etc/machine-id", own,
 	"/etc/systemd/system/timer.d", "/etc/systemd/system/systemd-tmpfiles-setup.service.d", "/etc/systemd/journald.conf.d", "/etc/apt/apt.conf.d/99-gyrum-rehearsal", "/etc/hostname",
 	"/etc/rc0.d", "/etc/rc1.d", "/etc/rc2.d", "/etc/rc3.d", "/etc/rc4.d", "/etc/rc5.d", "/etc/rc6.d", "/etc/rcS.d",
@@ -48,7 +31,8 @@ var changesOfItself = []string{
 func (m *machine) findMore(ctx context.Context, r *Result, before map[string]string) {
 	planned := planned(r)
 	var changed []string
-	after := listPackages(ctx, m)
+	inCopy := func(argv ...string) string { return m.run(ctx, argv...).out }
+	after := pkgdb.Open("/").Versions(inCopy)
 	for name, version := range after {
 		if before[name] == version {
 			continue
@@ -66,8 +50,8 @@ func (m *machine) findMore(ctx context.Context, r *Result, before map[string]str
 	slices.Sort(r.MorePackages)
 	packaged := map[string]bool{}
 	if len(changed) > 0 {
-		for line := range strings.Lines(m.run(ctx, append([]string{"dpkg-query", "--listfiles"}, changed...)...).out) {
-			packaged[merged(strings.TrimSpace(line))] = true
+		for _, p := range pkgdb.Open("/").Files(inCopy, changed...) {
+			packaged[merged(p)] = true
 		}
 	}
 	for _, p := range m.changedFiles() {

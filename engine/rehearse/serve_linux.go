@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/host/rootcopy"
 	"gyrum.ai/engine/internal/fetch"
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 // bootTime is how long the copy may take to start.
@@ -83,7 +84,7 @@ func rehearse(ctx context.Context, o order) (*Result, error) {
 	if err := furnish(c.Root); err != nil {
 		return nil, fmt.Errorf("prepare the copy: %w", err)
 	}
-	before := listPackages(ctx, nil)
+	before := pkgdb.Open("/").Versions(func(argv ...string) string { return run(ctx, argv...).out })
 	m, err := boot(ctx, c)
 	if m != nil {
 		defer m.end()

@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/machine"
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/journal"
 )
 
@@ -320,7 +321,7 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 	if changedAfter(t.Name, t.at, "install") {
 		return &c.Changed, "somebody installed it again after gyrum did"
 	}
-	units := known.units[packageOf(t.Name)]
+	units := known.units[pkgdb.BaseName(t.Name)]
 	for _, file := range units {
 		if unit := path.Base(file); declared(drift.Unit, unit) {
 			return &c.InUse, "a manifest declares its unit " + unit

@@ -2,7 +2,6 @@
 package untracked
 
 import (
-	"bufio"
 	"errors"
 	"io/fs"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 // maxFound limits how many paths Below returns.
@@ -19,7 +19,7 @@ const maxFound = 10_000
 var ErrTooMany = errors.New("there are more than 10,000 of them; name a smaller folder")
 
 // Below returns what is below a folder and neither declared nor from a package, sorted, as readable text. If the folder is a symlink, that
-// is what the link leads to. A folder of which nothing is known is listed once, with a slash at its end. packages is dpkg's folder with the lists of files. Errors of single folders, such as one
+// is what the link leads to. A folder of which nothing is known is listed once, with a slash at its end. packages is dpkg's folder with the lists of files, or "" for that of this machine. Errors of single folders, such as one
 // that the user may not read, are joined.
 func Below(dir, packages string, declared []string) (found []string, err error) {
 	if dir, err = filepath.EvalSymlinks(dir); err != nil {
@@ -35,7 +35,7 @@ func Below(dir, packages string, declared []string) (found []string, err error) 
 			known[path] = true
 		}
 	}
-	if err := addPackaged(known, packages, dir); err != nil {
+	if err := addPackaged(known, pkgdb.Dpkg{Info: packages}, dir); err != nil {
 		return nil, err
 	}
 	var unread error
@@ -60,20 +60,15 @@ func Below(dir, packages string, declared []string) (found []string, err error) 
 
 // addPackaged adds the paths below a folder that installed packages have. Many packages still have files in /lib or /bin, which are
 // symlinks now.
-func addPackaged(known map[string]bool, packages, dir string) error {
-	lists, err := filepath.Glob(packages + "/*.list")
-	if err != nil {
-		return err
-	}
+func addPackaged(known map[string]bool, packages pkgdb.Database, dir string) error {
 	tops := map[string]string{} // where /lib and the like lead to
-	for _, list := range lists {
-		f, err := os.Open(list)
+	for _, list := range packages.FileLists() {
+		raw, err := os.ReadFile(list.Path)
 		if err != nil {
 			return err
 		}
-		lines := bufio.NewScanner(f)
-		for lines.Scan() {
-			top, rest, _ := strings.Cut(strings.TrimPrefix(lines.Text(), "/"), "/")
+		for line := range strings.Lines(string(raw)) {
+			top, rest, _ := strings.Cut(strings.Trim(line, "/\n"), "/")
 			if _, seen := tops[top]; !seen {
 				tops[top], _ = filepath.EvalSymlinks("/" + top) // without it, nothing of the package is there
 				known["/"+top] = true                           // the link itself
@@ -81,9 +76,6 @@ func addPackaged(known map[string]bool, packages, dir string) error {
 			if path := filepath.Join(tops[top], rest); strings.HasPrefix(path, dir) {
 				known[path] = true
 			}
-		}
-		if err := errors.Join(lines.Err(), f.Close()); err != nil {
-			return err
 		}
 	}
 	return nil

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 func TestBelow(t *testing.T) {
@@ -42,7 +44,7 @@ func TestThePackagedLinkAtTheTop(t *testing.T) {
 		t.Fatal(err)
 	}
 	known := map[string]bool{}
-	if err := addPackaged(known, packages, "/"); err != nil || !known["/bin"] {
+	if err := addPackaged(known, pkgdb.Dpkg{Info: packages}, "/"); err != nil || !known["/bin"] {
 		t.Errorf("%v, %v", known, err)
 	}
 }

@@ -3,7 +3,8 @@ package dpkg
 import (
 	"context"
 	"slices"
-	"strings"
+
+	"gyrum.ai/engine/internal/format/deb822"
 )
 
 // derive finds the causes of a transaction in the packages' own fields. apt's solver 3.0 does not print them.
@@ -24,19 +25,13 @@ func (c causes) derive(ctx context.Context, steps transaction, open []target) er
 
 // addDependencies attributes each package in the output of apt-cache show to the nearest wanted one that needs it.
 func (c causes) addDependencies(records string, wanted []string) {
-	needs, providers, name := map[string][]string{}, map[string][]string{}, ""
-	for line := range strings.Lines(records) {
-		switch field, value, _ := strings.Cut(line, ":"); field {
-		case "Package":
-			name = strings.TrimSpace(value)
-			fallthrough
-		case "Provides":
-			for _, provided := range relatedNames(value) {
-				providers[provided] = append(providers[provided], name)
-			}
-		case "Pre-Depends", "Depends", "Recommends":
-			needs[name] = append(needs[name], relatedNames(value)...)
+	needs, providers := map[string][]string{}, map[string][]string{}
+	for s := range deb822.Stanzas(records) {
+		name := s["package"]
+		for _, provided := range deb822.Names(name, s["provides"]) {
+			providers[provided] = append(providers[provided], name)
 		}
+		needs[name] = append(needs[name], deb822.Names(s["pre-depends"], s["depends"], s["recommends"])...)
 	}
 	reached := slices.Clone(wanted)
 	for i := 0; i < len(reached); i++ {
@@ -48,13 +43,4 @@ func (c causes) addDependencies(records string, wanted []string) {
 			}
 		}
 	}
-}
-
-// relatedNames returns the package names in a field such as Depends.
-func relatedNames(value string) (names []string) {
-	for relation := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ',' || r == '|' }) {
-		relation = strings.TrimSpace(relation) + " "
-		names = append(names, relation[:strings.IndexAny(relation, " (:")])
-	}
-	return names
 }

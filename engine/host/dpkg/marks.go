@@ -2,42 +2,19 @@ package dpkg
 
 import (
 	"context"
-	"os"
-	"strings"
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/pkgdb"
 )
-
-// automaticFile is where apt records which packages it installed only because others need them.
-const automaticFile = "/var/lib/apt/extended_states"
 
 // isAutomatic reports whether apt counts a package as installed for others. Without a readable record none counts as that, and
 // autoremove removes none either.
 func (m *Manager) isAutomatic(e *entry) bool {
 	if m.automatic == nil {
-		raw, _ := os.ReadFile(automaticFile)
-		m.automatic = parseAutomatic(string(raw))
+		m.automatic, _ = pkgdb.Dpkg{}.Automatic()
 	}
 	return m.automatic[e.full()]
-}
-
-// parseAutomatic returns the packages with Auto-Installed: 1, each as name:architecture, and as name:all because apt records a
-// package for all architectures under the native one.
-func parseAutomatic(text string) map[string]bool {
-	automatic := map[string]bool{}
-	for record := range strings.SplitSeq(text, "\n\n") {
-		fields := map[string]string{}
-		for line := range strings.Lines(record) {
-			name, value, _ := strings.Cut(line, ":")
-			fields[name] = strings.TrimSpace(value)
-		}
-		if fields["Auto-Installed"] == "1" {
-			automatic[fields["Package"]+":"+fields["Architecture"]] = true
-			automatic[fields["Package"]+":all"] = true
-		}
-	}
-	return automatic
 }
 
 // release ends the hold of packages whose manifest declares one. Their change would be refused otherwise. mark puts them on hold again.

@@ -11,18 +11,15 @@ import (
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/format/deb822"
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 // adminVariable is dpkg's own variable for the folder of its database. gyrum passes it on.
 const adminVariable = "DPKG_ADMINDIR"
 
 // AdminDir returns the folder of dpkg's database.
-func AdminDir() string {
-	if d := os.Getenv(adminVariable); d != "" {
-		return d
-	}
-	return "/var/lib/dpkg"
-}
+func AdminDir() string { return pkgdb.Dpkg{}.Path("") }
 
 // fields are the fields of one record. Their values contain no tab and no newline: dpkg-query prints relations on one
 // line.
@@ -87,10 +84,8 @@ func queryNeeds(ctx context.Context) (map[string][]string, error) {
 		if len(f) != 5 {
 			return nil, fault.New(fault.Unavailable, "dpkg-query printed a line that is no record of a package: %.100q", line)
 		}
-		for _, field := range f[1:4] {
-			needs[f[0]] = append(needs[f[0]], provided(strings.ReplaceAll(field, "|", ","))...)
-		}
-		for _, name := range provided(f[4]) {
+		needs[f[0]] = append(needs[f[0]], deb822.Names(f[1:4]...)...)
+		for _, name := range deb822.Names(f[4]) {
 			needs[name] = append(needs[name], f[0])
 		}
 	}
@@ -128,24 +123,11 @@ func parse(out string) ([]*entry, error) {
 		}
 		e := &entry{
 			name: f[0], arch: f[1], want: f[2], flag: f[3], status: f[4], version: f[5],
-			essential: f[6] == "yes" || f[7] == "yes", provides: provided(f[8]),
+			essential: f[6] == "yes" || f[7] == "yes", provides: deb822.Names(f[8]),
 		}
 		entries = append(entries, e)
 	}
 	return entries, nil
-}
-
-// provided returns the names in a field that lists packages, without versions and architectures.
-func provided(field string) []string {
-	var names []string
-	for _, p := range strings.Split(field, ",") {
-		name, _, _ := strings.Cut(strings.TrimSpace(p), " ")
-		name, _, _ = strings.Cut(name, ":")
-		if name != "" {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // lastLines returns the last few lines of a tool's message as one line.

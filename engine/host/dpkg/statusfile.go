@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"gyrum.ai/engine/internal/format/deb822"
 )
 
 // readStatus reads the entries from dpkg's status file itself, whose format deb822(5) describes. That takes a fifth of the time that
@@ -64,7 +66,7 @@ func parseStatus(paragraph string) (*entry, bool) {
 		case "Essential", "Protected":
 			e.essential = e.essential || value == "yes"
 		case "Provides":
-			e.provides = append(e.provides, provided(value)...)
+			e.provides = append(e.provides, deb822.Names(value)...)
 		}
 	}
 	state, known := words[e.status]

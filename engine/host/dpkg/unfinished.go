@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 // Interrupted reports whether a run of dpkg was interrupted and nobody has completed it. dpkg leaves the changes of such a
@@ -36,15 +35,7 @@ func interrupted() bool {
 
 // Running reports whether another process works with dpkg: it then has this lock. Without the right to open the file,
 // nobody can tell, and the result is false.
-func Running() bool {
-	f, err := os.Open(filepath.Join(AdminDir(), "lock-frontend"))
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	lock := unix.Flock_t{Type: unix.F_WRLCK}
-	return unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
-}
+func Running() bool { return pkgdb.Dpkg{}.Busy() }
 
 // halfNeeds returns the packages that an installed one needs, directly or not, and that dpkg left between two states,
 // each with its status. Recommended packages count too, since apt installs them in the same run.

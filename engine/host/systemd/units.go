@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 
@@ -425,7 +426,7 @@ func (u *Units) resource(ctx context.Context, q host.UnitQuery, r host.UnitInput
 	}
 	in := Input{Name: r.ID, Digest: s.Version, Change: r.Change}
 	base, _, _ := strings.Cut(r.Package, ":")
-	for _, f := range installedFiles(base, s.Architecture) {
+	for _, f := range pkgdb.Open("/").InstallMarkers(base, s.Architecture) {
 		fact, err := q.Inspect(f)
 		if err != nil {
 			return Input{}, err
@@ -436,10 +437,4 @@ func (u *Units) resource(ctx context.Context, q host.UnitQuery, r host.UnitInput
 		}
 	}
 	return in, nil
-}
-
-// installedFiles returns the files that dpkg writes when it installs a package. Their times are those of the installation.
-func installedFiles(name, arch string) []string {
-	const dir = "/var/lib/dpkg/info/"
-	return []string{dir + name + ":" + arch + ".list", dir + name + ".list"}
 }

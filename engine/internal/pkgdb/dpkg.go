@@ -1,0 +1,144 @@
+package pkgdb
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"gyrum.ai/engine/internal/format/deb822"
+)
+
+// Dpkg is the Database of dpkg and apt. The zero value is that of this machine. Info overrides the directory of the records.
+type Dpkg struct{ Root, Info string }
+
+// Path returns a path in dpkg's administrative directory.
+func (d Dpkg) Path(name string) string {
+	return filepath.Join(d.Root, cmp.Or(os.Getenv("DPKG_ADMINDIR"), "/var/lib/dpkg"), name)
+}
+
+func (d Dpkg) Installed() (all []Package, err error) {
+	raw, err := os.ReadFile(d.Path("status"))
+	if err != nil {
+		return nil, fmt.Errorf("the list of installed packages cannot be read: %w", err)
+	}
+	automatic, err := d.Automatic()
+	if err != nil && !os.IsNotExist(err) {
+		return nil, fmt.Errorf("apt's list of automatically installed packages cannot be read: %w", err)
+	}
+	for s := range deb822.Stanzas(string(raw)) {
+		if !strings.HasSuffix(s["status"], " installed") {
+			continue
+		}
+		p := Package{Name: s["package"], Essential: s["essential"] == "yes", Automatic: automatic[s["package"]+":"+s["architecture"]],
+			Standard: slices.Contains([]string{"required", "important", "standard"}, s["priority"]),
+			Depends:  deb822.Names(s["pre-depends"], s["depends"]), Conffiles: map[string]string{}}
+		p.Summary, _, _ = strings.Cut(s["description"], "\n")
+		p.Source, _, _ = strings.Cut(cmp.Or(s["source"], p.Name), " ")
+		for line := range strings.Lines(s["conffiles"]) {
+			if words := strings.Fields(line); len(words) == 2 { // a third word marks an obsolete file
+				p.Conffiles[words[0]] = words[1]
+			}
+		}
+		all = append(all, p)
+	}
+	return all, nil
+}
+
+// Automatic returns the packages that apt installed for others, each as name:architecture, and as name:all because apt records a
+// package for all architectures under the native one.
+func (d Dpkg) Automatic() (map[string]bool, error) {
+	raw, err := os.ReadFile(filepath.Join(d.Root, "/var/lib/apt/extended_states"))
+	automatic := map[string]bool{}
+	for s := range deb822.Stanzas(string(raw)) {
+		if s["auto-installed"] == "1" {
+			automatic[s["package"]+":"+s["architecture"]], automatic[s["package"]+":all"] = true, true
+		}
+	}
+	return automatic, err
+}
+
+func (d Dpkg) FileLists() []Record { return d.records("list") }
+
+func (d Dpkg) Scripts() []Record {
+	return d.records("preinst", "postinst", "prerm", "postrm", "config")
+}
+
+func (d Dpkg) records(kinds ...string) (all []Record) {
+	paths, _ := filepath.Glob(cmp.Or(d.Info, d.Path("info")) + "/*.*")
+	for _, p := range paths {
+		if ext := filepath.Ext(p); slices.Contains(kinds, ext[1:]) {
+			all = append(all, Record{BaseName(strings.TrimSuffix(filepath.Base(p), ext)), ext[1:], p})
+		}
+	}
+	return all
+}
+
+func (d Dpkg) History() (events []Event) {
+	logs, _ := filepath.Glob(filepath.Join(d.Root, "/var/log/dpkg.log*"))
+	for _, log := range logs {
+		raw, _ := os.ReadFile(log)
+		if rotated, err := gzip.NewReader(bytes.NewReader(raw)); err == nil {
+			raw, _ = io.ReadAll(rotated)
+		}
+		for line := range strings.Lines(string(raw)) { // DATE TIME [status] ACTION NAME:ARCHITECTURE …
+			if words := strings.Fields(strings.Replace(line, " status ", " ", 1)); len(words) >= 4 {
+				if at, err := time.ParseInLocation(time.DateTime, words[0]+" "+words[1], time.Local); err == nil {
+					events = append(events, Event{at, words[2], BaseName(words[3])})
+				}
+			}
+		}
+	}
+	return events
+}
+
+func (d Dpkg) InstallMarkers(name, arch string) []string {
+	return []string{d.Path("info/" + name + ":" + arch + ".list"), d.Path("info/" + name + ".list")}
+}
+
+func (d Dpkg) Watched() []string {
+	return []string{d.Path("status"), d.Path("lock"), d.Path("lock-frontend")}
+}
+
+func (d Dpkg) Busy() bool {
+	f, err := os.Open(d.Path("lock-frontend"))
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	lock := unix.Flock_t{Type: unix.F_WRLCK}
+	return unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
+}
+
+var showStates = []string{"dpkg-query", "--show", `--showformat=${db:Status-Status} ${binary:Package} ${Version}\n`}
+
+func (Dpkg) Versions(run Run) map[string]string {
+	versions := map[string]string{}
+	for line := range strings.Lines(run(showStates...)) {
+		if f := strings.Fields(line); len(f) == 3 && f[0] == "installed" {
+			versions[f[1]] = f[2]
+		}
+	}
+	return versions
+}
+
+func (Dpkg) Files(run Run, names ...string) []string {
+	return strings.Split(run(append([]string{"dpkg-query", "--listfiles"}, names...)...), "\n")
+}
+
+func (Dpkg) Unfinished(run Run) (packages []string, repair string) {
+	for line := range strings.Lines(run(showStates...)) {
+		if f := strings.Fields(line); len(f) > 1 && !slices.Contains([]string{"installed", "not-installed", "config-files"}, f[0]) {
+			packages = append(packages, f[1]+" is "+f[0])
+		}
+	}
+	return packages, "dpkg --configure -a"
+}

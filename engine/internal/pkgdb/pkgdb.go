@@ -1,0 +1,61 @@
+// Package pkgdb reads a machine's package database. Only this package and the back end of host.Packages know dpkg's files and tools.
+package pkgdb
+
+import (
+	"strings"
+	"time"
+)
+
+// Database is the inventory of a package manager. Package names have no architecture, except in Versions and Unfinished.
+type Database interface {
+	Installed() ([]Package, error)
+	// FileLists returns the records that list the paths of each package, one on each line.
+	FileLists() []Record
+	// Scripts returns the maintainer scripts.
+	Scripts() []Record
+	// History returns the events in the logs that the user may read.
+	History() []Event
+	// InstallMarkers returns paths of which the first that exists has the time of a package's installation.
+	InstallMarkers(name, arch string) []string
+	// Watched returns the file that each transaction modifies, followed by the locks that are closed at its end.
+	Watched() []string
+	// Busy reports whether a transaction is running. It is false for a user who may not open the lock.
+	Busy() bool
+	// Versions returns the version of each installed package.
+	Versions(Run) map[string]string
+	// Files returns the paths of some packages.
+	Files(run Run, names ...string) []string
+	// Unfinished describes the packages that an interrupted transaction left behind, and returns the command that completes it.
+	Unfinished(Run) (packages []string, repair string)
+}
+
+// Run runs a tool on the machine or in a copy of it, and returns its output.
+type Run func(argv ...string) string
+
+// Package is an installed package.
+type Package struct {
+	Name, Source, Summary string
+	// Standard packages are part of a default installation, and Automatic ones were installed for others.
+	Essential, Standard, Automatic bool
+	Depends                        []string
+	// Conffiles has the MD5 digests of the configuration files as shipped, by path.
+	Conffiles map[string]string
+}
+
+// Record is a file that the database keeps about a package. Kind is list or the name of a script, such as postinst.
+type Record struct{ Package, Kind, Path string }
+
+// Event is a step of a transaction: install, upgrade, remove, configure, or installed when the configuration has ended.
+type Event struct {
+	At              time.Time
+	Action, Package string
+}
+
+// Open returns the database of the machine whose files are below root.
+func Open(root string) Database { return Dpkg{Root: root} }
+
+// BaseName returns the name of a package without its architecture.
+func BaseName(name string) string {
+	name, _, _ = strings.Cut(name, ":")
+	return name
+}

@@ -1,0 +1,74 @@
+package claims
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// literals calls visit with each string literal and import path of the hand-written product code below some directories.
+func literals(t *testing.T, visit func(file, text string), dirs ...string) {
+	t.Helper()
+	for _, dir := range dirs {
+		err := fs.WalkDir(os.DirFS(root), dir, func(file string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") || strings.HasSuffix(file, "_gen.go") || strings.Contains(file, "/testdata/") {
+				return err
+			}
+			parsed, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.SkipObjectResolution)
+			if err != nil {
+				return err
+			}
+			for n := range ast.Preorder(parsed) {
+				if l, ok := n.(*ast.BasicLit); ok && l.Kind == token.STRING {
+					visit(file, l.Value[1:len(l.Value)-1])
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestOnlyThePackageBackEndReachesDpkg(t *testing.T) {
+	access := regexp.MustCompile(`/var/(lib|log)/dpkg|extended_states|DPKG_ADMINDIR|dpkg-query|^(/usr/bin/)?(dpkg|apt-mark)$|engine/host/dpkg$`)
+	reaches := map[string]bool{ // this list may only shrink
+		"engine/internal/pkgdb": false, // the inventory
+		"engine/host/dpkg":      false, // host.Packages and host.PackageWriter
+		"engine/host/hosttest":  false, // their model
+		"engine/host/system":    false, // picks the back end
+	}
+	literals(t, func(file, text string) {
+		if !access.MatchString(text) {
+			return
+		}
+		if _, may := reaches[path.Dir(file)]; !may {
+			t.Errorf("%s has %.80q: use pkgdb.Database or host.Packages", file, text)
+			return
+		}
+		reaches[path.Dir(file)] = true
+	}, "engine", "cmd", "fleet", "bundle", "plugins")
+	for dir, does := range reaches {
+		if !does {
+			t.Errorf("%s does not reach dpkg: remove it from the list", dir)
+		}
+	}
+}
+
+func TestFormatsArePure(t *testing.T) {
+	impure := regexp.MustCompile(`^(os|os/.*|io/fs|net|net/http|syscall|time|golang.org/x/sys/.*|gyrum.ai/.*)$`)
+	pure := regexp.MustCompile(`^gyrum.ai/engine/(internal/format.*|internal/lazy|host/lines)$`)
+	literals(t, func(file, text string) {
+		if impure.MatchString(text) && !pure.MatchString(text) {
+			t.Errorf("%s imports %s: a format only parses, edits and renders bytes", file, text)
+		}
+	}, "engine/internal/format", "engine/host/lines")
+}
