@@ -337,3 +337,6 @@ func clean(t *testing.T) {
 		t.Fatalf("%v %s", err, out)
 	}
 }
+
+// Clean is clean for the external tests.
+var Clean = clean

@@ -1,6 +1,7 @@
 package hosttest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ type Package struct {
 
 // Packages is a package manager with a repository in memory. Unpacking a file, adding a group, starting a unit and
 // changing dpkg's status are separate effects, so that a run can be cut between any two of them. No package is virtual,
-// conflicts with another one or has configuration files, and a removal does not look for packages that depend on it.
+// conflicts with another one or has configuration files.
 type Packages struct {
 	Power *Power
 	FS    *FS
@@ -149,93 +150,89 @@ func newer(a, b string) bool { c, err := dpkg.Compare(a, b); return err == nil &
 func (p *Packages) Simulate(_ context.Context, change host.PackageChange, _ ...host.PackageChange) (host.PackageSimulation, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := p.Power.On(); err != nil {
-		return host.PackageSimulation{}, err
-	}
-	var s host.PackageSimulation
-	if change.Absent {
-		if p.has[change.Name] != nil {
-			s.Removes, s.Reason = []string{change.Name}, p.heldReason(change.Name)
-		}
-		s.OK = s.Reason == nil
-		return s, nil
-	}
-	var packages []*Package
-	s.Reason = p.resolve(change.Name, change.Version, &packages)
+	change.Hold = "" // apt simulates with the holds that exist
+	packages, reason := p.transaction(change, nil)
+	s := host.PackageSimulation{OK: reason == nil, Reason: reason}
+	slices.SortFunc(packages, func(a, b *Package) int { return strings.Compare(a.Name, b.Name) })
 	for _, c := range packages {
-		if i := p.has[c.Name]; i == nil || i.Version == c.Version {
+		switch i := p.has[c.Name]; {
+		case change.Absent:
+			s.Removes = append(s.Removes, c.Name)
+		case i == nil || i.Version == c.Version:
 			s.Installs = append(s.Installs, c.Name+"="+c.Version)
-		} else {
+		case newer(i.Version, c.Version):
+			s.Downgrades = append(s.Downgrades, c.Name+"="+c.Version)
+		default:
 			s.Upgrades = append(s.Upgrades, c.Name+"="+c.Version)
 		}
 	}
-	slices.Sort(s.Installs)
-	slices.Sort(s.Upgrades)
-	s.OK = s.Reason == nil
-	return s, nil
+	return s, p.Power.On()
 }
 
-// heldReason returns the reason why a package does not change if it is held, else nil.
-func (p *Packages) heldReason(name string) *fault.Error {
-	if i := p.has[name]; i != nil && i.held {
-		return fault.New(fault.Held, "%s is held", name)
+// transaction returns the packages that a change installs or removes, dependencies first, and why it is not possible.
+func (p *Packages) transaction(c host.PackageChange, mayRemove []string) (packages []*Package, reason *fault.Error) {
+	i, offer := p.has[c.Name], p.candidate(c.Name, c.Version)
+	switch {
+	case c.Absent && i == nil, !c.Absent && i != nil && i.status == "installed" && (c.Version == "" || c.Version == i.Version):
+		return nil, nil
+	case !c.Absent && offer == nil:
+		return nil, fault.New(fault.NotAvailable, "no repository offers %s %s", c.Name, c.Version)
+	case i != nil && i.held && c.Hold == "":
+		reason = fault.New(fault.Held, "%s is held", c.Name)
 	}
-	return nil
-}
-
-// resolve collects a package and its dependencies, dependencies first.
-func (p *Packages) resolve(name, version string, packages *[]*Package) *fault.Error {
-	if i := p.has[name]; i != nil && i.status == "installed" && (version == "" || version == i.Version) {
-		return nil
+	also := func(name string) {
+		more, why := p.transaction(host.PackageChange{Name: name, Absent: c.Absent}, mayRemove)
+		if c.Absent && !slices.Contains(mayRemove, name) {
+			why = fault.New(fault.WouldRemove, "%s would be removed too", name)
+		}
+		more = slices.DeleteFunc(more, func(o *Package) bool { return slices.Contains(packages, o) })
+		packages, reason = append(packages, more...), cmp.Or(reason, why)
 	}
-	c := p.candidate(name, version)
-	if c == nil {
-		return fault.New(fault.NotAvailable, "no repository offers %s %s", name, version)
+	if !c.Absent {
+		for _, name := range offer.Depends {
+			also(name)
+		}
+		return append(packages, offer), reason
 	}
-	for _, d := range c.Depends {
-		if f := p.resolve(d, "", packages); f != nil {
-			return f
+	for _, name := range slices.Sorted(maps.Keys(p.has)) {
+		if slices.Contains(p.has[name].Depends, c.Name) {
+			also(name)
 		}
 	}
-	*packages = append(*packages, c)
-	return p.heldReason(name)
+	return slices.Insert(packages, 0, &i.Package), reason
 }
 
 // Change makes one change after another. It stops when the power is cut.
-func (p *Packages) Change(_ context.Context, changes []host.PackageChange, _ ...string) []host.PackageResult {
+func (p *Packages) Change(_ context.Context, changes []host.PackageChange, mayRemove ...string) []host.PackageResult {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	results := make([]host.PackageResult, len(changes))
-	for i, c := range changes {
-		r := &results[i]
-		if c.Absent {
-			r.Changed, r.Err = p.remove(c.Name)
-		} else {
-			if i := p.has[c.Name]; i != nil && c.Hold != "" {
-				i.held = false
-			}
-			r.Changed, r.Err = p.install(c.Name, c.Version)
-			if i := p.has[c.Name]; i != nil {
-				i.held = i.held || c.Hold == host.OnHold
-				i.automatic = false
-			}
+	for n, c := range changes {
+		results[n].Changed, results[n].Err = p.change(c, mayRemove)
+		if i := p.has[c.Name]; i != nil && results[n].Err == nil {
+			i.held, i.automatic = c.Hold == host.OnHold || i.held && c.Hold == "", false
 		}
 	}
 	return results
 }
 
-// install installs a package and its dependencies.
-func (p *Packages) install(name, version string) ([]string, error) {
-	var packages []*Package
-	if reason := p.resolve(name, version, &packages); reason != nil {
+func (p *Packages) change(c host.PackageChange, mayRemove []string) (changed []string, err error) {
+	packages, reason := p.transaction(c, mayRemove)
+	if reason != nil {
 		return nil, reason
 	}
-	var changed []string
-	for _, c := range packages {
-		if err := p.installOne(c); err != nil {
+	if i := p.has[c.Name]; i != nil && i.status == "installed" && c.Version != "" && !c.Downgrade && newer(i.Version, c.Version) {
+		return nil, fault.New(fault.Invalid, "a downgrade of %s was not requested", c.Name)
+	}
+	for _, o := range packages {
+		step, result := p.installOne, "="+o.Version
+		if c.Absent {
+			step, result = p.remove, "-"
+		}
+		if err := step(o); err != nil {
 			return changed, err
 		}
-		changed = append(changed, c.Name+"="+c.Version)
+		changed = append(changed, o.Name+result)
 	}
 	return changed, nil
 }
@@ -295,7 +292,7 @@ func (p *Packages) status(c *Package, word string) error {
 	if err := p.Power.Effect(); err != nil {
 		return err
 	}
-	p.has[c.Name] = &installed{Package: *c, status: word}
+	p.has[c.Name] = &installed{Package: *c, status: word, automatic: p.has[c.Name] == nil || p.has[c.Name].automatic}
 	return nil
 }
 
@@ -324,22 +321,16 @@ func parents(tree files.WriteTree, p string) error {
 }
 
 // remove removes a package. Its units keep running, as if its scripts did not stop them.
-func (p *Packages) remove(name string) ([]string, error) {
-	if p.has[name] == nil {
-		return nil, nil
-	}
-	if reason := p.heldReason(name); reason != nil {
-		return nil, reason
-	}
+func (p *Packages) remove(c *Package) error {
 	tree := files.NewWriteTree(p.FS, 0)
-	for _, f := range append(slices.Sorted(maps.Keys(p.has[name].Files)), "/var/lib/dpkg/info/"+name+".list") {
+	for _, f := range append(slices.Sorted(maps.Keys(c.Files)), "/var/lib/dpkg/info/"+c.Name+".list") {
 		if err := tree.Remove(f); errors.Is(err, ErrCut) { // any other error means that the directory was removed before
-			return nil, err
+			return err
 		}
 	}
-	if err := p.Power.Effect(); err != nil {
-		return nil, err
+	err := p.Power.Effect()
+	if err == nil {
+		delete(p.has, c.Name)
 	}
-	delete(p.has, name)
-	return []string{name + "-"}, nil
+	return err
 }
