@@ -8,7 +8,6 @@ import (
 	"path"
 	"regexp"
 	"strings"
-	"sync"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
@@ -17,9 +16,6 @@ import (
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/lines"
 )
-
-// maxLineFile is the largest file in which gyrum manages lines. Anything larger is data.
-const maxLineFile = 4 << 20
 
 var lineCapabilities = []Capability{
 	{
@@ -80,48 +76,6 @@ func (r *Reader) lineState(_ context.Context, q idRequest) (lineReply, error) {
 	return lineReply{State: part.Inspect(text)}, nil
 }
 
-// maxTexts is how many bytes of files are kept.
-const maxTexts = 4 * maxLineFile
-
-// texts keeps the contents of files, so that a file with a thousand managed lines is read once and not a thousand times.
-type texts struct {
-	mu   sync.Mutex
-	size int
-	kept map[string]keptText
-}
-
-type keptText struct {
-	info fsys.Info
-	text []byte
-}
-
-// get returns the content of a file. info is what the file system says about the file now. If that has changed since the
-// file was read, get reads it again.
-func (t *texts) get(p string, info fsys.Info, read func(string) ([]byte, error)) ([]byte, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if k, ok := t.kept[p]; ok && k.info == info {
-		return k.text, nil
-	}
-	text, err := read(p)
-	if err != nil {
-		return nil, err
-	}
-	if t.size+len(text) > maxTexts || t.kept == nil {
-		t.kept, t.size = map[string]keptText{}, 0
-	}
-	t.kept[p] = keptText{info, text}
-	t.size += len(text)
-	return text, nil
-}
-
-// forget drops all contents. Within a few milliseconds, two changes can leave a file with the same times.
-func (t *texts) forget() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.kept, t.size = nil, 0
-}
-
 // managedPart returns the part of a file that a resource declares: a line or a block.
 func managedPart(res *drift.Resource) (lines.AfterBOM, error) {
 	part, err := declaredPart(res)
@@ -166,28 +120,6 @@ func declaredPart(res *drift.Resource) (lines.Part, error) {
 	return lines.Rule{Line: strings.TrimPrefix(*d.Line, lines.BOM), Match: match, After: after, Before: before}, nil
 }
 
-// newFile returns the owner and mode of the file that a resource makes if it does not exist. It is nil if the resource makes none.
-func newFile(res *drift.Resource) *files.Owner {
-	var d struct{ Create string }
-	if declaredOf(res, &d) != nil || d.Create == "" {
-		return nil
-	}
-	mode, err := parseMode(d.Create)
-	if err != nil {
-		return nil
-	}
-	return &files.Owner{Mode: mode}
-}
-
-// inFolder returns the owner and mode of a new file. Root's file in the folder of a user is the user's instead: the user could neither
-// change it, nor could gyrum edit it again.
-func (r *Reader) inFolder(p string, o files.Owner) files.Owner {
-	if folder, _, err := r.tree.Follow(path.Dir(p)); err == nil && o.UID == 0 && folder.UID != 0 {
-		o.UID, o.GID = folder.UID, folder.GID
-	}
-	return o
-}
-
 type lineRequest struct {
 	ID   string `json:"id"`
 	Path string `json:"path"`
@@ -221,90 +153,4 @@ func (w *Writer) editLine(ctx context.Context, q lineRequest, effect string,
 			}
 			return after, nil
 		}})
-}
-
-// edited is a file in which a group edits lines.
-type edited struct {
-	before, after []byte
-	owner         files.Owner
-	makes         *files.Owner
-	changes       []*change
-}
-
-// mergeEdits makes one change of all edits of a file: the first one writes the file, and the others go with it. An edit that is
-// not possible fails alone.
-func (w *Writer) mergeEdits(changes []*change) {
-	byPath, makes := map[string]*edited{}, map[string]*files.Owner{}
-	for _, c := range changes {
-		if c.file.makes != nil && makes[c.Target] == nil {
-			makes[c.Target] = c.file.makes
-		}
-	}
-	for _, c := range changes {
-		if c.file.edit == nil {
-			continue
-		}
-		f := byPath[c.Target]
-		if f == nil {
-			f = &edited{makes: makes[c.Target]}
-			if f.before, f.owner, c.err = w.readForLine(c.Target, f.makes); c.err != nil {
-				continue
-			}
-			f.after, byPath[c.Target] = f.before, f
-		}
-		var after []byte
-		if after, c.err = c.file.edit(f.after); c.err != nil {
-			continue
-		}
-		f.after, f.changes = after, append(f.changes, c)
-	}
-	for p, f := range byPath {
-		for i, c := range f.changes {
-			if i > 0 {
-				c.file.with = f.changes[0]
-				continue
-			}
-			c.file.write = func(_ context.Context, e *Effect, t files.WriteTree) (err error) {
-				if e.After, err = w.digest(p, f.after); err != nil {
-					return err
-				}
-				owner := f.owner
-				if f.before == nil { // there is no file yet
-					owner = w.r.inFolder(p, owner)
-				} else {
-					t.Label = nil // an edit keeps the label, like the owner and mode
-				}
-				return t.Replace(p, f.after, owner)
-			}
-			c.file.still = func() error { return w.stillUnedited(p, f) }
-		}
-	}
-}
-
-// stillUnedited returns an error if another program, which owns the file, has changed it meanwhile. That change must not be lost.
-func (w *Writer) stillUnedited(p string, f *edited) error {
-	now, has, err := w.readForLine(p, f.makes)
-	if err == nil && (has != f.owner || !bytes.Equal(now, f.before)) {
-		err = fault.New(fault.Busy, "%s was changed by another program while gyrum edited it; apply again", p)
-	}
-	return err
-}
-
-// readForLine reads a file in which a line is managed, with the owner and mode that the edited file gets. The content of a file that does
-// not exist is nil if makes is set.
-func (w *Writer) readForLine(p string, makes *files.Owner) ([]byte, files.Owner, error) {
-	s, err := w.r.tree.Stat(p)
-	switch {
-	case err != nil:
-		return nil, files.Owner{}, err
-	case !s.Exists && makes != nil:
-		return nil, *makes, nil
-	case !s.Exists:
-		return nil, files.Owner{}, fault.New(fault.Invalid,
-			"%s does not exist, and a line can only be written into an existing file; declare before it what creates the file", p)
-	case s.Kind != fsys.KindFile:
-		return nil, files.Owner{}, fault.New(fault.Invalid,
-			"%s is a %s, and a line can only be written into a regular file; look at it and move it away", p, s.Kind)
-	}
-	return w.r.tree.ReadToEdit(p, maxLineFile)
 }

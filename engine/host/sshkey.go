@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"path"
-	"regexp"
 	"strings"
 
 	"gyrum.ai/engine/drift"
@@ -12,7 +11,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/lines"
-	"gyrum.ai/engine/internal/lazy"
+	"gyrum.ai/engine/internal/format/authorizedkeys"
 	"gyrum.ai/engine/internal/sshdconfig"
 )
 
@@ -47,14 +46,11 @@ type keyFile struct {
 	read bool
 	// others are the user's other existing key files. sshd reads the shared ones for other users too, so they are never edited.
 	others, shared []string
-	line           lines.Rule
+	line           authorizedkeys.Key
 	absent         bool
 	// renamed reports that the resource declares the key absent, and another one declares it under another name.
 	renamed bool
 }
-
-// blob finds the key itself among the options and the comment.
-var blob = lazy.Regexp(`(?:ssh-|ecdsa-|sk-)[a-z0-9@.-]+ ([A-Za-z0-9+/]{40,}=*)`)
 
 // keyFile returns where the key of a resource belongs. The same key with other options or another comment is the same line.
 func (r *Reader) keyFile(q keyRequest) (keyFile, error) {
@@ -83,13 +79,9 @@ func (r *Reader) keyFileOf(res *drift.Resource) (keyFile, error) {
 	if err := declaredOf(res, &d); err != nil {
 		return keyFile{}, err
 	}
-	key := blob().FindStringSubmatch(d.Key)
-	if key == nil {
+	key := authorizedkeys.Blob(d.Key)
+	if key == "" {
 		return keyFile{}, misusef("%s declares no key", res.ID)
-	}
-	match, err := regexp.Compile(`^\s*[^#\s].*` + regexp.QuoteMeta(key[1]) + `(\s|$)`) // with a # before it, it lets nobody in
-	if err != nil {
-		return keyFile{}, misusef("%s: %w", res.ID, err)
 	}
 	u, err := r.cfg.Accounts.UserEntry(d.User)
 	if err == nil && u.Exists && !strings.HasPrefix(u.Home, "/") {
@@ -98,8 +90,8 @@ func (r *Reader) keyFileOf(res *drift.Resource) (keyFile, error) {
 	if err == nil && !u.Exists {
 		u.Home, err = r.homeOfNew(d.User)
 	}
-	f := keyFile{user: d.User, entry: u, line: lines.Rule{Line: d.Key, Match: match}, absent: d.State == "absent"}
-	f.renamed = f.absent && r.wantsKey(d.User, key[1])
+	f := keyFile{user: d.User, entry: u, line: authorizedkeys.New(d.Key), absent: d.State == "absent"}
+	f.renamed = f.absent && r.wantsKey(d.User, key)
 	if err != nil || u.Home == "" {
 		return f, err
 	}
@@ -134,11 +126,8 @@ func (r *Reader) wantsKey(user, key string) bool {
 		r.wanted = map[[2]string]bool{}
 		for _, res := range r.ordered {
 			var d declaredKey
-			if res.Type != typeKey || declaredOf(res, &d) != nil || d.State == "absent" {
-				continue
-			}
-			if found := blob().FindStringSubmatch(d.Key); found != nil {
-				r.wanted[[2]string{d.User, found[1]}] = true
+			if res.Type == typeKey && declaredOf(res, &d) == nil && d.State != "absent" {
+				r.wanted[[2]string{d.User, authorizedkeys.Blob(d.Key)}] = true
 			}
 		}
 	})
@@ -276,7 +265,7 @@ func (w *Writer) sshKeyWrite(ctx context.Context, q keyRequest) (done, error) {
 			return done{}, err
 		}
 	}
-	return w.editKey(ctx, q, f, "line_write", func(text []byte) ([]byte, error) { return f.line.Put(f.line.KeepFirst(text)) })
+	return w.editKey(ctx, q, f, "line_write", f.line.Put)
 }
 
 // makes reports whether an earlier change of the group makes a folder.

@@ -9,6 +9,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/format/authorizedkeys"
 )
 
 // Place is what was at a path before an effect.
@@ -225,8 +226,8 @@ func Parts(declared json.RawMessage) []string {
 			parts = append(parts, d.Name+"#"+group)
 		}
 	case typeKey:
-		if key := blob().FindStringSubmatch(d.Key); key != nil {
-			parts = append(parts, d.User+"#"+key[1])
+		if key := authorizedkeys.Blob(d.Key); key != "" {
+			parts = append(parts, d.User+"#"+key)
 		}
 	}
 	return parts

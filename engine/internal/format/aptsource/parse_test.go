@@ -1,4 +1,4 @@
-package host
+package aptsource
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 )
 
 // The formats of sources.list(5). apt tells repositories apart by address and suite, and ignores the scheme and the login.
-func TestAptSources(t *testing.T) {
+func TestParse(t *testing.T) {
 	for _, c := range []struct{ path, text, want string }{
 		{"a.list", "# deb http://h/a x\ndeb  http://h/a/ x main # deb\n\ndeb-src [ arch=amd64 signed-by=/k ] \"https://h/a\" x main\ndebian\n", "[{h/a x } {h/a x /k}]"},
 		{"a.list", "deb [signed-by=\"/k\" arch=amd64] file:/srv/a ./", "[{/srv/a ./ /k}]"},
@@ -18,7 +18,7 @@ func TestAptSources(t *testing.T) {
 		{"a.sources", "URIs: http://h/a\nSuites: x\nTrusted: yes\n\nURIs: http://h/b\nSuites: x\nSigned-By: /trusted\n", "[{h/a x Trusted=} {h/b x /trusted}]"},
 		{"a.list", "deb [signed-by=/k] http://me:secret@h/a \"x\" main", "[{h/a x /k}]"},
 	} {
-		if got := fmt.Sprint(aptSources(c.path, c.text)); got != c.want {
+		if got := fmt.Sprint(Parse(c.path, c.text)); got != c.want {
 			t.Errorf("%q: %s", c.text, got)
 		}
 	}
