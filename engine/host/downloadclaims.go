@@ -56,7 +56,7 @@ func (r *Reader) withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
 	part, err := managedPart(res)
 	switch {
 	case err == nil && gone:
-		c.Edits = append(c.Edits, func(text []byte) ([]byte, error) { return part.Remove(text), nil })
+		c.Edits = append(c.Edits, part.Remove)
 	case err == nil:
 		c.Edits = append(c.Edits, part.Put)
 	case gone:

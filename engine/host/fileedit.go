@@ -2,7 +2,9 @@ package host
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"path"
 	"sync"
 
@@ -10,6 +12,8 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/lines"
+	"gyrum.ai/engine/internal/format"
 )
 
 // maxLineFile is the largest file in which gyrum manages lines. Anything larger is data.
@@ -110,6 +114,7 @@ func (w *Writer) mergeEdits(changes []*change) {
 		}
 		var after []byte
 		if after, c.err = c.file.edit(f.after); c.err != nil {
+			c.err = fault.New(fault.Invalid, "%s: %w", c.Target, c.err)
 			continue
 		}
 		f.after, f.changes = after, append(f.changes, c)
@@ -163,4 +168,65 @@ func (w *Writer) readForLine(p string, makes *files.Owner) ([]byte, files.Owner,
 			"%s is a %s, and a line can only be written into a regular file; look at it and move it away", p, s.Kind)
 	}
 	return w.r.tree.ReadToEdit(p, maxLineFile)
+}
+
+type lineRequest struct {
+	ID   string `json:"id"`
+	Path string `json:"path"`
+}
+
+// entryOf returns the entry that a resource declares in the file at its path.
+type entryOf func(*drift.Resource) (format.Entry, error)
+
+// inspectEntry describes a resource's entry, and nothing else of its file.
+func (r *Reader) inspectEntry(id string, declared entryOf) (lineReply, error) {
+	res, err := r.resource(id)
+	if err != nil {
+		return lineReply{}, err
+	}
+	entry, err := declared(res)
+	if err != nil {
+		return lineReply{}, err
+	}
+	p := pathOf(res)
+	s, err := r.tree.Stat(p)
+	if err != nil || s.Kind != fsys.KindFile {
+		return lineReply{}, cmp.Or(err, misusef("%s: no regular file is there to look for a line in", id))
+	}
+	text, err := r.lineTexts.get(p, s.Info, func(p string) ([]byte, error) { return r.tree.Read(p, maxLineFile) })
+	switch {
+	case s.Size > maxLineFile || errors.Is(err, files.ErrTooLarge):
+		return lineReply{TooLarge: true}, nil
+	case err != nil:
+		return lineReply{}, err
+	case lines.UTF16(text):
+		return lineReply{}, fault.New(fault.Invalid, "%s is encoded in UTF-16: convert it to UTF-8, or declare the whole file", p)
+	}
+	state, err := entry.Inspect(text)
+	if err != nil {
+		return lineReply{}, fault.New(fault.Invalid, "%s: %w", p, err)
+	}
+	return lineReply{State: state}, nil
+}
+
+// editEntry changes only a resource's entry in its file. The other content, the owner, the mode and the attributes stay.
+func (w *Writer) editEntry(ctx context.Context, q lineRequest, declared entryOf, remove bool) (done, error) {
+	res, err := w.ownedResource(q.ID, q.Path)
+	if err != nil {
+		return done{}, err
+	}
+	entry, err := declared(res)
+	if err == nil {
+		addEdit(ctx, q.ID, pathOf(res), entry, remove, newFile(res))
+	}
+	return done{}, err
+}
+
+// addEdit has the group write or remove an entry. makes is as in fileChange.
+func addEdit(ctx context.Context, id, p string, entry format.Entry, remove bool, makes *files.Owner) {
+	e, edit := Effect{Resource: id, Name: "line_write", Target: p}, entry.Put
+	if remove {
+		e.Name, edit = "line_remove", entry.Remove
+	}
+	groupOf(ctx).add(&change{Effect: e, file: &fileChange{when: staged, content: true, makes: makes, edit: edit}})
 }

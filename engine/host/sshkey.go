@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/lines"
+	"gyrum.ai/engine/internal/format"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
 	"gyrum.ai/engine/internal/sshdconfig"
 )
@@ -265,7 +266,7 @@ func (w *Writer) sshKeyWrite(ctx context.Context, q keyRequest) (done, error) {
 			return done{}, err
 		}
 	}
-	return w.editKey(ctx, q, f, "line_write", f.line.Put)
+	return w.editKey(ctx, q, f, false)
 }
 
 // makes reports whether an earlier change of the group makes a folder.
@@ -283,28 +284,18 @@ func (w *Writer) sshKeyRemove(ctx context.Context, q keyRequest) (done, error) {
 	if err != nil || f.renamed || f.path == "" {
 		return done{}, err
 	}
-	return w.editKey(ctx, q, f, "line_remove", func(text []byte) ([]byte, error) { return f.line.Remove(text), nil })
+	return w.editKey(ctx, q, f, true)
 }
 
 // editKey edits the key's file and its copies.
-func (w *Writer) editKey(ctx context.Context, q keyRequest, f keyFile, effect string, edit func([]byte) ([]byte, error)) (done, error) {
+func (w *Writer) editKey(ctx context.Context, q keyRequest, f keyFile, remove bool) (done, error) {
 	paths, _ := w.r.keyCopies(f) // the next observation reports what cannot be read
 	if s, err := w.r.inspectKey(f, f.path); err != nil || !f.absent || s.Managed > 0 {
 		paths = append([]string{f.path}, paths...)
 	}
 	owner, _ := f.owners()
 	for _, p := range paths {
-		_, err := w.changeFile(ctx, Effect{Resource: q.ID, Name: effect, Target: p}, fileChange{when: staged, content: true, makes: &owner,
-			edit: func(text []byte) ([]byte, error) {
-				after, err := edit(text)
-				if err != nil {
-					return nil, fault.New(fault.Invalid, "%s: %w", p, err)
-				}
-				return after, nil
-			}})
-		if err != nil {
-			return done{}, err
-		}
+		addEdit(ctx, q.ID, p, format.Lines{Part: f.line}, remove, &owner)
 	}
 	return done{}, nil
 }

@@ -122,8 +122,8 @@ func (r *Reader) plannedLine(res *drift.Resource, c PathChange, before *PathChan
 		c.Kind, c.Content, c.Mode, c.UID, c.GID = fsys.KindFile, content, owner.Mode, owner.UID, owner.GID
 	}
 	if absent {
-		c.Content = part.Remove(c.Content)
-		return c, nil
+		c.Content, err = part.Remove(c.Content)
+		return c, err
 	}
 	c.Content, err = part.Put(c.Content)
 	return c, err

@@ -2,10 +2,12 @@
 package aptsource
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/internal/format/deb822"
 	"gyrum.ai/engine/internal/lazy"
 )
 
@@ -66,26 +68,17 @@ var (
 // aptRecords reads the format deb822: records of fields, whose values can go on in lines that begin with a space.
 func aptRecords(text string) []Source {
 	var found []Source
-	fields, last := map[string]string{}, ""
-	for line := range strings.Lines(text + "\n\n") {
-		name, value, _ := strings.Cut(line, ":")
-		switch {
-		case strings.HasPrefix(line, "#"):
-		case strings.TrimSpace(line) == "":
-			for _, uri := range strings.Fields(fields["uris"]) {
-				for _, suite := range strings.Fields(fields["suites"]) {
-					if !aptOff().MatchString(fields["enabled"]) {
-						found = append(found, Source{repositoryOf(uri, suite), strings.Join(strings.Fields(fields["signed-by"]), " ") + fields["option"]})
-					}
+	for fields := range deb822.Stanzas(text) {
+		key := strings.Join(strings.Fields(fields["signed-by"]), " ")
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			key += aptVerifies().FindString(name + "=")
+		}
+		for _, uri := range strings.Fields(fields["uris"]) {
+			for _, suite := range strings.Fields(fields["suites"]) {
+				if !aptOff().MatchString(fields["enabled"]) {
+					found = append(found, Source{repositoryOf(uri, suite), key})
 				}
 			}
-			clear(fields)
-		case line[0] == ' ' || line[0] == '\t':
-			fields[last] += line
-		default:
-			last = strings.ToLower(name)
-			fields[last] = value
-			fields["option"] += aptVerifies().FindString(name + "=")
 		}
 	}
 	return found

@@ -15,7 +15,7 @@ func TestParse(t *testing.T) {
 		{"a.sources", "URIs: http://h/a\nSuites: x\nEnabled: False\n\nURIs: http://h/a\nSuites: y\nEnabled: 0\n\nURIs: http://h\nSuites: z\nEnabled: Yes\n", "[{h/ z }]"},
 		{"a.list", "deb [signed-by=/k trusted=yes] http://h/a x main\ndeb [ Trusted=yes ] http://h/b x main\ndeb [signed-by=/trusted/k] http://h/c x main", "[{h/a x /k trusted=} {h/b x  Trusted=} {h/c x /trusted/k}]"},
 		{"a.list", "deb [inrelease-path=a/b] http://h/a x main", "[{h/a x inrelease-path=}]"},
-		{"a.sources", "URIs: http://h/a\nSuites: x\nTrusted: yes\n\nURIs: http://h/b\nSuites: x\nSigned-By: /trusted\n", "[{h/a x Trusted=} {h/b x /trusted}]"},
+		{"a.sources", "URIs: http://h/a\nSuites: x\nTrusted: yes\n\nURIs: http://h/b\nSuites: x\nSigned-By: /trusted\n", "[{h/a x trusted=} {h/b x /trusted}]"},
 		{"a.list", "deb [signed-by=/k] http://me:secret@h/a \"x\" main", "[{h/a x /k}]"},
 	} {
 		if got := fmt.Sprint(Parse(c.path, c.text)); got != c.want {
