@@ -15,9 +15,9 @@ var accountFields = []struct {
 
 // accountLinks checks R7 for accounts: what a host is to have belongs to no user or group that another resource removes, and no user is in a
 // group that another resource takes the user out of.
-func accountLinks(uses []use, roles map[string]*role, r *report) {
+func accountLinks(roles []*role, r *report) {
 	removed := map[string]*declared{}
-	eachResource(uses, roles, func(_ *role, d *declared) {
+	eachResource(roles, func(_ *role, d *declared) {
 		if user, group := d.node.str("user"), d.node.str("group"); !d.present && d.typ.Owns == nil && user != "" && group != "" {
 			removed[membership(user, group)] = d
 		}
@@ -28,7 +28,7 @@ func accountLinks(uses []use, roles map[string]*role, r *report) {
 	if len(removed) == 0 {
 		return
 	}
-	eachResource(uses, roles, func(ro *role, d *declared) {
+	eachResource(roles, func(_ *role, d *declared) {
 		if strings.HasPrefix(d.Type, OwnPrefix) {
 			return // its user can be one of a database
 		}
@@ -44,10 +44,8 @@ func accountLinks(uses []use, roles map[string]*role, r *report) {
 				}
 				for _, what := range what {
 					if by := removed[what]; by != nil && n.kind == kindString {
-						at := &report{file: ro.file, resource: d.ID}
-						at.at(n, "R7", d.at(f.field), fmt.Sprintf("the %s is declared absent (%s:%d)", what, by.Pos.File, by.node.line),
+						d.report(r, n, "R7", f.field, fmt.Sprintf("the %s is declared absent (%s:%d)", what, by.Pos.File, by.node.line),
 							"name another "+string(f.kind)+", or declare this resource absent too")
-						r.findings = append(r.findings, at.findings...)
 					}
 				}
 			}

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -9,29 +10,30 @@ import (
 // that it names, so the engine can report all mistakes of a resource at once. A rule ignores a field that has a finding
 // of its own.
 type fields struct {
-	*decoder
+	*checker
 	n   *node
 	def *alt
 	at  string
 }
 
-// judge checks the resource against the rules of its type and reports every rule that it breaks.
-func (f *fields) judge(rules []rule) {
-	for i := range rules {
-		r := &rules[i]
-		if r.If != "" && (!f.right(r.If) || !strings.EqualFold(f.text(r.If), r.Is)) {
+// across checks the resource against the rules of its type and reports every rule that it breaks.
+func (c *checker) across(n *node, t *typeDef, at string) {
+	f := &fields{c, n, t.Def, at}
+	for i := range t.Rules {
+		r := &t.Rules[i]
+		if r.If != "" && (!right(f.wrong, r.If) || !strings.EqualFold(f.text(r.If), r.Is)) {
 			continue
 		}
 		switch {
 		case r.Need != nil:
 			if !f.given(r.Need...) {
-				f.decoder.at(f.n, RuleMissing, f.at, r.Message, r.Hint)
+				f.checker.at(f.n, RuleMissing, f.at, r.Message, r.Hint)
 			}
 		case r.Refuse != "":
 			f.refuse(r)
 		case r.Program != "":
 			if first := f.n.list(r.Program); len(first) > 0 && first[0].kind == kindString && first[0].text == "" {
-				f.decoder.at(first[0], RuleValue, f.at+"."+r.Program+"[0]", r.Message, r.Hint)
+				f.checker.at(first[0], RuleValue, f.at+"."+r.Program+"[0]", r.Message, r.Hint)
 			}
 		case r.Expression != "":
 			v := f.n.get(r.Expression)
@@ -39,7 +41,7 @@ func (f *fields) judge(rules []rule) {
 				continue
 			}
 			if _, err := regexp.Compile(v.text); err != nil {
-				f.decoder.at(v, RuleValue, f.at+"."+r.Expression, r.Message, r.Hint)
+				f.checker.at(v, RuleValue, f.at+"."+r.Expression, r.Message, r.Hint)
 			}
 		}
 	}
@@ -56,7 +58,7 @@ func (f *fields) refuse(r *rule) {
 		if f.n.get(r.Beside) == nil {
 			return
 		}
-	case !f.right(r.Refuse):
+	case !right(f.wrong, r.Refuse):
 		return
 	case r.Matching == nil:
 		if v.text == f.def.field(r.Refuse).fallback() {
@@ -67,7 +69,7 @@ func (f *fields) refuse(r *rule) {
 	default:
 		hint = r.Matching.re.ReplaceAllString(v.text, hint)
 	}
-	f.decoder.at(v, RuleFields, f.at+"."+r.Refuse, r.Message, hint)
+	f.checker.at(v, RuleFields, f.at+"."+r.Refuse, r.Message, hint)
 }
 
 // text returns the value of a field as text, or its default when the field is left out.
@@ -78,21 +80,10 @@ func (f *fields) text(name string) string {
 	return f.def.field(name).fallback()
 }
 
-// right reports whether a field has no finding of its own. A missing field counts as right.
-func (f *fields) right(name string) bool { return right(f.wrong, name) }
-
 // given reports whether the resource has at least one of these fields. A misspelled name counts too, because it has its
 // own finding.
 func (f *fields) given(names ...string) bool {
-	for _, name := range names {
-		if f.n.get(name) != nil {
-			return true
-		}
-	}
-	for i := range f.n.fields {
-		if got := f.n.fields[i].name; f.def.field(got) == nil && didYouMean(got, names) != "" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.n.fields, func(got field) bool {
+		return slices.Contains(names, got.name) || f.def.field(got.name) == nil && didYouMean(got.name, names) != ""
+	})
 }

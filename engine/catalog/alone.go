@@ -24,7 +24,7 @@ func (p *HostPlan) Alone(now time.Time) (map[string][]byte, error) {
 		if _, has := files[name]; has {
 			return nil
 		}
-		raw, err := readRegular(p.catalog.root, name, MaxFile)
+		raw, err := readRegular(p.catalog.dir.root, name, MaxFile)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, bare(err))
 		}
@@ -59,28 +59,19 @@ func (p *HostPlan) Alone(now time.Time) (map[string][]byte, error) {
 
 // aloneRecord returns the host's record with all its roles, and without values, which are in the manifests.
 func (p *HostPlan) aloneRecord() *node {
-	n := &node{kind: kindMap}
-	for _, f := range p.record.record.fields {
-		if !slices.Contains([]string{"roles", "activate", "deactivate", "values"}, f.name) {
-			n.fields = append(n.fields, f)
-		}
-	}
 	roles := &node{kind: kindList}
 	for _, u := range p.Roles {
 		if u.Name != BaseRole {
-			roles.items = append(roles.items, &node{kind: kindString, text: u.Name})
+			roles.items = append(roles.items, stringNode(u.Name))
 		}
 	}
-	n.fields = append(n.fields, field{name: "roles", value: roles})
-	return n
+	return p.record.record.without("roles", "activate", "deactivate", "values").add("roles", roles)
 }
 
 // Settings returns what catalog.yaml says about the host at a time, as a JSON object: its enforced roles, what gyrum leaves alone, when the
 // host does not change, and who has to approve changes.
 func (p *HostPlan) Settings(now time.Time) json.RawMessage {
-	var settings map[string]any
-	_ = json.Unmarshal(appendNode(nil, &declared{}, p.aloneSettings(now), ""), &settings) // it has just been made
-	text, _ := canonical.Marshal(settings)
+	text, _ := canonical.Transform(p.aloneSettings(now).json())
 	return text
 }
 
@@ -88,31 +79,24 @@ func (p *HostPlan) Settings(now time.Time) json.RawMessage {
 func (p *HostPlan) aloneSettings(now time.Time) *node {
 	rec, _ := p.catalog.catalog()
 	n := &node{kind: kindMap}
-	add := func(name string, items []*node) {
-		if len(items) > 0 {
-			n.fields = append(n.fields, field{name: name, value: &node{kind: kindList, items: items}})
-		}
-	}
 	var enforce, ignore, frozen []*node
 	for _, name := range p.Enforced() {
-		enforce = append(enforce, &node{kind: kindString, text: name})
+		enforce = append(enforce, stringNode(name))
 	}
-	for i := range rec.ignore {
-		if rule := &rec.ignore[i]; now.UTC().Format(time.DateOnly) <= rule.Until && p.selectedBy(&rule.where) {
-			ignore = append(ignore, rule.node.without("where"))
-		}
+	for _, rule := range p.ignoring(now) {
+		ignore = append(ignore, rule.node.without("where"))
 	}
 	for i := range rec.freezes {
 		if f := &rec.freezes[i]; now.Before(f.Until) && p.selectedBy(&f.where) {
 			frozen = append(frozen, f.node.without("where"))
 		}
 	}
-	add("enforce", enforce)
-	add("ignore", ignore)
-	add("freeze", frozen)
+	n.addList("enforce", enforce)
+	n.addList("ignore", ignore)
+	n.addList("freeze", frozen)
 	if rec.people > 0 {
 		people := &node{kind: kindInt, text: strconv.Itoa(rec.people)}
-		n.fields = append(n.fields, field{name: "approvals", value: &node{kind: kindMap, fields: []field{{name: "people", value: people}}}})
+		n.add("approvals", (&node{kind: kindMap}).add("people", people))
 	}
 	return n
 }
@@ -120,13 +104,7 @@ func (p *HostPlan) aloneSettings(now time.Time) *node {
 // selectedBy reports whether an entry of catalog.yaml is about the host. Without labels, it is about all.
 func (p *HostPlan) selectedBy(g *group) bool { return len(g.where) == 0 || g.has(p.record) }
 
-// without returns a mapping without one field.
-func (n *node) without(name string) *node {
-	out := &node{kind: kindMap}
-	for _, f := range n.fields {
-		if f.name != name {
-			out.fields = append(out.fields, f)
-		}
-	}
-	return out
+// without returns a mapping without some fields.
+func (n *node) without(names ...string) *node {
+	return &node{kind: kindMap, fields: slices.DeleteFunc(slices.Clone(n.fields), func(f field) bool { return slices.Contains(names, f.name) })}
 }

@@ -2,12 +2,9 @@ package catalog
 
 import (
 	"bytes"
-	"crypto/sha256"
+	"cmp"
 	"encoding/base64"
-	"encoding/hex"
 	"strings"
-
-	"gyrum.ai/engine/drift"
 )
 
 // aptSource sets the content of a file that declares a repository to apt: its fields in the format deb822, and the key in the field
@@ -39,57 +36,41 @@ func (d *decoder) aptSource(res *declared) {
 		d.at(file, "R10", res.at("key"), err.Error(), "check again")
 		return
 	}
-	lines, ok := armored(raw)
+	text, ok := deb822(raw, texts(n.list("uris")), texts(n.list("suites")), texts(n.list("components")), texts(n.list("architectures")))
 	if !ok {
 		d.at(file, RuleValue, res.at("key"), key.Source+" is no public key", "save the key there that the repository publishes, as text or as a file for gpg")
 		return
 	}
-	var fields []aptField
-	for _, f := range []struct{ name, field string }{
-		{"URIs", "uris"}, {"Suites", "suites"}, {"Components", "components"}, {"Architectures", "architectures"},
-	} {
-		fields = append(fields, aptField{f.name, texts(n.list(f.field))})
-	}
-	text := []byte(deb822(fields, lines))
-	sum := sha256.Sum256(text)
-	res.Content = &drift.Content{SHA256: hex.EncodeToString(sum[:]), Size: int64(len(text)), Source: key.Source, Open: func() ([]byte, error) {
+	res.Content = inline([]byte(text))
+	res.Content.Source, res.Content.Open = key.Source, func() ([]byte, error) {
 		if _, err := key.Open(); err != nil {
 			return nil, err
 		}
-		return text, nil
-	}}
+		return []byte(text), nil
+	}
 }
 
 // FlatAptSource returns the file for apt that a resource apt_source writes for a repository without suites. ok is false if key is no
 // public key.
 func FlatAptSource(address string, key []byte) (text string, ok bool) {
+	return deb822(key, []string{address}, []string{"./"}, nil, nil)
+}
+
+// deb822 returns the content of a source file. ok is false if key is not a public key.
+func deb822(key []byte, uris, suites, components, architectures []string) (text string, ok bool) {
 	lines, ok := armored(key)
-	return deb822([]aptField{{"URIs", []string{address}}, {"Suites", []string{"./"}}}, lines), ok
-}
-
-// aptField is a field in a source file with its words.
-type aptField struct {
-	name  string
-	words []string
-}
-
-// deb822 returns the content of a source file. key has the lines of the key.
-func deb822(fields []aptField, key []string) string {
 	var b strings.Builder
 	b.WriteString("Types: deb\n")
-	for _, f := range fields {
-		if len(f.words) > 0 {
-			b.WriteString(f.name + ": " + strings.Join(f.words, " ") + "\n")
+	for i, words := range [][]string{uris, suites, components, architectures} {
+		if len(words) > 0 {
+			b.WriteString([]string{"URIs", "Suites", "Components", "Architectures"}[i] + ": " + strings.Join(words, " ") + "\n")
 		}
 	}
 	b.WriteString("Signed-By:\n")
-	for _, line := range key {
-		if line == "" {
-			line = "." // an empty line would end the record
-		}
-		b.WriteString(" " + line + "\n")
+	for _, line := range lines {
+		b.WriteString(" " + cmp.Or(line, ".") + "\n") // an empty line would end the record
 	}
-	return b.String()
+	return b.String(), ok
 }
 
 const (

@@ -24,16 +24,12 @@ import (
 // os.Root, so no link can lead out of the catalog. A Catalog is safe for concurrent use once Reserve, Adopt and Decline
 // have been called.
 type Catalog struct {
-	path     string
-	root     *os.Root
-	hosts    []string // names, sorted
-	roles    []string
-	stray    []Finding // files with a wrong extension
-	reserved []string
-	// own holds the definitions of the catalog's own types. declined holds the reason for each own type that cannot be
-	// used.
-	own      map[string]*typeDef
-	declined map[string]string
+	path   string
+	dir    *directory
+	loader loader
+	hosts  []string // names, sorted
+	roles  []string
+	stray  []Finding // files with a wrong extension
 	// inCUE has the roles that are written in CUE. evaluator returns their manifests.
 	inCUE     map[string]bool
 	evaluator evaluate.Evaluator
@@ -46,9 +42,6 @@ type Catalog struct {
 	roleFiles files[*role]
 	hostFiles files[*host]
 	sealed    files[sealed]
-
-	mu    sync.Mutex
-	blobs map[string][]string // git's object ids of the bytes that were read, by file
 }
 
 // ErrNoCatalog is the error for a folder that cannot be opened or is not a catalog. The caller adds how the user can
@@ -68,12 +61,8 @@ func Open(root string) (*Catalog, error) {
 	if err != nil {
 		return nil, noCatalog{fmt.Errorf("open catalog %s: %w", root, bare(err))}
 	}
-	c := &Catalog{
-		path: root, root: r,
-		reserved: reserved.Folders(),
-		blobs:    map[string][]string{},
-		inCUE:    map[string]bool{},
-	}
+	c := &Catalog{path: root, dir: &directory{root: r}, inCUE: map[string]bool{}}
+	c.loader = loader{dir: c.dir, reserved: reserved.Folders(), own: map[string]*typeDef{}, declined: map[string]string{}}
 	var missing int
 	for dir, into := range map[string]*[]string{hostsDir: &c.hosts, rolesDir: &c.roles} {
 		names, stray, err := c.list(dir)
@@ -99,7 +88,7 @@ func Open(root string) (*Catalog, error) {
 }
 
 // Close closes the catalog's folder. Read all contents that are needed before that.
-func (c *Catalog) Close() error { return c.root.Close() }
+func (c *Catalog) Close() error { return c.dir.root.Close() }
 
 // Root returns the path of the folder as it was given to Open.
 func (c *Catalog) Root() string { return c.path }
@@ -114,11 +103,8 @@ func (c *Catalog) RoleNames() []string { return slices.Clone(c.roles) }
 // folders are always reserved. Relative paths are resolved against the working directory.
 func (c *Catalog) Reserve(folders ...string) {
 	for _, f := range folders {
-		if f == "" {
-			continue
-		}
-		if abs, err := filepath.Abs(f); err == nil {
-			c.reserved = append(c.reserved, abs)
+		if abs, err := filepath.Abs(f); err == nil && f != "" {
+			c.loader.reserved = append(c.loader.reserved, abs)
 		}
 	}
 }
@@ -126,7 +112,7 @@ func (c *Catalog) Reserve(folders ...string) {
 // list returns the names of a folder's manifests without their extension, .yaml or for roles also .cue. It also returns a
 // finding for each file that looks like a manifest but has another extension, and for each role that has two.
 func (c *Catalog) list(dir string) (stems []string, stray []Finding, err error) {
-	entries, err := fs.ReadDir(c.root.FS(), dir)
+	entries, err := fs.ReadDir(c.dir.root.FS(), dir)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -157,14 +143,14 @@ func (c *Catalog) list(dir string) (stems []string, stray []Finding, err error) 
 }
 
 // read returns the bytes of a file. When the file cannot be read, the report holds a finding with the reason.
-func (c *Catalog) read(name string) ([]byte, *report) {
+func (d *directory) read(name string) ([]byte, *report) {
 	r := &report{file: name}
-	raw, err := readRegular(c.root, name, MaxFile)
+	raw, err := readRegular(d.root, name, MaxFile)
 	if err != nil {
-		c.unreadable(r, err)
+		d.unreadable(r, err)
 		return nil, r
 	}
-	c.seen(name, raw)
+	d.blobs.Store(name, objectIDs(raw))
 	return raw, r
 }
 
@@ -193,9 +179,9 @@ func readRegular(root *os.Root, name string, most int64) ([]byte, error) {
 }
 
 // unreadable reports why a file could not be read and what to do about it.
-func (c *Catalog) unreadable(r *report, err error) {
+func (d *directory) unreadable(r *report, err error) {
 	var mode fs.FileMode
-	if info, err := c.root.Lstat(filepath.FromSlash(r.file)); err == nil {
+	if info, err := d.root.Lstat(filepath.FromSlash(r.file)); err == nil {
 		mode = info.Mode()
 	}
 	say := func(message, hint string) { r.add(0, 0, RuleRead, "", message, hint) }
@@ -232,7 +218,6 @@ func bare(err error) error {
 
 // catalogRecord is the content of catalog.yaml.
 type catalogRecord struct {
-	exists   bool
 	closed   bool // catalog.yaml lists the roles, so no other role may exist
 	listed   map[string]bool
 	roles    []*node
@@ -246,15 +231,12 @@ type catalogRecord struct {
 
 // readCatalog reads catalog.yaml, which may be missing.
 func (c *Catalog) readCatalog() (*catalogRecord, []Finding) {
-	if _, err := c.root.Lstat(catalogFile); errors.Is(err, fs.ErrNotExist) {
+	if _, err := c.dir.root.Lstat(catalogFile); errors.Is(err, fs.ErrNotExist) {
 		return &catalogRecord{}, nil
 	}
-	raw, r := c.read(catalogFile)
-	rec := &catalogRecord{exists: true}
-	if len(r.findings) > 0 {
-		return rec, r.findings
-	}
-	if n := parse(r, raw); n != nil {
+	rec := &catalogRecord{}
+	n, r := c.dir.parse(catalogFile)
+	if n != nil {
 		(&checker{report: r}).structure(n, definitions.Catalog, "")
 		list := n.get("roles")
 		rec.closed = list != nil && list.kind == kindList
@@ -281,13 +263,8 @@ func unique(r *report, field string, names []*node) {
 	seen := make(map[string]bool, len(names))
 	for _, n := range names {
 		if seen[n.text] {
-			f := Finding{Pos: drift.Position{File: r.file, Line: n.line, Column: n.column}, Rule: RuleValue, Severity: SeverityWarn}
-			if len(r.findings) >= maxFindings {
-				r.more(f)
-				continue
-			}
-			f.Message, f.Hint, f.Path = fmt.Sprintf("%s names %s twice", field, clip(n.text)), "the first place counts; delete the other", field
-			r.findings = append(r.findings, f)
+			r.warn(n, RuleValue, "", fmt.Sprintf("%s names %s twice", field, clip(n.text)), "the first place counts; delete the other")
+			r.findings[len(r.findings)-1].Path = field
 		}
 		seen[n.text] = true
 	}

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -19,7 +20,9 @@ type manifest struct {
 }
 
 // source returns a role in CUE with its files. They are read once.
-func (c *Catalog) source(name string) (*source, []Finding) { return c.sources.get(name, c.readSource) }
+func (c *Catalog) source(name string) (*source, []Finding) {
+	return c.sources.get(name, func(name string) (*source, []Finding) { return readSource(c.dir, name) })
+}
 
 // withoutHost evaluates all roles in CUE as far as they do not depend on a host.
 func (c *Catalog) withoutHost() map[string]*manifest {
@@ -78,14 +81,14 @@ func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []f
 			}
 			s, found := c.source(u.name)
 			values := c.settings(h, rec, u.name)
-			values.conflicts(h, "values."+u.name, &found)
+			values.conflicts(h.name, h.file, "values."+u.name, &found)
 			if s == nil || HasErrors(found) {
 				failed[i][u.name] = &manifest{findings: found}
 				continue
 			}
 			t := evaluate.Task{Source: s.Source}
 			if len(values.fields) > 0 {
-				t.Values = values.json(nil)
+				t.Values = values.merged().json()
 			}
 			if s.host {
 				t.Host = hostObject(h)
@@ -94,7 +97,7 @@ func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []f
 			of := &valuesOf{host: h, use: u, settings: values, notations: values.notations("values." + u.name)}
 			places[i] = append(places[i], of)
 			for _, n := range of.notations {
-				t.Values = values.quoting(n.node).json(nil)
+				t.Values = values.merged().quoting(n.node).json()
 				ask[i].Tasks = append(ask[i].Tasks, t)
 			}
 		}
@@ -157,9 +160,9 @@ func (c *Catalog) manifest(name string, of *valuesOf, result evaluate.Result) *m
 			}
 		}
 	} else if result.Incomplete {
-		n.fields = append(n.fields, field{name: "resources", line: 1, column: 1, value: &node{kind: kindList, line: 1, column: 1}})
+		n.add("resources", &node{kind: kindList, line: 1, column: 1})
 	}
-	ro, found := c.decodeRole(name, n, r)
+	ro, found := c.loader.decodeRole(name, n, r)
 	ro.partial = result.Incomplete
 	if s, _ := c.source(name); s != nil {
 		ro.sources = s.files
@@ -194,10 +197,7 @@ func (of *valuesOf) report(r *report, role string, p evaluate.Problem) {
 		says += " wants " + p.Rule
 	}
 	if of == nil || len(p.Path) == 0 {
-		message := p.Message
-		if message == "" {
-			message = strings.Join(p.Path, ".") + " does not fit"
-		}
+		message := cmp.Or(p.Message, strings.Join(p.Path, ".")+" does not fit")
 		r.addIn(p.File, p.Line, p.Column, p.Kind, strings.Join(p.Path, "."), message, p.Hint)
 		return
 	}
@@ -217,7 +217,7 @@ func (of *valuesOf) report(r *report, role string, p evaluate.Problem) {
 		}
 		at = join(at, name)
 	}
-	pos := drift.Position{File: of.use.file, Line: of.use.at.line, Column: of.use.at.column}
+	pos := drift.Position{File: of.host.file, Line: of.use.at.line, Column: of.use.at.column}
 	if own := of.host.record.get("values").get(role); !found && p.Kind == RuleMissing && len(p.Path) == 2 {
 		if own != nil { // a group that sets other values has no part in it
 			pos = drift.Position{File: of.host.file, Line: own.line, Column: own.column}
@@ -252,17 +252,12 @@ func (of *valuesOf) report(r *report, role string, p evaluate.Problem) {
 func (of *valuesOf) missingFact(r *report, role string, p evaluate.Problem) {
 	n, hint := of.host.record, "write it into the record of the host"
 	if known := factsBeside(p.Path[1:]); known != nil {
-		name := p.Path[len(p.Path)-1]
-		if hint = didYouMean(name, known); hint == "" {
-			hint = "there are " + strings.Join(known, ", ")
-		}
+		hint = cmp.Or(didYouMean(p.Path[len(p.Path)-1], known), "there are "+strings.Join(known, ", "))
 		r.addIn(p.File, p.Line, p.Column, RuleUnknown, "", strings.Join(p.Path, ".")+": no host has this field", hint)
 		return
 	}
 	if len(p.Path) > 1 {
-		if in := n.get(p.Path[1]); in != nil {
-			n = in
-		}
+		n = cmp.Or(n.get(p.Path[1]), n)
 		if p.Path[1] == "machine" {
 			hint = "run gyrum adopt --machine on the host"
 		}
@@ -283,11 +278,7 @@ func factsBeside(path []string) []string {
 		}
 		f := within.field(name)
 		if f == nil {
-			var known []string
-			for i := range within.Fields {
-				known = append(known, within.Fields[i].Name)
-			}
-			return known
+			return within.names()
 		}
 		within = f.Alts[0]
 	}
@@ -306,15 +297,9 @@ func (r *report) addIn(file string, line, column int, rule, path, message, hint 
 func (c *Catalog) readGroups(r *report, n *node) []group {
 	var out []group
 	for i, item := range n.list("groups") {
-		g := group{where: map[string]string{}, values: item.get("values")}
-		if where := item.get("where"); where != nil {
-			g.at = where
-			for _, f := range where.fields {
-				g.where[f.name] = f.value.text
-			}
-			if len(where.fields) == 0 && where.kind == kindMap {
-				r.at(where, RuleValue, fmt.Sprintf("groups[%d].where", i), "a group without labels", "name a label that its hosts have; what holds for all hosts is a default of the role")
-			}
+		g := whereOf(item, "groups", i)
+		if g.at != nil && g.at.kind == kindMap && len(g.where) == 0 {
+			r.at(g.at, RuleValue, g.path, "a group without labels", "name a label that its hosts have; what holds for all hosts is a default of the role")
 		}
 		c.checkValues(r, g.values, fmt.Sprintf("groups[%d].values", i))
 		out = append(out, g)
@@ -324,10 +309,7 @@ func (c *Catalog) readGroups(r *report, n *node) []group {
 
 // checkValues checks that values are for roles that take some, and that they contain no secrets.
 func (c *Catalog) checkValues(r *report, n *node, at string) {
-	if n == nil {
-		return
-	}
-	for _, f := range n.fields {
+	for _, f := range n.members() {
 		within := join(at, f.name)
 		if f.value.kind != kindMap {
 			continue // that has a finding of its own
@@ -335,6 +317,6 @@ func (c *Catalog) checkValues(r *report, n *node, at string) {
 		if key := (&node{line: f.line, column: f.column, kind: kindString, text: f.name}); c.known(r, key, "R1", within) && !c.inCUE[f.name] {
 			r.at(key, RuleValue, within, "the role "+f.name+" is written in YAML and takes no values", "run gyrum role to-cue "+f.name+", and declare values there")
 		}
-		valueSecrets(r, f.value, at, f.name)
+		valueSecrets(r, f.value, within, f.name)
 	}
 }

@@ -1,9 +1,11 @@
 package catalog
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"path"
 	"slices"
 	"strconv"
@@ -17,7 +19,7 @@ import (
 // decoder turns the resources of one role into typed records.
 type decoder struct {
 	*checker
-	catalog *Catalog
+	catalog *loader
 	role    *role
 	// sources opens the files folder of the role.
 	sources func() *sources
@@ -35,7 +37,7 @@ func (d *decoder) resource(n *node, index int) (res declared, ok bool) {
 	}
 	typ := n.get("type")
 	if typ == nil {
-		d.at(n, RuleMissing, at, "the field type is missing", "give type: "+strings.Join(d.types(), ", ")+" (one of them)")
+		d.at(n, RuleMissing, at, "the field type is missing", "give type: "+strings.Join(definitions.Resource.field("type").Alts[0].Enum, ", ")+" (one of them)")
 		return res, false
 	}
 	of := d.catalog.typ(typ.text)
@@ -58,7 +60,7 @@ func (d *decoder) resource(n *node, index int) (res declared, ok bool) {
 	res = declared{node: n, index: index, typ: of}
 	res.Role, res.Type = d.role.name, typ.text
 	res.Pos = drift.Position{File: d.role.file, Line: n.line, Column: n.column}
-	(&fields{d, n, def, at}).judge(of.Rules)
+	d.across(n, of, at)
 	key, ok := d.identify(&res, def, at)
 	if ok {
 		d.places(&res, at)
@@ -113,9 +115,6 @@ func called(n *node) string {
 	return ""
 }
 
-// types returns the names of gyrum's resource types in the order of the definitions.
-func (d *decoder) types() []string { return definitions.Resource.field("type").Alts[0].Enum }
-
 // identify sets the resource's id, its cleaned paths and the keys of what it owns. It returns the field that the id is
 // made of. ok is false when that field is missing or wrong.
 func (d *decoder) identify(res *declared, def *alt, at string) (key string, ok bool) {
@@ -135,7 +134,7 @@ func (d *decoder) identify(res *declared, def *alt, at string) (key string, ok b
 	}
 	name, part := n.str(key), ""
 	if slices.Contains(res.typ.paths, key) {
-		name = cleanPath(name)
+		name = path.Clean(name)
 	}
 	if second != "" {
 		part = "#" + n.str(second)
@@ -144,7 +143,7 @@ func (d *decoder) identify(res *declared, def *alt, at string) (key string, ok b
 		d.at(got, RuleValue, at+".id", strconv.Quote(clip(got.text))+" is not the id of this resource", "write "+res.Type+":"+clip(name+part)+", or leave the id out")
 	}
 	if key == "path" {
-		res.path = cleanPath(name)
+		res.path = path.Clean(name)
 		res.ID = res.Type + ":" + res.path + part
 		res.owns = []string{"path " + res.path}
 		if part != "" { // the resource owns only a part of the file
@@ -161,7 +160,7 @@ func (d *decoder) identify(res *declared, def *alt, at string) (key string, ok b
 		res.owns = []string{string(res.typ.Owns.Kind) + " " + name}
 	}
 	if t := res.typ.Owns; t != nil && t.Kind.IsPath() && n.str(t.Field) != "" { // a path that is made of other fields
-		res.path = cleanPath(n.str(t.Field))
+		res.path = path.Clean(n.str(t.Field))
 		res.owns = append(res.owns, "path "+res.path)
 	}
 	for _, id := range []string{"uid", "gid"} {
@@ -170,7 +169,7 @@ func (d *decoder) identify(res *declared, def *alt, at string) (key string, ok b
 		}
 	}
 	if f := n.str("unit_file"); f != "" && right(d.wrong, "unit_file") {
-		res.unitFile = cleanPath(f)
+		res.unitFile = path.Clean(f)
 	}
 	return key, true
 }
@@ -179,9 +178,6 @@ func (d *decoder) identify(res *declared, def *alt, at string) (key string, ok b
 // options and another comment. The keys of several security keys end the same if they are for one purpose, so of those it finds the
 // whole. cue/links.cue has the same expression.
 var endOfKey = lazy.Regexp(`(?:sk-[a-z0-9@.-]+ |(?:ssh-|ecdsa-)[a-z0-9@.-]+ [A-Za-z0-9+/]{20,})([A-Za-z0-9+/]{20,})=*`)
-
-// cleanPath removes //, /./ and a trailing / from an absolute path. Paths with .. elements were refused before.
-func cleanPath(p string) string { return path.Clean(p) }
 
 // decode builds the declared record and the view of it that the plugin receives, both as canonical JSON. The view
 // contains the digest and size of a content instead of its text.
@@ -223,11 +219,7 @@ func (d *decoder) decode(res *declared, def *alt, key string) {
 		case f.Name == "id":
 			both("id", canonical.AppendString(scratch, res.ID))
 		case f.Name == "mode" || v != nil && f.Alts[0].Def == "Mode":
-			mode, _ := f.Default.(string)
-			if v != nil {
-				mode = v.text
-			}
-			both(f.Name, canonical.AppendString(scratch, fourDigits(mode)))
+			both(f.Name, canonical.AppendString(scratch, fourDigits(cmp.Or(v, stringNode(f.fallback())).text)))
 		case v == nil:
 			switch value := f.Default.(type) {
 			case string:
@@ -235,23 +227,16 @@ func (d *decoder) decode(res *declared, def *alt, key string) {
 			case bool:
 				both(f.Name, strconv.AppendBool(scratch, value))
 			}
-		case f.Name == key && key == "path":
-			both(key, canonical.AppendString(scratch, res.path))
-		case slices.Contains(res.typ.paths, f.Name) && v.kind == kindString:
-			both(f.Name, canonical.AppendString(scratch, cleanPath(v.text)))
-		case f.Name == "unit_file":
-			both(f.Name, canonical.AppendString(scratch, res.unitFile))
+		case v.kind == kindString && (f.Name == key && key == "path" || f.Name == "unit_file" || slices.Contains(res.typ.paths, f.Name)):
+			both(f.Name, canonical.AppendString(scratch, path.Clean(v.text)))
 		case slices.Contains(inputFields, f.Name):
-			ids := append(scratch, '[')
-			for i, item := range v.items {
-				if i > 0 {
-					ids = append(ids, ',')
-				}
-				ids = canonical.AppendString(ids, cleanID(item.text))
+			ids := &node{kind: kindList}
+			for _, item := range v.items {
+				ids.items = append(ids.items, stringNode(cleanID(item.text)))
 			}
-			both(f.Name, append(ids, ']'))
+			both(f.Name, ids.json())
 		default:
-			both(f.Name, appendNode(scratch, res, v, f.Name))
+			both(f.Name, appendNode(scratch, &res.Resource, v, f.Name))
 		}
 	}
 	res.Declared = append(record, '}')
@@ -280,13 +265,13 @@ func appendField(dst []byte, name string, value []byte) []byte {
 func cleanID(id string) string {
 	typ, name, ok := strings.Cut(id, ":")
 	if ok && strings.HasPrefix(name, "/") {
-		return typ + ":" + cleanPath(name)
+		return typ + ":" + path.Clean(name)
 	}
 	return id
 }
 
-// appendNode appends a checked node as canonical JSON and records its secret references in res.Secrets.
-func appendNode(dst []byte, res *declared, n *node, at string) []byte {
+// appendNode appends a checked node as canonical JSON and records its secret references in res.Secrets. res is nil for other data.
+func appendNode(dst []byte, res *drift.Resource, n *node, at string) []byte {
 	switch n.kind {
 	case kindBool:
 		return strconv.AppendBool(dst, strings.EqualFold(n.text, "true"))
@@ -296,7 +281,7 @@ func appendNode(dst []byte, res *declared, n *node, at string) []byte {
 		if i, err := integer(n.text); err == nil {
 			return strconv.AppendInt(dst, i, 10)
 		}
-		if i := bigInteger(n.text); i != nil && res.typ == nil { // a role's values have any size
+		if i := bigInteger(n.text); i != nil && res == nil { // a role's values have any size
 			return i.Append(dst, 10)
 		}
 	case kindFloat:
@@ -305,7 +290,7 @@ func appendNode(dst []byte, res *declared, n *node, at string) []byte {
 			text = strings.Replace(text, ".", "0.", 1)
 		}
 		if number, err := canonical.Transform([]byte(text)); err == nil {
-			if res.typ == nil && !strings.ContainsAny(text, "eE") { // for a value of a role, 22.10 and 22.1 are two releases
+			if res == nil && !strings.ContainsAny(text, "eE") { // for a value of a role, 22.10 and 22.1 are two releases
 				return append(dst, text...)
 			}
 			return append(dst, number...)
@@ -320,7 +305,7 @@ func appendNode(dst []byte, res *declared, n *node, at string) []byte {
 		}
 		return append(dst, ']')
 	case kindMap:
-		if ref := n.get("secret_ref"); ref != nil && len(n.fields) == 1 {
+		if ref := n.get("secret_ref"); ref != nil && res != nil && len(n.fields) == 1 {
 			if res.Secrets == nil {
 				res.Secrets = map[string]drift.SecretRef{}
 			}
@@ -346,9 +331,7 @@ func appendNode(dst []byte, res *declared, n *node, at string) []byte {
 func (d *decoder) content(res *declared) []byte {
 	n := res.node
 	if c := n.get("content"); c != nil && c.kind == kindString {
-		text := c.text
-		sum := sha256.Sum256([]byte(text))
-		res.Content = &drift.Content{SHA256: hex.EncodeToString(sum[:]), Size: int64(len(text)), Open: func() ([]byte, error) { return []byte(text), nil }}
+		res.Content = inline([]byte(c.text))
 	}
 	if n.get("uris") != nil {
 		d.aptSource(res)
@@ -356,7 +339,7 @@ func (d *decoder) content(res *declared) []byte {
 	if s := n.get("source"); s != nil {
 		content, refused := d.sources().content(s.text)
 		if refused != nil {
-			d.at(s, "R10", "resources["+strconv.Itoa(res.index)+"].source", refused.message, refused.hint)
+			d.at(s, "R10", res.at("source"), refused.message, refused.hint)
 			return nil
 		}
 		res.Content = content
@@ -364,9 +347,7 @@ func (d *decoder) content(res *declared) []byte {
 	if res.Content == nil {
 		return nil
 	}
-	out := append(make([]byte, 0, 96), `{"sha256":"`...)
-	out = append(append(out, res.Content.SHA256...), `","size":`...)
-	return append(strconv.AppendInt(out, res.Content.Size, 10), '}')
+	return fmt.Appendf(nil, `{"sha256":"%s","size":%d}`, res.Content.SHA256, res.Content.Size)
 }
 
 // fourDigits returns a mode with four digits, such as 0644.
@@ -378,4 +359,10 @@ func fourDigits(mode string) string {
 		return mode[1:]
 	}
 	return mode
+}
+
+// inline returns a content that is held in memory.
+func inline(text []byte) *drift.Content {
+	sum := sha256.Sum256(text)
+	return &drift.Content{SHA256: hex.EncodeToString(sum[:]), Size: int64(len(text)), Open: func() ([]byte, error) { return bytes.Clone(text), nil }}
 }

@@ -33,15 +33,15 @@ type FieldDoc struct {
 func DescribeTypes() []RecordDoc {
 	var out []RecordDoc
 	for i := range definitions.Types {
-		out = append(out, definitions.Types[i].describe())
+		out = append(out, describeType(&definitions.Types[i]))
 	}
 	return out
 }
 
 // Describe returns a description of a catalog's own resource type.
-func (t OwnType) Describe() RecordDoc { return t.describe() }
+func (t OwnType) Describe() RecordDoc { return describeType(&t.typeDef) }
 
-func (t *typeDef) describe() RecordDoc {
+func describeType(t *typeDef) RecordDoc {
 	d := RecordDoc{Name: t.Name, Doc: t.Doc, Fields: describeFields(t.Def)}
 	for i := range d.Fields {
 		if f := &d.Fields[i]; f.Name == "type" && f.Doc == "" {

@@ -25,5 +25,5 @@ func Document(file string, raw []byte) (json.RawMessage, []Finding) {
 	if root == nil || len(r.findings) > 0 {
 		return nil, r.findings
 	}
-	return appendNode(nil, &declared{}, root, ""), nil
+	return root.json(), nil
 }

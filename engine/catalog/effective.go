@@ -24,10 +24,9 @@ type RoleUse struct {
 	Unordered bool
 }
 
-// use is a role of a host, with the file and the node that name it.
+// use is a role of a host, with the node in the host's record that names it.
 type use struct {
 	name, from string
-	file       string
 	at         *node
 }
 
@@ -37,7 +36,7 @@ type use struct {
 func (c *Catalog) effective(h *host, rec *catalogRecord, r *report) []use {
 	var uses []use
 	at := map[string]int{}
-	add := func(name, from, file string, n *node) {
+	add := func(name, from string, n *node) {
 		if _, twice := at[name]; twice {
 			if from == "activate" {
 				r.warn(n, "R13", "activate", name+" is active already", "delete it from activate")
@@ -45,19 +44,19 @@ func (c *Catalog) effective(h *host, rec *catalogRecord, r *report) []use {
 			return
 		}
 		at[name] = len(uses)
-		uses = append(uses, use{name: name, from: from, file: file, at: n})
+		uses = append(uses, use{name: name, from: from, at: n})
 	}
 	if has(c.roles, BaseRole) {
-		add(BaseRole, "base", h.file, h.nameAt)
+		add(BaseRole, "base", h.record)
 	}
 	for _, n := range rec.defaults {
 		if has(c.roles, n.text) { // an unknown default is a finding of catalog.yaml
-			add(n.text, "defaults", h.file, h.nameAt)
+			add(n.text, "defaults", h.record)
 		}
 	}
 	for i, n := range h.roles {
 		if c.known(r, n, "R1", fmt.Sprintf("roles[%d]", i)) {
-			add(n.text, "roles", h.file, n)
+			add(n.text, "roles", n)
 		}
 	}
 	for i, n := range h.activate {
@@ -66,7 +65,7 @@ func (c *Catalog) effective(h *host, rec *catalogRecord, r *report) []use {
 		case n.text == BaseRole:
 			r.at(n, "R13", at, "the base role "+BaseRole+" is always active", "delete it from activate")
 		case c.known(r, n, "R13", at):
-			add(n.text, "activate", h.file, n)
+			add(n.text, "activate", n)
 		}
 	}
 	for i, n := range h.deactivate {
@@ -93,10 +92,7 @@ func (c *Catalog) known(r *report, n *node, rule, at string) bool {
 	if !definitions.Role.field("role").Alts[0].accepts(n.text) {
 		return false // an invalid name has its own finding
 	}
-	hint := cmp.Or(c.misnamed(rolesDir, n.text), didYouMean(n.text, c.roles))
-	if hint == "" {
-		hint = "write " + rolesDir + "/" + clip(n.text) + extension + ", or take the name out"
-	}
+	hint := cmp.Or(c.misnamed(rolesDir, n.text), didYouMean(n.text, c.roles), "write "+rolesDir+"/"+clip(n.text)+extension+", or take the name out")
 	r.at(n, rule, at, "there is no role "+clip(n.text), hint)
 	return false
 }
@@ -154,25 +150,19 @@ func (c *Catalog) order(uses []use, roles map[string]*role, r *report) []use {
 			}
 		}
 	}
-	if len(out) < len(uses) {
-		var left []use
-		for i, u := range uses {
-			if waits[i] > 0 {
-				left = append(left, u)
-			}
+	waiting := map[string]bool{}
+	for i, u := range uses {
+		if waits[i] > 0 {
+			waiting[u.name] = true
 		}
-		c.cycles(left, roles, r)
 	}
+	cycles(waiting, roles, r)
 	return out
 }
 
-// cycles reports each cycle of requires once (R6). left holds the roles that order could not place. For each of them
+// cycles reports each cycle of requires once (R6). waiting holds the roles that order could not place. For each of them
 // cycles looks for the shortest cycle that contains it.
-func (c *Catalog) cycles(left []use, roles map[string]*role, r *report) {
-	waiting := map[string]bool{}
-	for _, u := range left {
-		waiting[u.name] = true
-	}
+func cycles(waiting map[string]bool, roles map[string]*role, r *report) {
 	said := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(waiting)) {
 		if said[name] {

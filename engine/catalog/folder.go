@@ -35,26 +35,21 @@ func (d *decoder) within(res *declared) []*node {
 	var nodes []*node
 	for _, e := range entries {
 		n := &node{kind: kindMap, line: res.node.line, column: res.node.column}
-		set := func(name string, value *node) {
-			if value != nil {
-				n.fields = append(n.fields, field{name: name, line: n.line, column: n.column, value: value})
-			}
-		}
 		text := func(s string) *node {
 			return &node{kind: kindString, text: s, line: source.line, column: source.column}
 		}
-		set("path", text(path.Join(res.path, e.Name())))
-		set("source", text(path.Join(source.text, e.Name())))
-		set("owner", res.node.get("owner"))
-		set("group", res.node.get("group"))
+		n.add("path", text(path.Join(res.path, e.Name())))
+		n.add("source", text(path.Join(source.text, e.Name())))
+		n.add("owner", res.node.get("owner"))
+		n.add("group", res.node.get("group"))
 		if e.IsDir() {
-			set("type", text(res.Type))
+			n.add("type", text(res.Type))
 			for _, name := range []string{"mode", "file_mode", "only_declared", "force"} {
-				set(name, res.node.get(name))
+				n.add(name, res.node.get(name))
 			}
 		} else {
-			set("type", text(string(drift.File)))
-			set("mode", res.node.get("file_mode"))
+			n.add("type", text(string(drift.File)))
+			n.add("mode", res.node.get("file_mode"))
 		}
 		nodes = append(nodes, n)
 	}

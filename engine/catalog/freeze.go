@@ -24,7 +24,7 @@ type Freeze struct {
 func readFreezes(r *report, n *node) []freeze {
 	var freezes []freeze
 	for i, item := range n.list("freeze") {
-		f := freeze{Freeze: Freeze{Reason: item.str("reason")}, node: item}
+		f := freeze{Freeze: Freeze{Reason: item.str("reason")}, node: item, where: whereOf(item, "freeze", i)}
 		for name, into := range map[string]*time.Time{"from": &f.from, "until": &f.Until} {
 			day, err := time.Parse(time.DateOnly, item.str(name))
 			if err != nil && item.get(name) != nil {
@@ -36,23 +36,14 @@ func readFreezes(r *report, n *node) []freeze {
 		if !f.Until.After(f.from) {
 			r.at(item, RuleValue, fmt.Sprintf("freeze[%d]", i), "it ends before it begins", "exchange from and until")
 		}
-		f.where = whereOf(item)
 		freezes = append(freezes, f)
 	}
 	return freezes
 }
 
 // whereOf returns the group of hosts that an entry of catalog.yaml selects with where.
-func whereOf(item *node) group {
-	where := item.get("where")
-	if where == nil {
-		return group{}
-	}
-	g := group{where: map[string]string{}, at: where}
-	for _, f := range where.fields {
-		g.where[f.name] = f.value.text
-	}
-	return g
+func whereOf(item *node, list string, i int) group {
+	return group{where: item.get("where").members(), at: item.get("where"), path: fmt.Sprintf("%s[%d].where", list, i), values: item.get("values")}
 }
 
 // Frozen returns why the host does not change by itself at a time. It is nil if it may.
@@ -68,18 +59,13 @@ func (p *HostPlan) Frozen(now time.Time) *Freeze {
 }
 
 // People returns how many people have to approve a change that a hub rolls out.
-func (p *HostPlan) People() int {
-	rec, _ := p.catalog.catalog()
-	return max(1, rec.people)
-}
+func (p *HostPlan) People() int { return max(1, p.catalog.Quorum()) }
 
 // Labels returns the labels of the host.
 func (p *HostPlan) Labels() map[string]string {
 	labels := map[string]string{}
-	if n := p.record.record.get("labels"); n != nil {
-		for _, f := range n.fields {
-			labels[f.name] = f.value.text
-		}
+	for _, f := range p.record.record.get("labels").members() {
+		labels[f.name] = f.value.text
 	}
 	return labels
 }

@@ -11,19 +11,26 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/git"
 )
 
-// seen records the git object ids of a file's bytes as they were read. It records two ids, because a repository uses
-// either SHA-1 or SHA-256.
-func (c *Catalog) seen(name string, raw []byte) {
-	ids := objectIDs(raw)
-	c.mu.Lock()
-	c.blobs[name] = ids
-	c.mu.Unlock()
+// directory is the directory of a catalog.
+type directory struct {
+	root  *os.Root
+	blobs sync.Map // by file, the objectIDs of the bytes that were read
+}
+
+// parse reads a YAML file. The node is nil if the file cannot be used.
+func (d *directory) parse(name string) (*node, *report) {
+	raw, r := d.read(name)
+	if len(r.findings) > 0 {
+		return nil, r
+	}
+	return parse(r, raw), r
 }
 
 // objectIDs returns the ids that git gives to a file with this content, by SHA-1 and by SHA-256.
@@ -95,7 +102,7 @@ func (c *Catalog) Commit() *Commit {
 	if commit.ID == "" || commit.released {
 		return commit
 	}
-	if err := commit.list(c.path, catalogFile, hostsDir, rolesDir); err != nil {
+	if commit.list(c.path, catalogFile, hostsDir, rolesDir) != nil {
 		return &Commit{}
 	}
 	return commit
@@ -221,11 +228,11 @@ func (p *HostPlan) Revision(commit *Commit) string {
 	if commit.ID == "" || commit.released {
 		return commit.ID
 	}
-	p.catalog.mu.Lock()
-	defer p.catalog.mu.Unlock()
 	index := git.Index{}
 	for _, name := range p.files {
-		read, object := p.catalog.blobs[name], commit.files[name]
+		ids, _ := p.catalog.dir.blobs.Load(name)
+		read, _ := ids.([]string)
+		object := commit.files[name]
 		if (read != nil || object != "") && !slices.Contains(read, object) && !converted(index, p.catalog.path, name, object, read) {
 			return commit.ID + dirty
 		}

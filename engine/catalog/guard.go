@@ -90,13 +90,13 @@ func (c *Catalog) contentDigest(resources []drift.Resource) (string, error) {
 	seen := map[string]bool{}
 	for _, r := range resources {
 		doc = append(doc, r.View...)
-		if c.own[r.Type] == nil || seen[r.Type] {
+		if c.loader.own[r.Type] == nil || seen[r.Type] {
 			continue
 		}
 		seen[r.Type] = true
 		for _, name := range []string{"plugin.json", "type.json", "observe.wasm", "apply.wasm"} {
 			name = path.Join("plugins", r.Type, name)
-			raw, err := c.root.ReadFile(name)
+			raw, err := c.dir.root.ReadFile(name)
 			if err != nil {
 				return "", fmt.Errorf("%s: %w", name, bare(err))
 			}

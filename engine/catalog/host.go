@@ -11,7 +11,6 @@ import (
 type host struct {
 	file       string
 	name       string
-	nameAt     *node
 	record     *node
 	roles      []*node
 	activate   []*node
@@ -21,17 +20,13 @@ type host struct {
 // readHost reads hosts/<name>.yaml.
 func (c *Catalog) readHost(name string) (*host, []Finding) {
 	file := path.Join(hostsDir, name+extension)
-	raw, r := c.read(file)
-	if len(r.findings) > 0 {
-		return nil, r.findings
-	}
-	n := parse(r, raw)
+	n, r := c.dir.parse(file)
 	if n == nil {
 		return nil, r.findings
 	}
 	(&checker{report: r}).structure(n, definitions.Host, "")
 	stem(r, n, "name", name)
-	h := &host{file: file, name: name, nameAt: n, record: n, roles: n.strings("roles"), activate: n.strings("activate"), deactivate: n.strings("deactivate")}
+	h := &host{file: file, name: name, record: n, roles: n.strings("roles"), activate: n.strings("activate"), deactivate: n.strings("deactivate")}
 	unique(r, "roles", h.roles)
 	c.checkValues(r, n.get("values"), "values")
 	return h, r.findings

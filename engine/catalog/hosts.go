@@ -1,8 +1,8 @@
 package catalog
 
 import (
-	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 )
@@ -14,15 +14,14 @@ const atOnce = 100
 // cannot be used. Several calls run at the same time.
 func (c *Catalog) eachHost(rec *catalogRecord, do func(i int, h *host, uses []use, evaluated map[string]*manifest)) {
 	if len(c.inCUE) == 0 {
-		c.parallel(len(c.hosts), func(i int) {
+		parallel(len(c.hosts), func(i int) {
 			h, _ := c.host(c.hosts[i])
 			do(i, h, nil, nil)
 		})
 		return
 	}
-	size := atOnce
-	c.parallel((len(c.hosts)+size-1)/size, func(part int) {
-		names := c.hosts[part*size : min((part+1)*size, len(c.hosts))]
+	parallel((len(c.hosts)+atOnce-1)/atOnce, func(part int) {
+		names := c.hosts[part*atOnce : min((part+1)*atOnce, len(c.hosts))]
 		hosts, uses := make([]*host, len(names)), make([][]use, len(names))
 		for i, name := range names {
 			if hosts[i], _ = c.host(name); hosts[i] != nil {
@@ -31,14 +30,14 @@ func (c *Catalog) eachHost(rec *catalogRecord, do func(i int, h *host, uses []us
 		}
 		manifests := c.evaluated(hosts, uses, rec)
 		for i, h := range hosts {
-			do(part*size+i, h, uses[i], manifests[i]())
+			do(part*atOnce+i, h, uses[i], manifests[i]())
 		}
 	})
 }
 
 // evaluatedFor returns the manifests of one host's roles in CUE.
 func (c *Catalog) evaluatedFor(h *host, rec *catalogRecord) map[string]*manifest {
-	if len(c.inCUE) == 0 {
+	if len(c.inCUE) == 0 || h == nil {
 		return nil
 	}
 	return c.evaluated([]*host{h}, [][]use{c.effective(h, rec, &report{})}, rec)[0]()
@@ -48,7 +47,10 @@ func (c *Catalog) evaluatedFor(h *host, rec *catalogRecord) map[string]*manifest
 func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[string]bool) {
 	found, carried = make([][]Finding, len(c.hosts)), map[string]bool{}
 	var mu sync.Mutex
-	groups := rec.selections()
+	groups := slices.Clone(rec.groups)
+	for _, f := range rec.freezes {
+		groups = append(groups, f.where)
+	}
 	selects := make([]atomic.Bool, len(groups)) // whether a group has a host
 	c.eachHost(rec, func(i int, h *host, uses []use, evaluated map[string]*manifest) {
 		_, found[i] = c.host(c.hosts[i])
@@ -60,7 +62,7 @@ func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[s
 		if h == nil {
 			return
 		}
-		_, _, more := c.carriedWith(h, rec, evaluated)
+		_, _, more := c.carried(h, rec, evaluated)
 		found[i] = append(slices.Clone(found[i]), more...)
 		if len(c.inCUE) > 0 {
 			mu.Lock()
@@ -73,28 +75,11 @@ func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[s
 	r := &report{file: catalogFile}
 	for i, g := range groups {
 		if len(g.where) > 0 && !selects[i].Load() {
-			r.warn(g.at, RuleValue, g.path, "no host has these labels", "correct them, or delete the "+g.entry)
+			entry, _, _ := strings.Cut(g.path, "[")
+			r.warn(g.at, RuleValue, g.path, "no host has these labels", "correct them, or delete the "+strings.TrimSuffix(entry, "s"))
 		}
 	}
 	return append(found, r.findings), carried
-}
-
-// selection is an entry of catalog.yaml that is for the hosts with some labels.
-type selection struct {
-	*group
-	path, entry string
-}
-
-// selections returns the entries that have no effect if no host has their labels.
-func (rec *catalogRecord) selections() []selection {
-	var all []selection
-	for i := range rec.groups {
-		all = append(all, selection{&rec.groups[i], fmt.Sprintf("groups[%d].where", i), "group"})
-	}
-	for i := range rec.freezes {
-		all = append(all, selection{&rec.freezes[i].where, fmt.Sprintf("freeze[%d].where", i), "freeze"})
-	}
-	return all
 }
 
 // Plans calls do with what Host returns for each host of the catalog. It is much faster than calling Host for each of them if roles are

@@ -25,17 +25,11 @@ type ignoreRule struct {
 func readIgnore(r *report, n *node) []ignoreRule {
 	var rules []ignoreRule
 	for i, item := range n.list("ignore") {
-		text := func(name string) string {
-			if f := item.get(name); f != nil {
-				return f.text
-			}
-			return ""
-		}
-		rule := ignoreRule{Ignored: drift.Ignored{Resource: text("resource"), Reason: text("reason"), Until: text("until")}, node: item}
+		rule := ignoreRule{Ignored: drift.Ignored{Resource: item.str("resource"), Reason: item.str("reason"), Until: item.str("until")}, node: item}
 		if _, err := time.Parse(time.DateOnly, rule.Until); err != nil && item.get("until") != nil {
 			r.at(item.get("until"), RuleValue, fmt.Sprintf("ignore[%d].until", i), "there is no such day", "write a day such as 2027-01-31")
 		}
-		if rule.where = whereOf(item); IsPattern(rule.Resource) {
+		if rule.where = whereOf(item, "ignore", i); IsPattern(rule.Resource) {
 			rule.pattern = Pattern(rule.Resource)
 		}
 		rules = append(rules, rule)
@@ -156,7 +150,7 @@ func (c *Catalog) Idle() map[drift.Position]string {
 	})
 	maps.DeleteFunc(idle, func(_ drift.Position, id string) bool {
 		typ, name, _ := strings.Cut(id, ":")
-		return len(names) == 0 || c.typ(typ) != nil && suggest.Nearest(name, slices.Collect(maps.Keys(names[typ]))) == ""
+		return len(names) == 0 || c.loader.typ(typ) != nil && suggest.Nearest(name, slices.Collect(maps.Keys(names[typ]))) == ""
 	})
 	return idle
 }

@@ -52,8 +52,8 @@ type source struct {
 
 // readSource reads a role in CUE, the packages that it imports and the files that it embeds. It reads nothing else: what an
 // evaluation can use is only what is found here.
-func (c *Catalog) readSource(name string) (*source, []Finding) {
-	file := c.roleFile(name)
+func readSource(d *directory, name string) (*source, []Finding) {
+	file := path.Join(rolesDir, name+cueExtension)
 	s := &source{Source: &evaluate.Source{Role: name, Files: map[string]string{}}}
 	todo := []string{file}
 	var found []Finding
@@ -63,7 +63,7 @@ func (c *Catalog) readSource(name string) (*source, []Finding) {
 		if _, known := s.Files[at]; known {
 			continue
 		}
-		raw, r := c.read(at)
+		raw, r := d.read(at)
 		switch {
 		case len(r.findings) > 0 && at == file:
 			return nil, r.findings
@@ -71,17 +71,15 @@ func (c *Catalog) readSource(name string) (*source, []Finding) {
 			continue // the evaluation reports what it misses
 		}
 		text := string(raw)
-		if path.Ext(at) == cueExtension {
-			found = append(found, secretLine(at, text)...)
-		}
 		s.Files[at] = text
 		s.files = append(s.files, at)
 		if path.Ext(at) != cueExtension {
 			continue
 		}
+		found = append(found, secretLine(at, text)...)
 		s.host = s.host || hostly().MatchString(text)
 		for _, m := range importing().FindAllStringSubmatch(text, -1) {
-			names, _ := fs.Glob(c.root.FS(), path.Join(rolesDir, path.Clean("/"+m[1]), "*"+cueExtension))
+			names, _ := fs.Glob(d.root.FS(), path.Join(rolesDir, path.Clean("/"+m[1]), "*"+cueExtension))
 			todo = append(todo, names...)
 		}
 		if at != file {
@@ -89,7 +87,7 @@ func (c *Catalog) readSource(name string) (*source, []Finding) {
 		}
 		for _, m := range embedding().FindAllStringSubmatch(text, -1) {
 			if pattern := path.Join(rolesDir, m[1]); strings.HasPrefix(pattern, path.Join(rolesDir, name)+"/") {
-				names, _ := fs.Glob(c.root.FS(), pattern)
+				names, _ := fs.Glob(d.root.FS(), pattern)
 				todo = append(todo, names...)
 			}
 		}
@@ -147,14 +145,9 @@ func (s *source) meaning() string {
 
 // hostObject returns what a role can read of its host, as JSON.
 func hostObject(h *host) json.RawMessage {
-	doc := canonical.AppendString([]byte(`{"name":`), h.name)
+	n := (&node{kind: kindMap}).add("name", stringNode(h.name))
 	for _, name := range []string{"labels", "machine"} {
-		doc = append(canonical.AppendString(append(doc, ','), name), ':')
-		if n := h.record.get(name); n != nil && n.kind == kindMap {
-			doc = appendNode(doc, &declared{}, n, "")
-		} else {
-			doc = append(doc, "{}"...)
-		}
+		n.add(name, &node{kind: kindMap, fields: h.record.get(name).members()})
 	}
-	return append(doc, '}')
+	return n.json()
 }

@@ -24,7 +24,7 @@ func FuzzFromJSON(f *testing.F) {
 		if err != nil {
 			return // a name that occurs twice, or text that is not Unicode
 		}
-		got, err := canonical.Transform(appendNode(nil, &declared{}, n, ""))
+		got, err := canonical.Transform(n.json())
 		if err != nil || string(got) != string(want) {
 			t.Errorf("got %s, want %s (%v)", got, want, err)
 		}

@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,55 +27,44 @@ type quarrel struct {
 // path with a line, so that the cost grows with the number of resources.
 func quarrels(roles []*role) []quarrel {
 	shared := map[string][]placed{}
-	for _, ro := range roles {
-		for i := range ro.resources {
-			if d := &ro.resources[i]; isPart(d) && d.path != "" {
-				shared[d.path] = nil
-			}
+	eachResource(roles, func(_ *role, d *declared) {
+		if d.typ.Shared && d.path != "" {
+			shared[d.path] = nil
 		}
-	}
-	if len(shared) == 0 {
-		return nil
-	}
+	})
 	var out []quarrel
-	for _, ro := range roles {
-		for i := range ro.resources {
-			d := &ro.resources[i]
-			before, ok := shared[d.path]
-			if !ok {
+	eachResource(roles, func(ro *role, d *declared) {
+		before, ok := shared[d.path]
+		if !ok {
+			return
+		}
+		b := place(ro, d)
+		for _, a := range before {
+			if a.role == ro && len(roles) > 1 {
 				continue
 			}
-			b := place(ro, d)
-			for _, a := range before {
-				if a.role == ro && len(roles) > 1 {
-					continue
-				}
-				if text := quarrelOf(a, b); text != "" {
-					out = append(out, quarrel{a, b, text})
-				}
+			if text := quarrelOf(a, b); text != "" {
+				out = append(out, quarrel{a, b, text})
 			}
-			shared[d.path] = append(before, b)
 		}
-	}
+		shared[d.path] = append(before, b)
+	})
 	return out
 }
 
 func place(ro *role, d *declared) placed {
 	p := placed{declared: d, role: ro}
-	if isPart(d) && d.right("line") {
+	if d.typ.Shared && d.right("line") {
 		p.line = d.node.get("line")
 		if match := d.node.str("match"); match != "" {
 			p.match, _ = regexp.Compile(match) // an invalid expression has its own finding
 		}
 	}
-	if text := d.node.str("block"); isPart(d) && d.present && text != "" {
+	if text := d.node.str("block"); d.typ.Shared && d.present && text != "" {
 		p.block = strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	}
 	return p
 }
-
-// isPart reports whether a resource owns only a part of its file.
-func isPart(d *declared) bool { return d.typ.Shared }
 
 // changes reports whether a line resource would change or remove a line of a block.
 func (p placed) changes(block []string) bool {
@@ -103,13 +91,13 @@ func ownsContent(d *declared) bool {
 // whole file are reported by another check.
 func quarrelOf(a, b placed) string {
 	switch {
-	case a.ID == b.ID || !isPart(a.declared) && !isPart(b.declared):
+	case a.ID == b.ID || !a.typ.Shared && !b.typ.Shared:
 		return ""
-	case !isPart(a.declared) && !ownsContent(a.declared) || !isPart(b.declared) && !ownsContent(b.declared):
+	case !a.typ.Shared && !ownsContent(a.declared) || !b.typ.Shared && !ownsContent(b.declared):
 		return ""
-	case !isPart(a.declared):
+	case !a.typ.Shared:
 		return b.ID + " is a " + b.Type + " of a file that " + a.ID + " owns whole"
-	case !isPart(b.declared):
+	case !b.typ.Shared:
 		return a.ID + " is a " + a.Type + " of a file that " + b.ID + " owns whole"
 	case a.changes(b.block):
 		return a.ID + " meets a line of the block " + b.ID
@@ -123,23 +111,4 @@ func quarrelOf(a, b placed) string {
 		return "match of " + b.ID + " meets " + a.ID
 	}
 	return ""
-}
-
-// lineLinks checks R7 for lines across the roles that one host carries.
-func lineLinks(uses []use, roles map[string]*role, r *report) {
-	var carried []*role
-	at := map[*role]*node{}
-	for _, u := range uses {
-		if ro := roles[u.name]; ro != nil {
-			carried = append(carried, ro)
-			at[ro] = u.at
-		}
-	}
-	if len(carried) < 2 {
-		return
-	}
-	for _, q := range quarrels(carried) {
-		r.at(at[q.b.role], "R7", "", fmt.Sprintf("%s (%s:%d and %s:%d)", q.text, q.a.role.file, q.a.node.line, q.b.role.file, q.b.node.line),
-			"declare them in one role, or narrow match")
-	}
 }

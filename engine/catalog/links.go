@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -96,13 +97,8 @@ func (c *Catalog) hostLinks(h *host, uses []use, roles map[string]*role, r *repo
 	for _, u := range uses {
 		carried[u.name] = true
 	}
-	type owner struct {
-		role *role
-		at   int
-	}
-	owners := map[string]owner{}
-	packages := packages{}
-	ids := map[string]bool{}
+	var readable []*role
+	named := map[*role]*node{}
 	for _, u := range uses {
 		ro := roles[u.name]
 		if ro == nil {
@@ -122,75 +118,83 @@ func (c *Catalog) hostLinks(h *host, uses []use, roles map[string]*role, r *repo
 				r.at(u.at, "R5", "", fmt.Sprintf("the roles %s and %s exclude each other (%s:%d)", u.name, n.text, ro.file, n.line), "take one of them off this host")
 			}
 		}
-		for i := range ro.resources {
-			d := &ro.resources[i]
-			ids[d.ID] = true
-			for _, key := range d.owns {
-				if o, twice := owners[key]; twice && o.role != ro {
-					other := &o.role.resources[o.at]
-					if other.same(d) {
-						break
-					}
-					r.at(u.at, "R7", "", fmt.Sprintf("%s is declared by %s (%s:%d) and by %s (%s:%d)%s", key, o.role.name, o.role.file, other.node.line, ro.name, ro.file, d.node.line, other.difference(d)),
-						"declare it in one role, and let the other require that")
-					break
-				} else if !twice {
-					owners[key] = owner{ro, i}
-				}
-			}
-			if name, o := packages.other(d); o != nil && o.Role != d.Role { // readRole reports it within a role
-				r.at(u.at, "R7", "", fmt.Sprintf("package %s is declared with and without an architecture, by %s and %s", name, o.Role, u.name), "declare it once")
-			}
-		}
+		readable, named[ro] = append(readable, ro), u.at
 	}
-	lineLinks(uses, roles, r)
-	accountLinks(uses, roles, r)
-	symlinkLoops(uses, roles, r)
-	removedFolders(uses, roles, r)
-	if slices.ContainsFunc(uses, func(u use) bool { return roles[u.name] == nil }) {
-		return // the resources of an unreadable manifest are unknown; it has its own finding
-	}
-	mayBe := func(typ, name string) bool {
-		is := func(t *typeDef) bool { return t.Name == typ }
-		return slices.ContainsFunc(uses, func(u use) bool { return roles[u.name].mayBe(is, name) })
-	}
-	for _, u := range uses {
-		ro := roles[u.name]
-		for i := range ro.resources {
-			d := &ro.resources[i]
-			for _, field := range inputFields {
-				for j, n := range d.node.list(field) {
-					typ, name, _ := strings.Cut(cleanID(n.text), ":")
-					if id := cleanID(n.text); !ids[id] && !IsPattern(id) && d.right(fmt.Sprintf("%s[%d]", field, j)) && !mayBe(typ, name) {
-						hint := didYouMean(id, restartable(ids))
-						if hint == "" {
-							hint = "name a " + restartOn() + " of a role that the host carries"
-						}
-						at := &report{file: ro.file, resource: d.ID}
-						at.at(n, "R9", fmt.Sprintf("%s[%d]", d.at(field), j), fmt.Sprintf("%s is no resource of the host %s", clip(n.text), h.name), hint)
-						r.findings = append(r.findings, at.findings...)
-					}
-				}
-			}
-		}
+	checkConflicts(readable, named, r)
+	if len(readable) == len(uses) { // the resources of an unreadable manifest are unknown; it has its own finding
+		checkInputs(h.name, readable, r)
 	}
 }
 
-// eachResource calls f with every resource of the roles that one host carries.
-func eachResource(uses []use, roles map[string]*role, f func(*role, *declared)) {
-	for _, u := range uses {
-		if ro := roles[u.name]; ro != nil {
-			for i := range ro.resources {
-				f(ro, &ro.resources[i])
+// checkConflicts checks R7 across the roles of one host. named has the place where the host's record names each role.
+func checkConflicts(roles []*role, named map[*role]*node, r *report) {
+	owners, packages := map[string]*declared{}, packages{}
+	eachResource(roles, func(ro *role, d *declared) {
+		for _, key := range d.owns {
+			if o := owners[key]; o == nil {
+				owners[key] = d
+			} else if o.Role != d.Role {
+				if !o.same(d) {
+					r.at(named[ro], "R7", "", fmt.Sprintf("%s is declared by %s (%s:%d) and by %s (%s:%d)%s", key, o.Role, o.Pos.File, o.node.line, ro.name, ro.file, d.node.line, o.difference(d)),
+						"declare it in one role, and let the other require that")
+				}
+				break
 			}
+		}
+		if name, o := packages.other(d); o != nil && o.Role != d.Role { // architectures reports it within a role
+			r.at(named[ro], "R7", "", fmt.Sprintf("package %s is declared with and without an architecture, by %s and %s", name, o.Role, d.Role), "declare it once")
+		}
+	})
+	if len(roles) > 1 {
+		for _, q := range quarrels(roles) {
+			r.at(named[q.b.role], "R7", "", fmt.Sprintf("%s (%s:%d and %s:%d)", q.text, q.a.role.file, q.a.node.line, q.b.role.file, q.b.node.line),
+				"declare them in one role, or narrow match")
+		}
+	}
+	accountLinks(roles, r)
+	symlinkLoops(roles, r)
+	removedFolders(roles, r)
+}
+
+// checkInputs checks R9: restart_on, reload_on and run_on name resources of the host.
+func checkInputs(host string, roles []*role, r *report) {
+	ids := map[string]bool{}
+	eachResource(roles, func(_ *role, d *declared) { ids[d.ID] = true })
+	eachResource(roles, func(_ *role, d *declared) {
+		for _, field := range inputFields {
+			for j, n := range d.node.list(field) {
+				id, item := cleanID(n.text), fmt.Sprintf("%s[%d]", field, j)
+				typ, name, _ := strings.Cut(id, ":")
+				lost := func(ro *role) bool { return ro.mayBe(func(t *typeDef) bool { return t.Name == typ }, name) }
+				if !ids[id] && !IsPattern(id) && d.right(item) && !slices.ContainsFunc(roles, lost) {
+					d.report(r, n, "R9", item, fmt.Sprintf("%s is no resource of the host %s", clip(n.text), host),
+						cmp.Or(didYouMean(id, restartable(ids)), "name a "+restartOn()+" of a role that the host carries"))
+				}
+			}
+		}
+	})
+}
+
+// report adds a finding about a field of the resource to the report of another file.
+func (d *declared) report(r *report, n *node, rule, field, message, hint string) {
+	in := &report{file: d.Pos.File, resource: d.ID}
+	in.at(n, rule, d.at(field), message, hint)
+	r.findings = append(r.findings, in.findings...)
+}
+
+// eachResource calls f with every resource of some roles.
+func eachResource(roles []*role, f func(*role, *declared)) {
+	for _, ro := range roles {
+		for i := range ro.resources {
+			f(ro, &ro.resources[i])
 		}
 	}
 }
 
 // removedFolders finds what a host is to have in a directory that another resource removes with everything in it.
-func removedFolders(uses []use, roles map[string]*role, r *report) {
+func removedFolders(roles []*role, r *report) {
 	removed := map[string]*declared{}
-	eachResource(uses, roles, func(_ *role, d *declared) {
+	eachResource(roles, func(_ *role, d *declared) {
 		if force := d.node.get("force"); force != nil && force.text == "true" && d.path != "" && !d.present && d.typ.OwnsA(drift.Directory) {
 			removed[d.path] = d
 		}
@@ -198,14 +202,12 @@ func removedFolders(uses []use, roles map[string]*role, r *report) {
 	if len(removed) == 0 {
 		return
 	}
-	eachResource(uses, roles, func(ro *role, d *declared) {
+	eachResource(roles, func(_ *role, d *declared) {
 		for dir := d.path; d.present && len(dir) > 1; {
 			dir = path.Dir(dir)
 			if by := removed[dir]; by != nil {
-				at := &report{file: ro.file, resource: d.ID}
-				at.at(d.node.get("path"), "R7", d.at("path"), fmt.Sprintf("the directory %s is removed with everything in it (%s:%d)", dir, by.Pos.File, by.node.line),
+				d.report(r, d.node.get("path"), "R7", "path", fmt.Sprintf("the directory %s is removed with everything in it (%s:%d)", dir, by.Pos.File, by.node.line),
 					"declare the directory present, or this resource absent too")
-				r.findings = append(r.findings, at.findings...)
 				return
 			}
 		}
@@ -213,9 +215,9 @@ func removedFolders(uses []use, roles map[string]*role, r *report) {
 }
 
 // symlinkLoops finds symlinks that lead to each other, and so nowhere.
-func symlinkLoops(uses []use, roles map[string]*role, r *report) {
+func symlinkLoops(roles []*role, r *report) {
 	targets := map[string]string{} // of the links, by path
-	eachResource(uses, roles, func(_ *role, d *declared) {
+	eachResource(roles, func(_ *role, d *declared) {
 		if target := d.node.str("target"); target != "" && d.path != "" && d.present && d.right("target") {
 			if !path.IsAbs(target) {
 				target = path.Join(path.Dir(d.path), target)
@@ -223,11 +225,9 @@ func symlinkLoops(uses []use, roles map[string]*role, r *report) {
 			targets[d.path] = path.Clean(target)
 		}
 	})
-	eachResource(uses, roles, func(ro *role, d *declared) {
+	eachResource(roles, func(_ *role, d *declared) {
 		if targets[d.path] != "" && isEndless(targets, d.path) {
-			at := &report{file: ro.file, resource: d.ID}
-			at.at(d.node.get("target"), RuleValue, d.at("target"), "the link leads to other links, and they lead in a circle", "let one of them lead to a file or a directory")
-			r.findings = append(r.findings, at.findings...)
+			d.report(r, d.node.get("target"), RuleValue, "target", "the link leads to other links, and they lead in a circle", "let one of them lead to a file or a directory")
 		}
 	})
 }

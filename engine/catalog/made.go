@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,20 +11,20 @@ import (
 
 // makeFields returns the resource with the fields that its type makes of others, such as the path /etc/sysctl.d/60-NAME.conf. From
 // here on they are like fields of the manifest, so all rules hold for them.
-func (d *decoder) makeFields(n *node, def *alt, at string) *node {
+func (c *checker) makeFields(n *node, def *alt, at string) *node {
 	out := n
 	for i := range def.Fields {
 		f := &def.Fields[i]
 		if len(f.Alts) == 0 || f.Alts[0].Made == nil {
 			continue
 		}
-		text, from := d.made(n, def, f.Alts[0].Made)
+		text, from := c.made(n, def, f.Alts[0].Made)
 		if from == nil {
 			continue // a field that is missing or wrong has its own finding
 		}
 		if given := n.get(f.Name); given != nil {
-			if right(d.wrong, f.Name) && given.text != text {
-				d.at(given, RuleValue, at+"."+f.Name, "it is made of other fields", "leave it out")
+			if right(c.wrong, f.Name) && given.text != text {
+				c.at(given, RuleValue, at+"."+f.Name, "it is made of other fields", "leave it out")
 			}
 			continue
 		}
@@ -32,7 +33,7 @@ func (d *decoder) makeFields(n *node, def *alt, at string) *node {
 			if !f.secret() && !secretShaped(text) {
 				message = f.Name + " would be " + strconv.Quote(clip(text)) + ", which is not allowed"
 			}
-			d.at(from, RuleValue, at+"."+f.Name, message, "it is made of other fields; change those")
+			c.at(from, RuleValue, at+"."+f.Name, message, "it is made of other fields; change those")
 			continue
 		}
 		if out == n {
@@ -48,7 +49,7 @@ func (d *decoder) makeFields(n *node, def *alt, at string) *node {
 
 // made returns a text that is made of fields, and the node of the first of them that the manifest has, or else the resource. The node
 // is nil if one of the fields is missing or wrong.
-func (d *decoder) made(n *node, def *alt, parts []string) (string, *node) {
+func (c *checker) made(n *node, def *alt, parts []string) (string, *node) {
 	var b strings.Builder
 	var from *node
 	for i, part := range parts {
@@ -58,32 +59,21 @@ func (d *decoder) made(n *node, def *alt, parts []string) (string, *node) {
 		}
 		f, v := def.field(part), n.get(part)
 		switch {
-		case !right(d.wrong, part), v == nil && f.Default == nil:
+		case !right(c.wrong, part), v == nil && f.Default == nil:
 			return "", nil
 		case v == nil:
 			b.WriteString(f.fallback())
 			continue
-		case v.kind == kindInt:
-			number, err := integer(v.text)
-			if err != nil {
-				return "", nil
-			}
-			b.WriteString(strconv.FormatInt(number, 10))
-		case v.kind == kindBool:
-			b.WriteString(strings.ToLower(v.text))
+		case v.kind == kindInt, v.kind == kindBool:
+			b.Write(v.json())
 		case v.kind == kindString:
 			b.WriteString(v.text)
 		default:
 			return "", nil
 		}
-		if from == nil {
-			from = v
-		}
+		from = cmp.Or(from, v)
 	}
-	if from == nil {
-		from = n
-	}
-	return b.String(), from
+	return b.String(), cmp.Or(from, n)
 }
 
 // makeable returns an error when a definition from a file makes a field of something that is no field with a single value.

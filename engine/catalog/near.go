@@ -35,13 +35,10 @@ func didYouMean(got string, words []string) string {
 		return ""
 	}
 	plain := strings.ToLower(strings.ReplaceAll(got, "_", ""))
-	for _, w := range peers[plain] {
+	for _, w := range append(slices.Clip(peers[plain]), typeFor(plain)) {
 		if slices.Contains(words, w) {
 			return "did you mean " + w + "?"
 		}
-	}
-	if t := typeFor(plain); slices.Contains(words, t) {
-		return "did you mean " + t + "?"
 	}
 	if near := suggest.Nearest(got, words); near != "" {
 		return "did you mean " + near + "?"

@@ -74,18 +74,7 @@ func notationsIn(n *node, file, at string) (found []notation) {
 	return found
 }
 
-// quoting returns a copy of a setting in which one scalar is a string.
-func (s *setting) quoting(scalar *node) *setting {
-	if s.node != nil && s.node.kind != kindMap {
-		return &setting{node: s.node.quoting(scalar)}
-	}
-	c := &setting{}
-	for _, f := range s.fields {
-		c.fields = append(c.fields, member{f.name, f.of.quoting(scalar)})
-	}
-	return c
-}
-
+// quoting returns a copy of a node in which one scalar is a string.
 func (n *node) quoting(scalar *node) *node {
 	c := *n
 	if n == scalar {
@@ -104,7 +93,7 @@ func (n *node) quoting(scalar *node) *node {
 // check returns a finding if the value is ambiguous, or if the role prints it as typed only when it is quoted.
 func (n notation) check(plain, quoted evaluate.Result) []Finding {
 	r, text := &report{file: n.file}, n.node.text
-	read := string(appendNode(nil, &declared{}, n.node, ""))
+	read := string(n.node.json())
 	if f, err := strconv.ParseFloat(text, 64); err == nil && read == text {
 		read = fmt.Sprint(f) // as a template prints it
 	}

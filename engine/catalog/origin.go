@@ -48,13 +48,13 @@ func (c *Catalog) Values(hostName, role string) ([]Value, []Finding, error) {
 	}
 	rec, _ := c.catalog()
 	set := c.settings(h, rec, role)
-	if set.conflicts(h, "values."+role, &found); HasErrors(found) {
+	if set.conflicts(h.name, h.file, "values."+role, &found); HasErrors(found) {
 		return nil, found, nil
 	}
-	given, plain := evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Values: set.json(nil)}, evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Partial: true}
+	given, plain := evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Values: set.merged().json()}, evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Partial: true}
 	results := c.evaluate([]evaluate.Host{{Name: c.absolute(h.file), Tasks: []evaluate.Task{given, plain}}})[0]
 	if len(results[0].Settings) == 0 && len(results[0].Problems) > 0 {
-		return nil, c.manifest(role, &valuesOf{host: h, use: use{name: role, file: h.file, at: h.nameAt}, settings: set}, results[0]).findings, nil
+		return nil, c.manifest(role, &valuesOf{host: h, use: use{name: role, at: h.record}, settings: set}, results[0]).findings, nil
 	}
 	defaults := map[string]evaluate.Setting{}
 	for _, d := range results[1].Settings {
@@ -66,9 +66,9 @@ func (c *Catalog) Values(hostName, role string) ([]Value, []Finding, error) {
 		byRole := Source{Value: r.Value, Layer: LayerRole, At: v.RuleAt}
 		v.Source = byRole
 		if in, is := set.at(r.Path); is {
-			v.Source = in.source(r.Path)
+			v.Source = originOf(in, r.Path)
 			for _, o := range in.over {
-				v.Replaces = append(v.Replaces, o.source(r.Path))
+				v.Replaces = append(v.Replaces, originOf(o, r.Path))
 			}
 			if d, is := defaults[strings.Join(r.Path, "\x00")]; is && d.Value != nil {
 				byRole.Value = d.Value
@@ -80,9 +80,9 @@ func (c *Catalog) Values(hostName, role string) ([]Value, []Finding, error) {
 	return out, nil, nil
 }
 
-// source returns a setting for people.
-func (s *setting) source(path []string) Source {
-	out := Source{Layer: s.layer, At: evaluate.Place{File: s.file, Line: s.node.line, Column: s.node.column}, Value: s.json(nil)}
+// originOf returns a setting for people.
+func originOf(s *setting, path []string) Source {
+	out := Source{Layer: s.layer, At: evaluate.Place{File: s.file, Line: s.node.line, Column: s.node.column}, Value: s.merged().json()}
 	if secretValue(path[len(path)-1], s.node.text) {
 		out.Value = canonical.AppendString(nil, notPrinted)
 	}

@@ -22,8 +22,8 @@ func (d *decoder) overrides(items []*node) overrides {
 			if n.str("type") != string(drift.File) || n.get("content") != nil || n.get("source") != nil || n.str("state") == "absent" {
 				continue
 			}
-			p := cleanPath(n.str("path"))
-			rest, below := strings.CutPrefix(p, cleanPath(dir.str("path"))+"/")
+			p := path.Clean(n.str("path"))
+			rest, below := strings.CutPrefix(p, path.Clean(dir.str("path"))+"/")
 			if !below || slices.ContainsFunc(strings.Split(rest, "/"), noSource().MatchString) {
 				continue
 			}
@@ -36,7 +36,7 @@ func (d *decoder) overrides(items []*node) overrides {
 }
 
 // has reports whether an item of the manifest is an override, and so not a resource of its own.
-func (o overrides) has(item *node) bool { return len(o) > 0 && o[cleanPath(item.str("path"))] == item }
+func (o overrides) has(item *node) bool { return len(o) > 0 && o[path.Clean(item.str("path"))] == item }
 
 // amend puts the fields of the overrides into the resources that a source declares.
 func (o overrides) amend(nodes []*node) []*node {

@@ -2,16 +2,17 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"gyrum.ai/engine/internal/lazy"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/lazy"
 )
 
 // OwnPrefix is the prefix of a catalog's own resource types. It prevents conflicts with the types of later gyrum
@@ -152,39 +153,28 @@ func (t *typeDef) judgeable() error {
 // Adopt adds types of the catalog's own. Call it before any manifest is read.
 func (c *Catalog) Adopt(types ...OwnType) {
 	for _, t := range types {
-		if c.own == nil {
-			c.own = map[string]*typeDef{}
-		}
-		c.own[t.Name] = &t.typeDef
+		c.loader.own[t.Name] = &t.typeDef
 	}
 }
 
 // Decline records why one of the catalog's own types cannot be used. The findings for resources of that type include
 // the reason.
-func (c *Catalog) Decline(typ, why string) {
-	if c.declined == nil {
-		c.declined = map[string]string{}
-	}
-	c.declined[typ] = why
-}
+func (c *Catalog) Decline(typ, why string) { c.loader.declined[typ] = why }
 
 // typ returns the definition of a resource type, or nil when the type is unknown.
-func (c *Catalog) typ(name string) *typeDef {
+func (l *loader) typ(name string) *typeDef {
 	if t := definitions.find(name); t.Def != nil {
 		return t
 	}
-	return c.own[name]
+	return l.own[name]
 }
 
 // noOwnType returns the message and the hint for one of the catalog's own types that cannot be used.
-func (c *Catalog) noOwnType(name string) (message, hint string) {
-	if why := c.declined[name]; why != "" {
+func (l *loader) noOwnType(name string) (message, hint string) {
+	if why := l.declined[name]; why != "" {
 		return "the catalog's own type " + name + " cannot be used: " + why, ""
 	}
-	hint = didYouMean(name, slices.Sorted(maps.Keys(c.own)))
-	if hint == "" {
-		hint = "a type of the catalog's own lies in plugins/" + name + "/"
-	}
+	hint = cmp.Or(didYouMean(name, slices.Sorted(maps.Keys(l.own))), "a type of the catalog's own lies in plugins/"+name+"/")
 	return "the catalog has no type " + clip(name), hint
 }
 

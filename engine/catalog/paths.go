@@ -58,7 +58,7 @@ func (d *decoder) places(res *declared, at string) {
 				d.at(n, RuleValue, at+"."+name, d.quoted(n)+" is not allowed", "write an absolute path below /, without .. elements or NUL")
 				continue
 			}
-			p := cleanPath(n.text)
+			p := path.Clean(n.text)
 			d.reserved(n, p, at+"."+name)
 			if name == "path" && replacesKernels(res, p) {
 				d.at(n, RuleValue, at+".path", "the kernel makes the files below /proc and /sys, and none of them can be replaced",
@@ -73,7 +73,7 @@ func (d *decoder) places(res *declared, at string) {
 		}
 	}
 	if v := res.node.get("target"); v != nil && v.kind == kindString && res.path != "" {
-		p := cleanPath(v.text)
+		p := path.Clean(v.text)
 		if !path.IsAbs(p) {
 			p = path.Join(path.Dir(res.path), p)
 		}

@@ -57,11 +57,7 @@ func expandInputs(resources []drift.Resource) {
 		if !changed {
 			continue
 		}
-		raw, err := json.Marshal(declared)
-		if err == nil {
-			raw, err = canonical.Transform(raw)
-		}
-		if err == nil { // it was canonical before, so it is now
+		if raw, err := canonical.Marshal(declared); err == nil { // it was canonical before, so it is now
 			r.Declared, r.View = raw, raw
 		}
 	}

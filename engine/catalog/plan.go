@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"fmt"
 	"runtime"
 	"slices"
 	"strconv"
@@ -35,9 +36,6 @@ func (c *Catalog) Host(name string) (*HostPlan, []Finding) {
 	}
 	h, _ := c.host(name)
 	rec, _ := c.catalog()
-	if h == nil {
-		return c.planOf(name, nil, rec, nil)
-	}
 	return c.planOf(name, h, rec, c.evaluatedFor(h, rec))
 }
 
@@ -49,7 +47,7 @@ func (c *Catalog) planOf(name string, h *host, rec *catalogRecord, evaluated map
 	if h == nil {
 		return nil, errorsOf(found)
 	}
-	uses, roles, more := c.carriedWith(h, rec, evaluated)
+	uses, roles, more := c.carried(h, rec, evaluated)
 	found = append(found, more...)
 	for _, u := range uses {
 		if c.inCUE[u.name] {
@@ -114,7 +112,7 @@ func (c *Catalog) Effective(name string) ([]RoleUse, []Finding) {
 		return nil, found
 	}
 	rec, of := c.catalog()
-	uses, roles, more := c.carried(h, rec)
+	uses, roles, more := c.carried(h, rec, c.evaluatedFor(h, rec))
 	found = append(append(slices.Clone(found), of...), more...)
 	out := []RoleUse{}
 	all := c.effective(h, rec, &report{})
@@ -136,16 +134,11 @@ func (c *Catalog) Effective(name string) ([]RoleUse, []Finding) {
 
 // carried returns the roles of a host in the order of apply, their manifests by name, and the findings about the roles
 // together. They include the findings about roles in CUE, which differ from host to host.
-func (c *Catalog) carried(h *host, rec *catalogRecord) ([]use, map[string]*role, []Finding) {
-	return c.carriedWith(h, rec, c.evaluatedFor(h, rec))
-}
-
-// carriedWith does what carried does, with manifests of the host's roles in CUE.
-func (c *Catalog) carriedWith(h *host, rec *catalogRecord, evaluated map[string]*manifest) ([]use, map[string]*role, []Finding) {
+func (c *Catalog) carried(h *host, rec *catalogRecord, evaluated map[string]*manifest) ([]use, map[string]*role, []Finding) {
 	r := &report{file: h.file}
 	uses := c.effective(h, rec, r)
 	c.unusedValues(h, uses, r)
-	c.parallel(len(uses), func(i int) {
+	parallel(len(uses), func(i int) {
 		if !c.inCUE[uses[i].name] {
 			c.role(uses[i].name)
 		}
@@ -190,8 +183,8 @@ func (c *Catalog) all() []Finding {
 	}
 	perHost, carried := c.allHosts(rec)
 	perRole := make([][]Finding, len(c.roles))
-	c.parallel(len(c.roles), func(i int) { c.role(c.roles[i]) })
-	c.parallel(len(c.roles), func(i int) {
+	parallel(len(c.roles), func(i int) { c.role(c.roles[i]) })
+	parallel(len(c.roles), func(i int) {
 		if c.inCUE[c.roles[i]] && carried[c.roles[i]] {
 			return // it was checked with the values of each host
 		}
@@ -201,10 +194,7 @@ func (c *Catalog) all() []Finding {
 			perRole[i] = append(slices.Clone(of), c.roleLinks(ro, rec, nil)...)
 		}
 	})
-	for _, fs := range append(perRole, perHost...) {
-		found = append(found, fs...)
-	}
-	found = append(found, c.unusedCycles()...)
+	found = slices.Concat(found, slices.Concat(perRole...), slices.Concat(perHost...), c.unusedCycles())
 	Sort(found)
 	return slices.CompactFunc(found, func(a, b Finding) bool {
 		// A wrong restart_on in a role is one mistake, even when several hosts carry the role.
@@ -251,14 +241,8 @@ func digest(p *HostPlan, roles map[string]*role) string {
 		if i > 0 {
 			doc = append(doc, ',')
 		}
-		doc = append(doc, `{"requires":[`...)
-		for j, name := range u.Requires {
-			if j > 0 {
-				doc = append(doc, ',')
-			}
-			doc = canonical.AppendString(doc, name)
-		}
-		doc = append(doc, `],"resources":[`...)
+		requires := &node{kind: kindList, items: roles[u.Name].requires}
+		doc = fmt.Appendf(doc, `{"requires":%s,"resources":[`, requires.json())
 		for j := range roles[u.Name].resources {
 			if j > 0 {
 				doc = append(doc, ',')
@@ -272,7 +256,7 @@ func digest(p *HostPlan, roles map[string]*role) string {
 }
 
 // parallel runs f for 0 to n-1 on all processors of the machine.
-func (c *Catalog) parallel(n int, f func(int)) {
+func parallel(n int, f func(int)) {
 	workers := min(n, runtime.GOMAXPROCS(0))
 	if workers <= 1 {
 		for i := range n {

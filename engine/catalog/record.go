@@ -57,9 +57,9 @@ func Traits(typ string) drift.Traits { return definitions.find(typ).Traits }
 // FreeID reports whether the author of a manifest chooses the ids of a type. The ids of other types are made from a
 // path or a name.
 func FreeID(typ string) bool {
-	def := definitions.typ(typ)
+	def := definitions.find(typ).Def
 	return def != nil && def.field("id").Alts[0].ID == ""
 }
 
 // Files returns the catalog's files, read-only. It follows links only inside the catalog.
-func (c *Catalog) Files() fs.FS { return c.root.FS() }
+func (c *Catalog) Files() fs.FS { return c.dir.root.FS() }

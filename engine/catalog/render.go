@@ -24,7 +24,7 @@ func (p *HostPlan) Manifests() []Manifest {
 	for _, u := range p.Roles {
 		ro := p.roles[u.Name]
 		n := ro.asNode()
-		out = append(out, Manifest{Role: ro.name, File: ro.file, YAML: n.yaml(), JSON: appendNode(nil, &declared{}, n, "")})
+		out = append(out, Manifest{Role: ro.name, File: ro.file, YAML: n.yaml(), JSON: n.json()})
 	}
 	return out
 }
@@ -32,32 +32,23 @@ func (p *HostPlan) Manifests() []Manifest {
 // asNode returns the manifest as a node, with its fields in the order of the definitions.
 func (ro *role) asNode() *node {
 	n := &node{kind: kindMap}
-	add := func(name string, value *node) { n.fields = append(n.fields, field{name: name, value: value}) }
-	text := func(s string) *node { return &node{kind: kindString, text: s} }
-	add("role", text(ro.name))
-	add("version", &node{kind: kindInt, text: strconv.FormatInt(ro.version, 10)})
+	n.add("role", stringNode(ro.name))
+	n.add("version", &node{kind: kindInt, text: strconv.FormatInt(ro.version, 10)})
 	if ro.description != "" {
-		add("description", text(ro.description))
+		n.add("description", stringNode(ro.description))
 	}
-	if len(ro.requires) > 0 {
-		add("requires", &node{kind: kindList, items: ro.requires})
-	}
-	if len(ro.excludes) > 0 {
-		add("mutually_exclusive", &node{kind: kindList, items: ro.excludes})
-	}
+	n.addList("requires", ro.requires)
+	n.addList("mutually_exclusive", ro.excludes)
 	resources := &node{kind: kindList}
 	for i := range ro.resources {
 		d := &ro.resources[i]
 		item := &node{kind: kindMap}
 		for _, f := range d.typ.Def.Fields {
-			if v := d.node.get(f.Name); v != nil {
-				item.fields = append(item.fields, field{name: f.Name, value: v})
-			}
+			item.add(f.Name, d.node.get(f.Name))
 		}
 		resources.items = append(resources.items, item)
 	}
-	add("resources", resources)
-	return n
+	return n.add("resources", resources)
 }
 
 // yaml returns a node as YAML.

@@ -68,21 +68,20 @@ func right(wrong []string, field string) bool {
 // lost is an item that could not be decoded as a resource. Once it is corrected, it may be what another resource names
 // in unit_file or restart_on. name is its path, name or id.
 type lost struct {
-	index int
-	typ   *typeDef // empty when the type is unknown
-	name  string
+	typ  *typeDef // empty when the type is unknown
+	name string
 }
 
 // lose records an item that could not be decoded as a resource.
-func (ro *role) lose(n *node, index int) {
+func (ro *role) lose(n *node) {
 	typ := definitions.find(n.str("type"))
 	for _, key := range []string{"path", "name", "id"} {
 		if name := n.str(key); name != "" {
-			ro.lost = append(ro.lost, lost{index, typ, cleanID(name)})
+			ro.lost = append(ro.lost, lost{typ, cleanID(name)})
 		}
 	}
 	if typ.Name == "" || typ.OwnsA(drift.Package) {
-		ro.lost = append(ro.lost, lost{index, typ, ""})
+		ro.lost = append(ro.lost, lost{typ, ""})
 	}
 }
 
@@ -94,11 +93,7 @@ func (ro *role) mayBe(is func(*typeDef) bool, name string) bool {
 
 // at returns the path of a field of the resource, such as resources[3].mode.
 func (d *declared) at(field string) string {
-	p := "resources[" + strconv.Itoa(d.index) + "]"
-	if field == "" {
-		return p
-	}
-	return p + "." + field
+	return strings.TrimSuffix("resources["+strconv.Itoa(d.index)+"]."+field, ".")
 }
 
 // readRole reads the manifest of a role.
@@ -107,19 +102,15 @@ func (c *Catalog) readRole(name string) (*role, []Finding) {
 		m := c.partial()[name]
 		return m.role, m.findings
 	}
-	raw, r := c.read(c.roleFile(name))
-	if len(r.findings) > 0 {
-		return nil, r.findings
-	}
-	n := parse(r, raw)
+	n, r := c.dir.parse(c.roleFile(name))
 	if n == nil {
 		return nil, r.findings
 	}
-	return c.decodeRole(name, n, r)
+	return c.loader.decodeRole(name, n, r)
 }
 
 // decodeRole checks and decodes a role manifest, whatever it was written in.
-func (c *Catalog) decodeRole(name string, n *node, r *report) (*role, []Finding) {
+func (l *loader) decodeRole(name string, n *node, r *report) (*role, []Finding) {
 	ck := &checker{report: r}
 	ck.structure(n, definitions.Role, "")
 	stem(r, n, "role", name)
@@ -134,7 +125,7 @@ func (c *Catalog) decodeRole(name string, n *node, r *report) (*role, []Finding)
 	if list == nil || list.kind != kindList {
 		return ro, r.findings
 	}
-	d := &decoder{checker: ck, catalog: c, role: ro, sources: sync.OnceValue(func() *sources { return c.openSources(name) })}
+	d := &decoder{checker: ck, catalog: l, role: ro, sources: sync.OnceValue(func() *sources { return l.dir.openSources(name) })}
 	ro.resources = make([]declared, 0, len(list.items))
 	ahead := d.ahead(list.items)
 	overrides := d.overrides(list.items)
@@ -151,7 +142,7 @@ func (c *Catalog) decodeRole(name string, n *node, r *report) (*role, []Finding)
 				res, ok = d.resource(items[0], i)
 			}
 			if !ok {
-				ro.lose(items[0], i)
+				ro.lose(items[0])
 				continue
 			}
 			ro.add(res, r)
@@ -176,7 +167,7 @@ func (d *decoder) ahead(items []*node) []declared {
 	}
 	all := make([]declared, len(items))
 	var found atomic.Bool
-	d.catalog.parallel((len(items)+share-1)/share, func(part int) {
+	parallel((len(items)+share-1)/share, func(part int) {
 		own := *d
 		own.checker = &checker{report: &report{file: d.file}}
 		for i := part * share; i < min(len(items), (part+1)*share) && !found.Load(); i++ {
@@ -246,4 +237,12 @@ func architectures(ro *role, r *report) {
 			r.resource = ""
 		}
 	}
+}
+
+// loader decodes the roles of one catalog.
+type loader struct {
+	dir      *directory
+	reserved []string            // directories in which no resource may name a path
+	own      map[string]*typeDef // the custom types
+	declined map[string]string   // why a custom type cannot be used
 }

@@ -59,20 +59,15 @@ func (c *checker) labelled(f *field, a *alt, path string) {
 			c.add(f.line, f.column, RuleValue, path, "a name that cannot be a variable's", "write "+l.Hint)
 			return
 		}
-		if before := len(c.findings); true {
-			c.value(f.value, &l.value, at)
-			if len(c.findings) > before {
-				return
-			}
+		before := len(c.findings)
+		if c.value(f.value, &l.value, at); len(c.findings) > before {
+			return
 		}
 	}
 	if known {
 		return
 	}
-	names := make([]string, len(a.Fields))
-	for i := range a.Fields {
-		names[i] = a.Fields[i].Name
-	}
+	names := a.names()
 	hint := didYouMean(f.name, names)
 	if hint == "" && len(names) > 0 {
 		hint = "the fields here are " + strings.Join(names, ", ")

@@ -21,7 +21,7 @@ func secretShaped(s string) bool {
 // IsLiteralSecret reports whether R11 would refuse a variable with this value, because of its name or its shape.
 func IsLiteralSecret(name, value string) bool {
 	c := &checker{report: &report{}}
-	c.value(&node{kind: kindMap, fields: []field{{name: name, value: &node{kind: kindString, text: value}}}}, &definitions.anyField("vars").value, "")
+	c.value((&node{kind: kindMap}).add(name, stringNode(value)), &definitions.anyField("vars").value, "")
 	return slices.ContainsFunc(c.findings, func(f Finding) bool { return f.Rule == "R11" })
 }
 
@@ -64,7 +64,7 @@ const maxSealed = 2 << 20
 // host's plan covers has the bytes that the plan's digest was computed from, whatever happens to it later.
 func (c *Catalog) ReadFile(name string) ([]byte, error) {
 	sealed, _ := c.sealed.get(name, func(name string) (sealed, []Finding) {
-		raw, err := readRegular(c.root, name, maxSealed)
+		raw, err := readRegular(c.dir.root, name, maxSealed)
 		if err == nil && len(raw) > maxSealed {
 			err = fmt.Errorf("%s is larger than %d bytes", name, maxSealed)
 		}

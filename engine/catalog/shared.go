@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -36,18 +37,11 @@ func (d *declared) difference(other *declared) string {
 		}
 		part := name
 		if f := d.typ.Def.field(name); f != nil && !f.secret() && len(a[name])+len(b[name]) <= maxShown {
-			part += " is " + shown(a[name]) + " and " + shown(b[name])
+			part += " is " + cmp.Or(string(a[name]), "not given") + " and " + cmp.Or(string(b[name]), "not given")
 		} else {
 			part += " differs"
 		}
 		parts = append(parts, part)
 	}
 	return ": " + strings.Join(parts, ", ")
-}
-
-func shown(value json.RawMessage) string {
-	if value == nil {
-		return "not given"
-	}
-	return string(value)
 }

@@ -16,7 +16,7 @@ import (
 
 // sources reads the files folder of one role.
 type sources struct {
-	catalog *Catalog
+	catalog *directory
 	dir     string
 	root    *os.Root
 	problem *refusal // why no source of the role can be used
@@ -30,10 +30,10 @@ func (r *refusal) Error() string { return r.message + "; " + r.hint }
 const mayNotRead = "let the user read it and search the folders above it, or run gyrum as one who may"
 
 // openSources opens host-roles/<role>/files. None of the three folders may be a link.
-func (c *Catalog) openSources(role string) *sources {
-	s := &sources{catalog: c, dir: path.Join(rolesDir, role, filesDir)}
+func (d *directory) openSources(role string) *sources {
+	s := &sources{catalog: d, dir: path.Join(rolesDir, role, filesDir)}
 	for _, p := range []string{rolesDir, path.Join(rolesDir, role), s.dir} {
-		info, err := c.root.Lstat(p)
+		info, err := d.root.Lstat(p)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			s.problem = &refusal{"there is no folder " + p, s.put()}
@@ -48,7 +48,7 @@ func (c *Catalog) openSources(role string) *sources {
 			return s
 		}
 	}
-	root, err := c.root.OpenRoot(s.dir)
+	root, err := d.root.OpenRoot(s.dir)
 	if err != nil {
 		s.problem = s.unreadable(s.dir, err)
 	}
@@ -72,7 +72,7 @@ func (s *sources) content(name string) (c *drift.Content, refused *refusal) {
 	sum := sha256.Sum256(raw)
 	digest := hex.EncodeToString(sum[:])
 	full := path.Join(s.dir, name)
-	s.catalog.seen(full, raw)
+	s.catalog.blobs.Store(full, objectIDs(raw))
 	return &drift.Content{SHA256: digest, Size: int64(len(raw)), Source: full, Open: func() ([]byte, error) {
 		raw, refused := s.read(name)
 		if refused != nil {

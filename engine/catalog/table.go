@@ -125,7 +125,7 @@ type typeDef struct {
 	drift.Traits `json:"-"`
 	Rules        []rule
 	// paths and changed are those of SetPaths; empty for gyrum's own types.
-	paths, changed []string
+	paths, changed []string `json:"-"`
 }
 
 // rule is a check across several fields of a type. It sets one of Need, Refuse, Program and Expression. See #Rule in
@@ -153,9 +153,6 @@ func (t *table) find(name string) *typeDef {
 	}
 	return &typeDef{}
 }
-
-// typ returns the definition of a resource type, or nil when the name is unknown.
-func (t *table) typ(name string) *alt { return t.find(name).Def }
 
 // anyField returns the field with a name of the first type that has one. A name means the same in every type.
 func (t *table) anyField(name string) *fieldValue {
@@ -224,4 +221,12 @@ func (a *alt) accepts(s string) bool {
 		a.last.Store(&s)
 	}
 	return true
+}
+
+// names returns the names of the fields of a struct.
+func (a *alt) names() (names []string) {
+	for i := range a.Fields {
+		names = append(names, a.Fields[i].Name)
+	}
+	return names
 }

@@ -2,13 +2,13 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 )
 
 // The layers that set a value, from the weakest to the strongest.
@@ -66,17 +66,15 @@ func (s *setting) merge(name string, n *node, layer, file string) {
 		return
 	}
 	next := &setting{node: n, layer: layer, file: file}
-	if n.kind == kindMap {
-		for _, f := range n.fields {
-			next.merge(f.name, f.value, layer, file)
-		}
+	for _, f := range n.fields {
+		next.merge(f.name, f.value, layer, file)
 	}
 	if old == nil {
 		s.fields = append(s.fields, member{name, next})
 		return
 	}
-	if old.layer == layer && layer == LayerGroup {
-		if !bytes.Equal(old.json(nil), next.json(nil)) {
+	if old.layer == layer { // two groups
+		if !bytes.Equal(old.merged().json(), next.merged().json()) {
 			old.rivals = append(old.rivals, next)
 		}
 		return
@@ -86,20 +84,16 @@ func (s *setting) merge(name string, n *node, layer, file string) {
 	s.fields[i].of = next
 }
 
-// json appends a setting as canonical JSON.
-func (s *setting) json(dst []byte) []byte {
+// merged returns the value of a setting.
+func (s *setting) merged() *node {
 	if s.node != nil && s.node.kind != kindMap {
-		return appendNode(dst, &declared{}, s.node, "")
+		return s.node
 	}
-	sorted := slices.SortedFunc(slices.Values(s.fields), func(a, b member) int { return strings.Compare(a.name, b.name) })
-	dst = append(dst, '{')
-	for i, f := range sorted {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = f.of.json(append(canonical.AppendString(dst, f.name), ':'))
+	n := &node{kind: kindMap}
+	for _, f := range s.fields {
+		n.add(f.name, f.of.merged())
 	}
-	return append(dst, '}')
+	return n
 }
 
 // position returns where a setting is set.
@@ -109,14 +103,15 @@ func (s *setting) position() drift.Position {
 
 // group is a group of hosts in catalog.yaml.
 type group struct {
-	where  map[string]string
-	at     *node // where, in the file
+	where  []field
+	path   string // of where, for findings
+	at     *node  // where, in the file
 	values *node
 }
 
 func (g *group) has(h *host) bool {
-	for name, want := range g.where {
-		if label := h.record.get("labels").get(name); label == nil || label.text != want {
+	for _, want := range g.where {
+		if label := h.record.get("labels").get(want.name); label == nil || label.text != want.value.text {
 			return false
 		}
 	}
@@ -136,40 +131,37 @@ func (c *Catalog) settings(h *host, rec *catalogRecord, role string) *setting {
 	if n := h.record.get("values").get(role); n != nil && n.kind == kindMap {
 		all.merge(role, n, LayerHost, h.file)
 	}
-	if of := all.get(role); of != nil {
-		return of
-	}
-	return all
+	return cmp.Or(all.get(role), all)
 }
 
 // conflicts reports the values that two groups set differently.
-func (s *setting) conflicts(h *host, at string, out *[]Finding) {
+func (s *setting) conflicts(host, file, at string, out *[]Finding) {
 	if len(s.rivals) > 0 {
 		a, b := s.position(), s.rivals[0].position()
 		*out = append(*out, Finding{Pos: a, Rule: RuleValue, Severity: SeverityError, Path: at,
 			Message: fmt.Sprintf("%s: the group in line %d sets another value", at, b.Line),
-			Hint:    fmt.Sprintf("host %s has both groups: set the value in %s, or in one group only", h.name, h.file)})
+			Hint:    fmt.Sprintf("host %s has both groups: set the value in %s, or in one group only", host, file)})
 	}
 	for _, f := range s.fields {
-		f.of.conflicts(h, join(at, f.name), out)
+		f.of.conflicts(host, file, join(at, f.name), out)
 	}
 }
 
-// valueSecrets refuses values that look like secrets (R11). path has the names that lead to the value.
-func valueSecrets(r *report, n *node, path ...string) {
+// valueSecrets refuses values that look like secrets (R11). at is the path of the value, and name its last element.
+func valueSecrets(r *report, n *node, at, name string) {
 	switch {
 	case n.kind == kindMap && len(n.fields) == 1 && n.get("secret_ref") != nil:
-		(&checker{report: r}).value(n, &definitions.anyField("content").value, joined(path))
+		(&checker{report: r}).value(n, &definitions.anyField("content").value, at)
 	case n.kind == kindMap:
 		for _, f := range n.fields {
-			valueSecrets(r, f.value, append(path, f.name)...)
+			valueSecrets(r, f.value, join(at, f.name), f.name)
 		}
 	case n.kind == kindList:
 		for _, item := range n.items {
-			valueSecrets(r, item, path...)
+			valueSecrets(r, item, at, name)
 		}
-	case secretValue(path[len(path)-1], n.text):
-		r.at(n, "R11", joined(path), "a literal secret", `write {secret_ref: "provider:name"}, and let the role pass that on`)
+	case secretValue(name, n.text):
+		r.at(n, "R11", at, "a literal secret", `write {secret_ref: "provider:name"}, and let the role pass that on`)
 	}
 }
 
@@ -177,19 +169,10 @@ func valueSecrets(r *report, n *node, path ...string) {
 func (s *setting) secret(name string) bool {
 	if s.node != nil && s.node.kind != kindMap {
 		r := &report{}
-		valueSecrets(r, s.node, name)
+		valueSecrets(r, s.node, name, name)
 		return len(r.findings) > 0
 	}
 	return slices.ContainsFunc(s.fields, func(f member) bool { return f.of.secret(f.name) })
-}
-
-// joined returns a path as findings write it.
-func joined(path []string) string {
-	at := path[0]
-	for _, name := range path[1:] {
-		at = join(at, name)
-	}
-	return at
 }
 
 // secretValue reports whether a value looks like a secret, by its name or its shape.
@@ -210,11 +193,7 @@ var secretNames sync.Map
 
 // unusedValues warns about values for roles that a host does not carry.
 func (c *Catalog) unusedValues(h *host, uses []use, r *report) {
-	values := h.record.get("values")
-	if values == nil {
-		return
-	}
-	for _, f := range values.fields {
+	for _, f := range h.record.get("values").members() {
 		if c.inCUE[f.name] && !slices.ContainsFunc(uses, func(u use) bool { return u.name == f.name }) {
 			r.warn(&node{line: f.line, column: f.column}, RuleValue, join("values", f.name), "the host does not have the role "+f.name, "add "+f.name+" to roles, or delete its values")
 		}

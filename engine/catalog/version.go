@@ -16,11 +16,8 @@ func CheckFormat(dir string) error {
 		return nil
 	}
 	defer root.Close()
-	raw, err := readRegular(root, catalogFile, MaxFile)
-	if err != nil {
-		return nil
-	}
-	if marker := parse(&report{file: catalogFile}, raw).get("format"); marker != nil {
+	n, _ := (&directory{root: root}).parse(catalogFile)
+	if marker := n.get("format"); marker != nil {
 		found, _ := strconv.Atoi(marker.text) // only a number is a version
 		if err := drift.CheckVersion(found, 1); err != nil {
 			return fmt.Errorf("%s: %w", catalogFile, err)

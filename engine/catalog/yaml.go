@@ -2,9 +2,9 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"gyrum.ai/engine/internal/lazy"
 	"io"
 	"slices"
 	"strconv"
@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
+
+	"gyrum.ai/engine/internal/lazy"
 )
 
 // kind is the kind of a value in the core schema of YAML 1.2. CUE's decoder reads values in the same way: yes, no, on
@@ -127,12 +129,8 @@ func parse(r *report, raw []byte) (root *node) {
 	p.lines = splitLines(raw)
 	dec := yaml.NewDecoder(bytes.NewReader(raw))
 	var doc yaml.Node
-	if err := dec.Decode(&doc); err != nil {
-		p.failed(err)
-		return nil
-	}
-	if len(doc.Content) == 0 {
-		p.add(1, 1, RuleSyntax, "", "the file is empty", "write what it declares, or delete it")
+	if err := dec.Decode(&doc); err != nil || len(doc.Content) == 0 {
+		p.failed(cmp.Or(err, io.EOF))
 		return nil
 	}
 	before := len(p.findings)
@@ -423,3 +421,27 @@ func plainName(s string) bool {
 	}
 	return s != ""
 }
+
+// stringNode returns a string without a position.
+func stringNode(text string) *node { return &node{kind: kindString, text: text} }
+
+// add appends a field to a mapping, at the mapping's position, unless the value is nil. It returns the mapping.
+func (n *node) add(name string, value *node) *node {
+	if value != nil {
+		n.fields = append(n.fields, field{name: name, line: n.line, column: n.column, value: value})
+	}
+	return n
+}
+
+// addList appends a list to a mapping, unless the list is empty.
+func (n *node) addList(name string, items []*node) {
+	if len(items) > 0 {
+		n.add(name, &node{kind: kindList, items: items})
+	}
+}
+
+// members returns the fields of a mapping, which may be nil.
+func (n *node) members() []field { return cmp.Or(n, &node{}).fields }
+
+// json returns a node as JSON with sorted keys.
+func (n *node) json() []byte { return appendNode(nil, nil, n, "") }
