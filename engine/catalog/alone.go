@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 )
@@ -16,30 +18,30 @@ import (
 // Alone returns the files of a catalog that declares this host and nothing else, by their paths. The host has the same digest there.
 // Roles in CUE are manifests with the values of the host. A path that ends in a slash is a folder.
 func (p *HostPlan) Alone(now time.Time) (map[string][]byte, error) {
-	files := map[string][]byte{p.record.file: p.aloneRecord().yaml()}
-	if settings := p.aloneSettings(now); len(settings.fields) > 0 {
-		files[catalogFile] = settings.yaml()
+	files := map[string][]byte{p.record.file: p.aloneRecord().YAML()}
+	if settings := p.aloneSettings(now); len(settings.Fields) > 0 {
+		files[tree.CatalogFile] = settings.YAML()
 	}
 	add := func(name string) error {
 		if _, has := files[name]; has {
 			return nil
 		}
-		raw, err := readRegular(p.catalog.dir.root, name, MaxFile)
+		raw, err := tree.ReadRegular(p.catalog.dir.Root, name, document.MaxFile)
 		if err != nil {
-			return fmt.Errorf("%s: %w", name, bare(err))
+			return fmt.Errorf("%s: %w", name, tree.Bare(err))
 		}
 		files[name] = raw
 		return nil
 	}
 	for i, m := range p.Manifests() {
-		if name := path.Join(rolesDir, m.Role+extension); p.catalog.inCUE[m.Role] {
+		if name := path.Join(tree.RolesDir, m.Role+tree.Extension); p.catalog.inCUE[m.Role] {
 			files[name] = m.YAML
 		} else if err := add(name); err != nil {
 			return nil, err
 		}
-		for _, res := range p.roles[p.Roles[i].Name].resources {
-			if source := res.node.get("source"); source != nil && res.typ.OwnsA(drift.Directory) {
-				files[path.Join(rolesDir, m.Role, filesDir, source.text)+"/"] = nil
+		for _, res := range p.roles[p.Roles[i].Name].Resources {
+			if source := res.Node.Get("source"); source != nil && res.Schema.OwnsA(drift.Directory) {
+				files[path.Join(tree.RolesDir, m.Role, tree.FilesDir, source.Text)+"/"] = nil
 			} else if res.Content != nil && res.Content.Source != "" {
 				if err := add(res.Content.Source); err != nil {
 					return nil, err
@@ -58,53 +60,48 @@ func (p *HostPlan) Alone(now time.Time) (map[string][]byte, error) {
 }
 
 // aloneRecord returns the host's record with all its roles, and without values, which are in the manifests.
-func (p *HostPlan) aloneRecord() *node {
-	roles := &node{kind: kindList}
+func (p *HostPlan) aloneRecord() *document.Node {
+	roles := &document.Node{Kind: schema.List}
 	for _, u := range p.Roles {
 		if u.Name != BaseRole {
-			roles.items = append(roles.items, stringNode(u.Name))
+			roles.Items = append(roles.Items, document.StringNode(u.Name))
 		}
 	}
-	return p.record.record.without("roles", "activate", "deactivate", "values").add("roles", roles)
+	return p.record.record.Without("roles", "activate", "deactivate", "values").Add("roles", roles)
 }
 
 // Settings returns what catalog.yaml says about the host at a time, as a JSON object: its enforced roles, what gyrum leaves alone, when the
 // host does not change, and who has to approve changes.
 func (p *HostPlan) Settings(now time.Time) json.RawMessage {
-	text, _ := canonical.Transform(p.aloneSettings(now).json())
+	text, _ := canonical.Transform(p.aloneSettings(now).JSON())
 	return text
 }
 
 // aloneSettings returns what catalog.yaml says about the host.
-func (p *HostPlan) aloneSettings(now time.Time) *node {
+func (p *HostPlan) aloneSettings(now time.Time) *document.Node {
 	rec, _ := p.catalog.catalog()
-	n := &node{kind: kindMap}
-	var enforce, ignore, frozen []*node
+	n := &document.Node{Kind: schema.Map}
+	var enforce, ignore, frozen []*document.Node
 	for _, name := range p.Enforced() {
-		enforce = append(enforce, stringNode(name))
+		enforce = append(enforce, document.StringNode(name))
 	}
 	for _, rule := range p.ignoring(now) {
-		ignore = append(ignore, rule.node.without("where"))
+		ignore = append(ignore, rule.node.Without("where"))
 	}
 	for i := range rec.freezes {
 		if f := &rec.freezes[i]; now.Before(f.Until) && p.selectedBy(&f.where) {
-			frozen = append(frozen, f.node.without("where"))
+			frozen = append(frozen, f.node.Without("where"))
 		}
 	}
-	n.addList("enforce", enforce)
-	n.addList("ignore", ignore)
-	n.addList("freeze", frozen)
+	n.AddList("enforce", enforce)
+	n.AddList("ignore", ignore)
+	n.AddList("freeze", frozen)
 	if rec.people > 0 {
-		people := &node{kind: kindInt, text: strconv.Itoa(rec.people)}
-		n.add("approvals", (&node{kind: kindMap}).add("people", people))
+		people := &document.Node{Kind: schema.Int, Text: strconv.Itoa(rec.people)}
+		n.Add("approvals", (&document.Node{Kind: schema.Map}).Add("people", people))
 	}
 	return n
 }
 
 // selectedBy reports whether an entry of catalog.yaml is about the host. Without labels, it is about all.
 func (p *HostPlan) selectedBy(g *group) bool { return len(g.where) == 0 || g.has(p.record) }
-
-// without returns a mapping without some fields.
-func (n *node) without(names ...string) *node {
-	return &node{kind: kindMap, fields: slices.DeleteFunc(slices.Clone(n.fields), func(f field) bool { return slices.Contains(names, f.name) })}
-}

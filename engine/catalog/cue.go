@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -10,34 +11,54 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/internal/cuesource"
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/layers"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
 )
 
-// manifest is a role in CUE, evaluated for one host. The role is nil when it cannot be used.
-type manifest struct {
-	role     *role
+// SetEvaluator sets what evaluates the roles that are written in CUE. Without it, such roles cannot be used. Call it before the
+// first manifest is read.
+func (c *Catalog) SetEvaluator(e evaluate.Evaluator) { c.evaluator = e }
+
+// Evaluator returns what SetEvaluator has set, for another catalog such as an earlier version of this one.
+func (c *Catalog) Evaluator() evaluate.Evaluator { return c.evaluator }
+
+// InCUE reports whether a role is written in CUE.
+func (c *Catalog) InCUE(role string) bool { return c.inCUE[role] }
+
+// evaluation is a role in CUE, evaluated for one host. The role is nil when it cannot be used.
+type evaluation struct {
+	role     *manifest.Role
 	findings []Finding
 }
 
 // source returns a role in CUE with its files. They are read once.
-func (c *Catalog) source(name string) (*source, []Finding) {
-	return c.sources.get(name, func(name string) (*source, []Finding) { return readSource(c.dir, name) })
+func (c *Catalog) source(name string) (*cuesource.Source, []Finding) {
+	return c.sources.get(name, func(name string) (*cuesource.Source, []Finding) {
+		s, found := cuesource.Read(c.dir, name)
+		return s, exported(found)
+	})
 }
 
 // withoutHost evaluates all roles in CUE as far as they do not depend on a host.
-func (c *Catalog) withoutHost() map[string]*manifest {
+func (c *Catalog) withoutHost() map[string]*evaluation {
 	names := slices.Sorted(maps.Keys(c.inCUE))
-	out := map[string]*manifest{}
+	out := map[string]*evaluation{}
 	var tasks []evaluate.Task
 	for _, name := range names {
 		s, found := c.source(name)
 		if s == nil {
-			out[name] = &manifest{findings: found}
+			out[name] = &evaluation{findings: found}
 			continue
 		}
 		tasks = append(tasks, evaluate.Task{Source: s.Source, Partial: true})
 	}
-	for i, result := range c.evaluate([]evaluate.Host{{Name: c.absolute(rolesDir), Tasks: tasks}})[0] {
+	for i, result := range c.evaluate([]evaluate.Host{{Name: c.absolute(tree.RolesDir), Tasks: tasks}})[0] {
 		name := tasks[i].Source.Role
 		out[name] = c.manifest(name, nil, result)
 	}
@@ -68,50 +89,50 @@ func (c *Catalog) evaluate(hosts []evaluate.Host) [][]evaluate.Result {
 
 // evaluated evaluates the roles in CUE that some hosts carry. uses has the roles of each host. Each of the returned functions decodes
 // the manifests of one host, by role: decoded, they take ten times the memory.
-func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []func() map[string]*manifest {
-	out := make([]func() map[string]*manifest, len(hosts))
+func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []func() map[string]*evaluation {
+	out := make([]func() map[string]*evaluation, len(hosts))
 	ask := make([]evaluate.Host, len(hosts))
 	places := make([][]*valuesOf, len(hosts))
-	failed := make([]map[string]*manifest, len(hosts))
+	failed := make([]map[string]*evaluation, len(hosts))
 	for i, h := range hosts {
-		failed[i] = map[string]*manifest{}
+		failed[i] = map[string]*evaluation{}
 		for _, u := range uses[i] { // none if the record cannot be used
 			if !c.inCUE[u.name] {
 				continue
 			}
 			s, found := c.source(u.name)
 			values := c.settings(h, rec, u.name)
-			values.conflicts(h.name, h.file, "values."+u.name, &found)
+			found = slices.Concat(found, exported(values.Conflicts(h.name, h.file, "values."+u.name)))
 			if s == nil || HasErrors(found) {
-				failed[i][u.name] = &manifest{findings: found}
+				failed[i][u.name] = &evaluation{findings: found}
 				continue
 			}
 			t := evaluate.Task{Source: s.Source}
-			if len(values.fields) > 0 {
-				t.Values = values.merged().json()
+			if len(values.Fields) > 0 {
+				t.Values = values.Merged().JSON()
 			}
-			if s.host {
+			if s.Host {
 				t.Host = hostObject(h)
 			}
 			ask[i].Name, ask[i].Tasks = c.absolute(h.file), append(ask[i].Tasks, t)
-			of := &valuesOf{host: h, use: u, settings: values, notations: values.notations("values." + u.name)}
+			of := &valuesOf{host: h, use: u, settings: values, notations: values.Notations("values." + u.name)}
 			places[i] = append(places[i], of)
 			for _, n := range of.notations {
-				t.Values = values.merged().quoting(n.node).json()
+				t.Values = values.Merged().Quoting(n.Node).JSON()
 				ask[i].Tasks = append(ask[i].Tasks, t)
 			}
 		}
 	}
 	results := c.evaluate(ask)
 	for i := range hosts {
-		out[i] = func() map[string]*manifest {
+		out[i] = func() map[string]*evaluation {
 			all := maps.Clone(failed[i])
 			rest := results[i]
 			for _, of := range places[i] {
 				m := c.manifest(of.use.name, of, rest[0])
 				for j, n := range of.notations {
-					if !of.settings.secret(of.use.name) { // a finding would quote it
-						m.findings = append(m.findings, n.check(rest[0], rest[1+j])...)
+					if !of.settings.Secret(of.use.name) { // a finding would quote it
+						m.findings = append(m.findings, exported(n.Check(rest[0], rest[1+j]))...)
 					}
 				}
 				all[of.use.name], rest = m, rest[1+len(of.notations):]
@@ -126,46 +147,47 @@ func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []f
 type valuesOf struct {
 	host     *host
 	use      use
-	settings *setting
+	settings *layers.Setting
 	// notations each have a task, after that of the role.
-	notations []notation
+	notations []layers.Notation
 }
 
 // manifest decodes the result of an evaluation. of is nil for a role without a host.
-func (c *Catalog) manifest(name string, of *valuesOf, result evaluate.Result) *manifest {
-	r := &report{file: c.roleFile(name)}
-	secret := of != nil && of.settings.secret(name) // the line that sets it has a finding
+func (c *Catalog) manifest(name string, of *valuesOf, result evaluate.Result) *evaluation {
+	r := &document.Report{File: c.roleFile(name)}
+	secret := of != nil && of.settings.Secret(name) // the line that sets it has a finding
 	for _, p := range result.Problems {
 		if !secret || len(p.Path) > 0 { // CUE quotes values in what it says about the role itself
 			of.report(r, name, p)
 		}
 	}
 	if len(result.Problems) > 0 {
-		return &manifest{findings: r.findings}
+		return &evaluation{findings: exported(r.Findings)}
 	}
-	n := fromJSON(result.Manifest)
+	n := document.FromJSON(result.Manifest)
 	if n == nil {
-		r.add(1, 1, RuleRole, "", "the manifest of the role cannot be read", "")
-		return &manifest{findings: r.findings}
+		r.Add(1, 1, RuleRole, "", "the manifest of the role cannot be read", "")
+		return &evaluation{findings: exported(r.Findings)}
 	}
 	for name, at := range result.Fields {
-		if f := n.get(name); f != nil && at.File == r.file {
-			f.place(at.Line, at.Column)
+		if f := n.Get(name); f != nil && at.File == r.File {
+			f.Place(at.Line, at.Column)
 		}
 	}
-	if list := n.get("resources"); list != nil {
-		for i, item := range list.items {
-			if i < len(result.Places) && result.Places[i].File == r.file {
-				item.place(result.Places[i].Line, result.Places[i].Column)
+	if list := n.Get("resources"); list != nil {
+		for i, item := range list.Items {
+			if i < len(result.Places) && result.Places[i].File == r.File {
+				item.Place(result.Places[i].Line, result.Places[i].Column)
 			}
 		}
 	} else if result.Incomplete {
-		n.add("resources", &node{kind: kindList, line: 1, column: 1})
+		n.Add("resources", &document.Node{Kind: schema.List, Line: 1, Column: 1})
 	}
-	ro, found := c.loader.decodeRole(name, n, r)
-	ro.partial = result.Incomplete
+	ro := c.loader.DecodeRole(name, n, r)
+	found := exported(r.Findings)
+	ro.Partial = result.Incomplete
 	if s, _ := c.source(name); s != nil {
-		ro.sources = s.files
+		ro.Sources = s.Names
 	}
 	if of != nil {
 		if secret {
@@ -175,30 +197,18 @@ func (c *Catalog) manifest(name string, of *valuesOf, result evaluate.Result) *m
 			found[i].Hint = strings.TrimPrefix(found[i].Hint+"; seen with the values of host "+of.host.name, "; ")
 		}
 	}
-	return &manifest{ro, found}
-}
-
-// place gives a node and everything in it a position.
-func (n *node) place(line, column int) {
-	n.line, n.column = line, column
-	for _, item := range n.items {
-		item.place(line, column)
-	}
-	for i := range n.fields {
-		n.fields[i].line, n.fields[i].column = line, column
-		n.fields[i].value.place(line, column)
-	}
+	return &evaluation{ro, found}
 }
 
 // report adds a finding for a problem. A wrong value is reported where the host or a group sets it; the hint quotes the role.
-func (of *valuesOf) report(r *report, role string, p evaluate.Problem) {
+func (of *valuesOf) report(r *document.Report, role string, p evaluate.Problem) {
 	says := fmt.Sprintf("%s:%d", p.File, p.Line)
 	if p.Rule != "" {
 		says += " wants " + p.Rule
 	}
 	if of == nil || len(p.Path) == 0 {
 		message := cmp.Or(p.Message, strings.Join(p.Path, ".")+" does not fit")
-		r.addIn(p.File, p.Line, p.Column, p.Kind, strings.Join(p.Path, "."), message, p.Hint)
+		r.AddIn(p.File, p.Line, p.Column, p.Kind, strings.Join(p.Path, "."), message, p.Hint)
 		return
 	}
 	if p.Path[0] == "host" {
@@ -206,24 +216,24 @@ func (of *valuesOf) report(r *report, role string, p evaluate.Problem) {
 		return
 	}
 	at := "values." + role
-	in, found := of.settings.at(p.Path[1:])
+	in, found := of.settings.At(p.Path[1:])
 	for i, name := range p.Path[1:] {
-		if list, is := of.settings.at(p.Path[1 : i+1]); is && list.node != nil && list.node.kind == kindList {
+		if list, is := of.settings.At(p.Path[1 : i+1]); is && list.Node != nil && list.Node.Kind == schema.List {
 			at += "[" + name + "]"
-			if n, err := strconv.Atoi(name); err == nil && n < len(list.node.items) && i == len(p.Path)-2 {
-				in, found = &setting{node: list.node.items[n], layer: list.layer, file: list.file}, true
+			if n, err := strconv.Atoi(name); err == nil && n < len(list.Node.Items) && i == len(p.Path)-2 {
+				in, found = &layers.Setting{Node: list.Node.Items[n], Layer: list.Layer, File: list.File}, true
 			}
 			continue
 		}
-		at = join(at, name)
+		at = schema.Join(at, name)
 	}
-	pos := drift.Position{File: of.host.file, Line: of.use.at.line, Column: of.use.at.column}
-	if own := of.host.record.get("values").get(role); !found && p.Kind == RuleMissing && len(p.Path) == 2 {
+	pos := drift.Position{File: of.host.file, Line: of.use.at.Line, Column: of.use.at.Column}
+	if own := of.host.record.Get("values").Get(role); !found && p.Kind == RuleMissing && len(p.Path) == 2 {
 		if own != nil { // a group that sets other values has no part in it
-			pos = drift.Position{File: of.host.file, Line: own.line, Column: own.column}
+			pos = drift.Position{File: of.host.file, Line: own.Line, Column: own.Column}
 		}
-	} else if in.node != nil {
-		pos = in.position()
+	} else if in.Node != nil {
+		pos = in.Position()
 	}
 	var message string
 	hint := says
@@ -233,90 +243,63 @@ func (of *valuesOf) report(r *report, role string, p evaluate.Problem) {
 	case p.Kind == RuleUnknown:
 		known := strings.Split(p.Hint, ", ")
 		message = "the role " + role + " has no such value"
-		if hint = didYouMean(p.Path[len(p.Path)-1], known); hint == "" && p.Hint != "" {
+		if hint = schema.DidYouMean(p.Path[len(p.Path)-1], known); hint == "" && p.Hint != "" {
 			hint = "the values here are " + p.Hint
 		}
 	case p.Kind == RuleMissing:
 		message = "the value is missing"
-	case found && p.Kind == RuleType && in.node.kind != kindFloat: // 80.5 is a number, and so is what the role wants
-		message = "this is " + in.node.kind.article() + ", which the role does not take"
-	case !found || in.node.kind == kindMap || in.node.kind == kindList || secretValue(p.Path[len(p.Path)-1], in.node.text):
+	case found && p.Kind == RuleType && in.Node.Kind != schema.Float: // 80.5 is a number, and so is what the role wants
+		message = "this is " + in.Node.Kind.Article() + ", which the role does not take"
+	case !found || in.Node.Kind == schema.Map || in.Node.Kind == schema.List || validate.SecretValue(p.Path[len(p.Path)-1], in.Node.Text):
 		message = "this value is not allowed"
 	default:
-		message = clip(in.node.text) + " is not allowed"
+		message = schema.Clip(in.Node.Text) + " is not allowed"
 	}
-	r.addIn(pos.File, pos.Line, pos.Column, p.Kind, at, at+": "+message, hint)
+	r.AddIn(pos.File, pos.Line, pos.Column, p.Kind, at, at+": "+message, hint)
 }
 
 // missingFact reports something that a role reads of its host and that the host's record does not have.
-func (of *valuesOf) missingFact(r *report, role string, p evaluate.Problem) {
+func (of *valuesOf) missingFact(r *document.Report, role string, p evaluate.Problem) {
 	n, hint := of.host.record, "write it into the record of the host"
 	if known := factsBeside(p.Path[1:]); known != nil {
-		hint = cmp.Or(didYouMean(p.Path[len(p.Path)-1], known), "there are "+strings.Join(known, ", "))
-		r.addIn(p.File, p.Line, p.Column, RuleUnknown, "", strings.Join(p.Path, ".")+": no host has this field", hint)
+		hint = cmp.Or(schema.DidYouMean(p.Path[len(p.Path)-1], known), "there are "+strings.Join(known, ", "))
+		r.AddIn(p.File, p.Line, p.Column, RuleUnknown, "", strings.Join(p.Path, ".")+": no host has this field", hint)
 		return
 	}
 	if len(p.Path) > 1 {
-		n = cmp.Or(n.get(p.Path[1]), n)
+		n = cmp.Or(n.Get(p.Path[1]), n)
 		if p.Path[1] == "machine" {
 			hint = "run gyrum adopt --machine on the host"
 		}
 	}
 	what := strings.Join(p.Path[1:], ".")
-	r.addIn(of.host.file, n.line, n.column, RuleMissing, what, fmt.Sprintf("%s: the role %s reads it (%s:%d)", what, role, p.File, p.Line), hint)
+	r.AddIn(of.host.file, n.Line, n.Column, RuleMissing, what, fmt.Sprintf("%s: the role %s reads it (%s:%d)", what, role, p.File, p.Line), hint)
 }
 
 // factsBeside returns the fields that a role can read in place of one that no record can have. It returns nil if a record can have it.
 func factsBeside(path []string) []string {
-	within := &alt{Kind: "struct"}
+	within := &schema.Alt{Kind: "struct"}
 	for _, name := range []string{"name", "labels", "machine"} {
-		within.Fields = append(within.Fields, *definitions.Host.field(name))
+		within.Fields = append(within.Fields, *schema.Definitions.Host.Field(name))
 	}
 	for _, name := range path {
 		if len(within.Fields) == 0 {
 			return nil // labels have any name
 		}
-		f := within.field(name)
+		f := within.Field(name)
 		if f == nil {
-			return within.names()
+			return within.Names()
 		}
 		within = f.Alts[0]
 	}
 	return nil
 }
 
-// addIn adds a finding about another file.
-func (r *report) addIn(file string, line, column int, rule, path, message, hint string) {
-	in := &report{file: file}
-	in.add(line, column, rule, "", message, hint)
-	in.findings[0].Path = path
-	r.findings = append(r.findings, in.findings...)
-}
-
-// readGroups reads the groups of catalog.yaml.
-func (c *Catalog) readGroups(r *report, n *node) []group {
-	var out []group
-	for i, item := range n.list("groups") {
-		g := whereOf(item, "groups", i)
-		if g.at != nil && g.at.kind == kindMap && len(g.where) == 0 {
-			r.at(g.at, RuleValue, g.path, "a group without labels", "name a label that its hosts have; what holds for all hosts is a default of the role")
-		}
-		c.checkValues(r, g.values, fmt.Sprintf("groups[%d].values", i))
-		out = append(out, g)
+// hostObject returns what a role can read of its host, as JSON.
+func hostObject(h *host) json.RawMessage {
+	n := (&document.Node{Kind: schema.Map}).Add("name", document.StringNode(h.name))
+	for _, name := range []string{"labels", "machine"} {
+		n.Add(name, &document.Node{Kind: schema.Map, Fields: h.record.Get(name).Members()})
 	}
-	return out
-}
-
-// checkValues checks that values are for roles that take some, and that they contain no secrets.
-func (c *Catalog) checkValues(r *report, n *node, at string) {
-	for _, f := range n.members() {
-		within := join(at, f.name)
-		if f.value.kind != kindMap {
-			continue // that has a finding of its own
-		}
-		if key := (&node{line: f.line, column: f.column, kind: kindString, text: f.name}); c.known(r, key, "R1", within) && !c.inCUE[f.name] {
-			r.at(key, RuleValue, within, "the role "+f.name+" is written in YAML and takes no values", "run gyrum role to-cue "+f.name+", and declare values there")
-		}
-		valueSecrets(r, f.value, within, f.name)
-	}
+	return n.JSON()
 }

@@ -1,6 +1,12 @@
 package catalog
 
-import "slices"
+import (
+	"slices"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
+)
 
 // RecordDoc describes a resource type or a kind of catalog file. The texts come from the definitions in cue/.
 type RecordDoc struct {
@@ -32,20 +38,20 @@ type FieldDoc struct {
 // DescribeTypes returns a description of every resource type of gyrum, in the order of the definitions.
 func DescribeTypes() []RecordDoc {
 	var out []RecordDoc
-	for i := range definitions.Types {
-		out = append(out, describeType(&definitions.Types[i]))
+	for i := range schema.Definitions.Types {
+		out = append(out, describeType(&schema.Definitions.Types[i]))
 	}
 	return out
 }
 
 // Describe returns a description of a catalog's own resource type.
-func (t OwnType) Describe() RecordDoc { return describeType(&t.typeDef) }
+func (t OwnType) Describe() RecordDoc { return describeType(&t.parsed) }
 
-func describeType(t *typeDef) RecordDoc {
+func describeType(t *schema.Type) RecordDoc {
 	d := RecordDoc{Name: t.Name, Doc: t.Doc, Fields: describeFields(t.Def)}
 	for i := range d.Fields {
 		if f := &d.Fields[i]; f.Name == "type" && f.Doc == "" {
-			f.Doc = definitions.Resource.field("type").Doc
+			f.Doc = schema.Definitions.Resource.Field("type").Doc
 		}
 	}
 	return d
@@ -54,13 +60,13 @@ func describeType(t *typeDef) RecordDoc {
 // DescribeFiles returns a description of the three kinds of file in a catalog.
 func DescribeFiles() []RecordDoc {
 	return []RecordDoc{
-		{Name: "host", File: hostsDir + "/<name>" + extension, Doc: definitions.HostDoc, Fields: describeFields(definitions.Host)},
-		{Name: "role", File: rolesDir + "/<role>" + extension, Doc: definitions.RoleDoc, Fields: describeFields(definitions.Role)},
-		{Name: "catalog", File: catalogFile, Doc: definitions.CatalogDoc, Fields: describeFields(definitions.Catalog)},
+		{Name: "host", File: tree.HostsDir + "/<name>" + tree.Extension, Doc: schema.Definitions.HostDoc, Fields: describeFields(schema.Definitions.Host)},
+		{Name: "role", File: tree.RolesDir + "/<role>" + tree.Extension, Doc: schema.Definitions.RoleDoc, Fields: describeFields(schema.Definitions.Role)},
+		{Name: "catalog", File: tree.CatalogFile, Doc: schema.Definitions.CatalogDoc, Fields: describeFields(schema.Definitions.Catalog)},
 	}
 }
 
-func describeFields(a *alt) []FieldDoc {
+func describeFields(a *schema.Alt) []FieldDoc {
 	var out []FieldDoc
 	for i := range a.Fields {
 		f := &a.Fields[i]
@@ -68,14 +74,14 @@ func describeFields(a *alt) []FieldDoc {
 		if d.Allowed == "" && len(f.Alts) == 1 && f.Alts[0].Items != nil {
 			d.Allowed = f.Alts[0].Items.Hint
 		}
-		d.Rule, d.Allowed = splitHint(d.Allowed)
+		d.Rule, d.Allowed = schema.SplitHint(d.Allowed)
 		closed := len(f.Alts) > 0
 		for _, v := range f.Alts {
-			kind := v.Kind.wanted()
+			kind := v.Kind.Wanted()
 			switch {
 			case v.Def == "SecretRef":
 				kind = "{secret_ref}"
-			case v.Kind == kindBool:
+			case v.Kind == schema.Bool:
 				kind = "true or false"
 			}
 			if !slices.Contains(d.Kinds, kind) {
@@ -90,7 +96,7 @@ func describeFields(a *alt) []FieldDoc {
 		out = append(out, d)
 	}
 	for i := range a.Labels {
-		if l := &a.Labels[i]; slices.ContainsFunc(l.Match, func(p *pattern) bool { return p.match(foreign) && !p.match("y") }) {
+		if l := &a.Labels[i]; slices.ContainsFunc(l.Match, func(p *schema.Pattern) bool { return p.Match(foreign) && !p.Match("y") }) {
 			return append(out, FieldDoc{Name: foreign, Kinds: []string{"anything"}, Doc: "Keys of other tools; gyrum does not read them."})
 		}
 	}
@@ -120,8 +126,8 @@ func (c *Catalog) Deactivated(name string) []RoleOff {
 	all := *h
 	all.deactivate = nil
 	var out []RoleOff
-	for _, u := range c.effective(&all, rec, &report{}) {
-		off := slices.ContainsFunc(h.deactivate, func(n *node) bool { return n.text == u.name })
+	for _, u := range c.effective(&all, rec, &document.Report{}) {
+		off := slices.ContainsFunc(h.deactivate, func(n *document.Node) bool { return n.Text == u.name })
 		if off && u.name != BaseRole {
 			out = append(out, RoleOff{u.name, u.from})
 		}

@@ -2,7 +2,7 @@
 //
 // A catalog is a folder with host records (hosts/), role manifests (host-roles/) and an optional catalog.yaml, all in
 // strict YAML. A role can also be written in CUE; an evaluate.Evaluator turns it into a manifest. The package checks
-// them against the definitions in cue/, which tools/schemagen turns into table_gen.go.
+// them against the definitions in cue/, which tools/schemagen turns into a table.
 // It also checks the references between the files. Each mistake is a Finding with a position and a hint:
 //
 //	c, err := catalog.Open("/srv/catalog")
@@ -15,34 +15,25 @@
 //		fmt.Println(f)
 //	}
 //
+// Each internal package imports only packages that precede it here: schema, document, validate, tree, aptsource,
+// manifest, layers, cuesource.
+//
 // The package writes no files. It must not depend on the state of the host, on plugins or on CUE.
 package catalog
+
+import (
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/tree"
+)
 
 // These limits keep the cost of refusing bad input low. Ship larger files in Debian packages.
 const (
 	// MaxFile is the maximum size of a manifest, in bytes.
-	MaxFile = 8 << 20
-	// maxSeparators is the maximum number of commas, colons, brackets, dashes and line breaks in a manifest. Each of them can
-	// begin a value, and a value takes a few hundred bytes of memory. A manifest with 30,000 resources has fewer.
-	maxSeparators = 400_000
+	MaxFile = document.MaxFile
 	// MaxSource is the maximum size of a file that a source field names, in bytes.
-	MaxSource = 1 << 20
+	MaxSource = tree.MaxSource
 	// MaxInline is the maximum size of a content that a declared record shows in full, in bytes. The record shows a
 	// larger content as its digest and size.
-	MaxInline = 64 << 10
-	// maxDepth is the maximum depth of nested values. The definitions need six levels.
-	maxDepth = 50
-	// maxFindings is the maximum number of findings that are listed for one file.
-	maxFindings = 100
-)
-
-// The names of the folders and files of a catalog.
-const (
-	hostsDir    = "hosts"
-	rolesDir    = "host-roles"
-	filesDir    = "files"
-	catalogFile = "catalog.yaml"
-	extension   = ".yaml"
-	// BaseRole is the role that every host carries when the catalog contains it.
-	BaseRole = "host"
+	MaxInline = manifest.MaxInline
 )

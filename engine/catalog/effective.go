@@ -8,6 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 )
 
@@ -27,19 +31,19 @@ type RoleUse struct {
 // use is a role of a host, with the node in the host's record that names it.
 type use struct {
 	name, from string
-	at         *node
+	at         *document.Node
 }
 
 // effective returns the roles of a host: the base role, the catalog's defaults, the host's own roles and the activated
 // ones, without the deactivated ones. A role that is named twice keeps its first place. Mistakes in the host's record
 // (R1 and R13) are added to r.
-func (c *Catalog) effective(h *host, rec *catalogRecord, r *report) []use {
+func (c *Catalog) effective(h *host, rec *catalogRecord, r *document.Report) []use {
 	var uses []use
 	at := map[string]int{}
-	add := func(name, from string, n *node) {
+	add := func(name, from string, n *document.Node) {
 		if _, twice := at[name]; twice {
 			if from == "activate" {
-				r.warn(n, "R13", "activate", name+" is active already", "delete it from activate")
+				r.Warn(n, "R13", "activate", name+" is active already", "delete it from activate")
 			}
 			return
 		}
@@ -50,34 +54,34 @@ func (c *Catalog) effective(h *host, rec *catalogRecord, r *report) []use {
 		add(BaseRole, "base", h.record)
 	}
 	for _, n := range rec.defaults {
-		if has(c.roles, n.text) { // an unknown default is a finding of catalog.yaml
-			add(n.text, "defaults", h.record)
+		if has(c.roles, n.Text) { // an unknown default is a finding of catalog.yaml
+			add(n.Text, "defaults", h.record)
 		}
 	}
 	for i, n := range h.roles {
 		if c.known(r, n, "R1", fmt.Sprintf("roles[%d]", i)) {
-			add(n.text, "roles", n)
+			add(n.Text, "roles", n)
 		}
 	}
 	for i, n := range h.activate {
 		at := fmt.Sprintf("activate[%d]", i)
 		switch {
-		case n.text == BaseRole:
-			r.at(n, "R13", at, "the base role "+BaseRole+" is always active", "delete it from activate")
+		case n.Text == BaseRole:
+			r.At(n, "R13", at, "the base role "+BaseRole+" is always active", "delete it from activate")
 		case c.known(r, n, "R13", at):
-			add(n.text, "activate", n)
+			add(n.Text, "activate", n)
 		}
 	}
 	for i, n := range h.deactivate {
 		at := fmt.Sprintf("deactivate[%d]", i)
 		switch {
-		case n.text == BaseRole:
-			r.at(n, "R13", at, "the base role "+BaseRole+" cannot be deactivated", "delete it from deactivate")
+		case n.Text == BaseRole:
+			r.At(n, "R13", at, "the base role "+BaseRole+" cannot be deactivated", "delete it from deactivate")
 		case !c.known(r, n, "R13", at):
-		case !slices.ContainsFunc(uses, func(u use) bool { return u.name == n.text }):
-			r.warn(n, "R13", at, n.text+" is not active", "delete it from deactivate")
+		case !slices.ContainsFunc(uses, func(u use) bool { return u.name == n.Text }):
+			r.Warn(n, "R13", at, n.Text+" is not active", "delete it from deactivate")
 		default:
-			uses = slices.DeleteFunc(uses, func(u use) bool { return u.name == n.text })
+			uses = slices.DeleteFunc(uses, func(u use) bool { return u.name == n.Text })
 		}
 	}
 	return uses
@@ -85,39 +89,32 @@ func (c *Catalog) effective(h *host, rec *catalogRecord, r *report) []use {
 
 // known reports whether a role with this name has a manifest. It adds a finding when the name is valid but has no
 // manifest.
-func (c *Catalog) known(r *report, n *node, rule, at string) bool {
-	if has(c.roles, n.text) {
+func (c *Catalog) known(r *document.Report, n *document.Node, rule, at string) bool {
+	if has(c.roles, n.Text) {
 		return true
 	}
-	if !definitions.Role.field("role").Alts[0].accepts(n.text) {
+	if !schema.Definitions.Role.Field("role").Alts[0].Accepts(n.Text) {
 		return false // an invalid name has its own finding
 	}
-	hint := cmp.Or(c.misnamed(rolesDir, n.text), didYouMean(n.text, c.roles), "write "+rolesDir+"/"+clip(n.text)+extension+", or take the name out")
-	r.at(n, rule, at, "there is no role "+clip(n.text), hint)
+	hint := cmp.Or(c.misnamed(tree.RolesDir, n.Text), schema.DidYouMean(n.Text, c.roles), "write "+tree.RolesDir+"/"+schema.Clip(n.Text)+tree.Extension+", or take the name out")
+	r.At(n, rule, at, "there is no role "+schema.Clip(n.Text), hint)
 	return false
 }
 
 // misnamed returns a hint that names the file which was probably meant as a manifest but has another extension, and "" if there is none.
 func (c *Catalog) misnamed(dir, name string) string {
 	for _, f := range c.stray {
-		if file := f.Pos.File; path.Ext(file) != extension && strings.TrimSuffix(file, path.Ext(file)) == path.Join(dir, name) {
-			return "rename " + file + " to " + name + extension
+		if file := f.Pos.File; path.Ext(file) != tree.Extension && strings.TrimSuffix(file, path.Ext(file)) == path.Join(dir, name) {
+			return "rename " + file + " to " + name + tree.Extension
 		}
 	}
 	return ""
 }
 
-// warn adds a warning. A warning does not prevent the use of the catalog.
-func (r *report) warn(n *node, rule, at, message, hint string) {
-	r.severity = SeverityWarn
-	r.at(n, rule, at, message, hint)
-	r.severity = ""
-}
-
 // order returns the roles in the order of apply: the base role first, then each role after the roles that it requires.
 // Otherwise the roles keep their order. A cycle is reported as R6. The result omits the roles of a cycle and the roles
 // that depend on them.
-func (c *Catalog) order(uses []use, roles map[string]*role, r *report) []use {
+func (c *Catalog) order(uses []use, roles map[string]*manifest.Role, r *document.Report) []use {
 	at := make(map[string]int, len(uses))
 	for i, u := range uses {
 		at[u.name] = i
@@ -127,8 +124,8 @@ func (c *Catalog) order(uses []use, roles map[string]*role, r *report) []use {
 	var ready []int // sorted
 	for i, u := range uses {
 		if ro := roles[u.name]; ro != nil && u.name != BaseRole {
-			for _, n := range ro.requires {
-				if q, carried := at[n.text]; carried && !slices.Contains(frees[q], i) {
+			for _, n := range ro.Requires {
+				if q, carried := at[n.Text]; carried && !slices.Contains(frees[q], i) {
 					frees[q] = append(frees[q], i)
 					waits[i]++
 				}
@@ -162,7 +159,7 @@ func (c *Catalog) order(uses []use, roles map[string]*role, r *report) []use {
 
 // cycles reports each cycle of requires once (R6). waiting holds the roles that order could not place. For each of them
 // cycles looks for the shortest cycle that contains it.
-func cycles(waiting map[string]bool, roles map[string]*role, r *report) {
+func cycles(waiting map[string]bool, roles map[string]*manifest.Role, r *document.Report) {
 	said := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(waiting)) {
 		if said[name] {
@@ -176,18 +173,18 @@ func cycles(waiting map[string]bool, roles map[string]*role, r *report) {
 			said[in] = true
 		}
 		last := path[len(path)-1]
-		r.findings = append(r.findings, Finding{Pos: drift.Position{File: roles[last].file, Line: edge.line, Column: edge.column}, Rule: "R6",
+		r.Findings = append(r.Findings, document.Finding{Pos: drift.Position{File: roles[last].File, Line: edge.Line, Column: edge.Column}, Rule: "R6",
 			Severity: SeverityError, Message: "the roles require each other: " + strings.Join(append(path, name), " -> "), Hint: "take one of them out of requires", Path: "requires"})
 	}
 }
 
 // shortest returns the shortest cycle of requires that begins at a role, without the repeated role at the end. edge is
 // the name that closes the cycle. Both are nil when the role is in no cycle.
-func shortest(name string, among map[string]bool, roles map[string]*role) (path []string, edge *node) {
+func shortest(name string, among map[string]bool, roles map[string]*manifest.Role) (path []string, edge *document.Node) {
 	from := map[string]string{}
 	for todo := []string{name}; len(todo) > 0; todo = todo[1:] {
-		for _, n := range roles[todo[0]].requires {
-			if n.text == name {
+		for _, n := range roles[todo[0]].Requires {
+			if n.Text == name {
 				for at := todo[0]; at != name; at = from[at] {
 					path = append(path, at)
 				}
@@ -195,9 +192,9 @@ func shortest(name string, among map[string]bool, roles map[string]*role) (path 
 				slices.Reverse(path)
 				return path, n
 			}
-			if _, seen := from[n.text]; among[n.text] && !seen {
-				from[n.text] = todo[0]
-				todo = append(todo, n.text)
+			if _, seen := from[n.Text]; among[n.Text] && !seen {
+				from[n.Text] = todo[0]
+				todo = append(todo, n.Text)
 			}
 		}
 	}
@@ -212,18 +209,18 @@ func (c *Catalog) MissingRoles(name string) []string {
 	}
 	rec, _ := c.catalog()
 	var carried, missing []string
-	for _, u := range c.effective(h, rec, &report{}) {
+	for _, u := range c.effective(h, rec, &document.Report{}) {
 		carried = append(carried, u.name)
 	}
-	off := texts(h.deactivate)
+	off := document.Texts(h.deactivate)
 	for i := 0; i < len(carried); i++ {
 		ro, _ := c.role(carried[i])
 		if ro == nil {
 			continue
 		}
-		for _, n := range ro.requires {
-			if has(c.roles, n.text) && !slices.Contains(carried, n.text) && !slices.Contains(off, n.text) {
-				carried, missing = append(carried, n.text), append(missing, n.text)
+		for _, n := range ro.Requires {
+			if has(c.roles, n.Text) && !slices.Contains(carried, n.Text) && !slices.Contains(off, n.Text) {
+				carried, missing = append(carried, n.Text), append(missing, n.Text)
 			}
 		}
 	}

@@ -2,32 +2,32 @@ package catalog
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
 	"gyrum.ai/engine/drift"
 )
 
 // The severities of a finding.
 const (
-	SeverityError = "error"
-	SeverityWarn  = "warn"
+	SeverityError = document.SeverityError
+	SeverityWarn  = document.SeverityWarn
 )
 
 // The rules besides R1 to R13 that a finding can name.
 const (
-	RuleRead    = "unreadable"    // the file cannot be read, or is not a regular file
-	RuleSyntax  = "syntax"        // the file is not valid YAML
-	RuleUnknown = "unknown-field" // the field is not defined
-	RuleMissing = "missing-field" // a required field is missing
-	RuleType    = "wrong-type"    // the value has the wrong kind
-	RuleValue   = "wrong-value"   // the value is not allowed
-	RuleFields  = "fields"        // the fields cannot be used together
-	RuleLock    = "lock"          // gyrum.lock does not accept a plugin, or cannot be read
-	RuleRole    = "cue-role"      // a role in CUE cannot be evaluated
-	RuleMachine = "machine"       // a machine is no longer what its host record says
-	RuleOwnType = "own-type"      // one of the catalog's own types cannot be used
+	RuleRead    = document.RuleRead    // the file cannot be read, or is not a regular file
+	RuleSyntax  = document.RuleSyntax  // the file is not valid YAML
+	RuleUnknown = document.RuleUnknown // the field is not defined
+	RuleMissing = document.RuleMissing // a required field is missing
+	RuleType    = document.RuleType    // the value has the wrong kind
+	RuleValue   = document.RuleValue   // the value is not allowed
+	RuleFields  = document.RuleFields  // the fields cannot be used together
+	RuleLock    = document.RuleLock    // gyrum.lock does not accept a plugin, or cannot be read
+	RuleRole    = document.RuleRole    // a role in CUE cannot be evaluated
+	RuleMachine = document.RuleMachine // a machine is no longer what its host record says
+	RuleOwnType = document.RuleOwnType // one of the catalog's own types cannot be used
 )
 
 // Finding is one mistake in a catalog, with its position and a hint how to correct it.
@@ -45,6 +45,14 @@ type Finding struct {
 	Hint string
 	// Path is the path of the field in the file, such as resources[3].mode.
 	Path string
+}
+
+// exported converts the findings of the internal packages. An alias would change the identity of Finding for importers.
+func exported(found []document.Finding) (out []Finding) {
+	for _, f := range found {
+		out = append(out, Finding(f))
+	}
+	return out
 }
 
 // String returns the finding in the form file:line:column: rule: message; hint.
@@ -72,65 +80,40 @@ func Sort(fs []Finding) {
 	})
 }
 
-// report collects the findings of one file.
-type report struct {
-	file string
-	// resource is the name that messages use for the current resource instead of its index in the list.
-	resource string
-	findings []Finding
-	// base is the path of the current resource. wrong lists the paths below it that have a finding, such as ".mode" or
-	// ".restart_on[0]"; "" is the resource itself. wrong includes the findings beyond maxFindings.
-	base  string
-	wrong []string
-	// beyond is the number of findings beyond maxFindings. One finding stands for all of them.
-	beyond int
-	// severity is the severity of the next finding when it is not an error.
-	severity string
+// Rule describes a rule that a finding can name, for `gyrum explain` and for reports.
+type Rule struct {
+	ID string
+	// Title is the rule in a few words. Doc explains the rule and how to correct a mistake.
+	Title string
+	Doc   string
 }
 
-func (r *report) add(line, column int, rule, path, message, hint string) {
-	if r.base != "" {
-		r.wrong = append(r.wrong, strings.TrimPrefix(path, r.base))
+// Rules returns every rule that a finding can name.
+func Rules() []Rule {
+	return []Rule{
+		{"R1", "a host names only roles that exist", "Every name in a host's roles and in the catalog's defaults has a manifest, host-roles/<name>.yaml or host-roles/<name>.cue."},
+		{"R2", "the list of roles is closed", "Where catalog.yaml has roles, it names every manifest in host-roles/, and every name in it has one."},
+		{"R3", "files are named as what they declare", "host-roles/<role>.yaml declares that role, hosts/<name>.yaml that host, and both end in .yaml."},
+		{"R4", "what a role requires is on the host", "Every role in requires exists, and every host that carries the role carries it too. The base role host requires nothing."},
+		{"R5", "roles that exclude each other are not together", "Every role in mutually_exclusive exists, and no host carries both, whichever of the two says so."},
+		{"R6", "requires has no cycle", "Roles are applied in the order of requires; roles that require each other have none. The message prints the cycle."},
+		{"R7", "everything has one owner on a host", "No two resources of a host own one path (after cleaning //, /./ and a trailing /), package, unit, uid or gid. Several roles can declare the same resource if their declarations are equal, defaults included; the host then has it once, in the place of the first role. A line lies in a file whose content no other resource owns, and two lines of one file neither read the same nor meet each other's match, nor a line of a block. A user has each SSH key under one name. Nothing belongs to a user or a group that another resource declares absent, or lies in a directory that another one removes with everything in it (force). No field of a resource names a path in gyrum's own folders: /etc/gyrum with the secrets, the state folder and the cache. Only /etc/gyrum itself and gyrum-prober's files in it can be declared."},
+		{"R8", "unit_file is declared or packaged", "A unit_file is a file resource of the same role or of a role it requires, or lies in /lib/systemd/system or /usr/lib/systemd/system with a package resource before it."},
+		{"R9", "restart_on, reload_on and run_on name resources of the host", "Every id in these lists is a " + schema.RestartOn() + " resource of a role that the host carries. A pattern such as file:/etc/nginx/** stands for all resources that it matches: * for any text without a slash, ** for any text. One for files also stands for links and for lines of files."},
+		{"R10", "a source lies in the role's files", "source names a regular file of at most 1 MiB inside host-roles/<role>/files/, without . or .. elements and without a link that leads out. A larger file belongs in a Debian package that the role declares."},
+		{"R11", "no secrets in manifests", `A variable whose name means a secret (PASSWORD, TOKEN, API_KEY and their like, but not PASSWORD_FILE or TOKEN_TTL, and not if the value is a switch or a system path), and any text in the shape of one (private keys, cloud and forge tokens, addresses with a password), is refused. Write {secret_ref: "provider:name"} with file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME; the value is fetched on the host.`},
+		{"R12", "YAML that all readers read alike", "One UTF-8 document a file, without byte order mark, duplicate keys, keys that are no strings, anchors, aliases, merge keys, tags, directives, or tabs in the indentation."},
+		{"R13", "activate and deactivate name roles", "Both name roles that exist, and never the base role host."},
+		{RuleRead, "a manifest can be read", "Whatever ends in .yaml in hosts/ and host-roles/ is a regular file, or a link to one inside the catalog, that whoever runs gyrum may read. A folder, a named pipe, a link that leads to nothing or out of the catalog is none; put the file in its place, or delete it. Where the permission is missing, ls -l shows the mode of the file and of the folders above it. Nothing is known of what the file declares, so nothing is said of what others expect in it."},
+		{RuleRole, "a role in CUE gives a manifest", "A role in host-roles/<role>.cue is evaluated for each host, with the values of that host. What it gives depends on nothing else: it imports only packages of CUE that compute, and packages below host-roles/, and it embeds only files of its own folder. A role may take four seconds of processor time and 512 MiB of memory."},
+		{RuleMachine, "a machine is what its record says", "The field machine of a host record describes the machine, and roles in CUE can use it. A check on the machine warns when it is no longer true. gyrum adopt --machine writes the field again."},
+		{RuleSyntax, "the file is YAML", "The file is YAML, holds at most 8 MiB and 400,000 separators (commas, colons, brackets, dashes and line breaks), and nests at most 50 levels deep."},
+		{RuleUnknown, "no unknown fields", "Every field is one that the definitions have; a field that is not is most often a typing error."},
+		{RuleMissing, "required fields are there", "A field that must be given is given."},
+		{RuleType, "values have their kind", "A string is a string, a boolean true or false, a list a list. Numbers and booleans that are meant as text are put in quotes; yes, no, on and off are strings in YAML 1.2."},
+		{RuleValue, "values are allowed ones", "The value is one that the field may have."},
+		{RuleFields, "fields go together", "Some fields exclude or need each other, such as content and source, or a version and state: absent."},
+		{RuleLock, "plugins are those that were locked", "gyrum.lock names for each resource type the modules that the catalog accepts and what they may ask and do. A plugin with another digest, or one that wants a capability more, is not used. Unless the lock is exact, a built-in type may replace its released predecessor, with the capabilities in the lock. gyrum plugin inspect TYPE shows what a plugin can reach; gyrum lock accepts it."},
+		{RuleOwnType, "a catalog's own types are whole", "plugins/x_<type>/ holds plugin.cue and type.cue, what is exported of them (plugin.json and type.json), observe.wasm and apply.wasm. Its decision record in docs/adr/ is accepted and names the type, and gyrum.lock pins the modules. If the lock has keys, the modules are signed."},
 	}
-	f := Finding{Pos: drift.Position{File: r.file, Line: line, Column: column}, Rule: rule, Severity: cmp.Or(r.severity, SeverityError)}
-	if len(r.findings) >= maxFindings {
-		r.more(f)
-		return
-	}
-	if where := r.where(path); where != "" {
-		message = where + ": " + message
-	}
-	f.Message, f.Hint, f.Path = Conceal(OneLine(message)), Conceal(OneLine(hint)), path
-	r.findings = append(r.findings, f)
-}
-
-// more counts a finding beyond maxFindings. One finding, at the position of the first, stands for all of them.
-func (r *report) more(f Finding) {
-	if r.beyond++; r.beyond == 1 {
-		f.Message, f.Hint = "one more in this file, which is not shown", "mend the others of this file first"
-		r.findings = append(r.findings, f)
-		return
-	}
-	last := &r.findings[len(r.findings)-1]
-	last.Message = fmt.Sprintf("the first of %d more in this file, which are not shown", r.beyond)
-	if f.Severity == SeverityError {
-		last.Severity = SeverityError
-	}
-}
-
-// where returns a readable name of a field: its resource and the path below it.
-func (r *report) where(path string) string {
-	item, below, _ := strings.Cut(path, ".")
-	if r.resource == "" || !strings.HasPrefix(item, "resources[") {
-		return path
-	}
-	if below == "" {
-		return r.resource
-	}
-	return r.resource + ": " + below
-}
-
-// at adds a finding at the position of a node.
-func (r *report) at(n *node, rule, path, message, hint string) {
-	r.add(n.line, n.column, rule, path, message, hint)
 }

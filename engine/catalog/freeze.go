@@ -3,6 +3,8 @@ package catalog
 import (
 	"fmt"
 	"time"
+
+	"gyrum.ai/engine/catalog/internal/document"
 )
 
 // freeze is an entry of freeze in catalog.yaml.
@@ -10,7 +12,7 @@ type freeze struct {
 	Freeze
 	from  time.Time
 	where group
-	node  *node
+	node  *document.Node
 }
 
 // Freeze is a time at which a host does not change by itself.
@@ -21,29 +23,24 @@ type Freeze struct {
 }
 
 // readFreezes reads the times at which hosts do not change by themselves.
-func readFreezes(r *report, n *node) []freeze {
+func readFreezes(r *document.Report, n *document.Node) []freeze {
 	var freezes []freeze
-	for i, item := range n.list("freeze") {
-		f := freeze{Freeze: Freeze{Reason: item.str("reason")}, node: item, where: whereOf(item, "freeze", i)}
+	for i, item := range n.List("freeze") {
+		f := freeze{Freeze: Freeze{Reason: item.Str("reason")}, node: item, where: whereOf(item, "freeze", i)}
 		for name, into := range map[string]*time.Time{"from": &f.from, "until": &f.Until} {
-			day, err := time.Parse(time.DateOnly, item.str(name))
-			if err != nil && item.get(name) != nil {
-				r.at(item.get(name), RuleValue, fmt.Sprintf("freeze[%d].%s", i, name), "there is no such day", "write a day such as 2026-12-24")
+			day, err := time.Parse(time.DateOnly, item.Str(name))
+			if err != nil && item.Get(name) != nil {
+				r.At(item.Get(name), RuleValue, fmt.Sprintf("freeze[%d].%s", i, name), "there is no such day", "write a day such as 2026-12-24")
 			}
 			*into = day
 		}
 		f.Until = f.Until.AddDate(0, 0, 1)
 		if !f.Until.After(f.from) {
-			r.at(item, RuleValue, fmt.Sprintf("freeze[%d]", i), "it ends before it begins", "exchange from and until")
+			r.At(item, RuleValue, fmt.Sprintf("freeze[%d]", i), "it ends before it begins", "exchange from and until")
 		}
 		freezes = append(freezes, f)
 	}
 	return freezes
-}
-
-// whereOf returns the group of hosts that an entry of catalog.yaml selects with where.
-func whereOf(item *node, list string, i int) group {
-	return group{where: item.get("where").members(), at: item.get("where"), path: fmt.Sprintf("%s[%d].where", list, i), values: item.get("values")}
 }
 
 // Frozen returns why the host does not change by itself at a time. It is nil if it may.
@@ -60,12 +57,3 @@ func (p *HostPlan) Frozen(now time.Time) *Freeze {
 
 // People returns how many people have to approve a change that a hub rolls out.
 func (p *HostPlan) People() int { return max(1, p.catalog.Quorum()) }
-
-// Labels returns the labels of the host.
-func (p *HostPlan) Labels() map[string]string {
-	labels := map[string]string{}
-	for _, f := range p.record.record.get("labels").members() {
-		labels[f.name] = f.value.text
-	}
-	return labels
-}

@@ -1,55 +1,28 @@
 package catalog
 
 import (
-	"crypto/sha1"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"hash"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/git"
 )
 
-// directory is the directory of a catalog.
-type directory struct {
-	root  *os.Root
-	blobs sync.Map // by file, the objectIDs of the bytes that were read
-}
-
-// parse reads a YAML file. The node is nil if the file cannot be used.
-func (d *directory) parse(name string) (*node, *report) {
-	raw, r := d.read(name)
-	if len(r.findings) > 0 {
-		return nil, r
-	}
-	return parse(r, raw), r
-}
-
-// objectIDs returns the ids that git gives to a file with this content, by SHA-1 and by SHA-256.
-func objectIDs(raw []byte) (ids []string) {
-	for _, h := range []hash.Hash{sha1.New(), sha256.New()} {
-		fmt.Fprintf(h, "blob %d\x00", len(raw))
-		h.Write(raw)
-		ids = append(ids, hex.EncodeToString(h.Sum(nil)))
-	}
-	return ids
-}
-
 // usedFiles returns the files that a host's plan depends on, including files that may be missing.
-func usedFiles(h *host, uses []use, roles map[string]*role) []string {
-	used := []string{catalogFile, h.file, path.Join(rolesDir, BaseRole+extension), path.Join(rolesDir, BaseRole+cueExtension)}
+func usedFiles(h *host, uses []use, roles map[string]*manifest.Role) []string {
+	used := []string{tree.CatalogFile, h.file, path.Join(tree.RolesDir, BaseRole+tree.Extension), path.Join(tree.RolesDir, BaseRole+tree.CueExtension)}
 	for _, u := range uses {
-		used = append(used, roles[u.name].sources...)
-		for i := range roles[u.name].resources {
-			if content := roles[u.name].resources[i].Content; content != nil && content.Source != "" {
+		used = append(used, roles[u.name].Sources...)
+		for i := range roles[u.name].Resources {
+			if content := roles[u.name].Resources[i].Content; content != nil && content.Source != "" {
 				used = append(used, content.Source)
 			}
 		}
@@ -87,12 +60,12 @@ func releasedCommit(dir string) *Commit {
 		return &Commit{}
 	}
 	defer root.Close()
-	raw, err := readRegular(root, RevisionFile, 100)
+	raw, err := tree.ReadRegular(root, RevisionFile, 100)
 	info, wrong := root.Stat(RevisionFile)
 	if err != nil || wrong != nil {
 		return &Commit{}
 	}
-	return &Commit{ID: OneLine(strings.TrimSpace(string(raw))), Fetched: info.ModTime().UTC().Truncate(time.Second), released: true}
+	return &Commit{ID: schema.OneLine(strings.TrimSpace(string(raw))), Fetched: info.ModTime().UTC().Truncate(time.Second), released: true}
 }
 
 // Commit returns the commit that is checked out. It runs git, which takes a few milliseconds, so call it in parallel
@@ -102,7 +75,7 @@ func (c *Catalog) Commit() *Commit {
 	if commit.ID == "" || commit.released {
 		return commit
 	}
-	if commit.list(c.path, catalogFile, hostsDir, rolesDir) != nil {
+	if commit.list(c.path, tree.CatalogFile, tree.HostsDir, tree.RolesDir) != nil {
 		return &Commit{}
 	}
 	return commit
@@ -148,7 +121,7 @@ func (c *Commit) listTree(checkout git.Checkout, commit, prefix string, names ..
 func CheckoutOf(dir, host string) drift.Checkout {
 	c := CommitOf(dir)
 	found := drift.Checkout{Revision: c.ID, BehindUpstream: c.Behind, FetchedAt: c.Fetched, NoRemote: c.NoRemote}
-	if c.ID == "" || c.released || c.list(dir, catalogFile, path.Join(hostsDir, host+extension), rolesDir) != nil {
+	if c.ID == "" || c.released || c.list(dir, tree.CatalogFile, path.Join(tree.HostsDir, host+tree.Extension), tree.RolesDir) != nil {
 		return found
 	}
 	root, err := os.OpenRoot(dir)
@@ -158,7 +131,7 @@ func CheckoutOf(dir, host string) drift.Checkout {
 	defer root.Close()
 	index := git.Index{}
 	for name, object := range c.files {
-		if raw, err := root.ReadFile(name); err != nil || !slices.Contains(objectIDs(raw), object) && !index.Untouched(filepath.Join(dir, name), object) {
+		if raw, err := root.ReadFile(name); err != nil || !slices.Contains(tree.ObjectIDs(raw), object) && !index.Untouched(filepath.Join(dir, name), object) {
 			found.Revision += dirty
 			break
 		}
@@ -230,7 +203,7 @@ func (p *HostPlan) Revision(commit *Commit) string {
 	}
 	index := git.Index{}
 	for _, name := range p.files {
-		ids, _ := p.catalog.dir.blobs.Load(name)
+		ids, _ := p.catalog.dir.Blobs.Load(name)
 		read, _ := ids.([]string)
 		object := commit.files[name]
 		if (read != nil || object != "") && !slices.Contains(read, object) && !converted(index, p.catalog.path, name, object, read) {
@@ -251,7 +224,7 @@ func converted(index git.Index, dir, name, object string, read []string) bool {
 		return false
 	}
 	raw, err := root.ReadFile(name)
-	return err == nil && slices.Equal(objectIDs(raw), read)
+	return err == nil && slices.Equal(tree.ObjectIDs(raw), read)
 }
 
 // Checkout writes the catalog as it was in a git revision into a folder. dir is the catalog's folder in a checkout.
@@ -264,5 +237,5 @@ func Checkout(dir, revision, into string) error {
 	if commit == "" {
 		return fmt.Errorf("%s is neither a folder nor a revision in the checkout of %s", revision, dir)
 	}
-	return checkout.Extract(commit, into, catalogFile, hostsDir, rolesDir, "plugins", "docs/adr", "gyrum.lock")
+	return checkout.Extract(commit, into, tree.CatalogFile, tree.HostsDir, tree.RolesDir, "plugins", "docs/adr", "gyrum.lock")
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/internal/reserved"
@@ -50,8 +51,8 @@ func (p *HostPlan) Guard() (g Guard, err error) {
 		}
 	}
 	for _, role := range p.Roles {
-		for _, r := range p.roles[role.Name].resources {
-			if r.path == signersFile || slices.Contains(r.owns, "path "+signersFile) || bytes.Contains(r.View, []byte(signersFile)) {
+		for _, r := range p.roles[role.Name].Resources {
+			if r.Path == signersFile || slices.Contains(r.Owns, "path "+signersFile) || bytes.Contains(r.View, []byte(signersFile)) {
 				signers = append(signers, r.Resource)
 			}
 		}
@@ -90,15 +91,15 @@ func (c *Catalog) contentDigest(resources []drift.Resource) (string, error) {
 	seen := map[string]bool{}
 	for _, r := range resources {
 		doc = append(doc, r.View...)
-		if c.loader.own[r.Type] == nil || seen[r.Type] {
+		if c.loader.Own[r.Type] == nil || seen[r.Type] {
 			continue
 		}
 		seen[r.Type] = true
 		for _, name := range []string{"plugin.json", "type.json", "observe.wasm", "apply.wasm"} {
 			name = path.Join("plugins", r.Type, name)
-			raw, err := c.dir.root.ReadFile(name)
+			raw, err := c.dir.Root.ReadFile(name)
 			if err != nil {
-				return "", fmt.Errorf("%s: %w", name, bare(err))
+				return "", fmt.Errorf("%s: %w", name, tree.Bare(err))
 			}
 			doc = append(doc, canonical.Digest(raw)...)
 		}

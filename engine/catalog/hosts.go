@@ -1,31 +1,64 @@
 package catalog
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/catalog/internal/validate"
+	"gyrum.ai/engine/drift"
 )
+
+// host is the record of one host.
+type host struct {
+	file       string
+	name       string
+	record     *document.Node
+	roles      []*document.Node
+	activate   []*document.Node
+	deactivate []*document.Node
+}
+
+// readHost reads hosts/<name>.yaml.
+func (c *Catalog) readHost(name string) (*host, []Finding) {
+	file := path.Join(tree.HostsDir, name+tree.Extension)
+	n, r := c.dir.Parse(file)
+	if n == nil {
+		return nil, exported(r.Findings)
+	}
+	(&validate.Checker{Report: r}).Structure(n, schema.Definitions.Host, "")
+	validate.Stem(r, n, "name", name)
+	h := &host{file: file, name: name, record: n, roles: n.Strings("roles"), activate: n.Strings("activate"), deactivate: n.Strings("deactivate")}
+	validate.Unique(r, "roles", h.roles)
+	c.checkValues(r, n.Get("values"), "values")
+	return h, exported(r.Findings)
+}
 
 // atOnce is how many hosts are evaluated in one process. What thousands of hosts have does not fit into memory at once.
 const atOnce = 100
 
 // eachHost calls do for each host, with the manifests of its roles in CUE and the index of its name. The host is nil if its record
 // cannot be used. Several calls run at the same time.
-func (c *Catalog) eachHost(rec *catalogRecord, do func(i int, h *host, uses []use, evaluated map[string]*manifest)) {
+func (c *Catalog) eachHost(rec *catalogRecord, do func(i int, h *host, uses []use, evaluated map[string]*evaluation)) {
 	if len(c.inCUE) == 0 {
-		parallel(len(c.hosts), func(i int) {
+		manifest.Parallel(len(c.hosts), func(i int) {
 			h, _ := c.host(c.hosts[i])
 			do(i, h, nil, nil)
 		})
 		return
 	}
-	parallel((len(c.hosts)+atOnce-1)/atOnce, func(part int) {
+	manifest.Parallel((len(c.hosts)+atOnce-1)/atOnce, func(part int) {
 		names := c.hosts[part*atOnce : min((part+1)*atOnce, len(c.hosts))]
 		hosts, uses := make([]*host, len(names)), make([][]use, len(names))
 		for i, name := range names {
 			if hosts[i], _ = c.host(name); hosts[i] != nil {
-				uses[i] = c.effective(hosts[i], rec, &report{})
+				uses[i] = c.effective(hosts[i], rec, &document.Report{})
 			}
 		}
 		manifests := c.evaluated(hosts, uses, rec)
@@ -36,11 +69,11 @@ func (c *Catalog) eachHost(rec *catalogRecord, do func(i int, h *host, uses []us
 }
 
 // evaluatedFor returns the manifests of one host's roles in CUE.
-func (c *Catalog) evaluatedFor(h *host, rec *catalogRecord) map[string]*manifest {
+func (c *Catalog) evaluatedFor(h *host, rec *catalogRecord) map[string]*evaluation {
 	if len(c.inCUE) == 0 || h == nil {
 		return nil
 	}
-	return c.evaluated([]*host{h}, [][]use{c.effective(h, rec, &report{})}, rec)[0]()
+	return c.evaluated([]*host{h}, [][]use{c.effective(h, rec, &document.Report{})}, rec)[0]()
 }
 
 // allHosts returns the findings of each host, and the roles that at least one host carries.
@@ -52,7 +85,7 @@ func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[s
 		groups = append(groups, f.where)
 	}
 	selects := make([]atomic.Bool, len(groups)) // whether a group has a host
-	c.eachHost(rec, func(i int, h *host, uses []use, evaluated map[string]*manifest) {
+	c.eachHost(rec, func(i int, h *host, uses []use, evaluated map[string]*evaluation) {
 		_, found[i] = c.host(c.hosts[i])
 		for g := range groups {
 			if !selects[g].Load() && (h == nil || groups[g].has(h)) { // a record with mistakes may be in any group
@@ -72,14 +105,14 @@ func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[s
 			}
 		}
 	})
-	r := &report{file: catalogFile}
+	r := &document.Report{File: tree.CatalogFile}
 	for i, g := range groups {
 		if len(g.where) > 0 && !selects[i].Load() {
 			entry, _, _ := strings.Cut(g.path, "[")
-			r.warn(g.at, RuleValue, g.path, "no host has these labels", "correct them, or delete the "+strings.TrimSuffix(entry, "s"))
+			r.Warn(g.at, RuleValue, g.path, "no host has these labels", "correct them, or delete the "+strings.TrimSuffix(entry, "s"))
 		}
 	}
-	return append(found, r.findings), carried
+	return append(found, exported(r.Findings)), carried
 }
 
 // Plans calls do with what Host returns for each host of the catalog. It is much faster than calling Host for each of them if roles are
@@ -87,10 +120,44 @@ func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[s
 func (c *Catalog) Plans(do func(name string, p *HostPlan, found []Finding)) {
 	rec, _ := c.catalog()
 	var mu sync.Mutex
-	c.eachHost(rec, func(i int, h *host, _ []use, evaluated map[string]*manifest) {
+	c.eachHost(rec, func(i int, h *host, _ []use, evaluated map[string]*evaluation) {
 		p, found := c.planOf(c.hosts[i], h, rec, evaluated)
 		mu.Lock()
 		defer mu.Unlock()
 		do(c.hosts[i], p, found)
 	})
+}
+
+// Recorded is a fact about the machine in a host's record.
+type Recorded struct {
+	// Name is the field below machine, such as os.version.
+	Name, Value string
+	Pos         drift.Position
+}
+
+// Machine returns what the host's record says about the machine.
+func (p *HostPlan) Machine() []Recorded {
+	var out []Recorded
+	var add func(n *document.Node, name string)
+	add = func(n *document.Node, name string) {
+		for _, f := range n.Fields {
+			add(f.Value, strings.TrimPrefix(name+"."+f.Name, "."))
+		}
+		if n.Kind != schema.Map {
+			out = append(out, Recorded{name, n.Text, drift.Position{File: p.record.file, Line: n.Line, Column: n.Column}})
+		}
+	}
+	if n := p.record.record.Get("machine"); n != nil {
+		add(n, "")
+	}
+	return out
+}
+
+// Labels returns the labels of the host.
+func (p *HostPlan) Labels() map[string]string {
+	labels := map[string]string{}
+	for _, f := range p.record.record.Get("labels").Members() {
+		labels[f.Name] = f.Value.Text
+	}
+	return labels
 }

@@ -9,6 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/catalog/suggest"
 	"gyrum.ai/engine/drift"
 )
@@ -17,20 +21,20 @@ import (
 type ignoreRule struct {
 	drift.Ignored
 	where   group
-	node    *node
+	node    *document.Node
 	pattern *regexp.Regexp // nil for an id
 }
 
 // readIgnore reads the rules for resources that gyrum leaves alone for some time.
-func readIgnore(r *report, n *node) []ignoreRule {
+func readIgnore(r *document.Report, n *document.Node) []ignoreRule {
 	var rules []ignoreRule
-	for i, item := range n.list("ignore") {
-		rule := ignoreRule{Ignored: drift.Ignored{Resource: item.str("resource"), Reason: item.str("reason"), Until: item.str("until")}, node: item}
-		if _, err := time.Parse(time.DateOnly, rule.Until); err != nil && item.get("until") != nil {
-			r.at(item.get("until"), RuleValue, fmt.Sprintf("ignore[%d].until", i), "there is no such day", "write a day such as 2027-01-31")
+	for i, item := range n.List("ignore") {
+		rule := ignoreRule{Ignored: drift.Ignored{Resource: item.Str("resource"), Reason: item.Str("reason"), Until: item.Str("until")}, node: item}
+		if _, err := time.Parse(time.DateOnly, rule.Until); err != nil && item.Get("until") != nil {
+			r.At(item.Get("until"), RuleValue, fmt.Sprintf("ignore[%d].until", i), "there is no such day", "write a day such as 2027-01-31")
 		}
-		if rule.where = whereOf(item, "ignore", i); IsPattern(rule.Resource) {
-			rule.pattern = Pattern(rule.Resource)
+		if rule.where = whereOf(item, "ignore", i); manifest.IsPattern(rule.Resource) {
+			rule.pattern = manifest.Pattern(rule.Resource)
 		}
 		rules = append(rules, rule)
 	}
@@ -79,7 +83,7 @@ func (p *HostPlan) IgnoresThing(now time.Time, kind drift.ThingKind, name string
 		return p.IgnoresPath(now, name, kind == drift.Directory)
 	}
 	return slices.ContainsFunc(p.ignoring(now), func(rule ignoreRule) bool {
-		return kind == "" && rule.matches(name) || kind != "" && slices.ContainsFunc(definitions.Types, func(t typeDef) bool {
+		return kind == "" && rule.matches(name) || kind != "" && slices.ContainsFunc(schema.Definitions.Types, func(t schema.Type) bool {
 			return t.OwnsA(kind) && rule.matches(t.Name+":"+name)
 		})
 	})
@@ -93,7 +97,7 @@ func (r *ignoreRule) matches(id string) bool {
 // alone means its links too.
 func (r *ignoreRule) matchesPath(at string, folder bool) bool {
 	fixed, _, _ := strings.Cut(r.Resource, "*")
-	return slices.ContainsFunc(definitions.Types, func(t typeDef) bool {
+	return slices.ContainsFunc(schema.Definitions.Types, func(t schema.Type) bool {
 		id := t.Name + ":" + at
 		return t.Owns != nil && t.Owns.Kind.IsPath() &&
 			(r.matches(id) || strings.HasPrefix(r.Resource, id+"#") || folder && (strings.HasPrefix(fixed, id+"/") || r.pattern != nil && strings.HasPrefix(id+"/", fixed)))
@@ -150,7 +154,7 @@ func (c *Catalog) Idle() map[drift.Position]string {
 	})
 	maps.DeleteFunc(idle, func(_ drift.Position, id string) bool {
 		typ, name, _ := strings.Cut(id, ":")
-		return len(names) == 0 || c.loader.typ(typ) != nil && suggest.Nearest(name, slices.Collect(maps.Keys(names[typ]))) == ""
+		return len(names) == 0 || c.loader.Type(typ) != nil && suggest.Nearest(name, slices.Collect(maps.Keys(names[typ]))) == ""
 	})
 	return idle
 }
@@ -161,5 +165,5 @@ func (r *ignoreRule) concerns(res drift.Resource) bool {
 }
 
 func (r *ignoreRule) at() drift.Position {
-	return drift.Position{File: catalogFile, Line: r.node.line, Column: r.node.column}
+	return drift.Position{File: tree.CatalogFile, Line: r.node.Line, Column: r.node.Column}
 }

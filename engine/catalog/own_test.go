@@ -22,7 +22,7 @@ func TestParseOwnType(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p := good.Def.field("path"); p == nil || !p.Alts[0].NonEmpty || !p.Alts[0].accepts("/a") || p.Alts[0].accepts("a") || p.Hint != "an absolute path" {
+	if p := good.parsed.Def.Field("path"); p == nil || !p.Alts[0].NonEmpty || !p.Alts[0].Accepts("/a") || p.Alts[0].Accepts("a") || p.Hint != "an absolute path" {
 		t.Errorf("%+v", p)
 	}
 	if d := good.Describe(); d.Name != "x_note" || d.Doc != "A note." || len(d.Fields) != 4 || d.Fields[3].Default != "present" {
@@ -85,8 +85,8 @@ func TestPathsOfOwnTypes(t *testing.T) {
 		switch {
 		case want != "" && (len(found) != 1 || found[0].Rule != want):
 			t.Errorf("%s: %+v", where, found)
-		case want == "" && (len(found) > 0 || ro.resources[1].ID != "x_note:/srv/a" || !strings.Contains(string(ro.resources[1].View), `"where":"/srv/a"`)):
-			t.Errorf("%s: %+v, %+v", where, found, ro.resources[1].Resource)
+		case want == "" && (len(found) > 0 || ro.Resources[1].ID != "x_note:/srv/a" || !strings.Contains(string(ro.Resources[1].View), `"where":"/srv/a"`)):
+			t.Errorf("%s: %+v, %+v", where, found, ro.Resources[1].Resource)
 		}
 		c.Close()
 	}

@@ -3,13 +3,14 @@ package catalog
 import (
 	"cmp"
 	"fmt"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 )
@@ -25,7 +26,7 @@ type HostPlan struct {
 
 	catalog *Catalog
 	record  *host
-	roles   map[string]*role
+	roles   map[string]*manifest.Role
 	files   []string // the files that the plan depends on
 }
 
@@ -40,7 +41,7 @@ func (c *Catalog) Host(name string) (*HostPlan, []Finding) {
 }
 
 // planOf returns what Host does. evaluated has the manifests of the host's roles in CUE.
-func (c *Catalog) planOf(name string, h *host, rec *catalogRecord, evaluated map[string]*manifest) (*HostPlan, []Finding) {
+func (c *Catalog) planOf(name string, h *host, rec *catalogRecord, evaluated map[string]*evaluation) (*HostPlan, []Finding) {
 	_, found := c.host(name)
 	_, of := c.catalog()
 	found = append(slices.Clone(found), of...)
@@ -72,18 +73,18 @@ func (c *Catalog) planOf(name string, h *host, rec *catalogRecord, evaluated map
 	places := map[string]int{}
 	for _, u := range uses {
 		ro := roles[u.name]
-		p.Roles = append(p.Roles, RoleUse{Name: ro.name, Description: ro.description, Version: ro.version, Requires: texts(ro.requires), From: u.from})
-		for i := range ro.resources {
-			res := ro.resources[i].Resource
+		p.Roles = append(p.Roles, RoleUse{Name: ro.Name, Description: ro.Description, Version: ro.Version, Requires: document.Texts(ro.Requires), From: u.from})
+		for i := range ro.Resources {
+			res := ro.Resources[i].Resource
 			if at, twice := places[res.ID]; twice { // the two are equal, or hostLinks would have refused them
-				p.Resources[at].SharedWith = append(p.Resources[at].SharedWith, ro.name)
+				p.Resources[at].SharedWith = append(p.Resources[at].SharedWith, ro.Name)
 				continue
 			}
 			places[res.ID] = len(p.Resources)
 			p.Resources = append(p.Resources, res)
 		}
 	}
-	expandInputs(p.Resources)
+	manifest.ExpandInputs(p.Resources)
 	c.noteCiphertexts(p.Resources)
 	p.Digest = digest(p, roles)
 	return p, found
@@ -94,7 +95,7 @@ func (p *HostPlan) Enforced() []string {
 	rec, _ := p.catalog.catalog()
 	var enforced []string
 	for _, role := range p.Roles {
-		if slices.ContainsFunc(rec.enforce, func(n *node) bool { return n.text == role.Name }) {
+		if slices.ContainsFunc(rec.enforce, func(n *document.Node) bool { return n.Text == role.Name }) {
 			enforced = append(enforced, role.Name)
 		}
 	}
@@ -115,7 +116,7 @@ func (c *Catalog) Effective(name string) ([]RoleUse, []Finding) {
 	uses, roles, more := c.carried(h, rec, c.evaluatedFor(h, rec))
 	found = append(append(slices.Clone(found), of...), more...)
 	out := []RoleUse{}
-	all := c.effective(h, rec, &report{})
+	all := c.effective(h, rec, &document.Report{})
 	ordered := len(uses)
 	for _, u := range all {
 		if !slices.ContainsFunc(uses, func(o use) bool { return o.name == u.name }) {
@@ -125,7 +126,7 @@ func (c *Catalog) Effective(name string) ([]RoleUse, []Finding) {
 	for i, u := range uses {
 		ru := RoleUse{Name: u.name, From: u.from, Unordered: i >= ordered}
 		if ro := roles[u.name]; ro != nil {
-			ru.Description, ru.Version, ru.Requires = ro.description, ro.version, texts(ro.requires)
+			ru.Description, ru.Version, ru.Requires = ro.Description, ro.Version, document.Texts(ro.Requires)
 		}
 		out = append(out, ru)
 	}
@@ -134,35 +135,36 @@ func (c *Catalog) Effective(name string) ([]RoleUse, []Finding) {
 
 // carried returns the roles of a host in the order of apply, their manifests by name, and the findings about the roles
 // together. They include the findings about roles in CUE, which differ from host to host.
-func (c *Catalog) carried(h *host, rec *catalogRecord, evaluated map[string]*manifest) ([]use, map[string]*role, []Finding) {
-	r := &report{file: h.file}
+func (c *Catalog) carried(h *host, rec *catalogRecord, evaluated map[string]*evaluation) ([]use, map[string]*manifest.Role, []Finding) {
+	r := &document.Report{File: h.file}
 	uses := c.effective(h, rec, r)
 	c.unusedValues(h, uses, r)
-	parallel(len(uses), func(i int) {
+	manifest.Parallel(len(uses), func(i int) {
 		if !c.inCUE[uses[i].name] {
 			c.role(uses[i].name)
 		}
 	})
-	roles := make(map[string]*role, len(uses))
+	var found []Finding
+	roles := make(map[string]*manifest.Role, len(uses))
 	for _, u := range uses {
 		m := evaluated[u.name]
 		if m == nil {
 			ro, _ := c.role(u.name)
-			m = &manifest{role: ro}
+			m = &evaluation{role: ro}
 		}
-		r.findings = append(r.findings, m.findings...)
+		found = append(found, m.findings...)
 		if m.role != nil {
 			roles[u.name] = m.role
 		}
 	}
 	for _, u := range uses {
 		if ro := roles[u.name]; ro != nil && c.inCUE[u.name] {
-			r.findings = append(r.findings, c.roleLinks(ro, rec, roles)...)
+			found = append(found, c.roleLinks(ro, rec, roles)...)
 		}
 	}
 	ordered := c.order(uses, roles, r)
 	c.hostLinks(h, uses, roles, r)
-	return ordered, roles, r.findings
+	return ordered, roles, append(found, exported(r.Findings)...)
 }
 
 // Validate checks the whole catalog and returns every error, sorted.
@@ -179,12 +181,12 @@ func (c *Catalog) all() []Finding {
 	found := append(slices.Clone(c.stray), of...)
 	found = append(found, c.catalogLinks(rec)...)
 	if len(c.hosts) == 0 && len(c.roles) == 0 {
-		found = append(found, Finding{Pos: drift.Position{File: hostsDir}, Rule: RuleMissing, Severity: SeverityError, Message: "the catalog has no host and no role", Hint: "write hosts/<name>.yaml and host-roles/<role>.yaml"})
+		found = append(found, Finding{Pos: drift.Position{File: tree.HostsDir}, Rule: RuleMissing, Severity: SeverityError, Message: "the catalog has no host and no role", Hint: "write hosts/<name>.yaml and host-roles/<role>.yaml"})
 	}
 	perHost, carried := c.allHosts(rec)
 	perRole := make([][]Finding, len(c.roles))
-	parallel(len(c.roles), func(i int) { c.role(c.roles[i]) })
-	parallel(len(c.roles), func(i int) {
+	manifest.Parallel(len(c.roles), func(i int) { c.role(c.roles[i]) })
+	manifest.Parallel(len(c.roles), func(i int) {
 		if c.inCUE[c.roles[i]] && carried[c.roles[i]] {
 			return // it was checked with the values of each host
 		}
@@ -205,9 +207,9 @@ func (c *Catalog) all() []Finding {
 
 // unusedCycles checks R6 for all roles together, so that a cycle is found before a host carries it.
 func (c *Catalog) unusedCycles() []Finding {
-	r := &report{}
+	r := &document.Report{}
 	var uses []use
-	roles := map[string]*role{}
+	roles := map[string]*manifest.Role{}
 	for _, name := range c.roles {
 		if ro, _ := c.role(name); ro != nil {
 			roles[name] = ro
@@ -215,74 +217,44 @@ func (c *Catalog) unusedCycles() []Finding {
 		}
 	}
 	c.order(uses, roles, r)
-	return r.findings
+	return exported(r.Findings)
 }
 
 // noHost returns the finding for a host that has no record. The hint names a similar host or the existing ones.
 func (c *Catalog) noHost(name string) Finding {
-	hint := cmp.Or(c.misnamed(hostsDir, name), didYouMean(name, c.hosts))
+	hint := cmp.Or(c.misnamed(tree.HostsDir, name), schema.DidYouMean(name, c.hosts))
 	if hint == "" {
-		hint = "write hosts/" + clip(name) + ".yaml, or name one with --host"
+		hint = "write hosts/" + schema.Clip(name) + ".yaml, or name one with --host"
 		if n := len(c.hosts); n > 0 && n <= 10 {
 			hint += ": " + strings.Join(c.hosts, ", ")
 		}
 	}
-	return Finding{Pos: drift.Position{File: hostsDir + "/" + clip(name) + extension}, Rule: "R1", Severity: SeverityError,
-		Message: "the catalog has no host " + clip(name), Hint: hint}
+	return Finding{Pos: drift.Position{File: tree.HostsDir + "/" + schema.Clip(name) + tree.Extension}, Rule: "R1", Severity: SeverityError,
+		Message: "the catalog has no host " + schema.Clip(name), Hint: hint}
 }
 
 // digest returns the catalog digest of a plan. It hashes a canonical document that contains the host's name and, for
 // each role, the name, the version, the required roles and the views of the resources. A view contains the digest of a
 // content instead of the content. The encrypted files of secrets follow, each with its digest.
-func digest(p *HostPlan, roles map[string]*role) string {
+func digest(p *HostPlan, roles map[string]*manifest.Role) string {
 	doc := canonical.AppendString([]byte(`{"host":`), p.Host)
 	doc = append(doc, `,"roles":[`...)
 	for i, u := range p.Roles {
 		if i > 0 {
 			doc = append(doc, ',')
 		}
-		requires := &node{kind: kindList, items: roles[u.Name].requires}
-		doc = fmt.Appendf(doc, `{"requires":%s,"resources":[`, requires.json())
-		for j := range roles[u.Name].resources {
+		requires := &document.Node{Kind: schema.List, Items: roles[u.Name].Requires}
+		doc = fmt.Appendf(doc, `{"requires":%s,"resources":[`, requires.JSON())
+		for j := range roles[u.Name].Resources {
 			if j > 0 {
 				doc = append(doc, ',')
 			}
-			doc = append(doc, roles[u.Name].resources[j].View...)
+			doc = append(doc, roles[u.Name].Resources[j].View...)
 		}
 		doc = append(canonical.AppendString(append(doc, `],"role":`...), u.Name), `,"version":`...)
 		doc = append(strconv.AppendInt(doc, u.Version, 10), '}')
 	}
 	return canonical.Digest(p.catalog.appendSealed(append(doc, "]}"...), p.Resources))
-}
-
-// parallel runs f for 0 to n-1 on all processors of the machine.
-func parallel(n int, f func(int)) {
-	workers := min(n, runtime.GOMAXPROCS(0))
-	if workers <= 1 {
-		for i := range n {
-			f(i)
-		}
-		return
-	}
-	var wg sync.WaitGroup
-	var taken atomic.Int64
-	for range workers {
-		wg.Go(func() {
-			for i := int(taken.Add(1)); i <= n; i = int(taken.Add(1)) {
-				f(i - 1)
-			}
-		})
-	}
-	wg.Wait()
-}
-
-// texts returns the texts of nodes. The result is never nil.
-func texts(ns []*node) []string {
-	out := make([]string, 0, len(ns))
-	for _, n := range ns {
-		out = append(out, n.text)
-	}
-	return out
 }
 
 // errorsOf returns the findings that are errors.

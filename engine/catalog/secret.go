@@ -2,58 +2,28 @@ package catalog
 
 import (
 	"fmt"
-	"gyrum.ai/engine/internal/lazy"
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/lazy"
 )
-
-// notPrinted replaces text that may be a secret in messages.
-const notPrinted = "(not printed)"
-
-// secretShaped reports whether a text contains something that looks like a secret.
-func secretShaped(s string) bool {
-	return slices.ContainsFunc(definitions.Secrets, func(p *pattern) bool { return p.match(s) })
-}
-
-// IsLiteralSecret reports whether R11 would refuse a variable with this value, because of its name or its shape.
-func IsLiteralSecret(name, value string) bool {
-	c := &checker{report: &report{}}
-	c.value((&node{kind: kindMap}).add(name, stringNode(value)), &definitions.anyField("vars").value, "")
-	return slices.ContainsFunc(c.findings, func(f Finding) bool { return f.Rule == "R11" })
-}
-
-// Conceal removes everything that looks like a secret (R11) from a message. A private key is recognized only by its
-// header, so Conceal also removes all text after that header.
-func Conceal(message string) string {
-	for _, p := range definitions.Secrets {
-		if !p.match(message) {
-			continue
-		}
-		message = p.re.ReplaceAllStringFunc(message, func(found string) string {
-			if strings.HasPrefix(found, "-----BEGIN") {
-				return notPrinted + "\x00"
-			}
-			return notPrinted
-		})
-		message, _, _ = strings.Cut(message, "\x00")
-	}
-	return message
-}
 
 // assignment matches a name with its value, as in "password=x" and "token: x".
 var assignment = lazy.Regexp(`([A-Za-z_][A-Za-z0-9_.-]*)(["']?\s*[=:]\s*)("[^"]*"|'[^']*'|[^\s"',;]+)`)
 
 // ConcealValues is Conceal for the output of other programs. It also removes the values of names such as password.
 func ConcealValues(message string) string {
-	return assignment().ReplaceAllStringFunc(Conceal(message), func(found string) string {
+	return assignment().ReplaceAllStringFunc(schema.Conceal(message), func(found string) string {
 		parts := assignment().FindStringSubmatch(found)
-		if !IsLiteralSecret(strings.NewReplacer(".", "_", "-", "_").Replace(parts[1]), strings.Trim(parts[3], `"'`)) {
+		if !validate.IsLiteralSecret(strings.NewReplacer(".", "_", "-", "_").Replace(parts[1]), strings.Trim(parts[3], `"'`)) {
 			return found
 		}
-		return parts[1] + parts[2] + notPrinted
+		return parts[1] + parts[2] + schema.NotPrinted
 	})
 }
 
@@ -64,7 +34,7 @@ const maxSealed = 2 << 20
 // host's plan covers has the bytes that the plan's digest was computed from, whatever happens to it later.
 func (c *Catalog) ReadFile(name string) ([]byte, error) {
 	sealed, _ := c.sealed.get(name, func(name string) (sealed, []Finding) {
-		raw, err := readRegular(c.dir.root, name, maxSealed)
+		raw, err := tree.ReadRegular(c.dir.Root, name, maxSealed)
 		if err == nil && len(raw) > maxSealed {
 			err = fmt.Errorf("%s is larger than %d bytes", name, maxSealed)
 		}
@@ -116,3 +86,12 @@ func (c *Catalog) noteCiphertexts(resources []drift.Resource) {
 		}
 	}
 }
+
+// IsLiteralSecret reports whether R11 would refuse a variable with this value, because of its name or its shape.
+func IsLiteralSecret(name, value string) bool { return validate.IsLiteralSecret(name, value) }
+
+// Conceal removes everything that looks like a secret (R11) from a message, and all text after a private key's header.
+func Conceal(message string) string { return schema.Conceal(message) }
+
+// OneLine replaces the unprintable characters, which could split a message or control the terminal.
+func OneLine(s string) string { return schema.OneLine(s) }

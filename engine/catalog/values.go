@@ -1,14 +1,19 @@
 package catalog
 
 import (
-	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/layers"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/catalog/internal/validate"
+	"gyrum.ai/engine/drift/canonical"
 )
 
 // The layers that set a value, from the weakest to the strongest.
@@ -18,184 +23,157 @@ const (
 	LayerHost  = "host"
 )
 
-// setting is a value for a role, or a mapping of such values, with the layer and the file that set it.
-type setting struct {
-	node   *node
-	layer  string
-	file   string
-	fields []member // of a mapping, in the order in which they were set
-	// over has the values that this one replaced, the latest first.
-	over []*setting
-	// rivals has the values of other groups that differ. They are a conflict unless the host sets the value.
-	rivals []*setting
+// Value is one value that a role in CUE takes, as a host has it.
+type Value struct {
+	// Name is the role and the name of the value, such as web.port.
+	Name string `json:"name"`
+	Source
+	// Replaces lists the values that this one replaced, the latest first.
+	Replaces []Source `json:"replaces,omitempty"`
+	// Rule is what the role says about the value, and RuleAt where.
+	Rule   string         `json:"rule,omitempty"`
+	RuleAt evaluate.Place `json:"rule_at"`
 }
 
-type member struct {
-	name string
-	of   *setting
+// Source is a value with the layer that sets it: role, group or host.
+type Source struct {
+	// Value is nil if the value is missing. A value that looks like a secret is replaced.
+	Value json.RawMessage `json:"value"`
+	Layer string          `json:"layer,omitempty"`
+	At    evaluate.Place  `json:"at"`
 }
 
-func (s *setting) get(name string) *setting {
-	for _, f := range s.fields {
-		if f.name == name {
-			return f.of
+// Values returns all values that a role takes on a host, with where they come from. It works for wrong values, too. The error
+// says why there are none.
+func (c *Catalog) Values(hostName, role string) ([]Value, []Finding, error) {
+	if !has(c.hosts, hostName) {
+		return nil, []Finding{c.noHost(hostName)}, nil
+	}
+	if !has(c.roles, role) {
+		return nil, nil, fmt.Errorf("there is no role %s", role)
+	}
+	if !c.inCUE[role] {
+		return nil, nil, fmt.Errorf("the role %s is written in YAML and takes no values; gyrum role to-cue %s converts it", role, role)
+	}
+	h, found := c.host(hostName)
+	s, of := c.source(role)
+	if h == nil || s == nil {
+		return nil, append(found, of...), nil
+	}
+	rec, _ := c.catalog()
+	set := c.settings(h, rec, role)
+	if found = slices.Concat(found, exported(set.Conflicts(h.name, h.file, "values."+role))); HasErrors(found) {
+		return nil, found, nil
+	}
+	given, plain := evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Values: set.Merged().JSON()}, evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Partial: true}
+	results := c.evaluate([]evaluate.Host{{Name: c.absolute(h.file), Tasks: []evaluate.Task{given, plain}}})[0]
+	if len(results[0].Settings) == 0 && len(results[0].Problems) > 0 {
+		return nil, c.manifest(role, &valuesOf{host: h, use: use{name: role, at: h.record}, settings: set}, results[0]).findings, nil
+	}
+	defaults := map[string]evaluate.Setting{}
+	for _, d := range results[1].Settings {
+		defaults[strings.Join(d.Path, "\x00")] = d
+	}
+	var out []Value
+	for _, r := range results[0].Settings {
+		v := Value{Name: strings.Join(append([]string{role}, r.Path...), "."), Rule: r.Rule, RuleAt: r.Place}
+		byRole := Source{Value: r.Value, Layer: LayerRole, At: v.RuleAt}
+		v.Source = byRole
+		if in, is := set.At(r.Path); is {
+			v.Source = originOf(in, r.Path)
+			for _, o := range in.Over {
+				v.Replaces = append(v.Replaces, originOf(o, r.Path))
+			}
+			if d, is := defaults[strings.Join(r.Path, "\x00")]; is && d.Value != nil {
+				byRole.Value = d.Value
+				v.Replaces = append(v.Replaces, byRole)
+			}
 		}
+		out = append(out, v)
 	}
-	return nil
+	return out, nil, nil
 }
 
-// at returns the setting at a path, or the one that contains the place where it would be. found tells which.
-func (s *setting) at(path []string) (in *setting, found bool) {
-	for _, name := range path {
-		next := s.get(name)
-		if next == nil {
-			return s, false
-		}
-		s = next
+// originOf returns a setting for people.
+func originOf(s *layers.Setting, path []string) Source {
+	out := Source{Layer: s.Layer, At: evaluate.Place{File: s.File, Line: s.Node.Line, Column: s.Node.Column}, Value: s.Merged().JSON()}
+	if validate.SecretValue(path[len(path)-1], s.Node.Text) {
+		out.Value = canonical.AppendString(nil, schema.NotPrinted)
 	}
-	return s, true
-}
-
-// merge puts a node of a layer into a mapping of settings. Mappings are merged; lists and single values replace each other.
-func (s *setting) merge(name string, n *node, layer, file string) {
-	old := s.get(name)
-	if old != nil && old.node.kind == kindMap && n.kind == kindMap {
-		for _, f := range n.fields {
-			old.merge(f.name, f.value, layer, file)
-		}
-		return
-	}
-	next := &setting{node: n, layer: layer, file: file}
-	for _, f := range n.fields {
-		next.merge(f.name, f.value, layer, file)
-	}
-	if old == nil {
-		s.fields = append(s.fields, member{name, next})
-		return
-	}
-	if old.layer == layer { // two groups
-		if !bytes.Equal(old.merged().json(), next.merged().json()) {
-			old.rivals = append(old.rivals, next)
-		}
-		return
-	}
-	next.over = slices.Concat([]*setting{old}, old.rivals, old.over)
-	i := slices.IndexFunc(s.fields, func(f member) bool { return f.of == old })
-	s.fields[i].of = next
-}
-
-// merged returns the value of a setting.
-func (s *setting) merged() *node {
-	if s.node != nil && s.node.kind != kindMap {
-		return s.node
-	}
-	n := &node{kind: kindMap}
-	for _, f := range s.fields {
-		n.add(f.name, f.of.merged())
-	}
-	return n
-}
-
-// position returns where a setting is set.
-func (s *setting) position() drift.Position {
-	return drift.Position{File: s.file, Line: s.node.line, Column: s.node.column}
+	return out
 }
 
 // group is a group of hosts in catalog.yaml.
 type group struct {
-	where  []field
-	path   string // of where, for findings
-	at     *node  // where, in the file
-	values *node
+	where  []document.Field
+	path   string         // of where, for findings
+	at     *document.Node // where, in the file
+	values *document.Node
 }
 
 func (g *group) has(h *host) bool {
 	for _, want := range g.where {
-		if label := h.record.get("labels").get(want.name); label == nil || label.text != want.value.text {
+		if label := h.record.Get("labels").Get(want.Name); label == nil || label.Text != want.Value.Text {
 			return false
 		}
 	}
 	return len(g.where) > 0
 }
 
+// whereOf returns the group of hosts that an entry of catalog.yaml selects with where.
+func whereOf(item *document.Node, list string, i int) group {
+	return group{where: item.Get("where").Members(), at: item.Get("where"), path: fmt.Sprintf("%s[%d].where", list, i), values: item.Get("values")}
+}
+
+// readGroups reads the groups of catalog.yaml.
+func (c *Catalog) readGroups(r *document.Report, n *document.Node) []group {
+	var out []group
+	for i, item := range n.List("groups") {
+		g := whereOf(item, "groups", i)
+		if g.at != nil && g.at.Kind == schema.Map && len(g.where) == 0 {
+			r.At(g.at, RuleValue, g.path, "a group without labels", "name a label that its hosts have; what holds for all hosts is a default of the role")
+		}
+		c.checkValues(r, g.values, fmt.Sprintf("groups[%d].values", i))
+		out = append(out, g)
+	}
+	return out
+}
+
 // settings returns the values that the groups and the record of a host set for a role.
-func (c *Catalog) settings(h *host, rec *catalogRecord, role string) *setting {
-	all := &setting{}
+func (c *Catalog) settings(h *host, rec *catalogRecord, role string) *layers.Setting {
+	all := &layers.Setting{}
 	for i := range rec.groups {
 		if g := &rec.groups[i]; g.has(h) {
-			if n := g.values.get(role); n != nil && n.kind == kindMap {
-				all.merge(role, n, LayerGroup, catalogFile)
+			if n := g.values.Get(role); n != nil && n.Kind == schema.Map {
+				all.Merge(role, n, LayerGroup, tree.CatalogFile)
 			}
 		}
 	}
-	if n := h.record.get("values").get(role); n != nil && n.kind == kindMap {
-		all.merge(role, n, LayerHost, h.file)
+	if n := h.record.Get("values").Get(role); n != nil && n.Kind == schema.Map {
+		all.Merge(role, n, LayerHost, h.file)
 	}
-	return cmp.Or(all.get(role), all)
+	return cmp.Or(all.Get(role), all)
 }
 
-// conflicts reports the values that two groups set differently.
-func (s *setting) conflicts(host, file, at string, out *[]Finding) {
-	if len(s.rivals) > 0 {
-		a, b := s.position(), s.rivals[0].position()
-		*out = append(*out, Finding{Pos: a, Rule: RuleValue, Severity: SeverityError, Path: at,
-			Message: fmt.Sprintf("%s: the group in line %d sets another value", at, b.Line),
-			Hint:    fmt.Sprintf("host %s has both groups: set the value in %s, or in one group only", host, file)})
-	}
-	for _, f := range s.fields {
-		f.of.conflicts(host, file, join(at, f.name), out)
-	}
-}
-
-// valueSecrets refuses values that look like secrets (R11). at is the path of the value, and name its last element.
-func valueSecrets(r *report, n *node, at, name string) {
-	switch {
-	case n.kind == kindMap && len(n.fields) == 1 && n.get("secret_ref") != nil:
-		(&checker{report: r}).value(n, &definitions.anyField("content").value, at)
-	case n.kind == kindMap:
-		for _, f := range n.fields {
-			valueSecrets(r, f.value, join(at, f.name), f.name)
+// checkValues checks that values are for roles that take some, and that they contain no secrets.
+func (c *Catalog) checkValues(r *document.Report, n *document.Node, at string) {
+	for _, f := range n.Members() {
+		within := schema.Join(at, f.Name)
+		if f.Value.Kind != schema.Map {
+			continue // that has a finding of its own
 		}
-	case n.kind == kindList:
-		for _, item := range n.items {
-			valueSecrets(r, item, at, name)
+		if key := (&document.Node{Line: f.Line, Column: f.Column, Kind: schema.String, Text: f.Name}); c.known(r, key, "R1", within) && !c.inCUE[f.Name] {
+			r.At(key, RuleValue, within, "the role "+f.Name+" is written in YAML and takes no values", "run gyrum role to-cue "+f.Name+", and declare values there")
 		}
-	case secretValue(name, n.text):
-		r.at(n, "R11", at, "a literal secret", `write {secret_ref: "provider:name"}, and let the role pass that on`)
+		validate.ValueSecrets(r, f.Value, within, f.Name)
 	}
 }
-
-// secret reports whether a setting or one in it looks like a secret.
-func (s *setting) secret(name string) bool {
-	if s.node != nil && s.node.kind != kindMap {
-		r := &report{}
-		valueSecrets(r, s.node, name, name)
-		return len(r.findings) > 0
-	}
-	return slices.ContainsFunc(s.fields, func(f member) bool { return f.of.secret(f.name) })
-}
-
-// secretValue reports whether a value looks like a secret, by its name or its shape.
-func secretValue(name, text string) bool {
-	if secretShaped(text) {
-		return true
-	}
-	of, known := secretNames.Load(name)
-	if !known { // thousands of hosts have the same names
-		of = IsLiteralSecret(name, strings.Repeat("x", 40))
-		secretNames.Store(name, of)
-	}
-	return of.(bool) && IsLiteralSecret(name, text)
-}
-
-// secretNames remembers for the names of values whether some of their values would be secrets.
-var secretNames sync.Map
 
 // unusedValues warns about values for roles that a host does not carry.
-func (c *Catalog) unusedValues(h *host, uses []use, r *report) {
-	for _, f := range h.record.get("values").members() {
-		if c.inCUE[f.name] && !slices.ContainsFunc(uses, func(u use) bool { return u.name == f.name }) {
-			r.warn(&node{line: f.line, column: f.column}, RuleValue, join("values", f.name), "the host does not have the role "+f.name, "add "+f.name+" to roles, or delete its values")
+func (c *Catalog) unusedValues(h *host, uses []use, r *document.Report) {
+	for _, f := range h.record.Get("values").Members() {
+		if c.inCUE[f.Name] && !slices.ContainsFunc(uses, func(u use) bool { return u.name == f.Name }) {
+			r.Warn(&document.Node{Line: f.Line, Column: f.Column}, RuleValue, schema.Join("values", f.Name), "the host does not have the role "+f.Name, "add "+f.Name+" to roles, or delete its values")
 		}
 	}
 }

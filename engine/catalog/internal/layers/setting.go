@@ -1,0 +1,120 @@
+// Package layers merges the values that groups and hosts set for a role.
+package layers
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/validate"
+	"gyrum.ai/engine/drift"
+)
+
+// Setting is a value for a role, or a mapping of such values, with the layer and the file that set it.
+type Setting struct {
+	Node   *document.Node
+	Layer  string
+	File   string
+	Fields []member // of a mapping, in the order in which they were set
+	// Over has the values that this one replaced, the latest first.
+	Over []*Setting
+	// rivals has the values of other groups that differ. They are a conflict unless the host sets the value.
+	rivals []*Setting
+}
+
+type member struct {
+	name string
+	of   *Setting
+}
+
+func (s *Setting) Get(name string) *Setting {
+	for _, f := range s.Fields {
+		if f.name == name {
+			return f.of
+		}
+	}
+	return nil
+}
+
+// At returns the setting at a path, or the one that contains the place where it would be. found tells which.
+func (s *Setting) At(path []string) (in *Setting, found bool) {
+	for _, name := range path {
+		next := s.Get(name)
+		if next == nil {
+			return s, false
+		}
+		s = next
+	}
+	return s, true
+}
+
+// Merge puts a node of a layer into a mapping of settings. Mappings are merged; lists and single values replace each other.
+func (s *Setting) Merge(name string, n *document.Node, layer, file string) {
+	old := s.Get(name)
+	if old != nil && old.Node.Kind == schema.Map && n.Kind == schema.Map {
+		for _, f := range n.Fields {
+			old.Merge(f.Name, f.Value, layer, file)
+		}
+		return
+	}
+	next := &Setting{Node: n, Layer: layer, File: file}
+	for _, f := range n.Fields {
+		next.Merge(f.Name, f.Value, layer, file)
+	}
+	if old == nil {
+		s.Fields = append(s.Fields, member{name, next})
+		return
+	}
+	if old.Layer == layer { // two groups
+		if !bytes.Equal(old.Merged().JSON(), next.Merged().JSON()) {
+			old.rivals = append(old.rivals, next)
+		}
+		return
+	}
+	next.Over = slices.Concat([]*Setting{old}, old.rivals, old.Over)
+	i := slices.IndexFunc(s.Fields, func(f member) bool { return f.of == old })
+	s.Fields[i].of = next
+}
+
+// Merged returns the value of a setting.
+func (s *Setting) Merged() *document.Node {
+	if s.Node != nil && s.Node.Kind != schema.Map {
+		return s.Node
+	}
+	n := &document.Node{Kind: schema.Map}
+	for _, f := range s.Fields {
+		n.Add(f.name, f.of.Merged())
+	}
+	return n
+}
+
+// Position returns where a setting is set.
+func (s *Setting) Position() drift.Position {
+	return drift.Position{File: s.File, Line: s.Node.Line, Column: s.Node.Column}
+}
+
+// Conflicts reports the values that two groups set differently.
+func (s *Setting) Conflicts(host, file, at string) (out []document.Finding) {
+	if len(s.rivals) > 0 {
+		a, b := s.Position(), s.rivals[0].Position()
+		out = append(out, document.Finding{Pos: a, Rule: document.RuleValue, Severity: document.SeverityError, Path: at,
+			Message: fmt.Sprintf("%s: the group in line %d sets another value", at, b.Line),
+			Hint:    fmt.Sprintf("host %s has both groups: set the value in %s, or in one group only", host, file)})
+	}
+	for _, f := range s.Fields {
+		out = append(out, f.of.Conflicts(host, file, schema.Join(at, f.name))...)
+	}
+	return out
+}
+
+// Secret reports whether a setting or one in it looks like a secret.
+func (s *Setting) Secret(name string) bool {
+	if s.Node != nil && s.Node.Kind != schema.Map {
+		r := &document.Report{}
+		validate.ValueSecrets(r, s.Node, name, name)
+		return len(r.Findings) > 0
+	}
+	return slices.ContainsFunc(s.Fields, func(f member) bool { return f.of.Secret(f.name) })
+}

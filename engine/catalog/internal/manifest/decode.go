@@ -1,0 +1,285 @@
+package manifest
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/catalog/internal/validate"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/lazy"
+)
+
+// MaxInline is the maximum size of a content that a declared record shows in full, in bytes.
+const MaxInline = 64 << 10
+
+// decoder turns the resources of one role into typed records.
+type decoder struct {
+	*validate.Checker
+	catalog *Loader
+	role    *Role
+	// sources opens the files folder of the role.
+	sources func() *tree.Sources
+}
+
+// resource checks and decodes one item of the resource list. ok is false when the type or the id of the item cannot be
+// determined. A mistake in one field does not stop the checks of the other fields.
+func (d *decoder) resource(n *document.Node, index int) (res Declared, ok bool) {
+	at := "resources[" + strconv.Itoa(index) + "]"
+	d.Base, d.Wrong = at, nil
+	defer func() { d.Report.Resource, d.Base = "", "" }()
+	if n.Kind != schema.Map {
+		d.At(n, document.RuleType, at, "this is "+n.Kind.Article()+", not a resource", "write - type: ... and the type's fields")
+		return res, false
+	}
+	typ := n.Get("type")
+	if typ == nil {
+		d.At(n, document.RuleMissing, at, "the field type is missing", "give type: "+strings.Join(schema.Definitions.Resource.Field("type").Alts[0].Enum, ", ")+" (one of them)")
+		return res, false
+	}
+	of := d.catalog.Type(typ.Text)
+	if of == nil && typ.Kind == schema.String && strings.HasPrefix(typ.Text, schema.OwnPrefix) {
+		message, hint := d.catalog.noOwnType(typ.Text)
+		d.At(typ, document.RuleValue, at+".type", message, hint)
+		return res, false
+	}
+	if of == nil || typ.Kind != schema.String {
+		d.Value(typ, &schema.Definitions.Resource.Field("type").Value, at+".type")
+		if len(d.Wrong) == 0 {
+			d.At(typ, document.RuleValue, at+".type", "this resource type has no definition", "")
+		}
+		return res, false
+	}
+	def := of.Def
+	d.Report.Resource = called(n)
+	d.Structure(n, def, at)
+	n = d.MakeFields(n, def, at)
+	res = Declared{Node: n, Index: index, Schema: of}
+	res.Role, res.Type = d.role.Name, typ.Text
+	res.Pos = drift.Position{File: d.role.File, Line: n.Line, Column: n.Column}
+	d.Across(n, of, at)
+	key, ok := d.identify(&res, def, at)
+	if ok {
+		d.places(&res, at)
+	}
+	switch {
+	case ok && len(d.Wrong) == 0:
+		d.decode(&res, def, key)
+		if v := n.Get("idempotent"); v != nil && strings.EqualFold(v.Text, "false") {
+			res.Why = why(n.Str("reason"), d.role.Description)
+		}
+	case ok && def.Field("content") != nil && document.Right(d.Wrong, "source"):
+		d.content(&res) // the source file is checked even when another field, such as mode, is wrong
+	}
+	res.Wrong = d.Wrong
+	return res, ok
+}
+
+// maxExcerpt is the maximum number of characters that a report shows of a role's description.
+const maxExcerpt = 80
+
+// why returns one line that explains why every apply repeats a resource. That is the resource's reason or, when it has
+// none, the beginning of its role's description.
+func why(reason, description string) string {
+	if reason != "" {
+		return strings.Join(strings.Fields(reason), " ")
+	}
+	var b strings.Builder
+	for word := range strings.FieldsSeq(description) {
+		if b.Len() > 0 {
+			b.WriteByte(' ')
+		}
+		b.WriteString(word)
+		if line := []rune(b.String()); len(line) > maxExcerpt {
+			return string(line[:maxExcerpt-1]) + "…"
+		}
+	}
+	return b.String()
+}
+
+// called returns the name that messages use for a resource that may be wrong. That is its id, or "" when the id is
+// unknown or must not be printed.
+func called(n *document.Node) string {
+	typ := n.Str("type")
+	for _, key := range []string{"path", "name"} {
+		if v := n.Str(key); v != "" && schema.Clip(v) == v {
+			return typ + ":" + v
+		}
+	}
+	if id := n.Str("id"); id != "" && schema.Clip(id) == id {
+		return id
+	}
+	return ""
+}
+
+// identify sets the resource's id, its cleaned paths and the keys of what it owns. It returns the field that the id is
+// made of. ok is false when that field is missing or wrong.
+func (d *decoder) identify(res *Declared, def *schema.Alt, at string) (key string, ok bool) {
+	n := res.Node
+	id := def.Field("id")
+	key, second, _ := strings.Cut(id.Alts[0].ID, "#")
+	for _, field := range []string{cmp.Or(key, "id"), second} {
+		if v := n.Get(field); field != "" && (v == nil || v.Kind != schema.String || !document.Right(d.Wrong, field)) {
+			return key, false
+		}
+	}
+	res.present = n.Str("state") != "absent"
+	if key == "" { // the author of the manifest chooses the id
+		res.ID = n.Str("id")
+		res.Owns = []string{res.ID}
+		return "", true
+	}
+	name, part := n.Str(key), ""
+	if slices.Contains(res.Schema.Paths, key) {
+		name = path.Clean(name)
+	}
+	if second != "" {
+		part = "#" + n.Str(second)
+	}
+	if got := n.Get("id"); got != nil && document.Right(d.Wrong, "id") && got.Text != res.Type+":"+name+part {
+		d.At(got, document.RuleValue, at+".id", strconv.Quote(schema.Clip(got.Text))+" is not the id of this resource", "write "+res.Type+":"+schema.Clip(name+part)+", or leave the id out")
+	}
+	if key == "path" {
+		res.Path = path.Clean(name)
+		res.ID = res.Type + ":" + res.Path + part
+		res.Owns = []string{"path " + res.Path}
+		if part != "" { // the resource owns only a part of the file
+			res.Owns = []string{res.Type + " " + res.Path + part}
+		}
+		return key, true
+	}
+	res.ID = res.Type + ":" + name + part
+	res.Owns = []string{res.ID}
+	if end := endOfKey().FindStringSubmatch(n.Str("key")); end != nil && res.present && document.Right(d.Wrong, "key") && !strings.HasPrefix(res.Type, schema.OwnPrefix) {
+		res.Owns = append(res.Owns, "the key of "+name+" that ends in "+end[1])
+	}
+	if res.Schema.OwnsA(drift.Package) || res.Schema.OwnsA(drift.Unit) { // several types can declare the same package or unit
+		res.Owns = []string{string(res.Schema.Owns.Kind) + " " + name}
+	}
+	if t := res.Schema.Owns; t != nil && t.Kind.IsPath() && n.Str(t.Field) != "" { // a path that is made of other fields
+		res.Path = path.Clean(n.Str(t.Field))
+		res.Owns = append(res.Owns, "path "+res.Path)
+	}
+	for _, id := range []string{"uid", "gid"} {
+		if v := n.Get(id); v != nil && res.present && document.Right(d.Wrong, id) && !strings.HasPrefix(res.Type, schema.OwnPrefix) {
+			res.Owns = append(res.Owns, id+" "+v.Text)
+		}
+	}
+	if f := n.Str("unit_file"); f != "" && document.Right(d.Wrong, "unit_file") {
+		res.UnitFile = path.Clean(f)
+	}
+	return key, true
+}
+
+// endOfKey finds the end of the key in a line of authorized_keys, by which messages and people recognise it. A key is the same with other
+// options and another comment. The keys of several security keys end the same if they are for one purpose, so of those it finds the
+// whole. cue/links.cue has the same expression.
+var endOfKey = lazy.Regexp(`(?:sk-[a-z0-9@.-]+ |(?:ssh-|ecdsa-)[a-z0-9@.-]+ [A-Za-z0-9+/]{20,})([A-Za-z0-9+/]{20,})=*`)
+
+// decode builds the declared record and the view of it that the plugin receives, both as canonical JSON. The view
+// contains the digest and size of a content instead of its text.
+func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
+	n := res.Node
+	var content []byte // the digest and size that replace the content in the view
+	if def.Field("content") != nil || def.Field("uris") != nil {
+		content = d.content(res)
+	}
+	record := make([]byte, 0, 256)
+	view := make([]byte, 0, 256)
+	split := content != nil
+	both := func(name string, value []byte) {
+		record = appendField(record, name, value)
+		if split {
+			view = appendField(view, name, value)
+		}
+	}
+	scratch := make([]byte, 0, 128)
+	// A file of others keeps the mode and the owners that the manifest does not give.
+	others := def.Field("content") != nil && res.present && content == nil && n.Get("content") == nil
+	for _, f := range def.ByName() {
+		v := n.Get(f.Name)
+		switch {
+		case v == nil && others && slices.Contains([]string{"mode", "owner", "group"}, f.Name):
+		case f.Name == "content" && split:
+			view = appendField(view, "content", content)
+			switch {
+			case v != nil && res.Content.Size <= MaxInline:
+				record = appendField(record, "content", canonical.AppendString(scratch, v.Text))
+			case v != nil:
+				record = appendField(record, "content", content)
+			}
+		case f.Name == "source" && split:
+			if v != nil {
+				record = appendField(record, "sha256", canonical.AppendString(scratch, res.Content.SHA256))
+				record = appendField(record, "source", canonical.AppendString(scratch, v.Text))
+			}
+		case f.Name == "id":
+			both("id", canonical.AppendString(scratch, res.ID))
+		case f.Name == "mode" || v != nil && f.Alts[0].Def == "Mode":
+			both(f.Name, canonical.AppendString(scratch, fourDigits(cmp.Or(v, document.StringNode(f.Fallback())).Text)))
+		case v == nil:
+			switch value := f.Default.(type) {
+			case string:
+				both(f.Name, canonical.AppendString(scratch, value))
+			case bool:
+				both(f.Name, strconv.AppendBool(scratch, value))
+			}
+		case v.Kind == schema.String && (f.Name == key && key == "path" || f.Name == "unit_file" || slices.Contains(res.Schema.Paths, f.Name)):
+			both(f.Name, canonical.AppendString(scratch, path.Clean(v.Text)))
+		case slices.Contains(inputFields, f.Name):
+			ids := &document.Node{Kind: schema.List}
+			for _, item := range v.Items {
+				ids.Items = append(ids.Items, document.StringNode(cleanID(item.Text)))
+			}
+			both(f.Name, ids.JSON())
+		default:
+			both(f.Name, document.AppendJSON(scratch, &res.Resource, v, f.Name))
+		}
+	}
+	res.Declared = append(record, '}')
+	res.View = res.Declared
+	if split {
+		res.View = append(view, '}')
+	}
+	if split && def.Field("content") == nil { // it was made of other fields
+		if whole, err := canonical.Transform(append(appendField(view, "content", content), '}')); err == nil {
+			res.View = whole
+		}
+	}
+}
+
+// appendField appends a name and its value to an object that is being written.
+func appendField(dst []byte, name string, value []byte) []byte {
+	if len(dst) == 0 {
+		dst = append(dst, '{')
+	} else {
+		dst = append(dst, ',')
+	}
+	return append(append(canonical.AppendString(dst, name), ':'), value...)
+}
+
+// cleanID cleans the path in an id, such as file:/a//b.
+func cleanID(id string) string {
+	typ, name, ok := strings.Cut(id, ":")
+	if ok && strings.HasPrefix(name, "/") {
+		return typ + ":" + path.Clean(name)
+	}
+	return id
+}
+
+// fourDigits returns a mode with four digits, such as 0644.
+func fourDigits(mode string) string {
+	switch len(mode) {
+	case 3:
+		return "0" + mode
+	case 5:
+		return mode[1:]
+	}
+	return mode
+}

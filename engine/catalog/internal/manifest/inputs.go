@@ -1,0 +1,151 @@
+package manifest
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+)
+
+// inputFields are the fields that list resources, or patterns of them, whose change matters to the resource itself.
+var inputFields = []string{"restart_on", "reload_on", "run_on"}
+
+// IsPattern reports whether an entry of restart_on, reload_on or run_on stands for all resources that it matches.
+func IsPattern(id string) bool { return strings.Contains(id, "*") }
+
+// Pattern returns the regular expression for a pattern. * stands for any text without a slash, and ** for any text.
+func Pattern(id string) *regexp.Regexp {
+	quoted := regexp.QuoteMeta(id)
+	quoted = strings.NewReplacer(`/\*\*/`, `/(?:.*/)?`, `\*\*`, `.*`, `\*`, `[^/]*`).Replace(quoted)
+	return regexp.MustCompile(`(?s)^` + quoted + `$`)
+}
+
+// Meets reports whether a pattern in restart_on, reload_on or run_on stands for a resource. A pattern for files also stands for links, for
+// lines and for whatever else is at such a path, because a program reads them all as files.
+func Meets(pattern *regexp.Regexp, id string) bool {
+	kind, p, _ := strings.Cut(id, ":")
+	p, _, _ = strings.Cut(p, "#") // one line of a file
+	return pattern.MatchString(id) || kind != "directory" && strings.HasPrefix(p, "/") && pattern.MatchString("file:"+p)
+}
+
+// ExpandInputs replaces the patterns by the ids of the host's resources that they match. So nothing but the catalog knows patterns. The
+// id of a directory with a source also stands for the files from there.
+func ExpandInputs(resources []drift.Resource) {
+	for i := range resources {
+		r := &resources[i]
+		var declared map[string]json.RawMessage
+		if !strings.Contains(string(r.Declared), "*") && !strings.Contains(string(r.Declared), `"directory:`) || json.Unmarshal(r.Declared, &declared) != nil {
+			continue
+		}
+		changed := false
+		for _, field := range inputFields {
+			var ids []string
+			if json.Unmarshal(declared[field], &ids) != nil {
+				continue
+			}
+			all := withContents(ids, resources)
+			if len(all) == len(ids) && !slices.ContainsFunc(ids, IsPattern) {
+				continue
+			}
+			declared[field], _ = json.Marshal(matching(all, r.ID, resources))
+			changed = true
+		}
+		if !changed {
+			continue
+		}
+		if raw, err := canonical.Marshal(declared); err == nil { // it was canonical before, so it is now
+			r.Declared, r.View = raw, raw
+		}
+	}
+}
+
+// withContents adds what is declared by the source of each directory in a list. Other files there do not count: the unit itself may
+// write them.
+func withContents(ids []string, resources []drift.Resource) []string {
+	source := func(r drift.Resource) string { return canonical.Members(r.Declared).Text("source") }
+	for _, id := range slices.Clone(ids) {
+		at := slices.IndexFunc(resources, func(r drift.Resource) bool { return r.ID == id })
+		if dir, isDirectory := strings.CutPrefix(id, "directory:"); isDirectory && at >= 0 && source(resources[at]) != "" {
+			for _, r := range resources {
+				_, p, _ := strings.Cut(r.ID, ":")
+				if rest, below := strings.CutPrefix(p, dir+"/"); below && source(r) == path.Join(source(resources[at]), rest) {
+					ids = append(ids, r.ID)
+				}
+			}
+		}
+	}
+	return ids
+}
+
+// removesMatches reports whether a resource is a directory in which nothing stays that no resource declares, and could have things that
+// the pattern matches. If it removes one of them, that is a change too.
+func removesMatches(r *drift.Resource, id string, pattern *regexp.Regexp) bool {
+	if !strings.Contains(string(r.Declared), `"only_declared":true`) {
+		return false
+	}
+	_, dir, _ := strings.Cut(r.ID, ":")
+	kind, in, _ := strings.Cut(id, ":")
+	return pattern.MatchString(kind + ":" + dir + "/" + strings.ReplaceAll(path.Base(in), "*", ""))
+}
+
+// matching returns the ids in a list, with those that its patterns match, each once.
+func matching(ids []string, own string, resources []drift.Resource) []string {
+	found := []string{}
+	add := func(id string) {
+		if id != own && !slices.Contains(found, id) {
+			found = append(found, id)
+		}
+	}
+	for _, id := range ids {
+		if !IsPattern(id) || slices.ContainsFunc(resources, func(r drift.Resource) bool { return r.ID == id }) {
+			add(id)
+			continue
+		}
+		pattern := Pattern(id)
+		for i := range resources {
+			if Meets(pattern, resources[i].ID) || removesMatches(&resources[i], id, pattern) {
+				add(resources[i].ID)
+			}
+		}
+	}
+	return found
+}
+
+// CheckInputs checks R9: restart_on, reload_on and run_on name resources of the host.
+func CheckInputs(host string, roles []*Role, r *document.Report) {
+	ids := map[string]bool{}
+	eachResource(roles, func(_ *Role, d *Declared) { ids[d.ID] = true })
+	eachResource(roles, func(_ *Role, d *Declared) {
+		for _, field := range inputFields {
+			for j, n := range d.Node.List(field) {
+				id, item := cleanID(n.Text), fmt.Sprintf("%s[%d]", field, j)
+				typ, name, _ := strings.Cut(id, ":")
+				lost := func(ro *Role) bool { return ro.MayBe(func(t *schema.Type) bool { return t.Name == typ }, name) }
+				if !ids[id] && !IsPattern(id) && d.right(item) && !slices.ContainsFunc(roles, lost) {
+					d.report(r, n, "R9", item, fmt.Sprintf("%s is no resource of the host %s", schema.Clip(n.Text), host),
+						cmp.Or(schema.DidYouMean(id, restartable(ids)), "name a "+schema.RestartOn()+" of a role that the host carries"))
+				}
+			}
+		}
+	})
+}
+
+// restartable returns the ids that restart_on, reload_on and run_on may name, sorted.
+func restartable(ids map[string]bool) []string {
+	var out []string
+	for id := range ids {
+		if typ, _, _ := strings.Cut(id, ":"); slices.Contains(schema.Definitions.RestartOn, typ) {
+			out = append(out, id)
+		}
+	}
+	slices.Sort(out)
+	return out
+}

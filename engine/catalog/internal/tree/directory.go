@@ -1,0 +1,130 @@
+// Package tree reads the files of a catalog without following links that lead out of it.
+package tree
+
+import (
+	"bytes"
+	"crypto/sha1"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+
+	"gyrum.ai/engine/catalog/internal/document"
+)
+
+// The names of the folders and files of a catalog.
+const (
+	HostsDir     = "hosts"
+	RolesDir     = "host-roles"
+	FilesDir     = "files"
+	CatalogFile  = "catalog.yaml"
+	Extension    = ".yaml"
+	CueExtension = ".cue"
+)
+
+// Directory is the directory of a catalog.
+type Directory struct {
+	Root  *os.Root
+	Blobs sync.Map // by file, the objectIDs of the bytes that were read
+}
+
+// Parse reads a YAML file. The node is nil if the file cannot be used.
+func (d *Directory) Parse(name string) (*document.Node, *document.Report) {
+	raw, r := d.Read(name)
+	if len(r.Findings) > 0 {
+		return nil, r
+	}
+	return document.Parse(r, raw), r
+}
+
+// Read returns the bytes of a file. When the file cannot be read, the report holds a finding with the reason.
+func (d *Directory) Read(name string) ([]byte, *document.Report) {
+	r := &document.Report{File: name}
+	raw, err := ReadRegular(d.Root, name, document.MaxFile)
+	if err != nil {
+		d.unreadable(r, err)
+		return nil, r
+	}
+	d.Blobs.Store(name, ObjectIDs(raw))
+	return raw, r
+}
+
+var errNotRegular = errors.New("it is no regular file")
+
+// ReadRegular reads a regular file. It reads at most one byte more than most, so that the caller can detect a file that
+// is too large.
+func ReadRegular(root *os.Root, name string, most int64) ([]byte, error) {
+	// O_NONBLOCK: opening a named pipe must not wait for a writer.
+	f, err := root.OpenFile(filepath.FromSlash(name), os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, errNotRegular
+	}
+	var raw bytes.Buffer
+	raw.Grow(int(min(info.Size(), most)) + bytes.MinRead)
+	_, err = raw.ReadFrom(io.LimitReader(f, most+1))
+	return raw.Bytes(), err
+}
+
+// unreadable reports why a file could not be read and what to do about it.
+func (d *Directory) unreadable(r *document.Report, err error) {
+	var mode fs.FileMode
+	if info, err := d.Root.Lstat(filepath.FromSlash(r.File)); err == nil {
+		mode = info.Mode()
+	}
+	say := func(message, hint string) { r.Add(0, 0, document.RuleRead, "", message, hint) }
+	link := mode&fs.ModeSymlink != 0
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		say("this user may not read the file (permission denied)", mayNotRead)
+	case link && errors.Is(err, fs.ErrNotExist):
+		say("the link leads to nothing", "put the file in place of the link, or delete the link")
+	case link && errors.Is(err, syscall.ELOOP):
+		say("the link leads to itself", "put the file in place of the link, or delete the link")
+	case link && strings.Contains(err.Error(), "escapes"): // os.Root has no error value for it
+		say("the link leads out of the catalog", "put the file itself here, or link to one inside the catalog")
+	case link && (errors.Is(err, errNotRegular) || errors.Is(err, syscall.ENXIO)):
+		say("the link leads to something that is no regular file", "put the file in place of the link, or delete the link")
+	case mode.IsDir():
+		say("this is a folder, not a file", "a manifest is one file; rename the folder, or delete it")
+	case mode&fs.ModeNamedPipe != 0:
+		say("this is a named pipe, not a regular file", "put the file in its place, or delete it")
+	case mode&(fs.ModeSocket|fs.ModeDevice) != 0:
+		say("this is a socket or a device, not a regular file", "put the file in its place, or delete it")
+	default:
+		say("the file cannot be read: "+Bare(err).Error(), "read it by hand; the disk or the file system may be damaged")
+	}
+}
+
+// Bare removes the operation and the path from an error, because findings name the file themselves.
+func Bare(err error) error {
+	if pe, ok := errors.AsType[*fs.PathError](err); ok {
+		return pe.Err
+	}
+	return err
+}
+
+// ObjectIDs returns the ids that git gives to a file with this content, by SHA-1 and by SHA-256.
+func ObjectIDs(raw []byte) (ids []string) {
+	for _, h := range []hash.Hash{sha1.New(), sha256.New()} {
+		fmt.Fprintf(h, "blob %d\x00", len(raw))
+		h.Write(raw)
+		ids = append(ids, hex.EncodeToString(h.Sum(nil)))
+	}
+	return ids
+}

@@ -1,0 +1,161 @@
+package validate
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
+)
+
+// fields is one resource, prepared for the rules that compare several of its fields. A rule depends only on the fields
+// that it names, so the engine can report all mistakes of a resource at once. A rule ignores a field that has a finding
+// of its own.
+type fields struct {
+	*Checker
+	n   *document.Node
+	def *schema.Alt
+	at  string
+}
+
+// Across checks the resource against the rules of its type and reports every rule that it breaks.
+func (c *Checker) Across(n *document.Node, t *schema.Type, at string) {
+	f := &fields{c, n, t.Def, at}
+	for i := range t.Rules {
+		r := &t.Rules[i]
+		if r.If != "" && (!document.Right(f.Wrong, r.If) || !strings.EqualFold(f.text(r.If), r.Is)) {
+			continue
+		}
+		switch {
+		case r.Need != nil:
+			if !f.given(r.Need...) {
+				f.Checker.At(f.n, document.RuleMissing, f.at, r.Message, r.Hint)
+			}
+		case r.Refuse != "":
+			f.refuse(r)
+		case r.Program != "":
+			if first := f.n.List(r.Program); len(first) > 0 && first[0].Kind == schema.String && first[0].Text == "" {
+				f.Checker.At(first[0], document.RuleValue, f.at+"."+r.Program+"[0]", r.Message, r.Hint)
+			}
+		case r.Expression != "":
+			v := f.n.Get(r.Expression)
+			if v == nil || v.Kind != schema.String {
+				continue
+			}
+			if _, err := regexp.Compile(v.Text); err != nil {
+				f.Checker.At(v, document.RuleValue, f.at+"."+r.Expression, r.Message, r.Hint)
+			}
+		}
+	}
+}
+
+// refuse reports a field that the rule does not allow: beside another field, with another value than its default, or
+// with a value that matches the rule's pattern.
+func (f *fields) refuse(r *schema.Rule) {
+	v, hint := f.n.Get(r.Refuse), r.Hint
+	switch {
+	case v == nil:
+		return
+	case r.Beside != "":
+		if f.n.Get(r.Beside) == nil {
+			return
+		}
+	case !document.Right(f.Wrong, r.Refuse):
+		return
+	case r.Matching == nil:
+		if v.Text == f.def.Field(r.Refuse).Fallback() {
+			return
+		}
+	case !r.Matching.Match(v.Text):
+		return
+	default:
+		hint = r.Matching.Compiled.ReplaceAllString(v.Text, hint)
+	}
+	f.Checker.At(v, document.RuleFields, f.at+"."+r.Refuse, r.Message, hint)
+}
+
+// text returns the value of a field as text, or its default when the field is left out.
+func (f *fields) text(name string) string {
+	if v := f.n.Get(name); v != nil {
+		return v.Text
+	}
+	return f.def.Field(name).Fallback()
+}
+
+// given reports whether the resource has at least one of these fields. A misspelled name counts too, because it has its
+// own finding.
+func (f *fields) given(names ...string) bool {
+	return slices.ContainsFunc(f.n.Fields, func(got document.Field) bool {
+		return slices.Contains(names, got.Name) || f.def.Field(got.Name) == nil && schema.DidYouMean(got.Name, names) != ""
+	})
+}
+
+// MakeFields returns the resource with the fields that its type makes of others, such as the path /etc/sysctl.d/60-NAME.conf. From
+// here on they are like fields of the manifest, so all rules hold for them.
+func (c *Checker) MakeFields(n *document.Node, def *schema.Alt, at string) *document.Node {
+	out := n
+	for i := range def.Fields {
+		f := &def.Fields[i]
+		if len(f.Alts) == 0 || f.Alts[0].Made == nil {
+			continue
+		}
+		text, from := c.made(n, def, f.Alts[0].Made)
+		if from == nil {
+			continue // a field that is missing or wrong has its own finding
+		}
+		if given := n.Get(f.Name); given != nil {
+			if document.Right(c.Wrong, f.Name) && given.Text != text {
+				c.At(given, document.RuleValue, at+"."+f.Name, "it is made of other fields", "leave it out")
+			}
+			continue
+		}
+		if !f.Alts[0].Accepts(text) || f.Name == "path" && !schema.AnyPath().Accepts(text) {
+			message := f.Name + " would not be allowed"
+			if !f.Secret() && !schema.SecretShaped(text) {
+				message = f.Name + " would be " + strconv.Quote(schema.Clip(text)) + ", which is not allowed"
+			}
+			c.At(from, document.RuleValue, at+"."+f.Name, message, "it is made of other fields; change those")
+			continue
+		}
+		if out == n {
+			other := *n
+			other.Fields = slices.Clone(n.Fields)
+			out = &other
+		}
+		out.Fields = append(out.Fields, document.Field{Name: f.Name, Line: from.Line, Column: from.Column,
+			Value: &document.Node{Kind: schema.String, Text: text, Line: from.Line, Column: from.Column}})
+	}
+	return out
+}
+
+// made returns a text that is made of fields, and the node of the first of them that the manifest has, or else the resource. The node
+// is nil if one of the fields is missing or wrong.
+func (c *Checker) made(n *document.Node, def *schema.Alt, parts []string) (string, *document.Node) {
+	var b strings.Builder
+	var from *document.Node
+	for i, part := range parts {
+		if i%2 == 0 {
+			b.WriteString(part)
+			continue
+		}
+		f, v := def.Field(part), n.Get(part)
+		switch {
+		case !document.Right(c.Wrong, part), v == nil && f.Default == nil:
+			return "", nil
+		case v == nil:
+			b.WriteString(f.Fallback())
+			continue
+		case v.Kind == schema.Int, v.Kind == schema.Bool:
+			b.Write(v.JSON())
+		case v.Kind == schema.String:
+			b.WriteString(v.Text)
+		default:
+			return "", nil
+		}
+		from = cmp.Or(from, v)
+	}
+	return b.String(), cmp.Or(from, n)
+}

@@ -1,0 +1,272 @@
+// Package validate checks nodes against their definitions.
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
+)
+
+// Checker checks nodes against the table of definitions.
+type Checker struct {
+	*document.Report
+	// silent is greater than 0 while the checker is inside a value that may contain a secret. Messages contain no
+	// values then.
+	silent int
+}
+
+// Structure checks a mapping against the definition of a struct.
+func (c *Checker) Structure(n *document.Node, a *schema.Alt, path string) {
+	if n.Kind != schema.Map {
+		c.At(n, document.RuleType, path, "this is "+n.Kind.Article()+", not a mapping of fields", "write name: value, a field a line")
+		return
+	}
+	if a.Open {
+		return
+	}
+	for i := range n.Fields {
+		f := &n.Fields[i]
+		at := schema.Join(path, f.Name)
+		if def := a.Field(f.Name); def != nil {
+			c.hush(&def.Value, func() { c.Value(f.Value, &def.Value, at) })
+			continue
+		}
+		c.labelled(f, a, path)
+	}
+	for i := range a.Fields {
+		if f := &a.Fields[i]; f.Required && n.Get(f.Name) == nil {
+			c.At(n, document.RuleMissing, path, "the field "+f.Name+" is missing", f.Example())
+		}
+	}
+}
+
+// labelled checks a field that has no definition of its own. It uses the labels that match the field's name. A field
+// that matches no label is unknown.
+func (c *Checker) labelled(f *document.Field, a *schema.Alt, path string) {
+	at, known := schema.Join(path, f.Name), false
+	if c.silent > 0 && f.Value.Kind == schema.Null {
+		at = schema.Join(path, "") // a name without a value may be a part of a secret
+	}
+	for i := range a.Labels {
+		l := &a.Labels[i]
+		if !schema.Meets(f.Name, l.Match, l.Reject) {
+			continue
+		}
+		known = true
+		if len(l.Alts) == 0 {
+			c.Add(f.Line, f.Column, document.RuleValue, path, "a name that cannot be a variable's", "write "+l.Hint)
+			return
+		}
+		before := len(c.Findings)
+		if c.Value(f.Value, &l.Value, at); len(c.Findings) > before {
+			return
+		}
+	}
+	if known {
+		return
+	}
+	names := a.Names()
+	hint := schema.DidYouMean(f.Name, names)
+	if hint == "" && len(names) > 0 {
+		hint = "the fields here are " + strings.Join(names, ", ")
+	}
+	name := schema.Printable(f.Name)
+	if c.silent > 0 {
+		name = schema.NotPrinted
+	}
+	c.Add(f.Line, f.Column, document.RuleUnknown, path, "the field "+name+" does not exist", hint)
+}
+
+// hush runs f. Messages from f contain no values when the definition allows a secret there.
+func (c *Checker) hush(v *schema.Value, f func()) {
+	if v.Secret() {
+		c.silent++
+		defer func() { c.silent-- }()
+	}
+	f()
+}
+
+// Value checks a node against the alternatives of its kind.
+func (c *Checker) Value(n *document.Node, v *schema.Value, path string) {
+	var same []*schema.Alt
+	for _, a := range v.Alts {
+		if a.Kind == n.Kind || a.Kind == "any" {
+			same = append(same, a)
+		}
+	}
+	if len(same) == 0 {
+		c.kind(n, v, path)
+		return
+	}
+	if same[0].Kind == "any" {
+		return
+	}
+	switch n.Kind {
+	case schema.Map:
+		c.Structure(n, same[0], path)
+	case schema.List:
+		c.list(n, same[0], path)
+	case schema.Int:
+		i, err := document.Integer(n.Text)
+		if a := same[0]; err != nil || i < a.Min || a.Max != 0 && i > a.Max {
+			c.At(n, document.RuleValue, path, c.Quoted(n)+" is not allowed", "write "+v.Hint)
+		} else if document.LeadingZero(n) {
+			c.At(n, document.RuleValue, path, c.Quoted(n)+" would be read as an octal number", "write it without the leading zero")
+		}
+	case schema.String:
+		c.text(n, v, same, path)
+	}
+}
+
+// text checks a string. At least one alternative must accept it.
+func (c *Checker) text(n *document.Node, v *schema.Value, alts []*schema.Alt, path string) {
+	var words []string
+	secret := false
+	for _, a := range alts {
+		if a.Accepts(n.Text) {
+			return
+		}
+		words = append(words, a.Enum...)
+		for _, p := range a.Reject {
+			if (a.Def == "Value" || a.Def == "Text" || a.Def == "Sentence") && p.Match(n.Text) && !strings.HasPrefix(strings.TrimPrefix(p.Text, "["), `\x00`) {
+				secret = true
+			}
+		}
+	}
+	rule, hint := schema.SplitHint(v.Hint)
+	rule, hint = cmp.Or(rule, document.RuleValue), "write "+hint
+	message := c.Quoted(n) + " is not allowed"
+	switch {
+	case rule == "R11" && strings.Contains(v.Hint, "literal secret"):
+		what, write, _ := strings.Cut(strings.TrimPrefix(v.Hint, "R11: "), "; ")
+		message, hint = what, write
+	case secret:
+		rule, message, hint = "R11", "a literal secret (by its shape)", `write {secret_ref: "provider:name"}`
+	default:
+		if near := schema.DidYouMean(n.Text, words); near != "" && c.silent == 0 {
+			hint += "; " + near
+		} else if t := schema.TypeFor(strings.ToLower(n.Text)); t != "" && slices.Contains(words, "present") { // in Ansible, the state of a file is also its kind
+			hint += "; a " + t + " is a type of its own: type: " + t
+		}
+	}
+	c.At(n, rule, path, message, hint)
+}
+
+// list checks a list and its items.
+func (c *Checker) list(n *document.Node, a *schema.Alt, path string) {
+	if len(n.Items) < a.MinItems {
+		c.At(n, document.RuleValue, path, "the list is empty", fmt.Sprintf("give at least %d", a.MinItems))
+	}
+	if a.Items == nil {
+		return
+	}
+	for i, item := range n.Items {
+		c.Value(item, a.Items, path+"["+strconv.Itoa(i)+"]")
+	}
+}
+
+// kind reports a value whose kind the field does not accept.
+func (c *Checker) kind(n *document.Node, v *schema.Value, path string) {
+	var kinds []string
+	wants := map[schema.Kind]bool{}
+	for _, a := range v.Alts {
+		if !wants[a.Kind] {
+			wants[a.Kind] = true
+			if a.Def == "SecretRef" {
+				kinds = append(kinds, "a {secret_ref}")
+				continue
+			}
+			kinds = append(kinds, a.Kind.Wanted())
+		}
+	}
+	if strings.HasPrefix(v.Hint, "R11: ") && wants[schema.Map] {
+		c.At(n, document.RuleType, path, "this is "+n.Kind.Article(), `write a string in quotes or {secret_ref: "provider:name"}`)
+		return
+	}
+	message := "this is " + n.Kind.Article() + ", not " + strings.Join(kinds, " or ")
+	hint := ""
+	switch {
+	case n.Kind == schema.Null && wants[schema.String]:
+		hint = `give a value, or "" for an empty string`
+	case n.Kind == schema.Null:
+		hint = "give a value, or delete the field"
+	case wants[schema.String] && v.Words() && v.Hint != "":
+		hint = "write " + v.Hint
+	case wants[schema.String] && (n.Kind == schema.Int || n.Kind == schema.Float || n.Kind == schema.Bool):
+		hint = "put it in quotes"
+		if c.silent == 0 {
+			hint += ": " + quotedExample(path, n.Text)
+		}
+	case wants[schema.Bool] && n.Kind == schema.String:
+		hint = "write true or false, without quotes"
+		switch strings.ToLower(n.Text) {
+		case "yes", "on", "y", "true":
+			hint = "write true, without quotes; yes, on and quoted words are strings"
+		case "no", "off", "n", "false":
+			hint = "write false, without quotes; no, off and quoted words are strings"
+		}
+	case wants[schema.List] && n.Kind == schema.String && c.silent == 0:
+		hint = "write a list: [" + schema.Clip(n.Text) + "]"
+	case strings.HasPrefix(v.Hint, "R11: "):
+		_, hint, _ = strings.Cut(v.Hint, "; ")
+	case v.Hint != "":
+		hint = "write " + v.Hint
+	case wants[schema.List]:
+		hint = "write a list, - item a line, or [] for none"
+	case wants[schema.Map]:
+		hint = "write name: value, a field a line"
+	case wants[schema.String]:
+		hint = "write one text"
+	case wants[schema.Int]:
+		hint = "write a number, without quotes"
+	}
+	c.At(n, document.RuleType, path, message, hint)
+}
+
+// quotedExample returns a number in quotes, as an example for a field that needs a string. A mode gets its leading
+// zero.
+func quotedExample(path, text string) string {
+	if strings.HasSuffix(path, ".mode") {
+		text = strings.TrimPrefix(strings.TrimPrefix(text, "0o"), "0")
+		text = "0" + text
+	}
+	return `"` + text + `"`
+}
+
+// Quoted returns a value for a message. It hides the value in places that may contain a secret.
+func (c *Checker) Quoted(n *document.Node) string {
+	switch {
+	case c.silent > 0 || len(n.Text) > 200:
+		return "this value"
+	case schema.SecretShaped(n.Text):
+		return schema.NotPrinted
+	case n.Kind == schema.String:
+		return strconv.Quote(n.Text)
+	}
+	return n.Text
+}
+
+// Stem checks R3: the name of a file must match the name that the file declares.
+func Stem(r *document.Report, n *document.Node, field, name string) {
+	if v := n.Get(field); v != nil && v.Kind == schema.String && v.Text != name {
+		r.At(v, "R3", field, fmt.Sprintf("%s is not the name of the file, %s", schema.Clip(v.Text), path.Base(r.File)), "make the two the same")
+	}
+}
+
+// Unique warns about a name that a list contains twice.
+func Unique(r *document.Report, field string, names []*document.Node) {
+	seen := make(map[string]bool, len(names))
+	for _, n := range names {
+		if seen[n.Text] {
+			r.Warn(n, document.RuleValue, "", fmt.Sprintf("%s names %s twice", field, schema.Clip(n.Text)), "the first place counts; delete the other")
+			r.Findings[len(r.Findings)-1].Path = field
+		}
+		seen[n.Text] = true
+	}
+}

@@ -1,0 +1,120 @@
+package catalog
+
+import (
+	"encoding/json"
+	"io/fs"
+	"path"
+
+	"gyrum.ai/engine/catalog/internal/aptsource"
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/drift"
+)
+
+// RoleRecord is the manifest of one role, for tools that check how manifests are written.
+type RoleRecord struct {
+	// File is the manifest, relative to the catalog's root.
+	File        string
+	Name        string
+	Description string
+	Version     int64
+	// VersionAt is the position of the version, or the beginning of the manifest when it has no version.
+	VersionAt drift.Position
+	// Requires lists the required roles, including roles that do not exist.
+	Requires []string
+	// Resources lists the valid resources in the order of the manifest.
+	Resources []drift.Resource
+	// Complete is true when the manifest itself has no errors. Then no resource is missing from Resources, unless the role is
+	// written in CUE: such a role can have more of them on a host.
+	Complete bool
+	// Text has the digest of a role in CUE without its comments. It is empty for a role in YAML.
+	Text string
+}
+
+// Role returns the manifest of one role, or nil when the manifest is missing or cannot be used.
+func (c *Catalog) Role(name string) *RoleRecord {
+	if !has(c.roles, name) {
+		return nil
+	}
+	ro, found := c.role(name)
+	if ro == nil {
+		return nil
+	}
+	out := &RoleRecord{File: ro.File, Name: ro.Name, Description: ro.Description, Version: ro.Version, Requires: document.Texts(ro.Requires), Complete: !HasErrors(found) && !ro.Partial}
+	out.VersionAt = drift.Position{File: ro.File, Line: 1, Column: 1}
+	if v := ro.VersionAt; v != nil {
+		out.VersionAt.Line, out.VersionAt.Column = v.Line, v.Column
+	}
+	if s, _ := c.source(name); c.inCUE[name] && s != nil {
+		out.Text = s.Meaning()
+	}
+	for i := range ro.Resources {
+		if d := &ro.Resources[i]; len(d.Wrong) == 0 {
+			out.Resources = append(out.Resources, d.Resource)
+		}
+	}
+	return out
+}
+
+// Traits returns how resources of a type depend on others. The traits of a catalog's own types are always empty.
+func Traits(typ string) drift.Traits { return schema.Definitions.Find(typ).Traits }
+
+// FreeID reports whether the author of a manifest chooses the ids of a type. The ids of other types are made from a
+// path or a name.
+func FreeID(typ string) bool {
+	def := schema.Definitions.Find(typ).Def
+	return def != nil && def.Field("id").Alts[0].ID == ""
+}
+
+// Files returns the catalog's files, read-only. It follows links only inside the catalog.
+func (c *Catalog) Files() fs.FS { return c.dir.Root.FS() }
+
+// roleFile returns the path of a role's manifest.
+func (c *Catalog) roleFile(name string) string {
+	if c.inCUE[name] {
+		return path.Join(tree.RolesDir, name+tree.CueExtension)
+	}
+	return path.Join(tree.RolesDir, name+tree.Extension)
+}
+
+// readRole reads the manifest of a role.
+func (c *Catalog) readRole(name string) (*manifest.Role, []Finding) {
+	if c.inCUE[name] {
+		m := c.partial()[name]
+		return m.role, m.findings
+	}
+	n, r := c.dir.Parse(c.roleFile(name))
+	if n == nil {
+		return nil, exported(r.Findings)
+	}
+	ro := c.loader.DecodeRole(name, n, r)
+	return ro, exported(r.Findings)
+}
+
+// Manifest is the manifest of a role as one host gets it. It is valid as a manifest itself.
+type Manifest struct {
+	Role string
+	// File is the file in which the role is written.
+	File string
+	YAML []byte
+	JSON json.RawMessage
+}
+
+// Manifests returns the manifests of the host's roles in the order of apply. A role in CUE has the values of the host.
+func (p *HostPlan) Manifests() []Manifest {
+	var out []Manifest
+	for _, u := range p.Roles {
+		ro := p.roles[u.Name]
+		n := ro.AsNode()
+		out = append(out, Manifest{Role: ro.Name, File: ro.File, YAML: n.YAML(), JSON: n.JSON()})
+	}
+	return out
+}
+
+// FlatAptSource returns the file for apt that a resource apt_source writes for a repository without suites. ok is false if key is no
+// public key.
+func FlatAptSource(address string, key []byte) (text string, ok bool) {
+	return aptsource.Render(key, []string{address}, []string{"./"}, nil, nil)
+}
