@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/testdata/fixture"
 	"gyrum.ai/engine/drift/canonical"
 )
 
@@ -34,14 +35,14 @@ func seeds(f *testing.F) {
 func FuzzRole(f *testing.F) {
 	seeds(f)
 	dir := f.TempDir()
-	write(f, filepath.Join(dir, "hosts/t.yaml"), "name: t\nroles: [t]\n")
+	fixture.Write(f, filepath.Join(dir, "hosts/t.yaml"), "name: t\nroles: [t]\n")
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		write(t, filepath.Join(dir, "host-roles/t.yaml"), string(raw))
-		c := open(t, dir)
+		fixture.Write(t, filepath.Join(dir, "host-roles/t.yaml"), string(raw))
+		c := fixture.Open(t, dir)
 		p, fs := c.Host("t")
 		all := c.Validate()
 		if (p == nil) != (len(all) > 0) {
-			t.Fatalf("check and validate disagree: %v, %v", lines(fs), lines(all))
+			t.Fatalf("check and validate disagree: %v, %v", fixture.Lines(fs), fixture.Lines(all))
 		}
 		for _, x := range all {
 			s := x.String()
@@ -78,12 +79,12 @@ func FuzzHost(f *testing.F) {
 	f.Add([]byte("name: t\nroles: [a, a]\n---\n"), []byte("{}"))
 	dir := f.TempDir()
 	for name, requires := range map[string]string{"host": "", "a": "b", "b": "", "c": "a, b"} {
-		write(f, filepath.Join(dir, "host-roles", name+".yaml"), "role: "+name+"\nversion: 1\nrequires: ["+requires+"]\nresources: []\n")
+		fixture.Write(f, filepath.Join(dir, "host-roles", name+".yaml"), "role: "+name+"\nversion: 1\nrequires: ["+requires+"]\nresources: []\n")
 	}
 	f.Fuzz(func(t *testing.T, host, cat []byte) {
-		write(t, filepath.Join(dir, "hosts/t.yaml"), string(host))
-		write(t, filepath.Join(dir, "catalog.yaml"), string(cat))
-		p, fs := open(t, dir).Host("t")
+		fixture.Write(t, filepath.Join(dir, "hosts/t.yaml"), string(host))
+		fixture.Write(t, filepath.Join(dir, "catalog.yaml"), string(cat))
+		p, fs := fixture.Open(t, dir).Host("t")
 		if p == nil {
 			if !catalog.HasErrors(fs) {
 				t.Fatal("no plan and no error")

@@ -3,11 +3,13 @@ package catalog_test
 import (
 	"testing"
 	"time"
+
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 // What an ignore rule names is left alone, whether a resource declares it or not.
 func TestPathsThatRulesIgnore(t *testing.T) {
-	dir := one(t, `
+	dir := fixture.One(t, `
   - {type: directory, path: /srv/a, state: absent, force: true}
   - {type: directory, path: /srv/ab, state: absent, force: true}
   - {type: directory, path: /srv/b, state: absent}`)
@@ -27,8 +29,8 @@ func TestPathsThatRulesIgnore(t *testing.T) {
 		{"**", "/etc/nginx", false, true},
 		{"package:**", "/etc/nginx", true, false},
 	} {
-		write(t, dir+"/catalog.yaml", "ignore: [{resource: \""+c.rule+"\", reason: r, until: \"2027-01-31\"}]\n")
-		p := plan(t, dir)
+		fixture.Write(t, dir+"/catalog.yaml", "ignore: [{resource: \""+c.rule+"\", reason: r, until: \"2027-01-31\"}]\n")
+		p := fixture.Plan(t, dir)
 		if got := p.IgnoresPath(time.Date(2027, 1, 31, 0, 0, 0, 0, time.UTC), c.path, c.folder); got != c.want {
 			t.Errorf("%s and %s: %v", c.rule, c.path, got)
 		}
@@ -36,8 +38,8 @@ func TestPathsThatRulesIgnore(t *testing.T) {
 			t.Errorf("%s is over and still holds", c.rule)
 		}
 	}
-	write(t, dir+"/catalog.yaml", "ignore: [{resource: \"file:/srv/**/team\", reason: r, until: \"2027-01-31\"}, {resource: \"file:/srv/a/x\", reason: r, until: \"2027-01-31\"}]\n")
-	if got := plan(t, dir).Ignored(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)); len(got) != 2 || got[0].Resource != "directory:/srv/a" || got[1].Resource != "directory:/srv/ab" {
+	fixture.Write(t, dir+"/catalog.yaml", "ignore: [{resource: \"file:/srv/**/team\", reason: r, until: \"2027-01-31\"}, {resource: \"file:/srv/a/x\", reason: r, until: \"2027-01-31\"}]\n")
+	if got := fixture.Plan(t, dir).Ignored(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)); len(got) != 2 || got[0].Resource != "directory:/srv/a" || got[1].Resource != "directory:/srv/ab" {
 		t.Errorf("the directories that are removed with everything in them: %v", got)
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/host/envfile"
-
+	"gyrum.ai/engine/catalog/testdata/fixture"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/envfile"
 )
 
 // The worked example is valid in a catalog that contains only one host and one role.
@@ -22,7 +22,7 @@ func TestWorkedExample(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := plan(t, newCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [gyrum-prober]\n", "host-roles/gyrum-prober.yaml": string(prober)}))
+	p := fixture.Plan(t, fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [gyrum-prober]\n", "host-roles/gyrum-prober.yaml": string(prober)}))
 	want := []struct{ id, declared, view string }{
 		{"package:gyrum-prober", `{"id":"package:gyrum-prober","name":"gyrum-prober","state":"present","type":"package","version":"present"}`, ""},
 		{"directory:/etc/gyrum", `{"group":"root","id":"directory:/etc/gyrum","mode":"0755","owner":"root","path":"/etc/gyrum","state":"present","type":"directory"}`, ""},
@@ -62,14 +62,14 @@ func TestALongManifestDeclaresWhatItsPartsDo(t *testing.T) {
 		return b.String()
 	}
 	role := func(name, resources string) string { return "role: " + name + "\nversion: 1\nresources:\n" + resources }
-	whole := plan(t, newCatalog(t, map[string]string{
+	whole := fixture.Plan(t, fixture.NewCatalog(t, map[string]string{
 		"hosts/t.yaml": "name: t\nroles: [a]\n", "host-roles/a.yaml": role("a", list(0, n)), "host-roles/a/files/tree/in": "x",
 	}))
 	files := map[string]string{"hosts/t.yaml": "name: t\nroles: [a, b, c]\n", "host-roles/b/files/tree/in": "x"}
 	for i, name := range []string{"a", "b", "c"} {
 		files["host-roles/"+name+".yaml"] = role(name, list(i*n/3, (i+1)*n/3))
 	}
-	parts := plan(t, newCatalog(t, files))
+	parts := fixture.Plan(t, fixture.NewCatalog(t, files))
 	if len(whole.Resources) != n+2 || len(parts.Resources) != n+2 {
 		t.Fatalf("%d and %d resources, want %d", len(whole.Resources), len(parts.Resources), n+2)
 	}
@@ -78,7 +78,7 @@ func TestALongManifestDeclaresWhatItsPartsDo(t *testing.T) {
 			t.Errorf("resource %d: %s, and in parts %s", i, r.Declared, p.Declared)
 		}
 	}
-	_, found := open(t, one(t, strings.Replace(list(0, n), `"0640"`, `"0968"`, 1)+"  - {type: nothing}\n")).Host("t")
+	_, found := fixture.Open(t, fixture.One(t, strings.Replace(list(0, n), `"0640"`, `"0968"`, 1)+"  - {type: nothing}\n")).Host("t")
 	var lines []int
 	for _, f := range found {
 		lines = append(lines, f.Pos.Line)
@@ -113,14 +113,14 @@ func TestDefaultsAndForms(t *testing.T) {
 		{"references are cleaned", `{type: systemd_unit, name: a.timer, enabled: True, restart_on: ["package:p", "systemd"]}`, "", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := one(t, "  - "+c.in+"\n")
+			dir := fixture.One(t, "  - "+c.in+"\n")
 			if c.id == "" {
-				if p, _ := open(t, dir).Host("t"); p != nil {
+				if p, _ := fixture.Open(t, dir).Host("t"); p != nil {
 					t.Error("accepted")
 				}
 				return
 			}
-			r := plan(t, dir).Resources[0]
+			r := fixture.Plan(t, dir).Resources[0]
 			if c.view == "" {
 				c.view = c.declared
 			}
@@ -147,7 +147,7 @@ func TestWhyEveryApplyRunsIt(t *testing.T) {
 		"the same, said explicitly": {"Keys.", "creates: /a, idempotent: true", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := plan(t, newCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n",
+			p := fixture.Plan(t, fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n",
 				"host-roles/r.yaml": "role: r\nversion: 1\ndescription: " + c.description + "\nresources:\n  - {type: command, id: \"command:c\", run: a, " + c.fields + "}\n"}))
 			if got := p.Resources[0].Why; got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
@@ -157,7 +157,7 @@ func TestWhyEveryApplyRunsIt(t *testing.T) {
 }
 
 func TestSecrets(t *testing.T) {
-	p := plan(t, one(t, `
+	p := fixture.Plan(t, fixture.One(t, `
   - {type: file, path: /a, content: {secret_ref: "credential:tls"}}
   - {type: env, path: /b, vars: {A: "1", B_TOKEN: {secret_ref: "age:secrets/b.age"}}}
 `))
@@ -181,7 +181,7 @@ func TestVariablesHoldWhatSystemdReads(t *testing.T) {
 			want = append(want, fmt.Sprintf("env:/etc/%x:", r))
 		}
 	}
-	_, fs := open(t, one(t, b.String())).Host("t")
+	_, fs := fixture.Open(t, fixture.One(t, b.String())).Host("t")
 	var got []string
 	for _, f := range fs {
 		got = append(got, regexp.MustCompile("env:/etc/[0-9a-f]+:").FindString(f.String()))
@@ -193,7 +193,7 @@ func TestVariablesHoldWhatSystemdReads(t *testing.T) {
 
 func TestLargeContentIsShownByDigest(t *testing.T) {
 	text := strings.Repeat("0123456789abcdef", catalog.MaxInline/16)
-	p := plan(t, one(t, fmt.Sprintf("  - {type: file, path: /a, content: %q}\n  - {type: file, path: /b, content: %q}\n", text, text+"x")))
+	p := fixture.Plan(t, fixture.One(t, fmt.Sprintf("  - {type: file, path: /a, content: %q}\n  - {type: file, path: /b, content: %q}\n", text, text+"x")))
 	if !strings.Contains(string(p.Resources[0].Declared), text) {
 		t.Error("a content of 64 KiB is not shown")
 	}
@@ -220,13 +220,13 @@ func TestOrderOfRoles(t *testing.T) {
 		{"what is not active", "roles: [a]\ndeactivate: [m]", "", "host base, a roles"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := newCatalog(t, map[string]string{
+			dir := fixture.NewCatalog(t, map[string]string{
 				"catalog.yaml": "roles: [a, b, m, z, host]\n" + c.catalog + "\n", "hosts/t.yaml": "name: t\n" + c.host + "\n",
 				"host-roles/a.yaml": role("a", ""), "host-roles/b.yaml": role("b", ""), "host-roles/m.yaml": role("m", ""),
 				"host-roles/z.yaml": role("z", "b"), "host-roles/host.yaml": role("host", ""),
 			})
 			var got []string
-			for _, u := range plan(t, dir).Roles {
+			for _, u := range fixture.Plan(t, dir).Roles {
 				got = append(got, u.Name+" "+u.From)
 			}
 			if strings.Join(got, ", ") != c.want {
@@ -254,7 +254,7 @@ func TestDigest(t *testing.T) {
 		if name != "" {
 			files[name] = text
 		}
-		return plan(t, newCatalog(t, files)).Digest
+		return fixture.Plan(t, fixture.NewCatalog(t, files)).Digest
 	}
 	want := digest("", "")
 	for _, c := range []struct{ name, text string }{
@@ -288,15 +288,15 @@ func TestOnlyWhatTheHostUses(t *testing.T) {
 		"catalog.yaml": "roles: [r, broken, gone]\n", "hosts/t.yaml": "name: t\nroles: [r]\n", "hosts/u.yaml": "name: [\n", "hosts/w.yaml": "name: w\nroles: [broken, r]\n",
 		"host-roles/r.yaml": "role: r\nversion: 1\nresources: []\n", "host-roles/broken.yaml": "role: broken\nversion: 1\nrequires: [none]\nresources: [{}]\n",
 	}
-	dir := newCatalog(t, files)
-	plan(t, dir)
-	c := open(t, dir)
+	dir := fixture.NewCatalog(t, files)
+	fixture.Plan(t, dir)
+	c := fixture.Open(t, dir)
 	for _, name := range []string{"u", "w", "none", "../t", ""} {
 		if p, fs := c.Host(name); p != nil || !catalog.HasErrors(fs) {
 			t.Errorf("host %q is accepted", name)
 		}
 	}
-	got := strings.Join(lines(c.Validate()), "\n")
+	got := strings.Join(fixture.Lines(c.Validate()), "\n")
 	for _, want := range []string{"catalog.yaml:1:20: R2", "host-roles/broken.yaml:3:12: R4", "host-roles/broken.yaml:4:13: missing-field", "hosts/u.yaml:"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("validate does not say %s:\n%s", want, got)
@@ -314,13 +314,13 @@ func TestOpenRefuses(t *testing.T) {
 
 // A secret is decrypted from the bytes that the digest covers, also if the file is changed after the plan was made.
 func TestASealedFileIsReadOnce(t *testing.T) {
-	dir := newCatalog(t, map[string]string{
+	dir := fixture.NewCatalog(t, map[string]string{
 		"hosts/t.yaml": "name: t\nroles: [r]\n", "secrets/c.age": "sealed",
 		"host-roles/r.yaml": "role: r\nversion: 1\nresources:\n  - {type: file, path: /c, content: {secret_ref: \"age:secrets/c.age\"}}\n",
 	})
-	c := open(t, dir)
+	c := fixture.Open(t, dir)
 	if p, fs := c.Host("t"); p == nil {
-		t.Fatal(lines(fs))
+		t.Fatal(fixture.Lines(fs))
 	}
 	if err := os.WriteFile(filepath.Join(dir, "secrets/c.age"), []byte("exchanged"), 0o600); err != nil {
 		t.Fatal(err)
@@ -341,46 +341,46 @@ func TestNoResourceReachesGyrumsFolders(t *testing.T) {
 		`{type: user, name: u, home: /var/lib/gyrum/}`, `{type: user, name: u, shell: /etc/gyrum/secrets.d/x}`,
 		`{type: command, id: "command:c", run: x, creates: /var/lib/gyrum/x}`, `{type: command, id: "command:c", run: x, creates: /x, cwd: /etc/gyrum/secrets}`,
 	} {
-		if p, fs := open(t, one(t, "  - "+resource+"\n")).Host("t"); p != nil || len(fs) != 1 || fs[0].Rule != "R7" {
-			t.Errorf("%s: %v", resource, lines(fs))
+		if p, fs := fixture.Open(t, fixture.One(t, "  - "+resource+"\n")).Host("t"); p != nil || len(fs) != 1 || fs[0].Rule != "R7" {
+			t.Errorf("%s: %v", resource, fixture.Lines(fs))
 		}
 	}
-	plan(t, one(t, "  - {type: directory, path: /etc/gyrum}\n  - {type: file, path: /etc/gyrum/prober.yaml, content: x}\n"))
+	fixture.Plan(t, fixture.One(t, "  - {type: directory, path: /etc/gyrum}\n  - {type: file, path: /etc/gyrum/prober.yaml, content: x}\n"))
 }
 
 func TestReservedFolders(t *testing.T) {
-	dir := one(t, "  - {type: directory, path: /srv/state/x}\n  - {type: directory, path: /srv/statement}\n  - {type: directory, path: /srv}\n")
-	plan(t, dir)
-	c := open(t, dir)
+	dir := fixture.One(t, "  - {type: directory, path: /srv/state/x}\n  - {type: directory, path: /srv/statement}\n  - {type: directory, path: /srv}\n")
+	fixture.Plan(t, dir)
+	c := fixture.Open(t, dir)
 	c.Reserve("/srv/state", "")
 	p, fs := c.Host("t")
 	if p != nil || len(fs) != 1 || fs[0].Rule != "R7" {
-		t.Errorf("got %v", lines(fs))
+		t.Errorf("got %v", fixture.Lines(fs))
 	}
 }
 
 func TestWarnings(t *testing.T) {
-	dir := newCatalog(t, map[string]string{
+	dir := fixture.NewCatalog(t, map[string]string{
 		"hosts/t.yaml":      "name: t\nroles: [r, r]\nactivate: [r]\ndeactivate: [s]\n",
 		"host-roles/r.yaml": "role: r\nversion: 1\nresources: []\n", "host-roles/s.yaml": "role: s\nversion: 1\nresources: []\n",
 	})
-	plan(t, dir)
-	c := open(t, dir)
+	fixture.Plan(t, dir)
+	c := fixture.Open(t, dir)
 	if fs := c.Validate(); len(fs) > 0 {
-		t.Errorf("validate: %v", lines(fs))
+		t.Errorf("validate: %v", fixture.Lines(fs))
 	}
 	var rules []string
 	for _, f := range c.Warnings() {
 		rules = append(rules, f.Rule)
 	}
 	if !slices.Equal(rules, []string{"wrong-value", "R13", "R13"}) {
-		t.Errorf("warnings %v", lines(c.Warnings()))
+		t.Errorf("warnings %v", fixture.Lines(c.Warnings()))
 	}
 }
 
 // A folder with the name of a manifest is listed as a manifest. Reading it fails later with a finding.
 func TestNames(t *testing.T) {
-	c := open(t, newCatalog(t, map[string]string{"hosts/b.yaml": "", "hosts/a.yaml": "", "hosts/.x.yaml": "", "hosts/d.yaml/x": "", "host-roles/r.yaml": "", "host-roles/r/files/x": ""}))
+	c := fixture.Open(t, fixture.NewCatalog(t, map[string]string{"hosts/b.yaml": "", "hosts/a.yaml": "", "hosts/.x.yaml": "", "hosts/d.yaml/x": "", "host-roles/r.yaml": "", "host-roles/r/files/x": ""}))
 	if got := c.HostNames(); !slices.Equal(got, []string{"a", "b", "d"}) {
 		t.Errorf("hosts %v", got)
 	}
@@ -391,7 +391,7 @@ func TestNames(t *testing.T) {
 
 // The same declaration in several roles is one resource, in the place of the first role.
 func TestOneResourceInSeveralRoles(t *testing.T) {
-	p := plan(t, newCatalog(t, map[string]string{
+	p := fixture.Plan(t, fixture.NewCatalog(t, map[string]string{
 		"hosts/t.yaml":      "name: t\nroles: [a, b, c]\n",
 		"host-roles/a.yaml": "role: a\nversion: 1\nrequires: [b]\nresources:\n- {type: package, name: curl}\n- {type: directory, path: /a}\n",
 		"host-roles/b.yaml": "role: b\nversion: 1\nresources:\n- {type: directory, path: /b}\n- {type: package, name: curl, state: present}\n",
@@ -421,7 +421,7 @@ func TestPatternsOfInputs(t *testing.T) {
 		// What is in the source of a directory counts, and not what else is declared there: the unit may write it.
 		`"directory:/srv/s"`: `["directory:/srv/s","directory:/srv/s/d","file:/srv/s/z","file:/srv/s/d/b"]`,
 	} {
-		p := plan(t, newCatalog(t, map[string]string{
+		p := fixture.Plan(t, fixture.NewCatalog(t, map[string]string{
 			"hosts/t.yaml": "name: t\nroles: [a, b]\n",
 			"host-roles/a.yaml": "role: a\nversion: 1\nresources:\n- {type: package, name: nginx-common}\n- {type: file, path: /etc/n/a, content: ''}\n" +
 				"- {type: file, path: /etc/n/d/b, content: ''}\n- {type: systemd_unit, name: n.service, state: started, reload_on: [" + list + "]}\n",

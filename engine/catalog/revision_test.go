@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 // checkout is a catalog in a git repository.
@@ -39,7 +40,7 @@ func committed(t *testing.T, folder string, init ...string) checkout {
 		"hosts/t.yaml": "name: t\nroles: [r]\n", "hosts/u.yaml": "name: u\nroles: []\n",
 		"host-roles/r.yaml": "role: r\nversion: 1\nresources:\n  - {type: file, path: /a, source: a}\n", "host-roles/r/files/a": "a",
 	} {
-		write(t, filepath.Join(c.dir, name), text)
+		fixture.Write(t, filepath.Join(c.dir, name), text)
 	}
 	c.git("add", ".")
 	c.git("commit", "-qm", "x")
@@ -49,8 +50,8 @@ func committed(t *testing.T, folder string, init ...string) checkout {
 // want compares the revision and the number of missing commits. behind is -1 when that number is unknown.
 func (c checkout) want(what, revision string, behind int) {
 	c.t.Helper()
-	commit := open(c.t, c.dir).Commit()
-	got, n := plan(c.t, c.dir).Revision(commit), commit.Behind
+	commit := fixture.Open(c.t, c.dir).Commit()
+	got, n := fixture.Plan(c.t, c.dir).Revision(commit), commit.Behind
 	if n == nil {
 		n = new(-1)
 	}
@@ -64,13 +65,13 @@ func TestRevision(t *testing.T) {
 	c := committed(t, "")
 	head := c.git("rev-parse", "HEAD")
 	c.want("as committed", head, -1)
-	write(t, filepath.Join(c.dir, "hosts/u.yaml"), "name: u\nroles: [r]\n")
-	write(t, filepath.Join(c.dir, "README"), "x")
+	fixture.Write(t, filepath.Join(c.dir, "hosts/u.yaml"), "name: u\nroles: [r]\n")
+	fixture.Write(t, filepath.Join(c.dir, "README"), "x")
 	c.want("another host", head, -1)
 	for name, text := range map[string]string{"host-roles/r/files/a": "b", "host-roles/r.yaml": "role: r\nversion: 2\nresources: []\n", "catalog.yaml": "roles: [r]\n", "host-roles/host.yaml": "role: host\nversion: 1\nresources: []\n"} {
 		path := filepath.Join(c.dir, name)
 		saved, err := os.ReadFile(path)
-		write(t, path, text)
+		fixture.Write(t, path, text)
 		c.want(name+" changed", head+"+dirty", -1)
 		if name != "catalog.yaml" && name != "host-roles/host.yaml" {
 			c.git("add", name)
@@ -82,7 +83,7 @@ func TestRevision(t *testing.T) {
 				t.Fatal(err)
 			}
 		} else {
-			write(t, path, string(saved))
+			fixture.Write(t, path, string(saved))
 		}
 		c.want(name+" restored", head, -1)
 	}
@@ -96,7 +97,7 @@ func TestRevisionOfEveryKindOfCheckout(t *testing.T) {
 	t.Run("objects named by SHA-256", func(t *testing.T) {
 		c := committed(t, "", "--object-format=sha256")
 		c.want("as committed", c.git("rev-parse", "HEAD"), -1)
-		write(t, filepath.Join(c.dir, "host-roles/r/files/a"), "b")
+		fixture.Write(t, filepath.Join(c.dir, "host-roles/r/files/a"), "b")
 		c.want("changed", c.git("rev-parse", "HEAD")+"+dirty", -1)
 	})
 	t.Run("a linked worktree", func(t *testing.T) {
@@ -106,7 +107,7 @@ func TestRevisionOfEveryKindOfCheckout(t *testing.T) {
 		other.want("as committed", c.git("rev-parse", "HEAD"), -1)
 	})
 	t.Run("none", func(t *testing.T) {
-		checkout{t, one(t, "  - {type: directory, path: /a}\n")}.want("no checkout", "", -1)
+		checkout{t, fixture.One(t, "  - {type: directory, path: /a}\n")}.want("no checkout", "", -1)
 	})
 	t.Run("without a commit", func(t *testing.T) {
 		c := committed(t, "")
@@ -115,7 +116,7 @@ func TestRevisionOfEveryKindOfCheckout(t *testing.T) {
 	})
 	t.Run("damaged", func(t *testing.T) {
 		c := committed(t, "")
-		write(t, filepath.Join(c.dir, ".git/HEAD"), "none")
+		fixture.Write(t, filepath.Join(c.dir, ".git/HEAD"), "none")
 		c.want("no repository", "", -1)
 	})
 	t.Run("without git", func(t *testing.T) {
@@ -179,7 +180,7 @@ func TestAForeignRepositoryIsReadAndRunsNothing(t *testing.T) {
 
 	ran := filepath.Join(t.TempDir(), "ran")
 	program := filepath.Join(t.TempDir(), "program")
-	write(t, program, "#!/bin/sh\necho \"$0 $*\" >>"+ran+"\n")
+	fixture.Write(t, program, "#!/bin/sh\necho \"$0 $*\" >>"+ran+"\n")
 	if err := os.Chmod(program, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +188,7 @@ func TestAForeignRepositoryIsReadAndRunsNothing(t *testing.T) {
 		"filter.x.process", "diff.x.textconv", "diff.x.command", "gpg.program", "credential.helper", "remote.origin.uploadpack", "alias.rev-list", "alias.cat-file"} {
 		c.git("config", key, program)
 	}
-	write(t, filepath.Join(c.dir, ".git/info/attributes"), "* filter=x diff=x\n")
+	fixture.Write(t, filepath.Join(c.dir, ".git/info/attributes"), "* filter=x diff=x\n")
 	c.git("config", "core.hooksPath", filepath.Dir(program))
 	c.git("config", "protocol.ext.allow", "always")
 	c.git("config", "remote.origin.url", "ext::"+program)
@@ -206,7 +207,7 @@ func TestAForeignRepositoryIsReadAndRunsNothing(t *testing.T) {
 	}
 	c.want("the repository of another user", head, 1)
 	// When the commit of HEAD is missing, git would have to fetch it.
-	write(t, filepath.Join(c.dir, ".git/refs/heads/main"), strings.Repeat("1", 40)+"\n")
+	fixture.Write(t, filepath.Join(c.dir, ".git/refs/heads/main"), strings.Repeat("1", 40)+"\n")
 	c.want("a commit that is not here", "", -1)
 	if raw, err := os.ReadFile(ran); !os.IsNotExist(err) {
 		t.Errorf("it ran %s", raw)
@@ -238,4 +239,63 @@ func TestACheckoutThatLacksACommitLosesItsChanges(t *testing.T) {
 			t.Errorf("%s, %s: %t", row.dir, row.revision, got)
 		}
 	}
+}
+
+// clone commits everything and returns the catalog in a fresh clone.
+func (c checkout) clone(subdir string) checkout {
+	c.git("add", "--all")
+	c.git("commit", "-qm", "more")
+	dir := c.t.TempDir()
+	c.git("clone", "-q", "--recurse-submodules", "-c", "filter.case.smudge=tr a-z A-Z", "-c", "filter.case.clean=tr A-Z a-z", c.git("rev-parse", "--show-toplevel"), dir)
+	return checkout{c.t, filepath.Join(dir, subdir)}
+}
+
+// agreesWithGit checks that a clean clone is not dirty, that Checkout writes the files that git wrote, and that an edit is noticed.
+func (c checkout) agreesWithGit() {
+	c.t.Helper()
+	head, into := c.git("rev-parse", "HEAD"), c.t.TempDir()
+	if err := catalog.Checkout(c.dir, "HEAD", into); err != nil {
+		c.t.Fatal(err)
+	}
+	if out, err := exec.Command("diff", "-r", "-x", ".git*", c.dir, into).CombinedOutput(); err != nil {
+		c.t.Errorf("HEAD differs from a clean clone: %s", out)
+	}
+	if changes := c.git("--no-optional-locks", "status", "--porcelain"); changes != "" {
+		c.t.Fatalf("git status: %s", changes)
+	}
+	for _, want := range []string{head, head + "+dirty"} {
+		c.want("the plan's revision", want, 0)
+		if got := catalog.CheckoutOf(c.dir, "t").Revision; got != want {
+			c.t.Errorf("the status has revision %s, want %s", got, want)
+		}
+		fixture.Write(c.t, filepath.Join(c.dir, "host-roles/r/files/a"), "edited\r\n")
+	}
+}
+
+func TestGitAttributes(t *testing.T) {
+	for _, attribute := range []string{"t.yaml export-ignore", "a export-subst", "* text eol=crlf", "a ident", "a filter=case"} {
+		for _, subdir := range []string{"", "some where"} {
+			t.Run(attribute+" in "+subdir, func(t *testing.T) {
+				c := committed(t, subdir)
+				fixture.Write(t, filepath.Join(c.git("rev-parse", "--show-toplevel"), ".gitattributes"), attribute+"\n")
+				content := "$Format:%H$\n$Id$\n"
+				if attribute == "a filter=case" {
+					content = "lower case\n"
+				}
+				fixture.Write(t, filepath.Join(c.dir, "host-roles/r/files/a"), content)
+				c.clone(subdir).agreesWithGit()
+			})
+		}
+	}
+}
+
+func TestRolesInASubmodule(t *testing.T) {
+	roles := checkout{t, filepath.Join(committed(t, "").dir, "host-roles")}
+	roles.git("init", "-q")
+	roles.git("add", ".")
+	roles.git("commit", "-qm", "roles")
+	c := committed(t, "")
+	c.git("rm", "-qr", "host-roles")
+	c.git("submodule", "add", "-q", roles.dir, "host-roles")
+	c.clone("").agreesWithGit()
 }

@@ -1,8 +1,10 @@
-package catalog_test
+package document_test
 
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 // Constructs that YAML readers interpret in different ways are refused, with their position.
@@ -31,9 +33,9 @@ func TestStrictYAML(t *testing.T) {
 		{"unknown anchor", "role: *a\n", ":1:7: R12: an alias"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := newCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": c.in})
-			p, fs := open(t, dir).Host("t")
-			got := strings.Join(lines(fs), "\n")
+			dir := fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": c.in})
+			p, fs := fixture.Open(t, dir).Host("t")
+			got := strings.Join(fixture.Lines(fs), "\n")
 			if p != nil || !strings.Contains(got, c.want) {
 				t.Errorf("got\n%s\nwant %s", got, c.want)
 			}
@@ -58,7 +60,7 @@ func TestBlockScalars(t *testing.T) {
 		"|\r\n      windows\r\n      lines\r\n":      "windows\nlines\n",
 		"|\n      # no comment\n    # a comment below\n": "# no comment\n",
 	} {
-		r := plan(t, one(t, "  - type: file\n    path: /a\n    content: "+in)).Resources[0]
+		r := fixture.Plan(t, fixture.One(t, "  - type: file\n    path: /a\n    content: "+in)).Resources[0]
 		raw, err := r.Content.Open()
 		if err != nil || string(raw) != want {
 			t.Errorf("%q: got %q, want %q", in, raw, want)
@@ -85,8 +87,8 @@ func TestQuoting(t *testing.T) {
 		{"{type: systemd_unit, name: a.service, enabled: off}", "write false, without quotes"},
 		{"{type: systemd_unit, name: a.service, enabled: 'true'}", "write true, without quotes"},
 	} {
-		p, fs := open(t, one(t, "  - "+c.in+"\n")).Host("t")
-		got := strings.Join(lines(fs), "\n")
+		p, fs := fixture.Open(t, fixture.One(t, "  - "+c.in+"\n")).Host("t")
+		got := strings.Join(fixture.Lines(fs), "\n")
 		if p != nil || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got\n%s\nwant %s", c.in, got, c.want)
 		}
@@ -96,7 +98,7 @@ func TestQuoting(t *testing.T) {
 // All mistakes are reported at once. Values under vars, env, content and run are never printed.
 func TestAllAtOnceAndNothingPrinted(t *testing.T) {
 	const marker = "s3cr3t"
-	dir := one(t, `
+	dir := fixture.One(t, `
   - {type: package, nam: curl}
   - {type: file, path: a, content: {s3cr3t: 1}}
   - {type: env, path: /b, vars: {PASSWORD: s3cr3t, A: [s3cr3t], B: {x: s3cr3t}, s3cr3t, "s3cr3t x": "1", C: "s3cr3t\0"}}
@@ -106,8 +108,8 @@ func TestAllAtOnceAndNothingPrinted(t *testing.T) {
   - {type: command, id: "command:c", run: [s3cr3t, 1], creates: x, env: {PASSWORD: s3cr3t}}
   - {type: file, path: /f, content: "s3cr3t AKIAIOSFODNN7EXAMPLE"}
 `)
-	p, fs := open(t, dir).Host("t")
-	got := strings.Join(lines(fs), "\n")
+	p, fs := fixture.Open(t, dir).Host("t")
+	got := strings.Join(fixture.Lines(fs), "\n")
 	if p != nil || strings.Contains(got, marker) {
 		t.Errorf("printed:\n%s", got)
 	}

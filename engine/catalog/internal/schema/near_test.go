@@ -1,8 +1,10 @@
-package catalog_test
+package schema_test
 
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 // A value that is nearly right, or right in another tool, gets a hint with the right value. Every finding has a hint
@@ -118,11 +120,11 @@ func suggests(t *testing.T, files map[string]string, want string) {
 	if files["hosts/t.yaml"] == "" {
 		files["hosts/t.yaml"] = "name: t\nroles: [r]\n"
 	}
-	fs := open(t, newCatalog(t, files)).Validate()
+	fs := fixture.Open(t, fixture.NewCatalog(t, files)).Validate()
 	if len(fs) == 0 {
 		t.Fatal("nothing is found")
 	}
-	if all := strings.Join(lines(fs), "\n"); !strings.Contains(all, want) {
+	if all := strings.Join(fixture.Lines(fs), "\n"); !strings.Contains(all, want) {
 		t.Errorf("got\n%s\nwant %s", all, want)
 	}
 	for _, f := range fs {

@@ -1,4 +1,4 @@
-package catalog_test
+package manifest_test
 
 import (
 	"fmt"
@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 // told returns the findings about the manifest of role r, in the form "line rule path".
 func told(t *testing.T, dir string) []string {
 	t.Helper()
 	var out []string
-	for _, f := range open(t, dir).Validate() {
+	for _, f := range fixture.Open(t, dir).Validate() {
 		if f.Pos.File == "host-roles/r.yaml" {
 			out = append(out, strings.TrimSpace(fmt.Sprintf("%d %s %s", f.Pos.Line, f.Rule, f.Path)))
 		}
@@ -64,7 +65,7 @@ func TestAllThatIsWrongIsToldAtOnce(t *testing.T) {
 			[]string{"4 wrong-value resources[0].state", "4 R8 resources[0].unit_file", "4 R9 resources[0].restart_on[0]", "4 R9 resources[0].restart_on[1]", "4 R9 resources[0].restart_on[2]"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := told(t, one(t, "  - "+c.resources+"\n")); !slices.Equal(got, c.want) {
+			if got := told(t, fixture.One(t, "  - "+c.resources+"\n")); !slices.Equal(got, c.want) {
 				t.Errorf("told\n  %s\nwant\n  %s", strings.Join(got, "\n  "), strings.Join(c.want, "\n  "))
 			}
 		})
@@ -95,7 +96,7 @@ func TestNothingIsToldThatFollows(t *testing.T) {
 			[]string{"4 missing-field resources[0]"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := told(t, one(t, "  - "+c.resources+"\n")); !slices.Equal(got, c.want) {
+			if got := told(t, fixture.One(t, "  - "+c.resources+"\n")); !slices.Equal(got, c.want) {
 				t.Errorf("told\n  %s\nwant\n  %s", strings.Join(got, "\n  "), strings.Join(c.want, "\n  "))
 			}
 		})
@@ -105,7 +106,7 @@ func TestNothingIsToldThatFollows(t *testing.T) {
 // A manifest that cannot be read may declare the resource that another manifest names. So the missing resource is not
 // reported.
 func TestAManifestThatCannotBeReadIsTheOnlyFinding(t *testing.T) {
-	dir := one(t, `
+	dir := fixture.One(t, `
   - {type: systemd_unit, name: a.service, state: started, restart_on: ["file:/srv/a"]}
 `)
 	for name, text := range map[string]string{"hosts/t.yaml": "name: t\nroles: [r, s]\n", "host-roles/s.yaml": "role: s\nrole: s\n"} {
@@ -113,9 +114,9 @@ func TestAManifestThatCannotBeReadIsTheOnlyFinding(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	found := open(t, dir).Validate()
+	found := fixture.Open(t, dir).Validate()
 	if len(found) != 1 || found[0].Rule != "R12" || found[0].Pos.File != "host-roles/s.yaml" {
-		t.Errorf("%q", lines(found))
+		t.Errorf("%q", fixture.Lines(found))
 	}
 }
 
@@ -127,8 +128,8 @@ func TestMoreFindingsThanAreKept(t *testing.T) {
 		fmt.Fprintf(&b, wrong, i)
 	}
 	b.WriteString("  - {type: systemd_unit, name: x, state: started}\n  - {type: file, path: /z, content: [], mode: \"9\"}\n")
-	dir := one(t, b.String())
-	c := open(t, dir)
+	dir := fixture.One(t, b.String())
+	c := fixture.Open(t, dir)
 	if found := c.Validate(); len(found) != 101 { // the last one stands for all that are not shown
 		t.Errorf("%d findings", len(found))
 	}
@@ -139,13 +140,13 @@ func TestMoreFindingsThanAreKept(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "hosts/t.yaml"), []byte("name: t\nroles: [r"+strings.Repeat(", nope", 100)+"]\nactivate: [r]\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for _, f := range open(t, dir).Validate() {
+	for _, f := range fixture.Open(t, dir).Validate() {
 		if (f.Severity != catalog.SeverityError) != (f.Rule == "R13") {
 			t.Errorf("%s", f)
 		}
 	}
 	var errors int
-	for _, f := range open(t, dir).Validate() {
+	for _, f := range fixture.Open(t, dir).Validate() {
 		if f.Rule == "R1" {
 			errors++
 		}
@@ -173,8 +174,8 @@ func TestFindingsBeyondThoseShown(t *testing.T) {
 			for i := range c.wrong {
 				fmt.Fprintf(&b, "  - {type: directory, path: /a%d, mode: \"9\"}\n", i)
 			}
-			write(t, filepath.Join(dir, "host-roles/r.yaml"), b.String())
-			found := open(t, dir).Validate()
+			fixture.Write(t, filepath.Join(dir, "host-roles/r.yaml"), b.String())
+			found := fixture.Open(t, dir).Validate()
 			if len(found) != min(c.wrong, 101) {
 				t.Fatalf("%d findings", len(found))
 			}
@@ -193,23 +194,23 @@ func TestWarningsBeyondThoseShown(t *testing.T) {
 	for i := range 150 {
 		role := fmt.Sprintf("r%d", i)
 		roles = append(roles, role)
-		write(t, filepath.Join(dir, "host-roles", role+".yaml"), "role: "+role+"\nversion: 1\nresources: []\n")
+		fixture.Write(t, filepath.Join(dir, "host-roles", role+".yaml"), "role: "+role+"\nversion: 1\nresources: []\n")
 	}
 	list := strings.Join(roles, ", ")
-	write(t, filepath.Join(dir, "hosts/h.yaml"), "name: h\nroles: ["+list+"]\nactivate: ["+list+"]\n")
-	c := open(t, dir)
+	fixture.Write(t, filepath.Join(dir, "hosts/h.yaml"), "name: h\nroles: ["+list+"]\nactivate: ["+list+"]\n")
+	c := fixture.Open(t, dir)
 	found := c.Warnings()
 	if len(found) != 101 || len(c.Validate()) != 0 {
-		t.Errorf("%d findings: %q", len(found), lines(found))
+		t.Errorf("%d findings: %q", len(found), fixture.Lines(found))
 	}
 }
 
 // A manifest with another extension is not read. The message about the missing role or host names that file.
 func TestAManifestWithAnotherExtension(t *testing.T) {
-	dir := newCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [web]\n", "hosts/u.yml": "name: u\n", "host-roles/web.yml": "role: web\n", "host-roles/web2.yaml": "role: web2\nversion: 1\nresources: []\n"})
+	dir := fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [web]\n", "hosts/u.yml": "name: u\n", "host-roles/web.yml": "role: web\n", "host-roles/web2.yaml": "role: web2\nversion: 1\nresources: []\n"})
 	for host, hint := range map[string]string{"t": "rename host-roles/web.yml to web.yaml", "u": "rename hosts/u.yml to u.yaml"} {
-		if _, found := open(t, dir).Host(host); len(found) != 1 || found[0].Hint != hint {
-			t.Errorf("%s: %q", host, lines(found))
+		if _, found := fixture.Open(t, dir).Host(host); len(found) != 1 || found[0].Hint != hint {
+			t.Errorf("%s: %q", host, fixture.Lines(found))
 		}
 	}
 }

@@ -1,10 +1,11 @@
-package catalog_test
+package manifest_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"gyrum.ai/engine/catalog/testdata/fixture"
 	"gyrum.ai/engine/drift/canonical"
 )
 
@@ -19,11 +20,11 @@ func TestOneFileOfASourceHasItsOwnMode(t *testing.T) {
 		dir + "- {type: file, path: /srv/a/conf, content: x}\n": "declared twice",
 		dir + "- {type: file, path: /srv/a/conf, mode: rwx}\n":  "r.yaml:5:",
 	} {
-		p, findings := open(t, newCatalog(t, map[string]string{
+		p, findings := fixture.Open(t, fixture.NewCatalog(t, map[string]string{
 			"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": "role: r\nversion: 1\nresources:\n" + resources,
 			"host-roles/r/files/a/conf": "conf", "host-roles/r/files/a/bin/run": "run",
 		})).Host("t")
-		got := strings.Join(lines(findings), "\n")
+		got := strings.Join(fixture.Lines(findings), "\n")
 		for i := 0; p != nil && i < len(p.Resources); i++ {
 			if r := p.Resources[i]; r.Content != nil {
 				declared := canonical.Members(r.Declared)

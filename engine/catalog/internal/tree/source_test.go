@@ -1,4 +1,4 @@
-package catalog_test
+package tree_test
 
 import (
 	"bytes"
@@ -9,11 +9,12 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 func withSource(t *testing.T, source string) string {
 	t.Helper()
-	return one(t, "  - {type: file, path: /a, source: '"+source+"'}\n")
+	return fixture.One(t, "  - {type: file, path: /a, source: '"+source+"'}\n")
 }
 
 func TestSource(t *testing.T) {
@@ -27,7 +28,7 @@ func TestSource(t *testing.T) {
 		if err := os.WriteFile(path, raw, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		r := plan(t, dir).Resources[0]
+		r := fixture.Plan(t, dir).Resources[0]
 		if !strings.Contains(string(r.Declared), `"sha256":"`+r.Content.SHA256+`","source":"`+name+`"`) || strings.Contains(string(r.View), "source") {
 			t.Errorf("%s: declared %s, view %s", name, r.Declared, r.View)
 		}
@@ -52,12 +53,12 @@ func TestSourceFolderWithLeftovers(t *testing.T) {
 	for _, name := range []string{"x.conf", ".hidden", "x#1", ".gitkeep", "x.conf~", ".x.conf.swp", "#x.conf#"} {
 		files["host-roles/r/files/d/"+name] = name
 	}
-	dir := newCatalog(t, files)
+	dir := fixture.NewCatalog(t, files)
 	if err := os.Symlink("me@host.1234", filepath.Join(dir, "host-roles/r/files/d/.#x.conf")); err != nil {
 		t.Fatal(err)
 	}
 	var ids []string
-	for _, r := range plan(t, dir).Resources {
+	for _, r := range fixture.Plan(t, dir).Resources {
 		ids = append(ids, r.ID)
 	}
 	if got := strings.Join(ids, " "); got != "directory:/a file:/a/.hidden file:/a/x#1 file:/a/x.conf" {
@@ -76,35 +77,35 @@ func TestSourceRefused(t *testing.T) {
 		want         string // the end of the message, and the hint
 	}{
 		{"missing", "x", nil, "host-roles/r/files/x does not exist; " + put},
-		{"no folder", "x", func(t *testing.T, _, files string) { remove(t, files) }, "there is no folder host-roles/r/files; " + put},
+		{"no folder", "x", func(t *testing.T, _, files string) { fixture.Remove(t, files) }, "there is no folder host-roles/r/files; " + put},
 		{"parent", "../x", nil, "is not allowed; write a path relative to the role's files folder, without . or .. elements"},
 		{"absolute", "/etc/hostname", nil, "is not allowed; write a path relative to the role's files folder, without . or .. elements"},
-		{"a detour that stays inside", "a/../x", func(t *testing.T, _, files string) { write(t, files+"/x", "x") }, "without . or .. elements"},
-		{"a dot", "./x", func(t *testing.T, _, files string) { write(t, files+"/x", "x") }, "without . or .. elements"},
-		{"a link out", "leak", func(t *testing.T, _, files string) { link(t, "/etc/hostname", files+"/leak") },
+		{"a detour that stays inside", "a/../x", func(t *testing.T, _, files string) { fixture.Write(t, files+"/x", "x") }, "without . or .. elements"},
+		{"a dot", "./x", func(t *testing.T, _, files string) { fixture.Write(t, files+"/x", "x") }, "without . or .. elements"},
+		{"a link out", "leak", func(t *testing.T, _, files string) { fixture.Link(t, "/etc/hostname", files+"/leak") },
 			"host-roles/r/files/leak is a link that leads out of host-roles/r/files; " + regular},
 		{"a relative link out", "leak", func(t *testing.T, dir, files string) {
-			write(t, dir+"/host-roles/r/x", "x")
-			link(t, "../x", files+"/leak")
+			fixture.Write(t, dir+"/host-roles/r/x", "x")
+			fixture.Link(t, "../x", files+"/leak")
 		}, "leads out of host-roles/r/files; " + regular},
-		{"a folder that is a link out", "d/hostname", func(t *testing.T, _, files string) { link(t, "/etc", files+"/d") },
+		{"a folder that is a link out", "d/hostname", func(t *testing.T, _, files string) { fixture.Link(t, "/etc", files+"/d") },
 			"host-roles/r/files/d/hostname lies behind a link that leads out of host-roles/r/files; put a folder in place of the link"},
 		{"files is a link", "hostname", func(t *testing.T, _, files string) {
-			remove(t, files)
-			link(t, "/etc", files)
+			fixture.Remove(t, files)
+			fixture.Link(t, "/etc", files)
 		}, "host-roles/r/files is a link; put a folder in its place"},
 		{"files is a file", "x", func(t *testing.T, _, files string) {
-			remove(t, files)
-			write(t, files, "x")
+			fixture.Remove(t, files)
+			fixture.Write(t, files, "x")
 		}, "host-roles/r/files is not a folder; put a folder in its place"},
-		{"a link to itself", "l", func(t *testing.T, _, files string) { link(t, "l", files+"/l") },
+		{"a link to itself", "l", func(t *testing.T, _, files string) { fixture.Link(t, "l", files+"/l") },
 			"host-roles/r/files/l is a link that leads to itself; " + regular},
-		{"a link to nothing", "l", func(t *testing.T, _, files string) { link(t, "gone", files+"/l") },
+		{"a link to nothing", "l", func(t *testing.T, _, files string) { fixture.Link(t, "gone", files+"/l") },
 			"host-roles/r/files/l is a link that leads to nothing; " + regular},
-		{"a sibling folder", "../files-evil/x", func(t *testing.T, dir, _ string) { write(t, dir+"/host-roles/r/files-evil/x", "x") }, "without . or .. elements"},
-		{"a folder", "d", func(t *testing.T, _, files string) { write(t, files+"/d/x", "x") },
+		{"a sibling folder", "../files-evil/x", func(t *testing.T, dir, _ string) { fixture.Write(t, dir+"/host-roles/r/files-evil/x", "x") }, "without . or .. elements"},
+		{"a folder", "d", func(t *testing.T, _, files string) { fixture.Write(t, files+"/d/x", "x") },
 			"host-roles/r/files/d is a folder; name a file in it"},
-		{"below a file", "x/y", func(t *testing.T, _, files string) { write(t, files+"/x", "x") },
+		{"below a file", "x/y", func(t *testing.T, _, files string) { fixture.Write(t, files+"/x", "x") },
 			"host-roles/r/files/x/y does not exist, because a part of its path is not a folder; " + put},
 		{"a fifo", "p", func(t *testing.T, _, files string) {
 			if err := syscall.Mkfifo(files+"/p", 0o644); err != nil {
@@ -117,12 +118,14 @@ func TestSourceRefused(t *testing.T) {
 			}
 		}, "host-roles/r/files/s is not a regular file; " + regular},
 		{"for somebody else", "x", func(t *testing.T, _, files string) {
-			write(t, files+"/x", "x")
+			fixture.Write(t, files+"/x", "x")
 			if err := os.Chmod(files+"/x", 0); err != nil {
 				t.Fatal(err)
 			}
 		}, "this user may not read host-roles/r/files/x (permission denied); let the user read it and search the folders above it, or run gyrum as one who may"},
-		{"too large", "big", func(t *testing.T, _, files string) { write(t, files+"/big", strings.Repeat("x", catalog.MaxSource+1)) },
+		{"too large", "big", func(t *testing.T, _, files string) {
+			fixture.Write(t, files+"/big", strings.Repeat("x", catalog.MaxSource+1))
+		},
 			"host-roles/r/files/big has 1048577 bytes, and a source has at most 1048576 (1 MiB); ship the file in a Debian package and declare that package in place of this resource"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -136,28 +139,21 @@ func TestSourceRefused(t *testing.T) {
 			}
 			var p *catalog.HostPlan
 			var fs []catalog.Finding
-			opened := open(t, dir)
+			opened := fixture.Open(t, dir)
 			withoutRoot(func() { p, fs = opened.Host("t") })
 			if p != nil || len(fs) != 1 || fs[0].Rule != "R10" || !strings.HasSuffix(fs[0].String(), c.want) {
-				t.Errorf("got %v, want %s", lines(fs), c.want)
+				t.Errorf("got %v, want %s", fixture.Lines(fs), c.want)
 			}
 		})
-	}
-}
-
-func remove(t testing.TB, path string) {
-	t.Helper()
-	if err := os.Remove(path); err != nil {
-		t.Fatal(err)
 	}
 }
 
 // A link inside the folder is allowed. It gives one file two names.
 func TestSourceLinkInside(t *testing.T) {
 	dir := withSource(t, "b")
-	write(t, filepath.Join(dir, "host-roles/r/files/a"), "text")
-	link(t, "a", filepath.Join(dir, "host-roles/r/files/b"))
-	if got := plan(t, dir).Resources[0].Content.Size; got != 4 {
+	fixture.Write(t, filepath.Join(dir, "host-roles/r/files/a"), "text")
+	fixture.Link(t, "a", filepath.Join(dir, "host-roles/r/files/b"))
+	if got := fixture.Plan(t, dir).Resources[0].Content.Size; got != 4 {
 		t.Errorf("size %d", got)
 	}
 }
@@ -166,28 +162,11 @@ func TestSourceLinkInside(t *testing.T) {
 // rights of root.
 func TestManifestLinkOut(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret.yaml")
-	write(t, secret, "name: t\nroles: []\n")
-	dir := newCatalog(t, map[string]string{"host-roles/r.yaml": "role: r\nversion: 1\nresources: []\n", "hosts/a.yaml": "name: a\nroles: []\n"})
-	link(t, secret, filepath.Join(dir, "hosts/t.yaml"))
-	if p, fs := open(t, dir).Host("t"); p != nil {
-		t.Errorf("read: %v", lines(fs))
-	}
-}
-
-func write(t testing.TB, path, text string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func link(t testing.TB, target, path string) {
-	t.Helper()
-	if err := os.Symlink(target, path); err != nil {
-		t.Fatal(err)
+	fixture.Write(t, secret, "name: t\nroles: []\n")
+	dir := fixture.NewCatalog(t, map[string]string{"host-roles/r.yaml": "role: r\nversion: 1\nresources: []\n", "hosts/a.yaml": "name: a\nroles: []\n"})
+	fixture.Link(t, secret, filepath.Join(dir, "hosts/t.yaml"))
+	if p, fs := fixture.Open(t, dir).Host("t"); p != nil {
+		t.Errorf("read: %v", fixture.Lines(fs))
 	}
 }
 
@@ -199,10 +178,10 @@ func TestComponentsOfAnAptSource(t *testing.T) {
 		"suites: [bookworm], components: [main]":  "",
 		"suites: [./]":                            "",
 	} {
-		dir := one(t, "  - {type: apt_source, path: /etc/apt/sources.list.d/a.sources, uris: ['http://h/a'], key: k.asc, "+fields+"}\n")
-		write(t, filepath.Join(dir, "host-roles/r/files/k.asc"), "-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nAAAA\n-----END PGP PUBLIC KEY BLOCK-----\n")
+		dir := fixture.One(t, "  - {type: apt_source, path: /etc/apt/sources.list.d/a.sources, uris: ['http://h/a'], key: k.asc, "+fields+"}\n")
+		fixture.Write(t, filepath.Join(dir, "host-roles/r/files/k.asc"), "-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nAAAA\n-----END PGP PUBLIC KEY BLOCK-----\n")
 		var said string
-		for _, f := range open(t, dir).Validate() {
+		for _, f := range fixture.Open(t, dir).Validate() {
 			said += f.Message
 		}
 		if (want == "") != (said == "") || !strings.Contains(said, want) {

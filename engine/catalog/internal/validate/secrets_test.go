@@ -1,4 +1,4 @@
-package catalog_test
+package validate_test
 
 import (
 	"strings"

@@ -1,6 +1,6 @@
 //go:build linux
 
-package catalog_test
+package tree_test
 
 import (
 	"os"
@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 // Every reason why a manifest cannot be read is reported under the rule "unreadable", with a hint. Reading such a file
@@ -33,7 +35,7 @@ func TestUnreadable(t *testing.T) {
 	} {
 		for _, file := range []string{"host-roles/r.yaml", "hosts/t.yaml", "catalog.yaml"} {
 			t.Run(name+" "+file, func(t *testing.T) {
-				dir := newCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": "role: r\nversion: 1\nresources: []\n"})
+				dir := fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": "role: r\nversion: 1\nresources: []\n"})
 				if err := os.RemoveAll(filepath.Join(dir, file)); err != nil {
 					t.Fatal(err)
 				}
@@ -43,11 +45,11 @@ func TestUnreadable(t *testing.T) {
 				waiting := time.AfterFunc(10*time.Second, func() { panic(name + ": whoever reads it is kept waiting") })
 				defer waiting.Stop()
 				var found []catalog.Finding
-				opened := open(t, dir)
+				opened := fixture.Open(t, dir)
 				withoutRoot(func() { _, found = opened.Host("t") })
 				if len(found) != 1 || found[0].Rule != catalog.RuleRead || found[0].Pos.File != file ||
 					!strings.HasPrefix(found[0].Message, c.message) || !strings.Contains(found[0].Hint, c.hint) {
-					t.Errorf("%q", lines(found))
+					t.Errorf("%q", fixture.Lines(found))
 				}
 			})
 		}

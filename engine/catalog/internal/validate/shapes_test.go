@@ -1,8 +1,10 @@
-package catalog_test
+package validate_test
 
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 // Text that looks like a secret is never printed, wherever it is in the catalog. Other text is printed.
@@ -22,8 +24,8 @@ func TestSecretShapesAreNotPrinted(t *testing.T) {
 		"a path twice":      "role: r\nversion: 1\nresources:\n  - {type: file, path: /etc/" + token + ", content: x}\n  - {type: file, path: /etc/" + token + ", content: x}\n",
 		"a restart":         "role: r\nversion: 1\nresources:\n  - {type: systemd_unit, name: a.service, enabled: true, state: started, restart_on: [\"file:/" + token + "\"]}\n",
 	} {
-		c := open(t, newCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": role}))
-		all := strings.Join(lines(c.Validate()), "\n")
+		c := fixture.Open(t, fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": role}))
+		all := strings.Join(fixture.Lines(c.Validate()), "\n")
 		for _, f := range c.Validate() {
 			all += "\n" + f.Path
 		}
@@ -31,8 +33,8 @@ func TestSecretShapesAreNotPrinted(t *testing.T) {
 			t.Errorf("%s: %s", name, all)
 		}
 	}
-	c := open(t, newCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": "role: r\nversion: 1\nresources:\n  - type: https://h/\n"}))
-	if got := strings.Join(lines(c.Validate()), "\n"); !strings.Contains(got, `"https://h/" is not allowed`) {
+	c := fixture.Open(t, fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": "role: r\nversion: 1\nresources:\n  - type: https://h/\n"}))
+	if got := strings.Join(fixture.Lines(c.Validate()), "\n"); !strings.Contains(got, `"https://h/" is not allowed`) {
 		t.Errorf("an ordinary value is not printed: %s", got)
 	}
 }
@@ -82,7 +84,7 @@ host-roles/u.yaml:4:43: wrong-value: symlink:/etc/b: target: the link leads to o
 			"host-roles/t.yaml": "role: t\nversion: 1\nrequires: [\"\"]\nresources: []\n",
 		}, `host-roles/t.yaml:3:12: wrong-value: requires[0]: "" is not allowed; write a role name: lower-case letters, digits, inner hyphens and underscores, at most 63`},
 	} {
-		if got := strings.Join(lines(open(t, newCatalog(t, c.files)).Validate()), "\n"); got != c.want {
+		if got := strings.Join(fixture.Lines(fixture.Open(t, fixture.NewCatalog(t, c.files)).Validate()), "\n"); got != c.want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, got, c.want)
 		}
 	}
