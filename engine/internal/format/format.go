@@ -4,6 +4,7 @@ package format
 
 import (
 	"bytes"
+	"slices"
 
 	"gyrum.ai/engine/host/lines"
 )
@@ -29,3 +30,16 @@ func (l Lines) Inspect(text []byte) (s lines.State, err error) {
 }
 
 func (l Lines) Remove(text []byte) ([]byte, error) { return l.Part.Remove(text), nil }
+
+// Splice returns a copy of a text in which text[from:to] is replaced.
+func Splice(text []byte, from, to int, with string) []byte {
+	return slices.Concat(text[:from], []byte(with), text[to:])
+}
+
+// LineEnd returns the line ending of a text's first line.
+func LineEnd(text []byte) string {
+	if i := bytes.IndexByte(text, '\n'); i > 0 && text[i-1] == '\r' {
+		return "\r\n"
+	}
+	return "\n"
+}

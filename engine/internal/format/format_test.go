@@ -1,0 +1,147 @@
+package format_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"os/exec"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"gyrum.ai/engine/internal/format"
+	"gyrum.ai/engine/internal/format/ini"
+	"gyrum.ai/engine/internal/format/jsonfile"
+)
+
+// edit is a text before and after Put and Remove. A result that begins with ! is a part of an error.
+type edit struct{ text, put, removed string }
+
+var iniEdits = []edit{
+	{"", "[s]\nk = v\n", ""},
+	{"k=0\n[a]\nk=1", "k=0\n[a]\nk=1\n\n[s]\nk=v\n", "k=0\n[a]\nk=1"},
+	{"[a]\nk=1\n[ s ] ; c\n;k=2\n\tk  =  3 \nkk=4\n", "[a]\nk=1\n[ s ] ; c\n;k=2\n\tk  =  v \nkk=4\n", "[a]\nk=1\n[ s ] ; c\n;k=2\nkk=4\n"},
+	{"\ufeff[s]\r\n a=1\r\n\r\n# b\r\n[b]", "\ufeff[s]\r\n a=1\r\n k=v\r\n\r\n# b\r\n[b]", "\ufeff[s]\r\n a=1\r\n\r\n# b\r\n[b]"},
+	{"[s]\nk\n", "[s]\nk = v\n", "[s]\n"},
+	{"[s]\nk: 1", "[s]\nk: v", "[s]\n"},
+	{"[s]\nk=1\n[b]\n[s]\nk=v\n", "!2 times", "[s]\n[b]\n[s]\n"},
+	{"[s]\nk=v\n  more\n", "!line 3", "!line 3"},
+	{"[s]\nk=1 \\\n2\n", "!line 2", "!line 2"},
+	{"[s]\na=1 \\\n", "!backslash", "[s]\na=1 \\\n"},
+}
+
+var jsonEdits = []edit{
+	{"", "{\n  \"s\": {\"k\": \"v\"}\n}\n", ""},
+	{`{"k":1e400}`, `{"k":1e400,"s":{"k":"v"}}`, `{"k":1e400}`},
+	{"\ufeff{\"s\": {\r\n\t\"a\" : 1.0\r\n}}", "\ufeff{\"s\": {\r\n\t\"a\" : 1.0,\r\n\t\"k\" : \"v\"\r\n}}", "\ufeff{\"s\": {\r\n\t\"a\" : 1.0\r\n}}"},
+	{`{"s":{ "\u006b": [1, {}] , "z":"}"}}`, `{"s":{ "\u006b": "v" , "z":"}"}}`, `{"s":{ "z":"}"}}`},
+	{`{"s":{"a":1, "k":"\u0076"}}`, `{"s":{"a":1, "k":"\u0076"}}`, `{"s":{"a":1}}`},
+	{`{"s":{"k":null }}`, `{"s":{"k":"v" }}`, `{"s":{ }}`},
+	{`{"s":{"k":"v","k":2}}`, "!twice", "!twice"},
+	{`{"s":[]}`, "!s is not a JSON object", "!s is not a JSON object"},
+	{"{\n// c\n}", "!line 2", "!line 2"},
+}
+
+func TestEdits(t *testing.T) {
+	for entry, edits := range map[format.Entry][]edit{
+		ini.Entry{Section: "s", Key: "k", Value: "v"}:                   iniEdits,
+		ini.Entry{Key: "k", Value: "v"}:                                 {{"[s]\nk=1\n", "k = v\n[s]\nk=1\n", "[s]\nk=1\n"}},
+		&jsonfile.Entry{Path: []string{"s", "k"}, Value: []byte(`"v"`)}: jsonEdits,
+	} {
+		for _, e := range edits {
+			check := func(do func([]byte) ([]byte, error), want string) {
+				got, err := do([]byte(e.text))
+				if part, fails := strings.CutPrefix(want, "!"); fails != (err != nil) || fails && !strings.Contains(err.Error(), part) || !fails && string(got) != want {
+					t.Errorf("%q: got %q, %v, want %q", e.text, got, err, want)
+				}
+			}
+			check(entry.Put, e.put)
+			check(entry.Remove, e.removed)
+		}
+	}
+}
+
+func TestGitReadsTheEditedINI(t *testing.T) {
+	text := []byte("[user]\n\tname = a\n[remote \"o\"]\n\turl = x\n\tname = r\n")
+	for _, e := range []ini.Entry{{Section: "user", Key: "name", Value: "b c"}, {Section: `remote "o"`, Key: "prune", Value: "true"}, {Section: "core", Key: "name", Value: "a=b"}} {
+		text = converges(t, e, text)
+	}
+	git := exec.Command("git", "config", "--file", "-", "--list")
+	git.Stdin, git.Dir = bytes.NewReader(text), t.TempDir()
+	if out, err := git.CombinedOutput(); err != nil || string(out) != "user.name=b c\nremote.o.url=x\nremote.o.name=r\nremote.o.prune=true\ncore.name=a=b\n" {
+		t.Errorf("%v: %s", err, out)
+	}
+}
+
+// converges checks what holds for every format. It returns the text after Put, or nil if Put refuses it.
+func converges(t *testing.T, e format.Entry, text []byte) []byte {
+	t.Helper()
+	put, err := e.Put(text)
+	if err != nil {
+		return nil
+	}
+	if s, err := e.Inspect(put); err != nil || s.Managed == 0 || s.Same != s.Managed {
+		t.Fatalf("after Put: %q, %+v, %v", put, s, err)
+	}
+	if again, err := e.Put(put); err != nil || !bytes.Equal(again, put) {
+		t.Fatalf("a second Put changes %q to %q, %v", put, again, err)
+	}
+	removed, err := e.Remove(put)
+	if s, unread := e.Inspect(removed); err != nil || unread != nil || s.Managed > 0 {
+		t.Fatalf("after Remove: %q, %+v, %v, %v", removed, s, err, unread)
+	}
+	if s, _ := e.Inspect(text); s.Managed > 0 {
+		if others, _ := e.Remove(text); !bytes.Equal(others, removed) {
+			t.Fatalf("Put changed other bytes: %q, %q", others, removed)
+		}
+		return put
+	}
+	same := 0
+	for same < len(text) && text[same] == put[same] {
+		same++
+	}
+	if !bytes.HasSuffix(put[same:], text[same:]) {
+		t.Fatalf("Put did more than insert: %q", put)
+	}
+	return put
+}
+
+func FuzzINI(f *testing.F) {
+	for _, e := range iniEdits {
+		f.Add([]byte(e.text), "s", "k", "v")
+	}
+	f.Fuzz(func(t *testing.T, text []byte, section, key, value string) {
+		if e := (ini.Entry{Section: section, Key: key, Value: value}); e.Check() == nil && utf8.ValidString(section+" "+key) {
+			converges(t, e, text)
+			if converges(t, e, nil) == nil {
+				t.Error("a valid entry cannot be written into an empty file")
+			}
+		}
+	})
+}
+
+func FuzzJSON(f *testing.F) {
+	for _, e := range jsonEdits {
+		f.Add([]byte(e.text), "s.k", `[1,"v"]`)
+	}
+	f.Fuzz(func(t *testing.T, text []byte, names, value string) {
+		var raw json.RawMessage
+		if json.Unmarshal([]byte(value), &raw) != nil || !utf8.ValidString(names) || len(names)+len(value) > 1000 {
+			return
+		}
+		e := jsonfile.Entry{Path: strings.Split(names, "."), Value: raw}
+		got := bytes.TrimPrefix(converges(t, e, text), []byte("\ufeff"))
+		if s, _ := e.Inspect(text); got == nil || s.Same > 0 {
+			return
+		}
+		for _, name := range e.Path {
+			var object map[string]json.RawMessage
+			if err := json.Unmarshal(got, &object); err != nil {
+				t.Fatal(err)
+			}
+			got = object[name]
+		}
+		if !bytes.Equal(got, raw) {
+			t.Errorf("encoding/json reads %q, want %q", got, raw)
+		}
+	})
+}
