@@ -9,7 +9,7 @@
   always_run: true
 - id: gyrum-lint
   name: gyrum lint
-  description: finds the same errors as validate, and probable mistakes
+  description: finds the same errors as validate, and likely problems
   language: system
   entry: gyrum lint
   pass_filenames: false

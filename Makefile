@@ -35,7 +35,7 @@ help: ## List the targets
 quickstart: build ## Show check, apply, drift and repair on a disposable copy of this machine
 	@scripts/quickstart
 
-build: ## Build the plugins, and the programs into bin/
+build: ## Build the plugins, and the binaries into bin/
 	@scripts/build
 
 plugins: ## Build only the plugins' WebAssembly modules into plugins/dist

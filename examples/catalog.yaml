@@ -1,4 +1,4 @@
-# Roles to copy. `gyrum validate --catalog examples` judges them; the tests on real hosts
+# Roles to copy. `gyrum validate --catalog examples` validates them; the tests on real hosts
 # apply them from Debian's own packages.
 roles: [edge, db, hello, web, nginx, docker, sshd, hardening, node_exporter]
 # The hosts of a site have the same web sites.

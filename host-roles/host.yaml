@@ -2,8 +2,8 @@ role: host
 version: 3
 description: |
   The base role: every host carries it, and it is applied first. It keeps gyrum
-  itself on the host, with the check of every week, the agent, and the unit that
-  applies a plan. gyrum makes its state folder itself, and no manifest may own it.
+  itself on the host, with the weekly check, the agent, and the unit that
+  applies a plan. gyrum creates its state directory, and no manifest may own it.
 resources:
   # To get new versions from your own apt repository, save its key as host-roles/host/files/gyrum.asc, and add:
   # - type: apt_source

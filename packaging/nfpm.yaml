@@ -6,12 +6,11 @@ arch: ${ARCH}
 section: admin
 priority: optional
 maintainer: gyrum maintainers <maintainers@gyrum.ai>
-homepage: https://gyrum.ai
 description: |-
-  keeps Linux hosts in the state that a catalog declares
-  A catalog is a folder of YAML files that says what should be on a host:
-  packages, files, services, users. gyrum shows how the host differs from it,
-  changes nothing before the plan is confirmed, and records every change.
+  declarative configuration management for Linux hosts
+  gyrum compares packages, files, services and users with a catalog of YAML
+  manifests. It reports drift, applies only confirmed plans, and logs every
+  change.
 recommends:
   - git
 contents:

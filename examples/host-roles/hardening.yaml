@@ -5,7 +5,7 @@ description: |
   of system files, kernel modules that servers do not need, and old network
   services. An account is locked for ten minutes after five failed logins.
 resources:
-  # Packages that nobody should need. telnetd and nis only bring the servers, which are packages of their own.
+  # Insecure legacy services. telnetd and nis are metapackages, so their servers are listed too.
   - {type: package, name: telnetd, state: absent, purge: true}
   - {type: package, name: rsh-server, state: absent, purge: true}
   - {type: package, name: inetutils-telnetd, state: absent, purge: true}
@@ -14,7 +14,7 @@ resources:
   - {type: package, name: ypbind-mt, state: absent, purge: true}
   - {type: package, name: tftpd-hpa, state: absent, purge: true}
 
-  # The kernel. The last file by name counts, and Debian has a 99-protect-links.conf. The setting of a removed line stays until the next boot.
+  # The kernel. The last file in lexical order wins, and Debian has a 99-protect-links.conf. The setting of a removed line stays until the next boot.
   - {type: package, name: procps}
   - {type: file, path: /etc/sysctl.d/99-zz-hardening.conf, source: sysctl.conf}
   - type: systemd_unit
@@ -24,7 +24,7 @@ resources:
   - {type: package, name: kmod}
   - {type: file, path: /etc/modprobe.d/hardening.conf, source: modprobe.conf}
 
-  # No core dumps, since they contain what a program had in memory.
+  # No core dumps, since they contain process memory.
   - type: line
     path: /etc/security/limits.conf
     key: core
@@ -32,7 +32,7 @@ resources:
       * hard core 0
       root hard core 0
 
-  # Accounts that are made from now on.
+  # Defaults for new accounts.
   - {type: line, path: /etc/login.defs, key: umask, line: "UMASK 027", match: '^UMASK\s'}
   - {type: line, path: /etc/login.defs, key: max-days, line: "PASS_MAX_DAYS 365", match: '^PASS_MAX_DAYS\s'}
   - {type: line, path: /etc/login.defs, key: min-days, line: "PASS_MIN_DAYS 1", match: '^PASS_MIN_DAYS\s'}
@@ -48,7 +48,7 @@ resources:
     run_on: ["file:/usr/share/pam-configs/*"]
     env: {DEBIAN_FRONTEND: noninteractive}
 
-  # Files of the system: only owner and mode are managed.
+  # System files: only owner and mode are managed.
   - {type: file, path: /etc/passwd, mode: "0644", owner: root, group: root}
   - {type: file, path: /etc/shadow, mode: "0640", owner: root, group: shadow}
   - {type: file, path: /etc/gshadow, mode: "0640", owner: root, group: shadow}
@@ -57,5 +57,5 @@ resources:
   - {type: directory, path: /etc/cron.daily, mode: "0700"}
   - {type: file, path: /etc/hosts.equiv, state: absent}
 
-  # Ctrl+Alt+Del on the console does not boot the host.
+  # Ctrl+Alt+Del on the console does not reboot the host.
   - {type: systemd_unit, name: ctrl-alt-del.target, masked: true}

@@ -2,9 +2,9 @@ role: nginx
 version: 1
 description: |
   nginx with one file for each virtual host. To add or remove a site, add or
-  remove a file in the role's folder files/conf.d.
+  remove a file in the role's files/conf.d directory.
 
-  nginx judges the new configuration before it takes its place. With a mistake
+  nginx validates the new configuration before it is installed. With an error
   in one file, nothing changes, and the sites stay up.
 resources:
   - {type: package, name: nginx}

@@ -1,9 +1,9 @@
 role: node_exporter
 version: 1
 description: |
-  The metrics of this host for Prometheus, on port 9100. The program comes from
-  its project and is pinned by its digest; for another version, change url and
-  sha256 together. On arm64, take the address and digest of that architecture.
+  Prometheus host metrics on port 9100. The upstream binary is
+  pinned by its digest; for another version, change url and
+  sha256 together. On arm64, use the URL and digest of that architecture.
 resources:
   - {type: group, name: node_exporter, system: true}
   - type: user

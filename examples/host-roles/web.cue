@@ -5,7 +5,7 @@ import gyrum "gyrum.ai/cue:gyrum"
 gyrum.#Role & {
 	role:        "web"
 	version:     2
-	description: "Sites on nginx. Each host has a port and sites of its own."
+	description: "Sites on nginx. Each host has a different port and sites."
 	resources: [
 		{type: "package", name: "nginx"},
 		for site in values.sites {type: "directory", path: site.root},

@@ -1,3 +1,3 @@
 name: hello
-description: Any Debian or Ubuntu machine.
+description: Any Debian machine.
 roles: [hello]

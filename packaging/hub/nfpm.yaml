@@ -6,12 +6,11 @@ arch: ${ARCH}
 section: admin
 priority: optional
 maintainer: gyrum maintainers <maintainers@gyrum.ai>
-homepage: https://gyrum.ai
 description: |-
-  shows a fleet of hosts that gyrum manages, and rolls out changes
-  Hosts report to a hub what differs from their catalog. The hub shows it on
-  web pages, and rolls out in waves what people have approved. It cannot change
-  a host by itself: hosts verify the signatures of people whom they know.
+  fleet server for hosts managed by gyrum
+  The hub collects drift reports, shows them in a web UI, and rolls out approved
+  changes in waves. Each host verifies signatures against its local list of
+  trusted keys, so a compromised hub cannot change it.
 depends:
   - systemd
 contents:

@@ -13,7 +13,7 @@ repos:
         pass_filenames: false # .yamlfmt lists the files
       - id: gyrum-lint
         name: gyrum lint
-        description: finds mistakes and probable mistakes in the whole catalog
+        description: finds errors and likely problems in the whole catalog
         language: system
         entry: gyrum lint --catalog .
         pass_filenames: false
