@@ -262,6 +262,21 @@ import "list"
 }
 #mustCatalog: {}
 
+#keyedBy: package:      "name"
+#keyedBy: file:         "path"
+#keyedBy: directory:    "path"
+#keyedBy: systemd_unit: "name"
+#keyedBy: env:          "path"
+#keyedBy: command:      ""
+#keyedBy: symlink:      "path"
+#keyedBy: group:        "name"
+#keyedBy: user:         "name"
+#keyedBy: download:     "path"
+#keyedBy: membership:   "user#group"
+#keyedBy: ssh_key:      "user#name"
+#keyedBy: line:         "path#key"
+#keyedBy: apt_source:   "path"
+
 // What the fields of each resource type may hold.
 #may: {
 	package: {

@@ -62,9 +62,9 @@ import (
 	let owned = {for f, v in files if f =~ "^host-roles/" if v.resources[0] != _|_ {(f): regexp.ReplaceAll("(^|\\x00\\x00)(package [^:\\x00]*):[^\\x00]*\\x00", strings.Join([
 		for i, x in v.resources if x.path != _|_ if (x.path =~ "") != _|_ if (x.type =~ "") != _|_ if x.type != "line" if x.path !~ #unclean {"path \(x.path)\u0000=\(x.type):\(x.path)\u0000\(f)\u0000\(i)\u0000\u0000"},
 		for i, x in v.resources if x.path != _|_ if (x.path =~ "") != _|_ if (x.type =~ "") != _|_ if x.type != "line" if x.path =~ #unclean if x.path !~ "\\x00" let p = path.Clean(x.path, path.Unix) {"path \(p)\u0000=\(x.type):\(p)\u0000\(f)\u0000\(i)\u0000\u0000"},
-		for i, x in v.resources if x.user != _|_ if (x.user =~ "") != _|_ if (x.type =~ "") != _|_ for part in [if (x.name =~ "") != _|_ {x.name}, if (x.group =~ "") != _|_ {x.group}] if "\(x.user)\(part)" !~ "\\x00" {"\(x.type) \(x.user)#\(part)\u0000=\(x.type):\(x.user)#\(part)\u0000\(f)\u0000\(i)\u0000\u0000"},
+		for i, x in v.resources if x.user != _|_ if (x.user =~ "") != _|_ if (x.type =~ "") != _|_ if #keyedBy[x.type] != _|_ if #keyedBy[x.type] =~ "^user#" for part in [if (x.name =~ "") != _|_ {x.name}, if (x.group =~ "") != _|_ {x.group}] if "\(x.user)\(part)" !~ "\\x00" {"\(x.type) \(x.user)#\(part)\u0000=\(x.type):\(x.user)#\(part)\u0000\(f)\u0000\(i)\u0000\u0000"},
 		for i, x in v.resources if x.user != _|_ if x.key != _|_ if (x.user =~ "") != _|_ if (x.type =~ "") != _|_ if x.type !~ "^x_" if (x.key =~ #key) != _|_ if x.key =~ #key if x.user !~ "\\x00" if (*x.state | "present") != "absent" {"the key of \(x.user) that ends in \(regexp.FindSubmatch(#key, x.key)[1])\u0000=\u0000\(f)\u0000\(i)\u0000\u0000"},
-		for i, x in v.resources if x.user == _|_ if x.name != _|_ if (x.name =~ "") != _|_ if (x.type =~ "") != _|_ if x.name !~ "\\x00" {"\(x.type) \(x.name)\u0000=\(x.type):\(x.name)\u0000\(f)\u0000\(i)\u0000\u0000"},
+		for i, x in v.resources if x.name != _|_ if (x.name =~ "") != _|_ if (x.type =~ "") != _|_ if #keyedBy[x.type] != _|_ if #keyedBy[x.type] == "name" if x.name !~ "\\x00" {"\(x.type) \(x.name)\u0000=\(x.type):\(x.name)\u0000\(f)\u0000\(i)\u0000\u0000"},
 		for i, x in v.resources if x.uid != _|_ || x.gid != _|_ if (x.type & ("user" | "group")) != _|_ if (*x.state | "present") != "absent" for id in [if x.uid != _|_ {"uid \(x.uid)"}, if x.gid != _|_ {"gid \(x.gid)"}] {"\(id)\u0000=\u0000\(f)\u0000\(i)\u0000\u0000"},
 		for i, x in v.resources if x.key != _|_ if (x.key =~ "") != _|_ if x.path != _|_ if (x.path =~ "") != _|_ if (x.type & "line") != _|_ if "\(x.key)\(x.path)" !~ "\\x00" let p = path.Clean(x.path, path.Unix) for row in [
 			"path \(p)\u0000=", "line \(p)#\(x.key)\u0000=line:\(p)#\(x.key)",
@@ -81,7 +81,7 @@ import (
 
 	// For each role: the ids in its restart_on, reload_on and run_on that are not its own resources. Patterns may match nothing.
 	let foreign = {
-		for f, v in files if f =~ "^host-roles/" if v.resources[0] != _|_ for x in v.resources if x.restart_on != _|_ || x.reload_on != _|_ || x.run_on != _|_
+		for f, v in files if f =~ "^host-roles/" if v.resources[0] != _|_ for x in v.resources if x.restart_on != _|_ || x.reload_on != _|_ || x.run_on != _|_ if (x.type & =~"^x_") == _|_
 		for refs in [if x.restart_on[0] != _|_ {x.restart_on}, if x.reload_on[0] != _|_ {x.reload_on}, if x.run_on[0] != _|_ {x.run_on}] for ref in refs
 		if (ref =~ "") != _|_ if ref !~ "[*]" if !strings.Contains(owned[f], "\u0000=\(ref)\u0000") let clean = [
 			if ref =~ "^[a-z]+:/" {"\(strings.SplitN(ref, ":", 2)[0]):\(path.Clean(strings.SplitN(ref, ":", 2)[1], path.Unix))"},
@@ -180,7 +180,7 @@ import (
 		}
 	}
 	R8: {
-		for f, v in files if f =~ "^host-roles/" if v.resources[0] != _|_ for i, x in v.resources if x.unit_file != _|_ if (x.unit_file =~ "") != _|_ {
+		for f, v in files if f =~ "^host-roles/" if v.resources[0] != _|_ for i, x in v.resources if x.unit_file != _|_ if (x.unit_file =~ "") != _|_ if (x.type & =~"^x_") == _|_ {
 			let file = path.Clean(x.unit_file, path.Unix)
 			let packaged = path.Dir(file, path.Unix) =~ "^(/usr)?/lib/systemd/system$"
 			let required = [if v.requires[0] != _|_ for q in v.requires if (q =~ #name) != _|_ if q =~ #name if files["host-roles/\(q).yaml"].resources[0] != _|_ {"host-roles/\(q).yaml"}]
@@ -206,6 +206,9 @@ import (
 		}
 	}
 }
+
+// The fields that make up the id of each type. judged.cue adds the types.
+#keyedBy: [string]: string
 
 // Text that the rules accept as the name of a role or a host. Other text breaks the rule for names, and no further rule uses it.
 #name: "^[^\\x00-\\x1f\\x7f]+$"

@@ -25,6 +25,20 @@ package gyrum
 	uses?: [...#field]
 	// Whether an action may change anything on the host, as a package's scripts may.
 	wide?: bool
+	// What produces the content at the resource's path. The default follows from the capabilities.
+	render?: "none" | "content" | "env" | "lines" | "symlink" | "directory" | "download" | "apt_source"
+	// Fields besides the renderer's that have the meaning they have in the built-in types, such as validate.
+	interprets?: [...#field]
+	// Checks against other resources and the host.
+	conflicts?: [..."accounts" | "account_id" | "membership" | "ssh_key" | "apt_repository"]
+	// The actions with which this type's may be performed together. It must fit owns, which also gives the default.
+	batch?: "none" | "files" | "packages" | "units"
+	// How undo and cleanup take a change back. restore: the engine reverts what the journal recorded. redeclare: the plugin applies the
+	// resource with its earlier state. never: the resource is listed and left alone.
+	undo?:    "restore" | "redeclare" | "never"
+	cleanup?: "restore" | "redeclare" | "never"
+	// The observed fields that undo: "redeclare" declares again.
+	restores?: [...#field]
 	// What observe.wasm may import from gyrum:read.
 	observe!: #Capabilities
 	// What apply.wasm may import from gyrum:read and gyrum:write.

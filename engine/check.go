@@ -75,7 +75,7 @@ func (e *Engine) installer(r host.Refusal, items []drift.Item, acting []drift.Re
 		return ""
 	}
 	for _, res := range acting {
-		if _, name, _ := e.thingOf(&res); res.Content == nil && res.ID != r.Resource && path.IsAbs(name) && r.Runs(name) {
+		if _, name := res.Owned(); res.Content == nil && res.ID != r.Resource && path.IsAbs(name) && r.Runs(name) {
 			return res.ID
 		}
 	}

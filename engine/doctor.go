@@ -28,8 +28,8 @@ func (e *Engine) examined(ctx context.Context) doctor.Machine {
 	m := doctor.Machine{StateDir: e.config.StateDir, Secrets: e.reader.UnresolvedSecrets, Now: time.Now(),
 		Hide: func(text string) string { return e.reader.Hide(ctx, text) }}
 	for _, r := range e.target.Resources {
-		kind, name, state := e.thingOf(&r)
-		switch {
+		kind, name := r.Owned()
+		switch state := r.Text("state"); {
 		case state == "absent" || state == "stopped":
 		case kind == drift.Unit:
 			m.Units = append(m.Units, name)

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"encoding/json"
 	"path"
 	"strings"
 
@@ -11,24 +10,6 @@ import (
 	"gyrum.ai/engine/host/machine"
 	"gyrum.ai/engine/undo"
 )
-
-func declaredFields(r *drift.Resource) map[string]any {
-	var declared map[string]any
-	_ = json.Unmarshal(r.Declared, &declared) // the record was validated when it was read
-	return declared
-}
-
-// thingOf returns what a resource manages, and its declared state. All are empty if it manages no thing on the host.
-func (e *Engine) thingOf(r *drift.Resource) (kind drift.ThingKind, name, state string) {
-	info, err := e.store.Info(r.Type)
-	if err != nil || info.Manifest.Traits.Owns == nil {
-		return "", "", ""
-	}
-	declared := declaredFields(r)
-	name, _ = declared[info.Manifest.Traits.Owns.Field].(string)
-	state, _ = declared["state"].(string)
-	return info.Manifest.Traits.Owns.Kind, name, state
-}
 
 // Declared returns a function that reports whether a resource of the host manages a thing, or the catalog tells gyrum to leave it alone.
 // Two paths that lead to the same place through symlinks are the same thing, as are a package with and without the machine's own
@@ -48,10 +29,14 @@ func (e *Engine) Declared() func(drift.ThingKind, string) bool {
 	}
 	managed := map[string]bool{}
 	for _, r := range e.target.Resources {
-		if kind, name, _ := e.thingOf(&r); name != "" {
+		if kind, name := r.Owned(); name != "" {
 			managed[key(kind, name)] = true
 		}
-		for _, part := range host.Parts(r.Declared) {
+		parts := host.PartsOf(&r)
+		if traits := r.Traits(); parts == nil && (traits.Owns == nil || traits.Cleanup == drift.Redeclare) {
+			parts = []string{r.ID}
+		}
+		for _, part := range parts {
 			managed[key("", part)] = true
 		}
 		if file := e.reader.KeyFile(&r); file != "" {
@@ -72,7 +57,7 @@ func (e *Engine) Lost(ctx context.Context, plan *drift.Report) []string {
 func (e *Engine) DeclaredPaths() []string {
 	var paths []string
 	for _, r := range e.target.Resources {
-		if kind, name, _ := e.thingOf(&r); kind.IsPath() {
+		if kind, name := r.Owned(); kind.IsPath() {
 			paths = append(paths, name)
 		}
 	}
@@ -84,12 +69,8 @@ func (e *Engine) DeclaredPaths() []string {
 func (e *Engine) madePaths() []string {
 	var paths []string
 	for _, r := range e.target.Resources {
-		info, err := e.store.Info(r.Type)
-		if err != nil {
-			continue // the plan has an error for this resource
-		}
-		for _, made := range info.Manifest.Traits.Makes { // few types have any
-			if p, _ := declaredFields(&r)[made.Field].(string); p != "" && made.Kind.IsPath() {
+		for _, made := range r.Traits().Makes { // few types have any
+			if p := r.Text(made.Field); p != "" && made.Kind.IsPath() {
 				paths = append(paths, p)
 			}
 		}
@@ -101,7 +82,7 @@ func (e *Engine) madePaths() []string {
 func (e *Engine) Units() []string {
 	var units []string
 	for _, r := range e.target.Resources {
-		if kind, name, _ := e.thingOf(&r); kind == drift.Unit && name != "" {
+		if kind, name := r.Owned(); kind == drift.Unit && name != "" {
 			units = append(units, name)
 		}
 	}

@@ -39,7 +39,7 @@ func (e *Engine) dueOutside(ctx context.Context, selection plan.Selection) ([]dr
 		if keeps(r) {
 			continue
 		}
-		if kind, _, _ := e.thingOf(&r); kind == drift.Unit || declaredFields(&r)["run_on"] != nil {
+		if r.Traits().OwnsA(drift.Unit) || r.Field("run_on") != nil {
 			omitted.Only = append(omitted.Only, r.ID)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host"
 )
 
 // Watched says where a change on the host concerns a resource.
@@ -28,16 +27,9 @@ func (e *Engine) Watched() []Watched {
 	var all []Watched
 	for i := range e.target.Resources {
 		r := &e.target.Resources[i]
-		w := Watched{ID: r.ID}
-		info, err := e.store.Info(r.Type)
-		if err != nil {
-			w.Follows = true
-			all = append(all, w)
-			continue
-		}
-		declared, traits := declaredFields(r), info.Manifest.Traits
+		w, traits := Watched{ID: r.ID}, r.Traits()
 		add := func(kind drift.ThingKind, field string) {
-			if name, _ := declared[field].(string); name != "" && kind.IsPath() {
+			if name := r.Text(field); name != "" && kind.IsPath() {
 				w.Paths = append(w.Paths, name)
 			} else if kind == drift.Unit {
 				w.Unit = name
@@ -45,7 +37,7 @@ func (e *Engine) Watched() []Watched {
 		}
 		if traits.Owns != nil {
 			add(traits.Owns.Kind, traits.Owns.Field)
-			w.Entries = declared[host.Find("directory_clean").Requires.Field] == true
+			w.Entries = r.Enables("only_declared")
 		}
 		for _, made := range traits.Makes {
 			add(made.Kind, made.Field)

@@ -47,7 +47,7 @@ func Generate(root string) (map[string][]byte, error) {
 	for name, raw := range drifts {
 		out["schemas/"+name], out["cue/embedded/schemas/"+name] = raw, raw
 	}
-	if out["engine/drift/types_gen.go"], err = firstTypesFile(); err != nil {
+	if out["engine/drift/types_gen.go"], err = r.typesFile(); err != nil {
 		return nil, err
 	}
 	for _, name := range []string{"role-manifest.v1.json", "host.v1.json", "catalog.v1.json"} {

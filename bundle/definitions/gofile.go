@@ -65,7 +65,7 @@ func (g *goWriter) literal(v reflect.Value) string {
 				continue
 			}
 			name := f.Name
-			if f.Anonymous {
+			if f.Anonymous && name != "Dispatch" {
 				name = goType(f.Type)
 			}
 			fields = append(fields, name+": "+g.literal(v.Field(i)))

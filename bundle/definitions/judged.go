@@ -203,6 +203,9 @@ func (w *judgedWriter) tables() error {
 		if made := w.madePath(typ, def); made != nil {
 			fmt.Fprintf(&makes, "%s: {\n#x: _\npath: %s\n}\n", typ, maker(def, made, "#x"))
 		}
+		if id := def.field("id"); id != nil {
+			w.line("#keyedBy: %s: %q", typ, id.Alts[0].ID)
+		}
 		fmt.Fprintf(&may, "%s: {\n", typ)
 		fmt.Fprintf(&must, "%s: {", typ)
 		fmt.Fprintf(&right, "%s: {\n", typ)

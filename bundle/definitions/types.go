@@ -37,7 +37,7 @@ func traitsOf() (map[string]drift.Traits, error) {
 		if err := json.Unmarshal(raw, &traits); err != nil {
 			return nil, fmt.Errorf("plugins/%s: %w", file, err)
 		}
-		out[path.Dir(file)] = traits
+		out[path.Dir(file)] = traits.WithDefaults()
 	}
 	return out, nil
 }

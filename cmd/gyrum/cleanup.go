@@ -66,6 +66,9 @@ func (p *program) writeCleanup(cmd *cobra.Command, dir string) (*undo.Cleanup, e
 	}
 	defer e.Close()
 	logs, err := p.applies()
+	if err == nil {
+		err = undo.CopyTypes(dir, p.flags.catalog, logs...)
+	}
 	if err != nil {
 		return nil, err
 	}

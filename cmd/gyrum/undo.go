@@ -73,6 +73,9 @@ func (p *program) undo(cmd *cobra.Command, name string, a *applyFlags) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+	if err := undo.CopyTypes(dir, p.flags.catalog, run.log); err != nil {
+		return err
+	}
 	result, err := undo.Write(dir, run.log, types,
 		func(digest string) ([]byte, string, error) {
 			content, err := host.ReadContent(stateFS(), p.flags.stateDir, digest)

@@ -119,7 +119,12 @@ func (o *Options) openJournal(p *plan.Plan, how string) (*journal.Run, error) {
 	start := journal.Start{
 		Host: o.Target.Host, Machine: journal.Machine(o.State), Number: p.Prior.Number, PlanHash: p.Report.PlanHash, Catalog: p.Report.Catalog,
 		Only: o.Selection.Only, Skip: o.Selection.Skip, Confirmed: confirmer, PID: os.Getpid(), Checked: len(p.Checked),
-		Interrupted: p.Prior.Interrupted,
+		Interrupted: p.Prior.Interrupted, Types: map[string]drift.Traits{},
+	}
+	for _, r := range p.Checked {
+		if r.CustomTraits != nil {
+			start.Types[r.Type] = *r.CustomTraits
+		}
 	}
 	has := func(resources []drift.Resource, id string) bool {
 		return slices.ContainsFunc(resources, func(r drift.Resource) bool { return r.ID == id })

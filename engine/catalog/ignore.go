@@ -106,8 +106,7 @@ func (r *ignoreRule) matchesPath(at string, folder bool) bool {
 
 // removesTree reports whether a resource removes a directory with everything in it.
 func removesTree(r *drift.Resource) bool {
-	traits, declared := Traits(r.Type), string(r.Declared)
-	return traits.OwnsA(drift.Directory) && strings.Contains(declared, `"force":true`) && strings.Contains(declared, `"state":"absent"`)
+	return r.Traits().OwnsA(drift.Directory) && r.Enables("force") && r.Text("state") == "absent"
 }
 
 // Expired returns the places of the rules in ignore that are over, with the last day of each.
@@ -160,8 +159,8 @@ func (c *Catalog) Idle() map[drift.Position]string {
 }
 
 func (r *ignoreRule) concerns(res drift.Resource) bool {
-	traits := Traits(res.Type)
-	return r.matches(res.ID) || traits.OwnsA(drift.Directory) && r.matchesPath(path.Clean(strings.TrimPrefix(res.ID, res.Type+":")), true)
+	kind, dir := res.Owned()
+	return r.matches(res.ID) || kind == drift.Directory && r.matchesPath(dir, true)
 }
 
 func (r *ignoreRule) at() drift.Position {

@@ -99,3 +99,20 @@ func (c *Catalog) Types() []string {
 // SetPaths names the fields whose values the type's plugin uses as paths on the host, and those of them where it can
 // change something. The same rules hold for them as for the paths of gyrum's own types, whatever the definition says.
 func (t *OwnType) SetPaths(used, changed []string) { t.parsed.Paths, t.parsed.Changed = used, changed }
+
+// SetTraits sets the traits that resources of the type carry. They must include the defaults.
+func (t *OwnType) SetTraits(traits drift.Traits) { t.parsed.Custom = &traits }
+
+// DerivedFields returns the fields that a type derives from others. known is false if the catalog cannot use the type.
+func (c *Catalog) DerivedFields(typ string) (fields []string, known bool) {
+	t := c.loader.Type(typ)
+	if t == nil {
+		return nil, false
+	}
+	for _, f := range t.Def.Fields {
+		if f.Alts[0].Made != nil {
+			fields = append(fields, f.Name)
+		}
+	}
+	return fields, true
+}

@@ -35,6 +35,8 @@ type Resource struct {
 	Why string
 	// Pos is the place in the manifest that lists the resource.
 	Pos Position
+	// CustomTraits are the traits of a custom type, with defaults. They are nil for a built-in type.
+	CustomTraits *Traits `json:"-"`
 }
 
 // Roles lists every role that declares the resource, its own first.

@@ -31,6 +31,7 @@ type Traits struct {
 	Uses []string `json:"uses,omitempty"`
 	// Wide reports that an action may change anything on the host, as a package's scripts and a command may.
 	Wide bool `json:"wide,omitempty"`
+	Dispatch
 }
 
 // OwnsA reports whether a resource of the type manages a thing of the kind.
@@ -81,5 +82,5 @@ func (t *Traits) Check() error {
 	if t.Shared && (t.Owns == nil || t.Owns.Kind != File) {
 		return fmt.Errorf("shared is for types that own a part of a file")
 	}
-	return nil
+	return t.checkDispatch()
 }

@@ -91,7 +91,7 @@ const noHome = "/nonexistent"
 // noteMembership indexes a membership resource by its user.
 func (r *Reader) noteMembership(res *drift.Resource) {
 	var d struct{ User, Group string }
-	if res.Type == typeMembership && declaredOf(res, &d) == nil {
+	if res.Traits().Checks(drift.ConflictMembership) && declaredOf(res, &d) == nil {
 		r.memberships[d.User] = append(r.memberships[d.User], d.Group)
 	}
 }

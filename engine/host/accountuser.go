@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/secret"
 )
@@ -285,6 +284,6 @@ func (w *Writer) userRemove(ctx context.Context, q ownRequest) (done, error) {
 		err = fault.New(fault.Invalid, "%s has the id 0, and gyrum does not remove such a user", d.Name)
 	}
 	group := w.r.resources[typeGroup+":"+d.Name]
-	keepGroup := group != nil && canonical.Members(group.Declared).Text("state") != "absent"
+	keepGroup := group != nil && group.Text("state") != "absent"
 	return w.changeAccount(q, "user_remove", err, func() error { return w.cfg.Accounts.RemoveUser(ctx, d.Name, keepGroup) })
 }

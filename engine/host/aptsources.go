@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/format/aptsource"
@@ -28,7 +28,7 @@ var aptReads = lazy.Regexp(`^[A-Za-z0-9_:-][A-Za-z0-9_.:-]*\.(list|sources)$`)
 func (r *Reader) aptConflict(ctx context.Context, own string) (string, error) {
 	const gives = " gives another key or other options for the same repository, and apt then reads no source at all; "
 	res := r.byPath[path.Clean(own)]
-	if path.Dir(own) != aptParts || res == nil || canonical.Members(res.Declared).Get("uris") == nil {
+	if path.Dir(own) != aptParts || res == nil || !res.Traits().Checks(drift.ConflictRepository) {
 		return "", nil
 	}
 	text, err := r.content(ctx, res)
@@ -53,7 +53,7 @@ func (r *Reader) aptConflict(ctx context.Context, own string) (string, error) {
 			settled[p] = err == nil
 		}
 	}
-	if dir := r.byPath[aptParts]; dir != nil && ownsEntries(dir) { // that resource removes what no other one declares
+	if dir := r.byPath[aptParts]; dir != nil && dir.Enables("only_declared") { // that resource removes what no other one declares
 		names, _, err := r.undeclared(aptParts)
 		if err != nil {
 			return "", err

@@ -74,16 +74,16 @@ func HasContent(system fsys.ReadFS, stateDir, p, digest string) (bool, error) {
 
 // Unkept returns which of the resources are about a file or a package that an undo could not bring back as it is now, each with the reason.
 func (r *Reader) Unkept(ctx context.Context, ids []string) map[string]string {
-	why, versions := map[string]string{}, map[string]string{}
+	why, versions, owners := map[string]string{}, map[string]string{}, map[string]string{}
 	total := int64(0)
 	for _, id := range ids {
 		res := r.resources[id]
 		if res == nil {
 			continue
 		}
-		if name, isPackage := strings.CutPrefix(id, typePackage+":"); isPackage {
+		if kind, name := res.Owned(); kind == drift.Package {
 			if now, err := r.cfg.Packages.Package(ctx, name); err == nil && now.Installed {
-				versions[name] = now.Version
+				versions[name], owners[name] = now.Version, id
 			}
 		} else if reason := r.unkeptPath(res, &total); reason != "" {
 			why[id] = reason
@@ -91,7 +91,7 @@ func (r *Reader) Unkept(ctx context.Context, ids []string) map[string]string {
 	}
 	names, _ := r.cfg.Packages.NotOffered(ctx, versions) // without an answer, the undo itself tells
 	for _, name := range names {
-		why[typePackage+":"+name] = "no repository of this host has its version " + versions[name]
+		why[owners[name]] = "no repository of this host has its version " + versions[name]
 	}
 	return why
 }
@@ -99,21 +99,16 @@ func (r *Reader) Unkept(ctx context.Context, ids []string) map[string]string {
 // unkeptPath returns why gyrum keeps no copy of what it replaces or removes at a resource's path, and "" if it does, or if nothing is
 // there. total is the size of all copies so far.
 func (r *Reader) unkeptPath(res *drift.Resource, total *int64) string {
-	var d struct {
-		State, SHA256 string
-		Force         bool
-		OnlyDeclared  bool `json:"only_declared"`
-	}
 	p := pathOf(res)
 	s, err := r.tree.Stat(p)
 	switch {
-	case p == "" || err != nil || !s.Exists || declaredOf(res, &d) != nil:
+	case p == "" || err != nil || !s.Exists:
 		return ""
-	case d.SHA256 != "":
+	case res.Traits().Render == drift.RenderDownload:
 		return "gyrum keeps no copy of downloads"
-	case s.Kind != fsys.KindDirectory || d.State == "absent" && d.Force:
+	case s.Kind != fsys.KindDirectory || res.Text("state") == absent && res.Enables("force"):
 		return r.unkept(p, s, total)
-	case !d.OnlyDeclared:
+	case !res.Enables("only_declared"):
 		return ""
 	}
 	names, _, _ := r.undeclared(p) // the plan has an error if it cannot be read

@@ -6,21 +6,18 @@ import (
 	"path"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fsys"
 )
 
 // Packages, units, users and groups have plain names, and all four can have the same one. Only the resource type
-// distinguishes them, as it does a file and a directory without a content. Everything else that a handler needs is in the fields of the resource.
+// distinguishes them.
 const (
-	typeFile    = "file"
 	typePackage = "package"
 	typeUnit    = "systemd_unit"
 	typeUser    = "user"
 	typeGroup   = "group"
 
 	typeMembership = "membership"
-	typeKey        = "ssh_key"
 )
 
 // resource returns the resource that a request names by its id.
@@ -42,24 +39,15 @@ func declaredOf(res *drift.Resource, into any) error {
 
 // pathOf returns the cleaned path that a resource declares, or "" if it has no path.
 func pathOf(res *drift.Resource) string {
-	if p := canonical.Members(res.Declared).Text("path"); p != "" {
+	if p := res.Text("path"); p != "" {
 		return path.Clean(p)
 	}
 	return ""
 }
 
-// ownsEntries reports whether a resource is a directory in which nothing stays that no resource declares.
-func ownsEntries(res *drift.Resource) bool {
-	return string(canonical.Members(res.Declared).Get("only_declared")) == "true"
-}
-
-// targetOf returns the target of the symlink that a resource declares, or "" for anything but a symlink.
-func targetOf(res *drift.Resource) string { return canonical.Members(res.Declared).Text("target") }
-
 // keepsContent reports whether a resource leaves the content of its file alone: it writes one only where no file is, and there is one.
 func (r *Reader) keepsContent(res *drift.Resource) bool {
-	var d struct{ Once bool }
-	if declaredOf(res, &d) != nil || !d.Once {
+	if !res.Enables("once") {
 		return false
 	}
 	_, kind, err := r.tree.Exists(pathOf(res))

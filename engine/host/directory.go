@@ -79,7 +79,6 @@ func removedTree(p string) fileChange {
 
 // forced reports whether the resource at a path declares force: that gyrum may remove what it otherwise leaves alone.
 func (w *Writer) forced(p string) bool {
-	var d struct{ Force bool }
 	res := w.r.byPath[path.Clean(p)]
-	return res != nil && declaredOf(res, &d) == nil && d.Force
+	return res != nil && res.Enables("force")
 }

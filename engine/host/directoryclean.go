@@ -146,8 +146,8 @@ func (m *managedPaths) get(r *Reader) map[string]bool {
 		}
 	}
 	for _, res := range r.ordered {
-		if f, err := r.keyFileOf(res); err == nil {
-			add(f.path)
+		if file := r.KeyFile(res); file != "" {
+			add(file)
 		}
 	}
 	return m.all

@@ -211,8 +211,7 @@ func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error
 
 // inputPath returns the path whose content tells a unit whether the resource has changed.
 func inputPath(res *drift.Resource) string {
-	var d declaredDownload
-	if declaredOf(res, &d) == nil && d.Unpack {
+	if res.Enables("unpack") {
 		return path.Join(pathOf(res), unpack.ListName)
 	}
 	return pathOf(res) // the key of a resource may be more than its path

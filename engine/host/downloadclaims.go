@@ -34,7 +34,7 @@ func (r *Reader) futurePath(p string, known map[string]string) string {
 		known[dir] = dir // ends a loop of links
 		real, target := r.futurePath(dir, known), ""
 		if link := r.byPath[dir]; link != nil {
-			target = targetOf(link)
+			target = link.LinkTarget()
 		} else if s, err := r.tree.StatUnchecked(real); err == nil && (s.UID == 0 || s.UID == r.cfg.Self) {
 			target = s.Target
 		}
@@ -54,15 +54,19 @@ func (r *Reader) withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
 	declared := canonical.Members(res.Declared)
 	gone := declared.Text("state") == absent
 	part, err := managedPart(res)
+	edits, kind := err == nil && res.Traits().Reads("line"), fsys.KindFile
+	if res.Traits().Render == drift.RenderDirectory {
+		kind = fsys.KindDirectory
+	}
 	switch {
-	case err == nil && gone:
+	case edits && gone:
 		c.Edits = append(c.Edits, part.Remove)
-	case err == nil:
+	case edits:
 		c.Edits = append(c.Edits, part.Put)
 	case gone:
-		c.Whole, c.Absent, c.Force = true, true, res.Type != fsys.KindDirectory || string(declared.Get("force")) == "true"
-	case res.Type == fsys.KindDirectory && !ownsEntries(res), res.Type == typeFile && res.Content == nil && declared.Get("content") == nil:
-		c.Access = res.Type
+		c.Whole, c.Absent, c.Force = true, true, kind != fsys.KindDirectory || res.Enables("force")
+	case kind == fsys.KindDirectory && !res.Enables("only_declared"), res.Traits().Render == drift.RenderContent && res.Content == nil && declared.Get("content") == nil:
+		c.Access = kind
 		c.Mode, c.Owner, c.Group = declared.Text("mode") != "", declared.Text("owner") != "", declared.Text("group") != ""
 		c.Declared = func(o files.Owner) files.Owner {
 			return r.withAccess(o, Access{Mode: declared.Text("mode"), Owner: declared.Text("owner"), Group: declared.Text("group")})

@@ -165,8 +165,8 @@ func (r *Reader) contentMatches(ctx context.Context, q idRequest) (matchReply, e
 		return matchReply{}, err
 	case !s.Exists:
 		return matchReply{Match: absent}, nil
-	case s.Kind == fsys.KindSymlink && targetOf(res) != "":
-		return r.compared([]byte(s.Target), s.Target == targetOf(res)), nil
+	case s.Kind == fsys.KindSymlink && res.LinkTarget() != "":
+		return r.compared([]byte(s.Target), s.Target == res.LinkTarget()), nil
 	case s.Kind != fsys.KindFile || s.Size > files.MaxContent:
 		return matchReply{Match: differs}, nil
 	}

@@ -86,13 +86,9 @@ func (r *Reader) refused(p string, s files.Stat) string {
 	if res == nil || s.Kind != fsys.KindDirectory || s.Empty == nil || *s.Empty {
 		return ""
 	}
-	var declared Access
-	if err := declaredOf(res, &declared); err != nil {
-		return ""
-	}
-	mode, err := parseMode(declared.Mode)
-	uid, user, uerr := r.cfg.Accounts.User(declared.Owner)
-	gid, group, gerr := r.cfg.Accounts.Group(declared.Group)
+	mode, err := parseMode(res.Text("mode"))
+	uid, user, uerr := r.cfg.Accounts.User(res.Text("owner"))
+	gid, group, gerr := r.cfg.Accounts.Group(res.Text("group"))
 	if errors.Join(err, uerr, gerr) != nil || !user || !group {
 		return "" // there is another reason why nothing will change
 	}
@@ -111,17 +107,12 @@ func (w *Writer) replaceForeign(ctx context.Context, p, kind string, a Access) (
 		return false, nil
 	}
 	name, content := w.r.newContent(res)
-	var download declaredDownload
-	if content == nil && (declaredOf(res, &download) != nil || download.URL == "" || download.SHA256 == "") {
+	if content == nil && (res.Traits().Render != drift.RenderDownload || res.Text("sha256") == "") {
 		return false, nil
 	}
 	if a.Owner == "" { // only the mode changes
-		var declared Access
-		if err := declaredOf(res, &declared); err != nil {
-			return false, err
-		}
 		self := strconv.FormatUint(uint64(w.r.cfg.Self), 10)
-		a.Owner, a.Group = cmp.Or(declared.Owner, self), cmp.Or(declared.Group, self)
+		a.Owner, a.Group = cmp.Or(res.Text("owner"), self), cmp.Or(res.Text("group"), self)
 	}
 	owner, err := w.ownerOf(a)
 	if err != nil {
@@ -133,7 +124,7 @@ func (w *Writer) replaceForeign(ctx context.Context, p, kind string, a Access) (
 	if content == nil {
 		e := Effect{Resource: res.ID, Name: "file_owner", Target: p}
 		_, err = w.changeFile(ctx, e, fileChange{when: inTurn, write: on(func(t files.WriteTree) error {
-			return t.ReplaceByCopy(p, owner, download.SHA256, fetch.MaxSize)
+			return t.ReplaceByCopy(p, owner, res.Text("sha256"), fetch.MaxSize)
 		})})
 		return true, err
 	}
@@ -151,10 +142,7 @@ func (r *Reader) newContent(res *drift.Resource) (string, func(context.Context, 
 	if _, secret := res.Secrets["content"]; secret || res.Content != nil {
 		return "file_replace", r.content
 	}
-	var d struct {
-		Vars map[string]any `json:"vars"`
-	}
-	if declaredOf(res, &d) == nil && d.Vars != nil {
+	if declaredVars(res) != nil {
 		return "env_replace", r.renderEnv
 	}
 	return "", nil

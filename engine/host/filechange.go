@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 )
@@ -50,7 +51,7 @@ type fileChange struct {
 
 // changeFile passes a change of the file system on to the group.
 func (w *Writer) changeFile(ctx context.Context, e Effect, f fileChange) (done, error) {
-	groupOf(ctx).add(&change{Effect: e, file: &f})
+	groupOf(ctx).add(drift.BatchFiles, &change{Effect: e, file: &f})
 	return done{}, nil
 }
 

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"slices"
@@ -85,14 +86,12 @@ func (r *Reader) readOld(res *drift.Resource, c *Comparison, limit int64) (priva
 
 // declaredVars returns the variables that a resource declares, without secrets. It is nil for a resource without any.
 func declaredVars(res *drift.Resource) map[string]string {
-	var d struct {
-		Vars map[string]any `json:"vars"`
-	}
-	if declaredOf(res, &d) != nil || d.Vars == nil {
+	var declared map[string]any
+	if raw := res.Field("vars"); raw == nil || json.Unmarshal(raw, &declared) != nil {
 		return nil
 	}
 	vars := map[string]string{}
-	for name, value := range d.Vars {
+	for name, value := range declared {
 		vars[name], _ = value.(string)
 	}
 	return vars

@@ -228,5 +228,5 @@ func addEdit(ctx context.Context, id, p string, entry format.Entry, remove bool,
 	if remove {
 		e.Name, edit = "line_remove", entry.Remove
 	}
-	groupOf(ctx).add(&change{Effect: e, file: &fileChange{when: staged, content: true, makes: makes, edit: edit}})
+	groupOf(ctx).add(drift.BatchFiles, &change{Effect: e, file: &fileChange{when: staged, content: true, makes: makes, edit: edit}})
 }

@@ -40,7 +40,9 @@ type Group struct {
 // change is an effect that was asked for.
 type change struct {
 	Effect
-	// file is set for a change of the file system, and pkg for a change of a package. All others are changes of units.
+	// batch names the changes with which it can be made together.
+	batch string
+	// file is set for a change of the file system, and pkg for a change of a package.
 	file *fileChange
 	pkg  *PackageChange
 
@@ -51,23 +53,12 @@ type change struct {
 	note string
 }
 
-// kind returns which other changes can be made together with this one.
-func (c *change) kind() drift.ThingKind {
-	switch {
-	case c.file != nil:
-		return drift.File
-	case c.pkg != nil:
-		return drift.Package
-	}
-	return drift.Unit
-}
-
 type groupKey struct{}
 
 // groupOf returns the group that a request belongs to. Every request of a joint capability has one.
 func groupOf(ctx context.Context) *Group { return ctx.Value(groupKey{}).(*Group) }
 
-func (g *Group) add(c *change) { g.changes = append(g.changes, c) }
+func (g *Group) add(batch string, c *change) { c.batch, g.changes = batch, append(g.changes, c) }
 
 // Do performs a capability of the write side for an action of the group. It implements Mutator.
 func (g *Group) Do(ctx context.Context, capability string, request []byte) ([]byte, error) {
@@ -171,15 +162,15 @@ func (g *Group) perform(ctx context.Context) {
 	defer g.w.r.CloseFolders()
 	for first := 0; first < len(changes); {
 		end := first + 1
-		for end < len(changes) && changes[end].kind() == changes[first].kind() {
+		for end < len(changes) && changes[end].batch == changes[first].batch {
 			end++
 		}
-		switch part := changes[first:end]; part[0].kind() {
-		case drift.File:
+		switch part := changes[first:end]; part[0].batch {
+		case drift.BatchFiles:
 			g.w.changeFiles(ctx, part)
-		case drift.Package:
+		case drift.BatchPackages:
 			g.w.changePackages(ctx, part)
-		default:
+		case drift.BatchUnits:
 			g.w.changeUnits(ctx, part)
 		}
 		first = end

@@ -27,7 +27,7 @@ func (r *Reader) inspectContent(p string) (InputFact, error) {
 	switch s.Kind {
 	case fsys.KindDirectory:
 		own := fmt.Sprintf("%s %d:%d", Mode(s.Mode), s.UID, s.GID)
-		if declared := r.byPath[path.Clean(p)]; declared != nil && ownsEntries(declared) {
+		if declared := r.byPath[path.Clean(p)]; declared != nil && declared.Enables("only_declared") {
 			if fact.Digest, fact.Other, err = r.digestEntries(real, own, s.Private); err != nil {
 				return fact, err
 			}
@@ -46,7 +46,7 @@ func (r *Reader) inspectContent(p string) (InputFact, error) {
 	default:
 		return InputFact{}, fault.New(fault.Invalid, "%s is a %s, which no unit is started from", p, s.Kind)
 	}
-	if declared := r.byPath[path.Clean(p)]; declared != nil && own.Target != "" && fact.Digest != "" && targetOf(declared) != "" {
+	if declared := r.byPath[path.Clean(p)]; declared != nil && own.Target != "" && fact.Digest != "" && declared.LinkTarget() != "" {
 		// A link to another file with the same content is a changed input: the program may use the name.
 		fact.Digest = linkDigest(own.Target + "\n" + fact.Digest)
 		if fact.Other != "" {

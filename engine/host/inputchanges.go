@@ -2,7 +2,6 @@ package host
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
@@ -34,11 +33,8 @@ func (r *Reader) findConsumers() consumers {
 					c.unitInputs[r.realPath(in.Path)] = true
 				}
 			}
-		} else if !c.any && pathOf(res) == "" {
-			var d struct {
-				RunOn []string `json:"run_on"`
-			}
-			c.any = json.Unmarshal(res.Declared, &d) == nil && d.RunOn != nil
+		} else if res.Field("run_on") != nil {
+			c.any = true
 		}
 	}
 	// The catalog of an undo or a cleanup lacks the consumers of the host's own catalog.
@@ -181,7 +177,7 @@ func (w *Writer) changedPaths(c *change) []string {
 		return nil
 	}
 	addsOrRemoves := c.Was.Kind == Nothing || c.file.final || c.file.content && c.file.when == inTurn
-	if parent := w.r.byPath[path.Dir(path.Clean(c.Target))]; addsOrRemoves && parent != nil && ownsEntries(parent) {
+	if parent := w.r.byPath[path.Dir(path.Clean(c.Target))]; addsOrRemoves && parent != nil && parent.Enables("only_declared") {
 		paths = append(paths, path.Dir(p))
 	}
 	return paths

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 )
 
@@ -249,7 +250,7 @@ func (w *Writer) changePackage(ctx context.Context, effect string, p PackageChan
 			}
 		}
 	}
-	groupOf(ctx).add(&change{Effect: Effect{Resource: id, Name: effect, Target: p.Name}, pkg: &p})
+	groupOf(ctx).add(drift.BatchPackages, &change{Effect: Effect{Resource: id, Name: effect, Target: p.Name}, pkg: &p})
 	return changedReply{Changed: []string{}}, nil
 }
 

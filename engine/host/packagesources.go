@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
 )
 
@@ -53,7 +52,7 @@ func (w *Writer) withUsableSources(ctx context.Context, changes []*change) []*ch
 func (r *Reader) isPackageSource(res *drift.Resource) bool {
 	p := pathOf(res)
 	reads := p == aptMain && res.Content != nil || path.Dir(p) == aptParts && aptReads().MatchString(path.Base(p))
-	if !reads || canonical.Members(res.Declared).Text("state") == absent {
+	if !reads || res.Text("state") == absent {
 		return false
 	}
 	exists, _, err := r.tree.Exists(p)

@@ -39,7 +39,7 @@ func (r *Reader) isOneOf(p string, places map[string]bool) bool {
 
 // notePrivacy records why the content of a resource's path is private whatever the host says.
 func (r *Reader) notePrivacy(res *drift.Resource, p string) {
-	mode, err := parseMode(canonical.Members(res.Declared).Text("mode")) // a resource without a mode leaves it to the file
+	mode, err := parseMode(res.Text("mode")) // a resource without a mode leaves it to the file
 	closed := err == nil && !fsys.EveryoneMay(fsys.Info{Mode: mode}, nil, fsys.MayRead)
 	secret := false
 	for _, ref := range res.Secrets {

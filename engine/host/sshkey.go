@@ -68,7 +68,7 @@ func (r *Reader) keyFile(q keyRequest) (keyFile, error) {
 
 // KeyFile returns the file in which a resource declares an SSH key, and "" if it declares none.
 func (r *Reader) KeyFile(res *drift.Resource) string {
-	if res.Type != typeKey {
+	if !res.Traits().Checks(drift.ConflictSSHKey) {
 		return ""
 	}
 	f, _ := r.keyFileOf(res) // a user who is still missing has no file
@@ -127,7 +127,7 @@ func (r *Reader) wantsKey(user, key string) bool {
 		r.wanted = map[[2]string]bool{}
 		for _, res := range r.ordered {
 			var d declaredKey
-			if res.Type == typeKey && declaredOf(res, &d) == nil && d.State != "absent" {
+			if res.Traits().Checks(drift.ConflictSSHKey) && declaredOf(res, &d) == nil && d.State != "absent" {
 				r.wanted[[2]string{d.User, authorizedkeys.Blob(d.Key)}] = true
 			}
 		}

@@ -40,7 +40,7 @@ func (w *Writer) symlinkMake(ctx context.Context, q linkRequest) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	target := targetOf(res)
+	target := res.Text("target")
 	if target == "" {
 		return done{}, misusef("%s declares no target", res.ID)
 	}

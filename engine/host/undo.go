@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
 )
@@ -210,22 +211,24 @@ func (c *Changed) undoPart() (*Restored, error) {
 // Parts names what a resource declares in things of others: the key of a user, and memberships. Resources that declare the same have
 // the same name for it, whatever their ids are.
 func Parts(declared json.RawMessage) []string {
+	return PartsOf(&drift.Resource{Type: canonical.Members(declared).Text("type"), Declared: declared})
+}
+
+// PartsOf is like Parts, for a resource of any type.
+func PartsOf(res *drift.Resource) (parts []string) {
 	var d struct {
-		Type, Name, User, Group, Key string
-		Groups                       []string
+		Name, User, Group, Key string
+		Groups                 []string
 	}
-	if json.Unmarshal(declared, &d) != nil {
-		return nil
-	}
-	var parts []string
-	switch d.Type {
-	case typeMembership:
+	_ = json.Unmarshal(res.Declared, &d) // a field of another type names nothing
+	switch traits := res.Traits(); {
+	case traits.Checks(drift.ConflictMembership):
 		parts = append(parts, d.User+"#"+d.Group)
-	case typeUser:
+	case traits.OwnsA(drift.User):
 		for _, group := range append(d.Groups, d.Group) {
 			parts = append(parts, d.Name+"#"+group)
 		}
-	case typeKey:
+	case traits.Checks(drift.ConflictSSHKey):
 		if key := authorizedkeys.Blob(d.Key); key != "" {
 			parts = append(parts, d.User+"#"+key)
 		}

@@ -140,7 +140,7 @@ func (r *Reader) declaredLike(pattern string) []string {
 // unitEffect returns the handler for an action on a unit. It passes the action on to the group.
 func unitEffect(name string) func(*Writer, context.Context, nameRequest) (done, error) {
 	return func(_ *Writer, ctx context.Context, q nameRequest) (done, error) {
-		groupOf(ctx).add(&change{Effect: Effect{Resource: typeUnit + ":" + q.Name, Name: name, Target: q.Name}})
+		groupOf(ctx).add(drift.BatchUnits, &change{Effect: Effect{Resource: typeUnit + ":" + q.Name, Name: name, Target: q.Name}})
 		return done{}, nil
 	}
 }

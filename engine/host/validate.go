@@ -1,7 +1,6 @@
 package host
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -100,12 +99,12 @@ func (r *Reader) validatePaths(ctx context.Context, changed map[string]bool, cha
 
 // unitOfValidator returns the unit that a resource's validator is for: the resource itself, or the only unit that has it as an input.
 func (r *Reader) unitOfValidator(res *drift.Resource) (unit string) {
-	if res.Type == typeUnit {
-		return strings.TrimPrefix(res.ID, typeUnit+":")
+	if kind, name := res.Owned(); kind == drift.Unit {
+		return name
 	}
 	paths := map[string]bool{pathOf(res): true}
 	for _, other := range r.ordered {
-		if other.Type != typeUnit || !r.dependsOn(other, paths) {
+		if !other.Traits().OwnsA(drift.Unit) || !r.dependsOn(other, paths) {
 			continue
 		}
 		if unit != "" {
@@ -123,16 +122,11 @@ func (w *Writer) concerns(r Refusal, c *change) bool {
 
 // validatorOf returns the command in a resource's field validate, and nil if it has none.
 func validatorOf(res *drift.Resource) ([]string, error) {
-	if !bytes.Contains(res.Declared, []byte(`"validate":`)) {
+	raw := res.Field("validate")
+	if raw == nil {
 		return nil, nil
 	}
-	var d struct {
-		Validate json.RawMessage `json:"validate"`
-	}
-	if err := declaredOf(res, &d); err != nil || d.Validate == nil {
-		return nil, err
-	}
-	argv, err := commandLine(d.Validate)
+	argv, err := commandLine(raw)
 	if err != nil {
 		return nil, misusef("%s: validate: %w", res.ID, err)
 	}
@@ -145,7 +139,7 @@ func (r *Reader) dependsOn(res *drift.Resource, paths map[string]bool) bool {
 		return paths[p]
 	}
 	query, err := r.unitQuery(res)
-	if err != nil || res.Type != typeUnit {
+	if err != nil || !res.Traits().OwnsA(drift.Unit) {
 		return false
 	}
 	for _, input := range query.Inputs {

@@ -42,19 +42,12 @@ func (r *Reader) ValidatePlan(ctx context.Context, resources []drift.Resource, v
 // planned returns a resource's path as it will be. before is what another resource makes of the path, for a file with
 // managed lines; otherwise it is nil.
 func (r *Reader) planned(ctx context.Context, res *drift.Resource, before *PathChange) (PathChange, error) {
-	var d struct {
-		State, Mode, Owner, Group, Target string
-		Line                              *string
-		Block, Match                      string
+	c, render, gone := PathChange{Path: pathOf(res)}, res.Traits().Render, res.Text("state") == absent
+	d := Access{Mode: res.Text("mode"), Owner: res.Text("owner"), Group: res.Text("group")}
+	if render == drift.RenderLines {
+		return r.plannedLine(res, c, before, gone)
 	}
-	if err := declaredOf(res, &d); err != nil {
-		return PathChange{}, err
-	}
-	c := PathChange{Path: pathOf(res)}
-	if d.Line != nil || d.Block != "" || d.Match != "" {
-		return r.plannedLine(res, c, before, d.State == "absent")
-	}
-	if d.State == "absent" {
+	if gone {
 		return c, nil
 	}
 	mode, _ := strconv.ParseUint(d.Mode, 8, 32) // a symlink has none
@@ -64,10 +57,10 @@ func (r *Reader) planned(ctx context.Context, res *drift.Resource, before *PathC
 	c.GID, _, _ = r.cfg.Accounts.Group(d.Group)
 	_, content := r.newContent(res)
 	switch {
-	case content == nil && res.Type == typeFile:
+	case content == nil && (render == drift.RenderContent || render == drift.RenderNone && res.Traits().OwnsA(drift.File)):
 		return r.plannedAccess(c, before, d.Mode != "", d.Owner != "", d.Group != "")
-	case d.Target != "":
-		c.Kind, c.Target = fsys.KindSymlink, d.Target
+	case res.LinkTarget() != "":
+		c.Kind, c.Target = fsys.KindSymlink, res.LinkTarget()
 	case content == nil:
 		c.Kind = fsys.KindDirectory
 	default:

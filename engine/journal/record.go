@@ -78,6 +78,8 @@ type Start struct {
 	// Carried are those of them whose resources this run does not observe, so that the next run must report them
 	// again.
 	Carried []drift.Interrupted `json:"carried,omitempty"`
+	// Types has the traits of the custom types, so that undo and cleanup know them without the catalog.
+	Types map[string]drift.Traits `json:"types,omitempty"`
 }
 
 // Plan lists the items of one pass.

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 )
 
 // otherNames is what the symlinks of the host say about the paths of resources, by their ids.
@@ -85,12 +84,10 @@ func (o *Options) realFolder(dir string, known map[string]string) string {
 	return real
 }
 
-// access are the fields of a file of which only mode and owner are managed.
-var access = []string{"group", "id", "mode", "owner", "path", "state", "type", "validate"}
-
 // leavesContent reports whether a resource manages only mode and owner of a file, or writes its content only once.
 func leavesContent(r drift.Resource, f footprint) bool {
-	declared := canonical.Members(r.Declared)
-	return f.kind == drift.File && f.present && (string(declared.Get("once")) == "true" ||
-		!slices.ContainsFunc(declared.Names(), func(name string) bool { return !slices.Contains(access, name) }))
+	_, secret := r.Secrets["content"]
+	render := r.Traits().Render
+	onlyAccess := render == drift.RenderNone && !f.shared || render == drift.RenderContent && r.Content == nil && !secret
+	return f.kind == drift.File && f.present && (onlyAccess || r.Enables("once"))
 }

@@ -31,9 +31,11 @@ type footprint struct {
 	unpacks bool
 	// shared and wide are the type's traits of these names.
 	shared, wide bool
+	// batch names the steps with which it can form a group.
+	batch string
 }
 
-// accountFields are the fields that name an account, in every type.
+// accountFields are the fields that name an account, in the types that say so.
 var accountFields = []struct {
 	field string
 	kind  drift.ThingKind
@@ -41,18 +43,18 @@ var accountFields = []struct {
 
 func footprintOf(r drift.Resource, t drift.Type) footprint {
 	text := canonical.Members(r.Declared).Text // a field of another form names nothing
-	f := footprint{state: text("state"), target: text("target"), shared: t.Shared, wide: t.Wide}
+	f := footprint{state: text("state"), target: r.LinkTarget(), batch: t.Batch, shared: t.Shared, wide: t.Wide}
 	f.present = f.state != "absent"
 	if t.Owns != nil {
 		f.kind = t.Owns.Kind
 		f.add(*t.Owns, text, &f.path)
-		f.unpacks = f.kind == drift.Directory && string(canonical.Members(r.Declared).Get("unpack")) == "true"
+		f.unpacks = f.kind == drift.Directory && r.Enables("unpack")
 	}
 	for _, thing := range t.Makes {
 		f.add(thing, text, &f.creates)
 	}
 	for _, account := range accountFields {
-		if name := text(account.field); name != "" {
+		if name := text(account.field); name != "" && r.Traits().Reads(account.field) {
 			f.belongsTo = append(f.belongsTo, string(account.kind)+":"+name)
 		}
 	}

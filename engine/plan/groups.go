@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"path"
 	"slices"
 
@@ -15,7 +16,7 @@ type Group struct {
 	After []*Group
 
 	number int
-	kind   drift.ThingKind
+	batch  string
 	// paths are those of the steps so far; true for a folder that the group makes.
 	paths map[string]bool
 	// shared are the paths of which the steps change only parts, such as single lines.
@@ -76,26 +77,17 @@ func groupsBefore(s *Step, target *Target, latest map[string]*Group, shared map[
 	return before
 }
 
-// groupKind returns the kind of thing by which a step finds its group, and an empty string for a step that stays alone.
-func (s *Step) groupKind() drift.ThingKind {
-	switch s.footprint.kind {
-	case drift.File, drift.Directory:
-		return drift.File
-	case drift.Unit, drift.Package:
-		return s.footprint.kind
-	}
-	return ""
-}
+func (s *Step) batch() string { return cmp.Or(s.footprint.batch, s.footprint.kind.Batch()) }
 
 // takes reports whether a step can be done together with the group's steps so far.
 func (g *Group) takes(s *Step, of map[*Step]*Group) bool {
-	if !s.Acts() || len(g.paths) == 0 && g.kind == "" {
+	if !s.Acts() || len(g.paths) == 0 {
 		return true // it does nothing, or nothing was done yet
 	}
-	if g.kind == "" || s.groupKind() != g.kind {
+	if g.batch == drift.BatchNone || s.batch() != g.batch {
 		return false
 	}
-	if g.kind != drift.File {
+	if g.batch != drift.BatchFiles {
 		return !slices.ContainsFunc(s.Follows, func(other *Step) bool { return of[other] == g })
 	}
 	if of[s.inside] == g {
@@ -119,7 +111,7 @@ func (g *Group) add(s *Step) {
 	if !s.Acts() {
 		return
 	}
-	g.kind = s.groupKind()
+	g.batch = s.batch()
 	f := s.footprint
 	g.shared[f.path] = f.shared
 	g.paths[f.path] = f.kind == drift.Directory && s.Decision.Verb == drift.Write

@@ -148,7 +148,7 @@ func retireLate(ordered []*Step) {
 		}
 		for j := i + 1; j < len(ordered); j++ {
 			s := ordered[j]
-			if slices.Contains(s.Follows, old) || s.Acts() && (s.groupKind() != drift.File || s.footprint.wide || !s.footprint.present) {
+			if slices.Contains(s.Follows, old) || s.Acts() && (!s.footprint.kind.IsPath() || s.footprint.wide || !s.footprint.present) {
 				break
 			}
 			if slices.ContainsFunc(old.replacedBy, func(successor *Step) bool { return slices.Contains(successor.Follows, s) }) {

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"gyrum.ai/engine/internal/lazy"
+	"maps"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/lazy"
 )
 
 // Manifest is the exported form of a plugin.cue file. It describes the type and lists the capabilities of each phase.
@@ -50,11 +52,20 @@ func (m *Manifest) grants(p Phase) map[string]Grant {
 
 // Digest returns "sha256:" and the digest of the manifest. Two modules with the same code can reach different things.
 func (m *Manifest) Digest() string {
-	raw, err := canonical.Marshal(m)
+	covered := *m
+	if !strings.HasPrefix(m.Type, "x_") {
+		covered.Dispatch = drift.Dispatch{} // for a built-in type it is part of the program, like the code that it selects
+	}
+	raw, err := canonical.Marshal(&covered)
 	if err != nil {
 		panic(err) // a Manifest has only types that JSON can encode
 	}
 	return canonical.Digest(raw)
+}
+
+// EffectiveTraits returns the traits with their defaults.
+func (m *Manifest) EffectiveTraits() drift.Traits {
+	return m.WithDefaults(slices.AppendSeq(slices.Collect(maps.Keys(m.Observe)), maps.Keys(m.Apply))...)
 }
 
 // Paths returns the declared fields whose values the plugin can use as paths on the host, and those of them where it can
@@ -79,7 +90,10 @@ func (m *Manifest) Paths() (used, changed []string) {
 
 // Fields returns the declared fields that the manifest names, sorted.
 func (m *Manifest) Fields() []string {
-	names := slices.Clone(m.Uses)
+	names := slices.Concat(m.Uses, m.Interprets, m.Restores)
+	if m.Undo == drift.Redeclare || m.Cleanup == drift.Redeclare {
+		names = append(names, "state")
+	}
 	for _, p := range []Phase{ObservePhase, ApplyPhase} {
 		for _, g := range m.grants(p) {
 			names = append(names, g.Scope...)

@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
@@ -38,7 +37,10 @@ func WriteCleanup(dir, hostName string, logs []*journal.Log, types []drift.Type,
 	c := &Cleanup{Result: &Result{Host: hostName, does: cleaning}}
 	var readers []*thing
 	things := slices.DeleteFunc(managed(logs, types), func(t *thing) bool {
-		stays := declared(t.Kind, t.key()) || declared(t.Kind, t.Name)
+		stays := declared(t.Kind, t.key()) || declared(t.Kind, t.Name) || declared("", t.id)
+		if kind, name := t.resource().Owned(); t.Kind == "" && name != "" && !t.traits.Shared {
+			stays = stays || declared(kind, name) // a resource of another type has taken it over
+		}
 		if t.Kind == drift.Unit && !t.gone && stays {
 			readers = append(readers, t)
 		}
@@ -56,7 +58,7 @@ func (t *thing) key() string {
 	if t.Kind.IsPath() {
 		return realPath(t.Name) // the manifest may have spelled it otherwise in another run
 	}
-	if parts := host.Parts(t.Declared); t.Kind == "" && len(parts) > 0 {
+	if parts := host.PartsOf(t.resource()); t.Kind == "" && len(parts) > 0 {
 		return parts[0]
 	}
 	return t.Name
@@ -69,9 +71,8 @@ func managed(logs []*journal.Log, types []drift.Type) []*thing {
 	for _, log := range logs {
 		for _, t := range thingsOf(log, types, true, &Result{}) {
 			key := string(t.Kind) + ":" + t.key()
-			var declared struct{ State string }
-			_ = json.Unmarshal(t.Declared, &declared)                                                              // a record of another form has no state
-			t.gone = !t.failed && (declared.State == "absent" || declared.State == "stopped" || t.Declared == nil) // only_declared removes what nobody declares
+			state := t.resource().Text("state")
+			t.gone = !t.failed && (state == "absent" || state == "stopped" || t.Declared == nil) // only_declared removes what nobody declares
 			if known[key] == nil {
 				order = append(order, key)
 			}
@@ -105,6 +106,9 @@ func forgetKeys(known map[string]*thing, order []string, file *thing) {
 // follow notes whether gyrum created the thing. was is what the run before left of it, and nil if there is none.
 func (t *thing) follow(was *thing, undo bool) {
 	isNew := t.isNew()
+	if undo && was != nil && was.strategy == drift.Never {
+		t.strategy = drift.Never // an undo declares it with a built-in type
+	}
 	switch {
 	case undo && isNew: // it also brings back what was there before gyrum
 		t.created, t.replaced = was != nil && was.created, was != nil && was.replaced
@@ -172,6 +176,9 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 			}
 			t.Observed = json.RawMessage("{}") // it can neither run nor be enabled without its file, also if its package did that first
 		}
+		if list == nil && t.strategy == drift.Never {
+			list, why = &c.Never, "its type is never cleaned up; declare it absent, and an apply removes it"
+		}
 		if list != nil {
 			*list = append(*list, fmt.Sprintf("%s: %s", t, why))
 			continue
@@ -192,13 +199,15 @@ func (t *thing) isThere() bool {
 	if _, key, _ := strings.Cut(t.key(), "#"); t.keyFile() != "" {
 		return bytes.Contains(readKeys(t.keyFile()), []byte(key))
 	}
-	return len(host.Parts(t.Declared)) > 0 // a command is no part of anything
+	return t.resource().Text("state") != "" // a command has no state
 }
+
+func (t *thing) isKey() bool { return t.resource().Traits().Checks(drift.ConflictSSHKey) }
 
 // keyFile returns the file with an SSH key, and "" if the thing is none.
 func (t *thing) keyFile() string {
 	for _, e := range t.Effects {
-		if e.Name == "line_write" {
+		if e.Name == "line_write" && t.isKey() {
 			return e.Target
 		}
 	}
@@ -217,8 +226,7 @@ func keysWithout(things []*thing, file string) string {
 	for line := range strings.Lines(string(readKeys(file))) {
 		line = strings.TrimSpace(line)
 		goes := func(t *thing) bool {
-			var declared struct{ Key string }
-			return t.created && json.Unmarshal(t.Declared, &declared) == nil && strings.TrimSpace(declared.Key) == line
+			return t.created && t.isKey() && strings.TrimSpace(t.resource().Text("key")) == line
 		}
 		if line != "" && line[0] != '#' && !slices.ContainsFunc(things, goes) {
 			left.WriteString(line + "\n")
@@ -227,13 +235,13 @@ func keysWithout(things []*thing, file string) string {
 	return left.String()
 }
 
-// judgePart returns why a key or a membership stays, and the list for it. The list is nil if it can go.
+// judgePart returns why a redeclared resource stays, and the list for it. The list is nil if it can go.
 func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.ThingKind, string) bool) (*[]string, string) {
 	if !t.created {
 		return &c.Never, "it was there before gyrum changed it"
 	}
 	var part struct{ User, Group string }
-	_ = json.Unmarshal(t.Declared, &part) // isThere has read it
+	_ = json.Unmarshal(t.Declared, &part) // other resources need not have these
 	if file := t.keyFile(); file != "" {
 		switch left := keysWithout(things, file); {
 		case declared(drift.File, file):
@@ -243,7 +251,7 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 		case part.User == "root" && left == "":
 			return &c.InUse, "root has no other key"
 		}
-	} else if u, err := user.Lookup(part.User); err == nil && u.Gid == groupID(part.Group) {
+	} else if u, err := user.Lookup(part.User); err == nil && t.traits.Checks(drift.ConflictMembership) && u.Gid == groupID(part.Group) {
 		return &c.InUse, "it is the user's primary group now"
 	}
 	return nil, ""
@@ -258,7 +266,7 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 	foreign := slices.IndexFunc(entries, func(e os.DirEntry) bool { return !gone[path.Join(t.Name, e.Name())] })
 	same, err := unchanged(t.Name, t.after)
 	switch {
-	case !t.created && canonical.Members(t.Declared).Text("type") == "line":
+	case !t.created && t.resource().Traits().Render == drift.RenderLines:
 		return &c.Never, "it was there before gyrum wrote a line into it; declare the line absent, and an apply removes it"
 	case t.isDownload() && string(t.Observed) == "null":
 		return &c.Never, "gyrum fetched it; declare the download absent, and an apply removes it"
@@ -283,14 +291,13 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 // hasDeclaredAccess reports whether a path still is of the kind that gyrum made, with the owner, the group and the mode that were
 // declared last. A link leads where it led.
 func (t *thing) hasDeclaredAccess() bool {
-	var declared struct{ Mode, Owner, Group, Target string }
-	_ = json.Unmarshal(t.Declared, &declared) // what it does not say is not compared
+	res := t.resource() // what it does not say is not compared
 	is, err := files.Tree{FS: fsys.System("/")}.Stat(t.Name)
-	if err != nil || is.Target != declared.Target || t.content && declared.Target == "" && is.Kind != fsys.KindFile {
+	if err != nil || is.Target != res.LinkTarget() || t.content && res.LinkTarget() == "" && is.Kind != fsys.KindFile {
 		return false
 	}
-	mode, err := strconv.ParseUint(declared.Mode, 8, 32)
-	return (err != nil || uint32(mode) == uint32(is.Mode)) && isAccount(declared.Owner, is.UID, userID) && isAccount(declared.Group, is.GID, groupID)
+	mode, err := strconv.ParseUint(res.Text("mode"), 8, 32)
+	return (err != nil || uint32(mode) == uint32(is.Mode)) && isAccount(res.Text("owner"), is.UID, userID) && isAccount(res.Text("group"), is.GID, groupID)
 }
 
 func userID(name string) string {
@@ -328,7 +335,7 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 		}
 	}
 	for _, file := range units {
-		gone[file] = true
+		gone[file] = t.strategy != drift.Never
 	}
 	return nil, ""
 }

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/drift"
 )
 
-func (t *thing) isDownload() bool { return canonical.Members(t.Declared).Text("type") == "download" }
+func (t *thing) isDownload() bool { return t.resource().Traits().Render == drift.RenderDownload }
 
 // newArchives returns the paths of the downloads that did not exist before the run.
 func newArchives(things []*thing) (paths []string) {

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"path"
@@ -17,13 +18,13 @@ func readAgain(resources []map[string]any, t *thing, restored map[string]bool) b
 	}
 	fields, found := t.inputs(), false
 	for _, r := range resources {
-		if r["name"] != t.Name || r["state"] != "started" {
+		if r["type"] != "systemd_unit" || r["name"] != t.Name || r["state"] != "started" {
 			continue
 		}
 		inputs := map[string][]string{}
 		for _, other := range resources {
 			if p, _ := other["path"].(string); restored[p] && fields[p] != "" {
-				inputs[fields[p]] = append(inputs[fields[p]], fmt.Sprintf("%s:%s", other["type"], p))
+				inputs[fields[p]] = append(inputs[fields[p]], fmt.Sprint(cmp.Or[any](other["id"], fmt.Sprintf("%s:%s", other["type"], p))))
 			}
 		}
 		for field, ids := range inputs {

@@ -8,7 +8,6 @@ package undo
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -21,7 +20,6 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
@@ -31,7 +29,7 @@ import (
 
 // roles are the roles that the catalog declares, in the order of execution. Units stop before their files and packages go. Each kind
 // of thing has its own role, so that a package that cannot be installed again does not keep files from coming back.
-var roles = []string{"stop", "packages", "files", "units", "accounts"}
+var roles = []string{"resources", "stop", "packages", "files", "units", "accounts"}
 
 // What the names of the roles begin with tells an undo from the undo of an undo, and from a cleanup.
 const (
@@ -71,10 +69,13 @@ type Result struct {
 // thing is something on the host that the run changed.
 type thing struct {
 	host.Changed
-	content bool      // the run changed its content
-	after   string    // the digest of its content when the run left it
-	at      time.Time // when the run ended
-	failed  bool      // the last of its effects failed
+	id       string        // of its resource
+	traits   *drift.Traits // of the resource's type; nil if that is unknown
+	strategy string        // drift.Restore, Redeclare or Never
+	content  bool          // the run changed its content
+	after    string        // the digest of its content when the run left it
+	at       time.Time     // when the run ended
+	failed   bool          // the last of its effects failed
 
 	// Only for a cleanup: whether gyrum created it, whether somebody else changed it in between, and whether gyrum removed it again.
 	created, replaced, gone bool
@@ -107,12 +108,23 @@ func Write(dir string, log *journal.Log, types []drift.Type, contents Contents, 
 // write writes the catalog that brings the things back to their state before the first of their effects. readers are units that stay as they
 // are. They read their files again if one of those changes.
 func (result *Result) write(dir, description string, things, readers []*thing, contents Contents, unchanged Unchanged) error {
+	if err := errors.Join(os.MkdirAll(filepath.Join(dir, "hosts"), 0o700), os.MkdirAll(filepath.Join(dir, "host-roles"), 0o700)); err != nil {
+		return err
+	}
+	known, err := openCatalog(dir)
+	if err != nil {
+		return err
+	}
+	defer known.Close()
 	var resources []map[string]any
 	byRole := map[string][]map[string]any{}
 	restored := map[string]bool{} // paths
 	unpacked := newArchives(things)
 	for i, t := range slices.Backward(things) {
-		r, err := t.Undo()
+		r, err := t.takeBack(result.does == cleaning)
+		if err == nil && t.strategy == drift.Redeclare {
+			err = dropDerived(known, r.Declared)
+		}
 		if err == nil && r.Declared["state"] != "absent" && t.below(unpacked) {
 			continue // it came with the archive, and goes with it
 		}
@@ -140,6 +152,9 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 			restored[p] = true
 		}
 		role := result.roleOf(t.Kind, r.Declared)
+		if t.Kind == "" && host.PartsOf(t.resource()) == nil {
+			role = result.does + "resources" // while the services and packages that it needs are still there
+		}
 		resources, byRole[role] = append(resources, r.Declared), append(byRole[role], r.Declared)
 	}
 	for _, t := range things {
@@ -168,10 +183,8 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 
 // isGoneAccount reports whether something else removed a user or a group after the run. An undo must let nobody in again.
 func (t *thing) isGoneAccount() bool {
-	var declared struct{ State string }
-	_ = json.Unmarshal(t.Declared, &declared) // a record of another form has no state
 	switch {
-	case declared.State == "absent":
+	case t.resource().Text("state") == "absent":
 		return false
 	case t.Kind == drift.User:
 		return userID(t.Name) == ""
@@ -201,7 +214,7 @@ func (result *Result) writeRole(dir, role, description string, resources []map[s
 		if err != nil {
 			return false, err
 		}
-		c, err := catalog.Open(dir)
+		c, err := openCatalog(dir)
 		if err != nil {
 			return false, err
 		}
@@ -249,9 +262,12 @@ func Lost(plan *drift.Report, types []drift.Type, unkept func(resources []string
 	why := unkept(ids)
 	var lost []string
 	for _, it := range acting {
-		t, reason := thingOf(it, types), why[it.Resource.ID]
-		if !t.Kind.IsPath() {
-			if r, err := t.Undo(); err != nil {
+		t, reason := thingOf(it, types, false), why[it.Resource.ID]
+		inFiles := t.Kind.IsPath() || t.Kind == "" && t.strategy == drift.Restore && t.traits != nil && (t.traits.Render != drift.RenderNone || t.isKey())
+		if t.strategy == drift.Redeclare && t.isCustom() {
+			reason = "only gyrum undo with the catalog can take it back"
+		} else if !inFiles {
+			if r, err := t.takeBack(false); err != nil {
 				reason = err.Error()
 			} else {
 				reason = cmp.Or(r.Lost, reason)
@@ -291,21 +307,22 @@ func List(system fsys.ReadFS, stateDir string) ([]journal.Summary, error) {
 func TookBack(log *journal.Log, types []drift.Type, plan *drift.Report) bool {
 	undone := map[string]bool{}
 	for _, it := range log.Items {
-		undone[thingOf(it, types).place()] = true
+		undone[thingOf(it, types, false).place()] = true
 	}
 	return IsUndo(log) && slices.ContainsFunc(plan.Items, func(it drift.Item) bool {
-		t := thingOf(it, types)
+		t := thingOf(it, types, false)
 		return it.Severity == drift.SeverityDrift && (t.Kind == "" || undone[t.place()]) // an SSH key comes back with its whole file
 	})
 }
 
-// thingsOf returns what the run changed, in that order, each thing once. It adds to the result what belongs to nothing. With parts, an
+// thingsOf returns what the run changed, in that order, each thing once. It adds to the result what belongs to nothing. For a cleanup, an
 // SSH key is a thing, and not the file that has it.
-func thingsOf(log *journal.Log, types []drift.Type, parts bool, result *Result) []*thing {
+func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result) []*thing {
 	var things []*thing
 	known := map[string]*thing{}
+	types = withRecorded(types, log)
 	for i, it := range log.Items {
-		t := thingOf(it, types)
+		t := thingOf(it, types, cleanup)
 		if before := log.Before(it.Resource.ID); before != nil && (t.Kind == drift.Unit || t.Kind == drift.Package) {
 			t.Observed = before // another package of the run may have installed or started it before its own action
 		}
@@ -314,7 +331,7 @@ func thingsOf(log *journal.Log, types []drift.Type, parts bool, result *Result) 
 				continue // there is nothing to take back
 			}
 			changed := t
-			if (t.Kind.IsPath() || t.Kind == "" && !parts && path.IsAbs(e.Target)) && path.Clean(e.Target) != path.Clean(t.Name) {
+			if (t.Kind.IsPath() || t.Kind == "" && !cleanup && t.strategy == drift.Restore && path.IsAbs(e.Target)) && path.Clean(e.Target) != path.Clean(t.Name) {
 				// A directory of which only declared files are to stay has removed another one, or a key is in the file of a user.
 				changed = &thing{Changed: host.Changed{Kind: drift.File, Name: e.Target}}
 			}
@@ -368,25 +385,6 @@ func (t *thing) String() string {
 		return "download " + t.Name
 	}
 	return string(t.Kind) + " " + t.Name
-}
-
-// thingOf returns the thing that an item's resource manages. If it manages none, the thing is the resource itself, as a part of something
-// that belongs to others.
-func thingOf(it drift.Item, types []drift.Type) *thing {
-	t := &thing{Changed: host.Changed{Name: it.Resource.ID, Observed: it.Observed}}
-	i := slices.IndexFunc(types, func(t drift.Type) bool { return t.Name == it.Resource.Type })
-	if i < 0 {
-		return t
-	}
-	if t.Declared = it.Declared; types[i].Owns == nil {
-		return t
-	}
-	var declared map[string]any
-	_ = json.Unmarshal(it.Declared, &declared) // a record of another form names nothing
-	if name, _ := declared[types[i].Owns.Field].(string); name != "" {
-		t.Kind, t.Name = types[i].Owns.Kind, name
-	}
-	return t
 }
 
 // addContent writes the content of a file to the role's folder.

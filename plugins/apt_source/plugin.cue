@@ -8,6 +8,11 @@ plugin: {
 	decision: "0023-type-apt-source"
 	binds: ["digest", "exists", "group", "kind", "mode", "owner", "sha256", "target"]
 	owns: {kind: "file", field: "path"}
+	render:  "apt_source"
+	batch:   "files"
+	undo:    "restore"
+	cleanup: "restore"
+	conflicts: ["accounts", "apt_repository"]
 	observe: {
 		account: scope: ["owner", "group"]
 		content_matches: scope: ["id"]

@@ -9,6 +9,12 @@ plugin: {
 	binds: ["has_run"]
 	makes: [{kind: "file", field: "creates"}]
 	wide: true
+	render:  "none"
+	batch:   "none"
+	undo:    "never"
+	cleanup: "never"
+	interprets: ["idempotent", "run_on", "user"]
+	conflicts: ["accounts"]
 	observe: {
 		account: scope: ["user"]
 		command_inputs: scope: ["id"]

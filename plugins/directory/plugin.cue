@@ -8,6 +8,12 @@ plugin: {
 	decision: "0012-directory"
 	binds: ["digest", "exists", "group", "kind", "mode", "owner", "target", "undeclared"]
 	owns: {kind: "directory", field: "path"}
+	render:  "directory"
+	batch:   "files"
+	undo:    "restore"
+	cleanup: "restore"
+	interprets: ["source"]
+	conflicts: ["accounts"]
 	observe: {
 		account: scope: ["owner", "group"]
 		directory_entries: scope: ["path"]

@@ -8,6 +8,11 @@ plugin: {
 	decision: "0077-type-download"
 	binds: ["content", "exists", "group", "kind", "mode", "owner", "target"]
 	owns: {kind: "directory", field: "path"}
+	render:  "download"
+	batch:   "files"
+	undo:    "restore"
+	cleanup: "never"
+	conflicts: ["accounts"]
 	observe: {
 		account: scope: ["owner", "group"]
 		download_state: scope: ["id"]

@@ -8,6 +8,12 @@ plugin: {
 	decision: "0014-env"
 	binds: ["digest", "exists", "group", "kind", "mode", "owner", "target", "vars"]
 	owns: {kind: "file", field: "path"}
+	render:  "env"
+	batch:   "files"
+	undo:    "restore"
+	cleanup: "restore"
+	interprets: ["validate"]
+	conflicts: ["accounts"]
 	observe: {
 		account: scope: ["owner", "group"]
 		env_file: scope: ["id"]

@@ -8,6 +8,12 @@ plugin: {
 	decision: "0011-file"
 	binds: ["digest", "exists", "group", "kind", "mode", "owner", "sha256", "target"]
 	owns: {kind: "file", field: "path"}
+	render:  "content"
+	batch:   "files"
+	undo:    "restore"
+	cleanup: "restore"
+	interprets: ["once", "source", "validate"]
+	conflicts: ["accounts"]
 	observe: {
 		account: scope: ["owner", "group"]
 		content_matches: scope: ["id"]

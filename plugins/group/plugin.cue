@@ -8,6 +8,11 @@ plugin: {
 	decision: "0017-group"
 	binds: ["exists", "gid"]
 	owns: {kind: "group", field: "name"}
+	render:  "none"
+	batch:   "none"
+	undo:    "restore"
+	cleanup: "never"
+	conflicts: ["account_id"]
 	observe: {
 		group_entry: scope: ["name"]
 	}

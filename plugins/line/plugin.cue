@@ -9,6 +9,11 @@ plugin: {
 	binds: ["exists", "lines", "same"]
 	owns: {kind: "file", field: "path"}
 	shared: true
+	render:  "lines"
+	batch:   "files"
+	undo:    "restore"
+	cleanup: "restore"
+	interprets: ["validate"]
 	observe: {
 		file_stat: scope: ["path"]
 		line_state: scope: ["id"]

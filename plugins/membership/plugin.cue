@@ -6,6 +6,12 @@ plugin: {
 	abi:      1
 	verbs:    ["write", "remove"]
 	decision: "0074-type-membership"
+	render:  "none"
+	batch:   "none"
+	undo:    "redeclare"
+	cleanup: "redeclare"
+	interprets: ["group", "user"]
+	conflicts: ["accounts", "membership"]
 	observe: {
 		account: scope: ["group"]
 		user_entry: scope: ["user"]

@@ -9,6 +9,10 @@ plugin: {
 	binds: ["automatic", "installed", "version"]
 	owns: {kind: "package", field: "name"}
 	wide: true
+	render:  "none"
+	batch:   "packages"
+	undo:    "restore"
+	cleanup: "restore"
 	observe: {
 		package: scope: ["name"]
 		package_compare: scope: []

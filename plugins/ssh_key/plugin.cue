@@ -6,6 +6,12 @@ plugin: {
 	abi:      1
 	verbs:    ["write", "remove"]
 	decision: "0075-type-ssh-key"
+	render:  "none"
+	batch:   "none"
+	undo:    "restore"
+	cleanup: "redeclare"
+	interprets: ["user"]
+	conflicts: ["accounts", "ssh_key"]
 	observe: {
 		ssh_key_state: scope: ["user"]
 		user_entry: scope: ["user"]

@@ -8,6 +8,11 @@ plugin: {
 	decision: "0016-symlink"
 	binds: ["digest", "exists", "group", "kind", "owner", "target"]
 	owns: {kind: "file", field: "path"}
+	render:  "symlink"
+	batch:   "files"
+	undo:    "restore"
+	cleanup: "restore"
+	conflicts: ["accounts"]
 	observe: {
 		account: scope: ["owner", "group"]
 		content_matches: scope: ["id"]

@@ -9,6 +9,11 @@ plugin: {
 	binds: ["active", "enabled", "unit_file_present"]
 	owns: {kind: "unit", field: "name"}
 	uses: ["unit_file"]
+	render:  "none"
+	batch:   "units"
+	undo:    "restore"
+	cleanup: "restore"
+	interprets: ["reload_on", "restart_on", "unit_file", "validate"]
 	observe: {
 		unit: scope: ["name"]
 	}

@@ -9,6 +9,12 @@ plugin: {
 	binds: ["comment", "exists", "expires", "group", "groups", "home", "locked", "password", "shell", "uid"]
 	owns: {kind: "user", field: "name"}
 	makes: [{kind: "group", field: "name", unless: "group"}]
+	render:  "none"
+	batch:   "none"
+	undo:    "restore"
+	cleanup: "never"
+	interprets: ["group"]
+	conflicts: ["account_id", "accounts"]
 	observe: {
 		account: scope: ["group", "groups"]
 		shadow_entry: scope: ["name"]

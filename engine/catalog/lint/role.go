@@ -3,13 +3,14 @@ package lint
 import (
 	"encoding/json"
 	"fmt"
-	"gyrum.ai/engine/internal/lazy"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/lazy"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 
@@ -40,6 +41,12 @@ func decode(r *drift.Resource) *declared {
 		d = &declared{} // the type uses one of these names for another kind of value
 	}
 	d.Resource, d.traits = r, catalog.Traits(r.Type)
+	for field, value := range map[string]any{"idempotent": &d.Idempotent, "validate": &d.Validate, "mode": &d.Mode,
+		"unit_file": &d.UnitFile, "restart_on": &d.RestartOn, "reload_on": &d.ReloadOn, "run_on": &d.RunOn} {
+		if !r.Traits().Reads(field) {
+			reflect.ValueOf(value).Elem().SetZero()
+		}
+	}
 	return d
 }
 

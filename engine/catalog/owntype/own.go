@@ -186,6 +186,7 @@ func (c *Catalog) open(name string, folder bool) *Type {
 	}
 	if t.Manifest != nil && t.Definition != nil {
 		t.Definition.SetPaths(t.Manifest.Paths())
+		t.Definition.SetTraits(t.Manifest.EffectiveTraits())
 		if err := checkFields(t.Manifest, t.Definition); err != nil {
 			t.wrong(pluginCUE, "%v", err)
 		}

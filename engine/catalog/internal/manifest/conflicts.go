@@ -98,7 +98,7 @@ func (d *Declared) difference(other *Declared) string {
 	return ": " + strings.Join(parts, ", ")
 }
 
-// accountFields are the fields that name users and groups, in all of gyrum's types.
+// accountFields are the fields that name users and groups, in the types with the check "accounts".
 var accountFields = []struct {
 	field string
 	kind  drift.ThingKind
@@ -109,7 +109,7 @@ var accountFields = []struct {
 func accountLinks(roles []*Role, r *document.Report) {
 	removed := map[string]*Declared{}
 	eachResource(roles, func(_ *Role, d *Declared) {
-		if user, group := d.Node.Str("user"), d.Node.Str("group"); !d.present && d.Schema.Owns == nil && user != "" && group != "" {
+		if user, group := d.Node.Str("user"), d.Node.Str("group"); !d.present && d.Traits().Checks(drift.ConflictMembership) && user != "" && group != "" {
 			removed[membership(user, group)] = d
 		}
 		if !d.present && (d.Schema.OwnsA(drift.User) || d.Schema.OwnsA(drift.AccountGroup)) {
@@ -120,7 +120,7 @@ func accountLinks(roles []*Role, r *document.Report) {
 		return
 	}
 	eachResource(roles, func(_ *Role, d *Declared) {
-		if strings.HasPrefix(d.Type, schema.OwnPrefix) {
+		if !d.Traits().Checks(drift.ConflictAccounts) {
 			return // its user can be one of a database
 		}
 		for _, f := range accountFields {
@@ -150,7 +150,7 @@ func membership(user, group string) string { return "membership " + user + "#" +
 func removedFolders(roles []*Role, r *document.Report) {
 	removed := map[string]*Declared{}
 	eachResource(roles, func(_ *Role, d *Declared) {
-		if force := d.Node.Get("force"); force != nil && force.Text == "true" && d.Path != "" && !d.present && d.Schema.OwnsA(drift.Directory) {
+		if force := d.interpreted("force"); force != nil && force.Text == "true" && d.Path != "" && !d.present && d.Schema.OwnsA(drift.Directory) {
 			removed[d.Path] = d
 		}
 	})
@@ -173,7 +173,7 @@ func removedFolders(roles []*Role, r *document.Report) {
 func symlinkLoops(roles []*Role, r *document.Report) {
 	targets := map[string]string{} // of the links, by path
 	eachResource(roles, func(_ *Role, d *Declared) {
-		if target := d.Node.Str("target"); target != "" && d.Path != "" && d.present && d.right("target") {
+		if target := d.Node.Str("target"); target != "" && d.Traits().Reads("target") && d.Path != "" && d.present && d.right("target") {
 			if !path.IsAbs(target) {
 				target = path.Join(path.Dir(d.Path), target)
 			}

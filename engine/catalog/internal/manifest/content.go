@@ -19,14 +19,13 @@ import (
 // content sets res.Content and returns its digest and size as JSON for the view. It returns nil when the resource has
 // no content, when the content is a secret, or when the source cannot be used.
 func (d *decoder) content(res *Declared) []byte {
-	n := res.Node
-	if c := n.Get("content"); c != nil && c.Kind == schema.String {
+	if c := res.interpreted("content"); c != nil && c.Kind == schema.String {
 		res.Content = inline([]byte(c.Text))
 	}
-	if n.Get("uris") != nil {
+	if res.Traits().Render == drift.RenderAptSource {
 		d.aptSource(res)
 	}
-	if s := n.Get("source"); s != nil {
+	if s := res.source(); s != nil {
 		content, refused := d.sources().Content(s.Text)
 		if refused != nil {
 			d.At(s, "R10", res.At("source"), refused.Message, refused.Hint)
@@ -38,6 +37,14 @@ func (d *decoder) content(res *Declared) []byte {
 		return nil
 	}
 	return fmt.Appendf(nil, `{"sha256":"%s","size":%d}`, res.Content.SHA256, res.Content.Size)
+}
+
+// source returns the field that names a file with the resource's content, or nil. A derived content has no source.
+func (d *Declared) source() *document.Node {
+	if f := d.Schema.Def.Field("content"); f == nil || f.Alts[0].Made != nil {
+		return nil
+	}
+	return d.interpreted("source")
 }
 
 // inline returns a content that is held in memory.
@@ -65,6 +72,10 @@ func (d *decoder) aptSource(res *Declared) {
 		}
 	}
 	file := n.Get("key")
+	if file == nil || n.List("uris") == nil || n.List("suites") == nil {
+		d.At(n, document.RuleMissing, d.Base, "the renderer apt_source requires uris, suites and key", "declare these fields")
+		return
+	}
 	key, refused := d.sources().Content(file.Text)
 	if refused != nil {
 		d.At(file, "R10", res.At("key"), refused.Message, refused.Hint)
@@ -93,7 +104,7 @@ func (d *decoder) aptSource(res *Declared) {
 // a directory for each folder in it, which has a source itself. They are written like resources of a manifest, at the place of the
 // directory.
 func (d *decoder) within(res *Declared) []*document.Node {
-	source := res.Node.Get("source")
+	source := res.interpreted("source")
 	if !res.Schema.OwnsA(drift.Directory) || source == nil || !res.present || len(res.Wrong) > 0 {
 		return nil
 	}

@@ -61,7 +61,7 @@ func (d *decoder) resource(n *document.Node, index int) (res Declared, ok bool) 
 	d.Structure(n, def, at)
 	n = d.MakeFields(n, def, at)
 	res = Declared{Node: n, Index: index, Schema: of}
-	res.Role, res.Type = d.role.Name, typ.Text
+	res.Role, res.Type, res.CustomTraits = d.role.Name, typ.Text, of.Custom
 	res.Pos = drift.Position{File: d.role.File, Line: n.Line, Column: n.Column}
 	d.Across(n, of, at)
 	key, ok := d.identify(&res, def, at)
@@ -71,10 +71,10 @@ func (d *decoder) resource(n *document.Node, index int) (res Declared, ok bool) 
 	switch {
 	case ok && len(d.Wrong) == 0:
 		d.decode(&res, def, key)
-		if v := n.Get("idempotent"); v != nil && strings.EqualFold(v.Text, "false") {
+		if v := res.interpreted("idempotent"); v != nil && strings.EqualFold(v.Text, "false") {
 			res.Why = why(n.Str("reason"), d.role.Description)
 		}
-	case ok && def.Field("content") != nil && document.Right(d.Wrong, "source"):
+	case ok && res.source() != nil && document.Right(d.Wrong, "source"):
 		d.content(&res) // the source file is checked even when another field, such as mode, is wrong
 	}
 	res.Wrong = d.Wrong
@@ -101,6 +101,14 @@ func why(reason, description string) string {
 		}
 	}
 	return b.String()
+}
+
+// interpreted returns a field if the engine gives it its built-in meaning, and otherwise nil.
+func (d *Declared) interpreted(field string) *document.Node {
+	if !d.Traits().Reads(field) {
+		return nil
+	}
+	return d.Node.Get(field)
 }
 
 // called returns the name that messages use for a resource that may be wrong. That is its id, or "" when the id is
@@ -156,7 +164,7 @@ func (d *decoder) identify(res *Declared, def *schema.Alt, at string) (key strin
 	}
 	res.ID = res.Type + ":" + name + part
 	res.Owns = []string{res.ID}
-	if end := endOfKey().FindStringSubmatch(n.Str("key")); end != nil && res.present && document.Right(d.Wrong, "key") && !strings.HasPrefix(res.Type, schema.OwnPrefix) {
+	if end := endOfKey().FindStringSubmatch(n.Str("key")); end != nil && res.present && document.Right(d.Wrong, "key") && res.Traits().Checks(drift.ConflictSSHKey) {
 		res.Owns = append(res.Owns, "the key of "+name+" that ends in "+end[1])
 	}
 	if res.Schema.OwnsA(drift.Package) || res.Schema.OwnsA(drift.Unit) { // several types can declare the same package or unit
@@ -167,11 +175,11 @@ func (d *decoder) identify(res *Declared, def *schema.Alt, at string) (key strin
 		res.Owns = append(res.Owns, "path "+res.Path)
 	}
 	for _, id := range []string{"uid", "gid"} {
-		if v := n.Get(id); v != nil && res.present && document.Right(d.Wrong, id) && !strings.HasPrefix(res.Type, schema.OwnPrefix) {
+		if v := n.Get(id); v != nil && res.present && document.Right(d.Wrong, id) && res.Traits().Checks(drift.ConflictAccountID) {
 			res.Owns = append(res.Owns, id+" "+v.Text)
 		}
 	}
-	if f := n.Str("unit_file"); f != "" && document.Right(d.Wrong, "unit_file") {
+	if f := n.Str("unit_file"); f != "" && res.Traits().Reads("unit_file") && document.Right(d.Wrong, "unit_file") {
 		res.UnitFile = path.Clean(f)
 	}
 	return key, true
@@ -185,11 +193,8 @@ var endOfKey = lazy.Regexp(`(?:sk-[a-z0-9@.-]+ |(?:ssh-|ecdsa-)[a-z0-9@.-]+ [A-Z
 // decode builds the declared record and the view of it that the plugin receives, both as canonical JSON. The view
 // contains the digest and size of a content instead of its text.
 func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
-	n := res.Node
-	var content []byte // the digest and size that replace the content in the view
-	if def.Field("content") != nil || def.Field("uris") != nil {
-		content = d.content(res)
-	}
+	n, reads := res.Node, res.Traits().Reads
+	content := d.content(res) // the digest and size that replace the content in the view
 	record := make([]byte, 0, 256)
 	view := make([]byte, 0, 256)
 	split := content != nil
@@ -201,7 +206,7 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 	}
 	scratch := make([]byte, 0, 128)
 	// A file of others keeps the mode and the owners that the manifest does not give.
-	others := def.Field("content") != nil && res.present && content == nil && n.Get("content") == nil
+	others := reads("content") && def.Field("content") != nil && res.present && content == nil && n.Get("content") == nil
 	for _, f := range def.ByName() {
 		v := n.Get(f.Name)
 		switch {
@@ -214,14 +219,12 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 			case v != nil:
 				record = appendField(record, "content", content)
 			}
-		case f.Name == "source" && split:
-			if v != nil {
-				record = appendField(record, "sha256", canonical.AppendString(scratch, res.Content.SHA256))
-				record = appendField(record, "source", canonical.AppendString(scratch, v.Text))
-			}
+		case f.Name == "source" && split && res.source() != nil:
+			record = appendField(record, "sha256", canonical.AppendString(scratch, res.Content.SHA256))
+			record = appendField(record, "source", canonical.AppendString(scratch, v.Text))
 		case f.Name == "id":
 			both("id", canonical.AppendString(scratch, res.ID))
-		case f.Name == "mode" || v != nil && f.Alts[0].Def == "Mode":
+		case f.Name == "mode" && reads("mode") && f.Alts[0].Kind == schema.String || v != nil && f.Alts[0].Def == "Mode":
 			both(f.Name, canonical.AppendString(scratch, fourDigits(cmp.Or(v, document.StringNode(f.Fallback())).Text)))
 		case v == nil:
 			switch value := f.Default.(type) {
@@ -230,9 +233,9 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 			case bool:
 				both(f.Name, strconv.AppendBool(scratch, value))
 			}
-		case v.Kind == schema.String && (f.Name == key && key == "path" || f.Name == "unit_file" || slices.Contains(res.Schema.Paths, f.Name)):
+		case v.Kind == schema.String && (f.Name == key && key == "path" || f.Name == "unit_file" && reads(f.Name) || slices.Contains(res.Schema.Paths, f.Name)):
 			both(f.Name, canonical.AppendString(scratch, path.Clean(v.Text)))
-		case slices.Contains(inputFields, f.Name):
+		case slices.Contains(inputFields, f.Name) && reads(f.Name):
 			ids := &document.Node{Kind: schema.List}
 			for _, item := range v.Items {
 				ids.Items = append(ids.Items, document.StringNode(cleanID(item.Text)))
@@ -275,10 +278,11 @@ func cleanID(id string) string {
 
 // fourDigits returns a mode with four digits, such as 0644.
 func fourDigits(mode string) string {
-	switch len(mode) {
-	case 3:
+	switch {
+	case strings.Trim(mode, "01234567") != "":
+	case len(mode) == 3:
 		return "0" + mode
-	case 5:
+	case len(mode) == 5:
 		return mode[1:]
 	}
 	return mode

@@ -48,7 +48,7 @@ func ExpandInputs(resources []drift.Resource) {
 		changed := false
 		for _, field := range inputFields {
 			var ids []string
-			if json.Unmarshal(declared[field], &ids) != nil {
+			if json.Unmarshal(r.Field(field), &ids) != nil {
 				continue
 			}
 			all := withContents(ids, resources)
@@ -88,7 +88,7 @@ func withContents(ids []string, resources []drift.Resource) []string {
 // removesMatches reports whether a resource is a directory in which nothing stays that no resource declares, and could have things that
 // the pattern matches. If it removes one of them, that is a change too.
 func removesMatches(r *drift.Resource, id string, pattern *regexp.Regexp) bool {
-	if !strings.Contains(string(r.Declared), `"only_declared":true`) {
+	if !r.Enables("only_declared") {
 		return false
 	}
 	_, dir, _ := strings.Cut(r.ID, ":")
@@ -125,6 +125,9 @@ func CheckInputs(host string, roles []*Role, r *document.Report) {
 	eachResource(roles, func(_ *Role, d *Declared) { ids[d.ID] = true })
 	eachResource(roles, func(_ *Role, d *Declared) {
 		for _, field := range inputFields {
+			if d.interpreted(field) == nil {
+				continue
+			}
 			for j, n := range d.Node.List(field) {
 				id, item := cleanID(n.Text), fmt.Sprintf("%s[%d]", field, j)
 				typ, name, _ := strings.Cut(id, ":")

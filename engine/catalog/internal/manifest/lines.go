@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/drift"
 )
 
 // placed is a resource with a path, prepared for the rules about lines.
@@ -56,13 +57,13 @@ func quarrels(roles []*Role) []quarrel {
 
 func place(ro *Role, d *Declared) placed {
 	p := placed{Declared: d, role: ro}
-	if d.Schema.Shared && d.right("line") {
+	if d.Traits().Render == drift.RenderLines && d.right("line") {
 		p.line = d.Node.Get("line")
 		if match := d.Node.Str("match"); match != "" {
 			p.match, _ = regexp.Compile(match) // an invalid expression has its own finding
 		}
 	}
-	if text := d.Node.Str("block"); d.Schema.Shared && d.present && text != "" {
+	if text := d.Node.Str("block"); d.Traits().Render == drift.RenderLines && d.present && text != "" {
 		p.block = strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	}
 	return p
@@ -85,7 +86,7 @@ func (p placed) finds(other placed) bool {
 
 // ownsContent reports whether a resource owns what is in its file, and not only the mode and owner.
 func ownsContent(d *Declared) bool {
-	once := d.Node.Get("once")
+	once := d.interpreted("once")
 	return !d.Schema.DeclaresContent() || !d.present || (once == nil || once.Text != "true") && (d.Node.Get("content") != nil || d.Node.Get("source") != nil)
 }
 

@@ -47,7 +47,7 @@ func (d *decoder) places(res *Declared, at string) {
 			}
 		}
 	}
-	if v := res.Node.Get("target"); v != nil && v.Kind == schema.String && res.Path != "" {
+	if v := res.interpreted("target"); v != nil && v.Kind == schema.String && res.Path != "" {
 		p := path.Clean(v.Text)
 		if !path.IsAbs(p) {
 			p = path.Join(path.Dir(res.Path), p)

@@ -125,7 +125,9 @@ type Type struct {
 	Synonyms []string `json:"-"`
 	// Traits describes how resources of the type depend on others. It is empty for a catalog's own types.
 	drift.Traits `json:"-"`
-	Rules        []Rule
+	// Custom has the traits of a custom type.
+	Custom *drift.Traits `json:"-"`
+	Rules  []Rule
 	// Paths and Changed are those of SetPaths; empty for gyrum's own types.
 	Paths, Changed []string `json:"-"`
 }
@@ -167,7 +169,7 @@ func (t *Table) AnyField(name string) *FieldValue {
 }
 
 // DeclaresContent reports whether a resource of the type is a file whose content the manifest states.
-func (t *Type) DeclaresContent() bool { return t.OwnsA(drift.File) && t.Def.Field("content") != nil }
+func (t *Type) DeclaresContent() bool { return t.OwnsA(drift.File) && t.Render == drift.RenderContent }
 
 // Pattern is a regular expression (RE2). It is compiled when it is first used.
 type Pattern struct {

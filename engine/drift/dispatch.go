@@ -1,0 +1,201 @@
+package drift
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"gyrum.ai/engine/drift/canonical"
+)
+
+// Dispatch is the part of a plugin.cue that selects engine behaviour for a type. Apart from type, id, state and path, a field means
+// something to the engine only if it is selected here. cue/plugin.cue documents the values.
+type Dispatch struct {
+	// Render names what produces the content at the resource's path.
+	Render string `json:"render,omitempty"`
+	// Interprets lists further fields that have the meaning they have in the built-in types.
+	Interprets []string `json:"interprets,omitempty"`
+	// Conflicts names the checks against other resources and the host.
+	Conflicts []string `json:"conflicts,omitempty"`
+	// Batch names the actions with which this type's may be performed together.
+	Batch string `json:"batch,omitempty"`
+	// Undo and Cleanup name the strategies of those commands.
+	Undo    string `json:"undo,omitempty"`
+	Cleanup string `json:"cleanup,omitempty"`
+	// Restores lists the observed fields that an undo by Redeclare declares again.
+	Restores []string `json:"restores,omitempty"`
+}
+
+// The values of Render, Conflicts, Batch, Undo and Cleanup.
+const (
+	RenderNone      = "none"
+	RenderContent   = "content"
+	RenderEnv       = "env"
+	RenderLines     = "lines"
+	RenderSymlink   = "symlink"
+	RenderDirectory = "directory"
+	RenderDownload  = "download"
+	RenderAptSource = "apt_source"
+
+	ConflictAccounts   = "accounts"
+	ConflictAccountID  = "account_id"
+	ConflictMembership = "membership"
+	ConflictSSHKey     = "ssh_key"
+	ConflictRepository = "apt_repository"
+
+	BatchNone     = "none"
+	BatchFiles    = "files"
+	BatchPackages = "packages"
+	BatchUnits    = "units"
+
+	Restore   = "restore"
+	Redeclare = "redeclare"
+	Never     = "never"
+)
+
+// renderers has the fields that each renderer reads, and the capability that writes its result.
+var renderers = map[string]struct {
+	capability string
+	fields     []string
+}{
+	RenderNone:      {},
+	RenderContent:   {"file_replace", []string{"content", "mode", "owner", "group"}},
+	RenderEnv:       {"env_replace", []string{"vars", "mode", "owner", "group"}},
+	RenderLines:     {"line_write", []string{"line", "block", "match"}},
+	RenderSymlink:   {"symlink_make", []string{"target", "force", "owner", "group"}},
+	RenderDirectory: {"directory_make", []string{"only_declared", "force", "mode", "owner", "group"}},
+	RenderDownload:  {"download", []string{"url", "sha256", "unpack", "mode", "owner", "group"}},
+	RenderAptSource: {"", []string{"mode", "owner", "group"}},
+}
+
+// interpretable lists the fields that Interprets may name.
+var interpretable = []string{"group", "idempotent", "mode", "once", "owner", "reload_on", "restart_on", "run_on", "source", "unit_file", "user", "validate"}
+
+// grantedFields has the fields that capabilities read besides those of renderers.
+var grantedFields = map[string][]string{
+	"unit": {"unit_file", "restart_on", "reload_on"}, "command_inputs": {"run_on"},
+	"line_remove": {"line", "block", "match"}, "directory_clean": {"only_declared", "force"}, "directory_remove": {"force"},
+}
+
+// byKind has the defaults for a type that owns a thing of each kind.
+var byKind = map[ThingKind]Dispatch{
+	File:      {Batch: BatchFiles, Cleanup: Restore},
+	Directory: {Batch: BatchFiles, Cleanup: Restore},
+	Package:   {Batch: BatchPackages, Cleanup: Restore},
+	Unit:      {Batch: BatchUnits, Cleanup: Restore},
+}
+
+// Reads reports whether the engine gives a field its built-in meaning.
+func (d *Dispatch) Reads(field string) bool {
+	return slices.Contains(d.Interprets, field) || slices.Contains(renderers[d.Render].fields, field)
+}
+
+// Checks reports whether the type has a conflict check.
+func (d *Dispatch) Checks(conflict string) bool { return slices.Contains(d.Conflicts, conflict) }
+
+// WithDefaults returns the traits with what the plugin.cue leaves out. That follows from Owns and the granted capabilities.
+func (t Traits) WithDefaults(capabilities ...string) Traits {
+	t.Interprets = slices.Clone(t.Interprets)
+	if t.Render == "" { // types from releases without Dispatch rely on these
+		t.Interprets = append(t.Interprets, "content", "source", "once", "validate", "idempotent", "mode", "owner", "user", "group")
+	}
+	for _, c := range slices.Sorted(slices.Values(capabilities)) {
+		t.Interprets = append(t.Interprets, grantedFields[c]...)
+		if c == "ssh_key_write" && t.Conflicts == nil {
+			t.Conflicts = []string{ConflictSSHKey}
+		}
+		for name, r := range renderers {
+			if r.capability == c {
+				t.Render, t.Interprets = cmp.Or(t.Render, name), append(t.Interprets, r.fields...)
+			}
+		}
+	}
+	t.Render, t.Batch = cmp.Or(t.Render, RenderNone), cmp.Or(t.Batch, t.usual().Batch, BatchNone)
+	t.Undo, t.Cleanup = cmp.Or(t.Undo, Restore), cmp.Or(t.Cleanup, t.usual().Cleanup, Never)
+	return t
+}
+
+// Batch returns the batch of actions on things of the kind.
+func (k ThingKind) Batch() string { return cmp.Or(byKind[k].Batch, BatchNone) }
+
+func (t *Traits) usual() Dispatch {
+	if t.Owns == nil {
+		return Dispatch{}
+	}
+	return byKind[t.Owns.Kind]
+}
+
+func (t *Traits) checkDispatch() error {
+	oneOf := func(trait string, allowed []string, values ...string) error {
+		allowed = slices.DeleteFunc(slices.Clone(allowed), func(a string) bool { return a == "" })
+		for _, v := range values {
+			if v != "" && !slices.Contains(allowed, v) {
+				return fmt.Errorf("%s: %q is not valid for this type; use one of %q", trait, v, allowed)
+			}
+		}
+		return nil
+	}
+	switch {
+	case len(t.Restores) > 0 && t.Undo != Redeclare:
+		return errors.New(`restores requires undo: "redeclare"`)
+	case t.Shared && t.Undo == Redeclare:
+		return errors.New(`undo: a shared file is restored as a whole; use "restore" or "never"`)
+	}
+	return cmp.Or(
+		oneOf("render", slices.Sorted(maps.Keys(renderers)), t.Render),
+		oneOf("interprets", interpretable, t.Interprets...),
+		oneOf("conflicts", []string{ConflictAccounts, ConflictAccountID, ConflictMembership, ConflictSSHKey, ConflictRepository}, t.Conflicts...),
+		oneOf("batch", []string{t.usual().Batch, BatchNone}, t.Batch),
+		oneOf("undo", []string{Restore, Redeclare, Never}, t.Undo),
+		oneOf("cleanup", []string{t.usual().Cleanup, Redeclare, Never}, t.Cleanup))
+}
+
+var unknownTraits = Traits{}.WithDefaults()
+
+// TraitsOf returns the traits of a built-in type, and the defaults for any other name. The caller must not change them.
+func TraitsOf(typ string) *Traits { return cmp.Or(builtIn[typ], &unknownTraits) }
+
+// Completed returns the type with every member of Dispatch set.
+func (t Type) Completed() Type {
+	if known := builtIn[t.Name]; known != nil && t.Render == "" {
+		t.Dispatch = known.Dispatch
+	}
+	t.Traits = t.WithDefaults()
+	return t
+}
+
+// Traits returns the traits of the resource's type.
+func (r *Resource) Traits() *Traits { return cmp.Or(r.CustomTraits, TraitsOf(r.Type)) }
+
+// Text returns a declared string, or "" if the field is missing or has another type.
+func (r *Resource) Text(field string) string { return canonical.Members(r.Declared).Text(field) }
+
+// Field returns the JSON value of a field that the engine interprets. It returns nil for any other field and for a missing one.
+func (r *Resource) Field(name string) []byte {
+	if !r.Traits().Reads(name) || !bytes.Contains(r.Declared, []byte(name)) {
+		return nil
+	}
+	return canonical.Members(r.Declared).Get(name)
+}
+
+// Enables reports whether the engine interprets a boolean field, and the resource sets it.
+func (r *Resource) Enables(field string) bool { return string(r.Field(field)) == "true" }
+
+// LinkTarget returns the target of the symlink that the resource declares, or "".
+func (r *Resource) LinkTarget() string {
+	if !r.Traits().Reads("target") {
+		return ""
+	}
+	return r.Text("target")
+}
+
+// Owned returns the thing that the resource manages. Both results are empty if there is none.
+func (r *Resource) Owned() (ThingKind, string) {
+	if owns := r.Traits().Owns; owns != nil {
+		return owns.Kind, r.Text(owns.Field)
+	}
+	return "", ""
+}

@@ -1,0 +1,174 @@
+package undo
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/owntype"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/journal"
+)
+
+var errUnknownChange = errors.New("gyrum does not know what it changes")
+
+// stateMember has the observed field without which the earlier state of a thing is unknown.
+var stateMember = map[drift.ThingKind]string{drift.Package: "installed", drift.Unit: "active"}
+
+// thingOf returns what an undo or a cleanup takes back of an item: the thing that its resource owns, or else the resource itself.
+func thingOf(it drift.Item, types []drift.Type, cleanup bool) *thing {
+	t := &thing{Changed: host.Changed{Name: it.Resource.ID, Observed: it.Observed}, id: it.Resource.ID, strategy: drift.Restore}
+	i := slices.IndexFunc(types, func(t drift.Type) bool { return t.Name == it.Resource.Type })
+	if i < 0 {
+		return t
+	}
+	traits := types[i].Completed().Traits
+	t.Declared, t.traits, t.strategy = it.Declared, &traits, traits.Undo
+	if cleanup {
+		t.strategy = traits.Cleanup
+	}
+	kind, name := t.resource().Owned()
+	if was := canonical.Members(it.Observed); t.strategy == drift.Restore && t.isCustom() && was != nil && stateMember[kind] != "" && was.Get(stateMember[kind]) == nil {
+		t.strategy = drift.Never
+	}
+	if name != "" && (t.strategy == drift.Restore || cleanup && t.strategy == drift.Never) {
+		t.Kind, t.Name = kind, name
+	}
+	return t
+}
+
+// resource returns the resource as the journal recorded it.
+func (t *thing) resource() *drift.Resource {
+	return &drift.Resource{Type: canonical.Members(t.Declared).Text("type"), Declared: t.Declared, CustomTraits: t.traits}
+}
+
+func (t *thing) isCustom() bool { return strings.HasPrefix(t.id, catalog.OwnPrefix) }
+
+// takeBack returns the resource that reverts the thing. The error says why there is none.
+func (t *thing) takeBack(cleanup bool) (*host.Restored, error) {
+	switch {
+	case t.strategy == drift.Redeclare:
+		return t.redeclare(cleanup)
+	case t.strategy == drift.Never && !t.traits.Wide:
+		return nil, errors.New("its type does not support undo")
+	case t.Kind == "":
+		return nil, errUnknownChange
+	}
+	return t.Undo()
+}
+
+// redeclare returns the same resource with its earlier state: absent if nothing was observed, and otherwise with the observed values.
+func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
+	declared, was := fieldsOf(t.Declared), fieldsOf(t.Observed)
+	switch {
+	case declared == nil:
+		return nil, errUnknownChange
+	case was == nil || cleanup:
+		declared["state"] = "absent"
+		return &host.Restored{Declared: declared}, nil
+	case declared["state"] == "absent":
+		declared["state"] = "present"
+	case len(t.traits.Restores) == 0:
+		return nil, errors.New("it existed before, and its type restores no fields")
+	}
+	for _, field := range t.traits.Restores {
+		if declared[field] = was[field]; was[field] == nil {
+			delete(declared, field)
+		}
+	}
+	return &host.Restored{Declared: declared}, nil
+}
+
+// fieldsOf decodes a record, or returns nil if it is not an object. Integers stay integers: YAML writes a large float with an exponent.
+func fieldsOf(record json.RawMessage) (fields map[string]any) {
+	dec := json.NewDecoder(bytes.NewReader(record))
+	dec.UseNumber()
+	_ = dec.Decode(&fields)
+	withIntegers(fields)
+	return fields
+}
+
+func withIntegers(v any) any {
+	switch v := v.(type) {
+	case json.Number:
+		if n, err := v.Int64(); err == nil {
+			return n
+		}
+	case []any:
+		for i := range v {
+			v[i] = withIntegers(v[i])
+		}
+	case map[string]any:
+		for name := range v {
+			v[name] = withIntegers(v[name])
+		}
+	}
+	return v
+}
+
+// withRecorded adds the custom types of a run, which the catalog may not have any more.
+func withRecorded(types []drift.Type, log *journal.Log) []drift.Type {
+	types = slices.Clone(types)
+	for name, traits := range cmp.Or(log.Start, &journal.Start{}).Types {
+		types = append(types, drift.Type{Name: name, Traits: traits})
+	}
+	return types
+}
+
+// CopyTypes copies those custom types of the runs from a catalog to dir whose own plugin takes their changes back. Call it before Write
+// or WriteCleanup. These report the resources of missing types as impossible.
+func CopyTypes(dir, from string, logs ...*journal.Log) error {
+	c, err := owntype.Open(from)
+	if err != nil {
+		return nil // everything else is undone without a catalog
+	}
+	defer c.Close()
+	var names []string
+	for _, t := range c.Types {
+		used := func(log *journal.Log) bool {
+			return slices.ContainsFunc(log.Items, func(it drift.Item) bool { return it.Resource.Type == t.Name })
+		}
+		if len(t.Problems) == 0 && (t.Manifest.Undo == drift.Redeclare || t.Manifest.Cleanup == drift.Redeclare) && slices.ContainsFunc(logs, used) {
+			names = append(names, t.Name)
+		}
+	}
+	files, err := c.Files(names)
+	for name, content := range files {
+		err = cmp.Or(err, write(filepath.Join(dir, name), content))
+	}
+	return err
+}
+
+// openCatalog opens the catalog that is being written, with its custom types.
+func openCatalog(dir string) (*catalog.Catalog, error) {
+	c, err := catalog.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	types, err := owntype.Adopt(c)
+	if err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	types.Close()
+	return c, nil
+}
+
+// dropDerived removes the fields that a resource's type derives from others, since those may have changed.
+func dropDerived(c *catalog.Catalog, declared map[string]any) error {
+	derived, known := c.DerivedFields(fmt.Sprint(declared["type"]))
+	if !known {
+		return errors.New("its plugin is missing; pass a catalog that has the type with --catalog")
+	}
+	for _, field := range derived {
+		delete(declared, field)
+	}
+	return nil
+}
