@@ -6,6 +6,7 @@ import (
 
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/unitlog"
 )
 
 // Examine finds out whether what is deployed on this machine works. It returns nothing for a tape.
@@ -14,6 +15,14 @@ func (e *Engine) Examine(ctx context.Context) []doctor.Finding {
 		return nil
 	}
 	return doctor.Examine(ctx, e.examined(ctx))
+}
+
+// UnitLog returns the last journal lines of a unit's most recent failure on this machine, with known secrets hidden.
+func (e *Engine) UnitLog(ctx context.Context, unit string) []string {
+	if e.tape != nil {
+		return nil
+	}
+	return unitlog.Last(ctx, unit, e.examined(ctx).Hide)
 }
 
 // RememberPorts records what Examine compares the open ports of this machine with. Call it after an apply.

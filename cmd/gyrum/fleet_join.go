@@ -197,6 +197,9 @@ func (p *program) joinWith(ctx context.Context, join func(*pipe.Client) (*member
 	if err := os.WriteFile(member.SignersFile, []byte(signers), 0o644); err != nil {
 		return err
 	}
+	if err := saveProxy(proxyFile); err != nil {
+		return err
+	}
 	if err := m.Write(p.flags.stateDir); err != nil {
 		return err
 	}
@@ -208,7 +211,7 @@ func (p *program) joinWith(ctx context.Context, join func(*pipe.Client) (*member
 		return err
 	}
 	if err := reachNATS(ctx, m); err != nil {
-		return fmt.Errorf("this host cannot report, because it cannot connect to NATS at %s: %w. Check the firewall and the hub's configuration. "+
+		return fmt.Errorf("this host cannot report, because it cannot connect to NATS through the hub or at %s: %w. Check the firewall and the hub's configuration. "+
 			"The agent keeps trying, so you need not join again", strings.Join(m.URLs, ","), err)
 	}
 	return nil
@@ -217,7 +220,7 @@ func (p *program) joinWith(ctx context.Context, join func(*pipe.Client) (*member
 // natsTimeout is how long join tries to connect to NATS.
 const natsTimeout = 15 * time.Second
 
-// reachNATS returns an error unless the host can connect to NATS. Joining itself uses only HTTPS, on another port.
+// reachNATS returns an error unless the host can connect to NATS. Joining itself does not use it.
 func reachNATS(ctx context.Context, m *member.Membership) error {
 	ctx, cancel := context.WithTimeout(ctx, natsTimeout)
 	defer cancel()
@@ -232,7 +235,7 @@ func reachNATS(ctx context.Context, m *member.Membership) error {
 		return err
 	}
 	defer link.Close()
-	if err := link.Login(ctx, pipe.Login{Host: m.Host, URLs: m.URLs, Pin: m.MessagesPin, Credentials: m.Credentials, Seed: m.Seed}); err != nil && ctx.Err() == nil {
+	if err := link.Login(ctx, pipe.Login{Hub: m.Hub, Host: m.Host, URLs: m.URLs, Pin: m.MessagesPin, Credentials: m.Credentials, Seed: m.Seed}); err != nil && ctx.Err() == nil {
 		return err
 	}
 	for why := "no answer within " + natsTimeout.String(); ; {

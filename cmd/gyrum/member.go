@@ -81,6 +81,13 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 			})
 			return found
 		},
+		UnitLog: func(ctx context.Context, unit string) (lines []string) {
+			_ = open(func(e *engine.Engine) error { // without the catalog, its secrets cannot be hidden
+				lines = e.UnitLog(ctx, unit)
+				return nil
+			})
+			return lines
+		},
 		Restarts: func(ctx context.Context) (map[string]int, error) {
 			byResource := map[string]int{}
 			return byResource, open(func(e *engine.Engine) error {

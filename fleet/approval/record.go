@@ -154,6 +154,8 @@ type Progress struct {
 	Since  time.Time `json:"since"`
 	// Why explains a failure or a refusal.
 	Why string `json:"why,omitempty"`
+	// Log has the last journal lines of the unit that caused a failure.
+	Log string `json:"log,omitempty"`
 	// Changed is set if the apply executed an action, even if the host then failed.
 	Changed bool `json:"changed,omitempty"`
 	// Unverified is set for a good host until the hub has a check and a health result from after its soak, and while it is silent.

@@ -75,6 +75,8 @@ type Config struct {
 	Applying func() bool
 	// Examine returns what does not work on the host. It may be nil.
 	Examine func() []string
+	// UnitLog returns the last journal lines of a unit, without secrets. It may be nil.
+	UnitLog func(ctx context.Context, unit string) []string
 	// Restarts returns how often systemd has restarted each managed unit automatically, by resource id. It may be nil.
 	Restarts func(ctx context.Context) (map[string]int, error)
 	// Self returns what a host knows of itself from its catalog, as approval.Decide needs it.

@@ -161,7 +161,7 @@ func (m *Member) session(ctx context.Context) error {
 }
 
 func (m *Member) login(ctx context.Context, link Link) error {
-	return link.Login(ctx, pipe.Login{Host: m.Host, URLs: m.URLs, Pin: m.MessagesPin, Credentials: m.Credentials, Seed: m.Seed, Subjects: message.Subscriptions(m.Host)})
+	return link.Login(ctx, pipe.Login{Hub: m.Hub, Host: m.Host, URLs: m.URLs, Pin: m.MessagesPin, Credentials: m.Credentials, Seed: m.Seed, Subjects: message.Subscriptions(m.Host)})
 }
 
 // locate asks the hub over HTTPS where NATS is, and stores a new answer.

@@ -115,6 +115,7 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 	}
 	for i := range used {
 		u := &used[i]
+		before := u.Result
 		switch {
 		case u.Result == string(approval.Began): // items may be older than the apply, so only later checks count
 			if err := m.finish(u, h); err != nil {
@@ -134,6 +135,9 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 			u.fail(u.drifted(items))
 		case u.Verified.IsZero() && unknown == nil && recorded != nil && !recorded.Header.RecordedAt.Before(u.SoakEnds):
 			u.Verified = time.Now().UTC()
+		}
+		if u.Result != before && u.Result == string(approval.Failed) {
+			u.Log = m.failureLog(ctx, u.Why)
 		}
 	}
 	return m.folder.write(usedFile, used)

@@ -109,6 +109,8 @@ type Report struct {
 	// Gyrum is the version of the program, and Machine describes the host.
 	Gyrum   string  `json:"gyrum"`
 	Machine Machine `json:"machine"`
+	// Health is nil if the host does not report it.
+	Health *Health `json:"health,omitempty"`
 	// Protocol says which rules the host enforces. See ProtocolPolicy.
 	Protocol int `json:"protocol,omitempty"`
 	// Status has what differs, and since when. It is nil before the first check.
@@ -136,6 +138,12 @@ type Report struct {
 	Approvals []Answer `json:"approvals,omitempty"`
 }
 
+// Health says whether a host works, whatever is declared.
+type Health struct {
+	// Findings are the problems that gyrum doctor has found.
+	Findings []string `json:"findings,omitempty"`
+}
+
 // Machine describes a host.
 type Machine struct {
 	OS     string `json:"os"`
@@ -150,6 +158,8 @@ type Answer struct {
 	Result string    `json:"result"`
 	At     time.Time `json:"at"`
 	Why    string    `json:"why,omitempty"`
+	// Log has the last journal lines of the unit that caused a failure.
+	Log string `json:"log,omitempty"`
 	// Run is the apply.
 	Run string `json:"run,omitempty"`
 	// Passing is set for a refusal that the host may take back, for example after its clock was set.

@@ -23,10 +23,10 @@ import (
 // maxAnswer is the largest answer of a hub. 10,000 hosts have about 10 MB.
 const maxAnswer = 256 << 20
 
-// ParseHub reads the address of a hub as gyrum-hub prints it: https://HOST:PORT#KEY.
+// ParseHub reads the address of a hub as gyrum-hub prints it: https://HOST:PORT#KEY. Without #KEY, Open asks the server for it.
 func ParseHub(text string) (pipe.Hub, error) {
-	address, pin, _ := strings.Cut(text, "#")
-	if !strings.HasPrefix(address, "https://") || pin == "" {
+	address, pin, pinned := strings.Cut(text, "#")
+	if !strings.HasPrefix(address, "https://") || pinned && pin == "" {
 		return pipe.Hub{}, fmt.Errorf("%q is no address of a hub; gyrum-hub prints it when it starts: https://HOST:PORT#KEY", text)
 	}
 	return pipe.Hub{Address: strings.TrimSuffix(address, "/"), Pin: pin}, nil
@@ -52,6 +52,14 @@ func Open(ctx context.Context, hub pipe.Hub, key, cacheDir string) (*Client, err
 		return nil, err
 	}
 	c := &Client{Hub: hub, link: link, key: key}
+	if hub.Pin == "" { // a certificate authority vouches for the answer
+		var about view.Hub
+		if err := c.send(ctx, pipe.Get, "/hub.json", nil, &about); err != nil {
+			link.Close()
+			return nil, fmt.Errorf("%w; without a trusted certificate, use the URL that gyrum-hub prints: https://HOST:PORT#KEY", err)
+		}
+		c.Hub.Pin = about.Pin
+	}
 	if cacheDir != "" {
 		c.file = filepath.Join(cacheDir, "session-"+strings.Map(func(r rune) rune {
 			if strings.ContainsRune("/:?*\\", r) {

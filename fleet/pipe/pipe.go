@@ -25,6 +25,8 @@ const AnyPin = "any"
 
 // Login connects with the hub's messages as one host.
 type Login struct {
+	// Hub, if set, relays the connection over its HTTPS port. URLs are the fallback.
+	Hub  Hub      `json:"hub,omitzero"`
 	Host string   `json:"host"`
 	URLs []string `json:"urls"`
 	Pin  string   `json:"pin,omitempty"`

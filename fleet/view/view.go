@@ -110,6 +110,12 @@ func (f *Fleet) Keep(hosts []string, s plan.Selection) {
 	f.Changes = kept
 }
 
+// The values of Host.Health.
+const (
+	Healthy  = "healthy"
+	Degraded = "degraded"
+)
+
 // Host is a host as lists show it.
 type Host struct {
 	Name  string       `json:"name"`
@@ -129,6 +135,9 @@ type Host struct {
 	Digest   string `json:"digest,omitempty"`
 	Gyrum    string `json:"gyrum,omitempty"`
 	OS       string `json:"os,omitempty"`
+	// Health is healthy or degraded, as gyrum doctor found at the last check. It is empty if unknown. Finding is the first problem.
+	Health  string `json:"health,omitempty"`
+	Finding string `json:"finding,omitempty"`
 	// Outdated is set if the host's gyrum is too old to enforce the signing policy and all rollout rules.
 	Outdated bool `json:"outdated,omitempty"`
 	// Paused says why nothing can be applied on the host now.

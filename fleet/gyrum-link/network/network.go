@@ -78,6 +78,9 @@ func (n *Network) Login(_ context.Context, l pipe.Login) error {
 	if strings.HasPrefix(l.URLs[0], "tls:") {
 		options = append(options, nats.Secure(trusting(l.Pin)))
 	}
+	if l.Hub.Address != "" && !strings.HasPrefix(l.URLs[0], "ws") { // for those URLs, nats.go opens its own WebSocket
+		options = append(options, nats.SetCustomDialer(&natsDialer{hub: l.Hub}), nats.SkipHostLookup())
+	}
 	conn, err := nats.Connect(strings.Join(l.URLs, ","), options...)
 	if err != nil {
 		return err
@@ -105,7 +108,7 @@ func (n *Network) Close() error {
 }
 
 func reason(err error) string {
-	if err == nil {
+	if err == nil || errors.Is(err, io.EOF) {
 		return "the hub has closed the connection"
 	}
 	return err.Error()
@@ -167,7 +170,7 @@ func (n *Network) HTTP(ctx context.Context, r pipe.HTTP) (pipe.Reply, error) {
 	for name, value := range r.Header {
 		request.Header.Set(name, value)
 	}
-	client := clientFor(r.Pin)
+	client := clientFor(r.Hub)
 	answer, err := client.Do(request)
 	if err != nil {
 		return pipe.Reply{}, err
@@ -184,17 +187,6 @@ func (n *Network) HTTP(ctx context.Context, r pipe.HTTP) (pipe.Reply, error) {
 	return pipe.Reply{Status: answer.StatusCode, Header: header, Body: body, Pin: Pin(answer.TLS.PeerCertificates[0])}, err
 }
 
-var clients sync.Map
-
-// clientFor returns the HTTP client for a hub's key. It keeps its connections open.
-func clientFor(pin string) *http.Client {
-	c, _ := clients.LoadOrStore(pin, &http.Client{
-		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trusting(pin), ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	})
-	return c.(*http.Client)
-}
-
 // trusting returns a configuration that accepts only the hub with this key. Without a pin, certificate authorities decide.
 func trusting(pin string) *tls.Config {
 	c := &tls.Config{MinVersion: tls.VersionTLS13}
@@ -203,8 +195,11 @@ func trusting(pin string) *tls.Config {
 	}
 	c.InsecureSkipVerify = true // the key is compared instead of the certificate
 	c.VerifyConnection = func(s tls.ConnectionState) error {
+		if peer := s.PeerCertificates[0]; Pin(peer) != pin && peer.Subject.CommonName != message.HubName {
+			return errNotHub
+		}
 		if got := Pin(s.PeerCertificates[0]); got != pin && pin != pipe.AnyPin {
-			return fmt.Errorf("this is another hub: its key is %s, and %s was expected", got, pin)
+			return fmt.Errorf("%w: its key is %s, and %s was expected", errOtherHub, got, pin)
 		}
 		return nil
 	}
