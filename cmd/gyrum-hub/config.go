@@ -6,45 +6,43 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"os"
-	"os/exec"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/cmd/gyrum-hub/internal/web"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/cmd/gyrum-hub/internal/webhook"
 )
 
-// config is the file /etc/gyrum-hub/config.yaml.
+// config is the file /etc/gyrum-hub/config.yaml. docs/reference/hub-config.md is generated from the doc tags.
 type config struct {
-	// Format is the version of the file's format. The default is 1.
-	Format int `yaml:"format"`
-	// Listen is the address for pages and for hosts that join, and Messages the one for their messages.
-	Listen   string `yaml:"listen"`
-	Messages string `yaml:"messages"`
-	// Address is the name or the IP address under which hosts reach the hub. The default is that of Listen.
-	Address string `yaml:"address"`
-	// Certificate and Key are files for browsers. Hosts know the hub by its own key.
-	Certificate string `yaml:"certificate"`
-	Key         string `yaml:"key"`
-	// Heartbeat is the time between two signs of life of a host. A host that misses three is silent.
-	Heartbeat time.Duration `yaml:"heartbeat"`
-	// Disk is how many GiB the messages may take.
-	Disk int64 `yaml:"disk"`
-	// NATS has the URLs of external servers, separated by commas. The flag --nats overrides it.
-	NATS string `yaml:"nats"`
-	// Copies is the number of replicas on a cluster. See store.Limits for the default.
-	Copies int          `yaml:"copies"`
-	People []web.Person `yaml:"people"`
-	// Gate is a program with its arguments that decides before each wave of a rollout whether it may begin.
-	Gate []string `yaml:"gate"`
-	// OIDC lets people sign in at a provider.
-	OIDC *web.OIDC `yaml:"oidc"`
+	Format      int             `yaml:"format" doc:"Version of the file format. A hub refuses a newer one."`
+	Listen      string          `yaml:"listen" doc:"Address and port for HTTPS. Hosts, browsers and gyrum fleet need no other port."`
+	PublicURL   string          `yaml:"public_url" doc:"URL at which clients reach the hub, without a path. Links and the OIDC redirect use it. Default: address with the port of listen."`
+	Messages    string          `yaml:"messages" doc:"Address and port of the embedded NATS server, for gyrum-hub backup and for hosts without WebSocket support."`
+	Address     string          `yaml:"address" doc:"Hostname or IP address at which hosts reach this machine directly. Default: the host of public_url, or of listen."`
+	Certificate string          `yaml:"certificate" doc:"PEM file with the certificate chain for browsers, reloaded when it changes. Hosts pin the hub's own key instead. Default: self-signed."`
+	Key         string          `yaml:"key" doc:"PEM file with the private key of certificate."`
+	Heartbeat   time.Duration   `yaml:"heartbeat" doc:"Interval of the hosts' heartbeats, at least 1s. A host that misses three is silent. Hosts learn it with the next publish."`
+	Disk        int64           `yaml:"disk" doc:"GiB for all streams, on each NATS server. Lowering it can drop the oldest reports and tapes; the hub refuses a value that would drop anything else."`
+	NATS        string          `yaml:"nats" doc:"URLs of external NATS servers, separated by commas. --nats overrides it. Default: the embedded server."`
+	Copies      int             `yaml:"copies" doc:"Replicas of each stream, 1 to 5. Default: 3 on a cluster, or more if a stream has more. Only an explicit value lowers the number."`
+	People      []web.Person    `yaml:"people" doc:"Users who sign in with an SSH key."`
+	Gate        []string        `yaml:"gate" doc:"Command and arguments to run before each wave but the first, with GYRUM_APPROVAL and GYRUM_WAVE set. The rollout stops if it fails or takes over 5 minutes."`
+	OIDC        *web.OIDC       `yaml:"oidc" doc:"Sign-in to the web pages with OpenID Connect."`
+	Metrics     metricsConfig   `yaml:"metrics" doc:"Access to /metrics. By default, it needs a session."`
+	Webhook     *webhook.Config `yaml:"webhook" doc:"Notifications about hosts and rollouts."`
+
+	// file and source locate settings for error messages.
+	file   string
+	source *yaml.Node
+}
+
+type metricsConfig struct {
+	TokenFile string `yaml:"token_file" doc:"File with a bearer token that gives access to /metrics and nothing else."`
+	Public    bool   `yaml:"public" doc:"Serve /metrics, which names hosts, without authentication."`
 }
 
 // maxDisk is the upper bound of disk in bytes, and the limit of the embedded server. The streams enforce disk itself: a server with that
@@ -52,10 +50,10 @@ type config struct {
 const maxDisk = 1 << 50
 
 func readConfig(file string) (*config, error) {
-	c := &config{Listen: "127.0.0.1:8443", Messages: "127.0.0.1:4222", Heartbeat: 30 * time.Second, Disk: 10}
+	c := &config{file: file, Format: 1, Listen: "127.0.0.1:8443", Messages: "127.0.0.1:4222", Heartbeat: 30 * time.Second, Disk: 10}
 	raw, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return c, nil
+		return c, c.validate()
 	}
 	if err != nil {
 		return nil, err
@@ -72,67 +70,9 @@ func readConfig(file string) (*config, error) {
 		}
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	if err := c.check(); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	if c.Disk < 1 || c.Disk > maxDisk>>30 || c.Copies < 0 || c.Copies > 5 {
-		return nil, fmt.Errorf("%s: disk is a number of GiB from 1 to %d, and copies a number from 1 to 5", file, maxDisk>>30)
-	}
-	if c.Heartbeat < time.Second {
-		return nil, fmt.Errorf("%s: heartbeat is a time from 1s", file)
-	}
-	if strings.ContainsAny(c.Address, "/@ ") || strings.Count(c.Address, ":") == 1 {
-		return nil, fmt.Errorf("%s: address is a name or an IP address without https:// and without a port", file)
-	}
-	if c.Address == "" {
-		if c.Address, _, err = net.SplitHostPort(c.Listen); err != nil {
-			return nil, fmt.Errorf("%s: listen: %w", file, err)
-		}
-		if ip := net.ParseIP(c.Address); c.Address == "" || ip != nil && ip.IsUnspecified() {
-			return nil, fmt.Errorf("%s: address is missing: write the name under which hosts reach this machine", file)
-		}
-	}
-	return c, nil
-}
-
-// check finds mistakes that would show only later.
-func (c *config) check() error {
-	for name, address := range map[string]string{"listen": c.Listen, "messages": c.Messages} {
-		_, port, err := net.SplitHostPort(address)
-		if err == nil {
-			_, err = strconv.ParseUint(port, 10, 16)
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %q is no address with a port, such as 0.0.0.0:8443", name, address)
-		}
-	}
-	if c.Certificate != "" && c.Key == "" {
-		return errors.New("certificate needs key, the file with its private key")
-	}
-	names := map[string]bool{}
-	for _, p := range c.People {
-		if p.Name == "" || names[p.Name] {
-			return fmt.Errorf("people: each person needs a name of their own, and %q is there twice or empty", p.Name)
-		}
-		names[p.Name] = true
-	}
-	if len(c.Gate) > 0 {
-		if _, err := exec.LookPath(c.Gate[0]); err != nil {
-			return fmt.Errorf("gate: %w", err)
-		}
-	}
-	if c.OIDC == nil {
-		return nil
-	}
-	for group, role := range c.OIDC.Roles {
-		if !slices.Contains(view.Roles(), role) {
-			return fmt.Errorf("oidc: roles: %s: the roles are %v", group, view.Roles())
-		}
-	}
-	if c.OIDC.Issuer == "" || c.OIDC.ClientID == "" || c.OIDC.SecretFile == "" {
-		return errors.New("oidc: issuer, client_id and secret_file are necessary")
-	}
-	return nil
+	c.source = &yaml.Node{}
+	_ = yaml.Unmarshal(raw, c.source) // it has been decoded already
+	return c, c.validate()
 }
 
 // store returns how many bytes the streams and buckets may take. The server needs the rest itself.

@@ -48,6 +48,16 @@ func (h *hub) current(ctx context.Context) error {
 	}
 }
 
+// serving reports whether the hub worked when it last checked. It sends no request.
+func (h *hub) serving() bool {
+	select {
+	case <-h.fleet.Ready():
+		return h.trouble.Load() == "" && h.store.Outage() == nil && h.broker.IsConnected()
+	default:
+		return false
+	}
+}
+
 // external reports whether the hub uses NATS servers outside its process.
 func (h *hub) external() bool { return h.broker.Address() == "" }
 

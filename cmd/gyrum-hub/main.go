@@ -38,8 +38,14 @@ Without a configuration, it listens on this machine only.`,
 		SilenceUsage:  true,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return flags.serve(cmd.Context()) },
 	}
+	root.PersistentPreRunE = func(*cobra.Command, []string) error {
+		if _, err := os.Stat(flags.config); err != nil && flags.config != root.Flag("config").DefValue { // a typo must not start a hub without users
+			return fmt.Errorf("--config: %w", err)
+		}
+		return nil
+	}
 	f := root.PersistentFlags()
-	f.StringVar(&flags.config, "config", "/etc/gyrum-hub/config.yaml", "the `FILE` with the configuration; it may be missing")
+	f.StringVar(&flags.config, "config", "/etc/gyrum-hub/config.yaml", "the `FILE` with the configuration; the default may be missing")
 	f.StringVar(&flags.state, "state-dir", "/var/lib/gyrum-hub", "the `FOLDER` for keys and messages")
 	f.StringVar(&flags.nats, "nats", "", "use the NATS servers at this `URL` instead of one in this process")
 	root.AddCommand(newBackupCmd(&flags), newRestoreCmd(&flags), newNATSConfigCmd(&flags))

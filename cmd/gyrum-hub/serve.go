@@ -22,8 +22,10 @@ import (
 	"gyrum.ai/cmd/gyrum-hub/internal/broker"
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/cmd/gyrum-hub/internal/keys"
+	"gyrum.ai/cmd/gyrum-hub/internal/relay"
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
 	"gyrum.ai/cmd/gyrum-hub/internal/web"
+	"gyrum.ai/cmd/gyrum-hub/internal/webhook"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
 )
@@ -43,7 +45,8 @@ type hub struct {
 	// own is the certificate that hosts know, and pin the fingerprint of its key.
 	own     tls.Certificate
 	pin     string
-	shown   tls.Certificate // for browsers
+	shown   atomic.Pointer[shownCertificate]
+	sender  *webhook.Sender // nil without a webhook
 	broker  *broker.Broker
 	store   *store.Store
 	fleet   *fleet.Fleet
@@ -108,53 +111,75 @@ func start(ctx context.Context, c *config, state, url string) (*hub, error) {
 	}
 	h := &hub{config: c, state: state, lock: lock, keys: k, fleet: fleet.New(time.Now(), c.Heartbeat)}
 	h.trouble.Store("")
-	if h.own, err = k.Certificate(); err != nil {
-		h.close()
-		return nil, err
-	}
-	h.pin = keys.Pin(h.own.Leaf)
-	if h.shown, err = h.browserCertificate(); err != nil {
-		h.close()
-		return nil, err
-	}
-	if h.broker, err = broker.Start(broker.Config{Keys: k, URL: url, Dir: state, Listen: c.Messages, Certificate: h.own, MaxDisk: maxDisk}); err != nil {
-		h.close()
-		return nil, err
-	}
-	if h.store, err = store.Open(ctx, h.broker.Conn, store.Limits{Disk: c.store(), Copies: c.Copies}); err == nil {
-		err = h.fleet.Follow(ctx, h.store, h.broker.Conn)
-	}
-	if err == nil {
-		h.listen, err = net.Listen("tcp", c.Listen)
-	}
-	if err == nil {
-		_, port, _ := net.SplitHostPort(h.listen.Addr().String())
-		h.address = "https://" + net.JoinHostPort(c.Address, port)
-		h.server, err = web.New(h.pages(k, url))
-	}
-	if err == nil && c.OIDC != nil {
-		err = h.server.UseOIDC(*c.OIDC, h.address)
-	}
-	if err != nil {
+	if err := h.open(ctx, url); err != nil {
 		h.close()
 		return nil, err
 	}
 	return h, nil
 }
 
-// browserCertificate returns the configured certificate, or a self-signed one.
-func (h *hub) browserCertificate() (tls.Certificate, error) {
-	if h.Certificate == "" {
-		return h.keys.BrowserCertificate(h.Address)
+// open loads the certificates, connects to NATS and prepares the web server.
+func (h *hub) open(ctx context.Context, url string) (err error) {
+	if h.own, err = h.keys.Certificate(); err != nil {
+		return err
 	}
-	pair, err := tls.LoadX509KeyPair(h.Certificate, h.Key)
-	switch {
-	case errors.Is(err, os.ErrPermission):
-		err = fmt.Errorf("%w; the hub's user must be able to read certificate and key, for example with group gyrum-hub and mode 0640", err)
+	h.pin = keys.Pin(h.own.Leaf)
+	shown, err := h.browserCertificate()
+	if err != nil {
+		return err
+	}
+	h.shown.Store(&shownCertificate{Certificate: shown})
+	h.broker, err = broker.Start(broker.Config{Keys: h.keys, URL: url, Dir: h.state, Listen: h.Messages, Certificate: h.own, MaxDisk: maxDisk})
+	switch _, network := errors.AsType[*net.OpError](err); {
+	case url == "" && network:
+		return h.at(err, "messages")
+	case err != nil && url != "" && url == h.NATS:
+		return h.at(err, "nats")
 	case err != nil:
-		err = fmt.Errorf("certificate %s with key %s: %w", h.Certificate, h.Key, err)
+		return err
 	}
-	return pair, err
+	limits := store.Limits{Disk: h.config.store(), Copies: h.Copies}
+	if _, err := limits.Replicas(h.broker.Conn); err != nil {
+		return h.at(errors.New(strings.TrimPrefix(err.Error(), "copies: ")), "copies")
+	}
+	if h.store, err = store.Open(ctx, h.broker.Conn, limits); err != nil {
+		return err
+	}
+	if err := h.fleet.Follow(ctx, h.store, h.broker.Conn); err != nil {
+		return err
+	}
+	if err := h.openWeb(url); err != nil {
+		return err
+	}
+	return h.openWebhook(ctx)
+}
+
+func (h *hub) openWeb(url string) (err error) {
+	if h.listen, err = net.Listen("tcp", h.Listen); err != nil {
+		return h.at(err, "listen")
+	}
+	_, port, _ := net.SplitHostPort(h.listen.Addr().String())
+	h.address = cmp.Or(h.PublicURL, "https://"+net.JoinHostPort(h.Address, port))
+	c := h.pages(h.keys, url)
+	if c.MetricsToken, err = h.secret(h.Metrics.TokenFile, "metrics", "token_file"); err != nil {
+		return err
+	}
+	if h.server, err = web.New(c); err != nil || h.OIDC == nil {
+		return err
+	}
+	return h.at(h.server.UseOIDC(*h.OIDC, h.address), "oidc", "secret_file")
+}
+
+func (h *hub) openWebhook(ctx context.Context) error {
+	if h.Webhook == nil {
+		return nil
+	}
+	secret, err := h.secret(h.Webhook.SecretFile, "webhook", "secret_file")
+	if err != nil {
+		return err
+	}
+	h.sender = &webhook.Sender{Config: *h.Webhook, Secret: secret, Hub: h.address, Store: h.store, Fleet: h.fleet, Log: say}
+	return h.sender.Open(ctx)
 }
 
 // pages returns the configuration of the web server.
@@ -167,6 +192,7 @@ func (h *hub) pages(k *keys.Keys, url string) web.Config {
 	return web.Config{
 		Fleet: h.fleet, Store: h.store, Keys: k, Pin: h.pin, Version: version, URLs: urls, MessagesPin: messagesPin, People: h.People,
 		Revoke: h.broker.Revoke, Tell: h.tell, Health: h.health, Warnings: h.warnings, Current: h.current, Log: say,
+		PublicURL: h.PublicURL, PublicMetrics: h.Metrics.Public, Serving: h.serving,
 		Ask: func(ctx context.Context, subject string) ([]byte, error) {
 			m, err := h.broker.RequestWithContext(ctx, subject, []byte(message.FromHub))
 			if err != nil {
@@ -179,6 +205,9 @@ func (h *hub) pages(k *keys.Keys, url string) web.Config {
 
 // close ends what start began.
 func (h *hub) close() {
+	if h.listen != nil {
+		h.listen.Close()
+	}
 	if h.broker != nil {
 		h.broker.Close()
 	}
@@ -210,13 +239,16 @@ func (h *hub) serve(ctx context.Context) error {
 	check := func(host string) { _ = h.broker.Tell(message.CheckPrefix + host) } // it is repeated until the host answers
 
 	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, Check: check, Gate: h.gate(), Log: say}) // hosts also look by themselves
-	settings := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		if hello.ServerName == message.HubName {
-			return &h.own, nil
-		}
-		return &h.shown, nil
-	}}
-	s := &http.Server{Handler: h.server.Handler(), TLSConfig: settings, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute, ErrorLog: log.New(discard{}, "", 0)}
+	go h.reloadCertificate(ctx)
+	if h.sender != nil {
+		go h.sender.Run(ctx)
+	}
+	relaying, stopRelays := context.WithCancel(context.Background()) // requests in a tunnel finish first
+	defer stopRelays()
+	tunnel := relay.Listen()
+	h.server.NATS, h.server.Tunnel = relay.Handler(ctx, h.broker.Dial), relay.Handler(relaying, tunnel.Dial)
+	s := &http.Server{Handler: h.server.Handler(), TLSConfig: h.tlsConfig(), ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute, ErrorLog: log.New(discard{}, "", 0)}
+	go func() { _ = s.ServeTLS(tunnel, "", "") }() // it ends with the other listener
 	stopped := make(chan struct{})
 	context.AfterFunc(ctx, func() {
 		defer close(stopped)

@@ -16,7 +16,17 @@ const expiryWarning = 14 * 24 * time.Hour
 
 // warnings returns the health checks that can fail while the hub still works.
 func (h *hub) warnings(ctx context.Context) []view.Health {
-	checks := []view.Health{certificateHealth(h.shown.Leaf, time.Now())}
+	shown := h.shown.Load()
+	checks := []view.Health{certificateHealth(shown.Leaf, time.Now())}
+	if h.Certificate == "" && !checks[0].Good {
+		checks[0].Text += " by restarting the hub"
+	}
+	if shown.err != nil {
+		checks[0].Good, checks[0].Text = false, "the certificate cannot be reloaded: "+shown.err.Error()
+	}
+	if h.sender != nil && h.store.Outage() == nil {
+		checks = append(checks, h.sender.Health(ctx))
+	}
 	if !h.external() || !h.broker.IsConnected() {
 		return checks
 	}
@@ -30,7 +40,7 @@ func (h *hub) warnings(ctx context.Context) []view.Health {
 }
 
 func certificateHealth(c *x509.Certificate, now time.Time) view.Health {
-	const renew = "; renew it and restart the hub"
+	const renew = "; renew it"
 	check, until := view.Health{Name: "Certificate", Text: "the certificate for browsers "}, c.NotAfter.UTC().Format(time.DateOnly)
 	switch left := c.NotAfter.Sub(now); {
 	case now.Before(c.NotBefore):

@@ -1,10 +1,19 @@
 # Settings of gyrum-hub. Restart it after a change: systemctl restart gyrum-hub
+# All keys are in reference/hub-config.md of the manual.
 #
 # As it is, the hub serves only this machine. To serve a fleet, say under which name hosts and browsers reach it:
 #
 # listen: 0.0.0.0:8443
-# messages: 0.0.0.0:4222
 # address: hub.example.org
+#
+# Behind a reverse proxy, the URL that clients use:
+#
+# public_url: https://hub.example.org
+#
+# Alerts:
+#
+# metrics: {token_file: /etc/gyrum-hub/metrics-token}
+# webhook: {url: "https://alerts.example.org/gyrum"}
 #
 # For browsers, a certificate that they accept. Hosts know the hub by its own key. The user gyrum-hub must be able to read both files.
 #
@@ -29,12 +38,13 @@
 # people:
 #   - {name: alice, role: admin, key: ssh-ed25519 AAAA…}
 #
-# Or let people sign in at a provider:
+# Or let people sign in with OIDC. The redirect URI is the hub's URL plus /signin/back.
 #
 # oidc:
 #   name: example.org
 #   issuer: https://login.example.org
 #   client_id: gyrum-hub
 #   secret_file: /etc/gyrum-hub/oidc-secret
+#   scopes: [profile, email]
 #   claim: groups  # a list of groups, or one group as a string; email counts only with email_verified
 #   roles: {platform-team: approver, sre: admin}

@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/message"
+	"gyrum.ai/fleet/view"
 )
 
 // failureIn returns why an apply or a rollout failed on a host that has not recovered since, or "".
@@ -34,6 +35,32 @@ func failureIn(r *message.Report) string {
 		}
 	}
 	return "last apply failed: " + cmp.Or(why, "see gyrum history on the host")
+}
+
+// healthIn returns the health of a host and its first problem. Both are empty if the host does not report its health.
+func healthIn(r *message.Report) (health, finding string) {
+	switch {
+	case r.Health == nil:
+		return "", ""
+	case len(r.Health.Findings) > 0:
+		return view.Degraded, short(r.Health.Findings[0])
+	}
+	return view.Healthy, ""
+}
+
+// maxLogs and maxLog limit the hosts of a rollout whose log lines are kept, and the bytes of each. All results are one NATS message.
+const maxLogs, maxLog = 10, 4096
+
+// limitLogs shortens and drops log lines in place.
+func limitLogs(hosts []approval.Progress) []approval.Progress {
+	kept := 0
+	for i, p := range hosts {
+		if hosts[i].Log = ""; p.Log != "" && kept < maxLogs {
+			hosts[i].Log = strings.ToValidUTF8(p.Log[:min(len(p.Log), maxLog)], "")
+			kept++
+		}
+	}
+	return hosts
 }
 
 // obstacleIn returns why the first resource with an error cannot be checked or applied, or "".

@@ -62,11 +62,14 @@ type Found struct {
 	Failure, Obstacle string
 	// Ciphertexts identifies the encrypted secrets that the host has.
 	Ciphertexts map[string]string
+	// Health is one of the values of view.Host.Health, and Finding the first problem.
+	Health, Finding string
 }
 
 func foundIn(r *message.Report, sequence uint64) *Found {
 	f := &Found{Sequence: sequence, Number: r.Number, At: r.At, Gyrum: short(r.Gyrum), Protocol: r.Protocol, OS: short(r.Machine.OS), Problem: short(r.Problem), Paused: short(r.Paused), Approvals: r.Approvals}
 	f.Failure, f.Obstacle, f.Ciphertexts = short(failureIn(r)), short(obstacleIn(r)), r.Ciphertexts
+	f.Health, f.Finding = healthIn(r)
 	if s := r.Status; s != nil {
 		f.Apply, f.Ignored = s.Apply, s.Ignored
 	}
@@ -158,6 +161,9 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	}
 	if !h.upToDate() { // the check that the heartbeat mentions has found something else
 		row.Reported = r.At
+	}
+	if row.State != filter.Silent && row.Stale == "" {
+		row.Health, row.Finding = r.Health, r.Finding
 	}
 	row.Note = cmp.Or(row.Note, r.Problem, row.Stale, r.Failure, r.Obstacle, r.Paused)
 	return row

@@ -77,7 +77,7 @@ func recordHosts(ctx context.Context, s *store.Store, kind, did string, names []
 	if len(shown) < len(names) {
 		text += " and others"
 	}
-	return s.Record(ctx, view.Event{Kind: kind, Text: text})
+	return s.Record(ctx, view.Event{Kind: kind, Text: text}, names...)
 }
 
 // showSilenced updates the live pages if a host has become silent since a time. Unlike notePresence, it needs no store.

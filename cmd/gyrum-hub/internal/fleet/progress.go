@@ -37,7 +37,7 @@ func (f *Fleet) Progress(r *Rollout, now time.Time) []approval.Progress {
 	slices.SortFunc(all, func(a, b approval.Progress) int {
 		return cmp.Or(r.waveOf(a.Host)-r.waveOf(b.Host), strings.Compare(a.Host, b.Host))
 	})
-	return all
+	return limitLogs(all)
 }
 
 // includes reports whether a host is part of the rollout.
@@ -85,7 +85,7 @@ func (h *Host) answer(r *Rollout) (message.Answer, bool) {
 
 func progressOf(h *Host, a message.Answer) approval.Progress {
 	good := a.Result == string(approval.Good)
-	return approval.Progress{Host: h.Name, Result: approval.Result(a.Result), Since: a.At, Why: short(a.Why), Changed: good || a.Changed, Unverified: good && a.Verified.IsZero()}
+	return approval.Progress{Host: h.Name, Result: approval.Result(a.Result), Since: a.At, Why: short(a.Why), Log: a.Log, Changed: good || a.Changed, Unverified: good && a.Verified.IsZero()}
 }
 
 // progress combines the answer of a host with what the hub sees of it.

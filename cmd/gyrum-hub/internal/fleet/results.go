@@ -123,5 +123,5 @@ func (f *Fleet) settle(ctx context.Context, s *store.Store, r *Rollout) error {
 	if hosts == nil {
 		return nil
 	}
-	return s.Update(ctx, message.Progress, r.resultsKey(), hosts, stored.revision)
+	return s.Update(ctx, message.Progress, r.resultsKey(), limitLogs(hosts), stored.revision)
 }

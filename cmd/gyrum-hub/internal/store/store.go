@@ -235,10 +235,10 @@ func (s *Store) Forget(ctx context.Context, host string) error {
 	return nil
 }
 
-// Record stores an event.
-func (s *Store) Record(ctx context.Context, e view.Event) error {
+// Record stores an event, which may be about several hosts.
+func (s *Store) Record(ctx context.Context, e view.Event, hosts ...string) error {
 	e.At = time.Now().UTC()
-	raw, err := json.Marshal(e)
+	raw, err := json.Marshal(Event{e, hosts})
 	if err == nil {
 		err = s.write(ctx, message.Events, message.EventPrefix+e.Kind, raw)
 	}

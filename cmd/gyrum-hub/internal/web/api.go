@@ -225,7 +225,17 @@ func (s *Server) approve(r *http.Request, _ *view.Session, in approval.Signed) (
 		return nil, err
 	}
 	return record, errors.Join(s.Tell(message.NewsAll),
-		s.Store.Record(ctx, view.Event{Kind: "change-approved", Who: by, Approval: one.ID, Text: fmt.Sprintf("%s has approved: %s", by, one.Why)}))
+		s.Store.Record(ctx, view.Event{Kind: "change-approved", Who: by, Approval: one.ID, Text: fmt.Sprintf("%s has approved: %s", by, one.Why)}),
+		s.recordWaiting(ctx, one, record))
+}
+
+// recordWaiting records an event if an approval needs more signatures.
+func (s *Server) recordWaiting(ctx context.Context, v *approval.Valid, record approval.Record) error {
+	if record.State != approval.Waiting {
+		return nil
+	}
+	text := fmt.Sprintf("waiting for approval (%d of %d signatures): %s", len(record.People), s.Fleet.People(), v.Why)
+	return s.Store.Record(ctx, view.Event{Kind: "approval-waiting", Approval: v.ID, Text: text})
 }
 
 // stop keeps all hosts from beginning that have not begun.
@@ -244,9 +254,13 @@ func (s *Server) stop(r *http.Request, who *view.Session, _ struct{}) (any, erro
 		s.Store.Record(ctx, view.Event{Kind: "rollout-stopped", Who: who.Name, Approval: id, Text: who.Name + " has stopped the rollout"}))
 }
 
-// Handler returns all addresses of the hub.
-func (s *Server) Handler() http.Handler {
-	mux := http.NewServeMux()
+// routes registers all routes. tools/viewschema/routes.go describes them.
+func (s *Server) routes() *router {
+	mux := &router{}
+	mux.HandleFunc("GET /healthz", s.healthz)
+	mux.HandleFunc("GET /metrics", s.metrics)
+	mux.HandleFunc("GET "+message.NATSPath, func(w http.ResponseWriter, r *http.Request) { s.NATS(w, r) })
+	mux.HandleFunc("GET "+message.TunnelPath, func(w http.ResponseWriter, r *http.Request) { s.Tunnel(w, r) })
 	mux.HandleFunc("GET /hub.json", api(s, "", func(*http.Request, *view.Session, struct{}) (any, error) {
 		return view.Hub{Pin: s.Pin, Version: s.Version}, nil
 	}))
@@ -279,7 +293,7 @@ func (s *Server) Handler() http.Handler {
 	mux.HandleFunc("GET /infra/items.json", api(s, view.Viewer, s.items))
 	mux.HandleFunc("GET /infra/live", s.live)
 	files(mux)
-	mux.Handle("GET /{$}", http.RedirectHandler("/infra", http.StatusSeeOther))
+	mux.HandleFunc("GET /{$}", http.RedirectHandler("/infra", http.StatusSeeOther).ServeHTTP)
 
 	mux.HandleFunc("GET /signin", s.signInPage)
 	mux.HandleFunc("POST /signin", s.signInByLink)
@@ -297,5 +311,5 @@ func (s *Server) Handler() http.Handler {
 	mux.HandleFunc("POST /infra/check", api(s, view.Approver, s.checkAll))
 	mux.HandleFunc("POST /infra/approvals", api(s, view.Approver, s.approve))
 	mux.HandleFunc("POST /infra/rollouts/{id}/stop", api(s, view.Approver, s.stop))
-	return secured(http.NewCrossOriginProtection().Handler(mux))
+	return mux
 }

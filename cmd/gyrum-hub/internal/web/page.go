@@ -96,7 +96,7 @@ func (s *Server) revision() string {
 }
 
 // show registers a page. It has a twin with the same data as JSON, and lists also have one as CSV.
-func (s *Server) show(mux *http.ServeMux, pattern, name string, load loader) {
+func (s *Server) show(mux *router, pattern, name string, load loader) {
 	handle := func(w http.ResponseWriter, r *http.Request) {
 		who := s.session(r)
 		w.Header().Set("Cache-Control", "no-store")
@@ -299,6 +299,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold the events back
 	w.Header().Set("Cache-Control", "no-store")
 	if r.Method == http.MethodHead { // somebody asks whether the session still counts
 		return
@@ -365,7 +366,7 @@ func serveFile(files fs.FS, folder string) http.HandlerFunc {
 }
 
 // files registers the files that pages need, and the schemas of their JSON.
-func files(mux *http.ServeMux) {
+func files(mux *router) {
 	mux.HandleFunc("GET /assets/{name}", serveFile(assetFiles, "assets/"))
 	mux.HandleFunc("GET /schemas/{name}", serveFile(cue.Schemas(), ""))
 }

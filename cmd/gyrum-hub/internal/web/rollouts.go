@@ -168,6 +168,11 @@ func (r *rolloutPart) StopReason() string {
 	return "Stopped: " + r.Record.Note
 }
 
+// Failed reports whether the rollout has stopped with a failed host, or without anybody asking for it.
+func (r *rolloutPart) Failed() bool {
+	return r.Record.State == approval.Stopped && (r.Failure() != nil || !strings.HasPrefix(r.Record.Note, "stopped by "))
+}
+
 // Open reports whether hosts can still begin.
 func (r *rolloutPart) Open() bool {
 	return r.Record.State == approval.Running || r.Record.State == approval.Waiting

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,10 +21,9 @@ import (
 
 // Person is somebody who may use the hub.
 type Person struct {
-	Name string    `yaml:"name"`
-	Role view.Role `yaml:"role"`
-	// Key is a public key of OpenSSH, with which gyrum fleet signs in.
-	Key string `yaml:"key"`
+	Name string    `yaml:"name" doc:"Required. A unique name, which events record."`
+	Role view.Role `yaml:"role" doc:"Required. A viewer reads. An approver also requests checks, submits signed approvals and stops rollouts. An admin also invites and removes hosts."`
+	Key  string    `yaml:"key" doc:"The SSH public key with which gyrum fleet signs in."`
 }
 
 // Config configures the web server.
@@ -50,7 +48,16 @@ type Config struct {
 	Warnings func(ctx context.Context) []view.Health
 	// Current returns an error if Fleet may be out of date.
 	Current func(ctx context.Context) error
-	Log     func(text string)
+	// Serving reports whether the hub works, without asking the store.
+	Serving func() bool
+	// PublicURL is the origin that browsers see, if one is configured.
+	PublicURL string
+	// MetricsToken gives access to the metrics. With PublicMetrics, none is needed.
+	MetricsToken  string
+	PublicMetrics bool
+	// NATS and Tunnel serve the WebSocket routes.
+	NATS, Tunnel http.HandlerFunc
+	Log          func(text string)
 }
 
 // Server answers requests.
@@ -68,9 +75,6 @@ type Server struct {
 func New(c Config) (*Server, error) {
 	s := &Server{Config: c, started: time.Now(), stopped: make(chan struct{})}
 	for _, p := range c.People {
-		if !slices.Contains(view.Roles(), p.Role) {
-			return nil, fmt.Errorf("people: %s: the roles are %v", p.Name, view.Roles())
-		}
 		if p.Key == "" {
 			continue
 		}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -90,14 +91,14 @@ func (s *Server) signOut(w http.ResponseWriter, r *http.Request) {
 
 // OIDC is a provider that knows the people of an organisation.
 type OIDC struct {
-	Name     string `yaml:"name"`
-	Issuer   string `yaml:"issuer"`
-	ClientID string `yaml:"client_id"`
-	// SecretFile has the secret that the provider gave to the hub.
-	SecretFile string `yaml:"secret_file"`
-	// Claim is the claim of the provider that has somebody's groups, and Roles says which role each group has.
-	Claim string               `yaml:"claim"`
-	Roles map[string]view.Role `yaml:"roles"`
+	Name       string               `yaml:"name" doc:"The provider's name on the sign-in button. Default: the issuer."`
+	Issuer     string               `yaml:"issuer" doc:"Required. The provider's issuer URL, exactly as its discovery document has it."`
+	ClientID   string               `yaml:"client_id" doc:"Required. The hub's client ID."`
+	SecretFile string               `yaml:"secret_file" doc:"Required. File with the client secret."`
+	Scopes     []string             `yaml:"scopes" doc:"Scopes to request besides openid. Default: profile and email, and groups if the provider's discovery document lists it."`
+	Claim      string               `yaml:"claim" doc:"The claim whose values select a role: a string or a list, by name or dotted path. email and phone_number count only if verified. Default: groups."`
+	NameClaim  string               `yaml:"name_claim" doc:"The claim with the user's name. Default: the first of preferred_username, email and sub."`
+	Roles      map[string]view.Role `yaml:"roles" doc:"The role (viewer, approver or admin) for each value of claim. The highest wins; a user without one is refused."`
 }
 
 type oidcLogin struct {
@@ -122,7 +123,7 @@ func (o *oidcLogin) reach(ctx context.Context) (*oidc.Provider, *oauth2.Config, 
 		o.provider.Store(provider)
 	}
 	config := o.config
-	config.Endpoint = provider.Endpoint()
+	config.Endpoint, config.Scopes = provider.Endpoint(), o.scopes(provider)
 	return provider, &config, nil
 }
 
@@ -132,12 +133,9 @@ func (s *Server) UseOIDC(c OIDC, address string) error {
 	if err != nil {
 		return err
 	}
-	if c.Claim == "" {
-		c.Claim = "groups"
-	}
+	c.Name, c.Claim = cmp.Or(c.Name, c.Issuer), cmp.Or(c.Claim, "groups")
 	s.oidc = &oidcLogin{OIDC: c, config: oauth2.Config{
 		ClientID: c.ClientID, ClientSecret: strings.TrimSpace(string(secret)), RedirectURL: address + "/signin/back",
-		Scopes: []string{oidc.ScopeOpenID, "profile", "email", "groups"},
 	}}
 	return nil
 }
@@ -232,14 +230,11 @@ func (s *Server) identify(r *http.Request) (name string, role view.Role, to stri
 	if flag := verifiedBy[s.oidc.Claim]; flag != "" && claims[flag] != true && claims[flag] != "true" {
 		return "", "", "", refuse(http.StatusForbidden, "%s has not verified your %s (%s is not true), so it cannot give you a role", s.oidc.Name, s.oidc.Claim, flag)
 	}
-	for _, claim := range []string{"preferred_username", "email", "sub"} {
-		if text, _ := claims[claim].(string); text != "" {
-			name = text
-			break
-		}
+	if name, err = s.oidc.userName(claims); err != nil {
+		return "", "", "", err
 	}
-	if role = s.oidc.role(claims[s.oidc.Claim]); role == "" {
-		return "", "", "", refuse(http.StatusForbidden, "%s has no role here: an admin gives one to a group of yours", name)
+	if role = s.oidc.role(claimAt(claims, s.oidc.Claim)); role == "" {
+		return "", "", "", refuse(http.StatusForbidden, "%s has no role here: %s", name, s.oidc.whyNoRole(claims))
 	}
 	return name, role, a.To, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -75,6 +76,15 @@ func (p *eventsPage) Rows() [][]string {
 type healthPage struct {
 	page
 	view.HubHealth
+}
+
+// Rows returns the checks as a table.
+func (p *healthPage) Rows() [][]string {
+	rows := [][]string{{"check", "good", "text"}}
+	for _, c := range p.Checks {
+		rows = append(rows, []string{c.Name, strconv.FormatBool(c.Good), c.Text})
+	}
+	return rows
 }
 
 func (s *Server) healthPage(r *http.Request, _ *view.Session) (content, any, error) {
