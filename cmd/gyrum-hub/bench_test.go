@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -19,10 +18,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nkeys"
 
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host/hosttest"
@@ -197,78 +194,6 @@ func BenchmarkStart(b *testing.B) {
 		runtime.KeepAlive(again)
 		b.StartTimer()
 	}
-}
-
-// BenchmarkConnections connects 10,000 hosts with a hub in a process of its own, and asks all of them for a check.
-func BenchmarkConnections(b *testing.B) {
-	p := newProcess(b)
-	hub := p.connect()
-	k, err := keys.Open(filepath.Join(p.dir, "state"))
-	if err != nil {
-		b.Fatal(err)
-	}
-	heard := make(chan struct{}, many)
-	names := make(chan int)
-	var running sync.WaitGroup
-	begun := time.Now()
-	for range 32 {
-		running.Go(func() {
-			for i := range names {
-				if err := connectHost(b, k, p.ports[1], fmt.Sprintf("h%d", i), heard); err != nil {
-					b.Error(err)
-				}
-			}
-		})
-	}
-	for i := range many {
-		names <- i
-	}
-	close(names)
-	running.Wait()
-	connected, memory := time.Since(begun), p.memory()
-	for b.Loop() {
-		asked := time.Now()
-		if err := hub.Publish(message.CheckAll, []byte(message.FromHub)); err != nil {
-			b.Fatal(err)
-		}
-		for i := range many {
-			select {
-			case <-heard:
-			case <-time.After(time.Minute):
-				b.Fatalf("%d of %d hosts have heard it", i, many)
-			}
-			if i == 0 {
-				b.ReportMetric(time.Since(asked).Seconds()*1000, "first-ms")
-			}
-		}
-		b.ReportMetric(time.Since(asked).Seconds()*1000, "last-ms")
-	}
-	b.ReportMetric(many/connected.Seconds(), "connections/s")
-	b.ReportMetric(memory, "MiB")
-}
-
-func connectHost(b *testing.B, k *keys.Keys, port int, name string, heard chan struct{}) error {
-	key, err := nkeys.CreateUser()
-	if err != nil {
-		return err
-	}
-	public, _ := key.PublicKey()
-	credentials, _, err := k.Credentials(name, public, time.Now())
-	if err != nil {
-		return err
-	}
-	conn, err := nats.Connect("tls://127.0.0.1:"+itoa(port), nats.UserJWT(func() (string, error) { return credentials, nil }, key.Sign), nats.Timeout(time.Minute),
-		nats.CustomInboxPrefix(message.Inbox(name)), nats.Secure(&tls.Config{InsecureSkipVerify: true}))
-	if err != nil {
-		return err
-	}
-	b.Cleanup(conn.Close)
-	for _, subject := range message.Subscriptions(name) {
-		if _, err := conn.Subscribe(subject, func(*nats.Msg) { heard <- struct{}{} }); err != nil {
-			return err
-		}
-	}
-	return conn.Flush()
 }
 
 // memory returns how many MiB of memory the hub uses.

@@ -57,6 +57,8 @@ type testFleet struct {
 	others string
 	// nats has the URLs of external servers for the next start.
 	nats string
+	// settings, if set, adjusts the hub's configuration for the next start.
+	settings func(*config)
 	// configure, if set, adjusts each member before it starts.
 	configure func(*testHost, *member.Config)
 }
@@ -101,6 +103,9 @@ func (f *testFleet) start(state string) {
 	}
 	settings := config{Listen: listen, Messages: messages, Address: "127.0.0.1", Heartbeat: f.heartbeat, Disk: 1, Gate: f.gate,
 		People: []web.Person{{Name: "alice", Role: view.Admin, Key: f.alice.Public()}}}
+	if f.settings != nil {
+		f.settings(&settings)
+	}
 	h, err := start(ctx, &settings, state, f.nats)
 	if err != nil {
 		f.t.Fatal(err)

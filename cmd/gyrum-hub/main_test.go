@@ -22,6 +22,7 @@ const patience = time.Minute
 func TestMain(m *testing.M) {
 	plugin.ServeModule()
 	serveNATS()
+	serveAsProgram()
 	if dir := os.Getenv(serveEnv); dir != "" {
 		f := flags{config: filepath.Join(dir, "config.yaml"), state: filepath.Join(dir, "state")}
 		if err := f.serve(context.Background()); err != nil {

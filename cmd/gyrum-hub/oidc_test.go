@@ -36,7 +36,7 @@ func (p mockProvider) handler(t *testing.T) http.HandlerFunc {
 		case "/auth": // the code carries the nonce
 			http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+url.Values{"state": {r.FormValue("state")}, "code": {r.FormValue("nonce")}}.Encode(), http.StatusFound)
 		case "/token":
-			claims := fmt.Sprintf(`{%s "iss":%q,"aud":"hub","sub":"ann","exp":%d,"nonce":%q}`, p.token, issuer, time.Now().Add(time.Hour).Unix(), r.FormValue("code"))
+			claims := fmt.Sprintf(`{%s "iss":%q,"aud":["hub","gyrum-hub"],"sub":"ann","exp":%d,"nonce":%q}`, p.token, issuer, time.Now().Add(time.Hour).Unix(), r.FormValue("code"))
 			if err := json.NewEncoder(w).Encode(map[string]string{"access_token": "x", "id_token": oidctest.SignIDToken(p.key, "k", oidc.RS256, claims)}); err != nil {
 				t.Error(err)
 			}
@@ -66,6 +66,11 @@ func TestRoleClaims(t *testing.T) {
 		{"groups", `"groups":"former sre staff",`, "", "has no role"},
 		{"groups", `"groups":"Platform Team",`, "", "ann, approver"},
 		{"groups", "", `"groups":["Platform Team","sre"],`, "ann, admin"},
+		{"realm_access.roles", `"realm_access":{"roles":["sre"]},`, "", "ann, admin"},
+		{"access.hub.example.roles", "", `"access":{"hub.example":{"roles":["sre"]}},`, "ann, admin"},
+		{"https://example.org/roles", `"https://example.org/roles":["sre"],`, "", "ann, admin"},
+		{"realm_access.roles", `"realm_access":"sre",`, "", "sent no claim realm_access.roles, only aud"},
+		{"groups", `"_claim_names":{"groups":"src1"},"_claim_sources":{"src1":{}},`, "", "too many groups"},
 		{"email", ann, "", "has not verified"},
 		{"email", ann + `"email_verified":false,`, "", "has not verified"},
 		{"email", ann + `"email_verified":true,`, ann, "example.org, admin"},
@@ -76,6 +81,26 @@ func TestRoleClaims(t *testing.T) {
 		f.useProvider(c.claim, mockProvider{key, c.token, c.info}.handler(t))
 		if _, page := f.client(t).get("/signin/oidc"); !strings.Contains(page, c.want) {
 			t.Errorf("%+v: %s", c, page)
+		}
+	}
+}
+
+func TestRequestedScopes(t *testing.T) {
+	f := newTestFleet(t, small)
+	for _, c := range []struct {
+		supported, want string
+		scopes          []string
+	}{
+		{`null`, "openid profile email", nil}, {`["openid","email"]`, "openid profile email", nil}, {`["groups"]`, "openid profile email groups", nil},
+		{`["groups"]`, "openid", []string{}}, {`["groups"]`, "roles openid", []string{"roles", "openid"}},
+	} {
+		provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			fmt.Fprintf(w, `{"issuer":"http://%s","authorization_endpoint":"http://%[1]s/auth","scopes_supported":%s}`, r.Host, c.supported)
+		}))
+		defer provider.Close()
+		noError(t, f.server.UseOIDC(web.OIDC{Issuer: provider.URL, SecretFile: os.DevNull, Scopes: c.scopes}, f.address))
+		if r, _ := f.client(t).get("/signin/oidc"); r.Request.URL.Query().Get("scope") != c.want {
+			t.Errorf("%+v: %s", c, r.Request.URL)
 		}
 	}
 }

@@ -1,4 +1,5 @@
 // Command viewschema writes schemas/fleet.v1.json, which describes the JSON of a hub's pages, from the types in package view.
+// It also writes the hub's OpenAPI description and its reference page.
 //
 //	go run ./tools/viewschema
 //
@@ -14,16 +15,15 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"gyrum.ai/fleet/view"
 	"gyrum.ai/tools/internal/generated"
 )
 
 func main() { generated.Main("viewschema", generate) }
 
-// pages are what a hub answers with, by the address without .json.
-var pages = map[string]any{
-	"infra": view.Fleet{}, "infra/hosts": view.Fleet{}, "infra/changes/CHANGE": view.Change{}, "infra/hosts/HOST": view.HostPage{},
-	"infra/reports/REPORT/items/ITEM": view.Change{}, "infra/rollouts": []view.Rollout{}, "infra/rollouts/ID": view.Rollout{}, "infra/events": []view.Event{}, "infra/health": view.HubHealth{},
+// definitionName returns the name of a view in the schema, such as infra-hosts-HOST.
+func definitionName(v route) string {
+	address, _, _ := strings.Cut(strings.TrimPrefix(v.pattern, "GET /"), "?")
+	return strings.NewReplacer("/", "-", "{", "", "}", "").Replace(pathParameter.ReplaceAllStringFunc(address, strings.ToUpper))
 }
 
 func generate(root string) (map[string][]byte, error) {
@@ -34,6 +34,9 @@ func generate(root string) (map[string][]byte, error) {
 		case reflect.TypeFor[json.RawMessage]():
 			return &jsonschema.Schema{}
 		}
+		if t.Kind() == reflect.Array && t.Implements(reflect.TypeFor[json.Marshaler]()) { // a hash
+			return &jsonschema.Schema{Type: "string"}
+		}
 		return nil
 	}}
 	for _, dir := range []string{"fleet", "engine"} {
@@ -43,17 +46,22 @@ func generate(root string) (map[string][]byte, error) {
 	}
 	all := &jsonschema.Schema{Version: jsonschema.Version, ID: "https://gyrum.ai/schemas/fleet.v1.json", Title: "fleet",
 		Description: "The JSON of a hub's pages. Each page has a definition with its address.", Definitions: jsonschema.Definitions{}}
-	for address, v := range pages {
-		s := r.Reflect(v)
+	for _, v := range views {
+		s := r.Reflect(v.out)
 		for name, d := range s.Definitions {
 			all.Definitions[name] = d
 		}
 		s.Definitions, s.Version, s.ID = nil, "", ""
-		all.Definitions[strings.ReplaceAll(address, "/", "-")] = s
+		all.Definitions[definitionName(v)] = s
 	}
 	raw, err := json.MarshalIndent(all, "", "  ")
+	if err != nil {
+		return nil, err
+	}
 	raw = append(raw, '\n')
-	return map[string][]byte{"schemas/fleet.v1.json": raw, "cue/embedded/schemas/fleet.v1.json": raw}, err
+	api, err := openAPI(r)
+	return map[string][]byte{"schemas/fleet.v1.json": raw, "cue/embedded/schemas/fleet.v1.json": raw,
+		"docs/reference/openapi.json": api, "docs/reference/hub-api.md": apiPage()}, err
 }
 
 // name returns the name of a definition. Two packages can have types with the same name.

@@ -36,7 +36,6 @@ func TestGuideToAHub(t *testing.T) {
 		mkdir -p ~/.ssh /srv/catalog; ssh-keygen -q -t ed25519 -N '' -C alice -f ~/.ssh/id_ed25519
 		cat >/etc/gyrum-hub/config.yaml <<END
 listen: 0.0.0.0:8443
-messages: 0.0.0.0:4222
 address: ` + address + `
 heartbeat: 2s
 people:
@@ -127,14 +126,14 @@ END`)
 	hub.Shell("dpkg -i /w/dist/gyrum-hub_" + newer + "_" + architecture + ".deb >/dev/null")
 	await("an upgrade of the hub keeps everything", "", "5 hosts: 4 in sync, 1 differs", time.Minute)
 
-	hub.Shell("sed -i s/0.0.0.0:4222/127.0.0.1:4222/ /etc/gyrum-hub/config.yaml; systemctl restart gyrum-hub")
 	line = hub.Shell("export GYRUM_HUB=$(cat /srv/hub); gyrum fleet invite --replace --catalog /srv/catalog web-3")
-	if join := hosts["web-3"].Try(line); join.Code != 1 || !strings.Contains(join.Stderr, "cannot connect to NATS at tls://"+address+":4222") {
-		t.Errorf("join with a closed NATS port: %v", join)
-	}
-	hub.Shell("sed -i s/127.0.0.1:4222/0.0.0.0:4333/ /etc/gyrum-hub/config.yaml; systemctl restart gyrum-hub")
+	hosts["web-3"].Shell("export https_proxy=http://127.0.0.1:9 no_proxy=" + address + "\n" + line)
 	hosts["web-3"].Shell("echo Welcome >/etc/motd")
-	await("hosts find NATS on another port", "", "5 hosts: 5 in sync", 2*time.Minute)
+	await("a host has joined again", "", "5 hosts: 5 in sync", 2*time.Minute)
+	link := hosts["web-3"].Shell("for pid in $(systemctl show -P MainPID 'gyrum-link@*'); do cat /proc/$pid/environ || true; done")
+	if !strings.Contains(link, "HTTPS_PROXY=http://127.0.0.1:9\x00") {
+		t.Errorf("the agent's gyrum-link lacks the proxy of gyrum join: %q", link)
+	}
 	if len(todo) > 0 {
 		t.Errorf("these commands of the page were not run: %q", todo)
 	}
