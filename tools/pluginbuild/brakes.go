@@ -67,14 +67,13 @@ func (b *brakes) addExport(section []byte) ([]byte, error) {
 
 // code returns the brake.
 func (b *brakes) code() []byte {
-	const globalGet, globalSet, call, drop, ifZero = 0x23, 0x24, 0x10, 0x1a, 0x04
 	out := []byte{
-		globalGet, goGlobals, i32Const, 1, 0x6b /* i32.sub */, globalSet, goGlobals,
-		globalGet, goGlobals, 0x45 /* i32.eqz */, ifZero, 0x40,
+		globalGet, goGlobals, i32Const, 1, i32Sub, globalSet, goGlobals,
+		globalGet, goGlobals, i32Eqz, opIf, noResult,
 		i32Const,
 	}
-	out = append(appendSigned(out, rounds), globalSet, goGlobals, call)
-	return append(binary.AppendUvarint(out, uint64(b.yield)), drop, endOfCode)
+	out = append(appendSigned(out, rounds), globalSet, goGlobals, opCall)
+	return append(binary.AppendUvarint(out, uint64(b.yield)), opDrop, endOfCode)
 }
 
 // addToLoops adds the brake to each loop of each function.
@@ -127,7 +126,7 @@ func (r *wasmReader) instruction() error {
 	case op == 0x0c, op == 0x0d, op == 0x10, op >= 0x20 && op <= 0x24: // branches, call, variables
 		r.number()
 	case op == 0x0e: // br_table
-		for range r.number() + 1 {
+		for n := r.number(); n >= 0 && r.err == nil; n-- {
 			r.number()
 		}
 	case op == 0x11, op >= 0x28 && op <= 0x3e: // call_indirect, loads and stores

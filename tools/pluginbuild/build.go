@@ -17,7 +17,7 @@ import (
 )
 
 // flags make the build reproducible. They leave out paths, version control data and the build id.
-var flags = []string{"-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -buildid="}
+var flags = []string{"-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-w -buildid="}
 
 // module is one wasm file to build.
 type module struct {
@@ -74,7 +74,7 @@ func newBuild(root string) (*build, error) {
 			return nil, err
 		}
 		for _, phase := range []plugin.Phase{plugin.ObservePhase, plugin.ApplyPhase} {
-			key := sha256.Sum256([]byte(strings.Join(append([]string{b.version, shared, own, string(phase), mains[phase], "own SDK, counting brakes, merged data"}, flags...), "\x00")))
+			key := sha256.Sum256([]byte(strings.Join(append([]string{b.version, shared, own, string(phase), mains[phase], "own SDK, counting brakes, merged data, optimizer 1"}, flags...), "\x00")))
 			b.modules = append(b.modules, &module{Type: t.Type, Phase: phase, key: hex.EncodeToString(key[:])})
 		}
 	}

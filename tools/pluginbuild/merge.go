@@ -17,8 +17,8 @@ type piece struct {
 	data []byte
 }
 
-// mergePieces returns a data section with fewer pieces that fills the memory in the same way.
-func mergePieces(section []byte) ([]byte, error) {
+// readPieces reads a data section, and joins the pieces that are close to each other.
+func readPieces(section []byte) ([]piece, error) {
 	r := &wasmReader{rest: section}
 	var pieces []piece
 	for range r.number() {
@@ -41,10 +41,19 @@ func mergePieces(section []byte) ([]byte, error) {
 	if r.err != nil || len(r.rest) > 0 {
 		return nil, errModule
 	}
+	return pieces, nil
+}
+
+// mergePieces returns a data section with fewer pieces that fills the memory in the same way.
+func mergePieces(section []byte) ([]byte, error) {
+	pieces, err := readPieces(section)
+	if err != nil {
+		return nil, err
+	}
 	out := binary.AppendUvarint(nil, uint64(len(pieces)))
 	for _, p := range pieces {
 		out = append(out, 0, i32Const)
-		out = append(appendSigned(out, p.at), endOfCode)
+		out = append(appendSigned(out, int64(p.at)), endOfCode)
 		out = append(binary.AppendUvarint(out, uint64(len(p.data))), p.data...)
 	}
 	return out, nil

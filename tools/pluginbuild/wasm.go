@@ -8,7 +8,9 @@ import (
 
 // The parts of a WebAssembly module that the build changes, by their numbers in the binary format.
 const (
+	customSection = 0
 	importSection = 2
+	memorySection = 5
 	globalSection = 6
 	exportSection = 7
 	codeSection   = 10
@@ -28,9 +30,12 @@ func changes() map[byte]func([]byte) ([]byte, error) {
 
 var errModule = errors.New("it is not a module as Go's linker writes it")
 
-// finish changes a module that Go's linker has written: it gets brakes, and its data is merged.
+// finish changes a module that Go's linker has written: its code is optimized and gets brakes, and its data is merged.
 func finish(name string) error {
 	raw, err := os.ReadFile(name)
+	if err == nil {
+		raw, err = optimize(raw)
+	}
 	if err == nil {
 		raw, err = rewrite(raw, changes())
 	}
@@ -40,7 +45,7 @@ func finish(name string) error {
 	return os.WriteFile(name, raw, 0o644)
 }
 
-// rewrite returns a module with other contents in some of its sections.
+// rewrite returns a module with other contents in some of its sections. A change that returns nil removes the section.
 func rewrite(module []byte, changes map[byte]func([]byte) ([]byte, error)) ([]byte, error) {
 	const header = 8
 	r := &wasmReader{rest: module}
@@ -54,7 +59,9 @@ func rewrite(module []byte, changes map[byte]func([]byte) ([]byte, error)) ([]by
 				return nil, err
 			}
 		}
-		out = appendBytes(append(out, id), section)
+		if section != nil {
+			out = appendBytes(append(out, id), section)
+		}
 	}
 	return out, r.err
 }
@@ -64,12 +71,12 @@ func appendBytes(dst, field []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
 }
 
-// appendSigned appends a number that is not negative in the form of signed numbers, whose last byte has its sign in the seventh bit.
-func appendSigned(dst []byte, n int) []byte {
-	for ; n >= 1<<6; n >>= 7 {
+// appendSigned appends a signed LEB128 number.
+func appendSigned(dst []byte, n int64) []byte {
+	for ; n >= 1<<6 || n < -1<<6; n >>= 7 {
 		dst = append(dst, byte(n)|1<<7)
 	}
-	return append(dst, byte(n))
+	return append(dst, byte(n)&0x7f)
 }
 
 // wasmReader reads a module from its beginning. After a failure it returns zeros.
