@@ -5,9 +5,13 @@ package plugins
 import (
 	"embed"
 	"io/fs"
+
+	"gyrum.ai/plugins/internal/delta"
 )
 
-//go:embed all:dist
+// The pattern leaves out *.wasm, of which dist also has packed copies. One that names the copies would fail until they are built.
+//
+//go:embed dist/*[^m]
 var dist embed.FS
 
 //go:embed */plugin.cue
@@ -26,7 +30,7 @@ func Modules() fs.FS {
 	if err != nil {
 		panic(err) // the name is a constant and valid
 	}
-	return sub
+	return delta.FS{Packed: sub}
 }
 
 // Manifests returns a folder with the source of every type's manifest, as <type>/plugin.cue.

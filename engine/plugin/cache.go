@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tetratelabs/wazero"
@@ -31,8 +31,6 @@ type CacheConfig struct {
 type cache struct {
 	dir string // the verified folder, empty if there is no cache
 	log func(string)
-	// cold is locked while a module compiles.
-	cold sync.Mutex
 }
 
 // compiledDir is the folder for compiled modules. Its number changes when the layout of the folder changes. wazero adds
@@ -110,13 +108,9 @@ func (k *cache) compile(ctx context.Context, raw []byte, entry string, c wazero.
 		}
 		k.log(fmt.Sprintf("compiling anew: the entry in %s is unusable: %v", dir, err))
 	}
-	// Modules compile one after another, each on all processors. Compiling them at the same time would not be faster
-	// and would need twice the memory. The memory of one compilation is returned to the system before the next one
-	// begins.
-	k.cold.Lock()
-	defer k.cold.Unlock()
-	defer debug.FreeOSMemory()
-	ctx = experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0))
+	workers := beginCompiling()
+	defer endCompiling()
+	ctx = experimental.WithCompilationWorkers(ctx, workers)
 	if dir != "" {
 		n, err := k.compileAnew(ctx, dir, raw, outline, c)
 		if err != nil {
@@ -128,6 +122,34 @@ func (k *cache) compile(ctx context.Context, raw []byte, entry string, c wazero.
 		// The cause may be a full disk, so compile again without the cache. An invalid module fails again.
 	}
 	return compileIn(ctx, "", raw, c)
+}
+
+// Several modules compile at once, because a part of each compilation uses one CPU or waits for the disk. Each worker needs
+// memory, so their number is limited whatever the number of CPUs.
+const (
+	maxCompiling = 3
+	maxWorkers   = 4
+)
+
+var (
+	compiling = make(chan struct{}, maxCompiling)
+	// uncompiled counts the modules that compile or wait for their turn.
+	uncompiled atomic.Int32
+)
+
+// beginCompiling waits until another module may compile, and returns how many workers it gets.
+func beginCompiling() int {
+	uncompiled.Add(1)
+	compiling <- struct{}{}
+	return min(maxWorkers, max(1, runtime.GOMAXPROCS(0)/len(compiling)))
+}
+
+// endCompiling returns the compiler's memory to the system after the last module.
+func endCompiling() {
+	<-compiling
+	if uncompiled.Add(-1) == 0 {
+		debug.FreeOSMemory()
+	}
 }
 
 // compileAnew compiles a module and replaces its folder in the cache. It works in a folder of its own, since other processes may do the

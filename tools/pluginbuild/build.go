@@ -40,6 +40,7 @@ type build struct {
 	types   []*plugin.Manifest
 	modules []*module
 	built   int
+	packed  string // see packedDigest
 }
 
 func newBuild(root string) (*build, error) {
@@ -172,6 +173,9 @@ func (b *build) run(jobs int, fresh bool) error {
 	if err := b.inspect(); err != nil {
 		return err
 	}
+	if err := b.pack(made[packedKey]); err != nil {
+		return err
+	}
 	return b.remember()
 }
 
@@ -216,7 +220,7 @@ func (b *build) made() map[string]string {
 }
 
 func (b *build) remember() error {
-	made := map[string]string{}
+	made := map[string]string{packedKey: b.packed}
 	for _, m := range b.modules {
 		made[m.key] = m.sum
 	}
