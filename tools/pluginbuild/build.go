@@ -75,7 +75,7 @@ func newBuild(root string) (*build, error) {
 			return nil, err
 		}
 		for _, phase := range []plugin.Phase{plugin.ObservePhase, plugin.ApplyPhase} {
-			key := sha256.Sum256([]byte(strings.Join(append([]string{b.version, shared, own, string(phase), mains[phase], "own SDK, counting brakes, merged data, optimizer 1"}, flags...), "\x00")))
+			key := sha256.Sum256([]byte(strings.Join(append([]string{b.version, shared, own, string(phase), mains[phase], "own SDK, counting brakes, merged data, optimizer 2"}, flags...), "\x00")))
 			b.modules = append(b.modules, &module{Type: t.Type, Phase: phase, key: hex.EncodeToString(key[:])})
 		}
 	}

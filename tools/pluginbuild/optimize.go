@@ -127,7 +127,15 @@ func (o *optimizer) appendAddressed(functions []int, n uint64) []int {
 
 // function returns a rewritten function, or b if the rewrite does not apply to it.
 func (o *optimizer) function(b body, index int) body {
-	quiet := strings.HasPrefix(o.names[index], "runtime.") && !reportsFailures.MatchString(o.names[index])
+	calls := map[string]int{}
+	for _, i := range b.code {
+		if callee := int(i.n) - o.imports; i.op == opCall && callee >= 0 {
+			calls[o.names[callee]]++
+		}
+	}
+	name := o.names[index]
+	paired := calls["runtime.printlock"] == calls["runtime.printunlock"] // not if one of them was inlined
+	quiet := paired && strings.HasPrefix(name, "runtime.") && !reportsFailures.MatchString(name)
 	roleOf := func(function int64) role {
 		switch callee := int(function) - o.imports; {
 		case callee < 0:
@@ -149,5 +157,5 @@ func (o *optimizer) function(b body, index int) body {
 	}
 	bases := f.shareBases(o.memory)
 	f.sharePointers()
-	return f.assemble(bases, slices.ContainsFunc(b.code, func(i instruction) bool { return i.op == opCall && int(i.n) == o.imports+index }))
+	return f.assemble(bases, calls[name] > 0)
 }

@@ -10,9 +10,9 @@ type role int
 
 const (
 	ordinary role = iota
-	// disabled functions run only with a tracer, a profiler, GODEBUG, cgo, shared libraries or threads. A plugin has none of these. A call traps.
+	// disabled functions run only with a tracer, a profiler, GODEBUG, cgo or threads. A plugin has none of these. A call traps.
 	disabled
-	// omitted functions have no result, and only test the runtime, or record or print its state. Calls are removed.
+	// omitted functions have no result, and only test the runtime, record or print its state, or serve shared libraries. Calls are removed.
 	omitted
 	// prints is omitted in the runtime's own diagnostics, and kept for the message of a panic.
 	prints
@@ -37,9 +37,9 @@ var roles = [...]*regexp.Regexp{
 		runCheckmark.* setCheckmark startCheckmarks endCheckmarks gcMarkRootCheck.* findGoroutineLeaks findMaybeRunnableGoroutines
 		allGsSnapshotSortedForGC setSyncObjectsUntraceable gcRestoreSyncObjects
 		saveblockevent tryRecordGoroutineProfile doRecordGoroutineProfile.* __synctestBubble_\..* __mspan_\.setUserArenaChunkToFault.*
-		expandCgoFrames printOneCgoTraceback newm newm1 mexit oneNewExtraM typesEqual.*`),
+		expandCgoFrames printOneCgoTraceback newm newm1 mexit oneNewExtraM`),
 	omitted: inRuntime(`testAtomic64 moduledataverify1 traceback1 goroutineheader traceback tracebacktrap tracebackothers tracebacksomeothers tracebackHexdump
-		hexdumpWords gcDumpObject dumpgstatus mProf_Malloc print(float|complex)\d+ printanycustomtype`),
+		hexdumpWords gcDumpObject dumpgstatus mProf_Malloc typelinksinit recordForPanic print(float|complex)\d+ printanycustomtype`),
 	prints:          inRuntime(`print(lock|unlock|sp|nl|bool|int|uint|hex|string|pointer|uintptr|slice)`),
 	neverReturns:    inRuntime(`throw fatal gopanic goPanic\w+ panic(Bounds|divide|shift|wrap|mem|memAddr|dottype[EI]|makeslice\w+|unsafe\w+) morestack morestack_noctxt morestackc`),
 	panicsOnNil:     inRuntime(`sigpanic`),
