@@ -115,7 +115,7 @@ func schemaOf(a Alt, hint string) object {
 			all = append(all, pattern(m, hint))
 		}
 		for _, m := range a.Reject {
-			all = append(all, object{{"not", object{{"type", "string"}, {"pattern", m}}}})
+			all = append(all, object{{"not", object{{"type", "string"}, {"pattern", m.portable()}}}})
 		}
 		if len(a.Match) == 1 && len(a.Reject) == 0 {
 			return append(s, pattern(a.Match[0], hint)...)
@@ -157,7 +157,7 @@ func schemaOf(a Alt, hint string) object {
 // pattern returns the schema of a regular expression. Editors show the hint, if there is one, for a value that does not
 // match.
 func pattern(expr Pattern, hint string) object {
-	s := object{{"pattern", expr}}
+	s := object{{"pattern", expr.portable()}}
 	if hint != "" {
 		s = append(s, member{"patternErrorMessage", hint})
 	}
@@ -374,4 +374,20 @@ func (o object) MarshalJSON() ([]byte, error) {
 	}
 	b.WriteByte('}')
 	return []byte(b.String()), nil
+}
+
+var patternToken = regexp.MustCompile(`\\.|\[[^\]]*\]|[A-Za-z]`)
+
+// portable spells out a leading (?i), which the regular expressions of JSON Schema lack.
+func (p Pattern) portable() string {
+	expr, folds := strings.CutPrefix(string(p), "(?i)")
+	if !folds {
+		return expr
+	}
+	return patternToken.ReplaceAllStringFunc(expr, func(token string) string {
+		if len(token) > 1 {
+			return strings.Replace(token, "a-z", "A-Za-z", 1)
+		}
+		return "[" + strings.ToUpper(token) + strings.ToLower(token) + "]"
+	})
 }

@@ -17,7 +17,7 @@ func (v Value) made() []string {
 }
 
 // checkMade returns an error for a field that is made of others in a way that gyrum cannot follow.
-func checkMade(def Alt) error {
+func checkMade(def Alt, rules []Rule) error {
 	for _, f := range def.Fields {
 		if slices.ContainsFunc(f.Alts, func(a Alt) bool { return a.Made != nil }) && f.made() == nil {
 			return fmt.Errorf("%s: a text that is made of fields cannot be one of several alternatives", f.Name)
@@ -26,14 +26,21 @@ func checkMade(def Alt) error {
 		if made != nil && f.Required {
 			return fmt.Errorf("%s is made of other fields, so it must not be a required field", f.Name)
 		}
+		if len(f.Alts) == 1 && f.Alts[0].Replace != nil && (f.Name == "path" || f.Name == "id") {
+			return fmt.Errorf("%s cannot use strings.Replace", f.Name)
+		}
 		for i := 1; i < len(made); i += 2 {
 			from := def.field(made[i])
+			// A resource that is declared absent needs its path, but nothing else.
+			needed := f.Name != "path" && slices.ContainsFunc(rules, func(r Rule) bool {
+				return r.If == "state" && r.Is == "present" && slices.Equal(r.Need, made[i:i+1])
+			})
 			switch {
 			case from == nil:
 				return fmt.Errorf("%s is made of %s, which is no field of the type", f.Name, made[i])
 			case from.made() != nil:
 				return fmt.Errorf("%s is made of %s, which is itself made of others; name those", f.Name, made[i])
-			case !from.Required && from.Default == nil:
+			case !from.Required && from.Default == nil && !needed:
 				return fmt.Errorf("%s is made of %s, which can be missing: write %[2]s! or give it a default", f.Name, made[i])
 			case slices.ContainsFunc(from.Alts, func(a Alt) bool { return a.Kind != "string" && a.Kind != "int" && a.Kind != "bool" }):
 				return fmt.Errorf("%s is made of %s, which is not always a text, a number or a boolean", f.Name, made[i])

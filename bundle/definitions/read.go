@@ -175,7 +175,7 @@ func (r *reader) table() (*Table, error) {
 	for i, name := range r.typeNames() {
 		def, err := r.alt(r.types[i].Value)
 		if err == nil {
-			err = errors.Join(checkRules(r.rules[name], def), checkMade(def))
+			err = errors.Join(checkRules(r.rules[name], def), checkMade(def, r.rules[name]))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("#types.%s: %w", name, err)

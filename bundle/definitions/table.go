@@ -41,6 +41,8 @@ type Alt struct {
 	ID string `json:"id,omitempty"`
 	// Made is the text that a field gets from others: texts and names of fields in turn.
 	Made []string `json:"made,omitempty"`
+	// Replace has, for each field in Made, the replacements in its value: old and new strings in turn. It is nil if there are none.
+	Replace [][]string `json:"replace,omitempty"`
 }
 
 // FieldValue is a named field of a struct.

@@ -1,11 +1,14 @@
 package definitions
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 
 	"cuelang.org/go/cue/ast"
+	"cuelang.org/go/cue/format"
 	"cuelang.org/go/cue/literal"
 	"cuelang.org/go/cue/token"
 )
@@ -90,10 +93,8 @@ func (r *reader) constrain(a *Alt, e ast.Expr) error {
 		}
 		return fmt.Errorf("the literal %s is no string", e.Value)
 	case *ast.Interpolation:
-		var err error
 		a.Kind = "string"
-		a.Made, err = template(e)
-		return err
+		return a.template(e)
 	case *ast.Ident:
 		switch e.Name {
 		case "string", "bool", "int":
@@ -117,7 +118,7 @@ func (r *reader) constrain(a *Alt, e ast.Expr) error {
 		inner.Match = append(inner.Match, a.Match...)
 		inner.Reject = append(inner.Reject, a.Reject...)
 		inner.MinItems = max(inner.MinItems, a.MinItems)
-		inner.Made = a.Made
+		inner.Made, inner.Replace = a.Made, a.Replace
 		*a = inner
 		a.Def = strings.TrimPrefix(e.Name, "#")
 		return nil
@@ -147,30 +148,38 @@ func (r *reader) constrain(a *Alt, e ast.Expr) error {
 	return fmt.Errorf("%T is not a form that the definitions use", e)
 }
 
-// template reads a text with fields in it, such as "/etc/sysctl.d/60-\(name).conf". It returns texts and names in turn.
-func template(e *ast.Interpolation) ([]string, error) {
+// template reads a text with fields in it, such as "/etc/sysctl.d/60-\(name).conf", into Made and Replace.
+func (a *Alt) template(e *ast.Interpolation) error {
 	text := func(i int) string { return e.Elts[i].(*ast.BasicLit).Value } // every second element is a text
 	quotes, skip, _, err := literal.ParseQuotes(text(0), text(len(e.Elts)-1))
-	if err != nil {
-		return nil, err
-	}
-	var out []string
-	for i := range e.Elts {
+	replace := make([][]string, len(e.Elts)/2)
+	a.Made = make([]string, len(e.Elts))
+	for i := 0; i < len(e.Elts) && err == nil; i++ {
 		if i%2 == 0 {
-			part, err := quotes.Unquote(text(i)[skip:])
-			if err != nil {
-				return nil, err
-			}
-			out, skip = append(out, part), 1
-			continue
+			a.Made[i], err = quotes.Unquote(text(i)[skip:])
+			skip = 1
+		} else if a.Made[i], replace[i/2], err = operand(e.Elts[i]); replace[i/2] != nil {
+			a.Replace = replace
 		}
-		id, ok := e.Elts[i].(*ast.Ident)
-		if !ok {
-			return nil, fmt.Errorf("between \\( and ) only the name of a field can stand")
-		}
-		out = append(out, id.Name)
 	}
-	return out, nil
+	return err
+}
+
+// operand reads the name of a field inside any number of calls of strings.Replace.
+func operand(e ast.Expr) (field string, replace []string, err error) {
+	if id, ok := e.(*ast.Ident); ok {
+		return id.Name, nil, nil
+	}
+	source, _ := format.Node(e)
+	if call, ok := e.(*ast.CallExpr); ok && len(call.Args) == 4 && bytes.HasPrefix(source, []byte("strings.Replace(")) && bytes.HasSuffix(source, []byte(", -1)")) {
+		field, replace, err = operand(call.Args[0])
+		from, _ := constant(call.Args[1])
+		to, _ := constant(call.Args[2])
+		if old, _ := from.(string); old != "" && to != nil {
+			return field, append(replace, old, fmt.Sprint(to)), err
+		}
+	}
+	return "", nil, errors.New(`between \( and ) only the name of a field can stand, or strings.Replace(FIELD, "old", "new", -1)`)
 }
 
 // keyOf returns the fields of an id, from "type:\(key)" or "type:\(key)#\(key)".

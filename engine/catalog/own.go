@@ -38,6 +38,7 @@ type (
 		Kind           kind
 		Def, ID        string
 		Enum, Made     []string
+		Replace        [][]string
 		Match, Reject  []*pattern
 		NonEmpty, Open bool
 		Min, Max       int64

@@ -35,7 +35,11 @@ func DidYouMean(got string, words []string) string {
 		return ""
 	}
 	plain := strings.ToLower(strings.ReplaceAll(got, "_", ""))
-	for _, w := range append(slices.Clip(peers[plain]), TypeFor(plain)) {
+	candidates := append(slices.Clip(peers[plain]), TypeFor(plain))
+	if slices.Contains(words, Definitions.Types[0].Name) { // among types, one with this synonym beats a substitute
+		candidates = append([]string{TypeFor(plain)}, peers[plain]...)
+	}
+	for _, w := range candidates {
 		if slices.Contains(words, w) {
 			return "did you mean " + w + "?"
 		}

@@ -37,7 +37,7 @@ func TestSuggestions(t *testing.T) {
 		{"Puppet's link", "{type: link, path: /a}", "did you mean symlink?"},
 		{"Ansible's get_url", "{type: get_url, path: /a}", "did you mean download?"},
 		{"Ansible's apt_repository", "{type: apt_repository, path: /a}", "did you mean apt_source?"},
-		{"Ansible's cron", "{type: cron, name: a}", "did you mean file?"},
+		{"Ansible's pam_limits", "{type: pam_limits, name: a}", "did you mean file?"},
 		{"a type that is a number", "{type: 1, path: /a}", "write a resource type: package"},
 		{"no type", "{name: curl}", "give type: package, file"},
 

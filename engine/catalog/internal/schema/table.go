@@ -60,6 +60,8 @@ type Alt struct {
 	ID string
 	// Made is the text that a field gets from others: texts and names of fields in turn.
 	Made []string
+	// Replace has, for each field in Made, the replacements in its value: old and new strings in turn. It is nil if there are none.
+	Replace [][]string
 	// last is the latest string that was accepted. Owners and modes repeat often, and this avoids matching them again.
 	last atomic.Pointer[string]
 	// sorted is Fields sorted by name. byName fills it when it is first called.
@@ -320,4 +322,19 @@ var ruleHint = lazy.Regexp(`(?s)^(R\d+): (.*)$`)
 func RestartOn() string {
 	last := len(Definitions.RestartOn) - 1
 	return strings.Join(Definitions.RestartOn[:last], ", ") + " or " + Definitions.RestartOn[last]
+}
+
+// maxReplaced limits the growth of a value, which is exponential in the number of replacements.
+const maxReplaced = 8 << 20
+
+// Replaced returns the value of the nth field in Made after its replacements. ok is false if it gets too large.
+func (a *Alt) Replaced(n int, value string) (text string, ok bool) {
+	for i := 1; n < len(a.Replace) && i < len(a.Replace[n]); i += 2 {
+		from, to := a.Replace[n][i-1], a.Replace[n][i]
+		if int64(len(value))+int64(strings.Count(value, from))*int64(len(to)) > maxReplaced {
+			return "", false
+		}
+		value = strings.ReplaceAll(value, from, to)
+	}
+	return value, true
 }

@@ -102,7 +102,7 @@ func (c *Checker) MakeFields(n *document.Node, def *schema.Alt, at string) *docu
 		if len(f.Alts) == 0 || f.Alts[0].Made == nil {
 			continue
 		}
-		text, from := c.made(n, def, f.Alts[0].Made)
+		text, from := c.made(n, def, f.Alts[0])
 		if from == nil {
 			continue // a field that is missing or wrong has its own finding
 		}
@@ -133,28 +133,34 @@ func (c *Checker) MakeFields(n *document.Node, def *schema.Alt, at string) *docu
 
 // made returns a text that is made of fields, and the node of the first of them that the manifest has, or else the resource. The node
 // is nil if one of the fields is missing or wrong.
-func (c *Checker) made(n *document.Node, def *schema.Alt, parts []string) (string, *document.Node) {
+func (c *Checker) made(n *document.Node, def, form *schema.Alt) (string, *document.Node) {
 	var b strings.Builder
 	var from *document.Node
-	for i, part := range parts {
+	for i, part := range form.Made {
 		if i%2 == 0 {
 			b.WriteString(part)
 			continue
 		}
 		f, v := def.Field(part), n.Get(part)
+		var value string
 		switch {
 		case !document.Right(c.Wrong, part), v == nil && f.Default == nil:
 			return "", nil
 		case v == nil:
-			b.WriteString(f.Fallback())
-			continue
+			value = f.Fallback()
 		case v.Kind == schema.Int, v.Kind == schema.Bool:
-			b.Write(v.JSON())
+			value = string(v.JSON())
 		case v.Kind == schema.String:
-			b.WriteString(v.Text)
+			value = v.Text
 		default:
 			return "", nil
 		}
+		value, ok := form.Replaced(i/2, value)
+		if !ok {
+			c.At(cmp.Or(v, n), document.RuleValue, c.Base+"."+part, "the value is larger than 8 MiB after escaping", "shorten it")
+			return "", nil
+		}
+		b.WriteString(value)
 		from = cmp.Or(from, v)
 	}
 	return b.String(), cmp.Or(from, n)
