@@ -5,10 +5,10 @@ package gyrum
 import "list"
 
 // The closed set of resource types.
-#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line or apt_source")
+#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source or cron_job")
 
 // What restart_on, reload_on and run_on may name: resources, or patterns of them.
-#RestartOn: =~"^(file|env|directory|package|symlink|line|apt_source|download):." | error("R9: an id of a file, env, directory, package, symlink, line, apt_source or download resource")
+#RestartOn: =~"^(file|env|directory|package|symlink|line|apt_source|cron_job|download):." | error("R9: an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource")
 
 // A role manifest declares what a role means on a host, as a flat, ordered list of typed resources. It is the file
 // host-roles/<role>.yaml.
@@ -38,7 +38,7 @@ import "list"
 		if Self.mutually_exclusive != _|_ if (Self.mutually_exclusive & [...]) == _|_ {mutually_exclusive: error("wrong-type: mutually_exclusive: a list")}
 		if Self.mutually_exclusive[0] != _|_ for i, x in Self.mutually_exclusive if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"mutually_exclusive[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): mutually_exclusive[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.resources != _|_ if (Self.resources & [...]) == _|_ {resources: error("wrong-type: resources: a list")}
-		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line or apt_source")}
+		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source or cron_job")}
 		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] != _|_ for w in [
 			for k, y in x if (#may[x.type][k] & y) == _|_ if (#or[x.type][k] & y) == _|_ {(#says & {#x: x, #k: k}).found},
 			for k, _ in #must[x.type] if x[k] == _|_ {["\(k)", "missing-field", "\(k): it is required"]},
@@ -110,6 +110,13 @@ import "list"
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.suites == _|_ {["suites", "missing-field", "suites: it is required"]},
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.key == _|_ {["key", "missing-field", "key: it is required"]},
 			] {w},
+			if x.type == "cron_job" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.schedule == _|_ {["schedule", "missing-field", "schedule: it is required"]},
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.command == _|_ {["command", "missing-field", "command: it is required"]},
+				if x.path != _|_ if ("/etc/cron.d/\(x.name)" & string) != _|_ if x.path != "/etc/cron.d/\(x.name)" {["path", "wrong-value", "path: it is made of other fields; leave it out"]},
+				if x.path == _|_ if ("/etc/cron.d/\(x.name)" & string) != _|_ if ("/etc/cron.d/\(x.name)" & #Path) == _|_ {["path", "wrong-value", "path: it would be a path that is not allowed; it is made of other fields, change those"]},
+				if x.content != _|_ if ("# Managed by gyrum.\n\(x.schedule) \([if x.user != _|_ {x.user}, "root"][0]) \(x.command)\n" & string) != _|_ if x.content != "# Managed by gyrum.\n\(x.schedule) \([if x.user != _|_ {x.user}, "root"][0]) \(x.command)\n" {["content", "wrong-value", "content: it is made of other fields; leave it out"]},
+			] {w},
 			if x.id != _|_ for w in [
 				if x.type == "package" if (x.name & string) != _|_ if x.id != "package:\(x.name)" {["id", "wrong-value", "id: the id of a package is package:<name>, exactly"]},
 				if x.type == "file" if (x.path & string) != _|_ if x.id != "file:\(x.path)" {["id", "wrong-value", "id: the id of a file is file:<path>, exactly"]},
@@ -124,6 +131,7 @@ import "list"
 				if x.type == "ssh_key" if (x.user & string) != _|_ if (x.name & string) != _|_ if x.id != "ssh_key:\(x.user)#\(x.name)" {["id", "wrong-value", "id: the id of an SSH key is ssh_key:<user>#<name>, exactly"]},
 				if x.type == "line" if (x.path & string) != _|_ if (x.key & string) != _|_ if x.id != "line:\(x.path)#\(x.key)" {["id", "wrong-value", "id: the id of a line is line:<path>#<key>, exactly"]},
 				if x.type == "apt_source" if (x.path & string) != _|_ if x.id != "apt_source:\(x.path)" {["id", "wrong-value", "id: the id of an apt source is apt_source:<path>, exactly"]},
+				if x.type == "cron_job" if (x.name & string) != _|_ if x.id != "cron_job:\(x.name)" {["id", "wrong-value", "id: the id of a cron job is cron_job:<name>, exactly"]},
 			] {w},
 		] {"resources[\(i)]": "\(w[0])": error("\(w[1]): \((#who & {#x: x}).id): \(w[2])")}
 	}
@@ -276,6 +284,7 @@ import "list"
 #keyedBy: ssh_key:      "user#name"
 #keyedBy: line:         "path#key"
 #keyedBy: apt_source:   "path"
+#keyedBy: cron_job:     "name"
 
 // What the fields of each resource type may hold.
 #may: {
@@ -321,8 +330,8 @@ import "list"
 		state:     =~"^(started|stopped)$"
 		enabled:   (bool)
 		unit_file: (#Path)
-		restart_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|download):.")])
-		reload_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|download):.")])
+		restart_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|cron_job|download):.")])
+		reload_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|cron_job|download):.")])
 		masked:   (bool)
 		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
 	}
@@ -343,7 +352,7 @@ import "list"
 		run:     (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
 		creates: (#Directory & !~"[*?\\[\\]]")
 		removes: (#Path & !~"[*?\\[\\]]")
-		run_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|download):.")])
+		run_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|cron_job|download):.")])
 		user:       (#ExistingAccount)
 		idempotent: (bool)
 		reason:     (#Sentence)
@@ -442,6 +451,20 @@ import "list"
 		group: (#Account)
 		state: =~"^(present|absent)$"
 	}
+	cron_job: {
+		type:     =~"^(cron_job)$"
+		id:       string
+		name:     (=~"^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$")
+		schedule: (#CronSchedule)
+		user:     (#ExistingAccount)
+		command:  (#Text & =~"^[^ \\t\\x00-\\x1f\\x7f][^\\x00-\\x08\\x0a-\\x1f\\x7f]{0,997}$")
+		mode:     =~"^(0644|0600)$"
+		owner:    =~"^(root)$"
+		group:    =~"^(root)$"
+		state:    =~"^(present|absent)$"
+		path:     string
+		content:  string
+	}
 }
 
 // What they may hold instead.
@@ -505,6 +528,9 @@ import "list"
 	apt_source: {type: true
 		path: true
 	}
+	cron_job: {type: true
+		name: true
+	}
 }
 
 // What is right for each field.
@@ -551,8 +577,8 @@ import "list"
 		state:      "started or stopped"
 		enabled:    "true or false, without quotes"
 		unit_file:  "an absolute path, without .. elements or NUL"
-		restart_on: "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source or download resource"
-		reload_on:  "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source or download resource"
+		restart_on: "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"
+		reload_on:  "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"
 		masked:     "true or false, without quotes"
 		validate:   "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
 	}
@@ -573,7 +599,7 @@ import "list"
 		run:        "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
 		creates:    "one absolute path, not a pattern, without .. elements"
 		removes:    "one absolute path below /, not a pattern, without .. elements"
-		run_on:     "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source or download resource"
+		run_on:     "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"
 		user:       "the name of a user"
 		idempotent: "true or false, without quotes"
 		reason:     "a sentence for people, without a literal secret (R11)"
@@ -672,10 +698,29 @@ import "list"
 		group:         "a user or group name, or a numeric id below 4294967295, in quotes"
 		state:         "present or absent"
 	}
+	cron_job: {
+		type:     "cron_job"
+		id:       "the id of a cron job is cron_job:<name>, exactly"
+		name:     "at most 100 letters, digits, hyphens and underscores; cron ignores a file with a dot in its name"
+		schedule: "a quoted schedule such as \"30 2 * * mon-fri\" or \"@daily\": minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-7; ranges ascend"
+		user:     "the name of a user"
+		command:  "one line of at most 998 characters, without leading space or a literal secret (R11)"
+		mode:     "\"0644\" or \"0600\""
+		owner:    "root; user says who runs the command"
+		group:    "root"
+		state:    "present or absent"
+		path:     "a string, in quotes where it looks like something else"
+		content:  "a string, in quotes where it looks like something else"
+	}
 }
 
 // The paths that types make of other fields.
-#makes: {}
+#makes: {
+	cron_job: {
+		#x:   _
+		path: "/etc/cron.d/\(#x.name)"
+	}
+}
 
 // The values of fields that are left out.
 #default: {
@@ -735,6 +780,13 @@ import "list"
 		state: "present"
 	}
 	apt_source: {
+		mode:  "0644"
+		owner: "root"
+		group: "root"
+		state: "present"
+	}
+	cron_job: {
+		user:  "root"
 		mode:  "0644"
 		owner: "root"
 		group: "root"
@@ -906,5 +958,19 @@ import "list"
 		owner: string
 		group: string
 		state: string
+	}
+	cron_job: {
+		type:     string
+		id:       string
+		name:     string
+		schedule: string
+		user:     string
+		command:  string
+		mode:     string
+		owner:    string
+		group:    string
+		state:    string
+		path:     string
+		content:  string
 	}
 }

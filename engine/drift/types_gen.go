@@ -25,4 +25,5 @@ var builtIn = map[string]*Traits{
 	"ssh_key":    {Dispatch: Dispatch{Render: "none", Interprets: []string{"user"}, Conflicts: []string{"accounts", "ssh_key"}, Batch: "none", Undo: "restore", Cleanup: "redeclare"}},
 	"line":       {Binds: []string{"exists", "lines", "same"}, Owns: &Thing{Kind: "file", Field: "path"}, Shared: true, Dispatch: Dispatch{Render: "lines", Interprets: []string{"validate"}, Batch: "files", Undo: "restore", Cleanup: "restore"}},
 	"apt_source": {Binds: []string{"digest", "exists", "group", "kind", "mode", "owner", "sha256", "target"}, Owns: &Thing{Kind: "file", Field: "path"}, Dispatch: Dispatch{Render: "apt_source", Conflicts: []string{"accounts", "apt_repository"}, Batch: "files", Undo: "restore", Cleanup: "restore"}},
+	"cron_job":   {Binds: []string{"digest", "exists", "group", "kind", "mode", "owner", "sha256", "target"}, Owns: &Thing{Kind: "file", Field: "path"}, Dispatch: Dispatch{Render: "content", Interprets: []string{"user"}, Conflicts: []string{"accounts"}, Batch: "files", Undo: "restore", Cleanup: "restore"}},
 }

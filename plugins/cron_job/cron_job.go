@@ -1,0 +1,58 @@
+// Package cronjob is the resource type cron_job: one job in its own file in /etc/cron.d. The definition derives the path and the content.
+// The rest is as for the type file, except that a job that cron would reject is never in sync.
+package cronjob
+
+import (
+	"strings"
+
+	"gyrum.ai/plugins/file"
+	"gyrum.ai/plugins/guest"
+	"gyrum.ai/plugins/guest/read"
+	"gyrum.ai/plugins/guest/write"
+	"gyrum.ai/plugins/internal/place"
+)
+
+// maxCommand is the length in bytes above which Debian's cron ignores the file.
+const maxCommand = 998
+
+// Observe reads the state of the file, and whether the job's user exists.
+func Observe(h read.Host, declared guest.Value) guest.Observation {
+	o := file.Observe(h, declared)
+	if place.Absent(declared) || o.Facts.IsNull() {
+		return o
+	}
+	accounts, err := h.Account(declared.GetText("user"), "")
+	if err != nil {
+		return guest.Unobservable(err)
+	}
+	o.Facts = o.Facts.With("user_exists", guest.Bool(accounts.User().Exists()))
+	return o
+}
+
+// Diff compares the file with the declared job.
+func Diff(in guest.Input) *guest.Decision {
+	d := file.Diff(in)
+	if place.Absent(in.Declared) {
+		return d
+	}
+	if c := in.Declared.GetText("command"); len(c)+strings.Count(c, "%")+strings.Count(c, `\`) > maxCommand {
+		return guest.ErrorDecision("too-large", "cron rejects a command of more than 998 bytes after escaping; move it into a script")
+	}
+	if user := in.Declared.GetText("user"); !in.Facts.Get("user_exists").True() {
+		if d == nil {
+			d = &guest.Decision{Verb: "write", Params: place.FromInput(in).Params(),
+				Reason: guest.Reason{Code: "missing", Text: "cron ignores the job because its user does not exist"}}
+		}
+		d.Needs = append(d.Needs, guest.Need{Kind: guest.NeedUser, Name: user,
+			Text: "the user " + user + " does not exist; declare it before this, or the package that creates it"})
+	}
+	if d != nil && d.Verb == "write" {
+		d.Changes = append(guest.Set(in.Declared, "schedule", "user", "command"), d.Changes...)
+	}
+	return d
+}
+
+// Apply performs one action on the file.
+func Apply(r read.Host, w write.Host, declared guest.Value, action guest.Action) (guest.Value, *guest.Error) {
+	return file.Apply(r, w, declared, action)
+}

@@ -1,0 +1,29 @@
+package cronjob
+
+plugin: {
+	type:     "cron_job"
+	version:  1
+	abi:      1
+	verbs:    ["write", "chmod", "chown", "remove"]
+	decision: "0132-type-cron-job"
+	binds: ["digest", "exists", "group", "kind", "mode", "owner", "sha256", "target"]
+	owns: {kind: "file", field: "path"}
+	render:  "content"
+	batch:   "files"
+	undo:    "restore"
+	cleanup: "restore"
+	interprets: ["user"]
+	conflicts: ["accounts"]
+	observe: {
+		account: scope: ["owner", "group", "user"]
+		content_matches: scope: ["id"]
+		file_digest: scope: ["path"]
+		file_stat: scope: ["path"]
+	}
+	apply: {
+		file_mode: scope: ["path"]
+		file_owner: scope: ["path"]
+		file_remove: scope: ["path"]
+		file_replace: scope: ["path"]
+	}
+}
