@@ -1,0 +1,68 @@
+package ring3
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// TestCronRunsDeclaredJobs asks Debian's cron what it makes of the files, and then undoes and cleans up jobs.
+func TestCronRunsDeclaredJobs(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
+	m := bootInstalled(t, "cron")
+	job := func(name, schedule, command string) string {
+		return fmt.Sprintf("- {type: cron_job, name: %s, schedule: %q, user: worker, command: %q}\n", name, schedule, command)
+	}
+	const text = `100% \% \\ \\% \n a=b # "é"`
+	const user = "- {type: user, name: worker, home: /srv/out}\n- {type: directory, path: /srv/out, owner: worker}\n"
+	longest := fmt.Sprintf("%-990s>longest", "echo ran")
+	jobs := user + job("Text_1-a", "@reboot", `printf '%s|%s\n' "$(id -un)" '`+text+`' >text`) + job("longest", "@reboot", longest) +
+		job("minutely", "*/1 0-23 1-15,16-31 JAN-dec Sun-sat", "echo ran >minutely")
+
+	m.resources(job("early", "@daily", "true"))
+	if o := m.apply(); !strings.Contains(o.find("cron_job:early").Blocked, "the user worker does not exist") {
+		t.Errorf("a job without its user: %s", o)
+	}
+	m.resources(user + job("with.dot", "@reboot", "true"))
+	if r := m.Run(command("apply", "--auto-confirm")...); r.Code != 1 || !strings.Contains(r.String(), "cron ignores") {
+		t.Errorf("a name with a dot: %s", r)
+	}
+
+	m.resources(jobs)
+	m.converge()
+	m.Write("/etc/cron.d/with.dot", "@reboot worker touch ignored\n")
+	m.Write("/etc/cron.d/too-long", fmt.Sprintf("@reboot worker %-991s>ignored\n", "echo"))
+	m.Shell(`systemctl stop cron; rm -f /run/crond.reboot; systemctl start cron; cd /srv/out
+		for i in $(seq 170); do if test -s text -a -s longest -a -s minutely; then break; fi; sleep 1; done`)
+	if got, want := strings.TrimSpace(m.Shell("cd /srv/out; cat text; ls")), "worker|"+text+"\nlongest\nminutely\ntext"; got != want {
+		t.Errorf("the jobs left\n%s\nwant\n%s", got, want)
+	}
+
+	const files = "cd /etc/cron.d; grep -r . | sort"
+	run := func(args ...string) {
+		t.Helper()
+		if r := m.Run(command(args[0], append(args[1:], "--auto-confirm")...)...); r.Code != 0 {
+			t.Fatalf("%s: %s", args[0], r)
+		}
+	}
+	before := m.Shell(files)
+	m.resources(user + job("minutely", "@hourly", "true") + job("new", "@daily", "true") + "- {type: cron_job, name: longest, state: absent}\n")
+	m.converge()
+	m.Shell("cd /etc/cron.d; test -e new -a ! -e longest && grep -q @hourly minutely")
+	run("undo", "last")
+	if after := m.Shell(files); after != before {
+		t.Errorf("after the undo:\n%s\nwant\n%s", after, before)
+	}
+
+	m.resources(user + job("kept", "@daily", "true") + job("edited", "@daily", "true"))
+	m.converge()
+	m.Shell("echo '# mine' >>/etc/cron.d/edited")
+	m.resources(user + job("kept", "@daily", "true"))
+	run("cleanup")
+	if got := strings.Join(strings.Fields(m.Shell("ls -I e2scrub_all /etc/cron.d")), " "); got != "edited kept too-long with.dot" {
+		t.Errorf("the cleanup left %s", got)
+	}
+}
