@@ -156,7 +156,7 @@ import "list"
 // A host record lists the roles of a host. It is the file hosts/<name>.yaml and has only what differs from the catalog's
 // defaults.
 #Host: close({
-	// The host's name, a DNS label; the same as the file's name without .yaml.
+	// The host's name, a short or a full DNS name; the same as the file's name without .yaml.
 	name!: _
 	// The roles that this host carries beside the base role and the catalog's defaults.
 	roles!: _
@@ -179,7 +179,7 @@ import "list"
 // What is wrong with what #Host describes.
 #judgedHost: Self={
 	_wrong: {
-		if Self.name != _|_ if (Self.name & (=~"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$")) == _|_ {name: error("\([if (Self.name & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): name: a DNS label: lower-case letters, digits and inner hyphens, at most 63")}
+		if Self.name != _|_ if (Self.name & (=~"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?([.][a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$")) == _|_ {name: error("\([if (Self.name & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): name: a DNS name: lower-case letters, digits and inner hyphens, at most 63 between dots")}
 		if Self.roles != _|_ if (Self.roles & [...]) == _|_ {roles: error("wrong-type: roles: a list")}
 		if Self.roles[0] != _|_ for i, x in Self.roles if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"roles[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): roles[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.description != _|_ if (Self.description & (string)) == _|_ {description: error("\([if (Self.description & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): description: a string, in quotes where it looks like something else")}

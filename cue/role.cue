@@ -26,8 +26,8 @@ package gyrum
 // A host record lists the roles of a host. It is the file hosts/<name>.yaml and has only what differs from the catalog's
 // defaults.
 #HostFields: {
-	// The host's name, a DNS label; the same as the file's name without .yaml.
-	name!: =~"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$" | error("a DNS label: lower-case letters, digits and inner hyphens, at most 63")
+	// The host's name, a short or a full DNS name; the same as the file's name without .yaml.
+	name!: =~"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?([.][a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$" | error("a DNS name: lower-case letters, digits and inner hyphens, at most 63 between dots")
 	// The roles that this host carries beside the base role and the catalog's defaults.
 	roles!: [...#Name]
 	// What the host is, for people.

@@ -134,15 +134,11 @@ func Open(c Config) (*Engine, error) {
 // open does what Open does, except that it opens no machine. It calls prepare before it reads the first manifest.
 func open(c Config, prepare func(*Engine) error) (*Engine, error) {
 	c.StateDir = cmp.Or(c.StateDir, DefaultStateDir)
-	if c.Host == "" {
-		name, err := ShortHostName()
-		if err != nil {
-			return nil, err
-		}
-		c.Host = name
+	var err error
+	if c.Host, err = HostName(c.Catalog, c.Host); err != nil {
+		return nil, err
 	}
 	e := &Engine{config: c, store: c.Store}
-	var err error
 	if e.store == nil {
 		if e.store, err = OpenPlugins(c.Plugins, c.CacheDir, c.Log); err != nil {
 			return nil, err
@@ -280,6 +276,16 @@ func (e *Engine) types() []drift.Type {
 		}
 	}
 	return types
+}
+
+// HostName returns the name of the record in the catalog in dir that a name means; see catalog.ResolveHost. An empty name means
+// this machine, which has its short name if it has no record.
+func HostName(dir, name string) (string, error) {
+	machine, _ := os.Hostname() // ShortHostName reports the error
+	if record, found := catalog.ResolveHost(dir, cmp.Or(name, machine)); found || name != "" {
+		return record, nil
+	}
+	return ShortHostName()
 }
 
 // ShortHostName returns this machine's name as host records have it: without the domain, and in lower case.

@@ -211,6 +211,10 @@ func (r *role) evaluate(ctx *cue.Context, t evaluate.Task) evaluate.Result {
 	if r.values != nil {
 		if err := settings.Validate(cue.Concrete(!t.Partial)); err != nil {
 			out.Problems = r.explain(err, t.Partial)
+			var given any
+			if json.Unmarshal(t.Values, &given) == nil {
+				out.Wanted = shape(r.value.LookupPath(cue.ParsePath("values")), []any{given}, false)
+			}
 		}
 	}
 	if t.Settings && r.values != nil {

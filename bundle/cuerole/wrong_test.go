@@ -87,10 +87,10 @@ var wrongInputs = []struct {
 		"hosts/web-1.yaml:4:22: wrong-value: values.web.port: 99999 is not allowed; host-roles/web.cue:30 wants lib.#Port | *8080"},
 	{"a fraction", "hosts/web-1.yaml", "8443", "80.5",
 		"hosts/web-1.yaml:4:22: wrong-type: values.web.port: 80.5 is not allowed; host-roles/web.cue:30 wants lib.#Port | *8080"},
-	{"wrong type", "hosts/web-1.yaml", "8443", `"8443"`,
+	{"wrong type", "hosts/web-1.yaml", "8443", "https",
 		"hosts/web-1.yaml:4:22: wrong-type: values.web.port: this is a string, which the role does not take; host-roles/web.cue:30 wants lib.#Port | *8080"},
-	{"empty", "hosts/web-1.yaml", "8443", "~",
-		"hosts/web-1.yaml:4:22: wrong-type: values.web.port: this is empty, which the role does not take; host-roles/web.cue:30 wants lib.#Port | *8080"},
+	{"a list for a text", "hosts/web-1.yaml", "port: 8443", "sites: {b: {root: [~]}}",
+		"hosts/web-1.yaml:4:34: wrong-type: values.web.sites.b.root: this is a list, which the role does not take; host-roles/web.cue:32 wants =~\"^/\""},
 	{"misspelt", "hosts/web-1.yaml", "port:", "prot:",
 		"hosts/web-1.yaml:4:22: unknown-field: values.web.prot: the role web has no such value; did you mean port?"},
 	{"unknown", "hosts/web-1.yaml", "port: 8443", "colour: red",
@@ -318,7 +318,7 @@ func TestValuesInParts(t *testing.T) {
 func TestWrongElement(t *testing.T) {
 	dir := write(t, "host-roles/web.cue", `*"safe"`, "*\"safe\"\n\ttags: [...string] | *[\"a\"]\n\tports: [...int]")
 	for value, want := range map[string]string{
-		"tags: [b, 1]":  `hosts/web-1.yaml:3:22: wrong-value: values.web.tags: this value is not allowed; host-roles/web.cue:32 wants [...string] | *["a"]`,
+		"tags: [b, {}]": `hosts/web-1.yaml:3:22: wrong-value: values.web.tags: this value is not allowed; host-roles/web.cue:32 wants [...string] | *["a"]`,
 		"ports: [1, b]": `hosts/web-1.yaml:3:27: wrong-type: values.web.ports[1]: this is a string, which the role does not take; host-roles/web.cue:33`,
 	} {
 		if found := with(t, dir, value); len(found) != 1 || found[0].String() != want {

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
 )
@@ -192,7 +193,7 @@ func (p *program) openOrCreateCatalog() (*os.Root, error) {
 
 // declared returns what the catalog declares for the host already.
 func (p *program) declared(cmd *cobra.Command, root *os.Root, host string) (adopt.Declared, error) {
-	if _, err := root.Stat("hosts/" + host + ".yaml"); errors.Is(err, fs.ErrNotExist) {
+	if _, err := root.Stat(catalog.Locate(root.FS(), "hosts/"+host+".yaml")); errors.Is(err, fs.ErrNotExist) {
 		return adopt.Declared{}, nil
 	}
 	e, err := p.openHost(cmd, p.config())
@@ -223,7 +224,7 @@ func (p *program) writeRoles(root *os.Root, host string, roles []*adopt.Role, wr
 			result.Notes = append(result.Notes, "not all secrets of "+r.Name+" were stored: "+err.Error())
 		}
 		names = append(names, r.Name)
-		result.Written = append(result.Written, "host-roles/"+r.Name+".yaml")
+		result.Written = append(result.Written, catalog.Locate(root.FS(), "host-roles/"+r.Name+".yaml"))
 		result.Secrets = append(result.Secrets, slices.Sorted(maps.Keys(r.Secrets))...)
 		result.Notes = append(result.Notes, r.Notes...)
 	}

@@ -22,7 +22,7 @@ func (p *program) adoptMachine() error {
 		return err
 	}
 	defer root.Close()
-	name := "hosts/" + host + ".yaml"
+	name := catalog.Locate(root.FS(), "hosts/"+host+".yaml")
 	raw, err := root.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("the catalog %s has no record %s; write it, or name a host with --host", p.flags.catalog, name)
@@ -38,7 +38,11 @@ func (p *program) adoptMachine() error {
 		return err
 	}
 	field := machine.Read(os.DirFS("/")).YAML()
+	raw = catalog.Tidy(name, raw)
 	written := catalog.ReplaceField(raw, "machine", field)
+	if _, found := catalog.Document(name, written); len(found) > 0 {
+		return fmt.Errorf("%s was not changed, because its layout is not one field per line; add this by hand:\n%s", name, field)
+	}
 	if string(written) == string(raw) {
 		p.say("%s is up to date", name)
 		return nil

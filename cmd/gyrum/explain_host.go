@@ -60,6 +60,7 @@ func (p *program) explainHost(name string) error {
 		return err
 	}
 	defer c.Close()
+	name, _ = catalog.ResolveHost(c.Root(), name)
 	roles, found := c.Effective(name)
 	plan, more := c.Host(name)
 	if plan == nil {

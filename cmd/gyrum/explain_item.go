@@ -38,6 +38,7 @@ func (p *program) explainItem(whole, name, ref string) error {
 	}
 	declaredIn := path.Join("host-roles", it.Role+".yaml")
 	if c, err := catalog.Open(p.flags.catalog); err == nil {
+		declaredIn = catalog.Locate(c.Files(), declaredIn)
 		if c.InCUE(it.Role) {
 			declaredIn = path.Join("host-roles", it.Role+".cue")
 		}

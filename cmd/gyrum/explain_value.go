@@ -28,6 +28,7 @@ func (p *program) explainValue(host, name string) error {
 	}
 	defer c.Close()
 	role, _, _ := strings.Cut(name, ".")
+	host, _ = catalog.ResolveHost(c.Root(), host)
 	all, found, err := c.Values(host, role)
 	if err != nil {
 		if slices.Contains(c.RoleNames(), role) {

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/own"
 	"gyrum.ai/engine/journal"
@@ -91,7 +92,7 @@ const settings = "/etc/default/gyrum"
 // bootstrap was given takes precedence over the machine's name.
 func (p *program) findHost(cmd *cobra.Command) {
 	record := func(name string) bool {
-		_, err := os.Stat(filepath.Join(p.flags.catalog, "hosts", name))
+		_, err := os.Stat(filepath.Join(p.flags.catalog, catalog.Locate(os.DirFS(p.flags.catalog), "hosts/"+name)))
 		return err == nil
 	}
 	if !cmd.Flags().Changed("catalog") && p.getenv("GYRUM_CATALOG") == "" && !record(".") {
@@ -148,10 +149,7 @@ func (p *program) named() own.Trust {
 
 // hostName returns the name of the host record to use.
 func (p *program) hostName() (string, error) {
-	if p.flags.host != "" {
-		return p.flags.host, nil
-	}
-	return engine.ShortHostName()
+	return engine.HostName(p.flags.catalog, p.flags.host)
 }
 
 // cacheDir returns the cache folder, or "" if no cache is used.

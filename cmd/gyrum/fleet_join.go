@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/bootstrap"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/member"
 	"gyrum.ai/fleet/operator"
@@ -38,6 +39,7 @@ func (p *program) readSigners() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	raw = catalog.UTF8(raw)
 	if _, err := signature.ParseSigners(raw); err != nil {
 		return "", fmt.Errorf("%s: %w", file, err)
 	}

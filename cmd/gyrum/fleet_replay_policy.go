@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/signature"
@@ -25,6 +26,7 @@ func signersDiffer(ctx context.Context, c *operator.Client, dir string) (bool, e
 	if err != nil {
 		return false, err
 	}
+	next = catalog.UTF8(next)
 	current, err := c.Policy(ctx)
 	if errors.Is(err, operator.ErrNoPolicy) {
 		return false, nil

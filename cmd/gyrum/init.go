@@ -75,10 +75,10 @@ var dnsLabel = pattern(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 // name is not valid for a host record.
 func (p *program) exampleHost() (string, error) {
 	name, err := p.hostName()
-	if p.flags.host != "" && !dnsLabel().MatchString(name) {
-		return "", usage("--host %s: a host's name is a DNS label: lower-case letters, digits and inner hyphens, at most 63", name)
+	if p.flags.host != "" && !catalog.IsHostName(name) {
+		return "", usage("--host %s: a host's name is a DNS name: letters, digits and inner hyphens, at most 63 between dots", name)
 	}
-	if err != nil || !dnsLabel().MatchString(name) {
+	if err != nil || !catalog.IsHostName(name) {
 		return "example", nil
 	}
 	return name, nil

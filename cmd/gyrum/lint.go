@@ -3,7 +3,10 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -27,9 +30,10 @@ apply, commands without a reason, and changed roles with an unchanged version.
 "gyrum explain RULE" describes each rule. lint does not check the layout of manifests;
 use yamlfmt (https://github.com/google/yamlfmt) for that. gyrum init sets it up.
 
-With --fix, lint fixes what has only one solution: it puts words such as yes and off in
-quotes, adds a role to a host if another role of the host requires it, and corrects the
-modes of files. It lists the other findings.
+With --fix, lint fixes what has only one solution: it rewrites forms that cue vet does
+not accept (.yml, enabled: yes, mode: 0640), quotes ambiguous words, adds a role to a host
+if another role of the host requires it, and corrects the modes of files. It keeps
+comments, and lists the other findings.
 
 To find changed roles, lint compares their resources with the git commit HEAD, or with
 the commit before it if nothing has changed since HEAD. In CI, name the branch into which
@@ -74,7 +78,7 @@ func (p *program) lint(fix bool, o lint.Options, format string) error {
 	case err != nil:
 		return err
 	}
-	found = append(found, c.PluginFindings()...)
+	found = slices.Concat(found, c.PluginFindings(), p.signersFindings())
 	if p.flags.quiet {
 		found = slices.DeleteFunc(found, func(f catalog.Finding) bool { return f.Severity == catalog.SeverityWarn })
 	}
@@ -85,4 +89,23 @@ func (p *program) lint(fix bool, o lint.Options, format string) error {
 		return &exit{code: drift.ExitError, err: fmt.Errorf("%s in the catalog %s", plural(n, "finding"), p.flags.catalog)}
 	}
 	return nil
+}
+
+// signersFindings checks the catalog's signers file, if there is one, as fleet publish does.
+func (p *program) signersFindings() []catalog.Finding {
+	file := filepath.Join(p.flags.catalog, signersName)
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	_, err := p.readSigners()
+	if err == nil {
+		return nil
+	}
+	f := catalog.Finding{Pos: drift.Position{File: signersName}, Rule: lint.RuleSigners, Severity: catalog.SeverityError}
+	f.Message = catalog.Conceal(catalog.OneLine(strings.TrimPrefix(err.Error(), file+": ")))
+	if _, err := fmt.Sscanf(f.Message, "line %d:", &f.Pos.Line); err == nil {
+		f.Pos.Column = 1
+		_, f.Message, _ = strings.Cut(f.Message, ": ")
+	}
+	return []catalog.Finding{f}
 }

@@ -72,6 +72,7 @@ func (p *program) planOf(host string) (*catalog.HostPlan, error) {
 		return nil, err
 	}
 	defer c.Close()
+	host, _ = catalog.ResolveHost(c.Root(), host)
 	plan, found := c.Host(host)
 	if errs := p.printFindings(found); plan == nil {
 		return nil, &exit{drift.ExitError, catalogMistakes(p.flags.catalog, errs, host)}

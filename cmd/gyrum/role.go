@@ -40,10 +40,14 @@ removes the YAML file. Comments are kept. Hosts get the same manifest as before.
 			case record == nil || !record.Complete:
 				return fmt.Errorf("the catalog has no role %s without mistakes%s; gyrum validate lists mistakes", role, didYouMean(role, c.RoleNames(), ""))
 			}
-			from := "host-roles/" + role + ".yaml"
+			from := c.Role(role).File
 			raw, err := fs.ReadFile(c.Files(), from)
 			if err != nil {
 				return err
+			}
+			raw, _ = c.Tidy(from, raw)
+			if _, left := c.Tidy(from, raw); len(left) > 0 { // CUE would read them differently
+				return fmt.Errorf("correct this first: %s", left[0])
 			}
 			text, err := (&evaluate.Program{}).Convert(from, raw)
 			if err != nil {

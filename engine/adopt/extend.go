@@ -3,24 +3,26 @@ package adopt
 import (
 	"errors"
 	"fmt"
-	"gyrum.ai/engine/internal/lazy"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"gopkg.in/yaml.v3"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
+	"gyrum.ai/engine/internal/lazy"
 )
 
 // Extend adds the resources of a role to its manifest in the catalog, at the end of the list. Everything that the manifest has stays as
 // it is, except its version. A role without a manifest gets one.
 func Extend(root *os.Root, r *Role) error {
-	name := path.Join("host-roles", r.Name+".yaml")
+	name := catalog.Locate(root.FS(), path.Join("host-roles", r.Name+".yaml"))
 	raw, err := root.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Write(root, r)
@@ -28,7 +30,7 @@ func Extend(root *os.Root, r *Role) error {
 	if err != nil {
 		return err
 	}
-	changed, err := extended(raw, r)
+	changed, err := extended(catalog.Tidy(name, raw), r)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -66,11 +68,14 @@ func extended(raw []byte, r *Role) ([]byte, error) {
 	lines := strings.SplitAfter(strings.TrimSuffix(string(raw), "\n")+"\n", "\n")
 	lines = lines[:len(lines)-1]
 	end = min(end, len(lines))
+	if marker := slices.IndexFunc(lines[:end], func(line string) bool { return strings.HasPrefix(line, "...") }); marker >= 0 {
+		end = marker
+	}
 	list := r.list()
 	if len(fields[at].Content) == 0 {
 		lines[fields[at].Line-1] = "resources:\n"
-	} else if fields[at].Column == 1 { // the items are not indented
-		list = regexp.MustCompile(`(?m)^  `).ReplaceAllString(list, "")
+	} else if first := lines[fields[at].Line-1]; strings.HasPrefix(strings.TrimLeft(first, " "), "-") { // indent like the other items
+		list = regexp.MustCompile(`(?m)^  `).ReplaceAllString(list, strings.Repeat(" ", fields[at].Column-1))
 	}
 	text := strings.Join(lines[:end], "") + list + strings.Join(lines[end:], "")
 	return []byte(versionLine().ReplaceAllStringFunc(text, func(line string) string {

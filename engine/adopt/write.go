@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 )
 
@@ -19,7 +20,7 @@ var ErrExists = errors.New("the manifest exists")
 
 // Write writes a role into a catalog. It returns ErrExists, and writes nothing, if the role has a manifest.
 func Write(root *os.Root, r *Role) (err error) {
-	name := path.Join("host-roles", r.Name+".yaml")
+	name := catalog.Locate(root.FS(), path.Join("host-roles", r.Name+".yaml"))
 	for _, taken := range []string{name, path.Join("host-roles", r.Name+".cue"), path.Join("host-roles", r.Name)} {
 		if _, err := root.Lstat(taken); err == nil {
 			return fmt.Errorf("%s: %w", taken, ErrExists)
@@ -50,15 +51,15 @@ func write(root *os.Root, name string, raw []byte) error {
 // AddRoles adds roles to the record of a host, and to the closed list of roles if the catalog has one. A host without a record gets one.
 // Without a host, it changes only the list.
 func AddRoles(root *os.Root, host string, roles []string) error {
-	name := "hosts/" + host + ".yaml"
+	name, settings := catalog.Locate(root.FS(), "hosts/"+host+".yaml"), catalog.Locate(root.FS(), "catalog.yaml")
 	if host == "" {
-		name = "catalog.yaml"
+		name = settings
 	} else if _, err := root.Lstat(name); errors.Is(err, fs.ErrNotExist) {
 		if err := write(root, name, []byte("name: "+host+"\nroles: []\n")); err != nil {
 			return err
 		}
 	}
-	for _, name := range []string{name, "catalog.yaml"} {
+	for _, name := range []string{name, settings} {
 		raw, err := root.ReadFile(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // a catalog needs no catalog.yaml
@@ -66,6 +67,7 @@ func AddRoles(root *os.Root, host string, roles []string) error {
 		if err != nil {
 			return err
 		}
+		raw = catalog.Tidy(name, raw)
 		changed, listed := lint.AddRoles(raw, roles)
 		if !listed {
 			return fmt.Errorf("the roles of %s are written in a way that cannot be changed here; add these by hand: %q", name, roles)

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,8 +100,8 @@ func ThisMachine(c engine.Config, found Found) func(context.Context) (Host, erro
 		if err != nil {
 			if recorded != err.Error() {
 				recorded = err.Error()
-				host, _ := engine.ShortHostName()
-				err = errors.Join(err, status.RecordFailure(fsys.System("/"), c.StateDir, status.Failure{Host: cmp.Or(c.Host, host), At: time.Now().UTC().Truncate(time.Second), Error: recorded}))
+				host, _ := engine.HostName(c.Catalog, c.Host)
+				err = errors.Join(err, status.RecordFailure(fsys.System("/"), c.StateDir, status.Failure{Host: host, At: time.Now().UTC().Truncate(time.Second), Error: recorded}))
 			}
 			return nil, err
 		}
@@ -167,6 +166,7 @@ func (m *thisMachine) watchFiles(due *Due) error {
 		files.Tree(filepath.Join(dir, "hosts"), changed)
 		files.Tree(filepath.Join(dir, "host-roles"), changed)
 		files.Path(filepath.Join(dir, "catalog.yaml"), changed)
+		files.Path(filepath.Join(dir, "catalog.yml"), changed)
 		files.Path(filepath.Join(dir, "gyrum.lock"), changed)
 	}
 	return files.Start()

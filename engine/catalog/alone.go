@@ -18,7 +18,7 @@ import (
 // Alone returns the files of a catalog that declares this host and nothing else, by their paths. The host has the same digest there.
 // Roles in CUE are manifests with the values of the host. A path that ends in a slash is a folder.
 func (p *HostPlan) Alone(now time.Time) (map[string][]byte, error) {
-	files := map[string][]byte{p.record.file: p.aloneRecord().YAML()}
+	files := map[string][]byte{tree.Stem(p.record.file) + tree.Extension: p.aloneRecord().YAML()}
 	if settings := p.aloneSettings(now); len(settings.Fields) > 0 {
 		files[tree.CatalogFile] = settings.YAML()
 	}
@@ -36,6 +36,8 @@ func (p *HostPlan) Alone(now time.Time) (map[string][]byte, error) {
 	for i, m := range p.Manifests() {
 		if name := path.Join(tree.RolesDir, m.Role+tree.Extension); p.catalog.inCUE[m.Role] {
 			files[name] = m.YAML
+		} else if normalized := p.roles[m.Role].Normalized; normalized != nil {
+			files[name] = normalized()
 		} else if err := add(name); err != nil {
 			return nil, err
 		}

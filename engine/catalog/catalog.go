@@ -4,12 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"gyrum.ai/engine/catalog/evaluate"
@@ -19,7 +18,6 @@ import (
 	"gyrum.ai/engine/catalog/internal/schema"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/reserved"
 )
 
@@ -35,7 +33,7 @@ type Catalog struct {
 	loader manifest.Loader
 	hosts  []string // names, sorted
 	roles  []string
-	stray  []Finding // files with a wrong extension
+	stray  []tree.Stray
 	// inCUE has the roles that are written in CUE. evaluator returns their manifests.
 	inCUE     map[string]bool
 	evaluator evaluate.Evaluator
@@ -72,7 +70,7 @@ func Open(root string) (*Catalog, error) {
 	c.loader = manifest.Loader{Dir: c.dir, Reserved: reserved.Folders(), Own: map[string]*schema.Type{}, Declined: map[string]string{}}
 	var missing int
 	for dir, into := range map[string]*[]string{tree.HostsDir: &c.hosts, tree.RolesDir: &c.roles} {
-		names, stray, err := c.list(dir)
+		names, stray, err := c.dir.List(dir)
 		if errors.Is(err, fs.ErrNotExist) {
 			missing++
 			continue
@@ -81,14 +79,20 @@ func Open(root string) (*Catalog, error) {
 			r.Close()
 			return nil, fmt.Errorf("open catalog %s: %s: %w", root, dir, tree.Bare(err))
 		}
-		*into = names
+		*into = slices.Sorted(maps.Keys(names))
+		for name, extension := range names {
+			if extension == tree.CueExtension {
+				c.inCUE[name] = true
+			}
+		}
 		c.stray = append(c.stray, stray...)
 	}
 	if missing == 2 {
 		r.Close()
 		return nil, noCatalog{fmt.Errorf("%s is no catalog: it has neither %s/ nor %s/", root, tree.HostsDir, tree.RolesDir)}
 	}
-	Sort(c.stray)
+	_, stray, _ := c.dir.List(".") // readCatalog reports what cannot be read
+	c.stray = append(c.stray, stray...)
 	c.catalog = sync.OnceValues(c.readCatalog)
 	c.partial = sync.OnceValue(c.withoutHost)
 	return c, nil
@@ -116,41 +120,18 @@ func (c *Catalog) Reserve(folders ...string) {
 	}
 }
 
-// list returns the names of a folder's manifests without their extension, .yaml or for roles also .cue. It also returns a
-// finding for each file that looks like a manifest but has another extension, and for each role that has two.
-func (c *Catalog) list(dir string) (stems []string, stray []Finding, err error) {
-	entries, err := fs.ReadDir(c.dir.Root.FS(), dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, e := range entries {
-		name := e.Name()
-		stem, ok := strings.CutSuffix(name, tree.Extension)
-		switch {
-		case strings.HasPrefix(name, "."):
-		case ok:
-			stems = append(stems, stem)
-		case e.IsDir():
-		case dir == tree.RolesDir && path.Ext(name) == tree.CueExtension:
-			c.inCUE[strings.TrimSuffix(name, tree.CueExtension)] = true
-			stems = append(stems, strings.TrimSuffix(name, tree.CueExtension))
-		case strings.EqualFold(filepath.Ext(name), ".yml"), strings.EqualFold(filepath.Ext(name), tree.Extension):
-			stray = append(stray, Finding{Pos: drift.Position{File: path.Join(dir, name)}, Rule: "R3", Severity: SeverityError,
-				Message: "a manifest's file ends in .yaml", Hint: "rename it to " + strings.TrimSuffix(name, filepath.Ext(name)) + tree.Extension})
-		}
-	}
-	slices.Sort(stems)
-	for i := 1; i < len(stems); i++ {
-		if stems[i] == stems[i-1] {
-			stray = append(stray, Finding{Pos: drift.Position{File: path.Join(dir, stems[i]+tree.Extension)}, Rule: "R3", Severity: SeverityError,
-				Message: "the role " + stems[i] + " is written twice, in YAML and in CUE", Hint: "delete one of the two files"})
-		}
-	}
-	return slices.Compact(stems), stray, nil
+// locate returns the path of a YAML file with the extension that it has.
+func (c *Catalog) locate(name string) string { return tree.Locate(c.Files(), name) }
+
+// parse reads and normalizes a YAML file. The result is nil if the file cannot be used.
+func (c *Catalog) parse(name string) (*document.File, *document.Report) {
+	f, r := c.dir.Parse(name)
+	return c.normalize(name, f), r
 }
 
 // catalogRecord is the content of catalog.yaml.
 type catalogRecord struct {
+	file     string
 	closed   bool // catalog.yaml lists the roles, so no other role may exist
 	listed   map[string]bool
 	roles    []*document.Node
@@ -164,12 +145,13 @@ type catalogRecord struct {
 
 // readCatalog reads catalog.yaml, which may be missing.
 func (c *Catalog) readCatalog() (*catalogRecord, []Finding) {
-	if _, err := c.dir.Root.Lstat(tree.CatalogFile); errors.Is(err, fs.ErrNotExist) {
-		return &catalogRecord{}, nil
+	rec := &catalogRecord{file: c.locate(tree.CatalogFile)}
+	if _, err := c.dir.Root.Lstat(rec.file); errors.Is(err, fs.ErrNotExist) {
+		return rec, nil
 	}
-	rec := &catalogRecord{}
-	n, r := c.dir.Parse(tree.CatalogFile)
-	if n != nil {
+	f, r := c.parse(rec.file)
+	if f != nil {
+		n := f.Root
 		(&validate.Checker{Report: r}).Structure(n, schema.Definitions.Catalog, "")
 		list := n.Get("roles")
 		rec.closed = list != nil && list.Kind == schema.List

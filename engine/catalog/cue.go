@@ -91,7 +91,6 @@ func (c *Catalog) evaluate(hosts []evaluate.Host) [][]evaluate.Result {
 // the manifests of one host, by role: decoded, they take ten times the memory.
 func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []func() map[string]*evaluation {
 	out := make([]func() map[string]*evaluation, len(hosts))
-	ask := make([]evaluate.Host, len(hosts))
 	places := make([][]*valuesOf, len(hosts))
 	failed := make([]map[string]*evaluation, len(hosts))
 	for i, h := range hosts {
@@ -101,41 +100,44 @@ func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []f
 				continue
 			}
 			s, found := c.source(u.name)
-			values := c.settings(h, rec, u.name)
+			values := c.settings(h, rec, u.name, nil)
 			found = slices.Concat(found, exported(values.Conflicts(h.name, h.file, "values."+u.name)))
 			if s == nil || HasErrors(found) {
 				failed[i][u.name] = &evaluation{findings: found}
 				continue
 			}
-			t := evaluate.Task{Source: s.Source}
-			if len(values.Fields) > 0 {
-				t.Values = values.Merged().JSON()
-			}
-			if s.Host {
-				t.Host = hostObject(h)
-			}
-			ask[i].Name, ask[i].Tasks = c.absolute(h.file), append(ask[i].Tasks, t)
-			of := &valuesOf{host: h, use: u, settings: values, notations: values.Notations("values." + u.name)}
-			places[i] = append(places[i], of)
-			for _, n := range of.notations {
-				t.Values = values.Merged().Quoting(n.Node).JSON()
-				ask[i].Tasks = append(ask[i].Tasks, t)
-			}
+			places[i] = append(places[i], &valuesOf{host: h, use: u, source: s, settings: values})
 		}
 	}
-	results := c.evaluate(ask)
+	c.evaluateValues(places, "")
+	// A role that refuses its values says which types it wants. Those that can be converted get a second attempt.
+	var again [][]*valuesOf
+	for _, roles := range places {
+		var converted []*valuesOf
+		for _, of := range roles {
+			if wanted := of.results[0].Wanted; wanted != nil {
+				of.settings = c.settings(of.host, rec, of.use.name, wanted)
+				converted = append(converted, of)
+			}
+		}
+		if converted != nil {
+			again = append(again, converted)
+		}
+	}
+	if again != nil {
+		c.evaluateValues(again, "#converted")
+	}
 	for i := range hosts {
 		out[i] = func() map[string]*evaluation {
 			all := maps.Clone(failed[i])
-			rest := results[i]
 			for _, of := range places[i] {
-				m := c.manifest(of.use.name, of, rest[0])
+				m := c.manifest(of.use.name, of, of.results[0])
 				for j, n := range of.notations {
 					if !of.settings.Secret(of.use.name) { // a finding would quote it
-						m.findings = append(m.findings, exported(n.Check(rest[0], rest[1+j]))...)
+						m.findings = append(m.findings, exported(n.Check(of.results[0], of.results[1+j]))...)
 					}
 				}
-				all[of.use.name], rest = m, rest[1+len(of.notations):]
+				all[of.use.name] = m
 			}
 			return all
 		}
@@ -143,11 +145,40 @@ func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []f
 	return out
 }
 
+// evaluateValues sets the results of the roles of some hosts. Each attempt has its own entries in the cache.
+func (c *Catalog) evaluateValues(hosts [][]*valuesOf, attempt string) {
+	ask := make([]evaluate.Host, len(hosts))
+	for i, roles := range hosts {
+		for _, of := range roles {
+			t := evaluate.Task{Source: of.source.Source}
+			if len(of.settings.Fields) > 0 {
+				t.Values = of.settings.Merged().JSON()
+			}
+			if of.source.Host {
+				t.Host = hostObject(of.host)
+			}
+			ask[i].Name, ask[i].Tasks = c.absolute(of.host.file)+attempt, append(ask[i].Tasks, t)
+			of.notations = of.settings.Notations("values." + of.use.name)
+			for _, n := range of.notations {
+				t.Values = of.settings.Merged().Quoting(n.Node).JSON()
+				ask[i].Tasks = append(ask[i].Tasks, t)
+			}
+		}
+	}
+	for i, rest := range c.evaluate(ask) {
+		for _, of := range hosts[i] {
+			of.results, rest = rest[:1+len(of.notations)], rest[1+len(of.notations):]
+		}
+	}
+}
+
 // valuesOf has the values of one role on one host, with what set them.
 type valuesOf struct {
 	host     *host
 	use      use
+	source   *cuesource.Source
 	settings *layers.Setting
+	results  []evaluate.Result
 	// notations each have a task, after that of the role.
 	notations []layers.Notation
 }

@@ -1,7 +1,7 @@
 // Package catalog reads a gyrum catalog and returns the resources of one host in the order of apply.
 //
 // A catalog is a folder with host records (hosts/), role manifests (host-roles/) and an optional catalog.yaml, all in
-// strict YAML. A role can also be written in CUE; an evaluate.Evaluator turns it into a manifest. The package checks
+// YAML. A role can also be written in CUE; an evaluate.Evaluator turns it into a manifest. The package checks
 // them against the definitions in cue/, which tools/schemagen turns into a table.
 // It also checks the references between the files. Each mistake is a Finding with a position and a hint:
 //

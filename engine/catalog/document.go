@@ -1,9 +1,15 @@
 package catalog
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -30,7 +36,7 @@ func CheckResources(list []byte) []Finding {
 }
 
 // Document reads a YAML file that is neither a host record nor a role manifest and returns it as JSON. It applies the
-// same strict YAML rules (R12). The JSON is nil when there are findings.
+// same YAML rules (R12). The JSON is nil when there are findings.
 func Document(file string, raw []byte) (json.RawMessage, []Finding) {
 	r := &document.Report{File: file}
 	root := document.Parse(r, raw)
@@ -48,11 +54,12 @@ func CheckFormat(dir string) error {
 		return nil
 	}
 	defer root.Close()
-	n, _ := (&tree.Directory{Root: root}).Parse(tree.CatalogFile)
+	f, r := (&tree.Directory{Root: root}).Parse(tree.Locate(root.FS(), tree.CatalogFile))
+	n := f.Required(r)
 	if marker := n.Get("format"); marker != nil {
 		found, _ := strconv.Atoi(marker.Text) // only a number is a version
 		if err := drift.CheckVersion(found, 1); err != nil {
-			return fmt.Errorf("%s: %w", tree.CatalogFile, err)
+			return fmt.Errorf("%s: %w", r.File, err)
 		}
 	}
 	return nil
@@ -61,6 +68,7 @@ func CheckFormat(dir string) error {
 // ReplaceField returns a YAML file with another text for one of its fields, or with the field at its end. Comments and everything else
 // stay as they are. The file must be valid, and the text ends with a newline.
 func ReplaceField(raw []byte, name, text string) []byte {
+	raw = document.UTF8(raw)
 	r := &document.Report{}
 	n := document.Parse(r, raw)
 	lines := strings.SplitAfter(string(raw), "\n")
@@ -82,4 +90,83 @@ func ReplaceField(raw []byte, name, text string) []byte {
 		to-- // what follows the field belongs to the next one
 	}
 	return []byte(strings.Join(lines[:from], "") + text + strings.Join(lines[to:], ""))
+}
+
+// DecodeYAML reads a configuration file into a pointer to a struct, and accepts the same forms as a manifest. Keys are the names in
+// the fields' yaml or json tags. Fields that the file omits or leaves empty keep their values. The error has a line for each
+// mistake. lineOf returns the line of a key such as people[0].name, or 0.
+func DecodeYAML(file string, raw []byte, into any) (lineOf func(key string) int, err error) {
+	r, lines := &document.Report{File: file}, map[string]int{}
+	if f := document.Read(r, raw); f != nil {
+		d := validate.Decoder{Checker: validate.Checker{Report: r}, Normalizer: validate.Normalizer{File: f}, Lines: lines}
+		d.Decode(f.Root, reflect.ValueOf(into).Elem(), "")
+	}
+	for _, f := range exported(r.Findings) {
+		err = errors.Join(err, errors.New(f.String()))
+	}
+	return func(key string) int { return lines[key] }, err
+}
+
+// UTF8 returns a text file, which may be UTF-16, as UTF-8 without a byte order mark.
+func UTF8(raw []byte) []byte { return document.UTF8(raw) }
+
+// Locate returns name, which ends in .yaml, or the same name with .yml if only that file exists.
+func Locate(files fs.FS, name string) string { return tree.Locate(files, name) }
+
+// normalize applies the definition that belongs to a path in the catalog. The file may be nil.
+func (c *Catalog) normalize(name string, f *document.File) *document.File {
+	z := validate.Normalizer{File: f, Type: c.loader.Type}
+	switch {
+	case f == nil:
+	case path.Dir(name) == tree.RolesDir:
+		z.Role(f.Root)
+	case path.Dir(name) == tree.HostsDir:
+		z.Structure(f.Root, schema.Definitions.Host, "")
+	case tree.Stem(name) == tree.Stem(tree.CatalogFile):
+		z.Structure(f.Root, schema.Definitions.Catalog, "")
+	}
+	return f
+}
+
+// RuleForm is the rule of the findings of Catalog.Tidy.
+const RuleForm = "cue-form"
+
+// Tidy returns the text of Catalog.Tidy for a catalog without custom types.
+func Tidy(name string, raw []byte) []byte {
+	tidy, _ := new(Catalog).Tidy(name, raw)
+	return tidy
+}
+
+// Tidy rewrites the forms in a file that gyrum accepts and cue vet does not, and returns a warning for each. name is the file's path
+// in the catalog. The result is UTF-8 with the same meaning, comments and layout. If there is no such result, the forms stay.
+func (c *Catalog) Tidy(name string, raw []byte) ([]byte, []Finding) {
+	read := func(raw []byte) *document.File { return c.normalize(name, document.Read(&document.Report{}, raw)) }
+	f, r := read(raw), &document.Report{File: name}
+	if f == nil {
+		return raw, nil
+	}
+	seen := map[[2]int]bool{} // aliases repeat the forms of their anchors
+	for _, form := range f.Forms {
+		if at := [2]int{form.Line, form.Column}; !seen[at] {
+			seen[at] = true
+			r.Warn(&document.Node{Line: form.Line, Column: form.Column}, RuleForm, form.Path, form.Message+" (cue vet does not accept it)", form.Hint)
+		}
+	}
+	optional := tree.Stem(name) == tree.Stem(tree.CatalogFile)
+	if f.Empty && optional {
+		r.Warn(f.Root, RuleForm, "", "the file is empty (cue vet does not accept it)", "write defaults: []")
+	}
+	tidy := document.UTF8(raw)
+	for pass := 0; pass < 8 && len(f.Forms) > 0; pass++ { // forms can nest
+		text := f.Rewrite()
+		next := read(text)
+		if next == nil || !bytes.Equal(next.Root.JSON(), f.Root.JSON()) {
+			break
+		}
+		f, tidy = next, text
+	}
+	if f.Empty && optional && len(f.Forms) == 0 {
+		tidy = bytes.TrimLeft(slices.Concat(bytes.TrimRight(tidy, "\n"), []byte("\ndefaults: []\n")), "\n")
+	}
+	return tidy, exported(r.Findings)
 }

@@ -101,11 +101,11 @@ func (c *Catalog) known(r *document.Report, n *document.Node, rule, at string) b
 	return false
 }
 
-// misnamed returns a hint that names the file which was probably meant as a manifest but has another extension, and "" if there is none.
+// misnamed returns a hint that names the file which was probably meant as a manifest but is not read, and "" if there is none.
 func (c *Catalog) misnamed(dir, name string) string {
 	for _, f := range c.stray {
-		if file := f.Pos.File; path.Ext(file) != tree.Extension && strings.TrimSuffix(file, path.Ext(file)) == path.Join(dir, name) {
-			return "rename " + file + " to " + name + tree.Extension
+		if f.Meant == path.Join(dir, name) {
+			return strings.Replace(f.Hint, " it ", " "+f.Pos.File+" ", 1)
 		}
 	}
 	return ""

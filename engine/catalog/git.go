@@ -18,7 +18,8 @@ import (
 
 // usedFiles returns the files that a host's plan depends on, including files that may be missing.
 func usedFiles(h *host, uses []use, roles map[string]*manifest.Role) []string {
-	used := []string{tree.CatalogFile, h.file, path.Join(tree.RolesDir, BaseRole+tree.Extension), path.Join(tree.RolesDir, BaseRole+tree.CueExtension)}
+	used := []string{tree.CatalogFile, tree.Short(tree.CatalogFile), h.file,
+		path.Join(tree.RolesDir, BaseRole+tree.Extension), path.Join(tree.RolesDir, BaseRole+tree.ShortExtension), path.Join(tree.RolesDir, BaseRole+tree.CueExtension)}
 	for _, u := range uses {
 		used = append(used, roles[u.name].Sources...)
 		for i := range roles[u.name].Resources {
@@ -75,7 +76,7 @@ func (c *Catalog) Commit() *Commit {
 	if commit.ID == "" || commit.released {
 		return commit
 	}
-	if commit.list(c.path, tree.CatalogFile, tree.HostsDir, tree.RolesDir) != nil {
+	if commit.list(c.path, tree.CatalogFile, tree.Short(tree.CatalogFile), tree.HostsDir, tree.RolesDir) != nil {
 		return &Commit{}
 	}
 	return commit
@@ -121,7 +122,7 @@ func (c *Commit) listTree(checkout git.Checkout, commit, prefix string, names ..
 func CheckoutOf(dir, host string) drift.Checkout {
 	c := CommitOf(dir)
 	found := drift.Checkout{Revision: c.ID, BehindUpstream: c.Behind, FetchedAt: c.Fetched, NoRemote: c.NoRemote}
-	if c.ID == "" || c.released || c.list(dir, tree.CatalogFile, path.Join(tree.HostsDir, host+tree.Extension), tree.RolesDir) != nil {
+	if c.ID == "" || c.released || c.list(dir, tree.CatalogFile, tree.Short(tree.CatalogFile), path.Join(tree.HostsDir, host+tree.Extension), path.Join(tree.HostsDir, host+tree.ShortExtension), tree.RolesDir) != nil {
 		return found
 	}
 	root, err := os.OpenRoot(dir)
@@ -237,5 +238,5 @@ func Checkout(dir, revision, into string) error {
 	if commit == "" {
 		return fmt.Errorf("%s is neither a folder nor a revision in the checkout of %s", revision, dir)
 	}
-	return checkout.Extract(commit, into, tree.CatalogFile, tree.HostsDir, tree.RolesDir, "plugins", "docs/adr", "gyrum.lock")
+	return checkout.Extract(commit, into, tree.CatalogFile, tree.Short(tree.CatalogFile), tree.HostsDir, tree.RolesDir, "plugins", "docs/adr", "gyrum.lock")
 }

@@ -1,6 +1,9 @@
 package catalog
 
 import (
+	"cmp"
+	"io/fs"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -27,8 +30,9 @@ type host struct {
 
 // readHost reads hosts/<name>.yaml.
 func (c *Catalog) readHost(name string) (*host, []Finding) {
-	file := path.Join(tree.HostsDir, name+tree.Extension)
-	n, r := c.dir.Parse(file)
+	file := c.locate(path.Join(tree.HostsDir, name+tree.Extension))
+	f, r := c.parse(file)
+	n := f.Required(r)
 	if n == nil {
 		return nil, exported(r.Findings)
 	}
@@ -105,7 +109,7 @@ func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[s
 			}
 		}
 	})
-	r := &document.Report{File: tree.CatalogFile}
+	r := &document.Report{File: rec.file}
 	for i, g := range groups {
 		if len(g.where) > 0 && !selects[i].Load() {
 			entry, _, _ := strings.Cut(g.path, "[")
@@ -160,4 +164,27 @@ func (p *HostPlan) Labels() map[string]string {
 		labels[f.Name] = f.Value.Text
 	}
 	return labels
+}
+
+// IsHostName reports whether a host record can have a name: a DNS name in lower case.
+func IsHostName(name string) bool { return schema.Definitions.Host.Field("name").Accepts(name) }
+
+// ResolveHost returns the record that a name means in the catalog in dir: the one with that name in any case, else the one with
+// the first label of a full name, else the only one that a short name is the first label of. Without one, it returns the name in
+// lower case and false.
+func ResolveHost(dir, name string) (record string, found bool) {
+	files := os.DirFS(cmp.Or(dir, "."))
+	name = strings.ToLower(cmp.Or(strings.TrimSuffix(name, "."), name))
+	short, _, _ := strings.Cut(name, ".")
+	for _, record := range []string{name, short} {
+		if _, err := fs.Lstat(files, tree.Locate(files, tree.HostsDir+"/"+record+tree.Extension)); err == nil {
+			return record, true
+		}
+	}
+	entries, _ := fs.ReadDir(files, tree.HostsDir)
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return !tree.IsYAML(e.Name()) || !strings.HasPrefix(e.Name(), name+".") })
+	if len(entries) == 1 && name == short {
+		return tree.Stem(entries[0].Name()), true
+	}
+	return name, false
 }

@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/schema"
-	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/catalog/suggest"
 	"gyrum.ai/engine/drift"
 )
@@ -20,6 +20,7 @@ import (
 // ignoreRule is an entry of ignore in catalog.yaml.
 type ignoreRule struct {
 	drift.Ignored
+	file    string
 	where   group
 	node    *document.Node
 	pattern *regexp.Regexp // nil for an id
@@ -29,7 +30,10 @@ type ignoreRule struct {
 func readIgnore(r *document.Report, n *document.Node) []ignoreRule {
 	var rules []ignoreRule
 	for i, item := range n.List("ignore") {
-		rule := ignoreRule{Ignored: drift.Ignored{Resource: item.Str("resource"), Reason: item.Str("reason"), Until: item.Str("until")}, node: item}
+		if typ, name, _ := strings.Cut(item.Str("resource"), ":"); schema.Definitions.Find(typ).OwnsA(drift.Unit) && !IsPattern(name) {
+			item.Get("resource").Text = typ + ":" + validate.UnitName(name)
+		}
+		rule := ignoreRule{Ignored: drift.Ignored{Resource: item.Str("resource"), Reason: item.Str("reason"), Until: item.Str("until")}, node: item, file: r.File}
 		if _, err := time.Parse(time.DateOnly, rule.Until); err != nil && item.Get("until") != nil {
 			r.At(item.Get("until"), RuleValue, fmt.Sprintf("ignore[%d].until", i), "there is no such day", "write a day such as 2027-01-31")
 		}
@@ -164,5 +168,5 @@ func (r *ignoreRule) concerns(res drift.Resource) bool {
 }
 
 func (r *ignoreRule) at() drift.Position {
-	return drift.Position{File: tree.CatalogFile, Line: r.node.Line, Column: r.node.Column}
+	return drift.Position{File: r.file, Line: r.node.Line, Column: r.node.Column}
 }

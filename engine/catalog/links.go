@@ -8,7 +8,6 @@ import (
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/schema"
-	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/systemdpath"
 )
@@ -36,7 +35,7 @@ func (c *Catalog) roleLinks(ro *manifest.Role, rec *catalogRecord, of map[string
 		}
 	}
 	if rec.closed && !rec.listed[ro.Name] {
-		r.Add(1, 1, "R2", "", "the role "+ro.Name+" is not in the closed list of "+tree.CatalogFile, "add "+ro.Name+" to roles there, or delete the manifest")
+		r.Add(1, 1, "R2", "", "the role "+ro.Name+" is not in the closed list of "+rec.file, "add "+ro.Name+" to roles there, or delete the manifest")
 	}
 	for i := range ro.Resources {
 		if d := &ro.Resources[i]; d.UnitFile != "" {
@@ -80,7 +79,7 @@ func (c *Catalog) unitFile(r *document.Report, ro *manifest.Role, d *manifest.De
 
 // catalogLinks checks that the roles in catalog.yaml have manifests.
 func (c *Catalog) catalogLinks(rec *catalogRecord) []Finding {
-	r := &document.Report{File: tree.CatalogFile}
+	r := &document.Report{File: rec.file}
 	for i, n := range rec.roles {
 		c.known(r, n, "R2", fmt.Sprintf("roles[%d]", i))
 	}

@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,6 +59,13 @@ func (c *Catalog) planOf(name string, h *host, rec *catalogRecord, evaluated map
 		found = append(found, of...)
 		if ro := roles[u.name]; ro != nil {
 			found = append(found, c.roleLinks(ro, rec, roles)...)
+		}
+	}
+	for _, s := range c.stray {
+		role, isRole := strings.CutPrefix(s.Meant, tree.RolesDir+"/")
+		used := s.Meant == tree.Stem(rec.file) || s.Meant == tree.Stem(h.file) || isRole && (role == BaseRole || roles[role] != nil)
+		if used && path.Dir(s.Meant) == path.Dir(s.Pos.File) {
+			found = append(found, Finding(s.Finding))
 		}
 	}
 	for _, f := range c.catalogLinks(rec) {
@@ -178,7 +186,10 @@ func (c *Catalog) Warnings() []Finding {
 // all returns every finding of every file, sorted and without duplicates.
 func (c *Catalog) all() []Finding {
 	rec, of := c.catalog()
-	found := append(slices.Clone(c.stray), of...)
+	found := slices.Clone(of)
+	for _, s := range c.stray {
+		found = append(found, Finding(s.Finding))
+	}
 	found = append(found, c.catalogLinks(rec)...)
 	if len(c.hosts) == 0 && len(c.roles) == 0 {
 		found = append(found, Finding{Pos: drift.Position{File: tree.HostsDir}, Rule: RuleMissing, Severity: SeverityError, Message: "the catalog has no host and no role", Hint: "write hosts/<name>.yaml and host-roles/<role>.yaml"})
@@ -223,8 +234,13 @@ func (c *Catalog) unusedCycles() []Finding {
 // noHost returns the finding for a host that has no record. The hint names a similar host or the existing ones.
 func (c *Catalog) noHost(name string) Finding {
 	hint := cmp.Or(c.misnamed(tree.HostsDir, name), schema.DidYouMean(name, c.hosts))
+	if full := slices.DeleteFunc(c.HostNames(), func(h string) bool { return !strings.HasPrefix(h, name+".") }); len(full) > 0 {
+		hint = "give the full name with --host: " + schema.Clip(strings.Join(full, ", "))
+	}
 	if hint == "" {
-		hint = "write hosts/" + schema.Clip(name) + ".yaml, or name one with --host"
+		if hint = "name one with --host"; IsHostName(name) {
+			hint = "write hosts/" + schema.Clip(name) + ".yaml, or " + hint
+		}
 		if n := len(c.hosts); n > 0 && n <= 10 {
 			hint += ": " + strings.Join(c.hosts, ", ")
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io/fs"
 	"path"
+	"sync"
 
 	"gyrum.ai/engine/catalog/internal/aptsource"
 	"gyrum.ai/engine/catalog/internal/document"
@@ -76,7 +77,7 @@ func (c *Catalog) roleFile(name string) string {
 	if c.inCUE[name] {
 		return path.Join(tree.RolesDir, name+tree.CueExtension)
 	}
-	return path.Join(tree.RolesDir, name+tree.Extension)
+	return c.locate(path.Join(tree.RolesDir, name+tree.Extension))
 }
 
 // readRole reads the manifest of a role.
@@ -85,11 +86,15 @@ func (c *Catalog) readRole(name string) (*manifest.Role, []Finding) {
 		m := c.partial()[name]
 		return m.role, m.findings
 	}
-	n, r := c.dir.Parse(c.roleFile(name))
+	f, r := c.parse(c.roleFile(name))
+	n := f.Required(r)
 	if n == nil {
 		return nil, exported(r.Findings)
 	}
 	ro := c.loader.DecodeRole(name, n, r)
+	if !f.Plain || len(f.Forms) > 0 || path.Ext(r.File) != tree.Extension {
+		ro.Normalized = sync.OnceValue(n.YAML)
+	}
 	return ro, exported(r.Findings)
 }
 

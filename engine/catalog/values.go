@@ -11,7 +11,6 @@ import (
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/layers"
 	"gyrum.ai/engine/catalog/internal/schema"
-	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift/canonical"
 )
@@ -61,12 +60,17 @@ func (c *Catalog) Values(hostName, role string) ([]Value, []Finding, error) {
 		return nil, append(found, of...), nil
 	}
 	rec, _ := c.catalog()
-	set := c.settings(h, rec, role)
+	set := c.settings(h, rec, role, nil)
 	if found = slices.Concat(found, exported(set.Conflicts(h.name, h.file, "values."+role))); HasErrors(found) {
 		return nil, found, nil
 	}
 	given, plain := evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Values: set.Merged().JSON()}, evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Partial: true}
 	results := c.evaluate([]evaluate.Host{{Name: c.absolute(h.file), Tasks: []evaluate.Task{given, plain}}})[0]
+	if wanted := results[0].Wanted; wanted != nil {
+		set = c.settings(h, rec, role, wanted)
+		given.Values = set.Merged().JSON()
+		results[0] = c.evaluate([]evaluate.Host{{Name: c.absolute(h.file), Tasks: []evaluate.Task{given}}})[0][0]
+	}
 	if len(results[0].Settings) == 0 && len(results[0].Problems) > 0 {
 		return nil, c.manifest(role, &valuesOf{host: h, use: use{name: role, at: h.record}, settings: set}, results[0]).findings, nil
 	}
@@ -140,17 +144,17 @@ func (c *Catalog) readGroups(r *document.Report, n *document.Node) []group {
 }
 
 // settings returns the values that the groups and the record of a host set for a role.
-func (c *Catalog) settings(h *host, rec *catalogRecord, role string) *layers.Setting {
+func (c *Catalog) settings(h *host, rec *catalogRecord, role string, wanted *evaluate.Shape) *layers.Setting {
 	all := &layers.Setting{}
 	for i := range rec.groups {
 		if g := &rec.groups[i]; g.has(h) {
 			if n := g.values.Get(role); n != nil && n.Kind == schema.Map {
-				all.Merge(role, n, LayerGroup, tree.CatalogFile)
+				all.Merge(role, layers.Normalized(n, wanted), LayerGroup, rec.file)
 			}
 		}
 	}
 	if n := h.record.Get("values").Get(role); n != nil && n.Kind == schema.Map {
-		all.Merge(role, n, LayerHost, h.file)
+		all.Merge(role, layers.Normalized(n, wanted), LayerHost, h.file)
 	}
 	return cmp.Or(all.Get(role), all)
 }

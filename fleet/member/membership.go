@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/pipe"
 	"gyrum.ai/fleet/signature"
 )
@@ -57,7 +58,7 @@ func ReadSigners(file string) (signature.Signers, error) {
 	if err != nil {
 		return nil, err
 	}
-	signers, err := signature.ParseStored(raw)
+	signers, err := signature.ParseStored(catalog.UTF8(raw))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}

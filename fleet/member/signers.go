@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/signature"
 )
@@ -20,7 +21,7 @@ func (m *Member) signersText(p *policy) (string, error) {
 		return p.Signers, nil
 	}
 	raw, err := os.ReadFile(m.SignersFile)
-	return string(raw), err
+	return string(catalog.UTF8(raw)), err
 }
 
 func (m *Member) signers(p *policy) (signature.Signers, error) {

@@ -20,6 +20,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 )
@@ -71,7 +72,10 @@ func Names(cat string) ([]string, error) {
 	}
 	var names []string
 	for _, e := range list {
-		if name, is := strings.CutSuffix(e.Name(), ".yaml"); is && !e.IsDir() {
+		if name := tree.Stem(e.Name()); tree.IsYAML(e.Name()) && !e.IsDir() {
+			if slices.Contains(names, name) {
+				return nil, fmt.Errorf("%[1]s.yaml and %[1]s.yml both exist; delete one of the two files", filepath.Join(cat, Dir, name))
+			}
 			names = append(names, name)
 		}
 	}
@@ -80,7 +84,7 @@ func Names(cat string) ([]string, error) {
 
 // Read reads one case of a catalog.
 func Read(cat, name string) (*Case, error) {
-	c := &Case{Name: name, File: filepath.Join(cat, Dir, name+".yaml")}
+	c := &Case{Name: name, File: filepath.Join(cat, Dir, tree.Locate(os.DirFS(filepath.Join(cat, Dir)), name+tree.Extension))}
 	info, err := os.Stat(c.File)
 	if err != nil {
 		return nil, err
@@ -103,10 +107,8 @@ func (c *Case) parse(raw []byte) error {
 	if err := drift.CheckFormat(doc, "format", 1); err != nil {
 		return fmt.Errorf("%s: %w", c.File, err)
 	}
-	d := json.NewDecoder(bytes.NewReader(doc))
-	d.DisallowUnknownFields()
-	if err := d.Decode(c); err != nil {
-		return fmt.Errorf("%s: %w; a case has tape, host, only, skip and expect", c.File, err)
+	if _, err := catalog.DecodeYAML(c.File, raw, c); err != nil {
+		return err
 	}
 	if c.Tape == "" {
 		return fmt.Errorf("%s: it names no tape; add tape: with a path relative to this file", c.File)

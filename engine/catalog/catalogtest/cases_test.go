@@ -108,11 +108,11 @@ func TestCasesThatAreRefused(t *testing.T) {
 	dir := t.TempDir()
 	for text, says := range map[string]string{
 		"host: x\n":              "names no tape",
-		"tape: x\nexpects: []\n": `unknown field "expects"`,
+		"tape: x\nexpects: []\n": "did you mean expect?",
 		"tape: x\nexpect:\n  - {verb: writes, id: a}\n":               "expect[0]",
 		"tape: x\nexpect:\n  - {verb: write}\n":                       "expect[0]",
 		"tape: x\ntape: y\n":                                          "R12",
-		"tape: &a x\n":                                                "anchor",
+		"tape: *a\n":                                                  "anchor",
 		"tape: x\nexpect:\n  - {verb: write, id: a, severity: bad}\n": "severity is",
 	} {
 		write(t, dir, "c.yaml", text)
@@ -123,7 +123,7 @@ func TestCasesThatAreRefused(t *testing.T) {
 	if names, err := Names(filepath.Join(dir, "nowhere")); err != nil || names != nil {
 		t.Errorf("%v %v", names, err)
 	}
-	write(t, dir, "b.yaml", "")
+	write(t, dir, "b.yml", "")
 	write(t, dir, "b.jsonl", "")
 	if names, err := Names(dir); err != nil || !reflect.DeepEqual(names, []string{"b", "c"}) {
 		t.Errorf("%v %v", names, err)

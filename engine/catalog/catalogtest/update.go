@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 )
 
@@ -20,9 +21,9 @@ func (c *Case) Update(found drift.Summary) error {
 	if err != nil {
 		return err
 	}
-	head, tail, _ := strings.Cut("\n"+string(raw), expectLine)
+	head, tail, _ := strings.Cut("\n"+string(catalog.Tidy(Dir, raw)), expectLine)
 	for _, line := range strings.Split(tail, "\n")[min(1, strings.Count(tail, "\n")):] {
-		if line != "" && !strings.ContainsAny(line[:1], " -#") {
+		if line != "" && !strings.ContainsAny(line[:1], " -#\r") {
 			return fmt.Errorf("%s: move expect: to the end of the file, because an update replaces everything after it", c.File)
 		}
 	}

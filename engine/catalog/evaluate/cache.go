@@ -122,7 +122,7 @@ func (c *cached) load(host string) map[string]Result {
 func (c *cached) store(h Host, identity string, results []Result) {
 	known := map[string]Result{}
 	for j, r := range results {
-		if !h.Tasks[j].Settings && (r.Manifest != nil || r.Incomplete) {
+		if !h.Tasks[j].Settings && (r.Manifest != nil || r.Incomplete || r.Wanted != nil) {
 			known[key(identity, &h.Tasks[j])] = r
 		}
 	}

@@ -82,6 +82,19 @@ type Result struct {
 	Problems []Problem        `json:"problems,omitempty"`
 	// Incomplete is true if a partial manifest lacks its resources, because they depend on values.
 	Incomplete bool `json:"incomplete,omitempty"`
+	// Wanted has the types of the task's values if the role does not accept them.
+	Wanted *Shape `json:"wanted,omitempty"`
+}
+
+// Shape is the type that a role declares for a value.
+type Shape struct {
+	// Kinds lists the accepted kinds: null, bool, int, float, string, list or struct.
+	Kinds []string `json:"kinds"`
+	// Words lists the accepted strings, if there are no others.
+	Words []string `json:"words,omitempty"`
+	// Fields has those fields of a struct that the task sets.
+	Fields map[string]*Shape `json:"fields,omitempty"`
+	Items  *Shape            `json:"items,omitempty"`
 }
 
 // Place is a position in a file of the catalog.

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 )
 
@@ -17,7 +19,7 @@ var errTooLarge = errors.New("the file is too large for a manifest")
 
 // readManifest reads a regular file that is not larger than a manifest may be.
 func readManifest(files fs.FS, name string) ([]byte, error) {
-	info, err := fs.Lstat(files, name)
+	info, err := fs.Stat(files, name)
 	if err != nil {
 		return nil, err
 	}
@@ -46,16 +48,18 @@ func (l *linter) folders() {
 			ext := strings.ToLower(path.Ext(e.Name()))
 			switch {
 			case quiet(e.Name()):
-			case !e.IsDir() && (ext == ".yaml" || ext == ".yml"): // validation reports .yml
+			case !e.IsDir() && (ext == ".yaml" || ext == ".yml"):
 				l.manifestMode(full)
-			case e.IsDir() && ext == ".yaml": // validation reports this folder
+			case tree.IsYAML(e.Name()): // validation reports this folder
 			case !e.IsDir() && dir == "host-roles" && ext == ".cue":
 				l.manifestMode(full)
 			case !e.IsDir():
-				l.warn(at, RuleStray, "nothing reads this file", "delete it, or name it as a manifest, "+full+".yaml")
+				l.warn(at, RuleStray, "nothing reads this file", strayHint(dir, e.Name()))
 			case dir == "hosts":
 				l.warn(at, RuleStray, "nothing reads this folder", "a host is one file, hosts/<name>.yaml")
 			case !slices.Contains(roles, e.Name()) && l.shared(full):
+			case !schema.Definitions.Role.Field("role").Accepts(e.Name()):
+				l.warn(at, RuleStray, "nothing reads this directory", strayHint(dir, e.Name()))
 			case !slices.Contains(roles, e.Name()):
 				l.warn(at, RuleStray, "there is no role "+e.Name()+" that this folder belongs to", "write "+full+".yaml, or delete the folder")
 			default:
@@ -63,7 +67,7 @@ func (l *linter) folders() {
 			}
 		}
 	}
-	l.manifestMode("catalog.yaml")
+	l.manifestMode(tree.Locate(l.files, tree.CatalogFile))
 }
 
 // shared reports whether a folder has CUE files that roles can import.
@@ -164,4 +168,12 @@ func (l *linter) target(dir, name string) string {
 		return ""
 	}
 	return to
+}
+
+// strayHint suggests the name of a manifest only if that name would be valid.
+func strayHint(dir, name string) string {
+	if catalog.IsHostName(name) && !strings.Contains(name, ".") {
+		return "delete it, or name it as a manifest, " + path.Join(dir, name) + tree.Extension
+	}
+	return "delete it, or move it out of " + dir + "/"
 }

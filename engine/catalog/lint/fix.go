@@ -1,6 +1,7 @@
 package lint
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,9 +9,11 @@ import (
 	"path/filepath"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/internal/tree"
 )
 
-// Fix applies the safe fixes. It puts disputed words in quotes, adds required roles to host records that lack them, removes the
+// Fix applies the safe fixes. It rewrites the forms that cue vet does not accept, renames .yml to .yaml,
+// puts disputed words in quotes, adds required roles to host records that lack them, removes the
 // execute bits from manifests, and removes the write permission for others from manifests and sources. Fix replaces
 // a file by a rename, so that readers never see half of it, and it follows no links. It returns the names of the
 // changed files, relative to the catalog's root.
@@ -26,28 +29,13 @@ func Fix(c *catalog.Catalog) (changed []string, err error) {
 	}
 	l := &linter{catalog: c, files: root.FS()}
 	for _, name := range l.manifests() {
-		raw, err := readManifest(l.files, name)
-		if err != nil {
-			continue // validation reports this file
-		}
-		fixed := addRoles(quoteWords(raw), required[name])
-		info, err := root.Lstat(filepath.FromSlash(name))
-		if err != nil {
-			return changed, err
-		}
-		mode := info.Mode().Perm() &^ 0o113
-		if string(fixed) == string(raw) {
-			if mode == info.Mode().Perm() {
-				continue
-			}
-			err = root.Chmod(filepath.FromSlash(name), mode)
-		} else {
-			err = Replace(root, filepath.FromSlash(name), fixed, mode)
-		}
+		fixed, err := l.fix(root, name, required[tree.Stem(name)+tree.Extension])
 		if err != nil {
 			return changed, fmt.Errorf("fix %s: %w", name, err)
 		}
-		changed = append(changed, name)
+		if fixed != "" {
+			changed = append(changed, fixed)
+		}
 	}
 	for _, role := range c.RoleNames() {
 		err := fs.WalkDir(l.files, "host-roles/"+role+"/files", func(name string, e fs.DirEntry, err error) error {
@@ -66,6 +54,26 @@ func Fix(c *catalog.Catalog) (changed []string, err error) {
 		}
 	}
 	return changed, nil
+}
+
+// fix fixes one manifest and returns its name afterwards, or "" if it has not changed.
+func (l *linter) fix(root *os.Root, name string, roles []string) (changed string, err error) {
+	raw, unreadable := readManifest(l.files, name)
+	info, err := root.Lstat(name)
+	if unreadable != nil || err != nil || !info.Mode().IsRegular() {
+		return "", nil // validation reports what cannot be read
+	}
+	tidy, _ := l.catalog.Tidy(name, raw)
+	fixed, mode := addRoles(quoteWords(tidy), roles), info.Mode().Perm()&^0o113
+	if !bytes.Equal(fixed, raw) {
+		changed, err = name, Replace(root, name, fixed, mode)
+	} else if mode != info.Mode().Perm() {
+		changed, err = name, root.Chmod(name, mode)
+	}
+	if long := tree.Stem(name) + tree.Extension; err == nil && tree.Locate(l.files, long) != long {
+		return long, root.Rename(name, long)
+	}
+	return changed, err
 }
 
 // Replace writes the new content to a temporary file in the same folder and renames that file over the old one.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 )
 
@@ -36,11 +37,14 @@ const (
 	RuleExpired   = "expired-rule"
 	RuleSkipped   = "skipped-file"
 	RuleSecret    = "open-secret"
+	RuleSigners   = "signers-file"
 )
 
 // Rules returns the descriptions of all rules that Catalog can report, including those of validation.
 func Rules() []catalog.Rule {
 	return append(catalog.Rules(),
+		catalog.Rule{ID: catalog.RuleForm, Title: "cue vet accepts the files", Doc: "gyrum reads forms that plain CUE does not, such as the extension .yml, enabled: yes, mode: 0640 and one item in place of a list. gyrum lint --fix rewrites them and keeps comments."},
+		catalog.Rule{ID: RuleSigners, Title: "the signers file is valid", Doc: "Each line of the file signers has a name, optional options and an SSH public key. gyrum fleet publish refuses any other file."},
 		catalog.Rule{ID: RuleAmbiguous, Title: "words that YAML readers disagree about stand in quotes", Doc: "yes, no, on, off, 1:30, 2026-01-31 and their like are strings in YAML 1.2 and something else to readers of YAML 1.1; quotes make them the same for all."},
 		catalog.Rule{ID: RuleStray, Title: "every file has a reader", Doc: "hosts/ and host-roles/ hold manifests, and a folder host-roles/<role>/ holds files/ beside the manifest of that role. Files that begin with a dot and *.md are let be."},
 		catalog.Rule{ID: RuleUnused, Title: "every file in files/ is a source", Doc: "A file in host-roles/<role>/files/ is named by source: in that role; else it is left over, or its resource is missing."},
@@ -92,7 +96,16 @@ func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
 		}
 	}
 	err := l.versions(o.Since)
-	found := slices.Concat(c.Validate(), c.Warnings(), l.found)
+	found := c.Validate()
+	wrong := map[drift.Position]bool{}
+	for _, f := range found {
+		wrong[f.Pos] = true
+	}
+	// The hint of a form would not correct a value that is wrong in any form.
+	l.found = slices.DeleteFunc(l.found, func(f catalog.Finding) bool {
+		return (f.Rule == catalog.RuleForm || f.Rule == RuleStray) && wrong[f.Pos]
+	})
+	found = slices.Concat(found, c.Warnings(), l.found)
 	catalog.Sort(found)
 	return found, err
 }
@@ -112,19 +125,16 @@ func (l *linter) warn(at drift.Position, rule, message, hint string) {
 	l.found = append(l.found, catalog.Finding{Pos: at, Rule: rule, Severity: catalog.SeverityWarn, Message: catalog.Conceal(message), Hint: catalog.Conceal(hint)})
 }
 
-// manifests returns the names of the catalog's YAML files. It skips links and other files that are not regular.
+// manifests returns the names of the catalog's YAML files. They may be missing or not regular.
 func (l *linter) manifests() []string {
-	var out []string
-	if info, err := fs.Lstat(l.files, "catalog.yaml"); err == nil && info.Mode().IsRegular() {
-		out = append(out, "catalog.yaml")
-	}
+	out := []string{tree.Locate(l.files, tree.CatalogFile)}
 	for _, dir := range []string{"hosts", "host-roles"} {
 		entries, err := fs.ReadDir(l.files, dir)
 		if err != nil {
 			continue // a catalog may have only one of the two; validation reports a folder that cannot be read
 		}
 		for _, e := range entries {
-			if e.Type().IsRegular() && strings.HasSuffix(e.Name(), ".yaml") && !strings.HasPrefix(e.Name(), ".") {
+			if tree.IsYAML(e.Name()) && !strings.HasPrefix(e.Name(), ".") {
 				out = append(out, path.Join(dir, e.Name()))
 			}
 		}
@@ -132,13 +142,21 @@ func (l *linter) manifests() []string {
 	return out
 }
 
-// words reports the disputed words of one manifest.
+// words reports the forms that CUE does not accept and the disputed words of one manifest.
 func (l *linter) words(name string) {
 	raw, err := readManifest(l.files, name)
 	if err != nil {
 		return // validation reports this file
 	}
-	for _, w := range disputedWords(raw) {
+	if path.Ext(name) == tree.ShortExtension {
+		l.warn(drift.Position{File: name}, catalog.RuleForm, "the extension .yml (cue vet does not accept it)", "rename the file to "+tree.Stem(path.Base(name))+tree.Extension)
+	}
+	_, forms := l.catalog.Tidy(name, raw)
+	l.found = append(l.found, forms...)
+	for _, w := range disputedWords(catalog.UTF8(raw)) {
+		if slices.ContainsFunc(forms, func(f catalog.Finding) bool { return f.Pos.Line == w.line && f.Pos.Column == w.column }) {
+			continue
+		}
 		l.warn(drift.Position{File: name, Line: w.line, Column: w.column}, RuleAmbiguous, "an unquoted word that some YAML readers take for a boolean, a number or a date", "put it in quotes")
 	}
 }

@@ -262,6 +262,7 @@ func TestFiles(t *testing.T) {
 		"hosts/t.yaml file-mode",
 		"hosts/t.yaml~ stray-file",
 		"hosts/web stray-file",
+		"hosts/web/u.yaml R3",
 	})
 	slices.Sort(all)
 	sorted := slices.Sorted(slices.Values(got))

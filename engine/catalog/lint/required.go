@@ -1,7 +1,7 @@
 package lint
 
 import (
-	"gyrum.ai/engine/internal/lazy"
+	"bytes"
 	"path"
 	"slices"
 	"strings"
@@ -9,6 +9,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/internal/lazy"
 )
 
 // requiredRoles returns, for each host record that lacks required roles, the names of these roles. It opens the catalog again,
@@ -30,7 +31,7 @@ func requiredRoles(of *catalog.Catalog) (map[string][]string, error) {
 }
 
 var (
-	rolesInLine = lazy.Regexp(`(?m)^roles:[ \t]*\[([^\]#]*)\]`)
+	rolesInLine = lazy.Regexp(`(?m)(?:^roles|"roles"):[ \t]*\[([^\]#]*)\]`)
 	rolesInList = lazy.Regexp(`(?m)^roles:[ \t]*(?:#.*)?\n(?:[ \t]*(?:#.*)?\n)*([ \t]*-[ \t]+).*\n(?:(?:[ \t]*(?:#.*)?\n)*[ \t]*-.*\n)*`)
 )
 
@@ -54,6 +55,9 @@ func AddRoles(raw []byte, names []string) (changed []byte, ok bool) {
 func addRoles(raw []byte, names []string) []byte {
 	if len(names) == 0 {
 		return raw
+	}
+	if lf, crlf := []byte("\n"), []byte("\r\n"); bytes.Contains(raw, crlf) && bytes.Count(raw, crlf) == bytes.Count(raw, lf) {
+		return bytes.ReplaceAll(addRoles(bytes.ReplaceAll(raw, crlf, lf), names), lf, crlf)
 	}
 	var fixed []byte
 	if at := rolesInLine().FindSubmatchIndex(raw); at != nil {

@@ -11,6 +11,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/git"
 )
@@ -70,7 +71,7 @@ func (r repository) changed(base string) ([]string, error) {
 	var roles []string
 	for name := range strings.SplitSeq(string(out), "\x00") {
 		role, _, _ := strings.Cut(strings.TrimPrefix(name, "host-roles/"), "/")
-		if role = strings.TrimSuffix(strings.TrimSuffix(role, ".yaml"), ".cue"); role != "" {
+		if role = tree.Stem(role); role != "" {
 			roles = append(roles, role)
 		}
 	}

@@ -107,13 +107,13 @@ func finish(t *Tape, err error) (*Tape, error) {
 		return nil, fmt.Errorf("tape: %w", err)
 	}
 	if t.Header.Host != "" && !label().MatchString(t.Header.Host) {
-		return nil, fmt.Errorf("tape: its host is named %q, and a host's name is a DNS label", t.Header.Host)
+		return nil, fmt.Errorf("tape: its host is named %q, and a host's name is a DNS name", t.Header.Host)
 	}
 	return t, nil
 }
 
-// label matches a DNS label (RFC 1123). The names of hosts in a catalog have this form.
-var label = lazy.Regexp(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
+// label matches DNS labels (RFC 1123). The names of hosts in a catalog have this form.
+var label = lazy.Regexp(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$`)
 
 // readLines reads the lines of a tape. If sealed is set, the last line with the checksum is required. It is optional in
 // plain text, which people may edit.

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"gyrum.ai/engine/catalog"
 )
 
 // ErrTaken is returned if files of a new catalog exist with other content.
@@ -69,6 +71,9 @@ func (r *Result) create(root *os.Root, files []File) error {
 	var taken []string
 	var todo []File
 	for _, f := range files {
+		if f.KeepExisting && path.Ext(f.Path) == ".yaml" {
+			f.Path = catalog.Locate(root.FS(), f.Path)
+		}
 		have, err := read(root, f.Path)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
@@ -123,7 +128,7 @@ func manifests(root *os.Root, dir string) ([]string, error) {
 		return nil, fmt.Errorf("%w: %s, which is not a folder", ErrTaken, dir)
 	}
 	var names []string
-	for _, extension := range []string{".yaml", ".cue"} {
+	for _, extension := range []string{".yaml", ".yml", ".cue"} {
 		files, err := fs.Glob(root.FS(), dir+"/[^.]*"+extension)
 		if err != nil {
 			return nil, err

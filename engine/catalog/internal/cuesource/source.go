@@ -53,6 +53,9 @@ func Read(d *tree.Directory, name string) (*Source, []document.Finding) {
 		case len(r.Findings) > 0 || len(raw) > document.MaxFile:
 			continue // the evaluation reports what it misses
 		}
+		if path.Ext(at) == tree.CueExtension {
+			raw = document.UTF8(raw)
+		}
 		text := string(raw)
 		s.Files[at] = text
 		s.Names = append(s.Names, at)

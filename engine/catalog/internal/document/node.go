@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/internal/lazy"
 )
 
 // Node is one value of a file with its position.
@@ -18,6 +19,8 @@ type Node struct {
 	Fields       []Field
 	Items        []*Node
 	Line, Column int
+
+	alias *Node // the outermost alias that the node is a part of
 }
 
 // Field is one key of a mapping with its value.
@@ -142,3 +145,27 @@ func LeadingZero(n *Node) bool {
 	}
 	return len(strings.TrimLeft(n.Text, "+-0_")) > 1 // 07 is 7 in both
 }
+
+// IsScalar reports whether a node is a string, a number or a boolean.
+func (n *Node) IsScalar() bool {
+	return n.Kind != schema.Map && n.Kind != schema.List && n.Kind != schema.Null
+}
+
+// Clone returns a deep copy of a node.
+func (n *Node) Clone() *Node { return n.Quoting(nil) }
+
+// Boolean parses the booleans of YAML 1.1 in any case, and 1 and 0.
+func Boolean(text string) (value, ok bool) {
+	switch strings.ToLower(text) {
+	case "true", "yes", "y", "on", "1":
+		return true, true
+	case "false", "no", "n", "off", "0":
+		return false, true
+	}
+	return false, false
+}
+
+var decimal = lazy.Regexp(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?$`)
+
+// Decimal reports whether a text is a decimal number without a leading zero.
+func Decimal(text string) bool { return decimal().MatchString(text) }

@@ -53,6 +53,7 @@ type Report struct {
 	severity string
 }
 
+// Add adds a finding at a position.
 func (r *Report) Add(line, column int, rule, path, message, hint string) {
 	if r.Base != "" {
 		r.Wrong = append(r.Wrong, strings.TrimPrefix(path, r.Base))
@@ -115,6 +116,7 @@ func (r *Report) AddIn(file string, line, column int, rule, path, message, hint 
 	r.Findings = append(r.Findings, in.Findings...)
 }
 
+// Right reports whether a field has no finding among the paths in wrong.
 func Right(wrong []string, field string) bool {
 	return !slices.ContainsFunc(wrong, func(at string) bool {
 		rest, of := strings.CutPrefix(at, "."+field)

@@ -12,13 +12,10 @@ func TestStrictYAML(t *testing.T) {
 	head := "role: r\nversion: 1\nresources:\n"
 	for _, c := range []struct{ name, in, want string }{
 		{"duplicate key deep down", head + "  - type: env\n    path: /a\n    vars:\n      A: \"1\"\n      A: \"2\"\n", ":8:7: R12: the key A occurs twice"},
-		{"tab below a key", "role: r\nversion: 1\nresources: [\n\t{type: package, name: a}]\n", ":4:2: R12: a tab in the indentation"},
 		{"tab before a key in a block", head + "  - type: package\n  \tname: a\n", ":5:3: R12: a tab"},
 		{"second document", "role: r\nversion: 1\nresources: []\n---\n- x\n", ":4:1: R12: the file holds several YAML documents"},
-		{"anchor in a list", head + "  - &a {type: package, name: a}\n", ":4:5: R12: an anchor"},
 		{"quoted merge key is a field", head + "  - {type: package, name: a, \"<<\": b}\n", ":4:30: unknown-field: package:a: the field (not printed) does not exist"},
-		{"verbatim tag", "role: !<tag:yaml.org,2002:str> r\nversion: 1\nresources: []\n", ":1:7: R12: a tag"},
-		{"tag without a name", "role: ! r\nversion: 1\nresources: []\n", ":1:7: R12: a tag"},
+		{"tag without a name", "role: ! r\nversion: 1\nresources: []\n", ":1:7: R12: a value that begins with !"},
 		{"key that is a list", "role: r\nversion: 1\n? [a]\n: b\nresources: []\n", ":3:3: R12: a key that is a list"},
 		{"null key", "role: r\nversion: 1\n~: b\nresources: []\n", ":3:1: R12: a key that is empty"},
 		{"NUL", "role: r\x00\n", ":1:8: R12: the control character U+0000"},
@@ -30,6 +27,19 @@ func TestStrictYAML(t *testing.T) {
 		{"too large", "role: r\n#" + strings.Repeat("x", 8<<20), ":1:1: syntax: the file has more than 8388608 bytes"},
 		{"too many values", "role: r\nrequires: [" + strings.Repeat("a,", 400_000) + "]\n", ":1:1: syntax: the file has more than 400000 commas"},
 		{"too many nested values", "role: r\nrequires:\n" + strings.Repeat("- - - -\t-\n", 50_000+40_000), ":1:1: syntax: the file has more than 400000 commas"},
+		{"recursive alias", "role: &a [*a, *a]\n", ":1:11: R12: the alias contains itself"},
+		{"many aliased values", "a: &a [" + strings.Repeat("1,", 999) + "]\nb: &b [" + strings.Repeat("*a,", 99) + "]\nc: [" + strings.Repeat("*b,", 999) + "]\n", ":3:14: R12: the aliases expand to more than"},
+		{"much aliased text", "a: &a " + strings.Repeat("x", 1<<20) + "\nb: [" + strings.Repeat("*a,", 99) + "]\n", "R12: the aliases expand to more than"},
+		{"two merge keys", "a: &a {x: 1}\nb: {<<: *a, <<: *a}\n", ":2:13: R12: the merge key << occurs twice"},
+		{"merged scalar", "<<: a\n", ":1:5: R12: the merge key << has a string"},
+		{"wrong tag", "version: !!int one\n", ":1:10: R12: the value does not match its tag"},
+		{"custom tag", "role: !vault r\n", ":1:7: R12: a tag"},
+		{"tab between a dash and a key", head + "  -\ttype: package\n    name: aa\n", ":4:4: R12: a tab"},
+		{"tab before a dash", "requires:\n \t- a\n", ":2:2: R12: a tab"},
+		{"no-break space", "role: r\nrequires:\n\u00a0\u00a0- a\nversion: 1\n", ":3:1: R12: a no-break space"},
+		{"truncated UTF-16", "\xff\xfer\x00o", ":1:2: R12: the byte 0xff"},
+		{"UTF-32", "\xff\xfe\x00\x00r\x00\x00\x00", "neither UTF-8 nor UTF-16"},
+		{"indentation far from the start", head + "  - type: file\n    path: /a\n    mode: '0644'\n   owner: a\n", ":7:4: syntax"},
 		{"unknown anchor", "role: *a\n", ":1:7: R12: an alias"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -64,33 +74,6 @@ func TestBlockScalars(t *testing.T) {
 		raw, err := r.Content.Open()
 		if err != nil || string(raw) != want {
 			t.Errorf("%q: got %q, want %q", in, raw, want)
-		}
-	}
-}
-
-// A text that YAML reads as another kind is refused. The hint shows how to write it.
-func TestQuoting(t *testing.T) {
-	for _, c := range []struct{ in, want string }{
-		{"{type: package, name: a, version: 1.10}", `put it in quotes: "1.10"`},
-		{"{type: package, name: a, version: 2}", `put it in quotes: "2"`},
-		{"{type: file, path: /a, content: a, mode: 0644}", `put it in quotes: "0644"`},
-		{"{type: file, path: /a, content: a, mode: 644}", `put it in quotes: "0644"`},
-		{"{type: file, path: /a, content: 1}", "put it in quotes"},
-		{"{type: file, path: /a, content: ~}", `"" for an empty string`},
-		{"{type: env, path: /a, vars: {A: 1}}", "put it in quotes"},
-		{"{type: env, path: /a, vars: {A: .inf}}", "put it in quotes"},
-		{"{type: env, path: /a, vars: {A: 1_000}}", "put it in quotes"},
-		{"{type: env, path: /a, vars: {A: 0777}}", "put it in quotes"},
-		{"{type: env, path: /a, vars: {A: null}}", `"" for an empty string`},
-		{"{type: env, path: /a, vars: {A: true}}", "put it in quotes"},
-		{"{type: systemd_unit, name: a.service, enabled: yes}", "write true, without quotes"},
-		{"{type: systemd_unit, name: a.service, enabled: off}", "write false, without quotes"},
-		{"{type: systemd_unit, name: a.service, enabled: 'true'}", "write true, without quotes"},
-	} {
-		p, fs := fixture.Open(t, fixture.One(t, "  - "+c.in+"\n")).Host("t")
-		got := strings.Join(fixture.Lines(fs), "\n")
-		if p != nil || !strings.Contains(got, c.want) {
-			t.Errorf("%s: got\n%s\nwant %s", c.in, got, c.want)
 		}
 	}
 }

@@ -54,6 +54,8 @@ type Role struct {
 	Requires    []*document.Node
 	Excludes    []*document.Node
 	Resources   []Declared
+	// Normalized returns the manifest in the form that every version of gyrum reads. It is nil if the file has that form.
+	Normalized func() []byte
 	// lost lists the items that could not be decoded as resources.
 	lost []lost
 	// Sources lists the files that the role was read from.

@@ -33,21 +33,21 @@ func TestAllThatIsWrongIsToldAtOnce(t *testing.T) {
 	}{
 		"an expression that is none, and a mode that is no field": {`{type: line, path: /a, key: k, line: l, match: "(", mode: "1"}`,
 			[]string{"4 wrong-value resources[0].match", "4 unknown-field resources[0]"}},
-		"three expressions, and after and before": {`{type: line, path: /a, key: k, line: 1, match: "(", after: "[", before: "*"}`,
+		"three expressions, and after and before": {`{type: line, path: /a, key: k, line: [1], match: "(", after: "[", before: "*"}`,
 			[]string{"4 wrong-type resources[0].line", "4 wrong-value resources[0].match", "4 fields resources[0].after", "4 wrong-value resources[0].after", "4 wrong-value resources[0].before"}},
 		"content and source, and a mode": {`{type: file, path: /a, content: "", source: b, mode: "9"}`,
 			[]string{"4 fields resources[0].source", "4 wrong-value resources[0].mode"}},
-		"nothing that is managed of a file, and a wrong state": {`{type: file, path: /a, state: 1}`,
+		"nothing that is managed of a file, and a wrong state": {`{type: file, path: /a, state: [1]}`,
 			[]string{"4 wrong-type resources[0].state"}},
 		"a version of what is absent, and an unknown field": {`{type: package, name: curl, version: "1.0", state: absent, held: true}`,
 			[]string{"4 fields resources[0].version", "4 unknown-field resources[0]"}},
-		"a template that is started, and enabled in quotes": {`{type: systemd_unit, name: a@.service, state: started, enabled: "yes"}`,
+		"a template that is started, and a word for enabled": {`{type: systemd_unit, name: a@.service, state: started, enabled: maybe}`,
 			[]string{"4 fields resources[0].name", "4 wrong-type resources[0].enabled"}},
-		"nothing that is managed of a unit, and a list that is none": {`{type: systemd_unit, name: a.service, restart_on: x}`,
+		"nothing that is managed of a unit, and a list that is none": {`{type: systemd_unit, name: a.service, restart_on: {}}`,
 			[]string{"4 missing-field resources[0]", "4 wrong-type resources[0].restart_on"}},
-		"no vars, and a mode": {`{type: env, path: /a, mode: 1}`,
+		"no vars, and a mode": {`{type: env, path: /a, mode: 640}`,
 			[]string{"4 missing-field resources[0]", "4 wrong-type resources[0].mode"}},
-		"no program, no mark, and a timeout": {`{type: command, id: "command:c", run: ["", 1], timeout: 5}`,
+		"no program, no mark, and a timeout": {`{type: command, id: "command:c", run: ["", [1]], timeout: [5]}`,
 			[]string{"4 missing-field resources[0]", "4 wrong-value resources[0].run[0]", "4 wrong-type resources[0].run[1]", "4 wrong-type resources[0].timeout"}},
 		"another id, a path of gyrum's own, and a mode": {`{type: directory, path: /var/lib/gyrum/a, id: "directory:/b", mode: "9"}`,
 			[]string{"4 R7 resources[0].path", "4 wrong-value resources[0].id", "4 wrong-value resources[0].mode"}},
@@ -83,9 +83,9 @@ func TestNothingIsToldThatFollows(t *testing.T) {
 		"a state that is none may be absent":       {`{type: file, path: /a, state: absnt}`, []string{"4 wrong-value resources[0].state"}},
 		"content misspelt":                         {`{type: file, path: /a, contnt: ""}`, []string{"4 unknown-field resources[0]"}},
 		"another's word for source":                {`{type: file, path: /a, src: b}`, []string{"4 unknown-field resources[0]"}},
-		"idempotent that is none may be false":     {`{type: command, id: "command:c", run: c, idempotent: no}`, []string{"4 wrong-type resources[0].idempotent"}},
-		"a version that is none may be present":    {`{type: package, name: curl, version: 1, state: absent}`, []string{"4 wrong-type resources[0].version"}},
-		"lines that are none are not the same":     {"{type: line, path: /a, key: k, line: 1}\n  - {type: line, path: /a, key: l, line: 2}", []string{"4 wrong-type resources[0].line", "5 wrong-type resources[1].line"}},
+		"idempotent that is none may be false":     {`{type: command, id: "command:c", run: c, idempotent: never}`, []string{"4 wrong-type resources[0].idempotent"}},
+		"a version that is none may be present":    {`{type: package, name: curl, version: [1], state: absent}`, []string{"4 wrong-type resources[0].version"}},
+		"lines that are none are not the same":     {"{type: line, path: /a, key: k, line: [1]}\n  - {type: line, path: /a, key: l, line: [2]}", []string{"4 wrong-type resources[0].line", "5 wrong-type resources[1].line"}},
 		"a unit's file with a mode that is none":   {`{type: file, path: /srv/a, content: "", mode: "9"}` + own, []string{"4 wrong-value resources[0].mode"}},
 		"a unit's file with a state that is none":  {`{type: file, path: /srv/a, content: "", state: prsent}` + own, []string{"4 wrong-value resources[0].state"}},
 		"a unit's file with a source that is none": {`{type: file, path: /srv/a, source: nope}` + own, []string{"4 R10 resources[0].source"}},
@@ -127,7 +127,7 @@ func TestMoreFindingsThanAreKept(t *testing.T) {
 	for i := range 100 {
 		fmt.Fprintf(&b, wrong, i)
 	}
-	b.WriteString("  - {type: systemd_unit, name: x, state: started}\n  - {type: file, path: /z, content: [], mode: \"9\"}\n")
+	b.WriteString("  - {type: systemd_unit, name: x.y, state: started}\n  - {type: file, path: /z, content: [], mode: \"9\"}\n")
 	dir := fixture.One(t, b.String())
 	c := fixture.Open(t, dir)
 	if found := c.Validate(); len(found) != 101 { // the last one stands for all that are not shown
@@ -207,8 +207,8 @@ func TestWarningsBeyondThoseShown(t *testing.T) {
 
 // A manifest with another extension is not read. The message about the missing role or host names that file.
 func TestAManifestWithAnotherExtension(t *testing.T) {
-	dir := fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [web]\n", "hosts/u.yml": "name: u\n", "host-roles/web.yml": "role: web\n", "host-roles/web2.yaml": "role: web2\nversion: 1\nresources: []\n"})
-	for host, hint := range map[string]string{"t": "rename host-roles/web.yml to web.yaml", "u": "rename hosts/u.yml to u.yaml"} {
+	dir := fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [web]\n", "hosts/u.json": "name: u\n", "host-roles/web.json": "role: web\n", "host-roles/web2.yaml": "role: web2\nversion: 1\nresources: []\n"})
+	for host, hint := range map[string]string{"t": "rename host-roles/web.json to web.yaml", "u": "rename hosts/u.json to u.yaml"} {
 		if _, found := fixture.Open(t, dir).Host(host); len(found) != 1 || found[0].Hint != hint {
 			t.Errorf("%s: %q", host, fixture.Lines(found))
 		}

@@ -25,7 +25,7 @@ var peers = map[string][]string{
 	"mount": {"systemd_unit"}, "timezone": {"symlink"}, "aptkey": {"apt_source"},
 	// words
 	"installed": {"present"}, "latest": {"present"}, "exists": {"present"}, "removed": {"absent"}, "purged": {"absent"}, "uninstalled": {"absent"},
-	"file": {"present"}, "touch": {"present"}, "missing": {"absent"}, "deleted": {"absent"}, "active": {"started"}, "start": {"started"}, "restarted": {"started"}, "up": {"started"},
+	"file": {"present"}, "touch": {"present"}, "missing": {"absent"}, "deleted": {"absent"}, "active": {"started"}, "start": {"started"}, "up": {"started"},
 	"inactive": {"stopped"}, "stop": {"stopped"}, "dead": {"stopped"}, "down": {"stopped"},
 }
 

@@ -338,3 +338,18 @@ func (a *Alt) Replaced(n int, value string) (text string, ok bool) {
 	}
 	return value, true
 }
+
+// Of returns the first alternative that accepts a kind, or nil.
+func (v *Value) Of(kind Kind) *Alt {
+	for _, a := range v.Alts {
+		if a.Kind == kind || a.Kind == "any" {
+			return a
+		}
+	}
+	return nil
+}
+
+// Accepts reports whether one of the alternatives accepts a string.
+func (v *Value) Accepts(s string) bool {
+	return slices.ContainsFunc(v.Alts, func(a *Alt) bool { return (a.Kind == String || a.Kind == "any") && a.Accepts(s) })
+}

@@ -13,7 +13,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "mutually_exclusive", Doc: "Roles that must not be on the same host.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr1}}}, Hint: "a role name: lower-case letters, digits, inner hyphens and underscores, at most 63"}}}}},
 	{Name: "resources", Required: true, Doc: "What the role declares, applied in this order.", Value: Value{Alts: []*Alt{&Alt{Kind: "list"}}}},
 }}, Host: &Alt{Kind: "struct", Fields: []FieldValue{
-	{Name: "name", Required: true, Doc: "The host's name, a DNS label; the same as the file's name without .yaml.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr2}}}, Hint: "a DNS label: lower-case letters, digits and inner hyphens, at most 63"}},
+	{Name: "name", Required: true, Doc: "The host's name, a short or a full DNS name; the same as the file's name without .yaml.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr2}}}, Hint: "a DNS name: lower-case letters, digits and inner hyphens, at most 63 between dots"}},
 	{Name: "roles", Required: true, Doc: "The roles that this host carries beside the base role and the catalog's defaults.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr1}}}, Hint: "a role name: lower-case letters, digits, inner hyphens and underscores, at most 63"}}}}},
 	{Name: "description", Doc: "What the host is, for people.", Value: Value{Alts: []*Alt{&Alt{Kind: "string"}}}},
 	{Name: "labels", Doc: "Labels for people and tools. The groups in catalog.yaml select hosts by them, and roles in CUE can read them.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Labels: []Label{
@@ -329,7 +329,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 // The regular expressions of the definitions, each compiled when it is first used.
 var (
 	expr1  = Pattern{Text: "^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$"}
-	expr2  = Pattern{Text: "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$"}
+	expr2  = Pattern{Text: "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?([.][a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$"}
 	expr3  = Pattern{Text: "^x-"}
 	expr4  = Pattern{Text: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$"}
 	expr5  = Pattern{Text: "^[a-z0-9][a-z0-9+.-]+(:[a-z0-9][a-z0-9-]*)?$"}

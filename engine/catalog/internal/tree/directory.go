@@ -22,12 +22,13 @@ import (
 
 // The names of the folders and files of a catalog.
 const (
-	HostsDir     = "hosts"
-	RolesDir     = "host-roles"
-	FilesDir     = "files"
-	CatalogFile  = "catalog.yaml"
-	Extension    = ".yaml"
-	CueExtension = ".cue"
+	HostsDir       = "hosts"
+	RolesDir       = "host-roles"
+	FilesDir       = "files"
+	CatalogFile    = "catalog.yaml"
+	ShortExtension = ".yml"
+	Extension      = ".yaml"
+	CueExtension   = ".cue"
 )
 
 // Directory is the directory of a catalog.
@@ -36,13 +37,13 @@ type Directory struct {
 	Blobs sync.Map // by file, the objectIDs of the bytes that were read
 }
 
-// Parse reads a YAML file. The node is nil if the file cannot be used.
-func (d *Directory) Parse(name string) (*document.Node, *document.Report) {
+// Parse reads a YAML file. The result is nil if the file cannot be used.
+func (d *Directory) Parse(name string) (*document.File, *document.Report) {
 	raw, r := d.Read(name)
 	if len(r.Findings) > 0 {
 		return nil, r
 	}
-	return document.Parse(r, raw), r
+	return document.Read(r, raw), r
 }
 
 // Read returns the bytes of a file. When the file cannot be read, the report holds a finding with the reason.

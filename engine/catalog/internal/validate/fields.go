@@ -148,6 +148,11 @@ func (c *Checker) text(n *document.Node, v *schema.Value, alts []*schema.Alt, pa
 		message, hint = what, write
 	case secret:
 		rule, message, hint = "R11", "a literal secret (by its shape)", `write {secret_ref: "provider:name"}`
+	case slices.Contains(words, "started") && (strings.EqualFold(n.Text, "restarted") || strings.EqualFold(n.Text, "reloaded")):
+		action := strings.TrimSuffix(strings.ToLower(n.Text), "ed")
+		hint = "write started, and list the resources whose change needs a " + action + " in " + action + "_on"
+	case c.silent == 0 && document.Decimal(n.Text) && v.Accepts(n.Text+"s") && v.Accepts("1h30m") && !v.Accepts("1x"):
+		message, hint = n.Text+" has no unit", "write a duration such as "+strconv.Quote(n.Text+"s")
 	default:
 		if near := schema.DidYouMean(n.Text, words); near != "" && c.silent == 0 {
 			hint += "; " + near
@@ -192,33 +197,31 @@ func (c *Checker) kind(n *document.Node, v *schema.Value, path string) {
 	message := "this is " + n.Kind.Article() + ", not " + strings.Join(kinds, " or ")
 	hint := ""
 	switch {
+	case n.Kind == schema.Null && v.Accepts(""):
+		hint = `give a value, in quotes if it begins with #, or "" for an empty string`
 	case n.Kind == schema.Null && wants[schema.String]:
-		hint = `give a value, or "" for an empty string`
+		hint = "give a value, in quotes if it begins with #"
 	case n.Kind == schema.Null:
-		hint = "give a value, or delete the field"
-	case wants[schema.String] && v.Words() && v.Hint != "":
-		hint = "write " + v.Hint
-	case wants[schema.String] && (n.Kind == schema.Int || n.Kind == schema.Float || n.Kind == schema.Bool):
+		hint = "give a value"
+	case n.Kind == schema.Int && isMode(v, path) && ambiguousMode().MatchString(n.Text):
+		message, hint = n.Text+" could be an octal or a decimal mode", fmt.Sprintf(`put it in quotes: "%04s"`, n.Text)
+	case n.IsScalar() && v.Accepts(n.Text):
 		hint = "put it in quotes"
-		if c.silent == 0 {
-			hint += ": " + quotedExample(path, n.Text)
-		}
-	case wants[schema.Bool] && n.Kind == schema.String:
-		hint = "write true or false, without quotes"
-		switch strings.ToLower(n.Text) {
-		case "yes", "on", "y", "true":
-			hint = "write true, without quotes; yes, on and quoted words are strings"
-		case "no", "off", "n", "false":
-			hint = "write false, without quotes; no, off and quoted words are strings"
-		}
-	case wants[schema.List] && n.Kind == schema.String && c.silent == 0:
-		hint = "write a list: [" + schema.Clip(n.Text) + "]"
-	case strings.HasPrefix(v.Hint, "R11: "):
+	case wants[schema.Bool] && n.IsScalar():
+		hint = "write true or false"
+	case wants[schema.Int] && n.Kind == schema.String && strings.HasPrefix(n.Text, "0"):
+		hint = "write a decimal number without a leading zero"
+	case wants[schema.List] && n.Kind == schema.String && c.silent == 0 && schema.Clip(n.Text) == n.Text && len(several(n.Text, v.Of(schema.List))) > 0:
+		message, hint = "this could be one item or several", "write a list: ["+strings.Join(several(n.Text, v.Of(schema.List)), ", ")+"]"
+	case strings.HasPrefix(v.Hint, "R11: ") && strings.Contains(v.Hint, "; "):
 		_, hint, _ = strings.Cut(v.Hint, "; ")
 	case v.Hint != "":
-		hint = "write " + v.Hint
+		_, hint = schema.SplitHint(v.Hint)
+		hint = "write " + hint
 	case wants[schema.List]:
-		hint = "write a list, - item a line, or [] for none"
+		if hint = "write a list, - item a line"; v.Of(schema.List).MinItems == 0 {
+			hint += ", or [] for none"
+		}
 	case wants[schema.Map]:
 		hint = "write name: value, a field a line"
 	case wants[schema.String]:
@@ -227,16 +230,6 @@ func (c *Checker) kind(n *document.Node, v *schema.Value, path string) {
 		hint = "write a number, without quotes"
 	}
 	c.At(n, document.RuleType, path, message, hint)
-}
-
-// quotedExample returns a number in quotes, as an example for a field that needs a string. A mode gets its leading
-// zero.
-func quotedExample(path, text string) string {
-	if strings.HasSuffix(path, ".mode") {
-		text = strings.TrimPrefix(strings.TrimPrefix(text, "0o"), "0")
-		text = "0" + text
-	}
-	return `"` + text + `"`
 }
 
 // Quoted returns a value for a message. It hides the value in places that may contain a secret.
