@@ -87,3 +87,35 @@ import "list"
 
 // URLs with a password. A placeholder instead of the password is allowed.
 #passwordURLs: "[A-Za-z][A-Za-z0-9+.-]*://[^/\\s:@]*:[^/\\s:@${<*%][^/\\s@]*@"
+
+// A schedule that Debian's cron runs.
+#CronSchedule: string &
+	// five fields, or a nickname
+	=~"^(@(reboot|yearly|annually|monthly|weekly|daily|midnight|hourly)|[^@ ]+( +[^ ]+){4})$" &
+	// lists of values and ranges
+	=~"(?i)^(@[a-z]+|(((\\*|[0-9]{1,2}-[0-9]{1,2}|[a-z]{3}-[a-z]{3})(/(0?[1-9]|[1-5][0-9]|60))?|[0-9]{1,2}|[a-z]{3})(,| +|$))+)$" &
+	// names
+	=~"(?i)^(@[a-z]+|([^ a-z]+ +){3}([^ a-z]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)+ +([^ a-z]|sun|mon|tue|wed|thu|fri|sat)+)$" &
+	!~",( |$)" &
+	// minute
+	!~"\\b(6[1-9]|[7-9][0-9])|(^|[^/])60" &
+	// hour
+	!~"^([^ ]+ +){1}([^ ]*[,-])?(2[4-9]|[3-5][0-9])\\b" &
+	// day of month
+	!~"^([^ ]+ +){2}([^ ]*[,-])?(0+|3[2-9]|[45][0-9])\\b" &
+	// month
+	!~"^([^ ]+ +){3}([^ ]*[,-])?(0+|1[3-9]|[2-5][0-9])\\b" &
+	// day of week
+	!~"^([^ ]+ +){4}([^ ]*[,-])?(0?[89]|[1-5][0-9])\\b" &
+	// a date that does not exist
+	!~"(?i)^([^ ]+ +){2}(3[01] +(0?2|feb)|31 +(0?[469]|11|apr|jun|sep|nov)) +\\*$" &
+	// from here on: descending ranges, which cron accepts and never matches
+	!~"\\b(1[0-9]-0?|2[0-9]-[01]?|3[0-9]-[0-2]?|4[0-9]-[0-3]?|5[0-9]-[0-4]?)[0-9]\\b" &
+	!~"\\b(0?1-0?0|0?2-0?[0-1]|0?3-0?[0-2]|0?4-0?[0-3]|0?5-0?[0-4]|0?6-0?[0-5]|0?7-0?[0-6]|0?8-0?[0-7]|0?9-0?[0-8])\\b" &
+	!~"\\b(11-10|12-1[0-1]|13-1[0-2]|14-1[0-3]|15-1[0-4]|16-1[0-5]|17-1[0-6]|18-1[0-7]|19-1[0-8])\\b" &
+	!~"\\b(21-20|22-2[0-1]|23-2[0-2]|24-2[0-3]|25-2[0-4]|26-2[0-5]|27-2[0-6]|28-2[0-7]|29-2[0-8])\\b" &
+	!~"\\b(31-30|32-3[0-1]|33-3[0-2]|34-3[0-3]|35-3[0-4]|36-3[0-5]|37-3[0-6]|38-3[0-7]|39-3[0-8])\\b" &
+	!~"\\b(41-40|42-4[0-1]|43-4[0-2]|44-4[0-3]|45-4[0-4]|46-4[0-5]|47-4[0-6]|48-4[0-7]|49-4[0-8])\\b" &
+	!~"\\b(51-50|52-5[0-1]|53-5[0-2]|54-5[0-3]|55-5[0-4]|56-5[0-5]|57-5[0-6]|58-5[0-7]|59-5[0-8])\\b" &
+	!~"(?i)(mon|tue|wed|thu|fri|sat)-sun|(tue|wed|thu|fri|sat)-mon|(wed|thu|fri|sat)-tue|(thu|fri|sat)-wed|(fri|sat)-thu|(sat)-fri" &
+	!~"(?i)(feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-jan|(mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-feb|(apr|may|jun|jul|aug|sep|oct|nov|dec)-mar|(may|jun|jul|aug|sep|oct|nov|dec)-apr|(jun|jul|aug|sep|oct|nov|dec)-may|(jul|aug|sep|oct|nov|dec)-jun|(aug|sep|oct|nov|dec)-jul|(sep|oct|nov|dec)-aug|(oct|nov|dec)-sep|(nov|dec)-oct|(dec)-nov"
