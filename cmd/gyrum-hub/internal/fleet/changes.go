@@ -1,14 +1,6 @@
 package fleet
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
-	"fmt"
-	"regexp"
-	"slices"
-	"strings"
 	"time"
 
 	"gyrum.ai/engine/drift"
@@ -37,7 +29,7 @@ type shared map[string]*one
 // add adds what differs on a host, as its report has it.
 func (s shared) add(r *message.Report) []difference {
 	var all []difference
-	for _, c := range Items(r) {
+	for _, c := range view.ChangesOf(r) {
 		if c.Severity == drift.SeverityWarn && c.Digest == "" {
 			continue
 		}
@@ -54,30 +46,6 @@ func (s shared) add(r *message.Report) []difference {
 	return all
 }
 
-// described identifies a change with everything that the host says about it. So no host can describe to an approver what changes on others.
-func described(c *view.Change) string {
-	all := sha256.New()
-	put := func(texts ...string) {
-		for _, text := range texts {
-			fmt.Fprintf(all, "%d:%s", len(text), text)
-		}
-	}
-	put(c.Digest, c.Resource.Type, c.Resource.ID, c.Role, string(c.Verb), string(c.Severity), c.Reason.Code, c.Blocked, fmt.Sprint(c.Interrupts))
-	put(c.BecauseOf...)
-	for _, x := range c.Changes {
-		put(x.What, x.To)
-	}
-	for line := range strings.Lines(c.Diff) { // the lines around a change can differ
-		if line[0] == '+' || line[0] == '-' {
-			put(line)
-		}
-	}
-	return hex.EncodeToString(all.Sum(nil)[:10])
-}
-
-// isDigest matches a change digest. Anything else that a host sends could be a command for whoever copies it.
-var isDigest = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
-
 // release forgets the changes that no host has any more.
 func (s shared) release(all []difference) {
 	for _, d := range all {
@@ -85,39 +53,6 @@ func (s shared) release(all []difference) {
 			delete(s, d.of.key)
 		}
 	}
-}
-
-// Items returns the items of a report as changes of its host, in their order.
-func Items(r *message.Report) []view.Change {
-	history := map[string]status.Difference{}
-	if r.Status != nil {
-		for _, d := range r.Status.Differences {
-			history[d.Resource.ID] = d
-		}
-	}
-	changes := make([]view.Change, len(r.Items))
-	for i := range r.Items {
-		it := &r.Items[i]
-		d := history[it.Resource.ID]
-		digest := r.Changes[it.Resource.ID]
-		if !isDigest.MatchString(digest) {
-			digest = ""
-		}
-		changes[i] = view.Change{Digest: digest, Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason,
-			Changes: it.Changes, Blocked: it.Blocked, Note: it.Note, Diff: r.Diffs[it.Resource.ID], Cause: d.Cause, Since: d.Since, Interrupts: interrupts(it), BecauseOf: it.BecauseOf, Hosts: []string{r.Host}}
-		changes[i].Key = described(&changes[i])
-	}
-	return changes
-}
-
-// interrupts reports whether an action stops something that may be in use.
-func interrupts(it *drift.Item) bool {
-	var params struct {
-		Restart   bool `json:"restart"`
-		Downgrade bool `json:"downgrade"`
-	}
-	_ = json.Unmarshal(it.Action.Params, &params) // an action without parameters does neither
-	return it.Blocked == "" && (it.Action.Verb == drift.Remove || it.Action.Verb == drift.Stop || params.Restart || params.Downgrade)
 }
 
 // groups collects the hosts that have a change.
@@ -145,8 +80,6 @@ func (g groups) sorted() []view.Change {
 	for _, c := range g {
 		all = append(all, *c)
 	}
-	slices.SortFunc(all, func(a, b view.Change) int {
-		return cmp.Or(cmp.Compare(len(b.Hosts), len(a.Hosts)), strings.Compare(a.Resource.ID, b.Resource.ID), strings.Compare(a.Digest, b.Digest), strings.Compare(a.Hosts[0], b.Hosts[0]))
-	})
+	view.SortChanges(all)
 	return all
 }

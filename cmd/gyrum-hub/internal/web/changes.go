@@ -259,7 +259,7 @@ func (s *Server) itemPage(r *http.Request, who *view.Session) (content, any, err
 		return nil, nil, refuse(http.StatusNotFound, "there is no such report")
 	}
 	report.Host = strings.TrimPrefix(stored.Subject, message.ReportPrefix)
-	items := fleet.Items(report)
+	items := view.ChangesOf(report)
 	if index < 0 || index >= len(items) {
 		return nil, nil, refuse(http.StatusNotFound, "the report has no item %d", index)
 	}

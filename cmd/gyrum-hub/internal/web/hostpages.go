@@ -185,7 +185,7 @@ func byRole(report *message.Report) []roleItems {
 		return &roles[i]
 	}
 	differs := map[string]bool{}
-	items := fleet.Items(report)
+	items := view.ChangesOf(report)
 	for i := range items {
 		c := &items[i]
 		if c.Severity == drift.SeverityWarn && c.Digest == "" && c.Reason.Code == "" {

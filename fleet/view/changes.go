@@ -1,0 +1,80 @@
+package view
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/status"
+	"gyrum.ai/fleet/message"
+)
+
+// ChangesOf returns the items of a report as changes of its host, in their order. Equal changes of different hosts have the same Key.
+func ChangesOf(r *message.Report) []Change {
+	history := map[string]status.Difference{}
+	if r.Status != nil {
+		for _, d := range r.Status.Differences {
+			history[d.Resource.ID] = d
+		}
+	}
+	changes := make([]Change, len(r.Items))
+	for i := range r.Items {
+		it := &r.Items[i]
+		d := history[it.Resource.ID]
+		digest := r.Changes[it.Resource.ID]
+		if !isDigest.MatchString(digest) {
+			digest = ""
+		}
+		changes[i] = Change{Digest: digest, Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason,
+			Changes: it.Changes, Blocked: it.Blocked, Note: it.Note, Diff: r.Diffs[it.Resource.ID], Cause: d.Cause, Since: d.Since, Interrupts: interrupts(it), BecauseOf: it.BecauseOf, Hosts: []string{r.Host}}
+		changes[i].Key = described(&changes[i])
+	}
+	return changes
+}
+
+// interrupts reports whether an action stops something that may be in use.
+func interrupts(it *drift.Item) bool {
+	var params struct {
+		Restart   bool `json:"restart"`
+		Downgrade bool `json:"downgrade"`
+	}
+	_ = json.Unmarshal(it.Action.Params, &params) // an action without parameters does neither
+	return it.Blocked == "" && (it.Action.Verb == drift.Remove || it.Action.Verb == drift.Stop || params.Restart || params.Downgrade)
+}
+
+// described identifies a change with everything that the host says about it. So no host can describe to an approver what changes on others.
+func described(c *Change) string {
+	all := sha256.New()
+	put := func(texts ...string) {
+		for _, text := range texts {
+			fmt.Fprintf(all, "%d:%s", len(text), text)
+		}
+	}
+	put(c.Digest, c.Resource.Type, c.Resource.ID, c.Role, string(c.Verb), string(c.Severity), c.Reason.Code, c.Blocked, fmt.Sprint(c.Interrupts))
+	put(c.BecauseOf...)
+	for _, x := range c.Changes {
+		put(x.What, x.To)
+	}
+	for line := range strings.Lines(c.Diff) { // the lines around a change can differ
+		if line[0] == '+' || line[0] == '-' {
+			put(line)
+		}
+	}
+	return hex.EncodeToString(all.Sum(nil)[:10])
+}
+
+// isDigest matches a change digest. Anything else that a host sends could be a command for whoever copies it.
+var isDigest = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
+
+// SortChanges puts the changes with the most hosts first.
+func SortChanges(all []Change) {
+	slices.SortFunc(all, func(a, b Change) int {
+		return cmp.Or(cmp.Compare(len(b.Hosts), len(a.Hosts)), strings.Compare(a.Resource.ID, b.Resource.ID), strings.Compare(a.Digest, b.Digest), strings.Compare(a.Hosts[0], b.Hosts[0]))
+	})
+}
