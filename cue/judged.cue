@@ -162,6 +162,8 @@ import "list"
 	roles!: _
 	// What the host is, for people.
 	description?: _
+	// Where `gyrum ssh` logs in: an alias of your ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]. The default is the host's name.
+	ssh?: _
 	// Labels for people and tools. The groups in catalog.yaml select hosts by them, and roles in CUE can read them.
 	labels?: _
 	// The host's settings, by role and name. Only roles in CUE have settings.
@@ -183,6 +185,7 @@ import "list"
 		if Self.roles != _|_ if (Self.roles & [...]) == _|_ {roles: error("wrong-type: roles: a list")}
 		if Self.roles[0] != _|_ for i, x in Self.roles if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"roles[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): roles[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.description != _|_ if (Self.description & (string)) == _|_ {description: error("\([if (Self.description & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): description: a string, in quotes where it looks like something else")}
+		if Self.ssh != _|_ if (Self.ssh & (=~"^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$")) == _|_ {ssh: error("\([if (Self.ssh & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): ssh: an SSH destination such as admin@192.0.2.7 or ssh://admin@web.example.org:2222; put options into ssh_config")}
 		if Self.labels != _|_ if (Self.labels & ({
 			[string]: string
 		})) == _|_ {labels: error("\([if (Self.labels & ({...})) == _|_ {"wrong-type"}, "wrong-value"][0]): labels: a mapping, each value a string in quotes")}
@@ -203,6 +206,7 @@ import "list"
 	name:        true
 	roles:       true
 	description: true
+	ssh:         true
 	labels:      true
 	values:      true
 	machine:     true

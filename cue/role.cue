@@ -32,6 +32,8 @@ package gyrum
 	roles!: [...#Name]
 	// What the host is, for people.
 	description?: string
+	// Where `gyrum ssh` logs in: an alias of your ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]. The default is the host's name.
+	ssh?: =~"^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$" | error("an SSH destination such as admin@192.0.2.7 or ssh://admin@web.example.org:2222; put options into ssh_config")
 	// Labels for people and tools. The groups in catalog.yaml select hosts by them, and roles in CUE can read them.
 	labels?: [string]: string
 	// The host's settings, by role and name. Only roles in CUE have settings.

@@ -44,6 +44,9 @@ type Config struct {
 	Store *plugin.Store
 	// PackageWait is how long an apply waits for another program that uses apt or dpkg. The default is 30 seconds.
 	PackageWait time.Duration
+	// Decrypted has the values of age secrets that were decrypted elsewhere, by their paths in the catalog. The machine's own
+	// identity decrypts the others.
+	Decrypted map[string][]byte
 	// Machine is the host to observe and to change. The default is this machine.
 	Machine Machine
 	// Locker ensures that only one apply runs on the machine. The default is a file lock of the kernel.

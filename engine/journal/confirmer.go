@@ -20,7 +20,7 @@ type Confirmer struct {
 	User string `json:"user,omitempty"`
 	// SudoUser is the account behind sudo(8).
 	SudoUser string `json:"sudo_user,omitempty"`
-	// Via is terminal, timer, unit or script.
+	// Via is terminal, timer, unit, ssh or script.
 	Via string `json:"via,omitempty"`
 	// Approval is the id of the approval that allowed the apply, and People has the names of those who signed it.
 	Approval string `json:"approval,omitempty"`

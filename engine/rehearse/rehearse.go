@@ -22,6 +22,8 @@ type Options struct {
 	// Program and its Arguments run in the copy. Without Output, this is gyrum with an apply that prints JSON.
 	Program   string
 	Arguments []string
+	// Input is the standard input of the apply. It is never written to a file.
+	Input []byte
 	// Dir is the working directory of the apply.
 	Dir string
 	// Output receives what the program prints. It is nil if the result has it.

@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -109,7 +110,7 @@ func rehearse(ctx context.Context, o order) (*Result, error) {
 		r.Exit = end.Exit
 		return r, err
 	}
-	out := m.run(ctx, argv...)
+	out := runWith(ctx, bytes.NewReader(o.Input), m.enter(argv))
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -290,10 +291,12 @@ func (m *machine) enter(argv []string) []string {
 	return append([]string{"nsenter", "--target=" + m.first, "--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root", "--wdns=/", "--"}, argv...)
 }
 
-func run(ctx context.Context, argv ...string) output {
+func run(ctx context.Context, argv ...string) output { return runWith(ctx, nil, argv) }
+
+func runWith(ctx context.Context, in io.Reader, argv []string) output {
 	var out strings.Builder
 	var said process.Output
-	end, err := process.Run(ctx, process.Spec{Argv: argv, Env: process.ToolEnv(), Timeout: longest, Stdout: &out, Stderr: &said})
+	end, err := process.Run(ctx, process.Spec{Argv: argv, Env: process.ToolEnv(), Timeout: longest, Stdin: in, Stdout: &out, Stderr: &said})
 	if err != nil {
 		return output{exit: 1, err: err.Error()}
 	}

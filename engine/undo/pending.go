@@ -104,6 +104,15 @@ func Disarm(ctx context.Context, stateDir string) error {
 	return errors.Join(err, systemctl(ctx, "daemon-reload"))
 }
 
+// Needs reports whether the timer of an unconfirmed apply runs a program in this directory.
+func Needs(dir string) bool {
+	unit, err := os.ReadFile(filepath.Join(unitDir, unitName+".service"))
+	if err != nil {
+		return !errors.Is(err, fs.ErrNotExist)
+	}
+	return strings.Contains(string(unit), "ExecStart="+strings.TrimSuffix(quote(dir), `"`)+"/")
+}
+
 // Login returns the login session of this process, and "" if it does not belong to one.
 func Login() string {
 	raw, _ := os.ReadFile("/proc/self/cgroup")

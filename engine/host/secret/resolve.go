@@ -47,6 +47,8 @@ type Resolver struct {
 	Credentials string
 	// Catalog reads a file of the catalog, by its path relative to the root.
 	Catalog func(name string) ([]byte, error)
+	// Decrypted has the values of age secrets that need no identity on this host, by their paths in the catalog.
+	Decrypted map[string][]byte
 	// Run runs the program of an exec secret.
 	Run Run
 	// Kept is the beginning of the references to private contents that an undo brings back. They are no secrets, and can be empty.
@@ -93,6 +95,9 @@ func (r *Resolver) resolve(ctx context.Context, ref drift.SecretRef) (Value, err
 	case "credential":
 		return r.credential(ref.Name)
 	case "age":
+		if raw, ok := r.Decrypted[path.Clean(ref.Name)]; ok {
+			return NewValue(raw), nil
+		}
 		return r.age(ref.Name)
 	case "exec":
 		return r.exec(ctx, ref.Name)

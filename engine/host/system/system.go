@@ -37,6 +37,8 @@ type Options struct {
 	// Catalog reads a file of the catalog by its path relative to the root. It is needed for age secrets, and nil if
 	// there is no catalog.
 	Catalog func(name string) ([]byte, error)
+	// Decrypted is passed to secret.Resolver.
+	Decrypted map[string][]byte
 	// PackageWait is how long to wait for another program that uses apt or dpkg. The default is that of dpkg.Manager.
 	PackageWait time.Duration
 }
@@ -68,7 +70,7 @@ func Open(o Options) *Host {
 	h.accounts.Processes, h.accounts.Initgroups = account.Processes, account.Initgroups
 	h.secrets = &secret.Resolver{
 		Tree: tree, Credentials: os.Getenv("CREDENTIALS_DIRECTORY"), Catalog: o.Catalog, Run: runSecretProgram,
-		Kept: host.KeptPrivately(o.StateDir, ""),
+		Kept: host.KeptPrivately(o.StateDir, ""), Decrypted: o.Decrypted,
 	}
 	go h.bus.Connect()
 	return h
