@@ -41,6 +41,9 @@ build: ## Build the plugins, and the binaries into bin/
 plugins: ## Build only the plugins' WebAssembly modules into plugins/dist
 	@scripts/build plugins
 
+host-programs: ## Build gyrum, and the programs that gyrum ssh uploads to hosts of the other architecture
+	@scripts/build host-programs
+
 install: build ## Install gyrum (PREFIX, DESTDIR)
 	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" packaging/install
 
@@ -75,6 +78,7 @@ fuzz: ## Run each fuzz target (FUZZTIME)
 
 bench: build ## Measure gyrum and cf-agent side by side on a real host; needs root
 	$(GO) run ./tools/tests/bench
+	$(GO) test -count=1 -timeout 30m -run NONE -bench OverSSH -benchtime 1x ./tools/tests/ring3
 
 ##@ Check
 
