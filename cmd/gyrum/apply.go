@@ -69,6 +69,12 @@ Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
 			return p.apply(cmd, &a)
 		},
 	}
+	a.addAll(p, cmd)
+	return cmd
+}
+
+// addAll adds the flags of apply.
+func (a *applyFlags) addAll(p *program, cmd *cobra.Command) {
 	a.selectionFlags.add(p, cmd)
 	f := cmd.Flags()
 	f.BoolVar(&a.dryRun, "dry-run", false, "do the same as check")
@@ -81,7 +87,6 @@ Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
 	f.IntVar(&a.keepDays, "keep-days", int(journal.DefaultRetention.MaxAge/day),
 		"afterwards remove runs older than `N` days from the journal; 0 keeps all")
 	f.IntVar(&a.keepRuns, "keep-runs", journal.DefaultRetention.AtLeast, "always keep the newest `N` runs")
-	return cmd
 }
 
 // addConfirmation adds the flags that undo has too.
@@ -241,6 +246,7 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 	o.Progress = func(it drift.Item) {
 		if it.Result == nil {
 			bar.Say(fmt.Sprintf("%s %s", it.Action.Verb, it.Resource.ID))
+			p.served.starting(it)
 			return
 		}
 		bar.Pause()
@@ -258,7 +264,9 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 		return p.runError(err, e.Target())
 	}
 	if !result.Refused && len(result.Executed.Items) > 0 {
-		if a.within > 0 {
+		if a.within > 0 && p.served != nil {
+			p.served.reply.Pending = result.Executed.RunID
+		} else if a.within > 0 {
 			p.say("these changes are undone in %s, unless you run gyrum confirm from a new login", a.within)
 		}
 		if err := e.RememberPorts(cmd.Context()); err != nil {
@@ -295,6 +303,9 @@ func (p *program) outcome(cmd *cobra.Command, e *engine.Engine, a *applyFlags, r
 	if result.Refused {
 		if !asked || p.flags.format.value == formatJSON {
 			p.printPlan(cmd, e, &a.selectionFlags, result.Plan)
+		}
+		if p.served != nil && a.confirmPlan == "" { // the controller asked only for the plan
+			return &exit{code: code}
 		}
 		return &exit{code, fmt.Errorf("nothing was changed: %s", result.Why)}
 	}

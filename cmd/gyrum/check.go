@@ -187,6 +187,10 @@ func checkAndRecord(ctx context.Context, e *engine.Engine, o engine.CheckOptions
 
 // printPlan prints a plan as text or JSON.
 func (p *program) printPlan(cmd *cobra.Command, e *engine.Engine, sel *selectionFlags, report *drift.Report) {
+	if p.served != nil {
+		p.replyWithPlan(cmd.Context(), e, sel, report)
+		return
+	}
 	p.print(report, func() { fmt.Fprint(p.out, p.style().Plan(report, p.pageOptions(cmd, e, sel, report))) })
 }
 

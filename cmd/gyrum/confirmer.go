@@ -20,6 +20,8 @@ func confirmer(p *program) journal.Confirmer {
 		c.User = u.Username
 	}
 	switch {
+	case p.served != nil:
+		c.Via = "ssh"
 	case strings.HasSuffix(p.getenv("TRIGGER_UNIT"), ".timer"):
 		c.Via = "timer"
 	case p.getenv("INVOCATION_ID") != "" && !term.IsTerminal(p.in):

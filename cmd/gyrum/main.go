@@ -39,7 +39,7 @@ func main() {
 	ended := make(chan int)
 	go func() {
 		defer reportCrash()
-		ended <- p.run(interruptible(), os.Args[1:])
+		ended <- p.serveOrRun(interruptible(), os.Args[1:])
 	}()
 	os.Exit(<-ended)
 }

@@ -16,7 +16,7 @@ func (p *program) checkModules(command string) error {
 		return nil
 	}
 	switch command {
-	case "agent", "apply", "check", "init", "lock", "rehearse", "replay", "test", "undo":
+	case "agent", "apply", "check", "init", "lock", "rehearse", "replay", "ssh", "test", "undo":
 		return errNoTypes
 	}
 	p.say("%v", errNoTypes)

@@ -96,11 +96,11 @@ func (p *program) rehearse(cmd *cobra.Command, e *engine.Engine, sel *selectionF
 	bar := p.progress()
 	defer bar.Close()
 	bar.Say("rehearsing on a copy of this machine")
-	return p.inCopy(cmd, rehearse.Options{
+	return p.inCopy(cmd, p.withSecrets(rehearse.Options{
 		Program: program, Units: e.Units(),
 		Arguments: append([]string{"apply", "--auto-confirm", "--rename", "--output=json", "--catalog=" + p.flags.catalog, "--host=" + e.Target().Host,
 			"--state-dir=" + p.flags.stateDir}, sel.arguments()...),
-	})
+	}))
 }
 
 func (p *program) inCopy(cmd *cobra.Command, o rehearse.Options) (*rehearse.Result, error) {

@@ -23,6 +23,9 @@ type program struct {
 	flags  commonFlags
 	// applyWords is the command that the output names for applying a plan. It is gyrum apply if it is empty.
 	applyWords []string
+	// served is set if the command runs for a controller of gyrum ssh, and decrypted has the secrets that it sent.
+	served    *served
+	decrypted map[string][]byte
 }
 
 // exit is an error that ends the program with an exit code. If err is nil, nothing more is printed.
@@ -138,7 +141,7 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 	addGroup(root, "Authoring", newInitCmd(p), newAdoptCmd(p), onlyReads(newValidateCmd(p)), onlyReads(newLintCmd(p)), onlyReads(newRenderCmd(p)), onlyReads(newDiffCatalogCmd(p)), newRoleCmd(p), newTestCmd(p), newReplayCmd(p), onlyReads(newExplainCmd(p)))
 	addGroup(root, "Records", onlyReads(newHistoryCmd(p)), onlyReads(newShowCmd(p)), onlyReads(newEventsCmd(p)), newTapeCmd(p))
 	addGroup(root, theMachine, newBootstrapCmd(p), newJoinCmd(p), newAgentCmd(p), newPauseCmd(p), newCleanupCmd(p), onlyReads(newUntrackedCmd(p)))
-	addGroup(root, "The fleet", newFleetCmd(p))
+	addGroup(root, "The fleet", newSSHCmd(p), newFleetCmd(p))
 	addGroup(root, "Extending", newPluginCmd(p), newLockCmd(p), newSchemaCmd(p), newVersionCmd(p), newManCmd(p))
 	root.SetHelpCommandGroupID("Extending")
 	root.SetCompletionCommandGroupID("Extending")

@@ -45,6 +45,18 @@ func (p *Progress) Say(what string) {
 	p.what, p.since = what, time.Now()
 }
 
+// Update changes the text of the current work without restarting its clock. It does nothing while the line is paused.
+func (p *Progress) Update(what string) {
+	if p == nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.what != "" {
+		p.what = what
+	}
+}
+
 // Pause erases the line until the next call of Say.
 func (p *Progress) Pause() { p.Say("") }
 

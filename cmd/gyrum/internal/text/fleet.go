@@ -95,7 +95,10 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 }
 
 // FleetPlan returns a line for each thing that differs, with the number of hosts, and its lines with diffs.
-func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
+func (s Style) FleetPlan(v *view.Fleet, diffs bool) string { return s.fleetPlan(v, diffs, false) }
+
+// fleetPlan adds warnings, reasons and notes if detailed is set.
+func (s Style) fleetPlan(v *view.Fleet, diffs, detailed bool) string {
 	var b strings.Builder
 	items := make([]drift.Item, len(v.Changes))
 	for i, c := range v.Changes {
@@ -106,7 +109,7 @@ func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
 	}
 	columns := layout(items)
 	for i, c := range v.Changes {
-		if c.Severity == drift.SeverityWarn {
+		if c.Severity == drift.SeverityWarn && !detailed {
 			continue
 		}
 		where := findings.Count(len(c.Hosts), "host")
@@ -121,6 +124,9 @@ func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
 			changes = []drift.Change{{What: cmp.Or(c.Blocked, c.Reason.Text)}}
 		}
 		s.item(&b, itemGlyph(items[i]), c.Resource, columns, "", append([]drift.Change{{What: where}}, changes...))
+		if detailed && len(c.Changes) > 0 {
+			s.remarks(&b, items[i], false)
+		}
 		if diffs && c.Diff != "" {
 			s.diff(&b, strings.Split(strings.TrimRight(c.Diff, "\n"), "\n"))
 		}

@@ -159,7 +159,7 @@ func (s Style) diff(b *strings.Builder, lines []string) {
 	colours := map[byte]tint{'+': green, '-': red, '@': blue, '\\': dim}
 	for _, l := range lines {
 		shown := Clean(strings.ReplaceAll(l, "\t", "    "))
-		if colour, ok := colours[l[0]]; ok {
+		if colour, ok := colours[(l + " ")[0]]; ok {
 			shown = s.paint(colour, shown)
 		}
 		b.WriteString(strings.Repeat(" ", indent) + shown + "\n")

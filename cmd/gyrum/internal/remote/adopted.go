@@ -1,0 +1,85 @@
+package remote
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/catalog/lint"
+	"gyrum.ai/engine/plugin"
+)
+
+// StoreAdopted writes the roles that a host returned for an adopt request into the catalog in dir, and adds them to the host's
+// record. It writes nothing if they are invalid, or would affect other hosts or give this one their secrets.
+func StoreAdopted(dir string, r Request, written map[string][]byte, store *plugin.Store) error {
+	ofRole := regexp.MustCompile(`^host-roles/([a-z0-9][a-z0-9_-]*)(\.yaml|/files/\PC+)$`)
+	var roles []string
+	for _, name := range slices.Sorted(maps.Keys(written)) {
+		m := ofRole.FindStringSubmatch(name)
+		if m == nil || !fs.ValidPath(name) || strings.Contains(strings.ToLower(name)+"/", "/.git/") || slices.Contains(r.TakenRoles, m[1]) {
+			return fmt.Errorf("nothing was written: the host returned %.200q, which does not belong to a role of its own", name)
+		}
+		if m[2] == ".yaml" {
+			roles = append(roles, m[1])
+		}
+	}
+	if err := tryAdopted(r, written, roles, store); err != nil {
+		return fmt.Errorf("nothing was written: %w", err)
+	}
+	return addRoles(dir, r.Host, roles, written)
+}
+
+// tryAdopted validates the roles in a catalog that has only what the host was sent.
+func tryAdopted(r Request, written map[string][]byte, roles []string, store *plugin.Store) error {
+	dir, err := os.MkdirTemp("", "gyrum-adopt-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	files := maps.Clone(r.Files)
+	maps.Copy(files, written)
+	if err := addRoles(dir, r.Host, roles, files); err != nil {
+		return err
+	}
+	c, err := engine.OpenCatalog(dir, store)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	declared, found := c.Host(r.Host)
+	if declared == nil {
+		return fmt.Errorf("the host returned an invalid role: %s", found[0])
+	}
+	for _, name := range encryptedFiles(declared.Resources) {
+		if _, had := r.Files[name]; !had {
+			return fmt.Errorf("the host returned a role that uses the secret %.200q", name)
+		}
+	}
+	return nil
+}
+
+func addRoles(dir, host string, roles []string, files map[string][]byte) error {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	for name, content := range files {
+		err := root.MkdirAll(path.Dir(name), 0o755)
+		if !strings.HasSuffix(name, "/") {
+			err = errors.Join(err, lint.Replace(root, name, content, 0o644))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return adopt.AddRoles(root, host, roles)
+}

@@ -1,0 +1,277 @@
+package remote
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+)
+
+// DefaultProgramDir is where hosts keep uploaded programs.
+const DefaultProgramDir = "/var/lib/gyrum/ssh"
+
+// promptPatience is how long a login may take that involves a person, such as one with a second factor.
+const promptPatience = 2 * time.Minute
+
+// Client runs commands on hosts. It is safe for concurrent use.
+type Client struct {
+	// Config is the file for ssh -F, if any, and Env the environment of ssh.
+	Config string
+	Env    []string
+	// ProgramDir and StateDir are directories on the hosts. Both must pass CheckDir.
+	ProgramDir, StateDir string
+	// ConnectTimeout limits how long a host may be silent, and Timeout limits a whole call.
+	ConnectTimeout, Timeout time.Duration
+	Programs                *Programs
+	// Build must equal Server.Build.
+	Build string
+	// Password returns the password for sudo. It is called only after sudo has asked.
+	Password func(destination string) (string, error)
+	// Terminal calls a function with exclusive use of the terminal. It is nil if there is none.
+	Terminal func(func())
+}
+
+// Target is a host, with what the calls have learned about it. It serves one call at a time.
+type Target struct {
+	Destination string
+	// Progress is told what the host is doing.
+	Progress func(string)
+	// NewConnection keeps ssh from using a control master.
+	NewConnection bool
+	// Uploaded is the size of the program if a call had to upload it.
+	Uploaded int64
+	// Earlier has the jobs of other logins whose replies had not been delivered.
+	Earlier map[string]Job
+
+	interactive bool
+}
+
+// CheckDestination returns an error for a destination that ssh, or a shell in a ProxyCommand, could read as anything else.
+func CheckDestination(destination string) error {
+	if !regexp.MustCompile(`^(ssh://)?\w([\w.:-]|@[\w:])*$`).MatchString(destination) {
+		return fmt.Errorf("%q is not an SSH destination; write an alias of ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]", destination)
+	}
+	return nil
+}
+
+// CheckDir returns an error for a path that would need quoting in some login shell.
+func CheckDir(dir string) error {
+	if !regexp.MustCompile(`^/[\w./+-]+$`).MatchString(dir) {
+		return fmt.Errorf("%q: write an absolute path of letters, digits and . _ + -", dir)
+	}
+	return nil
+}
+
+// errDetached marks an error after which a job may be running.
+var errDetached = errors.New("an apply that has started continues on the host, and the next contact reports its result")
+
+// Call logs in once and runs a request.
+func (c *Client) Call(ctx context.Context, t *Target, r Request) (*Reply, error) {
+	if err := errors.Join(CheckDestination(t.Destination), CheckDir(c.ProgramDir), CheckDir(c.StateDir)); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, c.Timeout, fmt.Errorf("no result within --timeout %s", c.Timeout))
+	defer cancel()
+	t.Progress("connecting")
+	l, platform, err := c.connect(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	defer l.close()
+	program, err := c.Programs.find(platform)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.startProgram(l, t, program); err != nil {
+		return nil, err
+	}
+	key, err := c.sendOrder(l, t, program, r)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := awaitReply(l, t, key, program, r.Files)
+	if r.Job != "" && err != nil {
+		return nil, fmt.Errorf("%w; %w", err, errDetached)
+	}
+	if r.Job != "" {
+		_, _ = l.Write([]byte("\n")) // if this receipt is lost, the next contact reports the result again
+	}
+	return reply, err
+}
+
+// Run is Call for a job. If the connection drops, it reconnects to fetch the reply, for at most the given time.
+func (c *Client) Run(ctx context.Context, t *Target, r Request, reconnect time.Duration) (*Reply, error) {
+	reply, err := c.Call(ctx, t, r)
+	if errors.Is(err, errDetached) && errors.Is(err, ErrUnreachable) {
+		if reply, failed := c.Reconnect(ctx, t, Request{Host: r.Host, Job: r.Job}, reconnect); failed == nil {
+			return reply, nil
+		}
+	}
+	return reply, err
+}
+
+// Reconnect is Call through a new connection. While the host is unreachable, it tries again for at most the given time.
+func (c *Client) Reconnect(ctx context.Context, t *Target, r Request, within time.Duration) (*Reply, error) {
+	t.NewConnection = true
+	deadline := time.Now().Add(within)
+	for pause := time.Second; ; pause *= 2 {
+		reply, err := c.Call(ctx, t, r)
+		if !errors.Is(err, ErrUnreachable) || refusedLogin(err) || time.Until(deadline) < pause || Sleep(ctx, pause) != nil {
+			return reply, err
+		}
+	}
+}
+
+// refusedLogin reports whether ssh failed to authenticate the user or the host.
+func refusedLogin(err error) bool {
+	return errors.Is(err, ErrUnreachable) &&
+		(strings.Contains(err.Error(), "Permission denied") || strings.Contains(err.Error(), "Host key verification failed"))
+}
+
+// connect returns a login that has become root, and the output of uname -sm. Parallel logins must not ask questions at the same
+// terminal, so those that need an answer are repeated one at a time.
+func (c *Client) connect(ctx context.Context, t *Target) (l *login, platform string, err error) {
+	try := func(patience time.Duration, options ...string) {
+		if t.NewConnection {
+			options = append(options, "-S", "none")
+		}
+		if l, err = c.startLogin(ctx, t, patience, options...); err != nil {
+			return
+		}
+		if platform, err = l.marked(); err != nil {
+			l.close()
+		}
+		l.patience = c.ConnectTimeout
+	}
+	if c.Terminal == nil {
+		try(c.ConnectTimeout)
+		return l, platform, err
+	}
+	if !t.interactive {
+		try(c.ConnectTimeout, "-o", "BatchMode=yes")
+		t.interactive = refusedLogin(err)
+	}
+	if t.interactive {
+		c.Terminal(func() { try(max(promptPatience, c.ConnectTimeout)) })
+	}
+	return l, platform, err
+}
+
+func (c *Client) password(t *Target) (password string, err error) {
+	if c.Terminal == nil || t.interactive { // an interactive login has the terminal already
+		return c.Password(t.Destination)
+	}
+	c.Terminal(func() { password, err = c.Password(t.Destination) })
+	return password, err
+}
+
+// startProgram is the controller's side of start.sh.
+func (c *Client) startProgram(l *login, t *Target, p *program) error {
+	if _, err := fmt.Fprintln(l, p.digest); err != nil {
+		return err
+	}
+	format, err := l.marked()
+	if err != nil || format == "ready" {
+		return err
+	}
+	pack := p.packed[format]
+	if pack == nil {
+		return fmt.Errorf("unexpected output from the host: %.80q", format)
+	}
+	t.Progress("uploading gyrum")
+	packed, err := pack()
+	if err != nil {
+		return err
+	}
+	if _, err := fmt.Fprintln(l, len(packed)); err != nil {
+		return err
+	}
+	if _, err := l.Write(packed); err != nil {
+		return err
+	}
+	l.patience *= 4 // ssh has buffered megabytes, and the script sends no heartbeats
+	if _, err = l.marked(); err == nil {
+		l.patience, t.Uploaded = c.ConnectTimeout, p.size
+	}
+	return err
+}
+
+// sendOrder answers the host's greeting, and returns the key of the login.
+func (c *Client) sendOrder(l *login, t *Target, p *program, r Request) (age.Recipient, error) {
+	m, err := l.receive()
+	if err != nil {
+		return nil, err
+	}
+	if m.Hello == nil || m.Hello.Build != c.Build {
+		return nil, fmt.Errorf("%s is not the same version as this gyrum; %s", p.path, howToGetPrograms)
+	}
+	key, err := age.ParseX25519Recipient(m.Hello.Key)
+	if err != nil {
+		return nil, errors.New("the host sent an invalid key")
+	}
+	o := order{Request: r, Digests: map[string]string{}}
+	for name, content := range r.Files {
+		o.Digests[name] = digestOf(content)
+	}
+	if r.Downloads {
+		if o.Link, err = p.linkDigest(); err != nil {
+			return nil, err
+		}
+	}
+	if t.Earlier == nil {
+		t.Earlier = map[string]Job{}
+	}
+	for _, job := range m.Hello.Jobs {
+		if job.ID == r.Job {
+			continue
+		}
+		if t.Earlier[job.ID] = job; job.Reply != nil {
+			o.Reported = append(o.Reported, job.ID)
+		}
+	}
+	raw, err := json.Marshal(o)
+	if err != nil {
+		return nil, err
+	}
+	t.Progress("running")
+	return key, seal(l, key, raw)
+}
+
+func awaitReply(l *login, t *Target, key age.Recipient, p *program, files map[string][]byte) (*Reply, error) {
+	sent := map[string]bool{}
+	for {
+		m, err := l.receive()
+		switch {
+		case err != nil:
+			return nil, err
+		case m.Reply != nil:
+			return m.Reply, nil
+		case m.Progress != "":
+			t.Progress(fmt.Sprintf("%.200s", m.Progress))
+		case m.NeedLink:
+			link, err := os.ReadFile(p.linkPath())
+			if err == nil {
+				err = seal(l, key, link)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		for _, name := range m.Need {
+			content, offered := files[name]
+			if !offered || sent[name] {
+				return nil, fmt.Errorf("the host asked for %.80q, which was not offered to it", name)
+			}
+			sent[name] = true
+			if err := seal(l, key, content); err != nil {
+				return nil, err
+			}
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package remote
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"gyrum.ai/fleet/approval"
+)
+
+// Each calls do for all items, at most forks at a time, and waits for them.
+func Each[T any](items []T, forks int, do func(T)) {
+	var running sync.WaitGroup
+	slots := make(chan struct{}, forks)
+	for _, item := range items {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			do(item)
+		})
+	}
+	running.Wait()
+}
+
+// Sleep waits for a duration, and returns an error if the context ends first.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// Waves divides hosts as a hub would, and also lists the last wave. seed decides the order; approval.Text.Schedule describes the rest.
+func Waves(seed string, changes, labels map[string]string, sizes []string) ([][]string, error) {
+	text := approval.Text{ID: seed}
+	if err := text.Schedule(changes, labels, sizes); err != nil {
+		return nil, err
+	}
+	rest := maps.Clone(changes)
+	for _, host := range slices.Concat(text.Waves...) {
+		delete(rest, host)
+	}
+	return append(text.Waves, slices.Sorted(maps.Keys(rest))), nil
+}
+
+// Rollout changes hosts wave by wave. It does not know what the change is.
+type Rollout struct {
+	Waves              [][]string
+	Forks, MaxFailures int
+	// Begin is called before each wave, with its index.
+	Begin func(wave int)
+	// Change reports whether it succeeded on a host.
+	Change func(host string) bool
+	// If Soak is set, Verify is called that long after each wave, for all hosts that have succeeded so far.
+	Soak   time.Duration
+	Verify func(host string) bool
+}
+
+// Run returns how many hosts failed. No host begins once that exceeds MaxFailures or the context has ended.
+func (r Rollout) Run(ctx context.Context) int {
+	var failures atomic.Int64
+	stopped := func() bool { return ctx.Err() != nil || failures.Load() > int64(r.MaxFailures) }
+	passing := func(hosts []string, step func(string) bool) (passed []string) {
+		var mu sync.Mutex
+		Each(hosts, r.Forks, func(host string) {
+			if stopped() {
+				return
+			}
+			if !step(host) {
+				failures.Add(1)
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			passed = append(passed, host)
+		})
+		return passed
+	}
+	var good []string
+	for i := 0; i < len(r.Waves) && !stopped(); i++ {
+		r.Begin(i)
+		good = append(good, passing(r.Waves[i], r.Change)...)
+		if r.Soak > 0 && !stopped() && Sleep(ctx, r.Soak) == nil {
+			good = passing(good, r.Verify)
+		}
+	}
+	return int(failures.Load())
+}

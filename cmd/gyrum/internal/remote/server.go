@@ -1,0 +1,132 @@
+package remote
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"filippo.io/age"
+)
+
+// The first arguments with which the program must call Server.Serve and ServeJob. The state directory follows LoginArgument.
+const (
+	LoginArgument = "serve-ssh-login"
+	JobArgument   = "serve-ssh-job"
+)
+
+const heartbeat = 500 * time.Millisecond
+
+// Handler runs the local command of a request.
+type Handler func(ctx context.Context, r *Request, progress func(string)) *Reply
+
+// Server answers one request on a host.
+type Server struct {
+	// Build identifies the version of the program and its plugins.
+	Build string
+	// Self is the path of the uploaded program.
+	Self     string
+	StateDir string
+	// CacheDir is deleted together with the programs, unless it is empty.
+	CacheDir string
+	Handle   Handler
+
+	in       *bufio.Reader
+	key      *age.X25519Identity
+	sending  sync.Mutex
+	out      *json.Encoder
+	progress atomic.Value
+	// held are the locks that keep the program and the catalog from being pruned.
+	held []*os.File
+}
+
+// dataDir returns the directory of catalogs and jobs.
+func (s *Server) dataDir() string { return filepath.Join(s.StateDir, "ssh") }
+
+// Serve talks to a Client.
+func (s *Server) Serve(ctx context.Context, in io.Reader, out io.Writer) (err error) {
+	s.in, s.out = bufio.NewReader(in), json.NewEncoder(out)
+	defer s.release()
+	if s.key, err = age.GenerateX25519Identity(); err != nil {
+		return err
+	}
+	if err := s.openStore(); err != nil {
+		return err
+	}
+	if err := s.send(message{Hello: &hello{Build: s.Build, Key: s.key.Recipient().String(), Jobs: s.jobs()}}); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		defer cancel()
+		s.sendHeartbeats(ctx)
+	}()
+	var raw bytes.Buffer
+	if err := unseal(&raw, s.in, s.key); err != nil {
+		return err
+	}
+	var o order
+	if err := json.Unmarshal(raw.Bytes(), &o); err != nil {
+		return err
+	}
+	for _, id := range o.Reported {
+		_ = os.Remove(s.jobFile(id)) // another login may have been faster
+	}
+	reply, err := s.execute(ctx, &o)
+	if err != nil {
+		return err
+	}
+	if err := s.send(message{Reply: reply}); err != nil || o.Job == "" {
+		return err
+	}
+	if _, err := s.in.ReadByte(); err != nil {
+		return err
+	}
+	return os.RemoveAll(s.jobFile(o.Job))
+}
+
+func (s *Server) execute(ctx context.Context, o *order) (reply *Reply, err error) {
+	if o.Remove {
+		return s.remove()
+	}
+	if o.StateDir = s.StateDir; len(o.Digests) > 0 {
+		if o.Catalog, err = s.receiveCatalog(o.Host, o.Digests); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.receiveLink(o.Link); err != nil {
+		return nil, err
+	}
+	s.prunePrograms()
+	if o.Job == "" {
+		return s.Handle(ctx, &o.Request, func(text string) { s.progress.Store(text) }), nil
+	}
+	if len(o.Args) > 0 {
+		return s.runJob(&o.Request)
+	}
+	return s.awaitJob(ctx, o.Job)
+}
+
+func (s *Server) send(m message) error {
+	s.sending.Lock()
+	defer s.sending.Unlock()
+	return s.out.Encode(m)
+}
+
+// sendHeartbeats returns when the controller has gone. Progress travels with the heartbeats, so a stalled connection never blocks
+// a command.
+func (s *Server) sendHeartbeats(ctx context.Context) {
+	for Sleep(ctx, heartbeat) == nil {
+		text, _ := s.progress.Swap("").(string)
+		if s.send(message{Progress: text}) != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,170 @@
+// Package remote runs gyrum's local commands on other hosts through the user's ssh.
+//
+// Client is the controller's half: it logs in, uploads the program if the host lacks it, and sends one Request. Server is the
+// host's half. Both are the same version of gyrum, so the protocol has no compatibility rules. Each and Rollout work on many hosts.
+package remote
+
+import (
+	"bufio"
+	"bytes"
+	"compress/flate"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"filippo.io/age"
+
+	"gyrum.ai/engine/drift"
+)
+
+// Request is what one login asks of a host.
+type Request struct {
+	// Host is the name of the host record, and Args the command line of a local command.
+	Host string
+	Args []string
+	// Job, if set, detaches the command from the login and stores its reply under this id. Without Args, the request waits for
+	// a job that was started earlier.
+	Job string
+	// Remove deletes what logins have stored on the host.
+	Remove bool
+	// Confirms is the run that must be waiting for its confirmation.
+	Confirms string
+	// ListLost asks for Reply.Lost.
+	ListLost bool
+	// TakenRoles are the role names that adopt must not use.
+	TakenRoles []string
+	// Secrets has the plaintext of the catalog's encrypted files, by path.
+	Secrets map[string][]byte
+	// Env has the variables that shape the command's output.
+	Env map[string]string
+	// Files is the host's part of the catalog. A path that ends in a slash is a directory.
+	Files map[string][]byte `json:"-"`
+	// Downloads is set if the command may need gyrum-link.
+	Downloads bool
+
+	// Catalog is the directory that holds Files on the host. The server sets it and StateDir.
+	Catalog, StateDir string
+}
+
+// Reply is the outcome of a command. The controller must not trust it.
+type Reply struct {
+	Exit   int    `json:"exit_code"`
+	Stdout string `json:"stdout,omitempty"`
+	Stderr string `json:"stderr,omitempty"`
+	// Plan is the plan that the command would have printed. Changes and Diffs have its change digests and diffs, by resource.
+	Plan    *drift.Report     `json:"plan,omitempty"`
+	Changes map[string]string `json:"changes,omitempty"`
+	Diffs   map[string]string `json:"diffs,omitempty"`
+	// Paused says why the host would refuse an apply.
+	Paused string `json:"paused,omitempty"`
+	// Lost lists what an undo of the plan would not restore, if the request asked for it.
+	Lost []string `json:"lost,omitempty"`
+	// Undoes is the run that the plan undoes, and Pending the run that waits for its confirmation.
+	Undoes  string `json:"undoes,omitempty"`
+	Pending string `json:"pending,omitempty"`
+	// Written has the catalog files that adopt created or changed.
+	Written map[string][]byte `json:"written,omitempty"`
+}
+
+// Failure returns the reply for an error.
+func Failure(err error) *Reply { return &Reply{Exit: drift.ExitError, Stderr: err.Error()} }
+
+// Job is a detached command whose reply no controller has received. Reply is nil while it runs.
+type Job struct {
+	ID    string    `json:"id"`
+	At    time.Time `json:"at"`
+	Reply *Reply    `json:"reply,omitempty"`
+}
+
+// order is a request as it is sent.
+type order struct {
+	Request
+	// Digests identifies Files, and Link identifies gyrum-link. The host asks for those that it lacks.
+	Digests map[string]string
+	Link    string
+	// Reported lists the jobs that the host can forget.
+	Reported []string
+}
+
+// message is one line from the host. An empty one is a heartbeat.
+type message struct {
+	Hello    *hello   `json:",omitempty"`
+	Need     []string `json:",omitempty"`
+	NeedLink bool     `json:",omitempty"`
+	Progress string   `json:",omitempty"`
+	Reply    *Reply   `json:",omitempty"`
+}
+
+type hello struct {
+	Build string
+	// Key is an age recipient whose identity exists only in the memory of this login's server.
+	Key  string
+	Jobs []Job
+}
+
+const (
+	// maxOutput limits all that one login sends to the controller.
+	maxOutput = 64 << 20
+	// maxValues limits a message further, because two bytes of JSON can decode into a large struct.
+	maxValues = 2 << 20
+)
+
+var errTooLarge = fmt.Errorf("the host's reply exceeds the limit of %d MiB or 2 million values; select fewer resources with --only", maxOutput>>20)
+
+func parseMessage(line []byte) (*message, error) {
+	if bytes.Count(line, []byte(",")) > maxValues {
+		return nil, errTooLarge
+	}
+	m := &message{}
+	if json.Unmarshal(line, m) != nil {
+		return nil, fmt.Errorf("unexpected output from the host: %.80q", line)
+	}
+	if r := m.Reply; r != nil && (r.Exit < drift.ExitOK || r.Exit > drift.ExitLocked) {
+		r.Exit = drift.ExitError
+	}
+	return m, nil
+}
+
+func digestOf(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
+}
+
+// seal writes data compressed and encrypted, after its length. SSH encrypts the connection, but sudo may log what passes through it.
+func seal(w io.Writer, to age.Recipient, data []byte) error {
+	frame := bytes.NewBuffer(make([]byte, 8))
+	encrypted, err := age.Encrypt(frame, to)
+	if err != nil {
+		return err
+	}
+	compressed, _ := flate.NewWriter(encrypted, flate.BestSpeed) // the level is valid
+	_, err = compressed.Write(data)
+	if err := errors.Join(err, compressed.Close(), encrypted.Close()); err != nil {
+		return err
+	}
+	binary.BigEndian.PutUint64(frame.Bytes(), uint64(frame.Len()-8))
+	_, err = w.Write(frame.Bytes())
+	return err
+}
+
+// unseal copies the data of one call of seal to w.
+func unseal(w io.Writer, r *bufio.Reader, key age.Identity) error {
+	var size int64
+	if err := binary.Read(r, binary.BigEndian, &size); err != nil {
+		return err
+	}
+	decrypted, err := age.Decrypt(io.LimitReader(r, size), key)
+	if err != nil {
+		return err
+	}
+	if _, err := io.Copy(w, flate.NewReader(decrypted)); err != nil {
+		return err
+	}
+	_, err = io.Copy(io.Discard, decrypted)
+	return err
+}

@@ -1,0 +1,279 @@
+package main
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/journal"
+)
+
+// sshRolloutFlags are the flags of the commands that change hosts in waves.
+type sshRolloutFlags struct {
+	applyFlags
+	waves    []string
+	failures int
+	soak     time.Duration
+}
+
+func (a *sshRolloutFlags) addWaves(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringSliceVar(&a.waves, "waves", []string{"1", "10%", "100%"}, "how many hosts have changed after each wave, as `NUMBERS` or percentages")
+	f.IntVar(&a.failures, "max-failures", 0, "stop when more than `N` hosts have failed")
+}
+
+func newSSHApplyCmd(p *program, f *sshFlags) *cobra.Command {
+	var a sshRolloutFlags
+	cmd := &cobra.Command{
+		Use:   "apply [FILTER...]",
+		Short: "Show one plan for the hosts, and execute it in waves after you confirm it",
+		Long: `apply checks the hosts, shows one plan and asks once. Each host then executes exactly its part
+of that plan, also with --auto-confirm, and refuses if its plan has changed. The first wave has
+one host for each distinct plan. A failure stops the hosts that have not started.
+
+An apply continues if the connection drops or you press Ctrl-C. The next contact reports its result.
+With --confirm-within, gyrum confirms each successful apply through a new login. If that login
+fails, the host undoes the apply.
+
+Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 not confirmed,
+4 another apply runs.`,
+		Example: `  gyrum ssh apply role:web
+  gyrum ssh apply web-1 --only firewall --confirm-within 2m
+  gyrum ssh check -o json >plan.json; gyrum ssh apply --plan plan.json`,
+		ValidArgsFunction: p.completeHosts,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := a.prepare(cmd, p); err != nil {
+				return err
+			}
+			return f.control(cmd, p, func(c *controller) error {
+				plan, err := c.checkHosts(cmd, exact(strings.Join(args, " ")), &a.selectionFlags)
+				if err != nil {
+					return err
+				}
+				if a.dryRun {
+					return c.finish(plan)
+				}
+				flags := forwarded(cmd, "rehearse", "rename", "confirm-within", "parallel", "keep-days", "keep-runs")
+				return c.rollOut(plan, &a, func(h *sshHost) {
+					if h.result = c.callWithCatalog(h, c.job(h, append([]string{"apply"}, flags...))); h.result.Pending != "" {
+						c.confirmAgain(h, a.within)
+					}
+				})
+			})
+		},
+	}
+	a.addAll(p, cmd)
+	a.addWaves(cmd)
+	cmd.Flags().DurationVar(&a.soak, "soak", 0, "wait this `TIME` after each wave, then require the changed hosts to be in sync")
+	return cmd
+}
+
+func newSSHUndoCmd(p *program, f *sshFlags) *cobra.Command {
+	a := sshRolloutFlags{applyFlags: *newUndoFlags(false)}
+	var run string
+	cmd := &cobra.Command{
+		Use:   "undo [FILTER...]",
+		Short: "Restore the state before each host's last apply",
+		Long: `undo plans gyrum undo on each host, then works like gyrum ssh apply. Each host undoes its own
+last apply that changed something, however old that is, so select the hosts and read the plan.`,
+		Example: `  gyrum ssh undo role:web
+  gyrum ssh undo web-1 --run 01KBCD`,
+		ValidArgsFunction: p.completeHosts,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && (args[0] == "last" || journal.IsID(args[0])) && !cmd.Flags().Changed("run") { // as the local command takes it
+				run, args = args[0], args[1:]
+			}
+			if strings.HasPrefix(run, "-") {
+				return usage("--run %s: write the id of a run, or last", run)
+			}
+			if err := a.prepare(cmd, p); err != nil {
+				return err
+			}
+			return f.control(cmd, p, func(c *controller) error {
+				if err := c.selectHosts(exact(strings.Join(args, " "))); err != nil {
+					return err
+				}
+				c.each(sshReadTimeout, func(h *sshHost) { h.setPlan(c.call(h, c.request(h, "undo", run))) })
+				return c.rollOut(c.showPlan(), &a, func(h *sshHost) {
+					h.result = c.call(h, c.job(h, append([]string{"undo", h.planned.Undoes}, forwarded(cmd, "rehearse")...)))
+				})
+			})
+		},
+	}
+	a.addConfirmation(cmd)
+	a.addWaves(cmd)
+	cmd.Flags().StringVar(&run, "run", "last", "undo the run with this `ID`")
+	return cmd
+}
+
+// prepare validates the flags and reads the file of --plan.
+func (a *sshRolloutFlags) prepare(cmd *cobra.Command, p *program) (err error) {
+	if _, err := remote.Waves("", nil, nil, a.waves); err != nil {
+		return usage("--waves: %w", err)
+	}
+	if a.failures < 0 || a.soak < 0 {
+		return usage("--max-failures and --soak cannot be negative")
+	}
+	if a.planFile != "" && a.confirmPlan == "" && !a.autoConfirm { // resolve rejects the combinations
+		if a.confirmPlan, err = untilStopped(cmd.Context(), func() (string, error) { return p.readSSHPlan(a.planFile) }); err != nil {
+			return usage("--plan: %w", err)
+		}
+		a.planFile = ""
+	}
+	return a.resolve(cmd.Context(), p, "")
+}
+
+// readSSHPlan returns the hash of a saved plan.
+func (p *program) readSSHPlan(file string) (hash string, err error) {
+	in := p.in
+	if file != "-" {
+		if in, err = p.named().OpenFile(file); err != nil {
+			return "", err
+		}
+		defer in.Close()
+	}
+	var saved savedPlan
+	if json.NewDecoder(io.LimitReader(in, maxPlan)).Decode(&saved) != nil || saved.PlanHash == "" {
+		return "", fmt.Errorf("%s is not the output of gyrum ssh check -o json, or is larger than %d MiB", file, maxPlan>>20)
+	}
+	return saved.PlanHash, nil
+}
+
+// job returns the request that executes the plan which the host has shown.
+func (c *controller) job(h *sshHost, args []string) remote.Request {
+	r := c.request(h, append(args, "--confirm-plan="+h.planned.Plan.PlanHash)...)
+	r.Job, r.Downloads = rand.Text(), true
+	return r
+}
+
+// confirmAgain confirms a successful apply through a new connection, which proves that logins and sudo still work.
+func (c *controller) confirmAgain(h *sshHost, within time.Duration) {
+	if h.result.Exit != drift.ExitOK {
+		h.result.Stderr += fmt.Sprintf("not confirmed: the host undoes this apply in %s, unless you run gyrum ssh confirm %s", within, h.Name)
+		return
+	}
+	r := c.request(h, "confirm")
+	r.Confirms = h.result.Pending
+	reply, err := c.client.Reconnect(c.ctx, &h.target, r, within)
+	if err != nil {
+		reply = remote.Failure(fmt.Errorf("a new login failed, so the host undoes this apply after %s: %w", within, err))
+	}
+	if h.result.Stderr += reply.Stderr; reply.Exit != drift.ExitOK {
+		h.result.Exit = drift.ExitError
+	}
+}
+
+// confirmed returns an error unless the user confirms the plan.
+func (c *controller) confirmed(plan *sshPlan, a *sshRolloutFlags, waves int) error {
+	switch {
+	case a.confirmPlan != "" && a.confirmPlan != plan.PlanHash:
+		return fmt.Errorf("the confirmed plan (%s) is not the one that the hosts need now; read the new one and confirm that", a.confirmPlan)
+	case a.confirmPlan != "" || a.autoConfirm || len(plan.changes) == 0:
+		return nil
+	case c.flags.format.value != formatText || !term.IsTerminal(c.in):
+		return errors.New("the plan is not confirmed; run this at a terminal, name its hash with --confirm-plan, or use --auto-confirm")
+	}
+	if c.flags.quiet { // nobody is asked about a plan that was not shown
+		fmt.Fprint(c.out, c.style().SSHPlan(plan.Fleet, false, false))
+	}
+	yes, err := c.confirmAt(c.ctx, fmt.Sprintf("Apply this plan to %s in %s?", plural(len(plan.changes), "host"), plural(waves, "wave")))
+	if err == nil && !yes {
+		return errors.New("the plan was not confirmed")
+	}
+	return err
+}
+
+// rollOut has the plan confirmed, and calls change in waves for the hosts that have a part in it. change sets the host's result.
+func (c *controller) rollOut(plan *sshPlan, a *sshRolloutFlags, change func(*sshHost)) error {
+	notStarted := &remote.Reply{Exit: drift.ExitRefused, Stderr: "not started"}
+	hosts, labels := map[string]*sshHost{}, map[string]string{}
+	for _, h := range c.hosts {
+		if plan.changes[h.Name] != "" {
+			hosts[h.Name], labels[h.Name], h.result = h, h.Labels["rollout"], notStarted
+		}
+	}
+	waves, err := remote.Waves(plan.PlanHash, plan.changes, labels, a.waves)
+	if err == nil {
+		err = c.confirmed(plan, a, len(waves))
+	}
+	if err != nil {
+		_ = c.finish(plan) // the refusal decides the exit code
+		return &exit{drift.ExitRefused, fmt.Errorf("nothing was changed: %w", err)}
+	}
+	if len(hosts) == 0 {
+		return c.finish(plan)
+	}
+	c.begin(len(hosts), sshChangeTimeout)
+	failures := remote.Rollout{Waves: waves, Forks: c.forks, MaxFailures: a.failures, Soak: a.soak,
+		Begin: func(i int) {
+			c.atConsole(func() { c.say("wave %d of %d: %s", i+1, len(waves), someNames(waves[i])) })
+		},
+		Change: func(name string) bool {
+			change(hosts[name])
+			c.tally.finished()
+			c.printResult(hosts[name])
+			return hosts[name].result.Exit == drift.ExitOK
+		},
+		Verify: func(name string) bool { return c.stillInSync(hosts[name]) },
+	}.Run(c.ctx)
+	c.bar.Pause()
+	left := slices.DeleteFunc(slices.Concat(waves...), func(name string) bool { return hosts[name].result != notStarted })
+	c.printRollout(len(hosts)-failures-len(left), failures, left)
+	if err = c.finish(plan); c.ctx.Err() != nil {
+		return errors.New("interrupted: applies that have started continue; gyrum ssh check reports their results")
+	}
+	return err
+}
+
+// stillInSync checks a changed host after the soak.
+func (c *controller) stillInSync(h *sshHost) bool {
+	reply := h.verified(c.callWithCatalog(h, c.request(h, "check")))
+	if reply.Exit == drift.ExitOK {
+		return true
+	}
+	reply.Stderr += "\nnot in sync after the soak; gyrum ssh check host:" + h.Name + " shows why"
+	h.result = reply
+	c.printResult(h)
+	return false
+}
+
+func (c *controller) printRollout(converged, failed int, left []string) {
+	if c.flags.format.value != formatText {
+		return
+	}
+	line := plural(converged, "host") + " converged"
+	if failed > 0 {
+		line += fmt.Sprintf(", %d failed", failed)
+	}
+	var skipped []string
+	for _, h := range c.hosts {
+		if h.result == h.planned && h.result.Exit != drift.ExitOK {
+			skipped = append(skipped, h.Name)
+		}
+	}
+	if len(skipped) > 0 {
+		line += "; left out because of errors: " + someNames(skipped)
+	}
+	if len(left) > 0 {
+		line += "; stopped before " + someNames(left)
+	}
+	fmt.Fprintf(c.out, "\n%s\n", line)
+}
+
+func someNames(names []string) string {
+	const shown = 10
+	if len(names) > shown {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,188 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine/drift"
+)
+
+// sshTally is the text of the progress line.
+type sshTally struct {
+	sync.Mutex
+	done, total int
+}
+
+func (t *sshTally) doing(what string) string {
+	t.Lock()
+	defer t.Unlock()
+	return strings.TrimSuffix(fmt.Sprintf("%d of %s done, %s", t.done, plural(t.total, "host"), what), ", ")
+}
+
+func (t *sshTally) finished() string {
+	t.Lock()
+	t.done++
+	t.Unlock()
+	return t.doing("")
+}
+
+// begin starts a phase on some hosts. No call may be running.
+func (c *controller) begin(hosts int, timeout time.Duration) {
+	c.tally.done, c.tally.total, c.client.Timeout = 0, hosts, cmp.Or(c.timeout, timeout)
+	c.bar.Say(c.tally.doing(""))
+}
+
+// each calls do for all selected hosts in parallel.
+func (c *controller) each(timeout time.Duration, do func(*sshHost)) {
+	c.begin(len(c.hosts), timeout)
+	defer c.bar.Pause()
+	remote.Each(c.hosts, c.forks, func(h *sshHost) {
+		do(h)
+		c.bar.Update(c.tally.finished())
+	})
+}
+
+// atConsole lets a function print or ask while hosts are being worked on.
+func (c *controller) atConsole(use func()) {
+	c.console.Lock()
+	defer c.console.Unlock()
+	c.bar.Pause()
+	use()
+	c.bar.Say(c.tally.doing(""))
+}
+
+// forwarded returns those of the named flags that the user has set, as arguments.
+func forwarded(cmd *cobra.Command, names ...string) (args []string) {
+	for _, name := range names {
+		if cmd.Flags().Changed(name) {
+			args = append(args, "--"+name+"="+cmd.Flags().Lookup(name).Value.String())
+		}
+	}
+	return args
+}
+
+// request returns the request for a local command with the user's common flags.
+func (c *controller) request(h *sshHost, args ...string) remote.Request {
+	common := []string{"--output=" + c.flags.format.value, fmt.Sprint("--quiet=", c.flags.quiet), fmt.Sprint("--verbose=", c.flags.verbose),
+		fmt.Sprint("--no-cache=", c.flags.noCache)}
+	r := remote.Request{Host: h.Name, Args: slices.Concat(args, common), Env: map[string]string{}}
+	for _, name := range []string{"LANG", "LC_ALL", "LC_CTYPE"} {
+		r.Env[name] = c.getenv(name)
+	}
+	return r
+}
+
+// callWithCatalog is call for commands that read the catalog and select resources.
+func (c *controller) callWithCatalog(h *sshHost, r remote.Request) *remote.Reply {
+	if err := c.attachCatalog(h, &r); err != nil {
+		return remote.Failure(err)
+	}
+	r.Args = append(r.Args, h.selection...)
+	return c.call(h, r)
+}
+
+// call runs a request on a host. An error becomes a reply with exit code 1.
+func (c *controller) call(h *sshHost, r remote.Request) *remote.Reply {
+	if h.target.Destination == "" {
+		return remote.Failure(h.catalogError())
+	}
+	known := maps.Clone(h.target.Earlier)
+	reply, err := c.client.Run(c.ctx, &h.target, r, c.connectTimeout)
+	if h.target.Uploaded > 0 && !r.Remove {
+		c.announceUpload.Do(func() {
+			c.atConsole(func() {
+				c.say("first contact with %s: each host keeps the program (%d MB) in %s, its part of the catalog in %s/ssh, and "+
+					"compiled plugins in /var/cache/gyrum; gyrum ssh remove deletes them", h.Name, h.target.Uploaded/1e6, c.programDir, c.flags.stateDir)
+			})
+		})
+	}
+	for _, job := range h.earlier() {
+		if before, told := known[job.ID]; !told || before.Reply == nil && job.Reply != nil {
+			c.atConsole(func() { c.printEarlier(h, job) })
+		}
+	}
+	if err != nil {
+		return remote.Failure(err)
+	}
+	return reply
+}
+
+func (h *sshHost) earlier() []remote.Job {
+	return slices.SortedFunc(maps.Values(h.target.Earlier), func(a, b remote.Job) int { return a.At.Compare(b.At) })
+}
+
+func (c *controller) printEarlier(h *sshHost, job remote.Job) {
+	at := job.At.Local().Format(time.DateTime)
+	if job.Reply == nil {
+		fmt.Fprintf(c.err, "gyrum: %s: an earlier apply has been running since %s\n", h.Name, at)
+		return
+	}
+	fmt.Fprintf(c.err, "gyrum: %s: an earlier apply lost its connection and ended at %s with exit code %d\n%s", h.Name, at, job.Reply.Exit,
+		text.FromHost(h.Name, job.Reply.Stdout, job.Reply.Stderr))
+	if job.Reply.Pending != "" {
+		fmt.Fprintf(c.err, "gyrum: %s: it was not confirmed, so the host undoes it when --confirm-within expires\n", h.Name)
+	}
+}
+
+// printResult prints what a command printed on a host, unless the output is JSON.
+func (c *controller) printResult(h *sshHost) {
+	if c.flags.format.value == formatText {
+		c.atConsole(func() {
+			fmt.Fprint(c.out, text.FromHost(h.Name, h.result.Stdout))
+			fmt.Fprint(c.err, text.FromHost(h.Name, h.result.Stderr))
+		})
+	}
+}
+
+// sshResult is the outcome on one host in the JSON output.
+type sshResult struct {
+	Host     string `json:"host"`
+	ExitCode int    `json:"exit_code"`
+	// Output has the documents that the local command prints, and Messages its standard error or the connection's error.
+	Output   []any        `json:"output"`
+	Messages string       `json:"messages,omitempty"`
+	Earlier  []remote.Job `json:"earlier,omitempty"`
+}
+
+// maxDocuments is the most that a local command prints: the two reports of an apply.
+const maxDocuments = 2
+
+// finish prints the JSON output and returns the most serious exit code of the hosts. plan is nil if the command makes none.
+func (c *controller) finish(plan *sshPlan) error {
+	c.bar.Pause()
+	results, codes := []sshResult{}, map[int]bool{}
+	for _, h := range c.hosts {
+		r := sshResult{Host: h.Name, ExitCode: h.result.Exit, Output: []any{}, Messages: h.result.Stderr, Earlier: h.earlier()}
+		if h.result.Plan != nil {
+			r.Output = append(r.Output, h.result.Plan)
+		}
+		for printed := json.NewDecoder(strings.NewReader(h.result.Stdout)); len(r.Output) < maxDocuments; {
+			var document json.RawMessage
+			if printed.Decode(&document) != nil {
+				break
+			}
+			r.Output = append(r.Output, document)
+		}
+		results, codes[r.ExitCode] = append(results, r), true
+	}
+	c.print(struct {
+		*sshPlan
+		Results []sshResult `json:"results"`
+	}{plan, results}, func() {})
+	for _, code := range []int{drift.ExitError, drift.ExitLocked, drift.ExitDrift, drift.ExitRefused} {
+		if codes[code] {
+			return &exit{code: code}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plugin/lock"
+	"gyrum.ai/fleet/filter"
+)
+
+// sshHost is a selected host.
+type sshHost struct {
+	filter.Host
+	target remote.Target
+	// declared is nil if the host's part of the catalog has errors, which findings lists.
+	declared *catalog.HostPlan
+	findings []catalog.Finding
+	// selection has the arguments that select resources on this host.
+	selection []string
+	// undecrypted lists the age secrets that the controller has no key for.
+	undecrypted []string
+	// planned is the reply with the host's plan, and result the reply that decides its exit code.
+	planned, result *remote.Reply
+}
+
+// sshFilters are the filters of a command line, by what it takes to decide them.
+type sshFilters struct{ name, record, roles, resources, observed filter.Filter }
+
+func parseSSHFilters(words string) (*sshFilters, error) {
+	f := &sshFilters{}
+	for _, word := range strings.Fields(words) {
+		part := &f.resources
+		switch key, _, hasKey := strings.Cut(strings.TrimPrefix(word, "-"), ":"); {
+		case strings.HasPrefix(key, "label."):
+			part = &f.record
+		case !hasKey || key == "host":
+			part = &f.name
+		case key == "role":
+			part = &f.roles
+		case key == "state" || key == "differs":
+			part = &f.observed
+		case key == "seen" || key == "catalog":
+			return nil, usage("%s: only a hub knows this; use it with gyrum fleet", word)
+		}
+		var err error
+		if *part, err = filter.Parse(part.String() + " " + word); err != nil {
+			return nil, usage("%w", err)
+		}
+	}
+	return f, nil
+}
+
+// selectHosts is selectToCheck for commands that make no check.
+func (c *controller) selectHosts(words string) error {
+	observed, err := c.selectToCheck(words)
+	if err == nil && observed.String() != "" {
+		return usage("%s needs a check; use it with gyrum ssh check or gyrum ssh apply", observed)
+	}
+	return err
+}
+
+// selectToCheck sets c.hosts, and returns the filters that only a check can decide.
+func (c *controller) selectToCheck(words string) (filter.Filter, error) {
+	if c.flags.host != "" {
+		words += " host:" + c.flags.host
+	}
+	f, err := parseSSHFilters(words)
+	if err != nil {
+		return filter.Filter{}, err
+	}
+	for _, name := range c.catalog.HostNames() {
+		if h := c.loadHost(name, f); h != nil {
+			c.hosts = append(c.hosts, h)
+		}
+	}
+	switch {
+	case len(c.hosts) > 0:
+		return f.observed, nil
+	case words == "":
+		return f.observed, errors.New("the catalog has no host; gyrum ssh adopt DESTINATION adds one")
+	}
+	return f.observed, noHost(words)
+}
+
+// loadHost returns nil if the filters exclude the host. If errors in the catalog leave that open, the host has no destination,
+// so it is reported but never contacted.
+func (c *controller) loadHost(name string, f *sshFilters) *sshHost {
+	h := &sshHost{Host: filter.Host{Name: name, Roles: []string{}}}
+	h.target.Progress = func(what string) { c.bar.Update(c.tally.doing(name + ": " + what)) }
+	excludes := func(f filter.Filter) bool { return !f.Match(&h.Host, time.Now()) }
+	if excludes(f.name) {
+		return nil
+	}
+	contact, found := c.catalog.Contact(name)
+	if h.findings = found; contact == nil {
+		return h
+	}
+	if h.Labels = contact.Labels; excludes(f.record) {
+		return nil
+	}
+	var roles []catalog.RoleUse
+	if h.declared, h.findings = c.catalog.Host(name); h.declared != nil {
+		roles = h.declared.Roles
+		h.Has = func(like func(string) bool) bool {
+			return slices.ContainsFunc(h.declared.Resources, func(r drift.Resource) bool { return like(r.ID) })
+		}
+	} else {
+		roles, _ = c.catalog.Effective(name)
+	}
+	for _, r := range roles {
+		h.Roles = append(h.Roles, r.Name)
+	}
+	if excludes(f.roles) || h.declared != nil && excludes(f.resources) {
+		return nil
+	}
+	if h.declared != nil || f.resources.String() == "" {
+		h.target.Destination = contact.SSH
+	}
+	return h
+}
+
+// selectResources gives each host the terms of a selection that exist there, and drops hosts on which --only selects nothing.
+func (c *controller) selectResources(sel *selectionFlags) error {
+	used, invalid := map[string]bool{}, false
+	c.hosts = slices.DeleteFunc(c.hosts, func(h *sshHost) bool {
+		if h.declared == nil {
+			invalid = true
+			return false
+		}
+		existing := func(given []string) []string {
+			return slices.DeleteFunc(terms(given), func(term string) bool {
+				exists := slices.Contains(h.Roles, term) ||
+					slices.ContainsFunc(h.declared.Resources, func(r drift.Resource) bool { return r.ID == term || r.Type == term })
+				used[term] = used[term] || exists
+				return !exists
+			})
+		}
+		own := selectionFlags{only: existing(sel.only), skip: existing(sel.skip), ignore: existing(sel.ignore)}
+		h.selection = own.arguments()
+		return len(sel.only) > 0 && len(own.only) == 0
+	})
+	for _, term := range terms(slices.Concat(sel.only, sel.skip, sel.ignore)) {
+		switch {
+		case used[term]:
+		case invalid:
+			return fmt.Errorf("no valid host has the role, type or resource %s; gyrum validate lists the catalog's errors", term)
+		default:
+			return usage("%s is not a role, resource type or resource id of any selected host", term)
+		}
+	}
+	return nil
+}
+
+// attachCatalog adds the host's part of the catalog and its secrets to a request.
+func (c *controller) attachCatalog(h *sshHost, r *remote.Request) (err error) {
+	if h.declared == nil {
+		return h.catalogError()
+	}
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	if r.Files, err = c.catalog.Alone(h.declared, time.Now()); err != nil {
+		return err
+	}
+	if pins, err := fs.ReadFile(c.catalog.Files(), lock.Name); err == nil { // it also restricts built-in types
+		r.Files[lock.Name] = pins
+	}
+	if revision := h.declared.Revision(c.commit()); revision != "" {
+		r.Files[catalog.RevisionFile] = []byte(revision)
+	}
+	r.Secrets, h.undecrypted, err = c.identities.Decrypt(h.declared.Resources, r.Files)
+	return err
+}
+
+func (h *sshHost) catalogError() error {
+	lines := []string{"not contacted, because the catalog has errors:"}
+	for _, f := range h.findings {
+		lines = append(lines, f.String())
+	}
+	return errors.New(strings.Join(lines, "\n"))
+}
