@@ -58,3 +58,16 @@ func (r *Reader) keepsContent(res *drift.Resource) bool {
 type misuseError struct{ error }
 
 func misusef(format string, args ...any) error { return &misuseError{fmt.Errorf(format, args...)} }
+
+// ownerID returns the id of the resource that manages a package or a unit, so that effects count for its item. typ is the built-in type.
+func (r *Reader) ownerID(typ, name string) string {
+	id := typ + ":" + name
+	if r.resources[id] == nil {
+		for _, res := range r.ordered {
+			if kind, owned := res.Owned(); owned == name && drift.TraitsOf(typ).OwnsA(kind) {
+				return res.ID
+			}
+		}
+	}
+	return id
+}

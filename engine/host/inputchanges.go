@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/systemdpath"
 )
@@ -25,7 +26,7 @@ type consumers struct {
 func (r *Reader) findConsumers() consumers {
 	c := consumers{unitInputs: map[string]bool{}}
 	for _, res := range r.ordered {
-		if res.Type == typeUnit {
+		if res.Traits().OwnsA(drift.Unit) {
 			c.any = true
 			q, _ := r.unitQuery(res) // the unit's own item reports the error
 			for _, in := range q.Inputs {

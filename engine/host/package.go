@@ -233,8 +233,7 @@ func (w *Writer) packageRemove(ctx context.Context, q nameRequest) (changedReply
 
 // changePackage passes a change of a package on to the group, with what the resource declares besides.
 func (w *Writer) changePackage(ctx context.Context, effect string, p PackageChange) (changedReply, error) {
-	id := typePackage + ":" + p.Name
-	if res := w.r.resources[id]; res != nil {
+	if res := w.r.resources[typePackage+":"+p.Name]; res != nil {
 		var d struct {
 			Hold  *bool
 			Purge bool
@@ -250,7 +249,7 @@ func (w *Writer) changePackage(ctx context.Context, effect string, p PackageChan
 			}
 		}
 	}
-	groupOf(ctx).add(drift.BatchPackages, &change{Effect: Effect{Resource: id, Name: effect, Target: p.Name}, pkg: &p})
+	groupOf(ctx).add(drift.BatchPackages, &change{Effect: Effect{Resource: w.r.ownerID(typePackage, p.Name), Name: effect, Target: p.Name}, pkg: &p})
 	return changedReply{Changed: []string{}}, nil
 }
 

@@ -139,8 +139,8 @@ func (r *Reader) declaredLike(pattern string) []string {
 
 // unitEffect returns the handler for an action on a unit. It passes the action on to the group.
 func unitEffect(name string) func(*Writer, context.Context, nameRequest) (done, error) {
-	return func(_ *Writer, ctx context.Context, q nameRequest) (done, error) {
-		groupOf(ctx).add(drift.BatchUnits, &change{Effect: Effect{Resource: typeUnit + ":" + q.Name, Name: name, Target: q.Name}})
+	return func(w *Writer, ctx context.Context, q nameRequest) (done, error) {
+		groupOf(ctx).add(drift.BatchUnits, &change{Effect: Effect{Resource: w.r.ownerID(typeUnit, q.Name), Name: name, Target: q.Name}})
 		return done{}, nil
 	}
 }
@@ -233,8 +233,8 @@ func (w *Writer) runJobs(ctx context.Context, jobs []*change) {
 		wanted := make([]UnitJob, len(jobs))
 		for i, c := range jobs {
 			wanted[i] = UnitJob{Name: c.Target, Kind: unitJobs[c.Name]}
-			if wanted[i].Kind != StopUnit {
-				wanted[i].Query, _ = w.r.unitQuery(w.r.resources[c.Resource]) // observing the unit needed it too
+			if res := w.r.resources[c.Resource]; res != nil && wanted[i].Kind != StopUnit {
+				wanted[i].Query, _ = w.r.unitQuery(res) // observing the unit needed it too
 			}
 		}
 		began := time.Now()

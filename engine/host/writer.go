@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
@@ -213,9 +215,7 @@ func (w *Writer) Tidy(resources []string) {
 		_, p, _ := strings.Cut(id, ":")
 		p, _, _ = strings.Cut(p, "#") // the key of a line
 		if res := w.r.resources[id]; res != nil {
-			if f, err := w.r.keyFileOf(res); err == nil {
-				p = f.path
-			}
+			p = cmp.Or(w.r.KeyFile(res), pathOf(res))
 		}
 		if path.IsAbs(p) {
 			w.tree.Tidy(p)
@@ -263,7 +263,7 @@ func (w *Writer) rememberUnits(ctx context.Context) []error {
 	}
 	var queries []UnitQuery
 	for _, res := range w.r.ordered {
-		if res.Type != typeUnit {
+		if !res.Traits().OwnsA(drift.Unit) || !res.Traits().Reads("restart_on") {
 			continue
 		}
 		query, err := w.r.unitQuery(res)
