@@ -70,7 +70,11 @@ func maker(def Alt, made []string, resource string) string {
 
 // madePath returns of what the path of a type's resources is made, or nil if manifests give it in the field path.
 func (r *reader) madePath(typ string, def Alt) []string {
-	for _, name := range []string{"path", r.paths[typ]} {
+	names := []string{"path"}
+	if owns := r.traits[typ].Owns; owns != nil && owns.Kind.IsPath() {
+		names = append(names, owns.Field)
+	}
+	for _, name := range names {
 		if f := def.field(name); f != nil && f.made() != nil {
 			return f.made()
 		} else if f != nil && name != "path" {

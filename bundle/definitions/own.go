@@ -1,8 +1,6 @@
 package definitions
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -14,6 +12,7 @@ import (
 	"cuelang.org/go/cue/parser"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 )
 
 // vendored is the folder in which plain cue finds the definitions that a catalog imports.
@@ -56,11 +55,13 @@ func Export(sources, digests map[string]string) (map[string]string, error) {
 		if out[dir+"plugin.json"], err = pluginJSON(dir, name, sources[dir+"plugin.cue"], typ.Def, digests); err != nil {
 			return nil, err
 		}
-		if r.paths[name], err = ownedPath(out[dir+"plugin.json"]); err != nil {
+		var record struct{ Plugin drift.Traits }
+		if err := json.Unmarshal([]byte(out[dir+"plugin.json"]), &record); err != nil {
 			return nil, err
 		}
+		r.traits[name] = record.Plugin
 		row := map[string]any{"name": name, "doc": typ.Doc, "def": typ.Def,
-			"sources": map[string]string{"plugin.cue": sum(sources[dir+"plugin.cue"]), "type.cue": sum(sources[dir+"type.cue"])}}
+			"sources": map[string]string{"plugin.cue": canonical.Digest([]byte(sources[dir+"plugin.cue"])), "type.cue": canonical.Digest([]byte(sources[dir+"type.cue"]))}}
 		if len(typ.Rules) > 0 {
 			row["rules"] = typ.Rules
 		}
@@ -98,11 +99,6 @@ func inType(err error) error {
 	return err
 }
 
-func sum(text string) string {
-	s := sha256.Sum256([]byte(text))
-	return "sha256:" + hex.EncodeToString(s[:])
-}
-
 // pluginJSON returns the evaluated plugin.cue of the type in a folder, with the digests of its modules.
 func pluginJSON(dir, name, source string, def Alt, digests map[string]string) (string, error) {
 	raw, err := Plugin(dir+"plugin.cue", []byte(source))
@@ -124,18 +120,6 @@ func pluginJSON(dir, name, source string, def Alt, digests map[string]string) (s
 	record["digests"] = map[string]string{"observe": digests[dir+"observe.wasm"], "apply": digests[dir+"apply.wasm"]}
 	raw, err = encode(map[string]any{"plugin": record})
 	return string(raw), err
-}
-
-// ownedPath returns the field that names the file or directory of a type, or "".
-func ownedPath(pluginJSON string) (string, error) {
-	var record struct{ Plugin drift.Traits }
-	if err := json.Unmarshal([]byte(pluginJSON), &record); err != nil {
-		return "", err
-	}
-	if t := record.Plugin.Owns; t != nil && t.Kind.IsPath() {
-		return t.Field, nil
-	}
-	return "", nil
 }
 
 // checkScopes returns an error for a capability whose scope names a field that the type does not have.

@@ -26,8 +26,6 @@ type reader struct {
 	rules    map[string][]Rule
 	synonyms map[string][]string
 	traits   map[string]drift.Traits
-	// paths are the fields that name the file or directory of a catalog's own types.
-	paths map[string]string
 	// restartOn are the types whose resources restart_on may name. sets is the CUE source of the definitions that list
 	// types.
 	restartOn []string
@@ -56,7 +54,7 @@ func gyrums() (map[string][]byte, error) {
 
 // read parses the files of the definitions.
 func read(files map[string][]byte) (*reader, error) {
-	r := &reader{defs: map[string]*ast.Field{}, rules: map[string][]Rule{}, synonyms: map[string][]string{}, imports: map[string]bool{}, paths: map[string]string{}}
+	r := &reader{defs: map[string]*ast.Field{}, rules: map[string][]Rule{}, synonyms: map[string][]string{}, imports: map[string]bool{}}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if err := r.file(name, files[name]); err != nil {
 			return nil, err

@@ -90,9 +90,8 @@ const noHome = "/nonexistent"
 
 // noteMembership indexes a membership resource by its user.
 func (r *Reader) noteMembership(res *drift.Resource) {
-	var d struct{ User, Group string }
-	if res.Traits().Checks(drift.ConflictMembership) && declaredOf(res, &d) == nil {
-		r.memberships[d.User] = append(r.memberships[d.User], d.Group)
+	if res.Traits().Checks(drift.ConflictMembership) {
+		r.memberships[res.Text("user")] = append(r.memberships[res.Text("user")], res.Text("group"))
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
 )
 
 // runsFile is a file in the state folder. For each command with run_on, it has what the last successful run worked with. A run that
@@ -74,21 +73,9 @@ func (r *Reader) commandInputs(ctx context.Context, q idRequest) (commandInputsR
 
 // successfulRuns reads the file.
 func (r *Reader) successfulRuns() (map[string]successfulRun, error) {
-	runs, at := map[string]successfulRun{}, path.Join(r.cfg.StateDir, runsFile)
-	if exists, _, err := r.own.Exists(at); err != nil || !exists {
-		return runs, err
-	}
-	raw, err := r.own.Read(at, 16<<20)
-	if err != nil {
-		return nil, err
-	}
-	if err := drift.CheckFormat(raw, "format", 1); err != nil {
-		return nil, fault.New(fault.Invalid, "%s: %w", at, err)
-	}
-	if err := json.Unmarshal(raw, &runs); err != nil {
-		return nil, fault.New(fault.Invalid, "%s is damaged; remove it, and the commands with run_on run again: %w", at, err)
-	}
-	return runs, nil
+	runs := map[string]successfulRun{}
+	err := r.readOwn(runsFile, &runs, "remove it, and the commands with run_on run again")
+	return runs, err
 }
 
 // presentRun returns what a run of the command would work with now. others has the digests in their other form, as in InputFact.
@@ -183,9 +170,5 @@ func (w *Writer) rememberRun(id string, run successfulRun) error {
 		return err
 	}
 	runs[id] = run
-	raw, err := canonical.Marshal(runs)
-	if err != nil {
-		return err
-	}
-	return w.writeOwn(runsFile, raw)
+	return w.writeOwn(runsFile, runs, canonical.Marshal)
 }

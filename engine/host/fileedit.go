@@ -63,11 +63,10 @@ func (t *texts) forget() {
 
 // newFile returns the owner and mode of the file that a resource makes if it does not exist. It is nil if the resource makes none.
 func newFile(res *drift.Resource) *files.Owner {
-	var d struct{ Create string }
-	if declaredOf(res, &d) != nil || d.Create == "" {
+	if res.Text("create") == "" {
 		return nil
 	}
-	mode, err := parseMode(d.Create)
+	mode, err := parseMode(res.Text("create"))
 	if err != nil {
 		return nil
 	}

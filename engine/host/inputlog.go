@@ -70,18 +70,8 @@ func (r *Reader) inputLog() (*inputLog, error) {
 }
 
 func (r *Reader) readInputLog() (log inputLog, err error) {
-	at := path.Join(r.cfg.StateDir, inputLogFile)
-	if exists, _, err := r.own.Exists(at); err != nil || !exists {
-		return log, err
-	}
-	raw, err := r.own.Read(at, 64<<20)
-	if err != nil {
-		return log, err
-	}
-	if err := json.Unmarshal(raw, &log); err != nil {
-		return log, fault.New(fault.Invalid, "%s is damaged; remove it, and restart the services whose files the last apply changed: %w", at, err)
-	}
-	return log, nil
+	err = r.readOwn(inputLogFile, &log, "remove it, and restart the services whose files the last apply changed")
+	return log, err
 }
 
 // InspectInput returns the facts about an input of a unit or a command. It follows symlinks, as systemd does.
@@ -135,10 +125,6 @@ func (w *Writer) editInputLog(edit func(map[string]InputChange)) error {
 			}
 		}
 	}
-	raw, err := json.Marshal(inputLog{Changes: changes})
-	if err != nil {
-		return err
-	}
 	defer w.r.logged.forget()
-	return w.writeOwn(inputLogFile, raw)
+	return w.writeOwn(inputLogFile, inputLog{Changes: changes}, json.Marshal)
 }

@@ -163,11 +163,7 @@ func (w *Writer) rememberSecrets() error {
 	if maps.EqualFunc(now, w.r.once, slices.Equal) {
 		return nil
 	}
-	raw, err := canonical.Marshal(now)
-	if err == nil {
-		err = w.writeOwn(onceFile, raw)
-	}
-	if err != nil {
+	if err := w.writeOwn(onceFile, now, canonical.Marshal); err != nil {
 		return errors.Join(fault.New(fault.CodeOf(err), "the list of files with secrets could not be written"), err)
 	}
 	return nil

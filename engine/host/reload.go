@@ -2,13 +2,11 @@ package host
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"path"
 
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 
@@ -42,20 +40,9 @@ func (w *Writer) needsReload(c *change) bool {
 func (w *Writer) markPath() string { return path.Join(w.r.cfg.StateDir, markFile) }
 
 // readMark returns the changes that the mark file lists.
-func (w *Writer) readMark() ([]unitChange, error) {
-	s, err := w.r.own.Stat(w.markPath())
-	if err != nil || !s.Exists {
-		return nil, err
-	}
-	raw, err := w.r.own.Read(w.markPath(), 16<<20)
-	if err != nil {
-		return nil, err
-	}
-	var changes []unitChange
-	if err := json.Unmarshal(raw, &changes); err != nil {
-		return nil, fault.New(fault.Invalid, "%s is damaged: run systemctl daemon-reload and remove it: %w", w.markPath(), err)
-	}
-	return changes, nil
+func (w *Writer) readMark() (changes []unitChange, err error) {
+	err = w.r.readOwn(markFile, &changes, "run systemctl daemon-reload and remove it")
+	return changes, err
 }
 
 // writeMark replaces the mark file. Without changes it removes the file.
@@ -63,23 +50,7 @@ func (w *Writer) writeMark(changes []unitChange) error {
 	if len(changes) == 0 {
 		return w.own.Remove(w.markPath())
 	}
-	raw, err := canonical.Marshal(changes)
-	if err != nil {
-		return err
-	}
-	return w.writeOwn(markFile, raw)
-}
-
-// writeOwn writes one of gyrum's files in the state folder.
-func (w *Writer) writeOwn(name string, raw []byte) error {
-	if err := w.own.MakeOwn(w.r.cfg.StateDir); err != nil {
-		return err
-	}
-	state, err := w.r.own.Stat(w.r.cfg.StateDir)
-	if err != nil {
-		return err
-	}
-	return w.own.Replace(path.Join(w.r.cfg.StateDir, name), raw, files.Owner{Mode: 0o600, UID: w.r.cfg.Self, GID: state.GID})
+	return w.writeOwn(markFile, changes, canonical.Marshal)
 }
 
 // ReloadUnits runs a daemon-reload if unit files have changed. The engine calls it before it observes a unit for an

@@ -14,33 +14,19 @@ import (
 const unvalidatedFile = "validation-due.json"
 
 func (w *Writer) readUnvalidated() (map[string]bool, error) {
-	at, paths := path.Join(w.r.cfg.StateDir, unvalidatedFile), map[string]bool{}
-	if exists, _, err := w.r.own.Exists(at); err != nil || !exists {
-		return paths, err
-	}
-	raw, err := w.r.own.Read(at, 16<<20)
-	if err != nil {
-		return nil, err
-	}
 	var list []string
-	if err := json.Unmarshal(raw, &list); err != nil {
-		return nil, fault.New(fault.Invalid, "%s is damaged; remove it: %w", at, err)
-	}
+	paths, err := map[string]bool{}, w.r.readOwn(unvalidatedFile, &list, "remove it")
 	for _, p := range list {
 		paths[p] = true
 	}
-	return paths, nil
+	return paths, err
 }
 
 func (w *Writer) writeUnvalidated(paths map[string]bool) error {
 	if len(paths) == 0 {
 		return w.own.Remove(path.Join(w.r.cfg.StateDir, unvalidatedFile))
 	}
-	raw, err := json.Marshal(slices.Sorted(maps.Keys(paths)))
-	if err != nil {
-		return err
-	}
-	return w.writeOwn(unvalidatedFile, raw)
+	return w.writeOwn(unvalidatedFile, slices.Sorted(maps.Keys(paths)), json.Marshal)
 }
 
 // markUnvalidated adds the targets of changes to the list, or removes them.
