@@ -92,7 +92,7 @@ const portsFile = "/ports.json"
 
 // RememberPorts records on which ports the managed units accept connections. An apply calls it when it has ended.
 func RememberPorts(ctx context.Context, system fsys.FS, m Machine) error {
-	open := portsOf(ctx, m.Units)
+	open := portsOf(ctx, m.Units, false)
 	if len(open) == 0 {
 		return statefile.Remove(system, m.StateDir+portsFile)
 	}
@@ -105,7 +105,7 @@ func listening(ctx context.Context, m Machine) []Finding {
 	if known, err := statefile.Read(fsys.System("/"), m.StateDir+portsFile, &before); !known || err != nil {
 		return nil
 	}
-	now := portsOf(ctx, m.Units)
+	now := portsOf(ctx, m.Units, true)
 	var found []Finding
 	for _, unit := range slices.Sorted(maps.Keys(before)) {
 		if !slices.Contains(m.Units, unit) {
@@ -121,8 +121,9 @@ func listening(ctx context.Context, m Machine) []Finding {
 	return found
 }
 
-// portsOf returns the ports on which the processes of each unit accept connections.
-func portsOf(ctx context.Context, units []string) map[string][]string {
+// portsOf returns the ports on which the processes of each unit accept connections. The agent's sandbox hides the file descriptors
+// of other processes; with orAny, such a unit gets all listening ports of the host.
+func portsOf(ctx context.Context, units []string, orAny bool) map[string][]string {
 	open := map[string][]string{}
 	if len(units) == 0 {
 		return open
@@ -136,7 +137,11 @@ func portsOf(ctx context.Context, units []string) map[string][]string {
 		case err != nil || !e.IsDir() || !slices.Contains(units, e.Name()): // the control group of a unit has its name
 			return nil
 		}
-		if found := ports.Listening(string(tcp)+string(tcp6), socketsOf(path)); len(found) > 0 {
+		sockets, hidden := socketsOf(path)
+		if hidden && orAny {
+			sockets = nil
+		}
+		if found := ports.Listening(string(tcp)+string(tcp6), sockets); len(found) > 0 {
 			open[e.Name()] = found
 		}
 		return fs.SkipDir
@@ -144,18 +149,22 @@ func portsOf(ctx context.Context, units []string) map[string][]string {
 	return open
 }
 
-// socketsOf returns the inodes of the sockets that the processes of a control group have open.
-func socketsOf(group string) map[string]bool {
-	sockets := map[string]bool{}
+// socketsOf returns the inodes of the sockets that the processes of a control group have open. hidden is set if it has processes
+// and none of their file descriptors can be read.
+func socketsOf(group string) (sockets map[string]bool, hidden bool) {
+	sockets = map[string]bool{}
+	running, readable := false, false
 	_ = filepath.WalkDir(group, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Base(path) != "cgroup.procs" {
 			return nil // a process or a group may end at any moment
 		}
 		processes, _ := os.ReadFile(path)
 		for _, pid := range strings.Fields(string(processes)) {
+			running = true
 			files, _ := filepath.Glob("/proc/" + pid + "/fd/*")
 			for _, file := range files {
 				target, _ := os.Readlink(file)
+				readable = readable || target != ""
 				if inode, ok := strings.CutPrefix(target, "socket:["); ok {
 					sockets[strings.TrimSuffix(inode, "]")] = true
 				}
@@ -163,5 +172,5 @@ func socketsOf(group string) map[string]bool {
 		}
 		return nil
 	})
-	return sockets
+	return sockets, running && !readable
 }
