@@ -174,6 +174,8 @@ import "list"
 	activate?: _
 	// Roles to remove from the effective list; never the base role.
 	deactivate?: _
+	// Makes the record the template for any number of machines that join a hub.
+	pool?: _
 	// Keys that begin with x- belong to other tools; gyrum does not read them.
 	[=~"^x-"]: _
 }) & #judgedHost
@@ -197,6 +199,7 @@ import "list"
 		if Self.activate[0] != _|_ for i, x in Self.activate if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"activate[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): activate[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.deactivate != _|_ if (Self.deactivate & [...]) == _|_ {deactivate: error("wrong-type: deactivate: a list")}
 		if Self.deactivate[0] != _|_ for i, x in Self.deactivate if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"deactivate[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): deactivate[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
+		if Self.pool != _|_ if (Self.pool & (#PoolFields)) == _|_ {pool: error("\([if (Self.pool & ({...})) == _|_ {"wrong-type"}, "wrong-value"][0]): pool: a mapping with the fields that the definition has")}
 	}
 	...
 }
@@ -212,6 +215,7 @@ import "list"
 	machine:     true
 	activate:    true
 	deactivate:  true
+	pool:        true
 }
 #mustHost: {
 	name:  true

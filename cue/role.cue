@@ -44,6 +44,8 @@ package gyrum
 	activate?: [...#Name]
 	// Roles to remove from the effective list; never the base role.
 	deactivate?: [...#Name]
+	// Makes the record the template for any number of machines that join a hub.
+	pool?: #PoolFields
 	// Keys that begin with x- belong to other tools; gyrum does not read them.
 	[=~"^x-"]: _
 }
@@ -116,6 +118,12 @@ package gyrum
 #ApprovalFields: {
 	// How many people have to sign.
 	people!: int & >=1 & <=9 | error("a whole number from 1 to 9")
+}
+
+// A pool of identical machines, such as an autoscaling group.
+#PoolFields: {
+	// How long a member may be silent before the hub removes it.
+	expire_after!: =~"^[1-9][0-9]{0,4}[smh]$" | error("a number of seconds, minutes or hours, such as 30m")
 }
 
 // A time at which hosts do not change by themselves. gyrum apply still works.

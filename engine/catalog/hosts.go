@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/manifest"
@@ -187,4 +188,13 @@ func ResolveHost(dir, name string) (record string, found bool) {
 		return tree.Stem(entries[0].Name()), true
 	}
 	return name, false
+}
+
+// IsPool reports whether the host record is the template of a pool.
+func (p *HostPlan) IsPool() bool { return p.record.record.Get("pool") != nil }
+
+// ExpireAfter returns how long a member of the pool may be silent, or 0 for an ordinary host.
+func (p *HostPlan) ExpireAfter() time.Duration {
+	d, _ := time.ParseDuration(p.record.record.Get("pool").Str("expire_after")) // the schema has checked it
+	return d
 }
