@@ -193,8 +193,8 @@ func (h *hub) pages(k *keys.Keys, url string) web.Config {
 		Fleet: h.fleet, Store: h.store, Keys: k, Pin: h.pin, Version: version, URLs: urls, MessagesPin: messagesPin, People: h.People,
 		Revoke: h.broker.Revoke, Tell: h.tell, Health: h.health, Warnings: h.warnings, Current: h.current, Log: say,
 		PublicURL: h.PublicURL, PublicMetrics: h.Metrics.Public, Serving: h.serving,
-		Ask: func(ctx context.Context, subject string) ([]byte, error) {
-			m, err := h.broker.RequestWithContext(ctx, subject, []byte(message.FromHub))
+		Ask: func(ctx context.Context, subject, body string) ([]byte, error) {
+			m, err := h.broker.RequestWithContext(ctx, subject, []byte(body))
 			if err != nil {
 				return nil, err
 			}
@@ -238,7 +238,7 @@ func (h *hub) serve(ctx context.Context) error {
 	go h.watch(ctx, stop)
 	check := func(host string) { _ = h.broker.Tell(message.CheckPrefix + host) } // it is repeated until the host answers
 
-	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, Check: check, Gate: h.gate(), Log: say}) // hosts also look by themselves
+	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, Check: check, Revoke: h.broker.Revoke, Gate: h.gate(), Log: say}) // hosts also look by themselves
 	go h.reloadCertificate(ctx)
 	if h.sender != nil {
 		go h.sender.Run(ctx)

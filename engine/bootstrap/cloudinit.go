@@ -57,7 +57,7 @@ RestartSec=10
 `
 
 type userData struct {
-	Hostname string     `yaml:"hostname"`
+	Hostname string     `yaml:"hostname,omitempty"`
 	Files    []seedFile `yaml:"write_files"`
 	Commands []string   `yaml:"runcmd"`
 }

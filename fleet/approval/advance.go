@@ -51,6 +51,8 @@ func (r Record) Advance(v *Valid, now time.Time, hosts []Progress) (next Record,
 		return stop("%s refused the change or failed (limit: %d)", hostCount(lost), v.MaxFailures)
 	case soaking:
 		return r, false
+	case v.ForNoHost():
+		next.State = Done
 	case count[Good] == 0 || v.untested(r.Wave, hosts):
 		return stop("no host has applied and verified the change; approve it again if hosts still need it")
 	case lastWave:

@@ -55,6 +55,12 @@ type Text struct {
 	// MaxFailures is how many hosts may fail before the rollout stops.
 	MaxFailures int    `json:"max_failures"`
 	Why         string `json:"why"`
+	// Undo is the ID of the rollout that the hosts undo. Changes then has the digests of their undo plans.
+	Undo string `json:"undo,omitempty"`
+	// UndoOnFailure lets a host that fails undo its own apply.
+	UndoOnFailure bool `json:"undo_on_failure,omitempty"`
+	// Pools has the StateDigest of each pool whose new members may apply that state once the rollout is done.
+	Pools map[string]string `json:"pools,omitempty"`
 	// NotAfter is when the approval ends, also for hosts that have not begun.
 	NotAfter time.Time `json:"not_after"`
 	// At is when it was signed. Only that differs if several people sign the same approval.
@@ -106,6 +112,8 @@ func (t *Text) check() error {
 		return fmt.Errorf("an approval ends after it was signed, and at most %d days later", Longest/(24*time.Hour))
 	case !isID(t.ID):
 		return fmt.Errorf("%q is no ULID, which identifies an approval", t.ID)
+	case t.Undo != "" && (!isID(t.Undo) || t.Undo == t.ID || len(t.Targets) == 0 || t.UndoOnFailure || len(t.Pools) > 0):
+		return errors.New("an undo names another rollout and its hosts, and approves nothing else")
 	case len(t.Changes) == 0 || t.MaxFailures < 0:
 		return errors.New("the approval is not complete")
 	}

@@ -72,6 +72,8 @@ type Host struct {
 	Has, Differs func(like func(id string) bool) bool
 	// Catalog is the commit that the host has.
 	Catalog string
+	// Pool is the pool to which the host belongs, if any.
+	Pool string
 }
 
 // Filter is a parsed list of words. The zero value matches every host.
@@ -121,6 +123,8 @@ func parse(text string) (word, error) {
 		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return like(h.Name) }}, nil
 	case "role":
 		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return slices.ContainsFunc(h.Roles, like) }}, nil
+	case "pool":
+		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return h.Pool != "" && like(h.Pool) }}, nil
 	case "state":
 		if !slices.Contains(States(), State(value)) {
 			return word{}, fmt.Errorf("the states are %v", States())

@@ -28,7 +28,7 @@ import (
 // prefix begins an invitation. The digit is the version.
 const prefix = "gj1."
 
-// Invite is an invitation for one host.
+// Invite is an invitation for one host, or for the members of a pool.
 type Invite struct {
 	ID   string   `json:"i"`
 	Host string   `json:"n"`
@@ -38,6 +38,13 @@ type Invite struct {
 	// Signers is the SHA-256 of the file with the signers.
 	Signers []byte    `json:"k"`
 	Until   time.Time `json:"u"`
+	// Pool is set if the invitation admits machines to a pool. See NameMember.
+	Pool string `json:"p,omitempty"`
+	// Seed is the key that signs the host's age key, and Identity is the age key of a pool. The hub learns neither.
+	Seed     []byte `json:"v,omitempty"`
+	Identity string `json:"a,omitempty"`
+
+	recipient *Recipient
 }
 
 // Entry is what a hub keeps of an invitation.
@@ -50,6 +57,11 @@ type Entry struct {
 	Signers string `json:"signers"`
 	// Replace allows a name that another host has.
 	Replace bool `json:"replace,omitempty"`
+	// Pool is the pool that Count more machines may join.
+	Pool  string `json:"pool,omitempty"`
+	Count int    `json:"count,omitempty"`
+	// Voucher is from Invite.Vouch.
+	Voucher *Voucher `json:"voucher,omitempty"`
 }
 
 // New returns a new invitation.
@@ -62,7 +74,7 @@ func New(host string, hub pipe.Hub, signers string, valid time.Duration, now tim
 
 // Entry returns what the hub has to know.
 func (i *Invite) Entry(signers string, replace bool) Entry {
-	return Entry{ID: i.ID, Host: i.Host, Secret: i.Secret, Until: i.Until, Signers: signers, Replace: replace}
+	return Entry{ID: i.ID, Host: i.Host, Secret: i.Secret, Until: i.Until, Signers: signers, Replace: replace, Pool: i.Pool}
 }
 
 // String returns the invitation as one word.
@@ -96,6 +108,8 @@ type Request struct {
 	// Key is the public half of the host's new key.
 	Key   string `json:"key"`
 	Proof []byte `json:"proof"`
+	// Recipient is from Invite.Offer.
+	Recipient *Recipient `json:"recipient,omitempty"`
 }
 
 // Reply is what the hub answers.
@@ -119,12 +133,12 @@ func proof(secret []byte, parts ...string) []byte {
 
 // Request returns the request of a host with a new key.
 func (i *Invite) Request(key string) Request {
-	return Request{ID: i.ID, Host: i.Host, Key: key, Proof: proof(i.Secret, "host", i.Hub.Pin, i.Host, key)}
+	return Request{ID: i.ID, Host: i.Host, Key: key, Recipient: i.recipient, Proof: proof(i.Secret, "host", i.Hub.Pin, i.Host, key)}
 }
 
 // Check returns an error if a request does not come from the invited host. pin is the fingerprint of the hub's own key.
 func (e *Entry) Check(r Request, pin string, now time.Time) error {
-	if e.Host != r.Host || !hmac.Equal(r.Proof, proof(e.Secret, "host", pin, r.Host, r.Key)) {
+	if !e.admits(r.Host) || !hmac.Equal(r.Proof, proof(e.Secret, "host", pin, r.Host, r.Key)) {
 		return errors.New("the invitation is for another host or another hub")
 	}
 	if now.After(e.Until) {

@@ -43,6 +43,12 @@ type use struct {
 	// Until is the latest end of the rollout. Ended is set once the hub has said that it is over.
 	Until time.Time `json:"until,omitzero"`
 	Ended bool      `json:"ended,omitempty"`
+	// Undoes is the rollout that this one undoes.
+	Undoes string `json:"undoes,omitempty"`
+	// OnFailure is set if the approval lets the host undo a failed apply.
+	OnFailure *restoration `json:"on_failure,omitempty"`
+	// Previous is an earlier run under the same approval.
+	Previous string `json:"previous,omitempty"`
 }
 
 // used returns the approvals that this host has used or refused.
@@ -73,7 +79,7 @@ func (m *Member) note(a use) error {
 // begun returns what the host remembers when it starts to apply an approved plan.
 func begun(v *approval.Valid, planned *drift.Report, before health) use {
 	u := use{Answer: message.Answer{ID: v.ID, Result: string(approval.Began), At: time.Now().UTC()}, Before: before.findings, Restarts: before.restarts,
-		Catalog: planned.Catalog.Digest, Soak: v.SoakTime(), Until: v.NotAfter.Add(v.SoakTime() + approval.Overdue)}
+		Catalog: planned.Catalog.Digest, Soak: v.SoakTime(), Until: v.NotAfter.Add(v.SoakTime() + approval.Overdue), Undoes: v.Undo}
 	for _, it := range planned.Items {
 		if it.Severity == drift.SeverityDrift {
 			u.Resources = append(u.Resources, it.Resource.ID)
@@ -123,7 +129,7 @@ func (m *Member) decide(ctx context.Context, link Link) (again time.Duration) {
 			again = d
 		}
 	}
-	if err := m.noteEnded(ctx, link); err != nil {
+	if err := errors.Join(m.permitRestores(ctx, link), m.noteEnded(ctx, link)); err != nil {
 		m.Log("approvals: " + err.Error())
 		later(readAgain)
 	}
@@ -147,21 +153,11 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 	if err != nil || isUsed(id) {
 		return 0, err
 	}
-	site, err := m.Self()
+	site, err := m.site()
 	if err != nil {
 		return 0, err
 	}
-	if err := m.trust(&site); err != nil { // they may have changed a moment ago
-		return 0, err
-	}
-	paused, err := pause.Read(m.System, m.StateDir, time.Now())
-	if err != nil {
-		return 0, err
-	}
-	if paused != nil {
-		site.Frozen = later(site.Frozen, paused.Until)
-	}
-	site.Used, site.Now = isUsed, time.Now()
+	site.Used = isUsed
 	record, err := m.record(ctx, link, id)
 	if err != nil || record == nil {
 		return 0, err
@@ -171,22 +167,21 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 	if !first.NeedsPlan {
 		return m.settle(id, first)
 	}
-	if m.Applying() || slices.ContainsFunc(used, func(u use) bool { return u.Result == string(approval.Began) }) { // its unit may be starting
+	if m.busy(used) {
 		return afterApply, nil
 	}
 	valid, err := approval.Verify(record.Signed, site.Signers, site.People)
 	if err != nil {
 		return 0, err
 	}
-	selection := plan.Selection{Only: valid.Only, Skip: valid.Skip}
-	report, err := m.Plan(ctx, selection)
+	job, err := m.job(ctx, valid, used)
+	if err != nil && valid.Undo != "" { // no check would show why the host does not begin
+		return m.settle(id, approval.Decision{Why: err.Error(), Refused: true, Again: site.Now.Add(soon)})
+	}
 	if err != nil {
 		return 0, err
 	}
-	if report.PlanHash == "" {
-		return 0, errors.New(report.NoPlanHash)
-	}
-	site.Change = cmp.Or(report.ChangeDigest, approval.NothingToDo)
+	site.Change = job.change
 	before, err := m.health(ctx)
 	if err != nil {
 		return 0, err
@@ -200,11 +195,69 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 	if !decision.Go {
 		return m.settle(id, decision)
 	}
-	if err := m.note(begun(valid, report, before)); err != nil {
+	if m.Pool != "" {
+		if err := m.folder.write(poolFile, poolProgress{ID: id, Since: valid.Since}); err != nil {
+			return 0, err
+		}
+	}
+	before.findings = append(before.findings, job.known...)
+	u := begun(valid, job.planned, before)
+	if valid.UndoOnFailure {
+		u.OnFailure = &restoration{People: valid.People, Files: m.installedFiles()}
+	}
+	if err := m.note(u); err != nil {
 		return 0, err
 	}
-	m.Log(fmt.Sprintf("applying %s, which %v approved: %s", report.PlanHash, valid.People, valid.Why))
-	return 0, m.Apply(ctx, report.PlanHash, selection, id, valid.People)
+	return 0, job.start()
+}
+
+// site returns what the host knows of itself now.
+func (m *Member) site() (approval.Site, error) {
+	site, err := m.Self()
+	if err != nil {
+		return site, err
+	}
+	if err := m.trust(&site); err != nil { // they may have changed a moment ago
+		return site, err
+	}
+	paused, err := pause.Read(m.System, m.StateDir, time.Now())
+	if err != nil {
+		return site, err
+	}
+	if paused != nil {
+		site.Frozen = later(site.Frozen, paused.Until)
+	}
+	if site.Now = time.Now(); m.Pool != "" {
+		site.Host.Name, site.Host.Pool = m.Host, m.Pool
+	}
+	return site, nil
+}
+
+// job is what the host would do for an approval.
+type job struct {
+	change  string // the change digest
+	planned *drift.Report
+	// known has health findings that may return without counting as a failure.
+	known []string
+	start func() error
+}
+
+func (m *Member) job(ctx context.Context, valid *approval.Valid, used []use) (*job, error) {
+	if valid.Undo != "" {
+		return m.undoJob(ctx, valid, used)
+	}
+	selection := plan.Selection{Only: valid.Only, Skip: valid.Skip}
+	report, err := m.Plan(ctx, selection)
+	if err != nil {
+		return nil, err
+	}
+	if report.PlanHash == "" {
+		return nil, errors.New(report.NoPlanHash)
+	}
+	return &job{change: cmp.Or(report.ChangeDigest, approval.NothingToDo), planned: report, start: func() error {
+		m.Log(fmt.Sprintf("applying %s, which %v approved: %s", report.PlanHash, valid.People, valid.Why))
+		return m.Apply(ctx, report.PlanHash, selection, valid.ID, valid.People)
+	}}, nil
 }
 
 // record returns an approval with the state of its rollout. It is nil if there is none. The name under which the hub has it must be the one that

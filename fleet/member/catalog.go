@@ -71,7 +71,7 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch fetcher) 
 	if err != nil {
 		return false, err
 	}
-	text, entry, err := t.Verify(signers, m.Host)
+	text, entry, err := t.Verify(signers, m.Record())
 	if err != nil {
 		return false, err
 	}
@@ -103,17 +103,10 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch fetcher) 
 			os.RemoveAll(into)
 		}
 	}()
-	root, err := os.OpenRoot(into) // a path in a release cannot lead elsewhere
-	if err != nil {
+	if err := m.unpack(ctx, into, entry.Files, fetch); err != nil {
 		return false, err
 	}
-	defer root.Close()
-	for name, digest := range entry.Files {
-		if err := m.place(ctx, root, name, digest, fetch); err != nil {
-			return false, fmt.Errorf("%s: %w", name, err)
-		}
-	}
-	if err := root.WriteFile(catalog.RevisionFile, []byte(text.Revision+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(into, catalog.RevisionFile), []byte(text.Revision+"\n"), 0o600); err != nil {
 		return false, err
 	}
 	// What the hub signed for must be what gyrum reads, or approvals would mean something else.
@@ -132,6 +125,21 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch fetcher) 
 	}
 	m.removeOld(filepath.Base(into))
 	return has.Files != next.Files || has.Digest != next.Digest || has.Revision != next.Revision, m.folder.write(releaseFile, next)
+}
+
+// unpack writes the files of a release into an empty directory.
+func (m *Member) unpack(ctx context.Context, into string, files map[string]string, fetch fetcher) error {
+	root, err := os.OpenRoot(into) // a path in a release cannot lead elsewhere
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	for name, digest := range files {
+		if err := m.place(ctx, root, name, digest, fetch); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return nil
 }
 
 // place writes one file of a release.

@@ -43,7 +43,10 @@ func Join(ctx context.Context, link Requester, i *invite.Invite) (m *Membership,
 	if err := i.Accept(&reply, key.public); err != nil {
 		return nil, "", err
 	}
-	return key.membership(i.Host, i.Hub, &reply), reply.Signers, nil
+	if m = key.membership(i.Host, i.Hub, &reply); i.Pool != "" {
+		m.Pool, m.JoinedAt = i.Pool, m.RenewedAt
+	}
+	return m, reply.Signers, nil
 }
 
 // Ask lets a host join a hub without an invitation. show gets the code that an operator compares. Ask returns when somebody has let

@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,6 +29,7 @@ import (
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/pipe"
 	"gyrum.ai/fleet/release"
+	"gyrum.ai/fleet/view"
 )
 
 const (
@@ -71,6 +73,12 @@ type Config struct {
 	Plan func(ctx context.Context, s plan.Selection) (*drift.Report, error)
 	// Apply starts an apply of a plan and does not wait for its end. by are the people who approved it.
 	Apply func(ctx context.Context, planHash string, s plan.Selection, approval string, by []string) error
+	// PlanUndo plans the way back from a recorded apply, and Undo starts that undo. Both may be nil.
+	PlanUndo func(ctx context.Context, run string) (*view.UndoPlan, error)
+	Undo     func(ctx context.Context, run, approval string, by []string) error
+	// PlanCatalog and ApplyCatalog are like Plan and Apply for the whole catalog in another directory. Members of a pool need them.
+	PlanCatalog  func(ctx context.Context, dir string) (*drift.Report, error)
+	ApplyCatalog func(ctx context.Context, dir, planHash, approval string, by []string) error
 	// Applying reports whether an apply runs on the host.
 	Applying func() bool
 	// Examine returns what does not work on the host. It may be nil.
@@ -116,6 +124,8 @@ type Member struct {
 	// outage and retry belong to the loop.
 	outage Outage
 	retry  time.Duration
+	// converging is set while the approved state of the pool may need another look. It belongs to the loop.
+	converging bool
 	// interval is the time between two heartbeats. paced says that it has changed.
 	interval atomic.Int64
 	paced    chan struct{}
@@ -185,7 +195,7 @@ func (m *Member) awake() {
 const maxChecks = 100
 
 func (m *Member) event(e pipe.Event) {
-	if e.Message != nil && string(e.Message.Body) != message.FromHub {
+	if e.Message != nil && string(e.Message.Body) != message.FromHub && !strings.HasPrefix(string(e.Message.Body), message.PlanUndo) {
 		return
 	}
 	m.happened(func(n *news) {
@@ -355,19 +365,24 @@ func (m *Member) follow(ctx context.Context, link Link) error {
 	if err := json.Unmarshal(record.Ticket, &ticket); err != nil {
 		return err
 	}
-	changed, err := m.install(ctx, &ticket, func(ctx context.Context, digest string) ([]byte, error) {
+	fetch := func(ctx context.Context, digest string) ([]byte, error) {
 		reply, err := link.HTTP(ctx, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: "/files/" + digest, Limit: maxFile})
 		if err == nil && reply.Status != pipe.StatusOK {
 			err = fmt.Errorf("the hub answers with the status %d", reply.Status)
 		}
 		return reply.Body, err
-	})
+	}
+	changed, err := m.install(ctx, &ticket, fetch)
+	if err == nil {
+		m.converging, err = m.converge(ctx, record.Approved, fetch)
+	}
 	if err = errors.Join(err, m.writeSigners(ctx)); err != nil {
 		m.trouble(err.Error())
-		return err
+	} else {
+		m.trouble("")
 	}
-	if m.trouble(""); changed {
+	if changed {
 		m.please("the hub has a new release of the catalog")
 	}
-	return nil
+	return err
 }

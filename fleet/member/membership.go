@@ -32,6 +32,9 @@ type Membership struct {
 	Until       time.Time `json:"until"`
 	// OwnCatalog is set if the host keeps the catalog that it had before it joined.
 	OwnCatalog bool `json:"own_catalog,omitempty"`
+	// Pool is the pool that the host has joined, and JoinedAt when it did so.
+	Pool     string    `json:"pool,omitempty"`
+	JoinedAt time.Time `json:"joined_at,omitzero"`
 }
 
 // ReadMembership returns the membership of a host. It is nil if the host has not joined a hub.

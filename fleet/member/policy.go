@@ -85,7 +85,7 @@ func (m *Member) guard(c *catalog.Catalog) (catalog.Guard, error) {
 	if len(c.HostNames()) > 1 { // the agent prefers a record with the machine's name
 		return catalog.Guard{}, errors.New("the release contains records of other hosts")
 	}
-	plan, found := c.Host(m.Host)
+	plan, found := c.Host(m.Record())
 	if plan == nil {
 		return catalog.Guard{}, fmt.Errorf("%s", found[0])
 	}
@@ -139,7 +139,7 @@ func (m *Member) followPolicy(ctx context.Context, p *policy, t *release.Ticket,
 	if err != nil {
 		return err
 	}
-	p.Guard = guards[m.Host]
+	p.Guard = guards[m.Record()]
 	return m.folder.write(policyFile, p)
 }
 
@@ -174,7 +174,7 @@ func (m *Member) anchor(t *release.Ticket, invited string, policies []release.Po
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.SignersFile, err)
 	}
-	if _, _, err := t.Verify(signers, m.Host); err != nil {
+	if _, _, err := t.Verify(signers, m.Record()); err != nil {
 		return nil, fmt.Errorf("%w; if the signers have changed since this host was invited, invite it again", err)
 	}
 	for _, p := range slices.Backward(policies) {

@@ -110,6 +110,10 @@ func (m *Member) session(ctx context.Context) error {
 				n.read, n.reported, n.beat = n.read || connected, n.reported || connected, n.beat || connected
 			}
 			for _, c := range n.checks {
+				if string(c.Body) != message.FromHub {
+					m.previewUndo(ctx, link, c)
+					continue
+				}
 				m.please("somebody asked the hub for it")
 				if c.Reply != "" {
 					_ = link.Send(ctx, pipe.Message{Subject: c.Reply, Body: []byte(`{"accepted":true}`)})
@@ -121,7 +125,11 @@ func (m *Member) session(ctx context.Context) error {
 					read.Reset(rereads.next())
 				} else {
 					rereads.reset()
-					read.Reset(polls.next())
+					wait := polls.next()
+					if m.converging {
+						wait = min(wait, soon)
+					}
+					read.Reset(wait)
 					m.recovered()
 				}
 				decide.Reset(0)

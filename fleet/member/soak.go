@@ -47,7 +47,7 @@ func (u *use) watched(now time.Time) bool {
 
 // active reports whether the next check can change the answer.
 func (u *use) active(now time.Time) bool {
-	return u.Result == string(approval.Began) || u.watched(now) || u.Ongoing
+	return u.Result == string(approval.Began) || u.watched(now) || u.Ongoing || u.Restore == message.RestoreRunning
 }
 
 // unhealthy returns what has stopped working since before the apply, or "".
@@ -114,8 +114,16 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 		m.Log(unknown.Error())
 	}
 	for i := range used {
-		u := &used[i]
+		u, items, catalog, unknown := &used[i], items, catalog, unknown
 		before := u.Result
+		if u.Undoes != "" && u.watched(time.Now()) { // the host has to stay as it was before that rollout, whatever the catalog says
+			items, catalog = nil, u.Catalog
+			if plan, _, err := m.planUndo(ctx, used, u.Undoes); err != nil {
+				unknown = err
+			} else {
+				items = itemsOf(plan)
+			}
+		}
 		switch {
 		case u.Result == string(approval.Began): // items may be older than the apply, so only later checks count
 			if err := m.finish(u, h); err != nil {
@@ -139,12 +147,21 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 		if u.Result != before && u.Result == string(approval.Failed) {
 			u.Log = m.failureLog(ctx, u.Why)
 		}
+		if u.Undoes != "" && u.Result != before {
+			noteUndone(used, u)
+		}
+		if u.Restore == message.RestoreRunning {
+			m.restore(ctx, used, u, catalog)
+		}
 	}
 	return m.folder.write(usedFile, used)
 }
 
 func (u *use) fail(why string) {
 	u.Result, u.Why, u.At, u.Ongoing = string(approval.Failed), why, time.Now().UTC(), true
+	if u.OnFailure != nil && u.Changed {
+		u.Restore = message.RestoreRunning
+	}
 }
 
 // finish reads from the journal how an apply has ended, and starts the soak.
@@ -153,10 +170,10 @@ func (m *Member) finish(u *use, h health) error {
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(runs, func(r journal.Summary) bool { return r.Confirmed.Approval == u.ID })
+	at := slices.IndexFunc(runs, func(r journal.Summary) bool { return r.Confirmed.Approval == u.ID && r.RunID > u.Previous })
 	if at < 0 {
 		if time.Since(u.At) >= begins {
-			u.fail("the apply did not start; see journalctl -u 'gyrum-apply@*' on the host")
+			u.fail("the apply did not start; see journalctl -u 'gyrum-*@*' on the host")
 		}
 		return nil
 	}
@@ -251,7 +268,7 @@ func (m *Member) watch(ctx context.Context) {
 func (m *Member) nextProbe() (wait time.Duration) {
 	used, _ := m.used() // each check logs the error
 	for _, u := range used {
-		if u.Result != string(approval.Began) && !u.watched(time.Now()) {
+		if u.Result != string(approval.Began) && !u.restoring() && !u.watched(time.Now()) {
 			continue
 		}
 		wait = min(cmp.Or(wait, maxProbe), max(u.Soak/4, minProbe))
@@ -268,7 +285,7 @@ func (m *Member) needsCheck(ctx context.Context) bool {
 	now := time.Now()
 	return !m.Applying() && slices.ContainsFunc(used, func(u use) bool {
 		if !u.watched(now) {
-			return u.Result == string(approval.Began)
+			return u.Result == string(approval.Began) || u.restoring()
 		}
 		if u.Verified.IsZero() && !now.Before(u.SoakEnds) {
 			return true

@@ -172,6 +172,9 @@ type Answer struct {
 	Verified time.Time `json:"verified,omitzero"`
 	// Ongoing is set for a failure from which the host has not recovered.
 	Ongoing bool `json:"ongoing,omitempty"`
+	// Restore says how far the host has undone its apply, if it was to. RestoreNote says why that failed, or what it left out.
+	Restore     string `json:"restore,omitempty"`
+	RestoreNote string `json:"restore_note,omitempty"`
 }
 
 // Beat is a heartbeat.
@@ -189,6 +192,8 @@ type Beat struct {
 type DesiredRecord struct {
 	// Ticket is a release.Ticket.
 	Ticket json.RawMessage `json:"ticket,omitempty"`
+	// Approved is the approval.PoolState for a member of a pool.
+	Approved json.RawMessage `json:"approved,omitempty"`
 	// Interval is the time between two heartbeats.
 	Interval time.Duration `json:"interval"`
 }

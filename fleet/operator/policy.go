@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"gyrum.ai/fleet/pipe"
@@ -59,7 +60,7 @@ func (c *Client) Draft(ctx context.Context, b *release.Builder, signers, namespa
 	}
 	if hasStatus(err, pipe.StatusForbidden) || hasStatus(err, pipe.StatusUnauthorized) {
 		if refused := c.SignIn(ctx); refused != nil {
-			return nil, errors.Join(err, refused)
+			return nil, Unauthorized(err, refused)
 		}
 		err = ask()
 	}
@@ -74,6 +75,15 @@ func (c *Client) Draft(ctx context.Context, b *release.Builder, signers, namespa
 		err := c.Get(ctx, "/files/"+digest, &content)
 		return []byte(content), err
 	})
+}
+
+// Unauthorized returns the error for a key that the hub has refused both as a signer and at sign-in. An account would not help a key
+// that is outside its validity dates.
+func Unauthorized(asSigner, signIn error) error {
+	if text := asSigner.Error(); strings.Contains(text, "(valid-before ") || strings.Contains(text, "(valid-after ") {
+		return fmt.Errorf("%w; change the date or the key in the catalog's file signers, and have approvers with valid keys run gyrum fleet cosign", asSigner)
+	}
+	return errors.Join(asSigner, signIn)
 }
 
 // SignPolicy adds the client's signature to a draft and returns it.

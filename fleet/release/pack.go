@@ -35,7 +35,9 @@ func Pack(c *engine.Catalog, now time.Time) (*Builder, error) {
 			err = fmt.Errorf("%s: %w", name, err)
 			return
 		}
-		b.Add(b.entry(p, files))
+		e := b.entry(p, files)
+		b.Add(e)
+		b.parts = append(b.parts, timeless(p, e))
 	})
 	if err == nil && b == nil {
 		err = errors.New("the catalog has no host")
@@ -45,6 +47,9 @@ func Pack(c *engine.Catalog, now time.Time) (*Builder, error) {
 
 func (b *Builder) entry(p *catalog.HostPlan, files map[string][]byte) Entry {
 	e := Entry{Host: p.Host, Labels: p.Labels(), Digest: p.Digest, Files: map[string]string{}}
+	if p.IsPool() {
+		e.ExpireAfter = p.ExpireAfter().String()
+	}
 	for _, r := range p.Roles {
 		e.Roles = append(e.Roles, r.Name)
 	}

@@ -143,8 +143,10 @@ type PolicyStatus struct {
 	History History `json:"history"`
 	// Proposals are policies that people have signed and nobody has published yet.
 	Proposals []SignedPolicy `json:"proposals"`
-	// Published is the git commit of the newest release.
+	// Published is the git commit of the newest release for all hosts.
 	Published string `json:"published,omitempty"`
+	// Staged is set if the newest release is for some hosts only.
+	Staged *Staged `json:"staged,omitempty"`
 }
 
 // Authority returns the policy that decides about a successor with these signers. The first policy of a hub vouches for itself.

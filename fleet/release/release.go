@@ -40,6 +40,9 @@ type Text struct {
 	// Hosts is the number of entries, and Root the root of their tree.
 	Hosts int64     `json:"hosts"`
 	Root  tlog.Hash `json:"root"`
+	// Stage is the filter of a release for some hosts only. Whole then identifies the catalog for all of them, see Builder.Whole.
+	Stage string `json:"stage,omitempty"`
+	Whole string `json:"whole,omitempty"`
 }
 
 // Entry is what a release has for one host.
@@ -52,6 +55,8 @@ type Entry struct {
 	Digest string `json:"digest"`
 	// Files has the SHA-256 of each file of the host's catalog. A path that ends in a slash is a folder.
 	Files map[string]string `json:"files"`
+	// ExpireAfter is set if the record is the template of a pool. Members that are silent for so long are removed.
+	ExpireAfter string `json:"expire_after,omitempty"`
 }
 
 // Ticket is an entry with the proof that it belongs to a signed text.
@@ -72,6 +77,8 @@ type Builder struct {
 	// quorum and guards are the policy of the catalog, if Pack has made the builder.
 	quorum int
 	guards Guards
+	// parts identifies what the catalog has for each host.
+	parts []string
 }
 
 // New returns a builder for a release without hosts.

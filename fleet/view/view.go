@@ -21,9 +21,13 @@ type Fleet struct {
 	Hosts  []Host               `json:"hosts"`
 	// Changes are the things that differ, the most hosts first.
 	Changes []Change `json:"changes"`
-	// Revision is the commit of the newest release, and ReleasedAt is when it was made.
+	// Revision is the commit of the newest release for all hosts, and ReleasedAt is when it was made.
 	Revision   string    `json:"revision,omitempty"`
 	ReleasedAt time.Time `json:"released_at,omitzero"`
+	// Releases are those of the selected hosts, the newest first. There are several while one is staged.
+	Releases []Release `json:"releases,omitempty"`
+	// Pools are those whose host record the filter selects.
+	Pools []Pool `json:"pools,omitempty"`
 	// Unknown has the hosts that a plan could not cover, with the cause.
 	Unknown map[string]string `json:"unknown,omitempty"`
 }
@@ -138,6 +142,16 @@ type Host struct {
 	// Health is healthy or degraded, as gyrum doctor found at the last check. It is empty if unknown. Finding is the first problem.
 	Health  string `json:"health,omitempty"`
 	Finding string `json:"finding,omitempty"`
+	// Pool is the pool of which the host is a member, and Stage the filter of its release, if that is staged.
+	Pool  string `json:"pool,omitempty"`
+	Stage string `json:"stage,omitempty"`
+	// ReleasedAt is the date of the hub's release for the host, and Settings identifies the host's catalog.yaml in it.
+	ReleasedAt time.Time `json:"released_at,omitzero"`
+	Settings   string    `json:"settings,omitempty"`
+	// Behind is set if the host's last report is about another catalog than that release.
+	Behind bool `json:"behind,omitempty"`
+	// CanUndo is set if the host's gyrum can undo rollouts.
+	CanUndo bool `json:"can_undo,omitempty"`
 	// Outdated is set if the host's gyrum is too old to enforce the signing policy and all rollout rules.
 	Outdated bool `json:"outdated,omitempty"`
 	// Paused says why nothing can be applied on the host now.
@@ -200,6 +214,8 @@ type Rollout struct {
 	// CanSign has those who may still sign, if the approval waits for somebody.
 	CanSign  []string            `json:"can_sign,omitempty"`
 	Progress []approval.Progress `json:"progress"`
+	// Restored has the hosts that have undone the rollout, or tried to.
+	Restored []Restoration `json:"restored,omitempty"`
 }
 
 // Changed returns how many hosts the rollout has changed, including those that then failed.

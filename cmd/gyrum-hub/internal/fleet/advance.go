@@ -23,6 +23,8 @@ type Watch struct {
 	// Tell tells the hosts that there is something to read, and Check asks one of them for a check.
 	Tell  func()
 	Check func(host string)
+	// Revoke ends the connections of a host's key.
+	Revoke func(ctx context.Context, key string) error
 	// Gate is asked before each wave but the first. It stops the rollout with an error. It may be nil.
 	Gate func(ctx context.Context, approval string, wave int) error
 	Log  func(string)
@@ -58,6 +60,10 @@ func (f *Fleet) Advance(ctx context.Context, w Watch) {
 		log("silent hosts", f.notePresence(ctx, w.Store, now))
 		for _, r := range f.Rollouts() {
 			log("rollout "+r.ID, f.advance(ctx, &w, r))
+		}
+		changed, err := f.TendPools(ctx, w.Store)
+		if log("pools", errors.Join(err, f.expire(ctx, &w))); changed {
+			w.Tell()
 		}
 		select {
 		case <-ctx.Done():

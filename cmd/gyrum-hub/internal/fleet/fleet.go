@@ -22,7 +22,9 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/fleet/filter"
+	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/release"
 	"gyrum.ai/fleet/view"
@@ -47,6 +49,11 @@ type Registration struct {
 	Until time.Time `json:"until"`
 	// Locked says why the host may not connect. It is empty if it may.
 	Locked string `json:"locked,omitempty"`
+	// Pool is the pool that the host has joined. ExpireAfter is that of the pool at the time, and counts if the catalog drops the pool.
+	Pool        string        `json:"pool,omitempty"`
+	ExpireAfter time.Duration `json:"expire_after,omitempty"`
+	// Recipient is the host's age key.
+	Recipient *invite.Recipient `json:"recipient,omitempty"`
 }
 
 // Fleet is what the hub knows of all hosts. It is safe for concurrent use.
@@ -63,6 +70,9 @@ type Fleet struct {
 	resources map[string][]string
 	// releases has the texts of releases that hosts have. Most hosts have the same one.
 	releases map[string]*release.Text
+	// pools has the pools of the catalog. tending lets one TendPools run at a time.
+	pools   map[string]*Pool
+	tending sync.Mutex
 	// rollouts has the approvals that can still be used.
 	rollouts map[string]*Rollout
 	waiting  map[string]bool // what has not been read yet
@@ -83,7 +93,7 @@ type Fleet struct {
 // New returns a fleet without hosts. interval is the time between two heartbeats.
 func New(now time.Time, interval time.Duration) *Fleet {
 	return &Fleet{started: now, Interval: interval, hosts: map[string]*Host{}, changes: shared{}, resources: map[string][]string{}, releases: map[string]*release.Text{}, rollouts: map[string]*Rollout{},
-		ready: make(chan struct{}), news: make(chan struct{}), results: map[string]results{}, listening: now,
+		ready: make(chan struct{}), news: make(chan struct{}), results: map[string]results{}, listening: now, pools: map[string]*Pool{},
 		waiting: map[string]bool{message.Hosts: true, message.Desired: true, message.Approvals: true, message.Progress: true, message.Reports: true}}
 }
 
@@ -183,6 +193,10 @@ func (f *Fleet) registered(c store.Change) {
 }
 
 func (f *Fleet) desired(c store.Change) {
+	if name, is := strings.CutPrefix(c.Key, poolPrefix); is {
+		f.pooled(name, c)
+		return
+	}
 	var record message.DesiredRecord
 	var ticket release.Ticket
 	var entry release.Entry
@@ -194,7 +208,7 @@ func (f *Fleet) desired(c store.Change) {
 	defer f.touch()
 	if c.Value == nil {
 		if h := f.hosts[c.Key]; h != nil {
-			h.Release, h.interval = nil, 0
+			h.Release, h.interval, h.handout = nil, 0, ""
 			f.drop(h)
 		}
 		return
@@ -210,7 +224,10 @@ func (f *Fleet) desired(c store.Change) {
 		f.releases[ticket.Text] = text
 	}
 	h := f.host(c.Key)
-	h.interval = record.Interval
+	h.interval, h.settings, h.handout = record.Interval, entry.SettingsID(), ""
+	if entry.ExpireAfter != "" {
+		h.handout = canonical.Digest(c.Value)
+	}
 	h.Release, h.Digest, h.Roles, h.Labels = text, entry.Digest, entry.Roles, entry.Labels
 }
 
@@ -315,14 +332,12 @@ func (f *Fleet) View(words filter.Filter, now time.Time) *view.Fleet {
 	byState := map[filter.State][]view.Host{}
 	groups := groups{}
 	for _, h := range f.order {
-		if h.Release != nil && h.Release.At.After(v.ReleasedAt) {
-			v.Revision, v.ReleasedAt = h.Release.Revision, h.Release.At
-		}
 		row := h.row(now, f)
 		if !words.Match(h.about(&row), now) {
 			continue
 		}
 		v.States[row.State]++
+		v.Releases = counted(v.Releases, h.Release)
 		byState[row.State] = append(byState[row.State], row)
 		if row.State != filter.Silent { // nobody knows what it has now
 			groups.add(h)
@@ -331,7 +346,10 @@ func (f *Fleet) View(words filter.Filter, now time.Time) *view.Fleet {
 	for _, state := range filter.States() {
 		v.Hosts = append(v.Hosts, byState[state]...)
 	}
-	v.Changes = groups.sorted()
+	v.Changes, v.Pools = groups.sorted(), f.poolViews(words, now)
+	if general := f.newest(false); general != nil {
+		v.Revision, v.ReleasedAt = general.Revision, general.At
+	}
 	return v
 }
 
@@ -358,11 +376,5 @@ func (f *Fleet) People() int {
 func (f *Fleet) Newest() *release.Text {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	var newest *release.Text
-	for _, h := range f.hosts {
-		if h.Release != nil && (newest == nil || h.Release.At.After(newest.At)) {
-			newest = h.Release
-		}
-	}
-	return newest
+	return f.newest(true)
 }

@@ -18,10 +18,13 @@ type Host struct {
 	Name         string
 	Registration *Registration // nil if the host has not joined
 	// Release is the newest release that has the host. It is nil if the catalog does not have it. The others are what it says about the host.
-	Release *release.Text
-	Digest  string
-	Roles   []string
-	Labels  map[string]string
+	Release  *release.Text
+	Digest   string
+	Roles    []string
+	Labels   map[string]string
+	settings string
+	// handout identifies what the host was given as a member of a pool.
+	handout string
 	// Found is from the newest report. It is nil if there is none.
 	Found *Found
 	// Seen is when the host was last heard of.
@@ -122,6 +125,9 @@ func later(a, b time.Time) time.Time {
 
 func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	row := view.Host{Name: h.Name, State: h.state(now, f), Seen: h.Seen, Roles: h.Roles, Labels: h.Labels}
+	if row.Pool = h.Pool(); h.Release != nil {
+		row.Stage, row.ReleasedAt, row.Settings = h.Release.Stage, h.Release.At, h.settings
+	}
 	if row.Roles == nil {
 		row.Roles = []string{}
 	}
@@ -139,6 +145,8 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 		return row
 	}
 	row.Paused, row.Gyrum, row.OS, row.Revision, row.Digest, row.Reported = r.Paused, r.Gyrum, r.OS, r.Revision, r.Digest, later(r.At, h.checked)
+	row.Behind = h.Release != nil && r.Digest != h.Digest
+	row.CanUndo = r.Protocol >= message.ProtocolUndo
 	row.Outdated = r.Protocol < message.ProtocolPolicy
 	if !r.Failed.IsZero() && row.Since.IsZero() {
 		row.Since = r.Failed
@@ -171,7 +179,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 
 // about returns what filters can ask about a host.
 func (h *Host) about(row *view.Host) *filter.Host {
-	about := &filter.Host{Name: h.Name, Roles: row.Roles, Labels: row.Labels, State: row.State, Seen: h.Seen, Catalog: row.Revision}
+	about := &filter.Host{Name: h.Name, Roles: row.Roles, Labels: row.Labels, State: row.State, Seen: h.Seen, Catalog: row.Revision, Pool: row.Pool}
 	about.Has = func(like func(string) bool) bool { return slices.ContainsFunc(h.resources, like) }
 	about.Differs = func(like func(string) bool) bool {
 		for _, d := range h.differs {

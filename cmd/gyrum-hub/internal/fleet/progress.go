@@ -49,14 +49,14 @@ func (r *Rollout) includes(h *Host) bool {
 		return false
 	}
 	p, answered := h.answer(r)
-	if len(r.targets) > 0 { // an old host does not know targets, and the record must show what it did
+	if len(r.Targets) > 0 { // an old host does not know targets, and the record must show what it did
 		return answered && p.Result != string(approval.Refused) && p.Result != string(approval.Held)
 	}
 	return answered || slices.Contains(r.Changes, h.change(r))
 }
 
 func (r *Rollout) matches(h *Host) bool {
-	return r.Concerns(&filter.Host{Name: h.Name, Roles: h.Roles, Labels: h.Labels})
+	return r.Concerns(&filter.Host{Name: h.Name, Roles: h.Roles, Labels: h.Labels, Pool: h.Pool()})
 }
 
 // hasTurn reports whether the wave of a host has begun.
@@ -108,11 +108,13 @@ func (f *Fleet) progress(r *Rollout, h *Host, now time.Time) approval.Progress {
 	switch {
 	case h.Found == nil:
 		return with(approval.Failed, "the host was removed from the fleet")
+	case p.Result == approval.Gone && h.Pool() != "" && h.silent(r.Begins(r.waveOf(h.Name)), f): // so the change cannot be the cause
+		return with(approval.Skipped, "the host left its pool before its turn")
 	case now.After(soakEnds) && f.unheard(h, now.Add(-reconnects)):
 		return with(approval.Failed, "the host stopped reporting")
 	case p.Result == approval.Pending && !r.matches(h):
 		return with(approval.Refused, "the host no longer matches "+r.Hosts)
-	case p.Result == approval.Pending && h.change(r) == "" && h.upToDate():
+	case p.Result == approval.Pending && r.Undo == "" && h.change(r) == "" && h.upToDate():
 		if why := cmp.Or(h.Found.Problem, h.drifted(r)); why != "" {
 			return with(approval.Refused, why)
 		}

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/message"
+	"gyrum.ai/fleet/view"
 )
 
 // The keys of the bucket message.Progress.
@@ -124,4 +125,16 @@ func (f *Fleet) settle(ctx context.Context, s *store.Store, r *Rollout) error {
 		return nil
 	}
 	return s.Update(ctx, message.Progress, r.resultsKey(), limitLogs(hosts), stored.revision)
+}
+
+// Restored returns the hosts that have undone a rollout, or tried to.
+func (f *Fleet) Restored(r *Rollout) (all []view.Restoration) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	for _, h := range f.order {
+		if a, answered := h.answer(r); answered && a.Restore != "" && r.includes(h) {
+			all = append(all, view.Restoration{Host: h.Name, State: short(a.Restore), Why: short(a.RestoreNote)})
+		}
+	}
+	return all
 }

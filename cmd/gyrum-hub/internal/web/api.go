@@ -113,6 +113,9 @@ func (s *Server) invite(r *http.Request, who *view.Session, in invite.Entry) (an
 	if in.ID == "" || in.Host == "" || len(in.Secret) < 16 || time.Until(in.Until) > 7*24*time.Hour {
 		return nil, refuse(http.StatusBadRequest, "an invitation is valid for 7 days at most")
 	}
+	if err := s.checkInvitation(&in); err != nil {
+		return nil, err
+	}
 	if err := s.Store.Update(r.Context(), message.Invites, in.ID, in, 0); err != nil {
 		return nil, err
 	}
@@ -140,7 +143,7 @@ func (s *Server) check(r *http.Request, _ *view.Session, _ struct{}) (any, error
 	name := r.PathValue("host")
 	ctx, cancel := context.WithTimeout(r.Context(), 5*time.Second)
 	defer cancel()
-	if _, err := s.Ask(ctx, message.CheckPrefix+name); err != nil {
+	if _, err := s.Ask(ctx, message.CheckPrefix+name, message.FromHub); err != nil {
 		return nil, refuse(http.StatusBadGateway, "%s does not answer: %w", name, err)
 	}
 	return struct{}{}, nil
@@ -218,6 +221,9 @@ func (s *Server) approve(r *http.Request, _ *view.Session, in approval.Signed) (
 	}
 	record.People = signedBy(signers, record.Signed)
 	record.Since = time.Now().UTC().Truncate(time.Second)
+	if err := s.prepareRollout(ctx, one, record); err != nil {
+		return nil, err
+	}
 	if err := s.Store.Update(ctx, message.Approvals, one.ID, record, revision); err != nil {
 		return nil, err
 	}
@@ -310,6 +316,10 @@ func (s *Server) routes() *router {
 	mux.HandleFunc("POST /infra/hosts/{host}/check", api(s, view.Approver, s.check))
 	mux.HandleFunc("POST /infra/check", api(s, view.Approver, s.checkAll))
 	mux.HandleFunc("POST /infra/approvals", api(s, view.Approver, s.approve))
+	mux.HandleFunc("POST /infra/rollouts/{id}/undo/{host}", api(s, view.Approver, s.planUndo))
+	mux.HandleFunc("GET /infra/pools/{pool}", api(s, view.Approver, s.poolStates))
+	mux.HandleFunc("DELETE /infra/pools/{pool}/invites", api(s, view.Admin, s.revokeInvitations))
+	mux.HandleFunc("GET /infra/recipients.json", api(s, view.Viewer, s.recipients))
 	mux.HandleFunc("POST /infra/rollouts/{id}/stop", api(s, view.Approver, s.stop))
 	return mux
 }

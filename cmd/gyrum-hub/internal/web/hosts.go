@@ -70,6 +70,9 @@ func (s *Server) join(r *http.Request, _ *view.Session, in invite.Request) (any,
 	if !nkeys.IsValidPublicUserKey(in.Key) {
 		return nil, refuse(http.StatusBadRequest, "the host's key is damaged")
 	}
+	if entry.Pool != "" {
+		return s.joinPool(ctx, &entry, in)
+	}
 	if err := s.mayJoin(ctx, in.Host, entry.Replace); err != nil {
 		return nil, err
 	}
@@ -77,7 +80,10 @@ func (s *Server) join(r *http.Request, _ *view.Session, in invite.Request) (any,
 	if err := s.Store.Update(ctx, message.Invites, in.ID, invite.Entry{}, revision); err != nil {
 		return nil, err
 	}
-	reply, err := s.register(ctx, in.Host, in.Key)
+	if in.Recipient != nil {
+		in.Recipient.Voucher = entry.Voucher
+	}
+	reply, err := s.register(ctx, in.Host, fleet.Registration{Key: in.Key, Recipient: in.Recipient})
 	if err != nil {
 		return nil, err
 	}
@@ -105,12 +111,13 @@ func (s *Server) mayJoin(ctx context.Context, host string, replace bool) error {
 }
 
 // register makes a host a member and returns its credentials.
-func (s *Server) register(ctx context.Context, host, key string) (*invite.Reply, error) {
-	credentials, until, err := s.Keys.Credentials(host, key, time.Now())
+func (s *Server) register(ctx context.Context, host string, r fleet.Registration) (*invite.Reply, error) {
+	credentials, until, err := s.Keys.Credentials(host, r.Key, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Store.Put(ctx, message.Hosts, host, fleet.Registration{Key: key, JoinedAt: time.Now().UTC(), Until: until}); err != nil {
+	r.JoinedAt, r.Until = time.Now().UTC(), until
+	if err := s.Store.Put(ctx, message.Hosts, host, r); err != nil {
 		return nil, err
 	}
 	return &invite.Reply{Credentials: credentials, Until: until, URLs: s.URLs, MessagesPin: s.MessagesPin},
@@ -145,7 +152,7 @@ func (s *Server) ask(r *http.Request, _ *view.Session, in invite.Asking) (any, e
 		if err := s.Store.Update(ctx, message.Invites, askPrefix+in.Host, invite.Asked{}, revision); err != nil {
 			return nil, err
 		}
-		reply, err := s.register(ctx, in.Host, in.Key)
+		reply, err := s.register(ctx, in.Host, fleet.Registration{Key: in.Key})
 		if err != nil {
 			return nil, err
 		}
@@ -306,15 +313,13 @@ func (s *Server) announce(r *http.Request, who *view.Session, in release.Bundle)
 	if text.At.After(time.Now().Add(5 * time.Minute)) { // hosts would refuse all later ones
 		return nil, refuse(http.StatusBadRequest, "the release is from the future, from %s: set the clock of this machine", text.At.Format(time.DateTime))
 	}
-	revision := ""
 	if newest := s.Fleet.Newest(); newest != nil {
 		if text.At.Before(newest.At) {
 			return nil, refuse(http.StatusConflict, "the hub has a newer release, from %s; publish again if this one is the right one", newest.At.Format(time.DateTime))
 		}
-		revision = newest.Revision
 	}
 	word, err := s.Begin(ctx, view.Session{Name: by, Role: uploader, Release: announced(&in), Until: time.Now().Add(time.Hour)})
-	return view.SignedIn{Token: word, Revision: revision}, err
+	return view.SignedIn{Token: word, Revision: status.Published}, err
 }
 
 // announced identifies what an announcement has of a release.
@@ -342,6 +347,9 @@ func (s *Server) release(r *http.Request, who *view.Session, in release.Bundle) 
 		stored[digest] = true
 	}
 	for _, e := range in.Entries {
+		if h, _, _ := s.Fleet.Host(e.Host, time.Now()); h.Pool() != "" {
+			return nil, refuse(http.StatusConflict, "%s is a member of pool %s; rename the host record, or run gyrum fleet remove %[1]s", e.Host, h.Pool())
+		}
 		for _, digest := range e.Files {
 			if digest != "" && !stored[digest] && !needed[digest] {
 				out.Missing = append(out.Missing, digest)
@@ -358,34 +366,18 @@ func (s *Server) release(r *http.Request, who *view.Session, in release.Bundle) 
 	return out, s.publish(r, who.Name, text, tickets, in.Signers, stored, needed)
 }
 
-// publish gives each host its part of a release. It removes hosts that the release does not have, and files that nobody needs any more.
+// publish gives each host its part of a release. Unless the release is staged, it removes hosts that the release does not have, and files that nobody needs any more.
 func (s *Server) publish(r *http.Request, by string, text *release.Text, tickets map[string]*release.Ticket, signers string, stored, needed map[string]bool) error {
 	ctx := r.Context()
 	if err := s.Store.Put(ctx, message.Files, signersKey, []byte(signers)); err != nil {
 		return err
 	}
-	hosts, err := s.Store.Keys(ctx, message.Desired)
-	if err != nil {
+	if err := s.Fleet.Distribute(ctx, s.Store, text, tickets); err != nil {
 		return err
 	}
-	for name, t := range tickets {
-		raw, err := json.Marshal(t)
-		if err == nil {
-			err = s.Store.Put(ctx, message.Desired, name, message.DesiredRecord{Ticket: raw, Interval: s.Fleet.Interval})
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-	}
-	for _, name := range hosts {
-		if tickets[name] == nil {
-			if err := s.Store.Delete(ctx, message.Desired, name); err != nil {
-				return err
-			}
-		}
-	}
+	s.Fleet.MarkPoolFiles(needed)
 	for digest := range stored {
-		if !needed[digest] && isDigest.MatchString(digest) {
+		if text.Stage == "" && !needed[digest] && isDigest.MatchString(digest) {
 			if err := s.Store.Delete(ctx, message.Files, digest); err != nil {
 				return err
 			}
@@ -394,7 +386,11 @@ func (s *Server) publish(r *http.Request, by string, text *release.Text, tickets
 	if err := s.Tell(message.NewsAll); err != nil {
 		return err
 	}
-	return s.Store.Record(ctx, view.Event{Kind: "catalog-released", Who: by, Text: strings.TrimSpace(fmt.Sprintf("catalog %.12s", text.Revision)) + fmt.Sprintf(" for %d hosts", len(tickets))})
+	scope := fmt.Sprintf(" for %d hosts", len(tickets))
+	if text.Stage != "" {
+		scope += ", staged to " + text.Stage
+	}
+	return s.Store.Record(ctx, view.Event{Kind: "catalog-released", Who: by, Text: strings.TrimSpace(fmt.Sprintf("catalog %.12s", text.Revision)) + scope})
 }
 
 // uploader is the role of whoever sends the files of a release that was signed.

@@ -40,10 +40,7 @@ func (s *Server) policy(ctx context.Context) (*release.PolicyStatus, uint64, err
 	if err != nil && !errors.Is(err, store.ErrNone) {
 		return nil, 0, err
 	}
-	status := &release.PolicyStatus{History: record.History}
-	if newest := s.Fleet.Newest(); newest != nil {
-		status.Published = newest.Revision
-	}
+	status := &release.PolicyStatus{History: record.History, Published: s.Fleet.Published(), Staged: s.Fleet.Staged(time.Now())}
 	status.Proposals = slices.DeleteFunc(record.Proposals, func(signed release.SignedPolicy) bool {
 		p, err := signed.Read(s.Pin)
 		return err != nil || time.Since(p.At) > proposalLifetime
@@ -171,6 +168,9 @@ func (s *Server) acceptPolicy(ctx context.Context, publisher string, in *release
 	history, err := s.historyOf(ctx, in)
 	if err != nil {
 		return err
+	}
+	if text.Stage != "" && !describes(status.Current, in, text) {
+		return refuse(http.StatusBadRequest, "a change of signers or approvals cannot be staged")
 	}
 	if len(history) == 0 {
 		return withoutPolicy(status, in, text)

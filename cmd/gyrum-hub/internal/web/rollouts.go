@@ -56,6 +56,7 @@ const shownHosts = 10
 
 func (s *Server) rollout(r *fleet.Rollout, who *view.Session) *rolloutPart {
 	part := &rolloutPart{Rollout: view.Rollout{ID: r.ID, Record: r.Record, Text: r.Text, People: []string{}, Progress: s.Fleet.Progress(r, time.Now())}, Need: max(1, s.Fleet.People())}
+	part.Restored = s.Fleet.Restored(r)
 	if signers, err := s.catalogSigners(context.Background()); err == nil {
 		part.People = signedBy(signers, r.Record.Signed)
 		if r.Record.State == approval.Waiting {

@@ -41,7 +41,7 @@ type Config struct {
 	Revoke func(ctx context.Context, key string) error
 	// Tell asks hosts for something. Ask does the same and returns the first answer.
 	Tell func(subject string) error
-	Ask  func(ctx context.Context, subject string) ([]byte, error)
+	Ask  func(ctx context.Context, subject, body string) ([]byte, error)
 	// Health returns what the hub needs, and whether it has that.
 	Health func(ctx context.Context) []view.Health
 	// Warnings returns further checks, which do not keep hosts from joining.
