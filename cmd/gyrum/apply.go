@@ -25,19 +25,20 @@ import (
 // applyFlags are the flags of apply.
 type applyFlags struct {
 	selectionFlags
-	dryRun      bool
-	rehearse    bool
-	within      time.Duration // until the apply is undone if nobody confirms it; 0 for never
-	undoing     bool          // this is an undo, which may run while an apply waits for its confirmation
-	partial     bool          // the catalog was made for this apply and describes only a part of the host
-	confirmPlan string
-	planFile    string
-	autoConfirm bool
-	rename      bool
-	parallel    int
-	keepDays    int
-	keepRuns    int
-	packageWait time.Duration // for another program that uses apt; 0 for the usual time
+	dryRun        bool
+	rehearse      bool
+	within        time.Duration // until the apply is undone if nobody confirms it; 0 for never
+	undoing       bool          // this is an undo, which may run while an apply waits for its confirmation
+	partial       bool          // the catalog was made for this apply and describes only a part of the host
+	confirmPlan   string
+	planFile      string
+	autoConfirm   bool
+	rename        bool
+	undoOnFailure bool
+	parallel      int
+	keepDays      int
+	keepRuns      int
+	packageWait   time.Duration // for another program that uses apt; 0 for the usual time
 }
 
 func newApplyCmd(p *program) *cobra.Command {
@@ -81,6 +82,7 @@ func (a *applyFlags) addAll(p *program, cmd *cobra.Command) {
 	a.addConfirmation(cmd)
 	f.BoolVar(&a.rename, "rename", false, "apply although this machine was another host before; it is the one of --host from now on")
 	f.DurationVar(&a.within, "confirm-within", 0, "undo the changes after this `TIME`, such as 2m, unless gyrum confirm comes from a new login")
+	f.BoolVar(&a.undoOnFailure, "undo-on-failure", false, "undo the changes if the apply fails or does not converge")
 	f.StringVar(&a.planFile, "plan", "", "execute the plan only if it is the one in this `FILE`, saved from check -o "+
 		"json; - is standard input")
 	f.IntVar(&a.parallel, "parallel", 1, "apply up to `N` independent roles at the same time")
@@ -221,7 +223,13 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 			}
 			return undo.Arm(cmd.Context(), p.flags.stateDir, run, a.within)
 		}
-		o.Ended = func() error { return undo.Rearm(context.WithoutCancel(cmd.Context())) }
+	}
+	o.Ended = func() error {
+		_ = e.RememberPorts(cmd.Context()) // the agent examines the host as soon as the lock is free; it is repeated below
+		if a.within > 0 {
+			return undo.Rearm(context.WithoutCancel(cmd.Context()))
+		}
+		return nil
 	}
 	if a.keepDays > 0 {
 		o.Keep = journal.Retention{MaxAge: time.Duration(a.keepDays) * day, AtLeast: a.keepRuns}
@@ -234,6 +242,8 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 			p.printPlan(cmd, e, &a.selectionFlags, plan)
 			if a.within > 0 {
 				p.list(lostTitle, e.Lost(cmd.Context(), plan))
+			} else if a.undoOnFailure {
+				p.list("If the apply fails, this cannot be undone:", e.Lost(cmd.Context(), plan))
 			}
 			yes, err := p.ask(cmd.Context(), plan)
 			if yes {
@@ -273,7 +283,10 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 			p.log(err.Error()) // only doctor needs them
 		}
 	}
-	return p.outcome(cmd, e, a, result, o.Confirm != nil)
+	if err = p.outcome(cmd, e, a, result, o.Confirm != nil); err != nil && a.undoOnFailure {
+		return p.undoFailed(cmd, a, result, err)
+	}
+	return err
 }
 
 // lostTitle is the title of what --confirm-within cannot protect.

@@ -24,3 +24,16 @@ func countErrors(found []catalog.Finding) (n int) {
 	}
 	return n
 }
+
+// distinctFindings sorts the findings of several hosts, and keeps one of those that they share.
+func distinctFindings(all []catalog.Finding) []catalog.Finding {
+	catalog.Sort(all)
+	seen := map[catalog.Finding]bool{}
+	var distinct []catalog.Finding
+	for _, f := range all {
+		if !seen[f] {
+			seen[f], distinct = true, append(distinct, f)
+		}
+	}
+	return distinct
+}

@@ -102,7 +102,9 @@ func (p *program) findHost(cmd *cobra.Command) {
 	if err != nil || p.flags.host != "" || cmd.Name() == "bootstrap" && p.getenv(bootstrapHost) != "" {
 		return
 	}
-	if host := p.bootstrappedAs(name); host != "" && (record(host+".yaml") || !record(name+".yaml")) {
+	if pool := p.joinedPool(); pool != "" && (record(pool+".yaml") || !record(".")) { // the agent starts before the catalog arrives
+		p.flags.host = pool
+	} else if host := p.bootstrappedAs(name); host != "" && (record(host+".yaml") || !record(name+".yaml")) {
 		p.flags.host = host
 	} else if record(".") && !record(name+".yaml") {
 		if joined := p.joinedAs(); joined != "" { // the hub's newest catalog may not be here yet
@@ -113,10 +115,18 @@ func (p *program) findHost(cmd *cobra.Command) {
 	}
 }
 
+// joinedPool returns the pool of which this host is a member, or "".
+func (p *program) joinedPool() string {
+	if m, err := member.ReadMembership(p.flags.stateDir); err == nil && m != nil && !m.OwnCatalog {
+		return m.Pool
+	}
+	return ""
+}
+
 // joinedAs returns the name under which this host follows the catalog of a hub. It is empty if the host does not do that.
 func (p *program) joinedAs() string {
 	if m, err := member.ReadMembership(p.flags.stateDir); err == nil && m != nil && !m.OwnCatalog {
-		return m.Host
+		return m.Record()
 	}
 	return ""
 }

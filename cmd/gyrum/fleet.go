@@ -34,6 +34,7 @@ Where a command takes words, they select hosts. A host has to match all of them:
   web-1                  the name contains this
   host:web-* role:web    a name, or a role
   label.site=fra         a label of the host's record
+  pool:web               a member of this pool
   state:drift            in-sync, drift, error, silent, new, old-catalog or paused
   seen:>2h               the last sign of life is more than 2 hours old
   package:nginx          the catalog declares this resource there; * stands for any text
@@ -42,13 +43,17 @@ Where a command takes words, they select hosts. A host has to match all of them:
 		Args: func(cmd *cobra.Command, args []string) error { return unknownCommand(cmd, args) },
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+	f.add(cmd, p)
+	cmd.AddCommand(newFleetStatusCmd(p, f), newFleetPlanCmd(p, f), newFleetPublishCmd(p, f), newFleetInviteCmd(p, f), newFleetRemoveCmd(p, f), newFleetCheckCmd(p, f),
+		newFleetCosignCmd(p, f), newFleetApproveCmd(p, f), newFleetStopCmd(p, f), newFleetOpenCmd(p, f), newFleetUndoCmd(p, f), newFleetPromoteCmd(p, f))
+	return cmd
+}
+
+func (f *fleetFlags) add(cmd *cobra.Command, p *program) {
 	home, _ := os.UserHomeDir()
 	flags := cmd.PersistentFlags()
 	flags.StringVar(&f.hub, "hub", p.getenv("GYRUM_HUB"), "the `ADDRESS` of the hub, https://HOST:PORT#KEY; by default $GYRUM_HUB")
 	flags.StringVar(&f.key, "key", firstOf(p.getenv("GYRUM_KEY"), filepath.Join(home, ".ssh/id_ed25519")), "your key of OpenSSH, a `FILE`; by default $GYRUM_KEY")
-	cmd.AddCommand(newFleetStatusCmd(p, f), newFleetPlanCmd(p, f), newFleetPublishCmd(p, f), newFleetInviteCmd(p, f), newFleetRemoveCmd(p, f), newFleetCheckCmd(p, f),
-		newFleetCosignCmd(p, f), newFleetApproveCmd(p, f), newFleetStopCmd(p, f), newFleetOpenCmd(p, f))
-	return cmd
 }
 
 func firstOf(texts ...string) string {
@@ -75,7 +80,7 @@ func (f *fleetFlags) open(ctx context.Context, p *program) (*operator.Client, er
 // ask connects with the hub for one command.
 func (f *fleetFlags) ask(cmd *cobra.Command, p *program, do func(ctx context.Context, c *operator.Client) error) error {
 	if cmd.Flags().Changed("host") { // ignoring it would act on all hosts
-		return usage("%s does not take --host. A catalog is published for all hosts; status, plan and approve select hosts with words such as host:%s",
+		return usage("%s does not take --host. publish --to, status, plan and approve select hosts with words such as host:%s",
 			cmd.CommandPath(), p.flags.host)
 	}
 	c, err := f.open(cmd.Context(), p)
@@ -97,7 +102,7 @@ func selected(ctx context.Context, c hub, words ...string) (*view.Fleet, error) 
 	if err := c.Get(ctx, "/infra/hosts.json?q="+url.QueryEscape(text), v); err != nil {
 		return nil, err
 	}
-	if chosen, err := filter.Parse(text); err == nil && chosen.Fixed() && len(v.Hosts) == 0 && v.Total > 0 {
+	if chosen, err := filter.Parse(text); err == nil && chosen.Fixed() && len(v.Hosts)+len(v.Pools) == 0 && v.Total > 0 {
 		return nil, noHost(text)
 	}
 	return v, nil

@@ -19,7 +19,6 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/signature"
 	"gyrum.ai/fleet/view"
@@ -27,12 +26,13 @@ import (
 
 // approveFlags are the flags of fleet approve.
 type approveFlags struct {
-	only, skip  []string
-	change, why string
-	waves       []string
-	soak, valid time.Duration
-	failures    int
-	yes         bool
+	only, skip    []string
+	change, why   string
+	waves         []string
+	soak, valid   time.Duration
+	failures      int
+	yes, wait     bool
+	undoOnFailure bool
 }
 
 func newFleetApproveCmd(p *program, f *fleetFlags) *cobra.Command {
@@ -53,7 +53,12 @@ The first wave has one host for each distinct change. Hosts with the label rollo
 before the others, and those with rollout: last after them. The next wave begins, and the
 rollout ends, only when every host so far has passed a check and a health check after --soak.
 The rollout stops when more hosts fail, refuse or fall silent than --max-failures allows.
-gyrum fleet stop stops it at once. The approval ends with its rollout.`,
+gyrum fleet stop stops it at once. The approval ends with its rollout.
+
+Approving all changes of a whole pool also approves its catalog for machines that join later.
+
+Exit codes with --wait: 0 done, 1 stopped or unknown, 2 done, but hosts failed or refused within
+--max-failures.`,
 		Example: `  gyrum fleet approve role:web --why "no root logins"
   gyrum fleet approve host:db-1 --only package
   gyrum fleet approve --change 4f2c91a0b7d3
@@ -75,26 +80,46 @@ gyrum fleet stop stops it at once. The approval ends with its rollout.`,
 	flags.StringArrayVar(&a.only, "only", nil, "change only this `ROLE|TYPE|ID` (can be repeated; a list such as nginx,docker works too)")
 	flags.StringArrayVar(&a.skip, "skip", nil, "leave out this `ROLE|TYPE|ID` (can be repeated)")
 	flags.StringVar(&a.change, "change", "", "the single change with this `KEY`, as the hub's pages and gyrum fleet status -o json show it")
+	flags.BoolVar(&a.undoOnFailure, "undo-on-failure", false, "let a host that fails undo its own apply")
+	a.addRollout(cmd, 10*time.Minute)
+	return cmd
+}
+
+// addRollout adds the flags that fleet undo has too.
+func (a *approveFlags) addRollout(cmd *cobra.Command, soak time.Duration) {
+	flags := cmd.Flags()
 	flags.StringVar(&a.why, "why", "", "the reason, a `TEXT` for the others and for the records")
 	flags.StringSliceVar(&a.waves, "waves", []string{"1", "10%", "100%"}, "how many hosts have changed after each wave, as `NUMBERS` or shares")
-	flags.DurationVar(&a.soak, "soak", 10*time.Minute, "the `TIME` for which each wave must stay healthy, the last one too")
+	flags.DurationVar(&a.soak, "soak", soak, "the `TIME` for which each wave must stay healthy, the last one too")
 	flags.IntVar(&a.failures, "max-failures", 0, "how many hosts may fail before the rollout stops")
 	flags.DurationVar(&a.valid, "valid", 12*time.Hour, "how long hosts may begin, a `TIME` of at most 720h")
 	flags.BoolVar(&a.yes, "yes", false, "sign without asking")
-	return cmd
+	flags.BoolVar(&a.wait, "wait", false, "follow the rollout and exit with its result")
+}
+
+// newText returns an approval without hosts.
+func (a *approveFlags) newText(words string, now time.Time) (*approval.Text, error) {
+	id, err := journal.NewID(now, nil, "")
+	return &approval.Text{ID: id, Only: a.only, Skip: a.skip, Hosts: words, Soak: a.soak.String(), MaxFailures: a.failures, Why: a.why,
+		UndoOnFailure: a.undoOnFailure, NotAfter: now.Add(a.valid).UTC().Truncate(time.Second)}, err
+}
+
+// rolloutLabels returns the label "rollout" of each host.
+func rolloutLabels(v *view.Fleet) map[string]string {
+	labels := map[string]string{}
+	for _, h := range v.Hosts {
+		labels[h.Name] = h.Labels["rollout"]
+	}
+	return labels
 }
 
 // text returns what has to be signed for the hosts of a view.
 func (a *approveFlags) text(v *view.Fleet, words string, now time.Time) (*approval.Text, []string, error) {
-	id, err := journal.NewID(now, nil, "")
+	t, err := a.newText(words, now)
 	if err != nil {
 		return nil, nil, err
 	}
-	t := &approval.Text{ID: id, Only: a.only, Skip: a.skip, Hosts: words, Soak: a.soak.String(), MaxFailures: a.failures, Why: a.why, NotAfter: now.Add(a.valid).UTC().Truncate(time.Second)}
-	plans, labels := v.Plans(plan.Selection{Only: a.only, Skip: a.skip}), map[string]string{}
-	for _, h := range v.Hosts {
-		labels[h.Name] = h.Labels["rollout"]
-	}
+	plans, labels := v.Plans(plan.Selection{Only: a.only, Skip: a.skip}), rolloutLabels(v)
 	return t, slices.Sorted(maps.Keys(plans)), t.Schedule(plans, labels, a.waves)
 }
 
@@ -181,20 +206,17 @@ func what(v *view.Fleet) []approval.What {
 
 func (p *program) approve(ctx context.Context, c *operator.Client, key, words string, a *approveFlags) error {
 	words = exact(words)
-	if chosen, err := filter.Parse(words); err != nil {
-		return usage("%w", err)
-	} else if !chosen.Fixed() {
-		return usage("%s: a host can verify only its name, its roles and its labels; use host:, role: and label.NAME=VALUE", words)
-	}
-	v := &view.Fleet{}
-	if err := c.Get(ctx, "/infra/hosts.json?q="+url.QueryEscape(words), v); err != nil {
+	if _, err := fixedFilter(words); err != nil {
 		return err
 	}
-	if len(v.Hosts) == 0 {
+	v, err := p.caughtUp(ctx, c, words)
+	if err != nil {
+		return err
+	}
+	if len(v.Hosts)+len(v.Pools) == 0 {
 		return noHost(words)
 	}
 	if a.change != "" {
-		var err error
 		if words, err = a.choose(v, words); err != nil {
 			return err
 		}
@@ -203,7 +225,16 @@ func (p *program) approve(ctx context.Context, c *operator.Client, key, words st
 	if err != nil {
 		return usage("%w", err)
 	}
+	if err := p.addPools(ctx, c, text, v); err != nil {
+		return err
+	}
 	if len(hosts) == 0 {
+		text.ScheduleNoHost()
+	}
+	if len(hosts)+len(text.Pools) == 0 {
+		if a.wait && len(a.only)+len(a.skip) == 0 && v.ExitCode() != drift.ExitOK {
+			return &exit{v.ExitCode(), errors.New("nothing can be applied, but not all of these hosts are in sync; see gyrum fleet status")}
+		}
 		return &exit{drift.ExitOK, errors.New("nothing can be applied on these hosts")}
 	}
 	v.Keep(hosts, plan.Selection{Only: a.only, Skip: a.skip})
@@ -212,12 +243,10 @@ func (p *program) approve(ctx context.Context, c *operator.Client, key, words st
 	}
 	text.What = what(v)
 	fmt.Fprint(p.out, p.style().FleetPlan(v, true))
-	fmt.Fprintf(p.out, "\n%s", plural(len(hosts), "host"))
-	if len(text.Waves) > 0 {
-		fmt.Fprintf(p.out, " in %d waves, each with a soak of %s", len(text.Waves)+1, text.Soak)
+	if err := p.showPools(ctx, c, text); err != nil {
+		return err
 	}
-	fmt.Fprintln(p.out, ".")
-	fmt.Fprint(p.out, p.style().Paused(v, hosts))
+	p.showSchedule(text, v, hosts)
 	var earlier []view.Rollout
 	if err := c.Get(ctx, "/infra/rollouts.json", &earlier); err != nil {
 		return err
@@ -226,22 +255,40 @@ func (p *program) approve(ctx context.Context, c *operator.Client, key, words st
 	return p.signApproval(ctx, c, key, *text, a)
 }
 
+// showSchedule prints how a rollout would proceed.
+func (p *program) showSchedule(text *approval.Text, v *view.Fleet, hosts []string) {
+	fmt.Fprintf(p.out, "\n%s", plural(len(hosts), "host"))
+	if len(text.Waves) > 0 {
+		fmt.Fprintf(p.out, " in %d waves, each with a soak of %s", len(text.Waves)+1, text.Soak)
+	}
+	fmt.Fprintln(p.out, ".")
+	fmt.Fprint(p.out, p.style().Paused(v, hosts))
+	if !text.UndoOnFailure {
+		return
+	}
+	fmt.Fprintln(p.out, "A host that fails undoes its own apply.")
+	var old []string
+	for _, h := range v.Hosts {
+		if !h.CanUndo && slices.Contains(hosts, h.Name) {
+			old = append(old, h.Name)
+		}
+	}
+	if len(old) > 0 {
+		fmt.Fprintf(p.out, "Warning: gyrum is too old for that on the hub or on %s.\n", firstFew(old))
+	}
+}
+
 // approveToo signs an approval that somebody else has begun.
 func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id string, a *approveFlags) error {
-	var all []view.Rollout
-	if err := c.Get(ctx, "/infra/rollouts.json", &all); err != nil {
+	r, err := rolloutOf(ctx, c, id)
+	switch {
+	case err != nil:
 		return err
+	case a.undoOnFailure && !r.Text.UndoOnFailure:
+		return usage("--undo-on-failure is part of what the first approver signs; begin a new approval")
+	case r.Text.Undo != "":
+		return p.undoToo(ctx, c, key, r, a)
 	}
-	i := slices.IndexFunc(all, func(r view.Rollout) bool { return r.ID == id })
-	if i < 0 {
-		return usage("there is no approval %s", id)
-	}
-	r := all[i]
-	signed, err := approval.Read(r.Record.Signed) // an older hub drops the fields of Text that it does not know
-	if err != nil {
-		return err
-	}
-	r.Text = signed.Text
 	v := &view.Fleet{}
 	if err := c.Get(ctx, "/infra/hosts.json?q="+url.QueryEscape(r.Text.Hosts), v); err != nil {
 		return err
@@ -256,7 +303,7 @@ func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id st
 			unseen = slices.DeleteFunc(unseen, func(c string) bool { return c == change })
 		}
 	}
-	if len(unseen) > 0 { // nobody could see what they are
+	if len(unseen) > 0 && !r.Text.ForNoHost() { // nobody could see what they are
 		return fmt.Errorf("nothing was signed: the approval also has changes that no host needs now; begin a new one with gyrum fleet approve %s", r.Text.Hosts)
 	}
 	for change, names := range r.Text.Targets {
@@ -269,6 +316,12 @@ func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id st
 		return err
 	}
 	fmt.Fprint(p.out, p.style().FleetPlan(v, true))
+	if err := p.showPools(ctx, c, &r.Text); err != nil {
+		return err
+	}
+	if r.Text.UndoOnFailure {
+		fmt.Fprintln(p.out, "\nA host that fails undoes its own apply.")
+	}
 	fmt.Fprintf(p.out, "\n%s, signed by %s: %s\n", plural(len(hosts), "host"), strings.Join(r.People, ", "), r.Text.Why)
 	return p.signApproval(ctx, c, key, r.Text, a)
 }
@@ -295,6 +348,9 @@ func (p *program) signApproval(ctx context.Context, c *operator.Client, key stri
 	} else {
 		p.say("signed; the rollout has begun. gyrum fleet status shows it, and gyrum fleet stop %s stops it", text.ID)
 	}
+	if a.wait {
+		return p.follow(ctx, c, text.ID)
+	}
 	return nil
 }
 
@@ -303,7 +359,7 @@ func newFleetStopCmd(p *program, f *fleetFlags) *cobra.Command {
 		Use:   "stop [ID...]",
 		Short: "Stop rollouts at once",
 		Long: `stop keeps every host from beginning that has not begun. Without an ID, it stops all rollouts
-that have not ended. Hosts that have begun finish their apply; gyrum undo takes it back.`,
+that have not ended. Hosts that have begun finish their apply; gyrum fleet undo reverts it.`,
 		Example: `  gyrum fleet stop`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {

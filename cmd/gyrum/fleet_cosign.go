@@ -95,7 +95,7 @@ func policyChanges(d *release.Draft) string {
 // attachPolicy puts the fleet's policy into a release. If the catalog changes it, the publisher's signature is added where it counts.
 func (p *program) attachPolicy(ctx context.Context, c *operator.Client, parts *release.Builder, signers string, o publishFlags) error {
 	d, err := c.Draft(ctx, parts, signers, signature.Catalog)
-	if errors.Is(err, operator.ErrNoPolicy) && !o.recover {
+	if errors.Is(err, operator.ErrNoPolicy) && !o.recover && !o.promote && o.to == "" {
 		p.say("%v. Until then, changes to signers do not reach the hosts, and upgraded hosts refuse changes that need gyrum fleet cosign", err)
 		return nil
 	}
@@ -103,6 +103,9 @@ func (p *program) attachPolicy(ctx context.Context, c *operator.Client, parts *r
 		return err
 	}
 	if err := p.checkNothingLost(d.Published, o.force); err != nil { // before a stale checkout gets a signature
+		return err
+	}
+	if err := p.stage(d, parts, o); err != nil {
 		return err
 	}
 	if parts.ManagesSigners() {

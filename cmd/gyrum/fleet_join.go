@@ -13,10 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gyrum.ai/cmd/gyrum/internal/secrets"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/bootstrap"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/member"
 	"gyrum.ai/fleet/operator"
@@ -47,8 +49,8 @@ func (p *program) readSigners() (string, error) {
 }
 
 func newFleetInviteCmd(p *program, f *fleetFlags) *cobra.Command {
-	var valid time.Duration
-	var replace, cloudInit bool
+	var o inviteFlags
+	var cloudInit, revoke bool
 	var seed bootstrap.Seed
 	var key, admit string
 	cmd := &cobra.Command{
@@ -58,12 +60,16 @@ func newFleetInviteCmd(p *program, f *fleetFlags) *cobra.Command {
 the fingerprints of the hub's key and of the people whom the catalog lists in the file
 signers, so that neither a false hub nor a hub that was broken into can change the host.
 
+For a pool, the line admits --count machines of any name. It contains the pool's age key, so
+keep it secret even after it has expired.
+
 With --cloud-init, it prints user-data with which a new machine installs gyrum and joins.
 
 A host can also ask without a line: gyrum join https://HUB:PORT. It then shows a code, and
 --admit CODE lets it in.`,
 		Example: `  gyrum fleet invite web-7
   gyrum fleet invite --replace web-7
+  gyrum fleet invite workers --count 50 --valid 168h
   gyrum fleet invite --admit 4k2m-9xqd web-7
   gyrum fleet invite web-7 --valid 24h --cloud-init \
     --repository http://packages.example.org/gyrum --repository-key gyrum.asc >user-data`,
@@ -71,6 +77,11 @@ A host can also ask without a line: gyrum join https://HUB:PORT. It then shows a
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !dnsLabel().MatchString(args[0]) {
 				return usage("%s: a host's name is a DNS label: lower-case letters, digits and inner hyphens, at most 63", args[0])
+			}
+			if revoke {
+				return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
+					return c.Do(ctx, "DELETE", "/infra/pools/"+args[0]+"/invites", nil, nil)
+				})
 			}
 			signers, err := p.readSigners()
 			if err != nil {
@@ -80,38 +91,43 @@ A host can also ask without a line: gyrum join https://HUB:PORT. It then shows a
 				if admit != "" {
 					return admitHost(ctx, c, args[0], admit, signers)
 				}
-				if valid <= 0 {
+				if o.valid <= 0 {
 					return usage("--valid is a time from now, such as 1h")
 				}
-				var known view.HostPage
-				if err := c.Get(ctx, "/infra/hosts/"+url.PathEscape(args[0])+".json", &known); err != nil {
-					p.say("the hub's catalog has no host %s yet: add hosts/%[1]s.yaml and run gyrum fleet publish", args[0])
-				}
-				i := invite.New(args[0], c.Hub, signers, valid, time.Now())
-				if err := c.Post(ctx, "/infra/invites", i.Entry(signers, replace), nil); err != nil {
+				i, err := p.newInvitation(ctx, c, f.key, args[0], signers, o)
+				if err != nil {
 					return err
 				}
 				if cloudInit {
 					if seed.Repository == "" && seed.Package == "" {
 						p.say("the image has to contain gyrum already; otherwise add --repository or --package")
 					}
-					seed.Host, seed.Invitation = args[0], i.String()
+					if seed.Invitation = i.String(); i.Pool == "" { // members keep the names that their cloud gives them
+						seed.Host = args[0]
+					}
 					return p.printSeed(seed, "--repository-key", key)
 				}
 				fmt.Fprintln(p.out, "gyrum join "+i.String())
+				if i.Pool != "" {
+					p.say("run this as root on up to %s before %s", plural(o.count, "machine"), i.Until.Local().Format(time.DateTime))
+					return nil
+				}
 				p.say("run this as root on %s before %s; it works once", args[0], i.Until.Local().Format(time.DateTime))
 				return nil
 			})
 		},
 	}
 	flags := cmd.Flags()
-	flags.DurationVar(&valid, "valid", time.Hour, "how long the invitation works, a `TIME` of at most 168h")
+	flags.DurationVar(&o.valid, "valid", time.Hour, "how long the invitation works, a `TIME` of at most 168h")
 	flags.StringVar(&admit, "admit", "", "let the host in that shows this `CODE`")
 	flags.BoolVar(&cloudInit, "cloud-init", false, "print user-data for cloud-init, with which a new machine installs gyrum and joins")
 	flags.StringVar(&seed.Repository, "repository", "", "user-data: install gyrum from the apt repository at this `ADDRESS`")
 	flags.StringVar(&key, "repository-key", "", "user-data: the `FILE` with the public key of that repository")
 	flags.StringVar(&seed.Package, "package", "", "user-data: install the package at this `ADDRESS`, which may end with # and its SHA-256 digest")
-	flags.BoolVar(&replace, "replace", false, "let the machine take the place of another one that has joined with this name")
+	flags.IntVar(&o.count, "count", 0, "pool: admit up to `N` machines")
+	flags.BoolVar(&revoke, "revoke", false, "pool: revoke all its invitations; members stay")
+	flags.StringVar(&o.identity, "identity", p.getenv("GYRUM_IDENTITY"), "pool: "+identityHelp)
+	flags.BoolVar(&o.replace, "replace", false, "let the machine take the place of another one that has joined with this name")
 	return cmd
 }
 
@@ -135,7 +151,8 @@ func newJoinCmd(p *program) *cobra.Command {
 		Long: `join takes the line that gyrum fleet invite has printed. This host makes a key of its own,
 and sends only the public half to the hub. From then on, gyrum-agent.service reports what
 differs, gets the catalog from the hub, and applies what enough people have approved. It
-verifies their signatures with the keys in /etc/gyrum/signers.
+verifies their signatures with the keys in /etc/gyrum/signers. join also creates the age key
+/etc/gyrum/age.key for secrets, unless it exists.
 
 Without an invitation, name the address of the hub. This host then shows a code, and waits
 until somebody lets it in with gyrum fleet invite --admit CODE.
@@ -152,7 +169,9 @@ If /etc/gyrum/catalog exists, the host keeps that catalog and only reports.`,
 			if err != nil {
 				return usage("%w", err)
 			}
-			if machine, err := engine.ShortHostName(); err == nil && machine != i.Host {
+			if machine, err := engine.ShortHostName(); i.Pool != "" {
+				i.NameMember(machine)
+			} else if err == nil && machine != i.Host {
 				return usage("the invitation is for %s, and this machine is called %s: make one for %[2]s, or rename the machine", i.Host, machine)
 			}
 			return p.join(cmd.Context(), i)
@@ -161,7 +180,16 @@ If /etc/gyrum/catalog exists, the host keeps that catalog and only reports.`,
 }
 
 func (p *program) join(ctx context.Context, i *invite.Invite) error {
-	return p.joinWith(ctx, func(link *pipe.Client) (*member.Membership, string, error) { return member.Join(ctx, link, i) })
+	return p.joinWith(ctx, func(link *pipe.Client, ageKey string) (*member.Membership, string, error) {
+		if ageKey != "" {
+			i.Offer(ageKey)
+		}
+		m, signers, err := member.Join(ctx, link, i)
+		if err == nil && i.Identity != "" {
+			_, err = secrets.EnsureKey(secret.IdentityPath, i.Identity)
+		}
+		return m, signers, err
+	})
 }
 
 func (p *program) askToJoin(ctx context.Context, address string) error {
@@ -169,7 +197,7 @@ func (p *program) askToJoin(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	return p.joinWith(ctx, func(link *pipe.Client) (*member.Membership, string, error) {
+	return p.joinWith(ctx, func(link *pipe.Client, _ string) (*member.Membership, string, error) {
 		return member.Ask(ctx, link, host, address, func(code string) {
 			p.say("the code of this host is %s. Let it in on your machine: gyrum fleet invite --admit %[1]s %s", code, host)
 		})
@@ -177,7 +205,7 @@ func (p *program) askToJoin(ctx context.Context, address string) error {
 }
 
 // joinWith lets the host join a hub, and begins to follow it.
-func (p *program) joinWith(ctx context.Context, join func(*pipe.Client) (*member.Membership, string, error)) error {
+func (p *program) joinWith(ctx context.Context, join func(link *pipe.Client, ageKey string) (*member.Membership, string, error)) error {
 	if os.Geteuid() != 0 {
 		return errors.New("only root can let this host join")
 	}
@@ -186,7 +214,11 @@ func (p *program) joinWith(ctx context.Context, join func(*pipe.Client) (*member
 		return err
 	}
 	defer link.Close()
-	m, signers, err := join(link)
+	ageKey, err := secrets.EnsureKey(secret.IdentityPath, "")
+	if err != nil {
+		p.say("gyrum secret cannot encrypt for this host: %v", err)
+	}
+	m, signers, err := join(link, ageKey)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/pipe"
 	"gyrum.ai/fleet/release"
@@ -18,7 +19,12 @@ import (
 	"gyrum.ai/fleet/view"
 )
 
-type publishFlags struct{ force, recover bool }
+type publishFlags struct {
+	force, recover, promote bool
+	// to has the words of --to, and stage is their filter.
+	to    string
+	stage filter.Filter
+}
 
 func newFleetPublishCmd(p *program, f *fleetFlags) *cobra.Command {
 	var o publishFlags
@@ -38,12 +44,12 @@ changes of that file, which an admin of the hub publishes or approvers co-sign.
 If catalog.yaml sets approvals, a change of signers, approvals, freeze or enforced roles needs
 that many approvers. publish adds your signature if you are one, and exits with 3 until the
 others have run gyrum fleet cosign.`,
-		Example: `  gyrum fleet publish --catalog . --key ci-key`,
-		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error { return p.publish(ctx, c, f.key, o) })
-		},
+		Example: `  gyrum fleet publish --catalog . --key ci-key
+  gyrum fleet publish --to label.env=staging`,
+		Args: noArgs,
+		RunE: o.run(p, f),
 	}
+	cmd.Flags().StringVar(&o.to, "to", "", "stage the catalog to the hosts that these `WORDS` select, until gyrum fleet promote")
 	cmd.Flags().BoolVar(&o.force, "force", false, "publish although the hub has a commit that this checkout lacks")
 	cmd.Flags().BoolVar(&o.recover, "recover", false, "after keys were lost, replace the hub's policy as an admin; hosts have to join again")
 	return cmd
@@ -103,7 +109,7 @@ func (p *program) publish(ctx context.Context, c *operator.Client, key string, o
 	err = c.Post(ctx, "/releases/announce", announcement, &sender)
 	if refusal, is := errors.AsType[*operator.Refusal](err); is && refusal.Status == pipe.StatusForbidden { // an admin may do it
 		if err := c.SignIn(ctx); err != nil {
-			return errors.Join(refusal, err)
+			return operator.Unauthorized(refusal, err)
 		}
 		err = c.Post(ctx, "/releases/announce", announcement, &sender)
 	}
@@ -116,7 +122,7 @@ func (p *program) publish(ctx context.Context, c *operator.Client, key string, o
 	c = c.As(sender.Token)
 	var answer view.Released
 	if err := c.Post(ctx, "/releases", bundle, &answer); err != nil {
-		return err
+		return explainOldHub(err)
 	}
 	sent := len(answer.Missing)
 	if sent > 0 {

@@ -52,8 +52,7 @@ func (p *program) replayFleet(ctx context.Context, c *operator.Client, words, ag
 		plans[name] = plan
 	})
 	if len(wrong) > 0 {
-		catalog.Sort(wrong)
-		p.printFindings(wrong)
+		p.printFindings(distinctFindings(wrong))
 		return nil, &exit{code: drift.ExitError, err: fmt.Errorf("%s has mistakes", against)}
 	}
 	newSigners, err := signersDiffer(ctx, c, against)
@@ -103,6 +102,9 @@ func (r *replayed) fleet(ctx context.Context, c hub, words string, say func(stri
 	r.differs, r.known, r.unknown = map[string]map[string]*view.Change{}, map[string]*view.Change{}, map[string]string{}
 	catalogs := map[string]string{} // the catalog digests of the hosts to play
 	for _, h := range v.Hosts {
+		if h.Pool != "" {
+			r.plans[h.Name], r.enforced[h.Name] = r.plans[h.Pool], r.enforced[h.Pool]
+		}
 		if next := r.plans[h.Name]; next != nil && next.Digest != h.Digest {
 			if r.unknown[h.Name] = cmp.Or(unreliable(&h), errStaleTape.Error()); unreliable(&h) == "" {
 				catalogs[h.Name], r.differs[h.Name] = h.Digest, map[string]*view.Change{}
@@ -128,6 +130,9 @@ func (r *replayed) fleet(ctx context.Context, c hub, words string, say func(stri
 		}
 	}
 	r.addPolicyEffects(v)
+	if err := r.addSettings(v); err != nil {
+		return nil, err
+	}
 	v.Changes, v.Unknown = r.changes(), r.unknown
 	return v, nil
 }

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/operator"
+	"gyrum.ai/fleet/release"
 	"gyrum.ai/fleet/signature"
 	"gyrum.ai/fleet/view"
 )
@@ -63,6 +64,31 @@ func (r *replayed) addPolicyEffects(v *view.Fleet) {
 			}
 		}
 	}
+}
+
+// addSettings adds the hosts for which catalog.yaml changes. Rules that have merely expired since a host's release are no change.
+func (r *replayed) addSettings(v *view.Fleet) error {
+	ids := map[string]string{} // most hosts have the same settings
+	for _, h := range v.Hosts {
+		next := r.plans[h.Name]
+		if next == nil || h.ReleasedAt.IsZero() {
+			continue
+		}
+		settings := string(next.Settings(h.ReleasedAt))
+		id, known := ids[settings]
+		if !known {
+			var err error
+			if id, err = release.SettingsID(next, h.ReleasedAt); err != nil {
+				return err
+			}
+			ids[settings] = id
+		}
+		if id != h.Settings {
+			r.add(h.Name, view.Change{Resource: drift.ResourceRef{Type: "settings", ID: "settings:catalog.yaml"}, Verb: drift.Write,
+				Severity: drift.SeverityDrift, Reason: drift.Reason{Code: "content-differs", Text: "approvals, freeze, enforce or ignore have changed"}})
+		}
+	}
+	return nil
 }
 
 // enforces reports whether the host would apply the change without an approval under the next catalog.

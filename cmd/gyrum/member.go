@@ -25,6 +25,7 @@ import (
 	"gyrum.ai/fleet/member"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/pipe"
+	"gyrum.ai/fleet/view"
 )
 
 // linkSocket is where systemd starts gyrum-link for the agent. Only root can connect.
@@ -65,6 +66,24 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 		},
 		Apply: func(ctx context.Context, planHash string, s plan.Selection, approval string, by []string) error {
 			return agent.StartApply(ctx, p.flags.stateDir, planHash, s, map[string]string{agent.ApprovalVariable: approval, agent.PeopleVariable: strings.Join(by, " ")})
+		},
+		PlanUndo: func(ctx context.Context, run string) (*view.UndoPlan, error) { return p.planUndo(ctx, c, run) },
+		Undo: func(ctx context.Context, run, approval string, by []string) error {
+			return agent.StartUndo(ctx, p.flags.stateDir, run, approval, by)
+		},
+		PlanCatalog: func(ctx context.Context, dir string) (*drift.Report, error) {
+			approved := c
+			approved.Catalog = dir
+			e, err := engine.Open(approved)
+			if err != nil {
+				return nil, err
+			}
+			defer e.Close()
+			return e.Check(ctx, engine.CheckOptions{})
+		},
+		ApplyCatalog: func(ctx context.Context, dir, planHash, approval string, by []string) error {
+			return agent.StartApply(ctx, p.flags.stateDir, planHash, plan.Selection{},
+				map[string]string{"GYRUM_CATALOG": dir, agent.ApprovalVariable: approval, agent.PeopleVariable: strings.Join(by, " ")})
 		},
 		InstallSigners: agent.InstallSigners,
 		Applying: func() bool {
@@ -133,7 +152,8 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 
 // ownJob reports whether a finding is about one of gyrum's short-lived units. The hub learns their outcome from the reports.
 func ownJob(f doctor.Finding) bool {
-	return strings.HasPrefix(f.What, "gyrum-apply@") || strings.HasPrefix(f.What, "gyrum-link@") || strings.HasPrefix(f.What, "gyrum-check.")
+	return strings.HasPrefix(f.What, "gyrum-apply@") || strings.HasPrefix(f.What, "gyrum-restore@") ||
+		strings.HasPrefix(f.What, "gyrum-link@") || strings.HasPrefix(f.What, "gyrum-check.")
 }
 
 // reportingErrors wraps agent.Config.Open, so that the hub learns when the host cannot be checked.

@@ -33,7 +33,12 @@ An undo is recorded like every other apply, so you can undo it too.`,
   gyrum undo 01KBCD --rehearse`,
 		Args:              oneArg("one run, such as last; gyrum history lists them"),
 		ValidArgsFunction: p.completeRuns,
-		RunE:              func(cmd *cobra.Command, args []string) error { return p.undo(cmd, args[0], a) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if a.autoConfirm && confirmer(p).Approval != "" {
+				return p.restore(cmd, args[0], a)
+			}
+			return p.undo(cmd, args[0], a)
+		},
 	}
 	a.addConfirmation(cmd)
 	return cmd
@@ -56,34 +61,12 @@ func (p *program) undo(cmd *cobra.Command, name string, a *applyFlags) error {
 	if err != nil {
 		return err
 	}
-	if run.log == nil {
-		return usage("%s is a check, which changed nothing", run.summary.RunID)
-	}
-	if now, err := journal.Load(stateFS(), p.flags.stateDir); err == nil && now.Host != "" && run.log.Start != nil {
-		run.log.Start.Host = now.Host // the machine can have got another name since
-	}
-	store, err := p.store()
-	if err != nil {
-		return err
-	}
-	types := engine.Types(store)
-	store.Close()
 	dir, err := p.workFolder()
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := undo.CopyTypes(dir, p.flags.catalog, run.log); err != nil {
-		return err
-	}
-	result, err := undo.Write(dir, run.log, types,
-		func(digest string) ([]byte, string, error) {
-			content, err := host.ReadContent(stateFS(), p.flags.stateDir, digest)
-			return content, host.KeptPrivately(p.flags.stateDir, digest), err
-		},
-		func(path, digest string) (bool, error) {
-			return host.HasContent(stateFS(), p.flags.stateDir, path, digest)
-		})
+	result, err := p.writeUndo(dir, run)
 	if err != nil {
 		return err
 	}
@@ -108,6 +91,33 @@ func (p *program) undo(cmd *cobra.Command, name string, a *applyFlags) error {
 		return err
 	}
 	return p.undone(cmd, run.summary.RunID)
+}
+
+// writeUndo writes the catalog that declares the state before a run.
+func (p *program) writeUndo(dir string, run *recordedRun) (*undo.Result, error) {
+	if run.log == nil {
+		return nil, usage("%s is a check, which changed nothing", run.summary.RunID)
+	}
+	if now, err := journal.Load(stateFS(), p.flags.stateDir); err == nil && now.Host != "" && run.log.Start != nil {
+		run.log.Start.Host = now.Host // the machine can have got another name since
+	}
+	store, err := p.store()
+	if err != nil {
+		return nil, err
+	}
+	types := engine.Types(store)
+	store.Close()
+	if err := undo.CopyTypes(dir, p.flags.catalog, run.log); err != nil {
+		return nil, err
+	}
+	return undo.Write(dir, run.log, types,
+		func(digest string) ([]byte, string, error) {
+			content, err := host.ReadContent(stateFS(), p.flags.stateDir, digest)
+			return content, host.KeptPrivately(p.flags.stateDir, digest), err
+		},
+		func(path, digest string) (bool, error) {
+			return host.HasContent(stateFS(), p.flags.stateDir, path, digest)
+		})
 }
 
 // workFolder makes a folder for the catalog of an undo or a cleanup. They must work while /tmp is full or read-only, so the folder is in

@@ -29,6 +29,9 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 			counts = append(counts, state.Count(n))
 		}
 	}
+	if len(v.Hosts) == 0 && len(v.Pools) > 0 {
+		return pools(v)
+	}
 	if v.Total == 0 {
 		return "The hub knows no host yet: gyrum fleet publish gives it a catalog.\n"
 	}
@@ -37,6 +40,7 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 		return b.String()
 	}
 	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), strings.Join(counts, ", "))
+	b.WriteString(releases(v, now) + pools(v))
 	if len(v.Changes) > 0 {
 		b.WriteString("\n")
 		b.WriteString(s.FleetPlan(v, false))
@@ -84,6 +88,9 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 		about = append(about, "last heard "+ago(now, h.Seen))
 	case !h.Since.IsZero():
 		about = append(about, "since "+strings.TrimSuffix(ago(now, h.Since), " ago"))
+	}
+	if h.Stage != "" && !h.Behind && h.Digest != "" {
+		about = append(about, "staged catalog "+Clean(shortCommit(h.Revision)))
 	}
 	line := fmt.Sprintf("  %s %s   %s\n", s.glyph(marks[h.State]), pad(Clean(h.Name), width), strings.Join(about, ", "))
 	if h.Note != "" {
@@ -216,6 +223,7 @@ func (s Style) Rollouts(all []view.Rollout, now time.Time) string {
 				s.words(&b, red, p.Host, p.Why)
 			}
 		}
+		s.restorations(&b, &r)
 		if r.Record.State == approval.Waiting {
 			s.words(&b, "", "", "somebody else has to sign, too: gyrum fleet approve "+r.ID)
 		}

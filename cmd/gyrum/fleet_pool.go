@@ -1,0 +1,144 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"filippo.io/age/armor"
+	"github.com/rogpeppe/go-internal/diff"
+
+	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/filter"
+	"gyrum.ai/fleet/view"
+)
+
+func poolStates(ctx context.Context, c hub, pool string) (*view.PoolStates, error) {
+	states := &view.PoolStates{}
+	return states, c.Get(ctx, "/infra/pools/"+url.PathEscape(pool), states)
+}
+
+// addPools adds the published state of each pool that the approval covers as a whole. A pool that the words name is added even if that
+// state is approved already, which replaces the signatures of keys that have been removed.
+func (p *program) addPools(ctx context.Context, c hub, t *approval.Text, v *view.Fleet) error {
+	for _, pool := range v.Pools {
+		if pool.Current && !slices.Contains(strings.Fields(t.Hosts), "pool:"+pool.Name) {
+			continue
+		}
+		states, err := poolStates(ctx, c, pool.Name)
+		if err != nil {
+			return err
+		}
+		if why := partOfPool(t, v, pool, states); why != "" {
+			p.say("this does not approve the state for new members of pool %s: %s", pool.Name, why)
+			continue
+		}
+		if t.Pools == nil {
+			t.Pools = map[string]string{}
+		}
+		t.Pools[pool.Name] = approval.StateDigest(pool.Name, states.Files)
+	}
+	return nil
+}
+
+// partOfPool returns why a rollout would not show that the published state works on a pool, or "".
+func partOfPool(t *approval.Text, v *view.Fleet, pool view.Pool, states *view.PoolStates) string {
+	members := slices.DeleteFunc(slices.Clone(v.Hosts), func(h view.Host) bool { return h.Pool != pool.Name })
+	if len(members) < pool.Members || len(t.Only)+len(t.Skip) > 0 {
+		return "only some of its members or changes are selected; use gyrum fleet approve pool:" + pool.Name
+	}
+	for _, h := range members {
+		switch {
+		case h.State == filter.Silent || h.State == filter.New:
+		case h.Digest != states.Digest:
+			return h.Name + " has not checked the published catalog yet"
+		case h.Blocked > 0:
+			return "some changes are blocked on " + h.Name
+		}
+	}
+	return ""
+}
+
+// showPools prints what an approval lets new members of pools apply. The plans of present members do not show that: a resource that
+// is in sync on them can act on a new machine.
+func (p *program) showPools(ctx context.Context, c hub, t *approval.Text) error {
+	for _, pool := range slices.Sorted(maps.Keys(t.Pools)) {
+		states, err := poolStates(ctx, c, pool)
+		if err != nil {
+			return err
+		}
+		if approval.StateDigest(pool, states.Files) != t.Pools[pool] {
+			return fmt.Errorf("nothing was signed: the catalog of pool %s has changed in the meantime; begin a new approval", pool)
+		}
+		before, title := map[string]string{}, "Its files:"
+		if p.verifiesBaseline(pool, states.Approved) {
+			before, title = states.Approved.Files, "Changes since approval "+states.Approved.ID+":"
+		}
+		if maps.Equal(before, states.Files) {
+			title += " none"
+		}
+		fmt.Fprintf(p.out, "\nMachines that join pool %s will apply its whole catalog. %s\n", text.Clean(pool), title)
+		names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(states.Files))
+		slices.Sort(names)
+		for _, name := range slices.Compact(names) {
+			if before[name] == states.Files[name] {
+				continue
+			}
+			lines, err := releasedDiff(ctx, c, name, before[name], states.Files[name])
+			if err != nil {
+				return fmt.Errorf("nothing was signed: %s: %w", name, err)
+			}
+			fmt.Fprint(p.out, p.style().FileDiff(name, lines))
+		}
+	}
+	return nil
+}
+
+// verifiesBaseline reports whether the checkout's signers have approved a state. A false baseline would hide changes, so without a
+// checkout all files are shown.
+func (p *program) verifiesBaseline(pool string, state *approval.PoolState) bool {
+	c, err := p.openCatalog()
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	signers, err := p.catalogSigners()
+	if err != nil || state == nil {
+		return false
+	}
+	_, err = state.Verify(pool, signers, c.Quorum())
+	return err == nil
+}
+
+// releasedDiff compares two files of the hub by their digests. An empty digest stands for no file.
+func releasedDiff(ctx context.Context, c hub, name, before, after string) ([]string, error) {
+	if after == "" {
+		return []string{"-(removed)"}, nil
+	}
+	var contents [2][]byte
+	for i, digest := range []string{before, after} {
+		if digest == "" {
+			continue
+		}
+		var content string
+		if err := c.Get(ctx, "/files/"+url.PathEscape(digest), &content); err != nil {
+			return nil, err
+		}
+		if contents[i] = []byte(content); fmt.Sprintf("%x", sha256.Sum256(contents[i])) != digest {
+			return nil, fmt.Errorf("the hub sent other content than %s", digest)
+		}
+	}
+	manifest := path.Dir(name) == "host-roles" // padding must not hide a resource
+	if !manifest && (strings.HasSuffix(name, ".age") && bytes.HasPrefix(contents[1], []byte(armor.Header)) || !isText(contents[0]) || !isText(contents[1]) || len(contents[1]) > maxCompareSize) {
+		return []string{fmt.Sprintf("+(%s, sha256:%s)", plural(len(contents[1]), "byte"), after)}, nil
+	}
+	lines := strings.Split(strings.TrimSuffix(string(diff.Diff("", contents[0], "", contents[1])), "\n"), "\n")
+	return lines[min(3, len(lines)):], nil // the first three only have file names
+}

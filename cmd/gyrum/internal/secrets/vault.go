@@ -1,0 +1,233 @@
+package secrets
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"filippo.io/age"
+)
+
+// Dir is where a catalog usually has its secrets. poolDir has the private keys of pools, encrypted for people only.
+const (
+	Dir     = "secrets"
+	poolDir = Dir + "/pool-keys/"
+)
+
+// Vault edits the secrets of a catalog. Nothing is written before Commit.
+type Vault struct {
+	*Recipients
+	root     *os.Root
+	identity func() (*Identity, error)
+	// users has the hosts and pools that use each file, without their keys.
+	users   map[string][]Recipient
+	pinned  string
+	pending map[string][]byte
+}
+
+// Open opens the catalog in dir. identity is called only if something has to be decrypted.
+func Open(dir string, identity func() (*Identity, error)) (*Vault, error) {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	v := &Vault{root: root, identity: identity, users: map[string][]Recipient{}, pending: map[string][]byte{}}
+	raw, err := root.ReadFile(RecipientsFile)
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		v.Recipients, err = ParseRecipients(string(raw))
+	}
+	if err != nil {
+		root.Close()
+		return nil, err
+	}
+	v.pinned = v.String()
+	return v, nil
+}
+
+// Close closes the catalog.
+func (v *Vault) Close() error { return v.root.Close() }
+
+// Use records that a host or a pool uses a file. The calls for one of them must be consecutive.
+func (v *Vault) Use(file, kind, name string) {
+	file, user := path.Clean(file), Recipient{Kind: kind, Name: name}
+	if all := v.users[file]; !strings.HasPrefix(file, poolDir) && (len(all) == 0 || all[len(all)-1] != user) {
+		v.users[file] = append(all, user)
+	}
+}
+
+// Users returns the hosts and pools that use a file, sorted by name. Key is empty for those that have none.
+func (v *Vault) Users(file string) []Recipient {
+	users := slices.SortedFunc(slices.Values(v.users[file]), func(a, b Recipient) int { return strings.Compare(a.Name, b.Name) })
+	for i, u := range users {
+		users[i].Key = v.Key(u.Kind, u.Name)
+	}
+	return users
+}
+
+// Files returns the secrets that are in use, and those below Dir that gyrum has written.
+func (v *Vault) Files() ([]string, error) {
+	files := slices.Collect(maps.Keys(v.users))
+	err := fs.WalkDir(v.root.FS(), Dir, func(name string, e fs.DirEntry, err error) error {
+		if err != nil || !e.Type().IsRegular() {
+			return err
+		}
+		raw, err := v.root.ReadFile(name)
+		if audienceIn(raw) != "" {
+			files = append(files, name)
+		}
+		return err
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return distinct(files), err
+}
+
+// Exists reports whether the catalog has a file.
+func (v *Vault) Exists(file string) bool {
+	_, err := v.root.Lstat(file)
+	return err == nil
+}
+
+// keys returns the keys that should read a file, and the hosts that lack one.
+func (v *Vault) keys(file string) (keys, missing []string, err error) {
+	if info, err := v.root.Lstat(file); err == nil && !info.Mode().IsRegular() {
+		return nil, nil, errors.New("it is not a regular file; refer to the secret by its own path")
+	}
+	for _, u := range slices.Concat(v.People, v.Users(file)) {
+		if u.Key == "" && u.Kind == Pool {
+			if _, err := v.PoolKey(u.Name); err != nil {
+				return nil, nil, err
+			}
+			u.Key = v.Key(Pool, u.Name)
+		}
+		if u.Key == "" {
+			missing = append(missing, u.Name)
+		} else {
+			keys = append(keys, u.Key)
+		}
+	}
+	return keys, missing, nil
+}
+
+// Set encrypts a value for all people and for the users of the file whose keys are known.
+func (v *Vault) Set(file string, value []byte) error {
+	switch {
+	case strings.HasPrefix(file, poolDir):
+		return errors.New("this directory is for the keys of pools; choose another name")
+	case strings.TrimRight(string(value), "\r\n") == "":
+		return errors.New("the value is empty")
+	case len(value) > MaxValue:
+		return fmt.Errorf("the value is larger than %d bytes", MaxValue)
+	}
+	return v.put(file, value)
+}
+
+func (v *Vault) put(file string, value []byte) error {
+	keys, _, err := v.keys(file)
+	if err != nil {
+		return err
+	}
+	sealed, err := seal(value, keys)
+	if err == nil {
+		v.pending[file] = sealed
+	}
+	return err
+}
+
+// Rekey encrypts a file again if its recipients have changed, or with force.
+func (v *Vault) Rekey(file string, force bool) (changed bool, err error) {
+	if v.pending[file] != nil { // the new key of a pool
+		return true, nil
+	}
+	keys, missing, err := v.keys(file)
+	if err != nil {
+		return false, err
+	}
+	sealed, err := v.root.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, errors.New("the file does not exist; create it with gyrum secret set or generate")
+	}
+	switch has := audienceIn(sealed); {
+	case err != nil:
+		return false, err
+	case force:
+	case has == audienceOf(keys):
+		return false, nil
+	case has == "" && len(missing) > 0:
+		return false, fmt.Errorf("it was encrypted by another tool, and %s could lose access; pin their keys with --trust, or use --force", strings.Join(missing, ", "))
+	}
+	value, err := v.decrypt(sealed)
+	if err != nil {
+		return false, err
+	}
+	return true, v.put(file, value)
+}
+
+func (v *Vault) decrypt(sealed []byte) ([]byte, error) {
+	id, err := v.identity()
+	if err != nil {
+		return nil, err
+	}
+	return open(sealed, id.keys...)
+}
+
+// PoolKey returns the private key that the members of a pool share. It creates one if none is pinned.
+func (v *Vault) PoolKey(pool string) (string, error) {
+	file := poolDir + pool + ".age"
+	if v.Key(Pool, pool) == "" {
+		key, err := age.GenerateX25519Identity()
+		if err != nil {
+			return "", err
+		}
+		return key.String(), errors.Join(v.Pin(Recipient{Pool, pool, key.Recipient().String()}), v.put(file, []byte(key.String())))
+	}
+	key, err := v.root.ReadFile(file)
+	if err == nil {
+		key, err = v.decrypt(key)
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
+	}
+	if id := parseAge(key); id == nil || id.Public != v.Key(Pool, pool) {
+		return "", fmt.Errorf("%s is not the key that %s lists for the pool", file, RecipientsFile)
+	}
+	return strings.TrimSpace(string(key)), nil
+}
+
+// Commit writes what has changed. RecipientsFile comes last, so that it never lists a pool whose key is lost.
+func (v *Vault) Commit() error {
+	for _, file := range slices.Sorted(maps.Keys(v.pending)) {
+		if err := replace(v.root, file, v.pending[file], 0o644); err != nil {
+			return err
+		}
+	}
+	if v.String() == v.pinned {
+		return nil
+	}
+	return replace(v.root, RecipientsFile, []byte(v.String()), 0o644)
+}
+
+// replace writes a file atomically.
+func replace(root *os.Root, name string, content []byte, mode os.FileMode) error {
+	if err := root.MkdirAll(path.Dir(name), 0o755); err != nil {
+		return err
+	}
+	temp := path.Join(path.Dir(name), ".new-"+rand.Text())
+	f, err := root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return err
+	}
+	defer root.Remove(temp)
+	_, err = f.Write(content)
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return root.Rename(temp, name)
+}
