@@ -1,19 +1,18 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
-	"gopkg.in/yaml.v3"
-
 	"gyrum.ai/cmd/gyrum-hub/internal/web"
 	"gyrum.ai/cmd/gyrum-hub/internal/webhook"
+	"gyrum.ai/engine/catalog"
 )
 
 // config is the file /etc/gyrum-hub/config.yaml. docs/reference/hub-config.md is generated from the doc tags.
@@ -26,7 +25,7 @@ type config struct {
 	Certificate string          `yaml:"certificate" doc:"PEM file with the certificate chain for browsers, reloaded when it changes. Hosts pin the hub's own key instead. Default: self-signed."`
 	Key         string          `yaml:"key" doc:"PEM file with the private key of certificate."`
 	Heartbeat   time.Duration   `yaml:"heartbeat" doc:"Interval of the hosts' heartbeats, at least 1s. A host that misses three is silent. Hosts learn it with the next publish."`
-	Disk        int64           `yaml:"disk" doc:"GiB for all streams, on each NATS server. Lowering it can drop the oldest reports and tapes; the hub refuses a value that would drop anything else."`
+	Disk        gibibytes       `yaml:"disk" doc:"GiB for all streams (10, 10G or 1T), on each NATS server. Lowering it can drop the oldest reports and tapes; the hub refuses a value that would drop anything else."`
 	NATS        string          `yaml:"nats" doc:"URLs of external NATS servers, separated by commas. --nats overrides it. Default: the embedded server."`
 	Copies      int             `yaml:"copies" doc:"Replicas of each stream, 1 to 5. Default: 3 on a cluster, or more if a stream has more. Only an explicit value lowers the number."`
 	People      []web.Person    `yaml:"people" doc:"Users who sign in with an SSH key."`
@@ -35,9 +34,9 @@ type config struct {
 	Metrics     metricsConfig   `yaml:"metrics" doc:"Access to /metrics. By default, it needs a session."`
 	Webhook     *webhook.Config `yaml:"webhook" doc:"Notifications about hosts and rollouts."`
 
-	// file and source locate settings for error messages.
+	// file and lineOf locate settings for error messages.
 	file   string
-	source *yaml.Node
+	lineOf func(key string) int
 }
 
 type metricsConfig struct {
@@ -50,6 +49,12 @@ type metricsConfig struct {
 const maxDisk = 1 << 50
 
 func readConfig(file string) (*config, error) {
+	if short, is := strings.CutSuffix(file, ".yaml"); is && exists(short+".yml") {
+		if exists(file) {
+			return nil, fmt.Errorf("%s and %s.yml both exist; delete one of the two files", file, short)
+		}
+		file = short + ".yml"
+	}
 	c := &config{file: file, Format: 1, Listen: "127.0.0.1:8443", Messages: "127.0.0.1:4222", Heartbeat: 30 * time.Second, Disk: 10}
 	raw, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -58,22 +63,38 @@ func readConfig(file string) (*config, error) {
 	if err != nil {
 		return nil, err
 	}
-	var marker struct{ Format int }
-	if yaml.Unmarshal(raw, &marker) == nil && marker.Format > 1 {
-		return nil, fmt.Errorf("%s has format %d, which needs a newer gyrum-hub", file, marker.Format)
+	c.lineOf, err = catalog.DecodeYAML(file, raw, c)
+	if c.Format > 1 { // its keys may be unknown
+		return nil, fmt.Errorf("%s has format %d, which needs a newer gyrum-hub", file, c.Format)
 	}
-	in := yaml.NewDecoder(bytes.NewReader(raw))
-	in.KnownFields(true)
-	if err := in.Decode(c); err != nil && !errors.Is(err, io.EOF) {
-		if strings.Contains(err.Error(), "time.Duration") {
-			err = fmt.Errorf("%w; write a time with its unit, such as 30s", err)
-		}
-		return nil, fmt.Errorf("%s: %w", file, err)
+	if err != nil {
+		return nil, err
 	}
-	c.source = &yaml.Node{}
-	_ = yaml.Unmarshal(raw, c.source) // it has been decoded already
 	return c, c.validate()
 }
 
 // store returns how many bytes the streams and buckets may take. The server needs the rest itself.
-func (c *config) store() int64 { return c.Disk << 30 * 9 / 10 }
+func (c *config) store() int64 { return int64(c.Disk) << 30 * 9 / 10 }
+
+func exists(file string) bool {
+	_, err := os.Stat(file)
+	return err == nil
+}
+
+// gibibytes is a size in GiB. Its units are powers of 1024, as in systemd's settings.
+type gibibytes int64
+
+var sizeWithUnit = regexp.MustCompile(`(?i)^(0|[1-9][0-9]{0,8})(?:\.0+)? ?(?:([GT])(?:i?B|i)?)?$`)
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (g *gibibytes) UnmarshalText(text []byte) error {
+	m := sizeWithUnit.FindStringSubmatch(strings.ReplaceAll(string(text), "_", ""))
+	if m == nil {
+		return errors.New("write a whole number of GiB, such as 10 or 10G")
+	}
+	n, err := strconv.Atoi(m[1])
+	if *g = gibibytes(n); strings.EqualFold(m[2], "T") {
+		*g <<= 10
+	}
+	return err
+}

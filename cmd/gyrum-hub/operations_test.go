@@ -42,7 +42,7 @@ func TestStartExplainsBadSettings(t *testing.T) {
 
 func TestChangingDiskLosesNothing(t *testing.T) {
 	c, state, ctx, content := localConfig(), t.TempDir(), t.Context(), bytes.Repeat([]byte("x"), 1<<20)
-	for i, disk := range []int64{20, 10, 1, 30} {
+	for i, disk := range []gibibytes{20, 10, 1, 30} {
 		c.Disk = disk
 		h, err := start(ctx, c, state, "")
 		noError(t, err)

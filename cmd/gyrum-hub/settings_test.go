@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gyrum.ai/fleet/signature/signaturetest"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/reference/hub-config.md")
@@ -23,6 +25,8 @@ func TestInvalidSettingsNameKeyAndLine(t *testing.T) {
 		{"address: https://hub", "address", 1}, {"public_url: http://hub", "public_url", 1}, {"public_url: https://hub/gyrum", "public_url", 1},
 		{"public_url: https://me@hub", "public_url", 1}, {"public_url: https://hub:99999", "public_url", 1},
 		{"disk: 0", "disk", 1}, {"disk: 0\ncopies: 9", "copies", 2}, {"copies: 3", "copies", 1}, {"heartbeat: 1ms", "heartbeat", 1},
+		{"disk: 500M", "disk", 1}, {"heartbeat: 30", "such as 30s", 1}, {"copies: many", "copies", 1}, {"lisen: x", "did you mean listen", 1},
+		{"disk: 1\n---\ndisk: 2", "several YAML documents", 2}, {"gate: sh -c", `[sh, "-c"]`, 1}, {"listen: [::1]:0", "in quotes", 1},
 		{"nats: http://nats", "nats", 1}, {"gate: [./missing]", "gate", 1}, {"key: missing", "key", 1}, {"certificate: go.mod\nkey: missing", "key", 2},
 		{"people:\n- {name: a, role: admin}\n- {name: a, role: admin}", "people.1.name", 3}, {"people:\n- name: a\n  role: boss", "people.0.role", 3},
 		{"people:\n- name: a\n  role: admin\n  key: ssh-ed25519 AAAA", "people.0.key", 4},
@@ -42,6 +46,22 @@ func TestInvalidSettingsNameKeyAndLine(t *testing.T) {
 			t.Errorf("%q: %v", c.text, err)
 		}
 	}
+}
+
+func TestSettingsAsPeopleWriteThem(t *testing.T) {
+	file, key := filepath.Join(t.TempDir(), "config"), signaturetest.New("alice").Public()
+	noError(t, os.WriteFile(file+".yml", []byte("\ufeff%YAML 1.2\n---\nlisten:\ndisk: 2 TiB\ncopies: '1'\nheartbeat: 1m 30s\ngate: true\nmetrics: {public: Yes}\n"+
+		"people:\n  name: Alice Smith\n  role: Admin\n  key: "+key+"\n---\n"), 0o600))
+	c, err := readConfig(file + ".yaml")
+	noError(t, err)
+	want := "127.0.0.1:8443 2048 1 1m30s [true] true [{Alice Smith admin " + key + "}]\n"
+	if got := fmt.Sprintln(c.Listen, c.Disk, c.Copies, c.Heartbeat, c.Gate, c.Metrics.Public, c.People); got != want {
+		t.Errorf("got %swant %s", got, want)
+	}
+	newTestFleet(t, nil).restartWith(func(next *config) { next.People = c.People })
+	noError(t, os.WriteFile(file+".yaml", nil, 0o600))
+	_, err = readConfig(file + ".yaml")
+	noError(t, wantError(err, "both exist"))
 }
 
 func TestMisspelledConfigFlag(t *testing.T) {

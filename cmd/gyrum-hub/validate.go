@@ -13,10 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"gopkg.in/yaml.v3"
-
 	"gyrum.ai/cmd/gyrum-hub/internal/broker"
 	"gyrum.ai/cmd/gyrum-hub/internal/webhook"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/signature"
 	"gyrum.ai/fleet/view"
 )
@@ -26,30 +25,18 @@ func (c *config) at(err error, path ...string) error {
 	if err == nil {
 		return nil
 	}
-	where, node := c.file, c.source
-	for _, name := range path {
-		var line int
-		if node, line = child(node, name); node == nil {
-			break
+	where, key := c.file, ""
+	for i := 0; i < len(path) && c.lineOf != nil; i++ {
+		if item := key + "[" + path[i] + "]"; c.lineOf(item) > 0 {
+			key = item
+		} else {
+			key = strings.TrimPrefix(key+"."+path[i], ".")
 		}
-		where = fmt.Sprintf("%s:%d", c.file, line)
+		if line := c.lineOf(key); line > 0 {
+			where = fmt.Sprintf("%s:%d", c.file, line)
+		}
 	}
 	return fmt.Errorf("%s: %s: %w", where, strings.Join(path, "."), err)
-}
-
-// child returns the value of a key or an index with its line, or nil.
-func child(parent *yaml.Node, name string) (*yaml.Node, int) {
-	for i := 0; parent != nil && i < len(parent.Content); i++ {
-		switch n := parent.Content[i]; {
-		case parent.Kind == yaml.DocumentNode:
-			return child(n, name)
-		case parent.Kind == yaml.SequenceNode && strconv.Itoa(i) == name:
-			return n, n.Line
-		case parent.Kind == yaml.MappingNode && i%2 == 0 && n.Value == name:
-			return parent.Content[i+1], n.Line
-		}
-	}
-	return nil, 0
 }
 
 // validation collects the errors of a configuration.
@@ -126,14 +113,15 @@ func (v *validation) people() {
 		v.require(p.Name != "", "is required", "people", index, "name")
 		v.require(!names[p.Name], fmt.Sprintf("%q is listed twice", p.Name), "people", index, "name")
 		names[p.Name] = true
-		v.add(oneOf(p.Role, view.Roles()), "people", index, "role")
+		v.People[i].Role = view.Role(strings.ToLower(string(p.Role)))
+		v.add(oneOf(v.People[i].Role, view.Roles()), "people", index, "role")
 		if p.Key == "" || p.Name == "" {
 			continue
 		}
 		if _, err := signature.ParseSigners([]byte("name " + p.Key)); err != nil {
 			v.add(fmt.Errorf("is not a usable SSH public key: %s", strings.TrimPrefix(err.Error(), "line 1: ")), "people", index, "key")
 		}
-		v.require(!strings.ContainsAny(p.Name, " \t\n,\"") && p.Name[0] != '#', "must be one word, as in the signers file", "people", index, "name")
+		v.require(catalog.OneLine(p.Name) == p.Name, "must be printable text on one line", "people", index, "name")
 	}
 }
 
@@ -146,6 +134,7 @@ func (v *validation) provider() {
 		v.require(scope != "" && !strings.ContainsAny(scope, " \t\n\"\\"), "must be one scope; write a list such as [profile, email]", "oidc", "scopes", strconv.Itoa(i))
 	}
 	for _, group := range slices.Sorted(maps.Keys(o.Roles)) {
+		o.Roles[group] = view.Role(strings.ToLower(string(o.Roles[group])))
 		v.add(oneOf(o.Roles[group], view.Roles()), "oidc", "roles", group)
 	}
 }
@@ -185,7 +174,7 @@ func (c *config) secret(file string, path ...string) (string, error) {
 		return "", nil
 	}
 	raw, err := os.ReadFile(file)
-	text := strings.TrimSpace(string(raw))
+	text := strings.TrimSpace(string(catalog.UTF8(raw)))
 	if err == nil && text == "" {
 		err = fmt.Errorf("%s is empty", file)
 	}

@@ -78,10 +78,11 @@ func New(c Config) (*Server, error) {
 		if p.Key == "" {
 			continue
 		}
-		signer, err := signature.ParseSigners([]byte(p.Name + " " + p.Key))
+		signer, err := signature.ParseSigners([]byte("name " + p.Key)) // the format has no names with spaces
 		if err != nil {
 			return nil, fmt.Errorf("people: %s: %w", p.Name, err)
 		}
+		signer[0].Name = p.Name
 		s.signers = append(s.signers, signer...)
 	}
 	return s, nil
