@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/schema"
@@ -141,7 +142,15 @@ func Tidy(name string, raw []byte) []byte {
 // in the catalog. The result is UTF-8 with the same meaning, comments and layout. If there is no such result, the forms stay.
 func (c *Catalog) Tidy(name string, raw []byte) ([]byte, []Finding) {
 	read := func(raw []byte) *document.File { return c.normalize(name, document.Read(&document.Report{}, raw)) }
-	f, r := read(raw), &document.Report{File: name}
+	r := &document.Report{File: name}
+	if path.Ext(name) == tree.CueExtension {
+		if text := UTF8(raw); !bytes.HasSuffix(raw, text) && utf8.Valid(text) {
+			raw = text
+			r.Warn(&document.Node{Line: 1, Column: 1}, RuleForm, "", "the file is UTF-16 (cue vet does not accept it)", "save it as UTF-8")
+		}
+		return raw, exported(r.Findings)
+	}
+	f := read(raw)
 	if f == nil {
 		return raw, nil
 	}

@@ -101,7 +101,7 @@ func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[s
 			return
 		}
 		_, _, more := c.carried(h, rec, evaluated)
-		found[i] = append(slices.Clone(found[i]), more...)
+		found[i] = slices.Concat(found[i], more, labelsInAnotherCase(h, groups, rec.file))
 		if len(c.inCUE) > 0 {
 			mu.Lock()
 			defer mu.Unlock()

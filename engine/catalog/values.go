@@ -181,3 +181,16 @@ func (c *Catalog) unusedValues(h *host, uses []use, r *document.Report) {
 		}
 	}
 }
+
+// labelsInAnotherCase warns about labels that a group misses only because of their case.
+func labelsInAnotherCase(h *host, groups []group, file string) []Finding {
+	r := &document.Report{File: h.file}
+	for _, g := range groups {
+		for _, want := range g.where {
+			if label := h.record.Get("labels").Get(want.Name); label != nil && label.Text != want.Value.Text && strings.EqualFold(label.Text, want.Value.Text) {
+				r.Warn(label, RuleValue, schema.Join("labels", want.Name), fmt.Sprintf("%s:%d selects this label in another case, which does not match", file, want.Line), "write "+document.Quote(schema.Clip(want.Value.Text)))
+			}
+		}
+	}
+	return exported(r.Findings)
+}

@@ -63,14 +63,17 @@ func (l *linter) fix(root *os.Root, name string, roles []string) (changed string
 	if unreadable != nil || err != nil || !info.Mode().IsRegular() {
 		return "", nil // validation reports what cannot be read
 	}
-	tidy, _ := l.catalog.Tidy(name, raw)
-	fixed, mode := addRoles(quoteWords(tidy), roles), info.Mode().Perm()&^0o113
+	fixed, _ := l.catalog.Tidy(name, raw)
+	if tree.IsYAML(name) {
+		fixed = addRoles(quoteWords(fixed), roles)
+	}
+	mode := info.Mode().Perm() &^ 0o113
 	if !bytes.Equal(fixed, raw) {
 		changed, err = name, Replace(root, name, fixed, mode)
 	} else if mode != info.Mode().Perm() {
 		changed, err = name, root.Chmod(name, mode)
 	}
-	if long := tree.Stem(name) + tree.Extension; err == nil && tree.Locate(l.files, long) != long {
+	if long := tree.Stem(name) + tree.Extension; err == nil && name != long && tree.Locate(l.files, long) == name {
 		return long, root.Rename(name, long)
 	}
 	return changed, err

@@ -125,7 +125,7 @@ func (l *linter) warn(at drift.Position, rule, message, hint string) {
 	l.found = append(l.found, catalog.Finding{Pos: at, Rule: rule, Severity: catalog.SeverityWarn, Message: catalog.Conceal(message), Hint: catalog.Conceal(hint)})
 }
 
-// manifests returns the names of the catalog's YAML files. They may be missing or not regular.
+// manifests returns the names of the catalog's YAML files and roles in CUE. They may be missing or not regular.
 func (l *linter) manifests() []string {
 	out := []string{tree.Locate(l.files, tree.CatalogFile)}
 	for _, dir := range []string{"hosts", "host-roles"} {
@@ -134,7 +134,7 @@ func (l *linter) manifests() []string {
 			continue // a catalog may have only one of the two; validation reports a folder that cannot be read
 		}
 		for _, e := range entries {
-			if tree.IsYAML(e.Name()) && !strings.HasPrefix(e.Name(), ".") {
+			if (tree.IsYAML(e.Name()) || dir == tree.RolesDir && path.Ext(e.Name()) == tree.CueExtension) && !strings.HasPrefix(e.Name(), ".") {
 				out = append(out, path.Join(dir, e.Name()))
 			}
 		}
@@ -152,7 +152,9 @@ func (l *linter) words(name string) {
 		l.warn(drift.Position{File: name}, catalog.RuleForm, "the extension .yml (cue vet does not accept it)", "rename the file to "+tree.Stem(path.Base(name))+tree.Extension)
 	}
 	_, forms := l.catalog.Tidy(name, raw)
-	l.found = append(l.found, forms...)
+	if l.found = append(l.found, forms...); !tree.IsYAML(name) {
+		return
+	}
 	for _, w := range disputedWords(catalog.UTF8(raw)) {
 		if slices.ContainsFunc(forms, func(f catalog.Finding) bool { return f.Pos.Line == w.line && f.Pos.Column == w.column }) {
 			continue

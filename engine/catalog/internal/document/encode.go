@@ -40,7 +40,7 @@ func (n *Node) yamlNode() *yaml.Node {
 	case schema.String:
 		y.SetString(n.Text)
 		// yaml.v3 writes these in styles that it does not read back unchanged.
-		if n.Text == "<<" || strings.IndexAny(n.Text, " \t\n") == 0 || strings.ContainsAny(n.Text, "\u0085\u2028\u2029") {
+		if n.Text == "<<" || strings.IndexAny(n.Text, " \t\n\u00a0") == 0 || strings.ContainsAny(n.Text, "\u0085\u2028\u2029") {
 			y.Style = yaml.DoubleQuotedStyle
 		}
 	case schema.Null:

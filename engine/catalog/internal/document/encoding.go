@@ -74,7 +74,7 @@ func (p *parser) bytes(raw []byte) bool {
 		case r == utf8.RuneError && n == 1:
 			p.Add(line, 1+utf8.RuneCount(raw[start:i]), "R12", "", fmt.Sprintf("the byte 0x%02x is not UTF-8", c), "save the file as UTF-8")
 			return false
-		case r == 0xa0 && i-start < 200 && len(bytes.Trim(raw[start:i], " -")) == 0 && p.nbsp == 0:
+		case r == 0xa0 && p.nbsp == 0 && i-start < 200 && (len(bytes.Trim(raw[start:i], " -")) == 0 || raw[i-1] == ':'):
 			p.nbsp = line
 		case r == 0x85 || r == 0x2028 || r == 0x2029 || r == 0xfeff:
 			p.Add(line, 1+utf8.RuneCount(raw[start:i]), "R12", "", fmt.Sprintf("the character U+%04X, which some YAML readers take for a line break and some do not", r), fmt.Sprintf(`write it as "\u%04x" in a string in double quotes`, r))

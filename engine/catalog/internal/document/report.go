@@ -123,3 +123,8 @@ func Right(wrong []string, field string) bool {
 		return of && (rest == "" || rest[0] == '.' || rest[0] == '[')
 	})
 }
+
+// Has reports whether a path has a finding.
+func (r *Report) Has(path string) bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Path == path })
+}

@@ -10,10 +10,14 @@ import (
 	"gyrum.ai/engine/internal/lazy"
 )
 
-const noBreakSpace = "a no-break space (U+00A0) in the indentation"
+const (
+	noBreakSpace   = "a no-break space (U+00A0) in place of a space"
+	foreignComment = "a comment that begins with //"
+)
 
 var (
-	yamlError = lazy.Regexp(`(?s)^(?:yaml: )?(?:line (\d+): )?(.*)$`)
+	slashComment = lazy.Regexp(`^\s*//`)
+	yamlError    = lazy.Regexp(`(?s)^(?:yaml: )?(?:line (\d+): )?(.*)$`)
 	// blockHeader matches a line that begins a block scalar without an indentation indicator.
 	blockHeader = lazy.Regexp(`^((?: *- )* *)(.*: +)?(?:[&!]\S* +)*([|>])([+-]?)[ \t]*(?:#.*)?$`)
 )
@@ -39,19 +43,29 @@ func (p *parser) failed(err error) {
 	}
 	line = min(max(line, 1), s.lineAt(len(s.text)-1))
 	column := 1 + spaces(s.line(line))
+	comment := 0
+	for n := line + 1; n >= max(1, line-2); n-- {
+		if slashComment().MatchString(s.line(n)) && (n == 1 || strings.HasPrefix(s.text, "{")) {
+			comment = n
+		}
+	}
 	switch header, indicator := s.needsIndicator(line); {
 	case says("unknown anchor"): // the error quotes the name, which may be a password
 		rule, text, hint = "R12", "an alias (*name) without an anchor", "define &name above it, or put the value in quotes where it is meant to be text"
 		column = 1 + max(0, slices.Index([]rune(s.line(line)), '*'))
 	case says("undefined tag handle"):
 		rule, text, hint = "R12", "a tag (!name) that gyrum does not know", "delete it, or put the value in quotes where it is meant to be text"
+	case strings.HasPrefix(s.line(line), "```"):
+		text, hint = "a Markdown code fence", "delete the lines that begin with ```"
+	case comment > 0:
+		line, text, hint = comment, foreignComment, "begin it with #"
 	case indicator != "":
 		text, hint = "the first line of the block begins with a tab or with extra spaces", fmt.Sprintf("state its indentation in line %d: write %s", header, indicator)
 	case s.tabbed[line]:
 		rule, text, hint = "R12", "a tab in the indentation", "indent with spaces"
 		column = 1 + strings.IndexByte(s.line(line), '\t')
 	case p.nbsp > 0 && (line == p.nbsp || line == p.nbsp+1):
-		line, rule, text, hint = p.nbsp, "R12", noBreakSpace, "indent with ordinary spaces"
+		line, rule, text, hint = p.nbsp, "R12", noBreakSpace, "write ordinary spaces"
 	case says("incompatible YAML"):
 		text, hint = "an unsupported %YAML directive", "delete the line; gyrum reads YAML 1.1 and 1.2"
 	case says("escape"), says("hexdecimal"):

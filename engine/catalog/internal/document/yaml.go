@@ -55,7 +55,7 @@ type parser struct {
 	alias        *Node
 	values, size int
 	stopped      bool // a limit was exceeded
-	nbsp         int  // the first line that is indented with a no-break space
+	nbsp         int  // the first line with a no-break space in its indentation or after a colon
 }
 
 // Parse reads one YAML document that must not be empty. It returns nil when the file cannot be used at all.
@@ -103,6 +103,10 @@ func Read(r *Report, raw []byte) *File {
 		case y.Tag == "!!null" && y.Value == "" && y.Kind == yaml.ScalarNode:
 			at := f.start(doc.Line)
 			f.Forms = append(f.Forms, Form{Line: doc.Line, Column: 1, Message: "an empty YAML document", Hint: "delete the ---", edits: func() []edit { return f.dropMarkers(at) }})
+		case y.Kind == yaml.ScalarNode && p.nbsp > 0:
+			p.Add(p.nbsp, 1, "R12", "", noBreakSpace, "write ordinary spaces")
+		case y.Style&yaml.FlowStyle == 0 && slashComment().MatchString(f.line(y.Line)):
+			p.Add(y.Line, 1, RuleSyntax, "", foreignComment, "begin it with #")
 		case !f.Empty:
 			p.Add(doc.Line, 1, "R12", "", "the file holds several YAML documents", "keep one document a file and delete the --- line between")
 			return nil
@@ -202,7 +206,9 @@ func (p *parser) mapping(n *Node, y *yaml.Node, depth int) {
 		case !key.IsScalar():
 			p.At(key, "R12", "", "a key that is "+key.Kind.Article()+", not a string", "put the key in quotes")
 		case strings.HasPrefix(key.Text, "\u00a0") && y.Content[i].Style == 0:
-			p.At(key, "R12", "", noBreakSpace, "indent with ordinary spaces")
+			p.At(key, "R12", "", noBreakSpace, "write ordinary spaces")
+		case y.Content[i].Style == 0 && strings.HasPrefix(key.Text, "// "):
+			p.At(key, RuleSyntax, "", foreignComment, "begin it with #")
 		case twice && merge:
 			p.At(key, "R12", "", "the merge key << occurs twice", "write one with a list, such as <<: [*a, *b]")
 		case twice:

@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -114,7 +115,7 @@ func (z Normalizer) Value(n *document.Node, v *schema.Value, path string) {
 	}
 }
 
-// word corrects the spelling of one of the words that a field accepts.
+// word corrects the spelling of a date, or of one of the words that a field accepts.
 func (z Normalizer) word(n *document.Node, v *schema.Value, path string) {
 	var meant []string
 	for _, a := range v.Alts {
@@ -122,6 +123,11 @@ func (z Normalizer) word(n *document.Node, v *schema.Value, path string) {
 			if word != n.Text && (strings.EqualFold(word, n.Text) || word == "started" && strings.EqualFold(n.Text, "running")) && !slices.Contains(meant, word) {
 				meant = append(meant, word)
 			}
+		}
+	}
+	if m := yearFirst().FindStringSubmatch(n.Text); m != nil && !v.Accepts("0000-00-000") { // the field takes only dates
+		if day := fmt.Sprintf("%s-%02s-%02s", m[1], m[2], m[3]); v.Accepts(day) {
+			meant = append(meant, day)
 		}
 	}
 	if len(meant) == 1 && !v.Accepts(n.Text) {
@@ -152,19 +158,28 @@ func (z Normalizer) convert(n *document.Node, v *schema.Value, path string) {
 		}
 	case n.Kind == schema.List:
 	case text != nil && n.Kind == schema.Int && isMode(v, path):
-		if mode := strings.Replace(n.Text, "0o", "0", 1); !ambiguousMode().MatchString(mode) {
+		if mode := strings.Replace(n.Text, "0o", "0", 1); !ambiguousMode().MatchString(mode) || !v.Accepts(fmt.Sprintf("%04s", mode)) && !v.Accepts(mode) {
 			set(schema.String, mode, "write "+strconv.Quote(mode))
 		}
 	case text != nil && (v.Accepts(n.Text) || v.Of(schema.Bool) == nil):
 		set(schema.String, n.Text, "put it in quotes")
 	case document.Decimal(n.Text) && v.Of(number) != nil:
 		set(number, n.Text, "write it without quotes")
+	case n.Kind == schema.Float && whole().MatchString(n.Text) && v.Of(schema.Int) != nil:
+		digits, _, _ := strings.Cut(n.Text, ".")
+		set(schema.Int, digits, "write it without the decimal point")
 	case isBool && v.Of(schema.Bool) != nil:
 		set(schema.Bool, strconv.FormatBool(truth), "write "+strconv.FormatBool(truth))
 	case list != nil && n.Text != "" && (list.Items == nil || list.Items.Of(schema.Map) == nil || list.Items.Of(schema.String) != nil) && several(n.Text, list) == nil:
 		z.File.Wrap(n, path)
 	}
 }
+
+var (
+	// whole matches 1500.0, but not 1.000, which may be a thousand.
+	whole     = lazy.Regexp(`^-?(0|[1-9][0-9]*)\.00?$`)
+	yearFirst = lazy.Regexp(`^([0-9]{4})[-/.]([0-9]{1,2})[-/.]([0-9]{1,2})$`)
+)
 
 // ambiguousMode matches a number that can be meant as octal or as decimal: other tools read 420 as 0644.
 var ambiguousMode = lazy.Regexp(`^([0-7]{3}|[1-7][0-7]{3})$`)

@@ -3,6 +3,7 @@ package validate_test
 import (
 	"bytes"
 	"encoding/binary"
+	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,6 +28,8 @@ func withRole(t testing.TB, text string) string {
 	return fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", roleFile: text})
 }
 
+var choice = regexp.MustCompile(`(?s)«(.*?)¦(.*?)»`)
+
 // variants returns the two texts that «first¦second» stands for, as manifests.
 func variants(text string) (first, second string) {
 	if strings.HasPrefix(text, "{type") {
@@ -35,7 +38,6 @@ func variants(text string) (first, second string) {
 	if strings.HasPrefix(text, "- ") {
 		text = head + text
 	}
-	choice := regexp.MustCompile(`(?s)«(.*?)¦(.*?)»`)
 	return choice.ReplaceAllString(text, "$1"), choice.ReplaceAllString(text, "$2")
 }
 
@@ -46,6 +48,7 @@ var forms = []string{
 	`{type: directory, path: /srv/a, mode: «0o750¦"0750"», «owner: , ¦»«group: ~, ¦»force: «"no"¦false»}`,
 	`{type: env, path: /a, vars: {A: «8080¦"8080"», B: «True¦"True"», C: «0777¦"0777"», D: «.inf¦".inf"», E: «1_000¦"1_000"», F: yes}}`,
 	`{type: user, name: a, uid: «"1500"¦1500», groups: «sudo¦[sudo]»}`,
+	`{type: user, name: a, uid: «1500.0¦1500», expires: «2027/1/31¦"2027-01-31"»}`,
 	`{type: user, name: a, uid: &id 1500, group: «*id¦"1500"»}`,
 	`{type: systemd_unit, name: «php8.2-fpm¦php8.2-fpm.service», state: «Running¦started», enabled: «yes¦true»}`,
 	`{type: systemd_unit, id: «systemd_unit:a¦"systemd_unit:a.service"», name: «a¦a.service», enabled: «!!bool no¦false», restart_on: «file:/a/*¦["file:/a/*"]»}`,
@@ -189,6 +192,23 @@ func FuzzTidy(f *testing.F) {
 		typed, _ := variants(form)
 		f.Add([]byte(typed))
 	}
+	f.Fuzz(keepsMeaning)
+}
+
+func TestMutatedFormsKeepTheirMeaning(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	tokens := strings.Split("\t;\n;\r; ;- ;: ;,;#;&a ;*a;!!str ;!!null ;<<: ;[;];{;};|;>;';\";\\/;? ;---\n;...\n;~;é;\u00a0;1;\n  x:", ";")
+	for range 3000 {
+		text, _ := variants(forms[random.IntN(len(forms))])
+		for range 1 + random.IntN(3) {
+			at := random.IntN(len(text))
+			text = text[:at] + tokens[random.IntN(len(tokens))] + text[min(len(text), at+random.IntN(3)):]
+		}
+		keepsMeaning(t, []byte(text))
+	}
+}
+
+func keepsMeaning(t *testing.T, raw []byte) {
 	read := func(raw []byte) *document.Node {
 		file := document.Read(&document.Report{}, raw)
 		if file == nil {
@@ -197,15 +217,26 @@ func FuzzTidy(f *testing.F) {
 		validate.Normalizer{File: file, Type: new(manifest.Loader).Type}.Role(file.Root)
 		return file.Root
 	}
-	f.Fuzz(func(t *testing.T, raw []byte) {
-		before := read(raw)
-		if before == nil || before.Kind != schema.Map {
-			return
+	before := read(raw)
+	if before == nil || before.Kind != schema.Map {
+		return
+	}
+	tidy := catalog.Tidy(roleFile, raw)
+	for _, after := range []*document.Node{read(tidy), document.Parse(&document.Report{}, before.YAML())} {
+		if after == nil || !bytes.Equal(before.JSON(), after.JSON()) {
+			t.Errorf("%q became %q and %q", raw, tidy, before.YAML())
 		}
-		for _, text := range [][]byte{catalog.Tidy(roleFile, raw), before.YAML()} {
-			if after := read(text); after == nil || !bytes.Equal(before.JSON(), after.JSON()) {
-				t.Errorf("%q became %q", raw, text)
-			}
-		}
-	})
+	}
+}
+
+func TestNearMissesInTheCatalogFile(t *testing.T) {
+	c := fixture.Open(t, fixture.NewCatalog(t, map[string]string{
+		"catalog.yaml": "freeze: {reason: a, from: 2026-12-24, until: 02.01.2027, where: {site: north}}\n",
+		"hosts/a.yaml": "name: a\nroles:\nlabels: {site: north}\n", "hosts/b.yaml": "name: b\nroles:\nlabels: {site: North}\n"}))
+	if found := c.Validate(); len(found) != 1 || found[0].Path != "freeze[0].until" {
+		t.Errorf("errors: %v", found)
+	}
+	if found := c.Warnings(); len(found) != 1 || found[0].Pos.File != "hosts/b.yaml" || found[0].Hint != "write north" {
+		t.Errorf("warnings: %v", found)
+	}
 }
