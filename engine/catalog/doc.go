@@ -15,7 +15,7 @@
 //		fmt.Println(f)
 //	}
 //
-// Each internal package imports only packages that precede it here: schema, document, validate, tree, aptsource,
+// Each internal package imports only packages that precede it here: schema, document, validate, tree,
 // manifest, layers, cuesource.
 //
 // The package writes no files. It must not depend on the state of the host, on plugins or on CUE.

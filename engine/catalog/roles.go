@@ -6,12 +6,12 @@ import (
 	"path"
 	"sync"
 
-	"gyrum.ai/engine/catalog/internal/aptsource"
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/schema"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/format/aptsource"
 )
 
 // RoleRecord is the manifest of one role, for tools that check how manifests are written.

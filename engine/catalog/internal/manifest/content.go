@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/catalog/internal/aptsource"
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/schema"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/format/aptsource"
 )
 
 // content sets res.Content and returns its digest and size as JSON for the view. It returns nil when the resource has

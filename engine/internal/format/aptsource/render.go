@@ -1,4 +1,3 @@
-// Package aptsource renders an apt source in deb822 format with its key.
 package aptsource
 
 import (
