@@ -106,7 +106,12 @@ func (c *Catalog) PluginFindings() []catalog.Finding {
 // Alone returns the files of a catalog that declares only this host; see catalog.HostPlan.Alone. It has the catalog's own types that the host
 // uses.
 func (c *Catalog) Alone(p *catalog.HostPlan, now time.Time) (map[string][]byte, error) {
-	files, err := p.Alone(now)
+	return c.AloneWithout(p, now, nil)
+}
+
+// AloneWithout is like Alone, but omits the sources with these paths, which the caller streams.
+func (c *Catalog) AloneWithout(p *catalog.HostPlan, now time.Time, streamed map[string]*drift.Content) (map[string][]byte, error) {
+	files, err := p.AloneWithout(now, streamed)
 	if err != nil {
 		return nil, err
 	}

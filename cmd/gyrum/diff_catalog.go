@@ -186,7 +186,7 @@ func orNone(value []byte) string {
 
 // changedLines returns the lines of a content that differ, with some lines around them.
 func changedLines(c compare.Change) []string {
-	if c.Change != compare.Changed || c.Before == nil || c.Before.Content == nil || c.After.Content == nil {
+	if c.Change != compare.Changed || c.Before == nil || c.Before.Content == nil || c.After.Content == nil || max(c.Before.Content.Size, c.After.Content.Size) > catalog.MaxFile {
 		return nil
 	}
 	was, err := c.Before.Content.Open()

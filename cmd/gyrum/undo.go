@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -110,10 +111,13 @@ func (p *program) writeUndo(dir string, run *recordedRun) (*undo.Result, error) 
 	if err := undo.CopyTypes(dir, p.flags.catalog, run.log); err != nil {
 		return nil, err
 	}
-	return undo.Write(dir, run.log, types,
-		func(digest string) ([]byte, string, error) {
-			content, err := host.ReadContent(stateFS(), p.flags.stateDir, digest)
-			return content, host.KeptPrivately(p.flags.stateDir, digest), err
+	return undo.WriteStreamed(dir, run.log, types,
+		func(digest string, w io.Writer) (string, error) {
+			private := host.KeptPrivately(p.flags.stateDir, digest)
+			if private != "" {
+				w = io.Discard
+			}
+			return private, host.CopyContent(stateFS(), p.flags.stateDir, digest, w)
 		},
 		func(path, digest string) (bool, error) {
 			return host.HasContent(stateFS(), p.flags.stateDir, path, digest)

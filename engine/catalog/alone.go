@@ -17,16 +17,19 @@ import (
 
 // Alone returns the files of a catalog that declares this host and nothing else, by their paths. The host has the same digest there.
 // Roles in CUE are manifests with the values of the host. A path that ends in a slash is a folder.
-func (p *HostPlan) Alone(now time.Time) (map[string][]byte, error) {
+func (p *HostPlan) Alone(now time.Time) (map[string][]byte, error) { return p.AloneWithout(now, nil) }
+
+// AloneWithout is like Alone, but omits the sources with these paths, which the caller streams.
+func (p *HostPlan) AloneWithout(now time.Time, streamed map[string]*drift.Content) (map[string][]byte, error) {
 	files := map[string][]byte{tree.Stem(p.record.file) + tree.Extension: p.aloneRecord().YAML()}
 	if settings := p.aloneSettings(now); len(settings.Fields) > 0 {
 		files[tree.CatalogFile] = settings.YAML()
 	}
 	add := func(name string) error {
-		if _, has := files[name]; has {
+		if _, has := files[name]; has || streamed[name] != nil {
 			return nil
 		}
-		raw, err := tree.ReadRegular(p.catalog.dir.Root, name, document.MaxFile)
+		raw, err := tree.ReadRegular(p.catalog.dir.Root, name, drift.MaxContentSize)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, tree.Bare(err))
 		}

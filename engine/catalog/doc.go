@@ -24,15 +24,14 @@ package catalog
 import (
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/catalog/internal/tree"
 )
 
 // These limits keep the cost of refusing bad input low. Ship larger files in Debian packages.
 const (
 	// MaxFile is the maximum size of a manifest, in bytes.
 	MaxFile = document.MaxFile
-	// MaxSource is the maximum size of a file that a source field names, in bytes.
-	MaxSource = tree.MaxSource
+	// MaxSource is the size up to which a release holds a source in memory, in bytes. Larger ones are streamed, up to drift.MaxContentSize.
+	MaxSource = 1 << 20
 	// MaxInline is the maximum size of a content that a declared record shows in full, in bytes. The record shows a
 	// larger content as its digest and size.
 	MaxInline = manifest.MaxInline

@@ -132,7 +132,7 @@ func CheckoutOf(dir, host string) drift.Checkout {
 	defer root.Close()
 	index := git.Index{}
 	for name, object := range c.files {
-		if raw, err := root.ReadFile(name); err != nil || !slices.Contains(tree.ObjectIDs(raw), object) && !index.Untouched(filepath.Join(dir, name), object) {
+		if ids := tree.FileIDs(root, name); ids == nil || !slices.Contains(ids, object) && !index.Untouched(filepath.Join(dir, name), object) {
 			found.Revision += dirty
 			break
 		}
@@ -206,6 +206,15 @@ func (p *HostPlan) Revision(commit *Commit) string {
 	for _, name := range p.files {
 		ids, _ := p.catalog.dir.Blobs.Load(name)
 		read, _ := ids.([]string)
+		if read != nil && !slices.Contains(read, commit.files[name]) { // git has a link's target, not the content behind it
+			var links map[string]string
+			name, links = tree.Resolve(os.DirFS(p.catalog.path), name)
+			for link, target := range links {
+				if !slices.Contains(tree.ObjectIDs([]byte(target)), commit.files[link]) {
+					return commit.ID + dirty
+				}
+			}
+		}
 		object := commit.files[name]
 		if (read != nil || object != "") && !slices.Contains(read, object) && !converted(index, p.catalog.path, name, object, read) {
 			return commit.ID + dirty
@@ -224,8 +233,7 @@ func converted(index git.Index, dir, name, object string, read []string) bool {
 	if !index.Untouched(filepath.Join(dir, name), object) {
 		return false
 	}
-	raw, err := root.ReadFile(name)
-	return err == nil && slices.Equal(tree.ObjectIDs(raw), read)
+	return read != nil && slices.Equal(tree.FileIDs(root, name), read)
 }
 
 // Checkout writes the catalog as it was in a git revision into a folder. dir is the catalog's folder in a checkout.

@@ -5,6 +5,7 @@ package drift
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 )
 
 // Resource is one declared resource of a role, as it applies to one host.
@@ -52,6 +53,23 @@ type Content struct {
 	Source string
 	// Open returns the bytes. It fails if the source no longer has the digest that was planned.
 	Open func() ([]byte, error)
+	// Stream, if set, writes the bytes without holding them in memory. It fails like Open, but possibly after it has written them.
+	Stream func(io.Writer) error
+}
+
+// MaxContentSize is the size of the largest Content, in bytes.
+const MaxContentSize = 64 << 20
+
+// CopyTo writes the bytes. After an error, the caller must discard what was written.
+func (c *Content) CopyTo(w io.Writer) error {
+	if c.Stream != nil {
+		return c.Stream(w)
+	}
+	raw, err := c.Open()
+	if err == nil {
+		_, err = w.Write(raw)
+	}
+	return err
 }
 
 // SecretRef is a reference "provider:name" to a secret. The value never leaves the host side.

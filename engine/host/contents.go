@@ -1,8 +1,11 @@
 package host
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +17,6 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 )
@@ -24,8 +26,8 @@ const contentsName = "contents"
 
 // The limits of this folder. Larger contents are not kept.
 const (
-	maxContent  = 1 << 20
-	maxContents = 64 << 20
+	maxContent  = drift.MaxContentSize
+	maxContents = 256 << 20
 )
 
 func contentPath(stateDir, digest string) string {
@@ -49,14 +51,24 @@ func (r *Reader) isKept(ref drift.SecretRef) bool {
 
 // ReadContent returns a content that an apply replaced.
 func ReadContent(system fsys.ReadFS, stateDir, digest string) ([]byte, error) {
-	raw, err := files.Tree{FS: system}.Read(contentPath(stateDir, digest), maxContent)
+	var content bytes.Buffer
+	if err := CopyContent(system, stateDir, digest, &content); err != nil {
+		return nil, err
+	}
+	return content.Bytes(), nil
+}
+
+// CopyContent is like ReadContent, but streams the content. After an error, the caller must discard what was written.
+func CopyContent(system fsys.ReadFS, stateDir, digest string, w io.Writer) error {
+	hash := sha256.New()
+	_, _, err := files.Tree{FS: system}.Copy(contentPath(stateDir, digest), io.MultiWriter(w, hash), maxContent)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("its old content was not kept: the file has had a secret, it was larger than %d KiB, or others needed the space", maxContent>>10)
+		return fmt.Errorf("its old content was not kept: the file has had a secret, it was larger than %d MiB, or others needed the space", maxContent>>20)
 	}
-	if err == nil && strings.HasPrefix(digest, "sha256:") && canonical.Digest(raw) != digest {
-		return nil, errors.New("its old content was kept, but the copy is damaged")
+	if sum, plain := strings.CutPrefix(digest, "sha256:"); err == nil && plain && sum != hex.EncodeToString(hash.Sum(nil)) {
+		return errors.New("its old content was kept, but the copy is damaged")
 	}
-	return raw, err
+	return err
 }
 
 // HasContent reports whether a path has the content with a digest that an effect recorded. An empty digest stands for no
@@ -68,7 +80,7 @@ func HasContent(system fsys.ReadFS, stateDir, p, digest string) (bool, error) {
 		return digest == "" || s.Kind == fsys.KindSymlink, err
 	}
 	r := Reader{own: tree, cfg: ReadConfig{StateDir: stateDir}}
-	plain, keyed, err := r.digestFile(p, false)
+	plain, keyed, err := r.digestFile(p, maxContent, false)
 	return digest == plain || digest == keyed, err
 }
 
@@ -134,7 +146,7 @@ func (r *Reader) unkept(p string, s files.Stat, total *int64) string {
 	case s.Kind == fsys.KindSymlink && s.Private:
 		return "gyrum keeps no record of where a link leads that not every user may read"
 	case s.Kind == fsys.KindFile && s.Size > maxContent:
-		return fmt.Sprintf("gyrum keeps no copy of a file with more than %d KiB", maxContent>>10)
+		return fmt.Sprintf("gyrum keeps no copy of a file with more than %d MiB", maxContent>>20)
 	case s.Kind == fsys.KindFile && (r.holdsSecret(p) || len(r.hadSecrets(p)) > 0):
 		return "gyrum keeps no copy of a file with a secret"
 	case s.Kind == fsys.KindFile:
@@ -168,12 +180,9 @@ func (w *Writer) placeOf(p, digest string) Place {
 	if was.Kind != fsys.KindFile || digest == "" {
 		return was
 	}
-	content, owner, err := w.r.tree.ReadToEdit(p, maxContent)
-	if err != nil {
-		return Place{}
-	}
-	plain, keyed, err := w.r.digestOf(false, func(to io.Writer) error {
-		_, err := to.Write(content)
+	var owner files.Owner
+	plain, keyed, err := w.r.digestOf(false, func(to io.Writer) (err error) {
+		owner, err = w.r.tree.CopyToEdit(p, to, maxContent)
 		return err
 	})
 	if err != nil || plain != digest && keyed != digest {
@@ -193,24 +202,21 @@ func (w *Writer) keepContent(own files.WriteTree, p, digest string) {
 	if kept, _, err := own.Exists(at); kept || err != nil {
 		return
 	}
-	content, err := w.r.tree.Read(p, maxContent)
-	if err != nil {
+	s, err := w.r.tree.Stat(p)
+	// Users can put large files wherever gyrum replaces some.
+	if err != nil || s.Kind != fsys.KindFile || w.kept.Add(s.Size) > maxContents || own.MakeOwn(path.Dir(at)) != nil {
 		return
 	}
-	plain, keyed, err := w.r.digestOf(false, func(to io.Writer) error {
-		_, err := to.Write(content)
+	_ = own.ReplaceStream(at, files.Owner{Mode: 0o600, UID: w.r.cfg.Self, GID: uint32(os.Getegid())}, func(kept io.Writer) error {
+		plain, keyed, err := w.r.digestOf(false, func(hash io.Writer) error {
+			_, _, err := w.r.tree.Copy(p, io.MultiWriter(kept, hash), s.Size)
+			return err
+		})
+		if err == nil && plain != digest && keyed != digest {
+			return errors.New("the file has changed")
+		}
 		return err
 	})
-	if err != nil || plain != digest && keyed != digest {
-		return
-	}
-	if w.kept.Add(int64(len(content))) > maxContents { // users can put large files wherever gyrum replaces some
-		return
-	}
-	self := files.Owner{Mode: 0o600, UID: w.r.cfg.Self, GID: uint32(os.Getegid())}
-	if own.MakeOwn(path.Dir(at)) == nil {
-		_ = own.Replace(at, content, self)
-	}
 }
 
 // pruneContents removes the oldest contents until the others fit into the folder's limit.

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -102,13 +103,8 @@ func (r *Reader) spellings(dir string) []string {
 // declaredIn returns the names in a directory that lead to the path of a resource, by whatever links a manifest names it.
 func (r *Reader) declaredIn(dirs []string) map[string]bool {
 	names := map[string]bool{}
-	for p := range r.managed.get(r) {
-		for _, dir := range dirs {
-			if rest, in := strings.CutPrefix(p, strings.TrimSuffix(dir, "/")+"/"); in {
-				name, _, _ := strings.Cut(rest, "/")
-				names[name] = true
-			}
-		}
+	for _, dir := range dirs {
+		maps.Copy(names, r.managed.get(r)[dir])
 	}
 	return names
 }
@@ -116,16 +112,16 @@ func (r *Reader) declaredIn(dirs []string) map[string]bool {
 // managedPaths has the paths that the resources write or make, as they are declared and without symlinks among their parents.
 type managedPaths struct {
 	mu  sync.Mutex
-	all map[string]bool // nil until somebody asks
+	all map[string]map[string]bool // the names in each directory on the way to them; nil until somebody asks
 }
 
-func (m *managedPaths) get(r *Reader) map[string]bool {
+func (m *managedPaths) get(r *Reader) map[string]map[string]bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.all != nil {
 		return m.all
 	}
-	m.all = map[string]bool{}
+	m.all = map[string]map[string]bool{}
 	folders := map[string]string{} // without symlinks
 	add := func(p string) {
 		dir := path.Dir(p)
@@ -135,7 +131,14 @@ func (m *managedPaths) get(r *Reader) map[string]bool {
 				folders[dir] = path.Dir(real)
 			}
 		}
-		m.all[p], m.all[path.Join(folders[dir], path.Base(p))] = true, true
+		for _, p := range []string{p, path.Join(folders[dir], path.Base(p))} {
+			for dir := path.Dir(p); dir != p && !m.all[dir][path.Base(p)]; p, dir = dir, path.Dir(dir) {
+				if m.all[dir] == nil {
+					m.all[dir] = map[string]bool{}
+				}
+				m.all[dir][path.Base(p)] = true
+			}
+		}
 	}
 	for p := range r.byPath {
 		add(p)

@@ -154,8 +154,9 @@ func (r *Reader) contentMatches(ctx context.Context, q idRequest) (matchReply, e
 	if err != nil {
 		return matchReply{}, err
 	}
+	large := r.streamed(res)
 	fits, err := r.declaredContent(ctx, res)
-	if err != nil {
+	if err != nil && large == nil {
 		return matchReply{}, err
 	}
 	p := pathOf(res)
@@ -167,6 +168,8 @@ func (r *Reader) contentMatches(ctx context.Context, q idRequest) (matchReply, e
 		return matchReply{Match: absent}, nil
 	case s.Kind == fsys.KindSymlink && res.LinkTarget() != "":
 		return r.compared([]byte(s.Target), s.Target == res.LinkTarget()), nil
+	case s.Kind == fsys.KindFile && large != nil:
+		return r.streamMatches(p, large)
 	case s.Kind != fsys.KindFile || s.Size > files.MaxContent:
 		return matchReply{Match: differs}, nil
 	}
@@ -240,6 +243,9 @@ func (w *Writer) replace(ctx context.Context, name string, q replaceRequest,
 		return done{}, fault.New(fault.Busy, "%s exists by now, and its content is written only once", q.Path)
 	}
 	return w.changeFile(ctx, e, fileChange{when: staged, content: true, write: func(ctx context.Context, e *Effect, t files.WriteTree) error {
+		if large := w.r.streamed(res); large != nil && name == "file_replace" {
+			return w.replaceStreamed(e, t, large, owner)
+		}
 		content, err := declared(ctx, res)
 		if err == nil {
 			e.After, err = w.digest(q.Path, content)

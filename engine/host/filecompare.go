@@ -41,6 +41,8 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 		return c, false, nil
 	case slices.Contains(once, "content"), res.Content != nil && len(once) > 0:
 		return c, true, ErrOnceSecret
+	case res.Content != nil && res.Content.Size > limit:
+		c.TooLarge = true
 	case res.Content != nil:
 		c.Want, err = res.Content.Open()
 	case vars != nil:

@@ -10,6 +10,7 @@ import (
 	"path"
 	"strings"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
@@ -30,7 +31,7 @@ type digestReply struct {
 	SHA256 string `json:"sha256"`
 	// Size is in bytes.
 	Size int64 `json:"size"`
-	// TooLarge reports whether the file is larger than any content that a manifest can declare (8 MiB). Then the digest is
+	// TooLarge reports whether the file is too large to be compared, and so larger than the declared content. Then the digest is
 	// empty.
 	TooLarge bool `json:"too_large,omitempty"`
 }
@@ -45,10 +46,11 @@ func (r *Reader) fileDigest(_ context.Context, q pathRequest) (digestReply, erro
 		}
 		return digestReply{}, misusef("%s holds a secret, whose digest does not leave the host side", q.Path)
 	}
-	sha, size, private, err := r.tree.DigestWithAccess(q.Path)
-	large := errors.Is(err, files.ErrTooLarge)
+	hash := sha256.New()
+	size, private, err := r.tree.Copy(q.Path, hash, r.compareLimit(q.Path))
+	sha, large := hex.EncodeToString(hash.Sum(nil)), errors.Is(err, files.ErrTooLarge)
 	if large {
-		err = nil
+		sha, err = "", nil
 	}
 	if err != nil || !r.hides(q.Path, private) {
 		return digestReply{sha, size, large}, err
@@ -97,9 +99,9 @@ func (r *Reader) digestOf(private bool, write func(io.Writer) error) (digest, ot
 }
 
 // digestFile returns the digests of the file at a path, as digestOf does. They are empty for a file that is larger than
-// files.MaxContent.
-func (r *Reader) digestFile(p string, private bool) (digest, other string, err error) {
-	digest, other, err = r.digestOf(private, func(to io.Writer) error { return r.own.CopyUnchecked(p, to) })
+// the limit.
+func (r *Reader) digestFile(p string, limit int64, private bool) (digest, other string, err error) {
+	digest, other, err = r.digestOf(private, func(to io.Writer) error { return r.own.CopyUncheckedUpTo(p, to, limit) })
 	if errors.Is(err, files.ErrTooLarge) {
 		return "", "", nil
 	}
@@ -129,7 +131,7 @@ func (w *Writer) digestAt(p string) (string, error) {
 	if s.Kind == fsys.KindSymlink {
 		return w.linkDigestAt(p, s.Target)
 	}
-	digest, _, err := w.r.digestFile(p, w.r.hides(p, s.Private))
+	digest, _, err := w.r.digestFile(p, drift.MaxContentSize, w.r.hides(p, s.Private))
 	return digest, err
 }
 

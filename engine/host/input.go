@@ -38,7 +38,7 @@ func (r *Reader) inspectContent(p string) (InputFact, error) {
 		if own.Target != "" {
 			fact.LeadsTo = real
 		}
-		if fact.Digest, fact.Other, err = r.digestFile(real, r.hides(real, s.Private)); err != nil {
+		if fact.Digest, fact.Other, err = r.digestFile(real, r.compareLimit(p, real), r.hides(real, s.Private)); err != nil {
 			return fact, err
 		}
 	case fsys.KindChar:

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 )
@@ -89,7 +90,7 @@ func (w *Writer) restoring(c *change) (*change, error) {
 	case s.Kind == fsys.KindSymlink:
 		back.Name, back.file.write = "symlink_make", on(func(t files.WriteTree) error { return t.Link(p, s.Target, s.UID, s.GID, true) })
 	default:
-		content, owner, err := w.r.tree.ReadToEdit(p, files.MaxContent)
+		content, owner, err := w.r.tree.ReadToEdit(p, drift.MaxContentSize)
 		if err != nil {
 			return nil, err
 		}

@@ -69,7 +69,7 @@ func TestAnInterruptedRemovalGoesOn(t *testing.T) {
 
 // A user can put large files at every managed path in /tmp. Their copies must not fill the disk.
 func TestKeptContentsHaveALimit(t *testing.T) {
-	const files, size = 70, 1 << 20
+	const files, size = 70, 4 << 20
 	var all []drift.Resource
 	for i := range files {
 		all = append(all, declare(fmt.Sprintf(`{"type":"file","id":"file:/tmp/%[1]d","path":"/tmp/%[1]d","content":"x"}`, i)))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 	"strconv"
 
 	"gyrum.ai/engine/drift"
@@ -16,9 +17,13 @@ import (
 func (r *Reader) ValidatePlan(ctx context.Context, resources []drift.Resource, v Validation) ([]Refusal, error) {
 	var changes []PathChange
 	at := map[string]int{} // the change of each path
+	validated := slices.ContainsFunc(r.ordered, func(res *drift.Resource) bool {
+		argv, _ := validatorOf(res) // validate returns the error
+		return argv != nil
+	})
 	for i := range resources {
 		res := r.resources[resources[i].ID]
-		if res == nil || pathOf(res) == "" {
+		if res == nil || pathOf(res) == "" || !validated && r.streamed(res) != nil {
 			continue
 		}
 		var before *PathChange
@@ -80,7 +85,7 @@ func (r *Reader) plannedAccess(c PathChange, before *PathChange, mode, owner, gr
 	var err error
 	if before != nil { // a line changes the file, too
 		content, has = before.Content, files.Owner{Mode: before.Mode, UID: before.UID, GID: before.GID}
-	} else if content, has, err = r.tree.ReadToEdit(c.Path, files.MaxContent); errors.Is(err, fs.ErrNotExist) {
+	} else if content, has, err = r.tree.ReadToEdit(c.Path, drift.MaxContentSize); errors.Is(err, fs.ErrNotExist) {
 		return PathChange{Path: c.Path}, nil // a package or a command brings it
 	}
 	c.Kind, c.Content = fsys.KindFile, content

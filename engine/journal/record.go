@@ -165,7 +165,7 @@ func lines(raw []byte) (complete [][]byte, torn bool) {
 }
 
 // maxItems is more than a run can have. A damaged number must not make a reader reserve memory for it.
-const maxItems = 1 << 16
+const maxItems = 1 << 18
 
 // decode reads one line. ok is false if the line is not a record.
 func decode(line []byte) (rec Record, ok bool) {

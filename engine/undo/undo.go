@@ -82,15 +82,16 @@ type thing struct {
 	earlier                 *thing // what the run before left of it
 }
 
-// Contents returns a content that a run replaced, by its digest. private is the reference to a content that not every user
-// may read; the catalog then has only the reference.
-type Contents func(digest string) (content []byte, private string, err error)
-
 // Unchanged reports whether a path still has the content with a digest.
 type Unchanged func(path, digest string) (bool, error)
 
 // Write writes a catalog into an empty folder. types are the resource types of the run.
 func Write(dir string, log *journal.Log, types []drift.Type, contents Contents, unchanged Unchanged) (*Result, error) {
+	return WriteStreamed(dir, log, types, contents.copy, unchanged)
+}
+
+// WriteStreamed is like Write, but holds no content in memory.
+func WriteStreamed(dir string, log *journal.Log, types []drift.Type, contents Copies, unchanged Unchanged) (*Result, error) {
 	if log.Start == nil {
 		return nil, fmt.Errorf("run %s has no readable beginning, so it cannot be undone", log.RunID)
 	}
@@ -107,7 +108,7 @@ func Write(dir string, log *journal.Log, types []drift.Type, contents Contents, 
 
 // write writes the catalog that brings the things back to their state before the first of their effects. readers are units that stay as they
 // are. They read their files again if one of those changes.
-func (result *Result) write(dir, description string, things, readers []*thing, contents Contents, unchanged Unchanged) error {
+func (result *Result) write(dir, description string, things, readers []*thing, contents Copies, unchanged Unchanged) error {
 	if err := errors.Join(os.MkdirAll(filepath.Join(dir, "hosts"), 0o700), os.MkdirAll(filepath.Join(dir, "host-roles"), 0o700)); err != nil {
 		return err
 	}
@@ -385,21 +386,6 @@ func (t *thing) String() string {
 		return "download " + t.Name
 	}
 	return string(t.Kind) + " " + t.Name
-}
-
-// addContent writes the content of a file to the role's folder.
-func (result *Result) addContent(dir string, number int, r *host.Restored, contents Contents) error {
-	content, private, err := contents(r.Content)
-	if err != nil {
-		return err
-	}
-	if private != "" {
-		r.Declared["content"] = map[string]string{"secret_ref": private}
-		return nil
-	}
-	name := fmt.Sprintf("%d-%s", number, path.Base(r.Declared["path"].(string)))
-	r.Declared["source"] = name
-	return write(filepath.Join(dir, "host-roles", result.roleOf(drift.File, nil), "files", name), content)
 }
 
 func writeYAML(name string, document any) error {

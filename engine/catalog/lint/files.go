@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -110,11 +111,11 @@ func (l *linter) sources(r *catalog.RoleRecord) {
 	for i := range r.Resources {
 		if c := r.Resources[i].Content; c != nil && c.Source != "" {
 			d := decode(&r.Resources[i])
-			for name, hops := path.Clean(c.Source), 0; name != "" && hops < 40; hops++ {
+			real, links := tree.Resolve(l.files, c.Source)
+			for _, name := range slices.AppendSeq([]string{real}, maps.Keys(links)) {
 				if used[name] == nil || d.executable() {
 					used[name] = d
 				}
-				name = l.target(dir, name)
 			}
 		}
 	}

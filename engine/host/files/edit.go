@@ -1,6 +1,8 @@
 package files
 
 import (
+	"bytes"
+	"errors"
 	"io"
 
 	"gyrum.ai/engine/host/fault"
@@ -10,25 +12,34 @@ import (
 // ReadToEdit returns the content of a regular file, and the owner and mode for a new file with an edited content. All of
 // it comes from one open file, so that nobody can pass off another file's content with these permissions.
 func (t Tree) ReadToEdit(p string, limit int64) ([]byte, Owner, error) {
+	content := bytes.NewBuffer([]byte{})
+	o, err := t.CopyToEdit(p, content, limit)
+	if err != nil {
+		return nil, o, err
+	}
+	return content.Bytes(), o, nil
+}
+
+// CopyToEdit is like ReadToEdit, but streams the content.
+func (t Tree) CopyToEdit(p string, w io.Writer, limit int64) (Owner, error) {
 	at, err := t.parentOf(p, false)
 	if err != nil {
-		return nil, Owner{}, err
+		return Owner{}, err
 	}
 	defer at.close()
 	f, err := at.dir.Open(at.base)
 	if err != nil {
-		return nil, Owner{}, explain(p, err)
+		return Owner{}, explain(p, err)
 	}
 	defer f.Close()
 	o, err := t.ownerToKeep(at, p, f)
 	if err != nil {
-		return nil, Owner{}, explainOnce(p, err)
+		return Owner{}, explainOnce(p, err)
 	}
-	raw, err := io.ReadAll(io.LimitReader(f, limit+1))
-	if err == nil && int64(len(raw)) > limit {
+	if _, _, err = copyLimited(w, f, limit); errors.Is(err, ErrTooLarge) {
 		err = fault.New(fault.Invalid, "larger than %d bytes", limit)
 	}
-	return raw, o, explain(p, err)
+	return o, explain(p, err)
 }
 
 // ownerToKeep returns the owner and mode of an open file. If Replace will drop the file's ACL, the mode gives nobody more

@@ -12,8 +12,8 @@ import (
 	"gyrum.ai/engine/host/fsys"
 )
 
-// MaxContent is the size up to which gyrum compares contents. No manifest can declare a larger one, since it has at most
-// 8 MiB itself. Users can make files that have no end, so every read has a limit.
+// MaxContent is the size up to which gyrum compares a file, unless its resource declares a larger content. Users can make files that
+// have no end, so every read has a limit.
 const MaxContent = 8 << 20
 
 // ErrTooLarge is the cause of an error about a file that is larger than the limit. Such a file is not read, or not to its
@@ -49,8 +49,18 @@ func (t Tree) Sum(p string, limit int64) (string, error) {
 // CopyUnchecked copies the content of a regular file of at most MaxContent bytes. It does not check who owns the
 // directories on the way, so use it only for questions that lead to no change.
 func (t Tree) CopyUnchecked(p string, w io.Writer) error {
-	_, _, err := t.copyTo(p, w, MaxContent, true)
+	return t.CopyUncheckedUpTo(p, w, MaxContent)
+}
+
+// CopyUncheckedUpTo is CopyUnchecked with another limit.
+func (t Tree) CopyUncheckedUpTo(p string, w io.Writer, limit int64) error {
+	_, _, err := t.copyTo(p, w, limit, true)
 	return err
+}
+
+// Copy copies a regular file of at most limit bytes. private is as in ReadWithAccess. If the error wraps ErrTooLarge, the size is valid.
+func (t Tree) Copy(p string, w io.Writer, limit int64) (size int64, private bool, err error) {
+	return t.copyTo(p, w, limit, false)
 }
 
 // Read returns the content of a regular file. If the file is larger than limit bytes, the error wraps ErrTooLarge.

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"strings"
@@ -35,6 +36,14 @@ func random() string {
 // The new file gets the ACL and the extended attributes of the old one if only root can have made that. It never gets
 // the default ACL of its directory.
 func (t WriteTree) Replace(p string, content []byte, o Owner) error {
+	return t.ReplaceStream(p, o, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
+}
+
+// ReplaceStream is like Replace, with the content that write produces. If write fails, the path stays as it is.
+func (t WriteTree) ReplaceStream(p string, o Owner, write func(io.Writer) error) error {
 	r, err := t.openParent(p)
 	if err != nil {
 		return err
@@ -53,7 +62,7 @@ func (t WriteTree) Replace(p string, content []byte, o Owner) error {
 	}
 	t.removeStaleTemps(r.dir)
 	temp := tempPrefix + t.Run + "-" + random() + tempSuffix
-	if err := writeTemp(r.dir, temp, content, o, attrs, label); err != nil {
+	if err := writeTemp(r.dir, temp, write, o, attrs, label); err != nil {
 		return explain(p, err)
 	}
 	if err := r.dir.Rename(temp, r.base); err != nil {
@@ -119,7 +128,7 @@ func lasting(name string) bool {
 
 // writeTemp writes the temporary file and makes it durable. At no moment does anybody have more access to it than in the
 // end. After an error it is removed.
-func writeTemp(dir fsys.Dir, temp string, content []byte, o Owner, attrs map[string][]byte, label string) error {
+func writeTemp(dir fsys.Dir, temp string, write func(io.Writer) error, o Owner, attrs map[string][]byte, label string) error {
 	f, err := dir.Create(temp, 0o600&o.Mode)
 	if err != nil {
 		return err
@@ -130,7 +139,7 @@ func writeTemp(dir fsys.Dir, temp string, content []byte, o Owner, attrs map[str
 		err = setLabel(f, label)
 	}
 	if err == nil {
-		_, err = f.Write(content)
+		err = write(f)
 	}
 	if err == nil {
 		err = f.Chown(o.UID, o.GID)

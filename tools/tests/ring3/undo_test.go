@@ -282,7 +282,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 	})
 	t.Run("more than gyrum keeps", func(t *testing.T) {
 		m := m.in(t)
-		m.Shell("mkdir /srv/big; cd /srv/big; for i in $(seq 10 89); do head -c 1000000 /dev/urandom >$i; done")
+		m.Shell("mkdir /srv/big; cd /srv/big; for i in $(seq 10 89); do echo $i >$i; truncate -s 3500000 $i; done")
 		var resources strings.Builder
 		for i := 10; i < 90; i++ {
 			fmt.Fprintf(&resources, "- {type: file, path: /srv/big/%d, content: new}\n", i)
@@ -291,7 +291,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 		r := m.Run(append(command("apply", "--auto-confirm"), "--confirm-within", "1s")...)
 		m.awaitOutput("ls /var/lib/gyrum | grep pending || true", "")
 		lost := m.Shell("find /srv/big -size -2 | wc -l")
-		if told := strings.Count(r.Stderr, "gyrum keeps no more than 64 MiB"); lost == "0" || strconv.Itoa(told) != lost {
+		if told := strings.Count(r.Stderr, "gyrum keeps no more than 256 MiB"); lost == "0" || strconv.Itoa(told) != lost {
 			t.Errorf("%s files did not come back, and the apply told of %d: %s", lost, told, r.Stderr)
 		}
 	})

@@ -102,13 +102,16 @@ func (d *decoder) aptSource(res *Declared) {
 
 // within returns the resources that a directory declares by the field source: a file for each file in that folder of the role, and
 // a directory for each folder in it, which has a source itself. They are written like resources of a manifest, at the place of the
-// directory.
-func (d *decoder) within(res *Declared) []*document.Node {
+// directory. top reports whether the manifest itself lists it.
+func (d *decoder) within(res *Declared, top bool) []*document.Node {
 	source := res.interpreted("source")
 	if !res.Schema.OwnsA(drift.Directory) || source == nil || !res.present || len(res.Wrong) > 0 {
 		return nil
 	}
 	entries, refused := d.sources().Folder(source.Text)
+	if top && slices.ContainsFunc(entries, func(e tree.Entry) bool { return e.Dir }) {
+		refused = d.sources().CheckLinks(source.Text)
+	}
 	if refused != nil {
 		d.Report.Resource = res.ID
 		d.At(source, "R10", res.At("source"), refused.Message, refused.Hint)
@@ -121,11 +124,11 @@ func (d *decoder) within(res *Declared) []*document.Node {
 		text := func(s string) *document.Node {
 			return &document.Node{Kind: schema.String, Text: s, Line: source.Line, Column: source.Column}
 		}
-		n.Add("path", text(path.Join(res.Path, e.Name())))
-		n.Add("source", text(path.Join(source.Text, e.Name())))
+		n.Add("path", text(path.Join(res.Path, e.Name)))
+		n.Add("source", text(path.Join(source.Text, e.Name)))
 		n.Add("owner", res.Node.Get("owner"))
 		n.Add("group", res.Node.Get("group"))
-		if e.IsDir() {
+		if e.Dir {
 			n.Add("type", text(res.Type))
 			for _, name := range []string{"mode", "file_mode", "only_declared", "force"} {
 				n.Add(name, res.Node.Get(name))
@@ -158,7 +161,7 @@ func (d *decoder) overrides(items []*document.Node) overrides {
 			if !below || slices.ContainsFunc(strings.Split(rest, "/"), tree.NoSource().MatchString) {
 				continue
 			}
-			if info, err := d.sources().Root.Lstat(path.Join(dir.Str("source"), rest)); err == nil && !info.IsDir() {
+			if info, err := d.sources().Root.Stat(path.Join(dir.Str("source"), rest)); err == nil && !info.IsDir() {
 				found[p] = n
 			}
 		}

@@ -161,7 +161,7 @@ func (l *Loader) DecodeRole(name string, n *document.Node, r *document.Report) *
 				continue
 			}
 			ro.add(res, r)
-			items = append(items, overrides.amend(d.within(&res))...)
+			items = append(items, overrides.amend(d.within(&res, items[0] == item))...)
 		}
 	}
 	architectures(ro, r)

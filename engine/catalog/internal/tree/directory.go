@@ -3,12 +3,12 @@ package tree
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha1"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"io/fs"
 	"os"
@@ -63,23 +63,28 @@ var errNotRegular = errors.New("it is no regular file")
 // ReadRegular reads a regular file. It reads at most one byte more than most, so that the caller can detect a file that
 // is too large.
 func ReadRegular(root *os.Root, name string, most int64) ([]byte, error) {
-	// O_NONBLOCK: opening a named pipe must not wait for a writer.
-	f, err := root.OpenFile(filepath.FromSlash(name), os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	f, size, err := openRegular(root, name)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, errNotRegular
-	}
 	var raw bytes.Buffer
-	raw.Grow(int(min(info.Size(), most)) + bytes.MinRead)
+	raw.Grow(int(min(size, most)) + bytes.MinRead)
 	_, err = raw.ReadFrom(io.LimitReader(f, most+1))
 	return raw.Bytes(), err
+}
+
+func openRegular(root *os.Root, name string) (f *os.File, size int64, err error) {
+	// O_NONBLOCK: opening a named pipe must not wait for a writer.
+	if f, err = root.OpenFile(filepath.FromSlash(name), os.O_RDONLY|syscall.O_NONBLOCK, 0); err != nil {
+		return nil, 0, err
+	}
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		f.Close()
+		return nil, 0, cmp.Or(err, errNotRegular)
+	}
+	return f, info.Size(), nil
 }
 
 // unreadable reports why a file could not be read and what to do about it.
@@ -121,11 +126,28 @@ func Bare(err error) error {
 }
 
 // ObjectIDs returns the ids that git gives to a file with this content, by SHA-1 and by SHA-256.
-func ObjectIDs(raw []byte) (ids []string) {
-	for _, h := range []hash.Hash{sha1.New(), sha256.New()} {
-		fmt.Fprintf(h, "blob %d\x00", len(raw))
-		h.Write(raw)
-		ids = append(ids, hex.EncodeToString(h.Sum(nil)))
-	}
+func ObjectIDs(raw []byte) []string {
+	ids, _ := copyBlob(io.Discard, bytes.NewReader(raw), int64(len(raw))) // neither side can fail
 	return ids
+}
+
+// FileIDs returns the ObjectIDs of a regular file, or nil if it cannot be read.
+func FileIDs(root *os.Root, name string) []string {
+	f, size, err := openRegular(root, name)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	ids, _ := copyBlob(io.Discard, f, size)
+	return ids
+}
+
+// copyBlob copies size bytes and returns their ObjectIDs.
+func copyBlob(w io.Writer, r io.Reader, size int64) ([]string, error) {
+	short, long := sha1.New(), sha256.New()
+	fmt.Fprintf(io.MultiWriter(short, long), "blob %d\x00", size)
+	if _, err := io.CopyN(io.MultiWriter(w, short, long), r, size); err != nil {
+		return nil, err
+	}
+	return []string{hex.EncodeToString(short.Sum(nil)), hex.EncodeToString(long.Sum(nil))}, nil
 }

@@ -1,23 +1,20 @@
 package tree
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
-	"slices"
 	"strings"
 	"syscall"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/lazy"
 )
-
-// MaxSource is the maximum size of a file that a source field names, in bytes.
-const MaxSource = 1 << 20
 
 // Sources reads the files folder of one role.
 type Sources struct {
@@ -70,41 +67,48 @@ func (s *Sources) Content(name string) (c *drift.Content, refused *refusal) {
 	if s.Problem != nil {
 		return nil, s.Problem
 	}
-	raw, refused := s.read(name)
-	if refused != nil {
-		return nil, refused
-	}
-	sum := sha256.Sum256(raw)
-	digest := hex.EncodeToString(sum[:])
-	full := path.Join(s.dir, name)
-	s.catalog.Blobs.Store(full, ObjectIDs(raw))
-	return &drift.Content{SHA256: digest, Size: int64(len(raw)), Source: full, Open: func() ([]byte, error) {
-		raw, refused := s.read(name)
-		if refused != nil {
-			return nil, refused
-		}
-		if again := sha256.Sum256(raw); again != sum {
-			return nil, fmt.Errorf("%s has changed since it was planned (sha256 %x, planned %s); check again", full, again, digest)
-		}
-		return raw, nil
-	}}, nil
-}
-
-// read reads a source that is a regular file inside the folder.
-func (s *Sources) read(name string) ([]byte, *refusal) {
-	raw, err := ReadRegular(s.Root, name, MaxSource)
+	f, size, err := openRegular(s.Root, name)
 	if err != nil {
 		return nil, s.explain(name, err)
 	}
-	if len(raw) > MaxSource {
-		size := int64(len(raw))
-		if info, err := s.Root.Stat(name); err == nil {
-			size = max(size, info.Size())
-		}
-		return nil, &refusal{fmt.Sprintf("%s has %d bytes, and a source has at most %d (1 MiB)", path.Join(s.dir, name), size, MaxSource),
-			"ship the file in a Debian package and declare that package in place of this resource"}
+	defer f.Close()
+	full, hash := path.Join(s.dir, name), sha256.New()
+	if size > drift.MaxContentSize {
+		return nil, &refusal{fmt.Sprintf("%s has %d bytes, and a source has at most %d (%d MiB)", full, size, drift.MaxContentSize, drift.MaxContentSize>>20),
+			"fetch the file with a resource of type download, or ship it in a Debian package"}
 	}
-	return raw, nil
+	ids, err := copyBlob(hash, f, size)
+	if err != nil {
+		return nil, s.explain(name, err)
+	}
+	s.catalog.Blobs.Store(full, ids)
+	digest := hex.EncodeToString(hash.Sum(nil))
+	return &drift.Content{SHA256: digest, Size: size, Source: full,
+		Stream: func(w io.Writer) error { return s.stream(w, name, digest) },
+		Open: func() ([]byte, error) {
+			raw := bytes.NewBuffer(make([]byte, 0, size))
+			if err := s.stream(raw, name, digest); err != nil {
+				return nil, err
+			}
+			return raw.Bytes(), nil
+		}}, nil
+}
+
+// stream copies a source, and then fails if it does not have the planned digest.
+func (s *Sources) stream(w io.Writer, name, digest string) error {
+	f, size, err := openRegular(s.Root, name)
+	if err != nil {
+		return s.explain(name, err)
+	}
+	defer f.Close()
+	hash := sha256.New()
+	if _, err := io.Copy(io.MultiWriter(w, hash), io.LimitReader(f, min(size, drift.MaxContentSize+1))); err != nil {
+		return err
+	}
+	if now := hex.EncodeToString(hash.Sum(nil)); now != digest {
+		return fmt.Errorf("%s has changed since it was planned (sha256 %s, planned %s); check again", path.Join(s.dir, name), now, digest)
+	}
+	return nil
 }
 
 // explain returns why a source could not be read.
@@ -142,36 +146,4 @@ func (s *Sources) unreadable(file string, err error) *refusal {
 		return &refusal{"this user may not read " + file + " (permission denied)", mayNotRead}
 	}
 	return &refusal{file + " cannot be read: " + Bare(err).Error(), "read the file by hand; the disk or the file system may be damaged"}
-}
-
-// NoSource matches what git and editors leave in a folder: .gitkeep, backups, locks and swap files. nginx and others would read them.
-var NoSource = lazy.Regexp(`^(\.gitkeep|.*~|\.#.*|#.*#|\..*\.sw[a-p])$`)
-
-// maxFolder is how many entries a folder has at most that a directory resource names in source.
-const maxFolder = 1000
-
-// Folder lists a folder in the role's files.
-func (s *Sources) Folder(name string) ([]fs.DirEntry, *refusal) {
-	if s.Problem != nil {
-		return nil, s.Problem
-	}
-	full := path.Join(s.dir, name)
-	info, err := s.Root.Lstat(name)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, &refusal{full + " does not exist", "put the folder into " + s.dir + "/"}
-	case err != nil:
-		return nil, s.unreadable(full, err)
-	case !info.IsDir():
-		return nil, &refusal{full + " is not a folder", "name a folder, or declare a file with this source"}
-	}
-	entries, err := fs.ReadDir(s.Root.FS(), name)
-	if err != nil {
-		return nil, s.unreadable(full, err)
-	}
-	if len(entries) > maxFolder {
-		return nil, &refusal{fmt.Sprintf("%s has %d entries, and a folder has at most %d", full, len(entries), maxFolder),
-			"ship the files in a Debian package and declare that package in place of this resource"}
-	}
-	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return NoSource().MatchString(e.Name()) }), nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/testdata/fixture"
+	"gyrum.ai/engine/drift"
 )
 
 func withSource(t *testing.T, source string) string {
@@ -124,9 +125,12 @@ func TestSourceRefused(t *testing.T) {
 			}
 		}, "this user may not read host-roles/r/files/x (permission denied); let the user read it and search the folders above it, or run gyrum as one who may"},
 		{"too large", "big", func(t *testing.T, _, files string) {
-			fixture.Write(t, files+"/big", strings.Repeat("x", catalog.MaxSource+1))
+			fixture.Write(t, files+"/big", "")
+			if err := os.Truncate(files+"/big", drift.MaxContentSize+1); err != nil {
+				t.Fatal(err)
+			}
 		},
-			"host-roles/r/files/big has 1048577 bytes, and a source has at most 1048576 (1 MiB); ship the file in a Debian package and declare that package in place of this resource"},
+			"host-roles/r/files/big has 67108865 bytes, and a source has at most 67108864 (64 MiB); fetch the file with a resource of type download, or ship it in a Debian package"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := withSource(t, c.source)

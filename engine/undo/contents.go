@@ -1,0 +1,48 @@
+package undo
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+)
+
+// Contents returns a content that a run replaced, by its digest. private is the reference to a content that not every user
+// may read; the catalog then has only the reference.
+type Contents func(digest string) (content []byte, private string, err error)
+
+// Copies is like Contents, but writes the content to w unless it is private.
+type Copies func(digest string, w io.Writer) (private string, err error)
+
+func (c Contents) copy(digest string, w io.Writer) (string, error) {
+	content, private, err := c(digest)
+	if err == nil && private == "" {
+		_, err = w.Write(content)
+	}
+	return private, err
+}
+
+// addContent writes the content of a file to the role's folder.
+func (result *Result) addContent(dir string, number int, r *host.Restored, contents Copies) error {
+	name := fmt.Sprintf("%d-%s", number, path.Base(r.Declared["path"].(string)))
+	file := filepath.Join(dir, "host-roles", result.roleOf(drift.File, nil), "files", name)
+	if err := write(file, nil); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(file, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	private, err := contents(r.Content, f)
+	if private != "" {
+		r.Declared["content"] = map[string]string{"secret_ref": private}
+	} else {
+		r.Declared["source"] = name
+	}
+	return errors.Join(err, f.Close())
+}
