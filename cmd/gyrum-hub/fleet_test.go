@@ -159,11 +159,16 @@ func (f *testFleet) publish() {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	f.send(bundle, b.Content)
+	f.upload(bundle, b)
 }
 
 // send gives a signed release to the hub.
 func (f *testFleet) send(bundle *release.Bundle, content map[string][]byte) {
+	f.t.Helper()
+	f.upload(bundle, &release.Builder{Content: content})
+}
+
+func (f *testFleet) upload(bundle *release.Bundle, files *release.Builder) {
 	f.t.Helper()
 	var sender view.SignedIn
 	f.must(http.MethodPost, "/releases/announce", release.Bundle{Text: bundle.Text, Signature: bundle.Signature, Signers: bundle.Signers}, &sender)
@@ -173,7 +178,7 @@ func (f *testFleet) send(bundle *release.Bundle, content map[string][]byte) {
 	var answer view.Released
 	f.must(http.MethodPost, "/releases", bundle, &answer)
 	for _, digest := range answer.Missing {
-		f.must(http.MethodPut, "/files/"+digest, content[digest], nil)
+		noError(f.t, files.Upload(digest, func(path string, body []byte) error { return f.call(http.MethodPut, path, body, nil) }))
 	}
 	if len(answer.Missing) > 0 {
 		f.must(http.MethodPost, "/releases", bundle, &answer)

@@ -128,7 +128,7 @@ func (p *program) publish(ctx context.Context, c *operator.Client, key string, o
 	if sent > 0 {
 		for i, digest := range answer.Missing {
 			bar.Say(fmt.Sprintf("sending file %d of %d", i+1, len(answer.Missing)))
-			if err := c.Do(ctx, pipe.Put, "/files/"+digest, parts.Content[digest], nil); err != nil {
+			if err := parts.Upload(digest, func(path string, body []byte) error { return c.Do(ctx, pipe.Put, path, body, nil) }); err != nil {
 				return err
 			}
 		}

@@ -1,12 +1,14 @@
 package member
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -41,7 +43,7 @@ func CatalogFolder(stateDir string) string {
 	return filepath.Join(string(folderOf(stateDir)), catalogLink)
 }
 
-// fetcher returns the hub's file with a digest.
+// fetcher returns the hub's file with a digest. Of a file in parts it returns the first, and part N for DIGEST.N.
 type fetcher func(ctx context.Context, sha256 string) ([]byte, error)
 
 // is reports whether a ticket describes the installed release.
@@ -150,29 +152,51 @@ func (m *Member) place(ctx context.Context, root *os.Root, name, digest string, 
 	if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
-	raw, err := m.content(ctx, name, digest, fetch)
-	if err != nil {
-		return err
-	}
-	return root.WriteFile(name, raw, 0o600)
+	return m.copyFile(ctx, name, digest, fetch, func(write func(io.Writer) error) error {
+		f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+		if err != nil {
+			return err
+		}
+		return errors.Join(write(f), f.Close())
+	})
 }
 
-// content returns one file of a release. It takes it from the installed release if that has the same file.
+// content returns one file of a release.
 func (m *Member) content(ctx context.Context, name, digest string, fetch fetcher) ([]byte, error) {
-	if known, err := os.OpenRoot(filepath.Join(string(m.folder), catalogLink)); err == nil {
-		defer known.Close()
-		if raw, err := known.ReadFile(name); err == nil && sum(raw) == digest {
-			return raw, nil
-		}
-	}
-	raw, err := fetch(ctx, digest)
-	if err != nil {
+	var raw bytes.Buffer
+	if err := m.copyFile(ctx, name, digest, fetch, func(write func(io.Writer) error) error { raw.Reset(); return write(&raw) }); err != nil {
 		return nil, err
 	}
-	if got := sum(raw); got != digest {
-		return nil, fmt.Errorf("the hub sent other content: its SHA-256 is %s, and %s was signed", got, digest)
+	return raw.Bytes(), nil
+}
+
+// copyFile streams one file from the installed release if that has the same file, else from the hub. Each call of into starts afresh.
+func (m *Member) copyFile(ctx context.Context, name, digest string, fetch fetcher, into func(write func(io.Writer) error) error) error {
+	hash := sha256.New()
+	if known, err := os.OpenInRoot(filepath.Join(string(m.folder), catalogLink), name); err == nil {
+		defer known.Close()
+		err := into(func(w io.Writer) error {
+			_, err := io.Copy(io.MultiWriter(w, hash), known)
+			return err
+		})
+		if err == nil && hex.EncodeToString(hash.Sum(nil)) == digest {
+			return nil
+		}
+		hash.Reset()
 	}
-	return raw, nil
+	return into(func(w io.Writer) error {
+		for n, next := 1, digest; ; n, next = n+1, fmt.Sprintf("%s.%d", digest, n) {
+			part, err := fetch(ctx, next)
+			if err == nil {
+				_, err = io.MultiWriter(w, hash).Write(part)
+			}
+			if got := hex.EncodeToString(hash.Sum(nil)); err != nil || got == digest {
+				return err
+			} else if len(part) != release.PartSize || n == release.MaxParts {
+				return fmt.Errorf("the hub sent other content: its SHA-256 is %s, and %s was signed", got, digest)
+			}
+		}
+	})
 }
 
 func sum(raw []byte) string {

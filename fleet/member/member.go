@@ -366,7 +366,8 @@ func (m *Member) follow(ctx context.Context, link Link) error {
 		return err
 	}
 	fetch := func(ctx context.Context, digest string) ([]byte, error) {
-		reply, err := link.HTTP(ctx, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: "/files/" + digest, Limit: maxFile})
+		digest, part, _ := strings.Cut(digest, ".") // an older hub ignores the query, and has no file in parts
+		reply, err := link.HTTP(ctx, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: "/files/" + digest + "?part=" + cmp.Or(part, "0"), Limit: maxFile})
 		if err == nil && reply.Status != pipe.StatusOK {
 			err = fmt.Errorf("the hub answers with the status %d", reply.Status)
 		}

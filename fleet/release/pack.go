@@ -28,7 +28,8 @@ func Pack(c *engine.Catalog, now time.Time) (*Builder, error) {
 			b.Content, b.quorum, b.guards = map[string][]byte{}, c.Quorum(), Guards{}
 		}
 		var files map[string][]byte
-		if files, err = c.Alone(p, now); err == nil {
+		large := largeSources(p)
+		if files, err = c.AloneWithout(p, now, large); err == nil {
 			b.guards[name], err = p.Guard()
 		}
 		if err != nil {
@@ -36,7 +37,11 @@ func Pack(c *engine.Catalog, now time.Time) (*Builder, error) {
 			return
 		}
 		e := b.entry(p, files)
+		for path, c := range large {
+			e.Files[path], b.streamed[c.SHA256] = c.SHA256, c
+		}
 		b.Add(e)
+		err = e.checkSize()
 		b.parts = append(b.parts, timeless(p, e))
 	})
 	if err == nil && b == nil {

@@ -21,6 +21,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/fleet/signature"
 )
@@ -70,10 +71,12 @@ type Ticket struct {
 
 // Builder collects the entries of a release.
 type Builder struct {
-	// Content has the files of the release by their SHA-256, if Pack has made it. Most hosts share most of them.
-	Content map[string][]byte
-	text    Text
-	entries []Entry
+	// Content has the files of the release by their SHA-256, if Pack has made it. Most hosts share most of them. Sources above
+	// catalog.MaxSource are in streamed instead; Upload sends both.
+	Content  map[string][]byte
+	streamed map[string]*drift.Content
+	text     Text
+	entries  []Entry
 	// quorum and guards are the policy of the catalog, if Pack has made the builder.
 	quorum int
 	guards Guards
@@ -83,7 +86,7 @@ type Builder struct {
 
 // New returns a builder for a release without hosts.
 func New(revision string, people int, at time.Time) *Builder {
-	return &Builder{text: Text{Schema: Schema, Revision: revision, People: people, At: at.UTC().Truncate(time.Millisecond)}}
+	return &Builder{streamed: map[string]*drift.Content{}, text: Text{Schema: Schema, Revision: revision, People: people, At: at.UTC().Truncate(time.Millisecond)}}
 }
 
 // Add adds the entry of a host.

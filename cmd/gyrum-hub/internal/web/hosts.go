@@ -1,7 +1,6 @@
 package web
 
 import (
-	"bytes"
 	"cmp"
 	"compress/gzip"
 	"context"
@@ -12,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -22,7 +22,6 @@ import (
 
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/member"
 	"gyrum.ai/fleet/message"
@@ -252,33 +251,6 @@ func (s *Server) renew(r *http.Request, _ *view.Session, in member.Renewal) (any
 // isDigest matches a SHA-256.
 var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
-// file sends a file of a release. Whoever knows its digest may read it: only hosts whose catalog has the file get to know that.
-func (s *Server) file(w http.ResponseWriter, r *http.Request) {
-	digest := r.PathValue("digest")
-	var packed []byte
-	err := s.Store.Peek(r.Context(), message.Files, digest, &packed) // the content of a digest never changes
-	if err != nil {
-		_, err = s.Store.Get(r.Context(), message.Files, digest, &packed)
-	}
-	if errors.Is(err, store.ErrUnavailable) {
-		s.answer(w, nil, err)
-		return
-	}
-	if err != nil || !isDigest.MatchString(digest) {
-		http.Error(w, "there is no such file", http.StatusNotFound)
-		return
-	}
-	w.Header().Set("Content-Type", "application/octet-stream")
-	w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
-	unpacked, err := gzip.NewReader(bytes.NewReader(packed))
-	if err == nil {
-		_, err = io.Copy(w, unpacked)
-	}
-	if err != nil {
-		s.Log(fmt.Sprintf("file %s: %v", digest, err))
-	}
-}
-
 // signersKey is where the file with the signers is, among the files of releases.
 const signersKey = "signers"
 
@@ -376,9 +348,9 @@ func (s *Server) publish(r *http.Request, by string, text *release.Text, tickets
 		return err
 	}
 	s.Fleet.MarkPoolFiles(needed)
-	for digest := range stored {
-		if text.Stage == "" && !needed[digest] && isDigest.MatchString(digest) {
-			if err := s.Store.Delete(ctx, message.Files, digest); err != nil {
+	for _, key := range slices.Sorted(maps.Keys(stored)) { // a file goes before its parts
+		if digest, _, _ := strings.Cut(key, "."); text.Stage == "" && !needed[digest] && isDigest.MatchString(digest) {
+			if err := s.Store.Delete(ctx, message.Files, key); err != nil {
 				return err
 			}
 		}
@@ -395,28 +367,3 @@ func (s *Server) publish(r *http.Request, by string, text *release.Text, tickets
 
 // uploader is the role of whoever sends the files of a release that was signed.
 const uploader view.Role = "uploader"
-
-// upload stores a file of a release.
-func (s *Server) upload(w http.ResponseWriter, r *http.Request) {
-	digest := r.PathValue("digest")
-	if who := s.session(r); who == nil || who.Role != uploader {
-		s.answer(w, nil, refuse(http.StatusForbidden, "publish the release first"))
-		return
-	}
-	raw, err := io.ReadAll(http.MaxBytesReader(w, r.Body, catalog.MaxFile))
-	if _, is := errors.AsType[*http.MaxBytesError](err); is {
-		err = refuse(http.StatusRequestEntityTooLarge, "a file of a catalog can have at most %d MiB", catalog.MaxFile>>20)
-	}
-	if sum := sha256.Sum256(raw); err == nil && hex.EncodeToString(sum[:]) != digest {
-		err = refuse(http.StatusBadRequest, "the file has another digest than %s", digest)
-	}
-	if err == nil {
-		var packed bytes.Buffer
-		z := gzip.NewWriter(&packed)
-		_, err = z.Write(raw)
-		if err = errors.Join(err, z.Close()); err == nil {
-			err = s.Store.Put(r.Context(), message.Files, digest, packed.Bytes())
-		}
-	}
-	s.answer(w, struct{}{}, err)
-}
