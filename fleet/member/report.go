@@ -2,9 +2,7 @@ package member
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -184,14 +182,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		return nil
 	}
 	next.Sent = r.At
-	body, err := pack(&r)
-	if err == nil && len(body) > message.MaxReport { // people see all of it on the host
-		r.Diffs, r.Applied, r.Resources = nil, nil, nil
-		for i := range r.Items {
-			r.Items[i].Declared, r.Items[i].Observed = nil, nil
-		}
-		body, err = pack(&r)
-	}
+	body, err := packWithinLimits(&r)
 	if err != nil {
 		return err
 	}
@@ -201,7 +192,11 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		return err
 	}
 	m.last = begun
-	if err := m.spool.add(spooled{r.Number, found(known, answers)}, body); err != nil {
+	verdict := found(known, answers)
+	if len(r.Items) < len(items) {
+		verdict = string(filter.Error)
+	}
+	if err := m.spool.add(spooled{r.Number, verdict}, body); err != nil {
 		return err
 	}
 	if err := m.folder.write(lastFile, next); err != nil {
@@ -269,16 +264,6 @@ func found(known *status.Status, answers []message.Answer) string {
 		return string(filter.Drift)
 	}
 	return string(filter.Error)
-}
-
-func pack(r *message.Report) ([]byte, error) {
-	var out bytes.Buffer
-	w := gzip.NewWriter(&out)
-	if err := json.NewEncoder(w).Encode(r); err != nil {
-		return nil, err
-	}
-	err := w.Close()
-	return out.Bytes(), err
 }
 
 // trouble remembers what keeps the host from following the hub, for the next report.

@@ -85,6 +85,9 @@ func Subscriptions(host string) []string {
 // MaxReport is the largest report in bytes, compressed. Hosts leave out details of larger ones.
 const MaxReport = 1 << 20
 
+// MaxUnpacked limits the size of a report after it was unpacked, and MaxValues its values. A few bytes can unpack to very much.
+const MaxUnpacked, MaxValues = 16 << 20, 400_000
+
 // The headers of a report. Its body is compressed with gzip.
 const (
 	// IDHeader has the number of the report, so that one that arrives twice counts once.

@@ -34,7 +34,7 @@ const (
 	// missed is how many heartbeats a silent host has missed.
 	missed = 3
 	// maxReport is the largest report after it was unpacked, and maxParts how many values it can have. A few bytes can unpack to very much.
-	maxReport, maxParts = 16 << 20, 400_000
+	maxReport, maxParts = message.MaxUnpacked, message.MaxValues
 	// maxText is the longest text of a host that the hub keeps for lists, in bytes.
 	maxText = 500
 )
