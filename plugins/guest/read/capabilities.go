@@ -208,8 +208,8 @@ func (d Digest) SHA256() string { return d.Value.GetText("sha256") }
 // Size is in bytes.
 func (d Digest) Size() int64 { return d.Value.Get("size").Number() }
 
-// TooLarge reports whether the file is larger than any content that a manifest can declare (8 MiB). Then the digest is
-// empty.
+// TooLarge reports whether the file is too large to be compared, and so larger than the declared content. Then the
+// digest is empty.
 func (d Digest) TooLarge() bool { return d.Value.Get("too_large").True() }
 
 // Download is what is known of a download.
