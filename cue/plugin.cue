@@ -26,7 +26,7 @@ package gyrum
 	// Whether an action may change anything on the host, as a package's scripts may.
 	wide?: bool
 	// What produces the content at the resource's path. The default follows from the capabilities.
-	render?: "none" | "content" | "env" | "lines" | "symlink" | "directory" | "download" | "apt_source"
+	render?: "none" | "content" | "env" | "lines" | "entry" | "symlink" | "directory" | "download" | "apt_source"
 	// Fields besides the renderer's that have the meaning they have in the built-in types, such as validate.
 	interprets?: [...#field]
 	// Checks against other resources and the host.

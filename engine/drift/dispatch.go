@@ -35,6 +35,7 @@ const (
 	RenderContent   = "content"
 	RenderEnv       = "env"
 	RenderLines     = "lines"
+	RenderEntry     = "entry"
 	RenderSymlink   = "symlink"
 	RenderDirectory = "directory"
 	RenderDownload  = "download"
@@ -65,6 +66,7 @@ var renderers = map[string]struct {
 	RenderContent:   {"file_replace", []string{"content", "mode", "owner", "group"}},
 	RenderEnv:       {"env_replace", []string{"vars", "mode", "owner", "group"}},
 	RenderLines:     {"line_write", []string{"line", "block", "match"}},
+	RenderEntry:     {"entry_write", []string{"format", "section", "key", "value"}},
 	RenderSymlink:   {"symlink_make", []string{"target", "force", "owner", "group"}},
 	RenderDirectory: {"directory_make", []string{"only_declared", "force", "mode", "owner", "group"}},
 	RenderDownload:  {"download", []string{"url", "sha256", "unpack", "mode", "owner", "group"}},

@@ -53,8 +53,8 @@ func (r *Reader) futurePath(p string, known map[string]string) string {
 func (r *Reader) withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
 	declared := canonical.Members(res.Declared)
 	gone := declared.Text("state") == absent
-	part, err := managedPart(res)
-	edits, kind := err == nil && res.Traits().Reads("line"), fsys.KindFile
+	part, err := renderedPart(res)
+	edits, kind := err == nil && (res.Traits().Reads("line") || res.Traits().Render == drift.RenderEntry), fsys.KindFile
 	if res.Traits().Render == drift.RenderDirectory {
 		kind = fsys.KindDirectory
 	}

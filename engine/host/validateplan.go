@@ -49,7 +49,7 @@ func (r *Reader) ValidatePlan(ctx context.Context, resources []drift.Resource, v
 func (r *Reader) planned(ctx context.Context, res *drift.Resource, before *PathChange) (PathChange, error) {
 	c, render, gone := PathChange{Path: pathOf(res)}, res.Traits().Render, res.Text("state") == absent
 	d := Access{Mode: res.Text("mode"), Owner: res.Text("owner"), Group: res.Text("group")}
-	if render == drift.RenderLines {
+	if render == drift.RenderLines || render == drift.RenderEntry {
 		return r.plannedLine(res, c, before, gone)
 	}
 	if gone {
@@ -103,7 +103,7 @@ func (r *Reader) plannedAccess(c PathChange, before *PathChange, mode, owner, gr
 
 // plannedLine returns a file as it will be with a managed line, or without it.
 func (r *Reader) plannedLine(res *drift.Resource, c PathChange, before *PathChange, absent bool) (PathChange, error) {
-	part, err := managedPart(res)
+	part, err := renderedPart(res)
 	if err != nil {
 		return c, err
 	}

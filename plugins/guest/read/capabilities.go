@@ -47,6 +47,13 @@ func (h Host) DownloadState(id string) (Download, *guest.Error) {
 	return Download{v}, err
 }
 
+// EntryState counts how often the resource's key is in its file, and how often with the declared value.
+func (h Host) EntryState(id string) (Line, *guest.Error) {
+	request := guest.Record("id", id)
+	v, err := guest.Reply(h.callEntryState(guest.Encode(request)))
+	return Line{v}, err
+}
+
 // EnvFile reads the resource's environment file as systemd would, and compares it with the declared variables.
 func (h Host) EnvFile(id string) (EnvFile, *guest.Error) {
 	request := guest.Record("id", id)

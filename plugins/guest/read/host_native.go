@@ -15,6 +15,7 @@ func (h Host) callCommandInputs(request []byte) []byte    { return h.Ask("comman
 func (h Host) callContentMatches(request []byte) []byte   { return h.Ask("content_matches", request) }
 func (h Host) callDirectoryEntries(request []byte) []byte { return h.Ask("directory_entries", request) }
 func (h Host) callDownloadState(request []byte) []byte    { return h.Ask("download_state", request) }
+func (h Host) callEntryState(request []byte) []byte       { return h.Ask("entry_state", request) }
 func (h Host) callEnvFile(request []byte) []byte          { return h.Ask("env_file", request) }
 func (h Host) callFileDigest(request []byte) []byte       { return h.Ask("file_digest", request) }
 func (h Host) callFileStat(request []byte) []byte         { return h.Ask("file_stat", request) }

@@ -46,6 +46,13 @@ func (Host) callDownloadState(request []byte) []byte {
 	return guest.Exchange(importDownloadState, request)
 }
 
+//go:wasmimport gyrum:read entry_state
+func importEntryState(request unsafe.Pointer, length int32) int32
+
+func (Host) callEntryState(request []byte) []byte {
+	return guest.Exchange(importEntryState, request)
+}
+
 //go:wasmimport gyrum:read env_file
 func importEnvFile(request unsafe.Pointer, length int32) int32
 

@@ -47,6 +47,21 @@ func (h Host) DownloadRemove(path string) *guest.Error {
 	return err
 }
 
+// EntryRemove removes the resource's key from its file.
+func (h Host) EntryRemove(id, path string) *guest.Error {
+	request := guest.Record("id", id, "path", path)
+	_, err := guest.Reply(h.callEntryRemove(guest.Encode(request)))
+	return err
+}
+
+// EntryWrite sets the resource's key in its file, in the declared format. It creates the file if the resource declares
+// create.
+func (h Host) EntryWrite(id, path string) *guest.Error {
+	request := guest.Record("id", id, "path", path)
+	_, err := guest.Reply(h.callEntryWrite(guest.Encode(request)))
+	return err
+}
+
 // EnvReplace writes the resource's variables to its path, whole or not at all.
 func (h Host) EnvReplace(id, path string, access Access) *guest.Error {
 	request := guest.Record("id", id, "path", path, "mode", access.Mode, "owner", access.Owner, "group", access.Group)

@@ -16,6 +16,8 @@ func (h Host) callDirectoryMake(request []byte) []byte   { return h.Do("director
 func (h Host) callDirectoryRemove(request []byte) []byte { return h.Do("directory_remove", request) }
 func (h Host) callDownload(request []byte) []byte        { return h.Do("download", request) }
 func (h Host) callDownloadRemove(request []byte) []byte  { return h.Do("download_remove", request) }
+func (h Host) callEntryRemove(request []byte) []byte     { return h.Do("entry_remove", request) }
+func (h Host) callEntryWrite(request []byte) []byte      { return h.Do("entry_write", request) }
 func (h Host) callEnvReplace(request []byte) []byte      { return h.Do("env_replace", request) }
 func (h Host) callFileMode(request []byte) []byte        { return h.Do("file_mode", request) }
 func (h Host) callFileOwner(request []byte) []byte       { return h.Do("file_owner", request) }

@@ -53,6 +53,20 @@ func (Host) callDownloadRemove(request []byte) []byte {
 	return guest.Exchange(importDownloadRemove, request)
 }
 
+//go:wasmimport gyrum:write entry_remove
+func importEntryRemove(request unsafe.Pointer, length int32) int32
+
+func (Host) callEntryRemove(request []byte) []byte {
+	return guest.Exchange(importEntryRemove, request)
+}
+
+//go:wasmimport gyrum:write entry_write
+func importEntryWrite(request unsafe.Pointer, length int32) int32
+
+func (Host) callEntryWrite(request []byte) []byte {
+	return guest.Exchange(importEntryWrite, request)
+}
+
 //go:wasmimport gyrum:write env_replace
 func importEnvReplace(request unsafe.Pointer, length int32) int32
 

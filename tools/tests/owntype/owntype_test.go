@@ -55,7 +55,7 @@ func build(t *testing.T) string {
 				return
 			}
 		}
-		built.err = errors.Join(buildGuest(filepath.Join(built.dir, "guest")), plugincache.Fill(filepath.Join(built.dir, "cache")))
+		built.err = errors.Join(buildGuest(filepath.Join(built.dir, "guest"), "note.go"), plugincache.Fill(filepath.Join(built.dir, "cache")))
 	})
 	if built.err != nil {
 		t.Fatal(built.err)
@@ -64,7 +64,7 @@ func build(t *testing.T) string {
 }
 
 // buildGuest builds the modules in a folder outside of the repository, like the author of a catalog.
-func buildGuest(dir string) error {
+func buildGuest(dir, source string) error {
 	sdk, err := filepath.Abs(filepath.Join(root, "plugins"))
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func buildGuest(dir string) error {
 	files := map[string]string{
 		"go.mod": "module example.org/note\n\ngo 1.26.0\n\nrequire gyrum.ai/plugins v0.0.0\n\nreplace gyrum.ai/plugins => " + sdk + "\n",
 	}
-	for _, name := range []string{"note.go", "observe/main.go", "apply/main.go"} {
+	for _, name := range []string{source, "observe/main.go", "apply/main.go"} {
 		raw, err := os.ReadFile(filepath.Join("testdata/guest", name+".txt"))
 		if err != nil {
 			return err
@@ -257,19 +257,7 @@ func TestFromSourceToAnAppliedHost(t *testing.T) {
 // Plain cue does not need the program: the definitions in cue.mod accept the type after the export.
 func TestPlainCueTakesTheType(t *testing.T) {
 	c := newCatalog(t)
-	if err := os.CopyFS(filepath.Join(c.dir, "cue.mod/pkg/gyrum.ai/cue"), definitions(t)); err != nil {
-		t.Fatal(err)
-	}
-	c.write("cue.mod/module.cue", "module: \"example.org/catalog\"\nlanguage: version: \"v0.14.0\"\n")
-	raw, err := os.ReadFile(filepath.Join(root, "catalog.cue"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.write("catalog.cue", string(raw))
-	c.write("catalog.yaml", "roles: [notes]\n")
-	vet := func() error {
-		return run(c.dir, append(os.Environ(), "GOWORK=off"), filepath.Join(cueProgram(t)), "vet", "-c", ".")
-	}
+	vet := c.withCUE()
 	if err := vet(); err == nil || !strings.Contains(err.Error(), "a resource type: package") {
 		t.Errorf("before the export: %v", err)
 	}
@@ -588,4 +576,22 @@ does:      file_remove {"path":"/srv/b"}
 	c.gyrum(0, "plugin", "test", "x_note")
 	c.edit("plugins/x_note/testdata/cases/absent.txt", "remove drift present", "remove drift missing")
 	c.holds(c.gyrum(1, "plugin", "test", "x_note"), "absent.txt:5: there: ")
+}
+
+// withCUE adds what plain cue needs, and returns a function that runs cue vet.
+func (c *catalog) withCUE() func() error {
+	t := c.t
+	if err := os.CopyFS(filepath.Join(c.dir, "cue.mod/pkg/gyrum.ai/cue"), definitions(t)); err != nil {
+		t.Fatal(err)
+	}
+	c.write("cue.mod/module.cue", "module: \"example.org/catalog\"\nlanguage: version: \"v0.14.0\"\n")
+	raw, err := os.ReadFile(filepath.Join(root, "catalog.cue"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.write("catalog.cue", string(raw))
+	c.write("catalog.yaml", "roles: [notes]\n")
+	return func() error {
+		return run(c.dir, append(os.Environ(), "GOWORK=off"), filepath.Join(cueProgram(t)), "vet", "-c", ".")
+	}
 }

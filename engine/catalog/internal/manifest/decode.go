@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/format/keyed"
 	"gyrum.ai/engine/internal/lazy"
 )
 
@@ -71,6 +72,11 @@ func (d *decoder) resource(n *document.Node, index int) (res Declared, ok bool) 
 	switch {
 	case ok && len(d.Wrong) == 0:
 		d.decode(&res, def, key)
+		if res.Traits().Render == drift.RenderEntry {
+			if _, err := keyed.Parse(res.Declared); err != nil {
+				d.At(n, document.RuleValue, at, err.Error(), "correct format, section, key or value")
+			}
+		}
 		if v := res.interpreted("idempotent"); v != nil && strings.EqualFold(v.Text, "false") {
 			res.Why = why(n.Str("reason"), d.role.Description)
 		}

@@ -1,12 +1,14 @@
 package manifest
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 )
 
 // placed is a resource with a path, prepared for the rules about lines.
@@ -15,6 +17,7 @@ type placed struct {
 	role  *Role
 	line  *document.Node // nil when it is missing or wrong
 	match *regexp.Regexp // nil when there is none
+	entry string         // the section and key of a keyed entry
 	block []string       // the lines of a block that is to be there
 }
 
@@ -31,7 +34,7 @@ type quarrel struct {
 func quarrels(roles []*Role) []quarrel {
 	shared := map[string][]placed{}
 	eachResource(roles, func(_ *Role, d *Declared) {
-		if d.Schema.Shared && d.Path != "" {
+		if d.Traits().Shared && d.Path != "" {
 			shared[d.Path] = nil
 		}
 	})
@@ -57,6 +60,9 @@ func quarrels(roles []*Role) []quarrel {
 
 func place(ro *Role, d *Declared) placed {
 	p := placed{Declared: d, role: ro}
+	if d.Traits().Render == drift.RenderEntry && len(d.Wrong) == 0 {
+		p.entry = fmt.Sprintf("%s %q", canonical.Members(d.Resource.Declared).Get("section"), d.Node.Str("key"))
+	}
 	if d.Traits().Render == drift.RenderLines && d.right("line") {
 		p.line = d.Node.Get("line")
 		if match := d.Node.Str("match"); match != "" {
@@ -94,14 +100,16 @@ func ownsContent(d *Declared) bool {
 // whole file are reported by another check.
 func quarrelOf(a, b placed) string {
 	switch {
-	case a.ID == b.ID || !a.Schema.Shared && !b.Schema.Shared:
+	case a.ID == b.ID || !a.Traits().Shared && !b.Traits().Shared:
 		return ""
-	case !a.Schema.Shared && !ownsContent(a.Declared) || !b.Schema.Shared && !ownsContent(b.Declared):
+	case !a.Traits().Shared && !ownsContent(a.Declared) || !b.Traits().Shared && !ownsContent(b.Declared):
 		return ""
-	case !a.Schema.Shared:
+	case !a.Traits().Shared:
 		return b.ID + " is a " + b.Type + " of a file that " + a.ID + " owns whole"
-	case !b.Schema.Shared:
+	case !b.Traits().Shared:
 		return a.ID + " is a " + a.Type + " of a file that " + b.ID + " owns whole"
+	case a.entry != "" && a.entry == b.entry:
+		return a.ID + " and " + b.ID + " are the same key"
 	case a.changes(b.block):
 		return a.ID + " meets a line of the block " + b.ID
 	case b.changes(a.block):

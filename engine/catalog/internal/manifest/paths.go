@@ -42,7 +42,8 @@ func (d *decoder) places(res *Declared, at string) {
 			if p == reserved.Config && name == "path" && !isRoots(res.Node) {
 				d.At(n, "R7", at+".path", "whoever can write to "+p+" can run programs as root", "leave it to root, with mode 0755 or less")
 			}
-			if key := "path " + p; slices.Contains(res.Schema.Changed, name) && !slices.Contains(res.Owns, key) {
+			part := res.Traits().Shared && strings.HasPrefix(res.ID, res.Type+":"+p+"#")
+			if key := "path " + p; !part && slices.Contains(res.Schema.Changed, name) && !slices.Contains(res.Owns, key) {
 				res.Owns = append(res.Owns, key)
 			}
 		}

@@ -1,0 +1,58 @@
+package host
+
+import (
+	"context"
+	"errors"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/format"
+	"gyrum.ai/engine/internal/format/keyed"
+)
+
+var entryCapabilities = []Capability{
+	{
+		Name: "entry_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "format", "section", "key", "value"},
+		Handler: ask((*Reader).entryState),
+		Doc:     "counts how often the resource's key is in its file, and how often with the declared value",
+	},
+	{
+		Name: "entry_remove", Side: Write, Keys: []string{"path"}, Requires: declaredAbsent, Handler: joint((*Writer).entryRemove),
+		Doc: "removes the resource's key from its file",
+	},
+	{
+		Name: "entry_write", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).entryWrite),
+		Doc: "sets the resource's key in its file, in the declared format. It creates the file if the resource declares create",
+	},
+}
+
+func (r *Reader) entryState(_ context.Context, q idRequest) (lineReply, error) {
+	return r.inspectEntry(q.ID, keyedEntry)
+}
+
+func (w *Writer) entryWrite(ctx context.Context, q lineRequest) (done, error) {
+	return w.editEntry(ctx, q, keyedEntry, false)
+}
+
+func (w *Writer) entryRemove(ctx context.Context, q lineRequest) (done, error) {
+	return w.editEntry(ctx, q, keyedEntry, true)
+}
+
+func keyedEntry(res *drift.Resource) (format.Entry, error) {
+	entry, err := keyed.Parse(res.Declared)
+	if _, secret := res.Secrets["value"]; secret {
+		err = errors.New("the value of an entry cannot be a secret; declare the whole file")
+	}
+	if err != nil {
+		return nil, fault.New(fault.Invalid, "%s: %w", res.ID, err)
+	}
+	return entry, nil
+}
+
+// renderedPart returns the part of a file that a resource's renderer edits.
+func renderedPart(res *drift.Resource) (format.Entry, error) {
+	if res.Traits().Render == drift.RenderEntry {
+		return keyedEntry(res)
+	}
+	return managedPart(res)
+}
