@@ -38,6 +38,7 @@ var empty struct{}
 var queryParameters = map[string]string{
 	"q": "A host filter, as for gyrum fleet status.", "from": "The index of the first entry.", "to": "The page to show after sign-in.",
 	"link": "The token of a sign-in link.", "code": "The OIDC authorization code.", "state": "The OIDC state.",
+	"part": "The index of a 4 MiB part of a file above 8 MiB.", "parts": "The number of uploaded parts; completes the file.",
 }
 
 // views are served as HTML, and as JSON with the suffix .json. Those without a path parameter also take .csv.
@@ -84,14 +85,14 @@ var routes = []route{
 
 	{"POST /releases/announce", "", "Exchange a release's signature for an uploader token", release.Bundle{}, view.SignedIn{}},
 	{"POST /releases", uploader, "Publish the announced release, or list its missing files", release.Bundle{}, view.Released{}},
-	{"PUT /files/{digest}", uploader, "Upload a file of a release", binary, empty},
+	{"PUT /files/{digest}?part&parts", uploader, "Upload a file of a release", binary, empty},
 	{"POST /policy", view.Viewer, "Read the signing policy; also accepts a signer's signature", release.PolicyQuery{}, release.PolicyStatus{}},
 	{"POST /policy/signatures", "", "Add a signature to a policy change", release.SignedPolicy{}, release.SignedPolicy{}},
 
 	{"POST /join", "", "Join with proof of an invitation", invite.Request{}, invite.Reply{}},
 	{"POST /ask", "", "Ask to join; the reply has credentials once an admin agrees", invite.Asking{}, invite.Reply{}},
 	{"POST /renew", "", "Renew credentials with the host's signature", member.Renewal{}, invite.Reply{}},
-	{"GET /files/{digest}", "", "Download a file by its SHA-256", nil, binary},
+	{"GET /files/{digest}?part", "", "Download a file by its SHA-256", nil, binary},
 	{"GET /nats.json", "", "The URLs for direct NATS connections", nil, message.Endpoint{}},
 	{"GET /nats", "", "NATS over WebSocket; needs a host's NATS credentials", nil, upgraded},
 	{"GET /tunnel", "", "A TLS connection to this server over WebSocket", nil, upgraded},
