@@ -27,7 +27,7 @@ func (r *Reader) streamed(res *drift.Resource) *drift.Content {
 	}
 	digest := "hmac-sha256:" + path.Base(ref.Name)
 	s, err := r.own.Stat(contentPath(r.cfg.StateDir, digest))
-	if err != nil || s.Size <= streamAbove {
+	if err != nil || s.Size <= streamAbove || s.UID != r.cfg.Self || s.Mode&0o077 != 0 {
 		return nil
 	}
 	return &drift.Content{Size: s.Size, Stream: func(w io.Writer) error { return CopyContent(r.own.FS, r.cfg.StateDir, digest, w) }}
