@@ -228,7 +228,7 @@ func TestThePagesInABrowser(t *testing.T) {
 		b := b.in(t)
 		for _, p := range []struct{ name, path, want string }{
 			{"changes", "/infra", "/etc/ssh/sshd_config"}, {"hosts", "/infra/hosts", "web-1"}, {"host", "/infra/hosts/web-1", "ssh.service"},
-			{"rollouts", "/infra/rollouts", "No rollout runs."}, {"events", "/infra/events", "catalog 4f2c91a"}, {"health", "/infra/health", "The hub works."},
+			{"rollouts", "/infra/rollouts", "No rollout is running."}, {"events", "/infra/events", "catalog 4f2c91a"}, {"health", "/infra/health", "The hub is healthy."},
 		} {
 			b.open(p.path)
 			if text := b.text("main"); !strings.Contains(text, p.want) {
@@ -242,6 +242,7 @@ func TestThePagesInABrowser(t *testing.T) {
 		if text := b.text("main"); !strings.Contains(text, "+PermitRootLogin no") || !strings.Contains(text, "gyrum fleet approve --change ") {
 			t.Errorf("the change: %s", text)
 		}
+		wantText(t, b.text(".commit"), "Disable root logins over SSH", "personal accounts")
 		b.accessible("a change")
 		b.picture("change")
 	})
@@ -309,6 +310,9 @@ func TestThePagesInABrowser(t *testing.T) {
 		b.do(chromedp.KeyEvent(kb.Enter))
 		b.await(`document.querySelector("main").textContent.includes("Stopped by alice")`)
 	})
+
+	t.Run("health apart from sync", func(t *testing.T) { b.in(t).degradedHost(s) })
+	t.Run("a failed rollout", func(t *testing.T) { b.in(t).failedRollout(s) })
 
 	t.Run("a long diff", func(t *testing.T) {
 		b := b.in(t)

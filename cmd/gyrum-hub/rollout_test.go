@@ -90,7 +90,7 @@ func TestPagesShowAFailedCanary(t *testing.T) {
 	c.signIn(view.Viewer)
 	const cause = "systemd restarted it 2 times"
 	for path, texts := range map[string][]string{
-		"/infra":                {cause, ">1</b> with errors", "None</b> changes wait", "rollout failed</a>", "Stopped: 1 host failed (limit: 0)."},
+		"/infra":                {cause, ">1</b> with errors", ">0</b> changes wait", "rollout failed</a>", "Stopped: 1 host failed (limit: 0)."},
 		"/infra/hosts/web-1":    {cause},
 		"/infra/rollouts/" + id: {cause, "1 of 3 hosts changed, 1 failed."},
 	} {

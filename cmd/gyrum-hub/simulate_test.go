@@ -46,7 +46,9 @@ func (s *simulated) release(key *signaturetest.Key, signers string) (*release.Bu
 		s.digests[name] = "sha256:" + fmt.Sprintf("%064x", i%6)
 		b.Add(release.Entry{Host: name, Roles: []string{"base", s.role(i)}, Labels: map[string]string{"site": []string{"fra", "ams", "sgp"}[i%3]}, Digest: s.digests[name], Files: map[string]string{}})
 	}
-	return b.Sign(signers, func(text []byte) ([]byte, error) { return key.Sign(signature.Catalog, text), nil })
+	bundle, err := b.Sign(signers, func(text []byte) ([]byte, error) { return key.Sign(signature.Catalog, text), nil })
+	bundle.CommitMessage = "Disable root logins over SSH\n\nAll administrators have personal accounts."
+	return bundle, err
 }
 
 // item returns what differs.
@@ -60,7 +62,8 @@ func item(role, typ, name string, verb drift.Verb, reason drift.Reason, changes 
 // report returns the report of one host.
 func (s *simulated) report(i int) *message.Report {
 	name := s.name(i)
-	r := &message.Report{Host: name, Number: 1, At: s.now, Gyrum: "1.4.0", Machine: message.Machine{OS: "debian 13", Arch: "amd64"}, Diffs: map[string]string{}}
+	r := &message.Report{Host: name, Number: 1, At: s.now, Gyrum: "1.4.0", Machine: message.Machine{OS: "debian 13", Arch: "amd64"}, Diffs: map[string]string{},
+		Protocol: message.ProtocolPolicy, Health: &message.Health{}}
 	differs := drift.Reason{Code: "content-differs", Text: "the content differs"}
 	since, cause := s.now.Add(-48*time.Hour), status.Host
 	switch {

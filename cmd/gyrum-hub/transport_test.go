@@ -132,17 +132,33 @@ func TestAServerWithoutTheHubsKeyGetsNoRequest(t *testing.T) {
 	noError(t, wantError(f.call(http.MethodPost, "/infra/invites", "secret", nil), "must forward WebSocket upgrades"))
 }
 
-// newCertificate returns a self-signed certificate for 127.0.0.2, followed by its key.
+// newCertificate returns a self-signed certificate for loopback addresses, followed by its key.
 func newCertificate(t *testing.T, name string) []byte {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	noError(t, err)
-	c := &x509.Certificate{NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(0, 3, 0), IPAddresses: []net.IP{{127, 0, 0, 2}}, IsCA: true, BasicConstraintsValid: true}
+	c := &x509.Certificate{NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(0, 3, 0), IPAddresses: []net.IP{{127, 0, 0, 1}, {127, 0, 0, 2}}, IsCA: true, BasicConstraintsValid: true}
 	c.Subject.CommonName = name
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	noError(t, err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	noError(t, err)
 	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
+}
+
+func TestHubURLWithoutFingerprint(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds gyrum")
+	}
+	t.Parallel()
+	f, file := newTestFleet(t, small), filepath.Join(t.TempDir(), "tls.pem")
+	noError(t, os.WriteFile(file, newCertificate(t, "hub"), 0o600))
+	f.restartWith(func(c *config) { c.Certificate, c.Key = file, file })
+	// As root, gyrum drops SSL_CERT_FILE, so a wrapper stands in for installing the CA.
+	out, _ := f.run(`export GYRUM_HUB=` + f.address + `; gyrum fleet open; echo trusted; link=${PATH%%:*}/gyrum-link; mv $link $link.real
+		printf '#!/bin/sh\nSSL_CERT_FILE=` + file + ` exec $0.real' >$link; chmod +x $link; gyrum fleet open`)
+	before, after, _ := strings.Cut(out, "trusted\n")
+	wantText(t, before, "unknown authority", "#KEY")
+	wantText(t, after, f.address+"/signin?link=")
 }
 
 func TestCertificateReload(t *testing.T) {

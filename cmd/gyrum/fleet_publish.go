@@ -104,6 +104,7 @@ func (p *program) publish(ctx context.Context, c *operator.Client, key string, o
 		return err
 	}
 	bundle.Recover = o.recover
+	bundle.CommitMessage = catalog.CommitMessage(p.flags.catalog)
 	var sender view.SignedIn
 	announcement := release.Bundle{Text: bundle.Text, Signature: bundle.Signature, Signers: bundle.Signers, Recover: o.recover}
 	err = c.Post(ctx, "/releases/announce", announcement, &sender)

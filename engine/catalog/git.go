@@ -82,6 +82,13 @@ func (c *Catalog) Commit() *Commit {
 	return commit
 }
 
+// CommitMessage returns the message of the commit that the catalog in dir has checked out, or "" outside a git repository.
+func CommitMessage(dir string) string {
+	raw, _ := git.Checkout{Dir: dir, Foreign: true}.Run(nil, "cat-file", "commit", "HEAD")
+	_, text, _ := strings.Cut(string(raw), "\n\n")
+	return strings.TrimSpace(text)
+}
+
 // Loses reports whether a revision, as HostPlan.Revision returns it, has changes that the checkout of a catalog lacks. It does not if
 // nobody can tell, as in a shallow clone.
 func Loses(dir, revision string) bool {

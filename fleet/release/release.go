@@ -147,6 +147,8 @@ type Bundle struct {
 	Entries   []Entry `json:"entries"`
 	// Signers is the file with the signers that the hosts accept.
 	Signers string `json:"signers"`
+	// CommitMessage is for the hub's pages. It is not signed, and hosts do not get it.
+	CommitMessage string `json:"commit_message,omitempty"`
 	// Recover asks the hub to take a policy that lacks signatures. Only an admin may do that, and hosts do not follow.
 	Recover bool `json:"recover,omitempty"`
 }

@@ -139,6 +139,8 @@ type Host struct {
 	Digest   string `json:"digest,omitempty"`
 	Gyrum    string `json:"gyrum,omitempty"`
 	OS       string `json:"os,omitempty"`
+	// Sync is the result of the last check alone: in-sync, drift, old-catalog or error. It is empty if unknown.
+	Sync filter.State `json:"sync,omitempty"`
 	// Health is healthy or degraded, as gyrum doctor found at the last check. It is empty if unknown. Finding is the first problem.
 	Health  string `json:"health,omitempty"`
 	Finding string `json:"finding,omitempty"`

@@ -106,12 +106,24 @@ func (l *rolloutLab) failingCanaries() {
 		if note, _, _ = strings.Cut(note, "web-2"); status.Code != 1 || !strings.Contains(note, c.cause) {
 			l.t.Errorf("the canary should have an error with %q: %s", c.cause, status)
 		}
+		if page := l.overview(); !strings.Contains(page, `class="log"`) || !strings.Contains(page, `id="degraded-web-1"`) || strings.Contains(page, "degraded-web-2") {
+			l.t.Errorf("the overview should have the canary's log, and show only it as degraded: %s", page)
+		}
 		l.want("systemctl show -P LoadState "+c.unit, "loaded", "not-found", "not-found")
 		if again := l.hub.Try(operatorEnv + "gyrum fleet approve role:web"); !strings.Contains(again.Stdout, "failed on web-1") {
 			l.t.Errorf("approve does not warn: %s", again)
 		}
 		l.hosts[0].Shell("systemctl stop " + c.unit + "; systemctl reset-failed")
 	}
+}
+
+// overview returns the hub's first page, which gyrum-link fetches with the operator's session.
+func (l *rolloutLab) overview() string {
+	return l.hub.Shell(`IFS='#' read -r url pin </srv/hub; token=$(find /var/cache/gyrum ~/.cache -name 'session-*' -exec cat {} + 2>/dev/null || true)
+		: >/srv/answer
+		{ printf '{"id":1,"timeout":60000000000,"http":{"address":"%s","pin":"%s","method":"GET","path":"/infra","limit":999999,"header":{"Authorization":"Bearer %s"}}}' "$url" "$pin" "$token"
+		  for i in $(seq 600); do test -s /srv/answer || sleep 0.1; done; } | /usr/lib/gyrum/gyrum-link >>/srv/answer
+		sed 's/.*"body":"//; s/".*//' /srv/answer | base64 -d`)
 }
 
 func newRolloutLab(t *testing.T) *rolloutLab {

@@ -44,6 +44,8 @@ func healthIn(r *message.Report) (health, finding string) {
 		return "", ""
 	case len(r.Health.Findings) > 0:
 		return view.Degraded, short(r.Health.Findings[0])
+	case failureIn(r) != "":
+		return view.Degraded, short(failureIn(r))
 	}
 	return view.Healthy, ""
 }

@@ -116,6 +116,21 @@ func (h *Host) state(now time.Time, f *Fleet) filter.State {
 	return filter.InSync
 }
 
+// sync returns how the host compares with its catalog, whether or not it works. It is empty before the first check.
+func (h *Host) sync() filter.State {
+	switch r := h.Found; {
+	case !r.Checked:
+		return ""
+	case r.Code == drift.ExitDrift:
+		return filter.Drift
+	case r.Code != drift.ExitOK:
+		return filter.Error
+	case h.Release != nil && r.Digest != h.Digest:
+		return filter.OldCatalog
+	}
+	return filter.InSync
+}
+
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
@@ -171,7 +186,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 		row.Reported = r.At
 	}
 	if row.State != filter.Silent && row.Stale == "" {
-		row.Health, row.Finding = r.Health, r.Finding
+		row.Sync, row.Health, row.Finding = h.sync(), r.Health, r.Finding
 	}
 	row.Note = cmp.Or(row.Note, r.Problem, row.Stale, r.Failure, r.Obstacle, r.Paused)
 	return row

@@ -219,6 +219,7 @@ func (s *Server) approve(r *http.Request, _ *view.Session, in approval.Signed) (
 	case !errors.Is(err, approval.ErrMoreSignatures):
 		return nil, &failure{http.StatusForbidden, err}
 	}
+	s.keepReviewed(ctx, one)
 	record.People = signedBy(signers, record.Signed)
 	record.Since = time.Now().UTC().Truncate(time.Second)
 	if err := s.prepareRollout(ctx, one, record); err != nil {

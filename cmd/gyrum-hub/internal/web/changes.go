@@ -28,9 +28,13 @@ type changesPage struct {
 	// Rollouts are those that need attention, and Errors the first hosts that do.
 	Rollouts []*rolloutPart
 	Errors   []view.Host
-	Groups   []changeGroup
-	Silent   []view.Host
-	More     int // how many silent hosts are not shown
+	// Degraded has the first of the DegradedCount hosts with health problems.
+	Degraded      []view.Host
+	DegradedCount int
+	Commit        commit
+	Groups        []changeGroup
+	Silent        []view.Host
+	More          int // how many silent hosts are not shown
 	// Back and Next are the addresses of the changes before and after.
 	Back, Next string
 }
@@ -58,9 +62,18 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 	}
 	now := time.Now()
 	v := s.Fleet.View(f, now)
-	p := &changesPage{page: page{Title: "Changes", Sentence: sentence(v)}, Fleet: v}
+	p := &changesPage{page: page{Title: "Overview", Sentence: sentence(v)}, Fleet: v}
 	p.Rollouts = s.currentRollouts(v, who)
+	if slices.ContainsFunc(p.Rollouts, (*rolloutPart).Failed) {
+		p.Sentence = "A rollout has failed."
+	}
+	p.Commit = s.commit(r.Context(), v.Revision)
 	for _, h := range v.Hosts {
+		if h.Health == view.Degraded {
+			if p.DegradedCount++; len(p.Degraded) < perPage {
+				p.Degraded = append(p.Degraded, h)
+			}
+		}
 		if h.State == filter.Error && len(p.Errors) < shownHosts {
 			p.Errors = append(p.Errors, h)
 		}
@@ -88,7 +101,7 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 		}
 	}
 	rows, p.Back, p.Next = part(r, rows)
-	groups := []changeGroup{{Title: "Needs a person"}, {Title: "Declared, and not applied yet"}, {Title: "Changed on the hosts"}}
+	groups := []changeGroup{{Title: "Needs attention"}, {Title: "Changed in the catalog"}, {Title: "Changed on the hosts"}}
 	for _, c := range rows {
 		for _, then := range v.Followers(c.Change) {
 			c.Then = append(c.Then, follow(&then))
@@ -179,24 +192,31 @@ func (s *Server) approved(now time.Time) func(c *view.Change) string {
 
 // sentence returns the most important thing about a fleet.
 func sentence(v *view.Fleet) string {
-	s := v.States
+	s, degraded := v.States, 0
+	for i := range v.Hosts {
+		if v.Hosts[i].Health == view.Degraded {
+			degraded++
+		}
+	}
 	switch {
 	case s[filter.Silent] > 0 && s[filter.Error] > 0:
 		return fmt.Sprintf("%s not report, and %s.", do(s[filter.Silent], "host does", "hosts do"), do(s[filter.Error], "has an error", "have errors"))
 	case s[filter.Silent] > 0:
 		return do(s[filter.Silent], "host does", "hosts do") + " not report."
 	case s[filter.Error] > 0:
-		return do(s[filter.Error], "host needs", "hosts need") + " a person."
+		return do(s[filter.Error], "host needs", "hosts need") + " attention."
+	case degraded > 0:
+		return do(degraded, "host is", "hosts are") + " degraded."
 	case s[filter.Drift] > 0:
 		return do(s[filter.Drift], "host differs", "hosts differ") + " from the catalog."
 	case s[filter.OldCatalog] > 0:
 		return do(s[filter.OldCatalog], "host has", "hosts have") + " not checked the newest catalog."
-	case s[filter.New] > 0 && s[filter.New] == len(v.Hosts):
+	case s[filter.New] == len(v.Hosts):
 		return "No host has reported yet."
 	case s[filter.New] > 0:
-		return do(s[filter.New], "host has", "hosts have") + " not reported yet. All others are as declared."
+		return do(s[filter.New], "host has", "hosts have") + " not reported yet. All others are in sync."
 	}
-	return "All hosts are as declared."
+	return "All hosts are in sync."
 }
 
 func do(n int, one, many string) string {
@@ -209,7 +229,8 @@ func do(n int, one, many string) string {
 // changePage shows one change, and how to approve it.
 type changePage struct {
 	page
-	Change view.Change
+	Change  view.Change
+	Commits []commit
 	// Interrupts lists what stops for it, although it may be in use.
 	Interrupts []string
 	// Command approves the change. It is empty if an approval brings it to all its hosts.
@@ -232,7 +253,9 @@ func (s *Server) changePage(r *http.Request, who *view.Session) (content, any, e
 		if c.Key == id {
 			h, _, _ := s.Fleet.Host(c.Hosts[0], time.Now())
 			report, err := s.reportOf(r.Context(), &h)
-			return s.describe(who, v, c, report), c, err
+			p := s.describe(who, v, c, report)
+			p.Commits = s.commitsOf(r.Context(), c.Hosts)
+			return p, c, err
 		}
 	}
 	for _, ro := range s.Fleet.Rollouts() {
@@ -240,7 +263,7 @@ func (s *Server) changePage(r *http.Request, who *view.Session) (content, any, e
 			return nil, nil, moved("/infra/rollouts/" + ro.ID)
 		}
 	}
-	return nil, nil, refuse(http.StatusNotFound, "this change is not there any more: the hosts have it, or something else differs now")
+	return nil, nil, refuse(http.StatusNotFound, "this change is no longer pending: it was applied, or the drift has changed")
 }
 
 // itemPage shows an item of a report. Its address is for tickets, and works as long as the hub has the report.
@@ -278,6 +301,8 @@ func (s *Server) itemPage(r *http.Request, who *view.Session) (content, any, err
 	p.From, p.At, p.Still = report.Host, report.At, still
 	if !still { // there is nothing to approve here
 		p.Command = ""
+	} else {
+		p.Commits = s.commitsOf(r.Context(), []string{report.Host})
 	}
 	return p, c, nil
 }
@@ -291,7 +316,7 @@ func (s *Server) describe(who *view.Session, v *view.Fleet, c view.Change, repor
 	}
 	p.Sentence = fmt.Sprintf("On %s: %s %s", where, verbs[c.Verb], name(c.Resource))
 	if c.Digest == "" {
-		p.Sentence = fmt.Sprintf("On %s: %s needs a person", where, name(c.Resource))
+		p.Sentence = fmt.Sprintf("On %s: %s needs attention", where, name(c.Resource))
 	}
 	if c.Interrupts {
 		p.Interrupts = append(p.Interrupts, name(c.Resource))

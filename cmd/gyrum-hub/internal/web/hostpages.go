@@ -46,7 +46,7 @@ func (s *Server) hostsPage(r *http.Request, _ *view.Session) (content, any, erro
 			return nil, nil, err
 		}
 		p.Error = err.Error() // and nothing else, because a wrong filter must not look like a right one
-		p.Sentence, p.Fleet = "These words say nothing.", &view.Fleet{}
+		p.Sentence, p.Fleet = "Invalid filter.", &view.Fleet{}
 		return p, nil, nil
 	}
 	v := s.Fleet.View(f, time.Now())
@@ -91,10 +91,10 @@ func (s *Server) states(q string, found *view.Fleet) []stateLink {
 
 // Rows returns all selected hosts as a table.
 func (p *hostsPage) Rows() [][]string {
-	rows := [][]string{{"host", "state", "since", "seen", "differs", "blocked", "roles", "revision", "gyrum", "os", "note"}}
+	rows := [][]string{{"host", "state", "since", "seen", "differs", "blocked", "roles", "revision", "gyrum", "os", "note", "sync", "health"}}
 	for _, h := range p.Fleet.Hosts {
 		rows = append(rows, []string{h.Name, string(h.State), stamp(h.Since), stamp(h.Seen), strconv.Itoa(h.Differs), strconv.Itoa(h.Blocked),
-			strings.Join(h.Roles, " "), h.Revision, h.Gyrum, h.OS, h.Note})
+			strings.Join(h.Roles, " "), h.Revision, h.Gyrum, h.OS, h.Note, string(h.Sync), h.Health})
 	}
 	return rows
 }
@@ -110,7 +110,9 @@ type hostPage struct {
 	Known       bool
 	Roles       []roleItems
 	Ignored     []drift.Ignored
-	History     []view.Past
+	Timeline    timeline
+	Findings    []string
+	Commits     []commit
 	LastApply   time.Time
 	ApplyFailed bool
 	May         bool
@@ -150,12 +152,10 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 	for _, m := range past {
 		data.History = append(data.History, view.Past{ID: m.Sequence, At: m.At, Found: m.Header.Get(message.FoundHeader)})
 	}
-	p := &hostPage{page: page{Title: name, Sentence: row.State.Name()}, Host: row, History: data.History, Known: row.State != filter.Silent && row.State != filter.New}
+	p := &hostPage{page: page{Title: name}, Host: row, Timeline: timelineOf(data.History, row, time.Now()), Known: row.State != filter.Silent && row.State != filter.New}
 	p.May = p.Known && who.May(view.Approver)
 	p.Known = p.Known && row.Stale == ""
-	if row.State == filter.Drift {
-		p.Sentence = do(row.Differs, "thing differs", "things differ")
-	}
+	p.Commits = s.commitsOf(r.Context(), []string{name})
 	if report != nil {
 		p.Report, p.At = h.Found.Sequence, row.Reported
 		if st := report.Status; st != nil {
@@ -164,6 +164,9 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 			}
 		}
 		p.Roles = byRole(report)
+		if report.Health != nil && row.Health == view.Degraded {
+			p.Findings = report.Health.Findings
+		}
 	}
 	if who.May(view.Admin) && h.Registration == nil {
 		p.AskKey, p.AskCode = s.asks(r.Context(), name)

@@ -335,6 +335,9 @@ func (s *Server) release(r *http.Request, who *view.Session, in release.Bundle) 
 	if err := s.acceptPolicy(ctx, who.Name, &in, text); err != nil {
 		return nil, err
 	}
+	if err := s.keepCommit(ctx, text.Revision, in.CommitMessage); err != nil {
+		return nil, err
+	}
 	return out, s.publish(r, who.Name, text, tickets, in.Signers, stored, needed)
 }
 

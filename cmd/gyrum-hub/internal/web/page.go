@@ -63,7 +63,7 @@ type link struct {
 
 // Nav returns the links to the main pages.
 func (p *page) Nav() []link {
-	links := []link{{Name: "Changes", Path: "/infra"}, {Name: "Hosts", Path: "/infra/hosts"}, {Name: "Rollouts", Path: "/infra/rollouts"}, {Name: "Events", Path: "/infra/events"}, {Name: "Health", Path: "/infra/health"}}
+	links := []link{{Name: "Overview", Path: "/infra"}, {Name: "Hosts", Path: "/infra/hosts"}, {Name: "Rollouts", Path: "/infra/rollouts"}, {Name: "Events", Path: "/infra/events"}, {Name: "Health", Path: "/infra/health"}}
 	for i := range links {
 		links[i].Here = p.Path == links[i].Path || i > 0 && strings.HasPrefix(p.Path, links[i].Path+"/") || i == 0 && strings.HasPrefix(p.Path, "/infra/changes")
 	}
@@ -71,7 +71,7 @@ func (p *page) Nav() []link {
 }
 
 // said are the answers to buttons, by the last part of their addresses.
-var said = map[string]string{"check": "The host checks itself now. The result appears here."}
+var said = map[string]string{"check": "Check requested. The result will appear here."}
 
 // content is the part of a page that a handler makes.
 type content interface{ head() *page }
@@ -247,7 +247,7 @@ func (s *Server) render(w http.ResponseWriter, status int, name string, c conten
 
 func (s *Server) broken(w http.ResponseWriter, err error) {
 	s.Log(err.Error())
-	http.Error(w, "the page could not be made; the hub's log says why", http.StatusInternalServerError)
+	http.Error(w, "the page could not be rendered; the hub's log says why", http.StatusInternalServerError)
 }
 
 // frame writes a page with its header and footer.

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
 	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/signature"
 	"gyrum.ai/fleet/view"
 )
@@ -32,17 +33,24 @@ type rolloutPart struct {
 // wave is a group of hosts that change together.
 type wave struct {
 	Number, Hosts, Changed, Good, Busy, Failed int
-	// Names has the first of its hosts.
-	Names []string
+	// Names has the first of its hosts, and Others the rest.
+	Names, Others []string
+	// SoakEnds is when the last of its changed hosts can be verified. It is zero once the rollout has ended.
+	SoakEnds time.Time
 	// From is the earliest time at which it can begin. It is zero if it has begun.
 	From time.Time
 }
+
+// Soaking reports whether a host of the wave has soak time left.
+func (w wave) Soaking() bool { return time.Now().Before(w.SoakEnds) }
 
 // trouble is something that went wrong in the same way on some hosts.
 type trouble struct {
 	Failed bool
 	Why    string
-	Hosts  []string
+	// Log is from the first host.
+	Log   string
+	Hosts []string
 }
 
 // More returns how many hosts are not shown.
@@ -80,6 +88,11 @@ func (s *Server) rollout(r *fleet.Rollout, who *view.Session) *rolloutPart {
 		w.Hosts++
 		if len(w.Names) < shownHosts {
 			w.Names = append(w.Names, p.Host)
+		} else {
+			w.Others = append(w.Others, p.Host)
+		}
+		if ends := p.Since.Add(r.SoakTime()); p.Unverified && !r.Record.Ended() && ends.After(w.SoakEnds) {
+			w.SoakEnds = ends
 		}
 		if p.Changed {
 			w.Changed++
@@ -97,7 +110,7 @@ func (s *Server) rollout(r *fleet.Rollout, who *view.Session) *rolloutPart {
 		}
 		i := slices.IndexFunc(part.Troubles, func(t trouble) bool { return t.Failed == (p.Result == approval.Failed) && t.Why == p.Why })
 		if i < 0 {
-			i, part.Troubles = len(part.Troubles), append(part.Troubles, trouble{Failed: p.Result == approval.Failed, Why: p.Why})
+			i, part.Troubles = len(part.Troubles), append(part.Troubles, trouble{Failed: p.Result == approval.Failed, Why: p.Why, Log: p.Log})
 		}
 		part.Troubles[i].Hosts = append(part.Troubles[i].Hosts, p.Host)
 	}
@@ -174,6 +187,33 @@ func (r *rolloutPart) Failed() bool {
 	return r.Record.State == approval.Stopped && (r.Failure() != nil || !strings.HasPrefix(r.Record.Note, "stopped by "))
 }
 
+// CanUndo reports whether the rollout has ended and left a host changed.
+func (r *rolloutPart) CanUndo() bool {
+	left := r.Changed()
+	for _, host := range r.Restored {
+		if host.State == message.RestoreDone {
+			left--
+		}
+	}
+	return r.Record.Ended() && r.Text.Undo == "" && left > 0
+}
+
+// Restorations groups the hosts that have undone the rollout, or tried to, by their outcome.
+func (r *rolloutPart) Restorations() (groups []trouble) {
+	for _, host := range r.Restored {
+		outcome := cmp.Or(map[string]string{message.RestoreDone: "Restored", message.RestoreRunning: "Restoring"}[host.State], "Restore failed")
+		if host.Why != "" {
+			outcome += " (" + host.Why + ")"
+		}
+		i := slices.IndexFunc(groups, func(t trouble) bool { return t.Why == outcome })
+		if i < 0 {
+			i, groups = len(groups), append(groups, trouble{Failed: host.State == message.RestoreFailed, Why: outcome})
+		}
+		groups[i].Hosts = append(groups[i].Hosts, host.Host)
+	}
+	return groups
+}
+
 // Open reports whether hosts can still begin.
 func (r *rolloutPart) Open() bool {
 	return r.Record.State == approval.Running || r.Record.State == approval.Waiting
@@ -201,8 +241,8 @@ func (s *Server) rolloutsPage(r *http.Request, who *view.Session) (content, any,
 		}
 	}
 	p.Ended, p.Back, p.More = part(r, p.Ended)
-	if p.Sentence = "No rollout runs."; running > 0 {
-		p.Sentence = do(running, "rollout runs.", "rollouts run.")
+	if p.Sentence = "No rollout is running."; running > 0 {
+		p.Sentence = do(running, "rollout is running.", "rollouts are running.")
 	}
 	return p, data, nil
 }
@@ -221,6 +261,7 @@ func (p *rolloutsPage) Rows() [][]string {
 
 type rolloutPage struct {
 	page
+	reviewed
 	Rollout *rolloutPart
 }
 
@@ -228,7 +269,9 @@ func (s *Server) rolloutPage(r *http.Request, who *view.Session) (content, any, 
 	for _, ro := range s.Fleet.Rollouts() {
 		if ro.ID == last(r, "id") {
 			part := s.rollout(ro, who)
-			return &rolloutPage{page{Title: part.Title(), Sentence: part.Sentence}, part}, part.Rollout, nil
+			p := &rolloutPage{page: page{Title: part.Title(), Sentence: part.Sentence}, Rollout: part}
+			_ = s.Store.Peek(r.Context(), message.Progress, reviewedPrefix+ro.ID, &p.reviewed) // an older hub kept none
+			return p, part.Rollout, nil
 		}
 	}
 	return nil, nil, store.ErrNone

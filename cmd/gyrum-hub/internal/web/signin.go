@@ -47,7 +47,7 @@ func (s *Server) signInPage(w http.ResponseWriter, r *http.Request) {
 		if session, _ := s.readLink(r.Context(), word); session != nil {
 			p.Link, p.Name = word, session.Name
 		} else {
-			p.Error, status = "This link was used, or it is too old. Make a new one.", http.StatusForbidden
+			p.Error, status = "This link was used or has expired. Request a new one.", http.StatusForbidden
 		}
 	}
 	s.render(w, status, "signin", p)
@@ -60,7 +60,7 @@ func (s *Server) signInByLink(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if session == nil {
-		p := &signInPage{page: page{Title: "Sign in", Path: r.URL.Path}, To: "/infra", Error: "This link was used, or it is too old. Make a new one."}
+		p := &signInPage{page: page{Title: "Sign in", Path: r.URL.Path}, To: "/infra", Error: "This link was used or has expired. Request a new one."}
 		s.render(w, http.StatusForbidden, "signin", p)
 		return
 	}

@@ -31,7 +31,7 @@ func (s *Server) eventsPage(r *http.Request, _ *view.Session) (content, any, err
 	if err != nil {
 		return nil, nil, err
 	}
-	p := &eventsPage{page: page{Title: "Events", Sentence: "Nothing has happened yet."}}
+	p := &eventsPage{page: page{Title: "Events", Sentence: "No events yet."}}
 	all := []view.Event{}
 	for _, m := range stored {
 		var e view.Event
@@ -57,9 +57,9 @@ func (s *Server) eventsPage(r *http.Request, _ *view.Session) (content, any, err
 	p.Events, p.Back, p.More = part(r, all)
 	switch {
 	case len(p.Failed) > 0:
-		p.Sentence = do(len(p.Failed), "apply needs", "applies need") + " a person."
+		p.Sentence = do(len(p.Failed), "apply needs", "applies need") + " attention."
 	case len(all) > 0:
-		p.Sentence = "Last: " + all[0].Text + "."
+		p.Sentence = "Latest: " + all[0].Text + "."
 	}
 	return p, all, nil
 }
@@ -90,10 +90,10 @@ func (p *healthPage) Rows() [][]string {
 func (s *Server) healthPage(r *http.Request, _ *view.Session) (content, any, error) {
 	now := time.Now()
 	h := view.HubHealth{Checks: append(s.Health(r.Context()), s.Warnings(r.Context())...), Versions: []view.Version{}, Ending: s.Fleet.Ending(now)}
-	p := &healthPage{page: page{Title: "Health", Sentence: "The hub works."}}
+	p := &healthPage{page: page{Title: "Health", Sentence: "The hub is healthy."}}
 	for _, c := range h.Checks {
 		if !c.Good {
-			p.Sentence = "The hub needs a person: " + strings.TrimSuffix(c.Text, ".") + "."
+			p.Sentence = "The hub needs attention: " + strings.TrimSuffix(c.Text, ".") + "."
 			break
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -25,18 +24,18 @@ var functions = template.FuncMap{
 		digest = strings.TrimPrefix(digest, "sha256:")
 		return digest[:min(len(digest), 12)]
 	},
-	"hostsIn": func(v *view.Fleet, state string) int { return v.States[filter.State(state)] }, "number": number,
+	"hostsIn": func(v *view.Fleet, state string) int { return v.States[filter.State(state)] }, "revision": shortRevision,
 	"stateSign": stateSign, "sign": sign, "tint": tint, "name": name, "summary": summary, "cause": cause,
 	"rowid":     func(c *view.Change) string { return "change-" + c.Key },
 	"changeURL": func(c *view.Change) string { return "/infra/changes/" + c.Key },
 	"lines":     diffLines, "long": func(diff string) bool { return strings.Count(diff, "\n") > 500 }, "changed": changed,
-	"strip": strip, "capital": capital, "titled": titled,
+	"length": length, "until": time.Until, "capital": capital, "titled": titled,
 }
 
 // verbs are the words for actions in a sentence.
 var verbs = map[drift.Verb]string{
 	drift.Install: "install", drift.Upgrade: "upgrade", drift.Remove: "remove", drift.Write: "write", drift.Chmod: "change the mode of", drift.Chown: "change the owner of",
-	drift.Start: "start", drift.Stop: "stop", drift.Enable: "enable", drift.Disable: "disable", drift.Run: "run", drift.Noop: "look at",
+	drift.Start: "start", drift.Stop: "stop", drift.Enable: "enable", drift.Disable: "disable", drift.Run: "run", drift.Noop: "check",
 }
 
 func count(n int, what string) string {
@@ -68,12 +67,10 @@ func stateSign(s filter.State) string {
 	return map[filter.State]string{filter.Silent: "?", filter.New: "?", filter.Error: "!", filter.Drift: "~", filter.InSync: "✓"}[s] + map[bool]string{true: "·"}[s == filter.OldCatalog || s == filter.Paused]
 }
 
-// number returns a number for a headline, where a zero is easier to read as a word.
-func number(n int) string {
-	if n == 0 {
-		return "None"
-	}
-	return strconv.Itoa(n)
+// shortRevision abbreviates a commit ID, and keeps the suffix that marks uncommitted changes.
+func shortRevision(revision string) string {
+	suffix := strings.TrimLeft(revision, "0123456789abcdef")
+	return fmt.Sprintf("%.12s%.12s", strings.TrimSuffix(revision, suffix), suffix)
 }
 
 func sign(c *view.Change) string {
@@ -132,9 +129,9 @@ func cause(c *view.Change) string {
 	case status.Host:
 		return "changed on the host"
 	case status.Catalog:
-		return "the manifest has changed"
+		return "changed in the catalog"
 	case status.New:
-		return "it was never as declared"
+		return "never applied"
 	}
 	return c.Reason.Text
 }
@@ -174,26 +171,6 @@ func changed(diff string) int {
 		}
 	}
 	return n
-}
-
-// shownReports is how many reports the history of a host shows.
-const shownReports = 50
-
-// strip draws the last reports of a host.
-func strip(past []view.Past) template.HTML {
-	past = past[max(0, len(past)-shownReports):]
-	var b strings.Builder
-	counts := map[string]int{}
-	for i, p := range past {
-		class := "error"
-		if p.Found == string(filter.InSync) || p.Found == string(filter.Drift) {
-			class = p.Found
-		}
-		counts[class]++
-		fmt.Fprintf(&b, `<rect class="%s" x="%d" width="4" height="16"/>`, class, i*6)
-	}
-	label := fmt.Sprintf("%d in sync, %d that differ, %d with errors", counts["in-sync"], counts["drift"], counts["error"])
-	return template.HTML(fmt.Sprintf(`<svg class="strip" role="img" aria-label="%s" viewBox="0 0 %d 16" preserveAspectRatio="xMinYMid meet">%s</svg>`, label, len(past)*6, &b))
 }
 
 // visible replaces hidden characters, apart from those that end a line or separate columns.

@@ -27,7 +27,7 @@ async function update() {
 	try {
 		const answer = await fetch(location.href, { headers: { "Gyrum-Live": "1" } });
 		if (answer.status === 401) {
-			notice("trouble", "You are signed out. This page is old.", "Sign in", () => location.reload());
+			notice("trouble", "You are signed out. This page is out of date.", "Sign in", () => location.reload());
 			return;
 		}
 		if (answer.redirected) { location.replace(answer.url); return; }
@@ -56,7 +56,7 @@ function place(next) {
 	for (const r of gone) r.classList.add("outdated");
 	waiting = gone.length + come > 0 ? next : null;
 	const n = gone.length + come;
-	notice("rows", n === 0 ? "" : n === 1 ? "1 row has come or gone." : n + " rows have come or gone.", "Show", () => {
+	notice("rows", n === 0 ? "" : n === 1 ? "1 row was added or removed." : n + " rows were added or removed.", "Show", () => {
 		const top = scrollY;
 		main.replaceChildren(...waiting.childNodes);
 		notice("rows", "");
@@ -104,8 +104,8 @@ if (shown && window.EventSource) {
 		lost ??= new Date().toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
 		timer ??= setTimeout(async () => {
 			const answer = await fetch("/infra/live", { method: "HEAD" }).catch(() => null);
-			if (answer?.status === 401) notice("trouble", "You are signed out. This page is old.", "Sign in", () => location.reload());
-			else notice("trouble", "No connection to the hub since " + lost + ". This page is old.");
+			if (answer?.status === 401) notice("trouble", "You are signed out. This page is out of date.", "Sign in", () => location.reload());
+			else notice("trouble", "No connection to the hub since " + lost + ". This page is out of date.");
 		}, 3000);
 	});
 	const pause = document.getElementById("pause");
@@ -128,6 +128,13 @@ setInterval(() => {
 		if (!t.classList.contains("exact") && t.textContent !== text) t.textContent = text;
 	}
 }, 30000);
+
+setInterval(() => {
+	for (const t of paused ? [] : document.querySelectorAll(".countdown")) {
+		const s = Math.max(0, Math.floor((Date.parse(t.dateTime) - Date.now()) / 1000)), m = Math.floor(s / 60), h = Math.floor(m / 60);
+		t.textContent = m < 1 ? `${s} s` : h < 1 ? `${m} min ${s % 60} s` : h < 24 ? `${h} h ${m % 60} min` : `${Math.floor(h / 24)} d ${h % 24} h`;
+	}
+}, 1000);
 
 // Keys, as in other tools for operators. They can be switched off, because some people speak to their computer.
 const keys = document.getElementById("keys");
@@ -155,6 +162,6 @@ addEventListener("keydown", (e) => {
 	case "j": step(1); break;
 	case "k": step(-1); break;
 	case "/": e.preventDefault(); addEventListener("keyup", () => document.getElementById("find").select(), { once: true }); break; // not to type it there
-	case "?": notice("help", "Keys: j and k move, Enter opens, / searches, g then c, h, r, e or x goes to a page.", "Close", () => notice("help", "")); break;
+	case "?": notice("help", "Shortcuts: j and k move, Enter opens, / searches, g then c, h, r, e or x goes to a page.", "Close", () => notice("help", "")); break;
 	}
 });
