@@ -23,7 +23,7 @@ var fromCaller = []string{
 	"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", // for the agent, see sd_notify(3)
 	"GYRUM_HUB", "GYRUM_KEY", "GYRUM_IDENTITY", "SSH_AUTH_SOCK", // for gyrum fleet and secret, which change nothing on this host
 	"GYRUM_APPROVAL", "GYRUM_APPROVED_BY", // for the journal
-	"http_proxy", "https_proxy", "ftp_proxy", "no_proxy",
+	"http_proxy", "https_proxy", "ftp_proxy", "no_proxy", "HTTPS_PROXY", "NO_PROXY",
 }
 
 // IgnoreCaller drops the caller's environment if the program runs as root, except the variables in fromCaller. The main function

@@ -127,7 +127,7 @@ END`)
 	await("an upgrade of the hub keeps everything", "", "5 hosts: 4 in sync, 1 differs", time.Minute)
 
 	line = hub.Shell("export GYRUM_HUB=$(cat /srv/hub); gyrum fleet invite --replace --catalog /srv/catalog web-3")
-	hosts["web-3"].Shell("export https_proxy=http://127.0.0.1:9 no_proxy=" + address + "\n" + line)
+	hosts["web-3"].Shell("export HTTPS_PROXY=http://127.0.0.1:9 NO_PROXY=" + address + "\n" + line)
 	hosts["web-3"].Shell("echo Welcome >/etc/motd")
 	await("a host has joined again", "", "5 hosts: 5 in sync", 2*time.Minute)
 	link := hosts["web-3"].Shell("for pid in $(systemctl show -P MainPID 'gyrum-link@*'); do cat /proc/$pid/environ || true; done")
