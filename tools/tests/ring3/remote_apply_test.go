@@ -89,7 +89,7 @@ func TestSSHApplies(t *testing.T) {
 			m.temporarily("/home/op/.ssh/config", config)
 			file := fmt.Sprint("/etc/survived", i)
 			controller := m.startSlowApply(file)
-			m.Shell("kill -9 -$(cat /home/op/pid); loginctl kill-user -s KILL nopw || true")
+			m.Shell("kill -9 -$(cat /home/op/pid); systemctl kill -s KILL user-$(id -u nopw).slice")
 			controller.Wait()
 			m.operator(4, "gyrum ssh apply --auto-confirm", "has been running")
 			m.Shell("touch /run/go")

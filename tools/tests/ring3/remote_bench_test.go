@@ -22,7 +22,7 @@ func sshPolicy() (resources, tasks string) {
 		{4, "directory, path: /srv/d#", "file: {path: /srv/d#, state: directory, owner: root, mode: '0755'}"},
 		{14, "file, path: /srv/f#, content: text#", "copy: {dest: /srv/f#, content: text#, owner: root, mode: '0644'}"},
 		{3, "symlink, path: /srv/l#, target: /srv/f#", "file: {path: /srv/l#, src: /srv/f#, state: link}"},
-		{3, "line, id: 'line:k#', path: /etc/motd, line: k#", "lineinfile: {path: /etc/motd, line: k#}"},
+		{3, "line, key: k#, path: /etc/motd, line: k#", "lineinfile: {path: /etc/motd, line: k#}"},
 		{1, "systemd_unit, name: ssh.service, state: started", "systemd_service: {name: ssh.service, state: started}"},
 	} {
 		for i := range kind.count {
@@ -48,7 +48,7 @@ func BenchmarkOverSSH(b *testing.B) {
 	controller, host := bootSSH(b, "c", recipe, network), bootSSH(b, "t", recipe, network)
 	controller.Shell("apt-get -qq install --no-install-recommends ansible-core ansible-mitogen; systemctl start bench.slice")
 	// Lingering keeps the start of a user manager out of the logins. sshd gets its default key exchange back.
-	host.Shell("apt-get -qq install --no-install-recommends python3-apt; loginctl enable-linger nopw\n" +
+	host.Shell("apt-get -qq install --no-install-recommends python3-apt; systemd-run -q --wait loginctl enable-linger nopw\n" +
 		"sed -i 's/^Kex.*/MaxStartups 100/' /etc/ssh/sshd_config.d/test.conf; systemctl restart ssh")
 	host.Write("/etc/ssh/keys", controller.Shell("cat /etc/ssh/keys")+"\n")
 	controller.Write("/home/op/.ssh/config", "User nopw\nHostName "+host.Address()+"\n")
