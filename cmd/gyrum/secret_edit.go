@@ -172,7 +172,8 @@ func (p *program) printSealed(results []sealedFile) (complete bool) {
 	for _, s := range results {
 		if len(s.Missing) > 0 {
 			complete = false
-			p.say("%s: no key for %s. Run gyrum secret rekey after they have joined a hub, or with --trust HOST=KEY; gyrum secret key prints it on the host",
+			p.say("%s: no key for %s. Run gyrum secret rekey after they have joined a hub, or with --trust HOST=KEY; gyrum secret key prints it on the host. "+
+				"gyrum ssh needs no host key",
 				s.File, firstFew(s.Missing))
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -14,10 +13,11 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	xterm "golang.org/x/term"
 
 	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/secrets"
 	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/plugin"
@@ -62,7 +62,8 @@ Exit codes are those of the local commands. An unreachable host is an error (1).
 	}
 	flags := cmd.PersistentFlags()
 	flags.StringVarP(&f.config, "ssh-config", "F", "", "pass this configuration `FILE` to ssh")
-	flags.StringVar(&f.identity, "identity", "", "decrypt age secrets with the key in this `FILE` (default ~/.config/gyrum/age.key)")
+	flags.StringVar(&f.identity, "identity", p.getenv("GYRUM_IDENTITY"), "decrypt secrets with the age or SSH key in this `FILE`; by default "+
+		"$GYRUM_IDENTITY, $GYRUM_KEY or ~/.ssh/id_ed25519")
 	flags.StringVar(&f.passwordFile, "sudo-password-file", "", "read the password for sudo from this `FILE` instead of asking; - is standard input")
 	flags.StringVar(&f.programDir, "program-dir", remote.DefaultProgramDir, "`DIRECTORY` on the hosts for the uploaded program")
 	flags.IntVar(&f.forks, "forks", 10, "work on up to `N` hosts at the same time")
@@ -96,14 +97,14 @@ func (f *sshFlags) validate(stateDir string) error {
 type controller struct {
 	*program
 	*sshFlags
-	ctx        context.Context
-	client     *remote.Client
-	identities remote.Identities
-	modules    *plugin.Store
-	catalog    *engine.Catalog
-	commit     func() *catalog.Commit
-	hosts      []*sshHost
-	// reading guards the catalog, and console the terminal and the outputs.
+	ctx     context.Context
+	client  *remote.Client
+	key     *secrets.Identity
+	modules *plugin.Store
+	catalog *engine.Catalog
+	commit  func() *catalog.Commit
+	hosts   []*sshHost
+	// reading guards the catalog and the key, and console the terminal and the outputs.
 	reading, console sync.Mutex
 	bar              *term.Progress
 	tally            sshTally
@@ -120,7 +121,7 @@ func (f *sshFlags) control(cmd *cobra.Command, p *program, do func(*controller) 
 	}
 	c := &controller{program: p, sshFlags: f, ctx: cmd.Context(), bar: p.progress()}
 	defer c.bar.Close()
-	if c.identities, err = f.readIdentities(); err != nil {
+	if c.key, err = c.readKey(); err != nil {
 		return usage("--identity: %w", err)
 	}
 	if c.modules, err = p.store(); err != nil {
@@ -150,19 +151,20 @@ func (c *controller) loadCatalog() error {
 	return nil
 }
 
-func (f *sshFlags) readIdentities() (remote.Identities, error) {
-	if f.identity != "" {
-		return remote.ReadIdentities(f.identity)
+// readKey returns the key that gyrum secret would use. It is nil if the default one is missing or cannot decrypt, as a security key.
+func (c *controller) readKey() (*secrets.Identity, error) {
+	home, _ := os.UserHomeDir()
+	file := firstOf(c.identity, c.getenv("GYRUM_KEY"), filepath.Join(home, ".ssh/id_ed25519"))
+	key, err := secrets.ReadIdentity(strings.TrimSuffix(file, ".pub"), sync.OnceValues(func() (passphrase []byte, err error) {
+		c.atConsole(func() {
+			passphrase, err = term.ReadHidden(c.ctx, "Passphrase of "+text.Clean(file)+", to decrypt secrets: ")
+		})
+		return passphrase, err
+	}))
+	if c.identity == "" {
+		return key, nil
 	}
-	home, err := os.UserHomeDir()
-	if err != nil {
-		return nil, nil
-	}
-	identities, err := remote.ReadIdentities(filepath.Join(home, ".config/gyrum/age.key"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return identities, err
+	return key, err
 }
 
 func (c *controller) newClient() (*remote.Client, error) {
@@ -218,18 +220,9 @@ func (c *controller) readPasswordFile() (line []byte, err error) {
 }
 
 func askPassword(ctx context.Context, destination string) ([]byte, error) {
-	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
-	if err != nil {
+	password, err := term.ReadHidden(ctx, "sudo password for "+destination+" (and for other hosts that ask): ")
+	if err != nil && ctx.Err() == nil {
 		return nil, errors.New("sudo needs a password: run this at a terminal, or use --sudo-password-file")
 	}
-	defer tty.Close()
-	fd := int(tty.Fd())
-	before, err := xterm.GetState(fd)
-	if err != nil {
-		return nil, err
-	}
-	defer xterm.Restore(fd, before) // Ctrl-C abandons ReadPassword
-	fmt.Fprintf(tty, "sudo password for %s (and for other hosts that ask): ", destination)
-	defer fmt.Fprintln(tty)
-	return untilStopped(ctx, func() ([]byte, error) { return xterm.ReadPassword(fd) })
+	return password, err
 }

@@ -157,7 +157,11 @@ func (a *sshAdoption) adopt(c *controller, h *sshHost, destination string) (err 
 	if err := c.loadCatalog(); err != nil {
 		return err
 	}
-	*h = *c.loadHost(h.Name, &sshFilters{})
+	loaded := c.loadHost(h.Name, &sshFilters{})
+	if loaded == nil {
+		return fmt.Errorf("%s is a pool; name a new record with --host", record)
+	}
+	*h = *loaded
 	r := c.request(h, append([]string{"adopt"}, a.things...)...)
 	if err := c.attachCatalog(h, &r); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"gyrum.ai/cmd/gyrum/internal/remote"
 	"gyrum.ai/cmd/gyrum/internal/term"
@@ -63,7 +64,7 @@ Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 n
 				if a.dryRun {
 					return c.finish(plan)
 				}
-				flags := forwarded(cmd, "rehearse", "rename", "confirm-within", "parallel", "keep-days", "keep-runs")
+				flags := forwarded(cmd, hostApplyFlags(p)...)
 				return c.rollOut(plan, &a, func(h *sshHost) {
 					if h.result = c.callWithCatalog(h, c.job(h, append([]string{"apply"}, flags...))); h.result.Pending != "" {
 						c.confirmAgain(h, a.within)
@@ -76,6 +77,25 @@ Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 n
 	a.addWaves(cmd)
 	cmd.Flags().DurationVar(&a.soak, "soak", 0, "wait this `TIME` after each wave, then require the changed hosts to be in sync")
 	return cmd
+}
+
+// hostApplyFlags returns the names of all flags of apply that the controller does not interpret itself.
+func hostApplyFlags(p *program) (names []string) {
+	own := []string{"only", "skip", "ignore", "diff", "show-private", "dry-run", "plan", "confirm-plan", "auto-confirm"}
+	newApplyCmd(p).Flags().VisitAll(func(f *pflag.Flag) {
+		if !slices.Contains(own, f.Name) {
+			names = append(names, f.Name)
+		}
+	})
+	return names
+}
+
+// callUndo sends the catalog if it is usable, for its custom types. An undo must work without it too, and needs no secrets.
+func (c *controller) callUndo(h *sshHost, r remote.Request) *remote.Reply {
+	if err := c.attachFiles(h, &r); err != nil {
+		r.Files = nil
+	}
+	return c.call(h, r)
 }
 
 func newSSHUndoCmd(p *program, f *sshFlags) *cobra.Command {
@@ -103,9 +123,9 @@ last apply that changed something, however old that is, so select the hosts and 
 				if err := c.selectHosts(exact(strings.Join(args, " "))); err != nil {
 					return err
 				}
-				c.each(sshReadTimeout, func(h *sshHost) { h.setPlan(c.call(h, c.request(h, "undo", run))) })
+				c.each(sshReadTimeout, func(h *sshHost) { h.setPlan(c.callUndo(h, c.request(h, "undo", run))) })
 				return c.rollOut(c.showPlan(), &a, func(h *sshHost) {
-					h.result = c.call(h, c.job(h, append([]string{"undo", h.planned.Undoes}, forwarded(cmd, "rehearse")...)))
+					h.result = c.callUndo(h, c.job(h, append([]string{"undo", h.planned.Undoes}, forwarded(cmd, "rehearse")...)))
 				})
 			})
 		},

@@ -154,8 +154,8 @@ type sshResult struct {
 	Earlier  []remote.Job `json:"earlier,omitempty"`
 }
 
-// maxDocuments is the most that a local command prints: the two reports of an apply.
-const maxDocuments = 2
+// maxDocuments is the most that a local command prints: the two reports of an apply, and those of its undo.
+const maxDocuments = 4
 
 // finish prints the JSON output and returns the most serious exit code of the hosts. plan is nil if the command makes none.
 func (c *controller) finish(plan *sshPlan) error {

@@ -76,7 +76,7 @@ func (c *controller) checkHosts(cmd *cobra.Command, words string, sel *selection
 	}
 	c.each(sshReadTimeout, func(h *sshHost) {
 		r := c.request(h, args...)
-		r.ListLost = cmd.Flags().Changed("confirm-within")
+		r.ListLost = cmd.Flags().Changed("confirm-within") || cmd.Flags().Changed("undo-on-failure")
 		h.setPlan(h.verified(c.callWithCatalog(h, r)))
 	})
 	// A host without a plan might match, so it stays and is reported.
@@ -188,7 +188,7 @@ func (c *controller) showPlan() *sshPlan {
 			fmt.Fprint(c.err, text.FromHost(h.Name, h.planned.Stderr))
 		}
 		if len(h.planned.Lost) > 0 {
-			fmt.Fprint(c.err, text.FromHost(h.Name, lostTitle, "  "+strings.Join(h.planned.Lost, "\n  ")))
+			fmt.Fprint(c.err, text.FromHost(h.Name, "An automatic undo would not restore:", "  "+strings.Join(h.planned.Lost, "\n  ")))
 		}
 	}
 	if len(p.changes) > 0 && !c.flags.quiet {

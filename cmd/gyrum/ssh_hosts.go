@@ -89,8 +89,8 @@ func (c *controller) selectToCheck(words string) (filter.Filter, error) {
 	return f.observed, noHost(words)
 }
 
-// loadHost returns nil if the filters exclude the host. If errors in the catalog leave that open, the host has no destination,
-// so it is reported but never contacted.
+// loadHost returns nil for a pool, and if the filters exclude the host. If errors in the catalog leave that open, the host has no
+// destination, so it is reported but never contacted.
 func (c *controller) loadHost(name string, f *sshFilters) *sshHost {
 	h := &sshHost{Host: filter.Host{Name: name, Roles: []string{}}}
 	h.target.Progress = func(what string) { c.bar.Update(c.tally.doing(name + ": " + what)) }
@@ -102,7 +102,7 @@ func (c *controller) loadHost(name string, f *sshFilters) *sshHost {
 	if h.findings = found; contact == nil {
 		return h
 	}
-	if h.Labels = contact.Labels; excludes(f.record) {
+	if h.Labels = contact.Labels; contact.Pool || excludes(f.record) {
 		return nil
 	}
 	var roles []catalog.RoleUse
@@ -160,6 +160,16 @@ func (c *controller) selectResources(sel *selectionFlags) error {
 
 // attachCatalog adds the host's part of the catalog and its secrets to a request.
 func (c *controller) attachCatalog(h *sshHost, r *remote.Request) (err error) {
+	if err := c.attachFiles(h, r); err != nil {
+		return err
+	}
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	r.Secrets, h.undecrypted, err = remote.Decrypt(c.key, h.declared.Resources, r.Files)
+	return err
+}
+
+func (c *controller) attachFiles(h *sshHost, r *remote.Request) (err error) {
 	if h.declared == nil {
 		return h.catalogError()
 	}
@@ -174,8 +184,7 @@ func (c *controller) attachCatalog(h *sshHost, r *remote.Request) (err error) {
 	if revision := h.declared.Revision(c.commit()); revision != "" {
 		r.Files[catalog.RevisionFile] = []byte(revision)
 	}
-	r.Secrets, h.undecrypted, err = c.identities.Decrypt(h.declared.Resources, r.Files)
-	return err
+	return nil
 }
 
 func (h *sshHost) catalogError() error {

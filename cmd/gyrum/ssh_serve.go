@@ -122,6 +122,9 @@ func (s *served) run(ctx context.Context, catalog string) error {
 		args = append(args, "--catalog="+catalog)
 	}
 	s.reply.Exit = p.run(ctx, args)
+	if pending, err := undo.ReadPending(s.request.StateDir); err == nil && pending == nil && s.reply.Exit != drift.ExitOK {
+		s.reply.Pending = "" // --undo-on-failure has ended the wait
+	}
 	return nil
 }
 

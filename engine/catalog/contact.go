@@ -5,6 +5,8 @@ type Contact struct {
 	// SSH is the record's field ssh, or else the host's name.
 	SSH    string
 	Labels map[string]string
+	// Pool is set if the record stands for any number of machines, which have no destination.
+	Pool bool
 }
 
 // Contact reads only the host's record, so it works while a role is invalid. It returns nil if the record has errors.
@@ -16,7 +18,8 @@ func (c *Catalog) Contact(name string) (*Contact, []Finding) {
 	if h == nil || HasErrors(found) {
 		return nil, found
 	}
-	contact := &Contact{SSH: name, Labels: (&HostPlan{record: h}).Labels()}
+	p := &HostPlan{record: h}
+	contact := &Contact{SSH: name, Labels: p.Labels(), Pool: p.IsPool()}
 	if n := h.record.Get("ssh"); n != nil {
 		contact.SSH = n.Text
 	}

@@ -75,14 +75,26 @@ func TestSSHApplies(t *testing.T) {
 		- {type: file, path: /etc/b, mode: "0600", content: {secret_ref: "age:secrets/b.age"}}
 		- {type: command, id: "command:ps", run: "ps axeww >/var/log/ps", creates: /var/log/ps}`)
 		m.operator(1, "gyrum ssh check", "--identity")
-		m.temporarily("/home/op/.config/gyrum/age.key", mine.String())
+		m.temporarily("/home/op/age.key", mine.String())
 		m.temporarily("/etc/sudoers.d/log", "Defaults log_input, log_output, !compress_io")
-		m.operator(0, "gyrum ssh rehearse", "3 applied")
+		m.operator(0, "gyrum ssh rehearse --identity ~/age.key", "3 applied")
 		m.prints("ls /etc/a", "")
-		m.operator(0, "gyrum ssh apply --auto-confirm --diff")
+		m.operator(0, "GYRUM_IDENTITY=~/age.key gyrum ssh apply --auto-confirm --diff")
 		m.prints("cat /etc/b; find /var/log/sudo-io -name stdin -size +0 | wc -l", "for the host3")
 		const inBase64 = "bmVlZGxlLW9mLW9wZXJhdG9y"
 		m.prints("grep -rlsF -D skip -e needle-of-operator -e "+inBase64+" -e "+mine.String()+" /etc /var/log /var/lib/gyrum /run /tmp", "/etc/a")
+	})
+	host.sshCase("gyrum secret needs no key of the host", func(m *managed) {
+		m.resources(`- {type: file, path: /etc/c, mode: "0600", content: {secret_ref: "age:secrets/c.age"}}`)
+		m.operator(0, "mkdir ~/s; cp -r hosts host-roles ~/s; cd ~/s; printf value | gyrum secret set c && gyrum ssh apply --auto-confirm")
+		m.prints("cat /etc/c", "value")
+	})
+	host.sshCase("a failed apply is undone on request", func(m *managed) {
+		m.resources(`
+		- {type: file, path: /etc/half, content: a}
+		- {type: command, id: "command:fail", run: "cp /etc/half /etc/seen; false", creates: /etc/never}`)
+		m.operator(1, "gyrum ssh apply --auto-confirm --undo-on-failure", "would not restore")
+		m.prints("ls /etc/half /etc/seen", "/etc/seen")
 	})
 	for i, config := range []string{"RequestTTY no", "RequestTTY force"} {
 		host.sshCase("the controller is killed with "+config, func(m *managed) {

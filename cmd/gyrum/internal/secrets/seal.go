@@ -79,6 +79,12 @@ func seal(value []byte, keys []string) ([]byte, error) {
 	return out.Bytes(), err
 }
 
+// ErrOtherKey is the error for a file that is encrypted only for others.
+var ErrOtherKey = errors.New("it is not encrypted for your key; name another with --identity, or have somebody who can read it run gyrum secret rekey")
+
+// Decrypt returns the value in an age file.
+func (id *Identity) Decrypt(sealed []byte) ([]byte, error) { return open(sealed, id.keys...) }
+
 func open(sealed []byte, identities ...age.Identity) ([]byte, error) {
 	var in io.Reader = bytes.NewReader(sealed)
 	if bytes.HasPrefix(bytes.TrimSpace(sealed), []byte(armor.Header)) {
@@ -86,7 +92,7 @@ func open(sealed []byte, identities ...age.Identity) ([]byte, error) {
 	}
 	plain, err := age.Decrypt(in, identities...)
 	if _, is := errors.AsType[*age.NoIdentityMatchError](err); is {
-		return nil, errors.New("it is not encrypted for your key; name another with --identity, or have somebody who can read it run gyrum secret rekey")
+		return nil, ErrOtherKey
 	}
 	if err != nil { // the parser would quote a file that is not encrypted
 		return nil, errors.New("it is not an intact age file, or the passphrase of your key is wrong or missing")
