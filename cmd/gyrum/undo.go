@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gyrum.ai/cmd/gyrum/internal/remote"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
@@ -196,6 +197,7 @@ apply lists beforehand what would not come back.`,
 				return &exit{drift.ExitLocked, fmt.Errorf("the apply still runs; wait until it has ended: %w", err)}
 			}
 			if expired {
+				p.flags.catalog = firstOf(remote.LastCatalog(p.flags.stateDir), p.flags.catalog) // for custom types
 				err := p.undo(cmd, pending.Run, newUndoFlags(true))
 				if cmd.Context().Err() != nil {
 					return err // after a shutdown, the timer starts it again

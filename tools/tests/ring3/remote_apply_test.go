@@ -161,8 +161,17 @@ func TestSSHApplies(t *testing.T) {
 	host.sshCase("a custom type", func(m *managed) {
 		m.putNoteType()
 		m.resources(`- {type: x_note, path: /etc/note, content: hello, owner: "0", group: "0"}`)
-		m.operator(0, "mkdir ~/own; cp -r hosts host-roles plugins docs ~/own; cd ~/own; gyrum plugin export && gyrum lock && gyrum ssh apply --auto-confirm")
+		m.operator(0, "mkdir ~/own; cp -r hosts host-roles plugins docs ~/own; cd ~/own; "+
+			`sed -i '/abi:/a undo: "redeclare"' plugins/x_note/plugin.cue; gyrum plugin export && gyrum lock && gyrum ssh apply --auto-confirm`)
 		m.prints("cat /etc/note", "hello")
+		m.operator(0, "cd ~/own; gyrum ssh undo --auto-confirm")
+		m.prints("ls /etc/note", "")
+
+		// A failed apply is not confirmed, and the timer finds the type too.
+		m.operator(1, `cd ~/own; echo '  - {type: command, id: "command:fail", run: "cp /etc/note /etc/noted; false", creates: /etc/never}' >>host-roles/t.yaml
+			gyrum ssh apply --auto-confirm --confirm-within 1s`)
+		m.waitFor("! test -e /var/lib/gyrum/pending.json")
+		m.prints("ls /etc/note /etc/noted", "/etc/noted")
 	})
 }
 

@@ -170,6 +170,16 @@ func (s *Server) receiveCatalog(host string, digests map[string]string) (string,
 	return dir, nil
 }
 
+// LastCatalog returns the newest catalog that a controller has stored on this host, or "" if this program was not uploaded by one.
+func LastCatalog(stateDir string) string {
+	self, _ := os.Executable()
+	stored := entries((&Server{StateDir: stateDir}).dataDir(), catalogPrefix)
+	if len(stored) == 0 || !strings.HasPrefix(filepath.Base(filepath.Dir(self)), programPrefix) {
+		return ""
+	}
+	return stored[0].path
+}
+
 func hasDigest(path, want string) bool {
 	digest, err := digestOfFile(path)
 	return err == nil && digest == want
