@@ -137,19 +137,7 @@ func newRolloutLab(t *testing.T) *rolloutLab {
 		h.Shell("cp -r /w/cache /var/cache/gyrum; dpkg -i " + file(newer) + " >/dev/null; mkdir -p /etc/gyrum; umask 077; echo " + key.String() + " >/etc/gyrum/age.key")
 		l.hosts, l.hub = append(l.hosts, h), h
 	}
-	l.hub.Shell("dpkg -i /w/dist/gyrum-hub_" + newer + "_" + architecture + `.deb >/dev/null; apt-get install -y -qq openssh-client >/dev/null
-		mkdir -p ~/.ssh /srv/catalog; ssh-keygen -q -t ed25519 -N '' -C alice -f ~/.ssh/id_ed25519
-		echo "alice $(cat ~/.ssh/id_ed25519.pub)" >/srv/catalog/signers
-		address=` + l.hub.Address() + `
-		cat >/etc/gyrum-hub/config.yaml <<END
-listen: $address:8443
-messages: $address:4222
-address: $address
-people:
-  - {name: alice, role: admin, key: $(cat ~/.ssh/id_ed25519.pub)}
-END
-		systemctl restart gyrum-hub
-		for i in $(seq 300); do ! journalctl -u gyrum-hub -o cat | grep -om1 "https://$address:8443#[^ ]*" >/srv/hub || exit 0; sleep 0.2; done; exit 1`)
+	l.startHub("")
 	for name, labels := range map[string]string{"web-1": "rollout: first", "web-2": "site: a", "web-3": "rollout: last"} {
 		l.hub.Write("/srv/catalog/hosts/"+name+".yaml", "name: "+name+"\nroles: [web]\nlabels: {"+labels+"}\n")
 	}
@@ -161,6 +149,24 @@ END
 	}
 	l.await("3 differ")
 	return l
+}
+
+// startHub installs the hub with alice as its admin and the only signer. more continues its list of people.
+func (l *rolloutLab) startHub(more string) {
+	l.hub.Shell("dpkg -i /w/dist/gyrum-hub_" + newer + "_" + architecture + `.deb >/dev/null; apt-get install -y -qq openssh-client >/dev/null
+		mkdir -p ~/.ssh /srv/catalog; ssh-keygen -q -t ed25519 -N '' -C alice -f ~/.ssh/id_ed25519
+		echo "alice $(cat ~/.ssh/id_ed25519.pub)" >/srv/catalog/signers
+		address=` + l.hub.Address() + `
+		cat >/etc/gyrum-hub/config.yaml <<END
+listen: $address:8443
+messages: $address:4222
+address: $address
+people:
+  - {name: alice, role: admin, key: $(cat ~/.ssh/id_ed25519.pub)}
+` + more + `
+END
+		systemctl restart gyrum-hub
+		for i in $(seq 300); do ! journalctl -u gyrum-hub -o cat | grep -om1 "https://$address:8443#[^ ]*" >/srv/hub || exit 0; sleep 0.2; done; exit 1`)
 }
 
 func (l *rolloutLab) declare(motd, more string) {
