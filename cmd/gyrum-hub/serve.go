@@ -236,7 +236,7 @@ func (h *hub) serve(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	go h.watch(ctx, stop)
-	check := func(host string) { _ = h.broker.Tell(message.CheckPrefix + host) } // it is repeated until the host answers
+	check := func(host string) { _ = h.broker.Tell(message.CheckPrefix + message.Token(host)) } // it is repeated until the host answers
 
 	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, Check: check, Revoke: h.broker.Revoke, Gate: h.gate(), Log: say}) // hosts also look by themselves
 	go h.reloadCertificate(ctx)

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/engine/bootstrap"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/own"
@@ -90,8 +91,8 @@ Exit codes: those of apply.`,
 
 // printUserData prints the user-data for a new machine.
 func (p *program) printUserData(f *bootstrapFlags) error {
-	if !dnsLabel().MatchString(f.cloudInit) {
-		return usage("--cloud-init %s: a host's name is a DNS label: lower-case letters, digits and inner hyphens, at most 63", f.cloudInit)
+	if !catalog.IsHostName(f.cloudInit) {
+		return usage("--cloud-init %s: a host's name is a DNS name: lower-case letters, digits and inner hyphens, at most 63 between dots", f.cloudInit)
 	}
 	if err := p.printSeed(bootstrap.Seed{Host: f.cloudInit, Catalog: p.flags.catalog, Repository: f.repository, Package: f.deb}, "--key", f.key); err != nil {
 		return err

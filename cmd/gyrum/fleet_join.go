@@ -75,8 +75,8 @@ A host can also ask without a line: gyrum join https://HUB:PORT. It then shows a
     --repository http://packages.example.org/gyrum --repository-key gyrum.asc >user-data`,
 		Args: oneArg("the name of a host"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !dnsLabel().MatchString(args[0]) {
-				return usage("%s: a host's name is a DNS label: lower-case letters, digits and inner hyphens, at most 63", args[0])
+			if args[0] = strings.ToLower(args[0]); !catalog.IsHostName(args[0]) {
+				return usage("%s: a host's name is a DNS name: lower-case letters, digits and inner hyphens, at most 63 between dots", args[0])
 			}
 			if revoke {
 				return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
@@ -171,7 +171,7 @@ If /etc/gyrum/catalog exists, the host keeps that catalog and only reports.`,
 			}
 			if machine, err := engine.ShortHostName(); i.Pool != "" {
 				i.NameMember(machine)
-			} else if err == nil && machine != i.Host {
+			} else if err == nil && !strings.HasPrefix(i.Host+".", machine+".") {
 				return usage("the invitation is for %s, and this machine is called %s: make one for %[2]s, or rename the machine", i.Host, machine)
 			}
 			return p.join(cmd.Context(), i)

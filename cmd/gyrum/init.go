@@ -68,9 +68,6 @@ catalog's own types; generate them again.`,
 	return cmd
 }
 
-// dnsLabel matches the names that are valid for a host record.
-var dnsLabel = pattern(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
-
 // exampleHost returns the name for the example host: that of --host or of this machine, or the word example if this machine's
 // name is not valid for a host record.
 func (p *program) exampleHost() (string, error) {

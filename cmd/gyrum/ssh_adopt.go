@@ -106,9 +106,9 @@ func recordName(destination, given string) (string, error) {
 		}
 		name, _, _ = strings.Cut(name, ".")
 	}
-	name = cmp.Or(given, strings.Trim(strings.NewReplacer(".", "-", ":", "-", "_", "-").Replace(name), "-"))
-	if !regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`).MatchString(name) {
-		return "", fmt.Errorf("%q cannot be the name of a host; give a DNS label with --host", name)
+	name = cmp.Or(strings.ToLower(given), strings.Trim(strings.NewReplacer(".", "-", ":", "-", "_", "-").Replace(name), "-"))
+	if !catalog.IsHostName(name) {
+		return "", fmt.Errorf("%q cannot be the name of a host; give a DNS name with --host", name)
 	}
 	return name, nil
 }
@@ -128,6 +128,9 @@ func (a *sshAdoption) run(c *controller) error {
 	for _, destination := range a.destinations {
 		h := &sshHost{}
 		h.Name, _ = recordName(destination, c.flags.host) // parse has checked it
+		if record, found := catalog.ResolveHost(c.flags.catalog, cmp.Or(c.flags.host, destination[strings.LastIndex(destination, "@")+1:])); found {
+			h.Name = record
+		}
 		if err := a.adopt(c, h, destination); err != nil {
 			h.result = remote.Failure(err)
 		}
@@ -139,7 +142,7 @@ func (a *sshAdoption) run(c *controller) error {
 }
 
 func (a *sshAdoption) adopt(c *controller, h *sshHost, destination string) (err error) {
-	record := filepath.Join(c.flags.catalog, "hosts", h.Name+".yaml")
+	record := filepath.Join(c.flags.catalog, catalog.Locate(os.DirFS(c.flags.catalog), "hosts/"+h.Name+".yaml"))
 	if _, missing := os.Lstat(record); missing != nil {
 		content := fmt.Sprintf("name: %q\n", h.Name)
 		if destination != h.Name {

@@ -69,7 +69,8 @@ func (c *controller) selectHosts(words string) error {
 // selectToCheck sets c.hosts, and returns the filters that only a check can decide.
 func (c *controller) selectToCheck(words string) (filter.Filter, error) {
 	if c.flags.host != "" {
-		words += " host:" + c.flags.host
+		name, _ := catalog.ResolveHost(c.flags.catalog, c.flags.host)
+		words += " host:" + name
 	}
 	f, err := parseSSHFilters(words)
 	if err != nil {

@@ -168,7 +168,9 @@ func (p *HostPlan) Labels() map[string]string {
 }
 
 // IsHostName reports whether a host record can have a name: a DNS name in lower case.
-func IsHostName(name string) bool { return schema.Definitions.Host.Field("name").Accepts(name) }
+func IsHostName(name string) bool {
+	return len(name) <= 253 && schema.Definitions.Host.Field("name").Accepts(name)
+}
 
 // ResolveHost returns the record that a name means in the catalog in dir: the one with that name in any case, else the one with
 // the first label of a full name, else the only one that a short name is the first label of. Without one, it returns the name in

@@ -202,7 +202,7 @@ func (m *Member) event(e pipe.Event) {
 		switch {
 		case e.Message == nil:
 			n.connection = &e
-		case e.Message.Subject == message.CheckAll, e.Message.Subject == message.CheckPrefix+m.Host:
+		case e.Message.Subject == message.CheckAll, e.Message.Subject == message.CheckPrefix+message.Token(m.Host):
 			if len(n.checks) < maxChecks {
 				n.checks = append(n.checks, *e.Message)
 			}
@@ -272,7 +272,7 @@ func (m *Member) beat(ctx context.Context, link Link) {
 	beat := message.Beat{Number: m.last.Number, At: time.Now().UTC(), Checked: m.last.Checked, CannotCheck: m.cannotCheck}
 	m.mu.Unlock()
 	body, _ := json.Marshal(beat)
-	_ = link.Send(ctx, pipe.Message{Subject: message.BeatPrefix + m.Host, Body: body}) // if it fails, other requests say so
+	_ = link.Send(ctx, pipe.Message{Subject: message.BeatPrefix + message.Token(m.Host), Body: body}) // if it fails, other requests say so
 }
 
 // publish sends the oldest report that waits, or the newest tape. more reports whether others wait.
@@ -293,7 +293,7 @@ func (m *Member) publish(ctx context.Context, link Link) (more bool, err error) 
 		return true, m.spool.done(waiting[0])
 	}
 	number := strconv.FormatInt(waiting[0].Number, 10)
-	if err := m.store(ctx, link, pipe.Message{Subject: message.ReportPrefix + m.Host, Body: body,
+	if err := m.store(ctx, link, pipe.Message{Subject: message.ReportPrefix + message.Token(m.Host), Body: body,
 		Header: map[string]string{message.IDHeader: m.Host + "-" + m.series + "-" + number, message.NumberHeader: number, message.FoundHeader: waiting[0].Found}}); err != nil {
 		return false, err
 	}

@@ -115,7 +115,7 @@ func (m *Member) sendTape(ctx context.Context, link Link) error {
 		return err
 	}
 	if len(body) < maxTape { // a plan without the host then does not know this one
-		if err := m.store(ctx, link, pipe.Message{Subject: message.TapePrefix + m.Host, Body: body}); err != nil {
+		if err := m.store(ctx, link, pipe.Message{Subject: message.TapePrefix + message.Token(m.Host), Body: body}); err != nil {
 			return err
 		}
 	}

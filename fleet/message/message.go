@@ -12,6 +12,7 @@ package message
 
 import (
 	"encoding/json"
+	"strings"
 	"time"
 
 	"gyrum.ai/engine/drift"
@@ -56,12 +57,19 @@ const (
 // subject, but no answer has this body.
 const FromHub = "from the hub"
 
+// Token returns a host's name as one token of a subject, with underscores for its dots. Names contain no underscores, so no two
+// hosts share a token, and the wildcard in the inbox of web does not cover web.example.org.
+func Token(host string) string { return strings.ReplaceAll(host, ".", "_") }
+
+// HostOf is the inverse of Token.
+func HostOf(token string) string { return strings.ReplaceAll(token, "_", ".") }
+
 // Inbox returns the prefix of the subjects for answers to a host. No other host can read them.
-func Inbox(host string) string { return "_HINBOX." + host }
+func Inbox(host string) string { return "_HINBOX." + Token(host) }
 
 // DesiredSubject returns the subject that answers with a host's part of the catalog.
 func DesiredSubject(host string) string {
-	return "$JS.API.DIRECT.GET.KV_" + Desired + ".$KV." + Desired + "." + host
+	return "$JS.API.DIRECT.GET.KV_" + Desired + ".$KV." + Desired + "." + Token(host)
 }
 
 // ApprovalSubject is the subject that answers a host with a record of Approvals. The server passes it on to ApprovalSource, which asks the leader of a
@@ -79,7 +87,7 @@ func ApprovalQuery(key string) []byte {
 
 // Subscriptions returns what a host listens to.
 func Subscriptions(host string) []string {
-	return []string{CheckPrefix + host, CheckAll, NewsPrefix + host, NewsAll}
+	return []string{CheckPrefix + Token(host), CheckAll, NewsPrefix + Token(host), NewsAll}
 }
 
 // MaxReport is the largest report in bytes, compressed. Hosts leave out details of larger ones.

@@ -123,7 +123,7 @@ func (f *Fleet) Follow(ctx context.Context, s *store.Store, conn *nats.Conn) err
 	if _, err := conn.Subscribe(message.BeatPrefix+"*", func(m *nats.Msg) {
 		var beat message.Beat
 		if json.Unmarshal(m.Data, &beat) == nil {
-			f.beat(strings.TrimPrefix(m.Subject, message.BeatPrefix), beat, time.Now())
+			f.beat(message.HostOf(strings.TrimPrefix(m.Subject, message.BeatPrefix)), beat, time.Now())
 		}
 	}); err != nil {
 		return err
@@ -284,7 +284,7 @@ func (f *Fleet) reported(m store.Stored) {
 		f.sequence = max(f.sequence, m.Sequence)
 		f.mu.Unlock()
 	}()
-	name := strings.TrimPrefix(m.Subject, message.ReportPrefix)
+	name := message.HostOf(strings.TrimPrefix(m.Subject, message.ReportPrefix))
 	if name == store.ProbeHost {
 		return
 	}

@@ -159,7 +159,7 @@ func public(pair nkeys.KeyPair) string {
 func (k *Keys) Credentials(host, key string, now time.Time) (credentials string, until time.Time, err error) {
 	until = now.Add(Valid).UTC().Truncate(time.Second)
 	c := jwt.NewUserClaims(key)
-	c.Name, c.IssuerAccount, c.Expires = host, public(k.members), until.Unix()
+	c.Name, c.IssuerAccount, c.Expires = message.Token(host), public(k.members), until.Unix()
 	c.SetScoped(true)
 	credentials, err = c.Encode(k.hosts)
 	return credentials, until, err

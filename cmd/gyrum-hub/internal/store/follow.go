@@ -131,7 +131,7 @@ type Change struct {
 }
 
 func changeOf(bucket string, m Stored) Change {
-	c := Change{Key: strings.TrimPrefix(m.Subject, subjectOf(bucket, "")), Revision: m.Sequence}
+	c := Change{Key: keyOf(bucket, strings.TrimPrefix(m.Subject, subjectOf(bucket, ""))), Revision: m.Sequence}
 	if !m.deleted() {
 		c.Value = m.Body
 	}
@@ -155,7 +155,7 @@ func (s *Store) Keys(ctx context.Context, bucket string) ([]string, error) {
 			if e == nil {
 				break
 			}
-			exists[e.Key()] = e.Operation() == jetstream.KeyValuePut
+			exists[keyOf(bucket, e.Key())] = e.Operation() == jetstream.KeyValuePut
 			f.position.Store(e.Revision())
 		}
 	}

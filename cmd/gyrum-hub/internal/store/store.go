@@ -46,7 +46,23 @@ type Store struct {
 
 // streamOf and subjectOf return the names that JetStream uses for a bucket and its keys.
 func streamOf(bucket string) string       { return "KV_" + bucket }
-func subjectOf(bucket, key string) string { return "$KV." + bucket + "." + key }
+func subjectOf(bucket, key string) string { return "$KV." + bucket + "." + storedKey(bucket, key) }
+
+// storedKey returns a key as the bucket has it.
+func storedKey(bucket, key string) string {
+	if bucket == message.Desired { // hosts read their own key by its subject
+		return message.Token(key)
+	}
+	return key
+}
+
+// keyOf is the inverse of storedKey.
+func keyOf(bucket, stored string) string {
+	if bucket == message.Desired {
+		return message.HostOf(stored)
+	}
+	return stored
+}
 
 // validKey matches the keys that a bucket can have. Keys come from requests, and a wildcard would match the values of others.
 var validKey = regexp.MustCompile(`^[-/_=a-zA-Z0-9]+(\.[-/_=a-zA-Z0-9]+)*$`)
@@ -81,7 +97,7 @@ func (s *Store) entry(ctx context.Context, bucket, key string) (Stored, error) {
 func (s *Store) Peek(ctx context.Context, bucket, key string, v any) error {
 	ctx, cancel := context.WithTimeout(ctx, firstTimeout)
 	defer cancel()
-	e, err := s.buckets[bucket].Get(ctx, key)
+	e, err := s.buckets[bucket].Get(ctx, storedKey(bucket, key))
 	if err != nil {
 		return err
 	}
@@ -139,7 +155,9 @@ func (s *Store) Update(ctx context.Context, bucket, key string, v any, revision 
 
 // Delete removes a value. There may be none.
 func (s *Store) Delete(ctx context.Context, bucket, key string) error {
-	_, err := retry(ctx, s, streamOf(bucket), func(ctx context.Context) (any, error) { return nil, s.buckets[bucket].Purge(ctx, key) })
+	_, err := retry(ctx, s, streamOf(bucket), func(ctx context.Context) (any, error) {
+		return nil, s.buckets[bucket].Purge(ctx, storedKey(bucket, key))
+	})
 	return err
 }
 
@@ -226,7 +244,7 @@ func (s *Store) Forget(ctx context.Context, host string) error {
 	for stream, prefix := range map[string]string{message.Reports: message.ReportPrefix, message.Tapes: message.TapePrefix} {
 		found, err := s.stream(ctx, stream)
 		if err == nil {
-			err = found.Purge(ctx, jetstream.WithPurgeSubject(prefix+host))
+			err = found.Purge(ctx, jetstream.WithPurgeSubject(prefix+message.Token(host)))
 		}
 		if err != nil {
 			return err

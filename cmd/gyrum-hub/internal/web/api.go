@@ -58,7 +58,7 @@ func (s *Server) tapes(r *http.Request, _ *view.Session, _ struct{}) (any, error
 	to := min(len(hosts), from+tapesAtOnce)
 	out := view.Tapes{Tapes: []view.Tape{}}
 	for _, h := range hosts[from:to] {
-		m, err := s.Store.Last(r.Context(), message.Tapes, message.TapePrefix+h.Name)
+		m, err := s.Store.Last(r.Context(), message.Tapes, message.TapePrefix+message.Token(h.Name))
 		if errors.Is(err, store.ErrNone) {
 			continue
 		}
@@ -143,7 +143,7 @@ func (s *Server) check(r *http.Request, _ *view.Session, _ struct{}) (any, error
 	name := r.PathValue("host")
 	ctx, cancel := context.WithTimeout(r.Context(), 5*time.Second)
 	defer cancel()
-	if _, err := s.Ask(ctx, message.CheckPrefix+name, message.FromHub); err != nil {
+	if _, err := s.Ask(ctx, message.CheckPrefix+message.Token(name), message.FromHub); err != nil {
 		return nil, refuse(http.StatusBadGateway, "%s does not answer: %w", name, err)
 	}
 	return struct{}{}, nil
@@ -159,7 +159,7 @@ func (s *Server) checkAll(r *http.Request, _ *view.Session, _ struct{}) (any, er
 		return struct{}{}, s.Tell(message.CheckAll)
 	}
 	for _, h := range s.Fleet.View(f, time.Now()).Hosts {
-		if err := s.Tell(message.CheckPrefix + h.Name); err != nil {
+		if err := s.Tell(message.CheckPrefix + message.Token(h.Name)); err != nil {
 			return nil, err
 		}
 	}

@@ -140,7 +140,7 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 	if !ok {
 		return nil, nil, refuse(http.StatusNotFound, "there is no host %s", name)
 	}
-	past, err := s.Store.History(r.Context(), message.Reports, message.ReportPrefix+name, true)
+	past, err := s.Store.History(r.Context(), message.Reports, message.ReportPrefix+message.Token(name), true)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -126,14 +126,11 @@ func (s *Server) register(ctx context.Context, host string, r fleet.Registration
 // askPrefix begins the names under which hosts wait that have no invitation.
 const askPrefix = "ask-"
 
-// isHost matches a DNS label.
-var isHost = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
-
 // ask lets a host wait until somebody admits it.
 func (s *Server) ask(r *http.Request, _ *view.Session, in invite.Asking) (any, error) {
 	ctx := r.Context()
-	if !isHost.MatchString(in.Host) || !nkeys.IsValidPublicUserKey(in.Key) {
-		return nil, refuse(http.StatusBadRequest, "a host's name is a DNS label, and its key is one of gyrum join")
+	if !catalog.IsHostName(in.Host) || !nkeys.IsValidPublicUserKey(in.Key) {
+		return nil, refuse(http.StatusBadRequest, "a host's name is a DNS name, and its key is one of gyrum join")
 	}
 	var signers []byte
 	if _, err := s.Store.Get(ctx, message.Files, signersKey, &signers); err != nil {

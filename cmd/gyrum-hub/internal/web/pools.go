@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
@@ -34,8 +35,8 @@ func (s *Server) joinPool(ctx context.Context, entry *invite.Entry, in invite.Re
 	if pool == nil {
 		return nil, noPool(entry.Pool)
 	}
-	if _, _, taken := s.Fleet.Host(in.Host, time.Now()); taken || s.Fleet.Pool(in.Host) != nil || !isHost.MatchString(in.Host) {
-		return nil, refuse(http.StatusConflict, "the name %.63q is taken or is not a DNS label; join again", in.Host)
+	if _, _, taken := s.Fleet.Host(in.Host, time.Now()); taken || s.Fleet.Pool(in.Host) != nil || !catalog.IsHostName(in.Host) {
+		return nil, refuse(http.StatusConflict, "the name %.63q is taken or is not a DNS name; join again", in.Host)
 	}
 	if err := s.mayJoin(ctx, in.Host, false); err != nil {
 		return nil, err

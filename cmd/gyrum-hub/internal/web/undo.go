@@ -30,7 +30,7 @@ func (s *Server) planUndo(r *http.Request, _ *view.Session, _ struct{}) (any, er
 	ctx, cancel := context.WithTimeout(r.Context(), planTimeout)
 	defer cancel()
 	var plan view.UndoPlan
-	raw, err := s.Ask(ctx, message.CheckPrefix+host.Name, message.PlanUndo+r.PathValue("id"))
+	raw, err := s.Ask(ctx, message.CheckPrefix+message.Token(host.Name), message.PlanUndo+r.PathValue("id"))
 	if err == nil {
 		err = json.Unmarshal(raw, &plan)
 	}

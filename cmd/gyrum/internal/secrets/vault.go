@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"filippo.io/age"
+
+	"gyrum.ai/engine/catalog"
 )
 
 // Dir is where a catalog usually has its secrets. poolDir has the private keys of pools, encrypted for people only.
@@ -40,7 +42,7 @@ func Open(dir string, identity func() (*Identity, error)) (*Vault, error) {
 	v := &Vault{root: root, identity: identity, users: map[string][]Recipient{}, pending: map[string][]byte{}}
 	raw, err := root.ReadFile(RecipientsFile)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		v.Recipients, err = ParseRecipients(string(raw))
+		v.Recipients, err = ParseRecipients(string(catalog.UTF8(raw)))
 	}
 	if err != nil {
 		root.Close()
