@@ -9,7 +9,7 @@ import "list"
 // An absolute path that may be / itself.
 #Directory: =~"^/[^\\x00]*$" & !~"(^|/)\\.\\.(/|$)"
 
-// A path within the role's files folder.
+// A path within the role's files directory.
 #Source: =~"^[^/\\x00-\\x1f\\x7f][^\\x00-\\x1f\\x7f]*$" & !~"(^|/)\\.\\.?(/|$)" & !~"//|/$"
 
 // Permission bits as a quoted octal string of three or four digits; a fifth, leading 0 is accepted.
@@ -66,7 +66,7 @@ import "list"
 // A command: a string, by /bin/sh -c, or a list of program and arguments, without a shell.
 #Run: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00") | (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
 
-// A text for people, which messages quote.
+// Human-readable text, which messages quote.
 #Sentence: #Text & =~"[^ \\t\\r\\n]"
 
 // Names whose values are secrets.

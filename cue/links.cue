@@ -175,7 +175,7 @@ import (
 		}
 		for f, text in owned if text =~ "(^|\\x00)path /(var/lib|var/cache|etc)/gyrum[/\\x00]" {
 			for row in strings.Split(text, "\u0000\u0000") if row =~ "^path /(var/lib|var/cache|etc)/gyrum[/\\x00]" if row !~ "^path /etc/gyrum(/prober\\.[^/\\x00]*)?\\x00" {
-				(f): (strings.Split(row, "\u0000")[0]): error("R7: this path lies in gyrum's own folder")
+				(f): (strings.Split(row, "\u0000")[0]): error("R7: this path is in gyrum's own folder")
 			}
 		}
 	}
@@ -280,6 +280,6 @@ import (
 		if len(lines) == 1 if #x.type == "line" if len(access) == 0 {"\(a) is a line of a file that \(b) owns whole"},
 		if len(lines) == 2 if a < b if len(same) == 0 if #x.line != _|_ if #y.line != _|_ if #x.line == #y.line {"\(a) and \(b) are the same line"},
 		if len(lines) == 2 if (#x.match & !="") != _|_ if #x.line != _|_ if #y.line != _|_ if #x.line != #y.line if (#y.line =~ #x.match) != _|_ if #y.line =~ #x.match {"match of \(a) meets the line of \(b)"},
-		if len(lines) == 2 if #x.line != _|_ if #y.block != _|_ if !gone.y if len([for l in strings.Split(strings.TrimSuffix(#y.block, "\n"), "\n") if [if l == #x.line {gone.x}, if #x.match != _|_ if (l =~ #x.match) != _|_ {l =~ #x.match}, false][0] {l}]) > 0 {"\(a) meets a line of the block \(b)"},
+		if len(lines) == 2 if #x.line != _|_ if #y.block != _|_ if !gone.y if len([for l in strings.Split(strings.TrimSuffix(#y.block, "\n"), "\n") if [if l == #x.line {gone.x}, if #x.match != _|_ if (l =~ #x.match) != _|_ {l =~ #x.match}, false][0] {l}]) > 0 {"\(a) matches a line of the block \(b)"},
 	]
 }

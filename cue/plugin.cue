@@ -3,7 +3,7 @@ package gyrum
 // The manifest of a plugin, plugins/<type>/plugin.cue. It lists the capabilities that the plugin may use, and for each capability
 // the fields of a resource that limit it.
 #Plugin: {
-	// The resource type, the name of the plugin's folder.
+	// The resource type, the name of the plugin's directory.
 	type!: =~"^[a-z][a-z0-9_]*$"
 	// The plugin's version. Raise it by one when the plugin makes other decisions than before.
 	version!: int & >=1

@@ -6,20 +6,20 @@
 // validates fast), the JSON schemas, and the table with which gyrum validates.
 package gyrum
 
-// A role manifest declares what a role means on a host, as a flat, ordered list of typed resources. It is the file
+// A role manifest defines a role as a flat, ordered list of typed resources. It is the file
 // host-roles/<role>.yaml.
 #RoleFields: {
 	// The role's name; the same as the file's name without .yaml.
 	role!: #Name
-	// The role's version. Raise it by one with every change of what the role declares.
-	version!: int & >=1 & <=2147483647 | error("a whole number from 1")
-	// A paragraph for people: what the role is for.
+	// The role's version. Increment it whenever the resources change.
+	version!: int & >=1 & <=2147483647 | error("an integer from 1")
+	// The role's purpose.
 	description?: string
 	// Roles that must be on the same host; they are applied before this one.
 	requires?: [...#Name]
 	// Roles that must not be on the same host.
 	mutually_exclusive?: [...#Name]
-	// What the role declares, applied in this order.
+	// The role's resources, in apply order.
 	resources!: [...#ResourceFields]
 }
 
@@ -28,17 +28,17 @@ package gyrum
 #HostFields: {
 	// The host's name, a short or a full DNS name; the same as the file's name without .yaml.
 	name!: =~"^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?([.][a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$" | error("a DNS name: lower-case letters, digits and inner hyphens, at most 63 between dots")
-	// The roles that this host carries beside the base role and the catalog's defaults.
+	// The roles of this host, in addition to the base role and the catalog's defaults.
 	roles!: [...#Name]
-	// What the host is, for people.
+	// The host's purpose.
 	description?: string
 	// Where `gyrum ssh` logs in: an alias of your ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]. The default is the host's name.
 	ssh?: =~"^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$" | error("an SSH destination such as admin@192.0.2.7 or ssh://admin@web.example.org:2222; put options into ssh_config")
-	// Labels for people and tools. The groups in catalog.yaml select hosts by them, and roles in CUE can read them.
+	// Free-form labels. The groups in catalog.yaml select hosts by them, and roles in CUE can read them.
 	labels?: [string]: string
 	// The host's settings, by role and name. Only roles in CUE have settings.
 	values?: [string]: {...}
-	// What the machine is, for roles in CUE. `gyrum adopt --machine` writes it.
+	// Host facts for CUE roles, written by `gyrum adopt --machine`.
 	machine?: #MachineFields
 	// Roles to add to the effective list.
 	activate?: [...#Name]
@@ -58,28 +58,28 @@ package gyrum
 	roles?: [...#Name]
 	// Roles that every host carries.
 	defaults?: [...#Name]
-	// Roles that `gyrum agent` applies by itself when a host differs from them.
+	// Roles that `gyrum agent` applies automatically when they drift.
 	enforce?: [...#Name]
 	// Settings for hosts that have certain labels. A host's own record takes precedence.
 	groups?: [...#GroupFields]
-	// Resources that gyrum leaves alone for some time.
+	// Resources to ignore temporarily.
 	ignore?: [...#IgnoreFields]
 	// Who has to approve changes that a hub rolls out.
 	approvals?: #ApprovalFields
-	// Times at which no host changes by itself: neither enforced roles nor approved changes are applied.
+	// Change freezes: periods in which neither enforced roles nor approved changes are applied.
 	freeze?: [...#FreezeFields]
 	// Keys that begin with x- belong to other tools; gyrum does not read them.
 	[=~"^x-"]: _
 }
 
-// What a machine is. gyrum check warns when it is no longer true.
+// Host facts. gyrum check warns if they are out of date.
 #MachineFields: {
-	// The architecture, in Debian's words, such as amd64 or arm64.
+	// The Debian architecture, such as amd64 or arm64.
 	arch?: string
-	// The number of processors.
-	cpus?: int & >=1 & <=1048576 | error("a whole number from 1")
+	// The number of CPUs.
+	cpus?: int & >=1 & <=1048576 | error("an integer from 1")
 	// The main memory in MiB.
-	memory_mb?: int & >=1 & <=1073741824 | error("a whole number from 1")
+	memory_mb?: int & >=1 & <=1073741824 | error("an integer from 1")
 	// The release of the operating system.
 	os?: #ReleaseFields
 }
@@ -102,22 +102,22 @@ package gyrum
 	values!: [string]: {...}
 }
 
-// A resource that gyrum neither checks nor changes until a day. Every report counts it.
+// A resource that gyrum neither checks nor changes until a given date. Every report counts it.
 #IgnoreFields: {
 	// The id of the resource, or a pattern such as file:/etc/nginx/**.
 	resource!: string
-	// Why, for people.
+	// The reason, shown in reports.
 	reason!: string
 	// The last day of the rule, such as 2027-01-31. Days begin and end at midnight UTC.
-	until!: =~"^[0-9]{4}-[0-9]{2}-[0-9]{2}$" | error("a day such as 2027-01-31")
+	until!: =~"^[0-9]{4}-[0-9]{2}-[0-9]{2}$" | error("a date such as 2027-01-31")
 	// The labels that select hosts. Without labels, the rule is for all hosts.
 	where?: [string]: string
 }
 
 // Who has to approve changes that a hub rolls out.
 #ApprovalFields: {
-	// How many people have to sign.
-	people!: int & >=1 & <=9 | error("a whole number from 1 to 9")
+	// The number of required approvers.
+	people!: int & >=1 & <=9 | error("an integer from 1 to 9")
 }
 
 // A pool of identical machines, such as an autoscaling group.
@@ -126,14 +126,14 @@ package gyrum
 	expire_after!: =~"^[1-9][0-9]{0,4}[smh]$" | error("a number of seconds, minutes or hours, such as 30m")
 }
 
-// A time at which hosts do not change by themselves. gyrum apply still works.
+// A period without automatic or approved changes. gyrum apply still works.
 #FreezeFields: {
-	// Why, for people.
+	// The reason, shown in reports.
 	reason!: string
 	// The first day, such as 2026-12-24. Days begin and end at midnight UTC.
-	from!: =~"^[0-9]{4}-[0-9]{2}-[0-9]{2}$" | error("a day such as 2026-12-24")
+	from!: =~"^[0-9]{4}-[0-9]{2}-[0-9]{2}$" | error("a date such as 2026-12-24")
 	// The last day.
-	until!: =~"^[0-9]{4}-[0-9]{2}-[0-9]{2}$" | error("a day such as 2026-12-24")
+	until!: =~"^[0-9]{4}-[0-9]{2}-[0-9]{2}$" | error("a date such as 2026-12-24")
 	// The labels that select hosts. Without labels, all hosts are meant.
 	where?: [string]: string
 }

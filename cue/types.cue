@@ -13,21 +13,21 @@ import (
 		#rules?: [string]: #Rule
 	}
 
-	// A Debian package, by apt and dpkg.
+	// A Debian package, managed with apt and dpkg.
 	package: {
 		@synonyms(apt, pkg, packages, deb)
 		type!: "package"
-		// package:<name>; may be left out.
+		// package:<name>; optional.
 		id?: "package:\(name)" | error("the id of a package is package:<name>, exactly")
 		// The package's exact name, no pattern; `name:arch` names one architecture.
 		name!: =~"^[a-z0-9][a-z0-9+.-]+(:[a-z0-9][a-z0-9-]*)?$" | error("a Debian package name: lower-case letters, digits, + - and ., at least two")
 		// `present` accepts any installed version; anything else is an exact Debian version.
 		version: *"present" | =~"^([0-9]+:)?[0-9][A-Za-z0-9.+~:-]*$" | error("present, or an exact Debian version in quotes")
-		// Whether the package is on hold, so that no upgrade of the system changes it. gyrum itself changes it where the manifest says so. Left out, it is not managed.
+		// Whether the package is held back from system upgrades. gyrum still applies the declared version. Unmanaged if omitted.
 		hold?: bool | error("true or false, without quotes")
-		// Whether the configuration files go too when the package is removed.
+		// Whether removal also deletes the configuration files.
 		purge?: bool | error("true or false, without quotes")
-		// Whether the package is to be installed.
+		// Whether the package should be installed.
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
@@ -37,19 +37,19 @@ import (
 		}
 	}
 
-	// A regular file, owned whole.
+	// A regular file.
 	file: {
 		@synonyms(copy, template)
 		type!: "file"
-		// file:<path>; may be left out.
+		// file:<path>; optional.
 		id?: "file:\(path)" | error("the id of a file is file:<path>, exactly")
-		// Where the file is to be.
+		// The file's path.
 		path!: #Path | error("an absolute path below /, without .. elements or NUL")
 		// The content, byte for byte: a string, or {secret_ref: provider:name}.
 		content?: #Text | #SecretRef | error("a string without a literal secret (R11), or {secret_ref: \"provider:name\"}; quote what looks like a number")
-		// A file in the role's files folder, to copy the content from. Without content and source, the file must exist, and of mode, owner and group only what is given is managed.
-		source?: #Source | error("R10: a path relative to the role's files folder, without . or .. elements")
-		// Whether the content is only written where no file is. What the file then becomes is left alone, apart from mode and owner.
+		// The file to copy from the role's files directory. Without content or source, the file must exist, and only the given mode, owner and group are managed.
+		source?: #Source | error("R10: a path relative to the role's files directory, without . or .. elements")
+		// Write the content only if the file is missing. Mode and ownership are still managed.
 		once?: bool | error("true or false, without quotes")
 		// Permission bits.
 		mode: *"0644" | #Mode | error("a quoted octal string such as \"0644\"")
@@ -57,37 +57,37 @@ import (
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// The owning group.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// A command that checks the new file before it takes its place, such as `visudo -c`; written like `run`. If it fails, nothing changes.
+		// A command that validates the new file before it is installed, such as `visudo -c`; written like `run`. If it fails, nothing changes.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
-		// Whether the file is to be there.
+		// Whether the file should exist.
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
 			content: {
 				need: ["content", "source", "mode", "owner", "group"], when: state: "present"
 				message: "nothing of the file is declared"
-				hint:    "give content: \"...\" or source: a path in the role's files folder; an empty file is content: \"\". For a file of others, give mode, owner or group"
+				hint:    "give content: \"...\" or source: a path in the role's files directory; an empty file is content: \"\". For an existing file, give mode, owner or group"
 			}
 			both: {refuse: "source", beside: "content", message: "content and source together", hint: "keep one"}
 			validate: {program: "validate", message: "the program's name is empty", hint: "name the program first, its arguments after it", brief: "the list's first string is the program, and not empty"}
 		}
 	}
 
-	// A directory, and what is in it if the manifest says so.
+	// A directory and, optionally, its contents.
 	directory: {
 		@synonyms(dir, folder)
 		type!: "directory"
-		// directory:<path>; may be left out.
+		// directory:<path>; optional.
 		id?: "directory:\(path)" | error("the id of a directory is directory:<path>, exactly")
-		// Where the directory is to be.
+		// The directory's path.
 		path!: #Directory | error("an absolute path, without .. elements or NUL")
-		// A folder in the role's files folder. Each file in it is declared as a file resource below the path, and each folder as a directory.
-		source?: #Source | error("R10: a path relative to the role's files folder, without . or .. elements")
+		// A directory tree to copy from the role's files directory. Its entries become resources under the path.
+		source?: #Source | error("R10: a path relative to the role's files directory, without . or .. elements")
 		// Permission bits of the files that source declares.
 		file_mode?: #Mode | error("a quoted octal string such as \"0644\"")
 		// Whether files and links in the directory are removed if no resource of the host declares them.
 		only_declared?: bool | error("true or false, without quotes")
-		// Whether a directory is removed with everything in it: this one if it is declared absent, and those that only_declared finds.
+		// Allow recursive removal: of this directory if it is declared absent, and of subdirectories that only_declared finds.
 		force?: bool | error("true or false, without quotes")
 		// Permission bits.
 		mode: *"0755" | #Mode | error("a quoted octal string such as \"0644\"")
@@ -95,7 +95,7 @@ import (
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// The owning group.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// Whether the directory is to be there; without force, only an empty one is removed.
+		// Whether the directory should exist; without force, only an empty one is removed.
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
@@ -124,24 +124,24 @@ import (
 	systemd_unit: {
 		@synonyms(service, systemd, unit, timer, socket)
 		type!: "systemd_unit"
-		// systemd_unit:<name>; may be left out.
+		// systemd_unit:<name>; optional.
 		id?: "systemd_unit:\(name)" | error("the id of a unit is systemd_unit:<name>, exactly")
 		// The unit's name with its suffix.
 		name!: =~"^[A-Za-z0-9:_.\\\\@-]{1,240}\\.(service|timer|socket|path|mount|automount|target|slice)$" | error("a unit name with its suffix: .service, .timer, .socket, .path, .mount, .automount, .target or .slice")
-		// Whether the unit is to run; left out, it is not managed.
+		// Whether the unit should be running; unmanaged if omitted.
 		state?: "started" | "stopped" | error("started or stopped")
-		// Whether the unit is to be started at boot; left out, it is not managed.
+		// Whether the unit should start at boot; unmanaged if omitted.
 		enabled?: bool | error("true or false, without quotes")
-		// The path of the unit's file, which must exist. A file resource of this role or of one it requires has it, or a package.
+		// The path of the unit's file, which must exist. It must come from a package, or from a file resource in this role or a required one.
 		unit_file?: #Path | error("an absolute path, without .. elements or NUL")
 		// Ids of resources whose change restarts the unit, or patterns such as `file:/etc/nginx/**`.
 		restart_on?: [...#RestartOn]
 		// The same for resources whose change reloads the unit, as `systemctl reload` does.
 		reload_on?: [...#RestartOn]
-		// With true, nothing can start the unit, and it need not exist. With false, a mask is removed. Left out, it is not managed.
+		// With true, nothing can start the unit, and it need not exist. With false, a mask is removed. Unmanaged if omitted.
 		masked?: bool | error("true or false, without quotes")
-		// A command that checks the unit's configuration before changed files take their places, such as `nginx -t`; written like `run`.
-		// It runs when a file of `unit_file`, `restart_on` or `reload_on` changes. If it fails, none of them changes, and the unit runs on.
+		// A command that validates the unit's configuration before changed files are installed, such as `nginx -t`; written like `run`.
+		// It runs when a file of `unit_file`, `restart_on` or `reload_on` changes. If it fails, none of them changes, and the unit keeps running.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
 
 		#rules: {
@@ -158,13 +158,13 @@ import (
 		}
 	}
 
-	// An environment file for systemd's EnvironmentFile=, owned whole.
+	// An environment file for systemd's EnvironmentFile=.
 	env: {
 		@synonyms(environment, envfile)
 		type!: "env"
-		// env:<path>; may be left out.
+		// env:<path>; optional.
 		id?: "env:\(path)" | error("the id of an env file is env:<path>, exactly")
-		// Where the file is to be.
+		// The file's path.
 		path!: #Path | error("an absolute path below /, without .. elements or NUL")
 		// The variables: a string each, or {secret_ref: provider:name}.
 		vars?: #Vars | error("a mapping of variables, NAME: \"value\" each")
@@ -174,9 +174,9 @@ import (
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// The owning group.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// A command that checks the new file before it takes its place, such as `visudo -c`; written like `run`. If it fails, nothing changes.
+		// A command that validates the new file before it is installed, such as `visudo -c`; written like `run`. If it fails, nothing changes.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
-		// Whether the file is to be there.
+		// Whether the file should exist.
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
@@ -204,13 +204,13 @@ import (
 		user?: #ExistingAccount | error("the name of a user")
 		// With true, the command is run only if `creates`, `removes` or `run_on` asks for it. With false, every apply runs it.
 		idempotent: *true | bool | error("true or false, without quotes")
-		// Why every apply has to run the command; only beside `idempotent: false`. Reports show it.
-		reason?: #Sentence | error("a sentence for people, without a literal secret (R11)")
+		// Why every apply has to run the command; only with `idempotent: false`. Reports show it.
+		reason?: #Sentence | error("a sentence, without a literal secret (R11)")
 		// How long the command may take, such as 90s, 10m or 1h30m.
 		timeout: *"10m" | (=~"^([1-9][0-9]{0,3}h)?([1-9][0-9]{0,4}m)?([1-9][0-9]{0,6}s)?([1-9][0-9]{0,8}ms)?$" & !="") | error("a duration such as \"90s\", \"10m\" or \"1h30m\"")
-		// Variables beside PATH, HOME and LANG.
+		// Environment variables in addition to PATH, HOME and LANG.
 		env?: #Plain | error("a mapping of variables, NAME: \"value\" each")
-		// Where the command is run.
+		// The working directory.
 		cwd?: #Directory | error("an absolute path, without .. elements or NUL")
 
 		#rules: {
@@ -220,100 +220,100 @@ import (
 		}
 	}
 
-	// A symlink, itself; not what it leads to.
+	// A symbolic link. Its target is not managed.
 	symlink: {
 		@synonyms(link)
 		type!: "symlink"
-		// symlink:<path>; may be left out.
+		// symlink:<path>; optional.
 		id?: "symlink:\(path)" | error("the id of a symlink is symlink:<path>, exactly")
-		// Where the link is to be.
+		// The link's path.
 		path!: #Path | error("an absolute path below /, without .. elements or NUL")
-		// The path that the link points to, absolute or relative to the link's folder. It need not exist.
-		target!: =~"^[^\\x00]+$" | error("the text of the link, not empty and without NUL")
-		// Whether the link takes the place of a regular file. Without it, gyrum leaves the file alone.
+		// The path that the link points to, absolute or relative to the link's directory. It need not exist.
+		target!: =~"^[^\\x00]+$" | error("the link target, not empty and without NUL")
+		// Whether to replace a regular file at the path.
 		force?: bool | error("true or false, without quotes")
 		// The link's owning user.
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// The link's owning group.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// Whether the link is to be there; only the link is removed.
+		// Whether the link should exist; only the link is removed.
 		state: *"present" | "absent" | error("present or absent")
 	}
 
 	// A group, without its members.
 	group: {
 		type!: "group"
-		// group:<name>; may be left out.
+		// group:<name>; optional.
 		id?: "group:\(name)" | error("the id of a group is group:<name>, exactly")
 		// The group's name.
 		name!: #AccountName | error("a lower-case letter or underscore, then lower-case letters, digits, dots, underscores and hyphens, at most 32")
-		// The group's id; left out, the system chooses one.
-		gid?: int & >=0 & <=4294967294 | error("a whole number from 0 to 4294967294, without quotes")
-		// Whether a new group's id is chosen from the range for system accounts; read only when the group is made.
+		// The group's id; if omitted, the system chooses one.
+		gid?: int & >=0 & <=4294967294 | error("an integer from 0 to 4294967294, without quotes")
+		// Whether a new group's id is chosen from the range for system accounts; used only at creation.
 		system: *false | bool | error("true or false, without quotes")
-		// Whether the group is to exist.
+		// Whether the group should exist.
 		state: *"present" | "absent" | error("present or absent")
 	}
 
-	// A user account, without its home folder.
+	// A user account, without its home directory.
 	user: {
 		@synonyms(account)
 		type!: "user"
-		// user:<name>; may be left out.
+		// user:<name>; optional.
 		id?: "user:\(name)" | error("the id of a user is user:<name>, exactly")
 		// The user's name.
 		name!: #AccountName | error("a lower-case letter or underscore, then lower-case letters, digits, dots, underscores and hyphens, at most 32")
-		// The user's id; left out, the system chooses one.
-		uid?: int & >=0 & <=4294967294 | error("a whole number from 0 to 4294967294, without quotes")
-		// The primary group; left out, a new user gets the group of its own name.
+		// The user's id; if omitted, the system chooses one.
+		uid?: int & >=0 & <=4294967294 | error("an integer from 0 to 4294967294, without quotes")
+		// The primary group; if omitted, a new user gets a group with the same name.
 		group?: #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// The supplementary groups, exactly these; left out, they are not managed.
+		// The supplementary groups, exactly these; unmanaged if omitted.
 		groups?: [...#ExistingAccount | error("the name of a group")]
-		// The path of the home folder, which is neither made nor moved; declare a directory for it.
+		// The path of the home directory, which is neither created nor moved; declare a directory for it.
 		home?: #Directory & !~"[\\x00-\\x1f\\x7f:]" | error("an absolute path, without .. elements, colons or control characters")
 		// The login shell.
 		shell?: #Path & !~"[\\x00-\\x1f\\x7f:]" | error("an absolute path, without .. elements, colons or control characters")
-		// What is known of the user, such as the full name.
+		// The GECOS field, such as the full name.
 		comment?: #Text & !~"[:\\x00-\\x1f\\x7f]" | error("a string without colons, control characters and literal secrets (R11)")
-		// The hash of the password, as mkpasswd prints it; a reference, since a hash can be guessed. Left out, the password is not managed.
-		password?: {secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")} | error("R11: {secret_ref: \"provider:name\"}, which leads to the hash of the password")
-		// Whether the password is locked; left out, it is not managed. SSH keys still work, unless sshd has `UsePAM no`.
+		// A secret reference to the password hash, as printed by mkpasswd. Unmanaged if omitted.
+		password?: {secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")} | error("R11: {secret_ref: \"provider:name\"}, referring to the password hash")
+		// Whether the password is locked; unmanaged if omitted. SSH keys still work, unless sshd has `UsePAM no`.
 		locked?: bool | error("true or false, without quotes")
-		// The day on which the account expires, such as "2027-12-31", or never. On that day nobody can log in any more. Left out, it is not managed.
-		expires?: =~"^([0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])|never)$" | error("a day in quotes, such as \"2027-12-31\", or never")
-		// Whether a new user is a system account; read only when the user is made.
+		// The account's expiry date, such as "2027-12-31", or never. Logins fail from that date. Unmanaged if omitted.
+		expires?: =~"^([0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])|never)$" | error("a date in quotes, such as \"2027-12-31\", or never")
+		// Whether a new user is a system account; used only at creation.
 		system: *false | bool | error("true or false, without quotes")
-		// Whether the user is to exist; its home folder stays.
+		// Whether the user should exist; its home directory stays.
 		state: *"present" | "absent" | error("present or absent")
 	}
 
-	// A file from an address, or an archive from there that is unpacked, pinned by its digest.
+	// A file or unpacked archive from a URL, pinned by its digest.
 	download: {
 		@synonyms(get_url, unarchive, archive, remote_file)
 		type!: "download"
-		// download:<path>; may be left out.
+		// download:<path>; optional.
 		id?: "download:\(path)" | error("the id of a download is download:<path>, exactly")
-		// Where the file is to be, or the directory with the unpacked archive.
+		// The path of the file, or the directory to unpack into.
 		path!: #Path | error("an absolute path below /, without .. elements or NUL")
-		// The address. Only an apply needs it.
-		url?: =~"^https?://[!-~]+$" & !~#passwordURLs | error("an address without a password that begins with https:// or http://")
+		// The URL. It is fetched only during an apply.
+		url?: =~"^https?://[!-~]+$" & !~#passwordURLs | error("a URL without a password that begins with https:// or http://")
 		// The digest of the file or the archive, as sha256sum prints it.
 		sha256?: =~"^[0-9a-f]{64}$" | error("64 hexadecimal digits in lower case, as sha256sum prints them")
 		// Whether the file is an archive (zip, or tar, also compressed) that is unpacked at the path. Resources declared inside it take precedence.
 		unpack?: bool | error("true or false, without quotes")
-		// How many leading folders of the names in the archive are left out.
-		strip?: int & >=0 & <=9 | error("a whole number from 0 to 9, without quotes")
+		// The number of leading path components to strip from archive entries.
+		strip?: int & >=0 & <=9 | error("an integer from 0 to 9, without quotes")
 		// Permission bits of the file, or of the directory itself.
 		mode: *"0755" | #Mode | error("a quoted octal string such as \"0644\"")
 		// The owning user.
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// The owning group.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// Whether the file or the directory is to be there.
+		// Whether the file or the directory should exist.
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
-			url: {need: ["url"], when: state: "present", message: "url is required", hint: "give url: the address of the file"}
+			url: {need: ["url"], when: state: "present", message: "url is required", hint: "give url: the file's URL"}
 			sha256: {need: ["sha256"], when: state: "present", message: "sha256 is required", hint: "give sha256: the digest that sha256sum prints for the file"}
 		}
 	}
@@ -322,21 +322,21 @@ import (
 	membership: {
 		@synonyms(group_member, user_group)
 		type!: "membership"
-		// membership:<user>#<group>; may be left out.
+		// membership:<user>#<group>; optional.
 		id?: "membership:\(user)#\(group)" | error("the id of a membership is membership:<user>#<group>, exactly")
 		// The user.
 		user!: #ExistingAccount | error("the name of a user")
 		// The group.
 		group!: #ExistingAccount | error("the name of a group")
-		// Whether the user is to be a member.
+		// Whether the user should be a member.
 		state: *"present" | "absent" | error("present or absent")
 	}
 
-	// A public key with which a user can log in over SSH.
+	// An authorized SSH key for a user.
 	ssh_key: {
 		@synonyms(authorized_key, ssh_authorized_key)
 		type!: "ssh_key"
-		// ssh_key:<user>#<name>; may be left out.
+		// ssh_key:<user>#<name>; optional.
 		id?: "ssh_key:\(user)#\(name)" | error("the id of an SSH key is ssh_key:<user>#<name>, exactly")
 		// The user who can log in.
 		user!: #ExistingAccount | error("the name of a user")
@@ -344,37 +344,37 @@ import (
 		name!: =~"^[A-Za-z0-9][A-Za-z0-9._@-]{0,99}$" | error("letters, digits, dots, hyphens, underscores and @")
 		// The line for authorized_keys: options if there are any, the type of the key, the key, and a comment.
 		key!: #Text & =~"^([!-~]([ -~]*[!-~])? )?(ssh-(rsa|ed25519)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\\.com) [A-Za-z0-9+/]{40,}={0,3}( [^\\x00-\\x1f\\x7f]*)?$" | error("a public key on one line, without a line break at its end, such as ssh-ed25519 AAAA... name")
-		// Whether the key is to be there.
+		// Whether the key should exist.
 		state: *"present" | "absent" | error("present or absent")
 	}
 
-	// One managed line in a file that others own, or several lines as one block.
+	// A line or block in an otherwise unmanaged file.
 	line: {
 		@synonyms(blockinfile, lineinfile)
 		type!: "line"
-		// line:<path>#<key>; may be left out.
+		// line:<path>#<key>; optional.
 		id?: "line:\(path)#\(key)" | error("the id of a line is line:<path>#<key>, exactly")
 		// The file. A file resource can have the same path if it manages only mode and owner, or writes the content once.
 		path!: #Path | error("an absolute path below /, without .. elements or NUL")
-		// A name for the line, unique within the file. Only a block has it in the file, in the lines around it.
+		// A name for the line, unique within the file. It appears in the file only in block markers.
 		key!: =~"^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$" | error("letters, digits, dots, hyphens and underscores")
 		// The text of the line, without a line break. To remove lines, match is enough.
 		line?: #Text & !~"[\\x00-\\x08\\x0a-\\x1f\\x7f]" | error("a string without line breaks, control characters and literal secrets (R11)")
-		// Several lines in place of one. gyrum writes a comment before and after them, by which it finds the block again.
+		// Multiple lines, enclosed in marker comments.
 		block?: #Text & !~"[\\x00-\\x08\\x0b-\\x1f\\x7f]" & !="" | error("a string without control characters and literal secrets (R11), not empty")
-		// What begins a comment in the file, for the comments around a block; by default #.
+		// The comment prefix for block markers; by default #.
 		comment?: =~"^[!-~]{1,10}$" | error("the characters that begin a comment, such as # or //")
 		// Permission bits of the file if it does not exist yet. Without this field, another resource has to create the file.
 		create?: #Mode | error("a quoted octal string such as \"0644\"")
-		// A regular expression (RE2) that finds the line if it has another text. The line that it matches is replaced.
+		// A regular expression (RE2) that selects the line to replace.
 		match?: !="" | error("a regular expression (RE2)")
 		// A regular expression that matches exactly one line. A new line is added after that line; by default, at the end of the file.
 		after?: !="" | error("a regular expression (RE2)")
 		// A regular expression that matches exactly one line. A new line is added before that line.
 		before?: !="" | error("a regular expression (RE2)")
-		// A command that checks the new file before it takes its place, such as `visudo -c`; written like `run`. If it fails, nothing changes.
+		// A command that validates the new file before it is installed, such as `visudo -c`; written like `run`. If it fails, nothing changes.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
-		// Whether the line is to be there.
+		// Whether the line should exist.
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
@@ -387,44 +387,44 @@ import (
 			for field in ["match", "after", "before"] {
 				(field): {
 					expression: field
-					message:    "\(field) is no regular expression (RE2)"
+					message:    "\(field) is not a regular expression (RE2)"
 					hint:       "see https://github.com/google/re2/wiki/Syntax; special characters are escaped by a backslash"
 				}
 			}
 		}
 	}
 
-	// A repository for apt, with the key that signs it.
+	// An apt repository and its signing key.
 	apt_source: {
 		@synonyms(apt_repository, repository, deb822_repository, apt_repo, repo)
 		type!: "apt_source"
-		// apt_source:<path>; may be left out.
+		// apt_source:<path>; optional.
 		id?: "apt_source:\(path)" | error("the id of an apt source is apt_source:<path>, exactly")
-		// The file of the source, in apt's own folder.
+		// The path of the .sources file.
 		path!: =~"^/etc/apt/sources\\.list\\.d/[A-Za-z0-9_.-]+\\.sources$" | error("/etc/apt/sources.list.d/NAME.sources")
-		// Where the repository is.
-		uris?: list.MinItems(1) & [...(=~"^(https?|file|copy|mirror(\\+[a-z]+)?|tor(\\+[a-z]+)?):/[!-~]+$" & !~#passwordURLs) | error("an address without a password, such as https://example.org/debian")]
+		// The repository URLs.
+		uris?: list.MinItems(1) & [...(=~"^(https?|file|copy|mirror(\\+[a-z]+)?|tor(\\+[a-z]+)?):/[!-~]+$" & !~#passwordURLs) | error("a URL without a password, such as https://example.org/debian")]
 		// The suites, such as bookworm; ./ for a repository without suites.
 		suites?: list.MinItems(1) & [...=~"^[!-~]+$" | error("a suite, such as bookworm")]
 		// The components, such as main; none for a repository without suites.
 		components?: [...=~"^[!-~]+$" | error("a component, such as main")]
-		// The architectures; left out, those of the host.
+		// The architectures; if omitted, those of the host.
 		architectures?: [...=~"^[a-z0-9-]+$" | error("an architecture, such as amd64")]
-		// The public key of the repository, a file in the role's files folder. It is valid for this source alone.
-		key?: #Source | error("R10: a path relative to the role's files folder, without . or .. elements")
+		// The public key of the repository, a file in the role's files directory. It is valid for this source alone.
+		key?: #Source | error("R10: a path relative to the role's files directory, without . or .. elements")
 		// Permission bits.
 		mode: *"0644" | #Mode | error("a quoted octal string such as \"0644\"")
 		// The owning user.
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// The owning group.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// Whether the source is to be there.
+		// Whether the source should exist.
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
-			uris: {need: ["uris"], when: state: "present", message: "uris is required", hint: "give uris: [the address of the repository]"}
+			uris: {need: ["uris"], when: state: "present", message: "uris is required", hint: "give uris: [the repository URL]"}
 			suites: {need: ["suites"], when: state: "present", message: "suites is required", hint: "give suites: [the suite, such as bookworm]"}
-			key: {need: ["key"], when: state: "present", message: "key is required", hint: "save the repository's public key in the role's files folder, and give key: its name"}
+			key: {need: ["key"], when: state: "present", message: "key is required", hint: "save the repository's public key in the role's files directory, and give key: its name"}
 		}
 	}
 

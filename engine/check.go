@@ -58,7 +58,7 @@ func (e *Engine) Validate(ctx context.Context, report *drift.Report, preview hos
 		}
 		it := &report.Items[i]
 		if first := cmp.Or(e.firstWide(report.Items[:i]), installer); first != "" {
-			it.Note = "validate can judge the new files only after " + first + "; now it says: " + r.Text
+			it.Note = "validate can check the new files only after " + first + "; now it says: " + r.Text
 			return true
 		}
 		it.Blocked, it.Severity = "validate refuses the new files: "+r.Text, drift.SeverityError

@@ -281,7 +281,7 @@ func (r *role) unsuitable(f, values cue.Value) []evaluate.Problem {
 		p := evaluate.Problem{Kind: kindRole}
 		switch v.Kind() {
 		case cue.BytesKind:
-			p.Message, p.Hint = "these are bytes, not a text", "write the text in double quotes; hex.Encode and base64.Encode make a text of bytes"
+			p.Message, p.Hint = "these are bytes, not a string", "use double quotes, or convert the bytes with hex.Encode or base64.Encode"
 		case cue.StringKind:
 			text, _ := v.String()
 			before, _, missing := strings.Cut(text, "<no value>")
@@ -290,7 +290,7 @@ func (r *role) unsuitable(f, values cue.Value) []evaluate.Problem {
 				p.Message = fmt.Sprintf("a template uses a name that does not exist: line %d of the text has <no value>", strings.Count(before, "\n")+1)
 				p.Hint = "correct the name in the template, or declare it in values"
 			case powerOfTen.MatchString(text) && insertsPower(v):
-				p.Message, p.Hint = "a number would stand in the text as "+powerOfTen.FindString(text), "write whole numbers without an exponent, and div(a, b) in place of a/b"
+				p.Message, p.Hint = "a number would be rendered as "+powerOfTen.FindString(text), "write integers without an exponent, and div(a, b) in place of a/b"
 			default:
 				if p.Message, p.Hint = r.misprinted(text, values); p.Message == "" {
 					return true

@@ -172,7 +172,7 @@ func (r *role) problem(errs []errors.Error) evaluate.Problem {
 		}
 	case noPackage.MatchString(text):
 		name := noPackage.FindStringSubmatch(text)[1]
-		p.Message, p.Hint = "there is no package "+name, "write a file with package "+name[strings.LastIndex(name, "/")+1:]+" into that folder, or correct the name"
+		p.Message, p.Hint = "there is no package "+name, "write a file with package "+name[strings.LastIndex(name, "/")+1:]+" into that directory, or correct the name"
 		return p
 	case noFile.MatchString(text):
 		p.Message, p.Hint = "there is no file "+noFile.FindStringSubmatch(text)[1]+" beside the role", "create it, or correct the name"

@@ -102,7 +102,7 @@ func checkSource(name string, text []byte) ([]byte, []evaluate.Problem) {
 			say(a.Pos(), "@embed has no effect without @extern(embed)", "write @extern(embed) in the first line, above package "+f.PackageName())
 		case key == "embed":
 			if !strings.Contains(body, `"`+role+`/`) && !strings.Contains(body, "="+role+"/") || strings.Contains(body, "..") {
-				say(a.Pos(), "a role embeds only files of its own folder", fmt.Sprintf("put the file into %s/%s/ and write @embed(file=%q, type=text)", rolesDir, role, role+"/NAME"))
+				say(a.Pos(), "a role embeds only files of its own directory", fmt.Sprintf("put the file into %s/%s/ and write @embed(file=%q, type=text)", rolesDir, role, role+"/NAME"))
 			}
 		default:
 			say(a.Pos(), "a role cannot use @"+key, "its result would depend on the machine; declare a field in values, and let the host set it")

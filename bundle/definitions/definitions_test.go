@@ -84,7 +84,7 @@ func TestOwnTypes(t *testing.T) {
 		"a comment above":     {"package gyrum\n\n// A note.\n#types: x_note: " + fields, ""},
 		"a comment within":    {"package gyrum\n\n#types: {\n\t// A note.\n\tx_note: " + fields + "\n}\n", ""},
 		"rules":               {"package gyrum\n\n// A note.\n#types: x_note: {type!: \"x_note\", a?: string, #rules: a: {need: [\"a\"], when: type: \"x_note\", message: \"m\", hint: \"h\"}}", ""},
-		"a rule of no field":  {"package gyrum\n\n#types: x_note: {type!: \"x_note\", #rules: a: {need: [\"a\"], message: \"m\", hint: \"h\"}}", "names a, which is no field"},
+		"a rule of no field":  {"package gyrum\n\n#types: x_note: {type!: \"x_note\", #rules: a: {need: [\"a\"], message: \"m\", hint: \"h\"}}", "names a, which is not a field"},
 		"a rule":              {"package gyrum\n\n#types: x_note: {type!: \"x_note\", if true {a!: string}}", "a rule across fields"},
 		"another type":        {"package gyrum\n\n#types: x_memo: " + fields, "it lacks #types: x_note"},
 		"another #Path":       {"package gyrum\n\n#Path: string\n#types: x_note: " + fields, "#Path is defined in another file"},

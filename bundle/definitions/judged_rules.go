@@ -32,10 +32,10 @@ func given(def Alt, f FieldValue) []string {
 	value := maker(def, f.made(), "x")
 	made := fmt.Sprintf("if (%s & string) != _|_ if ", value)
 	rules := []string{rule(fmt.Sprintf("if x.%s != _|_ %sx.%[1]s != %[3]s", f.Name, made, value), f.Name, "wrong-value",
-		f.Name+": it is made of other fields; leave it out")}
+		f.Name+": it is derived from other fields; leave it out")}
 	if f.Name == "path" {
 		rules = append(rules, rule(fmt.Sprintf("if x.path == _|_ %s(%s & #Path) == _|_", made, value), f.Name, "wrong-value",
-			"path: it would be a path that is not allowed; it is made of other fields, change those"))
+			"path: it would be a path that is not allowed; it is derived from other fields, change those"))
 	}
 	return rules
 }
@@ -73,7 +73,7 @@ func (w *judgedWriter) labels(mapping, def string) ([]string, error) {
 		f := d.(*ast.Field)
 		meets := "if " + meeting("k", f.Label.(*ast.ListLit).Elts[0])
 		if told, ok := hint(f.Value); ok { // such a name is not allowed
-			rules = append(rules, rule(meets, mapping, "wrong-value", mapping+": a name that is no variable's; write "+told)) // do not print the name: it may be a misplaced value
+			rules = append(rules, rule(meets, mapping, "wrong-value", mapping+": an invalid variable name; write "+told)) // do not print the name: it may be a misplaced value
 			continue
 		}
 		v, err := w.value(f.Value)

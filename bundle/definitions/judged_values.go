@@ -63,7 +63,7 @@ func hintOf(v Value) string {
 		"struct": "a mapping, each value a string in quotes",
 		"list":   "a list",
 		"bool":   "true or false, without quotes",
-		"int":    "a whole number as the type's definition has it, without quotes",
+		"int":    "an integer as the type's definition has it, without quotes",
 		"any":    "anything",
 	}[a.Kind]
 }
@@ -154,7 +154,7 @@ func meeting(name string, pattern ast.Expr) string {
 		}
 		return meeting(name, x.X) + op + meeting(name, x.Y)
 	}
-	panic("a label that is no pattern: " + source(pattern))
+	panic("a label that is not a pattern: " + source(pattern))
 }
 
 // source returns the text of an expression without its comments.

@@ -20,11 +20,11 @@ func (v Value) made() []string {
 func checkMade(def Alt, rules []Rule) error {
 	for _, f := range def.Fields {
 		if slices.ContainsFunc(f.Alts, func(a Alt) bool { return a.Made != nil }) && f.made() == nil {
-			return fmt.Errorf("%s: a text that is made of fields cannot be one of several alternatives", f.Name)
+			return fmt.Errorf("%s: a string that is derived from fields cannot be one of several alternatives", f.Name)
 		}
 		made := f.made()
 		if made != nil && f.Required {
-			return fmt.Errorf("%s is made of other fields, so it must not be a required field", f.Name)
+			return fmt.Errorf("%s is derived from other fields, so it must not be a required field", f.Name)
 		}
 		if len(f.Alts) == 1 && f.Alts[0].Replace != nil && (f.Name == "path" || f.Name == "id") {
 			return fmt.Errorf("%s cannot use strings.Replace", f.Name)
@@ -37,13 +37,13 @@ func checkMade(def Alt, rules []Rule) error {
 			})
 			switch {
 			case from == nil:
-				return fmt.Errorf("%s is made of %s, which is no field of the type", f.Name, made[i])
+				return fmt.Errorf("%s is derived from %s, which is not a field of the type", f.Name, made[i])
 			case from.made() != nil:
-				return fmt.Errorf("%s is made of %s, which is itself made of others; name those", f.Name, made[i])
+				return fmt.Errorf("%s is derived from %s, which is itself derived from others; name those", f.Name, made[i])
 			case !from.Required && from.Default == nil && !needed:
-				return fmt.Errorf("%s is made of %s, which can be missing: write %[2]s! or give it a default", f.Name, made[i])
+				return fmt.Errorf("%s is derived from %s, which can be missing: write %[2]s! or give it a default", f.Name, made[i])
 			case slices.ContainsFunc(from.Alts, func(a Alt) bool { return a.Kind != "string" && a.Kind != "int" && a.Kind != "bool" }):
-				return fmt.Errorf("%s is made of %s, which is not always a text, a number or a boolean", f.Name, made[i])
+				return fmt.Errorf("%s is derived from %s, which is not always a string, a number or a boolean", f.Name, made[i])
 			}
 		}
 	}

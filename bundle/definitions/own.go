@@ -110,7 +110,7 @@ func pluginJSON(dir, name, source string, def Alt, digests map[string]string) (s
 		return "", fmt.Errorf("%splugin.cue: %w", dir, err)
 	}
 	if record["type"] != name {
-		return "", fmt.Errorf("%splugin.cue: type is %v, the folder says %s; they must be the same", dir, record["type"], name)
+		return "", fmt.Errorf("%splugin.cue: type is %v, the directory says %s; they must be the same", dir, record["type"], name)
 	}
 	for _, phase := range []string{"observe", "apply"} {
 		if err := checkScopes(def, record[phase]); err != nil {

@@ -104,7 +104,7 @@ func checkRules(rules []Rule, def Alt) error {
 		}
 		for _, name := range append(r.fields(), r.If) {
 			if name != "" && def.field(name) == nil {
-				return fmt.Errorf("#rules.%s names %s, which is no field of the type", r.name, name)
+				return fmt.Errorf("#rules.%s names %s, which is not a field of the type", r.name, name)
 			}
 		}
 	}

@@ -91,7 +91,7 @@ func (r *reader) constrain(a *Alt, e ast.Expr) error {
 			a.Kind, a.Enum = "string", append(a.Enum, s)
 			return nil
 		}
-		return fmt.Errorf("the literal %s is no string", e.Value)
+		return fmt.Errorf("the literal %s is not a string", e.Value)
 	case *ast.Interpolation:
 		a.Kind = "string"
 		return a.template(e)
@@ -293,7 +293,7 @@ func hint(e ast.Expr) (string, bool) {
 func constant(e ast.Expr) (any, error) {
 	lit, ok := e.(*ast.BasicLit)
 	if !ok {
-		return nil, fmt.Errorf("%T is no literal", e)
+		return nil, fmt.Errorf("%T is not a literal", e)
 	}
 	switch lit.Kind {
 	case token.STRING:
@@ -305,5 +305,5 @@ func constant(e ast.Expr) (any, error) {
 	case token.FALSE:
 		return false, nil
 	}
-	return nil, fmt.Errorf("%s is no string, number or boolean", lit.Value)
+	return nil, fmt.Errorf("%s is not a string, number or boolean", lit.Value)
 }

@@ -25,9 +25,9 @@ import (
 func newBackupCmd(f *flags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write everything that the hub remembers into a file",
-		Long: `backup writes the keys, the reports, the catalog, the hosts and the approvals into one file,
-while the hub runs. Keep it where only admins can read it: it has the keys of the hub.`,
+		Short: "Back up the hub's keys and data",
+		Long: `backup archives the keys, reports, catalog, members and approvals of a running hub. The archive
+contains private keys, so restrict access to it.`,
 		Example: `  gyrum-hub backup /srv/backup/hub.tar`,
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return f.backup(cmd.Context(), args[0]) },
@@ -49,7 +49,7 @@ func (f *flags) backup(ctx context.Context, name string) error {
 	}
 	b, err := broker.Start(broker.Config{Keys: k, URL: cmp.Or(f.nats, c.NATS, "tls://"+c.Messages)})
 	if err != nil {
-		return fmt.Errorf("%w; a backup needs the hub to run", err)
+		return fmt.Errorf("%w; the hub must be running for a backup", err)
 	}
 	defer b.Close()
 	out, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+"-*")
@@ -66,10 +66,10 @@ func (f *flags) backup(ctx context.Context, name string) error {
 func newRestoreCmd(f *flags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Put a backup in place of a hub that is lost",
-		Long: `restore makes a new hub from a backup. The state folder must be empty, and the hub must not
-run. Hosts find the restored hub without joining again, because it has the same keys. All rollouts
-are stopped, because some of them may have been stopped since the backup.
+		Short: "Restore a hub from a backup",
+		Long: `restore recreates a hub from a backup. The hub must be stopped and its state directory empty.
+The keys are preserved, so hosts reconnect automatically. Unfinished rollouts are stopped,
+because the backup may predate a stop request.
 
 Afterwards, publish the catalog again. A host that was removed after the backup is a member
 again: remove it once more. The number of replicas is that of this hub, not of the backup.`,
@@ -87,7 +87,7 @@ func (f *flags) restore(ctx context.Context, name string) error {
 		return err
 	}
 	if entries, err := os.ReadDir(f.state); err == nil && len(entries) > 0 {
-		return fmt.Errorf("%s is not empty: stop the hub and move that folder away", f.state)
+		return fmt.Errorf("%s is not empty: stop the hub and move that directory away", f.state)
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

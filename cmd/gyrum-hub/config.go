@@ -90,7 +90,7 @@ var sizeWithUnit = regexp.MustCompile(`(?i)^(0|[1-9][0-9]{0,8})(?:\.0+)? ?(?:([G
 func (g *gibibytes) UnmarshalText(text []byte) error {
 	m := sizeWithUnit.FindStringSubmatch(strings.ReplaceAll(string(text), "_", ""))
 	if m == nil {
-		return errors.New("write a whole number of GiB, such as 10 or 10G")
+		return errors.New("write an integer of GiB, such as 10 or 10G")
 	}
 	n, err := strconv.Atoi(m[1])
 	if *g = gibibytes(n); strings.EqualFold(m[2], "T") {

@@ -12,8 +12,8 @@ import (
 func newNATSConfigCmd(f *flags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "nats-config",
-		Short: "Print what an external cluster of NATS needs to know",
-		Long: `nats-config prints the part of a nats-server.conf with which servers of NATS accept this hub and
+		Short: "Print the configuration for an external NATS cluster",
+		Long: `nats-config prints the nats-server.conf fragment that authorizes this hub and
 its hosts. Include it on each server of the cluster, and start the hub with --nats. The servers
 need NATS 2.10 or newer, and a jetstream block with a store_dir. Every hub of the cluster needs
 a copy of this hub's keys.json.`,

@@ -508,7 +508,7 @@ func TestAHostWithAnotherPlanDoesNothing(t *testing.T) {
 	f.hosts["web-2"].FS.AddFile("/etc/motd", "by hand", 0o600)
 	id := f.approve(v, "", nil, nil)
 	r := f.rollout(id, "two have changed, and one refuses", func(r view.Rollout) bool { return results(r) == "web-1 good, web-2 refused, web-3 good" })
-	if why := r.Progress[1].Why; why != "this host would change in another way than approved" {
+	if why := r.Progress[1].Why; why != "this host would make different changes than approved" {
 		t.Error(why)
 	}
 }

@@ -26,7 +26,7 @@ const (
 )
 
 // errAgain is the error for a hub that has to start anew in the same process.
-var errAgain = errors.New("the hub starts again")
+var errAgain = errors.New("the hub is restarting")
 
 // enough is how much of a disk counts, in bytes. A tenth of a large disk is more than a hub ever needs.
 const enough = 20 << 30
@@ -81,7 +81,7 @@ func (h *hub) watch(ctx context.Context, stop context.CancelCauseFunc) {
 		slow := errors.Is(err, errBehind) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, nats.ErrTimeout) // it writes, but not fast
 		if failed = failed || text != "" && !slow; failed && free > full && err != nil {
 			if !h.external() { // an external cluster has its own people
-				say("the hub starts again, because its disk has space")
+				say("the hub is restarting, because its disk has space")
 				stop(errAgain)
 				return
 			}

@@ -28,11 +28,11 @@ func newRootCmd() *cobra.Command {
 	var flags flags
 	root := &cobra.Command{
 		Use:   "gyrum-hub",
-		Short: "Show a fleet of hosts, and roll out what people approve",
+		Short: "Monitor a fleet and roll out approved changes",
 		Long: `gyrum-hub collects the reports of all hosts, shows them, and rolls out approved changes.
-It cannot change a host by itself: hosts verify the signatures of people whom they know.
+It cannot authorize a change: each host verifies signatures against its trusted keys.
 
-Without a configuration, it listens on this machine only.`,
+Without a configuration, it listens only on localhost.`,
 		Args:          cobra.NoArgs,
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -46,8 +46,8 @@ Without a configuration, it listens on this machine only.`,
 	}
 	f := root.PersistentFlags()
 	f.StringVar(&flags.config, "config", "/etc/gyrum-hub/config.yaml", "the `FILE` with the configuration; the default may be missing")
-	f.StringVar(&flags.state, "state-dir", "/var/lib/gyrum-hub", "the `FOLDER` for keys and messages")
-	f.StringVar(&flags.nats, "nats", "", "use the NATS servers at this `URL` instead of one in this process")
+	f.StringVar(&flags.state, "state-dir", "/var/lib/gyrum-hub", "`DIR` for keys and NATS data")
+	f.StringVar(&flags.nats, "nats", "", "use the NATS servers at this `URL` instead of the embedded one")
 	root.AddCommand(newBackupCmd(&flags), newRestoreCmd(&flags), newNATSConfigCmd(&flags))
 	return root
 }

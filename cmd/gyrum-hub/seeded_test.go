@@ -226,7 +226,7 @@ func (w *world) stopRollout() {
 		return
 	}
 	err := w.call(http.MethodPost, "/infra/rollouts/"+w.newest.ID+"/stop", nil, nil)
-	if err != nil && !strings.Contains(err.Error(), "is done") && !strings.Contains(err.Error(), "stopped already") {
+	if err != nil && !strings.Contains(err.Error(), "is done") && !strings.Contains(err.Error(), "already stopped") {
 		w.t.Fatal(err)
 	}
 	w.mu.Lock()

@@ -27,34 +27,29 @@ func newAdoptCmd(p *program) *cobra.Command {
 	var packages, units []string
 	cmd := &cobra.Command{
 		Use:   "adopt [TYPE:NAME]...",
-		Short: "Write manifests for what is on this machine",
-		Long: `adopt writes the first manifests for a machine that people or other tools have set up. It
-finds what somebody changed since Debian was installed: packages, configuration files,
-units, users and apt sources. Each application gets a role, with its package, its files
-and its units. What Debian installed and what the machine generates by itself is left out.
-Notes name edited files that are not adopted, such as /etc/fstab and crontabs. If there is no
-catalog, adopt creates one.
+		Short: "Generate manifests from this machine's state",
+		Long: `adopt generates manifests for an existing machine. It finds the packages, configuration files,
+units, users and apt sources that changed since Debian was installed, and creates one role per
+application. Defaults and generated files are omitted. Notes list edited files that were not
+adopted, such as /etc/fstab and crontabs. If there is no catalog, adopt creates one.
 
-adopt adds the new roles to the record of the host. It does not change roles that exist, and
-leaves out what the host's manifests declare already. Private files and values that look like
-secrets do not go into the catalog: adopt stores them in /etc/gyrum/secrets, where only root
-can read them, and the manifest refers to them. It changes nothing else on the machine.
+New roles are added to the host record. Existing roles are unchanged, and declared resources
+are skipped. Private files and likely secrets are stored in /etc/gyrum/secrets, readable only
+by root, and referenced from the manifest. Nothing else on the machine changes.
 
-With --package, --unit or TYPE:NAME, adopt declares only these things, whoever changed them.
-It adds them to the role that --role names, or to the one that they belong to, also if that
-role exists. What its manifest says already stays as it is. A package brings its changed
+With --package, --unit or TYPE:NAME, adopt declares only those resources. It appends them to
+the role given by --role, or to the role they belong to. A package includes its modified
 configuration files.
 
-At the end, adopt checks the new roles. They should be in sync; adopt names what is not.
+Finally, adopt checks the new roles and reports any drift.
 
-With --from-ansible, adopt converts the common modules of a playbook or a role of Ansible. It
-runs nothing. Where a role depends on the release of Debian, that of this machine counts. A task
-that it cannot translate for certain becomes a comment in the manifest, with the reason. Roles
-that the catalog has already stay as they are.
+With --from-ansible, adopt converts the common modules of an Ansible playbook or role without
+running it. Conditions on the Debian release are evaluated for this machine. Tasks that cannot
+be converted reliably become comments with the reason. Existing roles are unchanged.
 
-With --machine, adopt only writes the architecture, the processors, the memory and the
-release of this machine into its host record. Roles in CUE can use them, and a check warns
-when they are no longer true.`,
+With --machine, adopt only stores this machine's facts in its host record: architecture, CPU
+count, memory and OS release. CUE roles can read them, and a check warns if they are out of
+date.`,
 		Example: `  sudo gyrum adopt --catalog ./catalog
   sudo gyrum adopt --role nginx
   sudo gyrum adopt --package nginx --unit nginx file:/etc/nginx/nginx.conf --role web
@@ -69,20 +64,20 @@ when they are no longer true.`,
 			}
 			switch {
 			case facts && len(args) > 0:
-				return usage("--machine writes only what the machine is; run %s once more for the rest", cmd.CommandPath())
+				return usage("--machine writes only host facts; run %s again for the rest", cmd.CommandPath())
 			case facts:
 				return p.adoptMachine()
 			case playbook != "" && len(args) > 0:
-				return usage("--from-ansible converts a whole playbook or role; take single things in a run of their own")
+				return usage("--from-ansible converts a whole playbook or role; adopt individual resources separately")
 			case playbook != "":
 				return p.adoptAnsible(playbook)
 			}
 			return p.adopt(cmd, args, role)
 		},
 	}
-	cmd.Flags().BoolVar(&facts, "machine", false, "write what the machine is: its architecture, processors, memory and release")
-	cmd.Flags().StringVar(&playbook, "from-ansible", "", "convert the playbook or the folder of a role at `PATH`, and read no machine")
-	cmd.Flags().StringVar(&role, "role", "", "write only this `ROLE`, or put single things into it")
+	cmd.Flags().BoolVar(&facts, "machine", false, "store the machine's facts: architecture, CPU count, memory and OS release")
+	cmd.Flags().StringVar(&playbook, "from-ansible", "", "convert the Ansible playbook or role at `PATH`")
+	cmd.Flags().StringVar(&role, "role", "", "write only this `ROLE`, or add the given resources to it")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
 	return cmd

@@ -18,7 +18,7 @@ func (p *program) adoptAnsible(path string) error {
 		return err
 	}
 	if len(roles) == 0 {
-		return fmt.Errorf("%s has no task or role that concerns a host with Debian", path)
+		return fmt.Errorf("%s has no task or role that applies to a Debian host", path)
 	}
 	root, err := p.openOrCreateCatalog()
 	if err != nil {
@@ -55,7 +55,7 @@ func (p *program) adoptAnsible(path string) error {
 		return !slices.ContainsFunc(names, func(name string) bool { return f.Pos.File == "host-roles/"+name+".yaml" })
 	})
 	if n := p.printFindings(wrong); n > 0 {
-		return fmt.Errorf("the new manifests have %s; correct them before you use the roles", plural(n, "mistake"))
+		return fmt.Errorf("the new manifests have %s; correct them before you use the roles", plural(n, "error"))
 	}
 	fmt.Fprintln(p.out, "next: add the roles to the record of a host that Ansible has set up; gyrum check then shows what differs")
 	return nil

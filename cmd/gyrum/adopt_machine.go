@@ -31,7 +31,7 @@ func (p *program) adoptMachine() error {
 		return err
 	}
 	if _, found := catalog.Document(name, raw); p.printFindings(found) > 0 {
-		return fmt.Errorf("%s was not changed, because it has mistakes", name)
+		return fmt.Errorf("%s was not changed, because it has errors", name)
 	}
 	info, err := root.Stat(name)
 	if err != nil {

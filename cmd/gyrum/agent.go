@@ -23,27 +23,27 @@ func newAgentCmd(p *program) *cobra.Command {
 	var maxChanges int
 	cmd := &cobra.Command{
 		Use:   "agent",
-		Short: "Keep running, and check what changes on the host",
-		Long: `agent checks the whole host every 30 minutes. When a managed file, unit or package changes,
-it checks at once what the change concerns. gyrum status and the system's log then say what
-differs. The unit gyrum-agent.service runs it.
+		Short: "Run the daemon that detects drift",
+		Long: `agent runs a full check every 30 minutes, and rechecks a managed file, unit or package as soon
+as it changes. Drift appears in gyrum status and the system log. It normally runs as
+gyrum-agent.service.
 
-It changes nothing, unless the catalog lists roles under enforce in catalog.yaml. It applies
-these roles with gyrum-apply@.service. Before it changes more than --max-changes allows, it
-stops applying, until you reload it: systemctl reload gyrum-agent.`,
+It applies only the roles listed under enforce in catalog.yaml, using gyrum-apply@.service. If
+a plan would exceed --max-changes, it stops applying until you run systemctl reload
+gyrum-agent.`,
 		Example: `  systemctl enable --now gyrum-agent
   gyrum agent status
   journalctl SYSLOG_IDENTIFIER=gyrum GYRUM_RESOURCE=file:/etc/motd`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if interval < time.Minute || maxChanges < 0 {
-				return usage("--interval is at least 1m, and --max-changes at least 0")
+				return usage("--interval must be at least 1m, and --max-changes at least 0")
 			}
 			return p.runAgent(cmd, agent.Config{Interval: interval, MaxChanges: maxChanges})
 		},
 	}
-	cmd.Flags().DurationVar(&interval, "interval", 30*time.Minute, "`TIME` between two checks of the whole host, give or take a tenth")
-	cmd.Flags().IntVar(&maxChanges, "max-changes", 20, "change at most `N` resources of enforced roles within an hour")
+	cmd.Flags().DurationVar(&interval, "interval", 30*time.Minute, "`TIME` between full checks, with 10 percent jitter")
+	cmd.Flags().IntVar(&maxChanges, "max-changes", 20, "change at most `N` resources of enforced roles per hour")
 	cmd.AddCommand(onlyReads(newAgentStatusCmd(p)))
 	return cmd
 }
@@ -104,11 +104,11 @@ type agentStatus struct {
 func newAgentStatusCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Say whether the agent runs, and what it has done",
-		Long: `status says whether the agent runs, what keeps it from seeing the host as it is, and what it
-has applied within the last hour. gyrum status says what differs on the host.
+		Short: "Show the agent's state and recent applies",
+		Long: `status shows whether the agent is running, its errors, and its applies in the last hour. Use
+gyrum status to see drift.
 
-Exit codes: 0 the agent runs, 1 it does not, it has a problem, or it has stopped applying.`,
+Exit codes: 0 healthy, 1 not running, failing, or enforcement has stopped.`,
 		Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			state, process, err := agent.Read(stateFS(), p.flags.stateDir)
@@ -126,7 +126,7 @@ Exit codes: 0 the agent runs, 1 it does not, it has a problem, or it has stopped
 			p.print(agentStatus{process, state, outage}, func() {
 				fmt.Fprint(p.out, text.Agent(state, process, time.Now()))
 				if outage != nil {
-					fmt.Fprintf(p.out, "It cannot work with the hub since %s: %s\n", outage.Since.Local().Format(time.DateTime), text.Clean(outage.Text))
+					fmt.Fprintf(p.out, "Hub error since %s: %s\n", outage.Since.Local().Format(time.DateTime), text.Clean(outage.Text))
 				}
 			})
 			if process == 0 || state.Problem != "" || state.Stopped != "" {

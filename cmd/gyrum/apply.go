@@ -58,7 +58,7 @@ If the plan has changed since it was confirmed, apply changes nothing and shows 
 new plan. At the end it observes everything again.
 
 Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
-3 not confirmed, 4 another apply runs.`,
+3 not confirmed, 4 another apply is running.`,
 		Example: `  gyrum apply
   gyrum apply --confirm-plan sha256:…
   gyrum check -o json > plan.json; gyrum apply --plan plan.json`,
@@ -80,7 +80,7 @@ func (a *applyFlags) addAll(p *program, cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&a.dryRun, "dry-run", false, "do the same as check")
 	a.addConfirmation(cmd)
-	f.BoolVar(&a.rename, "rename", false, "apply although this machine was another host before; it is the one of --host from now on")
+	f.BoolVar(&a.rename, "rename", false, "bind this machine to the name in --host, replacing its previous name")
 	f.DurationVar(&a.within, "confirm-within", 0, "undo the changes after this `TIME`, such as 2m, unless gyrum confirm comes from a new login")
 	f.BoolVar(&a.undoOnFailure, "undo-on-failure", false, "undo the changes if the apply fails or does not converge")
 	f.StringVar(&a.planFile, "plan", "", "execute the plan only if it is the one in this `FILE`, saved from check -o "+
@@ -111,7 +111,7 @@ func (a *applyFlags) resolve(ctx context.Context, p *program, host string) error
 		return usage("--parallel %d: write a number from 1", a.parallel)
 	}
 	if a.within < 0 {
-		return usage("--confirm-within %s: write a time such as 2m", a.within)
+		return usage("--confirm-within %s: write a duration such as 2m", a.within)
 	}
 	if a.keepDays < 0 || a.keepRuns < 0 {
 		return usage("--keep-days %d, --keep-runs %d: write numbers from 0", a.keepDays, a.keepRuns)
@@ -290,7 +290,7 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 }
 
 // lostTitle is the title of what --confirm-within cannot protect.
-const lostTitle = "If nobody confirms in time, this does not come back:"
+const lostTitle = "An automatic undo cannot restore:"
 
 // refuse returns an error while the host is paused or an earlier apply still waits for its confirmation. Its undo would also undo
 // this one.
@@ -305,7 +305,7 @@ func (a *applyFlags) refuse(p *program) error {
 	if err != nil || pending == nil {
 		return err
 	}
-	return &exit{drift.ExitRefused, fmt.Errorf("nothing was changed: apply %s waits for its confirmation until %s; run gyrum confirm, or gyrum undo %s",
+	return &exit{drift.ExitRefused, fmt.Errorf("nothing was changed: apply %s is awaiting confirmation until %s; run gyrum confirm, or gyrum undo %s",
 		pending.Run, pending.Deadline.Local().Format(time.TimeOnly), pending.Run)}
 }
 

@@ -36,18 +36,18 @@ func newBootstrapCmd(p *program) *cobra.Command {
 	var f bootstrapFlags
 	cmd := &cobra.Command{
 		Use:   "bootstrap",
-		Short: "Bring a new machine to the state that its catalog declares",
+		Short: "Fetch a catalog and apply it to a new machine",
 		Long: `bootstrap is the first run on a new machine. It fetches the catalog, validates what this
 host uses of it, and applies it without asking. --catalog says where the catalog is:
 
-  /srv/catalog                                a folder, used where it is
-  https://git.example.org/catalog.git#main    a git repository and, if you like, a branch;
+  /srv/catalog                                a directory, used in place
+  https://git.example.org/catalog.git#main    a git repository and an optional branch;
                                               its newest commit is fetched, with submodules
-  /media/usb/catalog.bundle#main              the same, from a file of git bundle
-  https://example.org/catalog.tar.gz#3f1a…    an archive and, if you like, its SHA-256 digest
+  /media/usb/catalog.bundle#main              the same, from a git bundle
+  https://example.org/catalog.tar.gz#3f1a…    an archive and an optional SHA-256 digest
 
-The address has no password, because others on the machine could read it. git finds the login
-in /root/.netrc: machine HOST login USER password PASSWORD
+The URL must not contain a password, because other users could read it. Put credentials in
+/root/.netrc: machine HOST login USER password PASSWORD
 
 The host's name comes from --host, from BOOTSTRAP_HOST_NAME in the environment, or from the
 machine. Afterwards the agent, the timer and later commands use the same name and catalog:
@@ -61,7 +61,7 @@ unless you remove fetch.done.
 
 The Debian package has gyrum-bootstrap.service, which runs this until it succeeds. With
 --cloud-init, bootstrap changes nothing. It prints user-data with which a new machine
-installs gyrum and starts that unit. Here the address of a git repository can have a login,
+installs gyrum and starts that unit. In this mode a git URL may contain credentials,
 https://USER:PASSWORD@HOST/…, which the machine then keeps in /root/.netrc.
 
 Exit codes: those of apply.`,
@@ -80,11 +80,11 @@ Exit codes: those of apply.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.into, "into", "/etc/gyrum/catalog", "`FOLDER` for a catalog that is fetched")
+	flags.StringVar(&f.into, "into", "/etc/gyrum/catalog", "`DIR` for the fetched catalog")
 	flags.StringVar(&f.cloudInit, "cloud-init", "", "print user-data for cloud-init on the new machine `HOST`")
-	flags.StringVar(&f.repository, "repository", "", "user-data: install gyrum from the apt repository at this `ADDRESS`")
+	flags.StringVar(&f.repository, "repository", "", "user-data: install gyrum from the apt repository at this `URL`")
 	flags.StringVar(&f.key, "key", "", "user-data: the `FILE` with the public key of that repository")
-	flags.StringVar(&f.deb, "package", "", "user-data: install the package at this `ADDRESS`, which may end with # and its SHA-256 digest")
+	flags.StringVar(&f.deb, "package", "", "user-data: install the package at this `URL`, which may end with # and its SHA-256 digest")
 	_ = cmd.MarkFlagDirname("into")
 	return cmd
 }
@@ -98,7 +98,7 @@ func (p *program) printUserData(f *bootstrapFlags) error {
 		return err
 	}
 	if source, err := bootstrap.ParseSource(p.flags.catalog); err == nil && source.Kind == bootstrap.Folder {
-		p.say("the new machine has to have the catalog in %s; with --catalog ADDRESS it fetches one", source.Place)
+		p.say("the new machine needs the catalog in %s; with --catalog URL it fetches one", source.Place)
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (p *program) printUserData(f *bootstrapFlags) error {
 // printSeed prints user-data. key is the file with the public key of the repository, and flag the one that names it.
 func (p *program) printSeed(seed bootstrap.Seed, flag, key string) error {
 	if (seed.Repository == "") != (key == "") {
-		return usage("--repository and %s belong together: apt installs nothing from a repository whose key it does not know", flag)
+		return usage("--repository and %s must be used together: apt needs the repository's key", flag)
 	}
 	if key != "" {
 		var err error
@@ -143,7 +143,7 @@ func (p *program) bootstrap(cmd *cobra.Command, f *bootstrapFlags) error {
 		into, err = own.Gyrum().Resolve(own.Kernel, into)
 	}
 	if err != nil {
-		return fmt.Errorf("--into: whoever changes a catalog changes what it makes of this host: %w", err)
+		return fmt.Errorf("--into: the catalog directory is not secure: %w", err)
 	}
 	var b bootstrap.Bootstrap
 	var managesSettings bool

@@ -31,10 +31,9 @@ func newCheckCmd(p *program) *cobra.Command {
 resources that differ, each with the action that an apply would execute. It changes
 nothing on the host except its own cache; --no-cache turns that off.
 
---record also writes a tape: a file with the questions that gyrum asked the host, and
-the replies. A tape contains neither the contents of files nor secrets. --replay
-checks a tape instead of this machine. It works on any machine, without root, and
-returns the same report and the same plan.
+--record also writes a tape: gyrum's queries and the host's replies, without file contents or
+secrets. --replay checks a tape instead of this machine. It works anywhere, without root, and
+produces the same report and plan.
 
 Exit codes: 0 in sync, 2 drift found, 1 a resource could not be observed or an action
 is blocked.`,
@@ -51,7 +50,7 @@ is blocked.`,
 		"would not converge")
 	cmd.Flags().BoolVar(&o.validate, "validate", false, "run the manifests' validate commands as root, on a copy of the "+
 		"host's files in which the plan was applied")
-	cmd.Flags().BoolVar(&o.timings, "timings", false, "print where the time went")
+	cmd.Flags().BoolVar(&o.timings, "timings", false, "print a timing breakdown")
 	cmd.Flags().BoolVar(&o.save, "save", false, "save the report in the journal, for history and show")
 	cmd.Flags().StringVar(&o.record, "record", "", "record this check in the tape `FILE`")
 	cmd.Flags().StringVar(&o.replay, "replay", "", "check the tape `FILE` instead of this machine")

@@ -17,15 +17,13 @@ func newCleanupCmd(p *program) *cobra.Command {
 	a.undoing = false
 	cmd := &cobra.Command{
 		Use:   "cleanup",
-		Short: "Remove what gyrum created and no manifest declares any more",
-		Long: `If you delete a resource from a manifest, or a role from a host, what gyrum made of it stays on
-the host. cleanup finds it in the journal and plans its removal. Then it works like apply: it
-shows the plan and asks.
+		Short: "Remove resources that were dropped from the catalog",
+		Long: `Deleting a resource from a manifest, or a role from a host, does not remove it from the host.
+cleanup finds such resources in the journal, plans their removal and asks for confirmation.
 
-It proposes only what gyrum itself created and nobody changed since, also SSH keys and
-memberships that it gave to users. It also lists what stays: what somebody changed, what is
-in use, and what gyrum never removes, such as users, and files that were there before gyrum.
-"gyrum untracked" lists files that come neither from a manifest nor from a Debian package.`,
+It removes only unmodified resources that gyrum created, including SSH keys and memberships. It
+lists those that it keeps: resources that were modified or are in use, users, and pre-existing
+files. "gyrum untracked" lists files that belong to neither a manifest nor a Debian package.`,
 		Example: `  gyrum cleanup
   gyrum cleanup --rehearse`,
 		Args: noArgs,

@@ -19,8 +19,8 @@ func endCrashesBySignal() {
 // reportCrash is deferred in main. It turns a panic into an error message and exit code 1.
 func reportCrash() {
 	if why := recover(); why != nil {
-		fmt.Fprintf(os.Stderr, "%s\ngyrum: this is a mistake in gyrum: %s\nPlease report it at https://gyrum.ai, with the lines above "+
-			"and the output of gyrum version. If this was an apply, run it again: gyrum show last lists what was done.\n",
+		fmt.Fprintf(os.Stderr, "%s\ngyrum: internal error: %s\nPlease report this bug with the lines above and the output of gyrum version. "+
+			"If this was an apply, run it again: gyrum show last lists what was done.\n",
 			debug.Stack(), text.Clean(fmt.Sprint(why)))
 		os.Exit(drift.ExitError)
 	}

@@ -40,7 +40,7 @@ func contentDiff(ctx context.Context, e *engine.Engine, it drift.Item, private b
 	case err != nil:
 		return nil, fmt.Sprintf("the contents cannot be compared: %v", err)
 	case c.Private && !private:
-		return nil, "not every user of this host may read the file: --show-private shows the lines, and so does root's terminal"
+		return nil, "the file is not world-readable: use --show-private, or run as root at a terminal"
 	case c.TooLarge:
 		return nil, fmt.Sprintf("too large to compare by lines: more than %d bytes", maxCompareSize)
 	case !isText(c.Have) || !isText(c.Want):

@@ -22,15 +22,14 @@ func newDiffCatalogCmd(p *program) *cobra.Command {
 	format := choice{value: formatText, of: []string{formatText, formatJSON, formatMarkdown}}
 	cmd := &cobra.Command{
 		Use:   "diff-catalog A [B]",
-		Short: "Show which hosts get something else from another version of the catalog",
-		Long: `diff-catalog compares what each host gets from two versions of a catalog, with all values
-filled in, and what catalog.yaml says about it, such as enforced roles. It looks at no host.
-Changes that the same hosts have are listed once.
+		Short: "Compare two versions of a catalog, per host",
+		Long: `diff-catalog compares each host's rendered manifests and catalog.yaml settings, such as
+enforced roles, between two versions of a catalog. It contacts no host. Changes are grouped by
+the hosts they affect.
 
-A and B are folders, or git revisions of the catalog. Without B, A is compared with the
-catalog as it is in its folder.
+A and B are directories or git revisions. B defaults to the working tree.
 
-Exit codes: 0 all hosts get the same, 2 some get something else, 1 a catalog has mistakes.`,
+Exit codes: 0 no differences, 2 differences, 1 a catalog is invalid.`,
 		Example: `  gyrum diff-catalog HEAD
   gyrum diff-catalog origin/main -o markdown
   gyrum diff-catalog old-catalog new-catalog`,
@@ -47,7 +46,7 @@ Exit codes: 0 all hosts get the same, 2 some get something else, 1 a catalog has
 			return p.diffCatalog(append(args, p.flags.catalog)[:2], format.value)
 		},
 	}
-	cmd.Flags().VarP(&format, "output", "o", "format of the output")
+	cmd.Flags().VarP(&format, "output", "o", "output format")
 	completeFlag(cmd, "output", cobra.FixedCompletions(format.of, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
@@ -73,7 +72,7 @@ func (p *program) diffCatalog(versions []string, format string) error {
 	}
 	switch {
 	case len(result.Invalid) > 0:
-		return fmt.Errorf("%s left out, because a catalog has mistakes for them: %s; gyrum validate lists the mistakes",
+		return fmt.Errorf("%s left out, because a catalog has errors for them: %s; gyrum validate lists the errors",
 			plural(len(result.Invalid), "host"), someHosts(result.Invalid))
 	case len(result.Groups) > 0:
 		return &exit{code: drift.ExitDrift}

@@ -18,19 +18,19 @@ import (
 func newDoctorCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "doctor",
-		Short: "Find out whether what is deployed on this machine works",
-		Long: `check compares the host with its catalog. doctor finds out whether the host works. It reports
+		Short: "Run health checks on this machine",
+		Long: `check compares the host with its catalog. doctor checks whether the host is healthy. It reports
 
-  - units that failed, or crash again and again, with their last messages
+  - failed or crash-looping units, with their last log lines
   - ports on which a service no longer listens
   - secrets that cannot be read
   - certificates that expire within three weeks
-  - full disks, a wrong clock, and a state folder that cannot be written
+  - full disks, a wrong clock, and a state directory that cannot be written
   - packages that an interrupted dpkg left unfinished
 
-For each problem, it names the command that helps next. doctor changes nothing.
+For each problem, it suggests a command. doctor changes nothing.
 
-Exit codes: 0 everything works, 1 something does not.`,
+Exit codes: 0 healthy, 1 problems found.`,
 		Example: `  sudo gyrum doctor`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -17,7 +17,7 @@ func newEventsCmd(p *program) *cobra.Command {
 	var run string
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Print the records of the journal: every intent, effect and outcome",
+		Short: "Print journal entries: every intent, effect and outcome",
 		Example: `  gyrum events --run last
   gyrum events --follow -o json`,
 		Args: noArgs,
@@ -53,7 +53,7 @@ func newEventsCmd(p *program) *cobra.Command {
 			}
 		},
 	}
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep running and print new records")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "wait for new entries")
 	cmd.Flags().StringVar(&run, "run", "", "print only this `RUN`; see gyrum show")
 	completeFlag(cmd, "run", p.completeRuns)
 	return cmd

@@ -13,8 +13,8 @@ import (
 func newExplainCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain [TOPIC]",
-		Short: "Describe a type, a field, a rule, a word in a report, an item, or a host's roles",
-		Long: `explain describes the words in manifests and in reports. TOPIC is one of these:
+		Short: "Describe a type, field, rule, reason code, item or host",
+		Long: `explain describes the terms used in manifests and reports. TOPIC is one of these:
 
   TYPE, TYPE.FIELD       a resource type or one of its fields, such as file.mode
   role, host, catalog    one of the three kinds of file; also with .FIELD
@@ -27,7 +27,7 @@ func newExplainCmd(p *program) *cobra.Command {
   value HOST ROLE.KEY    a value of a role in CUE on a host: which file sets it, and what it
                          replaces; with ROLE alone, all its values
   host NAME              the effective roles of a host and where each comes from, and its
-                         resources in the order of apply
+                         resources in apply order
 
 Without a topic, explain lists all topics.`,
 		Example: `  gyrum explain systemd_unit.restart_on

@@ -93,12 +93,12 @@ func catalogMistakes(cat string, mistakes int, host string) error {
 
 func (d hostData) page() text.Page {
 	page := text.Page{Title: "host " + d.Name}
-	roles := text.Table{Title: "roles, in the order of apply"}
+	roles := text.Table{Title: "roles, in apply order"}
 	cyclic := text.Table{Title: "roles that have no place in the order, because of a cycle in requires"}
 	for _, r := range d.Roles {
 		words := []string{fmt.Sprintf("v%d", r.Version)}
 		if r.Version == 0 {
-			words[0] = "its manifest has a mistake"
+			words[0] = "its manifest has an error"
 		}
 		if len(r.Requires) > 0 {
 			words = append(words, "requires "+strings.Join(r.Requires, ", "))
@@ -113,7 +113,7 @@ func (d hostData) page() text.Page {
 	for _, r := range d.Deactivated {
 		off.Rows = append(off.Rows, text.Row{Name: r.Name, Note: sources[r.From]})
 	}
-	resources := text.Table{Title: "resources, in the order of apply"}
+	resources := text.Table{Title: "resources, in apply order"}
 	for _, r := range d.Resources {
 		resources.Rows = append(resources.Rows, text.Row{Name: r.ID, Note: r.Role, Text: fmt.Sprintf("%s:%d", r.File, r.Line)})
 	}
@@ -121,7 +121,7 @@ func (d hostData) page() text.Page {
 		page.Words = []string{"The host has no roles."}
 	}
 	if !d.Valid {
-		page.Words = append(page.Words, "The host's manifests have mistakes, so its resources are not known.")
+		page.Words = append(page.Words, "The host's manifests have errors, so its resources are not known.")
 	}
 	page.Tables = []text.Table{roles, cyclic, off, resources}
 	return page

@@ -14,13 +14,11 @@ func newPluginExportCmd(p *program) *cobra.Command {
 	var check bool
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "Write the files that gyrum reads of the catalog's own types",
-		Long: `export reads plugin.cue and type.cue of each of the catalog's own types, in plugins/x_<type>/,
-and writes what gyrum needs of them: plugin.json with the digests of the modules, type.json,
-and the definitions with which plain cue vet accepts the type.
+		Short: "Generate the metadata of custom types",
+		Long: `export reads plugin.cue and type.cue of each custom type in plugins/x_<type>/. It generates
+plugin.json with the module digests, type.json, and the definitions for cue vet.
 
-Run it after every change of these sources or of a module. The script build in the folder of
-a type does that.
+Run it after changing these files or a module. The type's build script does this.
 
 Exit codes: 0 written or up to date, 1 --check found a file out of date.`,
 		Args: noArgs,

@@ -72,16 +72,15 @@ func (c *commonFlags) add(cmd *cobra.Command, getenv func(string) string) {
 		catalog = "."
 	}
 	f := cmd.PersistentFlags()
-	f.StringVar(&c.catalog, "catalog", catalog, "`FOLDER` with hosts/ and host-roles/; $GYRUM_CATALOG sets the default")
+	f.StringVar(&c.catalog, "catalog", catalog, "`DIR` with hosts/ and host-roles/; $GYRUM_CATALOG sets the default")
 	f.StringVar(&c.host, "host", "", "`NAME` of the host record to use (this machine's short name in lower case)")
-	f.VarP(&c.format, "output", "o", "format of the output")
-	f.StringVar(&c.stateDir, "state-dir", defaultStateDir, "`FOLDER` with the journal of applies")
-	f.StringVar(&c.cacheDir, "cache-dir", "", "`FOLDER` for compiled plugins (/var/cache/gyrum for root, otherwise the "+
-		"user's cache folder)")
+	f.VarP(&c.format, "output", "o", "output format")
+	f.StringVar(&c.stateDir, "state-dir", defaultStateDir, "`DIR` with the journal of applies")
+	f.StringVar(&c.cacheDir, "cache-dir", "", "`DIR` for compiled plugins (/var/cache/gyrum for root, otherwise the user's cache directory)")
 	f.BoolVar(&c.noCache, "no-cache", false, "do not use a cache")
-	f.BoolVar(&c.noColor, "no-color", false, "print without colours; NO_COLOR in the environment does the same")
+	f.BoolVar(&c.noColor, "no-color", false, "disable color; same as setting NO_COLOR")
 	f.BoolVarP(&c.quiet, "quiet", "q", false, "print only errors and the summary")
-	f.BoolVarP(&c.verbose, "verbose", "v", false, "print more: every reason, the resources in sync, and what the program does")
+	f.BoolVarP(&c.verbose, "verbose", "v", false, "also print every reason, resources in sync, and diagnostics")
 }
 
 // settings has the folder of this host's catalog, for the units of the package.
@@ -209,16 +208,16 @@ type selectionFlags struct {
 func (s *selectionFlags) add(p *program, cmd *cobra.Command) {
 	s.addSelection(p, cmd)
 	cmd.Flags().BoolVar(&s.diff, "diff", false, "show which lines of files differ; secrets are never shown")
-	cmd.Flags().BoolVar(&s.showPrivate, "show-private", false, "let --diff show files that not every user of the host may read; "+
-		"on a terminal, root sees them anyway")
+	cmd.Flags().BoolVar(&s.showPrivate, "show-private", false, "let --diff show files that are not world-readable; the default for root at a "+
+		"terminal")
 }
 
 // addSelection adds only the flags that select resources.
 func (s *selectionFlags) addSelection(p *program, cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&s.only, "only", nil, "use only this `ROLE|TYPE|ID` (can be repeated; a list such as nginx,docker works too)")
-	f.StringArrayVar(&s.skip, "skip", nil, "leave out this `ROLE|TYPE|ID` (can be repeated)")
-	f.StringArrayVar(&s.ignore, "ignore", nil, "leave the resource with this `ID` alone and count it as ignored (can be repeated)")
+	f.StringArrayVar(&s.skip, "skip", nil, "skip this `ROLE|TYPE|ID` (can be repeated)")
+	f.StringArrayVar(&s.ignore, "ignore", nil, "ignore the resource with this `ID` (can be repeated)")
 	completeFlag(cmd, "only", p.completeSelection)
 	completeFlag(cmd, "skip", p.completeSelection)
 }

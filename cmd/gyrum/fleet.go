@@ -25,19 +25,19 @@ func newFleetCmd(p *program) *cobra.Command {
 	f := &fleetFlags{}
 	cmd := &cobra.Command{
 		Use:   "fleet",
-		Short: "Show and change all hosts of a hub",
-		Long: `fleet talks to a hub, which knows all hosts that have joined it. GYRUM_HUB or --hub is its
-address, as gyrum-hub prints it. You sign in with your key of OpenSSH.
+		Short: "Manage hosts through a hub",
+		Long: `fleet manages the hosts that have joined a hub. Set GYRUM_HUB or --hub to the URL that
+gyrum-hub prints. You authenticate with your SSH key.
 
-Where a command takes words, they select hosts. A host has to match all of them:
+Filter terms select hosts. A host must match all of them:
 
   web-1                  the name contains this
   host:web-* role:web    a name, or a role
   label.site=fra         a label of the host's record
   pool:web               a member of this pool
   state:drift            in-sync, drift, error, silent, new, old-catalog or paused
-  seen:>2h               the last sign of life is more than 2 hours old
-  package:nginx          the catalog declares this resource there; * stands for any text
+  seen:>2h               the last heartbeat is more than 2 hours old
+  package:nginx          the catalog declares this resource there; * is a wildcard
   differs:file:/etc/*    this resource differs
   -role:db               not this`,
 		Args: func(cmd *cobra.Command, args []string) error { return unknownCommand(cmd, args) },
@@ -52,8 +52,8 @@ Where a command takes words, they select hosts. A host has to match all of them:
 func (f *fleetFlags) add(cmd *cobra.Command, p *program) {
 	home, _ := os.UserHomeDir()
 	flags := cmd.PersistentFlags()
-	flags.StringVar(&f.hub, "hub", p.getenv("GYRUM_HUB"), "the `ADDRESS` of the hub, https://HOST:PORT#KEY; by default $GYRUM_HUB")
-	flags.StringVar(&f.key, "key", firstOf(p.getenv("GYRUM_KEY"), filepath.Join(home, ".ssh/id_ed25519")), "your key of OpenSSH, a `FILE`; by default $GYRUM_KEY")
+	flags.StringVar(&f.hub, "hub", p.getenv("GYRUM_HUB"), "the `URL` of the hub, https://HOST:PORT#KEY; by default $GYRUM_HUB")
+	flags.StringVar(&f.key, "key", firstOf(p.getenv("GYRUM_KEY"), filepath.Join(home, ".ssh/id_ed25519")), "SSH key `FILE`; by default $GYRUM_KEY")
 }
 
 func firstOf(texts ...string) string {
@@ -68,7 +68,7 @@ func firstOf(texts ...string) string {
 // open connects with the hub.
 func (f *fleetFlags) open(ctx context.Context, p *program) (*operator.Client, error) {
 	if f.hub == "" {
-		return nil, usage("name the hub with --hub or GYRUM_HUB; gyrum-hub prints its address when it starts")
+		return nil, usage("name the hub with --hub or GYRUM_HUB; gyrum-hub prints its URL when it starts")
 	}
 	hub, err := operator.ParseHub(f.hub)
 	if err != nil {
@@ -80,7 +80,7 @@ func (f *fleetFlags) open(ctx context.Context, p *program) (*operator.Client, er
 // ask connects with the hub for one command.
 func (f *fleetFlags) ask(cmd *cobra.Command, p *program, do func(ctx context.Context, c *operator.Client) error) error {
 	if cmd.Flags().Changed("host") { // ignoring it would act on all hosts
-		return usage("%s does not take --host. publish --to, status, plan and approve select hosts with words such as host:%s",
+		return usage("%s does not take --host. publish --to, status, plan and approve select hosts with filters such as host:%s",
 			cmd.CommandPath(), p.flags.host)
 	}
 	c, err := f.open(cmd.Context(), p)
@@ -109,17 +109,17 @@ func selected(ctx context.Context, c hub, words ...string) (*view.Fleet, error) 
 }
 
 func noHost(words string) error {
-	return usage("no host matches %s; a host has to match all words", words)
+	return usage("no host matches %s; a host must match all terms", words)
 }
 
 func newFleetStatusCmd(p *program, f *fleetFlags) *cobra.Command {
 	var csv bool
 	cmd := &cobra.Command{
 		Use:   "status [WORD...]",
-		Short: "Show what differs in the fleet, and each host",
-		Long: `status shows first what differs, with the number of hosts on which it differs in the same way,
-then a line for each host. Of more than 100 hosts, it lists only those with an error or without
-a report, unless you add words or -v.
+		Short: "Show drift and host states across the fleet",
+		Long: `status lists each distinct change with the number of affected hosts, then one line per host.
+Above 100 hosts, it lists only those with an error or without a report, unless you add a filter
+or -v.
 
 Exit codes: 0 all selected hosts are as declared, 1 one has an error or a failed apply, or does
 not report, 2 one differs or has not checked the newest catalog.`,
@@ -167,8 +167,8 @@ func exitCode(v *view.Fleet) error {
 func newFleetRemoveCmd(p *program, f *fleetFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove HOST",
-		Short: "End the membership of a host at once",
-		Long: `remove closes the connection of a host and makes its credentials worthless. Nothing changes on
+		Short: "Revoke a host's access to the hub",
+		Long: `remove disconnects a host and revokes its credentials. Nothing changes on
 the host itself. A host that is still in the catalog can join again with a new invitation.`,
 		Example: `  gyrum fleet remove web-7`,
 		Args:    oneArg("the name of a host"),
@@ -183,8 +183,8 @@ the host itself. A host that is still in the catalog can join again with a new i
 func newFleetCheckCmd(p *program, f *fleetFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check [HOST]",
-		Short: "Let a host check itself now, or all hosts",
-		Long: `check asks a host for a check of everything and returns when the host has begun. The result
+		Short: "Request a check on one host or all hosts",
+		Long: `check requests a full check and returns once it has started. The result
 appears in gyrum fleet status.`,
 		Example: `  gyrum fleet check web-7
   gyrum fleet check`,
@@ -202,9 +202,9 @@ appears in gyrum fleet status.`,
 func newFleetOpenCmd(p *program, f *fleetFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "open",
-		Short: "Print a link that signs you in to the hub's pages",
-		Long: `open prints a link to the hub's web pages. It signs you in once, within 15 minutes. Do not pass
-it on: whoever opens it first is you.`,
+		Short: "Print a sign-in link for the hub's web UI",
+		Long: `open prints a single-use sign-in link, valid for 15 minutes. Do not share it: whoever opens it
+first is signed in as you.`,
 		Example: `  xdg-open "$(gyrum fleet open)"`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

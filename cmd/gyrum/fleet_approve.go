@@ -40,20 +40,19 @@ func newFleetApproveCmd(p *program, f *fleetFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "approve [WORD...] | approve ID",
 		Short: "Sign a change, so that the hosts apply it in waves",
-		Long: `approve shows what would change on the selected hosts, and signs exactly that with your key.
-Each host makes its plan anew. It applies the plan only if it is one that you signed, and
-only once.
+		Long: `approve shows the changes on the selected hosts and signs them with your key. Each host
+recomputes its plan and applies it once, only if it matches what you signed.
 
-Only words about the name, roles and labels of hosts can select them here. A word without a
-colon is the name of one host. --only and --skip select a part of the changes. --change selects
-a single one, with the services that have to load it, on all hosts that need exactly this
-change. If the catalog wants more people to sign, the others run gyrum fleet approve ID.
+The filter can use only host names, roles and labels. A term without a colon is an exact host
+name. --only and --skip select a subset of the changes. --change selects one change, with the
+restarts it triggers, on all hosts that need it. If the catalog requires more approvers, they
+run gyrum fleet approve ID.
 
 The first wave has one host for each distinct change. Hosts with the label rollout: first come
 before the others, and those with rollout: last after them. The next wave begins, and the
 rollout ends, only when every host so far has passed a check and a health check after --soak.
 The rollout stops when more hosts fail, refuse or fall silent than --max-failures allows.
-gyrum fleet stop stops it at once. The approval ends with its rollout.
+gyrum fleet stop stops it immediately. The approval ends with its rollout.
 
 Approving all changes of a whole pool also approves its catalog for machines that join later.
 
@@ -78,7 +77,7 @@ Exit codes with --wait: 0 done, 1 stopped or unknown, 2 done, but hosts failed o
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&a.only, "only", nil, "change only this `ROLE|TYPE|ID` (can be repeated; a list such as nginx,docker works too)")
-	flags.StringArrayVar(&a.skip, "skip", nil, "leave out this `ROLE|TYPE|ID` (can be repeated)")
+	flags.StringArrayVar(&a.skip, "skip", nil, "skip this `ROLE|TYPE|ID` (can be repeated)")
 	flags.StringVar(&a.change, "change", "", "the single change with this `KEY`, as the hub's pages and gyrum fleet status -o json show it")
 	flags.BoolVar(&a.undoOnFailure, "undo-on-failure", false, "let a host that fails undo its own apply")
 	a.addRollout(cmd, 10*time.Minute)
@@ -88,11 +87,11 @@ Exit codes with --wait: 0 done, 1 stopped or unknown, 2 done, but hosts failed o
 // addRollout adds the flags that fleet undo has too.
 func (a *approveFlags) addRollout(cmd *cobra.Command, soak time.Duration) {
 	flags := cmd.Flags()
-	flags.StringVar(&a.why, "why", "", "the reason, a `TEXT` for the others and for the records")
-	flags.StringSliceVar(&a.waves, "waves", []string{"1", "10%", "100%"}, "how many hosts have changed after each wave, as `NUMBERS` or shares")
+	flags.StringVar(&a.why, "why", "", "`TEXT` that explains the change to other approvers and in the audit log")
+	flags.StringSliceVar(&a.waves, "waves", []string{"1", "10%", "100%"}, "how many hosts have changed after each wave, as `NUMBERS` or percentages")
 	flags.DurationVar(&a.soak, "soak", soak, "the `TIME` for which each wave must stay healthy, the last one too")
 	flags.IntVar(&a.failures, "max-failures", 0, "how many hosts may fail before the rollout stops")
-	flags.DurationVar(&a.valid, "valid", 12*time.Hour, "how long hosts may begin, a `TIME` of at most 720h")
+	flags.DurationVar(&a.valid, "valid", 12*time.Hour, "how long the approval is valid, a `TIME` of at most 720h")
 	flags.BoolVar(&a.yes, "yes", false, "sign without asking")
 	flags.BoolVar(&a.wait, "wait", false, "follow the rollout and exit with its result")
 }
@@ -156,7 +155,7 @@ func (p *program) matches(ctx context.Context, c *operator.Client, words string,
 	}
 	for _, ch := range v.Changes {
 		if known[ch.Digest+ch.Resource.ID] != ch.Verb && !own(ch.Resource.Type) {
-			return fmt.Errorf("nothing was signed: %s describes the change %s %s in another way than its digest says. Either its gyrum has another version than this one, or somebody has broken into that host or the hub. Without it: -host:%[1]s", ch.Hosts[0], ch.Verb, ch.Resource.ID)
+			return fmt.Errorf("nothing was signed: %s describes the change %s %s inconsistently with its digest. Either it runs a different gyrum version, or that host or the hub is compromised. To exclude it: -host:%[1]s", ch.Hosts[0], ch.Verb, ch.Resource.ID)
 		}
 	}
 	return nil
@@ -344,7 +343,7 @@ func (p *program) signApproval(ctx context.Context, c *operator.Client, key stri
 		return err
 	}
 	if record.State == approval.Waiting {
-		p.say("signed; more people have to sign: gyrum fleet approve %s", text.ID)
+		p.say("signed; more signatures are required: gyrum fleet approve %s", text.ID)
 	} else {
 		p.say("signed; the rollout has begun. gyrum fleet status shows it, and gyrum fleet stop %s stops it", text.ID)
 	}
@@ -357,7 +356,7 @@ func (p *program) signApproval(ctx context.Context, c *operator.Client, key stri
 func newFleetStopCmd(p *program, f *fleetFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "stop [ID...]",
-		Short: "Stop rollouts at once",
+		Short: "Stop rollouts immediately",
 		Long: `stop keeps every host from beginning that has not begun. Without an ID, it stops all rollouts
 that have not ended. Hosts that have begun finish their apply; gyrum fleet undo reverts it.`,
 		Example: `  gyrum fleet stop`,

@@ -109,7 +109,7 @@ func (p *program) attachPolicy(ctx context.Context, c *operator.Client, parts *r
 		return err
 	}
 	if parts.ManagesSigners() {
-		p.say("a role manages or names /etc/gyrum/signers. Hosts follow the catalog's file signers by themselves, and applying that role can undo this")
+		p.say("a role manages or names /etc/gyrum/signers. Hosts follow the catalog's signers file automatically, and applying that role can undo this")
 	}
 	_, lacking := d.Authority.Allows(d.Signed, time.Now())
 	if lacking != nil && len(d.Changes) == 0 {

@@ -35,8 +35,8 @@ func (p *program) readSigners() (string, error) {
 	file := filepath.Join(p.flags.catalog, signersName)
 	raw, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s is missing. Hosts accept what the people in it sign. Write a line for each key:\n"+
-			"  alice namespaces=\"approval@gyrum.ai\" ssh-ed25519 AAAA…\n  ci namespaces=\"catalog@gyrum.ai\" ssh-ed25519 AAAA…", file)
+		return "", fmt.Errorf("%s is missing. It lists the keys that hosts trust. Write a line for each key:\n  alice "+
+			"namespaces=\"approval@gyrum.ai\" ssh-ed25519 AAAA…\n  ci namespaces=\"catalog@gyrum.ai\" ssh-ed25519 AAAA…", file)
 	}
 	if err != nil {
 		return "", err
@@ -55,18 +55,18 @@ func newFleetInviteCmd(p *program, f *fleetFlags) *cobra.Command {
 	var key, admit string
 	cmd := &cobra.Command{
 		Use:   "invite HOST",
-		Short: "Print the line with which a host joins the hub",
-		Long: `invite prints one line for the host. It works once, for this name, and for an hour. It contains
-the fingerprints of the hub's key and of the people whom the catalog lists in the file
-signers, so that neither a false hub nor a hub that was broken into can change the host.
+		Short: "Create an invitation for a host to join the hub",
+		Long: `invite prints a single-use join command for the named host, valid for an hour. It pins the
+hub's key and the catalog's signers, so neither an impostor nor a compromised hub can change
+the host.
 
 For a pool, the line admits --count machines of any name. It contains the pool's age key, so
 keep it secret even after it has expired.
 
 With --cloud-init, it prints user-data with which a new machine installs gyrum and joins.
 
-A host can also ask without a line: gyrum join https://HUB:PORT. It then shows a code, and
---admit CODE lets it in.`,
+Alternatively, run gyrum join https://HUB:PORT on the host, and pass the code that it shows to
+--admit.`,
 		Example: `  gyrum fleet invite web-7
   gyrum fleet invite --replace web-7
   gyrum fleet invite workers --count 50 --valid 168h
@@ -92,7 +92,7 @@ A host can also ask without a line: gyrum join https://HUB:PORT. It then shows a
 					return admitHost(ctx, c, args[0], admit, signers)
 				}
 				if o.valid <= 0 {
-					return usage("--valid is a time from now, such as 1h")
+					return usage("--valid must be a duration, such as 1h")
 				}
 				i, err := p.newInvitation(ctx, c, f.key, args[0], signers, o)
 				if err != nil {
@@ -119,15 +119,15 @@ A host can also ask without a line: gyrum join https://HUB:PORT. It then shows a
 	}
 	flags := cmd.Flags()
 	flags.DurationVar(&o.valid, "valid", time.Hour, "how long the invitation works, a `TIME` of at most 168h")
-	flags.StringVar(&admit, "admit", "", "let the host in that shows this `CODE`")
+	flags.StringVar(&admit, "admit", "", "admit the host that shows this `CODE`")
 	flags.BoolVar(&cloudInit, "cloud-init", false, "print user-data for cloud-init, with which a new machine installs gyrum and joins")
-	flags.StringVar(&seed.Repository, "repository", "", "user-data: install gyrum from the apt repository at this `ADDRESS`")
+	flags.StringVar(&seed.Repository, "repository", "", "user-data: install gyrum from the apt repository at this `URL`")
 	flags.StringVar(&key, "repository-key", "", "user-data: the `FILE` with the public key of that repository")
-	flags.StringVar(&seed.Package, "package", "", "user-data: install the package at this `ADDRESS`, which may end with # and its SHA-256 digest")
+	flags.StringVar(&seed.Package, "package", "", "user-data: install the package at this `URL`, which may end with # and its SHA-256 digest")
 	flags.IntVar(&o.count, "count", 0, "pool: admit up to `N` machines")
 	flags.BoolVar(&revoke, "revoke", false, "pool: revoke all its invitations; members stay")
 	flags.StringVar(&o.identity, "identity", p.getenv("GYRUM_IDENTITY"), "pool: "+identityHelp)
-	flags.BoolVar(&o.replace, "replace", false, "let the machine take the place of another one that has joined with this name")
+	flags.BoolVar(&o.replace, "replace", false, "replace the machine that has already joined under this name")
 	return cmd
 }
 
@@ -139,7 +139,7 @@ func admitHost(ctx context.Context, c *operator.Client, host, code, signers stri
 		return err
 	}
 	if want := invite.Code(c.Hub.Pin, asked.Key, signers); !strings.EqualFold(want, code) {
-		return fmt.Errorf("the code is not that of the host that asks: somebody else may ask as %s, or the hub has other signers than this catalog. Nothing was changed", host)
+		return fmt.Errorf("the code does not match: another machine may be asking to join as %s, or the hub's signers differ from this catalog's. Nothing was changed", host)
 	}
 	return c.Post(ctx, path, asked, nil)
 }
@@ -147,15 +147,14 @@ func admitHost(ctx context.Context, c *operator.Client, host, code, signers stri
 func newJoinCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "join INVITATION | join ADDRESS",
-		Short: "Let this host report to a hub and follow its catalog",
-		Long: `join takes the line that gyrum fleet invite has printed. This host makes a key of its own,
-and sends only the public half to the hub. From then on, gyrum-agent.service reports what
-differs, gets the catalog from the hub, and applies what enough people have approved. It
-verifies their signatures with the keys in /etc/gyrum/signers. join also creates the age key
-/etc/gyrum/age.key for secrets, unless it exists.
+		Short: "Join a hub and follow its catalog",
+		Long: `join takes an invitation from gyrum fleet invite. The host generates a key pair and sends the
+public key to the hub. gyrum-agent.service then fetches the catalog, reports drift and applies
+approved changes. It verifies signatures against /etc/gyrum/signers. join also creates the age
+key /etc/gyrum/age.key for secrets, unless it exists.
 
-Without an invitation, name the address of the hub. This host then shows a code, and waits
-until somebody lets it in with gyrum fleet invite --admit CODE.
+Without an invitation, pass the hub's URL. The host shows a code and waits until an operator
+runs gyrum fleet invite --admit CODE.
 
 If /etc/gyrum/catalog exists, the host keeps that catalog and only reports.`,
 		Example: `  sudo gyrum join gj1.…
@@ -299,7 +298,7 @@ func (p *program) followCatalog() (keeps bool, err error) {
 		return false, nil
 	}
 	if entries, err := os.ReadDir(place); err == nil && len(entries) > 0 {
-		p.say("this host keeps the catalog in %s and only reports to the hub; to follow the hub's catalog, remove that folder and join again", place)
+		p.say("this host keeps the catalog in %s and only reports to the hub; to follow the hub's catalog, remove that directory and join again", place)
 		return true, nil
 	}
 	_ = os.Remove(place) // an empty folder

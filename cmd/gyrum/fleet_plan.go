@@ -26,15 +26,15 @@ func newFleetPlanCmd(p *program, f *fleetFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan [WORD...]",
 		Short: "Show what would change on the hosts",
-		Long: `plan lets the selected hosts check themselves now, and shows what an apply would change. What
-would change in the same way on many hosts is one entry.
+		Long: `plan runs a check on the selected hosts and shows what an apply would change. Identical changes
+are grouped.
 
-With --against, it touches no host. It plays the hosts' newest tapes against another version
-of the catalog, and shows what that version would add. That is for a merge request:
---markdown prints it for a comment. A host counts as unknown if it is silent, or if its tape is
-older than its last report.
+With --against, it contacts no host. It replays each host's latest tape against another version
+of the catalog and shows the additional changes. --markdown formats them as a merge request
+comment. The result is unknown for a host that is silent or whose tape is older than its last
+report.
 
-Exit codes: 0 nothing would change, 2 something would, 1 something could not be found out.`,
+Exit codes: 0 no changes, 2 changes, 1 a result is unknown.`,
 		Example: `  gyrum fleet plan role:web
   gyrum fleet plan --against . --markdown >comment.md`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -73,7 +73,7 @@ Exit codes: 0 nothing would change, 2 something would, 1 something could not be 
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&against, "against", "", "play the newest tapes against this `CATALOG` and touch no host")
+	flags.StringVar(&against, "against", "", "replay the latest tapes against this `CATALOG` without contacting hosts")
 	flags.BoolVar(&markdown, "markdown", false, "print Markdown")
 	flags.DurationVar(&wait, "wait", time.Minute, "how long to wait for the hosts, a `TIME`")
 	_ = cmd.MarkFlagDirname("against")

@@ -30,15 +30,15 @@ func newFleetPublishCmd(p *program, f *fleetFlags) *cobra.Command {
 	var o publishFlags
 	cmd := &cobra.Command{
 		Use:   "publish",
-		Short: "Sign the catalog and give it to all hosts",
-		Long: `publish validates the whole catalog, signs it with your key, and gives it to the hub. Each host
-gets only its own part, with the values of its roles. It verifies the signature and then
-compares itself with the new catalog. Nothing is applied by that, except roles under enforce.
+		Short: "Sign the catalog and upload it to the hub",
+		Long: `publish validates the catalog, signs it with your key and uploads it to the hub. Each host
+receives only its part, verifies the signature and runs a check. Only enforced roles are
+applied.
 
-If the hub has a commit that this git checkout lacks, nothing is published, because that would
-take the changes of others back. To go back on purpose, use --force.
+publish refuses a checkout that lacks the hub's current commit, because it would revert other
+people's changes. Use --force to roll back deliberately.
 
-The key must be in the catalog's file signers. In CI, only this key is needed. Hosts follow
+The key must be in the catalog's signers file. In CI, only this key is needed. Hosts follow
 changes of that file, which an admin of the hub publishes or approvers co-sign.
 
 If catalog.yaml sets approvals, a change of signers, approvals, freeze or enforced roles needs

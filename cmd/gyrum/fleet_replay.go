@@ -53,7 +53,7 @@ func (p *program) replayFleet(ctx context.Context, c *operator.Client, words, ag
 	})
 	if len(wrong) > 0 {
 		p.printFindings(distinctFindings(wrong))
-		return nil, &exit{code: drift.ExitError, err: fmt.Errorf("%s has mistakes", against)}
+		return nil, &exit{code: drift.ExitError, err: fmt.Errorf("%s has errors", against)}
 	}
 	newSigners, err := signersDiffer(ctx, c, against)
 	if err != nil {
@@ -210,7 +210,7 @@ func (r *replayed) play(ctx context.Context, one view.Tape, catalogDigest string
 	for _, it := range report.Items {
 		c := view.Change{Digest: digests[it.Resource.ID], Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason, Changes: it.Changes, Blocked: it.Blocked}
 		if tape.Unknown(it) { // the old catalog did not have it, so nobody has looked yet
-			c.Digest, c.Blocked, c.Severity, c.Reason.Text = it.Resource.ID, "", drift.SeverityDrift, "new in the catalog; the hosts have not looked at it yet"
+			c.Digest, c.Blocked, c.Severity, c.Reason.Text = it.Resource.ID, "", drift.SeverityDrift, "new in the catalog; the hosts have not checked it yet"
 		}
 		if already := r.differs[one.Host][it.Resource.ID]; it.Severity != drift.SeverityWarn && (already == nil || already.Digest != c.Digest || r.enforces(one.Host, &c)) {
 			r.add(one.Host, c)

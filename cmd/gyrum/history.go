@@ -67,11 +67,10 @@ func newHistoryVerifyCmd(p *program) *cobra.Command {
 	var anchor string
 	cmd := &cobra.Command{
 		Use:   "verify",
-		Short: "Check that no record of the journal was changed, removed or moved",
-		Long: `verify checks the chain of digests through all records of all runs, and prints the digest
-of the newest record, the anchor. It cannot show that somebody wrote all files again so that
-they fit together. To detect this too, store the anchor on another machine and pass it to a
-later verify with --anchor.
+		Short: "Verify the journal's hash chain",
+		Long: `verify checks the hash chain across all runs and prints the anchor, the digest of the newest
+entry. To detect a rewrite of the whole chain, store the anchor on another machine and pass it
+to --anchor later.
 
 Exit codes: 0 the journal is complete, 1 it is damaged or does not contain the anchor.`,
 		Args: noArgs,

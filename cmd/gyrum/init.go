@@ -32,16 +32,16 @@ The example changes nothing: gyrum check finds this machine in sync.
 
 init does not overwrite files. If a file exists with other content, init writes nothing
 and lists all such files; but it keeps an existing README.md, .gitignore and .yamlfmt. If
-the folder already has manifests in hosts/ or host-roles/, init adds only the other files.
+the directory already has manifests in hosts/ or host-roles/, init adds only the other files.
 
-With --update, init replaces gyrum's definitions and schemas in DIR with those of this
-version, and adds files that cue needs. If one of them was changed by hand, init changes
-nothing and lists the changed files. It leaves out files that were generated with the
-catalog's own types; generate them again.`,
+With --update, init replaces gyrum's definitions and schemas in DIR with those of this version,
+and adds files that cue needs. If one of them was changed by hand, init changes nothing and
+lists the changed files. It leaves out files that were generated with the custom types;
+generate them again.`,
 		Example: `  gyrum init catalog
   gyrum init catalog --host web-1
   gyrum init --update`,
-		Args: optionalArg("folder"),
+		Args: optionalArg("directory"),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return nil, cobra.ShellCompDirectiveFilterDirs
 		},
@@ -49,7 +49,7 @@ catalog's own types; generate them again.`,
 			dir := "."
 			switch named := cmd.Flags().Changed("catalog"); {
 			case named && len(args) == 1 && filepath.Clean(args[0]) != filepath.Clean(p.flags.catalog):
-				return usage("the argument %s and --catalog %s are different folders; use only one of them", args[0], p.flags.catalog)
+				return usage("the argument %s and --catalog %s are different directories; use only one of them", args[0], p.flags.catalog)
 			case named:
 				dir = p.flags.catalog
 			case len(args) == 1:
@@ -89,8 +89,8 @@ func (p *program) initCatalog(dir string) error {
 	result, err := starter.Init(dir, host, version)
 	switch {
 	case errors.Is(err, starter.ErrTaken):
-		return fmt.Errorf("%s: %w; nothing was written. Move the files away, or choose another folder. To update the "+
-			"definitions in a catalog, use gyrum init --update", dir, err)
+		return fmt.Errorf("%s: %w; nothing was written. Move the files away, or choose another directory. To update the definitions in a "+
+			"catalog, use gyrum init --update", dir, err)
 	case err != nil && result != nil && len(result.Written) > 0:
 		return fmt.Errorf("%s: %w; %s already written (%s). Fix the problem and run the same command again to complete the catalog",
 			dir, err, plural(len(result.Written), "file"), strings.Join(result.Written, ", "))
@@ -101,7 +101,7 @@ func (p *program) initCatalog(dir string) error {
 		return nil
 	}
 	for _, f := range result.Kept {
-		p.say("kept %s, which is there already", text.Clean(f))
+		p.say("kept %s, which already exists", text.Clean(f))
 	}
 	if p.flags.verbose {
 		for _, f := range result.Written {
@@ -156,7 +156,7 @@ func (p *program) updateCatalog(dir string) error {
 		fmt.Fprintf(p.out, "removed %s\n", filepath.Join(dir, f))
 	}
 	if len(result.Generated) > 0 {
-		p.say("did not update %s, generated with the catalog's own types: run gyrum plugin export --catalog %s",
+		p.say("did not update %s, generated with the custom types: run gyrum plugin export --catalog %s",
 			strings.Join(result.Generated, ", "), text.ShellQuote(dir))
 	} else if len(result.Written)+len(result.Removed) == 0 {
 		p.say("the definitions in %s are up to date", text.Clean(dir))

@@ -23,8 +23,8 @@ func newLintCmd(p *program) *cobra.Command {
 	var o lint.Options
 	cmd := &cobra.Command{
 		Use:   "lint",
-		Short: "Find mistakes and probable mistakes in a catalog, and fix the simple ones",
-		Long: `lint lists all mistakes that validate lists. It also warns about things that are allowed
+		Short: "Find errors and likely problems in a catalog, and fix simple ones",
+		Long: `lint lists all errors that validate lists. It also warns about things that are allowed
 but probably wrong, such as unused files, an order of resources that needs a second
 apply, commands without a reason, and changed roles with an unchanged version.
 "gyrum explain RULE" describes each rule. lint does not check the layout of manifests;
@@ -37,8 +37,7 @@ comments, and lists the other findings.
 
 To find changed roles, lint compares their resources with the git commit HEAD, or with
 the commit before it if nothing has changed since HEAD. In CI, name the branch into which
-the change will be merged: --since origin/main compares with the commit where the two
-branches parted.
+the change will be merged: --since origin/main compares with the merge base.
 
 With -q, lint leaves out warnings, and they do not affect the exit code.
 

@@ -38,7 +38,7 @@ After an upgrade of gyrum, a built-in type replaces the released version that gy
 names, with a note. It gets only the capabilities in the lock; resources that need more
 are blocked. --exact turns this off.
 
-The catalog's own types, in plugins/x_<type>/, can be used only after they were added to
+The custom types, in plugins/x_<type>/, can be used only after they were added to
 gyrum.lock. lock refuses a type that could not be used, such as one whose module cannot be
 loaded, and says why.
 
@@ -59,7 +59,7 @@ Exit codes: 0 written or up to date, 1 --check found it out of date.`,
 	f.BoolVar(&o.check, "check", false, "write nothing, and fail if gyrum.lock is out of date")
 	f.BoolVar(&o.add, "add", false, "keep the plugins that gyrum.lock accepts now")
 	f.BoolVar(&o.exact, "exact", false, "do not let built-in types replace the locked versions; stays until --exact=false")
-	f.StringArrayVar(&o.keys, "key", nil, "require that this minisign public `KEY` has signed the catalog's own modules (can be repeated)")
+	f.StringArrayVar(&o.keys, "key", nil, "require that this minisign public `KEY` has signed the custom modules (can be repeated)")
 	return cmd
 }
 

@@ -13,9 +13,9 @@ import (
 func newManCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:    "man DIR",
-		Short:  "Write a man page for each command into a folder",
+		Short:  "Write a man page for each command into a directory",
 		Hidden: true,
-		Args:   oneArg("a folder"),
+		Args:   oneArg("a directory"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := os.MkdirAll(args[0], 0o755); err != nil {
 				return err

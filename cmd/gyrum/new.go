@@ -21,10 +21,10 @@ func newPluginNewCmd(p *program) *cobra.Command {
 the draft of a decision record. Change these files into the type that you need.
 docs/plugin-guide.md in gyrum's repository describes the steps.
 
-A name with x_ makes a type of the catalog's own. new also copies the packages into the
-catalog that plugins are written with, so the type needs only Go.
+A name with the prefix x_ creates a custom type in the catalog. new also vendors the plugin
+SDK, so building it needs only Go.
 
-A name without x_ makes a type for everybody, in gyrum's repository. go run ./tools/lint fails
+A name without x_ creates a built-in type in gyrum's repository. go run ./tools/lint fails
 there until the decision record is accepted and the generators have written the rest.`,
 		Example:           "  gyrum plugin new x_sysctl",
 		Args:              oneArg("the name of the new type"),
@@ -43,11 +43,11 @@ there until the decision record is accepted and the generators have written the 
 			result, err := create(folder, args[0], time.Now())
 			switch {
 			case errors.Is(err, scaffold.ErrNotHere):
-				return usage("%w; the name of a catalog's own type begins with %s, such as x_sysctl", err, catalog.OwnPrefix)
+				return usage("%w; the name of a custom type begins with %s, such as x_sysctl", err, catalog.OwnPrefix)
 			case errors.Is(err, scaffold.ErrName):
 				return usage("%w", err)
 			case errors.Is(err, fs.ErrExist):
-				return usage("the type exists already: %w", err)
+				return usage("the type already exists: %w", err)
 			case err != nil:
 				return err
 			}

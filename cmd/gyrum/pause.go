@@ -20,9 +20,9 @@ func newPauseCmd(p *program) *cobra.Command {
 	var end bool
 	cmd := &cobra.Command{
 		Use:   "pause --for TIME --reason TEXT",
-		Short: "Stop all applies on this host for some time",
-		Long: `During a pause, every apply ends with exit code 3 and prints the reason, also an apply that a
-timer starts. Checks continue, and gyrum undo still works. A pause does not shorten an earlier one.`,
+		Short: "Block applies on this host temporarily",
+		Long: `During a pause, every apply prints the reason and exits 3, including scheduled ones. Checks and
+gyrum undo still work. A new pause cannot shorten an existing one.`,
 		Example: `  gyrum pause --for 2h --reason "we are moving the database"
   gyrum pause --end`,
 		Args: noArgs,

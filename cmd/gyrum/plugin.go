@@ -247,7 +247,7 @@ func newPluginPrimeCmd(p *program) *cobra.Command {
 			}
 			defer store.Close()
 			if store.Cache() == "" {
-				return fmt.Errorf("the cache folder %s cannot be used; run the command with -v to see why", p.cacheDir())
+				return fmt.Errorf("the cache directory %s cannot be used; run the command with -v to see why", p.cacheDir())
 			}
 			bar.Say("compiling the plugins")
 			failed := store.Prime()

@@ -77,7 +77,7 @@ func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }
 
 func manifestsPage() string {
 	var b strings.Builder
-	b.WriteString(generated + "# What manifests hold\n\n`gyrum explain TYPE` and `gyrum explain TYPE.FIELD` print the " +
+	b.WriteString(generated + "# Manifest reference\n\n`gyrum explain TYPE` and `gyrum explain TYPE.FIELD` print the " +
 		"same. Fields without a mark are optional.\n")
 	section := func(r catalog.RecordDoc) {
 		title := "type " + r.Name
@@ -114,7 +114,7 @@ func rulesPage() string {
 
 func reasonsPage() string {
 	var b strings.Builder
-	b.WriteString(generated + "# Words of reports\n\n`gyrum explain WORD` prints the same. `gyrum explain RUN#ITEM` " +
+	b.WriteString(generated + "# Report reference\n\n`gyrum explain WORD` prints the same. `gyrum explain RUN#ITEM` " +
 		"describes the words of one recorded item.\n")
 	table := func(title, head string, words []drift.Word) {
 		fmt.Fprintf(&b, "\n## %s\n\n| %s | | |\n|---|---|---|\n", title, head)
@@ -122,10 +122,10 @@ func reasonsPage() string {
 			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", w.Name, cell(w.Title), cell(w.Doc))
 		}
 	}
-	table("Codes of reasons", "`reason.code`", drift.Reasons())
-	table("Verbs of actions", "`action_to_apply.verb`", drift.VerbWords())
+	table("Reason codes", "`reason.code`", drift.Reasons())
+	table("Action verbs", "`action_to_apply.verb`", drift.VerbWords())
 	table("Severities", "`severity`", drift.SeverityWords())
-	table("Results of items", "`result.status`", drift.StatusWords())
+	table("Item results", "`result.status`", drift.StatusWords())
 	return b.String()
 }
 

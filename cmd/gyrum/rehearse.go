@@ -25,11 +25,10 @@ func newRehearseCmd(p *program) *cobra.Command {
 		Short: "Apply the plan to a temporary copy of this machine",
 		Long: `rehearse makes a copy of this machine in memory and applies the plan there. It shows
 which actions succeed, which services run afterwards, and what else would change. The
-machine itself does not change, and its services go on.
+machine itself does not change, and its services keep running.
 
-The copy has no network; only apt can download packages. In it run the services that
-the catalog manages and that run on this machine. Timers start nothing. Secrets are
-read as in an apply, and disappear with the copy.
+The copy has no network except for downloads. It starts the managed services that are running
+on this machine, but no timers. Secrets are read as in an apply and discarded with the copy.
 
 With a COMMAND after --, rehearse runs it in the copy instead of an apply.
 

@@ -14,13 +14,13 @@ import (
 func newRenderCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "render HOST [ROLE]",
-		Short: "Print the role manifests that a host gets, with its values filled in",
-		Long: `render prints the manifests of a host's roles in the order of apply. A role that is
+		Short: "Print a host's rendered role manifests",
+		Long: `render prints the manifests of a host's roles in apply order. A role that is
 written in CUE is evaluated with the values of the host. The output is YAML, one document
 for each role, and valid as a manifest itself. It contains references to secrets, but no
 secrets.
 
-Exit codes: 0 printed, 1 the manifests of the host have mistakes.`,
+Exit codes: 0 printed, 1 the manifests of the host have errors.`,
 		Example: `  gyrum render web-1
   gyrum render web-1 web`,
 		Args: func(cmd *cobra.Command, args []string) error {

@@ -38,7 +38,7 @@ removes the YAML file. Comments are kept. Hosts get the same manifest as before.
 			case c.InCUE(role):
 				return fmt.Errorf("the role %s is written in CUE already", role)
 			case record == nil || !record.Complete:
-				return fmt.Errorf("the catalog has no role %s without mistakes%s; gyrum validate lists mistakes", role, didYouMean(role, c.RoleNames(), ""))
+				return fmt.Errorf("the catalog has no role %s without errors%s; gyrum validate lists errors", role, didYouMean(role, c.RoleNames(), ""))
 			}
 			from := c.Role(role).File
 			raw, err := fs.ReadFile(c.Files(), from)

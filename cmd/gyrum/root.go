@@ -91,11 +91,11 @@ Try these commands first:
   gyrum check --catalog catalog        shows how this machine differs from it; changes nothing
   sudo gyrum apply --catalog catalog   shows the same plan and executes it after you confirm it
 
-"gyrum explain" describes resource types, fields, rules and the words in reports.
-The documentation is at https://gyrum.ai, and in the folder docs/ of the source code.
+"gyrum explain" describes resource types, fields, rules and reason codes. The manual is in
+/usr/share/doc/gyrum/docs (under PREFIX after make install) and in docs/ of the source tree.
 
 Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
-3 plan refused or not confirmed, 4 another apply runs, 64 wrong usage.`,
+3 plan refused or not confirmed, 4 another apply is running, 64 usage error.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          func(cmd *cobra.Command, args []string) error { return unknownCommand(cmd, args) },

@@ -166,13 +166,13 @@ func explainUsage(e *engine.Engine) []string {
 // printTimings prints where the time of a check went.
 func (p *program) printTimings(e *engine.Engine, report *drift.Report) {
 	row := func(took time.Duration, what string) { fmt.Fprintf(p.err, "  %8.4f s  %s\n", took.Seconds(), what) }
-	fmt.Fprintln(p.err, "where the time went; the types are checked at the same time:")
+	fmt.Fprintln(p.err, "timings (types are checked concurrently):")
 	row(e.CatalogTime(), "reading the host's manifests")
 	usage := e.Usage()
 	for _, typ := range slices.Sorted(maps.Keys(usage)) {
 		for _, capability := range slices.Sorted(maps.Keys(usage[typ])) {
 			q := usage[typ][capability]
-			row(q.Time, fmt.Sprintf("%s: %s, %s", typ, capability, findings.Count(q.Count, "question")))
+			row(q.Time, fmt.Sprintf("%s: %s, %s", typ, capability, findings.Count(q.Count, "call")))
 		}
 	}
 	if loaded := e.Plugins().Loaded(); len(loaded) > 0 {

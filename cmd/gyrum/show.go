@@ -19,7 +19,7 @@ func newShowCmd(p *program) *cobra.Command {
 		Use:   "show RUN[#ITEM]",
 		Short: "Show a recorded run, or one of its items with everything that it changed",
 		Long: `show prints an apply from the journal, or a check that was saved with --save. RUN is the
-id of a run, the beginning of an id, or the word last. RUN#ITEM shows one item. ITEM is
+id of a run, an id prefix, or the word last. RUN#ITEM shows one item. ITEM is
 its number, counted from 0, or the id of its resource. Use RUN#ITEM to refer to a change,
 for example in a ticket.`,
 		Example: `  gyrum show last

@@ -47,7 +47,7 @@ With --confirm-within, gyrum confirms each successful apply through a new login.
 fails, the host undoes the apply.
 
 Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 not confirmed,
-4 another apply runs.`,
+4 another apply is running.`,
 		Example: `  gyrum ssh apply role:web
   gyrum ssh apply web-1 --only firewall --confirm-within 2m
   gyrum ssh check -o json >plan.json; gyrum ssh apply --plan plan.json`,

@@ -50,8 +50,8 @@ func newSSHRelayCmds(p *program, f *sshFlags) (all []*cobra.Command) {
 		},
 	}, {
 		name: "remove", short: "Delete the uploaded programs and catalogs from each host",
-		long: "remove deletes what gyrum ssh has uploaded, and the cache unless gyrum is installed there.\nThe journal, the secrets and " +
-			"all managed resources stay. It refuses while an apply runs or\nwaits for its confirmation.",
+		long: "remove deletes what gyrum ssh has uploaded, and the cache unless gyrum is installed there.\nThe journal, the secrets and all " +
+			"managed resources stay. It refuses while an apply runs or\nis awaiting confirmation.",
 		changes: true, timeout: sshReadTimeout,
 		call: func(c *controller, h *sshHost, _ remote.Request) *remote.Reply {
 			return c.call(h, remote.Request{Remove: true})

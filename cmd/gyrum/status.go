@@ -21,12 +21,12 @@ func newStatusCmd(p *program) *cobra.Command {
 	var fetch, metrics bool
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Say what differs on this host, and since when",
-		Long: `status answers at once from what the last check and the last apply recorded. It does not
-look at the host again. The agent, gyrum-check.timer, check --save and apply record it.
+		Short: "Show the last known drift and its age",
+		Long: `status prints the last stored result without checking the host again. The agent,
+gyrum-check.timer, check --save and apply update that result.
 
-It also says what keeps applies from running now, and whether the catalog's checkout is up
-to date. gyrum without a command does the same.
+It also shows anything that blocks applies, and whether the catalog checkout is up to date.
+gyrum without a command does the same.
 
 Exit codes: those of the last check.`,
 		Example: `  gyrum status
@@ -48,8 +48,8 @@ Exit codes: those of the last check.`,
 			return p.showStatus(known, metrics)
 		},
 	}
-	cmd.Flags().BoolVar(&fetch, "fetch", false, "first ask the upstream of the catalog's checkout for new commits")
-	cmd.Flags().BoolVar(&metrics, "metrics", false, "print metrics in the text format of Prometheus")
+	cmd.Flags().BoolVar(&fetch, "fetch", false, "fetch the catalog's upstream first")
+	cmd.Flags().BoolVar(&metrics, "metrics", false, "print metrics in the Prometheus text format")
 	return cmd
 }
 

@@ -59,10 +59,9 @@ func newTapeCmd(p *program) *cobra.Command {
 func newTapeCatCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "cat FILE",
-		Short: "Print a tape as lines of JSON",
-		Long: `cat prints the header of a tape, and then one line for each question and its reply. The
-output is a tape too: you can compare it, edit it and replay it. So you can write test
-cases for hosts that do not exist.`,
+		Short: "Print a tape as JSON Lines",
+		Long: `cat prints a tape's header, then one line per query and reply. The output is a valid tape that
+you can diff, edit and replay, for example to test a hypothetical host.`,
 		Example: "  gyrum tape cat web-1.tape > tests/web-1.jsonl",
 		Args:    oneArg("one tape"),
 		RunE: func(_ *cobra.Command, args []string) error {

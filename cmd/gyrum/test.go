@@ -27,11 +27,11 @@ func newTestCmd(p *program) *cobra.Command {
 		Short: "Run the test cases of a catalog",
 		Long: `test checks recorded hosts against the catalog and compares the results with what the
 test cases expect. It needs neither the hosts nor root, so it can run in CI. Without
-arguments it runs all cases in the catalog's folder tests/.
+arguments it runs all cases in the catalog's directory tests/.
 
 A case is a file tests/NAME.yaml:
 
-  tape: web-1.jsonl          the tape of a host, in the same folder
+  tape: web-1.jsonl          the tape of a host, in the same directory
   host: web-1                optional; by default the host of the tape
   expect:
     - verb: write

@@ -42,7 +42,7 @@ built from the cases. The suite checks that the plugin
 
 By default, test uses the modules that are part of gyrum, or those in plugins/x_<type> of the
 catalog. With --modules it reads <type>.json, <type>.observe.wasm and <type>.apply.wasm from
-a folder. The cases are the *.txt files in --cases, or in plugins/<type>/testdata/cases.
+a directory. The cases are the *.txt files in --cases, or in plugins/<type>/testdata/cases.
 test stops early if a module cannot be loaded or does not end.
 
 Exit codes: 0 all tests pass, 1 a test fails.`,
@@ -79,7 +79,7 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 				}
 				if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 					known, _ := p.completeTypes(cmd, nil, "")
-					return usage("there is no folder %s with golden cases of %s; name one with --cases%s", dir, typ, didYouMean(typ, known, ""))
+					return usage("there is no directory %s with golden cases of %s; name one with --cases%s", dir, typ, didYouMean(typ, known, ""))
 				}
 				if own {
 					built, err := ownModules(filepath.Join(p.flags.catalog, owntype.Folder, typ), typ)
@@ -102,8 +102,8 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&modules, "modules", "", "read the modules from this `FOLDER`")
-	cmd.Flags().StringVar(&cases, "cases", "", "read the golden cases from this `FOLDER`")
+	cmd.Flags().StringVar(&modules, "modules", "", "read the modules from this `DIR`")
+	cmd.Flags().StringVar(&cases, "cases", "", "read the golden cases from this `DIR`")
 	_ = cmd.MarkFlagDirname("modules")
 	_ = cmd.MarkFlagDirname("cases")
 	return cmd

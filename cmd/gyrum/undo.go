@@ -24,11 +24,10 @@ func newUndoCmd(p *program) *cobra.Command {
 	a := newUndoFlags(false)
 	cmd := &cobra.Command{
 		Use:   "undo RUN",
-		Short: "Bring back the state before an apply",
-		Long: `undo plans the way back from a recorded apply: old contents, modes and owners of files,
-versions of packages, states of units, accounts and who can log in to them. It first lists
-what cannot be undone, such as commands. Then it works like apply: it shows the plan and
-asks. Before this, nothing changes. The last apply is the last one that changed something.
+		Short: "Restore the state before an apply",
+		Long: `undo reverts a recorded apply: file contents, modes and owners, package versions, unit states,
+accounts and their access. It lists what cannot be undone, such as commands, then shows the
+plan and asks for confirmation. "last" is the latest apply that changed something.
 
 An undo is recorded like every other apply, so you can undo it too.`,
 		Example: `  gyrum undo last
@@ -73,13 +72,13 @@ func (p *program) undo(cmd *cobra.Command, name string, a *applyFlags) error {
 		return err
 	}
 	if undo.IsUndo(run.log) {
-		p.say("run %s was itself an undo; this brings back the changes that it took back", run.summary.RunID)
+		p.say("run %s was itself an undo; this reapplies the changes that it reverted", run.summary.RunID)
 	}
 	if len(run.log.Damage) > 0 {
-		p.say("the record of run %s is damaged, so look at this plan with care: %s", run.summary.RunID, run.log.Damage[0])
+		p.say("the record of run %s is damaged, so review this plan carefully: %s", run.summary.RunID, run.log.Damage[0])
 	}
 	p.list("This cannot be undone:", result.Impossible)
-	p.list("These have changed again since that run, and the undo takes back those changes too:", result.Later)
+	p.list("These have changed again since that run, and the undo reverts those changes too:", result.Later)
 	if result.Resources == 0 {
 		if len(result.Impossible) > 0 {
 			err = fmt.Errorf("nothing of run %s can be undone", run.summary.RunID)
@@ -181,7 +180,7 @@ func newConfirmCmd(p *program) *cobra.Command {
 		Short: "Keep the changes of an apply with --confirm-within",
 		Long: `apply --confirm-within 2m undoes its changes after two minutes, unless you run confirm in
 time. Run it from a new login: that proves that the changes have not locked you out. The
-apply lists beforehand what would not come back.`,
+apply lists beforehand what an undo cannot restore.`,
 		Example: `  gyrum apply --confirm-within 2m
   gyrum confirm`,
 		Args: noArgs,
@@ -194,7 +193,7 @@ apply lists beforehand what would not come back.`,
 				return p.nothingToConfirm()
 			}
 			if err := (journal.KernelLock{}).Peek(filepath.Join(p.flags.stateDir, journal.LockName)); errors.Is(err, journal.ErrLocked) {
-				return &exit{drift.ExitLocked, fmt.Errorf("the apply still runs; wait until it has ended: %w", err)}
+				return &exit{drift.ExitLocked, fmt.Errorf("the apply is still running; wait for it to finish: %w", err)}
 			}
 			if expired {
 				p.flags.catalog = firstOf(remote.LastCatalog(p.flags.stateDir), p.flags.catalog) // for custom types
@@ -238,6 +237,6 @@ func (p *program) nothingToConfirm() error {
 		}
 		break
 	}
-	p.say("no apply waits for a confirmation")
+	p.say("no apply is awaiting confirmation")
 	return nil
 }

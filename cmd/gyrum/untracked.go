@@ -12,12 +12,12 @@ import (
 
 func newUntrackedCmd(p *program) *cobra.Command {
 	return &cobra.Command{
-		Use:   "untracked FOLDER",
-		Short: "List the files of a folder that no manifest declares",
-		Long: `untracked lists what is in a folder and comes neither from a manifest nor from a Debian package,
+		Use:   "untracked DIR",
+		Short: "List unmanaged files in a directory",
+		Long: `untracked lists the files in a directory that belong to neither a manifest nor a Debian package,
 such as a configuration file that somebody added by hand. It deletes nothing.`,
 		Example: `  sudo gyrum untracked /etc/nginx`,
-		Args:    oneArg("a folder, such as /etc/nginx"),
+		Args:    oneArg("a directory, such as /etc/nginx"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, err := filepath.Abs(args[0])
 			if err != nil {
@@ -26,7 +26,7 @@ such as a configuration file that somebody added by hand. It deletes nothing.`,
 			if info, err := os.Stat(dir); err != nil {
 				return err
 			} else if !info.IsDir() {
-				return usage("%s is not a folder", dir)
+				return usage("%s is not a directory", dir)
 			}
 			e, err := p.openHost(cmd, p.config())
 			if err != nil {

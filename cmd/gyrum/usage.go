@@ -129,7 +129,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		instead := invalid.Unwrap().Error()
 		switch invalid.GetFlag().Value.Type() {
 		case "int":
-			instead = "write a whole number"
+			instead = "write an integer"
 		case "bool":
 			instead = "write true or false, or the flag alone"
 		}

@@ -15,11 +15,11 @@ func newValidateCmd(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "validate",
 		Short: "Validate a whole catalog: all hosts, all roles, and the links between them",
-		Long: `validate reads all files of the catalog and lists all mistakes at once. Each mistake has
+		Long: `validate reads all files of the catalog and lists all errors. Each error has
 the form file:line:column: rule: message, with a hint on the next line. check and apply
 validate only the files that their host uses.
 
-Exit codes: 0 valid, 1 mistakes found.`,
+Exit codes: 0 valid, 1 errors found.`,
 		Example: `  gyrum validate --catalog ./catalog
   gyrum validate -o github`,
 		Args: noArgs,
@@ -34,7 +34,7 @@ Exit codes: 0 valid, 1 mistakes found.`,
 				return err
 			}
 			if n := countErrors(found); n > 0 {
-				return &exit{code: drift.ExitError, err: fmt.Errorf("%s in the catalog %s", plural(n, "mistake"), p.flags.catalog)}
+				return &exit{code: drift.ExitError, err: fmt.Errorf("%s in the catalog %s", plural(n, "error"), p.flags.catalog)}
 			}
 			if format.value == formatText && !p.flags.quiet {
 				fmt.Fprintf(p.out, "valid: %s, %s\n", plural(len(c.HostNames()), "host"), plural(len(c.RoleNames()), "role"))

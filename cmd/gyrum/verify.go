@@ -32,7 +32,7 @@ func newPluginVerifyCmd(p *program) *cobra.Command {
 		Use:   "verify [TYPE...]",
 		Short: "Check the digests of plugins against gyrum.lock",
 		Long: `verify computes the digests of both modules of each type, and compares them with the
-type's manifest and with the catalog's gyrum.lock. For the catalog's own types it also
+type's manifest and with the catalog's gyrum.lock. For the custom types it also
 checks that the exported files match their sources, that there is an accepted decision
 record, and that the modules are signed if gyrum.lock has keys.
 

@@ -40,7 +40,7 @@ type moduleInfo struct {
 func newVersionCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Short: "Print the version of the program, its runtime and its plugins",
+		Short: "Print the version of gyrum, its runtime and its plugins",
 		Args:  noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			v := buildInfo()

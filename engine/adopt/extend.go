@@ -52,7 +52,7 @@ var versionLine = lazy.Regexp(`(?m)^version:[ \t]*([0-9]+)`)
 func extended(raw []byte, r *Role) ([]byte, error) {
 	var document yaml.Node
 	if err := yaml.Unmarshal(raw, &document); err != nil || len(document.Content) != 1 {
-		return nil, errors.New("it is no valid manifest")
+		return nil, errors.New("it is not a valid manifest")
 	}
 	fields, at, end := document.Content[0].Content, -1, strings.Count(string(raw), "\n")+1
 	for i := 0; i+1 < len(fields); i += 2 {
@@ -63,7 +63,7 @@ func extended(raw []byte, r *Role) ([]byte, error) {
 		}
 	}
 	if at < 0 || fields[at].Kind != yaml.SequenceNode || fields[at].Style&yaml.FlowStyle != 0 && len(fields[at].Content) > 0 {
-		return nil, errors.New("its resources are not written as a list with one item a line")
+		return nil, errors.New("its resources are not written as a list with one item per line")
 	}
 	lines := strings.SplitAfter(strings.TrimSuffix(string(raw), "\n")+"\n", "\n")
 	lines = lines[:len(lines)-1]

@@ -275,7 +275,7 @@ func (r *Role) leaveOutInvalid() {
 func (r Resource) Invalid() string {
 	text := r.yaml()
 	if strings.Contains(text, "binary ") {
-		return "it has a text that is not UTF-8"
+		return "it has a string that is not UTF-8"
 	}
 	if found := catalog.CheckResources([]byte(text)); r.Type != "" && len(found) > 0 {
 		return found[0].Message

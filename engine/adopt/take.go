@@ -113,7 +113,7 @@ func (p *proposal) takeAccount(name string) (*Role, []Resource, error) {
 func (p *proposal) takeFile(path string) (*Role, []Resource, error) {
 	f := p.m.look(filepath.Clean(path))
 	if f == nil {
-		return nil, nil, fmt.Errorf("%s is no file that can be read", path)
+		return nil, nil, fmt.Errorf("%s is not a file that can be read", path)
 	}
 	if f.tooLarge {
 		return nil, nil, fmt.Errorf("%s is larger than 1 MiB; install it from a package", path)
@@ -127,7 +127,7 @@ func (p *proposal) takeFolder(path string) (*Role, []Resource, error) {
 	path = filepath.Clean(path)
 	info, err := p.m.stat(path)
 	if err == nil && info.Mode()&fs.ModeType != fs.ModeDir {
-		err = fmt.Errorf("%s is no folder", path)
+		err = fmt.Errorf("%s is not a directory", path)
 	}
 	if err != nil {
 		return nil, nil, err

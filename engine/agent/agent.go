@@ -123,12 +123,12 @@ func Run(ctx context.Context, c Config) error {
 			if a.state.Stopped != "" {
 				a.state.Stopped, a.state.Applies = "", nil
 			}
-			a.due.Everything("somebody asked for it")
+			a.due.Everything("it was requested")
 			look = time.After(debounce) // also if the agent waits to try something again
 		case why := <-a.Ask:
 			a.due.Everything(why)
 		case <-everything.C:
-			a.due.Everything("the time had come")
+			a.due.Everything("it was scheduled")
 		case <-a.due.wake:
 			if look == nil {
 				look = time.After(max(debounce, time.Until(a.busy)-credit))
@@ -192,7 +192,7 @@ func (a *agent) look(ctx context.Context) (next, again time.Duration) {
 	}
 	if missed == nil && a.state.Problem != "" {
 		a.state.Problem, a.retry = "", 0
-		a.say(Event{Text: "the agent sees the whole host again"})
+		a.say(Event{Text: "full checks succeed again"})
 	}
 	a.state.CheckedAt, a.state.Why, a.state.NextAt = begin.UTC(), due.why, now.Add(next).UTC()
 	a.remember()
@@ -298,7 +298,7 @@ func (a *agent) tell(ctx context.Context) {
 	a.told = time.Now()
 	err := a.PassOn(ctx)
 	if err != nil && ctx.Err() == nil {
-		a.Log(Event{Text: "nobody was told what has changed: " + err.Error(), Level: Failed})
+		a.Log(Event{Text: "the change notification failed: " + err.Error(), Level: Failed})
 	}
 	a.state.Untold = err != nil
 	a.remember()

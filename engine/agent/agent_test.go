@@ -194,18 +194,18 @@ func TestWhatWasLostIsCheckedOnce(t *testing.T) {
 		for i := range 30000 {
 			w.due.Resource(fmt.Sprint("file:/", i%200))
 		}
-		w.due.Everything("more files changed at once than the kernel reports")
-		w.due.Everything("the connection to systemd has ended")
+		w.due.Everything("the inotify queue overflowed")
+		w.due.Everything("the connection to systemd was lost")
 		pass(5 * time.Second)
 		w.want(t, "all")
 	})
 }
 
 func TestAProblemIsTriedAgain(t *testing.T) {
-	w := &world{open: errors.New("the catalog has 1 mistake")}
+	w := &world{open: errors.New("the catalog has 1 error")}
 	w.run(t, func() {
 		pass(10 * time.Minute)
-		if w.opened < 10 || w.opened > 20 || w.state.Problem != "the catalog has 1 mistake" || len(w.log) != 1 {
+		if w.opened < 10 || w.opened > 20 || w.state.Problem != "the catalog has 1 error" || len(w.log) != 1 {
 			t.Errorf("opened %d times, problem %q, log %q", w.opened, w.state.Problem, w.log)
 		}
 		if w.passed != 1 {
@@ -217,7 +217,7 @@ func TestAProblemIsTriedAgain(t *testing.T) {
 		if w.state.Problem != "" || w.passed != 2 {
 			t.Errorf("the problem stays: %q, and others were told %d times", w.state.Problem, w.passed)
 		}
-		w.open = errors.New("the catalog has 2 mistakes")
+		w.open = errors.New("the catalog has 2 errors")
 		w.due.Everything("the catalog has changed")
 		pass(10 * time.Minute)
 		w.open = nil

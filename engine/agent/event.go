@@ -59,7 +59,7 @@ func eventOf(c status.Change) Event {
 // events into systemd's journal. Otherwise the events go to out.
 func (c *Config) ReportTo(out io.Writer) (err error) {
 	if c.Watchdog, err = daemon.SdWatchdogEnabled(false); err != nil {
-		return fmt.Errorf("the watchdog of systemd: %w", err)
+		return fmt.Errorf("systemd watchdog: %w", err)
 	}
 	c.CPU = func() time.Duration {
 		var used syscall.Rusage

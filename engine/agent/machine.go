@@ -51,7 +51,7 @@ func Lock(stateDir string) (last State, release func() error, err error) {
 		return last, nil, err
 	}
 	if _, err := statefile.Read(system, stateFile(stateDir), &last); err != nil {
-		last = State{Stopped: "what the agent remembered is damaged, so nobody knows how much it has changed"}
+		last = State{Stopped: "the agent's state file is corrupt, so its change count is unknown"}
 	}
 	return last, release, nil
 }
@@ -140,7 +140,7 @@ func (m *thisMachine) watchFiles(due *Due) error {
 	for _, dir := range []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system"} {
 		files.Tree(dir, due.Host)
 	}
-	files.Path(pause.File(m.StateDir()), func() { due.Everything("somebody has begun or ended a pause") })
+	files.Path(pause.File(m.StateDir()), func() { due.Everything("a pause began or ended") })
 	recorded := m.recordedByOthers()
 	files.Path(status.File(m.StateDir()), func() {
 		if why := recorded(); why != "" {
@@ -264,7 +264,7 @@ func (m *thisMachine) watchUnits(ctx context.Context, due *Due) error {
 	m.units = units
 	go func() {
 		if units.Run(due.Host) {
-			due.Everything("the connection to systemd has ended")
+			due.Everything("the connection to systemd was lost")
 		}
 	}()
 	return nil
@@ -337,7 +337,7 @@ func (m *thisMachine) Plan(ctx context.Context) (Apply, error) {
 		return Apply{}, nil
 	}
 	if pkgdb.Open("/").Busy() {
-		return Apply{Waits: "another program installs packages", Again: waitForOthers}, nil
+		return Apply{Waits: "another process is installing packages", Again: waitForOthers}, nil
 	}
 	if paused, err := pause.Read(fsys.System("/"), m.StateDir(), time.Now()); err != nil {
 		return Apply{}, err
@@ -350,7 +350,7 @@ func (m *thisMachine) Plan(ctx context.Context) (Apply, error) {
 	if waits, err := undo.ReadPending(m.StateDir()); err != nil {
 		return Apply{}, err
 	} else if waits != nil {
-		return Apply{Waits: "an apply waits for its confirmation", Again: waitForOthers}, nil
+		return Apply{Waits: "an apply is awaiting confirmation", Again: waitForOthers}, nil
 	}
 	report, err := m.Engine.Check(ctx, engine.CheckOptions{Selection: m.enforced()})
 	if err != nil {
@@ -361,7 +361,7 @@ func (m *thisMachine) Plan(ctx context.Context) (Apply, error) {
 	}
 	last, err := status.Read(fsys.System("/"), m.StateDir())
 	if err == nil && last != nil && m.isUndone(last.Apply, report) {
-		return Apply{Waits: "an undo took these changes back; correct the catalog, or apply it yourself", Again: waitForOthers}, nil
+		return Apply{Waits: "an undo reverted these changes; correct the catalog, or apply it yourself", Again: waitForOthers}, nil
 	}
 	a := Apply{PlanHash: report.PlanHash}
 	if len(changes(report.Items)) > 0 { // then the apply also runs the commands that run every time

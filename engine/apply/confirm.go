@@ -24,7 +24,7 @@ func (o *Options) confirm(p *plan.Plan) (how, why string, err error) {
 	case o.AutoConfirm:
 		return journal.ByFlag, "", nil
 	case o.Confirm == nil:
-		return "", "the plan is not confirmed: there is no terminal to ask at; name its hash with --confirm-plan, or use --auto-confirm", nil
+		return "", "the plan is not confirmed: there is no terminal; pass its hash with --confirm-plan, or use --auto-confirm", nil
 	}
 	yes, err := o.Confirm(p.Report)
 	switch {
@@ -54,7 +54,7 @@ func (o *Options) confirmUnderLock(ctx context.Context, p *plan.Plan, how string
 		return nil, "", err
 	}
 	if now.Report.PlanHash != p.Report.PlanHash && !o.AutoConfirm && (how != journal.ByNothing || now.Acts()) {
-		return now, fmt.Sprintf("another apply ran on this host in the meantime, so the plan is now another one (%s): read it and confirm that", now.Report.PlanHash), nil
+		return now, fmt.Sprintf("another apply ran on this host in the meantime, so the plan has changed (%s): read it and confirm that", now.Report.PlanHash), nil
 	}
 	return now, "", nil
 }

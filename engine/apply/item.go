@@ -20,7 +20,7 @@ func (r *run) withoutLooking(m *member) {
 		m.finish(drift.Skipped, "not begun: the journal can no longer be written")
 	case r.stop.Err() != nil && s.Acts():
 		r.interrupted = true
-		m.finish(drift.Skipped, "not begun: the run was told to stop")
+		m.finish(drift.Skipped, "not begun: the run was interrupted")
 	case !s.Acts():
 		m.finish(drift.Skipped, "")
 		return
@@ -98,7 +98,7 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 		it.Observed = plan.OrNull(now.Observation.Observed)
 		it.Reason, it.Changes = d.Reason, d.Changes // they belong to what was observed now
 		if !plan.SameAction(s.Decision, d) {
-			it.Note = plan.JoinNotes(it.Note, "computed anew in this run, after what it did before; the plan said "+string(s.Decision.Verb))
+			it.Note = plan.JoinNotes(it.Note, "recomputed after earlier actions; the plan said "+string(s.Decision.Verb))
 		}
 	}
 }

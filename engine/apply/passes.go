@@ -42,7 +42,7 @@ func (r *run) passes(p *plan.Plan) (last *plan.Plan, err error) {
 			err = errors.Join(err, fmt.Errorf("at the end of pass %d: %w", number, kept))
 		}
 		if observed != nil {
-			return last, errors.Join(err, fmt.Errorf("what the host is like now could not be observed: %w", observed))
+			return last, errors.Join(err, fmt.Errorf("the final check failed: %w", observed))
 		}
 		last = next
 		remaining := r.remaining(next, number+1)

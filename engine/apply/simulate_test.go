@@ -28,7 +28,7 @@ func TestSpeculationFindsWhatNeverConverges(t *testing.T) {
 		"a marker that an earlier item makes": {[]any{"r", file("/m", "1"), creates("/m")}, nil, []string{
 			"command:c: file:/m makes /m first, so the command will not run"}},
 		"a folder that goes while something is to live in it": {[]any{"r", absent(dir("/a")), file("/a/f", "1")}, func(b *bench) { b.has(dir("/a")) }, []string{
-			"directory:/a: a folder that is not empty stays, and file:/a/f is declared in it"}},
+			"directory:/a: a directory that is not empty stays, and file:/a/f is declared in it"}},
 		"a service that its timer starts again": {[]any{"r", stopped("s.service"), unit("s.timer")}, func(b *bench) { runs(b, "s.service") }, []string{
 			"systemd_unit:s.service: s.timer runs and may start it again at any time",
 			"systemd_unit:s.timer: it may start s.service again, which is declared stopped"}},

@@ -115,7 +115,7 @@ func (b *Bootstrap) claim() error {
 	if len(entries) > 0 {
 		return fmt.Errorf("%s has files that no bootstrap has put there: move them away, or use them with --catalog %[1]s", b.Folder)
 	}
-	return b.write(Marker{Stage: claimed, Done: "the folder belongs to gyrum bootstrap", Folder: b.Folder})
+	return b.write(Marker{Stage: claimed, Done: "the directory belongs to gyrum bootstrap", Folder: b.Folder})
 }
 
 // replace puts a folder into the place of another one. A power cut can leave the place empty, but never with a part of a catalog.

@@ -114,7 +114,7 @@ func TestWhenACatalogIsFetchedAgain(t *testing.T) {
 	if err := errors.Join(m.run(), m.run()); err != nil || m.fetched != 1 {
 		t.Fatalf("the catalog was fetched %d times: %v", m.fetched, err)
 	}
-	m.refused = errors.New("a mistake")
+	m.refused = errors.New("an error")
 	if err := m.run(); !errors.Is(err, m.refused) {
 		t.Fatal(err)
 	}

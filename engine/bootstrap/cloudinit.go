@@ -124,7 +124,7 @@ func (s Seed) settings(add func(path, permissions, content string)) (git bool, e
 	}
 	if machine != "" {
 		if from.Kind != Repository {
-			return false, errors.New("only the address of a git repository can have a user and a password")
+			return false, errors.New("only a git URL can contain a user and a password")
 		}
 		add(netrc, "0600", machine)
 	}
@@ -140,16 +140,16 @@ func (s Seed) install(add func(path, permissions, content string), git bool) (st
 	}
 	switch {
 	case login().MatchString(s.Repository), login().MatchString(s.Package):
-		return "", errors.New("everybody on the new machine could read the password in the address of a repository or a package")
+		return "", errors.New("any user on the new machine could read the password in a repository or package URL")
 	case s.Repository != "" && s.Package != "":
 		return "", errors.New("name either a repository or a package")
 	case s.Repository != "":
 		source, ok := catalog.FlatAptSource(s.Repository, s.Key)
 		if !ok {
-			return "", errors.New("the key of the repository is no public key: name the file gyrum.asc that the repository has")
+			return "", errors.New("the key of the repository is not a public key: name the file gyrum.asc that the repository has")
 		}
 		if !aptAddress().MatchString(s.Repository) {
-			return "", fmt.Errorf("%q is no address of an apt repository: write one such as https://example.org/gyrum", s.Repository)
+			return "", fmt.Errorf("%q is not an apt repository URL: write one such as https://example.org/gyrum", s.Repository)
 		}
 		add(aptFile, "0644", source)
 		return install + "gyrum\n", nil
@@ -157,7 +157,7 @@ func (s Seed) install(add func(path, permissions, content string), git bool) (st
 		address, digest, _ := strings.Cut(s.Package, "#")
 		digest = strings.TrimPrefix(digest, "sha256:")
 		if digest != "" && !isSHA().MatchString(digest) || digest == "" && !strings.HasPrefix(address, "https://") {
-			return "", fmt.Errorf("%s: name the package with its digest, ADDRESS#SHA256", s.Package)
+			return "", fmt.Errorf("%s: name the package with its digest, URL#SHA256", s.Package)
 		}
 		if digest != "" {
 			digest = " SHA256:" + digest

@@ -54,8 +54,8 @@ var (
 // ParseSource reads a source as people write it: a folder, ARCHIVE#SHA256 or REPOSITORY#BRANCH, where the part from # on can be left out.
 func ParseSource(text string) (Source, error) {
 	if login().MatchString(text) {
-		return Source{}, fmt.Errorf("%s: leave out the user and the password, because others on the machine can read the arguments of a program; "+
-			"write them to /root/.netrc, where git finds them: machine HOST login USER password PASSWORD", login().ReplaceAllString(text, "$1"))
+		return Source{}, fmt.Errorf("%s: leave out the user and the password, because other users can read process arguments; write them to "+
+			"/root/.netrc, where git finds them: machine HOST login USER password PASSWORD", login().ReplaceAllString(text, "$1"))
 	}
 	place, ref, _ := strings.Cut(text, "#")
 	s := Source{Place: place, Ref: strings.TrimPrefix(ref, "sha256:")}
@@ -70,11 +70,11 @@ func ParseSource(text string) (Source, error) {
 	case remote().MatchString(place), strings.HasSuffix(place, ".git"), strings.HasSuffix(place, bundle):
 		s.Kind = Repository
 	default:
-		return Source{}, fmt.Errorf("%s is no folder: name a folder with a catalog, an archive such as catalog.tar.gz, or the address of a git repository", text)
+		return Source{}, fmt.Errorf("%s is not a directory: name a directory with a catalog, an archive such as catalog.tar.gz, or a git URL", text)
 	}
 	if s.Kind != Folder && openWay().MatchString(place) && (s.Kind == Repository || s.Ref == "") {
-		return Source{}, fmt.Errorf("%s: on the way, others could change this catalog, and with it what root runs: use https or ssh, "+
-			"or an archive with its digest, ADDRESS#SHA256", s)
+		return Source{}, fmt.Errorf("%s: this catalog could be tampered with in transit: use https or ssh, or an archive with its digest, "+
+			"URL#SHA256", s)
 	}
 	if !remote().MatchString(place) {
 		abs, err := filepath.Abs(s.Place)
@@ -205,7 +205,7 @@ func run(ctx context.Context, argv ...string) error {
 	case err != nil:
 		return fmt.Errorf("%w; install it with apt-get install %s", err, name)
 	case end.TimedOut:
-		return fmt.Errorf("%s did not end within %s", name, fetchTimeout)
+		return fmt.Errorf("%s timed out after %s", name, fetchTimeout)
 	case end.Exit != 0:
 		return fmt.Errorf("%s: %s", name, strings.TrimSpace(said.End(1000)))
 	}
@@ -216,10 +216,10 @@ func run(ctx context.Context, argv ...string) error {
 func unchanged(folder string) error {
 	changed, err := hasChanges(folder)
 	if err != nil {
-		return fmt.Errorf("%s is not replaced, because nobody can tell whether it has changes: %w; if it has none, remove the folder", folder, err)
+		return fmt.Errorf("%s is not replaced, because it cannot be checked for local changes: %w; if it has none, remove the directory", folder, err)
 	}
 	if changed {
-		return errors.New(folder + " has changes that are in no other place: save them elsewhere and remove the folder, or use them with --catalog " + folder)
+		return errors.New(folder + " has local changes: save them elsewhere and remove the directory, or use them with --catalog " + folder)
 	}
 	return nil
 }

@@ -89,7 +89,7 @@ func Open(root string) (*Catalog, error) {
 	}
 	if missing == 2 {
 		r.Close()
-		return nil, noCatalog{fmt.Errorf("%s is no catalog: it has neither %s/ nor %s/", root, tree.HostsDir, tree.RolesDir)}
+		return nil, noCatalog{fmt.Errorf("%s is not a catalog: it has neither %s/ nor %s/", root, tree.HostsDir, tree.RolesDir)}
 	}
 	_, stray, _ := c.dir.List(".") // readCatalog reports what cannot be read
 	c.stray = append(c.stray, stray...)

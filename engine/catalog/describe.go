@@ -97,7 +97,7 @@ func describeFields(a *schema.Alt) []FieldDoc {
 	}
 	for i := range a.Labels {
 		if l := &a.Labels[i]; slices.ContainsFunc(l.Match, func(p *schema.Pattern) bool { return p.Match(foreign) && !p.Match("y") }) {
-			return append(out, FieldDoc{Name: foreign, Kinds: []string{"anything"}, Doc: "Keys of other tools; gyrum does not read them."})
+			return append(out, FieldDoc{Name: foreign, Kinds: []string{"anything"}, Doc: "Extension keys for other tools; gyrum ignores them."})
 		}
 	}
 	return out

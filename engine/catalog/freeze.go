@@ -30,13 +30,13 @@ func readFreezes(r *document.Report, n *document.Node) []freeze {
 		for name, into := range map[string]*time.Time{"from": &f.from, "until": &f.Until} {
 			day, err := time.Parse(time.DateOnly, item.Str(name))
 			if err != nil && !r.Has(fmt.Sprintf("freeze[%d].%s", i, name)) && item.Get(name) != nil {
-				r.At(item.Get(name), RuleValue, fmt.Sprintf("freeze[%d].%s", i, name), "there is no such day", "write a day such as 2026-12-24")
+				r.At(item.Get(name), RuleValue, fmt.Sprintf("freeze[%d].%s", i, name), "the date is invalid", "write a date such as 2026-12-24")
 			}
 			*into = day
 		}
 		known := !f.Until.IsZero()
 		if f.Until = f.Until.AddDate(0, 0, 1); known && !f.Until.After(f.from) {
-			r.At(item, RuleValue, fmt.Sprintf("freeze[%d]", i), "it ends before it begins", "exchange from and until")
+			r.At(item, RuleValue, fmt.Sprintf("freeze[%d]", i), "it ends before it begins", "swap from and until")
 		}
 		freezes = append(freezes, f)
 	}

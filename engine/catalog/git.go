@@ -248,10 +248,10 @@ func Checkout(dir, revision, into string) error {
 	checkout := git.Checkout{Dir: dir}
 	commit, err := checkout.Commit(revision)
 	if err != nil {
-		return fmt.Errorf("%s is neither a folder nor a revision that git can read: %w", revision, err)
+		return fmt.Errorf("%s is neither a directory nor a revision that git can read: %w", revision, err)
 	}
 	if commit == "" {
-		return fmt.Errorf("%s is neither a folder nor a revision in the checkout of %s", revision, dir)
+		return fmt.Errorf("%s is neither a directory nor a revision in the checkout of %s", revision, dir)
 	}
 	return checkout.Extract(commit, into, tree.CatalogFile, tree.Short(tree.CatalogFile), tree.HostsDir, tree.RolesDir, "plugins", "docs/adr", "gyrum.lock")
 }

@@ -35,7 +35,7 @@ func readIgnore(r *document.Report, n *document.Node) []ignoreRule {
 		}
 		rule := ignoreRule{Ignored: drift.Ignored{Resource: item.Str("resource"), Reason: item.Str("reason"), Until: item.Str("until")}, node: item, file: r.File}
 		if _, err := time.Parse(time.DateOnly, rule.Until); err != nil && !r.Has(fmt.Sprintf("ignore[%d].until", i)) && item.Get("until") != nil {
-			r.At(item.Get("until"), RuleValue, fmt.Sprintf("ignore[%d].until", i), "there is no such day", "write a day such as 2027-01-31")
+			r.At(item.Get("until"), RuleValue, fmt.Sprintf("ignore[%d].until", i), "the date is invalid", "write a date such as 2027-01-31")
 		}
 		if rule.where = whereOf(item, "ignore", i); manifest.IsPattern(rule.Resource) {
 			rule.pattern = manifest.Pattern(rule.Resource)

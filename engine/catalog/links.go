@@ -71,10 +71,10 @@ func (c *Catalog) unitFile(r *document.Report, ro *manifest.Role, d *manifest.De
 	}
 	n := d.Node.Get("unit_file")
 	if packaged {
-		r.At(n, "R8", d.At("unit_file"), "no package comes before this unit that could bring "+d.UnitFile, "declare the package before the unit, here or in a role that this one requires")
+		r.At(n, "R8", d.At("unit_file"), "no package comes before this unit that could provide "+d.UnitFile, "declare the package before the unit, here or in a role that this one requires")
 		return
 	}
-	r.At(n, "R8", d.At("unit_file"), d.UnitFile+" is declared by no file resource of this role or of one it requires", "declare a file with this path, or name a unit in /lib/systemd/system that a package brings")
+	r.At(n, "R8", d.At("unit_file"), d.UnitFile+" is declared by no file resource of this role or of one it requires", "declare a file with this path, or name a unit in /lib/systemd/system that a package provides")
 }
 
 // catalogLinks checks that the roles in catalog.yaml have manifests.

@@ -90,7 +90,7 @@ func TestRevision(t *testing.T) {
 }
 
 func TestRevisionOfEveryKindOfCheckout(t *testing.T) {
-	t.Run("a folder of it", func(t *testing.T) {
+	t.Run("a directory of it", func(t *testing.T) {
 		c := committed(t, "some/where")
 		c.want("as committed", c.git("rev-parse", "HEAD"), -1)
 	})

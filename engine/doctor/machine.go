@@ -147,7 +147,7 @@ func stateFolder(_ context.Context, m Machine) []Finding {
 			dir = filepath.Dir(dir)
 			continue
 		}
-		return []Finding{{What: fmt.Sprintf("no apply can run, because the state folder %s cannot be written: %v", m.StateDir, err),
+		return []Finding{{What: fmt.Sprintf("no apply can run, because the state directory %s cannot be written: %v", m.StateDir, err),
 			Next: "findmnt --target " + dir}}
 	}
 }

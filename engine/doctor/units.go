@@ -60,7 +60,7 @@ func units(ctx context.Context, m Machine) []Finding {
 		case unit["ActiveState"] == "failed":
 			what = fmt.Sprintf("%s has failed (%s)", name, unit["Result"])
 		case strings.HasPrefix(unit["SubState"], "auto-restart"), restarts >= manyRestarts && (unit["ActiveState"] == "activating" || justStarted(unit)):
-			what = fmt.Sprintf("%s crashes again and again; systemd has restarted it %s", name, findings.Count(restarts, "time"))
+			what = fmt.Sprintf("%s crashes repeatedly; systemd has restarted it %s", name, findings.Count(restarts, "time"))
 		default:
 			continue
 		}

@@ -17,7 +17,7 @@ var groupCapabilities = []Capability{
 	},
 	{
 		Name: "group_remove", Side: Write, Keys: []string{"name"}, Requires: declaredAbsent, Handler: do((*Writer).groupRemove),
-		Doc: "removes a group that is no user's primary group",
+		Doc: "removes a group that is not any user's primary group",
 	},
 }
 

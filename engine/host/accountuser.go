@@ -28,7 +28,7 @@ var userCapabilities = []Capability{
 	},
 	{
 		Name: "user_add", Side: Write, Keys: []string{"name"}, Requires: declaredPresent, Handler: do((*Writer).userAdd),
-		Doc: "makes the user as the resource declares it, without a home folder",
+		Doc: "makes the user as the resource declares it, without a home directory",
 	},
 	{
 		Name: "user_change", Side: Write, Keys: []string{"name"}, Requires: declaredPresent, Handler: do((*Writer).userChange),
@@ -36,7 +36,7 @@ var userCapabilities = []Capability{
 	},
 	{
 		Name: "user_remove", Side: Write, Keys: []string{"name"}, Requires: declaredAbsent, Handler: do((*Writer).userRemove),
-		Doc: "removes a user and leaves its home folder",
+		Doc: "removes a user and leaves its home directory",
 	},
 }
 
@@ -184,7 +184,7 @@ func (r *Reader) passwordHash(ctx context.Context, res *drift.Resource) (*secret
 	}
 	value, err := r.cfg.Secrets.Resolve(ctx, ref)
 	if hash := value.Variable(); err == nil && (!strings.HasPrefix(hash, "$") || strings.ContainsAny(hash, ":\n ")) {
-		err = fault.New(fault.SecretUnresolved, "%s is no hash of a password; make one with mkpasswd", ref)
+		err = fault.New(fault.SecretUnresolved, "%s is not a password hash; make one with mkpasswd", ref)
 	}
 	return &value, err
 }

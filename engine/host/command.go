@@ -118,9 +118,9 @@ func (w *Writer) commandRun(ctx context.Context, q idRequest) (json.RawMessage, 
 func commandFault(o CommandOutcome, timeout time.Duration) *fault.Error {
 	switch {
 	case o.TimedOut:
-		return fault.New(fault.Timeout, "did not end within %s and was ended", timeout)
+		return fault.New(fault.Timeout, "timed out after %s and was killed", timeout)
 	case o.Signal != "":
-		return fault.New(fault.Failed, "was ended by %s", o.Signal)
+		return fault.New(fault.Failed, "was killed by %s", o.Signal)
 	case o.Exit == 127:
 		return fault.New(fault.Failed, "exit status 127: a command was not found")
 	case o.Exit == 126:

@@ -144,7 +144,7 @@ func (r *Reader) namedInputs(res *drift.Resource, ids []string) ([]UnitInput, er
 		// An id is the resource's type and its natural key.
 		_, key, ok := strings.Cut(id, ":")
 		if !ok {
-			return nil, misusef("%s names %q as an input, which is no id", res.ID, id)
+			return nil, misusef("%s names %q as an input, which is not an id", res.ID, id)
 		}
 		if input := r.resources[id]; input != nil && pathOf(input) != "" {
 			key = inputPath(input)

@@ -142,9 +142,9 @@ func (r *Reader) unkept(p string, s files.Stat, total *int64) string {
 		if names, _, err := r.tree.Names(p, 1); err == nil && len(names) == 0 {
 			return ""
 		}
-		return "gyrum keeps no copy of the directories that it removes with everything in them"
+		return "gyrum keeps no copy of the directories that it removes recursively"
 	case s.Kind == fsys.KindSymlink && s.Private:
-		return "gyrum keeps no record of where a link leads that not every user may read"
+		return "gyrum keeps no record of a private link's target"
 	case s.Kind == fsys.KindFile && s.Size > maxContent:
 		return fmt.Sprintf("gyrum keeps no copy of a file with more than %d MiB", maxContent>>20)
 	case s.Kind == fsys.KindFile && (r.holdsSecret(p) || len(r.hadSecrets(p)) > 0):

@@ -22,8 +22,8 @@ var undeclaredCapabilities = []Capability{
 	{
 		Name: "directory_clean", Side: Write, Param: "remove", Keys: []string{"path"}, Handler: joint((*Writer).directoryClean),
 		Requires: Requirement{Field: "only_declared", Value: "true", Explicit: true},
-		Doc: "removes what undeclared_entries lists: files and links, and folders only if the resource declares force. " +
-			"It removes nothing if the list is not the one that was seen",
+		Doc: "removes what undeclared_entries lists: files and links, and directories only if the resource declares force. It removes " +
+			"nothing if the list is not the one that was seen",
 	},
 }
 
@@ -188,7 +188,7 @@ func (w *Writer) directoryClean(ctx context.Context, q undeclaredRequest) (done,
 		if !strings.HasSuffix(name, "/") {
 			f = fileChange{when: inTurn, content: true, write: on(func(t files.WriteTree) error { return t.Remove(p) })}
 		} else if e.Name = "directory_remove"; !w.forced(q.Path) {
-			return done{}, misusef("%s does not declare that folders are removed", q.Path)
+			return done{}, misusef("%s does not declare that directories are removed", q.Path)
 		}
 		if _, err := w.changeFile(ctx, e, f); err != nil {
 			return done{}, err

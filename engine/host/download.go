@@ -191,7 +191,7 @@ func (w *Writer) unpack(ctx context.Context, d declaredDownload, content *io.Sec
 		return fault.New(fault.Invalid, "%s could not be unpacked: %w", d.URL, err)
 	}
 	if !slices.ContainsFunc(a.Entries, func(e archive.Entry) bool { return e.Kind != fsys.KindDirectory }) {
-		return fault.New(fault.Invalid, "with strip: %d, nothing is left of the archive; no file in it lies below that many directories", d.Strip)
+		return fault.New(fault.Invalid, "with strip: %d, nothing is left of the archive; no file in it is below that many directories", d.Strip)
 	}
 	return w.r.archiveAt(d.Path, d.origin()).Install(ctx, w.treeForArchive(d.Path, a), a, owner)
 }

@@ -20,7 +20,7 @@ import (
 var envCapabilities = []Capability{
 	{
 		Name: "env_replace", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).envReplace),
-		Doc: "writes the resource's variables to its path, whole or not at all",
+		Doc: "writes the resource's variables to its path atomically",
 	},
 	{
 		Name: "env_file", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "vars"}, Handler: ask((*Reader).envFile),
@@ -98,7 +98,7 @@ func (r *Reader) variables(ctx context.Context, res *drift.Resource) (map[string
 		}
 		var literal string
 		if err := json.Unmarshal(raw, &literal); err != nil {
-			return nil, misusef("declared record of %s: vars.%s is no string", res.ID, name)
+			return nil, misusef("declared record of %s: vars.%s is not a string", res.ID, name)
 		}
 		vars[name] = variable{literal: literal}
 	}

@@ -37,7 +37,7 @@ var fileCapabilities = []Capability{
 	},
 	{
 		Name: "file_replace", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).fileReplace),
-		Doc: "writes the resource's own content to its path, whole or not at all",
+		Doc: "writes the resource's own content to its path atomically",
 	},
 }
 

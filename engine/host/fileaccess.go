@@ -16,11 +16,11 @@ import (
 var accessCapabilities = []Capability{
 	{
 		Name: "file_mode", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).fileMode),
-		Doc: "changes the mode of what stands at a path, if it is of that kind (file or directory)",
+		Doc: "changes the mode of what is at a path, if it is of that kind (file or directory)",
 	},
 	{
 		Name: "file_owner", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).fileOwner),
-		Doc: "changes owner, group and then the mode, so that set-id bits survive, if what stands at the path is of that kind",
+		Doc: "changes owner, group and then the mode, so that set-id bits survive, if what is at the path is of that kind",
 	},
 }
 

@@ -145,7 +145,7 @@ func (w *Writer) mergeEdits(changes []*change) {
 func (w *Writer) stillUnedited(p string, f *edited) error {
 	now, has, err := w.readForLine(p, f.makes)
 	if err == nil && (has != f.owner || !bytes.Equal(now, f.before)) {
-		err = fault.New(fault.Busy, "%s was changed by another program while gyrum edited it; apply again", p)
+		err = fault.New(fault.Busy, "%s was changed by another process while gyrum edited it; apply again", p)
 	}
 	return err
 }
@@ -164,7 +164,7 @@ func (w *Writer) readForLine(p string, makes *files.Owner) ([]byte, files.Owner,
 			"%s does not exist, and a line can only be written into an existing file; declare before it what creates the file", p)
 	case s.Kind != fsys.KindFile:
 		return nil, files.Owner{}, fault.New(fault.Invalid,
-			"%s is a %s, and a line can only be written into a regular file; look at it and move it away", p, s.Kind)
+			"%s is a %s, and a line can only be written into a regular file; inspect it and move it away", p, s.Kind)
 	}
 	return w.r.tree.ReadToEdit(p, maxLineFile)
 }
@@ -190,7 +190,7 @@ func (r *Reader) inspectEntry(id string, declared entryOf) (lineReply, error) {
 	p := pathOf(res)
 	s, err := r.tree.Stat(p)
 	if err != nil || s.Kind != fsys.KindFile {
-		return lineReply{}, cmp.Or(err, misusef("%s: no regular file is there to look for a line in", id))
+		return lineReply{}, cmp.Or(err, misusef("%s: lines can be managed only in a regular file", id))
 	}
 	text, err := r.lineTexts.get(p, s.Info, func(p string) ([]byte, error) { return r.tree.Read(p, maxLineFile) })
 	switch {

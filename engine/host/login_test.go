@@ -66,7 +66,7 @@ func TestAKeyWithANewName(t *testing.T) {
 // A plain password behind the reference is refused before anything is planned. The same goes for an empty one, which would look like that of
 // a locked account.
 func TestASecretThatIsNoHashOfAPassword(t *testing.T) {
-	for value, want := range map[string]string{"hunter2\n": "is no hash", "": "is no hash", "$6$a$b": `"password":"differs"`} {
+	for value, want := range map[string]string{"hunter2\n": "is not a password hash", "": "is not a password hash", "$6$a$b": `"password":"differs"`} {
 		s := newStage(t, declare(`{"type":"user","id":"user:ann","name":"ann","password":{"secret_ref":"file:/p"}}`))
 		s.secrets["file:/p"] = value
 		s.fs.AddFile("/etc/shadow", "ann:!:20000:0:99999:7:::\n", 0o640)

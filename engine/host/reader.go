@@ -195,7 +195,7 @@ func Attend[T any](ctx context.Context, f func(context.Context) (T, error)) (T, 
 func decode(request []byte, into any) error {
 	o := canonical.Members(request)
 	if o == nil {
-		return errors.New("malformed request: it is no JSON object")
+		return errors.New("malformed request: it is not a JSON object")
 	}
 	if err := o.Read(into); err != nil {
 		return fmt.Errorf("malformed request: %w", err)

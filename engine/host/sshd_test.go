@@ -13,7 +13,7 @@ func TestAKeyFollowsOnlyRootsSymlinks(t *testing.T) {
 		"the user's directory": {0o700, 1000, 0, "/etc/keys", "unsafe-path", ""},
 		"a writable directory": {0o775, 0, 0, "/etc/keys", "unsafe-path", ""},
 		"a dangling link":      {0o755, 0, 0, "/etc/gone", "does not exist", ""},
-		"a loop":               {0o755, 0, 0, "authorized_keys", "symlinks on the way", ""},
+		"a loop":               {0o755, 0, 0, "authorized_keys", "symlinks in the path", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newModel(t, declare(`{"type":"ssh_key","id":"ssh_key:bob#a","user":"bob","name":"a","key":"`+key+`","state":"present"}`))

@@ -27,7 +27,7 @@ var sshKeyCapabilities = []Capability{
 	},
 	{
 		Name: "ssh_key_write", Side: Write, Keys: []string{"user"}, Requires: declaredPresent, Handler: joint((*Writer).sshKeyWrite),
-		Doc: "writes the resource's key into the user's authorized_keys. It makes the file and its folder if they are missing",
+		Doc: "writes the resource's key into the user's authorized_keys. It makes the file and its directory if they are missing",
 	},
 }
 
@@ -86,7 +86,7 @@ func (r *Reader) keyFileOf(res *drift.Resource) (keyFile, error) {
 	}
 	u, err := r.cfg.Accounts.UserEntry(d.User)
 	if err == nil && u.Exists && !strings.HasPrefix(u.Home, "/") {
-		err = fault.New(fault.Invalid, "%s has no home folder", d.User)
+		err = fault.New(fault.Invalid, "%s has no home directory", d.User)
 	}
 	if err == nil && !u.Exists {
 		u.Home, err = r.homeOfNew(d.User)

@@ -73,7 +73,7 @@ func (c *Changed) undoPath() (*Restored, error) {
 	case fsys.KindSymlink:
 		r.Declared["type"], r.Declared["target"], r.Declared["force"] = "symlink", was.Target, true // a file may have its place
 		if was.Target == "" {
-			return nil, misusef("not every user may read where the old link led, and gyrum keeps no record of that")
+			return nil, misusef("the old link's target is private, and gyrum keeps no record of it")
 		}
 	case fsys.KindFile:
 		r.Declared["type"], r.Declared["mode"], r.Content = "file", was.Mode, c.OldContent()
@@ -172,7 +172,7 @@ func (c *Changed) undoAccount() (*Restored, error) {
 	case was == nil:
 		r.Declared["state"] = "absent"
 	case declared["state"] == "absent" && c.Kind == drift.User:
-		return nil, misusef("gyrum does not make a removed user again")
+		return nil, misusef("gyrum does not recreate a removed user")
 	case declared["state"] == "absent":
 		r.Lost, declared["gid"] = "who was in it", nil
 	}

@@ -166,8 +166,8 @@ func TestCommands(t *testing.T) {
 		{"success", host.CommandOutcome{Stdout: host.CommandOutput{Head: "x", Bytes: 1}}, nil, `{"duration_ms":0,"exit":0,"stderr":{"bytes":0,"head":"","tail":""},"stdout":{"bytes":1,"head":"x","tail":""}}`},
 		{"status", host.CommandOutcome{Exit: 7}, nil, `{"duration_ms":0,"error":{"code":"failed","text":"exit status 7"},"exit":7,`},
 		{"not found", host.CommandOutcome{Exit: 127}, nil, `"text":"exit status 127: a command was not found"`},
-		{"signal", host.CommandOutcome{Exit: 137, Signal: "SIGKILL"}, nil, `"text":"was ended by SIGKILL"`},
-		{"timeout", host.CommandOutcome{Exit: 143, Signal: "SIGTERM", TimedOut: true}, nil, `"code":"timeout","text":"did not end within 1m30s and was ended"`},
+		{"signal", host.CommandOutcome{Exit: 137, Signal: "SIGKILL"}, nil, `"text":"was killed by SIGKILL"`},
+		{"timeout", host.CommandOutcome{Exit: 143, Signal: "SIGTERM", TimedOut: true}, nil, `"code":"timeout","text":"timed out after 1m30s and was killed"`},
 		{"no folder", host.CommandOutcome{}, fault.New(fault.IO, "working directory: gone"), `{"error":{"code":"io","text":"working directory: gone"}}`},
 	} {
 		s := newStage(t, shell, list)

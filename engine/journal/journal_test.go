@@ -443,7 +443,7 @@ func TestARecordThatIsTakenAwayStopsTheRun(t *testing.T) {
 		run := m.begin()
 		m.act(run, 0, "file:/a", false)
 		take(m, run)
-		if err := run.Intents(Intent{Item: 1, Resource: "file:/b"}); err == nil || !strings.Contains(err.Error(), "taken away") {
+		if err := run.Intents(Intent{Item: 1, Resource: "file:/b"}); err == nil || !strings.Contains(err.Error(), "deleted while it ran") {
 			t.Errorf("%s: the next intent: %v", name, err)
 		}
 		if err := run.End(End{}); err == nil {

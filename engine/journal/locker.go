@@ -31,13 +31,13 @@ type LockedError struct {
 // Error returns a message that names the owner.
 func (e *LockedError) Error() string {
 	if e.Removed {
-		return fmt.Sprintf("%s: its lock file %s was removed, but it still runs; try again when it has ended", ErrLocked, e.Path)
+		return fmt.Sprintf("%s: its lock file %s was removed, but it still runs; try again when it has finished", ErrLocked, e.Path)
 	}
 	if e.Owner.PID == 0 {
-		return fmt.Sprintf("%s: %s is locked by a process that has not written its id yet; try again when it has ended", ErrLocked,
+		return fmt.Sprintf("%s: %s is locked by a process that has not written its id yet; try again when it has finished", ErrLocked,
 			e.Path)
 	}
-	return fmt.Sprintf("%s: process %d, started %s, holds %s; try again when it has ended", ErrLocked, e.Owner.PID,
+	return fmt.Sprintf("%s: process %d, started %s, holds %s; try again when it has finished", ErrLocked, e.Owner.PID,
 		e.Owner.StartedAt.UTC().Format(time.RFC3339), e.Path)
 }
 

@@ -38,7 +38,7 @@ func Prune(system fsys.FS, dir string, keep Retention, now time.Time) (removed [
 	read.Close()
 	runs, err := openWrite(system, dir+"/"+runsName)
 	if err != nil {
-		return nil, fmt.Errorf("state folder: %w", err)
+		return nil, fmt.Errorf("state directory: %w", err)
 	}
 	defer runs.Close()
 	var ids, checks []string
@@ -57,7 +57,7 @@ func Prune(system fsys.FS, dir string, keep Retention, now time.Time) (removed [
 		}
 	}
 	if err := updateAnchor(runs, gone); err != nil {
-		return nil, fmt.Errorf("state folder: %s: %w", dir, err)
+		return nil, fmt.Errorf("state directory: %s: %w", dir, err)
 	}
 	for _, list := range []struct {
 		ids    []string
@@ -65,7 +65,7 @@ func Prune(system fsys.FS, dir string, keep Retention, now time.Time) (removed [
 	}{{gone, runSuffix}, {goneChecks, savedSuffix}} {
 		for _, id := range list.ids {
 			if err := runs.Unlink(id + list.suffix); err != nil && !errors.Is(err, fs.ErrNotExist) { // PruneChecks can be faster
-				return removed, fmt.Errorf("state folder: %s: %w", dir, err)
+				return removed, fmt.Errorf("state directory: %s: %w", dir, err)
 			}
 			removed = append(removed, id)
 		}
@@ -89,12 +89,12 @@ func PruneChecks(system fsys.FS, dir string, most int) error {
 	}
 	runs, err := openWrite(system, dir+"/"+runsName)
 	if err != nil {
-		return fmt.Errorf("state folder: %w", err)
+		return fmt.Errorf("state directory: %w", err)
 	}
 	defer runs.Close()
 	for _, name := range names[:len(names)-most] {
 		if err := runs.Unlink(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("state folder: %s: %w", dir, err)
+			return fmt.Errorf("state directory: %s: %w", dir, err)
 		}
 	}
 	return nil

@@ -62,7 +62,7 @@ type Summary struct {
 func Read(system fsys.ReadFS, dir, id string) (*Log, error) {
 	runs, err := openRead(system, dir+"/"+runsName)
 	if err != nil {
-		return nil, fmt.Errorf("state folder: %w", err)
+		return nil, fmt.Errorf("state directory: %w", err)
 	}
 	defer runs.Close()
 	return read(runs, id)

@@ -245,7 +245,7 @@ func (r *Run) checkInPlace() error {
 		err = fmt.Errorf("it was cut to %d bytes", info.Size)
 	}
 	if err != nil && r.err == nil {
-		r.err = fmt.Errorf("journal: run %s: its record in %s was taken away while it ran: %w", r.id, r.dir, err)
+		r.err = fmt.Errorf("journal: run %s: its record in %s was deleted while it ran: %w", r.id, r.dir, err)
 	}
 	return r.err
 }

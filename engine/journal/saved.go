@@ -24,7 +24,7 @@ func SaveCheck(system fsys.FS, dir string, report *drift.Report) error {
 	}
 	runs, err := openWrite(system, dir+"/"+runsName)
 	if err != nil {
-		return fmt.Errorf("state folder: %w", err)
+		return fmt.Errorf("state directory: %w", err)
 	}
 	defer runs.Close()
 	raw, err := canonical.Marshal(report)
@@ -41,7 +41,7 @@ func SaveCheck(system fsys.FS, dir string, report *drift.Report) error {
 func ReadCheck(system fsys.ReadFS, dir, id string) (*drift.Report, error) {
 	runs, err := openRead(system, dir+"/"+runsName)
 	if err != nil {
-		return nil, fmt.Errorf("state folder: %w", err)
+		return nil, fmt.Errorf("state directory: %w", err)
 	}
 	defer runs.Close()
 	return readSaved(runs, id)

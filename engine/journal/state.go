@@ -75,7 +75,7 @@ func Load(system fsys.ReadFS, dir string) (State, error) {
 	newest, unread := loadHead(runs)
 	state, err := loadRuns(runs, names, newest)
 	if err != nil {
-		return State{}, fmt.Errorf("state folder: %s/%s: %w", dir, runsName, err)
+		return State{}, fmt.Errorf("state directory: %s/%s: %w", dir, runsName, err)
 	}
 	for _, name := range slices.Backward(names) {
 		if id, isSaved := savedID(name); isSaved {

@@ -49,11 +49,11 @@ func openRuns(system fsys.ReadFS, dir string, trust own.Trust) (runs fsys.ReadDi
 		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("state folder: %w", err)
+		return nil, nil, fmt.Errorf("state directory: %w", err)
 	}
 	if names, err = runs.Names("", math.MaxInt); err != nil {
 		runs.Close()
-		return nil, nil, fmt.Errorf("state folder: %s: %w", dir, err)
+		return nil, nil, fmt.Errorf("state directory: %s: %w", dir, err)
 	}
 	return runs, names, nil
 }
@@ -101,17 +101,17 @@ func openWrite(system fsys.FS, dir string) (fsys.Dir, error) {
 func Prepare(system fsys.FS, dir string) error {
 	at, err := openWrite(system, dir)
 	if err != nil {
-		return fmt.Errorf("state folder: an apply is recorded there, and it cannot be used: %w; run as root, or name another with --state-dir",
+		return fmt.Errorf("state directory: an apply is recorded there, and it cannot be used: %w; run as root, or name another with --state-dir",
 			err)
 	}
 	defer at.Close()
 	info, err := at.Stat()
 	if err != nil {
-		return fmt.Errorf("state folder: %s: %w", dir, err)
+		return fmt.Errorf("state directory: %s: %w", dir, err)
 	}
 	if info.Mode&0o022 != 0 {
 		return fmt.Errorf(
-			"state folder: %s has mode %04o, so others can write to it: chmod 0700 %s, or name another with --state-dir",
+			"state directory: %s has mode %04o, so others can write to it: chmod 0700 %s, or name another with --state-dir",
 			dir, info.Mode, dir)
 	}
 	return CheckLayout(system, dir)

@@ -62,10 +62,10 @@ func Verify(system fsys.ReadFS, dir, anchor string) (*Verdict, error) {
 	defer runs.Close()
 	before, err := loadAnchor(runs)
 	if err != nil {
-		return nil, fmt.Errorf("state folder: %s: %w", dir, err)
+		return nil, fmt.Errorf("state directory: %s: %w", dir, err)
 	}
 	if v.newest, err = loadHead(runs); err != nil {
-		return nil, fmt.Errorf("state folder: %s: %w", dir, err)
+		return nil, fmt.Errorf("state directory: %s: %w", dir, err)
 	}
 	v.Removed, v.Head, v.found = before.Runs, before.Hash, v.newest.Run <= before.LastRun // a power cut can leave such an old head
 	v.Anchored = anchor != "" && anchor == before.Hash
@@ -147,7 +147,7 @@ func damageOf(id string, raw []byte) []Damage {
 		}
 	}
 	if loose := v.checkRun(id, raw, ""); loose > 0 {
-		v.Damage = append(v.Damage, Damage{id, loose, "it is no record"})
+		v.Damage = append(v.Damage, Damage{id, loose, "it is not a record"})
 	}
 	return v.Damage
 }

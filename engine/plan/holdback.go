@@ -150,7 +150,7 @@ func markInOrder(steps []*Step, target *Target) {
 		}
 		if by != "" {
 			s.heldBackBy = by
-			s.remark("an apply would hold this back: " + by + " cannot be brought about")
+			s.remark("an apply would hold this back: " + by + " cannot be applied")
 			failures.Add(s, by)
 		}
 	}

@@ -50,7 +50,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	diffUntilStable(ctx, observer, steps)
 	// What a cancelled call returned is no observation.
 	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("stopped while looking at the host: %w", context.Cause(ctx))
+		return nil, fmt.Errorf("stopped while checking the host: %w", context.Cause(ctx))
 	}
 	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, host: o.Target.Host}
 	findReplacements(steps)
@@ -82,7 +82,7 @@ func (o *Options) typesOf(resources []drift.Resource) ([]string, error) {
 	used := map[string]bool{}
 	for _, r := range resources {
 		if len(o.Types) == 0 {
-			return nil, fmt.Errorf("%s: no plugin for resource type %s: this program was built without resource types; run make build", r.ID, r.Type)
+			return nil, fmt.Errorf("%s: no plugin for resource type %s: this binary was built without resource types; run make build", r.ID, r.Type)
 		}
 		if !slices.ContainsFunc(o.Types, func(t drift.Type) bool { return t.Name == r.Type }) {
 			return nil, fmt.Errorf("%s: no plugin for resource type %s", r.ID, r.Type)

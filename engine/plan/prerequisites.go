@@ -113,7 +113,7 @@ func (p *providers) find(s *Step, need drift.Need) (provider *Step, note string)
 				return nil, ""
 			}
 			if provider.footprint.target != "" {
-				link, note = provider, fmt.Sprintf("%s must be a folder once %s is there", dir, provider.Resource.ID)
+				link, note = provider, fmt.Sprintf("%s must be a directory once %s is there", dir, provider.Resource.ID)
 			}
 		}
 		return provider, note
@@ -128,7 +128,7 @@ func (p *providers) find(s *Step, need drift.Need) (provider *Step, note string)
 		// Of several lines in /etc/fstab, the last one before the unit is the likeliest.
 		for _, by := range slices.Backward(p.sources) {
 			if systemdpath.Generates(by.footprint.path, need.Name) {
-				return by, fmt.Sprintf("%s is not there yet; systemd must make it of %s", needName(need), by.footprint.path)
+				return by, fmt.Sprintf("%s is not there yet; systemd must generate it from %s", needName(need), by.footprint.path)
 			}
 		}
 		return p.certainOrWide(nil, s, need)
@@ -232,7 +232,7 @@ func NeedText(need drift.Need) string {
 	if need.Text != "" {
 		return need.Text
 	}
-	return fmt.Sprintf("%s does not exist; declare before this item what brings it", needName(need))
+	return fmt.Sprintf("%s does not exist; declare what provides it before this item", needName(need))
 }
 
 // ExpectedFrom names the step that was expected to bring what is still missing, as the end of an error text.

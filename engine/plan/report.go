@@ -39,7 +39,7 @@ func (o *Options) report(p *Plan, types []string, started time.Time) (*drift.Rep
 	if errors.Is(p.Prior.Unknown, journal.ErrNewer) {
 		r.NoPlanHash = fmt.Sprintf("no plan hash: %v", p.Prior.Unknown)
 	} else if p.Prior.Unknown != nil {
-		r.NoPlanHash = fmt.Sprintf("no plan hash: %v; run as root, or name a state folder that you may read with --state-dir", p.Prior.Unknown)
+		r.NoPlanHash = fmt.Sprintf("no plan hash: %v; run as root, or name a state directory that you may read with --state-dir", p.Prior.Unknown)
 	} else if r.PlanHash, err = o.hash(p.Prior, types, r.Items); err != nil {
 		return nil, fmt.Errorf("plan hash: %w", err)
 	}
@@ -63,7 +63,7 @@ func (p *Plan) Items(steps []*Step) []drift.Item {
 	for _, s := range steps {
 		it := s.item(p.host)
 		for _, cut := range interrupted[it.Resource.ID] {
-			it.Note = JoinNotes(it.Note, fmt.Sprintf("run %s was cut off during %s here, and nobody knows how far it came", cut.RunID, cut.Verb))
+			it.Note = JoinNotes(it.Note, fmt.Sprintf("run %s was interrupted during %s here, and its outcome is unknown", cut.RunID, cut.Verb))
 			if !it.Idempotent {
 				it.Note += "; the command runs again"
 			}

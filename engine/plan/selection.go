@@ -12,7 +12,7 @@ type SelectionError struct{ Flag, Term, Host string }
 
 // Error names the term.
 func (e *SelectionError) Error() string {
-	return fmt.Sprintf("selection: %s %s is no role, resource type or resource id of host %s", e.Flag, e.Term, e.Host)
+	return fmt.Sprintf("selection: %s %s is not a role, resource type or resource id of host %s", e.Flag, e.Term, e.Host)
 }
 
 // ExitCode returns the exit code for this error.

@@ -84,7 +84,7 @@ func (m *model) play(s *Step) {
 		}
 		if f.kind == drift.Directory {
 			if child := m.firstWithin(f.path); child != nil {
-				s.warnNotConverging(fmt.Sprintf("a folder that is not empty stays, and %s is declared in it", child.Resource.ID))
+				s.warnNotConverging(fmt.Sprintf("a directory that is not empty stays, and %s is declared in it", child.Resource.ID))
 				return
 			}
 		}

@@ -45,7 +45,7 @@ func readOutput(raw []byte) (output json.RawMessage, err error) {
 // checkOutput returns err, or an error for an output that is too long.
 func checkOutput(output json.RawMessage, err error) error {
 	if err == nil && len(output) > maxOutput {
-		return fmt.Errorf("the output of its action has %d bytes; at most %d are taken", len(output), maxOutput)
+		return fmt.Errorf("the output of its action has %d bytes; at most %d are allowed", len(output), maxOutput)
 	}
 	return err
 }
@@ -90,7 +90,7 @@ func readObservation(raw json.RawMessage) (o drift.Observation, err error) {
 		{"unobservable?", &o.Unobservable},
 	})
 	if err == nil && o.Unobservable != nil && o.Observed != nil {
-		err = errors.New("it is unobservable and observed at once")
+		err = errors.New("it is both unobservable and observed")
 	}
 	return o, err
 }
@@ -122,7 +122,7 @@ func readDecision(raw json.RawMessage, verbs []drift.Verb) (*drift.Decision, err
 // itself.
 func checkDecision(d *drift.Decision, verbs []drift.Verb) error {
 	if d.Verb != drift.Noop && !slices.Contains(verbs, d.Verb) {
-		return fmt.Errorf("%q is none of the manifest's verbs %v", d.Verb, verbs)
+		return fmt.Errorf("%q is not one of the manifest's verbs %v", d.Verb, verbs)
 	}
 	if !slices.Contains([]drift.Severity{drift.SeverityDrift, drift.SeverityWarn, drift.SeverityError}, d.Severity) {
 		return fmt.Errorf("there is no severity %q", d.Severity)
@@ -159,7 +159,7 @@ func readRecord(raw []byte, what string, known members) error {
 
 func readMembers(raw json.RawMessage, what string, known members) error {
 	if len(raw) == 0 || raw[0] != '{' {
-		return fmt.Errorf("%s is no object", what)
+		return fmt.Errorf("%s is not an object", what)
 	}
 	got := canonical.Members(raw)
 	read := 0
@@ -203,7 +203,7 @@ func readValue(raw json.RawMessage, target any) error {
 		return nil
 	case *string:
 		if raw[0] != '"' {
-			return errors.New("it is no string")
+			return errors.New("it is not a string")
 		}
 		if len(raw) > maxText {
 			return fmt.Errorf("the text has more than %d bytes", maxText)
@@ -219,7 +219,7 @@ func readValue(raw json.RawMessage, target any) error {
 	case *drift.Reason:
 		err := readMembers(raw, "a reason", members{{"code!", &v.Code}, {"text!", &v.Text}})
 		if err == nil && (len(v.Code) > codeChars || !codePattern().MatchString(v.Code)) {
-			err = fmt.Errorf("the code %.80q is no words-with-hyphens", v.Code)
+			err = fmt.Errorf("the code %.80q is not in kebab-case", v.Code)
 		}
 		return err
 	case *[]drift.Change, *[]drift.Need:

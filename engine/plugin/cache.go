@@ -49,7 +49,7 @@ func openCache(c CacheConfig, log func(string)) *cache {
 	}
 	dir, err := prepareDir(c.Dir)
 	if err != nil {
-		log(fmt.Sprintf("working without the cache folder: %v", err))
+		log(fmt.Sprintf("working without the cache directory: %v", err))
 		return k
 	}
 	k.dir = dir
@@ -106,7 +106,7 @@ func (k *cache) compile(ctx context.Context, raw []byte, entry string, c wazero.
 			touch(dir)
 			return n, nil
 		}
-		k.log(fmt.Sprintf("compiling anew: the entry in %s is unusable: %v", dir, err))
+		k.log(fmt.Sprintf("recompiling: the entry in %s is unusable: %v", dir, err))
 	}
 	workers := beginCompiling()
 	defer endCompiling()

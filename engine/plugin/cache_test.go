@@ -112,7 +112,7 @@ func TestDamagedEntriesAreCompiledAnew(t *testing.T) {
 	if err := seal(filepath.Dir(filepath.Dir(path))); err != nil {
 		t.Fatal(err)
 	}
-	if log := cacheTry(t, dir); !strings.Contains(log, "compiling anew") {
+	if log := cacheTry(t, dir); !strings.Contains(log, "recompiling") {
 		t.Errorf("log: %s", log)
 	}
 	if got, _ := os.ReadFile(path); !bytes.Equal(got, sound) {
@@ -149,7 +149,7 @@ func TestFoldersThatAreNotTrusted(t *testing.T) {
 		"open far":    {"can be written by others", func(b string) string { mkdir(b+"/p", 0o777); mkdir(b+"/p/q", 0o700); return b + "/p/q/c" }},
 		"foreign":     {"belongs to uid 65534", func(b string) string { mkdir(b+"/c", 0o700); chown(b + "/c"); return b + "/c" }},
 		"foreign far": {"belongs to uid 65534", func(b string) string { mkdir(b+"/p", 0o755); chown(b + "/p"); return b + "/p/c" }},
-		"a file":      {"no directory", func(b string) string { os.WriteFile(b+"/c", nil, 0o600); return b + "/c" }},
+		"a file":      {"not a directory", func(b string) string { os.WriteFile(b+"/c", nil, 0o600); return b + "/c" }},
 		"a link":      {"is a symlink", func(b string) string { mkdir(b+"/real", 0o700); os.Symlink("real", b+"/c"); return b + "/c" }},
 		"foreign link": {"symlink", func(b string) string {
 			mkdir(b+"/real", 0o700)
@@ -164,7 +164,7 @@ func TestFoldersThatAreNotTrusted(t *testing.T) {
 			return b + "/l/c"
 		}},
 		"link loop": {"too many symlinks", func(b string) string { os.Symlink("l", b+"/l"); return b + "/l/c" }},
-		"no folder": {"no directory", func(b string) string { os.WriteFile(b+"/f", nil, 0o600); return b + "/f/c" }},
+		"no folder": {"not a directory", func(b string) string { os.WriteFile(b+"/f", nil, 0o600); return b + "/f/c" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if os.Geteuid() != 0 && (strings.HasPrefix(name, "foreign") || name == "open group") {

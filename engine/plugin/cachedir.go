@@ -23,7 +23,7 @@ func prepareDir(dir string) (string, error) {
 		return "", err
 	}
 	if dir == "/" {
-		return "", fmt.Errorf("/ cannot be the cache folder")
+		return "", fmt.Errorf("/ cannot be the cache directory")
 	}
 	parent, err := own.Gyrum().MakeFolder(filepath.Dir(dir))
 	if err != nil {
@@ -43,13 +43,13 @@ func ownDir(dir string) error {
 	case err != nil:
 		return err
 	case info.Mode()&fs.ModeSymlink != 0:
-		return fmt.Errorf("%s is a symlink; name the folder itself", dir)
+		return fmt.Errorf("%s is a symlink; name the directory itself", dir)
 	case !info.IsDir():
-		return fmt.Errorf("%s is no directory", dir)
+		return fmt.Errorf("%s is not a directory", dir)
 	case owner(info) != os.Geteuid():
 		return fmt.Errorf("%s belongs to uid %d and this process runs as uid %d; remove it, or name another with --cache-dir", dir, owner(info), os.Geteuid())
 	case info.Mode().Perm() != 0o700:
-		return fmt.Errorf("%s has mode %04o and must have 0700, since its content is run; remove it and it is made anew", dir, info.Mode().Perm())
+		return fmt.Errorf("%s has mode %04o and must have 0700, since it holds executable code; remove it and gyrum recreates it", dir, info.Mode().Perm())
 	}
 	return nil
 }

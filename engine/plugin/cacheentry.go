@@ -60,7 +60,7 @@ func checksums(dir string) ([]byte, error) {
 			return nil, err
 		}
 		if !info.Mode().IsRegular() || owner(info) != os.Geteuid() { // written while another user had access to the folder
-			return nil, fmt.Errorf("%s is no regular file of this user", path)
+			return nil, fmt.Errorf("%s is not a regular file of this user", path)
 		}
 		f, err := os.Open(path)
 		if err != nil {

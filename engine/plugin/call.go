@@ -76,7 +76,7 @@ func (c *call) take(m api.Module, ptr uint32) {
 
 func (c *call) ask(m api.Module, capability string, ptr, size uint32) uint32 {
 	if int64(size) > int64(c.budget.Message) {
-		c.trap(fmt.Errorf("its request to %s has %d bytes; at most %d are taken", capability, size, c.budget.Message))
+		c.trap(fmt.Errorf("its request to %s has %d bytes; at most %d are allowed", capability, size, c.budget.Message))
 	}
 	view, ok := m.Memory().Read(ptr, size)
 	if !ok {

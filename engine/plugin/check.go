@@ -48,7 +48,7 @@ const capabilitySignature = "(i32, i32) -> i32"
 // does not grant an import to the phase.
 func checkOutside(b *outside, m *Manifest, p Phase) error {
 	if b.start {
-		return fmt.Errorf("it has a start function; the boundary starts a plugin by _initialize")
+		return fmt.Errorf("it has a start function; the ABI starts a plugin by _initialize")
 	}
 	for _, im := range b.imports {
 		if err := checkImport(im, m, p); err != nil {
@@ -69,7 +69,7 @@ func checkOutside(b *outside, m *Manifest, p Phase) error {
 			continue
 		}
 		if w.Kind != e.Kind || w.Signature != e.Signature {
-			return fmt.Errorf("its export %s is a %s %s; the boundary has a %s %s", e.Name, e.Kind, e.Signature, w.Kind, w.Signature)
+			return fmt.Errorf("its export %s is a %s %s; the ABI has a %s %s", e.Name, e.Kind, e.Signature, w.Kind, w.Signature)
 		}
 		delete(want, e.Name)
 	}
@@ -88,7 +88,7 @@ func checkImport(im Import, m *Manifest, p Phase) error {
 	case moduleWASI:
 		want = wasiSignatures[im.Name]
 		if want == "" {
-			return fmt.Errorf("it imports %s, which no plugin is given; package os or another door to the host was linked in", name)
+			return fmt.Errorf("it imports %s, which no plugin is given; package os or another system interface was linked in", name)
 		}
 	case moduleRead, moduleWrite:
 		c := host.Find(im.Name)
@@ -104,7 +104,7 @@ func checkImport(im Import, m *Manifest, p Phase) error {
 		want = capabilitySignature
 	}
 	if want == "" {
-		return fmt.Errorf("it imports %s, which the boundary does not have", name)
+		return fmt.Errorf("it imports %s, which the ABI does not have", name)
 	}
 	if im.Signature != want {
 		return fmt.Errorf("it imports %s as %s; it is %s", name, im.Signature, want)

@@ -189,7 +189,7 @@ func TestTheKernelBoundsMemory(t *testing.T) {
 	module = []byte(string(module[:at]) + table + string(module[at:]))
 	s := foreignTiny(t, module, testLimits())
 	err := runBare(t.Context(), s)
-	if err == nil || !strings.Contains(err.Error(), "its process ended, maybe at a limit of memory") {
+	if err == nil || !strings.Contains(err.Error(), "its process exited, possibly at a memory") {
 		t.Fatal(err)
 	}
 	state := s.types["probe"].observe.child.process.command.ProcessState

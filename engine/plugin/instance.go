@@ -230,7 +230,7 @@ func (s *sandbox) start(ctx context.Context, i *instance) error {
 	}
 	r, err := m.ExportedFunction("gyrum_abi").Call(ctx)
 	if err == nil && uint32(r[0]) != ABI {
-		err = fmt.Errorf("it speaks version %d of the boundary; this gyrum speaks %d", uint32(r[0]), ABI)
+		err = fmt.Errorf("it speaks version %d of the ABI; this gyrum speaks %d", uint32(r[0]), ABI)
 	}
 	return err
 }

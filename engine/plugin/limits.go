@@ -78,7 +78,7 @@ func (b *budget) call(request int) error {
 		return fmt.Errorf("it made more capability calls than its budget allows")
 	}
 	if request > b.Message {
-		return fmt.Errorf("its request has %d bytes; at most %d are taken", request, b.Message)
+		return fmt.Errorf("its request has %d bytes; at most %d are allowed", request, b.Message)
 	}
 	return b.move(request)
 }

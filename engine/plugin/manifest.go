@@ -150,7 +150,7 @@ func checkManifestFormat(raw []byte) error {
 func (m *Manifest) check() error {
 	switch {
 	case !typePattern().MatchString(m.Type):
-		return fmt.Errorf("plugin manifest: type %q is no name of a type", m.Type)
+		return fmt.Errorf("plugin manifest: type %q is not a type name", m.Type)
 	case m.ABI != ABI:
 		return fmt.Errorf("plugin manifest of %s: abi %d is not %d, the one this gyrum speaks", m.Type, m.ABI, ABI)
 	case m.Version < 1:
@@ -168,7 +168,7 @@ func (m *Manifest) check() error {
 	}
 	for p, d := range m.Digests {
 		if (p != ObservePhase && p != ApplyPhase) || !digestPattern().MatchString(d) {
-			return fmt.Errorf("plugin manifest of %s: digests: %s: %q is no digest of a phase", m.Type, p, d)
+			return fmt.Errorf("plugin manifest of %s: digests: %s: %q is not a digest of a phase", m.Type, p, d)
 		}
 	}
 	for _, p := range []Phase{ObservePhase, ApplyPhase} {

@@ -51,7 +51,7 @@ var valueTypes = map[byte]string{
 // (WebAssembly core specification, chapter 5). This happens before the module is compiled.
 func parseOutside(raw []byte) (*outside, error) {
 	if !bytes.HasPrefix(raw, []byte("\x00asm\x01\x00\x00\x00")) {
-		return nil, errors.New("it is no WebAssembly module of version 1")
+		return nil, errors.New("it is not a WebAssembly module of version 1")
 	}
 	r := &sectionReader{in: raw[8:]}
 	b := &outside{}

@@ -71,14 +71,14 @@ func TestModulesThatAreRefused(t *testing.T) {
 		"a socket": {tiny("", func(m *tinywasm.Module) { m.Import(moduleWASI, "sock_accept", "iii>i") }),
 			"no plugin is given"},
 		"another module": {tiny("", func(m *tinywasm.Module) { m.Import("env", "system", "i>i") }),
-			"the boundary does not have"},
+			"the ABI does not have"},
 		"a foreign memory": {tiny("", func(m *tinywasm.Module) { m.ImportMemory("env", "memory") }),
 			"imports only functions"},
 		"a start function": {tiny("", func(m *tinywasm.Module) { m.Start(0) }), "start function"},
 		"no diff":          {tinyWithout("diff"), "does not export diff"},
 		"no memory":        {tinyWithout("memory"), "does not export memory"},
-		"nothing":          {nil, "no WebAssembly module"},
-		"a program":        {[]byte("\x7fELF\x02\x01\x01"), "no WebAssembly module"},
+		"nothing":          {nil, "not a WebAssembly module"},
+		"a program":        {[]byte("\x7fELF\x02\x01\x01"), "not a WebAssembly module"},
 		"half a module":    {good[:len(good)/2], "cannot be loaded"},
 		"a wrong body":     {good[:len(good)-3], "cannot be loaded"},
 		"another version":  {tinyABI(2), "speaks version 2"},
@@ -154,7 +154,7 @@ func TestADigestThatIsNotTheManifests(t *testing.T) {
 		"probe.observe.wasm": {Data: tiny(`{"results":[{"observed":null}]}`, nil)},
 	}, CacheConfig{}, testLimits())
 	o := observeOne(t, s, &fakeHost{}, probeResource("/a"))
-	if u := o[0].Unobservable; u == nil || !strings.Contains(u.Text, "build the modules anew") {
+	if u := o[0].Unobservable; u == nil || !strings.Contains(u.Text, "rebuild the modules") {
 		t.Errorf("%+v", u)
 	}
 }

@@ -33,7 +33,7 @@ type process struct {
 // startProcess starts a process for the module with the given file name.
 func startProcess(name string) (*process, error) {
 	if !served.Load() {
-		return nil, errors.New("this program cannot start a process for a module that it did not bring: its main function must call plugin.ServeModule first")
+		return nil, errors.New("this program cannot start a process for a third-party module: its main function must call plugin.ServeModule first")
 	}
 	program, err := ownProgram()
 	if err != nil {
@@ -99,7 +99,7 @@ func (p *process) cause(err error) error {
 		return err
 	}
 	line, _, _ := strings.Cut(string(p.said), "\n")
-	return fmt.Errorf("its process ended, maybe at a limit of memory or processor time: %v %s", p.why, line)
+	return fmt.Errorf("its process exited, possibly at a memory or CPU time limit: %v %s", p.why, line)
 }
 
 // excerpt keeps the first bytes that a process prints to its standard error. Go's runtime prints there why it stopped

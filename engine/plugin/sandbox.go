@@ -133,7 +133,7 @@ func (s *sandbox) judge(raw []byte, digest string) (*outside, error) {
 		return shape, err
 	}
 	if digest != want {
-		return shape, fmt.Errorf("its digest is %s and not %s as the manifest says; build the modules anew", digest, want)
+		return shape, fmt.Errorf("its digest is %s and not %s as the manifest says; rebuild the modules", digest, want)
 	}
 	return shape, checkOutside(shape, s.manifest, s.phase)
 }

@@ -42,7 +42,7 @@ func (s *scope) build() error {
 	for _, v := range s.views {
 		f := fields{canonical.Members(v)}
 		if f.Object == nil {
-			return errors.New("a declared record is no JSON object")
+			return errors.New("a declared record is not a JSON object")
 		}
 		for name, g := range s.grants {
 			for _, field := range g.Scope {
@@ -97,7 +97,7 @@ func (s *scope) check(capability string, request []byte) error {
 	}
 	f := fields{canonical.Members(request)}
 	if f.Object == nil {
-		return fmt.Errorf("its request to %s is no JSON object: %.200q", capability, request)
+		return fmt.Errorf("its request to %s is not a JSON object: %.200q", capability, request)
 	}
 	for _, m := range f.Object {
 		// Some JSON readers, such as encoding/json, ignore case and could read a name like "Path" as the key.
@@ -124,7 +124,7 @@ func (s *scope) reaches(capability string, g Grant, request fields) error {
 			continue
 		}
 		if raw[0] != '"' {
-			return fmt.Errorf("its request to %s has a %s that is no string", capability, key)
+			return fmt.Errorf("its request to %s has a %s that is not a string", capability, key)
 		}
 		named = true
 		value := canonical.TextOf(raw)

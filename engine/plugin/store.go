@@ -171,7 +171,7 @@ func (s *Store) pair(typ string) (*pair, error) {
 	case ok:
 		return p, nil
 	case len(s.types) == 0:
-		return nil, fmt.Errorf("type %s: %w: this gyrum was built without its plugins; run make plugins and build it anew", typ, ErrNoPlugin)
+		return nil, fmt.Errorf("type %s: %w: this gyrum was built without its plugins; run make plugins and rebuild it", typ, ErrNoPlugin)
 	}
 	return nil, fmt.Errorf("type %s: %w; there are %s", typ, ErrNoPlugin, strings.Join(slices.Sorted(maps.Keys(s.types)), ", "))
 }

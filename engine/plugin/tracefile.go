@@ -18,7 +18,7 @@ const (
 	maxTraceBytes = 8 << 20
 )
 
-var errTrace = errors.New("it is no intact trace")
+var errTrace = errors.New("the cached result is corrupt")
 
 // encodeTraces returns the content of a trace file. It omits the last traces if the file would become too large. It
 // returns nil if the first trace alone is too large.

@@ -118,7 +118,7 @@ func rehearse(ctx context.Context, o order) (*Result, error) {
 	r.readReports(out.out)
 	if r.Exit > 128 || r.Exit == drift.ExitOK && (r.After == nil || r.After.ExitCode() != drift.ExitOK) {
 		r.Exit = drift.ExitError // systemd-run also returns 0 if the copy shuts down
-		r.Messages += "\nThe apply in the copy ended early: something ended its processes or shut the copy down."
+		r.Messages += "\nThe apply in the copy ended early: something killed its processes or shut the copy down."
 	}
 	for _, unit := range o.Units {
 		if m.run(ctx, "systemctl", "is-active", "--quiet", "--", unit).exit == 0 {

@@ -99,7 +99,7 @@ func TestChangesOfTheCatalogAreNoReturns(t *testing.T) {
 // A new host whose catalog has a mistake must not be silent.
 func TestTheFirstCheckFails(t *testing.T) {
 	s := &scene{t, t.TempDir(), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), map[string]string{"a": "1"}}
-	if err := RecordFailure(fsys.System("/"), s.dir, Failure{Host: "web-1", At: s.now, Error: "the catalog has 1 mistake"}); err != nil {
+	if err := RecordFailure(fsys.System("/"), s.dir, Failure{Host: "web-1", At: s.now, Error: "the catalog has 1 error"}); err != nil {
 		t.Fatal(err)
 	}
 	known, err := Read(fsys.System("/"), s.dir)

@@ -172,7 +172,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 			list, why = c.judgePackage(t, gone, known, declared)
 		case drift.Unit:
 			if !slices.ContainsFunc(unitFiles(t.Name), func(file string) bool { return gone[file] }) {
-				list, why = &c.Never, "gyrum changed its state, but did not bring it"
+				list, why = &c.Never, "gyrum changed its state, but did not create it"
 			}
 			t.Observed = json.RawMessage("{}") // it can neither run nor be enabled without its file, also if its package did that first
 		}

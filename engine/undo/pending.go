@@ -43,7 +43,7 @@ func ReadPending(stateDir string) (*Pending, error) {
 		if !errors.Is(err, fs.ErrPermission) && !errors.Is(err, drift.ErrNewer) {
 			err = fmt.Errorf("%w; if the file is damaged, remove it", err)
 		}
-		return nil, fmt.Errorf("the apply that waits for its confirmation: %w", err)
+		return nil, fmt.Errorf("the apply that is awaiting confirmation: %w", err)
 	}
 	if !waits {
 		return nil, nil

@@ -96,7 +96,7 @@ func WriteStreamed(dir string, log *journal.Log, types []drift.Type, contents Co
 		return nil, fmt.Errorf("run %s has no readable beginning, so it cannot be undone", log.RunID)
 	}
 	if !fsys.ValidName(log.Start.Host) { // it becomes the name of a file
-		return nil, fmt.Errorf("the record of run %s is damaged: %q is no host", log.RunID, log.Start.Host)
+		return nil, fmt.Errorf("the record of run %s is damaged: %q is not a host", log.RunID, log.Start.Host)
 	}
 	result := &Result{Host: log.Start.Host, does: undoing}
 	if IsUndo(log) {

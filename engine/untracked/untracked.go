@@ -16,7 +16,7 @@ import (
 const maxFound = 10_000
 
 // ErrTooMany is the error for a folder with more unknown files than anybody would read.
-var ErrTooMany = errors.New("there are more than 10,000 of them; name a smaller folder")
+var ErrTooMany = errors.New("there are more than 10,000 of them; name a smaller directory")
 
 // Below returns what is below a folder and neither declared nor from a package, sorted, as readable text. If the folder is a symlink, that
 // is what the link leads to. A folder of which nothing is known is listed once, with a slash at its end. packages is dpkg's folder with the lists of files, or "" for that of this machine. Errors of single folders, such as one

@@ -107,11 +107,11 @@ func (t *Text) check() error {
 	case !f.Fixed():
 		return fmt.Errorf("hosts: %s: a host can verify only its name, its roles and its labels", t.Hosts)
 	case wrong != nil || soak < 0:
-		return fmt.Errorf("soak: %s is no time such as 10m", t.Soak)
+		return fmt.Errorf("soak: %s is not a duration such as 10m", t.Soak)
 	case t.NotAfter.Sub(t.At) > Longest || !t.NotAfter.After(t.At):
 		return fmt.Errorf("an approval ends after it was signed, and at most %d days later", Longest/(24*time.Hour))
 	case !isID(t.ID):
-		return fmt.Errorf("%q is no ULID, which identifies an approval", t.ID)
+		return fmt.Errorf("%q is not a ULID, which identifies an approval", t.ID)
 	case t.Undo != "" && (!isID(t.Undo) || t.Undo == t.ID || len(t.Targets) == 0 || t.UndoOnFailure || len(t.Pools) > 0):
 		return errors.New("an undo names another rollout and its hosts, and approves nothing else")
 	case len(t.Changes) == 0 || t.MaxFailures < 0:
@@ -137,7 +137,7 @@ type Valid struct {
 }
 
 // ErrMoreSignatures is wrapped by the error for an approval that lacks signatures, and has no other fault.
-var ErrMoreSignatures = errors.New("more people have to sign")
+var ErrMoreSignatures = errors.New("more signatures are required")
 
 // Verify returns the approval if enough people have signed it.
 func Verify(signed []Signed, signers signature.Signers, people int) (*Valid, error) {

@@ -49,11 +49,11 @@ func TestWhoHasToSign(t *testing.T) {
 	}{
 		{"one of one", []approval.Signed{one}, 0, ""},
 		{"two of two", []approval.Signed{one, two}, 2, ""},
-		{"nobody", nil, 0, "more people have to sign: 0 of 1"},
-		{"one of two", []approval.Signed{one}, 2, "more people have to sign: 1 of 2"},
-		{"the same one twice", []approval.Signed{one, one}, 2, "more people have to sign: 1 of 2"},
+		{"nobody", nil, 0, "more signatures are required: 0 of 1"},
+		{"one of two", []approval.Signed{one}, 2, "more signatures are required: 1 of 2"},
+		{"the same one twice", []approval.Signed{one, one}, 2, "more signatures are required: 1 of 2"},
 		{"two that differ", []approval.Signed{one, sign(t, other, bob, signedAt)}, 2, "signed different approvals"},
-		{"a changed text", []approval.Signed{changed}, 1, "does not fit the text"},
+		{"a changed text", []approval.Signed{changed}, 1, "does not match the text"},
 		{"a stranger", []approval.Signed{sign(t, text(), signaturetest.New("alice"), signedAt)}, 1, "may not sign"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -101,8 +101,8 @@ func TestWhatAHostDecides(t *testing.T) {
 		{"a host that returns later", done, site("web-99", 300, "sha256:a"), "the rollout is done"},
 		{"a host that was shown", named, site("web-1", 60, "sha256:a"), "go"},
 		{"a host that was not shown", named, site("web-3", 60, "sha256:a"), "it is for other hosts"},
-		{"the change of another host", named, site("web-1", 60, "sha256:b"), "refused: this host would change in another way than approved"},
-		{"another plan", running, site("web-1", 0, "sha256:b"), "refused: this host would change in another way than approved"},
+		{"the change of another host", named, site("web-1", 60, "sha256:b"), "refused: this host would make different changes than approved"},
+		{"another plan", running, site("web-1", 0, "sha256:b"), "refused: this host would make different changes than approved"},
 		{"nothing to do", running, site("web-1", 0, approval.NothingToDo), "there is nothing to do"},
 		{"without a plan", running, site("web-1", 0, ""), "a plan decides"},
 		{"another role", running, db, "it is for other hosts"},
@@ -110,7 +110,7 @@ func TestWhatAHostDecides(t *testing.T) {
 		{"too late", running, site("web-1", 361, "sha256:a"), "it has ended"},
 		{"stopped", stopped, site("web-1", 0, "sha256:a"), "the rollout was stopped"},
 		{"a clock is wrong", running, site("web-1", -6, "sha256:a"), "refused: it was signed at 2026-12-17T12:00:00Z, which is in the future: one of the clocks is wrong"},
-		{"nobody has signed", none, site("web-1", 0, "sha256:a"), "more people have to sign: 0 of 1 have ()"},
+		{"nobody has signed", none, site("web-1", 0, "sha256:a"), "more signatures are required: 0 of 1 have ()"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			d := approval.Decide(&tt.record, tt.site)
@@ -272,8 +272,8 @@ func TestWaves(t *testing.T) {
 		{"100%", 1, "[]"},
 		{"100 100%", 1, "[]"},
 		{"1 10%", 1, "the last wave has to be 100%"},
-		{"x 100%", 1, "x is neither a number of hosts nor a share such as 10%"},
-		{"0 100%", 1, "0 is neither a number of hosts nor a share such as 10%"},
+		{"x 100%", 1, "x is neither a number of hosts nor a percentage such as 10%"},
+		{"0 100%", 1, "0 is neither a number of hosts nor a percentage such as 10%"},
 	} {
 		waves, err := approval.Waves(strings.Fields(tt.sizes), hosts, tt.first)
 		got := fmt.Sprint(waves)

@@ -116,7 +116,7 @@ func Decide(r *Record, s Site) Decision {
 	case s.Change == NothingToDo:
 		return Decision{Why: "there is nothing to do", Again: s.Now.Add(soon)}
 	case !v.Covers(s.Host.Name, s.Change):
-		return Decision{Why: "this host would change in another way than approved", Refused: true}
+		return Decision{Why: "this host would make different changes than approved", Refused: true}
 	}
 	return Decision{Go: true}
 }

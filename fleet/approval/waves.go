@@ -29,7 +29,7 @@ func Waves(sizes, hosts []string, first int) ([][]string, error) {
 		share, percent := strings.CutSuffix(size, "%")
 		n, err := strconv.Atoi(share)
 		if err != nil || n < 1 || percent && n > 100 {
-			return nil, fmt.Errorf("%s is neither a number of hosts nor a share such as 10%%", size)
+			return nil, fmt.Errorf("%s is neither a number of hosts nor a percentage such as 10%%", size)
 		}
 		if percent {
 			n = (n*len(hosts) + 99) / 100

@@ -96,7 +96,7 @@ func Parse(word string) (*Invite, error) {
 		err = json.Unmarshal(raw, i)
 	}
 	if !ok || err != nil || i.Host == "" || i.Hub.Address == "" || len(i.Secret) != 16 || len(i.Signers) != sha256.Size {
-		return nil, fmt.Errorf("this is no invitation, or a part of it is missing: copy the whole line that gyrum fleet invite printed; it begins with %s", prefix)
+		return nil, fmt.Errorf("this is not an invitation, or a part of it is missing: copy the whole line that gyrum fleet invite printed; it begins with %s", prefix)
 	}
 	return i, nil
 }
@@ -142,7 +142,7 @@ func (e *Entry) Check(r Request, pin string, now time.Time) error {
 		return errors.New("the invitation is for another host or another hub")
 	}
 	if now.After(e.Until) {
-		return fmt.Errorf("the invitation has ended at %s; make a new one with gyrum fleet invite %s", e.Until.Format(time.RFC3339), e.Host)
+		return fmt.Errorf("the invitation expired at %s; make a new one with gyrum fleet invite %s", e.Until.Format(time.RFC3339), e.Host)
 	}
 	return nil
 }
@@ -156,10 +156,10 @@ func (e *Entry) Sign(r *Reply, key string) {
 // Accept returns an error if a reply does not come from the hub that was meant, or brings other signers than the operator's.
 func (i *Invite) Accept(r *Reply, key string) error {
 	if !hmac.Equal(r.Proof, proof(i.Secret, "hub", key, r.Credentials, r.MessagesPin, strings.Join(r.URLs, " "))) {
-		return errors.New("whoever answered does not know the invitation; nothing was changed")
+		return errors.New("the server does not know the invitation; nothing was changed")
 	}
 	if digest := sha256.Sum256([]byte(r.Signers)); !hmac.Equal(digest[:], i.Signers) {
-		return errors.New("the hub offers other signers than the operator who made the invitation; nothing was changed. Somebody may have broken into the hub")
+		return errors.New("the hub offers other signers than the operator who made the invitation; nothing was changed. The hub may be compromised")
 	}
 	return nil
 }

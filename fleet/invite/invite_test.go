@@ -28,7 +28,7 @@ func TestBothSidesProveThemselves(t *testing.T) {
 		want    string
 	}{
 		{name: "as meant"},
-		{name: "late", after: 61 * time.Minute, want: "has ended"},
+		{name: "late", after: 61 * time.Minute, want: "expired at"},
 		{name: "another name", request: func(r *invite.Request) { r.Host = "db-1" }, want: "another host"},
 		{name: "a proxy puts in its own key", request: func(r *invite.Request) { r.Key = "UMALLORY" }, want: "another host"},
 		{name: "a proxy passes it on", pin: "other", want: "another hub"},

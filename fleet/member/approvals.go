@@ -300,7 +300,7 @@ func (m *Member) settle(id string, d approval.Decision) (again time.Duration, er
 				return 0, err
 			}
 			m.Log(fmt.Sprintf("approval %s: %s", id, d.Why))
-			m.please("somebody should know what became of an approval")
+			m.please("an approval's result must be reported")
 		}
 	}
 	if d.Again.IsZero() {

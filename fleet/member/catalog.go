@@ -115,7 +115,7 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch fetcher) 
 	if digest, err := m.Digest(into); err != nil {
 		return false, fmt.Errorf("this version of gyrum cannot use the release: %w", err)
 	} else if digest != entry.Digest {
-		return false, errors.New("this version of gyrum reads the release in another way than the one that signed it; upgrade gyrum")
+		return false, errors.New("this version of gyrum reads the release differently from the one that signed it; upgrade gyrum")
 	}
 	if err := m.admit(policy, into, text.At); err != nil {
 		return false, err

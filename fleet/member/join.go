@@ -152,7 +152,7 @@ type Refusal struct {
 
 func (r *Refusal) Error() string {
 	if r.Text == "" {
-		return fmt.Sprintf("the hub answers with the status %d", r.Status)
+		return fmt.Sprintf("the hub returned status %d", r.Status)
 	}
 	return r.Text
 }

@@ -228,7 +228,7 @@ func (m *Member) report(err error) {
 func (m *Member) recovered() {
 	if m.outage.Text != "" {
 		m.outage = Outage{}
-		m.Log("the hub is there again")
+		m.Log("the hub is reachable again")
 		_ = m.folder.write(outageFile, m.outage)
 	}
 }
@@ -369,7 +369,7 @@ func (m *Member) follow(ctx context.Context, link Link) error {
 		digest, part, _ := strings.Cut(digest, ".") // an older hub ignores the query, and has no file in parts
 		reply, err := link.HTTP(ctx, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: "/files/" + digest + "?part=" + cmp.Or(part, "0"), Limit: maxFile})
 		if err == nil && reply.Status != pipe.StatusOK {
-			err = fmt.Errorf("the hub answers with the status %d", reply.Status)
+			err = fmt.Errorf("the hub returned status %d", reply.Status)
 		}
 		return reply.Body, err
 	}

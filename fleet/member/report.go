@@ -273,6 +273,6 @@ func (m *Member) trouble(text string) {
 	m.last.Problem = text
 	m.mu.Unlock()
 	if changed {
-		m.please("what the hub offers can be used, or no longer")
+		m.please("the hub's release was accepted or rejected")
 	}
 }

@@ -114,7 +114,7 @@ func (m *Member) session(ctx context.Context) error {
 					m.previewUndo(ctx, link, c)
 					continue
 				}
-				m.please("somebody asked the hub for it")
+				m.please("the hub requested it")
 				if c.Reply != "" {
 					_ = link.Send(ctx, pipe.Message{Subject: c.Reply, Body: []byte(`{"accepted":true}`)})
 				}

@@ -27,7 +27,7 @@ const maxAnswer = 256 << 20
 func ParseHub(text string) (pipe.Hub, error) {
 	address, pin, pinned := strings.Cut(text, "#")
 	if !strings.HasPrefix(address, "https://") || pinned && pin == "" {
-		return pipe.Hub{}, fmt.Errorf("%q is no address of a hub; gyrum-hub prints it when it starts: https://HOST:PORT#KEY", text)
+		return pipe.Hub{}, fmt.Errorf("%q is not a hub URL; gyrum-hub prints it when it starts: https://HOST:PORT#KEY", text)
 	}
 	return pipe.Hub{Address: strings.TrimSuffix(address, "/"), Pin: pin}, nil
 }

@@ -81,7 +81,7 @@ func (c *Client) Draft(ctx context.Context, b *release.Builder, signers, namespa
 // that is outside its validity dates.
 func Unauthorized(asSigner, signIn error) error {
 	if text := asSigner.Error(); strings.Contains(text, "(valid-before ") || strings.Contains(text, "(valid-after ") {
-		return fmt.Errorf("%w; change the date or the key in the catalog's file signers, and have approvers with valid keys run gyrum fleet cosign", asSigner)
+		return fmt.Errorf("%w; change the date or the key in the catalog's signers file, and have approvers with valid keys run gyrum fleet cosign", asSigner)
 	}
 	return errors.Join(asSigner, signIn)
 }

@@ -51,7 +51,7 @@ func TestWhatAHubCannotDo(t *testing.T) {
 		{"change the entry", func(x *release.Ticket) {
 			x.Entry = []byte(strings.Replace(string(x.Entry), "ab", "cd", 1))
 		}, "does not contain"},
-		{"change the text", func(x *release.Ticket) { x.Text = strings.Replace(x.Text, "4f2c", "0000", 1) }, "does not fit the text"},
+		{"change the text", func(x *release.Ticket) { x.Text = strings.Replace(x.Text, "4f2c", "0000", 1) }, "does not match the text"},
 		{"sign with another key", func(x *release.Ticket) { *x = *others["host-1"] }, "may not sign"},
 		{"use another place", func(x *release.Ticket) { x.Index = 3 }, "does not contain"},
 		{"leave the proof out", func(x *release.Ticket) { x.Proof = nil }, "does not contain"},

@@ -49,7 +49,7 @@ type signed struct {
 func parse(file []byte) (*signed, error) {
 	block, rest := pem.Decode(file)
 	if block == nil || block.Type != armor || len(bytes.TrimSpace(rest)) > 0 || len(file) > maxLength {
-		return nil, errors.New("this is no signature of ssh-keygen -Y sign")
+		return nil, errors.New("this is not a signature from ssh-keygen -Y sign")
 	}
 	var blob struct {
 		Version                        uint32
@@ -113,9 +113,9 @@ func (s *signed) verify(namespace string, message []byte) error {
 	case s.signature.Format == ssh.KeyAlgoRSA:
 		return errors.New("RSA signatures with SHA-1 are not accepted")
 	case onToken && (len(flags) == 0 || flags[0]&1 == 0):
-		return errors.New("nobody touched the security key")
+		return errors.New("the security key was not touched")
 	case !onToken && len(flags) > 0, s.key.Verify(append([]byte(magic), data...), &s.signature) != nil:
-		return errors.New("the signature does not fit the text")
+		return errors.New("the signature does not match the text")
 	}
 	return nil
 }

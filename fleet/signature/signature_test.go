@@ -41,7 +41,7 @@ func TestWhoseSignaturesCount(t *testing.T) {
 		text                              string
 	}{
 		{"the right one", alice, signature.Approval, signature.Approval, "alice", "restart everything"},
-		{"another text", alice, signature.Approval, signature.Approval, "does not fit the text", "restart nothing"},
+		{"another text", alice, signature.Approval, signature.Approval, "does not match the text", "restart nothing"},
 		{"for something else", alice, signature.Request, signature.Approval, `is for "request@gyrum.ai"`, "restart everything"},
 		{"may not sign that", alice, signature.Catalog, signature.Catalog, "may not sign for catalog@gyrum.ai", "restart everything"},
 		{"may sign everything", ci, signature.Catalog, signature.Catalog, "ci", "restart everything"},

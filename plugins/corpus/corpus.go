@@ -133,7 +133,7 @@ func parse(file, text string) ([]Case, error) {
 func (c *Case) override(key, value string) error {
 	over, err := guest.Decode([]byte(value))
 	if err != nil && key != "declared" && key != "changing" {
-		return fmt.Errorf("the reply of a capability must be a JSON object; if this is no capability, the key is misspelled: %w", err)
+		return fmt.Errorf("the reply of a capability must be a JSON object; if this is not a capability, the key is misspelled: %w", err)
 	}
 	if err != nil {
 		return err

@@ -43,10 +43,10 @@ func removeUndeclared(in guest.Input, p place.Place, names []string) *guest.Deci
 	case p.Stat.Refused() != "":
 		d.Blocked = p.Stat.Refused()
 	case in.Facts.Get("more").True():
-		d.Blocked = "more than 1000 entries of " + p.Path() + " are not declared, and gyrum does not remove as many; check the path"
+		d.Blocked = "more than 1000 entries of " + p.Path() + " are not declared, and gyrum does not remove that many; check the path"
 	case folder >= 0 && !in.Declared.Get("force").True():
-		d.Blocked = p.Path() + " has a directory that no resource declares (" + names[folder] + "); declare it, remove it, or let gyrum " +
-			"remove such directories with everything in them by force: true"
+		d.Blocked = p.Path() + " has a directory that no resource declares (" + names[folder] + "); declare it, remove it, or set force: " +
+			"true to remove such directories recursively"
 	}
 	return d
 }
@@ -87,8 +87,8 @@ func remove(in guest.Input, p place.Place) *guest.Decision {
 	}
 	if len(rest) > 0 {
 		d.Reason = guest.Reason{Code: "not-empty", Text: "declared absent, but it is not empty"}
-		d.Blocked = "the directory is not empty (" + rest[0] + "); declare what is in it absent, empty it, or " +
-			"let gyrum remove it with everything in it by force: true"
+		d.Blocked = "the directory is not empty (" + rest[0] + "); declare what is in it absent, empty it, or set force: true to remove it " +
+			"recursively"
 		return d
 	}
 	d.Note = "other items of this plan empty it first"

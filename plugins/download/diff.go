@@ -49,7 +49,7 @@ func replace(p place.Place, state read.Download, params guest.Value, source gues
 	}
 	switch n := state.Replaced(); {
 	case state.Changed() == ".gyrum-download":
-		reason.Text, change.To = "the list .gyrum-download is damaged, or others than root can write to it", "all files of the archive"
+		reason.Text, change.To = "the list .gyrum-download is damaged, or non-root users can write to it", "all files of the archive"
 	case n > 0:
 		reason.Text = "another archive is unpacked there, or unpacking was interrupted"
 		change = guest.Change{What: "replace or remove", To: guest.Join("all files of the previous archive ("+guest.Shown(guest.Int(n))+")", ", including the changed ", change.To)}

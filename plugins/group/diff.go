@@ -37,7 +37,7 @@ func Diff(in guest.Input) *guest.Decision {
 	d := &guest.Decision{
 		Verb: "write", Params: guest.Object().With("gid", gid).With("from", from), Changes: guest.Changes(from, in.Declared, "gid"),
 		Reason: guest.Reason{Code: "gid-differs", Text: "gid is " + found + ", declared " + declared},
-		Note:   "files of the group keep the number " + found,
+		Note:   "files of the group keep the id " + found,
 	}
 	if !g.Local() {
 		d.Blocked = notLocal(in.Declared)

@@ -204,7 +204,7 @@ func (d *decoder) int() Value {
 	case d.in[first] == '0' && d.at > first+1:
 		return d.fail("a number begins with 0")
 	case d.at < len(d.in) && (d.in[d.at] == '.' || d.in[d.at] == 'e' || d.in[d.at] == 'E'):
-		return d.fail("a number is no integer")
+		return d.fail("a number is not an integer")
 	case !negative && n > 1<<63-1:
 		return d.fail("a number is too large")
 	case negative && n == 0:

@@ -32,15 +32,15 @@ func Diff(in guest.Input) *guest.Decision {
 	case l.Managed() == 1:
 		d.Params = d.Params.With("replace", guest.Bool(true))
 		d.Changes = change("replace by", in)
-		d.Reason = guest.Reason{Code: "line-differs", Text: "the line that match finds has another text; it is replaced in place"}
+		d.Reason = guest.Reason{Code: "line-differs", Text: "the matching line differs; it is replaced in place"}
 		if in.Declared.Has("block") {
-			d.Reason.Text = "the block has another text; it is replaced in place"
+			d.Reason.Text = "the block differs; it is replaced in place"
 		}
 	case anchored(in.Declared) && l.Anchors() != 1:
 		return anchor(in, l, d)
 	}
 	if stat.Links() > 1 {
-		d.Note = "the file has other names (hard links); they keep the old content"
+		d.Note = "the file has other hard links; they keep the old content"
 	}
 	return d
 }
@@ -123,10 +123,10 @@ func removeLines(in guest.Input, stat read.Stat, l read.Line) *guest.Decision {
 	}
 	if l.Managed() > 1 { // unlike for a change, there is no doubt which lines are meant: all of them
 		d.Changes = []guest.Change{{What: "remove", To: count(l.Managed()) + " lines that line or match finds"}}
-		d.Reason.Text = count(l.Managed()) + " lines are there that line or match finds, declared absent; all of them are removed"
+		d.Reason.Text = count(l.Managed()) + " lines match, declared absent; all of them are removed"
 	}
 	if stat.Links() > 1 {
-		d.Note = "the file has other names (hard links); they keep the old content"
+		d.Note = "the file has other hard links; they keep the old content"
 	}
 	return d
 }
@@ -160,8 +160,8 @@ func ambiguous(in guest.Input, l read.Line, d *guest.Decision) *guest.Decision {
 		d.Blocked = n + " blocks have the name " + in.Declared.GetText("key") + ", and gyrum does not guess which one is meant; keep one"
 		return d
 	}
-	d.Reason = guest.Reason{Code: "ambiguous", Text: n + " lines are found by line and match, and not all of them are as declared"}
-	d.Blocked = n + " lines are found, and gyrum does not guess which one is meant; write a match that finds exactly one"
+	d.Reason = guest.Reason{Code: "ambiguous", Text: n + " lines match, and not all of them are as declared"}
+	d.Blocked = n + " lines match, and gyrum does not guess which one is meant; write a match that finds exactly one"
 	return d
 }
 
@@ -176,8 +176,8 @@ func anchor(in guest.Input, l read.Line, d *guest.Decision) *guest.Decision {
 		d.Note = "another line of this plan must first add the line that " + field + " looks for"
 		return d
 	}
-	d.Reason = guest.Reason{Code: "no-place", Text: count(l.Anchors()) + " lines are found by " + field + ", not one"}
-	d.Blocked = count(l.Anchors()) + " lines of the file are found by " + field + "; write an expression that finds exactly one"
+	d.Reason = guest.Reason{Code: "no-place", Text: count(l.Anchors()) + " lines are matched by " + field + ", not one"}
+	d.Blocked = count(l.Anchors()) + " lines of the file are matched by " + field + "; write an expression that matches exactly one"
 	return d
 }
 

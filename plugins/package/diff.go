@@ -46,7 +46,7 @@ func (s state) marks() (params guest.Value, changes []guest.Change, why string) 
 	}
 	if s.found.Automatic() {
 		params, changes = params.With("manual", guest.Bool(true)), append(changes, guest.Change{What: "mark as wanted"})
-		why = "it counts as installed only for others, and autoremove may remove it"
+		why = "it is marked as automatically installed, and autoremove may remove it"
 	}
 	if hold := s.declared.Get("hold"); s.declared.Has("hold") && hold.True() != s.found.Held() {
 		params = params.With("hold", hold)
@@ -62,7 +62,7 @@ func (s state) marks() (params guest.Value, changes []guest.Change, why string) 
 func (s state) unfinished() string {
 	switch needs := s.found.HalfNeeds(); {
 	case len(needs) > 0 && !s.absent():
-		return "dpkg left half way what it needs: " + guest.Words(needs)
+		return "dpkg left its dependencies unfinished: " + guest.Words(needs)
 	case s.found.Interrupted():
 		return "an earlier run of dpkg was interrupted and has to be completed"
 	}
@@ -181,14 +181,14 @@ func (s state) shown(d *guest.Decision) []guest.Change {
 func (s state) wanted() guest.Value { return guest.Record("version", s.declared.GetText("version")) }
 
 func half(p read.Package) guest.Reason {
-	return guest.Reason{Code: "half-installed", Text: "dpkg left it half way: " + p.Status()}
+	return guest.Reason{Code: "half-installed", Text: "dpkg left it unfinished: " + p.Status()}
 }
 
 // addSimulation adds the result of apt's simulation to a decision: other packages that change, and why apt would
 // refuse.
 func (s state) addSimulation(d *guest.Decision, in guest.Input) {
 	if why := in.Facts.GetText("not_simulated"); why != "" {
-		d.Note = "apt could not be asked what this would do: " + why
+		d.Note = "apt could not simulate this change: " + why
 	}
 	if in.Facts.Get("simulation").IsNull() {
 		return
@@ -205,7 +205,7 @@ func (s state) addSimulation(d *guest.Decision, in guest.Input) {
 			d.Note = "apt's package lists are missing or old; apply fetches them first"
 		}
 	case why.Code() == "not-available":
-		d.Note = why.Text() + "; apply fetches the package lists and looks again"
+		d.Note = why.Text() + "; apply fetches the package lists and retries"
 	default:
 		d.Reason = guest.Reason{Code: why.Code(), Text: d.Reason.Text + "; " + why.Text()}
 		d.Blocked = why.Text()

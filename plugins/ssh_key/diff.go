@@ -22,10 +22,10 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Needs = []guest.Need{{Kind: guest.NeedUser, Name: user, Text: "the user " + user + " does not exist; declare it before this"}}
 	}
 	if key.Home() != "" {
-		d.Needs = append(d.Needs, guest.Need{Kind: guest.NeedPath, Name: key.Home(), Text: "the home folder " + key.Home() + " does not exist; declare it as a directory before this"})
+		d.Needs = append(d.Needs, guest.Need{Kind: guest.NeedPath, Name: key.Home(), Text: "the home directory " + key.Home() + " does not exist; declare it as a directory before this"})
 	}
 	if d.Note = key.Ignored(); d.Note == "" && key.Open() != "" {
-		d.Note = "sshd ignores the file, because others than " + user + " can write to " + key.Open() + "; it must belong to " + user + ", and only the owner may write to it, as with mode 0700"
+		d.Note = "sshd ignores the file, because users other than " + user + " can write to " + key.Open() + "; it must belong to " + user + ", and only the owner may write to it, as with mode 0700"
 	}
 	switch {
 	case in.Observed.Get("same").True() && d.Note != "":

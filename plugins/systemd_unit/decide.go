@@ -71,7 +71,7 @@ func (u unit) restart() outcome {
 	case u.Freshness() == "stale":
 		return change("stale", "runs from inputs that changed after it was started: "+guest.Words(u.StaleInputs()))
 	case len(inputs) > 0:
-		return change("input-changes", "this plan changes what it runs from: "+guest.Words(inputs))
+		return change("input-changes", "this plan changes its inputs: "+guest.Words(inputs))
 	}
 	return fine()
 }

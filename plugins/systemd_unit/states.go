@@ -110,13 +110,13 @@ func up(u read.Unit) outcome {
 	case running(u.ActiveState()):
 		return fine()
 	case momentary(u):
-		return wrong("cannot-stay-started", is+": a oneshot service without RemainAfterExit=yes ends when its work is done; "+
-			"set that, declare its timer, or use a command")
+		return wrong("cannot-stay-started", is+": a oneshot service without RemainAfterExit=yes exits when its work is done; set that, "+
+			"declare its timer, or use a command")
 	case u.Has("can_start") && !u.CanStart():
 		return wrong("cannot-start", is+" and cannot be started by hand: RefuseManualStart= says so, or this system does "+
 			"not support such units")
 	case crashing(u):
-		return change("crash-loop", is+": it ends and is restarted over and over")
+		return change("crash-loop", is+": it exits and is restarted repeatedly")
 	case u.ActiveState() == "failed":
 		return change("failed-state", "has failed ("+u.Result()+")")
 	}

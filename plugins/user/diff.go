@@ -72,7 +72,7 @@ func change(in guest.Input, u read.User) *guest.Decision {
 	d.Changes = guest.Changes(from, in.Declared, fields...)
 	d.Needs = needs(in)
 	if from.Has("uid") {
-		d.Note = "files in the home folder get the new uid, files elsewhere keep the number " + number(from.Get("uid"))
+		d.Note = "files in the home directory get the new uid, files elsewhere keep the id " + number(from.Get("uid"))
 	}
 	name := in.Declared.GetText("name")
 	switch {
@@ -165,7 +165,7 @@ func loginDiffers(declared, login guest.Value, field string) (found guest.Value,
 		if found.Text() == "match" {
 			return guest.Null, ""
 		}
-		return guest.String("another"), "the password is another one than declared"
+		return guest.String("another"), "the password differs from the declared one"
 	case guest.Shown(found) == guest.Shown(declared.Get(field)):
 		return guest.Null, ""
 	}

@@ -114,7 +114,7 @@ func TestEveryPlaceMustAgree(t *testing.T) {
 		"another boundary":           {func(r *repo) { r.edit("plugins/file/plugin.cue", `abi:      1`, `abi:      2`) }, "abi 2 is not 1"},
 		"no version":                 {func(r *repo) { r.edit("plugins/group/plugin.cue", "\tversion:  1\n", "") }, "version 0 is less than 1"},
 		"a scope that is no list":    {func(r *repo) { r.edit("plugins/file/plugin.cue", `scope: ["path"]`, `scope: "path"`) }, "cannot unmarshal string"},
-		"a folder of another name":   {func(r *repo) { r.edit("plugins/user/plugin.cue", `type:     "user"`, `type:     "uzer"`) }, "the folder says"},
+		"a folder of another name":   {func(r *repo) { r.edit("plugins/user/plugin.cue", `type:     "user"`, `type:     "uzer"`) }, "the directory says"},
 		"a record without a status":  {func(r *repo) { r.edit("docs/adr/0005-journal.md", "Status: Accepted", "Status: Agreed") }, "no status line"},
 		"a record that nobody lists": {func(r *repo) { r.edit("docs/adr/README.md", "0005-journal.md", "") }, "does not name 0005-journal"},
 		"two records of one number": {func(r *repo) {

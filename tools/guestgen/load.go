@@ -138,7 +138,7 @@ func readRow(info *types.Info, e ast.Expr) (row, error) {
 	case r.name == "" || r.doc == "" || r.side != "read" && r.side != "write":
 		return r, fmt.Errorf("the row of %q needs a Name, a Side and a Doc, each a constant", r.name)
 	case r.request == nil:
-		return r, fmt.Errorf("the row of %s needs a Handler: ask(…) for a question, do(…) for an effect", r.name)
+		return r, fmt.Errorf("the row of %s needs a Handler: ask(…) for a query, do(…) for an effect", r.name)
 	}
 	return r, nil
 }

@@ -27,7 +27,7 @@ type member struct {
 func members(t types.Type, whole func(*types.Var) bool) ([]member, error) {
 	s, ok := t.Underlying().(*types.Struct)
 	if !ok {
-		return nil, fmt.Errorf("%s is no struct", t)
+		return nil, fmt.Errorf("%s is not a struct", t)
 	}
 	var out []member
 	for i := range s.NumFields() {
@@ -126,7 +126,7 @@ func (t *typeWriter) parameter(typ types.Type) ([]member, error) {
 	text := "\n" + t.typeComment(typ, name) + "type " + name + " struct {\n"
 	for _, f := range fields {
 		if f.Type().String() != "string" {
-			return nil, fmt.Errorf("%s.%s is no string", name, f.Name())
+			return nil, fmt.Errorf("%s.%s is not a string", name, f.Name())
 		}
 		text += f.Name() + " string\n"
 	}

@@ -44,7 +44,7 @@ func TestRun(t *testing.T) {
 		{"two catalogs", []string{good, bad}, 64, "", "lint: one catalog at a time"},
 		{"an empty name", []string{""}, 64, "", "the catalog's name is empty"},
 		{"a revision that is none", []string{"-since", "nowhere", good}, 64, "", `no commit to compare with: "nowhere"`},
-		{"no catalog", []string{t.TempDir()}, 1, "", "is no catalog"},
+		{"no catalog", []string{t.TempDir()}, 1, "", "is not a catalog"},
 		{"help", []string{"-h"}, 0, "", "usage: lint"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

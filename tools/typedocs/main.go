@@ -81,7 +81,7 @@ func firstPage(root string, doc catalog.RecordDoc) ([]byte, error) {
 			example = append(example, fmt.Sprintf("%s: %s", f.Name, guest.Encode(v)))
 		}
 	}
-	return fmt.Appendf(nil, "# %s\n\n%s\n\n```yaml\n- %s\n```\n\nWhy it is as it is: [decision record %s](../adr/%s.md). What its modules may reach: `gyrum plugin inspect %[1]s`.\n\n%[6]s%[7]s",
+	return fmt.Appendf(nil, "# %s\n\n%s\n\n```yaml\n- %s\n```\n\nDesign: [ADR %s](../adr/%s.md). Capabilities: `gyrum plugin inspect %[1]s`.\n\n%[6]s%[7]s",
 		doc.Name, doc.Doc, strings.Join(example, "\n  "), record[2], record[1], begin, end), nil
 }
 
@@ -109,7 +109,7 @@ func tablesOf(root string, doc catalog.RecordDoc) (string, error) {
 	for _, f := range doc.Fields {
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Name, cell(kinds(f)), fallback(f), cell(f.Doc))
 	}
-	b.WriteString("\n## What check decides\n\nEvery row is a case of `plugins/" + doc.Name + "/testdata/cases`, which the tests play.\n")
+	b.WriteString("\n## What check decides\n\nEvery row is a case of `plugins/" + doc.Name + "/testdata/cases`, which the tests run.\n")
 	file := ""
 	for _, c := range cases {
 		if c.File != file {

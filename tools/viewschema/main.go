@@ -45,7 +45,7 @@ func generate(root string) (map[string][]byte, error) {
 		}
 	}
 	all := &jsonschema.Schema{Version: jsonschema.Version, ID: "https://gyrum.ai/schemas/fleet.v1.json", Title: "fleet",
-		Description: "The JSON of a hub's pages. Each page has a definition with its address.", Definitions: jsonschema.Definitions{}}
+		Description: "The JSON of a hub's pages. Each page has a definition with its URL.", Definitions: jsonschema.Definitions{}}
 	for _, v := range views {
 		s := r.Reflect(v.out)
 		for name, d := range s.Definitions {

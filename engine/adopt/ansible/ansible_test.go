@@ -142,7 +142,7 @@ func TestVariablesOfTheRelease(t *testing.T) {
 version: 1
 resources:
   # Not converted (tasks/variables.yml:4): include_vars
-  # its condition cannot be computed: the variable something_unknown is not known.
+  # its condition cannot be evaluated: the variable something_unknown is not known.
   - {type: package, name: db-15}
   - {type: systemd_unit, name: db@15.service, state: started}
   # Not converted (tasks/main.yml:4): copy

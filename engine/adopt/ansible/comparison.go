@@ -57,7 +57,7 @@ func (p *parser) comparison() (any, error) {
 		return is != (not || operator == "!="), nil
 	}
 	if not {
-		return nil, errors.New("an expression is not known here")
+		return nil, errors.New("an expression is not supported")
 	}
 	return left, nil
 }
@@ -91,7 +91,7 @@ func (p *parser) test(value any) (any, error) {
 	case "match", "search", "version", "version_compare":
 		return filter(name, value, args)
 	}
-	return nil, fmt.Errorf("the test %s of an expression is not known here", name)
+	return nil, fmt.Errorf("the test %s of an expression is not supported", name)
 }
 
 // ordered compares two numbers or two texts.
@@ -107,7 +107,7 @@ func ordered(left any, operator string, right any) (bool, error) {
 	case string:
 		b, ok := right.(string)
 		if !ok {
-			return false, errors.New("an expression compares a text with something else")
+			return false, errors.New("an expression compares a string with something else")
 		}
 		order = cmp.Compare(a, b)
 	default:
@@ -131,7 +131,7 @@ func inOrder(order int, operator string) (bool, error) {
 	case "!=", "<>", "ne":
 		return order != 0, nil
 	}
-	return false, fmt.Errorf("the comparison %s is not known here", operator)
+	return false, fmt.Errorf("the comparison %s is not supported", operator)
 }
 
 // compareVersions compares versions of numbers and dots.
@@ -167,5 +167,5 @@ func contains(in, what any) (bool, error) {
 		text, ok := what.(string)
 		return ok && strings.Contains(list, text), nil
 	}
-	return false, errors.New("an expression looks for something in a value that is no list")
+	return false, errors.New("an expression looks for something in a value that is not a list")
 }

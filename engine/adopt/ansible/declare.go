@@ -87,7 +87,7 @@ func over(r, x adopt.Resource) adopt.Resource {
 	}
 	onlyAccess := exists && x.Type == "file" && !filled(x) && x.Value("state") == nil
 	if onlyAccess && r.Type == "symlink" {
-		r.Comment = "Ansible also set " + strings.Join(x.Fields()[1:], ", ") + " of the file that this leads to."
+		r.Comment = "Ansible also set " + strings.Join(x.Fields()[1:], ", ") + " of the file that this points to."
 		return r
 	}
 	if r.Type != x.Type && !onlyAccess {

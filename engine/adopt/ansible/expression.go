@@ -43,7 +43,7 @@ func (v variables) evaluate(text string, depth int) (any, error) {
 	for rest := text; strings.TrimSpace(rest) != ""; {
 		m := token().FindStringSubmatchIndex(rest)
 		if m == nil {
-			return nil, fmt.Errorf("the expression %q cannot be computed here", text)
+			return nil, fmt.Errorf("the expression %q cannot be evaluated", text)
 		}
 		for i, kind := range "n0''o" {
 			if m[2*i+2] >= 0 {
@@ -54,7 +54,7 @@ func (v variables) evaluate(text string, depth int) (any, error) {
 	}
 	value, err := p.choice()
 	if err == nil && len(p.words) > 0 {
-		err = fmt.Errorf("the expression %q cannot be computed here", text)
+		err = fmt.Errorf("the expression %q cannot be evaluated", text)
 	}
 	return value, err
 }
@@ -196,7 +196,7 @@ func (p *parser) list(end string) ([]any, error) {
 		}
 		items = append(items, item)
 		if !p.next(",") && (len(p.words) == 0 || p.words[0].text != end) {
-			return nil, errors.New("a list in an expression has no end")
+			return nil, errors.New("a list in an expression is not closed")
 		}
 	}
 	return items, nil
@@ -231,7 +231,7 @@ func (p *parser) primary() (any, error) {
 	case w.kind == 'n':
 		value, err = p.variable(w.text)
 	default:
-		err = fmt.Errorf("the operator %s of an expression is not known here", w.text)
+		err = fmt.Errorf("the operator %s of an expression is not supported", w.text)
 	}
 	for err == nil {
 		var key any

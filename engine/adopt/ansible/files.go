@@ -116,7 +116,7 @@ func template(a *arguments) ([]adopt.Resource, error) {
 		return nil, err
 	}
 	if strings.HasPrefix(string(raw), "#jinja2:") {
-		return nil, errors.New("its template has settings of its own")
+		return nil, errors.New("its template has custom settings")
 	}
 	text, err := a.converter.vars.with(map[string]any{"ansible_managed": "Ansible managed"}).render(string(raw), 0)
 	if err != nil {
@@ -132,7 +132,7 @@ func file(a *arguments) ([]adopt.Resource, error) {
 		return nil, errors.New("it has no absolute path")
 	}
 	if truth(a.get("recurse")) {
-		return nil, errors.New("it changes everything below a folder")
+		return nil, errors.New("it changes everything below a directory")
 	}
 	switch state {
 	case "directory":
@@ -203,7 +203,7 @@ func block(a *arguments) ([]adopt.Resource, error) {
 	a.ignore("backup", "marker", "marker_begin", "marker_end")
 	text := a.text("block", "content")
 	r := adopt.NewResource("line", "path", a.text("path", "dest", "name"))
-	r.Comment = "gyrum writes lines of its own around the block. Remove the block that Ansible wrote."
+	r.Comment = "gyrum writes different markers around the block. Remove the block that Ansible wrote."
 	r.Set("key", "block-"+slug(strings.SplitN(text, "\n", 2)[0]))
 	r.Set("block", strings.TrimSuffix(text, "\n")+"\n")
 	if after := a.text("insertafter"); after != "" && after != "EOF" {

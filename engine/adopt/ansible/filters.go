@@ -48,7 +48,7 @@ func method(value any, name string, args []any) (any, error) {
 	case isText && len(args) == 0 && slices.Contains([]string{"lower", "upper"}, name):
 		return filter(name, value, nil)
 	}
-	return nil, fmt.Errorf("an expression calls %s, which is not known here", name)
+	return nil, fmt.Errorf("an expression calls %s, which is not supported", name)
 }
 
 // filter applies one of the filters that need nothing but the value.
@@ -153,7 +153,7 @@ func filterWith(name, text string, args []any) (any, error) {
 		}
 		return re.MatchString(text), nil
 	}
-	return nil, fmt.Errorf("the filter %s is not known here", name)
+	return nil, fmt.Errorf("the filter %s is not supported", name)
 }
 
 // jsonOf returns a value as Ansible writes it in JSON, with sorted names.
@@ -211,7 +211,7 @@ func filterList(name string, list, args []any) (any, error) {
 		}
 		return strings.Join(texts, separator), nil
 	}
-	return nil, fmt.Errorf("the filter %s is not known here for a list", name)
+	return nil, fmt.Errorf("the filter %s is not supported for a list", name)
 }
 
 // equal compares values as Python does, for which 1, 1.0 and True are the same.

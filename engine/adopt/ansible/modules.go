@@ -147,7 +147,7 @@ func packages(a *arguments) ([]adopt.Resource, error) {
 			return nil, fmt.Errorf("%s is a pattern, and not the version of a package", version)
 		}
 		if strings.ContainsAny(name+version, "*/: ") && !strings.Contains(version, ":") || name == "" {
-			return nil, fmt.Errorf("%q is no name of a package", name)
+			return nil, fmt.Errorf("%q is not a package name", name)
 		}
 		all = append(all, r)
 	}
@@ -158,7 +158,7 @@ func repository(a *arguments) ([]adopt.Resource, error) {
 	a.ignore("update_cache", "mode")
 	repo, name, state := a.text("repo"), a.text("filename"), a.text("state")
 	if !strings.HasPrefix(repo, "deb ") && !strings.HasPrefix(repo, "deb-src ") {
-		return nil, errors.New("its repository is no line for sources.list")
+		return nil, errors.New("its repository is not a line for sources.list")
 	}
 	if name == "" {
 		return nil, errors.New("its source has no filename; declare it with the type apt_source")
@@ -217,7 +217,7 @@ func user(a *arguments) ([]adopt.Resource, error) {
 	r := adopt.NewResource("user", "name", name)
 	if state == "absent" {
 		if truth(a.get("remove")) {
-			r.Comment = "Ansible also removed the home folder."
+			r.Comment = "Ansible also removed the home directory."
 		}
 		a.ignore(slices.Collect(maps.Keys(a.all))...) // in a loop, they are about the others
 		r.Set("state", "absent")
@@ -311,7 +311,7 @@ func cron(a *arguments) ([]adopt.Resource, error) {
 		who = "root"
 	}
 	if disabled || name == "" || strings.Contains(job, "\n") || state != "absent" && job == "" {
-		return nil, errors.New("it is no ordinary job")
+		return nil, errors.New("it is not an ordinary job")
 	}
 	path := "/etc/cron.d/" + slug(name)
 	comment := "Ansible wrote this job into the crontab of " + who + ". Remove it there."
@@ -343,7 +343,7 @@ func program(a *arguments) ([]adopt.Resource, error) {
 	text := all[0].Text("run")
 	if outside := quoted().ReplaceAllString(text, ""); strings.ContainsAny(outside, ";&|<>()*`") {
 		if outside != text || strings.Contains(text, `\`) {
-			return nil, errors.New("a shell would understand its text otherwise; write run as a list of words")
+			return nil, errors.New("a shell would parse it differently; write run as a list of words")
 		}
 		words := adopt.NewResource("command", "id", all[0].Name())
 		words.Set("run", strings.Fields(text))
@@ -368,12 +368,12 @@ func command(a *arguments) ([]adopt.Resource, error) {
 	}
 	if !path.IsAbs(creates) {
 		if cwd == "" {
-			return nil, errors.New("its creates is no absolute path")
+			return nil, errors.New("its creates is not an absolute path")
 		}
 		creates = path.Join(cwd, creates)
 	}
 	if a.all["executable"] != nil {
-		return nil, errors.New("it uses a shell of its own")
+		return nil, errors.New("it uses a custom shell")
 	}
 	if adopt.HasSecret([]byte(run)) {
 		return nil, errSecret

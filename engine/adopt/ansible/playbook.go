@@ -29,7 +29,7 @@ func Convert(path string) ([]*adopt.Role, error) {
 		return convertPlaybook(path, nil, 0)
 	}
 	if _, err := os.Stat(filepath.Join(path, "tasks")); err != nil {
-		return nil, fmt.Errorf("%s is no role: it has no folder tasks", path)
+		return nil, fmt.Errorf("%s is not a role: it has no directory tasks", path)
 	}
 	if path, err = filepath.Abs(path); err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func convertPlaybook(path string, params variables, depth int) ([]*adopt.Role, e
 		return nil, err
 	}
 	if plays.Kind != yaml.SequenceNode {
-		return nil, fmt.Errorf("%s is no playbook: it is no list of plays", path)
+		return nil, fmt.Errorf("%s is not a playbook: it is not a list of plays", path)
 	}
 	if depth > maxDepth {
 		return nil, fmt.Errorf("%s: %w", path, errCycle)
@@ -264,7 +264,7 @@ func (c *converter) useRole(entry *yaml.Node, depth int) (string, error) {
 			return roles[len(roles)-1].Name, nil
 		}
 	}
-	return "", fmt.Errorf("the folder of %s was not found beside the playbook", name)
+	return "", fmt.Errorf("the directory of %s was not found beside the playbook", name)
 }
 
 // convertRole converts the folder of a role, and before it the roles that it uses. given are the variables of the play, which win over the

@@ -57,7 +57,7 @@ role: app
 version: 1
 requires: [base]
 resources:
-  # Not converted: the role in line 1: the folder of missing was not found beside the playbook
+  # Not converted: the role in line 1: the directory of missing was not found beside the playbook
   - {type: file, path: /app, content: "81", owner: app}
   # Not converted (tasks/main.yaml:2): copy
   # the variable address is not the same on all hosts, as host_vars/web-1.yml says.
@@ -139,7 +139,7 @@ resources:
   - {type: command, id: 'command:get-http-h-a-1-b-2', run: [get, 'http://h/?a=1&b=2'], creates: /srv/get}
   - {type: command, id: 'command:sh--c-a-b', run: sh -c 'a; b', creates: /srv/b}
   # Not converted (site.yml:14): command
-  # a shell would understand its text otherwise; write run as a list of words.
+  # a shell would parse it differently; write run as a list of words.
   - type: file
     path: /usr/bin/run.sh
     content: |

@@ -282,7 +282,7 @@ func (c *converter) due(n *yaml.Node) (bool, error) {
 		if !isBool {
 			var err error
 			if on, err = c.vars.condition(fmt.Sprint(condition), 0); err != nil {
-				return false, fmt.Errorf("its condition cannot be computed: %w", err)
+				return false, fmt.Errorf("its condition cannot be evaluated: %w", err)
 			}
 		}
 		if !on {

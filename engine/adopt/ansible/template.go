@@ -89,7 +89,7 @@ func (v variables) render(text string, depth int) (string, error) {
 		rest = rest[at[1]:]
 		inner := found[2 : len(found)-2]
 		if strings.HasPrefix(inner, "-") || strings.HasSuffix(inner, "-") || strings.HasPrefix(inner, "+") {
-			return "", errors.New("a template removes blank space around its tags")
+			return "", errors.New("a template trims whitespace around its tags")
 		}
 		if !strings.HasPrefix(found, "{{") { // Ansible drops the line break behind a statement and behind a comment
 			rest = strings.TrimPrefix(rest, "\n")
@@ -120,7 +120,7 @@ func (v variables) render(text string, depth int) (string, error) {
 		}
 	}
 	if len(open) > 0 {
-		return "", errors.New("a condition in a template has no end")
+		return "", errors.New("a condition in a template is not closed")
 	}
 	return out.String(), nil
 }

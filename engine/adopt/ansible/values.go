@@ -41,7 +41,7 @@ func contentOf(name string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxFile {
-		return nil, fmt.Errorf("%s is no regular file, or larger than 1 MiB", name)
+		return nil, fmt.Errorf("%s is not a regular file, or larger than 1 MiB", name)
 	}
 	return os.ReadFile(name)
 }
@@ -120,7 +120,7 @@ func textOf(value any) (string, error) {
 	case nil:
 		return "", errors.New("a value is empty")
 	}
-	return "", errors.New("a list or a mapping is used as a text")
+	return "", errors.New("a list or a mapping is used as a string")
 }
 
 // truth returns what Ansible's filter bool makes of a value.
@@ -204,7 +204,7 @@ func (v variables) firstFound(list any) (any, error) {
 			}
 		}
 	}
-	return nil, errors.New("none of the files exists that are looked for")
+	return nil, errors.New("none of the candidate files exists")
 }
 
 func isFile(name string) bool {

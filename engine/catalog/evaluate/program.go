@@ -131,10 +131,10 @@ func (p *Program) give(role string, err error) {
 	if p.spent == nil {
 		p.spent = map[string]Problem{}
 	}
-	problem := Problem{Kind: KindRole, Message: fmt.Sprintf("the role %s %s", role, err), Hint: "look for a loop over a very long list, or a text that is repeated very often",
+	problem := Problem{Kind: KindRole, Message: fmt.Sprintf("the role %s %s", role, err), Hint: "look for a loop over a very long list, or a string that is repeated very often",
 		Place: Place{File: "host-roles/" + role + ".cue", Line: 1, Column: 1}}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errFailed) {
-		problem.Hint = "install gyrum again; the package brings both programs"
+		problem.Hint = "install gyrum again; the package includes both binaries"
 	}
 	p.spent[role] = problem
 }

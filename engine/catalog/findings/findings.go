@@ -25,7 +25,7 @@ func Called(args []string, format string) (root, wrong string) {
 	case len(args) > 1:
 		return "", fmt.Sprintf("one catalog at a time, not also %q", args[1])
 	case len(args) == 1 && args[0] == "":
-		return "", "the catalog's name is empty; name its folder, or leave it out for the working directory"
+		return "", "the catalog's name is empty; name its directory, or leave it out for the working directory"
 	case !slices.Contains(Formats(), format):
 		return "", fmt.Sprintf("-format %s: choose one of %s", format, strings.Join(Formats(), ", "))
 	case len(args) == 1:
@@ -49,7 +49,7 @@ func Write(w io.Writer, format, root string, fs []catalog.Finding, rules ...cata
 	case "github":
 		return github(w, root, fs)
 	}
-	return fmt.Errorf("%q is no format of findings; choose one of %s", format, strings.Join(Formats(), ", "))
+	return fmt.Errorf("%q is not an output format; choose one of %s", format, strings.Join(Formats(), ", "))
 }
 
 // Count returns a number with its noun, such as "1 host" or "2 hosts".
@@ -66,7 +66,7 @@ func Concern(catalog string, mistakes int, host string) string {
 	if mistakes == 1 {
 		verb = "concerns"
 	}
-	return fmt.Sprintf("the catalog %s has %s that %s host %s", catalog, Count(mistakes, "mistake"), verb, host)
+	return fmt.Sprintf("the catalog %s has %s that %s host %s", catalog, Count(mistakes, "error"), verb, host)
 }
 
 // text writes each finding as "file:line:column: rule: message". The hint follows on a line of its own.

@@ -50,7 +50,7 @@ func sarif(root string, fs []catalog.Finding, all []catalog.Rule) any {
 		"$schema": "https://json.schemastore.org/sarif-2.1.0.json",
 		"version": "2.1.0",
 		"runs": []any{map[string]any{
-			"tool":       map[string]any{"driver": map[string]any{"name": "gyrum", "informationUri": "https://gyrum.ai", "rules": rules}},
+			"tool":       map[string]any{"driver": map[string]any{"name": "gyrum", "rules": rules}},
 			"columnKind": "unicodeCodePoints",
 			"results":    results,
 		}},

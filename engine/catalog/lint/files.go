@@ -57,12 +57,12 @@ func (l *linter) folders() {
 			case !e.IsDir():
 				l.warn(at, RuleStray, "nothing reads this file", strayHint(dir, e.Name()))
 			case dir == "hosts":
-				l.warn(at, RuleStray, "nothing reads this folder", "a host is one file, hosts/<name>.yaml")
+				l.warn(at, RuleStray, "nothing reads this directory", "a host is one file, hosts/<name>.yaml")
 			case !slices.Contains(roles, e.Name()) && l.shared(full):
 			case !schema.Definitions.Role.Field("role").Accepts(e.Name()):
 				l.warn(at, RuleStray, "nothing reads this directory", strayHint(dir, e.Name()))
 			case !slices.Contains(roles, e.Name()):
-				l.warn(at, RuleStray, "there is no role "+e.Name()+" that this folder belongs to", "write "+full+".yaml, or delete the folder")
+				l.warn(at, RuleStray, "there is no role "+e.Name()+" that this directory belongs to", "write "+full+".yaml, or delete the directory")
 			default:
 				l.roleFolder(full)
 			}
@@ -84,9 +84,9 @@ func (l *linter) manifestMode(name string) {
 		return
 	}
 	if mode := info.Mode().Perm(); mode&0o002 != 0 {
-		l.warn(drift.Position{File: name}, RuleMode, fmt.Sprintf("everybody may write this file (mode %04o)", mode), "chmod o-w "+name)
+		l.warn(drift.Position{File: name}, RuleMode, fmt.Sprintf("the file is world-writable (mode %04o)", mode), "chmod o-w "+name)
 	} else if mode&0o111 != 0 {
-		l.warn(drift.Position{File: name}, RuleMode, fmt.Sprintf("a manifest is no program (mode %04o)", mode), "chmod a-x "+name)
+		l.warn(drift.Position{File: name}, RuleMode, fmt.Sprintf("a manifest must not be executable (mode %04o)", mode), "chmod a-x "+name)
 	}
 }
 
@@ -99,7 +99,7 @@ func (l *linter) roleFolder(dir string) {
 	for _, e := range entries {
 		if e.Name() != "files" && !quiet(e.Name()) {
 			full := path.Join(dir, e.Name())
-			l.warn(drift.Position{File: full}, RuleStray, "nothing reads this", "sources lie in "+dir+"/files/")
+			l.warn(drift.Position{File: full}, RuleStray, "nothing reads this", "sources are in "+dir+"/files/")
 		}
 	}
 }
@@ -136,13 +136,13 @@ func (l *linter) sources(r *catalog.RoleRecord) {
 		switch {
 		case e.Type()&fs.ModeSymlink != 0:
 			if t, err := fs.Stat(l.files, name); err != nil || l.target(dir, name) == "" {
-				l.warn(at, RuleLink, "this link leads to nothing in "+dir, "let it name a file there by a relative path, or delete it")
+				l.warn(at, RuleLink, "this link points to nothing in "+dir, "let it name a file there by a relative path, or delete it")
 				return nil
 			} else if t.IsDir() {
 				return nil
 			}
 		case mode&0o002 != 0:
-			l.warn(at, RuleMode, fmt.Sprintf("everybody may write here (mode %04o)", mode), "chmod o-w "+name)
+			l.warn(at, RuleMode, fmt.Sprintf("this path is world-writable (mode %04o)", mode), "chmod o-w "+name)
 		}
 		if e.IsDir() || quiet(path.Base(name)) {
 			return nil

@@ -49,7 +49,7 @@ func (l *linter) unlisted(all []*declared) {
 			return named(d.inputs(), f.ID) || named(d.RunOn, f.ID) || len(d.inputs()) > 0 && (f.defines(d.Name) || slices.Contains(environmentFiles(d, all), f.Path))
 		}
 		if unit := beside[path.Dir(f.Path)]; unit != nil && !slices.ContainsFunc(all, reads) {
-			l.warn(f.Pos, RuleInputs, fmt.Sprintf("%s lies beside inputs of %s and is none", f.ID, unit.ID),
+			l.warn(f.Pos, RuleInputs, fmt.Sprintf("%s is next to inputs of %s but is not an input", f.ID, unit.ID),
 				fmt.Sprintf("add it to restart_on or reload_on there, or list the pattern %s:%s/**", f.Type, path.Dir(f.Path)))
 		}
 	}

@@ -45,21 +45,21 @@ func Rules() []catalog.Rule {
 	return append(catalog.Rules(),
 		catalog.Rule{ID: catalog.RuleForm, Title: "cue vet accepts the files", Doc: "gyrum reads forms that plain CUE does not, such as the extension .yml, enabled: yes, mode: 0640 and one item in place of a list. gyrum lint --fix rewrites them and keeps comments."},
 		catalog.Rule{ID: RuleSigners, Title: "the signers file is valid", Doc: "Each line of the file signers has a name, optional options and an SSH public key. gyrum fleet publish refuses any other file."},
-		catalog.Rule{ID: RuleAmbiguous, Title: "words that YAML readers disagree about stand in quotes", Doc: "yes, no, on, off, 1:30, 2026-01-31 and their like are strings in YAML 1.2 and something else to readers of YAML 1.1; quotes make them the same for all."},
-		catalog.Rule{ID: RuleStray, Title: "every file has a reader", Doc: "hosts/ and host-roles/ hold manifests, and a folder host-roles/<role>/ holds files/ beside the manifest of that role. Files that begin with a dot and *.md are let be."},
-		catalog.Rule{ID: RuleUnused, Title: "every file in files/ is a source", Doc: "A file in host-roles/<role>/files/ is named by source: in that role; else it is left over, or its resource is missing."},
-		catalog.Rule{ID: RuleLink, Title: "links in files/ lead to files in it", Doc: "A symlink in files/ leads to a file that is there and inside the folder."},
-		catalog.Rule{ID: RuleMode, Title: "modes in the catalog", Doc: "Nothing in a catalog is writable by everybody, and manifests are not executable. A source's own mode is not taken to the host: one that is executable and declared without execute bits is probably meant to have them. So is a file in a folder named bin or sbin."},
+		catalog.Rule{ID: RuleAmbiguous, Title: "ambiguous YAML scalars are quoted", Doc: "Values such as yes, no, on, off, 1:30 and 2026-01-31 are strings in YAML 1.2 but not in YAML 1.1. Quotes make them unambiguous."},
+		catalog.Rule{ID: RuleStray, Title: "no stray files", Doc: "hosts/ and host-roles/ hold manifests, and a directory host-roles/<role>/ holds files/ beside the manifest of that role. Dotfiles and *.md are ignored."},
+		catalog.Rule{ID: RuleUnused, Title: "every file in files/ is a source", Doc: "A file in host-roles/<role>/files/ is named by source: in that role; otherwise it is unused, or its resource is missing."},
+		catalog.Rule{ID: RuleLink, Title: "symlinks stay inside files/", Doc: "A symlink in files/ must point to an existing file inside that directory."},
+		catalog.Rule{ID: RuleMode, Title: "modes in the catalog", Doc: "Catalog files must not be world-writable, and manifests must not be executable. A source's mode is not copied to the host, so lint warns if an executable source, or a file in bin or sbin, is declared without execute bits."},
 		catalog.Rule{ID: RuleSpelling, Title: "one way to write a name", Doc: "The name in a command's id is lower-case letters and digits with hyphens between."},
-		catalog.Rule{ID: RuleOrder, Title: "resources stand in an order that one apply can follow", Doc: "Resources are applied as listed. A unit comes after the package, files and env files that it is made of or restarted by, and a file after the directory that it lies in. A role whose unit needs resources of another role requires that role, so that they come first on every host."},
-		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too", Doc: "A file in the folder of other files that restart_on or reload_on of a unit names is probably one more input. Where it is missing in the lists, the unit runs on with its old content, and a check finds nothing. A pattern such as file:/etc/nginx/** names all files of a folder, also later ones."},
-		catalog.Rule{ID: RulePattern, Title: "patterns match something", Doc: "A pattern in restart_on, reload_on or run_on matches a resource of at least one host. If it never does, it probably has a typing error, and nothing is restarted, reloaded or run when those files change. The same is true of a rule of ignore in catalog.yaml if a resource has a similar name: gyrum would go on to change what the rule was meant for."},
-		catalog.Rule{ID: RuleFilled, Title: "nothing waits to be filled in", Doc: "gyrum copies texts as they are. {{ name }} from a template of Ansible would reach the host like that; a role in CUE has values. In validate, the path of the file stands in place of %s: the command finds the new file there."},
-		catalog.Rule{ID: RuleExpired, Title: "rules that are over are removed", Doc: "After the day in until, a rule of ignore in catalog.yaml has no effect. Remove it, or write a later day."},
-		catalog.Rule{ID: RuleSkipped, Title: "files have names that their programs read", Doc: "sudo skips files in /etc/sudoers.d with a dot in their name or a ~ at its end. cron does so in /etc/cron.d with all characters but letters, digits, hyphens and underscores, and run-parts in /etc/cron.daily and its like, also with files that are not executable. cron also skips a file whose last line has no line break. Other folders need .conf or .sh at the end. Nothing reports a skipped file."},
-		catalog.Rule{ID: RuleSecret, Title: "not everybody on the host reads secrets", Doc: "A file with a secret has a mode without rights for others, such as \"0600\". The default mode of a file lets everybody read it."},
-		catalog.Rule{ID: RuleReason, Title: "a command that runs at every apply has a reason", Doc: "Beside idempotent: false stands reason: with why every apply has to run the command. Reports show it. Without it they show the beginning of the role's description."},
-		catalog.Rule{ID: RuleVersion, Title: "a changed role has a higher version", Doc: "When the resources of a role differ from those in git (HEAD, or the commit before it when nothing is changed since; with --since the commit where the branches parted), its version is higher too."},
+		catalog.Rule{ID: RuleOrder, Title: "resources are ordered so that one apply converges", Doc: "Declare a unit after its package and inputs, and a file after its directory. If a unit needs resources from another role, require that role so that it is applied first on every host."},
+		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too", Doc: "A file next to others that a unit lists in restart_on or reload_on is probably an input too. If it is not listed, the unit keeps its old configuration and no check notices. A pattern such as file:/etc/nginx/** covers a whole directory, including future files."},
+		catalog.Rule{ID: RulePattern, Title: "patterns match something", Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. Otherwise it probably has a typo and triggers nothing. An ignore rule in catalog.yaml is flagged too if it matches nothing but a resource has a similar name."},
+		catalog.Rule{ID: RuleFilled, Title: "no unexpanded placeholders", Doc: "gyrum copies strings verbatim, so an Ansible placeholder such as {{ name }} would reach the host. Use a CUE role with values. In validate, write the file's path instead of %s: the validator sees the new file there."},
+		catalog.Rule{ID: RuleExpired, Title: "no expired ignore rules", Doc: "An ignore rule in catalog.yaml expires after its until date. Remove it or extend it."},
+		catalog.Rule{ID: RuleSkipped, Title: "files have names that their programs read", Doc: "sudo skips files in /etc/sudoers.d with a dot in their name or a ~ at its end. cron does so in /etc/cron.d with all characters but letters, digits, hyphens and underscores, and run-parts in /etc/cron.daily and its like, also with files that are not executable. cron also skips a file whose last line has no line break. Other directories need .conf or .sh at the end. Nothing reports a skipped file."},
+		catalog.Rule{ID: RuleSecret, Title: "secrets are not world-readable", Doc: "A file with a secret needs a mode without permissions for others, such as \"0600\". The default mode is world-readable."},
+		catalog.Rule{ID: RuleReason, Title: "a command that runs at every apply has a reason", Doc: "A command with idempotent: false needs a reason, which reports show. Without one, they show the start of the role's description."},
+		catalog.Rule{ID: RuleVersion, Title: "a changed role has a higher version", Doc: "When the resources of a role differ from those in git (HEAD, or the commit before it when nothing is changed since; with --since the merge base), its version is higher too."},
 	)
 }
 
@@ -88,7 +88,7 @@ func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
 	l.unmatched()
 	expired := c.Expired(time.Now())
 	for at, until := range expired {
-		l.warn(at, RuleExpired, "this rule has no effect since "+until, "remove it, or write a later day")
+		l.warn(at, RuleExpired, "this rule has no effect since "+until, "remove it, or write a later date")
 	}
 	for at, resource := range c.Idle() {
 		if expired[at] == "" {

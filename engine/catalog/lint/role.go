@@ -165,12 +165,12 @@ func (l *linter) order(r *catalog.RoleRecord, all []*declared, dirs map[string][
 	case d.traits.OwnsA(drift.File) || d.traits.OwnsA(drift.Directory):
 		if d.present() && path.Clean(d.Path) != "/" { // absent resources are removed in an order of their own
 			if at := above(path.Dir(path.Clean(d.Path)), dirs, i); at >= 0 {
-				say(all[at], "the directory that it lies in")
+				say(all[at], "its parent directory")
 			}
 		}
 	case d.Cwd != "":
 		if at := above(d.Cwd, dirs, i); at >= 0 {
-			say(all[at], "the directory that it is run in")
+			say(all[at], "its working directory")
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (r repository) base(since string) (string, error) {
 			return "", fmt.Errorf("%w: %w", ErrRevision, err)
 		}
 		if err != nil || rev == "" {
-			return "", fmt.Errorf("%w: %q is none in the checkout of the catalog", ErrRevision, since)
+			return "", fmt.Errorf("%w: %q is not a commit in the checkout of the catalog", ErrRevision, since)
 		}
 		base, err := r.Line("merge-base", rev, "HEAD")
 		if err != nil {

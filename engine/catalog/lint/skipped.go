@@ -22,7 +22,7 @@ var (
 	plain    = lazy.Regexp(`^[A-Za-z0-9_-]+$`)
 	cron     = reader{"cron", plain, "of letters, digits, hyphens and underscores, without a dot", false}
 	runParts = reader{"run-parts", plain, cron.names, true}
-	conf     = reader{"the program that reads this folder", lazy.Regexp(`\.conf$`), "that ends in .conf", false}
+	conf     = reader{"the program that reads this directory", lazy.Regexp(`\.conf$`), "that ends in .conf", false}
 	shell    = reader{"the login shell", lazy.Regexp(`\.c?sh$`), "that ends in .sh", false}
 
 	readers = map[string]reader{

@@ -31,7 +31,7 @@ func Export(folder string, program *evaluate.Program, check bool) (changed []str
 	defer root.Close()
 	found, err := fs.Glob(root.FS(), Folder+"/"+catalog.OwnPrefix+"*")
 	if err != nil || len(found) == 0 {
-		return nil, errors.Join(err, errors.New("the catalog has no types of its own; gyrum plugin new x_NAME creates one"))
+		return nil, errors.Join(err, errors.New("the catalog has no custom types; gyrum plugin new x_NAME creates one"))
 	}
 	sources, digests := map[string]string{}, map[string]string{}
 	for _, dir := range found {

@@ -145,7 +145,7 @@ func readIn(root *os.Root, name string, limit int64) ([]byte, error) {
 	case err != nil:
 		return nil, bare(err)
 	case !info.Mode().IsRegular():
-		return nil, errors.New("it is no regular file")
+		return nil, errors.New("it is not a regular file")
 	case info.Size() > limit:
 		return nil, fmt.Errorf("it is larger than %d bytes", limit)
 	}
@@ -164,10 +164,10 @@ func (c *Catalog) open(name string, folder bool) *Type {
 	t := &Type{Name: name, catalog: c, verified: map[string][]byte{}}
 	switch {
 	case !strings.HasPrefix(name, catalog.OwnPrefix):
-		t.wrong("", "the name of a catalog's own type begins with %s, so that it never replaces one of gyrum's types", catalog.OwnPrefix)
+		t.wrong("", "the name of a custom type begins with %s, so that it never replaces one of gyrum's types", catalog.OwnPrefix)
 		return t
 	case !folder:
-		t.wrong("", "it must be a folder")
+		t.wrong("", "it must be a directory")
 		return t
 	}
 	sources := map[string]string{}
@@ -289,7 +289,7 @@ func checkFields(m *plugin.Manifest, def *catalog.OwnType) error {
 func (t *Type) checkPin() {
 	l := t.catalog.Lock
 	if l == nil {
-		text := "the file does not exist; a catalog's own type is used only when this file pins it: run gyrum lock"
+		text := "the file does not exist; a custom type is used only when this file pins it: run gyrum lock"
 		if t.catalog.LockError != nil {
 			text = t.catalog.LockError.Error()
 		}

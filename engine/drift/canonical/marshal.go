@@ -96,7 +96,7 @@ func appendArray(dst []byte, v reflect.Value) ([]byte, error) {
 
 func appendMap(dst []byte, v reflect.Value) ([]byte, error) {
 	if v.Type().Key().Kind() != reflect.String {
-		return nil, fmt.Errorf("a %s has no JSON form: its keys are no strings", v.Type())
+		return nil, fmt.Errorf("a %s has no JSON form: its keys are not strings", v.Type())
 	}
 	members := make([]member, 0, v.Len())
 	for it := v.MapRange(); it.Next(); {

@@ -139,7 +139,7 @@ func (p *parser) text() (string, error) {
 		return quoted[1 : len(quoted)-1], nil // the common case, without a copy
 	}
 	if slices.ContainsFunc(escapes().FindAllString(quoted, -1), func(escape string) bool { return len(escape) == 6 }) {
-		return "", fmt.Errorf("a lone surrogate is no character")
+		return "", fmt.Errorf("a lone surrogate is not a character")
 	}
 	var s string
 	err := json.Unmarshal([]byte(quoted), &s)

@@ -91,7 +91,7 @@ func (a *Accounts) id(database, name string) (uint32, bool, error) {
 	if digits(name) {
 		n, err := strconv.ParseUint(name, 10, 32)
 		if err != nil || n == 1<<32-1 { // chown(2) takes this id as "do not change"
-			return 0, false, fault.New(fault.Invalid, "%s is no id: ids go up to 4294967294", name)
+			return 0, false, fault.New(fault.Invalid, "%s is not an id: ids go up to 4294967294", name)
 		}
 		return uint32(n), true, nil
 	}

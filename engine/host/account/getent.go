@@ -53,7 +53,7 @@ func getent(ctx context.Context, database, key string, options ...string) (strin
 	case end.Exit == 2:
 		return "", false, nil // getent(1): one or more keys could not be found
 	case end.Exit != 0:
-		return "", false, fault.New(fault.Unavailable, "getent %s %s ended with %d: %s", database, key, end.Exit,
+		return "", false, fault.New(fault.Unavailable, "getent %s %s exited with status %d: %s", database, key, end.Exit,
 			strings.TrimSpace(stderr.String()))
 	}
 	return strings.TrimSuffix(stdout.String(), "\n"), true, nil

@@ -162,9 +162,9 @@ func execute(ctx context.Context, argv []string, name string, input io.Reader) e
 	case err != nil:
 		return err
 	case end.TimedOut:
-		return fault.New(fault.Timeout, "%s %s did not end within %s", tool, name, toolTimeout)
+		return fault.New(fault.Timeout, "%s %s timed out after %s", tool, name, toolTimeout)
 	case end.Exit == 8 && (tool == "userdel" || tool == "usermod"):
-		return fault.New(fault.Busy, "%s: processes of %s run; end them and apply again", tool, name)
+		return fault.New(fault.Busy, "%s: processes of %s are running; stop them and apply again", tool, name)
 	case end.Exit == 10 || end.Exit == 1 && strings.Contains(out.String(), "lock"):
 		return fault.New(fault.Busy, "%s: %s", tool, oneLine(out.String()))
 	case end.Exit != 0:

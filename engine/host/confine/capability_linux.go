@@ -44,7 +44,7 @@ func setNoNewPrivs() error {
 	case 0:
 		return nil
 	case unix.ENOTSUP: // C code may have threads that the Go runtime does not know
-		return errors.New("this program was built with cgo, which rules it out; build it with CGO_ENABLED=0")
+		return errors.New("this binary was built with cgo, which rules it out; build it with CGO_ENABLED=0")
 	}
 	return fmt.Errorf("no_new_privs: %w", errno)
 }

@@ -88,7 +88,7 @@ func within(what string, args []string) {
 	case "writes":
 		say("write in the folder", os.WriteFile(own+"/f", []byte("x"), 0o600))
 		say("replace in the folder", os.Rename(own+"/f", own+"/g"))
-		say("make a folder in it", os.Mkdir(own+"/d", 0o700))
+		say("make a directory in it", os.Mkdir(own+"/d", 0o700))
 		say("remove in the folder", os.Remove(own+"/g"))
 		say("write into what was open", func() error { _, err := open.WriteString("x"); return err }())
 		say("write to /dev/null", os.WriteFile("/dev/null", []byte("x"), 0))
@@ -107,7 +107,7 @@ func within(what string, args []string) {
 			}
 			return os.WriteFile(own+"/out/f", nil, 0o600)
 		}())
-		say("make a folder elsewhere", os.Mkdir(other+"/d", 0o700))
+		say("make a directory elsewhere", os.Mkdir(other+"/d", 0o700))
 		dir := s.Temp
 		say("write a temporary file", os.WriteFile(dir+"/t", nil, 0o600))
 		err := exec.Command("/bin/sh", "-c", "mktemp -p "+dir+" >/dev/null && test -e "+dir+"/t").Run()
@@ -173,13 +173,13 @@ func TestAConfinedProcessWritesBelowItsFolderOnly(t *testing.T) {
 		t.Errorf("status: %s", s)
 	}
 	for name, want := range map[string]string{
-		"write in the folder": "done", "replace in the folder": "done", "make a folder in it": "done", "remove in the folder": "done",
+		"write in the folder": "done", "replace in the folder": "done", "make a directory in it": "done", "remove in the folder": "done",
 		"write into what was open": "done", "write to /dev/null": "done", "read elsewhere": "done", "list elsewhere": "done",
 		"a program writes in the folder": "done", "kill a program": "done",
 		"write a temporary file": "done", "a program writes a temporary file": "done",
 		"write elsewhere": "refused", "overwrite elsewhere": "refused", "truncate elsewhere": "refused", "remove elsewhere": "refused",
 		"rename elsewhere": "refused", "symlink elsewhere": "refused", "write through a symlink out": "refused",
-		"make a folder elsewhere": "refused", "write to /tmp": "refused", "a program writes elsewhere": "refused",
+		"make a directory elsewhere": "refused", "write to /tmp": "refused", "a program writes elsewhere": "refused",
 		"a thread of before writes elsewhere": "refused",
 	} {
 		if got[name] != want {

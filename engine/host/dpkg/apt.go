@@ -84,7 +84,7 @@ func runWith(ctx context.Context, stdin io.Reader, parse bool, argv ...string) (
 	case err != nil:
 		return a, fault.New(fault.Unavailable, "%s cannot be run: %w", argv[0], err)
 	case end.TimedOut:
-		return a, fault.New(fault.Timeout, "%s did not end within %v and was ended: %s", argv[0], aptTimeout, lastLines(a.err))
+		return a, fault.New(fault.Timeout, "%s timed out after %v and was killed: %s", argv[0], aptTimeout, lastLines(a.err))
 	}
 	return a, nil
 }

@@ -18,7 +18,7 @@ var nameGrammar = lazy.Regexp(`^[a-z0-9][a-z0-9+.-]*(:[a-z0-9][a-z0-9-]*)?$`)
 func splitName(name string) (base, arch string, err error) {
 	if !nameGrammar().MatchString(name) {
 		return "", "", fault.New(fault.Invalid,
-			"%q is no package name: write one exact name in lower case, such as curl or libc6:amd64; patterns are not supported", name)
+			"%q is not a package name: write one exact name in lower case, such as curl or libc6:amd64; patterns are not supported", name)
 	}
 	base, arch, _ = strings.Cut(name, ":")
 	return base, arch, nil

@@ -82,7 +82,7 @@ func queryNeeds(ctx context.Context) (map[string][]string, error) {
 	for line := range strings.Lines(out) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		if len(f) != 5 {
-			return nil, fault.New(fault.Unavailable, "dpkg-query printed a line that is no record of a package: %.100q", line)
+			return nil, fault.New(fault.Unavailable, "dpkg-query printed a line that is not a package record: %.100q", line)
 		}
 		needs[f[0]] = append(needs[f[0]], deb822.Names(f[1:4]...)...)
 		for _, name := range deb822.Names(f[4]) {
@@ -116,7 +116,7 @@ func parse(out string) ([]*entry, error) {
 	for line := range strings.Lines(out) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		if len(f) != len(fields) || f[0] == "" || !strings.HasSuffix(line, "\n") {
-			return nil, fault.New(fault.Unavailable, "dpkg-query printed a line that is no record of a package: %.100q", line)
+			return nil, fault.New(fault.Unavailable, "dpkg-query printed a line that is not a package record: %.100q", line)
 		}
 		if _, known := words[f[4]]; !known {
 			return nil, fault.New(fault.Unavailable, "dpkg-query reports an unknown status of %s: %.100q", f[0], f[4])

@@ -27,7 +27,7 @@ func Write(vars map[string]string) ([]byte, error) {
 		out.WriteByte('\n')
 	}
 	if out.Len() > MaxSize {
-		return nil, errors.New("the variables are longer together than a process can be given (2 MiB)")
+		return nil, errors.New("the variables exceed the environment size limit (2 MiB)")
 	}
 	return out.Bytes(), nil
 }
@@ -37,11 +37,11 @@ func Write(vars map[string]string) ([]byte, error) {
 func Check(name, value string) error {
 	switch {
 	case !ValidName(name):
-		return fmt.Errorf("%q is no name of a variable: use letters, digits and _, not beginning with a digit", name)
+		return fmt.Errorf("%q is not a variable name: use letters, digits and _, not beginning with a digit", name)
 	case !ValidText(value):
 		return fmt.Errorf("the value of %s has bytes that systemd refuses: it must be UTF-8 without NUL and noncharacters", name)
 	case len(name)+len(value)+2 > maxAssignment:
-		return fmt.Errorf("the value of %s is longer than a process can be given (128 KiB)", name)
+		return fmt.Errorf("the value of %s exceeds the size limit for a variable (128 KiB)", name)
 	}
 	return nil
 }

@@ -142,8 +142,7 @@ func (t WriteTree) Chown(p string, o Owner, kind string) error {
 		return t.remakeDirectory(r, p, o)
 	case kind == fsys.KindFile && !t.keepsFile(r.location, info, o.UID):
 		return fault.New(fault.UnsafePath,
-			"another user than root could have %s open, or could have put it there, and would keep access to it: "+
-				"replace it by a copy", printable(p))
+			"a non-root user could have %s open, or could have put it there, and would keep access to it: replace it by a copy", printable(p))
 	}
 	if err := t.relabel(r.location, node, kind, false); err != nil {
 		return explain(p, err)

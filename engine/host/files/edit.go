@@ -51,7 +51,7 @@ func (t Tree) ownerToKeep(at *location, p string, f fsys.OpenFile) (Owner, error
 	}
 	if !t.trusted(at.owner) && info.UID != at.owner {
 		return Owner{}, fault.New(fault.UnsafePath,
-			"%s belongs to user %d but lies in a directory of user %d, who could have moved it there: give both to one owner",
+			"%s belongs to user %d but is in a directory of user %d, who could have moved it there: give both to one owner",
 			printable(p), info.UID, at.owner)
 	}
 	o := Owner{Mode: info.Mode, UID: info.UID, GID: info.GID}

@@ -80,13 +80,13 @@ func (f *Fence) check(p, real, own string) error {
 	}
 	if folder := reserved.By(own, f.folders); folder != "" {
 		return &fault.Error{Code: fault.UnsafePath, Cause: errFenced, Text: fmt.Sprintf(
-			"%s leads into gyrum's own folder %s, where no resource may manage anything: choose a path outside", printable(p), folder)}
+			"%s resolves into gyrum's own directory %s, where no resource may manage anything: choose a path outside", printable(p), folder)}
 	}
 	return nil
 }
 
 // errFenced is the cause of the errors of check.
-var errFenced = errors.New("this is gyrum's own folder")
+var errFenced = errors.New("this is gyrum's own directory")
 
 // CheckFence returns an error if a path leads over the fence, also through a symlink in its last step. It is for paths that
 // are not opened here, such as a home folder.

@@ -98,8 +98,8 @@ func (t Tree) Refused(p string, o Owner) error {
 
 func refusal(p string) error {
 	return fault.New(fault.UnsafePath,
-		"%s is not empty, and another user than root could have filled it or moved it there: "+
-			"look at what is in it, then move it away, or set its owner and mode yourself", printable(p))
+		"%s is not empty, and a non-root user could have filled it or moved it there: inspect its contents, then move it away, or set its "+
+			"owner and mode yourself", printable(p))
 }
 
 // remakeDirectory replaces an empty directory by a new one. It refuses if there is something in it.

@@ -105,7 +105,7 @@ func (r Private) directory(p string, info fsys.Info) error {
 		return fault.New(fault.UnsafePath, "%s belongs to user %d, not to %s", printable(p), info.UID, userText(r.UID))
 	}
 	if info.Mode&0o022 != 0 {
-		return fault.New(fault.UnsafePath, "%s can be written to by others than its owner (mode %04o): chmod go-w", printable(p),
+		return fault.New(fault.UnsafePath, "%s can be written to by users other than its owner (mode %04o): chmod go-w", printable(p),
 			info.Mode)
 	}
 	return nil

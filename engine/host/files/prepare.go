@@ -23,7 +23,7 @@ func (t WriteTree) Prepare(p string, o Owner, make func(temp string) error) erro
 	}
 	defer r.close()
 	if t.sharedBy(r.location) {
-		return fault.New(fault.UnsafePath, "other users than root can change names in %s: choose another folder", printable(r.real))
+		return fault.New(fault.UnsafePath, "non-root users can change names in %s: choose another directory", printable(r.real))
 	}
 	if old, err := r.dir.Lstat(r.base); err == nil && old.Kind == fsys.KindDirectory {
 		left := maxTree

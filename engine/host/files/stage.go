@@ -169,7 +169,7 @@ func (b *Batch) Sync() error {
 	for _, d := range held {
 		if b.many && d.all && (d.names || d.inodes) && !devices[d.device] {
 			if err := d.SyncAll(); err != nil {
-				return fault.Of(fmt.Errorf("what was written could not be made durable: %w", err))
+				return fault.Of(fmt.Errorf("the data could not be synced to disk: %w", err))
 			}
 			devices[d.device] = true
 		}
@@ -177,7 +177,7 @@ func (b *Batch) Sync() error {
 	for _, d := range held {
 		if d.names && !devices[d.device] {
 			if err := d.Sync(); err != nil {
-				return fault.Of(fmt.Errorf("the names in a directory could not be made durable: %w", err))
+				return fault.Of(fmt.Errorf("a directory could not be synced to disk: %w", err))
 			}
 		}
 		d.names, d.inodes = false, false

@@ -67,7 +67,7 @@ func (t WriteTree) checkTree(parent fsys.ReadDir, name, p string, dev uint64, le
 		return err
 	}
 	if *left -= len(names); *left < 0 {
-		return fault.New(fault.Invalid, "%s has more than %d entries, and gyrum removes no such large tree: use a command", printable(p), maxTree)
+		return fault.New(fault.Invalid, "%s has more than %d entries, and gyrum does not remove a tree that large: use a command", printable(p), maxTree)
 	}
 	for _, name := range names {
 		info, err := dir.Lstat(name)
@@ -94,8 +94,8 @@ func (t Tree) checkMover(parent fsys.ReadDir, dir fsys.Info, p string, names []s
 	if len(names) == 0 || (t.trusted(above.UID) || above.UID == dir.UID) && (!open(above) || open(dir)) {
 		return nil
 	}
-	return fault.New(fault.UnsafePath, "%s is not empty, and another user than root could have moved it there: look at what is in it, "+
-		"then remove it yourself", printable(p))
+	return fault.New(fault.UnsafePath, "%s is not empty, and a non-root user could have moved it there: inspect its contents, then remove it "+
+		"yourself", printable(p))
 }
 
 // checkMount returns an error if something is mounted on a name in a directory.

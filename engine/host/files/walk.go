@@ -293,7 +293,7 @@ func (w *walker) descend(name string, seen fsys.Info) error {
 	if !w.unchecked && !w.trusted(here.owner) && info.UID != here.owner {
 		dir.Close()
 		return fault.New(fault.UnsafePath,
-			"%s belongs to user %d but lies in a directory of user %d, who could replace it: give both to one owner",
+			"%s belongs to user %d but is in a directory of user %d, who could replace it: give both to one owner",
 			printable(w.at(name)), info.UID, here.owner)
 	}
 	w.add(info)
@@ -305,14 +305,14 @@ func (w *walker) descend(name string, seen fsys.Info) error {
 // users.
 func (w *walker) follow(name string, info fsys.Info) (string, error) {
 	if w.links++; w.links > maxLinks {
-		return "", fault.New(fault.Invalid, "%s: more than %d symlinks on the way: %w", printable(w.at(name)), maxLinks, syscall.ELOOP)
+		return "", fault.New(fault.Invalid, "%s: more than %d symlinks in the path: %w", printable(w.at(name)), maxLinks, syscall.ELOOP)
 	}
 	if !w.unchecked && !(w.trusted(info.UID) && w.trusted(w.top().owner)) {
 		owner := info.UID
 		if w.trusted(owner) {
 			owner = w.top().owner
 		}
-		return "", fault.New(fault.UnsafePath, "%s is a symlink that user %d could change: write the path that it leads to",
+		return "", fault.New(fault.UnsafePath, "%s is a symlink that user %d could change: write the path that it resolves to",
 			printable(w.at(name)), owner)
 	}
 	target, err := w.top().dir.Readlink(name)

@@ -83,7 +83,7 @@ func openDir(at int, name string, flags int) (*dir, error) {
 
 func checkName(name string) error {
 	if !ValidName(name) {
-		return fmt.Errorf("%q is no name of a directory entry: %w", name, unix.EINVAL)
+		return fmt.Errorf("%q is not a valid file name: %w", name, unix.EINVAL)
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func (d *dir) Open(name string) (OpenFile, error) {
 		return nil, err
 	}
 	if info.Kind != KindFile {
-		return nil, fmt.Errorf("open: a %s is no regular file: %w", info.Kind, unix.EINVAL)
+		return nil, fmt.Errorf("open: a %s is not a regular file: %w", info.Kind, unix.EINVAL)
 	}
 	f, err := d.openFile(name, unix.O_RDONLY, 0)
 	if err != nil {
@@ -177,7 +177,7 @@ func (d *dir) openFile(name string, flags int, mode uint32) (*file, error) {
 	}
 	info, err := statFD(fd)
 	if err == nil && info.Kind != KindFile {
-		err = fmt.Errorf("open: a %s is no regular file: %w", info.Kind, unix.EINVAL)
+		err = fmt.Errorf("open: a %s is not a regular file: %w", info.Kind, unix.EINVAL)
 	}
 	if err != nil {
 		unix.Close(fd)

@@ -106,7 +106,7 @@ func (b Block) Inspect(text []byte) State {
 // Damage returns an error if the comment at the end of a block is missing, so that nobody knows which lines belong to it.
 func (b Block) Damage(text []byte) error {
 	if slices.ContainsFunc(b.find(text), func(f found) bool { return !f.whole }) {
-		return fmt.Errorf("the line %q is missing behind %q; add it, or remove what is left of the block", b.end(), b.begin())
+		return fmt.Errorf("the line %q is missing after %q; add it, or remove what is left of the block", b.end(), b.begin())
 	}
 	return nil
 }

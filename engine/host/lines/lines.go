@@ -69,7 +69,7 @@ func (r Rule) Put(text []byte) ([]byte, error) {
 	case s.Managed > 1:
 		return nil, fmt.Errorf("line and match find %d different lines; write a match that finds exactly one", s.Managed)
 	case s.Managed == 0 && r.anchor() != nil && s.Anchors != 1:
-		return nil, fmt.Errorf("after or before finds %d lines; write an expression that finds exactly one", s.Anchors)
+		return nil, fmt.Errorf("after or before matches %d lines; write an expression that matches exactly one", s.Anchors)
 	}
 	out := make([]byte, 0, len(text)+len(r.Line)+4)
 	for l := range bytes.Lines(text) {

@@ -31,7 +31,7 @@ func (t Trust) Output(name string) (string, error) {
 		info, err = Kernel.Lstat(real)
 	}
 	if err == nil && info.Kind != fsys.KindFile && (t.trusts(info.UID) || info.Kind == fsys.KindDirectory) {
-		return "", fmt.Errorf("%s is no regular file", name)
+		return "", fmt.Errorf("%s is not a regular file", name)
 	}
 	return real, nil
 }
@@ -82,7 +82,7 @@ func (t Trust) OpenFile(name string) (*os.File, error) {
 func (t Trust) CheckFile(name string, info fsys.Info) error {
 	switch {
 	case info.Kind != fsys.KindFile:
-		return fmt.Errorf("%s is no regular file", name)
+		return fmt.Errorf("%s is not a regular file", name)
 	case !t.trusts(info.UID):
 		return fmt.Errorf("%s belongs to uid %d, who could change it: make a copy of your own", name, info.UID)
 	}

@@ -60,7 +60,7 @@ func TestPlacesThatOthersCouldChange(t *testing.T) {
 		"tmp/theirs/state":     "belongs to uid 65534",
 		"tmp/their-link/state": "the symlink",
 		"mine-to-theirs":       "belongs to uid 65534",
-		"mine/file/state":      "no directory",
+		"mine/file/state":      "not a directory",
 	} {
 		for name, places := range map[string]own.Places{"by path": own.Kernel, "by descriptor": own.On(fsys.System("/"))} {
 			_, err := own.Gyrum().Resolve(places, filepath.Join(b, "x/..")+"/"+p)
@@ -122,9 +122,9 @@ func TestInputsOfOthersAreRefused(t *testing.T) {
 		"ours":   {"", func(p string) error { return os.WriteFile(p, nil, 0o644) }},
 		"theirs": {"belongs to uid 65534", func(p string) error { must(t, os.WriteFile(p, nil, 0o644)); return os.Chown(p, nobody, nobody) }},
 		"open":   {"can be written by others", func(p string) error { must(t, os.WriteFile(p, nil, 0o644)); return os.Chmod(p, 0o666) }},
-		"a fifo": {"no regular file", func(p string) error { return syscall.Mkfifo(p, 0o600) }},
+		"a fifo": {"not a regular file", func(p string) error { return syscall.Mkfifo(p, 0o600) }},
 		"a link": {"the symlink", func(p string) error { must(t, os.Symlink("ours", p)); return os.Lchown(p, nobody, nobody) }},
-		"folder": {"no regular file", func(p string) error { return os.Mkdir(p, 0o700) }},
+		"folder": {"not a regular file", func(p string) error { return os.Mkdir(p, 0o700) }},
 	} {
 		p := b + "/tmp/" + name
 		must(t, c.plant(p))

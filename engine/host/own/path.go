@@ -38,7 +38,7 @@ func (t Trust) trusts(uid uint32) bool { return t == nil || uid == 0 || slices.C
 // could have replaced it. Elements that do not exist stay as they are. The caller checks who can write to what is at the end.
 func (t Trust) Resolve(at Places, p string) (string, error) {
 	if !path.IsAbs(p) {
-		return "", fmt.Errorf("%q is no absolute path: give one that begins with /", p)
+		return "", fmt.Errorf("%q is not an absolute path: give one that begins with /", p)
 	}
 	done, left := "/", steps(path.Clean(p))
 	info, err := at.Lstat(done)
@@ -57,10 +57,10 @@ func (t Trust) Resolve(at Places, p string) (string, error) {
 			return path.Join(append([]string{next}, left...)...), nil
 		case err != nil:
 		case !t.trusts(info.UID):
-			return "", fmt.Errorf("the %s %s belongs to uid %d, who could change it: change its owner, or use a place of your own", info.Kind, next, info.UID)
+			return "", fmt.Errorf("the %s %s belongs to uid %d, who could change it: change its owner, or use a directory that you own", info.Kind, next, info.UID)
 		case info.Kind == fsys.KindSymlink:
 			if links++; links > maxLinks {
-				return "", fmt.Errorf("%s: too many symlinks on the way", next)
+				return "", fmt.Errorf("%s: too many symlinks in the path", next)
 			}
 			var target string
 			if target, err = at.Readlink(next); err != nil {
@@ -72,7 +72,7 @@ func (t Trust) Resolve(at Places, p string) (string, error) {
 			left = append(steps(target), left...)
 			info, err = at.Lstat(done)
 		case info.Kind != fsys.KindDirectory && len(left) > 0:
-			return "", fmt.Errorf("%s is no directory: %w", next, syscall.ENOTDIR)
+			return "", fmt.Errorf("%s is not a directory: %w", next, syscall.ENOTDIR)
 		case info.Kind != fsys.KindDirectory:
 			return next, nil
 		default:
@@ -114,7 +114,7 @@ func (t Trust) Folder(p string) (string, error) {
 	case err != nil:
 		return "", fmt.Errorf("%s: %w", p, err)
 	case info.Kind != fsys.KindDirectory:
-		return "", fmt.Errorf("%s is no directory", p)
+		return "", fmt.Errorf("%s is not a directory", p)
 	}
 	return real, t.checkFolder(real, info)
 }

@@ -54,7 +54,7 @@ func Mount(scratch, size string) (*Copy, error) {
 		return nil, errors.Join(err, c.Close())
 	}
 	if err := unix.Mount("tmpfs", scratch, "tmpfs", unix.MS_NODEV, size+",mode=0755"); err != nil {
-		return nil, errors.Join(fmt.Errorf("mount memory on %s: %w", scratch, err), c.Close())
+		return nil, errors.Join(fmt.Errorf("mount tmpfs on %s: %w", scratch, err), c.Close())
 	}
 	if err := os.Mkdir(c.Root, 0o755); err != nil {
 		return nil, errors.Join(err, c.Close())

@@ -82,8 +82,8 @@ func TestFile(t *testing.T) {
 		{"a user's", func(fs *hosttest.FS) { fs.Add(p, owned("file", 0o400, 1000), word) }, "belongs to user 1000"},
 		{"a symlink", func(fs *hosttest.FS) { ok(fs); fs.AddLink("/etc/gyrum/secrets/l", "db", 0) }, "symlink"},
 		{"a directory", func(fs *hosttest.FS) { fs.AddDir(p, 0o700, 0, 0) }, "directory"},
-		{"in a folder that others can write to", func(fs *hosttest.FS) { fs.AddDir("/etc/gyrum/secrets", 0o733, 0, 0); ok(fs) }, "can be written to"},
-		{"in a folder of a user's folder", func(fs *hosttest.FS) { fs.AddDir("/etc/gyrum", 0o755, 1000, 0); ok(fs) }, "belongs to user 1000"},
+		{"in a directory that others can write to", func(fs *hosttest.FS) { fs.AddDir("/etc/gyrum/secrets", 0o733, 0, 0); ok(fs) }, "can be written to"},
+		{"in a directory of a user's directory", func(fs *hosttest.FS) { fs.AddDir("/etc/gyrum", 0o755, 1000, 0); ok(fs) }, "belongs to user 1000"},
 		{"through a symlink", func(fs *hosttest.FS) {
 			fs.AddFile("/srv/secrets/db", word, 0o400)
 			fs.AddLink("/etc/gyrum/secrets", "/srv/secrets", 0)
@@ -230,7 +230,7 @@ func TestExec(t *testing.T) {
 	resolve := func(name string) (secret.Value, error) {
 		return r.Resolve(context.Background(), drift.SecretRef{Provider: "exec", Name: name})
 	}
-	fail = fault.New(fault.Failed, "ended with exit status 3")
+	fail = fault.New(fault.Failed, "exited with status 3")
 	_, err := resolve("token")
 	refused(t, "failing program", "exec:token", err, "exit status 3")
 	_, err = resolve("token")

@@ -114,11 +114,11 @@ func runSecretProgram(ctx context.Context, program string, timeout time.Duration
 	case err != nil:
 		return nil, err
 	case end.TimedOut:
-		return nil, fault.New(fault.Timeout, "%s did not end within %s", program, timeout)
+		return nil, fault.New(fault.Timeout, "%s timed out after %s", program, timeout)
 	case end.Signal != "":
-		return nil, fault.New(fault.Failed, "%s was ended by %s", program, end.Signal)
+		return nil, fault.New(fault.Failed, "%s was killed by %s", program, end.Signal)
 	case end.Exit != 0:
-		return nil, fault.New(fault.Failed, "%s ended with exit status %d", program, end.Exit)
+		return nil, fault.New(fault.Failed, "%s exited with status %d", program, end.Exit)
 	case out.over:
 		return nil, fault.New(fault.Invalid, "%s printed more than %d bytes", program, limit)
 	}

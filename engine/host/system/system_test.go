@@ -41,7 +41,7 @@ func TestProgramsOfSecrets(t *testing.T) {
 		{"has no arguments and nothing inherited", `echo "$#$INHERITED"`, "0\n", ""},
 		{"fails", `echo s3cret; echo s3cret >&2; exit 3`, "", "exit status 3"},
 		{"is killed", `echo s3cret; kill -9 $$`, "", "SIGKILL"},
-		{"hangs", `echo s3cret; exec sleep 60`, "", "did not end within"},
+		{"hangs", `echo s3cret; exec sleep 60`, "", "timed out after"},
 		{"floods", `head -c 100000 /dev/zero`, "", "more than 1000 bytes"},
 	} {
 		program := filepath.Join(dir, strings.ReplaceAll(c.name, " ", "-"))

@@ -405,7 +405,7 @@ func explain(what string, err error) error {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return fault.New(fault.CodeOf(err), "%s: systemd did not answer: %w", what, err)
 	case !errors.As(err, &e), isUnreachable(e.Name):
-		return fault.New(fault.Unavailable, "%s: systemd cannot be asked: %w", what, err)
+		return fault.New(fault.Unavailable, "%s: systemd cannot be queried: %w", what, err)
 	}
 	code := fault.Failed
 	switch e.Name {

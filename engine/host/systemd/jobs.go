@@ -182,7 +182,7 @@ func (w *Writer) awaitStart(ctx context.Context, j *job) {
 	j.first = p
 	switch {
 	case late:
-		j.end(fault.New(fault.Timeout, "%s has not come up within %v and is still %s (%s); systemd goes on with it%s", j.Name,
+		j.end(fault.New(fault.Timeout, "%s has not come up within %v and is still %s (%s); systemd's job continues%s", j.Name,
 			j.bound, p.ActiveState, p.SubState, logHint(j.Name, p)))
 	case err != nil:
 		j.end(err)
@@ -203,7 +203,7 @@ func (w *Writer) failure(ctx context.Context, j *job, p Properties, result strin
 	}
 	switch {
 	case j.Kind == host.ReloadUnit && p.What != "":
-		return fmt.Sprintf("%s could not be mounted again with its new options, and keeps the old ones; if they cannot be changed while it is "+
+		return fmt.Sprintf("%s could not be remounted with its new options, and keeps the old ones; if they cannot be changed while it is "+
 			"mounted, run systemctl restart '%s'%s", j.Name, j.Name, logHint(j.Name, p))
 	case j.Kind == host.ReloadUnit:
 		return fmt.Sprintf("%s did not reload its configuration and runs with the old one: the job's result is %s%s", j.Name, result, logHint(j.Name, p))
@@ -233,7 +233,7 @@ func (w *Writer) awaitStop(ctx context.Context, j *job) {
 		j.end(fault.New(fault.Timeout, "%s has not stopped within %v and is still %s (%s)", j.Name, j.bound, after.ActiveState,
 			after.SubState))
 	case after.Invocation != j.before.Invocation:
-		j.end(fault.New(fault.Failed, "%s was stopped and something started it again at once; %s", j.Name, restartHint(j.before)))
+		j.end(fault.New(fault.Failed, "%s was stopped and something restarted it immediately; %s", j.Name, restartHint(j.before)))
 	default:
 		j.end(fault.New(fault.Failed, "%s did not stop: the job's result is %s, the unit is %s (%s)", j.Name, result,
 			after.ActiveState, after.SubState))
@@ -357,7 +357,7 @@ func (j *job) look(p Properties, spent time.Duration) {
 	case p.ActiveState != "active" && p.ActiveState != "reloading" && p.ActiveState != "refreshing":
 		j.end(fault.New(fault.Failed, "%s", notUpText(j.Name, p)))
 	case p.Invocation != j.first.Invocation || p.Restarts > j.first.Restarts:
-		j.end(fault.New(fault.Failed, "%s was started, ended within %v and was started again: %s%s", j.Name, watch,
+		j.end(fault.New(fault.Failed, "%s was started, exited within %v and was restarted: %s%s", j.Name, watch,
 			resultText(p, "restart"), logHint(j.Name, p)))
 	case spent >= watch:
 		j.end(nil)

@@ -10,7 +10,7 @@ import (
 // checkName returns an error if a unit name is invalid.
 func checkName(name string) error {
 	if !systemdpath.IsUnit(name) {
-		return fault.New(fault.Invalid, "%q is no unit name: write it whole, with its suffix, such as ssh.service", name)
+		return fault.New(fault.Invalid, "%q is not a unit name: write it whole, with its suffix, such as ssh.service", name)
 	}
 	return nil
 }

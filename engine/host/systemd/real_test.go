@@ -165,12 +165,12 @@ func TestRealStarts(t *testing.T) {
 		least      time.Duration
 	}{
 		{"s-ok.service", "[Service]\nExecStart=/bin/sleep 1000", "active", "", watchTime},
-		{"s-exit0.service", "[Service]\nExecStart=/bin/true", "inactive", "ended by itself", 0},
+		{"s-exit0.service", "[Service]\nExecStart=/bin/true", "inactive", "did not stay up: it exited", 0},
 		{"s-exit3.service", "[Service]\nExecStart=/bin/sh -c 'sleep 0.5; exit 3'", "failed", "exit status 3", 0},
 		{"s-signal.service", "[Service]\nExecStart=/bin/sh -c 'kill -9 $$$$'", "failed", "signal 9", 0},
 		{"s-noexec.service", "[Service]\nExecStart=/no/such", "failed", "exit status 203", 0},
 		{"s-execno.service", "[Service]\nType=exec\nExecStart=/no/such", "failed", "exit-code", 0},
-		{"s-loop.service", "[Service]\nExecStart=/bin/sh -c 'exit 3'\nRestart=always\nRestartSec=30", "activating", "again and again", 0},
+		{"s-loop.service", "[Service]\nExecStart=/bin/sh -c 'exit 3'\nRestart=always\nRestartSec=30", "activating", "repeatedly", 0},
 		{"s-fastloop.service", "[Service]\nExecStart=/bin/sh -c 'sleep 0.3'\nRestart=always\nRestartSec=0", "", "again", 0},
 		{"s-once.service", "[Service]\nType=oneshot\nExecStart=/bin/true", "inactive", "oneshot", 0},
 		{"s-remain.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sleep 1", "active", "", time.Second},

@@ -45,7 +45,7 @@ func (w *Writer) switchScript(ctx context.Context, name, verb string) error {
 	}
 	end, err := process.Run(ctx, process.Spec{Argv: []string{sysvInstall, verb, script}, Env: process.ToolEnv(), Timeout: time.Minute})
 	if err == nil && end.Exit != 0 {
-		err = fault.New(fault.Failed, "%s %s %s ended with exit status %d", sysvInstall, verb, script, end.Exit)
+		err = fault.New(fault.Failed, "%s %s %s exited with status %d", sysvInstall, verb, script, end.Exit)
 	}
 	return err
 }

@@ -41,12 +41,12 @@ func notUpText(name string, p Properties) string {
 		return fmt.Sprintf("%s was not started, because this condition is not met: %s", name, strings.Join(p.Unmet, ", "))
 	case p.ActiveState == "inactive" && p.Type == "oneshot" && !p.RemainAfterExit:
 		return fmt.Sprintf(
-			"%s ran and ended, as a oneshot service without RemainAfterExit=yes does; "+
-				"it cannot stay started: set RemainAfterExit=yes, or declare the timer that starts it", name)
+			"%s ran and exited, as a oneshot service without RemainAfterExit=yes does; it cannot stay started: set RemainAfterExit=yes, or "+
+				"declare the timer that starts it", name)
 	case p.ActiveState == "inactive":
-		return fmt.Sprintf("%s did not stay up: it ended by itself%s%s", name, exitText(p), logHint(name, p))
+		return fmt.Sprintf("%s did not stay up: it exited%s%s", name, exitText(p), logHint(name, p))
 	case p.ActiveState == "activating":
-		return fmt.Sprintf("%s does not stay up: it ended%s and systemd restarts it again and again%s", name, exitText(p),
+		return fmt.Sprintf("%s does not stay up: it exited%s and systemd restarts it repeatedly%s", name, exitText(p),
 			logHint(name, p))
 	}
 	return fmt.Sprintf("%s did not stay up: it is %s (%s): %s%s", name, p.ActiveState, p.SubState, resultText(p, ""), logHint(name, p))

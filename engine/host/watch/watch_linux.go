@@ -128,7 +128,7 @@ func (w *Watcher) add(dir string) *folder {
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ENOTDIR):
 		return nil
 	case errors.Is(err, unix.ENOSPC):
-		w.err = errors.New("there are more directories than the kernel watches for one user; raise fs.inotify.max_user_watches with sysctl")
+		w.err = errors.New("the inotify watch limit was reached; raise fs.inotify.max_user_watches with sysctl")
 		return nil
 	case err != nil:
 		w.err = fmt.Errorf("%s cannot be watched: %w", dir, err)
@@ -182,7 +182,7 @@ func (w *Watcher) report(event *unix.InotifyEvent, name string) {
 	f := w.folders[event.Wd]
 	switch {
 	case event.Mask&unix.IN_Q_OVERFLOW != 0:
-		w.lost("more files changed at once than the kernel reports")
+		w.lost("the inotify queue overflowed")
 		return
 	case f == nil || name == "" && event.Mask&(unix.IN_IGNORED|unix.IN_UNMOUNT) == 0:
 		return // the parent directory reports the same

@@ -96,7 +96,7 @@ func Try(ctx context.Context, s Subject) ([]Outcome, error) {
 		{"sound", c.validAnswers},
 		{"resources for one host", c.gather},
 		{"deterministic", c.deterministic},
-		{"each resource by itself", c.eachByItself},
+		{"each resource in isolation", c.eachByItself},
 		{"a long list", c.longList},
 		{"a host that says nothing", c.blindHost},
 		{"odd replies and records", c.malformedInput},
@@ -250,8 +250,8 @@ func (c *suite) gather(t *trial) {
 		}
 	}
 	if len(c.together) < 2 {
-		t.Errorf("the cases are all about one resource, or contradict each other in what the host replies; add a case about a " +
-			"resource with another id, with replies of its own")
+		t.Errorf("the cases are all about one resource, or contradict each other in what the host replies; add a case about a resource with " +
+			"another id, with separate replies")
 	}
 }
 
@@ -429,7 +429,7 @@ func (c *suite) cachedAnswers(t *trial) {
 		t.Errorf("remembered:\n%s\n%s", show(first), show(second))
 	}
 	if len(ran) > 0 {
-		t.Errorf("the module had to run again on an unchanged host: it asks other questions or answers differently each time")
+		t.Errorf("the module had to run again on an unchanged host: it makes different queries or answers differently each time")
 	}
 }
 

@@ -173,7 +173,7 @@ func (t *Tape) readHeader(line []byte) error {
 		Host   any    `json:"host"`
 	}
 	if err := json.Unmarshal(line, &format); err != nil || format.Format == "" && format.Host == nil {
-		return errors.New("it is no tape: its first line is no header")
+		return errors.New("it is not a tape: its first line is not a header")
 	}
 	version, _ := strconv.Atoi(strings.TrimPrefix(format.Format, "gyrum-tape/"))
 	if err := drift.CheckVersion(version, 1); err != nil {

@@ -10,7 +10,7 @@ func (h Host) CommandRun(id string) (guest.Value, *guest.Error) {
 	return guest.Reply(h.callCommandRun(guest.Encode(request)))
 }
 
-// DirectoryClean removes what undeclared_entries lists: files and links, and folders only if the resource declares
+// DirectoryClean removes what undeclared_entries lists: files and links, and directories only if the resource declares
 // force. It removes nothing if the list is not the one that was seen.
 func (h Host) DirectoryClean(path string, names []string, digest string) *guest.Error {
 	request := guest.Record("path", path, "digest", digest)
@@ -62,21 +62,21 @@ func (h Host) EntryWrite(id, path string) *guest.Error {
 	return err
 }
 
-// EnvReplace writes the resource's variables to its path, whole or not at all.
+// EnvReplace writes the resource's variables to its path atomically.
 func (h Host) EnvReplace(id, path string, access Access) *guest.Error {
 	request := guest.Record("id", id, "path", path, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
 	_, err := guest.Reply(h.callEnvReplace(guest.Encode(request)))
 	return err
 }
 
-// FileMode changes the mode of what stands at a path, if it is of that kind (file or directory).
+// FileMode changes the mode of what is at a path, if it is of that kind (file or directory).
 func (h Host) FileMode(path, mode, kind string) *guest.Error {
 	request := guest.Record("path", path, "mode", mode, "kind", kind)
 	_, err := guest.Reply(h.callFileMode(guest.Encode(request)))
 	return err
 }
 
-// FileOwner changes owner, group and then the mode, so that set-id bits survive, if what stands at the path is of that
+// FileOwner changes owner, group and then the mode, so that set-id bits survive, if what is at the path is of that
 // kind.
 func (h Host) FileOwner(path, kind string, access Access) *guest.Error {
 	request := guest.Record("path", path, "kind", kind, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
@@ -91,7 +91,7 @@ func (h Host) FileRemove(path string) *guest.Error {
 	return err
 }
 
-// FileReplace writes the resource's own content to its path, whole or not at all.
+// FileReplace writes the resource's own content to its path atomically.
 func (h Host) FileReplace(id, path string, access Access) *guest.Error {
 	request := guest.Record("id", id, "path", path, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
 	_, err := guest.Reply(h.callFileReplace(guest.Encode(request)))
@@ -112,7 +112,7 @@ func (h Host) GroupChange(id, name string) *guest.Error {
 	return err
 }
 
-// GroupRemove removes a group that is no user's primary group.
+// GroupRemove removes a group that is not any user's primary group.
 func (h Host) GroupRemove(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	_, err := guest.Reply(h.callGroupRemove(guest.Encode(request)))
@@ -171,8 +171,8 @@ func (h Host) SshKeyRemove(id, user string) *guest.Error {
 	return err
 }
 
-// SshKeyWrite writes the resource's key into the user's authorized_keys. It makes the file and its folder if they are
-// missing.
+// SshKeyWrite writes the resource's key into the user's authorized_keys. It makes the file and its directory if they
+// are missing.
 func (h Host) SshKeyWrite(id, user string) *guest.Error {
 	request := guest.Record("id", id, "user", user)
 	_, err := guest.Reply(h.callSshKeyWrite(guest.Encode(request)))
@@ -264,7 +264,7 @@ func (h Host) UnitUnmask(name string) *guest.Error {
 	return err
 }
 
-// UserAdd makes the user as the resource declares it, without a home folder.
+// UserAdd makes the user as the resource declares it, without a home directory.
 func (h Host) UserAdd(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	_, err := guest.Reply(h.callUserAdd(guest.Encode(request)))
@@ -280,7 +280,7 @@ func (h Host) UserChange(id, name string, fields []string) *guest.Error {
 	return err
 }
 
-// UserRemove removes a user and leaves its home folder.
+// UserRemove removes a user and leaves its home directory.
 func (h Host) UserRemove(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	_, err := guest.Reply(h.callUserRemove(guest.Encode(request)))

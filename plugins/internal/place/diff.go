@@ -194,7 +194,7 @@ func unknown(kind, name string) guest.Need {
 }
 
 func (p Place) links(what string) string {
-	return "the file has other names (hard links); " + what
+	return "the file has other hard links; " + what
 }
 
 // found returns a short name of what is at the path.

@@ -83,7 +83,7 @@ func (t *Tool) Run(args []string, stdout, stderr io.Writer) int {
 func (t *Tool) check(root, format string, quiet bool, stdout, stderr io.Writer) error {
 	c, err := catalog.Open(root)
 	if err != nil {
-		return fmt.Errorf("%w; name a catalog's folder: %s CATALOG", err, t.Name)
+		return fmt.Errorf("%w; name a catalog's directory: %s CATALOG", err, t.Name)
 	}
 	defer c.Close()
 	c.SetEvaluator(cuerole.Direct{})

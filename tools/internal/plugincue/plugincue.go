@@ -25,7 +25,7 @@ func Parse(file string, source []byte) (*plugin.Manifest, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if folder := filepath.Base(filepath.Dir(file)); m.Type != folder {
-		return nil, fmt.Errorf("%s: type is %q, the folder says %q; they must be the same", file, m.Type, folder)
+		return nil, fmt.Errorf("%s: type is %q, the directory says %q; they must be the same", file, m.Type, folder)
 	}
 	return m, nil
 }

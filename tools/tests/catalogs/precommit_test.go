@@ -52,7 +52,7 @@ func TestTheHooksOfANewCatalog(t *testing.T) {
 	must(t, dir, "pre-commit", "install")
 	edit(t, filepath.Join(dir, "host-roles", "hello.yaml"), "state: absent", "state: Absent")
 	must(t, dir, "git", "add", "-A")
-	r := command(t, dir, nil, "git", "commit", "-m", "a mistake")
+	r := command(t, dir, nil, "git", "commit", "-m", "an error")
 	if r.code == 0 || !strings.Contains(r.out, "host-roles/hello.yaml:") || !strings.Contains(r.out, "did you mean absent?") {
 		t.Errorf("the commit of a mistake: exit code %d\n%s", r.code, r.out)
 	}
@@ -90,7 +90,7 @@ func TestTheHooksForCatalogsOfOthers(t *testing.T) {
 
 	for _, c := range []struct{ name, sub, args string }{
 		{"the catalog is the repository", "", ""},
-		{"the catalog is a folder of the repository", "infra", "        args: [--catalog, infra]\n"},
+		{"the catalog is a directory of the repository", "infra", "        args: [--catalog, infra]\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			top := filepath.Join(t.TempDir(), "others")

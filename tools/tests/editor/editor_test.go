@@ -115,14 +115,14 @@ func TestCompletionOffersWhatMayBeWritten(t *testing.T) {
 		{
 			name: "the fields of a file", text: head + "  - type: file\n    ^\n",
 			want: [][3]string{
-				{"path", "path: ", "Where the file is to be"}, {"content", "content: ", "The content, byte for byte"}, {"source", "source: ", ""},
+				{"path", "path: ", "The file's path"}, {"content", "content: ", "The content, byte for byte"}, {"source", "source: ", ""},
 				{"mode", `mode: ${1:"0644"}`, "Permission bits"}, {"owner", "owner: ${1:root}", ""}, {"state", "state: ", "Whether the file"},
 			},
 			never: []string{"name", "vars", "enabled", "restart_on", "run", "version", "package"},
 		},
 		{
 			name: "the fields of a unit that is begun", text: head + "  - type: systemd_unit\n    name: a.service\n    ^\n",
-			want:  [][3]string{{"enabled", "", "Whether the unit is to be started at boot"}, {"restart_on", "", "Ids of resources"}},
+			want:  [][3]string{{"enabled", "", "Whether the unit should start at boot"}, {"restart_on", "", "Ids of resources"}},
 			never: []string{"path", "mode", "content", "name"},
 		},
 		{

@@ -201,7 +201,7 @@ func ready(t *testing.T) *catalog {
 
 func TestFromSourceToAnAppliedHost(t *testing.T) {
 	c := newCatalog(t)
-	c.holds(c.gyrum(1, "check", "--host", "web-1"), "the catalog's own type x_note cannot be used", "plugin.json")
+	c.holds(c.gyrum(1, "check", "--host", "web-1"), "the custom type x_note cannot be used", "plugin.json")
 	c.export()
 	c.holds(c.gyrum(1, "check", "--host", "web-1"), "gyrum.lock", "run gyrum lock")
 	c.holds(c.gyrum(0, "plugin", "inspect", "x_note"), "file_replace", "bound to the declared path")
@@ -464,7 +464,7 @@ func TestAPathThatIsMade(t *testing.T) {
 	role := c.read("host-roles/notes.yaml")
 	for line, want := range map[string]string{
 		"{type: file, path: " + c.notes + "/a, content: x}": "path " + c.notes + "/a is declared twice",
-		"{type: x_note, name: b, path: /etc/b, content: x}": "it is made of other fields",
+		"{type: x_note, name: b, path: /etc/b, content: x}": "it is derived from other fields",
 		"{type: x_note, name: .., content: x}":              `path would be`,
 	} {
 		c.write("host-roles/notes.yaml", role+"  - "+line+"\n")

@@ -45,10 +45,10 @@ func TestHostsWithLess(t *testing.T) {
 	t.Parallel()
 	host := boot(t)
 	for name, mount := range map[string]string{
-		"no systemd":              "mount -t tmpfs none /run",
-		"a read-only cache":       "mount -t tmpfs -o ro none /var/cache/gyrum",
-		"little room for a cache": "mount -t tmpfs -o size=4m none /var/cache",
-		"a mounted state folder":  "mkdir -p /var/lib/gyrum; mount -t tmpfs none /var/lib/gyrum; touch /var/lib/gyrum/x",
+		"no systemd":                "mount -t tmpfs none /run",
+		"a read-only cache":         "mount -t tmpfs -o ro none /var/cache/gyrum",
+		"little room for a cache":   "mount -t tmpfs -o size=4m none /var/cache",
+		"a mounted state directory": "mkdir -p /var/lib/gyrum; mount -t tmpfs none /var/lib/gyrum; touch /var/lib/gyrum/x",
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := host.In(t)

@@ -202,8 +202,8 @@ func TestAPlanKnowsWhatCannotWork(t *testing.T) {
 	m := boot(t)
 	m.Shell("useradd -m ann; mkdir -p -m 700 /etc/gyrum/secrets; echo plain >/etc/gyrum/secrets/p; chmod 600 /etc/gyrum/secrets/p; echo '# BEGIN gyrum k' >/etc/half")
 	for id, tt := range map[string]struct{ resource, says string }{
-		"ssh_key:lee#a": {"- {type: user, name: lee}\n- {type: ssh_key, user: lee, name: a, key: " + laptop + "}", "home folder /home/lee does not exist"},
-		"user:ann":      {`- {type: user, name: ann, password: {secret_ref: "file:/etc/gyrum/secrets/p"}}`, "is no hash of a password"},
+		"ssh_key:lee#a": {"- {type: user, name: lee}\n- {type: ssh_key, user: lee, name: a, key: " + laptop + "}", "home directory /home/lee does not exist"},
+		"user:ann":      {`- {type: user, name: ann, password: {secret_ref: "file:/etc/gyrum/secrets/p"}}`, "is not a password hash"},
 		"ssh_key:ann#a": {"- {type: file, path: /home/ann/.ssh/authorized_keys, owner: ann, content: x}\n- {type: ssh_key, user: ann, name: a, key: " + laptop + "}",
 			"the same path as file:/home/ann/.ssh/authorized_keys"},
 		"line:/etc/half#k": {`- {type: line, path: /etc/half, key: k, block: "a\nb"}`, `"# END gyrum k" is missing`},

@@ -273,7 +273,7 @@ func enforced(o *observed) {
 	if restored(5 * time.Second) {
 		o.t.Error("the agent brings back what an undo took back")
 	}
-	if r := o.Run("gyrum", "agent", "status"); !strings.Contains(r.Stdout, "an undo took these changes back") {
+	if r := o.Run("gyrum", "agent", "status"); !strings.Contains(r.Stdout, "an undo reverted these changes") {
 		o.t.Errorf("status after an undo: %s", r)
 	}
 	o.resources("- {type: file, path: /srv/m/5, content: z}")
@@ -309,7 +309,7 @@ func TestProgramsHearOfAStateOnce(t *testing.T) {
 		{"after a program has failed", "rm /run/broken", 5},
 		{"the same once more", "", 5},
 		{"all is well", "printf 'role: t\nversion: 1\nresources: []\n' >/c/host-roles/t.yaml", 5},
-		{"a mistake in the catalog", "echo 'a: 1' >>/c/host-roles/t.yaml", 6},
+		{"an error in the catalog", "echo 'a: 1' >>/c/host-roles/t.yaml", 6},
 		{"the same mistake", "", 6},
 		{"all is well again", "sed -i '$d' /c/host-roles/t.yaml", 6},
 		{"the mistake is back", "echo 'a: 1' >>/c/host-roles/t.yaml", 7},

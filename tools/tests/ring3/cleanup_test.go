@@ -179,7 +179,7 @@ func unitsOfOthers(m *managed) {
 	if got := o.drifted(); got != "remove package:with-conf" {
 		m.t.Errorf("cleanup proposes %s: %s", got, o)
 	}
-	for _, want := range []string{"theirs.service: gyrum changed its state, but did not bring it", "plain: somebody installed it again", "eager-daemon: a manifest declares its unit"} {
+	for _, want := range []string{"theirs.service: gyrum changed its state, but did not create it", "plain: somebody installed it again", "eager-daemon: a manifest declares its unit"} {
 		if !strings.Contains(o.result.Stderr, want) {
 			m.t.Errorf("no %q in %s", want, o)
 		}

@@ -45,7 +45,7 @@ func TestDoctorFindsWhatDoesNotWork(t *testing.T) {
 	}
 	for _, want := range []string{
 		"bad.service has failed (exit-code)", "password is [secret]", "next: journalctl -u bad.service",
-		"loop.service crashes again and again", "flaps.service crashes again and again", "the disk of /data has used 100 % of its space", "web.service does not listen on tcp 8080 any more", "the certificate /etc/web.crt expires on",
+		"loop.service crashes repeatedly", "flaps.service crashes repeatedly", "the disk of /data has used 100 % of its space", "web.service does not listen on tcp 8080 any more", "the certificate /etc/web.crt expires on",
 		"apt cannot read its sources", "Malformed entry 1 in list file /etc/apt/sources.list.d/bad.list",
 	} {
 		if !strings.Contains(r.Stdout, want) {

@@ -49,7 +49,7 @@ func TestExampleServer(t *testing.T) {
 		})
 	}
 
-	t.Run("a mistake in one file changes nothing", func(t *testing.T) {
+	t.Run("an error in one file changes nothing", func(t *testing.T) {
 		m := m.in(t)
 		m.put("host-roles/nginx/files/conf.d/new.conf", "server { listen 80; server_name new.example.org }\n")
 		m.put("host-roles/sshd/files/sshd.conf", "PermitRootLogin never\n")

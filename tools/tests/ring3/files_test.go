@@ -227,7 +227,7 @@ func TestFilesBehindANewLink(t *testing.T) {
 		- {type: directory, path: /srv/stable/new}
 		- {type: file, path: /srv/stable/new/b, content: x}
 	`)
-	if c := m.check(); c.code != 2 || !strings.Contains(c.find("file:/srv/stable/conf.d/a").Note, "/srv/stable/conf.d must be a folder once symlink:/srv/stable is there") {
+	if c := m.check(); c.code != 2 || !strings.Contains(c.find("file:/srv/stable/conf.d/a").Note, "/srv/stable/conf.d must be a directory once symlink:/srv/stable is there") {
 		t.Errorf("check: %s", c)
 	}
 	if o := m.apply(); o.code != 0 || m.Shell("ls /srv/v2 /srv/old/*") != "/srv/old/conf.d:\na\n\n/srv/old/new:\nb\n\n/srv/v2:\napp.conf" {

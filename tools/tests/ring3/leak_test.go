@@ -306,7 +306,7 @@ func TestNoWayLeadsIntoGyrumsFolders(t *testing.T) {
 		`{type: user, name: eve, home: /srv/l/gyrum}`, `{type: command, id: "command:c", run: "touch x", creates: /srv/m/x, cwd: /srv/m}`,
 	} {
 		m.resources("- " + resource)
-		if o := m.check(); o.code != 1 || !strings.Contains(o.result.Stdout, "gyrum's own folder") {
+		if o := m.check(); o.code != 1 || !strings.Contains(o.result.Stdout, "gyrum's own directory") {
 			t.Errorf("check of %s: %s", resource, o)
 		}
 		if o := m.apply(); o.code != 1 {

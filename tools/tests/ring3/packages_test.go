@@ -43,7 +43,7 @@ func TestPackageStates(t *testing.T) {
 		{"another version of a held package", "apt-mark hold gyrum-prober", `name: gyrum-prober, version: "1.1-1"`, "error: upgrade package:gyrum-prober", "1.0-1 hold ok installed"},
 		{"a name that only others provide", "true", "name: mail-system", "error: install package:mail-system", ""},
 		{"an unknown name", "true", "name: nosuchpackage", "fails: install package:nosuchpackage", ""},
-		{"installed only for others", "apt-mark auto plain; apt-mark unhold plain", "name: plain", "install package:plain", "1.0 install ok installed"},
+		{"marked as automatically installed", "apt-mark auto plain; apt-mark unhold plain", "name: plain", "install package:plain", "1.0 install ok installed"},
 		{"on hold as declared", "true", "name: plain, hold: true", "install package:plain", "1.0 hold ok installed"},
 		{"another version of a package with a declared hold", "true", `name: gyrum-prober, version: "1.1-1", hold: true`, "upgrade package:gyrum-prober", "1.1-1 hold ok installed"},
 		{"released as declared", "true", "name: plain, hold: false", "install package:plain", "1.0 install ok installed"},

@@ -114,7 +114,7 @@ func TestWhatTheDiskRefuses(t *testing.T) {
 		m.Shell("mount -o remount,size=4m /etc/small")
 		m.converge()
 	})
-	t.Run("the state folder fills up in the middle", func(t *testing.T) {
+	t.Run("the state directory fills up in the middle", func(t *testing.T) {
 		m := m.in(t)
 		m.Shell("mount -t tmpfs -o size=256k,mode=700 none /var/lib/gyrum")
 		m.resources(`
@@ -144,14 +144,14 @@ func TestWhatTheDiskRefuses(t *testing.T) {
 			- {type: file, path: /etc/first, content: x}
 		`)
 		o := m.apply()
-		if o.code != 1 || !strings.Contains(o.result.Stderr, "taken away") || m.Run("test", "-e", "/etc/first").Code == 0 {
+		if o.code != 1 || !strings.Contains(o.result.Stderr, "deleted while it ran") || m.Run("test", "-e", "/etc/first").Code == 0 {
 			t.Errorf("apply: %s", o)
 		}
 		m.Shell("umount /var/lib/gyrum")
 		verify(t)
 		m.converge()
 	})
-	t.Run("the state folder is not the user's", func(t *testing.T) {
+	t.Run("the state directory is not the user's", func(t *testing.T) {
 		m := m.in(t)
 		m.Shell("useradd -m jo; rm -f /etc/first")
 		m.resources("- {type: file, path: /etc/first, content: x}")
@@ -166,7 +166,7 @@ func TestWhatTheDiskRefuses(t *testing.T) {
 			t.Errorf("apply: %s", o)
 		}
 	})
-	t.Run("others could write to the state folder", func(t *testing.T) {
+	t.Run("others could write to the state directory", func(t *testing.T) {
 		m := m.in(t)
 		m.Shell("chmod 777 /var/lib/gyrum")
 		if o := m.apply(); o.code != 1 || !strings.Contains(o.result.Stderr, "chmod 0700") {

@@ -52,7 +52,7 @@ func TestAnUndoBringsBackWhatWasThere(t *testing.T) {
 	m.Write("/etc/web.conf", "by hand\n")
 	m.check("--save") // as a timer does
 	o := m.undo()
-	if o.code != 0 || !strings.Contains(o.result.Stderr, "command:once") || !strings.Contains(o.result.Stderr, "takes back those changes too:\n  /etc/web.conf\n") {
+	if o.code != 0 || !strings.Contains(o.result.Stderr, "command:once") || !strings.Contains(o.result.Stderr, "reverts those changes too:\n  /etc/web.conf\n") {
 		t.Errorf("undo: %s", o)
 	}
 	m.Shell("rm /srv/made")
@@ -232,7 +232,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 		- {type: symlink, path: /srv/closed/link, target: elsewhere}
 		- {type: directory, path: /srv/clean, only_declared: true}
 	`)
-	stays := []string{"user ann: the old password", "group crew: who was in it", "user gone: gyrum does not make a removed user again", "package with-conf: its old configuration files",
+	stays := []string{"user ann: the old password", "group crew: who was in it", "user gone: gyrum does not recreate a removed user", "package with-conf: its old configuration files",
 		"directory /srv/tree: gyrum", "file /srv/closed/link: ", "command:once: gyrum does not know"}
 	r := m.Run(append(command("apply", "--auto-confirm"), "--confirm-within", "2s")...)
 	if r.Code != 0 {
@@ -265,7 +265,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 		m.resources(`- {type: package, name: with-conf, version: "1.0"}`)
 		m.converge()
 		m.Shell("sleep 1; apt-get -qq install with-conf=2.0")
-		if o := m.undo(); o.code != 0 || !strings.Contains(o.result.Stderr, "takes back those changes too:\n  package with-conf\n") {
+		if o := m.undo(); o.code != 0 || !strings.Contains(o.result.Stderr, "reverts those changes too:\n  package with-conf\n") {
 			t.Errorf("%s", o)
 		}
 	})

@@ -458,7 +458,7 @@ func TestChangedUnits(t *testing.T) {
 		m.converge()
 	})
 
-	t.Run("files that a link or a folder brings", func(t *testing.T) {
+	t.Run("files that a link or a directory brings", func(t *testing.T) {
 		m := m.in(t)
 		m.Shell("mkdir /opt/own")
 		m.unit("folder.service", sleeper)

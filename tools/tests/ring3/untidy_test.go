@@ -21,7 +21,7 @@ func TestUntidyHosts(t *testing.T) {
 		}
 	})
 
-	t.Run("a folder below a symlink", func(t *testing.T) {
+	t.Run("a directory below a symlink", func(t *testing.T) {
 		m := m.in(t)
 		m.resources(`
 			- {type: directory, path: /var/run/app}

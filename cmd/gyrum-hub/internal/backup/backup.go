@@ -149,7 +149,7 @@ func Keys(from io.Reader) ([]byte, error) {
 	in := tar.NewReader(from)
 	head, err := in.Next()
 	if err != nil || head.Name != keysName {
-		return nil, errors.New("this is no backup of a hub")
+		return nil, errors.New("this is not a hub backup")
 	}
 	raw, err := io.ReadAll(in)
 	if err != nil {

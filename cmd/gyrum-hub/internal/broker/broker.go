@@ -165,7 +165,7 @@ func (b *Broker) serve() error {
 	}
 	b.server.Start()
 	if !b.server.ReadyForConnections(begins) {
-		return fmt.Errorf("the server for messages does not start on %s", b.config.Listen)
+		return fmt.Errorf("the NATS server failed to start on %s", b.config.Listen)
 	}
 	b.address = b.server.Addr().String()
 	return nil

@@ -71,7 +71,7 @@ var validKey = regexp.MustCompile(`^[-/_=a-zA-Z0-9]+(\.[-/_=a-zA-Z0-9]+)*$`)
 var ErrNone = errors.New("there is nothing with this name")
 
 // ErrChanged is the error for a value that somebody else has changed in the meantime.
-var ErrChanged = errors.New("somebody else has changed it in the meantime")
+var ErrChanged = errors.New("it was modified concurrently")
 
 // Get reads the last acknowledged value into v and returns its revision.
 func (s *Store) Get(ctx context.Context, bucket, key string, v any) (revision uint64, err error) {

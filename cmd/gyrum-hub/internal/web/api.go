@@ -205,7 +205,7 @@ func (s *Server) approve(r *http.Request, _ *view.Session, in approval.Signed) (
 		return nil, err
 	}
 	if record.State != approval.Waiting {
-		return nil, refuse(http.StatusConflict, "the rollout is %s already", record.State)
+		return nil, refuse(http.StatusConflict, "the rollout is already %s", record.State)
 	}
 	record.Signed = append(record.Signed, in)
 	by, err := signers.Verify(signature.Approval, []byte(in.Text), []byte(in.Signature))
@@ -253,7 +253,7 @@ func (s *Server) stop(r *http.Request, who *view.Session, _ struct{}) (any, erro
 	case errors.Is(err, fleet.ErrEnded) && record.State == approval.Done:
 		return nil, refuse(http.StatusConflict, "the rollout is done, and its approval has ended")
 	case errors.Is(err, fleet.ErrEnded):
-		return nil, refuse(http.StatusConflict, "the rollout was stopped already: %s", record.Note)
+		return nil, refuse(http.StatusConflict, "the rollout was already stopped: %s", record.Note)
 	case err != nil:
 		return nil, err
 	}

@@ -99,7 +99,7 @@ func (s *Server) upload(w http.ResponseWriter, r *http.Request) {
 	case isDigest.MatchString(digest) && (query.Has("part") || query.Has("parts")):
 		err = s.uploadPart(r, digest, raw)
 	case fmt.Sprintf("%x", sha256.Sum256(raw)) != digest:
-		err = refuse(http.StatusBadRequest, "the file has another digest than %s", digest)
+		err = refuse(http.StatusBadRequest, "the file does not match the digest %s", digest)
 	default:
 		err = s.storePacked(r.Context(), digest, raw)
 	}
@@ -137,7 +137,7 @@ func (s *Server) completeParts(r *http.Request, digest string) error {
 		}
 	}
 	if count == 0 || hex.EncodeToString(hash.Sum(nil)) != digest {
-		return refuse(http.StatusBadRequest, "the file has another digest than %s", digest)
+		return refuse(http.StatusBadRequest, "the file does not match the digest %s", digest)
 	}
 	return s.Store.Put(r.Context(), message.Files, digest, fmt.Appendf(nil, partsIndex, count))
 }

@@ -175,7 +175,7 @@ func (s *Server) admit(r *http.Request, who *view.Session, in view.Admission) (a
 		return nil, refuse(http.StatusNotFound, "%s does not ask to join; run there: gyrum join https://…", host)
 	}
 	if asked.Key != cmp.Or(in.Key, r.PostFormValue("key")) {
-		return nil, refuse(http.StatusConflict, "another machine asks to join as %s now; look at its code", host)
+		return nil, refuse(http.StatusConflict, "another machine asks to join as %s now; check its code", host)
 	}
 	asked.Admitted = who.Name
 	return struct{}{}, errors.Join(s.Store.Update(ctx, message.Invites, askPrefix+host, asked, revision),
@@ -221,7 +221,7 @@ func (s *Server) renew(r *http.Request, _ *view.Session, in member.Renewal) (any
 	}
 	signed, err := base64.StdEncoding.DecodeString(in.Signature)
 	if err != nil || key.Verify(in.Signed(), signed) != nil || time.Since(in.At).Abs() > time.Hour {
-		return nil, refuse(http.StatusForbidden, "the signature does not fit the key of %s, or the host's clock is wrong", in.Host)
+		return nil, refuse(http.StatusForbidden, "the signature does not match the key of %s, or the host's clock is wrong", in.Host)
 	}
 	if known.Locked != "" {
 		return nil, refuse(http.StatusForbidden, "%s is locked: %s", in.Host, known.Locked)

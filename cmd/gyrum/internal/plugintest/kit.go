@@ -89,7 +89,7 @@ func try(outer context.Context, typ string, modules, cases fs.FS, cache string, 
 		Modules: modules, Type: typ, Scenes: scenes, Cache: cache, Options: options,
 	})
 	if ended() {
-		result.Rules = append(result.Rules, conformance.Outcome{Rule: "the suite comes to an end", Problems: []string{late}})
+		result.Rules = append(result.Rules, conformance.Outcome{Rule: "the suite terminates", Problems: []string{late}})
 	}
 	return result, err
 }

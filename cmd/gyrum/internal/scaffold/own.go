@@ -64,7 +64,7 @@ func WriteSDK(folder string) error {
 		name = path.Join(sdkFolder, name)
 		return errors.Join(root.MkdirAll(path.Dir(name), 0o755), root.WriteFile(name, text, 0o644))
 	}
-	if err := write("go.mod", []byte("// The packages that plugins are written with. gyrum replaces this folder: do not change anything here.\nmodule gyrum.ai/plugins\n\ngo 1.26.0\n")); err != nil {
+	if err := write("go.mod", []byte("// The packages that plugins are written with. gyrum replaces this directory: do not change anything here.\nmodule gyrum.ai/plugins\n\ngo 1.26.0\n")); err != nil {
 		return err
 	}
 	sdk := plugins.SDK()

@@ -92,9 +92,9 @@ func nameProblem(root, name string) string {
 		return fmt.Sprintf("use 2 to %d lower-case letters, digits and single underscores; begin with a letter and do "+
 			"not end with an underscore", maxNameLength)
 	case strings.HasPrefix(name, "x_"):
-		return "names with x_ are reserved for the own types of catalogs"
+		return "names with x_ are reserved for custom types"
 	case token.IsKeyword(name):
-		return "it is a keyword of Go, and the type is a Go package"
+		return "it is a Go keyword, and the type is a Go package"
 	case slices.Contains([]string{"main", "vendor", "testdata", "internal"}, name):
 		return "this name has a special meaning for the go command"
 	}

@@ -100,8 +100,8 @@ func TestNamesThatAreReserved(t *testing.T) {
 	root := repository(t)
 	for name, want := range map[string]string{
 		"guest": "plugins/guest exists and is not a type", "corpus": "is not a type", "internal": "a special meaning",
-		"main": "a special meaning", "vendor": "a special meaning", "range": "a keyword of Go",
-		"a_": "do not end with an underscore", "a__b": "do not end with an underscore", "x_mine": "own types of catalogs",
+		"main": "a special meaning", "vendor": "a special meaning", "range": "a Go keyword",
+		"a_": "do not end with an underscore", "a__b": "do not end with an underscore", "x_mine": "custom types",
 	} {
 		if _, err := New(root, name, now); !errors.Is(err, ErrName) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", name, err, want)

@@ -125,7 +125,7 @@ func write(root *os.Root, f File) error {
 // manifests returns the names of a folder's manifests, without .yaml or .cue.
 func manifests(root *os.Root, dir string) ([]string, error) {
 	if info, err := root.Stat(dir); err == nil && !info.IsDir() {
-		return nil, fmt.Errorf("%w: %s, which is not a folder", ErrTaken, dir)
+		return nil, fmt.Errorf("%w: %s, which is not a directory", ErrTaken, dir)
 	}
 	var names []string
 	for _, extension := range []string{".yaml", ".yml", ".cue"} {

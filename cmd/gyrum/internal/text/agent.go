@@ -13,12 +13,12 @@ import (
 func Agent(s *agent.State, process int, now time.Time) string {
 	var b strings.Builder
 	if process == 0 {
-		b.WriteString("The agent does not run; systemctl start gyrum-agent starts it.\n")
+		b.WriteString("The agent is not running; systemctl start gyrum-agent starts it.\n")
 	} else {
 		fmt.Fprintf(&b, "The agent runs as process %d, started %s.\n", process, ago(now, s.StartedAt))
 	}
 	if s.Problem != "" {
-		fmt.Fprintf(&b, "It does not see the whole host: %s\n", Clean(s.Problem))
+		fmt.Fprintf(&b, "It cannot complete a full check: %s\n", Clean(s.Problem))
 	}
 	if !s.CheckedAt.IsZero() {
 		fmt.Fprintf(&b, "It checked everything %s, because %s.", ago(now, s.CheckedAt), Clean(s.Why))
@@ -29,7 +29,7 @@ func Agent(s *agent.State, process int, now time.Time) string {
 	}
 	switch {
 	case s.Stopped != "":
-		fmt.Fprintf(&b, "It has stopped applying: %s.\nFind out who changes the host. If the changes are right, make them yourself: gyrum apply\nThen let the agent go on: systemctl reload gyrum-agent\n", Clean(s.Stopped))
+		fmt.Fprintf(&b, "It has stopped applying: %s.\nFind out who changes the host. If the changes are right, make them yourself: gyrum apply\nThen resume enforcement: systemctl reload gyrum-agent\n", Clean(s.Stopped))
 	case len(s.Enforced) == 0:
 		b.WriteString("It changes nothing, because the catalog lists no role of this host under enforce.\n")
 	case s.Waits != "":

@@ -83,7 +83,7 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 	}
 	switch {
 	case h.State == filter.Silent && h.Seen.IsZero():
-		about = append(about, "never heard since it has joined")
+		about = append(about, "no contact since it joined")
 	case h.State == filter.Silent:
 		about = append(about, "last heard "+ago(now, h.Seen))
 	case !h.Since.IsZero():
@@ -225,7 +225,7 @@ func (s Style) Rollouts(all []view.Rollout, now time.Time) string {
 		}
 		s.restorations(&b, &r)
 		if r.Record.State == approval.Waiting {
-			s.words(&b, "", "", "somebody else has to sign, too: gyrum fleet approve "+r.ID)
+			s.words(&b, "", "", "another approver must sign: gyrum fleet approve "+r.ID)
 		}
 	}
 	return b.String()
@@ -242,7 +242,7 @@ func FleetMarkdown(v *view.Fleet, unknown []string) string {
 	}
 	switch {
 	case len(v.Changes) == 0 && len(unknown) >= len(v.Hosts) && len(unknown) > 0:
-		b.WriteString("**Nobody knows what would change.**\n")
+		b.WriteString("**The changes are unknown.**\n")
 	case len(v.Changes) == 0:
 		fmt.Fprintf(&b, "**Nothing would change** on %s.\n", findings.Count(len(v.Hosts)-len(unknown), "host"))
 	default:

@@ -20,7 +20,7 @@ func Metrics(st Status) string {
 		metric("last_apply_exit_code", "Exit code of the last apply: 0 converged, 1 errors, 2 not converged.", st.Apply.ExitCode)
 	}
 	metric("resources", "Number of resources that were checked.", st.Resources)
-	metric("resources_ignored", "Number of resources that the catalog tells gyrum to leave alone.", len(st.Ignored))
+	metric("resources_ignored", "Number of resources that the catalog ignores.", len(st.Ignored))
 	b.WriteString("# HELP gyrum_differences Number of resources that are not as declared.\n# TYPE gyrum_differences gauge\n")
 	for _, severity := range []drift.Severity{drift.SeverityDrift, drift.SeverityError, drift.SeverityWarn} {
 		n := 0
@@ -44,7 +44,7 @@ func Metrics(st Status) string {
 		if a.Problem+a.Stopped != "" {
 			needsHelp = 1
 		}
-		metric("agent_needs_help", "1 while the agent does not see the whole host, or has stopped applying.", needsHelp)
+		metric("agent_needs_help", "1 while the agent cannot complete a full check, or has stopped applying.", needsHelp)
 	}
 	return b.String()
 }

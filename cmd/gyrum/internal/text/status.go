@@ -118,7 +118,7 @@ func (st Status) remarks(now time.Time) []string {
 		lines = append(lines, fmt.Sprintf("Apply %s will be undone, unless you run gyrum confirm from a new login.", u.Run))
 	}
 	if a := st.Agent; a != nil && a.Problem+a.Stopped != "" {
-		lines = append(lines, "The agent needs help; gyrum agent status says more.")
+		lines = append(lines, "The agent needs attention; see gyrum agent status.")
 	}
 	last := "No apply is recorded."
 	if st.Apply != nil {
@@ -161,7 +161,7 @@ func checkout(c drift.Checkout, now time.Time) string {
 	}
 	changes := ""
 	if changed {
-		changes = ", and has changes that are not committed"
+		changes = ", and has uncommitted changes"
 	}
 	heard := ""
 	if !c.FetchedAt.IsZero() {
@@ -169,7 +169,7 @@ func checkout(c drift.Checkout, now time.Time) string {
 	}
 	switch {
 	case c.NoRemote && changed:
-		return "catalog " + short(revision) + " has changes that are not committed"
+		return "catalog " + short(revision) + " has uncommitted changes"
 	case c.NoRemote:
 		return ""
 	case c.BehindUpstream == nil && heard != "": // such as the catalog that a hub has delivered

@@ -23,8 +23,8 @@ resources:
     mode: "0600"
   - {type: symlink, path: /srv/link, target: /srv/www}
   # Not converted (tasks/more.yml:2): file
-  # it changes everything below a folder.
-  # gyrum writes lines of its own around the block. Remove the block that Ansible wrote.
+  # it changes everything below a directory.
+  # gyrum writes different markers around the block. Remove the block that Ansible wrote.
   - type: line
     path: /etc/hosts.allow
     key: block-a
@@ -43,7 +43,7 @@ role: site
 version: 1
 description: What the playbook site.yml sets up itself.
 resources:
-  # Not converted: the role in line 7: the folder of missing was not found beside the playbook
+  # Not converted: the role in line 7: the directory of missing was not found beside the playbook
   - {type: package, name: curl}
   - {type: package, name: tree}
   - {type: user, name: ann, shell: /bin/bash}
@@ -63,6 +63,6 @@ resources:
   # Not converted (site.yml:23): always
   # it has no creates, so nothing shows whether it has to run.
   # Not converted (site.yml:28): who knows
-  # its condition cannot be computed: the variable something is not known.
+  # its condition cannot be evaluated: the variable something is not known.
   # Not converted (site.yml:31): elsewhere
   # it uses delegate_to.

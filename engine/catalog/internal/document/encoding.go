@@ -46,10 +46,10 @@ func UTF8(raw []byte) []byte {
 func (p *parser) bytes(raw []byte) bool {
 	switch {
 	case len(raw) > MaxFile:
-		p.Add(1, 1, RuleSyntax, "", fmt.Sprintf("the file has more than %d bytes (8 MiB)", MaxFile), "move long contents into the role's files folder and name them with source, or divide the role into several")
+		p.Add(1, 1, RuleSyntax, "", fmt.Sprintf("the file has more than %d bytes (8 MiB)", MaxFile), "move long contents into the role's files directory and name them with source, or divide the role into several")
 		return false
 	case separators(raw) > maxSeparators:
-		p.Add(1, 1, RuleSyntax, "", fmt.Sprintf("the file has more than %d commas, colons, brackets, dashes and line breaks, and reading it would take too much memory", maxSeparators), "move long contents into the role's files folder and name them with source, or divide the role into several")
+		p.Add(1, 1, RuleSyntax, "", fmt.Sprintf("the file has more than %d commas, colons, brackets, dashes and line breaks, and reading it would take too much memory", maxSeparators), "move long contents into the role's files directory and name them with source, or divide the role into several")
 		return false
 	case bytes.HasPrefix(raw, []byte{0}) || len(raw) > 1 && raw[1] == 0:
 		p.Add(1, 1, "R12", "", "the file is neither UTF-8 nor UTF-16", "save it as UTF-8")

@@ -73,7 +73,7 @@ func (r *Report) Add(line, column int, rule, path, message, hint string) {
 // more counts a finding beyond maxFindings. One finding, at the position of the first, stands for all of them.
 func (r *Report) more(f Finding) {
 	if r.beyond++; r.beyond == 1 {
-		f.Message, f.Hint = "one more in this file, which is not shown", "mend the others of this file first"
+		f.Message, f.Hint = "one more in this file, which is not shown", "fix the other errors in this file first"
 		r.Findings = append(r.Findings, f)
 		return
 	}

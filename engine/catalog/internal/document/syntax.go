@@ -71,9 +71,9 @@ func (p *parser) failed(err error) {
 	case says("escape"), says("hexdecimal"):
 		hint = `put the value in single quotes, or write \\ for a backslash`
 	case says("mapping values are not allowed"):
-		hint = "check the indentation, and put a text with a colon in quotes"
+		hint = "check the indentation, and put a string with a colon in quotes"
 	case says("cannot start any token"), says("alphabetic or numeric"):
-		hint = "put a text that begins with such a character in quotes"
+		hint = "put a string that begins with such a character in quotes"
 	case says("did not find expected key"), says("could not find expected ':'"):
 		hint = "check the indentation of this line and of the ones above"
 	}

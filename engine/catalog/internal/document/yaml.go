@@ -124,7 +124,7 @@ func Read(r *Report, raw []byte) *File {
 func documents(text string) (docs []*yaml.Node, err error) {
 	defer func() {
 		if recover() != nil { // yaml.v3 reports some errors by panicking
-			err = errors.New("the file is not YAML that can be read")
+			err = errors.New("the file is not valid YAML")
 		}
 	}()
 	for dec := yaml.NewDecoder(strings.NewReader(text)); ; {
@@ -212,7 +212,7 @@ func (p *parser) mapping(n *Node, y *yaml.Node, depth int) {
 		case twice && merge:
 			p.At(key, "R12", "", "the merge key << occurs twice", "write one with a list, such as <<: [*a, *b]")
 		case twice:
-			p.At(key, "R12", "", fmt.Sprintf("the key %s occurs twice", schema.Printable(key.Text)), fmt.Sprintf("it stands in line %d too; keep one", first))
+			p.At(key, "R12", "", fmt.Sprintf("the key %s occurs twice", schema.Printable(key.Text)), fmt.Sprintf("it is also on line %d; keep one", first))
 		case merge:
 			if merged, p.file.Plain = value.Items, false; value.Kind != schema.List {
 				merged = []*Node{value}
@@ -258,7 +258,7 @@ func (p *parser) tagged(n *Node, y *yaml.Node) {
 	case want == schema.Bool && isBool:
 		p.file.Set(n, want, strconv.FormatBool(truth), "", "a boolean with a tag", "write true or false")
 	case want == schema.Float && n.Kind == schema.Int && decimal().MatchString(n.Text):
-		p.file.Set(n, want, n.Text+".0", "", "a whole number with the tag !!float", "write it with a decimal point")
+		p.file.Set(n, want, n.Text+".0", "", "an integer with the tag !!float", "write it with a decimal point")
 	case n.Kind != want:
 		p.At(n, "R12", "", "the value does not match its tag "+y.Tag, "delete the tag")
 	case y.Tag == "!!binary":

@@ -161,7 +161,7 @@ func removedFolders(roles []*Role, r *document.Report) {
 		for dir := d.Path; d.present && len(dir) > 1; {
 			dir = path.Dir(dir)
 			if by := removed[dir]; by != nil {
-				d.report(r, d.Node.Get("path"), "R7", "path", fmt.Sprintf("the directory %s is removed with everything in it (%s:%d)", dir, by.Pos.File, by.Node.Line),
+				d.report(r, d.Node.Get("path"), "R7", "path", fmt.Sprintf("the directory %s is removed recursively (%s:%d)", dir, by.Pos.File, by.Node.Line),
 					"declare the directory present, or this resource absent too")
 				return
 			}
@@ -182,7 +182,7 @@ func symlinkLoops(roles []*Role, r *document.Report) {
 	})
 	eachResource(roles, func(_ *Role, d *Declared) {
 		if targets[d.Path] != "" && isEndless(targets, d.Path) {
-			d.report(r, d.Node.Get("target"), document.RuleValue, "target", "the link leads to other links, and they lead in a circle", "let one of them lead to a file or a directory")
+			d.report(r, d.Node.Get("target"), document.RuleValue, "target", "the symlinks form a loop", "point one of them to a file or a directory")
 		}
 	})
 }

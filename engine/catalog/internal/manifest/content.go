@@ -64,7 +64,7 @@ func (d *decoder) aptSource(res *Declared) {
 	for _, suite := range n.List("suites") {
 		switch flat := strings.HasSuffix(suite.Text, "/"); {
 		case flat && len(n.List("components")) > 0:
-			d.At(suite, document.RuleValue, res.At("suites"), suite.Text+" is a folder, and a folder has no components", "leave components out, or name a suite such as bookworm")
+			d.At(suite, document.RuleValue, res.At("suites"), suite.Text+" is a directory, and a directory has no components", "leave components out, or name a suite such as bookworm")
 			return
 		case !flat && len(n.List("components")) == 0:
 			d.At(suite, document.RuleValue, res.At("suites"), "the suite "+suite.Text+" has no components", "give components: [main], or write ./ for a repository without suites")
@@ -88,7 +88,7 @@ func (d *decoder) aptSource(res *Declared) {
 	}
 	text, ok := aptsource.Render(raw, document.Texts(n.List("uris")), document.Texts(n.List("suites")), document.Texts(n.List("components")), document.Texts(n.List("architectures")))
 	if !ok {
-		d.At(file, document.RuleValue, res.At("key"), key.Source+" is no public key", "save the key there that the repository publishes, as text or as a file for gpg")
+		d.At(file, document.RuleValue, res.At("key"), key.Source+" is not a public key", "save the key there that the repository publishes, as text or as a file for gpg")
 		return
 	}
 	res.Content = inline([]byte(text))

@@ -133,7 +133,7 @@ func CheckInputs(host string, roles []*Role, r *document.Report) {
 				typ, name, _ := strings.Cut(id, ":")
 				lost := func(ro *Role) bool { return ro.MayBe(func(t *schema.Type) bool { return t.Name == typ }, name) }
 				if !ids[id] && !IsPattern(id) && d.right(item) && !slices.ContainsFunc(roles, lost) {
-					d.report(r, n, "R9", item, fmt.Sprintf("%s is no resource of the host %s", schema.Clip(n.Text), host),
+					d.report(r, n, "R9", item, fmt.Sprintf("%s is not a resource of the host %s", schema.Clip(n.Text), host),
 						cmp.Or(schema.DidYouMean(id, restartable(ids)), "name a "+schema.RestartOn()+" of a role that the host carries"))
 				}
 			}

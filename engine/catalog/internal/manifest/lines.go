@@ -111,9 +111,9 @@ func quarrelOf(a, b placed) string {
 	case a.entry != "" && a.entry == b.entry:
 		return a.ID + " and " + b.ID + " are the same key"
 	case a.changes(b.block):
-		return a.ID + " meets a line of the block " + b.ID
+		return a.ID + " matches a line of the block " + b.ID
 	case b.changes(a.block):
-		return b.ID + " meets a line of the block " + a.ID
+		return b.ID + " matches a line of the block " + a.ID
 	case a.line != nil && b.line != nil && a.line.Text == b.line.Text:
 		return a.ID + " and " + b.ID + " are the same line"
 	case a.finds(b):

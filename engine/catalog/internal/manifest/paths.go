@@ -54,7 +54,7 @@ func (d *decoder) places(res *Declared, at string) {
 			p = path.Join(path.Dir(res.Path), p)
 		}
 		if res.present && strings.HasPrefix(p+"/", res.Path+"/") {
-			d.At(v, document.RuleValue, at+".target", "the link leads to itself", "write the path of what it is to lead to")
+			d.At(v, document.RuleValue, at+".target", "the link points to itself", "write the path of the target")
 		}
 		d.reserved(v, p, at+".target")
 	}
@@ -80,6 +80,6 @@ func (d *decoder) reserved(n *document.Node, p, at string) {
 		keeps = "its secrets"
 	}
 	if folder != "" {
-		d.At(n, "R7", at, p+" lies in gyrum's own folder "+folder, "choose a path outside; gyrum keeps "+keeps+" there")
+		d.At(n, "R7", at, p+" is in gyrum's own directory "+folder, "choose a path outside; gyrum keeps "+keeps+" there")
 	}
 }

@@ -38,9 +38,9 @@ func (l *Loader) Type(name string) *schema.Type {
 // noOwnType returns the message and the hint for one of the catalog's own types that cannot be used.
 func (l *Loader) noOwnType(name string) (message, hint string) {
 	if why := l.Declined[name]; why != "" {
-		return "the catalog's own type " + name + " cannot be used: " + why, ""
+		return "the custom type " + name + " cannot be used: " + why, ""
 	}
-	hint = cmp.Or(schema.DidYouMean(name, slices.Sorted(maps.Keys(l.Own))), "a type of the catalog's own lies in plugins/"+name+"/")
+	hint = cmp.Or(schema.DidYouMean(name, slices.Sorted(maps.Keys(l.Own))), "a custom type is in plugins/"+name+"/")
 	return "the catalog has no type " + schema.Clip(name), hint
 }
 

@@ -164,8 +164,8 @@ func TestFindingsBeyondThoseShown(t *testing.T) {
 		last  string
 	}{
 		"a hundred": {100, `"9" is not allowed`},
-		"one more":  {101, "one more in this file, which is not shown; mend the others of this file first"},
-		"many":      {250, "the first of 150 more in this file, which are not shown; mend the others of this file first"},
+		"one more":  {101, "one more in this file, which is not shown; fix the other errors in this file first"},
+		"many":      {250, "the first of 150 more in this file, which are not shown; fix the other errors in this file first"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

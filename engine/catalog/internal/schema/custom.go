@@ -36,7 +36,7 @@ func ParseType(raw []byte, view any) (t Type, err error) {
 		return t, err
 	}
 	if !ownName().MatchString(t.Name) {
-		return t, fmt.Errorf("%.70q is no name of a catalog's own type: it begins with %s", t.Name, OwnPrefix)
+		return t, fmt.Errorf("%.70q is not a custom type name: it must begin with %s", t.Name, OwnPrefix)
 	}
 	if err = t.Def.whole(); err == nil {
 		err = usable(t.Name, t.Def)
@@ -65,7 +65,7 @@ var kinds = []Kind{String, Bool, Int, List, Map, "any"}
 // whole returns an error when a definition from a file lacks something that the generated table always has.
 func (a *Alt) whole() error {
 	if a == nil || !slices.Contains(kinds, a.Kind) || slices.Contains(a.Match, nil) || slices.Contains(a.Reject, nil) {
-		return errors.New("a value has no kind that there is, or an empty pattern")
+		return errors.New("a value has an unknown kind, or an empty pattern")
 	}
 	var values []*Value
 	if a.Items != nil {
@@ -101,7 +101,7 @@ func (a *Alt) whole() error {
 // usable returns an error when the rest of the engine cannot work with a definition.
 func usable(name string, def *Alt) error {
 	if def.Kind != Map {
-		return errors.New("its definition is no struct")
+		return errors.New("its definition is not a struct")
 	}
 	typ, id := def.Field("type"), def.Field("id")
 	switch {
@@ -132,7 +132,7 @@ func (t *Type) judgeable() error {
 	for _, r := range t.Rules {
 		for _, name := range append([]string{r.If, r.Refuse, r.Beside, r.Program, r.Expression}, r.Need...) {
 			if name != "" && t.Def.Field(name) == nil {
-				return fmt.Errorf("a rule names %.70q, which is no field of the type", name)
+				return fmt.Errorf("a rule names %.70q, which is not a field of the type", name)
 			}
 		}
 	}
@@ -147,12 +147,12 @@ func (a *Alt) makeable() error {
 				continue
 			}
 			if len(a.Fields[i].Alts) > 1 || form.Kind != String || len(form.Made)%2 == 0 {
-				return errors.New(a.Fields[i].Name + " is made of other fields and cannot be anything else")
+				return errors.New(a.Fields[i].Name + " is derived from other fields and cannot be anything else")
 			}
 			for j := 1; j < len(form.Made); j += 2 {
 				from := a.Field(form.Made[j])
 				if from == nil || slices.ContainsFunc(from.Alts, func(a *Alt) bool { return a.Made != nil || a.ID != "" }) {
-					return fmt.Errorf("%s is made of %.70q, which is no field that a manifest gives", a.Fields[i].Name, form.Made[j])
+					return fmt.Errorf("%s is derived from %.70q, which is not a field that a manifest gives", a.Fields[i].Name, form.Made[j])
 				}
 			}
 		}

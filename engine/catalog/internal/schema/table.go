@@ -269,7 +269,7 @@ func (k Kind) Article() string {
 // Wanted returns the kind as messages ask for it.
 func (k Kind) Wanted() string {
 	if k == Int {
-		return "a whole number"
+		return "an integer"
 	}
 	return k.Article()
 }

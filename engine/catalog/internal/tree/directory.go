@@ -58,7 +58,7 @@ func (d *Directory) Read(name string) ([]byte, *document.Report) {
 	return raw, r
 }
 
-var errNotRegular = errors.New("it is no regular file")
+var errNotRegular = errors.New("it is not a regular file")
 
 // ReadRegular reads a regular file. It reads at most one byte more than most, so that the caller can detect a file that
 // is too large.
@@ -99,15 +99,15 @@ func (d *Directory) unreadable(r *document.Report, err error) {
 	case errors.Is(err, fs.ErrPermission):
 		say("this user may not read the file (permission denied)", mayNotRead)
 	case link && errors.Is(err, fs.ErrNotExist):
-		say("the link leads to nothing", "put the file in place of the link, or delete the link")
+		say("the link is dangling", "put the file in place of the link, or delete the link")
 	case link && errors.Is(err, syscall.ELOOP):
-		say("the link leads to itself", "put the file in place of the link, or delete the link")
+		say("the link points to itself", "put the file in place of the link, or delete the link")
 	case link && strings.Contains(err.Error(), "escapes"): // os.Root has no error value for it
-		say("the link leads out of the catalog", "put the file itself here, or link to one inside the catalog")
+		say("the link points outside the catalog", "put the file itself here, or link to one inside the catalog")
 	case link && (errors.Is(err, errNotRegular) || errors.Is(err, syscall.ENXIO)):
-		say("the link leads to something that is no regular file", "put the file in place of the link, or delete the link")
+		say("the link points to something that is not a regular file", "put the file in place of the link, or delete the link")
 	case mode.IsDir():
-		say("this is a folder, not a file", "a manifest is one file; rename the folder, or delete it")
+		say("this is a directory, not a file", "a manifest is one file; rename the directory, or delete it")
 	case mode&fs.ModeNamedPipe != 0:
 		say("this is a named pipe, not a regular file", "put the file in its place, or delete it")
 	case mode&(fs.ModeSocket|fs.ModeDevice) != 0:

@@ -29,7 +29,7 @@ type refusal struct{ Message, Hint string }
 
 func (r *refusal) Error() string { return r.Message + "; " + r.Hint }
 
-const mayNotRead = "let the user read it and search the folders above it, or run gyrum as one who may"
+const mayNotRead = "let the user read it and search the directories above it, or run gyrum as one who may"
 
 // OpenSources opens host-roles/<role>/files. None of the three folders may be a link.
 func (d *Directory) OpenSources(role string) *Sources {
@@ -38,13 +38,13 @@ func (d *Directory) OpenSources(role string) *Sources {
 		info, err := d.Root.Lstat(p)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			s.Problem = &refusal{"there is no folder " + p, s.put()}
+			s.Problem = &refusal{"there is no directory " + p, s.put()}
 		case err != nil:
 			s.Problem = s.unreadable(p, err)
 		case info.Mode()&fs.ModeSymlink != 0:
-			s.Problem = &refusal{p + " is a link", "put a folder in its place"}
+			s.Problem = &refusal{p + " is a link", "put a directory in its place"}
 		case !info.IsDir():
-			s.Problem = &refusal{p + " is not a folder", "put a folder in its place"}
+			s.Problem = &refusal{p + " is not a directory", "put a directory in its place"}
 		}
 		if s.Problem != nil {
 			return s
@@ -122,19 +122,19 @@ func (s *Sources) explain(name string, err error) *refusal {
 	link := mode&fs.ModeSymlink != 0
 	switch {
 	case escapes && link:
-		return &refusal{full + " is a link that leads out of " + s.dir, regular}
+		return &refusal{full + " is a link that points outside " + s.dir, regular}
 	case escapes:
-		return &refusal{full + " lies behind a link that leads out of " + s.dir, "put a folder in place of the link"}
+		return &refusal{full + " is behind a link that points outside " + s.dir, "put a directory in place of the link"}
 	case link && errors.Is(err, fs.ErrNotExist):
-		return &refusal{full + " is a link that leads to nothing", regular}
+		return &refusal{full + " is a dangling link", regular}
 	case link && errors.Is(err, syscall.ELOOP):
-		return &refusal{full + " is a link that leads to itself", regular}
+		return &refusal{full + " is a link that points to itself", regular}
 	case errors.Is(err, fs.ErrNotExist):
 		return &refusal{full + " does not exist", s.put()}
 	case errors.Is(err, syscall.ENOTDIR):
-		return &refusal{full + " does not exist, because a part of its path is not a folder", s.put()}
+		return &refusal{full + " does not exist, because a part of its path is not a directory", s.put()}
 	case mode.IsDir():
-		return &refusal{full + " is a folder", "name a file in it"}
+		return &refusal{full + " is a directory", "name a file in it"}
 	case errors.Is(err, errNotRegular), errors.Is(err, syscall.ENXIO): // ENXIO: a socket
 		return &refusal{full + " is not a regular file", regular}
 	}

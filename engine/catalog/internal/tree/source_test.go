@@ -78,36 +78,36 @@ func TestSourceRefused(t *testing.T) {
 		want         string // the end of the message, and the hint
 	}{
 		{"missing", "x", nil, "host-roles/r/files/x does not exist; " + put},
-		{"no folder", "x", func(t *testing.T, _, files string) { fixture.Remove(t, files) }, "there is no folder host-roles/r/files; " + put},
-		{"parent", "../x", nil, "is not allowed; write a path relative to the role's files folder, without . or .. elements"},
-		{"absolute", "/etc/hostname", nil, "is not allowed; write a path relative to the role's files folder, without . or .. elements"},
+		{"no folder", "x", func(t *testing.T, _, files string) { fixture.Remove(t, files) }, "there is no directory host-roles/r/files; " + put},
+		{"parent", "../x", nil, "is not allowed; write a path relative to the role's files directory, without . or .. elements"},
+		{"absolute", "/etc/hostname", nil, "is not allowed; write a path relative to the role's files directory, without . or .. elements"},
 		{"a detour that stays inside", "a/../x", func(t *testing.T, _, files string) { fixture.Write(t, files+"/x", "x") }, "without . or .. elements"},
 		{"a dot", "./x", func(t *testing.T, _, files string) { fixture.Write(t, files+"/x", "x") }, "without . or .. elements"},
 		{"a link out", "leak", func(t *testing.T, _, files string) { fixture.Link(t, "/etc/hostname", files+"/leak") },
-			"host-roles/r/files/leak is a link that leads out of host-roles/r/files; " + regular},
+			"host-roles/r/files/leak is a link that points outside host-roles/r/files; " + regular},
 		{"a relative link out", "leak", func(t *testing.T, dir, files string) {
 			fixture.Write(t, dir+"/host-roles/r/x", "x")
 			fixture.Link(t, "../x", files+"/leak")
-		}, "leads out of host-roles/r/files; " + regular},
-		{"a folder that is a link out", "d/hostname", func(t *testing.T, _, files string) { fixture.Link(t, "/etc", files+"/d") },
-			"host-roles/r/files/d/hostname lies behind a link that leads out of host-roles/r/files; put a folder in place of the link"},
+		}, "points outside host-roles/r/files; " + regular},
+		{"a directory that is a link out", "d/hostname", func(t *testing.T, _, files string) { fixture.Link(t, "/etc", files+"/d") },
+			"host-roles/r/files/d/hostname is behind a link that points outside host-roles/r/files; put a directory in place of the link"},
 		{"files is a link", "hostname", func(t *testing.T, _, files string) {
 			fixture.Remove(t, files)
 			fixture.Link(t, "/etc", files)
-		}, "host-roles/r/files is a link; put a folder in its place"},
+		}, "host-roles/r/files is a link; put a directory in its place"},
 		{"files is a file", "x", func(t *testing.T, _, files string) {
 			fixture.Remove(t, files)
 			fixture.Write(t, files, "x")
-		}, "host-roles/r/files is not a folder; put a folder in its place"},
+		}, "host-roles/r/files is not a directory; put a directory in its place"},
 		{"a link to itself", "l", func(t *testing.T, _, files string) { fixture.Link(t, "l", files+"/l") },
-			"host-roles/r/files/l is a link that leads to itself; " + regular},
+			"host-roles/r/files/l is a link that points to itself; " + regular},
 		{"a link to nothing", "l", func(t *testing.T, _, files string) { fixture.Link(t, "gone", files+"/l") },
-			"host-roles/r/files/l is a link that leads to nothing; " + regular},
+			"host-roles/r/files/l is a dangling link; " + regular},
 		{"a sibling folder", "../files-evil/x", func(t *testing.T, dir, _ string) { fixture.Write(t, dir+"/host-roles/r/files-evil/x", "x") }, "without . or .. elements"},
-		{"a folder", "d", func(t *testing.T, _, files string) { fixture.Write(t, files+"/d/x", "x") },
-			"host-roles/r/files/d is a folder; name a file in it"},
+		{"a directory", "d", func(t *testing.T, _, files string) { fixture.Write(t, files+"/d/x", "x") },
+			"host-roles/r/files/d is a directory; name a file in it"},
 		{"below a file", "x/y", func(t *testing.T, _, files string) { fixture.Write(t, files+"/x", "x") },
-			"host-roles/r/files/x/y does not exist, because a part of its path is not a folder; " + put},
+			"host-roles/r/files/x/y does not exist, because a part of its path is not a directory; " + put},
 		{"a fifo", "p", func(t *testing.T, _, files string) {
 			if err := syscall.Mkfifo(files+"/p", 0o644); err != nil {
 				t.Fatal(err)
@@ -123,7 +123,7 @@ func TestSourceRefused(t *testing.T) {
 			if err := os.Chmod(files+"/x", 0); err != nil {
 				t.Fatal(err)
 			}
-		}, "this user may not read host-roles/r/files/x (permission denied); let the user read it and search the folders above it, or run gyrum as one who may"},
+		}, "this user may not read host-roles/r/files/x (permission denied); let the user read it and search the directories above it, or run gyrum as one who may"},
 		{"too large", "big", func(t *testing.T, _, files string) {
 			fixture.Write(t, files+"/big", "")
 			if err := os.Truncate(files+"/big", drift.MaxContentSize+1); err != nil {
@@ -178,7 +178,7 @@ func TestManifestLinkOut(t *testing.T) {
 func TestComponentsOfAnAptSource(t *testing.T) {
 	for fields, want := range map[string]string{
 		"suites: [bookworm]":                      "the suite bookworm has no components",
-		"suites: [bookworm, ./], components: [a]": "./ is a folder, and a folder has no components",
+		"suites: [bookworm, ./], components: [a]": "./ is a directory, and a directory has no components",
 		"suites: [bookworm], components: [main]":  "",
 		"suites: [./]":                            "",
 	} {

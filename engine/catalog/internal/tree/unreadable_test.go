@@ -23,13 +23,13 @@ func TestUnreadable(t *testing.T) {
 		make          func(path string) error
 		message, hint string
 	}{
-		"a folder":                  {func(p string) error { return os.Mkdir(p, 0o755) }, "this is a folder, not a file", "rename the folder"},
+		"a folder":                  {func(p string) error { return os.Mkdir(p, 0o755) }, "this is a directory, not a file", "rename the directory"},
 		"a pipe":                    {func(p string) error { return unix.Mkfifo(p, 0o644) }, "this is a named pipe", "delete it"},
 		"a socket":                  {func(p string) error { return unix.Mknod(p, unix.S_IFSOCK|0o644, 0) }, "this is a socket or a device", "delete it"},
-		"a link to nothing":         {func(p string) error { return os.Symlink("nothing", p) }, "the link leads to nothing", "delete the link"},
-		"a link to itself":          {func(p string) error { return os.Symlink(filepath.Base(p), p) }, "the link leads to itself", "delete the link"},
-		"a link to a folder":        {func(p string) error { return os.Symlink(".", p) }, "the link leads to something that is no regular file", "delete the link"},
-		"a link out of the catalog": {func(p string) error { return os.Symlink("/etc/passwd", p) }, "the link leads out of the catalog", "inside the catalog"},
+		"a link to nothing":         {func(p string) error { return os.Symlink("nothing", p) }, "the link is dangling", "delete the link"},
+		"a link to itself":          {func(p string) error { return os.Symlink(filepath.Base(p), p) }, "the link points to itself", "delete the link"},
+		"a link to a folder":        {func(p string) error { return os.Symlink(".", p) }, "the link points to something that is not a regular file", "delete the link"},
+		"a link out of the catalog": {func(p string) error { return os.Symlink("/etc/passwd", p) }, "the link points outside the catalog", "inside the catalog"},
 		"a file for somebody else": {func(p string) error { return os.WriteFile(p, []byte("role: r\nversion: 1\nresources: []\n"), 0) },
 			"this user may not read the file", "let the user read it"},
 	} {

@@ -108,7 +108,7 @@ func (c *Checker) MakeFields(n *document.Node, def *schema.Alt, at string) *docu
 		}
 		if given := n.Get(f.Name); given != nil {
 			if document.Right(c.Wrong, f.Name) && given.Text != text {
-				c.At(given, document.RuleValue, at+"."+f.Name, "it is made of other fields", "leave it out")
+				c.At(given, document.RuleValue, at+"."+f.Name, "it is derived from other fields", "leave it out")
 			}
 			continue
 		}
@@ -117,7 +117,7 @@ func (c *Checker) MakeFields(n *document.Node, def *schema.Alt, at string) *docu
 			if !f.Secret() && !schema.SecretShaped(text) {
 				message = f.Name + " would be " + strconv.Quote(schema.Clip(text)) + ", which is not allowed"
 			}
-			c.At(from, document.RuleValue, at+"."+f.Name, message, "it is made of other fields; change those")
+			c.At(from, document.RuleValue, at+"."+f.Name, message, "it is derived from other fields; change those")
 			continue
 		}
 		if out == n {

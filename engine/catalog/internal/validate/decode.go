@@ -109,7 +109,7 @@ func definitionOf(t reflect.Type) *schema.Value {
 		a.Kind = schema.Bool
 	case kind == reflect.Int || kind == reflect.Int64:
 		a.Kind, a.Min = schema.Int, math.MinInt64
-		return &schema.Value{Alts: []*schema.Alt{a}, Hint: "a whole number"}
+		return &schema.Value{Alts: []*schema.Alt{a}, Hint: "an integer"}
 	case kind == reflect.Slice:
 		a.Kind, a.Items = schema.List, definitionOf(t.Elem())
 	case kind == reflect.Map:

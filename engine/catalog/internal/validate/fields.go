@@ -60,7 +60,7 @@ func (c *Checker) labelled(f *document.Field, a *schema.Alt, path string) {
 		}
 		known = true
 		if len(l.Alts) == 0 {
-			c.Add(f.Line, f.Column, document.RuleValue, path, "a name that cannot be a variable's", "write "+l.Hint)
+			c.Add(f.Line, f.Column, document.RuleValue, path, "an invalid variable name", "write "+l.Hint)
 			return
 		}
 		before := len(c.Findings)
@@ -157,7 +157,7 @@ func (c *Checker) text(n *document.Node, v *schema.Value, alts []*schema.Alt, pa
 		if near := schema.DidYouMean(n.Text, words); near != "" && c.silent == 0 {
 			hint += "; " + near
 		} else if t := schema.TypeFor(strings.ToLower(n.Text)); t != "" && slices.Contains(words, "present") { // in Ansible, the state of a file is also its kind
-			hint += "; a " + t + " is a type of its own: type: " + t
+			hint += "; a " + t + " is a separate type: type: " + t
 		}
 	}
 	c.At(n, rule, path, message, hint)
@@ -219,7 +219,7 @@ func (c *Checker) kind(n *document.Node, v *schema.Value, path string) {
 		_, hint = schema.SplitHint(v.Hint)
 		hint = "write " + hint
 	case wants[schema.List]:
-		if hint = "write a list, - item a line"; v.Of(schema.List).MinItems == 0 {
+		if hint = "write a list, one - item per line"; v.Of(schema.List).MinItems == 0 {
 			hint += ", or [] for none"
 		}
 	case wants[schema.Map]:

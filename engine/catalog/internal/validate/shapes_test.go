@@ -73,13 +73,13 @@ host-roles/t.yaml:3:12: R6: the roles require each other: t -> t; take one of th
 			"hosts/h.yaml":      "name: h\nroles: [t, u]\n",
 			"host-roles/t.yaml": "role: t\nversion: 1\nresources:\n  - {type: symlink, path: /etc/a, target: b/x}\n  - {type: symlink, path: /etc/ok, target: /srv/a}\n",
 			"host-roles/u.yaml": "role: u\nversion: 1\nresources:\n  - {type: symlink, path: /etc/b, target: ../etc/a}\n",
-		}, `host-roles/t.yaml:4:43: wrong-value: symlink:/etc/a: target: the link leads to other links, and they lead in a circle; let one of them lead to a file or a directory
-host-roles/u.yaml:4:43: wrong-value: symlink:/etc/b: target: the link leads to other links, and they lead in a circle; let one of them lead to a file or a directory`},
+		}, `host-roles/t.yaml:4:43: wrong-value: symlink:/etc/a: target: the symlinks form a loop; point one of them to a file or a directory
+host-roles/u.yaml:4:43: wrong-value: symlink:/etc/b: target: the symlinks form a loop; point one of them to a file or a directory`},
 		"in a directory that another role removes": {map[string]string{
 			"hosts/h.yaml":      "name: h\nroles: [t, u]\n",
 			"host-roles/t.yaml": "role: t\nversion: 1\nresources:\n  - {type: directory, path: /srv/a/, state: absent, force: true}\n",
 			"host-roles/u.yaml": "role: u\nversion: 1\nresources:\n  - {type: file, path: /srv/a/b/c, content: c}\n  - {type: file, path: /srv/a/d, state: absent}\n  - {type: file, path: /srv/ab, content: c}\n",
-		}, `host-roles/u.yaml:4:24: R7: file:/srv/a/b/c: path: the directory /srv/a is removed with everything in it (host-roles/t.yaml:4); declare the directory present, or this resource absent too`},
+		}, `host-roles/u.yaml:4:24: R7: file:/srv/a/b/c: path: the directory /srv/a is removed recursively (host-roles/t.yaml:4); declare the directory present, or this resource absent too`},
 		"a role without a name": {map[string]string{
 			"host-roles/t.yaml": "role: t\nversion: 1\nrequires: [\"\"]\nresources: []\n",
 		}, `host-roles/t.yaml:3:12: wrong-value: requires[0]: "" is not allowed; write a role name: lower-case letters, digits, inner hyphens and underscores, at most 63`},
