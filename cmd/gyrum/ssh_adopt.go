@@ -1,9 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -172,7 +174,7 @@ func (a *sshAdoption) adopt(c *controller, h *sshHost, destination string) (err 
 	if destination != h.Name && destination != h.target.Destination {
 		return fmt.Errorf("%s has the destination %s; edit its field ssh, or name a new record with --host", record, h.target.Destination)
 	}
-	if r.TakenRoles = a.takenRoles(c, h); a.role != "" {
+	if r.TakenRoles = a.takenRoles(c, h, r.Files); a.role != "" {
 		r.Args = append(r.Args, "--role="+a.role)
 	}
 	if h.result = c.call(h, r); h.result.Exit != drift.ExitOK && h.result.Exit != drift.ExitDrift {
@@ -184,7 +186,7 @@ func (a *sshAdoption) adopt(c *controller, h *sshHost, destination string) (err 
 }
 
 // takenRoles returns the names that a host may not write to. It may extend a YAML role that only it has, or that --role names.
-func (a *sshAdoption) takenRoles(c *controller, h *sshHost) []string {
+func (a *sshAdoption) takenRoles(c *controller, h *sshHost, sent map[string][]byte) []string {
 	shared := map[string]bool{catalog.BaseRole: true}
 	for _, other := range c.catalog.HostNames() {
 		roles, _ := c.catalog.Effective(other)
@@ -193,6 +195,9 @@ func (a *sshAdoption) takenRoles(c *controller, h *sshHost) []string {
 		}
 	}
 	return slices.DeleteFunc(append(c.catalog.RoleNames(), catalog.BaseRole), func(role string) bool {
-		return slices.Contains(h.Roles, role) && !c.catalog.InCUE(role) && (!shared[role] || role == a.role)
+		// A role that was evaluated or normalized for the host would lose its source text.
+		name := "host-roles/" + role + ".yaml"
+		source, err := fs.ReadFile(c.catalog.Files(), name)
+		return err == nil && slices.Contains(h.Roles, role) && bytes.Equal(source, sent[name]) && (!shared[role] || role == a.role)
 	})
 }

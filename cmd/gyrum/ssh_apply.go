@@ -93,7 +93,7 @@ func hostApplyFlags(p *program) (names []string) {
 // callUndo sends the catalog if it is usable, for its custom types. An undo must work without it too, and needs no secrets.
 func (c *controller) callUndo(h *sshHost, r remote.Request) *remote.Reply {
 	if err := c.attachFiles(h, &r); err != nil {
-		r.Files = nil
+		r.Files, r.Sources = nil, nil
 	}
 	return c.call(h, r)
 }

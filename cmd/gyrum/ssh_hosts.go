@@ -176,7 +176,16 @@ func (c *controller) attachFiles(h *sshHost, r *remote.Request) (err error) {
 	}
 	c.reading.Lock()
 	defer c.reading.Unlock()
-	if r.Files, err = c.catalog.Alone(h.declared, time.Now()); err != nil {
+	r.Sources = map[string]*drift.Content{}
+	for _, res := range h.declared.Resources {
+		if res.Content != nil && res.Content.Source != "" {
+			r.Sources[res.Content.Source] = res.Content
+		}
+	}
+	for _, name := range remote.EncryptedFiles(h.declared.Resources) {
+		delete(r.Sources, name) // the controller reads these itself
+	}
+	if r.Files, err = c.catalog.AloneWithout(h.declared, time.Now(), r.Sources); err != nil {
 		return err
 	}
 	if pins, err := fs.ReadFile(c.catalog.Files(), lock.Name); err == nil { // it also restricts built-in types

@@ -144,14 +144,15 @@ func TestSSHApplies(t *testing.T) {
 		mux := http.NewServeMux()
 		source := serveApp(m.t.(*testing.T), mux, "1")
 		go http.Serve(m.Listen("127.0.0.1:80"), mux)
-		large := make([]byte, 1<<20)
-		rand.NewChaCha8([32]byte{}).Read(large[:1<<20])
+		large := make([]byte, 64<<20)
+		rand.NewChaCha8([32]byte{}).Read(large[:8<<20])
 		m.put("host-roles/t/files/large", string(large))
-		const file = "- {type: file, path: /opt/large, source: large}\n"
+		const file = "- {type: file, path: /opt/large, source: large}\n- {type: directory, path: /opt/tree, source: tree}\n"
+		m.put("host-roles/t/files/tree/sub/a", "in a tree")
 		m.resources(file + "- {type: download, path: /opt/app, " + source + ", unpack: true, strip: 1}")
 		m.Shell("rm /usr/lib/apt/apt-helper")
 		m.operator(0, "gyrum ssh apply --auto-confirm")
-		m.Shell("cmp /opt/large /c/host-roles/t/files/large; grep v1 /opt/app/bin/app")
+		m.Shell("cmp /opt/large /c/host-roles/t/files/large; grep v1 /opt/app/bin/app; grep tree /opt/tree/sub/a")
 		const inode = "stat -c %i /var/lib/gyrum/ssh/catalog-*/host-roles/t/files/large"
 		before := m.Shell(inode)
 		m.resources(file)

@@ -45,6 +45,11 @@ func tryAdopted(r Request, written map[string][]byte, roles []string, store *plu
 	}
 	defer os.RemoveAll(dir)
 	files := maps.Clone(r.Files)
+	for name, source := range r.Sources {
+		if files[name], err = source.Open(); err != nil {
+			return err
+		}
+	}
 	maps.Copy(files, written)
 	if err := addRoles(dir, r.Host, roles, files); err != nil {
 		return err
@@ -58,7 +63,7 @@ func tryAdopted(r Request, written map[string][]byte, roles []string, store *plu
 	if declared == nil {
 		return fmt.Errorf("the host returned an invalid role: %s", found[0])
 	}
-	for _, name := range encryptedFiles(declared.Resources) {
+	for _, name := range EncryptedFiles(declared.Resources) {
 		if _, had := r.Files[name]; !had {
 			return fmt.Errorf("the host returned a role that uses the secret %.200q", name)
 		}

@@ -95,7 +95,7 @@ func (c *Client) Call(ctx context.Context, t *Target, r Request) (*Reply, error)
 	if err != nil {
 		return nil, err
 	}
-	reply, err := awaitReply(l, t, key, program, r.Files)
+	reply, err := awaitReply(l, t, key, program, r)
 	if r.Job != "" && err != nil {
 		return nil, fmt.Errorf("%w; %w", err, errDetached)
 	}
@@ -219,6 +219,9 @@ func (c *Client) sendOrder(l *login, t *Target, p *program, r Request) (age.Reci
 	for name, content := range r.Files {
 		o.Digests[name] = digestOf(content)
 	}
+	for name, source := range r.Sources {
+		o.Digests[name] = source.SHA256
+	}
 	if r.Downloads {
 		if o.Link, err = p.linkDigest(); err != nil {
 			return nil, err
@@ -243,7 +246,7 @@ func (c *Client) sendOrder(l *login, t *Target, p *program, r Request) (age.Reci
 	return key, seal(l, key, raw)
 }
 
-func awaitReply(l *login, t *Target, key age.Recipient, p *program, files map[string][]byte) (*Reply, error) {
+func awaitReply(l *login, t *Target, key age.Recipient, p *program, r Request) (*Reply, error) {
 	sent := map[string]bool{}
 	for {
 		m, err := l.receive()
@@ -264,11 +267,16 @@ func awaitReply(l *login, t *Target, key age.Recipient, p *program, files map[st
 			}
 		}
 		for _, name := range m.Need {
-			content, offered := files[name]
-			if !offered || sent[name] {
+			content, offered := r.Files[name]
+			source := r.Sources[name]
+			if !offered && source == nil || sent[name] {
 				return nil, fmt.Errorf("the host asked for %.80q, which was not offered to it", name)
 			}
-			sent[name] = true
+			if sent[name] = true; source != nil {
+				if content, err = source.Open(); err != nil {
+					return nil, err
+				}
+			}
 			if err := seal(l, key, content); err != nil {
 				return nil, err
 			}

@@ -10,8 +10,8 @@ import (
 	"gyrum.ai/engine/drift"
 )
 
-// encryptedFiles returns the catalog's files that the resources use as age secrets.
-func encryptedFiles(resources []drift.Resource) (names []string) {
+// EncryptedFiles returns the catalog's files that the resources use as age secrets.
+func EncryptedFiles(resources []drift.Resource) (names []string) {
 	for _, r := range resources {
 		for _, ref := range r.Secrets {
 			if ref.Provider == "age" {
@@ -27,10 +27,10 @@ func encryptedFiles(resources []drift.Resource) (names []string) {
 // id may be nil.
 func Decrypt(id *secrets.Identity, resources []drift.Resource, files map[string][]byte) (values map[string][]byte, left []string, err error) {
 	if id == nil {
-		return nil, encryptedFiles(resources), nil
+		return nil, EncryptedFiles(resources), nil
 	}
 	values = map[string][]byte{}
-	for _, name := range encryptedFiles(resources) {
+	for _, name := range EncryptedFiles(resources) {
 		switch value, err := id.Decrypt(files[name]); {
 		case errors.Is(err, secrets.ErrOtherKey):
 			left = append(left, name)

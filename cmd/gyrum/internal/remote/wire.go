@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"filippo.io/age"
@@ -44,6 +45,8 @@ type Request struct {
 	Env map[string]string
 	// Files is the host's part of the catalog. A path that ends in a slash is a directory.
 	Files map[string][]byte `json:"-"`
+	// Sources are more files of it, which are read only if the host lacks them.
+	Sources map[string]*drift.Content `json:"-"`
 	// Downloads is set if the command may need gyrum-link.
 	Downloads bool
 
@@ -84,7 +87,7 @@ type Job struct {
 // order is a request as it is sent.
 type order struct {
 	Request
-	// Digests identifies Files, and Link identifies gyrum-link. The host asks for those that it lacks.
+	// Digests identifies Files and Sources, and Link identifies gyrum-link. The host asks for those that it lacks.
 	Digests map[string]string
 	Link    string
 	// Reported lists the jobs that the host can forget.
@@ -135,6 +138,12 @@ func digestOf(data []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
+// compressors saves allocating a megabyte for each file.
+var compressors = sync.Pool{New: func() any {
+	w, _ := flate.NewWriter(nil, flate.BestSpeed) // the level is valid
+	return w
+}}
+
 // seal writes data compressed and encrypted, after its length. SSH encrypts the connection, but sudo may log what passes through it.
 func seal(w io.Writer, to age.Recipient, data []byte) error {
 	frame := bytes.NewBuffer(make([]byte, 8))
@@ -142,7 +151,9 @@ func seal(w io.Writer, to age.Recipient, data []byte) error {
 	if err != nil {
 		return err
 	}
-	compressed, _ := flate.NewWriter(encrypted, flate.BestSpeed) // the level is valid
+	compressed := compressors.Get().(*flate.Writer)
+	defer compressors.Put(compressed)
+	compressed.Reset(encrypted)
 	_, err = compressed.Write(data)
 	if err := errors.Join(err, compressed.Close(), encrypted.Close()); err != nil {
 		return err
