@@ -179,7 +179,7 @@ func TestSSHApplies(t *testing.T) {
 // putNoteType builds the custom type of package owntype into the catalog.
 func (m *managed) putNoteType() {
 	cmd := exec.Command("sh", "-ec", `cp -r "$1"/catalog/plugins "$1"/catalog/docs "$2"; cp -r "$1"/guest/. .
-		for f in *.txt */*.txt; do mv $f ${f%.txt}; done
+		for f in note.go.txt */*.txt; do mv $f ${f%.txt}; done
 		printf 'module example.org/note\ngo 1.26.0\nrequire gyrum.ai/plugins v0.0.0\nreplace gyrum.ai/plugins => "%s"\n' "$3" >go.mod
 		for phase in observe apply; do go build -buildmode=c-shared -trimpath -ldflags='-s -w' -o "$2"/plugins/x_note/$phase.wasm ./$phase; done`,
 		"build", filepath.Join(repository(), "tools/tests/owntype/testdata"), m.catalog, filepath.Join(repository(), "plugins"))
