@@ -41,8 +41,12 @@ func Since(ctx context.Context, unit string, since time.Time, hide func(string) 
 
 // read returns entries as JSON lines, newest first. UNIT= also finds the error of a process that could not execute its program.
 func read(ctx context.Context, unit string) string {
-	return process.Ask(ctx, journalTime, "journalctl", "--quiet", "--no-pager", "--all", "--boot", "--reverse", "--lines=300", "--output=json",
-		"--output-fields=MESSAGE,_PID,UNIT_RESULT,INVOCATION_ID,_SYSTEMD_INVOCATION_ID", "_SYSTEMD_UNIT="+unit, "+", "UNIT="+unit, "_UID=0")
+	argv := []string{"journalctl", "--quiet", "--no-pager", "--all", "--reverse", "--lines=300", "--output=json",
+		"--output-fields=MESSAGE,_PID,UNIT_RESULT,INVOCATION_ID,_SYSTEMD_INVOCATION_ID", "_SYSTEMD_UNIT="+unit, "+", "UNIT="+unit, "_UID=0"}
+	if entries := process.Ask(ctx, journalTime, append(argv, "--boot")...); entries != "" {
+		return entries
+	}
+	return process.Ask(ctx, journalTime, argv...) // in a container, a sandboxed service can see another boot ID than journald
 }
 
 type entry struct {
