@@ -22,6 +22,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/member"
 	"gyrum.ai/fleet/message"
