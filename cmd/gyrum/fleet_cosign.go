@@ -92,6 +92,19 @@ func policyChanges(d *release.Draft) string {
 	return b.String()
 }
 
+// policyAdvice says how to get a successor of a policy accepted. Expired keys cannot sign their own renewal.
+func policyAdvice(current release.Policy) string {
+	signers, err := signature.ParseStored([]byte(current.Signers))
+	valid := len(signers.May(signature.Approval))
+	if current.People == 0 {
+		valid += len(signers.May(signature.Catalog))
+	}
+	if err == nil && valid < max(1, current.People) {
+		return "Too few keys of the policy in force are still valid to sign it. An admin has to publish with --recover, and hosts have to join again"
+	}
+	return "Have approvers run gyrum fleet cosign on this catalog, then publish again"
+}
+
 // attachPolicy puts the fleet's policy into a release. If the catalog changes it, the publisher's signature is added where it counts.
 func (p *program) attachPolicy(ctx context.Context, c *operator.Client, parts *release.Builder, signers string, o publishFlags) error {
 	d, err := c.Draft(ctx, parts, signers, signature.Catalog)
@@ -134,7 +147,7 @@ func (p *program) attachPolicy(ctx context.Context, c *operator.Client, parts *r
 	}
 	if lacking != nil {
 		if !o.recover {
-			return &exit{drift.ExitRefused, fmt.Errorf("nothing was published: %w. Have approvers run gyrum fleet cosign on this catalog, then publish again", lacking)}
+			return &exit{drift.ExitRefused, fmt.Errorf("nothing was published: %w. %s", lacking, policyAdvice(d.Authority))}
 		}
 		p.say("%v, so hosts refuse it until they join again: gyrum fleet invite --replace HOST", lacking)
 	}

@@ -69,7 +69,7 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 		},
 		PlanUndo: func(ctx context.Context, run string) (*view.UndoPlan, error) { return p.planUndo(ctx, c, run) },
 		Undo: func(ctx context.Context, run, approval string, by []string) error {
-			return agent.StartUndo(ctx, p.flags.stateDir, run, approval, by)
+			return agent.StartUndo(ctx, p.flags.stateDir, c.Catalog, run, approval, by)
 		},
 		PlanCatalog: func(ctx context.Context, dir string) (*drift.Report, error) {
 			approved := c

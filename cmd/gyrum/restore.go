@@ -113,18 +113,21 @@ func (p *program) planUndo(ctx context.Context, c engine.Config, name string) (*
 
 // unitTarget describes the undo of a unit by its target state alone. A unit in a crash loop has another state each time it is observed.
 func unitTarget(it drift.Item) view.Change {
-	var declared struct {
-		State   string
-		Enabled *bool
-	}
+	var declared map[string]any
 	_ = json.Unmarshal(it.Declared, &declared) // the catalog has validated it
-	c := view.Change{Digest: canonical.Digest(it.Declared), Resource: it.Resource, Verb: drift.Start, Severity: it.Severity,
-		Changes: []drift.Change{{What: "start, reload or restart"}}}
-	if declared.State != "started" {
-		c.Verb, c.Changes = drift.Stop, []drift.Change{{What: "state", To: declared.State}}
+	c := view.Change{Digest: canonical.Digest(it.Declared), Resource: it.Resource, Verb: drift.Start, Severity: it.Severity}
+	var target []string
+	for _, field := range []string{"state", "enabled", "masked"} {
+		if value, has := declared[field]; has {
+			target = append(target, fmt.Sprintf("%s: %v", field, value))
+		}
 	}
-	if declared.Enabled != nil {
-		c.Changes = append(c.Changes, drift.Change{What: "enabled", To: fmt.Sprint(*declared.Enabled)})
+	c.Changes = []drift.Change{{What: "as before (" + strings.Join(target, ", ") + ")"}}
+	switch declared["state"] {
+	case "stopped":
+		c.Verb = drift.Stop
+	case "started":
+		c.Changes = append(c.Changes, drift.Change{What: "restart or reload if necessary"})
 	}
 	return c
 }

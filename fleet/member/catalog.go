@@ -120,6 +120,8 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch fetcher) 
 	if err := m.admit(policy, into, text.At); err != nil {
 		return false, err
 	}
+	m.usedMu.Lock() // a failed host may be starting an undo, which it has checked against the installed release
+	defer m.usedMu.Unlock()
 	link := filepath.Join(string(m.folder), "."+catalogLink)
 	_ = os.Remove(link)
 	if err := errors.Join(os.Symlink(into, link), os.Rename(link, filepath.Join(string(m.folder), catalogLink))); err != nil {

@@ -35,6 +35,9 @@ type policy struct {
 
 // ResetPolicy makes a host that joins a hub forget the policy that it has followed so far.
 func ResetPolicy(stateDir string) error {
+	if err := os.RemoveAll(filepath.Join(string(folderOf(stateDir)), poolFile)); err != nil {
+		return err
+	}
 	return folderOf(stateDir).write(policyFile, policy{Joining: true})
 }
 

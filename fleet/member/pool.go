@@ -69,12 +69,14 @@ func (m *Member) converge(ctx context.Context, offered json.RawMessage, fetch fe
 		return true, nil
 	}
 	next, previous := poolProgress{v.ID, v.Since, maxAttempts - 1}, ""
-	if v.ID == last.ID {
-		failed := find(used, v.ID)
-		if site.Now.Sub(failed.At) < soon {
+	if earlier := find(used, v.ID); earlier != nil {
+		if site.Now.Sub(earlier.At) < soon {
 			return true, nil
 		}
-		next.Retries, previous = last.Retries-1, cmp.Or(failed.Run, failed.Previous)
+		previous = cmp.Or(earlier.Run, earlier.Previous)
+	}
+	if v.ID == last.ID {
+		next.Retries = last.Retries - 1
 	}
 	dir := filepath.Join(string(m.folder), approvedDir)
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), m.unpack(ctx, dir, state.Files, fetch)); err != nil {

@@ -85,10 +85,8 @@ func (m *Member) startRestore(ctx context.Context, used []use, u *use, catalog s
 		return errors.New(strings.Join(plan.Lost, "; "))
 	case len(plan.Changes) == 0:
 		return errors.New("the apply left nothing to undo")
-	case len(plan.Lost) > 0:
-		u.RestoreNote = "except " + strings.Join(plan.Lost, "; ")
 	}
-	u.OnFailure.Started = site.Now
+	u.OnFailure.Started, u.RestoreNote = site.Now, exceptions(plan)
 	if err := m.folder.write(usedFile, used); err != nil {
 		return err
 	}

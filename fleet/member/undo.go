@@ -67,7 +67,8 @@ func (m *Member) undoJob(ctx context.Context, v *approval.Valid, used []use) (*j
 	return &job{change: plan.Digest(v.Undo), planned: &drift.Report{Items: itemsOf(plan)}, known: applied.Before, start: func() error {
 		if err := m.update(func(used []use) []use {
 			if u := find(used, v.Undo); u != nil {
-				u.Until = time.Time{} // the drift that follows is no failure of that rollout
+				u.Until = time.Time{} // the drift that follows is not a failure of that rollout
+				u.Restore, u.RestoreNote = "", exceptions(plan)
 			}
 			return used
 		}); err != nil {
@@ -76,6 +77,14 @@ func (m *Member) undoJob(ctx context.Context, v *approval.Valid, used []use) (*j
 		m.Log(fmt.Sprintf("undoing rollout %s, as %v approved: %s", v.Undo, v.People, v.Why))
 		return m.Undo(ctx, applied.Run, v.ID, v.People)
 	}}, nil
+}
+
+// exceptions says what an undo leaves as it is.
+func exceptions(plan *view.UndoPlan) string {
+	if len(plan.Lost) == 0 {
+		return ""
+	}
+	return "except " + strings.Join(plan.Lost, "; ")
 }
 
 func itemsOf(plan *view.UndoPlan) (items []drift.Item) {
@@ -91,7 +100,7 @@ func noteUndone(used []use, undo *use) {
 	switch {
 	case u == nil:
 	case undo.Result == string(approval.Good):
-		u.Restore, u.RestoreNote, u.Ongoing = message.RestoreDone, "by rollout "+undo.ID, false
+		u.Restore, u.RestoreNote, u.Ongoing = message.RestoreDone, strings.TrimSpace("by rollout "+undo.ID+" "+u.RestoreNote), false
 	case undo.Result == string(approval.Failed):
 		u.Restore, u.RestoreNote = message.RestoreFailed, undo.Why
 	}

@@ -99,13 +99,14 @@ func TestAFleetWorksDuringAnUpgrade(t *testing.T) {
 	f.write("catalog.yaml", twoPeople)
 	f.as("alice", previous+" fleet publish", 0, "")
 	old, fresh := f.join("web-1", previousGyrum), f.join("web-2", currentGyrum)
+	var id string // of the last rollout
 	rollOut := func(program, greeting string) {
 		t.Helper()
 		f.declare(greeting)
 		f.as("alice", program+" fleet publish", 0, "")
 		f.shows("", "2 hosts: 2 differ")
 		said := f.as("alice", program+" fleet approve role:web --yes --soak 1s --why upgrade", 0, "").Stderr
-		id := regexp.MustCompile(`[0-9A-Z]{26}`).FindString(said)
+		id = regexp.MustCompile(`[0-9A-Z]{26}`).FindString(said)
 		f.as("bob", program+" fleet approve --yes "+id, 0, "")
 		f.has("/srv/greeting", greeting, old, fresh)
 		f.shows("", id+" done, 2 of 2")
@@ -116,6 +117,7 @@ func TestAFleetWorksDuringAnUpgrade(t *testing.T) {
 	rollOut(previous, "one")
 	rollOut(current, "two")
 	f.as("alice", fleetCosign, 1, "upgrade gyrum-hub")
+	f.as("alice", "gyrum fleet publish --to web-1", 1, "upgrade gyrum-hub")
 
 	t.Log("it passes on what an expired key or a single key has signed, and the current host refuses both")
 	f.declare("unapproved")
@@ -143,6 +145,17 @@ func TestAFleetWorksDuringAnUpgrade(t *testing.T) {
 	rollOut(current, "four")
 	f.has(hostSigners, signers, fresh)
 	f.as("alice", previous+" fleet publish", 1, "upgrade gyrum")
+
+	t.Log("the previous host is left out of an undo, and follows a staged catalog")
+	said := f.as("alice", "gyrum fleet undo --yes --soak 0s "+id, 2, "not included").Stderr
+	f.as("bob", "gyrum fleet approve --yes --wait "+regexp.MustCompile(`[0-9A-Z]{26}`).FindString(said), 0, "")
+	f.has("/srv/greeting", "three", fresh)
+	f.has("/srv/greeting", "four", old)
+	f.declare("staged")
+	f.as("alice", "gyrum fleet publish --to web-1", 0, "")
+	f.shows("web-1", "1 differs")
+	old.Shell("grep staged /etc/gyrum/catalog/host-roles/web.yaml")
+	fresh.Shell("grep four /etc/gyrum/catalog/host-roles/web.yaml")
 
 	t.Log("the last host is upgraded and catches up with the signers")
 	old.Shell("! grep carol " + hostSigners + " || exit 1; cp -rn /w/cache/. /var/cache/gyrum; dpkg -i " + file(newer) + " >/dev/null")

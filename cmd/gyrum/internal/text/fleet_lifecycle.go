@@ -78,7 +78,7 @@ func (s Style) restorations(b *strings.Builder, r *view.Rollout) {
 		switch h.State {
 		case message.RestoreDone:
 			if done++; len(r.Restored) <= 10 {
-				s.words(b, "", h.Host, "undone "+h.Why)
+				s.words(b, "", h.Host, strings.TrimSpace("undone "+h.Why))
 			}
 		case message.RestoreRunning:
 			s.words(b, "", h.Host, "undoing")
