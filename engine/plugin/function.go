@@ -46,6 +46,7 @@ func (f *function[In, Out]) all(ctx context.Context, in []In) ([]Out, error) {
 		size = min(most, max(fewest, (len(in)+processors-1)/processors))
 	}
 	batches := slices.Collect(slices.Chunk(in, min(size, f.reading.store.limits.Batch)))
+	f.pair.observe.batches.Store(max(f.pair.observe.batches.Load(), int64(len(batches))))
 	parts, errs := make([][]Out, len(batches)), make([]error, len(batches))
 	slots := make(chan struct{}, processors)
 	var running sync.WaitGroup

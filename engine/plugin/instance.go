@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/tetratelabs/wazero"
@@ -29,39 +28,6 @@ func (i *instance) close(ctx context.Context) {
 		_ = i.module.Close(ctx)
 	}
 	i.memory.release()
-}
-
-// memory reserves address space for the largest memory that an instance may have. The kernel provides the pages when
-// they are used. So the memory is never copied when it grows, and it is not part of Go's heap.
-type memory struct{ space []byte }
-
-// Allocate implements experimental.MemoryAllocator.
-func (m *memory) Allocate(_, limit uint64) experimental.LinearMemory {
-	space, err := syscall.Mmap(-1, 0, int(limit), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON|syscall.MAP_NORESERVE)
-	if err != nil {
-		space = make([]byte, limit) // use Go's heap if the kernel cannot reserve the address space
-	}
-	m.space = space
-	return m
-}
-
-// Reallocate returns the first size bytes of the memory, or nil if the memory is smaller.
-func (m *memory) Reallocate(size uint64) []byte {
-	if size > uint64(len(m.space)) {
-		return nil
-	}
-	return m.space[:size]
-}
-
-// Free does nothing. The runtime calls it only for some of the instances that fail, so release frees the memory of
-// every instance.
-func (m *memory) Free() {}
-
-func (m *memory) release() {
-	if m.space != nil {
-		_ = syscall.Munmap(m.space)
-		m.space = nil
-	}
 }
 
 // takeIdle returns an idle instance, or nil if there is none.
@@ -219,6 +185,7 @@ func (s *sandbox) drive(ctx context.Context, i *instance, export string, arg uin
 }
 
 func (s *sandbox) start(ctx context.Context, i *instance) error {
+	i.memory.spare = s.spare
 	config := wazero.NewModuleConfig().WithName("").WithStartFunctions()
 	m, err := s.native.runtime.InstantiateModule(experimental.WithMemoryAllocator(ctx, &i.memory), s.native.module, config)
 	if err != nil {

@@ -42,6 +42,9 @@ type sandbox struct {
 	// idle holds the started instances that wait for their next call. running counts the calls.
 	idle    chan *instance
 	running atomic.Int32
+	spare   chan []byte // see memory
+	// batches is the largest number of batches of one observation.
+	batches atomic.Int64
 }
 
 func (s *sandbox) file() string { return s.manifest.Type + "." + string(s.phase) + ".wasm" }
@@ -144,6 +147,7 @@ func (s *sandbox) close(ctx context.Context) {
 		s.child.close()
 	}
 	s.dropIdle(ctx)
+	s.dropSpares()
 	if s.loaded.Load() && s.native != nil && s.running.Load() == 0 { // a call that host.Attend left behind still needs the native code
 		s.native.close(ctx)
 	}

@@ -98,7 +98,8 @@ func NewStoreWithin(modules fs.FS, c CacheConfig, limits Limits, log func(string
 // plugin returns the plugin of a type. If own is set, its modules run in this process.
 func (s *Store) plugin(m *Manifest, modules fs.FS, own bool) *pair {
 	box := func(phase Phase) *sandbox {
-		b := &sandbox{manifest: m, phase: phase, modules: modules, cache: s.cache, limits: s.limits, idle: make(chan *instance, 8)}
+		b := &sandbox{manifest: m, phase: phase, modules: modules, cache: s.cache, limits: s.limits,
+			idle: make(chan *instance, 8), spare: make(chan []byte, maxSpares)}
 		if !own {
 			b.child = newChild(s.ctx, b)
 		}
@@ -234,9 +235,17 @@ func (s *Store) Loaded() []string {
 }
 
 // Prime loads every module of every type, so that the cache has their native code. It returns the errors by file name.
-func (s *Store) Prime() map[string]error {
+func (s *Store) Prime() map[string]error { return s.PrimeTypes(slices.Collect(maps.Keys(s.types))...) }
+
+// PrimeTypes is like Prime for some types. The error for an unknown type has the type's name as its key.
+func (s *Store) PrimeTypes(types ...string) map[string]error {
 	failed := map[string]error{}
-	for _, p := range s.types {
+	for _, typ := range types {
+		p, err := s.pair(typ)
+		if err != nil {
+			failed[typ] = err
+			continue
+		}
 		for _, box := range []*sandbox{p.observe, p.apply} {
 			if err := box.ready(); err != nil {
 				failed[box.file()] = err

@@ -25,10 +25,12 @@ type traceStore struct {
 // tracesDir is the folder for traces. Its number changes when the layout changes.
 const tracesDir = "traces-1"
 
-// Limits of the folder of one type.
+// Limits of the directory of one type. They grow with the number of batches, so that a check never evicts its own traces.
 const (
-	maxTraceFiles  = 128
-	maxTraceFolder = 64 << 20
+	maxTraceFiles      = 128
+	maxTraceFolder     = 64 << 20
+	traceFilesPerBatch = 6
+	traceBytesPerBatch = 2 << 20
 )
 
 // module returns the prefix of the file names of a module's traces.
@@ -92,7 +94,10 @@ func (s *traceStore) keep(box *sandbox, key traceKey, fresh *trace, known []*tra
 			s.cache.log(fmt.Sprintf("cannot keep a trace: %v", err))
 			return
 		}
-		shrink(filepath.Dir(path), maxTraceFiles, maxTraceFolder)
+		// A check of a few resources must not evict the traces of the whole host, so one new file displaces at most two.
+		dir, batches := filepath.Dir(path), box.batches.Load()
+		list, _ := os.ReadDir(dir)
+		shrink(dir, max(maxTraceFiles+traceFilesPerBatch*int(batches), len(list)-2), maxTraceFolder+traceBytesPerBatch*batches)
 	})
 }
 
