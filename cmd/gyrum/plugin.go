@@ -232,10 +232,9 @@ func requirementText(capability string) string {
 
 func newPluginPrimeCmd(p *program) *cobra.Command {
 	return &cobra.Command{
-		Use:   "prime",
-		Short: "Compile all plugins into the cache, so that the first check is fast",
-		Args:  noArgs,
-		RunE: func(*cobra.Command, []string) error {
+		Use:   "prime [TYPE...]",
+		Short: "Compile the plugins of some or all types, so that their first run is fast",
+		RunE: func(_ *cobra.Command, types []string) error {
 			if p.cacheDir() == "" {
 				return usage("plugin prime fills the cache, so it cannot be used with --no-cache")
 			}
@@ -249,8 +248,18 @@ func newPluginPrimeCmd(p *program) *cobra.Command {
 			if store.Cache() == "" {
 				return fmt.Errorf("the cache directory %s cannot be used; run the command with -v to see why", p.cacheDir())
 			}
+			for _, typ := range types {
+				if _, err := store.Info(typ); err != nil {
+					return usage("%v", err)
+				}
+			}
+			if len(types) == 0 {
+				for _, t := range store.Types() {
+					types = append(types, t.Type)
+				}
+			}
 			bar.Say("compiling the plugins")
-			failed := store.Prime()
+			failed := store.PrimeTypes(types...)
 			bar.Close()
 			for _, file := range slices.Sorted(maps.Keys(failed)) {
 				fmt.Fprintf(p.err, "gyrum: %s: %s\n", file, failed[file])
@@ -258,7 +267,7 @@ func newPluginPrimeCmd(p *program) *cobra.Command {
 			if len(failed) > 0 {
 				return fmt.Errorf("%s could not be compiled", plural(len(failed), "module"))
 			}
-			p.say("compiled %s into %s", plural(2*len(store.Types()), "module"), store.Cache())
+			p.say("compiled %s into %s", plural(len(store.Loaded()), "module"), store.Cache())
 			return nil
 		},
 	}

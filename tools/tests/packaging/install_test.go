@@ -16,8 +16,8 @@ func boot(t *testing.T) *realhost.Host {
 	return realhost.Boot(t, realhost.Options{Hostname: "t", Binds: []realhost.Bind{{Outside: work, Inside: "/w"}}})
 }
 
-// seed copies the compiled plugins, except for one, so that the package has little to compile.
-const seed = `test -e /var/cache/gyrum || { cp -r /w/cache /var/cache/gyrum; rm -r "$(ls -d /var/cache/gyrum/*/* | head -1)"; }
+// seed copies the compiled plugins, so that the package has nothing to compile.
+const seed = `test -e /var/cache/gyrum || cp -r /w/cache /var/cache/gyrum
 `
 
 // install returns the command that installs a package.
@@ -46,13 +46,14 @@ func TestAPackageComesAndGoes(t *testing.T) {
 	}
 
 	in("install", func(t *testing.T, h *realhost.Host) {
-		h.Shell(install(file(older)))
+		h.Shell("mkdir -m 700 /var/cache/gyrum; " + install(file(older)))
 		if got := h.Shell("gyrum version"); !strings.HasPrefix(got, "gyrum "+older+"\n") {
 			t.Errorf("version: %s", got)
 		}
-		if got, want := h.Shell("ls /var/cache/gyrum/*"), h.Shell("ls /w/cache/*"); got != want {
-			t.Errorf("compiled plugins: %s\nwant %s", got, want)
+		if got := strings.Fields(h.Shell("ls /var/cache/gyrum/compiled-*")); len(got) != 8 {
+			t.Errorf("compiled modules: %s, want both of four types", got)
 		}
+		h.Shell(`test "$(du -sm /var/cache/gyrum | cut -f1)" -le 52; test "$(stat -c %s /usr/bin/gyrum)" -le 45000000`)
 		h.Shell("systemctl preset --quiet gyrum-check.timer") // as on the first boot of an image
 		if got := timer(h); got != "disabled inactive" {
 			t.Errorf("the timer is %s", got)
