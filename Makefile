@@ -76,9 +76,11 @@ soak: build ## Run the randomized tests on real hosts for hours (ROUNDS, SEQUENC
 fuzz: ## Run each fuzz target (FUZZTIME)
 	@scripts/fuzz $(FUZZTIME) $(MODULES)
 
-bench: build ## Measure gyrum and cf-agent side by side on a real host; needs root
-	$(GO) run ./tools/tests/bench
+bench: build ## Measure gyrum and cf-agent side by side on a real host (BENCH=-help); needs root
+	$(GO) run ./tools/tests/bench $(BENCH)
+ifndef BENCH
 	$(GO) test -count=1 -timeout 30m -run NONE -bench OverSSH -benchtime 1x ./tools/tests/ring3
+endif
 
 ##@ Check
 

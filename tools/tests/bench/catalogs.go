@@ -35,7 +35,9 @@ func (s *session) catalogs(gyrum string, rounds int) {
 		if err != nil {
 			s.Fatal(err)
 		}
-		fmt.Print(row{Workload: fmt.Sprintf("%d roles, %d hosts", size.roles, size.hosts), Task: "the whole catalog", Figures: figures})
+		for _, f := range figures {
+			fmt.Printf("%d roles, %d hosts: %s: %.2f s, %.2f s of CPU time, %d MiB\n", size.roles, size.hosts, f.Name, f.Wall.Seconds(), f.Computing.Seconds(), f.Peak>>20)
+		}
 	}
 }
 

@@ -39,7 +39,7 @@ func floor(verb string) error {
 	if err := ensure(names(w.Packages, ""), verb, []string{"dpkg-query", "-W"}, []string{"apt-get", "-qq", "install"}); err != nil {
 		return err
 	}
-	return ensure(names(w.Units, ".service"), verb, []string{"systemctl", "-q", "is-active"}, []string{"systemctl", "-q", "enable", "--now"})
+	return ensure(names(w.Units, ".service"), verb, []string{"sh", "-c", running(workload{units: w.Units}.unitNames())}, []string{"systemctl", "-q", "enable", "--now"})
 }
 
 // ensure runs the command repair with the names if the command test fails.

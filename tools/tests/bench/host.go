@@ -2,9 +2,9 @@ package main
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -16,15 +16,15 @@ type bench struct {
 	*realhost.Host
 	session *session
 	rounds  int
-	peers   bool
+	tools   []tool
+	current workload
 }
 
-func boot(s *session, binary string, rounds int, peers bool) *bench {
+func boot(s *session, binary string, rounds int, chosen []tool) *bench {
 	recipe := realhost.Base()
 	recipe.Packages = append(recipe.Packages, packagesOfWorkloads()...)
-	recipe.Include = append(recipe.Include, "cfengine3")
-	if peers {
-		recipe.Include = append(recipe.Include, "puppet-agent", "ansible-core", "python3-apt", "python3-cffi-backend") // debootstrap finds no virtual packages
+	for _, t := range chosen {
+		recipe.Include = append(recipe.Include, t.packages...)
 	}
 	program := s.TempDir()
 	for name, from := range map[string]string{"gyrum": binary, "bench": "/proc/self/exe"} {
@@ -36,7 +36,7 @@ func boot(s *session, binary string, rounds int, peers bool) *bench {
 			s.Fatal(err)
 		}
 	}
-	b := &bench{session: s, rounds: rounds, peers: peers}
+	b := &bench{session: s, rounds: rounds, tools: chosen}
 	b.Host = realhost.Boot(s, realhost.Options{Durable: true, Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
 		{Outside: program, Inside: "/opt/gyrum"}, {Outside: plainFolder(s), Inside: "/etc/many", Writable: true},
 	}})
@@ -66,106 +66,66 @@ func plainFolder(s *session) string {
 	return dir
 }
 
-// row is one line of the results: what the tools do with a workload.
-type row struct {
-	Workload, Task string
-	Figures        []figure // of the tools, in their order
-	// Syncs counts how often gyrum waits for the disk.
-	Syncs int
-}
-
-// task is a check or an apply of a host in one state.
-type task struct {
-	name  string
-	apply bool
-	state state
-	// slow is set for the two tasks that slow tools have too.
-	slow bool
-}
-
-var tasks = []task{
-	{"check, in sync", false, states[0], true},
-	{"check, 1 % differs", false, states[1], false},
-	{"apply, nothing to do", true, states[0], false},
-	{"apply, 1 % differs", true, states[1], false},
-	{"apply, all new", true, states[2], true},
-}
-
-// compare has all tools do all tasks of a workload.
-func (b *bench) compare(w workload) []row {
-	for _, t := range tools {
+// compare has the tools do the task of one row.
+func (b *bench) compare(r row) []figure {
+	w := r.workload
+	b.setUp(w)
+	j := jobs{Rounds: b.rounds}
+	for _, t := range b.tools {
+		if t.name != "gyrum" && (w.alone || t.name == "floor" && w.example || t.files > 0 && w.files > t.files) {
+			continue
+		}
 		b.Write(t.file, t.policy(w))
+		run := job{Name: t.name, Command: t.check, Verify: w.verify()}
+		switch {
+		case r.task.apply:
+			run.Command = t.apply
+			run.Prepare = w.undo(max(1, w.size()*r.task.missing/100)) + "\n"
+		case r.task == priming:
+			run.Command = b.primeCommand()
+		}
+		if t.name == "gyrum" && r.task.forget != "" {
+			run.Prepare += "rm -rf " + r.task.forget + "\n"
+		}
+		if r.task.apply {
+			run.Prepare += "sync -f /etc/many" // no tool waits for the writes of another
+		}
+		j.Jobs = append(j.Jobs, run)
 	}
-	b.Shell("chmod 600 /etc/bench.cf")
-	b.must(tools[1].apply)
-	var rows []row
-	for _, task := range tasks {
-		r := row{Workload: w.name, Task: task.name}
-		var fast, slow jobs
-		for _, t := range tools {
-			j := job{Name: t.name, Command: t.check, Prepare: task.state.prepare(w)}
-			if task.apply {
-				j.Command = t.apply
-			} else if t.name == "gyrum" && j.Prepare != "" {
-				j.Exit = 2 // the host differs
-			}
-			switch {
-			case !t.slow && (t.name != "necessary calls" || !w.example):
-				fast.Jobs = append(fast.Jobs, j)
-			case t.slow && b.peers && task.slow && w.files <= t.files:
-				slow.Jobs = append(slow.Jobs, j)
-			}
-		}
-		fast.Rounds, slow.Rounds = b.rounds, 1
-		r.Figures = b.measure(fast)
-		for _, f := range b.measure(slow) {
-			f.WallTimes = float64(f.Wall) / float64(r.Figures[0].Wall)
-			r.Figures = append(r.Figures, f)
-		}
-		if task.apply {
-			r.Syncs = b.syncs(task.state.prepare(w))
-		}
-		b.must(tools[1].apply)
-		rows = append(rows, r)
-		fmt.Print(r)
-	}
-	b.Shell("rm -f /etc/many/*; " + w.undo(w.size()))
-	return rows
+	b.measure(jobs{Rounds: 1, Jobs: j.Jobs}) // warms the caches of every tool
+	return b.measure(j)
 }
 
-func (b *bench) must(command []string) {
-	if r := b.Run(command...); r.Code != 0 {
-		b.session.Fatalf("%s does not reach the policy: %s", command[0], r)
+// setUp brings the host to the state that a workload declares.
+func (b *bench) setUp(w workload) {
+	if b.current == w {
+		return
+	}
+	b.Shell(b.current.undo(b.current.size()))
+	b.current = w
+	b.Write("/etc/bench.want", each(w.files, "./N.conf:value N\n"))
+	b.Write("/etc/bench.floor", floorPolicy(w))
+	b.Shell("bench -floor apply")
+	if w.example || w.mixed {
+		gyrum := tools[1]
+		b.Write(gyrum.file, role(w))
+		b.Shell(strings.Join(gyrum.apply, " "))
 	}
 }
 
-// syncs counts how often an apply of gyrum waits for the disk.
-func (b *bench) syncs(prepare string) int {
-	if prepare != "" {
-		b.Shell(prepare)
+// primeCommand returns the command with which the package fills the cache.
+func (b *bench) primeCommand() []string {
+	script, err := os.ReadFile("packaging/scripts/postinst")
+	b.session.check(err)
+	command := regexp.MustCompile(`gyrum plugin prime[\w -]*`).Find(script)
+	if command == nil {
+		b.session.Fatal("postinst does not run gyrum plugin prime")
 	}
-	b.Run(append([]string{"strace", "-f", "-qq", "-e", "trace=fsync,fdatasync,syncfs", "-e", "signal=none", "-o", "/run/syncs"}, tools[1].apply...)...)
-	var n int
-	_, _ = fmt.Sscan(b.Shell("grep -c 'sync' /run/syncs || true"), &n) // without a sync there is no line
-	return n
-}
-
-// String returns the row for the terminal.
-func (r row) String() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s\n", r.Workload, r.Task)
-	for _, f := range r.Figures {
-		fmt.Fprintf(&b, "  %-16s %9.3f s %7.2f times  %9.3f s of computing  %7.1f MiB\n", f.Name, f.Wall.Seconds(), f.WallTimes, f.Computing.Seconds(),
-			float64(f.Peak)/(1<<20))
-	}
-	return b.String()
+	return strings.Fields(string(command))
 }
 
 // measure runs the jobs inside the host, with the copy of this program there.
 func (b *bench) measure(j jobs) []figure {
-	if len(j.Jobs) == 0 {
-		return nil
-	}
 	raw, err := json.Marshal(j)
 	if err != nil {
 		b.session.Fatal(err)

@@ -1,53 +1,57 @@
 // Command bench compares gyrum with other tools. Each workload is described once and written for all of them. The tools run in
-// turn on one real host, and the results are medians and ratios. They go into docs/performance.md. With -catalogs it measures instead
-// how long it takes to check large catalogs. It asserts nothing, because times depend on the machine.
+// turn on one real host, whose state is verified after every run. The results are medians and ratios; docs/performance.md has
+// the method. With -catalogs it measures instead how long it takes to validate large catalogs.
 package main
 
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"os"
-	"strings"
+	"regexp"
 
 	"gyrum.ai/tools/tests/realhost"
 )
 
 func main() {
 	rounds := flag.Int("rounds", 5, "how often each command runs; the medians are printed")
-	only := flag.String("only", "", "measure only workloads with this in their name, and leave the page as it is")
-	peers := flag.Bool("peers", true, "also measure puppet and ansible, which takes some minutes")
+	set := flag.String("set", "", "measure only this table: first-run or everyday")
+	only := flag.String("only", "", "measure only the rows whose \"POLICY: TASK\" matches this regular expression")
+	peers := flag.String("peers", "cf-agent,floor", "the tools beside gyrum, of cf-agent, floor, puppet and ansible; the last two take an hour")
+	write := flag.Bool("write", false, "replace the measured tables in docs/performance.md")
 	binary := flag.String("gyrum", "bin/gyrum", "the program")
 	large := flag.Bool("catalogs", false, "measure gyrum validate, gyrum lint and cue vet on large catalogs; needs neither root nor a host")
 	inside := flag.Bool("measure", false, "used within the host: measures the commands that standard input lists")
 	least := flag.String("floor", "", "used within the host: makes only the necessary calls of a check or an apply")
 	flag.Parse()
-	session := &session{}
-	os.Exit(session.run(func() {
+	s := &session{}
+	os.Exit(s.run(func() {
 		switch {
+		case *rounds < 1 || flag.NArg() > 0:
+			s.Fatal("-rounds must be at least 1, and there are no arguments; see -help")
 		case *inside:
-			session.measure()
+			s.measure()
 		case *least != "":
-			if err := floor(*least); err != nil {
-				session.Fatal(err)
-			}
+			s.check(floor(*least))
 		case *large:
-			session.catalogs(*binary, *rounds)
+			s.catalogs(*binary, *rounds)
 		default:
+			pattern, err := regexp.Compile(*only)
+			s.check(err)
+			tables, err := selectRows(*set, pattern)
+			s.check(err)
+			chosen, err := selectTools(*peers)
+			s.check(err)
 			if why := realhost.Missing(); why != "" {
-				session.Fatal(why)
+				s.Fatal(why)
 			}
-			b := boot(session, *binary, *rounds, *peers)
-			var rows []row
-			for _, w := range workloads {
-				if strings.Contains(w.name, *only) {
-					rows = append(rows, b.compare(w)...)
+			b := boot(s, *binary, *rounds, chosen)
+			for _, t := range tables {
+				text := b.table(t)
+				fmt.Print("\n", text)
+				if *write {
+					s.check(writePage("docs/performance.md", t.name, text))
 				}
-			}
-			if *only != "" {
-				return
-			}
-			if err := writePage("docs/performance.md", "docs/performance.svg", rows); err != nil {
-				session.Fatal(err)
 			}
 		}
 	}))
@@ -56,13 +60,13 @@ func main() {
 // measure runs the jobs that standard input lists and prints their figures, both as JSON.
 func (s *session) measure() {
 	var j jobs
-	err := json.NewDecoder(os.Stdin).Decode(&j)
-	if err == nil {
-		var figures []figure
-		if figures, err = measure(j); err == nil {
-			err = json.NewEncoder(os.Stdout).Encode(figures)
-		}
-	}
+	s.check(json.NewDecoder(os.Stdin).Decode(&j))
+	figures, err := measure(j)
+	s.check(err)
+	s.check(json.NewEncoder(os.Stdout).Encode(figures))
+}
+
+func (s *session) check(err error) {
 	if err != nil {
 		s.Fatal(err)
 	}

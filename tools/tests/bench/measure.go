@@ -15,6 +15,8 @@ type job struct {
 	// Prepare is a shell command that runs before each run and is not measured. It may be empty.
 	Prepare string   `json:"prepare"`
 	Command []string `json:"command"`
+	// Verify is a shell command that must succeed after each run. It may be empty.
+	Verify string `json:"verify"`
 	// Dir is the working directory; empty for that of this program.
 	Dir string `json:"dir"`
 	// Exit is the status that the command must end with.
@@ -87,6 +89,9 @@ func one(j job) (figure, error) {
 	wall := time.Since(begun)
 	if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != j.Exit {
 		return figure{}, fmt.Errorf("%s: %v, want exit status %d\n%s", j.Name, err, j.Exit, out)
+	}
+	if wrong, err := exec.Command("sh", "-exc", j.Verify).CombinedOutput(); err != nil {
+		return figure{}, fmt.Errorf("%s left the host in the wrong state: %w\n%s\n%s", j.Name, err, wrong, out)
 	}
 	usage := cmd.ProcessState.SysUsage().(*syscall.Rusage)
 	computing := time.Duration(usage.Utime.Nano() + usage.Stime.Nano())

@@ -2,107 +2,78 @@ package main
 
 import (
 	"fmt"
-	"math"
 	"os"
+	"runtime"
+	"slices"
 	"strings"
 )
 
-// The page has the results between these two lines.
-const (
-	pageBegin = "<!-- written by make bench -->\n"
-	pageEnd   = "<!-- end -->\n"
-)
-
-// writePage writes the table into the page, and a plot of the same figures beside it.
-func writePage(page, plot string, rows []row) error {
+// writePage replaces one table of the page.
+func writePage(page, name, text string) error {
 	raw, err := os.ReadFile(page)
 	if err != nil {
 		return err
 	}
-	before, rest, ok := strings.Cut(string(raw), pageBegin)
-	_, after, ok2 := strings.Cut(rest, pageEnd)
-	if !ok || !ok2 {
-		return fmt.Errorf("%s has no lines %q and %q", page, pageBegin, pageEnd)
+	begin, end := "<!-- make bench: "+name+" -->\n", "<!-- end -->\n"
+	before, rest, _ := strings.Cut(string(raw), begin)
+	_, after, ok := strings.Cut(rest, end)
+	if !ok {
+		return fmt.Errorf("%s has no lines %q and %q", page, begin, end)
 	}
-	if err := os.WriteFile(plot, []byte(drawing(rows)), 0o644); err != nil {
-		return err
-	}
-	const picture = "![times on a logarithmic scale](performance.svg)\n\n"
-	return os.WriteFile(page, []byte(before+pageBegin+picture+table(rows)+pageEnd+after), 0o644)
+	return os.WriteFile(page, []byte(before+begin+text+end+after), 0o644)
 }
 
-// table returns the results in Markdown.
-func table(rows []row) string {
-	var b strings.Builder
-	b.WriteString("| policy | task |")
-	for _, t := range tools {
-		fmt.Fprintf(&b, " %s |", t.name)
+// table measures the rows, and returns the results and their conditions in Markdown.
+func (b *bench) table(t table) string {
+	var out, notes strings.Builder
+	out.WriteString("| policy | task |")
+	for _, t := range b.tools {
+		fmt.Fprintf(&out, " %s |", t.name)
 	}
-	b.WriteString(" gyrum computes | memory | syncs |\n|---|---|" + strings.Repeat("---:|", len(tools)+3) + "\n")
-	for _, r := range rows {
-		fmt.Fprintf(&b, "| %s | %s |", r.Workload, r.Task)
-		for _, t := range tools {
-			f := r.of(t.name)
-			switch {
-			case f == nil:
-				b.WriteString(" |")
-			case t.name == tools[0].name:
-				fmt.Fprintf(&b, " %.3f s |", f.Wall.Seconds())
-			default:
-				fmt.Fprintf(&b, " %s × |", short(f.WallTimes))
-			}
-		}
-		g := r.of("gyrum")
-		fmt.Fprintf(&b, " %.3f s | %.0f MiB | %d |\n", g.Computing.Seconds(), float64(g.Peak)/(1<<20), r.Syncs)
-	}
-	return b.String()
-}
-
-func (r row) of(name string) *figure {
-	for i := range r.Figures {
-		if r.Figures[i].Name == name {
-			return &r.Figures[i]
+	out.WriteString(" gyrum's CPU time | memory |\n|---|---|" + strings.Repeat("---:|", len(b.tools)+2) + "\n")
+	for _, r := range t.rows {
+		line := b.line(r, b.compare(r))
+		fmt.Fprint(os.Stderr, line)
+		out.WriteString(line)
+		if r.task == priming {
+			fmt.Fprintf(&notes, "The installation leaves %s MiB in the cache. The program's size is %sB.\n",
+				b.ask("du -sm "+cacheDir+" | cut -f1"), b.ask("stat -c %s /opt/gyrum/gyrum | numfmt --to=si | sed 's/M/ M/'"))
 		}
 	}
-	return nil
+	return fmt.Sprintf("%s\n%sMedians of %d runs on %d cores (%s), Debian %s, at a load average of %s.\n", &out, &notes, b.rounds, runtime.NumCPU(),
+		b.ask("lscpu | sed -n 's/^Model name: *//p'"), b.ask("cut -d. -f1 /etc/debian_version"), b.ask("cut -d' ' -f1 /proc/loadavg"))
 }
 
-// short returns a ratio with two digits that count.
-func short(x float64) string {
+func (b *bench) ask(command string) string { return strings.TrimSpace(b.Shell(command)) }
+
+// line returns one row of a table. Ratios refer to the first figure.
+func (b *bench) line(r row, figures []figure) string {
+	text, own := fmt.Sprintf("| %s | %s |", r.workload.name, r.task.name), ""
+	for _, t := range b.tools {
+		at := slices.IndexFunc(figures, func(f figure) bool { return f.Name == t.name })
+		if at < 0 {
+			text += " |"
+			continue
+		}
+		f, wall, cpu := figures[at], "", ""
+		if at > 0 {
+			wall, cpu = ratio(f.WallTimes), ratio(f.ComputingTimes)
+		}
+		if r.workload.alone && r.task == warmCheck {
+			cpu = fmt.Sprintf(" (%d µs per file)", f.Computing.Microseconds()/int64(r.workload.files))
+		}
+		text += fmt.Sprintf(" %.3f s%s |", f.Wall.Seconds(), wall)
+		if t.name == "gyrum" {
+			own = fmt.Sprintf(" %.3f s%s | %d MiB |\n", f.Computing.Seconds(), cpu, f.Peak>>20)
+		}
+	}
+	return text + own
+}
+
+// ratio formats a ratio with at least two significant digits.
+func ratio(x float64) string {
 	if x >= 10 {
-		return fmt.Sprintf("%.0f", x)
+		return fmt.Sprintf(" (%.0f ×)", x)
 	}
-	return fmt.Sprintf("%.2g", x)
-}
-
-// colours are those of the tools, readable on light and dark pages.
-var colours = []string{"#8a8a8a", "#0a8f5b", "#4d7dd1", "#d98200", "#c9414b"}
-
-// drawing returns a plot in SVG: a line for each task, a dot for each tool, and the time on a logarithmic scale.
-func drawing(rows []row) string {
-	const left, width, line, top = 300, 520, 22, 46
-	x := func(seconds float64) float64 { return left + width*(math.Log10(max(seconds, 0.001))+3)/6 }
-	height := top + line*len(rows) + 10
-	var b strings.Builder
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12" fill="#777">`+"\n", left+width+20, height)
-	for i, t := range tools {
-		at := left + i*105
-		fmt.Fprintf(&b, `<circle cx="%d" cy="12" r="5" fill="%s"/><text x="%d" y="16">%s</text>`+"\n", at, colours[i], at+9, t.name)
-	}
-	for power := -3; power <= 3; power++ {
-		at := x(math.Pow10(power))
-		fmt.Fprintf(&b, `<line x1="%.0f" x2="%.0f" y1="%d" y2="%d" stroke="#777" stroke-opacity=".25"/><text x="%.0f" y="%d" text-anchor="middle">%g s</text>`+"\n",
-			at, at, top-8, height, at, top-12, math.Pow10(power))
-	}
-	for i, r := range rows {
-		y := top + line*i + 8
-		fmt.Fprintf(&b, `<text x="%d" y="%d" text-anchor="end">%s: %s</text>`+"\n", left-12, y+4, r.Workload, r.Task)
-		for n, t := range tools {
-			if f := r.of(t.name); f != nil {
-				fmt.Fprintf(&b, `<circle cx="%.1f" cy="%d" r="5" fill="%s"><title>%s: %.3f s</title></circle>`+"\n", x(f.Wall.Seconds()), y, colours[n], t.name, f.Wall.Seconds())
-			}
-		}
-	}
-	b.WriteString("</svg>\n")
-	return b.String()
+	return fmt.Sprintf(" (%.2g ×)", x)
 }

@@ -13,15 +13,16 @@ type tool struct {
 	policy func(w workload) string
 	// check finds out what differs and changes nothing. apply changes it.
 	check, apply []string
-	// slow is set for tools that need many seconds. They get policies with at most this number of files.
-	slow  bool
+	// packages are the Debian packages that the tool needs.
+	packages []string
+	// files is the largest number of files that a slow tool gets.
 	files int
 }
 
 // tools are all that are measured. The ratios refer to the first one.
 var tools = []tool{
 	{
-		name: "cf-agent", file: "/etc/bench.cf", policy: cfengine,
+		name: "cf-agent", file: "/etc/bench.cf", policy: cfengine, packages: []string{"cfengine3"},
 		check: []string{"cf-agent", "--no-lock", "--dry-run", "--file", "/etc/bench.cf"},
 		apply: []string{"cf-agent", "--no-lock", "--file", "/etc/bench.cf"},
 	},
@@ -31,19 +32,20 @@ var tools = []tool{
 		apply: []string{"gyrum", "apply", "--auto-confirm", "--catalog", "/c", "--host", "t", "-o", "json"},
 	},
 	{
-		name: "necessary calls", file: "/etc/bench.floor", policy: floorPolicy,
+		name: "floor", file: "/etc/bench.floor", policy: floorPolicy,
 		check: []string{"bench", "-floor", "check"},
 		apply: []string{"bench", "-floor", "apply"},
 	},
 	{
-		name: "puppet", file: "/etc/bench.pp", policy: puppet, slow: true, files: 1000,
+		name: "puppet", file: "/etc/bench.pp", policy: puppet, files: 1000, packages: []string{"puppet-agent"},
 		check: []string{"puppet", "apply", "--noop", "/etc/bench.pp"},
 		apply: []string{"puppet", "apply", "/etc/bench.pp"},
 	},
 	{
-		name: "ansible", file: "/etc/bench.yml", policy: ansible, slow: true, files: 100,
-		check: []string{"ansible-playbook", "-i", "localhost,", "-c", "local", "--check", "/etc/bench.yml"},
-		apply: []string{"ansible-playbook", "-i", "localhost,", "-c", "local", "/etc/bench.yml"},
+		name: "ansible", file: "/etc/bench.yml", policy: ansible, files: 100,
+		packages: []string{"ansible-core", "python3-apt", "python3-cffi-backend"}, // debootstrap finds no virtual packages
+		check:    []string{"ansible-playbook", "-i", "localhost,", "-c", "local", "--check", "/etc/bench.yml"},
+		apply:    []string{"ansible-playbook", "-i", "localhost,", "-c", "local", "/etc/bench.yml"},
 	},
 }
 
@@ -52,6 +54,16 @@ func role(w workload) string {
 		each(w.files, "  - {type: file, path: /etc/many/N.conf, content: \"value N\\n\"}\n") +
 		eachNamed(w.packages, "  - {type: package, name: many-N}\n") +
 		eachNamed(w.units, "  - {type: systemd_unit, name: many-N.service, state: started, enabled: true}\n")
+	if w.mixed {
+		text += `  - {type: directory, path: /etc/many}
+  - {type: symlink, path: /etc/many.link, target: /etc/many}
+  - {type: package, name: bash}
+  - {type: group, name: many}
+  - {type: user, name: one-of-many}
+  - {type: line, path: /etc/shells, key: many, line: /bin/many}
+  - {type: systemd_unit, name: systemd-journald.service, state: started}
+`
+	}
 	if w.example {
 		text += `  - {type: package, name: gyrum-prober}
   - {type: directory, path: /etc/gyrum}
@@ -62,33 +74,36 @@ func role(w workload) string {
 	return text
 }
 
+// cfengine returns a policy that installs all packages with one apt-get and starts all units with one systemctl. The package
+// module and the service bundle of CFEngine's standard library would handle them one by one.
 func cfengine(w workload) string {
-	const begin = `body common control { bundlesequence => { "main" }; }
-body perms pm(mode, owner, group) { mode => "$(mode)"; owners => { "$(owner)" }; groups => { "$(group)" }; rxdirs => "false"; }
-body contain shell { useshell => "useshell"; }
-bundle agent main {
-  classes:
+	const bodies = `body common control { bundlesequence => { "install", "main" }; }
+body perms pm(mode, group) { mode => "$(mode)"; owners => { "root" }; groups => { "$(group)" }; rxdirs => "false"; }
 `
-	command := func(class, test, repair string) (string, string) {
-		return "    \"" + class + "\" expression => returnszero(\"" + test + "\", \"useshell\");\n",
-			"    !" + class + "::\n      \"" + repair + "\" contain => shell;\n"
-	}
-	packages, install := command("package_N", "/usr/bin/dpkg-query -W many-N >/dev/null 2>&1", "/usr/bin/apt-get -qq install many-N >/dev/null")
-	units, start := command("unit_N", "/usr/bin/systemctl -q is-active many-N.service && /usr/bin/systemctl -q is-enabled many-N.service",
-		"/usr/bin/systemctl -q enable --now many-N.service")
-	classes := eachNamed(w.packages, packages) + eachNamed(w.units, units)
-	commands := eachNamed(w.packages, install) + eachNamed(w.units, start)
-	files := each(w.files, "    \"/etc/many/N.conf\" create => \"true\", content => \"value N$(const.n)\", perms => pm(\"0644\", \"root\", \"root\");\n")
+	const apt = `body package_method apt {
+  package_changes => "bulk";
+  package_list_command => "/usr/bin/dpkg -l";
+  package_list_update_ifelapsed => "0";
+  package_list_name_regex => "ii\s+([^\s:]+).*";
+  package_list_version_regex => "ii\s+\S+\s+(\S+).*";
+  package_installed_regex => "ii.*";
+  package_name_convention => "$(name)";
+  package_add_command => "/usr/bin/apt-get -qq install";
+}
+`
+	const install = ` package_policy => "add", package_method => apt;` + "\n"
+	packages := eachNamed(w.packages, `"many-N"`+install)
+	promises := "files:\n" + each(w.files, `"/etc/many/N.conf" create => "true", content => "value N$(const.n)", perms => pm("0644", "root");`+"\n")
 	if w.example {
-		installed, install := command("installed", "/usr/bin/dpkg-query -W gyrum-prober >/dev/null 2>&1", "/usr/bin/apt-get -qq install gyrum-prober >/dev/null")
-		runs, start := command("runs", "/usr/bin/systemctl -q is-active gyrum-prober.service && /usr/bin/systemctl -q is-enabled gyrum-prober.service",
-			"/usr/bin/systemctl -q enable --now gyrum-prober.service")
-		classes, commands = installed+runs, install+start
-		files = `    "/etc/gyrum/." create => "true", perms => pm("0755", "root", "root");
-    "/etc/gyrum/prober.yaml" create => "true", content => "heartbeat_interval_seconds: 60$(const.n)", perms => pm("0640", "root", "gyrum");
+		packages = `"gyrum-prober"` + install
+		promises += `"/etc/gyrum/." create => "true", perms => pm("0755", "root");
+"/etc/gyrum/prober.yaml" create => "true", content => "heartbeat_interval_seconds: 60$(const.n)", perms => pm("0640", "gyrum");
 `
 	}
-	return begin + classes + "  files:\n" + files + "  commands:\n" + commands + "}\n"
+	if units := w.unitNames(); units != "" {
+		promises += `commands: "/usr/bin/systemctl -q enable --now ` + units + `" unless => returnszero("` + running(units) + `", "useshell");` + "\n"
+	}
+	return bodies + apt + "bundle agent install {\npackages:\n" + packages + "}\nbundle agent main {\n" + promises + "}\n"
 }
 
 func puppet(w workload) string {

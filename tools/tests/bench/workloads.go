@@ -10,34 +10,42 @@ import (
 // workload is a policy that every tool gets in its own language.
 type workload struct {
 	name string
-	// files are small files in /etc/many, packages are in the host's repository, and units each need a second to start.
+	// files are small files in /etc/many, packages are in the host's repository, and units start at once.
 	files, packages, units int
 	// example is set for the role gyrum-prober: a package, a folder, a file and a unit.
 	example bool
+	// mixed gives gyrum resources of seven more types. The peers get only the files.
+	mixed bool
+	// alone is set if only gyrum is measured.
+	alone bool
 }
 
-// workloads are all policies that are measured.
-var workloads = []workload{
-	{name: "the worked example", example: true},
-	{name: "100 files", files: 100},
-	{name: "1,000 files", files: 1000},
-	{name: "10,000 files", files: 10000},
-	{name: "20 packages", packages: 20},
-	{name: "20 units", units: 20},
+// verify returns a shell command that fails unless the host is as declared. It uses none of the measured tools.
+func (w workload) verify() string {
+	switch {
+	case w.files > 0:
+		return `cd /etc/many; grep -r --include='*.conf' '' . | sort | cmp - /etc/bench.want
+			test -z "$(find . -name '*.conf' ! '(' -perm 644 -user root -group root -size 12c ')')"`
+	case w.packages > 0:
+		return eachNamed(w.packages, "dpkg -s many-N | grep -qx 'Status: install ok installed'\n")
+	case w.units > 0:
+		return running(w.unitNames())
+	}
+	return `test "$(stat -c %a:%U:%G /etc/gyrum/prober.yaml)" = 640:root:gyrum
+		echo 'heartbeat_interval_seconds: 60' | cmp - /etc/gyrum/prober.yaml; ` + running(w.unitNames())
 }
 
-// state is what a tool finds on the host.
-type state struct {
-	name string
-	// prepare returns the shell command that makes this state from the finished one.
-	prepare func(w workload) string
+func (w workload) unitNames() string {
+	if w.example {
+		return "gyrum-prober.service"
+	}
+	return eachNamed(w.units, "many-N.service ")
 }
 
-// states are all states that are measured. The first one is the finished one.
-var states = []state{
-	{"in sync", func(workload) string { return "" }},
-	{"1 % drift", func(w workload) string { return w.undo(max(1, w.size()/100)) }},
-	{"all new", func(w workload) string { return w.undo(w.size()) }},
+// running returns a shell command that succeeds if all units are active and enabled. For systemctl is-active, one would be enough.
+func running(units string) string {
+	return fmt.Sprintf("/usr/bin/systemctl show --value -p ActiveState,UnitFileState %s | grep -cx -e active -e enabled | grep -qx %d",
+		units, 2*len(strings.Fields(units)))
 }
 
 func (w workload) size() int { return max(w.files, w.packages, w.units, 1) }
@@ -46,7 +54,7 @@ func (w workload) size() int { return max(w.files, w.packages, w.units, 1) }
 func (w workload) undo(n int) string {
 	switch {
 	case w.files > 0:
-		return fmt.Sprintf("rm -f $(seq -f /etc/many/%%05g.conf 0 %d)", n-1)
+		return fmt.Sprintf("seq -f /etc/many/%%05g.conf 0 %d | xargs rm -f", n-1)
 	case w.packages > 0:
 		return fmt.Sprintf("dpkg --purge $(seq -f many-%%02g 0 %d) || true", n-1)
 	case w.units > 0:
@@ -67,7 +75,7 @@ func packagesOfWorkloads() []realhost.Deb {
 
 // unitsOfWorkloads is a shell command that writes the units.
 const unitsOfWorkloads = `for i in $(seq -w 0 19); do
-	printf '[Service]\nExecStartPre=/bin/sleep 1\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/many-$i.service
+	printf '[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/many-$i.service
 done
 systemctl daemon-reload`
 
