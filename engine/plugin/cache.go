@@ -127,8 +127,8 @@ func (k *cache) compile(ctx context.Context, raw []byte, entry string, c wazero.
 // Several modules compile at once, because a part of each compilation uses one CPU or waits for the disk. Each worker needs
 // memory, so their number is limited whatever the number of CPUs.
 const (
-	maxCompiling = 3
-	maxWorkers   = 4
+	maxCompiling = 2
+	maxWorkers   = 2
 )
 
 var (

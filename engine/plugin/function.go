@@ -19,6 +19,7 @@ import (
 type function[In, Out any] struct {
 	reading *Reading
 	pair    *pair
+	box     *sandbox // the module that runs
 	export  string
 	// request returns the body of a request. The dialogue is nil if the guest may not call any capability.
 	request func([]In) ([]byte, *dialogue, error)
@@ -40,6 +41,7 @@ const (
 // all calls the function for any number of resources, in batches.
 func (f *function[In, Out]) all(ctx context.Context, in []In) ([]Out, error) {
 	f.reading.begin(f.pair, len(in))
+	f.box = f.reading.moduleFor(f.pair, len(in))
 	size, processors := most, 1
 	if f.reading.parallel {
 		processors = runtime.GOMAXPROCS(0)
@@ -76,7 +78,7 @@ func (f *function[In, Out]) batch(ctx context.Context, in []In) ([]Out, error) {
 	}
 	for one := range slices.Chunk(in, 1) {
 		var result []Out
-		if len(in) > 1 && f.pair.observe.failed == nil {
+		if len(in) > 1 && f.box.failed == nil {
 			if result, broken, err = f.try(ctx, one, limits.singleTime(), false); err != nil {
 				return nil, err
 			}
@@ -143,7 +145,7 @@ func (f *function[In, Out]) answer(ctx context.Context, in []In, limit time.Dura
 	r.noteRun(f.pair)
 	var results []json.RawMessage
 	var out []Out
-	used, err := box.run(ctx, request{
+	used, err := f.box.run(ctx, request{
 		export: f.export, body: body, talk: talk, budget: r.store.limits.budget(len(in)), limit: limit, alone: fresh != nil,
 		accept: func(answer []byte) (err error) {
 			if results, err = readResults(answer); err == nil {

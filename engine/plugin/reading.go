@@ -33,6 +33,7 @@ type Reading struct {
 	times map[string]time.Duration // the remaining time by type
 	ran   map[string]bool          // the types whose observe module ran
 	warm  chan struct{}
+	first firstRun
 }
 
 // Option configures a Reading.
@@ -73,6 +74,7 @@ func (s *Store) Reading(ctx context.Context, asker host.Querier, options ...Opti
 // same time as there are processors. It skips an observe module that has traces, because the module is probably not
 // needed.
 func (r *Reading) Warm(types ...string) {
+	types = r.planFirstRun(types)
 	r.store.loading.Go(func() {
 		for _, typ := range types {
 			p, err := r.store.pair(typ)
@@ -102,6 +104,9 @@ func (r *Reading) load(module func()) {
 
 // Close waits until all traces are written to disk.
 func (r *Reading) Close() {
+	r.mu.Lock()
+	r.first = firstRun{}
+	r.mu.Unlock()
 	if r.store.traces != nil {
 		r.store.traces.writing.Wait()
 	}

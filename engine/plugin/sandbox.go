@@ -26,6 +26,9 @@ type sandbox struct {
 	// child runs the module in a separate process. It is nil if the module is part of the program, which runs it in
 	// this process.
 	child *child
+	// standsFor is set in a temporary copy of a module that is interpreted; see firstRun. Loading it sets interpreted in the original.
+	standsFor   *sandbox
+	interpreted atomic.Bool
 
 	hash   sync.Once
 	digest string
@@ -104,7 +107,14 @@ func (s *sandbox) open() error {
 func (s *sandbox) compile(raw []byte, entry string) error {
 	// All callers share the loaded module, so loading does not stop when the context of the first caller ends.
 	ctx := context.Background()
-	n, err := s.cache.compile(ctx, raw, entry, s.config())
+	var n *native
+	var err error
+	if s.standsFor != nil {
+		n, err = compileIn(ctx, "", raw, s.config())
+		s.standsFor.interpreted.Store(err == nil)
+	} else {
+		n, err = s.cache.compile(ctx, raw, entry, s.config())
+	}
 	if err != nil {
 		return err
 	}
@@ -118,7 +128,11 @@ func (s *sandbox) compile(raw []byte, entry string) error {
 
 // config returns the runtime configuration, which enforces the limits.
 func (s *sandbox) config() wazero.RuntimeConfig {
-	return wazero.NewRuntimeConfig().
+	c := wazero.NewRuntimeConfig()
+	if s.standsFor != nil {
+		c = wazero.NewRuntimeConfigInterpreter()
+	}
+	return c.
 		WithCloseOnContextDone(!s.brakes). // otherwise the only way to stop a loop within the process
 		WithMemoryLimitPages(s.limits.Pages).
 		WithDebugInfoEnabled(false)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"gyrum.ai/engine/drift/canonical"
 )
@@ -24,6 +25,8 @@ type Store struct {
 	log func(string)
 	// loading counts the background work of Warm.
 	loading sync.WaitGroup
+	// warmed is set by the first call of Warm.
+	warmed atomic.Bool
 	// ctx is canceled by stop when the store is closed.
 	ctx  context.Context
 	stop context.CancelFunc
@@ -225,7 +228,7 @@ func (s *Store) Loaded() []string {
 	var out []string
 	for _, p := range s.types {
 		for _, box := range []*sandbox{p.observe, p.apply} {
-			if box.loaded.Load() {
+			if box.loaded.Load() || box.interpreted.Load() {
 				out = append(out, box.manifest.Type+"."+string(box.phase))
 			}
 		}
