@@ -17,7 +17,7 @@ func main() {
 	rounds := flag.Int("rounds", 5, "how often each command runs; the medians are printed")
 	set := flag.String("set", "", "measure only this table: first-run or everyday")
 	only := flag.String("only", "", "measure only the rows whose \"POLICY: TASK\" matches this regular expression")
-	peers := flag.String("peers", "cf-agent,floor", "the tools beside gyrum, of cf-agent, floor, puppet and ansible; the last two take an hour")
+	peers := flag.String("peers", "cf-agent,floor", "the tools beside gyrum, of cf-agent, floor, puppet and ansible; the last two are slow")
 	write := flag.Bool("write", false, "replace the measured tables in docs/performance.md")
 	binary := flag.String("gyrum", "bin/gyrum", "the program")
 	large := flag.Bool("catalogs", false, "measure gyrum validate, gyrum lint and cue vet on large catalogs; needs neither root nor a host")
