@@ -66,7 +66,7 @@ func TestPartsCountOnlyWithTheRightDigest(t *testing.T) {
 	for _, step := range []struct{ method, query, body, refusal string }{
 		{"PUT", "?part=16", "b", "0 to 15"}, {"PUT", "?part=0", first + "b", "at most 4 MiB"},
 		{"PUT", "?part=0", first, ""}, {"PUT", "?parts=2", "", "part 1 of"},
-		{"PUT", "?part=1", "c", ""}, {"PUT", "?parts=2", "", "another digest"}, {"GET", "?part=1", "", "no such file"},
+		{"PUT", "?part=1", "c", ""}, {"PUT", "?parts=2", "", "does not match the digest"}, {"GET", "?part=1", "", "no such file"},
 		{"PUT", "?part=1", "b", ""}, {"PUT", "?parts=2", "", ""},
 		{"PUT", "?part=1", "c", ""}, {"GET", "?part=2", "", "0 to 1"},
 	} {
