@@ -175,7 +175,7 @@ import (
 		}
 		for f, text in owned if text =~ "(^|\\x00)path /(var/lib|var/cache|etc)/gyrum[/\\x00]" {
 			for row in strings.Split(text, "\u0000\u0000") if row =~ "^path /(var/lib|var/cache|etc)/gyrum[/\\x00]" if row !~ "^path /etc/gyrum(/prober\\.[^/\\x00]*)?\\x00" {
-				(f): (strings.Split(row, "\u0000")[0]): error("R7: this path is in gyrum's own folder")
+				(f): (strings.Split(row, "\u0000")[0]): error("R7: this path is in gyrum's own directory")
 			}
 		}
 	}
