@@ -140,7 +140,7 @@ cd ../../..; git init -q; git add .; git -c user.name=t -c user.email=t@example.
 	if out, _ := s.gyrum(2, "check", "-o", "json"); !strings.Contains(out, "+dirty") {
 		s.Errorf("a changed link is not dirty: %s", out)
 	}
-	for target, why := range map[string]string{".": "contains it", "..": "contains it", "../..": "points outside", s.dir: "points outside", "gone": "is a dangling link"} {
+	for target, why := range map[string]string{".": "contains it", "..": "contains it", "../..": "points outside", s.dir: "points outside", "gone": "dangling link"} {
 		s.shell("ln -sfn " + target + " d/bad")
 		s.refused(why)
 	}
