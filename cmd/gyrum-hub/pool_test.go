@@ -170,6 +170,60 @@ func TestNewMembersApplyOnlyAnApprovedState(t *testing.T) {
 	}
 }
 
+func TestANewMemberTriesAgain(t *testing.T) {
+	f := newGuardedFleet(t)
+	var attempts atomic.Int32
+	configure := f.configure
+	f.configure = func(h *testHost, c *member.Config) {
+		configure(h, c)
+		start := c.ApplyCatalog
+		c.ApplyCatalog = func(ctx context.Context, dir, hash, id string, by []string) error {
+			if attempts.Add(1) == 1 {
+				return nil // as if another apply had the lock
+			}
+			return start(ctx, dir, hash, id, by)
+		}
+	}
+	i := f.newPool("1h", 1)
+	f.cosign(f.proposePool().ID)
+	h := f.joinPool(*i)
+	f.await("the first attempt", func(*view.Fleet) bool { return attempts.Load() == 1 })
+	for _, state := range []filter.State{filter.Error, filter.InSync} {
+		h.stop()
+		h.stopped()
+		var used []map[string]any
+		file := filepath.Join(h.dir, "approvals.json")
+		raw, _ := os.ReadFile(file)
+		if err := json.Unmarshal(raw, &used); err != nil {
+			t.Fatal(err)
+		}
+		used[0]["at"] = time.Now().Add(-time.Hour) // instead of waiting
+		raw, _ = json.Marshal(used)
+		if err := os.WriteFile(file, raw, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		h.start(h.joined)
+		f.await(string(state), func(v *view.Fleet) bool { return v.States[state] == 1 })
+	}
+}
+
+func TestARolloutSkipsAMemberThatLeftBefore(t *testing.T) {
+	f := newGuardedFleet(t)
+	f.heartbeat = time.Second
+	f.restartHub()
+	i := f.newPool("1h", 2)
+	f.joinPool(*i)
+	leaves := f.joinPool(*i)
+	v := f.await("both report", func(v *view.Fleet) bool { return v.States[filter.Drift] == 2 })
+	leaves.stop()
+	f.await("one is silent", func(v *view.Fleet) bool {
+		return v.States[filter.Silent] == 1 && time.Since(v.Hosts[0].Seen) > 5*time.Second
+	})
+	if r := f.rollout(f.cosign(f.approveCanary(v, "0s")), "it ends", hasEnded); r.Record.State != approval.Done || r.Changed() != 1 || len(r.Progress) != 2 {
+		t.Errorf("%s: %+v", r.Record.Note, r.Progress)
+	}
+}
+
 func TestSilentMembersExpire(t *testing.T) {
 	f := newGuardedFleet(t)
 	f.heartbeat = time.Second
