@@ -299,3 +299,18 @@ func TestRolesInASubmodule(t *testing.T) {
 	c.git("submodule", "add", "-q", roles.dir, "host-roles")
 	c.clone("").agreesWithGit()
 }
+
+func TestCommitMessage(t *testing.T) {
+	dir := t.TempDir()
+	if got := catalog.CommitMessage(dir); got != "" {
+		t.Errorf("without git: %q", got)
+	}
+	cmd := exec.Command("sh", "-ec", "git init -q; git -c user.name=a -c user.email=a@example.org commit -q --no-gpg-sign --allow-empty -m Subject -m Body")
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if got := catalog.CommitMessage(dir); got != "Subject\n\nBody" {
+		t.Errorf("got %q", got)
+	}
+}
