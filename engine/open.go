@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -79,6 +78,9 @@ type Engine struct {
 	catalog *Catalog
 	store   *plugin.Store
 	target  plan.Target
+	// index has the positions of the target's resources by id.
+	index     map[string]int
+	indexOnce sync.Once
 	// declared is what the catalog says about the host.
 	declared *catalog.HostPlan
 	// warnings are the findings that are no errors for this host.
@@ -239,8 +241,14 @@ func (e *Engine) Plugins() *plugin.Store { return e.store }
 
 // Resource returns the declared resource with this id.
 func (e *Engine) Resource(id string) (drift.Resource, bool) {
-	i := slices.IndexFunc(e.target.Resources, func(r drift.Resource) bool { return r.ID == id })
-	if i < 0 {
+	e.indexOnce.Do(func() {
+		e.index = make(map[string]int, len(e.target.Resources))
+		for i, r := range e.target.Resources {
+			e.index[r.ID] = i
+		}
+	})
+	i, ok := e.index[id]
+	if !ok {
 		return drift.Resource{}, false
 	}
 	return e.target.Resources[i], true
