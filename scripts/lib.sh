@@ -43,5 +43,11 @@ need() {
 		return 1
 	fi
 	as_root apt-get update -qq || true # one unreachable source need not prevent the installation
-	as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
+	as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null || return
+	for package in $missing; do
+		case $package in
+		nginx | prometheus) # the tests start their own instances
+			[ ! -d /run/systemd/system ] || as_root systemctl disable --quiet --now "$package" ;;
+		esac
+	done
 }
