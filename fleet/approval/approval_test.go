@@ -246,8 +246,8 @@ func TestLabelsOrderWaves(t *testing.T) {
 func TestTextsThatNobodyCanSign(t *testing.T) {
 	for name, change := range map[string]func(*approval.Text){
 		"a host can verify only": func(x *approval.Text) { x.Hosts = "state:drift" },
-		"is no time":             func(x *approval.Text) { x.Soak = "soon" },
-		"is no ULID":             func(x *approval.Text) { x.ID = "open" },
+		"is not a duration":      func(x *approval.Text) { x.Soak = "soon" },
+		"is not a ULID":          func(x *approval.Text) { x.ID = "open" },
 		"is not complete":        func(x *approval.Text) { x.Changes = nil },
 		"at most 30 days later":  func(x *approval.Text) { x.NotAfter = signedAt.AddDate(1, 0, 0) },
 	} {
