@@ -232,9 +232,9 @@ func TestExec(t *testing.T) {
 	}
 	fail = fault.New(fault.Failed, "exited with status 3")
 	_, err := resolve("token")
-	refused(t, "failing program", "exec:token", err, "exit status 3")
+	refused(t, "failing program", "exec:token", err, "exited with status 3")
 	_, err = resolve("token")
-	refused(t, "failing program, asked for once more", "exec:token", err, "exit status 3")
+	refused(t, "failing program, asked for once more", "exec:token", err, "exited with status 3")
 	if runs != 1 {
 		t.Errorf("a program that fails was run %d times in one look", runs)
 	}

@@ -39,7 +39,7 @@ func TestProgramsOfSecrets(t *testing.T) {
 	for _, c := range []struct{ name, script, want, text string }{
 		{"prints", `printf 's3cret\n'; echo noise >&2`, "s3cret\n", ""},
 		{"has no arguments and nothing inherited", `echo "$#$INHERITED"`, "0\n", ""},
-		{"fails", `echo s3cret; echo s3cret >&2; exit 3`, "", "exit status 3"},
+		{"fails", `echo s3cret; echo s3cret >&2; exit 3`, "", "exited with status 3"},
 		{"is killed", `echo s3cret; kill -9 $$`, "", "SIGKILL"},
 		{"hangs", `echo s3cret; exec sleep 60`, "", "timed out after"},
 		{"floods", `head -c 100000 /dev/zero`, "", "more than 1000 bytes"},
