@@ -83,7 +83,7 @@ func (w *Writer) restoring(c *change) (*change, error) {
 	if err != nil || c.file.with != nil {
 		return nil, err
 	}
-	back := &change{Effect: Effect{Resource: c.Resource, Target: p, After: c.Before}, file: &fileChange{when: staged, content: true, restores: true}}
+	back := &change{Effect: Effect{Resource: c.Resource, Target: p, After: c.Before}, batch: drift.BatchFiles, file: &fileChange{when: staged, content: true, restores: true}}
 	switch {
 	case !s.Exists:
 		back.Name, back.file.when, back.file.write = "file_remove", inTurn, on(func(t files.WriteTree) error { return t.Remove(p) })
