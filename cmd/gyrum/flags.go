@@ -101,7 +101,7 @@ func (p *program) findHost(cmd *cobra.Command) {
 	if err != nil || p.flags.host != "" || cmd.Name() == "bootstrap" && p.getenv(bootstrapHost) != "" {
 		return
 	}
-	if pool := p.joinedPool(); pool != "" && (record(pool+".yaml") || !record(".")) { // the agent starts before the catalog arrives
+	if pool := p.joinedPool(); pool != "" && (record(pool+".yaml") || !record(".") || p.flags.catalog == p.hostsCatalog()) { // the agent starts before the catalog arrives
 		p.flags.host = pool
 	} else if host := p.bootstrappedAs(name); host != "" && (record(host+".yaml") || !record(name+".yaml")) {
 		p.flags.host = host

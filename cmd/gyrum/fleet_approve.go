@@ -33,6 +33,8 @@ type approveFlags struct {
 	failures      int
 	yes, wait     bool
 	undoOnFailure bool
+	// leftOut is what the approval selects but cannot change.
+	leftOut []string
 }
 
 func newFleetApproveCmd(p *program, f *fleetFlags) *cobra.Command {
@@ -57,7 +59,7 @@ gyrum fleet stop stops it immediately. The approval ends with its rollout.
 Approving all changes of a whole pool also approves its catalog for machines that join later.
 
 Exit codes with --wait: 0 done, 1 stopped or unknown, 2 done, but hosts failed or refused within
---max-failures.`,
+--max-failures, or silent hosts or blocked resources were left out.`,
 		Example: `  gyrum fleet approve role:web --why "no root logins"
   gyrum fleet approve host:db-1 --only package
   gyrum fleet approve --change 4f2c91a0b7d3
@@ -236,7 +238,9 @@ func (p *program) approve(ctx context.Context, c *operator.Client, key, words st
 		}
 		return &exit{drift.ExitOK, errors.New("nothing can be applied on these hosts")}
 	}
-	v.Keep(hosts, plan.Selection{Only: a.only, Skip: a.skip})
+	selection := plan.Selection{Only: a.only, Skip: a.skip}
+	a.leftOut = leftOut(v, selection)
+	v.Keep(hosts, selection)
 	if err := p.matches(ctx, c, words, v); err != nil {
 		return err
 	}
@@ -310,6 +314,7 @@ func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id st
 			return fmt.Errorf("nothing was signed: the approval includes %q, which is silent or has another plan now; begin a new one with gyrum fleet approve %s", names[i], r.Text.Hosts)
 		}
 	}
+	a.leftOut = leftOut(v, selection)
 	v.Keep(hosts, selection)
 	if err := p.matches(ctx, c, r.Text.Hosts, v); err != nil {
 		return err
@@ -326,6 +331,7 @@ func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id st
 }
 
 func (p *program) signApproval(ctx context.Context, c *operator.Client, key string, text approval.Text, a *approveFlags) error {
+	p.list("This rollout leaves out:", a.leftOut)
 	if !a.yes {
 		if !term.IsTerminal(p.in) {
 			return &exit{drift.ExitRefused, errors.New("nothing was signed: add --yes, or run this at a terminal")}
@@ -347,10 +353,13 @@ func (p *program) signApproval(ctx context.Context, c *operator.Client, key stri
 	} else {
 		p.say("signed; the rollout has begun. gyrum fleet status shows it, and gyrum fleet stop %s stops it", text.ID)
 	}
-	if a.wait {
-		return p.follow(ctx, c, text.ID)
+	if !a.wait {
+		return nil
 	}
-	return nil
+	if err := p.follow(ctx, c, text.ID); err != nil || len(a.leftOut) == 0 {
+		return err
+	}
+	return &exit{drift.ExitDrift, fmt.Errorf("the rollout is done, but it left out %s", a.leftOut[0])}
 }
 
 func newFleetStopCmd(p *program, f *fleetFlags) *cobra.Command {

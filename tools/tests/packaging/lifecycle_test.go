@@ -35,6 +35,8 @@ func TestUndoStagingPoolsAndSecrets(t *testing.T) {
 	l.failures()
 	l.promotionAndPool()
 	l.localUndo()
+	l.blockedResource()
+	l.hostJoinsAPool()
 }
 
 func (l *lifecycleLab) secrets() {
@@ -99,6 +101,17 @@ func (l *lifecycleLab) localUndo() {
 	l.configure("8080 broken", "")
 	l.run(1, "gyrum apply --auto-confirm --undo-on-failure", "was undone")
 	l.want(askApp, "8080 three s3cret", "8080 three s3cret", "8080 one s3cret")
+}
+
+func (l *lifecycleLab) blockedResource() {
+	l.stage("8080 four", "  - {type: file, path: /etc/blocked, mode: '0600', content: {secret_ref: 'file:/etc/missing'}}\n")
+	l.both(2, "approve staging", "left out file:/etc/blocked on staging")
+	l.want(askApp, "8080 four s3cret", "8080 three s3cret", "8080 one s3cret")
+}
+
+func (l *lifecycleLab) hostJoinsAPool() {
+	l.staging.Shell(l.hub.Shell(operatorEnv + "gyrum fleet invite web --count 1"))
+	l.poll(l.staging, askApp, "8080 one s3cret")
 }
 
 func newLifecycleLab(t *testing.T) *lifecycleLab {
