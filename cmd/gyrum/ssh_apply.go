@@ -218,6 +218,9 @@ func (c *controller) rollOut(plan *sshPlan, a *sshRolloutFlags, change func(*ssh
 	notStarted := &remote.Reply{Exit: drift.ExitRefused, Stderr: "not started"}
 	hosts, labels := map[string]*sshHost{}, map[string]string{}
 	for _, h := range c.hosts {
+		if a.rename && plan.changes[h.Name] == "" && h.planned.Plan != nil { // only an apply records the name
+			plan.changes[h.Name] = h.planned.Plan.PlanHash
+		}
 		if plan.changes[h.Name] != "" {
 			hosts[h.Name], labels[h.Name], h.result = h, h.Labels["rollout"], notStarted
 		}

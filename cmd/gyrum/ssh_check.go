@@ -76,6 +76,7 @@ func (c *controller) checkHosts(cmd *cobra.Command, words string, sel *selection
 	}
 	c.each(sshReadTimeout, func(h *sshHost) {
 		r := c.request(h, args...)
+		r.Rename, _ = cmd.Flags().GetBool("rename") // only apply has the flag
 		r.ListLost = cmd.Flags().Changed("confirm-within") || cmd.Flags().Changed("undo-on-failure")
 		h.setPlan(h.verified(c.callWithCatalog(h, r)))
 	})

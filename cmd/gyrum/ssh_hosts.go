@@ -76,6 +76,9 @@ func (c *controller) selectToCheck(words string) (filter.Filter, error) {
 	if err != nil {
 		return filter.Filter{}, err
 	}
+	if err := c.checkExclusions(words); err != nil {
+		return filter.Filter{}, err
+	}
 	for _, name := range c.catalog.HostNames() {
 		if h := c.loadHost(name, f); h != nil {
 			c.hosts = append(c.hosts, h)
@@ -88,6 +91,24 @@ func (c *controller) selectToCheck(words string) (filter.Filter, error) {
 		return f.observed, errors.New("the catalog has no host; gyrum ssh adopt DESTINATION adds one")
 	}
 	return f.observed, noHost(words)
+}
+
+// checkExclusions refuses a filter that excludes no host of the catalog. With a typo, the host that it should protect would change.
+func (c *controller) checkExclusions(words string) error {
+	for word := range strings.FieldsSeq(words) {
+		excluded, is := strings.CutPrefix(word, "-")
+		if !is {
+			continue
+		}
+		f, err := parseSSHFilters(excluded)
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(c.catalog.HostNames(), func(name string) bool { return c.loadHost(name, f) != nil }) {
+			return usage("%s excludes no host of the catalog; correct it or leave it out", word)
+		}
+	}
+	return nil
 }
 
 // loadHost returns nil for a pool, and if the filters exclude the host. If errors in the catalog leave that open, the host has no

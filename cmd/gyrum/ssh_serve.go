@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/rehearse"
 	"gyrum.ai/engine/undo"
@@ -92,6 +93,10 @@ func serveRequest(ctx context.Context, r *remote.Request, progress func(string))
 		run = s.adopt
 	case "confirm":
 		run = s.confirm
+	case "check", "status", "doctor": // a wrong destination must not report in the name of this host
+		if last, err := journal.Load(stateFS(), r.StateDir); err == nil && !r.Rename && last.CheckHost(journal.Machine(stateFS()), r.Host) != nil {
+			return remote.Failure(fmt.Errorf("this destination is host %s, as its last apply recorded; correct the field ssh, or run gyrum ssh apply %s --rename", last.Host, r.Host))
+		}
 	}
 	if err := run(ctx, r.Catalog); err != nil {
 		return remote.Failure(err)

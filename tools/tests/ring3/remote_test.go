@@ -197,6 +197,14 @@ func TestSSHLogins(t *testing.T) {
 			m.t.Error("a host controls the terminal")
 		}
 	})
+	host.sshCase("the machine of another host", func(m *managed) {
+		m.converge()
+		m.put("hosts/copy.yaml", "name: copy\nssh: nopw@t\nroles: [t]\n")
+		defer os.Remove(m.catalog + "/hosts/copy.yaml")
+		m.operator(1, "gyrum ssh check", "1 in sync", "is host t")
+		m.operator(1, "gyrum ssh status copy", "is host t")
+		m.operator(0, "gyrum ssh apply copy --rename --auto-confirm && gyrum ssh check copy && gyrum ssh apply t --rename --auto-confirm")
+	})
 	host.sshCase("remove", func(m *managed) {
 		m.Shell("umount /var/cache/gyrum; touch /var/cache/gyrum/entry") // other tests share the mounted cache
 		m.operator(0, "gyrum ssh remove")

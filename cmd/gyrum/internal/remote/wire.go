@@ -35,6 +35,8 @@ type Request struct {
 	Remove bool
 	// Confirms is the run that must be waiting for its confirmation.
 	Confirms string
+	// Rename accepts a machine whose last apply was for another host.
+	Rename bool
 	// ListLost asks for Reply.Lost.
 	ListLost bool
 	// TakenRoles are the role names that adopt must not use.
