@@ -28,7 +28,7 @@ gyrum-check.timer, check --save and apply update that result.
 It also shows anything that blocks applies, and whether the catalog checkout is up to date.
 gyrum without a command does the same.
 
-Exit codes: those of the last check.`,
+Exit codes: those of the last check, or 2 if an undo or a cleanup came after it.`,
 		Example: `  gyrum status
   gyrum status --fetch -o json`,
 		Args: noArgs,
@@ -81,6 +81,9 @@ func (p *program) showStatus(known *status.Status, metrics bool) error {
 	p.print(s, func() { fmt.Fprint(p.out, p.style().Status(s, now)) })
 	if code := known.ExitCode(); code != drift.ExitOK {
 		return &exit{code: code}
+	}
+	if s.Outdated() {
+		return &exit{code: drift.ExitDrift}
 	}
 	return nil
 }

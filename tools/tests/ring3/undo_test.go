@@ -97,7 +97,7 @@ func TestAnApplyThatNobodyConfirmsIsUndone(t *testing.T) {
 	if r := m.Run("gyrum", "confirm"); r.Code != 1 || !strings.Contains(r.Stderr, "the last changes were undone") {
 		t.Errorf("a confirmation that comes too late: %s", r)
 	}
-	if r := m.Run(command("status")...); !strings.Contains(r.Stdout, "has changed the host since that check") {
+	if r := m.Run(command("status")...); r.Code != 2 || strings.Contains(r.Stdout, "in sync") || !strings.Contains(r.Stdout, "has changed the host since that check") {
 		t.Errorf("the status after an undo: %s", r)
 	}
 
@@ -217,7 +217,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
 	m.Shell(`groupadd -g 4242 crew; useradd -m -G crew ann; usermod -p '$6$salt$hash' ann; useradd gone; useradd odd; echo '~x:x:4747:odd' >>/etc/group; umask 077; mkdir -p /etc/gyrum/secrets /srv/tree/a
-		echo '$6$salt$other' >/etc/gyrum/secrets/ann; apt-get -qq install with-conf=1.0 plain; echo a=mine >/etc/with-conf.conf; echo file >/etc/link; mkdir /srv/closed /srv/clean; head -c 2000000 /dev/zero >/srv/clean/large; ln -s target /srv/closed/link
+		echo '$6$salt$other' >/etc/gyrum/secrets/ann; apt-get -qq install with-conf=1.0 plain; echo a=mine >/etc/with-conf.conf; echo file >/etc/link; mkdir /srv/closed /srv/clean; truncate -s 65M /srv/clean/large; ln -s target /srv/closed/link
 		cd /run; apt-get -qq download plain; dpkg-deb -R plain_*.deb old; sed -i 's/^Version:.*/Version: 0.9.9/' old/DEBIAN/control; dpkg-deb -b old; dpkg -i old.deb`)
 	m.resources(`
 		- {type: user, name: ann, password: {secret_ref: "file:/etc/gyrum/secrets/ann"}, shell: /usr/sbin/nologin, groups: []}

@@ -27,6 +27,9 @@ type Status struct {
 	Agent *agent.State `json:"-"`
 }
 
+// Outdated reports whether an undo or a cleanup came after the last check.
+func (st Status) Outdated() bool { return st.Apply != nil && st.Check.At.Before(st.Apply.At) }
+
 // Status returns the status of a host as text.
 func (s Style) Status(st Status, now time.Time) string {
 	var b strings.Builder
@@ -45,6 +48,8 @@ func (s Style) Status(st Status, now time.Time) string {
 		b.WriteString("No check of this host has succeeded yet.\n")
 	case n > 0:
 		fmt.Fprintf(&b, "%s differs in %s%s. ", host, findings.Count(n, "place"), ignored)
+	case st.Outdated():
+		fmt.Fprintf(&b, "%s needs a new check. ", host)
 	default:
 		fmt.Fprintf(&b, "%s is %s: %s%s. ", host, s.paint(green, "in sync"), findings.Count(st.Resources, "resource"), ignored)
 	}
@@ -102,7 +107,7 @@ func (st Status) remarks(now time.Time) []string {
 	} else if f != nil {
 		lines = append(lines, fmt.Sprintf("The check %s failed, so all this is older: %s", ago(now, f.At), f.Error))
 	}
-	if st.Apply != nil && st.Check.At.Before(st.Apply.At) {
+	if st.Outdated() {
 		lines = append(lines, "An undo or a cleanup has changed the host since that check. gyrum check shows what differs now.")
 	}
 	if st.Applying != "" {
