@@ -92,6 +92,9 @@ func manifestsPage() string {
 				takes = strings.Join(f.Values, ", ")
 			} else if f.Allowed != "" {
 				takes = f.Allowed
+				if slices.Equal(f.Kinds, []string{"a list"}) && !strings.Contains(takes, "list") {
+					takes = "a list; each item is " + takes
+				}
 			}
 			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Name, cell(fieldNote(f)), cell(takes), cell(f.Doc))
 		}

@@ -58,6 +58,7 @@ Exit codes: 0 printed, 1 the manifests of the host have errors.`,
 				if i > 0 {
 					fmt.Fprintln(p.out, "---")
 				}
+				p.out.filter.Tabs = true // a block scalar has no escapes
 				fmt.Fprintf(p.out, "# %s for %s\n%s", m.File, plan.Host, m.YAML)
 			}
 			return nil

@@ -169,7 +169,11 @@ func kinds(f catalog.FieldDoc) string {
 	case len(f.Values) > 0:
 		said = strings.Join(f.Values, ", ")
 	case f.Allowed != "":
-		said = f.Allowed
+		if said == "a list" && !strings.Contains(f.Allowed, "list") {
+			said += "; each item is " + f.Allowed
+		} else {
+			said = f.Allowed
+		}
 	}
 	if f.Required {
 		said += "; required"

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/document"
@@ -77,9 +78,26 @@ func (d *Directory) List(dir string) (manifests map[string]string, strays []Stra
 				continue
 			}
 			strays = append(strays, stray(file, path.Join(dir, stem), "a manifest's file name is in lower case and ends in .yaml or .yml", "rename it to "+stem+Extension))
+		} else if name := d.selfNamed(file, e); name != "" && manifests[name] == "" {
+			strays = append(strays, stray(file, path.Join(dir, name), "a manifest's file name ends in .yaml or .yml", "rename it to "+name+Extension))
 		}
 	}
 	return manifests, strays, err
+}
+
+var nameLine = lazy.Regexp(`(?m)^(?:name|role): *["']?([\w.-]+)`)
+
+// selfNamed returns the name of a manifest whose extension is missing or mistyped, or "" for any other file.
+func (d *Directory) selfNamed(file string, e fs.DirEntry) string {
+	if info, err := e.Info(); path.Dir(file) == "." || err != nil || !info.Mode().IsRegular() || info.Size() > 64<<10 {
+		return ""
+	}
+	text, _ := fs.ReadFile(d.Root.FS(), file) // lint reports an unreadable one as a stray file
+	m := nameLine().FindStringSubmatch(string(text))
+	if m != nil && (m[1] == e.Name() || m[1] == Stem(e.Name()) && slices.Contains([]string{".yam", ".ymal", ".yalm", ".yamll"}, path.Ext(file))) {
+		return m[1]
+	}
+	return ""
 }
 
 // nested returns the YAML files in a subdirectory of dir.
