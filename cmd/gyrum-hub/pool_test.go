@@ -244,6 +244,19 @@ func TestSilentMembersExpire(t *testing.T) {
 	}
 }
 
+func TestNoMemberExpiresWhileAllHostsAreSilent(t *testing.T) {
+	f := newGuardedFleet(t)
+	f.heartbeat = time.Second
+	f.restartHub()
+	h := f.joinPool(*f.newPool("6s", 1))
+	f.await("it reports", func(v *view.Fleet) bool { return v.States[filter.Drift] == 1 })
+	h.stop()
+	time.Sleep(12 * time.Second)
+	if err := member.Renew(t.Context(), f.link, &h.joined, func(member.Membership) error { return nil }); err != nil {
+		t.Errorf("the member lost its credentials: %v", err)
+	}
+}
+
 func TestAStagedReleaseIsSignedOnlyForItsHosts(t *testing.T) {
 	f := newGuardedFleet(t)
 	f.publish()

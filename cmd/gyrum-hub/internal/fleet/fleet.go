@@ -83,6 +83,8 @@ type Fleet struct {
 	// connected reports whether the hub is connected to NATS. It has missed no heartbeat since listening.
 	connected func() bool
 	listening time.Time
+	// allSilent is when the hub last heard no host at all, which points to its proxy or network rather than to the hosts.
+	allSilent time.Time
 	// sequence is that of the newest report in the store that is known.
 	sequence uint64
 	// revision grows with each change. news is closed and replaced then.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"gyrum.ai/cmd/gyrum-hub/internal/store"
@@ -61,8 +62,11 @@ const expiredAtOnce = 10
 // expired returns members that have been silent for longer than their pool allows. Time in which the hub could not hear them does not
 // count, and a rollout judges its hosts first.
 func (f *Fleet) expired(now time.Time) map[string]Registration {
-	f.mu.RLock()
-	defer f.mu.RUnlock()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !slices.ContainsFunc(f.order, func(h *Host) bool { return h.Registration != nil && !f.unheard(h, now) }) {
+		f.allSilent = now
+	}
 	found := map[string]Registration{}
 	for _, h := range f.order {
 		if h.Pool() == "" || !f.unheard(h, now) || len(found) == expiredAtOnce {
@@ -72,7 +76,7 @@ func (f *Fleet) expired(now time.Time) map[string]Registration {
 		if p := f.pools[r.Pool]; p != nil {
 			r.ExpireAfter = p.ExpireAfter
 		}
-		if now.Sub(later(later(h.Seen, r.JoinedAt), f.listening)) > r.ExpireAfter && f.openRollout(h) == "" {
+		if now.Sub(later(later(h.Seen, r.JoinedAt), later(f.listening, f.allSilent))) > r.ExpireAfter && f.openRollout(h) == "" {
 			found[h.Name] = r
 		}
 	}
