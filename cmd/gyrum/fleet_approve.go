@@ -269,7 +269,7 @@ func (p *program) showSchedule(text *approval.Text, v *view.Fleet, hosts []strin
 	if !text.UndoOnFailure {
 		return
 	}
-	fmt.Fprintln(p.out, "A host that fails undoes its own apply.")
+	fmt.Fprintln(p.out, "A host that fails undoes its own apply. Commands and old secret values cannot be restored.")
 	var old []string
 	for _, h := range v.Hosts {
 		if !h.CanUndo && slices.Contains(hosts, h.Name) {
@@ -324,7 +324,7 @@ func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id st
 		return err
 	}
 	if r.Text.UndoOnFailure {
-		fmt.Fprintln(p.out, "\nA host that fails undoes its own apply.")
+		fmt.Fprintln(p.out, "\nA host that fails undoes its own apply. Commands and old secret values cannot be restored.")
 	}
 	fmt.Fprintf(p.out, "\n%s, signed by %s: %s\n", plural(len(hosts), "host"), strings.Join(r.People, ", "), r.Text.Why)
 	return p.signApproval(ctx, c, key, r.Text, a)

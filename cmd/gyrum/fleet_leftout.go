@@ -16,7 +16,7 @@ func leftOut(v *view.Fleet, s plan.Selection) (lines []string) {
 	var unknown []string
 	for _, h := range v.Hosts {
 		unchecked := h.State == filter.Error && !slices.ContainsFunc(v.Changes, func(c view.Change) bool { return slices.Contains(c.Hosts, h.Name) })
-		if h.State == filter.Silent || h.State == filter.New || unchecked {
+		if h.State == filter.Silent || h.State == filter.New || h.Behind || unchecked {
 			unknown = append(unknown, h.Name)
 		}
 	}
