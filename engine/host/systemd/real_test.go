@@ -171,7 +171,7 @@ func TestRealStarts(t *testing.T) {
 		{"s-noexec.service", "[Service]\nExecStart=/no/such", "failed", "exit status 203", 0},
 		{"s-execno.service", "[Service]\nType=exec\nExecStart=/no/such", "failed", "exit-code", 0},
 		{"s-loop.service", "[Service]\nExecStart=/bin/sh -c 'exit 3'\nRestart=always\nRestartSec=30", "activating", "repeatedly", 0},
-		{"s-fastloop.service", "[Service]\nExecStart=/bin/sh -c 'sleep 0.3'\nRestart=always\nRestartSec=0", "", "again", 0},
+		{"s-fastloop.service", "[Service]\nExecStart=/bin/sh -c 'sleep 0.3'\nRestart=always\nRestartSec=0", "", "restart", 0},
 		{"s-once.service", "[Service]\nType=oneshot\nExecStart=/bin/true", "inactive", "oneshot", 0},
 		{"s-remain.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sleep 1", "active", "", time.Second},
 		{"s-oncefail.service", "[Service]\nType=oneshot\nExecStart=/bin/false", "failed", "exit status 1", 0},

@@ -42,7 +42,7 @@ func Since(ctx context.Context, unit string, since time.Time, hide func(string) 
 // read returns entries as JSON lines, newest first. UNIT= also finds the error of a process that could not execute its program.
 func read(ctx context.Context, unit string) string {
 	argv := []string{"journalctl", "--quiet", "--no-pager", "--all", "--reverse", "--lines=300", "--output=json",
-		"--output-fields=MESSAGE,_PID,UNIT_RESULT,INVOCATION_ID,_SYSTEMD_INVOCATION_ID", "_SYSTEMD_UNIT="+unit, "+", "UNIT="+unit, "_UID=0"}
+		"--output-fields=MESSAGE,_PID,UNIT_RESULT,INVOCATION_ID,_SYSTEMD_INVOCATION_ID", "_SYSTEMD_UNIT=" + unit, "+", "UNIT=" + unit, "_UID=0"}
 	if entries := process.Ask(ctx, journalTime, append(argv, "--boot")...); entries != "" {
 		return entries
 	}
