@@ -110,6 +110,7 @@ func (l *lifecycleLab) blockedResource() {
 }
 
 func (l *lifecycleLab) hostJoinsAPool() {
+	l.run(0, "gyrum fleet promote --force") // a host refuses a release that is older than its own
 	l.staging.Shell(l.hub.Shell(operatorEnv + "gyrum fleet invite web --count 1"))
 	l.poll(l.staging, askApp, "8080 one s3cret")
 }
