@@ -96,7 +96,8 @@ func TestAnSSHKeyWithAPassphraseDecrypts(t *testing.T) {
 func TestEnsureKeyNeverReplacesAKey(t *testing.T) {
 	file, extra := filepath.Join(t.TempDir(), "etc/age.key"), must(age.GenerateX25519Identity()).String()
 	first := must(EnsureKey(file, ""))
-	if must(EnsureKey(file, extra)) != first || must(EnsureKey(file, extra)) != first || must(os.Stat(file)).Mode() != 0o600 {
+	added, repeated := must(EnsureKey(file, extra)), must(EnsureKey(file, extra))
+	if added != first || repeated != first || must(os.Stat(file)).Mode() != 0o600 {
 		t.Error("the key has changed, or is readable")
 	}
 	if n := len(must(age.ParseIdentities(bytes.NewReader(must(os.ReadFile(file)))))); n != 2 {
