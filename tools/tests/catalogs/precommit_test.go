@@ -50,13 +50,13 @@ func TestTheHooksOfANewCatalog(t *testing.T) {
 	}
 	// A commit with a mistake is refused.
 	must(t, dir, "pre-commit", "install")
-	edit(t, filepath.Join(dir, "host-roles", "hello.yaml"), "state: absent", "state: Absent")
+	edit(t, filepath.Join(dir, "host-roles", "hello.yaml"), "state: absent", "state: absnet")
 	must(t, dir, "git", "add", "-A")
 	r := command(t, dir, nil, "git", "commit", "-m", "an error")
 	if r.code == 0 || !strings.Contains(r.out, "host-roles/hello.yaml:") || !strings.Contains(r.out, "did you mean absent?") {
 		t.Errorf("the commit of a mistake: exit code %d\n%s", r.code, r.out)
 	}
-	edit(t, filepath.Join(dir, "host-roles", "hello.yaml"), "state: Absent", "state: absent")
+	edit(t, filepath.Join(dir, "host-roles", "hello.yaml"), "state: absnet", "state: absent")
 	edit(t, filepath.Join(dir, "host-roles", "hello.yaml"), "version: 1", "version: 2")
 	must(t, dir, "git", "add", "-A")
 	must(t, dir, "git", "commit", "-q", "-m", "no mistake")
