@@ -51,7 +51,7 @@ func TestFirstPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"# group\n\nA group, without its members.\n", "```yaml\n- type: \"group\"\n  name: ", "[decision record 0017](../adr/0017-group.md)", "| `gid` |"} {
+	for _, want := range []string{"# group\n\nA group, without its members.\n", "```yaml\n- type: \"group\"\n  name: ", "[ADR 0017](../adr/0017-group.md)", "| `gid` |"} {
 		if !strings.Contains(string(raw), want) {
 			t.Errorf("the page lacks %q:\n%.600s", want, raw)
 		}
