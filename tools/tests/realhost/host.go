@@ -126,7 +126,7 @@ func (h *Host) boot() {
 	if h.options.Network == nil {
 		args = append(args, "--private-network")
 	} else {
-		args = append(args, "--network-namespace-path="+h.options.Network.namespace(h.name))
+		args = append(args, "--capability=CAP_NET_ADMIN", "--network-namespace-path="+h.options.Network.namespace(h.name))
 	}
 	for _, b := range h.options.Binds {
 		flag := "--bind-ro="
