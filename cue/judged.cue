@@ -162,6 +162,8 @@ import "list"
 	roles!: _
 	// The host's purpose.
 	description?: _
+	// The IP address or DNS name at which other hosts reach this one. Roles in CUE can read it.
+	address?: _
 	// Where `gyrum ssh` logs in: an alias of your ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]. The default is the host's name.
 	ssh?: _
 	// Free-form labels. The groups in catalog.yaml select hosts by them, and roles in CUE can read them.
@@ -187,6 +189,7 @@ import "list"
 		if Self.roles != _|_ if (Self.roles & [...]) == _|_ {roles: error("wrong-type: roles: a list")}
 		if Self.roles[0] != _|_ for i, x in Self.roles if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"roles[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): roles[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.description != _|_ if (Self.description & (string)) == _|_ {description: error("\([if (Self.description & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): description: a string, in quotes where it looks like something else")}
+		if Self.address != _|_ if (Self.address & (=~"^[A-Za-z0-9:]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9:])?$")) == _|_ {address: error("\([if (Self.address & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): address: an IP address or a DNS name, without a port, brackets or a prefix length")}
 		if Self.ssh != _|_ if (Self.ssh & (=~"^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$")) == _|_ {ssh: error("\([if (Self.ssh & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): ssh: an SSH destination such as admin@192.0.2.7 or ssh://admin@web.example.org:2222; put options into ssh_config")}
 		if Self.labels != _|_ if (Self.labels & ({
 			[string]: string
@@ -209,6 +212,7 @@ import "list"
 	name:        true
 	roles:       true
 	description: true
+	address:     true
 	ssh:         true
 	labels:      true
 	values:      true

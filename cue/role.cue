@@ -32,6 +32,8 @@ package gyrum
 	roles!: [...#Name]
 	// The host's purpose.
 	description?: string
+	// The IP address or DNS name at which other hosts reach this one. Roles in CUE can read it.
+	address?: =~"^[A-Za-z0-9:]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9:])?$" | error("an IP address or a DNS name, without a port, brackets or a prefix length")
 	// Where `gyrum ssh` logs in: an alias of your ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]. The default is the host's name.
 	ssh?: =~"^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$" | error("an SSH destination such as admin@192.0.2.7 or ssh://admin@web.example.org:2222; put options into ssh_config")
 	// Free-form labels. The groups in catalog.yaml select hosts by them, and roles in CUE can read them.
@@ -70,6 +72,18 @@ package gyrum
 	freeze?: [...#FreezeFields]
 	// Keys that begin with x- belong to other tools; gyrum does not read them.
 	[=~"^x-"]: _
+}
+
+// A selection of the catalog's hosts, in a top-level field of a role in CUE.
+#Hosts: {
+	// A role that the hosts carry.
+	role?: #Name
+	// Labels that the hosts have.
+	labels?: [string]: string
+	// Whether the selection may be empty.
+	optional?: bool
+	// The name, labels and address of each selected host, sorted by name. gyrum fills it in.
+	hosts: _
 }
 
 // Host facts. gyrum check warns if they are out of date.

@@ -69,7 +69,7 @@ func loadRoles(q evaluate.Request) map[string]*role {
 	files := fstest.MapFS{
 		// The packages of the catalog and gyrum's definitions are in one module here, so that nothing has to be looked up.
 		"cue.mod/module.cue": {Data: []byte("module: \"gyrum.ai\"\nlanguage: version: \"v0.17.0\"\n")},
-		"cue/gyrum.cue":      {Data: []byte(definitions)},
+		"cue/gyrum.cue":      {Data: []byte(definitions + hostsDefinition)},
 	}
 	wrong := map[string][]evaluate.Problem{}
 	for _, name := range slices.Sorted(maps.Keys(q.Files)) {
@@ -220,7 +220,12 @@ func (r *role) evaluate(ctx *cue.Context, t evaluate.Task) evaluate.Result {
 	if t.Settings && r.values != nil {
 		out.Settings = r.settings(settings)
 	}
-	if len(out.Problems) == 0 {
+	if t.Selected != nil {
+		v = withSelected(ctx, v, t.Selected)
+	} else if len(out.Problems) == 0 && !t.Partial {
+		r.selections(v, &out)
+	}
+	if len(out.Problems) == 0 && out.Selections == nil {
 		r.manifest(v, t.Partial, &out)
 	}
 	return out

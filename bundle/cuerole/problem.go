@@ -158,6 +158,8 @@ func (r *role) problem(errs []errors.Error) evaluate.Problem {
 		case firstOf(needs) == "values" && declared(r.values, needs[1:]) == nil:
 			p.Message, p.Hint = strings.Join(needs, ".")+" is not declared", "declare it under values, with its type, or correct the name"
 			return p
+		case len(needs) > 1 && needs[len(needs)-1] == "hosts" && firstOf(needs) != "values" && firstOf(needs) != "host":
+			p.Hint = "declare gyrum.#Hosts in a top-level field; it can depend only on values and host"
 		case firstOf(needs) == "values", firstOf(needs) == "host":
 			return evaluate.Problem{Kind: kindMissing, Path: needs, Place: p.Place}
 		}
@@ -180,6 +182,9 @@ func (r *role) problem(errs []errors.Error) evaluate.Problem {
 		p.Message, p.Hint = "a value that is never given", "in {name: name} the field refers to itself; give the variable of the loop another name"
 	case strings.Contains(text, "not allowed"):
 		p.Kind, p.Message, p.Hint = kindUnknown, "the field "+where+" does not exist", "the fields of a role are "+strings.Join(fields, ", ")
+		if len(pathOf(last)) == 2 && strings.Contains(string(r.source), "#Hosts") {
+			p.Hint = selectionHint
+		}
 		return p
 	default:
 		p.Message = text

@@ -72,7 +72,7 @@ func (p *HostPlan) aloneRecord() *document.Node {
 			roles.Items = append(roles.Items, document.StringNode(u.Name))
 		}
 	}
-	return p.record.record.Without("roles", "activate", "deactivate", "values", "ssh").Add("roles", roles) // older hosts reject ssh
+	return p.record.record.Without("roles", "activate", "deactivate", "values", "ssh", "address").Add("roles", roles) // older hosts reject ssh and address
 }
 
 // Settings returns what catalog.yaml says about the host at a time, as a JSON object: its enforced roles, what gyrum leaves alone, when the

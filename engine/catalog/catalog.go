@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/cuesource"
 	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/schema"
 	"gyrum.ai/engine/catalog/internal/tree"
@@ -40,6 +41,12 @@ type Catalog struct {
 	sources   files[*cuesource.Source]
 	// partial has the manifests of the roles in CUE as far as they do not depend on a host.
 	partial func() map[string]*evaluation
+	// shared has the manifests that hosts with equal values have in common, by role and values.
+	shared files[*evaluation]
+	// inventory reads all host records. Only a role that selects hosts needs it.
+	inventory func() (*inventory.Index, []Finding)
+	// dirtyHosts records, by commit, whether any host record differs from it.
+	dirtyHosts files[bool]
 
 	catalog func() (*catalogRecord, []Finding)
 
@@ -95,6 +102,7 @@ func Open(root string) (*Catalog, error) {
 	c.stray = append(c.stray, stray...)
 	c.catalog = sync.OnceValues(c.readCatalog)
 	c.partial = sync.OnceValue(c.withoutHost)
+	c.inventory = sync.OnceValues(c.readInventory)
 	return c, nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/cuesource"
 	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/layers"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/schema"
@@ -92,9 +93,9 @@ func (c *Catalog) evaluate(hosts []evaluate.Host) [][]evaluate.Result {
 func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []func() map[string]*evaluation {
 	out := make([]func() map[string]*evaluation, len(hosts))
 	places := make([][]*valuesOf, len(hosts))
-	failed := make([]map[string]*evaluation, len(hosts))
+	done := make([]map[string]*evaluation, len(hosts))
 	for i, h := range hosts {
-		failed[i] = map[string]*evaluation{}
+		done[i] = map[string]*evaluation{}
 		for _, u := range uses[i] { // none if the record cannot be used
 			if !c.inCUE[u.name] {
 				continue
@@ -103,46 +104,100 @@ func (c *Catalog) evaluated(hosts []*host, uses [][]use, rec *catalogRecord) []f
 			values := c.settings(h, rec, u.name, nil)
 			found = slices.Concat(found, exported(values.Conflicts(h.name, h.file, "values."+u.name)))
 			if s == nil || HasErrors(found) {
-				failed[i][u.name] = &evaluation{findings: found}
+				done[i][u.name] = &evaluation{findings: found}
 				continue
 			}
-			places[i] = append(places[i], &valuesOf{host: h, use: u, source: s, settings: values})
-		}
-	}
-	c.evaluateValues(places, "")
-	// A role that refuses its values says which types it wants. Those that can be converted get a second attempt.
-	var again [][]*valuesOf
-	for _, roles := range places {
-		var converted []*valuesOf
-		for _, of := range roles {
-			if wanted := of.results[0].Wanted; wanted != nil {
-				of.settings = c.settings(of.host, rec, of.use.name, wanted)
-				converted = append(converted, of)
+			of := valuesOf{host: h, use: u, source: s, settings: values}
+			if m := c.sharedManifest(of, rec); m != nil {
+				done[i][u.name] = m
+				continue
 			}
-		}
-		if converted != nil {
-			again = append(again, converted)
+			places[i] = append(places[i], &of)
 		}
 	}
-	if again != nil {
-		c.evaluateValues(again, "#converted")
-	}
+	c.evaluateRoles(places, rec, "")
 	for i := range hosts {
 		out[i] = func() map[string]*evaluation {
-			all := maps.Clone(failed[i])
+			all := maps.Clone(done[i])
 			for _, of := range places[i] {
-				m := c.manifest(of.use.name, of, of.results[0])
-				for j, n := range of.notations {
-					if !of.settings.Secret(of.use.name) { // a finding would quote it
-						m.findings = append(m.findings, exported(n.Check(of.results[0], of.results[1+j]))...)
-					}
-				}
-				all[of.use.name] = m
+				all[of.use.name] = c.decode(of)
 			}
 			return all
 		}
 	}
 	return out
+}
+
+// sharedManifest evaluates a role that selects hosts once for all hosts that get the same manifest. Otherwise a list of every host on every
+// host would take quadratic time. It returns nil if the host needs its own evaluation.
+func (c *Catalog) sharedManifest(of valuesOf, rec *catalogRecord) *evaluation {
+	if !of.source.Selects || of.source.Host || of.host.record.Get("values").Get(of.use.name) != nil {
+		return nil
+	}
+	key := of.use.name
+	for i := range rec.groups {
+		if g := &rec.groups[i]; g.values.Get(of.use.name) != nil && g.has(of.host) {
+			key += " " + strconv.Itoa(i)
+		}
+	}
+	m, _ := c.shared.get(key, func(string) (*evaluation, []Finding) {
+		if c.evaluateRoles([][]*valuesOf{{&of}}, rec, "#role:"+of.use.name); of.selected == nil {
+			return nil, nil // a missing value is reported in each host's record
+		}
+		return c.decode(&of), nil
+	})
+	return m
+}
+
+// evaluateRoles sets the final results of the roles of some hosts. entry separates their entries in the cache from others.
+func (c *Catalog) evaluateRoles(hosts [][]*valuesOf, rec *catalogRecord, entry string) {
+	repeat := func(attempt string, prepare func(*valuesOf) bool) {
+		var again [][]*valuesOf
+		for _, roles := range hosts {
+			if some := slices.DeleteFunc(slices.Clone(roles), func(of *valuesOf) bool { return !prepare(of) }); len(some) > 0 {
+				again = append(again, some)
+			}
+		}
+		if again != nil {
+			c.evaluateValues(again, entry+attempt)
+		}
+	}
+	c.evaluateValues(hosts, entry)
+	// A role that refuses its values says which types it wants. Those that can be converted get a second attempt.
+	repeat("#converted", func(of *valuesOf) bool {
+		wanted := of.results[0].Wanted
+		if wanted != nil {
+			of.settings = c.settings(of.host, rec, of.use.name, wanted)
+		}
+		return wanted != nil
+	})
+	repeat("#selected", func(of *valuesOf) bool {
+		if of.results[0].Selections == nil {
+			return false
+		}
+		var index *inventory.Index
+		if index, of.found = c.inventory(); index != nil {
+			r := &document.Report{File: c.roleFile(of.use.name)}
+			of.selected = index.Resolve(of.results[0].Selections, c.roles, r)
+			of.found = exported(r.Findings)
+		}
+		return !HasErrors(of.found)
+	})
+}
+
+// decode returns the manifest of an evaluated role.
+func (c *Catalog) decode(of *valuesOf) *evaluation {
+	if HasErrors(of.found) {
+		return &evaluation{findings: of.found}
+	}
+	m := c.manifest(of.use.name, of, of.results[0])
+	m.findings = append(m.findings, of.found...)
+	for j, n := range of.notations {
+		if !of.settings.Secret(of.use.name) { // a finding would quote it
+			m.findings = append(m.findings, exported(n.Check(of.results[0], of.results[1+j]))...)
+		}
+	}
+	return m
 }
 
 // evaluateValues sets the results of the roles of some hosts. Each attempt has its own entries in the cache.
@@ -156,6 +211,9 @@ func (c *Catalog) evaluateValues(hosts [][]*valuesOf, attempt string) {
 			}
 			if of.source.Host {
 				t.Host = hostObject(of.host)
+			}
+			for _, m := range of.selected {
+				t.Selected = append(t.Selected, m.JSON)
 			}
 			ask[i].Name, ask[i].Tasks = c.absolute(of.host.file)+attempt, append(ask[i].Tasks, t)
 			of.notations = of.settings.Notations("values." + of.use.name)
@@ -181,6 +239,9 @@ type valuesOf struct {
 	results  []evaluate.Result
 	// notations each have a task, after that of the role.
 	notations []layers.Notation
+	// selected has the hosts of the role's selections, and found the findings about them.
+	selected []*inventory.Match
+	found    []Finding
 }
 
 // manifest decodes the result of an evaluation. of is nil for a role without a host.
@@ -221,6 +282,7 @@ func (c *Catalog) manifest(name string, of *valuesOf, result evaluate.Result) *e
 		ro.Sources = s.Names
 	}
 	if of != nil {
+		ro.Selects = of.selected != nil
 		if secret {
 			found = slices.DeleteFunc(found, func(f Finding) bool { return f.Rule == "R11" })
 		}
@@ -239,6 +301,9 @@ func (of *valuesOf) report(r *document.Report, role string, p evaluate.Problem) 
 	}
 	if of == nil || len(p.Path) == 0 {
 		message := cmp.Or(p.Message, strings.Join(p.Path, ".")+" does not fit")
+		if of != nil {
+			p.Hint = cmp.Or(inventory.Lacking(of.selected, message), p.Hint)
+		}
 		r.AddIn(p.File, p.Line, p.Column, p.Kind, strings.Join(p.Path, "."), message, p.Hint)
 		return
 	}
@@ -310,7 +375,7 @@ func (of *valuesOf) missingFact(r *document.Report, role string, p evaluate.Prob
 // factsBeside returns the fields that a role can read in place of one that no record can have. It returns nil if a record can have it.
 func factsBeside(path []string) []string {
 	within := &schema.Alt{Kind: "struct"}
-	for _, name := range []string{"name", "labels", "machine"} {
+	for _, name := range []string{"name", "labels", "machine", "address"} {
 		within.Fields = append(within.Fields, *schema.Definitions.Host.Field(name))
 	}
 	for _, name := range path {
@@ -331,6 +396,9 @@ func hostObject(h *host) json.RawMessage {
 	n := (&document.Node{Kind: schema.Map}).Add("name", document.StringNode(h.name))
 	for _, name := range []string{"labels", "machine"} {
 		n.Add(name, &document.Node{Kind: schema.Map, Fields: h.record.Get(name).Members()})
+	}
+	if address := h.record.Get("address"); address != nil {
+		n.Add("address", address)
 	}
 	return n.JSON()
 }

@@ -209,25 +209,52 @@ func (p *HostPlan) Revision(commit *Commit) string {
 	if commit.ID == "" || commit.released {
 		return commit.ID
 	}
+	selects := slices.ContainsFunc(p.Roles, func(u RoleUse) bool { return p.roles[u.Name].Selects })
+	if p.catalog.differs(commit, p.files) || selects && p.catalog.hostsDiffer(commit) {
+		return commit.ID + dirty
+	}
+	return commit.ID
+}
+
+// hostsDiffer reports whether a host record was added, changed or deleted since a commit.
+func (c *Catalog) hostsDiffer(commit *Commit) bool {
+	differs, _ := c.dirtyHosts.get(commit.ID, func(string) (bool, []Finding) {
+		var names []string
+		for name := range commit.files {
+			if path.Dir(name) == tree.HostsDir && tree.IsYAML(name) && path.Base(name)[0] != '.' {
+				names = append(names, name)
+			}
+		}
+		for _, name := range c.hosts {
+			h, _ := c.host(name) // valid, or no role could select hosts
+			names = append(names, h.file)
+		}
+		return c.differs(commit, names), nil
+	})
+	return differs
+}
+
+// differs reports whether one of some files was read with other content than a commit has.
+func (c *Catalog) differs(commit *Commit, names []string) bool {
 	index := git.Index{}
-	for _, name := range p.files {
-		ids, _ := p.catalog.dir.Blobs.Load(name)
+	for _, name := range names {
+		ids, _ := c.dir.Blobs.Load(name)
 		read, _ := ids.([]string)
 		if read != nil && !slices.Contains(read, commit.files[name]) { // git has a link's target, not the content behind it
 			var links map[string]string
-			name, links = tree.Resolve(os.DirFS(p.catalog.path), name)
+			name, links = tree.Resolve(os.DirFS(c.path), name)
 			for link, target := range links {
 				if !slices.Contains(tree.ObjectIDs([]byte(target)), commit.files[link]) {
-					return commit.ID + dirty
+					return true
 				}
 			}
 		}
 		object := commit.files[name]
-		if (read != nil || object != "") && !slices.Contains(read, object) && !converted(index, p.catalog.path, name, object, read) {
-			return commit.ID + dirty
+		if (read != nil || object != "") && !slices.Contains(read, object) && !converted(index, c.path, name, object, read) {
+			return true
 		}
 	}
-	return commit.ID
+	return false
 }
 
 // converted reports whether a file differs from its object only because git converted it. read identifies the bytes that the plan used.

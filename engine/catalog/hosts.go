@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/schema"
 	"gyrum.ai/engine/catalog/internal/tree"
@@ -41,8 +42,37 @@ func (c *Catalog) readHost(name string) (*host, []Finding) {
 	validate.Stem(r, n, "name", name)
 	h := &host{file: file, name: name, record: n, roles: n.Strings("roles"), activate: n.Strings("activate"), deactivate: n.Strings("deactivate")}
 	validate.Unique(r, "roles", h.roles)
+	inventory.CheckAddress(r, n.Get("address"))
 	c.checkValues(r, n.Get("values"), "values")
 	return h, exported(r.Findings)
+}
+
+// readInventory indexes all hosts. If a record is invalid or misplaced, it returns that error instead: a selection that skipped the
+// record would silently drop a host from a load balancer or a firewall.
+func (c *Catalog) readInventory() (*inventory.Index, []Finding) {
+	rec, _ := c.catalog()
+	hosts, found := make([]*inventory.Host, len(c.hosts)), make([][]Finding, len(c.hosts))
+	manifest.Parallel(len(c.hosts), func(i int) {
+		h, of := c.host(c.hosts[i])
+		if found[i] = of; h == nil {
+			return
+		}
+		p, r := &HostPlan{record: h}, &document.Report{File: h.file}
+		hosts[i] = &inventory.Host{Name: h.name, File: h.file, Labels: p.Labels(), Address: h.record.Str("address"), Pool: p.IsPool()}
+		for _, u := range c.effective(h, rec, r) {
+			hosts[i].Roles = append(hosts[i].Roles, u.name)
+		}
+		found[i] = slices.Concat(of, exported(r.Findings))
+	})
+	for _, s := range c.stray {
+		if path.Dir(s.Meant) == tree.HostsDir {
+			found = append(found, []Finding{Finding(s.Finding)})
+		}
+	}
+	if wrong := errorsOf(slices.Concat(found...)); len(wrong) > 0 {
+		return nil, wrong[:1]
+	}
+	return inventory.New(hosts), nil
 }
 
 // atOnce is how many hosts are evaluated in one process. What thousands of hosts have does not fit into memory at once.

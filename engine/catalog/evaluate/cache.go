@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"gyrum.ai/engine/host/own"
@@ -18,6 +19,8 @@ const unused = 30 * 24 * time.Hour
 type cached struct {
 	Evaluator
 	dir string
+	// pruned is the Unix time of the last prune, which reads the entries of all hosts.
+	pruned atomic.Int64
 }
 
 // Cached returns an evaluator that asks another one only for what changed. folder must belong to the user, and nobody else may
@@ -30,7 +33,7 @@ func Cached(folder string, of Evaluator) Evaluator {
 	if err := os.Mkdir(dir, 0o700); err != nil && !os.IsExist(err) {
 		return of
 	}
-	return &cached{of, dir}
+	return &cached{Evaluator: of, dir: dir}
 }
 
 // Fresh returns an evaluator that remembers nothing, for a catalog that is soon deleted.
@@ -80,7 +83,10 @@ func (c *cached) Evaluate(hosts []Host) [][]Result {
 		}
 		c.store(hosts[at[n]], identity, out[at[n]])
 	}
-	c.prune()
+	if now := time.Now().Unix(); now-c.pruned.Load() > 3600 {
+		c.pruned.Store(now)
+		c.prune()
+	}
 	return out
 }
 
@@ -91,6 +97,9 @@ func key(identity string, t *Task) string {
 	h.Write(source[:])
 	for _, text := range []string{identity, t.Source.Role, string(t.Values), string(t.Host)} {
 		field(h, text)
+	}
+	for _, hosts := range t.Selected {
+		field(h, string(hosts))
 	}
 	if t.Partial {
 		h.Write([]byte{'p'})
@@ -122,7 +131,7 @@ func (c *cached) load(host string) map[string]Result {
 func (c *cached) store(h Host, identity string, results []Result) {
 	known := map[string]Result{}
 	for j, r := range results {
-		if !h.Tasks[j].Settings && (r.Manifest != nil || r.Incomplete || r.Wanted != nil) {
+		if !h.Tasks[j].Settings && (r.Manifest != nil || r.Incomplete || r.Wanted != nil || r.Selections != nil) {
 			known[key(identity, &h.Tasks[j])] = r
 		}
 	}

@@ -65,6 +65,8 @@ type Task struct {
 	Values json.RawMessage `json:"values,omitempty"`
 	// Host describes the host as JSON. It is filled in only if the role declares the field host.
 	Host json.RawMessage `json:"host,omitempty"`
+	// Selected has the hosts of each of the role's selections, as JSON arrays. Without it, such a role returns its Selections.
+	Selected []json.RawMessage `json:"selected,omitempty"`
 	// Partial asks for as much of the manifest as can be known without a host. Missing values are no problem then.
 	Partial bool `json:"partial,omitempty"`
 	// Settings asks for the role's settings, too.
@@ -84,6 +86,19 @@ type Result struct {
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Wanted has the types of the task's values if the role does not accept them.
 	Wanted *Shape `json:"wanted,omitempty"`
+	// Selections replace the manifest if the role needs other hosts. Repeat the task with Selected.
+	Selections []Selection `json:"selections,omitempty"`
+}
+
+// Selection is a role's request for the hosts that have a role and labels.
+type Selection struct {
+	// Name is the field that declares it.
+	Name   string            `json:"name"`
+	Role   string            `json:"role,omitempty"`
+	Labels map[string]string `json:"labels,omitempty"`
+	// Optional allows an empty result.
+	Optional bool `json:"optional,omitempty"`
+	Place
 }
 
 // Shape is the type that a role declares for a value.

@@ -21,8 +21,8 @@ var (
 	importing = lazy.Regexp(`"[^"\s]*/` + tree.RolesDir + `/([A-Za-z0-9_./-]+)(:[A-Za-z0-9_]+)?"`)
 	// embedding matches the attributes that embed files.
 	embedding = lazy.Regexp(`@embed\([^)]*\b(?:file|glob)\s*=\s*"?([^",)]+)`)
-	// hostly matches a role that may read the field host.
-	hostly = lazy.Regexp(`\bhost\b`)
+	// hostly matches a role that may declare the field host.
+	hostly = lazy.Regexp(`\bhost[")#]*\s*[?!:~]`)
 )
 
 // Source is a role in CUE with the files that it can use.
@@ -31,6 +31,8 @@ type Source struct {
 	Names []string // sorted
 	// Host is true if the role may read what its host is.
 	Host bool
+	// Selects is true if the role may select other hosts.
+	Selects bool
 }
 
 // Read reads a role in CUE, the packages that it imports and the files that it embeds. It reads nothing else: what an
@@ -64,6 +66,7 @@ func Read(d *tree.Directory, name string) (*Source, []document.Finding) {
 		}
 		found = append(found, secretLine(at, text)...)
 		s.Host = s.Host || hostly().MatchString(text)
+		s.Selects = s.Selects || strings.Contains(text, ".#Hosts")
 		for _, m := range importing().FindAllStringSubmatch(text, -1) {
 			names, _ := fs.Glob(d.Root.FS(), path.Join(tree.RolesDir, path.Clean("/"+m[1]), "*"+tree.CueExtension))
 			todo = append(todo, names...)

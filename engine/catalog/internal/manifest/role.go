@@ -62,6 +62,8 @@ type Role struct {
 	Sources []string
 	// Partial is true if the role is in CUE and its resources are unknown, because they depend on a host.
 	Partial bool
+	// Selects is true if the manifest depends on the records of other hosts.
+	Selects bool
 	owns    map[string]int // the index of the owning resource, by ownership key
 	// Files holds the paths of the files that the role declares as present. FirstPackage is the index of the first
 	// package that it declares as present.
