@@ -103,6 +103,8 @@ import "time"
 	interrupted?: [...{run_id!: string, resource!: string, verb!: string, ...}]
 	// Present if the apply replaced gyrum: the version that finished it, and the one that the host has now.
 	upgraded?: {finished_by!: string, installed!: string, ...}
+	// Present in the reports of a patch. versions has NAME=VERSION for each package of the plan.
+	patch?: {versions!: [...string], ...}
 	// Resources that were neither checked nor changed, because the catalog or the caller said so.
 	ignored?: [...{resource!: string, reason!: string, until?: string, ...}]
 	...

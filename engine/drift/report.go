@@ -48,6 +48,8 @@ type Report struct {
 	Interrupted []Interrupted `json:"interrupted,omitempty"`
 	// Upgraded is set if the apply replaced the program that executed it.
 	Upgraded *ProgramUpgrade `json:"upgraded,omitempty"`
+	// Patch is set in the reports of a patch.
+	Patch *Patch `json:"patch,omitempty"`
 }
 
 // ProgramUpgrade names the version of gyrum that finished an apply, and the one that the host has since then.

@@ -1,0 +1,52 @@
+package drift
+
+import "time"
+
+// PatchRole is the role of the items that a patch adds to a plan: its packages and its reboot.
+const PatchRole = "gyrum-patch"
+
+// RebootID is the resource id of the reboot in the plan of a patch.
+const RebootID = "command:gyrum-reboot"
+
+// Update is a newer version of a package.
+type Update struct {
+	// Name has an architecture only if that is foreign.
+	Name string `json:"name"`
+	// From is empty for a new dependency.
+	From     string `json:"from,omitempty"`
+	To       string `json:"to"`
+	Security bool   `json:"security,omitempty"`
+	// HeldBack is the reason why a patch does not install it.
+	HeldBack string `json:"held_back,omitempty"`
+}
+
+// Updates is a host's patch level according to its package lists. None of it is drift.
+type Updates struct {
+	// Pending counts all updates, including held ones, and Security the security updates among them. Both are nil if Unknown has a reason.
+	Pending  *int     `json:"pending,omitempty"`
+	Security *int     `json:"security,omitempty"`
+	Unknown  string   `json:"unknown,omitempty"`
+	Packages []Update `json:"packages,omitempty"`
+	// ListsAt is when the package lists were fetched; zero if there are none.
+	ListsAt time.Time `json:"lists_at,omitzero"`
+	// RebootDue is the reason why the host needs a reboot; empty if it needs none.
+	RebootDue string `json:"reboot_due,omitempty"`
+	BootID    string `json:"boot_id,omitempty"`
+}
+
+// Patch is what the report of a patch has besides its items.
+type Patch struct {
+	// Versions has NAME=VERSION for each package of the plan, sorted.
+	Versions []string `json:"versions"`
+	HeldBack []Update `json:"held_back,omitempty"`
+	// Drifted has the ids of the resources that differed before the patch, which it leaves to an apply.
+	Drifted []string `json:"drifted,omitempty"`
+	// Unmanaged lists the units and processes that map replaced files and that the patch does not restart.
+	Unmanaged []string `json:"unmanaged,omitempty"`
+	// Unhealthy describes the health probes that failed after the patch.
+	Unhealthy []string `json:"unhealthy,omitempty"`
+	RebootDue string   `json:"reboot_due,omitempty"`
+	// Rebooting reports that the reboot is scheduled. BootID identifies the boot before it.
+	Rebooting bool   `json:"rebooting,omitempty"`
+	BootID    string `json:"boot_id,omitempty"`
+}
