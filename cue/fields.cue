@@ -33,6 +33,15 @@ import "list"
 // A reference to a secret, provider:name.
 #Reference: =~"^(file:/[^\\x00-\\x1f\\x7f]+|age:[^/\\x00-\\x1f\\x7f][^\\x00-\\x1f\\x7f]*|(credential|exec):[A-Za-z0-9_][A-Za-z0-9_.-]*)$" & !~"(:|/)\\.\\.(/|$)"
 
+// The secrets that placeholders in a text name.
+#Secrets: {
+	[!~#placeholderNames]: error("a name of letters, digits, underscores and hyphens that begins with a letter or underscore")
+	[=~#placeholderNames]: #SecretRef | error("{secret_ref: \"provider:name\"}, never the value (R11)")
+}
+
+// Names that a placeholder can have.
+#placeholderNames: "^[A-Za-z_][A-Za-z0-9_-]*$"
+
 // Environment variables by name. A value is a string, or a reference to a secret.
 #Vars: {
 	[!~#names]:                                                               error("a variable name: letters, digits and underscores, not beginning with a digit")

@@ -52,6 +52,12 @@ import "list"
 				if x.source != _|_ if x.content != _|_ {["both", "fields", "content and source together; keep one"]},
 				if (x.validate & ["", ...]) != _|_ {["validate", "wrong-value", "validate: the list's first string is the program, and not empty"]},
 				if x.content != _|_ if (x.content & {...}) != _|_ if len(x.content) == 0 {["content", "wrong-value", "content: a string without a literal secret (R11), or {secret_ref: \"provider:name\"}; quote what looks like a number"]},
+				if x.secrets != _|_ if (x.secrets & {...}) != _|_ for k, y in x.secrets for w in [
+					if k !~ #placeholderNames {["secrets", "wrong-value", "secrets: an invalid variable name; write a name of letters, digits, underscores and hyphens that begins with a letter or underscore"]},
+					if k =~ #placeholderNames if (y & (#SecretRef)) == _|_ {["secrets.\(k)", "\([if (y & ({...})) == _|_ {"wrong-type"}, "wrong-value"][0])", "secrets.\(k): {secret_ref: \"provider:name\"}, never the value (R11)"]},
+					if (y & {...}) != _|_ if len(y) == 0 {["secrets.\(k)", "R11", "secrets.\(k): file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"]},
+				] {w},
+				if x.secrets != _|_ if (x.secrets & {...}) == _|_ {["secrets", "wrong-value", "secrets: a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"]},
 			] {w},
 			if x.type == "directory" for w in [
 				if (x.state & "absent") != _|_ if x.source != _|_ {["source", "wrong-value", "source: a source together with state: absent; leave the source out"]},
@@ -104,6 +110,12 @@ import "list"
 				if (x.match & string) != _|_ if (("" =~ x.match) & bool) == _|_ {["match", "wrong-value", "match is not a regular expression (RE2)"]},
 				if (x.after & string) != _|_ if (("" =~ x.after) & bool) == _|_ {["after", "wrong-value", "after is not a regular expression (RE2)"]},
 				if (x.before & string) != _|_ if (("" =~ x.before) & bool) == _|_ {["before", "wrong-value", "before is not a regular expression (RE2)"]},
+				if x.secrets != _|_ if (x.secrets & {...}) != _|_ for k, y in x.secrets for w in [
+					if k !~ #placeholderNames {["secrets", "wrong-value", "secrets: an invalid variable name; write a name of letters, digits, underscores and hyphens that begins with a letter or underscore"]},
+					if k =~ #placeholderNames if (y & (#SecretRef)) == _|_ {["secrets.\(k)", "\([if (y & ({...})) == _|_ {"wrong-type"}, "wrong-value"][0])", "secrets.\(k): {secret_ref: \"provider:name\"}, never the value (R11)"]},
+					if (y & {...}) != _|_ if len(y) == 0 {["secrets.\(k)", "R11", "secrets.\(k): file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"]},
+				] {w},
+				if x.secrets != _|_ if (x.secrets & {...}) == _|_ {["secrets", "wrong-value", "secrets: a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"]},
 			] {w},
 			if x.type == "apt_source" for w in [
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.uris == _|_ {["uris", "missing-field", "uris: it is required"]},
@@ -315,6 +327,7 @@ import "list"
 		path:     (#Path)
 		content:  (#Text)
 		source:   (#Source)
+		secrets:  _
 		once:     (bool)
 		mode:     (#Mode)
 		owner:    (#Account)
@@ -441,6 +454,7 @@ import "list"
 		key:      (=~"^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$")
 		line:     (#Text & !~"[\\x00-\\x08\\x0a-\\x1f\\x7f]")
 		block:    (#Text & !~"[\\x00-\\x08\\x0b-\\x1f\\x7f]" & !="")
+		secrets:  _
 		comment:  (=~"^[!-~]{1,10}$")
 		create:   (#Mode)
 		match:    (!="")
@@ -562,6 +576,7 @@ import "list"
 		path:     "an absolute path below /, without .. elements or NUL"
 		content:  "a string without a literal secret (R11), or {secret_ref: \"provider:name\"}; quote what looks like a number"
 		source:   "R10: a path relative to the role's files directory, without . or .. elements"
+		secrets:  "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
 		once:     "true or false, without quotes"
 		mode:     "a quoted octal string such as \"0644\""
 		owner:    "a user or group name, or a numeric id below 4294967295, in quotes"
@@ -688,6 +703,7 @@ import "list"
 		key:      "letters, digits, dots, hyphens and underscores"
 		line:     "a string without line breaks, control characters and literal secrets (R11)"
 		block:    "a string without control characters and literal secrets (R11), not empty"
+		secrets:  "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
 		comment:  "the characters that begin a comment, such as # or //"
 		create:   "a quoted octal string such as \"0644\""
 		match:    "a regular expression (RE2)"
@@ -823,10 +839,11 @@ import "list"
 		path: string
 		content: string | {...}
 		source: string
-		once:   bool
-		mode:   string
-		owner:  string
-		group:  string
+		secrets: {...}
+		once:  bool
+		mode:  string
+		owner: string
+		group: string
 		validate: string | [...]
 		state: string
 	}
@@ -943,12 +960,13 @@ import "list"
 		state: string
 	}
 	line: {
-		type:    string
-		id:      string
-		path:    string
-		key:     string
-		line:    string
-		block:   string
+		type:  string
+		id:    string
+		path:  string
+		key:   string
+		line:  string
+		block: string
+		secrets: {...}
 		comment: string
 		create:  string
 		match:   string

@@ -49,6 +49,8 @@ import (
 		content?: #Text | #SecretRef | error("a string without a literal secret (R11), or {secret_ref: \"provider:name\"}; quote what looks like a number")
 		// The file to copy from the role's files directory. Without content or source, the file must exist, and only the given mode, owner and group are managed.
 		source?: #Source | error("R10: a path relative to the role's files directory, without . or .. elements")
+		// Secrets by name, for `${secret:NAME}` in the content or source.
+		secrets?: #Secrets | error("a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each")
 		// Write the content only if the file is missing. Mode and ownership are still managed.
 		once?: bool | error("true or false, without quotes")
 		// Permission bits.
@@ -362,6 +364,8 @@ import (
 		line?: #Text & !~"[\\x00-\\x08\\x0a-\\x1f\\x7f]" | error("a string without line breaks, control characters and literal secrets (R11)")
 		// Multiple lines, enclosed in marker comments.
 		block?: #Text & !~"[\\x00-\\x08\\x0b-\\x1f\\x7f]" & !="" | error("a string without control characters and literal secrets (R11), not empty")
+		// Secrets by name, for `${secret:NAME}` in the line or block.
+		secrets?: #Secrets | error("a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each")
 		// The comment prefix for block markers; by default #.
 		comment?: =~"^[!-~]{1,10}$" | error("the characters that begin a comment, such as # or //")
 		// Permission bits of the file if it does not exist yet. Without this field, another resource has to create the file.

@@ -51,7 +51,7 @@ func (r *role) misprinted(text string, values cue.Value) (message, hint string) 
 	}
 	if reference {
 		return "the text would contain a secret reference, not the secret",
-			"a role cannot read secrets: pass the reference as the whole content of a file, or as a variable of an env resource"
+			"a role cannot read secrets: write ${secret:NAME} in the text and pass the reference in the field secrets"
 	}
 	return message, hint
 }

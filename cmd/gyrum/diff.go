@@ -65,6 +65,9 @@ func isText(b []byte) bool { return utf8.Valid(b) && !slices.Contains(b, 0) }
 var secretLine = pattern(`(?i)^(.*(?:pass(?:word|wd|phrase)?|secret|token|api[_-]?key|private[_-]?key|credentials?)` +
 	`["']?\s*[:=]\s*)\S.*$`)
 
+// placeholderLine matches a line whose whole value is a placeholder for a secret.
+var placeholderLine = pattern(`^.\s*["']?[\w.-]+["']?\s*[:=]\s*["']?\$\{secret:[\w |-]+\}["']?[,;]?$`)
+
 // variable turns the name of a setting into that of a variable.
 var variable = strings.NewReplacer("-", "_", ".", "_")
 
@@ -81,7 +84,7 @@ func hideSecrets(lines []string) {
 			key = true
 		case strings.Contains(l, "-----END"):
 			key = false
-		case l[0] == '@':
+		case l[0] == '@', placeholderLine().MatchString(l):
 		case key:
 			lines[i] = l[:1] + "(hidden)"
 		default:

@@ -63,6 +63,12 @@ func CopyContent(system fsys.ReadFS, stateDir, digest string, w io.Writer) error
 	hash := sha256.New()
 	_, _, err := files.Tree{FS: system}.Copy(contentPath(stateDir, digest), io.MultiWriter(w, hash), maxContent)
 	if errors.Is(err, fs.ErrNotExist) {
+		var content []byte
+		if content, err = unseal(files.Tree{FS: system}, stateDir, digest); err == nil {
+			_, err = w.Write(content)
+		}
+	}
+	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("its old content was not kept: the file has had a secret, it was larger than %d MiB, or others needed the space", maxContent>>20)
 	}
 	if sum, plain := strings.CutPrefix(digest, "sha256:"); err == nil && plain && sum != hex.EncodeToString(hash.Sum(nil)) {
@@ -147,7 +153,7 @@ func (r *Reader) unkept(p string, s files.Stat, total *int64) string {
 		return "gyrum keeps no record of a private link's target"
 	case s.Kind == fsys.KindFile && s.Size > maxContent:
 		return fmt.Sprintf("gyrum keeps no copy of a file with more than %d MiB", maxContent>>20)
-	case s.Kind == fsys.KindFile && (r.holdsSecret(p) || len(r.hadSecrets(p)) > 0):
+	case s.Kind == fsys.KindFile && (r.holdsSecret(p) || len(r.hadSecrets(p)) > 0) && (!r.seals(p) || s.Size > maxSealed):
 		return "gyrum keeps no copy of a file with a secret"
 	case s.Kind == fsys.KindFile:
 		if *total += s.Size; *total > maxContents {

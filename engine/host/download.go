@@ -72,7 +72,7 @@ type downloadReply struct {
 	Refused string `json:"refused,omitempty"`
 }
 
-func (r *Reader) downloadState(_ context.Context, q idRequest) (downloadReply, error) {
+func (r *Reader) downloadState(ctx context.Context, q idRequest) (downloadReply, error) {
 	res, err := r.resource(q.ID)
 	if err != nil {
 		return downloadReply{}, err
@@ -85,11 +85,11 @@ func (r *Reader) downloadState(_ context.Context, q idRequest) (downloadReply, e
 	if err != nil {
 		return downloadReply{}, err
 	}
-	return r.findDownload(d, s)
+	return r.findDownload(ctx, d, s)
 }
 
 // findDownload compares what is at the path of a download with its digest.
-func (r *Reader) findDownload(d declaredDownload, s files.Stat) (downloadReply, error) {
+func (r *Reader) findDownload(ctx context.Context, d declaredDownload, s files.Stat) (downloadReply, error) {
 	switch {
 	case !s.Exists:
 		return downloadReply{Found: absent}, nil
@@ -102,7 +102,7 @@ func (r *Reader) findDownload(d declaredDownload, s files.Stat) (downloadReply, 
 	case s.Kind != fsys.KindDirectory:
 		return downloadReply{Found: differs}, nil
 	}
-	return r.unpackedState(d)
+	return r.unpackedState(ctx, d)
 }
 
 func matches(is bool) string {
@@ -112,8 +112,8 @@ func matches(is bool) string {
 	return differs
 }
 
-func (r *Reader) unpackedState(d declaredDownload) (downloadReply, error) {
-	target := r.archiveAt(d.Path, d.origin())
+func (r *Reader) unpackedState(ctx context.Context, d declaredDownload) (downloadReply, error) {
+	target := r.archiveAt(ctx, d.Path, d.origin())
 	s, err := target.Compare(r.tree)
 	if err != nil || s.Foreign {
 		return downloadReply{Found: "foreign"}, err
@@ -193,7 +193,7 @@ func (w *Writer) unpack(ctx context.Context, d declaredDownload, content *io.Sec
 	if !slices.ContainsFunc(a.Entries, func(e archive.Entry) bool { return e.Kind != fsys.KindDirectory }) {
 		return fault.New(fault.Invalid, "with strip: %d, nothing is left of the archive; no file in it is below that many directories", d.Strip)
 	}
-	return w.r.archiveAt(d.Path, d.origin()).Install(ctx, w.treeForArchive(d.Path, a), a, owner)
+	return w.r.archiveAt(ctx, d.Path, d.origin()).Install(ctx, w.treeForArchive(d.Path, a), a, owner)
 }
 
 func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error) {
@@ -205,7 +205,7 @@ func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error
 		if kind != fsys.KindDirectory {
 			return w.tree.Remove(q.Path)
 		}
-		return w.r.archiveAt(q.Path, "").Remove(w.tree)
+		return w.r.archiveAt(ctx, q.Path, "").Remove(w.tree)
 	})
 }
 

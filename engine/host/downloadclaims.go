@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"path"
 	"strings"
 
@@ -12,14 +13,14 @@ import (
 )
 
 // archiveAt returns the directory of an archive, with what other resources declare inside it.
-func (r *Reader) archiveAt(dir, origin string) unpack.Target {
+func (r *Reader) archiveAt(ctx context.Context, dir, origin string) unpack.Target {
 	t := unpack.Target{Path: path.Clean(dir), Origin: origin, Claims: map[string]unpack.Claim{}}
 	known := map[string]string{"/": "/"}
 	prefix := r.futurePath(t.Path, known) + "/"
 	for _, res := range r.ordered {
 		if p := pathOf(res); path.IsAbs(p) {
 			if name, inside := strings.CutPrefix(r.futurePath(p, known), prefix); inside {
-				t.Claims[name] = r.withClaim(t.Claims[name], res)
+				t.Claims[name] = r.withClaim(ctx, t.Claims[name], res)
 			}
 		}
 	}
@@ -50,10 +51,10 @@ func (r *Reader) futurePath(p string, known map[string]string) string {
 }
 
 // withClaim adds what a resource declares to the claim on its path.
-func (r *Reader) withClaim(c unpack.Claim, res *drift.Resource) unpack.Claim {
+func (r *Reader) withClaim(ctx context.Context, c unpack.Claim, res *drift.Resource) unpack.Claim {
 	declared := canonical.Members(res.Declared)
 	gone := declared.Text("state") == absent
-	part, err := renderedPart(res)
+	part, err := r.renderedPart(ctx, res)
 	edits, kind := err == nil && (res.Traits().Reads("line") || res.Traits().Render == drift.RenderEntry), fsys.KindFile
 	if res.Traits().Render == drift.RenderDirectory {
 		kind = fsys.KindDirectory

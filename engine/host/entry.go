@@ -12,7 +12,7 @@ import (
 
 var entryCapabilities = []Capability{
 	{
-		Name: "entry_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "format", "section", "key", "value"},
+		Name: "entry_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "format", "section", "key", "value", "secrets"},
 		Handler: ask((*Reader).entryState),
 		Doc:     "counts how often the resource's key is in its file, and how often with the declared value",
 	},
@@ -26,33 +26,40 @@ var entryCapabilities = []Capability{
 	},
 }
 
-func (r *Reader) entryState(_ context.Context, q idRequest) (lineReply, error) {
-	return r.inspectEntry(q.ID, keyedEntry)
+func (r *Reader) entryState(ctx context.Context, q idRequest) (lineReply, error) {
+	return r.inspectEntry(ctx, q.ID, r.keyedEntry)
 }
 
 func (w *Writer) entryWrite(ctx context.Context, q lineRequest) (done, error) {
-	return w.editEntry(ctx, q, keyedEntry, false)
+	return w.editEntry(ctx, q, w.r.keyedEntry, false)
 }
 
 func (w *Writer) entryRemove(ctx context.Context, q lineRequest) (done, error) {
-	return w.editEntry(ctx, q, keyedEntry, true)
+	return w.editEntry(ctx, q, w.r.keyedEntry, true)
 }
 
-func keyedEntry(res *drift.Resource) (format.Entry, error) {
+func (r *Reader) keyedEntry(ctx context.Context, res *drift.Resource) (format.Entry, error) {
 	entry, err := keyed.Parse(res.Declared)
 	if _, secret := res.Secrets["value"]; secret {
-		err = errors.New("the value of an entry cannot be a secret; declare the whole file")
+		err = errors.New("the value of an entry cannot be a secret reference; write ${secret:NAME} and the field secrets")
 	}
 	if err != nil {
 		return nil, fault.New(fault.Invalid, "%s: %w", res.ID, err)
 	}
-	return entry, nil
+	if !expands(res) {
+		return entry, nil
+	}
+	entry, err = keyed.Expand(entry, func(text, fallback string) (string, error) { return r.expand(ctx, res, text, fallback) })
+	if errors.Is(err, keyed.ErrUnfit) {
+		err = fault.New(fault.SecretUnresolved, "%w", err)
+	}
+	return entry, err
 }
 
 // renderedPart returns the part of a file that a resource's renderer edits.
-func renderedPart(res *drift.Resource) (format.Entry, error) {
+func (r *Reader) renderedPart(ctx context.Context, res *drift.Resource) (format.Entry, error) {
 	if res.Traits().Render == drift.RenderEntry {
-		return keyedEntry(res)
+		return r.keyedEntry(ctx, res)
 	}
-	return managedPart(res)
+	return r.managedPart(ctx, res)
 }

@@ -14,11 +14,12 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/secret"
 )
 
 var fileCapabilities = []Capability{
 	{
-		Name: "content_matches", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "content", "target"},
+		Name: "content_matches", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "content", "target", "secrets"},
 		Handler: ask((*Reader).contentMatches),
 		Doc: "compares a file's content, or a symlink's target, with what the resource declares, also if it is private. " +
 			"The error has the code secret-unresolved if there is no value behind a reference",
@@ -199,6 +200,10 @@ func (r *Reader) declaredContent(ctx context.Context, res *drift.Resource) (func
 		want, err := r.cfg.Secrets.Resolve(ctx, ref)
 		return want.Equal, err
 	}
+	if res.Content != nil && expands(res) {
+		want, err := r.content(ctx, res)
+		return secret.NewValue(want).Equal, err
+	}
 	return func(have []byte) bool {
 		return res.Content != nil && canonical.Digest(have) == "sha256:"+res.Content.SHA256
 	}, nil
@@ -272,6 +277,10 @@ func (r *Reader) content(ctx context.Context, res *drift.Resource) ([]byte, erro
 	}
 	if canonical.Digest(raw) != "sha256:"+res.Content.SHA256 {
 		return nil, fault.New(fault.Invalid, "%s: its source file has changed since the plan was made: plan again", res.ID)
+	}
+	if expands(res) {
+		text, err := r.expand(ctx, res, string(raw), "")
+		return []byte(text), err
 	}
 	return raw, nil
 }

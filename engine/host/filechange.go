@@ -149,6 +149,7 @@ func (w *Writer) commitFiles(ctx context.Context, batch *files.Batch, changes, m
 		case err != nil:
 			c.err = err
 		default:
+			w.keepSealed(c)
 			c.err = c.file.commit(ctx, &c.Effect, batch)
 		}
 	}

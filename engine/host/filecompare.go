@@ -39,7 +39,9 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 		return c, true, ErrSecretContent
 	case r.keepsContent(res):
 		return c, false, nil
-	case slices.Contains(once, "content"), res.Content != nil && len(once) > 0:
+	case res.Traits().Shared && res.Content == nil && vars == nil:
+		return c, false, nil
+	case !expands(res) && (slices.Contains(once, "content") || res.Content != nil && len(once) > 0):
 		return c, true, ErrOnceSecret
 	case res.Content != nil && res.Content.Size > limit:
 		c.TooLarge = true
@@ -56,6 +58,9 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 	c.Private, err = r.readOld(res, &c, limit)
 	if c.TooLarge = c.TooLarge || int64(len(c.Want)) > limit; c.TooLarge {
 		c.Have, c.Want = nil, nil
+	}
+	if expands(res) {
+		c.Have, c.Private = r.redact(ctx, res, c.Have, c.Want), false
 	}
 	known := r.knowSecrets(ctx)
 	c.Have, c.Want = []byte(known.Hide(string(c.Have))), []byte(known.Hide(string(c.Want)))

@@ -175,20 +175,23 @@ type lineRequest struct {
 }
 
 // entryOf returns the entry that a resource declares in the file at its path.
-type entryOf func(*drift.Resource) (format.Entry, error)
+type entryOf func(context.Context, *drift.Resource) (format.Entry, error)
 
 // inspectEntry describes a resource's entry, and nothing else of its file.
-func (r *Reader) inspectEntry(id string, declared entryOf) (lineReply, error) {
+func (r *Reader) inspectEntry(ctx context.Context, id string, declared entryOf) (lineReply, error) {
 	res, err := r.resource(id)
 	if err != nil {
 		return lineReply{}, err
 	}
-	entry, err := declared(res)
+	entry, err := declared(ctx, res)
 	if err != nil {
 		return lineReply{}, err
 	}
 	p := pathOf(res)
 	s, err := r.tree.Stat(p)
+	if err == nil && !s.Exists && expands(res) {
+		return lineReply{}, nil // the plugin only asks whether the secrets resolve
+	}
 	if err != nil || s.Kind != fsys.KindFile {
 		return lineReply{}, cmp.Or(err, misusef("%s: lines can be managed only in a regular file", id))
 	}
@@ -214,7 +217,7 @@ func (w *Writer) editEntry(ctx context.Context, q lineRequest, declared entryOf,
 	if err != nil {
 		return done{}, err
 	}
-	entry, err := declared(res)
+	entry, err := declared(ctx, res)
 	if err == nil {
 		addEdit(ctx, q.ID, pathOf(res), entry, remove, newFile(res))
 	}

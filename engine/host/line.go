@@ -13,7 +13,7 @@ import (
 
 var lineCapabilities = []Capability{
 	{
-		Name: "line_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "key", "line", "block", "comment", "match", "after", "before"},
+		Name: "line_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "key", "line", "block", "comment", "match", "after", "before", "secrets"},
 		Handler: ask((*Reader).lineState),
 		Doc:     "describes the resource's line or block in its file",
 	},
@@ -34,20 +34,20 @@ type lineReply struct {
 	TooLarge bool `json:"too_large,omitempty"`
 }
 
-func (r *Reader) lineState(_ context.Context, q idRequest) (lineReply, error) {
-	return r.inspectEntry(q.ID, managedPart)
+func (r *Reader) lineState(ctx context.Context, q idRequest) (lineReply, error) {
+	return r.inspectEntry(ctx, q.ID, r.managedPart)
 }
 
 func (w *Writer) lineWrite(ctx context.Context, q lineRequest) (done, error) {
-	return w.editEntry(ctx, q, managedPart, false)
+	return w.editEntry(ctx, q, w.r.managedPart, false)
 }
 
 func (w *Writer) lineRemove(ctx context.Context, q lineRequest) (done, error) {
-	return w.editEntry(ctx, q, managedPart, true)
+	return w.editEntry(ctx, q, w.r.managedPart, true)
 }
 
 // managedPart returns the part of a file that a resource declares: a line or a block.
-func managedPart(res *drift.Resource) (format.Entry, error) {
+func (r *Reader) managedPart(ctx context.Context, res *drift.Resource) (format.Entry, error) {
 	var d struct {
 		Line                                             *string
 		Block, Key, Comment, Match, After, Before, State string
@@ -64,6 +64,9 @@ func managedPart(res *drift.Resource) (format.Entry, error) {
 	case err != nil:
 		return nil, misusef("%s: %w", res.ID, err)
 	case d.Block != "":
+		if d.Block, err = r.expandLines(ctx, res, d.Block, true, nil); err != nil {
+			return nil, err
+		}
 		block := lines.Block{Name: d.Key, Comment: cmp.Or(d.Comment, "#"), Text: d.Block, After: rule.After, Before: rule.Before}
 		entry := format.Lines{Part: lines.AfterBOM{Part: block}}
 		if d.State != absent {
@@ -71,7 +74,9 @@ func managedPart(res *drift.Resource) (format.Entry, error) {
 		}
 		return entry, nil
 	case d.Line != nil:
-		rule.Line = strings.TrimPrefix(*d.Line, lines.BOM)
+		if rule.Line, err = r.expandLines(ctx, res, strings.TrimPrefix(*d.Line, lines.BOM), false, rule.Match); err != nil {
+			return nil, err
+		}
 	case rule.Match != nil: // only to remove lines
 		rule = lines.Rule{Line: "\n", Match: rule.Match} // no line has this text
 	default:

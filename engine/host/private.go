@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
@@ -45,7 +46,7 @@ func (r *Reader) notePrivacy(res *drift.Resource, p string) {
 	for _, ref := range res.Secrets {
 		secret = secret || !r.isKept(ref)
 	}
-	if !closed && len(res.Secrets) == 0 && len(r.hadSecrets(p)) == 0 {
+	if !closed && len(res.Secrets) == 0 && len(r.hadSecrets(p)) == 0 && !expands(res) {
 		return
 	}
 	real := r.realPath(p)
@@ -84,6 +85,11 @@ type watched struct {
 }
 
 func (w watched) Resolve(ctx context.Context, ref drift.SecretRef) (secret.Value, error) {
+	if w.r.isKept(ref) {
+		if content, err := unseal(w.r.own, w.r.cfg.StateDir, "hmac-sha256:"+path.Base(ref.Name)); err == nil {
+			return secret.NewValue(content), nil
+		}
+	}
 	v, err := w.Secrets.Resolve(ctx, ref)
 	if err == nil && !w.r.isKept(ref) {
 		w.r.known.Add(v)
@@ -102,7 +108,11 @@ func (r *Reader) knowSecrets(ctx context.Context) *secret.Known {
 				_, _ = r.cfg.Secrets.Resolve(ctx, ref)
 			}
 		}
+		if len(res.Secrets) > 0 && expands(res) {
+			_, _ = r.secretValues(ctx, res)
+		}
 	}
+	r.formerOnce.Do(r.knowFormerSecrets)
 	return r.known
 }
 
@@ -155,6 +165,9 @@ func (w *Writer) rememberSecrets() error {
 	for _, res := range w.r.ordered {
 		p := pathOf(res)
 		for field, ref := range res.Secrets {
+			if strings.HasPrefix(field, "secrets.") {
+				field = "content" // it can be anywhere in the file
+			}
 			if p != "" && !w.r.isKept(ref) && !slices.Contains(now[p], field) {
 				now[p] = slices.Sorted(slices.Values(append(slices.Clone(now[p]), field)))
 			}

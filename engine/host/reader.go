@@ -56,7 +56,8 @@ type Reader struct {
 	// once has the fields that were secrets in earlier applies, by the path that the manifest had. onceAt has them by the resolved path.
 	once, onceAt map[string][]string
 
-	known *secret.Known
+	known      *secret.Known
+	formerOnce sync.Once
 	// lineTexts has files in which resources manage lines.
 	lineTexts texts
 	managed   managedPaths

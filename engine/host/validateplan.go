@@ -50,7 +50,7 @@ func (r *Reader) planned(ctx context.Context, res *drift.Resource, before *PathC
 	c, render, gone := PathChange{Path: pathOf(res)}, res.Traits().Render, res.Text("state") == absent
 	d := Access{Mode: res.Text("mode"), Owner: res.Text("owner"), Group: res.Text("group")}
 	if render == drift.RenderLines || render == drift.RenderEntry {
-		return r.plannedLine(res, c, before, gone)
+		return r.plannedLine(ctx, res, c, before, gone)
 	}
 	if gone {
 		return c, nil
@@ -102,8 +102,8 @@ func (r *Reader) plannedAccess(c PathChange, before *PathChange, mode, owner, gr
 }
 
 // plannedLine returns a file as it will be with a managed line, or without it.
-func (r *Reader) plannedLine(res *drift.Resource, c PathChange, before *PathChange, absent bool) (PathChange, error) {
-	part, err := renderedPart(res)
+func (r *Reader) plannedLine(ctx context.Context, res *drift.Resource, c PathChange, before *PathChange, absent bool) (PathChange, error) {
+	part, err := r.renderedPart(ctx, res)
 	if err != nil {
 		return c, err
 	}

@@ -60,6 +60,8 @@ type Writer struct {
 
 	// kept counts the bytes of old contents that this run has kept.
 	kept atomic.Int64
+	// firstContents has what files with sealed copies held before the run, by resolved path. mu guards it.
+	firstContents map[string][]byte
 
 	firstEffect sync.Once // runs before the first effect
 	firstErr    error
@@ -73,7 +75,8 @@ func NewWriter(r *Reader, cfg WriteConfig, on EffectFunc) *Writer {
 	own := files.NewWriteTree(cfg.FS, r.cfg.Self)
 	tree := own
 	tree.Fence, tree.Label = r.tree.Fence, r.wantLabel
-	return &Writer{r: r, cfg: cfg, tree: tree, own: own, onEffect: on, editing: make(chan struct{}, 1), consumers: sync.OnceValue(r.findConsumers)}
+	return &Writer{r: r, cfg: cfg, tree: tree, own: own, onEffect: on, editing: make(chan struct{}, 1), consumers: sync.OnceValue(r.findConsumers),
+		firstContents: map[string][]byte{}}
 }
 
 // Do performs a capability of the write side.
@@ -247,6 +250,7 @@ func (w *Writer) remember(ctx context.Context) []error {
 	if _, err := secret.EnsureKey(w.own, w.r.cfg.StateDir); err != nil {
 		return []error{err}
 	}
+	w.r.formerOnce.Do(w.r.knowFormerSecrets)
 	if err := w.rememberSecrets(); err != nil {
 		return []error{err}
 	}

@@ -87,6 +87,9 @@ func content(in guest.Input) (from guest.Value, differs bool) {
 // contents describes the content of a new file: its size, or the name of the secret.
 func contents(declared guest.Value) guest.Change {
 	content := declared.Get("content")
+	if declared.Has("secrets") {
+		return guest.Change{What: "content with secrets", To: place.SecretRefs(declared)}
+	}
 	if secret(declared) {
 		return guest.Change{What: "content from secret", To: content.GetText("secret_ref")}
 	}
@@ -108,7 +111,7 @@ func change(in guest.Input) guest.Change {
 		return guest.Change{What: "content", From: short(found), To: short(in.Declared.Get("content").GetText("sha256"))}
 	}
 	c := contents(in.Declared)
-	if found == "differs" { // otherwise the secret could not be read, and there is nothing to compare
+	if found == "differs" && !in.Declared.Has("secrets") { // otherwise the secret could not be read, and there is nothing to compare
 		c.What = "content differs from secret"
 	}
 	return c
@@ -135,7 +138,7 @@ func decimal(n int64) string { return guest.Shown(guest.Int(n)) }
 
 func params(p place.Place) guest.Value {
 	content := p.Declared.Get("content")
-	if secret(p.Declared) {
+	if content.Has("secret_ref") {
 		return p.Params().With("secret_ref", content.Get("secret_ref"))
 	}
 	return p.Params().With("sha256", content.Get("sha256")).With("size", content.Get("size"))

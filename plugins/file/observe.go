@@ -76,6 +76,7 @@ func managesContent(declared guest.Value, stat read.Stat) bool {
 	return declared.Has("content") && !(declared.Get("once").True() && stat.Kind() == place.File)
 }
 
+// secret reports whether the content is a secret or contains some.
 func secret(declared guest.Value) bool {
-	return !declared.Get("content").Get("secret_ref").IsNull()
+	return declared.Has("secrets") || !declared.Get("content").Get("secret_ref").IsNull()
 }

@@ -12,7 +12,7 @@ plugin: {
 	batch:   "files"
 	undo:    "restore"
 	cleanup: "restore"
-	interprets: ["once", "source", "validate"]
+	interprets: ["once", "secrets", "source", "validate"]
 	conflicts: ["accounts"]
 	observe: {
 		account: scope: ["owner", "group"]

@@ -13,7 +13,7 @@ plugin: {
 	batch:   "files"
 	undo:    "restore"
 	cleanup: "restore"
-	interprets: ["validate"]
+	interprets: ["secrets", "validate"]
 	observe: {
 		file_stat: scope: ["path"]
 		line_state: scope: ["id"]

@@ -120,8 +120,12 @@ func (l *linter) reason(d *declared) {
 
 // openSecret reports files with a secret that everybody on the host can read.
 func (l *linter) openSecret(d *declared) {
-	if len(d.Secrets) > 0 && d.present() && strings.ContainsAny(d.Mode[max(0, len(d.Mode)-1):], "4567") {
-		l.warn(d.Pos, RuleSecret, d.ID+": everybody on the host can read the secret (mode "+d.Mode+")", `write mode: "0600", or "0640" with the group that needs it`)
+	field, mode := "mode", d.Mode
+	if d.Field("secrets") != nil && d.Text("create") != "" {
+		field, mode = "create", d.Text("create")
+	}
+	if len(d.Secrets) > 0 && d.present() && strings.ContainsAny(mode[max(0, len(mode)-1):], "4567") {
+		l.warn(d.Pos, RuleSecret, d.ID+": everybody on the host can read the secret (mode "+mode+")", "write "+field+`: "0600", or "0640" with the group that needs it`)
 	}
 }
 

@@ -72,6 +72,7 @@ func (d *decoder) resource(n *document.Node, index int) (res Declared, ok bool) 
 	switch {
 	case ok && len(d.Wrong) == 0:
 		d.decode(&res, def, key)
+		d.placeholders(&res)
 		if res.Traits().Render == drift.RenderEntry {
 			if _, err := keyed.Parse(res.Declared); err != nil {
 				d.At(n, document.RuleValue, at, err.Error(), "correct format, section, key or value")

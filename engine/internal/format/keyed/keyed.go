@@ -1,4 +1,4 @@
-// Package keyed picks the format of a keyed entry. A new format is a package beside this one and a case in Parse.
+// Package keyed picks the format of a keyed entry. A new format is a package beside this one and a case in Parse and Expand.
 package keyed
 
 import (
@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/internal/format"
 	"gyrum.ai/engine/internal/format/ini"
 	"gyrum.ai/engine/internal/format/jsonfile"
+	"gyrum.ai/engine/internal/placeholder"
 )
 
 // Parse returns the entry that a declared record describes with its fields format, section, key and value.
@@ -43,4 +44,23 @@ func Parse(declared []byte) (format.Entry, error) {
 		return jsonfile.Entry{Path: append(names, d.Key), Value: d.Value}, nil
 	}
 	return nil, fmt.Errorf("unknown format %q; use ini or json", d.Format)
+}
+
+// ErrUnfit means that a format cannot hold a value with its secrets.
+var ErrUnfit = errors.New("a secret does not fit the format")
+
+// Expand returns an entry with the placeholders in its value expanded. expand gets the filter that the format needs.
+func Expand(entry format.Entry, expand func(text, fallback string) (string, error)) (_ format.Entry, err error) {
+	switch e := entry.(type) {
+	case ini.Entry:
+		if e.Value, err = expand(e.Value, ""); err == nil && e.Check() != nil {
+			err = fmt.Errorf("%w: %w", ErrUnfit, e.Check())
+		}
+		return e, err
+	case jsonfile.Entry:
+		text, err := expand(string(e.Value), placeholder.JSON)
+		e.Value = []byte(text)
+		return e, err
+	}
+	return nil, ErrUnfit
 }

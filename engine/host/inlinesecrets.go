@@ -1,0 +1,126 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/engine/internal/placeholder"
+)
+
+// expands reports whether a resource writes a text with placeholders for secrets.
+func expands(res *drift.Resource) bool {
+	return res.Field("secrets") != nil && res.Text("state") != absent
+}
+
+// secretValues resolves the field secrets by name, and makes the escaped values known as secrets too.
+func (r *Reader) secretValues(ctx context.Context, res *drift.Resource) (map[string]string, error) {
+	values := map[string]string{}
+	for _, field := range slices.Sorted(maps.Keys(res.Secrets)) {
+		name, ok := strings.CutPrefix(field, "secrets.")
+		if !ok {
+			continue
+		}
+		value, err := r.cfg.Secrets.Resolve(ctx, res.Secrets[field])
+		if err != nil {
+			return values, err
+		}
+		if values[name] = value.Variable(); values[name] == "" {
+			return values, fault.New(fault.SecretUnresolved, "the secret %s is empty", res.Secrets[field])
+		}
+		for _, filter := range []string{placeholder.JSON, placeholder.URL} {
+			r.known.Add(secret.NewValue([]byte(placeholder.Escape(values[name], filter))))
+		}
+	}
+	return values, nil
+}
+
+// expand returns a text of a resource with its secrets. fallback is as in placeholder.Expand.
+func (r *Reader) expand(ctx context.Context, res *drift.Resource, text, fallback string) (string, error) {
+	values, err := r.secretValues(ctx, res)
+	if err != nil {
+		return "", err
+	}
+	if text, err = placeholder.Expand(text, values, fallback); err != nil {
+		return "", fault.New(fault.SecretUnresolved, "%w", err)
+	}
+	return text, nil
+}
+
+// expandLines expands a line or a block. It fails if the result could not be found again.
+func (r *Reader) expandLines(ctx context.Context, res *drift.Resource, text string, block bool, match *regexp.Regexp) (string, error) {
+	if !expands(res) {
+		return text, nil
+	}
+	text, err := r.expand(ctx, res, text, "")
+	switch {
+	case err != nil:
+		return "", err
+	case strings.ContainsAny(text, "\r\x00"):
+		return "", fault.New(fault.SecretUnresolved, "a secret contains a carriage return or NUL; escape it, or declare the whole file")
+	case !block && strings.Contains(text, "\n"):
+		return "", fault.New(fault.SecretUnresolved, "a secret has several lines; escape it, or use block")
+	case match != nil && !match.MatchString(text):
+		return "", fault.New(fault.SecretUnresolved, "match does not find the line with its secret, so it would stay after a rotation; match only its public part")
+	}
+	return text, nil
+}
+
+// knowFormerSecrets makes the values known that files have in the places of secrets. A service may print them after a rotation.
+func (r *Reader) knowFormerSecrets() {
+	for _, res := range r.ordered {
+		if len(res.Secrets) == 0 || !expands(res) {
+			continue
+		}
+		template, key := cmp.Or(res.Text("block"), res.Text("line")), ""
+		if res.Content != nil {
+			raw, _ := res.Content.Open() // the resource's item reports errors
+			template = string(raw)
+		} else if res.Traits().Render == drift.RenderEntry {
+			template, key = res.Text("value"), res.Text("key")
+		}
+		content, _ := r.tree.Read(pathOf(res), placeholder.MaxExpanded)
+		for _, value := range placeholder.Former(string(content), template, key) {
+			r.known.Add(secret.NewValue([]byte(value)))
+		}
+	}
+}
+
+// templatePath returns where the text with placeholders is kept that an apply last wrote to a path.
+func (r *Reader) templatePath(p string) string {
+	return contentPath(r.cfg.StateDir, canonical.Digest([]byte(r.realPath(p)))) + ".template"
+}
+
+// keepTemplate records which lines of a file are public. If that fails, later diffs hide more.
+func (w *Writer) keepTemplate(res *drift.Resource) {
+	if res == nil || res.Content == nil || !expands(res) {
+		return
+	}
+	if raw, err := res.Content.Open(); err == nil {
+		w.keepOwn(w.r.templatePath(pathOf(res)), raw)
+	}
+}
+
+// keepOwn writes a file among the kept contents. An apply does not fail because of one.
+func (w *Writer) keepOwn(at string, content []byte) {
+	if w.kept.Add(int64(len(content))) <= maxContents && w.own.MakeOwn(path.Dir(at)) == nil {
+		_ = w.own.Replace(at, content, files.Owner{Mode: 0o600, UID: w.r.cfg.Self, GID: uint32(os.Getegid())})
+	}
+}
+
+// redact reduces the content of a file with secrets to text from the catalog.
+func (r *Reader) redact(ctx context.Context, res *drift.Resource, content, template []byte) []byte {
+	values, _ := r.secretValues(ctx, res) // lines with an unresolved secret are hidden
+	earlier, _ := r.own.Read(r.templatePath(pathOf(res)), placeholder.MaxTemplate)
+	return []byte(placeholder.Redact(string(content), values, string(template), string(earlier)))
+}
