@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine"
 	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/member"
@@ -62,8 +63,13 @@ func (p *program) runAgent(cmd *cobra.Command, c agent.Config) error {
 
 	machine := p.config()
 	var once sync.Once // the agent opens the machine again and again, but a process cannot leave its confinement
-	confine := p.confine(p.flags.stateDir)
-	machine.BeforeReading = func(cache string) { once.Do(func() { confine(cache) }) }
+	confine, narrow := p.confine(engine.AllPrivileges, p.flags.stateDir)
+	machine.BeforeReading = func(cache string) {
+		once.Do(func() {
+			confine(cache)
+			narrow(engine.AllPrivileges) // a later catalog may need any that the agent's unit grants
+		})
+	}
 	m, err := p.newMember(machine)
 	if err != nil {
 		return err

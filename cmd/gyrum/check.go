@@ -105,12 +105,14 @@ func (p *program) check(cmd *cobra.Command, sel *selectionFlags, flags checkFlag
 		defer copied.Close()
 	}
 	c := p.config()
-	c.BeforeReading = p.confine(folders...)
+	confine, narrow := p.confine(engine.AllPrivileges, folders...)
+	c.BeforeReading = confine
 	e, err := p.openHost(cmd, c)
 	if err != nil {
 		return p.failedCheck(cmd, flags, err)
 	}
 	defer e.Close()
+	narrow(e.Privileges())
 	bar.Say("checking " + e.Target().Host)
 	report, err := checkAndRecord(cmd.Context(), e, engine.CheckOptions{Selection: sel.selection(), Simulate: flags.speculate}, tape)
 	bar.Close()

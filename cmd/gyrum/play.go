@@ -52,7 +52,7 @@ func (p *program) checkTape(cmd *cobra.Command, sel *selectionFlags, flags check
 		return err
 	}
 	c := p.config()
-	c.BeforeReading = p.confine()
+	c.BeforeReading, _ = p.confine(0)
 	e, err := p.opened(untilStopped(cmd.Context(), func() (*engine.Engine, error) { return engine.OpenTape(c, t) }))
 	if err != nil {
 		return err

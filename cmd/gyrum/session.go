@@ -58,16 +58,23 @@ func (p *program) opened(e *engine.Engine, err error) (*engine.Engine, error) {
 }
 
 // confine returns a function for engine.Config.BeforeReading. It restricts the process: from then on it can write only in the
-// cache and in the given folders, which must exist.
-func (p *program) confine(folders ...string) func(cache string) {
+// cache and in the given folders, which must exist. It keeps the extra capabilities until narrow says which of them are needed.
+func (p *program) confine(extra confine.Extra, folders ...string) (begin func(cache string), narrow func(confine.Extra)) {
+	var status confine.Status
+	narrow = func(needed confine.Extra) {
+		status.Narrow(needed)
+		p.log(status.String())
+	}
 	return func(cache string) {
 		if cache != "" {
 			folders = append([]string{cache}, folders...)
 		}
-		status := confine.Reading(folders...)
+		status = confine.ReadingWith(extra, folders...)
 		os.Setenv("TMPDIR", status.Temp)
-		p.log(status.String())
-	}
+		if extra == 0 {
+			p.log(status.String())
+		}
+	}, narrow
 }
 
 // store opens the plugins that the program was built with.

@@ -46,6 +46,9 @@ const (
 	ConflictMembership = "membership"
 	ConflictSSHKey     = "ssh_key"
 	ConflictRepository = "apt_repository"
+	ConflictSysctl     = "sysctl"
+	ConflictNftables   = "nftables"
+	ConflictUFW        = "ufw"
 
 	BatchNone     = "none"
 	BatchFiles    = "files"
@@ -149,7 +152,8 @@ func (t *Traits) checkDispatch() error {
 	return cmp.Or(
 		oneOf("render", slices.Sorted(maps.Keys(renderers)), t.Render),
 		oneOf("interprets", interpretable, t.Interprets...),
-		oneOf("conflicts", []string{ConflictAccounts, ConflictAccountID, ConflictMembership, ConflictSSHKey, ConflictRepository}, t.Conflicts...),
+		oneOf("conflicts", []string{ConflictAccounts, ConflictAccountID, ConflictMembership, ConflictSSHKey, ConflictRepository,
+			ConflictSysctl, ConflictNftables, ConflictUFW}, t.Conflicts...),
 		oneOf("batch", []string{t.usual().Batch, BatchNone}, t.Batch),
 		oneOf("undo", []string{Restore, Redeclare, Never}, t.Undo),
 		oneOf("cleanup", []string{t.usual().Cleanup, Redeclare, Never}, t.Cleanup))

@@ -12,16 +12,16 @@ import (
 // keptCapability is the one capability that a check needs as root: to read files whatever their mode is.
 const keptCapability = unix.CAP_DAC_READ_SEARCH
 
-// dropCapabilities removes all capabilities but keptCapability from every thread, for good. It returns the names of
+// dropCapabilities removes all capabilities but keptCapability and the extra ones from every thread, for good. It returns the names of
 // those that are left.
-func dropCapabilities() ([]string, error) {
+func dropCapabilities(extra Extra) ([]string, error) {
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	var data [2]unix.CapUserData
 	if err := unix.Capget(&header, &data[0]); err != nil {
 		return nil, fmt.Errorf("reading them: %w", err)
 	}
 	const bit = uint32(1) << keptCapability
-	data[0].Permitted &= bit
+	data[0].Permitted &= bit | uint32(extra)
 	data[0].Effective = data[0].Permitted
 	data[0].Inheritable = 0
 	data[1] = unix.CapUserData{}
@@ -29,10 +29,26 @@ func dropCapabilities() ([]string, error) {
 	if errno != 0 {
 		return nil, fmt.Errorf("capset: %w", errno)
 	}
-	if data[0].Permitted == 0 {
-		return nil, nil
+	var names []string
+	for number, name := range []string{keptCapability: "dac_read_search", unix.CAP_NET_ADMIN: "net_admin", unix.CAP_NET_RAW: "net_raw"} {
+		if data[0].Permitted&(1<<number) != 0 {
+			names = append(names, name)
+		}
 	}
-	return []string{"dac_read_search"}, nil
+	return names, nil
+}
+
+// Narrow drops the capabilities that ReadingWith kept, except for these.
+func (s *Status) Narrow(extra Extra) {
+	if s.NoDrop == nil && len(s.Capabilities) > 0 {
+		s.Capabilities, s.NoDrop = dropCapabilities(extra)
+	}
+}
+
+// ReadsFirewall reports whether the process may read the firewall.
+func ReadsFirewall() bool {
+	var data [2]unix.CapUserData
+	return unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &data[0]) == nil && data[0].Effective&netAdmin != 0
 }
 
 // setNoNewPrivs sets no_new_privs for every thread: execve(2) grants no privileges from then on. Without it, a

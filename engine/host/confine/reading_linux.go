@@ -13,7 +13,10 @@ var writableDevices = []string{os.DevNull, "/dev/tpmrm0"}
 //
 // Landlock does not cover everything. The process can still change mode, owner, times and attributes of its user's
 // files, and can still talk to sockets.
-func Reading(folders ...string) Status {
+func Reading(folders ...string) Status { return ReadingWith(0, folders...) }
+
+// ReadingWith is like Reading, but keeps extra capabilities if the process has them.
+func ReadingWith(extra Extra, folders ...string) Status {
 	s := Status{Writable: folders}
 	if err := setNoNewPrivs(); err != nil {
 		s.NoLandlock, s.NoDrop = err, err
@@ -24,6 +27,6 @@ func Reading(folders ...string) Status {
 		s.Writable = writable
 	}
 	s.Landlock, s.NoLandlock = restrictWrites(writable)
-	s.Capabilities, s.NoDrop = dropCapabilities()
+	s.Capabilities, s.NoDrop = dropCapabilities(extra)
 	return s
 }

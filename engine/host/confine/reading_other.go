@@ -14,3 +14,12 @@ func Reading(folders ...string) Status {
 	err := fmt.Errorf("%s has no Landlock: %w", runtime.GOOS, errors.ErrUnsupported)
 	return Status{NoLandlock: err, NoDrop: err, Writable: folders, Temp: os.TempDir()}
 }
+
+// ReadingWith is Reading.
+func ReadingWith(_ Extra, folders ...string) Status { return Reading(folders...) }
+
+// Narrow does nothing.
+func (*Status) Narrow(Extra) {}
+
+// ReadsFirewall reports false.
+func ReadsFirewall() bool { return false }

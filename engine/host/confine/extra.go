@@ -1,0 +1,9 @@
+package confine
+
+// Extra is a set of Linux capabilities, by their bits, that some queries need besides reading files.
+type Extra uint32
+
+const netAdmin, netRaw = 1 << 12, 1 << 13
+
+// Firewall permits reading the firewall. The kernel has no capability for reading only, and legacy iptables uses a raw socket.
+const Firewall Extra = netAdmin | netRaw
