@@ -25,7 +25,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		return nil, errors.New("a tape can be checked, but not changed")
 	}
 	writing := e.machine.Writing()
-	result, err := apply.Run(ctx, &apply.Options{
+	options := &apply.Options{
 		Options:  e.planOptions(CheckOptions{Selection: o.Selection}),
 		Observer: e.observer(ctx),
 		NewObserver: func(ctx context.Context) plan.Observer {
@@ -39,10 +39,14 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		StateFS: writing.FS, Locker: e.config.Locker,
 		NewExecutor: func(ctx context.Context, on host.EffectFunc) (apply.Executor, error) {
 			w := host.NewWriter(e.reader, writing, on)
-			return executor{w, e.store.RestrictedRequest(e.catalog.restrictions)}, nil
+			return executor{w, e.store.RestrictedRequest(e.catalog.restrictions), e.patch}, nil
 		},
 		Settings: o.Settings,
-	})
+	}
+	if e.patch != nil {
+		return e.applyPatch(ctx, options)
+	}
+	result, err := apply.Run(ctx, options)
 	if err == nil && result.After != nil {
 		run := status.Run{ID: result.Executed.RunID, At: result.After.FinishedAt, ExitCode: result.ExitCode(), Catalog: result.After.Catalog}
 		if len(result.Executed.Interrupted) > 0 { // the apply may not have settled all of them
@@ -59,10 +63,14 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 type executor struct {
 	*host.Writer
 	request host.Request
+	patch   *patching
 }
 
 // Apply implements apply.Executor.
 func (e executor) Apply(ctx context.Context, actions []drift.ApplyInput) []drift.ApplyOutput {
+	if e.patch != nil {
+		return e.patch.Apply(ctx, e.Writer, actions, e.request)
+	}
 	return e.Together(ctx, actions, e.request)
 }
 

@@ -29,6 +29,9 @@ func (e *Engine) Check(ctx context.Context, o CheckOptions) (*drift.Report, erro
 		e.reader.Forget() // what an earlier check of the same engine saw
 		defer e.reader.CloseFolders()
 	}
+	if e.patch != nil {
+		return e.checkPatch(ctx)
+	}
 	p, err := e.plan(ctx, e.planOptions(o))
 	if err != nil {
 		return nil, err

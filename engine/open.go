@@ -95,6 +95,8 @@ type Engine struct {
 	catalogTime time.Duration
 	// tape is set if the engine checks a tape instead of a machine.
 	tape *player
+	// patch is set after PlanPatch.
+	patch *patching
 }
 
 // CatalogError is the error for a catalog that has mistakes in the files that the host uses.

@@ -25,6 +25,8 @@ import (
 // applyFlags are the flags of apply.
 type applyFlags struct {
 	selectionFlags
+	patch *engine.PatchOptions // nil unless this is a patch
+
 	dryRun        bool
 	rehearse      bool
 	within        time.Duration // until the apply is undone if nobody confirms it; 0 for never
@@ -199,6 +201,12 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 		return err
 	}
 	defer e.Close()
+	if a.patch != nil {
+		bar.Say("looking for updates")
+		if err := p.planPatch(cmd, e, a); err != nil {
+			return err
+		}
+	}
 	if a.rehearse {
 		r, err := p.rehearse(cmd, e, &a.selectionFlags)
 		if err == nil && p.flags.format.value == formatText {
@@ -207,6 +215,10 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 		if err := rehearsed(r, err); err != nil {
 			return err
 		}
+	}
+	if a.patch != nil && a.dryRun {
+		bar.Close()
+		return p.showPatch(cmd, e, a)
 	}
 
 	if err := a.refuse(p); err != nil {

@@ -97,8 +97,8 @@ func (p *program) rehearse(cmd *cobra.Command, e *engine.Engine, sel *selectionF
 	bar.Say("rehearsing on a copy of this machine")
 	return p.inCopy(cmd, p.withSecrets(rehearse.Options{
 		Program: program, Units: e.Units(),
-		Arguments: append([]string{"apply", "--auto-confirm", "--rename", "--output=json", "--catalog=" + p.flags.catalog, "--host=" + e.Target().Host,
-			"--state-dir=" + p.flags.stateDir}, sel.arguments()...),
+		Arguments: slices.Concat(rehearsedCommand(e), []string{"--auto-confirm", "--rename", "--output=json", "--catalog=" + p.flags.catalog, "--host=" + e.Target().Host,
+			"--state-dir=" + p.flags.stateDir}, sel.arguments()),
 	}))
 }
 

@@ -101,7 +101,7 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 		Args:          func(cmd *cobra.Command, args []string) error { return unknownCommand(cmd, args) },
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if known, err := status.Read(stateFS(), p.flags.stateDir); err == nil && known != nil {
-				return p.showStatus(known, false)
+				return p.showStatus(cmd, known, false)
 			}
 			cmd.SetOut(p.err)
 			if err := cmd.Help(); err != nil {
@@ -137,7 +137,7 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 	p.flags.add(root, p.getenv)
 	completeFlag(root, "host", p.completeHosts)
 	completeFlag(root, "output", cobra.FixedCompletions(p.flags.format.of, cobra.ShellCompDirectiveNoFileComp))
-	addGroup(root, everyDay, onlyReads(newStatusCmd(p)), newCheckCmd(p), newRehearseCmd(p), newApplyCmd(p), newConfirmCmd(p), newUndoCmd(p), newDoctorCmd(p))
+	addGroup(root, everyDay, onlyReads(newStatusCmd(p)), newCheckCmd(p), newRehearseCmd(p), newApplyCmd(p), newPatchCmd(p), newConfirmCmd(p), newUndoCmd(p), newDoctorCmd(p))
 	addGroup(root, "Authoring", newInitCmd(p), newAdoptCmd(p), onlyReads(newValidateCmd(p)), onlyReads(newLintCmd(p)), onlyReads(newRenderCmd(p)), onlyReads(newDiffCatalogCmd(p)), newRoleCmd(p), newSecretCmd(p), newTestCmd(p), newReplayCmd(p), onlyReads(newExplainCmd(p)))
 	addGroup(root, "Records", onlyReads(newHistoryCmd(p)), onlyReads(newShowCmd(p)), onlyReads(newEventsCmd(p)), newTapeCmd(p))
 	addGroup(root, theMachine, newBootstrapCmd(p), newJoinCmd(p), newAgentCmd(p), newPauseCmd(p), newCleanupCmd(p), onlyReads(newUntrackedCmd(p)))

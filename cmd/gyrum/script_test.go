@@ -31,11 +31,16 @@ func TestMain(m *testing.M) {
 func TestScripts(t *testing.T) {
 	cache := scriptCache(t)
 	program := evaluator(t)
+	apt, err := filepath.Abs("testdata/apt.conf")
+	if err != nil {
+		t.Fatal(err)
+	}
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("UID", strconv.Itoa(os.Getuid()))
 			e.Setenv("GID", strconv.Itoa(os.Getgid()))
+			e.Setenv("APT_CONFIG", apt)
 			e.Setenv("CACHE", cache)
 			e.Setenv("GYRUM", program)
 			e.Setenv("STATE", filepath.Join(e.WorkDir, "state"))

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/engine/updates"
 )
 
 func newStatusCmd(p *program) *cobra.Command {
@@ -26,6 +27,7 @@ func newStatusCmd(p *program) *cobra.Command {
 gyrum-check.timer, check --save and apply update that result.
 
 It also shows anything that blocks applies, and whether the catalog checkout is up to date.
+Pending updates, the age of the package lists and a due reboot are shown, but are not drift.
 gyrum without a command does the same.
 
 Exit codes: those of the last check, or 2 if an undo or a cleanup came after it.`,
@@ -45,7 +47,7 @@ Exit codes: those of the last check, or 2 if an undo or a cleanup came after it.
 			if known == nil {
 				return errors.New("no check or apply of this host is recorded yet; run gyrum check --save, or gyrum apply")
 			}
-			return p.showStatus(known, metrics)
+			return p.showStatus(cmd, known, metrics)
 		},
 	}
 	cmd.Flags().BoolVar(&fetch, "fetch", false, "fetch the catalog's upstream first")
@@ -54,7 +56,7 @@ Exit codes: those of the last check, or 2 if an undo or a cleanup came after it.
 }
 
 // showStatus prints what is known about the host, as metrics if these are wanted. It returns the exit code of the last check as an error.
-func (p *program) showStatus(known *status.Status, metrics bool) error {
+func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics bool) error {
 	now := time.Now()
 	s := text.Status{Status: known, Catalog: catalog.CheckoutOf(p.flags.catalog, known.Host)}
 	var err error
@@ -74,6 +76,7 @@ func (p *program) showStatus(known *status.Status, metrics bool) error {
 		s.Applying = err.Error()
 		s.Interrupted = nil
 	}
+	s.Updates = (&updates.Reader{CacheDir: p.cacheDir()}).Read(cmd.Context())
 	if metrics {
 		fmt.Fprint(p.out, text.Metrics(s))
 		return nil

@@ -45,6 +45,11 @@ type Options struct {
 	// NewExecutor returns the writing side. It is called once, after the plan was confirmed and the journal opened. The executor
 	// must report every effect to on.
 	NewExecutor func(ctx context.Context, on host.EffectFunc) (Executor, error)
+	// Stage, when set, selects the steps of each pass among the possible ones, and passes go on until it selects none. The confirmation
+	// covers them all, so the observer must limit what a later plan can have. failed reports whether an action has failed.
+	Stage func(all, possible []*plan.Step, failed bool) []*plan.Step
+	// Verify, when set, receives the last observation before it is recorded. An error fails the run.
+	Verify func(after *drift.Report) error
 
 	Settings
 }

@@ -16,6 +16,9 @@ import (
 // maxPasses is how often an apply with AutoConfirm goes over the host.
 const maxPasses = 3
 
+// maxStages is that limit for an apply with Options.Stage.
+const maxStages = 8
+
 // pass is one way through the steps of a plan.
 type pass struct {
 	hash    string // of the pass's plan
@@ -29,7 +32,7 @@ type pass struct {
 
 // passes goes over the host until this run can do nothing more, and returns the last plan.
 func (r *run) passes(p *plan.Plan) (last *plan.Plan, err error) {
-	before := r.Fingerprint(p.Steps)
+	before := r.Fingerprint(r.remaining(p, 1))
 	for number := 1; ; number++ {
 		begun := len(r.begun)
 		r.runPass(p, r.remaining(p, number), number)
@@ -47,14 +50,14 @@ func (r *run) passes(p *plan.Plan) (last *plan.Plan, err error) {
 		last = next
 		remaining := r.remaining(next, number+1)
 		after := r.Fingerprint(remaining)
-		if !r.AutoConfirm || err != nil || r.broken != nil || len(remaining) == 0 || len(r.begun) == begun || after == before {
+		if !r.AutoConfirm && r.Stage == nil || err != nil || r.broken != nil || len(remaining) == 0 || len(r.begun) == begun || after == before {
 			return last, err
 		}
 		if r.stop.Err() != nil {
 			r.interrupted = true
 			return last, err
 		}
-		if number == maxPasses {
+		if number == maxPasses && r.Stage == nil || number == maxStages {
 			return last, err
 		}
 		before, p = after, next
@@ -78,12 +81,16 @@ func (r *run) lookAgain(p *plan.Plan) (*plan.Plan, error) {
 
 // remaining lists the steps of a pass: in the first one every step, later only those that this run can still do something about.
 func (r *run) remaining(p *plan.Plan, number int) []*plan.Step {
-	if number == 1 {
+	if number == 1 && r.Stage == nil {
 		return p.Steps
 	}
-	return slices.DeleteFunc(slices.Clone(p.Steps), func(s *plan.Step) bool {
+	possible := slices.DeleteFunc(slices.Clone(p.Steps), func(s *plan.Step) bool {
 		return !s.Acts() || r.failed[s.Resource.ID] || r.ranOnce[s.Resource.ID] || r.failures.HoldBack(s, &r.Target) != ""
 	})
+	if r.Stage != nil {
+		return r.Stage(p.Steps, possible, len(r.failed) > 0)
+	}
+	return possible
 }
 
 // runPass goes through the steps group by group, one after another or several roles at once.

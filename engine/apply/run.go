@@ -68,6 +68,9 @@ func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, sta
 	r.executor.Tidy(cut)
 	result := &Result{Plan: p.Report}
 	last, err := r.passes(p)
+	if o.Verify != nil && last != nil {
+		err = errors.Join(err, o.Verify(last.Report))
+	}
 	if o.Ended != nil && p.Acts() {
 		err = errors.Join(err, o.Ended())
 	}

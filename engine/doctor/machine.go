@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"bytes"
 	"context"
 	"crypto/x509"
 	"encoding/pem"
@@ -17,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/host/dpkg"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/status"
 )
@@ -163,12 +162,12 @@ func packages(ctx context.Context, _ Machine) []Finding {
 
 // sources finds out whether apt can read its sources. One wrong file keeps it from reading all of them, and nothing can be installed.
 func sources(ctx context.Context, m Machine) []Finding {
-	var said bytes.Buffer
-	end, err := process.Run(ctx, process.Spec{Argv: []string{"apt-get", "indextargets"}, Env: process.ToolEnv(), Timeout: toolTime, Stderr: &said})
-	if err != nil || end.TimedOut || end.Exit == 0 {
+	ctx, cancel := context.WithTimeout(ctx, toolTime)
+	defer cancel()
+	text := dpkg.SourceErrors(ctx)
+	if text == "" || ctx.Err() != nil {
 		return nil
 	}
-	text := said.String()
 	if m.Hide != nil {
 		text = m.Hide(text)
 	}

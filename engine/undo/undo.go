@@ -323,6 +323,9 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 	known := map[string]*thing{}
 	types = withRecorded(types, log)
 	for i, it := range log.Items {
+		if cleanup && it.Role == drift.PatchRole {
+			continue // no manifest ever declared a new dependency, such as a kernel
+		}
 		t := thingOf(it, types, cleanup)
 		if before := log.Before(it.Resource.ID); before != nil && (t.Kind == drift.Unit || t.Kind == drift.Package) {
 			t.Observed = before // another package of the run may have installed or started it before its own action

@@ -16,19 +16,14 @@ import (
 func (m *Manager) CheckSource(ctx context.Context, file string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	argv := slices.Concat([]string{"apt-get"}, aptOptions(readOnly), []string{"-o", "Dir::Etc::sourcelist=" + file, "-o", "Dir::Etc::sourceparts=" + os.DevNull,
-		"indextargets", "--no-release-info", "--format", "$(SITE) $(RELEASE) $(COMPONENT)\t$(METAKEY)\t$(FILENAME)", "Created-By: Packages"})
-	targets, err := run(ctx, true, argv...)
+	targets, err := indexTargets(ctx, "-o", "Dir::Etc::sourcelist="+file, "-o", "Dir::Etc::sourceparts="+os.DevNull)
 	if err != nil {
 		return err
 	}
-	if targets.exit != 0 {
-		return fault.New(fault.Invalid, "%s", errorLines(targets.err))
-	}
-	if !m.isRefreshed() && (sourcesChanged() || unlisted(targets.out) != nil) {
+	if !m.isRefreshed() && (sourcesChanged() || unlisted(targets) != nil) {
 		m.refresh(ctx)
 	}
-	switch names := unlisted(targets.out); {
+	switch names := unlisted(targets); {
 	case names == nil:
 		return nil
 	case m.notFetched != nil:
@@ -36,6 +31,16 @@ func (m *Manager) CheckSource(ctx context.Context, file string) error {
 	default:
 		return fault.New(fault.NotAvailable, "apt has no package list for %s: the repository lacks the component or the architecture", joinNames(names))
 	}
+}
+
+// indexTargets returns the package lists that apt's sources ask for, as unlisted reads them.
+func indexTargets(ctx context.Context, options ...string) (string, error) {
+	a, err := run(ctx, true, slices.Concat([]string{"apt-get"}, aptOptions(readOnly, options),
+		[]string{"indextargets", "--no-release-info", "--format", "$(SITE) $(RELEASE) $(COMPONENT)\t$(METAKEY)\t$(FILENAME)", "Created-By: Packages"})...)
+	if err == nil && a.exit != 0 {
+		err = fault.New(fault.Invalid, "%s", errorLines(a.err))
+	}
+	return a.out, err
 }
 
 // unlisted returns the components among apt's index targets that have a package list for none of their architectures.

@@ -79,13 +79,8 @@ func (m *Manager) repair(ctx context.Context, changes []host.PackageChange) erro
 	if err != nil || !db.unfinished() {
 		return err
 	}
-	a, err := m.change(ctx, "dpkg", "--force-confdef", "--force-confold", "--configure", "-a")
-	m.forget()
-	if err != nil {
+	if err := m.configurePending(ctx); err != nil {
 		return err
-	}
-	if interrupted() {
-		return fault.New(fault.Failed, "dpkg was interrupted earlier and dpkg --configure -a does not complete it: %s", lastLines(a.err))
 	}
 	if db, err = m.database(ctx); err != nil {
 		return err
@@ -112,6 +107,19 @@ func (m *Manager) repair(ctx context.Context, changes []host.PackageChange) erro
 		if db, err = m.database(ctx); err != nil || !slices.ContainsFunc(db.half, isBroken) {
 			return err
 		}
+	}
+	return nil
+}
+
+// configurePending replays dpkg's journal and configures the unpacked packages that can be.
+func (m *Manager) configurePending(ctx context.Context) error {
+	a, err := m.change(ctx, "dpkg", "--force-confdef", "--force-confold", "--configure", "-a")
+	m.forget()
+	if err != nil {
+		return err
+	}
+	if interrupted() {
+		return fault.New(fault.Failed, "dpkg was interrupted earlier and dpkg --configure -a does not complete it: %s", lastLines(a.err))
 	}
 	return nil
 }

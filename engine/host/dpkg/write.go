@@ -156,7 +156,11 @@ func (c *changing) attempt(ctx context.Context, open []target) (again bool, err 
 	if err != nil || a.exit == 0 {
 		return false, err
 	}
-	return strings.Contains(a.err, "Failed to fetch") || strings.Contains(a.err, "Unable to fetch"), c.explain(ctx, open, a.err)
+	return downloadFailed(a.err), c.explain(ctx, open, a.err)
+}
+
+func downloadFailed(messages string) bool {
+	return strings.Contains(messages, "Failed to fetch") || strings.Contains(messages, "Unable to fetch")
 }
 
 // isPossible reports whether a simulation that is still valid has shown that apt can make these changes and removes

@@ -46,5 +46,6 @@ func Metrics(st Status) string {
 		}
 		metric("agent_needs_help", "1 while the agent cannot complete a full check, or has stopped applying.", needsHelp)
 	}
+	updateMetrics(st.Updates, metric)
 	return b.String()
 }

@@ -142,11 +142,13 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 			did = append(did, fmt.Sprintf("%d %s", n[st], st))
 		}
 	}
-	if len(did) == 0 {
+	if len(did) == 0 && after.Patch != nil {
+		did = []string{"nothing to patch"}
+	} else if len(did) == 0 {
 		did = []string{"nothing to do, " + findings.Count(after.Stats.ResourcesChecked, "resource") + " in sync"}
 	}
 	verdict := s.paint(green, "converged")
-	if left > 0 || n[drift.Failed]+n[drift.Blocked] > 0 {
+	if left > 0 || n[drift.Failed]+n[drift.Blocked] > 0 || after.Patch != nil && len(after.Patch.Unhealthy) > 0 {
 		verdict = s.paint(red, "not converged")
 		if left > 0 {
 			did = append(did, fmt.Sprintf("%d still not as declared", left))
@@ -154,6 +156,7 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 	}
 	fmt.Fprintf(&b, "%s: %s, host %s, %s\n", verdict, strings.Join(did, ", "), Clean(after.Host),
 		Duration(after.FinishedAt.Sub(executed.StartedAt)))
+	s.patchNotes(&b, after.Patch)
 	if u := after.Upgraded; u != nil {
 		fmt.Fprintf(&b, "finished by gyrum %s; the host now has gyrum %s\n", Clean(u.FinishedBy), Clean(u.Installed))
 	}

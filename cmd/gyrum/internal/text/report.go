@@ -54,6 +54,7 @@ func (s Style) Plan(r *drift.Report, o Options) string {
 	if o.Unseen != "" && slices.ContainsFunc(r.Items, func(it drift.Item) bool { return it.Reason.Code == "unobservable" }) {
 		s.paragraph(&b, o.Unseen)
 	}
+	s.patchNotes(&b, r.Patch)
 	if o.Quiet {
 		return b.String()
 	}
@@ -231,6 +232,9 @@ func (s Style) summary(b *strings.Builder, r *drift.Report) {
 	}
 	host := Clean(r.Host)
 	switch {
+	case r.Patch != nil && len(r.Items) == 0:
+		b.WriteString(host + ": nothing to patch" + took + "\n")
+		return
 	case r.Stats.ResourcesChecked == 0 && len(r.Ignored) > 0:
 		b.WriteString(host + ": nothing to check" + took + "\n")
 		return
@@ -259,7 +263,9 @@ func (s Style) summary(b *strings.Builder, r *drift.Report) {
 	add(n[drift.SeverityError], red, findings.Count(n[drift.SeverityError], "error"))
 	add(held, "", fmt.Sprintf("%d waiting", held))
 	add(n[drift.SeverityWarn], yellow, findings.Count(n[drift.SeverityWarn], "warning"))
-	add(r.Stats.InSync, "", fmt.Sprintf("%d in sync", r.Stats.InSync))
+	if r.Patch == nil { // a patch has no items for earlier drift
+		add(r.Stats.InSync, "", fmt.Sprintf("%d in sync", r.Stats.InSync))
+	}
 	b.WriteString(host + ": " + strings.Join(parts, ", ") + took + "\n")
 }
 

@@ -23,6 +23,7 @@ type Status struct {
 	Interrupted []drift.Interrupted `json:"interrupted,omitempty"`
 	Paused      *pause.Pause        `json:"paused,omitempty"`
 	Unconfirmed *undo.Pending       `json:"unconfirmed,omitempty"`
+	Updates     *drift.Updates      `json:"updates,omitempty"`
 	// Agent is what the agent remembers. It is nil if there never was one.
 	Agent *agent.State `json:"-"`
 }
@@ -64,6 +65,7 @@ func (s Style) Status(st Status, now time.Time) string {
 	for _, line := range st.remarks(now) {
 		s.paragraph(&b, line)
 	}
+	s.updates(&b, st.Updates, now)
 	return b.String()
 }
 

@@ -1,0 +1,74 @@
+package text
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/engine/drift"
+)
+
+// updates writes the patch level of a host. u may be nil.
+func (s Style) updates(b *strings.Builder, u *drift.Updates, now time.Time) {
+	if u == nil {
+		return
+	}
+	line := "Pending updates are unknown: " + strings.TrimSuffix(u.Unknown, ".") + "."
+	if u.Pending != nil && u.Security != nil {
+		line = fmt.Sprintf("%s pending (%d security).", findings.Count(*u.Pending, "update"), *u.Security)
+	}
+	if !u.ListsAt.IsZero() {
+		line += " Package lists updated " + ago(now, u.ListsAt) + "."
+	}
+	s.paragraph(b, line)
+	var security []string
+	for _, p := range u.Packages {
+		if p.Security {
+			security = append(security, p.Name)
+		}
+	}
+	b.WriteString(s.List("security updates", security, true))
+	if u.RebootDue != "" {
+		s.paragraph(b, "A reboot is due: "+u.RebootDue+".")
+	}
+}
+
+// updateMetrics reports the patch level of a host. It omits what is unknown.
+func updateMetrics(u *drift.Updates, metric func(name, help string, value any)) {
+	if u == nil {
+		return
+	}
+	if u.Pending != nil && u.Security != nil {
+		metric("updates_pending", "Number of packages with a pending update.", *u.Pending)
+		metric("updates_security", "Number of packages with a pending security update.", *u.Security)
+	}
+	if !u.ListsAt.IsZero() {
+		metric("package_lists_timestamp_seconds", "When the package lists were last known to be current.", u.ListsAt.Unix())
+	}
+	metric("reboot_due", "1 while the host needs a reboot.", min(1, len(u.RebootDue)))
+}
+
+// patchNotes writes what a patch leaves undone. p may be nil.
+func (s Style) patchNotes(b *strings.Builder, p *drift.Patch) {
+	if p == nil {
+		return
+	}
+	for _, u := range p.HeldBack {
+		if u.Security {
+			u.To += " (security)"
+		}
+		s.paragraph(b, fmt.Sprintf("held back: %s %s: %s", u.Name, u.To, u.HeldBack))
+	}
+	if len(p.Drifted) > 0 {
+		s.paragraph(b, "earlier drift, left to gyrum apply: "+strings.Join(p.Drifted, ", "))
+	}
+	if len(p.Unmanaged) > 0 && !p.Rebooting {
+		s.paragraph(b, "left running with old libraries; restart these yourself: "+strings.Join(p.Unmanaged, ", "))
+	}
+	if p.Rebooting {
+		s.paragraph(b, "rebooting in a few seconds: "+p.RebootDue)
+	} else if p.RebootDue != "" {
+		s.paragraph(b, "a reboot is due: "+p.RebootDue)
+	}
+}

@@ -1,0 +1,81 @@
+package dpkg
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/fault"
+)
+
+// Upgrade makes the changes of PlanUpgrade and no others, in one transaction: apt downloads all packages before it unpacks the first.
+// Even after a failure, it marks the packages in automatic as automatically installed.
+func (m *Manager) Upgrade(ctx context.Context, changes []drift.Update, automatic []string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	defer m.forget()
+	return cmp.Or(m.installExactly(ctx, changes), m.markAutomatic(ctx, automatic))
+}
+
+func (m *Manager) installExactly(ctx context.Context, changes []drift.Update) error {
+	entries, db, err := m.present(ctx)
+	if err == nil && db.unfinished() { // repair would go on to install apt's candidates
+		if err = m.configurePending(ctx); err == nil {
+			entries, _, err = m.present(ctx)
+		}
+	}
+	changes = slices.DeleteFunc(slices.Clone(changes), func(u drift.Update) bool {
+		e := entries[u.Name]
+		return e != nil && e.installed() && e.version == u.To
+	})
+	if err != nil || len(changes) == 0 {
+		return err
+	}
+	options := []string{"--no-remove", "--no-install-recommends", "--no-install-suggests", "--no-fix-missing", "--mark-auto"}
+	var arguments []string
+	for _, u := range changes {
+		e := entries[u.Name]
+		if e != nil && e.version == u.To && !e.needsReinstall() {
+			continue // apt configures it unasked, and could not reinstall it
+		}
+		if e != nil && e.version == u.To {
+			options = append(options, "--reinstall")
+		}
+		arguments = append(arguments, aptArgument(u.Name, u.To))
+	}
+	a, err := simulateInstall(ctx, options, arguments)
+	if err != nil {
+		return err
+	}
+	if a.exit != 0 {
+		return fault.New(Broken, "no package was upgraded: %s", brokenText(a))
+	}
+	for _, s := range parseSteps(a.out) {
+		if step := aptArgument(s.name, s.version); !slices.Contains(arguments, step) {
+			return fault.New(Broken, "no package was upgraded: apt also wants %s, which is not in the plan", step)
+		}
+	}
+	a, err = m.change(ctx, slices.Concat([]string{"apt-get"}, aptOptions(unattended, m.lockOptions(), options), []string{"install", "--"}, arguments)...)
+	m.forget()
+	switch {
+	case err != nil || a.exit == 0:
+		return err
+	case downloadFailed(a.err) && len(failedPackages(a.err)) == 0:
+		return fault.New(fault.NotAvailable, "no package was upgraded, because one is not available: %s", errorLines(a.err))
+	}
+	return fault.New(fault.Failed, "the upgrade failed: %s", failureText(a.err))
+}
+
+func (m *Manager) markAutomatic(ctx context.Context, names []string) error {
+	entries, _, err := m.present(ctx)
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return entries[name] == nil || m.isAutomatic(entries[name]) })
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	a, err := m.change(ctx, append([]string{"apt-mark"}, aptOptions([]string{"auto", "--"}, names)...)...)
+	if err == nil && a.exit != 0 {
+		err = fault.New(fault.Failed, "apt-mark auto failed: %s", lastLines(a.err))
+	}
+	return err
+}

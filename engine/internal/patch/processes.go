@@ -1,0 +1,157 @@
+package patch
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/initroot"
+)
+
+// user is a process that maps a file which was replaced, or which the upgrade will replace.
+type user struct {
+	pid, cgroup, file string
+	replaced          bool
+}
+
+// String names the service of the process, or else the process.
+func (u user) String() string {
+	for unit := range strings.SplitSeq(u.cgroup, "/") {
+		if strings.HasSuffix(unit, ".service") {
+			return unit
+		}
+	}
+	return fmt.Sprintf("%s (PID %s)", contents("/proc/"+u.pid+"/comm"), u.pid)
+}
+
+// contents returns a file without surrounding space, or "": a process can end at any moment.
+func contents(file string) string {
+	raw, _ := os.ReadFile(file)
+	return strings.TrimSpace(string(raw))
+}
+
+func (p *Patch) users() (found []user) {
+	dirs, _ := filepath.Glob("/proc/[0-9]*")
+	upgrading := p.upgrading()
+	for _, dir := range dirs {
+		u := user{pid: path.Base(dir)}
+		current, deleted := parseMaps(contents(dir + "/maps"))
+		if len(deleted) > 0 {
+			u.file, u.replaced = deleted[0], true
+		} else if i := slices.IndexFunc(current, func(f string) bool { return upgrading && p.replaces[merged(f)] != "" && sameFile(f, dir+"/root"+f) }); i >= 0 {
+			u.file = current[i]
+		}
+		if u.file != "" && u.pid != strconv.Itoa(os.Getpid()) {
+			u.cgroup = cgroupOf(dir)
+			found = append(found, u)
+		}
+	}
+	return found
+}
+
+// sameFile tells this machine's libraries from those of a container.
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// packaged are the top directories in which packages have code. Elsewhere, programs delete what they map themselves.
+var packaged = []string{"usr", "bin", "sbin", "lib", "lib32", "lib64", "opt", "srv"}
+
+// parseMaps returns the programs and libraries in /proc/PID/maps.
+func parseMaps(maps string) (current, deleted []string) {
+	for line := range strings.SplitSeq(maps, "\n") {
+		columns, name, _ := strings.Cut(line, " /")
+		top, _, _ := strings.Cut(name, "/")
+		if f := strings.Fields(columns); len(f) != 5 || !strings.Contains(f[1], "x") || !slices.Contains(packaged, top) {
+			continue
+		}
+		if name, gone := strings.CutSuffix("/"+name, " (deleted)"); gone {
+			deleted = append(deleted, name)
+		} else {
+			current = append(current, name)
+		}
+	}
+	return current, deleted
+}
+
+// cgroupOf returns the control group in which systemd tracks a process.
+func cgroupOf(dir string) string {
+	for line := range strings.SplitSeq(contents(dir+"/cgroup"), "\n") {
+		if f := strings.SplitN(line, ":", 3); len(f) == 3 && (f[1] == "" || f[1] == "name=systemd") && f[2] != "/" {
+			return f[2]
+		}
+	}
+	return ""
+}
+
+// service has some properties of a unit.
+type service map[string]string
+
+// sessionServices end logins or break their clients when they restart. Only a reboot renews them.
+var sessionServices = []string{"dbus", "dbus-broker", "systemd-logind", "user", "getty", "serial-getty", "gdm", "lightdm", "sddm"}
+
+// readServices returns those of the units that can be restarted safely.
+func readServices(ctx context.Context, names []string) (map[string]service, error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+	out, err := systemd(ctx, append([]string{"systemctl", "show",
+		"--property=Id,LoadState,ActiveState,ControlGroup,KillMode,MainPID,Type,TriggeredBy,RefuseManualStart,RefuseManualStop", "--"}, names...)...)
+	if err != nil {
+		return nil, err
+	}
+	blocks := strings.Split(out, "\n\n")
+	if len(blocks) != len(names) {
+		return nil, fmt.Errorf("systemctl show described %d of %d units", len(blocks), len(names))
+	}
+	services, self := map[string]service{}, user{pid: strconv.Itoa(os.Getpid()), cgroup: cgroupOf("/proc/self")}
+	for i, block := range blocks {
+		s := service{}
+		for line := range strings.SplitSeq(block, "\n") {
+			key, value, _ := strings.Cut(line, "=")
+			s[key] = value
+		}
+		base, _, _ := strings.Cut(strings.TrimSuffix(s["Id"], ".service"), "@")
+		refuses := s["LoadState"] != "loaded" || s["RefuseManualStart"] == "yes" || s["RefuseManualStop"] == "yes"
+		if !refuses && s["Type"] != "oneshot" && !slices.Contains(sessionServices, base) && !s.restarts(self) {
+			services[names[i]] = s
+		}
+	}
+	return services, nil
+}
+
+// restarts reports whether a restart of the service ends a process.
+func (s service) restarts(u user) bool {
+	if s["KillMode"] == "process" || s["KillMode"] == "none" {
+		return u.pid == s["MainPID"]
+	}
+	return s["ControlGroup"] != "" && strings.HasPrefix(u.cgroup+"/", s["ControlGroup"]+"/")
+}
+
+// down reports whether the service has stopped, other than to wait for its socket or timer.
+func (s service) down() bool {
+	return s["ActiveState"] == "failed" || s["ActiveState"] == "activating" || s["ActiveState"] == "inactive" && s["TriggeredBy"] == ""
+}
+
+// systemd runs one of systemd's tools and returns its output.
+func systemd(ctx context.Context, argv ...string) (string, error) {
+	if err := initroot.Check(); err != nil {
+		return "", fmt.Errorf("systemd is not available: %w", err)
+	}
+	var out strings.Builder
+	var said process.Output
+	end, err := process.Run(ctx, process.Spec{Argv: argv, Env: process.ToolEnv(), Timeout: time.Minute, Stdout: &out, Stderr: &said})
+	if err == nil && (end.Exit != 0 || end.TimedOut) {
+		err = fmt.Errorf("%s failed: %s", argv[0], strings.TrimSpace(said.End(500)))
+	}
+	return strings.TrimSpace(out.String()), err
+}

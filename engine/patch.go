@@ -1,0 +1,200 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/dpkg"
+	"gyrum.ai/engine/internal/initroot"
+	"gyrum.ai/engine/internal/patch"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/status"
+)
+
+// PatchOptions are the options of a patch.
+type PatchOptions struct {
+	// Security installs only security updates and what they need.
+	Security bool
+	// Reboot adds a reboot to the plan. It happens if it is due after everything else has succeeded.
+	Reboot bool
+	// NoRefresh uses the package lists without fetching them.
+	NoRefresh bool
+	// Versions lists NAME=VERSION. It replaces apt's candidates, and Security, if it is not empty or Fixed is set.
+	Versions []string
+	Fixed    bool
+}
+
+// patching is a planned patch.
+type patching struct {
+	*patch.Patch
+	target  plan.Target
+	summary *drift.Patch
+}
+
+// PendingPatch returns the packages that a patch would change with the present package lists, and the updates that it would hold back.
+// It writes nothing.
+func (e *Engine) PendingPatch(ctx context.Context, security bool) (changes, heldBack []drift.Update, err error) {
+	p, err := e.resolvePatch(ctx, PatchOptions{Security: security, NoRefresh: true})
+	if err != nil {
+		return nil, nil, err
+	}
+	return p.Changes, p.HeldBack, nil
+}
+
+func (e *Engine) resolvePatch(ctx context.Context, o PatchOptions) (*patch.Patch, error) {
+	if e.tape != nil || e.config.Machine != nil {
+		return nil, errors.New("only this machine can be patched")
+	}
+	declared := patch.Declared(e.target.Resources)
+	q := dpkg.UpgradeRequest{Security: o.Security, Keep: func(name string) string {
+		if e.declared.IgnoresThing(e.now(), drift.Package, name) {
+			return "ignored by the catalog"
+		}
+		return patch.Kept(declared[name])
+	}}
+	versions, err := dpkg.ParseVersions(o.Versions)
+	if err != nil {
+		return nil, err
+	}
+	if o.Fixed || len(versions) > 0 {
+		q.Versions = map[string]string{}
+		for name, version := range versions {
+			q.Versions[patch.AptName(name)] = version
+		}
+	}
+	p := &patch.Patch{Packages: &dpkg.Manager{LockTimeout: e.config.PackageWait}, Reboot: o.Reboot, StateDir: e.StateDir()}
+	if !o.NoRefresh {
+		if err := p.Packages.Refresh(ctx); err != nil {
+			return nil, e.hidden(ctx, err)
+		}
+	}
+	p.Changes, p.HeldBack, err = p.Packages.PlanUpgrade(ctx, q)
+	return p, e.hidden(ctx, err)
+}
+
+// hidden removes the host's secrets from an error of apt, which can quote its sources.
+func (e *Engine) hidden(ctx context.Context, err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(e.reader.Hide(ctx, err.Error()))
+}
+
+// PlanPatch chooses the versions of a patch. From then on, Check returns the plan of that patch and Apply executes it, once. Both
+// disregard their selection.
+func (e *Engine) PlanPatch(ctx context.Context, o PatchOptions) error {
+	if err := initroot.Check(); o.Reboot && err != nil {
+		return fmt.Errorf("a reboot needs systemd: %w", err)
+	}
+	p, err := e.resolvePatch(ctx, o)
+	if err != nil {
+		return err
+	}
+	e.patch = nil
+	check, err := e.Check(ctx, CheckOptions{})
+	if err != nil {
+		return err
+	}
+	target, err := p.Prepare(ctx, e.target, check)
+	if err != nil {
+		return err
+	}
+	summary, err := p.Summary(ctx, check)
+	if err == nil {
+		e.patch = &patching{p, target, summary}
+	}
+	return err
+}
+
+// PlannedPatch returns what PlanPatch has chosen, or nil.
+func (e *Engine) PlannedPatch() *drift.Patch {
+	if e.patch == nil {
+		return nil
+	}
+	return e.patch.summary
+}
+
+func (e *Engine) patchOptions() plan.Options {
+	o := e.planOptions(CheckOptions{})
+	o.Target, o.Types = e.patch.target, Types(e.store)
+	return o
+}
+
+func (e *Engine) checkPatch(ctx context.Context) (*drift.Report, error) {
+	o := e.patchOptions()
+	p, err := plan.Make(ctx, &o, e.patch.Observer(e.observer(ctx)))
+	if err != nil {
+		return nil, err
+	}
+	p.Report.Patch = e.patch.summary
+	return p.Report, nil
+}
+
+// applyPatch executes the planned patch. plain are the options of an ordinary apply.
+func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.Result, error) {
+	p, o := e.patch, *plain
+	p.Unhealthy = sync.OnceValue(func() (problems []string) {
+		e.reader.Forget()
+		for _, f := range e.ProbeUnits(ctx, true) {
+			problems = append(problems, strings.Join(slices.Insert(f.Details, 0, f.What), "\n"))
+		}
+		return problems
+	})
+	o.Options, o.Observer, o.Stage, o.Parallel = e.patchOptions(), p.Observer(plain.Observer), patch.Stage, 1
+	o.NewObserver = func(ctx context.Context) plan.Observer { return p.Observer(plain.NewObserver(ctx)) }
+	o.BeforeAction = func(ctx context.Context) plan.Observer { return p.Observer(plain.BeforeAction(ctx)) }
+	o.Begun = func(run string, plan *drift.Report) error {
+		if err := p.Begin(); err != nil || plain.Begun == nil {
+			return err
+		}
+		return plain.Begun(run, plan)
+	}
+	if plain.Confirm != nil {
+		o.Confirm = func(plan *drift.Report) (bool, error) {
+			plan.Patch = p.summary
+			return plain.Confirm(plan)
+		}
+	}
+	var check *drift.Report
+	o.Verify = func(after *drift.Report) (err error) {
+		check, err = e.verifyPatch(ctx, after)
+		return err
+	}
+	result, err := apply.Run(ctx, &o)
+	if err != nil {
+		return nil, err
+	}
+	result.Plan.Patch = p.summary
+	if check == nil {
+		return result, nil
+	}
+	result.Executed.Patch = result.After.Patch
+	run := status.Run{ID: result.Executed.RunID, At: check.FinishedAt, ExitCode: result.ExitCode()}
+	result.Err = errors.Join(result.Err, e.SaveCheck(o.StateFS, check, plan.Selection{}), status.RecordApply(o.StateFS, e.StateDir(), run))
+	if p.Rebooting() && result.ExitCode() == drift.ExitOK {
+		result.Err = patch.ScheduleReboot(ctx)
+		result.After.Patch.Rebooting = result.Err == nil
+	}
+	return result, nil
+}
+
+// verifyPatch probes the services and adds the summary to the last report of a patch. It returns a check of the whole catalog.
+func (e *Engine) verifyPatch(ctx context.Context, after *drift.Report) (*drift.Report, error) {
+	unhealthy := e.patch.Unhealthy()
+	e.reader.Forget()
+	check, err := e.plan(ctx, e.planOptions(CheckOptions{}))
+	if err != nil {
+		return nil, err
+	}
+	after.Patch, err = e.patch.Summary(ctx, check.Report)
+	if after.Patch.Unhealthy = unhealthy; len(unhealthy) > 0 {
+		err = errors.Join(err, fmt.Errorf("unhealthy after the patch: %s", strings.Join(unhealthy, "\n")))
+	}
+	return check.Report, errors.Join(err, e.patch.End(after))
+}

@@ -1,0 +1,73 @@
+// Package updates reports this machine's pending package updates and whether it needs a reboot. It changes neither, and needs no
+// privileges.
+package updates
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/dpkg"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/statefile"
+)
+
+// Reader asks apt only if the packages, the lists or apt's configuration have changed. It is safe for concurrent use, and the zero
+// value is ready to use.
+type Reader struct {
+	// CacheDir, if set, is an existing directory that keeps the answer for other processes.
+	CacheDir string
+
+	mu   sync.Mutex
+	last answer
+}
+
+type answer struct {
+	Stamp    string         `json:"stamp"`
+	Packages []drift.Update `json:"packages"`
+}
+
+// Read returns the present state. An error makes the counts unknown.
+func (r *Reader) Read(ctx context.Context) *drift.Updates {
+	u := &drift.Updates{ListsAt: dpkg.ListsTime(), RebootDue: RebootDue(), BootID: BootID()}
+	packages, err := r.packages(ctx)
+	if err != nil {
+		u.Unknown = catalog.ConcealValues(err.Error())
+		return u
+	}
+	pending, security := len(packages), 0
+	for _, p := range packages {
+		if p.Security {
+			security++
+		}
+	}
+	u.Packages, u.Pending, u.Security = slices.Clone(packages), &pending, &security
+	return u
+}
+
+func (r *Reader) packages(ctx context.Context) ([]drift.Update, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	stamp, file := dpkg.UpdatesStamp(), filepath.Join(r.CacheDir, "updates.json")
+	if r.CacheDir != "" && r.last.Stamp == "" {
+		var cached answer
+		if found, _ := statefile.Read(fsys.System("/"), file, &cached); found {
+			r.last = cached
+		}
+	}
+	if stamp != "" && stamp == r.last.Stamp {
+		return r.last.Packages, nil
+	}
+	packages, err := new(dpkg.Manager).Updates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.last = answer{stamp, packages}
+	if r.CacheDir != "" {
+		_ = statefile.Write(fsys.System("/"), file, r.last) // the next process is only slower
+	}
+	return packages, nil
+}

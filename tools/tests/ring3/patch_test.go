@@ -1,0 +1,220 @@
+package ring3
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/tools/tests/realhost"
+)
+
+func debOf(name, version string, control ...string) realhost.Deb {
+	return realhost.Deb{Name: name, Version: version, Control: control}
+}
+
+// patchRepository serves packages as a suite with a Release file, without updating apt's lists.
+func (m *managed) patchRepository(suite string, packages ...realhost.Deb) {
+	m.t.Helper()
+	m.Repository("/srv/"+suite, packages...)
+	m.Shell(fmt.Sprintf(`cd /srv/%[1]s; echo 'deb [trusted=yes] copy:/srv/%[1]s ./' >/etc/apt/sources.list.d/%[1]s.list
+		printf 'Suite: %[1]s\nDate: %%s\nSHA256:\n %%s %%s Packages\n' "$(date -Ru)" $(sha256sum Packages | cut -c-64) $(stat -c %%s Packages) >Release
+		touch -c -d '1 hour ago' /var/lib/apt/lists/*%[1]s*`, suite))
+}
+
+// patched runs gyrum patch, asserts its exit code, and returns its last report and all its output.
+func (m *managed) patched(code int, flags ...string) (last drift.Report, output string) {
+	m.t.Helper()
+	o := m.gyrum("patch", flags...)
+	if o.code != code {
+		m.t.Fatalf("patch %v: want exit code %d: %s", flags, code, o)
+	}
+	for dec := json.NewDecoder(strings.NewReader(o.result.Stdout)); dec.More(); {
+		last = drift.Report{}
+		if err := dec.Decode(&last); err != nil {
+			m.t.Fatal(err)
+		}
+	}
+	return last, o.result.Stdout + o.result.Stderr
+}
+
+// printsWords asserts the output of a script, whatever separates its words.
+func (m *managed) printsWords(script, want string) {
+	m.t.Helper()
+	if got := strings.Join(strings.Fields(m.Shell(script)), " "); got != want {
+		m.t.Fatalf("%s:\n got %s\nwant %s", script, got, want)
+	}
+}
+
+func (m *managed) mentionsAll(text string, parts ...string) {
+	m.t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(strings.Join(strings.Fields(text), " "), part) {
+			m.t.Errorf("%q is missing in:\n%s", part, text)
+		}
+	}
+}
+
+const (
+	patchLevel = `dpkg-query -W -f '${db:Status-Status} ${Package}=${Version}\n' 'p-*' | sed '/^not-/d; s/^installed p-//'`
+	patchMarks = `apt-mark showauto | grep ^p-`
+)
+
+func TestPatchChoosesVersions(t *testing.T) {
+	t.Parallel()
+	m := boot(t)
+	var all []realhost.Deb
+	for _, name := range strings.Fields("fix held kernel needy pinned plain rival") {
+		all = append(all, debOf("p-"+name, "1"))
+	}
+	m.patchRepository("main", all...)
+	m.Shell("apt-get update; apt-get install -y '^p-'; apt-mark hold p-held; apt-mark auto p-fix")
+	m.resources(`
+		- {type: package, name: p-pinned, version: "1"}
+		- {type: package, name: p-plain}
+		- {type: package, name: p-unwanted, state: absent}`)
+	m.converge()
+	m.mentionsAll(m.Shell("gyrum status"), "0 updates pending")
+	all = append(all, debOf("p-held", "2"), debOf("p-pinned", "2"), debOf("p-needy", "2", "Depends: p-pinned (>= 2)"),
+		debOf("p-rival", "2", "Conflicts: p-fix"), debOf("p-plain", "2", "Recommends: p-unwanted"), debOf("p-unwanted", "1"),
+		debOf("p-kernel", "2", "Depends: p-image (= 2)"), debOf("p-image", "2"), debOf("p-fix", "3"))
+	m.patchRepository("main", all...)
+	m.patchRepository("main-security", debOf("p-fix", "2"))
+	m.mentionsAll(m.Shell("gyrum status"), "updates are unknown", "main-security")
+	m.Shell("! gyrum status --metrics | grep gyrum_updates_")
+
+	plan := m.Run(command("patch", "--dry-run")...)
+	t.Log(plan)
+	m.mentionsAll(plan.Stdout, "p-held 2: on hold", "p-pinned 2: declared with version 1", "p-needy 2: needs p-pinned", "p-rival 2: would remove p-fix")
+	m.mentionsAll(m.Shell("gyrum status; gyrum status --metrics"), "in sync", "7 updates pending (1 security)", "p-fix", "gyrum_updates_pending 7", "gyrum_reboot_due 0")
+	security, _ := m.patched(3, "--security")
+	m.patched(3, "--confirm-plan", security.PlanHash)
+	m.patched(0, "--security", "--confirm-plan", security.PlanHash)
+	const before = "fix=3 held=1 kernel=1 needy=1 pinned=1 plain=1 rival=1"
+	m.printsWords(patchLevel, before)
+
+	tested, _ := m.patched(2, "--dry-run", "--rehearse")
+	fixed := "--versions=" + strings.Join(tested.Patch.Versions, ",")
+	m.patchRepository("main", append(all, debOf("p-kernel", "3", "Depends: p-image (= 3)"), debOf("p-image", "3"))...)
+	m.patched(3, "--confirm-plan", tested.PlanHash)
+	for _, c := range []struct{ file, versions, want string }{
+		{"p-held_1_all.deb", "--versions=p-plain=2,p-kernel=2.5", "p-kernel=2.5 is not available"},
+		{"p-held_1_all.deb", "--versions=p-plain=2,p-kernel=3,p-image=2.5", "not among the given versions"},
+		{"p-plain_2_all.deb", fixed, "no package was upgraded"},
+		{"", fixed, "lists cannot be fetched"},
+	} {
+		m.Shell("mv /srv/main/" + c.file + " /srv/away")
+		_, out := m.patched(1, c.versions, "--auto-confirm")
+		m.mentionsAll(out, c.want)
+		m.printsWords("mv /srv/away /srv/main/"+c.file+"; "+patchLevel, before)
+	}
+	m.patched(0, fixed, "--auto-confirm")
+	m.patched(0, fixed+",p-fix=2")
+	m.Shell("gyrum cleanup --catalog /c --auto-confirm")
+	m.printsWords(patchLevel, "fix=3 held=1 image=2 kernel=2 needy=1 pinned=1 plain=2 rival=1")
+	m.printsWords(patchMarks, "p-fix p-image")
+	m.Shell("gyrum status && gyrum history verify && gyrum undo last --auto-confirm")
+	m.printsWords(patchLevel, before)
+}
+
+// patchedLibrary returns a package with a real shared object, a conffile and an ordinary file. Its scripts wait while /run/wait-SCRIPT exists.
+func (m *managed) patchedLibrary(version, postinst string, control ...string) realhost.Deb {
+	d := debOf("p-lib", version, control...)
+	d.Files = map[string]string{"/usr/lib/libp.so": m.Try("cat /usr/lib/*/libattr.so.1").Stdout + version, "/etc/p.conf": version, "/usr/share/p.conf": version}
+	wait := func(script string) string {
+		return "if rm /run/wait-" + script + " 2>/dev/null; then touch /run/waiting; sleep infinity; fi\n"
+	}
+	d.Conffiles, d.Scripts = []string{"/etc/p.conf"}, map[string]string{"preinst": wait("preinst"), "postinst": wait("postinst") + postinst}
+	return d
+}
+
+// bootWithLibrary starts a host on which the services web, enabled and foreign map p-lib, and idle does not.
+func bootWithLibrary(t *testing.T) *managed {
+	m := boot(t)
+	m.patchRepository("main", m.patchedLibrary("1", ""), debOf("p-app", "1", "Depends: p-lib (= 1)"))
+	m.Shell("apt-get update; apt-get install -y p-app; touch /run/healthy")
+	for _, name := range []string{"web", "enabled", "foreign"} {
+		m.unit(name+".service", "[Service]\nEnvironment=LD_PRELOAD=/usr/lib/libp.so\nExecStartPre=cp /usr/share/p.conf /run/%N.read\nExecStart=sleep infinity\n"+
+			"[Install]\nWantedBy=multi-user.target\n")
+	}
+	m.unit("idle.service", "[Service]\nExecStart=sleep infinity\n")
+	m.Shell("systemctl start enabled foreign")
+	m.resources(`
+		- {type: systemd_unit, name: web.service, state: started}
+		- {type: systemd_unit, name: enabled.service, enabled: true}
+		- {type: systemd_unit, name: idle.service, state: started}
+		- {type: file, path: /etc/p.conf, content: "ours\n"}
+		- {type: file, path: /usr/share/p.conf, content: "ours\n"}
+		- {type: file, path: /etc/edited, content: "ours\n"}`)
+	m.converge()
+	m.Write("/etc/edited", "edited\n")
+	return m
+}
+
+// assertRenewed asserts that only the unmanaged service maps an old library, and that web started with the declared file.
+func (m *managed) assertRenewed() {
+	m.t.Helper()
+	m.printsWords(`for u in web enabled foreign; do grep ' r-xp .*libp.so' /proc/$(systemctl show -P MainPID $u)/maps | sed 's/.*deleted.*/old/; s/.*libp.*/new/'; done`, "new new old")
+	m.printsWords("cat /etc/p.conf /usr/share/p.conf /run/web.read /etc/edited; dpkg --audit", "ours ours ours edited")
+}
+
+func TestPatchRestartsAndReboots(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := bootWithLibrary(t)
+	m.Write("/etc/systemd/system/gyrum-reboot.service.d/test.conf", "[Service]\nExecStart=\nExecStart=touch /run/rebooted\n")
+	const noReboot = "! systemctl is-active gyrum-reboot.timer && test ! -e /run/rebooted"
+	idle := m.property("idle.service", "InvocationID")
+	m.patchRepository("main", m.patchedLibrary("2", ""), debOf("p-app", "2"))
+	plan, out := m.patched(2, "--dry-run", "--reboot")
+	m.mentionsAll(out, "systemd_unit:web.service", drift.RebootID)
+	after, _ := m.patched(0, "--reboot", "--confirm-plan", plan.PlanHash)
+	m.assertRenewed()
+	m.Shell(noReboot)
+	m.printsWords("systemctl show -P InvocationID idle", idle)
+	m.mentionsAll(fmt.Sprint(after.Patch.Unmanaged, after.Patch.Drifted), "[foreign.service] [file:/etc/edited]")
+
+	m.patchRepository("main", m.patchedLibrary("3", "touch /run/reboot-required; exit 1"))
+	m.patched(1, "--reboot", "--auto-confirm")
+	m.patched(1, "--reboot", "--auto-confirm")
+	m.printsWords("cat /usr/share/p.conf", "ours")
+	m.patchRepository("main", m.patchedLibrary("4", "systemctl stop enabled"))
+	t.Log(m.Shell("gyrum patch --catalog /c --auto-confirm"))
+	m.assertRenewed()
+	m.mentionsAll(m.Try("gyrum status").Stdout, "A reboot is due", "/etc/edited")
+	m.patched(3, "--reboot")
+	m.Shell(noReboot)
+	if after, out := m.patched(0, "--reboot", "--auto-confirm"); !after.Patch.Rebooting {
+		t.Error(out)
+	}
+	m.Shell("timeout 60 sh -c 'until test -e /run/rebooted; do sleep 0.2; done'")
+}
+
+func TestPatchContinuesAfterAKill(t *testing.T) {
+	t.Parallel()
+	m := bootWithLibrary(t)
+	level := func(v int) []realhost.Deb {
+		version := fmt.Sprint(v)
+		return []realhost.Deb{m.patchedLibrary(version, "", "Depends: p-new (= "+version+")"), debOf("p-new", version),
+			debOf("p-app", version, "Depends: p-lib (= "+version+")")}
+	}
+	for i, c := range []struct{ script, meanwhile string }{
+		{"postinst", "true"},
+		{"preinst", "true"},
+		{"postinst", "dpkg --force-confold --configure -a; apt-mark manual p-new"},
+	} {
+		m.patchRepository("main", append(level(i+2), level(9)...)...)
+		fixed := fmt.Sprintf("--versions=p-app=%[1]d,p-lib=%[1]d,p-new=%[1]d", i+2)
+		m.Shell("touch /run/wait-" + c.script + "; systemd-run --collect -u patching -p KillSignal=SIGKILL gyrum patch --catalog /c --auto-confirm " + fixed)
+		m.Shell("timeout 240 sh -c 'until rm /run/waiting 2>/dev/null; do systemctl -q is-active patching || exit; sleep 0.3; done' || ! journalctl -u patching")
+		m.Shell(`systemctl stop patching && test -n "$(dpkg --audit)" && ` + c.meanwhile)
+		m.patched(2, "--dry-run", "--security")
+		m.patched(0, fixed, "--auto-confirm")
+		m.printsWords(patchLevel, fmt.Sprintf("app=%[1]d lib=%[1]d new=%[1]d", i+2))
+		m.printsWords(patchMarks, "p-lib p-new")
+		m.assertRenewed()
+	}
+	m.Write("/etc/p.conf", "edited later\n")
+	m.patched(0, "--versions=none")
+}
