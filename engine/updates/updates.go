@@ -4,6 +4,7 @@ package updates
 
 import (
 	"context"
+	"encoding/json"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/dpkg"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/own"
 	"gyrum.ai/engine/internal/statefile"
 )
 
@@ -53,10 +55,7 @@ func (r *Reader) packages(ctx context.Context) ([]drift.Update, error) {
 	defer r.mu.Unlock()
 	stamp, file := dpkg.UpdatesStamp(), filepath.Join(r.CacheDir, "updates.json")
 	if r.CacheDir != "" && r.last.Stamp == "" {
-		var cached answer
-		if found, _ := statefile.Read(fsys.System("/"), file, &cached); found {
-			r.last = cached
-		}
+		r.last = cached(file)
 	}
 	if stamp != "" && stamp == r.last.Stamp {
 		return r.last.Packages, nil
@@ -70,4 +69,17 @@ func (r *Reader) packages(ctx context.Context) ([]drift.Update, error) {
 		_ = statefile.Write(fsys.System("/"), file, r.last) // the next process is only slower
 	}
 	return packages, nil
+}
+
+// cached returns a stored answer, unless it is damaged or another user could have written it.
+func cached(file string) (a answer) {
+	f, err := own.Gyrum().OpenFile(file)
+	if err != nil {
+		return answer{}
+	}
+	defer f.Close()
+	if json.NewDecoder(f).Decode(&a) != nil {
+		return answer{}
+	}
+	return a
 }

@@ -39,14 +39,6 @@ func (m *managed) patched(code int, flags ...string) (last drift.Report, output 
 	return last, o.result.Stdout + o.result.Stderr
 }
 
-// printsWords asserts the output of a script, whatever separates its words.
-func (m *managed) printsWords(script, want string) {
-	m.t.Helper()
-	if got := strings.Join(strings.Fields(m.Shell(script)), " "); got != want {
-		m.t.Fatalf("%s:\n got %s\nwant %s", script, got, want)
-	}
-}
-
 func (m *managed) mentionsAll(text string, parts ...string) {
 	m.t.Helper()
 	for _, part := range parts {
