@@ -142,6 +142,9 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 	p.Unhealthy = sync.OnceValue(func() (problems []string) {
 		e.reader.Forget()
 		for _, f := range e.Examine(ctx) {
+			if !slices.Contains(e.Units(), strings.Fields(f.What)[0]) {
+				continue
+			}
 			problems = append(problems, strings.Join(slices.Insert(f.Details, 0, f.What), "\n"))
 		}
 		return problems

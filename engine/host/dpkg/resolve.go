@@ -110,6 +110,9 @@ func (r *resolver) wanted() (wanted []drift.Update, err error) {
 			u.HeldBack = "pinned in apt's preferences"
 		case o.phased && !u.Security && r.Versions == nil:
 			u.HeldBack = "a phased update"
+		case u.Security: // of two updates that conflict, the first wins
+			wanted = slices.Insert(wanted, 0, u)
+			continue
 		default:
 			wanted = append(wanted, u)
 			continue
@@ -174,12 +177,12 @@ func (r *resolver) try(ctx context.Context, arguments []string) (steps transacti
 	}
 	if a.exit != 0 {
 		if strings.Contains(a.err, "--fix-broken") && !r.db.unfinished() {
-			return nil, nil, fault.New(Broken, "installed packages have unmet dependencies: %s; run apt-get --fix-broken install", brokenText(a))
+			return nil, nil, fault.New(Broken, "installed packages have unmet dependencies: %s; run apt-get --fix-broken install", unmet(a))
 		}
 		if held := heldNeeds(a.out, r.db); held != nil {
 			return nil, fault.New(fault.Held, "needs %s, which is on hold", joinNames(held)), nil
 		}
-		return nil, fault.New(Broken, "unmet dependencies: %s", brokenText(a)), nil
+		return nil, fault.New(Broken, "unmet dependencies: %s", unmet(a)), nil
 	}
 	steps = parseSteps(a.out)
 	for _, s := range steps {
@@ -247,4 +250,10 @@ func exactArguments(updates []drift.Update) (arguments []string) {
 
 func simulateInstall(ctx context.Context, options, arguments []string) (toolResult, error) {
 	return ask(ctx, slices.Concat([]string{"apt-get", "-s"}, aptOptions(readOnly, options), []string{"install", "--"}, arguments)...)
+}
+
+// unmet returns the dependencies and conflicts that a failed simulation lists, or else its errors.
+func unmet(a toolResult) string {
+	_, list, _ := strings.Cut(a.out, "have unmet dependencies:")
+	return cmp.Or(strings.Join(strings.Fields(list), " "), errorLines(a.err))
 }

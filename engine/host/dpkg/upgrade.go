@@ -49,7 +49,7 @@ func (m *Manager) installExactly(ctx context.Context, changes []drift.Update) er
 		return err
 	}
 	if a.exit != 0 {
-		return fault.New(Broken, "no package was upgraded: %s", brokenText(a))
+		return fault.New(Broken, "no package was upgraded: %s", unmet(a))
 	}
 	for _, s := range parseSteps(a.out) {
 		if step := aptArgument(s.name, s.version); !slices.Contains(arguments, step) {

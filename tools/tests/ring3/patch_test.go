@@ -61,7 +61,7 @@ func TestPatchChoosesVersions(t *testing.T) {
 		all = append(all, debOf("p-"+name, "1"))
 	}
 	m.patchRepository("main", all...)
-	m.Shell("apt-get update; apt-get install -y '^p-'; apt-mark hold p-held; apt-mark auto p-fix")
+	m.Shell("apt-get update; apt-get install -y '^p-.*'; apt-mark hold p-held; apt-mark auto p-fix")
 	m.resources(`
 		- {type: package, name: p-pinned, version: "1"}
 		- {type: package, name: p-plain}
@@ -69,7 +69,7 @@ func TestPatchChoosesVersions(t *testing.T) {
 	m.converge()
 	m.mentionsAll(m.Shell("gyrum status"), "0 updates pending")
 	all = append(all, debOf("p-held", "2"), debOf("p-pinned", "2"), debOf("p-needy", "2", "Depends: p-pinned (>= 2)"),
-		debOf("p-rival", "2", "Conflicts: p-fix"), debOf("p-plain", "2", "Recommends: p-unwanted"), debOf("p-unwanted", "1"),
+		debOf("p-rival", "2", "Conflicts: p-needy"), debOf("p-plain", "2", "Recommends: p-unwanted"), debOf("p-unwanted", "1"),
 		debOf("p-kernel", "2", "Depends: p-image (= 2)"), debOf("p-image", "2"), debOf("p-fix", "3"))
 	m.patchRepository("main", all...)
 	m.patchRepository("main-security", debOf("p-fix", "2"))
@@ -77,8 +77,7 @@ func TestPatchChoosesVersions(t *testing.T) {
 	m.Shell("! gyrum status --metrics | grep gyrum_updates_")
 
 	plan := m.Run(command("patch", "--dry-run")...)
-	t.Log(plan)
-	m.mentionsAll(plan.Stdout, "p-held 2: on hold", "p-pinned 2: declared with version 1", "p-needy 2: needs p-pinned", "p-rival 2: would remove p-fix")
+	m.mentionsAll(plan.Stdout, "p-held 2: on hold", "p-pinned 2: declared with version 1", "p-needy 2: needs p-pinned", "p-rival 2: would remove p-needy")
 	m.mentionsAll(m.Shell("gyrum status; gyrum status --metrics"), "in sync", "7 updates pending (1 security)", "p-fix", "gyrum_updates_pending 7", "gyrum_reboot_due 0")
 	security, _ := m.patched(3, "--security")
 	m.patched(3, "--confirm-plan", security.PlanHash)
@@ -167,12 +166,17 @@ func TestPatchRestartsAndReboots(t *testing.T) {
 	m.printsWords("systemctl show -P InvocationID idle", idle)
 	m.mentionsAll(fmt.Sprint(after.Patch.Unmanaged, after.Patch.Drifted), "[foreign.service] [file:/etc/edited]")
 
+	m.Shell("cp /usr/bin/sleep /usr/bin/new; mv /usr/bin/new /usr/bin/sleep") // as an upgrade by another tool does
+	m.patched(0, "--auto-confirm")
+	m.printsWords("readlink /proc/$(systemctl show -P MainPID idle)/exe", "/usr/bin/sleep")
+	m.Shell("test $(systemctl show -P InvocationID idle) != " + idle)
+
 	m.patchRepository("main", m.patchedLibrary("3", "touch /run/reboot-required; exit 1"))
 	m.patched(1, "--reboot", "--auto-confirm")
 	m.patched(1, "--reboot", "--auto-confirm")
 	m.printsWords("cat /usr/share/p.conf", "ours")
 	m.patchRepository("main", m.patchedLibrary("4", "systemctl stop enabled"))
-	t.Log(m.Shell("gyrum patch --catalog /c --auto-confirm"))
+	m.mentionsAll(m.Shell("gyrum patch --catalog /c --auto-confirm"), "restart these yourself: foreign.service")
 	m.assertRenewed()
 	m.mentionsAll(m.Try("gyrum status").Stdout, "A reboot is due", "/etc/edited")
 	m.patched(3, "--reboot")
