@@ -30,6 +30,18 @@ import "list"
 	secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")
 }
 
+// The health probe of a unit.
+#Health: {
+	// A TCP port that must accept connections on 127.0.0.1 or ::1.
+	tcp?: int & >=1 & <=65535 | error("a port from 1 to 65535, without an address")
+	// A URL on the loopback interface that must answer GET with a 2xx status.
+	http?: =~"^http://(localhost|127(\\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}|\\[::1\\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?([/?]([!-$&-~]|%[0-9A-Fa-f]{2})*)?$" | error("an http:// URL on localhost, 127.x.x.x or [::1], such as http://127.0.0.1:8080/healthz; for a TLS port, use tcp")
+	// How long the unit may take to become healthy after a start, restart or reload; by default 30s.
+	timeout?: (=~"^([1-9][0-9]{0,3}h)?([1-9][0-9]{0,4}m)?([1-9][0-9]{0,6}s)?([1-9][0-9]{0,8}ms)?$" & !="") | error("a duration such as \"30s\" or \"5m\"")
+	// Another unit that may own the port, such as a reverse proxy or docker.service.
+	listener?: =~"^[A-Za-z0-9:_.\\\\@-]{1,240}\\.(service|socket|scope|slice)$" | error("a unit name with its suffix: .service, .socket, .scope or .slice")
+}
+
 // A reference to a secret, provider:name.
 #Reference: =~"^(file:/[^\\x00-\\x1f\\x7f]+|age:[^/\\x00-\\x1f\\x7f][^\\x00-\\x1f\\x7f]*|(credential|exec):[A-Za-z0-9_][A-Za-z0-9_.-]*)$" & !~"(:|/)\\.\\.(/|$)"
 

@@ -8,7 +8,7 @@ import "list"
 #Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source or cron_job")
 
 // What restart_on, reload_on and run_on may name: resources, or patterns of them.
-#RestartOn: =~"^(file|env|directory|package|symlink|line|apt_source|cron_job|download):." | error("R9: an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource")
+#RestartOn: =~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):." | error("R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource")
 
 // A role manifest defines a role as a flat, ordered list of typed resources. It is the file
 // host-roles/<role>.yaml.
@@ -45,6 +45,7 @@ import "list"
 			if x.type == "package" for w in [
 				if (x.state & "absent") != _|_ if x.version != _|_ if (x.version & "present") == _|_ {["version", "wrong-value", "version: a version together with state: absent; leave the version out"]},
 				if (x.state & "absent") != _|_ if x.hold != _|_ {["hold", "wrong-value", "hold: hold together with state: absent; leave hold out"]},
+				if (x.state & "absent") != _|_ if x.recommends != _|_ {["recommends", "wrong-value", "recommends: recommends together with state: absent; leave recommends out"]},
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.purge != _|_ {["purge", "wrong-value", "purge: purge without state: absent; write state: absent, or leave purge out"]},
 			] {w},
 			if x.type == "file" for w in [
@@ -70,6 +71,9 @@ import "list"
 				if (x.masked & true) != _|_ if (x.state & =~"^started$") != _|_ {["masked", "wrong-value", "masked: a masked unit cannot be started; write stopped, or leave state out"]},
 				if (x.masked & true) != _|_ if x.enabled != _|_ {["boot", "fields", "enabled together with masked: true; leave enabled out; a masked unit is never started at boot"]},
 				if (x.validate & ["", ...]) != _|_ {["validate", "wrong-value", "validate: the list's first string is the program, and not empty"]},
+				if (x.state & "stopped") != _|_ if x.health != _|_ {["health", "wrong-value", "health: health together with state: stopped; leave health out"]},
+				if x.state == _|_ if x.health != _|_ {["probed", "missing-field", "health: health needs state: started; give state: started"]},
+				if x.health.tcp == _|_ if x.health.http == _|_ if x.health != _|_ {["probe", "missing-field", "health: health needs tcp or http; give tcp: a port, or http: a URL"]},
 				if (x.state & "started") != _|_ if (x.name & =~"^(.*@)(\\.[a-z]+)$") != _|_ {["instance", "fields", "a template cannot be started; name an instance such as name@instance.service"]},
 			] {w},
 			if x.type == "env" for w in [
@@ -313,13 +317,14 @@ import "list"
 // What the fields of each resource type may hold.
 #may: {
 	package: {
-		type:    =~"^(package)$"
-		id:      string
-		name:    (=~"^[a-z0-9][a-z0-9+.-]+(:[a-z0-9][a-z0-9-]*)?$")
-		version: =~"^(present)$"
-		hold:    (bool)
-		purge:   (bool)
-		state:   =~"^(present|absent)$"
+		type:       =~"^(package)$"
+		id:         string
+		name:       (=~"^[a-z0-9][a-z0-9+.-]+(:[a-z0-9][a-z0-9-]*)?$")
+		version:    =~"^(present)$"
+		hold:       (bool)
+		purge:      (bool)
+		recommends: (bool)
+		state:      =~"^(present|absent)$"
 	}
 	file: {
 		type:     =~"^(file)$"
@@ -355,10 +360,11 @@ import "list"
 		state:     =~"^(started|stopped)$"
 		enabled:   (bool)
 		unit_file: (#Path)
-		restart_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|cron_job|download):.")])
-		reload_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|cron_job|download):.")])
+		restart_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):.")])
+		reload_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):.")])
 		masked:   (bool)
 		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
+		health:   (#Health)
 	}
 	env: {
 		type:     =~"^(env)$"
@@ -377,7 +383,7 @@ import "list"
 		run:     (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
 		creates: (#Directory & !~"[*?\\[\\]]")
 		removes: (#Path & !~"[*?\\[\\]]")
-		run_on: ([...(=~"^(file|env|directory|package|symlink|line|apt_source|cron_job|download):.")])
+		run_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):.")])
 		user:       (#ExistingAccount)
 		idempotent: (bool)
 		reason:     (#Sentence)
@@ -562,13 +568,14 @@ import "list"
 // What is right for each field.
 #right: {
 	package: {
-		type:    "package"
-		id:      "the id of a package is package:<name>, exactly"
-		name:    "a Debian package name: lower-case letters, digits, + - and ., at least two"
-		version: "present, or an exact Debian version in quotes"
-		hold:    "true or false, without quotes"
-		purge:   "true or false, without quotes"
-		state:   "present or absent"
+		type:       "package"
+		id:         "the id of a package is package:<name>, exactly"
+		name:       "a Debian package name: lower-case letters, digits, + - and ., at least two"
+		version:    "present, or an exact Debian version in quotes"
+		hold:       "true or false, without quotes"
+		purge:      "true or false, without quotes"
+		recommends: "true or false, without quotes"
+		state:      "present or absent"
 	}
 	file: {
 		type:     "file"
@@ -604,10 +611,11 @@ import "list"
 		state:      "started or stopped"
 		enabled:    "true or false, without quotes"
 		unit_file:  "an absolute path, without .. elements or NUL"
-		restart_on: "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"
-		reload_on:  "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"
+		restart_on: "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"
+		reload_on:  "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"
 		masked:     "true or false, without quotes"
 		validate:   "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
+		health:     "{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with timeout and listener"
 	}
 	env: {
 		type:     "env"
@@ -626,7 +634,7 @@ import "list"
 		run:        "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
 		creates:    "one absolute path, not a pattern, without .. elements"
 		removes:    "one absolute path below /, not a pattern, without .. elements"
-		run_on:     "R9: a list; each element an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"
+		run_on:     "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"
 		user:       "the name of a user"
 		idempotent: "true or false, without quotes"
 		reason:     "a sentence, without a literal secret (R11)"
@@ -825,13 +833,14 @@ import "list"
 // The kinds of value that each field takes.
 #kind: {
 	package: {
-		type:    string
-		id:      string
-		name:    string
-		version: string
-		hold:    bool
-		purge:   bool
-		state:   string
+		type:       string
+		id:         string
+		name:       string
+		version:    string
+		hold:       bool
+		purge:      bool
+		recommends: bool
+		state:      string
 	}
 	file: {
 		type: string
@@ -871,6 +880,7 @@ import "list"
 		reload_on: [...]
 		masked: bool
 		validate: string | [...]
+		health: {...}
 	}
 	env: {
 		type: string

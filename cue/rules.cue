@@ -6,7 +6,7 @@ package gyrum
 // A rule has one of the forms need, refuse, program and expression. Its name is part of the path that cue vet prints. It is the
 // name of a field where the rule is about that field.
 #Rule: {
-	// At least one of these fields is given.
+	// At least one of these fields is given. A built-in type can name fields inside the mapping in beside, such as health.tcp.
 	need?: [_, ...string]
 	// This field is not given. A field that has its default counts as one that is not given.
 	refuse?: string
@@ -17,7 +17,7 @@ package gyrum
 
 	// The rule holds only where a field has this value, given or by default.
 	when?: [string]: string | bool
-	// The field is refused only beside this one.
+	// The field is refused or needed only beside this one.
 	beside?: string
 	// The field is refused only where it matches this regular expression. The hint may use its groups, as $1.
 	matching?: string

@@ -27,12 +27,15 @@ import (
 		hold?: bool | error("true or false, without quotes")
 		// Whether removal also deletes the configuration files.
 		purge?: bool | error("true or false, without quotes")
+		// Whether apt also installs recommended packages when it installs or upgrades this one. If omitted, apt's configuration decides.
+		recommends?: bool | error("true or false, without quotes")
 		// Whether the package should be installed.
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
 			version: {refuse: "version", when: state: "absent", message: "a version together with state: absent", hint: "leave the version out"}
 			hold: {refuse: "hold", when: state: "absent", message: "hold together with state: absent", hint: "leave hold out"}
+			recommends: {refuse: "recommends", when: state: "absent", message: "recommends together with state: absent", hint: "leave recommends out"}
 			purge: {refuse: "purge", when: state: "present", message: "purge without state: absent", hint: "write state: absent, or leave purge out"}
 		}
 	}
@@ -145,12 +148,17 @@ import (
 		// A command that validates the unit's configuration before changed files are installed, such as `nginx -t`; written like `run`.
 		// It runs when a file of `unit_file`, `restart_on` or `reload_on` changes. If it fails, none of them changes, and the unit keeps running.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
+		// A probe on the loopback interface that the running unit must pass. An apply waits for it, and a check reports a failure as drift.
+		health?: #Health | error("{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with timeout and listener")
 
 		#rules: {
 			state: {need: ["state", "enabled", "masked"], message: "state, enabled or masked is required", hint: "give state: started or stopped, enabled: true or false"}
 			masked: {refuse: "state", matching: "^started$", when: masked: true, message: "a masked unit cannot be started", hint: "write stopped, or leave state out"}
 			boot: {refuse: "enabled", when: masked: true, message: "enabled together with masked: true", hint: "leave enabled out; a masked unit is never started at boot"}
 			validate: {program: "validate", message: "the program's name is empty", hint: "name the program first, its arguments after it", brief: "the list's first string is the program, and not empty"}
+			health: {refuse: "health", when: state: "stopped", message: "health together with state: stopped", hint: "leave health out"}
+			probed: {need: ["state"], beside: "health", message: "health needs state: started", hint: "give state: started"}
+			probe: {need: ["health.tcp", "health.http"], beside: "health", message: "health needs tcp or http", hint: "give tcp: a port, or http: a URL"}
 			instance: {
 				refuse: "name", matching: "^(.*@)(\\.[a-z]+)$", when: state: "started"
 				message: "a template cannot be started"

@@ -14,7 +14,7 @@ func (e *Engine) Examine(ctx context.Context) []doctor.Finding {
 	if e.tape != nil {
 		return nil
 	}
-	return doctor.Examine(ctx, e.examined(ctx))
+	return append(doctor.Examine(ctx, e.examined(ctx)), e.ProbeUnits(ctx, false)...)
 }
 
 // UnitLog returns the last journal lines of a unit's most recent failure on this machine, with known secrets hidden.

@@ -289,7 +289,11 @@ func spanning(r Rule, def Alt) object {
 	case r.Need != nil:
 		var any []any
 		for _, field := range r.Need {
-			any = append(any, object{{"required", []string{field}}})
+			if outer, inner, nested := strings.Cut(field, "."); nested {
+				any = append(any, is(outer, member{"required", []string{inner}}))
+			} else {
+				any = append(any, object{{"required", []string{field}}})
+			}
 		}
 		holds = object{{"anyOf", any}}
 		if len(any) == 1 {

@@ -129,6 +129,9 @@ func across(r Rule, def Alt) string {
 			add("x.%s == _|_", field)
 		}
 		name, told = "missing-field", r.Need[0]+": it is required"
+		if r.Beside != "" {
+			told = r.Beside + ": " + r.told()
+		}
 	case r.Program != "":
 		add(`(x.%s & ["", ...]) != _|_`, r.Program)
 	case r.Expression != "":

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"cuelang.org/go/cue/ast"
 	"cuelang.org/go/cue/cuecontext"
@@ -99,11 +100,15 @@ func checkRules(rules []Rule, def Alt) error {
 			return fmt.Errorf("#rules.%s has %d of need, refuse, program and expression; write one of them", r.name, forms)
 		case r.Message == "" || r.Hint == "":
 			return fmt.Errorf("#rules.%s: message and hint say what is wrong and what to write", r.name)
-		case r.Refuse == "" && r.Beside+string(r.Matching) != "":
-			return fmt.Errorf("#rules.%s: beside and matching belong to refuse", r.name)
+		case r.Refuse == "" && (r.Matching != "" || r.Beside != "" && r.Need == nil):
+			return fmt.Errorf("#rules.%s: beside and matching belong to refuse, and beside also to need", r.name)
 		}
 		for _, name := range append(r.fields(), r.If) {
-			if name != "" && def.field(name) == nil {
+			within := def
+			if inner, nested := strings.CutPrefix(name, r.Beside+"."); nested && r.Need != nil && def.field(r.Beside) != nil {
+				within, name = def.field(r.Beside).Alts[0], inner
+			}
+			if name != "" && within.field(name) == nil {
 				return fmt.Errorf("#rules.%s names %s, which is not a field of the type", r.name, name)
 			}
 		}

@@ -60,7 +60,7 @@ func firstTypes() ([]string, error) {
 }
 
 // restartCauses returns the types whose resources restart_on may name. These are the types that own a file, a directory
-// or a package. Messages list them in the returned order: the types of the first schema come first, and each group is
+// or a package, and commands. Messages list them in the returned order: the types of the first schema come first, and each group is
 // sorted by the kind of thing that its types own.
 func (r *reader) restartCauses() ([]string, error) {
 	first, err := firstTypes()
@@ -77,6 +77,11 @@ func (r *reader) restartCauses() ([]string, error) {
 			default:
 				late = append(late, typ)
 			}
+		}
+	}
+	for _, typ := range r.typeNames() {
+		if t := r.traits[typ]; t.Owns == nil && t.Reads("run_on") {
+			early = append(early, typ)
 		}
 	}
 	return append(early, late...), nil

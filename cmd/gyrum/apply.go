@@ -342,7 +342,9 @@ func (p *program) outcome(cmd *cobra.Command, e *engine.Engine, a *applyFlags, r
 	case p.flags.format.value == formatJSON:
 		p.json(result.After)
 	default:
-		page := p.pageOptions(cmd, e, &a.selectionFlags, result.After)
+		next := a.selectionFlags
+		next.rerun = nil // as in the final check
+		page := p.pageOptions(cmd, e, &next, result.After)
 		fmt.Fprint(p.out, p.style().Verdict(result.Executed, result.After, page))
 	}
 	if result.Interrupted {

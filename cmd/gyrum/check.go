@@ -73,6 +73,9 @@ type checkFlags struct {
 
 // check runs gyrum check and gyrum apply --dry-run.
 func (p *program) check(cmd *cobra.Command, sel *selectionFlags, flags checkFlags) error {
+	if len(sel.rerun) > 0 && (flags.save || flags.record != "") {
+		return usage("--rerun is not a state of the host, so it cannot be combined with --save or --record")
+	}
 	if flags.replay != "" {
 		return p.checkTape(cmd, sel, flags)
 	}

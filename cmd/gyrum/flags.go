@@ -200,6 +200,7 @@ func (p *program) progress() *term.Progress {
 // selectionFlags are the flags of check and apply that select resources.
 type selectionFlags struct {
 	only, skip, ignore []string
+	rerun              []string
 	diff               bool
 	// showPrivate lets diff show files that not every user of the host may read, even if root's terminal does not show them.
 	showPrivate bool
@@ -218,6 +219,7 @@ func (s *selectionFlags) addSelection(p *program, cmd *cobra.Command) {
 	f.StringArrayVar(&s.only, "only", nil, "use only this `ROLE|TYPE|ID` (can be repeated; a list such as nginx,docker works too)")
 	f.StringArrayVar(&s.skip, "skip", nil, "skip this `ROLE|TYPE|ID` (can be repeated)")
 	f.StringArrayVar(&s.ignore, "ignore", nil, "ignore the resource with this `ID` (can be repeated)")
+	f.StringArrayVar(&s.rerun, "rerun", nil, "plan to run the command with this `ID` even if it is not due (can be repeated)")
 	completeFlag(cmd, "only", p.completeSelection)
 	completeFlag(cmd, "skip", p.completeSelection)
 }
@@ -236,7 +238,7 @@ func terms(given []string) []string {
 }
 
 func (s *selectionFlags) selection() plan.Selection {
-	selection := plan.Selection{Only: terms(s.only), Skip: terms(s.skip)}
+	selection := plan.Selection{Only: terms(s.only), Skip: terms(s.skip), Rerun: s.rerun}
 	for _, id := range s.ignore {
 		selection.Ignore = append(selection.Ignore, drift.Ignored{Resource: id, Reason: "named by --ignore"})
 	}
@@ -254,6 +256,9 @@ func (s *selectionFlags) arguments() []string {
 	}
 	for _, v := range s.ignore {
 		args = append(args, "--ignore", v)
+	}
+	for _, v := range s.rerun {
+		args = append(args, "--rerun="+v)
 	}
 	return args
 }

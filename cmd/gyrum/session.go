@@ -200,7 +200,7 @@ func (p *program) runError(err error, t plan.Target) error {
 		for _, r := range t.Resources {
 			known = append(known, r.Type, r.ID)
 		}
-		if n := suggest.Nearest(wrong.Term, known); n != "" {
+		if n := suggest.Nearest(wrong.Term, known); n != "" && n != wrong.Term {
 			err = fmt.Errorf("%w; did you mean %s?", err, n)
 		}
 	}

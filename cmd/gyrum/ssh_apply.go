@@ -81,7 +81,7 @@ Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 n
 
 // hostApplyFlags returns the names of all flags of apply that the controller does not interpret itself.
 func hostApplyFlags(p *program) (names []string) {
-	own := []string{"only", "skip", "ignore", "diff", "show-private", "dry-run", "plan", "confirm-plan", "auto-confirm"}
+	own := []string{"only", "skip", "ignore", "rerun", "diff", "show-private", "dry-run", "plan", "confirm-plan", "auto-confirm"}
 	newApplyCmd(p).Flags().VisitAll(func(f *pflag.Flag) {
 		if !slices.Contains(own, f.Name) {
 			names = append(names, f.Name)
@@ -260,6 +260,7 @@ func (c *controller) rollOut(plan *sshPlan, a *sshRolloutFlags, change func(*ssh
 
 // stillInSync checks a changed host after the soak.
 func (c *controller) stillInSync(h *sshHost) bool {
+	h.selection = slices.DeleteFunc(h.selection, func(arg string) bool { return strings.HasPrefix(arg, "--rerun=") })
 	reply := h.verified(c.callWithCatalog(h, c.request(h, "check")))
 	if reply.Exit == drift.ExitOK {
 		return true

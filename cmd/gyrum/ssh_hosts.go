@@ -164,11 +164,11 @@ func (c *controller) selectResources(sel *selectionFlags) error {
 				return !exists
 			})
 		}
-		own := selectionFlags{only: existing(sel.only), skip: existing(sel.skip), ignore: existing(sel.ignore)}
+		own := selectionFlags{only: existing(sel.only), skip: existing(sel.skip), ignore: existing(sel.ignore), rerun: existing(sel.rerun)}
 		h.selection = own.arguments()
 		return len(sel.only) > 0 && len(own.only) == 0
 	})
-	for _, term := range terms(slices.Concat(sel.only, sel.skip, sel.ignore)) {
+	for _, term := range terms(slices.Concat(sel.only, sel.skip, sel.ignore, sel.rerun)) {
 		switch {
 		case used[term]:
 		case invalid:

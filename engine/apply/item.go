@@ -74,6 +74,7 @@ func (r *run) remainingInputs(s *plan.Step) drift.Changing {
 // compare takes what a member's resource is like just before its action. ours reports whether this run may have changed it.
 func (r *run) compare(m *member, now *plan.Step, ours bool) {
 	s, d := m.step, now.Decision
+	ours = ours || s.Decision.Reason.Code == "unhealthy" && (d == nil || d.Verb != drift.Start) // any action, or time, can heal a service
 	switch reason := now.Observation.Unobservable; {
 	case reason != nil:
 		m.finish(drift.Blocked, "just before the action it could no longer be observed: "+reason.Text)

@@ -73,10 +73,12 @@ func (r *run) lookAgain(p *plan.Plan) (*plan.Plan, error) {
 	defer cancel()
 	grace := lastLook // the function below may outlive the run
 	defer context.AfterFunc(r.stop, func() { time.AfterFunc(grace, cancel) })()
-	if !p.Acts() && !r.touched() {
+	if !p.Acts() && !r.touched() && len(r.Selection.Rerun) == 0 {
 		return plan.Renew(&r.Options.Options, p)
 	}
-	return plan.Make(ctx, &r.Options.Options, r.NewObserver(ctx))
+	options := r.Options.Options
+	options.Selection.Rerun = nil // only the first pass repeats commands
+	return plan.Make(ctx, &options, r.NewObserver(ctx))
 }
 
 // remaining lists the steps of a pass: in the first one every step, later only those that this run can still do something about.

@@ -91,6 +91,9 @@ func (w *Writer) commandRun(ctx context.Context, q idRequest) (json.RawMessage, 
 	if err != nil {
 		return nil, err
 	}
+	if err := w.logRun(q.ID); err != nil {
+		return nil, err
+	}
 	var reply commandReply
 	e := Effect{Resource: q.ID, Name: "command_run", Target: q.ID}
 	err = w.effect(e, func() error {
@@ -105,6 +108,9 @@ func (w *Writer) commandRun(ctx context.Context, q idRequest) (json.RawMessage, 
 		reply.Error = commandFault(reply.CommandOutcome, spec.Timeout)
 		if reply.Error != nil {
 			return reply.Error
+		}
+		if err := w.logRun(q.ID); err != nil {
+			return err
 		}
 		return w.rememberRun(q.ID, run)
 	})

@@ -106,6 +106,11 @@ func (r *Reader) presentRun(ctx context.Context, res *drift.Resource) (now succe
 		now.Inputs = nil
 	}
 	for _, in := range inputs {
+		if in.Package == "" && in.Path == "" {
+			note(in.ID, in.Change)
+			now.Inputs[in.ID] = "command"
+			continue
+		}
 		if in.Package != "" {
 			p, err := r.cfg.Packages.Package(ctx, in.Package)
 			if err != nil {
@@ -152,6 +157,8 @@ func (r *Reader) namedInputs(res *drift.Resource, ids []string) ([]UnitInput, er
 		in := UnitInput{ID: id, Package: key, Change: log.Changes[id]}
 		if path.IsAbs(key) {
 			in.Path, in.Package = path.Clean(key), ""
+		} else if input := r.resources[id]; input != nil && input.Traits().Reads("run_on") {
+			in.Package = ""
 		}
 		inputs = append(inputs, in)
 	}
@@ -171,4 +178,18 @@ func (w *Writer) rememberRun(id string, run successfulRun) error {
 	}
 	runs[id] = run
 	return w.writeOwn(runsFile, runs, canonical.Marshal)
+}
+
+// logRun records that a command runs now, which makes the resources due that name it as an input. It is called before the run, so that a
+// kill loses nothing, and after it, because a unit that started meanwhile has seen only a part of the result.
+func (w *Writer) logRun(id string) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.consumers().any {
+		return nil
+	}
+	if err := w.editInputLog(func(log map[string]InputChange) { log[id] = InputChange{At: w.now()} }); err != nil {
+		return fmt.Errorf("recording the restarts that the command makes due: %w", err)
+	}
+	return nil
 }

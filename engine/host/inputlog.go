@@ -30,7 +30,7 @@ type InputChange struct {
 
 // inputLog is the content of inputLogFile. The reader's copy is never modified.
 type inputLog struct {
-	// Changes is keyed by resolved path or package ID. A path with a trailing slash is a tree that was removed.
+	// Changes is keyed by resolved path, or by the ID of a package or command. A path with a trailing slash is a tree that was removed.
 	Changes map[string]InputChange `json:"changes"`
 	// definitions are the keys that are unit files or drop-ins.
 	definitions map[systemdpath.Definition][]string

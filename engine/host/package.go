@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
 )
 
@@ -94,6 +95,8 @@ type PackageChange struct {
 	Hold Hold
 	// Downgrade allows Version to replace a newer one.
 	Downgrade bool
+	// Recommends is "true" or "false" to override whether apt installs recommended packages.
+	Recommends string
 }
 
 // PackageSimulation is what a change would do.
@@ -171,9 +174,17 @@ func (r *Reader) declaredPackages() []PackageChange {
 		if d.Version == "present" {
 			d.Version = ""
 		}
-		changes = append(changes, PackageChange{Name: d.Name, Version: d.Version, Absent: d.State == "absent"})
+		changes = append(changes, PackageChange{Name: d.Name, Version: d.Version, Absent: d.State == "absent", Recommends: r.recommends(d.Name)})
 	}
 	return changes
+}
+
+// recommends returns the declared PackageChange.Recommends of a package.
+func (r *Reader) recommends(name string) string {
+	if res := r.resources[typePackage+":"+name]; res != nil {
+		return string(canonical.Members(res.Declared).Get("recommends"))
+	}
+	return ""
 }
 
 type compareRequest struct {
@@ -202,7 +213,7 @@ func (r *Reader) packageSimulate(ctx context.Context, q simulateRequest) (simula
 	if q.State != "present" && q.State != "absent" {
 		return simulationReply{}, fault.New(fault.Invalid, "a package is present or absent, not %q", q.State)
 	}
-	change := PackageChange{Name: q.Name, Version: q.Version, Absent: q.State == "absent"}
+	change := PackageChange{Name: q.Name, Version: q.Version, Absent: q.State == "absent", Recommends: r.recommends(q.Name)}
 	s, err := r.cfg.Packages.Simulate(ctx, change, r.declaredPackages()...)
 	fillNil(&s.Installs, &s.Upgrades, &s.Downgrades, &s.Removes)
 	return simulationReply(s), err
@@ -241,7 +252,7 @@ func (w *Writer) changePackage(ctx context.Context, effect string, p PackageChan
 		if err := declaredOf(res, &d); err != nil {
 			return changedReply{}, err
 		}
-		p.Purge = p.Absent && d.Purge
+		p.Purge, p.Recommends = p.Absent && d.Purge, w.r.recommends(p.Name)
 		if d.Hold != nil {
 			p.Hold = Release
 			if *d.Hold {

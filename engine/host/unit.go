@@ -90,6 +90,8 @@ type UnitQuery struct {
 	Declared func(pattern string) []string
 	// Definitions are the unit files and drop-ins of the unit that applies have changed or removed.
 	Definitions []string
+	// Health is nil if the resource declares no probe.
+	Health *UnitHealth
 }
 
 // UnitInput is one resource that restart_on or reload_on names.
@@ -98,10 +100,10 @@ type UnitInput struct {
 	ID string
 	// Reload is set if the unit only has to be reloaded when the resource changes.
 	Reload bool
-	// Path is set for a resource with a path. Package is set for a package, whose digest is its version.
+	// Path is set for a resource with a path. Package is set for a package, whose digest is its version. A command has neither.
 	Path    string
 	Package string
-	// Change is set for a package. That of a path is in its InputFact.
+	// Change is set for a package or a command. That of a path is in its InputFact.
 	Change InputChange
 }
 
@@ -159,4 +161,8 @@ type UnitState struct {
 	Freshness     string   `json:"freshness"`
 	StaleInputs   []string `json:"stale_inputs"`
 	FreshnessText string   `json:"freshness_text,omitempty"`
+	// Quadlet is set if the unit is not found although this quadlet should generate it.
+	Quadlet string `json:"quadlet,omitempty"`
+	// Unhealthy is why an active unit fails the probe that its resource declares.
+	Unhealthy string `json:"unhealthy,omitempty"`
 }

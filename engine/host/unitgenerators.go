@@ -51,3 +51,15 @@ func (w *Writer) outdatedByGenerator(ctx context.Context, jobs []*change) *unitC
 	}
 	return nil
 }
+
+// removesQuadletOf reports whether the quadlet that defines a unit exists and is declared absent.
+func (r *Reader) removesQuadletOf(unit string) bool {
+	for p, res := range r.byPath {
+		if systemdpath.Quadlet(p) && systemdpath.Defines(p, unit) && res.Text("state") == "absent" {
+			if exists, _, _ := r.own.Exists(p); exists {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -14,7 +14,7 @@ import (
 
 var unitCapabilities = []Capability{
 	{
-		Name: "unit", Side: Read, Keys: []string{"name"}, DependsOn: []string{"unit_file", "restart_on", "reload_on"}, Handler: ask((*Reader).unit),
+		Name: "unit", Side: Read, Keys: []string{"name"}, DependsOn: []string{"unit_file", "restart_on", "reload_on", "health"}, Handler: ask((*Reader).unit),
 		Doc: "returns the state of a unit in systemd's words (systemctl(1), org.freedesktop.systemd1(5)), " +
 			"and whether the unit runs from its inputs as they are now",
 	},
@@ -120,7 +120,8 @@ func (r *Reader) unitQuery(res *drift.Resource) (UnitQuery, error) {
 	if q.UnitFile != "" {
 		q.UnitFile = path.Clean(q.UnitFile)
 	}
-	return q, nil
+	q.Health, err = HealthOf(res)
+	return q, err
 }
 
 // declaredLike returns the sorted paths that match a shell pattern, of resources and of files that applies have changed or removed.
@@ -195,6 +196,9 @@ func (w *Writer) changeDefinitions(ctx context.Context, definitions, jobs []*cha
 		}[c.Name]; act != nil {
 			c.err = w.effect(c.Effect, func() error {
 				defer w.r.cfg.Units.Forget()
+				if c.Name == "unit_disable" && w.r.removesQuadletOf(c.Target) {
+					return nil // the generated links go with the quadlet
+				}
 				return act(w.cfg.Units, ctx, c.Target)
 			})
 		}

@@ -81,7 +81,7 @@ func (c *Changes) Add(s *Step) {
 func (s *Step) changesInput() bool {
 	switch s.Decision.Verb {
 	case drift.Run:
-		return false
+		return s.footprint.kind == "" // a command is an input by its id
 	case drift.Chmod, drift.Chown:
 		return s.footprint.kind == drift.Directory
 	}

@@ -22,6 +22,9 @@ func diffType(ctx context.Context, observer Observer, typ string, steps []*Step,
 		if changing != nil {
 			in[i].Changing = changing(s)
 		}
+		if s.rerun {
+			in[i].Changing.Inputs = append(slices.Clip(in[i].Changing.Inputs), s.Resource.ID)
+		}
 	}
 	decisions, err := observer.Diff(ctx, typ, in)
 	if err == nil && len(decisions) != len(steps) {

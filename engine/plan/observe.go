@@ -3,6 +3,7 @@ package plan
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"gyrum.ai/engine/drift"
@@ -13,7 +14,7 @@ func observe(ctx context.Context, o *Options, observer Observer, resources []dri
 	steps := make([]*Step, len(resources))
 	byType := map[string][]*Step{}
 	for i, r := range resources {
-		steps[i] = &Step{Resource: r, position: i, footprint: footprintOf(r, o.Type(r.Type))}
+		steps[i] = &Step{Resource: r, position: i, footprint: footprintOf(r, o.Type(r.Type)), rerun: slices.Contains(o.Selection.Rerun, r.ID)}
 		byType[r.Type] = append(byType[r.Type], steps[i])
 	}
 	var group sync.WaitGroup
@@ -57,7 +58,7 @@ func Recheck(ctx context.Context, observer Observer, steps []*Step, remaining fu
 	all := make([]*Step, len(steps))
 	byType := map[string][]*Step{}
 	for i, s := range steps {
-		all[i] = &Step{Resource: s.Resource, position: s.position, footprint: s.footprint, realPath: s.realPath}
+		all[i] = &Step{Resource: s.Resource, position: s.position, footprint: s.footprint, realPath: s.realPath, rerun: s.rerun}
 		byType[s.Resource.Type] = append(byType[s.Resource.Type], all[i])
 	}
 	for typ, some := range byType {

@@ -34,6 +34,9 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := o.Selection.checkRerun(o.Target.Host, resources); err != nil {
+		return nil, err
+	}
 	types, err := o.typesOf(resources)
 	if err != nil {
 		return nil, err

@@ -12,6 +12,9 @@ type SelectionError struct{ Flag, Term, Host string }
 
 // Error names the term.
 func (e *SelectionError) Error() string {
+	if e.Flag == rerunFlag {
+		return e.rerunText()
+	}
 	return fmt.Sprintf("selection: %s %s is not a role, resource type or resource id of host %s", e.Flag, e.Term, e.Host)
 }
 
@@ -26,6 +29,8 @@ type Selection struct {
 	Skip []string
 	// Ignore drops these resources, and the report lists them with their reasons.
 	Ignore []drift.Ignored
+	// Rerun has the ids of commands to run even if they are not due.
+	Rerun []string `json:",omitempty"`
 }
 
 // Keeps reports whether the selection keeps a resource.

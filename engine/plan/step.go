@@ -47,6 +47,8 @@ type Step struct {
 	realPath string
 	// inside is the step of the archive in whose directory the resource lies, or nil.
 	inside *Step
+	// rerun is set for a command in Selection.Rerun. Its plugin gets the command itself as a changing input.
+	rerun bool
 }
 
 // Acts reports whether an apply will execute the step's action.

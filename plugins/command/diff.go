@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"strings"
 
 	"gyrum.ai/plugins/guest"
@@ -41,6 +42,8 @@ func due(in guest.Input) guest.Reason {
 		return guest.Reason{Code: "not-run", Text: "has never succeeded on this host"}
 	case len(changed) > 0:
 		return guest.Reason{Code: "inputs-changed", Text: "changed since it last succeeded: " + guest.Words(changed)}
+	case slices.Contains(in.Inputs, in.Declared.GetText("id")):
+		return guest.Reason{Code: "rerun", Text: "named by --rerun"}
 	case len(in.Inputs) > 0:
 		return guest.Reason{Code: "inputs-changed", Text: "this plan changes what it depends on: " + guest.Words(in.Inputs)}
 	}

@@ -137,10 +137,10 @@ func (g *player) unobservable(o guest.Value) {
 }
 
 // changing checks that the observation names the inputs that the case lists as changing. The engine would not tell the
-// plugin about others.
+// plugin about others, except the resource itself for --rerun.
 func (g *player) changing(o guest.Value) {
 	for _, input := range g.c.Changing.Get("inputs").Texts() {
-		if !slices.Contains(o.Get("inputs").Texts(), input) {
+		if !slices.Contains(o.Get("inputs").Texts(), input) && input != g.c.Declared.GetText("id") {
 			g.fail("the observation does not name the input %s: %s", input, guest.Encode(o.Get("inputs")))
 		}
 	}

@@ -27,6 +27,9 @@ func (u unit) decide(run, boot outcome) *guest.Decision {
 	case reload.change:
 		d.Verb, d.Reason = "start", reload.reason
 		d.Params = d.Params.With("reload", guest.Bool(true))
+	case u.Unhealthy() != "":
+		d.Verb, d.Reason = "start", guest.Reason{Code: "unhealthy", Text: "fails its health probe: " + u.Unhealthy()}
+		d.Params = d.Params.With("restart", guest.Bool(true))
 	case boot.change && enabled(u.declared):
 		d.Verb, d.Reason = "enable", boot.reason
 	case boot.change:
@@ -56,6 +59,10 @@ func (u unit) decide(run, boot outcome) *guest.Decision {
 	if run.need || boot.need {
 		d.Needs = []guest.Need{{Kind: guest.NeedUnit, Name: u.name(),
 			Text: d.Reason.Text + " and nothing earlier in the plan creates it; declare its package or its unit file before it"}}
+		if u.Quadlet() != "" {
+			d.Needs[0].Text = "is not generated from " + u.Quadlet() + "; install a Podman with quadlet support, or see its error with " +
+				"/usr/lib/systemd/system-generators/podman-system-generator --dryrun"
+		}
 	}
 	d.Note = u.note(d)
 	return d

@@ -13,7 +13,7 @@ plugin: {
 	batch:   "units"
 	undo:    "restore"
 	cleanup: "restore"
-	interprets: ["reload_on", "restart_on", "unit_file", "validate"]
+	interprets: ["health", "reload_on", "restart_on", "unit_file", "validate"]
 	observe: {
 		unit: scope: ["name"]
 	}

@@ -92,6 +92,9 @@ func (m *Manager) simulateAll(ctx context.Context, changes []host.PackageChange)
 			open = append(open, t)
 		}
 	}
+	if setting, other := recommendsOf(open); other > 0 { // the others are simulated when they are asked for
+		open = slices.DeleteFunc(open, func(t target) bool { return !t.Absent && t.Recommends != setting })
+	}
 	s, err := m.simulate(ctx, open, nil)
 	if err != nil {
 		return err
@@ -224,6 +227,9 @@ func aptArguments(open []target) []string {
 	args := []string{verb, "--"}
 	if reinstall {
 		args = []string{"--reinstall", verb, "--"}
+	}
+	if setting, _ := recommendsOf(open); setting != "" {
+		args = append([]string{"-o", "APT::Install-Recommends=" + setting}, args...)
 	}
 	return append(args, names...)
 }

@@ -97,6 +97,11 @@ func (c *changing) changeAll(ctx context.Context, changes []host.PackageChange) 
 
 // perform makes the changes in one transaction, or else each half of them on its own.
 func (c *changing) perform(ctx context.Context, open []target) {
+	if _, other := recommendsOf(open); other > 0 {
+		c.perform(ctx, open[:other])
+		c.perform(ctx, c.remaining(ctx, open[other:]))
+		return
+	}
 	again, err := c.attempt(ctx, open)
 	if again && !c.isRefreshed() {
 		c.refresh(ctx)

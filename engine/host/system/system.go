@@ -25,6 +25,7 @@ import (
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/engine/internal/health"
 	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/internal/selinux"
 	"gyrum.ai/engine/internal/unitlog"
@@ -65,6 +66,7 @@ func Open(o Options) *Host {
 		Read:     os.ReadFile,
 		Reloaded: systemd.LastReload,
 		Rejected: systemd.ReloadRejected,
+		Probe:    health.Probe,
 	})
 	h.accounts = account.New(tree, account.Getent)
 	h.accounts.Processes, h.accounts.Initgroups = account.Processes, account.Initgroups

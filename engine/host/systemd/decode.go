@@ -17,7 +17,7 @@ func decode(u map[string]dbus.Variant) Properties {
 		NeedReload: get[bool](u, "NeedDaemonReload"), CanStart: get[bool](u, "CanStart"), CanStop: get[bool](u, "CanStop"), CanReload: get[bool](u, "CanReload"),
 		TriggeredBy: get[[]string](u, "TriggeredBy"), Triggers: get[[]string](u, "Triggers"), What: get[string](u, "What"),
 		StopWith: slices.Concat(get[[]string](u, "RequiredBy"), get[[]string](u, "BoundBy"), get[[]string](u, "ConsistsOf")),
-		Accept:   get[bool](u, "Accept"), Where: get[string](u, "Where"),
+		Accept:   get[bool](u, "Accept"), Where: get[string](u, "Where"), Parts: get[[]string](u, "ConsistsOf"),
 		Invocation:   invocation(get[[]byte](u, "InvocationID")),
 		InactiveExit: nanoseconds(u["InactiveExitTimestamp"]), InactiveEnter: nanoseconds(u["InactiveEnterTimestamp"]),
 		ActiveEnter: nanoseconds(u["ActiveEnterTimestamp"]),
@@ -27,7 +27,7 @@ func decode(u map[string]dbus.Variant) Properties {
 		ReloadResult: get[string](u, "ReloadResult"),
 		MainStart:    nanoseconds(u["ExecMainStartTimestamp"]),
 		ExecMainCode: int(get[int32](u, "ExecMainCode")), ExecMainStatus: int(get[int32](u, "ExecMainStatus")),
-		Restarts: get[uint32](u, "NRestarts"), MainPID: get[uint32](u, "MainPID"),
+		Restarts: get[uint32](u, "NRestarts"), MainPID: get[uint32](u, "MainPID"), StoredFiles: get[uint32](u, "NFileDescriptorStore"),
 		EnvironmentFiles: environmentFiles(u["EnvironmentFiles"]),
 		StartTimeout:     timeout(u, "TimeoutStartUSec"), StopTimeout: timeout(u, "TimeoutStopUSec"),
 	}

@@ -36,6 +36,8 @@ type job struct {
 	// from is when the watch over the known process began, and renewed how often another process has taken its place.
 	from    time.Duration
 	renewed int
+	// health is the probe to wait for, or nil.
+	health *host.UnitHealth
 }
 
 // end sets the result.
@@ -45,7 +47,7 @@ func (j *job) end(err error) { j.ended, j.err = true, err }
 //
 // After that, it checks that the started units keep running. Services of the types simple, exec, idle and forking must run
 // for two seconds after the last job has ended. Any other unit must only be active. A unit that is inactive, failed or
-// missing counts as stopped.
+// missing counts as stopped. After a start or restart, a health probe takes the place of the two seconds.
 func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 	defer w.units.Forget()
 	jobs := make([]*job, len(wanted))
@@ -66,6 +68,10 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 			if _, _, jobs[i].was, err = w.units.inspect(ctx, u.Query); err != nil && u.Kind == host.ReloadUnit {
 				jobs[i].end(err)
 			}
+		}
+		if u.Kind != host.StopUnit && w.units.Probe != nil {
+			jobs[i].health = u.Query.Health
+			w.spareStarting(ctx, jobs[i])
 		}
 		if u.Kind == host.StartUnit || u.Kind == host.RestartUnit {
 			w.forgetFailure(ctx, jobs[i])
@@ -91,7 +97,7 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 			w.awaitStop(ctx, j)
 		}
 	}
-	w.watch(ctx, jobs)
+	w.verify(ctx, jobs)
 	errs := make([]error, len(jobs))
 	for i, j := range jobs {
 		errs[i] = j.err
@@ -346,7 +352,9 @@ func (j *job) look(p Properties, spent time.Duration) {
 	watch := time.Duration(0)
 	switch j.first.Type {
 	case "simple", "exec", "idle", "forking":
-		watch = watchTime
+		if j.health == nil || j.Kind == host.ReloadUnit { // during a reload, the old configuration passes the probe
+			watch = watchTime
+		}
 	}
 	switch {
 	case p.ActiveState == "activating" && !p.waitsToRestart():

@@ -68,6 +68,7 @@ type Properties struct {
 	TriggeredBy []string
 	Triggers    []string
 	StopWith    []string // the units that systemd stops when it stops this one
+	Parts       []string // the units that name this one in PartOf=
 	Accept      bool     // a socket starts a service for each connection
 	Invocation  string   // hexadecimal, empty if it never ran
 	// InactiveExit is when the unit last began to start, and ActiveEnter when it had started. InactiveEnter is when it last became
@@ -90,6 +91,7 @@ type Properties struct {
 	ExecMainStatus   int
 	Restarts         uint32
 	MainPID          uint32
+	StoredFiles      uint32 // how many file descriptors systemd keeps for it
 	EnvironmentFiles []EnvironmentFile
 	// StartTimeout and StopTimeout are zero if the unit has none.
 	StartTimeout, StopTimeout time.Duration

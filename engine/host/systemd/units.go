@@ -44,7 +44,7 @@ type startInfo struct {
 	sameDefinition bool
 }
 
-// Config has what Units needs besides the manager. Every field is required, except Read, Reloaded and Rejected.
+// Config has what Units needs besides the manager. Every field is required, except Read, Reloaded, Rejected and Probe.
 type Config struct {
 	Packages host.Packages // for the packages that restart_on names
 	// Records returns the stored records, as LoadRecords does.
@@ -57,6 +57,8 @@ type Config struct {
 	Reloaded func(ctx context.Context, unit string) int64
 	// Rejected is as ReloadRejected.
 	Rejected func(ctx context.Context, mainPID uint32, since time.Time) (evidence string, logged bool)
+	// Probe returns why a service is unhealthy, or nil. owners are the units that may own its port; nil allows all.
+	Probe func(ctx context.Context, h host.UnitHealth, owners []string) error
 }
 
 // NewUnits returns the reading side.
@@ -140,7 +142,10 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 		NeedDaemonReload: p.NeedReload, ServiceType: p.Type, RemainAfterExit: p.RemainAfterExit, Fragment: p.Fragment,
 		Result: p.Result, ExecMainStatus: p.ExecMainStatus, CanStart: p.CanStart, CanStop: p.CanStop, CanReload: p.CanReload, Job: p.Job,
 		TriggeredBy: []string{}, Inputs: j.names, Freshness: j.State, StaleInputs: append([]string{}, j.Freshness.Inputs...),
-		FreshnessText: j.Text,
+		FreshnessText: j.Text, Unhealthy: u.unhealthy(ctx, p, q.Health),
+	}
+	if p.LoadState == "not-found" {
+		s.Quadlet = cmp.Or(u.quadletsOf(q.Name)...)
 	}
 	if state == "alias" && p.ID != q.Name {
 		s.AliasOf = p.ID
@@ -414,8 +419,15 @@ func (u *Units) file(q host.UnitQuery, name, path string) (Input, error) {
 
 // resource returns an input that restart_on or reload_on names.
 func (u *Units) resource(ctx context.Context, q host.UnitQuery, r host.UnitInput) (Input, error) {
-	if r.Package == "" {
+	switch {
+	case r.Path != "":
 		return u.file(q, r.ID, r.Path)
+	case r.Package != "":
+	case u.record(q.Name) == nil && u.unreadable():
+		return Input{Name: r.ID}, nil // this user cannot know when the command ran
+	default: // a command has no content, so only the time of its last run counts
+		ran := max(r.Change.At, 1)
+		return Input{Name: r.ID, Digest: "command", MTime: ran, CTime: ran, Change: r.Change}, nil
 	}
 	s, err := u.Packages.Package(ctx, r.Package)
 	if err != nil {

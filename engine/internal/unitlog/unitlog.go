@@ -39,6 +39,23 @@ func Since(ctx context.Context, unit string, since time.Time, hide func(string) 
 	return excerpt(own, hide)
 }
 
+// Latest returns the last lines that a unit itself logged, whether or not it has failed before.
+func Latest(ctx context.Context, unit string, hide func(string) string) []string {
+	var lines []string
+	invocation := ""
+	for line := range strings.Lines(read(ctx, unit)) {
+		var e entry
+		if json.Unmarshal([]byte(line), &e) != nil || e.PID == "1" {
+			continue
+		}
+		if invocation = cmp.Or(invocation, e.From); e.From == invocation {
+			lines = append(lines, e.text())
+		}
+	}
+	slices.Reverse(lines)
+	return excerpt(strings.Join(lines, "\n"), hide)
+}
+
 // read returns entries as JSON lines, newest first. UNIT= also finds the error of a process that could not execute its program.
 func read(ctx context.Context, unit string) string {
 	argv := []string{"journalctl", "--quiet", "--no-pager", "--all", "--reverse", "--lines=300", "--output=json",

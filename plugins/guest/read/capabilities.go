@@ -652,6 +652,12 @@ func (u Unit) StaleInputs() []string { return u.Value.Get("stale_inputs").Texts(
 // FreshnessText returns the member freshness_text of the reply.
 func (u Unit) FreshnessText() string { return u.Value.GetText("freshness_text") }
 
+// Quadlet is set if the unit is not found although this quadlet should generate it.
+func (u Unit) Quadlet() string { return u.Value.GetText("quadlet") }
+
+// Unhealthy is why an active unit fails the probe that its resource declares.
+func (u Unit) Unhealthy() string { return u.Value.GetText("unhealthy") }
+
 // User is a user, or who has its declared uid.
 type User struct{ guest.Value }
 

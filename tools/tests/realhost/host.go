@@ -33,6 +33,8 @@ type Options struct {
 	Network *Network
 	// Durable makes fsync wait for the disk, as benchmarks need it. Tests cannot tell the difference: PowerCut keeps the page cache.
 	Durable bool
+	// Containers lets units of the host run Podman containers.
+	Containers bool
 }
 
 // Host is a running Debian. If a method cannot do its work, it fails the test that booted the host.
@@ -127,6 +129,9 @@ func (h *Host) boot() {
 		args = append(args, "--private-network")
 	} else {
 		args = append(args, "--capability=CAP_NET_ADMIN", "--network-namespace-path="+h.options.Network.namespace(h.name))
+	}
+	if h.options.Containers { // overlayfs cannot write to overlayfs, and crun needs a keyring and a device filter
+		args = append(args, "--tmpfs=/var/lib/containers", "--system-call-filter=@keyring bpf")
 	}
 	for _, b := range h.options.Binds {
 		flag := "--bind-ro="

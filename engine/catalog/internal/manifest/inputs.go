@@ -111,7 +111,7 @@ func matching(ids []string, own string, resources []drift.Resource) []string {
 		}
 		pattern := Pattern(id)
 		for i := range resources {
-			if Meets(pattern, resources[i].ID) || removesMatches(&resources[i], id, pattern) {
+			if Meets(pattern, resources[i].ID) && !runsAlways(&resources[i]) || removesMatches(&resources[i], id, pattern) {
 				add(resources[i].ID)
 			}
 		}
@@ -121,8 +121,8 @@ func matching(ids []string, own string, resources []drift.Resource) []string {
 
 // CheckInputs checks R9: restart_on, reload_on and run_on name resources of the host.
 func CheckInputs(host string, roles []*Role, r *document.Report) {
-	ids := map[string]bool{}
-	eachResource(roles, func(_ *Role, d *Declared) { ids[d.ID] = true })
+	ids := map[string]*Declared{}
+	eachResource(roles, func(_ *Role, d *Declared) { ids[d.ID] = d })
 	eachResource(roles, func(_ *Role, d *Declared) {
 		for _, field := range inputFields {
 			if d.interpreted(field) == nil {
@@ -132,7 +132,10 @@ func CheckInputs(host string, roles []*Role, r *document.Report) {
 				id, item := cleanID(n.Text), fmt.Sprintf("%s[%d]", field, j)
 				typ, name, _ := strings.Cut(id, ":")
 				lost := func(ro *Role) bool { return ro.MayBe(func(t *schema.Type) bool { return t.Name == typ }, name) }
-				if !ids[id] && !IsPattern(id) && d.right(item) && !slices.ContainsFunc(roles, lost) {
+				if why, hint := endless(ids, d.ID, id); why != "" && d.right(item) {
+					d.report(r, n, "R9", item, schema.Clip(n.Text)+" "+why, hint)
+				}
+				if ids[id] == nil && !IsPattern(id) && d.right(item) && !slices.ContainsFunc(roles, lost) {
 					d.report(r, n, "R9", item, fmt.Sprintf("%s is not a resource of the host %s", schema.Clip(n.Text), host),
 						cmp.Or(schema.DidYouMean(id, restartable(ids)), "name a "+schema.RestartOn()+" of a role that the host carries"))
 				}
@@ -142,7 +145,7 @@ func CheckInputs(host string, roles []*Role, r *document.Report) {
 }
 
 // restartable returns the ids that restart_on, reload_on and run_on may name, sorted.
-func restartable(ids map[string]bool) []string {
+func restartable(ids map[string]*Declared) []string {
 	var out []string
 	for id := range ids {
 		if typ, _, _ := strings.Cut(id, ":"); slices.Contains(schema.Definitions.RestartOn, typ) {

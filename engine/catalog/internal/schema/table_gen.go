@@ -85,10 +85,12 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "version", Doc: "`present` accepts any installed version; anything else is an exact Debian version.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present"}}, &Alt{Kind: "string", Match: []*Pattern{&expr9}}}, Hint: "present, or an exact Debian version in quotes", Default: "present"}},
 		{Name: "hold", Doc: "Whether the package is held back from system upgrades. gyrum still applies the declared version. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "purge", Doc: "Whether removal also deletes the configuration files.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
+		{Name: "recommends", Doc: "Whether apt also installs recommended packages when it installs or upgrades this one. If omitted, apt's configuration decides.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "state", Doc: "Whether the package should be installed.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
 	}}, Synonyms: []string{"apt", "pkg", "packages", "deb"}, Traits: drift.Traits{Binds: []string{"automatic", "installed", "version"}, Owns: &drift.Thing{Kind: "package", Field: "name"}, Wide: true, Dispatch: drift.Dispatch{Render: "none", Batch: "packages", Undo: "restore", Cleanup: "restore"}}, Rules: []Rule{
 		{Hint: "leave the version out", If: "state", Is: "absent", Message: "a version together with state: absent", Refuse: "version"},
 		{Hint: "leave hold out", If: "state", Is: "absent", Message: "hold together with state: absent", Refuse: "hold"},
+		{Hint: "leave recommends out", If: "state", Is: "absent", Message: "recommends together with state: absent", Refuse: "recommends"},
 		{Hint: "write state: absent, or leave purge out", If: "state", Is: "present", Message: "purge without state: absent", Refuse: "purge"},
 	}},
 	{Name: "file", Doc: "A regular file.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
@@ -141,33 +143,42 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "state", Doc: "Whether the unit should be running; unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"started", "stopped"}}}, Hint: "started or stopped"}},
 		{Name: "enabled", Doc: "Whether the unit should start at boot; unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "unit_file", Doc: "The path of the unit's file, which must exist. It must come from a package, or from a file resource in this role or a required one.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12}, Def: "Path"}}, Hint: "an absolute path, without .. elements or NUL"}},
-		{Name: "restart_on", Doc: "Ids of resources whose change restarts the unit, or patterns such as `file:/etc/nginx/**`.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr28}}}, Hint: "R9: an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"}}}}},
-		{Name: "reload_on", Doc: "The same for resources whose change reloads the unit, as `systemctl reload` does.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr28}}}, Hint: "R9: an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"}}}}},
+		{Name: "restart_on", Doc: "Ids of resources whose change restarts the unit, or patterns such as `file:/etc/nginx/**`.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr28}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"}}}}},
+		{Name: "reload_on", Doc: "The same for resources whose change reloads the unit, as `systemctl reload` does.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr28}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"}}}}},
 		{Name: "masked", Doc: "With true, nothing can start the unit, and it need not exist. With false, a mask is removed. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "validate", Doc: "A command that validates the unit's configuration before changed files are installed, such as `nginx -t`; written like `run`. It runs when a file of `unit_file`, `restart_on` or `reload_on` changes. If it fails, none of them changes, and the unit keeps running.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr22}, Reject: []*Pattern{&expr13, &expr23}, Def: "Text"}, &Alt{Kind: "list", MinItems: 1, Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr23}, Def: "Text"}}, Hint: "a string without NUL; no literal secret (R11)"}}}, Hint: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"}},
-	}}, Synonyms: []string{"service", "systemd", "unit", "timer", "socket"}, Traits: drift.Traits{Binds: []string{"active", "enabled", "unit_file_present"}, Owns: &drift.Thing{Kind: "unit", Field: "name"}, Uses: []string{"unit_file"}, Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"reload_on", "restart_on", "unit_file", "validate"}, Batch: "units", Undo: "restore", Cleanup: "restore"}}, Rules: []Rule{
+		{Name: "health", Doc: "A probe on the loopback interface that the running unit must pass. An apply waits for it, and a check reports a failure as drift.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Def: "Health", Fields: []FieldValue{
+			{Name: "tcp", Doc: "A TCP port that must accept connections on 127.0.0.1 or ::1.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 65535}}, Hint: "a port from 1 to 65535, without an address"}},
+			{Name: "http", Doc: "A URL on the loopback interface that must answer GET with a 2xx status.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}}}, Hint: "an http:// URL on localhost, 127.x.x.x or [::1], such as http://127.0.0.1:8080/healthz; for a TLS port, use tcp"}},
+			{Name: "timeout", Doc: "How long the unit may take to become healthy after a start, restart or reload; by default 30s.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr30}, NonEmpty: true}}, Hint: `a duration such as "30s" or "5m"`}},
+			{Name: "listener", Doc: "Another unit that may own the port, such as a reverse proxy or docker.service.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr31}}}, Hint: "a unit name with its suffix: .service, .socket, .scope or .slice"}},
+		}}}, Hint: `{tcp: PORT} or {http: "http://127.0.0.1:PORT/PATH"}, optionally with timeout and listener`}},
+	}}, Synonyms: []string{"service", "systemd", "unit", "timer", "socket"}, Traits: drift.Traits{Binds: []string{"active", "enabled", "unit_file_present"}, Owns: &drift.Thing{Kind: "unit", Field: "name"}, Uses: []string{"unit_file"}, Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"health", "reload_on", "restart_on", "unit_file", "validate"}, Batch: "units", Undo: "restore", Cleanup: "restore"}}, Rules: []Rule{
 		{Hint: "give state: started or stopped, enabled: true or false", Message: "state, enabled or masked is required", Need: []string{"state", "enabled", "masked"}},
-		{Hint: "write stopped, or leave state out", If: "masked", Is: "true", Matching: &expr29, Message: "a masked unit cannot be started", Refuse: "state"},
+		{Hint: "write stopped, or leave state out", If: "masked", Is: "true", Matching: &expr32, Message: "a masked unit cannot be started", Refuse: "state"},
 		{Hint: "leave enabled out; a masked unit is never started at boot", If: "masked", Is: "true", Message: "enabled together with masked: true", Refuse: "enabled"},
 		{Hint: "name the program first, its arguments after it", Message: "the program's name is empty", Program: "validate"},
-		{Hint: "name an instance, such as ${1}instance$2", If: "state", Is: "started", Matching: &expr30, Message: "a template cannot be started", Refuse: "name"},
+		{Hint: "leave health out", If: "state", Is: "stopped", Message: "health together with state: stopped", Refuse: "health"},
+		{Beside: "health", Hint: "give state: started", Message: "health needs state: started", Need: []string{"state"}},
+		{Beside: "health", Hint: "give tcp: a port, or http: a URL", Message: "health needs tcp or http", Need: []string{"health.tcp", "health.http"}},
+		{Hint: "name an instance, such as ${1}instance$2", If: "state", Is: "started", Matching: &expr33, Message: "a template cannot be started", Refuse: "name"},
 	}},
 	{Name: "env", Doc: "An environment file for systemd's EnvironmentFile=.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"env"}}}}},
 		{Name: "id", Doc: "env:<path>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "path"}}, Hint: "the id of an env file is env:<path>, exactly"}},
 		{Name: "path", Required: true, Doc: "The file's path.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12}, Def: "Path"}}, Hint: "an absolute path below /, without .. elements or NUL"}},
 		{Name: "vars", Doc: "The variables: a string each, or {secret_ref: provider:name}.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Def: "Vars", Labels: []Label{
-			{Reject: []*Pattern{&expr31}, Value: Value{Hint: "a variable name: letters, digits and underscores, not beginning with a digit"}},
-			{Match: []*Pattern{&expr31}, Reject: []*Pattern{&expr32, &expr33}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr34, &expr13, &expr35}, Def: "Value"}, &Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
+			{Reject: []*Pattern{&expr34}, Value: Value{Hint: "a variable name: letters, digits and underscores, not beginning with a digit"}},
+			{Match: []*Pattern{&expr34}, Reject: []*Pattern{&expr35, &expr36}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr37, &expr13, &expr38}, Def: "Value"}, &Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
 				{Name: "secret_ref", Required: true, Doc: "provider:name. The value is fetched on the host and never appears in the catalog, a report or a log.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr14}, Reject: []*Pattern{&expr15}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
 			}}}, Hint: `a string in quotes without NUL, noncharacters and literal secrets (R11), or {secret_ref: "provider:name"}`}},
-			{Match: []*Pattern{&expr31, &expr36}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr34, &expr13, &expr35}, Def: "Value"}, &Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
+			{Match: []*Pattern{&expr34, &expr39}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr37, &expr13, &expr38}, Def: "Value"}, &Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
 				{Name: "secret_ref", Required: true, Doc: "provider:name. The value is fetched on the host and never appears in the catalog, a report or a log.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr14}, Reject: []*Pattern{&expr15}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
 			}}}, Hint: `a string in quotes without NUL, noncharacters and literal secrets (R11), or {secret_ref: "provider:name"}`}},
-			{Match: []*Pattern{&expr31, &expr32}, Reject: []*Pattern{&expr36}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr37}}, &Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
+			{Match: []*Pattern{&expr34, &expr35}, Reject: []*Pattern{&expr39}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr40}}, &Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
 				{Name: "secret_ref", Required: true, Doc: "provider:name. The value is fetched on the host and never appears in the catalog, a report or a log.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr14}, Reject: []*Pattern{&expr15}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
 			}}}, Hint: `R11: a literal secret (by its name); write {secret_ref: "provider:name"}`}},
-			{Match: []*Pattern{&expr31, &expr33}, Reject: []*Pattern{&expr32, &expr36}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr34, &expr13, &expr35, &expr38}, Def: "Value"}, &Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
+			{Match: []*Pattern{&expr34, &expr36}, Reject: []*Pattern{&expr35, &expr39}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr37, &expr13, &expr38, &expr41}, Def: "Value"}, &Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
 				{Name: "secret_ref", Required: true, Doc: "provider:name. The value is fetched on the host and never appears in the catalog, a report or a log.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr14}, Reject: []*Pattern{&expr15}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
 			}}}, Hint: `R11: a literal secret (by its name and shape); write {secret_ref: "provider:name"}`}},
 		}}}, Hint: `a mapping of variables, NAME: "value" each`}},
@@ -182,21 +193,21 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	}},
 	{Name: "command", Doc: "A command, run when the path in `creates` is missing, the one in `removes` exists, or something in `run_on` has changed.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"command"}}}}},
-		{Name: "id", Required: true, Doc: "command:<slug>; a command has no natural key, so it is required.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr39}}}, Hint: "command:<slug> of letters, digits, dots, hyphens and underscores"}},
+		{Name: "id", Required: true, Doc: "command:<slug>; a command has no natural key, so it is required.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr42}}}, Hint: "command:<slug> of letters, digits, dots, hyphens and underscores"}},
 		{Name: "run", Required: true, Doc: "What to run: a string, by /bin/sh -c, or a list of program and arguments, without a shell.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr22}, Reject: []*Pattern{&expr13, &expr23}, Def: "Text"}, &Alt{Kind: "list", MinItems: 1, Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr23}, Def: "Text"}}, Hint: "a string without NUL; no literal secret (R11)"}}}, Hint: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"}},
-		{Name: "creates", Doc: "A path that the command creates. The command is run when it is missing.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10}, Reject: []*Pattern{&expr12, &expr40}, Def: "Directory"}}, Hint: "one absolute path, not a pattern, without .. elements"}},
-		{Name: "removes", Doc: "A path that the command removes. The command is run when it exists.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12, &expr40}, Def: "Path"}}, Hint: "one absolute path below /, not a pattern, without .. elements"}},
-		{Name: "run_on", Doc: "Ids of resources, or patterns such as `file:/etc/app/**`. The command is run when one of them, or the command itself, differs from the last successful run.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr28}}}, Hint: "R9: an id of a file, env, directory, package, symlink, line, apt_source, cron_job or download resource"}}}}},
-		{Name: "user", Doc: "The user who runs the command; by default, root.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr41}, Def: "ExistingAccount"}}, Hint: "the name of a user"}},
+		{Name: "creates", Doc: "A path that the command creates. The command is run when it is missing.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10}, Reject: []*Pattern{&expr12, &expr43}, Def: "Directory"}}, Hint: "one absolute path, not a pattern, without .. elements"}},
+		{Name: "removes", Doc: "A path that the command removes. The command is run when it exists.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12, &expr43}, Def: "Path"}}, Hint: "one absolute path below /, not a pattern, without .. elements"}},
+		{Name: "run_on", Doc: "Ids of resources, or patterns such as `file:/etc/app/**`. The command is run when one of them, or the command itself, differs from the last successful run.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr28}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"}}}}},
+		{Name: "user", Doc: "The user who runs the command; by default, root.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr44}, Def: "ExistingAccount"}}, Hint: "the name of a user"}},
 		{Name: "idempotent", Doc: "With true, the command is run only if `creates`, `removes` or `run_on` asks for it. With false, every apply runs it.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: true}},
 		{Name: "reason", Doc: "Why every apply has to run the command; only with `idempotent: false`. Reports show it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr22}, Reject: []*Pattern{&expr13}, Def: "Sentence"}}, Hint: "a sentence, without a literal secret (R11)"}},
-		{Name: "timeout", Doc: "How long the command may take, such as 90s, 10m or 1h30m.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"10m"}}, &Alt{Kind: "string", Match: []*Pattern{&expr42}, NonEmpty: true}}, Hint: `a duration such as "90s", "10m" or "1h30m"`, Default: "10m"}},
+		{Name: "timeout", Doc: "How long the command may take, such as 90s, 10m or 1h30m.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"10m"}}, &Alt{Kind: "string", Match: []*Pattern{&expr30}, NonEmpty: true}}, Hint: `a duration such as "90s", "10m" or "1h30m"`, Default: "10m"}},
 		{Name: "env", Doc: "Environment variables in addition to PATH, HOME and LANG.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Def: "Plain", Labels: []Label{
-			{Reject: []*Pattern{&expr31}, Value: Value{Hint: "a variable name: letters, digits and underscores, not beginning with a digit"}},
-			{Match: []*Pattern{&expr31}, Reject: []*Pattern{&expr32, &expr33}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr34, &expr13, &expr35}, Def: "Value"}}, Hint: "a string in quotes without NUL, noncharacters and literal secrets (R11)"}},
-			{Match: []*Pattern{&expr31, &expr36}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr34, &expr13, &expr35}, Def: "Value"}}, Hint: "a string in quotes without NUL, noncharacters and literal secrets (R11)"}},
-			{Match: []*Pattern{&expr31, &expr32}, Reject: []*Pattern{&expr36}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr37}}}, Hint: "R11: a literal secret (by its name); have the command read it from a file that a file or env resource writes"}},
-			{Match: []*Pattern{&expr31, &expr33}, Reject: []*Pattern{&expr32, &expr36}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr34, &expr13, &expr35, &expr38}, Def: "Value"}}, Hint: "R11: a literal secret (by its name and shape); have the command read it from a file that a file or env resource writes"}},
+			{Reject: []*Pattern{&expr34}, Value: Value{Hint: "a variable name: letters, digits and underscores, not beginning with a digit"}},
+			{Match: []*Pattern{&expr34}, Reject: []*Pattern{&expr35, &expr36}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr37, &expr13, &expr38}, Def: "Value"}}, Hint: "a string in quotes without NUL, noncharacters and literal secrets (R11)"}},
+			{Match: []*Pattern{&expr34, &expr39}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr37, &expr13, &expr38}, Def: "Value"}}, Hint: "a string in quotes without NUL, noncharacters and literal secrets (R11)"}},
+			{Match: []*Pattern{&expr34, &expr35}, Reject: []*Pattern{&expr39}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr40}}}, Hint: "R11: a literal secret (by its name); have the command read it from a file that a file or env resource writes"}},
+			{Match: []*Pattern{&expr34, &expr36}, Reject: []*Pattern{&expr35, &expr39}, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr37, &expr13, &expr38, &expr41}, Def: "Value"}}, Hint: "R11: a literal secret (by its name and shape); have the command read it from a file that a file or env resource writes"}},
 		}}}, Hint: `a mapping of variables, NAME: "value" each`}},
 		{Name: "cwd", Doc: "The working directory.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10}, Reject: []*Pattern{&expr12}, Def: "Directory"}}, Hint: "an absolute path, without .. elements or NUL"}},
 	}}, Synonyms: []string{"exec", "shell", "script"}, Traits: drift.Traits{Binds: []string{"has_run"}, Makes: []drift.Thing{
@@ -210,7 +221,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"symlink"}}}}},
 		{Name: "id", Doc: "symlink:<path>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "path"}}, Hint: "the id of a symlink is symlink:<path>, exactly"}},
 		{Name: "path", Required: true, Doc: "The link's path.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12}, Def: "Path"}}, Hint: "an absolute path below /, without .. elements or NUL"}},
-		{Name: "target", Required: true, Doc: "The path that the link points to, absolute or relative to the link's directory. It need not exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr43}}}, Hint: "the link target, not empty and without NUL"}},
+		{Name: "target", Required: true, Doc: "The path that the link points to, absolute or relative to the link's directory. It need not exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr45}}}, Hint: "the link target, not empty and without NUL"}},
 		{Name: "force", Doc: "Whether to replace a regular file at the path.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "owner", Doc: "The link's owning user.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"root"}}, &Alt{Kind: "string", Match: []*Pattern{&expr21}, Def: "Account"}}, Hint: "a user or group name, or a numeric id below 4294967295, in quotes", Default: "root"}},
 		{Name: "group", Doc: "The link's owning group.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"root"}}, &Alt{Kind: "string", Match: []*Pattern{&expr21}, Def: "Account"}}, Hint: "a user or group name, or a numeric id below 4294967295, in quotes", Default: "root"}},
@@ -219,7 +230,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "group", Doc: "A group, without its members.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"group"}}}}},
 		{Name: "id", Doc: "group:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a group is group:<name>, exactly"}},
-		{Name: "name", Required: true, Doc: "The group's name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr44}, Def: "AccountName"}}, Hint: "a lower-case letter or underscore, then lower-case letters, digits, dots, underscores and hyphens, at most 32"}},
+		{Name: "name", Required: true, Doc: "The group's name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr46}, Def: "AccountName"}}, Hint: "a lower-case letter or underscore, then lower-case letters, digits, dots, underscores and hyphens, at most 32"}},
 		{Name: "gid", Doc: "The group's id; if omitted, the system chooses one.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 0, Max: 4294967294}}, Hint: "an integer from 0 to 4294967294, without quotes"}},
 		{Name: "system", Doc: "Whether a new group's id is chosen from the range for system accounts; used only at creation.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
 		{Name: "state", Doc: "Whether the group should exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
@@ -227,18 +238,18 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "user", Doc: "A user account, without its home directory.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"user"}}}}},
 		{Name: "id", Doc: "user:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a user is user:<name>, exactly"}},
-		{Name: "name", Required: true, Doc: "The user's name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr44}, Def: "AccountName"}}, Hint: "a lower-case letter or underscore, then lower-case letters, digits, dots, underscores and hyphens, at most 32"}},
+		{Name: "name", Required: true, Doc: "The user's name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr46}, Def: "AccountName"}}, Hint: "a lower-case letter or underscore, then lower-case letters, digits, dots, underscores and hyphens, at most 32"}},
 		{Name: "uid", Doc: "The user's id; if omitted, the system chooses one.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 0, Max: 4294967294}}, Hint: "an integer from 0 to 4294967294, without quotes"}},
 		{Name: "group", Doc: "The primary group; if omitted, a new user gets a group with the same name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Def: "Account"}}, Hint: "a user or group name, or a numeric id below 4294967295, in quotes"}},
-		{Name: "groups", Doc: "The supplementary groups, exactly these; unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr41}, Def: "ExistingAccount"}}, Hint: "the name of a group"}}}}},
-		{Name: "home", Doc: "The path of the home directory, which is neither created nor moved; declare a directory for it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10}, Reject: []*Pattern{&expr12, &expr45}, Def: "Directory"}}, Hint: "an absolute path, without .. elements, colons or control characters"}},
-		{Name: "shell", Doc: "The login shell.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12, &expr45}, Def: "Path"}}, Hint: "an absolute path, without .. elements, colons or control characters"}},
-		{Name: "comment", Doc: "The GECOS field, such as the full name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr46}, Def: "Text"}}, Hint: "a string without colons, control characters and literal secrets (R11)"}},
+		{Name: "groups", Doc: "The supplementary groups, exactly these; unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr44}, Def: "ExistingAccount"}}, Hint: "the name of a group"}}}}},
+		{Name: "home", Doc: "The path of the home directory, which is neither created nor moved; declare a directory for it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10}, Reject: []*Pattern{&expr12, &expr47}, Def: "Directory"}}, Hint: "an absolute path, without .. elements, colons or control characters"}},
+		{Name: "shell", Doc: "The login shell.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12, &expr47}, Def: "Path"}}, Hint: "an absolute path, without .. elements, colons or control characters"}},
+		{Name: "comment", Doc: "The GECOS field, such as the full name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr48}, Def: "Text"}}, Hint: "a string without colons, control characters and literal secrets (R11)"}},
 		{Name: "password", Doc: "A secret reference to the password hash, as printed by mkpasswd. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Fields: []FieldValue{
 			{Name: "secret_ref", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr14}, Reject: []*Pattern{&expr15}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
 		}}}, Hint: `R11: {secret_ref: "provider:name"}, referring to the password hash`}},
 		{Name: "locked", Doc: "Whether the password is locked; unmanaged if omitted. SSH keys still work, unless sshd has `UsePAM no`.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
-		{Name: "expires", Doc: `The account's expiry date, such as "2027-12-31", or never. Logins fail from that date. Unmanaged if omitted.`, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr47}}}, Hint: `a date in quotes, such as "2027-12-31", or never`}},
+		{Name: "expires", Doc: `The account's expiry date, such as "2027-12-31", or never. Logins fail from that date. Unmanaged if omitted.`, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr49}}}, Hint: `a date in quotes, such as "2027-12-31", or never`}},
 		{Name: "system", Doc: "Whether a new user is a system account; used only at creation.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
 		{Name: "state", Doc: "Whether the user should exist; its home directory stays.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
 	}}, Synonyms: []string{"account"}, Traits: drift.Traits{Binds: []string{"comment", "exists", "expires", "group", "groups", "home", "locked", "password", "shell", "uid"}, Owns: &drift.Thing{Kind: "user", Field: "name"}, Makes: []drift.Thing{
@@ -248,8 +259,8 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"download"}}}}},
 		{Name: "id", Doc: "download:<path>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "path"}}, Hint: "the id of a download is download:<path>, exactly"}},
 		{Name: "path", Required: true, Doc: "The path of the file, or the directory to unpack into.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12}, Def: "Path"}}, Hint: "an absolute path below /, without .. elements or NUL"}},
-		{Name: "url", Doc: "The URL. It is fetched only during an apply.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr48}, Reject: []*Pattern{&expr35}}}, Hint: "a URL without a password that begins with https:// or http://"}},
-		{Name: "sha256", Doc: "The digest of the file or the archive, as sha256sum prints it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr49}}}, Hint: "64 hexadecimal digits in lower case, as sha256sum prints them"}},
+		{Name: "url", Doc: "The URL. It is fetched only during an apply.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr50}, Reject: []*Pattern{&expr38}}}, Hint: "a URL without a password that begins with https:// or http://"}},
+		{Name: "sha256", Doc: "The digest of the file or the archive, as sha256sum prints it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr51}}}, Hint: "64 hexadecimal digits in lower case, as sha256sum prints them"}},
 		{Name: "unpack", Doc: "Whether the file is an archive (zip, or tar, also compressed) that is unpacked at the path. Resources declared inside it take precedence.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "strip", Doc: "The number of leading path components to strip from archive entries.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 0, Max: 9}}, Hint: "an integer from 0 to 9, without quotes"}},
 		{Name: "mode", Doc: "Permission bits of the file, or of the directory itself.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"0755"}}, &Alt{Kind: "string", Match: []*Pattern{&expr20}, Def: "Mode"}}, Hint: `a quoted octal string such as "0644"`, Default: "0755"}},
@@ -263,32 +274,32 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "membership", Doc: "The membership of one user in one group. Other memberships of both are left alone.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"membership"}}}}},
 		{Name: "id", Doc: "membership:<user>#<group>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "user#group"}}, Hint: "the id of a membership is membership:<user>#<group>, exactly"}},
-		{Name: "user", Required: true, Doc: "The user.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr41}, Def: "ExistingAccount"}}, Hint: "the name of a user"}},
-		{Name: "group", Required: true, Doc: "The group.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr41}, Def: "ExistingAccount"}}, Hint: "the name of a group"}},
+		{Name: "user", Required: true, Doc: "The user.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr44}, Def: "ExistingAccount"}}, Hint: "the name of a user"}},
+		{Name: "group", Required: true, Doc: "The group.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr44}, Def: "ExistingAccount"}}, Hint: "the name of a group"}},
 		{Name: "state", Doc: "Whether the user should be a member.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
 	}}, Synonyms: []string{"group_member", "user_group"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"group", "user"}, Conflicts: []string{"accounts", "membership"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare"}}},
 	{Name: "ssh_key", Doc: "An authorized SSH key for a user.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"ssh_key"}}}}},
 		{Name: "id", Doc: "ssh_key:<user>#<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "user#name"}}, Hint: "the id of an SSH key is ssh_key:<user>#<name>, exactly"}},
-		{Name: "user", Required: true, Doc: "The user who can log in.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr41}, Def: "ExistingAccount"}}, Hint: "the name of a user"}},
-		{Name: "name", Required: true, Doc: "A name for the key, unique for the user. gyrum does not write it into the file.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr50}}}, Hint: "letters, digits, dots, hyphens, underscores and @"}},
-		{Name: "key", Required: true, Doc: "The line for authorized_keys: options if there are any, the type of the key, the key, and a comment.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr51}, Reject: []*Pattern{&expr13}, Def: "Text"}}, Hint: "a public key on one line, without a line break at its end, such as ssh-ed25519 AAAA... name"}},
+		{Name: "user", Required: true, Doc: "The user who can log in.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr44}, Def: "ExistingAccount"}}, Hint: "the name of a user"}},
+		{Name: "name", Required: true, Doc: "A name for the key, unique for the user. gyrum does not write it into the file.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr52}}}, Hint: "letters, digits, dots, hyphens, underscores and @"}},
+		{Name: "key", Required: true, Doc: "The line for authorized_keys: options if there are any, the type of the key, the key, and a comment.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr53}, Reject: []*Pattern{&expr13}, Def: "Text"}}, Hint: "a public key on one line, without a line break at its end, such as ssh-ed25519 AAAA... name"}},
 		{Name: "state", Doc: "Whether the key should exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
 	}}, Synonyms: []string{"authorized_key", "ssh_authorized_key"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"user"}, Conflicts: []string{"accounts", "ssh_key"}, Batch: "none", Undo: "restore", Cleanup: "redeclare"}}},
 	{Name: "line", Doc: "A line or block in an otherwise unmanaged file.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"line"}}}}},
 		{Name: "id", Doc: "line:<path>#<key>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "path#key"}}, Hint: "the id of a line is line:<path>#<key>, exactly"}},
 		{Name: "path", Required: true, Doc: "The file. A file resource can have the same path if it manages only mode and owner, or writes the content once.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12}, Def: "Path"}}, Hint: "an absolute path below /, without .. elements or NUL"}},
-		{Name: "key", Required: true, Doc: "A name for the line, unique within the file. It appears in the file only in block markers.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr52}}}, Hint: "letters, digits, dots, hyphens and underscores"}},
-		{Name: "line", Doc: "The text of the line, without a line break. To remove lines, match is enough.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr53}, Def: "Text"}}, Hint: "a string without line breaks, control characters and literal secrets (R11)"}},
-		{Name: "block", Doc: "Multiple lines, enclosed in marker comments.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr54}, NonEmpty: true, Def: "Text"}}, Hint: "a string without control characters and literal secrets (R11), not empty"}},
+		{Name: "key", Required: true, Doc: "A name for the line, unique within the file. It appears in the file only in block markers.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr54}}}, Hint: "letters, digits, dots, hyphens and underscores"}},
+		{Name: "line", Doc: "The text of the line, without a line break. To remove lines, match is enough.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr55}, Def: "Text"}}, Hint: "a string without line breaks, control characters and literal secrets (R11)"}},
+		{Name: "block", Doc: "Multiple lines, enclosed in marker comments.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr56}, NonEmpty: true, Def: "Text"}}, Hint: "a string without control characters and literal secrets (R11), not empty"}},
 		{Name: "secrets", Doc: "Secrets by name, for `${secret:NAME}` in the line or block.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Def: "Secrets", Labels: []Label{
 			{Reject: []*Pattern{&expr19}, Value: Value{Hint: "a name of letters, digits, underscores and hyphens that begins with a letter or underscore"}},
 			{Match: []*Pattern{&expr19}, Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Def: "SecretRef", Fields: []FieldValue{
 				{Name: "secret_ref", Required: true, Doc: "provider:name. The value is fetched on the host and never appears in the catalog, a report or a log.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr14}, Reject: []*Pattern{&expr15}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
 			}}}, Hint: `{secret_ref: "provider:name"}, never the value (R11)`}},
 		}}}, Hint: `a mapping of secrets, NAME: {secret_ref: "provider:name"} each`}},
-		{Name: "comment", Doc: "The comment prefix for block markers; by default #.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr55}}}, Hint: "the characters that begin a comment, such as # or //"}},
+		{Name: "comment", Doc: "The comment prefix for block markers; by default #.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr57}}}, Hint: "the characters that begin a comment, such as # or //"}},
 		{Name: "create", Doc: "Permission bits of the file if it does not exist yet. Without this field, another resource has to create the file.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr20}, Def: "Mode"}}, Hint: `a quoted octal string such as "0644"`}},
 		{Name: "match", Doc: "A regular expression (RE2) that selects the line to replace.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", NonEmpty: true}}, Hint: "a regular expression (RE2)"}},
 		{Name: "after", Doc: "A regular expression that matches exactly one line. A new line is added after that line; by default, at the end of the file.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", NonEmpty: true}}, Hint: "a regular expression (RE2)"}},
@@ -309,11 +320,11 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "apt_source", Doc: "An apt repository and its signing key.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"apt_source"}}}}},
 		{Name: "id", Doc: "apt_source:<path>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "path"}}, Hint: "the id of an apt source is apt_source:<path>, exactly"}},
-		{Name: "path", Required: true, Doc: "The path of the .sources file.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr56}}}, Hint: "/etc/apt/sources.list.d/NAME.sources"}},
-		{Name: "uris", Doc: "The repository URLs.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", MinItems: 1, Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr57}, Reject: []*Pattern{&expr35}}}, Hint: "a URL without a password, such as https://example.org/debian"}}}}},
-		{Name: "suites", Doc: "The suites, such as bookworm; ./ for a repository without suites.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", MinItems: 1, Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr58}}}, Hint: "a suite, such as bookworm"}}}}},
-		{Name: "components", Doc: "The components, such as main; none for a repository without suites.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr58}}}, Hint: "a component, such as main"}}}}},
-		{Name: "architectures", Doc: "The architectures; if omitted, those of the host.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr59}}}, Hint: "an architecture, such as amd64"}}}}},
+		{Name: "path", Required: true, Doc: "The path of the .sources file.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr58}}}, Hint: "/etc/apt/sources.list.d/NAME.sources"}},
+		{Name: "uris", Doc: "The repository URLs.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", MinItems: 1, Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr59}, Reject: []*Pattern{&expr38}}}, Hint: "a URL without a password, such as https://example.org/debian"}}}}},
+		{Name: "suites", Doc: "The suites, such as bookworm; ./ for a repository without suites.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", MinItems: 1, Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr60}}}, Hint: "a suite, such as bookworm"}}}}},
+		{Name: "components", Doc: "The components, such as main; none for a repository without suites.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr60}}}, Hint: "a component, such as main"}}}}},
+		{Name: "architectures", Doc: "The architectures; if omitted, those of the host.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr61}}}, Hint: "an architecture, such as amd64"}}}}},
 		{Name: "key", Doc: "The public key of the repository, a file in the role's files directory. It is valid for this source alone.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr16}, Reject: []*Pattern{&expr17, &expr18}, Def: "Source"}}, Hint: "R10: a path relative to the role's files directory, without . or .. elements"}},
 		{Name: "mode", Doc: "Permission bits.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"0644"}}, &Alt{Kind: "string", Match: []*Pattern{&expr20}, Def: "Mode"}}, Hint: `a quoted octal string such as "0644"`, Default: "0644"}},
 		{Name: "owner", Doc: "The owning user.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"root"}}, &Alt{Kind: "string", Match: []*Pattern{&expr21}, Def: "Account"}}, Hint: "a user or group name, or a numeric id below 4294967295, in quotes", Default: "root"}},
@@ -327,10 +338,10 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "cron_job", Doc: "A scheduled command, in its own file in /etc/cron.d.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"cron_job"}}}}},
 		{Name: "id", Doc: "cron_job:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a cron job is cron_job:<name>, exactly"}},
-		{Name: "name", Required: true, Doc: "The name of the file in /etc/cron.d.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr60}}}, Hint: "at most 100 letters, digits, hyphens and underscores; cron ignores a file with a dot in its name"}},
-		{Name: "schedule", Doc: "When the command runs, as in crontab(5), in the host's time zone.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr61, &expr62, &expr63}, Reject: []*Pattern{&expr64, &expr65, &expr66, &expr67, &expr68, &expr69, &expr70, &expr71, &expr72, &expr73, &expr74, &expr75, &expr76, &expr77, &expr78, &expr79}, Def: "CronSchedule"}}, Hint: `a quoted schedule such as "30 2 * * mon-fri" or "@daily": minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-7; ranges ascend`}},
-		{Name: "user", Doc: "The user who runs the command.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"root"}}, &Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr41}, Def: "ExistingAccount"}}, Hint: "the name of a user", Default: "root"}},
-		{Name: "command", Doc: "A command for /bin/sh. The shell gets it as written, so do not escape `%`.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr80}, Reject: []*Pattern{&expr13}, Def: "Text"}}, Hint: "one line of at most 998 characters, without leading space or a literal secret (R11)"}},
+		{Name: "name", Required: true, Doc: "The name of the file in /etc/cron.d.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr62}}}, Hint: "at most 100 letters, digits, hyphens and underscores; cron ignores a file with a dot in its name"}},
+		{Name: "schedule", Doc: "When the command runs, as in crontab(5), in the host's time zone.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr63, &expr64, &expr65}, Reject: []*Pattern{&expr66, &expr67, &expr68, &expr69, &expr70, &expr71, &expr72, &expr73, &expr74, &expr75, &expr76, &expr77, &expr78, &expr79, &expr80, &expr81}, Def: "CronSchedule"}}, Hint: `a quoted schedule such as "30 2 * * mon-fri" or "@daily": minute 0-59, hour 0-23, day 1-31, month 1-12, weekday 0-7; ranges ascend`}},
+		{Name: "user", Doc: "The user who runs the command.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"root"}}, &Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr44}, Def: "ExistingAccount"}}, Hint: "the name of a user", Default: "root"}},
+		{Name: "command", Doc: "A command for /bin/sh. The shell gets it as written, so do not escape `%`.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr82}, Reject: []*Pattern{&expr13}, Def: "Text"}}, Hint: "one line of at most 998 characters, without leading space or a literal secret (R11)"}},
 		{Name: "mode", Doc: "Permission bits of the file.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"0644", "0600"}}}, Hint: `"0644" or "0600"`, Default: "0644"}},
 		{Name: "owner", Doc: "The owner of the file. cron requires root.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"root"}}}, Hint: "root; user says who runs the command", Default: "root"}},
 		{Name: "group", Doc: "The group of the file.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"root"}}}, Hint: "root", Default: "root"}},
@@ -341,7 +352,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Hint: `give schedule: "30 2 * * *"`, If: "state", Is: "present", Message: "schedule is required", Need: []string{"schedule"}},
 		{Hint: "give command: what the job runs", If: "state", Is: "present", Message: "command is required", Need: []string{"command"}},
 	}},
-}, RestartOn: []string{"file", "env", "directory", "package", "symlink", "line", "apt_source", "cron_job", "download"}, Secrets: []*Pattern{&expr13, &expr35}}
+}, RestartOn: []string{"file", "env", "directory", "package", "command", "symlink", "line", "apt_source", "cron_job", "download"}, Secrets: []*Pattern{&expr13, &expr38}}
 
 // The regular expressions of the definitions, each compiled when it is first used.
 var (
@@ -372,57 +383,59 @@ var (
 	expr25 = Pattern{Text: `^/+((bin|boot|dev|etc|home|lib(32|64|x32)?|media|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr|var|usr/(bin|include|lib(32|64|x32|exec)?|local|sbin|share)|var/(cache|lib|log|mail|spool|tmp)|var/lib/(apt|dpkg|systemd)|etc/(alternatives|apt|default|init\.d|pam\.d|ssh|ssl|ssl/certs|systemd|systemd/system))/*)?$`}
 	expr26 = Pattern{Text: `^/+([^/]+|usr/[^/]+|var/[^/]+|etc/(alternatives|default|init\.d|pam\.d|ssl|ssl/certs|systemd|systemd/system))/*$`}
 	expr27 = Pattern{Text: `^[A-Za-z0-9:_.\\@-]{1,240}\.(service|timer|socket|path|mount|automount|target|slice)$`, needs: []string{".service", ".timer", ".socket", ".path", ".mount", ".automount", ".target", ".slice"}}
-	expr28 = Pattern{Text: "^(file|env|directory|package|symlink|line|apt_source|cron_job|download):.", needs: []string{"file:", "env:", "directory:", "package:", "symlink:", "line:", "apt_source:", "cron_job:", "download:"}}
-	expr29 = Pattern{Text: "^started$", needs: []string{"started"}}
-	expr30 = Pattern{Text: `^(.*@)(\.[a-z]+)$`}
-	expr31 = Pattern{Text: "^[A-Za-z_][A-Za-z0-9_]*$"}
-	expr32 = Pattern{Text: "(?i)PASSWORD|PASSWD|PASSPHRASE|SECRET|CREDENTIAL|API_?KEY|(ACCESS|PRIVATE|ENCRYPTION|SIGNING|MASTER|AUTH|LICENSE)_?KEY|TOKEN(_|[0-9]|$)|(^|_)(PASS|PWD|PIN)(_|[0-9]|$)|^REDISCLI_AUTH$"}
-	expr33 = Pattern{Text: "(?i)(^|_)(KEY|SALT|AUTH|PEPPER|SEED)[0-9]*$"}
-	expr34 = Pattern{Text: `[\x00﷐-﷯￾￿]|🿾|🿿|𯿾|𯿿|𿿾|𿿿|񏿾|񏿿|񟿾|񟿿|񯿾|񯿿|񿿾|񿿿|򏿾|򏿿|򟿾|򟿿|򯿾|򯿿|򿿾|򿿿|󏿾|󏿿|󟿾|󟿿|󯿾|󯿿|󿿾|󿿿|􏿾|􏿿`}
-	expr35 = Pattern{Text: `[A-Za-z][A-Za-z0-9+.-]*://[^/\s:@]*:[^/\s:@${<*%][^/\s@]*@`, needs: []string{"://"}}
-	expr36 = Pattern{Text: "(?i)_(FILE|FILENAME|PATH|DIR|DIRECTORY|FOLDER|URL|URI|ENDPOINT|HOST|PORT|NAME|NAMES|ID|TTL|TIMEOUT|EXPIRY|EXPIRES|EXPIRATION|LIFETIME|AGE|INTERVAL|LENGTH|LEN|SIZE|COUNT|LIMIT|MIN|MAX|ENABLED|DISABLED|REQUIRED|ALGORITHM|ALG|TYPE|KIND|HEADER|POLICY|PROVIDER|BACKEND|STORE|ISSUER|AUDIENCE|SCOPE|VERSION|REF|COMMAND|CMD|PREFIX|SUFFIX|FORMAT|AUTHENTICATION|HELPER|ROTATION|DAYS|HOURS|MINUTES|SECONDS|MS|DURATION|VALIDITY|METHOD|MODE|SCHEME|COST|ROUNDS|ITERATIONS|RETRIES|ATTEMPTS|HISTORY|COMPLEXITY|STRENGTH|PRIORITY|LOCATION|REGION|NAMESPACE|ENGINE|DRIVER|MAPS|QUERY|FIELD|ATTRIBUTE|PROMPT|REGEX|RATE|THRESHOLD)$|(PASSWORD|SECRET|CREDENTIAL|KEY)S?_?(MIN|MAX)?(FILE|PATH|DIR|NAME|LEN|LENGTH|AGE|POLICY|AUTHENTICATION)$|(^|_)(PUBLIC|CACHE|ROUTING|PARTITION|SORT)_KEY$|(^|_)(GPIO|CPU|LED)_PIN$|(FASTCGI|UWSGI|SCGI)_PASS$|^(OLD)?PWD$"}
-	expr37 = Pattern{Text: "(?i)^(|true|false|yes|no|on|off|none|0|1|null|auto|enabled|disabled|required|optional|md5|sha-?(256|512)|scram-sha-256|bcrypt|yescrypt|argon2(id)?|(unix:)?/(etc|run|var|usr|opt|srv|home|root)/[a-z0-9_./-]+|https?://[a-z0-9_.-]+(:[0-9]+)?/?)$"}
-	expr38 = Pattern{Text: "^[A-Za-z0-9+/_=-]{20,}$"}
-	expr39 = Pattern{Text: "^command:[A-Za-z0-9][A-Za-z0-9._-]{0,99}$", needs: []string{"command:"}}
-	expr40 = Pattern{Text: `[*?\[\]]`}
-	expr41 = Pattern{Text: "^[0-9]+$"}
-	expr42 = Pattern{Text: "^([1-9][0-9]{0,3}h)?([1-9][0-9]{0,4}m)?([1-9][0-9]{0,6}s)?([1-9][0-9]{0,8}ms)?$"}
-	expr43 = Pattern{Text: `^[^\x00]+$`}
-	expr44 = Pattern{Text: "^[a-z_][a-z0-9_.-]{0,31}$"}
-	expr45 = Pattern{Text: `[\x00-\x1f\x7f:]`}
-	expr46 = Pattern{Text: `[:\x00-\x1f\x7f]`}
-	expr47 = Pattern{Text: "^([0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])|never)$"}
-	expr48 = Pattern{Text: "^https?://[!-~]+$", needs: []string{"http"}}
-	expr49 = Pattern{Text: "^[0-9a-f]{64}$"}
-	expr50 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9._@-]{0,99}$"}
-	expr51 = Pattern{Text: `^([!-~]([ -~]*[!-~])? )?(ssh-(rsa|ed25519)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com) [A-Za-z0-9+/]{40,}={0,3}( [^\x00-\x1f\x7f]*)?$`, needs: []string{"ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-nistp256 ", "ecdsa-sha2-nistp384 ", "ecdsa-sha2-nistp521 ", "sk-ssh-ed25519@openssh.com ", "sk-ecdsa-sha2-nistp256@openssh.com "}}
-	expr52 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$"}
-	expr53 = Pattern{Text: `[\x00-\x08\x0a-\x1f\x7f]`}
-	expr54 = Pattern{Text: `[\x00-\x08\x0b-\x1f\x7f]`}
-	expr55 = Pattern{Text: "^[!-~]{1,10}$"}
-	expr56 = Pattern{Text: `^/etc/apt/sources\.list\.d/[A-Za-z0-9_.-]+\.sources$`, needs: []string{"/etc/apt/sources.list.d/"}}
-	expr57 = Pattern{Text: `^(https?|file|copy|mirror(\+[a-z]+)?|tor(\+[a-z]+)?):/[!-~]+$`, needs: []string{"http", "file", "copy", "mirror", "tor"}}
-	expr58 = Pattern{Text: "^[!-~]+$"}
-	expr59 = Pattern{Text: "^[a-z0-9-]+$"}
-	expr60 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$"}
-	expr61 = Pattern{Text: "^(@(reboot|yearly|annually|monthly|weekly|daily|midnight|hourly)|[^@ ]+( +[^ ]+){4})$"}
-	expr62 = Pattern{Text: `(?i)^(@[a-z]+|(((\*|[0-9]{1,2}-[0-9]{1,2}|[a-z]{3}-[a-z]{3})(/(0?[1-9]|[1-5][0-9]|60))?|[0-9]{1,2}|[a-z]{3})(,| +|$))+)$`}
-	expr63 = Pattern{Text: "(?i)^(@[a-z]+|([^ a-z]+ +){3}([^ a-z]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)+ +([^ a-z]|sun|mon|tue|wed|thu|fri|sat)+)$"}
-	expr64 = Pattern{Text: ",( |$)"}
-	expr65 = Pattern{Text: `\b(6[1-9]|[7-9][0-9])|(^|[^/])60`}
-	expr66 = Pattern{Text: `^([^ ]+ +){1}([^ ]*[,-])?(2[4-9]|[3-5][0-9])\b`}
-	expr67 = Pattern{Text: `^([^ ]+ +){2}([^ ]*[,-])?(0+|3[2-9]|[45][0-9])\b`}
-	expr68 = Pattern{Text: `^([^ ]+ +){3}([^ ]*[,-])?(0+|1[3-9]|[2-5][0-9])\b`}
-	expr69 = Pattern{Text: `^([^ ]+ +){4}([^ ]*[,-])?(0?[89]|[1-5][0-9])\b`}
-	expr70 = Pattern{Text: `(?i)^([^ ]+ +){2}(3[01] +(0?2|feb)|31 +(0?[469]|11|apr|jun|sep|nov)) +\*$`}
-	expr71 = Pattern{Text: `\b(1[0-9]-0?|2[0-9]-[01]?|3[0-9]-[0-2]?|4[0-9]-[0-3]?|5[0-9]-[0-4]?)[0-9]\b`}
-	expr72 = Pattern{Text: `\b(0?1-0?0|0?2-0?[0-1]|0?3-0?[0-2]|0?4-0?[0-3]|0?5-0?[0-4]|0?6-0?[0-5]|0?7-0?[0-6]|0?8-0?[0-7]|0?9-0?[0-8])\b`}
-	expr73 = Pattern{Text: `\b(11-10|12-1[0-1]|13-1[0-2]|14-1[0-3]|15-1[0-4]|16-1[0-5]|17-1[0-6]|18-1[0-7]|19-1[0-8])\b`, needs: []string{"1-10", "2-10", "2-11", "3-10", "3-11", "3-12", "4-10", "4-11", "4-12", "4-13", "5-10", "5-11", "5-12", "5-13", "5-14", "6-10", "6-11", "6-12", "6-13", "6-14", "6-15", "7-10", "7-11", "7-12", "7-13", "7-14", "7-15", "7-16", "8-10", "8-11", "8-12", "8-13", "8-14", "8-15", "8-16", "8-17", "9-1"}}
-	expr74 = Pattern{Text: `\b(21-20|22-2[0-1]|23-2[0-2]|24-2[0-3]|25-2[0-4]|26-2[0-5]|27-2[0-6]|28-2[0-7]|29-2[0-8])\b`, needs: []string{"1-20", "2-20", "2-21", "3-20", "3-21", "3-22", "4-20", "4-21", "4-22", "4-23", "5-20", "5-21", "5-22", "5-23", "5-24", "6-20", "6-21", "6-22", "6-23", "6-24", "6-25", "7-20", "7-21", "7-22", "7-23", "7-24", "7-25", "7-26", "8-20", "8-21", "8-22", "8-23", "8-24", "8-25", "8-26", "8-27", "9-2"}}
-	expr75 = Pattern{Text: `\b(31-30|32-3[0-1]|33-3[0-2]|34-3[0-3]|35-3[0-4]|36-3[0-5]|37-3[0-6]|38-3[0-7]|39-3[0-8])\b`, needs: []string{"1-30", "2-30", "2-31", "3-30", "3-31", "3-32", "4-30", "4-31", "4-32", "4-33", "5-30", "5-31", "5-32", "5-33", "5-34", "6-30", "6-31", "6-32", "6-33", "6-34", "6-35", "7-30", "7-31", "7-32", "7-33", "7-34", "7-35", "7-36", "8-30", "8-31", "8-32", "8-33", "8-34", "8-35", "8-36", "8-37", "9-3"}}
-	expr76 = Pattern{Text: `\b(41-40|42-4[0-1]|43-4[0-2]|44-4[0-3]|45-4[0-4]|46-4[0-5]|47-4[0-6]|48-4[0-7]|49-4[0-8])\b`, needs: []string{"1-40", "2-40", "2-41", "3-40", "3-41", "3-42", "4-40", "4-41", "4-42", "4-43", "5-40", "5-41", "5-42", "5-43", "5-44", "6-40", "6-41", "6-42", "6-43", "6-44", "6-45", "7-40", "7-41", "7-42", "7-43", "7-44", "7-45", "7-46", "8-40", "8-41", "8-42", "8-43", "8-44", "8-45", "8-46", "8-47", "9-4"}}
-	expr77 = Pattern{Text: `\b(51-50|52-5[0-1]|53-5[0-2]|54-5[0-3]|55-5[0-4]|56-5[0-5]|57-5[0-6]|58-5[0-7]|59-5[0-8])\b`, needs: []string{"1-50", "2-50", "2-51", "3-50", "3-51", "3-52", "4-50", "4-51", "4-52", "4-53", "5-50", "5-51", "5-52", "5-53", "5-54", "6-50", "6-51", "6-52", "6-53", "6-54", "6-55", "7-50", "7-51", "7-52", "7-53", "7-54", "7-55", "7-56", "8-50", "8-51", "8-52", "8-53", "8-54", "8-55", "8-56", "8-57", "9-5"}}
-	expr78 = Pattern{Text: "(?i)(mon|tue|wed|thu|fri|sat)-sun|(tue|wed|thu|fri|sat)-mon|(wed|thu|fri|sat)-tue|(thu|fri|sat)-wed|(fri|sat)-thu|(sat)-fri"}
-	expr79 = Pattern{Text: "(?i)(feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-jan|(mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-feb|(apr|may|jun|jul|aug|sep|oct|nov|dec)-mar|(may|jun|jul|aug|sep|oct|nov|dec)-apr|(jun|jul|aug|sep|oct|nov|dec)-may|(jul|aug|sep|oct|nov|dec)-jun|(aug|sep|oct|nov|dec)-jul|(sep|oct|nov|dec)-aug|(oct|nov|dec)-sep|(nov|dec)-oct|(dec)-nov"}
-	expr80 = Pattern{Text: `^[^ \t\x00-\x1f\x7f][^\x00-\x08\x0a-\x1f\x7f]{0,997}$`}
+	expr28 = Pattern{Text: "^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):.", needs: []string{"file:", "env:", "directory:", "package:", "command:", "symlink:", "line:", "apt_source:", "cron_job:", "download:"}}
+	expr29 = Pattern{Text: `^http://(localhost|127(\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}|\[::1\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?([/?]([!-$&-~]|%[0-9A-Fa-f]{2})*)?$`, needs: []string{"http://"}}
+	expr30 = Pattern{Text: "^([1-9][0-9]{0,3}h)?([1-9][0-9]{0,4}m)?([1-9][0-9]{0,6}s)?([1-9][0-9]{0,8}ms)?$"}
+	expr31 = Pattern{Text: `^[A-Za-z0-9:_.\\@-]{1,240}\.(service|socket|scope|slice)$`, needs: []string{".service", ".socket", ".scope", ".slice"}}
+	expr32 = Pattern{Text: "^started$", needs: []string{"started"}}
+	expr33 = Pattern{Text: `^(.*@)(\.[a-z]+)$`}
+	expr34 = Pattern{Text: "^[A-Za-z_][A-Za-z0-9_]*$"}
+	expr35 = Pattern{Text: "(?i)PASSWORD|PASSWD|PASSPHRASE|SECRET|CREDENTIAL|API_?KEY|(ACCESS|PRIVATE|ENCRYPTION|SIGNING|MASTER|AUTH|LICENSE)_?KEY|TOKEN(_|[0-9]|$)|(^|_)(PASS|PWD|PIN)(_|[0-9]|$)|^REDISCLI_AUTH$"}
+	expr36 = Pattern{Text: "(?i)(^|_)(KEY|SALT|AUTH|PEPPER|SEED)[0-9]*$"}
+	expr37 = Pattern{Text: `[\x00﷐-﷯￾￿]|🿾|🿿|𯿾|𯿿|𿿾|𿿿|񏿾|񏿿|񟿾|񟿿|񯿾|񯿿|񿿾|񿿿|򏿾|򏿿|򟿾|򟿿|򯿾|򯿿|򿿾|򿿿|󏿾|󏿿|󟿾|󟿿|󯿾|󯿿|󿿾|󿿿|􏿾|􏿿`}
+	expr38 = Pattern{Text: `[A-Za-z][A-Za-z0-9+.-]*://[^/\s:@]*:[^/\s:@${<*%][^/\s@]*@`, needs: []string{"://"}}
+	expr39 = Pattern{Text: "(?i)_(FILE|FILENAME|PATH|DIR|DIRECTORY|FOLDER|URL|URI|ENDPOINT|HOST|PORT|NAME|NAMES|ID|TTL|TIMEOUT|EXPIRY|EXPIRES|EXPIRATION|LIFETIME|AGE|INTERVAL|LENGTH|LEN|SIZE|COUNT|LIMIT|MIN|MAX|ENABLED|DISABLED|REQUIRED|ALGORITHM|ALG|TYPE|KIND|HEADER|POLICY|PROVIDER|BACKEND|STORE|ISSUER|AUDIENCE|SCOPE|VERSION|REF|COMMAND|CMD|PREFIX|SUFFIX|FORMAT|AUTHENTICATION|HELPER|ROTATION|DAYS|HOURS|MINUTES|SECONDS|MS|DURATION|VALIDITY|METHOD|MODE|SCHEME|COST|ROUNDS|ITERATIONS|RETRIES|ATTEMPTS|HISTORY|COMPLEXITY|STRENGTH|PRIORITY|LOCATION|REGION|NAMESPACE|ENGINE|DRIVER|MAPS|QUERY|FIELD|ATTRIBUTE|PROMPT|REGEX|RATE|THRESHOLD)$|(PASSWORD|SECRET|CREDENTIAL|KEY)S?_?(MIN|MAX)?(FILE|PATH|DIR|NAME|LEN|LENGTH|AGE|POLICY|AUTHENTICATION)$|(^|_)(PUBLIC|CACHE|ROUTING|PARTITION|SORT)_KEY$|(^|_)(GPIO|CPU|LED)_PIN$|(FASTCGI|UWSGI|SCGI)_PASS$|^(OLD)?PWD$"}
+	expr40 = Pattern{Text: "(?i)^(|true|false|yes|no|on|off|none|0|1|null|auto|enabled|disabled|required|optional|md5|sha-?(256|512)|scram-sha-256|bcrypt|yescrypt|argon2(id)?|(unix:)?/(etc|run|var|usr|opt|srv|home|root)/[a-z0-9_./-]+|https?://[a-z0-9_.-]+(:[0-9]+)?/?)$"}
+	expr41 = Pattern{Text: "^[A-Za-z0-9+/_=-]{20,}$"}
+	expr42 = Pattern{Text: "^command:[A-Za-z0-9][A-Za-z0-9._-]{0,99}$", needs: []string{"command:"}}
+	expr43 = Pattern{Text: `[*?\[\]]`}
+	expr44 = Pattern{Text: "^[0-9]+$"}
+	expr45 = Pattern{Text: `^[^\x00]+$`}
+	expr46 = Pattern{Text: "^[a-z_][a-z0-9_.-]{0,31}$"}
+	expr47 = Pattern{Text: `[\x00-\x1f\x7f:]`}
+	expr48 = Pattern{Text: `[:\x00-\x1f\x7f]`}
+	expr49 = Pattern{Text: "^([0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])|never)$"}
+	expr50 = Pattern{Text: "^https?://[!-~]+$", needs: []string{"http"}}
+	expr51 = Pattern{Text: "^[0-9a-f]{64}$"}
+	expr52 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9._@-]{0,99}$"}
+	expr53 = Pattern{Text: `^([!-~]([ -~]*[!-~])? )?(ssh-(rsa|ed25519)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com) [A-Za-z0-9+/]{40,}={0,3}( [^\x00-\x1f\x7f]*)?$`, needs: []string{"ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-nistp256 ", "ecdsa-sha2-nistp384 ", "ecdsa-sha2-nistp521 ", "sk-ssh-ed25519@openssh.com ", "sk-ecdsa-sha2-nistp256@openssh.com "}}
+	expr54 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$"}
+	expr55 = Pattern{Text: `[\x00-\x08\x0a-\x1f\x7f]`}
+	expr56 = Pattern{Text: `[\x00-\x08\x0b-\x1f\x7f]`}
+	expr57 = Pattern{Text: "^[!-~]{1,10}$"}
+	expr58 = Pattern{Text: `^/etc/apt/sources\.list\.d/[A-Za-z0-9_.-]+\.sources$`, needs: []string{"/etc/apt/sources.list.d/"}}
+	expr59 = Pattern{Text: `^(https?|file|copy|mirror(\+[a-z]+)?|tor(\+[a-z]+)?):/[!-~]+$`, needs: []string{"http", "file", "copy", "mirror", "tor"}}
+	expr60 = Pattern{Text: "^[!-~]+$"}
+	expr61 = Pattern{Text: "^[a-z0-9-]+$"}
+	expr62 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$"}
+	expr63 = Pattern{Text: "^(@(reboot|yearly|annually|monthly|weekly|daily|midnight|hourly)|[^@ ]+( +[^ ]+){4})$"}
+	expr64 = Pattern{Text: `(?i)^(@[a-z]+|(((\*|[0-9]{1,2}-[0-9]{1,2}|[a-z]{3}-[a-z]{3})(/(0?[1-9]|[1-5][0-9]|60))?|[0-9]{1,2}|[a-z]{3})(,| +|$))+)$`}
+	expr65 = Pattern{Text: "(?i)^(@[a-z]+|([^ a-z]+ +){3}([^ a-z]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)+ +([^ a-z]|sun|mon|tue|wed|thu|fri|sat)+)$"}
+	expr66 = Pattern{Text: ",( |$)"}
+	expr67 = Pattern{Text: `\b(6[1-9]|[7-9][0-9])|(^|[^/])60`}
+	expr68 = Pattern{Text: `^([^ ]+ +){1}([^ ]*[,-])?(2[4-9]|[3-5][0-9])\b`}
+	expr69 = Pattern{Text: `^([^ ]+ +){2}([^ ]*[,-])?(0+|3[2-9]|[45][0-9])\b`}
+	expr70 = Pattern{Text: `^([^ ]+ +){3}([^ ]*[,-])?(0+|1[3-9]|[2-5][0-9])\b`}
+	expr71 = Pattern{Text: `^([^ ]+ +){4}([^ ]*[,-])?(0?[89]|[1-5][0-9])\b`}
+	expr72 = Pattern{Text: `(?i)^([^ ]+ +){2}(3[01] +(0?2|feb)|31 +(0?[469]|11|apr|jun|sep|nov)) +\*$`}
+	expr73 = Pattern{Text: `\b(1[0-9]-0?|2[0-9]-[01]?|3[0-9]-[0-2]?|4[0-9]-[0-3]?|5[0-9]-[0-4]?)[0-9]\b`}
+	expr74 = Pattern{Text: `\b(0?1-0?0|0?2-0?[0-1]|0?3-0?[0-2]|0?4-0?[0-3]|0?5-0?[0-4]|0?6-0?[0-5]|0?7-0?[0-6]|0?8-0?[0-7]|0?9-0?[0-8])\b`}
+	expr75 = Pattern{Text: `\b(11-10|12-1[0-1]|13-1[0-2]|14-1[0-3]|15-1[0-4]|16-1[0-5]|17-1[0-6]|18-1[0-7]|19-1[0-8])\b`, needs: []string{"1-10", "2-10", "2-11", "3-10", "3-11", "3-12", "4-10", "4-11", "4-12", "4-13", "5-10", "5-11", "5-12", "5-13", "5-14", "6-10", "6-11", "6-12", "6-13", "6-14", "6-15", "7-10", "7-11", "7-12", "7-13", "7-14", "7-15", "7-16", "8-10", "8-11", "8-12", "8-13", "8-14", "8-15", "8-16", "8-17", "9-1"}}
+	expr76 = Pattern{Text: `\b(21-20|22-2[0-1]|23-2[0-2]|24-2[0-3]|25-2[0-4]|26-2[0-5]|27-2[0-6]|28-2[0-7]|29-2[0-8])\b`, needs: []string{"1-20", "2-20", "2-21", "3-20", "3-21", "3-22", "4-20", "4-21", "4-22", "4-23", "5-20", "5-21", "5-22", "5-23", "5-24", "6-20", "6-21", "6-22", "6-23", "6-24", "6-25", "7-20", "7-21", "7-22", "7-23", "7-24", "7-25", "7-26", "8-20", "8-21", "8-22", "8-23", "8-24", "8-25", "8-26", "8-27", "9-2"}}
+	expr77 = Pattern{Text: `\b(31-30|32-3[0-1]|33-3[0-2]|34-3[0-3]|35-3[0-4]|36-3[0-5]|37-3[0-6]|38-3[0-7]|39-3[0-8])\b`, needs: []string{"1-30", "2-30", "2-31", "3-30", "3-31", "3-32", "4-30", "4-31", "4-32", "4-33", "5-30", "5-31", "5-32", "5-33", "5-34", "6-30", "6-31", "6-32", "6-33", "6-34", "6-35", "7-30", "7-31", "7-32", "7-33", "7-34", "7-35", "7-36", "8-30", "8-31", "8-32", "8-33", "8-34", "8-35", "8-36", "8-37", "9-3"}}
+	expr78 = Pattern{Text: `\b(41-40|42-4[0-1]|43-4[0-2]|44-4[0-3]|45-4[0-4]|46-4[0-5]|47-4[0-6]|48-4[0-7]|49-4[0-8])\b`, needs: []string{"1-40", "2-40", "2-41", "3-40", "3-41", "3-42", "4-40", "4-41", "4-42", "4-43", "5-40", "5-41", "5-42", "5-43", "5-44", "6-40", "6-41", "6-42", "6-43", "6-44", "6-45", "7-40", "7-41", "7-42", "7-43", "7-44", "7-45", "7-46", "8-40", "8-41", "8-42", "8-43", "8-44", "8-45", "8-46", "8-47", "9-4"}}
+	expr79 = Pattern{Text: `\b(51-50|52-5[0-1]|53-5[0-2]|54-5[0-3]|55-5[0-4]|56-5[0-5]|57-5[0-6]|58-5[0-7]|59-5[0-8])\b`, needs: []string{"1-50", "2-50", "2-51", "3-50", "3-51", "3-52", "4-50", "4-51", "4-52", "4-53", "5-50", "5-51", "5-52", "5-53", "5-54", "6-50", "6-51", "6-52", "6-53", "6-54", "6-55", "7-50", "7-51", "7-52", "7-53", "7-54", "7-55", "7-56", "8-50", "8-51", "8-52", "8-53", "8-54", "8-55", "8-56", "8-57", "9-5"}}
+	expr80 = Pattern{Text: "(?i)(mon|tue|wed|thu|fri|sat)-sun|(tue|wed|thu|fri|sat)-mon|(wed|thu|fri|sat)-tue|(thu|fri|sat)-wed|(fri|sat)-thu|(sat)-fri"}
+	expr81 = Pattern{Text: "(?i)(feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-jan|(mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-feb|(apr|may|jun|jul|aug|sep|oct|nov|dec)-mar|(may|jun|jul|aug|sep|oct|nov|dec)-apr|(jun|jul|aug|sep|oct|nov|dec)-may|(jul|aug|sep|oct|nov|dec)-jun|(aug|sep|oct|nov|dec)-jul|(sep|oct|nov|dec)-aug|(oct|nov|dec)-sep|(nov|dec)-oct|(dec)-nov"}
+	expr82 = Pattern{Text: `^[^ \t\x00-\x1f\x7f][^\x00-\x08\x0a-\x1f\x7f]{0,997}$`}
 )

@@ -31,7 +31,7 @@ func (c *Checker) Across(n *document.Node, t *schema.Type, at string) {
 		}
 		switch {
 		case r.Need != nil:
-			if !f.given(r.Need...) {
+			if f.lacks(r) {
 				f.Checker.At(f.n, document.RuleMissing, f.at, r.Message, r.Hint)
 			}
 		case r.Refuse != "":
@@ -52,6 +52,20 @@ func (c *Checker) Across(n *document.Node, t *schema.Type, at string) {
 	}
 }
 
+// lacks reports whether the resource has none of the fields that a rule needs.
+func (f *fields) lacks(r *schema.Rule) bool {
+	if r.Beside == "" {
+		return !f.given(r.Need...)
+	}
+	beside := f.n.Get(r.Beside)
+	return beside != nil && document.Right(f.Wrong, r.Beside) && !slices.ContainsFunc(r.Need, func(name string) bool {
+		if inner, nested := strings.CutPrefix(name, r.Beside+"."); nested {
+			return beside.Get(inner) != nil
+		}
+		return f.given(name)
+	})
+}
+
 // refuse reports a field that the rule does not allow: beside another field, with another value than its default, or
 // with a value that matches the rule's pattern.
 func (f *fields) refuse(r *schema.Rule) {
@@ -66,7 +80,7 @@ func (f *fields) refuse(r *schema.Rule) {
 	case !document.Right(f.Wrong, r.Refuse):
 		return
 	case r.Matching == nil:
-		if v.Text == f.def.Field(r.Refuse).Fallback() {
+		if len(v.Fields) == 0 && v.Text == f.def.Field(r.Refuse).Fallback() {
 			return
 		}
 	case !r.Matching.Match(v.Text):

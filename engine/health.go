@@ -1,0 +1,52 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"gyrum.ai/engine/doctor"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/unitlog"
+	"gyrum.ai/engine/plan"
+)
+
+// ProbeUnits returns a finding for each unit that declares health and is not healthy, unless the catalog ignores it. With wait, each
+// unit has its timeout to become healthy, as it needs after a restart or a reboot. It returns nothing for a tape.
+func (e *Engine) ProbeUnits(ctx context.Context, wait bool) []doctor.Finding {
+	if e.tape != nil {
+		return nil
+	}
+	found, keeps := make([][]doctor.Finding, len(e.target.Resources)), e.withIgnored(plan.Selection{}).Keeper()
+	var all sync.WaitGroup
+	for i := range e.target.Resources {
+		res, end := &e.target.Resources[i], time.Now()
+		h, err := host.HealthOf(res) // probeUnit reports the error
+		if h == nil && err == nil || !keeps(*res) {
+			continue
+		}
+		if wait && h != nil {
+			end = end.Add(h.Timeout)
+		}
+		all.Go(func() { found[i] = e.probeUnit(ctx, res, end) })
+	}
+	all.Wait()
+	return slices.Concat(found...)
+}
+
+func (e *Engine) probeUnit(ctx context.Context, res *drift.Resource, end time.Time) []doctor.Finding {
+	why := e.reader.Unhealthy(ctx, res)
+	for why != "" && ctx.Err() == nil && time.Now().Before(end) {
+		time.Sleep(250 * time.Millisecond)
+		why = e.reader.Unhealthy(ctx, res)
+	}
+	if why == "" {
+		return nil
+	}
+	_, name := res.Owned()
+	log := unitlog.Latest(ctx, name, func(text string) string { return e.reader.Hide(ctx, text) })
+	// Rollouts compare What before and after an apply, so it leaves out the reason, which varies.
+	return []doctor.Finding{{What: name + " fails its health probe", Details: append([]string{why}, log...), Next: "journalctl -u " + name}}
+}

@@ -1,0 +1,53 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"gyrum.ai/engine/drift"
+)
+
+// UnitHealth is the health probe of a unit. At least one of TCP and HTTP is set.
+type UnitHealth struct {
+	TCP  uint16
+	HTTP string
+	// Listener is another unit that may own the port.
+	Listener string
+	// Timeout is how long the unit may take to become healthy after a start or reload.
+	Timeout time.Duration
+}
+
+// HealthOf returns the probe that a resource declares, or nil.
+func HealthOf(res *drift.Resource) (*UnitHealth, error) {
+	if t := res.Traits(); !t.OwnsA(drift.Unit) || !t.Reads("health") || res.Field("health") == nil {
+		return nil, nil
+	}
+	var d struct {
+		TCP                     uint16
+		HTTP, Listener, Timeout string
+	}
+	if err := json.Unmarshal(res.Field("health"), &d); err != nil || d.TCP == 0 && d.HTTP == "" {
+		return nil, misusef("%s: health needs a port in tcp or a URL in http", res.ID)
+	}
+	timeout, err := time.ParseDuration(cmp.Or(d.Timeout, "30s"))
+	if err != nil {
+		return nil, misusef("%s: health.timeout: %w", res.ID, err)
+	}
+	return &UnitHealth{TCP: d.TCP, HTTP: d.HTTP, Listener: d.Listener, Timeout: timeout}, nil
+}
+
+// Unhealthy returns why the unit of a resource is not active, fails its probe or cannot be examined, or "" if it is healthy.
+func (r *Reader) Unhealthy(ctx context.Context, res *drift.Resource) string {
+	_, name := res.Owned()
+	s, err := r.unit(ctx, unitRequest{ID: res.ID, Name: name})
+	switch {
+	case err != nil:
+		return err.Error()
+	case s.ActiveState != "active" && s.ActiveState != "reloading" && s.ActiveState != "refreshing":
+		return fmt.Sprintf("it is %s (%s)", s.ActiveState, s.SubState)
+	}
+	return s.Unhealthy
+}

@@ -1,0 +1,98 @@
+// Package health probes services on the loopback interface. It resolves no names, uses no proxy and follows no redirects.
+package health
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"gyrum.ai/engine/host"
+)
+
+// answerTime limits one probe.
+const answerTime = 5 * time.Second
+
+var loopback = []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
+
+// Probe returns why a service is unhealthy, or nil. If owners names any units, the listening socket must belong to one of them.
+// The error contains nothing that the service sent except a status code.
+func Probe(ctx context.Context, h host.UnitHealth, owners []string) error {
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	if h.TCP != 0 {
+		conn, err := connect(ctx, loopback, h.TCP, owners)
+		if err != nil {
+			return fmt.Errorf("TCP port %d: %w", h.TCP, brief(err))
+		}
+		conn.Close()
+	}
+	if h.HTTP != "" {
+		if err := get(ctx, h.HTTP, owners); err != nil {
+			return fmt.Errorf("%s: %w", h.HTTP, brief(err))
+		}
+	}
+	return nil
+}
+
+// connect returns a connection to the first address that has a listener.
+func connect(ctx context.Context, addresses []netip.Addr, port uint16, owners []string) (net.Conn, error) {
+	var first error
+	for _, address := range addresses {
+		to := netip.AddrPortFrom(address, port)
+		conn, err := new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
+		serving := serving(listeners(), to)
+		if err == nil {
+			if err := checkOwner(serving, owners); err != nil {
+				conn.Close()
+				return nil, err
+			}
+			return conn, nil
+		}
+		if first == nil {
+			first = err
+		}
+		if len(serving) > 0 {
+			break // a container engine reserves a forwarded port with a socket, which would accept on the next address
+		}
+	}
+	return nil, first
+}
+
+// brief removes what differs between two equal failures, such as the source port.
+func brief(err error) error {
+	if errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("no answer within %v", answerTime)
+	}
+	if errno, is := errors.AsType[syscall.Errno](err); is {
+		return errno
+	}
+	return err
+}
+
+// listener is a listening TCP socket.
+type listener struct {
+	address netip.AddrPort
+	v6Only  bool
+	// cgroup is the ID of the control group in which the socket was created, or 0 if the kernel does not report it.
+	cgroup uint64
+}
+
+// serving returns the listeners among which the kernel chooses for a connection. There are several with SO_REUSEPORT.
+func serving(all []listener, to netip.AddrPort) []listener {
+	for _, bound := range []netip.Addr{to.Addr(), netip.IPv4Unspecified(), netip.IPv6Unspecified()} {
+		found := slices.DeleteFunc(slices.Clone(all), func(l listener) bool {
+			otherFamily := to.Addr().Is4() && l.v6Only || to.Addr().Is6() && bound.Is4()
+			return otherFamily || l.address != netip.AddrPortFrom(bound, to.Port())
+		})
+		if len(found) > 0 {
+			return found
+		}
+	}
+	return nil
+}

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package health
+
+func listeners() []listener { return nil }
+
+func checkOwner([]listener, []string) error { return nil }
