@@ -15,6 +15,9 @@ import "list"
 // Permission bits as a quoted octal string of three or four digits; a fifth, leading 0 is accepted.
 #Mode: =~"^([0-7]{3,4}|0[0-7]{4})$"
 
+// Permission bits, or keep. A type with such a mode also accepts keep for owner and group.
+#ModeOrKeep: =~"^([0-7]{3,4}|0[0-7]{4}|keep)$"
+
 // A user or group: a name, which may contain spaces, or a numeric id as a quoted string.
 #Account: =~"^([0-9]{1,9}|[1-3][0-9]{9}|4[01][0-9]{8}|42[0-8][0-9]{7}|429[0-3][0-9]{6}|4294[0-8][0-9]{5}|429490[0-9]{4}|42949[1-5][0-9]{4}|429496[0-6][0-9]{3}|4294967[01][0-9]{2}|42949672[0-8][0-9]|429496729[0-4])$|^([0-9]+ ?)?[^\\x00-\\x20\\x7f:/,0-9+~-]( ?[^\\x00-\\x20\\x7f:/,])*$"
 

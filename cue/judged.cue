@@ -5,10 +5,10 @@ package gyrum
 import "list"
 
 // The closed set of resource types.
-#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source or cron_job")
+#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job or setting")
 
 // What restart_on, reload_on and run_on may name: resources, or patterns of them.
-#RestartOn: =~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):." | error("R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource")
+#RestartOn: =~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):." | error("R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource")
 
 // A role manifest defines a role as a flat, ordered list of typed resources. It is the file
 // host-roles/<role>.yaml.
@@ -38,7 +38,7 @@ import "list"
 		if Self.mutually_exclusive != _|_ if (Self.mutually_exclusive & [...]) == _|_ {mutually_exclusive: error("wrong-type: mutually_exclusive: a list")}
 		if Self.mutually_exclusive[0] != _|_ for i, x in Self.mutually_exclusive if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"mutually_exclusive[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): mutually_exclusive[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.resources != _|_ if (Self.resources & [...]) == _|_ {resources: error("wrong-type: resources: a list")}
-		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source or cron_job")}
+		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job or setting")}
 		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] != _|_ for w in [
 			for k, y in x if (#may[x.type][k] & y) == _|_ if (#or[x.type][k] & y) == _|_ {(#says & {#x: x, #k: k}).found},
 			for k, _ in #must[x.type] if x[k] == _|_ {["\(k)", "missing-field", "\(k): it is required"]},
@@ -64,6 +64,7 @@ import "list"
 				if (x.state & "absent") != _|_ if x.source != _|_ {["source", "wrong-value", "source: a source together with state: absent; leave the source out"]},
 				if [if x.mode == _|_ {true}, (x.mode & "0755") != _|_][0] if (x.path & =~"^/+(tmp|var/tmp|dev/shm)/*$") != _|_ {["mode", "wrong-value", "mode: with the default mode, only root could write to this directory; write mode: \"1777\""]},
 				if (x.state & "absent") != _|_ if (x.path & =~"^/+((bin|boot|dev|etc|home|lib(32|64|x32)?|media|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr|var|usr/(bin|include|lib(32|64|x32|exec)?|local|sbin|share)|var/(cache|lib|log|mail|spool|tmp)|var/lib/(apt|dpkg|systemd)|etc/(alternatives|apt|default|init\\.d|pam\\.d|ssh|ssl|ssl/certs|systemd|systemd/system))/*)?$") != _|_ {["state", "wrong-value", "state: the system needs this directory, so gyrum does not remove it; name a directory that belongs to the role"]},
+				if (x.recursive & true) != _|_ if (x.path & =~"^(/(\\.?/)*(bin|boot|dev|etc|home|lib(32|64|x32)?|proc|run|sbin|sys|tmp|usr|var|usr/(\\.?/)*(bin|include|lib(32|64|x32|exec)?|sbin|share)|var/(\\.?/)*(cache|lib|log|mail|spool|tmp)))?(/\\.?)*$") != _|_ {["recursive", "wrong-value", "recursive: packages share this directory, so gyrum does not change the owner of everything in it; name a directory that belongs to the role"]},
 				if (x.only_declared & true) != _|_ if (x.path & =~"^/+([^/]+|usr/[^/]+|var/[^/]+|etc/(alternatives|default|init\\.d|pam\\.d|ssl|ssl/certs|systemd|systemd/system))/*$") != _|_ {["only_declared", "wrong-value", "only_declared: packages share this directory; leave only_declared out"]},
 			] {w},
 			if x.type == "systemd_unit" for w in [
@@ -133,6 +134,16 @@ import "list"
 				if x.path == _|_ if ("/etc/cron.d/\(x.name)" & string) != _|_ if ("/etc/cron.d/\(x.name)" & #Path) == _|_ {["path", "wrong-value", "path: it would be a path that is not allowed; it is derived from other fields, change those"]},
 				if x.content != _|_ if ("# Managed by gyrum.\n\(x.schedule) \([if x.user != _|_ {x.user}, "root"][0]) \(x.command)\n" & string) != _|_ if x.content != "# Managed by gyrum.\n\(x.schedule) \([if x.user != _|_ {x.user}, "root"][0]) \(x.command)\n" {["content", "wrong-value", "content: it is derived from other fields; leave it out"]},
 			] {w},
+			if x.type == "setting" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.value == _|_ {["value", "missing-field", "value: it is required"]},
+				if (x.validate & ["", ...]) != _|_ {["validate", "wrong-value", "validate: the list's first string is the program, and not empty"]},
+				if x.secrets != _|_ if (x.secrets & {...}) != _|_ for k, y in x.secrets for w in [
+					if k !~ #placeholderNames {["secrets", "wrong-value", "secrets: an invalid variable name; write a name of letters, digits, underscores and hyphens that begins with a letter or underscore"]},
+					if k =~ #placeholderNames if (y & (#SecretRef)) == _|_ {["secrets.\(k)", "\([if (y & ({...})) == _|_ {"wrong-type"}, "wrong-value"][0])", "secrets.\(k): {secret_ref: \"provider:name\"}, never the value (R11)"]},
+					if (y & {...}) != _|_ if len(y) == 0 {["secrets.\(k)", "R11", "secrets.\(k): file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"]},
+				] {w},
+				if x.secrets != _|_ if (x.secrets & {...}) == _|_ {["secrets", "wrong-value", "secrets: a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"]},
+			] {w},
 			if x.id != _|_ for w in [
 				if x.type == "package" if (x.name & string) != _|_ if x.id != "package:\(x.name)" {["id", "wrong-value", "id: the id of a package is package:<name>, exactly"]},
 				if x.type == "file" if (x.path & string) != _|_ if x.id != "file:\(x.path)" {["id", "wrong-value", "id: the id of a file is file:<path>, exactly"]},
@@ -148,6 +159,7 @@ import "list"
 				if x.type == "line" if (x.path & string) != _|_ if (x.key & string) != _|_ if x.id != "line:\(x.path)#\(x.key)" {["id", "wrong-value", "id: the id of a line is line:<path>#<key>, exactly"]},
 				if x.type == "apt_source" if (x.path & string) != _|_ if x.id != "apt_source:\(x.path)" {["id", "wrong-value", "id: the id of an apt source is apt_source:<path>, exactly"]},
 				if x.type == "cron_job" if (x.name & string) != _|_ if x.id != "cron_job:\(x.name)" {["id", "wrong-value", "id: the id of a cron job is cron_job:<name>, exactly"]},
+				if x.type == "setting" if (x.path & string) != _|_ if (x.section & string) != _|_ if (x.key & string) != _|_ if x.id != "setting:\(x.path)#\(x.section).\(x.key)" {["id", "wrong-value", "id: the id of a setting is setting:<path>#<section>.<key>, exactly"]},
 			] {w},
 		] {"resources[\(i)]": "\(w[0])": error("\(w[1]): \((#who & {#x: x}).id): \(w[2])")}
 	}
@@ -313,6 +325,7 @@ import "list"
 #keyedBy: line:         "path#key"
 #keyedBy: apt_source:   "path"
 #keyedBy: cron_job:     "name"
+#keyedBy: setting:      "path#section#key"
 
 // What the fields of each resource type may hold.
 #may: {
@@ -334,7 +347,7 @@ import "list"
 		source:   (#Source)
 		secrets:  _
 		once:     (bool)
-		mode:     (#Mode)
+		mode:     (#ModeOrKeep)
 		owner:    (#Account)
 		group:    (#Account)
 		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
@@ -345,12 +358,13 @@ import "list"
 		id:            string
 		path:          (#Directory)
 		source:        (#Source)
-		file_mode:     (#Mode)
+		file_mode:     (#ModeOrKeep)
 		only_declared: (bool)
 		force:         (bool)
-		mode:          (#Mode)
+		mode:          (#ModeOrKeep)
 		owner:         (#Account)
 		group:         (#Account)
+		recursive:     (bool)
 		state:         =~"^(present|absent)$"
 	}
 	systemd_unit: {
@@ -360,8 +374,8 @@ import "list"
 		state:     =~"^(started|stopped)$"
 		enabled:   (bool)
 		unit_file: (#Path)
-		restart_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):.")])
-		reload_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):.")])
+		restart_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):.")])
+		reload_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):.")])
 		masked:   (bool)
 		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
 		health:   (#Health)
@@ -371,7 +385,7 @@ import "list"
 		id:       string
 		path:     (#Path)
 		vars:     _
-		mode:     (#Mode)
+		mode:     (#ModeOrKeep)
 		owner:    (#Account)
 		group:    (#Account)
 		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
@@ -383,7 +397,7 @@ import "list"
 		run:     (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
 		creates: (#Directory & !~"[*?\\[\\]]")
 		removes: (#Path & !~"[*?\\[\\]]")
-		run_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|download):.")])
+		run_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):.")])
 		user:       (#ExistingAccount)
 		idempotent: (bool)
 		reason:     (#Sentence)
@@ -497,6 +511,19 @@ import "list"
 		path:     string
 		content:  string
 	}
+	setting: {
+		type:     =~"^(setting)$"
+		id:       string
+		path:     (#Path)
+		format:   =~"^(ini|json)$"
+		section:  (!~"[\\x00-\\x1f\\x7f]")
+		key:      (=~"^[^\\x00-\\x1f\\x7f]+$")
+		value:    (_)
+		secrets:  _
+		create:   (#Mode)
+		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
+		state:    =~"^(present|absent)$"
+	}
 }
 
 // What they may hold instead.
@@ -508,6 +535,8 @@ import "list"
 	env: validate: (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
 	command: run: (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
 	line: validate: (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
+	setting: section: ([...(=~"^[^\\x00-\\x1f\\x7f]+$")])
+	setting: validate: (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
 }
 
 // The fields that each resource type must have.
@@ -563,6 +592,11 @@ import "list"
 	cron_job: {type: true
 		name: true
 	}
+	setting: {type: true
+		path:   true
+		format: true
+		key:    true
+	}
 }
 
 // What is right for each field.
@@ -602,6 +636,7 @@ import "list"
 		mode:          "a quoted octal string such as \"0644\""
 		owner:         "a user or group name, or a numeric id below 4294967295, in quotes"
 		group:         "a user or group name, or a numeric id below 4294967295, in quotes"
+		recursive:     "true or false, without quotes"
 		state:         "present or absent"
 	}
 	systemd_unit: {
@@ -611,8 +646,8 @@ import "list"
 		state:      "started or stopped"
 		enabled:    "true or false, without quotes"
 		unit_file:  "an absolute path, without .. elements or NUL"
-		restart_on: "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"
-		reload_on:  "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"
+		restart_on: "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"
+		reload_on:  "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"
 		masked:     "true or false, without quotes"
 		validate:   "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
 		health:     "{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with timeout and listener"
@@ -634,7 +669,7 @@ import "list"
 		run:        "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
 		creates:    "one absolute path, not a pattern, without .. elements"
 		removes:    "one absolute path below /, not a pattern, without .. elements"
-		run_on:     "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job or download resource"
+		run_on:     "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"
 		user:       "the name of a user"
 		idempotent: "true or false, without quotes"
 		reason:     "a sentence, without a literal secret (R11)"
@@ -748,6 +783,19 @@ import "list"
 		path:     "a string, in quotes where it looks like something else"
 		content:  "a string, in quotes where it looks like something else"
 	}
+	setting: {
+		type:     "setting"
+		id:       "the id of a setting is setting:<path>#<section>.<key>, exactly"
+		path:     "an absolute path below /, without .. elements or NUL"
+		format:   "ini or json"
+		section:  "a name without control characters, or a list of names"
+		key:      "a name without control characters"
+		value:    "anything"
+		secrets:  "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
+		create:   "a quoted octal string such as \"0644\""
+		validate: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
+		state:    "present or absent"
+	}
 }
 
 // The paths that types make of other fields.
@@ -828,6 +876,9 @@ import "list"
 		group: "root"
 		state: "present"
 	}
+	setting: {
+		state: "present"
+	}
 }
 
 // The kinds of value that each field takes.
@@ -867,6 +918,7 @@ import "list"
 		mode:          string
 		owner:         string
 		group:         string
+		recursive:     bool
 		state:         string
 	}
 	systemd_unit: {
@@ -1012,5 +1064,18 @@ import "list"
 		state:    string
 		path:     string
 		content:  string
+	}
+	setting: {
+		type:   string
+		id:     string
+		path:   string
+		format: string
+		section: string | [...]
+		key:   string
+		value: _
+		secrets: {...}
+		create: string
+		validate: string | [...]
+		state: string
 	}
 }

@@ -66,8 +66,8 @@ import (
 		for i, x in v.resources if x.user != _|_ if x.key != _|_ if (x.user =~ "") != _|_ if (x.type =~ "") != _|_ if x.type !~ "^x_" if (x.key =~ #key) != _|_ if x.key =~ #key if x.user !~ "\\x00" if (*x.state | "present") != "absent" {"the key of \(x.user) that ends in \(regexp.FindSubmatch(#key, x.key)[1])\u0000=\u0000\(f)\u0000\(i)\u0000\u0000"},
 		for i, x in v.resources if x.name != _|_ if (x.name =~ "") != _|_ if (x.type =~ "") != _|_ if #keyedBy[x.type] != _|_ if #keyedBy[x.type] == "name" if x.name !~ "\\x00" {"\(x.type) \(x.name)\u0000=\(x.type):\(x.name)\u0000\(f)\u0000\(i)\u0000\u0000"},
 		for i, x in v.resources if x.uid != _|_ || x.gid != _|_ if (x.type & ("user" | "group")) != _|_ if (*x.state | "present") != "absent" for id in [if x.uid != _|_ {"uid \(x.uid)"}, if x.gid != _|_ {"gid \(x.gid)"}] {"\(id)\u0000=\u0000\(f)\u0000\(i)\u0000\u0000"},
-		for i, x in v.resources if x.key != _|_ if (x.key =~ "") != _|_ if x.path != _|_ if (x.path =~ "") != _|_ if (x.type & "line") != _|_ if "\(x.key)\(x.path)" !~ "\\x00" let p = path.Clean(x.path, path.Unix) for row in [
-			"path \(p)\u0000=", "line \(p)#\(x.key)\u0000=line:\(p)#\(x.key)",
+		for i, x in v.resources if x.key != _|_ if (x.key =~ "") != _|_ if x.path != _|_ if (x.path =~ "") != _|_ if (x.type & ("line" | "setting")) != _|_ let key = strings.Join([if (x.section & !="" & string) != _|_ {x.section}, if x.section[0] != _|_ for name in x.section if (name =~ "") != _|_ {name}, x.key], ".") if "\(key)\(x.path)" !~ "\\x00" let p = path.Clean(x.path, path.Unix) for row in [
+			"path \(p)\u0000=", "\(x.type) \(p)#\(key)\u0000=\(x.type):\(p)#\(key)",
 		] {"\(row)\u0000\(f)\u0000\(i)\u0000\u0000"},
 		if len(#makes) > 0 for i, x in v.resources if (x.type =~ "") != _|_ if #makes[x.type] != _|_ let p = (#makes[x.type] & {#x: x}).path if (p =~ "") != _|_ if p !~ "\\x00" {"path \(path.Clean(p, path.Unix))\u0000=\u0000\(f)\u0000\(i)\u0000\u0000"},
 		for i, x in v.resources if x.id != _|_ if (x.id =~ "") != _|_ if x.id =~ "^command:[^\\x00]*$" {"\(x.id)\u0000=\(x.id)\u0000\(f)\u0000\(i)\u0000\u0000"},
@@ -271,13 +271,13 @@ import (
 	let differ = strings.Join([if #a[0] != #b[0] if #x.type == #y.type for k, _ in {p, q} if p[k] == _|_ || q[k] == _|_ || [if p[k] != _|_ if q[k] != _|_ {p[k] != q[k]}, false][0] {k}], ", ")
 	// Two architectures of one package.
 	let apart = [if #key =~ "^package " if #x.name != #y.name if strings.Contains(#x.name, ":") if strings.Contains(#y.name, ":") {"apart"}]
-	let lines = [if #key =~ "^path " if #x.type == "line" {"a"}, if #key =~ "^path " if #y.type == "line" {"b"}]
+	let lines = [if #key =~ "^path " if #x.type =~ "^(line|setting)$" {"a"}, if #key =~ "^path " if #y.type =~ "^(line|setting)$" {"b"}]
 	let gone = {x: [if #x.state != _|_ {#x.state == "absent"}, false][0], y: [if #y.state != _|_ {#y.state == "absent"}, false][0]}
 	// A file of which only mode and owner are managed, or whose content is written only once.
 	let access = [if #y.type == "file" if !gone.y if [if #y.once != _|_ {#y.once}, false][0] || (#y.content == _|_ && #y.source == _|_) {"access"}]
 	texts: [
 		if len(lines) == 0 if a < b if len(apart) == 0 if len(same) == 0 {"\([if #key =~ "[\\x00-\\x1f]" {strconv.Quote(#key)}, #key][0]) is declared twice, by \(a) and \(b)\([if differ != "" {", which differ in \(differ)"}, ""][0])"},
-		if len(lines) == 1 if #x.type == "line" if len(access) == 0 {"\(a) is a line of a file that \(b) owns whole"},
+		if len(lines) == 1 if lines[0] == "a" if len(access) == 0 {"\(a) is a \(#x.type) of a file that \(b) owns whole"},
 		if len(lines) == 2 if a < b if len(same) == 0 if #x.line != _|_ if #y.line != _|_ if #x.line == #y.line {"\(a) and \(b) are the same line"},
 		if len(lines) == 2 if (#x.match & !="") != _|_ if #x.line != _|_ if #y.line != _|_ if #x.line != #y.line if (#y.line =~ #x.match) != _|_ if #y.line =~ #x.match {"match of \(a) meets the line of \(b)"},
 		if len(lines) == 2 if #x.line != _|_ if #y.block != _|_ if !gone.y if len([for l in strings.Split(strings.TrimSuffix(#y.block, "\n"), "\n") if [if l == #x.line {gone.x}, if #x.match != _|_ if (l =~ #x.match) != _|_ {l =~ #x.match}, false][0] {l}]) > 0 {"\(a) matches a line of the block \(b)"},

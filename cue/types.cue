@@ -56,11 +56,11 @@ import (
 		secrets?: #Secrets | error("a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each")
 		// Write the content only if the file is missing. Mode and ownership are still managed.
 		once?: bool | error("true or false, without quotes")
-		// Permission bits.
-		mode: *"0644" | #Mode | error("a quoted octal string such as \"0644\"")
-		// The owning user.
+		// Permission bits, or `keep`.
+		mode: *"0644" | #ModeOrKeep | error("a quoted octal string such as \"0644\"")
+		// The owning user, or `keep`.
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// The owning group.
+		// The owning group, or `keep`.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// A command that validates the new file before it is installed, such as `visudo -c`; written like `run`. If it fails, nothing changes.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
@@ -88,18 +88,20 @@ import (
 		path!: #Directory | error("an absolute path, without .. elements or NUL")
 		// A directory tree to copy from the role's files directory. Its entries become resources under the path.
 		source?: #Source | error("R10: a path relative to the role's files directory, without . or .. elements")
-		// Permission bits of the files that source declares.
-		file_mode?: #Mode | error("a quoted octal string such as \"0644\"")
+		// Permission bits of the files that source declares, or `keep`.
+		file_mode?: #ModeOrKeep | error("a quoted octal string such as \"0644\"")
 		// Whether files and links in the directory are removed if no resource of the host declares them.
 		only_declared?: bool | error("true or false, without quotes")
 		// Allow recursive removal: of this directory if it is declared absent, and of subdirectories that only_declared finds.
 		force?: bool | error("true or false, without quotes")
-		// Permission bits.
-		mode: *"0755" | #Mode | error("a quoted octal string such as \"0644\"")
-		// The owning user.
+		// Permission bits, or `keep`.
+		mode: *"0755" | #ModeOrKeep | error("a quoted octal string such as \"0644\"")
+		// The owning user, or `keep`.
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// The owning group.
+		// The owning group, or `keep`.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
+		// Whether owner and group also apply to everything inside that no other resource manages. The mode does not.
+		recursive?: bool | error("true or false, without quotes")
 		// Whether the directory should exist; without force, only an empty one is removed.
 		state: *"present" | "absent" | error("present or absent")
 
@@ -113,6 +115,12 @@ import (
 				refuse: "path", matching: "^/+((bin|boot|dev|etc|home|lib(32|64|x32)?|media|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr|var|usr/(bin|include|lib(32|64|x32|exec)?|local|sbin|share)|var/(cache|lib|log|mail|spool|tmp)|var/lib/(apt|dpkg|systemd)|etc/(alternatives|apt|default|init\\.d|pam\\.d|ssh|ssl|ssl/certs|systemd|systemd/system))/*)?$"
 				when: state: "absent"
 				message: "the system needs this directory, so gyrum does not remove it"
+				hint:    "name a directory that belongs to the role"
+			}
+			recursive: {
+				refuse: "path", matching: "^(/(\\.?/)*(bin|boot|dev|etc|home|lib(32|64|x32)?|proc|run|sbin|sys|tmp|usr|var|usr/(\\.?/)*(bin|include|lib(32|64|x32|exec)?|sbin|share)|var/(\\.?/)*(cache|lib|log|mail|spool|tmp)))?(/\\.?)*$"
+				when: recursive: true
+				message: "packages share this directory, so gyrum does not change the owner of everything in it"
 				hint:    "name a directory that belongs to the role"
 			}
 			only_declared: {
@@ -178,11 +186,11 @@ import (
 		path!: #Path | error("an absolute path below /, without .. elements or NUL")
 		// The variables: a string each, or {secret_ref: provider:name}.
 		vars?: #Vars | error("a mapping of variables, NAME: \"value\" each")
-		// Permission bits.
-		mode: *"0640" | #Mode | error("a quoted octal string such as \"0644\"")
-		// The owning user.
+		// Permission bits, or `keep`.
+		mode: *"0640" | #ModeOrKeep | error("a quoted octal string such as \"0644\"")
+		// The owning user, or `keep`.
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// The owning group.
+		// The owning group, or `keep`.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// A command that validates the new file before it is installed, such as `visudo -c`; written like `run`. If it fails, nothing changes.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
@@ -470,6 +478,37 @@ import (
 		#rules: {
 			schedule: {need: ["schedule"], when: state: "present", message: "schedule is required", hint: "give schedule: \"30 2 * * *\""}
 			command: {need: ["command"], when: state: "present", message: "command is required", hint: "give command: what the job runs"}
+		}
+	}
+
+	// One key in an otherwise unmanaged INI or JSON file.
+	setting: {
+		@synonyms(ini_file, ini, ini_setting, json)
+		type!: "setting"
+		// setting:<path>#<section>.<key>, or setting:<path>#<key> without a section; optional.
+		id?: "setting:\(path)#\(section).\(key)" | error("the id of a setting is setting:<path>#<section>.<key>, exactly")
+		// The file. A file resource can have the same path if it manages only mode and owner, or writes the content once.
+		path!: #Path | error("an absolute path below /, without .. elements or NUL")
+		// The format of the file.
+		format!: "ini" | "json" | error("ini or json")
+		// The INI section without brackets, or the enclosing JSON objects as `a.b` or as a list. Omit it for the top level.
+		section?: !~"[\\x00-\\x1f\\x7f]" | [...=~"^[^\\x00-\\x1f\\x7f]+$" | error("a name without control characters")] | error("a name without control characters, or a list of names")
+		// The key, case-sensitive. Dots are part of the name.
+		key!: =~"^[^\\x00-\\x1f\\x7f]+$" | error("a name without control characters")
+		// A string, number or boolean; in JSON also a list, a mapping or null.
+		value?: _
+		// Secrets by name, for `${secret:NAME}` in the value.
+		secrets?: #Secrets | error("a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each")
+		// Permission bits of the file if it does not exist yet. Without this field, another resource has to create the file.
+		create?: #Mode | error("a quoted octal string such as \"0644\"")
+		// A command that validates the new file before it is installed, such as `visudo -c`; written like `run`. If it fails, nothing changes.
+		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
+		// Whether the key should exist.
+		state: *"present" | "absent" | error("present or absent")
+
+		#rules: {
+			value: {need: ["value"], when: state: "present", message: "value is required", hint: "give value, or state: absent to remove the key"}
+			validate: {program: "validate", message: "the program's name is empty", hint: "name the program first, its arguments after it", brief: "the list's first string is the program, and not empty"}
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // Declared returns a function that reports whether a resource of the host manages a thing, or the catalog tells gyrum to leave it alone.
 // Two paths that lead to the same place through symlinks are the same thing, as are a package with and without the machine's own
-// architecture. Without a kind, the name is one of host.Parts, a file with SSH keys, or the id of a resource.
+// architecture. Without a kind, the name is one of host.Parts, a file with SSH keys, the id of a resource, or "the content of " and a path.
 func (e *Engine) Declared() func(drift.ThingKind, string) bool {
 	key := func(kind drift.ThingKind, name string) string {
 		if !path.IsAbs(name) {
@@ -31,6 +31,9 @@ func (e *Engine) Declared() func(drift.ThingKind, string) bool {
 	for _, r := range e.target.Resources {
 		if kind, name := r.Owned(); name != "" {
 			managed[key(kind, name)] = true
+			if (r.Content != nil || r.Field("content") != nil || r.Field("vars") != nil) && !r.Enables("once") {
+				managed[key("", "the content of "+key(kind, name))] = true
+			}
 		}
 		parts := host.PartsOf(&r)
 		if traits := r.Traits(); parts == nil && (traits.Owns == nil || traits.Cleanup == drift.Redeclare) {

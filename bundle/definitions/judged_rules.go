@@ -21,7 +21,7 @@ func madeOf(typ string, id FieldValue) string {
 	conditions, text := fmt.Sprintf("if x.type == %q", typ), typ+":"
 	for i, key := range strings.Split(id.Alts[0].ID, "#") {
 		conditions += fmt.Sprintf(" if (x.%s & string) != _|_", key)
-		text += strings.Repeat("#", i) + `\(x.` + key + ")"
+		text += []string{"", "#", "."}[min(i, 2)] + `\(x.` + key + ")"
 	}
 	return rule(conditions+` if x.id != "`+text+`"`, "id", "wrong-value", "id: "+id.Hint)
 }

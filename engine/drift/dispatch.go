@@ -77,11 +77,12 @@ var renderers = map[string]struct {
 }
 
 // interpretable lists the fields that Interprets may name.
-var interpretable = []string{"group", "health", "idempotent", "mode", "once", "owner", "reload_on", "restart_on", "run_on", "secrets", "source", "unit_file", "user", "validate"}
+var interpretable = []string{"group", "health", "idempotent", "mode", "once", "owner", "recursive", "reload_on", "restart_on", "run_on", "secrets", "source", "unit_file", "user", "validate"}
 
 // grantedFields has the fields that capabilities read besides those of renderers.
 var grantedFields = map[string][]string{
 	"unit": {"unit_file", "restart_on", "reload_on"}, "command_inputs": {"run_on"},
+	"tree_chown":  {"recursive"},
 	"line_remove": {"line", "block", "match"}, "directory_clean": {"only_declared", "force"}, "directory_remove": {"force"},
 }
 

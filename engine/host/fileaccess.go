@@ -31,6 +31,17 @@ type Access struct {
 	Group string `json:"group"`
 }
 
+// declaredAccess returns what a resource declares. What it keeps is empty.
+func declaredAccess(res *drift.Resource) Access {
+	return Access{res.Text("mode"), res.Text("owner"), res.Text("group")}
+}
+
+// orThatOf fills the empty members with what a path has.
+func (a Access) orThatOf(s files.Stat) Access {
+	id := func(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
+	return Access{cmp.Or(a.Mode, Mode(s.Mode)), cmp.Or(a.Owner, id(s.UID)), cmp.Or(a.Group, id(s.GID))}
+}
+
 type modeRequest struct {
 	Path string `json:"path"`
 	Mode string `json:"mode"`
@@ -83,12 +94,13 @@ func (w *Writer) fileOwner(ctx context.Context, q ownerRequest) (done, error) {
 // refused returns why a directory will not get the owner and mode that its resource declares, or "".
 func (r *Reader) refused(p string, s files.Stat) string {
 	res := r.byPath[path.Clean(p)]
-	if res == nil || s.Kind != fsys.KindDirectory || s.Empty == nil || *s.Empty {
+	if res == nil || res.Traits().Render != drift.RenderDirectory && res.Text("mode") == "" || s.Kind != fsys.KindDirectory || s.Empty == nil || *s.Empty {
 		return ""
 	}
-	mode, err := parseMode(res.Text("mode"))
-	uid, user, uerr := r.cfg.Accounts.User(res.Text("owner"))
-	gid, group, gerr := r.cfg.Accounts.Group(res.Text("group"))
+	a := declaredAccess(res).orThatOf(s)
+	mode, err := parseMode(a.Mode)
+	uid, user, uerr := r.cfg.Accounts.User(a.Owner)
+	gid, group, gerr := r.cfg.Accounts.Group(a.Group)
 	if errors.Join(err, uerr, gerr) != nil || !user || !group {
 		return "" // there is another reason why nothing will change
 	}
@@ -111,8 +123,13 @@ func (w *Writer) replaceForeign(ctx context.Context, p, kind string, a Access) (
 		return false, nil
 	}
 	if a.Owner == "" { // only the mode changes
-		self := strconv.FormatUint(uint64(w.r.cfg.Self), 10)
-		a.Owner, a.Group = cmp.Or(res.Text("owner"), self), cmp.Or(res.Text("group"), self)
+		kept := files.Stat{Info: fsys.Info{UID: w.r.cfg.Self, GID: w.r.cfg.Self}}
+		if res.CustomTraits == nil { // a built-in type omits what the manifest keeps
+			if kept, err = w.r.tree.Stat(p); err != nil {
+				return false, err
+			}
+		}
+		a = Access{a.Mode, res.Text("owner"), res.Text("group")}.orThatOf(kept)
 	}
 	owner, err := w.ownerOf(a)
 	if err != nil {

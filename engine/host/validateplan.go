@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
-	"strconv"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
@@ -48,18 +47,32 @@ func (r *Reader) ValidatePlan(ctx context.Context, resources []drift.Resource, v
 // managed lines; otherwise it is nil.
 func (r *Reader) planned(ctx context.Context, res *drift.Resource, before *PathChange) (PathChange, error) {
 	c, render, gone := PathChange{Path: pathOf(res)}, res.Traits().Render, res.Text("state") == absent
-	d := Access{Mode: res.Text("mode"), Owner: res.Text("owner"), Group: res.Text("group")}
+	d := declaredAccess(res)
 	if render == drift.RenderLines || render == drift.RenderEntry {
 		return r.plannedLine(ctx, res, c, before, gone)
 	}
 	if gone {
 		return c, nil
 	}
-	mode, _ := strconv.ParseUint(d.Mode, 8, 32) // a symlink has none
-	c.Mode = uint32(mode)
+	o := files.Owner{Mode: 0o644}
+	if s, err := r.tree.Stat(c.Path); err == nil && s.Exists && s.Kind != fsys.KindSymlink {
+		o = files.Owner{Mode: s.Mode, UID: s.UID, GID: s.GID}
+	} else if render == drift.RenderDirectory {
+		o.Mode = 0o755
+	} else if len(res.Secrets) > 0 {
+		o.Mode = 0o600
+	}
+	if mode, err := parseMode(d.Mode); err == nil || res.LinkTarget() != "" { // a symlink has none
+		o.Mode = mode
+	}
 	// An account that does not exist yet comes with an earlier item. Until then the file is root's.
-	c.UID, _, _ = r.cfg.Accounts.User(d.Owner)
-	c.GID, _, _ = r.cfg.Accounts.Group(d.Group)
+	if d.Owner != "" {
+		o.UID, _, _ = r.cfg.Accounts.User(d.Owner)
+	}
+	if d.Group != "" {
+		o.GID, _, _ = r.cfg.Accounts.Group(d.Group)
+	}
+	c.Mode, c.UID, c.GID = o.Mode, o.UID, o.GID
 	_, content := r.newContent(res)
 	switch {
 	case content == nil && (render == drift.RenderContent || render == drift.RenderNone && res.Traits().OwnsA(drift.File)):

@@ -240,6 +240,9 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 	if !t.created {
 		return &c.Never, "it was there before gyrum changed it"
 	}
+	if _, file := t.resource().Owned(); t.resource().Traits().Shared && declared("", "the content of "+realPath(file)) {
+		return &c.InUse, "a manifest declares the whole file " + file
+	}
 	var part struct{ User, Group string }
 	_ = json.Unmarshal(t.Declared, &part) // other resources need not have these
 	if file := t.keyFile(); file != "" {

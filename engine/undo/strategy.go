@@ -73,6 +73,9 @@ func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
 		return nil, errUnknownChange
 	case was == nil || cleanup:
 		declared["state"] = "absent"
+		if t.traits.Reads("secrets") {
+			delete(declared, "secrets") // the temporary catalog has no encrypted files
+		}
 		return &host.Restored{Declared: declared}, nil
 	case declared["state"] == "absent":
 		declared["state"] = "present"

@@ -21,6 +21,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
@@ -254,14 +255,16 @@ func (result *Result) writeRole(dir, role, description string, resources []map[s
 // about a file or a package that gyrum could not bring back, and why.
 func Lost(plan *drift.Report, types []drift.Type, unkept func(resources []string) map[string]string) []string {
 	var acting []drift.Item
-	var ids []string
+	var ids, lost []string
 	for _, it := range plan.Items {
+		if misowned := canonical.Members(it.Observed).Get("misowned"); it.Blocked == "" && misowned != nil && string(misowned) != "0" {
+			lost = append(lost, fmt.Sprintf("%s: the old owners of its contents", thingOf(it, types, false)))
+		}
 		if it.Blocked == "" && it.Severity == drift.SeverityDrift && it.Action.Verb != drift.Chmod && it.Action.Verb != drift.Chown {
 			acting, ids = append(acting, it), append(ids, it.Resource.ID)
 		}
 	}
 	why := unkept(ids)
-	var lost []string
 	for _, it := range acting {
 		t, reason := thingOf(it, types, false), why[it.Resource.ID]
 		inFiles := t.Kind.IsPath() || t.Kind == "" && t.strategy == drift.Restore && t.traits != nil && (t.traits.Render != drift.RenderNone || t.isKey())

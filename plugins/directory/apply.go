@@ -10,23 +10,33 @@ import (
 // Apply performs one action on a directory.
 func Apply(_ read.Host, h write.Host, declared guest.Value, action guest.Action) (guest.Value, *guest.Error) {
 	path := declared.GetText("path")
+	if err := applyToItself(h, path, action); err != nil || !action.Has("recursive") {
+		return guest.Null, err
+	}
+	return guest.Null, h.TreeChown(declared.GetText("id"), path)
+}
+
+func applyToItself(h write.Host, path string, action guest.Action) *guest.Error {
 	switch action.Verb {
 	case "write":
 		if !action.Has("remove") {
-			return guest.Null, h.DirectoryMake(path, place.Access(action))
+			return h.DirectoryMake(path, place.Access(action))
 		}
 		if len(action.Params.Get("from").Fields()) > 0 {
 			if err := h.FileOwner(path, place.Directory, place.Access(action)); err != nil {
-				return guest.Null, err
+				return err
 			}
 		}
-		return guest.Null, h.DirectoryClean(path, action.Params.Get("remove").Texts(), action.Text("digest"))
+		return h.DirectoryClean(path, action.Params.Get("remove").Texts(), action.Text("digest"))
 	case "chown":
-		return guest.Null, h.FileOwner(path, place.Directory, place.Access(action))
+		if action.Has("recursive") && !action.Has("from") {
+			return nil
+		}
+		return h.FileOwner(path, place.Directory, place.Access(action))
 	case "chmod":
-		return guest.Null, h.FileMode(path, action.Text("mode"), place.Directory)
+		return h.FileMode(path, action.Text("mode"), place.Directory)
 	case "remove":
-		return guest.Null, h.DirectoryRemove(path)
+		return h.DirectoryRemove(path)
 	}
-	return guest.Null, guest.UnknownVerb(action)
+	return guest.UnknownVerb(action)
 }

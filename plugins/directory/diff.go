@@ -24,9 +24,9 @@ func Diff(in guest.Input) *guest.Decision {
 		return p.InTheWay("write", p.Params(), place.Directory)
 	}
 	if undeclared := in.Observed.Get("undeclared").Texts(); len(undeclared) > 0 {
-		return removeUndeclared(in, p, undeclared)
+		return withContents(in, p, removeUndeclared(in, p, undeclared))
 	}
-	return p.Metadata()
+	return withContents(in, p, p.Metadata())
 }
 
 // removeUndeclared returns the decision to remove from a directory what no resource declares, together with differences of mode and

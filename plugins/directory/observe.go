@@ -20,6 +20,13 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 		return guest.Unobservable(err)
 	}
 	o := guest.Observation{Observed: place.Record(stat), Facts: p.Facts()}
+	if declared.Get("recursive").True() && !place.Absent(declared) && stat.Kind() == place.Directory && !stat.Empty() {
+		misowned, err := h.TreeOwners(declared.GetText("id"))
+		if err != nil {
+			return guest.Unobservable(err)
+		}
+		o.Observed, o.Facts = o.Observed.With("misowned", guest.Int(misowned.Count())), o.Facts.With("unsafe", guest.Int(misowned.Unsafe()))
+	}
 	switch {
 	case stat.Kind() != place.Directory || stat.Empty():
 	case place.Absent(declared) && !declared.Get("force").True():

@@ -12,12 +12,13 @@ plugin: {
 	batch:   "files"
 	undo:    "restore"
 	cleanup: "restore"
-	interprets: ["source"]
+	interprets: ["recursive", "source"]
 	conflicts: ["accounts"]
 	observe: {
 		account: scope: ["owner", "group"]
 		directory_entries: scope: ["path"]
 		file_stat: scope: ["path"]
+		tree_owners: scope: ["id"]
 		undeclared_entries: scope: ["path"]
 	}
 	apply: {
@@ -26,5 +27,6 @@ plugin: {
 		directory_remove: scope: ["path"]
 		file_mode: scope: ["path"]
 		file_owner: scope: ["path"]
+		tree_chown: scope: ["path"]
 	}
 }

@@ -22,9 +22,9 @@ func decide(in guest.Input) *guest.Decision {
 	}
 	switch {
 	case !stat.Exists():
-		return newFile(in, stat, d)
+		return place.PartInNewFile(in, stat, d)
 	case stat.Kind() != place.File:
-		return inTheWay(in, stat, d)
+		return place.PartInTheWay(in, stat, d)
 	case l.TooLarge():
 		return tooLarge(in, d)
 	case l.Managed() > 0 && l.Same() == l.Managed():
@@ -43,30 +43,6 @@ func decide(in guest.Input) *guest.Decision {
 	}
 	if stat.Links() > 1 {
 		d.Note = "the file has other hard links; they keep the old content"
-	}
-	return d
-}
-
-// newFile returns the decision for a file that does not exist. Either the resource creates it, or another one has to.
-func newFile(in guest.Input, stat read.Stat, d *guest.Decision) *guest.Decision {
-	path, mode := in.Declared.GetText("path"), in.Declared.GetText("create")
-	d.Reason.Text = "the file is not there"
-	if bad := stat.BadParent(); bad.Path() != "" {
-		d.Blocked = bad.Path() + " is " + place.Named(bad.Kind()) + ", not a directory; move it away or declare another path"
-		return d
-	}
-	missing := stat.MissingParent()
-	switch {
-	case mode != "" && missing != "":
-		d.Needs = []guest.Need{{Kind: guest.NeedPath, Name: missing,
-			Text: "the directory " + missing + " does not exist; declare it as a directory before this"}}
-		fallthrough
-	case mode != "":
-		d.Params = d.Params.WithText("create", mode)
-		d.Changes = append([]guest.Change{{What: "create", To: "file"}, {What: "mode", To: mode}}, d.Changes...)
-	default:
-		d.Needs = []guest.Need{{Kind: guest.NeedFile, Name: path,
-			Text: path + " does not exist; give create: the mode of the new file, or declare before this what creates it"}}
 	}
 	return d
 }
@@ -116,7 +92,7 @@ func removeLines(in guest.Input, stat read.Stat, l read.Line) *guest.Decision {
 		return d
 	case stat.Kind() != place.File:
 		d.Params = guest.Null
-		return inTheWay(in, stat, d)
+		return place.PartInTheWay(in, stat, d)
 	case l.TooLarge():
 		d.Params = guest.Null
 		return tooLarge(in, d)
@@ -129,21 +105,6 @@ func removeLines(in guest.Input, stat read.Stat, l read.Line) *guest.Decision {
 	}
 	if stat.Links() > 1 {
 		d.Note = "the file has other hard links; they keep the old content"
-	}
-	return d
-}
-
-func inTheWay(in guest.Input, stat read.Stat, d *guest.Decision) *guest.Decision {
-	found := place.Named(stat.Kind())
-	d.Reason = guest.Reason{Code: "kind-differs", Text: found + " is at the path"}
-	d.Blocked = found + " is at " + in.Declared.GetText("path") + ", and a line needs a regular file; "
-	if stat.Kind() == place.Symlink {
-		d.Blocked += "declare the line for the target of the link"
-		if !stat.Private() {
-			d.Blocked += ", " + stat.Target()
-		}
-	} else {
-		d.Blocked += "check it and move it away, or declare another path"
 	}
 	return d
 }

@@ -12,29 +12,11 @@ import (
 
 // Observe counts the lines that the resource is about.
 func Observe(h read.Host, declared guest.Value) guest.Observation {
-	stat, err := h.FileStat(declared.GetText("path"))
-	if err != nil {
-		return guest.Unobservable(err)
-	}
-	o := guest.Observation{Facts: guest.Object().With("stat", stat.Value)}
-	resolves := !stat.Exists() && declared.Has("secrets") && !place.Absent(declared) // finds a wrong reference before anything changes
-	if stat.Kind() != place.File && !resolves {
-		o.PackageMayStart = place.Place{Declared: declared, Stat: stat}.MayCome()
-		return o
-	}
-	l, err := h.LineState(declared.GetText("id"))
-	if err != nil && err.Code == "secret-unresolved" {
-		o.Facts = o.Facts.WithText("unresolved", err.Text)
-		return o
-	}
-	if err != nil {
-		return guest.Unobservable(err)
-	}
-	o.Facts = o.Facts.With("line", l.Value)
+	o, l := place.ObservePart(h, declared, h.LineState)
 	if n := l.Managed(); n > 0 {
 		o.Observed = guest.Object().With("exists", guest.Bool(true)).With("lines", guest.Int(n)).With("same", guest.Bool(l.Same() == n))
 	}
-	if stat.Exists() && anchored(declared) && l.Managed() == 0 && l.Anchors() != 1 {
+	if !l.IsNull() && anchored(declared) && l.Managed() == 0 && l.Anchors() != 1 {
 		o.Inputs = []string{declared.GetText("path")} // another item of the plan may add the line that after or before looks for
 	}
 	return o

@@ -141,6 +141,13 @@ func (h Host) SshKeyState(id, user string) (Key, *guest.Error) {
 	return Key{v}, err
 }
 
+// TreeOwners counts the entries below the resource's directory that lack its owner or group.
+func (h Host) TreeOwners(id string) (Misowned, *guest.Error) {
+	request := guest.Record("id", id)
+	v, err := guest.Reply(h.callTreeOwners(guest.Encode(request)))
+	return Misowned{v}, err
+}
+
 // UndeclaredEntries lists what is in a directory although no resource of the host declares it.
 func (h Host) UndeclaredEntries(path string) (Undeclared, *guest.Error) {
 	request := guest.Record("path", path)
@@ -428,6 +435,15 @@ func (m Match) Match() string { return m.Value.GetText("match") }
 
 // Digest is a keyed digest of what is there, "" before the first apply and for users who may not read the key.
 func (m Match) Digest() string { return m.Value.GetText("digest") }
+
+// Misowned counts the entries below a directory that have another owner or group.
+type Misowned struct{ guest.Value }
+
+// Count omits mounts and what other resources manage.
+func (m Misowned) Count() int64 { return m.Value.Get("count").Number() }
+
+// Unsafe counts those of them that are never changed: devices, and files with a hard link outside the directory.
+func (m Misowned) Unsafe() int64 { return m.Value.Get("unsafe").Number() }
 
 // Order is the order of two versions.
 type Order struct{ guest.Value }

@@ -27,6 +27,7 @@ func (h Host) callPackageSimulate(request []byte) []byte  { return h.Ask("packag
 func (h Host) callPathExists(request []byte) []byte       { return h.Ask("path_exists", request) }
 func (h Host) callShadowEntry(request []byte) []byte      { return h.Ask("shadow_entry", request) }
 func (h Host) callSshKeyState(request []byte) []byte      { return h.Ask("ssh_key_state", request) }
+func (h Host) callTreeOwners(request []byte) []byte       { return h.Ask("tree_owners", request) }
 func (h Host) callUndeclaredEntries(request []byte) []byte {
 	return h.Ask("undeclared_entries", request)
 }

@@ -130,6 +130,13 @@ func (Host) callSshKeyState(request []byte) []byte {
 	return guest.Exchange(importSshKeyState, request)
 }
 
+//go:wasmimport gyrum:read tree_owners
+func importTreeOwners(request unsafe.Pointer, length int32) int32
+
+func (Host) callTreeOwners(request []byte) []byte {
+	return guest.Exchange(importTreeOwners, request)
+}
+
 //go:wasmimport gyrum:read undeclared_entries
 func importUndeclaredEntries(request unsafe.Pointer, length int32) int32
 

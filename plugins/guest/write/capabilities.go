@@ -200,6 +200,13 @@ func (h Host) SymlinkRemove(path string) *guest.Error {
 	return err
 }
 
+// TreeChown gives the entries that tree_owners counts the resource's owner and group.
+func (h Host) TreeChown(id, path string) *guest.Error {
+	request := guest.Record("id", id, "path", path)
+	_, err := guest.Reply(h.callTreeChown(guest.Encode(request)))
+	return err
+}
+
 // UnitDisable keeps systemd from starting a unit at boot.
 func (h Host) UnitDisable(name string) *guest.Error {
 	request := guest.Record("name", name)

@@ -37,6 +37,7 @@ func (h Host) callSshKeyWrite(request []byte) []byte     { return h.Do("ssh_key_
 func (h Host) callSymlinkMake(request []byte) []byte     { return h.Do("symlink_make", request) }
 func (h Host) callSymlinkOwner(request []byte) []byte    { return h.Do("symlink_owner", request) }
 func (h Host) callSymlinkRemove(request []byte) []byte   { return h.Do("symlink_remove", request) }
+func (h Host) callTreeChown(request []byte) []byte       { return h.Do("tree_chown", request) }
 func (h Host) callUnitDisable(request []byte) []byte     { return h.Do("unit_disable", request) }
 func (h Host) callUnitEnable(request []byte) []byte      { return h.Do("unit_enable", request) }
 func (h Host) callUnitMask(request []byte) []byte        { return h.Do("unit_mask", request) }

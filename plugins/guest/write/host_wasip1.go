@@ -200,6 +200,13 @@ func (Host) callSymlinkRemove(request []byte) []byte {
 	return guest.Exchange(importSymlinkRemove, request)
 }
 
+//go:wasmimport gyrum:write tree_chown
+func importTreeChown(request unsafe.Pointer, length int32) int32
+
+func (Host) callTreeChown(request []byte) []byte {
+	return guest.Exchange(importTreeChown, request)
+}
+
 //go:wasmimport gyrum:write unit_disable
 func importUnitDisable(request unsafe.Pointer, length int32) int32
 

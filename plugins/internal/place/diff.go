@@ -24,7 +24,9 @@ func (p Place) Missing(params guest.Value, contents ...guest.Change) *guest.Deci
 // made lists the changes of an action that creates the whole thing.
 func (p Place) made(first guest.Change, contents []guest.Change) []guest.Change {
 	changes := append([]guest.Change{first}, contents...)
-	changes = append(changes, guest.Set(p.Declared, "mode")...)
+	if !p.Declared.Has("target") {
+		changes = append(changes, guest.Set(p.Params(), "mode")...)
+	}
 	return append(changes, guest.Change{To: p.access().Owner + ":" + p.access().Group})
 }
 
@@ -76,10 +78,10 @@ func (p Place) Differences() (verb string, params guest.Value, reason guest.Reas
 // nothing differs.
 func (p Place) Ownership() (from guest.Value, text string) {
 	want := p.access()
-	if user := p.Accounts.User(); p.Declared.Has("owner") && (!user.Exists() || user.ID() != p.Stat.UID()) {
+	if p.otherOwner() {
 		from, text = from.WithText("owner", p.Stat.Owner()), change("owner", p.Stat.Owner(), want.Owner)
 	}
-	if group := p.Accounts.Group(); p.Declared.Has("group") && (!group.Exists() || group.ID() != p.Stat.GID()) {
+	if p.otherGroup() {
 		from, text = from.WithText("group", p.Stat.Group()), guest.Join(text, "; ", change("group", p.Stat.Group(), want.Group))
 	}
 	return from, text
@@ -106,7 +108,7 @@ func (p Place) Metadata() *guest.Decision {
 
 // changes lists the changes of mode, owner and group that from has.
 func (p Place) changes(from guest.Value) []guest.Change {
-	return append(guest.Changes(from, p.Declared, "mode", "owner", "group"), p.Relabeling()...)
+	return append(guest.Changes(from, p.Params(), "mode", "owner", "group"), p.Relabeling()...)
 }
 
 // ReplaceLink returns the decision to replace a symlink by a file. contents describes what the file contains.

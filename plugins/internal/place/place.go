@@ -81,7 +81,35 @@ func (p Place) access() write.Access {
 		}
 		return found
 	}
-	return write.Access{Mode: text("mode", p.Stat.Mode()), Owner: text("owner", p.Stat.Owner()), Group: text("group", p.Stat.Group())}
+	if !p.Declared.Has("target") && (!p.Stat.Exists() || p.Stat.Kind() == Symlink) { // there is nothing to keep
+		return write.Access{Mode: text("mode", p.newMode()), Owner: text("owner", "root"), Group: text("group", "root")}
+	}
+	mode := p.Stat.Mode()
+	if p.Stat.Kind() == File && (p.Declared.Has("content") || p.Declared.Has("vars")) && mode != "" && (p.otherOwner() || p.otherGroup()) {
+		mode = "0" + mode[1:] // the old owner must not choose set-id bits for the new one
+	}
+	return write.Access{Mode: text("mode", mode), Owner: text("owner", p.Stat.Owner()), Group: text("group", p.Stat.Group())}
+}
+
+// newMode returns the mode of a new path whose manifest says keep.
+func (p Place) newMode() string {
+	switch {
+	case p.Declared.Has("vars"):
+		return "0640"
+	case p.Declared.Has("secrets"), p.Declared.Get("content").Has("secret_ref"):
+		return "0600"
+	case p.Declared.Has("content"):
+		return "0644"
+	}
+	return "0755"
+}
+
+func (p Place) otherOwner() bool {
+	return p.Declared.Has("owner") && (!p.Accounts.User().Exists() || p.Accounts.User().ID() != p.Stat.UID())
+}
+
+func (p Place) otherGroup() bool {
+	return p.Declared.Has("group") && (!p.Accounts.Group().Exists() || p.Accounts.Group().ID() != p.Stat.GID())
 }
 
 // Params returns the parameters that every action on mode, owner and group has.

@@ -13,7 +13,6 @@ import (
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/format/keyed"
 	"gyrum.ai/engine/internal/lazy"
 )
 
@@ -74,9 +73,7 @@ func (d *decoder) resource(n *document.Node, index int) (res Declared, ok bool) 
 		d.decode(&res, def, key)
 		d.placeholders(&res)
 		if res.Traits().Render == drift.RenderEntry {
-			if _, err := keyed.Parse(res.Declared); err != nil {
-				d.At(n, document.RuleValue, at, err.Error(), "correct format, section, key or value")
-			}
+			d.entry(&res)
 		}
 		if v := res.interpreted("idempotent"); v != nil && strings.EqualFold(v.Text, "false") {
 			res.Why = why(n.Str("reason"), d.role.Description)
@@ -139,7 +136,8 @@ func (d *decoder) identify(res *Declared, def *schema.Alt, at string) (key strin
 	n := res.Node
 	id := def.Field("id")
 	key, second, _ := strings.Cut(id.Alts[0].ID, "#")
-	for _, field := range []string{cmp.Or(key, "id"), second} {
+	parts := strings.Split(second, "#") // all but the last are optional
+	for _, field := range []string{cmp.Or(key, "id"), parts[len(parts)-1]} {
 		if v := n.Get(field); field != "" && (v == nil || v.Kind != schema.String || !document.Right(d.Wrong, field)) {
 			return key, false
 		}
@@ -155,7 +153,7 @@ func (d *decoder) identify(res *Declared, def *schema.Alt, at string) (key strin
 		name = path.Clean(name)
 	}
 	if second != "" {
-		part = "#" + n.Str(second)
+		part = "#" + strings.Join(partNames(n, parts...), ".")
 	}
 	if got := n.Get("id"); got != nil && document.Right(d.Wrong, "id") && got.Text != res.Type+":"+name+part {
 		d.At(got, document.RuleValue, at+".id", strconv.Quote(schema.Clip(got.Text))+" is not the id of this resource", "write "+res.Type+":"+schema.Clip(name+part)+", or leave the id out")
@@ -217,7 +215,7 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 	for _, f := range def.ByName() {
 		v := n.Get(f.Name)
 		switch {
-		case v == nil && others && slices.Contains([]string{"mode", "owner", "group"}, f.Name):
+		case (v == nil && others || v != nil && v.Text == "keep" && allowsKeep(def)) && slices.Contains([]string{"mode", "owner", "group"}, f.Name):
 		case f.Name == "content" && split:
 			view = appendField(view, "content", content)
 			switch {
@@ -231,7 +229,7 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 			record = appendField(record, "source", canonical.AppendString(scratch, v.Text))
 		case f.Name == "id":
 			both("id", canonical.AppendString(scratch, res.ID))
-		case f.Name == "mode" && reads("mode") && f.Alts[0].Kind == schema.String || v != nil && f.Alts[0].Def == "Mode":
+		case f.Name == "mode" && reads("mode") && f.Alts[0].Kind == schema.String || v != nil && (f.Alts[0].Def == "Mode" || f.Alts[0].Def == "ModeOrKeep"):
 			both(f.Name, canonical.AppendString(scratch, fourDigits(cmp.Or(v, document.StringNode(f.Fallback())).Text)))
 		case v == nil:
 			switch value := f.Default.(type) {
@@ -262,6 +260,12 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 			res.View = whole
 		}
 	}
+}
+
+// allowsKeep reports whether a type accepts keep for mode, owner and group. The declared record omits such a field.
+func allowsKeep(def *schema.Alt) bool {
+	mode := def.Field("mode")
+	return mode != nil && slices.ContainsFunc(mode.Alts, func(a *schema.Alt) bool { return a.Def == "ModeOrKeep" })
 }
 
 // appendField appends a name and its value to an object that is being written.

@@ -1,14 +1,12 @@
 package manifest
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 )
 
 // placed is a resource with a path, prepared for the rules about lines.
@@ -61,7 +59,7 @@ func quarrels(roles []*Role) []quarrel {
 func place(ro *Role, d *Declared) placed {
 	p := placed{Declared: d, role: ro}
 	if d.Traits().Render == drift.RenderEntry && len(d.Wrong) == 0 {
-		p.entry = fmt.Sprintf("%s %q", canonical.Members(d.Resource.Declared).Get("section"), d.Node.Str("key"))
+		p.entry = entryPath(d.Node)
 	}
 	if d.Traits().Render == drift.RenderLines && d.right("line") {
 		p.line = d.Node.Get("line")
@@ -110,6 +108,10 @@ func quarrelOf(a, b placed) string {
 		return a.ID + " is a " + a.Type + " of a file that " + b.ID + " owns whole"
 	case a.entry != "" && a.entry == b.entry:
 		return a.ID + " and " + b.ID + " are the same key"
+	case a.entry != "" && b.entry != "" && a.Node.Str("format") != b.Node.Str("format"):
+		return a.ID + " and " + b.ID + " have different formats"
+	case a.entry != "" && b.entry != "" && (a.present || b.present) && (strings.HasPrefix(a.entry, b.entry) || strings.HasPrefix(b.entry, a.entry)):
+		return "one of " + a.ID + " and " + b.ID + " contains the other"
 	case a.changes(b.block):
 		return a.ID + " matches a line of the block " + b.ID
 	case b.changes(a.block):

@@ -1,0 +1,70 @@
+package manifest
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/format/keyed"
+)
+
+// partNames returns the strings in some fields, each of which is missing, a string or a list.
+func partNames(n *document.Node, fields ...string) (names []string) {
+	for _, field := range fields {
+		if names = append(names, document.Texts(n.List(field))...); n.Str(field) != "" {
+			names = append(names, n.Str(field))
+		}
+	}
+	return names
+}
+
+// entryPath returns the names that lead to a keyed entry, each followed by a NUL. An entry contains those whose path begins with its own.
+func entryPath(n *document.Node) string {
+	section := partNames(n, "section")
+	if n.Str("format") != "json" {
+		section = []string{n.Str("section")}
+	} else if n.Str("section") != "" {
+		section = strings.Split(n.Str("section"), ".")
+	}
+	return strings.Join(append(section, n.Str("key"), ""), "\x00")
+}
+
+// anyNode reports whether f is true for a node or one inside it.
+func anyNode(n *document.Node, f func(*document.Node) bool) bool {
+	return n != nil && (f(n) || slices.ContainsFunc(n.Items, func(item *document.Node) bool { return anyNode(item, f) }) ||
+		slices.ContainsFunc(n.Fields, func(field document.Field) bool { return anyNode(field.Value, f) }))
+}
+
+// inexact reports whether a number or boolean would lose its meaning on the way to the file. In an INI file, its spelling counts.
+func inexact(n *document.Node, format string) bool {
+	if n.Kind != schema.Int && n.Kind != schema.Float && n.Kind != schema.Bool {
+		return false
+	}
+	written, err := canonical.Transform(n.JSON())
+	return err != nil || written[0] == '"' || string(written) != n.Text && (format == "ini" || n.Kind != schema.Bool && !strings.ContainsAny(n.Text, ".eE"))
+}
+
+// entry checks a decoded resource that manages a keyed entry.
+func (d *decoder) entry(res *Declared) {
+	value, at := res.Node.Get("value"), res.At("value")
+	const hint = "write ${secret:NAME} as the value, and the reference in the field secrets"
+	switch _, err := keyed.Parse(res.Declared); {
+	case anyNode(value, func(n *document.Node) bool { return n.Get("secret_ref") != nil }):
+		d.At(value, document.RuleValue, at, "the file would contain the reference, not the secret", hint)
+	case anyNode(value, func(n *document.Node) bool { return schema.SecretShaped(n.Text) }):
+		d.At(value, "R11", at, "a literal secret (by its shape)", hint)
+	case anyNode(value, func(n *document.Node) bool { return inexact(n, res.Node.Str("format")) }):
+		d.At(value, document.RuleValue, at, "this number or boolean would not be written as it is spelled", "put it in quotes")
+	case err != nil:
+		d.At(res.Node, document.RuleValue, d.Base, err.Error(), "correct format, section, key or value")
+	case anyNode(value, func(n *document.Node) bool { return n.Kind == schema.Float }):
+		// Plugins read only integers.
+		var view map[string]json.RawMessage
+		_ = json.Unmarshal(res.View, &view) // decode wrote it
+		view["value"] = append(canonical.AppendString([]byte(`{"$json":`), string(view["value"])), '}')
+		res.View, _ = canonical.Marshal(view)
+	}
+}

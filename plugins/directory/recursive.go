@@ -1,0 +1,32 @@
+package directory
+
+import (
+	"gyrum.ai/plugins/guest"
+	"gyrum.ai/plugins/internal/place"
+)
+
+// withContents adds the ownership of the contents to the decision about a directory, which may be nil.
+func withContents(in guest.Input, p place.Place, d *guest.Decision) *guest.Decision {
+	count := in.Observed.Get("misowned").Number()
+	if count == 0 {
+		return d
+	}
+	if d == nil {
+		d = &guest.Decision{Reason: guest.Reason{Code: "owner-differs"}}
+	}
+	if d.Verb != "write" {
+		from := d.Params.Get("from")
+		if d.Verb, d.Params, d.Needs = "chown", p.Params(), p.Owners(); !from.IsNull() {
+			d.Params = d.Params.With("from", from)
+		}
+	}
+	d.Params = d.Params.With("recursive", guest.Bool(true))
+	// The count stays out of the action, so that a confirmed plan survives a new file.
+	d.Changes = append(d.Changes, guest.Change{What: "chown contents to", To: p.Declared.GetText("owner") + ":" + p.Declared.GetText("group")})
+	d.Reason.Text = guest.Join(d.Reason.Text, "; ", "entries with another owner or group: "+guest.Shown(guest.Int(count)))
+	if in.Facts.Get("unsafe").Number() > 0 {
+		d.Blocked = guest.Join(d.Blocked, "; ", "it contains devices or files with a hard link outside it, and gyrum does not change their owner; "+
+			"list them with find -xdev ! -type d -links +1 -o -type b,c, then copy, remove or chown them")
+	}
+	return d
+}

@@ -1,0 +1,58 @@
+package ring3
+
+import (
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+func TestKeepAndRecursiveOwnership(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
+	m := boot(t)
+	stat := func(format, names, want string) {
+		t.Helper()
+		if got := strings.Join(strings.Fields(m.Shell("cd /srv; stat -c "+format+" "+names)), " "); got != want {
+			t.Errorf("%s:\ngot  %s\nwant %s", names, got, want)
+		}
+	}
+	m.Shell(`cd /srv; printf x | tee all mode setid env; mkdir dir; chown 600:601 all mode setid env dir; chmod 660 all mode env; chmod 4755 setid; chmod 2770 dir; ln -s all link`)
+	const keep = ", mode: keep, owner: keep, group: keep}\n"
+	m.resources(`- {type: file, path: /srv/all, content: new, validate: "test $(stat -c %a:%u /srv/all) = 660:600"` + keep + "- {type: file, path: /srv/new, content: x" + keep +
+		"- {type: file, path: /srv/link, content: x" + keep + "- {type: env, path: /srv/env, vars: {A: b}" + keep +
+		"- {type: directory, path: /srv/newdir" + keep + `- {type: directory, path: /srv/dir, mode: keep, owner: keep}
+		- {type: file, path: /srv/mode, content: x, mode: "0600", owner: keep, group: keep}
+		- {type: file, path: /srv/setid, content: x, mode: keep}`)
+	if o := m.check("--validate"); o.code != 2 {
+		t.Errorf("the validator does not see the kept attributes: %s", o)
+	}
+	m.converge()
+	stat("%a:%u:%g", "all new link env newdir dir mode setid", "660:600:601 644:0:0 644:0:0 660:600:601 755:0:0 2770:600:0 600:600:601 755:0:0")
+
+	m.Shell(`cd /srv; mkdir -p t/a/b t/mount t/own out g; touch t/a/b/f t/bound t/own/f out/f g/f; ln t/a/b/f t/twin; mkfifo t/fifo; ln -s ../out t/link
+		mount --bind out t/mount; mount --bind new t/bound; ln out/f t/hard; chown 5 g/f`)
+	m.resources(`
+		- {type: group, name: app, gid: 700}
+		- {type: user, name: app, uid: 700, group: app}
+		- {type: directory, path: /srv/t, owner: app, group: app, recursive: true}
+		- {type: directory, path: /srv/t/own, recursive: true}
+		- {type: file, path: /srv/t/conf, content: x}
+		- {type: directory, path: /srv/g, owner: keep, group: app, recursive: true}`)
+	if o := m.check(); !strings.Contains(o.find("directory:/srv/t").Blocked, "hard link outside") {
+		t.Errorf("a hard link to a file outside: %s", o)
+	}
+	m.Shell("rm /srv/t/hard")
+	m.converge()
+	stat("%u", "t t/a/b t/a/b/f t/twin t/fifo t/link out out/f new t/conf t/own/f", "700 700 700 700 700 700 0 0 0 0 0")
+	stat("%u:%g", "g g/f", "0:700 5:700")
+	m.Shell("chgrp 0 /srv/t/a/b/f")
+	if o := m.check(); o.code != 2 {
+		t.Errorf("another group deep inside: %s", o)
+	}
+	m.converge()
+	stat("%g", "t/a/b/f", "700")
+	if r := m.Run(command("undo", "last", "--auto-confirm")...); !strings.Contains(r.String(), "the old owners of its contents") {
+		t.Errorf("the undo does not say what it cannot restore: %s", r)
+	}
+}
