@@ -48,5 +48,5 @@ func (e *Engine) probeUnit(ctx context.Context, res *drift.Resource, end time.Ti
 	_, name := res.Owned()
 	log := unitlog.Latest(ctx, name, func(text string) string { return e.reader.Hide(ctx, text) })
 	// Rollouts compare What before and after an apply, so it leaves out the reason, which varies.
-	return []doctor.Finding{{What: name + " fails its health probe", Details: append([]string{why}, log...), Next: "journalctl -u " + name}}
+	return []doctor.Finding{{What: name + doctor.FailsProbe, Details: append([]string{why}, log...), Next: "journalctl -u " + name}}
 }

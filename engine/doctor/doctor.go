@@ -35,6 +35,9 @@ type Finding struct {
 	Next string `json:"next"`
 }
 
+// FailsProbe follows the name of an unhealthy unit in Finding.What.
+const FailsProbe = " fails its health probe"
+
 // toolTime is how long a command of an examination may take.
 const toolTime = 10 * time.Second
 

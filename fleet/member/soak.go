@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plugin/tape"
@@ -54,7 +55,7 @@ func (u *use) active(now time.Time) bool {
 func (u *use) unhealthy(h health) string {
 	counters := regexp.MustCompile(`\d+ (times?|%)`) // they grow while the finding stays the same
 	for _, what := range h.findings {
-		if !slices.ContainsFunc(u.Before, func(old string) bool {
+		if u.passedProbe(what) || !slices.ContainsFunc(u.Before, func(old string) bool {
 			return counters.ReplaceAllString(old, "") == counters.ReplaceAllString(what, "")
 		}) {
 			return "since the apply: " + what
@@ -73,6 +74,14 @@ func (u *use) unhealthy(h health) string {
 		}
 	}
 	return ""
+}
+
+// passedProbe reports whether a finding is about a health probe that passed in the apply. That it failed before, as the probe of every new
+// service does, is then no excuse.
+func (u *use) passedProbe(finding string) bool {
+	unit, is := strings.CutSuffix(finding, doctor.FailsProbe)
+	return is && u.Undoes == "" && u.Result == string(approval.Good) &&
+		slices.ContainsFunc(u.Resources, func(id string) bool { return strings.HasSuffix(id, ":"+unit) })
 }
 
 // drifted describes the first resource of the apply that is not as declared, or returns "".

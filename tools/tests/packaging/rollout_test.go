@@ -33,6 +33,7 @@ func TestRolloutsOnRealHosts(t *testing.T) {
 	l.planAgainst()
 	l.finishedApproval()
 	l.failingCanaries()
+	l.unhealthyCanary()
 }
 
 func (l *rolloutLab) planAgainst() {
