@@ -1,0 +1,26 @@
+package lint
+
+import (
+	"strings"
+
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/lazy"
+)
+
+// notConverted matches the comments of adopt --from-ansible, in YAML or CUE. File contents are indented further.
+var notConverted = lazy.Regexp(`^( {0,4}#|\s*//) Not converted[ :]`)
+
+// unconverted reports the Ansible tasks that a manifest has only as comments.
+func (l *linter) unconverted(name string) {
+	raw, err := readManifest(l.files, name)
+	if err != nil {
+		return // validation reports this file
+	}
+	for i, line := range strings.Split(string(catalog.UTF8(raw)), "\n") {
+		if notConverted().MatchString(line) {
+			l.warn(drift.Position{File: name, Line: i + 1, Column: strings.IndexAny(line, "#/") + 1}, RuleConverted,
+				"a part of the Ansible playbook was not converted", "declare it and delete the comment, or use gyrum adopt --from-ansible PATH --run")
+		}
+	}
+}
