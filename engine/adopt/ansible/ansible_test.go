@@ -34,7 +34,7 @@ func TestConvert(t *testing.T) {
 }
 
 func TestExpressions(t *testing.T) {
-	vars := variables{"a": "x", "n": int64(3), "yes": true, "list": []any{"p", "q"}, "m": map[string]any{"k": "{{ a }}y"}, "loop": "{{ loop }}"}
+	vars := variables{"a": "x", "n": int64(3), "yes": true, "list": []any{"p", "q"}, "m": mapping{{"k", "{{ a }}y"}}, "loop": "{{ loop }}"}
 	for text, want := range map[string]string{
 		"{{ a }}":                        "x",
 		"{{ m.k }}-{{ m['k'] }}":         "xy-xy",
@@ -66,11 +66,11 @@ func TestExpressions(t *testing.T) {
 }
 
 func TestMoreExpressions(t *testing.T) {
-	vars := variables{"v": "12.4", "n": int64(3), "m": map[string]any{"b": "x", "a": true}, "list": []any{"p"}}
+	vars := variables{"v": "12.4", "n": int64(3), "m": mapping{{"b", "x"}, {"a", true}}, "list": []any{"p"}}
 	for text, want := range map[string]string{
 		"{{ 'old' if n < 3 else 'new' }}":                               "new",
 		"{{ v.split('.')[0] }}":                                         "12",
-		"{{ m.keys() | join(' ') }}":                                    "a b",
+		"{{ m.keys() | join(' ') }}":                                    "b a",
 		"{{ m | to_nice_json }}":                                        "{\n    \"a\": true,\n    \"b\": \"x\"\n}",
 		"{{ v is version('12.10', '<') }}":                              "True",
 		"{{ v is match('2') or v is search('4$') }}":                    "True",
@@ -98,7 +98,7 @@ func TestMoreExpressions(t *testing.T) {
 
 // convertAlone converts a role that uses no other one, for Debian 12.
 func convertAlone(dir string) (*adopt.Role, error) {
-	roles, err := convertRole(dir, nil, facts(machine.Release{ID: "debian", Version: "12"}), nil, 0)
+	roles, err := convert(dir, machine.Release{ID: "debian", Version: "12"})
 	if err != nil {
 		return nil, err
 	}
@@ -142,13 +142,14 @@ func TestVariablesOfTheRelease(t *testing.T) {
 version: 1
 resources:
   # Not converted (tasks/variables.yml:4): include_vars
-  # its condition cannot be evaluated: the variable something_unknown is not known.
+  # its condition cannot be evaluated: the variable something_unknown is not known. Try adopt --run.
   - {type: package, name: db-15}
   - {type: systemd_unit, name: db@15.service, state: started}
   # Not converted (tasks/main.yml:4): copy
-  # the variable port is not known.
-  - {type: command, id: 'command:initdb', run: initdb, creates: /srv/db, user: postgres}
-  # Ansible wrote these settings into /etc/sysctl.conf. Remove them there.
+  # the variable port may be set at tasks/variables.yml:4, which was not converted. Try adopt --run.
+  - {type: command, id: 'command:initdb', run: [initdb], creates: /srv/db, user: postgres}
+  # Not converted (tasks/main.yml:6): sysctl
+  # converted except for the location: Ansible writes these settings to /etc/sysctl.conf; remove them there. Try adopt --run.
   - type: line
     path: /etc/sysctl.d/99-zz-ansible-role-db.conf
     key: vm.overcommit_memory
@@ -170,8 +171,8 @@ resources:
     user: ann
     name: ann-laptop
     key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFZ1c2luZ2FuZXhhbXBsZWtleWZvcnRlc3Q ann@laptop
-  # Ansible also set mode of this file. A line leaves it as it is.
   - {type: line, path: /etc/db.conf, key: a-b, line: a = b}
+  - {type: file, path: /etc/db.conf, mode: "0640"}
   - {type: line, path: /etc/db.conf, key: old, match: ^old, state: absent}
 `
 	if got := string(r.YAML()); got != want {
@@ -182,15 +183,17 @@ resources:
 // TestTasksThatDeclareLess converts tasks that change less on a host than their arguments suggest.
 func TestTasksThatDeclareLess(t *testing.T) {
 	for task, want := range map[string]string{
-		"{user: {name: www-data, groups: 'ssl-cert,adm', append: yes}}":   "  - {type: membership, user: www-data, group: ssl-cert}\n  - {type: membership, user: www-data, group: adm}\n",
-		"{user: {name: ann, groups: adm, append: yes, create_home: yes}}": "  - {type: user, name: ann}\n  - {type: membership, user: ann, group: adm}\n  - {type: directory, path: /home/ann, owner: ann, group: ann}\n",
-		"{user: {name: ann, shell: /bin/zsh, createhome: no}}":            "  - {type: user, name: ann, shell: /bin/zsh}\n",
-		"{user: {name: root, shell: /bin/zsh}}":                           "  - {type: user, name: root, shell: /bin/zsh}\n",
-		"{copy: {dest: /a, content: x}, tags: [never, debug]}":            "  # it runs only if somebody asks for one of its tags.\n",
-		"{copy: {dest: /a, content: x}, tags: 'never,debug'}":             "  # it runs only if somebody asks for one of its tags.\n",
-		"{copy: {dest: /a, content: x}, tags: debug}":                     "  - {type: file, path: /a, content: x}\n",
-		"{file: {path: /a}}":         "  # it only asserts that the file exists.\n",
-		"{apt: {name: nginx=1.18*}}": "  # 1.18* is a pattern, and not the version of a package.\n",
+		"{user: {name: www-data, groups: 'ssl-cert,adm', append: yes}}": "  # converted except for the home directory: Ansible creates it if it is missing, and its path depends on the existing account.\n" +
+			"  - {type: user, name: www-data}\n  - {type: membership, user: www-data, group: ssl-cert}\n  - {type: membership, user: www-data, group: adm}\n",
+		"{user: {name: ann, groups: adm, append: yes, create_home: yes}}": "  - {type: user, name: ann}\n  - {type: membership, user: ann, group: adm}\n" +
+			"  - type: command\n    id: command:home-of-ann\n    run: mkhomedir_helper ann 0022 /etc/skel $(sed -n 's/^HOME_MODE//p' /etc/login.defs)\n    creates: /home/ann\n",
+		"{user: {name: ann, shell: /bin/zsh, createhome: no}}": "  - {type: user, name: ann, shell: /bin/zsh}\n",
+		"{user: {name: root, shell: /bin/zsh}}":                "  - {type: user, name: root, shell: /bin/zsh}\n",
+		"{copy: {dest: /a, content: x}, tags: [never, debug]}": "  # it runs only if somebody asks for one of its tags.\n",
+		"{copy: {dest: /a, content: x}, tags: 'never,debug'}":  "  # it runs only if somebody asks for one of its tags.\n",
+		"{copy: {dest: /a, content: x}, tags: debug}":          "  - {type: file, path: /a, content: x, mode: keep, owner: keep, group: keep}\n",
+		"{file: {path: /a}}":                                   "  # it only asserts that the file exists.\n",
+		"{apt: {name: nginx=1.18*}}":                           "  # 1.18* is a pattern, and not the version of a package.\n",
 	} {
 		dir := t.TempDir()
 		if err := os.Mkdir(filepath.Join(dir, "tasks"), 0o755); err != nil {
@@ -207,7 +210,7 @@ func TestTasksThatDeclareLess(t *testing.T) {
 		if _, reason, is := strings.Cut(got, "# Not converted"); is {
 			_, got, _ = strings.Cut(reason, "\n")
 		}
-		if got = strings.TrimSuffix(got, "  []\n"); got != want {
+		if got = strings.ReplaceAll(strings.TrimSuffix(got, "  []\n"), advice, ""); got != want {
 			t.Errorf("%s gives\n%s", task, got)
 		}
 	}

@@ -17,7 +17,7 @@ func (p *parser) comparison() (any, error) {
 	}
 	if p.next("is") {
 		not := p.next("not")
-		_, missing := left.(undefined)
+		missing := isUndefined(left)
 		switch {
 		case p.next("defined"):
 			return missing == not, nil
@@ -43,6 +43,9 @@ func (p *parser) comparison() (any, error) {
 			if u, unknown := value.(undefined); unknown {
 				return u, nil
 			}
+		}
+		if (operator == "==" || operator == "!=") && isCollection(left) && isCollection(right) {
+			return nil, errors.New("comparing lists or dictionaries is not supported")
 		}
 		is := equal(left, right)
 		switch operator {
@@ -83,15 +86,18 @@ func (p *parser) test(value any) (any, error) {
 	case "none":
 		return value == nil, nil
 	case "string":
+		if _, is := value.(untyped); is {
+			return nil, errUntyped
+		}
 		_, is := value.(string)
 		return is, nil
 	case "mapping":
-		_, is := value.(map[string]any)
+		_, is := value.(mapping)
 		return is, nil
 	case "match", "search", "version", "version_compare":
 		return filter(name, value, args)
 	}
-	return nil, fmt.Errorf("the test %s of an expression is not supported", name)
+	return nil, fmt.Errorf("unsupported Jinja test `is %s`", name)
 }
 
 // ordered compares two numbers or two texts.
@@ -137,27 +143,28 @@ func inOrder(order int, operator string) (bool, error) {
 // compareVersions compares versions of numbers and dots.
 func compareVersions(a, b string) (int, error) {
 	x, y := strings.Split(a, "."), strings.Split(b, ".")
-	for i := range max(len(x), len(y)) {
+	for i := range min(len(x), len(y)) {
 		var n [2]int
 		for j, parts := range [][]string{x, y} {
-			if i < len(parts) {
-				var err error
-				if n[j], err = strconv.Atoi(parts[i]); err != nil {
-					return 0, errors.New("an expression compares versions that are not only numbers")
-				}
+			var err error
+			if n[j], err = strconv.Atoi(parts[i]); err != nil {
+				return 0, errors.New("an expression compares versions that are not only numbers")
 			}
 		}
 		if order := cmp.Compare(n[0], n[1]); order != 0 {
 			return order, nil
 		}
 	}
-	return 0, nil
+	return cmp.Compare(len(x), len(y)), nil // 12 is less than 12.0
 }
 
 func contains(in, what any) (bool, error) {
 	switch list := in.(type) {
 	case []any:
 		for _, item := range list {
+			if _, is := item.(untyped); is {
+				return false, errUntyped
+			}
 			if equal(item, what) {
 				return true, nil
 			}
@@ -168,4 +175,10 @@ func contains(in, what any) (bool, error) {
 		return ok && strings.Contains(list, text), nil
 	}
 	return false, errors.New("an expression looks for something in a value that is not a list")
+}
+
+// isCollection reports whether a value is a list or mapping with items.
+func isCollection(value any) bool {
+	_, notScalar := textOf(value)
+	return notScalar != nil && holds(value)
 }

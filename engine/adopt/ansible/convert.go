@@ -5,8 +5,14 @@
 package ansible
 
 import (
+	"bytes"
+	"fmt"
 	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
 	"strings"
+	"unicode"
 
 	"gopkg.in/yaml.v3"
 
@@ -17,114 +23,142 @@ import (
 // maxResources limits a role.
 const maxResources = 5000
 
+// conversion is the state that outlives a play.
+type conversion struct {
+	config config
+	// builtin are the variables that Ansible defines; included come from include_vars, and set from set_fact and register.
+	builtin, included, set variables
+	// hosts is the host pattern of the latest play.
+	hosts string
+	// converters has one entry for each use of a role, in the order in which they finished.
+	converters []*converter
+	// written are the paths that tasks create or remove, whether or not the tasks were converted.
+	written []write
+	// users are the accounts whose creation an earlier task covers.
+	users map[string]bool
+	// packages are the names of the packages that earlier tasks install.
+	packages []string
+	// steps counts tasks, to end recursive includes.
+	steps int
+}
+
 // converter turns the tasks of one role or play into a role.
 type converter struct {
-	role *adopt.Role
-	// dir is the folder of the role or of the playbook, file the file that is read now, relative to it.
+	scope
+	play     *play
+	role     *adopt.Role
+	requires []*converter
+	// notified maps a handler name or topic to the ids of the resources that notify it.
+	notified map[string][]string
+	// commands maps the ids of the playbook's own commands to their tasks.
+	commands map[string]task
+	// parents maps a file whose missing parents Ansible creates to the attributes of those.
+	parents map[string]adopt.Resource
+}
+
+// scope is what a task inherits from the play, roles, includes and blocks around it. Its maps and slices are never changed in place.
+type scope struct {
+	// dir is the directory of the role or playbook, and file the current file, relative to it.
 	dir, file string
-	vars      variables
-	// found are the variables that tasks have set, lost those that a task may have set to something that is not known.
-	found    variables
-	lost     map[string]bool
-	handlers []*yaml.Node
-	ids      map[string]bool
-	// changes are the resources that notify a handler, by the handler's name.
-	changes map[string][]string
-	order   []string
-	// roles are other roles that this one, or the play, uses.
-	roles []*adopt.Role
-	// defaults are the variables of which nobody has said more than the defaults of this role. Those of the roles that it uses win over them.
-	defaults variables
+	// roleDirs are the directories of the role and of the roles that use it, innermost first.
+	roleDirs                                    []string
+	defaults, roleVars, taskVars, params, items variables
+	conditions                                  []*yaml.Node
+	notify, becomeUser                          *yaml.Node
+	become, unprivileged                        bool
+	depth                                       int
 }
 
-// roleFolder is the variable with the folder of the role, as Ansible calls it.
-const roleFolder = "role_path"
-
-// facts are what is known of every host: gyrum manages Debian and what comes from it. The release and the
-// architecture are those of this machine, because roles choose names of packages and paths by them.
-func facts(release machine.Release) variables {
-	plain := map[string]any{"os_family": "Debian", "distribution": "Debian", "pkg_mgr": "apt", "service_mgr": "systemd", "system": "Linux"}
-	if names := map[string]string{"debian": "Debian", "ubuntu": "Ubuntu"}; names[release.ID] != "" {
-		major, _, _ := strings.Cut(release.Version, ".")
-		plain["distribution"], plain["distribution_release"] = names[release.ID], release.Codename
-		plain["distribution_version"], plain["distribution_major_version"] = release.Version, major
-	}
-	if arch := map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[machine.Arch()]; arch != "" {
-		plain["architecture"] = arch
-	}
-	vars := variables{"ansible_facts": plain, "ansible_check_mode": false, "ansible_version": map[string]any{"full": "2.18.0"}}
-	for name, value := range plain {
-		vars["ansible_"+name] = value
-	}
-	return vars
+// Convert converts a playbook or the directory of a role. A playbook gives a role for its own tasks and one for each role that it uses.
+func Convert(path string) ([]*adopt.Role, error) {
+	return convert(path, machine.Read(os.DirFS("/")).OS)
 }
 
-// release returns the release of this machine.
-func release() machine.Release { return machine.Read(os.DirFS("/")).OS }
+func convert(path string, release machine.Release) ([]*adopt.Role, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if path, err = filepath.Abs(path); err != nil {
+		return nil, err
+	}
+	v := &conversion{builtin: facts(release), included: variables{}, set: variables{}, users: map[string]bool{}}
+	if info.IsDir() {
+		err = v.loneRole(path)
+	} else {
+		v.config = readConfig(filepath.Dir(path))
+		err = v.playbook(path, nil, scope{})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return v.finish(), nil
+}
 
-// member returns a field of a mapping, or nil.
-func member(n *yaml.Node, name string) *yaml.Node {
-	if n.Kind == yaml.MappingNode {
-		for i := 0; i+1 < len(n.Content); i += 2 {
-			if n.Content[i].Value == name {
-				return n.Content[i+1]
+func (p *play) newConverter(name string, s scope) *converter {
+	return &converter{scope: s, play: p, role: &adopt.Role{Name: adopt.RoleName(name)},
+		notified: map[string][]string{}, commands: map[string]task{}, parents: map[string]adopt.Resource{}}
+}
+
+// finish runs the passes that need all tasks, and returns the roles. Different roles with one name get numbers.
+func (v *conversion) finish() (roles []*adopt.Role) {
+	var plays []*play
+	for _, c := range v.converters {
+		c.checkGuards()
+		c.convertRemovals()
+		c.addParents()
+		c.tidy()
+		if !slices.Contains(plays, c.play) {
+			plays = append(plays, c.play)
+		}
+	}
+	for _, p := range plays {
+		p.convertHandlers()
+	}
+	for _, c := range v.converters {
+		if c.play.local && slices.ContainsFunc(plays, func(p *play) bool { return !p.local && p.inventory != nil }) {
+			c.comment("hosts: localhost", "this role is for the control node, unlike others of the playbook")
+		}
+		r, name := c.role, c.role.Name
+		for _, required := range c.requires {
+			if !slices.Contains(r.Requires, required.role.Name) {
+				r.Requires = append(r.Requires, required.role.Name)
 			}
 		}
-	}
-	return nil
-}
-
-func newConverter(name, dir string, vars variables) *converter {
-	return &converter{role: &adopt.Role{Name: adopt.RoleName(name)}, dir: dir, vars: vars,
-		found: variables{}, lost: map[string]bool{}, ids: map[string]bool{}, changes: map[string][]string{}}
-}
-
-// add sets the variables of a mapping.
-func (v variables) add(n *yaml.Node) {
-	if n == nil {
-		return
-	}
-	if m, ok := valueOf(n, 0).(map[string]any); ok {
-		for name, value := range m {
-			v[name] = value
+		for n := 2; ; n++ {
+			at := slices.IndexFunc(roles, func(other *adopt.Role) bool { return other.Name == r.Name })
+			if at < 0 {
+				roles = append(roles, r)
+			}
+			if at < 0 || bytes.Equal(roles[at].YAML(), r.YAML()) && reflect.DeepEqual(roles[at].Files, r.Files) {
+				break
+			}
+			r.Name = fmt.Sprintf("%s-%d", name, n)
 		}
 	}
+	return roles
 }
 
-// with returns a copy with more variables.
-func (v variables) with(more map[string]any) variables {
-	copied := variables{}
-	for _, from := range []map[string]any{v, more} {
-		for name, value := range from {
-			copied[name] = value
-		}
+// advice ends every comment about something that was not converted.
+const advice = " Try adopt --run."
+
+// notConverted returns a comment that gyrum lint reports. where is empty, or a position in parentheses after a space.
+func notConverted(where, what string, why any) adopt.Resource {
+	printable := func(text string) string { // other characters could end the comment or make the YAML invalid
+		return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "?"), func(r rune) bool { return !unicode.IsPrint(r) }), " ")
 	}
-	return copied
+	return adopt.Resource{Comment: printable("Not converted"+where+": "+what) + "\n" + printable(fmt.Sprint(why)) + "." + advice}
 }
 
-// texts returns a list of texts, or a single one. Of those that are not known, it returns the last error.
-func (c *converter) texts(n *yaml.Node) (all []string, unknown error) {
-	if n == nil {
-		return nil, nil
-	}
-	list, ok := valueOf(n, 0).([]any)
-	if !ok {
-		value, err := c.vars.resolve(valueOf(n, 0), 0)
-		if list, ok = value.([]any); err != nil || !ok {
-			list = []any{valueOf(n, 0)}
-		}
-	}
-	for _, item := range list {
-		if text, err := c.text(item); err == nil {
-			all = append(all, text)
-		} else {
-			unknown = err
-		}
-	}
-	return all, unknown
+// comment adds a comment in place of the next resource.
+func (c *converter) comment(what string, why any) {
+	c.role.Resources = append(c.role.Resources, notConverted("", what, why))
 }
 
-// comment puts a comment where the next resource would stand.
-func (c *converter) comment(text string) {
-	c.role.Resources = append(c.role.Resources, adopt.Resource{Comment: text})
+// skip adds a comment about a task, once.
+func (c *converter) skip(t task, why any) {
+	note := t.notConverted(why)
+	if !slices.ContainsFunc(c.role.Resources, func(r adopt.Resource) bool { return r.Comment == note.Comment }) {
+		c.role.Resources = append(c.role.Resources, note)
+	}
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
-
-	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/engine/adopt"
 )
@@ -35,7 +35,7 @@ func (c *converter) earlier(x adopt.Resource) int {
 		case r.Type == "" || x.Type == "":
 			return false
 		case r.Type == "line" && x.Type == "line" && r.Name() == x.Name(): // their keys are only names
-			return slices.ContainsFunc([]string{"match", "line", "block"}, func(field string) bool { return r.Text(field) != "" && r.Text(field) == x.Text(field) })
+			return sameLine(r, x)
 		case r.Type == "ssh_key" && x.Type == "ssh_key":
 			return r.Name() == x.Name() && r.Text("key") == x.Text("key")
 		case r.Type == "command" || r.Type == "line":
@@ -45,13 +45,71 @@ func (c *converter) earlier(x adopt.Resource) int {
 	})
 }
 
-// declare adds a resource. If there are several for one thing, the host ends as the last one says.
-func (c *converter) declare(t task, x adopt.Resource) {
-	if x.Type == "line" && slices.Contains(c.declared(), "file:"+x.Name()) {
-		c.comment(fmt.Sprintf("Not converted (%s:%d): %s\n%s is declared whole above; write the line there.", c.file, t.line, cmp.Or(t.name, t.module), x.Name()))
-		c.changed(t.node, "file:"+x.Name())
-		return
+// declareAll adds the resources of a task, or none of them. omitted describes what they lack.
+func (c *converter) declareAll(t task, found []adopt.Resource, omitted []string) error {
+	for _, x := range found {
+		if why := x.Invalid(); why != "" {
+			return errors.New(why)
+		}
+		if err := c.conflict(x); err != nil {
+			if x.Type == "line" && slices.Contains(c.declared(), "file:"+x.Name()) {
+				c.changed(t, "file:"+x.Name())
+			}
+			return err
+		}
 	}
+	for _, what := range omitted {
+		c.skip(t, "converted except for "+what)
+	}
+	for _, x := range found {
+		id := c.declare(x)
+		if oneOf(t.module, "command shell") {
+			c.commands[id] = t
+		}
+		if x.Type == "user" {
+			c.play.users[x.Name()] = x.Value("state") == nil
+		}
+		if x.Type == found[0].Type { // the others only support it
+			c.changed(t, id)
+		}
+	}
+	return nil
+}
+
+// conflict returns an error if x and an earlier resource are steps of a sequence that no single state describes.
+func (c *converter) conflict(x adopt.Resource) error {
+	whole := func(r adopt.Resource) bool {
+		return filled(r) && r.Value("once") == nil || r.Type == "download" || r.Type == "file" && r.Text("state") == "absent"
+	}
+	at := c.earlier(x)
+	for i, r := range c.role.Resources {
+		if r.Type == "" || r.Name() != x.Name() {
+			continue
+		}
+		switch {
+		case x.Type == "line" && whole(r):
+			return fmt.Errorf("%s is declared whole above; write the line there", x.Name())
+		case r.Type == "line" && whole(x), r.Type == "line" && x.Type == "line" && i != at && overlap(r, x), r.Type == "membership" && x.Type == "user" && (x.Value("groups") != nil || x.Value("state") != nil):
+			return fmt.Errorf("it overrides %s, which is declared above", r.ID())
+		case i != at:
+		case r.Text("state") == "absent" && x.Text("state") != "absent" && (r.Type != "package" || r.Value("purge") != nil),
+			r.Text("state") == "stopped" && x.Text("state") == "started" && i < len(c.role.Resources)-1:
+			c.comment(r.ID(), "a task sets it to "+r.Text("state")+" first; only the final state is declared")
+		case slices.ContainsFunc([]string{"state", "content", "source", "line", "target"}, func(field string) bool { return x.Value(field) != nil && x.Value(field) != r.Value(field) }) &&
+			slices.ContainsFunc(c.role.Resources[i:], c.isOwnCommand):
+			c.comment(r.ID(), "a command runs between two tasks that change it; only the final state is declared")
+		}
+	}
+	return nil
+}
+
+// isOwnCommand reports whether a resource comes from a command or shell task.
+func (c *converter) isOwnCommand(r adopt.Resource) bool {
+	return r.Type == "command" && c.commands[r.ID()].node != nil
+}
+
+// declare adds a resource and returns its id. Of several for one thing, the last one wins.
+func (c *converter) declare(x adopt.Resource) string {
 	at := c.earlier(x)
 	if field := map[string]string{"command": "id", "line": "key", "ssh_key": "name"}[x.Type]; field != "" && at < 0 { // another one can have the same name
 		name := x.Text(field)
@@ -62,18 +120,20 @@ func (c *converter) declare(t task, x adopt.Resource) {
 	switch {
 	case at < 0:
 		c.role.Resources = append(c.role.Resources, x)
-	case x.Type == "systemd_unit": // it starts when all that stands before it is there
+	case x.Type == "systemd_unit" && !slices.ContainsFunc(c.role.Resources[at:], c.isOwnCommand): // it starts when all that stands before it is there
 		x = c.role.Resources[at].With(x)
 		c.role.Resources = append(slices.Delete(c.role.Resources, at, at+1), x)
 	case x.Type == "line":
+		if x.Value("state") == nil {
+			x = c.role.Resources[at].With(x)
+		}
+		c.renameNotifier(c.role.Resources[at].ID(), x.ID())
 		c.role.Resources[at] = x
 	default:
 		x = over(c.role.Resources[at], x)
 		c.role.Resources[at] = x
 	}
-	if x.Type != "" {
-		c.changed(t.node, x.ID())
-	}
+	return x.ID()
 }
 
 // over returns what is left of a resource after a task for the same thing.
@@ -87,7 +147,7 @@ func over(r, x adopt.Resource) adopt.Resource {
 	}
 	onlyAccess := exists && x.Type == "file" && !filled(x) && x.Value("state") == nil
 	if onlyAccess && r.Type == "symlink" {
-		r.Comment = "Ansible also set " + strings.Join(x.Fields()[1:], ", ") + " of the file that this points to."
+		r.Comment = notConverted("", r.ID(), "a task sets the mode or ownership of its target").Comment
 		return r
 	}
 	if r.Type != x.Type && !onlyAccess {
@@ -99,63 +159,31 @@ func over(r, x adopt.Resource) adopt.Resource {
 // filled reports whether a resource says what is in a file.
 func filled(r adopt.Resource) bool { return r.Value("content") != nil || r.Value("source") != nil }
 
-// changed notes that a task has declared a resource whose changes its handlers wait for.
-func (c *converter) changed(n *yaml.Node, ids ...string) {
-	handlers, err := c.texts(member(n, "notify"))
-	if err != nil {
-		c.comment(fmt.Sprintf("Not converted (%s:%d): which handler runs after changes of %s\n%s.", c.file, n.Line, strings.Join(ids, ", "), err))
-	}
-	for _, handler := range handlers {
-		if c.changes[handler] == nil {
-			c.order = append(c.order, handler)
-		}
-		for _, id := range ids {
-			if !slices.Contains(c.changes[handler], id) {
-				c.changes[handler] = append(c.changes[handler], id)
-			}
-		}
-	}
-}
+var accessFields = []string{"mode", "owner", "group"}
 
-// finish leaves out what a manifest need not or cannot say, and gives the units what their handlers wait for.
-func (c *converter) finish() {
-	c.addParents()
-	c.tidy()
-	for i := 0; i < len(c.order); i++ { // a handler can notify others, which come to the end of the list
-		for _, n := range c.handling(c.order[i]) {
-			c.changed(n, c.changes[c.order[i]]...)
-		}
-	}
-	for _, name := range c.order {
-		found := c.handling(name)
-		if len(found) == 0 {
-			c.unhandled(name, errors.New("it was not found"))
-		}
-		for _, n := range found {
-			if on, err := c.due(n); !on && err == nil {
-				continue
-			}
-			if err := c.handle(n, c.changes[name]); err != nil {
-				c.unhandled(name, err)
-			}
-		}
-	}
-}
-
-// tidy removes fields that say what is usual, and resources that no manifest can declare.
+// tidy translates defaults, and replaces resources that became invalid by merging. Ansible keeps an attribute that no task names, whereas
+// an omitted field in a manifest means root, 0644 or 0755.
 func (c *converter) tidy() {
 	for i, r := range c.role.Resources {
 		usual := map[string]any{}
 		switch {
+		case r.Type == "":
+			continue
 		case r.Type == "systemd_unit" && r.Value("masked") == true: // nothing starts it at boot
 			usual["enabled"] = r.Value("enabled")
-		case r.Type == "directory" || r.Type == "download" || r.Type == "file" && filled(r):
+		case r.Type == "directory" && r.Value("state") == nil || r.Type == "file" && filled(r):
 			usual["owner"], usual["group"] = "root", "root"
-			usual["mode"] = map[string]string{"file": "0644", "directory": "0755", "download": "0755"}[r.Type]
+			usual["mode"] = map[string]string{"file": "0644", "directory": "0755"}[r.Type]
+			for _, field := range accessFields {
+				r.Set(field, cmp.Or(r.Text(field), "keep"))
+			}
+		}
+		if (r.Text("group") == "keep" || r.Type == "directory" && r.Text("mode") == "keep") && c.play.isSetgid(path.Dir(r.Name())) {
+			r.Comment = notConverted("", r.ID(), "converted except for what a new path inherits from its setgid directory; declare group and mode").Comment + "\n" + r.Comment
 		}
 		r = r.Without(func(field string, value any) bool { return value != nil && reflect.DeepEqual(usual[field], value) })
 		if why := r.Invalid(); why != "" {
-			r = adopt.Resource{Comment: fmt.Sprintf("Not converted: %s: %s.", strings.ToValidUTF8(r.ID(), "?"), why)}
+			r = notConverted("", r.ID(), why)
 		}
 		c.role.Resources[i] = r
 	}
@@ -164,74 +192,15 @@ func (c *converter) tidy() {
 	})
 }
 
-func (c *converter) unhandled(name string, err error) {
-	c.comment(fmt.Sprintf("Not converted: the handler %q, which runs after changes of %s:\n%s.", name, strings.Join(c.changes[name], ", "), err))
-}
-
-// handling returns the handlers with a name, and those that listen to it.
-func (c *converter) handling(name string) (all []*yaml.Node) {
-	for _, n := range c.handlers {
-		called, topics := member(n, "name"), member(n, "listen")
-		if listens, _ := c.texts(topics); called != nil && strings.TrimSpace(called.Value) == name || slices.Contains(listens, name) {
-			all = append(all, n)
+// isSetgid reports whether a directory has the setgid bit on this machine or in a converted role.
+func (v *conversion) isSetgid(dir string) bool {
+	for _, c := range v.converters {
+		for _, r := range c.role.Resources {
+			if mode := r.Text("mode"); r.Type == "directory" && r.Name() == dir && strings.IndexAny(mode, "2367") == 0 {
+				return true
+			}
 		}
 	}
-	return all
-}
-
-// handle makes the unit of a handler start again after changes of resources.
-func (c *converter) handle(n *yaml.Node, ids []string) error {
-	t, err := c.parse(n)
-	if err != nil {
-		return err
-	}
-	if t.module == "command" && t.args["cmd"] == "systemctl daemon-reload" {
-		return nil // gyrum does that by itself
-	}
-	if t.module != "service" && t.module != "systemd" && t.module != "systemd_service" {
-		return fmt.Errorf("it uses the module %s", t.module)
-	}
-	if t.args["name"] == nil && truth(t.args["daemon_reload"]) {
-		return nil // gyrum does that by itself
-	}
-	unit, err := c.text(t.args["name"])
-	if err != nil {
-		return err
-	}
-	state, err := c.text(t.args["state"])
-	field := map[string]string{"restarted": "restart_on", "reloaded": "reload_on"}[state]
-	if err != nil || field == "" {
-		return errors.New("it neither restarts nor reloads a unit")
-	}
-	r := adopt.NewResource("systemd_unit", "name", unitName(unit)) // as Ansible's restarted and reloaded start it
-	r.Set("state", "started")
-	at := slices.IndexFunc(c.role.Resources, func(known adopt.Resource) bool { return known.Type != "" && known.ID() == r.ID() })
-	known, others := c.followed(ids, r.ID())
-	if len(others) > 0 {
-		err = fmt.Errorf("%s cannot name %s", field, strings.Join(others, ", "))
-	}
-	switch {
-	case len(known) == 0:
-	case at >= 0:
-		c.role.Resources[at].Append(field, known)
-	default:
-		r.Append(field, known)
-		c.role.Resources = append(c.role.Resources, r)
-	}
-	return err
-}
-
-// followed returns which resources a unit can name in restart_on and reload_on, and the others. A unit that starts need not start again.
-func (c *converter) followed(ids []string, unit string) (known, others []string) {
-	declared := c.declared()
-	for _, id := range ids {
-		typ, _, _ := strings.Cut(id, ":")
-		switch {
-		case slices.Contains([]string{"file", "directory", "package", "symlink", "line", "download"}, typ) && slices.Contains(declared, id):
-			known = append(known, id)
-		case id != unit:
-			others = append(others, id)
-		}
-	}
-	return known, others
+	info, err := os.Stat(dir)
+	return err == nil && info.Mode()&os.ModeSetgid != 0
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,9 @@ import (
 
 // undefined is the value of a variable that nothing sets.
 type undefined struct{ name string }
+
+// omit is the value that removes an argument.
+var omit = undefined{"omit"}
 
 // variables are what expressions can use. Their values may be templates themselves.
 type variables map[string]any
@@ -22,11 +26,18 @@ const maxDepth = 50
 // token matches one word of an expression.
 var token = lazy.Regexp(`^\s*(?:([A-Za-z_][A-Za-z0-9_]*)|([0-9]+(?:\.[0-9]+)?)|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|(==|!=|>=|<=|[-+~|.()\[\],<>]))`)
 
+// codeEscape matches the escape sequences of Python that are not decoded here.
+var codeEscape = lazy.Regexp(`\\[0-7abfrvxuUN]`)
+
 // parser evaluates an expression of Jinja while it reads it. It knows the part that can be computed without Ansible.
 type parser struct {
 	vars  variables
 	words []word
 	depth int
+	// skipping is set in an operand that cannot affect the result.
+	skipping bool
+	// typed is set if the expression has an operator whose result depends on the types of its operands.
+	typed bool
 }
 
 type word struct {
@@ -52,6 +63,9 @@ func (v variables) evaluate(text string, depth int) (any, error) {
 		}
 		rest = rest[m[1]:]
 	}
+	p.typed = slices.ContainsFunc(p.words, func(w word) bool {
+		return w.kind != '\'' && slices.Contains(strings.Fields("if and or not in + == != < <= > >="), w.text)
+	})
 	value, err := p.choice()
 	if err == nil && len(p.words) > 0 {
 		err = fmt.Errorf("the expression %q cannot be evaluated", text)
@@ -96,7 +110,7 @@ func (p *parser) or() (any, error) {
 	left, err := p.and()
 	for err == nil && p.next("or") {
 		var right any
-		if right, err = p.and(); err == nil {
+		if right, err = p.operand(p.and, left, true); err == nil {
 			left = decide(left, right, true)
 		}
 	}
@@ -107,11 +121,18 @@ func (p *parser) and() (any, error) {
 	left, err := p.not()
 	for err == nil && p.next("and") {
 		var right any
-		if right, err = p.not(); err == nil {
+		if right, err = p.operand(p.not, left, false); err == nil {
 			left = decide(left, right, false)
 		}
 	}
 	return left, err
+}
+
+// operand parses the right side of "or" (by is true) or "and". If the left side decides, unknown variables on the right do not matter.
+func (p *parser) operand(parse func() (any, error), left any, by bool) (any, error) {
+	defer func(before bool) { p.skipping = before }(p.skipping)
+	p.skipping = p.skipping || !isUndefined(left) && holds(left) == by
+	return parse()
 }
 
 // decide returns the value of "a or b" if by is true, and of "a and b" otherwise. As in Python, that is the value that decides, and not only
@@ -149,6 +170,11 @@ func (p *parser) sum() (any, error) {
 		if right, err = p.filtered(); err != nil {
 			return nil, err
 		}
+		for _, operand := range []any{left, right} {
+			if isUndefined(operand) {
+				return textOf(operand)
+			}
+		}
 		a, aList := left.([]any)
 		b, bList := right.([]any)
 		if operator == "+" && aList && bList {
@@ -161,7 +187,7 @@ func (p *parser) sum() (any, error) {
 			y, err = textOf(right)
 		}
 		if _, isText := left.(string); operator == "+" && !isText {
-			return nil, errors.New("an expression adds numbers")
+			return nil, errors.New("the operator + is supported only for strings and lists")
 		}
 		left = x + y
 	}
@@ -183,6 +209,9 @@ func (p *parser) filtered() (any, error) {
 			}
 		}
 		value, err = filter(name, value, args)
+	}
+	if _, is := value.(untyped); is && p.typed && !(len(p.words) > 0 && p.words[0].text == "is") {
+		return nil, errUntyped
 	}
 	return value, err
 }
@@ -212,6 +241,9 @@ func (p *parser) primary() (any, error) {
 	var err error
 	switch {
 	case w.kind == '\'':
+		if codeEscape().MatchString(w.text) {
+			return nil, errors.New("an escape sequence in an expression is not supported")
+		}
 		return strings.NewReplacer(`\\`, `\`, `\'`, `'`, `\"`, `"`, `\n`, "\n", `\t`, "\t").Replace(w.text), nil
 	case w.kind == '0' && strings.Contains(w.text, "."):
 		return strconv.ParseFloat(w.text, 64)
@@ -240,6 +272,9 @@ func (p *parser) primary() (any, error) {
 			if len(p.words) == 0 {
 				return nil, errors.New("an expression is not complete")
 			}
+			if p.words[0].kind != 'n' {
+				return nil, errors.New("an index after a dot is not supported")
+			}
 			key = p.words[0].text
 			p.words = p.words[1:]
 			if p.next("(") {
@@ -256,6 +291,9 @@ func (p *parser) primary() (any, error) {
 		case len(p.words) > 0 && p.words[0] == word{'o', "("}:
 			return nil, errors.New("an expression calls a function")
 		default:
+			if _, whole := value.(knownFacts); whole {
+				return nil, atRunTime("ansible_facts")
+			}
 			return value, nil
 		}
 		if err == nil {
@@ -275,23 +313,58 @@ func (p *parser) variable(name string) (any, error) {
 		return nil, nil
 	}
 	value, ok := p.vars[name]
-	if !ok {
+	if p.skipping || name == omit.name {
 		return undefined{name}, nil
 	}
-	return p.vars.resolve(value, p.depth+1)
+	if !ok {
+		return p.vars.missing(name)
+	}
+	value, err := p.vars.resolve(value, p.depth+1)
+	if _, explained := err.(unknown); err != nil && !explained {
+		err = unknown("the variable " + name + ": " + err.Error())
+	}
+	if err == nil && !isUndefined(value) {
+		err = complete(value)
+	}
+	return value, err
+}
+
+// complete returns an error if a part of a value is undefined. Some versions of Ansible then treat all of it as undefined.
+func complete(value any) (err error) {
+	switch v := value.(type) {
+	case []any:
+		for _, item := range v {
+			err = cmp.Or(err, complete(item))
+		}
+	case mapping:
+		for _, p := range v {
+			err = cmp.Or(err, complete(p.value))
+		}
+	case undefined:
+		if v != omit {
+			_, err = textOf(v)
+		}
+	}
+	return err
 }
 
 func (p *parser) member(of, key any) (any, error) {
+	if u, is := of.(undefined); is {
+		return u, nil
+	}
+	name, err := textOf(key)
+	if _, is := key.(untyped); is || err != nil {
+		return nil, cmp.Or(err, errUntyped)
+	}
 	switch v := of.(type) {
-	case undefined:
-		return v, nil
-	case map[string]any:
-		name, err := textOf(key)
-		if err != nil {
-			return nil, err
-		}
+	case knownFacts:
 		if value, ok := v[name]; ok {
-			return p.vars.resolve(value, p.depth+1)
+			return value, nil
+		}
+		return nil, atRunTime("ansible_facts." + name)
+	case mapping:
+		if value, ok := v.get(key); ok {
+			return value, nil
 		}
 		return undefined{name}, nil
 	case []any:

@@ -4,10 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,23 +13,21 @@ import (
 
 // content declares a file with a content. Secrets become references.
 func (a *arguments) content(dest string, raw []byte) ([]adopt.Resource, error) {
-	a.ignore("backup", "follow", "unsafe_writes", "decrypt", "newline_sequence", "trim_blocks", "lstrip_blocks")
-	if !strings.HasPrefix(dest, "/") {
-		return nil, errors.New("it has no absolute path")
-	}
-	for _, name := range []string{"trim_blocks", "lstrip_blocks"} {
-		if value := a.all[name]; value != nil && truth(value) == (name == "lstrip_blocks") {
-			return nil, fmt.Errorf("gyrum does not convert its option %s", name)
-		}
-	}
+	a.ignore("backup", "unsafe_writes")
+	a.only(false, "follow", "lstrip_blocks", "remote_src")
+	a.only(true, "decrypt", "trim_blocks")
 	r := adopt.NewResource("file", "path", dest)
 	a.setContent(&r, raw)
-	if force := a.get("force"); force != nil && !truth(force) {
+	if !a.flag(true, "force") {
+		if a.get(accessFields...) != nil {
+			a.partly("force: false, which keeps the mode and ownership of an existing file; gyrum sets those declared")
+		}
 		r.Set("once", true)
 	}
 	a.access(&r)
-	if check := a.text("validate"); check != "" {
-		r.Set("validate", strings.ReplaceAll(check, "%s", dest))
+	a.validate(&r)
+	if strings.HasSuffix(a.text("dest"), "/") {
+		a.converter.parents[dest] = r.Without(func(field string, _ any) bool { return field == "mode" })
 	}
 	return []adopt.Resource{r}, nil
 }
@@ -47,91 +42,49 @@ func (a *arguments) setContent(r *adopt.Resource, raw []byte) {
 	}
 }
 
-// addContent adds a text to what earlier tasks have written into a file.
-func (a *arguments) addContent(r *adopt.Resource, text string) error {
-	role := a.converter.role
-	if at := a.converter.earlier(*r); at >= 0 && role.Resources[at].Text("state") != "absent" {
-		known := role.Resources[at]
-		before := cmp.Or(known.Text("content"), string(role.Files[known.Text("source")]))
-		if before == "" {
-			return fmt.Errorf("%s is declared above; add the text there", r.Name())
-		}
-		if strings.Contains(before, text) {
-			text = ""
-		}
-		text = before + text
-	}
-	a.setContent(r, []byte(text))
-	return nil
-}
-
-// inFolder returns the path of a file that is copied. dest can name a folder, also without a slash at its end.
-func (a *arguments) inFolder(dest, name string) string {
-	if info, err := os.Stat(dest); strings.HasSuffix(dest, "/") || err == nil && info.IsDir() || slices.Contains(a.converter.declared(), "directory:"+dest) {
-		return path.Join(dest, name)
-	}
-	return dest
-}
-
-// source reads a file of the role.
-func (a *arguments) source(folder, name string) ([]byte, error) {
-	at := name
-	if !filepath.IsAbs(at) {
-		at = filepath.Join(a.converter.dir, folder, name)
-		if raw, err := contentOf(at); err == nil {
-			return raw, nil
-		}
-		at = filepath.Join(a.converter.dir, name)
-	}
-	raw, err := contentOf(at)
-	if err != nil {
-		return nil, fmt.Errorf("its source %s cannot be read", name)
-	}
-	return raw, nil
-}
-
 func copied(a *arguments) ([]adopt.Resource, error) {
-	dest, src, content := a.text("dest"), a.text("src"), a.get("content")
+	src, content := a.text("src"), a.get("content")
 	if content != nil {
 		text, err := textOf(content)
 		if err != nil {
 			return nil, err
 		}
-		return a.content(dest, []byte(text))
+		return a.content(a.path("dest"), []byte(text))
 	}
-	if truth(a.get("remote_src")) {
+	if a.flag(false, "remote_src") {
 		return nil, errors.New("it copies a file of the host")
 	}
-	raw, err := a.source("files", src)
+	raw, err := a.converter.vars().source("files", src)
 	if err != nil {
 		return nil, err
 	}
-	return a.content(a.inFolder(dest, path.Base(src)), raw)
+	return a.content(a.destination(src), raw)
 }
 
 func template(a *arguments) ([]adopt.Resource, error) {
-	dest, src := a.text("dest"), a.text("src")
-	raw, err := a.source("templates", src)
+	src, vars := a.text("src"), a.converter.vars()
+	raw, err := vars.source("templates", src)
 	if err != nil {
 		return nil, err
 	}
 	if strings.HasPrefix(string(raw), "#jinja2:") {
 		return nil, errors.New("its template has custom settings")
 	}
-	text, err := a.converter.vars.with(map[string]any{"ansible_managed": "Ansible managed"}).render(string(raw), 0)
+	managed := cmp.Or(a.converter.play.config.managed, any("Ansible managed"))
+	if _, set := vars["ansible_managed"]; set { // which one wins depends on Ansible's version
+		managed = atRunTime("ansible_managed")
+	}
+	vars["ansible_managed"] = managed
+	text, err := vars.render(string(raw), 0)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", src, err)
 	}
-	return a.content(a.inFolder(dest, strings.TrimSuffix(path.Base(src), ".j2")), []byte(text))
+	return a.content(a.destination(src), []byte(text))
 }
 
 func file(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("follow", "force")
-	name, state := strings.TrimRight(a.text("path", "dest", "name"), "/"), a.text("state")
-	if !strings.HasPrefix(name, "/") {
-		return nil, errors.New("it has no absolute path")
-	}
-	if truth(a.get("recurse")) {
+	name, state, follow, force := a.path("path", "dest", "name"), a.text("state"), a.flag(true, "follow"), a.flag(false, "force")
+	if a.flag(false, "recurse") {
 		return nil, errors.New("it changes everything below a directory")
 	}
 	switch state {
@@ -142,9 +95,20 @@ func file(a *arguments) ([]adopt.Resource, error) {
 	case "link":
 		r := adopt.NewResource("symlink", "path", name)
 		r.Set("target", a.text("src"))
-		a.ignore("mode", "owner", "group")
+		if strings.ContainsAny(a.text("src"), "~$") {
+			return nil, errors.New("its src is not a literal path")
+		}
+		if force {
+			r.Set("force", true)
+		}
+		if !follow {
+			a.access(&r)
+		} else if a.get(accessFields...) != nil {
+			a.partly("the mode and ownership, which Ansible sets on the target of the link")
+		}
 		return []adopt.Resource{r}, nil
 	case "absent":
+		a.ignore("src", "mode", "owner", "group")
 		r := adopt.NewResource("file", "path", name)
 		r.Set("state", "absent")
 		return []adopt.Resource{r}, nil
@@ -165,73 +129,21 @@ func file(a *arguments) ([]adopt.Resource, error) {
 	return nil, fmt.Errorf("its state is %s", state)
 }
 
-func line(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("backup")
-	text, match := a.text("line"), a.text("regexp", "regex")
-	if strings.Contains(strings.TrimSuffix(text, "\n"), "\n") {
-		return nil, errors.New("it has several lines; declare them as a block")
-	}
-	text = strings.TrimSuffix(text, "\n")
-	r := adopt.NewResource("line", "path", a.text("path", "dest", "name"))
-	r.Set("key", slug(cmp.Or(text, match)))
-	setText(&r, "line", text)
-	for field, expression := range map[string]string{"match": match, "after": a.text("insertafter"), "before": a.text("insertbefore")} {
-		if _, err := regexp.Compile(expression); err != nil {
-			return nil, fmt.Errorf("gyrum cannot use the regular expression %s", expression)
-		}
-		if expression == "BOF" {
-			return nil, errors.New("it adds the line at the beginning of the file")
-		}
-		if expression != "" && expression != "EOF" {
-			r.Set(field, expression)
-		}
-	}
-	if truth(a.get("create")) {
-		mode := a.mode("mode")
-		if mode == "" {
-			mode = "0644"
-		}
-		r.Set("create", mode)
-	}
-	if a.text("state") == "absent" { // the expression is enough
-		text += match
-	}
-	return finishLine(a, r, text)
+// intoDirectory reports whether dest names a directory, which it can do without a trailing slash.
+func (a *arguments) intoDirectory() bool {
+	dest := a.path("dest")
+	return strings.HasSuffix(a.text("dest"), "/") || isDirectory(dest) || path.Ext(dest) == ".d" ||
+		slices.ContainsFunc(a.converter.play.written, func(w write) bool { return w.makesParents && (w.path == dest || isBelow(w.path, dest)) })
 }
 
-func block(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("backup", "marker", "marker_begin", "marker_end")
-	text := a.text("block", "content")
-	r := adopt.NewResource("line", "path", a.text("path", "dest", "name"))
-	r.Comment = "gyrum writes different markers around the block. Remove the block that Ansible wrote."
-	r.Set("key", "block-"+slug(strings.SplitN(text, "\n", 2)[0]))
-	r.Set("block", strings.TrimSuffix(text, "\n")+"\n")
-	if after := a.text("insertafter"); after != "" && after != "EOF" {
-		r.Set("after", after)
+// destination returns the path that a source file is copied to.
+func (a *arguments) destination(src string) string {
+	if a.intoDirectory() {
+		return path.Join(a.path("dest"), path.Base(src))
 	}
-	return finishLine(a, r, text)
+	return a.path("dest")
 }
 
-// finishLine adds what lines and blocks have in common.
-func finishLine(a *arguments, r adopt.Resource, text string) ([]adopt.Resource, error) {
-	access, noted := adopt.Resource{}, "access of "+r.Name()
-	a.access(&access)
-	access = access.Without(func(_ string, value any) bool { return value == "root" })
-	if len(access.Fields()) > 0 && !a.converter.ids[noted] {
-		a.converter.ids[noted] = true
-		r.Comment = strings.TrimPrefix(r.Comment+"\nAnsible also set "+strings.Join(access.Fields(), " and ")+" of this file. A line leaves it as it is.", "\n")
-	}
-	if check := a.text("validate"); check != "" {
-		r.Set("validate", strings.ReplaceAll(check, "%s", r.Name()))
-	}
-	if a.text("state") == "absent" {
-		r.Set("state", "absent")
-	}
-	if text == "" {
-		return nil, errors.New("it has no text, only a regular expression")
-	}
-	if adopt.HasSecret([]byte(text)) {
-		return nil, errSecret
-	}
-	return []adopt.Resource{r}, nil
+func (a *arguments) validate(r *adopt.Resource) {
+	setText(r, "validate", strings.ReplaceAll(a.text("validate"), "%s", r.Name()))
 }

@@ -1,13 +1,12 @@
 package ansible
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"path"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,10 +19,10 @@ func method(value any, name string, args []any) (any, error) {
 	if _, unknown := value.(undefined); unknown {
 		return value, nil
 	}
-	if m, ok := value.(map[string]any); ok && name == "keys" && len(args) == 0 {
+	if m, ok := value.(mapping); ok && name == "keys" && len(args) == 0 {
 		var keys []any
-		for _, key := range slices.Sorted(maps.Keys(m)) {
-			keys = append(keys, key)
+		for _, p := range m {
+			keys = append(keys, p.key)
 		}
 		return keys, nil
 	}
@@ -53,9 +52,15 @@ func method(value any, name string, args []any) (any, error) {
 
 // filter applies one of the filters that need nothing but the value.
 func filter(name string, value any, args []any) (any, error) {
+	if _, is := value.(untyped); is && len(args) > 1 && slices.Contains([]string{"default", "d", "ternary"}, name) {
+		return nil, errUntyped
+	}
+	if len(args) > 0 && slices.Contains([]string{"int", "trim"}, name) {
+		return nil, fmt.Errorf("arguments of the filter %s are not supported", name)
+	}
 	if name == "default" || name == "d" {
-		if _, missing := value.(undefined); (missing || len(args) > 1 && holds(args[1]) && !holds(value)) && len(args) > 0 {
-			return args[0], nil
+		if isUndefined(value) || len(args) > 1 && holds(args[1]) && !holds(value) {
+			return append(args, "")[0], nil
 		}
 		return value, nil
 	}
@@ -68,7 +73,7 @@ func filter(name string, value any, args []any) (any, error) {
 	if list, ok := value.([]any); ok {
 		return filterList(name, list, args)
 	}
-	if m, ok := value.(map[string]any); ok && name == "dict2items" && len(args) == 0 {
+	if m, ok := value.(mapping); ok && name == "dict2items" && len(args) == 0 {
 		return itemsOf(m), nil
 	}
 	switch name {
@@ -79,7 +84,7 @@ func filter(name string, value any, args []any) (any, error) {
 			return args[map[bool]int{true: 0, false: 1}[holds(value)]], nil
 		}
 	case "length", "count":
-		if m, ok := value.(map[string]any); ok {
+		if m, ok := value.(mapping); ok {
 			return int64(len(m)), nil
 		}
 	}
@@ -97,31 +102,24 @@ func filter(name string, value any, args []any) (any, error) {
 	case "upper":
 		return strings.ToUpper(text), nil
 	case "capitalize":
-		first, size := utf8.DecodeRuneInString(text)
-		return strings.ToUpper(string(first)) + strings.ToLower(text[size:]), nil
+		_, size := utf8.DecodeRuneInString(text)
+		return strings.ToUpper(text[:size]) + strings.ToLower(text[size:]), nil
 	case "comment":
-		if len(args) == 0 {
+		if len(args) == 0 && !slices.Contains(strings.Split(text, "\n"), "") {
 			return "#\n# " + strings.ReplaceAll(text, "\n", "\n# ") + "\n#", nil
 		}
 	case "trim":
 		return strings.TrimSpace(text), nil
 	case "dirname":
-		return path.Dir(text), nil
+		dir, _ := path.Split(text)
+		return cmp.Or(strings.TrimRight(dir, "/"), dir), nil
 	case "basename":
-		return path.Base(text), nil
+		_, base := path.Split(text)
+		return base, nil
 	case "length", "count":
 		return int64(utf8.RuneCountInString(text)), nil
 	}
 	return filterWith(name, text, args)
-}
-
-// itemsOf returns the pairs of a mapping, as a loop over them has them.
-func itemsOf(m map[string]any) []any {
-	var items []any
-	for _, key := range slices.Sorted(maps.Keys(m)) {
-		items = append(items, map[string]any{"key": key, "value": m[key]})
-	}
-	return items
 }
 
 // filterWith applies a filter that needs texts besides the value.
@@ -147,8 +145,8 @@ func filterWith(name, text string, args []any) (any, error) {
 		if name == "match" {
 			expression = `^(?:` + expression + `)`
 		}
-		re, err := regexp.Compile(expression)
-		if err != nil {
+		re, err := pythonRegexp(expression)
+		if err != nil || strings.HasSuffix(text, "\n") {
 			return nil, fmt.Errorf("gyrum cannot use the regular expression %s", with[0])
 		}
 		return re.MatchString(text), nil
@@ -158,7 +156,8 @@ func filterWith(name, text string, args []any) (any, error) {
 
 // jsonOf returns a value as Ansible writes it in JSON, with sorted names.
 func jsonOf(value any) (any, error) {
-	if !isPlain(value) {
+	value, ok := jsonValue(value)
+	if !ok {
 		return nil, errors.New("a value is not known that is written in JSON")
 	}
 	var b strings.Builder
@@ -171,19 +170,6 @@ func jsonOf(value any) (any, error) {
 		return nil, errors.New("gyrum does not write this value in JSON as Ansible does")
 	}
 	return text, nil
-}
-
-// isPlain reports whether a value has only texts, whole numbers, truth values, lists and mappings.
-func isPlain(value any) bool {
-	switch v := value.(type) {
-	case []any:
-		return !slices.ContainsFunc(v, func(item any) bool { return !isPlain(item) })
-	case map[string]any:
-		return !slices.ContainsFunc(slices.Collect(maps.Values(v)), func(item any) bool { return !isPlain(item) })
-	case nil, string, int64, bool:
-		return true
-	}
-	return false
 }
 
 func filterList(name string, list, args []any) (any, error) {
@@ -199,7 +185,10 @@ func filterList(name string, list, args []any) (any, error) {
 	case name == "join" && len(args) <= 1:
 		separator := ""
 		if len(args) == 1 {
-			separator, _ = args[0].(string)
+			var err error
+			if separator, err = textOf(args[0]); err != nil {
+				return nil, err
+			}
 		}
 		var texts []string
 		for _, item := range list {
@@ -216,6 +205,10 @@ func filterList(name string, list, args []any) (any, error) {
 
 // equal compares values as Python does, for which 1, 1.0 and True are the same.
 func equal(a, b any) bool {
+	if list, ok := a.([]any); ok {
+		other, both := b.([]any)
+		return both && slices.EqualFunc(list, other, equal)
+	}
 	x, isNumber := numberOf(a)
 	y, both := numberOf(b)
 	return isNumber && both && x == y || reflect.DeepEqual(a, b)
@@ -234,4 +227,38 @@ func numberOf(value any) (float64, bool) {
 		return 0, true
 	}
 	return 0, false
+}
+
+// itemsOf returns the pairs of a mapping as the items of a loop.
+func itemsOf(m mapping) (items []any) {
+	for _, p := range m {
+		items = append(items, mapping{{"key", p.key}, {"value", p.value}})
+	}
+	return items
+}
+
+// jsonValue prepares a value for encoding/json, and reports whether Python encodes it the same way.
+func jsonValue(value any) (_ any, ok bool) {
+	switch v := value.(type) {
+	case []any:
+		list := make([]any, len(v))
+		for i, item := range v {
+			if list[i], ok = jsonValue(item); !ok {
+				return nil, false
+			}
+		}
+		return list, true
+	case mapping:
+		object := map[string]any{}
+		for _, p := range v {
+			key, isString := p.key.(string)
+			if object[key], ok = jsonValue(p.value); !ok || !isString {
+				return nil, false
+			}
+		}
+		return object, true
+	case nil, string, int64, bool:
+		return v, true
+	}
+	return nil, false
 }

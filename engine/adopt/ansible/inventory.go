@@ -1,185 +1,193 @@
 package ansible
 
 import (
+	"cmp"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 
 	"gopkg.in/yaml.v3"
 )
 
-// playbookFolder is the variable with the folder of the playbook, as Ansible calls it.
-const playbookFolder = "playbook_dir"
-
-// varied is the value of a variable that not all hosts have. A role is for all of them, so it cannot use the variable.
-type varied struct{ name, file string }
-
-// inventory adds what the inventory and the folders group_vars and host_vars of a playbook's repository say about its hosts. It returns an
-// error for each file that cannot be read, for example because it is encrypted.
-func (v variables) inventory(dir string, hosts []string) (unknown []error) {
-	seen := map[string]bool{}
-	note := func(same bool, file string, found variables) {
-		for name, value := range found {
-			if known, ok := v[name]; same || ok && reflect.DeepEqual(known, value) {
-				v[name] = value
-			} else {
-				shown, _ := filepath.Rel(dir, file)
-				v[name] = varied{name, shown}
-			}
-		}
-	}
-	add := func(same bool, patterns ...string) {
-		for _, file := range filesOf(dir, patterns...) {
-			if seen[file] && !same {
-				continue
-			}
-			n, err := read(file)
-			if err != nil && !seen[file] {
-				unknown = append(unknown, err)
-			}
-			seen[file] = true
-			if err == nil {
-				found := variables{}
-				found.add(n)
-				note(same, file, found)
-			}
-		}
-	}
-	roots := []string{""}
-	if isNested(dir) {
-		roots = []string{"../", ""}
-	}
-	var all, some, lists []string
-	for _, at := range roots { // what stands beside the playbook wins
-		all = append(all, at+"inventory/", at)
-		some = append(some, at, at+"inventory/", at+"inventory/*/", at+"inventories/*/", at+"environments/*/")
-		lists = append(lists, at+"production", at+"staging", at+"inventory/*", at+"inventories/*")
-	}
-	for _, at := range some {
-		lists = append(lists, at+"hosts", at+"hosts.*", at+"inventory", at+"inventory.*", at+"*.ini")
-	}
-	lists = filesOf(dir, lists...)
-	for _, file := range lists {
-		note(true, file, listed(file, "all"))
-	}
-	for _, at := range all {
-		add(true, at+"group_vars/all", at+"group_vars/all.y*ml", at+"group_vars/all/*")
-	}
-	for _, file := range lists {
-		note(false, file, listed(file, ofGroups))
-	}
-	for _, at := range some {
-		add(false, at+"group_vars/*", at+"group_vars/*/*")
-	}
-	for _, group := range strings.FieldsFunc(strings.Join(hosts, ","), func(r rune) bool { return strings.ContainsRune(",:& ", r) }) {
-		if !strings.ContainsAny(group, "*?[!~/{") && group != "all" {
-			for _, file := range lists {
-				note(true, file, listed(file, group))
-			}
-			for _, at := range all {
-				add(true, at+"group_vars/"+group, at+"group_vars/"+group+".y*ml", at+"group_vars/"+group+"/*")
-			}
-		}
-	}
-	for _, file := range lists {
-		note(false, file, listed(file, ofHosts))
-	}
-	for _, at := range some {
-		add(false, at+"host_vars/*", at+"host_vars/*/*")
-	}
-	return unknown
-}
-
-// isNested reports whether a folder with playbooks is in a folder with the rest of their repository.
-func isNested(dir string) bool {
-	for _, name := range []string{".git", "roles", "ansible.cfg"} {
-		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
-			return false
-		}
-	}
-	return len(filesOf(dir, "../ansible.cfg", "../roles/*/tasks/main.y*ml")) > 0
-}
-
-// filesOf returns the files in a folder that match patterns.
-func filesOf(dir string, patterns ...string) (files []string) {
-	for _, pattern := range patterns {
-		found, _ := filepath.Glob(filepath.Join(dir, pattern)) // the patterns are valid
-		for _, file := range found {
-			if isFile(file) {
-				files = append(files, file)
-			}
-		}
-	}
-	return files
-}
-
-// What listed returns besides the variables of one group.
+// The precedence of inventory variables, lowest first.
 const (
-	ofGroups = "*"
-	ofHosts  = ""
+	rankInlineAll = iota
+	rankInlineGroup
+	rankInventoryAll
+	rankPlaybookAll
+	rankInventoryGroup
+	rankPlaybookGroup
+	rankHost
 )
 
-// listed returns the variables that the file of an inventory sets for a group, for any groups but all, or for single hosts.
-func listed(file, whom string) variables {
-	found := variables{}
-	raw, err := contentOf(file)
-	if err != nil {
-		return found
+// layer is a set of variables for one group or host.
+type layer struct {
+	vars        variables
+	group, file string
+	rank        int
+	// optional is set for one of several environments.
+	optional bool
+}
+
+// inventory is what the inventory files, group_vars and host_vars of a repository say.
+type inventory struct {
+	layers []layer
+	// members maps a group to its hosts and child groups.
+	members map[string][]string
+	err     error
+}
+
+// inventoryVariables returns the variables of the hosts that match a pattern. A role is for all of them, so a variable that may differ
+// between them is unknown. dir is the directory of the playbook.
+func (c config) inventoryVariables(dir, pattern string) variables {
+	in := c.readInventory(dir)
+	groups := requiredGroups(pattern)
+	slices.SortStableFunc(in.layers, func(a, b layer) int { return a.rank - b.rank })
+	v, rank := variables{}, map[string]int{}
+	for _, l := range in.layers {
+		if !l.optional && l.rank != rankHost && (l.group == "all" || slices.Contains(groups, l.group)) {
+			for name, value := range l.vars {
+				v[name], rank[name] = value, l.rank
+			}
+		}
 	}
-	if n, err := read(file); err == nil && n.Kind == yaml.MappingNode {
-		found.addListed(n, "", whom)
-		return found
+	for _, l := range in.layers {
+		file, _ := filepath.Rel(dir, l.file) // only for the message
+		apart := slices.ContainsFunc(groups, func(group string) bool { return in.disjoint(group, l.group) })
+		for name, value := range l.vars {
+			if known, set := v[name]; !set || !apart && l.rank >= rank[name] && !reflect.DeepEqual(known, value) {
+				v[name] = unknown(fmt.Sprintf("the variable %s is not the same on all hosts, as %s says", name, cmp.Or(file, l.file)))
+			}
+		}
 	}
-	group := ofHosts
-	for line := range strings.Lines(string(raw)) {
-		line = strings.TrimSpace(line)
-		words := []string{line}
+	if in.err != nil {
+		return unreadable(in.err).with(v)
+	}
+	return v
+}
+
+// requiredGroups returns groups that every host of a pattern belongs to.
+func requiredGroups(pattern string) (groups []string) {
+	var union []string
+	for _, part := range strings.FieldsFunc(pattern, func(r rune) bool { return strings.ContainsRune(",: ", r) }) {
+		if part[0] == '&' {
+			groups = append(groups, part[1:])
+		} else if part[0] != '!' {
+			union = append(union, part)
+		}
+	}
+	if len(union) == 1 {
+		return append(groups, union...)
+	}
+	return groups
+}
+
+// disjoint reports whether two groups certainly share no host.
+func (in *inventory) disjoint(a, b string) bool {
+	x, y := in.below(a), in.below(b)
+	return a != "all" && b != "all" && len(x) > 1 && len(y) > 1 && !strings.ContainsAny(strings.Join(slices.Concat(x, y), ""), "[:") &&
+		!slices.ContainsFunc(x, func(name string) bool { return slices.Contains(y, name) })
+}
+
+// below returns a group with all its descendants.
+func (in *inventory) below(group string) []string {
+	all, seen := []string{group}, map[string]bool{group: true}
+	for i := 0; i < len(all); i++ {
+		for _, name := range in.members[all[i]] {
+			if !seen[name] {
+				seen[name], all = true, append(all, name)
+			}
+		}
+	}
+	return all
+}
+
+// readInventory reads the configured inventories, or else those in the customary places.
+func (c config) readInventory(dir string) *inventory {
+	in := &inventory{members: map[string][]string{}}
+	for _, source := range c.inventories {
+		in.addSource(source, false)
+	}
+	for _, root := range slices.Compact([]string{c.dir, dir}) {
+		if len(c.inventories) > 0 {
+			break
+		}
+		in.addDirectories(root, rankInventoryAll, rankInventoryGroup, false)
+		for _, pattern := range []string{"*", "inventories/*", "environments/*"} {
+			names, _ := fs.Glob(os.DirFS(root), pattern) // the patterns are valid
+			for _, name := range names {
+				stem, source := strings.TrimSuffix(name, filepath.Ext(name)), filepath.Join(root, name)
+				usual := oneOf(stem, "hosts inventory")
+				if isPlaybook(source) || isIgnored(name) || name == "hosts" && isDirectory(filepath.Join(root, "host-roles")) {
+					continue
+				}
+				if usual || pattern != "*" || oneOf(stem, "production staging") || filepath.Ext(name) == ".ini" || isYAMLInventory(source) {
+					in.addSource(source, !usual)
+				}
+			}
+		}
+	}
+	in.addDirectories(dir, rankPlaybookAll, rankPlaybookGroup, false)
+	return in
+}
+
+func isPlaybook(file string) bool {
+	n, err := read(file)
+	return err == nil && n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode
+}
+
+func isYAMLInventory(file string) bool {
+	n, _ := read(file) // an unreadable file with an unusual name is not taken for an inventory
+	return slices.ContainsFunc(keys(n), func(group string) bool { return group == "all" || len(keys(member(member(n, group), "hosts"))) > 0 })
+}
+
+func isIgnored(name string) bool {
+	name = filepath.Base(name)
+	return name[0] == '.' || strings.HasSuffix(name, "~") || oneOf(name, "group_vars host_vars") ||
+		oneOf(filepath.Ext(name), ".md .txt .rst .bak .orig .cfg .retry .j2 .example .sample")
+}
+
+// addSource adds an inventory file or directory with its group_vars and host_vars.
+func (in *inventory) addSource(source string, optional bool) {
+	if !isDirectory(source) {
+		in.err = cmp.Or(in.err, in.addFile(layer{file: source, optional: optional}))
+		in.addDirectories(filepath.Dir(source), rankInventoryAll, rankInventoryGroup, optional)
+		return
+	}
+	in.addDirectories(source, rankInventoryAll, rankInventoryGroup, optional)
+	list, err := os.ReadDir(source)
+	in.err = cmp.Or(in.err, err)
+	for _, entry := range list {
+		if name := entry.Name(); !isIgnored(name) {
+			in.addSource(filepath.Join(source, name), optional || !oneOf(strings.TrimSuffix(name, filepath.Ext(name)), "hosts inventory"))
+		}
+	}
+}
+
+// addDirectories adds the group_vars and host_vars in a directory.
+func (in *inventory) addDirectories(dir string, rankAll, rankGroup int, optional bool) {
+	names, _ := fs.Glob(os.DirFS(dir), "*_vars/[^.]*") // the pattern is valid
+	for _, name := range names {
+		if ext := filepath.Ext(name); oneOf(ext, yamlExtensions) {
+			name = strings.TrimSuffix(name, ext)
+		}
+		l := layer{group: filepath.Base(name), rank: rankGroup, optional: optional}
 		switch {
-		case line == "" || strings.ContainsAny(line[:1], "#;"):
+		case filepath.Dir(name) == "host_vars":
+			l.rank = rankHost
+		case filepath.Dir(name) != "group_vars" || isIgnored(name):
 			continue
-		case line[0] == '[':
-			name, ofGroup := strings.CutSuffix(line[1:], ":vars]")
-			if group = name; !ofGroup {
-				group = ofHosts
-			}
-			continue
-		case group == ofHosts:
-			words = argument().FindAllString(line, -1)
+		case l.group == "all":
+			l.rank = rankAll
 		}
-		for _, word := range words {
-			if name, value, is := strings.Cut(word, "="); is && isMeant(group, whom) {
-				found[strings.TrimSpace(name)] = valueOf(&yaml.Node{Kind: yaml.ScalarNode, Value: strings.Trim(strings.TrimSpace(value), `"'`)}, 0)
-			}
+		for _, l.file = range variableFiles(filepath.Join(dir, name)) {
+			n, err := read(l.file)
+			in.err, l.vars = cmp.Or(in.err, err), l.vars.with(variablesOf(n))
 		}
+		in.layers = append(in.layers, l)
 	}
-	return found
-}
-
-func isMeant(group, whom string) bool {
-	return group == whom || whom == ofGroups && group != "all" && group != ofHosts
-}
-
-// addListed adds the variables of a group in an inventory that is written in YAML.
-func (v variables) addListed(group *yaml.Node, name string, whom string) {
-	for i := 0; i+1 < len(group.Content) && group.Kind == yaml.MappingNode; i += 2 {
-		key, value := group.Content[i].Value, group.Content[i+1]
-		switch key {
-		case "vars":
-			if isMeant(name, whom) {
-				v.add(value)
-			}
-		case "hosts":
-			for i := 1; i < len(value.Content) && whom == ofHosts; i += 2 {
-				v.add(value.Content[i])
-			}
-		default: // a group, or the word children above some
-			v.addListed(value, key, whom)
-		}
-	}
-}
-
-func (d varied) Error() string {
-	return fmt.Sprintf("the variable %s is not the same on all hosts, as %s says", d.name, d.file)
 }

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"gyrum.ai/engine/internal/lazy"
-	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/internal/lazy"
 )
 
 // modules has a function for each module of Ansible that can be converted.
@@ -19,7 +18,7 @@ var modules = map[string]func(*arguments) ([]adopt.Resource, error){
 	"apt": packages, "package": packages, "apt_repository": repository,
 	"copy": copied, "template": template, "file": file, "lineinfile": line, "blockinfile": block,
 	"service": service, "systemd": service, "systemd_service": service,
-	"user": user, "group": group, "cron": cron, "command": program, "shell": command,
+	"user": user, "group": group, "cron": cron, "command": guarded(program), "shell": guarded(shell),
 	"sysctl": sysctl, "authorized_key": key, "get_url": download,
 }
 
@@ -45,29 +44,36 @@ var instead = map[string]string{
 
 // sysctl declares the line that Ansible writes for a setting of the kernel, and the unit that gives such lines to the kernel.
 func sysctl(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("reload", "sysctl_set", "ignoreerrors")
-	name, value, file, comment := a.text("name", "key"), a.text("value", "val"), a.text("sysctl_file"), ""
+	a.ignore("sysctl_set") // reloading sets the value too
+	a.only(true, "reload")
+	a.only(false, "ignoreerrors")
+	name, value, file := strings.TrimSpace(a.text("name", "key")), strings.TrimSpace(a.text("value", "val")), a.text("sysctl_file")
+	if on, err := boolean(value); err == nil {
+		value = map[bool]string{true: "1", false: "0"}[on]
+	}
 	if file == "" {
 		file = "/etc/sysctl.conf"
 	}
-	if file == "/etc/sysctl.conf" && a.text("state") != "absent" { // from Debian 13 on, systemd does not read it
+	if file == "/etc/sysctl.conf" && !a.absent() { // from Debian 13 on, systemd does not read it
 		file = "/etc/sysctl.d/99-zz-" + a.converter.role.Name + ".conf"
 		if !slices.ContainsFunc(a.converter.declared(), func(id string) bool { return strings.HasPrefix(id, "line:"+file) }) {
-			comment = "Ansible wrote these settings into /etc/sysctl.conf. Remove them there."
+			a.partly("the location: Ansible writes these settings to /etc/sysctl.conf; remove them there")
 		}
 	}
 	r := adopt.NewResource("line", "path", file)
-	r.Comment = comment
 	r.Set("key", strings.ReplaceAll(name, "/", "."))
 	r.Set("line", name+"="+value)
 	r.Set("match", `^\s*`+regexp.QuoteMeta(name)+`\s*=`)
-	if a.text("state") == "absent" {
+	if a.absent() {
 		r.Set("state", "absent")
 		return []adopt.Resource{r}, nil // the kernel keeps the value until it starts again
 	} else if value == "" || name == "" {
 		return nil, errors.New("it has no value")
 	} else {
 		r.Set("create", "0644")
+	}
+	if path.Dir(file) != "/etc/sysctl.d" || path.Ext(file) != ".conf" {
+		return nil, errors.New("its sysctl_file is not /etc/sysctl.d/*.conf")
 	}
 	load := adopt.NewResource("systemd_unit", "name", "systemd-sysctl.service")
 	load.Set("state", "started")
@@ -77,8 +83,8 @@ func sysctl(a *arguments) ([]adopt.Resource, error) {
 
 // key declares the keys with which a user can log in.
 func key(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("manage_dir")
-	who, keys, state := a.text("user"), a.text("key"), a.text("state")
+	a.only(true, "manage_dir")
+	who, keys := a.text("user"), a.text("key")
 	var all []adopt.Resource
 	for line := range strings.Lines(keys) {
 		line = strings.TrimSpace(line)
@@ -96,12 +102,12 @@ func key(a *arguments) ([]adopt.Resource, error) {
 		}
 		r.Set("name", name)
 		r.Set("key", line)
-		if state == "absent" {
+		if a.absent() {
 			r.Set("state", "absent")
 		}
 		all = append(all, r)
 	}
-	if truth(a.get("exclusive")) || len(all) == 0 {
+	if a.flag(false, "exclusive") || len(all) == 0 {
 		return nil, errors.New("declare the whole authorized_keys as a file")
 	}
 	return all, nil
@@ -109,23 +115,33 @@ func key(a *arguments) ([]adopt.Resource, error) {
 
 // download declares a file from an address. Without its digest, nothing shows whether the file is the right one.
 func download(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("force", "timeout", "validate_certs", "backup")
+	a.ignore("force", "timeout", "backup")
+	a.only(true, "validate_certs")
+	if a.intoDirectory() {
+		return nil, errors.New("its dest is a directory, so the server chooses the file name")
+	}
 	sum, ok := strings.CutPrefix(a.text("checksum"), "sha256:")
-	if !ok || len(sum) != 64 || strings.HasSuffix(a.text("dest"), "/") {
+	if !ok || len(sum) != 64 {
 		return nil, errors.New("it has no sha256 of the file; add it, and declare a download")
 	}
-	r := adopt.NewResource("download", "path", a.text("dest"))
+	r := adopt.NewResource("download", "path", a.path("dest"))
 	r.Set("url", a.text("url"))
 	r.Set("sha256", strings.ToLower(sum))
-	if a.access(&r); a.all["mode"] == nil {
-		r.Set("mode", "0644")
+	r.Set("mode", "0644")
+	if a.access(&r); slices.ContainsFunc(accessFields, func(field string) bool { return a.get(field) == nil }) {
+		a.partly("an omitted mode, owner or group: Ansible keeps that of an existing file; this resource sets 0644 and root")
 	}
 	return []adopt.Resource{r}, nil
 }
 
 func packages(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("update_cache", "cache_valid_time", "force_apt_get", "install_recommends", "allow_unauthenticated", "lock_timeout", "dpkg_options", "use", "allow_downgrade")
-	state, purge := a.text("state"), truth(a.get("purge"))
+	a.ignore("update_cache", "cache_valid_time", "force_apt_get", "lock_timeout", "allow_downgrade")
+	a.only(false, "allow_unauthenticated", "autoremove", "force", "only_upgrade")
+	if a.all["default_release"] == "" {
+		a.ignore("default_release")
+	}
+	recommends := a.flag(true, "install_recommends")
+	state, purge := a.text("state"), a.flag(false, "purge")
 	var all []adopt.Resource
 	for _, name := range a.list("name", "pkg", "package") {
 		name, version, _ := strings.Cut(name, "=")
@@ -134,7 +150,7 @@ func packages(a *arguments) ([]adopt.Resource, error) {
 		case "", "present", "installed":
 			setText(&r, "version", version)
 		case "latest":
-			r.Comment = "Ansible upgraded " + name + " at each run. gyrum only installs it."
+			a.partly("the upgrade: state: latest upgrades at each run; gyrum only installs")
 		case "absent", "removed":
 			r.Set("state", "absent")
 			if purge {
@@ -143,6 +159,13 @@ func packages(a *arguments) ([]adopt.Resource, error) {
 		default:
 			return nil, fmt.Errorf("its state is %s", state)
 		}
+		if a.get("install_recommends") != nil && r.Value("state") == nil {
+			r.Set("recommends", recommends)
+		}
+		if version != "" && r.Value("version") == nil {
+			return nil, fmt.Errorf("it combines a version with state: %s", state)
+		}
+		a.converter.play.packages = append(a.converter.play.packages, name)
 		if strings.Contains(version, "*") {
 			return nil, fmt.Errorf("%s is a pattern, and not the version of a package", version)
 		}
@@ -154,27 +177,9 @@ func packages(a *arguments) ([]adopt.Resource, error) {
 	return all, nil
 }
 
-func repository(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("update_cache", "mode")
-	repo, name, state := a.text("repo"), a.text("filename"), a.text("state")
-	if !strings.HasPrefix(repo, "deb ") && !strings.HasPrefix(repo, "deb-src ") {
-		return nil, errors.New("its repository is not a line for sources.list")
-	}
-	if name == "" {
-		return nil, errors.New("its source has no filename; declare it with the type apt_source")
-	}
-	r := adopt.NewResource("file", "path", "/etc/apt/sources.list.d/"+strings.TrimSuffix(name, ".list")+".list")
-	if state == "absent" {
-		r.Set("state", "absent")
-	} else if err := a.addContent(&r, repo+"\n"); err != nil {
-		return nil, err
-	}
-	return []adopt.Resource{r}, nil
-}
-
 // unitName returns the name of a unit with its suffix.
 func unitName(name string) string {
-	for _, suffix := range []string{".service", ".timer", ".socket", ".path", ".mount", ".automount", ".target", ".slice"} {
+	for _, suffix := range []string{".service", ".timer", ".socket", ".path", ".mount", ".automount", ".target", ".slice", ".swap", ".scope", ".device"} {
 		if strings.HasSuffix(name, suffix) {
 			return name
 		}
@@ -183,7 +188,8 @@ func unitName(name string) string {
 }
 
 func service(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("daemon_reload", "daemon_reexec", "force", "no_block", "use", "sleep", "pattern")
+	a.ignore("daemon_reload", "no_block", "sleep") // Ansible ignores sleep under systemd
+	a.only(false, "daemon_reexec", "force")
 	name, state, enabled, masked := a.text("name", "service", "unit"), a.text("state"), a.get("enabled"), a.get("masked")
 	if name == "" {
 		return nil, a.err // only a daemon-reload, which gyrum does by itself
@@ -192,7 +198,7 @@ func service(a *arguments) ([]adopt.Resource, error) {
 	switch state {
 	case "restarted", "reloaded":
 		r.Set("state", "started")
-		r.Comment = "Ansible " + state + " it at each run. Name what it reads in restart_on or reload_on."
+		a.partly("state: " + state + ", which acts at each run; name its inputs in restart_on or reload_on")
 	case "started", "stopped":
 		r.Set("state", state)
 	case "":
@@ -200,85 +206,13 @@ func service(a *arguments) ([]adopt.Resource, error) {
 		return nil, fmt.Errorf("its state is %s", state)
 	}
 	if enabled != nil {
-		r.Set("enabled", truth(enabled))
+		r.Set("enabled", a.flag(false, "enabled"))
 	}
 	if masked != nil {
-		r.Set("masked", truth(masked))
+		r.Set("masked", a.flag(false, "masked"))
 	}
 	if state == "" && enabled == nil && masked == nil {
 		return nil, errors.New("it says nothing about the unit")
-	}
-	return []adopt.Resource{r}, nil
-}
-
-func user(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("create_home", "createhome", "move_home", "update_password", "force", "remove")
-	name, state := a.text("name", "user"), a.text("state")
-	r := adopt.NewResource("user", "name", name)
-	if state == "absent" {
-		if truth(a.get("remove")) {
-			r.Comment = "Ansible also removed the home directory."
-		}
-		a.ignore(slices.Collect(maps.Keys(a.all))...) // in a loop, they are about the others
-		r.Set("state", "absent")
-		return []adopt.Resource{r}, nil
-	}
-	if uid, ok := a.get("uid").(int64); ok {
-		r.Set("uid", int(uid))
-	}
-	setText(&r, "group", a.text("group"))
-	groups, add := a.list("groups"), truth(a.get("append"))
-	if len(groups) > 0 && !add {
-		r.Set("groups", groups)
-	}
-	home := a.text("home")
-	setText(&r, "home", home)
-	setText(&r, "shell", a.text("shell"))
-	setText(&r, "comment", a.text("comment"))
-	system := truth(a.get("system"))
-	if system {
-		r.Set("system", true)
-	}
-	var all []adopt.Resource
-	if add {
-		for _, name := range groups {
-			m := adopt.NewResource("membership", "user", r.Name())
-			m.Set("group", name)
-			all = append(all, m)
-		}
-	}
-	made := a.get("create_home", "createhome")
-	// Most tasks that say no more are about the user of a package, who has no home folder in /home.
-	if len(all) > 0 && len(r.Fields()) == 1 && !truth(made) {
-		return all, nil
-	}
-	all = slices.Insert(all, 0, r)
-	if !system && name != "root" && (made == nil || truth(made)) {
-		if home == "" {
-			home = "/home/" + name
-		}
-		d := adopt.NewResource("directory", "path", home)
-		d.Set("owner", name)
-		if own := a.text("group"); own != "" {
-			d.Set("group", own)
-		} else {
-			d.Set("group", name)
-		}
-		all = append(all, d)
-	}
-	return all, nil
-}
-
-func group(a *arguments) ([]adopt.Resource, error) {
-	r := adopt.NewResource("group", "name", a.text("name"))
-	if gid, ok := a.get("gid").(int64); ok {
-		r.Set("gid", int(gid))
-	}
-	if truth(a.get("system")) {
-		r.Set("system", true)
-	}
-	if a.text("state") == "absent" {
-		r.Set("state", "absent")
 	}
 	return []adopt.Resource{r}, nil
 }
@@ -291,97 +225,54 @@ func slug(text string) string {
 	return cmp.Or(name[:min(len(name), 50)], "x")
 }
 
-func cron(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("backup")
-	name, who, job, special := a.text("name"), a.text("user"), a.text("job"), a.text("special_time")
-	file, state, disabled := a.text("cron_file"), a.text("state"), truth(a.get("disabled"))
-	when := "@" + special
-	if special == "" {
-		var times []string
-		for _, field := range []string{"minute", "hour", "day", "month", "weekday"} {
-			value := a.text(field)
-			if value == "" {
-				value = "*"
-			}
-			times = append(times, value)
-		}
-		when = strings.Join(times, " ")
-	}
-	if who == "" {
-		who = "root"
-	}
-	if disabled || name == "" || strings.Contains(job, "\n") || state != "absent" && job == "" {
-		return nil, errors.New("it is not an ordinary job")
-	}
-	path := "/etc/cron.d/" + slug(name)
-	comment := "Ansible wrote this job into the crontab of " + who + ". Remove it there."
-	if file != "" {
-		path, comment = "/etc/cron.d/"+strings.TrimPrefix(file, "/etc/cron.d/"), ""
-	}
-	r := adopt.NewResource("file", "path", path)
-	r.Comment = comment
-	if state == "absent" {
-		r.Set("state", "absent")
-	} else if err := a.addContent(&r, "# "+name+"\n"+when+" "+who+" "+job+"\n"); err != nil {
-		return nil, err
-	}
-	return []adopt.Resource{r}, nil
+// sharedLine declares a line in a file that may hold other entries.
+func sharedLine(file, key, text string) adopt.Resource {
+	r := adopt.NewResource("line", "path", file)
+	r.Set("key", slug(key))
+	r.Set("line", text)
+	r.Set("create", "0644")
+	return r
 }
 
-// inCommand matches options that stand in the text of a command.
-var inCommand = lazy.Regexp(`(?:^|\s)(creates|chdir)=(\S+)`)
-
-// quoted matches what a shell takes as it is, nearly.
-var quoted = lazy.Regexp(`'[^']*'|"[^"]*"`)
-
-// program declares a command that Ansible starts without a shell.
-func program(a *arguments) ([]adopt.Resource, error) {
-	all, err := command(a)
-	if err != nil {
-		return nil, err
-	}
-	text := all[0].Text("run")
-	if outside := quoted().ReplaceAllString(text, ""); strings.ContainsAny(outside, ";&|<>()*`") {
-		if outside != text || strings.Contains(text, `\`) {
-			return nil, errors.New("a shell would parse it differently; write run as a list of words")
-		}
-		words := adopt.NewResource("command", "id", all[0].Name())
-		words.Set("run", strings.Fields(text))
-		all[0] = all[0].With(words)
-	}
-	return all, nil
-}
-
-func command(a *arguments) ([]adopt.Resource, error) {
-	a.ignore("warn", "executable", "_uses_shell")
-	run, creates, cwd := a.text("cmd"), a.text("creates"), a.text("chdir")
-	for _, option := range inCommand().FindAllStringSubmatch(run, -1) {
-		if option[1] == "creates" {
-			creates = option[2]
-		} else {
-			cwd = option[2]
-		}
-	}
-	run = strings.TrimSpace(inCommand().ReplaceAllString(run, ""))
-	if creates == "" {
-		return nil, errors.New("it has no creates, so nothing shows whether it has to run")
-	}
-	if !path.IsAbs(creates) {
-		if cwd == "" {
-			return nil, errors.New("its creates is not an absolute path")
-		}
-		creates = path.Join(cwd, creates)
-	}
-	if a.all["executable"] != nil {
-		return nil, errors.New("it uses a custom shell")
-	}
-	if adopt.HasSecret([]byte(run)) {
+func repository(a *arguments) ([]adopt.Resource, error) {
+	a.ignore("update_cache")
+	repo, name := strings.Join(strings.Fields(a.text("repo")), " "), a.text("filename")
+	switch {
+	case a.absent():
+		return nil, errors.New("it removes one entry from whichever file has it; declare an absent line")
+	case !strings.HasPrefix(repo, "deb ") && !strings.HasPrefix(repo, "deb-src ") || strings.Contains(repo, "#"):
+		return nil, errors.New("its repository is not a plain line for sources.list")
+	case name == "" || strings.Contains(name, "/"):
+		return nil, errors.New("its source has no plain filename; declare it with the type apt_source")
+	case adopt.HasSecret([]byte(repo)):
 		return nil, errSecret
 	}
-	r := adopt.NewResource("command", "id", "command:"+slug(run))
-	r.Set("run", run)
-	r.Set("creates", creates)
-	setText(&r, "cwd", cwd)
-	setText(&r, "user", a.text("become_user"))
-	return []adopt.Resource{r}, nil
+	return []adopt.Resource{sharedLine("/etc/apt/sources.list.d/"+name+".list", repo, repo)}, nil
+}
+
+func cron(a *arguments) ([]adopt.Resource, error) {
+	a.ignore("backup")
+	a.only(false, "disabled", "env")
+	name, who, job, file := a.text("name"), cmp.Or(a.text("user"), "root"), strings.Trim(a.text("job", "value"), "\r\n"), a.text("cron_file")
+	when := []string{"@" + a.text("special_time")}
+	if when[0] == "@" {
+		when = nil
+		for _, field := range []string{"minute", "hour", "day", "month", "weekday"} {
+			when = append(when, cmp.Or(a.text(field), "*"))
+		}
+	}
+	switch {
+	case a.absent():
+		return nil, errors.New("it removes one job by its name; declare an absent line")
+	case name == "" || job == "" || strings.Contains(job, "\n"):
+		return nil, errors.New("it is not an ordinary job")
+	case adopt.HasSecret([]byte(job)):
+		return nil, errSecret
+	case file == "":
+		file = slug(name)
+		a.partly("the location: Ansible writes this job to the crontab of " + who + "; remove it there")
+	default:
+		a.partly("the name: Ansible replaces an older job of the same name; gyrum only adds this line")
+	}
+	return []adopt.Resource{sharedLine(under("/etc/cron.d", file), name, strings.Join(append(when, who, job), " "))}, nil
 }

@@ -1,9 +1,6 @@
 package ansible
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"path"
 
 	"gyrum.ai/engine/adopt"
@@ -26,14 +23,22 @@ func (c *converter) addParents() {
 		}
 		add(path.Dir(dir), like)
 		exists[dir] = true
-		// Different paths can have one slug, and other roles can need the same parent.
-		r := adopt.NewResource("command", "id", fmt.Sprintf("command:mkdir-%s-%.3x", slug(dir), sha256.Sum256([]byte(c.role.Name+dir))))
-		r.Set("run", []string{"install", "-d", "-m", cmp.Or(like.Text("mode"), "0755"), "-o", cmp.Or(like.Text("owner"), "root"), "-g", cmp.Or(like.Text("group"), "root"), dir})
+		r, run := c.pathCommand("mkdir", dir), []string{"install", "-d"}
+		for _, field := range accessFields {
+			if value := like.Text(field); value != "" {
+				run = append(run, "-"+field[:1], value)
+			}
+		}
+		r.Set("run", append(run, dir))
 		r.Set("creates", dir)
 		r.Comment = "Ansible creates missing parents. If this role owns " + dir + ", declare it as a directory instead."
 		all = append(all, r)
 	}
 	for _, r := range c.role.Resources {
+		if like, ok := c.parents[r.Text("path")]; ok {
+			add(path.Dir(r.Name()), like)
+		}
+		exists[r.Text("creates")] = true
 		if (r.Type == "directory" || r.Type == "symlink") && r.Text("state") != "absent" {
 			if r.Type == "directory" {
 				add(path.Dir(r.Name()), r)

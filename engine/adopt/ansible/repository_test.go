@@ -34,18 +34,18 @@ func converted(t *testing.T, files map[string]string) string {
 func TestARepository(t *testing.T) {
 	got := converted(t, map[string]string{
 		"site.yml": "- import_playbook: web.yml\n- ansible.builtin.import_playbook: db.yml\n- {import_playbook: none.yml, tags: never}\n",
-		"web.yml": "- hosts: web:&prod\n  roles:\n    - {role: app, port: 81, when: ansible_os_family == 'Debian'}\n    - {role: none, when: ansible_os_family == 'RedHat'}\n" +
+		"web.yml": "- hosts: web:&prod\n  roles:\n    - {role: app, listen_port: 81, when: ansible_os_family == 'Debian'}\n    - {role: none, when: ansible_os_family == 'RedHat'}\n" +
 			"  tasks:\n    - copy: {dest: /web, content: '{{ size }} {{ limit }}'}\n    - copy: {dest: /address, content: '{{ address }}'}\n",
-		"db.yml": "- hosts: db\n  become_user: postgres\n  tasks:\n    - copy: {dest: /db, content: '{{ size }}'}\n    - {copy: {dest: /root, content: x}, become_user: root}\n" +
+		"db.yml": "- hosts: db\n  become: true\n  become_user: postgres\n  tasks:\n    - copy: {dest: /db, content: '{{ size }}'}\n    - {copy: {dest: /root, content: x}, become_user: root}\n" +
 			"    - {command: initdb, args: {creates: /srv/db}}\n    - {include_role: {name: base}, become_user: root}\n",
 		"group_vars/all/main.yml":     "owner: app\nsize: 1\nlimit: 2\n",
 		"group_vars/all/secrets.yml":  "$ANSIBLE_VAULT;1.1;AES256\n6162\n",
 		"group_vars/web.yml":          "size: 3\n",
 		"host_vars/web-1.yml":         "address: 192.0.2.1\nlimit: 2\n",
-		"roles/app/defaults/main.yml": "port: 80\nowner: root\naddress: 127.0.0.1\n",
-		"roles/app/vars/main.yaml":    "port: 82\n",
+		"roles/app/defaults/main.yml": "listen_port: 80\nowner: root\naddress: 127.0.0.1\n",
+		"roles/app/vars/main.yaml":    "listen_port: 82\n",
 		"roles/app/meta/main.yml":     "dependencies: [base, {role: missing}]\n",
-		"roles/app/tasks/main.yaml": "- copy: {dest: /app, content: '{{ port }}', owner: '{{ owner }}'}\n" +
+		"roles/app/tasks/main.yaml": "- copy: {dest: /app, content: '{{ listen_port }}', owner: '{{ owner }}'}\n" +
 			"- copy: {dest: /listen, content: '{{ address }}'}\n",
 		"roles/base/tasks/main.yml": "- apt: name=curl\n",
 	})
@@ -57,31 +57,38 @@ role: app
 version: 1
 requires: [base]
 resources:
-  # Not converted: the role in line 1: the directory of missing was not found beside the playbook
-  - {type: file, path: /app, content: "81", owner: app}
+  # Not converted: the role in line 1
+  # the directory of missing was not found beside the playbook or in roles_path. Try adopt --run.
+  - {type: file, path: /app, content: "81", owner: app, mode: keep, group: keep}
   # Not converted (tasks/main.yaml:2): copy
-  # the variable address is not the same on all hosts, as host_vars/web-1.yml says.
+  # the variable address is not the same on all hosts, as host_vars/web-1.yml says. Try adopt --run.
 role: web
 version: 1
 description: What the playbook web.yml sets up itself.
 resources:
-  # Not converted: some variables are not known: group_vars/all/secrets.yml is encrypted with ansible-vault
-  - {type: file, path: /web, content: 3 2}
+  # Not converted: some variables
+  # group_vars/all/secrets.yml is encrypted with ansible-vault. Try adopt --run.
+  - {type: file, path: /web, content: 3 2, mode: keep, owner: keep, group: keep}
   # Not converted (web.yml:7): copy
-  # the variable address is not the same on all hosts, as host_vars/web-1.yml says.
+  # the variable address is not the same on all hosts, as host_vars/web-1.yml says. Try adopt --run.
 role: db
 version: 1
 description: What the playbook db.yml sets up itself.
+requires: [base]
 resources:
-  # Not converted: some variables are not known: group_vars/all/secrets.yml is encrypted with ansible-vault
-  # Not converted (db.yml:4): copy
-  # it uses become_user.
-  - {type: file, path: /root, content: x}
-  - {type: command, id: 'command:initdb', run: initdb, creates: /srv/db, user: postgres}
+  # Not converted: some variables
+  # group_vars/all/secrets.yml is encrypted with ansible-vault. Try adopt --run.
+  # Not converted (db.yml:5): copy
+  # it uses become_user. Try adopt --run.
+  - {type: file, path: /root, content: x, mode: keep, owner: keep, group: keep}
+  - {type: command, id: 'command:initdb', run: [initdb], creates: /srv/db, user: postgres}
+  # Not converted (db.yml:8): include_role
+  # its place in the order: gyrum applies the role base before the resources above. Try adopt --run.
 role: site
 version: 1
 resources:
-  # Not converted: the playbook none.yml, which line 3 imports: it runs only if somebody asks for one of its tags.
+  # Not converted: the playbook none.yml, which line 3 imports
+  # it runs only if somebody asks for one of its tags. Try adopt --run.
   []
 `
 	if got != want {
@@ -132,19 +139,23 @@ resources:
     content: |
       hello
     mode: "0600"
+    owner: keep
+    group: keep
   # Not converted (site.yml:7): lineinfile
-  # /etc/motd is declared whole above; write the line there.
+  # /etc/motd is declared whole above; write the line there. Try adopt --run.
   - {type: systemd_unit, name: web.service, enabled: true, state: started}
   - {type: package, name: tree}
   - {type: command, id: 'command:get-http-h-a-1-b-2', run: [get, 'http://h/?a=1&b=2'], creates: /srv/get}
-  - {type: command, id: 'command:sh--c-a-b', run: sh -c 'a; b', creates: /srv/b}
-  # Not converted (site.yml:14): command
-  # a shell would parse it differently; write run as a list of words.
+  - {type: command, id: 'command:sh-c-a-b', run: [sh, -c, a; b], creates: /srv/b}
+  - {type: command, id: 'command:echo-a', run: [echo, a, '*'], creates: /srv/c}
   - type: file
     path: /usr/bin/run.sh
     content: |
       date
     once: true
+    mode: keep
+    owner: keep
+    group: keep
   - type: ssh_key
     user: ann
     name: ann-laptop
@@ -158,17 +169,18 @@ resources:
       #
       # absent
       #
-  - {type: directory, path: /srv/a}
+    mode: keep
+    owner: keep
+    group: keep
+  - {type: directory, path: /srv/a, mode: keep, owner: keep, group: keep}
   # Not converted (site.yml:21): lineinfile
-  # its text seems to have a secret; declare a file whose content is a secret_ref.
-  # Its content seems to have a secret. Store it on the host in /etc/gyrum/secrets/site-dump.
-  - type: file
-    path: /etc/cron.d/dump
-    content: {secret_ref: "file:/etc/gyrum/secrets/site-dump"}
-  - {type: file, path: /tried, content: x}
+  # its text seems to have a secret; declare a file whose content is a secret_ref. Try adopt --run.
+  # Not converted (site.yml:22): cron
+  # its text seems to have a secret; declare a file whose content is a secret_ref. Try adopt --run.
+  - {type: file, path: /tried, content: x, mode: keep, owner: keep, group: keep}
   # Not converted (site.yml:24): the tasks under rescue
-  # they run only after a failure.
-  - {type: file, path: /always, content: x}
+  # they run only after a failure. Try adopt --run.
+  - {type: file, path: /always, content: x, mode: keep, owner: keep, group: keep}
   - {type: systemd_unit, name: cache.service, state: started, restart_on: ['package:tree']}
 `
 	if got != want {
@@ -183,7 +195,7 @@ func TestValuesFromEverywhere(t *testing.T) {
 			"- {import_playbook: playbooks/web.yml, vars: {port: 81}}\n",
 		"ansible.cfg":                   "",
 		"playbooks/none.yml":            "- {hosts: all, tasks: [{copy: {dest: /none, content: x}}]}\n",
-		"playbooks/web.yml":             "- {hosts: web, vars: {port: 80}, vars_files: [own.yml, '{{ other }}.yml'], roles: [app]}\n",
+		"playbooks/web.yml":             "- {hosts: web, vars: {port: 80}, vars_files: [own.yml], roles: [app]}\n",
 		"playbooks/own.yml":             "own: 4\n",
 		"hosts":                         "[web]\nweb-1 limit=9\n[web:vars]\nsize = 2\n[db:vars]\nzone = a\n[all:vars]\nowner=app\n",
 		"inventory/more.yml":            "all: {children: {db: {hosts: {db-1: {disk: 1}}}}}\n",
@@ -200,37 +212,34 @@ func TestValuesFromEverywhere(t *testing.T) {
 	const want = `role: site
 version: 1
 resources:
-  # Not converted: the playbook gone.yml, which line 2 imports: stat gone.yml: no such file or directory.
+  # Not converted: the playbook gone.yml, which line 2 imports
+  # stat gone.yml: no such file or directory. Try adopt --run.
   []
 role: part
 version: 1
 resources:
-  - {type: file, path: /at, source: at}
+  - {type: file, path: /at, source: at, mode: keep, owner: keep, group: keep}
 role: part-2
 version: 1
 resources:
-  - {type: file, path: /at, source: at}
+  - {type: file, path: /at, source: at, mode: keep, owner: keep, group: keep}
 role: inner
 version: 1
 resources:
-  - {type: file, path: /inner, content: inner}
+  - {type: file, path: /inner, content: inner, mode: keep, owner: keep, group: keep}
 role: app
 version: 1
-requires: [part, part-2]
+requires: [part, part-2, inner]
 resources:
-  - {type: file, path: /app, content: 81 2 4, owner: app}
+  - {type: file, path: /app, content: 81 2 4, owner: app, mode: keep, group: keep}
+  # Not converted (tasks/main.yml:2): include_role
+  # its place in the order: gyrum applies the role inner before the resources above. Try adopt --run.
   # Not converted (tasks/main.yml:3): copy
-  # the variable limit is not the same on all hosts, as ../hosts says.
+  # the variable limit is not the same on all hosts, as ../hosts says. Try adopt --run.
   # Not converted (tasks/main.yml:4): copy
-  # the variable zone is not the same on all hosts, as ../hosts says.
+  # the variable zone is not the same on all hosts, as ../hosts says. Try adopt --run.
   # Not converted (tasks/main.yml:5): copy
-  # the variable disk is not the same on all hosts, as ../inventory/more.yml says.
-role: web
-version: 1
-description: What the playbook web.yml sets up itself.
-resources:
-  # Not converted: some variables are not known: the variable other is not known
-  []
+  # the variable disk is not the same on all hosts, as ../inventory/more.yml says. Try adopt --run.
 `
 	if got != want {
 		t.Errorf("the manifests are\n%s", got)
@@ -272,34 +281,44 @@ version: 1
 description: What the playbook site.yml sets up itself.
 resources:
   - type: command
-    id: command:openssl-genrsa--out-etc-ssl-private-a-very-long-fo
-    run: openssl genrsa -out /etc/ssl/private/a-very-long-folder/a
+    id: command:openssl-genrsa-out-etc-ssl-private-a-very-long-fol
+    run:
+      - openssl
+      - genrsa
+      - -out
+      - /etc/ssl/private/a-very-long-folder/a
     creates: /srv/a
     cwd: /srv
   - type: command
-    id: command:openssl-genrsa--out-etc-ssl-private-a-very-long-fo-2
-    run: openssl genrsa -out /etc/ssl/private/a-very-long-folder/b
+    id: command:openssl-genrsa-out-etc-ssl-private-a-very-long-fol-2
+    run:
+      - openssl
+      - genrsa
+      - -out
+      - /etc/ssl/private/a-very-long-folder/b
     creates: /srv/b
     cwd: /srv
-  - {type: file, path: /touched, content: hello, mode: "0600"}
-  - {type: file, path: /filled, content: hello}
-  # Not converted (site.yml:7): which handler runs after changes of file:/filled
-  # the variable nothing is not known.
-  - {type: file, path: /opened, content: bye}
+  - {type: file, path: /touched, content: hello, mode: "0600", owner: keep, group: keep}
+  - {type: file, path: /filled, content: hello, mode: keep, owner: keep, group: keep}
+  # Not converted (site.yml:7): copy
+  # converted except for notify: the variable nothing is not known. Try adopt --run.
+  - {type: file, path: /opened, content: bye, group: keep}
   # Not converted (site.yml:10): lineinfile
-  # /opened is declared whole above; write the line there.
+  # /opened is declared whole above; write the line there. Try adopt --run.
+  # Not converted (site.yml:11): lineinfile
+  # converted except for the choice among several matches: Ansible replaces the last one, gyrum blocks; check that at most one line matches. Try adopt --run.
   - {type: line, path: /etc/x, key: root-no, line: Root no, match: ^Root}
+  # Not converted (site.yml:12): lineinfile
+  # converted except for the choice among several matches: Ansible replaces the last one, gyrum blocks; check that at most one line matches. Try adopt --run.
   # Not converted (site.yml:13): lineinfile
-  # it has several lines; declare them as a block.
-  - {type: file, path: /gone, state: absent}
-  - {type: directory, path: /closed, mode: "0700"}
-  - type: file
-    path: /etc/cron.d/jobs
-    content: |
-      # a
-      @daily root a
-      # b
-      @daily root b
+  # it has several lines; declare them as a block. Try adopt --run.
+  # Not converted: the removal of /gone
+  # another task writes there. Try adopt --run.
+  - {type: directory, path: /closed, mode: "0700", owner: keep, group: keep}
+  # Not converted (site.yml:18): cron
+  # converted except for the name: Ansible replaces an older job of the same name; gyrum only adds this line. Try adopt --run.
+  - {type: line, path: /etc/cron.d/jobs, key: a, line: '@daily root a', create: "0644"}
+  - {type: line, path: /etc/cron.d/jobs, key: b, line: '@daily root b', create: "0644"}
   - type: ssh_key
     user: ann
     name: key-1
@@ -308,14 +327,14 @@ resources:
     user: ann
     name: key-1-2
     key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFZ1c2luZ2FuZXhhbXBsZWtleWZvcnRlc3R
-  # Not converted: user:Bob: name: "Bob" is not allowed.
-  - {type: directory, path: /home/Bob, owner: Bob, group: Bob}
+  # Not converted (site.yml:20): user
+  # name: "Bob" is not allowed. Try adopt --run.
   - {type: systemd_unit, name: old.service, masked: true}
+  - {type: systemd_unit, name: a.service, state: started, restart_on: ['file:/opened']}
+  # Not converted: the handler "restart a", which runs after changes of file:/opened, systemd_unit:old.service
+  # restart_on cannot name systemd_unit:old.service. Try adopt --run.
   - {type: systemd_unit, name: b.service, state: started, restart_on: ['file:/opened']}
   - {type: systemd_unit, name: c.service, state: started, restart_on: ['file:/opened']}
-  - {type: systemd_unit, name: a.service, state: started, restart_on: ['file:/opened']}
-  # Not converted: the handler "restart a", which runs after changes of file:/opened, systemd_unit:old.service:
-  # restart_on cannot name systemd_unit:old.service.
 `
 	if got != want {
 		t.Errorf("the manifest is\n%s", got)

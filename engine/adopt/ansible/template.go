@@ -3,8 +3,10 @@ package ansible
 import (
 	"errors"
 	"fmt"
-	"gyrum.ai/engine/internal/lazy"
+	"slices"
 	"strings"
+
+	"gyrum.ai/engine/internal/lazy"
 )
 
 // maxText limits what a template can become.
@@ -17,18 +19,9 @@ func (v variables) resolve(value any, depth int) (any, error) {
 	}
 	switch x := value.(type) {
 	case string:
-		if !strings.Contains(x, "{{") && !strings.Contains(x, "{%") {
-			return x, nil
+		if isTemplate(x) {
+			return v.interpolate(x, depth+1)
 		}
-		if parts := tag().FindAllStringIndex(x, -1); len(parts) == 1 && parts[0][1]-parts[0][0] == len(strings.TrimSpace(x)) && strings.HasPrefix(strings.TrimSpace(x), "{{") {
-			found, err := v.evaluate(strings.Trim(strings.TrimSpace(x), "{}"), depth+1)
-			text, wrong := textOf(found)
-			if err != nil || wrong != nil || strings.TrimSpace(x) == x {
-				return found, err
-			}
-			return strings.Replace(x, strings.TrimSpace(x), text, 1), nil // such as the line break at the end of a file
-		}
-		return v.render(x, depth+1)
 	case []any:
 		list := make([]any, len(x))
 		for i, item := range x {
@@ -38,20 +31,69 @@ func (v variables) resolve(value any, depth int) (any, error) {
 			}
 		}
 		return list, nil
-	case map[string]any:
-		m := map[string]any{}
-		for key, item := range x {
+	case mapping:
+		m := slices.Clone(x)
+		for i, p := range x {
 			var err error
-			if m[key], err = v.resolve(item, depth+1); err != nil {
+			if m[i].value, err = v.resolve(p.value, depth+1); err != nil {
 				return nil, err
 			}
 		}
 		return m, nil
-	case varied:
+	case final:
+		return x.value, nil
+	case unknown:
 		return nil, x
 	}
 	return value, nil
 }
+
+func isTemplate(text string) bool {
+	return strings.Contains(text, "{{") || strings.Contains(text, "{%") || strings.Contains(text, "{#")
+}
+
+var (
+	// loneVariable matches the only template that keeps the type of a number in all versions of Ansible.
+	loneVariable = lazy.Regexp(`^\{\{\s*[A-Za-z_]\w*\s*\}\}$`)
+	// pythonLiteral matches results that some versions parse as a list or dictionary, unless the template matches keepsString.
+	pythonLiteral = lazy.Regexp(`(?s)^[\[{]\s*((["'\d\[{(-]|True|False|None).*)?[\]}]\s*$`)
+	keepsString   = lazy.Regexp(`^\{\{[^{]*\|\s*(string|to_nice_json)\s*\}\}\n?$`)
+)
+
+// interpolate evaluates a string of a playbook or a variable. A single expression keeps its type.
+func (v variables) interpolate(text string, depth int) (value any, err error) {
+	tags := tag().FindAllString(text, -1)
+	if strings.Contains(strings.Join(tags, ""), `\`) {
+		return nil, errors.New("a backslash in an inline expression is not supported")
+	}
+	single := len(tags) == 1 && tags[0] == strings.TrimSuffix(text, "\n") && strings.HasPrefix(text, "{{")
+	if single {
+		if value, err = v.evaluate(tags[0][2:len(tags[0])-2], depth); err != nil {
+			return nil, err
+		}
+	}
+	printed, notScalar := textOf(value)
+	if !single || notScalar == nil && tags[0] != text {
+		value, err = v.render(text, depth)
+	}
+	switch x := value.(type) {
+	case int64, float64:
+		if !loneVariable().MatchString(text) {
+			return untyped(printed), nil
+		}
+	case string:
+		if word := strings.TrimSpace(x); word == "True" || word == "False" {
+			return untyped(x), nil
+		}
+		if pythonLiteral().MatchString(x) && !keepsString().MatchString(text) {
+			return nil, errors.New("a templated string looks like a list or dictionary, which Ansible may reformat")
+		}
+	}
+	return value, err
+}
+
+// trailingNewlines counts the line feeds at the end of text.
+func trailingNewlines(text string) int { return len(text) - len(strings.TrimRight(text, "\n")) }
 
 // tag matches an expression, a statement or a comment of Jinja.
 var tag = lazy.Regexp(`(?s)\{\{.*?\}\}|\{%.*?%\}|\{#.*?#\}`)
@@ -74,7 +116,8 @@ func (v variables) render(text string, depth int) (string, error) {
 		}
 		return true
 	}
-	for rest := text; ; {
+	// Jinja normalizes line endings and drops the last one. Ansible then restores as many as the source ends with.
+	for rest := strings.TrimSuffix(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n"); ; {
 		at := tag().FindStringIndex(rest)
 		if at == nil {
 			if counts() {
@@ -88,8 +131,8 @@ func (v variables) render(text string, depth int) (string, error) {
 		found := rest[at[0]:at[1]]
 		rest = rest[at[1]:]
 		inner := found[2 : len(found)-2]
-		if strings.HasPrefix(inner, "-") || strings.HasSuffix(inner, "-") || strings.HasPrefix(inner, "+") {
-			return "", errors.New("a template trims whitespace around its tags")
+		if strings.HasPrefix(inner, "-") || strings.HasSuffix(inner, "-") || strings.HasPrefix(inner, "+") || strings.HasSuffix(inner, "+") {
+			return "", errors.New("whitespace control such as {%- is not supported")
 		}
 		if !strings.HasPrefix(found, "{{") { // Ansible drops the line break behind a statement and behind a comment
 			rest = strings.TrimPrefix(rest, "\n")
@@ -103,9 +146,6 @@ func (v variables) render(text string, depth int) (string, error) {
 			}
 		case counts():
 			value, err := v.evaluate(inner, depth+1)
-			if u, missing := value.(undefined); missing {
-				err = fmt.Errorf("the variable %s is not known", u.name)
-			}
 			printed := ""
 			if err == nil {
 				printed, err = textOf(value)
@@ -122,7 +162,7 @@ func (v variables) render(text string, depth int) (string, error) {
 	if len(open) > 0 {
 		return "", errors.New("a condition in a template is not closed")
 	}
-	return out.String(), nil
+	return out.String() + strings.Repeat("\n", max(0, trailingNewlines(text)-trailingNewlines(out.String()))), nil
 }
 
 // statement follows a {% %} and returns the conditions that are open then.
@@ -172,6 +212,9 @@ func (v variables) condition(text string, depth int) (bool, error) {
 	}
 	if u, missing := value.(undefined); missing {
 		return false, fmt.Errorf("the variable %s is not known", u.name)
+	}
+	if _, is := value.(untyped); is {
+		return false, errUntyped
 	}
 	return holds(value), nil
 }

@@ -1,100 +1,42 @@
 package ansible
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"math"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
-
-	"gopkg.in/yaml.v3"
 )
 
-// maxFile is the largest file that is read.
-const maxFile = 1 << 20
+// unknown is a value that only a run of Ansible can determine, with the reason. Unlike with undefined, every use of it is an error, so
+// neither default() nor "is defined" can take the wrong branch.
+type unknown string
 
-// read returns the document in a YAML file.
-func read(name string) (*yaml.Node, error) {
-	raw, err := contentOf(name)
-	if err != nil {
-		return nil, err
-	}
-	if bytes.HasPrefix(raw, []byte("$ANSIBLE_VAULT")) {
-		return nil, fmt.Errorf("%s is encrypted with ansible-vault", name)
-	}
-	var document yaml.Node
-	if err := yaml.Unmarshal(raw, &document); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	if len(document.Content) == 0 {
-		return &yaml.Node{}, nil
-	}
-	return document.Content[0], nil
-}
+func (u unknown) Error() string { return string(u) }
 
-// contentOf returns the content of a file, unless it is too large.
-func contentOf(name string) ([]byte, error) {
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() || info.Size() > maxFile {
-		return nil, fmt.Errorf("%s is not a regular file, or larger than 1 MiB", name)
-	}
-	return os.ReadFile(name)
-}
+// final is a value that must not be templated (again).
+type final struct{ value any }
 
-// encrypted is a value that only ansible-vault can read.
-type encrypted struct{}
+// untyped is a templated number or boolean. It prints the same in all versions of Ansible, but is a string in only some of them.
+type untyped string
 
-// words are the truth values of YAML 1.1, which Ansible reads.
-var words = map[string]bool{"yes": true, "no": false, "on": true, "off": false, "true": true, "false": false}
+var errUntyped = errors.New("the type of a templated value depends on Ansible's version; add the filter int or bool")
 
-// valueOf returns what Ansible reads: a string, an int64, a float64, a bool, nil, a list, or a map.
-func valueOf(n *yaml.Node, depth int) any {
-	if depth > 100 {
-		return nil
-	}
-	switch n.Kind {
-	case yaml.AliasNode:
-		return valueOf(n.Alias, depth+1)
-	case yaml.SequenceNode:
-		list := make([]any, 0, len(n.Content))
-		for _, item := range n.Content {
-			list = append(list, valueOf(item, depth+1))
-		}
-		return list
-	case yaml.MappingNode:
-		m := map[string]any{}
-		for i := 0; i+1 < len(n.Content); i += 2 {
-			m[n.Content[i].Value] = valueOf(n.Content[i+1], depth+1)
-		}
-		return m
-	}
-	if n.Tag == "!vault" {
-		return encrypted{}
-	}
-	if n.Style&(yaml.DoubleQuotedStyle|yaml.SingleQuotedStyle|yaml.LiteralStyle|yaml.FoldedStyle) != 0 {
-		return n.Value
-	}
-	if b, ok := words[strings.ToLower(n.Value)]; ok {
-		return b
-	}
-	switch n.ShortTag() {
-	case "!!null":
-		return nil
-	case "!!int":
-		if i, err := strconv.ParseInt(n.Value, 0, 64); err == nil {
-			return i
-		}
-	case "!!float":
-		if f, err := strconv.ParseFloat(n.Value, 64); err == nil {
-			return f
+// mapping is a dictionary that keeps its order, as Python's does.
+type mapping []pair
+
+type pair struct{ key, value any }
+
+func (m mapping) get(key any) (any, bool) {
+	for _, p := range m {
+		if equal(p.key, key) {
+			return p.value, true
 		}
 	}
-	return n.Value
+	return nil, false
 }
 
 // textOf returns a value as Ansible prints it.
@@ -110,30 +52,24 @@ func textOf(value any) (string, error) {
 	case int64:
 		return strconv.FormatInt(v, 10), nil
 	case float64:
+		if size := math.Abs(v); size >= 1e16 || size != 0 && size < 1e-4 {
+			return strconv.FormatFloat(v, 'e', -1, 64), nil
+		}
 		text := strconv.FormatFloat(v, 'f', -1, 64)
 		if !strings.Contains(text, ".") {
 			text += ".0"
 		}
 		return text, nil
-	case encrypted:
-		return "", errors.New("a value is encrypted with ansible-vault")
+	case untyped:
+		return string(v), nil
+	case unknown:
+		return "", v
+	case undefined:
+		return "", fmt.Errorf("the variable %s is not known", v.name)
 	case nil:
 		return "", errors.New("a value is empty")
 	}
 	return "", errors.New("a list or a mapping is used as a string")
-}
-
-// truth returns what Ansible's filter bool makes of a value.
-func truth(value any) bool {
-	switch v := value.(type) {
-	case bool:
-		return v
-	case int64:
-		return v == 1
-	case string:
-		return v == "1" || words[strings.ToLower(v)]
-	}
-	return false
 }
 
 // holds returns whether a value counts as true in a condition.
@@ -149,65 +85,41 @@ func holds(value any) bool {
 		return v != 0
 	case []any:
 		return len(v) > 0
-	case map[string]any:
+	case mapping:
 		return len(v) > 0
 	}
 	return false
 }
 
-// lookup computes the lookups first_found, for the first of some files that exists, and file, for the content of one. The others need
-// Ansible.
-func (v variables) lookup(args []any) (any, error) {
-	if len(args) == 2 && args[0] == "first_found" {
-		return v.firstFound(args[1])
-	}
-	if name, ok := args[len(args)-1].(string); ok && len(args) == 2 && strings.TrimPrefix(fmt.Sprint(args[0]), "ansible.builtin.") == "file" {
-		for _, folder := range []string{roleFolder, playbookFolder} {
-			dir, _ := v[folder].(string)
-			for _, at := range []string{filepath.Join(dir, "files", name), filepath.Join(dir, name), name} {
-				if raw, err := contentOf(at); err == nil && (dir != "" && at != name || filepath.IsAbs(name)) {
-					return strings.TrimRight(string(raw), " \t\r\n"), nil
-				}
-			}
-		}
-		return nil, fmt.Errorf("the file %s, whose content an expression uses, was not found", name)
-	}
-	return nil, errors.New("an expression looks something up")
+// truth returns the result of Ansible's filter bool.
+func truth(value any) bool {
+	text, _ := textOf(value) // lists and mappings are false
+	return equal(value, true) || slices.Contains([]string{"1", "yes", "on", "true"}, strings.ToLower(text))
 }
 
-// firstFound returns the path of the first file that exists in the role. A name that is not known could be any.
-func (v variables) firstFound(list any) (any, error) {
-	folders := []any{"vars", "files", "templates", "tasks", "."}
-	if m, ok := list.(map[string]any); ok {
-		if given, ok := m["paths"].([]any); ok {
-			folders = given
-		}
-		list = m["files"]
+// boolean converts a module argument or a keyword. These accept more spellings than the filter bool.
+func boolean(value any) (bool, error) {
+	text, err := textOf(value)
+	switch strings.ToLower(strings.TrimSpace(text)) {
+	case "1", "y", "yes", "on", "t", "true":
+		return true, nil
+	case "0", "n", "no", "off", "f", "false":
+		return false, nil
 	}
-	names, ok := list.([]any)
-	dir, _ := v[roleFolder].(string)
-	if !ok || dir == "" {
-		return nil, errors.New("the list of files that are looked for is not known")
-	}
-	for _, name := range names {
-		for _, folder := range folders {
-			file, err := textOf(name)
-			in, wrong := textOf(folder)
-			if err != nil || wrong != nil {
-				return nil, errors.New("the name of a file that is looked for is not known")
-			}
-			if !filepath.IsAbs(in) {
-				in = filepath.Join(dir, in)
-			}
-			if at := filepath.Join(in, file); isFile(at) {
-				return at, nil
-			}
-		}
-	}
-	return nil, errors.New("none of the candidate files exists")
+	return false, cmp.Or(err, fmt.Errorf("%q is not a boolean", text))
 }
 
-func isFile(name string) bool {
-	info, err := os.Stat(name)
-	return err == nil && info.Mode().IsRegular()
+// isUndefined reports whether nothing sets a value. The placeholder omit is defined.
+func isUndefined(value any) bool {
+	u, is := value.(undefined)
+	return is && u != omit
+}
+
+// pythonRegexp compiles a regular expression, unless Python would read it differently.
+func pythonRegexp(expression string) (*regexp.Regexp, error) {
+	re, err := regexp.Compile(expression)
+	if err != nil || strings.Contains(expression, "[:") && strings.Contains(expression, ":]") || strings.Contains(expression, "{,") || strings.Contains(expression, `\n`) {
+		return nil, fmt.Errorf("gyrum cannot use the regular expression %s", expression)
+	}
+	return re, nil
 }
