@@ -1,0 +1,1 @@
+{early: loaded, p1: included, p2: included, p3: included}

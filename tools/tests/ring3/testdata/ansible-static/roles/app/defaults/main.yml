@@ -1,0 +1,1 @@
+{of_app: shared, unit: app}

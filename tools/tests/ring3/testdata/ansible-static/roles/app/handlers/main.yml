@@ -1,0 +1,1 @@
+- {name: "restart {{ unit }}", systemd: {name: "{{ unit }}", state: restarted}}

@@ -1,0 +1,3 @@
+- shell: echo app >> /srv/t/order; touch /srv/t/app creates=/srv/t/app
+- set_fact: {runs: "{{ runs | default('') }}x"}
+- systemd: name=app enabled=y

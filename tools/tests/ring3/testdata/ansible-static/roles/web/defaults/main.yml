@@ -1,0 +1,1 @@
+{early: default, p6: default}

@@ -1,0 +1,1 @@
+{p4: role, p5: role}

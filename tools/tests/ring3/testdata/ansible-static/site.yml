@@ -1,0 +1,2 @@
+- import_playbook: variables.yml
+- import_playbook: modules.yml
