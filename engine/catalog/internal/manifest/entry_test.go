@@ -30,6 +30,7 @@ func TestKeepAndRecursiveAreValidated(t *testing.T) {
 		"type: directory, path: /srv/a, mode: keep, owner: keep, group: app, recursive: true": "",
 		"type: env, path: /a, vars: {}, mode: keep":                                           "",
 		"type: file, path: /a, content: x, mode: kept":                                        "octal",
+		"type: directory, path: /./etc, state: absent, force: true":                           "the system needs",
 		"type: directory, path: /, recursive: true":                                           "packages share",
 		"type: directory, path: /var/./lib/, recursive: true":                                 "packages share",
 	})

@@ -2,6 +2,7 @@ package validate
 
 import (
 	"cmp"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -83,9 +84,9 @@ func (f *fields) refuse(r *schema.Rule) {
 		if len(v.Fields) == 0 && v.Text == f.def.Field(r.Refuse).Fallback() {
 			return
 		}
-	case !r.Matching.Match(v.Text):
+	case !r.Matching.Match(v.Text) && (r.Refuse != "path" || !r.Matching.Match(path.Clean(v.Text))):
 		return
-	default:
+	case r.Matching.Match(v.Text):
 		hint = r.Matching.Compiled.ReplaceAllString(v.Text, hint)
 	}
 	f.Checker.At(v, document.RuleFields, f.at+"."+r.Refuse, r.Message, hint)
