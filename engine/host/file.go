@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 	"slices"
@@ -242,6 +243,14 @@ func (w *Writer) replace(ctx context.Context, name string, q replaceRequest,
 	owner, err := w.ownerOf(q.Access)
 	if err != nil {
 		return done{}, err
+	}
+	if keepsOmitted(res) && res.Text("mode") == "" {
+		// The group bits of a kept mode may be the mask of an ACL that the new file does not get.
+		if old, err := w.r.tree.CopyToEdit(q.Path, io.Discard, drift.MaxContentSize); err == nil {
+			if s, err := w.r.tree.Stat(q.Path); err == nil {
+				owner.Mode &^= s.Mode &^ old.Mode
+			}
+		}
 	}
 	e := Effect{Resource: res.ID, Name: name, Target: q.Path}
 	if w.r.keepsContent(res) {

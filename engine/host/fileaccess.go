@@ -36,6 +36,11 @@ func declaredAccess(res *drift.Resource) Access {
 	return Access{res.Text("mode"), res.Text("owner"), res.Text("group")}
 }
 
+// keepsOmitted reports whether a mode, owner or group that a declared record lacks means keep. That holds only for built-in types.
+func keepsOmitted(res *drift.Resource) bool {
+	return drift.TraitsOf(res.Type).Render != drift.RenderNone
+}
+
 // orThatOf fills the empty members with what a path has.
 func (a Access) orThatOf(s files.Stat) Access {
 	id := func(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
@@ -124,7 +129,7 @@ func (w *Writer) replaceForeign(ctx context.Context, p, kind string, a Access) (
 	}
 	if a.Owner == "" { // only the mode changes
 		kept := files.Stat{Info: fsys.Info{UID: w.r.cfg.Self, GID: w.r.cfg.Self}}
-		if res.CustomTraits == nil { // a built-in type omits what the manifest keeps
+		if keepsOmitted(res) {
 			if kept, err = w.r.tree.Stat(p); err != nil {
 				return false, err
 			}

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -18,16 +20,26 @@ func TestKeepAndRecursiveOwnership(t *testing.T) {
 		}
 	}
 	m.Shell(`cd /srv; printf x | tee all mode setid env; mkdir dir; chown 600:601 all mode setid env dir; chmod 660 all mode env; chmod 4755 setid; chmod 2770 dir; ln -s all link`)
+	// An ACL gives user 5 write access, and the group none. The mode shows the mask.
+	m.put("acl", "x")
+	const acl = "\x02\x00\x00\x00" + "\x01\x00\x06\x00\xff\xff\xff\xff" + "\x02\x00\x06\x00\x05\x00\x00\x00" + "\x04\x00\x00\x00\xff\xff\xff\xff" +
+		"\x10\x00\x06\x00\xff\xff\xff\xff" + "\x20\x00\x00\x00\xff\xff\xff\xff"
+	if err := unix.Setxattr(m.catalog+"/acl", "system.posix_acl_access", []byte(acl), 0); err != nil {
+		t.Fatal(err)
+	}
+	m.Shell("cp -a /c/acl /srv/acl; chown 600 /srv/acl")
+	stat("%a", "acl", "660")
 	const keep = ", mode: keep, owner: keep, group: keep}\n"
 	m.resources(`- {type: file, path: /srv/all, content: new, validate: "test $(stat -c %a:%u /srv/all) = 660:600"` + keep + "- {type: file, path: /srv/new, content: x" + keep +
 		"- {type: file, path: /srv/link, content: x" + keep + "- {type: env, path: /srv/env, vars: {A: b}" + keep +
-		"- {type: directory, path: /srv/newdir" + keep + `- {type: directory, path: /srv/dir, mode: keep, owner: keep}
+		"- {type: file, path: /srv/acl, content: new" + keep + "- {type: directory, path: /srv/newdir" + keep + `- {type: directory, path: /srv/dir, mode: keep, owner: keep}
 		- {type: file, path: /srv/mode, content: x, mode: "0600", owner: keep, group: keep}
 		- {type: file, path: /srv/setid, content: x, mode: keep}`)
 	if o := m.check("--validate"); o.code != 2 {
 		t.Errorf("the validator does not see the kept attributes: %s", o)
 	}
 	m.converge()
+	stat("%a", "acl", "600")
 	stat("%a:%u:%g", "all new link env newdir dir mode setid", "660:600:601 644:0:0 644:0:0 660:600:601 755:0:0 2770:600:0 600:600:601 755:0:0")
 
 	m.Shell(`cd /srv; mkdir -p t/a/b t/mount t/own out g; touch t/a/b/f t/bound t/own/f out/f g/f; ln t/a/b/f t/twin; mkfifo t/fifo; ln -s ../out t/link
