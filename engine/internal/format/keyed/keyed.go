@@ -10,7 +10,6 @@ import (
 	"gyrum.ai/engine/internal/format"
 	"gyrum.ai/engine/internal/format/ini"
 	"gyrum.ai/engine/internal/format/jsonfile"
-	"gyrum.ai/engine/internal/placeholder"
 )
 
 // Parse returns the entry that a declared record describes with its fields format, section, key and value.
@@ -58,7 +57,7 @@ func Expand(entry format.Entry, expand func(text, fallback string) (string, erro
 		}
 		return e, err
 	case jsonfile.Entry:
-		text, err := expand(string(e.Value), placeholder.JSON)
+		text, err := expand(string(e.Value), "json")
 		e.Value = []byte(text)
 		return e, err
 	}
