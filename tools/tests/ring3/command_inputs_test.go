@@ -16,9 +16,9 @@ func TestCommandsAsInputs(t *testing.T) {
 	}
 	m.Write("/srv/then", "")
 	m.resources(`
+		- {type: systemd_unit, name: a.service, state: started, restart_on: ["command:build"]}
 		- {type: command, id: "command:build", run: "echo >>/srv/built; . /srv/then", creates: /srv/built}
 		- {type: command, id: "command:copy", run: "wc -l </srv/built >/run/c", run_on: ["command:build"]}
-		- {type: systemd_unit, name: a.service, state: started, restart_on: ["command:build"]}
 		- {type: systemd_unit, name: b.service, state: started, reload_on: ["command:b*"]}
 	`)
 	const loaded, rerun = "cat /run/a /run/b /run/c | xargs", "--rerun=command:build"
