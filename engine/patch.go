@@ -141,10 +141,7 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 	p, o := e.patch, *plain
 	p.Unhealthy = sync.OnceValue(func() (problems []string) {
 		e.reader.Forget()
-		for _, f := range e.Examine(ctx) {
-			if !slices.Contains(e.Units(), strings.Fields(f.What)[0]) {
-				continue
-			}
+		for _, f := range e.ProbeUnits(ctx, true) {
 			problems = append(problems, strings.Join(slices.Insert(f.Details, 0, f.What), "\n"))
 		}
 		return problems
@@ -178,8 +175,12 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 		return result, nil
 	}
 	result.Executed.Patch = result.After.Patch
-	run := status.Run{ID: result.Executed.RunID, At: check.FinishedAt, ExitCode: result.ExitCode()}
-	result.Err = errors.Join(result.Err, e.SaveCheck(o.StateFS, check, plan.Selection{}), status.RecordApply(o.StateFS, e.StateDir(), run))
+	// The status gets the check of the whole catalog, since the patch's own reports omit earlier drift.
+	run := runOf(check)
+	run.ID = result.Executed.RunID
+	err = e.remember(o.StateFS, run, check, plan.Selection{}, false)
+	run.ExitCode = result.ExitCode()
+	result.Err = errors.Join(result.Err, err, status.RecordApply(o.StateFS, e.StateDir(), run))
 	if p.Rebooting() && result.ExitCode() == drift.ExitOK {
 		result.Err = patch.ScheduleReboot(ctx)
 		result.After.Patch.Rebooting = result.Err == nil

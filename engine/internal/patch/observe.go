@@ -53,9 +53,9 @@ func (p *Patch) upgrading() bool {
 
 func isUnit(r drift.Resource) bool { return r.Traits().OwnsA(drift.Unit) }
 
-// isRemark reports whether a decision needs no action from a patch. Health is probed at the end, when services have had time to start.
-func isRemark(verb drift.Verb, severity drift.Severity, reason drift.Reason) bool {
-	return verb == drift.Noop && severity == drift.SeverityWarn || reason.Code == "unhealthy"
+// isRemark reports whether an item only informs.
+func isRemark(verb drift.Verb, severity drift.Severity) bool {
+	return verb == drift.Noop && severity == drift.SeverityWarn
 }
 
 // Warm loads nothing, because most patches run no apply module.
@@ -89,7 +89,8 @@ func (o observer) Diff(ctx context.Context, typ string, in []drift.DiffInput) ([
 		func(in drift.DiffInput) *drift.Decision { return o.decide(ctx, in.Resource.ID) },
 		func(in []drift.DiffInput) ([]*drift.Decision, error) { return o.plugins.Diff(ctx, typ, in) })
 	for i, d := range decisions {
-		if d != nil && isRemark(d.Verb, d.Severity, d.Reason) {
+		// Health is probed at the end, when a service that its package restarted has had time to start.
+		if d != nil && (isRemark(d.Verb, d.Severity) || d.Reason.Code == "unhealthy" && string(d.Params) == `{"restart":true}`) {
 			decisions[i] = nil
 		}
 	}

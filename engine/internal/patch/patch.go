@@ -132,7 +132,7 @@ func (p *Patch) Prepare(ctx context.Context, t plan.Target, check *drift.Report)
 func (p *Patch) noteResources(ctx context.Context, check *drift.Report) error {
 	differs, inSync := map[string]bool{}, map[string]string{}
 	for _, it := range check.Items {
-		differs[it.Resource.ID] = !isRemark(it.Action.Verb, it.Severity, it.Reason)
+		differs[it.Resource.ID] = !isRemark(it.Action.Verb, it.Severity)
 	}
 	for _, r := range p.declared {
 		if r.Role == drift.PatchRole || r.ID == drift.RebootID {

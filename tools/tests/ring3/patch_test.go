@@ -84,6 +84,7 @@ func TestPatchChoosesVersions(t *testing.T) {
 	m.patched(0, "--security", "--confirm-plan", security.PlanHash)
 	const before = "fix=3 held=1 kernel=1 needy=1 pinned=1 plain=1 rival=1"
 	m.printsWords(patchLevel, before)
+	m.mentionsAll(m.Shell("gyrum show last"), "p-fix")
 
 	tested, _ := m.patched(2, "--dry-run", "--rehearse")
 	fixed := "--versions=" + strings.Join(tested.Patch.Versions, ",")
@@ -124,7 +125,7 @@ func (m *managed) patchedLibrary(version, postinst string, control ...string) re
 func bootWithLibrary(t *testing.T) *managed {
 	m := boot(t)
 	m.patchRepository("main", m.patchedLibrary("1", ""), debOf("p-app", "1", "Depends: p-lib (= 1)"))
-	m.Shell("apt-get update; apt-get install -y p-app; touch /run/healthy")
+	m.Shell("apt-get update; apt-get install -y p-app")
 	for _, name := range []string{"web", "enabled", "foreign"} {
 		m.unit(name+".service", "[Service]\nEnvironment=LD_PRELOAD=/usr/lib/libp.so\nExecStartPre=cp /usr/share/p.conf /run/%N.read\nExecStart=sleep infinity\n"+
 			"[Install]\nWantedBy=multi-user.target\n")
@@ -176,7 +177,7 @@ func TestPatchRestartsAndReboots(t *testing.T) {
 	m.patched(1, "--reboot", "--auto-confirm")
 	m.printsWords("cat /usr/share/p.conf", "ours")
 	m.patchRepository("main", m.patchedLibrary("4", "systemctl stop enabled"))
-	m.mentionsAll(m.Shell("gyrum patch --catalog /c --auto-confirm"), "restart these yourself: foreign.service")
+	m.mentionsAll(m.Shell("gyrum patch --catalog /c --auto-confirm"), "restart these or reboot: foreign.service")
 	m.assertRenewed()
 	m.mentionsAll(m.Try("gyrum status").Stdout, "A reboot is due", "/etc/edited")
 	m.patched(3, "--reboot")
@@ -213,4 +214,29 @@ func TestPatchContinuesAfterAKill(t *testing.T) {
 	}
 	m.Write("/etc/p.conf", "edited later\n")
 	m.patched(0, "--versions=none")
+}
+
+func TestPatchProbesHealth(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := boot(t)
+	m.patchRepository("main", debOf("p-lib", "1"))
+	m.unit("port.socket", "[Socket]\nListenStream=127.0.0.1:8080\n")
+	m.unit("port.service", "[Service]\nExecStart=sleep infinity\n")
+	m.unit("web.service", "[Service]\nExecStart=sleep infinity\n")
+	m.Shell("apt-get update; systemctl start port.socket")
+	m.resources(`
+		- {type: package, name: p-lib}
+		- {type: systemd_unit, name: web.service, state: started, health: {tcp: 8080, timeout: 3s}}
+		- {type: command, id: "command:migrate", run: "cat /usr/share/p.conf >/run/migrated || true", run_on: ["package:p-lib"]}`)
+	m.converge()
+	m.patchRepository("main", m.patchedLibrary("2", "systemctl stop port.socket port.service; touch /run/reboot-required"))
+	for _, flags := range [][]string{{"--reboot", "--auto-confirm"}, nil} { // the second run has nothing to install
+		if after, out := m.patched(1, flags...); len(after.Patch.Unhealthy) != 1 || after.Patch.Rebooting {
+			t.Error(out)
+		}
+	}
+	m.printsWords("! systemctl -q is-active gyrum-reboot.timer && cat /run/migrated", "2")
+	m.Shell("systemctl start port.socket")
+	m.patched(0)
 }

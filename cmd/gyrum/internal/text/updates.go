@@ -64,7 +64,7 @@ func (s Style) patchNotes(b *strings.Builder, p *drift.Patch) {
 		s.paragraph(b, "earlier drift, left to gyrum apply: "+strings.Join(p.Drifted, ", "))
 	}
 	if len(p.Unmanaged) > 0 && !p.Rebooting {
-		s.paragraph(b, "left running with old libraries; restart these yourself: "+strings.Join(p.Unmanaged, ", "))
+		s.paragraph(b, "left running with old libraries; restart these or reboot: "+strings.Join(p.Unmanaged, ", "))
 	}
 	if p.Rebooting {
 		s.paragraph(b, "rebooting in a few seconds: "+p.RebootDue)
