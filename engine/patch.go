@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -180,6 +181,9 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 	run.ID = result.Executed.RunID
 	err = e.remember(o.StateFS, run, check, plan.Selection{}, false)
 	run.ExitCode = result.ExitCode()
+	if known, _ := status.Read(o.StateFS, e.StateDir()); known != nil && known.Apply != nil {
+		run.Follows = cmp.Or(known.Apply.Follows, known.Apply.ID) // the agent must still respect an undo
+	}
 	result.Err = errors.Join(result.Err, err, status.RecordApply(o.StateFS, e.StateDir(), run))
 	if p.Rebooting() && result.ExitCode() == drift.ExitOK {
 		result.Err = patch.ScheduleReboot(ctx)

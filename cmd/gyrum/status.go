@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -76,7 +77,13 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		s.Applying = err.Error()
 		s.Interrupted = nil
 	}
-	s.Updates = (&updates.Reader{CacheDir: p.cacheDir()}).Read(cmd.Context())
+	ctx := cmd.Context()
+	if metrics { // a slow apt must not cost a scrape all other metrics: its unit ends after 10 seconds
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, 6*time.Second)
+		defer cancel()
+	}
+	s.Updates = (&updates.Reader{CacheDir: p.cacheDir()}).Read(ctx)
 	if metrics {
 		fmt.Fprint(p.out, text.Metrics(s))
 		return nil

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -383,7 +384,7 @@ func (m *thisMachine) isUndone(last *status.Run, planned *drift.Report) bool {
 	if last == nil || last.Catalog.Digest != planned.Catalog.Digest {
 		return false
 	}
-	log, err := journal.Read(fsys.System("/"), m.StateDir(), last.ID)
+	log, err := journal.Read(fsys.System("/"), m.StateDir(), cmp.Or(last.Follows, last.ID))
 	return err == nil && undo.TookBack(log, engine.Types(m.Plugins()), planned)
 }
 

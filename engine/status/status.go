@@ -59,6 +59,8 @@ type Run struct {
 	Catalog  drift.Catalog `json:"catalog"`
 	// Interrupted lists the actions of earlier applies that an apply has not finished either.
 	Interrupted []drift.Interrupted `json:"interrupted,omitempty"`
+	// Follows is set for a patch. It is the id of the last apply, undo or cleanup before it.
+	Follows string `json:"follows,omitempty"`
 }
 
 // Difference is a resource that was not in its declared state.

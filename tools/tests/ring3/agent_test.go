@@ -276,6 +276,11 @@ func enforced(o *observed) {
 	if r := o.Run("gyrum", "agent", "status"); !strings.Contains(r.Stdout, "an undo reverted these changes") {
 		o.t.Errorf("status after an undo: %s", r)
 	}
+	o.patched(0, "--versions=none")
+	o.Shell("systemctl restart gyrum-agent.service")
+	if restored(5 * time.Second) {
+		o.t.Error("after a patch, the agent brings back what an undo took back")
+	}
 	o.resources("- {type: file, path: /srv/m/5, content: z}")
 	for end := time.Now().Add(45 * time.Second); content() != "z"; time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(end) {

@@ -221,22 +221,21 @@ func TestPatchProbesHealth(t *testing.T) {
 	realhost.OneRelease(t)
 	m := boot(t)
 	m.patchRepository("main", debOf("p-lib", "1"))
-	m.unit("port.socket", "[Socket]\nListenStream=127.0.0.1:8080\n")
-	m.unit("port.service", "[Service]\nExecStart=sleep infinity\n")
-	m.unit("web.service", "[Service]\nExecStart=sleep infinity\n")
-	m.Shell("apt-get update; systemctl start port.socket")
+	m.Write("/web.pl", `use IO::Socket::INET; $s = IO::Socket::INET->new(LocalPort => 8080, Listen => 99, ReuseAddr => 1) unless -e "/run/sick"; sleep`)
+	m.unit("web.service", "[Service]\nExecStart=perl /web.pl\n")
+	m.Shell("apt-get update")
 	m.resources(`
 		- {type: package, name: p-lib}
-		- {type: systemd_unit, name: web.service, state: started, health: {tcp: 8080, timeout: 3s}}
+		- {type: systemd_unit, name: web.service, state: started, health: {tcp: 8080, timeout: 10s}}
 		- {type: command, id: "command:migrate", run: "cat /usr/share/p.conf >/run/migrated || true", run_on: ["package:p-lib"]}`)
 	m.converge()
-	m.patchRepository("main", m.patchedLibrary("2", "systemctl stop port.socket port.service; touch /run/reboot-required"))
+	m.patchRepository("main", m.patchedLibrary("2", "touch /run/sick /run/reboot-required; systemctl restart web"))
 	for _, flags := range [][]string{{"--reboot", "--auto-confirm"}, nil} { // the second run has nothing to install
 		if after, out := m.patched(1, flags...); len(after.Patch.Unhealthy) != 1 || after.Patch.Rebooting {
 			t.Error(out)
 		}
 	}
 	m.printsWords("! systemctl -q is-active gyrum-reboot.timer && cat /run/migrated", "2")
-	m.Shell("systemctl start port.socket")
+	m.Shell("rm /run/sick; systemctl restart web")
 	m.patched(0)
 }

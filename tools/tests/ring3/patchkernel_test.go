@@ -27,6 +27,7 @@ test "$(cat /first-boot)" != "$(cat /proc/sys/kernel/random/boot_id)"
 systemctl is-active web.service
 gyrum check
 gyrum history verify
+gyrum status
 gyrum status --metrics
 gyrum patch --reboot
 echo "second boot passed"
