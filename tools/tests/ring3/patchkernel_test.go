@@ -78,7 +78,7 @@ func TestSoakKernelReboot(t *testing.T) {
 	m.resources("- {type: systemd_unit, name: web.service, state: started, enabled: true}")
 	m.Write("/vm/guest.sh", kernelGuest)
 	m.Write("/vm/etc/systemd/system/web.service", "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n")
-	m.Write("/vm/etc/systemd/system/guest.service", "[Unit]\nAfter=web.service dbus.service\n[Service]\nExecStart=sh -c 'sh -e /guest.sh; systemctl poweroff'\nStandardOutput=tty\n")
+	m.Write("/vm/etc/systemd/system/guest.service", "[Unit]\nAfter=web.service dbus.service\n[Service]\nExecStart=sh -c 'sh -e /guest.sh 2>&1 | cat; systemctl poweroff'\nStandardOutput=tty\n")
 	m.Shell("cp -r /c /vm/; echo t >/vm/etc/hostname; chroot /vm apt-get update && chroot /vm apt-get install -y p-kernel=" + kernels[0])
 	sh("mke2fs -q -t ext4 -d root disk 1500M")
 
