@@ -5,7 +5,7 @@ package gyrum
 import "list"
 
 // The closed set of resource types.
-#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job or setting")
+#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | "sysctl" | "nftables_table" | "ufw_rule" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table or ufw_rule")
 
 // What restart_on, reload_on and run_on may name: resources, or patterns of them.
 #RestartOn: =~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):." | error("R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource")
@@ -38,7 +38,7 @@ import "list"
 		if Self.mutually_exclusive != _|_ if (Self.mutually_exclusive & [...]) == _|_ {mutually_exclusive: error("wrong-type: mutually_exclusive: a list")}
 		if Self.mutually_exclusive[0] != _|_ for i, x in Self.mutually_exclusive if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"mutually_exclusive[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): mutually_exclusive[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.resources != _|_ if (Self.resources & [...]) == _|_ {resources: error("wrong-type: resources: a list")}
-		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job or setting")}
+		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table or ufw_rule")}
 		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] != _|_ for w in [
 			for k, y in x if (#may[x.type][k] & y) == _|_ if (#or[x.type][k] & y) == _|_ {(#says & {#x: x, #k: k}).found},
 			for k, _ in #must[x.type] if x[k] == _|_ {["\(k)", "missing-field", "\(k): it is required"]},
@@ -144,6 +144,18 @@ import "list"
 				] {w},
 				if x.secrets != _|_ if (x.secrets & {...}) == _|_ {["secrets", "wrong-value", "secrets: a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"]},
 			] {w},
+			if x.type == "sysctl" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.value == _|_ {["value", "missing-field", "value: it is required"]},
+				if x.file != _|_ if ("/etc/sysctl.d/zz-gyrum-\(x.name).conf" & string) != _|_ if x.file != "/etc/sysctl.d/zz-gyrum-\(x.name).conf" {["file", "wrong-value", "file: it is derived from other fields; leave it out"]},
+			] {w},
+			if x.type == "nftables_table" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.rules == _|_ {["rules", "missing-field", "rules: it is required"]},
+				if x.path != _|_ if ("/etc/gyrum-nftables/\(x.family)-\(x.name).nft" & string) != _|_ if x.path != "/etc/gyrum-nftables/\(x.family)-\(x.name).nft" {["path", "wrong-value", "path: it is derived from other fields; leave it out"]},
+				if x.path == _|_ if ("/etc/gyrum-nftables/\(x.family)-\(x.name).nft" & string) != _|_ if ("/etc/gyrum-nftables/\(x.family)-\(x.name).nft" & #Path) == _|_ {["path", "wrong-value", "path: it would be a path that is not allowed; it is derived from other fields, change those"]},
+			] {w},
+			if x.type == "ufw_rule" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.port == _|_ if x.from == _|_ if x.to == _|_ if x.interface == _|_ if x.policy == _|_ if x.previous == _|_ {["port", "missing-field", "port: it is required"]},
+			] {w},
 			if x.id != _|_ for w in [
 				if x.type == "package" if (x.name & string) != _|_ if x.id != "package:\(x.name)" {["id", "wrong-value", "id: the id of a package is package:<name>, exactly"]},
 				if x.type == "file" if (x.path & string) != _|_ if x.id != "file:\(x.path)" {["id", "wrong-value", "id: the id of a file is file:<path>, exactly"]},
@@ -160,6 +172,9 @@ import "list"
 				if x.type == "apt_source" if (x.path & string) != _|_ if x.id != "apt_source:\(x.path)" {["id", "wrong-value", "id: the id of an apt source is apt_source:<path>, exactly"]},
 				if x.type == "cron_job" if (x.name & string) != _|_ if x.id != "cron_job:\(x.name)" {["id", "wrong-value", "id: the id of a cron job is cron_job:<name>, exactly"]},
 				if x.type == "setting" if (x.path & string) != _|_ if (x.section & string) != _|_ if (x.key & string) != _|_ if x.id != "setting:\(x.path)#\(x.section).\(x.key)" {["id", "wrong-value", "id: the id of a setting is setting:<path>#<section>.<key>, exactly"]},
+				if x.type == "sysctl" if (x.name & string) != _|_ if x.id != "sysctl:\(x.name)" {["id", "wrong-value", "id: the id of a kernel parameter is sysctl:<name>, exactly"]},
+				if x.type == "nftables_table" if (x.family & string) != _|_ if (x.name & string) != _|_ if x.id != "nftables_table:\(x.family)#\(x.name)" {["id", "wrong-value", "id: the id of a table is nftables_table:<family>#<name>, exactly"]},
+				if x.type == "ufw_rule" if (x.name & string) != _|_ if x.id != "ufw_rule:\(x.name)" {["id", "wrong-value", "id: the id of a ufw rule is ufw_rule:<name>, exactly"]},
 			] {w},
 		] {"resources[\(i)]": "\(w[0])": error("\(w[1]): \((#who & {#x: x}).id): \(w[2])")}
 	}
@@ -310,22 +325,25 @@ import "list"
 }
 #mustCatalog: {}
 
-#keyedBy: package:      "name"
-#keyedBy: file:         "path"
-#keyedBy: directory:    "path"
-#keyedBy: systemd_unit: "name"
-#keyedBy: env:          "path"
-#keyedBy: command:      ""
-#keyedBy: symlink:      "path"
-#keyedBy: group:        "name"
-#keyedBy: user:         "name"
-#keyedBy: download:     "path"
-#keyedBy: membership:   "user#group"
-#keyedBy: ssh_key:      "user#name"
-#keyedBy: line:         "path#key"
-#keyedBy: apt_source:   "path"
-#keyedBy: cron_job:     "name"
-#keyedBy: setting:      "path#section#key"
+#keyedBy: package:        "name"
+#keyedBy: file:           "path"
+#keyedBy: directory:      "path"
+#keyedBy: systemd_unit:   "name"
+#keyedBy: env:            "path"
+#keyedBy: command:        ""
+#keyedBy: symlink:        "path"
+#keyedBy: group:          "name"
+#keyedBy: user:           "name"
+#keyedBy: download:       "path"
+#keyedBy: membership:     "user#group"
+#keyedBy: ssh_key:        "user#name"
+#keyedBy: line:           "path#key"
+#keyedBy: apt_source:     "path"
+#keyedBy: cron_job:       "name"
+#keyedBy: setting:        "path#section#key"
+#keyedBy: sysctl:         "name"
+#keyedBy: nftables_table: "family#name"
+#keyedBy: ufw_rule:       "name"
 
 // What the fields of each resource type may hold.
 #may: {
@@ -524,6 +542,42 @@ import "list"
 		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
 		state:    =~"^(present|absent)$"
 	}
+	sysctl: {
+		type:    =~"^(sysctl)$"
+		id:      string
+		name:    (=~"^[a-z][a-z0-9_]{0,15}(\\.[A-Za-z0-9_][A-Za-z0-9_@:+/-]{0,63}){1,7}$")
+		value:   (#Text & =~"^[\\t -~]{0,1000}$")
+		running: (#Text & =~"^[\\t -~]{0,1000}$")
+		state:   =~"^(present|absent)$"
+		file:    string
+	}
+	nftables_table: {
+		type:   =~"^(nftables_table)$"
+		id:     string
+		family: =~"^(inet|ip|ip6|arp|bridge|netdev)$"
+		name:   (=~"^[A-Za-z][A-Za-z0-9_-]{0,63}$")
+		rules:  (#Text)
+		state:  =~"^(present|absent)$"
+		path:   string
+	}
+	ufw_rule: {
+		type:          =~"^(ufw_rule)$"
+		id:            string
+		name:          (=~"^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$")
+		action:        =~"^(allow|deny|reject|limit)$"
+		direction:     =~"^(in|out)$"
+		port:          (int & >=1 & <=65535)
+		proto:         =~"^(any|tcp|udp)$"
+		from:          (=~"^(any|[0-9A-Fa-f:.]+(/[0-9]{1,3})?)$")
+		to:            (=~"^(any|[0-9A-Fa-f:.]+(/[0-9]{1,3})?)$")
+		interface:     (=~"^[A-Za-z0-9][A-Za-z0-9_.-]{0,14}$")
+		policy:        =~"^(deny|reject|allow)$"
+		outgoing:      =~"^(deny|reject|allow)$"
+		routed:        =~"^(deny|reject|allow)$"
+		only_declared: (bool)
+		previous:      (#Text)
+		state:         =~"^(present|absent)$"
+	}
 }
 
 // What they may hold instead.
@@ -537,6 +591,8 @@ import "list"
 	line: validate: (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
 	setting: section: ([...(=~"^[^\\x00-\\x1f\\x7f]+$")])
 	setting: validate: (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
+	sysctl: value:  (int & >=-9007199254740991 & <=9007199254740991)
+	ufw_rule: port: (=~"^[0-9]{1,5}(:[0-9]{1,5})?(,[0-9]{1,5}(:[0-9]{1,5})?)*$")
 }
 
 // The fields that each resource type must have.
@@ -596,6 +652,16 @@ import "list"
 		path:   true
 		format: true
 		key:    true
+	}
+	sysctl: {type: true
+		name: true
+	}
+	nftables_table: {type: true
+		family: true
+		name:   true
+	}
+	ufw_rule: {type: true
+		name: true
 	}
 }
 
@@ -796,6 +862,42 @@ import "list"
 		validate: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
 		state:    "present or absent"
 	}
+	sysctl: {
+		type:    "sysctl"
+		id:      "the id of a kernel parameter is sysctl:<name>, exactly"
+		name:    "a name with dots and without wildcards, such as net.ipv4.ip_forward or net.ipv4.conf.eth0/100.rp_filter"
+		value:   "an integer, or one line in quotes without a literal secret (R11); write 1 or 0 for true or false, and quote numbers of 16 digits or more"
+		running: "one line in quotes, without a literal secret (R11)"
+		state:   "present or absent"
+		file:    "a string, in quotes where it looks like something else"
+	}
+	nftables_table: {
+		type:   "nftables_table"
+		id:     "the id of a table is nftables_table:<family>#<name>, exactly"
+		family: "inet, ip, ip6, arp, bridge or netdev"
+		name:   "a letter, followed by at most 63 letters, digits, hyphens and underscores"
+		rules:  "a string without a literal secret (R11)"
+		state:  "present or absent"
+		path:   "a string, in quotes where it looks like something else"
+	}
+	ufw_rule: {
+		type:          "ufw_rule"
+		id:            "the id of a ufw rule is ufw_rule:<name>, exactly"
+		name:          "at most 100 letters, digits, dots, hyphens and underscores"
+		action:        "allow, deny, reject or limit"
+		direction:     "in or out"
+		port:          "a port from 1 to 65535, or a string such as \"80,443\" or \"6000:6007\""
+		proto:         "any, tcp or udp"
+		from:          "an IP address, a network such as 10.0.0.0/8, or any"
+		to:            "an IP address, a network such as 10.0.0.0/8, or any"
+		interface:     "the name of a network interface"
+		policy:        "deny, reject or allow"
+		outgoing:      "deny, reject or allow"
+		routed:        "deny, reject or allow"
+		only_declared: "true or false, without quotes"
+		previous:      "a string that gyrum undo wrote"
+		state:         "present or absent"
+	}
 }
 
 // The paths that types make of other fields.
@@ -803,6 +905,10 @@ import "list"
 	cron_job: {
 		#x:   _
 		path: "/etc/cron.d/\(#x.name)"
+	}
+	nftables_table: {
+		#x:   _
+		path: "/etc/gyrum-nftables/\(#x.family)-\(#x.name).nft"
 	}
 }
 
@@ -878,6 +984,18 @@ import "list"
 	}
 	setting: {
 		state: "present"
+	}
+	sysctl: {
+		state: "present"
+	}
+	nftables_table: {
+		state: "present"
+	}
+	ufw_rule: {
+		action:    "allow"
+		direction: "in"
+		proto:     "any"
+		state:     "present"
 	}
 }
 
@@ -1077,5 +1195,41 @@ import "list"
 		create: string
 		validate: string | [...]
 		state: string
+	}
+	sysctl: {
+		type:    string
+		id:      string
+		name:    string
+		value:   string | int
+		running: string
+		state:   string
+		file:    string
+	}
+	nftables_table: {
+		type:   string
+		id:     string
+		family: string
+		name:   string
+		rules:  string
+		state:  string
+		path:   string
+	}
+	ufw_rule: {
+		type:          string
+		id:            string
+		name:          string
+		action:        string
+		direction:     string
+		port:          int | string
+		proto:         string
+		from:          string
+		to:            string
+		interface:     string
+		policy:        string
+		outgoing:      string
+		routed:        string
+		only_declared: bool
+		previous:      string
+		state:         string
 	}
 }

@@ -30,7 +30,7 @@ package gyrum
 	// Fields besides the renderer's that have the meaning they have in the built-in types, such as validate.
 	interprets?: [...#field]
 	// Checks against other resources and the host.
-	conflicts?: [..."accounts" | "account_id" | "membership" | "ssh_key" | "apt_repository"]
+	conflicts?: [..."accounts" | "account_id" | "membership" | "ssh_key" | "apt_repository" | "sysctl" | "nftables" | "ufw"]
 	// The actions with which this type's may be performed together. It must fit owns, which also gives the default.
 	batch?: "none" | "files" | "packages" | "units"
 	// How undo and cleanup take a change back. restore: the engine reverts what the journal recorded. redeclare: the plugin applies the

@@ -511,4 +511,85 @@ import (
 			validate: {program: "validate", message: "the program's name is empty", hint: "name the program first, its arguments after it", brief: "the list's first string is the program, and not empty"}
 		}
 	}
+
+	// A kernel parameter: its running value and its value at boot.
+	sysctl: {
+		@synonyms(kernel_parameter)
+		type!: "sysctl"
+		// sysctl:<name>; optional.
+		id?: "sysctl:\(name)" | error("the id of a kernel parameter is sysctl:<name>, exactly")
+		// The parameter, as `sysctl -a` prints it. A dot in an interface name is written as a slash.
+		name!: =~"^[a-z][a-z0-9_]{0,15}(\\.[A-Za-z0-9_][A-Za-z0-9_@:+/-]{0,63}){1,7}$" | error("a name with dots and without wildcards, such as net.ipv4.ip_forward or net.ipv4.conf.eth0/100.rp_filter")
+		// The value. Separate several numbers with spaces.
+		value?: #Text & =~"^[\\t -~]{0,1000}$" | int & >=-9007199254740991 & <=9007199254740991 | error("an integer, or one line in quotes without a literal secret (R11); write 1 or 0 for true or false, and quote numbers of 16 digits or more")
+		// The running value, if it is to differ from the one at boot. Undo and cleanup use it.
+		running?: #Text & =~"^[\\t -~]{0,1000}$" | error("one line in quotes, without a literal secret (R11)")
+		// Whether gyrum sets the parameter at boot.
+		state: *"present" | "absent" | error("present or absent")
+		// The file that sets it. It is derived, so omit it.
+		file: "/etc/sysctl.d/zz-gyrum-\(strings.Replace(name, "/", "%", -1)).conf"
+
+		#rules: value: {need: ["value"], when: state: "present", message: "value is required", hint: "give value: what sysctl -n should print"}
+	}
+
+	// One whole nftables table, in the kernel and at boot.
+	nftables_table: {
+		@synonyms(nftables, nft, iptables, firewall)
+		type!: "nftables_table"
+		// nftables_table:<family>#<name>; optional.
+		id?: "nftables_table:\(family)#\(name)" | error("the id of a table is nftables_table:<family>#<name>, exactly")
+		// The address family. `inet` covers IPv4 and IPv6.
+		family!: "inet" | "ip" | "ip6" | "arp" | "bridge" | "netdev" | error("inet, ip, ip6, arp, bridge or netdev")
+		// The name of the table.
+		name!: =~"^[A-Za-z][A-Za-z0-9_-]{0,63}$" | error("a letter, followed by at most 63 letters, digits, hyphens and underscores")
+		// The chains, sets and other objects between the table's braces, in the syntax of nft(8).
+		rules?: #Text | error("a string without a literal secret (R11)")
+		// Whether the table exists.
+		state: *"present" | "absent" | error("present or absent")
+		// The script that loads it. It is derived, so omit it.
+		path: "/etc/gyrum-nftables/\(family)-\(name).nft"
+
+		#rules: rules: {need: ["rules"], when: state: "present", message: "rules is required", hint: "give rules: the chains and sets of the table"}
+	}
+
+	// A rule of the firewall ufw, or its default policy.
+	ufw_rule: {
+		@synonyms(ufw)
+		type!: "ufw_rule"
+		// ufw_rule:<name>; optional.
+		id?: "ufw_rule:\(name)" | error("the id of a ufw rule is ufw_rule:<name>, exactly")
+		// A name, unique on the host. It appears in the rule's comment.
+		name!: =~"^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$" | error("at most 100 letters, digits, dots, hyphens and underscores")
+		// What happens to matching traffic. `limit` rejects an address from its sixth connection in 30 seconds.
+		action: *"allow" | "deny" | "reject" | "limit" | error("allow, deny, reject or limit")
+		// Whether the rule matches incoming or outgoing traffic.
+		direction: *"in" | "out" | error("in or out")
+		// The destination port. A list or a range requires `proto`.
+		port?: int & >=1 & <=65535 | =~"^[0-9]{1,5}(:[0-9]{1,5})?(,[0-9]{1,5}(:[0-9]{1,5})?)*$" | error("a port from 1 to 65535, or a string such as \"80,443\" or \"6000:6007\"")
+		// The protocol.
+		proto: *"any" | "tcp" | "udp" | error("any, tcp or udp")
+		// The source address or network.
+		from?: =~"^(any|[0-9A-Fa-f:.]+(/[0-9]{1,3})?)$" | error("an IP address, a network such as 10.0.0.0/8, or any")
+		// The destination address or network.
+		to?: =~"^(any|[0-9A-Fa-f:.]+(/[0-9]{1,3})?)$" | error("an IP address, a network such as 10.0.0.0/8, or any")
+		// The network interface.
+		interface?: =~"^[A-Za-z0-9][A-Za-z0-9_.-]{0,14}$" | error("the name of a network interface")
+		// The default for incoming traffic. The resource with this field enables ufw.
+		policy?: "deny" | "reject" | "allow" | error("deny, reject or allow")
+		// With `policy`: the default for outgoing traffic; `allow` if omitted.
+		outgoing?: "deny" | "reject" | "allow" | error("deny, reject or allow")
+		// With `policy`: the default for forwarded traffic; `deny` if omitted.
+		routed?: "deny" | "reject" | "allow" | error("deny, reject or allow")
+		// With `policy`: whether undeclared ufw rules are deleted; `true` if omitted.
+		only_declared?: bool | error("true or false, without quotes")
+		// The earlier rules that an undo restores. Omit it.
+		previous?: #Text | error("a string that gyrum undo wrote")
+		// Whether the rule exists. With `policy`: whether ufw is enabled.
+		state: *"present" | "absent" | error("present or absent")
+
+		#rules: port: {
+			need: ["port", "from", "to", "interface", "policy", "previous"], when: state: "present"
+			message: "port, from, to, interface or policy is required", hint: "give port: 443, or policy: deny for the default"
+		}
+	}
 }

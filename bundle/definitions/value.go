@@ -291,6 +291,11 @@ func hint(e ast.Expr) (string, bool) {
 
 // constant returns the value of a string, a number or a boolean.
 func constant(e ast.Expr) (any, error) {
+	if minus, ok := e.(*ast.UnaryExpr); ok && minus.Op == token.SUB {
+		if lit, ok := minus.X.(*ast.BasicLit); ok && lit.Kind == token.INT {
+			return strconv.ParseInt("-"+lit.Value, 10, 64)
+		}
+	}
 	lit, ok := e.(*ast.BasicLit)
 	if !ok {
 		return nil, fmt.Errorf("%T is not a literal", e)

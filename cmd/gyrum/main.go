@@ -31,6 +31,7 @@ func main() {
 	collectLater()
 	process.IgnoreCaller()
 	serveTape()
+	serveFirewall()
 	rehearse.Serve()
 	// If the reader of a pipe exits, SIGPIPE would kill an apply in the middle. With a handler, the write fails with EPIPE
 	// instead. We do not ignore the signal, because the commands that an apply runs would inherit that.

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/engine/internal/firewall"
 )
 
 // Secrets resolves references to secrets. Package secret has the implementation.
@@ -36,6 +37,8 @@ type ReadConfig struct {
 	Packages Packages
 	Units    Units
 	Secrets  Secrets
+	// Firewall is nil for a host whose kernel cannot be asked.
+	Firewall firewall.Lister
 	// Labels is nil for a host without SELinux support.
 	Labels Labels
 }
@@ -60,6 +63,7 @@ type Reader struct {
 	formerOnce sync.Once
 	// lineTexts has files in which resources manage lines.
 	lineTexts texts
+	listings  listings
 	managed   managedPaths
 	logged    inputLogCache
 	// made and ignored are those of Spare.
@@ -124,6 +128,7 @@ func (r *Reader) Forget() {
 // CloseFolders closes the directories that are cached. While one is open, its file system cannot be unmounted. An effect may replace one.
 func (r *Reader) CloseFolders() {
 	r.lineTexts.forget()
+	r.listings.forget()
 	r.managed.forget()
 	r.tree.DirCache.Forget()
 	r.own.DirCache.Forget()

@@ -28,6 +28,8 @@ type WriteConfig struct {
 	Units    UnitWriter
 	Commands Commands
 	Accounts AccountWriter
+	// Kernel is nil for a host whose kernel cannot be changed.
+	Kernel KernelWriter
 	// Validation runs the commands that validate new files.
 	Validation Validation
 	// CommandEnv returns the whole environment of a command, sorted, for the variables that the resource declares.

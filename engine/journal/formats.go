@@ -27,6 +27,7 @@ var stateFormats = []stateFormat{
 	{"commands.json", "format", 1},
 	{"input-changes.json", "format", 1},
 	{"patch.json", "format", 1},
+	{"kernel.json", "format", 1},
 	{"ports.json", "format", 1},
 	{"reload-due.json", "format", 1},
 	{"secret-places.json", "format", 1},

@@ -25,6 +25,8 @@ type Changes struct {
 	// accounts has the users and groups that the steps change, in the form of a footprint.
 	accounts    map[string]bool
 	wide, units bool
+	// kernel is set if a step changes kernel parameters or ufw, and tables if one may write a drop-in of nftables.service.
+	kernel, tables bool
 }
 
 // ChangesOf indexes those of the steps that act.
@@ -46,6 +48,8 @@ func (c *Changes) Add(s *Step) {
 	}
 	f := s.footprint
 	c.wide = c.wide || f.wide
+	c.kernel = c.kernel || s.sharesKernel()
+	c.tables = c.tables || s.Resource.Traits().Checks(drift.ConflictNftables)
 	c.units = c.units || f.unit != ""
 	for _, account := range f.accounts {
 		c.accounts[account] = true
@@ -169,10 +173,21 @@ func (c *Changes) Disturb(s *Step) bool {
 		return true
 	case len(c.accounts) > 0 && f.path != "" && c.renamesOwner(s):
 		return true
+	case s.sharesKernel() && (c.kernel || c.units || len(c.touched) > 0), c.units && s.Resource.Traits().Checks(drift.ConflictNftables):
+		return true // files configure the kernel, and units load them
+	case c.tables && f.unit == "nftables.service":
+		return true
 	case c.units && f.unit != "": // units start and stop each other, so an action on one counts as an action on all of them
 		return true
 	}
 	return len(c.inputsOf(s)) > 0
+}
+
+// sharesKernel reports whether the step's state depends on that of similar resources: one kernel parameter can reset others, ufw's
+// rules are in one list, and ufw sets parameters when it starts.
+func (s *Step) sharesKernel() bool {
+	traits := s.Resource.Traits()
+	return traits.Checks(drift.ConflictSysctl) || traits.Checks(drift.ConflictUFW)
 }
 
 // renamesOwner reports whether what is at a path may belong to another name now, although nobody has touched it: without its account an owner

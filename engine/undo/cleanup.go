@@ -112,7 +112,7 @@ func (t *thing) follow(was *thing, undo bool) {
 	switch {
 	case undo && isNew: // it also brings back what was there before gyrum
 		t.created, t.replaced = was != nil && was.created, was != nil && was.replaced
-	case was == nil || was.gone || isNew && (t.Kind.IsPath() || t.Kind == ""):
+	case was == nil || was.gone || isNew && (t.Kind.IsPath() || t.Kind == "") && !t.wasAbsent():
 		t.created = isNew
 	default:
 		t.replaced = was.replaced || t.foundChanged(was)
@@ -137,7 +137,7 @@ func (t *thing) isNew() bool {
 	case drift.File, drift.Directory:
 		return len(t.Effects) > 0 && t.Effects[0].Was.Kind == host.Nothing
 	case "":
-		return string(t.Observed) == "null"
+		return string(t.Observed) == "null" || t.wasAbsent()
 	}
 	var was struct{ Installed, Active, Enabled bool }
 	return json.Unmarshal(t.Observed, &was) == nil && !was.Installed && !was.Active && !was.Enabled

@@ -71,7 +71,7 @@ func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
 	switch {
 	case declared == nil:
 		return nil, errUnknownChange
-	case was == nil || cleanup:
+	case was == nil || cleanup && !t.wasAbsent():
 		declared["state"] = "absent"
 		if t.traits.Reads("secrets") {
 			delete(declared, "secrets") // the temporary catalog has no encrypted files
@@ -88,6 +88,11 @@ func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
 		}
 	}
 	return &host.Restored{Declared: declared}, nil
+}
+
+// wasAbsent reports whether the observation declares the thing absent. Unlike null, it can carry other values to restore.
+func (t *thing) wasAbsent() bool {
+	return t.traits != nil && slices.Contains(t.traits.Restores, "state") && canonical.Members(t.Observed).Text("state") == "absent"
 }
 
 // fieldsOf decodes a record, or returns nil if it is not an object. Integers stay integers: YAML writes a large float with an exponent.

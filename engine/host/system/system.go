@@ -85,7 +85,7 @@ func (h *Host) tree() files.Tree {
 // Reading returns the parts of the read side. Nothing that writes can be reached from them.
 func (h *Host) Reading() host.ReadConfig {
 	return host.ReadConfig{
-		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts,
+		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts, Firewall: firewallLister{},
 		Packages: struct{ host.Packages }{h.packages}, Units: struct{ host.Units }{h.units}, Secrets: h.secrets,
 		Labels: &selinux.Policy{},
 	}
@@ -96,7 +96,7 @@ func (h *Host) Writing() host.WriteConfig {
 	fs := fsys.System("/")
 	save := systemd.SaveRecords(files.NewWriteTree(fs, h.self), h.options.StateDir, uint32(os.Getegid()))
 	return host.WriteConfig{
-		FS: fs, Packages: h.packages, Units: systemd.NewWriter(h.units, h.bus, save, systemd.Sleep),
+		FS: fs, Kernel: kernelWriter{}, Packages: h.packages, Units: systemd.NewWriter(h.units, h.bus, save, systemd.Sleep),
 		Commands: process.Commands{}, Accounts: account.Tools{Lookup: h.accounts}, Validation: host.Validation{Preview: preview.Run, Env: process.CommandEnv(nil)}, CommandEnv: process.CommandEnv,
 		Offline: func() bool { return initroot.Check() != nil }, UnitLog: unitlog.Since,
 	}

@@ -94,6 +94,14 @@ func (h Host) LineState(id string) (Line, *guest.Error) {
 	return Line{v}, err
 }
 
+// NftablesState compares the resource's table in the kernel, and the files that load it at boot, with the declared
+// rules.
+func (h Host) NftablesState(id string) (Nftables, *guest.Error) {
+	request := guest.Record("id", id)
+	v, err := guest.Reply(h.callNftablesState(guest.Encode(request)))
+	return Nftables{v}, err
+}
+
 // Package returns what dpkg knows of a package.
 func (h Host) Package(name string) (Package, *guest.Error) {
 	request := guest.Record("name", name)
@@ -141,11 +149,25 @@ func (h Host) SshKeyState(id, user string) (Key, *guest.Error) {
 	return Key{v}, err
 }
 
+// SysctlState returns the running value of the resource's kernel parameter, and the value that it gets at boot.
+func (h Host) SysctlState(id string) (Sysctl, *guest.Error) {
+	request := guest.Record("id", id)
+	v, err := guest.Reply(h.callSysctlState(guest.Encode(request)))
+	return Sysctl{v}, err
+}
+
 // TreeOwners counts the entries below the resource's directory that lack its owner or group.
 func (h Host) TreeOwners(id string) (Misowned, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callTreeOwners(guest.Encode(request)))
 	return Misowned{v}, err
+}
+
+// UfwState compares ufw's saved configuration and the rules in the kernel with the resource's rule or policy.
+func (h Host) UfwState(id string) (Ufw, *guest.Error) {
+	request := guest.Record("id", id)
+	v, err := guest.Reply(h.callUfwState(guest.Encode(request)))
+	return Ufw{v}, err
 }
 
 // UndeclaredEntries lists what is in a directory although no resource of the host declares it.
@@ -445,6 +467,33 @@ func (m Misowned) Count() int64 { return m.Value.Get("count").Number() }
 // Unsafe counts those of them that are never changed: devices, and files with a hard link outside the directory.
 func (m Misowned) Unsafe() int64 { return m.Value.Get("unsafe").Number() }
 
+// Nftables is the state of an nftables table.
+type Nftables struct{ guest.Value }
+
+// Installed is set if nft is installed.
+func (n Nftables) Installed() bool { return n.Value.Get("installed").True() }
+
+// Loaded is set if the kernel has the table.
+func (n Nftables) Loaded() bool { return n.Value.Get("loaded").True() }
+
+// Matches is set if the loaded table is what the declared rules produced.
+func (n Nftables) Matches() bool { return n.Value.Get("matches").True() }
+
+// Digest identifies the loaded rules.
+func (n Nftables) Digest() string { return n.Value.GetText("digest") }
+
+// Rules recreates the loaded table. It is empty if the table is too large.
+func (n Nftables) Rules() string { return n.Value.GetText("rules") }
+
+// Changes describes how the declared rules differ from the loaded ones.
+func (n Nftables) Changes() []string { return n.Value.Get("changes").Texts() }
+
+// Files lists the files that an apply writes or removes.
+func (n Nftables) Files() []string { return n.Value.Get("files").Texts() }
+
+// Obstacle says why the table may not be loaded at boot even with these files.
+func (n Nftables) Obstacle() string { return n.Value.GetText("obstacle") }
+
 // Order is the order of two versions.
 type Order struct{ guest.Value }
 
@@ -582,6 +631,57 @@ func (s Stat) MissingParent() string { return s.Value.GetText("missing_parent") 
 
 // BadParent is an ancestor that is no directory.
 func (s Stat) BadParent() BadParent { return BadParent{s.Value.Get("bad_parent")} }
+
+// Sysctl is the state of a kernel parameter.
+type Sysctl struct{ guest.Value }
+
+// Missing is the path below /proc/sys if the kernel does not have the parameter.
+func (s Sysctl) Missing() string { return s.Value.GetText("missing") }
+
+// Running is the value in the kernel.
+func (s Sysctl) Running() string { return s.Value.GetText("running") }
+
+// RunningDiffers is set if that is not the declared value in any spelling.
+func (s Sysctl) RunningDiffers() bool { return s.Value.Get("running_differs").True() }
+
+// Boot is the value that wins at boot.
+func (s Sysctl) Boot() string { return s.Value.GetText("boot") }
+
+// BootFile is the file that sets it, or empty if none does.
+func (s Sysctl) BootFile() string { return s.Value.GetText("boot_file") }
+
+// BootDiffers is set if a boot or sysctl --system may leave a value other than the declared one.
+func (s Sysctl) BootDiffers() bool { return s.Value.Get("boot_differs").True() }
+
+// Saved is set if gyrum's file for the parameter exists.
+func (s Sysctl) Saved() bool { return s.Value.Get("saved").True() }
+
+// Edits lists the other files in which an apply disables or restores a line.
+func (s Sysctl) Edits() []string { return s.Value.Get("edits").Texts() }
+
+// Obstacle says why an apply cannot set the value at boot.
+func (s Sysctl) Obstacle() string { return s.Value.GetText("obstacle") }
+
+// Ufw is the state of a ufw rule or policy.
+type Ufw struct{ guest.Value }
+
+// Installed is set if ufw is installed.
+func (u Ufw) Installed() bool { return u.Value.Get("installed").True() }
+
+// Exists is set if the rule is saved or, for a policy, if ufw is enabled.
+func (u Ufw) Exists() bool { return u.Value.Get("exists").True() }
+
+// Previous is the value of the field previous that restores the resource's part of the saved configuration.
+func (u Ufw) Previous() string { return u.Value.GetText("previous") }
+
+// Edits describes what an apply changes in the saved configuration.
+func (u Ufw) Edits() []string { return u.Value.Get("edits").Texts() }
+
+// Loads describes what else it changes in the kernel.
+func (u Ufw) Loads() []string { return u.Value.Get("loads").Texts() }
+
+// Obstacle says why the resource must not be applied.
+func (u Ufw) Obstacle() string { return u.Value.GetText("obstacle") }
 
 // Undeclared lists what is in a directory although no resource declares it.
 type Undeclared struct{ guest.Value }

@@ -88,6 +88,13 @@ func (Host) callLineState(request []byte) []byte {
 	return guest.Exchange(importLineState, request)
 }
 
+//go:wasmimport gyrum:read nftables_state
+func importNftablesState(request unsafe.Pointer, length int32) int32
+
+func (Host) callNftablesState(request []byte) []byte {
+	return guest.Exchange(importNftablesState, request)
+}
+
 //go:wasmimport gyrum:read package
 func importPackage(request unsafe.Pointer, length int32) int32
 
@@ -130,11 +137,25 @@ func (Host) callSshKeyState(request []byte) []byte {
 	return guest.Exchange(importSshKeyState, request)
 }
 
+//go:wasmimport gyrum:read sysctl_state
+func importSysctlState(request unsafe.Pointer, length int32) int32
+
+func (Host) callSysctlState(request []byte) []byte {
+	return guest.Exchange(importSysctlState, request)
+}
+
 //go:wasmimport gyrum:read tree_owners
 func importTreeOwners(request unsafe.Pointer, length int32) int32
 
 func (Host) callTreeOwners(request []byte) []byte {
 	return guest.Exchange(importTreeOwners, request)
+}
+
+//go:wasmimport gyrum:read ufw_state
+func importUfwState(request unsafe.Pointer, length int32) int32
+
+func (Host) callUfwState(request []byte) []byte {
+	return guest.Exchange(importUfwState, request)
 }
 
 //go:wasmimport gyrum:read undeclared_entries

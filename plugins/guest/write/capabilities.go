@@ -147,6 +147,20 @@ func (h Host) MemberRemove(id, user string) *guest.Error {
 	return err
 }
 
+// NftablesRemove deletes the resource's table and the files that load it.
+func (h Host) NftablesRemove(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callNftablesRemove(guest.Encode(request)))
+	return err
+}
+
+// NftablesWrite replaces the resource's table in one transaction, and writes the files that load it at boot.
+func (h Host) NftablesWrite(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callNftablesWrite(guest.Encode(request)))
+	return err
+}
+
 // PackageInstall installs a package and returns what changed. With a version it installs exactly that one; only with
 // downgrade may it replace a newer one.
 func (h Host) PackageInstall(name, version string, downgrade bool) (guest.Value, *guest.Error) {
@@ -200,10 +214,39 @@ func (h Host) SymlinkRemove(path string) *guest.Error {
 	return err
 }
 
+// SysctlRemove removes the persistent setting of the resource's kernel parameter, and restores the lines that it
+// overrode.
+func (h Host) SysctlRemove(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callSysctlRemove(guest.Encode(request)))
+	return err
+}
+
+// SysctlWrite sets the resource's kernel parameter now and at boot.
+func (h Host) SysctlWrite(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callSysctlWrite(guest.Encode(request)))
+	return err
+}
+
 // TreeChown gives the entries that tree_owners counts the resource's owner and group.
 func (h Host) TreeChown(id, path string) *guest.Error {
 	request := guest.Record("id", id, "path", path)
 	_, err := guest.Reply(h.callTreeChown(guest.Encode(request)))
+	return err
+}
+
+// UfwRemove deletes the resource's rule, or disables ufw if the resource declares the policy.
+func (h Host) UfwRemove(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callUfwRemove(guest.Encode(request)))
+	return err
+}
+
+// UfwWrite saves and loads the resource's rule, or sets the policy and enables ufw.
+func (h Host) UfwWrite(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callUfwWrite(guest.Encode(request)))
 	return err
 }
 

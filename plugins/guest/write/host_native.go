@@ -30,6 +30,8 @@ func (h Host) callLineRemove(request []byte) []byte      { return h.Do("line_rem
 func (h Host) callLineWrite(request []byte) []byte       { return h.Do("line_write", request) }
 func (h Host) callMemberAdd(request []byte) []byte       { return h.Do("member_add", request) }
 func (h Host) callMemberRemove(request []byte) []byte    { return h.Do("member_remove", request) }
+func (h Host) callNftablesRemove(request []byte) []byte  { return h.Do("nftables_remove", request) }
+func (h Host) callNftablesWrite(request []byte) []byte   { return h.Do("nftables_write", request) }
 func (h Host) callPackageInstall(request []byte) []byte  { return h.Do("package_install", request) }
 func (h Host) callPackageRemove(request []byte) []byte   { return h.Do("package_remove", request) }
 func (h Host) callSshKeyRemove(request []byte) []byte    { return h.Do("ssh_key_remove", request) }
@@ -37,7 +39,11 @@ func (h Host) callSshKeyWrite(request []byte) []byte     { return h.Do("ssh_key_
 func (h Host) callSymlinkMake(request []byte) []byte     { return h.Do("symlink_make", request) }
 func (h Host) callSymlinkOwner(request []byte) []byte    { return h.Do("symlink_owner", request) }
 func (h Host) callSymlinkRemove(request []byte) []byte   { return h.Do("symlink_remove", request) }
+func (h Host) callSysctlRemove(request []byte) []byte    { return h.Do("sysctl_remove", request) }
+func (h Host) callSysctlWrite(request []byte) []byte     { return h.Do("sysctl_write", request) }
 func (h Host) callTreeChown(request []byte) []byte       { return h.Do("tree_chown", request) }
+func (h Host) callUfwRemove(request []byte) []byte       { return h.Do("ufw_remove", request) }
+func (h Host) callUfwWrite(request []byte) []byte        { return h.Do("ufw_write", request) }
 func (h Host) callUnitDisable(request []byte) []byte     { return h.Do("unit_disable", request) }
 func (h Host) callUnitEnable(request []byte) []byte      { return h.Do("unit_enable", request) }
 func (h Host) callUnitMask(request []byte) []byte        { return h.Do("unit_mask", request) }

@@ -151,6 +151,20 @@ func (Host) callMemberRemove(request []byte) []byte {
 	return guest.Exchange(importMemberRemove, request)
 }
 
+//go:wasmimport gyrum:write nftables_remove
+func importNftablesRemove(request unsafe.Pointer, length int32) int32
+
+func (Host) callNftablesRemove(request []byte) []byte {
+	return guest.Exchange(importNftablesRemove, request)
+}
+
+//go:wasmimport gyrum:write nftables_write
+func importNftablesWrite(request unsafe.Pointer, length int32) int32
+
+func (Host) callNftablesWrite(request []byte) []byte {
+	return guest.Exchange(importNftablesWrite, request)
+}
+
 //go:wasmimport gyrum:write package_install
 func importPackageInstall(request unsafe.Pointer, length int32) int32
 
@@ -200,11 +214,39 @@ func (Host) callSymlinkRemove(request []byte) []byte {
 	return guest.Exchange(importSymlinkRemove, request)
 }
 
+//go:wasmimport gyrum:write sysctl_remove
+func importSysctlRemove(request unsafe.Pointer, length int32) int32
+
+func (Host) callSysctlRemove(request []byte) []byte {
+	return guest.Exchange(importSysctlRemove, request)
+}
+
+//go:wasmimport gyrum:write sysctl_write
+func importSysctlWrite(request unsafe.Pointer, length int32) int32
+
+func (Host) callSysctlWrite(request []byte) []byte {
+	return guest.Exchange(importSysctlWrite, request)
+}
+
 //go:wasmimport gyrum:write tree_chown
 func importTreeChown(request unsafe.Pointer, length int32) int32
 
 func (Host) callTreeChown(request []byte) []byte {
 	return guest.Exchange(importTreeChown, request)
+}
+
+//go:wasmimport gyrum:write ufw_remove
+func importUfwRemove(request unsafe.Pointer, length int32) int32
+
+func (Host) callUfwRemove(request []byte) []byte {
+	return guest.Exchange(importUfwRemove, request)
+}
+
+//go:wasmimport gyrum:write ufw_write
+func importUfwWrite(request unsafe.Pointer, length int32) int32
+
+func (Host) callUfwWrite(request []byte) []byte {
+	return guest.Exchange(importUfwWrite, request)
 }
 
 //go:wasmimport gyrum:write unit_disable

@@ -72,6 +72,7 @@ func (d *decoder) resource(n *document.Node, index int) (res Declared, ok bool) 
 	case ok && len(d.Wrong) == 0:
 		d.decode(&res, def, key)
 		d.placeholders(&res)
+		d.firewall(&res)
 		if res.Traits().Render == drift.RenderEntry {
 			d.entry(&res)
 		}

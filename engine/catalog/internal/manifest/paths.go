@@ -37,7 +37,7 @@ func (d *decoder) places(res *Declared, at string) {
 			d.reserved(n, p, at+"."+name)
 			if name == "path" && replacesKernels(res, p) {
 				d.At(n, document.RuleValue, at+".path", "the kernel makes the files below /proc and /sys, and none of them can be replaced",
-					"write kernel settings into a file in /etc/sysctl.d, and what belongs into /sys into one in /etc/tmpfiles.d")
+					"use the type sysctl for kernel parameters, and a file in /etc/tmpfiles.d for /sys")
 			}
 			if p == reserved.Config && name == "path" && !isRoots(res.Node) {
 				d.At(n, "R7", at+".path", "whoever can write to "+p+" can run programs as root", "leave it to root, with mode 0755 or less")

@@ -21,7 +21,7 @@ var peers = map[string][]string{
 	"require": {"requires"}, "dependencies": {"requires"}, "conflicts": {"mutually_exclusive"}, "excludes": {"mutually_exclusive"},
 	"tasks": {"resources"}, "items": {"resources"}, "hostname": {"name"}, "rolename": {"role"},
 	// modules of Ansible whose work another type does
-	"cron": {"file"}, "sysctl": {"file"}, "pamlimits": {"file"}, "modprobe": {"file"}, "iptables": {"file"}, "replace": {"line"},
+	"cron": {"file"}, "pamlimits": {"file"}, "modprobe": {"file"}, "replace": {"line"},
 	"mount": {"systemd_unit"}, "timezone": {"symlink"}, "aptkey": {"apt_source"},
 	// words
 	"installed": {"present"}, "latest": {"present"}, "exists": {"present"}, "removed": {"absent"}, "purged": {"absent"}, "uninstalled": {"absent"},

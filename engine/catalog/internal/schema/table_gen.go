@@ -76,7 +76,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 }, Labels: []Label{
 	{Match: []*Pattern{&expr6}, Value: Value{Alts: []*Alt{&Alt{Kind: "any"}}}},
 }}, Resource: &Alt{Kind: "struct", Fields: []FieldValue{
-	{Name: "type", Required: true, Doc: "The resource type, one of a closed set.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package", "file", "directory", "systemd_unit", "env", "command", "symlink", "group", "user", "download", "membership", "ssh_key", "line", "apt_source", "cron_job", "setting"}}}, Hint: "a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job or setting"}},
+	{Name: "type", Required: true, Doc: "The resource type, one of a closed set.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package", "file", "directory", "systemd_unit", "env", "command", "symlink", "group", "user", "download", "membership", "ssh_key", "line", "apt_source", "cron_job", "setting", "sysctl", "nftables_table", "ufw_rule"}}}, Hint: "a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table or ufw_rule"}},
 }}, RoleDoc: "A role manifest defines a role as a flat, ordered list of typed resources. It is the file host-roles/<role>.yaml.", HostDoc: "A host record lists the roles of a host. It is the file hosts/<name>.yaml and has only what differs from the catalog's defaults.", CatalogDoc: "The settings of a catalog, in catalog.yaml.", Types: []Type{
 	{Name: "package", Doc: "A Debian package, managed with apt and dpkg.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package"}}}}},
@@ -375,6 +375,52 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Hint: "give value, or state: absent to remove the key", If: "state", Is: "present", Message: "value is required", Need: []string{"value"}},
 		{Hint: "name the program first, its arguments after it", Message: "the program's name is empty", Program: "validate"},
 	}},
+	{Name: "sysctl", Doc: "A kernel parameter: its running value and its value at boot.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"sysctl"}}}}},
+		{Name: "id", Doc: "sysctl:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a kernel parameter is sysctl:<name>, exactly"}},
+		{Name: "name", Required: true, Doc: "The parameter, as `sysctl -a` prints it. A dot in an interface name is written as a slash.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr87}}}, Hint: "a name with dots and without wildcards, such as net.ipv4.ip_forward or net.ipv4.conf.eth0/100.rp_filter"}},
+		{Name: "value", Doc: "The value. Separate several numbers with spaces.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr88}, Reject: []*Pattern{&expr13}, Def: "Text"}, &Alt{Kind: "int", Min: -9007199254740991, Max: 9007199254740991}}, Hint: "an integer, or one line in quotes without a literal secret (R11); write 1 or 0 for true or false, and quote numbers of 16 digits or more"}},
+		{Name: "running", Doc: "The running value, if it is to differ from the one at boot. Undo and cleanup use it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr88}, Reject: []*Pattern{&expr13}, Def: "Text"}}, Hint: "one line in quotes, without a literal secret (R11)"}},
+		{Name: "state", Doc: "Whether gyrum sets the parameter at boot.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+		{Name: "file", Doc: "The file that sets it. It is derived, so omit it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Made: []string{"/etc/sysctl.d/zz-gyrum-", "name", ".conf"}, Replace: [][]string{{"/", "%"}}}}}},
+	}}, Synonyms: []string{"kernel_parameter"}, Traits: drift.Traits{Makes: []drift.Thing{
+		{Kind: "file", Field: "file"},
+	}, Dispatch: drift.Dispatch{Render: "none", Conflicts: []string{"sysctl"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"running", "state", "value"}}}, Rules: []Rule{
+		{Hint: "give value: what sysctl -n should print", If: "state", Is: "present", Message: "value is required", Need: []string{"value"}},
+	}},
+	{Name: "nftables_table", Doc: "One whole nftables table, in the kernel and at boot.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"nftables_table"}}}}},
+		{Name: "id", Doc: "nftables_table:<family>#<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "family#name"}}, Hint: "the id of a table is nftables_table:<family>#<name>, exactly"}},
+		{Name: "family", Required: true, Doc: "The address family. `inet` covers IPv4 and IPv6.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"inet", "ip", "ip6", "arp", "bridge", "netdev"}}}, Hint: "inet, ip, ip6, arp, bridge or netdev"}},
+		{Name: "name", Required: true, Doc: "The name of the table.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr89}}}, Hint: "a letter, followed by at most 63 letters, digits, hyphens and underscores"}},
+		{Name: "rules", Doc: "The chains, sets and other objects between the table's braces, in the syntax of nft(8).", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13}, Def: "Text"}}, Hint: "a string without a literal secret (R11)"}},
+		{Name: "state", Doc: "Whether the table exists.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+		{Name: "path", Doc: "The script that loads it. It is derived, so omit it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Made: []string{"/etc/gyrum-nftables/", "family", "-", "name", ".nft"}}}}},
+	}}, Synonyms: []string{"nftables", "nft", "iptables", "firewall"}, Traits: drift.Traits{Binds: []string{"digest"}, Makes: []drift.Thing{
+		{Kind: "file", Field: "path"},
+	}, Dispatch: drift.Dispatch{Render: "none", Conflicts: []string{"nftables"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"rules"}}}, Rules: []Rule{
+		{Hint: "give rules: the chains and sets of the table", If: "state", Is: "present", Message: "rules is required", Need: []string{"rules"}},
+	}},
+	{Name: "ufw_rule", Doc: "A rule of the firewall ufw, or its default policy.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"ufw_rule"}}}}},
+		{Name: "id", Doc: "ufw_rule:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a ufw rule is ufw_rule:<name>, exactly"}},
+		{Name: "name", Required: true, Doc: "A name, unique on the host. It appears in the rule's comment.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr56}}}, Hint: "at most 100 letters, digits, dots, hyphens and underscores"}},
+		{Name: "action", Doc: "What happens to matching traffic. `limit` rejects an address from its sixth connection in 30 seconds.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"allow", "deny", "reject", "limit"}}}, Hint: "allow, deny, reject or limit", Default: "allow"}},
+		{Name: "direction", Doc: "Whether the rule matches incoming or outgoing traffic.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"in", "out"}}}, Hint: "in or out", Default: "in"}},
+		{Name: "port", Doc: "The destination port. A list or a range requires `proto`.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 65535}, &Alt{Kind: "string", Match: []*Pattern{&expr90}}}, Hint: `a port from 1 to 65535, or a string such as "80,443" or "6000:6007"`}},
+		{Name: "proto", Doc: "The protocol.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"any", "tcp", "udp"}}}, Hint: "any, tcp or udp", Default: "any"}},
+		{Name: "from", Doc: "The source address or network.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr91}}}, Hint: "an IP address, a network such as 10.0.0.0/8, or any"}},
+		{Name: "to", Doc: "The destination address or network.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr91}}}, Hint: "an IP address, a network such as 10.0.0.0/8, or any"}},
+		{Name: "interface", Doc: "The network interface.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr92}}}, Hint: "the name of a network interface"}},
+		{Name: "policy", Doc: "The default for incoming traffic. The resource with this field enables ufw.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"deny", "reject", "allow"}}}, Hint: "deny, reject or allow"}},
+		{Name: "outgoing", Doc: "With `policy`: the default for outgoing traffic; `allow` if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"deny", "reject", "allow"}}}, Hint: "deny, reject or allow"}},
+		{Name: "routed", Doc: "With `policy`: the default for forwarded traffic; `deny` if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"deny", "reject", "allow"}}}, Hint: "deny, reject or allow"}},
+		{Name: "only_declared", Doc: "With `policy`: whether undeclared ufw rules are deleted; `true` if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
+		{Name: "previous", Doc: "The earlier rules that an undo restores. Omit it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13}, Def: "Text"}}, Hint: "a string that gyrum undo wrote"}},
+		{Name: "state", Doc: "Whether the rule exists. With `policy`: whether ufw is enabled.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"ufw"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Conflicts: []string{"ufw"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"previous", "state"}}}, Rules: []Rule{
+		{Hint: "give port: 443, or policy: deny for the default", If: "state", Is: "present", Message: "port, from, to, interface or policy is required", Need: []string{"port", "from", "to", "interface", "policy", "previous"}},
+	}},
 }, RestartOn: []string{"file", "env", "directory", "package", "command", "symlink", "line", "apt_source", "cron_job", "setting", "download"}, Secrets: []*Pattern{&expr13, &expr39}}
 
 // The regular expressions of the definitions, each compiled when it is first used.
@@ -465,4 +511,10 @@ var (
 	expr84 = Pattern{Text: `^[^ \t\x00-\x1f\x7f][^\x00-\x08\x0a-\x1f\x7f]{0,997}$`}
 	expr85 = Pattern{Text: `[\x00-\x1f\x7f]`}
 	expr86 = Pattern{Text: `^[^\x00-\x1f\x7f]+$`}
+	expr87 = Pattern{Text: `^[a-z][a-z0-9_]{0,15}(\.[A-Za-z0-9_][A-Za-z0-9_@:+/-]{0,63}){1,7}$`}
+	expr88 = Pattern{Text: `^[\t -~]{0,1000}$`}
+	expr89 = Pattern{Text: "^[A-Za-z][A-Za-z0-9_-]{0,63}$"}
+	expr90 = Pattern{Text: "^[0-9]{1,5}(:[0-9]{1,5})?(,[0-9]{1,5}(:[0-9]{1,5})?)*$"}
+	expr91 = Pattern{Text: "^(any|[0-9A-Fa-f:.]+(/[0-9]{1,3})?)$"}
+	expr92 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_.-]{0,14}$"}
 )

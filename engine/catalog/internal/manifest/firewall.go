@@ -1,0 +1,23 @@
+package manifest
+
+import (
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/nftables"
+	"gyrum.ai/engine/internal/ufw"
+)
+
+// firewall reports the errors in firewall rules that a regular expression cannot find.
+func (d *decoder) firewall(res *Declared) {
+	switch traits := res.Traits(); {
+	case len(res.Wrong) > 0:
+	case traits.Checks(drift.ConflictNftables):
+		if err := nftables.Check(res.Node.Str("rules")); err != nil {
+			d.At(res.Node.Get("rules"), document.RuleValue, res.At("rules"), err.Error(), "give only the chains, sets and other objects between the braces of the table")
+		}
+	case traits.Checks(drift.ConflictUFW):
+		if _, err := ufw.Parse(res.Declared); err != nil {
+			d.At(res.Node, document.RuleValue, d.Base, err.Error(), "see gyrum explain "+res.Type)
+		}
+	}
+}

@@ -1,0 +1,252 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/fetch"
+	"gyrum.ai/engine/internal/sysctl"
+	"gyrum.ai/engine/internal/ufw"
+)
+
+var sysctlCapabilities = []Capability{
+	{
+		Name: "sysctl_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"name", "value", "running", "state"}, Handler: ask((*Reader).sysctlState),
+		Doc: "returns the running value of the resource's kernel parameter, and the value that it gets at boot",
+	},
+	{
+		Name: "sysctl_remove", Side: Write, Keys: []string{"id"}, Requires: declaredAbsent, Handler: do((*Writer).sysctlChange),
+		Doc: "removes the persistent setting of the resource's kernel parameter, and restores the lines that it overrode",
+	},
+	{
+		Name: "sysctl_write", Side: Write, Keys: []string{"id"}, Requires: declaredPresent, Handler: do((*Writer).sysctlChange),
+		Doc: "sets the resource's kernel parameter now and at boot",
+	},
+}
+
+// sysctlReply is the state of a kernel parameter.
+type sysctlReply struct {
+	// Missing is the path below /proc/sys if the kernel does not have the parameter.
+	Missing string `json:"missing,omitempty"`
+	// Running is the value in the kernel.
+	Running string `json:"running"`
+	// RunningDiffers is set if that is not the declared value in any spelling.
+	RunningDiffers bool `json:"running_differs"`
+	// Boot is the value that wins at boot.
+	Boot string `json:"boot"`
+	// BootFile is the file that sets it, or empty if none does.
+	BootFile string `json:"boot_file"`
+	// BootDiffers is set if a boot or sysctl --system may leave a value other than the declared one.
+	BootDiffers bool `json:"boot_differs"`
+	// Saved is set if gyrum's file for the parameter exists.
+	Saved bool `json:"saved"`
+	// Edits lists the other files in which an apply disables or restores a line.
+	Edits []string `json:"edits"`
+	// Obstacle says why an apply cannot set the value at boot.
+	Obstacle string `json:"obstacle,omitempty"`
+}
+
+// parameter is a declared kernel parameter.
+type parameter struct {
+	name, key, value, running string
+	// proc is its path below /proc/sys, and file that of gyrum's setting.
+	proc, file string
+	// live is set if the running value is managed.
+	present, live bool
+}
+
+func (r *Reader) parameter(id string) (parameter, error) {
+	res, err := r.resource(id)
+	if err != nil {
+		return parameter{}, err
+	}
+	fields := canonical.Members(res.Declared)
+	scalar := func(name string) string {
+		if raw := fields.Get(name); len(raw) > 0 && raw[0] != '"' {
+			return string(raw)
+		}
+		return strings.TrimSpace(fields.Text(name))
+	}
+	p := parameter{name: res.Text("name"), value: scalar("value"), present: res.Text("state") != "absent"}
+	p.key, p.running, p.live = sysctl.Key(p.name), p.value, p.present
+	if fields.Get("running") != nil {
+		p.running, p.live = scalar("running"), true
+	}
+	if p.key == "" || strings.ContainsAny(p.name, "\n\r=*?[ ") || strings.ContainsAny(p.value+p.running, "\n\r") {
+		return p, fault.New(fault.Invalid, "%s does not declare a kernel parameter", id)
+	}
+	p.proc, p.file = "/proc/sys/"+p.key, "/etc/sysctl.d/zz-gyrum-"+strings.ReplaceAll(p.name, "/", "%")+".conf"
+	if rehearsal, _, _ := r.own.Exists(path.Dir(fetch.RehearsalNetwork)); rehearsal {
+		// A rehearsal shares the machine's kernel. Only the writable parameters of its network namespace are its own.
+		s, _ := r.own.StatUnchecked(p.proc)
+		p.live = p.live && strings.HasPrefix(p.key, "net/") && !strings.HasPrefix(p.key, "net/netfilter/") && s.Mode&0o200 != 0
+	}
+	return p, nil
+}
+
+// edit returns another file's text without the lines that override the parameter, or with them again if it is declared absent.
+func (p parameter) edit(text string) string {
+	if p.present {
+		return sysctl.Disable(text, p.key, p.value)
+	}
+	return sysctl.Restore(text, p.key)
+}
+
+// sysctlFiles returns the files that systemd-sysctl reads, in order, and those that sysctl --system and ufw load after them.
+func (r *Reader) sysctlFiles() (boot, late []sysctl.File, err error) {
+	byName := map[string]string{}
+	for _, dir := range slices.Backward(sysctl.Dirs) {
+		paths, err := r.expandGlob(dir + "/*.conf")
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, p := range paths {
+			byName[path.Base(p)] = p
+		}
+	}
+	read := func(p string) sysctl.File {
+		text, failed := r.readSettings(p)
+		err = cmp.Or(err, failed)
+		return sysctl.File{Path: p, Text: string(text)}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		boot = append(boot, read(byName[name]))
+	}
+	late = append(late, read("/etc/sysctl.conf"))
+	if p := (&ufw.Saved{Defaults: read(ufw.DefaultsPath).Text}).Setting("IPT_SYSCTL"); path.IsAbs(p) {
+		late = append(late, read(p))
+	}
+	return boot, late, err
+}
+
+// runningValue returns the value in the kernel. Of the parameters that only root can read, it refuses those that may be keys.
+func (r *Reader) runningValue(p parameter) (value string, exists bool, err error) {
+	s, err := r.own.StatUnchecked(p.proc)
+	if err != nil || !s.Exists {
+		return "", false, err
+	}
+	if s.Kind != fsys.KindFile || s.Mode&0o400 == 0 {
+		return "", true, fault.New(fault.Invalid, "%s has no value to read; name a parameter that sysctl -a lists", p.name)
+	}
+	var text strings.Builder
+	if err := r.own.CopyUncheckedUpTo(p.proc, &text, math.MaxUint16); err != nil {
+		return "", true, err
+	}
+	value = sysctl.Compact(text.String())
+	if _, err := strconv.Atoi(value); err != nil && s.Mode&0o004 == 0 {
+		return "", true, fault.New(fault.Invalid, "%s may hold a key, which reports would show; set it in a file with mode 0600 in /etc/sysctl.d", p.name)
+	}
+	return value, true, nil
+}
+
+func (r *Reader) sysctlState(_ context.Context, q idRequest) (sysctlReply, error) {
+	p, err := r.parameter(q.ID)
+	if err != nil {
+		return sysctlReply{}, err
+	}
+	reply, err := r.bootValue(p)
+	if err != nil {
+		return reply, err
+	}
+	running, exists, err := r.runningValue(p)
+	switch reply.Running = running; {
+	case err != nil:
+		return reply, err
+	case !exists:
+		reply.Missing, reply.Boot, reply.RunningDiffers = p.proc, "", p.live && p.present // the files may hold a key for it
+	case p.live && !sysctl.Equal(running, p.running):
+		known, err := r.readbacks()
+		reply.RunningDiffers = known.ByName[p.proc] != readback{textDigest(p.running), running}
+		return reply, err
+	}
+	return reply, nil
+}
+
+// bootValue returns the part of a parameter's state that is in files.
+func (r *Reader) bootValue(p parameter) (sysctlReply, error) {
+	reply := sysctlReply{Edits: []string{}}
+	boot, late, err := r.sysctlFiles()
+	if err != nil {
+		return reply, err
+	}
+	reply.Boot, reply.BootFile = sysctl.Winner(boot, p.key)
+	reply.BootDiffers = reply.BootFile == "" || strings.HasPrefix(reply.BootFile, "/run/") || !sysctl.Equal(reply.Boot, p.value)
+	for i, f := range append(boot, late...) {
+		reply.Saved = reply.Saved || f.Path == p.file
+		if i < len(boot) && path.Base(f.Path) <= path.Base(p.file) || p.edit(f.Text) == f.Text {
+			continue
+		}
+		reply.Edits, reply.BootDiffers = append(reply.Edits, f.Path), true
+		_, real, _ := r.own.Follow(f.Path) // it was read just now
+		switch owner := cmp.Or(r.byPath[f.Path], r.byPath[real]); {
+		case !p.present:
+		case owner != nil && !owner.Traits().Shared:
+			reply.Obstacle = owner.ID + " overrides the value; declare the parameter in one place"
+		case !strings.HasPrefix(real, "/etc/") && !strings.HasPrefix(real, "/run/"):
+			reply.Obstacle = f.Path + " overrides the value; hide it with a file of the same name in /etc/sysctl.d"
+		}
+	}
+	if p.present && r.isMasked("systemd-sysctl.service") {
+		reply.BootDiffers, reply.Obstacle = true, "systemd-sysctl.service is masked, so nothing sets the value at boot; unmask it"
+	}
+	return reply, nil
+}
+
+func (w *Writer) sysctlChange(ctx context.Context, q idRequest) (done, error) {
+	p, err := w.r.parameter(q.ID)
+	if err != nil {
+		return done{}, err
+	}
+	e := Effect{Resource: q.ID, Name: "sysctl_remove", Target: p.name}
+	if p.present {
+		e.Name = "sysctl_write"
+	}
+	return w.changeKernel(ctx, e, func(ctx context.Context) error {
+		state, err := w.r.sysctlState(ctx, q)
+		if state.Obstacle != "" {
+			return fault.New(fault.Invalid, "%s", state.Obstacle)
+		}
+		if err == nil && state.RunningDiffers { // first, so that a rejected value is not saved
+			err = w.setRunning(p, state.Running)
+		}
+		if err != nil {
+			return err
+		}
+		if !p.present {
+			err = w.tree.Remove(p.file)
+		} else if err = w.makeParent(p.file); err == nil {
+			err = w.tree.Replace(p.file, []byte("# Managed by gyrum.\n"+p.name+" = "+p.value+"\n"), files.Owner{Mode: 0o644})
+		}
+		for _, other := range state.Edits {
+			if err == nil {
+				err = w.rewrite(other, p.edit)
+			}
+		}
+		return err
+	})
+}
+
+func (w *Writer) setRunning(p parameter, old string) error {
+	rejected := w.cfg.Kernel.Set(p.proc, p.running)
+	now, _, err := w.r.runningValue(p)
+	if rejected != nil {
+		if err == nil && now != old { // the kernel keeps the numbers that precede an invalid one
+			_ = w.cfg.Kernel.Set(p.proc, old)
+		}
+		return fault.New(fault.Of(rejected).Code, "the kernel rejects %s = %s: %w", p.name, p.running, rejected)
+	}
+	if err != nil {
+		return err
+	}
+	return w.recordReadback(p.proc, p.running, now)
+}

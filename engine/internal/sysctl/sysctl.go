@@ -1,0 +1,97 @@
+// Package sysctl parses kernel parameter names, values and sysctl.d(5) files. It does no I/O.
+package sysctl
+
+import (
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Dirs lists the configuration directories. A file hides those of the same name in later directories.
+var Dirs = []string{"/etc/sysctl.d", "/run/sysctl.d", "/usr/local/lib/sysctl.d", "/usr/lib/sysctl.d", "/lib/sysctl.d"}
+
+// Key returns the path of a parameter below /proc/sys. If the first separator of the name is a dot, dots and slashes are swapped.
+func Key(name string) string {
+	if i := strings.IndexAny(name, "./"); i >= 0 && name[i] == '.' {
+		name = strings.NewReplacer(".", "/", "/", ".").Replace(name)
+	}
+	return path.Clean("/" + name)[1:]
+}
+
+// Compact returns a value with single spaces between its words.
+func Compact(value string) string { return strings.Join(strings.Fields(value), " ") }
+
+// Equal reports whether two values differ only in spacing and in the base of their integers.
+func Equal(a, b string) bool {
+	return slices.EqualFunc(strings.Fields(a), strings.Fields(b), func(x, y string) bool {
+		m, errX := strconv.ParseInt(x, 0, 64)
+		n, errY := strconv.ParseInt(y, 0, 64)
+		return x == y || errX == nil && errY == nil && m == n && !strings.ContainsAny(x+y, "_oO+")
+	})
+}
+
+// File is a configuration file.
+type File struct{ Path, Text string }
+
+// setting is one line. A line "-name" has no value: it cancels earlier assignments and exempts the name from patterns.
+type setting struct {
+	key, value string
+	assigns    bool
+}
+
+func parse(line string) (s setting) {
+	line = strings.TrimSpace(line)
+	name, value, assigns := strings.Cut(line, "=")
+	if line == "" || line[0] == '#' || line[0] == ';' || !assigns && line[0] != '-' {
+		return s
+	}
+	return setting{Key(strings.TrimSpace(strings.TrimPrefix(name, "-"))), strings.TrimSpace(value), assigns}
+}
+
+// forwarding lists two names of one kernel variable.
+var forwarding = []string{"net/ipv4/ip_forward", "net/ipv4/conf/all/forwarding"}
+
+func (s setting) names(key string) bool {
+	return s.key == key || s.assigns && slices.Contains(forwarding, key) && slices.Contains(forwarding, s.key)
+}
+
+// Winner returns the value that the files give a key when they are read in order, and the file that has it. from is empty if they
+// give none. As in systemd-sysctl, a pattern applies only to keys that no line names.
+func Winner(files []File, key string) (value, from string) {
+	named := false
+	for _, f := range files {
+		for line := range strings.Lines(f.Text) {
+			s := parse(line)
+			matches, _ := path.Match(strings.ReplaceAll(s.key, "[!", "[^"), key)
+			switch {
+			case s.names(key) && !s.assigns:
+				value, from, named = "", "", true
+			case s.names(key):
+				value, from, named = s.value, f.Path, true
+			case matches && s.assigns && !named:
+				value, from = s.value, f.Path
+			}
+		}
+	}
+	return value, from
+}
+
+func marker(key string) string { return "# overridden by gyrum (" + key + "): " }
+
+// Disable comments out the lines that give a key another value.
+func Disable(text, key, value string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		if s := parse(line); s.names(key) && (!s.assigns || !Equal(s.value, value)) {
+			b.WriteString(marker(key))
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}
+
+// Restore reverts Disable.
+func Restore(text, key string) string {
+	return strings.ReplaceAll("\n"+text, "\n"+marker(key), "\n")[1:]
+}

@@ -1,0 +1,42 @@
+package sysctl
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestWinner(t *testing.T) {
+	for text, want := range map[string]string{
+		"net.e/1.x=1\n net/e.1/x = 2 \r\n": "2",
+		"net.e/1.x=1\nnet.*.x=2":           "1",
+		"net.*.x=1\nnet.[!f]*.x=2":         "2",
+		"-net.e/1.x\nnet.*.x=2":            "",
+		"-net.e/1.x=3\n;net.e/1.x=4":       "3",
+		"net.e.1.x=1\nnet.*=2":             "",
+	} {
+		if got, _ := Winner([]File{{"f", text}}, "net/e.1/x"); got != want {
+			t.Errorf("%q: %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestEqual(t *testing.T) {
+	for pair, want := range map[[2]string]bool{{"1\t2", "1  2"}: true, {"0x10", "16"}: true, {"010", "10"}: false, {"1_0", "10"}: false, {"1", "1 2"}: false, {"", "0"}: false} {
+		if Equal(pair[0], pair[1]) != want {
+			t.Errorf("%q: want %v", pair, want)
+		}
+	}
+}
+
+func FuzzDisable(f *testing.F) {
+	f.Add("a.b=2\n-a/b\na.*=3\n# c\na.b = 1")
+	f.Fuzz(func(t *testing.T, text string) {
+		edited := Disable(text, "a/b", "1")
+		if got, _ := Winner([]File{{"own", "a.b=1"}, {"later", edited}}, "a/b"); !Equal(got, "1") {
+			t.Errorf("%q wins in %q", got, edited)
+		}
+		if got := Restore(edited, "a/b"); got != text && !strings.Contains(text, marker("a/b")) {
+			t.Errorf("restored %q", got)
+		}
+	})
+}

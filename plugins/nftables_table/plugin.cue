@@ -1,0 +1,24 @@
+package nftablestable
+
+plugin: {
+	type:     "nftables_table"
+	version:  1
+	abi:      1
+	verbs:    ["write", "remove"]
+	decision: "0165-type-nftables-table"
+	render:  "none"
+	batch:   "none"
+	undo:    "redeclare"
+	cleanup: "redeclare"
+	restores: ["rules"]
+	conflicts: ["nftables"]
+	makes: [{kind: "file", field: "path"}]
+	binds: ["digest"]
+	observe: {
+		nftables_state: scope: ["id"]
+	}
+	apply: {
+		nftables_remove: scope: ["id"]
+		nftables_write: scope: ["id"]
+	}
+}

@@ -1,0 +1,23 @@
+package sysctl
+
+plugin: {
+	type:     "sysctl"
+	version:  1
+	abi:      1
+	verbs:    ["write", "remove"]
+	decision: "0164-type-sysctl"
+	render:  "none"
+	batch:   "none"
+	undo:    "redeclare"
+	cleanup: "redeclare"
+	restores: ["running", "state", "value"]
+	conflicts: ["sysctl"]
+	makes: [{kind: "file", field: "file"}]
+	observe: {
+		sysctl_state: scope: ["id"]
+	}
+	apply: {
+		sysctl_remove: scope: ["id"]
+		sysctl_write: scope: ["id"]
+	}
+}

@@ -1,0 +1,22 @@
+package ufwrule
+
+plugin: {
+	type:     "ufw_rule"
+	version:  1
+	abi:      1
+	verbs:    ["write", "remove"]
+	decision: "0166-type-ufw-rule"
+	render:  "none"
+	batch:   "none"
+	undo:    "redeclare"
+	cleanup: "redeclare"
+	restores: ["previous", "state"]
+	conflicts: ["ufw"]
+	observe: {
+		ufw_state: scope: ["id"]
+	}
+	apply: {
+		ufw_remove: scope: ["id"]
+		ufw_write: scope: ["id"]
+	}
+}
