@@ -30,6 +30,9 @@ type Options struct {
 	Output io.Writer `json:"-"`
 	// Units lists the units that the catalog manages. Those that run on the machine run in the copy too.
 	Units []string
+	// Inspect is for a program that examines the copy itself. It can call Layers, and Result.Answer has its standard output.
+	// Output receives only its standard error.
+	Inspect bool
 }
 
 // Result is what a rehearsal showed.
@@ -53,4 +56,6 @@ type Result struct {
 	// MorePackages and MoreFiles changed although the plan does not name them.
 	MorePackages []string `json:"more_packages"`
 	MoreFiles    []string `json:"more_files"`
+	// Answer is the standard output of a program that ran with Options.Inspect.
+	Answer []byte `json:"answer,omitempty"`
 }

@@ -85,6 +85,11 @@ func rehearse(ctx context.Context, o order) (*Result, error) {
 	if err := furnish(c.Root); err != nil {
 		return nil, fmt.Errorf("prepare the copy: %w", err)
 	}
+	if o.Inspect {
+		if err := shareLayers(c); err != nil {
+			return nil, fmt.Errorf("prepare the copy: %w", err)
+		}
+	}
 	before := pkgdb.Open("/").Versions(func(argv ...string) string { return run(ctx, argv...).out })
 	m, err := boot(ctx, c)
 	if m != nil {
@@ -105,6 +110,12 @@ func rehearse(ctx context.Context, o order) (*Result, error) {
 	// systemd starts the program, with the few rights that it has in a container.
 	argv := append([]string{"systemd-run", "--quiet", "--pipe", "--wait", "--collect", "--service-type=exec", "--working-directory=" + o.Dir,
 		"--setenv=HOME=/root", "--", o.Program}, o.Arguments...)
+	if o.Inspect {
+		var out bytes.Buffer
+		end, err := process.Run(ctx, process.Spec{Argv: m.enter(argv), Env: process.ToolEnv(), Stdin: bytes.NewReader(o.Input), Stdout: &out, Stderr: os.Stderr})
+		r.Exit, r.Answer = end.Exit, out.Bytes()
+		return r, err
+	}
 	if o.Shown {
 		end, err := process.Run(ctx, process.Spec{Argv: m.enter(argv), Env: process.ToolEnv(), Stdout: os.Stderr, Stderr: os.Stderr})
 		r.Exit = end.Exit
@@ -204,8 +215,9 @@ func firstProcess(nspawn int) string {
 }
 
 // allowAddresses lets the copy's services listen on the addresses of the machine, which its network does not have.
+// It writes to the copy's /proc/sys/net, which nspawn leaves writable for a private network. The machine's may be read-only.
 func (m *machine) allowAddresses() error {
-	out := run(context.Background(), "nsenter", "--target="+m.first, "--net", "/bin/sh", "-c",
+	out := m.run(context.Background(), "/bin/sh", "-c",
 		"echo 1 >/proc/sys/net/ipv4/ip_nonlocal_bind; test ! -e /proc/sys/net/ipv6 || echo 1 >/proc/sys/net/ipv6/ip_nonlocal_bind")
 	if out.exit != 0 {
 		return fmt.Errorf("prepare the copy's network: %s", firstLine(out.err))
@@ -241,8 +253,28 @@ func furnish(root string) error {
 // noWaiting is the name of a drop-in. systemd reads it behind those of the machine.
 const noWaiting = "zz-gyrum-rehearsal.conf"
 
-// own is the folder of the rehearsal in the copy.
-const own = "/gyrum-rehearsal"
+// shareLayers mounts the overlays' upper directories where Layers finds them. They hold only the copy's own files.
+func shareLayers(c *rootcopy.Copy) error {
+	layers := map[string]string{}
+	for at, upper := range c.Layers {
+		layers[at] = fmt.Sprintf("%s/layers/%d", own, len(layers))
+		dir := c.Root + layers[at]
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return err
+		}
+		if err := unix.Mount(upper, dir, "", unix.MS_BIND, ""); err != nil {
+			return err
+		}
+		if err := unix.Mount("", dir, "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY|unix.MS_NODEV, ""); err != nil {
+			return err
+		}
+	}
+	index, err := json.Marshal(layers)
+	if err != nil {
+		return err
+	}
+	return write(c.Root+layerIndex, string(index), 0o600)
+}
 
 // shareDownloads lets gyrum-link and apt's methods use the machine's network. Everything else in the copy has
 // none.
