@@ -24,6 +24,7 @@ func newAdoptCmd(p *program) *cobra.Command {
 	var facts bool
 	var role string
 	var playbook string
+	var run ansibleFlags
 	var packages, units []string
 	cmd := &cobra.Command{
 		Use:   "adopt [TYPE:NAME]...",
@@ -47,6 +48,11 @@ With --from-ansible, adopt converts the common modules of an Ansible playbook or
 running it. Conditions on the Debian release are evaluated for this machine. Tasks that cannot
 be converted reliably become comments with the reason. Existing roles are unchanged.
 
+With --from-ansible and --run, adopt runs ansible-playbook for one inventory host in a temporary
+copy of this machine and writes roles for the result. It applies them to a second copy and
+compares the two. It prints "equivalent", or each difference with its task and exits 2. This
+needs root, Ansible and the package systemd-container.
+
 With --machine, adopt only stores this machine's facts in its host record: architecture, CPU
 count, memory and OS release. CUE roles can read them, and a check warns if they are out of
 date.`,
@@ -54,6 +60,7 @@ date.`,
   sudo gyrum adopt --role nginx
   sudo gyrum adopt --package nginx --unit nginx file:/etc/nginx/nginx.conf --role web
   gyrum adopt --from-ansible site.yml
+  sudo gyrum adopt --from-ansible site.yml --run -i inventory --limit web-1
   gyrum adopt --machine`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range packages {
@@ -62,6 +69,9 @@ date.`,
 			for _, name := range units {
 				args = append(args, "systemd_unit:"+name)
 			}
+			if err := run.validate(playbook, role, facts); err != nil {
+				return err
+			}
 			switch {
 			case facts && len(args) > 0:
 				return usage("--machine writes only host facts; run %s again for the rest", cmd.CommandPath())
@@ -69,6 +79,8 @@ date.`,
 				return p.adoptMachine()
 			case playbook != "" && len(args) > 0:
 				return usage("--from-ansible converts a whole playbook or role; adopt individual resources separately")
+			case run.enabled:
+				return p.adoptByRunning(cmd, playbook, &run)
 			case playbook != "":
 				return p.adoptAnsible(playbook)
 			}
@@ -80,6 +92,7 @@ date.`,
 	cmd.Flags().StringVar(&role, "role", "", "write only this `ROLE`, or add the given resources to it")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
+	run.add(cmd)
 	return cmd
 }
 

@@ -13,6 +13,7 @@ import (
 	"runtime/debug"
 	"syscall"
 
+	"gyrum.ai/cmd/gyrum/internal/ansiblerun"
 	"gyrum.ai/engine/host/preview"
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/plugin"
@@ -29,14 +30,16 @@ func main() {
 	endCrashesBySignal()
 	defer reportCrash()
 	collectLater()
+	callerEnv := os.Environ()
 	process.IgnoreCaller()
 	serveTape()
 	serveFirewall()
 	rehearse.Serve()
+	ansiblerun.Serve()
 	// If the reader of a pipe exits, SIGPIPE would kill an apply in the middle. With a handler, the write fails with EPIPE
 	// instead. We do not ignore the signal, because the commands that an apply runs would inherit that.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	p := &program{in: os.Stdin, out: &output{f: os.Stdout}, err: &output{f: os.Stderr}, getenv: os.Getenv}
+	p := &program{in: os.Stdin, out: &output{f: os.Stdout}, err: &output{f: os.Stderr}, getenv: os.Getenv, callerEnv: callerEnv}
 	ended := make(chan int)
 	go func() {
 		defer reportCrash()

@@ -26,6 +26,9 @@ type program struct {
 	// served is set if the command runs for a controller of gyrum ssh, and decrypted has the secrets that it sent.
 	served    *served
 	decrypted map[string][]byte
+
+	// callerEnv is the environment that root's gyrum ignores. Only the user's Ansible gets it.
+	callerEnv []string
 }
 
 // exit is an error that ends the program with an exit code. If err is nil, nothing more is printed.

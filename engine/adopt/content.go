@@ -111,10 +111,12 @@ func (r *Role) SetContent(x *Resource, raw []byte) (secret string) {
 		x.Set("content", ref)
 		return secret
 	}
-	name, value := r.public(x.Name(), raw)
-	x.Set(name, value)
+	r.SetPublicContent(x, raw)
 	return ""
 }
+
+// SetPublicContent is SetContent for a content that the caller knows to be free of secrets.
+func (r *Role) SetPublicContent(x *Resource, raw []byte) { x.Set(r.public(x.Name(), raw)) }
 
 // plain reports whether a text looks the same in a manifest.
 func plain(raw []byte) bool {

@@ -1,0 +1,161 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"gyrum.ai/cmd/gyrum/internal/ansiblerun"
+	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/lint"
+	"gyrum.ai/engine/drift"
+)
+
+// ansibleFlags are --run and the flags that it passes to Ansible.
+type ansibleFlags struct {
+	enabled, askPassword bool
+	options              ansiblerun.Options
+	passed               *pflag.FlagSet
+}
+
+func (a *ansibleFlags) add(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&a.enabled, "run", false, "with --from-ansible: run Ansible in a copy of this machine, and verify the new roles in another")
+	f, o := pflag.NewFlagSet("", pflag.ContinueOnError), &a.options
+	f.StringArrayVarP(&o.Inventories, "inventory", "i", nil, "with --run: the Ansible inventory at `PATH` (can be repeated)")
+	f.StringVar(&o.Limit, "limit", "", "with --run: the inventory host `NAME` (default: the name of the host record, or the only host)")
+	f.StringArrayVarP(&o.ExtraVars, "extra-vars", "e", nil, "with --run: `VARS` as KEY=VALUE, JSON or @FILE (can be repeated)")
+	f.StringVar(&o.Collections, "collections-path", "", "with --run: search `DIR` for Ansible collections")
+	f.StringVar(&o.SkipTags, "skip-tags", "", "with --run: skip the tasks with these `TAGS`")
+	f.StringArrayVar(&o.PasswordFiles, "vault-password-file", nil, "with --run: read the vault password from `FILE` (can be repeated)")
+	f.StringArrayVar(&o.VaultIDs, "vault-id", nil, "with --run: a vault identity as `LABEL@FILE` (can be repeated)")
+	f.BoolVar(&a.askPassword, "ask-vault-pass", false, "with --run: prompt for the vault password")
+	a.passed = f
+	cmd.Flags().AddFlagSet(f)
+}
+
+func (a *ansibleFlags) validate(playbook, role string, facts bool) (err error) {
+	switch {
+	case a.enabled && playbook == "":
+		return usage("--run needs --from-ansible PATH")
+	case a.enabled && (role != "" || facts):
+		return usage("--run converts a whole playbook or role; omit --role and --machine")
+	}
+	a.passed.VisitAll(func(f *pflag.Flag) {
+		if f.Changed && !a.enabled {
+			err = usage("--%s needs --from-ansible PATH --run", f.Name)
+		}
+	})
+	return err
+}
+
+// adoptByRunning converts a playbook by running it. It does not touch the catalog until the copies have been compared.
+func (p *program) adoptByRunning(cmd *cobra.Command, path string, a *ansibleFlags) (err error) {
+	o := a.options
+	o.Path, o.Env, o.Progress = path, p.callerEnv, p.err
+	if p.flags.quiet {
+		o.Progress = io.Discard
+	}
+	if o.Host, err = p.hostName(); err != nil {
+		return err
+	}
+	if !catalog.IsHostName(o.Host) {
+		return usage("%q is not a valid name for a host record; choose one with --host", o.Host)
+	}
+	if a.askPassword {
+		if o.Password, err = term.ReadHidden(cmd.Context(), "Vault password: "); err != nil {
+			return err
+		}
+	}
+	o.Taken = func(role string) bool {
+		return slices.ContainsFunc([]string{"", ".yaml", ".yml", ".cue"}, func(ext string) bool {
+			_, err := os.Lstat(p.flags.catalog + "/host-roles/" + role + ext)
+			return err == nil
+		})
+	}
+	m, err := ansiblerun.Migrate(cmd.Context(), o)
+	if err != nil {
+		return fmt.Errorf("the catalog is unchanged: %w", err)
+	}
+	written, err := p.writeMigration(cmd, o.Host, m.Roles)
+	if written == nil {
+		return err
+	}
+	p.print(struct {
+		Written []string `json:"written"`
+		Secrets []string `json:"secrets"`
+		*ansiblerun.Result
+	}{written.Written, written.Secrets, m}, func() { p.printMigration(written, m) })
+	if err == nil && !m.Equivalent {
+		return &exit{code: drift.ExitDrift}
+	}
+	return err
+}
+
+// writeMigration writes the roles. It keeps them out of the host record if they conflict with the host's other roles.
+func (p *program) writeMigration(cmd *cobra.Command, host string, roles []*adopt.Role) (*adopted, error) {
+	for _, r := range roles {
+		if err := adopt.StoreSecrets(adopt.ThisHost(), r); err != nil {
+			return nil, fmt.Errorf("the catalog is unchanged: %w", err)
+		}
+	}
+	root, err := p.openOrCreateCatalog()
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	record := catalog.Locate(root.FS(), "hosts/"+host+".yaml")
+	before, missing := root.ReadFile(record)
+	written, err := p.writeRoles(root, host, roles, adopt.Write)
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(written.Secrets)
+	written.Secrets = slices.Compact(written.Secrets)
+	if _, err = p.declared(cmd, root, host); err == nil {
+		return written, nil
+	}
+	err = fmt.Errorf("the new roles were not added to %s, because the host would be invalid: %v", record, err)
+	if errors.Is(missing, fs.ErrNotExist) {
+		return written, cmp.Or(root.Remove(record), err)
+	}
+	return written, cmp.Or(lint.Replace(root, record, before, 0o644), err)
+}
+
+func (p *program) printMigration(written *adopted, m *ansiblerun.Result) {
+	for _, name := range written.Written {
+		fmt.Fprintln(p.out, "wrote", name)
+	}
+	for _, name := range written.Secrets {
+		fmt.Fprintln(p.out, "stored the secret", name)
+	}
+	fmt.Fprintf(p.out, "The roles hold the values of host %s. To give a role variables, start with gyrum role to-cue ROLE.\n", text.Clean(m.InventoryHost))
+	list := func(title string, findings []ansiblerun.Finding) {
+		if len(findings) > 0 {
+			fmt.Fprintf(p.out, "\n%s:\n", title)
+		}
+		for i, f := range findings {
+			fmt.Fprintln(p.out, "  "+text.Clean(f.Subject+": "+f.Detail))
+			if f.Task != "" && (i+1 == len(findings) || findings[i+1].Task != f.Task || findings[i+1].Source != f.Source) {
+				fmt.Fprintln(p.out, "      task: "+text.Clean(f.Task+" ("+f.Source+")"))
+			}
+		}
+	}
+	list("not compared", m.NotCompared)
+	list("not converted", m.NotConverted)
+	list("differences", m.Differences)
+	if m.Equivalent {
+		fmt.Fprintln(p.out, "\nequivalent: Ansible and the new roles give the same files, packages, accounts and units")
+		return
+	}
+	fmt.Fprintf(p.out, "\ndifferent: %s, %d not converted\n", plural(len(m.Differences), "difference"), len(m.NotConverted))
+}

@@ -1,0 +1,164 @@
+package ansiblerun
+
+import (
+	"encoding/base64"
+	"html"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+// emptyMachine has only /etc and /var.
+func emptyMachine(path string) entry {
+	if oneOf(path, "/etc /var /var/lib") {
+		return entry{Kind: directory, Mode: "0755"}
+	}
+	return entry{}
+}
+
+var aFile = entry{Kind: regular, Mode: "0644", Digest: "a"}
+
+// deriveFile derives roles from a template task that wrote a file, and from more steps.
+func deriveFile(t *testing.T, path, content string, v vault, more ...*step) *deriver {
+	t.Helper()
+	steps := append(more, &step{task: task{Name: "render", Module: "template"}, Named: []string{path}, Files: map[string]entry{path: aFile}})
+	r := &recording{Vault: v, Steps: steps, Contents: map[string][]byte{path: []byte(content)}, State: state{Files: map[string]entry{}}}
+	for _, s := range steps {
+		for name, e := range s.Files {
+			r.State.Files[name] = e
+		}
+	}
+	d, err := derive(r, Options{Path: "site.yml", Taken: func(string) bool { return false }}, emptyMachine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+func TestVaultValuesStayOutOfRoles(t *testing.T) {
+	const value = `Tr0ub4'dor"&3`
+	for form, want := range map[string]string{
+		value:                    "${secret:test_value}",
+		`Tr0ub4'dor\"&3`:         "${secret:test_value|json}",
+		"Tr0ub4%27dor%22%263":    "${secret:test_value|url}",
+		"$" + value:              "content: {secret_ref",
+		quote(value):             "content: {secret_ref",
+		html.EscapeString(value): "content: {secret_ref",
+		strings.ToUpper(value):   "content: {secret_ref",
+		base64.StdEncoding.EncodeToString([]byte("user:" + value)): "content: {secret_ref",
+	} {
+		v := vault{{Name: "test_value", Value: value}}
+		role := string(deriveFile(t, "/etc/a", "x "+form+"\n", v).roles[0].YAML())
+		if !strings.Contains(role, want) || strings.Contains(role, form) {
+			t.Errorf("%s: want %s in\n%s", form, want, role)
+		}
+		if got := v.redact(form); !strings.Contains(got, "[secret]") {
+			t.Errorf("%s is redacted to %s", form, got)
+		}
+	}
+}
+
+func TestEveryAttributeOfAManagedFileIsCompared(t *testing.T) {
+	for _, path := range []string{"/etc/a", "/var/lib/app/a", "/var/log/a", "/etc/ssh/ssh_host_rsa_key"} {
+		for want, change := range map[string]func(*entry){
+			"absent with gyrum": func(e *entry) { *e = entry{} },
+			"mode 0644":         func(e *entry) { e.Mode = "0666" },
+			"owner root":        func(e *entry) { e.UID = 1 },
+			"group root":        func(e *entry) { e.GID = 1 },
+			"content":           func(e *entry) { e.Digest = "b" },
+			"ACLs":              func(e *entry) { e.Xattrs = "x" },
+		} {
+			e := aFile
+			change(&e)
+			got := deriveFile(t, path, "a", nil).compare(&recording{State: state{Files: map[string]entry{path: e}}}, &recording{}).differences
+			if len(got) != 1 || !strings.Contains(got[0].Detail, want) || got[0].Task != "render" {
+				t.Errorf("%s, %s: %+v", path, want, got)
+			}
+		}
+	}
+}
+
+func TestGeneratedContentDiffersUnlessItIsRandom(t *testing.T) {
+	install := &step{task: task{Module: "apt"}, Files: map[string]entry{"/etc/b": aFile}, Foreign: map[string]bool{"/etc/b": true}}
+	d := deriveFile(t, "/etc/a", "a", nil, install)
+	with := func(digest string) *recording {
+		return &recording{State: state{Files: map[string]entry{"/etc/a": aFile, "/etc/b": {Kind: regular, Mode: "0644", Digest: digest}}}}
+	}
+	for control, want := range map[string]int{"b": 1, "c": 0} {
+		if got := d.compare(with("b"), with(control)).differences; len(got) != want {
+			t.Errorf("control %s: %+v", control, got)
+		}
+	}
+}
+
+func TestFactsAreCompared(t *testing.T) {
+	d := deriveFile(t, "/etc/a", "a", nil)
+	d.State.Facts = facts{"package a": {"version": "1"}, "unit a.service": {"state": "active"}, "user a": {"password": "hash"}}
+	other := state{d.State.Files, facts{"package a": {"version": "2"}, "user a": {"password": "other"}, "group b": {"id": "5"}}}
+	got := d.compare(&recording{State: other}, nil).differences
+	if len(got) != 4 || got[3].Detail != "different password" {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestCommandsWithoutVisibleEffectsAreReported(t *testing.T) {
+	for line, want := range map[string]int{
+		"cat /etc/a | grep b": 0, "nginx --version": 0,
+		"redis-cli config set a b": 1, "echo 1 >/proc/a": 1, "cat a | mysql": 1, "echo $(mysql)": 1, "a2enmod ssl": 1,
+	} {
+		s := &step{task: task{Module: "shell", Args: map[string]any{"cmd": line}}}
+		if got := deriveFile(t, "/etc/a", "a", nil, s).notConverted; len(got) != want {
+			t.Errorf("%s: %+v", line, got)
+		}
+	}
+}
+
+func TestTheCommandModuleHasNoShellSyntax(t *testing.T) {
+	command := task{Module: "command", Args: map[string]any{"cmd": "printf [%s] a|b\n'c d' * \"$(e)\" #f"}}
+	if out, err := exec.Command("sh", "-c", command.script()).Output(); string(out) != "[a|b][c d][*][$(e)][#f]" {
+		t.Errorf("%s: %s, %v", command.script(), out, err)
+	}
+}
+
+func TestLinesAreUsedOnlyIfTheyReproduceTheFile(t *testing.T) {
+	edits := []edit{{line: "a=2", match: regexp.MustCompile("^a=")}}
+	for texts, want := range map[[2]string]bool{
+		{"a=1\nb\n", "a=2\nb\n"}: true, {"b\n", "b\na=2\n"}: true, {"b\n", "a=2\nb\n"}: false, {"a=0\na=1\n", "a=0\na=2\n"}: false,
+	} {
+		if reproduces(edits, texts[0], texts[1]) != want {
+			t.Errorf("%q: want %v", texts, want)
+		}
+	}
+}
+
+// Splitting loses nothing and leaves no secret behind, and no parser panics.
+func FuzzTexts(f *testing.F) {
+	f.Add("a = s3cr\"et\n0: 00:0050 00:00 0A\nu:x:1:1::/:/bin/sh:", "s3cr\"et")
+	f.Fuzz(func(t *testing.T, text, value string) {
+		if !utf8.ValidString(value) {
+			return // values arrive as JSON
+		}
+		var v vault
+		v.add([]*secret{{Value: value}})
+		var joined strings.Builder
+		for _, p := range v.split(text) {
+			if joined.WriteString(p.text); p.secret != nil {
+				joined.WriteString(escape(p.secret.Value, p.filter))
+			}
+			if len(v) > 0 && len(v[0].Value) >= distinctive && strings.Contains(p.text, v[0].Value) {
+				t.Errorf("%q remains in %q", value, p.text)
+			}
+		}
+		if joined.String() != text {
+			t.Errorf("%q became %q", text, joined.String())
+		}
+		v.redact(sortChains(text))
+		parsed := facts{}
+		parsed.addAccounts(text, text, text)
+		parsed.addUnits(text, text)
+		parsed.addPorts("tcp", text)
+		(&task{Module: "command", Args: map[string]any{"cmd": text}}).usesOnly(queryPrograms)
+	})
+}

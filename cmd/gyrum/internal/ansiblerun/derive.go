@@ -1,0 +1,169 @@
+package ansiblerun
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/adopt"
+)
+
+// item is a resource with its place in the playbook.
+type item struct {
+	adopt.Resource
+	// at is the index of the step whose place the item takes. steps are all that manage it.
+	at    int
+	steps []*step
+	// content is a file's public content, and secrets are the paths of the secrets that the item uses.
+	content []byte
+	secrets []string
+	// triggers has the items for restart_on, reload_on and run_on, by field.
+	triggers map[string][]*item
+	// handler is the handler that a command stands for.
+	handler *task
+	dropped bool
+}
+
+// deriver turns a recording into roles.
+type deriver struct {
+	*recording
+	machine func(path string) entry
+	hidden  vault
+
+	items []*item
+	byID  map[string]*item
+	paths map[string]*history
+	// replayed has the steps that become commands or checkouts. Their effects are compared, but not declared.
+	replayed map[*step]bool
+	secrets  map[string][]byte
+
+	roles                     []*adopt.Role
+	notConverted, notCompared []Finding
+}
+
+func derive(r *recording, o Options, machine func(string) entry) (*deriver, error) {
+	d := &deriver{recording: r, machine: machine, hidden: r.Vault.hidden(), byID: map[string]*item{}, paths: map[string]*history{},
+		replayed: map[*step]bool{}, secrets: map[string][]byte{}}
+	for _, s := range d.Steps {
+		d.convert(s)
+	}
+	d.declareFiles()
+	d.connectHandlers()
+	for _, t := range d.Skipped {
+		if !t.readsOnly() && t.Handler == "" {
+			d.notCompared = append(d.notCompared, t.finding(t.Module, "skipped because of an earlier result; another machine may need it"))
+		}
+	}
+	for _, name := range d.OtherPlays {
+		d.notCompared = append(d.notCompared, Finding{Subject: "play " + name, Detail: "not run, because it is for other hosts"})
+	}
+	if len(d.items) == 0 {
+		return nil, fmt.Errorf("no task of %s manages anything on host %s; check --inventory and --limit", o.Path, d.Host)
+	}
+	return d, d.assemble(o)
+}
+
+func (d *deriver) convert(s *step) {
+	refusal := s.refusal()
+	if refusal != "" {
+		d.refuse(s, s.Module, refusal)
+	}
+	if refusal != "" || s.readsOnly() {
+		if s.Offline && refusal == "" {
+			d.notCompared = append(d.notCompared, s.finding(s.Module, "the copy cannot reach other hosts"))
+		}
+		d.track(s, false)
+		return
+	}
+	if s.Failed && !s.Query {
+		d.notCompared = append(d.notCompared, s.finding(s.Module, "failed in the copy, and the playbook went on"))
+	}
+	d.replay(s)
+	effects := d.track(s, !d.replayed[s])
+	if d.replayed[s] {
+		return
+	}
+	d.declarePackages(s)
+	d.declareAccounts(s)
+	d.declareUnits(s)
+	if !d.declareLive(s) {
+		d.judge(s, effects > 0 || len(s.Facts) > 0)
+	}
+}
+
+// refusal returns why nothing of a step can be converted, or "".
+func (s *step) refusal() string {
+	switch {
+	case s.withheld() != "":
+		return s.withheld()
+	case s.readsOnly():
+	case s.Delegate != "" || s.is("fetch"):
+		return "delegated to the control machine; it ran only inside the copy"
+	case s.Offline:
+		return "it needs the network, and the copy reaches only package sources"
+	case len(s.own()) > maxPaths && !s.is("git") && s.arg("creates") == "" && s.arg("state") != "absent":
+		return fmt.Sprintf("it manages more than %d paths; use a package or a download", maxPaths)
+	case s.arg("deb") != "":
+		return "gyrum installs packages only from apt sources"
+	case s.is(serviceModules) && cmp.Or(s.arg("scope"), "system") != "system":
+		return "gyrum manages only system units"
+	case s.is("file") && s.arg("state") == "hard":
+		return "gyrum does not manage hard links"
+	}
+	return ""
+}
+
+// judge reports a step whose meaning the derived resources may not cover.
+func (d *deriver) judge(s *step, visible bool) {
+	switch {
+	case s.is(fileModules) && s.arg("attributes", "attr", "setype", "seuser") != "":
+		d.refuse(s, s.Module, "file attributes and SELinux contexts are not converted")
+	case s.is(packageModules), s.is(serviceModules), s.is("user group tempfile cron cronvar sysctl"),
+		tempfile().MatchString(s.arg("path", "dest")), len(s.Named) > 0, s.Failed && !visible && !s.is(commandModules):
+	case s.is(commandModules) && s.usesOnly(queryPrograms) && (visible || !strings.Contains(s.commandLine(), ">")):
+	case s.is(commandModules) && s.usesOnly(queryPrograms+filePrograms) && visible:
+	case s.is(commandModules) && d.managedElsewhere(s) && s.usesOnly("iptables ip6tables nft"): // a first-time flush; the rules are compared
+	case s.Query && !visible:
+		d.notCompared = append(d.notCompared, s.finding(s.Module, "taken for a query, because it has changed_when: false"))
+	case s.TouchedData:
+		d.refuse(s, s.Module, "it changes the data of a running service")
+	case !visible:
+		d.refuse(s, s.Module, "it changed no file, package, account or unit in the copy, so its purpose is unknown")
+	default:
+		d.notCompared = append(d.notCompared, s.finding(s.Module, "the roles have what it wrote, but do not run it; other effects are unknown"))
+	}
+}
+
+// refuse reports something that is not converted, and leaves a comment in its place.
+func (d *deriver) refuse(s *step, subject, why string) {
+	f := s.finding(subject, why)
+	if slices.Contains(d.notConverted, f) {
+		return
+	}
+	d.notConverted = append(d.notConverted, f)
+	comment := d.hidden.redact(fmt.Sprintf("Not converted: %s (%s): %s: %s.", s.Name, s.Source, subject, why))
+	d.items = append(d.items, &item{Resource: adopt.Resource{Comment: strings.Join(strings.Fields(comment), " ")}, at: d.place(s)})
+}
+
+// declare returns the item for a resource, which it adds at the step's place if it is new.
+func (d *deriver) declare(s *step, r adopt.Resource) *item {
+	it := d.byID[r.ID()]
+	if it == nil {
+		it = &item{Resource: r, at: d.place(s), triggers: map[string][]*item{}}
+		d.byID[r.ID()], d.items = it, append(d.items, it)
+	}
+	it.steps = append(it.steps, s)
+	return it
+}
+
+// place returns a step's index. A handler takes the place of the last task of its role.
+func (d *deriver) place(s *step) int {
+	at := slices.Index(d.Steps, s)
+	for i := at; i >= 0; i-- {
+		if d.Steps[i].Handler == "" && d.Steps[i].Role == s.Role {
+			return i
+		}
+	}
+	return at
+}

@@ -1,0 +1,270 @@
+package ansiblerun
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/host/process"
+)
+
+// facts has everything but files, by keys such as "package nginx".
+type facts map[string]attributes
+
+type attributes map[string]string
+
+func ask(argv ...string) string { return process.Ask(context.Background(), 2*time.Minute, argv...) }
+
+func readText(path string) string {
+	raw, _ := os.ReadFile(path) // a missing table is empty
+	return string(raw)
+}
+
+// rows returns the lines that have at least n fields. An empty separator stands for white space.
+func rows(text, separator string, n int) (all [][]string) {
+	for line := range strings.SplitSeq(text, "\n") {
+		fields := strings.Fields(line)
+		if separator != "" {
+			fields = strings.Split(line, separator)
+		}
+		if len(fields) >= n {
+			all = append(all, fields)
+		}
+	}
+	return all
+}
+
+// of returns the names of one kind, sorted.
+func (f facts) of(kind string) (names []string) {
+	for key := range f {
+		if name, ok := strings.CutPrefix(key, kind+" "); ok {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// changedSince returns the old attributes of everything that differs. They are nil for what is new.
+func (f facts) changedSince(old facts) facts {
+	changed := facts{}
+	for _, key := range keys(f, old) {
+		if !maps.Equal(f[key], old[key]) {
+			changed[key] = old[key]
+		}
+	}
+	return changed
+}
+
+// accountName returns the name for a user's or a group's id, or the id.
+func (f facts) accountName(kind, id string) string {
+	if id == "0" {
+		return "root"
+	}
+	for _, name := range f.of(kind) {
+		if f[kind+" "+name]["id"] == id {
+			return name
+		}
+	}
+	return id
+}
+
+const packageStatus = "/var/lib/dpkg/status"
+
+// examiner reads facts, and repeats the slow queries only after a change.
+type examiner struct {
+	stamps    [2]stamp
+	packages  facts
+	unitFiles string
+}
+
+func (x *examiner) read(changed map[string]entry) facts {
+	if now := [2]stamp{stampOf(packageStatus), stampOf("/var/lib/apt/extended_states")}; now != x.stamps || x.packages == nil {
+		x.stamps, x.packages = now, readPackages()
+	}
+	if x.unitFiles == "" || slices.ContainsFunc(keys(changed), func(path string) bool { return strings.Contains(path, "/systemd/") }) {
+		x.unitFiles = ask("systemctl", "list-unit-files", "--no-legend", "--full", unitTypes)
+		instances, _ := filepath.Glob("/etc/systemd/system/*.wants/*@*") // the list omits them
+		for _, link := range instances {
+			x.unitFiles += "\n" + filepath.Base(link) + " enabled"
+		}
+	}
+	f := maps.Clone(x.packages)
+	f.addAccounts(readText("/etc/passwd"), readText("/etc/group"), readText("/etc/shadow"))
+	f.addUnits(x.unitFiles, ask("systemctl", "list-units", "--no-legend", "--plain", "--full", unitTypes))
+	f.addFirewall()
+	name, _ := os.Hostname()
+	f["host name"] = attributes{"value": name}
+	return f
+}
+
+// readAll adds the facts that are not tracked for each task.
+func (x *examiner) readAll() facts {
+	f := x.read(nil)
+	for _, table := range []string{"tcp", "tcp6", "udp", "udp6"} {
+		f.addPorts(table, readText("/proc/net/"+table))
+	}
+	for _, path := range []string{"/etc/passwd", "/etc/group", "/etc/shadow", "/etc/gshadow"} { // the scanner skips them
+		e := readEntry(path)
+		user, group := state{Facts: f}.owners(e)
+		f["file "+path] = attributes{"mode": e.Mode, "owner": user, "group": group, "extended attributes": e.Xattrs}
+	}
+	f.addPostgres()
+	return f
+}
+
+func readPackages() facts {
+	f, manual := facts{}, strings.Fields(ask("apt-mark", "showmanual"))
+	native := ":" + strings.TrimSpace(ask("dpkg", "--print-architecture"))
+	for _, r := range rows(ask("dpkg-query", "--show", `--showformat=${binary:Package}|${db:Status-Status}|${db:Status-Want}|${Version}|${Provides}\n`), "|", 5) {
+		if name := strings.TrimSuffix(r[0], native); r[1] != "not-installed" {
+			f["package "+name] = attributes{"status": r[1], "hold": strconv.FormatBool(r[2] == "hold"), "version": r[3],
+				"provides": strings.ReplaceAll(r[4], ",", " "), "manual": strconv.FormatBool(slices.Contains(manual, name))}
+		}
+	}
+	return f
+}
+
+func (f facts) addAccounts(passwd, group, shadow string) {
+	for _, r := range rows(group, ":", 4) {
+		f["group "+r[0]] = attributes{"id": r[2]}
+		for _, user := range strings.Fields(strings.ReplaceAll(r[3], ",", " ")) {
+			f["membership "+user+"#"+r[0]] = attributes{"state": "present"}
+		}
+	}
+	for _, r := range rows(passwd, ":", 7) {
+		f["user "+r[0]] = attributes{"id": r[2], "group": f.accountName("group", r[3]), "comment": r[4], "home": r[5], "shell": r[6]}
+	}
+	for _, r := range rows(shadow, ":", 8) {
+		if user := f["user "+r[0]]; user != nil {
+			user["password"], user["aging"], user["expires"] = r[1], strings.Join(r[3:7], ":"), r[7]
+			user["password expired"] = strconv.FormatBool(r[2] == "0")
+			if r[1] != "" && strings.Trim(r[1], "!*") == "" {
+				user["password"] = "!"
+			}
+		}
+	}
+}
+
+const unitTypes = "--type=service,timer,socket,path,mount,automount"
+
+// onDemand matches units that start because a tool uses them, or that belong to the copy.
+var onDemand = pattern(`^(run-|user@|user-runtime-dir@|gyrum(-|.x2d)rehearsal|modprobe@)`, `^(dbus|polkit|packagekit|systemd-(logind|hostnamed|timedated|localed))\.`)
+
+func (f facts) addUnits(files, loaded string) {
+	for _, r := range rows(files, "", 2) {
+		if !onDemand().MatchString(r[0]) {
+			f["unit "+r[0]] = attributes{"boot": r[1], "state": "inactive"}
+		}
+	}
+	for _, r := range rows(loaded, "", 3) {
+		if !onDemand().MatchString(r[0]) {
+			f["unit "+r[0]] = attributes{"boot": f["unit "+r[0]]["boot"], "state": r[2]}
+		}
+	}
+}
+
+// addPorts adds the listening sockets of a table in /proc/net, except on ephemeral ports.
+func (f facts) addPorts(table, text string) {
+	for _, r := range rows(text, "", 4) {
+		address, hex, _ := strings.Cut(r[1], ":")
+		port, err := strconv.ParseUint(hex, 16, 15)
+		if err != nil || r[3] != "0A" && (r[3] != "07" || table[0] != 'u') {
+			continue
+		}
+		key := "port " + strconv.Itoa(int(port)) + "/" + table
+		if f[key] == nil {
+			f[key] = attributes{}
+		}
+		f[key]["address "+address] = "listening"
+	}
+}
+
+// firewallNoise matches comments, counters, and the empty tables that merely listing rules can create.
+var firewallNoise = pattern(`(?m)^(#.*|\*\w+|COMMIT|:\w+ ACCEPT .*)\n`, ` \[\d+:\d+\]`)
+
+func (f facts) addFirewall() {
+	for tool, rules := range map[string]string{
+		"iptables": ask("iptables-save"), "ip6tables": ask("ip6tables-save"), "nftables": sortChains(ask("nft", "--stateless", "list", "ruleset")),
+	} {
+		if rules = strings.TrimSpace(firewallNoise().ReplaceAllString(rules+"\n", "")); rules != "" {
+			f["firewall "+tool] = attributes{"rules": rules}
+		}
+	}
+}
+
+// sortChains sorts the chains and sets of a ruleset, which nft lists in the order of their creation.
+func sortChains(ruleset string) string {
+	var blocks []string
+	var table, block string
+	for line := range strings.Lines(ruleset) {
+		switch {
+		case strings.HasPrefix(line, "table "):
+			table = line
+		case line == "\t}\n":
+			blocks, block = append(blocks, table+block), ""
+		case line[0] == '\t':
+			block += line
+		}
+	}
+	slices.Sort(blocks)
+	return strings.Join(blocks, "")
+}
+
+// addPostgres adds the roles and databases of the default cluster.
+func (f facts) addPostgres() {
+	if f["user postgres"] == nil {
+		return
+	}
+	query := func(database, sql string) string {
+		return ask("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "env", "PGDATABASE="+database, "psql", "-XAtwc", sql)
+	}
+	for kind, sql := range map[string]string{
+		"postgres_role": `rolname AS name, rolcanlogin::text AS login, rolsuper::text AS superuser, rolcreatedb::text AS createdb,
+			rolcreaterole::text AS createrole, rolreplication::text AS replication, rolinherit::text AS inherit, rolbypassrls::text AS bypassrls,
+			rolconnlimit::text AS connection_limit, rolvaliduntil::text AS expires, (rolpassword IS NOT NULL)::text AS has_password,
+			array(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = a.oid ORDER BY 1)::text AS member_of FROM pg_authid a`,
+		"postgres_database": `datname AS name, pg_get_userbyid(datdba) AS owner, pg_encoding_to_char(encoding) AS encoding, datcollate AS lc_collate,
+			datctype AS lc_ctype, datconnlimit::text AS connection_limit, datacl::text AS privileges FROM pg_database WHERE NOT datistemplate`,
+	} {
+		for line := range strings.Lines(query("postgres", "SELECT row_to_json(r) FROM (SELECT "+sql+") r")) {
+			var row attributes
+			if json.Unmarshal([]byte(line), &row) == nil {
+				f[kind+" "+row["name"]] = row
+			}
+		}
+	}
+	for _, name := range f.of("postgres_database") {
+		f["postgres_database "+name]["extensions"] = strings.Join(strings.Fields(query(name, "SELECT extname FROM pg_extension WHERE extname <> 'plpgsql' ORDER BY oid")), " ")
+	}
+}
+
+// settle reads the facts until done accepts them, since services go on starting after the last task.
+func settle(done func(facts) bool) facts {
+	var x examiner
+	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(2 * time.Second) {
+		if f := x.readAll(); done(f) || time.Now().After(deadline) {
+			return f
+		}
+	}
+}
+
+// notStarted matches services that need hardware or the network, or that would run jobs and containers.
+var notStarted = pattern(`^(systemd-|gyrum|cloud-|ifup|NetworkManager|networking|dhcpcd|wpa_supplicant|qemu-|open-vm|libvirt|lxc|session-)`, `getty`,
+	`^(cron|anacron|atd|docker|containerd|podman|kubelet|k3s|auditd|multipathd|watchdog|puppet|salt-minion)\.`)
+
+// runningServices returns the machine's services that a playbook may expect to be running.
+func runningServices() (units []string) {
+	for _, r := range rows(ask("systemctl", "list-units", "--no-legend", "--plain", "--full", "--type=service", "--state=running"), "", 1) {
+		if !notStarted().MatchString(r[0]) && !onDemand().MatchString(r[0]) {
+			units = append(units, r[0])
+		}
+	}
+	return units
+}

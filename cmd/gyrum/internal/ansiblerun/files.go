@@ -1,0 +1,224 @@
+package ansiblerun
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/adopt"
+)
+
+// history is what the steps did to one path.
+type history struct {
+	now entry
+	// was is the last kind other than absent.
+	was string
+	// managers name or changed the path, and writers are those of them that determine its content.
+	managers, writers []*step
+	// last changed the path last, and generator is the last step that did so without managing it.
+	last, generator *step
+}
+
+func (d *deriver) history(path string) *history {
+	if d.paths[path] == nil {
+		e := d.machine(path)
+		d.paths[path] = &history{now: e, was: e.Kind}
+	}
+	return d.paths[path]
+}
+
+// enablement matches what systemctl enable and mask write.
+var enablement = pattern(`^/etc/(systemd/system/|rc.\.d/)`)
+
+// track adds a step to the histories of its paths, and returns how many it changed itself. Without manages, it is only their generator.
+func (d *deriver) track(s *step, manages bool) (changes int) {
+	named := map[string]entry{}
+	for _, path := range s.Named {
+		if s.refusal() == "" && !s.Failed {
+			named[path] = entry{}
+		}
+	}
+	enables := slices.ContainsFunc(s.Facts.of("unit"), func(name string) bool {
+		return s.Facts["unit "+name]["boot"] != d.State.Facts["unit "+name]["boot"]
+	})
+	for _, path := range keys(s.Files, named) {
+		h := d.history(path)
+		old := h.now
+		if e, ok := s.Files[path]; ok {
+			h.now = e
+		}
+		if h.now.Kind != absent {
+			h.was = h.now.Kind
+		}
+		_, isNamed := named[path]
+		if h.now != old {
+			h.last = s
+		} else if !isNamed {
+			continue
+		}
+		if !isNamed && (!manages || s.Foreign[path] || enables && h.was == symlink && enablement().MatchString(path)) {
+			h.generator = s
+			continue
+		}
+		changes++
+		h.managers = append(h.managers, s)
+		if !s.is("file") && (isNamed || h.now.Digest != old.Digest || h.now.Modified != old.Modified) {
+			h.writers = append(h.writers, s)
+		}
+	}
+	return changes
+}
+
+// derivedFile matches files that the account tools maintain.
+var derivedFile = pattern(`^/etc/sub[ug]id$`)
+
+func (d *deriver) declareFiles() {
+	d.addParents()
+	for _, path := range keys(d.paths) { // parents come first
+		h := d.paths[path]
+		if len(h.managers) == 0 {
+			continue
+		}
+		s := h.managers[len(h.managers)-1]
+		if derivedFile().MatchString(path) && !s.is(fileModules) {
+			continue
+		}
+		for _, it := range d.declarePath(path, h, s) {
+			if it.Type != "line" {
+				it.steps = h.managers
+			}
+			if h.generator != nil && h.generator.is(packageModules) && (it.Text("state") == "absent" || h.last == h.generator && h.now.UID+h.now.GID > 0) {
+				it.at = max(it.at, d.place(h.generator))
+			}
+			for _, dir := range parents(path) {
+				if parent := d.byID["directory:"+dir]; parent != nil {
+					it.at = max(it.at, parent.at)
+				}
+			}
+		}
+	}
+}
+
+// addParents makes tasks manage the directories that they need and that only this machine may have already.
+func (d *deriver) addParents() {
+	for _, s := range d.Steps {
+		for _, path := range s.Named {
+			if s.refusal() != "" || d.State.Files[path].Kind == absent {
+				continue
+			}
+			for _, dir := range parents(path) {
+				if h := d.history(dir); d.Unpackaged[dir] && h.last == nil && len(h.managers) == 0 {
+					h.managers = []*step{s}
+				}
+			}
+		}
+	}
+	for path, e := range d.State.Files { // the old entries of a directory that a task replaced
+		if dir := d.paths[filepath.Dir(path)]; e.Kind == absent && d.paths[path] == nil && dir != nil && d.machine(path).Kind != absent {
+			d.history(path).managers = dir.managers
+		}
+	}
+}
+
+func (d *deriver) declarePath(path string, h *history, s *step) []*item {
+	e := d.State.at(path, d.machine)
+	switch {
+	case e.Kind == absent:
+		return d.declareAbsent(path, h, s)
+	case d.byID["git:"+path] != nil:
+		return nil
+	case e.Kind == special:
+		return nil // the comparison reports it
+	case e.Kind == regular:
+		return d.declareFile(path, e, h, s)
+	case e.Kind == directory && h.last == nil && !d.Unpackaged[path] && !slices.ContainsFunc(h.managers, func(s *step) bool { return s.is("file") }):
+		return nil // only the destination of a copy
+	}
+	it := d.declare(s, adopt.NewResource(e.Kind, "path", path))
+	if e.Kind == symlink {
+		it.Set("target", e.Target)
+		if s.yes("force") || d.machine(path).Kind == regular || h.generator != nil && h.generator.Files[path].Kind == regular {
+			it.Set("force", true)
+		}
+	} else {
+		it.at = d.place(h.managers[0])
+		if h.last != nil && (h.last != h.generator || h.last.is(packageModules)) {
+			it.at = max(it.at, d.place(h.last)) // its final owner may not exist earlier
+		}
+	}
+	d.setPermissions(it, e, false)
+	return []*item{it}
+}
+
+func (d *deriver) declareAbsent(path string, h *history, s *step) []*item {
+	temporary := h.was != absent && h.generator == nil && d.machine(path).Kind == absent
+	withParent := slices.ContainsFunc(parents(path), func(dir string) bool {
+		return d.paths[dir] != nil && len(d.paths[dir].managers) > 0 && d.State.at(dir, d.machine).Kind != directory
+	})
+	if temporary || withParent || h.was == absent && !s.is("file cron sudoers apache2_module") {
+		return nil
+	}
+	kind := regular // this type also removes a symlink
+	if h.was == directory {
+		kind = directory
+	}
+	it := d.declare(s, adopt.NewResource(kind, "path", path))
+	if it.Set("state", "absent"); kind == directory {
+		it.Set("force", true)
+	}
+	return []*item{it}
+}
+
+func (d *deriver) declareFile(path string, e entry, h *history, s *step) []*item {
+	raw, known := d.Contents[path]
+	if len(h.writers) > 0 && !known {
+		d.refuse(s, path, fmt.Sprintf("it is larger than %d MiB; use a package or a download", maxFile>>20))
+		return nil
+	}
+	lines := d.declareLines(path, raw, h.writers)
+	if lines != nil && !slices.ContainsFunc(h.managers, func(s *step) bool { return !s.is("lineinfile") || s.arg("mode", "owner", "group") != "" }) {
+		return lines
+	}
+	it := d.declare(s, adopt.NewResource("file", "path", path))
+	whole := lines == nil && len(h.writers) > 0
+	touched := !whole && slices.ContainsFunc(h.managers, func(s *step) bool { return s.arg("state") == "touch" })
+	if whole {
+		d.setContent(it, raw, h.writers)
+		d.setValidator(it, h.writers[len(h.writers)-1])
+	} else if touched {
+		it.Set("content", "")
+	}
+	if touched || whole && !slices.ContainsFunc(h.writers, func(s *step) bool { return !s.seeds() }) {
+		it.Set("once", true)
+	}
+	d.setPermissions(it, e, !whole && !touched)
+	return append(lines, it)
+}
+
+// seeds reports whether a step leaves the content of an existing file alone.
+func (s *step) seeds() bool {
+	return s.is("user") || s.is(renderingModules) && s.no("force") || s.is(commandModules) && s.usesOnly("touch")
+}
+
+func (d *deriver) setValidator(it *item, s *step) {
+	if command := strings.TrimSpace(s.arg("validate")); command != "" && d.usesTemporaryFile(command) {
+		d.notCompared = append(d.notCompared, s.finding(it.Name(), "its validator needs a temporary file, and is omitted"))
+	} else if command != "" {
+		it.Set("validate", strings.ReplaceAll(command, "%s", quote(it.Name())))
+	}
+}
+
+// setPermissions sets the mode, owner and group. It omits the defaults unless all is set.
+func (d *deriver) setPermissions(it *item, e entry, all bool) {
+	if e.Kind != symlink && (all || e.Mode != map[string]string{regular: "0644", directory: "0755"}[e.Kind]) {
+		it.Set("mode", e.Mode)
+	}
+	user, group := d.State.owners(e)
+	if all || user != "root" {
+		it.Set("owner", user)
+	}
+	if all || group != "root" {
+		it.Set("group", group)
+	}
+}

@@ -1,0 +1,217 @@
+// Package ansiblerun converts a playbook by running it. It has three stages:
+//
+//  1. record: Ansible runs in a rehearsal copy, which is examined around every action.
+//  2. derive: the recording becomes roles. Values come from the copy's disk; ownership, order and handlers from the tasks.
+//  3. prove: the roles are applied to a second copy, and the copies are compared.
+//
+// The program must call Serve early in main, because it runs itself inside the copies.
+package ansiblerun
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/rehearse"
+)
+
+// Options describe a migration.
+type Options struct {
+	// Path is a playbook or the directory of a role.
+	Path string
+	// Host is the name of the host record. It is also the inventory host, unless Limit is set.
+	Host string
+	// These correspond to options of ansible-playbook.
+	Limit, Collections, SkipTags                    string
+	Inventories, ExtraVars, PasswordFiles, VaultIDs []string
+	// Env is the user's environment. Its PATH finds Ansible.
+	Env []string
+	// Password is a vault password that the user typed.
+	Password []byte
+	// Taken reports whether the catalog has a role with this name.
+	Taken    func(role string) bool
+	Progress io.Writer
+}
+
+// Result has the new roles and what the comparison found.
+type Result struct {
+	Roles         []*adopt.Role `json:"-"`
+	InventoryHost string        `json:"inventory_host"`
+	// Equivalent is true if Differences and NotConverted are empty.
+	Equivalent   bool      `json:"equivalent"`
+	Differences  []Finding `json:"differences"`
+	NotConverted []Finding `json:"not_converted"`
+	NotCompared  []Finding `json:"not_compared"`
+}
+
+// Finding is one line of a Result. Task and Source are empty if no task is responsible.
+type Finding struct {
+	Subject string `json:"subject"`
+	Detail  string `json:"detail"`
+	Task    string `json:"task,omitempty"`
+	Source  string `json:"source,omitempty"`
+}
+
+// Migrate converts a playbook and verifies the result. It writes nothing on the machine.
+func Migrate(ctx context.Context, o Options) (*Result, error) {
+	play, err := newInvocation(o)
+	if err != nil {
+		return nil, err
+	}
+	if missing := rehearse.Missing(); missing != "" {
+		return nil, fmt.Errorf("--run needs a copy of this machine, but %s", missing)
+	}
+	if err := play.gatherFacts(ctx); err != nil {
+		return nil, err
+	}
+	c := copies{progress: o.Progress, units: runningServices()}
+	first, err := c.run(ctx, "running Ansible in a copy of this machine", request{Record: play})
+	if err != nil {
+		return nil, err
+	}
+	d, err := derive(first, o, readEntry)
+	if err != nil {
+		return nil, errors.New(first.Vault.redact(err.Error()))
+	}
+	proof := request{Prove: newProof(d.roles, first)}
+	second, err := c.run(ctx, "applying the new roles to a second copy", proof)
+	if err != nil {
+		return nil, err
+	}
+	found := d.compare(second, nil)
+	if found.maybeRandom && len(second.Failures) == 0 {
+		control, err := c.run(ctx, "applying them to a third copy, to see which generated files differ at every run", proof)
+		if err != nil {
+			return nil, err
+		}
+		found = d.compare(second, control)
+	}
+	return &Result{
+		Roles: d.roles, InventoryHost: first.Host, Equivalent: len(found.differences)+len(d.notConverted) == 0,
+		Differences: d.publish(found.differences), NotConverted: d.publish(d.notConverted),
+		NotCompared: d.publish(append(d.notCompared, found.notCompared...)),
+	}, nil
+}
+
+// publish returns findings without vault values and duplicates.
+func (d *deriver) publish(findings []Finding) []Finding {
+	clean, seen := []Finding{}, map[Finding]bool{}
+	for _, f := range findings {
+		f = Finding{d.hidden.redact(f.Subject), d.hidden.redact(f.Detail), d.hidden.redact(f.Task), d.hidden.redact(f.Source)}
+		if !seen[f] {
+			clean, seen[f] = append(clean, f), true
+		}
+	}
+	return clean
+}
+
+// argument makes the program serve a request inside a copy.
+const argument = "examine-rehearsal-copy"
+
+// workDir exists only in the copy.
+const workDir = "/run/gyrum-ansible"
+
+// request is the job for one copy.
+type request struct {
+	Record *invocation
+	Prove  *proof
+}
+
+// recording is the answer of a copy. Only Error, State and Failures are set for a proof.
+type recording struct {
+	Error    string
+	State    state
+	Failures []Finding
+
+	Host       string
+	Initial    facts
+	Steps      []*step
+	Skipped    []task
+	OtherPlays []string
+	Vault      vault
+	// Contents has the final content of the files that tasks may have written.
+	Contents map[string][]byte
+	// Unpackaged has the parent directories of named paths that no package ships.
+	Unpackaged map[string]bool
+	// UnitNames maps the names in tasks to units, such as sshd to ssh.service.
+	UnitNames map[string]string
+}
+
+// copies starts copies of the machine, all with the same running services.
+type copies struct {
+	progress io.Writer
+	units    []string
+}
+
+func (c copies) run(ctx context.Context, title string, r request) (*recording, error) {
+	fmt.Fprintln(c.progress, "gyrum: "+title)
+	program, err := os.Executable()
+	var input bytes.Buffer
+	if err = errors.Join(err, json.NewEncoder(&input).Encode(r)); err != nil {
+		return nil, err
+	}
+	ended, err := rehearse.Run(ctx, rehearse.Options{Program: program, Arguments: []string{argument}, Dir: "/", Input: input.Bytes(),
+		Output: c.progress, Units: c.units, Inspect: true})
+	if err != nil {
+		return nil, err
+	}
+	var answer recording
+	if json.NewDecoder(bytes.NewReader(ended.Answer)).Decode(&answer) != nil {
+		return nil, fmt.Errorf("the copy ended early with status %d: a task shut it down, or it ran out of memory", ended.Exit)
+	}
+	if answer.Error != "" {
+		return nil, errors.New(answer.Error)
+	}
+	answer.State.addHidden()
+	return &answer, nil
+}
+
+// Serve answers a request and exits if Migrate started this process in a copy. Otherwise it returns at once.
+func Serve() {
+	if len(os.Args) != 2 || os.Args[1] != argument {
+		return
+	}
+	var r request
+	layers, err := rehearse.Layers()
+	if err == nil {
+		err = errors.Join(json.NewDecoder(os.Stdin).Decode(&r), os.Mkdir(workDir, 0o700))
+	}
+	if err == nil {
+		answer, disk := &recording{}, &scanner{layers: layers}
+		if r.Record != nil {
+			err = record(r.Record, disk, answer)
+		} else {
+			err = r.Prove.apply(disk, answer)
+		}
+		if err != nil {
+			answer = &recording{Error: answer.Vault.redact(err.Error())}
+		}
+		err = json.NewEncoder(os.Stdout).Encode(answer)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "gyrum:", err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// keys returns the keys of all maps, sorted.
+func keys[M ~map[string]V, V any](all ...M) []string {
+	var found []string
+	for _, m := range all {
+		found = slices.AppendSeq(found, maps.Keys(m))
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}
+
+// oneOf reports whether word is in a list that is separated by white space.
+func oneOf(word, list string) bool { return slices.Contains(strings.Fields(list), word) }

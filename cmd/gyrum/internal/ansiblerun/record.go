@@ -1,0 +1,281 @@
+package ansiblerun
+
+import (
+	"bytes"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/catalog"
+)
+
+//go:embed record.py
+var launcher []byte
+
+const (
+	// maxFile is the size of the largest file that goes into a role.
+	maxFile = 16 << 20
+	// maxPaths is the largest number of paths that one task may contribute.
+	maxPaths = 2000
+)
+
+// event is a message from record.py.
+type event struct {
+	Event, Text string
+	Task        task
+	Outcome     outcome
+	Secrets     []*secret
+}
+
+// recorder follows Ansible inside the first copy.
+type recorder struct {
+	*recording
+	dir      string
+	disk     *scanner
+	examiner examiner
+	facts    facts
+	current  *step
+	shown    string
+	// plaintext has the playbook's unencrypted YAML files and their paths.
+	plaintext strings.Builder
+}
+
+// lsattrShim hides the flags that describe ext4's layout. Ansible sets a file's flags on its backup, which tmpfs rejects.
+const (
+	lsattrPath = "/usr/local/bin/lsattr"
+	lsattrShim = `#!/bin/sh
+out=$(/usr/bin/lsattr "$@") || exit
+printf '%s\n' "$out" | sed -E ':a; s/^([0-9]* *[-A-Za-z]*)[eIN]/\1-/; ta'
+`
+)
+
+func record(in *invocation, disk *scanner, out *recording) error {
+	shimmed := readEntry("/usr/bin/lsattr").Kind != absent && readEntry(lsattrPath).Kind == absent && os.WriteFile(lsattrPath, []byte(lsattrShim), 0o755) == nil
+	r := &recorder{recording: out, disk: disk, dir: in.Dir}
+	r.facts = r.examiner.read(disk.scan())
+	r.Initial = r.facts
+	if len(r.facts.of("package")) == 0 || len(r.facts.of("unit")) == 0 {
+		return errors.New("dpkg-query or systemctl does not answer in the copy")
+	}
+	if err := r.runAnsible(in); err != nil {
+		return err
+	}
+	if shimmed {
+		_ = os.Remove(lsattrPath) // the comparison reports it if it stays
+	}
+	var last facts
+	r.State.Facts = settle(func(now facts) bool {
+		stable := len(now.changedSince(last)) == 0
+		last = now
+		return stable
+	})
+	r.State.Files = disk.final(r.named())
+	r.Vault.markPublic(r.plaintext.String() + "\n" + strings.Join(keys(r.Initial), "\n"))
+	r.readContents()
+	r.findUnpackaged()
+	r.resolveUnits()
+	return nil
+}
+
+func (r *recorder) runAnsible(in *invocation) error {
+	const script = workDir + "/record.py"
+	in.Files[script] = launcher
+	var err error
+	for name, content := range in.Files {
+		err = errors.Join(err, os.WriteFile(name, content, 0o600))
+	}
+	events, eventsEnd, errEvents := os.Pipe()
+	answersEnd, answers, errAnswers := os.Pipe()
+	if err = errors.Join(err, errEvents, errAnswers); err != nil {
+		return err
+	}
+	var output bytes.Buffer
+	cmd := exec.Command(in.Python[0], slices.Concat(in.Python[1:], []string{script, in.Limit, in.Host, in.Program}, in.Args)...)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = in.Dir, in.Env, &output, &output, time.Minute
+	cmd.ExtraFiles = []*os.File{eventsEnd, answersEnd}
+	if err := errors.Join(cmd.Start(), eventsEnd.Close()); err != nil {
+		return err
+	}
+	for decoder := json.NewDecoder(events); ; {
+		var e event
+		if err := decoder.Decode(&e); err == io.EOF {
+			break
+		} else if err != nil {
+			return fmt.Errorf("read Ansible's events: %w", err)
+		}
+		if _, err := answers.Write([]byte{r.handle(e)}); err != nil {
+			return err
+		}
+	}
+	if err := cmd.Wait(); err != nil {
+		return fmt.Errorf("ansible-playbook failed in the copy (%w):\n%s", err, r.failure(output.String()))
+	}
+	return nil
+}
+
+// failure returns the part of Ansible's output that explains why it stopped.
+func (r *recorder) failure(output string) string {
+	output, _, _ = strings.Cut(r.Vault.redact(output), "\nPLAY RECAP")
+	end := len(output)
+	if failed := max(strings.LastIndex(output, "\nfatal: "), strings.LastIndex(output, "\nfailed: ")); failed >= 0 && !strings.Contains(output[failed:], "ERROR") {
+		end = failed
+	}
+	output = strings.TrimSpace(output[max(0, strings.LastIndex(output[:end], "\nTASK ["), strings.LastIndex(output[:end], "\nRUNNING HANDLER [")):])
+	if len(output) > 4000 {
+		output = strings.ToValidUTF8(output[:2000]+" … "+output[len(output)-2000:], "")
+	}
+	for _, s := range r.Steps {
+		if s.Offline || s.withheld() != "" {
+			output += "\nThe copy is isolated and could not run the earlier task " + s.title() + "; --skip-tags omits tasks that depend on it."
+		}
+	}
+	return catalog.Conceal(output)
+}
+
+// handle returns the answer to an event: 's' skips the task.
+func (r *recorder) handle(e event) byte {
+	e.Task.Source = strings.TrimPrefix(e.Task.Source, r.dir+"/")
+	switch e.Event {
+	case "host":
+		r.Host = e.Text
+	case "plaintext":
+		r.plaintext.WriteString(e.Text + "\n")
+	case "vault":
+		r.Vault.add(e.Secrets)
+	case "other-play":
+		r.OtherPlays = append(r.OtherPlays, e.Text)
+	case "skipped":
+		r.Skipped = append(r.Skipped, e.Task)
+	case "begin":
+		if r.begin(e.Task); e.Task.withheld() != "" {
+			return 's'
+		}
+	case "end":
+		r.end(e.Outcome)
+	}
+	return 'c'
+}
+
+func (r *recorder) begin(t task) {
+	if t.is("async_status") && r.current != nil { // the task that it polls goes on
+		return
+	}
+	if title := t.title(); title != r.shown {
+		r.shown = title
+		r.plaintext.WriteString(t.Source + "\n")
+		fmt.Fprintln(os.Stderr, "  "+catalog.OneLine(r.Vault.redact(title)))
+	}
+	s := &step{task: t, Files: map[string]entry{}, Facts: facts{}, Foreign: map[string]bool{}}
+	r.current, r.Steps = s, append(r.Steps, s)
+	if s.is("lineinfile") {
+		for _, path := range s.namedPaths(r.facts) {
+			s.Original, _ = os.ReadFile(path) // nil if the task creates it
+		}
+	}
+	if !s.readsOnly() && !s.is(fileModules) { // what happened since the last task is not this one's effect
+		r.facts = r.examiner.read(r.disk.scan())
+	}
+}
+
+func (r *recorder) end(o outcome) {
+	s := r.current
+	if s.outcome = o; s.readsOnly() {
+		return
+	}
+	changed := r.disk.scan()
+	maps.Copy(s.Files, changed)
+	if !s.is(fileModules) || slices.ContainsFunc(keys(changed), func(path string) bool { return strings.Contains(path, "/systemd/") }) {
+		now := r.examiner.read(changed)
+		maps.Copy(s.Facts, now.changedSince(r.facts))
+		r.facts = now
+	}
+	s.Named = s.namedPaths(r.facts)
+	ofService, installed := serviceFiles(), int64(0)
+	if len(s.Facts.of("package")) > 0 {
+		installed = stampOf(packageStatus).changed
+	}
+	for path, e := range changed {
+		switch {
+		case slices.ContainsFunc(s.Named, func(named string) bool { return within(path, named) && !ofService(path, e) || within(named, path) }):
+		case s.is(fileModules), s.is(packageModules), s.is(serviceModules), installed > 0 && r.disk.stamps[path].changed <= installed:
+			s.Foreign[path] = true
+		case ofService(path, e):
+			s.Foreign[path] = true
+			s.TouchedData = s.TouchedData || !transient().MatchString(path)
+		case transient().MatchString(path) && !strings.Contains(s.commandLine(), path):
+			s.Foreign[path] = true
+		}
+	}
+}
+
+// own returns the paths that the step names or changed itself.
+func (s *step) own() []string {
+	paths := slices.Concat(s.Named, slices.DeleteFunc(keys(s.Files), func(path string) bool { return s.Foreign[path] }))
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+// named returns the paths that tasks name, with their parents.
+func (r *recording) named() []string {
+	all := map[string]bool{}
+	for _, s := range r.Steps {
+		for _, path := range s.Named {
+			for _, p := range append(parents(path), path) {
+				all[p] = true
+			}
+		}
+	}
+	return keys(all)
+}
+
+func (r *recorder) readContents() {
+	r.Contents = map[string][]byte{}
+	for _, s := range r.Steps {
+		paths := s.own()
+		if len(paths) > maxPaths || s.is("file") {
+			continue
+		}
+		for _, path := range paths {
+			if e := r.State.Files[path]; e.Kind == regular && e.Size <= maxFile {
+				if raw, err := os.ReadFile(path); err == nil {
+					r.Contents[path] = raw
+				}
+			}
+		}
+	}
+}
+
+var standardDirectory = pattern(`^/(opt|srv|mnt|media|var/(opt|mail)|usr/local(/(s?bin|etc|lib|share|src|include))?)$`)
+
+func (r *recorder) findUnpackaged() {
+	r.Unpackaged = map[string]bool{}
+	for _, path := range r.named() {
+		if r.State.Files[path].Kind == directory && !standardDirectory().MatchString(path) {
+			r.Unpackaged[path] = true
+		}
+	}
+	for path := range strings.SplitSeq(ask("dpkg-query", "--show", "--showformat=${db-fsys:Files}"), "\n") {
+		path = strings.TrimSpace(path)
+		delete(r.Unpackaged, path)
+		delete(r.Unpackaged, "/usr"+path) // /lib is a link to /usr/lib
+	}
+}
+
+func (r *recorder) resolveUnits() {
+	r.UnitNames = map[string]string{}
+	for _, s := range r.Steps {
+		for _, t := range append([]task{s.task}, s.Notifies...) {
+			if name := t.unit(); t.is(serviceModules) && name != "" && r.UnitNames[name] == "" && !strings.Contains(name, "{{") {
+				r.UnitNames[name] = strings.TrimSpace(ask("systemctl", "show", "--value", "--property=Id", "--", name))
+			}
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package ansiblerun
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// secret is a value that Ansible decrypted.
+type secret struct {
+	Name, Value string
+	// Public is set if the value is also a word of the unencrypted playbook, or names something on the machine, as a user name may.
+	Public bool
+
+	traces *regexp.Regexp
+}
+
+// vault has the secrets, the longest first.
+type vault []*secret
+
+// A value of fewer than distinctive bytes counts only as a whole word. One of fewer than traceable bytes is looked for only in file contents.
+const traceable, distinctive = 4, 6
+
+func (v *vault) add(more []*secret) {
+	for _, s := range more {
+		s.Value = strings.TrimSpace(s.Value)
+		if s.Value != "" && !slices.ContainsFunc(*v, func(known *secret) bool { return known.Value == s.Value }) {
+			*v = append(*v, s)
+		}
+	}
+	slices.SortStableFunc(*v, func(a, b *secret) int { return len(b.Value) - len(a.Value) })
+}
+
+var credentialName = pattern(`(?i)pass|pwd?$|secret|token|key|salt|^vault$`)
+
+func (v vault) markPublic(plaintext string) {
+	for _, s := range v {
+		s.Public = !credentialName().MatchString(s.Name) && strings.Contains(plaintext, s.Value) &&
+			regexp.MustCompile(`(^|[^A-Za-z0-9])`+regexp.QuoteMeta(s.Value)+`($|[^A-Za-z0-9])`).MatchString(plaintext)
+	}
+}
+
+// hidden returns the secrets that may not appear even in a name.
+func (v vault) hidden() vault {
+	return slices.DeleteFunc(slices.Clone(v), func(s *secret) bool { return s.Public })
+}
+
+var alphanumeric = pattern(`[A-Za-z0-9]+`)
+
+// trace returns an expression for the value as filters leave it: quoted, escaped, indented, in another case, in Base64 or in hex.
+func (s *secret) trace() *regexp.Regexp {
+	if s.traces != nil {
+		return s.traces
+	}
+	forms := []string{`[^\s\S]`}
+	lines := strings.Split(s.Value, "\n")
+	if len(s.Value) < 200 {
+		lines = append([]string{s.Value}, lines...)
+	}
+	for _, line := range lines[:min(len(lines), 200)] {
+		line = strings.ToValidUTF8(strings.TrimSpace(line[:min(len(line), 4096)]), "")
+		if len(line) < traceable || line != s.Value && (len(line) < 12 || line[0] == '#' || strings.HasPrefix(line, "-----")) {
+			continue
+		}
+		words := alphanumeric().FindAllString(line, 50)
+		if len(line) < distinctive && len(words) == 1 && words[0] == line {
+			forms = append(forms, `\b`+line+`\b`)
+			continue
+		}
+		forms = append(forms, regexp.QuoteMeta(line), regexp.QuoteMeta(escape(line, "|json")), regexp.QuoteMeta(escape(line, "|url")))
+		if len(strings.Join(words, "")) >= distinctive {
+			forms = append(forms, "(?i:"+strings.Join(words, `(?:[^a-z0-9]|\\[nrt]|\\u[0-9a-f]{4}|(?:%|\\x)[0-9a-f]{2}|&#?\w+;)+`)+")")
+		}
+	}
+	if start := []byte(s.Value[:min(len(s.Value), 4096)]); len(start) >= distinctive {
+		forms = append(forms, hex.EncodeToString(start))
+		for shift := range 3 {
+			if part := start[shift:]; len(part) >= distinctive {
+				forms = append(forms, regexp.QuoteMeta(base64.StdEncoding.EncodeToString(part[:len(part)/3*3])))
+			}
+		}
+	}
+	s.traces = regexp.MustCompile(strings.Join(forms, "|"))
+	return s.traces
+}
+
+// foundIn reports whether a text has a trace of a secret.
+func (v vault) foundIn(text string) bool {
+	return slices.ContainsFunc(v, func(s *secret) bool { return s.trace().MatchString(text) })
+}
+
+func (v vault) redact(text string) string {
+	for _, s := range v {
+		if len(s.Value) >= distinctive {
+			text = strings.ReplaceAll(text, s.Value, "[secret]")
+		}
+		text = s.trace().ReplaceAllLiteralString(text, "[secret]")
+	}
+	return text
+}
+
+// escape returns what a placeholder with this filter expands to.
+func escape(value, filter string) string {
+	switch filter {
+	case "|url":
+		return strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+	case "|json":
+		var b strings.Builder
+		e := json.NewEncoder(&b)
+		e.SetEscapeHTML(false)
+		_ = e.Encode(value) // a string always encodes
+		return b.String()[1 : b.Len()-2]
+	}
+	return value
+}
+
+// piece is a literal text, or the place of a secret.
+type piece struct {
+	text   string
+	secret *secret
+	filter string
+}
+
+// split cuts a text at the secrets that a placeholder can reproduce.
+func (v vault) split(text string) []piece {
+	pieces := []piece{{text: text}}
+	for _, s := range v {
+		for _, filter := range []string{"", "|json", "|url"} {
+			var next []piece
+			form := escape(s.Value, filter)
+			for _, p := range pieces {
+				for at := indexValue(p.text, form); at >= 0; at = indexValue(p.text, form) {
+					next = append(next, piece{text: p.text[:at]}, piece{secret: s, filter: filter})
+					p.text = p.text[at+len(form):]
+				}
+				next = append(next, p)
+			}
+			pieces = next
+		}
+	}
+	return pieces
+}
+
+// indexValue is strings.Index, except that a short value must stand between delimiters.
+func indexValue(text, value string) int {
+	delimits := func(i int) bool {
+		return i < 0 || i >= len(text) || strings.IndexByte(" \t\r\n\"'=:,;@<>()", text[i]) >= 0
+	}
+	for from := 0; ; from++ {
+		at := strings.Index(text[from:], value)
+		if at < 0 {
+			return -1
+		}
+		if from += at; len(value) >= distinctive || delimits(from-1) && delimits(from+len(value)) {
+			return from
+		}
+	}
+}

@@ -1,0 +1,4 @@
+- apt: {name: [with-conf, needs-part]}
+- lineinfile: {path: /etc/with-conf.conf, regexp: ^a=, line: a=7}
+- user: {name: app, shell: /bin/bash, groups: adm, append: true}
+- file: {path: /etc/issue.net, state: absent}

@@ -1,0 +1,2 @@
+- hosts: web
+  roles: [base, app]
