@@ -11,7 +11,8 @@ import (
 
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/dpkg"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/system"
 	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/internal/patch"
 	"gyrum.ai/engine/plan"
@@ -53,13 +54,13 @@ func (e *Engine) resolvePatch(ctx context.Context, o PatchOptions) (*patch.Patch
 		return nil, errors.New("only this machine can be patched")
 	}
 	declared := patch.Declared(e.target.Resources)
-	q := dpkg.UpgradeRequest{Security: o.Security, Keep: func(name string) string {
+	q := host.UpgradeRequest{Security: o.Security, Keep: func(name string) string {
 		if e.declared.IgnoresThing(e.now(), drift.Package, name) {
 			return "ignored by the catalog"
 		}
 		return patch.Kept(declared[name])
 	}}
-	versions, err := dpkg.ParseVersions(o.Versions)
+	versions, err := system.Updates().ParseVersions(o.Versions)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +70,7 @@ func (e *Engine) resolvePatch(ctx context.Context, o PatchOptions) (*patch.Patch
 			q.Versions[patch.AptName(name)] = version
 		}
 	}
-	p := &patch.Patch{Packages: &dpkg.Manager{LockTimeout: e.config.PackageWait}, Reboot: o.Reboot, StateDir: e.StateDir()}
+	p := &patch.Patch{Packages: system.Upgrader(e.config.PackageWait), Reboot: o.Reboot, StateDir: e.StateDir()}
 	if !o.NoRefresh {
 		if err := p.Packages.Refresh(ctx); err != nil {
 			return nil, e.hidden(ctx, err)

@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/dpkg"
+	"gyrum.ai/engine/host/system"
 )
 
 // noVersions is the value of --versions for an empty list.
@@ -45,7 +45,7 @@ found work, 3 not confirmed, 4 another apply is running.`,
 			} else if o.Fixed && len(o.Versions) == 0 {
 				return usage("--versions is empty; write %s to install nothing", noVersions)
 			}
-			if _, err := dpkg.ParseVersions(o.Versions); err != nil {
+			if _, err := system.Updates().ParseVersions(o.Versions); err != nil {
 				return usage("--versions: %w", err)
 			}
 			if a.dryRun && (a.autoConfirm || a.confirmPlan+a.planFile != "") {

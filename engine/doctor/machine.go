@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/host/dpkg"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/system"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/status"
 )
@@ -164,7 +164,7 @@ func packages(ctx context.Context, _ Machine) []Finding {
 func sources(ctx context.Context, m Machine) []Finding {
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
 	defer cancel()
-	text := dpkg.SourceErrors(ctx)
+	text := system.Updates().SourceErrors(ctx)
 	if text == "" || ctx.Err() != nil {
 		return nil
 	}

@@ -1,6 +1,47 @@
 package host
 
-import "context"
+import (
+	"context"
+	"time"
+
+	"gyrum.ai/engine/drift"
+)
+
+// PackageUpdates answers questions about a host's package lists and the updates in them. It writes nothing.
+type PackageUpdates interface {
+	Packages
+	// Updates returns the installed packages that have a newer candidate. It fails if a source has no list.
+	Updates(ctx context.Context) ([]drift.Update, error)
+	// UpdatesStamp returns a text that changes whenever the result of Updates may. An empty one proves nothing.
+	UpdatesStamp() string
+	// ListsTime returns when the lists were last known to be current, or zero if there are none.
+	ListsTime() time.Time
+	// SourceErrors returns the package manager's messages if it cannot read its sources.
+	SourceErrors(ctx context.Context) string
+	// ParseVersions parses a list of NAME=VERSION.
+	ParseVersions(list []string) (map[string]string, error)
+}
+
+// PackageUpgrader installs updates.
+type PackageUpgrader interface {
+	PackageUpdates
+	// Refresh fetches all package lists.
+	Refresh(ctx context.Context) error
+	// PlanUpgrade returns every package that an upgrade changes, and the updates that are held back.
+	PlanUpgrade(ctx context.Context, q UpgradeRequest) (changes, heldBack []drift.Update, err error)
+	// Upgrade makes exactly these changes in one transaction, and marks some packages as automatically installed.
+	Upgrade(ctx context.Context, changes []drift.Update, automatic []string) error
+}
+
+// UpgradeRequest selects the updates of an upgrade.
+type UpgradeRequest struct {
+	// Security selects only security updates and what they need.
+	Security bool
+	// Versions, unless nil, replaces apt's candidates. No other package or version is installed.
+	Versions map[string]string
+	// Keep returns why a package must be neither installed nor upgraded, or "". It is required.
+	Keep func(name string) string
+}
 
 // UpgradePackages runs a transaction that changes the targets of the effects. Like every change of packages, it is recorded in the
 // journal and as a change of the inputs of units and commands.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/dpkg"
+	"gyrum.ai/engine/host/system"
 	"gyrum.ai/engine/internal/lazy"
 )
 
@@ -47,7 +47,7 @@ func newerKernel(root fs.FS) string {
 	images, _ := fs.Glob(root, prefix+"*")
 	for _, image := range images {
 		release := strings.TrimPrefix(image, prefix)
-		if order, err := dpkg.Compare(version(release), version(newest)); err == nil && order > 0 && flavour(release) == flavour(running) {
+		if order, err := system.Updates().Compare(version(release), version(newest)); err == nil && order > 0 && flavour(release) == flavour(running) {
 			newest = release
 		}
 	}

@@ -11,9 +11,9 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/dpkg"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/own"
+	"gyrum.ai/engine/host/system"
 	"gyrum.ai/engine/internal/statefile"
 )
 
@@ -34,7 +34,7 @@ type answer struct {
 
 // Read returns the present state. An error makes the counts unknown.
 func (r *Reader) Read(ctx context.Context) *drift.Updates {
-	u := &drift.Updates{ListsAt: dpkg.ListsTime(), RebootDue: RebootDue(), BootID: BootID()}
+	u := &drift.Updates{ListsAt: system.Updates().ListsTime(), RebootDue: RebootDue(), BootID: BootID()}
 	packages, err := r.packages(ctx)
 	if err != nil {
 		u.Unknown = catalog.ConcealValues(err.Error())
@@ -53,14 +53,14 @@ func (r *Reader) Read(ctx context.Context) *drift.Updates {
 func (r *Reader) packages(ctx context.Context) ([]drift.Update, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	stamp, file := dpkg.UpdatesStamp(), filepath.Join(r.CacheDir, "updates.json")
+	stamp, file := system.Updates().UpdatesStamp(), filepath.Join(r.CacheDir, "updates.json")
 	if r.CacheDir != "" && r.last.Stamp == "" {
 		r.last = cached(file)
 	}
 	if stamp != "" && stamp == r.last.Stamp {
 		return r.last.Packages, nil
 	}
-	packages, err := new(dpkg.Manager).Updates(ctx)
+	packages, err := system.Updates().Updates(ctx)
 	if err != nil {
 		return nil, err
 	}

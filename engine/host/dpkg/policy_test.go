@@ -59,7 +59,7 @@ func FuzzParseVersions(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, pair string) {
-		versions, _ := ParseVersions([]string{pair})
+		versions, _ := new(Manager).ParseVersions([]string{pair})
 		for name, version := range versions {
 			if name+"="+version != pair || version == "" || name[0] == '-' || strings.ContainsAny(pair, " \n*") {
 				t.Errorf("accepted %q", pair)

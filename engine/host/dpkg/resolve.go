@@ -12,21 +12,12 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
 )
 
-// UpgradeRequest selects the updates of an upgrade.
-type UpgradeRequest struct {
-	// Security selects only security updates and what they need.
-	Security bool
-	// Versions, unless nil, replaces apt's candidates. No other package or version is installed.
-	Versions map[string]string
-	// Keep returns why a package must be neither installed nor upgraded, or "". It is required.
-	Keep func(name string) string
-}
-
 // ParseVersions parses a list of NAME=VERSION.
-func ParseVersions(list []string) (map[string]string, error) {
+func (*Manager) ParseVersions(list []string) (map[string]string, error) {
 	versions := map[string]string{}
 	for _, pair := range list {
 		name, version, _ := strings.Cut(pair, "=")
@@ -44,7 +35,7 @@ func ParseVersions(list []string) (map[string]string, error) {
 // resolver searches for the largest part of some updates that apt can install without a removal or a forbidden change.
 type resolver struct {
 	*inventory
-	UpgradeRequest
+	host.UpgradeRequest
 	options  []string
 	accepted []drift.Update
 	steps    transaction // that install accepted
@@ -53,7 +44,7 @@ type resolver struct {
 
 // PlanUpgrade returns every package that an upgrade changes, including new dependencies and what dpkg left unfinished, and the
 // updates that are held back. Both are sorted by name.
-func (m *Manager) PlanUpgrade(ctx context.Context, q UpgradeRequest) (changes, heldBack []drift.Update, err error) {
+func (m *Manager) PlanUpgrade(ctx context.Context, q host.UpgradeRequest) (changes, heldBack []drift.Update, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for deadline := time.Now().Add(m.lockTimeout()); Running(); time.Sleep(200 * time.Millisecond) {

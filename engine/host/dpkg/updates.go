@@ -18,7 +18,7 @@ const fetchedStamp = "/var/lib/apt/periodic/update-success-stamp"
 
 // ListsTime returns when the package lists were last known to be current, or zero if there are none. apt records neither a failed
 // update nor one that found nothing new, so the lists can be more current than this, but not less.
-func ListsTime() (newest time.Time) {
+func (*Manager) ListsTime() (newest time.Time) {
 	if !haveLists() {
 		return newest
 	}
@@ -32,13 +32,13 @@ func ListsTime() (newest time.Time) {
 }
 
 // UpdatesStamp returns a text that changes whenever the result of Updates may. An empty one proves nothing.
-func UpdatesStamp() string {
+func (*Manager) UpdatesStamp() string {
 	lists, _ := filepath.Glob(listsDir + "/*_*") // those of a local repository are links
 	return stampOf(slices.Concat(databaseFiles(), aptFiles(), lists, []string{os.Getenv("APT_CONFIG")})...)
 }
 
 // SourceErrors returns apt's messages if it cannot read its sources, and "" otherwise.
-func SourceErrors(ctx context.Context) string {
+func (*Manager) SourceErrors(ctx context.Context) string {
 	a, err := run(ctx, true, "apt-get", "indextargets")
 	if err != nil || a.exit == 0 {
 		return ""

@@ -78,6 +78,12 @@ func Open(o Options) *Host {
 	return h
 }
 
+// Updates returns the read side of this machine's package manager.
+func Updates() host.PackageUpdates { return struct{ host.PackageUpdates }{&dpkg.Manager{}} }
+
+// Upgrader returns this machine's package manager. wait is as Options.PackageWait.
+func Upgrader(wait time.Duration) host.PackageUpgrader { return &dpkg.Manager{LockTimeout: wait} }
+
 func (h *Host) tree() files.Tree {
 	return files.Tree{FS: fsys.ReadOnly(fsys.System("/")), Self: h.self}
 }

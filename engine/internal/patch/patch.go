@@ -12,7 +12,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/dpkg"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/machine"
 	"gyrum.ai/engine/internal/pkgdb"
@@ -23,7 +23,7 @@ import (
 
 // Patch is one patch of this machine. Set the exported fields and call Prepare.
 type Patch struct {
-	Packages          *dpkg.Manager
+	Packages          host.PackageUpgrader
 	Changes, HeldBack []drift.Update
 	Reboot            bool
 	StateDir          string
