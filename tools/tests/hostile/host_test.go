@@ -18,7 +18,7 @@ func buildOwnType() error {
 	dir := filepath.Join(shared, "catalog")
 	manifest, err := os.ReadFile(filepath.Join(repository, "plugins/file/plugin.cue"))
 	copied := strings.NewReplacer(`"file"`+"\n", `"x_copy"`+"\n", `"0011-file"`, `"0001-copy"`,
-		`interprets: ["once", "source", "validate"]`, "").Replace(string(manifest))
+		`interprets: ["once", "secrets", "source", "validate"]`, "").Replace(string(manifest))
 	err = errors.Join(err, os.CopyFS(dir, os.DirFS("testdata/catalog")), os.WriteFile(filepath.Join(dir, "plugins/x_copy/plugin.cue"), []byte(copied), 0o644))
 	for _, phase := range []string{"observe", "apply"} {
 		raw, rerr := os.ReadFile(filepath.Join(repository, "plugins/dist/file."+phase+".wasm"))
