@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/internal/firewall"
+	"gyrum.ai/engine/internal/health"
 )
 
 const (
@@ -53,6 +54,11 @@ func (firewallLister) List(ctx context.Context, q firewall.Query) (string, error
 	return a.Listing, nil
 }
 
+// askListeners lists the listening sockets for the agent, whose unit forbids netlink.
+func askListeners(ctx context.Context) (string, error) {
+	return firewallLister{}.List(ctx, firewall.Query{Kind: firewall.Listeners})
+}
+
 // ServeFirewall answers one query of a process that may not read the firewall itself.
 func ServeFirewall(ctx context.Context, in io.Reader, out io.Writer) error {
 	var q firewall.Query
@@ -68,6 +74,9 @@ func ServeFirewall(ctx context.Context, in io.Reader, out io.Writer) error {
 }
 
 func listFirewall(ctx context.Context, q firewall.Query) (string, error) {
+	if q.Kind == firewall.Listeners {
+		return health.Listing()
+	}
 	if q.Argv() == nil {
 		return "", fault.New(fault.Invalid, "invalid firewall query")
 	}

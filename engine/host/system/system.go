@@ -66,7 +66,7 @@ func Open(o Options) *Host {
 		Read:     os.ReadFile,
 		Reloaded: systemd.LastReload,
 		Rejected: systemd.ReloadRejected,
-		Probe:    health.Probe,
+		Probe:    health.Prober{Helper: askListeners}.Probe,
 	})
 	h.accounts = account.New(tree, account.Getent)
 	h.accounts.Processes, h.accounts.Initgroups = account.Processes, account.Initgroups

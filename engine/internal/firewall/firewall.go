@@ -13,6 +13,8 @@ const (
 	Table     = "table"
 	IPTables  = "iptables"
 	IP6Tables = "ip6tables"
+	// Listeners asks for the listening TCP sockets, for health probes. It runs no command.
+	Listeners = "listeners"
 )
 
 // Query asks for one listing.

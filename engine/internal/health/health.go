@@ -15,25 +15,29 @@ import (
 	"gyrum.ai/engine/host"
 )
 
-// answerTime limits one probe.
+// answerTime limits the wait for a connection, and that for a response.
 const answerTime = 5 * time.Second
 
 var loopback = []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
 
+// Prober runs probes.
+type Prober struct {
+	// Helper returns what Listing returns in another process. It is for a sandbox that forbids netlink sockets, and may be nil.
+	Helper func(context.Context) (string, error)
+}
+
 // Probe returns why a service is unhealthy, or nil. If owners names any units, the listening socket must belong to one of them.
 // The error contains nothing that the service sent except a status code.
-func Probe(ctx context.Context, h host.UnitHealth, owners []string) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
-	defer cancel()
+func (p Prober) Probe(ctx context.Context, h host.UnitHealth, owners []string) error {
 	if h.TCP != 0 {
-		conn, err := connect(ctx, loopback, h.TCP, owners)
+		conn, err := p.connect(ctx, loopback, h.TCP, owners)
 		if err != nil {
 			return fmt.Errorf("TCP port %d: %w", h.TCP, brief(err))
 		}
 		conn.Close()
 	}
 	if h.HTTP != "" {
-		if err := get(ctx, h.HTTP, owners); err != nil {
+		if err := p.get(ctx, h.HTTP, owners); err != nil {
 			return fmt.Errorf("%s: %w", h.HTTP, brief(err))
 		}
 	}
@@ -41,12 +45,12 @@ func Probe(ctx context.Context, h host.UnitHealth, owners []string) error {
 }
 
 // connect returns a connection to the first address that has a listener.
-func connect(ctx context.Context, addresses []netip.Addr, port uint16, owners []string) (net.Conn, error) {
+func (p Prober) connect(ctx context.Context, addresses []netip.Addr, port uint16, owners []string) (net.Conn, error) {
 	var first error
 	for _, address := range addresses {
 		to := netip.AddrPortFrom(address, port)
-		conn, err := new(net.Dialer).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
-		serving := serving(listeners(), to)
+		conn, err := (&net.Dialer{Timeout: answerTime}).DialTCP(ctx, "tcp", netip.AddrPort{}, to)
+		serving := serving(p.listeners(ctx), to)
 		if err == nil {
 			if err := checkOwner(serving, owners); err != nil {
 				conn.Close()

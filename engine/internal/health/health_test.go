@@ -41,12 +41,12 @@ func TestProbe(t *testing.T) {
 	for path, want := range map[string]string{
 		"": "<nil>", "/a%20b?c=d": "<nil>", "/hints": "<nil>", "/moved": "give the final URL", "/down": "status 503", "/abort": errNotHTTP.Error(),
 	} {
-		err := Probe(t.Context(), host.UnitHealth{TCP: port, HTTP: fmt.Sprint("http://localhost:", port, path)}, nil)
+		err := new(Prober).Probe(t.Context(), host.UnitHealth{TCP: port, HTTP: fmt.Sprint("http://localhost:", port, path)}, nil)
 		if !strings.HasSuffix(fmt.Sprint(err), want) {
 			t.Errorf("%q: %v, want %s", path, err, want)
 		}
 	}
-	if err := Probe(hanging, host.UnitHealth{HTTP: server.URL + "/hang"}, nil); !strings.Contains(fmt.Sprint(err), "no answer") {
+	if err := new(Prober).Probe(hanging, host.UnitHealth{HTTP: server.URL + "/hang"}, nil); !strings.Contains(fmt.Sprint(err), "no answer") {
 		t.Errorf("a service that hangs: %v", err)
 	}
 }

@@ -23,16 +23,17 @@ const (
 var errNotHTTP = errors.New("the answer is not a complete HTTP response")
 
 // get requests a URL and requires a 2xx status. net/http would add to the start-up time of every check.
-func get(ctx context.Context, raw string, owners []string) error {
+func (p Prober) get(ctx context.Context, raw string, owners []string) error {
 	u, addresses, port, err := parseURL(raw)
 	if err != nil {
 		return err
 	}
-	conn, err := connect(ctx, addresses, port, owners)
+	conn, err := p.connect(ctx, addresses, port, owners)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(answerTime))
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
 	const request = "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: gyrum\r\nAccept: */*\r\nConnection: close\r\n\r\n"
 	if _, err := fmt.Fprintf(conn, request, u.RequestURI(), u.Host); err != nil {

@@ -1,7 +1,9 @@
 package health
 
 import (
+	"context"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -23,18 +25,32 @@ const (
 	attrCgroupID = 21
 )
 
-// listeners returns the listening TCP sockets, or none if the kernel cannot be asked. Unlike /proc/PID/fd, sock_diag needs no privileges,
-// so a confined check sees the same as an apply.
-func listeners() []listener {
-	return append(listenersOf(unix.AF_INET), listenersOf(unix.AF_INET6)...)
+// listeners returns the listening TCP sockets, or none if the kernel cannot be asked.
+func (p Prober) listeners(ctx context.Context) (all []listener) {
+	listing, err := Listing()
+	if err != nil && p.Helper != nil {
+		listing, _ = p.Helper(ctx)
+	}
+	for message := range strings.FieldsSeq(listing) {
+		if data, err := hex.DecodeString(message); err == nil {
+			all = append(all, parseListener(data))
+		}
+	}
+	return all
 }
 
-func listenersOf(family byte) (found []listener) {
+// Listing returns the kernel's message about each listening TCP socket, in hexadecimal. Unlike /proc/PID/fd, sock_diag needs no
+// capabilities, so a confined check sees the same as an apply.
+func Listing() (string, error) {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
 	if err != nil {
-		return nil
+		return "", err
 	}
 	defer unix.Close(fd)
+	return strings.Join(append(dump(fd, unix.AF_INET), dump(fd, unix.AF_INET6)...), "\n"), nil
+}
+
+func dump(fd int, family byte) (found []string) {
 	request := make([]byte, unix.SizeofNlMsghdr+requestSize)
 	binary.NativeEndian.PutUint32(request, uint32(len(request)))
 	binary.NativeEndian.PutUint16(request[4:], unix.SOCK_DIAG_BY_FAMILY)
@@ -58,7 +74,7 @@ func listenersOf(family byte) (found []listener) {
 			if m.Header.Type != unix.SOCK_DIAG_BY_FAMILY {
 				return found // the end, or an error
 			}
-			found = append(found, parseListener(m.Data))
+			found = append(found, hex.EncodeToString(m.Data))
 		}
 	}
 }

@@ -123,9 +123,9 @@ func TestHealthProbes(t *testing.T) {
 		m.declareWeb("good", "restart", webURL+impatient)
 		m.exits(1, m.apply().result, "belongs to squatter.service")
 		m.exits(2, m.check().result, "belongs to squatter.service")
-		m.Shell("ln -s /opt/gyrum/gyrum /usr/bin; cp /p/units/gyrum-agent.service /p/units/gyrum-check.service /run/systemd/system; " +
+		m.Shell("ln -s /opt/gyrum/gyrum /usr/bin; cp /p/units/gyrum-agent.service /p/units/gyrum-check.service /p/units/gyrum-firewall* /run/systemd/system; " +
 			"echo GYRUM_CATALOG=/c >/etc/default/gyrum; systemctl daemon-reload")
-		for _, unit := range []string{"gyrum-check"} {
+		for _, unit := range []string{"gyrum-check", "gyrum-agent"} {
 			m.Shell("rm /var/lib/gyrum/status.json; systemctl start " + unit)
 			m.awaitOutput("grep -so unhealthy /var/lib/gyrum/status.json | head -1", "unhealthy")
 		}
