@@ -112,6 +112,9 @@ import "list"
 // URLs with a password. A placeholder instead of the password is allowed.
 #passwordURLs: "[A-Za-z][A-Za-z0-9+.-]*://[^/\\s:@]*:[^/\\s:@${<*%][^/\\s@]*@"
 
+// A PostgreSQL identifier. The server would truncate one of more than 63 bytes.
+#PostgresName: =~"^([ -~]{1,63}|[^\\x00-\\x1f\\x7f-\\x9f]{1,15})$"
+
 // A schedule that Debian's cron runs.
 #CronSchedule: string &
 	// five fields, or a nickname

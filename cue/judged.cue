@@ -5,10 +5,10 @@ package gyrum
 import "list"
 
 // The closed set of resource types.
-#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | "sysctl" | "nftables_table" | "ufw_rule" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table or ufw_rule")
+#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | "sysctl" | "nftables_table" | "ufw_rule" | "git" | "postgres_role" | "postgres_database" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table, ufw_rule, git, postgres_role or postgres_database")
 
 // What restart_on, reload_on and run_on may name: resources, or patterns of them.
-#RestartOn: =~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):." | error("R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource")
+#RestartOn: =~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download|git):." | error("R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, download or git resource")
 
 // A role manifest defines a role as a flat, ordered list of typed resources. It is the file
 // host-roles/<role>.yaml.
@@ -38,7 +38,7 @@ import "list"
 		if Self.mutually_exclusive != _|_ if (Self.mutually_exclusive & [...]) == _|_ {mutually_exclusive: error("wrong-type: mutually_exclusive: a list")}
 		if Self.mutually_exclusive[0] != _|_ for i, x in Self.mutually_exclusive if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"mutually_exclusive[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): mutually_exclusive[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.resources != _|_ if (Self.resources & [...]) == _|_ {resources: error("wrong-type: resources: a list")}
-		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table or ufw_rule")}
+		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table, ufw_rule, git, postgres_role or postgres_database")}
 		if Self.resources[0] != _|_ for i, x in Self.resources if #may["\(x.type)"] != _|_ for w in [
 			for k, y in x if (#may[x.type][k] & y) == _|_ if (#or[x.type][k] & y) == _|_ {(#says & {#x: x, #k: k}).found},
 			for k, _ in #must[x.type] if x[k] == _|_ {["\(k)", "missing-field", "\(k): it is required"]},
@@ -156,6 +156,14 @@ import "list"
 			if x.type == "ufw_rule" for w in [
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.port == _|_ if x.from == _|_ if x.to == _|_ if x.interface == _|_ if x.policy == _|_ if x.previous == _|_ {["port", "missing-field", "port: it is required"]},
 			] {w},
+			if x.type == "git" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.url == _|_ {["url", "missing-field", "url: it is required"]},
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.commit == _|_ {["commit", "missing-field", "commit: it is required"]},
+			] {w},
+			if x.type == "postgres_database" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.force != _|_ if (x.force & false) == _|_ {["force", "wrong-value", "force: force without state: absent; remove force; it only permits dropping the database"]},
+				if (x.allow_connections & false) != _|_ if x.extensions != _|_ {["extensions", "wrong-value", "extensions: extensions in a database that refuses connections; remove extensions; they cannot be checked without a connection"]},
+			] {w},
 			if x.id != _|_ for w in [
 				if x.type == "package" if (x.name & string) != _|_ if x.id != "package:\(x.name)" {["id", "wrong-value", "id: the id of a package is package:<name>, exactly"]},
 				if x.type == "file" if (x.path & string) != _|_ if x.id != "file:\(x.path)" {["id", "wrong-value", "id: the id of a file is file:<path>, exactly"]},
@@ -175,6 +183,9 @@ import "list"
 				if x.type == "sysctl" if (x.name & string) != _|_ if x.id != "sysctl:\(x.name)" {["id", "wrong-value", "id: the id of a kernel parameter is sysctl:<name>, exactly"]},
 				if x.type == "nftables_table" if (x.family & string) != _|_ if (x.name & string) != _|_ if x.id != "nftables_table:\(x.family)#\(x.name)" {["id", "wrong-value", "id: the id of a table is nftables_table:<family>#<name>, exactly"]},
 				if x.type == "ufw_rule" if (x.name & string) != _|_ if x.id != "ufw_rule:\(x.name)" {["id", "wrong-value", "id: the id of a ufw rule is ufw_rule:<name>, exactly"]},
+				if x.type == "git" if (x.path & string) != _|_ if x.id != "git:\(x.path)" {["id", "wrong-value", "id: the id of a checkout is git:<path>, exactly"]},
+				if x.type == "postgres_role" if (x.name & string) != _|_ if x.id != "postgres_role:\(x.name)" {["id", "wrong-value", "id: the id of a role is postgres_role:<name>, exactly"]},
+				if x.type == "postgres_database" if (x.name & string) != _|_ if x.id != "postgres_database:\(x.name)" {["id", "wrong-value", "id: the id of a database is postgres_database:<name>, exactly"]},
 			] {w},
 		] {"resources[\(i)]": "\(w[0])": error("\(w[1]): \((#who & {#x: x}).id): \(w[2])")}
 	}
@@ -325,25 +336,28 @@ import "list"
 }
 #mustCatalog: {}
 
-#keyedBy: package:        "name"
-#keyedBy: file:           "path"
-#keyedBy: directory:      "path"
-#keyedBy: systemd_unit:   "name"
-#keyedBy: env:            "path"
-#keyedBy: command:        ""
-#keyedBy: symlink:        "path"
-#keyedBy: group:          "name"
-#keyedBy: user:           "name"
-#keyedBy: download:       "path"
-#keyedBy: membership:     "user#group"
-#keyedBy: ssh_key:        "user#name"
-#keyedBy: line:           "path#key"
-#keyedBy: apt_source:     "path"
-#keyedBy: cron_job:       "name"
-#keyedBy: setting:        "path#section#key"
-#keyedBy: sysctl:         "name"
-#keyedBy: nftables_table: "family#name"
-#keyedBy: ufw_rule:       "name"
+#keyedBy: package:           "name"
+#keyedBy: file:              "path"
+#keyedBy: directory:         "path"
+#keyedBy: systemd_unit:      "name"
+#keyedBy: env:               "path"
+#keyedBy: command:           ""
+#keyedBy: symlink:           "path"
+#keyedBy: group:             "name"
+#keyedBy: user:              "name"
+#keyedBy: download:          "path"
+#keyedBy: membership:        "user#group"
+#keyedBy: ssh_key:           "user#name"
+#keyedBy: line:              "path#key"
+#keyedBy: apt_source:        "path"
+#keyedBy: cron_job:          "name"
+#keyedBy: setting:           "path#section#key"
+#keyedBy: sysctl:            "name"
+#keyedBy: nftables_table:    "family#name"
+#keyedBy: ufw_rule:          "name"
+#keyedBy: git:               "path"
+#keyedBy: postgres_role:     "name"
+#keyedBy: postgres_database: "name"
 
 // What the fields of each resource type may hold.
 #may: {
@@ -392,8 +406,8 @@ import "list"
 		state:     =~"^(started|stopped)$"
 		enabled:   (bool)
 		unit_file: (#Path)
-		restart_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):.")])
-		reload_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):.")])
+		restart_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download|git):.")])
+		reload_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download|git):.")])
 		masked:   (bool)
 		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
 		health:   (#Health)
@@ -415,7 +429,7 @@ import "list"
 		run:     (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
 		creates: (#Directory & !~"[*?\\[\\]]")
 		removes: (#Path & !~"[*?\\[\\]]")
-		run_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):.")])
+		run_on: ([...(=~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download|git):.")])
 		user:       (#ExistingAccount)
 		idempotent: (bool)
 		reason:     (#Sentence)
@@ -578,6 +592,50 @@ import "list"
 		previous:      (#Text)
 		state:         =~"^(present|absent)$"
 	}
+	git: {
+		type:   =~"^(git)$"
+		id:     string
+		path:   (#Path)
+		url:    (=~"^((https?|ssh|git|file)://|/|[A-Za-z0-9_][A-Za-z0-9_.@-]*:/?[A-Za-z0-9_.~])[!-~]+$" & !~#passwordURLs)
+		commit: (=~"^[0-9a-f]{40}$")
+		owner:  (#ExistingAccount)
+		mode:   (#Mode)
+		unmanaged: ([...(=~"^[^/\\x00][^\\x00]*$" & !~"(^|/)\\.\\.?(/|$)")])
+		force: (bool)
+		state: =~"^(present|absent)$"
+	}
+	postgres_role: {
+		type: =~"^(postgres_role)$"
+		id:   string
+		name: (#PostgresName & !~"^(pg_|(public|none)$)")
+		password: ({secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")})
+		login:            (bool)
+		superuser:        (bool)
+		createdb:         (bool)
+		createrole:       (bool)
+		replication:      (bool)
+		bypassrls:        (bool)
+		inherit:          (bool)
+		connection_limit: (-1)
+		expires:          =~"^(never)$"
+		member_of: ([...(#PostgresName)])
+		port:  (5432)
+		state: =~"^(present|absent)$"
+	}
+	postgres_database: {
+		type:  =~"^(postgres_database)$"
+		id:    string
+		name:  (#PostgresName)
+		owner: (#PostgresName)
+		extensions: ([...(#PostgresName)])
+		encoding:          (=~"^[A-Za-z0-9_-]{1,63}$")
+		locale:            (=~"^[A-Za-z0-9_.@-]{1,63}$")
+		allow_connections: (bool)
+		connection_limit:  (-1)
+		port:              (5432)
+		force:             (bool)
+		state:             =~"^(present|absent)$"
+	}
 }
 
 // What they may hold instead.
@@ -591,8 +649,13 @@ import "list"
 	line: validate: (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
 	setting: section: ([...(=~"^[^\\x00-\\x1f\\x7f]+$")])
 	setting: validate: (list.MinItems(1) & [...(#Text & !~"\\x00") | error("a string without NUL; no literal secret (R11)")])
-	sysctl: value:  (int & >=-9007199254740991 & <=9007199254740991)
-	ufw_rule: port: (=~"^[0-9]{1,5}(:[0-9]{1,5})?(,[0-9]{1,5}(:[0-9]{1,5})?)*$")
+	sysctl: value:                       (int & >=-9007199254740991 & <=9007199254740991)
+	ufw_rule: port:                      (=~"^[0-9]{1,5}(:[0-9]{1,5})?(,[0-9]{1,5}(:[0-9]{1,5})?)*$")
+	postgres_role: connection_limit:     (int & >=-1 & <=2147483647)
+	postgres_role: expires:              (=~"^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])(T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)?$")
+	postgres_role: port:                 (int & >=1 & <=65535)
+	postgres_database: connection_limit: (int & >=-1 & <=2147483647)
+	postgres_database: port:             (int & >=1 & <=65535)
 }
 
 // The fields that each resource type must have.
@@ -663,6 +726,15 @@ import "list"
 	ufw_rule: {type: true
 		name: true
 	}
+	git: {type: true
+		path: true
+	}
+	postgres_role: {type: true
+		name: true
+	}
+	postgres_database: {type: true
+		name: true
+	}
 }
 
 // What is right for each field.
@@ -712,8 +784,8 @@ import "list"
 		state:      "started or stopped"
 		enabled:    "true or false, without quotes"
 		unit_file:  "an absolute path, without .. elements or NUL"
-		restart_on: "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"
-		reload_on:  "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"
+		restart_on: "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, download or git resource"
+		reload_on:  "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, download or git resource"
 		masked:     "true or false, without quotes"
 		validate:   "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
 		health:     "{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with timeout and listener"
@@ -735,7 +807,7 @@ import "list"
 		run:        "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
 		creates:    "one absolute path, not a pattern, without .. elements"
 		removes:    "one absolute path below /, not a pattern, without .. elements"
-		run_on:     "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"
+		run_on:     "R9: a list; each element an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, download or git resource"
 		user:       "the name of a user"
 		idempotent: "true or false, without quotes"
 		reason:     "a sentence, without a literal secret (R11)"
@@ -898,6 +970,50 @@ import "list"
 		previous:      "a string that gyrum undo wrote"
 		state:         "present or absent"
 	}
+	git: {
+		type:      "git"
+		id:        "the id of a checkout is git:<path>, exactly"
+		path:      "an absolute path below /, without .. elements or NUL"
+		url:       "an https, http, ssh, git or file URL without a password, user@host:path, or an absolute path"
+		commit:    "40 hexadecimal digits in lower case, as git rev-parse prints them; a branch or tag can move"
+		owner:     "the name of a user"
+		mode:      "a quoted octal string such as \"0644\""
+		unmanaged: "a list; each element a path relative to the checkout, without . or .. elements"
+		force:     "true or false, without quotes"
+		state:     "present or absent"
+	}
+	postgres_role: {
+		type:             "postgres_role"
+		id:               "the id of a role is postgres_role:<name>, exactly"
+		name:             "1 to 63 printable ASCII characters, or up to 15 of any script; public, none and pg_… are reserved"
+		password:         "R11: {secret_ref: \"provider:name\"}, referring to the password"
+		login:            "true or false, without quotes"
+		superuser:        "true or false, without quotes"
+		createdb:         "true or false, without quotes"
+		createrole:       "true or false, without quotes"
+		replication:      "true or false, without quotes"
+		bypassrls:        "true or false, without quotes"
+		inherit:          "true or false, without quotes"
+		connection_limit: "an integer from -1, without quotes"
+		expires:          "never, or in quotes \"2027-12-31\" or \"2027-12-31T18:00:00Z\""
+		member_of:        "a list; each element 1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"
+		port:             "an integer from 1 to 65535, without quotes"
+		state:            "present or absent"
+	}
+	postgres_database: {
+		type:              "postgres_database"
+		id:                "the id of a database is postgres_database:<name>, exactly"
+		name:              "1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"
+		owner:             "1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"
+		extensions:        "a list; each element 1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"
+		encoding:          "the name of an encoding, such as UTF8"
+		locale:            "the name of a locale, such as C.UTF-8"
+		allow_connections: "true or false, without quotes"
+		connection_limit:  "an integer from -1, without quotes"
+		port:              "an integer from 1 to 65535, without quotes"
+		force:             "true or false, without quotes"
+		state:             "present or absent"
+	}
 }
 
 // The paths that types make of other fields.
@@ -996,6 +1112,33 @@ import "list"
 		direction: "in"
 		proto:     "any"
 		state:     "present"
+	}
+	git: {
+		owner: "root"
+		mode:  "0755"
+		force: false
+		state: "present"
+	}
+	postgres_role: {
+		login:            true
+		superuser:        false
+		createdb:         false
+		createrole:       false
+		replication:      false
+		bypassrls:        false
+		inherit:          true
+		connection_limit: -1
+		expires:          "never"
+		port:             5432
+		state:            "present"
+	}
+	postgres_database: {
+		owner:             "postgres"
+		allow_connections: true
+		connection_limit:  -1
+		port:              5432
+		force:             false
+		state:             "present"
 	}
 }
 
@@ -1231,5 +1374,49 @@ import "list"
 		only_declared: bool
 		previous:      string
 		state:         string
+	}
+	git: {
+		type:   string
+		id:     string
+		path:   string
+		url:    string
+		commit: string
+		owner:  string
+		mode:   string
+		unmanaged: [...]
+		force: bool
+		state: string
+	}
+	postgres_role: {
+		type: string
+		id:   string
+		name: string
+		password: {...}
+		login:            bool
+		superuser:        bool
+		createdb:         bool
+		createrole:       bool
+		replication:      bool
+		bypassrls:        bool
+		inherit:          bool
+		connection_limit: int
+		expires:          string
+		member_of: [...]
+		port:  int
+		state: string
+	}
+	postgres_database: {
+		type:  string
+		id:    string
+		name:  string
+		owner: string
+		extensions: [...]
+		encoding:          string
+		locale:            string
+		allow_connections: bool
+		connection_limit:  int
+		port:              int
+		force:             bool
+		state:             string
 	}
 }

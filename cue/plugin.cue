@@ -26,7 +26,7 @@ package gyrum
 	// Whether an action may change anything on the host, as a package's scripts may.
 	wide?: bool
 	// What produces the content at the resource's path. The default follows from the capabilities.
-	render?: "none" | "content" | "env" | "lines" | "entry" | "symlink" | "directory" | "download" | "apt_source"
+	render?: "none" | "content" | "env" | "lines" | "entry" | "symlink" | "directory" | "download" | "apt_source" | "git"
 	// Fields besides the renderer's that have the meaning they have in the built-in types, such as validate.
 	interprets?: [...#field]
 	// Checks against other resources and the host.
@@ -34,8 +34,8 @@ package gyrum
 	// The actions with which this type's may be performed together. It must fit owns, which also gives the default.
 	batch?: "none" | "files" | "packages" | "units"
 	// How undo and cleanup take a change back. restore: the engine reverts what the journal recorded. redeclare: the plugin applies the
-	// resource with its earlier state. never: the resource is listed and left alone.
-	undo?:    "restore" | "redeclare" | "never"
+	// resource with its earlier state. alter: the same, but nothing is created or removed. never: the resource is listed and left alone.
+	undo?:    "restore" | "redeclare" | "alter" | "never"
 	cleanup?: "restore" | "redeclare" | "never"
 	// The observed fields that undo: "redeclare" declares again.
 	restores?: [...#field]

@@ -592,4 +592,102 @@ import (
 			message: "port, from, to, interface or policy is required", hint: "give port: 443, or policy: deny for the default"
 		}
 	}
+
+	// A git checkout of one commit.
+	git: {
+		@synonyms(checkout, clone, vcsrepo)
+		type!: "git"
+		// git:<path>; optional.
+		id?: "git:\(path)" | error("the id of a checkout is git:<path>, exactly")
+		// The directory of the checkout.
+		path!: #Path | error("an absolute path below /, without .. elements or NUL")
+		// The repository. It is contacted only during an apply that lacks the commit.
+		url?: =~"^((https?|ssh|git|file)://|/|[A-Za-z0-9_][A-Za-z0-9_.@-]*:/?[A-Za-z0-9_.~])[!-~]+$" & !~#passwordURLs | error("an https, http, ssh, git or file URL without a password, user@host:path, or an absolute path")
+		// The full id of the commit.
+		commit?: =~"^[0-9a-f]{40}$" | error("40 hexadecimal digits in lower case, as git rev-parse prints them; a branch or tag can move")
+		// The user who owns the files and runs git.
+		owner: *"root" | #ExistingAccount | error("the name of a user")
+		// Permission bits of the directory itself.
+		mode: *"0755" | #Mode | error("a quoted octal string such as \"0644\"")
+		// Files and directories in the checkout that are neither compared nor changed.
+		unmanaged?: [...=~"^[^/\\x00][^\\x00]*$" & !~"(^|/)\\.\\.?(/|$)" | error("a path relative to the checkout, without . or .. elements")]
+		// Whether an apply discards local edits, untracked files and unpushed commits.
+		force: *false | bool | error("true or false, without quotes")
+		// Whether the checkout should exist.
+		state: *"present" | "absent" | error("present or absent")
+
+		#rules: {
+			url: {need: ["url"], when: state: "present", message: "url is required", hint: "give url: the repository's URL"}
+			commit: {need: ["commit"], when: state: "present", message: "commit is required", hint: "give commit: the id that git rev-parse prints"}
+		}
+	}
+
+	// A role of a local PostgreSQL server.
+	postgres_role: {
+		@synonyms(postgresql_user, postgres_user, postgresql_role)
+		type!: "postgres_role"
+		// postgres_role:<name>; optional.
+		id?: "postgres_role:\(name)" | error("the id of a role is postgres_role:<name>, exactly")
+		// The role's name. Case matters.
+		name!: #PostgresName & !~"^(pg_|(public|none)$)" | error("1 to 63 printable ASCII characters, or up to 15 of any script; public, none and pg_… are reserved")
+		// A secret reference to the password, or to its SCRAM verifier. Unmanaged if omitted.
+		password?: {secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")} | error("R11: {secret_ref: \"provider:name\"}, referring to the password")
+		// Whether the role may log in.
+		login: *true | bool | error("true or false, without quotes")
+		// Whether the role is a superuser.
+		superuser: *false | bool | error("true or false, without quotes")
+		// Whether the role may create databases.
+		createdb: *false | bool | error("true or false, without quotes")
+		// Whether the role may create roles.
+		createrole: *false | bool | error("true or false, without quotes")
+		// Whether the role may use replication.
+		replication: *false | bool | error("true or false, without quotes")
+		// Whether the role bypasses row-level security.
+		bypassrls: *false | bool | error("true or false, without quotes")
+		// Whether the role inherits the privileges of the roles that it is a member of.
+		inherit: *true | bool | error("true or false, without quotes")
+		// The maximum number of concurrent connections; -1 is unlimited.
+		connection_limit: *-1 | int & >=-1 & <=2147483647 | error("an integer from -1, without quotes")
+		// When the password expires, in UTC.
+		expires: *"never" | =~"^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])(T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)?$" | error("never, or in quotes \"2027-12-31\" or \"2027-12-31T18:00:00Z\"")
+		// The roles that it is a member of, exactly these; unmanaged if omitted.
+		member_of?: [...#PostgresName | error("1 to 63 printable ASCII characters, or up to 15 of any script, without control characters")]
+		// The server's port, which selects its socket in /run/postgresql.
+		port: *5432 | int & >=1 & <=65535 | error("an integer from 1 to 65535, without quotes")
+		// Whether the role should exist.
+		state: *"present" | "absent" | error("present or absent")
+	}
+
+	// A database of a local PostgreSQL server, without its contents.
+	postgres_database: {
+		@synonyms(postgresql_db, postgres_db, postgresql_database, database)
+		type!: "postgres_database"
+		// postgres_database:<name>; optional.
+		id?: "postgres_database:\(name)" | error("the id of a database is postgres_database:<name>, exactly")
+		// The database's name. Case matters.
+		name!: #PostgresName | error("1 to 63 printable ASCII characters, or up to 15 of any script, without control characters")
+		// The role that owns the database.
+		owner: *"postgres" | #PostgresName | error("1 to 63 printable ASCII characters, or up to 15 of any script, without control characters")
+		// The extensions that must exist, each after those that it requires. Others stay.
+		extensions?: [...#PostgresName | error("1 to 63 printable ASCII characters, or up to 15 of any script, without control characters")]
+		// The encoding, such as UTF8. It cannot change later. Unmanaged if omitted.
+		encoding?: =~"^[A-Za-z0-9_-]{1,63}$" | error("the name of an encoding, such as UTF8")
+		// LC_COLLATE and LC_CTYPE, such as C.UTF-8. They cannot change later. Unmanaged if omitted.
+		locale?: =~"^[A-Za-z0-9_.@-]{1,63}$" | error("the name of a locale, such as C.UTF-8")
+		// Whether the database accepts connections.
+		allow_connections: *true | bool | error("true or false, without quotes")
+		// The maximum number of concurrent connections; -1 is unlimited.
+		connection_limit: *-1 | int & >=-1 & <=2147483647 | error("an integer from -1, without quotes")
+		// The server's port, which selects its socket in /run/postgresql.
+		port: *5432 | int & >=1 & <=65535 | error("an integer from 1 to 65535, without quotes")
+		// Whether `state: absent` may drop the database with all its data.
+		force: *false | bool | error("true or false, without quotes")
+		// Whether the database should exist.
+		state: *"present" | "absent" | error("present or absent")
+
+		#rules: {
+			force: {refuse: "force", when: state: "present", message: "force without state: absent", hint: "remove force; it only permits dropping the database"}
+			extensions: {refuse: "extensions", when: allow_connections: false, message: "extensions in a database that refuses connections", hint: "remove extensions; they cannot be checked without a connection"}
+		}
+	}
 }

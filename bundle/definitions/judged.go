@@ -239,8 +239,8 @@ func (w *judgedWriter) tables() error {
 			switch value := v.Default.(type) {
 			case string:
 				fmt.Fprintf(&defaults, "%s: %s\n", name, literal.String.Quote(value))
-			case bool:
-				fmt.Fprintf(&defaults, "%s: %t\n", name, value)
+			case bool, int64:
+				fmt.Fprintf(&defaults, "%s: %v\n", name, value)
 			}
 			if f.Constraint == token.NOT {
 				fmt.Fprintf(&must, "%s: true\n", name)

@@ -32,6 +32,7 @@ func main() {
 	collectLater()
 	callerEnv := os.Environ()
 	process.IgnoreCaller()
+	servePostgres()
 	serveTape()
 	serveFirewall()
 	rehearse.Serve()

@@ -40,6 +40,7 @@ const (
 	RenderDirectory = "directory"
 	RenderDownload  = "download"
 	RenderAptSource = "apt_source"
+	RenderGit       = "git"
 
 	ConflictAccounts   = "accounts"
 	ConflictAccountID  = "account_id"
@@ -58,6 +59,8 @@ const (
 	Restore   = "restore"
 	Redeclare = "redeclare"
 	Never     = "never"
+	// Alter is like Redeclare, but an undo neither creates nor removes the thing.
+	Alter = "alter"
 )
 
 // renderers has the fields that each renderer reads, and the capability that writes its result.
@@ -73,11 +76,12 @@ var renderers = map[string]struct {
 	RenderSymlink:   {"symlink_make", []string{"target", "force", "owner", "group"}},
 	RenderDirectory: {"directory_make", []string{"only_declared", "force", "mode", "owner", "group"}},
 	RenderDownload:  {"download", []string{"url", "sha256", "unpack", "mode", "owner", "group"}},
+	RenderGit:       {"git_checkout", []string{"url", "commit", "force", "mode", "owner"}},
 	RenderAptSource: {"", []string{"mode", "owner", "group"}},
 }
 
 // interpretable lists the fields that Interprets may name.
-var interpretable = []string{"group", "health", "idempotent", "mode", "once", "owner", "recursive", "reload_on", "restart_on", "run_on", "secrets", "source", "unit_file", "user", "validate"}
+var interpretable = []string{"group", "health", "idempotent", "mode", "once", "owner", "password", "recursive", "reload_on", "restart_on", "run_on", "secrets", "source", "unit_file", "user", "validate"}
 
 // grantedFields has the fields that capabilities read besides those of renderers.
 var grantedFields = map[string][]string{
@@ -98,6 +102,9 @@ var byKind = map[ThingKind]Dispatch{
 func (d *Dispatch) Reads(field string) bool {
 	return slices.Contains(d.Interprets, field) || slices.Contains(renderers[d.Render].fields, field)
 }
+
+// Redeclares reports whether an undo applies the resource with its earlier state.
+func (d *Dispatch) Redeclares() bool { return d.Undo == Redeclare || d.Undo == Alter }
 
 // Checks reports whether the type has a conflict check.
 func (d *Dispatch) Checks(conflict string) bool { return slices.Contains(d.Conflicts, conflict) }
@@ -145,9 +152,9 @@ func (t *Traits) checkDispatch() error {
 		return nil
 	}
 	switch {
-	case len(t.Restores) > 0 && t.Undo != Redeclare:
+	case len(t.Restores) > 0 && !t.Redeclares():
 		return errors.New(`restores requires undo: "redeclare"`)
-	case t.Shared && t.Undo == Redeclare:
+	case t.Shared && t.Redeclares():
 		return errors.New(`undo: a shared file is restored as a whole; use "restore" or "never"`)
 	}
 	return cmp.Or(
@@ -156,7 +163,7 @@ func (t *Traits) checkDispatch() error {
 		oneOf("conflicts", []string{ConflictAccounts, ConflictAccountID, ConflictMembership, ConflictSSHKey, ConflictRepository,
 			ConflictSysctl, ConflictNftables, ConflictUFW}, t.Conflicts...),
 		oneOf("batch", []string{t.usual().Batch, BatchNone}, t.Batch),
-		oneOf("undo", []string{Restore, Redeclare, Never}, t.Undo),
+		oneOf("undo", []string{Restore, Redeclare, Alter, Never}, t.Undo),
 		oneOf("cleanup", []string{t.usual().Cleanup, Redeclare, Never}, t.Cleanup))
 }
 

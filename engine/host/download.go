@@ -211,6 +211,9 @@ func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error
 
 // inputPath returns the path whose content tells a unit whether the resource has changed.
 func inputPath(res *drift.Resource) string {
+	if res.Traits().Render == drift.RenderGit {
+		return path.Join(pathOf(res), ".git/HEAD")
+	}
 	if res.Enables("unpack") {
 		return path.Join(pathOf(res), unpack.ListName)
 	}

@@ -39,6 +39,8 @@ type ReadConfig struct {
 	Secrets  Secrets
 	// Firewall is nil for a host whose kernel cannot be asked.
 	Firewall firewall.Lister
+	// Sockets is nil for a host without local servers.
+	Sockets Sockets
 	// Labels is nil for a host without SELinux support.
 	Labels Labels
 }

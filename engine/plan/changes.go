@@ -177,6 +177,8 @@ func (c *Changes) Disturb(s *Step) bool {
 		return true // files configure the kernel, and units load them
 	case c.tables && f.unit == "nftables.service":
 		return true
+	case c.units && s.needsService():
+		return true
 	case c.units && f.unit != "": // units start and stop each other, so an action on one counts as an action on all of them
 		return true
 	}

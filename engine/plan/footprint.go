@@ -27,7 +27,7 @@ type footprint struct {
 	state string
 	// present reports whether the resource is declared to exist.
 	present bool
-	// unpacks reports whether it fills its directory from an archive, whose entries a check cannot know.
+	// unpacks reports whether it fills its directory from an archive or a commit, whose entries a check cannot know.
 	unpacks bool
 	// shared and wide are the type's traits of these names.
 	shared, wide bool
@@ -48,7 +48,7 @@ func footprintOf(r drift.Resource, t drift.Type) footprint {
 	if t.Owns != nil {
 		f.kind = t.Owns.Kind
 		f.add(*t.Owns, text, &f.path)
-		f.unpacks = f.kind == drift.Directory && r.Enables("unpack")
+		f.unpacks = f.kind == drift.Directory && (r.Enables("unpack") || r.Traits().Render == drift.RenderGit)
 	}
 	for _, thing := range t.Makes {
 		f.add(thing, text, &f.creates)

@@ -14,12 +14,13 @@ import (
 //     once and with all of them. So does a command with run_on.
 //   - A folder that is removed comes right behind the last step that takes something out of it.
 //   - A user or a group comes behind the step by which another one gives up its id.
+//   - Live state comes behind its inputs, as a database behind its owner.
 //   - What may rely on a step that waits for others waits too.
 func order(steps []*Step, target *Target) []*Step {
 	q := &queue{target: target, pending: map[*Step]int{}, waitFor: map[*Step][]*Step{}, roles: map[string][]string{}}
 	changes, ending := ChangesOf(steps), unitsThatEnd(steps)
 	for _, s := range steps {
-		if s.Acts() && (slices.Contains([]drift.Verb{drift.Start, drift.Enable, drift.Remove, drift.Run}, s.Decision.Verb) || isAccount(s.footprint.kind)) {
+		if s.Acts() && (slices.Contains([]drift.Verb{drift.Start, drift.Enable, drift.Remove, drift.Run}, s.Decision.Verb) || isAccount(s.footprint.kind) || s.isLiveState()) {
 			q.putBehind(s, append(ending.definedBy(s), changes.changersOf(s)...))
 		}
 	}

@@ -49,6 +49,8 @@ type providers struct {
 	directories, files, definitions, accounts map[string]*Step
 	// sources are the steps that change files of which systemd makes units, such as /etc/fstab.
 	sources []*Step
+	// started are the steps that start a unit.
+	started []*Step
 	// wide are the steps that may bring anything, the latest last.
 	wide []*Step
 	// likeliest has the result of an earlier search for each need of a role, so that many steps with one need cost one search.
@@ -92,6 +94,9 @@ func (p *providers) add(s *Step) {
 	for _, account := range f.accounts {
 		first(p.accounts, account)
 	}
+	if f.unit != "" && f.state == "started" {
+		p.started = append(p.started, s)
+	}
 	if f.wide {
 		p.wide = append(p.wide, s)
 	}
@@ -119,6 +124,8 @@ func (p *providers) find(s *Step, need drift.Need) (provider *Step, note string)
 		return provider, note
 	case string(drift.File):
 		return p.certainOrWide(cmp.Or(p.files[cleanPath(need.Name)], s.unpackedBy()), s, need)
+	case needService:
+		return p.certainOrWide(p.starterOf(need.Name), s, need)
 	case string(drift.Unit):
 		for _, d := range systemdpath.Definitions(need.Name) {
 			if by := p.definitions[d.Name]; by != nil && !d.DropIn {

@@ -131,7 +131,7 @@ func checkDecision(d *drift.Decision, verbs []drift.Verb) error {
 		return fmt.Errorf("it is blocked and of severity %s; what is blocked is an error", d.Severity)
 	}
 	for _, n := range d.Needs {
-		if !slices.Contains([]string{"path", "file", "user", "group", "unit", "package"}, n.Kind) {
+		if !slices.Contains([]string{"path", "file", "user", "group", "unit", "package", "service"}, n.Kind) {
 			return fmt.Errorf("there is no kind of need %q", n.Kind)
 		}
 		if n.Name == "" || n.Text == "" {

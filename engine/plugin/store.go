@@ -169,6 +169,12 @@ func (s *Store) Info(typ string) (Info, error) {
 	return Info{Type: typ, Manifest: p.manifest, Observe: observe, Apply: apply, Lineage: p.lineage}, errors.Join(err, applyErr)
 }
 
+// Observes reports whether the observe module of a type is granted one of the capabilities.
+func (s *Store) Observes(typ string, capabilities ...string) bool {
+	p := s.types[typ]
+	return p != nil && slices.ContainsFunc(capabilities, func(name string) bool { _, granted := p.manifest.Observe[name]; return granted })
+}
+
 func (s *Store) pair(typ string) (*pair, error) {
 	p, ok := s.types[typ]
 	switch {

@@ -9,6 +9,8 @@ import (
 
 func (t *thing) isDownload() bool { return t.resource().Traits().Render == drift.RenderDownload }
 
+func (t *thing) isCheckout() bool { return t.resource().Traits().Render == drift.RenderGit }
+
 // newArchives returns the paths of the downloads that did not exist before the run.
 func newArchives(things []*thing) (paths []string) {
 	for _, t := range things {
@@ -22,4 +24,12 @@ func newArchives(things []*thing) (paths []string) {
 // below reports whether the thing lies in one of the directories.
 func (t *thing) below(dirs []string) bool {
 	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(t.place(), dir+"/") })
+}
+
+// restoresBelow reports whether one of the resources declares that a path in a directory exists.
+func restoresBelow(resources []map[string]any, dir string) bool {
+	return slices.ContainsFunc(resources, func(r map[string]any) bool {
+		p, _ := r["path"].(string)
+		return r["state"] != "absent" && strings.HasPrefix(p, strings.TrimSuffix(dir, "/")+"/")
+	})
 }

@@ -34,6 +34,8 @@ func thingOf(it drift.Item, types []drift.Type, cleanup bool) *thing {
 	t.Declared, t.traits, t.strategy = it.Declared, &traits, traits.Undo
 	if cleanup {
 		t.strategy = traits.Cleanup
+	} else if traits.Redeclares() {
+		t.strategy = drift.Redeclare
 	}
 	kind, name := t.resource().Owned()
 	if was := canonical.Members(it.Observed); t.strategy == drift.Restore && t.isCustom() && was != nil && stateMember[kind] != "" && was.Get(stateMember[kind]) == nil {
@@ -68,9 +70,12 @@ func (t *thing) takeBack(cleanup bool) (*host.Restored, error) {
 // redeclare returns the same resource with its earlier state: absent if nothing was observed, and otherwise with the observed values.
 func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
 	declared, was := fieldsOf(t.Declared), fieldsOf(t.Observed)
+	lost := t.dropIrreversible(declared, was)
 	switch {
 	case declared == nil:
 		return nil, errUnknownChange
+	case !cleanup && t.traits.Undo == drift.Alter && (was == nil || declared["state"] == "absent"):
+		return nil, errors.New("it holds data, so an undo neither removes nor recreates it")
 	case was == nil || cleanup && !t.wasAbsent():
 		declared["state"] = "absent"
 		if t.traits.Reads("secrets") {
@@ -87,7 +92,22 @@ func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
 			delete(declared, field)
 		}
 	}
-	return &host.Restored{Declared: declared}, nil
+	return &host.Restored{Declared: declared, Lost: lost}, nil
+}
+
+// dropIrreversible removes the fields that must not be declared again, and returns what an undo cannot bring back.
+func (t *thing) dropIrreversible(declared, was map[string]any) (lost string) {
+	if t.traits.Reads("password") {
+		if delete(declared, "password"); was["password"] != nil && was["password"] != "match" {
+			lost = "the old password"
+		}
+	}
+	if t.traits.Render == drift.RenderGit { // force was meant for the local changes of that time
+		if delete(declared, "force"); was["local"] != nil || was["unusable"] != nil {
+			lost = "the discarded local changes"
+		}
+	}
+	return lost
 }
 
 // wasAbsent reports whether the observation declares the thing absent. Unlike null, it can carry other values to restore.
@@ -144,7 +164,7 @@ func CopyTypes(dir, from string, logs ...*journal.Log) error {
 		used := func(log *journal.Log) bool {
 			return slices.ContainsFunc(log.Items, func(it drift.Item) bool { return it.Resource.Type == t.Name })
 		}
-		if len(t.Problems) == 0 && (t.Manifest.Undo == drift.Redeclare || t.Manifest.Cleanup == drift.Redeclare) && slices.ContainsFunc(logs, used) {
+		if len(t.Problems) == 0 && (t.Manifest.Redeclares() || t.Manifest.Cleanup == drift.Redeclare) && slices.ContainsFunc(logs, used) {
 			names = append(names, t.Name)
 		}
 	}

@@ -133,6 +133,9 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 		if err == nil && r.Declared["state"] != "absent" && t.isGoneAccount() {
 			err = errors.New("somebody has removed it since that run")
 		}
+		if err == nil && r.Declared["state"] == "absent" && t.isCheckout() && restoresBelow(resources, t.resource().Text("path")) {
+			err = errors.New("it stays, because files in it are restored; gyrum cleanup removes it once no manifest declares it")
+		}
 		if err == nil && r.Content != "" {
 			err = result.addContent(dir, i, r, contents)
 		}
@@ -154,7 +157,9 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 			restored[p] = true
 		}
 		role := result.roleOf(t.Kind, r.Declared)
-		if t.Kind == "" && host.PartsOf(t.resource()) == nil {
+		if t.isCheckout() {
+			role = result.roleOf(drift.Directory, nil) // after its service has stopped, and in order with the files around it
+		} else if t.Kind == "" && host.PartsOf(t.resource()) == nil {
 			role = result.does + "resources" // while the services and packages that it needs are still there
 		}
 		resources, byRole[role] = append(resources, r.Declared), append(byRole[role], r.Declared)

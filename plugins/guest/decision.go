@@ -49,6 +49,8 @@ const (
 	NeedUnit    = "unit"
 	NeedPackage = "package"
 	NeedFile    = "file"
+	// NeedService is a running server, named by what the names of its units begin with.
+	NeedService = "service"
 )
 
 // Need is something that an action requires and that is missing on the host. When an earlier item of the plan creates

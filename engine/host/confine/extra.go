@@ -7,3 +7,6 @@ const netAdmin, netRaw = 1 << 12, 1 << 13
 
 // Firewall permits reading the firewall. The kernel has no capability for reading only, and legacy iptables uses a raw socket.
 const Firewall Extra = netAdmin | netRaw
+
+// SetUser permits connecting to a server as another user, for peer authentication.
+const SetUser Extra = 1 << 7

@@ -91,7 +91,7 @@ func (h *Host) tree() files.Tree {
 // Reading returns the parts of the read side. Nothing that writes can be reached from them.
 func (h *Host) Reading() host.ReadConfig {
 	return host.ReadConfig{
-		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts, Firewall: firewallLister{},
+		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts, Firewall: firewallLister{}, Sockets: sockets{},
 		Packages: struct{ host.Packages }{h.packages}, Units: struct{ host.Units }{h.units}, Secrets: h.secrets,
 		Labels: &selinux.Policy{},
 	}

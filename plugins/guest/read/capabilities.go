@@ -76,6 +76,13 @@ func (h Host) FileStat(path string) (Stat, *guest.Error) {
 	return Stat{v}, err
 }
 
+// GitState compares the resource's git checkout with its commit, without the network and without running git.
+func (h Host) GitState(id string) (Checkout, *guest.Error) {
+	request := guest.Record("id", id)
+	v, err := guest.Reply(h.callGitState(guest.Encode(request)))
+	return Checkout{v}, err
+}
+
 // GroupEntry returns the group with a name. With the declared gid, null for none, it also names the other group that
 // has this gid.
 func (h Host) GroupEntry(name string, gid guest.Value) (Group, *guest.Error) {
@@ -132,6 +139,20 @@ func (h Host) PathExists(path string) (Found, *guest.Error) {
 	request := guest.Record("path", path)
 	v, err := guest.Reply(h.callPathExists(guest.Encode(request)))
 	return Found{v}, err
+}
+
+// PostgresDatabase reads the resource's database and its extensions from the local PostgreSQL server.
+func (h Host) PostgresDatabase(id string) (PostgresDatabase, *guest.Error) {
+	request := guest.Record("id", id)
+	v, err := guest.Reply(h.callPostgresDatabase(guest.Encode(request)))
+	return PostgresDatabase{v}, err
+}
+
+// PostgresRole reads the resource's role from the local PostgreSQL server, and compares its password.
+func (h Host) PostgresRole(id string) (PostgresRole, *guest.Error) {
+	request := guest.Record("id", id)
+	v, err := guest.Reply(h.callPostgresRole(guest.Encode(request)))
+	return PostgresRole{v}, err
 }
 
 // ShadowEntry returns what /etc/shadow has of a user. It compares the hash of the password with the declared one. The
@@ -225,6 +246,39 @@ func (b BadParent) Path() string { return b.Value.GetText("path") }
 
 // Kind is what it is, in the words of Stat.
 func (b BadParent) Kind() string { return b.Value.GetText("kind") }
+
+// Checkout is how a git checkout differs from its declaration.
+type Checkout struct{ guest.Value }
+
+// Found is absent, empty, repository, or foreign for a directory with other contents.
+func (c Checkout) Found() string { return c.Value.GetText("found") }
+
+// Commit is the commit that is checked out.
+func (c Checkout) Commit() string { return c.Value.GetText("commit") }
+
+// URL is that of the remote origin, without credentials.
+func (c Checkout) URL() string { return c.Value.GetText("url") }
+
+// URLDiffers reports whether the remote origin is not the declared one.
+func (c Checkout) URLDiffers() bool { return c.Value.Get("url_differs").True() }
+
+// Local describes the changes that exist only here. If there are many, the last element counts the rest.
+func (c Checkout) Local() []string { return c.Value.Get("local").Texts() }
+
+// Repairs lists the paths whose owner or mode is wrong, in the same way.
+func (c Checkout) Repairs() []string { return c.Value.Get("repairs").Texts() }
+
+// Unmanaged lists the paths that are declared so, or that other resources manage. An undo leaves them alone.
+func (c Checkout) Unmanaged() []string { return c.Value.Get("unmanaged").Texts() }
+
+// Unusable says why .git has to be replaced.
+func (c Checkout) Unusable() string { return c.Value.GetText("unusable") }
+
+// Refused says why git must not run at this path.
+func (c Checkout) Refused() string { return c.Value.GetText("refused") }
+
+// Installed reports whether the host has git.
+func (c Checkout) Installed() bool { return c.Value.Get("installed").True() }
 
 // CommandInputs compares a command with its last successful run.
 type CommandInputs struct{ guest.Value }
@@ -540,6 +594,99 @@ func (p Package) Virtual() bool { return p.Value.Get("virtual").True() }
 
 // Providers are the installed or available packages that provide the name.
 func (p Package) Providers() []string { return p.Value.Get("providers").Texts() }
+
+// PostgresDatabase is a PostgreSQL database.
+type PostgresDatabase struct{ guest.Value }
+
+// Running reports whether the server runs. Otherwise nothing is known about the database.
+func (p PostgresDatabase) Running() bool { return p.Value.Get("running").True() }
+
+// Exists reports whether the server has the database.
+func (p PostgresDatabase) Exists() bool { return p.Value.Get("exists").True() }
+
+// Owner returns the member owner of the reply.
+func (p PostgresDatabase) Owner() string { return p.Value.GetText("owner") }
+
+// AllowConnections returns the member allow_connections of the reply.
+func (p PostgresDatabase) AllowConnections() bool { return p.Value.Get("allow_connections").True() }
+
+// ConnectionLimit returns the member connection_limit of the reply.
+func (p PostgresDatabase) ConnectionLimit() int64 { return p.Value.Get("connection_limit").Number() }
+
+// Encoding returns the member encoding of the reply.
+func (p PostgresDatabase) Encoding() string { return p.Value.GetText("encoding") }
+
+// Locale returns the member locale of the reply.
+func (p PostgresDatabase) Locale() string { return p.Value.GetText("locale") }
+
+// OwnerConnects reports whether the owner has the CONNECT privilege.
+func (p PostgresDatabase) OwnerConnects() bool { return p.Value.Get("owner_connects").True() }
+
+// Invalid reports whether an interrupted DROP DATABASE left it unusable.
+func (p PostgresDatabase) Invalid() bool { return p.Value.Get("invalid").True() }
+
+// MissingRoles has the declared owner if that role does not exist.
+func (p PostgresDatabase) MissingRoles() []string { return p.Value.Get("missing_roles").Texts() }
+
+// MissingExtensions lists the declared extensions that were not found: all of them if the database refuses
+// connections.
+func (p PostgresDatabase) MissingExtensions() []string {
+	return p.Value.Get("missing_extensions").Texts()
+}
+
+// Unavailable lists the declared extensions whose files are not installed.
+func (p PostgresDatabase) Unavailable() []string { return p.Value.Get("unavailable").Texts() }
+
+// PostgresRole is a PostgreSQL role, without its password verifier.
+type PostgresRole struct{ guest.Value }
+
+// Running reports whether the server runs. Otherwise nothing is known about the role.
+func (p PostgresRole) Running() bool { return p.Value.Get("running").True() }
+
+// Exists reports whether the server has the role.
+func (p PostgresRole) Exists() bool { return p.Value.Get("exists").True() }
+
+// Login returns the member login of the reply.
+func (p PostgresRole) Login() bool { return p.Value.Get("login").True() }
+
+// Superuser returns the member superuser of the reply.
+func (p PostgresRole) Superuser() bool { return p.Value.Get("superuser").True() }
+
+// CreateDB returns the member createdb of the reply.
+func (p PostgresRole) CreateDB() bool { return p.Value.Get("createdb").True() }
+
+// CreateRole returns the member createrole of the reply.
+func (p PostgresRole) CreateRole() bool { return p.Value.Get("createrole").True() }
+
+// Replication returns the member replication of the reply.
+func (p PostgresRole) Replication() bool { return p.Value.Get("replication").True() }
+
+// BypassRLS returns the member bypassrls of the reply.
+func (p PostgresRole) BypassRLS() bool { return p.Value.Get("bypassrls").True() }
+
+// Inherit returns the member inherit of the reply.
+func (p PostgresRole) Inherit() bool { return p.Value.Get("inherit").True() }
+
+// ConnectionLimit returns the member connection_limit of the reply.
+func (p PostgresRole) ConnectionLimit() int64 { return p.Value.Get("connection_limit").Number() }
+
+// Expires returns the member expires of the reply.
+func (p PostgresRole) Expires() string { return p.Value.GetText("expires") }
+
+// MemberOf lists the roles that it is a direct member of, sorted.
+func (p PostgresRole) MemberOf() []string { return p.Value.Get("member_of").Texts() }
+
+// Password is match or differs for a declared password, and present if a role that is declared absent has one.
+func (p PostgresRole) Password() string { return p.Value.GetText("password") }
+
+// Unresolved says why the declared password cannot be used.
+func (p PostgresRole) Unresolved() string { return p.Value.GetText("unresolved") }
+
+// MissingRoles lists the roles in the declared member_of that do not exist.
+func (p PostgresRole) MissingRoles() []string { return p.Value.Get("missing_roles").Texts() }
+
+// UsedIn lists the databases that depend on a role that is declared absent.
+func (p PostgresRole) UsedIn() []string { return p.Value.Get("used_in").Texts() }
 
 // Shadow is what /etc/shadow has of a user.
 type Shadow struct{ guest.Value }

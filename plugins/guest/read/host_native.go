@@ -19,6 +19,7 @@ func (h Host) callEntryState(request []byte) []byte       { return h.Ask("entry_
 func (h Host) callEnvFile(request []byte) []byte          { return h.Ask("env_file", request) }
 func (h Host) callFileDigest(request []byte) []byte       { return h.Ask("file_digest", request) }
 func (h Host) callFileStat(request []byte) []byte         { return h.Ask("file_stat", request) }
+func (h Host) callGitState(request []byte) []byte         { return h.Ask("git_state", request) }
 func (h Host) callGroupEntry(request []byte) []byte       { return h.Ask("group_entry", request) }
 func (h Host) callLineState(request []byte) []byte        { return h.Ask("line_state", request) }
 func (h Host) callNftablesState(request []byte) []byte    { return h.Ask("nftables_state", request) }
@@ -26,6 +27,8 @@ func (h Host) callPackage(request []byte) []byte          { return h.Ask("packag
 func (h Host) callPackageCompare(request []byte) []byte   { return h.Ask("package_compare", request) }
 func (h Host) callPackageSimulate(request []byte) []byte  { return h.Ask("package_simulate", request) }
 func (h Host) callPathExists(request []byte) []byte       { return h.Ask("path_exists", request) }
+func (h Host) callPostgresDatabase(request []byte) []byte { return h.Ask("postgres_database", request) }
+func (h Host) callPostgresRole(request []byte) []byte     { return h.Ask("postgres_role", request) }
 func (h Host) callShadowEntry(request []byte) []byte      { return h.Ask("shadow_entry", request) }
 func (h Host) callSshKeyState(request []byte) []byte      { return h.Ask("ssh_key_state", request) }
 func (h Host) callSysctlState(request []byte) []byte      { return h.Ask("sysctl_state", request) }

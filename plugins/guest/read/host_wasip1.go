@@ -74,6 +74,13 @@ func (Host) callFileStat(request []byte) []byte {
 	return guest.Exchange(importFileStat, request)
 }
 
+//go:wasmimport gyrum:read git_state
+func importGitState(request unsafe.Pointer, length int32) int32
+
+func (Host) callGitState(request []byte) []byte {
+	return guest.Exchange(importGitState, request)
+}
+
 //go:wasmimport gyrum:read group_entry
 func importGroupEntry(request unsafe.Pointer, length int32) int32
 
@@ -121,6 +128,20 @@ func importPathExists(request unsafe.Pointer, length int32) int32
 
 func (Host) callPathExists(request []byte) []byte {
 	return guest.Exchange(importPathExists, request)
+}
+
+//go:wasmimport gyrum:read postgres_database
+func importPostgresDatabase(request unsafe.Pointer, length int32) int32
+
+func (Host) callPostgresDatabase(request []byte) []byte {
+	return guest.Exchange(importPostgresDatabase, request)
+}
+
+//go:wasmimport gyrum:read postgres_role
+func importPostgresRole(request unsafe.Pointer, length int32) int32
+
+func (Host) callPostgresRole(request []byte) []byte {
+	return guest.Exchange(importPostgresRole, request)
 }
 
 //go:wasmimport gyrum:read shadow_entry

@@ -98,6 +98,21 @@ func (h Host) FileReplace(id, path string, access Access) *guest.Error {
 	return err
 }
 
+// GitCheckout fetches and checks out the resource's commit; it discards local changes only if the resource declares
+// force.
+func (h Host) GitCheckout(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callGitCheckout(guest.Encode(request)))
+	return err
+}
+
+// GitRemove removes a git checkout; one with local changes only if the resource declares force.
+func (h Host) GitRemove(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callGitRemove(guest.Encode(request)))
+	return err
+}
+
 // GroupAdd makes the group as the resource declares it.
 func (h Host) GroupAdd(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
@@ -176,6 +191,35 @@ func (h Host) PackageInstall(name, version string, downgrade bool) (guest.Value,
 func (h Host) PackageRemove(name string) (guest.Value, *guest.Error) {
 	request := guest.Record("name", name)
 	return guest.Reply(h.callPackageRemove(guest.Encode(request)))
+}
+
+// PostgresDatabaseDrop drops a PostgreSQL database, provided that the resource declares force.
+func (h Host) PostgresDatabaseDrop(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callPostgresDatabaseDrop(guest.Encode(request)))
+	return err
+}
+
+// PostgresDatabaseWrite creates or alters a PostgreSQL database as the resource declares it, and creates its
+// extensions.
+func (h Host) PostgresDatabaseWrite(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callPostgresDatabaseWrite(guest.Encode(request)))
+	return err
+}
+
+// PostgresRoleDrop drops a PostgreSQL role that owns nothing.
+func (h Host) PostgresRoleDrop(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callPostgresRoleDrop(guest.Encode(request)))
+	return err
+}
+
+// PostgresRoleWrite creates or alters a PostgreSQL role as the resource declares it.
+func (h Host) PostgresRoleWrite(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callPostgresRoleWrite(guest.Encode(request)))
+	return err
 }
 
 // SshKeyRemove removes the resource's key from the user's authorized_keys.

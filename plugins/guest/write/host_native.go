@@ -23,6 +23,8 @@ func (h Host) callFileMode(request []byte) []byte        { return h.Do("file_mod
 func (h Host) callFileOwner(request []byte) []byte       { return h.Do("file_owner", request) }
 func (h Host) callFileRemove(request []byte) []byte      { return h.Do("file_remove", request) }
 func (h Host) callFileReplace(request []byte) []byte     { return h.Do("file_replace", request) }
+func (h Host) callGitCheckout(request []byte) []byte     { return h.Do("git_checkout", request) }
+func (h Host) callGitRemove(request []byte) []byte       { return h.Do("git_remove", request) }
 func (h Host) callGroupAdd(request []byte) []byte        { return h.Do("group_add", request) }
 func (h Host) callGroupChange(request []byte) []byte     { return h.Do("group_change", request) }
 func (h Host) callGroupRemove(request []byte) []byte     { return h.Do("group_remove", request) }
@@ -34,25 +36,35 @@ func (h Host) callNftablesRemove(request []byte) []byte  { return h.Do("nftables
 func (h Host) callNftablesWrite(request []byte) []byte   { return h.Do("nftables_write", request) }
 func (h Host) callPackageInstall(request []byte) []byte  { return h.Do("package_install", request) }
 func (h Host) callPackageRemove(request []byte) []byte   { return h.Do("package_remove", request) }
-func (h Host) callSshKeyRemove(request []byte) []byte    { return h.Do("ssh_key_remove", request) }
-func (h Host) callSshKeyWrite(request []byte) []byte     { return h.Do("ssh_key_write", request) }
-func (h Host) callSymlinkMake(request []byte) []byte     { return h.Do("symlink_make", request) }
-func (h Host) callSymlinkOwner(request []byte) []byte    { return h.Do("symlink_owner", request) }
-func (h Host) callSymlinkRemove(request []byte) []byte   { return h.Do("symlink_remove", request) }
-func (h Host) callSysctlRemove(request []byte) []byte    { return h.Do("sysctl_remove", request) }
-func (h Host) callSysctlWrite(request []byte) []byte     { return h.Do("sysctl_write", request) }
-func (h Host) callTreeChown(request []byte) []byte       { return h.Do("tree_chown", request) }
-func (h Host) callUfwRemove(request []byte) []byte       { return h.Do("ufw_remove", request) }
-func (h Host) callUfwWrite(request []byte) []byte        { return h.Do("ufw_write", request) }
-func (h Host) callUnitDisable(request []byte) []byte     { return h.Do("unit_disable", request) }
-func (h Host) callUnitEnable(request []byte) []byte      { return h.Do("unit_enable", request) }
-func (h Host) callUnitMask(request []byte) []byte        { return h.Do("unit_mask", request) }
-func (h Host) callUnitRefresh(request []byte) []byte     { return h.Do("unit_refresh", request) }
-func (h Host) callUnitReload(request []byte) []byte      { return h.Do("unit_reload", request) }
-func (h Host) callUnitRestart(request []byte) []byte     { return h.Do("unit_restart", request) }
-func (h Host) callUnitStart(request []byte) []byte       { return h.Do("unit_start", request) }
-func (h Host) callUnitStop(request []byte) []byte        { return h.Do("unit_stop", request) }
-func (h Host) callUnitUnmask(request []byte) []byte      { return h.Do("unit_unmask", request) }
-func (h Host) callUserAdd(request []byte) []byte         { return h.Do("user_add", request) }
-func (h Host) callUserChange(request []byte) []byte      { return h.Do("user_change", request) }
-func (h Host) callUserRemove(request []byte) []byte      { return h.Do("user_remove", request) }
+func (h Host) callPostgresDatabaseDrop(request []byte) []byte {
+	return h.Do("postgres_database_drop", request)
+}
+func (h Host) callPostgresDatabaseWrite(request []byte) []byte {
+	return h.Do("postgres_database_write", request)
+}
+func (h Host) callPostgresRoleDrop(request []byte) []byte { return h.Do("postgres_role_drop", request) }
+func (h Host) callPostgresRoleWrite(request []byte) []byte {
+	return h.Do("postgres_role_write", request)
+}
+func (h Host) callSshKeyRemove(request []byte) []byte  { return h.Do("ssh_key_remove", request) }
+func (h Host) callSshKeyWrite(request []byte) []byte   { return h.Do("ssh_key_write", request) }
+func (h Host) callSymlinkMake(request []byte) []byte   { return h.Do("symlink_make", request) }
+func (h Host) callSymlinkOwner(request []byte) []byte  { return h.Do("symlink_owner", request) }
+func (h Host) callSymlinkRemove(request []byte) []byte { return h.Do("symlink_remove", request) }
+func (h Host) callSysctlRemove(request []byte) []byte  { return h.Do("sysctl_remove", request) }
+func (h Host) callSysctlWrite(request []byte) []byte   { return h.Do("sysctl_write", request) }
+func (h Host) callTreeChown(request []byte) []byte     { return h.Do("tree_chown", request) }
+func (h Host) callUfwRemove(request []byte) []byte     { return h.Do("ufw_remove", request) }
+func (h Host) callUfwWrite(request []byte) []byte      { return h.Do("ufw_write", request) }
+func (h Host) callUnitDisable(request []byte) []byte   { return h.Do("unit_disable", request) }
+func (h Host) callUnitEnable(request []byte) []byte    { return h.Do("unit_enable", request) }
+func (h Host) callUnitMask(request []byte) []byte      { return h.Do("unit_mask", request) }
+func (h Host) callUnitRefresh(request []byte) []byte   { return h.Do("unit_refresh", request) }
+func (h Host) callUnitReload(request []byte) []byte    { return h.Do("unit_reload", request) }
+func (h Host) callUnitRestart(request []byte) []byte   { return h.Do("unit_restart", request) }
+func (h Host) callUnitStart(request []byte) []byte     { return h.Do("unit_start", request) }
+func (h Host) callUnitStop(request []byte) []byte      { return h.Do("unit_stop", request) }
+func (h Host) callUnitUnmask(request []byte) []byte    { return h.Do("unit_unmask", request) }
+func (h Host) callUserAdd(request []byte) []byte       { return h.Do("user_add", request) }
+func (h Host) callUserChange(request []byte) []byte    { return h.Do("user_change", request) }
+func (h Host) callUserRemove(request []byte) []byte    { return h.Do("user_remove", request) }

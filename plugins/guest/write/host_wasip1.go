@@ -102,6 +102,20 @@ func (Host) callFileReplace(request []byte) []byte {
 	return guest.Exchange(importFileReplace, request)
 }
 
+//go:wasmimport gyrum:write git_checkout
+func importGitCheckout(request unsafe.Pointer, length int32) int32
+
+func (Host) callGitCheckout(request []byte) []byte {
+	return guest.Exchange(importGitCheckout, request)
+}
+
+//go:wasmimport gyrum:write git_remove
+func importGitRemove(request unsafe.Pointer, length int32) int32
+
+func (Host) callGitRemove(request []byte) []byte {
+	return guest.Exchange(importGitRemove, request)
+}
+
 //go:wasmimport gyrum:write group_add
 func importGroupAdd(request unsafe.Pointer, length int32) int32
 
@@ -177,6 +191,34 @@ func importPackageRemove(request unsafe.Pointer, length int32) int32
 
 func (Host) callPackageRemove(request []byte) []byte {
 	return guest.Exchange(importPackageRemove, request)
+}
+
+//go:wasmimport gyrum:write postgres_database_drop
+func importPostgresDatabaseDrop(request unsafe.Pointer, length int32) int32
+
+func (Host) callPostgresDatabaseDrop(request []byte) []byte {
+	return guest.Exchange(importPostgresDatabaseDrop, request)
+}
+
+//go:wasmimport gyrum:write postgres_database_write
+func importPostgresDatabaseWrite(request unsafe.Pointer, length int32) int32
+
+func (Host) callPostgresDatabaseWrite(request []byte) []byte {
+	return guest.Exchange(importPostgresDatabaseWrite, request)
+}
+
+//go:wasmimport gyrum:write postgres_role_drop
+func importPostgresRoleDrop(request unsafe.Pointer, length int32) int32
+
+func (Host) callPostgresRoleDrop(request []byte) []byte {
+	return guest.Exchange(importPostgresRoleDrop, request)
+}
+
+//go:wasmimport gyrum:write postgres_role_write
+func importPostgresRoleWrite(request unsafe.Pointer, length int32) int32
+
+func (Host) callPostgresRoleWrite(request []byte) []byte {
+	return guest.Exchange(importPostgresRoleWrite, request)
 }
 
 //go:wasmimport gyrum:write ssh_key_remove

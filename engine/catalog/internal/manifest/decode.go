@@ -238,6 +238,8 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 				both(f.Name, canonical.AppendString(scratch, value))
 			case bool:
 				both(f.Name, strconv.AppendBool(scratch, value))
+			case int:
+				both(f.Name, strconv.AppendInt(scratch, int64(value), 10))
 			}
 		case v.Kind == schema.String && (f.Name == key && key == "path" || f.Name == "unit_file" && reads(f.Name) || slices.Contains(res.Schema.Paths, f.Name)):
 			both(f.Name, canonical.AppendString(scratch, path.Clean(v.Text)))

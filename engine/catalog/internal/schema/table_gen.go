@@ -76,7 +76,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 }, Labels: []Label{
 	{Match: []*Pattern{&expr6}, Value: Value{Alts: []*Alt{&Alt{Kind: "any"}}}},
 }}, Resource: &Alt{Kind: "struct", Fields: []FieldValue{
-	{Name: "type", Required: true, Doc: "The resource type, one of a closed set.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package", "file", "directory", "systemd_unit", "env", "command", "symlink", "group", "user", "download", "membership", "ssh_key", "line", "apt_source", "cron_job", "setting", "sysctl", "nftables_table", "ufw_rule"}}}, Hint: "a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table or ufw_rule"}},
+	{Name: "type", Required: true, Doc: "The resource type, one of a closed set.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package", "file", "directory", "systemd_unit", "env", "command", "symlink", "group", "user", "download", "membership", "ssh_key", "line", "apt_source", "cron_job", "setting", "sysctl", "nftables_table", "ufw_rule", "git", "postgres_role", "postgres_database"}}}, Hint: "a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, nftables_table, ufw_rule, git, postgres_role or postgres_database"}},
 }}, RoleDoc: "A role manifest defines a role as a flat, ordered list of typed resources. It is the file host-roles/<role>.yaml.", HostDoc: "A host record lists the roles of a host. It is the file hosts/<name>.yaml and has only what differs from the catalog's defaults.", CatalogDoc: "The settings of a catalog, in catalog.yaml.", Types: []Type{
 	{Name: "package", Doc: "A Debian package, managed with apt and dpkg.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package"}}}}},
@@ -145,8 +145,8 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "state", Doc: "Whether the unit should be running; unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"started", "stopped"}}}, Hint: "started or stopped"}},
 		{Name: "enabled", Doc: "Whether the unit should start at boot; unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "unit_file", Doc: "The path of the unit's file, which must exist. It must come from a package, or from a file resource in this role or a required one.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12}, Def: "Path"}}, Hint: "an absolute path, without .. elements or NUL"}},
-		{Name: "restart_on", Doc: "Ids of resources whose change restarts the unit, or patterns such as `file:/etc/nginx/**`.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"}}}}},
-		{Name: "reload_on", Doc: "The same for resources whose change reloads the unit, as `systemctl reload` does.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"}}}}},
+		{Name: "restart_on", Doc: "Ids of resources whose change restarts the unit, or patterns such as `file:/etc/nginx/**`.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, download or git resource"}}}}},
+		{Name: "reload_on", Doc: "The same for resources whose change reloads the unit, as `systemctl reload` does.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, download or git resource"}}}}},
 		{Name: "masked", Doc: "With true, nothing can start the unit, and it need not exist. With false, a mask is removed. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "validate", Doc: "A command that validates the unit's configuration before changed files are installed, such as `nginx -t`; written like `run`. It runs when a file of `unit_file`, `restart_on` or `reload_on` changes. If it fails, none of them changes, and the unit keeps running.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr22}, Reject: []*Pattern{&expr13, &expr23}, Def: "Text"}, &Alt{Kind: "list", MinItems: 1, Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr23}, Def: "Text"}}, Hint: "a string without NUL; no literal secret (R11)"}}}, Hint: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"}},
 		{Name: "health", Doc: "A probe on the loopback interface that the running unit must pass. An apply waits for it, and a check reports a failure as drift.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Def: "Health", Fields: []FieldValue{
@@ -199,7 +199,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "run", Required: true, Doc: "What to run: a string, by /bin/sh -c, or a list of program and arguments, without a shell.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr22}, Reject: []*Pattern{&expr13, &expr23}, Def: "Text"}, &Alt{Kind: "list", MinItems: 1, Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr13, &expr23}, Def: "Text"}}, Hint: "a string without NUL; no literal secret (R11)"}}}, Hint: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"}},
 		{Name: "creates", Doc: "A path that the command creates. The command is run when it is missing.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10}, Reject: []*Pattern{&expr12, &expr44}, Def: "Directory"}}, Hint: "one absolute path, not a pattern, without .. elements"}},
 		{Name: "removes", Doc: "A path that the command removes. The command is run when it exists.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12, &expr44}, Def: "Path"}}, Hint: "one absolute path below /, not a pattern, without .. elements"}},
-		{Name: "run_on", Doc: "Ids of resources, or patterns such as `file:/etc/app/**`. The command is run when one of them, or the command itself, differs from the last successful run.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting or download resource"}}}}},
+		{Name: "run_on", Doc: "Ids of resources, or patterns such as `file:/etc/app/**`. The command is run when one of them, or the command itself, differs from the last successful run.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}}}, Hint: "R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, download or git resource"}}}}},
 		{Name: "user", Doc: "The user who runs the command; by default, root.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr45}, Def: "ExistingAccount"}}, Hint: "the name of a user"}},
 		{Name: "idempotent", Doc: "With true, the command is run only if `creates`, `removes` or `run_on` asks for it. With false, every apply runs it.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: true}},
 		{Name: "reason", Doc: "Why every apply has to run the command; only with `idempotent: false`. Reports show it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr22}, Reject: []*Pattern{&expr13}, Def: "Sentence"}}, Hint: "a sentence, without a literal secret (R11)"}},
@@ -421,100 +421,160 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	}}, Synonyms: []string{"ufw"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Conflicts: []string{"ufw"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"previous", "state"}}}, Rules: []Rule{
 		{Hint: "give port: 443, or policy: deny for the default", If: "state", Is: "present", Message: "port, from, to, interface or policy is required", Need: []string{"port", "from", "to", "interface", "policy", "previous"}},
 	}},
-}, RestartOn: []string{"file", "env", "directory", "package", "command", "symlink", "line", "apt_source", "cron_job", "setting", "download"}, Secrets: []*Pattern{&expr13, &expr39}}
+	{Name: "git", Doc: "A git checkout of one commit.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"git"}}}}},
+		{Name: "id", Doc: "git:<path>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "path"}}, Hint: "the id of a checkout is git:<path>, exactly"}},
+		{Name: "path", Required: true, Doc: "The directory of the checkout.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr10, &expr11}, Reject: []*Pattern{&expr12}, Def: "Path"}}, Hint: "an absolute path below /, without .. elements or NUL"}},
+		{Name: "url", Doc: "The repository. It is contacted only during an apply that lacks the commit.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr93}, Reject: []*Pattern{&expr39}}}, Hint: "an https, http, ssh, git or file URL without a password, user@host:path, or an absolute path"}},
+		{Name: "commit", Doc: "The full id of the commit.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr94}}}, Hint: "40 hexadecimal digits in lower case, as git rev-parse prints them; a branch or tag can move"}},
+		{Name: "owner", Doc: "The user who owns the files and runs git.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"root"}}, &Alt{Kind: "string", Match: []*Pattern{&expr21}, Reject: []*Pattern{&expr45}, Def: "ExistingAccount"}}, Hint: "the name of a user", Default: "root"}},
+		{Name: "mode", Doc: "Permission bits of the directory itself.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"0755"}}, &Alt{Kind: "string", Match: []*Pattern{&expr53}, Def: "Mode"}}, Hint: `a quoted octal string such as "0644"`, Default: "0755"}},
+		{Name: "unmanaged", Doc: "Files and directories in the checkout that are neither compared nor changed.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr95}, Reject: []*Pattern{&expr17}}}, Hint: "a path relative to the checkout, without . or .. elements"}}}}},
+		{Name: "force", Doc: "Whether an apply discards local edits, untracked files and unpushed commits.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "state", Doc: "Whether the checkout should exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"checkout", "clone", "vcsrepo"}, Traits: drift.Traits{Owns: &drift.Thing{Kind: "directory", Field: "path"}, Dispatch: drift.Dispatch{Render: "git", Conflicts: []string{"accounts"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"commit", "mode", "owner", "unmanaged", "url"}}}, Rules: []Rule{
+		{Hint: "give url: the repository's URL", If: "state", Is: "present", Message: "url is required", Need: []string{"url"}},
+		{Hint: "give commit: the id that git rev-parse prints", If: "state", Is: "present", Message: "commit is required", Need: []string{"commit"}},
+	}},
+	{Name: "postgres_role", Doc: "A role of a local PostgreSQL server.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"postgres_role"}}}}},
+		{Name: "id", Doc: "postgres_role:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a role is postgres_role:<name>, exactly"}},
+		{Name: "name", Required: true, Doc: "The role's name. Case matters.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr96}, Reject: []*Pattern{&expr97}, Def: "PostgresName"}}, Hint: "1 to 63 printable ASCII characters, or up to 15 of any script; public, none and pg_… are reserved"}},
+		{Name: "password", Doc: "A secret reference to the password, or to its SCRAM verifier. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Fields: []FieldValue{
+			{Name: "secret_ref", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr14}, Reject: []*Pattern{&expr15}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
+		}}}, Hint: `R11: {secret_ref: "provider:name"}, referring to the password`}},
+		{Name: "login", Doc: "Whether the role may log in.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: true}},
+		{Name: "superuser", Doc: "Whether the role is a superuser.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "createdb", Doc: "Whether the role may create databases.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "createrole", Doc: "Whether the role may create roles.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "replication", Doc: "Whether the role may use replication.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "bypassrls", Doc: "Whether the role bypasses row-level security.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "inherit", Doc: "Whether the role inherits the privileges of the roles that it is a member of.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: true}},
+		{Name: "connection_limit", Doc: "The maximum number of concurrent connections; -1 is unlimited.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: -1, Max: 2147483647}}, Hint: "an integer from -1, without quotes", Default: -1}},
+		{Name: "expires", Doc: "When the password expires, in UTC.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"never"}}, &Alt{Kind: "string", Match: []*Pattern{&expr98}}}, Hint: `never, or in quotes "2027-12-31" or "2027-12-31T18:00:00Z"`, Default: "never"}},
+		{Name: "member_of", Doc: "The roles that it is a member of, exactly these; unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr96}, Def: "PostgresName"}}, Hint: "1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"}}}}},
+		{Name: "port", Doc: "The server's port, which selects its socket in /run/postgresql.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 65535}}, Hint: "an integer from 1 to 65535, without quotes", Default: 5432}},
+		{Name: "state", Doc: "Whether the role should exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"postgresql_user", "postgres_user", "postgresql_role"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"password"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"bypassrls", "connection_limit", "createdb", "createrole", "expires", "inherit", "login", "member_of", "replication", "superuser"}}}},
+	{Name: "postgres_database", Doc: "A database of a local PostgreSQL server, without its contents.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"postgres_database"}}}}},
+		{Name: "id", Doc: "postgres_database:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a database is postgres_database:<name>, exactly"}},
+		{Name: "name", Required: true, Doc: "The database's name. Case matters.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr96}, Def: "PostgresName"}}, Hint: "1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"}},
+		{Name: "owner", Doc: "The role that owns the database.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"postgres"}}, &Alt{Kind: "string", Match: []*Pattern{&expr96}, Def: "PostgresName"}}, Hint: "1 to 63 printable ASCII characters, or up to 15 of any script, without control characters", Default: "postgres"}},
+		{Name: "extensions", Doc: "The extensions that must exist, each after those that it requires. Others stay.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr96}, Def: "PostgresName"}}, Hint: "1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"}}}}},
+		{Name: "encoding", Doc: "The encoding, such as UTF8. It cannot change later. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr99}}}, Hint: "the name of an encoding, such as UTF8"}},
+		{Name: "locale", Doc: "LC_COLLATE and LC_CTYPE, such as C.UTF-8. They cannot change later. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr100}}}, Hint: "the name of a locale, such as C.UTF-8"}},
+		{Name: "allow_connections", Doc: "Whether the database accepts connections.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: true}},
+		{Name: "connection_limit", Doc: "The maximum number of concurrent connections; -1 is unlimited.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: -1, Max: 2147483647}}, Hint: "an integer from -1, without quotes", Default: -1}},
+		{Name: "port", Doc: "The server's port, which selects its socket in /run/postgresql.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 65535}}, Hint: "an integer from 1 to 65535, without quotes", Default: 5432}},
+		{Name: "force", Doc: "Whether `state: absent` may drop the database with all its data.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "state", Doc: "Whether the database should exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"postgresql_db", "postgres_db", "postgresql_database", "database"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Batch: "none", Undo: "alter", Cleanup: "never", Restores: []string{"allow_connections", "connection_limit", "extensions", "owner"}}}, Rules: []Rule{
+		{Hint: "remove force; it only permits dropping the database", If: "state", Is: "present", Message: "force without state: absent", Refuse: "force"},
+		{Hint: "remove extensions; they cannot be checked without a connection", If: "allow_connections", Is: "false", Message: "extensions in a database that refuses connections", Refuse: "extensions"},
+	}},
+}, RestartOn: []string{"file", "env", "directory", "package", "command", "symlink", "line", "apt_source", "cron_job", "setting", "download", "git"}, Secrets: []*Pattern{&expr13, &expr39}}
 
 // The regular expressions of the definitions, each compiled when it is first used.
 var (
-	expr1  = Pattern{Text: "^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$"}
-	expr2  = Pattern{Text: "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?([.][a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$"}
-	expr3  = Pattern{Text: "^[A-Za-z0-9:]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9:])?$"}
-	expr4  = Pattern{Text: "^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$"}
-	expr5  = Pattern{Text: "^[1-9][0-9]{0,4}[smh]$"}
-	expr6  = Pattern{Text: "^x-"}
-	expr7  = Pattern{Text: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$"}
-	expr8  = Pattern{Text: "^[a-z0-9][a-z0-9+.-]+(:[a-z0-9][a-z0-9-]*)?$"}
-	expr9  = Pattern{Text: "^([0-9]+:)?[0-9][A-Za-z0-9.+~:-]*$"}
-	expr10 = Pattern{Text: `^/[^\x00]*$`}
-	expr11 = Pattern{Text: `[^/.]|\.\.\.`}
-	expr12 = Pattern{Text: `(^|/)\.\.(/|$)`}
-	expr13 = Pattern{Text: `-----BEGIN ([A-Z0-9]+ )*PRIVATE KEY( BLOCK)?-----|\b(AKIA|ASIA)[0-9A-Z]{16}\b|\bgh[pousr]_[A-Za-z0-9]{36,}|\bgithub_pat_[A-Za-z0-9_]{22,}|\bglpat-[A-Za-z0-9_-]{20,}|\bxox[abposr]-[A-Za-z0-9-]{10,}|\b[rs]k_live_[A-Za-z0-9]{16,}|\bsk-[A-Za-z0-9_-]{32,}|\bAIza[0-9A-Za-z_-]{35}|\bnpm_[A-Za-z0-9]{36}|\beyJ[A-Za-z0-9_-]{10,}\.eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{10,}|\bAGE-SECRET-KEY-1[0-9A-Z]{50,}`, needs: []string{"-----BEGIN ", "AKIA", "ASIA", "gho_", "ghp_", "ghr_", "ghs_", "ghu_", "github_pat_", "glpat-", "xoxa-", "xoxb-", "xoxo-", "xoxp-", "xoxr-", "xoxs-", "rk_live_", "sk_live_", "sk-", "AIza", "npm_", ".eyJ", "AGE-SECRET-KEY-1"}}
-	expr14 = Pattern{Text: `^(file:/[^\x00-\x1f\x7f]+|age:[^/\x00-\x1f\x7f][^\x00-\x1f\x7f]*|(credential|exec):[A-Za-z0-9_][A-Za-z0-9_.-]*)$`, needs: []string{"file:/", "age:", "credential:", "exec:"}}
-	expr15 = Pattern{Text: `(:|/)\.\.(/|$)`, needs: []string{"/..", ":.."}}
-	expr16 = Pattern{Text: `^[^/\x00-\x1f\x7f][^\x00-\x1f\x7f]*$`}
-	expr17 = Pattern{Text: `(^|/)\.\.?(/|$)`}
-	expr18 = Pattern{Text: "//|/$"}
-	expr19 = Pattern{Text: "^[A-Za-z_][A-Za-z0-9_-]*$"}
-	expr20 = Pattern{Text: "^([0-7]{3,4}|0[0-7]{4}|keep)$"}
-	expr21 = Pattern{Text: `^([0-9]{1,9}|[1-3][0-9]{9}|4[01][0-9]{8}|42[0-8][0-9]{7}|429[0-3][0-9]{6}|4294[0-8][0-9]{5}|429490[0-9]{4}|42949[1-5][0-9]{4}|429496[0-6][0-9]{3}|4294967[01][0-9]{2}|42949672[0-8][0-9]|429496729[0-4])$|^([0-9]+ ?)?[^\x00-\x20\x7f:/,0-9+~-]( ?[^\x00-\x20\x7f:/,])*$`}
-	expr22 = Pattern{Text: `[^ \t\r\n]`}
-	expr23 = Pattern{Text: `\x00`}
-	expr24 = Pattern{Text: "^/+(tmp|var/tmp|dev/shm)/*$", needs: []string{"tmp", "var/tmp", "dev/shm"}}
-	expr25 = Pattern{Text: `^/+((bin|boot|dev|etc|home|lib(32|64|x32)?|media|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr|var|usr/(bin|include|lib(32|64|x32|exec)?|local|sbin|share)|var/(cache|lib|log|mail|spool|tmp)|var/lib/(apt|dpkg|systemd)|etc/(alternatives|apt|default|init\.d|pam\.d|ssh|ssl|ssl/certs|systemd|systemd/system))/*)?$`}
-	expr26 = Pattern{Text: `^(/(\.?/)*(bin|boot|dev|etc|home|lib(32|64|x32)?|proc|run|sbin|sys|tmp|usr|var|usr/(\.?/)*(bin|include|lib(32|64|x32|exec)?|sbin|share)|var/(\.?/)*(cache|lib|log|mail|spool|tmp)))?(/\.?)*$`}
-	expr27 = Pattern{Text: `^/+([^/]+|usr/[^/]+|var/[^/]+|etc/(alternatives|default|init\.d|pam\.d|ssl|ssl/certs|systemd|systemd/system))/*$`}
-	expr28 = Pattern{Text: `^[A-Za-z0-9:_.\\@-]{1,240}\.(service|timer|socket|path|mount|automount|target|slice)$`, needs: []string{".service", ".timer", ".socket", ".path", ".mount", ".automount", ".target", ".slice"}}
-	expr29 = Pattern{Text: "^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download):.", needs: []string{"file:", "env:", "directory:", "package:", "command:", "symlink:", "line:", "apt_source:", "cron_job:", "setting:", "download:"}}
-	expr30 = Pattern{Text: `^http://(localhost|127(\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}|\[::1\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?([/?]([!-$&-~]|%[0-9A-Fa-f]{2})*)?$`, needs: []string{"http://"}}
-	expr31 = Pattern{Text: "^([1-9][0-9]{0,3}h)?([1-9][0-9]{0,4}m)?([1-9][0-9]{0,6}s)?([1-9][0-9]{0,8}ms)?$"}
-	expr32 = Pattern{Text: `^[A-Za-z0-9:_.\\@-]{1,240}\.(service|socket|scope|slice)$`, needs: []string{".service", ".socket", ".scope", ".slice"}}
-	expr33 = Pattern{Text: "^started$", needs: []string{"started"}}
-	expr34 = Pattern{Text: `^(.*@)(\.[a-z]+)$`}
-	expr35 = Pattern{Text: "^[A-Za-z_][A-Za-z0-9_]*$"}
-	expr36 = Pattern{Text: "(?i)PASSWORD|PASSWD|PASSPHRASE|SECRET|CREDENTIAL|API_?KEY|(ACCESS|PRIVATE|ENCRYPTION|SIGNING|MASTER|AUTH|LICENSE)_?KEY|TOKEN(_|[0-9]|$)|(^|_)(PASS|PWD|PIN)(_|[0-9]|$)|^REDISCLI_AUTH$"}
-	expr37 = Pattern{Text: "(?i)(^|_)(KEY|SALT|AUTH|PEPPER|SEED)[0-9]*$"}
-	expr38 = Pattern{Text: `[\x00﷐-﷯￾￿]|🿾|🿿|𯿾|𯿿|𿿾|𿿿|񏿾|񏿿|񟿾|񟿿|񯿾|񯿿|񿿾|񿿿|򏿾|򏿿|򟿾|򟿿|򯿾|򯿿|򿿾|򿿿|󏿾|󏿿|󟿾|󟿿|󯿾|󯿿|󿿾|󿿿|􏿾|􏿿`}
-	expr39 = Pattern{Text: `[A-Za-z][A-Za-z0-9+.-]*://[^/\s:@]*:[^/\s:@${<*%][^/\s@]*@`, needs: []string{"://"}}
-	expr40 = Pattern{Text: "(?i)_(FILE|FILENAME|PATH|DIR|DIRECTORY|FOLDER|URL|URI|ENDPOINT|HOST|PORT|NAME|NAMES|ID|TTL|TIMEOUT|EXPIRY|EXPIRES|EXPIRATION|LIFETIME|AGE|INTERVAL|LENGTH|LEN|SIZE|COUNT|LIMIT|MIN|MAX|ENABLED|DISABLED|REQUIRED|ALGORITHM|ALG|TYPE|KIND|HEADER|POLICY|PROVIDER|BACKEND|STORE|ISSUER|AUDIENCE|SCOPE|VERSION|REF|COMMAND|CMD|PREFIX|SUFFIX|FORMAT|AUTHENTICATION|HELPER|ROTATION|DAYS|HOURS|MINUTES|SECONDS|MS|DURATION|VALIDITY|METHOD|MODE|SCHEME|COST|ROUNDS|ITERATIONS|RETRIES|ATTEMPTS|HISTORY|COMPLEXITY|STRENGTH|PRIORITY|LOCATION|REGION|NAMESPACE|ENGINE|DRIVER|MAPS|QUERY|FIELD|ATTRIBUTE|PROMPT|REGEX|RATE|THRESHOLD)$|(PASSWORD|SECRET|CREDENTIAL|KEY)S?_?(MIN|MAX)?(FILE|PATH|DIR|NAME|LEN|LENGTH|AGE|POLICY|AUTHENTICATION)$|(^|_)(PUBLIC|CACHE|ROUTING|PARTITION|SORT)_KEY$|(^|_)(GPIO|CPU|LED)_PIN$|(FASTCGI|UWSGI|SCGI)_PASS$|^(OLD)?PWD$"}
-	expr41 = Pattern{Text: "(?i)^(|true|false|yes|no|on|off|none|0|1|null|auto|enabled|disabled|required|optional|md5|sha-?(256|512)|scram-sha-256|bcrypt|yescrypt|argon2(id)?|(unix:)?/(etc|run|var|usr|opt|srv|home|root)/[a-z0-9_./-]+|https?://[a-z0-9_.-]+(:[0-9]+)?/?)$"}
-	expr42 = Pattern{Text: "^[A-Za-z0-9+/_=-]{20,}$"}
-	expr43 = Pattern{Text: "^command:[A-Za-z0-9][A-Za-z0-9._-]{0,99}$", needs: []string{"command:"}}
-	expr44 = Pattern{Text: `[*?\[\]]`}
-	expr45 = Pattern{Text: "^[0-9]+$"}
-	expr46 = Pattern{Text: `^[^\x00]+$`}
-	expr47 = Pattern{Text: "^[a-z_][a-z0-9_.-]{0,31}$"}
-	expr48 = Pattern{Text: `[\x00-\x1f\x7f:]`}
-	expr49 = Pattern{Text: `[:\x00-\x1f\x7f]`}
-	expr50 = Pattern{Text: "^([0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])|never)$"}
-	expr51 = Pattern{Text: "^https?://[!-~]+$", needs: []string{"http"}}
-	expr52 = Pattern{Text: "^[0-9a-f]{64}$"}
-	expr53 = Pattern{Text: "^([0-7]{3,4}|0[0-7]{4})$"}
-	expr54 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9._@-]{0,99}$"}
-	expr55 = Pattern{Text: `^([!-~]([ -~]*[!-~])? )?(ssh-(rsa|ed25519)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com) [A-Za-z0-9+/]{40,}={0,3}( [^\x00-\x1f\x7f]*)?$`, needs: []string{"ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-nistp256 ", "ecdsa-sha2-nistp384 ", "ecdsa-sha2-nistp521 ", "sk-ssh-ed25519@openssh.com ", "sk-ecdsa-sha2-nistp256@openssh.com "}}
-	expr56 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$"}
-	expr57 = Pattern{Text: `[\x00-\x08\x0a-\x1f\x7f]`}
-	expr58 = Pattern{Text: `[\x00-\x08\x0b-\x1f\x7f]`}
-	expr59 = Pattern{Text: "^[!-~]{1,10}$"}
-	expr60 = Pattern{Text: `^/etc/apt/sources\.list\.d/[A-Za-z0-9_.-]+\.sources$`, needs: []string{"/etc/apt/sources.list.d/"}}
-	expr61 = Pattern{Text: `^(https?|file|copy|mirror(\+[a-z]+)?|tor(\+[a-z]+)?):/[!-~]+$`, needs: []string{"http", "file", "copy", "mirror", "tor"}}
-	expr62 = Pattern{Text: "^[!-~]+$"}
-	expr63 = Pattern{Text: "^[a-z0-9-]+$"}
-	expr64 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$"}
-	expr65 = Pattern{Text: "^(@(reboot|yearly|annually|monthly|weekly|daily|midnight|hourly)|[^@ ]+( +[^ ]+){4})$"}
-	expr66 = Pattern{Text: `(?i)^(@[a-z]+|(((\*|[0-9]{1,2}-[0-9]{1,2}|[a-z]{3}-[a-z]{3})(/(0?[1-9]|[1-5][0-9]|60))?|[0-9]{1,2}|[a-z]{3})(,| +|$))+)$`}
-	expr67 = Pattern{Text: "(?i)^(@[a-z]+|([^ a-z]+ +){3}([^ a-z]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)+ +([^ a-z]|sun|mon|tue|wed|thu|fri|sat)+)$"}
-	expr68 = Pattern{Text: ",( |$)"}
-	expr69 = Pattern{Text: `\b(6[1-9]|[7-9][0-9])|(^|[^/])60`}
-	expr70 = Pattern{Text: `^([^ ]+ +){1}([^ ]*[,-])?(2[4-9]|[3-5][0-9])\b`}
-	expr71 = Pattern{Text: `^([^ ]+ +){2}([^ ]*[,-])?(0+|3[2-9]|[45][0-9])\b`}
-	expr72 = Pattern{Text: `^([^ ]+ +){3}([^ ]*[,-])?(0+|1[3-9]|[2-5][0-9])\b`}
-	expr73 = Pattern{Text: `^([^ ]+ +){4}([^ ]*[,-])?(0?[89]|[1-5][0-9])\b`}
-	expr74 = Pattern{Text: `(?i)^([^ ]+ +){2}(3[01] +(0?2|feb)|31 +(0?[469]|11|apr|jun|sep|nov)) +\*$`}
-	expr75 = Pattern{Text: `\b(1[0-9]-0?|2[0-9]-[01]?|3[0-9]-[0-2]?|4[0-9]-[0-3]?|5[0-9]-[0-4]?)[0-9]\b`}
-	expr76 = Pattern{Text: `\b(0?1-0?0|0?2-0?[0-1]|0?3-0?[0-2]|0?4-0?[0-3]|0?5-0?[0-4]|0?6-0?[0-5]|0?7-0?[0-6]|0?8-0?[0-7]|0?9-0?[0-8])\b`}
-	expr77 = Pattern{Text: `\b(11-10|12-1[0-1]|13-1[0-2]|14-1[0-3]|15-1[0-4]|16-1[0-5]|17-1[0-6]|18-1[0-7]|19-1[0-8])\b`, needs: []string{"1-10", "2-10", "2-11", "3-10", "3-11", "3-12", "4-10", "4-11", "4-12", "4-13", "5-10", "5-11", "5-12", "5-13", "5-14", "6-10", "6-11", "6-12", "6-13", "6-14", "6-15", "7-10", "7-11", "7-12", "7-13", "7-14", "7-15", "7-16", "8-10", "8-11", "8-12", "8-13", "8-14", "8-15", "8-16", "8-17", "9-1"}}
-	expr78 = Pattern{Text: `\b(21-20|22-2[0-1]|23-2[0-2]|24-2[0-3]|25-2[0-4]|26-2[0-5]|27-2[0-6]|28-2[0-7]|29-2[0-8])\b`, needs: []string{"1-20", "2-20", "2-21", "3-20", "3-21", "3-22", "4-20", "4-21", "4-22", "4-23", "5-20", "5-21", "5-22", "5-23", "5-24", "6-20", "6-21", "6-22", "6-23", "6-24", "6-25", "7-20", "7-21", "7-22", "7-23", "7-24", "7-25", "7-26", "8-20", "8-21", "8-22", "8-23", "8-24", "8-25", "8-26", "8-27", "9-2"}}
-	expr79 = Pattern{Text: `\b(31-30|32-3[0-1]|33-3[0-2]|34-3[0-3]|35-3[0-4]|36-3[0-5]|37-3[0-6]|38-3[0-7]|39-3[0-8])\b`, needs: []string{"1-30", "2-30", "2-31", "3-30", "3-31", "3-32", "4-30", "4-31", "4-32", "4-33", "5-30", "5-31", "5-32", "5-33", "5-34", "6-30", "6-31", "6-32", "6-33", "6-34", "6-35", "7-30", "7-31", "7-32", "7-33", "7-34", "7-35", "7-36", "8-30", "8-31", "8-32", "8-33", "8-34", "8-35", "8-36", "8-37", "9-3"}}
-	expr80 = Pattern{Text: `\b(41-40|42-4[0-1]|43-4[0-2]|44-4[0-3]|45-4[0-4]|46-4[0-5]|47-4[0-6]|48-4[0-7]|49-4[0-8])\b`, needs: []string{"1-40", "2-40", "2-41", "3-40", "3-41", "3-42", "4-40", "4-41", "4-42", "4-43", "5-40", "5-41", "5-42", "5-43", "5-44", "6-40", "6-41", "6-42", "6-43", "6-44", "6-45", "7-40", "7-41", "7-42", "7-43", "7-44", "7-45", "7-46", "8-40", "8-41", "8-42", "8-43", "8-44", "8-45", "8-46", "8-47", "9-4"}}
-	expr81 = Pattern{Text: `\b(51-50|52-5[0-1]|53-5[0-2]|54-5[0-3]|55-5[0-4]|56-5[0-5]|57-5[0-6]|58-5[0-7]|59-5[0-8])\b`, needs: []string{"1-50", "2-50", "2-51", "3-50", "3-51", "3-52", "4-50", "4-51", "4-52", "4-53", "5-50", "5-51", "5-52", "5-53", "5-54", "6-50", "6-51", "6-52", "6-53", "6-54", "6-55", "7-50", "7-51", "7-52", "7-53", "7-54", "7-55", "7-56", "8-50", "8-51", "8-52", "8-53", "8-54", "8-55", "8-56", "8-57", "9-5"}}
-	expr82 = Pattern{Text: "(?i)(mon|tue|wed|thu|fri|sat)-sun|(tue|wed|thu|fri|sat)-mon|(wed|thu|fri|sat)-tue|(thu|fri|sat)-wed|(fri|sat)-thu|(sat)-fri"}
-	expr83 = Pattern{Text: "(?i)(feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-jan|(mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-feb|(apr|may|jun|jul|aug|sep|oct|nov|dec)-mar|(may|jun|jul|aug|sep|oct|nov|dec)-apr|(jun|jul|aug|sep|oct|nov|dec)-may|(jul|aug|sep|oct|nov|dec)-jun|(aug|sep|oct|nov|dec)-jul|(sep|oct|nov|dec)-aug|(oct|nov|dec)-sep|(nov|dec)-oct|(dec)-nov"}
-	expr84 = Pattern{Text: `^[^ \t\x00-\x1f\x7f][^\x00-\x08\x0a-\x1f\x7f]{0,997}$`}
-	expr85 = Pattern{Text: `[\x00-\x1f\x7f]`}
-	expr86 = Pattern{Text: `^[^\x00-\x1f\x7f]+$`}
-	expr87 = Pattern{Text: `^[a-z][a-z0-9_]{0,15}(\.[A-Za-z0-9_][A-Za-z0-9_@:+/-]{0,63}){1,7}$`}
-	expr88 = Pattern{Text: `^[\t -~]{0,1000}$`}
-	expr89 = Pattern{Text: "^[A-Za-z][A-Za-z0-9_-]{0,63}$"}
-	expr90 = Pattern{Text: "^[0-9]{1,5}(:[0-9]{1,5})?(,[0-9]{1,5}(:[0-9]{1,5})?)*$"}
-	expr91 = Pattern{Text: "^(any|[0-9A-Fa-f:.]+(/[0-9]{1,3})?)$"}
-	expr92 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_.-]{0,14}$"}
+	expr1   = Pattern{Text: "^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$"}
+	expr2   = Pattern{Text: "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?([.][a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$"}
+	expr3   = Pattern{Text: "^[A-Za-z0-9:]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9:])?$"}
+	expr4   = Pattern{Text: "^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$"}
+	expr5   = Pattern{Text: "^[1-9][0-9]{0,4}[smh]$"}
+	expr6   = Pattern{Text: "^x-"}
+	expr7   = Pattern{Text: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$"}
+	expr8   = Pattern{Text: "^[a-z0-9][a-z0-9+.-]+(:[a-z0-9][a-z0-9-]*)?$"}
+	expr9   = Pattern{Text: "^([0-9]+:)?[0-9][A-Za-z0-9.+~:-]*$"}
+	expr10  = Pattern{Text: `^/[^\x00]*$`}
+	expr11  = Pattern{Text: `[^/.]|\.\.\.`}
+	expr12  = Pattern{Text: `(^|/)\.\.(/|$)`}
+	expr13  = Pattern{Text: `-----BEGIN ([A-Z0-9]+ )*PRIVATE KEY( BLOCK)?-----|\b(AKIA|ASIA)[0-9A-Z]{16}\b|\bgh[pousr]_[A-Za-z0-9]{36,}|\bgithub_pat_[A-Za-z0-9_]{22,}|\bglpat-[A-Za-z0-9_-]{20,}|\bxox[abposr]-[A-Za-z0-9-]{10,}|\b[rs]k_live_[A-Za-z0-9]{16,}|\bsk-[A-Za-z0-9_-]{32,}|\bAIza[0-9A-Za-z_-]{35}|\bnpm_[A-Za-z0-9]{36}|\beyJ[A-Za-z0-9_-]{10,}\.eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{10,}|\bAGE-SECRET-KEY-1[0-9A-Z]{50,}`, needs: []string{"-----BEGIN ", "AKIA", "ASIA", "gho_", "ghp_", "ghr_", "ghs_", "ghu_", "github_pat_", "glpat-", "xoxa-", "xoxb-", "xoxo-", "xoxp-", "xoxr-", "xoxs-", "rk_live_", "sk_live_", "sk-", "AIza", "npm_", ".eyJ", "AGE-SECRET-KEY-1"}}
+	expr14  = Pattern{Text: `^(file:/[^\x00-\x1f\x7f]+|age:[^/\x00-\x1f\x7f][^\x00-\x1f\x7f]*|(credential|exec):[A-Za-z0-9_][A-Za-z0-9_.-]*)$`, needs: []string{"file:/", "age:", "credential:", "exec:"}}
+	expr15  = Pattern{Text: `(:|/)\.\.(/|$)`, needs: []string{"/..", ":.."}}
+	expr16  = Pattern{Text: `^[^/\x00-\x1f\x7f][^\x00-\x1f\x7f]*$`}
+	expr17  = Pattern{Text: `(^|/)\.\.?(/|$)`}
+	expr18  = Pattern{Text: "//|/$"}
+	expr19  = Pattern{Text: "^[A-Za-z_][A-Za-z0-9_-]*$"}
+	expr20  = Pattern{Text: "^([0-7]{3,4}|0[0-7]{4}|keep)$"}
+	expr21  = Pattern{Text: `^([0-9]{1,9}|[1-3][0-9]{9}|4[01][0-9]{8}|42[0-8][0-9]{7}|429[0-3][0-9]{6}|4294[0-8][0-9]{5}|429490[0-9]{4}|42949[1-5][0-9]{4}|429496[0-6][0-9]{3}|4294967[01][0-9]{2}|42949672[0-8][0-9]|429496729[0-4])$|^([0-9]+ ?)?[^\x00-\x20\x7f:/,0-9+~-]( ?[^\x00-\x20\x7f:/,])*$`}
+	expr22  = Pattern{Text: `[^ \t\r\n]`}
+	expr23  = Pattern{Text: `\x00`}
+	expr24  = Pattern{Text: "^/+(tmp|var/tmp|dev/shm)/*$", needs: []string{"tmp", "var/tmp", "dev/shm"}}
+	expr25  = Pattern{Text: `^/+((bin|boot|dev|etc|home|lib(32|64|x32)?|media|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr|var|usr/(bin|include|lib(32|64|x32|exec)?|local|sbin|share)|var/(cache|lib|log|mail|spool|tmp)|var/lib/(apt|dpkg|systemd)|etc/(alternatives|apt|default|init\.d|pam\.d|ssh|ssl|ssl/certs|systemd|systemd/system))/*)?$`}
+	expr26  = Pattern{Text: `^(/(\.?/)*(bin|boot|dev|etc|home|lib(32|64|x32)?|proc|run|sbin|sys|tmp|usr|var|usr/(\.?/)*(bin|include|lib(32|64|x32|exec)?|sbin|share)|var/(\.?/)*(cache|lib|log|mail|spool|tmp)))?(/\.?)*$`}
+	expr27  = Pattern{Text: `^/+([^/]+|usr/[^/]+|var/[^/]+|etc/(alternatives|default|init\.d|pam\.d|ssl|ssl/certs|systemd|systemd/system))/*$`}
+	expr28  = Pattern{Text: `^[A-Za-z0-9:_.\\@-]{1,240}\.(service|timer|socket|path|mount|automount|target|slice)$`, needs: []string{".service", ".timer", ".socket", ".path", ".mount", ".automount", ".target", ".slice"}}
+	expr29  = Pattern{Text: "^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|download|git):.", needs: []string{"file:", "env:", "directory:", "package:", "command:", "symlink:", "line:", "apt_source:", "cron_job:", "setting:", "download:", "git:"}}
+	expr30  = Pattern{Text: `^http://(localhost|127(\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}|\[::1\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?([/?]([!-$&-~]|%[0-9A-Fa-f]{2})*)?$`, needs: []string{"http://"}}
+	expr31  = Pattern{Text: "^([1-9][0-9]{0,3}h)?([1-9][0-9]{0,4}m)?([1-9][0-9]{0,6}s)?([1-9][0-9]{0,8}ms)?$"}
+	expr32  = Pattern{Text: `^[A-Za-z0-9:_.\\@-]{1,240}\.(service|socket|scope|slice)$`, needs: []string{".service", ".socket", ".scope", ".slice"}}
+	expr33  = Pattern{Text: "^started$", needs: []string{"started"}}
+	expr34  = Pattern{Text: `^(.*@)(\.[a-z]+)$`}
+	expr35  = Pattern{Text: "^[A-Za-z_][A-Za-z0-9_]*$"}
+	expr36  = Pattern{Text: "(?i)PASSWORD|PASSWD|PASSPHRASE|SECRET|CREDENTIAL|API_?KEY|(ACCESS|PRIVATE|ENCRYPTION|SIGNING|MASTER|AUTH|LICENSE)_?KEY|TOKEN(_|[0-9]|$)|(^|_)(PASS|PWD|PIN)(_|[0-9]|$)|^REDISCLI_AUTH$"}
+	expr37  = Pattern{Text: "(?i)(^|_)(KEY|SALT|AUTH|PEPPER|SEED)[0-9]*$"}
+	expr38  = Pattern{Text: `[\x00﷐-﷯￾￿]|🿾|🿿|𯿾|𯿿|𿿾|𿿿|񏿾|񏿿|񟿾|񟿿|񯿾|񯿿|񿿾|񿿿|򏿾|򏿿|򟿾|򟿿|򯿾|򯿿|򿿾|򿿿|󏿾|󏿿|󟿾|󟿿|󯿾|󯿿|󿿾|󿿿|􏿾|􏿿`}
+	expr39  = Pattern{Text: `[A-Za-z][A-Za-z0-9+.-]*://[^/\s:@]*:[^/\s:@${<*%][^/\s@]*@`, needs: []string{"://"}}
+	expr40  = Pattern{Text: "(?i)_(FILE|FILENAME|PATH|DIR|DIRECTORY|FOLDER|URL|URI|ENDPOINT|HOST|PORT|NAME|NAMES|ID|TTL|TIMEOUT|EXPIRY|EXPIRES|EXPIRATION|LIFETIME|AGE|INTERVAL|LENGTH|LEN|SIZE|COUNT|LIMIT|MIN|MAX|ENABLED|DISABLED|REQUIRED|ALGORITHM|ALG|TYPE|KIND|HEADER|POLICY|PROVIDER|BACKEND|STORE|ISSUER|AUDIENCE|SCOPE|VERSION|REF|COMMAND|CMD|PREFIX|SUFFIX|FORMAT|AUTHENTICATION|HELPER|ROTATION|DAYS|HOURS|MINUTES|SECONDS|MS|DURATION|VALIDITY|METHOD|MODE|SCHEME|COST|ROUNDS|ITERATIONS|RETRIES|ATTEMPTS|HISTORY|COMPLEXITY|STRENGTH|PRIORITY|LOCATION|REGION|NAMESPACE|ENGINE|DRIVER|MAPS|QUERY|FIELD|ATTRIBUTE|PROMPT|REGEX|RATE|THRESHOLD)$|(PASSWORD|SECRET|CREDENTIAL|KEY)S?_?(MIN|MAX)?(FILE|PATH|DIR|NAME|LEN|LENGTH|AGE|POLICY|AUTHENTICATION)$|(^|_)(PUBLIC|CACHE|ROUTING|PARTITION|SORT)_KEY$|(^|_)(GPIO|CPU|LED)_PIN$|(FASTCGI|UWSGI|SCGI)_PASS$|^(OLD)?PWD$"}
+	expr41  = Pattern{Text: "(?i)^(|true|false|yes|no|on|off|none|0|1|null|auto|enabled|disabled|required|optional|md5|sha-?(256|512)|scram-sha-256|bcrypt|yescrypt|argon2(id)?|(unix:)?/(etc|run|var|usr|opt|srv|home|root)/[a-z0-9_./-]+|https?://[a-z0-9_.-]+(:[0-9]+)?/?)$"}
+	expr42  = Pattern{Text: "^[A-Za-z0-9+/_=-]{20,}$"}
+	expr43  = Pattern{Text: "^command:[A-Za-z0-9][A-Za-z0-9._-]{0,99}$", needs: []string{"command:"}}
+	expr44  = Pattern{Text: `[*?\[\]]`}
+	expr45  = Pattern{Text: "^[0-9]+$"}
+	expr46  = Pattern{Text: `^[^\x00]+$`}
+	expr47  = Pattern{Text: "^[a-z_][a-z0-9_.-]{0,31}$"}
+	expr48  = Pattern{Text: `[\x00-\x1f\x7f:]`}
+	expr49  = Pattern{Text: `[:\x00-\x1f\x7f]`}
+	expr50  = Pattern{Text: "^([0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])|never)$"}
+	expr51  = Pattern{Text: "^https?://[!-~]+$", needs: []string{"http"}}
+	expr52  = Pattern{Text: "^[0-9a-f]{64}$"}
+	expr53  = Pattern{Text: "^([0-7]{3,4}|0[0-7]{4})$"}
+	expr54  = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9._@-]{0,99}$"}
+	expr55  = Pattern{Text: `^([!-~]([ -~]*[!-~])? )?(ssh-(rsa|ed25519)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com) [A-Za-z0-9+/]{40,}={0,3}( [^\x00-\x1f\x7f]*)?$`, needs: []string{"ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-nistp256 ", "ecdsa-sha2-nistp384 ", "ecdsa-sha2-nistp521 ", "sk-ssh-ed25519@openssh.com ", "sk-ecdsa-sha2-nistp256@openssh.com "}}
+	expr56  = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$"}
+	expr57  = Pattern{Text: `[\x00-\x08\x0a-\x1f\x7f]`}
+	expr58  = Pattern{Text: `[\x00-\x08\x0b-\x1f\x7f]`}
+	expr59  = Pattern{Text: "^[!-~]{1,10}$"}
+	expr60  = Pattern{Text: `^/etc/apt/sources\.list\.d/[A-Za-z0-9_.-]+\.sources$`, needs: []string{"/etc/apt/sources.list.d/"}}
+	expr61  = Pattern{Text: `^(https?|file|copy|mirror(\+[a-z]+)?|tor(\+[a-z]+)?):/[!-~]+$`, needs: []string{"http", "file", "copy", "mirror", "tor"}}
+	expr62  = Pattern{Text: "^[!-~]+$"}
+	expr63  = Pattern{Text: "^[a-z0-9-]+$"}
+	expr64  = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$"}
+	expr65  = Pattern{Text: "^(@(reboot|yearly|annually|monthly|weekly|daily|midnight|hourly)|[^@ ]+( +[^ ]+){4})$"}
+	expr66  = Pattern{Text: `(?i)^(@[a-z]+|(((\*|[0-9]{1,2}-[0-9]{1,2}|[a-z]{3}-[a-z]{3})(/(0?[1-9]|[1-5][0-9]|60))?|[0-9]{1,2}|[a-z]{3})(,| +|$))+)$`}
+	expr67  = Pattern{Text: "(?i)^(@[a-z]+|([^ a-z]+ +){3}([^ a-z]|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)+ +([^ a-z]|sun|mon|tue|wed|thu|fri|sat)+)$"}
+	expr68  = Pattern{Text: ",( |$)"}
+	expr69  = Pattern{Text: `\b(6[1-9]|[7-9][0-9])|(^|[^/])60`}
+	expr70  = Pattern{Text: `^([^ ]+ +){1}([^ ]*[,-])?(2[4-9]|[3-5][0-9])\b`}
+	expr71  = Pattern{Text: `^([^ ]+ +){2}([^ ]*[,-])?(0+|3[2-9]|[45][0-9])\b`}
+	expr72  = Pattern{Text: `^([^ ]+ +){3}([^ ]*[,-])?(0+|1[3-9]|[2-5][0-9])\b`}
+	expr73  = Pattern{Text: `^([^ ]+ +){4}([^ ]*[,-])?(0?[89]|[1-5][0-9])\b`}
+	expr74  = Pattern{Text: `(?i)^([^ ]+ +){2}(3[01] +(0?2|feb)|31 +(0?[469]|11|apr|jun|sep|nov)) +\*$`}
+	expr75  = Pattern{Text: `\b(1[0-9]-0?|2[0-9]-[01]?|3[0-9]-[0-2]?|4[0-9]-[0-3]?|5[0-9]-[0-4]?)[0-9]\b`}
+	expr76  = Pattern{Text: `\b(0?1-0?0|0?2-0?[0-1]|0?3-0?[0-2]|0?4-0?[0-3]|0?5-0?[0-4]|0?6-0?[0-5]|0?7-0?[0-6]|0?8-0?[0-7]|0?9-0?[0-8])\b`}
+	expr77  = Pattern{Text: `\b(11-10|12-1[0-1]|13-1[0-2]|14-1[0-3]|15-1[0-4]|16-1[0-5]|17-1[0-6]|18-1[0-7]|19-1[0-8])\b`, needs: []string{"1-10", "2-10", "2-11", "3-10", "3-11", "3-12", "4-10", "4-11", "4-12", "4-13", "5-10", "5-11", "5-12", "5-13", "5-14", "6-10", "6-11", "6-12", "6-13", "6-14", "6-15", "7-10", "7-11", "7-12", "7-13", "7-14", "7-15", "7-16", "8-10", "8-11", "8-12", "8-13", "8-14", "8-15", "8-16", "8-17", "9-1"}}
+	expr78  = Pattern{Text: `\b(21-20|22-2[0-1]|23-2[0-2]|24-2[0-3]|25-2[0-4]|26-2[0-5]|27-2[0-6]|28-2[0-7]|29-2[0-8])\b`, needs: []string{"1-20", "2-20", "2-21", "3-20", "3-21", "3-22", "4-20", "4-21", "4-22", "4-23", "5-20", "5-21", "5-22", "5-23", "5-24", "6-20", "6-21", "6-22", "6-23", "6-24", "6-25", "7-20", "7-21", "7-22", "7-23", "7-24", "7-25", "7-26", "8-20", "8-21", "8-22", "8-23", "8-24", "8-25", "8-26", "8-27", "9-2"}}
+	expr79  = Pattern{Text: `\b(31-30|32-3[0-1]|33-3[0-2]|34-3[0-3]|35-3[0-4]|36-3[0-5]|37-3[0-6]|38-3[0-7]|39-3[0-8])\b`, needs: []string{"1-30", "2-30", "2-31", "3-30", "3-31", "3-32", "4-30", "4-31", "4-32", "4-33", "5-30", "5-31", "5-32", "5-33", "5-34", "6-30", "6-31", "6-32", "6-33", "6-34", "6-35", "7-30", "7-31", "7-32", "7-33", "7-34", "7-35", "7-36", "8-30", "8-31", "8-32", "8-33", "8-34", "8-35", "8-36", "8-37", "9-3"}}
+	expr80  = Pattern{Text: `\b(41-40|42-4[0-1]|43-4[0-2]|44-4[0-3]|45-4[0-4]|46-4[0-5]|47-4[0-6]|48-4[0-7]|49-4[0-8])\b`, needs: []string{"1-40", "2-40", "2-41", "3-40", "3-41", "3-42", "4-40", "4-41", "4-42", "4-43", "5-40", "5-41", "5-42", "5-43", "5-44", "6-40", "6-41", "6-42", "6-43", "6-44", "6-45", "7-40", "7-41", "7-42", "7-43", "7-44", "7-45", "7-46", "8-40", "8-41", "8-42", "8-43", "8-44", "8-45", "8-46", "8-47", "9-4"}}
+	expr81  = Pattern{Text: `\b(51-50|52-5[0-1]|53-5[0-2]|54-5[0-3]|55-5[0-4]|56-5[0-5]|57-5[0-6]|58-5[0-7]|59-5[0-8])\b`, needs: []string{"1-50", "2-50", "2-51", "3-50", "3-51", "3-52", "4-50", "4-51", "4-52", "4-53", "5-50", "5-51", "5-52", "5-53", "5-54", "6-50", "6-51", "6-52", "6-53", "6-54", "6-55", "7-50", "7-51", "7-52", "7-53", "7-54", "7-55", "7-56", "8-50", "8-51", "8-52", "8-53", "8-54", "8-55", "8-56", "8-57", "9-5"}}
+	expr82  = Pattern{Text: "(?i)(mon|tue|wed|thu|fri|sat)-sun|(tue|wed|thu|fri|sat)-mon|(wed|thu|fri|sat)-tue|(thu|fri|sat)-wed|(fri|sat)-thu|(sat)-fri"}
+	expr83  = Pattern{Text: "(?i)(feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-jan|(mar|apr|may|jun|jul|aug|sep|oct|nov|dec)-feb|(apr|may|jun|jul|aug|sep|oct|nov|dec)-mar|(may|jun|jul|aug|sep|oct|nov|dec)-apr|(jun|jul|aug|sep|oct|nov|dec)-may|(jul|aug|sep|oct|nov|dec)-jun|(aug|sep|oct|nov|dec)-jul|(sep|oct|nov|dec)-aug|(oct|nov|dec)-sep|(nov|dec)-oct|(dec)-nov"}
+	expr84  = Pattern{Text: `^[^ \t\x00-\x1f\x7f][^\x00-\x08\x0a-\x1f\x7f]{0,997}$`}
+	expr85  = Pattern{Text: `[\x00-\x1f\x7f]`}
+	expr86  = Pattern{Text: `^[^\x00-\x1f\x7f]+$`}
+	expr87  = Pattern{Text: `^[a-z][a-z0-9_]{0,15}(\.[A-Za-z0-9_][A-Za-z0-9_@:+/-]{0,63}){1,7}$`}
+	expr88  = Pattern{Text: `^[\t -~]{0,1000}$`}
+	expr89  = Pattern{Text: "^[A-Za-z][A-Za-z0-9_-]{0,63}$"}
+	expr90  = Pattern{Text: "^[0-9]{1,5}(:[0-9]{1,5})?(,[0-9]{1,5}(:[0-9]{1,5})?)*$"}
+	expr91  = Pattern{Text: "^(any|[0-9A-Fa-f:.]+(/[0-9]{1,3})?)$"}
+	expr92  = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_.-]{0,14}$"}
+	expr93  = Pattern{Text: "^((https?|ssh|git|file)://|/|[A-Za-z0-9_][A-Za-z0-9_.@-]*:/?[A-Za-z0-9_.~])[!-~]+$"}
+	expr94  = Pattern{Text: "^[0-9a-f]{40}$"}
+	expr95  = Pattern{Text: `^[^/\x00][^\x00]*$`}
+	expr96  = Pattern{Text: `^([ -~]{1,63}|[^\x00-\x1f\x7f-\x9f]{1,15})$`}
+	expr97  = Pattern{Text: "^(pg_|(public|none)$)", needs: []string{"pg_", "public", "none"}}
+	expr98  = Pattern{Text: "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])(T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)?$"}
+	expr99  = Pattern{Text: "^[A-Za-z0-9_-]{1,63}$"}
+	expr100 = Pattern{Text: "^[A-Za-z0-9_.@-]{1,63}$"}
 )

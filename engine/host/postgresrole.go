@@ -1,0 +1,128 @@
+package host
+
+import (
+	"context"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/postgres"
+)
+
+var postgresRoleCapabilities = []Capability{
+	{
+		Name: "postgres_role", Side: Read, Keys: []string{"id"}, DependsOn: []string{"name", "port", "password", "member_of", "state"},
+		Handler: ask((*Reader).postgresRole),
+		Doc:     "reads the resource's role from the local PostgreSQL server, and compares its password",
+	},
+	{
+		Name: "postgres_role_write", Side: Write, Keys: []string{"id"}, Requires: declaredPresent, Handler: do((*Writer).postgresRoleWrite),
+		Doc: "creates or alters a PostgreSQL role as the resource declares it",
+	},
+	{
+		Name: "postgres_role_drop", Side: Write, Keys: []string{"id"}, Requires: declaredAbsent, Handler: do((*Writer).postgresRoleDrop),
+		Doc: "drops a PostgreSQL role that owns nothing",
+	},
+}
+
+type declaredPostgresRole struct {
+	postgresObject
+	postgres.Attributes
+}
+
+// postgresRoleReply is a PostgreSQL role, without its password verifier.
+type postgresRoleReply struct {
+	// Running reports whether the server runs. Otherwise nothing is known about the role.
+	Running bool `json:"running"`
+	// Exists reports whether the server has the role.
+	Exists          bool   `json:"exists"`
+	Login           bool   `json:"login"`
+	Superuser       bool   `json:"superuser"`
+	CreateDB        bool   `json:"createdb"`
+	CreateRole      bool   `json:"createrole"`
+	Replication     bool   `json:"replication"`
+	BypassRLS       bool   `json:"bypassrls"`
+	Inherit         bool   `json:"inherit"`
+	ConnectionLimit int    `json:"connection_limit"`
+	Expires         string `json:"expires,omitempty"`
+	// MemberOf lists the roles that it is a direct member of, sorted.
+	MemberOf []string `json:"member_of,omitempty"`
+	// Password is match or differs for a declared password, and present if a role that is declared absent has one.
+	Password string `json:"password,omitempty"`
+	// Unresolved says why the declared password cannot be used.
+	Unresolved string `json:"unresolved,omitempty"`
+	// MissingRoles lists the roles in the declared member_of that do not exist.
+	MissingRoles []string `json:"missing_roles,omitempty"`
+	// UsedIn lists the databases that depend on a role that is declared absent.
+	UsedIn []string `json:"used_in,omitempty"`
+}
+
+func (r *Reader) postgresRole(ctx context.Context, q idRequest) (postgresRoleReply, error) {
+	var d declaredPostgresRole
+	var reply postgresRoleReply
+	res, err := r.declaredByID(q.ID, &d)
+	if err != nil {
+		return reply, err
+	}
+	password, err := r.postgresPassword(ctx, res)
+	if err != nil {
+		reply.Unresolved = err.Error()
+	}
+	a, err := r.readPostgres(ctx, postgres.Query{Port: d.Port, Role: d.Name, Roles: d.MemberOf})
+	role := a.Role
+	if reply.Running, reply.MissingRoles = a.Running, a.MissingRoles; err != nil || role == nil {
+		return reply, err
+	}
+	reply.Exists, reply.Login, reply.Superuser, reply.Inherit = true, role.Login, role.Superuser, role.Inherit
+	reply.CreateDB, reply.CreateRole, reply.Replication, reply.BypassRLS = role.CreateDB, role.CreateRole, role.Replication, role.BypassRLS
+	reply.ConnectionLimit, reply.Expires, reply.MemberOf = role.ConnectionLimit, role.Expires, role.MemberOf
+	if password != "" {
+		reply.Password = matches(role.HasPassword(password))
+	}
+	if d.State == absent {
+		if reply.UsedIn = role.UsedIn; role.Verifier != "" {
+			reply.Password = "present"
+		}
+	}
+	return reply, nil
+}
+
+// postgresPassword returns the declared password, or "" if it is unmanaged.
+func (r *Reader) postgresPassword(ctx context.Context, res *drift.Resource) (string, error) {
+	ref, declared := res.Secrets["password"]
+	if !declared || res.Text("state") == absent {
+		return "", nil
+	}
+	value, err := r.cfg.Secrets.Resolve(ctx, ref)
+	if err != nil {
+		return "", err
+	}
+	if err := postgres.CheckPassword(value.Variable()); err != nil {
+		return "", fault.New(fault.SecretUnresolved, "secret %s: %v", ref, err)
+	}
+	return value.Variable(), nil
+}
+
+func (w *Writer) postgresRoleWrite(ctx context.Context, q idRequest) (done, error) {
+	var d declaredPostgresRole
+	res, err := w.r.declaredByID(q.ID, &d)
+	if err != nil {
+		return done{}, err
+	}
+	password, err := w.r.postgresPassword(ctx, res)
+	if err != nil {
+		return done{}, err
+	}
+	return done{}, w.effect(Effect{Resource: q.ID, Name: "postgres_role_write", Target: q.ID}, func() error {
+		return w.changePostgres(ctx, d.Port, postgres.Superuser, func(c *postgres.Conn) error { return c.PutRole(d.Name, d.Attributes, password) })
+	})
+}
+
+func (w *Writer) postgresRoleDrop(ctx context.Context, q idRequest) (done, error) {
+	var d postgresObject
+	if _, err := w.r.declaredByID(q.ID, &d); err != nil {
+		return done{}, err
+	}
+	return done{}, w.effect(Effect{Resource: q.ID, Name: "postgres_role_drop", Target: q.ID}, func() error {
+		return w.changePostgres(ctx, d.Port, postgres.Superuser, func(c *postgres.Conn) error { return c.DropRole(d.Name) })
+	})
+}

@@ -1,0 +1,238 @@
+package checkout
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+)
+
+// Git runs git with the arguments, as the checkout's owner.
+type Git func(ctx context.Context, args ...string) error
+
+// gitSettings keep git from running hooks and background jobs, and from writing formats that Survey cannot read.
+var gitSettings = []string{
+	"core.hooksPath=/dev/null", "core.fsmonitor=false", "core.splitIndex=false", "core.sparseCheckout=false", "core.sharedRepository=false",
+	"gc.autoDetach=false", "maintenance.autoDetach=false", "protocol.ext.allow=never", "submodule.recurse=false", "init.defaultRefFormat=files",
+	"http.lowSpeedLimit=1", "http.lowSpeedTime=60", "user.name=gyrum", "user.email=gyrum@localhost",
+}
+
+// updater is an update in progress.
+type updater struct {
+	Target
+	ctx  context.Context
+	host files.WriteTree
+	work fsys.Dir
+	run  Git
+}
+
+// CheckParents returns an error if a third user could exchange the checkout while the owner runs git in it.
+func (t Target) CheckParents(host files.Tree) error {
+	real, err := host.Resolve(t.Path)
+	for dir := path.Dir(real); err == nil && len(dir) > 1; dir = path.Dir(dir) {
+		var s files.Stat
+		s, err = host.StatUnchecked(dir)
+		writable := s.Mode&0o1000 == 0 && (s.Mode&0o002 != 0 || s.Mode&0o020 != 0 && s.GID != t.Owner.GID && s.GID != 0)
+		if writable || s.UID != 0 && s.UID != t.Owner.UID {
+			return fmt.Errorf("another user than root and the owner can change %s; declare that user as owner, or choose another path", dir)
+		}
+	}
+	return err
+}
+
+// Update creates the checkout or brings it to the target. The work tree changes only after the commit has been fetched.
+func (t Target) Update(ctx context.Context, host files.WriteTree, run Git) error {
+	top, err := host.Stat(t.Path)
+	if err = cmp.Or(err, t.CheckParents(host.Tree)); err != nil {
+		return err
+	}
+	if !top.Exists {
+		if err := host.MakeDirectory(t.Path, t.Owner); err != nil {
+			return err
+		}
+	}
+	work, err := host.OpenWritable(t.Path)
+	if err != nil {
+		return err
+	}
+	u := &updater{t, ctx, host, work, run}
+	defer func() { u.work.Close() }()
+	s, err := u.prepare()
+	if err != nil {
+		if !top.Exists {
+			_ = host.RemoveDirectory(t.Path) // only if it is still empty
+		}
+		return err
+	}
+	if err := u.writeFiles(s); err != nil {
+		return err
+	}
+	if err := u.git("config", "--replace-all", "remote.origin.url", t.URL); err != nil {
+		return err
+	}
+	if err := u.git("read-tree", t.Commit); err != nil {
+		return err
+	}
+	return u.git("update-ref", "--no-deref", "-m", "gyrum apply", "HEAD", t.Commit)
+}
+
+func (u *updater) git(args ...string) error {
+	all := []string{"--git-dir=" + path.Join(u.Path, ".git"), "--work-tree=" + u.Path, "--no-replace-objects"}
+	for _, setting := range gitSettings {
+		all = append(all, "-c", setting)
+	}
+	if err := u.run(u.ctx, append(all, args...)...); err != nil {
+		return fmt.Errorf("git %s: %w", args[0], err)
+	}
+	return nil
+}
+
+// prepare provides a repository with the commit, and returns what has to change in the work tree.
+func (u *updater) prepare() (_ *State, err error) {
+	before, err := u.survey(u.ctx, u.work, u.host.Fence)
+	if err != nil {
+		return nil, err
+	}
+	if err := u.permits(before); err != nil {
+		return nil, err
+	}
+	if before.Unusable != "" {
+		if err := u.host.RemoveTree(path.Join(u.Path, ".git")); err != nil {
+			return nil, err
+		}
+	}
+	if err := u.takeTop(); err != nil {
+		return nil, err
+	}
+	if before.Unusable != "" || before.Found != Repository {
+		if err := u.host.MakeDirectory(path.Join(u.Path, ".git"), u.ownerOf(".git", 0o755)); err != nil {
+			return nil, err
+		}
+		defer func() {
+			if err != nil {
+				err = errors.Join(err, u.host.RemoveTree(path.Join(u.Path, ".git")))
+			}
+		}()
+	}
+	if err := u.fetch(); err != nil {
+		return nil, err
+	}
+	s, err := u.survey(u.ctx, u.work, u.host.Fence)
+	switch {
+	case err != nil:
+		return nil, err
+	case !s.fetched || s.Unusable != "":
+		return nil, errChanged
+	case before.Head == "" && len(s.Local) > 0: // a mistyped path must not cost a directory its contents
+		return nil, fmt.Errorf("the directory was not a checkout, and differs from the commit (%s); move it away", summary(s.Local))
+	case before.localHead == "" && s.Head == before.Head: // the remote may have rewritten its history
+		s.Local = slices.DeleteFunc(s.Local, func(text string) bool { return text == s.localHead })
+	}
+	return s, u.permits(s)
+}
+
+var errChanged = errors.New(".git has changed meanwhile; apply again")
+
+// permits returns an error if the action needs force and lacks it.
+func (t Target) permits(s *State) error {
+	switch {
+	case t.Force:
+		return nil
+	case s.Found == Foreign:
+		return errors.New("the directory is not empty and not a checkout")
+	case s.Unusable != "":
+		return errors.New(s.Unusable)
+	case len(s.Local) > 0:
+		return fmt.Errorf("local changes would be lost (%s); move them away, or add force: true", summary(s.Local))
+	}
+	return nil
+}
+
+func summary(changes []string) string {
+	if len(changes) > 3 {
+		return fmt.Sprintf("%s and %d more", summary(changes[:3]), len(changes)-3)
+	}
+	return strings.ToValidUTF8(strings.Join(changes, ", "), "?")
+}
+
+// fetch gets the commit unless the repository has it.
+func (u *updater) fetch() error {
+	// Look again: until takeTop, the directory's previous owner could exchange .git.
+	s, err := u.survey(u.ctx, u.work, u.host.Fence)
+	if err != nil || s.Found != Repository || s.Unusable != "" {
+		return cmp.Or(err, errChanged)
+	}
+	if err := u.takeRepository(s.Repairs); err != nil {
+		return err
+	}
+	const branches = "+refs/heads/*:refs/remotes/origin/*"
+	if s.Head == "" {
+		if err := u.git("init", "--quiet", "--template=", "--object-format=sha1"); err != nil {
+			return err
+		}
+	}
+	if s.URL == "" {
+		if err := u.git("config", "--replace-all", "remote.origin.fetch", branches); err != nil {
+			return err
+		}
+	}
+	if s.fetched {
+		return nil
+	}
+	fetch := slices.Concat([]string{"fetch", "--quiet", "--no-recurse-submodules"}, u.localSource())
+	if err := u.git(slices.Concat(fetch, []string{"--prune", "--", u.URL, branches, "+refs/tags/*:" + fetchedRefs + "tags/*"})...); err != nil {
+		return err
+	}
+	if err = u.readCommit(); errors.Is(err, fs.ErrNotExist) {
+		if err := u.git(append(fetch, "--", u.URL, u.Commit)...); err != nil {
+			return fmt.Errorf("no branch or tag of %s has the commit %s: %w", u.URL, u.Commit, err)
+		}
+		err = u.readCommit()
+	}
+	if err != nil {
+		return err
+	}
+	return u.git("update-ref", fetchedRefs+"commits/"+u.Commit, u.Commit)
+}
+
+// localSource returns the option that lets the owner fetch from a repository of root on this host, which git would refuse.
+func (u *updater) localSource() []string {
+	source := Target{Path: path.Join(strings.TrimPrefix(u.URL, "file://"), ".git", "config"), Owner: u.Owner}
+	if !path.IsAbs(source.Path) || u.Owner.UID == 0 || source.CheckParents(u.host.Tree) != nil {
+		return nil
+	}
+	if s, err := u.host.Stat(path.Dir(path.Dir(source.Path))); err != nil || !s.Exists { // git would try other names
+		return nil
+	}
+	return []string{"--upload-pack=git -c 'safe.directory=*' upload-pack"}
+}
+
+func (u *updater) readCommit() error {
+	r, err := openRepository(u.ctx, u.work)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	_, err = r.tree(u.Commit)
+	return err
+}
+
+// Remove deletes the checkout. Without force, it must contain nothing that exists only here, not even ignored files.
+func (t Target) Remove(ctx context.Context, host files.WriteTree) error {
+	s, err := t.Survey(ctx, host.Tree)
+	if err != nil {
+		return err
+	}
+	t.Force = t.Force && s.Found != Foreign
+	if err := t.permits(s); err != nil {
+		return err
+	}
+	return host.RemoveTree(t.Path)
+}

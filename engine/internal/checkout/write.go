@@ -1,0 +1,203 @@
+package checkout
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+)
+
+// writeFiles brings the work tree to the commit. Each file is replaced atomically.
+func (u *updater) writeFiles(s *State) error {
+	r, err := openRepository(u.ctx, u.work)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	for _, name := range slices.Backward(slices.Sorted(slices.Values(slices.Concat(s.discard, s.obsolete)))) {
+		if err := u.inParent(name, remove); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.write)) {
+		e := s.write[name]
+		err := u.inParent(name, func(dir fsys.Dir, base string) error {
+			owner := u.ownerOf(name, e.permissions())
+			if e.isDirectory() {
+				if err := dir.Mkdir(base, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+					return err
+				}
+				return handOver(dir, base, fsys.KindDirectory, owner)
+			}
+			blob, err := r.object(e.id, maxBlob)
+			if err != nil {
+				return err
+			}
+			if s.Head != "" && e.mode != modeSymlink { // managed lines are in sync, so their resources will not act
+				for _, edit := range u.Claims[name].Edits {
+					if edited, err := edit(slices.Clone(blob.data)); err == nil { // otherwise that resource reports it
+						blob.data = edited
+					}
+				}
+			}
+			return u.replace(dir, base, e, blob.data, owner)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return u.work.SyncAll()
+}
+
+func (u *updater) ownerOf(name string, mode uint32) files.Owner {
+	owner := files.Owner{UID: u.Owner.UID, GID: u.Owner.GID, Mode: mode}
+	if declared := u.Claims[name].Declared; declared != nil {
+		return declared(owner)
+	}
+	return owner
+}
+
+// inParent calls change with the directory that contains a path. It enters no mount point, and no private directory of another user,
+// which the owner could have moved into the checkout.
+func (u *updater) inParent(name string, change func(dir fsys.Dir, base string) error) error {
+	dir, at := u.work, "."
+	elements := strings.Split(name, "/")
+	for _, element := range elements[:len(elements)-1] {
+		at = path.Join(at, element)
+		if mounted, _ := dir.Mounted(element); mounted {
+			return fmt.Errorf("%q is a mount point; add it to .gitignore, or declare it as a directory", at)
+		}
+		sub, err := dir.OpenWritable(element)
+		if err != nil {
+			return fmt.Errorf("%q: %w", at, err)
+		}
+		defer sub.Close()
+		info, err := sub.Stat()
+		if err == nil {
+			err = checkPublic(info, u.ownerOf(at, 0).UID)
+		}
+		if err != nil {
+			return fmt.Errorf("%q: %w", at, err)
+		}
+		dir = sub
+	}
+	if err := change(dir, path.Base(name)); err != nil {
+		return fmt.Errorf("%q: %w", name, err)
+	}
+	return nil
+}
+
+// checkPublic returns an error if uid would gain access to somebody else's data by owning an inode.
+func checkPublic(info fsys.Info, uid uint32) error {
+	public := info.Kind == fsys.KindDirectory && info.Mode&0o005 == 0o005 || info.Kind == fsys.KindFile && info.Mode&0o004 != 0 && info.Nlink == 1
+	if public || info.UID == uid || uid == 0 {
+		return nil
+	}
+	return errors.New("it belongs to another user, and is private or has hard links; inspect it, then change its owner or remove it")
+}
+
+// handOver sets the owner and mode of an inode of the expected kind.
+func handOver(dir fsys.Dir, base, kind string, owner files.Owner) error {
+	node, err := dir.Pin(base)
+	if err != nil {
+		return err
+	}
+	defer node.Close()
+	info, err := node.Stat()
+	if err != nil {
+		return err
+	}
+	if info.Kind != kind {
+		return fmt.Errorf("a %s is in the way", info.Kind)
+	}
+	if err := checkPublic(info, owner.UID); err != nil {
+		return err
+	}
+	return errors.Join(node.Chown(owner.UID, owner.GID), node.Chmod(owner.Mode))
+}
+
+// takeTop sets the owner and mode of the checkout's directory.
+func (u *updater) takeTop() error {
+	info, err := u.work.Stat()
+	if err != nil || info.UID == u.Owner.UID && info.Mode == u.Owner.Mode {
+		return err
+	}
+	if refused := u.host.Chown(u.Path, u.Owner, fsys.KindDirectory); refused != nil {
+		// Chown distrusts what another user could have filled, but an update verifies the contents.
+		parent, err := u.host.OpenWritable(path.Dir(u.Path))
+		if err != nil {
+			return refused
+		}
+		defer parent.Close()
+		return handOver(parent, path.Base(u.Path), fsys.KindDirectory, u.Owner)
+	}
+	work, err := u.host.OpenWritable(u.Path) // Chown may have replaced an empty directory
+	if err == nil {
+		u.work.Close()
+		u.work = work
+	}
+	return err
+}
+
+// takeRepository gives the owner what root has left in .git.
+func (u *updater) takeRepository(repairs []string) error {
+	for _, name := range repairs {
+		if !strings.HasPrefix(name+"/", ".git/") {
+			continue
+		}
+		err := u.inParent(name, func(dir fsys.Dir, base string) error {
+			info, err := dir.Lstat(base)
+			if err != nil {
+				return err
+			}
+			return handOver(dir, base, info.Kind, u.ownerOf(name, info.Mode&0o755))
+		})
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// remove deletes a file, or a directory unless ignored files remain in it.
+func remove(dir fsys.Dir, base string) error {
+	info, err := dir.Lstat(base)
+	if err == nil && info.Kind == fsys.KindDirectory {
+		err = dir.Rmdir(base)
+	} else if err == nil {
+		err = dir.Unlink(base)
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTEMPTY) {
+		return nil
+	}
+	return err
+}
+
+func (u *updater) replace(dir fsys.Dir, base string, e entry, content []byte, owner files.Owner) (err error) {
+	temp := u.host.TempName()
+	if e.mode == modeSymlink {
+		if err = dir.Symlink(string(content), temp); err == nil {
+			err = dir.ChownLink(temp, owner.UID, owner.GID)
+		}
+	} else {
+		var f fsys.File
+		if f, err = dir.Create(temp, 0o600); err == nil {
+			_, err = f.Write(content)
+			err = errors.Join(err, f.Chown(owner.UID, owner.GID), f.Chmod(owner.Mode), f.Close())
+		}
+	}
+	if err == nil {
+		err = dir.Rename(temp, base)
+	}
+	if err != nil {
+		_ = dir.Unlink(temp)
+	}
+	return err
+}

@@ -1,0 +1,133 @@
+package postgres
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Attributes are the settings of a role, with the names that they have in a manifest.
+type Attributes struct {
+	Login           bool `json:"login"`
+	Superuser       bool `json:"superuser"`
+	CreateDB        bool `json:"createdb"`
+	CreateRole      bool `json:"createrole"`
+	Replication     bool `json:"replication"`
+	BypassRLS       bool `json:"bypassrls"`
+	Inherit         bool `json:"inherit"`
+	ConnectionLimit int  `json:"connection_limit"`
+	// Expires is never, a date, or a time in UTC.
+	Expires string `json:"expires"`
+	// MemberOf is nil if memberships are unmanaged.
+	MemberOf []string `json:"member_of"`
+}
+
+// Role is a role as the server has it.
+type Role struct {
+	Attributes
+	Verifier string
+	// Grants has the memberships. From version 16 on, a membership exists once for each grantor.
+	Grants []struct{ Role, Grantor string }
+	// UsedIn lists the databases that the role owns, or in which it has objects or privileges.
+	UsedIn []string `json:"used_in"`
+}
+
+// The filter on grants skips those that only let the creator of a role administer it.
+const roleQuery = `
+WITH grants AS (
+  SELECT pg_get_userbyid(m.roleid) AS role, g.rolname AS grantor
+  FROM pg_auth_members m JOIN pg_authid a ON a.oid = m.member LEFT JOIN pg_authid g ON g.oid = m.grantor
+  WHERE a.rolname = $1 AND NOT (a.rolcreaterole AND to_jsonb(m) @> '{"inherit_option": false, "set_option": false}'))
+SELECT json_build_object(
+  'login', rolcanlogin, 'superuser', rolsuper, 'createdb', rolcreatedb, 'createrole', rolcreaterole, 'replication', rolreplication,
+  'bypassrls', rolbypassrls, 'inherit', rolinherit, 'connection_limit', rolconnlimit, 'verifier', rolpassword,
+  'expires', CASE WHEN coalesce(rolvaliduntil, 'infinity') = 'infinity' THEN 'never'
+    ELSE replace(to_char(greatest(rolvaliduntil, '0001-01-01'), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), 'T00:00:00Z', '') END,
+  'member_of', ARRAY(SELECT DISTINCT role FROM grants ORDER BY 1), 'grants', (SELECT json_agg(grants) FROM grants),
+  'used_in', ARRAY(SELECT datname FROM pg_database d WHERE EXISTS (
+    SELECT FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND refobjid = a.oid
+      AND (dbid = d.oid OR classid = 'pg_database'::regclass AND objid = d.oid)) ORDER BY 1))
+FROM pg_authid a WHERE rolname = $1`
+
+// Role returns a role, or nil if it does not exist.
+func (c *Conn) Role(name string) (r *Role, err error) {
+	err = c.query(&r, roleQuery, name)
+	return r, err
+}
+
+// MissingRoles returns those of the roles that do not exist.
+func (c *Conn) MissingRoles(names ...string) ([]string, error) {
+	return c.missing(`SELECT to_json(true) FROM pg_authid WHERE rolname = $1`, names)
+}
+
+func (c *Conn) missing(query string, names []string) (missing []string, err error) {
+	for _, name := range names {
+		found := false
+		if err := c.query(&found, query, name); err != nil {
+			return nil, err
+		}
+		if !found {
+			missing = append(missing, name)
+		}
+	}
+	return missing, nil
+}
+
+// unlogged keeps the following statements of a transaction out of the server's log and statistics.
+var unlogged = []string{
+	"SET LOCAL log_statement = none", "SET LOCAL log_min_error_statement = panic", "SET LOCAL log_min_duration_statement = -1",
+	"SET LOCAL log_min_duration_sample = -1", "SET LOCAL track_activities = off", "SET LOCAL pg_stat_statements.track_utility = off",
+}
+
+// PutRole creates or alters a role in one transaction. An empty password is unmanaged. The server receives only its verifier.
+func (c *Conn) PutRole(name string, want Attributes, password string) error {
+	have, err := c.Role(name)
+	if err != nil {
+		return err
+	}
+	role, verb := identifier(name), "ALTER"
+	if have == nil {
+		have, verb = &Role{}, "CREATE"
+	}
+	statements := []string{"SET log_transaction_sample_rate = 0", "BEGIN", verb + " ROLE " + role + want.options()}
+	for _, g := range have.Grants {
+		if want.MemberOf != nil && !slices.Contains(want.MemberOf, g.Role) {
+			revoke := "REVOKE " + identifier(g.Role) + " FROM " + role
+			if g.Grantor != "" {
+				revoke += " GRANTED BY " + identifier(g.Grantor)
+			}
+			statements = append(statements, revoke)
+		}
+	}
+	for _, group := range want.MemberOf {
+		if !slices.Contains(have.MemberOf, group) {
+			statements = append(statements, "GRANT "+identifier(group)+" TO "+role)
+		}
+	}
+	if password != "" && !have.HasPassword(password) {
+		v, err := newVerifier(password)
+		if err != nil {
+			return err
+		}
+		statements = append(append(statements, unlogged...), "ALTER ROLE "+role+" PASSWORD "+literal(v))
+	}
+	return c.exec(append(statements, "COMMIT")...)
+}
+
+func (a Attributes) options() string {
+	flag := func(name string, on bool) string {
+		if on {
+			return " " + name
+		}
+		return " NO" + name
+	}
+	until := a.Expires
+	if until == "never" {
+		until = "infinity"
+	}
+	return flag("LOGIN", a.Login) + flag("SUPERUSER", a.Superuser) + flag("CREATEDB", a.CreateDB) + flag("CREATEROLE", a.CreateRole) +
+		flag("REPLICATION", a.Replication) + flag("BYPASSRLS", a.BypassRLS) + flag("INHERIT", a.Inherit) +
+		fmt.Sprintf(" CONNECTION LIMIT %d VALID UNTIL %s", a.ConnectionLimit, literal(until))
+}
+
+// DropRole removes a role. The server refuses while the role owns anything.
+func (c *Conn) DropRole(name string) error { return c.exec("DROP ROLE IF EXISTS " + identifier(name)) }

@@ -1,0 +1,106 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"strings"
+	"syscall"
+	"time"
+)
+
+const (
+	// ReadTimeout bounds Server.Read.
+	ReadTimeout  = 20 * time.Second
+	writeTimeout = 15 * time.Minute
+	// startWait is how long a login is retried while the server is starting.
+	startWait = 10 * time.Second
+)
+
+// ErrStopped means that nothing listens on the server's socket.
+var ErrStopped = errors.New("the server is not running")
+
+// Server connects to a Unix socket as the system user Superuser.
+type Server func(ctx context.Context, socket string) (net.Conn, error)
+
+// Query has the parameters of the fixed queries. It names a role or a database.
+type Query struct {
+	Port           int
+	Role, Database string
+	Settings       Settings
+	// Roles and Extensions are looked up too.
+	Roles, Extensions []string
+	// Enter asks for a login to the database, which also proves that it can be opened.
+	Enter bool
+}
+
+// Answer is the result of a Query. Role and Database are nil if they do not exist.
+type Answer struct {
+	Running                                      bool
+	Role                                         *Role
+	Database                                     *Database
+	MissingRoles, MissingExtensions, Unavailable []string
+}
+
+// Read answers a query in read-only transactions.
+func (s Server) Read(ctx context.Context, q Query) (Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
+	defer cancel()
+	a := Answer{Running: true, MissingExtensions: q.Extensions}
+	err := s.session(ctx, q.Port, Superuser, false, func(c *Conn) (err error) {
+		if q.Role != "" {
+			a.Role, err = c.Role(q.Role)
+		} else {
+			a.Database, err = c.Database(q.Database, q.Settings)
+		}
+		if err == nil {
+			a.MissingRoles, err = c.MissingRoles(q.Roles...)
+		}
+		if err == nil {
+			a.Unavailable, err = c.UnavailableExtensions(q.Extensions)
+		}
+		return err
+	})
+	if db := a.Database; err == nil && q.Enter && db != nil && db.AllowConnections && !db.Invalid() {
+		err = s.session(ctx, q.Port, q.Database, false, func(c *Conn) (err error) {
+			a.MissingExtensions, err = c.MissingExtensions(q.Extensions)
+			return err
+		})
+	}
+	if errors.Is(err, ErrStopped) {
+		return Answer{}, nil
+	}
+	return a, err
+}
+
+// Change calls use with a session that can write.
+func (s Server) Change(ctx context.Context, port int, database string, use func(*Conn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	return s.session(ctx, port, database, true, use)
+}
+
+func (s Server) session(ctx context.Context, port int, database string, writable bool, use func(*Conn) error) error {
+	if strings.ContainsRune(database, 0) { // it would add settings to the startup message
+		return errors.New("the name of the database contains a NUL byte")
+	}
+	for begin := time.Now(); ; time.Sleep(250 * time.Millisecond) {
+		socket, err := s(ctx, Socket(port))
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
+			return ErrStopped
+		}
+		if err != nil {
+			return err
+		}
+		context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Now()) })
+		conn, err := Login(socket, database, writable)
+		if err == nil {
+			defer conn.Close()
+			return use(conn)
+		}
+		if !NotReady(err) || time.Since(begin) > startWait {
+			return err
+		}
+	}
+}

@@ -1,0 +1,170 @@
+// Package git is the resource type git: a checkout of one commit. Local changes are drift, and only force discards them.
+package git
+
+import (
+	"gyrum.ai/plugins/guest"
+	"gyrum.ai/plugins/guest/read"
+	"gyrum.ai/plugins/guest/write"
+	"gyrum.ai/plugins/internal/place"
+)
+
+// Observe reads the state of one checkout.
+func Observe(h read.Host, declared guest.Value) guest.Observation {
+	stat, err := h.FileStat(declared.GetText("path"))
+	if err != nil {
+		return guest.Unobservable(err)
+	}
+	p := place.Place{Declared: declared, Stat: stat}
+	if p.Accounts, err = place.Accounts(h, declared); err != nil {
+		return guest.Unobservable(err)
+	}
+	c, err := h.GitState(declared.GetText("id"))
+	if err != nil {
+		return guest.Unobservable(err)
+	}
+	o := guest.Observation{Facts: p.Facts().With("checkout", c.Value)}
+	if c.Found() == "empty" && !place.Absent(declared) {
+		return o
+	}
+	o.Observed = place.Record(stat)
+	for _, field := range []string{"commit", "url", "local", "unmanaged", "unusable"} {
+		if c.Has(field) {
+			o.Observed = o.Observed.With(field, c.Get(field))
+		}
+	}
+	return o
+}
+
+// Diff compares one checkout with its declaration.
+func Diff(in guest.Input) *guest.Decision {
+	p, c := place.FromInput(in), read.Checkout{Value: in.Facts.Get("checkout")}
+	if place.Absent(in.Declared) {
+		return remove(p, c)
+	}
+	params := guest.Record("commit", in.Declared.GetText("commit"))
+	var d *guest.Decision
+	switch {
+	case p.Stat.Exists() && p.Stat.Kind() != "directory":
+		return p.InTheWay("write", params, "directory")
+	case c.Commit() == "" && c.Unusable() == "":
+		d = clone(p, c, params)
+	default:
+		if d = update(p, c, params); d == nil || d.Verb == "noop" {
+			return d
+		}
+	}
+	if d.Blocked == "" {
+		d.Blocked = c.Refused()
+	}
+	if !c.Installed() {
+		d.Needs = append(d.Needs, guest.Need{Kind: guest.NeedFile, Name: "/usr/bin/git", Text: "git is not installed; declare the package git before this"})
+	}
+	return d
+}
+
+func forced(p place.Place) bool { return p.Declared.Get("force").True() }
+
+func short(commit string) string { return commit[:min(len(commit), 12)] }
+
+func list(texts []string) (all string) {
+	for _, text := range texts {
+		all = guest.Join(all, ", ", text)
+	}
+	return all
+}
+
+func clone(p place.Place, c read.Checkout, params guest.Value) *guest.Decision {
+	d := p.Missing(params)
+	d.Changes = []guest.Change{{What: "clone", To: p.Declared.GetText("url")}, {What: "commit", To: short(params.GetText("commit"))}}
+	d.Changes = append(d.Changes, guest.Set(p.Declared, "owner", "mode")...)
+	if p.Stat.Exists() {
+		d.Reason.Text = "the directory has no commit checked out"
+	}
+	if c.Found() == "foreign" && !forced(p) {
+		d.Blocked = "the directory is not empty and has no .git directory; move it away, or add force: true if its files are those of the commit"
+	}
+	return d
+}
+
+func update(p place.Place, c read.Checkout, params guest.Value) *guest.Decision {
+	d := &guest.Decision{Verb: "write", Params: params, Needs: p.Owners()}
+	add := func(code, text string, change guest.Change) {
+		if d.Reason.Code == "" {
+			d.Reason.Code = code
+		}
+		d.Reason.Text, d.Changes = guest.Join(d.Reason.Text, "; ", text), append(d.Changes, change)
+	}
+	differs := func(code, field, have, want string) {
+		have = guest.Shown(guest.String(have))
+		add(code, field+" is "+have+", declared "+want, guest.Change{What: field, From: have, To: want})
+	}
+	if want := params.GetText("commit"); c.Commit() != want {
+		differs("checkout-differs", "commit", short(c.Commit()), short(want))
+	}
+	if c.URLDiffers() {
+		differs("checkout-differs", "url", c.URL(), p.Declared.GetText("url"))
+	}
+	if _, text := p.Ownership(); text != "" {
+		differs("owner-differs", "owner", p.Stat.Owner(), p.Declared.GetText("owner"))
+	} else if paths := list(c.Repairs()); paths != "" {
+		add("checkout-differs", "wrong metadata: "+paths, guest.Change{What: "repair", To: paths})
+	}
+	if want := p.Declared.GetText("mode"); p.Stat.Mode() != want {
+		differs("mode-differs", "mode", p.Stat.Mode(), want)
+	}
+	switch local := list(c.Local()); {
+	case c.Unusable() != "":
+		add("checkout-differs", c.Unusable(), guest.Change{What: "clone again and discard all local changes"})
+		d.Blocked = unlessForced(p, c.Unusable()+"; repair that, or add force: true to clone again")
+	case local != "" && len(d.Changes) == 0 && !forced(p):
+		return &guest.Decision{Verb: "noop", Reason: guest.Reason{Code: "local-changes", Text: local}, Note: "revert this, or add force: true to discard it"}
+	case local != "":
+		add("local-changes", local, guest.Change{What: "discard", To: local})
+		d.Blocked = unlessForced(p, wouldLose(local))
+	case len(d.Changes) == 0:
+		return nil
+	}
+	return d
+}
+
+func unlessForced(p place.Place, why string) string {
+	if forced(p) {
+		return ""
+	}
+	return why
+}
+
+func wouldLose(local string) string {
+	return "local changes would be lost (" + local + "); push or remove them, or declare the checkout with force: true"
+}
+
+func remove(p place.Place, c read.Checkout) *guest.Decision {
+	d := &guest.Decision{
+		Verb: "remove", Params: guest.Object(), Changes: []guest.Change{{What: "remove"}},
+		Reason: guest.Reason{Code: "present", Text: "exists, declared absent"},
+	}
+	switch local := list(c.Local()); {
+	case !p.Stat.Exists():
+		return nil
+	case p.Stat.Kind() != "directory":
+		return p.InTheWay("remove", d.Params, "directory")
+	case c.Found() == "foreign":
+		d.Blocked = "the directory is not a checkout; declare it as a directory with state: absent"
+	case c.Unusable() != "":
+		d.Blocked = unlessForced(p, c.Unusable()+", so local changes cannot be ruled out; add force: true")
+	case local != "":
+		d.Changes, d.Blocked = append(d.Changes, guest.Change{What: "discard", To: local}), unlessForced(p, wouldLose(local))
+	}
+	return d
+}
+
+// Apply performs one action on a checkout.
+func Apply(_ read.Host, h write.Host, declared guest.Value, action guest.Action) (guest.Value, *guest.Error) {
+	switch action.Verb {
+	case "write":
+		return guest.Null, h.GitCheckout(declared.GetText("id"))
+	case "remove":
+		return guest.Null, h.GitRemove(declared.GetText("id"))
+	}
+	return guest.Null, guest.UnknownVerb(action)
+}

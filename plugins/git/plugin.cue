@@ -1,0 +1,25 @@
+package git
+
+plugin: {
+	type:     "git"
+	version:  1
+	abi:      1
+	verbs:    ["write", "remove"]
+	decision: "0162-type-git"
+	owns: {kind: "directory", field: "path"}
+	render:  "git"
+	batch:   "none"
+	undo:    "redeclare"
+	cleanup: "redeclare"
+	conflicts: ["accounts"]
+	restores: ["commit", "mode", "owner", "unmanaged", "url"]
+	observe: {
+		account: scope: ["owner"]
+		file_stat: scope: ["path"]
+		git_state: scope: ["id"]
+	}
+	apply: {
+		git_checkout: scope: ["id"]
+		git_remove: scope: ["id"]
+	}
+}

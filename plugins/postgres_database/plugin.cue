@@ -1,0 +1,21 @@
+package postgresdatabase
+
+plugin: {
+	type:     "postgres_database"
+	version:  1
+	abi:      1
+	verbs:    ["write", "remove"]
+	decision: "0161-type-postgres-database"
+	render:  "none"
+	batch:   "none"
+	undo:    "alter"
+	cleanup: "never"
+	restores: ["allow_connections", "connection_limit", "extensions", "owner"]
+	observe: {
+		postgres_database: scope: ["id"]
+	}
+	apply: {
+		postgres_database_drop: scope: ["id"]
+		postgres_database_write: scope: ["id"]
+	}
+}

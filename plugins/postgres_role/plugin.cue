@@ -1,0 +1,22 @@
+package postgresrole
+
+plugin: {
+	type:     "postgres_role"
+	version:  1
+	abi:      1
+	verbs:    ["write", "remove"]
+	decision: "0160-type-postgres-role"
+	render:  "none"
+	batch:   "none"
+	undo:    "redeclare"
+	cleanup: "redeclare"
+	interprets: ["password"]
+	restores: ["bypassrls", "connection_limit", "createdb", "createrole", "expires", "inherit", "login", "member_of", "replication", "superuser"]
+	observe: {
+		postgres_role: scope: ["id"]
+	}
+	apply: {
+		postgres_role_drop: scope: ["id"]
+		postgres_role_write: scope: ["id"]
+	}
+}
