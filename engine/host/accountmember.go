@@ -14,11 +14,11 @@ import (
 
 var memberCapabilities = []Capability{
 	{
-		Name: "member_add", Side: Write, Keys: []string{"user"}, Requires: declaredPresent, Handler: do((*Writer).memberAdd),
+		Name: "member_add", Side: Write, Keys: []string{"user"}, Requires: declaredPresent, Handler: do(setMember("member_add", true)),
 		Doc: "adds a user to the group that the resource declares",
 	},
 	{
-		Name: "member_remove", Side: Write, Keys: []string{"user"}, Requires: declaredAbsent, Handler: do((*Writer).memberRemove),
+		Name: "member_remove", Side: Write, Keys: []string{"user"}, Requires: declaredAbsent, Handler: do(setMember("member_remove", false)),
 		Doc: "removes a user from the group that the resource declares",
 	},
 }
@@ -155,24 +155,18 @@ type memberRequest struct {
 	User string `json:"user"`
 }
 
-func (w *Writer) memberAdd(ctx context.Context, q memberRequest) (done, error) {
-	return w.setMember(ctx, q, "member_add", true)
-}
-
-func (w *Writer) memberRemove(ctx context.Context, q memberRequest) (done, error) {
-	return w.setMember(ctx, q, "member_remove", false)
-}
-
-func (w *Writer) setMember(ctx context.Context, q memberRequest, effect string, member bool) (done, error) {
-	var d struct{ User, Group string }
-	res, err := w.r.resource(q.ID)
-	if err == nil {
-		err = declaredOf(res, &d)
+func setMember(effect string, member bool) func(*Writer, context.Context, memberRequest) (done, error) {
+	return func(w *Writer, ctx context.Context, q memberRequest) (done, error) {
+		var d struct{ User, Group string }
+		res, err := w.r.resource(q.ID)
+		if err == nil {
+			err = declaredOf(res, &d)
+		}
+		if err == nil && (d.User != q.User || d.Group == "") {
+			err = misusef("%s declares no membership of %s", q.ID, q.User)
+		}
+		return w.changeAccount(ownRequest{ID: q.ID, Name: d.User + "#" + d.Group}, effect, err, func() error {
+			return w.cfg.Accounts.SetMember(ctx, d.User, d.Group, member)
+		})
 	}
-	if err == nil && (d.User != q.User || d.Group == "") {
-		err = misusef("%s declares no membership of %s", q.ID, q.User)
-	}
-	return w.changeAccount(ownRequest{ID: q.ID, Name: d.User + "#" + d.Group}, effect, err, func() error {
-		return w.cfg.Accounts.SetMember(ctx, d.User, d.Group, member)
-	})
 }

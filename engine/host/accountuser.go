@@ -80,11 +80,10 @@ type userReply struct {
 
 // checkHome returns an error if the home folder that a resource declares for a user is gyrum's own.
 func (r *Reader) checkHome(user string) error {
-	var d declaredAccount
-	if res := r.resources[typeUser+":"+user]; res == nil || declaredOf(res, &d) != nil || d.Home == "" {
-		return nil
+	if d, ok := r.declaredUser(user); ok && d.Home != "" {
+		return r.tree.CheckFence(d.Home)
 	}
-	return r.tree.CheckFence(d.Home)
+	return nil
 }
 
 func (r *Reader) userEntry(_ context.Context, q userEntryRequest) (userReply, error) {

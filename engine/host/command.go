@@ -1,10 +1,10 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
 	"time"
 
 	"gyrum.ai/engine/drift"
@@ -179,16 +179,12 @@ func (w *Writer) commandSpec(res *drift.Resource) (CommandSpec, error) {
 		return CommandSpec{}, err
 	}
 	if _, given := d.Env["HOME"]; user != nil && !given {
-		d.Env = maps.Clone(d.Env)
 		if d.Env == nil {
 			d.Env = map[string]string{}
 		}
 		d.Env["HOME"] = home
 	}
-	spec := CommandSpec{Dir: d.Cwd, Env: w.cfg.CommandEnv(d.Env), User: user}
-	if spec.Dir == "" {
-		spec.Dir = "/"
-	}
+	spec := CommandSpec{Dir: cmp.Or(d.Cwd, "/"), Env: w.cfg.CommandEnv(d.Env), User: user}
 	if err := w.r.tree.CheckFence(spec.Dir); err != nil {
 		return CommandSpec{}, err
 	}

@@ -19,7 +19,7 @@ const runsFile = "commands.json"
 
 var runCapabilities = []Capability{
 	{
-		Name: "command_inputs", Side: Read, Keys: []string{"id"}, DependsOn: []string{"run_on", "run", "env", "cwd", "user"}, Handler: ask((*Reader).commandInputs),
+		Name: "command_inputs", Side: Read, Keys: []string{"id"}, DependsOn: []string{"run_on", "run", "env", "cwd", "user"}, Handler: ask(byID((*Reader).commandInputs)),
 		Doc: "lists what has changed since a command last succeeded: the resources in its run_on, and the command itself",
 	},
 }
@@ -41,11 +41,7 @@ type commandInputsReply struct {
 	Changed []string `json:"changed,omitempty"`
 }
 
-func (r *Reader) commandInputs(ctx context.Context, q idRequest) (commandInputsReply, error) {
-	res, err := r.resource(q.ID)
-	if err != nil {
-		return commandInputsReply{}, err
-	}
+func (r *Reader) commandInputs(ctx context.Context, res *drift.Resource) (commandInputsReply, error) {
 	runs, err := r.successfulRuns()
 	if err != nil {
 		return commandInputsReply{}, err

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"path"
@@ -70,4 +71,15 @@ func (r *Reader) ownerID(typ, name string) string {
 		}
 	}
 	return id
+}
+
+// byID turns a query about a resource into the handler of a request with its id.
+func byID[Reply any](answer func(*Reader, context.Context, *drift.Resource) (Reply, error)) func(*Reader, context.Context, idRequest) (Reply, error) {
+	return func(r *Reader, ctx context.Context, q idRequest) (none Reply, err error) {
+		res, err := r.resource(q.ID)
+		if err != nil {
+			return none, err
+		}
+		return answer(r, ctx, res)
+	}
 }

@@ -20,7 +20,7 @@ import (
 
 var downloadCapabilities = []Capability{
 	{
-		Name: "download_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "sha256", "unpack", "strip"}, Handler: ask((*Reader).downloadState),
+		Name: "download_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "sha256", "unpack", "strip"}, Handler: ask(byID((*Reader).downloadState)),
 		Doc: "finds out whether the declared download is at the resource's path, without the network",
 	},
 	{
@@ -72,11 +72,7 @@ type downloadReply struct {
 	Refused string `json:"refused,omitempty"`
 }
 
-func (r *Reader) downloadState(ctx context.Context, q idRequest) (downloadReply, error) {
-	res, err := r.resource(q.ID)
-	if err != nil {
-		return downloadReply{}, err
-	}
+func (r *Reader) downloadState(ctx context.Context, res *drift.Resource) (downloadReply, error) {
 	var d declaredDownload
 	if err := declaredOf(res, &d); err != nil {
 		return downloadReply{}, err

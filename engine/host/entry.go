@@ -13,29 +13,17 @@ import (
 var entryCapabilities = []Capability{
 	{
 		Name: "entry_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "format", "section", "key", "value", "secrets"},
-		Handler: ask((*Reader).entryState),
+		Handler: ask(byID(entryOf((*Reader).keyedEntry).inspect)),
 		Doc:     "counts how often the resource's key is in its file, and how often with the declared value",
 	},
 	{
-		Name: "entry_remove", Side: Write, Keys: []string{"path"}, Requires: declaredAbsent, Handler: joint((*Writer).entryRemove),
+		Name: "entry_remove", Side: Write, Keys: []string{"path"}, Requires: declaredAbsent, Handler: joint(entryOf((*Reader).keyedEntry).edit(true)),
 		Doc: "removes the resource's key from its file",
 	},
 	{
-		Name: "entry_write", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).entryWrite),
+		Name: "entry_write", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint(entryOf((*Reader).keyedEntry).edit(false)),
 		Doc: "sets the resource's key in its file, in the declared format. It creates the file if the resource declares create",
 	},
-}
-
-func (r *Reader) entryState(ctx context.Context, q idRequest) (lineReply, error) {
-	return r.inspectEntry(ctx, q.ID, r.keyedEntry)
-}
-
-func (w *Writer) entryWrite(ctx context.Context, q lineRequest) (done, error) {
-	return w.editEntry(ctx, q, w.r.keyedEntry, false)
-}
-
-func (w *Writer) entryRemove(ctx context.Context, q lineRequest) (done, error) {
-	return w.editEntry(ctx, q, w.r.keyedEntry, true)
 }
 
 func (r *Reader) keyedEntry(ctx context.Context, res *drift.Resource) (format.Entry, error) {

@@ -23,7 +23,7 @@ var envCapabilities = []Capability{
 		Doc: "writes the resource's variables to its path atomically",
 	},
 	{
-		Name: "env_file", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "vars"}, Handler: ask((*Reader).envFile),
+		Name: "env_file", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "vars"}, Handler: ask(byID((*Reader).envFile)),
 		Doc: "reads the resource's environment file as systemd would, and compares it with the declared variables",
 	},
 }
@@ -105,11 +105,7 @@ func (r *Reader) variables(ctx context.Context, res *drift.Resource) (map[string
 	return vars, nil
 }
 
-func (r *Reader) envFile(ctx context.Context, q idRequest) (envFileReply, error) {
-	res, err := r.resource(q.ID)
-	if err != nil {
-		return envFileReply{}, err
-	}
+func (r *Reader) envFile(ctx context.Context, res *drift.Resource) (envFileReply, error) {
 	declared, err := r.variables(ctx, res)
 	if err != nil {
 		return envFileReply{}, err
@@ -177,17 +173,11 @@ func compareVars(reply *envFileReply, f envfile.File, declared map[string]variab
 		switch {
 		case want.secret == nil && set && !reply.Private && (fits || len(have) <= maxNames):
 			reply.Vars[name] = have
-		case want.secret == nil && fits:
-			reply.Vars[name] = match
-		case want.secret == nil && set:
-			reply.Vars[name] = differs
-		case want.secret == nil:
+		case want.secret == nil && !set:
 		case want.unresolved != nil:
 			reply.Vars[name] = "unresolved"
-		case fits:
-			reply.Vars[name] = match
 		case set:
-			reply.Vars[name] = differs
+			reply.Vars[name] = matches(fits)
 		default:
 			reply.Vars[name] = absent
 		}

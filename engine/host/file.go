@@ -21,7 +21,7 @@ import (
 var fileCapabilities = []Capability{
 	{
 		Name: "content_matches", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "content", "target", "secrets"},
-		Handler: ask((*Reader).contentMatches),
+		Handler: ask(byID((*Reader).contentMatches)),
 		Doc: "compares a file's content, or a symlink's target, with what the resource declares, also if it is private. " +
 			"The error has the code secret-unresolved if there is no value behind a reference",
 	},
@@ -151,11 +151,7 @@ type matchReply struct {
 	Digest string `json:"digest,omitempty"`
 }
 
-func (r *Reader) contentMatches(ctx context.Context, q idRequest) (matchReply, error) {
-	res, err := r.resource(q.ID)
-	if err != nil {
-		return matchReply{}, err
-	}
+func (r *Reader) contentMatches(ctx context.Context, res *drift.Resource) (matchReply, error) {
 	large := r.streamed(res)
 	fits, err := r.declaredContent(ctx, res)
 	if err != nil && large == nil {
@@ -188,10 +184,7 @@ func (r *Reader) contentMatches(ctx context.Context, q idRequest) (matchReply, e
 }
 
 func (r *Reader) compared(have []byte, fits bool) matchReply {
-	if fits {
-		return matchReply{match, r.keyed(have)}
-	}
-	return matchReply{differs, r.keyed(have)}
+	return matchReply{matches(fits), r.keyed(have)}
 }
 
 // declaredContent returns a function that reports whether a content is the declared one. Nothing fits a resource without

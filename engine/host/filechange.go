@@ -243,8 +243,8 @@ func (w *Writer) markReloads(changes []*change) (end func(ctx context.Context), 
 		return func(context.Context) {}, nil
 	}
 	before, err := w.readMark()
-	if err == nil {
-		err = w.addMarks(before, units)
+	if marks := withMarks(before, units); err == nil && len(marks) > len(before) {
+		err = w.writeMark(marks)
 	}
 	if err != nil {
 		return func(context.Context) {}, fmt.Errorf("marking the reload that %s makes due: %w", units[0].Target, err)
@@ -262,13 +262,6 @@ func (w *Writer) markReloads(changes []*change) (end func(ctx context.Context), 
 			_ = w.writeMark(withMarks(before, changed))
 		}
 	}, nil
-}
-
-func (w *Writer) addMarks(before []unitChange, units []*change) error {
-	if marks := withMarks(before, units); len(marks) > len(before) {
-		return w.writeMark(marks)
-	}
-	return nil
 }
 
 // withMarks returns the entries of the mark file with those for the changes.

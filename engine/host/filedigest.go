@@ -70,11 +70,7 @@ var unknownDigest = strings.Repeat("0", sha256.Size*2)
 
 // holdsSecret reports whether a resource of this run declares a secret in the file at a path.
 func (r *Reader) holdsSecret(p string) bool {
-	if r.secretPaths[p] {
-		return true
-	}
-	real, err := r.tree.Resolve(p)
-	return err == nil && r.secretPaths[real]
+	return r.secretPaths[p] || r.isOneOf(p, r.secretPaths)
 }
 
 // digestOf returns the digest of what write writes, and its digest of the other form. The first one is keyed if the

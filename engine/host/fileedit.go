@@ -175,15 +175,11 @@ type lineRequest struct {
 }
 
 // entryOf returns the entry that a resource declares in the file at its path.
-type entryOf func(context.Context, *drift.Resource) (format.Entry, error)
+type entryOf func(*Reader, context.Context, *drift.Resource) (format.Entry, error)
 
-// inspectEntry describes a resource's entry, and nothing else of its file.
-func (r *Reader) inspectEntry(ctx context.Context, id string, declared entryOf) (lineReply, error) {
-	res, err := r.resource(id)
-	if err != nil {
-		return lineReply{}, err
-	}
-	entry, err := declared(ctx, res)
+// inspect describes a resource's entry, and nothing else of its file.
+func (declared entryOf) inspect(r *Reader, ctx context.Context, res *drift.Resource) (lineReply, error) {
+	entry, err := declared(r, ctx, res)
 	if err != nil {
 		return lineReply{}, err
 	}
@@ -193,7 +189,7 @@ func (r *Reader) inspectEntry(ctx context.Context, id string, declared entryOf) 
 		return lineReply{}, nil // the plugin only asks whether the secrets resolve
 	}
 	if err != nil || s.Kind != fsys.KindFile {
-		return lineReply{}, cmp.Or(err, misusef("%s: lines can be managed only in a regular file", id))
+		return lineReply{}, cmp.Or(err, misusef("%s: lines can be managed only in a regular file", res.ID))
 	}
 	text, err := r.lineTexts.get(p, s.Info, func(p string) ([]byte, error) { return r.tree.Read(p, maxLineFile) })
 	switch {
@@ -211,17 +207,19 @@ func (r *Reader) inspectEntry(ctx context.Context, id string, declared entryOf) 
 	return lineReply{State: state}, nil
 }
 
-// editEntry changes only a resource's entry in its file. The other content, the owner, the mode and the attributes stay.
-func (w *Writer) editEntry(ctx context.Context, q lineRequest, declared entryOf, remove bool) (done, error) {
-	res, err := w.ownedResource(q.ID, q.Path)
-	if err != nil {
+// edit returns the handler that changes only a resource's entry in its file. The other content, the owner, the mode and the attributes stay.
+func (declared entryOf) edit(remove bool) func(*Writer, context.Context, lineRequest) (done, error) {
+	return func(w *Writer, ctx context.Context, q lineRequest) (done, error) {
+		res, err := w.ownedResource(q.ID, q.Path)
+		if err != nil {
+			return done{}, err
+		}
+		entry, err := declared(w.r, ctx, res)
+		if err == nil {
+			addEdit(ctx, q.ID, pathOf(res), entry, remove, newFile(res))
+		}
 		return done{}, err
 	}
-	entry, err := declared(ctx, res)
-	if err == nil {
-		addEdit(ctx, q.ID, pathOf(res), entry, remove, newFile(res))
-	}
-	return done{}, err
 }
 
 // addEdit has the group write or remove an entry. makes is as in fileChange.

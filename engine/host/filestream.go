@@ -54,13 +54,10 @@ func (r *Reader) streamMatches(p string, c *drift.Content) (matchReply, error) {
 	if err == nil && c.SHA256 == "" {
 		want, _, err = r.digestOf(false, c.Stream)
 	}
-	switch {
-	case errors.Is(err, files.ErrTooLarge):
+	if errors.Is(err, files.ErrTooLarge) {
 		return matchReply{Match: differs}, nil
-	case plain == want:
-		return matchReply{match, keyed}, err
 	}
-	return matchReply{differs, keyed}, err
+	return matchReply{matches(plain == want), keyed}, err
 }
 
 // replaceStreamed writes a streamed content to the effect's target, and records its digest.

@@ -14,15 +14,15 @@ import (
 var lineCapabilities = []Capability{
 	{
 		Name: "line_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "key", "line", "block", "comment", "match", "after", "before", "secrets"},
-		Handler: ask((*Reader).lineState),
+		Handler: ask(byID(entryOf((*Reader).managedPart).inspect)),
 		Doc:     "describes the resource's line or block in its file",
 	},
 	{
-		Name: "line_remove", Side: Write, Keys: []string{"path"}, Requires: declaredAbsent, Handler: joint((*Writer).lineRemove),
+		Name: "line_remove", Side: Write, Keys: []string{"path"}, Requires: declaredAbsent, Handler: joint(entryOf((*Reader).managedPart).edit(true)),
 		Doc: "removes the resource's line or block from its file",
 	},
 	{
-		Name: "line_write", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint((*Writer).lineWrite),
+		Name: "line_write", Side: Write, Keys: []string{"path"}, Requires: declaredPresent, Handler: joint(entryOf((*Reader).managedPart).edit(false)),
 		Doc: "writes the resource's line or block into its file. It makes the file if the resource declares create",
 	},
 }
@@ -32,18 +32,6 @@ type lineReply struct {
 	lines.State
 	// TooLarge reports whether the file was too large to be read.
 	TooLarge bool `json:"too_large,omitempty"`
-}
-
-func (r *Reader) lineState(ctx context.Context, q idRequest) (lineReply, error) {
-	return r.inspectEntry(ctx, q.ID, r.managedPart)
-}
-
-func (w *Writer) lineWrite(ctx context.Context, q lineRequest) (done, error) {
-	return w.editEntry(ctx, q, w.r.managedPart, false)
-}
-
-func (w *Writer) lineRemove(ctx context.Context, q lineRequest) (done, error) {
-	return w.editEntry(ctx, q, w.r.managedPart, true)
 }
 
 // managedPart returns the part of a file that a resource declares: a line or a block.

@@ -27,8 +27,7 @@ type unitChange struct {
 // isUnitFile reports whether systemd reads the file for a unit, either under this path or under the path with its
 // symlinks resolved.
 func (r *Reader) isUnitFile(p string) bool {
-	real, err := r.tree.Resolve(p)
-	return systemdpath.Holds(p) || err == nil && systemdpath.Holds(real)
+	return systemdpath.Holds(r.realPath(p)) || systemdpath.Holds(p)
 }
 
 // needsReload reports whether systemd reads its units again after a change. Generators skip files that are not executable, so for their
@@ -36,8 +35,6 @@ func (r *Reader) isUnitFile(p string) bool {
 func (w *Writer) needsReload(c *change) bool {
 	return (c.file.content || c.file.final) && (w.r.isUnitFile(c.Target) || w.mayFeedGenerator(c.Target)) || systemdpath.IsSource(c.Target)
 }
-
-func (w *Writer) markPath() string { return path.Join(w.r.cfg.StateDir, markFile) }
 
 // readMark returns the changes that the mark file lists.
 func (w *Writer) readMark() (changes []unitChange, err error) {
@@ -48,7 +45,7 @@ func (w *Writer) readMark() (changes []unitChange, err error) {
 // writeMark replaces the mark file. Without changes it removes the file.
 func (w *Writer) writeMark(changes []unitChange) error {
 	if len(changes) == 0 {
-		return w.own.Remove(w.markPath())
+		return w.own.Remove(path.Join(w.r.cfg.StateDir, markFile))
 	}
 	return w.writeOwn(markFile, changes, canonical.Marshal)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"path"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
@@ -271,12 +272,9 @@ func (w *Writer) sshKeyWrite(ctx context.Context, q keyRequest) (done, error) {
 
 // makes reports whether an earlier change of the group makes a folder.
 func (w *Writer) makes(ctx context.Context, folder string) bool {
-	for _, c := range groupOf(ctx).changes {
-		if c.file != nil && c.file.when == atOnce && c.Target == folder {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(groupOf(ctx).changes, func(c *change) bool {
+		return c.file != nil && c.file.when == atOnce && c.Target == folder
+	})
 }
 
 func (w *Writer) sshKeyRemove(ctx context.Context, q keyRequest) (done, error) {

@@ -70,20 +70,14 @@ type Handler struct {
 // other error means that the plugin sent an invalid request.
 func ask[Request, Reply any](answer func(r *Reader, ctx context.Context, q Request) (Reply, error)) Handler {
 	return Handler{ask: func(ctx context.Context, r *Reader, request []byte) ([]byte, error) {
-		return handle(request, func(q Request) (Reply, error) {
-			reply, err := answer(r, ctx, q)
-			return reply, r.concealed(err)
-		})
+		return handle(r, request, func(q Request) (Reply, error) { return answer(r, ctx, q) })
 	}}
 }
 
 // do returns the handler of an effect, as ask does for a question.
 func do[Request, Reply any](perform func(w *Writer, ctx context.Context, q Request) (Reply, error)) Handler {
 	return Handler{do: func(ctx context.Context, w *Writer, request []byte) ([]byte, error) {
-		return handle(request, func(q Request) (Reply, error) {
-			reply, err := perform(w, ctx, q)
-			return reply, w.r.concealed(err)
-		})
+		return handle(w.r, request, func(q Request) (Reply, error) { return perform(w, ctx, q) })
 	}}
 }
 
@@ -95,12 +89,13 @@ func joint[Request, Reply any](perform func(w *Writer, ctx context.Context, q Re
 	return h
 }
 
-func handle[Request, Reply any](request []byte, answer func(Request) (Reply, error)) ([]byte, error) {
+func handle[Request, Reply any](r *Reader, request []byte, answer func(Request) (Reply, error)) ([]byte, error) {
 	var q Request
 	if err := decode(request, &q); err != nil {
 		return nil, err
 	}
-	return encode(answer(q))
+	reply, err := answer(q)
+	return encode(reply, r.concealed(err))
 }
 
 var byName = func() map[string]Capability {

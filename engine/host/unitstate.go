@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path"
@@ -223,9 +224,7 @@ func (w *Writer) changeDefinitions(ctx context.Context, definitions, jobs []*cha
 	}
 	if err := w.reload(ctx, asked); err != nil {
 		for _, c := range slices.Concat(definitions, jobs) {
-			if c.err == nil {
-				c.err = err
-			}
+			c.err = cmp.Or(c.err, err)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -142,12 +143,7 @@ func (r *Reader) dependsOn(res *drift.Resource, paths map[string]bool) bool {
 	if err != nil || !res.Traits().OwnsA(drift.Unit) {
 		return false
 	}
-	for _, input := range query.Inputs {
-		if paths[input.Path] {
-			return true
-		}
-	}
-	return paths[query.UnitFile]
+	return paths[query.UnitFile] || slices.ContainsFunc(query.Inputs, func(in UnitInput) bool { return paths[in.Path] })
 }
 
 // commandLine returns the program and its arguments. raw is a string for the shell, or a list.

@@ -3,7 +3,6 @@ package account
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,15 +38,12 @@ func getent(ctx context.Context, database, key string, options ...string) (strin
 		Argv: slices.Concat([]string{"getent"}, options, []string{database, "--", key}), Env: process.ToolEnv(), Timeout: getentTimeout,
 		Stdout: &stdout, Stderr: &stderr,
 	})
-	if err != nil {
-		var f *fault.Error
-		if errors.As(err, &f) && f.Code == fault.NotAvailable {
-			return "", false, fault.New(fault.Unavailable, "getent is not installed, so gyrum cannot find out whether %s has %s",
-				database, key)
-		}
-		return "", false, err
-	}
 	switch {
+	case err != nil && fault.Of(err).Code == fault.NotAvailable:
+		return "", false, fault.New(fault.Unavailable, "getent is not installed, so gyrum cannot find out whether %s has %s",
+			database, key)
+	case err != nil:
+		return "", false, err
 	case end.TimedOut:
 		return "", false, fault.New(fault.Timeout, "getent %s %s gave no answer within %s", database, key, getentTimeout)
 	case end.Exit == 2:

@@ -118,10 +118,7 @@ func aptOptions(more ...[]string) []string {
 	if d := os.Getenv(adminVariable); d != "" {
 		opts = append(opts, "-o", "Dir::State::status="+filepath.Join(d, "status"))
 	}
-	for _, m := range more {
-		opts = append(opts, m...)
-	}
-	return opts
+	return append(opts, slices.Concat(more...)...)
 }
 
 // locked matches the messages of apt and dpkg when another process has a lock. apt itself waits for dpkg's locks, but not

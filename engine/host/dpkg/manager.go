@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 // Manager answers questions about the packages of this machine, and changes them. It reads the database once and
@@ -35,17 +36,13 @@ type Manager struct {
 
 // Package returns the state of one package. An invalid name is a fault with the code invalid.
 func (m *Manager) Package(ctx context.Context, name string) (host.PackageState, error) {
-	base, _, err := splitName(name)
-	if err != nil {
-		return host.PackageState{}, err
-	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e, db, err := m.find(ctx, name)
 	if err != nil {
 		return host.PackageState{}, err
 	}
-	providers := slices.Clone(db.providers[base])
+	providers := slices.Clone(db.providers[pkgdb.BaseName(name)])
 	if e == nil {
 		return host.PackageState{Virtual: len(providers) > 0, Providers: providers}, nil
 	}

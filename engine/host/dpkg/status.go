@@ -1,6 +1,7 @@
 package dpkg
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -111,14 +112,10 @@ func (db *database) find(base, arch string, native func() (string, error)) (*ent
 	if arch == "" {
 		candidates = append(candidates, all...)
 	}
-	candidates = slices.DeleteFunc(candidates, func(e *entry) bool { return e == nil })
 	for _, e := range candidates {
-		if e.installed() || e.half() {
+		if e != nil && (e.installed() || e.half()) {
 			return e, nil
 		}
 	}
-	if len(candidates) == 0 {
-		return nil, nil
-	}
-	return candidates[0], nil
+	return cmp.Or(candidates...), nil
 }

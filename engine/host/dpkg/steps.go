@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/pkgdb"
 )
 
 // step is one line of a simulation, Inst or Remv.
@@ -72,8 +73,7 @@ func (t transaction) complete(open []target) bool {
 
 // is reports whether apt means the target by this name.
 func (t target) is(name string) bool {
-	base, _, _ := strings.Cut(t.Name, ":")
-	return name == base || name == t.Name || t.entry != nil && name == t.entry.full()
+	return name == pkgdb.BaseName(t.Name) || name == t.Name || t.entry != nil && name == t.entry.full()
 }
 
 // target returns the target that the step belongs to, or nil if the step is a consequence of others.
@@ -115,8 +115,8 @@ func (c causes) divide(t transaction, open []target) []transaction {
 	parts, names := make([]transaction, len(open)), baseNames(changesOf(open))
 	for _, s := range t {
 		i := c.owner(s.name, names)
-		if own := s.target(open); own != nil {
-			i = slices.IndexFunc(open, func(o target) bool { return o.index == own.index })
+		if own := slices.IndexFunc(open, func(o target) bool { return o.is(s.name) }); own >= 0 {
+			i = own
 		}
 		parts[i] = append(parts[i], s)
 	}
@@ -158,8 +158,7 @@ func parseShowpkg(out, name string) known {
 	for line := range strings.Lines(out) {
 		line = strings.TrimRight(line, "\n")
 		if p, ok := strings.CutPrefix(line, "Package: "); ok {
-			base, _, _ := strings.Cut(p, ":")
-			mine, section = base == name, ""
+			mine, section = pkgdb.BaseName(p) == name, ""
 			continue
 		}
 		if !mine {

@@ -94,10 +94,7 @@ func order(s string) int {
 
 // digits removes the leading digits from s and returns them without leading zeros.
 func digits(s *string) string {
-	i := 0
-	for i < len(*s) && isDigit((*s)[i]) {
-		i++
-	}
+	i := len(*s) - len(strings.TrimLeft(*s, "0123456789"))
 	d := strings.TrimLeft((*s)[:i], "0")
 	*s = (*s)[i:]
 	return d

@@ -72,7 +72,6 @@ func (c *changing) failAll(err error) {
 // changeAll makes all changes that have something to do.
 func (c *changing) changeAll(ctx context.Context, changes []host.PackageChange) {
 	var open []target
-	installs := false
 	for i, change := range changes {
 		t, err := c.target(ctx, i, change)
 		switch {
@@ -86,9 +85,9 @@ func (c *changing) changeAll(ctx context.Context, changes []host.PackageChange) 
 			c.perform(ctx, []target{t}) // apt insists on reinstalling such a package first, but dpkg can remove it
 		default:
 			open = append(open, t)
-			installs = installs || !t.Absent
 		}
 	}
+	installs := slices.ContainsFunc(open, func(t target) bool { return !t.Absent })
 	if installs && !c.isRefreshed() && (sourcesChanged() || !haveLists()) {
 		c.refresh(ctx) // an unreachable repository must not stop packages of the others
 	}

@@ -53,18 +53,12 @@ func quote(out *bytes.Buffer, value string) {
 		out.WriteString(value)
 		return
 	}
-	out.WriteByte('"')
-	for i := range len(value) {
-		switch value[i] {
-		case '"', '\\', '`', '$':
-			out.WriteByte('\\')
-		}
-		out.WriteByte(value[i])
-	}
-	out.WriteByte('"')
+	out.WriteString(`"` + escaper.Replace(value) + `"`)
 }
 
 func needsQuotes(r rune) bool {
 	plain := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("_./:@%+,-", r)
 	return !plain
 }
+
+var escaper = strings.NewReplacer(`"`, `\"`, `\`, `\\`, "`", "\\`", "$", `\$`)

@@ -131,10 +131,8 @@ func (t WriteTree) Chown(p string, o Owner, kind string) error {
 		return err
 	}
 	defer node.Close()
-	if own := t.Fence.nameOf(info); own != "" { // it may be mounted here
-		if err := t.Fence.check(p, "", own); err != nil {
-			return err
-		}
+	if err := t.Fence.CheckDir(p, info); err != nil { // it may be mounted here
+		return err
 	}
 	o = o.resolve(info)
 	switch {

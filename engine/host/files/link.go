@@ -25,7 +25,7 @@ func (t WriteTree) Link(p, target string, uid, gid uint32, force bool) error {
 		return explain(p, err)
 	}
 	t.removeStaleTemps(r.dir)
-	temp := tempPrefix + t.Run + "-" + random() + tempSuffix
+	temp := t.TempName()
 	if err := r.dir.Symlink(target, temp); err != nil {
 		return explain(p, err)
 	}

@@ -59,10 +59,8 @@ func (t Tree) stat(p string, unchecked, access bool) (Stat, error) {
 	if err != nil {
 		return Stat{}, fault.Of(fmt.Errorf("%s: %w", printable(p), err))
 	}
-	if own := t.Fence.nameOf(s.Info); own != "" { // it may be mounted here
-		if err := t.Fence.check(p, "", own); err != nil {
-			return Stat{}, err
-		}
+	if err := t.Fence.CheckDir(p, s.Info); err != nil { // it may be mounted here
+		return Stat{}, err
 	}
 	if !access {
 		return s, nil

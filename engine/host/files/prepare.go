@@ -32,7 +32,7 @@ func (t WriteTree) Prepare(p string, o Owner, make func(temp string) error) erro
 		}
 	}
 	t.removeStaleTemps(r.dir)
-	temp := tempPrefix + t.Run + "-" + random() + tempSuffix
+	temp := t.TempName()
 	err = make(path.Join(r.real, temp))
 	if err == nil {
 		err = t.place(r, temp, o)
@@ -75,7 +75,7 @@ func (t WriteTree) place(r *writableParent, temp string, o Owner) error {
 	}
 	old, err := r.dir.Lstat(r.base)
 	if err == nil && old.Kind == fsys.KindDirectory {
-		aside := tempPrefix + t.Run + "-" + random() + tempSuffix
+		aside := t.TempName()
 		err := r.dir.Rename(r.base, aside)
 		if errors.Is(err, syscall.EXDEV) {
 			// An overlay, as in a container or a rehearsal, cannot rename a directory of its lower layer. So the old one has to go first.

@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -61,7 +62,7 @@ func (t WriteTree) ReplaceStream(p string, o Owner, write func(io.Writer) error)
 		delete(attrs, fsys.LabelName)
 	}
 	t.removeStaleTemps(r.dir)
-	temp := tempPrefix + t.Run + "-" + random() + tempSuffix
+	temp := t.TempName()
 	if err := writeTemp(r.dir, temp, write, o, attrs, label); err != nil {
 		return explain(p, err)
 	}
@@ -151,9 +152,7 @@ func writeTemp(dir fsys.Dir, temp string, write func(io.Writer) error, o Owner, 
 	if err == nil {
 		err = f.Sync()
 	}
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
+	err = cmp.Or(err, f.Close())
 	if err != nil {
 		return removeTemp(dir, temp, err)
 	}

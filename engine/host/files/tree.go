@@ -54,10 +54,8 @@ func (t WriteTree) checkTree(parent fsys.ReadDir, name, p string, dev uint64, le
 	if info.Dev != dev {
 		return fault.New(fault.Invalid, "something is mounted on %s: unmount it first", printable(p))
 	}
-	if own := t.Fence.nameOf(info); own != "" {
-		if err := t.Fence.check(p, "", own); err != nil {
-			return err
-		}
+	if err := t.Fence.CheckDir(p, info); err != nil {
+		return err
 	}
 	names, err := dir.Names("", *left+1)
 	if err != nil {

@@ -113,10 +113,8 @@ func cleanPath(p string) (string, error) {
 	if !strings.HasPrefix(p, "/") || strings.ContainsRune(p, 0) {
 		return "", fault.New(fault.Invalid, "%q is not an absolute path", p)
 	}
-	for element := range strings.SplitSeq(p, "/") {
-		if element == ".." {
-			return "", fault.New(fault.Invalid, "%s: a path must not have .. in it", printable(p))
-		}
+	if strings.Contains(p+"/", "/../") {
+		return "", fault.New(fault.Invalid, "%s: a path must not have .. in it", printable(p))
 	}
 	return path.Clean(p), nil
 }
@@ -219,10 +217,7 @@ func (w *walker) parents(p string) (*location, error) {
 		return found, err
 	}
 	last := w.top()
-	end := &location{dir: last.dir, base: base, real: w.at(""), owner: last.owner, access: w.access, closed: last.closed, own: last.own}
-	if len(end.real) > 1 {
-		end.real = strings.TrimSuffix(end.real, "/")
-	}
+	end := &location{dir: last.dir, base: base, real: path.Clean(w.at("")), owner: last.owner, access: w.access, closed: last.closed, own: last.own}
 	w.steps = w.steps[:len(w.steps)-1] // the caller closes it
 	return end, nil
 }

@@ -41,20 +41,11 @@ func aclGives(acl []byte, permission uint16) bool {
 	if len(acl) < header || (len(acl)-header)%size != 0 {
 		return false
 	}
-	mask, named := permission, permission
-	for e := acl[header:]; len(e) > 0; e = e[size:] {
-		tag, has := binary.LittleEndian.Uint16(e), binary.LittleEndian.Uint16(e[2:])
-		switch tag {
-		case aclOwner:
-		case aclMask:
-			mask = has
-		case aclOther:
-			if has&permission != permission {
-				return false
-			}
-		default:
-			named &= has
+	common := permission
+	aclEntries(acl, func(tag uint16, perm []byte) {
+		if tag != aclOwner {
+			common &= binary.LittleEndian.Uint16(perm)
 		}
-	}
-	return named&mask&permission == permission
+	})
+	return common == permission
 }

@@ -9,7 +9,7 @@ type readOnly struct{ fs ReadFS }
 func (r readOnly) Root() (ReadDir, error) { return asReadOnly(r.fs.Root()) }
 
 // readOnlyDir passes the reading methods on.
-type readOnlyDir struct{ d ReadDir }
+type readOnlyDir struct{ ReadDir }
 
 func asReadOnly(d ReadDir, err error) (ReadDir, error) {
 	if err != nil {
@@ -18,19 +18,11 @@ func asReadOnly(d ReadDir, err error) (ReadDir, error) {
 	return readOnlyDir{d}, nil
 }
 
-func (r readOnlyDir) Stat() (Info, error)                  { return r.d.Stat() }
-func (r readOnlyDir) Lstat(name string) (Info, error)      { return r.d.Lstat(name) }
-func (r readOnlyDir) Readlink(name string) (string, error) { return r.d.Readlink(name) }
-func (r readOnlyDir) OpenDir(name string) (ReadDir, error) { return asReadOnly(r.d.OpenDir(name)) }
-func (r readOnlyDir) Empty() (bool, error)                 { return r.d.Empty() }
-func (r readOnlyDir) Mounted(name string) (bool, error)    { return r.d.Mounted(name) }
-func (r readOnlyDir) Close() error                         { return r.d.Close() }
-func (r readOnlyDir) ACL(name string) ([]byte, error)      { return r.d.ACL(name) }
-func (r readOnlyDir) Names(prefix string, limit int) ([]string, error) {
-	return r.d.Names(prefix, limit)
+func (r readOnlyDir) OpenDir(name string) (ReadDir, error) {
+	return asReadOnly(r.ReadDir.OpenDir(name))
 }
 func (r readOnlyDir) Open(name string) (OpenFile, error) {
-	f, err := r.d.Open(name)
+	f, err := r.ReadDir.Open(name)
 	if err != nil {
 		return nil, err
 	}

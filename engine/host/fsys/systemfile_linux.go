@@ -1,7 +1,6 @@
 package fsys
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -131,13 +130,7 @@ func listAttributes(list func(buf []byte) (int, error)) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var names []string
-	for name := range bytes.SplitSeq(raw, []byte{0}) {
-		if len(name) > 0 {
-			names = append(names, string(name))
-		}
-	}
-	return names, nil
+	return strings.FieldsFunc(string(raw), func(r rune) bool { return r == 0 }), nil
 }
 
 // grow calls f with larger and larger buffers until the value fits. The value may grow between two calls.

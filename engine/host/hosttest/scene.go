@@ -3,6 +3,7 @@ package hosttest
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/host/fsys"
@@ -142,10 +143,8 @@ func (f *FS) Dump(skip ...string) map[string]string {
 }
 
 func (f *FS) dump(out map[string]string, p string, n *inode, skip []string) {
-	for _, s := range skip {
-		if p == s {
-			return
-		}
+	if slices.Contains(skip, p) {
+		return
 	}
 	out[p] = fmt.Sprintf("%s %04o %d:%d %q%s", n.kind, n.mode, n.uid, n.gid, n.data, n.target)
 	for name, id := range n.entries {

@@ -74,8 +74,6 @@ func (u *Units) reset() {
 	u.last, u.outdated = u.boot, false
 }
 
-func (u *Units) tree() files.Tree { return files.Tree{FS: u.FS} }
-
 // files reads a unit's files. It uses the last result if the file system has not changed since.
 func (u *Units) files(name string) (*unitFile, error) {
 	if err := u.Power.On(); err != nil {
@@ -85,7 +83,7 @@ func (u *Units) files(name string) (*unitFile, error) {
 	if r, ok := u.read[name]; ok && r.state == state {
 		return r.file, nil
 	}
-	f, err := readUnit(u.tree(), name)
+	f, err := readUnit(files.Tree{FS: u.FS}, name)
 	if err == nil {
 		u.read[name] = reading{state, f}
 	}
@@ -280,10 +278,7 @@ func (u *Units) Job(_ context.Context, kind host.UnitJobKind, name string) (func
 	if err := u.Power.Effect(); err != nil {
 		return nil, err
 	}
-	if kind == host.ReloadUnit && u.running[name] != nil {
-		return func(context.Context) (string, error) { return "done", nil }, nil
-	}
-	if kind != host.StartUnit {
+	if kind != host.StartUnit && kind != host.ReloadUnit {
 		delete(u.running, name)
 	}
 	result := "done"
@@ -364,11 +359,7 @@ func (u *Units) MaskFile(_ context.Context, name string, masked bool) error {
 	if err := u.Power.Effect(); err != nil {
 		return err
 	}
-	if masked {
-		u.masked[name] = true
-	} else {
-		delete(u.masked, name)
-	}
+	u.masked[name] = masked
 	return nil
 }
 

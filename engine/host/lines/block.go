@@ -92,8 +92,7 @@ func (b Block) find(text []byte) []found {
 
 // Inspect counts the blocks with the name, and the anchors.
 func (b Block) Inspect(text []byte) State {
-	rule := b.rule(text)
-	s := State{Anchors: Rule{Line: rule.Line, After: b.After, Before: b.Before}.Inspect(text).Anchors}
+	s := State{Anchors: b.rule(text).Inspect(text).Anchors}
 	for _, f := range b.find(text) {
 		s.Managed++
 		if f.same {

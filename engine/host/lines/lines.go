@@ -9,6 +9,7 @@ package lines
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"regexp"
 )
@@ -123,10 +124,7 @@ func (r Rule) removeBehind(n int, text []byte) []byte {
 }
 
 func (r Rule) anchor() *regexp.Regexp {
-	if r.After != nil {
-		return r.After
-	}
-	return r.Before
+	return cmp.Or(r.After, r.Before)
 }
 
 // managed reports whether a line is managed, and whether it has the declared text.

@@ -5,12 +5,11 @@
 package machine
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"fmt"
 	"io/fs"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -33,12 +32,8 @@ var debian = map[string]string{"386": "i386", "arm": "armhf", "ppc64le": "ppc64e
 // Read reads the facts from the files of a machine, / for this one.
 func Read(files fs.FS) Facts {
 	f := Facts{Arch: Arch(), CPUs: processors(files)}
-	for name, value := range pairs(files, "proc/meminfo", ":") {
-		if name == "MemTotal" {
-			kib, _ := strconv.Atoi(strings.TrimSuffix(value, " kB"))
-			f.MemoryMB = kib >> 10
-		}
-	}
+	kib, _ := strconv.Atoi(strings.TrimSuffix(pairs(files, "proc/meminfo", ":")["MemTotal"], " kB"))
+	f.MemoryMB = kib >> 10
 	release := pairs(files, "etc/os-release", "=")
 	f.OS = Release{release["ID"], release["VERSION_ID"], release["VERSION_CODENAME"]}
 	return f
@@ -73,8 +68,8 @@ func pairs(files fs.FS, name, separator string) map[string]string {
 	if err != nil {
 		return out
 	}
-	for lines := bufio.NewScanner(bytes.NewReader(raw)); lines.Scan(); {
-		if key, value, ok := strings.Cut(lines.Text(), separator); ok {
+	for line := range strings.Lines(string(raw)) {
+		if key, value, ok := strings.Cut(line, separator); ok {
 			out[key] = strings.Trim(strings.TrimSpace(value), `"'`)
 		}
 	}
@@ -88,13 +83,7 @@ type Fact struct{ Name, Value string }
 func (f Facts) List() []Fact {
 	all := []Fact{{"arch", f.Arch}, {"cpus", number(f.CPUs)}, {"memory_mb", number(f.MemoryMB)},
 		{"os.id", f.OS.ID}, {"os.version", f.OS.Version}, {"os.codename", f.OS.Codename}}
-	var known []Fact
-	for _, fact := range all {
-		if fact.Value != "" {
-			known = append(known, fact)
-		}
-	}
-	return known
+	return slices.DeleteFunc(all, func(fact Fact) bool { return fact.Value == "" })
 }
 
 func number(n int) string {

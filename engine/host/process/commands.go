@@ -23,10 +23,8 @@ func (Commands) Run(ctx context.Context, spec host.CommandSpec) (host.CommandOut
 	})
 	_, _ = out.Close(), errs.Close() // an Output does not fail
 	if err != nil {
-		var f *fault.Error
+		f := fault.Of(err)
 		switch {
-		case !errors.As(err, &f):
-			return host.CommandOutcome{}, err
 		case f.Code == fault.NotAvailable:
 			end.Exit = 127
 		case errors.Is(err, syscall.EACCES), errors.Is(err, syscall.ENOEXEC):

@@ -17,14 +17,11 @@ const keyFile = "digest.key"
 func LoadKey(tree files.Tree, stateDir string) (Key, bool, error) {
 	p := path.Join(stateDir, keyFile)
 	s, err := tree.Stat(p)
-	if err != nil {
-		if fault.Of(err).Code == fault.PermissionDenied {
-			return Key{}, false, nil
-		}
-		return Key{}, false, err
-	}
-	if !s.Exists {
+	if err != nil && fault.Of(err).Code == fault.PermissionDenied {
 		return Key{}, false, nil
+	}
+	if err != nil || !s.Exists {
+		return Key{}, false, err
 	}
 	if s.Kind != fsys.KindFile || s.UID != 0 && s.UID != tree.Self || s.Mode&0o077 != 0 {
 		return Key{}, false, fault.New(fault.UnsafePath,

@@ -231,19 +231,7 @@ func (c call) end(into ...any) error {
 	return c.Store(into...)
 }
 
-func (b *Bus) properties(ctx context.Context, name string) (Properties, error) {
-	if err := checkName(name); err != nil {
-		return Properties{}, err
-	}
-	if isTemplate(name) {
-		return template(name), nil
-	}
-	conn, err := b.queryConn()
-	if err != nil {
-		return Properties{}, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
+func queryProperties(ctx context.Context, conn *dbus.Conn, name string) (Properties, error) {
 	// Without the name of an interface, systemd returns the properties of all. One call for each would have it load a stopped unit
 	// from its file each time.
 	var u map[string]dbus.Variant
@@ -267,16 +255,7 @@ func (b *Bus) properties(ctx context.Context, name string) (Properties, error) {
 	return p, nil
 }
 
-func (b *Bus) activity(ctx context.Context, name string) (Properties, error) {
-	if err := checkName(name); err != nil {
-		return Properties{}, err
-	}
-	conn, err := b.queryConn()
-	if err != nil {
-		return Properties{}, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
+func queryActivity(ctx context.Context, conn *dbus.Conn, name string) (Properties, error) {
 	u := map[string]dbus.Variant{}
 	calls := map[string]call{}
 	for _, property := range []string{"ActiveState", "SubState", "InvocationID", "NRestarts"} {
@@ -302,43 +281,27 @@ func template(name string) Properties {
 	return Properties{ID: name, LoadState: "template", ActiveState: "inactive", SubState: "dead"}
 }
 
-func (b *Bus) fileState(ctx context.Context, name string) (string, error) {
-	if err := checkName(name); err != nil {
-		return "", err
-	}
-	conn, err := b.queryConn()
-	if err != nil {
-		return "", err
-	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
+func queryFileState(ctx context.Context, conn *dbus.Conn, name string) (string, error) {
 	var state string
-	err = begin(ctx, conn, managerPath, managerInterface+".GetUnitFileState", name).end(&state)
+	err := begin(ctx, conn, managerPath, managerInterface+".GetUnitFileState", name).end(&state)
 	var e dbus.Error
 	switch {
 	case err == nil:
 		return state, nil
-	case !errors.As(err, &e) || isUnreachable(e.Name):
+	case !errors.As(err, &e), isUnreachable(e.Name), e.Name == "org.freedesktop.DBus.Error.AccessDenied":
 		return "", explain(name, err)
 	case e.Name == "org.freedesktop.DBus.Error.FileNotFound", e.Name == busName+".NoSuchUnit":
 		return "", nil
-	case e.Name == "org.freedesktop.DBus.Error.AccessDenied":
-		return "", explain(name, err)
 	}
 	return "bad", nil // the file exists, but systemd cannot read it
 }
 
-func (b *Bus) loads(ctx context.Context) (Loads, error) {
-	conn, err := b.queryConn()
-	if err != nil {
-		return Loads{}, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
+func queryLoads(ctx context.Context, conn *dbus.Conn) (Loads, error) {
 	first := begin(ctx, conn, managerPath, getOne, managerInterface, "UnitsLoadStartTimestamp")
 	last := begin(ctx, conn, managerPath, getOne, managerInterface, "UnitsLoadTimestamp")
 	var f, l dbus.Variant
-	if err = first.end(&f); err == nil {
+	err := first.end(&f)
+	if err == nil {
 		err = last.end(&l)
 	}
 	if isError(err, "org.freedesktop.DBus.Error.UnknownProperty") {
@@ -360,15 +323,9 @@ func estimateLoads(boot int64) Loads {
 	return Loads{Boot: boot, Last: max(boot, info.ModTime().UnixNano())}
 }
 
-func (b *Bus) failed(ctx context.Context, pattern string) ([]string, error) {
-	conn, err := b.queryConn()
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
+func queryFailed(ctx context.Context, conn *dbus.Conn, pattern string) ([]string, error) {
 	var units [][]any
-	err = begin(ctx, conn, managerPath, managerInterface+".ListUnitsByPatterns", []string{"failed"}, []string{pattern}).end(&units)
+	err := begin(ctx, conn, managerPath, managerInterface+".ListUnitsByPatterns", []string{"failed"}, []string{pattern}).end(&units)
 	if err != nil {
 		return nil, explain(pattern, err)
 	}

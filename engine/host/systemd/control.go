@@ -90,15 +90,13 @@ func (b *Bus) DisableFile(ctx context.Context, name string) error {
 // MaskFile links a unit's name in /etc to /dev/null, or removes that link.
 func (b *Bus) MaskFile(ctx context.Context, name string, masked bool) error {
 	return b.change(ctx, name, func(ctx context.Context, conn *sysd.Conn) error {
-		var err error
 		if masked {
-			_, err = conn.MaskUnitFilesContext(ctx, []string{name}, false, false)
-		} else {
-			for _, untilReboot := range []bool{false, true} {
-				if _, err = conn.UnmaskUnitFilesContext(ctx, []string{name}, untilReboot); err != nil {
-					break
-				}
-			}
+			_, err := conn.MaskUnitFilesContext(ctx, []string{name}, false, false)
+			return err
+		}
+		_, err := conn.UnmaskUnitFilesContext(ctx, []string{name}, false)
+		if err == nil {
+			_, err = conn.UnmaskUnitFilesContext(ctx, []string{name}, true) // a runtime mask
 		}
 		return err
 	})

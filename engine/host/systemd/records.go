@@ -105,9 +105,7 @@ func (w *Writer) Remember(ctx context.Context, queries []host.UnitQuery) []error
 		}
 		var record *Record
 		if record, errs[i] = w.newRecord(ctx, q, all[q.Name], looks); errs[i] == nil && record != nil {
-			if !changed {
-				all, changed = maps.Clone(all), true
-			}
+			changed = true
 			all[q.Name] = *record
 		}
 	}

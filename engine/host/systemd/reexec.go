@@ -34,29 +34,53 @@ func retry[T any](ctx context.Context, b *Bus, call func() (T, error)) (T, error
 	}
 }
 
+// queryBus runs a query with retries. Each attempt has callTimeout.
+func queryBus[T any](ctx context.Context, b *Bus, query func(context.Context, *dbus.Conn) (T, error)) (T, error) {
+	return retry(ctx, b, func() (none T, err error) {
+		conn, err := b.queryConn()
+		if err != nil {
+			return none, err
+		}
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		return query(ctx, conn)
+	})
+}
+
+// queryByName validates a unit name and runs a query about that unit.
+func queryByName[T any](ctx context.Context, b *Bus, name string, query func(context.Context, *dbus.Conn, string) (T, error)) (none T, err error) {
+	if err := checkName(name); err != nil {
+		return none, err
+	}
+	return queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) (T, error) { return query(ctx, conn, name) })
+}
+
 // Properties returns the properties of one unit.
 func (b *Bus) Properties(ctx context.Context, name string) (Properties, error) {
-	return retry(ctx, b, func() (Properties, error) { return b.properties(ctx, name) })
+	if isTemplate(name) && checkName(name) == nil {
+		return template(name), nil
+	}
+	return queryByName(ctx, b, name, queryProperties)
 }
 
 // Activity returns the properties that change when a unit starts, stops or crashes.
 func (b *Bus) Activity(ctx context.Context, name string) (Properties, error) {
-	return retry(ctx, b, func() (Properties, error) { return b.activity(ctx, name) })
+	return queryByName(ctx, b, name, queryActivity)
 }
 
 // FileState returns the enable state of a unit file, in systemd's word for it.
 func (b *Bus) FileState(ctx context.Context, name string) (string, error) {
-	return retry(ctx, b, func() (string, error) { return b.fileState(ctx, name) })
+	return queryByName(ctx, b, name, queryFileState)
 }
 
 // Loads returns when the manager read the unit files.
 func (b *Bus) Loads(ctx context.Context) (Loads, error) {
-	return retry(ctx, b, func() (Loads, error) { return b.loads(ctx) })
+	return queryBus(ctx, b, queryLoads)
 }
 
 // Failed lists the failed units that match a shell pattern.
 func (b *Bus) Failed(ctx context.Context, pattern string) ([]string, error) {
-	return retry(ctx, b, func() ([]string, error) { return b.failed(ctx, pattern) })
+	return queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) ([]string, error) { return queryFailed(ctx, conn, pattern) })
 }
 
 // queuedJob is a job that the manager has accepted.

@@ -63,7 +63,8 @@ type Config struct {
 
 // NewUnits returns the reading side.
 func NewUnits(m Manager, c Config) *Units {
-	return &Units{Config: c, manager: m, started: map[string]startInfo{}, reloaded: map[string]Record{}, looks: map[string]unitLook{}}
+	return &Units{Config: c, manager: m, started: map[string]startInfo{}, reloaded: map[string]Record{}, looks: map[string]unitLook{},
+		appeared: map[string]int64{}}
 }
 
 // Forget drops the cached records and load times.
@@ -73,27 +74,20 @@ func (u *Units) Forget() {
 	u.loaded, u.loads, u.looks = nil, nil, map[string]unitLook{}
 }
 
-// unitAnswer is the manager's answer about one unit.
-type unitAnswer struct {
-	state string
-	p     Properties
-	err   error
-}
-
 // queryUnit asks the manager about a unit and the state of its file.
-func (u *Units) queryUnit(ctx context.Context, name string) unitAnswer {
-	var a unitAnswer
-	if a.p, a.err = u.manager.Properties(ctx, name); a.err == nil {
-		if a.state = a.p.FileState; a.state == "" {
-			a.state, a.err = u.manager.FileState(ctx, name)
-		}
-		if script := initScript(a.p); a.state == "generated" && script != "" {
-			a.state, a.err = u.scriptState(script)
-		} else if a.state == "generated" && systemdpath.Quadlet(a.p.Source) {
-			a.state, a.err = u.quadletState(a.p.ID)
-		}
+func (u *Units) queryUnit(ctx context.Context, name string) (p Properties, state string, err error) {
+	if p, err = u.manager.Properties(ctx, name); err != nil {
+		return p, "", err
 	}
-	return a
+	if state = p.FileState; state == "" {
+		state, err = u.manager.FileState(ctx, name)
+	}
+	if script := initScript(p); state == "generated" && script != "" {
+		state, err = u.scriptState(script)
+	} else if state == "generated" && systemdpath.Quadlet(p.Source) {
+		state, err = u.quadletState(p.ID)
+	}
+	return p, state, err
 }
 
 // loadTimes returns the load times. It asks the manager only once until Forget.
@@ -111,15 +105,10 @@ func (u *Units) loadTimes(ctx context.Context) (Loads, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.loads = &l
-	u.addLoad(l)
-	return l, nil
-}
-
-// addLoad remembers the time of a load, since the manager reports only the last one.
-func (u *Units) addLoad(l Loads) {
-	if !slices.Contains(u.knownLoads, l.Last) {
+	if !slices.Contains(u.knownLoads, l.Last) { // the manager reports only the last load
 		u.knownLoads = append(u.knownLoads, l.Last)
 	}
+	return l, nil
 }
 
 // Unit returns the state of one unit.
@@ -160,9 +149,7 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 	if s.UnitFilePresent, err = filePresent(q, p.Fragment, state); err != nil {
 		return host.UnitState{}, err
 	}
-	triggers := slices.Clone(p.TriggeredBy)
-	slices.Sort(triggers)
-	for _, t := range triggers {
+	for _, t := range slices.Sorted(slices.Values(p.TriggeredBy)) {
 		tp, err := u.manager.Properties(ctx, t)
 		if err != nil {
 			return host.UnitState{}, err
@@ -177,10 +164,7 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 // definingFile returns the path of the file that defines the unit. If the manager has not loaded a mask yet, that is
 // the path where systemctl(1) creates masks.
 func definingFile(name string, s host.UnitState) string {
-	state := s.UnitFileState
-	if s.AliasState != "" {
-		state = s.AliasState
-	}
+	state := cmp.Or(s.AliasState, s.UnitFileState)
 	switch {
 	case s.LoadState != "masked" && state == "masked":
 		return "/etc/systemd/system/" + name
@@ -212,11 +196,10 @@ type unitFreshness struct {
 
 // inspect asks the manager about a unit and checks its freshness.
 func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, string, unitFreshness, error) {
-	a := u.queryUnit(ctx, q.Name)
-	if a.err != nil {
-		return Properties{}, "", unitFreshness{}, a.err
+	p, state, err := u.queryUnit(ctx, q.Name)
+	if err != nil {
+		return Properties{}, "", unitFreshness{}, err
 	}
-	p, state := a.p, a.state
 	inputs, err := u.inputs(ctx, p, q)
 	if err != nil {
 		return Properties{}, "", unitFreshness{}, err
@@ -437,8 +420,7 @@ func (u *Units) resource(ctx context.Context, q host.UnitQuery, r host.UnitInput
 		return Input{Name: r.ID, Absent: true, Digest: absent, Change: r.Change}, nil
 	}
 	in := Input{Name: r.ID, Digest: s.Version, Change: r.Change}
-	base, _, _ := strings.Cut(r.Package, ":")
-	for _, f := range pkgdb.Open("/").InstallMarkers(base, s.Architecture) {
+	for _, f := range pkgdb.Open("/").InstallMarkers(pkgdb.BaseName(r.Package), s.Architecture) {
 		fact, err := q.Inspect(f)
 		if err != nil {
 			return Input{}, err

@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -171,18 +172,15 @@ func (w *Writer) mask(ctx context.Context, name string, masked bool) error {
 	if err := w.control.MaskFile(ctx, name, masked); err != nil {
 		return err
 	}
-	a := w.units.queryUnit(ctx, name)
-	if a.err == nil && (a.state == "masked") != masked {
-		return fault.New(fault.Failed, "%s is still %s: a file in /etc/systemd/system or in /run/systemd/system decides that", name, stateText(a.state))
+	_, state, err := w.units.queryUnit(ctx, name)
+	if err == nil && (state == "masked") != masked {
+		return fault.New(fault.Failed, "%s is still %s: a file in /etc/systemd/system or in /run/systemd/system decides that", name, stateText(state))
 	}
-	return a.err
+	return err
 }
 
 func stateText(state string) string {
-	if state == "" {
-		return "not found"
-	}
-	return state
+	return cmp.Or(state, "not found")
 }
 
 // LastLoad returns when the manager last read all unit files, and remembers the time. It returns zero if the manager
@@ -200,9 +198,6 @@ func (w *Writer) LastLoad(ctx context.Context) int64 {
 func (w *Writer) UnitFileAppeared(path string, ctime int64) {
 	w.units.mu.Lock()
 	defer w.units.mu.Unlock()
-	if w.units.appeared == nil {
-		w.units.appeared = map[string]int64{}
-	}
 	w.units.appeared[strings.TrimPrefix(path, "/usr")] = ctime
 }
 
