@@ -38,6 +38,7 @@ func Generate(root string) (map[string][]byte, error) {
 		if out["schemas/"+name], err = encode(s); err != nil {
 			return nil, err
 		}
+		out["cue/embedded/schemas/"+name] = out["schemas/"+name]
 	}
 	// Programs embed copies in the module cue, because a Go module can embed only its own files.
 	drifts, err := driftSchemas(root, r.typeNames())
@@ -49,9 +50,6 @@ func Generate(root string) (map[string][]byte, error) {
 	}
 	if out["engine/drift/types_gen.go"], err = r.typesFile(); err != nil {
 		return nil, err
-	}
-	for _, name := range []string{"role-manifest.v1.json", "host.v1.json", "catalog.v1.json"} {
-		out["cue/embedded/schemas/"+name] = out["schemas/"+name]
 	}
 	if out["cue/embedded/catalog.cue.txt"], err = os.ReadFile(filepath.Join(root, "catalog.cue")); err != nil {
 		return nil, err
@@ -65,8 +63,6 @@ func encode(v any) ([]byte, error) {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
-	if err := e.Encode(v); err != nil {
-		return nil, err
-	}
-	return b.Bytes(), nil
+	err := e.Encode(v)
+	return b.Bytes(), err
 }

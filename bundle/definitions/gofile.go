@@ -20,7 +20,7 @@ func goFile(t *Table) ([]byte, error) {
 	for i, expr := range g.patterns {
 		fmt.Fprintf(&out, "expr%d = Pattern{Text: %s", i+1, quote(expr))
 		if n := needs(expr); n != nil {
-			fmt.Fprintf(&out, ", needs: []string{%s}", quoteAll(n))
+			fmt.Fprintf(&out, ", needs: []string{%s}", quoteAll(n, ", "))
 		}
 		out.WriteString("}\n")
 	}

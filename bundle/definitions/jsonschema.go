@@ -58,7 +58,7 @@ func roleSchema(t *Table) object {
 		{"if", object{{"type", "object"}, {"required", []string{"type"}}}},
 		{"else", object{{"type", "object"}, {"errorMessage", mapping}, {"defaultSnippets", snippets}}},
 	}
-	props.set("resources", object{{"description", t.Role.doc("resources")}, {"type", "array"}, {"items", object{{"$ref", "#/definitions/resource"}}}})
+	props.set("resources", object{{"description", t.Role.field("resources").Doc}, {"type", "array"}, {"items", object{{"$ref", "#/definitions/resource"}}}})
 	defs = append(object{{"resource", resource}}, defs...)
 	return append(append(s, body...), member{"definitions", defs})
 }
@@ -253,14 +253,9 @@ func distinct(alts []Alt) []Alt {
 
 // takes reports whether a string has this form. It ignores enumerations.
 func (a Alt) takes(s string) bool {
-	ok := !a.NonEmpty || s != ""
-	for _, m := range a.Match {
-		ok = ok && regexp.MustCompile(string(m)).MatchString(s)
-	}
-	for _, m := range a.Reject {
-		ok = ok && !regexp.MustCompile(string(m)).MatchString(s)
-	}
-	return ok
+	matches := func(p Pattern) bool { return regexp.MustCompile(string(p)).MatchString(s) }
+	misses := func(p Pattern) bool { return !matches(p) }
+	return (!a.NonEmpty || s != "") && !slices.ContainsFunc(a.Match, misses) && !slices.ContainsFunc(a.Reject, matches)
 }
 
 // spans returns the schema of the rules across fields. The first rule is beside the fields, and the others are in
@@ -346,9 +341,6 @@ func (o object) set(name string, v any) {
 	}
 }
 
-// doc returns a field's description.
-func (a Alt) doc(name string) string { return a.field(name).Doc }
-
 // field returns a field by its name, or nil if there is none.
 func (a Alt) field(name string) *FieldValue {
 	i := slices.IndexFunc(a.Fields, func(f FieldValue) bool { return f.Name == name })
@@ -360,12 +352,8 @@ func (a Alt) field(name string) *FieldValue {
 
 // MarshalJSON writes the members in their order.
 func (o object) MarshalJSON() ([]byte, error) {
-	var b strings.Builder
-	b.WriteByte('{')
-	for i, m := range o {
-		if i > 0 {
-			b.WriteByte(',')
-		}
+	var members []string
+	for _, m := range o {
 		name, err := encode(m.name)
 		if err != nil {
 			return nil, err
@@ -374,10 +362,9 @@ func (o object) MarshalJSON() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		b.WriteString(strings.TrimSpace(string(name)) + ":" + strings.TrimSpace(string(value)))
+		members = append(members, strings.TrimSpace(string(name))+":"+strings.TrimSpace(string(value)))
 	}
-	b.WriteByte('}')
-	return []byte(b.String()), nil
+	return []byte("{" + strings.Join(members, ",") + "}"), nil
 }
 
 var patternToken = regexp.MustCompile(`\\.|\[[^\]]*\]|[A-Za-z]`)

@@ -2,6 +2,7 @@ package definitions
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"regexp"
 	"slices"
@@ -206,11 +207,8 @@ func (w *judgedWriter) tables() error {
 		if id := def.field("id"); id != nil {
 			w.line("#keyedBy: %s: %q", typ, id.Alts[0].ID)
 		}
-		fmt.Fprintf(&may, "%s: {\n", typ)
+		fmt.Fprintf(io.MultiWriter(&may, &right, &kind, &defaults), "%s: {\n", typ)
 		fmt.Fprintf(&must, "%s: {", typ)
-		fmt.Fprintf(&right, "%s: {\n", typ)
-		fmt.Fprintf(&kind, "%s: {\n", typ)
-		fmt.Fprintf(&defaults, "%s: {\n", typ)
 		for _, d := range w.types[i].Value.(*ast.StructLit).Elts {
 			f, ok := d.(*ast.Field)
 			if !ok {
@@ -246,11 +244,7 @@ func (w *judgedWriter) tables() error {
 				fmt.Fprintf(&must, "%s: true\n", name)
 			}
 		}
-		may.WriteString("}\n")
-		must.WriteString("}\n")
-		right.WriteString("}\n")
-		kind.WriteString("}\n")
-		defaults.WriteString("}\n")
+		fmt.Fprintln(io.MultiWriter(&may, &must, &right, &kind, &defaults), "}")
 	}
 	w.line("// What the fields of each resource type may hold.\n#may: {\n%s}\n", may.String())
 	w.line("// What they may hold instead.\n#or: {\n%s}\n", or.String())

@@ -1,6 +1,7 @@
 package definitions
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -26,10 +27,7 @@ func ruleOf(value string, v Value) string {
 func kindsOf(v Value) string {
 	var kinds []string
 	for _, a := range v.Alts {
-		kind := map[string]string{"struct": "{...}", "list": "[...]", "any": "_"}[a.Kind]
-		if kind == "" {
-			kind = a.Kind
-		}
+		kind := cmp.Or(map[string]string{"struct": "{...}", "list": "[...]", "any": "_"}[a.Kind], a.Kind)
 		if !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}

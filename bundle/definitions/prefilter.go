@@ -2,6 +2,7 @@ package definitions
 
 import (
 	"regexp/syntax"
+	"slices"
 	"strings"
 )
 
@@ -14,10 +15,8 @@ func needs(expr string) []string {
 		return nil
 	}
 	found := literals(re.Simplify())
-	for _, s := range found {
-		if len(s) < 3 {
-			return nil
-		}
+	if shortest(found) < 3 {
+		return nil
 	}
 	return found
 }
@@ -30,15 +29,7 @@ func literals(re *syntax.Regexp) []string {
 	case syntax.OpCapture, syntax.OpPlus:
 		return literals(re.Sub[0])
 	case syntax.OpAlternate:
-		var all []string
-		for _, sub := range re.Sub {
-			l := literals(sub)
-			if l == nil {
-				return nil
-			}
-			all = append(all, l...)
-		}
-		return all
+		return union(re.Sub, literals)
 	case syntax.OpConcat:
 		var best, run []string
 		for _, sub := range re.Sub {
@@ -78,15 +69,7 @@ func exact(re *syntax.Regexp) []string {
 	case syntax.OpCapture:
 		return exact(re.Sub[0])
 	case syntax.OpAlternate:
-		var out []string
-		for _, sub := range re.Sub {
-			e := exact(sub)
-			if e == nil {
-				return nil
-			}
-			out = append(out, e...)
-		}
-		return out
+		return union(re.Sub, exact)
 	case syntax.OpConcat:
 		var out []string
 		for _, sub := range re.Sub {
@@ -129,18 +112,26 @@ func shortest(list []string) int {
 	if len(list) == 0 {
 		return 0
 	}
-	n := len(list[0])
-	for _, s := range list {
-		n = min(n, len(s))
-	}
-	return n
+	return len(slices.MinFunc(list, func(a, b string) int { return len(a) - len(b) }))
 }
 
 // quoteAll returns the strings as the elements of a Go slice literal.
-func quoteAll(list []string) string {
+func quoteAll(list []string, separator string) string {
 	out := make([]string, len(list))
 	for i, s := range list {
 		out[i] = quote(s)
 	}
-	return strings.Join(out, ", ")
+	return strings.Join(out, separator)
+}
+
+// union returns the strings of all alternatives, or nil if one of them has none.
+func union(alternatives []*syntax.Regexp, of func(*syntax.Regexp) []string) (all []string) {
+	for _, sub := range alternatives {
+		found := of(sub)
+		if found == nil {
+			return nil
+		}
+		all = append(all, found...)
+	}
+	return all
 }

@@ -2,6 +2,7 @@ package definitions
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -31,23 +32,9 @@ type Rule struct {
 	value       any // the value in when, not yet as text
 }
 
-// fields returns the fields that the rule is about. A finding names the first one.
-func (r *Rule) fields() []string {
-	out := slices.Clone(r.Need)
-	for _, f := range []string{r.Refuse, r.Program, r.Expression, r.Beside} {
-		if f != "" {
-			out = append(out, f)
-		}
-	}
-	return out
-}
-
 // told returns the message that cue vet and editors show.
 func (r *Rule) told() string {
-	if r.brief != "" {
-		return r.brief
-	}
-	return r.Message + "; " + r.Hint
+	return cmp.Or(r.brief, r.Message+"; "+r.Hint)
 }
 
 // readRules reads the value of #rules.
@@ -103,7 +90,7 @@ func checkRules(rules []Rule, def Alt) error {
 		case r.Refuse == "" && (r.Matching != "" || r.Beside != "" && r.Need == nil):
 			return fmt.Errorf("#rules.%s: beside and matching belong to refuse, and beside also to need", r.name)
 		}
-		for _, name := range append(r.fields(), r.If) {
+		for _, name := range append(slices.Clone(r.Need), r.Refuse, r.Program, r.Expression, r.Beside, r.If) {
 			within := def
 			if inner, nested := strings.CutPrefix(name, r.Beside+"."); nested && r.Need != nil && def.field(r.Beside) != nil {
 				within, name = def.field(r.Beside).Alts[0], inner

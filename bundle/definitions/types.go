@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"cuelang.org/go/cue/literal"
-
 	gyrumcue "gyrum.ai/cue"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/plugins"
@@ -98,16 +96,12 @@ func (r *reader) typeNames() []string {
 // setsOfTypes returns the CUE source of the definitions that list types.
 func (r *reader) setsOfTypes() string {
 	names := r.typeNames()
-	var quoted []string
-	for _, name := range names {
-		quoted = append(quoted, literal.String.Quote(name))
-	}
 	return fmt.Sprintf(`// The closed set of resource types.
 #Type: %s | error("a resource type: %s")
 
 // What restart_on, reload_on and run_on may name: resources, or patterns of them.
 #RestartOn: =~"^(%s):." | error("R9: an id of a %s resource")
-`, strings.Join(quoted, " | "), listed(names), strings.Join(r.restartOn, "|"), listed(r.restartOn))
+`, quoteAll(names, " | "), listed(names), strings.Join(r.restartOn, "|"), listed(r.restartOn))
 }
 
 // listed joins words as in a sentence, such as "a, b or c".

@@ -2,6 +2,7 @@ package definitions
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -39,9 +40,7 @@ func (r *reader) value(e ast.Expr) (Value, error) {
 					return v, err
 				}
 				v.Alts = append(v.Alts, inner.Alts...)
-				if v.Hint == "" {
-					v.Hint = inner.Hint
-				}
+				v.Hint = cmp.Or(v.Hint, inner.Hint)
 				continue
 			}
 		}
@@ -131,16 +130,14 @@ func (r *reader) constrain(a *Alt, e ast.Expr) error {
 			}
 		}
 	case *ast.ListLit:
-		if len(e.Elts) == 1 {
-			if el, ok := e.Elts[0].(*ast.Ellipsis); ok {
-				a.Kind = "list"
-				if id, ok := el.Type.(*ast.Ident); ok && id.Name == "#ResourceFields" {
-					return nil // its fields depend on its type
-				}
-				v, err := r.value(el.Type)
-				a.Items = &v
-				return err
+		if item, ok := items(e); ok {
+			a.Kind = "list"
+			if id, ok := item.(*ast.Ident); ok && id.Name == "#ResourceFields" {
+				return nil // its fields depend on its type
 			}
+			v, err := r.value(item)
+			a.Items = &v
+			return err
 		}
 	case *ast.StructLit:
 		return r.structure(a, e)
@@ -305,10 +302,8 @@ func constant(e ast.Expr) (any, error) {
 		return literal.Unquote(lit.Value)
 	case token.INT:
 		return strconv.ParseInt(lit.Value, 10, 64)
-	case token.TRUE:
-		return true, nil
-	case token.FALSE:
-		return false, nil
+	case token.TRUE, token.FALSE:
+		return lit.Kind == token.TRUE, nil
 	}
 	return nil, fmt.Errorf("%s is not a string, number or boolean", lit.Value)
 }

@@ -250,9 +250,5 @@ func (c *Catalog) Contact(name string) (*Contact, []Finding) {
 		return nil, found
 	}
 	p := &HostPlan{record: h}
-	contact := &Contact{SSH: name, Labels: p.Labels(), Pool: p.IsPool()}
-	if n := h.record.Get("ssh"); n != nil {
-		contact.SSH = n.Text
-	}
-	return contact, nil
+	return &Contact{SSH: cmp.Or(h.record.Str("ssh"), name), Labels: p.Labels(), Pool: p.IsPool()}, nil
 }

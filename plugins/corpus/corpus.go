@@ -32,6 +32,7 @@ package corpus
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"strings"
 
@@ -170,12 +171,8 @@ func merge(under, over guest.Value) guest.Value {
 func (c Case) copy() Case {
 	out := c
 	out.Replies, out.Expect = map[string]guest.Value{}, map[string]string{}
-	for k, v := range c.Replies {
-		out.Replies[k] = v
-	}
-	for k, v := range c.Expect {
-		out.Expect[k] = v
-	}
+	maps.Copy(out.Replies, c.Replies)
+	maps.Copy(out.Expect, c.Expect)
 	out.Does = append([]string(nil), c.Does...)
 	return out
 }

@@ -8,6 +8,7 @@ package main
 
 import (
 	"encoding/json"
+	"maps"
 	"path"
 	"reflect"
 	"strings"
@@ -48,9 +49,7 @@ func generate(root string) (map[string][]byte, error) {
 		Description: "The JSON of a hub's pages. Each page has a definition with its URL.", Definitions: jsonschema.Definitions{}}
 	for _, v := range views {
 		s := r.Reflect(v.out)
-		for name, d := range s.Definitions {
-			all.Definitions[name] = d
-		}
+		maps.Copy(all.Definitions, s.Definitions)
 		s.Definitions, s.Version, s.ID = nil, "", ""
 		all.Definitions[definitionName(v)] = s
 	}

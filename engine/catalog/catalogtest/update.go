@@ -2,6 +2,7 @@ package catalogtest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -42,10 +43,7 @@ func Add(file, host, tape string, found drift.Summary) error {
 		head += "host: " + quote(host) + "\n"
 	}
 	_, err = f.Write(append([]byte(head), expectation(found)...))
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	return err
+	return cmp.Or(err, f.Close())
 }
 
 // expectation returns the items as YAML.

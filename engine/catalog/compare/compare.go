@@ -74,12 +74,8 @@ func Catalogs(before, after *catalog.Catalog) Result {
 	was, invalid := read(before)
 	now, more := read(after)
 	maps.Copy(invalid, more)
-	names := map[string]bool{}
-	for _, plans := range []map[string]*plan{was, now} {
-		for name := range plans {
-			names[name] = true
-		}
-	}
+	names := maps.Clone(was)
+	maps.Copy(names, now)
 	result := Result{Invalid: slices.AppendSeq([]string{}, maps.Keys(invalid))} // in JSON a list, also without hosts
 	slices.Sort(result.Invalid)
 	found := map[string]*Group{}
@@ -148,19 +144,14 @@ func read(c *catalog.Catalog) (plans map[string]*plan, invalid map[string]bool) 
 
 // changes compares two plans. Either may be nil.
 func changes(a, b *plan) []Change {
+	a = cmp.Or(a, &plan{settings: json.RawMessage("{}")})
 	byID := map[string]*drift.Resource{}
-	if a != nil {
-		for _, r := range a.resources {
-			byID[r.ID] = r
-		}
+	for _, r := range a.resources {
+		byID[r.ID] = r
 	}
 	var out []Change
 	if b != nil {
-		was := json.RawMessage("{}")
-		if a != nil {
-			was = a.settings
-		}
-		for _, f := range fields(was, b.settings) {
+		for _, f := range fields(a.settings, b.settings) {
 			out = append(out, Change{Change: Changed, ID: SettingsID, Fields: []Field{f}})
 		}
 		for _, r := range b.resources {
@@ -174,11 +165,9 @@ func changes(a, b *plan) []Change {
 			}
 		}
 	}
-	if a != nil {
-		for _, r := range a.resources {
-			if byID[r.ID] != nil {
-				out = append(out, Change{Change: Removed, ID: r.ID, Role: r.Role, Before: r})
-			}
+	for _, r := range a.resources {
+		if byID[r.ID] != nil {
+			out = append(out, Change{Change: Removed, ID: r.ID, Role: r.Role, Before: r})
 		}
 	}
 	return out

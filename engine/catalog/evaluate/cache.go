@@ -58,19 +58,16 @@ func (c *cached) Evaluate(hosts []Host) [][]Result {
 		}
 		known := c.load(h.Name)
 		var lacks []int
+		var tasks []Task
 		for j := range h.Tasks {
 			result, ok := known[key(identity, &h.Tasks[j])]
 			if !ok || h.Tasks[j].Settings { // settings are only for people, who ask rarely
-				lacks = append(lacks, j)
+				lacks, tasks = append(lacks, j), append(tasks, h.Tasks[j])
 				continue
 			}
 			out[i][j] = result
 		}
 		if len(lacks) > 0 {
-			tasks := make([]Task, len(lacks))
-			for k, j := range lacks {
-				tasks[k] = h.Tasks[j]
-			}
 			ask, missing, at = append(ask, Host{h.Name, tasks}), append(missing, lacks), append(at, i)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -43,9 +44,8 @@ type Program struct {
 	// Path is the program's file. The default is gyrum-eval beside this program, or in ../lib/gyrum.
 	Path string
 
-	mu sync.Mutex
 	// spent has the roles that reached a limit. They are not evaluated again.
-	spent map[string]Problem
+	spent sync.Map // role name to Problem
 }
 
 // find returns the path of gyrum-eval.
@@ -98,8 +98,8 @@ func (p *Program) Evaluate(hosts []Host) [][]Result {
 		var tasks []Task
 		var results []*Result
 		for i, t := range todo {
-			if problem, is := p.reached(t.Source.Role); is {
-				into[i].Problems = []Problem{problem}
+			if problem, is := p.spent.Load(t.Source.Role); is {
+				into[i].Problems = []Problem{problem.(Problem)}
 				continue
 			}
 			t.Role = t.Source.Role
@@ -117,26 +117,14 @@ func (p *Program) Evaluate(hosts []Host) [][]Result {
 	return out
 }
 
-func (p *Program) reached(role string) (Problem, bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	problem, is := p.spent[role]
-	return problem, is
-}
-
 // give records why a role is not evaluated again.
 func (p *Program) give(role string, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.spent == nil {
-		p.spent = map[string]Problem{}
-	}
 	problem := Problem{Kind: KindRole, Message: fmt.Sprintf("the role %s %s", role, err), Hint: "look for a loop over a very long list, or a string that is repeated very often",
 		Place: Place{File: "host-roles/" + role + ".cue", Line: 1, Column: 1}}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errFailed) {
 		problem.Hint = "install gyrum again; the package includes both binaries"
 	}
-	p.spent[role] = problem
+	p.spent.Store(role, problem)
 }
 
 var errFailed = errors.New("cannot be evaluated")
@@ -146,9 +134,7 @@ var errFailed = errors.New("cannot be evaluated")
 func (p *Program) run(tasks []Task, results []*Result) (done int, err error) {
 	request := Request{Files: map[string]string{}, Tasks: tasks}
 	for _, t := range tasks {
-		for name, text := range t.Source.Files {
-			request.Files[name] = text
-		}
+		maps.Copy(request.Files, t.Source.Files)
 	}
 	err = p.start(request, silence, func(line []byte) error {
 		if done == len(tasks) {

@@ -49,11 +49,9 @@ func (l *linter) folders() {
 			ext := strings.ToLower(path.Ext(e.Name()))
 			switch {
 			case quiet(e.Name()):
-			case !e.IsDir() && (ext == ".yaml" || ext == ".yml"):
+			case !e.IsDir() && (ext == ".yaml" || ext == ".yml" || dir == "host-roles" && ext == ".cue"):
 				l.manifestMode(full)
 			case tree.IsYAML(e.Name()): // validation reports this folder
-			case !e.IsDir() && dir == "host-roles" && ext == ".cue":
-				l.manifestMode(full)
 			case !e.IsDir():
 				l.warn(at, RuleStray, "nothing reads this file", strayHint(dir, e.Name()))
 			case dir == "hosts":

@@ -132,9 +132,6 @@ func (l *linter) versions(since string) error {
 // sameResources reports whether two manifests declare the same resources in the same order, with the same contents and
 // sources. What a role in CUE declares depends on the host, so its text decides.
 func sameResources(a, b *catalog.RoleRecord) bool {
-	return a.Text == b.Text && (a.Text != "" || sameViews(a, b))
-}
-
-func sameViews(a, b *catalog.RoleRecord) bool {
-	return slices.EqualFunc(a.Resources, b.Resources, func(x, y drift.Resource) bool { return bytes.Equal(x.View, y.View) })
+	sameView := func(x, y drift.Resource) bool { return bytes.Equal(x.View, y.View) }
+	return a.Text == b.Text && (a.Text != "" || slices.EqualFunc(a.Resources, b.Resources, sameView))
 }

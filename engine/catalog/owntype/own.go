@@ -14,15 +14,14 @@ import (
 	"errors"
 	"fmt"
 	"gyrum.ai/engine/internal/lazy"
-	"io"
 	"io/fs"
 	"os"
 	"path"
 	"slices"
 	"strings"
-	"syscall"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/plugin"
@@ -135,29 +134,11 @@ func (c *Catalog) Close() error {
 func (c *Catalog) read(name string, limit int64) ([]byte, error) { return readIn(c.root, name, limit) }
 
 func readIn(root *os.Root, name string, limit int64) ([]byte, error) {
-	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a named pipe would block otherwise
-	if err != nil {
-		return nil, bare(err)
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	switch {
-	case err != nil:
-		return nil, bare(err)
-	case !info.Mode().IsRegular():
-		return nil, errors.New("it is not a regular file")
-	case info.Size() > limit:
+	raw, err := tree.ReadRegular(root, name, limit)
+	if int64(len(raw)) > limit {
 		return nil, fmt.Errorf("it is larger than %d bytes", limit)
 	}
-	return io.ReadAll(io.LimitReader(f, limit))
-}
-
-// bare returns the reason without the path, which the caller's message already has.
-func bare(err error) error {
-	if pe, ok := errors.AsType[*fs.PathError](err); ok {
-		return pe.Err
-	}
-	return err
+	return raw, tree.Bare(err)
 }
 
 func (c *Catalog) open(name string, folder bool) *Type {

@@ -95,17 +95,11 @@ func why(reason, description string) string {
 	if reason != "" {
 		return strings.Join(strings.Fields(reason), " ")
 	}
-	var b strings.Builder
-	for word := range strings.FieldsSeq(description) {
-		if b.Len() > 0 {
-			b.WriteByte(' ')
-		}
-		b.WriteString(word)
-		if line := []rune(b.String()); len(line) > maxExcerpt {
-			return string(line[:maxExcerpt-1]) + "…"
-		}
+	line := []rune(strings.Join(strings.Fields(description), " "))
+	if len(line) > maxExcerpt {
+		return string(line[:maxExcerpt-1]) + "…"
 	}
-	return b.String()
+	return string(line)
 }
 
 // interpreted returns a field if the engine gives it its built-in meaning, and otherwise nil.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -70,13 +71,12 @@ func ExpandInputs(resources []drift.Resource) {
 // withContents adds what is declared by the source of each directory in a list. Other files there do not count: the unit itself may
 // write them.
 func withContents(ids []string, resources []drift.Resource) []string {
-	source := func(r drift.Resource) string { return canonical.Members(r.Declared).Text("source") }
 	for _, id := range slices.Clone(ids) {
 		at := slices.IndexFunc(resources, func(r drift.Resource) bool { return r.ID == id })
-		if dir, isDirectory := strings.CutPrefix(id, "directory:"); isDirectory && at >= 0 && source(resources[at]) != "" {
+		if dir, isDirectory := strings.CutPrefix(id, "directory:"); isDirectory && at >= 0 && resources[at].Text("source") != "" {
 			for _, r := range resources {
 				_, p, _ := strings.Cut(r.ID, ":")
-				if rest, below := strings.CutPrefix(p, dir+"/"); below && source(r) == path.Join(source(resources[at]), rest) {
+				if rest, below := strings.CutPrefix(p, dir+"/"); below && r.Text("source") == path.Join(resources[at].Text("source"), rest) {
 					ids = append(ids, r.ID)
 				}
 			}
@@ -146,12 +146,8 @@ func CheckInputs(host string, roles []*Role, r *document.Report) {
 
 // restartable returns the ids that restart_on, reload_on and run_on may name, sorted.
 func restartable(ids map[string]*Declared) []string {
-	var out []string
-	for id := range ids {
-		if typ, _, _ := strings.Cut(id, ":"); slices.Contains(schema.Definitions.RestartOn, typ) {
-			out = append(out, id)
-		}
-	}
-	slices.Sort(out)
-	return out
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(ids)), func(id string) bool {
+		typ, _, _ := strings.Cut(id, ":")
+		return !slices.Contains(schema.Definitions.RestartOn, typ)
+	})
 }

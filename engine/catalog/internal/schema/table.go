@@ -23,11 +23,6 @@ type Value struct {
 	Default any
 }
 
-// Words reports whether the value accepts only certain words.
-func (v *Value) Words() bool {
-	return !slices.ContainsFunc(v.Alts, func(a *Alt) bool { return len(a.Enum) == 0 })
-}
-
 // Secret reports whether the value may contain a secret. It recognizes such values by the names of their definitions,
 // which refuse literal secrets (R11).
 func (v *Value) Secret() bool {
