@@ -76,13 +76,7 @@ func (c *Catalog) pluginProblems(used []string) []catalog.Finding {
 
 // plugins returns the plugins of these types.
 func (c *Catalog) plugins(used []string) []plugin.Info {
-	var plugins []plugin.Info
-	for _, info := range c.store.Types() {
-		if slices.Contains(used, info.Type) {
-			plugins = append(plugins, info)
-		}
-	}
-	return plugins
+	return slices.DeleteFunc(slices.Clone(c.store.Types()), func(info plugin.Info) bool { return !slices.Contains(used, info.Type) })
 }
 
 // UpgradeNotes returns a warning if built-in types that the catalog uses run in place of the versions in gyrum.lock.

@@ -129,12 +129,9 @@ func (a *accounts) userResource(u user) Resource {
 // accountResources declares the groups and users that somebody made, groups first.
 func (m *Machine) accountResources(wanted func(name string, id uint32) bool) []Resource {
 	var all []Resource
-	isUser := map[string]bool{}
-	for _, u := range m.accounts.users {
-		isUser[u.name] = true
-	}
 	for _, g := range m.accounts.groups {
-		if m.accounts.byHand(g.name, g.gid) && !isUser[g.name] && wanted(g.name, g.gid) {
+		isUser := slices.ContainsFunc(m.accounts.users, func(u user) bool { return u.name == g.name })
+		if m.accounts.byHand(g.name, g.gid) && !isUser && wanted(g.name, g.gid) {
 			r := NewResource("group", "name", g.name)
 			if g.gid < firstPerson {
 				r.Set("system", true)

@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"os"
+	"slices"
 	"time"
 
 	"gyrum.ai/engine/internal/pkgdb"
@@ -27,10 +28,6 @@ func (m *Machine) readConfigured() {
 // madeByPackage reports whether a file was written while dpkg configured a package. The log has whole seconds. The last one does not
 // count, because somebody may have written the file right afterwards.
 func (m *Machine) madeByPackage(info os.FileInfo) bool {
-	for _, s := range m.configured {
-		if !info.ModTime().Before(s.from) && info.ModTime().Before(s.to) {
-			return true
-		}
-	}
-	return false
+	at := info.ModTime()
+	return slices.ContainsFunc(m.configured, func(s span) bool { return !at.Before(s.from) && at.Before(s.to) })
 }

@@ -13,6 +13,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host/envfile"
+	"gyrum.ai/engine/host/own"
 )
 
 // SecretsDir is where values are stored that must not be in a catalog.
@@ -73,13 +74,7 @@ func (m *Machine) addOwner(x *Resource, info fs.FileInfo) {
 
 // modeOf returns the permissions of a file in the words of a manifest.
 func modeOf(info fs.FileInfo) string {
-	mode := uint32(info.Mode().Perm())
-	for bit, is := range map[uint32]fs.FileMode{0o4000: fs.ModeSetuid, 0o2000: fs.ModeSetgid, 0o1000: fs.ModeSticky} {
-		if info.Mode()&is != 0 {
-			mode |= bit
-		}
-	}
-	return fmt.Sprintf("%04o", mode)
+	return fmt.Sprintf("%04o", own.Info(info).Mode)
 }
 
 // shortest is the longest content that stands in a manifest.
@@ -167,15 +162,16 @@ func isPrivate(f *file) bool {
 // variables declares a file of variables with a secret as such, so that only the secret is kept back.
 func (r *Role) variables(m *Machine, f *file) (Resource, bool) {
 	read := envfile.Read(f.raw)
-	isEnvironment := slices.ContainsFunc(m.environmentFiles(), func(path string) bool { return path == f.path })
-	if !isEnvironment || !isPrivate(f) || read.Damage != "" || read.Ignored > 0 || read.Newer != nil || !hasSecretVariable(read.Vars) {
+	isEnvironment := slices.Contains(m.environmentFiles(), f.path)
+	if !isEnvironment || !isPrivate(f) || read.Damage != "" || read.Ignored > 0 || read.Newer != nil {
 		return Resource{}, false
 	}
-	vars := map[string]any{}
+	vars, hasSecret := map[string]any{}, false
 	for name, value := range read.Vars {
 		vars[name] = value
 		if catalog.IsLiteralSecret(name, value) {
 			vars[name] = r.secret(strings.ToLower(strings.ReplaceAll(name, "_", "-")), []byte(value))
+			hasSecret = true
 		}
 	}
 	x := NewResource("env", "path", f.path)
@@ -183,16 +179,7 @@ func (r *Role) variables(m *Machine, f *file) (Resource, bool) {
 		x.Set("mode", mode)
 	}
 	x.Set("vars", vars)
-	return x, true
-}
-
-func hasSecretVariable(vars map[string]string) bool {
-	for name, value := range vars {
-		if catalog.IsLiteralSecret(name, value) {
-			return true
-		}
-	}
-	return false
+	return x, hasSecret
 }
 
 // environmentFiles lists the files that units read as variables.

@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"crypto/md5" // dpkg and ucf record files by it
 	"encoding/hex"
 	"io"
@@ -159,10 +160,7 @@ func (f *file) enabledByPackage(m *Machine) bool {
 	if !ok || name == "" {
 		return false
 	}
-	kind = map[string]string{"mods": "module", "sites": "site"}[kind]
-	if kind == "" {
-		kind = "conf"
-	}
+	kind = cmp.Or(map[string]string{"mods": "module", "sites": "site"}[kind], "conf")
 	name = strings.TrimSuffix(strings.TrimSuffix(name, ".conf"), ".load")
 	_, err := os.Stat(m.host.path("/var/lib/apache2/" + kind + "/enabled_by_maint/" + name))
 	return err == nil

@@ -48,23 +48,17 @@ func (m *Machine) describe(u *unit) string {
 func (r *Role) accounts() []string {
 	var names []string
 	for _, x := range r.Resources {
-		for _, f := range x.fields {
-			if name, ok := f.value.(string); ok && (f.name == "owner" || f.name == "group") {
-				names = append(names, name)
-			}
-		}
+		names = append(names, x.Text("owner"), x.Text("group"))
 	}
-	return names
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
 // memberOf lists the groups to which users of the role are added.
 func (r *Role) memberOf() []string {
 	var groups []string
 	for _, x := range r.Resources {
-		for _, f := range x.fields {
-			if names, ok := f.value.([]string); ok && x.Type == "user" && f.name == "groups" {
-				groups = append(groups, names...)
-			}
+		if names, ok := x.Value("groups").([]string); ok && x.Type == "user" {
+			groups = append(groups, names...)
 		}
 	}
 	return groups

@@ -1,8 +1,7 @@
 package adopt
 
 import (
-	"bufio"
-	"bytes"
+	"cmp"
 	"maps"
 	"os"
 	"slices"
@@ -67,8 +66,7 @@ func (m *Machine) readOwned(p *pkg, list string) error {
 	if err != nil {
 		return err
 	}
-	for lines := bufio.NewScanner(bytes.NewReader(raw)); lines.Scan(); {
-		name := lines.Text()
+	for name := range strings.SplitSeq(string(raw), "\n") {
 		for _, dir := range []string{"/etc", "/usr/local", "/lib/systemd/system", "/usr/lib/systemd/system"} {
 			if strings.HasPrefix(name, dir) {
 				name = strings.Replace(name, "/usr/lib/systemd/", "/lib/systemd/", 1)
@@ -143,10 +141,7 @@ func (m *Machine) asked(p *pkg) *pkg {
 			needing = other
 		}
 	}
-	if needing != nil {
-		return needing
-	}
-	return p
+	return cmp.Or(needing, p)
 }
 
 // titleOf returns the name under which people know what a package belongs to. It is that of the source, or a shorter one that somebody

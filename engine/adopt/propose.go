@@ -260,10 +260,8 @@ func (r *Role) leaveOutInvalid() {
 		why := x.Invalid()
 		if why != "" {
 			delete(r.Files, x.Text("source"))
-			for _, f := range x.fields {
-				if ref, ok := f.value.(secretRef); ok {
-					delete(r.Secrets, strings.TrimPrefix(ref.Ref, "file:"))
-				}
+			if ref, ok := x.Value("content").(secretRef); ok {
+				delete(r.Secrets, strings.TrimPrefix(ref.Ref, "file:"))
 			}
 			r.Notes = append(r.Notes, strings.ToValidUTF8(x.ID(), "?")+" was left out, because no manifest can declare it: "+why)
 		}

@@ -147,19 +147,12 @@ var rereads = []string{"apache2.service", "caddy.service", "haproxy.service", "n
 
 // inputs adds the files that the unit reads to restart_on or reload_on.
 func (u *unit) inputs(r *Resource, files []Resource) {
-	var restart, reload []string
-	for _, id := range patterns(files, u) {
-		if u.canReload && slices.Contains(rereads, u.name) {
-			reload = append(reload, id)
-		} else {
-			restart = append(restart, id)
-		}
+	field := "restart_on"
+	if u.canReload && slices.Contains(rereads, u.name) {
+		field = "reload_on"
 	}
-	if len(restart) > 0 {
-		r.Set("restart_on", restart)
-	}
-	if len(reload) > 0 {
-		r.Set("reload_on", reload)
+	if ids := patterns(files, u); len(ids) > 0 {
+		r.Set(field, ids)
 	}
 }
 

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,12 +67,8 @@ func Run(ctx context.Context, o *Options) (*Result, error) {
 // withDefaults returns a copy in which what may be left out is filled in.
 func (o *Options) withDefaults() *Options {
 	c := *o
-	if c.Locker == nil {
-		c.Locker = journal.KernelLock{}
-	}
-	if c.Running == nil {
-		c.Running = c.Locker
-	}
+	c.Locker = cmp.Or[journal.Locker](c.Locker, journal.KernelLock{})
+	c.Running = cmp.Or[journal.Peeker](c.Running, c.Locker)
 	c.Simulate = true
 	if c.NewObserver == nil {
 		c.NewObserver = func(context.Context) plan.Observer { return c.Observer }

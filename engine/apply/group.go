@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
@@ -149,13 +150,11 @@ func (r *run) disturbed(members []*member, known int) bool {
 	if len(r.begun) == known {
 		return false
 	}
-	changes := changesOf(r.begun[known:])
-	for _, m := range members {
-		if changes.Disturb(m.step) {
-			return true
-		}
+	var changes plan.Changes
+	for _, s := range r.begun[known:] {
+		changes.Add(s)
 	}
-	return false
+	return slices.ContainsFunc(members, func(m *member) bool { return changes.Disturb(m.step) })
 }
 
 func (r *run) itemOf(m *member) drift.Item {

@@ -123,11 +123,3 @@ func presentState(now *plan.Step) string {
 	}
 	return "now: " + now.Decision.Reason.Text
 }
-
-func changesOf(steps []*plan.Step) *plan.Changes {
-	c := &plan.Changes{}
-	for _, s := range steps {
-		c.Add(s)
-	}
-	return c
-}

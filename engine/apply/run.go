@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -164,9 +165,7 @@ func (r *run) touched() bool {
 
 // record keeps the first error of the journal. The caller holds mu, or is alone.
 func (r *run) record(err error) error {
-	if err != nil && r.broken == nil {
-		r.broken = err
-	}
+	r.broken = cmp.Or(r.broken, err)
 	return err
 }
 

@@ -6,6 +6,7 @@ package doctor
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -50,11 +51,7 @@ func Examine(ctx context.Context, m Machine) []Finding {
 		wait.Go(func() { found[i] = examine(ctx, m) })
 	}
 	wait.Wait()
-	all := []Finding{}
-	for _, f := range found {
-		all = append(all, f...)
-	}
-	return all
+	return append([]Finding{}, slices.Concat(found...)...)
 }
 
 // output returns what a command printed, and "" if it could not run.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"gyrum.ai/engine/internal/lazy"
+	"maps"
 	"slices"
 
 	"gyrum.ai/engine/drift"
@@ -72,11 +73,7 @@ func planFields(binds []string, observed json.RawMessage) (json.RawMessage, erro
 	if record == nil {
 		return OrNull(nil), nil
 	}
-	for name := range record {
-		if !slices.Contains(binds, name) {
-			delete(record, name)
-		}
-	}
+	maps.DeleteFunc(record, func(name string, _ json.RawMessage) bool { return !slices.Contains(binds, name) })
 	return canonical.Marshal(record)
 }
 
@@ -122,11 +119,7 @@ func ChangeDigests(types []drift.Type, items []drift.Item) (each map[string]stri
 		if it, err = Portable(it); err != nil {
 			return nil, "", err
 		}
-		var binds []string
-		if i := slices.IndexFunc(types, func(t drift.Type) bool { return t.Name == it.Resource.Type }); i >= 0 {
-			binds = types[i].Binds
-		}
-		observed, err := planFields(binds, it.Observed)
+		observed, err := planFields((&Options{Types: types}).Type(it.Resource.Type).Binds, it.Observed)
 		if err != nil {
 			return nil, "", fmt.Errorf("%s: observed: %w", it.Resource.ID, err)
 		}

@@ -22,11 +22,7 @@ func (f *Failures) Add(s *Step, cause string) {
 	if f.byName == nil {
 		f.byName, f.byRole = map[string]string{}, map[string]string{}
 	}
-	first := func(m map[string]string, key string) {
-		if m[key] == "" {
-			m[key] = cause
-		}
-	}
+	first := func(m map[string]string, key string) { m[key] = cmp.Or(m[key], cause) }
 	first(f.byName, s.Resource.ID)
 	for _, p := range []string{s.footprint.path, s.footprint.creates} {
 		if p != "" && s.footprint.present { // what stays although it should go stands in nobody's way

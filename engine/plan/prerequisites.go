@@ -73,11 +73,7 @@ func newProviders() *providers {
 
 func (p *providers) add(s *Step) {
 	f := s.footprint
-	first := func(m map[string]*Step, key string) {
-		if m[key] == nil {
-			m[key] = s
-		}
-	}
+	first := func(m map[string]*Step, key string) { m[key] = cmp.Or(m[key], s) }
 	if f.kind == drift.Directory || f.target != "" {
 		first(p.directories, f.path)
 		first(p.directories, s.realPath) // the plugins report what is missing by that name
@@ -236,10 +232,7 @@ func needName(need drift.Need) string {
 
 // NeedText returns the text that blocks an action whose need nothing meets.
 func NeedText(need drift.Need) string {
-	if need.Text != "" {
-		return need.Text
-	}
-	return fmt.Sprintf("%s does not exist; declare what provides it before this item", needName(need))
+	return cmp.Or(need.Text, needName(need)+" does not exist; declare what provides it before this item")
 }
 
 // ExpectedFrom names the step that was expected to bring what is still missing, as the end of an error text.

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 
 	"gyrum.ai/engine/journal"
@@ -19,8 +20,9 @@ func (o *Options) ReadPrior() PriorState {
 	if err != nil {
 		return PriorState{Unknown: err}
 	}
+	running := cmp.Or[journal.Peeker](o.Running, journal.KernelLock{})
 	// While an apply runs, its open intent is no interrupted action.
-	if len(state.Interrupted) > 0 && errors.Is(o.running().Peek(o.LockPath()), journal.ErrLocked) {
+	if len(state.Interrupted) > 0 && errors.Is(running.Peek(o.LockPath()), journal.ErrLocked) {
 		state.Interrupted = nil
 	}
 	return PriorState{State: state}
@@ -31,11 +33,4 @@ func (o *Options) prior() PriorState {
 		return o.Prior()
 	}
 	return o.ReadPrior()
-}
-
-func (o *Options) running() journal.Peeker {
-	if o.Running == nil {
-		return journal.KernelLock{}
-	}
-	return o.Running
 }

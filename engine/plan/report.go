@@ -28,13 +28,9 @@ func (o *Options) report(p *Plan, types []string, started time.Time) (*drift.Rep
 		r.Plugins = append(r.Plugins, drift.Plugin{Type: name, Digest: o.Type(name).Observe})
 	}
 	o.bindModules(r.Items)
-	type digest struct {
-		all string
-		err error
-	}
-	changes := inBackground(func() digest {
-		_, all, err := ChangeDigests(o.Types, r.Items)
-		return digest{all, err}
+	digested := inBackground(func() (err error) {
+		_, r.ChangeDigest, err = ChangeDigests(o.Types, r.Items)
+		return err
 	})
 	if errors.Is(p.Prior.Unknown, journal.ErrNewer) {
 		r.NoPlanHash = fmt.Sprintf("no plan hash: %v", p.Prior.Unknown)
@@ -43,11 +39,9 @@ func (o *Options) report(p *Plan, types []string, started time.Time) (*drift.Rep
 	} else if r.PlanHash, err = o.hash(p.Prior, types, r.Items); err != nil {
 		return nil, fmt.Errorf("plan hash: %w", err)
 	}
-	found := <-changes
-	if found.err != nil {
-		return nil, fmt.Errorf("change digest: %w", found.err)
+	if err := <-digested; err != nil {
+		return nil, fmt.Errorf("change digest: %w", err)
 	}
-	r.ChangeDigest = found.all
 	r.Count(len(p.Checked))
 	r.FinishedAt = o.End(started)
 	return r, nil

@@ -75,22 +75,14 @@ func (s Selection) pick(t Target) ([]drift.Resource, error) {
 			return nil, &SelectionError{"--ignore", i.Resource, t.Host}
 		}
 	}
-	var kept []drift.Resource
 	keeps := s.Keeper()
-	for _, r := range t.Resources {
-		if keeps(r) {
-			kept = append(kept, r)
-		}
-	}
-	return kept, nil
+	return slices.DeleteFunc(slices.Clone(t.Resources), func(r drift.Resource) bool { return !keeps(r) }), nil
 }
 
 // canonical returns both lists sorted and without duplicates, as they enter the plan hash.
 func (s Selection) canonical() map[string][]string {
 	tidy := func(terms []string) []string {
-		terms = append([]string{}, terms...) // an empty list, not null
-		slices.Sort(terms)
-		return slices.Compact(terms)
+		return sortedSet(append([]string{}, terms...)) // an empty list, not null
 	}
 	lists := map[string][]string{"only": tidy(s.Only), "skip": tidy(s.Skip)}
 	for _, i := range s.Ignore {

@@ -185,6 +185,6 @@ func (s *Step) warnNotConverging(why string) { s.remark("this will not converge:
 // remark notes something on an action, once. A resource without an action has no item that could carry a note.
 func (s *Step) remark(note string) {
 	if s.Acts() && !strings.Contains(s.note, note) {
-		s.addNote(note)
+		s.note = JoinNotes(s.note, note)
 	}
 }

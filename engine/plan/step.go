@@ -69,9 +69,6 @@ func (s *Step) reported() bool {
 	return s.Decision != nil || s.Observation.Unobservable != nil || s.samePath != ""
 }
 
-// addNote adds a note, once.
-func (s *Step) addNote(note string) { s.note = JoinNotes(s.note, note) }
-
 // item returns the step as a report shows it.
 func (s *Step) item(host string) drift.Item {
 	it := drift.Item{

@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/machine"
 	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/journal"
 )
 
@@ -345,14 +346,10 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 
 // unitFiles returns where the file of a unit can be. An instance has the file of its template.
 func unitFiles(name string) []string {
-	names := []string{name}
-	if at := strings.IndexByte(name, '@'); at >= 0 {
-		names = append(names, name[:at+1]+path.Ext(name))
-	}
 	var files []string
-	for _, name := range names {
-		for _, dir := range []string{"/etc", "/lib", "/usr/lib"} {
-			files = append(files, dir+"/systemd/system/"+name)
+	for _, d := range systemdpath.Definitions(name) {
+		if !d.DropIn {
+			files = append(files, "/etc/systemd/system/"+d.Name, "/lib/systemd/system/"+d.Name, "/usr/lib/systemd/system/"+d.Name)
 		}
 	}
 	return files

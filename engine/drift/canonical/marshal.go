@@ -113,12 +113,7 @@ func appendStruct(dst []byte, v reflect.Value) ([]byte, error) {
 	dst = append(dst, '{')
 	last := ""
 	for _, f := range fieldsOf(v.Type()) {
-		var fv reflect.Value
-		if len(f.index) == 1 {
-			fv = v.Field(f.index[0])
-		} else {
-			fv = v.FieldByIndex(f.index)
-		}
+		fv := v.FieldByIndex(f.index)
 		if f.omitEmpty && isEmpty(fv) || f.omitZero && fv.IsZero() {
 			continue
 		}

@@ -97,9 +97,9 @@ func scanValue(in []byte, at, depth int) (end int, ok bool) {
 	}
 	switch c := in[at]; {
 	case c == '{':
-		return scanObject(in, at, depth)
+		return scanElements(in, at, depth, '}')
 	case c == '[':
-		return scanArray(in, at, depth)
+		return scanElements(in, at, depth, ']')
 	case c == '"':
 		return scanString(in, at)
 	case c == '-' || c >= '0' && c <= '9':
@@ -113,15 +113,21 @@ func scanValue(in []byte, at, depth int) (end int, ok bool) {
 	return at, false
 }
 
-func scanObject(in []byte, at, depth int) (end int, ok bool) {
-	if at++; at < len(in) && in[at] == '}' {
+// scanElements scans an object or an array, depending on its closing bracket.
+func scanElements(in []byte, at, depth int, closing byte) (end int, ok bool) {
+	if at++; at < len(in) && in[at] == closing {
 		return at + 1, true
 	}
 	for last := []byte(nil); at < len(in); at++ {
-		if last, _, at, ok = scanMember(in, at, depth, last); !ok || at >= len(in) {
+		if closing == '}' {
+			last, _, at, ok = scanMember(in, at, depth, last)
+		} else {
+			at, ok = scanValue(in, at, depth+1)
+		}
+		if !ok || at >= len(in) {
 			return at, false
 		}
-		if in[at] == '}' {
+		if in[at] == closing {
 			return at + 1, true
 		}
 		if in[at] != ',' {
@@ -152,24 +158,6 @@ func scanMember(in []byte, at, depth int, last []byte) (name []byte, value, end 
 	}
 	end, ok = scanValue(in, at+2, depth+1)
 	return name, at + 2, end, ok
-}
-
-func scanArray(in []byte, at, depth int) (end int, ok bool) {
-	if at++; at < len(in) && in[at] == ']' {
-		return at + 1, true
-	}
-	for ; at < len(in); at++ {
-		if at, ok = scanValue(in, at, depth+1); !ok || at >= len(in) {
-			return at, false
-		}
-		if in[at] == ']' {
-			return at + 1, true
-		}
-		if in[at] != ',' {
-			return at, false
-		}
-	}
-	return at, false
 }
 
 func scanString(in []byte, at int) (end int, ok bool) {
