@@ -238,7 +238,8 @@ func (h *hub) serve(ctx context.Context) error {
 	go h.watch(ctx, stop)
 	check := func(host string) { _ = h.broker.Tell(message.CheckPrefix + message.Token(host)) } // it is repeated until the host answers
 
-	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, Check: check, Revoke: h.broker.Revoke, Gate: h.gate(), Log: say}) // hosts also look by themselves
+	tellHost := func(host string) { _ = h.broker.Tell(message.NewsPrefix + message.Token(host)) }
+	go h.fleet.Advance(ctx, fleet.Watch{Store: h.store, Tell: func() { _ = h.broker.Tell(message.NewsAll) }, TellHost: tellHost, Check: check, Revoke: h.broker.Revoke, Gate: h.gate(), Log: say}) // hosts also look by themselves
 	go h.reloadCertificate(ctx)
 	if h.sender != nil {
 		go h.sender.Run(ctx)

@@ -28,6 +28,9 @@ func (r Record) Advance(v *Valid, now time.Time, hosts []Progress) (next Record,
 		if v.Wave(h.Host) > r.Wave {
 			continue
 		}
+		if h.Down && h.Result == Failed { // whatever MaxFailures allows
+			return stop("%s did not return", h.Host)
+		}
 		count[h.Result]++
 		soaking = soaking || h.Result == Good && h.Unverified
 		if h.Result == Good && h.Since.After(last) {
@@ -46,7 +49,7 @@ func (r Record) Advance(v *Valid, now time.Time, hosts []Progress) (next Record,
 	case now.After(deadline):
 		return stop("the approval has expired")
 	case r.State != Running || toBegin || count[Began] > 0:
-		return r, false
+		return r.admit(v, hosts)
 	case lost > v.MaxFailures: // a refusal does no harm, so the rest of its wave was allowed to finish
 		return stop("%s refused the change or failed (limit: %d)", hostCount(lost), v.MaxFailures)
 	case soaking:

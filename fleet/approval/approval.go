@@ -61,6 +61,8 @@ type Text struct {
 	UndoOnFailure bool `json:"undo_on_failure,omitempty"`
 	// Pools has the StateDigest of each pool whose new members may apply that state once the rollout is done.
 	Pools map[string]string `json:"pools,omitempty"`
+	// Patch is set if the hosts upgrade packages. Changes then has the PatchDigest of their versions.
+	Patch *Patch `json:"patch,omitempty"`
 	// NotAfter is when the approval ends, also for hosts that have not begun.
 	NotAfter time.Time `json:"not_after"`
 	// At is when it was signed. Only that differs if several people sign the same approval.
@@ -83,7 +85,7 @@ type Signed struct {
 
 // Sign signs the text. The key says who signs it.
 func (t Text) Sign(at time.Time, sign func(text []byte) ([]byte, error)) (Signed, error) {
-	t.Schema, t.At = Schema, at.UTC().Truncate(time.Second)
+	t.Schema, t.At = t.schema(), at.UTC().Truncate(time.Second)
 	if err := t.check(); err != nil {
 		return Signed{}, err
 	}
@@ -100,7 +102,7 @@ func (t *Text) check() error {
 	f, err := filter.Parse(t.Hosts)
 	soak, wrong := time.ParseDuration(t.Soak)
 	switch {
-	case t.Schema != Schema:
+	case t.Schema != t.schema():
 		return fmt.Errorf("the approval has the format %s, which this gyrum does not know; upgrade gyrum", t.Schema)
 	case err != nil:
 		return fmt.Errorf("hosts: %w", err)
@@ -117,7 +119,7 @@ func (t *Text) check() error {
 	case len(t.Changes) == 0 || t.MaxFailures < 0:
 		return errors.New("the approval is not complete")
 	}
-	return nil
+	return t.checkPatch()
 }
 
 // isID reports whether a text is a ULID.

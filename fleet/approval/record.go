@@ -3,6 +3,7 @@ package approval
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"gyrum.ai/fleet/filter"
@@ -31,6 +32,8 @@ type Record struct {
 	State  State    `json:"state"`
 	// Wave is the last wave that may begin.
 	Wave int `json:"wave"`
+	// Admitted has the hosts that may patch now. It only narrows what Wave allows.
+	Admitted []string `json:"admitted,omitempty"`
 	// Since is when the state or the wave last changed.
 	Since time.Time `json:"since"`
 	// Note says who has stopped the rollout, or why it has stopped.
@@ -111,6 +114,8 @@ func Decide(r *Record, s Site) Decision {
 		return Decision{Why: "other hosts change first", Again: begins}
 	}
 	switch {
+	case v.Patch != nil && !slices.Contains(r.Admitted, s.Host.Name):
+		return Decision{Why: "other hosts are being patched", Again: s.Now.Add(time.Minute)}
 	case s.Change == "":
 		return Decision{NeedsPlan: true}
 	case s.Change == NothingToDo:
@@ -152,7 +157,7 @@ type Progress struct {
 	Host   string    `json:"host"`
 	Result Result    `json:"result"`
 	Since  time.Time `json:"since"`
-	// Why explains a failure or a refusal.
+	// Why explains a failure or a refusal. After a good patch, it says whether the host rebooted and what is left to do.
 	Why string `json:"why,omitempty"`
 	// Log has the last journal lines of the unit that caused a failure.
 	Log string `json:"log,omitempty"`
@@ -160,6 +165,8 @@ type Progress struct {
 	Changed bool `json:"changed,omitempty"`
 	// Unverified is set for a good host until the hub has a check and a health result from after its soak, and while it is silent.
 	Unverified bool `json:"unverified,omitempty"`
+	// Down is set for a host that has fallen silent since it was admitted to a patch.
+	Down bool `json:"down,omitempty"`
 }
 
 // Ended reports whether the rollout is done or stopped. Both are final.

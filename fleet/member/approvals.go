@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/fleet/approval"
@@ -49,6 +50,8 @@ type use struct {
 	OnFailure *restoration `json:"on_failure,omitempty"`
 	// Previous is an earlier run under the same approval.
 	Previous string `json:"previous,omitempty"`
+	// Patch is set if the approval is for a patch.
+	Patch *patching `json:"patch,omitempty"`
 }
 
 // used returns the approvals that this host has used or refused.
@@ -175,7 +178,7 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 		return 0, err
 	}
 	job, err := m.job(ctx, valid, used)
-	if err != nil && valid.Undo != "" { // no check would show why the host does not begin
+	if err != nil && (valid.Undo != "" || valid.Patch != nil && !errors.Is(err, journal.ErrLocked)) { // no check would show why the host does not begin
 		return m.settle(id, approval.Decision{Why: err.Error(), Refused: true, Again: site.Now.Add(soon)})
 	}
 	if err != nil {
@@ -202,6 +205,7 @@ func (m *Member) consider(ctx context.Context, link Link, id string) (again time
 	}
 	before.findings = append(before.findings, job.known...)
 	u := begun(valid, job.planned, before)
+	u.Patch = job.patch
 	if valid.UndoOnFailure {
 		u.OnFailure = &restoration{People: valid.People, Files: m.installedFiles()}
 	}
@@ -239,12 +243,16 @@ type job struct {
 	planned *drift.Report
 	// known has health findings that may return without counting as a failure.
 	known []string
+	patch *patching
 	start func() error
 }
 
 func (m *Member) job(ctx context.Context, valid *approval.Valid, used []use) (*job, error) {
 	if valid.Undo != "" {
 		return m.undoJob(ctx, valid, used)
+	}
+	if valid.Patch != nil {
+		return m.patchJob(ctx, valid)
 	}
 	selection := plan.Selection{Only: valid.Only, Skip: valid.Skip}
 	report, err := m.Plan(ctx, selection)

@@ -79,6 +79,9 @@ type Config struct {
 	// PlanCatalog and ApplyCatalog are like Plan and Apply for the whole catalog in another directory. Members of a pool need them.
 	PlanCatalog  func(ctx context.Context, dir string) (*drift.Report, error)
 	ApplyCatalog func(ctx context.Context, dir, planHash, approval string, by []string) error
+	// Patcher patches the host, and Updates returns its patch level. Both may be nil.
+	Patcher *Patcher
+	Updates func(ctx context.Context) *drift.Updates
 	// Applying reports whether an apply runs on the host.
 	Applying func() bool
 	// Examine returns what does not work on the host. It may be nil.
@@ -195,7 +198,8 @@ func (m *Member) awake() {
 const maxChecks = 100
 
 func (m *Member) event(e pipe.Event) {
-	if e.Message != nil && string(e.Message.Body) != message.FromHub && !strings.HasPrefix(string(e.Message.Body), message.PlanUndo) {
+	if e.Message != nil && string(e.Message.Body) != message.FromHub && !strings.HasPrefix(string(e.Message.Body), message.PlanUndo) &&
+		!strings.HasPrefix(string(e.Message.Body), message.PlanPatch) {
 		return
 	}
 	m.happened(func(n *news) {

@@ -138,12 +138,12 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	if err != nil {
 		return err
 	}
-	health := m.reportedHealth()
+	health, updates := m.reportedHealth(), m.updates(ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	next := m.last
 	next.Number++
-	r := message.Report{Host: m.Host, Number: next.Number, At: time.Now().UTC(), Gyrum: m.Version, Protocol: message.ProtocolUndo, Machine: m.Machine, Health: health, Status: known, Problem: m.last.Problem}
+	r := message.Report{Host: m.Host, Number: next.Number, At: time.Now().UTC(), Gyrum: m.Version, Protocol: message.ProtocolPatch, Machine: m.Machine, Health: health, Status: known, Problem: m.last.Problem}
 	if r.Changes, r.Change, err = plan.ChangeDigests(engine.Types(e.Plugins()), items); err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		m.awake()
 	}
 	r.Approvals, r.ApplyError, r.Ciphertexts = answers, next.ApplyError, map[string]string{}
-	r.Resources = map[string][]string{}
+	r.Updates, r.Resources = updates, map[string][]string{}
 	for _, res := range e.Target().Resources {
 		r.Resources[res.Role] = append(r.Resources[res.Role], res.ID)
 		maps.Copy(r.Ciphertexts, res.Ciphertexts)

@@ -110,6 +110,10 @@ func (m *Member) session(ctx context.Context) error {
 				n.read, n.reported, n.beat = n.read || connected, n.reported || connected, n.beat || connected
 			}
 			for _, c := range n.checks {
+				if strings.HasPrefix(string(c.Body), message.PlanPatch) {
+					m.previewPatch(ctx, link, c)
+					continue
+				}
 				if string(c.Body) != message.FromHub {
 					m.previewUndo(ctx, link, c)
 					continue

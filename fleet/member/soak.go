@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -53,13 +52,8 @@ func (u *use) active(now time.Time) bool {
 
 // unhealthy returns what has stopped working since before the apply, or "".
 func (u *use) unhealthy(h health) string {
-	counters := regexp.MustCompile(`\d+ (times?|%)`) // they grow while the finding stays the same
-	for _, what := range h.findings {
-		if u.passedProbe(what) || !slices.ContainsFunc(u.Before, func(old string) bool {
-			return counters.ReplaceAllString(old, "") == counters.ReplaceAllString(what, "")
-		}) {
-			return "since the apply: " + what
-		}
+	if what := approval.NewFinding(slices.DeleteFunc(slices.Clone(u.Before), u.passedProbe), h.findings); what != "" {
+		return "since the apply: " + what
 	}
 	for _, id := range slices.Sorted(maps.Keys(h.restarts)) {
 		before := u.Restarts[id]
@@ -77,15 +71,18 @@ func (u *use) unhealthy(h health) string {
 }
 
 // passedProbe reports whether a finding is about a health probe that passed in the apply. That it failed before, as the probe of every new
-// service does, is then no excuse.
+// service does, is then no excuse. A patch must pass all probes.
 func (u *use) passedProbe(finding string) bool {
 	unit, is := strings.CutSuffix(finding, doctor.FailsProbe)
-	return is && u.Undoes == "" && u.Result == string(approval.Good) &&
+	return is && u.Patch != nil || is && u.Undoes == "" && u.Result == string(approval.Good) &&
 		slices.ContainsFunc(u.Resources, func(id string) bool { return strings.HasSuffix(id, ":"+unit) })
 }
 
 // drifted describes the first resource of the apply that is not as declared, or returns "".
 func (u *use) drifted(items []drift.Item) string {
+	if u.Patch != nil { // an upgrade or a reboot can affect any resource
+		return approval.NewDrift(u.Patch.Drift, items)
+	}
 	for _, it := range items {
 		if it.Severity != drift.SeverityWarn && slices.Contains(u.Resources, it.Resource.ID) {
 			return it.Resource.ID + " differs again: " + cmp.Or(it.Blocked, it.Reason.Text)
@@ -133,7 +130,18 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 				items = itemsOf(plan)
 			}
 		}
+		if u.Patch != nil && catalog != u.Catalog && (u.Ongoing || !u.Verified.IsZero()) {
+			items = nil // what a later catalog wants says nothing about the patch
+		}
 		switch {
+		case u.Result == string(approval.Began) && u.Patch != nil:
+			problem := cmp.Or(u.unhealthy(h), u.drifted(items))
+			if unknown != nil {
+				problem = unknown.Error()
+			}
+			if ctx.Err() == nil { // the patch may be restarting the agent
+				m.finishPatch(ctx, u, problem, recorded)
+			}
 		case u.Result == string(approval.Began): // items may be older than the apply, so only later checks count
 			if err := m.finish(u, h); err != nil {
 				return err
@@ -281,6 +289,9 @@ func (m *Member) nextProbe() (wait time.Duration) {
 			continue
 		}
 		wait = min(cmp.Or(wait, maxProbe), max(u.Soak/4, minProbe))
+		if u.Patch != nil && u.Result == string(approval.Began) { // other hosts wait for this one
+			wait = min(wait, minProbe)
+		}
 		if left := time.Until(u.SoakEnds); left > 0 {
 			wait = min(wait, left)
 		}
@@ -294,7 +305,7 @@ func (m *Member) needsCheck(ctx context.Context) bool {
 	now := time.Now()
 	return !m.Applying() && slices.ContainsFunc(used, func(u use) bool {
 		if !u.watched(now) {
-			return u.Result == string(approval.Began) || u.restoring()
+			return u.Result == string(approval.Began) && !m.patchWaits(&u) || u.restoring()
 		}
 		if u.Verified.IsZero() && !now.Before(u.SoakEnds) {
 			return true

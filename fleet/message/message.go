@@ -122,6 +122,8 @@ type Report struct {
 	Machine Machine `json:"machine"`
 	// Health is nil if the host does not report it.
 	Health *Health `json:"health,omitempty"`
+	// Updates is nil if the host does not report them.
+	Updates *drift.Updates `json:"updates,omitempty"`
 	// Protocol says which rules the host enforces. See ProtocolPolicy.
 	Protocol int `json:"protocol,omitempty"`
 	// Status has what differs, and since when. It is nil before the first check.

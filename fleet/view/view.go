@@ -154,6 +154,10 @@ type Host struct {
 	Behind bool `json:"behind,omitempty"`
 	// CanUndo is set if the host's gyrum can undo rollouts.
 	CanUndo bool `json:"can_undo,omitempty"`
+	// CanPatch is set if the host's gyrum can patch in a rollout.
+	CanPatch bool `json:"can_patch,omitempty"`
+	// Updates is nil if the host is silent or does not report them. Only the host's report lists the packages.
+	Updates *drift.Updates `json:"updates,omitempty"`
 	// Outdated is set if the host's gyrum is too old to enforce the signing policy and all rollout rules.
 	Outdated bool `json:"outdated,omitempty"`
 	// Paused says why nothing can be applied on the host now.

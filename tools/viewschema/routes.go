@@ -74,6 +74,7 @@ var routes = []route{
 	{"POST /infra/hosts/{host}/check", view.Approver, "Ask one host for a check, and wait until it accepts", nil, empty},
 	{"POST /infra/approvals", view.Approver, "Submit a signed approval", approval.Signed{}, approval.Record{}},
 	{"POST /infra/rollouts/{id}/stop", view.Approver, "Stop a rollout", nil, approval.Record{}},
+	{"POST /infra/hosts/{host}/patch-plan", view.Approver, "Ask a host to refresh its package lists and plan a patch", view.PatchQuery{}, view.PatchPlan{}},
 	{"POST /infra/rollouts/{id}/undo/{host}", view.Approver, "Ask a host what undoing a rollout would change", nil, view.UndoPlan{}},
 	{"GET /infra/pools/{pool}", view.Approver, "The published and the approved catalog of a pool", nil, view.PoolStates{}},
 	{"DELETE /infra/pools/{pool}/invites", view.Admin, "Revoke the invitations of a pool", nil, empty},

@@ -23,6 +23,8 @@ type Watch struct {
 	// Tell tells the hosts that there is something to read, and Check asks one of them for a check.
 	Tell  func()
 	Check func(host string)
+	// TellHost is Tell for one host.
+	TellHost func(host string)
 	// Revoke ends the connections of a host's key.
 	Revoke func(ctx context.Context, key string) error
 	// Gate is asked before each wave but the first. It stops the rollout with an error. It may be nil.
@@ -109,6 +111,9 @@ func (f *Fleet) advance(ctx context.Context, w *Watch, r *Rollout) error {
 	next, changed := r.Record.Advance(r.Valid, now, hosts)
 	if !changed {
 		return nil
+	}
+	if next.Wave == r.Record.Wave && !next.Ended() {
+		return w.admit(ctx, r, next)
 	}
 	if next.Wave > r.Record.Wave && w.Gate != nil {
 		run, err := w.gate(ctx, r.ID, next.Wave+1)

@@ -67,12 +67,14 @@ type Found struct {
 	Ciphertexts map[string]string
 	// Health is one of the values of view.Host.Health, and Finding the first problem.
 	Health, Finding string
+	Updates         *drift.Updates
 }
 
 func foundIn(r *message.Report, sequence uint64) *Found {
 	f := &Found{Sequence: sequence, Number: r.Number, At: r.At, Gyrum: short(r.Gyrum), Protocol: r.Protocol, OS: short(r.Machine.OS), Problem: short(r.Problem), Paused: short(r.Paused), Approvals: r.Approvals}
 	f.Failure, f.Obstacle, f.Ciphertexts = short(failureIn(r)), short(obstacleIn(r)), r.Ciphertexts
 	f.Health, f.Finding = healthIn(r)
+	f.Updates = updatesIn(r)
 	if s := r.Status; s != nil {
 		f.Apply, f.Ignored = s.Apply, s.Ignored
 	}
@@ -162,6 +164,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	row.Paused, row.Gyrum, row.OS, row.Revision, row.Digest, row.Reported = r.Paused, r.Gyrum, r.OS, r.Revision, r.Digest, later(r.At, h.checked)
 	row.Behind = h.Release != nil && r.Digest != h.Digest
 	row.CanUndo = r.Protocol >= message.ProtocolUndo
+	row.CanPatch = r.Protocol >= message.ProtocolPatch
 	row.Outdated = r.Protocol < message.ProtocolPolicy
 	if !r.Failed.IsZero() && row.Since.IsZero() {
 		row.Since = r.Failed
@@ -187,6 +190,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	}
 	if row.State != filter.Silent && row.Stale == "" {
 		row.Sync, row.Health, row.Finding = h.sync(), r.Health, r.Finding
+		row.Updates = r.Updates
 	}
 	row.Note = cmp.Or(row.Note, r.Problem, row.Stale, r.Failure, r.Obstacle, r.Paused)
 	return row

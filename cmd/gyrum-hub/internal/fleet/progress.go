@@ -100,6 +100,7 @@ func (f *Fleet) progress(r *Rollout, h *Host, now time.Time) approval.Progress {
 	if r.Record.Ended() || !r.hasTurn(h) || p.Result.Final() && p.Result != approval.Good {
 		return p
 	}
+	p.Down = r.Patch != nil && answered && silent
 	soakEnds := p.Since.Add(r.SoakTime()) // until then, a host may be rebooting
 	with := func(result approval.Result, why string) approval.Progress {
 		p.Result, p.Why, p.Unverified = result, short(why), false
@@ -108,13 +109,17 @@ func (f *Fleet) progress(r *Rollout, h *Host, now time.Time) approval.Progress {
 	switch {
 	case h.Found == nil:
 		return with(approval.Failed, "the host was removed from the fleet")
+	case r.Patch != nil && !answered && h.Found.Protocol < message.ProtocolPatch:
+		return with(approval.Refused, "its gyrum is too old to patch; upgrade it")
+	case r.Patch != nil && !p.Result.Final() && silent && slices.Contains(r.Record.Admitted, h.Name):
+		return f.patchProgress(r, h, p, now)
 	case p.Result == approval.Gone && h.Pool() != "" && h.silent(r.Begins(r.waveOf(h.Name)), f): // so the change cannot be the cause
 		return with(approval.Skipped, "the host left its pool before its turn")
 	case now.After(soakEnds) && f.unheard(h, now.Add(-reconnects)):
 		return with(approval.Failed, "the host stopped reporting")
 	case p.Result == approval.Pending && !r.matches(h):
 		return with(approval.Refused, "the host no longer matches "+r.Hosts)
-	case p.Result == approval.Pending && r.Undo == "" && h.change(r) == "" && h.upToDate():
+	case p.Result == approval.Pending && r.Undo == "" && r.Patch == nil && h.change(r) == "" && h.upToDate():
 		if why := cmp.Or(h.Found.Problem, h.drifted(r)); why != "" {
 			return with(approval.Refused, why)
 		}

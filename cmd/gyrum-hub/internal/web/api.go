@@ -317,6 +317,7 @@ func (s *Server) routes() *router {
 	mux.HandleFunc("POST /infra/hosts/{host}/check", api(s, view.Approver, s.check))
 	mux.HandleFunc("POST /infra/check", api(s, view.Approver, s.checkAll))
 	mux.HandleFunc("POST /infra/approvals", api(s, view.Approver, s.approve))
+	mux.HandleFunc("POST /infra/hosts/{host}/patch-plan", api(s, view.Approver, s.planPatch))
 	mux.HandleFunc("POST /infra/rollouts/{id}/undo/{host}", api(s, view.Approver, s.planUndo))
 	mux.HandleFunc("GET /infra/pools/{pool}", api(s, view.Approver, s.poolStates))
 	mux.HandleFunc("DELETE /infra/pools/{pool}/invites", api(s, view.Admin, s.revokeInvitations))

@@ -130,8 +130,12 @@ func (s *Server) currentRollouts(v *view.Fleet, who *view.Session) (current []*r
 			troubled[h.Name] = true
 		}
 	}
+	newestPatch := true
 	for _, ro := range s.Fleet.Rollouts() { // only the newest rollout of a change or a host counts
 		unresolved := false
+		if ro.Patch != nil && newestPatch {
+			newestPatch, unresolved = false, unpatched(v, s.Fleet.Progress(ro, time.Now()))
+		}
 		for _, what := range ro.What {
 			unresolved = unresolved || pending[what.Digest]
 			delete(pending, what.Digest)

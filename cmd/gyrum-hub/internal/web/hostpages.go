@@ -91,10 +91,11 @@ func (s *Server) states(q string, found *view.Fleet) []stateLink {
 
 // Rows returns all selected hosts as a table.
 func (p *hostsPage) Rows() [][]string {
-	rows := [][]string{{"host", "state", "since", "seen", "differs", "blocked", "roles", "revision", "gyrum", "os", "note", "sync", "health"}}
+	rows := [][]string{{"host", "state", "since", "seen", "differs", "blocked", "roles", "revision", "gyrum", "os", "note", "sync", "health",
+		"updates", "security updates", "package lists", "reboot due"}}
 	for _, h := range p.Fleet.Hosts {
-		rows = append(rows, []string{h.Name, string(h.State), stamp(h.Since), stamp(h.Seen), strconv.Itoa(h.Differs), strconv.Itoa(h.Blocked),
-			strings.Join(h.Roles, " "), h.Revision, h.Gyrum, h.OS, h.Note, string(h.Sync), h.Health})
+		rows = append(rows, append([]string{h.Name, string(h.State), stamp(h.Since), stamp(h.Seen), strconv.Itoa(h.Differs), strconv.Itoa(h.Blocked),
+			strings.Join(h.Roles, " "), h.Revision, h.Gyrum, h.OS, h.Note, string(h.Sync), h.Health}, updateCells(h.Updates)...))
 	}
 	return rows
 }
@@ -112,6 +113,7 @@ type hostPage struct {
 	Ignored     []drift.Ignored
 	Timeline    timeline
 	Findings    []string
+	Packages    []drift.Update
 	Commits     []commit
 	LastApply   time.Time
 	ApplyFailed bool
@@ -164,6 +166,9 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 			}
 		}
 		p.Roles = byRole(report)
+		if report.Updates != nil {
+			p.Packages = report.Updates.Packages
+		}
 		if report.Health != nil && row.Health == view.Degraded {
 			p.Findings = report.Health.Findings
 		}

@@ -80,6 +80,7 @@ func (s *Server) measureFleet(m snapshot) {
 			problem(h.Name, view.Degraded).Set(1)
 		}
 	}
+	measureUpdates(m, v)
 	rollouts := m.gauge("rollouts", "Rollouts that are waiting, running, or failed and unresolved.", "state")
 	waiting, running, failed := rollouts("waiting"), rollouts("running"), rollouts("failed")
 	for _, r := range s.currentRollouts(v, nil) {

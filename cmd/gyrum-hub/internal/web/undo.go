@@ -42,6 +42,9 @@ func (s *Server) planUndo(r *http.Request, _ *view.Session, _ struct{}) (any, er
 
 // prepareRollout checks what a verified approval says about pools and other rollouts, and updates the pools.
 func (s *Server) prepareRollout(ctx context.Context, v *approval.Valid, record approval.Record) error {
+	if v.Patch != nil {
+		return s.refuseSecondPatch(v)
+	}
 	for name, digest := range v.Pools {
 		pool := s.Fleet.Pool(name)
 		if pool == nil || approval.StateDigest(name, pool.Files) != digest {

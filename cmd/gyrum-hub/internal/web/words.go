@@ -26,6 +26,7 @@ var functions = template.FuncMap{
 	},
 	"hostsIn": func(v *view.Fleet, state string) int { return v.States[filter.State(state)] }, "revision": shortRevision,
 	"stateSign": stateSign, "sign": sign, "tint": tint, "name": name, "summary": summary, "cause": cause,
+	"number":    func(n *int) int { return *n },
 	"rowid":     func(c *view.Change) string { return "change-" + c.Key },
 	"changeURL": func(c *view.Change) string { return "/infra/changes/" + c.Key },
 	"lines":     diffLines, "long": func(diff string) bool { return strings.Count(diff, "\n") > 500 }, "changed": changed,

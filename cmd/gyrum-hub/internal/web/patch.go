@@ -1,0 +1,118 @@
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/filter"
+	"gyrum.ai/fleet/message"
+	"gyrum.ai/fleet/view"
+)
+
+// planPatch asks a host what a patch would install.
+func (s *Server) planPatch(r *http.Request, _ *view.Session, q view.PatchQuery) (any, error) {
+	_, host, known := s.Fleet.Host(r.PathValue("host"), time.Now())
+	switch {
+	case !known:
+		return nil, refuse(http.StatusNotFound, "the hub does not know this host")
+	case host.State == filter.Silent || host.State == filter.New:
+		return view.PatchPlan{Error: host.State.Name()}, nil
+	case !host.CanPatch:
+		return view.PatchPlan{Error: "its gyrum is too old; upgrade it, or use gyrum ssh patch"}, nil
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), planTimeout)
+	defer cancel()
+	var plan view.PatchPlan
+	query, _ := json.Marshal(q)
+	raw, err := s.Ask(ctx, message.CheckPrefix+message.Token(host.Name), message.PlanPatch+string(query))
+	if err == nil {
+		err = json.Unmarshal(raw, &plan)
+	}
+	if err != nil {
+		plan = view.PatchPlan{Error: "no answer: " + err.Error()}
+	}
+	return plan, nil
+}
+
+// refuseSecondPatch returns an error if another running patch has one of the hosts. Together they would exceed MaxUnavailable.
+func (s *Server) refuseSecondPatch(v *approval.Valid) error {
+	for _, other := range s.Fleet.Rollouts() {
+		if other.Patch == nil || other.Record.State != approval.Running {
+			continue
+		}
+		for _, hosts := range v.Targets {
+			if i := slices.IndexFunc(hosts, func(host string) bool { return other.ChangeOf(host) != "" }); i >= 0 {
+				return refuse(http.StatusConflict, "rollout %s is already patching %s; wait for it, or run gyrum fleet stop %[1]s", other.ID, hosts[i])
+			}
+		}
+	}
+	return nil
+}
+
+// unpatched reports whether a host on which a patch has failed still has updates or needs a reboot.
+func unpatched(v *view.Fleet, hosts []approval.Progress) bool {
+	return slices.ContainsFunc(hosts, func(p approval.Progress) bool {
+		return p.Result == approval.Failed && slices.ContainsFunc(v.Hosts, func(h view.Host) bool {
+			u := h.Updates
+			return h.Name == p.Host && (u == nil || u.Pending == nil || *u.Pending > 0 || u.RebootDue != "")
+		})
+	})
+}
+
+// Notes groups the patched hosts by what they say besides their result.
+func (r *rolloutPart) Notes() (groups []trouble) {
+	for _, p := range r.Progress {
+		if p.Result != approval.Good || p.Why == "" {
+			continue
+		}
+		i := slices.IndexFunc(groups, func(t trouble) bool { return t.Why == p.Why })
+		if i < 0 {
+			i, groups = len(groups), append(groups, trouble{Why: p.Why})
+		}
+		groups[i].Hosts = append(groups[i].Hosts, p.Host)
+	}
+	return groups
+}
+
+// updateCells returns the CSV cells for a host's updates. What is unknown is empty.
+func updateCells(u *drift.Updates) []string {
+	if u == nil {
+		return make([]string, 4)
+	}
+	cells := []string{"", "", stamp(u.ListsAt), strconv.FormatBool(u.RebootDue != "")}
+	if u.Pending != nil {
+		cells[0], cells[1] = strconv.Itoa(*u.Pending), strconv.Itoa(*u.Security)
+	}
+	return cells
+}
+
+// measureUpdates adds the patch level of each host. What is unknown has no series.
+func measureUpdates(m snapshot, v *view.Fleet) {
+	m.gauge("hosts_updates_unknown", "Hosts whose pending updates are unknown.")().Set(float64(v.UpdateTotals().Unknown))
+	pending := m.gauge("host_updates_pending", "Pending package updates.", "host")
+	security := m.gauge("host_updates_security", "Pending security updates.", "host")
+	lists := m.gauge("host_package_lists_timestamp_seconds", "When the package lists were fetched.", "host")
+	reboot := m.gauge("host_reboot_due", "Whether a reboot is due.", "host")
+	for _, h := range v.Hosts {
+		u := h.Updates
+		if u == nil {
+			continue
+		}
+		if u.Pending != nil {
+			pending(h.Name).Set(float64(*u.Pending))
+			security(h.Name).Set(float64(*u.Security))
+		}
+		if !u.ListsAt.IsZero() {
+			lists(h.Name).Set(float64(u.ListsAt.Unix()))
+		}
+		if g := reboot(h.Name); u.RebootDue != "" {
+			g.Set(1)
+		}
+	}
+}
