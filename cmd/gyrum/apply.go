@@ -325,6 +325,9 @@ func (a *applyFlags) refuse(p *program) error {
 // plan.
 func (p *program) outcome(cmd *cobra.Command, e *engine.Engine, a *applyFlags, result *apply.Result, asked bool) error {
 	code := result.ExitCode()
+	if p.served != nil && result.After != nil {
+		p.served.reply.Patch = result.After.Patch
+	}
 	if result.Refused {
 		if !asked || p.flags.format.value == formatJSON {
 			p.printPlan(cmd, e, &a.selectionFlags, result.Plan)

@@ -20,7 +20,7 @@ func confirmer(p *program) journal.Confirmer {
 		c.User = u.Username
 	}
 	switch {
-	case p.served != nil:
+	case p.served != nil && c.Approval == "":
 		c.Via = "ssh"
 	case strings.HasSuffix(p.getenv("TRIGGER_UNIT"), ".timer"):
 		c.Via = "timer"

@@ -45,7 +45,8 @@ Filter terms select hosts. A host must match all of them:
 	}
 	f.add(cmd, p)
 	cmd.AddCommand(newFleetStatusCmd(p, f), newFleetPlanCmd(p, f), newFleetPublishCmd(p, f), newFleetInviteCmd(p, f), newFleetRemoveCmd(p, f), newFleetCheckCmd(p, f),
-		newFleetCosignCmd(p, f), newFleetApproveCmd(p, f), newFleetStopCmd(p, f), newFleetOpenCmd(p, f), newFleetUndoCmd(p, f), newFleetPromoteCmd(p, f))
+		newFleetCosignCmd(p, f), newFleetApproveCmd(p, f), newFleetStopCmd(p, f), newFleetOpenCmd(p, f), newFleetUndoCmd(p, f), newFleetPromoteCmd(p, f),
+		newFleetPatchCmd(p, f))
 	return cmd
 }
 

@@ -289,6 +289,8 @@ func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id st
 		return err
 	case a.undoOnFailure && !r.Text.UndoOnFailure:
 		return usage("--undo-on-failure is part of what the first approver signs; begin a new approval")
+	case r.Text.Patch != nil:
+		return p.patchToo(ctx, c, key, r, a)
 	case r.Text.Undo != "":
 		return p.undoToo(ctx, c, key, r, a)
 	}

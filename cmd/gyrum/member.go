@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
+	"gyrum.ai/engine/updates"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/member"
@@ -85,6 +86,8 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 			return agent.StartApply(ctx, p.flags.stateDir, planHash, plan.Selection{},
 				map[string]string{"GYRUM_CATALOG": dir, agent.ApprovalVariable: approval, agent.PeopleVariable: strings.Join(by, " ")})
 		},
+		Patcher:        newPatcher(c),
+		Updates:        new(updates.Reader).Read,
 		InstallSigners: agent.InstallSigners,
 		Applying: func() bool {
 			return errors.Is(journal.KernelLock{}.Peek(filepath.Join(p.flags.stateDir, journal.LockName)), journal.ErrLocked)

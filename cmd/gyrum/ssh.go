@@ -68,8 +68,8 @@ Exit codes are those of the local commands. An unreachable host is an error (1).
 	flags.StringVar(&f.programDir, "program-dir", remote.DefaultProgramDir, "`DIRECTORY` on the hosts for the uploaded program")
 	flags.IntVar(&f.forks, "forks", 10, "work on up to `N` hosts at the same time")
 	flags.DurationVar(&f.connectTimeout, "connect-timeout", 30*time.Second, "give up on a host that is silent for this `TIME`")
-	flags.DurationVar(&f.timeout, "timeout", 0, "give up on a host that has no result after this `TIME` (default 5m; 2h to apply, undo or rehearse)")
-	return parentCommand(cmd, append(newSSHRelayCmds(p, f), newSSHCheckCmd(p, f), newSSHApplyCmd(p, f), newSSHUndoCmd(p, f), newSSHAdoptCmd(p, f))...)
+	flags.DurationVar(&f.timeout, "timeout", 0, "give up on a host that has no result after this `TIME` (default 5m; 2h to apply, patch, undo or rehearse)")
+	return parentCommand(cmd, append(newSSHRelayCmds(p, f), newSSHCheckCmd(p, f), newSSHApplyCmd(p, f), newSSHUndoCmd(p, f), newSSHPatchCmd(p, f), newSSHAdoptCmd(p, f))...)
 }
 
 func (f *sshFlags) validate(stateDir string) error {
@@ -104,6 +104,8 @@ type controller struct {
 	catalog *engine.Catalog
 	commit  func() *catalog.Commit
 	hosts   []*sshHost
+	// reconnectTime replaces connectTimeout as the time in which a job's host may come back.
+	reconnectTime time.Duration
 	// reading guards the catalog and the key, and console the terminal and the outputs.
 	reading, console sync.Mutex
 	bar              *term.Progress

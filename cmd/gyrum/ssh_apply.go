@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,6 +26,9 @@ type sshRolloutFlags struct {
 	waves    []string
 	failures int
 	soak     time.Duration
+	// verify, if set, replaces the check after the soak.
+	verify func(*sshHost) bool
+	halted atomic.Bool
 }
 
 func (a *sshRolloutFlags) addWaves(cmd *cobra.Command) {
@@ -236,8 +240,11 @@ func (c *controller) rollOut(plan *sshPlan, a *sshRolloutFlags, change func(*ssh
 	if len(hosts) == 0 {
 		return c.finish(plan)
 	}
+	if a.verify == nil {
+		a.verify = c.stillInSync
+	}
 	c.begin(len(hosts), sshChangeTimeout)
-	failures := remote.Rollout{Waves: waves, Forks: c.forks, MaxFailures: a.failures, Soak: a.soak,
+	failures := remote.Rollout{Waves: waves, Forks: c.forks, MaxFailures: a.failures, Soak: a.soak, Halted: &a.halted,
 		Begin: func(i int) {
 			c.atConsole(func() { c.say("wave %d of %d: %s", i+1, len(waves), someNames(waves[i])) })
 		},
@@ -247,7 +254,7 @@ func (c *controller) rollOut(plan *sshPlan, a *sshRolloutFlags, change func(*ssh
 			c.printResult(hosts[name])
 			return hosts[name].result.Exit == drift.ExitOK
 		},
-		Verify: func(name string) bool { return c.stillInSync(hosts[name]) },
+		Verify: func(name string) bool { return a.verify(hosts[name]) },
 	}.Run(c.ctx)
 	c.bar.Pause()
 	left := slices.DeleteFunc(slices.Concat(waves...), func(name string) bool { return hosts[name].result != notStarted })

@@ -97,7 +97,8 @@ func (c *controller) call(h *sshHost, r remote.Request) *remote.Reply {
 		return remote.Failure(h.catalogError())
 	}
 	known := maps.Clone(h.target.Earlier)
-	reply, err := c.client.Run(c.ctx, &h.target, r, c.connectTimeout)
+	reply, err := c.client.Run(c.ctx, &h.target, r, cmp.Or(c.reconnectTime, c.connectTimeout))
+	h.lost = err != nil
 	if h.target.Uploaded > 0 && !r.Remove {
 		c.announceUpload.Do(func() {
 			c.atConsole(func() {

@@ -28,6 +28,8 @@ type sshHost struct {
 	undecrypted []string
 	// planned is the reply with the host's plan, and result the reply that decides its exit code.
 	planned, result *remote.Reply
+	// lost is set if the last call got no reply.
+	lost bool
 }
 
 // sshFilters are the filters of a command line, by what it takes to decide them.

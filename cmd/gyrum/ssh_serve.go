@@ -38,6 +38,8 @@ func (p *program) serveOrRun(ctx context.Context, args []string) int {
 		err = p.serveLogin(ctx, args[1])
 	case len(args) == 1 && args[0] == remote.JobArgument:
 		err = remote.ServeJob(ctx, serveRequest)
+	case len(args) == 2 && args[0] == patchOrderArgument:
+		err = p.servePatchOrder(ctx, args[1])
 	case len(args) > 1 && args[0] == secretsArgument:
 		if err = json.NewDecoder(p.in).Decode(&p.decrypted); err == nil {
 			return p.run(ctx, args[1:])
@@ -88,12 +90,15 @@ type served struct {
 func serveRequest(ctx context.Context, r *remote.Request, progress func(string)) *remote.Reply {
 	s := &served{request: r, progress: progress}
 	run := s.run
+	if r.Inspect {
+		run = s.inspect
+	}
 	switch r.Args[0] {
 	case "adopt":
 		run = s.adopt
 	case "confirm":
 		run = s.confirm
-	case "check", "status", "doctor": // a wrong destination must not report in the name of this host
+	case "check", "status", "doctor", "patch": // a wrong destination must not report in the name of this host
 		if last, err := journal.Load(stateFS(), r.StateDir); err == nil && !r.Rename && last.CheckHost(journal.Machine(stateFS()), r.Host) != nil {
 			return remote.Failure(fmt.Errorf("this destination is host %s, as its last apply recorded; correct the field ssh, or run gyrum ssh apply %s --rename", last.Host, r.Host))
 		}
@@ -122,7 +127,10 @@ func (s *served) run(ctx context.Context, catalog string) error {
 		}
 		return os.Getenv(name)
 	}}
-	args := append(slices.Clone(s.request.Args), "--host="+s.request.Host, "--state-dir="+s.request.StateDir)
+	args := append(slices.Clone(s.request.Args), "--state-dir="+s.request.StateDir)
+	if s.request.Host != "" {
+		args = append(args, "--host="+s.request.Host)
+	}
 	if catalog != "" {
 		args = append(args, "--catalog="+catalog)
 	}
@@ -175,7 +183,7 @@ func (p *program) replyWithPlan(ctx context.Context, e *engine.Engine, sel *sele
 	if p.served.request.ListLost {
 		reply.Lost = e.Lost(ctx, report)
 	}
-	if p.applyWords != nil {
+	if p.applyWords != nil && report.Patch == nil {
 		reply.Undoes = p.applyWords[len(p.applyWords)-1]
 		if run, err := p.recorded(reply.Undoes); err == nil {
 			p.say("undoes apply %s of %s", reply.Undoes, run.summary.StartedAt.Local().Format(time.DateTime+" MST"))

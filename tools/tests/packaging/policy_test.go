@@ -117,6 +117,7 @@ func TestAFleetWorksDuringAnUpgrade(t *testing.T) {
 	rollOut(previous, "one")
 	rollOut(current, "two")
 	f.as("alice", fleetCosign, 1, "upgrade gyrum-hub")
+	f.as("alice", "gyrum fleet patch --yes", 1, "gyrum-hub is too old")
 	f.as("alice", "gyrum fleet publish --to web-1", 1, "upgrade gyrum-hub")
 
 	t.Log("it passes on what an expired key or a single key has signed, and the current host refuses both")
@@ -140,6 +141,7 @@ func TestAFleetWorksDuringAnUpgrade(t *testing.T) {
 	f.hub.Shell("dpkg -i /w/dist/gyrum-hub_*.deb >/dev/null")
 	f.shows("", "too old to enforce[^:]*: web-1 ")
 	rollOut(previous, "three")
+	f.previousRefusesAPatch(previous, old, fresh)
 	signers := f.signers("alice", "bob", "carol")
 	f.as("bob", fleetCosign, 0, "first signed policy")
 	rollOut(current, "four")

@@ -58,6 +58,7 @@ type machine struct {
 	nspawn int
 	leader int
 	ended  chan struct{}
+	status int // of nspawn, once ended is closed
 }
 
 const (
@@ -162,7 +163,8 @@ func (h *Host) boot() {
 		err := cmd.Start()
 		started <- err
 		if err == nil {
-			_ = cmd.Wait() // the host is killed at the end, so its exit status has no meaning
+			_ = cmd.Wait() // most hosts are killed
+			m.status = cmd.ProcessState.ExitCode()
 		}
 		close(m.ended)
 	}()

@@ -59,12 +59,16 @@ type Rollout struct {
 	// If Soak is set, Verify is called that long after each wave, for all hosts that have succeeded so far.
 	Soak   time.Duration
 	Verify func(host string) bool
+	// Halted, if not nil, stops the rollout whatever MaxFailures allows.
+	Halted *atomic.Bool
 }
 
 // Run returns how many hosts failed. No host begins once that exceeds MaxFailures or the context has ended.
 func (r Rollout) Run(ctx context.Context) int {
 	var failures atomic.Int64
-	stopped := func() bool { return ctx.Err() != nil || failures.Load() > int64(r.MaxFailures) }
+	stopped := func() bool {
+		return ctx.Err() != nil || failures.Load() > int64(r.MaxFailures) || r.Halted != nil && r.Halted.Load()
+	}
 	passing := func(hosts []string, step func(string) bool) (passed []string) {
 		var mu sync.Mutex
 		Each(hosts, r.Forks, func(host string) {

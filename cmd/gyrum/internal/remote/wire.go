@@ -39,6 +39,9 @@ type Request struct {
 	Rename bool
 	// ListLost asks for Reply.Lost.
 	ListLost bool
+	// Inspect asks for Reply.Condition. With OldBoot, that fails unless the host has completed a boot with another ID.
+	Inspect bool
+	OldBoot string
 	// TakenRoles are the role names that adopt must not use.
 	TakenRoles []string
 	// Secrets has the plaintext of the catalog's encrypted files, by path.
@@ -74,6 +77,16 @@ type Reply struct {
 	Pending string `json:"pending,omitempty"`
 	// Written has the catalog files that adopt created or changed.
 	Written map[string][]byte `json:"written,omitempty"`
+	// Patch is the outcome of a patch.
+	Patch     *drift.Patch `json:"patch,omitempty"`
+	Condition *Condition   `json:"condition,omitempty"`
+}
+
+// Condition is what decides, together with a check, whether a patched host is good.
+type Condition struct {
+	BootID, RebootDue string
+	// Findings are those of gyrum doctor.
+	Findings []string
 }
 
 // Failure returns the reply for an error.

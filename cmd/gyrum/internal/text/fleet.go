@@ -40,7 +40,7 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 		return b.String()
 	}
 	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), strings.Join(counts, ", "))
-	b.WriteString(releases(v, now) + pools(v))
+	b.WriteString(releases(v, now) + pools(v) + fleetUpdates(v, now))
 	if len(v.Changes) > 0 {
 		b.WriteString("\n")
 		b.WriteString(s.FleetPlan(v, false))
@@ -92,6 +92,7 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 	if h.Stage != "" && !h.Behind && h.Digest != "" {
 		about = append(about, "staged catalog "+Clean(shortCommit(h.Revision)))
 	}
+	about = append(about, hostUpdates(h, now)...)
 	line := fmt.Sprintf("  %s %s   %s\n", s.glyph(marks[h.State]), pad(Clean(h.Name), width), strings.Join(about, ", "))
 	if h.Note != "" {
 		var b strings.Builder
@@ -223,6 +224,7 @@ func (s Style) Rollouts(all []view.Rollout, now time.Time) string {
 				s.words(&b, red, p.Host, p.Why)
 			}
 		}
+		s.patchedHosts(&b, &r)
 		s.restorations(&b, &r)
 		if r.Record.State == approval.Waiting {
 			s.words(&b, "", "", "another approver must sign: gyrum fleet approve "+r.ID)

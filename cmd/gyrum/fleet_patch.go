@@ -1,0 +1,213 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/filter"
+	"gyrum.ai/fleet/operator"
+	"gyrum.ai/fleet/view"
+)
+
+const (
+	// patchPlanners is how many hosts refresh their package lists at the same time.
+	patchPlanners = 32
+	// patchPlanTime is how long one of them may take.
+	patchPlanTime = 10 * time.Minute
+)
+
+func newFleetPatchCmd(p *program, f *fleetFlags) *cobra.Command {
+	var a approveFlags
+	var w patchWaveFlags
+	cmd := &cobra.Command{
+		Use:   "patch [WORD...]",
+		Short: "Sign package updates, so that the hosts install them in waves",
+		Long: `patch has the selected hosts refresh their package lists, shows what gyrum patch would install,
+and signs those exact versions. Every wave installs them, even if the mirror has newer ones by
+then. A host that cannot get one of them changes nothing and fails.
+
+A patch is a rollout like any other: it needs as many signatures, and waits for freezes and
+pauses. With --reboot, a host that reboots must have a new boot ID and pass a check and its health
+probes before the next one begins. A host that does not return stops the rollout.
+
+Exit codes: 0 signed or nothing to do, 1 error, 2 some hosts are not included or --dry-run
+found work, 3 not signed. With --wait, also those of gyrum fleet approve.`,
+		Example: `  gyrum fleet patch --security --dry-run
+  gyrum fleet patch role:web --security --reboot --max-unavailable 2 --wait`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if a.failures < 0 || a.soak < 0 {
+				return usage("--max-failures and --soak cannot be negative")
+			}
+			if err := w.validate(a.waves); err != nil {
+				return err
+			}
+			words := exact(strings.Join(args, " "))
+			if _, err := fixedFilter(words); err != nil {
+				return err
+			}
+			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error { return p.patchFleet(ctx, c, f.key, words, &a, &w) })
+		},
+	}
+	w.add(cmd)
+	a.addRollout(cmd, 10*time.Minute)
+	return cmd
+}
+
+func (p *program) patchFleet(ctx context.Context, c *operator.Client, key, words string, a *approveFlags, w *patchWaveFlags) error {
+	v, err := p.caughtUp(ctx, c, words)
+	if err != nil {
+		return err
+	}
+	if len(v.Hosts) == 0 {
+		return noHost(words)
+	}
+	t, err := a.newText(words, time.Now())
+	if err != nil {
+		return err
+	}
+	p.say("planning on %s", plural(len(v.Hosts), "host"))
+	plans := patchPlans(ctx, c, v, view.PatchQuery{ID: t.ID, Security: w.security, Reboot: w.reboot})
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	p.print(plans, func() { fmt.Fprint(p.out, p.style().PatchPlans(plans)) })
+	var incomplete error
+	versions := map[string][]string{}
+	for host, plan := range plans {
+		if plan.Acts() {
+			versions[host] = plan.Versions()
+		} else if plan.Error != "" {
+			incomplete = errors.New("some of the selected hosts are not included")
+		}
+	}
+	switch {
+	case len(versions) == 0:
+		return incomplete
+	case w.dryRun:
+		return &exit{drift.ExitDrift, incomplete}
+	}
+	if err := w.discount(silentHosts(v)); err != nil {
+		return err
+	}
+	t.Why = firstOf(t.Why, map[bool]string{true: "security updates", false: "package updates"}[w.security])
+	t.Patch = &approval.Patch{Reboot: w.reboot, RebootTimeout: w.rebootTimeout.String(), MaxUnavailable: w.unavailable}
+	if err := t.Schedule(t.Patch.Assign(versions), rolloutLabels(v), a.waves); err != nil {
+		return err
+	}
+	if p.flags.format.value == formatText {
+		p.showSchedule(t, v, slices.Collect(maps.Keys(versions)))
+		fmt.Fprint(p.out, text.PatchTerms(w.unavailable, w.reboot, w.rebootTimeout))
+	}
+	if err := p.warnOfFailedPatch(ctx, c, t.Patch); err != nil {
+		return err
+	}
+	if err := p.signApproval(ctx, c, key, *t, a); err != nil || incomplete == nil {
+		return err
+	}
+	return &exit{drift.ExitDrift, incomplete}
+}
+
+// silentHosts leaves out the members of pools, which come and go.
+func silentHosts(v *view.Fleet) (names []string) {
+	for _, h := range v.Hosts {
+		if h.State == filter.Silent && h.Pool == "" {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+// warnOfFailedPatch says so if the newest ended rollout of one of the versions has failed on a host.
+func (p *program) warnOfFailedPatch(ctx context.Context, c hub, patch *approval.Patch) error {
+	var all []view.Rollout
+	if err := c.Get(ctx, "/infra/rollouts.json", &all); err != nil {
+		return err
+	}
+	i := slices.IndexFunc(all, func(r view.Rollout) bool {
+		return r.Record.Ended() && r.Text.Patch != nil && slices.ContainsFunc(r.Text.Patch.Versions, func(v string) bool { return slices.Contains(patch.Versions, v) })
+	})
+	if i >= 0 && all[i].Failure() != nil {
+		failed := all[i].Failure()
+		p.say("warning: rollout %s with some of these versions failed on %s: %s", all[i].ID, failed.Host, failed.Why)
+	}
+	return nil
+}
+
+// patchPlans asks the hosts of a view for their plans.
+func patchPlans(ctx context.Context, c *operator.Client, v *view.Fleet, q view.PatchQuery) map[string]*view.PatchPlan {
+	plans := map[string]*view.PatchPlan{}
+	var hosts []string
+	for _, h := range v.Hosts {
+		if plans[h.Name] = new(view.PatchPlan); h.Behind && h.State != filter.Silent { // the new one may pin a version
+			plans[h.Name].Error = "it has not checked the published catalog"
+		} else {
+			hosts = append(hosts, h.Name)
+		}
+	}
+	remote.Each(hosts, patchPlanners, func(host string) {
+		own := *c // signing in again changes the client
+		plan, err := awaitPatchPlan(ctx, &own, host, q)
+		if err != nil {
+			plan = view.PatchPlan{Error: err.Error()}
+		}
+		*plans[host] = plan
+	})
+	return plans
+}
+
+func awaitPatchPlan(ctx context.Context, c *operator.Client, host string, q view.PatchQuery) (view.PatchPlan, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, patchPlanTime, fmt.Errorf("no plan within %s", patchPlanTime))
+	defer cancel()
+	for {
+		var plan view.PatchPlan
+		switch err := c.Post(ctx, "/infra/hosts/"+url.PathEscape(host)+"/patch-plan", q, &plan); {
+		case notFound(err):
+			return plan, errors.New("gyrum-hub is too old to patch, or the host was just removed")
+		case err != nil:
+			return plan, err
+		case !plan.Pending:
+			return plan, approval.CheckVersions(plan.Versions())
+		}
+		if err := remote.Sleep(ctx, time.Second); err != nil {
+			return plan, err
+		}
+	}
+}
+
+// patchToo signs a patch that somebody else has begun. It shows the signed text, so neither a hub nor a host can misrepresent it.
+func (p *program) patchToo(ctx context.Context, c *operator.Client, key string, r *view.Rollout, a *approveFlags) error {
+	patch, plans := r.Text.Patch, map[string]*view.PatchPlan{}
+	for change, hosts := range r.Text.Targets {
+		plan := &view.PatchPlan{Reboot: patch.Reboot}
+		for _, version := range patch.VersionsOf(change) {
+			name, to, _ := strings.Cut(version, "=")
+			plan.Packages = append(plan.Packages, drift.Update{Name: name, To: to})
+		}
+		if len(plan.Packages) == 0 {
+			plan.Resources = []string{"services that map replaced files"}
+		}
+		for _, host := range hosts {
+			plans[host] = plan
+		}
+	}
+	fmt.Fprint(p.out, p.style().PatchPlans(plans))
+	p.showSchedule(&r.Text, &view.Fleet{}, slices.Collect(maps.Keys(plans)))
+	fmt.Fprint(p.out, text.PatchTerms(patch.MaxUnavailable, patch.Reboot, patch.Timeout()))
+	fmt.Fprintln(p.out, text.Clean(fmt.Sprintf("Signed by %s: %s", strings.Join(r.People, ", "), r.Text.Why)))
+	if err := p.warnOfFailedPatch(ctx, c, patch); err != nil {
+		return err
+	}
+	return p.signApproval(ctx, c, key, r.Text, a)
+}

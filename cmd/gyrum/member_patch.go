@@ -1,0 +1,149 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/cmd/gyrum/internal/orders"
+	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/agent"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/process"
+	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/member"
+	"gyrum.ai/fleet/view"
+)
+
+// patchOrderArgument precedes the file of a patchOrder on the command line of gyrum-patch@.service.
+const patchOrderArgument = "serve-patch-order"
+
+// patchOrder is what the agent asks of gyrum-patch@.service. Without Approval, it only plans.
+type patchOrder struct {
+	Host     string   `json:"host"`
+	Catalog  string   `json:"catalog"`
+	StateDir string   `json:"state_dir"`
+	Security bool     `json:"security,omitempty"`
+	Reboot   bool     `json:"reboot,omitempty"`
+	Approval string   `json:"approval,omitempty"`
+	People   []string `json:"people,omitempty"`
+	Versions []string `json:"versions,omitempty"`
+}
+
+// newPatcher returns the agent's side of gyrum-patch@.service.
+func newPatcher(c engine.Config) *member.Patcher {
+	file := func(name string) string { return filepath.Join(c.StateDir, "agent/patch", name) }
+	start := func(ctx context.Context, name string, o patchOrder) error {
+		o.Host, o.Catalog, o.StateDir = c.Host, c.Catalog, c.StateDir
+		if err := orders.Place(file(name), o); err != nil {
+			return err
+		}
+		return agent.StartPatch(ctx, name)
+	}
+	failure := func(err error) error {
+		return fmt.Errorf("gyrum patch %w; see journalctl -u 'gyrum-patch@*' on the host", err)
+	}
+	return &member.Patcher{Boot: sandboxedBootState,
+		Plan: func(ctx context.Context, q view.PatchQuery) (*view.PatchPlan, error) {
+			plan, name := &view.PatchPlan{}, "plan-"+q.ID
+			done, err := orders.Result(file(name), plan)
+			switch plan.Pending = !done; {
+			case err == nil:
+			case !errors.Is(err, fs.ErrNotExist):
+				return nil, failure(err)
+			case orders.Prune(file("plan-*"), time.Hour) == 0: // one at a time, however often the hub asks
+				return plan, start(ctx, name, patchOrder{Security: q.Security, Reboot: q.Reboot})
+			}
+			return plan, nil
+		},
+		Start: func(ctx context.Context, v *approval.Valid, versions []string) error {
+			orders.Prune(file("*"), approval.Longest)
+			return start(ctx, v.ID, patchOrder{Approval: v.ID, People: v.People, Versions: versions, Reboot: v.Patch.Reboot})
+		},
+		Result: func(id string) (*member.PatchResult, error) {
+			result := &member.PatchResult{}
+			switch done, err := orders.Result(file(id), result); {
+			case err != nil:
+				return nil, failure(err)
+			case !done:
+				return nil, nil
+			}
+			return result, nil
+		},
+	}
+}
+
+// sandboxedBootState is bootState with the start time of systemd in the ID. In a container, the agent's private /proc has the boot ID of
+// the machine outside, which a reboot of the container does not change.
+func sandboxedBootState(ctx context.Context) (id string, up bool) {
+	started := strings.TrimSpace(process.Ask(ctx, 30*time.Second, "systemctl", "show", "--value", "--property=UserspaceTimestampMonotonic"))
+	if id, up = bootState(ctx); id == "" || started == "" {
+		return "", false
+	}
+	return id + " " + started, up
+}
+
+// servePatchOrder is the program of gyrum-patch@.service.
+func (p *program) servePatchOrder(ctx context.Context, file string) error {
+	return orders.Run(file, func(o *patchOrder) any {
+		if o.Approval == "" {
+			return patchPlanOf(o.run(ctx, "--dry-run", fmt.Sprint("--security=", o.Security)))
+		}
+		before := agent.InstalledVersions(ctx)
+		reply := o.execute(ctx, before)
+		fmt.Fprintln(p.out, reply.Stdout+reply.Stderr)
+		result := member.PatchResult{At: time.Now().UTC()}
+		if reply.Exit != drift.ExitOK {
+			result.Error, result.Untouched = replyError(reply), len(before) > 0 && slices.Equal(before, agent.InstalledVersions(ctx))
+		} else if reply.Patch != nil {
+			result.Rebooting, result.Note = reply.Patch.Rebooting, leftToDo(reply.Patch)
+		}
+		return result
+	})
+}
+
+// run runs gyrum patch.
+func (o *patchOrder) run(ctx context.Context, args ...string) *remote.Reply {
+	s := &served{progress: func(string) {}, request: &remote.Request{Host: o.Host, StateDir: o.StateDir,
+		Args: append([]string{"patch", fmt.Sprint("--reboot=", o.Reboot)}, args...),
+		Env:  map[string]string{agent.ApprovalVariable: o.Approval, agent.PeopleVariable: strings.Join(o.People, " ")}}}
+	if err := s.run(ctx, o.Catalog); err != nil {
+		return remote.Failure(err)
+	}
+	return &s.reply
+}
+
+// execute patches the host if it will have all approved versions afterwards. A canary that skipped one would not have tested it.
+func (o *patchOrder) execute(ctx context.Context, installed []string) *remote.Reply {
+	args := exactVersions(o.Versions)
+	planned := o.run(ctx, append(args, "--dry-run")...)
+	plan := patchPlanOf(planned)
+	if plan.Error != "" {
+		return remote.Failure(errors.New(plan.Error))
+	}
+	have := append(plan.Versions(), installed...)
+	for _, version := range o.Versions {
+		if !slices.Contains(have, version) {
+			return remote.Failure(fmt.Errorf("nothing was changed: %s was approved, but the package has since been held, removed or upgraded further", version))
+		}
+	}
+	return o.run(ctx, append(args, "--confirm-plan="+planned.Plan.PlanHash)...)
+}
+
+// leftToDo says what still runs old code after a patch, or returns "".
+func leftToDo(p *drift.Patch) string {
+	var left []string
+	if p.RebootDue != "" {
+		left = append(left, "a reboot is due")
+	}
+	if len(p.Unmanaged) > 0 {
+		left = append(left, "not restarted: "+someNames(p.Unmanaged))
+	}
+	return strings.Join(left, "; ")
+}

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/updates"
+	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/view"
+)
+
+// patchWaveFlags are the flags that ssh patch and fleet patch share.
+type patchWaveFlags struct {
+	security, reboot, dryRun bool
+	unavailable              int
+	rebootTimeout            time.Duration
+}
+
+func (w *patchWaveFlags) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.BoolVar(&w.security, "security", false, "install only security updates and what they need")
+	f.BoolVar(&w.reboot, "reboot", false, "reboot each host on which that is due after its upgrade")
+	f.BoolVar(&w.dryRun, "dry-run", false, "show the plan; change only the package lists")
+	f.IntVar(&w.unavailable, "max-unavailable", 1, "patch or reboot at most `N` hosts at the same time")
+	f.DurationVar(&w.rebootTimeout, "reboot-timeout", 10*time.Minute, "the `TIME` in which a host must be back and healthy")
+}
+
+func (w *patchWaveFlags) validate(waves []string) error {
+	if w.unavailable < 1 {
+		return usage("--max-unavailable %d: write a number of hosts from 1", w.unavailable)
+	}
+	if w.rebootTimeout < 10*time.Second {
+		return usage("--reboot-timeout %s: write a time from 10s", w.rebootTimeout)
+	}
+	if _, err := approval.Waves(waves, nil, 0); err != nil {
+		return usage("--waves: %w", err)
+	}
+	return nil
+}
+
+// discount lowers the limit for reboots by the selected hosts that are down already. Repeating a stopped rollout would otherwise take
+// one more host down each time.
+func (w *patchWaveFlags) discount(down []string) error {
+	if !w.reboot {
+		return nil
+	}
+	if len(down) >= w.unavailable {
+		return &exit{drift.ExitError, fmt.Errorf("nothing was changed: --max-unavailable is %d, and %s cannot be reached; raise the limit, or add -- -host:%s",
+			w.unavailable, someNames(down), down[0])}
+	}
+	w.unavailable -= len(down)
+	return nil
+}
+
+// exactVersions returns the flags with which gyrum patch installs planned versions. It keeps the package lists, because a mirror
+// drops a version from its index before it deletes the file.
+func exactVersions(versions []string) []string {
+	return []string{"--no-refresh", versionsFlag(versions)}
+}
+
+func replyError(r *remote.Reply) string {
+	return cmp.Or(strings.TrimSpace(strings.TrimPrefix(r.Stderr, "gyrum: ")), fmt.Sprintf("gyrum ended with exit code %d", r.Exit))
+}
+
+// patchPlanOf summarizes the reply to gyrum patch --dry-run.
+func patchPlanOf(r *remote.Reply) *view.PatchPlan {
+	if r.Plan == nil || r.Plan.Patch == nil {
+		return &view.PatchPlan{Error: replyError(r)}
+	}
+	summary := r.Plan.Patch
+	plan := &view.PatchPlan{HeldBack: summary.HeldBack, Drifted: summary.Drifted, RebootDue: summary.RebootDue, Error: r.Plan.NoPlanHash}
+	from := map[string]string{}
+	for _, it := range r.Plan.Items {
+		switch _, name, _ := strings.Cut(it.Resource.ID, ":"); {
+		case it.Severity == drift.SeverityError || it.Blocked != "":
+			plan.Error = it.Resource.ID + ": " + cmp.Or(it.Blocked, it.Reason.Text)
+		case it.Resource.ID == drift.RebootID:
+			plan.Reboot = true
+		case it.Role != drift.PatchRole && it.Severity == drift.SeverityDrift:
+			plan.Resources = append(plan.Resources, it.Resource.ID)
+		case len(it.Changes) > 0:
+			from[name] = it.Changes[0].From
+		}
+	}
+	for _, version := range summary.Versions {
+		name, to, _ := strings.Cut(version, "=")
+		plan.Packages = append(plan.Packages, drift.Update{Name: name, From: from[name], To: to})
+	}
+	return plan
+}
+
+// bootState returns the boot ID, and whether systemd is neither starting up nor shutting down.
+func bootState(ctx context.Context) (id string, up bool) {
+	state := process.Ask(ctx, 30*time.Second, "systemctl", "show", "--value", "--property=SystemState")
+	return updates.BootID(), slices.Contains([]string{"running", "degraded"}, strings.TrimSpace(state))
+}

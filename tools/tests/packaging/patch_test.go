@@ -1,0 +1,196 @@
+package packaging
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// patchLab has two hosts, of which web-1 is the canary, and a third with the hub and the operator.
+type patchLab struct {
+	*lifecycleLab
+	mirror       *realhost.Mirror
+	canary, last *realhost.Host
+}
+
+// patchState prints the versions of core and tool, and how often the host has booted.
+const patchState = `dpkg-query -W -f '${Version} ' core tool; wc -l </var/boots`
+
+const patchRole = `role: web
+version: 1
+resources:
+  - {type: systemd_unit, name: app.service, state: started, health: {tcp: 8080}}
+`
+
+// patchUnit counts its starts, and runs without listening while /etc/sick exists.
+const patchUnit = `[Service]
+ExecStartPre=sh -c 'echo >>/var/boots'
+ExecStart=perl -MIO::Socket::INET -e 'sleep 1 while -e "/etc/sick"; $$s = IO::Socket::INET->new(LocalPort => 8080, Listen => 9, ReuseAddr => 1); 1 while $$s->accept'
+[Install]
+WantedBy=multi-user.target
+`
+
+// corePackage needs a reboot, like a kernel.
+func corePackage(version string) realhost.Deb {
+	return realhost.Deb{Name: "core", Version: version, Scripts: map[string]string{"postinst": "touch /run/reboot-required"}}
+}
+
+func newPatchLab(t *testing.T) *patchLab {
+	realhost.OneRelease(t)
+	t.Parallel()
+	l, network, recipe := &patchLab{lifecycleLab: &lifecycleLab{rolloutLab: &rolloutLab{t: t}}}, realhost.NewNetwork(t), realhost.WithArchive()
+	boot := func(name string) *realhost.Host {
+		h := realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: name, Network: network, Binds: []realhost.Bind{{Outside: work, Inside: "/w"}}})
+		h.Shell("cp -r /w/cache /var/cache/gyrum; dpkg -i " + file(newer) + " >/dev/null")
+		return h
+	}
+	l.hub, l.canary, l.last = boot("hub"), boot("web-1"), boot("web-2")
+	t.Cleanup(func() { t.Log(l.hub.Try("cat /srv/said")) })
+	l.hosts, l.staging = []*realhost.Host{l.canary, l.last}, l.hub
+	l.startHub("  - {name: bob, role: approver, key: $(ssh-keygen -q -t ed25519 -N '' -C bob -f /srv/bob; cat /srv/bob.pub)}\nheartbeat: 5s")
+	l.hub.Write("/srv/catalog/host-roles/web.yaml", patchRole)
+	l.hub.Write("/root/.ssh/config", "StrictHostKeyChecking accept-new\nLogLevel ERROR\nKexAlgorithms curve25519-sha256\n")
+	for i, h := range l.hosts {
+		l.hub.Write("/srv/catalog/hosts/"+h.Name()+".yaml", "name: "+h.Name()+"\nssh: root@"+h.Address()+"\nroles: [web]\nlabels: {rollout: "+[]string{"first", "last"}[i]+"}\n")
+		h.Write("/root/.ssh/authorized_keys", l.hub.Shell("cat ~/.ssh/id_ed25519.pub"))
+		h.Write("/etc/systemd/system/app.service", patchUnit)
+		h.Shell("mkdir -p /etc/ssh; touch /etc/ssh/ssh_host_rsa_key") // saves generating it
+		h.Shell("DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends openssh-server; systemctl enable --now app ssh")
+	}
+	l.mirror = realhost.NewMirror(t, l.hosts...)
+	l.mirror.Add("stable", corePackage("1"), realhost.Deb{Name: "tool", Version: "1"})
+	for _, h := range l.hosts {
+		h.Shell("apt-get -qq update; apt-get -qq install core tool; rm /run/reboot-required")
+	}
+	l.mirror.Add("stable", realhost.Deb{Name: "tool", Version: "2"})
+	return l
+}
+
+// start runs an operator's command in the background. The function waits for it like run.
+func (l *patchLab) start(script string) func(code int, texts ...string) {
+	process := l.hub.Start("sh", "-c", operatorEnv+"timeout 600 "+script+" >/srv/said 2>&1; echo $? >/srv/code")
+	return func(code int, texts ...string) {
+		l.t.Helper()
+		process.Wait()
+		l.run(code, "cat /srv/said; exit $(cat /srv/code)", texts...)
+	}
+}
+
+// TestPatchingInWaves asks dpkg and counts boots. Each part begins where the one before has ended.
+func TestPatchingInWaves(t *testing.T) {
+	l := newPatchLab(t)
+	l.overSSH()
+	l.troubleOverSSH()
+	l.join()
+	l.throughTheHub()
+	l.troubleThroughTheHub()
+}
+
+func (l *patchLab) join() {
+	l.run(0, `echo "bob $(cat /srv/bob.pub)" >>signers; echo 'approvals: {people: 2}' >catalog.yaml; gyrum fleet publish`)
+	for _, h := range l.hosts {
+		h.Shell(l.hub.Shell(operatorEnv + "gyrum fleet invite " + h.Name()))
+	}
+	l.await("2 in sync")
+}
+
+// rebootBoth lets the mirror move on to a version while the canary is down.
+func (l *patchLab) rebootBoth(version string) {
+	l.canary.AwaitReboot()
+	l.mirror.Add("stable-security", corePackage(version))
+	l.last.Shell("apt-get -qq update; test ! -e /run/reboot-required")
+	l.canary.PowerOn()
+	l.last.AwaitReboot()
+	l.last.PowerOn()
+}
+
+func (l *patchLab) overSSH() {
+	l.mirror.Add("stable-security", corePackage("2"))
+	l.run(3, "gyrum ssh patch", "core 1 -> 2 (web-1, web-2)", "tool 1 -> 2", "No host reboots")
+	l.run(2, "gyrum ssh patch --security --reboot --dry-run -o json >/srv/plan")
+	wait := l.start("gyrum ssh patch --security --reboot --plan /srv/plan --soak 1s")
+	l.rebootBoth("3")
+	wait(0, "web-2 | rebooted, checked and healthy")
+	l.want(patchState, "2 1 2", "2 1 2")
+}
+
+func (l *patchLab) troubleOverSSH() {
+	const command = "gyrum ssh patch --security --reboot --auto-confirm "
+	l.last.Shell("apt-mark hold core; touch /run/reboot-required") // so the canary does not stand for it
+	wait := l.start(command + "--max-failures 5 --reboot-timeout 15s")
+	l.canary.AwaitReboot()
+	wait(1, "did not return", "stopped before web-2")
+	l.run(1, command, "web-1 cannot be reached")
+	l.canary.PowerOn()
+	l.last.Shell("apt-mark unhold core; rm /run/reboot-required")
+	l.want(patchState, "3 1 3", "2 1 2")
+
+	l.mirror.Add("stable-security", corePackage("4"))
+	l.canary.Shell("touch /etc/sick")
+	wait = l.start(command + "--max-failures 5 --reboot-timeout 45s")
+	l.canary.AwaitReboot()
+	l.canary.PowerOn()
+	wait(1, "stopped before web-2")
+	l.canary.Shell("rm /etc/sick")
+	l.want(patchState, "4 1 4", "2 1 2")
+}
+
+// propose has alice sign a patch, and returns the command with which bob signs it and waits.
+func (l *patchLab) propose(flags string) string {
+	l.t.Helper()
+	said := l.run(0, "gyrum fleet patch --yes --soak 1s "+flags)
+	id := regexp.MustCompile(`fleet approve (\w{26})`).FindStringSubmatch(said)[1]
+	l.await(id + "   waiting")
+	return "gyrum fleet approve --key /srv/bob --yes --wait " + id
+}
+
+func (l *patchLab) throughTheHub() {
+	l.mirror.Add("stable-security", corePackage("5"))
+	cosign := l.propose("--security --reboot")
+	if status := l.await("pending on 2 hosts, security on 2"); status.Code != 0 || !strings.Contains(status.Stdout, "2 updates (1 security), lists fetched") {
+		l.t.Errorf("updates are shown, and are not drift: %s", status)
+	}
+	l.want(patchState, "4 1 4", "2 1 2")
+	wait := l.start(cosign)
+	l.rebootBoth("6")
+	wait(0, "core 5 (web-1, web-2)", "Each reboots", "done, 2 of 2", "web-1, web-2: rebooted")
+	if r := l.canary.Try("systemctl start gyrum-patch@" + cosign[len(cosign)-26:]); r.Code == 0 {
+		l.t.Errorf("the order has run again: %s", r)
+	}
+	l.want(patchState, "5 1 5", "5 1 3")
+}
+
+func (l *patchLab) troubleThroughTheHub() {
+	cosign := l.propose("")
+	l.canary.Shell("apt-mark hold tool")
+	l.start(cosign)(1, "tool=2 was approved", "0 of 2")
+	l.canary.Shell("apt-mark unhold tool")
+
+	l.last.Shell("gyrum pause --for 1h --reason test")
+	wait := l.start(l.propose(""))
+	l.await("web-1: a reboot is due")
+	l.mirror.Remove("stable-security", corePackage("6"))
+	l.last.Shell("gyrum pause --end")
+	wait(1, "core_6", "no package was upgraded", "1 of 2")
+	l.want(patchState, "6 2 5", "5 1 3")
+
+	wait = l.start(l.propose("--reboot --reboot-timeout 20s --max-failures 5"))
+	l.canary.AwaitReboot()
+	wait(1, "web-1 did not return")
+	l.run(1, "gyrum fleet status", "unknown on 1 host")
+	l.poll(l.last, patchState, "5 1 3")
+}
+
+// previousRefusesAPatch offers a patch to the host and the program of the previous release.
+func (f *signingFleet) previousRefusesAPatch(previous string, old, fresh *realhost.Host) {
+	fresh.Shell("touch /run/reboot-required")
+	said := f.as("alice", "gyrum fleet patch --reboot --yes", 2, "its gyrum is too old").Stderr
+	id := regexp.MustCompile(`[0-9A-Z]{26}`).FindString(said)
+	f.as("bob", previous+" fleet approve --yes "+id, 1, "")
+	f.until(old, "journalctl -u gyrum-agent -o cat | grep 'approval.v2.*does not know'")
+	f.shows("web-1", "updates unknown")
+	f.shows("", id+" waiting")
+	f.as("alice", "gyrum fleet stop "+id, 0, "")
+}
