@@ -169,12 +169,15 @@ func (l *patchLab) troubleThroughTheHub() {
 	l.canary.Shell("apt-mark unhold tool")
 
 	l.last.Shell("gyrum pause --for 1h --reason test")
-	wait := l.start(l.propose(""))
+	cosign = l.propose("")
+	wait := l.start(cosign)
 	l.await("web-1: a reboot is due")
 	l.mirror.Remove("stable-security", corePackage("6"))
 	l.last.Shell("gyrum pause --end")
 	wait(1, "core_6", "no package was upgraded", "1 of 2")
 	l.want(patchState, "6 2 5", "5 1 3")
+	l.both(0, "undo "+cosign[len(cosign)-26:]+" web-1")
+	l.want(patchState, "5 1 5", "5 1 3")
 
 	wait = l.start(l.propose("--reboot --reboot-timeout 20s --max-failures 5"))
 	l.canary.AwaitReboot()
