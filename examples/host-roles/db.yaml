@@ -1,5 +1,5 @@
 role: db
-version: 2
+version: 3
 description: |
   PostgreSQL 15 as Debian packages it (cluster 15/main), reached through
   pgbouncer on port 6432, with a nightly logical backup.
@@ -31,21 +31,14 @@ resources:
     state: started
     reload_on: ["file:/etc/postgresql/15/main/pg_hba.conf"]
     restart_on: ["file:/etc/postgresql/15/main/conf.d/*", "package:postgresql-15"]
+    health: {tcp: 5432}
 
-  # The application's role and database. psql reads the password from the file, so a new password runs this again.
-  - {type: directory, path: /etc/db}
-  - type: file
-    path: /etc/db/app.password
-    content: {secret_ref: "file:/etc/gyrum/secrets/db-app-password"}
-    mode: "0400"
-    owner: postgres
-  - {type: file, path: /etc/db/app.sql, source: app.sql}
-  - type: command
-    id: command:app-database
-    run: [psql, -X, -q, -v, ON_ERROR_STOP=1, -f, /etc/db/app.sql]
-    user: postgres
-    run_on: ["file:/etc/db/*"]
-    timeout: 1m
+  # The application's role and database.
+  - type: postgres_role
+    name: app
+    password: {secret_ref: "file:/etc/gyrum/secrets/db-app-password"}
+    connection_limit: 40
+  - {type: postgres_database, name: app, owner: app, extensions: [unaccent]}
 
   # The pooler.
   - type: file
@@ -67,6 +60,7 @@ resources:
     unit_file: /lib/systemd/system/pgbouncer.service
     reload_on: ["file:/etc/pgbouncer/userlist.txt"]
     restart_on: ["file:/etc/pgbouncer/pgbouncer.ini", "package:pgbouncer"]
+    health: {tcp: 6432}
 
   # The backup.
   - {type: directory, path: /var/backups/db, mode: "0750", owner: postgres, group: postgres}

@@ -1,5 +1,5 @@
 role: edge
-version: 3
+version: 4
 description: |
   A web server for two names, www.example.org (files) and api.example.org
   (the application on this host), and a refusal for every other name.
@@ -15,6 +15,13 @@ resources:
   - {type: package, name: nginx}
   - {type: package, name: curl}
   - {type: package, name: openssl}
+  - {type: package, name: ufw}
+
+  # The firewall admits SSH and the web. The last entry enables it.
+  - {type: ufw_rule, name: ssh, port: 22, proto: tcp}
+  - {type: ufw_rule, name: web, port: "80,443", proto: tcp}
+  - {type: ufw_rule, name: default, policy: deny}
+  - {type: sysctl, name: net.ipv4.tcp_slow_start_after_idle, value: 0}
 
   # What is served.
   - {type: directory, path: /srv/www, source: www}
@@ -45,6 +52,7 @@ resources:
     validate: nginx -t
     restart_on: ["package:nginx"]
     reload_on: ["file:/etc/nginx/**"]
+    health: {tcp: 443}
 
   # Renewal.
   - type: env

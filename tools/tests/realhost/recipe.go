@@ -52,7 +52,7 @@ func Base() Recipe {
 func WithArchive() Recipe {
 	r := Base()
 	r.Archive = []string{"nginx", "curl", "openssl", "postgresql-15", "pgbouncer", "openssh-server", "sudo", "kmod", "ca-certificates", "prometheus-node-exporter", "git", "cloud-init",
-		"nftables", "libnss-ldapd", "make", "selinux-utils"}
+		"nftables", "libnss-ldapd", "make", "selinux-utils", "ufw", "haproxy", "python3-psycopg2"}
 	return r
 }
 

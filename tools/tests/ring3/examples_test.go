@@ -237,7 +237,7 @@ func TestExampleDB(t *testing.T) {
 
 	m.example("postgresql@15-main.service", "pgbouncer.service", "db-backup.timer")
 	m.secret("db-app-password", password+"\n")
-	if o := m.apply("--host", "db-1"); o.code != 0 || !strings.Contains(o.done(), "command:app-database") {
+	if o := m.apply("--host", "db-1"); o.code != 0 || !strings.Contains(o.done(), "postgres_role:app") {
 		t.Errorf("apply of a new password: %s", o)
 	}
 
@@ -258,7 +258,7 @@ func TestExampleDB(t *testing.T) {
 			"sed -i s/256MB/64MB/ /etc/postgresql/15/main/conf.d/50-db.conf; sleep 0.1; systemctl restart postgresql@15-main": "write file:/etc/postgresql/15/main/conf.d/50-db.conf, start systemd_unit:postgresql@15-main.service",
 			"systemctl stop pgbouncer; chown root /etc/pgbouncer/userlist.txt":                                                "chown file:/etc/pgbouncer/userlist.txt, start systemd_unit:pgbouncer.service",
 			"systemctl stop postgresql": "start systemd_unit:postgresql.service, start systemd_unit:postgresql@15-main.service",
-			"echo EXTRA=1 >>/etc/default/db-backup; echo '-- changed' >>/etc/db/app.sql": "write file:/etc/db/app.sql, run command:app-database, write env:/etc/default/db-backup",
+			"echo EXTRA=1 >>/etc/default/db-backup; runuser -u postgres -- psql -c 'ALTER ROLE app NOLOGIN'": "write postgres_role:app, write env:/etc/default/db-backup",
 		} {
 			m.heal(by, want)
 		}
