@@ -1,5 +1,5 @@
 role: hardening
-version: 2
+version: 3
 description: |
   A smaller attack surface for Debian: kernel settings, limits, accounts, modes
   of system files, kernel modules that servers do not need, and old network
@@ -14,7 +14,21 @@ resources:
   - {type: package, name: ypbind-mt, state: absent, purge: true}
   - {type: package, name: tftpd-hpa, state: absent, purge: true}
 
-  # The kernel. The last file in lexical order wins, and Debian has a 99-protect-links.conf. The setting of a removed line stays until the next boot.
+  # Network. Routers, and hosts with containers, need ip_forward = 1, so it is not here.
+  - {type: sysctl, name: net.ipv4.conf.all.accept_redirects, value: 0}
+  - {type: sysctl, name: net.ipv4.conf.default.accept_redirects, value: 0}
+  - {type: sysctl, name: net.ipv4.conf.all.accept_source_route, value: 0}
+  - {type: sysctl, name: net.ipv4.conf.default.accept_source_route, value: 0}
+  - {type: sysctl, name: net.ipv4.conf.all.log_martians, value: 1}
+  - {type: sysctl, name: net.ipv4.conf.all.send_redirects, value: 0}
+  - {type: sysctl, name: net.ipv4.conf.default.send_redirects, value: 0}
+  - {type: sysctl, name: net.ipv4.icmp_echo_ignore_broadcasts, value: 1}
+  - {type: sysctl, name: net.ipv4.tcp_syncookies, value: 1}
+  - {type: sysctl, name: net.ipv6.conf.all.accept_redirects, value: 0}
+  - {type: sysctl, name: net.ipv6.conf.default.accept_redirects, value: 0}
+
+  # Settings that a container cannot change. A check sees only this file; outside containers, declare each as a sysctl to check its running value.
+  # The last file in lexical order wins, and Debian has a 99-protect-links.conf. The setting of a removed line stays until the next boot.
   - {type: package, name: procps}
   - {type: file, path: /etc/sysctl.d/99-zz-hardening.conf, source: sysctl.conf}
   - type: systemd_unit
