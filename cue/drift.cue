@@ -105,6 +105,8 @@ import "time"
 	upgraded?: {finished_by!: string, installed!: string, ...}
 	// Present in the reports of a patch. versions has NAME=VERSION for each package of the plan.
 	patch?: {versions!: [...string], ...}
+	// What --image leaves to the first boot: the named fields, or else the whole resource.
+	deferred?: [...{resource!: string, fields?: [...string], reason!: string, ...}]
 	// Resources that were neither checked nor changed, because the catalog or the caller said so.
 	ignored?: [...{resource!: string, reason!: string, until?: string, ...}]
 	...

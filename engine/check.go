@@ -121,6 +121,9 @@ func (e *Engine) planOptions(o CheckOptions) plan.Options {
 		e.tape.setOptions(&options)
 		return options
 	}
+	if e.config.Image {
+		e.withDeferred(&options)
+	}
 	options.State, options.Resolve, options.PartOf = e.machine.Reading().FS, e.reader.Resolve, e.reader.KeyFile
 	if e.config.Locker != nil {
 		options.Running = e.config.Locker

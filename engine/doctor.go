@@ -27,7 +27,7 @@ func (e *Engine) UnitLog(ctx context.Context, unit string) []string {
 
 // RememberPorts records what Examine compares the open ports of this machine with. Call it after an apply.
 func (e *Engine) RememberPorts(ctx context.Context) error {
-	if e.config.Partial {
+	if e.config.Partial || e.config.Image {
 		return nil
 	}
 	return doctor.RememberPorts(ctx, e.machine.Writing().FS, e.examined(ctx))

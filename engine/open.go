@@ -33,6 +33,9 @@ type Config struct {
 	// Partial says that the catalog declares only a part of the host, as that of an undo does. The host's status then stays as the last
 	// check found it.
 	Partial bool
+	// Image treats this root file system as one that is not booted: units change only on disk, and live state and secrets are deferred.
+	// The caller keeps packages from starting services, and removes StateDir afterwards.
+	Image bool
 	// StateDir is the folder where applies are recorded. The default is DefaultStateDir.
 	StateDir string
 	// CacheDir is the folder for compiled plugins. If it is empty, every run compiles them again.
@@ -97,6 +100,8 @@ type Engine struct {
 	tape *player
 	// patch is set after PlanPatch.
 	patch *patching
+	// deferred is what an image leaves to its first boot.
+	deferred []drift.Deferred
 }
 
 // CatalogError is the error for a catalog that has mistakes in the files that the host uses.
@@ -129,7 +134,12 @@ func Open(c Config) (*Engine, error) {
 		return nil, err
 	}
 	e.warnings = append(e.warnings, e.catalog.types.UpgradeNotes(e.catalog.plugins(typesOf(e.target.Resources)))...)
-	if c.Machine == nil {
+	if c.Image {
+		if err := e.openImage(); err != nil {
+			e.Close()
+			return nil, err
+		}
+	} else if c.Machine == nil {
 		e.warnings = append(e.warnings, otherMachine(e.declared.Machine(), machine.Read(os.DirFS("/")))...)
 	}
 	e.reader = host.NewReader(e.machine.Reading(), e.target.Resources)

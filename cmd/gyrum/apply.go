@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -73,6 +74,7 @@ Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
 		},
 	}
 	a.addAll(p, cmd)
+	p.addImage(cmd, func() bool { return !a.dryRun })
 	return cmd
 }
 
@@ -183,7 +185,7 @@ func parsePlan(r io.Reader, file string) (*savedPlan, error) {
 	return plan, nil
 }
 
-func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
+func (p *program) apply(cmd *cobra.Command, a *applyFlags) (failed error) {
 	bar := p.progress()
 	defer bar.Close()
 	bar.Say("reading the catalog")
@@ -201,6 +203,13 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) error {
 		return err
 	}
 	defer e.Close()
+	if p.flags.image {
+		end, err := beginImage(e)
+		if err != nil {
+			return err
+		}
+		defer func() { failed = cmp.Or(end(), failed) }()
+	}
 	if a.patch != nil {
 		bar.Say("looking for updates")
 		if err := p.planPatch(cmd, e, a); err != nil {

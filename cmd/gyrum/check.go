@@ -46,6 +46,7 @@ is blocked.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return p.check(cmd, &sel, o) },
 	}
 	sel.add(p, cmd)
+	p.addImage(cmd, func() bool { return false })
 	cmd.Flags().BoolVar(&o.speculate, "speculate", false, "try the plan on a model of the host, and note which actions "+
 		"would not converge")
 	cmd.Flags().BoolVar(&o.validate, "validate", false, "run the manifests' validate commands as root, on a copy of the "+

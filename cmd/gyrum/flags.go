@@ -33,6 +33,7 @@ type commonFlags struct {
 	noColor  bool
 	quiet    bool
 	verbose  bool
+	image    bool // only check and apply have it
 }
 
 // defaultStateDir is the folder with the journal of a host's applies.
@@ -278,6 +279,9 @@ func (p *program) applyCommand(cmd *cobra.Command, s *selectionFlags, host strin
 	words = append(words, "--host", host)
 	if cmd.Flags().Changed("state-dir") {
 		words = append(words, "--state-dir", p.flags.stateDir)
+	}
+	if p.flags.image {
+		words = append(words, "--image")
 	}
 	words = append(words, s.arguments()...)
 	for i, w := range words {

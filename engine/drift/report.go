@@ -44,6 +44,8 @@ type Report struct {
 	Stats        Stats    `json:"stats"`
 	// Ignored lists the resources that were left alone.
 	Ignored []Ignored `json:"ignored,omitempty"`
+	// Deferred lists what an image leaves to its first boot.
+	Deferred []Deferred `json:"deferred,omitempty"`
 	// Interrupted lists actions of an earlier run whose intent has no outcome.
 	Interrupted []Interrupted `json:"interrupted,omitempty"`
 	// Upgraded is set if the apply replaced the program that executed it.
@@ -98,6 +100,14 @@ type Ignored struct {
 	Reason   string `json:"reason"`
 	// Until is the last day on which it is ignored. It is empty if that holds for one run.
 	Until string `json:"until,omitempty"`
+}
+
+// Deferred is a resource, or a part of one, that was neither checked nor changed in an image.
+type Deferred struct {
+	Resource string `json:"resource"`
+	// Fields is empty if the whole resource is deferred.
+	Fields []string `json:"fields,omitempty"`
+	Reason string `json:"reason"`
 }
 
 // Stats counts items and resources.

@@ -16,7 +16,7 @@ import (
 
 var nftablesCapabilities = []Capability{
 	{
-		Name: "nftables_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"family", "name", "rules", "state"}, Handler: ask((*Reader).nftablesState),
+		Name: "nftables_state", Side: Read, Live: true, Keys: []string{"id"}, DependsOn: []string{"family", "name", "rules", "state"}, Handler: ask((*Reader).nftablesState),
 		Doc: "compares the resource's table in the kernel, and the files that load it at boot, with the declared rules",
 	},
 	{

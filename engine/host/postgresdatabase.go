@@ -8,7 +8,7 @@ import (
 
 var postgresDatabaseCapabilities = []Capability{
 	{
-		Name: "postgres_database", Side: Read, Keys: []string{"id"}, Handler: ask((*Reader).postgresDatabase),
+		Name: "postgres_database", Side: Read, Live: true, Keys: []string{"id"}, Handler: ask((*Reader).postgresDatabase),
 		DependsOn: []string{"name", "port", "owner", "encoding", "locale", "extensions", "state"},
 		Doc:       "reads the resource's database and its extensions from the local PostgreSQL server",
 	},

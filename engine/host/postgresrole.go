@@ -10,7 +10,7 @@ import (
 
 var postgresRoleCapabilities = []Capability{
 	{
-		Name: "postgres_role", Side: Read, Keys: []string{"id"}, DependsOn: []string{"name", "port", "password", "member_of", "state"},
+		Name: "postgres_role", Side: Read, Live: true, Keys: []string{"id"}, DependsOn: []string{"name", "port", "password", "member_of", "state"},
 		Handler: ask((*Reader).postgresRole),
 		Doc:     "reads the resource's role from the local PostgreSQL server, and compares its password",
 	},

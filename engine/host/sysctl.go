@@ -21,7 +21,7 @@ import (
 
 var sysctlCapabilities = []Capability{
 	{
-		Name: "sysctl_state", Side: Read, Keys: []string{"id"}, DependsOn: []string{"name", "value", "running", "state"}, Handler: ask((*Reader).sysctlState),
+		Name: "sysctl_state", Side: Read, Live: true, Keys: []string{"id"}, DependsOn: []string{"name", "value", "running", "state"}, Handler: ask((*Reader).sysctlState),
 		Doc: "returns the running value of the resource's kernel parameter, and the value that it gets at boot",
 	},
 	{

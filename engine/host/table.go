@@ -35,6 +35,8 @@ type Capability struct {
 	// DependsOn names the declared fields that the reply depends on. It is needed for a question with an id in its
 	// request. A recorded reply is reused only if these fields have the same values.
 	DependsOn []string
+	// Live marks a query about the running kernel or a server. An image defers the types that are granted one.
+	Live bool
 	// Doc completes a sentence that begins with the capability's name. Plugin authors read it in the comment of the
 	// function that they call.
 	Doc string

@@ -15,7 +15,7 @@ import (
 
 var ufwCapabilities = []Capability{
 	{
-		Name: "ufw_state", Side: Read, Keys: []string{"id"}, Handler: ask((*Reader).ufwState),
+		Name: "ufw_state", Side: Read, Live: true, Keys: []string{"id"}, Handler: ask((*Reader).ufwState),
 		DependsOn: []string{"name", "action", "direction", "proto", "port", "from", "to", "interface", "policy", "outgoing", "routed", "only_declared", "previous", "state"},
 		Doc:       "compares ufw's saved configuration and the rules in the kernel with the resource's rule or policy",
 	},

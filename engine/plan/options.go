@@ -68,6 +68,8 @@ type Observer interface {
 type Options struct {
 	Target    Target
 	Selection Selection
+	// Deferred is copied into the report.
+	Deferred []drift.Deferred
 	// Types describes the resource types. Every type of Target must be among them.
 	Types []drift.Type
 	// State and StateDir lead to the records of earlier applies. Only the reading half of the file system is needed.

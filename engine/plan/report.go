@@ -22,7 +22,7 @@ func (o *Options) report(p *Plan, types []string, started time.Time) (*drift.Rep
 	r := &drift.Report{
 		RunID: id, Host: o.Target.Host, StartedAt: Stamp(started), DryRun: true,
 		Catalog: catalog, Plugins: []drift.Plugin{}, Items: p.Items(p.Steps), Interrupted: p.Prior.Interrupted,
-		Ignored: o.Selection.Ignore,
+		Ignored: o.Selection.Ignore, Deferred: o.Deferred,
 	}
 	for _, name := range types {
 		r.Plugins = append(r.Plugins, drift.Plugin{Type: name, Digest: o.Type(name).Observe})

@@ -85,7 +85,7 @@ type dialer func() (*dbus.Conn, error)
 // dialFirst opens the first connection that works. It opens none to the systemd of another root directory.
 func dialFirst(dialers ...dialer) (*dbus.Conn, error) {
 	if err := initroot.Check(); err != nil {
-		return nil, fmt.Errorf("%w; use --skip systemd_unit to leave out the units", err)
+		return nil, fmt.Errorf("%w; use --image to build an image, or --skip systemd_unit to leave out the units", err)
 	}
 	var failed []error
 	for _, d := range dialers {

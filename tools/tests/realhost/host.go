@@ -1,6 +1,7 @@
 package realhost
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,8 @@ type Bind struct {
 type Options struct {
 	// Recipe describes the root file system. Nil means Base.
 	Recipe *Recipe
+	// Root is a root file system that the test built. It takes the place of the recipe's.
+	Root string
 	// Hostname is the name of the host. If it is empty, Boot chooses one.
 	Hostname string
 	// Binds are folders and files of the machine that are visible inside.
@@ -89,7 +92,7 @@ func Boot(t T, options Options) *Host {
 	if options.Hostname == "" {
 		options.Hostname = name
 	}
-	h := &Host{t: t, guest: &guest{name: name, root: root, scratch: filepath.Join(cache, "run", name), options: options}}
+	h := &Host{t: t, guest: &guest{name: name, root: cmp.Or(options.Root, root), scratch: filepath.Join(cache, "run", name), options: options}}
 	for _, dir := range []string{"upper", "work", "merged"} {
 		if err := os.MkdirAll(filepath.Join(h.scratch, dir), 0o755); err != nil {
 			t.Fatal(err)
@@ -148,6 +151,7 @@ func (h *Host) boot() {
 	defer console.Close()
 	cmd := exec.Command("unshare", args...)
 	cmd.Env = append(os.Environ(), "CGROUP="+cgroupName(h.name), "LOWER="+h.root, "SCRATCH="+h.scratch)
+	cmd.Env = append(cmd.Env, "SYSTEMD_NSPAWN_API_VFS_WRITABLE=network") // every host has its own network namespace
 	if !h.options.Durable {
 		cmd.Env = append(cmd.Env, "VOLATILE=,volatile")
 	}

@@ -147,6 +147,12 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 	} else if len(did) == 0 {
 		did = []string{"nothing to do, " + findings.Count(after.Stats.ResourcesChecked, "resource") + " in sync"}
 	}
+	if n := len(after.Deferred); n > 0 {
+		did = append(did, fmt.Sprintf("%d deferred", n))
+	}
+	if !o.Quiet {
+		deferred(&b, after)
+	}
 	verdict := s.paint(green, "converged")
 	if left > 0 || n[drift.Failed]+n[drift.Blocked] > 0 || after.Patch != nil && len(after.Patch.Unhealthy) > 0 {
 		verdict = s.paint(red, "not converged")

@@ -58,6 +58,7 @@ func (s Style) Plan(r *drift.Report, o Options) string {
 	if o.Quiet {
 		return b.String()
 	}
+	deferred(&b, r)
 	s.catalog(&b, r, o)
 	if o.Verbose {
 		for _, i := range r.Ignored {
@@ -230,12 +231,15 @@ func (s Style) summary(b *strings.Builder, r *drift.Report) {
 	if n := len(r.Ignored); n > 0 {
 		took = fmt.Sprintf(", %d ignored", n) + took
 	}
+	if n := len(r.Deferred); n > 0 {
+		took = fmt.Sprintf(", %d deferred", n) + took
+	}
 	host := Clean(r.Host)
 	switch {
 	case r.Patch != nil && len(r.Items) == 0:
 		b.WriteString(host + ": nothing to patch" + took + "\n")
 		return
-	case r.Stats.ResourcesChecked == 0 && len(r.Ignored) > 0:
+	case r.Stats.ResourcesChecked == 0 && len(r.Ignored)+len(r.Deferred) > 0:
 		b.WriteString(host + ": nothing to check" + took + "\n")
 		return
 	case r.Stats.ResourcesChecked == 0:

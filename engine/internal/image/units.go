@@ -1,0 +1,154 @@
+package image
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/systemdpath"
+)
+
+// systemctl runs a verb on the unit files of this root directory. With --root, it contacts no service manager.
+func systemctl(ctx context.Context, verb, unit string) (stdout string, err error) {
+	var out, said strings.Builder
+	end, err := process.Run(ctx, process.Spec{Argv: []string{"systemctl", "--root=/", verb, "--", unit}, Env: process.ToolEnv(), Timeout: time.Minute, Stdout: &out, Stderr: &said})
+	if err == nil && (end.Exit != 0 || end.Signal != "" || end.TimedOut) {
+		err = fault.New(fault.Failed, "systemctl %s %s: %s", verb, unit, strings.TrimSpace(said.String()))
+	}
+	return strings.TrimSpace(out.String()), err
+}
+
+// preset returns the file that keeps a unit disabled. A first boot without a machine ID enables every unit that no preset disables.
+func preset(unit string) (path, content string) {
+	return "/etc/systemd/system-preset/00-gyrum-" + unit + ".preset", "disable " + unit + "\n"
+}
+
+// Units implements host.Units with the files on disk.
+type Units struct{ disabled map[string]bool }
+
+// NewUnits returns the units of an image with these resources.
+func NewUnits(resources []drift.Resource) Units {
+	u := Units{disabled: map[string]bool{}}
+	for i := range resources {
+		if kind, name := resources[i].Owned(); kind == drift.Unit {
+			u.disabled[name] = string(canonical.Members(resources[i].Declared).Get("enabled")) == "false"
+		}
+	}
+	return u
+}
+
+// Forget does nothing, because nothing is cached.
+func (Units) Forget() {}
+
+// Unit returns the enable state that a unit will have after the first boot.
+func (u Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, error) {
+	s := host.UnitState{LoadState: "not-found", ActiveState: "inactive", SubState: "dead", Freshness: "not-running", CanStart: true, CanStop: true, CanReload: true}
+	s.Fragment = fragment(q.Name)
+	if s.UnitFilePresent = s.Fragment != ""; q.UnitFile != "" {
+		_, err := os.Stat(q.UnitFile)
+		s.UnitFilePresent = err == nil
+	}
+	s.Inputs = q.Declared("/etc/systemd/system/" + q.Name + ".d/*")
+	if s.Fragment == "" {
+		return s, nil
+	}
+	state, err := systemctl(ctx, "is-enabled", q.Name) // it exits with 1 for most states
+	if state == "" {
+		return s, fault.New(fault.Unavailable, "the image needs a working systemctl from the package systemd: %v", err)
+	}
+	s.LoadState, s.UnitFileState = "loaded", state
+	switch state {
+	case "masked":
+		s.LoadState = state
+	case "alias":
+		target, _ := filepath.EvalSymlinks(s.Fragment)
+		return s, fault.New(fault.Invalid, "%s is an alias of %s; in an image, declare that unit", q.Name, filepath.Base(target))
+	case "disabled":
+		path, want := preset(q.Name)
+		if text, _ := os.ReadFile(path); u.disabled[q.Name] && string(text) != want {
+			s.UnitFileState = "enabled"
+		}
+	}
+	return s, nil
+}
+
+// fragment returns the file that defines or masks a unit, or "".
+func fragment(unit string) string {
+	names := []string{unit}
+	if template, _, is := strings.Cut(unit, "@"); is {
+		names = append(names, template+"@"+filepath.Ext(unit))
+	}
+	var paths []string
+	for _, name := range names {
+		for _, dir := range systemdpath.Folders() {
+			if !strings.HasPrefix(dir, "/run/") {
+				paths = append(paths, filepath.Join(dir, name))
+			}
+		}
+	}
+	for _, path := range append(paths, "/etc/init.d/"+strings.TrimSuffix(unit, ".service")) {
+		if _, err := os.Lstat(path); err == nil {
+			return path
+		}
+	}
+	return ""
+}
+
+// UnitWriter implements host.UnitWriter with the files on disk.
+type UnitWriter struct{}
+
+func change(ctx context.Context, verb, unit string) error {
+	_, err := systemctl(ctx, verb, unit)
+	return err
+}
+
+// Enable creates the unit's links, and removes the preset of an earlier Disable.
+func (UnitWriter) Enable(ctx context.Context, unit string) error {
+	path, _ := preset(unit)
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fault.Of(err)
+	}
+	return change(ctx, "enable", unit)
+}
+
+// Disable removes the unit's links and writes its preset.
+func (UnitWriter) Disable(ctx context.Context, unit string) error {
+	path, content := preset(unit)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o644)); err != nil {
+		return fault.Of(err)
+	}
+	return change(ctx, "disable", unit)
+}
+
+// Mask links the unit to /dev/null.
+func (UnitWriter) Mask(ctx context.Context, unit string) error { return change(ctx, "mask", unit) }
+
+// Unmask removes that link.
+func (UnitWriter) Unmask(ctx context.Context, unit string) error { return change(ctx, "unmask", unit) }
+
+// Run refuses every job.
+func (UnitWriter) Run(_ context.Context, jobs []host.UnitJob) []error {
+	return slices.Repeat([]error{fault.New(fault.Unavailable, "an image runs no units")}, len(jobs))
+}
+
+// The other methods concern the state of a running manager, which an image does not have.
+
+func (UnitWriter) LinksOutdate(context.Context, []string) (bool, error) { return false, nil }
+func (UnitWriter) Reload(context.Context) error                         { return nil }
+func (UnitWriter) Failed(context.Context, string) ([]string, error)     { return nil, nil }
+func (UnitWriter) ResetFailed(context.Context, string) error            { return nil }
+func (UnitWriter) LastLoad(context.Context) int64                       { return 0 }
+func (UnitWriter) UnitFileAppeared(string, int64)                       {}
+func (UnitWriter) Remember(_ context.Context, q []host.UnitQuery) []error {
+	return make([]error, len(q))
+}
