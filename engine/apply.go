@@ -47,7 +47,9 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		return e.applyPatch(ctx, options)
 	}
 	result, err := apply.Run(ctx, options)
-	if err == nil && result.After != nil && !e.config.Image {
+	if err == nil && result.After != nil && e.config.Image {
+		result.Err = errors.Join(result.Err, e.validateImage(ctx, options.Selection))
+	} else if err == nil && result.After != nil {
 		run := status.Run{ID: result.Executed.RunID, At: result.After.FinishedAt, ExitCode: result.ExitCode(), Catalog: result.After.Catalog}
 		if len(result.Executed.Interrupted) > 0 { // the apply may not have settled all of them
 			if state, err := journal.Load(writing.FS, e.StateDir()); err == nil {

@@ -9,6 +9,8 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/host/preview"
+	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/internal/image"
 	"gyrum.ai/engine/internal/initroot"
@@ -42,6 +44,9 @@ func (m imageMachine) Reading() host.ReadConfig {
 func (m imageMachine) Writing() host.WriteConfig {
 	c := m.Machine.Writing()
 	c.Units, c.UnitLog = image.UnitWriter{}, nil
+	c.Validation.Preview = func(context.Context, []host.PathChange, []host.CommandSpec) ([]host.CommandOutcome, error) {
+		return nil, nil // a chroot cannot make a copy of itself; see validateImage
+	}
 	return c
 }
 
@@ -90,4 +95,15 @@ func (e *Engine) withDeferred(o *plan.Options) {
 			o.Selection.Skip = append(o.Selection.Skip, d.Resource)
 		}
 	}
+}
+
+// validateImage runs all selected validators on the finished image. Nothing uses its files yet, so they need no copy.
+func (e *Engine) validateImage(ctx context.Context, selection plan.Selection) (err error) {
+	selected, env := selection.Keeper(), process.CommandEnv(map[string]string{"GYRUM_IMAGE": "1"})
+	for _, r := range e.target.Resources {
+		if selected(r) {
+			err = errors.Join(err, e.reader.ValidateNow(ctx, &r, env, preview.InPlace))
+		}
+	}
+	return err
 }

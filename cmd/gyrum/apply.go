@@ -357,6 +357,7 @@ func (p *program) outcome(cmd *cobra.Command, e *engine.Engine, a *applyFlags, r
 		next := a.selectionFlags
 		next.rerun = nil // as in the final check
 		page := p.pageOptions(cmd, e, &next, result.After)
+		page.Failed = p.flags.image && result.Err != nil
 		fmt.Fprint(p.out, p.style().Verdict(result.Executed, result.After, page))
 	}
 	if result.Interrupted {

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 )
 
@@ -57,4 +58,17 @@ func (w *Writer) ValidateInterrupted(ctx context.Context) error {
 			refusals[0].Resource, refusals[0].Text)
 	}
 	return w.writeUnvalidated(nil)
+}
+
+// ValidateNow runs a resource's validator, if it has one, on the files as they are. run executes the command.
+func (r *Reader) ValidateNow(ctx context.Context, res *drift.Resource, env []string, run func(context.Context, CommandSpec) (CommandOutcome, error)) error {
+	argv, err := validatorOf(res)
+	if argv == nil {
+		return err
+	}
+	o, err := run(ctx, CommandSpec{Argv: argv, Env: env, Dir: "/", Timeout: validateTime, Unit: r.unitOfValidator(res)})
+	if wrong := commandFault(o, validateTime); err == nil && wrong != nil {
+		return fault.New(fault.Invalid, "the validator of %s refused the files: %s", res.ID, refusalText(r.knowSecrets(ctx), o, wrong))
+	}
+	return err
 }

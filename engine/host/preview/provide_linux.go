@@ -2,6 +2,7 @@ package preview
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"os"
 	"os/user"
@@ -17,6 +18,7 @@ import (
 	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/internal/unitfile"
 )
 
@@ -24,7 +26,7 @@ import (
 const credentials = "/run/gyrum-credentials"
 
 // provide gives a command what systemd would give the programs of its unit: directories, credentials, variables and the working
-// directory. It must run inside the copy. Errors are left to the command, which fails if it needs what is missing.
+// directory. It must run inside the copy or an image. Errors are left to the command, which fails if it needs what is missing.
 func provide(spec host.CommandSpec) host.CommandSpec {
 	for _, s := range servicesRunning(spec.Argv) {
 		s.makeDirectories()
@@ -61,6 +63,12 @@ func provide(spec host.CommandSpec) host.CommandSpec {
 		spec.Dir = dir
 	}
 	return spec
+}
+
+// InPlace runs a validator on the real files, which is acceptable only in an image that is being built.
+func InPlace(ctx context.Context, spec host.CommandSpec) (host.CommandOutcome, error) {
+	defer os.RemoveAll(credentials)
+	return process.Commands{}.Run(ctx, provide(spec))
 }
 
 // readRegular returns the content of a regular file, or nil. A service's user may have put a FIFO or an endless file there.

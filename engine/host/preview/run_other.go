@@ -29,3 +29,8 @@ func (c *Copy) Run(context.Context, []host.PathChange, []host.CommandSpec) ([]ho
 func Run(context.Context, []host.PathChange, []host.CommandSpec) ([]host.CommandOutcome, error) {
 	return nil, host.ErrNoPreview
 }
+
+// InPlace returns host.ErrNoPreview.
+func InPlace(context.Context, host.CommandSpec) (host.CommandOutcome, error) {
+	return host.CommandOutcome{}, host.ErrNoPreview
+}

@@ -134,7 +134,9 @@ func TestAnImageChangesNothingOutside(t *testing.T) {
 	m.Try("chroot /image gyrum apply --image --catalog /c --host t --cache-dir /cache --auto-confirm")
 	m.Shell("grep -q 101 /image/usr/sbin/policy-rc.d")
 	m.resources(`- {type: file, path: /srv/public, content: wrong, validate: "grep text /srv/public"}`)
-	inside(1, "apply --image --auto-confirm", "refused")
+	for range 2 {
+		inside(1, "apply --image --auto-confirm", "refused", "not converged")
+	}
 	if got := m.Shell("cat /image/usr/sbin/policy-rc.d*"); got != "exit 0" {
 		t.Errorf("after a killed and a failed apply, the policy is %q", got)
 	}

@@ -154,7 +154,7 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 		deferred(&b, after)
 	}
 	verdict := s.paint(green, "converged")
-	if left > 0 || n[drift.Failed]+n[drift.Blocked] > 0 || after.Patch != nil && len(after.Patch.Unhealthy) > 0 {
+	if o.Failed || left > 0 || n[drift.Failed]+n[drift.Blocked] > 0 || after.Patch != nil && len(after.Patch.Unhealthy) > 0 {
 		verdict = s.paint(red, "not converged")
 		if left > 0 {
 			did = append(did, fmt.Sprintf("%d still not as declared", left))

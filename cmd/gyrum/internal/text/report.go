@@ -11,6 +11,8 @@ import (
 
 // Options select what is shown besides the items.
 type Options struct {
+	// Failed marks an apply that failed although no item shows it.
+	Failed bool
 	// Command is the command line that applies the plan, without the hash. If it is empty, no command is shown.
 	Command string
 	// Verbose adds the reason of every item, default values, the items that only wait for another one, and the resources that are in
