@@ -35,7 +35,7 @@ func TestAnImageFromMmdebstrapBootsInSync(t *testing.T) {
 	m.resources(`
 		- {type: file, path: /etc/systemd/system/spare.service, content: "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"}
 		- {type: systemd_unit, name: spare.service, state: stopped, enabled: false}
-		- {type: systemd_unit, name: apt-daily.timer, masked: true}
+		- {type: systemd_unit, name: systemd-firstboot.service, masked: true}
 	`)
 	m.put("hosts/t.yaml", "name: t\nroles: [gyrum-prober, nginx, t]\n")
 	// Without a machine ID, systemd applies its presets at the first boot.
@@ -56,7 +56,7 @@ func TestAnImageFromMmdebstrapBootsInSync(t *testing.T) {
 	if r := m.Run("bash", "-c", `exec 3<>/dev/tcp/127.0.0.1/80; printf 'GET / HTTP/1.0\r\nHost: www.example.org\r\n\r\n' >&3; cat <&3`); !strings.HasSuffix(r.Stdout, "It works.\n") {
 		t.Errorf("nginx: %s", r)
 	}
-	if r := m.Try("systemctl is-active gyrum-prober spare; systemctl is-enabled spare apt-daily.timer"); r.Stdout != "active\ninactive\ndisabled\nmasked\n" {
+	if r := m.Try("systemctl is-active gyrum-prober spare; systemctl is-enabled spare systemd-firstboot.service"); r.Stdout != "active\ninactive\ndisabled\nmasked\n" {
 		t.Errorf("systemd: %s", r)
 	}
 	if o := m.check(); o.code != 0 || len(o.last().Items) != 0 {
