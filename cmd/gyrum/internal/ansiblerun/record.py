@@ -156,7 +156,9 @@ def choose_host(inventory, patterns):
 
 @wraps(PlaybookExecutor, "run")
 def run_playbook(original, self):
+    cached = dict(self._loader._FILE_CACHE)
     Run.host = choose_host(self._inventory, set(play_patterns(self._loader, self._playbooks[0])))
+    self._loader._FILE_CACHE = cached  # Ansible 2.19 renders templates only in a playbook that it loaded itself
     self._inventory.subset(Run.host)
     self._inventory.clear_pattern_cache()
     send("host", text=Run.host)
