@@ -115,6 +115,15 @@ func TestCommandsWithoutVisibleEffectsAreReported(t *testing.T) {
 	}
 }
 
+func TestChangedWhenFalseDoesNotHideAChange(t *testing.T) {
+	for line, want := range map[string]int{"set -e; mysql -e 'SELECT 1'": 0, "mysql -e 'DELETE FROM a'": 1, "redis-cli config set a b": 1, "sysctl -w a=1": 1} {
+		s := &step{task: task{Module: "shell", Query: true, Args: map[string]any{"cmd": line}}}
+		if d := deriveFile(t, "/etc/a", "a", nil, s); len(d.notConverted) != want || len(d.notCompared) != 1-want {
+			t.Errorf("%s: %+v, %+v", line, d.notConverted, d.notCompared)
+		}
+	}
+}
+
 func TestTheCommandModuleHasNoShellSyntax(t *testing.T) {
 	command := task{Module: "command", Args: map[string]any{"cmd": "printf [%s] a|b\n'c d' * \"$(e)\" #f"}}
 	if out, err := exec.Command("sh", "-c", command.script()).Output(); string(out) != "[a|b][c d][*][$(e)][#f]" {

@@ -114,17 +114,20 @@ func (s *step) refusal() string {
 	return ""
 }
 
+// changingWord matches commands that are not queries, although authors often mark them with changed_when: false.
+var changingWord = pattern(`(?i)[\s"';](delete|drop|alter|insert|create|grant|revoke|flush|enable|disable|add|remove|(set|update)\s+\w+)[\s_]`, `sysctl\s+-w`, `>\s*/(proc|sys)/`)
+
 // judge reports a step whose meaning the derived resources may not cover.
 func (d *deriver) judge(s *step, visible bool) {
 	switch {
-	case s.is(fileModules) && s.arg("attributes", "attr", "setype", "seuser") != "":
+	case s.is(fileModules) && (s.arg("attributes", "attr") != "" || s.arg("setype", "seuser") != "" && d.machine("/sys/fs/selinux/enforce").Kind != absent):
 		d.refuse(s, s.Module, "file attributes and SELinux contexts are not converted")
 	case s.is(packageModules), s.is(serviceModules), s.is("user group tempfile cron cronvar sysctl"),
 		tempfile().MatchString(s.arg("path", "dest")), len(s.Named) > 0, s.Failed && !visible && !s.is(commandModules):
 	case s.is(commandModules) && s.usesOnly(queryPrograms) && (visible || !strings.Contains(s.commandLine(), ">")):
 	case s.is(commandModules) && s.usesOnly(queryPrograms+filePrograms) && visible:
 	case s.is(commandModules) && d.managedElsewhere(s) && s.usesOnly("iptables ip6tables nft"): // a first-time flush; the rules are compared
-	case s.Query && !visible:
+	case s.Query && !visible && !changingWord().MatchString(s.script()):
 		d.notCompared = append(d.notCompared, s.finding(s.Module, "taken for a query, because it has changed_when: false"))
 	case s.TouchedData:
 		d.refuse(s, s.Module, "it changes the data of a running service")
