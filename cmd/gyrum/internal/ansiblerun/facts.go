@@ -228,7 +228,7 @@ func (f facts) addPostgres() {
 	for kind, sql := range map[string]string{
 		"postgres_role": `rolname AS name, rolcanlogin::text AS login, rolsuper::text AS superuser, rolcreatedb::text AS createdb,
 			rolcreaterole::text AS createrole, rolreplication::text AS replication, rolinherit::text AS inherit, rolbypassrls::text AS bypassrls,
-			rolconnlimit::text AS connection_limit, rolvaliduntil::text AS expires, (rolpassword IS NOT NULL)::text AS has_password,
+			rolconnlimit::text AS connection_limit, nullif(rolvaliduntil, 'infinity')::text AS expires, (rolpassword IS NOT NULL)::text AS has_password,
 			array(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = a.oid ORDER BY 1)::text AS member_of FROM pg_authid a`,
 		"postgres_database": `datname AS name, pg_get_userbyid(datdba) AS owner, pg_encoding_to_char(encoding) AS encoding, datcollate AS lc_collate,
 			datctype AS lc_ctype, datconnlimit::text AS connection_limit, datacl::text AS privileges FROM pg_database WHERE NOT datistemplate`,
