@@ -75,6 +75,7 @@ func (r *run) remainingInputs(s *plan.Step) drift.Changing {
 func (r *run) compare(m *member, now *plan.Step, ours bool) {
 	s, d := m.step, now.Decision
 	ours = ours || s.Decision.Reason.Code == "unhealthy" && (d == nil || d.Verb != drift.Start) // any action, or time, can heal a service
+	ours = ours || s.IsUnit() && failing(s.Decision) && failing(d)
 	switch reason := now.Observation.Unobservable; {
 	case reason != nil:
 		m.finish(drift.Blocked, "just before the action it could no longer be observed: "+reason.Text)
@@ -122,4 +123,9 @@ func presentState(now *plan.Step) string {
 		return "it is as declared now"
 	}
 	return "now: " + now.Decision.Reason.Text
+}
+
+// failing reports whether a decision starts a service in one of the states that a crashing service passes through by itself.
+func failing(d *drift.Decision) bool {
+	return d != nil && d.Verb == drift.Start && slices.Contains([]string{"unhealthy", "crash-loop", "failed-state"}, d.Reason.Code)
 }

@@ -112,7 +112,7 @@ func socketsFirst(jobs []*job) []*job {
 	})
 }
 
-// forgetFailure clears the failures of a unit and the count of its starts if one of its inputs has changed since. Otherwise systemd may
+// forgetFailure clears the failures of a unit and the count of its starts if one of its inputs has changed since, or if it has a probe. Otherwise systemd may
 // refuse to start the repaired unit, because it was started too often before. A unit restarts only because an input has changed.
 func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 	if j.Kind == host.RestartUnit {
@@ -132,7 +132,7 @@ func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 		}
 	}
 	inputs, _ := w.units.inputs(ctx, p, j.Query)
-	if slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > p.InactiveEnter }) {
+	if j.Query.Health != nil || slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > p.InactiveEnter }) {
 		_ = w.ResetFailed(ctx, j.Name)
 	}
 }
