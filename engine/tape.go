@@ -79,7 +79,8 @@ func OpenTape(c Config, t *tape.Tape) (*Engine, error) {
 }
 
 // Replay does for one host of an open catalog what an engine of OpenTape does. It is for many tapes: the catalog and the plugins are
-// opened once, and hosts that are the same share the work. The report has no plan hash.
+// opened once, and hosts that are the same share the work. The report has no plan hash, and assumes that secrets have their recorded values:
+// compare the Ciphertexts of the resources to find those that changed.
 func (c *Catalog) Replay(ctx context.Context, p *catalog.HostPlan, t *tape.Tape) (*drift.Report, error) {
 	same, err := sameAs(p, t)
 	if err != nil {
@@ -118,7 +119,11 @@ func sameAs(p *catalog.HostPlan, t *tape.Tape) (sum [sha256.Size]byte, err error
 func (c *Catalog) replay(ctx context.Context, p *catalog.HostPlan, t *tape.Tape) (*drift.Report, error) {
 	commit := func() *catalog.Commit { return &catalog.Commit{} }
 	e := &Engine{config: Config{Host: p.Host, StateDir: DefaultStateDir}, catalog: c, store: c.store, target: targetOf(p, commit), declared: p}
-	e.tape = &player{t.Player(e.target.Resources), t.Header}
+	resources := slices.Clone(e.target.Resources)
+	for i := range resources {
+		resources[i].Ciphertexts = nil // the caller compares them
+	}
+	e.tape = &player{t.Player(resources), t.Header}
 	e.asker = e.tape.Player
 	return e.Check(ctx, CheckOptions{})
 }

@@ -31,6 +31,8 @@ type Player struct {
 	records records
 	// changes are those that the recorder of the tape did not know.
 	changes []change
+	// rotated has a changed secret for each resource that uses one.
+	rotated map[string]string
 
 	mu sync.Mutex
 	// replies holds the replies by question. Each reply is also stored under the same question without a type.
@@ -44,7 +46,7 @@ type question struct{ typ, capability, request, about string }
 
 // Player returns a Player that answers the questions of a check of the resources rs.
 func (t *Tape) Player(rs []drift.Resource) *Player {
-	p := &Player{records: recordsOf(rs), changes: t.changesSince(), replies: map[question][]json.RawMessage{}, others: map[question]bool{}}
+	p := &Player{records: recordsOf(rs), changes: t.changesSince(), rotated: t.rotated(rs), replies: map[question][]json.RawMessage{}, others: map[question]bool{}}
 	for _, e := range t.Exchanges {
 		q := question{e.Type, e.Capability, string(e.Request), e.About}
 		p.replies[q] = append(p.replies[q], e.Reply)
@@ -73,17 +75,25 @@ func (p *Player) Ask(ctx context.Context, capability string, request []byte) ([]
 func (p *Player) reply(q question) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if ref := p.rotatedFor(q); ref != "" {
+		return p.miss(fmt.Sprintf("%s: %s has changed since the recording; record a tape with this catalog", NotOnTape, ref))
+	}
 	if reply := p.find(q); reply != nil {
 		return reply
 	}
 	if reply := p.findEarlier(q); reply != nil {
 		return reply
 	}
-	p.missed++
 	text := fmt.Sprintf("%s: %s of %.200s was not recorded; record a tape with this catalog and these plugins", NotOnTape, q.capability, q.request)
 	if p.others[question{"", q.capability, q.request, ""}] {
 		text = fmt.Sprintf("%s: %s of %.200s was recorded when something else was declared of it; record a tape with this catalog", NotOnTape, q.capability, q.request)
 	}
+	return p.miss(text)
+}
+
+// miss counts a question that the tape cannot answer, and returns the error reply.
+func (p *Player) miss(text string) []byte {
+	p.missed++
 	said, _ := json.Marshal(text)
 	return []byte(`{"error":{"code":"` + NotOnTape + `","text":` + string(said) + `}}`)
 }

@@ -24,7 +24,7 @@ type Recorder struct {
 
 // NewRecorder returns a Recorder for the questions to asker about the resources rs.
 func NewRecorder(asker host.Querier, rs []drift.Resource) *Recorder {
-	return &Recorder{asker: asker, records: recordsOf(rs)}
+	return &Recorder{asker: asker, records: recordsOf(rs), exchanges: ciphertextsOf(rs)}
 }
 
 // For returns the Querier of one resource type.
