@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -20,6 +21,8 @@ type Changes struct {
 	byDefinition map[systemdpath.Definition][]*Step
 	// emptied has the steps that remove what is in a directory.
 	emptied []*Step
+	// trees has the directories whose contents may get another owner.
+	trees []string
 	// touched has the path of every step.
 	touched map[string]bool
 	// accounts has the users and groups that the steps change, in the form of a footprint.
@@ -61,6 +64,9 @@ func (c *Changes) Add(s *Step) {
 	}
 	if f.path != "" {
 		c.touched[f.path] = true
+		if f.kind == drift.Directory && s.Resource.Enables("recursive") {
+			c.trees = append(c.trees, cmp.Or(s.realPath, f.path)+"/")
+		}
 	}
 	if !s.changesInput() {
 		return
@@ -168,6 +174,8 @@ func (c *Changes) Disturb(s *Step) bool {
 	f := s.footprint
 	switch {
 	case c.wide, f.path != "" && c.touched[f.path], s.inside != nil && c.touched[s.inside.footprint.path]:
+		return true
+	case slices.ContainsFunc(c.trees, func(dir string) bool { return strings.HasPrefix(cmp.Or(s.realPath, f.path), dir) }):
 		return true
 	case len(c.accounts) > 0 && s.dependsOnAccounts(), slices.ContainsFunc(f.belongsTo, func(account string) bool { return c.accounts[account] }):
 		return true

@@ -87,3 +87,23 @@ func TestAnInputDisturbsACommand(t *testing.T) {
 		}
 	}
 }
+
+// A file that keeps its owner gets that of a recursive directory above it, which must not block its own action.
+func TestRecursiveOwnershipDisturbsWhatIsInside(t *testing.T) {
+	for _, c := range []struct {
+		declared, path, realPath string
+		want                     bool
+	}{
+		{`{"recursive":true}`, "/a/b/c", "", true},
+		{`{"recursive":true}`, "/link/c", "/a/c", true},
+		{`{"recursive":true}`, "/ab", "", false},
+		{`{}`, "/a/b", "", false},
+	} {
+		dir := &Step{Resource: drift.Resource{Type: "directory", Declared: []byte(c.declared)},
+			footprint: footprint{kind: drift.Directory, path: "/a"}, Decision: &drift.Decision{Verb: drift.Chown}}
+		file := &Step{footprint: footprint{kind: drift.File, path: c.path}, realPath: c.realPath}
+		if got := ChangesOf([]*Step{dir}).Disturb(file); got != c.want {
+			t.Errorf("%+v: %t", c, got)
+		}
+	}
+}
