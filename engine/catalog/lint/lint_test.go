@@ -214,6 +214,13 @@ func TestOpenSecrets(t *testing.T) {
 	}
 }
 
+func TestSecretPlaceholderWithoutSecrets(t *testing.T) {
+	const file = `  - {type: file, path: /a, mode: "0600", content: `
+	want(t, one(t, "r", file+`"${secret:db|url}"}`+"\n"), "host-roles/r.yaml:5:5 placeholder")
+	want(t, one(t, "r", file+`"${secret:db}", secrets: {db: {secret_ref: "file:/b"}}}`+"\n"))
+	want(t, one(t, "r", file+`"echo ${secret:-none}"}`+"\n"))
+}
+
 func TestExpiredRules(t *testing.T) {
 	dir := tree(t, t.TempDir(), map[string]string{
 		"catalog.yaml": "ignore:\n  - {resource: file:/a, reason: r, until: \"2020-01-01\"}\n  - {resource: file:/b, reason: r, until: \"2999-01-01\"}\n",

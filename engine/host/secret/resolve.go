@@ -141,7 +141,7 @@ func (r *Resolver) age(name string) (Value, error) {
 	key, err := r.Tree.ReadPrivate(IdentityPath, files.Private{UID: r.Owner, Deny: 0o077, Limit: maxValue})
 	if err != nil {
 		return Value{}, fmt.Errorf("identity: %w",
-			withRemedy(err, "make one with age-keygen -o "+IdentityPath+", and encrypt the secret to its public key"))
+			withRemedy(err, "create it with gyrum secret key, then run gyrum secret rekey --trust HOST=KEY in the catalog"))
 	}
 	identities, err := age.ParseIdentities(bytes.NewReader(key))
 	if err != nil {

@@ -189,6 +189,7 @@ func TestAge(t *testing.T) {
 	}
 	_, err = resolve("secrets/db.age")
 	refused(t, "no identity", "age:secrets/db.age", err, "/etc/gyrum/age.key")
+	refused(t, "no identity", "age:secrets/db.age", err, "gyrum secret key")
 	fs.AddFile(secret.IdentityPath, "# made by age-keygen\n"+mine.String()+"\n", 0o644)
 	_, err = resolve("secrets/db.age")
 	refused(t, "open identity", "age:secrets/db.age", err, "mode 0644")
