@@ -1,5 +1,7 @@
 package fsys
 
+import "io"
+
 // ReadOnly returns a file system without any method that writes. A type assertion cannot reach one either, so a check
 // that is given this value cannot change the host.
 func ReadOnly(fs ReadFS) ReadFS { return readOnly{fs} }
@@ -25,6 +27,12 @@ func (r readOnlyDir) Open(name string) (OpenFile, error) {
 	f, err := r.ReadDir.Open(name)
 	if err != nil {
 		return nil, err
+	}
+	if at, ok := f.(io.ReaderAt); ok {
+		return struct {
+			OpenFile
+			io.ReaderAt
+		}{f, at}, nil
 	}
 	return struct{ OpenFile }{f}, nil
 }

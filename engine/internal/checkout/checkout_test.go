@@ -66,7 +66,7 @@ func (s *site) update() error {
 
 func (s *site) state() *State {
 	s.t.Helper()
-	state, err := s.Survey(s.t.Context(), s.host().Tree)
+	state, err := s.Survey(s.t.Context(), files.Tree{FS: fsys.ReadOnly(fsys.System("/")), Self: s.Owner.UID}) // as a check does
 	if err != nil {
 		s.t.Fatal(err)
 	}

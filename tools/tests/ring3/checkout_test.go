@@ -13,6 +13,7 @@ func TestGitConfirmsCheckouts(t *testing.T) {
 	t.Parallel()
 	m := bootInstalled(t, "git")
 	commits := strings.Fields(m.Shell(`git config --system user.name t; git config --system user.email t@example.org
+		git config --system fetch.unpackLimit 1 # keep packs, as for any larger repository
 		git init -q /srv/origin; cd /srv/origin; mkdir lib; echo x >lib/x; echo '*.log' >.gitignore
 		for v in 1 2; do echo $v >version; git add .; git commit -qm $v; git rev-parse HEAD; done`))
 	m.unit("app.service", "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/cp /srv/app/version /run/loaded\n")
