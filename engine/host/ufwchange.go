@@ -106,12 +106,22 @@ func (w *Writer) restartUFW(ctx context.Context, h *ufwHost, saved *ufw.Saved) e
 			return err
 		}
 	}
-	// Once ENABLED is set, ufw enable ignores a failed start. It is needed only for the logging rules.
+	// Once ENABLED is set, ufw enable ignores a failed start. It is needed for the logging rules.
 	if err := w.runFirewall(ctx, "", ufw.Init, "start"); err != nil {
 		return err
 	}
 	if err := w.runFirewall(ctx, "", ufw.Program, "--force", "enable"); err != nil {
 		return err
+	}
+	// It also adds the targets of limit rules, which the packaged IPv6 file lacks, to the files, but does not load them.
+	for _, family := range saved.Families() {
+		text, err := w.r.readSettings(ufw.RulesPaths[family])
+		if err == nil {
+			err = w.restoreFilter(ctx, family, string(text), "--noflush")
+		}
+		if err != nil {
+			return err
+		}
 	}
 	inputs, _, err := w.r.ufwInputs(saved)
 	if err := cmp.Or(err, w.r.readFilterTables(ctx, h)); err != nil {

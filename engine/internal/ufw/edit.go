@@ -41,6 +41,8 @@ func Parse(record []byte) (*Declared, error) {
 	selects := d.Port != nil || d.From+d.To+d.Interface != ""
 	switch {
 	case err != nil:
+	case d.Previous != "" && d.Policy == "" && !d.Present():
+		d.Previous = "" // a rule that an undo restored is removed by name, because the other fields describe the undone one
 	case d.Previous != "":
 		if json.Unmarshal([]byte(d.Previous), &d.earlier) != nil || slices.ContainsFunc(managed, func(name string) bool {
 			return !slices.Contains([]string{"", "yes", "no", "ACCEPT", "DROP", "REJECT"}, d.earlier.Settings[name])

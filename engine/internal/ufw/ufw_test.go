@@ -52,6 +52,15 @@ func TestContradictions(t *testing.T) {
 	}
 }
 
+func TestARestoredRuleCanBeRemoved(t *testing.T) {
+	s, set := &Saved{}, declare(t, `"port":1`)
+	set.editAll(s)
+	cleanup := declare(t, fmt.Sprintf(`"port":2,"state":"absent","previous":%q`, set.Snapshot(set[0], s)))[:1]
+	if changes := cleanup.editAll(s); len(changes) != 1 || len(s.Rules[V4]) != 0 {
+		t.Errorf("%q left %s", changes, s.Rules[V4])
+	}
+}
+
 func TestOverlookedPorts(t *testing.T) {
 	for rules, want := range map[string]bool{
 		`"port":22`: false, `"port":"20:30","action":"limit"`: false, `"port":22,"action":"deny"`: false,

@@ -212,6 +212,7 @@ func TestUFWRulesFilterConnections(t *testing.T) {
 	f.resources(all)
 	f.converge()
 	f.open("after the apply", "22 80")
+	f.Shell("ip6tables -C ufw6-user-limit-accept -j ACCEPT")
 	f.tolerates(`ufw status | grep -q '80,82/tcp on lan .*gyrum:web'; ufw allow 9; ufw delete allow 9; ufw logging medium; ufw reload
 		iptables -N f2b; iptables -I INPUT -j f2b; iptables -A FORWARD -i docker0 -j ACCEPT`)
 	for _, change := range []string{
