@@ -245,7 +245,7 @@ func (w *Writer) setRunning(p parameter, old string) error {
 		}
 		return fault.New(fault.Of(rejected).Code, "the kernel rejects %s = %s: %w", p.name, p.running, rejected)
 	}
-	if err != nil {
+	if err != nil || sysctl.Equal(now, p.running) { // keep the record of a rewritten value, to which an undo may return
 		return err
 	}
 	return w.recordReadback(p.proc, p.running, now)

@@ -57,6 +57,12 @@ func TestSysctlNowAndAtBoot(t *testing.T) {
 	m.PowerOn()
 	m.tolerates("test $(sysctl -n net.ipv4.ip_local_reserved_ports) = 8080-8081,9000; rm /etc/sysctl.d/zzz.conf")
 
+	m.resources("- {type: sysctl, name: net.ipv4.ip_local_reserved_ports, value: 7}")
+	m.converge()
+	m.reverts("undo", "last")
+	m.resources(all)
+	m.tolerates("test $(sysctl -n net.ipv4.ip_local_reserved_ports) = 8080-8081,9000")
+
 	m.declines(ttl("256"), "the kernel rejects")
 	m.declines(ttl("'5 6'"), "the kernel rejects")
 	m.declines("- {type: sysctl, name: net.ipv4.typo, value: 1}", "does not exist")
