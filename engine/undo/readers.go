@@ -10,7 +10,7 @@ import (
 	"gyrum.ai/engine/drift"
 )
 
-// readAgain lets a unit restart or reload with the restored files: of the inputs that the unit listed, it keeps those that the catalog restores.
+// readAgain lets a unit restart or reload with the restored files and package versions: of the inputs that the unit listed, it keeps those that the catalog restores.
 // It reports whether there are any.
 func readAgain(resources []map[string]any, t *thing, restored map[string]bool) bool {
 	if t.Kind != drift.Unit {
@@ -26,6 +26,9 @@ func readAgain(resources []map[string]any, t *thing, restored map[string]bool) b
 			if p, _ := other["path"].(string); restored[p] && fields[p] != "" {
 				inputs[fields[p]] = append(inputs[fields[p]], fmt.Sprint(cmp.Or[any](other["id"], fmt.Sprintf("%s:%s", other["type"], p))))
 			}
+			if name, _ := other["name"].(string); other["type"] == "package" && other["version"] != nil && fields[name] != "" {
+				inputs[fields[name]] = append(inputs[fields[name]], "package:"+name)
+			}
 		}
 		for field, ids := range inputs {
 			r[field], found = ids, true
@@ -34,7 +37,7 @@ func readAgain(resources []map[string]any, t *thing, restored map[string]bool) b
 	return found
 }
 
-// inputs returns the paths that a unit listed, each with the field that has it. What only an earlier run listed counts too: a manifest that
+// inputs returns the paths and package names that a unit listed, each with the field that has it. What only an earlier run listed counts too: a manifest that
 // declares a file no more does not list it either.
 func (t *thing) inputs() map[string]string {
 	fields := map[string]string{}

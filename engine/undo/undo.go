@@ -77,6 +77,7 @@ type thing struct {
 	after    string        // the digest of its content when the run left it
 	at       time.Time     // when the run ended
 	failed   bool          // the last of its effects failed
+	mustRun  bool          // a reader that starts even if it is down, since a patch may have broken it
 
 	// Only for a cleanup: whether gyrum created it, whether somebody else changed it in between, and whether gyrum removed it again.
 	created, replaced, gone bool
@@ -103,8 +104,8 @@ func WriteStreamed(dir string, log *journal.Log, types []drift.Type, contents Co
 	if IsUndo(log) {
 		result.does = redoing
 	}
-	things := thingsOf(log, types, false, result)
-	return result, result.write(dir, "The state before run "+log.RunID+".", things, nil, contents, unchanged)
+	things, restart := result.splitPatch(log, thingsOf(log, types, false, result))
+	return result, result.write(dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
 }
 
 // write writes the catalog that brings the things back to their state before the first of their effects. readers are units that stay as they
@@ -169,7 +170,7 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 	}
 	for _, t := range readers {
 		unit := map[string]any{"type": "systemd_unit", "name": t.Name, "state": "started"}
-		if readAgain(append(resources, unit), t, restored) && systemctl(context.Background(), "is-active", "--", t.Name) == nil {
+		if readAgain(append(resources, unit), t, restored) && (t.mustRun || systemctl(context.Background(), "is-active", "--", t.Name) == nil) {
 			role := result.roleOf(t.Kind, unit)
 			resources, byRole[role] = append(resources, unit), append(byRole[role], unit)
 		}

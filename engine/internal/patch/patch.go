@@ -58,8 +58,18 @@ func (p *Patch) Begin() error { return statefile.Write(fsys.System("/"), p.file(
 
 // End removes the baseline if the last observation shows that it was preserved.
 func (p *Patch) End(after *drift.Report) error {
-	if slices.ContainsFunc(after.Items, func(it drift.Item) bool { return it.Resource.ID != drift.RebootID }) {
-		return nil
+	pending := false
+	for _, it := range after.Items {
+		switch code := it.Reason.Code; {
+		case it.Resource.ID == drift.RebootID:
+		case code == "input-changes", it.Role == drift.PatchRole && (code == "version-differs" || code == "not-installed"):
+			pending = true
+		default:
+			return nil
+		}
+	}
+	if pending { // these updates never began, so later drift is not their effect
+		return statefile.Write(fsys.System("/"), p.file(), baseline{Automatic: p.before.Automatic})
 	}
 	return statefile.Remove(fsys.System("/"), p.file())
 }

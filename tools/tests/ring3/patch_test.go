@@ -188,6 +188,27 @@ func TestPatchRestartsAndReboots(t *testing.T) {
 	m.Shell("timeout 60 sh -c 'until test -e /run/rebooted; do sleep 0.2; done'")
 }
 
+func TestPatchIsUndone(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := bootWithLibrary(t)
+	m.patchRepository("main", m.patchedLibrary("1", ""), debOf("p-app", "1"), debOf("p-app", "2"),
+		m.patchedLibrary("2", "echo theirs >/etc/p.conf; systemctl stop idle"))
+
+	// A patch that could not begin must not claim later edits.
+	m.Shell("echo ours >/etc/edited; mv /srv/main/p-lib_2_all.deb /srv")
+	m.patched(1, "--auto-confirm")
+	m.Shell("echo edited >/etc/edited; mv /srv/p-lib_2_all.deb /srv/main")
+	m.patched(0, "--auto-confirm")
+	m.assertRenewed()
+
+	m.Shell("systemctl kill -s KILL enabled")
+	m.mentionsAll(m.Shell("gyrum undo last --auto-confirm 2>&1"), "/usr/share/p.conf: the downgrade may affect it")
+	m.printsWords(patchLevel, "app=1 lib=1")
+	m.printsWords("cat /etc/p.conf; systemctl is-active web enabled idle", "ours active active active")
+	m.Shell("grep 'libp.so$' /proc/$(systemctl show -P MainPID web)/maps")
+}
+
 func TestPatchContinuesAfterAKill(t *testing.T) {
 	t.Parallel()
 	m := bootWithLibrary(t)
