@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -86,7 +87,7 @@ func (s *sshPatch) patchHosts(cmd *cobra.Command, words string) error {
 			down = append(down, h.Name)
 		}
 	}
-	if err := s.options.discount(down); err != nil && len(plan.changes) > 0 {
+	if err := cmp.Or(s.options.discount(down), refuseToSpread(s.hosts, s.rollout.failures)); err != nil && len(plan.changes) > 0 {
 		_ = s.finish(plan) // the refusal decides the exit code
 		return err
 	}
@@ -105,6 +106,44 @@ func (s *sshPatch) patchHosts(cmd *cobra.Command, words string) error {
 			s.rollout.halted.Store(true)
 		}
 	})
+}
+
+// refuseToSpread returns an error if more than allowed hosts are failing and may already have a version that a working host would get.
+// Repeating a rollout after a failed canary would otherwise break one more host each time.
+func refuseToSpread(hosts []*sshHost, allowed int) error {
+	updatesOf := func(h *sshHost) map[string]bool {
+		versions := map[string]bool{}
+		for _, u := range patchPlanOf(h.planned).Packages {
+			if u.From != "" {
+				versions[u.Name+"="+u.To] = true
+			}
+		}
+		return versions
+	}
+	var failing []*sshHost
+	offered := map[string]bool{}
+	for _, h := range hosts {
+		if p := h.planned.Plan; p != nil && p.Patch != nil && len(p.Patch.Failing) > 0 {
+			failing = append(failing, h)
+		} else {
+			maps.Copy(offered, updatesOf(h))
+		}
+	}
+	failing = slices.DeleteFunc(failing, func(h *sshHost) bool {
+		own := updatesOf(h)
+		for version := range offered {
+			if !own[version] {
+				return false
+			}
+		}
+		return true
+	})
+	if len(failing) <= allowed {
+		return nil
+	}
+	h := failing[0]
+	return &exit{drift.ExitError, fmt.Errorf("nothing was changed: %s is failing on %s, which may already have these updates; repair that host first, or add -- -host:%[2]s",
+		h.planned.Plan.Patch.Failing[0], h.Name)}
 }
 
 // planHosts returns the joint plan, and prints it unless the output is JSON.

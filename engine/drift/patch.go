@@ -41,6 +41,8 @@ type Patch struct {
 	HeldBack []Update `json:"held_back,omitempty"`
 	// Drifted has the ids of the resources that differed before the patch, which it leaves to an apply.
 	Drifted []string `json:"drifted,omitempty"`
+	// Failing has the ids of unhealthy services, of those that an unfinished patch left down, and of half-installed declared packages.
+	Failing []string `json:"failing,omitempty"`
 	// Unmanaged lists the units and processes that map replaced files and that the patch does not restart.
 	Unmanaged []string `json:"unmanaged,omitempty"`
 	// Unhealthy describes the health probes that failed after the patch.

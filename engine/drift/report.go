@@ -107,7 +107,7 @@ type Deferred struct {
 	Resource string `json:"resource"`
 	// Fields is empty if the whole resource is deferred.
 	Fields []string `json:"fields,omitempty"`
-	Reason string `json:"reason"`
+	Reason string   `json:"reason"`
 }
 
 // Stats counts items and resources.

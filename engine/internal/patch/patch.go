@@ -245,6 +245,11 @@ func (p *Patch) Summary(ctx context.Context, check *drift.Report) (*drift.Patch,
 		if it.Severity != drift.SeverityWarn && p.before.InSync[it.Resource.ID] == "" {
 			s.Drifted = append(s.Drifted, it.Resource.ID)
 		}
+		code := it.Reason.Code
+		down := code == "not-running" || code == "failed-state" || code == "crash-loop"
+		if code == "unhealthy" || code == "half-installed" || down && p.before.InSync[it.Resource.ID] != "" {
+			s.Failing = append(s.Failing, it.Resource.ID)
+		}
 	}
 	services, err := readServices(ctx, p.services)
 	managed := slices.Collect(maps.Values(services))

@@ -207,6 +207,11 @@ func TestPatchIsUndone(t *testing.T) {
 	m.printsWords(patchLevel, "app=1 lib=1")
 	m.printsWords("cat /etc/p.conf; systemctl is-active web enabled idle", "ours active active active")
 	m.Shell("grep 'libp.so$' /proc/$(systemctl show -P MainPID web)/maps")
+
+	m.patchRepository("main", debOf("p-app", "2"), m.patchedLibrary("3", "ln -sf /bin/false /usr/local/bin/sleep"))
+	m.patched(1, "--auto-confirm")
+	plan, _ := m.patched(2, "--dry-run")
+	m.mentionsAll(fmt.Sprint(plan.Patch.Failing), "systemd_unit:web.service")
 }
 
 func TestPatchContinuesAfterAKill(t *testing.T) {
@@ -252,7 +257,7 @@ func TestPatchProbesHealth(t *testing.T) {
 	m.converge()
 	m.patchRepository("main", m.patchedLibrary("2", "touch /run/sick /run/reboot-required; systemctl restart web"))
 	for _, flags := range [][]string{{"--reboot", "--auto-confirm"}, nil} { // the second run has nothing to install
-		if after, out := m.patched(1, flags...); len(after.Patch.Unhealthy) != 1 || after.Patch.Rebooting {
+		if after, out := m.patched(1, flags...); len(after.Patch.Unhealthy) != 1 || len(after.Patch.Failing) != 1 || after.Patch.Rebooting {
 			t.Error(out)
 		}
 	}
