@@ -56,7 +56,7 @@ func (d Dpkg) Installed() (all []Package, err error) {
 // Automatic returns the packages that apt installed for others, each as name:architecture, and as name:all because apt records a
 // package for all architectures under the native one.
 func (d Dpkg) Automatic() (map[string]bool, error) {
-	raw, err := os.ReadFile(filepath.Join(d.Root, "/var/lib/apt/extended_states"))
+	raw, err := os.ReadFile(d.Layout().Marks)
 	automatic := map[string]bool{}
 	for s := range deb822.Stanzas(string(raw)) {
 		if s["auto-installed"] == "1" {

@@ -23,6 +23,8 @@ type Database interface {
 	Busy() bool
 	// Versions returns the version of each installed package.
 	Versions(Run) map[string]string
+	States(Run) []State
+	Layout() Layout
 	// Files returns the paths of some packages.
 	Files(run Run, names ...string) []string
 	// Unfinished describes the packages that an interrupted transaction left behind, and returns the command that completes it.

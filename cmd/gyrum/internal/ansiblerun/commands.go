@@ -9,9 +9,10 @@ import (
 	"gyrum.ai/engine/adopt"
 )
 
-const (
+var (
 	// queryPrograms change nothing, unless their output is redirected.
-	queryPrograms = "cat grep egrep echo printf true false test [ ls id getent uname which head tail cut tr wc sort stat readlink dpkg-query apt-cache lsb_release sleep set cd "
+	queryPrograms = "cat grep egrep echo printf true false test [ ls id getent uname which head tail cut tr wc sort stat readlink lsb_release sleep set cd " +
+		strings.Join(packageFiles.QueryTools, " ") + " "
 	// filePrograms have only effects that are compared.
 	filePrograms = "mkdir touch cp mv rm ln chmod chown chgrp install sed tee useradd usermod groupadd a2enmod a2dismod a2ensite a2dissite a2enconf a2disconf"
 )

@@ -116,7 +116,7 @@ func (d *deriver) compareFiles(c *comparison, other state, control *recording) {
 		case incidental && leftover().MatchString(path):
 			c.notCompared = append(c.notCompared, Finding{Subject: path, Detail: "dpkg's spare copy of a configuration file"})
 		case incidental && transient().MatchString(path):
-		case incidental && serviceData().MatchString(path) && !within(path, crontabs) && !within(path, "/var/lib/dpkg"):
+		case incidental && serviceData().MatchString(path) && !within(path, crontabs) && !within(path, packageFiles.Dir):
 			data[serviceData().FindString(path)] = true
 		case generated && detail == contentDiffers && (randomFile().MatchString(path) || control != nil && control.State.at(path, d.machine).Digest != b.Digest):
 			random[path] = true

@@ -52,7 +52,7 @@ var volatile = pattern(
 	`^/(run|proc|sys|dev|gyrum-rehearsal|var/(lib|cache)/gyrum|etc/gyrum)(/|$)`,
 	`^/(var/)?tmp/(systemd-private-|ansible(\.|-tmp-|_.*_payload)|\.\w+-unix)`, `^/var/log/journal(/|$)`,
 	`^/var/lib/(apt|ucf|sudo|systemd/(timers|catalog|deb-systemd[^/]*))(/|$)`, `^/var/cache/(apt|debconf|man|ldconfig)(/|$)`,
-	`^/var/lib/dpkg/(info|triggers|updates|status|lock|available|.*-old$)`,
+	packageFiles.Bookkeeping,
 	`^/etc/((passwd|group|shadow|gshadow)-?|sub[ug]id-|\.pwd\.lock|ld\.so\.cache|machine-id)$`, // accounts are compared as facts
 	`/(\.ansible|\.ansible_async|__pycache__)(/|$)`, `\.\d+\.\d{4}-\d\d-\d\d@\d\d:\d\d:\d\d~$`,
 )

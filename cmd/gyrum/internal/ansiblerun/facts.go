@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/rehearse"
 )
 
 // facts has everything but files, by keys such as "package nginx".
@@ -75,7 +76,7 @@ func (f facts) accountName(kind, id string) string {
 	return id
 }
 
-const packageStatus = "/var/lib/dpkg/status"
+var packageFiles = rehearse.Packages().Layout()
 
 // examiner reads facts, and repeats the slow queries only after a change.
 type examiner struct {
@@ -85,7 +86,7 @@ type examiner struct {
 }
 
 func (x *examiner) read(changed map[string]entry) facts {
-	if now := [2]stamp{stampOf(packageStatus), stampOf("/var/lib/apt/extended_states")}; now != x.stamps || x.packages == nil {
+	if now := [2]stamp{stampOf(packageFiles.Status), stampOf(packageFiles.Marks)}; now != x.stamps || x.packages == nil {
 		x.stamps, x.packages = now, readPackages()
 	}
 	if x.unitFiles == "" || slices.ContainsFunc(keys(changed), func(path string) bool { return strings.Contains(path, "/systemd/") }) {
@@ -120,13 +121,10 @@ func (x *examiner) readAll() facts {
 }
 
 func readPackages() facts {
-	f, manual := facts{}, strings.Fields(ask("apt-mark", "showmanual"))
-	native := ":" + strings.TrimSpace(ask("dpkg", "--print-architecture"))
-	for _, r := range rows(ask("dpkg-query", "--show", `--showformat=${binary:Package}|${db:Status-Status}|${db:Status-Want}|${Version}|${Provides}\n`), "|", 5) {
-		if name := strings.TrimSuffix(r[0], native); r[1] != "not-installed" {
-			f["package "+name] = attributes{"status": r[1], "hold": strconv.FormatBool(r[2] == "hold"), "version": r[3],
-				"provides": strings.ReplaceAll(r[4], ",", " "), "manual": strconv.FormatBool(slices.Contains(manual, name))}
-		}
+	f := facts{}
+	for _, p := range rehearse.Packages().States(ask) {
+		f["package "+p.Name] = attributes{"status": p.Status, "hold": strconv.FormatBool(p.Held), "version": p.Version,
+			"provides": strings.ReplaceAll(p.Provides, ",", " "), "manual": strconv.FormatBool(p.Manual)}
 	}
 	return f
 }

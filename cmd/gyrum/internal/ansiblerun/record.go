@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/rehearse"
 )
 
 //go:embed record.py
@@ -63,7 +64,7 @@ func record(in *invocation, disk *scanner, out *recording) error {
 	r.facts = r.examiner.read(disk.scan())
 	r.Initial = r.facts
 	if len(r.facts.of("package")) == 0 || len(r.facts.of("unit")) == 0 {
-		return errors.New("dpkg-query or systemctl does not answer in the copy")
+		return errors.New("the package manager or systemctl does not answer in the copy")
 	}
 	if err := r.runAnsible(in); err != nil {
 		return err
@@ -200,7 +201,7 @@ func (r *recorder) end(o outcome) {
 	s.Named = s.namedPaths(r.facts)
 	ofService, installed := serviceFiles(), int64(0)
 	if len(s.Facts.of("package")) > 0 {
-		installed = stampOf(packageStatus).changed
+		installed = stampOf(packageFiles.Status).changed
 	}
 	for path, e := range changed {
 		switch {
@@ -262,10 +263,11 @@ func (r *recorder) findUnpackaged() {
 			r.Unpackaged[path] = true
 		}
 	}
-	for path := range strings.SplitSeq(ask("dpkg-query", "--show", "--showformat=${db-fsys:Files}"), "\n") {
-		path = strings.TrimSpace(path)
-		delete(r.Unpackaged, path)
-		delete(r.Unpackaged, "/usr"+path) // /lib is a link to /usr/lib
+	for _, list := range rehearse.Packages().FileLists() {
+		for path := range strings.SplitSeq(readText(list.Path), "\n") {
+			delete(r.Unpackaged, path)
+			delete(r.Unpackaged, "/usr"+path) // /lib is a link to /usr/lib
+		}
 	}
 }
 

@@ -1,0 +1,6 @@
+package rehearse
+
+import "gyrum.ai/engine/internal/pkgdb"
+
+// Packages returns the package database of the root directory that the program runs in, such as a copy that it examines.
+func Packages() pkgdb.Database { return pkgdb.Open("/") }
