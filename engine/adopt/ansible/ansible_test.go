@@ -149,7 +149,7 @@ resources:
   # the variable port may be set at tasks/variables.yml:4, which was not converted. Try adopt --run.
   - {type: command, id: 'command:initdb', run: [initdb], creates: /srv/db, user: postgres}
   # Not converted (tasks/main.yml:6): sysctl
-  # converted except for the location: Ansible writes these settings to /etc/sysctl.conf; remove them there. Try adopt --run.
+  # converted except for the location: Ansible writes these settings to /etc/sysctl.conf; remove them there. The type sysctl also checks the live value. Try adopt --run.
   - type: line
     path: /etc/sysctl.d/99-zz-ansible-role-db.conf
     key: vm.overcommit_memory

@@ -85,7 +85,7 @@ func template(a *arguments) ([]adopt.Resource, error) {
 func file(a *arguments) ([]adopt.Resource, error) {
 	name, state, follow, force := a.path("path", "dest", "name"), a.text("state"), a.flag(true, "follow"), a.flag(false, "force")
 	if a.flag(false, "recurse") {
-		return nil, errors.New("it changes everything below a directory")
+		return nil, errors.New("it changes everything below a directory; for owner and group, declare a directory with recursive: true")
 	}
 	switch state {
 	case "directory":

@@ -96,7 +96,11 @@ func filter(name string, value any, args []any) (any, error) {
 	case "string":
 		return text, nil
 	case "int":
-		return strconv.ParseInt(text, 10, 64)
+		number, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			return nil, errors.New("the filter int is supported only for decimal integers")
+		}
+		return number, nil
 	case "lower":
 		return strings.ToLower(text), nil
 	case "upper":

@@ -24,22 +24,26 @@ var modules = map[string]func(*arguments) ([]adopt.Resource, error){
 
 // instead says for modules that cannot be converted what to declare.
 var instead = map[string]string{
-	"apt_key":           "store the key in the role's files, and name it in an apt_source",
-	"deb822_repository": "store its key in the role's files, and declare an apt_source",
-	"postgresql_db":     "write SQL into a file, and run it with a command",
-	"postgresql_user":   "write SQL into a file, and run it with a command",
-	"mysql_db":          "write SQL into a file, and run it with a command",
-	"mysql_user":        "write SQL into a file, and run it with a command",
-	"unarchive":         "declare a download with unpack: true",
-	"ufw":               "write /etc/nftables.conf, or declare a command",
-	"modprobe":          "write a file in /etc/modules-load.d",
-	"pam_limits":        "write a file in /etc/security/limits.d",
-	"locale_gen":        "add a line to /etc/locale.gen, and run locale-gen with run_on",
-	"mount":             "write a .mount unit",
-	"hostname":          "write /etc/hostname, and run hostname -F /etc/hostname with run_on",
-	"timezone":          "declare /etc/localtime as a symlink to the zone's file in /usr/share/zoneinfo",
-	"debconf":           "declare a command with creates",
-	"git":               "install a package, or declare a download",
+	"apt_key":               "store the key in the role's files, and name it in an apt_source",
+	"deb822_repository":     "store its key in the role's files, and declare an apt_source",
+	"postgresql_db":         "declare a postgres_database",
+	"postgresql_ext":        "list it in the extensions of a postgres_database",
+	"postgresql_user":       "declare a postgres_role",
+	"postgresql_membership": "list the group in member_of of a postgres_role",
+	"mysql_db":              "write SQL into a file, and run it with a command",
+	"mysql_user":            "write SQL into a file, and run it with a command",
+	"unarchive":             "declare a download with unpack: true",
+	"ufw":                   "declare a ufw_rule for each rule",
+	"iptables":              "declare an nftables_table",
+	"ini_file":              "declare a setting",
+	"modprobe":              "write a file in /etc/modules-load.d",
+	"pam_limits":            "write a file in /etc/security/limits.d",
+	"locale_gen":            "add a line to /etc/locale.gen, and run locale-gen with run_on",
+	"mount":                 "write a .mount unit",
+	"hostname":              "write /etc/hostname, and run hostname -F /etc/hostname with run_on",
+	"timezone":              "declare /etc/localtime as a symlink to the zone's file in /usr/share/zoneinfo",
+	"debconf":               "declare a command with creates",
+	"git":                   "declare the checkout with the type git",
 }
 
 // sysctl declares the line that Ansible writes for a setting of the kernel, and the unit that gives such lines to the kernel.
@@ -57,7 +61,7 @@ func sysctl(a *arguments) ([]adopt.Resource, error) {
 	if file == "/etc/sysctl.conf" && !a.absent() { // from Debian 13 on, systemd does not read it
 		file = "/etc/sysctl.d/99-zz-" + a.converter.role.Name + ".conf"
 		if !slices.ContainsFunc(a.converter.declared(), func(id string) bool { return strings.HasPrefix(id, "line:"+file) }) {
-			a.partly("the location: Ansible writes these settings to /etc/sysctl.conf; remove them there")
+			a.partly("the location: Ansible writes these settings to /etc/sysctl.conf; remove them there. The type sysctl also checks the live value")
 		}
 	}
 	r := adopt.NewResource("line", "path", file)
@@ -73,7 +77,7 @@ func sysctl(a *arguments) ([]adopt.Resource, error) {
 		r.Set("create", "0644")
 	}
 	if path.Dir(file) != "/etc/sysctl.d" || path.Ext(file) != ".conf" {
-		return nil, errors.New("its sysctl_file is not /etc/sysctl.d/*.conf")
+		return nil, errors.New("its sysctl_file is not /etc/sysctl.d/*.conf; use the type sysctl")
 	}
 	load := adopt.NewResource("systemd_unit", "name", "systemd-sysctl.service")
 	load.Set("state", "started")

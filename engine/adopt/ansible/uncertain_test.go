@@ -57,6 +57,13 @@ func TestUncertainTasksBecomeComments(t *testing.T) {
 		{"{block: [{apt: name=aa}], module_defaults: {}}", "uses module_defaults"},
 		{"{acme.tools.apt: name=aa}", "module acme.tools.apt"},
 		{"{environment: {}, pip: name=aa}", "module pip"},
+		{"{git: dest=/a}", "type git"},
+		{"{community.general.ini_file: path=/a}", "a setting"},
+		{"{community.general.ufw: rule=allow}", "ufw_rule"},
+		{"{community.postgresql.postgresql_db: name=a}", "postgres_database"},
+		{"{postgresql_user: name=a}", "postgres_role"},
+		{"{sysctl: name=a.b value=1 sysctl_file=/a}", "type sysctl"},
+		{`{copy: {dest: /a, content: "a{{ '3x' | int }}"}}`, "only for decimal integers"},
 	} {
 		got := converted(t, map[string]string{"site.yml": "- {hosts: all, tasks: [" + c[0] + "]}", "set.yml": "- set_fact: x=1",
 			"roles/r/tasks/other.yml": "- set_fact: x=1", "vault": "$ANSIBLE_VAULT;1.1;AES256\n61\n"})

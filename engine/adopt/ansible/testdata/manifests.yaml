@@ -39,7 +39,7 @@ resources:
     group: keep
   - {type: symlink, path: /srv/link, target: /srv/www}
   # Not converted (tasks/more.yml:2): file
-  # it changes everything below a directory. Try adopt --run.
+  # it changes everything below a directory; for owner and group, declare a directory with recursive: true. Try adopt --run.
   # Not converted (tasks/more.yml:3): blockinfile
   # converted except for the markers: gyrum writes its own, so remove the block that Ansible wrote. Try adopt --run.
   - type: line
