@@ -13,7 +13,7 @@ const (
 	playbookFlags = " -i inventory --limit web-1 -e greeting=hello -e @inline.yml --vault-password-file /run/password "
 	adoptByRun    = "cd /play; MARK=! gyrum adopt --run --collections-path more" + playbookFlags + "--from-ansible "
 	// vaultTraces are parts of the vault's values, also in Base64.
-	vaultTraces = "Sw0rd|fish|T0k3nValue|U3cwcm"
+	vaultTraces = "Sw0rd|fish|T0k3nValue|K3yAsT0ken|U3cwcm"
 )
 
 // bootWithPlaybooks starts a host that has testdata/ansible-run in /play.

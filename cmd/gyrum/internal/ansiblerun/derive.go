@@ -117,6 +117,11 @@ func (s *step) refusal() string {
 // changingWord matches commands that are not queries, although authors often mark them with changed_when: false.
 var changingWord = pattern(`(?i)[\s"';](delete|drop|alter|insert|create|grant|revoke|flush|enable|disable|add|remove|(set|update)\s+\w+)[\s_]`, `sysctl\s+-w`, `>\s*/(proc|sys)/`)
 
+var (
+	kernelWrite = pattern(`\bsysctl\s+(-\S+\s+)*["']?[\w./-]+=`, `(>|\btee\s+(-\S+\s+)*)\s*["']?/(proc/sys|sys)/`)
+	appending   = pattern(`>>`, `\btee\s+(-a|--append)\b`)
+)
+
 // judge reports a step whose meaning the derived resources may not cover.
 func (d *deriver) judge(s *step, visible bool) {
 	switch {
@@ -124,6 +129,10 @@ func (d *deriver) judge(s *step, visible bool) {
 		d.refuse(s, s.Module, "file attributes and SELinux contexts are not converted")
 	case s.is(packageModules), s.is(serviceModules), s.is("user group tempfile cron cronvar sysctl"),
 		tempfile().MatchString(s.arg("path", "dest")), len(s.Named) > 0, s.Failed && !visible && !s.is(commandModules):
+	case s.is(commandModules) && kernelWrite().MatchString(s.commandLine()):
+		d.refuse(s, s.Module, "it changes a kernel setting; declare a sysctl or a command")
+	case s.is(commandModules) && s.usesOnly(queryPrograms+filePrograms) && visible && appending().MatchString(s.commandLine()):
+		d.notCompared = append(d.notCompared, s.finding(s.Module, "it appends to a file, but the roles hold the whole content; an apply removes what others add"))
 	case s.is(commandModules) && s.usesOnly(queryPrograms) && (visible || !strings.Contains(s.commandLine(), ">")):
 	case s.is(commandModules) && s.usesOnly(queryPrograms+filePrograms) && visible:
 	case s.is(commandModules) && d.managedElsewhere(s) && s.usesOnly("iptables ip6tables nft"): // a first-time flush; the rules are compared

@@ -75,6 +75,7 @@ var derivedFile = pattern(`^/etc/sub[ug]id$`)
 
 func (d *deriver) declareFiles() {
 	d.addParents()
+	trees := d.ownedTrees()
 	for _, path := range keys(d.paths) { // parents come first
 		h := d.paths[path]
 		if len(h.managers) == 0 {
@@ -84,7 +85,13 @@ func (d *deriver) declareFiles() {
 		if derivedFile().MatchString(path) && !s.is(fileModules) {
 			continue
 		}
+		if len(h.managers) == 1 && slices.ContainsFunc(parents(path), func(dir string) bool { return trees[dir] == s }) {
+			continue
+		}
 		for _, it := range d.declarePath(path, h, s) {
+			if trees[path] != nil {
+				it.setRecursive(trees[path])
+			}
 			if it.Type != "line" {
 				it.steps = h.managers
 			}

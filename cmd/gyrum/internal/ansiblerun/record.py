@@ -83,9 +83,17 @@ def load_from_file(original, self, file_name, *args, **kwargs):
     return original(self, file_name, *args, **kwargs)
 
 
+def looks_like_token(key):
+    """Reports whether a mapping's key is likely a secret, and not the name of a field, host or user."""
+    return any(re.search(r"\d[A-Za-z]", word) and (len(word) >= 16 or not word.islower()) for word in re.findall(r"[A-Za-z0-9]{8,}", key)) \
+        or bool(re.fullmatch(r"[0-9a-fA-F-]{32,}", key))
+
+
 def leaves(name, node):
     if isinstance(node, yaml.MappingNode):
         for key, value in node.value:
+            if name and looks_like_token(text(key.value)):
+                yield dict(name=name + "_entry", value=text(key.value))
             yield from leaves((name + "_" if name else "") + text(key.value), value)
     elif isinstance(node, yaml.SequenceNode):
         for value in node.value:

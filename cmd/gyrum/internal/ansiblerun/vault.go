@@ -51,6 +51,13 @@ func (v vault) hidden() vault {
 
 var alphanumeric = pattern(`[A-Za-z0-9]+`)
 
+var letterAndDigit = pattern(`[A-Za-z].*\d`, `\d.*[A-Za-z]`)
+
+// looksLikePassword tells a short line of a secret from one that any configuration file may have.
+func looksLikePassword(line string) bool {
+	return len(line) >= distinctive && !strings.ContainsAny(line, " \t=:") && letterAndDigit().MatchString(line)
+}
+
 // trace returns an expression for the value as filters leave it: quoted, escaped, indented, in another case, in Base64 or in hex.
 func (s *secret) trace() *regexp.Regexp {
 	if s.traces != nil {
@@ -63,7 +70,7 @@ func (s *secret) trace() *regexp.Regexp {
 	}
 	for _, line := range lines[:min(len(lines), 200)] {
 		line = strings.ToValidUTF8(strings.TrimSpace(line[:min(len(line), 4096)]), "")
-		if len(line) < traceable || line != s.Value && (len(line) < 12 || line[0] == '#' || strings.HasPrefix(line, "-----")) {
+		if len(line) < traceable || line != s.Value && (len(line) < 12 && !looksLikePassword(line) || line[0] == '#' || strings.HasPrefix(line, "-----")) {
 			continue
 		}
 		words := alphanumeric().FindAllString(line, 50)

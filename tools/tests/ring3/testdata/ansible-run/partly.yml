@@ -16,3 +16,4 @@
       shell: head -c 16 /dev/urandom >/srv/seed creates=/srv/seed
     - lineinfile: {path: /etc/issue, line: more, backup: true}
     - shell: rm -r /etc/skel; mkdir /etc/skel
+    - copy: {dest: /srv/clients, content: "allow {{ clients | first }}"}

@@ -1,0 +1,51 @@
+package ansiblerun
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAWrittenFileDoesNotHideOtherEffects(t *testing.T) {
+	for line, want := range map[string][2]int{
+		"echo 1 >/etc/b":                      {0, 0},
+		"cat /proc/sys/a >/etc/b":             {0, 0},
+		"echo 1 >>/etc/b":                     {0, 1},
+		"echo 1 >/proc/sys/a; echo 1 >/etc/b": {1, 0},
+		"echo 1 | tee /sys/a >/etc/b":         {1, 0},
+		"sysctl -q -w a.b=1 >/etc/b":          {1, 0},
+	} {
+		s := &step{task: task{Module: "shell", Args: map[string]any{"cmd": line}}, Files: map[string]entry{"/etc/b": aFile}}
+		if d := deriveFile(t, "/etc/b", "a", nil, s); [2]int{len(d.notConverted), len(d.notCompared)} != want {
+			t.Errorf("%s: %+v, %+v", line, d.notConverted, d.notCompared)
+		}
+	}
+}
+
+func TestShortLinesOfAVaultValue(t *testing.T) {
+	v := vault{{Value: "[Service]\nport=80\nhunter22"}}
+	for text, want := range map[string]bool{"a hunter22 b": true, "[Service]": false, "port=80": false} {
+		if v.foundIn(text) != want {
+			t.Errorf("%s: want %v", text, want)
+		}
+	}
+}
+
+func TestRecursiveOwnershipIsOneResource(t *testing.T) {
+	for _, c := range []struct {
+		mode   string
+		inside entry
+		want   bool
+	}{
+		{"", entry{Kind: regular, Mode: "0644", UID: 1, GID: 4}, true},
+		{"0755", entry{Kind: regular, Mode: "0755", UID: 1}, false},
+		{"", aFile, false},
+	} {
+		s := &step{task: task{Module: "file", Args: map[string]any{"recurse": true, "owner": "1", "mode": c.mode}},
+			Named: []string{"/var/d", "/var/d/f"},
+			Files: map[string]entry{"/var/d": {Kind: directory, Mode: "0755", UID: 1}, "/var/d/f": c.inside}}
+		role := string(deriveFile(t, "/etc/a", "a", nil, s).roles[0].YAML())
+		if strings.Contains(role, "group: keep, recursive: true") != c.want || strings.Contains(role, "/var/d/f") == c.want {
+			t.Errorf("%+v:\n%s", c, role)
+		}
+	}
+}
