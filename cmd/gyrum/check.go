@@ -170,8 +170,8 @@ func (p *program) failedCheck(cmd *cobra.Command, flags checkFlags, failed error
 	return failed
 }
 
-// endWith returns the exit code of a check with this report, as an error.
-func endWith(report *drift.Report) error {
+// endWith returns the exit code for the report of a check or of a fleet, as an error.
+func endWith(report interface{ ExitCode() int }) error {
 	if code := report.ExitCode(); code != drift.ExitOK {
 		return &exit{code: code}
 	}

@@ -68,10 +68,7 @@ func (c *choice) Type() string { return strings.Join(c.of, "|") }
 
 func (c *commonFlags) add(cmd *cobra.Command, getenv func(string) string) {
 	c.format = choice{value: formatText, of: []string{formatText, formatJSON}}
-	catalog := getenv("GYRUM_CATALOG")
-	if catalog == "" {
-		catalog = "."
-	}
+	catalog := cmp.Or(getenv("GYRUM_CATALOG"), ".")
 	f := cmd.PersistentFlags()
 	f.StringVar(&c.catalog, "catalog", catalog, "`DIR` with hosts/ and host-roles/; $GYRUM_CATALOG sets the default")
 	f.StringVar(&c.host, "host", "", "`NAME` of the host record to use (this machine's short name in lower case)")

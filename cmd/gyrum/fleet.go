@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/view"
@@ -139,7 +138,7 @@ not report, 2 one differs or has not checked the newest catalog.`,
 						return err
 					}
 					fmt.Fprint(p.out, table)
-					return exitCode(v)
+					return endWith(v)
 				}
 				var rollouts []view.Rollout
 				if err := c.Get(ctx, "/infra/rollouts.json", &rollouts); err != nil {
@@ -149,20 +148,12 @@ not report, 2 one differs or has not checked the newest catalog.`,
 					fmt.Fprint(p.out, p.style().Fleet(v, p.flags.verbose || len(args) > 0, time.Now()))
 					fmt.Fprint(p.out, p.style().Rollouts(rollouts, time.Now()))
 				})
-				return exitCode(v)
+				return endWith(v)
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&csv, "csv", false, "print a table of the hosts as CSV")
 	return cmd
-}
-
-// exitCode returns the exit code for the state of some hosts as an error.
-func exitCode(v *view.Fleet) error {
-	if code := v.ExitCode(); code != drift.ExitOK {
-		return &exit{code: code}
-	}
-	return nil
 }
 
 func newFleetRemoveCmd(p *program, f *fleetFlags) *cobra.Command {

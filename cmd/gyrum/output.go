@@ -23,9 +23,7 @@ type output struct {
 // Write always reports success. failed returns the error.
 func (o *output) Write(b []byte) (int, error) {
 	if o.err == nil {
-		if _, err := o.f.Write(o.filter.Safe(b)); err != nil {
-			o.err = err
-		}
+		_, o.err = o.f.Write(o.filter.Safe(b))
 	}
 	return len(b), nil
 }

@@ -39,10 +39,7 @@ gyrum undo still work. A new pause cannot shorten an existing one.`,
 				return usage("say how long and why: gyrum pause --for 2h --reason TEXT")
 			}
 			who := confirmer(p)
-			by := who.User
-			if who.SudoUser != "" {
-				by = who.SudoUser
-			}
+			by := firstOf(who.SudoUser, who.User)
 			pause := pause.Pause{Until: time.Now().Add(length).UTC().Truncate(time.Second), Reason: reason, By: by}
 			if p.pausedUntil().After(pause.Until) { // by somebody who relies on it
 				return p.refusePaused()

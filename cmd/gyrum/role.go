@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -74,9 +75,6 @@ func writeNew(name, content string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = f.WriteString(content); err != nil {
-		f.Close()
-		return err
-	}
-	return f.Close()
+	_, err = f.WriteString(content)
+	return cmp.Or(err, f.Close())
 }

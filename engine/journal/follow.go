@@ -1,10 +1,10 @@
 package journal
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 
 	"gyrum.ai/engine/host/fsys"
 )
@@ -60,9 +60,7 @@ func (f *Follower) Next() ([]Record, error) {
 				records = append(records, rec)
 			}
 		}
-		if end := strings.LastIndexByte(string(raw), '\n'); end >= 0 {
-			f.read[id] += end + 1
-		}
+		f.read[id] += bytes.LastIndexByte(raw, '\n') + 1
 	}
 	return records, nil
 }

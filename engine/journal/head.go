@@ -49,10 +49,11 @@ func loadHead(runs fsys.ReadDir) (last head, err error) {
 // markHead names the run's newest record, which is durable. The name itself need not be: after a power cut, an older head is in
 // the chain too. So after the first record an error only makes the head older.
 func (r *Run) markHead() error {
-	line, err := r.headLine()
+	line, err := canonical.Marshal(head{r.id, r.seq - 1, r.prev})
 	if err != nil {
 		return err
 	}
+	line = append(line, '\n')
 	if r.head != nil {
 		_, _ = r.head.Write(line)
 		return nil
@@ -68,9 +69,4 @@ func (r *Run) markHead() error {
 		_, err = r.head.Write(line)
 	}
 	return err
-}
-
-func (r *Run) headLine() ([]byte, error) {
-	line, err := canonical.Marshal(head{r.id, r.seq - 1, r.prev})
-	return append(line, '\n'), err
 }

@@ -9,16 +9,12 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/own"
 )
 
 // Machine returns an id of the machine, derived from /etc/machine-id as machine-id(5) advises. It is empty if there is none.
 func Machine(system fsys.ReadFS) string {
-	root, err := system.Root()
-	if err != nil {
-		return ""
-	}
-	defer root.Close()
-	etc, err := root.OpenDir("etc")
+	etc, err := own.Open(system, "/etc")
 	if err != nil {
 		return ""
 	}

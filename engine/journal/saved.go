@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/oklog/ulid/v2"
-
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fsys"
@@ -78,6 +76,5 @@ func idBefore(suffix, name string) (id string, ok bool) {
 	if id, ok = strings.CutSuffix(name, suffix); !ok {
 		return "", false
 	}
-	parsed, err := ulid.ParseStrict(id)
-	return id, err == nil && parsed.String() == id
+	return id, IsID(id)
 }

@@ -48,13 +48,12 @@ func (s *State) IsCurrent(system fsys.ReadFS, dir string) bool {
 		return err == nil && s.LastRun == ""
 	}
 	defer runs.Close()
-	for _, name := range slices.Backward(names) {
-		if id, isRun := runID(name); isRun {
-			info, err := runs.Lstat(name)
-			return err == nil && id == s.LastRun && info.Size == int64(s.size)
-		}
+	id := newestID(names, runSuffix)
+	if id == "" || id != s.LastRun {
+		return false
 	}
-	return false
+	info, err := runs.Lstat(id + runSuffix)
+	return err == nil && info.Size == int64(s.size)
 }
 
 // Load reads the state. If the state folder does not exist, the host has seen no apply. Load ignores what an
@@ -77,12 +76,7 @@ func Load(system fsys.ReadFS, dir string) (State, error) {
 	if err != nil {
 		return State{}, fmt.Errorf("state directory: %s/%s: %w", dir, runsName, err)
 	}
-	for _, name := range slices.Backward(names) {
-		if id, isSaved := savedID(name); isSaved {
-			state.saved = id
-			break
-		}
-	}
+	state.saved = newestID(names, savedSuffix)
 	if unread == nil && newest.Hash != "" && newest.Hash != state.last.Hash && !state.last.after(newest) {
 		// Somebody changed the newest record or removed it. The next run continues the old one, so that Verify always finds the gap.
 		state.LastRun, state.LastHash = max(state.LastRun, newest.Run), newest.Hash
@@ -98,12 +92,17 @@ func LastApply(system fsys.ReadFS, dir string) (string, error) {
 		return "", err
 	}
 	defer runs.Close()
+	return newestID(names, runSuffix), nil
+}
+
+// newestID returns the id of the last of the sorted names that has the suffix, or "" if there is none.
+func newestID(names []string, suffix string) string {
 	for _, name := range slices.Backward(names) {
-		if id, isRun := runID(name); isRun {
-			return id, nil
+		if id, ok := idBefore(suffix, name); ok {
+			return id
 		}
 	}
-	return "", nil
+	return ""
 }
 
 func loadRuns(runs fsys.ReadDir, names []string, newestRecord head) (State, error) {
@@ -159,9 +158,7 @@ func loadRuns(runs fsys.ReadDir, names []string, newestRecord head) (State, erro
 	if state.LastHash == "" {
 		state.LastHash, state.last = anchor.Hash, head{anchor.LastRun, math.MaxInt, anchor.Hash}
 	}
-	if state.LastRun < anchor.LastRun {
-		state.LastRun = anchor.LastRun
-	}
+	state.LastRun = max(state.LastRun, anchor.LastRun)
 	return state, nil
 }
 

@@ -180,14 +180,10 @@ func readMembers(raw json.RawMessage, what string, known members) error {
 	if read == len(got) {
 		return nil
 	}
-	unknown := slices.DeleteFunc(got.Names(), func(name string) bool {
-		return slices.ContainsFunc(known, func(m struct {
-			name  string
-			value any
-		}) bool {
-			return m.name[:len(m.name)-1] == name
-		})
-	})
+	unknown := got.Names()
+	for _, m := range known {
+		unknown = slices.DeleteFunc(unknown, func(name string) bool { return m.name[:len(m.name)-1] == name })
+	}
 	return fmt.Errorf("%s has an unknown member %.80q", what, unknown[0])
 }
 

@@ -268,3 +268,12 @@ func TestStoresThatShareACache(t *testing.T) {
 		}
 	}
 }
+
+// empty removes all files from a cache folder. This does not disturb another process that loads from the folder: it has
+// already opened or read the files.
+func empty(dir string) {
+	list, _ := os.ReadDir(dir)
+	for _, e := range list {
+		_ = os.RemoveAll(filepath.Join(dir, e.Name()))
+	}
+}

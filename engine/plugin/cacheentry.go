@@ -77,15 +77,6 @@ func checksums(dir string) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// empty removes all files from a cache folder. This does not disturb another process that loads from the folder: it has
-// already opened or read the files.
-func empty(dir string) {
-	list, _ := os.ReadDir(dir)
-	for _, e := range list {
-		_ = os.RemoveAll(filepath.Join(dir, e.Name()))
-	}
-}
-
 // touch updates the modification time of a file or folder to show that it is still in use. It does so at most once a
 // day.
 func touch(path string) {

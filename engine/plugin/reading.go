@@ -189,7 +189,6 @@ func (r *Reading) begin(p *pair, resources int) {
 func (r *Reading) left(p *pair, used time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	left := r.times[p.manifest.Type] - used
-	r.times[p.manifest.Type] = left
-	return left
+	r.times[p.manifest.Type] -= used
+	return r.times[p.manifest.Type]
 }

@@ -2,6 +2,7 @@ package plugin
 
 import (
 	"encoding/json"
+	"fmt"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
@@ -65,9 +66,7 @@ func applyRequest(r drift.Resource, o drift.Observation, a drift.Action) ([]byte
 	if err != nil {
 		return nil, err
 	}
-	b := append([]byte(`{"action":`), action...)
-	b = append(b, `,"declared":`...)
-	b = append(b, r.View...)
+	b := fmt.Appendf(nil, `{"action":%s,"declared":%s`, action, r.View)
 	b = appendState(b, o)
 	return append(b, '}'), nil
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"runtime/debug"
+	"slices"
 	"sync"
 
 	"gyrum.ai/engine/drift/canonical"
@@ -50,13 +51,9 @@ func walk(ctx context.Context, traces []*trace, d *dialogue) (hit *trace, made [
 		}
 		made = append(made, exchange{c.capability, c.request, reply})
 		digest := sha256.Sum256(reply)
-		var agreeing []*trace
-		for _, t := range traces {
-			if i < len(t.calls) && t.calls[i].reply == digest && t.calls[i].capability == c.capability && string(t.calls[i].request) == string(c.request) {
-				agreeing = append(agreeing, t)
-			}
-		}
-		traces = agreeing
+		traces = slices.DeleteFunc(slices.Clone(traces), func(t *trace) bool {
+			return i >= len(t.calls) || t.calls[i].reply != digest || t.calls[i].capability != c.capability || string(t.calls[i].request) != string(c.request)
+		})
 	}
 	return nil, made, nil
 }

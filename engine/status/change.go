@@ -48,17 +48,13 @@ func byID(differences []Difference) map[string]Difference {
 	return ids
 }
 
+// differencesOf returns items as differences, without their history.
 func differencesOf(items []drift.Item) []Difference {
 	var all []Difference
 	for _, it := range items {
-		all = append(all, differenceOf(it))
+		all = append(all, Difference{Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason, Blocked: it.Blocked})
 	}
 	return all
-}
-
-// differenceOf returns an item as a difference, without its history.
-func differenceOf(it drift.Item) Difference {
-	return Difference{Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason, Blocked: it.Blocked}
 }
 
 // same reports whether two checks found the same difference.

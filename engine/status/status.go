@@ -180,14 +180,8 @@ func RecordFailure(system fsys.FS, stateDir string, failure Failure) error {
 }
 
 func (f *file) add(run Run, report *drift.Report, checked []drift.Resource, whole bool) {
-	known := map[string]Difference{}
-	for _, d := range f.Differences {
-		known[d.Resource.ID] = d
-	}
-	items := map[string]drift.Item{}
-	for _, it := range report.Items {
-		items[it.Resource.ID] = it
-	}
+	known := byID(f.Differences)
+	items := byID(differencesOf(report.Items))
 	wasInSync, wasReturned := f.InSync, f.Returned
 	if wasInSync == nil || whole {
 		f.InSync = map[string]string{}
@@ -210,13 +204,11 @@ func (f *file) add(run Run, report *drift.Report, checked []drift.Resource, whol
 		_, differs := items[r.ID]
 		return differs && !differed && wasInSync[r.ID] != canonical.Digest(r.Declared)
 	})
-	seen := map[string]bool{}
 	for _, r := range checked {
-		seen[r.ID] = true
 		declared := canonical.Digest(r.Declared)
 		returned := slices.DeleteFunc(wasReturned[r.ID], func(t time.Time) bool { return run.At.Sub(t) > recent })
 		before, differed := known[r.ID]
-		it, differs := items[r.ID]
+		d, differs := items[r.ID]
 		switch {
 		case !differs:
 			f.InSync[r.ID] = declared
@@ -233,14 +225,13 @@ func (f *file) add(run Run, report *drift.Report, checked []drift.Resource, whol
 			delete(known, r.ID)
 			continue
 		}
-		d := differenceOf(it)
 		d.Since, d.Cause, d.Returned = run.At, causeOf(wasInSync[r.ID], declared), f.Returned[r.ID]
 		if differed {
 			d.Since = before.Since
 		}
 		known[r.ID] = d
 	}
-	f.order(known, report, seen, whole)
+	f.order(known, report, whole)
 	if !whole { // the others still differ
 		run.ExitCode = exitCode(f.Differences)
 	}
@@ -252,7 +243,7 @@ func (f *file) add(run Run, report *drift.Report, checked []drift.Resource, whol
 }
 
 // order lists the differences in the order of the report. Those that the report did not look at come last, by their id.
-func (f *file) order(known map[string]Difference, report *drift.Report, seen map[string]bool, whole bool) {
+func (f *file) order(known map[string]Difference, report *drift.Report, whole bool) {
 	f.Differences = []Difference{}
 	for _, it := range report.Items {
 		if d, ok := known[it.Resource.ID]; ok {
@@ -261,7 +252,7 @@ func (f *file) order(known map[string]Difference, report *drift.Report, seen map
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(known)) {
-		if !whole && !seen[id] {
+		if !whole {
 			f.Differences = append(f.Differences, known[id])
 		}
 	}

@@ -40,18 +40,11 @@ const (
 )
 
 func (result *Result) roleOf(kind drift.ThingKind, declared map[string]any) string {
-	role := "accounts"
-	switch {
-	case kind == drift.Unit && declared["state"] == "stopped":
-		role = "stop"
-	case kind == drift.Package:
-		role = "packages"
-	case kind == drift.File, kind == drift.Directory:
-		role = "files"
-	case kind == drift.Unit:
-		role = "units"
+	if kind == drift.Unit && declared["state"] == "stopped" {
+		return result.does + "stop"
 	}
-	return result.does + role
+	byKind := map[drift.ThingKind]string{drift.Package: "packages", drift.File: "files", drift.Directory: "files", drift.Unit: "units"}
+	return result.does + cmp.Or(byKind[kind], "accounts")
 }
 
 // Result describes a written catalog.

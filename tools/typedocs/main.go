@@ -36,14 +36,18 @@ func pages(root string) (map[string][]byte, error) {
 	list := "\n| type | |\n|---|---|\n"
 	for _, doc := range catalog.DescribeTypes() {
 		list += fmt.Sprintf("| [%s](%[1]s.md) | %s |\n", doc.Name, cell(doc.Doc))
-		tables, err := tablesOf(root, doc)
+		cases, err := corpus.Load(os.DirFS(filepath.Join(root, "plugins", doc.Name, "testdata", "cases")))
+		if err != nil {
+			return nil, err
+		}
+		tables, err := tablesOf(root, doc, cases)
 		if err != nil {
 			return nil, err
 		}
 		name := "docs/types/" + doc.Name + ".md"
 		text, err := os.ReadFile(filepath.Join(root, name))
 		if errors.Is(err, fs.ErrNotExist) {
-			text, err = firstPage(root, doc)
+			text, err = firstPage(root, doc, cases)
 		}
 		if err != nil {
 			return nil, err
@@ -61,13 +65,8 @@ func pages(root string) (map[string][]byte, error) {
 }
 
 // firstPage returns the page of a new type without its tables. The example on the page is the first golden case.
-func firstPage(root string, doc catalog.RecordDoc) ([]byte, error) {
-	folder := filepath.Join(root, "plugins", doc.Name)
-	cases, err := corpus.Load(os.DirFS(filepath.Join(folder, "testdata", "cases")))
-	if err != nil {
-		return nil, err
-	}
-	plugin, err := os.ReadFile(filepath.Join(folder, "plugin.cue"))
+func firstPage(root string, doc catalog.RecordDoc, cases []corpus.Case) ([]byte, error) {
+	plugin, err := os.ReadFile(filepath.Join(root, "plugins", doc.Name, "plugin.cue"))
 	if err != nil {
 		return nil, err
 	}
@@ -96,11 +95,7 @@ func place(page, tables string) ([]byte, error) {
 }
 
 // tablesOf returns all tables of a type.
-func tablesOf(root string, doc catalog.RecordDoc) (string, error) {
-	cases, err := corpus.Load(os.DirFS(filepath.Join(root, "plugins", doc.Name, "testdata", "cases")))
-	if err != nil {
-		return "", err
-	}
+func tablesOf(root string, doc catalog.RecordDoc, cases []corpus.Case) (string, error) {
 	if len(cases) == 0 {
 		return "", fmt.Errorf("plugins/%s/testdata/cases has no case", doc.Name)
 	}
@@ -150,14 +145,10 @@ func outcome(want string) (action, reason string) {
 
 func hindrance(c corpus.Case) string {
 	var parts []string
-	if text := c.Expect["blocked"]; text != "" {
-		parts = append(parts, "blocked: "+text)
-	}
-	if text := c.Expect["needs"]; text != "" {
-		parts = append(parts, "needs "+text)
-	}
-	if text := c.Expect["fails"]; text != "" {
-		parts = append(parts, "the action fails: "+text)
+	for _, part := range []struct{ key, lead string }{{"blocked", "blocked: "}, {"needs", "needs "}, {"fails", "the action fails: "}} {
+		if text := c.Expect[part.key]; text != "" {
+			parts = append(parts, part.lead+text)
+		}
 	}
 	return strings.Join(parts, "; ")
 }

@@ -14,7 +14,6 @@
 package conformance
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -142,6 +141,13 @@ func (t *trial) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
+// must ends the trial if err is not nil.
+func (t *trial) must(err error) {
+	if err != nil {
+		t.Fatalf("%v", err)
+	}
+}
+
 type suite struct {
 	Subject
 	store *plugin.Store
@@ -168,9 +174,7 @@ func (c *suite) observeAndDiff(t *trial, store *plugin.Store, asker host.Querier
 	r := store.Reading(t.ctx, asker, options...)
 	defer r.Close()
 	observed, err := r.Observe(t.ctx, c.Type, rs)
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
+	t.must(err)
 	var in []drift.DiffInput
 	for i, o := range observed {
 		if o.Unobservable == nil {
@@ -178,9 +182,7 @@ func (c *suite) observeAndDiff(t *trial, store *plugin.Store, asker host.Querier
 		}
 	}
 	some, err := r.Diff(t.ctx, c.Type, in)
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
+	t.must(err)
 	out := outcome{observed: observed, decisions: make([]*drift.Decision, len(rs))}
 	for i, o := range observed {
 		if o.Unobservable == nil {
@@ -216,9 +218,7 @@ func (o outcome) failure(i int) string {
 func (c *suite) moduleInterface(t *trial) {
 	for _, phase := range []plugin.Phase{plugin.ObservePhase, plugin.ApplyPhase} {
 		in, err := c.store.Inspect(c.Type, phase)
-		if err != nil {
-			t.Fatalf("%v", err)
-		}
+		t.must(err)
 		if in.Refusal != "" {
 			t.Errorf("the %s module would not be loaded: %s", phase, in.Refusal)
 		}
@@ -397,9 +397,7 @@ func (c *suite) failingEffect(t *trial) {
 
 func (c *suite) unknownVerb(t *trial) {
 	info, err := c.store.Info(c.Type)
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
+	t.must(err)
 	for _, verb := range append(drift.Verbs(), "obliterate", "") {
 		if slices.Contains(info.Manifest.Verbs, verb) {
 			continue
@@ -414,14 +412,10 @@ func (c *suite) unknownVerb(t *trial) {
 // the module.
 func (c *suite) cachedAnswers(t *trial) {
 	dir, err := os.MkdirTemp("", "gyrum-conformance-")
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
+	t.must(err)
 	defer os.RemoveAll(dir)
 	store, err := plugin.NewStore(c.Modules, plugin.CacheConfig{Dir: dir}, func(string) {}, c.Options...)
-	if err != nil {
-		t.Fatalf("%v", err)
-	}
+	t.must(err)
 	defer store.Close()
 	first, _ := c.observeAndDiff(t, store, c.host, c.together)
 	second, ran := c.observeAndDiff(t, store, c.host, c.together)
@@ -434,11 +428,9 @@ func (c *suite) cachedAnswers(t *trial) {
 }
 
 func show(o outcome) string {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetIndent("", " ")
-	if err := enc.Encode([]any{o.observed, o.decisions}); err != nil {
+	raw, err := json.MarshalIndent([]any{o.observed, o.decisions}, "", " ")
+	if err != nil {
 		return err.Error()
 	}
-	return b.String()
+	return string(raw) + "\n"
 }

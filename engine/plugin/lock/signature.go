@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"encoding/base64"
-	"encoding/hex"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"strings"
@@ -22,11 +22,7 @@ type Key struct {
 func (k Key) String() string { return keyID(k.ID) }
 
 func keyID(id [8]byte) string {
-	big := make([]byte, 8)
-	for i, b := range id {
-		big[7-i] = b
-	}
-	return strings.ToUpper(hex.EncodeToString(big))
+	return fmt.Sprintf("%016X", binary.LittleEndian.Uint64(id[:]))
 }
 
 // ParseKey reads the second line of a minisign.pub.
@@ -83,7 +79,5 @@ func Verify(keys []Key, content, signature []byte) (comment string, by Key, err 
 		}
 		return comment, k, nil
 	}
-	var id [8]byte
-	copy(id[:], raw[2:10])
-	return "", by, fmt.Errorf("key %s: %w", keyID(id), ErrUnsigned)
+	return "", by, fmt.Errorf("key %s: %w", keyID([8]byte(raw[2:10])), ErrUnsigned)
 }

@@ -121,10 +121,6 @@ func readLines(r io.Reader, sealed bool) (*Tape, error) {
 	in := bufio.NewScanner(r)
 	in.Buffer(make([]byte, 0, 1<<16), maxLine)
 	sum := sha256.New()
-	add := func(line []byte) {
-		sum.Write(line)
-		sum.Write([]byte{'\n'})
-	}
 	t := &Tape{}
 	for n := 1; in.Scan(); n++ {
 		line := in.Bytes()
@@ -141,7 +137,7 @@ func readLines(r io.Reader, sealed bool) (*Tape, error) {
 			if err := t.readHeader(plain); err != nil {
 				return nil, err
 			}
-			add(line)
+			fmt.Fprintf(sum, "%s\n", line)
 			continue
 		}
 		last, err := t.readLine(plain)
@@ -154,7 +150,7 @@ func readLines(r io.Reader, sealed bool) (*Tape, error) {
 			}
 			return t, in.Err()
 		}
-		add(line)
+		fmt.Fprintf(sum, "%s\n", line)
 	}
 	switch err := in.Err(); {
 	case err != nil:

@@ -130,10 +130,8 @@ func (s Style) longChange(b *strings.Builder, c drift.Change) {
 
 // ShellQuote quotes an argument for a shell, if necessary.
 func ShellQuote(a string) string {
-	plain := a != "" && strings.IndexFunc(a, func(r rune) bool {
-		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("@%+=:,./_-", r))
-	}) < 0
-	if plain {
+	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@%+=:,./_-"
+	if a != "" && strings.Trim(a, plain) == "" {
 		return a
 	}
 	return "'" + strings.ReplaceAll(a, "'", `'\''`) + "'"

@@ -36,8 +36,7 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 		return "The hub knows no host yet: gyrum fleet publish gives it a catalog.\n"
 	}
 	if len(v.Hosts) == 0 {
-		fmt.Fprintf(&b, "No host matches, of %s.\n", findings.Count(v.Total, "host"))
-		return b.String()
+		return fmt.Sprintf("No host matches, of %s.\n", findings.Count(v.Total, "host"))
 	}
 	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), strings.Join(counts, ", "))
 	b.WriteString(releases(v, now) + pools(v) + fleetUpdates(v, now))
@@ -46,17 +45,15 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 		b.WriteString(s.FleetPlan(v, false))
 	}
 	var rows []view.Host
+	width := 0
 	for _, h := range v.Hosts {
 		if all || len(v.Hosts) <= readable || h.State != filter.InSync && h.State != filter.Drift {
 			rows = append(rows, h)
+			width = max(width, len(h.Name))
 		}
 	}
 	if len(rows) > 0 {
 		b.WriteString("\n")
-	}
-	width := 0
-	for _, h := range rows {
-		width = max(width, len(h.Name))
 	}
 	for _, h := range rows {
 		b.WriteString(s.fleetHost(&h, width, now))

@@ -2,6 +2,7 @@ package text
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -66,9 +67,7 @@ func confirmedBy(c journal.Confirmer) string {
 	}
 	how := map[string]string{journal.ByHash: "confirmed by hash", journal.ByYes: "confirmed at the terminal",
 		journal.ByFlag: "confirmed by --auto-confirm"}[c.How]
-	if how == "" {
-		how = "confirmed by " + c.How
-	}
+	how = cmp.Or(how, "confirmed by "+c.How)
 	who := c.User
 	if c.SudoUser != "" {
 		who = c.SudoUser + " as " + who

@@ -34,17 +34,10 @@ func Metrics(st Status) string {
 	if behind := st.Catalog.BehindUpstream; behind != nil {
 		metric("catalog_commits_behind", "Number of commits that the catalog's upstream has and this host does not.", *behind)
 	}
-	paused := 0
-	if st.Paused != nil {
-		paused = 1
-	}
-	metric("paused", "1 while gyrum pause keeps applies from running.", paused)
+	gauge := map[bool]int{false: 0, true: 1}
+	metric("paused", "1 while gyrum pause keeps applies from running.", gauge[st.Paused != nil])
 	if a := st.Agent; a != nil {
-		needsHelp := 0
-		if a.Problem+a.Stopped != "" {
-			needsHelp = 1
-		}
-		metric("agent_needs_help", "1 while the agent cannot complete a full check, or has stopped applying.", needsHelp)
+		metric("agent_needs_help", "1 while the agent cannot complete a full check, or has stopped applying.", gauge[a.Problem+a.Stopped != ""])
 	}
 	updateMetrics(st.Updates, metric)
 	return b.String()

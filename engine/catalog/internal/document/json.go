@@ -59,12 +59,10 @@ func (p *jsonReader) value() *Node {
 			n.Kind = schema.Null
 		case c == 't', c == 'f':
 			n.Kind = schema.Bool
-		case strings.ContainsAny(n.Text, ".eE"):
-			n.Kind = schema.Float
 		default:
 			n.Kind = schema.Int
 			if _, err := Integer(n.Text); err != nil {
-				n.Kind = schema.Float // larger than the whole numbers of a manifest
+				n.Kind = schema.Float // it has a fraction or an exponent, or is larger than the whole numbers of a manifest
 			}
 		}
 	}

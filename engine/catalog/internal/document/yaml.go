@@ -280,18 +280,9 @@ func scalarKind(y *yaml.Node) schema.Kind {
 	if y.Style&(yaml.DoubleQuotedStyle|yaml.SingleQuotedStyle|yaml.LiteralStyle|yaml.FoldedStyle) != 0 {
 		return schema.String
 	}
-	switch y.ShortTag() {
-	case "!!bool":
-		return schema.Bool
-	case "!!int":
-		return schema.Int
-	case "!!float":
-		if octalLike().MatchString(y.Value) {
-			return schema.String
-		}
-		return schema.Float
-	case "!!null":
-		return schema.Null
+	kind := tags[y.ShortTag()]
+	if kind == schema.Bool || kind == schema.Int || kind == schema.Null || kind == schema.Float && !octalLike().MatchString(y.Value) {
+		return kind
 	}
 	return schema.String
 }
