@@ -81,12 +81,19 @@ func (r Recipe) Build(ctx context.Context) (string, error) {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return "", err
 	}
-	bare := filepath.Join(cache, "bare-"+digest([]any{r.Suite, r.Include}))
+	bare := filepath.Join(cache, r.bareName())
 	if err := once(bare, func(dir string) error { return r.bootstrap(ctx, dir) }); err != nil {
 		return "", err
 	}
 	root := filepath.Join(cache, "root-"+digest([]any{layout, r}))
 	return root, once(root, func(dir string) error { return r.furnish(ctx, bare, dir) })
+}
+
+func (r Recipe) bareName() string { return "bare-" + digest([]any{r.Suite, r.Include}) }
+
+// MirrorSources returns the path of a sources.list with the mirror from which Build created root.
+func (r Recipe) MirrorSources(root string) string {
+	return filepath.Join(filepath.Dir(root), r.bareName(), "etc/apt/sources.list")
 }
 
 // once creates dir with build. Until it is complete, the folder has another name.

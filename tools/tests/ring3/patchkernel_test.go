@@ -1,7 +1,6 @@
 package ring3
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -58,11 +57,11 @@ func TestSoakKernelReboot(t *testing.T) {
 		t.Fatal(err)
 	}
 	sh(`cp -a "$1" root; cp "$2"/* root/usr/bin/; cp /etc/resolv.conf root/etc/
-		echo "deb $3 $4 main" >root/etc/apt/sources.list.d/debian.list
+		cp "$3" root/etc/apt/sources.list.d/debian.list
 		chroot root sh -ec 'apt-get update; apt-get download $(apt-cache pkgnames linux-image- | grep "[0-9]-cloud-amd64$" | sort -V | tail -2)'
 		for deb in root/*.deb; do dpkg-deb --fsys-tarfile $deb | tar -x ./boot; done
 		rm root/*.deb root/etc/apt/sources.list.d/debian.list`,
-		root, program, cmp.Or(os.Getenv(realhost.MirrorEnv), "http://deb.debian.org/debian"), realhost.Base().Suite)
+		root, program, realhost.Base().MirrorSources(root))
 	kernels := strings.Fields(sh("ls -v boot | sed -n s/vmlinuz-//p"))
 	if len(kernels) != 2 {
 		t.Fatalf("the mirror must have two kernels, and has %q", kernels)
