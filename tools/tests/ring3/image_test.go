@@ -36,6 +36,7 @@ func TestAnImageFromMmdebstrapBootsInSync(t *testing.T) {
 		- {type: file, path: /etc/systemd/system/spare.service, content: "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"}
 		- {type: systemd_unit, name: spare.service, state: stopped, enabled: false}
 		- {type: systemd_unit, name: systemd-firstboot.service, masked: true}
+		- {type: systemd_unit, name: systemd-networkd-wait-online.service, masked: true}
 	`)
 	m.put("hosts/t.yaml", "name: t\nroles: [gyrum-prober, nginx, t]\n")
 	// Without a machine ID, systemd applies its presets at the first boot.
