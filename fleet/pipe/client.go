@@ -8,10 +8,10 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strings"
 	"sync"
 	"time"
+
+	"gyrum.ai/engine/host/own"
 )
 
 // Program is the file name of the program that talks to hubs.
@@ -155,9 +155,9 @@ func (c *Client) call(ctx context.Context, k call) (answer, error) {
 
 // Start starts gyrum-link for one command. It ends with the client.
 func Start(ctx context.Context, events func(Event)) (*Client, error) {
-	name, err := find()
+	name, err := own.Program(Program)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; install gyrum again", err)
 	}
 	cmd := exec.CommandContext(ctx, name)
 	cmd.Stderr = os.Stderr
@@ -184,22 +184,4 @@ type process struct {
 func (p *process) Close() error {
 	p.WriteCloser.Close() // then the program ends
 	return p.cmd.Wait()
-}
-
-// find returns the path of gyrum-link. It is beside gyrum, or in ../lib/gyrum.
-func find() (string, error) {
-	own, err := os.Executable()
-	if err != nil {
-		return "", err
-	}
-	own = strings.TrimSuffix(own, " (deleted)") // a newer version has replaced it
-	if real, err := filepath.EvalSymlinks(own); err == nil {
-		own = real
-	}
-	for _, name := range []string{filepath.Join(filepath.Dir(own), Program), filepath.Join(filepath.Dir(own), "../lib/gyrum", Program)} {
-		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
-			return name, nil
-		}
-	}
-	return "", fmt.Errorf("the program %s is missing; install gyrum again", Program)
 }

@@ -10,12 +10,13 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"gyrum.ai/engine/host/own"
 )
 
 // Limits of gyrum-eval. A role takes a few milliseconds.
@@ -53,21 +54,7 @@ func (p *Program) find() (string, error) {
 	if p.Path != "" {
 		return p.Path, nil
 	}
-	own, err := os.Executable()
-	if err != nil {
-		return "", err
-	}
-	own = strings.TrimSuffix(own, " (deleted)") // a newer version has replaced it
-	if real, err := filepath.EvalSymlinks(own); err == nil {
-		own = real
-	}
-	beside := filepath.Join(filepath.Dir(own), programName)
-	for _, name := range []string{beside, filepath.Join(filepath.Dir(own), "../lib/gyrum", programName)} {
-		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
-			return name, nil
-		}
-	}
-	return "", fmt.Errorf("the program %s is missing: %w", beside, fs.ErrNotExist)
+	return own.Program(programName)
 }
 
 // Identity implements Evaluator.

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"gyrum.ai/engine/host/own"
 )
 
 const (
@@ -45,21 +47,14 @@ func Get(ctx context.Context, url string, w io.Writer) (digest string, err error
 
 // helper returns the command line of gyrum-link, or nil if it is not installed with this program.
 func helper() []string {
-	own, err := os.Executable()
+	program, err := own.Program("gyrum-link")
 	if err != nil {
 		return nil
 	}
-	for _, dir := range []string{".", "../lib/gyrum"} {
-		program := filepath.Join(filepath.Dir(own), dir, "gyrum-link")
-		if _, err := os.Stat(program); err != nil {
-			continue
-		}
-		if _, err := os.Stat(RehearsalNetwork); err == nil {
-			return []string{"nsenter", "--net=" + RehearsalNetwork, program, "fetch"}
-		}
-		return []string{program, "fetch"}
+	if _, err := os.Stat(RehearsalNetwork); err == nil {
+		return []string{"nsenter", "--net=" + RehearsalNetwork, program, "fetch"}
 	}
-	return nil
+	return []string{program, "fetch"}
 }
 
 // getWithApt serves programs that embed the engine and do not ship gyrum-link.

@@ -166,24 +166,18 @@ func (k *Keys) Credentials(host, key string, now time.Time) (credentials string,
 }
 
 // Hub returns the credentials of the hub itself, which may do everything.
-func (k *Keys) Hub() (credentials string, key nkeys.KeyPair, err error) {
-	if key, err = nkeys.CreateUser(); err != nil {
-		return "", nil, err
-	}
-	c := jwt.NewUserClaims(public(key))
-	c.Name = "gyrum-hub"
-	credentials, err = c.Encode(k.account)
-	return credentials, key, err
-}
+func (k *Keys) Hub() (string, nkeys.KeyPair, error) { return hubUser(k.account) }
 
 // System returns credentials for the servers themselves. The hub uses them to revoke hosts in an external cluster.
-func (k *Keys) System() (credentials string, key nkeys.KeyPair, err error) {
+func (k *Keys) System() (string, nkeys.KeyPair, error) { return hubUser(k.system) }
+
+func hubUser(account nkeys.KeyPair) (credentials string, key nkeys.KeyPair, err error) {
 	if key, err = nkeys.CreateUser(); err != nil {
 		return "", nil, err
 	}
 	c := jwt.NewUserClaims(public(key))
 	c.Name = "gyrum-hub"
-	credentials, err = c.Encode(k.system)
+	credentials, err = c.Encode(account)
 	return credentials, key, err
 }
 
