@@ -257,8 +257,8 @@ func TestExampleDB(t *testing.T) {
 		for by, want := range map[string]string{
 			"sed -i s/256MB/64MB/ /etc/postgresql/15/main/conf.d/50-db.conf; sleep 0.1; systemctl restart postgresql@15-main": "write file:/etc/postgresql/15/main/conf.d/50-db.conf, start systemd_unit:postgresql@15-main.service",
 			"systemctl stop pgbouncer; chown root /etc/pgbouncer/userlist.txt":                                                "chown file:/etc/pgbouncer/userlist.txt, start systemd_unit:pgbouncer.service",
-			"systemctl stop postgresql": "start systemd_unit:postgresql.service, start systemd_unit:postgresql@15-main.service, write postgres_role:app, write postgres_database:app",
-			"echo EXTRA=1 >>/etc/default/db-backup; runuser -u postgres -- psql -c 'ALTER ROLE app NOLOGIN'": "write postgres_role:app, write env:/etc/default/db-backup",
+			"systemctl stop postgresql postgresql@15-main":                                                                    "start systemd_unit:postgresql.service, start systemd_unit:postgresql@15-main.service, write postgres_role:app, write postgres_database:app",
+			"echo EXTRA=1 >>/etc/default/db-backup; runuser -u postgres -- psql -c 'ALTER ROLE app NOLOGIN'":                  "write postgres_role:app, write env:/etc/default/db-backup",
 		} {
 			m.heal(by, want)
 		}
