@@ -115,8 +115,8 @@ func (p *program) newMember(c engine.Config) (*member.Member, error) {
 			return byResource, open(func(e *engine.Engine) error {
 				byUnit, err := doctor.Restarts(ctx)
 				for _, w := range e.Watched() {
-					if n, loaded := byUnit[w.Unit]; loaded {
-						byResource[w.ID] = n
+					if w.Unit != "" {
+						byResource[w.ID] = byUnit[w.Unit]
 					}
 				}
 				return err

@@ -52,7 +52,7 @@ func (u *use) active(now time.Time) bool {
 
 // unhealthy returns what has stopped working since before the apply, or "".
 func (u *use) unhealthy(h health) string {
-	if what := approval.NewFinding(slices.DeleteFunc(slices.Clone(u.Before), u.passedProbe), h.findings); what != "" {
+	if what := approval.NewFinding(append(slices.DeleteFunc(slices.Clone(u.Before), u.passedProbe), u.laterProbes(h)...), h.findings); what != "" {
 		return "since the apply: " + what
 	}
 	for _, id := range slices.Sorted(maps.Keys(h.restarts)) {
@@ -76,6 +76,18 @@ func (u *use) passedProbe(finding string) bool {
 	unit, is := strings.CutSuffix(finding, doctor.FailsProbe)
 	return is && u.Patch != nil || is && u.Undoes == "" && u.Result == string(approval.Good) &&
 		slices.ContainsFunc(u.Resources, func(id string) bool { return strings.HasSuffix(id, ":"+unit) })
+}
+
+// laterProbes returns the findings that say nothing about the apply: a later catalog has added these units, and their probes fail until
+// that catalog is applied.
+func (u *use) laterProbes(h health) (excused []string) {
+	for id := range h.restarts {
+		if _, known := u.Restarts[id]; !known && !slices.Contains(u.Resources, id) && u.Patch == nil {
+			_, unit, _ := strings.Cut(id, ":")
+			excused = append(excused, unit+doctor.FailsProbe)
+		}
+	}
+	return excused
 }
 
 // drifted describes the first resource of the apply that is not as declared, or returns "".
