@@ -60,13 +60,25 @@ func contentDiff(ctx context.Context, e *engine.Engine, it drift.Item, private b
 // isText reports whether people can read a content as lines.
 func isText(b []byte) bool { return utf8.Valid(b) && !slices.Contains(b, 0) }
 
-// secretLine matches a line that sets a variable with a name like password or token. Manifests contain no secrets, but a file
-// on the host may.
-var secretLine = pattern(`(?i)^(.*(?:pass(?:word|wd|phrase)?|secret|token|api[_-]?key|private[_-]?key|credentials?)` +
-	`["']?\s*[:=]\s*)\S.*$`)
+const placeholderText = `\$\{secret:[\w |-]+\}`
+
+// secretAssignment matches a name like password or token up to its value. Manifests contain no secrets, but a file on the host may.
+// The groups match what only looks like one: a placeholder, the tag of sudo rules, and a value that is a placeholder.
+var secretAssignment = pattern(`(` + placeholderText + `|NOPASSWD:)|(?i:pass(?:word|wd|phrase)?|secret|token|api[_-]?key|private[_-]?key|credentials?)` +
+	`["']?\s*[:=]\s*(["']?` + placeholderText + `(?:["'\s,;&]|$))?`)
+
+// secretStart returns the offset of the first value in a line that has the name of a secret, or -1.
+func secretStart(line string) int {
+	for _, m := range secretAssignment().FindAllStringSubmatchIndex(line, -1) {
+		if m[2] < 0 && m[4] < 0 && m[1] < len(line) {
+			return m[1]
+		}
+	}
+	return -1
+}
 
 // placeholderLine matches a line whose whole value is a placeholder for a secret.
-var placeholderLine = pattern(`^.\s*["']?[\w.-]+["']?\s*[:=]\s*["']?\$\{secret:[\w |-]+\}["']?[,;]?$`)
+var placeholderLine = pattern(`^.\s*["']?[\w.-]+["']?\s*[:=]\s*["']?` + placeholderText + `["']?[,;]?\s*$`)
 
 // variable turns the name of a setting into that of a variable.
 var variable = strings.NewReplacer("-", "_", ".", "_")
@@ -88,9 +100,8 @@ func hideSecrets(lines []string) {
 		case key:
 			lines[i] = l[:1] + "(hidden)"
 		default:
-			// In the rules of sudo, NOPASSWD: stands before the commands that need no password.
-			if m := secretLine().FindStringSubmatch(l); m != nil && !strings.HasSuffix(strings.TrimSpace(m[1]), "NOPASSWD:") && !isPlainSetting(l) {
-				lines[i] = m[1] + "(hidden)"
+			if at := secretStart(l); at >= 0 && !isPlainSetting(l) {
+				lines[i] = catalog.Conceal(l[:at]) + "(hidden)"
 			} else if m := setting().FindStringSubmatch(l); m != nil && catalog.IsLiteralSecret(variable.Replace(m[2]), m[3]) {
 				lines[i] = m[1] + "(hidden)"
 			} else {
