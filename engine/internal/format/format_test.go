@@ -27,6 +27,14 @@ var iniEdits = []edit{
 	{"[s]\nk=v\n  more\n", "!line 3", "!line 3"},
 	{"[s]\nk=1 \\\n2\n", "!line 2", "!line 2"},
 	{"[s]\na=1 \\\n", "!backslash", "[s]\na=1 \\\n"},
+	{"[s]\n[b\nk=v\n", "!line 2 is not a section header", "!line 2"},
+	{"[s] k=1\n", "!line 1 is not a section header", "!line 1"},
+	{"[b\n[s]\na=[\n [1],\n ]\n", "[b\n[s]\na=[\n [1],\n ]\nk=v\n", "[b\n[s]\na=[\n [1],\n ]\n"},
+	{"[s]\nk=v\nK=1\n", "!line 3 has k or its section in another case", "!line 3"},
+	{"[S]\nk=1\n", "!another case", "!line 2"},
+	{"[S]\na=1\n[b]\nK=1\n", "[S]\na=1\n[b]\nK=1\n\n[s]\nk=v\n", "[S]\na=1\n[b]\nK=1\n"},
+	{"; c\r[s]\rk=1\r", "!carriage return", "!line 1"},
+	{"{\"s\": {}}\n", "!format: json", "!format: json"},
 }
 
 var jsonEdits = []edit{

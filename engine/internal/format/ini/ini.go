@@ -1,9 +1,11 @@
 // Package ini edits one key of an INI file. Dialects differ, so it assumes little: names are case-sensitive, comments are whole lines that
-// begin with # or ;, and a value is the rest of its line with any quotes. It refuses a key whose value may continue on the next line.
+// begin with # or ;, and a value is the rest of its line with any quotes. It refuses a file in which programs would
+// disagree about the key: its value may continue on the next line, it occurs in another case, or the end of its section is unclear.
 package ini
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -54,24 +56,35 @@ func (e Entry) parse(raw []byte) (layout, error) {
 	if inside {
 		l.end = at
 	}
+	if first := strings.TrimLeft(text, blank); strings.HasPrefix(first, "{") && json.Valid([]byte(first)) {
+		return l, errors.New("this is a JSON document; write format: json")
+	}
 	joined, afterKey := false, false // the line before ends in a backslash, or has the key
+	number, current := 0, ""         // of the line and its section
 	for line := range strings.Lines(text) {
 		start, content := at, strings.Trim(line, blank)
+		if number++; strings.Contains(content, "\r") {
+			return l, fmt.Errorf("line %d has a carriage return without a line feed; convert the line endings", number)
+		}
 		if at += len(line); content == "" || content[0] == '#' || content[0] == ';' {
 			joined = joined && content != ""
 			continue
 		}
 		indent := line[:strings.Index(line, content)]
 		name, _, assigns := strings.Cut(content, "=")
-		a, isKey := e.assignment(line, start, len(indent))
-		isKey = isKey && inside
+		a, similar := e.assignment(line, start, len(indent))
+		isKey := similar && inside && strings.HasPrefix(content, e.Key)
 		continues, section := strings.HasSuffix(content, `\`), header().FindStringSubmatch(content)
 		switch {
 		case isKey && (joined || continues), afterKey && section == nil && !assigns && len(indent) > len(l.indent):
-			return l, fmt.Errorf("line %d: %s belongs to a value of several lines; join them, or declare the whole file", 1+bytes.Count(raw[:start], []byte("\n")), e.Key)
+			return l, fmt.Errorf("line %d: %s belongs to a value of several lines; join them, or declare the whole file", number, e.Key)
 		case joined:
 		case section != nil:
-			inside = e.Section != "" && section[1] == e.Section
+			current, inside = section[1], e.Section != "" && section[1] == e.Section
+		case line[0] == '[' && (inside || e.Section != "" && strings.HasPrefix(strings.TrimLeft(content, "[ \t"), e.Section)):
+			return l, fmt.Errorf("line %d is not a section header of the form [name]; correct it, or declare the whole file", number)
+		case similar && !isKey && strings.EqualFold(current, e.Section) && (inside || e.Section != ""):
+			return l, fmt.Errorf("line %d has %s or its section in another case, which some programs ignore; use one spelling in the file and the manifest", number, e.Key)
 		case isKey:
 			l.found, l.indent = append(l.found, a), indent
 			if l.Managed++; !a.bare && string(raw[a.from:a.to]) == e.Value {
@@ -92,11 +105,11 @@ func (e Entry) parse(raw []byte) (layout, error) {
 	return l, nil
 }
 
-// assignment reports whether the line at an offset has the key: as "key = value", as "key: value", or alone.
+// assignment reports whether the line at an offset has the key in any case: as "key = value", as "key: value", or alone.
 func (e Entry) assignment(line string, start, indent int) (assignment, bool) {
 	body := strings.TrimRight(line, "\r\n")
-	rest, ok := strings.CutPrefix(body[indent:], e.Key)
-	rest = strings.TrimLeft(rest, blank)
+	after := min(indent+len(e.Key), len(body))
+	rest, ok := strings.TrimLeft(body[after:], blank), strings.EqualFold(body[indent:after], e.Key)
 	a := assignment{start: start, end: start + len(line), bare: rest == ""}
 	value := strings.TrimLeft(rest[min(1, len(rest)):], blank)
 	a.from = start + len(body) - len(value)
