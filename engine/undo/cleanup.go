@@ -172,7 +172,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 		case drift.Package:
 			list, why = c.judgePackage(t, gone, known, declared)
 		case drift.Unit:
-			if !slices.ContainsFunc(unitFiles(t.Name), func(file string) bool { return gone[file] }) {
+			if !slices.ContainsFunc(unitFiles(t.Name, things), func(file string) bool { return gone[file] }) {
 				list, why = &c.Never, "gyrum changed its state, but did not create it"
 			}
 			t.Observed = json.RawMessage("{}") // it can neither run nor be enabled without its file, also if its package did that first
@@ -344,9 +344,17 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 	return nil, ""
 }
 
-// unitFiles returns where the file of a unit can be. An instance has the file of its template.
-func unitFiles(name string) []string {
+// unitFiles returns where the file of a unit can be, and its quadlets among the things. An instance has the file of its template.
+func unitFiles(name string, things []*thing) []string {
 	var files []string
+	for _, t := range things {
+		if t.Kind != drift.File || !systemdpath.Quadlet(t.Name) {
+			continue
+		}
+		if d, _ := systemdpath.DefinitionAt(t.Name); !d.DropIn && systemdpath.Defines(t.Name, name) {
+			files = append(files, t.Name)
+		}
+	}
 	for _, d := range systemdpath.Definitions(name) {
 		if !d.DropIn {
 			files = append(files, "/etc/systemd/system/"+d.Name, "/lib/systemd/system/"+d.Name, "/usr/lib/systemd/system/"+d.Name)

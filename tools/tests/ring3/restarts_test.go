@@ -145,6 +145,13 @@ func generateUnits(m *managed) {
 		m.applyPlan()
 		m.printsWords("cat /run/web.service", c[1])
 	}
+	m.resources(quadlet("dropped", install) + second)
+	m.applyPlan()
+	m.resources(`- {type: file, path: /etc/port, content: "22\n"}` + "\n" + second)
+	if r := m.Run(command("cleanup", "--auto-confirm")...); r.Code != 0 {
+		m.t.Errorf("cleanup: %s", r)
+	}
+	m.printsWords("systemctl is-active dropped web; ls /etc/containers/systemd/*.container", "inactive active /etc/containers/systemd/web.container")
 	m.Write("/etc/containers/systemd/copied.container", recorder+install)
 	m.resources(quadlet("copied", install))
 	m.applyPlan()
