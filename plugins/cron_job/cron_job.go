@@ -38,6 +38,12 @@ func Diff(in guest.Input) *guest.Decision {
 	if c := in.Declared.GetText("command"); len(c)+strings.Count(c, "%")+strings.Count(c, `\`) > maxCommand {
 		return guest.ErrorDecision("too-large", "cron rejects a command of more than 998 bytes after escaping; move it into a script")
 	}
+	if p := place.FromInput(in); p.Stat.Kind() == place.File && p.Stat.Links() > 1 && (d == nil || d.Verb != "write") {
+		content := in.Declared.Get("content")
+		d = p.Rewrite(p.Params().With("sha256", content.Get("sha256")).With("size", content.Get("size")), guest.Object(),
+			guest.Reason{Code: "kind-differs", Text: "cron ignores a file with several hard links"})
+		d.Note = "cron ignores a file with several hard links, so it is replaced by a copy"
+	}
 	if user := in.Declared.GetText("user"); !in.Facts.Get("user_exists").True() {
 		if d == nil {
 			d = &guest.Decision{Verb: "write", Params: place.FromInput(in).Params(),

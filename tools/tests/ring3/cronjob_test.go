@@ -33,6 +33,8 @@ func TestCronRunsDeclaredJobs(t *testing.T) {
 
 	m.resources(jobs)
 	m.converge()
+	m.Shell("ln /etc/cron.d/longest /etc/longest.bak") // cron ignores a file with several links
+	m.converge()
 	m.Write("/etc/cron.d/with.dot", "@reboot worker touch ignored\n")
 	m.Write("/etc/cron.d/too-long", fmt.Sprintf("@reboot worker %-991s>ignored\n", "echo"))
 	m.Shell(`systemctl stop cron; rm -f /run/crond.reboot; systemctl start cron; cd /srv/out
