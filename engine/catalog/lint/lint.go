@@ -37,6 +37,8 @@ const (
 	RuleExpired   = "expired-rule"
 	RuleSkipped   = "skipped-file"
 	RuleSecret    = "open-secret"
+	RuleLiteral   = "literal-secret"
+	RuleMissing   = "missing-secret"
 	RuleSigners   = "signers-file"
 	RuleConverted = "not-converted"
 )
@@ -60,6 +62,8 @@ func Rules() []catalog.Rule {
 		catalog.Rule{ID: RuleExpired, Title: "no expired ignore rules", Doc: "An ignore rule in catalog.yaml expires after its until date. Remove it or extend it."},
 		catalog.Rule{ID: RuleSkipped, Title: "files have names that their programs read", Doc: "sudo skips files in /etc/sudoers.d with a dot in their name or a ~ at its end. cron does so in /etc/cron.d with all characters but letters, digits, hyphens and underscores, and run-parts in /etc/cron.daily and its like, also with files that are not executable. cron also skips a file whose last line has no line break. Other directories need .conf or .sh at the end. Nothing reports a skipped file."},
 		catalog.Rule{ID: RuleSecret, Title: "secrets are not world-readable", Doc: "A file with a secret needs a mode without permissions for others, such as \"0600\". The default mode is world-readable."},
+		catalog.Rule{ID: RuleLiteral, Title: "settings hold no literal secrets", Doc: "A setting whose key means a secret, as in R11, takes its value from ${secret:NAME}. A literal value appears in the catalog, in plans and in the journal. If it is not a secret, use a line."},
+		catalog.Rule{ID: RuleMissing, Title: "encrypted secrets exist", Doc: "The file of an age: reference is in the catalog. Otherwise the resource is blocked on every host."},
 		catalog.Rule{ID: RuleReason, Title: "a command that runs at every apply has a reason", Doc: "A command with idempotent: false needs a reason, which reports show. Without one, they show the start of the role's description."},
 		catalog.Rule{ID: RuleVersion, Title: "a changed role has a higher version", Doc: "When the resources of a role differ from those in git (HEAD, or the commit before it when nothing is changed since; with --since the merge base), its version is higher too."},
 	)

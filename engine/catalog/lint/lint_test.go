@@ -221,6 +221,19 @@ func TestSecretPlaceholderWithoutSecrets(t *testing.T) {
 	want(t, one(t, "r", file+`"echo ${secret:-none}"}`+"\n"))
 }
 
+func TestLiteralSecretInASetting(t *testing.T) {
+	const setting = "  - {type: setting, path: /a, format: ini, "
+	want(t, one(t, "r", setting+"key: db.admin-password, value: hunter2}\n"), "host-roles/r.yaml:5:5 literal-secret")
+	want(t, one(t, "r", setting+`key: password, value: "${secret:db}", secrets: {db: {secret_ref: "file:/b"}}}`+"\n"))
+	want(t, one(t, "r", setting+"key: password_encryption, value: scram-sha-256}\n"))
+	want(t, one(t, "r", setting+"key: password, state: absent}\n"))
+}
+
+func TestMissingAgeFile(t *testing.T) {
+	const file = `  - {type: file, path: /a, mode: "0600", content: "${secret:db}", secrets: {db: {secret_ref: "age:`
+	want(t, one(t, "r", file+`secrets/db.age"}}}`+"\n"), "host-roles/r.yaml:5:5 missing-secret")
+}
+
 func TestExpiredRules(t *testing.T) {
 	dir := tree(t, t.TempDir(), map[string]string{
 		"catalog.yaml": "ignore:\n  - {resource: file:/a, reason: r, until: \"2020-01-01\"}\n  - {resource: file:/b, reason: r, until: \"2999-01-01\"}\n",

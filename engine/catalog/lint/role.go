@@ -73,6 +73,8 @@ func (l *linter) resources(r *catalog.RoleRecord) {
 		l.placeholders(d)
 		l.skipped(d)
 		l.openSecret(d)
+		l.literalSecret(d)
+		l.missingSecrets(d)
 		l.program(d)
 		l.order(r, all, dirs, i)
 	}
