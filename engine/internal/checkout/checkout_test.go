@@ -188,6 +188,29 @@ func TestFailedUpdatesKeepTheFiles(t *testing.T) {
 	shell(t, s.Path, "echo mine >new.log") // ignored, but the next commit tracks it
 	s.Commit, s.Force = second, false
 	fails("modified new.log", "grep -q mine app/new.log")
+	shell(t, s.Path, "rm new.log; touch .git/index.lock")
+	fails("index.lock exists", "grep -qx 1 app/a")
+}
+
+func TestACommitOutlivesItsBranch(t *testing.T) {
+	url, first, second := origin(t)
+	s := newSite(t, url, first)
+	s.converge()
+	s.Commit = second // it was fetched with the first one
+	s.converge()
+	shell(t, s.Path, "git remote remove origin")
+	s.Commit = first
+	s.converge()
+
+	// Declaring a local commit does not publish it.
+	s.Commit = shell(t, s.Path, "git commit -q --allow-empty -m x; git rev-parse HEAD")
+	if err := s.update(); err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"unpushed commit " + s.Commit[:12]}
+	if s.Commit = first; !slices.Equal(s.state().Local, want) {
+		t.Errorf("got %q, want %q", s.state().Local, want)
+	}
 }
 
 func TestRemovalKeepsLocalWork(t *testing.T) {

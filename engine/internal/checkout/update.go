@@ -71,6 +71,9 @@ func (t Target) Update(ctx context.Context, host files.WriteTree, run Git) error
 		}
 		return err
 	}
+	if err := u.checkLocks(); err != nil {
+		return err
+	}
 	if err := u.writeFiles(s); err != nil {
 		return err
 	}
@@ -184,7 +187,7 @@ func (u *updater) fetch() error {
 		}
 	}
 	if s.fetched {
-		return nil
+		return u.keepIfPublished()
 	}
 	fetch := slices.Concat([]string{"fetch", "--quiet", "--no-recurse-submodules"}, u.localSource())
 	if err := u.git(slices.Concat(fetch, []string{"--prune", "--", u.URL, branches, "+refs/tags/*:" + fetchedRefs + "tags/*"})...); err != nil {
@@ -199,7 +202,37 @@ func (u *updater) fetch() error {
 	if err != nil {
 		return err
 	}
+	return u.keep()
+}
+
+// keep records that the commit came from the remote. It then does not count as local work once its branch is gone.
+func (u *updater) keep() error {
 	return u.git("update-ref", fetchedRefs+"commits/"+u.Commit, u.Commit)
+}
+
+// keepIfPublished is keep for a commit that the repository already has, and that somebody may have made here.
+func (u *updater) keepIfPublished() error {
+	r, err := openRepository(u.ctx, u.work)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	refs, err := r.refs()
+	if err != nil || r.unpublished(refs, []string{u.Commit})[u.Commit] {
+		return err
+	}
+	return u.keep()
+}
+
+// checkLocks returns an error if git could not record an update. The files would then be of another commit than HEAD.
+func (u *updater) checkLocks() error {
+	for _, name := range []string{"config", "index", "HEAD"} {
+		lock := path.Join(u.Path, ".git", name+".lock")
+		if s, err := u.host.Stat(lock); err != nil || s.Exists {
+			return cmp.Or(err, fmt.Errorf("%s exists; remove it unless git is running there", lock))
+		}
+	}
+	return nil
 }
 
 // localSource returns the option that lets the owner fetch from a repository of root on this host, which git would refuse.
