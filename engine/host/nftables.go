@@ -109,6 +109,10 @@ func (r *Reader) nftablesState(ctx context.Context, q idRequest) (nftablesReply,
 	} else {
 		reply.Changes = abridged(lineChanges(reply.Rules, t.rules))
 	}
+	// Only once the table is loaded and saved, so that neither a repair nor an undo is blocked.
+	if name := nftables.NeededInterface(live); name != "" && t.present && reply.Matches && len(reply.Files) == 0 {
+		reply.Obstacle = "the table is loaded, but at boot nft rejects all of it unless the interface " + name + " exists already; write iifname and oifname in place of iif and oif"
+	}
 	if len(reply.Rules) > maxEarlierRules {
 		reply.Rules = ""
 	}
@@ -131,6 +135,9 @@ func (r *Reader) tableFiles(t declaredTable) (reply nftablesReply, err error) {
 		if t.present && !right || !t.present && s.Exists {
 			reply.Files = append(reply.Files, f.Path)
 		}
+	}
+	if slices.Contains(filterTables[:], t.Table) && slices.ContainsFunc(r.ordered, declaresUFW) {
+		reply.Obstacle = "ufw keeps its rules in " + t.String() + "; choose another name"
 	}
 	dropIns, err := r.expandGlob("/etc/systemd/system/" + t.Unit() + ".d/*.conf")
 	for _, p := range dropIns {

@@ -63,6 +63,10 @@ type ufwHost struct {
 	dormant   []nftables.Table
 }
 
+func declaresUFW(res *drift.Resource) bool {
+	return res.Traits().Checks(drift.ConflictUFW) && res.Text("state") != absent
+}
+
 func (r *Reader) readUFW(ctx context.Context, id string) (h *ufwHost, err error) {
 	h = &ufwHost{saved: &ufw.Saved{Defaults: "IPV6=yes\n"}}
 	for _, res := range r.ordered {
@@ -110,6 +114,9 @@ func (r *Reader) readFilterTables(ctx context.Context, h *ufwHost) error {
 		}
 		if err != nil {
 			return err
+		}
+		if t := filterTables[family]; ufw.Unlisted(dump) {
+			return fault.New(fault.Unavailable, "%s cannot read %s, which has a rule or chain that was added with nft; find it with nft -a list %[2]s, and delete it", tool, t)
 		}
 		if h.live[family] = ufw.ParseLive(dump); strings.HasPrefix(native, "flags dormant") {
 			h.dormant = append(h.dormant, filterTables[family])

@@ -35,6 +35,22 @@ func TestStableDropsOnlyWhatTrafficChanges(t *testing.T) {
 	}
 }
 
+func TestNeededInterface(t *testing.T) {
+	for listing, want := range map[string]string{
+		`iif "wg0" accept`:                               "wg0",
+		"iif \"lo\" accept\noif != \"eth0\" drop":        "eth0",
+		`tcp dport 22 iif { "lo", "eth0" } accept`:       "eth0",
+		`iif vmap { "lo" : accept, "br0" : drop }`:       "br0",
+		`iif "lo" accept comment "eth0"`:                 "",
+		`iifname "eth0" oifname { "a", "b" } accept`:     "",
+		`fib saddr . iif oif missing drop comment "iif"`: "",
+	} {
+		if got := NeededInterface(listing); got != want {
+			t.Errorf("%s: got %q, want %q", listing, got, want)
+		}
+	}
+}
+
 func FuzzRules(f *testing.F) {
 	f.Add("\nset s {\nelements = { \"}\", 1 } # {\n}")
 	f.Fuzz(func(t *testing.T, rules string) {

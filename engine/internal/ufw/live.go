@@ -86,6 +86,11 @@ type Live struct {
 	lines []line
 }
 
+// Unlisted reports whether iptables-save left out the filter table. It does that, without failing, if it cannot express a part of it.
+func Unlisted(dump string) bool {
+	return strings.Contains("\n"+dump, "\n# Table `filter' is incompatible")
+}
+
 // ParseLive parses the output of iptables-save.
 func ParseLive(dump string) Live {
 	_, table, _ := strings.Cut("\n"+dump, "\n*filter\n")

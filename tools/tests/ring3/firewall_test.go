@@ -160,6 +160,8 @@ func TestNftablesTableFiltersConnections(t *testing.T) {
 	f.declines(table("nonsense"), "nonsense")
 	f.declines(table("1 } } }; flush ruleset; table inet x { set y { {"), "closes the table")
 	f.open("after invalid rules", "22 80")
+	f.declines(strings.Replace(table("22, 80"), "tcp dport 82", "iif lan tcp dport 82", 1), "unless the interface lan exists")
+	f.reverts("undo", "last")
 	f.reboot()
 	f.open("after a reboot", "22 80")
 
@@ -237,6 +239,11 @@ func TestUFWRulesFilterConnections(t *testing.T) {
 	f.open("after a reboot", "22 80")
 	f.tolerates("test $(sysctl -n net.ipv4.conf.all.log_martians) = 1")
 	f.seenEverywhere("iptables -F ufw-user-input")
+
+	f.declines(all+"- {type: nftables_table, family: ip, name: filter, rules: ''}", "ufw keeps its rules in table ip filter")
+	f.Shell("nft 'insert rule ip6 filter INPUT tcp dport { 81, 82 } ct state new accept'")
+	f.declines(all, "ip6tables cannot read table ip6 filter")
+	f.repairs("nft delete table ip6 filter")
 
 	f.Shell("sed -i '/^COMMIT/i -A ufw-before-input -j NONSENSE' /etc/ufw/before.rules")
 	f.declines(all, "before.rules was edited")
