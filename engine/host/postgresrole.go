@@ -68,6 +68,11 @@ func (r *Reader) postgresRole(ctx context.Context, q idRequest) (postgresRoleRep
 		reply.Unresolved = err.Error()
 	}
 	a, err := r.readPostgres(ctx, postgres.Query{Port: d.Port, Role: d.Name, Roles: d.MemberOf})
+	if err == nil && !a.Running && d.State == absent {
+		// An undo or a cleanup removes the server after its roles. Without one, reply as a server without the role does.
+		servers, err := r.expandGlob(postgres.Programs)
+		return postgresRoleReply{Running: err == nil && len(servers) == 0}, err
+	}
 	role := a.Role
 	if reply.Running, reply.MissingRoles = a.Running, a.MissingRoles; err != nil || role == nil {
 		return reply, err

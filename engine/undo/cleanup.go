@@ -241,6 +241,9 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 	if !t.created {
 		return &c.Never, "it was there before gyrum changed it"
 	}
+	if err := t.keptDatabase(things, true); err != nil {
+		return &c.InUse, err.Error()
+	}
 	if _, file := t.resource().Owned(); t.resource().Traits().Shared && declared("", "the content of "+realPath(file)) {
 		return &c.InUse, "a manifest declares the whole file " + file
 	}

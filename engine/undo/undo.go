@@ -130,6 +130,9 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 		if err == nil && r.Declared["state"] == "absent" && t.isCheckout() && restoresBelow(resources, t.resource().Text("path")) {
 			err = errors.New("it stays, because files in it are restored; gyrum cleanup removes it once no manifest declares it")
 		}
+		if err == nil && r.Declared["state"] == "absent" {
+			err = t.keptDatabase(things, false)
+		}
 		if err == nil && r.Content != "" {
 			err = result.addContent(dir, i, r, contents)
 		}

@@ -44,6 +44,25 @@ func TestTheServerReceivesOnlyAVerifier(t *testing.T) {
 	}
 }
 
+func TestInheritReachesExistingMemberships(t *testing.T) {
+	const grant = `GRANT "g" TO "app" WITH INHERIT false GRANTED BY "adm"`
+	for role, want := range map[string]bool{
+		`{"inherit":true,"grants":[{"role":"g","grantor":"adm","inherit":true}]}`:  true,
+		`{"inherit":false,"grants":[{"role":"g","grantor":"adm","inherit":true}]}`: false, // an option that somebody chose
+		`{"inherit":true,"grants":[{"role":"g","grantor":"adm","inherit":null}]}`:  false, // version 15
+	} {
+		row := appendMessage(nil, "D", appendMessage([]byte{0, 1}, "", []byte(role)))
+		server := &scripted{Reader: strings.NewReader(ready + string(row) + strings.Repeat(ready, 50))}
+		c, err := Login(server, "db", true)
+		if err == nil {
+			err = c.PutRole("app", Attributes{Expires: "never"}, "")
+		}
+		if sent := server.received.String(); err != nil || strings.Contains(sent, grant) != want {
+			t.Errorf("%s: %v: %q", role, err, sent)
+		}
+	}
+}
+
 func TestPasswords(t *testing.T) {
 	good, _ := verifier("pencil", []byte("salt"), 5000)
 	other, _ := verifier("other", []byte("salt"), 5000)

@@ -26,15 +26,22 @@ type Role struct {
 	Attributes
 	Verifier string
 	// Grants has the memberships. From version 16 on, a membership exists once for each grantor.
-	Grants []struct{ Role, Grantor string }
+	Grants []Grant
 	// UsedIn lists the databases that the role owns, or in which it has objects or privileges.
 	UsedIn []string `json:"used_in"`
+}
+
+// Grant is a membership in a role.
+type Grant struct {
+	Role, Grantor string
+	// Inherit is nil before version 16. From then on, the member's attribute is only the default for new memberships.
+	Inherit *bool
 }
 
 // The filter on grants skips those that only let the creator of a role administer it.
 const roleQuery = `
 WITH grants AS (
-  SELECT pg_get_userbyid(m.roleid) AS role, g.rolname AS grantor
+  SELECT pg_get_userbyid(m.roleid) AS role, g.rolname AS grantor, to_jsonb(m) -> 'inherit_option' AS inherit
   FROM pg_auth_members m JOIN pg_authid a ON a.oid = m.member LEFT JOIN pg_authid g ON g.oid = m.grantor
   WHERE a.rolname = $1 AND NOT (a.rolcreaterole AND to_jsonb(m) @> '{"inherit_option": false, "set_option": false}'))
 SELECT json_build_object(
@@ -90,12 +97,14 @@ func (c *Conn) PutRole(name string, want Attributes, password string) error {
 	}
 	statements := []string{"SET log_transaction_sample_rate = 0", "BEGIN", verb + " ROLE " + role + want.options()}
 	for _, g := range have.Grants {
+		var by string
+		if g.Grantor != "" {
+			by = " GRANTED BY " + identifier(g.Grantor)
+		}
 		if want.MemberOf != nil && !slices.Contains(want.MemberOf, g.Role) {
-			revoke := "REVOKE " + identifier(g.Role) + " FROM " + role
-			if g.Grantor != "" {
-				revoke += " GRANTED BY " + identifier(g.Grantor)
-			}
-			statements = append(statements, revoke)
+			statements = append(statements, "REVOKE "+identifier(g.Role)+" FROM "+role+by)
+		} else if g.Inherit != nil && have.Inherit != want.Inherit {
+			statements = append(statements, fmt.Sprintf("GRANT %s TO %s WITH INHERIT %t%s", identifier(g.Role), role, want.Inherit, by))
 		}
 	}
 	for _, group := range want.MemberOf {

@@ -18,6 +18,9 @@ const (
 	startWait = 10 * time.Second
 )
 
+// Programs is a pattern for the servers of Debian's packages.
+const Programs = "/usr/lib/postgresql/*/bin/postgres"
+
 // ErrStopped means that nothing listens on the server's socket.
 var ErrStopped = errors.New("the server is not running")
 

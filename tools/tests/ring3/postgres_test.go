@@ -109,8 +109,18 @@ func TestPostgreSQLConfirmsRolesAndDatabases(t *testing.T) {
 	m.applyOnePass()
 	r := m.Run(command("undo", "last", "--auto-confirm")...)
 	expect(r.String(), m.sql("", state), "fresh:-1 shop:-1\napp:false spare:false")
+	m.resources(stack + "- {type: postgres_role, name: keeper}\n- {type: postgres_database, name: kept, owner: keeper}\n- {type: postgres_role, name: fresh}\n")
+	m.applyOnePass()
+	keepsOwner := func(r realhost.Result) {
+		t.Helper()
+		if r.Code != 0 || !strings.Contains(r.String(), "postgres_role:keeper: it owns the database kept, which stays") {
+			t.Fatalf("the owner of a database that stays: %s", r)
+		}
+	}
+	keepsOwner(m.Run(command("undo", "last", "--auto-confirm")...))
 	m.resources(server)
 	r = m.Run(command("cleanup", "--auto-confirm")...)
+	keepsOwner(r)
 	expect(r.String(), m.sql("", state), "fresh:-1 shop:-1\napp:false")
 	const gone = server + "- {type: postgres_role, name: app, state: absent}\n- {type: postgres_database, name: shop, state: absent, force: %t}\n"
 	m.resources(fmt.Sprintf(gone, false))
@@ -140,4 +150,12 @@ func TestPostgreSQLConfirmsRolesAndDatabases(t *testing.T) {
 			t.Errorf("%s: %s", name, status)
 		}
 	}
+
+	// A cleanup drops a role and then removes its server. The data stays.
+	m.Shell("systemctl stop gyrum-agent")
+	m.resources(server + "- {type: postgres_role, name: last}\n")
+	m.applyOnePass()
+	m.resources("- {type: package, name: openssl}\n")
+	m.reverts("cleanup")
+	m.Shell("test ! -e /usr/lib/postgresql/15/bin/postgres; test -s /var/lib/postgresql/15/main/PG_VERSION")
 }
