@@ -14,10 +14,10 @@ import (
 // Split returns the resources without the fields that need a running system, and what is deferred to the first boot. A resource that is
 // deferred whole stays in the result, so that only_declared spares its path. live reports whether a type observes live state.
 func Split(all []drift.Resource, live func(typ string) bool) (onDisk []drift.Resource, deferred []drift.Deferred, err error) {
-	var secrets []drift.Resource
+	var lacking []drift.Resource
 	for _, r := range all {
-		if len(r.Secrets) > 0 && r.Text("path") != "" && r.Text("state") != "absent" {
-			secrets = append(secrets, r)
+		if path := r.Text("path"); (len(r.Secrets) > 0 && path != "" || volatile(path)) && r.Text("state") != "absent" {
+			lacking = append(lacking, r)
 		}
 	}
 	onDisk = slices.Clone(all)
@@ -27,7 +27,7 @@ func Split(all []drift.Resource, live func(typ string) bool) (onDisk []drift.Res
 			deferred = append(deferred, drift.Deferred{Resource: r.ID, Reason: why})
 			continue
 		}
-		for _, part := range parts(r, secrets) {
+		for _, part := range parts(r, lacking) {
 			part.Resource = r.ID
 			part.Fields = slices.DeleteFunc(part.Fields, func(f string) bool { return canonical.Members(r.Declared).Get(f) == nil })
 			if len(part.Fields) == 0 {
@@ -52,6 +52,8 @@ func whole(r *drift.Resource, all []drift.Resource, live func(string) bool) stri
 	switch kind, name := r.Owned(); {
 	case live(r.Type):
 		return "live state"
+	case volatile(r.Text("path")):
+		return "the path is not on disk"
 	case len(r.Secrets) > 0 && kind != drift.User && r.Text("state") != "absent":
 		return "it holds a secret"
 	case r.Field("run_on") != nil:
@@ -62,12 +64,19 @@ func whole(r *drift.Resource, all []drift.Resource, live func(string) bool) stri
 	return ""
 }
 
+// volatile reports whether a path is on a file system that every boot mounts anew. A chroot may share it with the build machine.
+func volatile(path string) bool {
+	return slices.ContainsFunc([]string{"/run/", "/var/run/", "/var/lock/", "/dev/", "/proc/", "/sys/"}, func(dir string) bool {
+		return strings.HasPrefix(path+"/", dir)
+	})
+}
+
 func isQuadletOf(file, unit string) bool {
 	return slices.ContainsFunc(systemdpath.QuadletDirs(), func(dir string) bool { return strings.HasPrefix(file, dir+"/") }) && systemdpath.Defines(file, unit)
 }
 
-// parts returns the fields to defer if the resource has them. secrets are the files that the image lacks.
-func parts(r *drift.Resource, secrets []drift.Resource) (found []drift.Deferred) {
+// parts returns the fields to defer if the resource has them. lacking are the files that the image does not get.
+func parts(r *drift.Resource, lacking []drift.Resource) (found []drift.Deferred) {
 	add := func(reason string, fields ...string) {
 		found = append(found, drift.Deferred{Fields: fields, Reason: reason})
 	}
@@ -81,7 +90,7 @@ func parts(r *drift.Resource, secrets []drift.Resource) (found []drift.Deferred)
 	}
 	if r.Field("validate") != nil {
 		inputs := string(r.Field("restart_on")) + string(r.Field("reload_on"))
-		for _, s := range secrets {
+		for _, s := range lacking {
 			if s.Role == r.Role || strings.Contains(inputs, string(canonical.AppendString(nil, s.ID))) {
 				add("the validator may need "+s.ID, "validate")
 				break

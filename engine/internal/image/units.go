@@ -34,14 +34,17 @@ func preset(unit string) (path, content string) {
 }
 
 // Units implements host.Units with the files on disk.
-type Units struct{ disabled map[string]bool }
+type Units struct {
+	enabled map[string]string // the declared value, for the units that have one and are not masked
+}
 
 // NewUnits returns the units of an image with these resources.
 func NewUnits(resources []drift.Resource) Units {
-	u := Units{disabled: map[string]bool{}}
+	u := Units{enabled: map[string]string{}}
 	for i := range resources {
-		if kind, name := resources[i].Owned(); kind == drift.Unit {
-			u.disabled[name] = string(canonical.Members(resources[i].Declared).Get("enabled")) == "false"
+		declared := canonical.Members(resources[i].Declared)
+		if kind, name := resources[i].Owned(); kind == drift.Unit && string(declared.Get("masked")) != "true" {
+			u.enabled[name] = string(declared.Get("enabled"))
 		}
 	}
 	return u
@@ -72,10 +75,12 @@ func (u Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, erro
 		s.LoadState = state
 	case "alias":
 		target, _ := filepath.EvalSymlinks(s.Fragment)
-		return s, fault.New(fault.Invalid, "%s is an alias of %s; in an image, declare that unit", q.Name, filepath.Base(target))
+		if s.AliasOf = filepath.Base(target); u.enabled[q.Name] != "" { // presets do not apply to an alias
+			return s, fault.New(fault.Invalid, "%s is an alias of %s; in an image, declare enabled for that unit", q.Name, s.AliasOf)
+		}
 	case "disabled":
 		path, want := preset(q.Name)
-		if text, _ := os.ReadFile(path); u.disabled[q.Name] && string(text) != want {
+		if text, _ := os.ReadFile(path); u.enabled[q.Name] == "false" && string(text) != want {
 			s.UnitFileState = "enabled"
 		}
 	}

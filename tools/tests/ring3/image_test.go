@@ -91,6 +91,9 @@ func TestAnImageChangesNothingOutside(t *testing.T) {
 		- {type: file, path: /srv/private, mode: "0600", content: {secret_ref: "file:/root/secret"}}
 		- {type: file, path: /srv/public, owner: app, content: text, validate: "test -e /srv/private"}
 		- {type: command, id: "command:later", run: "touch /srv/later", run_on: ["file:/srv/public"]}
+		- {type: file, path: /run/app.conf, content: text}
+		- {type: file, path: /dev/shm/app.conf, content: text}
+		- {type: systemd_unit, name: ctrl-alt-del.target, masked: true}
 		- {type: sysctl, name: net.ipv4.ip_default_ttl, value: 9}
 		- {type: nftables_table, family: inet, name: t, rules: "chain c { }"}
 		- {type: postgres_role, name: app}
@@ -107,7 +110,7 @@ func TestAnImageChangesNothingOutside(t *testing.T) {
 		return r.Stdout
 	}
 	const outer = `systemctl show -P InvocationID outer; systemctl is-enabled outer; systemctl show -P UnitsLoadTimestampMonotonic
-		sysctl net.ipv4.ip_default_ttl; ls /run; cat /proc/1/mounts; pgrep -c sleep`
+		sysctl net.ipv4.ip_default_ttl; ls /run /dev/shm; cat /proc/1/mounts; pgrep -c sleep`
 	before := m.Shell(outer)
 	if r := m.Run(command("check", "--image")...); r.Code != 1 || !strings.Contains(r.Stderr+r.Stdout, "systemd runs on this root") {
 		t.Errorf("--image on a booted host: %s", r)
@@ -115,14 +118,15 @@ func TestAnImageChangesNothingOutside(t *testing.T) {
 	inside(1, "check", "--image")
 	inside(64, "check --image --save", "cannot be combined")
 	_, hash, _ := strings.Cut(inside(2, "check --image", "--image --confirm-plan"), "--confirm-plan ")
-	t.Log(inside(0, "apply --image --confirm-plan "+strings.TrimSpace(hash), "10 deferred", "file:/srv/private: it holds a secret", "user:app (password)",
+	t.Log(inside(0, "apply --image --confirm-plan "+strings.TrimSpace(hash), "12 deferred", "file:/run/app.conf: the path is not on disk",
+		"file:/srv/private: it holds a secret", "user:app (password)",
 		"sysctl:net.ipv4.ip_default_ttl: live state", "eager-daemon.service (state, health): without enabled: true"))
 	inside(0, "check --image", "in sync")
 	inside(0, "check --image -o json", `"deferred"`)
 	if after := m.Shell(outer); after != before {
 		t.Errorf("the outer host had\n%s\nand has\n%s", before, after)
 	}
-	if r := m.Try("cd /layers/upper; ls srv; cat srv/denied usr/sbin/policy-rc.d*; grep -rl hunter2 .; find . -name gyrum -o -name '*.key'; systemctl --root=/image is-enabled outer"); r.Stdout != "denied\npublic\nrepo\n101\nexit 0\n./root/secret\ndisabled\n" {
+	if r := m.Try("cd /layers/upper; ls srv; cat srv/denied usr/sbin/policy-rc.d*; grep -rl hunter2 .; find . -name gyrum -o -name '*.key'; systemctl --root=/image is-enabled outer ctrl-alt-del.target"); r.Stdout != "denied\npublic\nrepo\n101\nexit 0\n./root/secret\ndisabled\nmasked\n" {
 		t.Errorf("the image: %s", r)
 	}
 	for _, change := range []string{"systemctl --root=/image enable outer", "rm -r /image/etc/systemd/system-preset"} {
