@@ -26,6 +26,7 @@ func updatesIn(r *message.Report) *drift.Updates {
 // patchProgress completes the progress of a silent host whose patch may be under way. It can be rebooting although it has reported nothing.
 func (f *Fleet) patchProgress(r *Rollout, h *Host, p approval.Progress, now time.Time) approval.Progress {
 	if p.Down = true; f.unheard(h, now) && now.Sub(later(h.Seen, f.listening)) > r.Patch.Timeout() {
+		p.Changed = p.Changed || p.Result == approval.Began // it may never report the upgrade that took it down
 		p.Result, p.Why = approval.Failed, "the host did not return within "+r.Patch.Timeout().String()
 	}
 	return p
