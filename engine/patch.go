@@ -49,6 +49,9 @@ func (e *Engine) PendingPatch(ctx context.Context, security bool) (changes, held
 	return p.Changes, p.HeldBack, nil
 }
 
+// UnfinishedPatch reports whether a patch is running, or has failed or been interrupted. Only another patch makes up its restarts.
+func UnfinishedPatch(stateDir string) bool { return patch.Unfinished(stateDir) }
+
 func (e *Engine) resolvePatch(ctx context.Context, o PatchOptions) (*patch.Patch, error) {
 	if e.tape != nil || e.config.Machine != nil {
 		return nil, errors.New("only this machine can be patched")

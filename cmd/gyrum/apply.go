@@ -304,6 +304,9 @@ func (p *program) apply(cmd *cobra.Command, a *applyFlags) (failed error) {
 			p.log(err.Error()) // only doctor needs them
 		}
 	}
+	if a.patch == nil && !a.undoing && !p.flags.image && engine.UnfinishedPatch(p.flags.stateDir) {
+		p.say("the last patch did not finish, so services may still use replaced libraries; run gyrum patch")
+	}
 	if err = p.outcome(cmd, e, a, result, o.Confirm != nil); err != nil && a.undoOnFailure {
 		return p.undoFailed(cmd, a, result, err)
 	}

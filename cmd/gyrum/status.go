@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine"
 	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
@@ -76,6 +77,8 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 	if err := p.applying(); err != nil {
 		s.Applying = err.Error()
 		s.Interrupted = nil
+	} else {
+		s.UnfinishedPatch = engine.UnfinishedPatch(p.flags.stateDir)
 	}
 	ctx := cmd.Context()
 	if metrics { // a slow apt must not cost a scrape all other metrics: its unit ends after 10 seconds

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 )
@@ -29,6 +30,10 @@ func (result *Result) splitPatch(log *journal.Log, things []*thing) (revert, res
 			revert = append(revert, t) // it is listed as impossible
 		case slices.Contains(own, t.id):
 			revert, packages = append(revert, t), append(packages, "package:"+t.Name)
+			if version := t.resource().Text("version"); string(canonical.Members(t.Observed).Get("version")) == string(canonical.AppendString(nil, version)) {
+				result.Impossible = append(result.Impossible,
+					fmt.Sprintf("%s: an earlier, unfinished run installed version %s; find that run in gyrum history and undo it", t, version))
+			}
 		case t.Kind == drift.Unit && slices.ContainsFunc(t.Effects, starts):
 			restart = append(restart, t)
 		default:

@@ -35,7 +35,7 @@ func failureText(words string) string {
 			said.WriteString(line)
 		}
 	}
-	return lastLines(said.String()) + "; /var/log/apt/term.log has all of it: fix what failed there and apply again"
+	return lastLines(said.String()) + "; /var/log/apt/term.log has all of it: fix what failed there and try again"
 }
 
 // failedPackages returns the packages in the list that dpkg prints at the end of a run with errors. It names a package, or

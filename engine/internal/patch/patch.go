@@ -51,7 +51,16 @@ type baseline struct {
 	Automatic []string          `json:"automatic"`
 }
 
-func (p *Patch) file() string { return p.StateDir + "/patch.json" }
+const fileName = "/patch.json"
+
+func (p *Patch) file() string { return p.StateDir + fileName }
+
+// Unfinished reports whether a patch has begun its upgrade and not converged.
+func Unfinished(stateDir string) bool {
+	var b baseline
+	_, err := statefile.Read(fsys.System("/"), stateDir+fileName, &b) // the next patch reports a damaged record
+	return err == nil && len(b.InSync)+len(b.Running) > 0
+}
 
 // Begin stores the baseline. The caller holds the lock of applies.
 func (p *Patch) Begin() error { return statefile.Write(fsys.System("/"), p.file(), p.before) }

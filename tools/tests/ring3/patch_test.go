@@ -232,11 +232,19 @@ func TestPatchContinuesAfterAKill(t *testing.T) {
 		m.Shell("touch /run/wait-" + c.script + "; systemd-run --collect -u patching -p KillSignal=SIGKILL gyrum patch --catalog /c --auto-confirm " + fixed)
 		m.Shell("timeout 240 sh -c 'until rm /run/waiting 2>/dev/null; do systemctl -q is-active patching || exit; sleep 0.3; done' || ! journalctl -u patching")
 		m.Shell(`systemctl stop patching && test -n "$(dpkg --audit)" && ` + c.meanwhile)
+		m.mentionsAll(m.Try("gyrum status").Stdout, "The last patch did not finish")
+		if i == 2 { // an apply repairs the files, but leaves the restarts
+			m.mentionsAll(m.Shell("gyrum apply --catalog /c --skip file:/etc/edited --auto-confirm 2>&1"), "the last patch did not finish")
+		}
 		m.patched(2, "--dry-run", "--security")
 		m.patched(0, fixed, "--auto-confirm")
 		m.printsWords(patchLevel, fmt.Sprintf("app=%[1]d lib=%[1]d new=%[1]d", i+2))
 		m.printsWords(patchMarks, "p-lib p-new")
 		m.assertRenewed()
+		m.Shell("! gyrum status | grep 'did not finish'")
+		if i == 0 {
+			m.mentionsAll(m.Try("gyrum undo last 2>&1").Stdout, "package p-lib: an earlier, unfinished run installed version 2")
+		}
 	}
 	m.Write("/etc/p.conf", "edited later\n")
 	m.patched(0, "--versions=none")

@@ -24,6 +24,8 @@ type Status struct {
 	Paused      *pause.Pause        `json:"paused,omitempty"`
 	Unconfirmed *undo.Pending       `json:"unconfirmed,omitempty"`
 	Updates     *drift.Updates      `json:"updates,omitempty"`
+	// UnfinishedPatch reports that the last patch failed or was interrupted.
+	UnfinishedPatch bool `json:"unfinished_patch,omitempty"`
 	// Agent is what the agent remembers. It is nil if there never was one.
 	Agent *agent.State `json:"-"`
 }
@@ -116,7 +118,14 @@ func (st Status) remarks(now time.Time) []string {
 		lines = append(lines, "An apply runs now: "+st.Applying+".")
 	}
 	for _, i := range st.Interrupted {
-		lines = append(lines, fmt.Sprintf("Run %s was interrupted during %s of %s. The next apply continues it.", i.RunID, i.Verb, i.Resource))
+		line := fmt.Sprintf("Run %s was interrupted during %s of %s.", i.RunID, i.Verb, i.Resource)
+		if !st.UnfinishedPatch {
+			line += " The next apply continues it."
+		}
+		lines = append(lines, line)
+	}
+	if st.UnfinishedPatch {
+		lines = append(lines, "The last patch did not finish, so services may still use replaced libraries. Run gyrum patch; an apply does not restart them.")
 	}
 	if p := st.Paused; p != nil {
 		lines = append(lines, fmt.Sprintf("%s paused applies until %s: %s", p.By, p.Until.Local().Format(time.DateTime), p.Reason))
