@@ -30,6 +30,11 @@ func deriveFile(t *testing.T, path, content string, v vault, more ...*step) *der
 			r.State.Files[name] = e
 		}
 	}
+	return mustDerive(t, r)
+}
+
+func mustDerive(t *testing.T, r *recording) *deriver {
+	t.Helper()
 	d, err := derive(r, Options{Path: "site.yml", Taken: func(string) bool { return false }}, emptyMachine)
 	if err != nil {
 		t.Fatal(err)

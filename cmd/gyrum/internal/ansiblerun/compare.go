@@ -94,6 +94,8 @@ const contentDiffers = "different content"
 
 func (d *deriver) compareFiles(c *comparison, other state, control *recording) {
 	oneSided, random, data := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	packagesDiffer := slices.ContainsFunc(c.differences, func(f Finding) bool { return strings.HasPrefix(f.Subject, "package ") })
+	packaged := 0
 	for _, path := range keys(d.State.Files, other.Files) {
 		a, b := d.State.at(path, d.machine), other.at(path, d.machine)
 		detail := entryDifference(d.State, other, a, b)
@@ -115,6 +117,8 @@ func (d *deriver) compareFiles(c *comparison, other state, control *recording) {
 			c.notCompared = append(c.notCompared, Finding{Subject: "/etc/rc?.d", Detail: "links that systemd ignores, because the service has a unit"})
 		case incidental && leftover().MatchString(path):
 			c.notCompared = append(c.notCompared, Finding{Subject: path, Detail: "dpkg's spare copy of a configuration file"})
+		case incidental && packagesDiffer && len(h.managers) == 0 && within(path, "/usr") && !within(path, "/usr/local"):
+			packaged++
 		case incidental && transient().MatchString(path):
 		case incidental && serviceData().MatchString(path) && !within(path, crontabs) && !within(path, packageFiles.Dir):
 			data[serviceData().FindString(path)] = true
@@ -125,6 +129,9 @@ func (d *deriver) compareFiles(c *comparison, other state, control *recording) {
 			oneSided[path] = a.Kind != b.Kind
 			c.differences = append(c.differences, s.finding(path, detail))
 		}
+	}
+	if packaged > 0 {
+		c.differences = append(c.differences, Finding{Subject: "/usr", Detail: fmt.Sprintf("paths that differ along with these packages: %d", packaged)})
 	}
 	for _, dir := range keys(data) {
 		c.notCompared = append(c.notCompared, Finding{Subject: dir, Detail: "data that a service or a package writes"})

@@ -84,6 +84,9 @@ func (d *deriver) convert(s *step) {
 	if d.replayed[s] {
 		return
 	}
+	if s.Conditional && s.Handler == "" && s.is(fileModules) && !s.seeds() {
+		d.notCompared = append(d.notCompared, s.finding(s.Module, "it ran because of an earlier result, but the roles enforce its effect at every apply"))
+	}
 	d.declarePackages(s)
 	d.declareAccounts(s)
 	d.declareUnits(s)

@@ -49,3 +49,22 @@ func TestRecursiveOwnershipIsOneResource(t *testing.T) {
 		}
 	}
 }
+
+func TestAConditionOnAnEarlierResultIsKeptOrReported(t *testing.T) {
+	for _, ifMissing := range []bool{true, false} {
+		s := &step{task: task{Module: "copy", Conditional: true}, IfMissing: ifMissing, Named: []string{"/etc/a"}, Files: map[string]entry{"/etc/a": aFile}}
+		r := &recording{Steps: []*step{s}, Contents: map[string][]byte{"/etc/a": []byte("a")}, State: state{Files: s.Files}}
+		d := mustDerive(t, r)
+		if role := string(d.roles[0].YAML()); strings.Contains(role, "once: true") != ifMissing || (len(d.notCompared) == 0) != ifMissing {
+			t.Errorf("only if missing: %v; not compared: %+v\n%s", ifMissing, d.notCompared, role)
+		}
+	}
+}
+
+func TestATransientUnitCountsOnlyIfItRunsInTheCopy(t *testing.T) {
+	f := facts{}
+	f.addUnits("backup.service transient -\nworker.service transient -\n", "worker.service loaded active running\n")
+	if len(f) != 1 || f["unit worker.service"]["state"] != "active" {
+		t.Errorf("got %v", f)
+	}
+}

@@ -157,7 +157,7 @@ var onDemand = pattern(`^(run-|user@|user-runtime-dir@|gyrum(-|.x2d)rehearsal|mo
 
 func (f facts) addUnits(files, loaded string) {
 	for _, r := range rows(files, "", 2) {
-		if !onDemand().MatchString(r[0]) {
+		if !onDemand().MatchString(r[0]) && r[1] != "transient" { // the machine's jobs come and go between the copies
 			f["unit "+r[0]] = attributes{"boot": r[1], "state": "inactive"}
 		}
 	}
@@ -260,7 +260,8 @@ var notStarted = pattern(`^(systemd-|gyrum|cloud-|ifup|NetworkManager|networking
 // runningServices returns the machine's services that a playbook may expect to be running.
 func runningServices() (units []string) {
 	for _, r := range rows(ask("systemctl", "list-units", "--no-legend", "--plain", "--full", "--type=service", "--state=running"), "", 1) {
-		if !notStarted().MatchString(r[0]) && !onDemand().MatchString(r[0]) {
+		transient := readEntry("/run/systemd/transient/"+r[0]).Kind != absent // a job of systemd-run, perhaps this migration
+		if !transient && !notStarted().MatchString(r[0]) && !onDemand().MatchString(r[0]) {
 			units = append(units, r[0])
 		}
 	}

@@ -205,7 +205,7 @@ func (d *deriver) declareFile(path string, e entry, h *history, s *step) []*item
 
 // seeds reports whether a step leaves the content of an existing file alone.
 func (s *step) seeds() bool {
-	return s.is("user") || s.is(renderingModules) && s.no("force") || s.is(commandModules) && s.usesOnly("touch")
+	return s.is("user") || s.is(renderingModules) && (s.no("force") || s.IfMissing) || s.is(commandModules) && s.usesOnly("touch")
 }
 
 func (d *deriver) setValidator(it *item, s *step) {

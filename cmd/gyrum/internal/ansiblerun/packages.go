@@ -29,11 +29,23 @@ func (d *deriver) declarePackages(s *step) {
 		added := old["status"] != "installed" && now["manual"] == "true"
 		removed := old["status"] == "installed" && now["status"] != "installed" && d.Initial["package "+name] != nil
 		if added || removed || old != nil && now != nil && old["hold"] != now["hold"] {
-			d.declarePackage(s, name, false)
+			if it := d.declarePackage(s, name, false); added && name == aptBindings && len(it.steps) == 1 && !s.is(commandModules) {
+				describeAptBindings(it, s)
+			}
 		} else if upgrades && d.upgraded(name) {
 			d.refuse(s, s.Module, "a role does not upgrade the system; upgrade this machine first")
 		}
 	}
+}
+
+// aptBindings is the package that Ansible's apt modules install for their own use.
+const aptBindings = "python3-apt"
+
+// describeAptBindings installs them as Ansible did: whether with the recommended packages depends on its version and the module.
+func describeAptBindings(it *item, s *step) {
+	it.Comment = "Ansible installed this package for its own use; gyrum does not need it."
+	added := s.Facts.of("package")
+	it.Set("recommends", slices.Contains(added, "iso-codes") || slices.Contains(added, "lsb-release"))
 }
 
 func (d *deriver) upgraded(name string) bool {
@@ -57,7 +69,7 @@ func (d *deriver) packagesFor(s *step, request string) (names []string) {
 	return names
 }
 
-func (d *deriver) declarePackage(s *step, name string, pinned bool) {
+func (d *deriver) declarePackage(s *step, name string, pinned bool) *item {
 	it, now := d.declare(s, adopt.NewResource("package", "name", name)), d.State.Facts["package "+name]
 	old, changed := s.Facts["package "+name]
 	if changed && old["status"] != now["status"] {
@@ -67,7 +79,7 @@ func (d *deriver) declarePackage(s *step, name string, pinned bool) {
 		if it.Set("state", "absent"); s.yes("purge") || now == nil && !s.is(packageModules) {
 			it.Set("purge", true)
 		}
-		return
+		return it
 	}
 	if pinned {
 		it.Set("version", now["version"])
@@ -80,4 +92,5 @@ func (d *deriver) declarePackage(s *step, name string, pinned bool) {
 	} else if s.yes("install_recommends", "install-recommends") {
 		it.Set("recommends", true)
 	}
+	return it
 }

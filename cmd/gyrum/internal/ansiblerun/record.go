@@ -138,6 +138,9 @@ func (r *recorder) failure(output string) string {
 			output += "\nThe copy is isolated and could not run the earlier task " + s.title() + "; --skip-tags omits tasks that depend on it."
 		}
 	}
+	if s := r.current; s != nil && s.Failed && s.User != "" && s.User != "root" && readEntry("/usr/bin/sudo").Kind == absent {
+		output += "\nThe task has become_user: " + s.User + ", but sudo is not installed; install it, or set ANSIBLE_BECOME_METHOD=su."
+	}
 	return catalog.Conceal(output)
 }
 
@@ -175,6 +178,9 @@ func (r *recorder) begin(t task) {
 		fmt.Fprintln(os.Stderr, "  "+catalog.OneLine(r.Vault.redact(title)))
 	}
 	s := &step{task: t, Files: map[string]entry{}, Facts: facts{}, Foreign: map[string]bool{}}
+	if dest := s.arg("dest"); s.Conditional && s.is(renderingModules) && readEntry(dest).Kind == absent {
+		s.IfMissing = slices.ContainsFunc(r.Steps, func(earlier *step) bool { return earlier.is("stat") && earlier.arg("path") == dest })
+	}
 	r.current, r.Steps = s, append(r.Steps, s)
 	if s.is("lineinfile") {
 		for _, path := range s.namedPaths(r.facts) {

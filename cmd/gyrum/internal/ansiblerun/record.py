@@ -277,6 +277,7 @@ def record(action, run, variables):
         step["delegate"] = ""
     elif isinstance(task.get_ds(), Mapping) and task.get_ds().get("connection") == "local" and Run.host not in LOCAL:
         step["delegate"] = "localhost"
+    step["conditional"] = bool(uses_result(task))
     step["notifies"] = list(notified(task, action._templar, variables, set()))
     if send("begin", task=step) == b"s":
         return dict(changed=False, skipped=True, msg="not run in a copy of the machine")

@@ -21,6 +21,8 @@ type task struct {
 	NoLog          bool
 	// Query is set for changed_when: false.
 	Query bool
+	// Conditional is set if its condition uses the result of an earlier task.
+	Conditional bool
 	// Handler identifies the handler that this task is or belongs to. Disabled is set if its condition is false.
 	Handler  string
 	Disabled bool
@@ -49,6 +51,8 @@ type step struct {
 	// Foreign marks the Files that dpkg or a running service wrote. TouchedData is set if they include a service's data.
 	Foreign     map[string]bool
 	TouchedData bool
+	// IfMissing is set if a copy or template ran because stat did not find its destination.
+	IfMissing bool
 	// Original is the content that lineinfile found.
 	Original []byte
 }

@@ -16,4 +16,8 @@
 - file: {src: /srv/app/tree, dest: /srv/app/current, state: link}
 - name: Initialize
   command: touch first a|b chdir=/srv/app creates=first
+- stat: {path: /srv/app/seeded}
+  register: seeded
+- copy: {dest: /srv/app/seeded, content: first}
+  when: not seeded.stat.exists
 - systemd: {name: app, state: started, enabled: true}
