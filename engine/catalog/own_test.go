@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gyrum.ai/engine/drift"
 )
 
 const ownDefinition = `{"name":"x_note","doc":"A note.","sources":{},"def":{"kind":"struct","fields":[
@@ -190,5 +192,43 @@ func TestAGuardCoversCustomPlugins(t *testing.T) {
 		if changes := before.Changes(guard(), time.Now()); len(changes) != want {
 			t.Errorf("%s: %q", name, changes)
 		}
+	}
+}
+
+// A field that a manifest leaves out counts with its default, and is not declared if it has none.
+func TestOmittedFieldsOfOwnTypes(t *testing.T) {
+	definition := strings.NewReplacer(`"id":"path"`, `"id":"path#key"`, `{"name":"state"`, `{"name":"key","required":true,"alts":[{"kind":"string"}]},
+{"name":"format","default":"ini","alts":[{"kind":"string"}]}, {"name":"section","default":"main","alts":[{"kind":"string"}]},
+{"name":"value","default":"1","alts":[{"kind":"string"}]}, {"name":"mode","alts":[{"kind":"string"}]}, {"name":"state"`).Replace(ownDefinition)
+	note, err := ParseOwnType([]byte(definition))
+	if err != nil {
+		t.Fatal(err)
+	}
+	note.SetTraits(drift.Traits{Owns: &drift.Thing{Kind: drift.File, Field: "path"}, Shared: true}.WithDefaults("entry_write"))
+	for setting, want := range map[string]string{
+		"format: ini, section: main, key: b": "",
+		"format: ini, key: a":                "",
+		"format: ini, section: main, key: a": "are the same key",
+		"format: json, key: b":               "have different formats",
+	} {
+		dir := t.TempDir()
+		role := "role: r\nversion: 1\nresources:\n  - {type: x_note, path: /a, key: a}\n  - {type: setting, path: /a, value: x, " + setting + "}\n"
+		if err := errors.Join(os.Mkdir(filepath.Join(dir, "host-roles"), 0o755), os.WriteFile(filepath.Join(dir, "host-roles/r.yaml"), []byte(role), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		c, err := Open(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Adopt(note)
+		ro, found := c.role("r")
+		const view = `{"format":"ini","id":"x_note:/a#a","key":"a","path":"/a","section":"main","state":"present","type":"x_note","value":"1"}`
+		switch {
+		case want == "" && len(found) > 0, want != "" && (len(found) != 1 || !strings.HasSuffix(found[0].Message, want)):
+			t.Errorf("%s: %+v", setting, found)
+		case want == "" && string(ro.Resources[0].View) != view:
+			t.Errorf("%s: the plugin sees %s", setting, ro.Resources[0].View)
+		}
+		c.Close()
 	}
 }

@@ -110,6 +110,14 @@ func (d *Declared) interpreted(field string) *document.Node {
 	return d.Node.Get(field)
 }
 
+// text returns the string in a field, or the field's default if the manifest leaves it out.
+func (d *Declared) text(field string) string {
+	if f := d.Schema.Def.Field(field); f != nil && d.Node.Get(field) == nil {
+		return f.Fallback()
+	}
+	return d.Node.Str(field)
+}
+
 // called returns the name that messages use for a resource that may be wrong. That is its id, or "" when the id is
 // unknown or must not be printed.
 func called(n *document.Node) string {
@@ -224,6 +232,7 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 			record = appendField(record, "source", canonical.AppendString(scratch, v.Text))
 		case f.Name == "id":
 			both("id", canonical.AppendString(scratch, res.ID))
+		case v == nil && f.Default == nil:
 		case f.Name == "mode" && reads("mode") && f.Alts[0].Kind == schema.String || v != nil && (f.Alts[0].Def == "Mode" || f.Alts[0].Def == "ModeOrKeep"):
 			both(f.Name, canonical.AppendString(scratch, fourDigits(cmp.Or(v, document.StringNode(f.Fallback())).Text)))
 		case v == nil:

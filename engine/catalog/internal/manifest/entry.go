@@ -22,14 +22,14 @@ func partNames(n *document.Node, fields ...string) (names []string) {
 }
 
 // entryPath returns the names that lead to a keyed entry, each followed by a NUL. An entry contains those whose path begins with its own.
-func entryPath(n *document.Node) string {
-	section := partNames(n, "section")
-	if n.Str("format") != "json" {
-		section = []string{n.Str("section")}
-	} else if n.Str("section") != "" {
-		section = strings.Split(n.Str("section"), ".")
+func entryPath(d *Declared) string {
+	section := partNames(d.Node, "section")
+	if name := d.text("section"); d.text("format") != "json" {
+		section = []string{name}
+	} else if name != "" {
+		section = strings.Split(name, ".")
 	}
-	return strings.Join(append(section, n.Str("key"), ""), "\x00")
+	return strings.Join(append(section, d.text("key"), ""), "\x00")
 }
 
 // anyNode reports whether f is true for a node or one inside it.
@@ -56,7 +56,7 @@ func (d *decoder) entry(res *Declared) {
 		d.At(value, document.RuleValue, at, "the file would contain the reference, not the secret", hint)
 	case anyNode(value, func(n *document.Node) bool { return schema.SecretShaped(n.Text) }):
 		d.At(value, "R11", at, "a literal secret (by its shape)", hint)
-	case anyNode(value, func(n *document.Node) bool { return inexact(n, res.Node.Str("format")) }):
+	case anyNode(value, func(n *document.Node) bool { return inexact(n, res.text("format")) }):
 		d.At(value, document.RuleValue, at, "this number or boolean would not be written as it is spelled", "put it in quotes")
 	case err != nil:
 		d.At(res.Node, document.RuleValue, d.Base, err.Error(), "correct format, section, key or value")

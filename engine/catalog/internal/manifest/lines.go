@@ -59,7 +59,7 @@ func quarrels(roles []*Role) []quarrel {
 func place(ro *Role, d *Declared) placed {
 	p := placed{Declared: d, role: ro}
 	if d.Traits().Render == drift.RenderEntry && len(d.Wrong) == 0 {
-		p.entry = entryPath(d.Node)
+		p.entry = entryPath(d)
 	}
 	if d.Traits().Render == drift.RenderLines && d.right("line") {
 		p.line = d.Node.Get("line")
@@ -108,7 +108,7 @@ func quarrelOf(a, b placed) string {
 		return a.ID + " is a " + a.Type + " of a file that " + b.ID + " owns whole"
 	case a.entry != "" && a.entry == b.entry:
 		return a.ID + " and " + b.ID + " are the same key"
-	case a.entry != "" && b.entry != "" && a.Node.Str("format") != b.Node.Str("format"):
+	case a.entry != "" && b.entry != "" && a.text("format") != b.text("format"):
 		return a.ID + " and " + b.ID + " have different formats"
 	case a.entry != "" && b.entry != "" && (a.present || b.present) && (strings.HasPrefix(a.entry, b.entry) || strings.HasPrefix(b.entry, a.entry)):
 		return "one of " + a.ID + " and " + b.ID + " contains the other"
