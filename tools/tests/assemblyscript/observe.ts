@@ -18,13 +18,14 @@ export function observe(length: i32): i32 {
     const facts = '{"facts":' + stat.source + ',"observed":';
     if (stat.get("exists").kind != Kind.True) return facts + "null}";
     const kind = stat.get("kind").text;
-    let observed = '{"exists":true,"kind":' + quote(kind);
+    let observed = '"kind":' + quote(kind);
     if (kind == "file") {
       const digest = reply(fileDigest(changetype<usize>(ask), ask.byteLength));
       if (failure(digest) != "") return unobservable(digest);
-      observed += ',"sha256":' + quote(digest.get("sha256").text);
+      observed = '"group":' + quote(stat.get("group").text) + "," + observed + ',"mode":' + quote(stat.get("mode").text) +
+        ',"owner":' + quote(stat.get("owner").text) + ',"sha256":' + quote(digest.get("sha256").text);
     }
-    return facts + observed + "}}";
+    return facts + '{"exists":true,' + observed + "}}";
   }));
   return 0;
 }
@@ -49,18 +50,28 @@ export function diff(length: i32): i32 {
         "kind-differs", "a " + kind + " is at the path");
     }
     if (absent) return decision("", declared, "", "present", "exists, and is declared absent");
+    const mode = change(stat, "mode", "0644"), owners = change(stat, "owner", "root") + change(stat, "group", "root");
     if (resource.get("observed").get("sha256").text != declared.get("content").get("sha256").text) {
-      return decision("", declared, "", "content-differs", "the file has another content");
+      return decision("", declared, "", "content-differs", "the file has another content", mode + owners);
     }
+    if (owners != "") return decision("", declared, "", "owner-differs", "the file has another owner or group", mode + owners);
+    if (mode != "") return decision("", declared, "", "mode-differs", "the file has another mode", mode);
     return "null";
   }));
   return 0;
 }
 
-// decision returns the action that closes the gap. blocked and needs are members of it, or empty.
-function decision(blocked: string, declared: Value, needs: string, code: string, text: string): string {
+// change returns a comma and the change of one field of stat, or "" if the field has the wanted value.
+function change(stat: Value, what: string, to: string): string {
+  const from = stat.get(what).text;
+  return from == to ? "" : ',{"from":' + quote(from) + ',"to":' + quote(to) + ',"what":' + quote(what) + "}";
+}
+
+// decision returns the action that closes the gap. blocked and needs are members of it, or empty. access has the changes of the permissions.
+function decision(blocked: string, declared: Value, needs: string, code: string, text: string, access: string = ""): string {
   const absent = declared.get("state").text == "absent";
   const what = absent ? "remove" : "value", to = declared.get(absent ? "path" : "value").text;
-  return "{" + blocked + '"changes":[{"to":' + quote(to) + ',"what":"' + what + '"}]' + needs + ',"reason":{"code":"' + code + '","text":' + quote(text) +
+  const changes = code == "owner-differs" || code == "mode-differs" ? access.slice(1) : '{"to":' + quote(to) + ',"what":"' + what + '"}' + access;
+  return "{" + blocked + '"changes":[' + changes + "]" + needs + ',"reason":{"code":"' + code + '","text":' + quote(text) +
     '},"severity":"' + (blocked == "" ? "drift" : "error") + '","verb":"' + (absent ? "remove" : "write") + '"}';
 }

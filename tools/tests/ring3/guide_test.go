@@ -53,4 +53,9 @@ func TestGuideToANewType(t *testing.T) {
 	if got := m.Shell("cat /etc/sysctl.d/60-net.ipv4.ip_forward.conf"); got != "net.ipv4.ip_forward = 1\n" && got != "net.ipv4.ip_forward = 1" {
 		t.Errorf("the file says %q", got)
 	}
+	const file = " /etc/sysctl.d/60-net.ipv4.ip_forward.conf"
+	m.Shell("chmod 666" + file + " && chown nobody" + file + " && cd /c && " + strings.TrimSpace(apply) + " --auto-confirm")
+	if got := strings.TrimSpace(m.Shell("stat -c '%a %U'" + file)); got != "644 root" {
+		t.Errorf("after chmod, chown and an apply, the file has %q", got)
+	}
 }
