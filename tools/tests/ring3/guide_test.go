@@ -17,7 +17,6 @@ var blocks = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```")
 // The commands in docs/plugin-guide.md lead from an empty folder to a host with a new type.
 func TestGuideToANewType(t *testing.T) {
 	realhost.OneRelease(t)
-	t.Parallel()
 	page, err := os.ReadFile(filepath.Join(repository(), "docs/plugin-guide.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -37,6 +36,7 @@ func TestGuideToANewType(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("the guide's commands: %v\n%s", err, out)
 	}
+	t.Parallel() // only now: gyrum plugin test has time limits, and the other tests' hosts would take its CPU
 	if err := os.Chmod(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
