@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"gyrum.ai/engine/host/own"
 )
 
 // startTime is how long systemd may take to start the unit.
@@ -25,13 +27,13 @@ var (
 	ErrInterrupted = errors.New("was interrupted")
 )
 
-// Place stores an order.
+// Place stores an order. It appears whole, because Result takes an empty file for a withdrawn order.
 func Place(file string, order any) error {
 	raw, err := json.Marshal(order)
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, raw, 0o600))
+	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), own.WriteFile(file, raw))
 }
 
 // Run reads an order and stores what do returns for it. It refuses one that has run before, and waits for others in its directory.

@@ -2,8 +2,10 @@ package orders
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 )
@@ -53,6 +55,26 @@ func TestAnOrderThatWasGivenUpNeverRuns(t *testing.T) {
 		}
 		if Run(file, func(*string) any { return nil }) == nil {
 			t.Errorf("it %v, and then ran", want)
+		}
+	}
+}
+
+func TestAnOrderIsNotWithdrawnWhileItIsPlaced(t *testing.T) {
+	dir := t.TempDir()
+	for i := range 500 {
+		file, asked := filepath.Join(dir, strconv.Itoa(i)), make(chan error)
+		go func() {
+			err := fs.ErrNotExist
+			for errors.Is(err, fs.ErrNotExist) {
+				_, err = Result(file, new(string))
+			}
+			asked <- err
+		}()
+		if err := Place(file, "reboot"); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-asked; err != nil {
+			t.Fatalf("order %d: %v", i, err)
 		}
 	}
 }
