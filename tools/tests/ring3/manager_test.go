@@ -139,7 +139,8 @@ func TestSystemd247(t *testing.T) {
 	if o := m.check(); o.code != 0 || o.drifted() != "" {
 		t.Errorf("after a manual daemon-reload and restart: %s", o)
 	}
-	for _, scenario := range []func(*managed){repairInputs, generateUnits, reexecDuringJobs, quoteFailures} {
+	// generateUnits runs a cleanup, which the held package of repairInputs would block.
+	for _, scenario := range []func(*managed){generateUnits, repairInputs, reexecDuringJobs, quoteFailures} {
 		scenario(m)
 	}
 }
