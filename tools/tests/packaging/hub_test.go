@@ -30,7 +30,7 @@ func TestGuideToAHub(t *testing.T) {
 	}
 	hub := machine("hub")
 	hub.Shell("dpkg -i /w/dist/gyrum-hub_" + newer + "_" + architecture + ".deb >/dev/null; systemctl is-active gyrum-hub")
-	hub.Shell("for i in $(seq 100); do ! journalctl -u gyrum-hub -o cat | grep -q https://127.0.0.1:8443/signin || exit 0; sleep 0.1; done; exit 1")
+	hub.Shell("for i in $(seq 600); do ! journalctl -u gyrum-hub -o cat | grep -q https://127.0.0.1:8443/signin || exit 0; sleep 0.1; done; exit 1")
 	address := hub.Address()
 	hub.Shell(`apt-get install -y -qq openssh-client >/dev/null
 		mkdir -p ~/.ssh /srv/catalog; ssh-keygen -q -t ed25519 -N '' -C alice -f ~/.ssh/id_ed25519

@@ -14,8 +14,9 @@ import (
 // Path is the search path of commands inside a host. The first folder has the programs under test.
 const Path = "/opt/gyrum:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// commandTimeout is the limit for one command. All commands of the tests are much faster.
-const commandTimeout = 5 * time.Minute
+// Timeout limits one command, and a wait for work that a host does in the background. It only ends a test that hangs: on a busy machine,
+// a host gets a small share of a CPU.
+const Timeout = 5 * time.Minute
 
 // Result is the result of a command.
 type Result struct {
@@ -38,7 +39,7 @@ func (h *Host) enter(env, command []string) []string {
 }
 
 func (h *Host) exec(ctx context.Context, stdin string, env, command []string) Result {
-	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "nsenter", h.enter(env, command)...)
 	cmd.Dir = "/"

@@ -66,7 +66,7 @@ type machine struct {
 
 const (
 	bootTimeout = 2 * time.Minute // a boot with cloud-init takes a while on a busy machine
-	endTimeout  = 10 * time.Second
+	endTimeout  = time.Minute     // killed processes need CPU time to exit
 )
 
 var hostCount atomic.Int64
@@ -273,11 +273,15 @@ func (h *Host) halt() error {
 		return nil
 	}
 	h.machine = nil
-	if m.leader != 0 {
-		// Killing the first process of a process namespace kills all others in it.
-		_ = syscall.Kill(m.leader, syscall.SIGKILL)
+	select {
+	case <-m.ended: // other processes may have its process IDs by now
+	default:
+		if m.leader != 0 {
+			// Killing the first process of a process namespace kills all others in it.
+			_ = syscall.Kill(m.leader, syscall.SIGKILL)
+		}
+		_ = syscall.Kill(m.nspawn, syscall.SIGKILL)
 	}
-	_ = syscall.Kill(m.nspawn, syscall.SIGKILL)
 	select {
 	case <-m.ended:
 	case <-time.After(endTimeout):

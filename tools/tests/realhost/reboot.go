@@ -10,7 +10,7 @@ func (h *Host) AwaitReboot() {
 	h.t.Helper()
 	select {
 	case <-h.machine.ended:
-	case <-time.After(commandTimeout):
+	case <-time.After(Timeout):
 		h.t.Fatalf("%s does not reboot: %s", h.Name(), h.Try("journalctl -o cat -n 60"))
 	}
 	if status := h.machine.status; status != rebootStatus {

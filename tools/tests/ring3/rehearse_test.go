@@ -110,7 +110,7 @@ func TestARehearsalShowsWhatAnApplyWillDo(t *testing.T) {
 func (m *managed) killedRehearsalLeavesNothing() {
 	m.t.Helper()
 	m.resources(`- {type: command, id: "command:slow", run: "sleep 100", creates: /etc/slow}`)
-	m.Shell(strings.Join(command("rehearse"), " ") + " >/dev/null 2>&1 & sleep 5; systemctl is-active 'gyrum-rehearsal-*' >/dev/null; kill -9 $!")
+	m.Shell(strings.Join(command("rehearse"), " ") + " >/dev/null 2>&1 & until pgrep -fx 'sleep 100'; do kill -0 $!; sleep 0.2; done; systemctl is-active 'gyrum-rehearsal-*' >/dev/null; kill -9 $!")
 	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		if m.Shell("systemctl list-units --plain --no-legend 'gyrum-rehearsal-*'; pgrep systemd-nspawn || true") == "" {
 			return

@@ -145,7 +145,7 @@ func (m *managed) awaitContent(path, content string) {
 func (m *managed) awaitOutput(shell, want string) {
 	m.t.Helper()
 	got := ""
-	for deadline := time.Now().Add(60 * time.Second); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(realhost.Timeout); time.Now().Before(deadline); time.Sleep(250 * time.Millisecond) {
 		if got = m.Shell(shell); got == want {
 			return
 		}
