@@ -165,14 +165,13 @@ func (l *lifecycleLab) both(code int, command string, texts ...string) string {
 func (l *lifecycleLab) run(code int, script string, texts ...string) string {
 	l.t.Helper()
 	r := l.hub.Try(operatorEnv + script)
-	l.t.Log(r)
 	said := strings.Join(strings.Fields(r.Stdout+r.Stderr), " ")
 	if r.Code != code {
-		l.t.Fatalf("want exit code %d\n%s", code, l.staging.Try("journalctl -o cat -u 'gyrum*' | tail -60"))
+		l.t.Fatalf("%s: want exit code %d: %s\n%s", script, code, r, l.staging.Try("journalctl -o cat -u 'gyrum*' | tail -60"))
 	}
 	for _, text := range texts {
 		if !strings.Contains(said, text) {
-			l.t.Errorf("the output lacks %q", text)
+			l.t.Errorf("%s: the output lacks %q: %s", script, text, r)
 		}
 	}
 	return said

@@ -47,7 +47,7 @@ func newPatchLab(t *testing.T) *patchLab {
 		return h
 	}
 	l.hub, l.canary, l.last = boot("hub"), boot("web-1"), boot("web-2")
-	t.Cleanup(func() { t.Log(l.hub.Try("cat /srv/said")) })
+	t.Cleanup(func() { t.Logf("the last command in the background: %s", l.hub.Try("cat /srv/said")) })
 	l.hosts, l.staging = []*realhost.Host{l.canary, l.last}, l.hub
 	l.startHub("  - {name: bob, role: approver, key: $(ssh-keygen -q -t ed25519 -N '' -C bob -f /srv/bob; cat /srv/bob.pub)}\nheartbeat: 5s")
 	l.hub.Write("/srv/catalog/host-roles/web.yaml", patchRole)

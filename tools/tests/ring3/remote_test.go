@@ -56,13 +56,12 @@ func asOperator(script string) []string {
 func (m *managed) operator(code int, script string, parts ...string) string {
 	m.t.Helper()
 	r := m.Run(asOperator(script)...)
-	m.t.Logf("%s: %.3000s", script, r)
 	if r.Code != code {
-		m.t.Fatalf("want exit code %d", code)
+		m.t.Fatalf("%s: want exit code %d: %.3000s", script, code, r)
 	}
 	for _, part := range parts {
 		if !strings.Contains(r.Stdout+r.Stderr, part) {
-			m.t.Errorf("the output lacks %q", part)
+			m.t.Errorf("%s: the output lacks %q: %.3000s", script, part, r)
 		}
 	}
 	return r.Stdout + r.Stderr
