@@ -261,7 +261,7 @@ func (s *sshPatch) stillGood(h *sshHost) bool {
 // regression returns the first problem of an inspection that an earlier one does not excuse.
 func regression(before, now *remote.Reply) error {
 	excused := slices.DeleteFunc(slices.Clone(before.Condition.Findings), func(what string) bool { return strings.HasSuffix(what, doctor.FailsProbe) })
-	if why := cmp.Or(approval.NewFinding(excused, now.Condition.Findings),
+	if why := cmp.Or(approval.NewFinding(append(excused, doctor.Unsynchronized), now.Condition.Findings),
 		approval.NewDrift(approval.KnownDrift(before.Plan.Items), now.Plan.Items)); why != "" {
 		return errors.New(why)
 	}

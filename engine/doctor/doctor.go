@@ -39,6 +39,10 @@ type Finding struct {
 // FailsProbe follows the name of an unhealthy unit in Finding.What.
 const FailsProbe = " fails its health probe"
 
+// Unsynchronized is the Finding.What of a clock without NTP. It is missing whenever systemd-timedated does not answer, so its appearance
+// does not show that a change has caused it.
+const Unsynchronized = "the clock is not synchronized, so it may be wrong"
+
 // toolTime is how long a command of an examination may take.
 const toolTime = 10 * time.Second
 

@@ -188,7 +188,7 @@ func clock(ctx context.Context, m Machine) []Finding {
 			m.Now.UTC().Format(time.DateTime), known.Check.At.UTC().Format(time.DateTime)), Next: "timedatectl"}}
 	}
 	if output(ctx, "timedatectl", "show", "--property=NTPSynchronized", "--value") == "no" {
-		return []Finding{{What: "the clock is not synchronized, so it may be wrong", Next: "timedatectl set-ntp true"}}
+		return []Finding{{What: Unsynchronized, Next: "timedatectl set-ntp true"}}
 	}
 	return nil
 }

@@ -52,7 +52,8 @@ func (u *use) active(now time.Time) bool {
 
 // unhealthy returns what has stopped working since before the apply, or "".
 func (u *use) unhealthy(h health) string {
-	if what := approval.NewFinding(append(slices.DeleteFunc(slices.Clone(u.Before), u.passedProbe), u.laterProbes(h)...), h.findings); what != "" {
+	excused := append(slices.DeleteFunc(slices.Clone(u.Before), u.passedProbe), doctor.Unsynchronized)
+	if what := approval.NewFinding(append(excused, u.laterProbes(h)...), h.findings); what != "" {
 		return "since the apply: " + what
 	}
 	for _, id := range slices.Sorted(maps.Keys(h.restarts)) {

@@ -24,3 +24,14 @@ func TestOnlyProbesOfTheApprovedCatalogFailARollout(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnsynchronizedClockDoesNotFailARollout(t *testing.T) {
+	const setBack = "the clock is wrong: it shows 2020-01-01 00:00:00, but the last check was at 2026-01-01 00:00:00"
+	u := use{Answer: message.Answer{Result: string(approval.Good)}}
+	if why := u.unhealthy(health{findings: []string{doctor.Unsynchronized}}); why != "" {
+		t.Errorf("the rollout fails with %q", why)
+	}
+	if why := u.unhealthy(health{findings: []string{doctor.Unsynchronized, setBack}}); why != "since the apply: "+setBack {
+		t.Errorf("a clock that was set back gives %q", why)
+	}
+}
