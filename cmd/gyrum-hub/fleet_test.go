@@ -97,7 +97,7 @@ func (f *testFleet) write(name, text string) {
 func (f *testFleet) start(state string) {
 	f.t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
-	listen, messages := "127.0.0.1:0", "127.0.0.1:0"
+	listen, messages := "127.0.0.1:"+itoa(freePort(f.t)), "127.0.0.1:"+itoa(freePort(f.t))
 	if f.hub != nil { // hosts expect it at the same place
 		listen, messages = f.listen.Addr().String(), cmp.Or(f.broker.Address(), messages)
 	}

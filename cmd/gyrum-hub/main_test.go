@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,14 +37,21 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+var portsTaken atomic.Int32
+
+// freePort returns a port below Linux's ephemeral range, so that no other socket gets it while a hub restarts.
 func freePort(t testing.TB) int {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	const first, count = 20000, 12000
+	for range count {
+		port := first + (os.Getpid()*997+int(portsTaken.Add(1)))%count // test processes begin far apart
+		if l, err := net.Listen("tcp", "127.0.0.1:"+itoa(port)); err == nil {
+			l.Close()
+			return port
+		}
 	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
+	t.Fatal("no port is free")
+	return 0
 }
 
 var quiet = slog.New(slog.DiscardHandler)
