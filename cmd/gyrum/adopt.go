@@ -1,14 +1,9 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -18,9 +13,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/adopt"
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/plan"
 )
 
 func newAdoptCmd(p *program) *cobra.Command {
@@ -103,20 +96,6 @@ date.`,
 	return cmd
 }
 
-// adopted is the result of gyrum adopt.
-type adopted struct {
-	// Written are the manifests, Secrets the files with secrets, both by path.
-	Written []string `json:"written"`
-	Secrets []string `json:"secrets"`
-	// Kept are the roles that have a manifest already.
-	Kept  []string `json:"kept"`
-	Notes []string `json:"notes"`
-	// Omitted is what is not declared. In JSON, Notes has it too, in words.
-	Omitted []adopt.Omission `json:"omitted"`
-	// Drift are the resources that are not in sync.
-	Drift []string `json:"drift"`
-}
-
 func (p *program) adopt(cmd *cobra.Command, things []string, role string) error {
 	if err := adopt.CheckRequest(things, role); err != nil {
 		return err
@@ -128,59 +107,9 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 	if os.Geteuid() != 0 {
 		p.say("only root can read all configuration files: run the same command with sudo")
 	}
-	root, err := p.openOrCreateCatalog()
+	result, err := p.adoptionTarget(cmd, host).Adopt(cmd.Context(), things, role, p.flags.catalog, p.flags.stateDir, p.cacheDir())
 	if err != nil {
 		return err
-	}
-	defer root.Close()
-	known, err := p.declared(cmd, root, host)
-	if err != nil {
-		return err
-	}
-	machine, err := untilCancelled(cmd.Context(), func() (*adopt.Machine, error) { return adopt.Read(cmd.Context(), adopt.ThisHost()) })
-	if err != nil {
-		return err
-	}
-	var roles []*adopt.Role
-	var omitted []adopt.Omission
-	write := adopt.Write
-	if len(things) > 0 {
-		write = adopt.Extend
-		for _, id := range things {
-			if known.Has != nil && known.Has(id) {
-				return fmt.Errorf("the manifests of host %s declare %s already", host, id)
-			}
-		}
-		if roles, err = machine.Take(things, role, known); err != nil {
-			return err
-		}
-	} else {
-		survey, err := untilCancelled(cmd.Context(), func() (*adopt.Survey, error) { return machine.Survey(known), nil })
-		if err == nil && role == "" {
-			omitted, err = adoption.Omitted(cmd.Context(), survey, p.flags.catalog, p.flags.stateDir, p.cacheDir())
-		}
-		if err != nil {
-			return err
-		}
-		roles = slices.DeleteFunc(survey.Roles, func(r *adopt.Role) bool { return role != "" && r.Name != role })
-	}
-	for _, r := range roles {
-		if len(things) > 0 || role != "" {
-			omitted = append(omitted, r.Omitted...)
-		}
-	}
-	if p.served != nil {
-		p.served.request.RenameTaken(roles)
-	}
-	result, err := p.writeRoles(root, host, roles, write)
-	if err != nil {
-		return err
-	}
-	result.Omitted = append(result.Omitted, omitted...)
-	if len(result.Written) > 0 {
-		if err := p.prove(cmd, result, roles); err != nil {
-			return err
-		}
 	}
 	for _, o := range result.Omitted {
 		if p.flags.format.value == formatJSON {
@@ -194,30 +123,27 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 	return nil
 }
 
+// adoptionTarget returns the catalog that gets a host's new roles.
+func (p *program) adoptionTarget(cmd *cobra.Command, host string) *adoption.Target {
+	t := &adoption.Target{Host: host, OpenCatalog: p.openOrCreateCatalog}
+	if p.served != nil {
+		t.Request = p.served.request
+	}
+	t.OpenHost = func() (*engine.Engine, error) {
+		if t.Request != nil {
+			p.decrypted = t.Request.Secrets // it gains those of the new roles
+		}
+		return p.openHost(cmd, p.config())
+	}
+	return t
+}
+
 // adoptCommand returns the command with which the user adopts more of this host.
 func (p *program) adoptCommand() string {
 	if p.served != nil {
 		return "gyrum ssh adopt " + p.served.request.Host
 	}
 	return "gyrum adopt"
-}
-
-// untilCancelled abandons a scan of the machine when the context ends. The scan must change nothing.
-func untilCancelled[T any](ctx context.Context, scan func() (T, error)) (T, error) {
-	var found, none T
-	ended := make(chan error, 1)
-	go func() {
-		defer exit.ReportCrash()
-		var err error
-		found, err = scan()
-		ended <- err
-	}()
-	select {
-	case err := <-ended:
-		return found, err
-	case <-ctx.Done():
-		return none, fmt.Errorf("no role was written: %w", context.Cause(ctx))
-	}
 }
 
 // openOrCreateCatalog opens the catalog's directory. If there is no catalog, it creates an empty one.
@@ -232,83 +158,7 @@ func (p *program) openOrCreateCatalog() (*os.Root, error) {
 	return os.OpenRoot(dir)
 }
 
-// declared returns what the catalog declares for the host already.
-func (p *program) declared(cmd *cobra.Command, root *os.Root, host string) (adopt.Declared, error) {
-	if _, err := root.Stat(catalog.Locate(root.FS(), "hosts/"+host+".yaml")); errors.Is(err, fs.ErrNotExist) {
-		return adopt.Declared{Host: host}, nil
-	}
-	e, err := p.openHost(cmd, p.config())
-	if err != nil {
-		return adopt.Declared{}, err
-	}
-	defer e.Close()
-	return adopt.Declared{Host: host, Paths: e.DeclaredPaths(), Resources: e.Target().Resources, Has: func(id string) bool { _, ok := e.Resource(id); return ok }}, nil
-}
-
-// writeRoles writes roles with their secrets. write decides what happens to a manifest that exists.
-func (p *program) writeRoles(root *os.Root, host string, roles []*adopt.Role, write func(*os.Root, *adopt.Role) error) (*adopted, error) {
-	result := &adopted{Written: []string{}, Secrets: []string{}, Kept: []string{}, Notes: []string{}, Omitted: []adopt.Omission{}, Drift: []string{}}
-	var names []string
-	for _, r := range roles {
-		var moved []string
-		if p.served != nil {
-			moved = p.served.request.MoveSecrets(r)
-			p.decrypted = p.served.request.Secrets
-		}
-		err := write(root, r)
-		if errors.Is(err, adopt.ErrExists) {
-			result.Kept = append(result.Kept, r.Name)
-			result.Omitted = append(result.Omitted, adoption.Unwritten(r)...)
-			continue
-		}
-		if err == nil && p.served != nil {
-			err = p.served.request.WriteSecrets(root, moved)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if err := adopt.StoreSecrets(adopt.ThisHost(), r); err != nil { // the check names what lacks its secret
-			result.Notes = append(result.Notes, "not all secrets of "+r.Name+" were stored: "+err.Error())
-		}
-		names = append(names, r.Name)
-		result.Written = append(result.Written, catalog.Locate(root.FS(), "host-roles/"+r.Name+".yaml"))
-		result.Secrets = append(append(result.Secrets, moved...), slices.Sorted(maps.Keys(r.Secrets))...)
-		result.Notes = append(result.Notes, r.Notes...)
-	}
-	if len(result.Secrets) > 0 && p.served != nil && p.served.request.SecretsTo == "" {
-		result.Notes = append(result.Notes, "the secrets stay on this host, because you have no key (--identity), or the file recipients lacks it")
-	}
-	return result, adopt.AddRoles(root, host, names)
-}
-
-// prove checks the new roles.
-func (p *program) prove(cmd *cobra.Command, result *adopted, roles []*adopt.Role) error {
-	e, err := p.openHost(cmd, p.config())
-	if err != nil {
-		return err
-	}
-	defer e.Close()
-	var selection plan.Selection
-	for _, r := range roles {
-		if !slices.Contains(result.Kept, r.Name) {
-			selection.Only = append(selection.Only, r.Name)
-		}
-	}
-	report, err := exit.UntilStopped(cmd.Context(), func() (*drift.Report, error) {
-		return e.Check(cmd.Context(), engine.CheckOptions{Selection: selection})
-	})
-	if err != nil {
-		return err
-	}
-	for _, item := range report.Items {
-		if item.Severity != drift.SeverityWarn {
-			result.Drift = append(result.Drift, item.Resource.ID+" "+item.Reason.Text)
-		}
-	}
-	return nil
-}
-
-func (p *program) printAdopted(result *adopted) {
+func (p *program) printAdopted(result *adoption.Result) {
 	for _, name := range result.Written {
 		fmt.Fprintln(p.out, "wrote", name)
 	}

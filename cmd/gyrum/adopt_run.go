@@ -1,23 +1,18 @@
 package main
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"gyrum.ai/cmd/gyrum/internal/adoption"
 	"gyrum.ai/cmd/gyrum/internal/ansiblerun"
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
-	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/drift"
 )
 
@@ -89,7 +84,7 @@ func (p *program) adoptByRunning(cmd *cobra.Command, path string, a *ansibleFlag
 		return fmt.Errorf("the catalog is unchanged: %w", err)
 	}
 	m.Share(p.flags.catalog, o.Host)
-	written, err := p.writeMigration(cmd, o.Host, m)
+	written, err := p.adoptionTarget(cmd, o.Host).WriteMigration(m)
 	if written == nil {
 		return err
 	}
@@ -100,42 +95,7 @@ func (p *program) adoptByRunning(cmd *cobra.Command, path string, a *ansibleFlag
 	return err
 }
 
-// writeMigration writes the roles. It keeps them out of the host record if they conflict with the host's other roles.
-func (p *program) writeMigration(cmd *cobra.Command, host string, m *ansiblerun.Result) (*adopted, error) {
-	if p.served == nil || p.served.request.SecretsTo == "" { // otherwise writeRoles moves them into the catalog
-		if err := m.StoreSecrets(); err != nil {
-			return nil, fmt.Errorf("the catalog is unchanged: %w", err)
-		}
-	}
-	root, err := p.openOrCreateCatalog()
-	if err != nil {
-		return nil, err
-	}
-	defer root.Close()
-	record := catalog.Locate(root.FS(), "hosts/"+host+".yaml")
-	before, missing := root.ReadFile(record)
-	changed, secrets, err := m.WriteShared(root, host)
-	if err != nil {
-		return nil, err
-	}
-	written, err := p.writeRoles(root, host, m.Roles, adopt.Write)
-	if err != nil {
-		return nil, err
-	}
-	written.Written, written.Secrets = append(changed, written.Written...), append(secrets, written.Secrets...)
-	slices.Sort(written.Secrets)
-	written.Secrets = slices.Compact(written.Secrets)
-	if _, err = p.declared(cmd, root, host); err == nil {
-		return written, nil
-	}
-	err = fmt.Errorf("the new roles were not added to %s, because the host would be invalid: %v", record, err)
-	if errors.Is(missing, fs.ErrNotExist) {
-		return written, cmp.Or(root.Remove(record), err)
-	}
-	return written, cmp.Or(lint.Replace(root, record, before, 0o644), err)
-}
-
-func printMigration(out io.Writer, both string, written *adopted, m *ansiblerun.Result) {
+func printMigration(out io.Writer, both string, written *adoption.Result, m *ansiblerun.Result) {
 	for _, name := range written.Written {
 		fmt.Fprintln(out, "wrote", name)
 	}

@@ -95,7 +95,7 @@ func (p *program) dryRun(cmd *cobra.Command, argv []string, f dryRunFlags) (err 
 	if err != nil {
 		return fmt.Errorf("the catalog is unchanged: %w", err)
 	}
-	written, err := p.writeMigration(cmd, host, m)
+	written, err := p.adoptionTarget(cmd, host).WriteMigration(m)
 	if written == nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-// Package adoption lists and words what gyrum adopt leaves out.
+// Package adoption writes the roles of gyrum adopt into a catalog, checks them, and lists what they leave out.
 package adoption
 
 import (

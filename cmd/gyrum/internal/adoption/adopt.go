@@ -1,0 +1,195 @@
+package adoption
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+
+	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plan"
+)
+
+// Target is the catalog and the host record that get new roles.
+type Target struct {
+	Host string
+	// OpenCatalog creates the catalog if there is none. OpenHost loads it as it is at that time.
+	OpenCatalog func() (*os.Root, error)
+	OpenHost    func() (*engine.Engine, error)
+	// Request is nil unless the command came from gyrum ssh.
+	Request *remote.Request
+}
+
+// Result is the result of gyrum adopt.
+type Result struct {
+	// Written are the manifests, Secrets the files with secrets, both by path.
+	Written []string `json:"written"`
+	Secrets []string `json:"secrets"`
+	// Kept are the roles that have a manifest already.
+	Kept  []string `json:"kept"`
+	Notes []string `json:"notes"`
+	// Omitted is what is not declared. In JSON, Notes has it too, in words.
+	Omitted []adopt.Omission `json:"omitted"`
+	// Drift are the resources that are not in sync.
+	Drift []string `json:"drift"`
+}
+
+// Adopt writes roles for some resources of this machine, or for all, and checks them. own are gyrum's directories.
+func (t *Target) Adopt(ctx context.Context, things []string, role string, own ...string) (*Result, error) {
+	root, err := t.OpenCatalog()
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	known, err := t.declared(root)
+	if err != nil {
+		return nil, err
+	}
+	machine, err := untilCancelled(ctx, func() (*adopt.Machine, error) { return adopt.Read(ctx, adopt.ThisHost()) })
+	if err != nil {
+		return nil, err
+	}
+	var roles []*adopt.Role
+	var omitted []adopt.Omission
+	write := adopt.Write
+	if len(things) > 0 {
+		write = adopt.Extend
+		for _, id := range things {
+			if known.Has != nil && known.Has(id) {
+				return nil, fmt.Errorf("the manifests of host %s declare %s already", t.Host, id)
+			}
+		}
+		if roles, err = machine.Take(things, role, known); err != nil {
+			return nil, err
+		}
+	} else {
+		survey, err := untilCancelled(ctx, func() (*adopt.Survey, error) { return machine.Survey(known), nil })
+		if err == nil && role == "" {
+			omitted, err = Omitted(ctx, survey, own...)
+		}
+		if err != nil {
+			return nil, err
+		}
+		roles = slices.DeleteFunc(survey.Roles, func(r *adopt.Role) bool { return role != "" && r.Name != role })
+	}
+	for _, r := range roles {
+		if len(things) > 0 || role != "" {
+			omitted = append(omitted, r.Omitted...)
+		}
+	}
+	if t.Request != nil {
+		t.Request.RenameTaken(roles)
+	}
+	result, err := t.writeRoles(root, roles, write)
+	if err != nil {
+		return nil, err
+	}
+	result.Omitted = append(result.Omitted, omitted...)
+	if len(result.Written) > 0 {
+		if err := t.prove(ctx, result, roles); err != nil {
+			return nil, err
+		}
+	}
+	return result, nil
+}
+
+// untilCancelled abandons a scan of the machine when the context ends. The scan must change nothing.
+func untilCancelled[T any](ctx context.Context, scan func() (T, error)) (T, error) {
+	var found, none T
+	ended := make(chan error, 1)
+	go func() {
+		defer exit.ReportCrash()
+		var err error
+		found, err = scan()
+		ended <- err
+	}()
+	select {
+	case err := <-ended:
+		return found, err
+	case <-ctx.Done():
+		return none, fmt.Errorf("no role was written: %w", context.Cause(ctx))
+	}
+}
+
+// declared returns what the catalog declares for the host already.
+func (t *Target) declared(root *os.Root) (adopt.Declared, error) {
+	if _, err := root.Stat(catalog.Locate(root.FS(), "hosts/"+t.Host+".yaml")); errors.Is(err, fs.ErrNotExist) {
+		return adopt.Declared{Host: t.Host}, nil
+	}
+	e, err := t.OpenHost()
+	if err != nil {
+		return adopt.Declared{}, err
+	}
+	defer e.Close()
+	return adopt.Declared{Host: t.Host, Paths: e.DeclaredPaths(), Resources: e.Target().Resources, Has: func(id string) bool { _, ok := e.Resource(id); return ok }}, nil
+}
+
+// writeRoles writes roles with their secrets. write decides what happens to a manifest that exists.
+func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.Root, *adopt.Role) error) (*Result, error) {
+	result := &Result{Written: []string{}, Secrets: []string{}, Kept: []string{}, Notes: []string{}, Omitted: []adopt.Omission{}, Drift: []string{}}
+	var names []string
+	for _, r := range roles {
+		var moved []string
+		if t.Request != nil {
+			moved = t.Request.MoveSecrets(r)
+		}
+		err := write(root, r)
+		if errors.Is(err, adopt.ErrExists) {
+			result.Kept = append(result.Kept, r.Name)
+			result.Omitted = append(result.Omitted, Unwritten(r)...)
+			continue
+		}
+		if err == nil && t.Request != nil {
+			err = t.Request.WriteSecrets(root, moved)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if err := adopt.StoreSecrets(adopt.ThisHost(), r); err != nil { // the check names what lacks its secret
+			result.Notes = append(result.Notes, "not all secrets of "+r.Name+" were stored: "+err.Error())
+		}
+		names = append(names, r.Name)
+		result.Written = append(result.Written, catalog.Locate(root.FS(), "host-roles/"+r.Name+".yaml"))
+		result.Secrets = append(append(result.Secrets, moved...), slices.Sorted(maps.Keys(r.Secrets))...)
+		result.Notes = append(result.Notes, r.Notes...)
+	}
+	if len(result.Secrets) > 0 && t.Request != nil && t.Request.SecretsTo == "" {
+		result.Notes = append(result.Notes, "the secrets stay on this host, because you have no key (--identity), or the file recipients lacks it")
+	}
+	return result, adopt.AddRoles(root, t.Host, names)
+}
+
+// prove checks the new roles.
+func (t *Target) prove(ctx context.Context, result *Result, roles []*adopt.Role) error {
+	e, err := t.OpenHost()
+	if err != nil {
+		return err
+	}
+	defer e.Close()
+	var selection plan.Selection
+	for _, r := range roles {
+		if !slices.Contains(result.Kept, r.Name) {
+			selection.Only = append(selection.Only, r.Name)
+		}
+	}
+	report, err := exit.UntilStopped(ctx, func() (*drift.Report, error) {
+		return e.Check(ctx, engine.CheckOptions{Selection: selection})
+	})
+	if err != nil {
+		return err
+	}
+	for _, item := range report.Items {
+		if item.Severity != drift.SeverityWarn {
+			result.Drift = append(result.Drift, item.Resource.ID+" "+item.Reason.Text)
+		}
+	}
+	return nil
+}
