@@ -172,10 +172,15 @@ func (p *program) printAdopted(result *adoption.Result) {
 		fmt.Fprintln(p.out, "note:", note)
 	}
 	adoption.Print(p.out, result.Omitted, p.adoptCommand())
+	for _, line := range result.Pending {
+		fmt.Fprintln(p.out, "drift until the first apply:", text.Clean(line))
+	}
 	switch {
 	case len(result.Written) == 0 && len(result.Kept) > 0:
 	case len(result.Written) == 0:
 		fmt.Fprintln(p.out, "nothing was written: the manifests of this host declare everything that adopt would add")
+	case len(result.Drift) == 0 && len(result.Pending) > 0:
+		fmt.Fprintln(p.out, "checked: otherwise, this machine is in sync with the new roles")
 	case len(result.Drift) == 0:
 		fmt.Fprintln(p.out, "checked: this machine is in sync with the new roles")
 	default:

@@ -21,7 +21,7 @@ of the host's release, applies, applies again expecting no change, reboots, chec
 the health probes. A service that ran before the reboot and not after it is a failure.
 The system is built with mmdebstrap and cached for a week, unless --base supplies one.
 For another machine's record, missing secrets get stand-ins. The report lists them, and what
-a container cannot show.
+a container cannot show. Anything else that is skipped, ignored or failing makes it exit 2.
 
 --compare then lists what this machine has and the rebuilt one lacks: configuration, packages,
 accounts, units, ports, firewall rules, databases and data directories. It exits 2 for any

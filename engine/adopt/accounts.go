@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"gyrum.ai/engine/internal/lazy"
 	"gyrum.ai/engine/internal/pkgdb"
@@ -34,16 +35,25 @@ type accounts struct {
 	scripts []map[string]bool
 	// hashes has the passwords that are set, by user.
 	hashes map[string]string
+	// expiry has the dates on which accounts expire, by user.
+	expiry map[string]string
 }
 
 // firstPerson and lastPerson are the numbers that Debian gives to people (policy 9.2.2).
 const firstPerson, lastPerson = 1000, 59999
 
+// lastDebian ends the range above those that Debian reserves.
+const lastDebian = 65535
+
 // readAccounts reads the accounts, and which of them belong to Debian or to a package.
 func (m *Machine) readAccounts() {
 	a := &m.accounts
 	a.packaged, a.makers, a.hashes = map[string]bool{}, map[string]*pkg{}, map[string]string{}
+	a.expiry = map[string]string{}
 	for _, f := range fieldsOf(m.host.path("/etc/shadow"), 2) {
+		if len(f) > 7 && number(f[7]) > 0 {
+			a.expiry[f[0]] = time.Unix(int64(number(f[7]))*24*60*60, 0).UTC().Format(time.DateOnly)
+		}
 		if strings.HasPrefix(f[1], "$") {
 			a.hashes[f[0]] = f[1]
 		}
@@ -133,12 +143,15 @@ func (a *accounts) groupName(gid uint32) string {
 
 // byHand reports whether somebody made an account, and neither Debian nor a package did.
 func (a *accounts) byHand(name string, id uint32) bool {
-	return id >= firstPerson && id <= lastPerson || id > 0 && id < firstPerson && !a.packaged[name]
+	return id >= firstPerson && id <= lastPerson || id > lastDebian && id < 1<<32-2 || id > 0 && id < firstPerson && !a.packaged[name]
 }
 
 // userResource declares an account.
 func (a *accounts) userResource(u user) Resource {
 	r := NewResource("user", "name", u.name)
+	if a.chosen(u.uid) {
+		r.Set("uid", int(u.uid))
+	}
 	if own := a.groupName(u.gid); own != u.name {
 		r.Set("group", own)
 	}
@@ -159,29 +172,69 @@ func (a *accounts) userResource(u user) Resource {
 	if strings.Trim(u.comment, ",") != "" {
 		r.Set("comment", u.comment)
 	}
+	if date := a.expiry[u.name]; date != "" {
+		r.Set("expires", date)
+	}
 	if system {
 		r.Set("system", true)
 	}
 	return r
 }
 
-// accountResources declares the groups and users that somebody made, groups first.
-func (m *Machine) accountResources(wanted func(name string, id uint32) bool) []Resource {
-	var all []Resource
-	for _, g := range m.accounts.groups {
-		isUser := slices.ContainsFunc(m.accounts.users, func(u user) bool { return u.name == g.name })
-		if m.accounts.byHand(g.name, g.gid) && !isUser && wanted(g.name, g.gid) {
-			r := NewResource("group", "name", g.name)
-			if g.gid < firstPerson {
-				r.Set("system", true)
-			}
-			all = append(all, r)
+// spareIDs is how many accounts of its own another host may have.
+const spareIDs = 50
+
+// chosen reports whether an id is beyond those that useradd would assign on another host. Declaring one of those could collide with the
+// account of a provider's image.
+func (a *accounts) chosen(id uint32) bool {
+	next := uint32(firstPerson + spareIDs)
+	for _, g := range a.groups {
+		if g.gid >= firstPerson {
+			next++
 		}
 	}
-	for _, u := range m.accounts.users {
-		if m.accounts.byHand(u.name, u.uid) && wanted(u.name, u.uid) {
-			all = append(all, m.accounts.userResource(u))
-			all = append(all, m.homeOf(u)...)
+	for _, u := range a.users {
+		if u.uid >= firstPerson {
+			next++
+		}
+	}
+	return id >= next
+}
+
+// groupResource declares a group.
+func (a *accounts) groupResource(g group) Resource {
+	r := NewResource("group", "name", g.name)
+	if a.chosen(g.gid) {
+		r.Set("gid", int(g.gid))
+	}
+	if g.gid < firstPerson {
+		r.Set("system", true)
+	}
+	return r
+}
+
+// accountResources declares the groups and users that somebody made, groups first. Those with a declared id come last, since useradd
+// continues after the highest one.
+func (m *Machine) accountResources(wanted func(name string, id uint32) bool) []Resource {
+	a := &m.accounts
+	var all []Resource
+	for _, chosen := range []bool{false, true} {
+		for _, g := range a.groups {
+			isUser := slices.ContainsFunc(a.users, func(u user) bool { return u.name == g.name })
+			if a.byHand(g.name, g.gid) && a.chosen(g.gid) == chosen && (!isUser || chosen) && wanted(g.name, g.gid) {
+				all = append(all, a.groupResource(g))
+			}
+		}
+	}
+	for _, chosen := range []bool{false, true} {
+		for _, u := range a.users {
+			if a.byHand(u.name, u.uid) && a.chosen(u.uid) == chosen && wanted(u.name, u.uid) {
+				x := a.userResource(u)
+				if a.chosen(u.gid) {
+					x.Set("group", a.groupName(u.gid))
+				}
+				all = append(append(all, x), m.homeOf(u)...)
+			}
 		}
 	}
 	return all

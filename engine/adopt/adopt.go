@@ -65,6 +65,8 @@ type Role struct {
 	directories []string
 	// parents are the roles that declare its parent directories, and after those that provide anything else.
 	parents, after []*Role
+	// inputs has the new files that units of the catalog read.
+	inputs []input
 	// expanded is set if the manifest has placeholders.
 	expanded bool
 }
@@ -86,6 +88,11 @@ type Machine struct {
 	host     Host
 	packages map[string]*pkg
 	owners   map[string][]*pkg // by path
+	// providers has the installed packages that have or provide a name. removed are the packages of the installation that are gone.
+	providers map[string][]*pkg
+	removed   []string
+	// offered is whether an apt source offers a package that somebody installed, removed or left out. It is empty without package lists.
+	offered  map[string]bool
 	accounts accounts
 	units    map[string]*unit
 	defaults map[string]bool // the units that packages have enabled

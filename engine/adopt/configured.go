@@ -20,6 +20,11 @@ func history(db pkgdb.Database) []pkgdb.Event {
 			unpacked[e.Package] = i
 		}
 	}
+	for _, e := range events { // a removal rewrites the list too
+		if last, ok := unpacked[e.Package]; ok && e.Action == "remove" && e.At.After(events[last].At) {
+			delete(unpacked, e.Package)
+		}
+	}
 	offsets, first := map[int]time.Duration{}, len(events)
 	for _, list := range db.FileLists() {
 		info, err := os.Stat(list.Path)

@@ -62,6 +62,7 @@ func (r *Role) addFile(m *Machine, f *file) {
 	x.unread = f.unread
 	r.Resources = append(r.Resources, x)
 	r.trust(m, f)
+	r.createVolatile(m, f)
 }
 
 // trust adds the command that makes programs trust an added certificate authority.

@@ -19,7 +19,7 @@ import (
 )
 
 // Extend adds the resources of a role to its manifest in the catalog, each before those that depend on it. Everything that the manifest has stays as
-// it is, except its version. A role without a manifest gets one.
+// it is, except its version and the lists of files that its services read. A role without a manifest gets one.
 func Extend(root *os.Root, r *Role) error {
 	name := catalog.Locate(root.FS(), path.Join("host-roles", r.Name+".yaml"))
 	raw, err := root.ReadFile(name)
@@ -33,6 +33,9 @@ func Extend(root *os.Root, r *Role) error {
 	changed, err := extended(catalog.Tidy(name, raw), r)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
+	}
+	for _, in := range r.inputs {
+		changed = withInput(changed, in)
 	}
 	for file := range r.Files {
 		if _, err := root.Lstat(path.Join("host-roles", r.Name, "files", file)); err == nil {

@@ -163,6 +163,7 @@ func (m *Machine) byHand(f *file) bool {
 	}
 	if f.target != "" {
 		return len(m.owners[f.path]) == 0 && !m.mentioned[f.path] && !within(f.path, "/etc/systemd") && !f.enabledByPackage(m) &&
+			!(within(f.path, "/etc/runit/runsvdir") && len(m.owners[f.target]) > 0) &&
 			!(within(f.path, "/etc/ssl/certs") && strings.Contains(f.target, "/share/ca-certificates/"))
 	}
 	sum := md5.Sum(f.raw)

@@ -13,7 +13,7 @@ func (p *proposal) packageFiles(ids []string) {
 	var changed []*file
 	for _, id := range ids {
 		name, isPackage := strings.CutPrefix(id, "package:")
-		if !isPackage {
+		if !isPackage || p.m.packages[name] == nil {
 			continue
 		}
 		if changed == nil {

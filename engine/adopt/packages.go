@@ -56,7 +56,10 @@ func (m *Machine) readPackages() error {
 	for _, p := range installed {
 		m.packages[p.Name] = &pkg{Package: p, base: p.Essential || p.Standard}
 	}
-	for _, e := range history(db) { // a minimal system lacks most standard packages
+	events := history(db)
+	m.readProviders()
+	m.readRemoved(events)
+	for _, e := range events { // a minimal system lacks most standard packages
 		if p := m.packages[e.Package]; p != nil && e.Action == "install" && !m.installed.at.IsZero() && e.At.After(m.installed.at) {
 			p.base = p.Essential
 		}
@@ -74,21 +77,26 @@ func (m *Machine) readPackages() error {
 
 // readOffers notes which of the packages that somebody installed came from a file. Without package lists, that is unknown.
 func (m *Machine) readOffers(ctx context.Context) {
-	argv := []string{"apt-cache", "madison"}
+	argv := append([]string{"apt-cache", "madison"}, m.removed...)
 	for name, p := range m.packages {
 		if !p.Automatic && !p.base {
 			argv = append(argv, name)
 		}
+		if !p.base {
+			argv = append(argv, m.unmet(p)...)
+		}
 	}
-	offered := map[string]bool{}
+	m.offered = map[string]bool{}
 	for line := range strings.Lines(m.host.Run(ctx, argv...)) {
 		name, _, _ := strings.Cut(line, "|")
-		offered[pkgdb.BaseName(strings.TrimSpace(name))] = true
+		m.offered[pkgdb.BaseName(strings.TrimSpace(name))] = true
 	}
-	for _, name := range argv[2:] {
-		m.packages[name].local = len(offered) > 0 && !offered[name]
+	for name, p := range m.packages {
+		p.local = !p.Automatic && !p.base && m.unavailable(name)
 	}
 }
+
+func (m *Machine) unavailable(name string) bool { return len(m.offered) > 0 && !m.offered[name] }
 
 // readOwned notes which files a package has.
 func (m *Machine) readOwned(p *pkg, list string) error {

@@ -110,6 +110,7 @@ func (m *Machine) Survey(known Declared) *Survey {
 	p.privileges()
 	p.mounts()
 	p.packages(files)
+	p.removedPackages()
 	p.packagedUnits()
 	p.users()
 	p.regional()
@@ -265,6 +266,7 @@ func (p *proposal) finished() []*Role {
 		}
 		if len(r.Resources) > 0 {
 			p.needProviders(r)
+			p.recommendations(r)
 			r.sort()
 			all = append(all, r)
 		}

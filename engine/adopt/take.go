@@ -66,6 +66,8 @@ func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, erro
 	for _, r := range p.sortedRoles() {
 		p.folders(r)
 		p.needReaders(r)
+		p.recommendations(r)
+		p.newInputs(r)
 		if r.sort(); len(r.Resources) > 0 {
 			all = append(all, r)
 		}
@@ -75,6 +77,11 @@ func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, erro
 
 func (p *proposal) takePackage(name string) (*Role, []Resource, error) {
 	of := p.m.packages[name]
+	if slices.Contains(p.m.removed, name) {
+		x := NewResource("package", "name", name)
+		x.Set("state", "absent")
+		return p.role(roleSystem, systemText), []Resource{x}, nil
+	}
 	if of == nil {
 		return nil, nil, fmt.Errorf("the package %s is not installed", name)
 	}
@@ -112,7 +119,7 @@ func (p *proposal) takeAccount(name string) (*Role, []Resource, error) {
 	}
 	for _, g := range p.m.accounts.groups {
 		if g.name == name {
-			return p.role(roleUsers, usersText), []Resource{NewResource("group", "name", name)}, nil
+			return p.role(roleUsers, usersText), []Resource{p.m.accounts.groupResource(g)}, nil
 		}
 	}
 	return nil, nil, fmt.Errorf("there is no user or group %s", name)

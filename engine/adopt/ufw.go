@@ -116,9 +116,7 @@ func (p *proposal) ufwResources(r *Role) (found []Resource, err error) {
 		r.omit("ufw's logging level "+level, Unsupported, "")
 	}
 	if declared.Policy() == nil && !p.has("ufw_rule:"+policyName) && (saved.Enabled() || len(found) > 0) {
-		if found = append(found, policyResource(saved, complete, keepsBans)); saved.Enabled() {
-			r.Notes = append(r.Notes, "ufw_rule:"+policyName+" is drift until an apply has restarted ufw once; only then can a check tell ufw's own rules in the kernel from added ones")
-		}
+		found = append(found, policyResource(saved, complete, keepsBans))
 	}
 	return found, nil
 }

@@ -157,12 +157,16 @@ func (m *Machine) unitResource(u *unit) (Resource, bool) {
 // does with max_connections, so they are restarted.
 var rereads = []string{"apache2.service", "caddy.service", "haproxy.service", "named.service", "nginx.service", "postfix.service", "ssh.service"}
 
+func (u *unit) inputField() string {
+	if u.canReload && slices.Contains(rereads, u.name) {
+		return "reload_on"
+	}
+	return "restart_on"
+}
+
 // inputs adds the files that the unit reads to restart_on or reload_on.
 func (u *unit) inputs(r *Resource, files []Resource) {
-	field := "restart_on"
-	if u.canReload && slices.Contains(rereads, u.name) {
-		field = "reload_on"
-	}
+	field := u.inputField()
 	if ids := patterns(files, u); len(ids) > 0 {
 		r.Set(field, ids)
 	}

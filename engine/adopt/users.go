@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,25 @@ func (p *proposal) users() {
 	}
 	p.rootKeys(r)
 	p.memberships(r)
+	p.assignedIDs(r)
+}
+
+// assignedIDs lists the numeric ids that the role leaves to each host.
+func (p *proposal) assignedIDs(r *Role) {
+	var ids []string
+	for _, u := range p.m.accounts.users {
+		if p.declarer("user:"+u.name) == r && !p.m.accounts.chosen(u.uid) {
+			ids = append(ids, fmt.Sprintf("user %s (%d:%d)", u.name, u.uid, u.gid))
+		}
+	}
+	for _, g := range p.m.accounts.groups {
+		if p.declarer("group:"+g.name) == r && !p.m.accounts.chosen(g.gid) {
+			ids = append(ids, fmt.Sprintf("group %s (%d)", g.name, g.gid))
+		}
+	}
+	if ids != nil {
+		r.omit("the numeric IDs of "+strings.Join(ids, ", "), ThisMachine, "another host assigns its own; declare uid and gid if a disk or a backup needs them")
+	}
 }
 
 // hasLogin reports whether a system account has SSH keys, or is a group with members that no package is named after.

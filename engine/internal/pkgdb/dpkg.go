@@ -40,7 +40,12 @@ func (d Dpkg) Installed() (all []Package, err error) {
 		}
 		p := Package{Name: s["package"], Essential: s["essential"] == "yes", Automatic: automatic[s["package"]+":"+s["architecture"]],
 			Standard: slices.Contains([]string{"required", "important", "standard"}, s["priority"]),
-			Depends:  deb822.Names(s["pre-depends"], s["depends"]), Conffiles: map[string]string{}}
+			Depends:  deb822.Names(s["pre-depends"], s["depends"]), Provides: deb822.Names(s["provides"]), Conffiles: map[string]string{}}
+		for relation := range strings.SplitSeq(s["recommends"], ",") {
+			if names := deb822.Names(relation); names != nil {
+				p.Recommends = append(p.Recommends, names)
+			}
+		}
 		p.Summary, _, _ = strings.Cut(s["description"], "\n")
 		p.Source, _, _ = strings.Cut(cmp.Or(s["source"], p.Name), " ")
 		for line := range strings.Lines(s["conffiles"]) {

@@ -39,7 +39,9 @@ type Package struct {
 	Name, Source, Summary string
 	// Standard packages are part of a default installation, and Automatic ones were installed for others.
 	Essential, Standard, Automatic bool
-	Depends                        []string
+	Depends, Provides              []string
+	// Recommends has the alternatives of each recommendation.
+	Recommends [][]string
 	// Conffiles has the MD5 digests of the configuration files as shipped, by path.
 	Conffiles map[string]string
 }

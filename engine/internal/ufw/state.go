@@ -193,6 +193,9 @@ func ufwInputs(r Host, saved *Saved) (inputs, foreign string, err error) {
 	return inputs, foreign, nil
 }
 
+// FirstRestart is the step for a running ufw that gyrum has not started with its present configuration.
+const FirstRestart = "restart ufw, which drops rules that were added with iptables"
+
 // ufwRestart describes why ufw has to be started, restarted or stopped to run from a configuration. It returns nil if it does not.
 func ufwRestart(r Host, h *ufwHost, saved *Saved) ([]string, error) {
 	switch started := h.live[V4].Started(); {
@@ -204,7 +207,7 @@ func ufwRestart(r Host, h *ufwHost, saved *Saved) ([]string, error) {
 	inputs, _, err := ufwInputs(r, saved)
 	last, unread := r.Readback(ufwUnit)
 	extras, unlisted := extraChanges(r, h, saved, inputs)
-	changes := []string{"restart ufw, which drops rules that were added with iptables"}
+	changes := []string{FirstRestart}
 	if !h.live[V4].Started() {
 		changes = []string{"start ufw"}
 	} else if last.Input == livestate.Digest(inputs) {

@@ -121,9 +121,9 @@ func TestAnAdoptedServerIsRebuilt(t *testing.T) {
 	m.Write("/home/op/shop.crt", old.Shell("cat /etc/ssl/certs/shop.crt")+"\n")
 	m.probeShop(old, "")
 
-	listed := m.operator(2, "mkdir ~/new; cd ~/new; gyrum ssh adopt root@old", "stored the secret secrets/old/", "until an apply has restarted ufw once")
-	if _, drift, _ := strings.Cut(listed, "not in sync with the new roles"); strings.Count(drift, "|   ") != 1 || !strings.Contains(drift, "ufw_rule:default") {
-		t.Errorf("more than ufw's policy is drift: %s", drift)
+	listed := m.operator(0, "mkdir ~/new; cd ~/new; gyrum ssh adopt root@old", "stored the secret secrets/old/", "drift until the first apply: ufw_rule:default")
+	if strings.Count(listed, "drift until") != 1 {
+		t.Errorf("more than ufw's policy is drift: %s", listed)
 	}
 	t.Log(listed)
 	m.prints(`cd /home/op/new; grep -rl -e needle-of -e 'PRIVATE KEY' -e SCRAM-SHA -e '\$y\$' -e apr1 -e /etc/gyrum/secrets .`, "")

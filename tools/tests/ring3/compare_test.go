@@ -61,6 +61,8 @@ func TestCompareFindsPlantedChanges(t *testing.T) {
 		"file:/etc/nginx/nginx.conf":               "sed -i 's/768/2048/' /etc/nginx/nginx.conf",
 		"file:/etc/ssl/certs/shop.crt":             "echo certificate >/etc/ssl/certs/shop.crt",
 		"symlink:/etc/nginx/sites-enabled/default": "rm /etc/nginx/sites-enabled/default",
+		"file:/usr/bin/chfn":                       "chmod u-s /usr/bin/chfn",
+		"sysctl:net.core.somaxconn":                "sysctl -w net.core.somaxconn=999",
 		"package:make":                             "apt-get install -qq make",
 		"user:ann":                                 "useradd -m -g users ann",
 		"systemd_unit:apt-daily.timer":             "systemctl disable apt-daily.timer",

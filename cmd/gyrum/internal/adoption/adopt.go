@@ -40,6 +40,8 @@ type Result struct {
 	Omitted []adopt.Omission `json:"omitted"`
 	// Drift are the resources that are not in sync.
 	Drift []string `json:"drift"`
+	// Pending are those that describe the machine correctly, but are in sync only after an apply.
+	Pending []string `json:"pending"`
 }
 
 // Adopt writes roles for some resources of this machine, or for all, and checks them. own are gyrum's directories.
@@ -86,7 +88,7 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		}
 	}
 	if t.Request != nil {
-		t.Request.RenameTaken(roles)
+		t.Request.RenameTaken(roles, len(things) > 0)
 	}
 	result, err := t.writeRoles(root, roles, write)
 	if err != nil {
@@ -134,7 +136,7 @@ func (t *Target) declared(root *os.Root) (adopt.Declared, error) {
 
 // writeRoles writes roles with their secrets. write decides what happens to a manifest that exists.
 func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.Root, *adopt.Role) error) (*Result, error) {
-	result := &Result{Written: []string{}, Secrets: []string{}, Kept: []string{}, Notes: []string{}, Omitted: []adopt.Omission{}, Drift: []string{}}
+	result := &Result{Written: []string{}, Secrets: []string{}, Kept: []string{}, Notes: []string{}, Omitted: []adopt.Omission{}, Drift: []string{}, Pending: []string{}}
 	var names []string
 	for _, r := range roles {
 		var moved []string
@@ -178,6 +180,7 @@ func (t *Target) prove(ctx context.Context, result *Result, roles []*adopt.Role)
 	for _, r := range roles {
 		if !slices.Contains(result.Kept, r.Name) {
 			selection.Only = append(selection.Only, r.Name)
+			result.Notes = append(result.Notes, r.Unwatched(e.Target().Resources)...)
 		}
 	}
 	report, err := exit.UntilStopped(ctx, func() (*drift.Report, error) {
@@ -187,7 +190,9 @@ func (t *Target) prove(ctx context.Context, result *Result, roles []*adopt.Role)
 		return err
 	}
 	for _, item := range report.Items {
-		if item.Severity != drift.SeverityWarn {
+		if why := adopt.Pending(item); why != "" {
+			result.Pending = append(result.Pending, item.Resource.ID+": "+why)
+		} else if item.Severity != drift.SeverityWarn {
 			result.Drift = append(result.Drift, item.Resource.ID+" "+item.Reason.Text)
 		}
 	}

@@ -17,6 +17,7 @@ func TestWhatIsNotDeclaredIsListed(t *testing.T) {
 	inventory := &hostscan.Inventory{Unknown: []hostscan.Unknown{{Kind: hostscan.Firewall, Detail: "nft failed"}}, Items: []hostscan.Item{
 		{ID: "data:/srv/large", Size: 2_500_000_000}, {ID: "iptables:a"}, {ID: "iptables:b"}, {ID: "mysql_database:mysql"}, {ID: "mysql_database:shop"},
 		{ID: "mysql_user:root@localhost"}, {ID: "package:tree", Attributes: hostscan.Attributes{"hold": "true"}}, {ID: "port:80/tcp"},
+		{ID: "sysctl:vm.swappiness", Attributes: hostscan.Attributes{"value": "1"}},
 		{ID: "file:/etc/adopted.conf", Attributes: hostscan.Attributes{"extended attributes": "system.posix_acl_access=02"}},
 	}}
 	paths := []string{"/var/lib/dpkg/status", "/etc/adopted.conf", "/etc/hosts", "/etc/netplan/it's mine.yaml", "/etc/ssh/ssh_host_rsa_key"}
@@ -51,6 +52,7 @@ not adopted, not supported:
   what could not be read (firewall): nft failed
 not adopted, for you to decide:
   the hold of package tree: declare the package with its version and hold: true
+  the kernel parameter vm.swappiness = 1: no file sets this value; gyrum ssh adopt a sysctl:vm.swappiness adds it
 `
 	if got.String() != want {
 		t.Errorf("got\n%s", &got)

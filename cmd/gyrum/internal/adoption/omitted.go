@@ -60,10 +60,16 @@ func account(s *adopt.Survey, inventory *hostscan.Inventory) []adopt.Omission {
 			add("the ACL or capabilities of "+path, adopt.Unsupported, "declare a command that runs setfacl or setcap")
 		}
 		switch typ := it.Type(); {
-		case it.Origin == hostscan.Permissions && !hostscan.Within(it.Name(), "/etc"): // it has only an ACL or capabilities
+		case it.Origin == hostscan.Permissions && !hostscan.Within(it.Name(), "/etc"):
+			if !hostscan.HasPrivileges(it.Attributes["extended attributes"]) && s.ChangedAfterInstall(it.Name()) && !s.Provides(it.Name()) {
+				add("the mode or owner of "+it.Name(), adopt.Unsupported, hostscan.OverrideAdvice)
+			}
 		case typ == "alternative" && s.ChangedAfterInstall("/etc/alternatives/"+it.Name()):
 			add("the alternative "+it.Name(), adopt.Unsupported, "declare a command that runs update-alternatives --install")
 		case s.Declares(it.ID) && it.Attributes["hold"] != "true":
+		case typ == "sysctl":
+			all = append(all, adopt.Omission{What: "the kernel parameter " + it.Name() + " = " + it.Attributes["value"], Reason: adopt.Skipped,
+				Detail: "no file sets this value", Adopt: []string{it.ID}})
 		case typ == "data":
 			all = append(all, data(s, it)...)
 		case typ == "file" || typ == "symlink" || typ == "directory":

@@ -50,6 +50,10 @@ func (d *deriver) compareFacts(c *comparison, other hostscan.Facts) {
 		if strings.HasSuffix(key, ".mount") && cmp.Or(a["state"], "inactive") == cmp.Or(b["state"], "inactive") && (a["boot"] == "generated" || b["boot"] == "generated") {
 			continue // only one copy has reloaded systemd since /etc/fstab changed
 		}
+		if hostscan.MayBeRandom(key, d.State.Facts, other) {
+			c.notCompared = append(c.notCompared, Finding{Subject: key, Detail: "each copy listens on another high port, which the kernel may have assigned"})
+			continue
+		}
 		var details []string
 		for _, name := range keys(a, b) {
 			switch {

@@ -1,6 +1,7 @@
 package fresh
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,7 +14,6 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/adopt"
-	"gyrum.ai/engine/drift"
 )
 
 // InventoryArgument makes the program print the inventory of its system. Further arguments are paths to skip.
@@ -71,8 +71,8 @@ func Compare(ctx context.Context, o Options, adoptCommand string) (*Report, erro
 			catalog.Unapplied = append(catalog.Unapplied, remark.Subject)
 		}
 	}
-	if report.Comparison = hostscan.Compare(live, rebuilt, catalog); report.Exit == drift.ExitOK {
-		report.Exit = report.Comparison.ExitCode()
+	if report.Comparison = hostscan.Compare(live, rebuilt, catalog); report.Result != Failed {
+		report.Exit = cmp.Or(report.Comparison.ExitCode(), report.Exit)
 	}
 	return report, nil
 }

@@ -32,7 +32,7 @@ var limits = []struct {
 // selectResources returns the resources to apply, and reports those that are left out or whose effect is not shown.
 func (r *run) selectResources() (selected []drift.Resource) {
 	if len(r.Selection.Only)+len(r.Selection.Skip) > 0 {
-		r.notShown(strings.Join(r.Selection.Arguments(), " "), "the other resources were not applied")
+		r.skipped(strings.Join(r.Selection.Arguments(), " "), "the other resources were not applied")
 	}
 	keeps := r.Selection.Plan().Keeper()
 	selected = slices.DeleteFunc(slices.Clone(r.Engine.Target().Resources), func(res drift.Resource) bool { return !keeps(res) })
@@ -53,6 +53,14 @@ func (r *run) selectResources() (selected []drift.Resource) {
 func (r *run) notShown(subject, text string) {
 	if !slices.ContainsFunc(r.report.NotShown, func(other Remark) bool { return other.Subject == subject }) {
 		r.report.NotShown = append(r.report.NotShown, Remark{subject, text})
+	}
+}
+
+// skipped is notShown for what a container could have shown, unless one of its limits applies to the subject too.
+func (r *run) skipped(subject, text string) {
+	known := len(r.report.NotShown)
+	if r.notShown(subject, text); len(r.report.NotShown) > known {
+		r.report.Skipped = append(r.report.Skipped, subject)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
@@ -172,7 +173,7 @@ func lostUnits(before, after map[string]unit) (found []finding) {
 		triggered := slices.ContainsFunc(strings.Fields(is["TriggeredBy"]), func(trigger string) bool { return after[trigger].active() })
 		onDemand := is["ActiveState"] != "failed" && (triggered || was["BusName"] != "" && was["UnitFileState"] == "static")
 		firstBootOnly := was["SubState"] == "exited" && is.skipped()
-		if !was.active() || is.active() || own || onDemand || firstBootOnly {
+		if !was.active() || is.active() || own || onDemand || firstBootOnly || hostscan.StartedInVain(name, was["UnitFileState"]) {
 			continue
 		}
 		text := name + " ran before the reboot and not after it"

@@ -80,7 +80,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	}
 	host := o.Engine.Target().Host
 	r := &run{Options: o, System: System{host: host}, proxies: aptProxies(ctx),
-		report: &Report{Host: host, StandIns: []Remark{}, LocalSecrets: []string{}, NotShown: []Remark{}}}
+		report: &Report{Host: host, StandIns: []Remark{}, LocalSecrets: []string{}, NotShown: []Remark{}, Skipped: []string{}}}
 	defer func() {
 		for _, f := range slices.Backward(r.cleanups) {
 			f()
@@ -277,11 +277,11 @@ func (r *run) rebootAndExamine() bool {
 		}
 	}
 	for _, ignored := range after.Check.Ignored {
-		r.notShown(ignored.Resource, "ignored: "+ignored.Reason)
+		r.skipped(ignored.Resource, "ignored: "+ignored.Reason)
 	}
 	for _, f := range before.Snapshot.Findings {
 		if isOutage(f) && !slices.ContainsFunc(after.Lost, func(lost finding) bool { return lost.Subject == f.Subject }) {
-			r.notShown(f.Subject, "before the reboot, "+f.Text)
+			r.skipped(f.Subject, "before the reboot, "+f.Text)
 		}
 	}
 	return true

@@ -130,6 +130,27 @@ func TestLostUnits(t *testing.T) {
 	}
 }
 
+func TestOnlyTheLimitsOfAContainerExcuseAGap(t *testing.T) {
+	r := &run{report: &Report{}}
+	r.leaveOut("mount:/a", "no disks")
+	r.skipped("mount:/a", "ignored")
+	if r.report.conclude(); r.report.Result != Partial || r.report.Exit != 0 {
+		t.Errorf("with a mount: %+v", r.report)
+	}
+	r.skipped("file:/a", "ignored")
+	if r.report.conclude(); r.report.Result != Partial || r.report.Exit != 2 {
+		t.Errorf("with an ignored file: %+v", r.report)
+	}
+}
+
+func TestApacheStartsItsCacheCleanerOnlyOnce(t *testing.T) {
+	for boot, lost := range map[string]int{"disabled": 0, "enabled": 1} {
+		if got := lostUnits(parseUnits("Id=apache-htcacheclean.service\nActiveState=active\nUnitFileState="+boot), nil); len(got) != lost {
+			t.Errorf("%s: got %v", boot, got)
+		}
+	}
+}
+
 func FuzzParsers(f *testing.F) {
 	f.Add("Id=a.service\nActiveState=active\n\nId=b.socket")
 	f.Add("a.service: ConditionVirtualization=!container failed.\nOrigin: Debian")

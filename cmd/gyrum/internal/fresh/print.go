@@ -28,14 +28,16 @@ func (r *Report) Print(w io.Writer, style text.Style, o text.Options) {
 		}
 		printRemarks(w, style, "secrets outside the catalog", local)
 		printRemarks(w, style, "stand-ins for missing secrets", r.StandIns)
-		printRemarks(w, style, "not verified", r.NotShown)
+		isSkipped := func(x Remark) bool { return slices.Contains(r.Skipped, x.Subject) }
+		printRemarks(w, style, "not verified", slices.DeleteFunc(slices.Clone(r.NotShown), isSkipped))
+		printRemarks(w, style, "skipped or failing", slices.DeleteFunc(slices.Clone(r.NotShown), func(x Remark) bool { return !isSkipped(x) }))
 		fmt.Fprintln(w)
 	}
 	summary := "rebuilt: every step passed"
 	if r.Result == Failed {
 		summary = fmt.Sprintf("not rebuilt: the step %q failed", r.FailedStep)
 	} else if r.Result == Partial {
-		gaps := []string{fmt.Sprint(len(r.NotShown), " not verified"), findings.Count(len(r.StandIns), "stand-in"),
+		gaps := []string{fmt.Sprint(len(r.Skipped), " skipped or failing"), fmt.Sprint(len(r.NotShown)-len(r.Skipped), " not verified"), findings.Count(len(r.StandIns), "stand-in"),
 			findings.Count(len(r.LocalSecrets), "secret") + " outside the catalog"}
 		summary = "rebuilt in part: " + strings.Join(slices.DeleteFunc(gaps, func(gap string) bool { return strings.HasPrefix(gap, "0 ") }), ", ")
 	}

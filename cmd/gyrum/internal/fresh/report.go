@@ -45,6 +45,8 @@ type Report struct {
 	LocalSecrets []string `json:"local_secrets"`
 	// NotShown is what the rehearsal has not verified.
 	NotShown []Remark `json:"not_shown"`
+	// Skipped has the subjects in NotShown that no limit of a container excuses. They make the exit code 2.
+	Skipped []string `json:"skipped"`
 	// Comparison is set by Compare.
 	Comparison *hostscan.Comparison `json:"comparison,omitempty"`
 }
@@ -81,7 +83,7 @@ type Remark struct {
 	Text    string `json:"text"`
 }
 
-// ExitCode returns that of the first step that failed.
+// ExitCode returns that of the first step that failed, or else that of drift if something was skipped.
 func (r *Report) ExitCode() int { return r.Exit }
 
 func (r *Report) conclude() {
@@ -92,5 +94,8 @@ func (r *Report) conclude() {
 		if s.Exit != drift.ExitOK && r.FailedStep == "" {
 			r.Result, r.Exit, r.FailedStep = Failed, s.Exit, s.Name
 		}
+	}
+	if r.Result == Partial && len(r.Skipped) > 0 {
+		r.Exit = drift.ExitDrift
 	}
 }

@@ -84,6 +84,7 @@ func Compare(live, rebuilt *Inventory, catalog Catalog) *Comparison {
 	c := &Comparison{Differences: []Difference{}, Accepted: []Difference{}, WithPackages: []string{}, OfMachine: []string{}, OnlyRebuilt: []string{}, Unused: []string{}}
 	x := &comparer{Catalog: catalog, live: live.byID(), rebuilt: rebuilt.byID()}
 	x.findBrought()
+	x.allowForContainer()
 	var found []Difference
 	unknown := [2]map[Kind]bool{{}, {}}
 	for i, side := range []*Inventory{live, rebuilt} {
@@ -147,6 +148,28 @@ func (c *Comparison) accept(found []Difference, reasons map[string]string) {
 			c.Accepted = append(c.Accepted, d)
 		}
 	}
+}
+
+// allowForContainer drops the rebuilt system's kernel parameters, and the directories that a declared mount would have created there.
+func (x *comparer) allowForContainer() {
+	maps.DeleteFunc(x.rebuilt, func(_ string, it Item) bool { return it.Type() == "sysctl" })
+	for id, it := range x.live {
+		if it.Entries == nil {
+			continue
+		}
+		it.Entries = maps.Clone(it.Entries)
+		maps.DeleteFunc(it.Entries, func(path, fingerprint string) bool {
+			return strings.HasPrefix(fingerprint, Directory) && slices.ContainsFunc(x.Unapplied, func(id string) bool { return Within(id, "mount:"+path) })
+		})
+		if x.live[id] = it; len(it.Entries)+it.Files == 0 {
+			delete(x.live, id)
+		}
+	}
+}
+
+// StartedInVain reports whether a service is one that its package starts by mistake, although it leaves it disabled.
+func StartedInVain(unit, boot string) bool {
+	return unit == "apache-htcacheclean.service" && boot == "disabled"
 }
 
 // hasRandomPort reports whether a service got a high UDP port after the rebuild that it does not have on the live host.
@@ -229,6 +252,8 @@ func (x *comparer) difference(a, b Item) string {
 		return "deleted here, present after a rebuild"
 	case b.Origin == Removed:
 		return "missing after a rebuild"
+	case a.Type() == "sysctl":
+		return a.Attributes["value"] + " here, and no file sets it"
 	case b.ID == "" && a.Origin == Modified:
 		return "modified here"
 	case b.ID == "" && a.Origin == Permissions:
@@ -243,6 +268,8 @@ func (x *comparer) difference(a, b Item) string {
 		switch one, other := a.Attributes[name], b.Attributes[name]; {
 		case one == other:
 		case a.Kind == Unit && one == "inactive" && other == exited && a.Attributes["boot"] == "enabled": // this host has not rebooted since
+		case a.Kind == Unit && name == "state" && StartedInVain(a.Name(), a.Attributes["boot"]):
+		case a.Kind == Unit && one == "failed" && other == "inactive" && a.Attributes["boot"] == "masked": // it was masked while it ran
 		case slices.Contains([]string{"content", "password", "extended attributes", "rules", "options"}, name): // they may be secret or long
 			details = append(details, "different "+name)
 		default:
@@ -294,6 +321,8 @@ func (x *comparer) remedy(a, b Item) (command, advice string) {
 		}
 	case HasPrivileges(a.Attributes["extended attributes"]) && a.Attributes["extended attributes"] != b.Attributes["extended attributes"] && (a.Origin == Permissions || x.Declares(a.ID)):
 		return "", "declare a command that runs setfacl or setcap"
+	case a.Origin == Permissions && isProgram(a.Name()), a.ID == "" && b.Origin == Permissions && isProgram(b.Name()):
+		return "", OverrideAdvice
 	case x.Declares(cmp.Or(a.ID, b.ID)) && a.Kind != Unit:
 		return "", "it is declared; gyrum check shows any drift, or its resource lacks a field"
 	case a.ID == "" && (b.Origin == Modified || b.Origin == Permissions):

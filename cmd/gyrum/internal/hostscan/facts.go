@@ -168,12 +168,35 @@ func (f Facts) addUnits(files, loaded string) {
 	}
 }
 
-// addPorts adds the listening sockets of a table in /proc/net, except on ephemeral ports.
+// firstEphemeral is the lowest port that the kernel assigns.
+const firstEphemeral = 1 << 15
+
+// MayBeRandom reports whether a fact is a high port that only one of two systems has, while the other has one of its own. The kernel
+// has probably assigned both.
+func MayBeRandom(key string, a, b Facts) bool {
+	_, table, _ := strings.Cut(key, "/")
+	only := func(one, other Facts) (keys []string) {
+		for _, name := range one.Of("port") {
+			port, _ := strconv.Atoi(strings.TrimSuffix(name, "/"+table))
+			if port >= firstEphemeral && other["port "+name] == nil {
+				keys = append(keys, "port "+name)
+			}
+		}
+		return keys
+	}
+	if !strings.HasPrefix(key, "port ") {
+		return false
+	}
+	first, second := only(a, b), only(b, a)
+	return len(first) == len(second) && slices.Contains(append(first, second...), key)
+}
+
+// addPorts adds the listening sockets of a table in /proc/net, except high UDP ports, which clients have too.
 func (f Facts) addPorts(table, text string) {
 	for _, r := range rows(text, "", 4) {
 		address, hex, _ := strings.Cut(r[1], ":")
-		port, err := strconv.ParseUint(hex, 16, 15)
-		if err != nil || r[3] != "0A" && (r[3] != "07" || table[0] != 'u') {
+		port, err := strconv.ParseUint(hex, 16, 16)
+		if err != nil || r[3] != "0A" && (r[3] != "07" || table[0] != 'u' || port >= firstEphemeral) {
 			continue
 		}
 		key := "port " + strconv.Itoa(int(port)) + "/" + table

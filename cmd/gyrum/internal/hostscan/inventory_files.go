@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"gyrum.ai/engine/adopt"
 	"gyrum.ai/internal/sysfiles"
 )
 
@@ -33,9 +34,14 @@ var (
 
 func (s *survey) readMounts() {
 	s.foreign = map[string]bool{}
+	inMemory := map[string]bool{}
+	for _, r := range rows(s.read(Data, "/etc/fstab"), "", 3) {
+		inMemory[filepath.Clean(unescape.Replace(r[1]))] = r[2] == "tmpfs" && r[0][0] != '#' && r[1] != "/"
+	}
 	for _, r := range rows(s.read(Data, "/proc/self/mounts"), "", 3) {
 		at := unescape.Replace(r[1])
-		s.foreign[at] = foreignMount().MatchString(r[2]) && r[2] != "fuseblk" || r[2] == "overlay" && strings.Count(at, "/") > 3 // a container's root
+		s.foreign[at] = foreignMount().MatchString(r[2]) && r[2] != "fuseblk" || r[2] == "overlay" && strings.Count(at, "/") > 3 || // a container's root
+			r[2] == "tmpfs" && inMemory[at] // a reboot loses its files too
 	}
 }
 
@@ -96,6 +102,9 @@ func (s *survey) addConfiguration() {
 	s.addRemoved()
 	s.addMounts()
 	s.addAlternatives()
+	for name, value := range adopt.UnsavedParameters(adopt.Host{Root: s.root + "/"}) {
+		s.add(Item{ID: "sysctl:" + name, Kind: Configuration, Origin: Unpackaged, Attributes: Attributes{"value": value}})
+	}
 }
 
 // lingerDir has a file for each user whose services run without a login.
@@ -184,7 +193,7 @@ func (s *survey) addFile(path string, d fs.DirEntry) {
 		if path == "/etc/localtime" {
 			it.Attributes["target"] = strings.Replace(strings.TrimPrefix(target, ".."), "/Etc/UTC", "/UTC", 1)
 		}
-	case path == "/etc/hosts", Within(path, Crontabs):
+	case path == "/etc/hosts", path == "/etc/networks", Within(path, Crontabs):
 		text := ownLines().ReplaceAllString(s.read(Configuration, path)+"\n", "")
 		if it.Attributes["content"] = fmt.Sprintf("%x", sha256.Sum256([]byte(text))); text == "" {
 			return
@@ -193,8 +202,8 @@ func (s *survey) addFile(path string, d fs.DirEntry) {
 	s.add(it)
 }
 
-// ownLines matches the machine's own names in /etc/hosts, and comments, in which crontab(1) writes the date.
-var ownLines = Pattern(`(?m)^[ \t]*((#|127\.0\.[01]\.1\s|::1\s|f[ef]0\d::\d?\s).*)?\n`)
+// ownLines matches the machine's own names in /etc/hosts, the networks that netbase writes, and comments, in which crontab(1) writes the date.
+var ownLines = Pattern(`(?m)^[ \t]*((#|127\.0\.[01]\.1\s|::1\s|f[ef]0\d::\d?\s|(default|loopback|link-local)\s+(0\.0|127\.0|169\.254)\.0\.0\b).*)?\n`)
 
 // origin returns "" for a file that is as its package shipped it.
 func (s *survey) origin(path string, info fs.FileInfo) string {
@@ -212,12 +221,17 @@ func (s *survey) origin(path string, info fs.FileInfo) string {
 	if sum != "" && sum != md5Of(s.root+path) {
 		return Modified
 	}
-	if st := info.Sys().(*syscall.Stat_t); Within(path, "/etc") && (st.Uid+st.Gid != 0 || st.Mode&0o7777 != 0o644 && st.Mode&0o7777 != 0o755) ||
+	if st := info.Sys().(*syscall.Stat_t); (Within(path, "/etc") || isProgram(path)) && (st.Uid+st.Gid != 0 || st.Mode&0o7777 != 0o644 && st.Mode&0o7777 != 0o755) ||
 		HasPrivileges(xattrs(s.root+path)) {
 		return Permissions
 	}
 	return ""
 }
+
+func isProgram(path string) bool { return Within(path, "/usr/bin") || Within(path, "/usr/sbin") }
+
+// OverrideAdvice is for a packaged program with another mode or owner.
+const OverrideAdvice = "declare a command that runs dpkg-statoverride"
 
 // recordedSum returns the digest of a packaged file that is not configuration, or "" if there is no single one.
 func (s *survey) recordedSum(path string) string {

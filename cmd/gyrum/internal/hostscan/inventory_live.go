@@ -101,7 +101,7 @@ func (s *survey) addPorts() {
 				it.Resource = it.ID
 			}
 			it.ID, it.Kind, it.Attributes = fmt.Sprintf("port:%d/%s", port, table[:3]), Port, Attributes{"reachable from": "the network"}
-			it.Ephemeral = table[0] == 'u' && port >= 1<<15
+			it.Ephemeral = table[0] == 'u' && port >= firstEphemeral
 			if strings.HasSuffix(address, "7F") && len(address) == 8 || address == "00000000000000000000000001000000" {
 				it.Attributes["reachable from"] = "localhost"
 			}

@@ -91,6 +91,10 @@ func TestEachChangeOfAFileIsOneEntryOrSilent(t *testing.T) {
 		{"/etc/ssh/ssh_host_rsa_key", "x", ""},
 		{"/home/a/.profile", "p", ""},
 		{"/var/log/a", "x", ""},
+		{"/etc/networks", "default\t\t0.0.0.0\nloopback\t127.0.0.0\nlink-local\t169.254.0.0\n\n", ""},
+		{"/etc/networks", "default 0.0.0.0\noffice 10.0.0.0\n", "system file:/etc/networks"},
+		{"/proc/sys/vm/swappiness", "1\n", "system sysctl:vm.swappiness"},
+		{"/proc/sys/vm/swappiness", "60\n", ""},
 	} {
 		files := debian()
 		files[c[0]] = c[1]
@@ -197,4 +201,31 @@ func FuzzInventory(f *testing.F) {
 		}
 		compareWith(inventory, &Inventory{}, nil)
 	})
+}
+
+func TestWhatAContainerCannotMountIsNoDifference(t *testing.T) {
+	files := debian()
+	maps.Copy(files, map[string]string{"/etc/fstab": "tmpfs /srv/a/cache tmpfs rw\n", "/proc/self/mounts": "tmpfs /srv/a/cache tmpfs rw\n", "/srv/a/cache/x": "x",
+		"/proc/sys/vm/swappiness": "1\n"})
+	live, rebuilt := inventoryOf(t, files, nil), debian()
+	rebuilt["/proc/sys/vm/swappiness"], rebuilt["/proc/sys/vm/dirty_ratio"] = "1\n", "1\n" // they are the live host's
+	c := Compare(live, inventoryOf(t, rebuilt, nil), Catalog{Unapplied: []string{"mount:/srv/a/cache"},
+		Declares: func(id string) bool { return id == "mount:/srv/a/cache" }, Adopt: func(...string) string { return "" }})
+	if len(c.Differences) != 1 || c.Differences[0].ID != "sysctl:vm.swappiness" {
+		t.Errorf("got %+v", c.Differences)
+	}
+}
+
+func TestUnitStatesThatMeanNothing(t *testing.T) {
+	with := func(name, boot, state string) *Inventory {
+		return &Inventory{Items: []Item{{ID: "systemd_unit:" + name, Kind: Unit, Attributes: Attributes{"boot": boot, "state": state}}}}
+	}
+	for c, differs := range map[[3]string]bool{
+		{"apache-htcacheclean.service", "disabled", "active"}: false, {"apache-htcacheclean.service", "enabled", "active"}: true,
+		{"a.service", "disabled", "active"}: true, {"a.timer", "masked", "failed"}: false, {"a.timer", "enabled", "failed"}: true,
+	} {
+		if _, got := compareWith(with(c[0], c[1], c[2]), with(c[0], c[1], "inactive"), nil); (got != "") != differs {
+			t.Errorf("%v: got %q", c, got)
+		}
+	}
 }

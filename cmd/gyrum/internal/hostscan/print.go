@@ -54,7 +54,7 @@ func (c *Comparison) Print(w io.Writer, style text.Style, o text.Options) {
 		fmt.Fprint(w, style.List("expected with the missing packages", c.WithPackages, o.Verbose))
 		fmt.Fprint(w, style.List("specific to this machine", c.OfMachine, o.Verbose))
 		fmt.Fprint(w, style.List("installed only after a rebuild", c.OnlyRebuilt, o.Verbose))
-		fmt.Fprintln(w, "not compared: package versions, kernel parameters, the order of firewall rules, deleted documentation, logs, caches, network file systems")
+		fmt.Fprintln(w, "not compared: package versions, uncommon kernel parameters, the order of firewall rules, deleted documentation, logs, caches, network file systems")
 	}
 	summary := count(len(c.Differences), "difference") + " from a rebuilt host"
 	if c.ExitCode() == drift.ExitError {

@@ -128,14 +128,17 @@ func AdoptInCopy(r *Request, adopt func(catalog string)) (map[string][]byte, err
 	})
 }
 
-// RenameTaken appends the host's name to adopted roles whose names other hosts use.
-func (q *Request) RenameTaken(roles []*adopt.Role) {
+// RenameTaken appends the host's name to adopted roles whose names other hosts use. named is set if the user named single resources.
+func (q *Request) RenameTaken(roles []*adopt.Role, named bool) {
 	for _, r := range roles {
 		old := r.Name
 		for n := 1; slices.Contains(q.TakenRoles, r.Name); n++ {
 			if r.Name = adopt.RoleName(fmt.Sprintf("%.28s-%.28s", old, q.Host)); n > 1 {
 				r.Name += fmt.Sprint("-", n)
 			}
+		}
+		if r.Name != old && named {
+			r.Notes = append(r.Notes, "the role "+old+" is unchanged, because other hosts use it or adopt cannot edit it; --role "+old+" extends a shared YAML role for all its hosts")
 		}
 		for _, other := range roles {
 			if i := slices.Index(other.Requires, old); i >= 0 {
