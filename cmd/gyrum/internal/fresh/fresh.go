@@ -146,7 +146,10 @@ func (r *run) boot(ctx context.Context, root string, resources []drift.Resource)
 	}
 	r.atEnd(r.system.Close)
 	if _, err := os.Lstat(root + "/usr/sbin/sshd"); err == nil { // a provider's image leaves the host keys to cloud-init
-		return r.must("sh", "-ec", "ssh-keygen -A; if systemctl -q is-failed ssh; then systemctl reset-failed ssh; systemctl start ssh; fi")
+		return r.must("sh", "-ec", `generated=$(ssh-keygen -A)
+			if [ -n "$generated" ] && systemctl -q is-enabled ssh.service || systemctl -q is-failed ssh.service; then
+				systemctl stop ssh.service; systemctl reset-failed ssh.service; systemctl start ssh.service
+			fi`) // without keys, it may have failed or still be restarting
 	}
 	return nil
 }
