@@ -184,15 +184,8 @@ func (r *Reader) unkept(p string, s files.Stat, total *int64) string {
 	return ""
 }
 
-// placeAt returns what is at a path. It is empty if that cannot be seen.
-func (w *Writer) placeAt(p string) Place {
-	s, err := w.r.tree.Stat(p)
-	if err != nil {
-		return Place{}
-	}
-	if !s.Exists {
-		return Place{Kind: Nothing}
-	}
+// place describes something that exists.
+func place(s files.Stat) Place {
 	if s.Private && s.Kind == fsys.KindSymlink {
 		s.Target = ""
 	}
@@ -202,10 +195,9 @@ func (w *Writer) placeAt(p string) Place {
 // placeOf returns what is at a path whose content has this digest. Owner and mode come from the same open file as the content.
 // Otherwise an undo could give the content of one file to the owner of another, if a user exchanges them. If they do not
 // belong together, placeOf returns an empty place, and nothing can be undone.
-func (w *Writer) placeOf(p, digest string) Place {
-	was := w.placeAt(p)
-	if was.Kind != fsys.KindFile || digest == "" {
-		return was
+func (w *Writer) placeOf(p string, s files.Stat, digest string) Place {
+	if s.Kind != fsys.KindFile || digest == "" {
+		return place(s)
 	}
 	var owner files.Owner
 	plain, keyed, err := w.r.digestOf(false, func(to io.Writer) (err error) {
@@ -221,7 +213,7 @@ func (w *Writer) placeOf(p, digest string) Place {
 // keepContent keeps the content of a file that is about to be replaced, so that an undo can bring it back. digest is that
 // of the content. No copy is made of a file that has a secret, or once had one. An apply does not fail because of a copy. own is the tree that
 // writes the copy.
-func (w *Writer) keepContent(own files.WriteTree, p, digest string) {
+func (w *Writer) keepContent(own files.WriteTree, p string, s files.Stat, digest string) {
 	at := contentPath(w.r.cfg.StateDir, digest)
 	if digest == "" || w.r.holdsSecret(p) || len(w.r.hadSecrets(p)) > 0 {
 		return
@@ -230,9 +222,8 @@ func (w *Writer) keepContent(own files.WriteTree, p, digest string) {
 	if kept.Exists || err != nil {
 		return
 	}
-	s, err := w.r.tree.Stat(p)
 	// Users can put large files wherever gyrum replaces some.
-	if err != nil || s.Kind != fsys.KindFile || w.kept.Add(s.Size) > maxContents || kept.MissingParent != "" && own.MakeOwn(path.Dir(at)) != nil {
+	if s.Kind != fsys.KindFile || w.kept.Add(s.Size) > maxContents || kept.MissingParent != "" && own.MakeOwn(path.Dir(at)) != nil {
 		return
 	}
 	_ = own.ReplaceStream(at, files.Owner{Mode: 0o600, UID: w.r.cfg.Self, GID: uint32(os.Getegid())}, func(kept io.Writer) error {

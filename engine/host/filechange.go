@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/format"
 )
 
@@ -106,7 +107,7 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 // stageFiles does what can be done before the turn of each change. Many files are shared out to the processors.
 func (w *Writer) stageFiles(ctx context.Context, batch *files.Batch, changes []*change) {
 	stage := func(batch *files.Batch, changes []*change) {
-		own := batch.OwnTree() // for copies of what is replaced
+		own := batch.FixedTree() // for copies of what is replaced
 		own.Fence, own.Label = w.own.Fence, nil
 		eachPossible(changes, func(c *change) { c.err = w.stageFile(ctx, batch, own, c) })
 	}
@@ -143,7 +144,14 @@ func (w *Writer) commitFiles(ctx context.Context, batch *files.Batch, changes, m
 	for _, c := range made {
 		c.err = err
 	}
+	tree, removing := batch.Tree(), false
 	for _, c := range changes {
+		// Removing a regular file changes no other path, so consecutive removals open their directory once.
+		if removes := c.Name == "file_remove" && c.Was.Kind == fsys.KindFile; removes && !removing {
+			tree, removing = batch.FixedTree(), true
+		} else if !removes {
+			tree, removing = batch.Tree(), false
+		}
 		switch {
 		case err != nil && c.file.staged != nil:
 			c.err = errors.Join(err, c.file.staged.Drop())
@@ -151,7 +159,7 @@ func (w *Writer) commitFiles(ctx context.Context, batch *files.Batch, changes, m
 			c.err = err
 		default:
 			w.keepSealed(c)
-			c.err = c.file.commit(ctx, &c.Effect, batch)
+			c.err = c.file.commit(ctx, &c.Effect, tree)
 		}
 	}
 	end(ctx)
@@ -177,17 +185,21 @@ func (w *Writer) stageFile(ctx context.Context, batch *files.Batch, own files.Wr
 		c.Before, c.After, c.Was = f.with.Before, f.with.After, f.with.Was
 		return f.with.err
 	}
-	if s, err := w.r.tree.Stat(c.Target); err == nil && !s.Exists {
+	switch s, err := w.r.tree.Stat(c.Target); {
+	case err != nil && f.content:
+		return err
+	case err != nil: // the old state is unknown, so an undo cannot restore it
+	case !s.Exists:
 		c.Was.Kind = Nothing
-	} else {
+	default:
 		if f.content {
-			if c.Before, err = w.digestAt(c.Target); err != nil {
+			if c.Before, err = w.digestOfFound(c.Target, s); err != nil {
 				return err
 			}
-			w.keepContent(own, c.Target, c.Before)
+			w.keepContent(own, c.Target, s, c.Before)
 		}
 		if !f.final {
-			c.Was = w.placeOf(c.Target, c.Before)
+			c.Was = w.placeOf(c.Target, s, c.Before)
 		}
 	}
 	switch f.when {
@@ -200,7 +212,7 @@ func (w *Writer) stageFile(ctx context.Context, batch *files.Batch, own files.Wr
 }
 
 // commit makes the change, or has what was staged take its place.
-func (f *fileChange) commit(ctx context.Context, e *Effect, batch *files.Batch) error {
+func (f *fileChange) commit(ctx context.Context, e *Effect, tree files.WriteTree) error {
 	if f.with != nil {
 		return f.with.err
 	}
@@ -212,7 +224,7 @@ func (f *fileChange) commit(ctx context.Context, e *Effect, batch *files.Batch) 
 	if f.staged != nil {
 		return f.staged.Commit()
 	}
-	return f.write(ctx, e, batch.Tree())
+	return f.write(ctx, e, tree)
 }
 
 // dropFiles removes everything that was staged. Every change fails with why.

@@ -124,8 +124,16 @@ func (w *Writer) digest(p string, content []byte) (string, error) {
 // neither.
 func (w *Writer) digestAt(p string) (string, error) {
 	s, err := w.r.tree.Stat(p)
-	if err != nil || !s.Exists || s.Kind != fsys.KindFile && s.Kind != fsys.KindSymlink {
+	if err != nil {
 		return "", err
+	}
+	return w.digestOfFound(p, s)
+}
+
+// digestOfFound is digestAt for a path that the caller has just examined.
+func (w *Writer) digestOfFound(p string, s files.Stat) (string, error) {
+	if s.Kind != fsys.KindFile && s.Kind != fsys.KindSymlink {
+		return "", nil
 	}
 	if s.Kind == fsys.KindSymlink {
 		return w.linkDigestAt(p, s.Target)

@@ -95,8 +95,16 @@ func (w *Writer) Together(ctx context.Context, actions []drift.ApplyInput, reque
 		first = end
 	}
 	g.perform(ctx)
+	if len(actions) == 1 { // every effect is the action's
+		settle(g.ended, &outputs[0])
+		return outputs
+	}
+	ended := map[string][]*change{}
+	for _, c := range g.ended {
+		ended[c.Resource] = append(ended[c.Resource], c)
+	}
 	for i, a := range actions {
-		g.settle(a.Resource.ID, &outputs[i], len(actions) == 1)
+		settle(ended[a.Resource.ID], &outputs[i])
 	}
 	return outputs
 }
@@ -181,12 +189,9 @@ func (g *Group) perform(ctx context.Context) {
 	g.ended = append(g.ended, changes...)
 }
 
-// settle adds what came of a resource's effects to the outcome of its action. all is set if every effect is the action's.
-func (g *Group) settle(id string, out *drift.ApplyOutput, all bool) {
-	for _, c := range g.ended {
-		if c.Resource != id && !all {
-			continue
-		}
+// settle adds the results of an action's effects to its outcome.
+func settle(ended []*change, out *drift.ApplyOutput) {
+	for _, c := range ended {
 		if c.output != nil {
 			if raw, err := encode(c.output, nil); err == nil {
 				out.Output = json.RawMessage(raw)

@@ -191,9 +191,10 @@ func (t WriteTree) RemoveDirectory(p string) error {
 
 // remove removes what is at a path if it is of one of the kinds. refusal ends the error for another kind.
 func (t WriteTree) remove(p, refusal string, kinds ...string) error {
-	s, err := t.Stat(p)
-	if err != nil || !s.Exists {
-		return err
+	if !t.parents.has(p) { // its directory may be missing
+		if s, err := t.Stat(p); err != nil || !s.Exists {
+			return err
+		}
 	}
 	r, err := t.openParent(p)
 	if err != nil {

@@ -55,6 +55,9 @@ func (k parents) get(p string) *location {
 	return &found
 }
 
+// has reports whether the batch holds the directory of a path open.
+func (k parents) has(p string) bool { return path.IsAbs(p) && k.get(p) != nil }
+
 // add remembers the folder of a path.
 func (k parents) add(p string, at *location) {
 	if k != nil && at.dir != nil {
@@ -104,8 +107,8 @@ func (b *Batch) Tree() WriteTree {
 	return b.tree
 }
 
-// OwnTree is Tree for gyrum's own directories. No change replaces those, so the way to each is checked once.
-func (b *Batch) OwnTree() WriteTree {
+// FixedTree is Tree for changes that replace no directory and no symlink. It checks the path to each directory once.
+func (b *Batch) FixedTree() WriteTree {
 	t := b.tree
 	t.parents = parents{}
 	return t

@@ -131,3 +131,42 @@ func TestARenameThatFails(t *testing.T) {
 		t.Errorf("left: %v", names)
 	}
 }
+
+// Removals that share an open directory follow the same rules as single ones, and are durable after the sync.
+func TestRemovalsInAFixedTree(t *testing.T) {
+	fs := hosttest.NewFS(hosttest.NewPower())
+	fs.AddFile("/etc/0", "old", 0o600)
+	b, all := batchOf(t, fs, 40)
+	for _, s := range all {
+		if err := s.Commit(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := b.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	b.Close()
+
+	b = files.NewWriteTree(fs, 0).Batch(40)
+	tree := b.FixedTree()
+	for _, p := range []string{"/etc/0", "/etc/new/1", "/etc/2", "/etc/new/3", "/etc/none", "/etc/no/such"} {
+		if err := tree.Remove(p); err != nil {
+			t.Errorf("remove %s: %v", p, err)
+		}
+	}
+	for _, p := range []string{"/etc/new", "/etc/..", "4"} {
+		if err := tree.Remove(p); err == nil {
+			t.Errorf("%s was removed as a file", p)
+		}
+	}
+	if err := b.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	b.Close()
+	fs.Crash(nil)
+	for p, want := range map[string]bool{"/etc/0": false, "/etc/new/1": false, "/etc/2": false, "/etc/new/3": false, "/etc/4": true, "/etc/new/5": true} {
+		if _, exists := fs.Content(p); exists != want {
+			t.Errorf("%s exists: %t, want %t", p, exists, want)
+		}
+	}
+}
