@@ -39,6 +39,7 @@ func boot(s *session, binary string, rounds int, chosen []tool) *bench {
 	b := &bench{session: s, rounds: rounds, tools: chosen}
 	b.Host = realhost.Boot(s, realhost.Options{Durable: true, Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
 		{Outside: program, Inside: "/opt/gyrum"}, {Outside: plainFolder(s), Inside: "/etc/many", Writable: true},
+		{Outside: plainFolder(s), Inside: filepath.Dir(stateDir), Writable: true},
 	}})
 	b.Shell("systemctl disable -q --now cfengine3 puppet 2>/dev/null || true; mkdir -p /c/hosts /c/host-roles /etc/many; " +
 		"printf 'name: t\\nroles: [t]\\n' >/c/hosts/t.yaml; " + unitsOfWorkloads)
@@ -89,7 +90,8 @@ func (b *bench) compare(r row) []figure {
 		}
 		if r.task.undo {
 			run.Prepare += strings.Join(t.apply, " ") + "\n"
-			run.Command, run.Verify = []string{"gyrum", "undo", "last", "--auto-confirm", "-o", "json"}, `test -z "$(find /etc/many -name '*.conf')"`
+			run.Command = []string{"gyrum", "undo", "last", "--auto-confirm", "--state-dir", stateDir, "-o", "json"}
+			run.Verify = `test -z "$(find /etc/many -name '*.conf')"`
 		}
 		if r.task.apply {
 			run.Prepare += "sync -f /etc/many" // no tool waits for the writes of another

@@ -19,6 +19,9 @@ type task struct {
 	forget string
 }
 
+// stateDir is on a plain file system, as on most machines; see plainFolder.
+const stateDir = "/state/gyrum"
+
 // Without traces, every content and every state of the host is new to gyrum.
 const (
 	cacheDir = "/var/cache/gyrum"
@@ -29,8 +32,8 @@ var (
 	warmCheck  = task{name: "warm check"}
 	coldCheck  = task{name: "check, empty cache", forget: cacheDir}
 	repair     = task{name: "repair of 1 %", apply: true, missing: 1, forget: traces}
-	firstApply = task{name: "first apply", apply: true, missing: 100, forget: traces + " /var/lib/gyrum"}
-	coldApply  = task{name: "first apply, empty cache", apply: true, missing: 100, forget: cacheDir + " /var/lib/gyrum"}
+	firstApply = task{name: "first apply", apply: true, missing: 100, forget: traces + " " + stateDir}
+	coldApply  = task{name: "first apply, empty cache", apply: true, missing: 100, forget: cacheDir + " " + stateDir}
 	siteApply  = task{name: "apply, with nginx installed", apply: true, missing: 100, forget: traces}
 	undoing    = task{name: "undo of the first apply", apply: true, undo: true, missing: 100, forget: firstApply.forget}
 	priming    = task{name: "compiling at installation", forget: cacheDir}

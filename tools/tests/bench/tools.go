@@ -28,8 +28,8 @@ var tools = []tool{
 	},
 	{
 		name: "gyrum", file: "/c/host-roles/t.yaml", policy: role,
-		check: []string{"gyrum", "check", "--catalog", "/c", "--host", "t", "-o", "json"},
-		apply: []string{"gyrum", "apply", "--auto-confirm", "--catalog", "/c", "--host", "t", "-o", "json"},
+		check: []string{"gyrum", "check", "--catalog", "/c", "--host", "t", "--state-dir", stateDir, "-o", "json"},
+		apply: []string{"gyrum", "apply", "--auto-confirm", "--catalog", "/c", "--host", "t", "--state-dir", stateDir, "-o", "json"},
 	},
 	{
 		name: "floor", file: "/etc/bench.floor", policy: floorPolicy,
