@@ -168,7 +168,7 @@ func (p *program) bootstrap(cmd *cobra.Command, f *bootstrapFlags) error {
 			if err := p.change(cmd, a); err != nil {
 				return err
 			}
-			return p.handOver(cmd.Context(), &b, folder, managesSettings)
+			return p.state().HandOver(cmd.Context(), &b, folder, managesSettings)
 		},
 	}
 	before := [2]string{local.UnitsCatalog(), bootstrap.Applied(local.FS(), b.StateDir).Host}

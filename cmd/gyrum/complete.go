@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gyrum.ai/cmd/gyrum/internal/explain"
 	"gyrum.ai/engine/catalog"
 )
 
@@ -75,8 +76,8 @@ func (p *program) completeTopics(cmd *cobra.Command, args []string, prefix strin
 	all, _ := p.topics()
 	var out []string
 	for _, t := range all {
-		if t.Kind != kindField || strings.Contains(prefix, ".") {
-			out = append(out, t.Name+"\t"+t.title())
+		if t.Kind != explain.KindField || strings.Contains(prefix, ".") {
+			out = append(out, t.Name+"\t"+t.Summary())
 		}
 	}
 	if strings.Contains(prefix, ":") {

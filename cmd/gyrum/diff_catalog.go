@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,7 +12,6 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/compare"
-	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/drift"
 )
 
@@ -55,7 +53,12 @@ Exit codes: 0 no differences, 2 differences, 1 a catalog is invalid.`,
 func (p *program) diffCatalog(versions []string, format string) error {
 	var both [2]*engine.Catalog
 	for i, version := range versions {
-		c, done, err := p.openVersion(version)
+		store, err := p.store() // each version adds its own custom types
+		if err != nil {
+			return err
+		}
+		defer store.Close()
+		c, done, err := filediff.OpenVersion(p.flags.catalog, version, store)
 		if err != nil {
 			return err
 		}
@@ -79,40 +82,6 @@ func (p *program) diffCatalog(versions []string, format string) error {
 		return exit.With(drift.ExitDrift, nil)
 	}
 	return nil
-}
-
-// openVersion opens a catalog in a folder, or as it was in a git revision.
-func (p *program) openVersion(version string) (*engine.Catalog, func(), error) {
-	store, err := p.store()
-	if err != nil {
-		return nil, nil, err
-	}
-	dir, remove := version, func() {}
-	if info, err := os.Stat(version); err != nil || !info.IsDir() {
-		if dir, err = os.MkdirTemp("", "gyrum-catalog-"); err != nil {
-			return nil, nil, err
-		}
-		remove = func() { os.RemoveAll(dir) }
-		if err := catalog.Checkout(p.flags.catalog, version, dir); err != nil {
-			remove()
-			store.Close()
-			return nil, nil, err
-		}
-	}
-	c, err := engine.OpenCatalog(dir, store)
-	if err != nil {
-		remove()
-		store.Close()
-		return nil, nil, err
-	}
-	if dir != version {
-		c.SetEvaluator(evaluate.Fresh(c.Evaluator()))
-	}
-	return c, func() {
-		c.Close()
-		store.Close()
-		remove()
-	}, nil
 }
 
 // someHosts returns the names of hosts, or the first of many.
@@ -141,7 +110,7 @@ func textChanges(r compare.Result) string {
 				fmt.Fprintf(&b, ": %s", text.Clean(fields))
 			}
 			b.WriteByte('\n')
-			for _, l := range changedLines(c) {
+			for _, l := range filediff.Changed(c) {
 				fmt.Fprintf(&b, "      %s\n", text.Clean(l))
 			}
 		}
@@ -184,27 +153,6 @@ func orNone(value []byte) string {
 	return string(value)
 }
 
-// changedLines returns the lines of a content that differ, with some lines around them.
-func changedLines(c compare.Change) []string {
-	if c.Change != compare.Changed || c.Before == nil || c.Before.Content == nil || c.After.Content == nil || max(c.Before.Content.Size, c.After.Content.Size) > catalog.MaxFile {
-		return nil
-	}
-	was, err := c.Before.Content.Open()
-	if err != nil {
-		return nil
-	}
-	now, err := c.After.Content.Open()
-	if err != nil || !filediff.IsText(was) || !filediff.IsText(now) {
-		return nil
-	}
-	lines := filediff.Between(was, now)
-	filediff.HideSecrets(lines)
-	if len(lines) > filediff.MaxLines {
-		lines = append(lines[:filediff.MaxLines:filediff.MaxLines], "(more lines are not shown)")
-	}
-	return lines
-}
-
 // markdownChanges returns the differences as a comment for a merge request.
 func markdownChanges(r compare.Result) string {
 	var b strings.Builder
@@ -217,7 +165,7 @@ func markdownChanges(r compare.Result) string {
 				sign = "#"
 			}
 			fmt.Fprintln(&b, strings.TrimSpace(strings.Join([]string{sign, c.ID, changedFields(c)}, " ")))
-			for _, l := range changedLines(c) {
+			for _, l := range filediff.Changed(c) {
 				fmt.Fprintln(&b, strings.ReplaceAll(l, "```", "` ` `"))
 			}
 		}

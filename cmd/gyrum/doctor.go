@@ -2,17 +2,14 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/engine/adopt"
+	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/secret"
 )
 
 func newDoctorCmd(p *program) *cobra.Command {
@@ -59,19 +56,7 @@ func (p *program) examine(cmd *cobra.Command) []doctor.Finding {
 		defer e.Close()
 		return e.Examine(cmd.Context())
 	}
-	found := doctor.Examine(cmd.Context(), doctor.Machine{StateDir: p.flags.stateDir, Now: time.Now(), Hide: storedSecrets().Hide})
+	found := doctor.Examine(cmd.Context(), doctor.Machine{StateDir: p.flags.stateDir, Now: time.Now(), Hide: local.Secrets().Hide})
 	return append(found, doctor.Finding{Kind: "catalog", What: "the catalog cannot be used, so managed files and secrets were not examined: " + err.Error(),
 		Next: "gyrum validate"})
-}
-
-// storedSecrets returns the secrets of this machine. A catalog that cannot be used does not say which of them it refers to.
-func storedSecrets() *secret.Known {
-	known := &secret.Known{}
-	files, _ := filepath.Glob(adopt.SecretsDir + "/*")
-	for _, file := range files {
-		if raw, err := os.ReadFile(file); err == nil {
-			known.Add(secret.NewValue(raw))
-		}
-	}
-	return known
 }

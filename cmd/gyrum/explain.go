@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gyrum.ai/cmd/gyrum/internal/explain"
 	"gyrum.ai/cmd/gyrum/internal/text"
 )
 
@@ -72,17 +73,17 @@ func (p *program) explain(name string) error {
 		return err
 	}
 	typ, _, named := strings.Cut(name, ":")
-	named = named && slices.ContainsFunc(topics, func(t topic) bool { return t.Kind == kindType && t.Name == typ })
+	named = named && slices.ContainsFunc(topics, func(t explain.Topic) bool { return t.Kind == explain.KindType && t.Name == typ })
 	if run, item, ok := strings.Cut(name, "#"); ok && !named { // the ids of line resources contain # too
 		return p.explainItem(name, run, item)
 	}
-	i := slices.IndexFunc(topics, func(t topic) bool { return t.Name == name })
+	i := slices.IndexFunc(topics, func(t explain.Topic) bool { return t.Name == name })
 	if i < 0 {
-		i = slices.IndexFunc(topics, func(t topic) bool { return strings.EqualFold(t.Name, name) })
+		i = slices.IndexFunc(topics, func(t explain.Topic) bool { return strings.EqualFold(t.Name, name) })
 	}
 	if i >= 0 {
 		t := topics[i]
-		p.print(t, func() { fmt.Fprint(p.out, p.style().Explain(t.page())) })
+		p.print(t, func() { fmt.Fprint(p.out, p.style().Explain(t.Page())) })
 		return nil
 	}
 	if named {
@@ -111,21 +112,21 @@ func (p *program) explainAll() error {
 	if p.flags.format.value == formatJSON {
 		out := []map[string]string{}
 		for _, t := range all {
-			out = append(out, map[string]string{"topic": t.Kind, "name": t.Name, "title": t.title()})
+			out = append(out, map[string]string{"topic": t.Kind, "name": t.Name, "title": t.Summary()})
 		}
 		p.json(out)
 		return nil
 	}
 	page := text.Page{Title: "topics of gyrum explain"}
 	for _, k := range []struct{ kind, title string }{
-		{kindType, "resource types"}, {kindRecord, "files of a catalog"}, {kindRule, "rules"},
-		{kindReason, "codes of reasons"}, {kindVerb, "verbs of actions"},
-		{kindSeverity, "severities of items"}, {kindStatus, "results of items in an apply"},
+		{explain.KindType, "resource types"}, {explain.KindRecord, "files of a catalog"}, {explain.KindRule, "rules"},
+		{explain.KindReason, "codes of reasons"}, {explain.KindVerb, "verbs of actions"},
+		{explain.KindSeverity, "severities of items"}, {explain.KindStatus, "results of items in an apply"},
 	} {
 		t := text.Table{Title: k.title}
 		for _, x := range all {
 			if x.Kind == k.kind {
-				t.Rows = append(t.Rows, text.Row{Name: x.Name, Text: x.title()})
+				t.Rows = append(t.Rows, text.Row{Name: x.Name, Text: x.Summary()})
 			}
 		}
 		page.Tables = append(page.Tables, t)
@@ -139,4 +140,13 @@ func (p *program) explainAll() error {
 	}})
 	fmt.Fprint(p.out, p.style().Explain(page))
 	return nil
+}
+
+func (p *program) topics() ([]explain.Topic, error) {
+	set, err := p.types()
+	if err != nil {
+		return nil, err
+	}
+	defer set.Close()
+	return explain.Topics(set), nil
 }

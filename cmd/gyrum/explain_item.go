@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 
+	"gyrum.ai/cmd/gyrum/internal/explain"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
@@ -11,25 +12,25 @@ import (
 
 // explainItem prints an item of a recorded run, the meaning of the words in it, and commands that show more.
 func (p *program) explainItem(whole, name, ref string) error {
-	run, n, err := p.recordedItem(whole, name, ref)
+	run, n, err := p.state().Item(whole, name, ref)
 	if err != nil {
 		return err
 	}
 	it := run.Items()[n]
-	used := map[string]string{kindReason: it.Reason.Code, kindVerb: string(it.Action.Verb), kindSeverity: string(it.Severity)}
+	used := map[string]string{explain.KindReason: it.Reason.Code, explain.KindVerb: string(it.Action.Verb), explain.KindSeverity: string(it.Severity)}
 	if it.Result != nil {
-		used[kindStatus] = string(it.Result.Status)
+		used[explain.KindStatus] = string(it.Result.Status)
 	}
 	topics, err := p.topics()
 	if err != nil {
 		return err
 	}
-	words := []topic{}
+	words := []explain.Topic{}
 	var rows []text.Row
 	for _, t := range topics {
 		if t.Name == used[t.Kind] {
 			words = append(words, t)
-			rows = append(rows, text.Row{Name: t.Name, Note: t.Kind, Text: t.title() + ". " + t.Doc})
+			rows = append(rows, text.Row{Name: t.Name, Note: t.Kind, Text: t.Summary() + ". " + t.Doc})
 		}
 	}
 	if it.Blocked != "" && (it.Result == nil || it.Result.Status != drift.Blocked) {
@@ -46,13 +47,13 @@ func (p *program) explainItem(whole, name, ref string) error {
 	}
 	if p.flags.format.value == formatJSON {
 		p.json(struct {
-			Topic string     `json:"topic"`
-			Run   string     `json:"run_id"`
-			Kind  string     `json:"kind"`
-			Index int        `json:"index"`
-			File  string     `json:"file"`
-			Item  drift.Item `json:"item"`
-			Words []topic    `json:"words"`
+			Topic string          `json:"topic"`
+			Run   string          `json:"run_id"`
+			Kind  string          `json:"kind"`
+			Index int             `json:"index"`
+			File  string          `json:"file"`
+			Item  drift.Item      `json:"item"`
+			Words []explain.Topic `json:"words"`
 		}{"item", run.Summary.RunID, run.Summary.Kind, n, declaredIn, it, words})
 		return nil
 	}

@@ -235,22 +235,9 @@ func (p *program) approveToo(ctx context.Context, c *operator.Client, key, id st
 		return err
 	}
 	selection := plan.Selection{Only: r.Text.Only, Skip: r.Text.Skip}
-	var hosts []string
-	plans := v.Plans(selection)
-	unseen := slices.Clone(r.Text.Changes)
-	for host, change := range plans {
-		if r.Text.Covers(host, change) {
-			hosts = append(hosts, host)
-			unseen = slices.DeleteFunc(unseen, func(c string) bool { return c == change })
-		}
-	}
-	if len(unseen) > 0 && !r.Text.ForNoHost() { // nobody could see what they are
-		return fmt.Errorf("nothing was signed: the approval also has changes that no host needs now; begin a new one with gyrum fleet approve %s", r.Text.Hosts)
-	}
-	for change, names := range r.Text.Targets {
-		if i := slices.IndexFunc(names, func(name string) bool { return plans[name] != change }); i >= 0 {
-			return fmt.Errorf("nothing was signed: the approval includes %q, which is silent or has another plan now; begin a new one with gyrum fleet approve %s", names[i], r.Text.Hosts)
-		}
+	hosts, err := fleetplan.Covered(&r.Text, v.Plans(selection))
+	if err != nil {
+		return err
 	}
 	a.leftOut = fleetplan.LeftOut(v, selection)
 	v.Keep(hosts, selection)

@@ -3,15 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
 	"gyrum.ai/cmd/gyrum/internal/publish"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog"
@@ -80,7 +76,7 @@ func (p *program) lint(fix bool, o lint.Options, format string) error {
 	case err != nil:
 		return err
 	}
-	found = slices.Concat(found, c.PluginFindings(), p.signersFindings())
+	found = slices.Concat(found, c.PluginFindings(), publish.SignersFindings(p.flags.catalog))
 	if p.flags.quiet {
 		found = slices.DeleteFunc(found, func(f catalog.Finding) bool { return f.Severity == catalog.SeverityWarn })
 	}
@@ -91,23 +87,4 @@ func (p *program) lint(fix bool, o lint.Options, format string) error {
 		return exit.With(drift.ExitError, fmt.Errorf("%s in the catalog %s", plural(n, "finding"), p.flags.catalog))
 	}
 	return nil
-}
-
-// signersFindings checks the catalog's signers file, if there is one, as fleet publish does.
-func (p *program) signersFindings() []catalog.Finding {
-	file := filepath.Join(p.flags.catalog, fleetplan.SignersName)
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-		return nil
-	}
-	_, err := publish.ReadSigners(p.flags.catalog)
-	if err == nil {
-		return nil
-	}
-	f := catalog.Finding{Pos: drift.Position{File: fleetplan.SignersName}, Rule: lint.RuleSigners, Severity: catalog.SeverityError}
-	f.Message = catalog.Conceal(catalog.OneLine(strings.TrimPrefix(err.Error(), file+": ")))
-	if _, err := fmt.Sscanf(f.Message, "line %d:", &f.Pos.Line); err == nil {
-		f.Pos.Column = 1
-		_, f.Message, _ = strings.Cut(f.Message, ": ")
-	}
-	return []catalog.Finding{f}
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/engine/catalog/owntype"
+	"gyrum.ai/cmd/gyrum/internal/typeset"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
 )
@@ -28,13 +28,12 @@ func newPluginListCmd(p *program) *cobra.Command {
 		Short: "List the resource types with the digests of their modules",
 		Args:  noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			store, catalog, err := p.plugins()
+			set, err := p.types()
 			if err != nil {
 				return err
 			}
-			defer store.Close()
-			defer catalog.Close()
-			types := store.Types()
+			defer set.Close()
+			types := set.Types()
 			p.print(types, func() {
 				for _, t := range types {
 					if p.flags.verbose {
@@ -42,20 +41,12 @@ func newPluginListCmd(p *program) *cobra.Command {
 						continue
 					}
 					fmt.Fprintf(p.out, "%-13s v%d  observe %s  apply %s  %s\n", t.Type, t.Manifest.Version, shortDigest(t.Observe),
-						shortDigest(t.Apply), strings.Join(verbNames(t.Manifest), " "))
+						shortDigest(t.Apply), strings.Join(typeset.Verbs(t.Manifest), " "))
 				}
 			})
 			return nil
 		},
 	}
-}
-
-func verbNames(m *plugin.Manifest) []string {
-	var out []string
-	for _, v := range m.Verbs {
-		out = append(out, string(v))
-	}
-	return out
 }
 
 func shortDigest(d string) string {
@@ -64,30 +55,6 @@ func shortDigest(d string) string {
 		return "missing"
 	}
 	return d[:min(12, len(d))]
-}
-
-// inspection is the output of plugin inspect.
-type inspection struct {
-	Type     string               `json:"type"`
-	Version  int                  `json:"version"`
-	Boundary string               `json:"boundary"`
-	Decision string               `json:"decision"`
-	Verbs    []string             `json:"verbs"`
-	Modules  []*plugin.Inspection `json:"modules"`
-	// Scopes has, for each phase and capability, the declared fields that limit the requests.
-	Scopes map[plugin.Phase]map[string][]string `json:"scopes"`
-	// Origin is "gyrum", or the folder of the type in the catalog.
-	Origin string `json:"origin"`
-	// ReadOnly is true if the observe module can be loaded and imports nothing from gyrum:write.
-	ReadOnly bool `json:"read_only"`
-	// Lock is accepted or refused; it is none if the catalog has no gyrum.lock.
-	Lock string `json:"lock"`
-	// Violations are imports that the manifest does not grant, and other reasons why the type cannot be used.
-	Violations []string `json:"violations"`
-	// Note says that the type runs in place of the version in gyrum.lock.
-	Note string `json:"note,omitempty"`
-	// Signed names the signer of each module of a catalog's own type.
-	Signed map[string]string `json:"signed,omitempty"`
 }
 
 func newPluginInspectCmd(p *program) *cobra.Command {
@@ -101,64 +68,24 @@ imports nothing from gyrum:write, so it cannot change the host.`,
 		ValidArgsFunction: p.completeTypes,
 		Args:              oneArg("one resource type"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			store, catalog, err := p.plugins()
+			set, err := p.types()
 			if err != nil {
 				return err
 			}
-			defer store.Close()
-			defer catalog.Close()
-			in, err := inspect(store, catalog, args[0])
-			if err != nil {
+			defer set.Close()
+			in, err := set.Describe(args[0])
+			if errors.Is(err, plugin.ErrNoPlugin) {
+				return usage("%w%s", err, didYouMean(args[0], set.Names(), ""))
+			} else if err != nil {
 				return err
 			}
-			p.print(in, func() { in.print(p) })
+			p.print(in, func() { p.printInspection(in) })
 			return nil
 		},
 	}
 }
 
-func inspect(store *plugin.Store, catalog *owntype.Catalog, typ string) (*inspection, error) {
-	info, err := store.Info(typ)
-	if errors.Is(err, plugin.ErrNoPlugin) {
-		return nil, usage("%w%s", err, didYouMean(typ, typeNames(store, catalog), ""))
-	}
-	if err != nil {
-		return nil, err
-	}
-	m := info.Manifest
-	in := &inspection{Type: typ, Version: m.Version, Boundary: plugin.Boundary, Decision: m.Decision, Verbs: verbNames(m),
-		Scopes: map[plugin.Phase]map[string][]string{plugin.ObservePhase: scopes(m.Observe), plugin.ApplyPhase: scopes(m.Apply)}}
-	for _, phase := range []plugin.Phase{plugin.ObservePhase, plugin.ApplyPhase} {
-		mod, err := store.Inspect(typ, phase)
-		if err != nil {
-			return nil, err
-		}
-		in.Modules = append(in.Modules, mod)
-	}
-	observe := in.Modules[0]
-	in.ReadOnly = observe.Refusal == "" && !slices.ContainsFunc(observe.Imports, func(i plugin.Import) bool { return i.Module == "gyrum:write" })
-	v := verifyType(store, catalog, typ)
-	in.Origin, in.Violations, in.Lock = v.Origin, v.Problems, "none"
-	in.Note, in.Signed = v.Note, v.Signed
-	switch {
-	case catalog == nil:
-	case catalog.LockError != nil || catalog.Lock != nil && len(catalog.Lock.Admit(info).Problems) > 0:
-		in.Lock = "refused"
-	case catalog.Lock != nil:
-		in.Lock = "accepted"
-	}
-	return in, nil
-}
-
-func scopes(grants map[string]plugin.Grant) map[string][]string {
-	out := map[string][]string{}
-	for name, g := range grants {
-		out[name] = g.Scope
-	}
-	return out
-}
-
-func (in *inspection) print(p *program) {
+func (p *program) printInspection(in *typeset.Inspection) {
 	st := p.style()
 	fmt.Fprintf(p.out, "%s\n", st.Bold(in.Type))
 	for _, row := range [][2]string{

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"gyrum.ai/cmd/gyrum/internal/explain"
 	"gyrum.ai/cmd/gyrum/internal/reference"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
@@ -96,7 +97,7 @@ func manifestsPage() string {
 					takes = "a list; each item is " + takes
 				}
 			}
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Name, cell(fieldNote(f)), cell(takes), cell(f.Doc))
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Name, cell(explain.FieldNote(f)), cell(takes), cell(f.Doc))
 		}
 	}
 	for _, r := range slices.Concat(catalog.DescribeFiles(), catalog.DescribeTypes()) {
@@ -134,7 +135,11 @@ func reasonsPage() string {
 
 func TestEveryTopicHasItsOwnNameAndWords(t *testing.T) {
 	seen := map[string]bool{}
-	for _, x := range topics() {
+	topics, err := (&program{flags: commonFlags{noCache: true}}).topics()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, x := range topics {
 		if seen[strings.ToLower(x.Name)] {
 			t.Errorf("two topics are named %s", x.Name)
 		}

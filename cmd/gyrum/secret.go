@@ -1,11 +1,9 @@
 package main
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
-	"math/big"
 	"os"
 	"path"
 	"path/filepath"
@@ -91,22 +89,12 @@ func newSecretGenerateCmd(p *program) *cobra.Command {
 			if length < 8 || length > 4096 {
 				return usage("--length must be from 8 to 4096")
 			}
-			return p.setSecret(cmd, f, args[0], func() ([]byte, error) { return password(length), nil })
+			return p.setSecret(cmd, f, args[0], func() ([]byte, error) { return secrets.Password(length), nil })
 		},
 	}
 	cmd.Flags().IntVar(&length, "length", 32, "generate `N` characters")
 	cmd.Flags().BoolVar(&f.force, "force", false, "replace the secret if it exists")
 	return f.addTo(cmd, p)
-}
-
-func password(length int) []byte {
-	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-	value := make([]byte, length)
-	for i := range value {
-		n, _ := rand.Int(rand.Reader, big.NewInt(int64(len(alphabet)))) // the reader never fails
-		value[i] = alphabet[n.Int64()]
-	}
-	return value
 }
 
 func newSecretRekeyCmd(p *program) *cobra.Command {

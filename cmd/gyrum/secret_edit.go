@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 
@@ -14,53 +13,19 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/secrets"
 	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
-	"gyrum.ai/engine/catalog"
 )
 
-// sealedFile is what gyrum secret prints about a file.
-type sealedFile struct {
-	File    string   `json:"file"`
-	Changed bool     `json:"changed"`
-	People  []string `json:"people"`
-	// Hosts can read the file. Missing are those that use it and whose key is unknown.
-	Hosts   []string `json:"hosts"`
-	Missing []string `json:"missing,omitempty"`
-}
-
-// keyring is a vault with what the command line adds to it.
-type keyring struct {
-	*secrets.Vault
-	identity func() (*secrets.Identity, error)
-	// notes are printed once the changes are written.
-	notes []string
-}
-
-func (p *program) openKeyring(ctx context.Context, identity string) (k *keyring, err error) {
-	k = &keyring{identity: sync.OnceValues(func() (*secrets.Identity, error) {
+func (p *program) openVault(ctx context.Context, identity string) (*secrets.Vault, error) {
+	return secrets.Open(p.flags.catalog, sync.OnceValues(func() (*secrets.Identity, error) {
 		return secrets.ReadIdentity(strings.TrimSuffix(identity, ".pub"), func() ([]byte, error) { return term.ReadHidden(ctx, "Passphrase of your key: ") })
-	})}
-	k.Vault, err = secrets.Open(p.flags.catalog, k.identity)
-	return k, err
+	}))
 }
 
-// ensurePerson pins the caller's key if nobody could read the secrets otherwise.
-func (k *keyring) ensurePerson(user string) error {
-	if len(k.People) > 0 {
-		return nil
-	}
-	id, err := k.identity()
-	if err != nil {
+func (p *program) commitVault(v *secrets.Vault) error {
+	if err := v.Commit(); err != nil {
 		return err
 	}
-	k.notes = append(k.notes, secrets.PinnedNote)
-	return k.Pin(id.As(user))
-}
-
-func (p *program) commitKeyring(k *keyring) error {
-	if err := k.Commit(); err != nil {
-		return err
-	}
-	for _, note := range k.notes {
+	for _, note := range v.Notes {
 		p.say("%s", note)
 	}
 	return nil
@@ -78,63 +43,46 @@ func (p *program) editSecrets(cmd *cobra.Command, f *secretFlags, names []string
 			return false, err
 		}
 	}
-	k, err := p.openKeyring(cmd.Context(), cmp.Or(f.identity, f.key))
+	v, err := p.openVault(cmd.Context(), cmp.Or(f.identity, f.key))
 	if err != nil {
 		return false, err
 	}
-	defer k.Close()
-	kinds, err := p.findSecretUsers(k.Vault)
+	defer v.Close()
+	kinds, err := p.findSecretUsers(v)
 	if err == nil && len(files) == 0 {
-		files, err = k.Files()
+		files, err = v.Files()
 	}
 	if err == nil && len(files) > 0 {
-		err = k.ensurePerson(p.getenv("USER"))
+		err = v.EnsurePerson(p.getenv("USER"))
 	}
 	if err == nil {
-		err = p.pinHosts(cmd, f, k, kinds, files)
+		err = p.pinHosts(cmd, f, v, kinds, files)
 	}
 	if err != nil {
 		return false, err
 	}
-	results := []sealedFile{}
+	results := []secrets.Sealed{}
 	for _, file := range files {
-		changed, err := edit(k.Vault, file)
+		changed, err := edit(v, file)
 		if err != nil {
 			return false, fmt.Errorf("nothing was written: %s: %w", file, err)
 		}
-		results = append(results, k.describe(file, changed))
+		results = append(results, v.Describe(file, changed))
 	}
-	if err := p.commitKeyring(k); err != nil {
+	if err := p.commitVault(v); err != nil {
 		return false, err
 	}
 	return p.printSealed(results), nil
 }
 
 // findSecretUsers tells the vault who uses which file, and returns the kind of each host record.
-func (p *program) findSecretUsers(v *secrets.Vault) (kinds map[string]string, err error) {
+func (p *program) findSecretUsers(v *secrets.Vault) (map[string]string, error) {
 	c, err := p.openCatalog()
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	kinds = map[string]string{}
-	var wrong []catalog.Finding
-	c.Plans(func(name string, plan *catalog.HostPlan, found []catalog.Finding) {
-		if plan == nil {
-			wrong = append(wrong, found...)
-			return
-		}
-		if kinds[name] = secrets.Host; plan.IsPool() {
-			kinds[name] = secrets.Pool
-		}
-		for _, r := range plan.Resources {
-			for _, ref := range r.Secrets {
-				if ref.Provider == "age" {
-					v.Use(ref.Name, kinds[name], name)
-				}
-			}
-		}
-	})
+	kinds, wrong := v.FindUsers(c.Catalog)
 	if len(wrong) > 0 {
 		p.printFindings(distinctFindings(wrong))
 		return nil, errors.New("nothing was written: the catalog has errors, so the users of its secrets are unknown")
@@ -142,22 +90,7 @@ func (p *program) findSecretUsers(v *secrets.Vault) (kinds map[string]string, er
 	return kinds, nil
 }
 
-func (k *keyring) describe(file string, changed bool) sealedFile {
-	s := sealedFile{File: file, Changed: changed, Hosts: []string{}}
-	for _, u := range slices.Concat(k.People, k.Users(file)) {
-		switch {
-		case u.Kind == secrets.Person:
-			s.People = append(s.People, u.Name)
-		case u.Key == "":
-			s.Missing = append(s.Missing, u.Name)
-		default:
-			s.Hosts = append(s.Hosts, u.Name)
-		}
-	}
-	return s
-}
-
-func (p *program) printSealed(results []sealedFile) (complete bool) {
+func (p *program) printSealed(results []secrets.Sealed) (complete bool) {
 	p.print(results, func() {
 		for _, s := range results {
 			if s.Changed && len(s.Hosts) == 0 {
@@ -187,21 +120,21 @@ func (p *program) printSealed(results []sealedFile) (complete bool) {
 // poolIdentity returns the private age key for the invitation of a pool. It is created even if the pool uses no secret yet, because
 // members cannot get it later.
 func (p *program) poolIdentity(ctx context.Context, pool, identity string) (string, error) {
-	k, err := p.openKeyring(ctx, identity)
+	v, err := p.openVault(ctx, identity)
 	if err != nil {
 		return "", err
 	}
-	defer k.Close()
-	if err := k.ensurePerson(p.getenv("USER")); err != nil {
+	defer v.Close()
+	if err := v.EnsurePerson(p.getenv("USER")); err != nil {
 		p.say("these machines will not be able to read age secrets: %v", err)
 		return "", nil
 	}
-	if k.Key(secrets.Pool, pool) == "" {
-		k.notes = append(k.notes, "created the age key of pool "+pool+"; commit "+secrets.RecipientsFile+" and "+secrets.Dir+"/")
+	if v.Key(secrets.Pool, pool) == "" {
+		v.Notes = append(v.Notes, "created the age key of pool "+pool+"; commit "+secrets.RecipientsFile+" and "+secrets.Dir+"/")
 	}
-	key, err := k.PoolKey(pool)
+	key, err := v.PoolKey(pool)
 	if err != nil {
 		return "", err
 	}
-	return key, p.commitKeyring(k)
+	return key, p.commitVault(v)
 }

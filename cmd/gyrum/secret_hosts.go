@@ -11,18 +11,17 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/secrets"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/operator"
-	"gyrum.ai/fleet/signature"
 )
 
 // pinHosts pins the keys of --trust, and those that the hub has for the users of the files.
-func (p *program) pinHosts(cmd *cobra.Command, f *secretFlags, k *keyring, kinds map[string]string, files []string) error {
+func (p *program) pinHosts(cmd *cobra.Command, f *secretFlags, v *secrets.Vault, kinds map[string]string, files []string) error {
 	trusted := map[string]bool{}
 	for _, pair := range f.trust {
 		host, key, _ := strings.Cut(pair, "=")
 		if trusted[host] = true; kinds[host] != secrets.Host {
 			return usage("--trust: write HOST=KEY, with a host of the catalog that is not a pool")
 		}
-		if err := k.Pin(secrets.Recipient{Kind: secrets.Host, Name: host, Key: strings.TrimSpace(key)}); err != nil {
+		if err := v.Pin(secrets.Recipient{Kind: secrets.Host, Name: host, Key: strings.TrimSpace(key)}); err != nil {
 			return usage("--trust %s: %w", host, err)
 		}
 	}
@@ -39,11 +38,11 @@ func (p *program) pinHosts(cmd *cobra.Command, f *secretFlags, k *keyring, kinds
 			return err
 		}
 		for _, file := range files {
-			for _, u := range k.Users(file) {
+			for _, u := range v.Users(file) {
 				if u.Kind != secrets.Host || trusted[u.Name] {
 					continue
 				}
-				if err := k.learn(u, offered[u.Name], c.Hub.Pin, signers); err != nil {
+				if err := v.Learn(u, offered[u.Name], c.Hub.Pin, signers); err != nil {
 					return fmt.Errorf("nothing was written: the hub offers an age key for %s, but %w. Run gyrum secret key on that host and pass "+
 						"--trust %[1]s=KEY, or use --offline", u.Name, err)
 				}
@@ -51,20 +50,4 @@ func (p *program) pinHosts(cmd *cobra.Command, f *secretFlags, k *keyring, kinds
 		}
 		return nil
 	})
-}
-
-// learn pins the key that a hub offers for a host, if an approver's invitation vouches for it. It never replaces a pinned key.
-func (k *keyring) learn(host secrets.Recipient, offered *invite.Recipient, hub string, signers signature.Signers) error {
-	if offered == nil || offered.Age == host.Key {
-		return nil
-	}
-	if host.Key != "" {
-		return fmt.Errorf("%s pins another: either the machine was replaced or the hub is compromised", secrets.RecipientsFile)
-	}
-	inviter, err := offered.Verify(hub, host.Name, signers)
-	if err != nil {
-		return err
-	}
-	host.Key, k.notes = offered.Age, append(k.notes, fmt.Sprintf("pinned the key of %s, invited by %s", host.Name, inviter))
-	return k.Pin(host)
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/typeset"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"
-	"gyrum.ai/engine/catalog/owntype"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/confine"
 	"gyrum.ai/engine/plan"
@@ -82,28 +82,13 @@ func (p *program) store() (*plugin.Store, error) {
 	return engine.OpenPlugins(plugins.Modules(), p.cacheDir(), p.log)
 }
 
-// plugins opens gyrum's plugins and, if --catalog is a catalog, the catalog's own types. It includes types that may not be
-// used yet, so that they can be inspected before they are added to gyrum.lock. Without a catalog, the second result is nil.
-func (p *program) plugins() (*plugin.Store, *owntype.Catalog, error) {
+// types opens gyrum's resource types, and the custom ones if --catalog is a catalog.
+func (p *program) types() (*typeset.Set, error) {
 	store, err := p.store()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	types, err := owntype.Open(p.flags.catalog)
-	if err != nil {
-		return store, nil, nil // --catalog is not a catalog
-	}
-	for _, t := range types.Types {
-		if t.Manifest == nil {
-			continue
-		}
-		if err := store.Add(t.Manifest, t.Modules()); err != nil {
-			types.Close()
-			store.Close()
-			return nil, nil, err
-		}
-	}
-	return store, types, nil
+	return typeset.Open(store, p.flags.catalog)
 }
 
 // openCatalog opens the catalog with its own types.

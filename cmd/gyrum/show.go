@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,7 +12,6 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
-	"gyrum.ai/internal/advice"
 )
 
 func newShowCmd(p *program) *cobra.Command {
@@ -32,7 +30,7 @@ for example in a ticket.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			name, ref, hasItem := strings.Cut(args[0], "#")
 			if hasItem {
-				run, item, err := p.recordedItem(args[0], name, ref)
+				run, item, err := p.state().Item(args[0], name, ref)
 				if err != nil {
 					return err
 				}
@@ -47,44 +45,6 @@ for example in a ticket.`,
 			return run.Damaged(p.flags.stateDir)
 		},
 	}
-}
-
-// recordedItem returns a run and the index of one of its items. ref is the index or the id of the item's resource. whole is the
-// argument with both, for messages.
-func (p *program) recordedItem(whole, name, ref string) (*local.Run, int, error) {
-	n, err := strconv.Atoi(ref)
-	byID := err != nil && strings.Contains(ref, ":")
-	if !byID && (err != nil || n < 0) {
-		return nil, 0, usage("%s: after #, write the number of the item, counted from 0, or the id of its resource", whole)
-	}
-	run, err := p.state().Run(name)
-	if err != nil {
-		return nil, 0, err
-	}
-	items := run.Items()
-	if !byID {
-		if n >= len(items) {
-			return nil, 0, fmt.Errorf("run %s has %s, counted from 0; %s lists them", run.Summary.RunID,
-				plural(len(items), "item"), advice.Command("show", name))
-		}
-		return run, n, nil
-	}
-	var ids, found []string
-	for i, it := range items {
-		ids = append(ids, it.Resource.ID)
-		if it.Resource.ID == ref {
-			n, found = i, append(found, fmt.Sprintf("%s#%d", name, i))
-		}
-	}
-	switch len(found) {
-	case 0:
-		return nil, 0, fmt.Errorf("run %s has no item for %s: the resource was in sync, or was not checked%s",
-			run.Summary.RunID, ref, didYouMean(ref, ids, ""))
-	case 1:
-		return run, n, nil
-	}
-	return nil, 0, usage("%s: the run has %s for this resource, from several passes; choose one: %s", whole,
-		plural(len(found), "item"), strings.Join(found, ", "))
 }
 
 func (p *program) showRun(r *local.Run) {

@@ -10,14 +10,9 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/text"
-	"gyrum.ai/engine"
-	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/status"
-	"gyrum.ai/engine/undo"
 	"gyrum.ai/engine/updates"
 	"gyrum.ai/internal/advice"
 )
@@ -62,25 +57,9 @@ Exit codes: those of the last check, or 2 if an undo or a cleanup came after it.
 // showStatus prints what is known about the host, as metrics if these are wanted. It returns the exit code of the last check as an error.
 func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics bool) error {
 	now := time.Now()
-	s := text.Status{Status: known, Catalog: catalog.CheckoutOf(p.flags.catalog, known.Host)}
-	var err error
-	if s.Interrupted, err = p.interrupted(known); err == nil {
-		s.Paused, err = pause.Read(local.FS(), p.flags.stateDir, now)
-	}
-	if err == nil {
-		s.Unconfirmed, err = undo.ReadPending(p.flags.stateDir)
-	}
-	if err == nil {
-		s.Agent, _, err = agent.Read(local.FS(), p.flags.stateDir)
-	}
+	s, err := p.state().Status(known, p.flags.catalog, now)
 	if err != nil {
 		return local.Hint(err)
-	}
-	if err := p.state().Applying(); err != nil {
-		s.Applying = err.Error()
-		s.Interrupted = nil
-	} else {
-		s.UnfinishedPatch = engine.UnfinishedPatch(p.flags.stateDir)
 	}
 	ctx := cmd.Context()
 	if metrics { // a slow apt must not cost a scrape all other metrics: its unit ends after 10 seconds
@@ -101,18 +80,4 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		return exit.With(code, nil)
 	}
 	return nil
-}
-
-// interrupted lists the actions that an apply began and nobody finished. The journal is read only if its newest apply was cut off
-// before it recorded them, because the record of an apply can have many megabytes.
-func (p *program) interrupted(known *status.Status) ([]drift.Interrupted, error) {
-	last, err := journal.LastApply(local.FS(), p.flags.stateDir)
-	if err != nil {
-		return nil, err
-	}
-	if known.Apply != nil && last == known.Apply.ID {
-		return known.Apply.Interrupted, nil
-	}
-	state, err := journal.Load(local.FS(), p.flags.stateDir)
-	return state.Interrupted, err
 }

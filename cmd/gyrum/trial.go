@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"testing/fstest"
 
 	"github.com/spf13/cobra"
 
@@ -83,7 +82,7 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 					return usage("there is no directory %s with golden cases of %s; name one with --cases%s", dir, typ, didYouMean(typ, known, ""))
 				}
 				if own {
-					built, err := ownModules(filepath.Join(p.flags.catalog, owntype.Folder, typ), typ)
+					built, err := plugintest.OwnModules(filepath.Join(p.flags.catalog, owntype.Folder, typ), typ)
 					if err != nil {
 						return err
 					}
@@ -108,22 +107,6 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 	_ = cmd.MarkFlagDirname("modules")
 	_ = cmd.MarkFlagDirname("cases")
 	return cmd
-}
-
-// ownModules returns the modules of one of the catalog's own types, with the names that a store expects.
-func ownModules(folder, typ string) (fs.FS, error) {
-	files := fstest.MapFS{}
-	for from, to := range map[string]string{"plugin.json": ".json", "observe.wasm": ".observe.wasm", "apply.wasm": ".apply.wasm"} {
-		raw, err := os.ReadFile(filepath.Join(folder, from))
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%w; build the type first: %s", err, filepath.Join(folder, "build"))
-		}
-		if err != nil {
-			return nil, err
-		}
-		files[typ+to] = &fstest.MapFile{Data: raw}
-	}
-	return files, nil
 }
 
 // printTestResults prints a line for each rule, followed by its errors.

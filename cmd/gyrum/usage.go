@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/engine/catalog/suggest"
+	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/drift"
 )
 
@@ -90,13 +90,7 @@ func orOneOf(name string, candidates []string) string {
 	return "; there are " + strings.Join(candidates, ", ")
 }
 
-// didYouMean returns a hint with the most similar candidate, or "" if there is none. prefix is printed before the candidate.
-func didYouMean(name string, candidates []string, prefix string) string {
-	if n := suggest.Nearest(name, candidates); n != "" {
-		return "; did you mean " + prefix + n + "?"
-	}
-	return ""
-}
+var didYouMean = text.DidYouMean
 
 // flagError returns a message in plain words for an error that pflag found in a flag.
 func flagError(cmd *cobra.Command, err error) error {

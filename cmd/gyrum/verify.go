@@ -9,24 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/engine/catalog/owntype"
+	"gyrum.ai/cmd/gyrum/internal/typeset"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
-	"gyrum.ai/engine/plugin/lock"
 )
-
-// verifiedType is the result of plugin verify for one type.
-type verifiedType struct {
-	Type     string   `json:"type"`
-	Origin   string   `json:"origin"`
-	Observe  string   `json:"observe"`
-	Apply    string   `json:"apply"`
-	Problems []string `json:"problems"`
-	// Note says that the type runs in place of the version in gyrum.lock.
-	Note string `json:"note,omitempty"`
-	// Signed names the signer of each module of a catalog's own type.
-	Signed map[string]string `json:"signed,omitempty"`
-}
 
 func newPluginVerifyCmd(p *program) *cobra.Command {
 	return &cobra.Command{
@@ -45,25 +31,24 @@ Exit codes: 0 all types can be used, 1 a type cannot be used.`,
 }
 
 func (p *program) verify(types []string) error {
-	store, catalog, err := p.plugins()
+	set, err := p.types()
 	if err != nil {
 		return err
 	}
-	defer store.Close()
-	defer catalog.Close()
-	names := typeNames(store, catalog)
+	defer set.Close()
+	names := set.Names()
 	for _, typ := range types {
 		if !slices.Contains(names, typ) {
 			return usage("type %s: %w%s", typ, plugin.ErrNoPlugin, orOneOf(typ, names))
 		}
 	}
-	all := []verifiedType{}
+	all := []typeset.Verified{}
 	bad := 0
 	for _, name := range names {
 		if len(types) > 0 && !slices.Contains(types, name) {
 			continue
 		}
-		v := verifyType(store, catalog, name)
+		v := set.Verify(name)
 		if len(v.Problems) > 0 {
 			bad++
 		}
@@ -80,57 +65,7 @@ func (p *program) verify(types []string) error {
 	return nil
 }
 
-// typeNames returns the names of gyrum's types and of the catalog's own types, including those that cannot be used.
-func typeNames(store *plugin.Store, catalog *owntype.Catalog) []string {
-	var names []string
-	for _, info := range store.Types() {
-		names = append(names, info.Type)
-	}
-	if catalog != nil {
-		for _, t := range catalog.Types {
-			names = append(names, t.Name)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-// verifyType returns where a type is from and the reasons why it cannot be used.
-func verifyType(store *plugin.Store, catalog *owntype.Catalog, name string) verifiedType {
-	v := verifiedType{Type: name, Origin: "gyrum", Problems: []string{}}
-	info, err := store.Info(name)
-	if err == nil {
-		v.Observe, v.Apply = info.Observe, info.Apply
-	}
-	if t := catalog.Type(name); t != nil {
-		v.Origin, v.Signed = owntype.Folder+"/"+name, t.Signed
-		for _, p := range t.Verify() {
-			v.Problems = append(v.Problems, p.File+": "+p.Text)
-		}
-	} else if catalog != nil && catalog.Lock != nil {
-		v.Problems = append(v.Problems, catalog.Lock.Admit(info).Problems...)
-		for _, f := range catalog.UpgradeNotes([]plugin.Info{info}) {
-			v.Note = lock.Name + " was " + f.Message
-		}
-	} else if catalog != nil && catalog.LockError != nil {
-		v.Problems = append(v.Problems, lock.Name+": "+catalog.LockError.Error())
-	}
-	if len(v.Problems) > 0 {
-		return v
-	}
-	for _, phase := range []plugin.Phase{plugin.ObservePhase, plugin.ApplyPhase} {
-		in, err := store.Inspect(name, phase)
-		switch {
-		case err != nil:
-			v.Problems = append(v.Problems, err.Error())
-		case in.Refusal != "":
-			v.Problems = append(v.Problems, fmt.Sprintf("the %s module: %s", phase, in.Refusal))
-		}
-	}
-	return v
-}
-
-func (p *program) printVerdict(v verifiedType) {
+func (p *program) printVerdict(v typeset.Verified) {
 	word := "ok"
 	if len(v.Problems) > 0 {
 		word = "refused"

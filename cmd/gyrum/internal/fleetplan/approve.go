@@ -124,6 +124,26 @@ func What(v *view.Fleet) []approval.What {
 	return all
 }
 
+// Covered returns the hosts whose plans an approval covers. It fails if the approval has anything else, which a second signer would not see.
+func Covered(t *approval.Text, plans map[string]string) (hosts []string, err error) {
+	unseen := slices.Clone(t.Changes)
+	for host, change := range plans {
+		if t.Covers(host, change) {
+			hosts = append(hosts, host)
+			unseen = slices.DeleteFunc(unseen, func(c string) bool { return c == change })
+		}
+	}
+	if len(unseen) > 0 && !t.ForNoHost() { // nobody could see what they are
+		return nil, fmt.Errorf("nothing was signed: the approval also has changes that no host needs now; begin a new one with gyrum fleet approve %s", t.Hosts)
+	}
+	for change, names := range t.Targets {
+		if i := slices.IndexFunc(names, func(name string) bool { return plans[name] != change }); i >= 0 {
+			return nil, fmt.Errorf("nothing was signed: the approval includes %q, which is silent or has another plan now; begin a new one with gyrum fleet approve %s", names[i], t.Hosts)
+		}
+	}
+	return hosts, nil
+}
+
 // CoversOnly reports whether each change of an undo is the plan of all its hosts. Old hosts would apply an ordinary change hidden in it.
 func CoversOnly(t *approval.Text, plans map[string]*view.UndoPlan) bool {
 	return t.ForNoHost() || !slices.ContainsFunc(t.Changes, func(change string) bool {

@@ -7,11 +7,13 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
@@ -144,4 +146,42 @@ func (s State) PausedBeyond(t time.Time) (string, error) {
 	}
 	return fmt.Sprintf("%s paused the applies of this host until %s: %s; %s ends the pause",
 		paused.By, paused.Until.Local().Format(time.DateTime), paused.Reason, advice.Command("pause", "--end")), nil
+}
+
+// Item returns a run and the index of one of its items. ref is the index or the id of the item's resource. whole is the
+// argument with both, for messages.
+func (s State) Item(whole, name, ref string) (*Run, int, error) {
+	n, err := strconv.Atoi(ref)
+	byID := err != nil && strings.Contains(ref, ":")
+	if !byID && (err != nil || n < 0) {
+		return nil, 0, exit.Usage("%s: after #, write the number of the item, counted from 0, or the id of its resource", whole)
+	}
+	run, err := s.Run(name)
+	if err != nil {
+		return nil, 0, err
+	}
+	items := run.Items()
+	if !byID {
+		if n >= len(items) {
+			return nil, 0, fmt.Errorf("run %s has %s, counted from 0; %s lists them", run.Summary.RunID,
+				findings.Count(len(items), "item"), advice.Command("show", name))
+		}
+		return run, n, nil
+	}
+	var ids, found []string
+	for i, it := range items {
+		ids = append(ids, it.Resource.ID)
+		if it.Resource.ID == ref {
+			n, found = i, append(found, fmt.Sprintf("%s#%d", name, i))
+		}
+	}
+	switch len(found) {
+	case 0:
+		return nil, 0, fmt.Errorf("run %s has no item for %s: the resource was in sync, or was not checked%s",
+			run.Summary.RunID, ref, text.DidYouMean(ref, ids, ""))
+	case 1:
+		return run, n, nil
+	}
+	return nil, 0, exit.Usage("%s: the run has %s for this resource, from several passes; choose one: %s", whole,
+		findings.Count(len(found), "item"), strings.Join(found, ", "))
 }

@@ -10,8 +10,11 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"testing/fstest"
 	"time"
 
 	"gyrum.ai/engine/catalog/suggest"
@@ -19,7 +22,6 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/conformance"
-
 	"gyrum.ai/plugins/corpus"
 	"gyrum.ai/plugins/guest"
 )
@@ -262,4 +264,20 @@ func (p *player) apply(raw []byte) (map[string]any, error) {
 		p.noteFatal(drift.Reason{Code: plugin.CodeFailed, Text: broken.Error()})
 	}
 	return map[string]any{"output": output}, err
+}
+
+// OwnModules returns the modules of one of the catalog's own types, with the names that a store expects.
+func OwnModules(folder, typ string) (fs.FS, error) {
+	files := fstest.MapFS{}
+	for from, to := range map[string]string{"plugin.json": ".json", "observe.wasm": ".observe.wasm", "apply.wasm": ".apply.wasm"} {
+		raw, err := os.ReadFile(filepath.Join(folder, from))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("%w; build the type first: %s", err, filepath.Join(folder, "build"))
+		}
+		if err != nil {
+			return nil, err
+		}
+		files[typ+to] = &fstest.MapFile{Data: raw}
+	}
+	return files, nil
 }

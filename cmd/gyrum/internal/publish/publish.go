@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/operator"
@@ -260,4 +261,23 @@ func ReadSigners(dir string) (string, error) {
 		return "", fmt.Errorf("%s: %w", file, err)
 	}
 	return string(raw), nil
+}
+
+// SignersFindings checks the catalog's signers file, if there is one, as fleet publish does.
+func SignersFindings(dir string) []catalog.Finding {
+	file := filepath.Join(dir, fleetplan.SignersName)
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	_, err := ReadSigners(dir)
+	if err == nil {
+		return nil
+	}
+	f := catalog.Finding{Pos: drift.Position{File: fleetplan.SignersName}, Rule: lint.RuleSigners, Severity: catalog.SeverityError}
+	f.Message = catalog.Conceal(catalog.OneLine(strings.TrimPrefix(err.Error(), file+": ")))
+	if _, err := fmt.Sscanf(f.Message, "line %d:", &f.Pos.Line); err == nil {
+		f.Pos.Column = 1
+		_, f.Message, _ = strings.Cut(f.Message, ": ")
+	}
+	return []catalog.Finding{f}
 }

@@ -1,10 +1,12 @@
 package secrets
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
+	"math/big"
 	"os"
 	"path"
 	"slices"
@@ -25,6 +27,8 @@ const (
 // Vault edits the secrets of a catalog. Nothing is written before Commit.
 type Vault struct {
 	*Recipients
+	// Notes tell the user which keys were pinned or created. They hold once Commit has succeeded.
+	Notes    []string
 	root     *os.Root
 	identity func() (*Identity, error)
 	// users has the hosts and pools that use each file, without their keys.
@@ -222,4 +226,15 @@ func replace(root *os.Root, name string, content []byte, mode os.FileMode) error
 		return err
 	}
 	return atomicfile.Write(name, content, atomicfile.Options{Root: root, Mode: mode})
+}
+
+// Password returns random letters and digits.
+func Password(length int) []byte {
+	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+	value := make([]byte, length)
+	for i := range value {
+		n, _ := rand.Int(rand.Reader, big.NewInt(int64(len(alphabet)))) // the reader never fails
+		value[i] = alphabet[n.Int64()]
+	}
+	return value
 }

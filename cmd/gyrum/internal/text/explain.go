@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"gyrum.ai/engine/catalog/suggest"
 )
 
 // Row is a row of a table: a name, a short note, and a text that may wrap.
@@ -86,4 +88,12 @@ func (s Style) rows(b *strings.Builder, rows []Row) {
 			fmt.Fprintf(b, "%s%s\n", line, l)
 		}
 	}
+}
+
+// DidYouMean returns a hint with the most similar candidate, or "" if there is none. prefix is printed before the candidate.
+func DidYouMean(name string, candidates []string, prefix string) string {
+	if n := suggest.Nearest(name, candidates); n != "" {
+		return "; did you mean " + prefix + n + "?"
+	}
+	return ""
 }

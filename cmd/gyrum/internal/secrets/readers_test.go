@@ -1,4 +1,4 @@
-package main
+package secrets
 
 import (
 	"encoding/base64"
@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/secrets"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/pipe"
 	"gyrum.ai/fleet/signature"
@@ -25,7 +24,7 @@ func TestAHubCannotSubstituteARecipient(t *testing.T) {
 	joined := func(by *signaturetest.Key, hub, host string) *invite.Recipient {
 		i := invite.New(host, pipe.Hub{Pin: hub}, "", time.Hour, time.Now())
 		voucher, _ := i.Vouch(func(text []byte) ([]byte, error) { return by.Sign(signature.Approval, text), nil })
-		public, err := secrets.EnsureKey(filepath.Join(t.TempDir(), "age.key"), "")
+		public, err := EnsureKey(filepath.Join(t.TempDir(), "age.key"), "")
 		i.Offer(public)
 		i.Identity = "AGE-SECRET-KEY"
 		request := i.Request("")
@@ -36,10 +35,10 @@ func TestAHubCannotSubstituteARecipient(t *testing.T) {
 		request.Recipient.Voucher = voucher
 		return request.Recipient
 	}
-	pins, _ := secrets.ParseRecipients("")
-	k := &keyring{Vault: &secrets.Vault{Recipients: pins}}
+	pins, _ := ParseRecipients("")
+	k := &Vault{Recipients: pins}
 	learn := func(r *invite.Recipient) error {
-		return k.learn(secrets.Recipient{Kind: secrets.Host, Name: "db", Key: k.Key(secrets.Host, "db")}, r, "hub", signers)
+		return k.Learn(Recipient{Kind: Host, Name: "db", Key: k.Key(Host, "db")}, r, "hub", signers)
 	}
 	genuine, own := joined(alice, "hub", "db"), joined(signaturetest.New("mallory"), "hub", "db")
 	for name, r := range map[string]*invite.Recipient{
@@ -56,7 +55,7 @@ func TestAHubCannotSubstituteARecipient(t *testing.T) {
 	if err := learn(genuine); err != nil {
 		t.Fatal(err)
 	}
-	if learn(joined(alice, "hub", "db")) == nil || k.Key(secrets.Host, "db") != genuine.Age {
+	if learn(joined(alice, "hub", "db")) == nil || k.Key(Host, "db") != genuine.Age {
 		t.Error("a pinned key was replaced")
 	}
 }

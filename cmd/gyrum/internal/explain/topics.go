@@ -1,4 +1,5 @@
-package main
+// Package explain has the topics of gyrum explain.
+package explain
 
 import (
 	"cmp"
@@ -7,6 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/typeset"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/drift"
@@ -14,18 +16,18 @@ import (
 
 // The kinds of topic.
 const (
-	kindType     = "type"
-	kindRecord   = "record"
-	kindField    = "field"
-	kindRule     = "rule"
-	kindReason   = "reason"
-	kindVerb     = "verb"
-	kindSeverity = "severity"
-	kindStatus   = "status"
+	KindType     = "type"
+	KindRecord   = "record"
+	KindField    = "field"
+	KindRule     = "rule"
+	KindReason   = "reason"
+	KindVerb     = "verb"
+	KindSeverity = "severity"
+	KindStatus   = "status"
 )
 
-// topic is something that `gyrum explain` describes by its name.
-type topic struct {
+// Topic is something that `gyrum explain` describes by its name.
+type Topic struct {
 	Kind string `json:"topic"`
 	Name string `json:"name"`
 	// Title is the meaning in a few words. It is empty if Doc is short enough.
@@ -38,56 +40,70 @@ type topic struct {
 	Decision string             `json:"decision,omitempty"`
 }
 
-func (t topic) title() string { return cmp.Or(t.Title, t.Doc) }
+// Summary returns the meaning in a few words.
+func (t Topic) Summary() string { return cmp.Or(t.Title, t.Doc) }
 
-// topics returns all topics, including the given types of a catalog. The texts are the same as on the reference pages.
-func topics(own ...catalog.RecordDoc) []topic {
-	var out []topic
+// Topics returns all topics, including the custom types of a set. The texts are the same as on the reference pages. Types have the verbs
+// and the decision record from the manifests of their plugins.
+func Topics(set *typeset.Set) []Topic {
+	var own []catalog.RecordDoc
+	if set.Own != nil {
+		for _, t := range set.Own.Types {
+			if t.Definition != nil {
+				own = append(own, t.Definition.Describe())
+			}
+		}
+	}
+	var out []Topic
 	record := func(kind string, r catalog.RecordDoc) {
-		out = append(out, topic{Kind: kind, Name: r.Name, Doc: r.Doc, File: r.File, Fields: r.Fields})
+		out = append(out, Topic{Kind: kind, Name: r.Name, Doc: r.Doc, File: r.File, Fields: r.Fields})
 	}
 	for _, r := range slices.Concat(catalog.DescribeTypes(), own) {
-		record(kindType, r)
+		record(KindType, r)
+		if info, err := set.Info(r.Name); err == nil {
+			t := &out[len(out)-1]
+			t.Verbs, t.Decision = typeset.Verbs(info.Manifest), info.Manifest.Decision
+		}
 	}
 	for _, r := range catalog.DescribeFiles() {
-		record(kindRecord, r)
+		record(KindRecord, r)
 	}
 	for _, t := range slices.Clone(out) {
 		for i := range t.Fields {
 			f := &t.Fields[i]
-			out = append(out, topic{Kind: kindField, Name: t.Name + "." + f.Name, Doc: f.Doc, Field: f})
+			out = append(out, Topic{Kind: KindField, Name: t.Name + "." + f.Name, Doc: f.Doc, Field: f})
 		}
 	}
 	for _, r := range lint.Rules() {
-		out = append(out, topic{Kind: kindRule, Name: r.ID, Title: r.Title, Doc: r.Doc})
+		out = append(out, Topic{Kind: KindRule, Name: r.ID, Title: r.Title, Doc: r.Doc})
 	}
 	for _, words := range []struct {
 		kind string
 		list []drift.Word
-	}{{kindReason, drift.Reasons()}, {kindVerb, drift.VerbWords()}, {kindSeverity, drift.SeverityWords()}, {kindStatus,
+	}{{KindReason, drift.Reasons()}, {KindVerb, drift.VerbWords()}, {KindSeverity, drift.SeverityWords()}, {KindStatus,
 		drift.StatusWords()}} {
 		for _, w := range words.list {
-			if slices.ContainsFunc(out, func(t topic) bool { return t.Kind == kindRule && t.Name == w.Name }) {
+			if slices.ContainsFunc(out, func(t Topic) bool { return t.Kind == KindRule && t.Name == w.Name }) {
 				continue // reports use the id of a rule as a reason code
 			}
-			out = append(out, topic{Kind: words.kind, Name: w.Name, Title: w.Title, Doc: w.Doc})
+			out = append(out, Topic{Kind: words.kind, Name: w.Name, Title: w.Title, Doc: w.Doc})
 		}
 	}
 	return out
 }
 
-// page returns the topic as text.
-func (t topic) page() text.Page {
+// Page returns the topic as text.
+func (t Topic) Page() text.Page {
 	switch {
 	case len(t.Fields) > 0:
 		return t.recordPage()
 	case t.Field != nil:
 		return fieldPage(t.Name, t.Field)
 	}
-	return text.Page{Title: fmt.Sprintf("%s: %s", t.Name, t.title()), Words: []string{t.Doc}}
+	return text.Page{Title: fmt.Sprintf("%s: %s", t.Name, t.Summary()), Words: []string{t.Doc}}
 }
 
-func (t topic) recordPage() text.Page {
+func (t Topic) recordPage() text.Page {
 	p := text.Page{Title: t.Name, Words: []string{t.Doc}}
 	if t.File != "" {
 		p.Title += "  " + t.File
@@ -95,7 +111,7 @@ func (t topic) recordPage() text.Page {
 	var fields []text.Row
 	for i := range t.Fields {
 		f := &t.Fields[i]
-		fields = append(fields, text.Row{Name: f.Name, Note: fieldNote(f), Text: f.Doc})
+		fields = append(fields, text.Row{Name: f.Name, Note: FieldNote(f), Text: f.Doc})
 	}
 	p.Tables = append(p.Tables, text.Table{Title: "fields", Rows: fields})
 	if len(t.Verbs) > 0 {
@@ -106,8 +122,8 @@ func (t topic) recordPage() text.Page {
 	return p
 }
 
-// fieldNote returns whether a field is required, or its default.
-func fieldNote(f *catalog.FieldDoc) string {
+// FieldNote returns whether a field is required, or its default.
+func FieldNote(f *catalog.FieldDoc) string {
 	switch {
 	case f.Required:
 		return "required"
@@ -143,30 +159,4 @@ func fieldPage(name string, f *catalog.FieldDoc) text.Page {
 	rows = slices.DeleteFunc(rows, func(r text.Row) bool { return r.Text == "" })
 	p.Tables = []text.Table{{Title: "values", Rows: rows}}
 	return p
-}
-
-// topics returns all topics, including the catalog's own types if --catalog is a catalog. Types have the verbs and the decision
-// record from the manifests of their plugins.
-func (p *program) topics() ([]topic, error) {
-	store, types, err := p.plugins()
-	if err != nil {
-		return nil, err
-	}
-	defer store.Close()
-	defer types.Close()
-	var own []catalog.RecordDoc
-	if types != nil {
-		for _, t := range types.Types {
-			if t.Definition != nil {
-				own = append(own, t.Definition.Describe())
-			}
-		}
-	}
-	all := topics(own...)
-	for i, t := range all {
-		if info, err := store.Info(t.Name); t.Kind == kindType && err == nil {
-			all[i].Verbs, all[i].Decision = verbNames(info.Manifest), info.Manifest.Decision
-		}
-	}
-	return all, nil
 }

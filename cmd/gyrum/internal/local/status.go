@@ -1,0 +1,65 @@
+package local
+
+import (
+	"os"
+	"path/filepath"
+	"time"
+
+	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/agent"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/pause"
+	"gyrum.ai/engine/status"
+	"gyrum.ai/engine/undo"
+)
+
+// Status adds to the last known drift what else the machine has stored about its applies, and the state of the catalog in dir.
+func (s State) Status(known *status.Status, dir string, now time.Time) (out text.Status, err error) {
+	out = text.Status{Status: known, Catalog: catalog.CheckoutOf(dir, known.Host)}
+	if out.Interrupted, err = s.interrupted(known); err == nil {
+		out.Paused, err = pause.Read(FS(), string(s), now)
+	}
+	if err == nil {
+		out.Unconfirmed, err = undo.ReadPending(string(s))
+	}
+	if err == nil {
+		out.Agent, _, err = agent.Read(FS(), string(s))
+	}
+	if running := s.Applying(); running != nil {
+		out.Applying, out.Interrupted = running.Error(), nil
+	} else {
+		out.UnfinishedPatch = engine.UnfinishedPatch(string(s))
+	}
+	return out, err
+}
+
+// interrupted lists the actions that an apply began and nobody finished. The journal is read only if its newest apply was cut off
+// before it recorded them, because the record of an apply can have many megabytes.
+func (s State) interrupted(known *status.Status) ([]drift.Interrupted, error) {
+	last, err := journal.LastApply(FS(), string(s))
+	if err != nil {
+		return nil, err
+	}
+	if known.Apply != nil && last == known.Apply.ID {
+		return known.Apply.Interrupted, nil
+	}
+	state, err := journal.Load(FS(), string(s))
+	return state.Interrupted, err
+}
+
+// Secrets returns the secrets of this machine. A catalog that cannot be used does not say which of them it refers to.
+func Secrets() *secret.Known {
+	known := &secret.Known{}
+	files, _ := filepath.Glob(adopt.SecretsDir + "/*")
+	for _, file := range files {
+		if raw, err := os.ReadFile(file); err == nil {
+			known.Add(secret.NewValue(raw))
+		}
+	}
+	return known
+}
