@@ -207,12 +207,7 @@ func (declared entryOf) inspect(r *Reader, ctx context.Context, res *drift.Resou
 		return lineReply{}, fault.New(fault.Invalid, "%s is encoded in UTF-16: convert it to UTF-8, or declare the whole file", p)
 	}
 	reply := lineReply{Overridden: r.sshdOverride(ctx, res)}
-	if examiner, is := entry.(format.Examiner); is {
-		reply.State, reply.Note, err = examiner.Examine(text)
-	} else {
-		reply.State, err = entry.Inspect(text.Bytes)
-	}
-	if err != nil {
+	if reply.State, reply.Note, err = entry.Examine(text); err != nil {
 		return lineReply{}, fault.New(fault.Invalid, "%s: %w", p, err)
 	}
 	if e, is := entry.(ini.Entry); is {

@@ -16,7 +16,7 @@ func converge(e ini.Entry, text string) (after, note string, err error) {
 		return "", "", err
 	}
 	raw := []byte(text)
-	s, err := e.Inspect(raw)
+	s, err := inspect(e, raw)
 	switch {
 	case err == nil && e.Absent && s.Managed > 0:
 		raw, err = e.Remove(raw)
@@ -94,7 +94,7 @@ func TestJSONNumbersKeepTheirType(t *testing.T) {
 		{"1.0", "1.0"}: 1, {"1.50", "1.5"}: 1, {"[0.15e1]", "[1.5]"}: 1, {"100.0", "1E+2"}: 1, {"0.0", "0e5"}: 1, {"-0.50", "-5e-1"}: 1,
 		{"1.0", "1"}: 0, {"-1.5", "1.5"}: 0, {"10.0", "1.0"}: 0, {"0.01", "0.1"}: 0, {"0.10000000000000000001", "0.1"}: 0, {"1.0", `"1e0"`}: 0,
 	} {
-		s, err := jsonfile.Entry{Path: []string{"k"}, Value: []byte(pair[0])}.Inspect([]byte(`{"k":` + pair[1] + `}`))
+		s, err := inspect(jsonfile.Entry{Path: []string{"k"}, Value: []byte(pair[0])}, []byte(`{"k":`+pair[1]+`}`))
 		if err != nil || s.Same != same {
 			t.Errorf("%v: %+v, %v", pair, s, err)
 		}

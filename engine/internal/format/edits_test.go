@@ -58,7 +58,7 @@ func TestEditsTogetherEqualEditsInTurn(t *testing.T) {
 			}
 			if alone[0] != nil && errs[i] == nil { // another edit ends the continued line that was in its way
 				same = false
-				if s, err := e.Entry.Inspect(got); err == nil && (s.Same == 1) == e.Remove {
+				if s, err := inspect(e.Entry, got); err == nil && (s.Same == 1) == e.Remove {
 					t.Fatalf("%q, %+v is not in %q", text, e, got)
 				}
 			}

@@ -13,7 +13,8 @@ import (
 
 // Entry is a managed part of a text. Edits keep all other bytes. Errors quote no keys or values of the text, which may be private.
 type Entry interface {
-	Inspect(text []byte) (lines.State, error)
+	// Examine returns the state of the entry. The note says why the program may read something else than the state suggests.
+	Examine(text *Text) (state lines.State, note string, err error)
 	Put(text []byte) ([]byte, error)
 	Remove(text []byte) ([]byte, error)
 }
@@ -43,11 +44,11 @@ func (l Lines) Misplaced(text []byte) bool {
 	return false
 }
 
-func (l Lines) Inspect(text []byte) (s lines.State, err error) {
+func (l Lines) Examine(text *Text) (s lines.State, note string, err error) {
 	if l.Damage != nil {
-		err = l.Damage(bytes.TrimPrefix(text, []byte(lines.BOM)))
+		err = l.Damage(bytes.TrimPrefix(text.Bytes, []byte(lines.BOM)))
 	}
-	return l.Part.Inspect(text), err
+	return l.Part.Inspect(text.Bytes), "", err
 }
 
 func (l Lines) Remove(text []byte) ([]byte, error) { return l.Part.Remove(text), nil }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"gyrum.ai/engine/host/lines"
 	"gyrum.ai/engine/internal/format"
 	"gyrum.ai/engine/internal/format/ini"
 	"gyrum.ai/engine/internal/format/jsonfile"
@@ -115,17 +116,17 @@ func converges(t *testing.T, e format.Entry, text []byte) []byte {
 	if err != nil {
 		return nil
 	}
-	if s, err := e.Inspect(put); err != nil || s.Managed == 0 || s.Same != s.Managed {
+	if s, err := inspect(e, put); err != nil || s.Managed == 0 || s.Same != s.Managed {
 		t.Fatalf("after Put: %q, %+v, %v", put, s, err)
 	}
 	if again, err := e.Put(put); err != nil || !bytes.Equal(again, put) {
 		t.Fatalf("a second Put changes %q to %q, %v", put, again, err)
 	}
 	removed, err := e.Remove(put)
-	if s, unread := e.Inspect(removed); err != nil || unread != nil || s.Managed > 0 {
+	if s, unread := inspect(e, removed); err != nil || unread != nil || s.Managed > 0 {
 		t.Fatalf("after Remove: %q, %+v, %v, %v", removed, s, err, unread)
 	}
-	if s, _ := e.Inspect(text); s.Managed > 0 {
+	if s, _ := inspect(e, text); s.Managed > 0 {
 		if others, _ := e.Remove(text); !bytes.Equal(others, removed) {
 			t.Fatalf("Put changed other bytes: %q, %q", others, removed)
 		}
@@ -166,7 +167,7 @@ func FuzzJSON(f *testing.F) {
 		}
 		e := jsonfile.Entry{Path: strings.Split(names, "."), Value: raw}
 		got := bytes.TrimPrefix(converges(t, e, text), []byte("\ufeff"))
-		if s, _ := e.Inspect(text); got == nil || s.Same > 0 {
+		if s, _ := inspect(e, text); got == nil || s.Same > 0 {
 			return
 		}
 		for _, name := range e.Path {
@@ -180,4 +181,9 @@ func FuzzJSON(f *testing.F) {
 			t.Errorf("encoding/json reads %q, want %q", got, raw)
 		}
 	})
+}
+
+func inspect(e format.Entry, text []byte) (lines.State, error) {
+	s, _, err := e.Examine(&format.Text{Bytes: text})
+	return s, err
 }

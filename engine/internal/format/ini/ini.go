@@ -57,12 +57,6 @@ func (e Entry) Examine(text *format.Text) (lines.State, string, error) {
 	return p.State, p.note, err
 }
 
-// Inspect is Examine without the note.
-func (e Entry) Inspect(text []byte) (lines.State, error) {
-	s, _, err := e.Examine(&format.Text{Bytes: text})
-	return s, err
-}
-
 // Put replaces the values, or adds the key after the last one of its section. A missing section is appended.
 func (e Entry) Put(text []byte) ([]byte, error) {
 	p, err := e.locate(&format.Text{Bytes: text})

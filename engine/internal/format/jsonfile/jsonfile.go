@@ -171,12 +171,6 @@ func (e Entry) Examine(text *format.Text) (lines.State, string, error) {
 	return lines.State{Managed: 1}, p.note, nil
 }
 
-// Inspect is Examine without the note.
-func (e Entry) Inspect(text []byte) (lines.State, error) {
-	s, _, err := e.Examine(&format.Text{Bytes: text})
-	return s, err
-}
-
 // Put replaces the value, or adds the member and any missing objects after the last member, spaced like it.
 func (e Entry) Put(text []byte) ([]byte, error) { return e.edit(text, e.put) }
 
