@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/compare"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/advice"
 )
 
 const formatMarkdown = "markdown"
@@ -38,9 +39,7 @@ Exit codes: 0 no differences, 2 differences, 1 a catalog is invalid.`,
 			}
 			return nil
 		},
-		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			return nil, cobra.ShellCompDirectiveFilterDirs
-		},
+		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return p.diffCatalog(append(args, p.flags.catalog)[:2], format.value)
 		},
@@ -85,13 +84,7 @@ func (p *program) diffCatalog(versions []string, format string) error {
 }
 
 // someHosts returns the names of hosts, or the first of many.
-func someHosts(names []string) string {
-	const most = 8
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return strings.Join(names[:most], ", ") + fmt.Sprintf(" and %d more", len(names)-most)
-}
+func someHosts(names []string) string { return advice.Some(names, 8) }
 
 // marks has the signs for the kinds of changes.
 var marks = map[string]string{compare.Added: "+", compare.Removed: "-", compare.Changed: "~"}

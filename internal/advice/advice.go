@@ -1,5 +1,5 @@
 // Package advice words the commands about a host that messages recommend, so that they work where the user is: on the host, or on
-// the controller of gyrum ssh.
+// the controller of gyrum ssh. It also shortens the lists in messages.
 package advice
 
 import (

@@ -2,14 +2,14 @@ package dpkg
 
 import (
 	"context"
-	"fmt"
-	"gyrum.ai/engine/internal/lazy"
 	"maps"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/lazy"
+	"gyrum.ai/internal/advice"
 )
 
 // target is a change that has something to do.
@@ -387,9 +387,4 @@ func sameVersion(a, b string) bool { c, err := Compare(a, b); return err == nil 
 func older(a, b string) bool       { c, err := Compare(a, b); return err == nil && c < 0 }
 
 // joinNames joins names for a message, at most ten of them.
-func joinNames(names []string) string {
-	if len(names) > 10 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:10], ", "), len(names)-10)
-	}
-	return strings.Join(names, ", ")
-}
+func joinNames(names []string) string { return advice.Some(names, 10) }

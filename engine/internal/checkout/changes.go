@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"gyrum.ai/internal/advice"
 )
 
 // report adds a change of a path to Local.
@@ -54,9 +56,4 @@ func (s *State) unplanned(before *State) []string {
 	})
 }
 
-func brief(changes []string) string {
-	if len(changes) > 3 {
-		return fmt.Sprintf("%s and %d more", brief(changes[:3]), len(changes)-3)
-	}
-	return strings.ToValidUTF8(strings.Join(changes, ", "), "?")
-}
+func brief(changes []string) string { return strings.ToValidUTF8(advice.Some(changes, 3), "?") }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"gyrum.ai/internal/advice"
 )
 
 // Public stands for every role.
@@ -176,13 +178,9 @@ func (g grantChange) statements(s Scope) (all []string) {
 
 // describe returns the change for a plan.
 func (g grantChange) describe(s Scope) string {
-	const most = 5
-	verb, on := "grant ", strings.Join(g.names[:min(len(g.names), most)], ", ")
+	verb, on := "grant ", advice.Some(g.names, 5)
 	if g.revoke {
 		verb = "revoke "
-	}
-	if len(g.names) > most {
-		on += fmt.Sprintf(" and %d more", len(g.names)-most)
 	}
 	if g.future {
 		on = "future " + s.Objects + " of " + on

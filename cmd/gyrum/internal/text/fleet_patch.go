@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/advice"
 )
 
 // hostLines has the hosts to which each line applies.
@@ -35,14 +36,7 @@ func (l hostLines) section(title string) string {
 	return b.String()
 }
 
-func someHosts(hosts []string) string {
-	const shown = 5
-	names := Clean(oneLine(strings.Join(hosts[:min(len(hosts), shown)], ", ")))
-	if len(hosts) > shown {
-		names += fmt.Sprintf(" and %d more", len(hosts)-shown)
-	}
-	return names
-}
+func someHosts(hosts []string) string { return Clean(oneLine(advice.Some(hosts, 5))) }
 
 // PatchPlans returns what a patch would do on some hosts, with equal lines grouped.
 func (s Style) PatchPlans(plans map[string]*view.PatchPlan) string {

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"time"
 	"unicode/utf8"
+
+	"gyrum.ai/internal/advice"
 )
 
 // Style has the abilities of the terminal or file that shows the text.
@@ -139,13 +141,7 @@ func wrap(text string, width int) []string {
 }
 
 // SomeNames joins the beginning of a list.
-func SomeNames(all []string) string {
-	const shown = 10
-	if len(all) <= shown {
-		return strings.Join(all, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(all[:shown], ", "), len(all)-shown)
-}
+func SomeNames(all []string) string { return advice.Some(all, 10) }
 
 // Pattern returns a function that returns the compiled expression. Most commands need none, so nothing is compiled at the start.
 func Pattern(expression string) func() *regexp.Regexp {
