@@ -14,6 +14,8 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/experimental"
+
+	"gyrum.ai/engine/internal/cachedir"
 )
 
 // CacheConfig sets where compiled modules and traces are stored.
@@ -103,7 +105,7 @@ func (k *cache) compile(ctx context.Context, raw []byte, entry string, c wazero.
 	if dir != "" && intact(dir) {
 		n, err := loadOutline(ctx, dir, outline, before, c)
 		if err == nil {
-			touch(dir)
+			cachedir.Touch(dir)
 			return n, nil
 		}
 		k.log(fmt.Sprintf("recompiling: the entry in %s is unusable: %v", dir, err))
@@ -168,7 +170,7 @@ func (k *cache) compileAnew(ctx context.Context, dir string, raw, outline []byte
 		err = seal(part)
 	}
 	if err == nil {
-		prune(filepath.Dir(dir), unused)
+		cachedir.Prune(filepath.Dir(dir), unused)
 		_ = os.RemoveAll(dir)
 		if err = os.Rename(part, dir); errors.Is(err, fs.ErrExist) {
 			err = nil // another process was faster

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"gyrum.ai/engine/host/own"
 )
@@ -75,23 +74,4 @@ func checksums(dir string) ([]byte, error) {
 		fmt.Fprintf(&out, "%08x %s\n", sum.Sum32(), strings.TrimPrefix(path, dir))
 	}
 	return out.Bytes(), nil
-}
-
-// touch updates the modification time of a file or folder to show that it is still in use. It does so at most once a
-// day.
-func touch(path string) {
-	if info, err := os.Lstat(path); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
-		now := time.Now()
-		_ = os.Chtimes(path, now, now)
-	}
-}
-
-// prune removes the entries of a cache folder that were not used for longer than age.
-func prune(dir string, age time.Duration) {
-	list, _ := os.ReadDir(dir)
-	for _, e := range list {
-		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > age {
-			_ = os.RemoveAll(filepath.Join(dir, e.Name()))
-		}
-	}
 }

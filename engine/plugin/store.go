@@ -22,7 +22,6 @@ type Store struct {
 	limits Limits
 	// own is set if the modules given to NewStore are part of the program.
 	own bool
-	log func(string)
 	// loading counts the background work of Warm.
 	loading sync.WaitGroup
 	// warmed is set by the first call of Warm.
@@ -62,7 +61,7 @@ func NewStore(modules fs.FS, c CacheConfig, log func(string), options ...StoreOp
 
 // NewStoreWithin is like NewStore, with other limits than the default ones.
 func NewStoreWithin(modules fs.FS, c CacheConfig, limits Limits, log func(string), options ...StoreOption) (*Store, error) {
-	s := &Store{types: map[string]*pair{}, limits: limits, log: log}
+	s := &Store{types: map[string]*pair{}, limits: limits}
 	for _, o := range options {
 		o(s)
 	}

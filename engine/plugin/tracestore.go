@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/host/own"
+	"gyrum.ai/engine/internal/cachedir"
 )
 
 // traceStore stores traces on disk, with one file for each request and one folder for each type. Like the rest of the
@@ -74,7 +75,7 @@ func (s *traceStore) load(box *sandbox, key traceKey) []*trace {
 		_ = os.Remove(path)
 		return nil
 	}
-	touch(path)
+	cachedir.Touch(path)
 	return traces
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host/own"
+	"gyrum.ai/engine/internal/cachedir"
 )
 
 // unused is how long the results of a host are kept after they were last used.
@@ -82,7 +83,7 @@ func (c *cached) Evaluate(hosts []Host) [][]Result {
 	}
 	if now := time.Now().Unix(); now-c.pruned.Load() > 3600 {
 		c.pruned.Store(now)
-		c.prune()
+		cachedir.Prune(c.dir, unused)
 	}
 	return out
 }
@@ -117,10 +118,7 @@ func (c *cached) load(host string) map[string]Result {
 	if err != nil || json.Unmarshal(raw, &known) != nil {
 		return nil
 	}
-	if info, err := os.Lstat(name); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
-		now := time.Now()
-		_ = os.Chtimes(name, now, now)
-	}
+	cachedir.Touch(name)
 	return known
 }
 
@@ -134,15 +132,5 @@ func (c *cached) store(h Host, identity string, results []Result) {
 	}
 	if raw, err := json.Marshal(known); err == nil && len(known) > 0 {
 		_ = own.WriteFile(c.file(h.Name), raw) // a cache that cannot be written only costs time
-	}
-}
-
-// prune removes the results of hosts that were not used for a long time.
-func (c *cached) prune() {
-	list, _ := os.ReadDir(c.dir)
-	for _, e := range list {
-		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > unused {
-			_ = os.Remove(filepath.Join(c.dir, e.Name()))
-		}
 	}
 }
