@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"gyrum.ai/cmd/gyrum/internal/explain"
 	"gyrum.ai/cmd/gyrum/internal/reference"
 	"gyrum.ai/engine/catalog"
@@ -59,6 +61,37 @@ func testProgram() *program {
 	return &program{in: os.Stdin, out: &output{f: os.Stdout}, err: &output{f: os.Stderr}, getenv: func(string) string { return "" }}
 }
 
+// commandSection returns the help of one command as Markdown.
+func commandSection(cmd *cobra.Command) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "## %s\n\n%s.\n", cmd.CommandPath(), strings.TrimSuffix(cmd.Short, "."))
+	if cmd.Runnable() && !cmd.HasSubCommands() {
+		fmt.Fprintf(&b, "\n```\n%s\n```\n", cmd.UseLine())
+	}
+	if cmd.Long != "" {
+		fmt.Fprintf(&b, "\n```text\n%s\n```\n", strings.TrimRight(cmd.Long, "\n"))
+	}
+	if cmd.Example != "" {
+		fmt.Fprintf(&b, "\nExamples:\n```\n%s\n```\n", reference.Unindent(cmd.Example))
+	}
+	flags := cmd.NonInheritedFlags()
+	if !cmd.HasParent() {
+		flags = cmd.PersistentFlags()
+	}
+	var rows []string
+	for _, f := range reference.Visible(flags) {
+		rows = append(rows, fmt.Sprintf("| `%s` | %s |", reference.FlagName(f), strings.ReplaceAll(reference.Usage(f), "|", `\|`)))
+	}
+	if len(rows) > 0 {
+		head := "flag"
+		if !cmd.HasParent() {
+			head = "flag of every command"
+		}
+		fmt.Fprintf(&b, "\n| %s | |\n|---|---|\n%s\n", head, strings.Join(rows, "\n"))
+	}
+	return b.String()
+}
+
 func commandsPage() string {
 	var b strings.Builder
 	b.WriteString(generated + "# Commands\n\n`--help` prints the same for each command. `gyrum man DIR` writes man " +
@@ -67,7 +100,7 @@ func commandsPage() string {
 	root.InitDefaultCompletionCmd()
 	for _, c := range reference.Commands(root) {
 		if c.Name() != "completion" && (c.Parent() == nil || c.Parent().Name() != "completion") {
-			b.WriteString("\n" + reference.Markdown(c, 2))
+			b.WriteString("\n" + commandSection(c))
 		}
 	}
 	return b.String()

@@ -26,7 +26,7 @@ func Man(cmd *cobra.Command, version string) string {
 	options(&b, "OPTIONS", cmd.NonInheritedFlags())
 	options(&b, "OPTIONS OF EVERY COMMAND", cmd.InheritedFlags())
 	if cmd.Example != "" {
-		fmt.Fprintf(&b, ".SH EXAMPLES\n.nf\n%s\n.fi\n", roff(unindent(cmd.Example)))
+		fmt.Fprintf(&b, ".SH EXAMPLES\n.nf\n%s\n.fi\n", roff(Unindent(cmd.Example)))
 	}
 	var also []string
 	if cmd.HasParent() {
@@ -42,11 +42,11 @@ func Man(cmd *cobra.Command, version string) string {
 }
 
 func options(b *strings.Builder, title string, flags *pflag.FlagSet) {
-	for i, f := range visible(flags) {
+	for i, f := range Visible(flags) {
 		if i == 0 {
 			fmt.Fprintf(b, ".SH %s\n", title)
 		}
-		fmt.Fprintf(b, ".TP\n.B %s\n%s\n", roff(flagName(f)), roff(usage(f)))
+		fmt.Fprintf(b, ".TP\n.B %s\n%s\n", roff(FlagName(f)), roff(Usage(f)))
 	}
 }
 
