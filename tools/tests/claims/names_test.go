@@ -2,6 +2,7 @@ package claims
 
 import (
 	"go/ast"
+	"go/parser"
 	"go/token"
 	"go/types"
 	"maps"
@@ -34,6 +35,8 @@ var typeNames = map[string]string{
 	"engine/drift/dispatch.go":   "apt_source ssh_key sysctl",
 	"engine/host/contents.go":    "file",
 	"engine/bootstrap/source.go": "file",
+	// A lock of an earlier release grants a query that was split off later.
+	"engine/plugin/lock/upgrade.go": "symlink",
 	// Accounts, packages and units find each other by id.
 	"engine/host/declared.go": "group membership package systemd_unit user",
 	// Undo and patch declare resources of built-in types.
@@ -89,6 +92,19 @@ func namesIn(file *ast.File, builtIn []string) (names []string) {
 				return false // of a capability or an effect
 			}
 			pairs([]ast.Expr{n.Key}, []ast.Expr{n.Value})
+		case *ast.CompositeLit:
+			fields := fieldsOf(n.Type, file)
+			for i := range min(len(fields), len(n.Elts)) {
+				note(n.Elts[i], aboutType.MatchString(fields[i]))
+			}
+			for _, element := range n.Elts { // the elements of a table leave out their type
+				if pair, is := element.(*ast.KeyValueExpr); is {
+					element = pair.Value
+				}
+				if row, is := element.(*ast.CompositeLit); is && row.Type == nil {
+					row.Type = elementType(n.Type)
+				}
+			}
 		case *ast.SelectorExpr:
 			if slices.Contains(liveConflicts, n.Sel.Name) {
 				names = append(names, n.Sel.Name)
@@ -98,6 +114,52 @@ func namesIn(file *ast.File, builtIn []string) (names []string) {
 	})
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// fieldsOf returns the field names of a struct type that is declared in place or in the same file.
+func fieldsOf(typ ast.Expr, file *ast.File) (names []string) {
+	if name, is := typ.(*ast.Ident); is {
+		for n := range ast.Preorder(file) {
+			if spec, is := n.(*ast.TypeSpec); is && spec.Name.Name == name.Name {
+				typ = spec.Type
+			}
+		}
+	}
+	if s, is := typ.(*ast.StructType); is {
+		for _, field := range s.Fields.List {
+			if field.Names == nil {
+				names = append(names, "") // it is embedded
+			}
+			for _, name := range field.Names {
+				names = append(names, name.Name)
+			}
+		}
+	}
+	return names
+}
+
+func elementType(typ ast.Expr) ast.Expr {
+	switch typ := typ.(type) {
+	case *ast.ArrayType:
+		return typ.Elt
+	case *ast.MapType:
+		return typ.Value
+	}
+	return nil
+}
+
+func TestTypeNamesAreFoundInTables(t *testing.T) {
+	parsed, err := parser.ParseFile(token.NewFileSet(), "", `package p
+		type row struct{ field, typ string }
+		var a = []struct{ typ, query string }{{"symlink", "file"}}
+		var b = map[int]row{1: {"file", "user"}}
+		var c = row{"file", "group"}`, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := namesIn(parsed, []string{"file", "group", "symlink", "user"}); !slices.Equal(got, []string{"group", "symlink", "user"}) {
+		t.Errorf("found %q", got)
+	}
 }
 
 func TestTheEngineLearnsNoTypeNames(t *testing.T) {
