@@ -2,16 +2,13 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 )
 
@@ -82,14 +79,9 @@ func (p *program) explainHost(name string) error {
 		p.print(d, func() { fmt.Fprint(p.out, p.style().Explain(d.page())) })
 	}
 	if errs > 0 {
-		return exit.With(drift.ExitError, catalogMistakes(p.flags.catalog, errs, name))
+		return p.mistakes(errs, name)
 	}
 	return nil
-}
-
-// catalogMistakes returns the error for a host whose manifests have mistakes.
-func catalogMistakes(cat string, mistakes int, host string) error {
-	return errors.New(findings.Concern(cat, mistakes, host))
 }
 
 func (d hostData) page() text.Page {
@@ -134,15 +126,9 @@ func (p *program) explainResource(id string) error {
 	if err != nil {
 		return err
 	}
-	c, err := p.openCatalog()
+	plan, err := p.planOf(name)
 	if err != nil {
 		return err
-	}
-	defer c.Close()
-	plan, found := c.Host(name)
-	errs := p.printFindings(found)
-	if plan == nil {
-		return exit.With(drift.ExitError, catalogMistakes(p.flags.catalog, errs, name))
 	}
 	i := slices.IndexFunc(plan.Resources, func(r drift.Resource) bool { return r.ID == id })
 	if i < 0 {

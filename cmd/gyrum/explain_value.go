@@ -7,11 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"
-	"gyrum.ai/engine/drift"
 )
 
 // layers has the text for each layer that sets a value.
@@ -38,7 +36,7 @@ func (p *program) explainValue(host, name string) error {
 		return fmt.Errorf("%w%s", err, didYouMean(role, c.RoleNames(), ""))
 	}
 	if errs := p.printFindings(found); errs > 0 {
-		return exit.With(drift.ExitError, catalogMistakes(p.flags.catalog, errs, host))
+		return p.mistakes(errs, host)
 	}
 	var names []string
 	for _, v := range all {

@@ -5,10 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/owntype"
-	"gyrum.ai/engine/drift"
 )
 
 func newPluginExportCmd(p *program) *cobra.Command {
@@ -37,7 +35,7 @@ Exit codes: 0 written or up to date, 1 --check found a file out of date.`,
 			}
 			switch {
 			case check && len(changed) > 0:
-				return exit.With(drift.ExitError, fmt.Errorf("%s out of date: run gyrum plugin export", plural(len(changed), "file")))
+				return fmt.Errorf("%s out of date: run gyrum plugin export", plural(len(changed), "file"))
 			case len(changed) == 0:
 				p.say("the exported files are up to date")
 			}

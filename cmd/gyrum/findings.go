@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"slices"
 
 	"gyrum.ai/engine/catalog"
@@ -38,4 +39,9 @@ func distinctFindings(all []catalog.Finding) []catalog.Finding {
 		}
 	}
 	return distinct
+}
+
+// mistakes returns the error for a host whose manifests have n errors.
+func (p *program) mistakes(n int, host string) error {
+	return errors.New(findings.Concern(p.flags.catalog, n, host))
 }

@@ -106,9 +106,9 @@ Exit codes: 0 the journal is complete, 1 it is damaged or does not contain the a
 			})
 			switch {
 			case len(v.Damage) > 0:
-				return exit.With(drift.ExitError, fmt.Errorf("the journal is damaged: %s", plural(len(v.Damage), "place")))
+				return fmt.Errorf("the journal is damaged: %s", plural(len(v.Damage), "place"))
 			case anchor != "" && !v.Anchored:
-				return exit.With(drift.ExitError, fmt.Errorf("the anchor %s is not in the chain: records were removed or replaced", anchor))
+				return fmt.Errorf("the anchor %s is not in the chain: records were removed or replaced", anchor)
 			}
 			return nil
 		},

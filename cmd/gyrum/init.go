@@ -42,10 +42,8 @@ generate them again.`,
 		Example: `  gyrum init catalog
   gyrum init catalog --host web-1
   gyrum init --update`,
-		Args: optionalArg("directory"),
-		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			return nil, cobra.ShellCompDirectiveFilterDirs
-		},
+		Args:              optionalArg("directory"),
+		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := "."
 			switch named := cmd.Flags().Changed("catalog"); {

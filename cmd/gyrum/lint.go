@@ -7,13 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/publish"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
-	"gyrum.ai/engine/drift"
 )
 
 func newLintCmd(p *program) *cobra.Command {
@@ -84,7 +82,7 @@ func (p *program) lint(fix bool, o lint.Options, format string) error {
 		return err
 	}
 	if n := len(found); n > 0 {
-		return exit.With(drift.ExitError, fmt.Errorf("%s in the catalog %s", plural(n, "finding"), p.flags.catalog))
+		return fmt.Errorf("%s in the catalog %s", plural(n, "finding"), p.flags.catalog)
 	}
 	return nil
 }

@@ -7,9 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
 )
 
 func newRenderCmd(p *program) *cobra.Command {
@@ -32,7 +30,8 @@ Exit codes: 0 printed, 1 the manifests of the host have errors.`,
 		},
 		ValidArgsFunction: p.completeHostAndRole,
 		RunE: func(_ *cobra.Command, args []string) error {
-			plan, err := p.planOf(args[0])
+			host, _ := catalog.ResolveHost(p.flags.catalog, args[0])
+			plan, err := p.planOf(host)
 			if err != nil {
 				return err
 			}
@@ -74,10 +73,9 @@ func (p *program) planOf(host string) (*catalog.HostPlan, error) {
 		return nil, err
 	}
 	defer c.Close()
-	host, _ = catalog.ResolveHost(c.Root(), host)
 	plan, found := c.Host(host)
 	if errs := p.printFindings(found); plan == nil {
-		return nil, exit.With(drift.ExitError, catalogMistakes(p.flags.catalog, errs, host))
+		return nil, p.mistakes(errs, host)
 	}
 	return plan, nil
 }

@@ -76,8 +76,5 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 	if s.Outdated() && known.Failure == nil {
 		return exit.With(drift.ExitDrift, nil)
 	}
-	if code := known.ExitCode(); code != drift.ExitOK {
-		return exit.With(code, nil)
-	}
-	return nil
+	return exit.For(known)
 }

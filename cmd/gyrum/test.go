@@ -9,11 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/tapes"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog/catalogtest"
-	"gyrum.ai/engine/drift"
 )
 
 func newTestCmd(p *program) *cobra.Command {
@@ -102,7 +100,7 @@ func (p *program) test(ctx context.Context, names []string, update bool) error {
 	bar.Close()
 	p.print(all, func() { p.printVerdicts(all, failed) })
 	if failed > 0 {
-		return exit.With(drift.ExitError, fmt.Errorf("%d of %s failed", failed, plural(len(all), "case")))
+		return fmt.Errorf("%d of %s failed", failed, plural(len(all), "case"))
 	}
 	return nil
 }

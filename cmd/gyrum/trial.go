@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,11 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/plugintest"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/owntype"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/conformance"
 	"gyrum.ai/plugins"
@@ -69,10 +68,7 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 			defer bar.Close()
 			for _, typ := range types {
 				bar.Say("testing " + typ)
-				from, options, dir := from, options, cases
-				if dir == "" {
-					dir = filepath.Join("plugins", typ, "testdata", "cases")
-				}
+				from, options, dir := from, options, cmp.Or(cases, filepath.Join("plugins", typ, "testdata", "cases"))
 				own := modules == "" && strings.HasPrefix(typ, catalog.OwnPrefix)
 				if own && cases == "" {
 					dir = filepath.Join(p.flags.catalog, dir)
@@ -97,7 +93,7 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 			bar.Close()
 			p.print(all, func() { p.printTestResults(all) })
 			if slices.ContainsFunc(all, func(r plugintest.Result) bool { return !r.Passed() }) {
-				return exit.With(drift.ExitError, fmt.Errorf("not every plugin passes"))
+				return errors.New("not every plugin passes")
 			}
 			return nil
 		},

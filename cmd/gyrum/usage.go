@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -116,10 +117,6 @@ func flagError(cmd *cobra.Command, err error) error {
 	case errors.As(err, &novalue):
 		return usage("--%s needs a value", novalue.GetFlag().Name)
 	case errors.As(err, &invalid):
-		value := invalid.GetValue()
-		if value == "" {
-			value = `""`
-		}
 		instead := invalid.Unwrap().Error()
 		switch invalid.GetFlag().Value.Type() {
 		case "int":
@@ -127,7 +124,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		case "bool":
 			instead = "write true or false, or the flag alone"
 		}
-		return usage("--%s %s: %s", invalid.GetFlag().Name, value, instead)
+		return usage("--%s %s: %s", invalid.GetFlag().Name, cmp.Or(invalid.GetValue(), `""`), instead)
 	}
 	return exit.With(drift.ExitUsage, err)
 }

@@ -6,9 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/engine/catalog/findings"
-	"gyrum.ai/engine/drift"
 )
 
 func newValidateCmd(p *program) *cobra.Command {
@@ -38,7 +36,7 @@ Exit codes: 0 valid, 1 errors found.`,
 				return err
 			}
 			if n := countErrors(found); n > 0 {
-				return exit.With(drift.ExitError, fmt.Errorf("%s in the catalog %s", plural(n, "error"), p.flags.catalog))
+				return fmt.Errorf("%s in the catalog %s", plural(n, "error"), p.flags.catalog)
 			}
 			if format.value == formatText && !p.flags.quiet {
 				fmt.Fprintf(p.out, "valid: %s, %s\n", plural(len(c.HostNames()), "host"), plural(len(c.RoleNames()), "role"))

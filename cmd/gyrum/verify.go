@@ -8,9 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/typeset"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
 )
 
@@ -60,7 +58,7 @@ func (p *program) verify(types []string) error {
 		}
 	})
 	if bad > 0 {
-		return exit.With(drift.ExitError, errors.New(plural(bad, "type")+" cannot be used"))
+		return errors.New(plural(bad, "type") + " cannot be used")
 	}
 	return nil
 }

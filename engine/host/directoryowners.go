@@ -13,7 +13,7 @@ import (
 
 var treeOwnerCapabilities = []Capability{
 	{
-		Name: "tree_owners", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "owner", "group", "file_mode"}, Handler: ask((*Reader).treeOwners),
+		Name: "tree_owners", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "owner", "group", "file_mode"}, Handler: ask(byID((*Reader).treeOwners)),
 		Doc: "counts the entries below the resource's directory that lack its owner, group or file_mode",
 	},
 	{
@@ -35,11 +35,7 @@ type misownedReply struct {
 	Modes int `json:"modes,omitempty"`
 }
 
-func (r *Reader) treeOwners(ctx context.Context, q idRequest) (misownedReply, error) {
-	res, err := r.resource(q.ID)
-	if err != nil {
-		return misownedReply{}, err
-	}
+func (r *Reader) treeOwners(ctx context.Context, res *drift.Resource) (misownedReply, error) {
 	m, err := r.tree.Misowned(ctx, pathOf(res), r.ownership(res))
 	return misownedReply{m.Count, m.Unsafe, m.Mounts, m.Modes}, err
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/filediff"
+	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/drift"
@@ -43,13 +43,22 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		return nil, err
 	}
 	// open opens the host for a moment, beside the agent. Its catalog may be newer than the one that the agent has read.
-	open := func(do func(*engine.Engine) error) error {
+	open := func(catalog string, do func(*engine.Engine) error) error {
+		c := c
+		c.Catalog = catalog
 		e, err := engine.Open(c)
 		if err != nil {
 			return err
 		}
 		defer e.Close()
 		return do(e)
+	}
+	check := func(ctx context.Context, catalog string, s plan.Selection) (report *drift.Report, err error) {
+		err = open(catalog, func(e *engine.Engine) error {
+			report, err = e.Check(ctx, engine.CheckOptions{Selection: s})
+			return err
+		})
+		return report, err
 	}
 	var system unix.Utsname
 	_ = unix.Uname(&system) // the kernel is then unknown
@@ -64,13 +73,7 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 			}
 			return pipe.New(conn, events), nil
 		},
-		Plan: func(ctx context.Context, s plan.Selection) (report *drift.Report, err error) {
-			err = open(func(e *engine.Engine) error {
-				report, err = e.Check(ctx, engine.CheckOptions{Selection: s})
-				return err
-			})
-			return report, err
-		},
+		Plan: func(ctx context.Context, s plan.Selection) (*drift.Report, error) { return check(ctx, c.Catalog, s) },
 		Apply: func(ctx context.Context, planHash string, s plan.Selection, approval string, by []string) error {
 			return agent.StartApply(ctx, c.StateDir, planHash, s, map[string]string{agent.ApprovalVariable: approval, agent.PeopleVariable: strings.Join(by, " ")})
 		},
@@ -78,16 +81,7 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		Undo: func(ctx context.Context, run, approval string, by []string) error {
 			return agent.StartUndo(ctx, c.StateDir, c.Catalog, run, approval, by)
 		},
-		PlanCatalog: func(ctx context.Context, dir string) (*drift.Report, error) {
-			approved := c
-			approved.Catalog = dir
-			e, err := engine.Open(approved)
-			if err != nil {
-				return nil, err
-			}
-			defer e.Close()
-			return e.Check(ctx, engine.CheckOptions{})
-		},
+		PlanCatalog: func(ctx context.Context, dir string) (*drift.Report, error) { return check(ctx, dir, plan.Selection{}) },
 		ApplyCatalog: func(ctx context.Context, dir, planHash, approval string, by []string) error {
 			return agent.StartApply(ctx, c.StateDir, planHash, plan.Selection{},
 				map[string]string{"GYRUM_CATALOG": dir, agent.ApprovalVariable: approval, agent.PeopleVariable: strings.Join(by, " ")})
@@ -95,24 +89,22 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		Patcher:        newPatcher(c),
 		Updates:        new(updates.Reader).Read,
 		InstallSigners: agent.InstallSigners,
-		Applying: func() bool {
-			return errors.Is(journal.KernelLock{}.Peek(filepath.Join(c.StateDir, journal.LockName)), journal.ErrLocked)
-		},
+		Applying:       func() bool { return local.State(c.StateDir).Applying() != nil },
 		Snapshot: func(ctx context.Context) (s verdict.Snapshot) {
-			if err := open(func(e *engine.Engine) error { s = e.Snapshot(ctx); return nil }); err != nil {
+			if err := open(c.Catalog, func(e *engine.Engine) error { s = e.Snapshot(ctx); return nil }); err != nil {
 				s.Findings = []verdict.Finding{{Kind: verdict.Unanswered, Text: "without its catalog, the host's health is unknown: " + err.Error()}}
 			}
 			return s
 		},
 		UnitLog: func(ctx context.Context, unit string) (lines []string) {
-			_ = open(func(e *engine.Engine) error { // without the catalog, its secrets cannot be hidden
+			_ = open(c.Catalog, func(e *engine.Engine) error { // without the catalog, its secrets cannot be hidden
 				lines = e.UnitLog(ctx, unit)
 				return nil
 			})
 			return lines
 		},
 		Self: func() (site approval.Site, err error) {
-			err = open(func(e *engine.Engine) error {
+			err = open(c.Catalog, func(e *engine.Engine) error {
 				declared := e.HostPlan()
 				site.Host, site.People = filter.Host{Name: declared.Host, Labels: declared.Labels()}, declared.People()
 				for _, r := range declared.Roles {
@@ -126,14 +118,11 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 			return site, err
 		},
 		Digest: func(folder string) (digest string, err error) {
-			released := c
-			released.Catalog = folder
-			e, err := engine.Open(released)
-			if err != nil {
-				return "", err
-			}
-			defer e.Close()
-			return e.Catalog().Digest, nil
+			err = open(folder, func(e *engine.Engine) error {
+				digest = e.Catalog().Digest
+				return nil
+			})
+			return digest, err
 		},
 		Diff: func(ctx context.Context, e *engine.Engine, it drift.Item) string {
 			lines, _ := filediff.Lines(ctx, e, it, false)

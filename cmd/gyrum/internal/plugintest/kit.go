@@ -17,7 +17,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"gyrum.ai/engine/catalog/suggest"
+	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
@@ -105,11 +105,7 @@ func unknownCapability(cases []corpus.Case) error {
 	for _, c := range cases {
 		for _, key := range slices.Sorted(maps.Keys(c.Replies)) {
 			if name, _, _ := strings.Cut(key, "?"); !slices.Contains(known, name) {
-				hint := ""
-				if near := suggest.Nearest(name, known); near != "" {
-					hint = "; did you mean " + near + "?"
-				}
-				return fmt.Errorf("%s:%d: %s: there is no capability %s%s", c.File, c.Line, c.Name, name, hint)
+				return fmt.Errorf("%s:%d: %s: there is no capability %s%s", c.File, c.Line, c.Name, name, text.DidYouMean(name, known, ""))
 			}
 		}
 	}

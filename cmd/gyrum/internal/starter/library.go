@@ -70,15 +70,6 @@ func roleVersion(manifest []byte) int {
 
 func (r Role) manifest() string { return rolesDir + "/" + r.Name + ".yaml" }
 
-// digests returns the digests of the role's files, by path.
-func (r Role) digests() map[string]string {
-	all := map[string]string{}
-	for _, f := range r.files {
-		all[f.Path] = digest(f.Data)
-	}
-	return all
-}
-
 // digestsOf returns the recorded digests of a role's files. They are empty unless the role was copied from the library.
 func (r record) digestsOf(role string) map[string]string {
 	own := maps.Clone(r.Files)
@@ -88,7 +79,7 @@ func (r record) digestsOf(role string) map[string]string {
 
 // remember records that the catalog's copy of a role is based on this version.
 func (r *record) remember(root *os.Root, role Role) error {
-	files := role.digests()
+	files := digests(role.files)
 	for name, sum := range r.Files {
 		if roleOf(name) != role.Name {
 			files[name] = sum

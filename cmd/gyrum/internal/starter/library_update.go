@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"gyrum.ai/cmd/gyrum/internal/filediff"
+	"gyrum.ai/engine/drift/canonical"
 )
 
 // The states of a catalog's copy of a library role.
@@ -77,7 +78,7 @@ func UpdateRoles(root *os.Root, roles []Role, o UpdateOptions) ([]Copy, error) {
 			}
 			c.Updated = true
 		}
-		if c.State != Diverged && c.State != Newer && !o.DryRun && !maps.Equal(base, role.digests()) {
+		if c.State != Diverged && c.State != Newer && !o.DryRun && !maps.Equal(base, digests(role.files)) {
 			if err := rec.remember(root, role); err != nil {
 				return copies, err
 			}
@@ -89,7 +90,7 @@ func UpdateRoles(root *os.Root, roles []Role, o UpdateOptions) ([]Copy, error) {
 
 // compareCopy compares each file with the library's, and with base, the digests that were recorded when it was copied.
 func compareCopy(root *os.Root, role Role, base map[string]string) (Copy, error) {
-	c, latest, newer := Copy{Role: role.Name}, role.digests(), false
+	c, latest, newer := Copy{Role: role.Name}, digests(role.files), false
 	names := maps.Clone(base)
 	maps.Copy(names, latest)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
@@ -98,7 +99,7 @@ func compareCopy(root *os.Root, role Role, base map[string]string) (Copy, error)
 		if err == nil {
 			// git may check files out with CRLF.
 			have = bytes.ReplaceAll(have, []byte("\r\n"), []byte("\n"))
-			sum = digest(have)
+			sum = canonical.Digest(have)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return c, err
 		}

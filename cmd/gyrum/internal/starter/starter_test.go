@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gyrum.ai/engine/drift/canonical"
 )
 
 // older makes a catalog as another version of gyrum would have left it: one definition with other yamlWords, and one that
@@ -31,7 +33,7 @@ func older(t *testing.T) (dir string) {
 		t.Fatal(err)
 	}
 	for _, f := range []string{"types.cue", "gone.cue"} {
-		r.Files[definitionsDir+"/"+f] = digest([]byte("package gyrum\n"))
+		r.Files[definitionsDir+"/"+f] = canonical.Digest([]byte("package gyrum\n"))
 	}
 	save(t, dir, r)
 	return dir
@@ -99,11 +101,11 @@ func TestUpdateReachesNothingOutsideTheCatalog(t *testing.T) {
 	dir := older(t)
 	outside := filepath.Join(filepath.Dir(dir), "outside")
 	put(t, filepath.Dir(dir), "outside", "package gyrum\n")
-	save(t, dir, record{Files: map[string]string{"../outside": digest([]byte("package gyrum\n"))}})
+	save(t, dir, record{Files: map[string]string{"../outside": canonical.Digest([]byte("package gyrum\n"))}})
 	if _, err := Update(dir, "1.0"); err == nil {
 		t.Error("a record that names a file outside was taken")
 	}
-	save(t, dir, record{Files: map[string]string{"link": digest([]byte("package gyrum\n"))}})
+	save(t, dir, record{Files: map[string]string{"link": canonical.Digest([]byte("package gyrum\n"))}})
 	if err := os.Symlink(outside, filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)
 	}

@@ -1,8 +1,6 @@
 package starter
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +12,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 )
 
 // recordFile lists the files in a catalog that come from gyrum, with their digests.
@@ -42,21 +41,21 @@ type record struct {
 }
 
 func newRecord(version string, files []File) (File, error) {
-	r := record{Gyrum: version, Files: map[string]string{}}
+	return record{Gyrum: version, Files: digests(files)}.file(recordFile)
+}
+
+// digests returns the digests of files, by path.
+func digests(files []File) map[string]string {
+	all := map[string]string{}
 	for _, f := range files {
-		r.Files[f.Path] = digest(f.Data)
+		all[f.Path] = canonical.Digest(f.Data)
 	}
-	return r.file(recordFile)
+	return all
 }
 
 func (r record) file(name string) (File, error) {
 	raw, err := json.MarshalIndent(r, "", "  ")
 	return File{Path: name, Data: append(raw, '\n')}, err
-}
-
-func digest(raw []byte) string {
-	sum := sha256.Sum256(raw)
-	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
 // generatedWithTypes are the definitions that differ in a catalog with types of its own. tools/schemagen generates them there.
@@ -98,9 +97,9 @@ func Update(dir, version string) (*Result, error) {
 			result.Written = append(result.Written, p)
 		case errors.Is(err, fs.ErrNotExist):
 		case err == nil && wanted && string(have) == string(data):
-		case err == nil && wanted && len(own) > 0 && digest(have) != old.Files[p] && slices.Contains(generatedWithTypes, p):
+		case err == nil && wanted && len(own) > 0 && canonical.Digest(have) != old.Files[p] && slices.Contains(generatedWithTypes, p):
 			result.Generated = append(result.Generated, p)
-		case err != nil || digest(have) != old.Files[p]:
+		case err != nil || canonical.Digest(have) != old.Files[p]:
 			edited = append(edited, p)
 		case wanted:
 			result.Written = append(result.Written, p)

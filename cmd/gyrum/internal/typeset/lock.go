@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/engine/catalog/owntype"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
@@ -87,7 +86,7 @@ func refuseWrongTypes(types *owntype.Catalog) error {
 		}
 	}
 	if len(wrong) > 0 {
-		return exit.With(drift.ExitError, errors.New(strings.Join(wrong, "\n")))
+		return errors.New(strings.Join(wrong, "\n"))
 	}
 	return nil
 }

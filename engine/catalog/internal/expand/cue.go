@@ -26,7 +26,6 @@ var (
 
 // writer writes a role in CUE.
 type writer struct {
-	role     *Role
 	imports  map[string]bool
 	comments map[int][]string // those that are not written yet, by the line that they precede or end
 	loops    int
@@ -35,7 +34,7 @@ type writer struct {
 
 // CUE returns the role in CUE, unformatted. source is the role's file, for its comments.
 func (ro *Role) CUE(source []byte) string {
-	w := &writer{role: ro, imports: map[string]bool{}, comments: map[int][]string{}}
+	w := &writer{imports: map[string]bool{}, comments: map[int][]string{}}
 	var doc yaml.Node
 	if yaml.Unmarshal(source, &doc) == nil {
 		w.collect(&doc)
