@@ -1,4 +1,5 @@
 // Package sysfiles classifies the files that no manifest should declare. Adoption, comparisons and dry runs share these lists.
+// It also decodes the paths in mount tables.
 package sysfiles
 
 import (

@@ -19,6 +19,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"gyrum.ai/internal/sysfiles"
 )
 
 // Copy is a mounted copy.
@@ -96,7 +98,7 @@ func (c *Copy) openMounts() ([]mount, error) {
 			continue
 		}
 		id, _ := strconv.ParseUint(fields[0], 10, 64)
-		mounts = append(mounts, mount{id: id, at: unescape(fields[4]), kind: kind[0]})
+		mounts = append(mounts, mount{id: id, at: sysfiles.Unescape(fields[4]), kind: kind[0]})
 	}
 	kernel := []string{"/proc", "/sys", "/dev"}
 	for _, m := range mounts {
@@ -123,11 +125,6 @@ func (c *Copy) openMounts() ([]mount, error) {
 		}
 	}
 	return visible, nil
-}
-
-// unescape decodes the octal escapes of mountinfo.
-func unescape(s string) string {
-	return strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(s)
 }
 
 // ofKernel reports whether the file system shows the kernel's state or devices. Those are mounted anew.

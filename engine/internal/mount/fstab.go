@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"gyrum.ai/internal/sysfiles"
 )
 
 // Fstab is the file that lists the mounts of a boot.
@@ -20,21 +22,6 @@ type Entry struct {
 	// comment is what follows the fields, and line the index of the line.
 	comment string
 	line    int
-}
-
-// unescape decodes the octal escapes of fstab and mountinfo.
-func unescape(s string) string {
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		c := s[i]
-		if c == '\\' && i+3 < len(s) {
-			if n, err := strconv.ParseUint(s[i+1:i+4], 8, 8); err == nil {
-				c, i = byte(n), i+3
-			}
-		}
-		b.WriteByte(c)
-	}
-	return b.String()
 }
 
 func escape(s string) string {
@@ -61,7 +48,7 @@ func Entries(text string) (all []Entry) {
 			f, e.comment = f[:at], " "+strings.Join(f[at:], " ")
 		}
 		f = append(f, "", "", "", "")
-		e.Device, e.Path, e.Type, e.Options = unescape(f[0]), path.Clean(unescape(f[1])), cmp.Or(unescape(f[2]), "auto"), cmp.Or(unescape(f[3]), "defaults")
+		e.Device, e.Path, e.Type, e.Options = sysfiles.Unescape(f[0]), path.Clean(sysfiles.Unescape(f[1])), cmp.Or(sysfiles.Unescape(f[2]), "auto"), cmp.Or(sysfiles.Unescape(f[3]), "defaults")
 		e.Dump, _ = strconv.Atoi(f[4]) // a missing number is 0
 		e.Pass, _ = strconv.Atoi(f[5])
 		all = append(all, e)

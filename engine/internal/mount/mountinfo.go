@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/sysfiles"
 )
 
 // mounted is a line of mountinfo, see proc_pid_mountinfo(5).
@@ -31,8 +32,8 @@ func parseTable(text string) (table, error) {
 			return nil, fault.New(fault.Invalid, "the kernel's mount table has a line of an unknown form")
 		}
 		t = append(t, mounted{
-			id: f[0], parent: f[1], number: f[2], root: unescape(f[3]), path: unescape(f[4]), flags: f[5], tags: f[6:end],
-			fstype: unescape(f[end+1]), source: unescape(f[end+2]), super: unescape(strings.Join(f[end+3:], " ")),
+			id: f[0], parent: f[1], number: f[2], root: sysfiles.Unescape(f[3]), path: sysfiles.Unescape(f[4]), flags: f[5], tags: f[6:end],
+			fstype: sysfiles.Unescape(f[end+1]), source: sysfiles.Unescape(f[end+2]), super: sysfiles.Unescape(strings.Join(f[end+3:], " ")),
 		})
 	}
 	return t, nil
