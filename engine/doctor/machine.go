@@ -25,6 +25,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/sysfiles"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -100,12 +101,11 @@ func endOf(path string) (time.Time, error) {
 
 // mounted returns where the disks of this machine are mounted, the root first. Those of other machines are left out, because one that
 // does not answer would stop the examination.
-func mounted() []string {
+func mounted(table string) []string {
 	dirs := []string{"/"}
-	table, _ := os.ReadFile("/proc/self/mounts")
-	for line := range strings.Lines(string(table)) {
+	for line := range strings.Lines(table) {
 		if f := strings.Fields(line); len(f) > 3 && (strings.HasPrefix(f[0], "/dev/") || f[2] == "zfs") && !readOnly(f[3]) {
-			dirs = append(dirs, strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`).Replace(f[1]))
+			dirs = append(dirs, sysfiles.Unescape(f[1]))
 		}
 	}
 	return dirs
@@ -118,7 +118,8 @@ func readOnly(options string) bool { return slices.Contains(strings.Split(option
 func disks(_ context.Context, m Machine) []Finding {
 	var found []Finding
 	seen := map[unix.Fsid]bool{}
-	for _, dir := range append(mounted(), "/tmp", m.StateDir) {
+	table, _ := os.ReadFile("/proc/self/mounts")
+	for _, dir := range append(mounted(string(table)), "/tmp", m.StateDir) {
 		var s unix.Statfs_t
 		if unix.Statfs(dir, &s) != nil || seen[s.Fsid] || s.Blocks == 0 {
 			continue

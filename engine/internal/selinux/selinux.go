@@ -19,6 +19,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/internal/sysfiles"
 )
 
 // Policy implements host.Labels for this machine. The zero value is ready, and safe for concurrent use.
@@ -133,7 +134,7 @@ func storesLabels(mounts, path string) bool {
 		if len(fields) < 4 {
 			continue
 		}
-		point := strings.TrimSuffix(strings.ReplaceAll(fields[1], `\040`, " "), "/") + "/"
+		point := strings.TrimSuffix(sysfiles.Unescape(fields[1]), "/") + "/"
 		if len(point) >= longest && strings.HasPrefix(path+"/", point) {
 			longest, stores = len(point), slices.Contains(strings.Split(fields[3], ","), "seclabel")
 		}
