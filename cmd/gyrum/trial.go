@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,15 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"testing/fstest"
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/plugintest"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/owntype"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/conformance"
 	"gyrum.ai/plugins"
@@ -70,10 +68,7 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 			defer bar.Close()
 			for _, typ := range types {
 				bar.Say("testing " + typ)
-				from, options, dir := from, options, cases
-				if dir == "" {
-					dir = filepath.Join("plugins", typ, "testdata", "cases")
-				}
+				from, options, dir := from, options, cmp.Or(cases, filepath.Join("plugins", typ, "testdata", "cases"))
 				own := modules == "" && strings.HasPrefix(typ, catalog.OwnPrefix)
 				if own && cases == "" {
 					dir = filepath.Join(p.flags.catalog, dir)
@@ -83,7 +78,7 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 					return usage("there is no directory %s with golden cases of %s; name one with --cases%s", dir, typ, didYouMean(typ, known, ""))
 				}
 				if own {
-					built, err := ownModules(filepath.Join(p.flags.catalog, owntype.Folder, typ), typ)
+					built, err := plugintest.OwnModules(filepath.Join(p.flags.catalog, owntype.Folder, typ), typ)
 					if err != nil {
 						return err
 					}
@@ -98,7 +93,7 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 			bar.Close()
 			p.print(all, func() { p.printTestResults(all) })
 			if slices.ContainsFunc(all, func(r plugintest.Result) bool { return !r.Passed() }) {
-				return exit.With(drift.ExitError, fmt.Errorf("not every plugin passes"))
+				return errors.New("not every plugin passes")
 			}
 			return nil
 		},
@@ -108,22 +103,6 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 	_ = cmd.MarkFlagDirname("modules")
 	_ = cmd.MarkFlagDirname("cases")
 	return cmd
-}
-
-// ownModules returns the modules of one of the catalog's own types, with the names that a store expects.
-func ownModules(folder, typ string) (fs.FS, error) {
-	files := fstest.MapFS{}
-	for from, to := range map[string]string{"plugin.json": ".json", "observe.wasm": ".observe.wasm", "apply.wasm": ".apply.wasm"} {
-		raw, err := os.ReadFile(filepath.Join(folder, from))
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%w; build the type first: %s", err, filepath.Join(folder, "build"))
-		}
-		if err != nil {
-			return nil, err
-		}
-		files[typ+to] = &fstest.MapFile{Data: raw}
-	}
-	return files, nil
 }
 
 // printTestResults prints a line for each rule, followed by its errors.
