@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -9,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/engine/catalog/suggest"
+	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/drift"
 )
 
@@ -90,13 +91,7 @@ func orOneOf(name string, candidates []string) string {
 	return "; there are " + strings.Join(candidates, ", ")
 }
 
-// didYouMean returns a hint with the most similar candidate, or "" if there is none. prefix is printed before the candidate.
-func didYouMean(name string, candidates []string, prefix string) string {
-	if n := suggest.Nearest(name, candidates); n != "" {
-		return "; did you mean " + prefix + n + "?"
-	}
-	return ""
-}
+var didYouMean = text.DidYouMean
 
 // flagError returns a message in plain words for an error that pflag found in a flag.
 func flagError(cmd *cobra.Command, err error) error {
@@ -122,10 +117,6 @@ func flagError(cmd *cobra.Command, err error) error {
 	case errors.As(err, &novalue):
 		return usage("--%s needs a value", novalue.GetFlag().Name)
 	case errors.As(err, &invalid):
-		value := invalid.GetValue()
-		if value == "" {
-			value = `""`
-		}
 		instead := invalid.Unwrap().Error()
 		switch invalid.GetFlag().Value.Type() {
 		case "int":
@@ -133,7 +124,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		case "bool":
 			instead = "write true or false, or the flag alone"
 		}
-		return usage("--%s %s: %s", invalid.GetFlag().Name, value, instead)
+		return usage("--%s %s: %s", invalid.GetFlag().Name, cmp.Or(invalid.GetValue(), `""`), instead)
 	}
 	return exit.With(drift.ExitUsage, err)
 }

@@ -10,16 +10,18 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"testing/fstest"
 	"time"
 
-	"gyrum.ai/engine/catalog/suggest"
+	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/conformance"
-
 	"gyrum.ai/plugins/corpus"
 	"gyrum.ai/plugins/guest"
 )
@@ -103,11 +105,7 @@ func unknownCapability(cases []corpus.Case) error {
 	for _, c := range cases {
 		for _, key := range slices.Sorted(maps.Keys(c.Replies)) {
 			if name, _, _ := strings.Cut(key, "?"); !slices.Contains(known, name) {
-				hint := ""
-				if near := suggest.Nearest(name, known); near != "" {
-					hint = "; did you mean " + near + "?"
-				}
-				return fmt.Errorf("%s:%d: %s: there is no capability %s%s", c.File, c.Line, c.Name, name, hint)
+				return fmt.Errorf("%s:%d: %s: there is no capability %s%s", c.File, c.Line, c.Name, name, text.DidYouMean(name, known, ""))
 			}
 		}
 	}
@@ -262,4 +260,20 @@ func (p *player) apply(raw []byte) (map[string]any, error) {
 		p.noteFatal(drift.Reason{Code: plugin.CodeFailed, Text: broken.Error()})
 	}
 	return map[string]any{"output": output}, err
+}
+
+// OwnModules returns the modules of one of the catalog's own types, with the names that a store expects.
+func OwnModules(folder, typ string) (fs.FS, error) {
+	files := fstest.MapFS{}
+	for from, to := range map[string]string{"plugin.json": ".json", "observe.wasm": ".observe.wasm", "apply.wasm": ".apply.wasm"} {
+		raw, err := os.ReadFile(filepath.Join(folder, from))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("%w; build the type first: %s", err, filepath.Join(folder, "build"))
+		}
+		if err != nil {
+			return nil, err
+		}
+		files[typ+to] = &fstest.MapFile{Data: raw}
+	}
+	return files, nil
 }
