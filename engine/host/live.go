@@ -17,7 +17,7 @@ import (
 	"gyrum.ai/engine/internal/nftables"
 )
 
-// liveReader and liveWriter implement the interfaces that the packages of live types declare.
+// liveReader and liveWriter implement the interfaces of livestate, and what the packages of live types add to them.
 type liveReader struct{ *Reader }
 
 type liveWriter struct {

@@ -22,19 +22,15 @@ const (
 
 // Host is what a query needs of engine/host.
 type Host interface {
-	ReadSettings(path string) ([]byte, error)
-	Glob(pattern string) ([]string, error)
-	Tree() files.Tree
+	livestate.Host
 	RunningName(ctx context.Context) (string, error)
 }
 
 // Writer is what an effect needs.
 type Writer interface {
 	Host
-	ChangeKernel(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error
-	WriteTree() files.WriteTree
+	livestate.Writer
 	WriteMarker(name, text string) error
-	RunTool(ctx context.Context, argv ...string) error
 }
 
 // Reply is the state of the hostname.

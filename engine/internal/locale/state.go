@@ -29,25 +29,6 @@ const (
 	none          = "none"
 )
 
-// Host is what a query needs of engine/host.
-type Host interface {
-	Resources() []*drift.Resource
-	Owner(path string) *drift.Resource
-	ReadSettings(path string) ([]byte, error)
-	Glob(pattern string) ([]string, error)
-	Tree() files.Tree
-}
-
-// Writer is what an effect needs.
-type Writer interface {
-	Host
-	ChangeFiles(ctx context.Context, res *drift.Resource, effect, target string, perform func(context.Context) error) error
-	WriteTree() files.WriteTree
-	Rewrite(path string, edit func(string) string) error
-	RunTool(ctx context.Context, argv ...string) error
-	ReloadManager(ctx context.Context) error
-}
-
 // Reply is the state of a locale.
 type Reply struct {
 	// Generated is set if programs can use the locale.
@@ -79,7 +60,7 @@ func (d declared) absent() bool { return d.State == "absent" }
 type survey struct {
 	Reply
 	declared
-	r   Host
+	r   livestate.Host
 	err error // the first one of read
 	// entry generates the locale, and archived are its names in the archive.
 	entry    Entry
@@ -112,12 +93,12 @@ func (s *survey) mayEdit(p string) {
 }
 
 // State compares the system with a resource's locale.
-func State(_ context.Context, r Host, res *drift.Resource) (Reply, error) {
+func State(_ context.Context, r livestate.Host, res *drift.Resource) (Reply, error) {
 	s, err := look(r, res)
 	return s.Reply, err
 }
 
-func look(r Host, res *drift.Resource) (*survey, error) {
+func look(r livestate.Host, res *drift.Resource) (*survey, error) {
 	s := &survey{r: r, Reply: Reply{Edits: []string{}}}
 	if err := livestate.Decode(res, &s.declared); err != nil {
 		return s, err
@@ -185,7 +166,7 @@ func (s *survey) lookAtLocale() {
 }
 
 // archive returns the names in the locale archive, which may be missing.
-func archive(r Host) (map[string]uint32, error) {
+func archive(r livestate.Host) (map[string]uint32, error) {
 	if exists, _, err := r.Tree().Exists(compiledDir + "/locale-archive"); err != nil || !exists {
 		return nil, err
 	}
@@ -245,7 +226,7 @@ func (s *survey) lookAtDefault() {
 }
 
 // Change generates or deletes a resource's locale, and sets the default. LANG never names a locale that is about to be created or deleted.
-func Change(ctx context.Context, w Writer, res *drift.Resource) error {
+func Change(ctx context.Context, w livestate.Writer, res *drift.Resource) error {
 	effect := "locale_write"
 	if res.Text("state") == "absent" {
 		effect = "locale_remove"
@@ -276,7 +257,7 @@ func Change(ctx context.Context, w Writer, res *drift.Resource) error {
 }
 
 // generate runs localedef as locale-gen does. locale-gen itself would delete every unlisted locale, and ignores failures.
-func (s *survey) generate(ctx context.Context, w Writer) error {
+func (s *survey) generate(ctx context.Context, w livestate.Writer) error {
 	if !s.Generated {
 		base, _, modifier := split(s.entry.Name)
 		input := base + modifier
@@ -298,7 +279,7 @@ func (s *survey) generate(ctx context.Context, w Writer) error {
 	return s.edit(w, ListPath, func(text string) string { return enable(text, s.entry) })
 }
 
-func (s *survey) remove(ctx context.Context, w Writer) error {
+func (s *survey) remove(ctx context.Context, w livestate.Writer) error {
 	if s.Listed {
 		if err := s.edit(w, ListPath, func(text string) string { return disable(text, s.Name) }); err != nil {
 			return err
@@ -310,7 +291,7 @@ func (s *survey) remove(ctx context.Context, w Writer) error {
 	return w.RunTool(ctx, append([]string{"localedef", "--delete-from-archive", "--"}, s.archived...)...)
 }
 
-func (s *survey) setDefault(ctx context.Context, w Writer) error {
+func (s *survey) setDefault(ctx context.Context, w livestate.Writer) error {
 	lang := cmp.Or(s.Successor, s.Name)
 	if lang == none {
 		lang = ""
@@ -327,7 +308,7 @@ func (s *survey) setDefault(ctx context.Context, w Writer) error {
 }
 
 // edit rewrites a file, or creates it.
-func (s *survey) edit(w Writer, p string, edit func(string) string) error {
+func (s *survey) edit(w livestate.Writer, p string, edit func(string) string) error {
 	if s.exists(p) {
 		return w.Rewrite(p, edit)
 	}

@@ -18,10 +18,7 @@ import (
 // Writer is what an effect needs.
 type Writer interface {
 	Host
-	ChangeKernel(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error
-	WriteTree() files.WriteTree
-	Rewrite(path string, edit func(string) string) error
-	RecordReadback(name, input, output string) error
+	livestate.Writer
 	RunMount(ctx context.Context, argv ...string) error
 	// RereadFstab makes systemd generate its mount units again.
 	RereadFstab(ctx context.Context, res *drift.Resource) error

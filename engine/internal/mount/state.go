@@ -12,17 +12,12 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/internal/livestate"
 )
 
 // Host is what a query needs of engine/host.
 type Host interface {
-	Owner(path string) *drift.Resource
-	Tree() files.Tree
-	ReadSettings(path string) ([]byte, error)
-	Glob(pattern string) ([]string, error)
-	Readback(name string) (livestate.Readback, error)
+	livestate.Host
 	// MountTable returns the mountinfo of PID 1. That of a sandboxed check shows every mount read-only.
 	MountTable() (string, error)
 	Undoing() bool

@@ -15,22 +15,14 @@ import (
 
 // Host is what a query needs of engine/host.
 type Host interface {
-	Resources() []*drift.Resource
-	Owner(path string) *drift.Resource
-	Tree() files.Tree
-	ReadSettings(path string) ([]byte, error)
-	Glob(pattern string) ([]string, error)
-	Readback(name string) (livestate.Readback, error)
+	livestate.Host
 	LoadedRules(ctx context.Context, t Table) (rules string, loaded bool, err error)
 }
 
 // Writer is what an effect needs.
 type Writer interface {
 	Host
-	ChangeKernel(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error
-	WriteTree() files.WriteTree
-	MakeParent(path string) error
-	RecordReadback(name, input, output string) error
+	livestate.Writer
 	RunFirewall(ctx context.Context, input string, argv ...string) error
 	ChangeUnitFile(id, path string, perform func() error) error
 }

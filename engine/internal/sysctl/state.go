@@ -20,26 +20,9 @@ import (
 	"gyrum.ai/engine/internal/ufw"
 )
 
-// Host is what a query needs of engine/host.
-type Host interface {
-	Resources() []*drift.Resource
-	Owner(path string) *drift.Resource
-	Tree() files.Tree
-	ReadSettings(path string) ([]byte, error)
-	Glob(pattern string) ([]string, error)
-	IsMasked(unit string) bool
-	IsWanted(target, unit string) bool
-	Readback(name string) (livestate.Readback, error)
-}
-
 // Writer is what an effect needs.
 type Writer interface {
-	Host
-	ChangeKernel(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error
-	WriteTree() files.WriteTree
-	MakeParent(path string) error
-	Rewrite(path string, edit func(string) string) error
-	RecordReadback(name, input, output string) error
+	livestate.Writer
 	SetParameter(path, value string) error
 }
 
@@ -80,7 +63,7 @@ type parameter struct {
 	present, live bool
 }
 
-func parameterOf(r Host, res *drift.Resource) (parameter, error) {
+func parameterOf(r livestate.Host, res *drift.Resource) (parameter, error) {
 	fields := canonical.Members(res.Declared)
 	scalar := func(name string) string {
 		if raw := fields.Get(name); len(raw) > 0 && raw[0] != '"' {
@@ -114,7 +97,7 @@ func (p parameter) edit(text string) string {
 }
 
 // readFiles returns the files that systemd-sysctl reads, in order, and those that sysctl --system and ufw load after them.
-func readFiles(r Host) (boot, late []File, err error) {
+func readFiles(r livestate.Host) (boot, late []File, err error) {
 	byName := map[string]string{}
 	for _, dir := range slices.Backward(Dirs) {
 		paths, err := r.Glob(dir + "/*.conf")
@@ -141,7 +124,7 @@ func readFiles(r Host) (boot, late []File, err error) {
 }
 
 // runningValue returns the value in the kernel. Of the parameters that only root can read, it refuses those that may be keys.
-func runningValue(r Host, p parameter) (value string, exists bool, err error) {
+func runningValue(r livestate.Host, p parameter) (value string, exists bool, err error) {
 	s, err := r.Tree().StatUnchecked(p.proc)
 	if err != nil || !s.Exists {
 		return "", false, err
@@ -161,7 +144,7 @@ func runningValue(r Host, p parameter) (value string, exists bool, err error) {
 }
 
 // State returns the running value of a resource's parameter, and its value at boot.
-func State(_ context.Context, r Host, res *drift.Resource) (Reply, error) {
+func State(_ context.Context, r livestate.Host, res *drift.Resource) (Reply, error) {
 	p, err := parameterOf(r, res)
 	if err != nil {
 		return Reply{}, err
@@ -195,7 +178,7 @@ func isSwitch(value string) bool {
 }
 
 // bootValue returns the part of a parameter's state that is in files.
-func bootValue(r Host, p parameter) (Reply, error) {
+func bootValue(r livestate.Host, p parameter) (Reply, error) {
 	reply := Reply{Edits: []string{}}
 	boot, late, err := readFiles(r)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/livestate"
 	"gyrum.ai/engine/internal/ufw"
 )
 
@@ -18,7 +19,7 @@ type bootOrder struct {
 	text, obstacle string
 }
 
-func bootOrderOf(r Host, p parameter, boot, late []File) (o bootOrder) {
+func bootOrderOf(r livestate.Host, p parameter, boot, late []File) (o bootOrder) {
 	late = late[1:] // /etc/sysctl.conf counts at boot only through a link in sysctl.d
 	if conf, _ := r.ReadSettings(ufw.ConfPath); !(&ufw.Saved{Conf: string(conf)}).Enabled() {
 		late = nil
@@ -61,7 +62,7 @@ func (p parameter) orderIn(boot, late []File) (o bootOrder) {
 }
 
 // parameters returns the parameters that are declared present.
-func parameters(r Host) (all []parameter) {
+func parameters(r livestate.Host) (all []parameter) {
 	for _, res := range r.Resources() {
 		if !res.Traits().Checks(drift.ConflictSysctl) {
 			continue
@@ -74,7 +75,7 @@ func parameters(r Host) (all []parameter) {
 }
 
 // formerFileResets reports whether FormerPath resets a declared parameter at boot.
-func formerFileResets(r Host, boot []File) bool {
+func formerFileResets(r livestate.Host, boot []File) bool {
 	return slices.ContainsFunc(parameters(r), func(p parameter) bool {
 		_, from := ResetBy(p.key, p.value, boot)
 		return from == FormerPath
@@ -82,7 +83,7 @@ func formerFileResets(r Host, boot []File) bool {
 }
 
 // bootWarning returns why a parameter may lose its value at boot for a reason outside sysctl.d, or "".
-func bootWarning(r Host, p parameter) (string, error) {
+func bootWarning(r livestate.Host, p parameter) (string, error) {
 	if value, sets := Apport[p.key]; sets && !strings.HasPrefix(p.value, value) && !r.IsMasked("apport.service") {
 		links, err := r.Glob("/etc/rc[2-5].d/S*apport")
 		if err != nil || len(links) > 0 || r.IsWanted("multi-user.target", "apport.service") {

@@ -12,7 +12,6 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/livestate"
 )
@@ -24,21 +23,6 @@ const (
 	namePath = "/etc/timezone"
 	zones    = "/usr/share/zoneinfo/"
 )
-
-// Host is what a query needs of engine/host.
-type Host interface {
-	Owner(path string) *drift.Resource
-	ReadSettings(path string) ([]byte, error)
-	Tree() files.Tree
-}
-
-// Writer is what an effect needs.
-type Writer interface {
-	Host
-	ChangeFiles(ctx context.Context, res *drift.Resource, effect, target string, perform func(context.Context) error) error
-	WriteTree() files.WriteTree
-	Rewrite(path string, edit func(string) string) error
-}
 
 // Reply is the state of the time zone.
 type Reply struct {
@@ -73,7 +57,7 @@ func Linked(target string) string {
 func IsUTC(name string) bool { return name == "UTC" || name == "Etc/UTC" }
 
 // data returns the content of a zone, or nil if there is no such zone.
-func data(r Host, name string) []byte {
+func data(r livestate.Host, name string) []byte {
 	if !fs.ValidPath(name) {
 		return nil
 	}
@@ -84,7 +68,7 @@ func data(r Host, name string) []byte {
 }
 
 // State compares the files with the resource's zone.
-func State(_ context.Context, r Host, res *drift.Resource) (Reply, error) {
+func State(_ context.Context, r livestate.Host, res *drift.Resource) (Reply, error) {
 	name := res.Text("name")
 	want := data(r, name)
 	same := func(other string) bool {
@@ -132,7 +116,7 @@ func State(_ context.Context, r Host, res *drift.Resource) (Reply, error) {
 }
 
 // Change links /etc/localtime to the resource's zone, and updates /etc/timezone if it exists.
-func Change(ctx context.Context, w Writer, res *drift.Resource) error {
+func Change(ctx context.Context, w livestate.Writer, res *drift.Resource) error {
 	name := res.Text("name")
 	return w.ChangeFiles(ctx, res, "timezone_write", Path, func(ctx context.Context) error {
 		state, err := State(ctx, w, res)

@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/internal/firewall"
 	"gyrum.ai/engine/internal/livestate"
 	"gyrum.ai/engine/internal/nftables"
@@ -16,23 +15,15 @@ import (
 
 // Host is what a query needs of engine/host.
 type Host interface {
-	Resources() []*drift.Resource
-	Owner(path string) *drift.Resource
-	Tree() files.Tree
-	ReadSettings(path string) ([]byte, error)
-	IsWanted(target, unit string) bool
-	Readback(name string) (livestate.Readback, error)
+	nftables.Host
 	ListFirewall(ctx context.Context, q firewall.Query) (string, error)
-	LoadedRules(ctx context.Context, t nftables.Table) (rules string, loaded bool, err error)
 	SSHPorts(ctx context.Context) []string
 }
 
 // Writer is what an effect needs.
 type Writer interface {
 	Host
-	ChangeKernel(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error
-	Rewrite(path string, edit func(string) string) error
-	RecordReadback(name, input, output string) error
+	livestate.Writer
 	RunFirewall(ctx context.Context, input string, argv ...string) error
 	EnableUnit(ctx context.Context, id, unit string) error
 }
