@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/internal/firewall"
 	"gyrum.ai/engine/internal/hostname"
@@ -50,13 +49,6 @@ func (r liveReader) RunningName(ctx context.Context) (string, error) {
 		return "", fault.New(fault.Unavailable, "this host has no running kernel to query")
 	}
 	return r.cfg.Firewall.List(ctx, firewall.Query{Kind: firewall.Hostname})
-}
-
-// ChangeFiles performs an effect that edits files, one at a time, and does not interrupt it halfway.
-func (w liveWriter) ChangeFiles(ctx context.Context, res *drift.Resource, effect, target string, perform func(context.Context) error) error {
-	w.editing <- struct{}{}
-	defer func() { <-w.editing }()
-	return w.effect(Effect{Resource: res.ID, Name: effect, Target: target}, func() error { return perform(context.WithoutCancel(ctx)) })
 }
 
 // RunTool runs a program of the system. The error quotes its messages.

@@ -143,12 +143,16 @@ func (r liveReader) LoadedRules(ctx context.Context, t nftables.Table) (rules st
 	return nftables.Stable(listing), true, err
 }
 
-// ChangeKernel performs SUBJECT_write or SUBJECT_remove on the kernel and the files that configure it. Such effects run one at a time,
-// and are not interrupted halfway.
+// ChangeKernel is ChangeFiles for an effect on the kernel and the files that configure it.
 func (w liveWriter) ChangeKernel(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error {
 	if w.cfg.Kernel == nil || w.cfg.Offline != nil && w.cfg.Offline() {
 		return fault.New(fault.Unavailable, "systemd did not boot this root directory, so the kernel may belong to another system; apply after booting it")
 	}
+	return w.ChangeFiles(ctx, res, subject, target, perform)
+}
+
+// ChangeFiles performs SUBJECT_write or SUBJECT_remove. Such effects run one at a time, and are not interrupted halfway.
+func (w liveWriter) ChangeFiles(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error {
 	w.editing <- struct{}{}
 	defer func() { <-w.editing }()
 	w.r.listings.forget()

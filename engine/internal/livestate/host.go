@@ -22,7 +22,7 @@ type Host interface {
 // Writer is the same for effects.
 type Writer interface {
 	Host
-	ChangeFiles(ctx context.Context, res *drift.Resource, effect, target string, perform func(context.Context) error) error
+	ChangeFiles(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error
 	ChangeKernel(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error
 	WriteTree() files.WriteTree
 	MakeParent(path string) error

@@ -227,11 +227,7 @@ func (s *survey) lookAtDefault() {
 
 // Change generates or deletes a resource's locale, and sets the default. LANG never names a locale that is about to be created or deleted.
 func Change(ctx context.Context, w livestate.Writer, res *drift.Resource) error {
-	effect := "locale_write"
-	if res.Text("state") == "absent" {
-		effect = "locale_remove"
-	}
-	return w.ChangeFiles(ctx, res, effect, res.ID, func(ctx context.Context) error {
+	return w.ChangeFiles(ctx, res, "locale", res.ID, func(ctx context.Context) error {
 		s, err := look(w, res)
 		if s.stillDefault {
 			s.block(stillDefault)

@@ -118,7 +118,7 @@ func State(_ context.Context, r livestate.Host, res *drift.Resource) (Reply, err
 // Change links /etc/localtime to the resource's zone, and updates /etc/timezone if it exists.
 func Change(ctx context.Context, w livestate.Writer, res *drift.Resource) error {
 	name := res.Text("name")
-	return w.ChangeFiles(ctx, res, "timezone_write", Path, func(ctx context.Context) error {
+	return w.ChangeFiles(ctx, res, "timezone", Path, func(ctx context.Context) error {
 		state, err := State(ctx, w, res)
 		switch {
 		case err != nil:
