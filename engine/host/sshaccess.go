@@ -44,11 +44,10 @@ type sshdPorts struct {
 func (r *Reader) JudgeSSH(ctx context.Context, actions map[string]drift.Verb) (a SSHAccess) {
 	var acting []*drift.Resource
 	for _, res := range r.ordered {
-		if actions[res.ID] != "" {
-			acting = append(acting, res)
+		if actions[res.ID] == "" {
+			continue
 		}
-	}
-	for _, res := range acting {
+		acting = append(acting, res)
 		if _, _, isTable := nftables.Declared(res); isTable || ufw.Declares(res) || r.changesSSHD(ctx, res) {
 			a.Resources = append(a.Resources, res.ID)
 		}

@@ -54,10 +54,7 @@ func (r *Reader) AffectsLogin(ctx context.Context, res *drift.Resource, user str
 	if f.sshd, err = r.sshdConfig(user, entry); err != nil || r.locate(&f) != nil {
 		return mayConfigureSSHD(p)
 	}
-	for _, setting := range f.sshd.Possible("trustedusercakeys", "none") {
-		f.shared = append(f.shared, setting.Args[0])
-	}
-	for _, setting := range f.sshd.Possible("revokedkeys", "none") {
+	for _, setting := range slices.Concat(f.sshd.Possible("trustedusercakeys", "none"), f.sshd.Possible("revokedkeys", "none")) {
 		f.shared = append(f.shared, setting.Args[0])
 	}
 	return slices.Contains(slices.Concat(f.keyPaths(), f.others, f.shared), p)

@@ -34,7 +34,7 @@ func loadService(name string) service {
 	s, expand := service{}, specifiers(name)
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // a missing or broken unit gives the validator nothing
-		unitfile.Merge(s, text, expand)
+		unitfile.MergeSection(s, "Service", text, expand)
 	}
 	return s
 }

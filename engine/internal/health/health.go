@@ -73,9 +73,7 @@ func (p Prober) connect(ctx context.Context, addresses []netip.Addr, port uint16
 			}
 			return conn, nil
 		}
-		if first == nil {
-			first = err
-		}
+		first = cmp.Or(first, err)
 		if len(serving) > 0 {
 			break // a container engine reserves a forwarded port with a socket, which would accept on the next address
 		}

@@ -1,6 +1,7 @@
 package mount
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -40,15 +41,8 @@ func (e Entry) sourceFile() string {
 
 // isType reports whether the kernel's name of a file system type fits that of an entry.
 func isType(declared, live string) bool {
-	family := func(name string) string {
-		switch {
-		case name == "nfs4":
-			return "nfs"
-		case name == "smb3":
-			return "cifs"
-		}
-		return strings.TrimPrefix(name, "fuse.")
-	}
+	aliases := map[string]string{"nfs4": "nfs", "smb3": "cifs"}
+	family := func(name string) string { return cmp.Or(aliases[name], strings.TrimPrefix(name, "fuse.")) }
 	return slices.ContainsFunc(strings.Split(declared, ","), func(name string) bool {
 		return name == "auto" || family(name) == family(live) || strings.HasPrefix(live, "fuse") && (name == "fuse" || !strings.Contains(live, "."))
 	})

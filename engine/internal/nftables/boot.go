@@ -79,15 +79,12 @@ func HostName(rules, listing string) string {
 			}
 		}
 	}
-	listed := map[string]bool{}
-	for _, word := range nameOrWord().FindAllString(listing, -1) {
-		listed[word] = true
-	}
+	listed := nameOrWord().FindAllString(listing, -1)
 	if listing != "" {
 		names = append(names, dottedName().FindAllString(quoted().ReplaceAllString(code, ""), -1)...)
 	}
 	for _, name := range names {
-		if !listed[name] && (listing != "" || strings.Contains(name, ".")) {
+		if !slices.Contains(listed, name) && (listing != "" || strings.Contains(name, ".")) {
 			return name
 		}
 	}

@@ -70,9 +70,7 @@ func (p *Patch) restart(ctx context.Context, g *host.Group, r drift.Resource) dr
 }
 
 func (p *Patch) upgrade(ctx context.Context, w *host.Writer, actions []drift.ApplyInput) []drift.ApplyOutput {
-	p.mu.Lock()
-	p.upgraded = true
-	p.mu.Unlock()
+	p.upgraded.Store(true)
 	var changes []drift.Update
 	var effects []host.Effect
 	for _, a := range actions {

@@ -45,11 +45,7 @@ func (p *Patch) guards(r drift.Resource) bool {
 }
 
 // upgrading reports whether the upgrade is still to come.
-func (p *Patch) upgrading() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.Changes) > 0 && !p.upgraded
-}
+func (p *Patch) upgrading() bool { return len(p.Changes) > 0 && !p.upgraded.Load() }
 
 func isUnit(r drift.Resource) bool { return r.Traits().OwnsA(drift.Unit) }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gyrum.ai/engine/drift"
@@ -41,10 +42,11 @@ type Patch struct {
 	services []string                // that the patch may restart
 	replaces map[string]string       // the packages of the files that the upgrade replaces, by merged path
 
+	upgraded  atomic.Bool // the transaction was attempted
+	rebooting atomic.Bool
+
 	mu        sync.Mutex
-	upgraded  bool            // the transaction was attempted
 	restarted map[string]bool // by resource id
-	rebooting bool
 }
 
 // baseline is what a patch must preserve. It is stored until the patch has converged, so that the next one can tell the effects of an

@@ -32,18 +32,12 @@ func (p *Patch) requestReboot(ctx context.Context) drift.ApplyOutput {
 	if len(held) > 0 {
 		return drift.ApplyOutput{Err: fmt.Errorf("not rebooted: %s; run the same command again when it has ended", held[0])}
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.rebooting = true
+	p.rebooting.Store(true)
 	return drift.ApplyOutput{Note: "the reboot follows the end of this run"}
 }
 
 // Rebooting reports whether the run has reached its reboot.
-func (p *Patch) Rebooting() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.rebooting
-}
+func (p *Patch) Rebooting() bool { return p.rebooting.Load() }
 
 // ScheduleReboot reboots the machine after a few seconds, in which the report reaches its reader. If systemd refuses then, the failed
 // unit stays for systemctl --failed to show.

@@ -9,12 +9,7 @@ import (
 	"github.com/coreos/go-systemd/v22/unit"
 )
 
-// Merge adds the [Service] section of a unit file or drop-in to settings. An empty value resets a setting, and a syntax error ends the file.
-func Merge(settings map[string][]string, text []byte, specifiers *strings.Replacer) {
-	MergeSection(settings, "Service", text, specifiers)
-}
-
-// MergeSection is Merge for any section.
+// MergeSection adds a section of a unit file or drop-in to settings. An empty value resets a setting, and a syntax error ends the file.
 func MergeSection(settings map[string][]string, section string, text []byte, specifiers *strings.Replacer) {
 	options, _ := unit.DeserializeOptions(bytes.NewReader(text))
 	for _, o := range options {
