@@ -1,8 +1,6 @@
 package postgres
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -111,28 +109,6 @@ SELECT json_build_object(
 func (c *Conn) privileges(s Scope) (p *Privileges, err error) {
 	err = c.query(&p, privilegesQuery, s.Role, s.Database, s.Schema, s.Objects)
 	return p, err
-}
-
-// readPrivileges answers a Query with a Scope. The answer has no Privileges if the database does not exist.
-func (s Server) readPrivileges(ctx context.Context, q Query) (Answer, error) {
-	a, version := Answer{Running: true}, 0
-	err := s.session(ctx, q.Port, Superuser, false, 0, func(c *Conn) (err error) {
-		version = c.version
-		if a.MissingRoles, err = c.MissingRoles(q.Roles...); err == nil {
-			a.Database, err = c.Database(q.Scope.Database, Settings{})
-		}
-		return err
-	})
-	if err == nil && a.Database != nil {
-		err = s.session(ctx, q.Port, q.Scope.session(), false, version, func(c *Conn) (err error) {
-			a.Privileges, err = c.privileges(*q.Scope)
-			return err
-		})
-	}
-	if errors.Is(err, ErrStopped) {
-		return Answer{}, nil
-	}
-	return a, err
 }
 
 // grantChange grants or revokes privileges. names and future are those of a Holding.

@@ -30,7 +30,8 @@ SELECT json_agg(changed ORDER BY role, schema, objects) FROM changed`
 func (s Server) Grants(ctx context.Context, port int, database string) (all []DeclaredGrant, partial []Scope, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 6*ReadTimeout)
 	defer cancel()
-	err = s.session(ctx, port, database, false, 0, func(c *Conn) error {
+	_, err = s.firstSession(ctx, port, database, func(c *Conn) error {
+		all, partial = nil, nil
 		var scopes []Scope
 		if err := c.query(&scopes, scopesQuery); err != nil {
 			return err

@@ -53,9 +53,7 @@ SELECT json_build_object(
 func (s Server) List(ctx context.Context, port int) (all Inventory, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 6*ReadTimeout)
 	defer cancel()
-	version := 0
-	err = s.session(ctx, port, Superuser, false, 0, func(c *Conn) error {
-		version = c.version
+	version, err := s.firstSession(ctx, port, Superuser, func(c *Conn) error {
 		err := c.query(&all, inventoryQuery)
 		for i := 0; i < len(all.Roles) && err == nil; i++ {
 			all.Roles[i].Role, err = c.Role(all.Roles[i].Name)

@@ -36,7 +36,7 @@ type Query struct {
 	Roles, Extensions []string
 	// Enter asks for a login to the database, which also proves that it can be opened.
 	Enter bool
-	// Scope asks for privileges instead.
+	// Scope asks for privileges instead. The answer has none if its database does not exist.
 	Scope *Scope
 }
 
@@ -54,12 +54,10 @@ func (s Server) Read(ctx context.Context, q Query) (Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
 	if q.Scope != nil {
-		return s.readPrivileges(ctx, q)
+		q.Database = q.Scope.Database
 	}
 	a := Answer{Running: true, MissingExtensions: q.Extensions}
-	version := 0
-	lookUp := func(c *Conn) (err error) {
-		version = c.version
+	version, err := s.firstSession(ctx, q.Port, Superuser, func(c *Conn) (err error) {
 		if q.Role != "" {
 			a.Role, err = c.Role(q.Role)
 		} else {
@@ -72,12 +70,15 @@ func (s Server) Read(ctx context.Context, q Query) (Answer, error) {
 			a.Unavailable, err = c.UnavailableExtensions(q.Extensions)
 		}
 		return err
-	}
-	err := s.session(ctx, q.Port, Superuser, false, 0, lookUp)
-	if err != nil && version > 0 && ctx.Err() == nil { // one of the laterSettings may have ended the session
-		err = s.session(ctx, q.Port, Superuser, false, version, lookUp)
-	}
-	if db := a.Database; err == nil && q.Enter && db != nil && db.AllowConnections && !db.Invalid() {
+	})
+	switch db := a.Database; {
+	case err != nil || db == nil:
+	case q.Scope != nil:
+		err = s.session(ctx, q.Port, q.Scope.session(), false, version, func(c *Conn) (err error) {
+			a.Privileges, err = c.privileges(*q.Scope)
+			return err
+		})
+	case q.Enter && db.AllowConnections && !db.Invalid():
 		err = s.session(ctx, q.Port, q.Database, false, version, func(c *Conn) (err error) {
 			a.MissingExtensions, err = c.MissingExtensions(q.Extensions)
 			return err
@@ -93,11 +94,20 @@ func (s Server) Read(ctx context.Context, q Query) (Answer, error) {
 func (s Server) Change(ctx context.Context, port int, database string, use func(*Conn) error) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	version := 0
-	if err := s.session(ctx, port, Superuser, false, 0, func(c *Conn) error { version = c.version; return nil }); err != nil {
+	version, err := s.firstSession(ctx, port, Superuser, func(*Conn) error { return nil })
+	if err != nil {
 		return err
 	}
 	return s.session(ctx, port, database, true, version, use)
+}
+
+// firstSession calls use with a read-only session, and returns the server's major version. It may call use twice.
+func (s Server) firstSession(ctx context.Context, port int, database string, use func(*Conn) error) (version int, err error) {
+	err = s.session(ctx, port, database, false, 0, func(c *Conn) error { version = c.version; return use(c) })
+	if err != nil && version > 0 && ctx.Err() == nil { // one of the laterSettings may have ended the session
+		err = s.session(ctx, port, database, false, version, use)
+	}
+	return version, err
 }
 
 func (s Server) session(ctx context.Context, port int, database string, writable bool, version int, use func(*Conn) error) error {

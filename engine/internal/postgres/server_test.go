@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // startServer starts a temporary cluster that sorts by ICU. GYRUM_POSTGRES can name the directory of another version's programs.
@@ -56,6 +57,14 @@ func startServer(t *testing.T) Server {
 	return func(ctx context.Context, socket string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", filepath.Join(dir, filepath.Base(socket)))
 	}
+}
+
+// slowConn is a client that pauses before each request.
+type slowConn struct{ net.Conn }
+
+func (c slowConn) Write(p []byte) (int, error) {
+	time.Sleep(20 * time.Millisecond)
+	return c.Conn.Write(p)
 }
 
 func TestWithARealServer(t *testing.T) {
@@ -125,6 +134,21 @@ func TestWithARealServer(t *testing.T) {
 	change("libc", func(c *Conn) error { return c.exec("DO 'BEGIN PERFORM pg_sleep(0.01); END'") })
 	for range 5 {
 		read(Query{Database: "libc", Enter: true, Extensions: []string{"plpgsql", "citext"}})
+	}
+	// The pauses let idle_session_timeout end the first session, which does not know the server's version yet.
+	slow := Server(func(ctx context.Context, socket string) (net.Conn, error) {
+		conn, err := s(ctx, socket)
+		return slowConn{conn}, err
+	})
+	a, err := slow.Read(t.Context(), Query{Port: 5432, Scope: &Scope{Role: "ann", Database: "libc", Schema: "public", Objects: "schema"}})
+	if err != nil || a.Privileges == nil || !a.Privileges.SchemaExists {
+		t.Errorf("the privileges are %+v: %v", a.Privileges, err)
+	}
+	if all, err := slow.List(t.Context(), 5432); err != nil || len(all.Databases) != 3 {
+		t.Errorf("the databases are %+v: %v", all.Databases, err)
+	}
+	if _, _, err := slow.Grants(t.Context(), 5432, "libc"); err != nil {
+		t.Errorf("listing the grants: %v", err)
 	}
 	var timeout string
 	change("libc", func(c *Conn) error {
