@@ -3,7 +3,6 @@ package rehearse
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +16,9 @@ const cgroups = "/sys/fs/cgroup"
 // enterCgroup moves this process into a cgroup of its own, as systemd-nspawn needs it, on a machine without systemd. leave
 // removes the cgroup. The process must have namespaces of its own for mounts and processes.
 func enterCgroup() (leave func(), err error) {
+	if underSystemd() {
+		return func() {}, nil
+	}
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return nil, fmt.Errorf("make mounts private: %w", err)
 	}
@@ -58,16 +60,11 @@ func enter(dir string) error { return os.WriteFile(dir+"/cgroup.procs", []byte("
 
 // removeTree removes a cgroup and those below it, the deepest first.
 func removeTree(dir string) error {
-	var dirs []string
-	_ = filepath.WalkDir(dir, func(p string, e fs.DirEntry, err error) error {
-		if err == nil && e.IsDir() {
-			dirs = append([]string{p}, dirs...)
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if e.IsDir() {
+			err = errors.Join(err, removeTree(filepath.Join(dir, e.Name())))
 		}
-		return nil
-	})
-	var errs []error
-	for _, d := range dirs {
-		errs = append(errs, os.Remove(d))
 	}
-	return errors.Join(errs...)
+	return errors.Join(err, os.Remove(dir))
 }

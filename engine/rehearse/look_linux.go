@@ -11,13 +11,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/engine/internal/ports"
 )
-
-// ports lists the ports on which the copy accepts connections.
-func (m *machine) ports(ctx context.Context) []string {
-	return ports.Listening(m.run(ctx, "cat", "/proc/net/tcp", "/proc/net/tcp6").out, nil)
-}
 
 // changesOfItself are the places where a running system writes without anybody asking for it.
 var changesOfItself = []string{

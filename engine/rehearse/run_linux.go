@@ -1,14 +1,15 @@
 package rehearse
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 	"gyrum.ai/engine/internal/initroot"
 )
 
-// argument is what Run gives to the program as its only argument, so that it makes the copy.
+// argument is the only argument of the process that owns a copy or a System.
 const argument = "make-rehearsal-copy"
 
 // longest is when systemd ends a rehearsal that Run no longer watches.
@@ -40,51 +41,55 @@ func Missing() string {
 // Run makes a copy of the machine, runs the program in it, and removes the copy. It returns an error only if the copy
 // could not be made.
 func Run(ctx context.Context, o Options) (*Result, error) {
+	s, err := launch(ctx, "a copy of this machine", o.Output)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.exchange(request{Rehearse: &o, Shown: o.Output != nil})
+	switch ended := s.end(); {
+	case ctx.Err() != nil:
+		return nil, fmt.Errorf("the rehearsal was stopped, and its copy is removed: %w", context.Cause(ctx))
+	case err != nil:
+		return nil, errors.New("the copy of this machine ended early: " + strings.TrimSpace(ended))
+	case r.Error != "":
+		return nil, errors.New(r.Error)
+	}
+	return r.Result, nil
+}
+
+// launch starts the process that answers requests in Serve. what names its system in errors. stderr may be nil.
+func launch(ctx context.Context, what string, stderr io.Writer) (*System, error) {
 	if missing := Missing(); missing != "" {
 		return nil, errors.New(missing)
 	}
-	input, err := json.Marshal(order{o, o.Output != nil})
+	cmd, err := launcher()
 	if err != nil {
 		return nil, err
 	}
-	cmd, err := launcher(argument)
-	if err != nil {
-		return nil, err
-	}
-	var out bytes.Buffer
 	var said process.Output
-	cmd.Env, cmd.Stdout, cmd.Stderr = process.ToolEnv(), &out, &said
-	if o.Output != nil {
-		cmd.Stderr = o.Output
+	cmd.Env, cmd.Stderr = process.ToolEnv(), &said
+	if stderr != nil {
+		cmd.Stderr = stderr
 	}
-	// The copy ends when this pipe is closed, also if gyrum is killed.
-	in, err := cmd.StdinPipe()
-	if err != nil {
+	in, inErr := cmd.StdinPipe() // the system ends when this pipe is closed, also if gyrum is killed
+	out, outErr := cmd.StdoutPipe()
+	if err := errors.Join(inErr, outErr); err != nil {
 		return nil, err
 	}
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("a copy of this machine cannot be started: %w", err)
+		return nil, fmt.Errorf("%s cannot be started: %w", what, err)
 	}
 	stop := context.AfterFunc(ctx, func() { in.Close() })
-	defer stop()
-	_, err = in.Write(append(input, '\n'))
-	err = errors.Join(err, cmd.Wait())
-	if ctx.Err() != nil {
-		return nil, fmt.Errorf("the rehearsal was stopped, and its copy is removed: %w", context.Cause(ctx))
-	}
-	var got answer
-	if json.Unmarshal(out.Bytes(), &got) != nil {
-		return nil, fmt.Errorf("the copy of this machine ended early: %v %s", err, strings.TrimSpace(said.End(500)))
-	}
-	if got.Error != "" {
-		return nil, errors.New(got.Error)
-	}
-	return got.Result, nil
+	return &System{ctx: ctx, requests: in, replies: json.NewDecoder(out), end: sync.OnceValue(func() string {
+		stop()
+		in.Close()
+		return fmt.Sprint(cmd.Wait(), " ", said.End(500))
+	})}, nil
 }
 
 // launcher returns the command that starts this program again, with a mount namespace of its own and a part of the cgroup
 // tree. On a machine that systemd runs, a unit has both. It also limits the memory, and ends everything in it.
-func launcher(argument string) (*exec.Cmd, error) {
+func launcher() (*exec.Cmd, error) {
 	program, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -103,17 +108,4 @@ func launcher(argument string) (*exec.Cmd, error) {
 func underSystemd() bool {
 	_, err := os.Stat("/run/systemd/system")
 	return err == nil && initroot.Check() == nil
-}
-
-// order is what Run sends to the process that makes the copy.
-type order struct {
-	Options
-	// Shown is set if the program's output goes to standard error.
-	Shown bool
-}
-
-// answer is what the process that makes the copy returns. One of the fields is set.
-type answer struct {
-	Result *Result
-	Error  string
 }

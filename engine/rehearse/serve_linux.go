@@ -1,7 +1,6 @@
 package rehearse
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -21,42 +20,12 @@ import (
 	"gyrum.ai/engine/host/rootcopy"
 	"gyrum.ai/engine/internal/fetch"
 	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/engine/internal/ports"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 
 // bootTime is how long the copy may take to start.
 const bootTime = 2 * time.Minute
-
-// Serve makes a copy and rehearses in it if Run started this process for that purpose. In that case it does not return.
-// In every other process it returns at once.
-func Serve() {
-	if len(os.Args) == 2 && os.Args[1] == systemArgument {
-		serveSystem()
-	}
-	if len(os.Args) != 2 || os.Args[1] != argument {
-		return
-	}
-	in := bufio.NewReader(os.Stdin)
-	var a answer
-	var o order
-	line, err := in.ReadBytes('\n')
-	if err == nil {
-		err = json.Unmarshal(line, &o)
-	}
-	if err == nil {
-		ctx, stop := context.WithCancel(context.Background())
-		go func() {
-			_, _ = io.Copy(io.Discard, in) // ends when Run closes the pipe or is killed
-			stop()
-		}()
-		a.Result, err = rehearse(ctx, o)
-	}
-	if err != nil {
-		a.Error = err.Error()
-	}
-	_ = json.NewEncoder(os.Stdout).Encode(a)
-	os.Exit(0) // systemd ends what is left of the copy
-}
 
 // machine is a running copy.
 type machine struct {
@@ -74,15 +43,13 @@ func (m *machine) end() {
 	<-m.ended
 }
 
-func rehearse(ctx context.Context, o order) (*Result, error) {
+func rehearse(ctx context.Context, o Options, shown bool) (*Result, error) {
 	begin := time.Now()
-	if !underSystemd() {
-		leave, err := enterCgroup()
-		if err != nil {
-			return nil, err
-		}
-		defer leave()
+	leave, err := enterCgroup()
+	if err != nil {
+		return nil, err
 	}
+	defer leave()
 	c, err := rootcopy.Mount("/tmp", "size=50%")
 	if err != nil {
 		return nil, err
@@ -121,7 +88,7 @@ func rehearse(ctx context.Context, o order) (*Result, error) {
 		r.Exit, r.Answer = end.Exit, out.Bytes()
 		return r, err
 	}
-	if o.Shown {
+	if shown {
 		end, err := process.Run(ctx, process.Spec{Argv: m.enter(argv), Env: process.ToolEnv(), Stdout: os.Stderr, Stderr: os.Stderr})
 		r.Exit = end.Exit
 		return r, err
@@ -144,7 +111,7 @@ func rehearse(ctx context.Context, o order) (*Result, error) {
 			r.Logs[unit] = strings.Split(strings.TrimSpace(log), "\n")
 		}
 	}
-	r.Listening = m.ports(ctx)
+	r.Listening = ports.Listening(m.run(ctx, "cat", "/proc/net/tcp", "/proc/net/tcp6").out, nil)
 	m.findMore(ctx, r, before)
 	return r, nil
 }

@@ -43,8 +43,11 @@ type Output struct {
 	Stderr string
 }
 
-// request has one of Boot, Reboot and Argv.
+// request has one of Rehearse, Boot, Reboot and Argv.
 type request struct {
+	Rehearse *Options
+	// Shown is set if the output of Rehearse's program goes to standard error.
+	Shown  bool
 	Boot   *Fresh
 	Reboot bool
 	Argv   []string
@@ -53,6 +56,7 @@ type request struct {
 
 type reply struct {
 	Output Output
+	Result *Result
 	Error  string
 }
 
@@ -73,12 +77,16 @@ func (s *System) Reboot() error {
 // Close ends the system and discards its changes.
 func (s *System) Close() { s.end() }
 
-func (s *System) call(q request) (Output, error) {
-	var r reply
-	err := json.NewEncoder(s.requests).Encode(q)
-	if err == nil {
+// exchange sends a request. An error means that the process has ended without a reply.
+func (s *System) exchange(q request) (r reply, err error) {
+	if err = json.NewEncoder(s.requests).Encode(q); err == nil {
 		err = s.replies.Decode(&r)
 	}
+	return r, err
+}
+
+func (s *System) call(q request) (Output, error) {
+	r, err := s.exchange(q)
 	switch {
 	case s.ctx.Err() != nil:
 		return Output{}, fmt.Errorf("the rehearsal was stopped: %w", context.Cause(s.ctx))

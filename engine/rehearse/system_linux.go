@@ -11,46 +11,22 @@ import (
 	"maps"
 	"os"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/host/rootcopy"
 )
-
-// systemArgument starts the process that owns a System.
-const systemArgument = "run-fresh-system"
 
 // servicesTime limits how long all services may take to start or to stop.
 const servicesTime = 5 * time.Minute
 
 // Boot starts a fresh system with its default target, and waits until its services have started. The system ends with ctx.
 func Boot(ctx context.Context, f Fresh) (*System, error) {
-	if missing := Missing(); missing != "" {
-		return nil, errors.New(missing)
-	}
-	cmd, err := launcher(systemArgument)
+	s, err := launch(ctx, "a fresh system", nil)
 	if err != nil {
 		return nil, err
 	}
-	var said process.Output
-	cmd.Env, cmd.Stderr = process.ToolEnv(), &said
-	in, inErr := cmd.StdinPipe() // the system ends when this pipe is closed, also if gyrum is killed
-	out, outErr := cmd.StdoutPipe()
-	if err := errors.Join(inErr, outErr); err != nil {
-		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("a fresh system cannot be started: %w", err)
-	}
-	stop := context.AfterFunc(ctx, func() { in.Close() })
-	s := &System{ctx: ctx, requests: in, replies: json.NewDecoder(out), end: sync.OnceValue(func() string {
-		stop()
-		in.Close()
-		return fmt.Sprint(cmd.Wait(), " ", said.End(500))
-	})}
 	if _, err := s.call(request{Boot: &f}); err != nil {
 		s.Close()
 		return nil, err
@@ -58,8 +34,12 @@ func Boot(ctx context.Context, f Fresh) (*System, error) {
 	return s, nil
 }
 
-// serveSystem answers requests until standard input ends. It does not return.
-func serveSystem() {
+// Serve answers the requests of Run or Boot until standard input ends, if one of them started this process. In that case it does not
+// return. In every other process it returns at once.
+func Serve() {
+	if len(os.Args) != 2 || os.Args[1] != argument {
+		return
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	requests := make(chan request)
 	go func() {
@@ -73,12 +53,16 @@ func serveSystem() {
 			requests <- q
 		}
 	}()
-	unix.Umask(0o022)
 	s := &server{leave: func() {}}
 	for q := range requests {
 		var r reply
 		var err error
-		if r.Output, err = s.serve(ctx, q); err != nil {
+		if q.Rehearse != nil {
+			r.Result, err = rehearse(ctx, *q.Rehearse, q.Shown)
+		} else {
+			r.Output, err = s.serve(ctx, q)
+		}
+		if err != nil {
 			r.Error = err.Error()
 		}
 		if ctx.Err() == nil { // otherwise, SIGPIPE could end this process before it has cleaned up
@@ -89,7 +73,7 @@ func serveSystem() {
 		s.machine.end()
 	}
 	s.leave()
-	os.Exit(0)
+	os.Exit(0) // systemd ends what is left of the copy
 }
 
 // server is the other side of a System.
@@ -126,13 +110,12 @@ func (s *server) serve(ctx context.Context, q request) (Output, error) {
 }
 
 func (s *server) prepare(f *Fresh) (err error) {
-	if !underSystemd() {
-		leave, err := enterCgroup()
-		if err != nil {
-			return err
-		}
-		s.leave = leave
+	unix.Umask(0o022)
+	leave, err := enterCgroup()
+	if err != nil {
+		return err
 	}
+	s.leave = leave
 	sources := map[string]string{"/": f.Root}
 	maps.Copy(sources, f.Shares)
 	if s.copy, err = rootcopy.MountTree("/tmp", "size=50%", sources); err != nil {
