@@ -10,20 +10,7 @@ import (
 
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/archive"
-	"gyrum.ai/engine/internal/fetch"
 )
-
-// download saves the content of a URL in a private file.
-func download(ctx context.Context, url, file string) error {
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = fetch.Get(ctx, url, f)
-	return errors.Join(err, f.Close())
-}
 
 // extract unpacks an archive into an empty, private directory.
 func extract(ctx context.Context, file, dir string) error {

@@ -119,9 +119,5 @@ func copyTree(from, to string) error {
 	if err != nil {
 		return err
 	}
-	content, err := contentOf(to)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(to, unpacked), []byte(content), 0o600)
+	return seal(to)
 }

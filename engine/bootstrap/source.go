@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/fetch"
 	"gyrum.ai/engine/internal/git"
 )
 
@@ -124,15 +125,7 @@ func (s Source) Fetch(ctx context.Context, folder string) (drift.Catalog, error)
 func (s Source) unpack(ctx context.Context, folder string) (drift.Catalog, error) {
 	file := folder + ".download"
 	defer os.Remove(file)
-	if local := strings.TrimPrefix(s.Place, "file:"); !remote().MatchString(local) {
-		// Whoever owns the archive could exchange it after its digest was compared.
-		if err := copyFile(local, file); err != nil {
-			return drift.Catalog{}, err
-		}
-	} else if err := download(ctx, s.Place, file); err != nil {
-		return drift.Catalog{}, err
-	}
-	sum, err := digestOf(file)
+	sum, err := s.save(ctx, file)
 	if err != nil {
 		return drift.Catalog{}, err
 	}
@@ -145,35 +138,35 @@ func (s Source) unpack(ctx context.Context, folder string) (drift.Catalog, error
 	if err := liftOut(folder); err != nil {
 		return drift.Catalog{}, err
 	}
-	content, err := contentOf(folder)
-	if err == nil {
-		err = os.WriteFile(filepath.Join(folder, unpacked), []byte(content), 0o600)
-	}
-	return drift.Catalog{Digest: "sha256:" + sum}, err
+	return drift.Catalog{Digest: "sha256:" + sum}, seal(folder)
 }
 
-func copyFile(from, to string) error {
-	in, err := os.Open(from)
+// save puts the archive into a private file, and returns its digest. A local archive is copied too: whoever owns it could exchange it
+// after its digest was compared.
+func (s Source) save(ctx context.Context, file string) (sum string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
-		return err
+		return "", err
 	}
-	defer in.Close()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
+	if local := strings.TrimPrefix(s.Place, "file:"); remote().MatchString(local) {
+		sum, err = fetch.Get(ctx, s.Place, f)
+	} else {
+		sum, err = copyWithDigest(f, local)
 	}
-	_, err = io.Copy(out, in)
-	return errors.Join(err, out.Close())
+	return sum, errors.Join(err, f.Close())
 }
 
-func digestOf(file string) (string, error) {
+// copyWithDigest copies the content of a file, and returns its digest.
+func copyWithDigest(to io.Writer, file string) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return "", err
 	}
 	defer f.Close()
 	h := sha256.New()
-	_, err = io.Copy(h, f)
+	_, err = io.Copy(io.MultiWriter(to, h), f)
 	return hex.EncodeToString(h.Sum(nil)), err
 }
 
@@ -245,6 +238,15 @@ func hasChanges(folder string) (bool, error) {
 // unpacked is a file in an unpacked catalog. It has the digest of all others.
 const unpacked = ".unpacked"
 
+// seal records the digest of the files of an unpacked catalog.
+func seal(folder string) error {
+	content, err := contentOf(folder)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(folder, unpacked), []byte(content), 0o600)
+}
+
 // contentOf returns a digest of the files of an unpacked catalog.
 func contentOf(folder string) (string, error) {
 	h := sha256.New()
@@ -257,7 +259,7 @@ func contentOf(folder string) (string, error) {
 		if e.Type()&fs.ModeSymlink != 0 {
 			sum, err = os.Readlink(file)
 		} else {
-			sum, err = digestOf(file)
+			sum, err = copyWithDigest(io.Discard, file)
 		}
 		fmt.Fprintf(h, "%q %q\n", name, sum)
 		return err
