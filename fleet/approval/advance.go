@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"gyrum.ai/engine/catalog/findings"
 )
 
 // Overdue is how long after its soak a host may take to send the check that verifies it.
@@ -48,7 +50,7 @@ func (r Record) Advance(v *Valid, now time.Time, hosts []Progress) (next Record,
 	}
 	switch {
 	case count[Failed] > v.MaxFailures:
-		return stop("%s failed (limit: %d)", hostCount(count[Failed]), v.MaxFailures)
+		return stop("%s failed (limit: %d)", findings.Count(count[Failed], "host"), v.MaxFailures)
 	case canary != "":
 		return stop("%s failed in the first wave", canary)
 	case now.After(deadline):
@@ -56,7 +58,7 @@ func (r Record) Advance(v *Valid, now time.Time, hosts []Progress) (next Record,
 	case r.State != Running || toBegin || count[Began] > 0:
 		return r.admit(v, hosts)
 	case lost > v.MaxFailures: // a refusal does no harm, so the rest of its wave was allowed to finish
-		return stop("%s refused the change or failed (limit: %d)", hostCount(lost), v.MaxFailures)
+		return stop("%s refused the change or failed (limit: %d)", findings.Count(lost, "host"), v.MaxFailures)
 	case soaking:
 		return r, false
 	case v.ForNoHost():
@@ -87,11 +89,4 @@ func (v *Valid) untested(wave int, hosts []Progress) bool {
 		}
 	}
 	return false
-}
-
-func hostCount(n int) string {
-	if n == 1 {
-		return "1 host"
-	}
-	return fmt.Sprintf("%d hosts", n)
 }

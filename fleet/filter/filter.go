@@ -146,8 +146,7 @@ func parse(text string) (word, error) {
 			return word{}, fmt.Errorf("write seen:>2h for hosts that have been silent for 2 hours, or seen:<2h")
 		}
 		return word{match: func(h *Host, now time.Time) bool { return (now.Sub(h.Seen) > age) == (value[0] == '>') }}, nil
-	}
-	if key == "differs" {
+	case "differs":
 		return word{match: func(h *Host, _ time.Time) bool { return h.Differs != nil && h.Differs(like) }}, nil
 	}
 	like = pattern(text)

@@ -3,7 +3,6 @@ package member
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -72,7 +71,7 @@ func (m *Member) update(change func([]use) []use) error {
 	if err != nil {
 		return err
 	}
-	defer m.rewatch()
+	defer signal(m.judged)
 	return m.folder.write(usedFile, change(used))
 }
 
@@ -104,7 +103,7 @@ func (m *Member) read(ctx context.Context, link Link, key string, v any) error {
 	}
 	var answer struct {
 		Message struct {
-			Data string `json:"data"`
+			Data []byte `json:"data"`
 		} `json:"message"`
 		Error *struct {
 			Code        int    `json:"code"`
@@ -117,11 +116,10 @@ func (m *Member) read(ctx context.Context, link Link, key string, v any) error {
 	if answer.Error != nil && answer.Error.Code != 404 { // 404 means that there is no such record
 		return errors.New("approvals cannot be read: " + answer.Error.Description)
 	}
-	data, err := base64.StdEncoding.DecodeString(answer.Message.Data)
-	if err != nil || len(data) == 0 {
-		return err
+	if len(answer.Message.Data) == 0 {
+		return nil
 	}
-	return json.Unmarshal(data, v)
+	return json.Unmarshal(answer.Message.Data, v)
 }
 
 // decide looks at all approvals that can still be used, and begins an apply if one allows the host's plan. again is the time until the next
@@ -232,8 +230,8 @@ func (m *Member) site() (approval.Site, error) {
 	if err != nil {
 		return site, err
 	}
-	if paused != nil {
-		site.Frozen = later(site.Frozen, paused.Until)
+	if paused != nil && paused.Until.After(site.Frozen) {
+		site.Frozen = paused.Until
 	}
 	if site.Now = time.Now(); m.Pool != "" {
 		site.Host.Name, site.Host.Pool = m.Host, m.Pool
@@ -295,13 +293,6 @@ func (m *Member) record(ctx context.Context, link Link, id string) (*approval.Re
 		return nil, fmt.Errorf("the hub offers the approval %s under this name", signed.ID)
 	}
 	return record, nil
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // settle remembers a decision that people have to see or that is final, and returns when to decide again.

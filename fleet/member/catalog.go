@@ -24,7 +24,6 @@ const (
 	releaseFile = "release.json"
 	// catalogLink leads to the folder of the newest release.
 	catalogLink = "catalog"
-	maxFile     = catalog.MaxFile
 	// clockTolerance is how far the clocks of a host and of whoever signs the catalog may be apart.
 	clockTolerance = 5 * time.Minute
 )
@@ -87,7 +86,7 @@ func (m *Member) install(ctx context.Context, t *release.Ticket, fetch fetcher) 
 	if err != nil {
 		return false, err
 	}
-	next := installed{text.Revision, text.At, entry.Digest, sum(files)}
+	next := installed{text.Revision, text.At, entry.Digest, fmt.Sprintf("%x", sha256.Sum256(files))}
 	if has.is(t) { // the host has joined again
 		return false, m.admit(policy, filepath.Join(string(m.folder), catalogLink), text.At)
 	}
@@ -199,11 +198,6 @@ func (m *Member) copyFile(ctx context.Context, name, digest string, fetch fetche
 			}
 		}
 	})
-}
-
-func sum(raw []byte) string {
-	s := sha256.Sum256(raw)
-	return hex.EncodeToString(s[:])
 }
 
 // removeOld removes all releases but the newest two.

@@ -37,7 +37,7 @@ func Join(ctx context.Context, link Requester, i *invite.Invite) (m *Membership,
 		return nil, "", err
 	}
 	var reply invite.Reply
-	if err := post(ctx, link, i.Hub, "/join", i.Request(key.public), &reply); err != nil {
+	if err := Call(ctx, link, pipe.HTTP{Hub: i.Hub, Method: pipe.Post, Path: "/join"}, i.Request(key.public), &reply); err != nil {
 		return nil, "", err
 	}
 	if err := i.Accept(&reply, key.public); err != nil {
@@ -58,16 +58,9 @@ func Ask(ctx context.Context, link Requester, host, address string, show func(co
 	}
 	hub := pipe.Hub{Address: address, Pin: pipe.AnyPin}
 	for shown := ""; ; {
-		body, err := json.Marshal(invite.Asking{Host: host, Key: key.public})
+		answer, err := send(ctx, link, pipe.HTTP{Hub: hub, Method: pipe.Post, Path: "/ask"}, invite.Asking{Host: host, Key: key.public})
 		if err != nil {
 			return nil, "", err
-		}
-		answer, err := link.HTTP(ctx, pipe.HTTP{Hub: hub, Method: pipe.Post, Path: "/ask", Body: body, Limit: maxReply})
-		if err != nil {
-			return nil, "", err
-		}
-		if answer.Status != pipe.StatusOK {
-			return nil, "", &Refusal{answer.Status, strings.TrimSpace(string(answer.Body))}
 		}
 		hub.Pin = answer.Pin // from here on, it has to be the same hub
 		var reply invite.Reply
@@ -113,30 +106,29 @@ func (k hostKey) membership(host string, hub pipe.Hub, r *invite.Reply) *Members
 	return &Membership{Host: host, Hub: hub, URLs: r.URLs, MessagesPin: r.MessagesPin, Seed: k.seed, Credentials: r.Credentials, RenewedAt: time.Now().UTC(), Until: r.Until}
 }
 
-// post sends a document to a hub and reads the one that it answers.
-func post(ctx context.Context, link Requester, hub pipe.Hub, path string, in, out any) error {
-	return Call(ctx, link, pipe.HTTP{Hub: hub, Method: pipe.Post, Path: path}, in, out)
-}
-
-// Call sends a document to a hub and reads the one that it answers. in can be a document or its bytes, and both can be nil. Without a limit, the
-// answer has at most 1 MiB.
-func Call(ctx context.Context, link Requester, r pipe.HTTP, in, out any) (err error) {
+// send sends a document or its bytes to a hub. An answer with another status than OK is a Refusal.
+func send(ctx context.Context, link Requester, r pipe.HTTP, in any) (reply pipe.Reply, err error) {
 	if raw, is := in.([]byte); is {
 		r.Body = raw
 	} else if in != nil {
 		if r.Body, err = json.Marshal(in); err != nil {
-			return err
+			return reply, err
 		}
 	}
 	r.Limit = cmp.Or(r.Limit, maxReply)
-	reply, err := link.HTTP(ctx, r)
+	if reply, err = link.HTTP(ctx, r); err == nil && reply.Status != pipe.StatusOK {
+		err = &Refusal{reply.Status, strings.TrimSpace(string(reply.Body))}
+	}
+	return reply, err
+}
+
+// Call sends a document to a hub and reads the one that it answers. in can be a document or its bytes, and both can be nil. Without a limit, the
+// answer has at most 1 MiB.
+func Call(ctx context.Context, link Requester, r pipe.HTTP, in, out any) error {
+	reply, err := send(ctx, link, r, in)
 	switch text, is := out.(*string); {
-	case err != nil:
+	case err != nil || out == nil:
 		return err
-	case reply.Status != pipe.StatusOK:
-		return &Refusal{reply.Status, strings.TrimSpace(string(reply.Body))}
-	case out == nil:
-		return nil
 	case is:
 		*text = string(reply.Body)
 		return nil
@@ -210,7 +202,7 @@ func Renew(ctx context.Context, link Requester, m *Membership, write func(Member
 	}
 	r.Signature = base64.StdEncoding.EncodeToString(signed)
 	var reply invite.Reply
-	if err := post(ctx, link, m.Hub, "/renew", r, &reply); err != nil {
+	if err := Call(ctx, link, pipe.HTTP{Hub: m.Hub, Method: pipe.Post, Path: "/renew"}, r, &reply); err != nil {
 		return err
 	}
 	m.Credentials, m.Until, m.RenewedAt = reply.Credentials, reply.Until, time.Now().UTC()

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/plan"
@@ -151,9 +152,7 @@ type news struct {
 
 // New returns a member.
 func New(c Config) (*Member, error) {
-	if c.SignersFile == "" {
-		c.SignersFile = SignersFile
-	}
+	c.SignersFile = cmp.Or(c.SignersFile, SignersFile)
 	m := &Member{Config: c, folder: folder(cmp.Or(c.Folder, string(folderOf(c.StateDir)))), ask: make(chan string, 1), wake: make(chan struct{}, 1), paced: make(chan struct{}, 1)}
 	m.judged = make(chan struct{}, 1)
 	m.interval.Store(int64(beatEvery))
@@ -190,13 +189,13 @@ func (m *Member) happened(note func(*news)) {
 	m.mu.Lock()
 	note(&m.news)
 	m.mu.Unlock()
-	m.awake()
+	signal(m.wake)
 }
 
-// awake lets the loop look at the news.
-func (m *Member) awake() {
+// signal wakes whoever waits for a channel, unless that is due already.
+func signal(c chan<- struct{}) {
 	select {
-	case m.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -333,7 +332,6 @@ func (m *Member) store(ctx context.Context, link Link, message pipe.Message) err
 func acknowledged(answer []byte) error {
 	var a struct {
 		Error *struct {
-			Code        int    `json:"err_code"`
 			Description string `json:"description"`
 		} `json:"error"`
 		Stream string `json:"stream"`
@@ -368,10 +366,7 @@ func (m *Member) follow(ctx context.Context, link Link) error {
 		return err
 	}
 	if record.Interval >= time.Second && m.interval.Swap(int64(record.Interval)) != int64(record.Interval) {
-		select {
-		case m.paced <- struct{}{}:
-		default:
-		}
+		signal(m.paced)
 	}
 	if m.OwnCatalog || len(record.Ticket) == 0 {
 		return nil
@@ -382,7 +377,7 @@ func (m *Member) follow(ctx context.Context, link Link) error {
 	}
 	fetch := func(ctx context.Context, digest string) ([]byte, error) {
 		digest, part, _ := strings.Cut(digest, ".") // an older hub ignores the query, and has no file in parts
-		reply, err := link.HTTP(ctx, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: "/files/" + digest + "?part=" + cmp.Or(part, "0"), Limit: maxFile})
+		reply, err := link.HTTP(ctx, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: "/files/" + digest + "?part=" + cmp.Or(part, "0"), Limit: catalog.MaxFile})
 		if err == nil && reply.Status != pipe.StatusOK {
 			err = fmt.Errorf("the hub returned status %d", reply.Status)
 		}

@@ -101,7 +101,7 @@ func (m *Member) keep(t *tape.Tape) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.news.reported = true
-	m.awake()
+	signal(m.wake)
 	return atomicfile.Write(filepath.Join(string(m.folder), tapeFile), out.Bytes(), atomicfile.Options{})
 }
 
@@ -166,7 +166,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	}
 	if next.Paused = r.Paused != ""; m.last.Paused && !next.Paused { // an approval may have waited for that
 		m.news.read = true
-		m.awake()
+		signal(m.wake)
 	}
 	r.Approvals, r.ApplyError, r.Ciphertexts = answers, next.ApplyError, map[string]string{}
 	r.Updates, r.Resources = updates, map[string][]string{}
@@ -182,7 +182,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		next.Number = m.last.Number
 		m.last = next
 		m.news.beat = true
-		m.awake()
+		signal(m.wake)
 		return nil
 	}
 	next.Sent = r.At
@@ -208,7 +208,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	}
 	m.last = next
 	m.news.reported = true
-	m.awake()
+	signal(m.wake)
 	return nil
 }
 

@@ -41,7 +41,7 @@ func (m *Member) answers(ctx context.Context, catalog string, items []drift.Item
 		if err := m.judge(ctx, used, catalog, items, recorded); err != nil {
 			return nil, err
 		}
-		m.rewatch()
+		signal(m.judged)
 	}
 	answers := make([]message.Answer, len(used))
 	for i, u := range used {
@@ -186,14 +186,6 @@ func applyFailure(log *journal.Log) string {
 		return ""
 	}
 	return "the host is not as declared after the apply"
-}
-
-// rewatch tells watch that the answers have changed.
-func (m *Member) rewatch() {
-	select {
-	case m.judged <- struct{}{}:
-	default:
-	}
 }
 
 // watch requests a check when a soak ends or the health of a soaking host gets worse. It needs no hub, and sleeps between rollouts.

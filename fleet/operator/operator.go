@@ -7,7 +7,6 @@ package operator
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -90,7 +89,7 @@ func (c *Client) Post(ctx context.Context, path string, in, out any) error {
 // Do sends a request and signs in first if that is necessary. in can be a document or its bytes. out can be a *string for what is no JSON.
 func (c *Client) Do(ctx context.Context, method, path string, in, out any) error {
 	err := c.send(ctx, method, path, in, out)
-	if refusal, is := errors.AsType[*Refusal](err); is && refusal.Status == pipe.StatusUnauthorized {
+	if hasStatus(err, pipe.StatusUnauthorized) {
 		if err := c.SignIn(ctx); err != nil {
 			return err
 		}

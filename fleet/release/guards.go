@@ -2,7 +2,6 @@ package release
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,7 +68,4 @@ func (p Policy) ReadGuards(fetch func(sha256 string) ([]byte, error)) (Guards, e
 	return guards, nil
 }
 
-func sum(raw []byte) string {
-	digest := sha256.Sum256(raw)
-	return hex.EncodeToString(digest[:])
-}
+func sum(raw []byte) string { return fmt.Sprintf("%x", sha256.Sum256(raw)) }
