@@ -111,9 +111,6 @@ const staleLists = 24 * time.Hour
 
 // hidden removes the host's secrets from an error of apt, which can quote its sources.
 func (e *Engine) hidden(ctx context.Context, err error) error {
-	if err == nil {
-		return nil
-	}
 	return errors.New(e.reader.Hide(ctx, err.Error()))
 }
 

@@ -298,11 +298,9 @@ func (r *reader) bound(a *Alt, e *ast.UnaryExpr) error {
 	case e.Op == token.NEQ && isString && s == "":
 		a.Kind, a.NonEmpty = "string", true
 	case e.Op == token.GEQ && !isString:
-		n := c.(int64)
-		a.Min = &n
+		a.Min = new(c.(int64))
 	case e.Op == token.LEQ && !isString:
-		n := c.(int64)
-		a.Max = &n
+		a.Max = new(c.(int64))
 	default:
 		return fmt.Errorf("the bound %s is not a form that the definitions use", e.Op)
 	}

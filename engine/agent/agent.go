@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"gyrum.ai/engine/catalog/findings"
@@ -206,7 +207,8 @@ func (a *agent) wait(problem error, most time.Duration) time.Duration {
 		a.say(Event{Text: text, Level: Failed})
 		a.remember()
 	}
-	a.Notify("STATUS=" + firstLine(a.state.Problem))
+	line, _, _ := strings.Cut(a.state.Problem, "\n")
+	a.Notify("STATUS=" + line)
 	a.retry = min(max(2*a.retry, firstRetry), most)
 	return a.retry
 }

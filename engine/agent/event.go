@@ -89,11 +89,6 @@ func toJournal(e Event) error {
 	return journal.Send(e.Text, priority, fields)
 }
 
-func firstLine(text string) string {
-	line, _, _ := strings.Cut(text, "\n")
-	return line
-}
-
 // Restart enables the agent's unit and starts it anew.
 func Restart(ctx context.Context) error {
 	if err := initroot.Check(); err != nil {

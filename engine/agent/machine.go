@@ -404,10 +404,6 @@ const (
 // StartApply starts the unit that applies a plan, and does not wait for its end. The unit reads the selection and other variables from a file
 // that has the plan's hash as its name.
 func StartApply(ctx context.Context, stateDir, planHash string, selection plan.Selection, variables map[string]string) error {
-	dir := filepath.Join(folder(stateDir), "plans")
-	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
-		return err
-	}
 	var flags []string
 	for _, name := range selection.Only {
 		flags = append(flags, "--only", name)
@@ -419,10 +415,15 @@ func StartApply(ctx context.Context, stateDir, planHash string, selection plan.S
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		text += name + "=" + variables[name] + "\n"
 	}
-	if err := os.WriteFile(filepath.Join(dir, planHash), []byte(text), 0o600); err != nil {
+	return startWith(ctx, "gyrum-apply", planHash, filepath.Join(folder(stateDir), "plans"), text)
+}
+
+// startWith starts an instance of a unit. Its variables become the only file in dir, under the name of the instance.
+func startWith(ctx context.Context, unit, instance, dir, variables string) error {
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, instance), []byte(variables), 0o600)); err != nil {
 		return err
 	}
-	return start(ctx, "gyrum-apply@"+planHash+".service")
+	return start(ctx, unit+"@"+instance+".service")
 }
 
 // Close implements Host.

@@ -2,8 +2,6 @@ package agent
 
 import (
 	"context"
-	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 )
@@ -15,10 +13,6 @@ func StartUndo(ctx context.Context, stateDir, catalog, run, approval string, peo
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(folder(stateDir), "undo")
 	text := "GYRUM_CATALOG=" + catalog + "\n" + ApprovalVariable + "=" + approval + "\n" + PeopleVariable + "=" + strings.Join(people, " ") + "\n"
-	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, run), []byte(text), 0o600)); err != nil {
-		return err
-	}
-	return start(ctx, "gyrum-restore@"+run+".service")
+	return startWith(ctx, "gyrum-restore", run, filepath.Join(folder(stateDir), "undo"), text)
 }

@@ -106,7 +106,3 @@ func snapshot(found []Finding, states map[string]verdict.Unit) verdict.Snapshot 
 func unanswered(subject, unknown string, err error, next string) []Finding {
 	return []Finding{{Kind: verdict.Unanswered, Subject: subject, What: fmt.Sprintf("it is unknown whether %s: %v", unknown, err), Next: next}}
 }
-
-func lines(text string) []string {
-	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
-}

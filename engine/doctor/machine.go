@@ -56,9 +56,7 @@ func certificates(_ context.Context, m Machine) []Finding {
 	issued, _ := filepath.Glob("/etc/letsencrypt/live/*/cert.pem")
 	var found []Finding
 	for _, path := range slices.Concat(m.Files, issued) {
-		switch filepath.Ext(path) {
-		case ".pem", ".crt", ".cer", ".cert":
-		default:
+		if !slices.Contains([]string{".pem", ".crt", ".cer", ".cert"}, filepath.Ext(path)) {
 			continue
 		}
 		end, err := endOf(path)
@@ -196,7 +194,7 @@ func sources(ctx context.Context, m Machine) []Finding {
 		text = m.Hide(text)
 	}
 	var details []string
-	for _, line := range lines(text) {
+	for line := range strings.SplitSeq(text, "\n") {
 		if strings.HasPrefix(line, "E: ") {
 			details = append(details, catalog.ConcealValues(line))
 		}

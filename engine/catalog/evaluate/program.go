@@ -3,6 +3,7 @@ package evaluate
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -133,13 +134,10 @@ func (p *Program) run(tasks []Task, results []*Result) (done int, err error) {
 		done++
 		return nil
 	})
-	if err == nil && done < len(tasks) {
-		err = errFailed
-	}
 	if done == len(tasks) {
-		err = nil
+		return done, nil
 	}
-	return done, err
+	return done, cmp.Or(err, errFailed)
 }
 
 // start runs gyrum-eval with a request and calls line with each line of its answer.

@@ -133,7 +133,7 @@ func (l *linter) sources(r *catalog.RoleRecord) {
 		mode := info.Mode().Perm()
 		switch {
 		case e.Type()&fs.ModeSymlink != 0:
-			if t, err := fs.Stat(l.files, name); err != nil || l.target(dir, name) == "" {
+			if t, err := fs.Stat(l.files, name); err != nil || !l.linksInto(dir, name) {
 				l.warn(at, RuleLink, "this link points to nothing in "+dir, "let it name a file there by a relative path, or delete it")
 				return nil
 			} else if t.IsDir() {
@@ -156,17 +156,10 @@ func (l *linter) sources(r *catalog.RoleRecord) {
 	})
 }
 
-// target returns the path that a link points to. It returns "" if name is not a link or if the link leaves the folder.
-func (l *linter) target(dir, name string) string {
+// linksInto reports whether name is a relative link to something in a folder.
+func (l *linter) linksInto(dir, name string) bool {
 	to, err := fs.ReadLink(l.files, name)
-	if err != nil || path.IsAbs(to) {
-		return ""
-	}
-	to = path.Join(path.Dir(name), to)
-	if !strings.HasPrefix(to, dir+"/") {
-		return ""
-	}
-	return to
+	return err == nil && !path.IsAbs(to) && strings.HasPrefix(path.Join(path.Dir(name), to), dir+"/")
 }
 
 // strayHint suggests the name of a manifest only if that name would be valid.
