@@ -26,20 +26,17 @@ const (
 	Permissions = "permissions"
 )
 
-var (
-	// foreignMount matches the types of file systems that are not on this machine's disks. Reading them can block.
-	foreignMount = Pattern(`^(nfs|cifs|smb|fuse|9p|ceph|gluster|autofs|proc|sysfs|nsfs|devtmpfs|rpc_pipefs)`)
-	unescape     = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\134`, `\`)
-)
+// foreignMount matches the types of file systems that are not on this machine's disks. Reading them can block.
+var foreignMount = Pattern(`^(nfs|cifs|smb|fuse|9p|ceph|gluster|autofs|proc|sysfs|nsfs|devtmpfs|rpc_pipefs)`)
 
 func (s *survey) readMounts() {
 	s.foreign = map[string]bool{}
 	inMemory := map[string]bool{}
 	for _, r := range rows(s.read(Data, "/etc/fstab"), "", 3) {
-		inMemory[filepath.Clean(unescape.Replace(r[1]))] = r[2] == "tmpfs" && r[0][0] != '#' && r[1] != "/"
+		inMemory[filepath.Clean(sysfiles.Unescape(r[1]))] = r[2] == "tmpfs" && r[0][0] != '#' && r[1] != "/"
 	}
 	for _, r := range rows(s.read(Data, "/proc/self/mounts"), "", 3) {
-		at := unescape.Replace(r[1])
+		at := sysfiles.Unescape(r[1])
 		s.foreign[at] = foreignMount().MatchString(r[2]) && r[2] != "fuseblk" || r[2] == "overlay" && strings.Count(at, "/") > 3 || // a container's root
 			r[2] == "tmpfs" && inMemory[at] // a reboot loses its files too
 	}
@@ -251,7 +248,7 @@ func md5Of(path string) string { return hashFile(path, md5.New()) }
 // addMounts adds the entries of /etc/fstab. Those that the system starts from belong to the machine.
 func (s *survey) addMounts() {
 	for _, r := range rows(s.read(Configuration, "/etc/fstab"), "", 3) {
-		if at := unescape.Replace(r[1]); r[0][0] != '#' {
+		if at := sysfiles.Unescape(r[1]); r[0][0] != '#' {
 			s.add(Item{ID: "mount:" + at, Kind: Configuration, Origin: Unpackaged, OfMachine: at == "/" || r[2] == "swap" || Within(at, "/boot") || strings.HasPrefix(at, "/media/cdrom"),
 				Attributes: Attributes{"source": r[0], "type": r[2], "options": fmt.Sprintf("%x", sha256.Sum256([]byte(cmp.Or(append(r[3:], "defaults")...))))}})
 		}
