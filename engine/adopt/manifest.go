@@ -146,6 +146,8 @@ func (r Resource) ID() string {
 	switch r.Type { // these have a key of two fields
 	case "postgres_grant":
 		return r.grantID()
+	case "setting":
+		return r.Type + ":" + r.Name() + "#" + strings.TrimPrefix(r.Text("section")+"."+r.Text("key"), ".")
 	case "line", "membership", "ssh_key":
 		second, _ := r.fields[1].value.(string)
 		return r.Type + ":" + r.Name() + "#" + second

@@ -39,7 +39,7 @@ func (d *deriver) compare(second, control *recording) *comparison {
 		c.differences = append(c.differences, f)
 	}
 	d.compareFacts(c, second.State.Facts)
-	d.compareFiles(c, second.State, control)
+	d.compareFiles(c, second, control)
 	c.notCompared = append(c.notCompared, Finding{Subject: "in general", Detail: "timestamps, kernel settings, the memory of services, and logs, caches and temporary files that no task names"})
 	return c
 }
@@ -88,7 +88,8 @@ func (d *deriver) responsible(key string) *task {
 	return &task{}
 }
 
-func (d *deriver) compareFiles(c *comparison, other hostscan.State, control *recording) {
+func (d *deriver) compareFiles(c *comparison, second, control *recording) {
+	other := second.State
 	oneSided, random, data := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	packagesDiffer := slices.ContainsFunc(c.differences, func(f Finding) bool { return strings.HasPrefix(f.Subject, "package ") })
 	packaged := 0
@@ -108,9 +109,13 @@ func (d *deriver) compareFiles(c *comparison, other hostscan.State, control *rec
 		incidental := generated && (h.last == nil || h.last.Foreign[path] || len(h.managers) > 0)
 		switch {
 		case s.Delegate != "" || s.is("fetch"): // it belongs to the control machine, and the task is reported
-		case d.respelled[path]:
-			c.notCompared = append(c.notCompared, Finding{Subject: path, Detail: "gyrum writes its entries in another form or place"})
-		case len(h.managers) == 0 && d.byID["cron_job:"+strings.TrimPrefix(path, "/etc/cron.d/")] != nil:
+		case d.Firewall != nil && ufwRules().MatchString(path):
+			c.notCompared = append(c.notCompared, Finding{Subject: path, Detail: "gyrum writes its entries in another form; the kernel's rules are compared"})
+		case d.respelled[path] && d.entriesDiffer(path, second):
+			c.differences = append(c.differences, s.finding(path, "different entries"))
+		case d.respelled[path] && (detail == hostscan.ContentDiffers || b.Kind == hostscan.Absent):
+			c.notCompared = append(c.notCompared, Finding{Subject: path, Detail: "its comments and spacing; gyrum writes the same entries in another form or place"})
+		case len(h.managers) == 0 && d.jobTitles[strings.TrimPrefix(path, "/etc/cron.d/")] != "":
 		case generated && d.byID["git:"+strings.Split(path+"/", "/.git/")[0]] != nil:
 		case generated && d.isUnusedRunlevelLink(path):
 			c.notCompared = append(c.notCompared, Finding{Subject: "/etc/rc?.d", Detail: "links that systemd ignores, because the service has a unit"})

@@ -40,6 +40,9 @@ type deriver struct {
 	secrets  map[string][]byte
 	// respelled has the files whose entries gyrum writes in another form or place, so that their content differs.
 	respelled map[string]bool
+	// moved has the lines that move from each crontab to /etc/cron.d, and jobTitles the job for each name there.
+	moved     map[string][]string
+	jobTitles map[string]string
 
 	roles []*adopt.Role
 	// usualNames has the names that the roles would have in an empty catalog.
@@ -49,11 +52,13 @@ type deriver struct {
 
 func derive(r *recording, o Options, machine func(string) hostscan.Entry) (*deriver, error) {
 	d := &deriver{recording: r, machine: machine, hidden: r.Vault.hidden(), byID: map[string]*item{}, paths: map[string]*history{},
-		replayed: map[*step]bool{}, secrets: map[string][]byte{}, respelled: map[string]bool{}}
+		replayed: map[*step]bool{}, secrets: map[string][]byte{}, respelled: map[string]bool{},
+		moved: map[string][]string{}, jobTitles: map[string]string{}}
 	for _, s := range d.Steps {
 		d.convert(s)
 	}
 	d.declareFiles()
+	d.declareRemovals()
 	d.declareFirewall()
 	d.connectHandlers()
 	d.notConverted = append(d.notConverted, r.Doubts...)
@@ -141,10 +146,7 @@ var sqlQuery = pattern(`(?i)\b(select|show)\s`, `\s(-\w*l\w*|--list)\b`)
 // changingWord matches commands that are not queries, although authors often mark them with changed_when: false.
 var changingWord = pattern(`(?i)[\s"';](delete|drop|alter|insert|create|grant|revoke|flush|enable|disable|add|remove|(set|update)\s+\w+)[\s_]`, `sysctl\s+-w`, `>\s*/(proc|sys)/`)
 
-var (
-	kernelWrite = pattern(`\bsysctl\s+(-\S+\s+)*["']?[\w./-]+=`, `(>|\btee\s+(-\S+\s+)*)\s*["']?/(proc/sys|sys)/`)
-	appending   = pattern(`>>`, `\btee\s+(-a|--append)\b`)
-)
+var kernelWrite = pattern(`\bsysctl\s+(-\S+\s+)*["']?[\w./-]+=`, `(>|\btee\s+(-\S+\s+)*)\s*["']?/(proc/sys|sys)/`)
 
 // judge reports a step whose meaning the derived resources may not cover.
 func (d *deriver) judge(s *step, visible bool) {
@@ -155,8 +157,6 @@ func (d *deriver) judge(s *step, visible bool) {
 		tempfile().MatchString(s.arg("path", "dest")), len(s.Named) > 0, s.Failed && !visible && !s.is(commandModules):
 	case s.is(commandModules) && kernelWrite().MatchString(s.commandLine()):
 		d.refuse(s, s.Module, "it changes a kernel setting; declare a sysctl or a command")
-	case s.is(commandModules) && s.usesOnly(queryPrograms+filePrograms) && visible && appending().MatchString(s.commandLine()):
-		d.notCompared = append(d.notCompared, s.finding(s.Module, "it appends to a file, but the roles hold the whole content; an apply removes what others add"))
 	case s.is(commandModules) && s.usesOnly(queryPrograms) && (visible || !strings.Contains(s.commandLine(), ">")):
 	case s.is(commandModules) && s.usesOnly(queryPrograms+filePrograms) && visible:
 	case s.is(commandModules) && d.managedElsewhere(s) && s.usesOnly("iptables ip6tables nft"): // a first-time flush; the rules are compared

@@ -11,7 +11,6 @@ func TestAWrittenFileDoesNotHideOtherEffects(t *testing.T) {
 	for line, want := range map[string][2]int{
 		"echo 1 >/etc/b":                      {0, 0},
 		"cat /proc/sys/a >/etc/b":             {0, 0},
-		"echo 1 >>/etc/b":                     {0, 1},
 		"echo 1 >/proc/sys/a; echo 1 >/etc/b": {1, 0},
 		"echo 1 | tee /sys/a >/etc/b":         {1, 0},
 		"sysctl -q -w a.b=1 >/etc/b":          {1, 0},

@@ -25,8 +25,10 @@ func (d *deriver) declareEntries(path, content string, writers []*step) (items [
 		case s.NoLog:
 		case s.is("authorized_key") && s.arg("path") == "" && !s.yes("exclusive"):
 			resources = s.sshKeys(content)
-		case s.is("cron") && hostscan.Within(path, hostscan.Crontabs):
-			resources = s.cronJob(path, content)
+		case s.is("cron cronvar") && hostscan.Within(path, hostscan.Crontabs):
+			resources = d.crontabEntry(s, path, content)
+		case s.is("ini_file"):
+			resources = d.setting(s, path)
 		case s.is("mount") && path == fstab:
 			if resources = s.mount(); resources == nil {
 				resources = s.fstabLine(content)
@@ -38,11 +40,16 @@ func (d *deriver) declareEntries(path, content string, writers []*step) (items [
 		found = append(found, resources)
 	}
 	for i, s := range writers {
+		if items == nil {
+			items = []*item{} // a task may need no resource
+		}
 		for _, r := range found[i] {
 			it := d.declare(s, r)
 			it.Resource, items = r, append(items, it) // the last task decides
 		}
-		d.respelled[path] = d.respelled[path] || !s.is("authorized_key")
+		if !s.is("authorized_key") {
+			d.respelled[path] = true
+		}
 	}
 	return items
 }
@@ -83,46 +90,26 @@ func (s *step) sshKeys(content string) (found []adopt.Resource) {
 	return found
 }
 
-var (
-	cronLine     = pattern(`^(@\w+|(?:\S+\s+){4}\S+)\s+(\S.*)$`)
-	cronVariable = pattern(`(?m)^\s*\w+\s*=`)
-)
-
-// cronLines returns the marker of a task's job and the job itself, or nil if the file lacks them.
-func (s *step) cronLines(content string) []string {
-	lines := strings.Split(content, "\n")
-	if at := slices.Index(lines, "#Ansible: "+s.arg("name")); at >= 0 && at+1 < len(lines) {
-		return lines[at : at+2]
+// setting converts an ini_file task for a key with one value in a section.
+func (d *deriver) setting(s *step, path string) []adopt.Resource {
+	value := s.arg("value")
+	if on, isBool := s.Args["value"].(bool); isBool {
+		value = map[bool]string{true: "True", false: "False"}[on]
 	}
-	return nil
-}
-
-// cronJob moves a job from a user's crontab to /etc/cron.d. There it would lack the crontab's variables and its standard input.
-func (s *step) cronJob(path, content string) []adopt.Resource {
-	lines := s.cronLines(content)
-	if lines == nil || s.yes("disabled") || cronVariable().MatchString(content) || strings.Contains(strings.ReplaceAll(lines[1], `\%`, ""), "%") {
+	if s.arg("section") == "" || s.arg("option") == "" || s.arg("values") != "" || s.no("exclusive") || s.yes("allow_no_value") ||
+		len(d.Vault.split(value)) > 1 || d.Vault.foundIn(value) || adopt.HasSecret([]byte(s.arg("option")+" = "+value)) ||
+		s.Original == nil && s.User != "" && s.User != "root" {
 		return nil
 	}
-	parts, user := cronLine().FindStringSubmatch(lines[1]), strings.TrimPrefix(path, hostscan.Crontabs+"/")
-	if parts == nil {
-		return nil
+	r := adopt.NewResource("setting", "path", path)
+	r.Set("format", "ini")
+	r.Set("section", s.arg("section"))
+	if r.Set("key", s.arg("option")); s.arg("state") == "absent" {
+		r.Set("state", "absent")
+	} else if r.Set("value", typed(value)); !s.no("create") {
+		r.Set("create", d.State.Files[path].Mode)
 	}
-	name := slug(user+" "+s.arg("name"), "job")
-	job := adopt.NewResource("cron_job", "name", name)
-	if job.Set("schedule", parts[1]); user != "root" {
-		job.Set("user", user)
-	}
-	job.Set("command", strings.NewReplacer(`\\`, `\`, `\%`, "%").Replace(parts[2]))
-	found := []adopt.Resource{job}
-	for i, part := range []string{"marker", "job"} {
-		old := adopt.NewResource("line", "path", path)
-		old.Set("key", name+"-"+part)
-		old.Set("line", lines[i])
-		old.Set("state", "absent")
-		found = append(found, old)
-	}
-	found[1].Comment = "On a host that Ansible configured, the job would run twice."
-	return found
+	return []adopt.Resource{r}
 }
 
 func (s *step) mount() []adopt.Resource {
@@ -174,7 +161,7 @@ func (s *step) ownLines(content string) (edits []edit) {
 	switch name := regexp.QuoteMeta(s.arg("name", "key")); {
 	case s.is("sysctl"):
 		return matching(`^\s*` + name + `\s*=`)
-	case s.is("cronvar"), s.is("cron") && s.yes("env"):
+	case s.setsCronVariable():
 		return matching(`^` + name + `\s*=`)
 	case s.is("pam_limits"):
 		return matching(fmt.Sprintf(`^\s*%s\s+%s\s+%s\s`, regexp.QuoteMeta(s.arg("domain")), regexp.QuoteMeta(s.arg("limit_type")), regexp.QuoteMeta(s.arg("limit_item"))))
@@ -190,10 +177,24 @@ func (s *step) ownLines(content string) (edits []edit) {
 	case s.is("cron"):
 		lines = s.cronLines(content)
 	case s.is("blockinfile"):
-		lines = s.blockLines(content)
+		return s.blockEdits(s.blockLines(content))
 	}
 	for _, line := range lines {
 		edits = append(edits, edit{step: s, line: line})
+	}
+	return edits
+}
+
+// blockEdits adds the markers first, so that the other lines go between them, also on a host that has the block already.
+func (s *step) blockEdits(lines []string) []edit {
+	if len(lines) < 2 {
+		return nil
+	}
+	exactly := func(line string) *regexp.Regexp { return regexp.MustCompile("^" + regexp.QuoteMeta(line) + "$") }
+	begin, end := lines[0], lines[len(lines)-1]
+	edits := []edit{{step: s, line: begin}, {step: s, line: end, anchor: exactly(begin)}}
+	for _, line := range lines[1 : len(lines)-1] {
+		edits = append(edits, edit{step: s, line: line, anchor: exactly(end), before: true})
 	}
 	return edits
 }
@@ -207,13 +208,4 @@ func (s *step) blockLines(content string) []string {
 		return nil
 	}
 	return lines[from : to+1]
-}
-
-// warnIfShared reports a whole file in which Ansible managed only some entries.
-func (d *deriver) warnIfShared(it *item, writers []*step) {
-	if !slices.ContainsFunc(writers, func(s *step) bool { return !s.is(entryModules) && !s.seeds() || s.yes("exclusive") }) && it.Value("once") == nil {
-		const warning = "the role holds the whole file, so an apply removes what others add; Ansible keeps that"
-		it.Comment = "Ansible edited only a part of this file. An apply removes what others add."
-		d.notCompared = append(d.notCompared, writers[len(writers)-1].finding(it.Name(), warning))
-	}
 }

@@ -99,7 +99,7 @@ func (d *deriver) declareFiles() {
 			if trees[path] != nil {
 				it.setRecursive(trees[path])
 			}
-			if it.Type == hostscan.Regular || it.Type == hostscan.Directory || it.Type == hostscan.Symlink {
+			if it.ID() == it.Type+":"+path { // and not one of its entries
 				it.steps = h.managers
 			}
 			if h.generator != nil && h.generator.is(packageModules) && (it.Text("state") == "absent" || h.last == h.generator && h.now.UID+h.now.GID > 0) {
@@ -199,8 +199,11 @@ func (d *deriver) declareFile(path string, e hostscan.Entry, h *history, s *step
 	if lines != nil && onlyEntries {
 		return lines
 	}
-	it := d.declare(s, adopt.NewResource("file", "path", path))
 	whole := lines == nil && len(h.writers) > 0
+	if whole && !d.mayOwn(path, h.writers) {
+		return nil
+	}
+	it := d.declare(s, adopt.NewResource("file", "path", path))
 	touched := !whole && slices.ContainsFunc(h.managers, func(s *step) bool { return s.arg("state") == "touch" })
 	if whole {
 		d.setContent(it, raw, h.writers)
@@ -210,9 +213,6 @@ func (d *deriver) declareFile(path string, e hostscan.Entry, h *history, s *step
 	}
 	if touched || whole && !slices.ContainsFunc(h.writers, func(s *step) bool { return !s.seeds() }) {
 		it.Set("once", true)
-	}
-	if whole {
-		d.warnIfShared(it, h.writers)
 	}
 	d.setPermissions(it, e, !whole && !touched)
 	return append(lines, it)

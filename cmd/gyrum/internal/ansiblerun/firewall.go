@@ -2,7 +2,9 @@ package ansiblerun
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/adopt"
 )
@@ -14,7 +16,9 @@ type ufwRule struct {
 }
 
 // ufwFile matches the files that ufw_rule resources write.
-var ufwFile = pattern(`^/etc/(ufw/(user6?\.rules|ufw\.conf)|default/ufw)$`)
+var ufwFile = pattern(`^/etc/(ufw/((user|after)6?\.rules|ufw\.conf)|default/ufw)$`)
+
+var ufwRules = pattern(`^/etc/ufw/user6?\.rules$`)
 
 // readFirewall adopts ufw's final rules in the copy. If that fails, the roles get its files.
 func (r *recorder) readFirewall() {
@@ -45,24 +49,89 @@ func (r *recorder) readFirewall() {
 // declaresRules reports whether ufw_rule resources stand for a step.
 func (d *deriver) declaresRules(s *step) bool { return s.is("ufw") && d.Firewall != nil }
 
-// declareFirewall declares all rules at the place of the last task for ufw.
+// ufwRule returns the rule that a task adds or deletes. It has no fields if a ufw_rule cannot express it.
+func (s *step) ufwRule() (rule ufwRule) {
+	if s.arg("name", "app") != "" || s.arg("from_port") != "" || s.yes("route") {
+		return rule
+	}
+	direction := strings.TrimSuffix(strings.TrimSuffix(s.arg("direction"), "coming"), "going")
+	if s.arg("interface_out", "if_out") != "" {
+		direction = "out"
+	}
+	var words []string
+	for _, f := range [][2]string{{"action", s.arg("rule")}, {"direction", direction}, {"port", s.arg("to_port", "port")}, {"proto", s.arg("proto", "protocol")},
+		{"from", s.arg("from_ip", "from", "src")}, {"to", s.arg("to_ip", "dest", "to")}, {"interface", s.arg("interface", "if", "interface_in", "if_in", "interface_out", "if_out")}} {
+		if f[1] != "" && f[1] != "any" && f != [2]string{"direction", "in"} {
+			rule.Fields, words = append(rule.Fields, f), append(words, f[1])
+		}
+	}
+	rule.Name = "no-" + strings.Join(alphanumeric().FindAllString(strings.Join(words, " "), -1), "-")
+	return rule
+}
+
+func (r ufwRule) fields() map[string]string {
+	fields := map[string]string{"action": "allow"}
+	for _, f := range r.Fields {
+		fields[f[0]] = strings.TrimSuffix(f[1], "/32")
+	}
+	return fields
+}
+
+func (r ufwRule) same(other ufwRule) bool { return maps.Equal(r.fields(), other.fields()) }
+
+// ownRules returns the machine's final rules and policy without the rules that no task asks for, after those that tasks delete.
+func (d *deriver) ownRules(steps []*step) (rules []ufwRule) {
+	var added []ufwRule
+	// known is set if each task's rule is recognized, and no command may have added others.
+	known := !slices.ContainsFunc(d.Steps, func(s *step) bool { return s.is(commandModules) && strings.Contains(s.commandLine(), "ufw ") })
+	for _, s := range steps {
+		rule := s.ufwRule()
+		switch present := slices.ContainsFunc(d.Firewall, rule.same); {
+		case s.arg("state") == "reset":
+			d.refuse(s, s.Module, "it deletes all rules, but the roles keep those of others; remove only_declared from the policy")
+		case s.arg("rule") == "":
+		case !s.yes("delete"):
+			added, known = append(added, rule), known && present && rule.Fields != nil
+		case rule.Fields == nil:
+			d.refuse(s, s.Module, "a ufw_rule cannot name the rule that it deletes")
+		case !present:
+			rules = append(rules, ufwRule{rule.Name, append(rule.Fields, [2]string{"state", "absent"})})
+		}
+	}
+	for _, rule := range d.Firewall {
+		if asked := rule.fields()["policy"] != "" || slices.ContainsFunc(added, rule.same); asked || !known {
+			if rules = append(rules, rule); !asked {
+				d.notCompared = append(d.notCompared, Finding{Subject: "ufw_rule:" + rule.Name, Detail: "this machine has the rule; check that the playbook asks for it"})
+			}
+		}
+	}
+	return rules
+}
+
+// declareFirewall declares the rules at the place of the last task for ufw.
 func (d *deriver) declareFirewall() {
-	for _, s := range slices.Backward(d.Steps) {
-		if !d.declaresRules(s) {
-			continue
-		}
-		for _, rule := range d.Firewall {
-			it := d.declare(s, adopt.NewResource("ufw_rule", "name", rule.Name))
-			for _, f := range rule.Fields {
-				if it.Set(f[0], f[1]); f[0] == "port" && number(f[1]) > 0 {
-					it.Set(f[0], number(f[1]))
-				}
-			}
-			if it.Value("policy") != nil {
-				it.Set("only_declared", false) // Ansible keeps the rules of others
-			}
-		}
-		d.respelled["/etc/ufw/user.rules"], d.respelled["/etc/ufw/user6.rules"] = true, true
+	steps := slices.DeleteFunc(slices.Clone(d.Steps), func(s *step) bool { return !d.declaresRules(s) || s.Failed })
+	if len(steps) == 0 {
 		return
+	}
+	s := steps[len(steps)-1]
+	if slices.ContainsFunc(d.Firewall, func(r ufwRule) bool { return r.fields()["state"] == "absent" }) {
+		if !slices.ContainsFunc(steps, func(s *step) bool { return oneOf(s.arg("state"), "disabled reset") }) {
+			for _, s := range steps {
+				d.refuse(s, s.Module, "ufw is disabled on this machine, and the roles would disable it on every host; enable it in the playbook")
+			}
+			return
+		}
+	}
+	for _, rule := range d.ownRules(steps) {
+		it := d.declare(s, adopt.NewResource("ufw_rule", "name", rule.Name))
+		for _, f := range rule.Fields {
+			if it.Set(f[0], f[1]); f[0] == "port" {
+				it.Set(f[0], typed(f[1]))
+			}
+		}
+		if it.Value("policy") != nil {
+			it.Set("only_declared", false) // Ansible keeps the rules of others
+		}
 	}
 }

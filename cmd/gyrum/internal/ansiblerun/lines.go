@@ -16,6 +16,9 @@ type edit struct {
 	line   string
 	match  *regexp.Regexp
 	remove bool
+	// anchor selects the line after or before which a new one goes.
+	anchor *regexp.Regexp
+	before bool
 }
 
 func (e edit) selects(line string) bool {
@@ -30,6 +33,9 @@ func (e edit) resource(path, key string) adopt.Resource {
 	if e.match != nil {
 		r.Set("match", e.match.String())
 	}
+	if e.anchor != nil {
+		r.Set(map[bool]string{true: "before", false: "after"}[e.before], e.anchor.String())
+	}
 	if e.remove {
 		r.Set("state", "absent")
 	}
@@ -39,19 +45,23 @@ func (e edit) resource(path, key string) adopt.Resource {
 // declareLines declares single lines if that reproduces the final content. Otherwise it returns nil, and the whole file is declared.
 func (d *deriver) declareLines(path string, final []byte, writers []*step) (items []*item) {
 	edits := d.edits(writers, string(final))
-	if edits == nil || !reproduces(edits, string(writers[0].Original), string(final)) {
+	if edits == nil {
 		return nil
 	}
+	if original := string(writers[0].Original); !reproduces(edits, original, string(final)) {
+		tight := func(text string) string { return assignment().ReplaceAllString(text, "$1=") } // sysctl rewrites the lines of others
+		if !writers[0].is("sysctl") || !reproduces(edits, tight(original), tight(string(final))) {
+			return nil
+		}
+		d.respelled[path] = true
+	}
 	for _, e := range edits {
-		var expression string
-		if e.match != nil {
-			expression = e.match.String()
+		it := d.declare(e.step, e.resource(path, d.lineKey(path, e)))
+		if e.step.is("blockinfile") {
+			d.notCompared = append(d.notCompared, e.step.finding(path, "on a host with another version of the block, its other lines stay"))
+		} else if e.step.placed() && e.anchor == nil && !e.remove {
+			d.notCompared = append(d.notCompared, e.step.finding(path, "on a host that lacks the line, it goes to the end of the file"))
 		}
-		name, _, _ := strings.Cut(cmp.Or(e.line, expression), "=")
-		if words := strings.Fields(name); len(words) == 2 && e.match != nil {
-			name = words[0]
-		}
-		it := d.declare(e.step, e.resource(path, d.freeName("line:"+path+"#", name)))
 		if !e.remove && (e.step.yes("create") || !e.step.is("lineinfile blockinfile") && path != fstab) {
 			it.Set("create", d.State.Files[path].Mode)
 		}
@@ -59,6 +69,47 @@ func (d *deriver) declareLines(path string, final []byte, writers []*step) (item
 		items = append(items, it)
 	}
 	return items
+}
+
+// lineKey returns a free key for an edit.
+func (d *deriver) lineKey(path string, e edit) string {
+	var expression string
+	if e.match != nil {
+		expression = e.match.String()
+	}
+	name, _, _ := strings.Cut(cmp.Or(e.line, expression), "=")
+	if words := strings.Fields(name); len(words) == 2 && e.match != nil {
+		name = words[0]
+	}
+	return d.freeName("line:"+path+"#", name)
+}
+
+func (s *step) placed() bool {
+	return cmp.Or(s.arg("insertbefore"), s.arg("insertafter"), "EOF") != "EOF"
+}
+
+// place gives an edit its task's anchor, if that is one line on the right side. It reports whether the place of a new line is known.
+func (e *edit) place(final string) bool {
+	expression, before := cmp.Or(e.step.arg("insertbefore"), e.step.arg("insertafter")), e.step.arg("insertbefore") != ""
+	anchor, err := regexp.Compile(expression)
+	if err != nil || expression == "BOF" {
+		return false
+	}
+	lines := strings.Split(strings.TrimSuffix(final, "\n"), "\n")
+	at, own := onlyMatch(lines, anchor), slices.Index(lines, e.line)
+	if at >= 0 && at != own && before == (own < at) {
+		e.anchor, e.before = anchor, before
+	}
+	return e.anchor != nil || !slices.ContainsFunc(lines, anchor.MatchString) // without a match, Ansible appends too
+}
+
+// onlyMatch returns the index of the one line that matches, or -1.
+func onlyMatch(lines []string, expression *regexp.Regexp) int {
+	at := slices.IndexFunc(lines, expression.MatchString)
+	if slices.ContainsFunc(lines[at+1:], expression.MatchString) {
+		return -1
+	}
+	return at
 }
 
 // edits returns nil unless all steps manage known lines without secrets.
@@ -72,8 +123,8 @@ func (d *deriver) edits(steps []*step, final string) (edits []edit) {
 			return nil
 		}
 		for _, e := range own {
-			placed := cmp.Or(s.arg("insertbefore"), s.arg("insertafter"), "EOF") != "EOF"
-			if placed && (!s.Changed || e.match == nil) || e.line == "" && !e.remove ||
+			misplaced := s.placed() && !e.remove && e.anchor == nil && !e.place(final)
+			if misplaced && (!s.Changed || e.match == nil) || e.line == "" && !e.remove ||
 				len(d.Vault.split(e.line)) > 1 || d.Vault.foundIn(e.line) || adopt.HasSecret([]byte(e.line)) ||
 				slices.ContainsFunc(edits, func(other edit) bool { return other.selects(e.line) || e.selects(other.line) }) {
 				return nil
@@ -95,6 +146,9 @@ func (s *step) lineEdit() []edit {
 		if e.match, err = regexp.Compile(expression); err != nil {
 			return nil
 		}
+		if e.remove {
+			e.line = "" // Ansible ignores it
+		}
 	}
 	return []edit{e}
 }
@@ -109,6 +163,13 @@ func reproduces(edits []edit, from, to string) bool {
 		switch at := slices.IndexFunc(lines, e.selects); {
 		case e.remove:
 			lines = slices.DeleteFunc(lines, e.selects)
+		case at < 0 && e.anchor != nil:
+			if at = onlyMatch(lines, e.anchor); at < 0 {
+				return false
+			} else if !e.before {
+				at++
+			}
+			lines = slices.Insert(lines, at, e.line)
 		case at < 0:
 			lines = append(lines, e.line)
 		case slices.ContainsFunc(lines[at+1:], e.selects):

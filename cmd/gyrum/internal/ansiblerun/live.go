@@ -43,7 +43,7 @@ func (d *deriver) declareSysctl(s *step) {
 		value = "0"
 	}
 	it := d.declare(s, adopt.NewResource("sysctl", "name", name))
-	it.Set("value", value)
+	it.Set("value", typed(value))
 	d.notCompared = append(d.notCompared, s.finding(it.ID(), "set in neither copy, since they share this machine's kernel; an apply adds a file to /etc/sysctl.d"))
 }
 

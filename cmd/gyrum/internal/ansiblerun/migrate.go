@@ -89,6 +89,7 @@ func (c copies) verify(ctx context.Context, first *recording, o Options) (*Resul
 		return nil, errors.New(first.Vault.redact(err.Error()))
 	}
 	proof := request{Prove: newProof(d.roles, first)}
+	proof.Prove.Read = keys(d.respelled)
 	second, err := c.run(ctx, "applying the new roles to a second copy", proof)
 	if err != nil {
 		return nil, err
@@ -133,7 +134,7 @@ type request struct {
 	Script *script
 }
 
-// recording is the answer of a copy. Only Error, State and Failures are set for a proof.
+// recording is the answer of a copy. Only Error, State, Contents and Failures are set for a proof.
 type recording struct {
 	Error    string
 	State    hostscan.State

@@ -26,6 +26,8 @@ type proof struct {
 	Skip []string
 	// Named are paths to examine even if they do not change.
 	Named []string
+	// Read are the files whose content the comparison needs.
+	Read []string
 	// Expected only tells how long to wait for services.
 	Expected hostscan.Facts
 }
@@ -80,6 +82,10 @@ func (p *proof) apply(disk *hostscan.Scanner, out *recording) error {
 		})
 	})
 	out.State.Files = disk.Final(p.Named)
+	out.Contents = map[string][]byte{}
+	for _, path := range p.Read {
+		out.Contents[path] = []byte(hostscan.ReadText(path))
+	}
 	return nil
 }
 

@@ -99,6 +99,14 @@ func member(mapping *yaml.Node, key string) *yaml.Node {
 	return &yaml.Node{}
 }
 
+// typed returns a text as a value of a role has it, so that hosts with other numbers can share the field.
+func typed(text string) any {
+	if n := number(text); strconv.Itoa(n) == text && len(text) < 16 {
+		return n
+	}
+	return text
+}
+
 // word returns an integer or a string.
 func word(text string) *yaml.Node {
 	if strconv.Itoa(number(text)) == text {

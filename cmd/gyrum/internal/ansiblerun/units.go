@@ -88,7 +88,7 @@ func (d *deriver) connectHandlers() {
 		for _, s := range it.steps {
 			implied := it.Type == hostscan.Directory && !slices.Contains(s.Named, it.Name()) ||
 				it.Type == hostscan.Regular && s.is(entryModules) && it.content == nil && it.secrets == nil // its lines are the inputs
-			if oneOf(it.Type, "file directory symlink line package command git") && !implied {
+			if oneOf(it.Type, "file directory symlink line setting package command git") && !implied {
 				inputs[s] = append(inputs[s], it)
 			}
 		}

@@ -1,0 +1,98 @@
+package ansiblerun
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/hostscan"
+	"gyrum.ai/engine/adopt"
+)
+
+const cronMarker = "#Ansible: "
+
+var (
+	cronLine     = pattern(`^(@\w+|(?:\S+\s+){4}\S+)\s+(\S.*)$`)
+	cronVariable = pattern(`(?m)^[ \t]*\w+[ \t]*=.*\n`)
+)
+
+// cronLines returns the marker of a task's job and the job itself, or nil if the file lacks them.
+func (s *step) cronLines(content string) []string {
+	lines := strings.Split(content, "\n")
+	if at := slices.Index(lines, cronMarker+s.arg("name")); at >= 0 && at+1 < len(lines) {
+		return lines[at : at+2]
+	}
+	return nil
+}
+
+func (s *step) setsCronVariable() bool { return s.is("cronvar") || s.is("cron") && s.yes("env") }
+
+// crontabEntry converts a task for a user's crontab. Its job moves to /etc/cron.d, and takes the crontab's variables along.
+func (d *deriver) crontabEntry(s *step, path, content string) []adopt.Resource {
+	if s.setsCronVariable() {
+		if !onlyJobsOf(d.paths[path].writers, content) {
+			d.refuse(s, path, "the roles set the variable only for the playbook's jobs; declare it for the others")
+		}
+		return []adopt.Resource{}
+	}
+	user, lines, earlier := strings.TrimPrefix(path, hostscan.Crontabs+"/"), s.cronLines(content), s.cronLines(string(s.Original))
+	name := d.jobName(user + " " + s.arg("name"))
+	job := adopt.NewResource("cron_job", "name", name)
+	switch {
+	case lines == nil && earlier == nil:
+		d.refuse(s, path, "this machine lacks the job, so its line is unknown, and the roles do not remove it on other hosts")
+		return []adopt.Resource{}
+	case lines == nil, strings.HasPrefix(lines[1], "#"):
+		job.Set("state", "absent")
+	default:
+		parts := cronLine().FindStringSubmatch(lines[1])
+		if parts == nil {
+			return nil
+		}
+		above, _, _ := strings.Cut(content, lines[0]+"\n")
+		if variables := strings.Join(cronVariable().FindAllString(above, -1), ""); variables != "" || strings.Contains(strings.ReplaceAll(parts[2], `\%`, ""), "%") {
+			job = adopt.NewResource("file", "path", "/etc/cron.d/"+name) // a cron_job has neither variables nor standard input
+			job.Set("content", variables+parts[1]+" "+user+" "+parts[2]+"\n")
+			break
+		}
+		if job.Set("schedule", parts[1]); user != "root" {
+			job.Set("user", user)
+		}
+		job.Set("command", strings.NewReplacer(`\\`, `\`, `\%`, "%").Replace(parts[2]))
+	}
+	found, old := []adopt.Resource{job}, []string{cronMarker + s.arg("name")}
+	if lines != nil {
+		old = append(old, strings.TrimPrefix(lines[1], "#"))
+		d.moved[path] = append(d.moved[path], lines[1])
+	}
+	if earlier != nil {
+		old = append(old, strings.TrimPrefix(earlier[1], "#"))
+	}
+	for i, line := range slices.Compact(old) {
+		found = append(found, edit{line: line, remove: true}.resource(path, name+[]string{"-marker", "-job", "-earlier-job"}[i]))
+	}
+	found[1].Comment = "Removes Ansible's entry from the crontab."
+	return found
+}
+
+// onlyJobsOf reports whether a crontab has jobs, and only those of the steps.
+func onlyJobsOf(steps []*step, content string) bool {
+	jobs := entriesOf(cronVariable().ReplaceAllString(content, ""))
+	return len(jobs) > 0 && !slices.ContainsFunc(jobs, func(job string) bool {
+		return !slices.ContainsFunc(steps, func(s *step) bool {
+			lines := s.cronLines(content)
+			return lines != nil && slices.Contains(entriesOf(lines[1]), job)
+		})
+	})
+}
+
+// jobName returns the name in /etc/cron.d for a job. Titles with the same slug get numbers.
+func (d *deriver) jobName(title string) string {
+	base := slug(title, "job")
+	name := base
+	for i := 2; d.jobTitles[name] != "" && d.jobTitles[name] != title; i++ {
+		name = fmt.Sprintf("%s-%d", base, i)
+	}
+	d.jobTitles[name] = title
+	return name
+}
