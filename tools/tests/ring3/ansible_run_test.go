@@ -116,18 +116,21 @@ func TestRunningAnsibleKeepsTheEntriesOfOthers(t *testing.T) {
 	m.Shell("cd /play; for h in web-1 web-2; do gyrum adopt --run --from-ansible shared.yml -i inventory --vault-password-file /run/password " +
 		"--host $h --catalog /root/c >/root/output 2>&1 || { cat /root/output; exit 1; }; done; ! grep -r Sw0rd /root/c")
 	m.fileContains("/root/output", "shares the role shared")
-	m.fileContains("/root/c/hosts/web-2.yaml", "roles: [shared]", "listen: 9090")
+	m.fileContains("/root/c/hosts/web-2.yaml", "roles: [shared]", "value: 9090")
 
 	const apply = "gyrum apply --auto-confirm --catalog /root/c --host web-2"
 	m.Shell(`printf '%s\n' '#Ansible: report' '5 * * * * date +\%F >/tmp/report' '@daily mine' >/root/crontab; useradd -m -s /bin/bash ann; crontab -u ann /root/crontab
 		` + apply + `
 		ssh-keygen -q -t ed25519 -N '' -f /root/other; cat /root/other.pub >>/home/ann/.ssh/authorized_keys
 		echo '10.0.0.6 other' >>/etc/hosts; echo 'tmpfs /mnt/other tmpfs noauto 0 0' >>/etc/fstab; echo '@daily root other' >>/etc/cron.d/tidy
+		echo '@daily other' | crontab -; echo 'other = 1' >>/etc/app.ini; ufw allow 23/tcp
 		ufw allow 81; iptables -F ufw-user-input
 		` + apply + `
 		ssh -i /root/other -o StrictHostKeyChecking=no ann@localhost 'test $(ulimit -Sn) = 512 -a -s .ssh/id_ed25519'
 		getent hosts other; getent hosts db; grep /mnt/other /etc/fstab; grep /mnt/later /etc/fstab; findmnt /mnt/live; grep other /etc/cron.d/tidy
 		test "$(crontab -u ann -l)" = '@daily mine'; grep -F '5 * * * * ann date +\%F' /etc/cron.d/ann-report
+		test "$(crontab -l)" = '@daily other'; grep MAILTO /etc/cron.d/root-warm; grep other /etc/app.ini; grep 9090 /etc/app.ini
+		test -z "$(iptables -S ufw-user-input | grep -w 23)"
 		iptables -S ufw-user-input | grep -w 22; iptables -S ufw-user-input | grep -w 81
 		test "$(systemctl is-enabled sleep.target)" = masked; test -e /etc/saw-cron; ! grep -r 'PRIVATE KEY' /etc/gyrum /root/c`)
 	m.fileContains("/etc/site.conf", "listen 9090; name web-2;")

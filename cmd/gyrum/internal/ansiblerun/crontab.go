@@ -71,6 +71,7 @@ func (d *deriver) crontabEntry(s *step, path, content string) []adopt.Resource {
 	for i, line := range slices.Compact(old) {
 		found = append(found, edit{line: line, remove: true}.resource(path, name+[]string{"-marker", "-job", "-earlier-job"}[i]))
 	}
+	d.notCompared = append(d.notCompared, Finding{Subject: path, Detail: "on a host with another version of a job, that version stays"})
 	found[1].Comment = "Removes Ansible's entry from the crontab."
 	return found
 }

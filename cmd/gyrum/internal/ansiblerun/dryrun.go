@@ -56,7 +56,7 @@ func Rehearse(ctx context.Context, c Command) (*DryRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := &DryRun{command: c, copies: copies{units: hostscan.RunningServices()}}
+	run := &DryRun{command: c, copies: copies{units: unitsToStart()}}
 	job := &script{Argv: c.Argv, Dir: dir, Input: c.Input, Services: len(run.copies.units) > 0}
 	if run.recording, err = run.copies.serve(ctx, request{Script: job}, &streams{stdout: c.Stdout, stderr: c.Stderr}); err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/engine/adopt"
 )
 
@@ -19,6 +20,15 @@ type ufwRule struct {
 var ufwFile = pattern(`^/etc/(ufw/((user|after)6?\.rules|ufw\.conf)|default/ufw)$`)
 
 var ufwRules = pattern(`^/etc/ufw/user6?\.rules$`)
+
+// unitsToStart returns the machine's services for a copy. An enabled ufw has no process, but its commands fail unless it has loaded its chains.
+func unitsToStart() []string {
+	units := hostscan.RunningServices()
+	if strings.Contains(hostscan.ReadText("/etc/ufw/ufw.conf"), "\nENABLED=yes") {
+		units = append(units, "ufw.service")
+	}
+	return units
+}
 
 // readFirewall adopts ufw's final rules in the copy. If that fails, the roles get its files.
 func (r *recorder) readFirewall() {
@@ -82,31 +92,43 @@ func (r ufwRule) same(other ufwRule) bool { return maps.Equal(r.fields(), other.
 // ownRules returns the machine's final rules and policy without the rules that no task asks for, after those that tasks delete.
 func (d *deriver) ownRules(steps []*step) (rules []ufwRule) {
 	var added []ufwRule
-	// known is set if each task's rule is recognized, and no command may have added others.
-	known := !slices.ContainsFunc(d.Steps, func(s *step) bool { return s.is(commandModules) && strings.Contains(s.commandLine(), "ufw ") })
+	unknown := 0 // the tasks whose rule is not recognized, such as one for an application profile
+	for _, s := range d.Steps {
+		if s.is(commandModules) && ufwCommand().MatchString(s.commandLine()) {
+			unknown++
+		}
+	}
 	for _, s := range steps {
 		rule := s.ufwRule()
 		switch present := slices.ContainsFunc(d.Firewall, rule.same); {
 		case s.arg("state") == "reset":
 			d.refuse(s, s.Module, "it deletes all rules, but the roles keep those of others; remove only_declared from the policy")
 		case s.arg("rule") == "":
+		case !s.yes("delete") && present && rule.Fields != nil:
+			added = append(added, rule)
 		case !s.yes("delete"):
-			added, known = append(added, rule), known && present && rule.Fields != nil
+			unknown++
 		case rule.Fields == nil:
 			d.refuse(s, s.Module, "a ufw_rule cannot name the rule that it deletes")
 		case !present:
 			rules = append(rules, ufwRule{rule.Name, append(rule.Fields, [2]string{"state", "absent"})})
 		}
 	}
+	var unasked []string
 	for _, rule := range d.Firewall {
-		if asked := rule.fields()["policy"] != "" || slices.ContainsFunc(added, rule.same); asked || !known {
+		if asked := rule.fields()["policy"] != "" || slices.ContainsFunc(added, rule.same); asked || unknown > 0 {
 			if rules = append(rules, rule); !asked {
-				d.notCompared = append(d.notCompared, Finding{Subject: "ufw_rule:" + rule.Name, Detail: "this machine has the rule; check that the playbook asks for it"})
+				unasked = append(unasked, rule.Name)
 			}
 		}
 	}
+	if len(unasked) > unknown {
+		d.refuse(steps[len(steps)-1], strings.Join(unasked, ", "), "the roles have these rules of this machine; delete those that the playbook does not ask for")
+	}
 	return rules
 }
+
+var ufwCommand = pattern(`\bufw\s.*\b(allow|deny|reject|limit)\b`)
 
 // declareFirewall declares the rules at the place of the last task for ufw.
 func (d *deriver) declareFirewall() {

@@ -74,7 +74,7 @@ func Migrate(ctx context.Context, o Options) (*Result, error) {
 	if err := play.gatherFacts(ctx); err != nil {
 		return nil, err
 	}
-	c := copies{progress: o.Progress, units: hostscan.RunningServices()}
+	c := copies{progress: o.Progress, units: unitsToStart()}
 	first, err := c.run(ctx, "running Ansible in a copy of this machine", request{Record: play})
 	if err != nil {
 		return nil, err

@@ -106,7 +106,7 @@ func TestTheEntriesOfARespelledFileAreCompared(t *testing.T) {
 		differences   int
 	}{
 		{cron, rootCrontab, "@daily other\n", 0}, {cron, rootCrontab, "", 1}, {cron, rootCrontab, "@daily other\n@daily run\n", 1},
-		{mount, fstab, "x /y auto ro\ntmpfs\t/a\ttmpfs\tdefaults\n", 0}, {mount, fstab, "tmpfs /a tmpfs defaults 0 0\n", 1},
+		{mount, fstab, "tmpfs\t/a\ttmpfs\tdefaults\nx /y auto ro\n", 0}, {mount, fstab, "tmpfs /a tmpfs defaults 0 0\n", 1},
 		{ini, "/etc/a", "[s]\n;a=0\nb = 2\na=1\n", 0}, {ini, "/etc/a", "[s]\nb = 2\n[t]\na = 1\n", 1},
 	} {
 		second := &recording{Contents: map[string][]byte{c.path: []byte(c.content)},
@@ -127,7 +127,9 @@ func TestFirewallRolesHaveOnlyThePlaybooksRules(t *testing.T) {
 	}
 	ssh := args{"rule": "allow", "port": "22"}
 	expectRole(t, firewall("present", ssh, args{"rule": "allow", "port": "23", "delete": true}), false, "port: 22", "port: 23, state: absent", "!81")
-	expectRole(t, firewall("present", args{"rule": "allow", "name": "OpenSSH"}), false, "port: 22")
+	profile := args{"rule": "allow", "name": "App"}
+	expectRole(t, firewall("present", ssh, profile), false, "port: 22", "port: 81")
+	expectRole(t, firewall("present", profile), true, "ssh, other")
 	expectRole(t, firewall("absent", ssh), true, "!type:")
 	expectRole(t, firewall("absent", args{"state": "disabled"}), false, "state: absent")
 }
@@ -141,4 +143,16 @@ func FuzzEntries(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestAHandlerWithoutATriggerIsReported(t *testing.T) {
+	restart := task{Name: "restart", Module: "service", Handler: "h", Args: args{"name": "app", "state": "restarted"}}
+	notifying := func(module, path, content string, a args) *deriver {
+		files := map[string]hostscan.Entry{path: aFile}
+		return mustDerive(t, &recording{Steps: []*step{{task: task{Module: module, Args: a, Notifies: []task{restart}}, Named: []string{path}}},
+			Contents: map[string][]byte{path: []byte(content)}, UnitNames: map[string]string{"app": "app.service"},
+			State: hostscan.State{Files: files, Facts: hostscan.Facts{"unit app.service": {"state": "active"}}}})
+	}
+	expectRole(t, notifying("mount", fstab, "tmpfs /a tmpfs defaults 0 0\n", args{"path": "/a", "src": "tmpfs", "fstype": "tmpfs", "state": "mounted"}), true, "cannot trigger")
+	expectRole(t, notifying("cron", rootCrontab, "#Ansible: a\n@daily run\n", args{"name": "a"}), false, "- cron_job:root-a")
 }

@@ -29,6 +29,8 @@ func meaning(path, content string) []string {
 		for i, entry := range entries {
 			entries[i] += strings.Repeat(" 0", max(0, 6-len(strings.Fields(entry))))
 		}
+		// systemd orders mounts by their paths, so only the order for one mount point counts.
+		slices.SortStableFunc(entries, func(a, b string) int { return strings.Compare(strings.Fields(a)[1], strings.Fields(b)[1]) })
 		return entries
 	}
 	var entries []string

@@ -88,7 +88,7 @@ func (d *deriver) connectHandlers() {
 		for _, s := range it.steps {
 			implied := it.Type == hostscan.Directory && !slices.Contains(s.Named, it.Name()) ||
 				it.Type == hostscan.Regular && s.is(entryModules) && it.content == nil && it.secrets == nil // its lines are the inputs
-			if oneOf(it.Type, "file directory symlink line setting package command git") && !implied {
+			if oneOf(it.Type, "file directory symlink line setting cron_job package command git") && !implied {
 				inputs[s] = append(inputs[s], it)
 			}
 		}
@@ -146,14 +146,24 @@ func (d *deriver) connect(s *step, handler task, inputs []*item) {
 		switch {
 		case t.readsOnly(), t.is(serviceModules) && t.unit() == "", strings.HasSuffix(t.commandLine(), "systemctl daemon-reload") && len(strings.Fields(t.commandLine())) == 2:
 		case usable && t.is(serviceModules):
+			if triggerField[t.arg("state")] != "" && !(s.is("authorized_key") && d.UnitNames[t.unit()] == "ssh.service") { // sshd reads keys at each login
+				d.checkInputs(s, t, inputs)
+			}
 			d.declareUnit(s, t).trigger(triggerField[t.arg("state")], inputs)
 		case usable && t.is(commandModules):
-			if len(inputs) > 0 {
+			if d.checkInputs(s, t, inputs); len(inputs) > 0 {
 				d.declareCommand(s, t).trigger("run_on", inputs)
 			}
 		case !ran && !(t.is("apt") && t.arg("name", "pkg", "upgrade") == ""): // gyrum updates the package lists itself
 			d.refuse(s, "handler "+t.Name, "it did not run in the copy, and is not a plain service or command task")
 		}
+	}
+}
+
+// checkInputs reports a notification from a task whose resources cannot be triggers.
+func (d *deriver) checkInputs(s *step, handler *task, inputs []*item) {
+	if s.is("user group") || len(inputs) == 0 && (s.is("mount authorized_key") || strings.HasPrefix(s.Module, "postgresql_")) {
+		d.refuse(s, "handler "+handler.Name, "a change of this task's resources cannot trigger it")
 	}
 }
 
