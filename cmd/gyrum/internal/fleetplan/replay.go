@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -142,12 +141,7 @@ func (r *replayed) changes() []view.Change {
 		slices.Sort(c.Hosts)
 		all = append(all, *c)
 	}
-	slices.SortFunc(all, func(a, b view.Change) int {
-		if by := len(b.Hosts) - len(a.Hosts); by != 0 {
-			return by
-		}
-		return strings.Compare(a.Resource.ID+a.Digest, b.Resource.ID+b.Digest)
-	})
+	view.SortChanges(all)
 	return all
 }
 

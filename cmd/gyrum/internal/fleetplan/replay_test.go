@@ -57,3 +57,13 @@ func TestAPlanDoesNotTrustStaleTapes(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplayOrdersChangesAsTheHubDoes(t *testing.T) {
+	r := &replayed{known: map[string]*view.Change{}}
+	for _, id := range []string{"package:nginx-common", "package:nginx"} {
+		r.add("web-1", view.Change{Resource: drift.ResourceRef{ID: id}, Digest: "sha256:1"})
+	}
+	if got := r.changes(); got[0].Resource.ID != "package:nginx" {
+		t.Errorf("%s comes before %s", got[0].Resource.ID, got[1].Resource.ID)
+	}
+}
