@@ -85,16 +85,17 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 			return yes && refused == nil, err
 		}
 	}
-	if r.ConfirmWithin > 0 {
-		o.Begun = func(run string, plan *drift.Report) error {
-			if o.Confirm == nil { // otherwise, the list came before the question
-				r.Observer.List(LostTitle, e.Lost(ctx, plan))
-			}
-			return undo.Arm(ctx, e.StateDir(), run, r.ConfirmWithin)
+	var loginWorked bool
+	o.Begun = func(run string, plan *drift.Report) error {
+		loginWorked, r.keepsSSH = r.risksLogin(ctx, e, plan), r.mustKeepSSH(ctx, e, plan)
+		if r.ConfirmWithin <= 0 {
+			return nil
 		}
+		if o.Confirm == nil { // otherwise, the list came before the question
+			r.Observer.List(LostTitle, e.Lost(ctx, plan))
+		}
+		return undo.Arm(ctx, e.StateDir(), run, r.ConfirmWithin)
 	}
-	r.watchSSH(ctx, e, &o)
-	judgeLogin := r.watchLogin(ctx, e, &o)
 	o.Ended = func() error {
 		_ = e.RememberPorts(ctx) // the agent examines the host as soon as the lock is free; finish repeats it
 		if r.ConfirmWithin > 0 {
@@ -122,7 +123,9 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 		}
 		return Refusal(result.Why)
 	}
-	judgeLogin()
+	if loginWorked && ctx.Err() == nil { // a new login cannot show what only sshd's next start reads
+		r.outcome.Lockout = e.LoginAfterReboot(ctx, LoginUser())
+	}
 	if r.Confirmer.Via == ViaSSH && result.After != nil && result.ExitCode() == drift.ExitOK {
 		if broken := result.After.Broken(); len(broken) > 0 { // later waves stop, whether or not the catalog is strict
 			result.Err, result.After.Verdict.Fails = errors.New(broken[0].Text), true

@@ -9,19 +9,13 @@ import (
 	"gyrum.ai/engine/drift"
 )
 
-// watchSSH makes an apply note before its first action whether SSH must stay reachable.
-func (r *run) watchSSH(ctx context.Context, e *engine.Engine, o *engine.ApplyOptions) {
+// mustKeepSSH reports, before the first action of an apply, whether SSH must stay reachable.
+func (r *run) mustKeepSSH(ctx context.Context, e *engine.Engine, plan *drift.Report) bool {
 	if r.Kind != Apply {
-		return
+		return false
 	}
-	begun := o.Begun
-	o.Begun = func(run string, plan *drift.Report) error {
-		before, after := e.SSHPorts(ctx, plan)
-		if r.keepsSSH = len(before) > 0 && len(after) > 0; begun == nil {
-			return nil
-		}
-		return begun(run, plan)
-	}
+	before, after := e.SSHPorts(ctx, plan)
+	return len(before) > 0 && len(after) > 0
 }
 
 // lostSSH reports whether an apply has stopped halfway, with sshd down or behind a closed port. Nobody could log in to repair that.
@@ -36,21 +30,10 @@ func (r *run) lostSSH(ctx context.Context, e *engine.Engine) bool {
 // LoginUser returns the user as whom gyrum ssh has logged in.
 func LoginUser() string { return cmp.Or(os.Getenv("SUDO_USER"), "root") }
 
-// watchLogin returns a function that sets Outcome.Lockout after the run. A new login cannot show what only sshd's next start reads.
-func (r *run) watchLogin(ctx context.Context, e *engine.Engine, o *engine.ApplyOptions) (judge func()) {
-	begun, worked := o.Begun, false
-	if r.Confirmer.Via == ViaSSH && (r.Kind == Apply || r.Kind == Cleanup) {
-		o.Begun = func(run string, plan *drift.Report) error {
-			worked = len(e.AffectsLogin(ctx, plan, LoginUser())) > 0 && e.LoginAfterReboot(ctx, LoginUser()) == ""
-			if begun == nil {
-				return nil
-			}
-			return begun(run, plan)
-		}
+// risksLogin reports whether a plan affects the login of gyrum ssh, and that login would still work after a reboot.
+func (r *run) risksLogin(ctx context.Context, e *engine.Engine, plan *drift.Report) bool {
+	if r.Confirmer.Via != ViaSSH || r.Kind != Apply && r.Kind != Cleanup {
+		return false
 	}
-	return func() {
-		if worked && ctx.Err() == nil {
-			r.outcome.Lockout = e.LoginAfterReboot(ctx, LoginUser())
-		}
-	}
+	return len(e.AffectsLogin(ctx, plan, LoginUser())) > 0 && e.LoginAfterReboot(ctx, LoginUser()) == ""
 }

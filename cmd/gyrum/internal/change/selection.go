@@ -57,8 +57,7 @@ func (s Selection) Arguments() []string {
 // RunError returns the error for a check or an apply that failed as a whole. If --only or --skip has an unknown name, it adds
 // the most similar one.
 func RunError(err error, t plan.Target) error {
-	var wrong *plan.SelectionError
-	if errors.As(err, &wrong) {
+	if wrong, is := errors.AsType[*plan.SelectionError](err); is {
 		var known []string
 		for _, r := range t.Roles {
 			known = append(known, r.Name)
