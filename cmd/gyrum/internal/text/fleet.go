@@ -107,9 +107,7 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 	about = append(about, hostUpdates(h, now)...)
 	line := fmt.Sprintf("  %s %s   %s\n", s.glyph(mark), pad(Clean(h.Name), width), strings.Join(about, ", "))
 	var b strings.Builder
-	if h.Note != "" {
-		s.words(&b, "", "", h.Note)
-	}
+	s.wordsIfAny(&b, "", "", h.Note)
 	if !strings.Contains(h.Note, h.Finding) {
 		s.words(&b, "", "", h.Finding)
 	}
@@ -217,12 +215,8 @@ func (s Style) Rollouts(all []view.Rollout, now time.Time) string {
 			soaking += ", with omissions"
 		}
 		fmt.Fprintf(&b, "\n  %s %s   %s, %d of %s changed%s, %s\n", s.glyph(g), r.ID, r.Record.State, r.Changed(), findings.Count(len(r.Progress), "host"), soaking, ago(now, r.Record.Since))
-		if r.Text.Why != "" {
-			s.words(&b, "", "", r.Text.Why)
-		}
-		if r.Record.Note != "" {
-			s.words(&b, "", "", r.Record.Note)
-		}
+		s.wordsIfAny(&b, "", "", r.Text.Why)
+		s.wordsIfAny(&b, "", "", r.Record.Note)
 		for _, p := range r.Progress {
 			if p.Result == approval.Failed || p.Result == approval.Refused {
 				s.words(&b, red, p.Host, p.Why)

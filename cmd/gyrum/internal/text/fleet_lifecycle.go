@@ -35,11 +35,9 @@ func (s Style) UndoPlans(plans map[string]*view.UndoPlan) string {
 	var b strings.Builder
 	b.WriteString(s.FleetPlan(UndoChanges(plans), true))
 	section := func(title string, lines func(*view.UndoPlan) []string) {
-		hosts := map[string][]string{}
+		hosts := hostLines{}
 		for _, host := range slices.Sorted(maps.Keys(plans)) {
-			for _, line := range lines(plans[host]) {
-				hosts[line] = append(hosts[line], host)
-			}
+			hosts.add(host, lines(plans[host])...)
 		}
 		if delete(hosts, ""); len(hosts) > 0 {
 			fmt.Fprintf(&b, "\n%s\n", title)

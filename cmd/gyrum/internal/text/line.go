@@ -118,6 +118,25 @@ func (s Style) words(b *strings.Builder, t tint, lead, text string) {
 	}
 }
 
+// wordsIfAny is like words, but writes nothing for an empty text.
+func (s Style) wordsIfAny(b *strings.Builder, t tint, lead, text string) {
+	if text != "" {
+		s.words(b, t, lead, text)
+	}
+}
+
+// planned writes the line of a planned item, and its long changes below it.
+func (s Style) planned(b *strings.Builder, it drift.Item, c columns, result string, o Options) {
+	line, beneath := changes(it, o.wholeChanges, o.Verbose)
+	if it.Blocked != "" && !o.Verbose {
+		line, beneath = nil, nil // nothing will be done
+	}
+	s.item(b, itemGlyph(it), it.Resource, c, result, line)
+	for _, change := range beneath {
+		s.longChange(b, change)
+	}
+}
+
 // remarks writes the lines below a planned item: the reason, why it is blocked, and the note. Most changes need no reason,
 // because the line above shows what changes; with always, the reason is written for all items.
 func (s Style) remarks(b *strings.Builder, it drift.Item, always bool) {
@@ -129,16 +148,12 @@ func (s Style) remarks(b *strings.Builder, it drift.Item, always bool) {
 	if showReason && it.Reason.Text != "" && it.Reason.Text != it.Blocked {
 		s.words(b, dim, "", it.Reason.Text)
 	}
-	if it.Blocked != "" {
-		s.words(b, red, "blocked", it.Blocked)
-	}
+	s.wordsIfAny(b, red, "blocked", it.Blocked)
 	note := it.Note
 	if !always {
 		note = shortNote(it)
 	}
-	if note != "" {
-		s.words(b, dim, "note", note)
-	}
+	s.wordsIfAny(b, dim, "note", note)
 }
 
 // shortNote returns the note of an item without what earlier items bring, and with the first three of each long list, such as the

@@ -84,11 +84,9 @@ func (s Style) result(b *strings.Builder, it drift.Item, c columns) {
 	if it.Result.Status == drift.Failed {
 		s.output(b, it.Result.Output)
 	}
-	if it.Result.Note != "" {
-		s.words(b, yellow, "note", it.Result.Note)
-	}
-	if note := shortNote(it); note != "" && it.Result.Status != drift.Applied {
-		s.words(b, dim, "note", note)
+	s.wordsIfAny(b, yellow, "note", it.Result.Note)
+	if it.Result.Status != drift.Applied {
+		s.wordsIfAny(b, dim, "note", shortNote(it))
 	}
 }
 

@@ -159,14 +159,7 @@ func (s Style) items(b *strings.Builder, items []drift.Item, o Options) {
 			s.heading(b, it.Role, i > 0)
 			role = it.Role
 		}
-		line, beneath := changes(it, o.wholeChanges, o.Verbose)
-		if it.Blocked != "" && !o.Verbose {
-			line, beneath = nil, nil // nothing will be done
-		}
-		s.item(b, itemGlyph(it), it.Resource, c, "", line)
-		for _, change := range beneath {
-			s.longChange(b, change)
-		}
+		s.planned(b, it, c, "", o)
 		if why := problem(it); why != "" && told[why] && !o.Verbose {
 			s.words(b, dim, "", "the same problem as above")
 		} else {
@@ -181,9 +174,7 @@ func (s Style) items(b *strings.Builder, items []drift.Item, o Options) {
 		}
 		if o.Diff != nil {
 			lines, remark := o.Diff(it)
-			if remark != "" {
-				s.words(b, dim, "", remark)
-			}
+			s.wordsIfAny(b, dim, "", remark)
 			s.diff(b, lines)
 		}
 	}

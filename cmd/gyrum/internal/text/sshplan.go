@@ -84,14 +84,7 @@ func (s Style) steps(b *strings.Builder, steps []Step, verbose bool) {
 		if i == 0 || it.Role != items[i-1].Role {
 			s.heading(b, it.Role, i > 0)
 		}
-		line, beneath := changes(it, true, verbose)
-		if it.Blocked != "" && !verbose {
-			line, beneath = nil, nil // nothing will be done
-		}
-		s.item(b, itemGlyph(it), it.Resource, c, pad(Hosts(step.Hosts, verbose), width), line)
-		for _, change := range beneath {
-			s.longChange(b, change)
-		}
+		s.planned(b, it, c, pad(Hosts(step.Hosts, verbose), width), Options{Verbose: verbose, wholeChanges: true})
 		s.stepRemarks(b, step, verbose)
 		n := 0
 		for _, host := range step.Hosts {
