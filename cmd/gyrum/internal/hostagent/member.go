@@ -42,23 +42,8 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 	if err != nil || joined == nil {
 		return nil, err
 	}
-	// open opens the host for a moment, beside the agent. Its catalog may be newer than the one that the agent has read.
-	open := func(catalog string, do func(*engine.Engine) error) error {
-		c := c
-		c.Catalog = catalog
-		e, err := engine.Open(c)
-		if err != nil {
-			return err
-		}
-		defer e.Close()
-		return do(e)
-	}
-	check := func(ctx context.Context, catalog string, s plan.Selection) (report *drift.Report, err error) {
-		err = open(catalog, func(e *engine.Engine) error {
-			report, err = e.Check(ctx, engine.CheckOptions{Selection: s})
-			return err
-		})
-		return report, err
+	check := func(ctx context.Context, catalog string, s plan.Selection) (*drift.Report, error) {
+		return withHost(c, catalog, func(e *engine.Engine) (*drift.Report, error) { return e.Check(ctx, engine.CheckOptions{Selection: s}) })
 	}
 	var system unix.Utsname
 	_ = unix.Uname(&system) // the kernel is then unknown
@@ -90,21 +75,20 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		Updates:        new(updates.Reader).Read,
 		InstallSigners: agent.InstallSigners,
 		Applying:       func() bool { return local.State(c.StateDir).Applying() != nil },
-		Snapshot: func(ctx context.Context) (s verdict.Snapshot) {
-			if err := open(c.Catalog, func(e *engine.Engine) error { s = e.Snapshot(ctx); return nil }); err != nil {
+		Snapshot: func(ctx context.Context) verdict.Snapshot {
+			s, err := withHost(c, c.Catalog, func(e *engine.Engine) (verdict.Snapshot, error) { return e.Snapshot(ctx), nil })
+			if err != nil {
 				s.Findings = []verdict.Finding{{Kind: verdict.Unanswered, Text: "without its catalog, the host's health is unknown: " + err.Error()}}
 			}
 			return s
 		},
-		UnitLog: func(ctx context.Context, unit string) (lines []string) {
-			_ = open(c.Catalog, func(e *engine.Engine) error { // without the catalog, its secrets cannot be hidden
-				lines = e.UnitLog(ctx, unit)
-				return nil
-			})
+		UnitLog: func(ctx context.Context, unit string) []string {
+			// Without the catalog, its secrets cannot be hidden.
+			lines, _ := withHost(c, c.Catalog, func(e *engine.Engine) ([]string, error) { return e.UnitLog(ctx, unit), nil })
 			return lines
 		},
-		Self: func() (site approval.Site, err error) {
-			err = open(c.Catalog, func(e *engine.Engine) error {
+		Self: func() (approval.Site, error) {
+			return withHost(c, c.Catalog, func(e *engine.Engine) (site approval.Site, _ error) {
 				declared := e.HostPlan()
 				site.Host, site.People = filter.Host{Name: declared.Host, Labels: declared.Labels()}, declared.People()
 				for _, r := range declared.Roles {
@@ -113,22 +97,28 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 				if frozen := declared.Frozen(time.Now()); frozen != nil {
 					site.Frozen = frozen.Until
 				}
-				return nil
+				return site, nil
 			})
-			return site, err
 		},
-		Digest: func(folder string) (digest string, err error) {
-			err = open(folder, func(e *engine.Engine) error {
-				digest = e.Catalog().Digest
-				return nil
-			})
-			return digest, err
+		Digest: func(folder string) (string, error) {
+			return withHost(c, folder, func(e *engine.Engine) (string, error) { return e.Catalog().Digest, nil })
 		},
 		Diff: func(ctx context.Context, e *engine.Engine, it drift.Item) string {
 			lines, _ := filediff.Lines(ctx, e, it, false)
 			return strings.Join(lines, "\n")
 		},
 	})
+}
+
+// withHost opens the host for a moment, beside the agent. Its catalog may be newer than the one that the agent has read.
+func withHost[T any](c engine.Config, catalog string, read func(*engine.Engine) (T, error)) (none T, err error) {
+	c.Catalog = catalog
+	e, err := engine.Open(c)
+	if err != nil {
+		return none, err
+	}
+	defer e.Close()
+	return read(e)
 }
 
 // reportingErrors wraps agent.Config.Open, so that the hub learns when the host cannot be checked.

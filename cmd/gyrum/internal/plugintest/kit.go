@@ -38,12 +38,7 @@ type Result struct {
 
 // Passed reports whether all cases and all rules passed.
 func (r Result) Passed() bool {
-	for _, rule := range r.Rules {
-		if !rule.Passed {
-			return false
-		}
-	}
-	return len(r.Wrong) == 0
+	return len(r.Wrong) == 0 && !slices.ContainsFunc(r.Rules, func(rule conformance.Outcome) bool { return !rule.Passed })
 }
 
 // MaxDuration is the time limit for all tests of one type. Normally they take seconds.

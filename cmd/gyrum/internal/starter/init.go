@@ -53,11 +53,7 @@ func Init(dir, host, version string) (*Result, error) {
 		return nil, err
 	}
 	files := vendored()
-	record, err := newRecord(version, files)
-	if err != nil {
-		return nil, err
-	}
-	files = slices.Concat(files, []File{record}, supportFiles())
+	files = slices.Concat(files, []File{newRecord(version, files)}, supportFiles())
 	result := &Result{Example: len(hosts) == 0 && len(roles) == 0, Written: []string{}}
 	if result.Example {
 		files = append(files, example(host)...)
@@ -148,10 +144,7 @@ func manifests(root *os.Root, dir string) ([]string, error) {
 	}
 	var names []string
 	for _, extension := range []string{".yaml", ".yml", ".cue"} {
-		files, err := fs.Glob(root.FS(), dir+"/[^.]*"+extension)
-		if err != nil {
-			return nil, err
-		}
+		files, _ := fs.Glob(root.FS(), dir+"/[^.]*"+extension) // the pattern is valid
 		for _, name := range files {
 			names = append(names, strings.TrimSuffix(path.Base(name), extension))
 		}

@@ -86,11 +86,7 @@ func (r *record) remember(root *os.Root, role Role) error {
 		}
 	}
 	r.Files = files
-	f, err := r.file(libraryRecord)
-	if err != nil {
-		return err
-	}
-	return write(root, f)
+	return write(root, r.file(libraryRecord))
 }
 
 // AddRoles copies roles into a catalog, and returns the files that it wrote. An earlier copy stays as it is. If the catalog has another

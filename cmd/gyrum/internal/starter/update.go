@@ -40,7 +40,7 @@ type record struct {
 	Files map[string]string `json:"files"`
 }
 
-func newRecord(version string, files []File) (File, error) {
+func newRecord(version string, files []File) File {
 	return record{Gyrum: version, Files: digests(files)}.file(recordFile)
 }
 
@@ -53,9 +53,9 @@ func digests(files []File) map[string]string {
 	return all
 }
 
-func (r record) file(name string) (File, error) {
-	raw, err := json.MarshalIndent(r, "", "  ")
-	return File{Path: name, Data: append(raw, '\n')}, err
+func (r record) file(name string) File {
+	raw, _ := json.MarshalIndent(r, "", "  ") // it has only strings
+	return File{Path: name, Data: append(raw, '\n')}
 }
 
 // generatedWithTypes are the definitions that differ in a catalog with types of its own. tools/schemagen generates them there.
@@ -130,11 +130,7 @@ func Update(dir, version string) (*Result, error) {
 	if len(result.Written)+len(result.Removed) == 0 && old.Files != nil {
 		return result, nil
 	}
-	rec, err := newRecord(version, files)
-	if err != nil {
-		return result, err
-	}
-	return result, write(root, rec)
+	return result, write(root, newRecord(version, files))
 }
 
 // readRecord reads a record. It returns an empty record if there is none, as in a catalog that was not created by gyrum init.

@@ -6,6 +6,8 @@ import (
 	"os"
 
 	"golang.org/x/term"
+
+	"gyrum.ai/cmd/gyrum/internal/exit"
 )
 
 // ReadHidden reads a line from the controlling terminal without echo.
@@ -22,18 +24,10 @@ func ReadHidden(ctx context.Context, prompt string) ([]byte, error) {
 	}
 	fmt.Fprint(tty, prompt)
 	defer fmt.Fprintln(tty)
-	var line []byte
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		line, err = term.ReadPassword(fd)
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return line, err
-	case <-ctx.Done():
+	line, err := exit.UntilStopped(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
+	if err != nil && ctx.Err() != nil {
 		_ = term.Restore(fd, state) // the program is about to end
 		return nil, context.Cause(ctx)
 	}
+	return line, err
 }

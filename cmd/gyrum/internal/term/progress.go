@@ -40,25 +40,19 @@ func NewProgress(out io.Writer, width func() int) *Progress {
 }
 
 // Say sets the current work.
-func (p *Progress) Say(what string) {
-	if p == nil {
-		return
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.erase()
-	p.what, p.board, p.since = what, nil, time.Now()
-}
+func (p *Progress) Say(what string) { p.begin(what, nil) }
 
 // Show is like Say for work that has several lines. lines must not call p, and must fit the height of the terminal.
-func (p *Progress) Show(lines func() (what string, more []string)) {
+func (p *Progress) Show(lines func() (what string, more []string)) { p.begin("", lines) }
+
+func (p *Progress) begin(what string, board func() (string, []string)) {
 	if p == nil {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.erase()
-	p.what, p.board, p.since = "", lines, time.Now()
+	p.what, p.board, p.since = what, board, time.Now()
 }
 
 // Aside erases the lines while use prints or asks, and then draws them again.

@@ -13,19 +13,13 @@ func IsTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) }
 
 // Width returns the number of columns of f. It returns 0 if f is not a terminal or its width is unknown.
 func Width(f *os.File) int {
-	width, _, err := term.GetSize(int(f.Fd()))
-	if err != nil {
-		return 0
-	}
+	width, _, _ := term.GetSize(int(f.Fd())) // 0 with an error
 	return width
 }
 
 // Height is like Width for the number of rows.
 func Height(f *os.File) int {
-	_, height, err := term.GetSize(int(f.Fd()))
-	if err != nil {
-		return 0
-	}
+	_, height, _ := term.GetSize(int(f.Fd()))
 	return height
 }
 
