@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -33,12 +34,7 @@ Exit codes: 0 no differences, 2 differences, 1 a catalog is invalid.`,
 		Example: `  gyrum diff-catalog HEAD
   gyrum diff-catalog origin/main -o markdown
   gyrum diff-catalog old-catalog new-catalog`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) < 1 || len(args) > 2 {
-				return usage("%s needs one or two versions of a catalog", cmd.CommandPath())
-			}
-			return nil
-		},
+		Args:              countArgs(1, 2, "needs one or two versions of a catalog"),
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveFilterDirs),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return p.diffCatalog(append(args, p.flags.catalog)[:2], format.value)
@@ -133,17 +129,10 @@ func changedFields(c compare.Change) string {
 		case len(f.From)+len(f.To) > 100:
 			out = append(out, f.Name)
 		default:
-			out = append(out, fmt.Sprintf("%s %s to %s", f.Name, orNone(f.From), orNone(f.To)))
+			out = append(out, fmt.Sprintf("%s %s to %s", f.Name, cmp.Or(string(f.From), "(none)"), cmp.Or(string(f.To), "(none)")))
 		}
 	}
 	return catalog.Conceal(strings.Join(out, ", "))
-}
-
-func orNone(value []byte) string {
-	if value == nil {
-		return "(none)"
-	}
-	return string(value)
 }
 
 // markdownChanges returns the differences as a comment for a merge request.

@@ -50,15 +50,21 @@ Without a topic, explain lists all topics.`,
 		},
 		ValidArgsFunction: p.completeTopics,
 		RunE: func(_ *cobra.Command, args []string) error {
-			switch {
-			case len(args) == 0:
-				return p.explainAll()
-			case len(args) == 3:
+			switch len(args) {
+			case 3:
 				return p.explainValue(args[1], args[2])
-			case len(args) == 2:
+			case 2:
 				return p.explainHost(args[1])
 			}
-			return p.explain(args[0])
+			topics, err := p.topics()
+			if err != nil {
+				return err
+			}
+			if len(args) == 1 {
+				return p.explain(topics, args[0])
+			}
+			p.explainAll(topics)
+			return nil
 		},
 	}
 }
@@ -67,15 +73,11 @@ Without a topic, explain lists all topics.`,
 var runIDPattern = text.Pattern(`^[0-9][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{5,25}$`)
 
 // explain finds the topic with this name and prints it.
-func (p *program) explain(name string) error {
-	topics, err := p.topics()
-	if err != nil {
-		return err
-	}
+func (p *program) explain(topics []explain.Topic, name string) error {
 	typ, _, named := strings.Cut(name, ":")
 	named = named && slices.ContainsFunc(topics, func(t explain.Topic) bool { return t.Kind == explain.KindType && t.Name == typ })
 	if run, item, ok := strings.Cut(name, "#"); ok && !named { // the ids of line resources contain # too
-		return p.explainItem(name, run, item)
+		return p.explainItem(topics, name, run, item)
 	}
 	i := slices.IndexFunc(topics, func(t explain.Topic) bool { return t.Name == name })
 	if i < 0 {
@@ -104,18 +106,14 @@ func (p *program) explain(name string) error {
 }
 
 // explainAll lists every topic by its kind.
-func (p *program) explainAll() error {
-	all, err := p.topics()
-	if err != nil {
-		return err
-	}
+func (p *program) explainAll(all []explain.Topic) {
 	if p.flags.format.value == formatJSON {
 		out := []map[string]string{}
 		for _, t := range all {
 			out = append(out, map[string]string{"topic": t.Kind, "name": t.Name, "title": t.Summary()})
 		}
 		p.json(out)
-		return nil
+		return
 	}
 	page := text.Page{Title: "topics of gyrum explain"}
 	for _, k := range []struct{ kind, title string }{
@@ -139,7 +137,6 @@ func (p *program) explainAll() error {
 		{Name: "host NAME", Text: "a host's effective roles and where each comes from"},
 	}})
 	fmt.Fprint(p.out, p.style().Explain(page))
-	return nil
 }
 
 func (p *program) topics() ([]explain.Topic, error) {

@@ -11,7 +11,7 @@ import (
 )
 
 // explainItem prints an item of a recorded run, the meaning of the words in it, and commands that show more.
-func (p *program) explainItem(whole, name, ref string) error {
+func (p *program) explainItem(topics []explain.Topic, whole, name, ref string) error {
 	run, n, err := p.state().Item(whole, name, ref)
 	if err != nil {
 		return err
@@ -20,10 +20,6 @@ func (p *program) explainItem(whole, name, ref string) error {
 	used := map[string]string{explain.KindReason: it.Reason.Code, explain.KindVerb: string(it.Action.Verb), explain.KindSeverity: string(it.Severity)}
 	if it.Result != nil {
 		used[explain.KindStatus] = string(it.Result.Status)
-	}
-	topics, err := p.topics()
-	if err != nil {
-		return err
 	}
 	words := []explain.Topic{}
 	var rows []text.Row

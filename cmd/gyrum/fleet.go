@@ -43,7 +43,7 @@ Filter terms select hosts. A host must match all of them:
   package:nginx          the catalog declares this resource there; * is a wildcard
   differs:file:/etc/*    this resource differs
   -role:db               not this`,
-		Args: func(cmd *cobra.Command, args []string) error { return unknownCommand(cmd, args) },
+		Args: unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	f.add(cmd, p)
@@ -60,32 +60,34 @@ func (f *fleetFlags) add(cmd *cobra.Command, p *program) {
 	flags.StringVar(&f.key, "key", cmp.Or(p.getenv("GYRUM_KEY"), filepath.Join(home, ".ssh/id_ed25519")), "SSH key `FILE`; by default $GYRUM_KEY")
 }
 
-// open connects with the hub.
-func (f *fleetFlags) open(ctx context.Context, p *program) (*operator.Client, error) {
-	if f.hub == "" {
-		f.hub = hubsetup.SavedURL(p.flags.catalog)
-	}
-	if f.hub == "" {
-		return nil, usage("name the hub with --hub or GYRUM_HUB; gyrum-hub prints its URL when it starts")
-	}
-	hub, err := operator.ParseHub(f.hub)
-	if err != nil {
-		return nil, usage("--hub: %w", err)
-	}
-	return operator.Open(ctx, hub, f.key, p.cacheDir())
-}
-
 // ask connects with the hub for one command.
 func (f *fleetFlags) ask(cmd *cobra.Command, p *program, do func(ctx context.Context, c *operator.Client) error) error {
 	if cmd.Flags().Changed("host") { // ignoring it would act on all hosts
 		return usage("%s does not take --host. publish --to, status, plan and approve select hosts with filters such as host:%s",
 			cmd.CommandPath(), p.flags.host)
 	}
-	c, err := f.open(cmd.Context(), p)
+	if f.hub == "" {
+		f.hub = hubsetup.SavedURL(p.flags.catalog)
+	}
+	if f.hub == "" {
+		return usage("name the hub with --hub or GYRUM_HUB; gyrum-hub prints its URL when it starts")
+	}
+	hub, err := operator.ParseHub(f.hub)
+	if err != nil {
+		return usage("--hub: %w", err)
+	}
+	c, err := operator.Open(cmd.Context(), hub, f.key, p.cacheDir())
 	if err != nil {
 		return err
 	}
 	return errors.Join(do(cmd.Context(), c), c.Close())
+}
+
+// run returns the RunE of a command that has nothing to check before it connects with the hub.
+func (f *fleetFlags) run(p *program, do func(ctx context.Context, c *operator.Client, args []string) error) runFunc {
+	return func(cmd *cobra.Command, args []string) error {
+		return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error { return do(ctx, c, args) })
+	}
 }
 
 func newFleetStatusCmd(p *program, f *fleetFlags) *cobra.Command {
@@ -102,32 +104,30 @@ not report, 2 one differs or has not checked the newest catalog.`,
 		Example: `  gyrum fleet status
   gyrum fleet status state:silent
   gyrum fleet status role:web label.site=fra --csv >hosts.csv`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
-				v, err := fleetplan.Selected(ctx, c, args...)
-				if err != nil {
+		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
+			v, err := fleetplan.Selected(ctx, c, args...)
+			if err != nil {
+				return err
+			}
+			if csv {
+				var table string
+				if err := c.Get(ctx, "/infra/hosts.csv?q="+url.QueryEscape(strings.Join(args, " ")), &table); err != nil {
 					return err
 				}
-				if csv {
-					var table string
-					if err := c.Get(ctx, "/infra/hosts.csv?q="+url.QueryEscape(strings.Join(args, " ")), &table); err != nil {
-						return err
-					}
-					fmt.Fprint(p.out, table)
-					return exit.For(v)
-				}
-				rollouts, err := fleetplan.Rollouts(ctx, c, v)
-				if err != nil {
-					return err
-				}
-				v.Rollouts = fleetplan.Recent(rollouts, time.Now())
-				p.print(v, func() {
-					fmt.Fprint(p.out, p.style().Fleet(v, p.flags.verbose || len(args) > 0, time.Now()))
-					fmt.Fprint(p.out, p.style().Rollouts(v.Rollouts, time.Now()))
-				})
+				fmt.Fprint(p.out, table)
 				return exit.For(v)
+			}
+			rollouts, err := fleetplan.Rollouts(ctx, c, v)
+			if err != nil {
+				return err
+			}
+			v.Rollouts = fleetplan.Recent(rollouts, time.Now())
+			p.print(v, func() {
+				fmt.Fprint(p.out, p.style().Fleet(v, p.flags.verbose || len(args) > 0, time.Now()))
+				fmt.Fprint(p.out, p.style().Rollouts(v.Rollouts, time.Now()))
 			})
-		},
+			return exit.For(v)
+		}),
 	}
 	cmd.Flags().BoolVar(&csv, "csv", false, "print a table of the hosts as CSV")
 	return cmd
@@ -141,11 +141,9 @@ func newFleetRemoveCmd(p *program, f *fleetFlags) *cobra.Command {
 the host itself. A host that is still in the catalog can join again with a new invitation.`,
 		Example: `  gyrum fleet remove web-7`,
 		Args:    oneArg("the name of a host"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
-				return c.Do(ctx, "DELETE", "/infra/hosts/"+url.PathEscape(args[0]), nil, nil)
-			})
-		},
+		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
+			return c.Do(ctx, "DELETE", "/infra/hosts/"+url.PathEscape(args[0]), nil, nil)
+		}),
 	}
 }
 
@@ -158,13 +156,13 @@ appears in gyrum fleet status.`,
 		Example: `  gyrum fleet check web-7
   gyrum fleet check`,
 		Args: optionalArg("host"),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
 			path := "/infra/check"
 			if len(args) > 0 {
 				path = "/infra/hosts/" + url.PathEscape(args[0]) + "/check"
 			}
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error { return c.Post(ctx, path, nil, nil) })
-		},
+			return c.Post(ctx, path, nil, nil)
+		}),
 	}
 }
 
@@ -176,15 +174,13 @@ func newFleetOpenCmd(p *program, f *fleetFlags) *cobra.Command {
 first is signed in as you.`,
 		Example: `  xdg-open "$(gyrum fleet open)"`,
 		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
-				var link view.Link
-				if err := c.Post(ctx, "/infra/links", nil, &link); err != nil {
-					return err
-				}
-				fmt.Fprintln(p.out, c.Hub.Address+link.Path)
-				return nil
-			})
-		},
+		RunE: f.run(p, func(ctx context.Context, c *operator.Client, _ []string) error {
+			var link view.Link
+			if err := c.Post(ctx, "/infra/links", nil, &link); err != nil {
+				return err
+			}
+			fmt.Fprintln(p.out, c.Hub.Address+link.Path)
+			return nil
+		}),
 	}
 }

@@ -289,32 +289,30 @@ func newFleetStopCmd(p *program, f *fleetFlags) *cobra.Command {
 		Long: `stop keeps every host from beginning that has not begun. Without an ID, it stops all rollouts
 that have not ended. Hosts that have begun finish their apply; gyrum fleet undo reverts it.`,
 		Example: `  gyrum fleet stop`,
-		RunE: func(cmd *cobra.Command, ids []string) error {
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
-				if len(ids) == 0 {
-					var all []view.Rollout
-					if err := c.Get(ctx, "/infra/rollouts.json", &all); err != nil {
-						return err
-					}
-					for _, r := range all {
-						if !r.Record.Ended() {
-							ids = append(ids, r.ID)
-						}
+		RunE: f.run(p, func(ctx context.Context, c *operator.Client, ids []string) error {
+			if len(ids) == 0 {
+				var all []view.Rollout
+				if err := c.Get(ctx, "/infra/rollouts.json", &all); err != nil {
+					return err
+				}
+				for _, r := range all {
+					if !r.Record.Ended() {
+						ids = append(ids, r.ID)
 					}
 				}
-				var failed []error
-				for _, id := range ids {
-					if err := c.Post(ctx, "/infra/rollouts/"+url.PathEscape(id)+"/stop", nil, nil); err != nil {
-						failed = append(failed, fmt.Errorf("%s: %w", id, err)) // the others still have to stop
-						continue
-					}
-					p.say("stopped %s", id)
+			}
+			var failed []error
+			for _, id := range ids {
+				if err := c.Post(ctx, "/infra/rollouts/"+url.PathEscape(id)+"/stop", nil, nil); err != nil {
+					failed = append(failed, fmt.Errorf("%s: %w", id, err)) // the others still have to stop
+					continue
 				}
-				if len(ids) == 0 {
-					p.say("no rollout runs")
-				}
-				return errors.Join(failed...)
-			})
-		},
+				p.say("stopped %s", id)
+			}
+			if len(ids) == 0 {
+				p.say("no rollout runs")
+			}
+			return errors.Join(failed...)
+		}),
 	}
 }

@@ -31,9 +31,7 @@ When as many approvers have signed as the policy in force requires, gyrum fleet 
 the change into effect.`,
 		Example: `  git switch add-carol && gyrum fleet cosign`,
 		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error { return p.cosign(ctx, c, yes) })
-		},
+		RunE:    f.run(p, func(ctx context.Context, c *operator.Client, _ []string) error { return p.cosign(ctx, c, yes) }),
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "sign without asking")
 	return cmd

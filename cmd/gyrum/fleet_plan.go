@@ -39,40 +39,37 @@ report.
 Exit codes: 0 no changes, 2 changes, 1 a result is unknown.`,
 		Example: `  gyrum fleet plan role:web
   gyrum fleet plan --against . --markdown >comment.md`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
-				v, err := p.fleetPlan(ctx, c, strings.Join(args, " "), against, wait)
-				if err != nil {
-					return err
-				}
-				unknown := slices.Sorted(maps.Keys(v.Unknown))
-				switch {
-				case markdown:
-					fmt.Fprint(p.out, text.FleetMarkdown(v, unknown))
-				default:
-					p.print(v, func() {
-						fmt.Fprint(p.out, p.style().FleetPlan(v, true))
-						switch {
-						case len(v.Changes)+len(unknown) > 0:
-						case against != "" && v.States[filter.Drift]+v.States[filter.Error] > 0:
-							fmt.Fprintln(p.out, "This catalog adds no change. gyrum fleet status shows what differs already.")
-						default:
-							fmt.Fprintln(p.out, "Nothing would change.")
-						}
-					})
-				}
-				for _, line := range text.UnknownHosts(v) {
-					p.say("%s", line)
-				}
-				if len(unknown) > 0 {
-					return exit.With(drift.ExitError, nil)
-				}
-				if len(v.Changes) > 0 {
-					return exit.With(drift.ExitDrift, nil)
-				}
-				return nil
-			})
-		},
+		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
+			v, err := p.fleetPlan(ctx, c, strings.Join(args, " "), against, wait)
+			if err != nil {
+				return err
+			}
+			unknown := slices.Sorted(maps.Keys(v.Unknown))
+			if markdown {
+				fmt.Fprint(p.out, text.FleetMarkdown(v, unknown))
+			} else {
+				p.print(v, func() {
+					fmt.Fprint(p.out, p.style().FleetPlan(v, true))
+					switch {
+					case len(v.Changes)+len(unknown) > 0:
+					case against != "" && v.States[filter.Drift]+v.States[filter.Error] > 0:
+						fmt.Fprintln(p.out, "This catalog adds no change. gyrum fleet status shows what differs already.")
+					default:
+						fmt.Fprintln(p.out, "Nothing would change.")
+					}
+				})
+			}
+			for _, line := range text.UnknownHosts(v) {
+				p.say("%s", line)
+			}
+			if len(unknown) > 0 {
+				return exit.With(drift.ExitError, nil)
+			}
+			if len(v.Changes) > 0 {
+				return exit.With(drift.ExitDrift, nil)
+			}
+			return nil
+		}),
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&against, "against", "", "replay the latest tapes against this `CATALOG` without contacting hosts")

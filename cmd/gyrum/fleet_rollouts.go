@@ -22,25 +22,23 @@ days. With an ID, it shows the changes and each host's wave, result, start and d
 The exit code does not depend on the results.`,
 		Example: `  gyrum fleet rollouts role:web
   gyrum fleet rollouts 01MA1EBZ7M3K5V9Q2W8XN4RTYD -o json`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
-				if len(args) == 1 && journal.IsID(strings.ToUpper(args[0])) {
-					r, err := fleetplan.Rollout(ctx, c, strings.ToUpper(args[0]))
-					if err == nil {
-						p.print(r, func() { fmt.Fprint(p.out, p.style().Rollout(r, time.Now())) })
-					}
-					return err
-				}
-				v, err := fleetplan.Selected(ctx, c, args...)
-				if err != nil {
-					return err
-				}
-				all, err := fleetplan.Rollouts(ctx, c, v)
+		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
+			if len(args) == 1 && journal.IsID(strings.ToUpper(args[0])) {
+				r, err := fleetplan.Rollout(ctx, c, strings.ToUpper(args[0]))
 				if err == nil {
-					p.print(all, func() { fmt.Fprint(p.out, p.style().RolloutList(all, time.Now())) })
+					p.print(r, func() { fmt.Fprint(p.out, p.style().Rollout(r, time.Now())) })
 				}
 				return err
-			})
-		},
+			}
+			v, err := fleetplan.Selected(ctx, c, args...)
+			if err != nil {
+				return err
+			}
+			all, err := fleetplan.Rollouts(ctx, c, v)
+			if err == nil {
+				p.print(all, func() { fmt.Fprint(p.out, p.style().RolloutList(all, time.Now())) })
+			}
+			return err
+		}),
 	}
 }

@@ -31,7 +31,7 @@ it and not degraded. As after any publish, changes outside enforced roles need a
 }
 
 // runPublish returns the body of the commands publish and promote.
-func (p *program) runPublish(f *fleetFlags, o *publish.Options) func(*cobra.Command, []string) error {
+func (p *program) runPublish(f *fleetFlags, o *publish.Options) runFunc {
 	return func(cmd *cobra.Command, _ []string) (err error) {
 		if o.To = fleetplan.Exact(o.To); cmd.Flags().Changed("to") && (o.To == "" || o.Recover) {
 			return usage("--to needs words such as label.env=staging, and cannot be combined with --recover")

@@ -29,7 +29,7 @@ func newHistoryCmd(p *program) *cobra.Command {
 		Example: `  gyrum history
   gyrum history --limit 0 -o json
   gyrum history verify`,
-		Args: func(cmd *cobra.Command, args []string) error { return unknownCommand(cmd, args) },
+		Args: unknownCommand,
 		RunE: func(*cobra.Command, []string) error {
 			if err := checkLimit(limit); err != nil {
 				return err

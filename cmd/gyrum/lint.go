@@ -9,6 +9,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/publish"
 	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
@@ -43,7 +44,7 @@ Exit codes: 0 no findings, 1 findings.`,
   gyrum lint --fix
   gyrum lint --since origin/main -o github`,
 		Args: noArgs,
-		RunE: func(*cobra.Command, []string) error { return p.lint(fix, o, format.value) },
+		RunE: runWith(p.openCatalog, func(c *engine.Catalog, _ []string) error { return p.lint(c, fix, o, format.value) }),
 	}
 	cmd.Flags().BoolVar(&fix, "fix", false, "fix what has only one solution, and list the rest")
 	cmd.Flags().StringVar(&o.Since, "since", "", "compare roles with this git `REVISION` (default HEAD)")
@@ -52,12 +53,7 @@ Exit codes: 0 no findings, 1 findings.`,
 	return cmd
 }
 
-func (p *program) lint(fix bool, o lint.Options, format string) error {
-	c, err := p.openCatalog()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
+func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format string) error {
 	if fix {
 		changed, err := lint.Fix(c.Catalog)
 		for _, name := range changed {

@@ -70,20 +70,20 @@ func (p *program) lock(o typeset.LockRequest) error {
 	}
 	defer set.Close()
 	file := filepath.Join(p.flags.catalog, lock.Name)
-	locked, err := set.Lock(p.flags.catalog, o)
-	for _, line := range locked.Changes {
+	changes, written, err := set.Lock(p.flags.catalog, o)
+	for _, line := range changes {
 		fmt.Fprintln(p.out, line)
 	}
 	if err != nil {
 		return err
 	}
-	if locked.Written == nil {
+	if written == nil {
 		p.say("%s is up to date", file)
 		return nil
 	}
 	if set.Own.LockError != nil {
 		p.say("the previous %s could not be read (%v); repeat --key and --exact if it had them", lock.Name, set.Own.LockError)
 	}
-	p.say("wrote %s: %s", file, plural(len(locked.Written.Plugins), "plugin"))
+	p.say("wrote %s: %s", file, plural(len(written.Plugins), "plugin"))
 	return nil
 }

@@ -27,12 +27,7 @@ func newPluginListCmd(p *program) *cobra.Command {
 		Use:   "list",
 		Short: "List the resource types with the digests of their modules",
 		Args:  noArgs,
-		RunE: func(*cobra.Command, []string) error {
-			set, err := p.types()
-			if err != nil {
-				return err
-			}
-			defer set.Close()
+		RunE: runWith(p.types, func(set *typeset.Set, _ []string) error {
 			types := set.Types()
 			p.print(types, func() {
 				for _, t := range types {
@@ -45,7 +40,7 @@ func newPluginListCmd(p *program) *cobra.Command {
 				}
 			})
 			return nil
-		},
+		}),
 	}
 }
 
@@ -67,12 +62,7 @@ imports nothing from gyrum:write, so it cannot change the host.`,
 		Example:           "  gyrum plugin inspect file",
 		ValidArgsFunction: p.completeTypes,
 		Args:              oneArg("one resource type"),
-		RunE: func(_ *cobra.Command, args []string) error {
-			set, err := p.types()
-			if err != nil {
-				return err
-			}
-			defer set.Close()
+		RunE: runWith(p.types, func(set *typeset.Set, args []string) error {
 			in, err := set.Describe(args[0])
 			if errors.Is(err, plugin.ErrNoPlugin) {
 				return usage("%w%s", err, didYouMean(args[0], set.Names(), ""))
@@ -81,7 +71,7 @@ imports nothing from gyrum:write, so it cannot change the host.`,
 			}
 			p.print(in, func() { p.printInspection(in) })
 			return nil
-		},
+		}),
 	}
 }
 

@@ -22,12 +22,7 @@ secrets.
 Exit codes: 0 printed, 1 the manifests of the host have errors.`,
 		Example: `  gyrum render web-1
   gyrum render web-1 web`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) < 1 || len(args) > 2 {
-				return usage("%s needs a host, and takes one role", cmd.CommandPath())
-			}
-			return nil
-		},
+		Args:              countArgs(1, 2, "needs a host, and takes one role"),
 		ValidArgsFunction: p.completeHostAndRole,
 		RunE: func(_ *cobra.Command, args []string) error {
 			host, _ := catalog.ResolveHost(p.flags.catalog, args[0])
@@ -82,13 +77,10 @@ func (p *program) planOf(host string) (*catalog.HostPlan, error) {
 
 // completeHostAndRole completes a host, and then a role.
 func (p *program) completeHostAndRole(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	switch len(args) {
-	case 0:
+	if len(args) == 0 {
 		return p.completeHosts(cmd, args, prefix)
-	case 1:
-		return p.completeRoles(cmd, nil, prefix)
 	}
-	return nil, cobra.ShellCompDirectiveNoFileComp
+	return p.completeRoles(cmd, args[1:], prefix)
 }
 
 // completeRoles completes the names of the catalog's roles.

@@ -126,12 +126,11 @@ func describeChange(f tapes.Forecast, c drift.Difference) string {
 }
 
 func describeItem(l drift.SummaryLine) string {
-	words := string(l.Verb) + " " + l.ID
 	switch {
 	case l.Blocked:
-		words = "blocked " + words
+		return "blocked " + string(l.Verb) + " " + l.ID
 	case l.Severity == "error" || l.Severity == "warn":
-		words = string(l.Severity) + " " + l.Reason + " " + l.ID
+		return string(l.Severity) + " " + l.Reason + " " + l.ID
 	}
-	return words
+	return string(l.Verb) + " " + l.ID
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/starter"
+	"gyrum.ai/engine"
 )
 
 func newRoleCmd(p *program) *cobra.Command {
@@ -25,12 +26,7 @@ before, to-cue changes nothing.`,
 		Example:           `  gyrum role to-cue web`,
 		Args:              oneArg("a role"),
 		ValidArgsFunction: p.completeRoles,
-		RunE: func(_ *cobra.Command, args []string) error {
-			c, err := p.openCatalog()
-			if err != nil {
-				return err
-			}
-			defer c.Close()
+		RunE: runWith(p.openCatalog, func(c *engine.Catalog, args []string) error {
 			role := args[0]
 			switch record := c.Role(role); {
 			case c.InCUE(role):
@@ -46,6 +42,6 @@ before, to-cue changes nothing.`,
 				fmt.Fprintf(p.out, "wrote %s and removed %s\n", to, from)
 			}
 			return nil
-		},
+		}),
 	}
 }

@@ -87,7 +87,7 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 3 plan refused or not confirmed, 4 another apply is running, 64 usage error.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		Args:          func(cmd *cobra.Command, args []string) error { return unknownCommand(cmd, args) },
+		Args:          unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if known, err := status.Read(local.FS(), p.flags.stateDir); err == nil && known != nil {
 				return p.showStatus(cmd, known, false)

@@ -36,13 +36,9 @@ func newSchemaCmd(p *program) *cobra.Command {
 
 // schemaNames returns the sorted names of the schemas, such as drift-report.v1.
 func schemaNames() []string {
-	entries, err := fs.ReadDir(definitions.Schemas(), ".")
-	if err != nil {
-		panic(err) // the folder is in the program
-	}
-	var names []string
-	for _, e := range entries {
-		names = append(names, strings.TrimSuffix(e.Name(), ".json"))
+	names, _ := fs.Glob(definitions.Schemas(), "*") // the pattern is valid
+	for i, file := range names {
+		names[i] = strings.TrimSuffix(file, ".json")
 	}
 	return names
 }

@@ -49,7 +49,7 @@ gyrum ssh needs no host keys. With a hub, they are fetched, verified and pinned.
 reads the catalog itself, run gyrum secret key there and pass its output to --trust.
 
 A SECRET is a path in the catalog. A plain name such as db stands for secrets/db.age.`,
-		Args: func(cmd *cobra.Command, args []string) error { return unknownCommand(cmd, args) },
+		Args: unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newSecretSetCmd(p), newSecretGenerateCmd(p), newSecretRekeyCmd(p), newSecretKeyCmd(p))

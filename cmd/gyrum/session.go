@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"slices"
@@ -99,6 +100,21 @@ func (p *program) openCatalog() (*engine.Catalog, error) {
 	}
 	defer store.Close()
 	return engine.OpenCatalog(p.flags.catalog, store)
+}
+
+// runFunc is the type of cobra.Command.RunE.
+type runFunc = func(cmd *cobra.Command, args []string) error
+
+// runWith returns the RunE of a command that needs the catalog or its types open from start to end.
+func runWith[T io.Closer](open func() (T, error), do func(opened T, args []string) error) runFunc {
+	return func(_ *cobra.Command, args []string) error {
+		opened, err := open()
+		if err != nil {
+			return err
+		}
+		defer opened.Close()
+		return do(opened, args)
+	}
 }
 
 // declaredItems returns an item for each declared resource. The width of columns is computed from them.

@@ -58,17 +58,12 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, types []string) error {
-			var from fs.FS = plugins.Modules()
-			options := []plugin.StoreOption{plugin.ProgramsOwn()}
-			if modules != "" {
-				from, options = os.DirFS(modules), nil
-			}
 			var all []plugintest.Result
 			bar := p.progress()
 			defer bar.Close()
 			for _, typ := range types {
 				bar.Say("testing " + typ)
-				from, options, dir := from, options, cmp.Or(cases, filepath.Join("plugins", typ, "testdata", "cases"))
+				dir := cmp.Or(cases, filepath.Join("plugins", typ, "testdata", "cases"))
 				own := modules == "" && strings.HasPrefix(typ, catalog.OwnPrefix)
 				if own && cases == "" {
 					dir = filepath.Join(p.flags.catalog, dir)
@@ -77,7 +72,10 @@ Exit codes: 0 all tests pass, 1 a test fails.`,
 					known, _ := p.completeTypes(cmd, nil, "")
 					return usage("there is no directory %s with golden cases of %s; name one with --cases%s", dir, typ, didYouMean(typ, known, ""))
 				}
-				if own {
+				from, options := fs.FS(plugins.Modules()), []plugin.StoreOption{plugin.ProgramsOwn()}
+				if modules != "" {
+					from, options = os.DirFS(modules), nil
+				} else if own {
 					built, err := plugintest.OwnModules(filepath.Join(p.flags.catalog, owntype.Folder, typ), typ)
 					if err != nil {
 						return err

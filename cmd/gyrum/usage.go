@@ -40,25 +40,21 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// oneArg returns a check that there is exactly one argument. what describes the argument.
-func oneArg(what string) cobra.PositionalArgs {
+// countArgs returns a check that there are from least to most arguments. complaint follows the command's name in the error.
+func countArgs(least, most int, complaint string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
-		if len(args) != 1 {
-			return usage("%s needs %s", cmd.CommandPath(), what)
+		if len(args) < least || len(args) > most {
+			return usage("%s %s", cmd.CommandPath(), complaint)
 		}
 		return nil
 	}
 }
 
+// oneArg returns a check that there is exactly one argument. what describes the argument.
+func oneArg(what string) cobra.PositionalArgs { return countArgs(1, 1, "needs "+what) }
+
 // optionalArg returns a check that there is no more than one argument. what describes the argument.
-func optionalArg(what string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if len(args) > 1 {
-			return usage("%s takes one %s", cmd.CommandPath(), what)
-		}
-		return nil
-	}
-}
+func optionalArg(what string) cobra.PositionalArgs { return countArgs(0, 1, "takes one "+what) }
 
 // unknownCommand returns an error for the first argument, which is not a subcommand of cmd.
 func unknownCommand(cmd *cobra.Command, args []string) error {
@@ -98,11 +94,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	if errors.Is(err, pflag.ErrHelp) {
 		return err
 	}
-	var unknown *pflag.NotExistError
-	var novalue *pflag.ValueRequiredError
-	var invalid *pflag.InvalidValueError
-	switch {
-	case errors.As(err, &unknown):
+	if unknown, is := errors.AsType[*pflag.NotExistError](err); is {
 		name := unknown.GetSpecifiedName()
 		if unknown.GetSpecifiedShortnames() != "" {
 			return usage("%s has no flag -%s", cmd.CommandPath(), name)
@@ -114,9 +106,11 @@ func flagError(cmd *cobra.Command, err error) error {
 			}
 		})
 		return usage("%s has no flag --%s%s", cmd.CommandPath(), name, didYouMean(name, known, "--"))
-	case errors.As(err, &novalue):
+	}
+	if novalue, is := errors.AsType[*pflag.ValueRequiredError](err); is {
 		return usage("--%s needs a value", novalue.GetFlag().Name)
-	case errors.As(err, &invalid):
+	}
+	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is {
 		instead := invalid.Unwrap().Error()
 		switch invalid.GetFlag().Value.Type() {
 		case "int":

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog/findings"
 )
 
@@ -25,12 +26,7 @@ Exit codes: 0 valid, 1 errors found.`,
 		Example: `  gyrum validate --catalog ./catalog
   gyrum validate -o github`,
 		Args: noArgs,
-		RunE: func(*cobra.Command, []string) error {
-			c, err := p.openCatalog()
-			if err != nil {
-				return err
-			}
-			defer c.Close()
+		RunE: runWith(p.openCatalog, func(c *engine.Catalog, _ []string) error {
 			found := slices.Concat(c.ValidateWithPitfalls(), c.PluginFindings(), c.UpgradeNotes())
 			if err := findings.Write(p.out, format.value, p.flags.catalog, found); err != nil {
 				return err
@@ -42,7 +38,7 @@ Exit codes: 0 valid, 1 errors found.`,
 				fmt.Fprintf(p.out, "valid: %s, %s\n", plural(len(c.HostNames()), "host"), plural(len(c.RoleNames()), "role"))
 			}
 			return nil
-		},
+		}),
 	}
 	cmd.Flags().VarP(&format, "output", "o", "format of the findings")
 	completeFlag(cmd, "output", cobra.FixedCompletions(format.of, cobra.ShellCompDirectiveNoFileComp))

@@ -24,16 +24,11 @@ record, and that the modules are signed if gyrum.lock has keys.
 Exit codes: 0 all types can be used, 1 a type cannot be used.`,
 		Example:           "  gyrum plugin verify\n  gyrum plugin verify x_note -o json",
 		ValidArgsFunction: p.completeTypes,
-		RunE:              func(_ *cobra.Command, args []string) error { return p.verify(args) },
+		RunE:              runWith(p.types, p.verify),
 	}
 }
 
-func (p *program) verify(types []string) error {
-	set, err := p.types()
-	if err != nil {
-		return err
-	}
-	defer set.Close()
+func (p *program) verify(set *typeset.Set, types []string) error {
 	names := set.Names()
 	for _, typ := range types {
 		if !slices.Contains(names, typ) {

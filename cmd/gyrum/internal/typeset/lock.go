@@ -22,38 +22,32 @@ type LockRequest struct {
 	Keys                          []string
 }
 
-// Locked is the outcome of Lock. Changes can be set together with an error, and Written is nil if the file was up to date.
-type Locked struct {
-	Changes []string
-	Written *lock.Lock
-}
-
-// Lock writes or checks gyrum.lock in dir, the catalog of the set.
-func (s *Set) Lock(dir string, o LockRequest) (out Locked, err error) {
+// Lock writes or checks gyrum.lock in dir, the catalog of the set. changes can be set together with an error, and written is nil if the
+// file was up to date.
+func (s *Set) Lock(dir string, o LockRequest) (changes []string, written *lock.Lock, err error) {
 	switch {
 	case s.Own == nil:
-		return out, fmt.Errorf("the catalog %s cannot be opened; name one with --catalog", dir)
+		return nil, nil, fmt.Errorf("the catalog %s cannot be opened; name one with --catalog", dir)
 	case s.Own.LockError != nil && (o.Check || o.Add || errors.Is(s.Own.LockError, drift.ErrNewer)):
-		return out, fmt.Errorf("%s cannot be read: %w", lock.Name, s.Own.LockError)
+		return nil, nil, fmt.Errorf("%s cannot be read: %w", lock.Name, s.Own.LockError)
 	case len(s.Types()) == 0:
-		return out, plugin.ErrNoPlugin
+		return nil, nil, plugin.ErrNoPlugin
 	}
 	if err := refuseWrongTypes(s.Own); err != nil {
-		return out, err
+		return nil, nil, err
 	}
 	now := o.next(s.Types(), s.Own.Lock)
-	out.Changes = lock.Changes(s.Own.Lock, now)
+	changes = lock.Changes(s.Own.Lock, now)
 	text, file := now.Format(), filepath.Join(dir, lock.Name)
 	if s.Own.Lock != nil { // otherwise the file is missing, or it cannot be read and is replaced
-		if have, err := os.ReadFile(file); err != nil || bytes.Equal(have, text) || o.Check && len(out.Changes) == 0 {
-			return out, err
+		if have, err := os.ReadFile(file); err != nil || bytes.Equal(have, text) || o.Check && len(changes) == 0 {
+			return changes, nil, err
 		}
 	}
 	if o.Check {
-		return out, fmt.Errorf("%s is out of date: run gyrum lock", file)
+		return changes, nil, fmt.Errorf("%s is out of date: run gyrum lock", file)
 	}
-	out.Written = now
-	return out, atomicfile.Write(file, text, atomicfile.Options{Mode: 0o644})
+	return changes, now, atomicfile.Write(file, text, atomicfile.Options{Mode: 0o644})
 }
 
 // next returns the lock that the request asks for. old is nil if the catalog has none.

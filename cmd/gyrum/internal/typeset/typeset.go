@@ -37,9 +37,9 @@ func Open(store *plugin.Store, dir string) (*Set, error) {
 	return s, nil
 }
 
-func (s *Set) Close() {
-	s.Own.Close()
-	s.Store.Close()
+func (s *Set) Close() error {
+	defer s.Store.Close()
+	return s.Own.Close()
 }
 
 // Names returns the names of gyrum's types and of the catalog's own types, including those that cannot be used.
