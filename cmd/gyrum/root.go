@@ -11,6 +11,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/local"
+	"gyrum.ai/cmd/gyrum/internal/timeflag"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
@@ -37,6 +38,9 @@ func (p *program) run(ctx context.Context, args []string) int {
 	root.SetArgs(args)
 	root.SetIn(p.in)
 	root.SetErr(p.err)
+	if cmd, _, err := root.Find(args); err == nil {
+		timeflag.AllowDays(cmd.Flags())
+	}
 	cmd, err := root.ExecuteContextC(ctx)
 	code := p.report(err)
 	if code == drift.ExitUsage && p.served == nil {
