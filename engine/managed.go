@@ -14,7 +14,8 @@ import (
 
 // Declared returns a function that reports whether a resource of the host manages a thing, or the catalog tells gyrum to leave it alone.
 // Two paths that lead to the same place through symlinks are the same thing, as are a package with and without the machine's own
-// architecture. Without a kind, the name is one of host.Parts, a file with SSH keys, the id of a resource, or "the content of " and a path.
+// architecture. Without a kind, the name is one of host.Parts, a file with SSH keys, the id of a resource, "the content of PATH",
+// or "the line TEXT in PATH".
 func (e *Engine) Declared() func(drift.ThingKind, string) bool {
 	key := func(kind drift.ThingKind, name string) string {
 		if !path.IsAbs(name) {
@@ -39,6 +40,12 @@ func (e *Engine) Declared() func(drift.ThingKind, string) bool {
 		parts := host.PartsOf(&r)
 		if traits := r.Traits(); parts == nil && (traits.Owns == nil || traits.Cleanup == drift.Redeclare) {
 			parts = []string{r.ID}
+		}
+		if r.Traits().Render == drift.RenderLines {
+			parts = append(parts, r.ID)
+			if line := r.Text("line"); line != "" {
+				parts = append(parts, "the line "+line+" in "+key(r.Owned()))
+			}
 		}
 		for _, part := range parts {
 			managed[key("", part)] = true

@@ -32,7 +32,7 @@ type Cleanup struct {
 
 	// planned is what the catalog removes. leftovers are what gyrum created and only a person may remove.
 	planned, leftovers []*thing
-	edited             []*thing // files that were there before gyrum wrote to them
+	edited             []*thing // files that were there before gyrum wrote to them, and dropped lines
 	kept               []*thing // what a manifest still declares
 }
 
@@ -44,6 +44,9 @@ func WriteCleanup(dir, hostName string, logs []*journal.Log, types []drift.Type,
 	c := &Cleanup{Result: &Result{Host: hostName, does: cleaning}}
 	things, readers := c.undeclared(logs, types, declared)
 	c.planned = c.removable(things, declared, unchanged)
+	for _, t := range droppedLines(logs, types, declared) {
+		c.Never, c.edited = append(c.Never, t.id+": its file is still managed; declare the line absent, and an apply removes it"), append(c.edited, t)
+	}
 	return c, c.write(dir, "What gyrum created and no manifest declares any more.", c.planned, readers, nil, unchanged)
 }
 

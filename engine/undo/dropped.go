@@ -74,7 +74,7 @@ func (a Applied) Dropped(hostName string, resources []drift.Resource, declared f
 	things, _ := c.undeclared(logs, a.Types(), declared())
 	things = c.removable(things, declared(), func(string, string) (bool, error) { return true, nil }) // a changed file counts too
 	x.Judged, x.Dropped, x.modified = digest, nil, true
-	for _, t := range slices.Concat(things, c.leftovers, c.edited) {
+	for _, t := range slices.Concat(things, c.leftovers, c.edited, droppedLines(logs, a.Types(), declared())) {
 		if _, is := slices.BinarySearch(candidates, t.indexKey()); is {
 			x.Dropped = append(x.Dropped, t.String())
 		}
@@ -92,7 +92,7 @@ func (a Applied) Forget(c *Cleanup) error {
 	for _, t := range slices.Concat(c.planned, c.edited) {
 		delete(x.Things, t.indexKey())
 	}
-	x.modified = true
+	x.Judged, x.modified = "", true // somebody may have removed a line by hand
 	a.save(x)
 	return nil
 }
@@ -104,7 +104,7 @@ func (x *appliedIndex) candidates(resources []drift.Resource, declared func() fu
 		ids[resources[i].ID] = true
 	}
 	for key, t := range x.Things {
-		if t.Kind != "" && ids[t.ID] || !t.mayExist() {
+		if ids[t.ID] && (t.Kind != "" || key == ":"+t.ID) || !t.mayExist() {
 			continue
 		}
 		if !isDeclared(declared(), t, strings.TrimPrefix(key, string(t.Kind)+":")) {
@@ -172,7 +172,7 @@ func (x *appliedIndex) add(log *journal.Log, types []drift.Type) {
 	if len(things) > 0 && !slices.Contains(x.Changing, log.RunID) {
 		x.Changing = append(x.Changing, log.RunID)
 	}
-	for _, t := range things {
+	for _, t := range append(things, linesOf(log, types)...) {
 		if t.gone {
 			delete(x.Things, t.indexKey())
 		} else {
