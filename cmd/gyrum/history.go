@@ -117,19 +117,29 @@ Exit codes: 0 the journal is complete, 1 it is damaged or does not contain the a
 	return cmd
 }
 
+// pruneFlags are the flags of history prune.
+type pruneFlags struct{ days, runs int }
+
+func (f *pruneFlags) add(cmd *cobra.Command) {
+	cmd.Flags().IntVar(&f.days, "days", 0, "remove runs older than `N` days")
+	cmd.Flags().IntVar(&f.runs, "runs", 0, "keep only the newest `N` applies and as many saved checks")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if f.days < 0 || f.runs < 0 || f.days == 0 && f.runs == 0 {
+			return usage("history prune needs --days or --runs, each 1 or more")
+		}
+		return nil
+	}
+}
+
 func newHistoryPruneCmd(p *program) *cobra.Command {
-	var keep journal.Retention
-	var days int
+	var limits pruneFlags
 	cmd := &cobra.Command{
 		Use:     "prune",
 		Short:   "Remove old runs from the journal",
 		Example: "  gyrum history prune --days 400 --runs 1000",
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if days < 0 || keep.MaxRuns < 0 || days == 0 && keep.MaxRuns == 0 {
-				return usage("history prune needs --days or --runs, each 1 or more")
-			}
-			keep.MaxAge = time.Duration(days) * change.Day
+			keep := journal.Retention{MaxAge: time.Duration(min(limits.days, 100_000)) * change.Day, MaxRuns: limits.runs} // more days overflow
 			dir := p.flags.stateDir
 			release, err := journal.KernelLock{}.Lock(filepath.Join(dir, journal.LockName),
 				journal.Owner{PID: os.Getpid(), StartedAt: time.Now()})
@@ -144,7 +154,6 @@ func newHistoryPruneCmd(p *program) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().IntVar(&days, "days", 0, "remove runs older than `N` days")
-	cmd.Flags().IntVar(&keep.MaxRuns, "runs", 0, "keep only the newest `N` applies and as many saved checks")
+	limits.add(cmd)
 	return cmd
 }

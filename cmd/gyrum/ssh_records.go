@@ -9,6 +9,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/controller"
+	"gyrum.ai/cmd/gyrum/internal/fleetplan"
 	"gyrum.ai/engine/journal"
 )
 
@@ -33,6 +34,23 @@ func newSSHHistoryCmd(p *program, f *sshFlags) *cobra.Command {
 	}
 	cmd.Flags().IntVar(&limit, "limit", recentRuns, "list the newest `N` runs; 0 lists all")
 	cmd.Flags().BoolVar(&verify, "verify", false, "verify the journal's hash chain instead")
+	cmd.AddCommand(newSSHPruneCmd(p, f))
+	return cmd
+}
+
+func newSSHPruneCmd(p *program, f *sshFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:               "prune [FILTER...]",
+		Short:             "Remove old runs from each host's journal",
+		Example:           "  gyrum ssh history prune role:web --days 400",
+		ValidArgsFunction: p.completeHosts,
+		RunE: func(cmd *cobra.Command, filters []string) error {
+			return f.control(cmd, p, func(c *controller.Controller) error {
+				return c.Relay("history", fleetplan.Exact(strings.Join(filters, " ")), change.Selection{}, append([]string{"prune"}, forwarded(cmd, "days", "runs")...)...)
+			})
+		},
+	}
+	new(pruneFlags).add(cmd)
 	return cmd
 }
 
