@@ -109,6 +109,11 @@ func TestADegradedHostIsNotReadyForPromotion(t *testing.T) {
 	f.await("it is degraded", func(*view.Fleet) bool {
 		return strings.Join(f.fleet.Staged(time.Now()).Unready, "") == "web-2: degraded: backup.service has failed"
 	})
+	r.Number, r.Health = 3, nil
+	publish(t, f.broker.Conn, r)
+	f.await("its health is unknown", func(*view.Fleet) bool {
+		return strings.HasPrefix(strings.Join(f.fleet.Staged(time.Now()).Unready, ""), "web-2: its health is unknown")
+	})
 }
 
 func TestTheOverviewHasAFailureOnce(t *testing.T) {

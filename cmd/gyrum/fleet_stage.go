@@ -18,7 +18,7 @@ func newFleetPromoteCmd(p *program, f *fleetFlags) *cobra.Command {
 		Short: "Publish the staged catalog for all hosts",
 		Long: `promote publishes the catalog that gyrum fleet publish --to has staged. It refuses, with exit
 code 3, unless your checkout has exactly that content and every staged host is in sync with
-it and not degraded. As after any publish, changes outside enforced roles need an approval.`,
+it and known to be healthy. As after any publish, changes outside enforced roles need an approval.`,
 		Example: `  gyrum fleet publish --to label.env=staging
   gyrum fleet approve label.env=staging --wait
   gyrum fleet promote`,
@@ -26,7 +26,7 @@ it and not degraded. As after any publish, changes outside enforced roles need a
 		RunE: p.runPublish(f, &o),
 	}
 	cmd.Flags().StringVar(&o.To, "to", "", "promote only to the hosts that these `WORDS` select")
-	cmd.Flags().BoolVar(&o.Force, "force", false, "promote although staged hosts are not in sync or degraded, or the hub has a commit that this checkout lacks")
+	cmd.Flags().BoolVar(&o.Force, "force", false, "promote although staged hosts are not in sync or not healthy, or the hub has a commit that this checkout lacks")
 	return cmd
 }
 

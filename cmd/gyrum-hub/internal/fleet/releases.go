@@ -105,6 +105,8 @@ func (f *Fleet) Staged(now time.Time) *release.Staged {
 			staged.Unready = append(staged.Unready, h.Name+": "+state.Name())
 		} else if h.Found.Health == view.Degraded {
 			staged.Unready = append(staged.Unready, h.Name+": degraded: "+h.Found.Finding)
+		} else if h.Found.Health != view.Healthy {
+			staged.Unready = append(staged.Unready, h.Name+": its health is unknown; upgrade gyrum there")
 		} else if id := f.openRollout(h); id != "" {
 			staged.Unready = append(staged.Unready, h.Name+": rollout "+id+" has not ended")
 		}
