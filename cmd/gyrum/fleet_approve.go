@@ -115,7 +115,7 @@ func (a *approveFlags) text(v *view.Fleet, words string, now time.Time) (*approv
 		return nil, nil, err
 	}
 	plans, labels := v.Plans(plan.Selection{Only: a.only, Skip: a.skip}), fleetplan.RolloutLabels(v)
-	return t, slices.Sorted(maps.Keys(plans)), t.Schedule(plans, labels, a.waves)
+	return t, slices.Sorted(maps.Keys(plans)), t.SchedulePausedLast(plans, labels, a.waves, fleetplan.PausedHosts(v))
 }
 
 func (p *program) approve(ctx context.Context, c *operator.Client, key, words string, a *approveFlags) error {

@@ -271,9 +271,9 @@ func TestWaves(t *testing.T) {
 		{"5 50% 100%", 1, "[[a b c d e] [f g h i j]]"},
 		{"100%", 1, "[]"},
 		{"100 100%", 1, "[]"},
-		{"1 10%", 1, "the last wave has to be 100%"},
-		{"x 100%", 1, "x is neither a number of hosts nor a percentage such as 10%"},
-		{"0 100%", 1, "0 is neither a number of hosts nor a percentage such as 10%"},
+		{"1 10%", 1, "the last wave has to be 100%, as in 1,10%,100%"},
+		{"x 100%", 1, `"x" is not the size of a wave; write a number of hosts from 1, or a percentage from 1% to 100%`},
+		{"0", 1, `"0" is not the size of a wave; write a number of hosts from 1, or a percentage from 1% to 100%`},
 	} {
 		waves, err := approval.Waves(strings.Fields(tt.sizes), hosts, tt.first)
 		got := fmt.Sprint(waves)

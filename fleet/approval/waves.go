@@ -21,16 +21,13 @@ func Turn(id, host string) string {
 // Waves returns the names for Text.Waves. sizes says how many hosts have changed after each wave, as numbers or as shares such as 10%. The
 // first wave has at least first hosts. The last wave has all others and is not listed.
 func Waves(sizes, hosts []string, first int) ([][]string, error) {
-	if len(sizes) == 0 || sizes[len(sizes)-1] != "100%" {
-		return nil, fmt.Errorf("the last wave has to be 100%%")
-	}
 	var waves [][]string
 	done := 0
-	for _, size := range sizes[:len(sizes)-1] {
+	for _, size := range sizes {
 		share, percent := strings.CutSuffix(size, "%")
 		n, err := strconv.Atoi(share)
 		if err != nil || n < 1 || percent && n > 100 {
-			return nil, fmt.Errorf("%s is neither a number of hosts nor a percentage such as 10%%", size)
+			return nil, fmt.Errorf("%q is not the size of a wave; write a number of hosts from 1, or a percentage from 1%% to 100%%", size)
 		}
 		if percent {
 			n = (n*len(hosts) + 99) / 100
@@ -39,6 +36,9 @@ func Waves(sizes, hosts []string, first int) ([][]string, error) {
 			waves = append(waves, hosts[done:n])
 			done = n
 		}
+	}
+	if len(sizes) == 0 || sizes[len(sizes)-1] != "100%" {
+		return nil, fmt.Errorf("the last wave has to be 100%%, as in %s", strings.Join(append(slices.Clip(sizes), "100%"), ","))
 	}
 	return waves, nil
 }
@@ -49,12 +49,21 @@ func Waves(sizes, hosts []string, first int) ([][]string, error) {
 // with others. Within each label, one host of each plan comes first, the most common plan at the front. A canary does not prove another plan,
 // so a plan's first host has an earlier wave than its other hosts, unless that host is in the first wave or sizes has only one.
 func (t *Text) Schedule(plans, labels map[string]string, sizes []string) error {
+	return t.SchedulePausedLast(plans, labels, sizes, nil)
+}
+
+// SchedulePausedLast is like Schedule, but the paused hosts of each label get their own waves after its other hosts. Their wave waits for
+// the end of the pause, so a paused canary would hold up all hosts.
+func (t *Text) SchedulePausedLast(plans, labels map[string]string, sizes []string, paused map[string]bool) error {
 	t.Targets, t.Waves = map[string][]string{}, nil
-	var tiers [3][]string
+	var tiers [6][]string
 	turns := map[string]string{}
 	for _, host := range slices.Sorted(maps.Keys(plans)) {
 		t.Targets[plans[host]] = append(t.Targets[plans[host]], host)
-		tier := 1 + map[string]int{"first": -1, "last": 1}[labels[host]]
+		tier := 2 + map[string]int{"first": -2, "last": 2}[labels[host]]
+		if paused[host] {
+			tier++
+		}
 		tiers[tier], turns[host] = append(tiers[tier], host), Turn(t.ID, host)
 	}
 	t.Changes = slices.Sorted(maps.Keys(t.Targets))

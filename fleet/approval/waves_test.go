@@ -67,6 +67,28 @@ func TestWavesForDifferentPlans(t *testing.T) {
 	}
 }
 
+func TestPausedHostsHoldUpNoOtherHostOfTheirLabel(t *testing.T) {
+	for seed := range uint64(300) {
+		random := rand.New(rand.NewPCG(seed, 2))
+		plans, labels, paused, x := map[string]string{}, map[string]string{}, map[string]bool{}, text()
+		for i := range 2 + random.IntN(12) {
+			host := fmt.Sprint(i)
+			plans[host], labels[host], paused[host] = fmt.Sprint(random.IntN(3)), []string{"", "first", "last"}[random.IntN(3)], random.IntN(3) == 0
+		}
+		if err := x.SchedulePausedLast(plans, labels, []string{"1", "10%", "100%"}, paused); err != nil {
+			t.Fatal(err)
+		}
+		rank := map[string]int{"first": -1, "last": 1}
+		for a := range plans {
+			for b := range plans {
+				if earlier := rank[labels[a]] < rank[labels[b]] || labels[a] == labels[b] && !paused[a] && paused[b]; earlier && x.Wave(a) >= x.Wave(b) {
+					t.Fatalf("seed %d: %s is not before %s: %v, labels %v, paused %v", seed, a, b, x.Waves, labels, paused)
+				}
+			}
+		}
+	}
+}
+
 func TestAFailureInTheFirstWaveIsNotTolerated(t *testing.T) {
 	for _, c := range []struct {
 		waves [][]string

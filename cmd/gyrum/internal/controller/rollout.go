@@ -107,6 +107,9 @@ func (c *Controller) rollOut(plan *jointPlan, q change.Request, r Rollout, do fu
 		if q.Rename && plan.changes[h.Name] == "" && h.planned.Plan != nil { // only an apply records the name
 			plan.changes[h.Name] = h.planned.Plan.PlanHash
 		}
+	}
+	paused := c.leaveOutPaused(plan)
+	for _, h := range c.hosts {
 		if plan.changes[h.Name] != "" {
 			hosts[h.Name], labels[h.Name], h.result = h, h.Labels["rollout"], notStarted
 		}
@@ -120,6 +123,9 @@ func (c *Controller) rollOut(plan *jointPlan, q change.Request, r Rollout, do fu
 		return exit.With(drift.ExitRefused, fmt.Errorf("nothing was changed: %w", err))
 	}
 	if len(hosts) == 0 {
+		if len(paused) > 0 {
+			c.printRollout(0, 0, nil, paused)
+		}
 		return c.finish(plan)
 	}
 	c.begin(len(hosts), changeTimeout)
@@ -137,14 +143,14 @@ func (c *Controller) rollOut(plan *jointPlan, q change.Request, r Rollout, do fu
 	}.Run(c.ctx)
 	c.Bar.Pause()
 	left := slices.DeleteFunc(slices.Concat(waves...), func(name string) bool { return hosts[name].result != notStarted })
-	c.printRollout(len(hosts)-failures-len(left), failures, left)
+	c.printRollout(len(hosts)-failures-len(left), failures, left, paused)
 	if err = c.finish(plan); c.ctx.Err() != nil {
 		return fmt.Errorf("interrupted: applies that have started continue; %s reports their results", c.command("", "check"))
 	}
 	return err
 }
 
-func (c *Controller) printRollout(converged, failed int, left []string) {
+func (c *Controller) printRollout(converged, failed int, left, paused []string) {
 	if c.JSON {
 		return
 	}
@@ -160,6 +166,9 @@ func (c *Controller) printRollout(converged, failed int, left []string) {
 	}
 	if len(skipped) > 0 {
 		line += "; left out because of errors: " + text.SomeNames(skipped)
+	}
+	if len(paused) > 0 {
+		line += "; left out because applies are blocked: " + text.SomeNames(paused)
 	}
 	if len(left) > 0 {
 		line += "; stopped before " + text.SomeNames(left)

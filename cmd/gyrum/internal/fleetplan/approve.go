@@ -61,6 +61,15 @@ func RolloutLabels(v *view.Fleet) map[string]string {
 	return labels
 }
 
+// PausedHosts returns the hosts that are paused or frozen.
+func PausedHosts(v *view.Fleet) map[string]bool {
+	paused := map[string]bool{}
+	for _, h := range v.Hosts {
+		paused[h.Name] = h.Paused != ""
+	}
+	return paused
+}
+
 // Matches returns an error if the hub describes changes as something else than what their digests stand for.
 func Matches(ctx context.Context, c Hub, store *plugin.Store, words string, v *view.Fleet) error {
 	var items []drift.Item
