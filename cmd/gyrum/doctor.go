@@ -21,7 +21,7 @@ func newDoctorCmd(p *program) *cobra.Command {
 		Short: "Run health checks on this machine",
 		Long: `check compares the host with its catalog. doctor checks whether the host is healthy. It reports
 
-  - failed or crash-looping units, with their last log lines
+  - failed or crash-looping units, and declared services that are not running, with their logs
   - ports on which a service no longer listens
   - secrets that cannot be read
   - certificates that expire within three weeks

@@ -57,7 +57,8 @@ const toolTime = 10 * time.Second
 
 // Examine returns what does not work, in a fixed order. A query without an answer is a finding too.
 func Examine(ctx context.Context, m Machine) []Finding {
-	found, _ := examine(ctx, m)
+	found, states := examine(ctx, m)
+	found = append(found, down(ctx, m, states)...)
 	var logged []*verdict.Finding
 	for _, f := range found {
 		logged = append(logged, &verdict.Finding{Kind: f.Kind, Subject: f.Subject})
@@ -84,7 +85,9 @@ func examine(ctx context.Context, m Machine) (all []Finding, states map[string]v
 // Snapshot returns the findings of Examine and some more for a verdict.
 func Snapshot(ctx context.Context, m Machine, more []Finding) verdict.Snapshot {
 	found, states := examine(ctx, m)
-	return snapshot(append(found, more...), states)
+	s := snapshot(append(found, more...), states)
+	s.Down = snapshot(down(ctx, m, states), nil).Findings
+	return s
 }
 
 // Units is like Snapshot, but looks only at units, which takes a few milliseconds.

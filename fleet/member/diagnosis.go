@@ -20,7 +20,8 @@ func (m *Member) reportedHealth() *message.Health {
 	var found []string
 	switch {
 	case m.Snapshot != nil:
-		for _, f := range m.Snapshot(context.Background()).Findings {
+		s := m.Snapshot(context.Background())
+		for _, f := range slices.Concat(s.Findings, s.Down) {
 			found = append(found, f.Text)
 		}
 	case m.Examine != nil:

@@ -73,6 +73,8 @@ type Unit struct {
 type Snapshot struct {
 	Findings []Finding       `json:"findings,omitempty"`
 	Units    map[string]Unit `json:"units,omitempty"`
+	// Down has the declared services that are not running. They degrade a host, but Judge compares Units and drift instead.
+	Down []Finding `json:"-"`
 	// Booting is set while the host starts up or shuts down. RebootDue says why it needs a reboot.
 	BootID    string `json:"boot_id,omitempty"`
 	Booting   bool   `json:"booting,omitempty"`

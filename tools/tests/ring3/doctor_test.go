@@ -34,6 +34,8 @@ func TestDoctorFindsWhatDoesNotWork(t *testing.T) {
 			t.Errorf("before anything broke: %s", healthy)
 		}
 	}
+	m.Shell("systemctl stop web.service") // it is not enabled, so systemd unloads it
+	m.exits(1, m.Run(doctor...), "web.service is declared as started, but is not running")
 	m.Shell("systemctl start bad.service loop.service flaps.service; mkdir -p /run/systemd/system/web.service.d")
 	m.Shell("printf '[Service]\\nExecStart=\\nExecStart=/bin/sleep 9999\\n' > /run/systemd/system/web.service.d/x.conf; systemctl daemon-reload; systemctl restart web.service")
 	m.Shell("until [ $(systemctl show -P NRestarts flaps.service) -ge 3 ]; do sleep 0.2; done")

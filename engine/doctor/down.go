@@ -1,0 +1,31 @@
+package doctor
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/internal/verdict"
+)
+
+// down finds the services that must run and are inactive. One that is not installed yet is only drift.
+func down(ctx context.Context, m Machine, states map[string]verdict.Unit) (found []Finding) {
+	ctx, cancel := context.WithTimeout(ctx, toolTime)
+	defer cancel()
+	bus := &systemd.Bus{}
+	defer bus.Close()
+	for _, name := range slices.Sorted(maps.Keys(m.Started)) {
+		if !states[name].Inactive {
+			continue
+		}
+		p, err := bus.Properties(ctx, name) // the survey lacks aliases, and stopped units that systemd has unloaded
+		if err != nil {
+			return append(found, unanswered(name, name+" is running", err, "systemctl status "+name)...)
+		}
+		if p.LoadState == "loaded" && p.ActiveState == "inactive" && p.Job == "" {
+			found = append(found, Finding{Kind: verdict.Down, Subject: name, What: name + " is declared as started, but is not running", Next: "systemctl status " + name})
+		}
+	}
+	return found
+}
