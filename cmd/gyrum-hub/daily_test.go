@@ -178,3 +178,15 @@ func TestTheRecordOfARollout(t *testing.T) {
 		t.Errorf("%+v: %v", listed, err)
 	}
 }
+
+func TestACopyOfADiskIsNotGreenUntilItsRenewal(t *testing.T) {
+	f, s, _ := hookedFleet(t)
+	for i := range 4 {
+		raw, err := json.Marshal(message.Beat{Number: 1, Checked: s.now.Add(time.Duration(1+i%2) * time.Second)})
+		noError(t, err)
+		noError(t, f.broker.Conn.Publish(message.BeatPrefix+"web-2", raw))
+	}
+	f.await("it has an error", func(v *view.Fleet) bool {
+		return v.Hosts[0].Name == "web-2" && v.Hosts[0].State == filter.Error && strings.Contains(v.Hosts[0].Note, "its disk was copied")
+	})
+}

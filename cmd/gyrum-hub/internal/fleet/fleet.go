@@ -328,6 +328,9 @@ func (f *Fleet) beat(name string, beat message.Beat, now time.Time) {
 	if h == nil {
 		return // it was removed a moment ago
 	}
+	if h.twins.heard(beat.Checked, now, missed*max(h.interval, f.Interval)) {
+		beat.CannotCheck = twinsNote
+	}
 	news, lacked := h.silent(now, f) || h.cannotCheck != short(beat.CannotCheck), h.lacksReport(f)
 	h.Seen, h.checked, h.announced, h.cannotCheck = now, beat.Checked, beat.Number, short(beat.CannotCheck)
 	if h.noteAnnounced(now, f); news || lacked != h.lacksReport(f) {

@@ -34,6 +34,7 @@ type Host struct {
 	// announced is the number of the host's newest report, and cannotCheck why it makes no new one. Both are from its last heartbeat.
 	announced   int64
 	cannotCheck string
+	twins       twins
 	// awaited is since when the announced report has been missing, and overdue is set once that is too long.
 	awaited time.Time
 	overdue bool
@@ -161,7 +162,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	}
 	switch {
 	case h.Registration == nil && h.Found == nil:
-		row.Note = "it has not joined: gyrum fleet invite " + h.Name
+		row.Note = "it has not joined: gyrum ssh join " + h.Name + ", or gyrum fleet invite " + h.Name
 	case h.Registration != nil && h.Registration.Locked != "":
 		row.Note = h.Registration.Locked
 	}
