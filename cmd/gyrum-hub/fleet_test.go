@@ -516,6 +516,7 @@ func TestTheEndOfAPause(t *testing.T) {
 	h.check(t.Context())
 	id := f.approve(v, "", nil, nil)
 	f.rollout(id, "the others have changed", func(r view.Rollout) bool { return results(r) == "web-1 pending, web-2 good, web-3 good" })
+	f.rollout(id, "it says why it waits", func(r view.Rollout) bool { return r.Progress[0].Why == "applies are paused: lunch" })
 	if err := pause.End(h.FS, hosttest.StateDir); err != nil {
 		t.Fatal(err)
 	}

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/fleetplan"
 	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/message"
@@ -34,6 +36,7 @@ func (p *program) follow(ctx context.Context, c fleetplan.Hub, id string) error 
 			deadline = time.Now().Add(waitGrace)
 			line = fmt.Sprintf("%s, wave %d of %d: %d of %s changed, %d soaking", r.Record.State, r.Record.Wave+1, len(r.Text.Waves)+1,
 				r.Changed(), plural(len(r.Progress), "host"), r.Unverified())
+			line = strings.TrimSuffix(line+"; "+text.HeldUp(r), "; ")
 		case late || !stillBusy(r):
 			fmt.Fprint(p.out, p.style().Rollouts([]view.Rollout{*r}, time.Now()))
 			return rolloutResult(r)

@@ -26,6 +26,9 @@ func newSSHHistoryCmd(p *program, f *sshFlags) *cobra.Command {
 			if err := checkLimit(limit); err != nil {
 				return err
 			}
+			if len(filters) > 0 && filters[0] == "verify" { // as the local command takes it
+				verify, filters = true, filters[1:]
+			}
 			if verify {
 				return f.read(cmd, p, filters, "verify")
 			}

@@ -159,7 +159,7 @@ type Progress struct {
 	Since  time.Time `json:"since"`
 	// Started is when the host began to apply, if it reports that.
 	Started time.Time `json:"started,omitzero"`
-	// Why explains a failure or a refusal. After a good patch, it says whether the host rebooted and what is left to do.
+	// Why explains a failure, a refusal, or the pause that a pending host waits for. After a good patch, it says whether the host rebooted and what is left to do.
 	Why string `json:"why,omitempty"`
 	// Log has the last journal lines of the unit that caused a failure.
 	Log string `json:"log,omitempty"`

@@ -162,7 +162,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		r.Paused = "applies are paused: " + p.Reason
 	}
 	if frozen := e.HostPlan().Frozen(time.Now()); frozen != nil {
-		r.Paused = "the catalog forbids changes until " + frozen.Until.Format(time.DateTime) + ": " + frozen.Reason
+		r.Paused = "the catalog forbids changes until " + frozen.Until.Format(time.DateTime+" MST") + ": " + frozen.Reason
 	}
 	if next.Paused = r.Paused != ""; m.last.Paused && !next.Paused { // an approval may have waited for that
 		m.news.read = true

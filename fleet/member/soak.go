@@ -167,7 +167,8 @@ func applyFailure(log *journal.Log) string {
 		case it.Result == nil || it.Result.Status == drift.Skipped:
 			skipped = cmp.Or(skipped, it.Resource.ID+" was not applied")
 		case it.Result.Status == drift.Failed:
-			return it.Resource.ID + ": " + strings.Join(strings.Fields(it.Result.Error), " ")
+			// A line of the unit's log must not read as an argument of the command that the line before recommends.
+			return it.Resource.ID + ": " + strings.Join(strings.Fields(strings.ReplaceAll(strings.TrimSpace(it.Result.Error), "\n", " // ")), " ")
 		case it.Result.Status == drift.Blocked:
 			blocked = true
 		}

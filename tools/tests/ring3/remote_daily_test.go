@@ -53,6 +53,8 @@ func TestSSHDailyWork(t *testing.T) {
 		m.operator(0, "gyrum ssh show t"+state, "t | cleanup", "/srv/site")
 		m.operator(0, m.advised(m.operator(1, "gyrum ssh show t --run 'last#7'"+state), "show"), "/srv/site")
 		m.operator(0, m.advised(m.operator(1, "gyrum ssh show t --run 7Z"+state), "history")+" --verify", "anchor sha256:")
+		m.operator(0, "gyrum ssh history prune t --runs 1"+state, "t | removed 1 run")
+		m.operator(0, "gyrum ssh history verify t"+state, "1 run removed by retention")
 	})
 	host.sshCase("a dropped line is noted until a cleanup has listed it", func(m *managed) {
 		m.resources(kept + "- {type: line, path: /etc/issue.net, key: k, line: a}")
@@ -65,11 +67,11 @@ func TestSSHDailyWork(t *testing.T) {
 	})
 	host.sshCase("a pause is ended from the controller", func(m *managed) {
 		m.resources(kept + "- {type: file, path: /srv/later, content: a}")
-		m.advised(m.operator(0, "gyrum ssh pause t --for 1h --reason moving"+state), "pause")
+		m.advised(m.operator(0, "gyrum ssh pause t --for 1d --reason moving"+state), "pause")
 		if r := m.Try("gyrum patch --catalog /c --auto-confirm -o json" + state); r.Code != 3 || !strings.Contains(r.Stdout, `"patch":{`) {
 			m.t.Errorf("a paused patch must print its plan and refuse: %s", r)
 		}
-		m.operator(0, m.advised(m.operator(3, "gyrum ssh apply --auto-confirm"+state, "nopw paused", "moving"), "pause"))
+		m.operator(0, m.advised(m.operator(3, "gyrum ssh apply --auto-confirm"+state, "nopw paused", "moving", "0 hosts converged; left out because applies are blocked: t\n"), "pause"))
 		m.operator(0, "gyrum ssh apply --auto-confirm"+state)
 	})
 	host.sshCase("an unconfirmed apply is undone at once", func(m *managed) {

@@ -124,6 +124,9 @@ func (f *Fleet) progress(r *Rollout, h *Host, now time.Time) approval.Progress {
 			return with(approval.Refused, why)
 		}
 		return with(approval.Skipped, "the host no longer needs the change")
+	case p.Result == approval.Pending:
+		p.Why = h.Found.Paused
+		return p
 	case p.Result != approval.Good:
 		return p
 	}

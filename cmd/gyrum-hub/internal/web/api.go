@@ -144,7 +144,10 @@ func (s *Server) check(r *http.Request, _ *view.Session, _ struct{}) (any, error
 	ctx, cancel := context.WithTimeout(r.Context(), 5*time.Second)
 	defer cancel()
 	if _, err := s.Ask(ctx, message.CheckPrefix+message.Token(name), message.FromHub); err != nil {
-		return nil, refuse(http.StatusBadGateway, "%s does not answer: %w", name, err)
+		if h, _, _ := s.Fleet.Host(name, time.Now()); h.Registration == nil && h.Found == nil {
+			return nil, refuse(http.StatusBadGateway, "%s has not joined", name)
+		}
+		return nil, refuse(http.StatusBadGateway, "%s does not answer; see systemctl status gyrum-agent on it (%w)", name, err)
 	}
 	return struct{}{}, nil
 }

@@ -217,7 +217,7 @@ func (r Runner) Blocked() (string, error) {
 	if err != nil || pending == nil {
 		return "", err
 	}
-	return fmt.Sprintf("apply %s is awaiting confirmation until %s; run %s, or %s", pending.Run, pending.Deadline.Local().Format(time.TimeOnly),
+	return fmt.Sprintf("apply %s is awaiting confirmation until %s; run %s, or %s", pending.Run, pending.Deadline.Local().Format(time.TimeOnly+" MST"),
 		advice.Command("confirm"), advice.Command("undo", pending.Run)), nil
 }
 

@@ -31,7 +31,7 @@ func (r *run) pause() error {
 	if err := pause.Begin(system, dir, p); err != nil {
 		return local.Hint(err)
 	}
-	r.Observer.Note("no apply begins on this host until %s; %s ends this earlier", p.Until.Local().Format(time.DateTime), advice.Command("pause", "--end"))
+	r.Observer.Note("no apply begins on this host until %s; %s ends this earlier", p.Until.Local().Format(time.DateTime+" MST"), advice.Command("pause", "--end"))
 	if r.state.Applying() != nil {
 		r.Observer.Note("an apply began before the pause and still runs; %s says so until it has ended", advice.Command("status"))
 	}

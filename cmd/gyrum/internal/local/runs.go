@@ -143,5 +143,5 @@ func (s State) PausedBeyond(t time.Time) (string, error) {
 		return "", nil
 	}
 	return fmt.Sprintf("%s paused the applies of this host until %s: %s; %s ends the pause",
-		paused.By, paused.Until.Local().Format(time.DateTime), paused.Reason, advice.Command("pause", "--end")), nil
+		paused.By, paused.Until.Local().Format(time.DateTime+" MST"), paused.Reason, advice.Command("pause", "--end")), nil
 }

@@ -122,6 +122,9 @@ func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
 	items := make([]drift.Item, len(v.Changes))
 	for i, c := range v.Changes {
 		items[i] = drift.Item{Resource: c.Resource, Severity: c.Severity, Blocked: c.Blocked, Reason: c.Reason, Note: c.Note, Action: drift.Action{Verb: c.Verb}, Changes: c.Changes}
+		if slices.ContainsFunc(c.Changes, func(x drift.Change) bool { return x.What == "restart" || x.What == "reload" }) {
+			items[i].Action.Params = []byte(`{"restart":true}`) // for the symbol; the hub omits the parameters
+		}
 		if c.Reason.Code != "missing" {
 			items[i].Observed = []byte("{}")
 		}
@@ -159,7 +162,7 @@ func (s Style) Paused(v *view.Fleet, hosts []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s of them cannot change now, such as %s: %s\n", findings.Count(len(names), "host"), Clean(names[len(names)-1]), Clean(oneLine(why)))
+	return fmt.Sprintf("%s cannot change now (%s: %s).\n", Clean(SomeNames(names)), Clean(names[len(names)-1]), Clean(oneLine(why)))
 }
 
 // ApprovalWarnings returns what an approver should know before signing the changes of a view. earlier has the newest rollout first.
@@ -227,6 +230,9 @@ func (s Style) Rollouts(all []view.Rollout, now time.Time) string {
 			if p.Result == approval.Failed || p.Result == approval.Refused {
 				s.words(&b, red, p.Host, p.Why)
 			}
+		}
+		if waits := HeldUp(&r); waits != "" {
+			s.words(&b, "", "", waits)
 		}
 		for _, o := range r.LeftOut {
 			s.words(&b, "", "", "left out "+Omission(o))

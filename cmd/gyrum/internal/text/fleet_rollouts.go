@@ -1,6 +1,7 @@
 package text
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -59,11 +60,26 @@ func (s Style) Rollout(r *view.Rollout, now time.Time) string {
 	return b.String()
 }
 
+// HeldUp names the paused or frozen hosts that a running rollout waits for, or returns "".
+func HeldUp(r *view.Rollout) string {
+	var names []string
+	why := ""
+	for _, p := range r.Progress {
+		if p.Result == approval.Pending && p.Why != "" && !r.Record.Ended() {
+			names, why = append(names, p.Host), cmp.Or(why, p.Why)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "waiting for " + SomeNames(names) + ": " + oneLine(why)
+}
+
 func localTime(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return t.Local().Format(time.DateTime)
+	return t.Local().Format(time.DateTime + " MST")
 }
 
 func elapsed(d time.Duration) string {

@@ -129,7 +129,7 @@ func (st Status) remarks(now time.Time) []string {
 		lines = append(lines, "The last patch did not finish, so services may still use replaced libraries. Run "+advice.Command("patch")+"; an apply does not restart them.")
 	}
 	if p := st.Paused; p != nil {
-		lines = append(lines, fmt.Sprintf("%s paused applies until %s: %s", p.By, p.Until.Local().Format(time.DateTime), p.Reason))
+		lines = append(lines, fmt.Sprintf("%s paused applies until %s: %s", p.By, p.Until.Local().Format(time.DateTime+" MST"), p.Reason))
 	}
 	if u := st.Unconfirmed; u != nil {
 		lines = append(lines, fmt.Sprintf("Apply %s will be undone, unless you run %s from a new login.", u.Run, advice.Command("confirm")))
