@@ -123,12 +123,13 @@ type pruneFlags struct{ days, runs int }
 func (f *pruneFlags) add(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&f.days, "days", 0, "remove runs older than `N` days")
 	cmd.Flags().IntVar(&f.runs, "runs", 0, "keep only the newest `N` applies and as many saved checks")
-	cmd.PreRunE = func(*cobra.Command, []string) error {
-		if f.days < 0 || f.runs < 0 || f.days == 0 && f.runs == 0 {
-			return usage("history prune needs --days or --runs, each 1 or more")
-		}
-		return nil
+}
+
+func (f *pruneFlags) check() error {
+	if f.days < 0 || f.runs < 0 || f.days == 0 && f.runs == 0 {
+		return usage("history prune needs --days or --runs, each 1 or more")
 	}
+	return nil
 }
 
 func newHistoryPruneCmd(p *program) *cobra.Command {
@@ -139,6 +140,9 @@ func newHistoryPruneCmd(p *program) *cobra.Command {
 		Example: "  gyrum history prune --days 400 --runs 1000",
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
+			if err := limits.check(); err != nil {
+				return err
+			}
 			keep := journal.Retention{MaxAge: time.Duration(min(limits.days, 100_000)) * change.Day, MaxRuns: limits.runs} // more days overflow
 			dir := p.flags.stateDir
 			release, err := journal.KernelLock{}.Lock(filepath.Join(dir, journal.LockName),

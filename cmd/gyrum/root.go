@@ -11,7 +11,6 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/timeflag"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
@@ -39,7 +38,7 @@ func (p *program) run(ctx context.Context, args []string) int {
 	root.SetIn(p.in)
 	root.SetErr(p.err)
 	if cmd, _, err := root.Find(args); err == nil {
-		timeflag.AllowDays(cmd.Flags())
+		cmd.Flags().VisitAll(allowDays)
 	}
 	cmd, err := root.ExecuteContextC(ctx)
 	code := p.report(err)

@@ -14,46 +14,42 @@ import (
 )
 
 func newSSHHistoryCmd(p *program, f *sshFlags) *cobra.Command {
-	var verify bool
+	var verify, prune bool
 	var limit int
+	var limits pruneFlags
 	cmd := &cobra.Command{
 		Use:   "history [FILTER...]",
 		Short: "List the recorded applies and saved checks of each host",
+		Long:  "history runs gyrum history on each host. A first argument verify or prune stands for that flag.",
 		Example: `  gyrum ssh history web-1
-  gyrum ssh history --verify`,
+  gyrum ssh history --verify
+  gyrum ssh history prune role:web --days 400`,
 		ValidArgsFunction: p.completeHosts,
 		RunE: func(cmd *cobra.Command, filters []string) error {
-			if err := checkLimit(limit); err != nil {
+			if len(filters) > 0 && (filters[0] == "verify" || filters[0] == "prune") { // as the local command takes it
+				verify, prune, filters = verify || filters[0] == "verify", prune || filters[0] == "prune", filters[1:]
+			}
+			keep := forwarded(cmd, "days", "runs")
+			switch err := checkLimit(limit); {
+			case err != nil:
+				return err
+			case prune && verify || !prune && len(keep) > 0:
+				return usage("--days and --runs need --prune, which cannot be combined with --verify")
+			case verify:
+				return f.read(cmd, p, filters, "verify")
+			case !prune:
+				return f.read(cmd, p, filters, forwarded(cmd, "limit")...)
+			}
+			if err := limits.check(); err != nil {
 				return err
 			}
-			if len(filters) > 0 && filters[0] == "verify" { // as the local command takes it
-				verify, filters = true, filters[1:]
-			}
-			if verify {
-				return f.read(cmd, p, filters, "verify")
-			}
-			return f.read(cmd, p, filters, forwarded(cmd, "limit")...)
+			return f.read(cmd, p, []string{fleetplan.Exact(strings.Join(filters, " "))}, append([]string{"prune"}, keep...)...)
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", recentRuns, "list the newest `N` runs; 0 lists all")
 	cmd.Flags().BoolVar(&verify, "verify", false, "verify the journal's hash chain instead")
-	cmd.AddCommand(newSSHPruneCmd(p, f))
-	return cmd
-}
-
-func newSSHPruneCmd(p *program, f *sshFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:               "prune [FILTER...]",
-		Short:             "Remove old runs from each host's journal",
-		Example:           "  gyrum ssh history prune role:web --days 400",
-		ValidArgsFunction: p.completeHosts,
-		RunE: func(cmd *cobra.Command, filters []string) error {
-			return f.control(cmd, p, func(c *controller.Controller) error {
-				return c.Relay("history", fleetplan.Exact(strings.Join(filters, " ")), change.Selection{}, append([]string{"prune"}, forwarded(cmd, "days", "runs")...)...)
-			})
-		},
-	}
-	new(pruneFlags).add(cmd)
+	cmd.Flags().BoolVar(&prune, "prune", false, "remove old runs instead, as --days or --runs selects them")
+	limits.add(cmd)
 	return cmd
 }
 

@@ -43,8 +43,6 @@ func (r Remote) Command(name string, args ...string) string {
 	case len(args) == 0 || strings.HasPrefix(args[0], "-"):
 	case name == "undo" || name == "show":
 		args = append([]string{"--run"}, args...)
-	case name == "history" && args[0] == "prune":
-		name, args = "history prune", args[1:]
 	case name == "history":
 		args = append([]string{"--" + args[0]}, args[1:]...)
 	}
