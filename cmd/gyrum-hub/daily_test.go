@@ -109,6 +109,11 @@ func TestADegradedHostIsNotReadyForPromotion(t *testing.T) {
 	f.await("it is degraded", func(*view.Fleet) bool {
 		return strings.Join(f.fleet.Staged(time.Now()).Unready, "") == "web-2: degraded: backup.service has failed"
 	})
+	r.Number, r.Health = 3, nil
+	publish(t, f.broker.Conn, r)
+	f.await("its health is unknown", func(*view.Fleet) bool {
+		return strings.HasPrefix(strings.Join(f.fleet.Staged(time.Now()).Unready, ""), "web-2: its health is unknown")
+	})
 }
 
 func TestTheOverviewHasAFailureOnce(t *testing.T) {
@@ -172,4 +177,16 @@ func TestTheRecordOfARollout(t *testing.T) {
 	if err := json.Unmarshal([]byte(run("gyrum fleet rollouts -o json")), &listed); err != nil || len(listed) != 1 || !listed[0].Finished.Equal(r.Finished) {
 		t.Errorf("%+v: %v", listed, err)
 	}
+}
+
+func TestACopyOfADiskIsNotGreenUntilItsRenewal(t *testing.T) {
+	f, s, _ := hookedFleet(t)
+	for i := range 4 {
+		raw, err := json.Marshal(message.Beat{Number: 1, Checked: s.now.Add(time.Duration(1+i%2) * time.Second)})
+		noError(t, err)
+		noError(t, f.broker.Conn.Publish(message.BeatPrefix+"web-2", raw))
+	}
+	f.await("it has an error", func(v *view.Fleet) bool {
+		return v.Hosts[0].Name == "web-2" && v.Hosts[0].State == filter.Error && strings.Contains(v.Hosts[0].Note, "its disk was copied")
+	})
 }

@@ -37,6 +37,9 @@ func (p *program) run(ctx context.Context, args []string) int {
 	root.SetArgs(args)
 	root.SetIn(p.in)
 	root.SetErr(p.err)
+	if cmd, _, err := root.Find(args); err == nil {
+		cmd.Flags().VisitAll(allowDays)
+	}
 	cmd, err := root.ExecuteContextC(ctx)
 	code := p.report(err)
 	if code == drift.ExitUsage && p.served == nil {

@@ -145,7 +145,7 @@ func (s State) PausedBeyond(t time.Time) (string, error) {
 		return "", nil
 	}
 	return fmt.Sprintf("%s paused the applies of this host until %s: %s; %s ends the pause",
-		paused.By, paused.Until.Local().Format(time.DateTime), paused.Reason, advice.Command("pause", "--end")), nil
+		paused.By, paused.Until.Local().Format(time.DateTime+" MST"), paused.Reason, advice.Command("pause", "--end")), nil
 }
 
 // Item returns a run and the index of one of its items. ref is the index or the id of the item's resource. whole is the
