@@ -46,11 +46,15 @@ func (u *Units) probeFor(ctx context.Context, p Properties, h host.UnitHealth, p
 }
 
 // unhealthy returns why an active unit fails its probe, or "".
-func (u *Units) unhealthy(ctx context.Context, p Properties, h *host.UnitHealth) string {
+func (u *Units) unhealthy(ctx context.Context, p Properties, h *host.UnitHealth, freshness string) string {
 	if h == nil || u.Probe == nil || !p.Running() || p.ActiveState == "activating" {
 		return ""
 	}
-	if err := u.probeFor(ctx, p, *h, max(retryTime, min(startingTime, graceLeft(p, *h)))); err != nil {
+	patience := max(retryTime, min(startingTime, graceLeft(p, *h)))
+	if freshness == Stale || freshness == Outdated {
+		patience = retryTime // it needs a restart or reload anyway, and its old configuration may never pass
+	}
+	if err := u.probeFor(ctx, p, *h, patience); err != nil {
 		return err.Error()
 	}
 	if p.Restarts == 0 {

@@ -135,7 +135,7 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 		NeedDaemonReload: p.NeedReload, ServiceType: p.Type, RemainAfterExit: p.RemainAfterExit, Fragment: p.Fragment,
 		Result: p.Result, ExecMainStatus: p.ExecMainStatus, CanStart: p.CanStart, CanStop: p.CanStop, CanReload: p.CanReload, Job: p.Job,
 		TriggeredBy: []string{}, Inputs: j.names, Freshness: j.State, StaleInputs: append([]string{}, j.Freshness.Inputs...),
-		FreshnessText: j.Text, Unhealthy: u.unhealthy(ctx, p, q.Health),
+		FreshnessText: j.Text, Unhealthy: u.unhealthy(ctx, p, q.Health, j.State),
 	}
 	s.LocalDropIns = u.localDropIns(q.Name, p)
 	if p.LoadState == "not-found" {
