@@ -50,7 +50,11 @@ func OpenCatalog(root string, store *plugin.Store) (*Catalog, error) {
 			return nil, err
 		}
 	}
-	return &Catalog{Catalog: c, types: types, store: store, restrictions: types.Restrictions(store.Types())}, nil
+	opened := &Catalog{Catalog: c, types: types, store: store}
+	if types.Lock != nil { // otherwise, the manifests of unused types stay unread
+		opened.restrictions = types.Restrictions(store.Types())
+	}
+	return opened, nil
 }
 
 // Host returns the roles and resources that the catalog declares for one host. It returns no plan, only findings, if gyrum.lock
@@ -75,8 +79,13 @@ func (c *Catalog) pluginProblems(used []string) []catalog.Finding {
 }
 
 // plugins returns the plugins of these types.
-func (c *Catalog) plugins(used []string) []plugin.Info {
-	return slices.DeleteFunc(slices.Clone(c.store.Types()), func(info plugin.Info) bool { return !slices.Contains(used, info.Type) })
+func (c *Catalog) plugins(used []string) (found []plugin.Info) {
+	for _, typ := range slices.Compact(slices.Sorted(slices.Values(used))) {
+		if info, _ := c.store.Info(typ); info.Manifest != nil { // the plan reports a missing or unreadable plugin
+			found = append(found, info)
+		}
+	}
+	return found
 }
 
 // UpgradeNotes returns a warning if built-in types that the catalog uses run in place of the versions in gyrum.lock.

@@ -30,7 +30,7 @@ func (r *Reading) planFirstRun(types []string) (load []string) {
 	}
 	missing := map[*pair]bool{}
 	for _, typ := range types {
-		if p := r.store.types[typ]; p != nil && p.observe.needsCompiling() {
+		if p, err := r.store.pair(typ); err == nil && p.observe.needsCompiling() {
 			missing[p] = true
 		} else {
 			load = append(load, typ)

@@ -106,6 +106,7 @@ func newTestStore(t testing.TB, files fs.FS, c CacheConfig, limits Limits) *Stor
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Close)
+	s.Types() // reads the manifests, since tests use the sandboxes directly
 	return s
 }
 

@@ -14,7 +14,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 )
 
-// Store holds the plugins of a process. It reads all manifests at the start and loads each module at its first use.
+// Store holds the plugins of a process. It loads each module at its first use.
 type Store struct {
 	types  map[string]*pair
 	cache  *cache
@@ -36,6 +36,8 @@ type pair struct {
 	manifest       *Manifest
 	observe, apply *sandbox
 	lineage        *Lineage
+	// read fills in the manifest once. It is nil if the manifest was complete from the start.
+	read func() error
 }
 
 // StoreOption configures a Store.
@@ -53,8 +55,8 @@ func (p *pair) module(phase Phase) *sandbox {
 func ProgramsOwn() StoreOption { return func(s *Store) { s.own = true } }
 
 // NewStore returns a store with the plugins in modules. Each plugin has the files <type>.json, <type>.observe.wasm and
-// <type>.apply.wasm. NewStore reads only the manifests, which are the JSON files. The store calls log with one line for
-// each problem that makes it slower but is not an error.
+// <type>.apply.wasm. NewStore reads only the manifests, which are the JSON files; with ProgramsOwn, each is read when its
+// type is first used. The store calls log with one line for each problem that makes it slower but is not an error.
 func NewStore(modules fs.FS, c CacheConfig, log func(string), options ...StoreOption) (*Store, error) {
 	return NewStoreWithin(modules, c, DefaultLimits(), log, options...)
 }
@@ -80,21 +82,33 @@ func NewStoreWithin(modules fs.FS, c CacheConfig, limits Limits, log func(string
 		}
 	}
 	for _, name := range names {
-		raw, err := fs.ReadFile(modules, name)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+		typ := strings.TrimSuffix(name, ".json")
+		p := s.plugin(&Manifest{Type: typ}, modules, s.own)
+		p.lineage, p.read = lineage, sync.OnceValue(func() error { return readManifest(modules, name, p.manifest) })
+		if s.types[typ] = p; !s.own {
+			if err := p.read(); err != nil {
+				return nil, err
+			}
 		}
-		m, err := ParseManifest(raw)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		if m.Type+".json" != name {
-			return nil, fmt.Errorf("%s: it is the manifest of the type %s and must be called %s.json", name, m.Type, m.Type)
-		}
-		s.types[m.Type] = s.plugin(m, modules, s.own)
-		s.types[m.Type].lineage = lineage
 	}
 	return s, nil
+}
+
+// readManifest reads the file of a manifest that has only its type so far.
+func readManifest(modules fs.FS, name string, into *Manifest) error {
+	raw, err := fs.ReadFile(modules, name)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	m, err := ParseManifest(raw)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	if m.Type != into.Type {
+		return fmt.Errorf("%s: it is the manifest of the type %s and must be called %s.json", name, m.Type, m.Type)
+	}
+	*into = *m
+	return nil
 }
 
 // plugin returns the plugin of a type. If own is set, its modules run in this process.
@@ -150,8 +164,9 @@ type Info struct {
 func (s *Store) Types() []Info {
 	out := make([]Info, 0, len(s.types))
 	for _, name := range slices.Sorted(maps.Keys(s.types)) {
-		info, _ := s.Info(name)
-		out = append(out, info)
+		if info, _ := s.Info(name); info.Manifest != nil { // otherwise, using the type fails with the reason
+			out = append(out, info)
+		}
 	}
 	return out
 }
@@ -170,15 +185,17 @@ func (s *Store) Info(typ string) (Info, error) {
 
 // Observes reports whether the observe module of a type is granted one of the capabilities.
 func (s *Store) Observes(typ string, capabilities ...string) bool {
-	p := s.types[typ]
-	return p != nil && slices.ContainsFunc(capabilities, func(name string) bool { _, granted := p.manifest.Observe[name]; return granted })
+	p, err := s.pair(typ)
+	return err == nil && slices.ContainsFunc(capabilities, func(name string) bool { _, granted := p.manifest.Observe[name]; return granted })
 }
 
 func (s *Store) pair(typ string) (*pair, error) {
 	p, ok := s.types[typ]
 	switch {
-	case ok:
+	case ok && p.read == nil:
 		return p, nil
+	case ok:
+		return p, p.read()
 	case len(s.types) == 0:
 		return nil, fmt.Errorf("type %s: %w: this gyrum was built without its plugins; run make plugins and rebuild it", typ, ErrNoPlugin)
 	}
