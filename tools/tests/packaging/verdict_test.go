@@ -48,7 +48,9 @@ func isDown(unit string) string { return "! systemctl -q is-active " + unit }
 func until(script string) string { return "until " + script + "; do sleep .1; done" }
 
 var scenarios = func() []scenario {
-	const restarted, deaf = "test $(systemctl show -P NRestarts looper) -ge 3", "! perl -MIO::Socket::INET -e 'IO::Socket::INET->new(PeerAddr => \"127.0.0.1:8080\", Timeout => 1) or exit 1'"
+	// An apply that finds the service between two starts restarts it, and systemd then counts from zero.
+	restarted := "timeout 60 sh -c '" + until("test $(systemctl show -P NRestarts looper) -ge 3") + "'"
+	const deaf = "! perl -MIO::Socket::INET -e 'IO::Socket::INET->new(PeerAddr => \"127.0.0.1:8080\", Timeout => 1) or exit 1'"
 	atOnce := func(name, unit, mode, broken string) scenario {
 		return scenario{name: name, unit: unit, mode: mode, then: until(broken), broken: broken, culprit: unit + ".service"}
 	}
