@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -122,6 +123,7 @@ func (r *run) step(name string, do func(*Step) error) bool {
 }
 
 func (r *run) boot(ctx context.Context, root string, resources []drift.Resource) error {
+	r.compilePlugins(resources)
 	shares, err := r.shares()
 	if err != nil {
 		return err
@@ -152,6 +154,17 @@ func (r *run) boot(ctx context.Context, root string, resources []drift.Resource)
 			fi`) // without keys, it may have failed or still be restarting
 	}
 	return nil
+}
+
+// compilePlugins fills this machine's cache, since whatever the fresh system compiles is discarded with it.
+func (r *run) compilePlugins(resources []drift.Resource) {
+	store, types := r.Engine.Plugins(), map[string]bool{}
+	for _, res := range resources {
+		types[res.Type] = true
+	}
+	if store.Cache() != "" {
+		store.PrimeTypes(slices.Collect(maps.Keys(types))...) // the apply reports a module that cannot be loaded
+	}
 }
 
 func (r *run) shares() (map[string]string, error) {
