@@ -149,7 +149,11 @@ func (m *managed) convergeVersion(version int) {
 	if slices.Contains(open, "command:again") && !strings.Contains(o.find("command:again").Note, "runs again") {
 		m.t.Errorf("the command ran again, and the report does not say so: %s", o)
 	}
-	if c := m.check(); c.code != 0 || c.drifted() != "warn: run command:again" || len(c.last().Interrupted) > 0 {
+	c, want := m.check(), "warn: run command:again"
+	if slices.Contains(open, "command:mark") && c.find("command:mark").Reason.Code == "run-unfinished" { // it was killed after creating its path
+		want = "warn: noop command:mark, " + want
+	}
+	if c.code != 0 || c.drifted() != want || len(c.last().Interrupted) > 0 {
 		m.t.Errorf("check after apply: %s", c)
 	}
 	m.assertWhole(version, version)
