@@ -13,7 +13,7 @@ import (
 
 // Entry is a managed part of a text. Edits keep all other bytes. Errors quote no keys or values of the text, which may be private.
 type Entry interface {
-	// Examine returns the state of the entry. The note says why the program may read something else than the state suggests.
+	// Examine returns the state of the entry. The note explains why the program may read a different value than the state suggests.
 	Examine(text *Text) (state lines.State, note string, err error)
 	Put(text []byte) ([]byte, error)
 	Remove(text []byte) ([]byte, error)

@@ -88,7 +88,7 @@ func (s *step) placed() bool {
 	return cmp.Or(s.arg("insertbefore"), s.arg("insertafter"), "EOF") != "EOF"
 }
 
-// place gives an edit its task's anchor, if that is one line on the right side. It reports whether the place of a new line is known.
+// place sets the anchor of an edit to that of its task, if it matches one line on the correct side. It reports whether the place of a new line is known.
 func (e *edit) place(final string) bool {
 	expression, before := cmp.Or(e.step.arg("insertbefore"), e.step.arg("insertafter")), e.step.arg("insertbefore") != ""
 	anchor, err := regexp.Compile(expression)

@@ -62,7 +62,7 @@ func replaceRole(from, to, text string, verify func() error) error {
 	return os.Remove(aside)
 }
 
-// sameRole returns an error unless the catalog still gives each host the manifest of a role that it had before.
+// sameRole returns an error unless a role's manifest is the same as before for each host.
 func sameRole(open func() (*engine.Catalog, error), role string, before map[string]string) error {
 	c, err := open()
 	if err != nil {

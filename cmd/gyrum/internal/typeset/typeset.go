@@ -64,7 +64,7 @@ type Verified struct {
 	Observe  string   `json:"observe"`
 	Apply    string   `json:"apply"`
 	Problems []string `json:"problems"`
-	// Note says that the type runs in place of the version in gyrum.lock.
+	// Note is set if the type runs in place of the version in gyrum.lock.
 	Note string `json:"note,omitempty"`
 	// Signed names the signer of each module of a catalog's own type.
 	Signed map[string]string `json:"signed,omitempty"`
@@ -123,7 +123,7 @@ type Inspection struct {
 	Lock string `json:"lock"`
 	// Violations are imports that the manifest does not grant, and other reasons why the type cannot be used.
 	Violations []string `json:"violations"`
-	// Note says that the type runs in place of the version in gyrum.lock.
+	// Note is set if the type runs in place of the version in gyrum.lock.
 	Note string `json:"note,omitempty"`
 	// Signed names the signer of each module of a catalog's own type.
 	Signed map[string]string `json:"signed,omitempty"`
