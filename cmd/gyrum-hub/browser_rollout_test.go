@@ -73,7 +73,7 @@ func (b *browser) failedRollout(s *simulated) {
 	b.open("/infra/hosts/web-1")
 	wantText(b.t, b.text("#rollout-"+id), "Harden sshd", "failed")
 	b.open("/infra/events")
-	b.do(chromedp.SendKeys(`#filter [name="text"]`, "harden"+kb.Enter))
+	b.do(typeInto(`#filter [name="text"]`, "harden"+kb.Enter))
 	b.await(`location.search.includes("text=harden") && /^\d events? match/.test(document.querySelector("h1")?.textContent)`)
 	if events := b.text("table"); !strings.Contains(events, id) || strings.Contains(events, "catalog") {
 		b.t.Errorf("the filtered events: %s", events)

@@ -62,7 +62,8 @@ func newBrowser(t *testing.T, f *testFleet) *browser {
 			*b.reports = append(*b.reports, e.Entry.Text)
 		}
 	})
-	b.do(log.Enable(), chromedp.Navigate(f.address+f.signInLink(view.Admin, "/infra")), chromedp.Click("main button"), chromedp.WaitVisible("nav"))
+	b.do(log.Enable(), chromedp.Navigate(f.address+f.signInLink(view.Admin, "/infra")), click("main button"))
+	b.shows("nav")
 	return b
 }
 
@@ -79,7 +80,21 @@ func (b *browser) do(actions ...chromedp.Action) {
 
 func (b *browser) open(path string) {
 	b.t.Helper()
-	b.do(chromedp.Navigate(b.f.address+path), chromedp.WaitVisible("h1"))
+	b.do(chromedp.Navigate(b.f.address+path))
+	b.shows("h1")
+}
+
+// shows waits until a page has loaded that displays an element.
+func (b *browser) shows(selector string) {
+	b.t.Helper()
+	b.await(`document.readyState === "complete" && document.querySelector(` + strconv.Quote(selector) + `).checkVisibility()`)
+}
+
+// click and typeInto take a CSS selector. The default query of chromedp also matches text, such as "h1" in a random ID.
+func click(selector string) chromedp.Action { return chromedp.Click(selector, chromedp.ByQuery) }
+
+func typeInto(selector, keys string) chromedp.Action {
+	return chromedp.SendKeys(selector, keys, chromedp.ByQuery)
 }
 
 // tab presses the tab key until an element has the focus.
@@ -231,7 +246,8 @@ func TestThePagesInABrowser(t *testing.T) {
 			b.picture(p.name)
 		}
 		b.open("/infra")
-		b.do(chromedp.Click(`//a[contains(text(), "/etc/ssh/sshd_config")]`, chromedp.BySearch), chromedp.WaitVisible(".diff"))
+		b.do(chromedp.Click(`//a[contains(text(), "/etc/ssh/sshd_config")]`, chromedp.BySearch))
+		b.shows(".diff")
 		if text := b.text("main"); !strings.Contains(text, "+PermitRootLogin no") || !strings.Contains(text, "gyrum fleet approve --change ") {
 			t.Errorf("the change: %s", text)
 		}
@@ -245,7 +261,8 @@ func TestThePagesInABrowser(t *testing.T) {
 		b.open("/infra")
 		b.do(chromedp.KeyEvent("/"))
 		b.await(`document.activeElement.id === "find"`)
-		b.do(chromedp.SendKeys("#find", "role:db state:error"+kb.Enter), chromedp.WaitVisible(`a[href*="hosts.csv"]`))
+		b.do(typeInto("#find", "role:db state:error"+kb.Enter))
+		b.shows(`a[href*="hosts.csv"]`)
 		if text := b.text("h1"); !strings.Contains(text, "match") {
 			t.Error(text)
 		}
@@ -261,7 +278,7 @@ func TestThePagesInABrowser(t *testing.T) {
 	t.Run("live", func(t *testing.T) {
 		b := b.in(t)
 		b.open("/infra/hosts?q=host:web-2")
-		b.do(chromedp.Focus("tbody a"))
+		b.do(chromedp.Focus("tbody a", chromedp.ByQuery))
 		r := s.report(0) // what web-1 has
 		r.Host, r.Number = "web-2", 2
 		begun := time.Now()
@@ -349,7 +366,8 @@ func TestThePagesInABrowser(t *testing.T) {
 		b.do(emulation.SetScriptExecutionDisabled(true))
 		defer b.do(emulation.SetScriptExecutionDisabled(false))
 		b.open("/infra/hosts?q=state:drift")
-		b.do(chromedp.Click("tbody a"), chromedp.WaitVisible("aside"))
+		b.do(click("tbody a"))
+		b.shows("aside")
 		if text := b.text("main"); !strings.Contains(text, "Roles") {
 			t.Errorf("the host: %s", text)
 		}
