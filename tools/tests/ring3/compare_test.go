@@ -58,18 +58,20 @@ func TestCompareFindsPlantedChanges(t *testing.T) {
 	m.mustApply()
 
 	planted := map[string]string{
-		"file:/etc/nginx/nginx.conf":               "sed -i 's/768/2048/' /etc/nginx/nginx.conf",
-		"file:/etc/ssl/certs/shop.crt":             "echo certificate >/etc/ssl/certs/shop.crt",
-		"symlink:/etc/nginx/sites-enabled/default": "rm /etc/nginx/sites-enabled/default",
-		"file:/usr/bin/chfn":                       "chmod u-s /usr/bin/chfn",
-		"sysctl:net.core.somaxconn":                "sysctl -w net.core.somaxconn=999",
-		"package:make":                             "apt-get install -qq make",
-		"user:ann":                                 "useradd -m -g users ann",
-		"systemd_unit:apt-daily.timer":             "systemctl disable apt-daily.timer",
-		"port:9000/tcp":                            `systemd-run --unit=listener perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(LocalPort => 9000, Listen => 1); sleep'`,
-		"ufw:allow in port 8080 proto tcp":         "ufw allow 8080/tcp",
-		"postgres_database:wiki":                   "runuser -u postgres -- createdb wiki",
-		"data:/var/www/shop":                       "head -c 3000000 /dev/zero >/var/www/shop/upload",
+		"file:/etc/nginx/nginx.conf":                       "sed -i 's/768/2048/' /etc/nginx/nginx.conf",
+		"file:/etc/ssl/certs/shop.crt":                     "echo certificate >/etc/ssl/certs/shop.crt",
+		"symlink:/etc/nginx/sites-enabled/default":         "rm /etc/nginx/sites-enabled/default",
+		"file:/usr/bin/chfn":                               "chmod u-s /usr/bin/chfn",
+		"directory:/etc/cron.d":                            "chmod 700 /etc/cron.d",
+		"file:/usr/lib/dbus-1.0/dbus-daemon-launch-helper": "chmod u-s /usr/lib/dbus-1.0/dbus-daemon-launch-helper",
+		"sysctl:net.core.somaxconn":                        "sysctl -w net.core.somaxconn=999",
+		"package:make":                                     "apt-get install -qq make",
+		"user:ann":                                         "useradd -m -g users ann",
+		"systemd_unit:apt-daily.timer":                     "systemctl disable apt-daily.timer",
+		"port:9000/tcp":                                    `systemd-run --unit=listener perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(LocalPort => 9000, Listen => 1); sleep'`,
+		"ufw:allow in port 8080 proto tcp":                 "ufw allow 8080/tcp",
+		"postgres_database:wiki":                           "runuser -u postgres -- createdb wiki",
+		"data:/var/www/shop":                               "head -c 3000000 /dev/zero >/var/www/shop/upload",
 	}
 	for _, change := range planted {
 		m.Shell(change)
@@ -106,6 +108,7 @@ func TestCompareFindsPlantedChanges(t *testing.T) {
 		t.Errorf("want the application nginx and the size 3000004: %+v, %+v", conf, data)
 	}
 	for id, declaration := range map[string]string{"file:/etc/nginx/nginx.conf": "/etc/nginx/nginx.conf", "package:make": "name: make", "user:ann": "name: ann",
+		"directory:/etc/cron.d":            "0700",
 		"ufw:allow in port 8080 proto tcp": "port: 8080", "postgres_database:wiki": "name: wiki"} {
 		m.Shell("cp -r /c /root/c; " + strings.Replace(found[id].Command, "=/c", "=/root/c", 1) + "; grep -rq '" + declaration + "' /root/c/host-roles; rm -r /root/c")
 	}

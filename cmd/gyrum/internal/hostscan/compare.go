@@ -321,7 +321,7 @@ func (x *comparer) remedy(a, b Item) (command, advice string) {
 		}
 	case HasPrivileges(a.Attributes["extended attributes"]) && a.Attributes["extended attributes"] != b.Attributes["extended attributes"] && (a.Origin == Permissions || x.Declares(a.ID)):
 		return "", "declare a command that runs setfacl or setcap"
-	case a.Origin == Permissions && isProgram(a.Name()), a.ID == "" && b.Origin == Permissions && isProgram(b.Name()):
+	case a.Origin == Permissions && Within(a.Name(), "/usr"), a.ID == "" && b.Origin == Permissions && Within(b.Name(), "/usr"):
 		return "", OverrideAdvice
 	case x.Declares(cmp.Or(a.ID, b.ID)) && a.Kind != Unit:
 		return "", "it is declared; gyrum check shows any drift, or its resource lacks a field"

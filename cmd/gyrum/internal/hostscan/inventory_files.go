@@ -88,6 +88,11 @@ func (s *survey) addConfiguration() {
 				if e := s.attributes(path); e["mode"] != "0755" || e["owner"] != "root" { // others matter only through their files
 					s.add(Item{ID: "directory:" + path, Kind: Configuration, Package: s.packageOf(path), Origin: Unpackaged, Attributes: e, OfMachine: sysfiles.OfMachine(path + "/x")})
 				}
+			case s.owners[path] != nil && Within(path, "/etc"):
+				if e := s.attributes(path); e["mode"] != "0755" || e["owner"] != "root" || e["group"] != "root" {
+					s.add(Item{ID: "directory:" + path, Kind: Configuration, Package: cmp.Or(s.packageOf(path), s.owners[path][0]), Origin: Permissions, Attributes: e,
+						OfMachine: sysfiles.OfMachine(path + "/x")})
+				}
 			}
 			return nil
 		})
@@ -219,7 +224,7 @@ func (s *survey) origin(path string, info fs.FileInfo) string {
 		return Modified
 	}
 	if st := info.Sys().(*syscall.Stat_t); (Within(path, "/etc") || isProgram(path)) && (st.Uid+st.Gid != 0 || st.Mode&0o7777 != 0o644 && st.Mode&0o7777 != 0o755) ||
-		HasPrivileges(xattrs(s.root+path)) {
+		info.Mode()&(fs.ModeSetuid|fs.ModeSetgid|0o002) != 0 || HasPrivileges(xattrs(s.root+path)) {
 		return Permissions
 	}
 	return ""
