@@ -74,6 +74,10 @@ func (s *Survey) Covers(path string) bool {
 		return len(m.owners[path]) == 0 || m.partOfImage(path)
 	case m.installed.came(info):
 		return true
+	case info.IsDir() && within(path, "/etc") && len(m.ownersOf(path)) > 0: // a new entry sets both times, chmod and chown only one
+		uid, gid := ownerOf(info)
+		byPackage := uid+gid != 0 && m.scripted(path) // as /etc/postgresql
+		return byPackage || !changed(info).After(info.ModTime()) || !m.betweenInstalls(changed(info))
 	case info.IsDir():
 		return m.brought(path) || packagesWrite(path) && m.duringInstall(info.ModTime())
 	case !within(path, "/etc"):
@@ -105,6 +109,8 @@ func (s *Survey) ChangedAfterInstall(path string) bool {
 	return err == nil && !s.p.m.installed.came(info) && s.p.m.betweenInstalls(changed(info))
 }
 
+const onlyPermissions = "only its mode or owner differs from the package's"
+
 // Explain returns why a configuration file that Covers rejects was not adopted.
 func (s *Survey) Explain(path string) Omission {
 	m := s.p.m
@@ -112,6 +118,8 @@ func (s *Survey) Explain(path string) Omission {
 	switch info, err := m.stat(path); {
 	case within(path, "/etc/letsencrypt"):
 		return Omission{What: path, Reason: Data, Detail: "certbot renews the certificates; restore them before an apply"}
+	case err == nil && info.IsDir() && len(m.ownersOf(path)) > 0:
+		return Omission{What: path, Reason: Skipped, Detail: onlyPermissions, Adopt: []string{"directory:" + path}}
 	case err == nil && info.IsDir():
 		return Omission{What: path, Reason: Skipped, Detail: "no adopted file is in it", Adopt: []string{"directory:" + path}}
 	case f == nil:
@@ -121,7 +129,7 @@ func (s *Survey) Explain(path string) Omission {
 	case sysfiles.OfMachine(path) || slices.Contains([]string{"/etc/hosts", "/etc/fstab", "/etc/apt/sources.list"}, path):
 		return omittedFile(f, ThisMachine, "")
 	case f.target == "" && m.asShipped(f):
-		return omittedFile(f, Skipped, "only its mode or owner differs from the package's")
+		return omittedFile(f, Skipped, onlyPermissions)
 	case m.scripted(path):
 		return omittedFile(f, Skipped, byScript)
 	case len(m.ownersOf(path)) > 0 && !within(path, "/etc"):

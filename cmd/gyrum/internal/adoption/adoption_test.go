@@ -17,6 +17,7 @@ func TestWhatIsNotDeclaredIsListed(t *testing.T) {
 	inventory := &hostscan.Inventory{Unknown: []hostscan.Unknown{{Kind: hostscan.Firewall, Detail: "nft failed"}}, Items: []hostscan.Item{
 		{ID: "data:/srv/large", Size: 2_500_000_000}, {ID: "iptables:a"}, {ID: "iptables:b"}, {ID: "mysql_database:mysql"}, {ID: "mysql_database:shop"},
 		{ID: "mysql_user:root@localhost"}, {ID: "package:tree", Attributes: hostscan.Attributes{"hold": "true"}}, {ID: "port:80/tcp"},
+		{ID: "user:ann", Attributes: hostscan.Attributes{"aging": "0:90:7:14"}}, {ID: "user:bob", Attributes: hostscan.Attributes{"aging": "0:99999:7:"}},
 		{ID: "sysctl:vm.swappiness", Attributes: hostscan.Attributes{"value": "1"}},
 		{ID: "file:/etc/adopted.conf", Attributes: hostscan.Attributes{"extended attributes": "system.posix_acl_access=02"}},
 	}}
@@ -49,6 +50,7 @@ not adopted, not supported:
   2 loaded iptables rules: another host gets only the rules that a declared file loads
   MySQL database shop
   the ACL or capabilities of /etc/adopted.conf: declare a command that runs setfacl or setcap
+  the password aging of ann: declare a command that runs chage -M 90 -I 14
   what could not be read (firewall): nft failed
 not adopted, for you to decide:
   the hold of package tree: declare the package with its version and hold: true

@@ -59,6 +59,9 @@ func account(s *adopt.Survey, inventory *hostscan.Inventory) []adopt.Omission {
 		for _, path := range privileged(s, it) {
 			add("the ACL or capabilities of "+path, adopt.Unsupported, "declare a command that runs setfacl or setcap")
 		}
+		if options := agingOptions(it.Attributes); options != "" {
+			add("the password aging of "+it.Name(), adopt.Unsupported, "declare a command that runs chage"+options)
+		}
 		switch typ := it.Type(); {
 		case it.Origin == hostscan.Permissions && !hostscan.Within(it.Name(), "/etc"):
 			if !hostscan.HasPrivileges(it.Attributes["extended attributes"]) && s.ChangedAfterInstall(it.Name()) && !s.Provides(it.Name()) {
@@ -99,6 +102,17 @@ func account(s *adopt.Survey, inventory *hostscan.Inventory) []adopt.Omission {
 		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.What, b.What), cmp.Compare(a.Detail, b.Detail))
 	})
 	return slices.CompactFunc(all, func(a, b adopt.Omission) bool { return a.What == b.What && a.Detail == b.Detail })
+}
+
+// agingOptions returns the options of chage for the limits on a user's password, or "" if it has none.
+func agingOptions(user hostscan.Attributes) (options string) {
+	days := strings.Split(user["aging"]+":::", ":")
+	for i, field := range []struct{ option, unlimited string }{{"-m", "0"}, {"-M", "99999"}, {"-W", "7"}, {"-I", "-1"}} {
+		if !slices.Contains([]string{"", "-1", field.unlimited}, days[i]) {
+			options += " " + field.option + " " + days[i]
+		}
+	}
+	return options
 }
 
 // privileged returns the paths of an item with an ACL or capabilities that neither their resource nor their package brings back.

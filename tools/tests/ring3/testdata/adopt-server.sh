@@ -103,6 +103,9 @@ ufw route allow in on eth0 out on eth1
 ufw default reject incoming
 ufw --force enable
 
+chage -M 90 ann
+chmod 700 /etc/cron.d
+
 systemctl daemon-reload
 systemctl enable -q --now shop
 systemctl restart nginx ssh
