@@ -80,7 +80,7 @@ func (b *browser) do(actions ...chromedp.Action) {
 
 func (b *browser) open(path string) {
 	b.t.Helper()
-	b.do(chromedp.Navigate(b.f.address+path))
+	b.do(chromedp.Navigate(b.f.address + path))
 	b.shows("h1")
 }
 
