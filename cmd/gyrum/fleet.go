@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/fleetplan"
 	"gyrum.ai/cmd/gyrum/internal/hubsetup"
+	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/view"
 )
@@ -39,7 +40,7 @@ Filter terms select hosts. A host must match all of them:
   pool:web               a member of this pool
   state:drift            in-sync, drift, error, silent, new, old-catalog or paused
   health:degraded        healthy, degraded or unknown
-  seen:>2h               the last heartbeat is more than 2 hours old
+  seen:>2h               the last heartbeat is more than 2 hours old; 7d is a week
   package:nginx          the catalog declares this resource there; * is a wildcard
   differs:file:/etc/*    this resource differs
   -role:db               not this`,
@@ -90,6 +91,14 @@ func (f *fleetFlags) run(p *program, do func(ctx context.Context, c *operator.Cl
 	}
 }
 
+// filterArgs returns a usage error for a malformed filter, before the hub is asked.
+func filterArgs(_ *cobra.Command, args []string) error {
+	if _, err := filter.Parse(strings.Join(args, " ")); err != nil {
+		return usage("%w", err)
+	}
+	return nil
+}
+
 func newFleetStatusCmd(p *program, f *fleetFlags) *cobra.Command {
 	var csv bool
 	cmd := &cobra.Command{
@@ -104,6 +113,7 @@ not report, 2 one differs or has not checked the newest catalog.`,
 		Example: `  gyrum fleet status
   gyrum fleet status state:silent
   gyrum fleet status role:web label.site=fra --csv >hosts.csv`,
+		Args: filterArgs,
 		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
 			v, err := fleetplan.Selected(ctx, c, args...)
 			if err != nil {

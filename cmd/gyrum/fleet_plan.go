@@ -39,6 +39,7 @@ report.
 Exit codes: 0 no changes, 2 changes, 1 a result is unknown.`,
 		Example: `  gyrum fleet plan role:web
   gyrum fleet plan --against . --markdown >comment.md`,
+		Args: filterArgs,
 		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
 			v, err := p.fleetPlan(ctx, c, strings.Join(args, " "), against, wait)
 			if err != nil {

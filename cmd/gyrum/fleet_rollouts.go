@@ -22,6 +22,7 @@ days. With an ID, it shows the changes and each host's wave, result, start and d
 The exit code does not depend on the results.`,
 		Example: `  gyrum fleet rollouts role:web
   gyrum fleet rollouts 01MA1EBZ7M3K5V9Q2W8XN4RTYD -o json`,
+		Args: filterArgs,
 		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
 			if len(args) == 1 && journal.IsID(strings.ToUpper(args[0])) {
 				r, err := fleetplan.Rollout(ctx, c, strings.ToUpper(args[0]))

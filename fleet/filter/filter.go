@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gyrum.ai/internal/duration"
 )
 
 // State is what a fleet knows about a host, in one word.
@@ -141,9 +143,9 @@ func parse(text string) (word, error) {
 	case "catalog":
 		return word{match: func(h *Host, _ time.Time) bool { return value != "" && strings.HasPrefix(h.Catalog, value) }}, nil
 	case "seen":
-		age, err := time.ParseDuration(strings.TrimLeft(value, "<>"))
+		age, err := duration.Parse(strings.TrimLeft(value, "<>"))
 		if err != nil || value[0] != '<' && value[0] != '>' {
-			return word{}, fmt.Errorf("write seen:>2h for hosts that have been silent for 2 hours, or seen:<2h")
+			return word{}, fmt.Errorf("write seen:>2h for hosts that have been silent for 2 hours, or seen:<1d12h")
 		}
 		return word{match: func(h *Host, now time.Time) bool { return (now.Sub(h.Seen) > age) == (value[0] == '>') }}, nil
 	case "differs":

@@ -21,7 +21,7 @@ func TestWordsSelectHosts(t *testing.T) {
 		{"host:web-*", true}, {"host:web", false}, {"role:web", true}, {"role:we*", true}, {"-role:web", false}, {"role:db", false},
 		{"label.site=fra", true}, {"label.site=f*", true}, {"label.site=ams", false}, {"label.rack=", false},
 		{"state:drift", true}, {"state:in-sync", false}, {"-state:in-sync role:web", true},
-		{"seen:>30m", true}, {"seen:<30m", false}, {"seen:<2h", true},
+		{"seen:>30m", true}, {"seen:<30m", false}, {"seen:<2h", true}, {"seen:<1d", true}, {"seen:>1d12h", false}, {"seen:>0.02d", true},
 		{"file:/etc/ssh/*", true}, {"file:/etc/ssh", false}, {"systemd_unit:*", false}, {"package:nginx", true}, {"*:ng*", true}, {"differs:package:nginx", false}, {"differs:file:*", true}, {"catalog:4f2c", true}, {"catalog:", false},
 	} {
 		f, err := filter.Parse(tt.words)
@@ -35,7 +35,7 @@ func TestWordsSelectHosts(t *testing.T) {
 
 func TestWordsThatSayNothing(t *testing.T) {
 	for words, want := range map[string]string{
-		"state:green": "the states are", "health:bad": "health:degraded", "label.site": "label.NAME=VALUE", "seen:2h": "seen:>2h", "seen:>x": "seen:>2h", "seen:": "seen:>2h", "web seen:>": "seen:>2h",
+		"state:green": "the states are", "health:bad": "health:degraded", "label.site": "label.NAME=VALUE", "seen:2h": "seen:>2h", "seen:>x": "seen:>2h", "seen:>2days": "seen:>2h", "seen:": "seen:>2h", "web seen:>": "seen:>2h",
 	} {
 		if _, err := filter.Parse(words); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v", words, err)

@@ -1,4 +1,5 @@
-package text
+// Package duration parses the durations that users write in flags and filters.
+package duration
 
 import (
 	"errors"
@@ -9,8 +10,8 @@ import (
 
 var errNoTime = errors.New("write a number with a unit, such as 90s, 30m, 2h or 1d12h")
 
-// ParseDuration is time.ParseDuration with optional days, of 24 hours each, at the front.
-func ParseDuration(s string) (time.Duration, error) {
+// Parse is time.ParseDuration with optional days, of 24 hours each, at the front.
+func Parse(s string) (time.Duration, error) {
 	days, rest, hasDays := strings.Cut(s, "d")
 	if !hasDays {
 		d, err := time.ParseDuration(s)
