@@ -2,6 +2,8 @@ package controller
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
@@ -33,9 +35,23 @@ func (h *host) loginNote() string {
 	}
 	note := "a new login follows, because of " + text.SomeNames(h.planned.Access.Resources)
 	if h.confirmWithin > 0 {
-		note += fmt.Sprintf("\nif it fails, the host undoes the apply after %s (--confirm-within 0 opts out)", h.confirmWithin)
+		note += fmt.Sprintf("\nif it fails, the host undoes the apply after %s (--confirm-within 0 opts out)", h.confirmWithin) + h.undoLimit()
 	}
 	return note
+}
+
+// undoLimit returns the line that follows a promise of an automatic undo if that cannot reverse the whole plan, or "".
+func (h *host) undoLimit() string {
+	var names []string
+	for _, lost := range h.planned.Lost {
+		if name, _, _ := strings.Cut(lost, ": "); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "\nthe undo may not end a lock-out, because it cannot fully reverse " + text.SomeNames(names)
 }
 
 // logInAgain proves through a new connection that logins and sudo still work, and confirms the apply if that waits for it. If the
@@ -70,7 +86,7 @@ func (c *Controller) logInAgain(h *host, q change.Request) {
 	reply, err := c.client.Reconnect(c.ctx, &h.target, r, within)
 	switch {
 	case err != nil && result.Pending != "":
-		add("a new login failed, so the host undoes this apply after %s: %v", h.confirmWithin, err)
+		add("a new login failed, so the host undoes this apply after %s: %v%s", h.confirmWithin, err, h.undoLimit())
 	case err != nil:
 		add("a new login failed, and the changes stay; repair the host through an open session or its console: %v", err)
 	default:
@@ -86,13 +102,13 @@ func (c *Controller) logInAgain(h *host, q change.Request) {
 	}
 }
 
-// refuseLockout fails a host on which a new login may still work, but not after sshd's next start.
+// refuseLockout fails a host on which a new login may still work, but not after sshd's next start or a reboot.
 func (c *Controller) refuseLockout(h *host, add func(string, ...any)) {
 	c.halted.Store(true)
 	h.result.Exit = drift.ExitError
 	add("a new login fails, at the latest after a reboot: %s", h.result.Lockout)
 	if h.result.Pending != "" {
-		add("the host undoes this apply after %s, unless you run %s", h.confirmWithin, c.command(h.Name, "confirm"))
+		add("the host undoes this apply after %s, unless you run %s%s", h.confirmWithin, c.command(h.Name, "confirm"), h.undoLimit())
 	} else {
 		add("the changes stay; if that is not intended, run %s", c.command(h.Name, "undo", h.result.Run))
 	}
