@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
@@ -43,15 +44,31 @@ func (e *Engine) SSHPorts(ctx context.Context, plan *drift.Report) (before, afte
 // AffectsLogin returns the resources of a plan that change sshd, a firewall, sudo, or the account or the keys of a user.
 func (e *Engine) AffectsLogin(ctx context.Context, plan *drift.Report, user string) (ids []string) {
 	actions := actionsOf(plan)
+	if e.tape != nil || len(actions) == 0 {
+		return nil
+	}
+	changesBoot := e.reader.ChangesBootFirewall(ctx)
 	for i := range e.target.Resources {
-		if res := &e.target.Resources[i]; e.tape == nil && actions[res.ID] != "" && e.reader.AffectsLogin(ctx, res, user) {
+		if res := &e.target.Resources[i]; actions[res.ID] != "" && (changesBoot(res) || e.reader.AffectsLogin(ctx, res, user)) {
 			ids = append(ids, res.ID)
 		}
 	}
 	return ids
 }
 
-// LoginAfterReboot returns why a user could not log in by SSH after a reboot, or "" if no reason is known.
-func (e *Engine) LoginAfterReboot(ctx context.Context, user string) string {
-	return e.reader.LoginAfterReboot(ctx, user)
+// LoginAfterReboot returns why a user could not log in by SSH after a reboot, or "" if no reason is known. applied is the plan that was
+// just executed, or nil. If it has changed firewall rules that cannot be tested, that is a reason too.
+func (e *Engine) LoginAfterReboot(ctx context.Context, user string, applied *drift.Report) string {
+	if why := e.reader.LoginAfterReboot(ctx, user); why != "" {
+		return why
+	}
+	why, err := e.reader.FirewallAfterReboot(ctx, e.machine.Writing().Validation)
+	if err == nil || applied == nil {
+		return why
+	}
+	actions, changesBoot := actionsOf(applied), e.reader.ChangesBootFirewall(ctx)
+	if !slices.ContainsFunc(e.target.Resources, func(res drift.Resource) bool { return actions[res.ID] != "" && changesBoot(&res) }) {
+		return ""
+	}
+	return "this is assumed, because the rules of nftables.service cannot be tested: " + err.Error()
 }

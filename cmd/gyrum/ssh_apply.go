@@ -42,6 +42,10 @@ A plan that changes sshd, a firewall, sudo, or the login's account or keys is fo
 login, on the new port if the plan moves it. If that fails, no further host starts. With
 strict: true, or if you confirm at the terminal, the host then also undoes the apply after 2m;
 --confirm-within 0 opts out. Any other time protects every plan, and also undoes a failed apply.
+An undo cannot reverse a command, so a lock-out that one causes stays.
+
+The host also fails if the login would not work after a reboot. If nftables.service is enabled,
+its rules are loaded in a private network namespace, and must leave a port of sshd open.
 
 Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 not confirmed,
 4 another apply is running.`,

@@ -33,6 +33,8 @@ type CommandSpec struct {
 	User *CommandUser
 	// Unit is the systemd unit whose directories and variables a Preview gives the command. It may be empty.
 	Unit string
+	// WholeStdout puts all of the standard output into the Head of its record.
+	WholeStdout bool
 	// Secrets are hidden in the record of the output. It may be nil.
 	Secrets *secret.Known `json:"-"`
 }

@@ -15,7 +15,7 @@ type Commands struct{}
 // Run runs one command. If the program does not exist, the outcome has exit status 127, and if it cannot be executed 126, as in a
 // shell. The error is for other problems, such as a missing working directory.
 func (Commands) Run(ctx context.Context, spec host.CommandSpec) (host.CommandOutcome, error) {
-	var stdout, stderr Output
+	stdout, stderr := Output{whole: spec.WholeStdout}, Output{}
 	// Secrets are hidden before the middle of the output is dropped, so that no half of one is left at the cut.
 	out, errs := spec.Secrets.Writer(&stdout), spec.Secrets.Writer(&stderr)
 	end, err := Run(ctx, Spec{

@@ -17,12 +17,17 @@ const keepBytes = 8 << 10
 type Output struct {
 	head, tail []byte
 	total      int64
+	whole      bool // the head has no limit
 }
 
 // Write accepts all of p.
 func (o *Output) Write(p []byte) (int, error) {
 	n := len(p)
 	o.total += int64(n)
+	if o.whole {
+		o.head = append(o.head, p...)
+		return n, nil
+	}
 	if room := keepBytes - len(o.head); room > 0 {
 		take := min(room, len(p))
 		o.head = append(o.head, p[:take]...)

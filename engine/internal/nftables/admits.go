@@ -20,6 +20,7 @@ var (
 	portMatch    = lazy.Regexp(`\b(?:tcp|th)\s+dport\s+(?:vmap\s+)?` + operand)
 	onlyLoopback = lazy.Regexp(`\biif(?:name)?\s+"?lo"?(?:\s|$)|\b[sd]addr\s+(?:127\.[\d./]+|::1(?:/128)?)(?:\s|$)`)
 	connState    = lazy.Regexp(`\bct\s+state\s+[a-z{]`)
+	remoteAndNew = lazy.Regexp(`\bct\s+state\s+(?:[a-z,]+|\{[a-z, ]+\})|\biif(?:name)? != "lo"|\bmeta l4proto \{[^}]*\btcp\b[^}]*\}`)
 	everyPacket  = lazy.Regexp(`^(?:\s*(?:counter|log|prefix(?:\s+"[^"]*")?|level\s+\w+|(?:packets|bytes)\s+\d+|(?:meta\s+l4proto|ip\s+protocol)\s+tcp))*\s*$`)
 )
 
@@ -39,8 +40,10 @@ func Declared(res *drift.Resource) (t Table, rules string, ok bool) {
 
 // Overlooks reports whether a table's rules drop every new connection to a TCP port from another host, without a rule that names the
 // port. A rule that may accept such a connection, or that is not understood, counts as admitting it.
-func Overlooks(rules, port string) bool {
-	f := filter{port: port, chains: map[string]string{}, values: map[string]string{}, walked: map[string]fate{}}
+func Overlooks(rules, port string) bool { return filter{port: port}.drops(rules) }
+
+func (f filter) drops(rules string) bool {
+	f.chains, f.values, f.walked = map[string]string{}, map[string]string{}, map[string]fate{}
 	code := withoutComments(comments().ReplaceAllString(rules, ""))
 	for _, m := range define().FindAllStringSubmatch(code, -1) {
 		f.values["$"+m[1]] = m[2]
@@ -92,6 +95,8 @@ const (
 
 type filter struct {
 	port string
+	// onPurpose also counts the rules that drop the port by its number.
+	onPurpose bool
 	// values has the variables and the named sets, with their sigils.
 	chains, values map[string]string
 	walked         map[string]fate
@@ -128,8 +133,11 @@ func (f filter) walk(chain string) (end fate) {
 				closed = undecided
 			}
 		}
-		if next == admitted || next == dropped && named {
+		if next == admitted || next == dropped && named && !f.onPurpose {
 			return admitted
+		}
+		if m := portMatch().FindStringSubmatch(match); f.onPurpose && (m == nil || named || !strings.Contains(m[1], "@")) {
+			match = remoteAndNew().ReplaceAllString(portMatch().ReplaceAllString(match, ""), "") // both hold for this connection
 		}
 		if next == dropped && everyPacket().MatchString(match) {
 			return closed

@@ -66,11 +66,12 @@ func TestNoLockouts(t *testing.T) {
 	host.Write("/home/op/.ssh/config", "ControlMaster auto\nControlPath ~/master-%p\nControlPersist 10m\nConnectTimeout 3\n")
 
 	const (
-		portFile = "/etc/ssh/sshd_config.d/port.conf"
-		port     = `- {type: file, path: ` + portFile + `, content: "Port 2222\n"}` + "\n"
-		restart  = `- {type: systemd_unit, name: ssh.service, state: started, restart_on: ["file:` + portFile + `"]}` + "\n"
-		lockout  = "would lock out SSH"
-		noKeys   = `- {type: file, path: /etc/ssh/keys, content: "# nobody\n"}`
+		portFile  = "/etc/ssh/sshd_config.d/port.conf"
+		port      = `- {type: file, path: ` + portFile + `, content: "Port 2222\n"}` + "\n"
+		restart   = `- {type: systemd_unit, name: ssh.service, state: started, restart_on: ["file:` + portFile + `"]}` + "\n"
+		lockout   = "would lock out SSH"
+		undoLimit = "the undo may not end a lock-out, because it cannot fully reverse"
+		noKeys    = `- {type: file, path: /etc/ssh/keys, content: "# nobody\n"}`
 	)
 	ufw := func(port string) string {
 		return "- {type: ufw_rule, name: ssh, proto: tcp, port: " + port + "}\n- {type: ufw_rule, name: default, policy: deny}\n"
@@ -94,7 +95,9 @@ func TestNoLockouts(t *testing.T) {
 			o.logsIn("22")
 
 			o.put("catalog.yaml", "strict: true\n")
-			o.applies(0, firewall("2222")+port+restart, "the host undoes the apply after 2m", "moved to port 2222", "1 host converged")
+			if out := o.applies(0, firewall("2222")+port+restart, "the host undoes the apply after 2m", "moved to port 2222", "1 host converged"); strings.Contains(out, undoLimit) {
+				o.t.Errorf("all of this plan can be undone: %s", out)
+			}
 			o.logsIn("2222")
 			o.prints("ls /var/lib/gyrum/pending.json", "")
 			o.logInAs("ssh://nopw@192.0.2.1:2222")
@@ -171,6 +174,14 @@ func TestNoLockouts(t *testing.T) {
 		o.applies(1, `- {type: command, id: "command:ufw", run: "true\nufw --force enable; touch /etc/closed", creates: /etc/closed}`,
 			"because of command:ufw", "a new login failed")
 	})
+	host.scenario("the plan does not promise to undo a command", func(o outside) {
+		o.put("catalog.yaml", "strict: true\n")
+		o.applies(0, `- {type: file, path: /etc/trigger, content: a}
+			- {type: command, id: "command:reload", run: systemctl reload ssh, run_on: ["file:/etc/trigger"]}
+			- {type: command, id: "command:other", run: touch /etc/other, creates: /etc/other}`,
+			"opts out) "+undoLimit+" command:reload, command:other")
+	})
+	host.scenario("nftables.service would close the port at the next boot", func(o outside) { o.bootFirewall() })
 	host.scenario("sshd's next start would lock out", func(o outside) {
 		const allow = `- {type: file, path: ` + portFile + `, content: "AllowUsers %s\n"}`
 		o.applies(0, fmt.Sprintf(allow, "nopw"))

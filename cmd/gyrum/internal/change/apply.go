@@ -123,8 +123,8 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 		}
 		return Refusal(result.Why)
 	}
-	if loginWorked && ctx.Err() == nil { // a new login cannot show what only sshd's next start reads
-		r.outcome.Lockout = e.LoginAfterReboot(ctx, LoginUser())
+	if loginWorked && ctx.Err() == nil { // a new login cannot show what only sshd's next start or a boot reads
+		r.outcome.Lockout = e.LoginAfterReboot(ctx, LoginUser(), result.Plan)
 	}
 	if r.Confirmer.Via == ViaSSH && result.After != nil && result.ExitCode() == drift.ExitOK {
 		if broken := result.After.Broken(); len(broken) > 0 { // later waves stop, whether or not the catalog is strict

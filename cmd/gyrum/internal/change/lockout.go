@@ -35,5 +35,5 @@ func (r *run) risksLogin(ctx context.Context, e *engine.Engine, plan *drift.Repo
 	if r.Confirmer.Via != ViaSSH || r.Kind != Apply && r.Kind != Cleanup {
 		return false
 	}
-	return len(e.AffectsLogin(ctx, plan, LoginUser())) > 0 && e.LoginAfterReboot(ctx, LoginUser()) == ""
+	return len(e.AffectsLogin(ctx, plan, LoginUser())) > 0 && e.LoginAfterReboot(ctx, LoginUser(), nil) == ""
 }
