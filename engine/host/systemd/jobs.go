@@ -132,12 +132,13 @@ func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 		}
 	}
 	inputs, _ := w.units.inputs(ctx, p, j.Query)
-	if j.Query.Health != nil || slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > p.InactiveEnter }) {
+	tried := min(p.InactiveEnter, cmp.Or(p.MainStart, p.InactiveEnter)) // an input may have been repaired during the last attempt
+	if j.Query.Health != nil || slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > tried }) {
 		_ = w.ResetFailed(ctx, j.Name)
 	}
 }
 
-// queue passes the job on to systemd, if it is still necessary.
+// queue submits the job, if it is still necessary.
 func (w *Writer) queue(ctx context.Context, j *job, jobs []*job) {
 	p := j.before
 	switch kind := j.Kind; {
@@ -152,6 +153,11 @@ func (w *Writer) queue(ctx context.Context, j *job, jobs []*job) {
 	if (j.Kind == host.RestartUnit || j.Kind == host.ReloadUnit) && w.isIncluded(ctx, j) {
 		j.Kind = host.StartUnit // it joins the earlier job, and a restart would be a second one
 	}
+	w.submit(ctx, j, jobs)
+}
+
+// submit passes the job on to systemd, and sets its wait.
+func (w *Writer) submit(ctx context.Context, j *job, jobs []*job) {
 	j.queued = time.Now()
 	wait, err := w.begin(ctx, j, jobs)
 	if err != nil {
@@ -184,6 +190,15 @@ func (w *Writer) isIncluded(ctx context.Context, j *job) bool {
 // awaitStart waits for the job of a unit that should start.
 func (w *Writer) awaitStart(ctx context.Context, j *job) {
 	result, late, err := j.wait()
+	if err == nil && result == "failed" && j.Kind == host.StartUnit && j.before.inTransition() {
+		// The job has only seen the end of an earlier attempt, which may have read files that have changed since.
+		j.Kind = host.RestartUnit
+		w.forgetFailure(ctx, j)
+		if w.submit(ctx, j, nil); j.ended {
+			return
+		}
+		result, late, err = j.wait()
+	}
 	p, perr := w.units.manager.Properties(ctx, j.Name)
 	j.first = p
 	switch {

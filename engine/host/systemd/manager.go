@@ -116,6 +116,11 @@ func (p Properties) Running() bool {
 	return false
 }
 
+// inTransition reports whether the unit is starting or stopping.
+func (p Properties) inTransition() bool {
+	return p.ActiveState == "activating" || p.ActiveState == "deactivating"
+}
+
 // waitsToRestart reports whether the unit has ended and systemd waits before it starts the unit again.
 func (p Properties) waitsToRestart() bool {
 	return p.SubState == "auto-restart" || p.SubState == "auto-restart-queued"

@@ -227,6 +227,39 @@ func TestRealStarts(t *testing.T) {
 	}
 }
 
+// queueing calls a function after each job that it has queued.
+type queueing struct {
+	Control
+	queued func()
+}
+
+func (c queueing) Job(ctx context.Context, kind host.UnitJobKind, name string) (func(context.Context) (string, error), error) {
+	defer c.queued()
+	return c.Control.Job(ctx, kind, name)
+}
+
+// A service that crashes in a loop may have read its old configuration just before an apply or an undo repairs that.
+func TestRealStartOutlivesAnEarlierAttempt(t *testing.T) {
+	r := newRig(t)
+	jobs := 0
+	r.w.control = queueing{r.w.control, func() { jobs++; file(t, "/run/j/go", "") }}
+	file(t, "/run/j/start", "code=$(cat /run/j/code); : >/run/j/read; until [ -e /run/j/go ]; do sleep .05; done; exit $code")
+	file(t, "j.service", "[Unit]\nStartLimitBurst=1\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh /run/j/start\n")
+	sh(t, "systemctl daemon-reload")
+	for _, c := range []struct {
+		old, now, err string
+		jobs          int
+	}{{"3", "4", "exit status 4", 2}, {"3", "0", "", 2}, {"0", "0", "", 1}} {
+		sh(t, "systemctl stop j; systemctl reset-failed; cd /run/j; rm -f go read; echo "+c.old+" >code; systemctl start --no-block j\n"+
+			"timeout 300 sh -c 'until [ -e read ]; do sleep .05; done' && echo "+c.now+" >code")
+		jobs = 0
+		err := run(t.Context(), r.w, host.StartUnit, "j.service")
+		if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) || jobs != c.jobs {
+			t.Errorf("%+v: %d jobs, %v", c, jobs, err)
+		}
+	}
+}
+
 func TestRealEnable(t *testing.T) {
 	r := newRig(t)
 	ctx := context.Background()
