@@ -179,7 +179,7 @@ func TestNoLockouts(t *testing.T) {
 		o.applies(0, `- {type: file, path: /etc/trigger, content: a}
 			- {type: command, id: "command:reload", run: systemctl reload ssh, run_on: ["file:/etc/trigger"]}
 			- {type: command, id: "command:other", run: touch /etc/other, creates: /etc/other}`,
-			"opts out) "+undoLimit+" command:reload, command:other")
+			"opts out) "+undoLimit+" this plan", "would not restore: t | command:reload")
 	})
 	host.scenario("nftables.service would close the port at the next boot", func(o outside) { o.bootFirewall() })
 	host.scenario("sshd's next start would lock out", func(o outside) {

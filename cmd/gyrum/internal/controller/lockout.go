@@ -2,8 +2,6 @@ package controller
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
@@ -42,16 +40,10 @@ func (h *host) loginNote() string {
 
 // undoLimit returns the line that follows a promise of an automatic undo if that cannot reverse the whole plan, or "".
 func (h *host) undoLimit() string {
-	var names []string
-	for _, lost := range h.planned.Lost {
-		if name, _, _ := strings.Cut(lost, ": "); !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	if len(names) == 0 {
+	if len(h.planned.Lost) == 0 {
 		return ""
 	}
-	return "\nthe undo may not end a lock-out, because it cannot fully reverse " + text.SomeNames(names)
+	return "\nthe undo may not end a lock-out, because it cannot fully reverse this plan"
 }
 
 // logInAgain proves through a new connection that logins and sudo still work, and confirms the apply if that waits for it. If the
