@@ -137,6 +137,7 @@ func (w *Writer) newRecord(ctx context.Context, q host.UnitQuery, was Record, lo
 	p, j := look.p, look.fresh
 	switch now := recordOf(p.Invocation, j.inputs); {
 	case j.State == Fresh && len(now.Inputs) == len(j.inputs) && p.Invocation != "":
+		now.keepAbsent(was)
 		if was.Invocation != now.Invocation || !maps.Equal(was.Inputs, now.Inputs) || !maps.Equal(was.Changes, now.Changes) {
 			return &now, nil
 		}
@@ -149,6 +150,19 @@ func (w *Writer) newRecord(ctx context.Context, q host.UnitQuery, was Record, lo
 		return withoutDigests(was, j.Inputs), nil
 	}
 	return nil, nil
+}
+
+// keepAbsent copies the absent resources that only an earlier record of the same process has. The catalog of a cleanup or an undo names
+// only some of a unit's inputs, and an absent one has no times that could show later that the unit has been reloaded without it.
+func (r Record) keepAbsent(was Record) {
+	for name, digest := range was.Inputs {
+		if was.Invocation != r.Invocation || digest != absent || path.IsAbs(name) || r.Inputs[name] != "" {
+			continue
+		}
+		if r.Inputs[name] = absent; was.Changes[name] != 0 {
+			r.Changes[name] = was.Changes[name]
+		}
+	}
 }
 
 // diverged replaces the digest of an input that an apply has seen with another content. Somebody may have loaded that content, so the
