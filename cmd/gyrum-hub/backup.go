@@ -42,6 +42,9 @@ func (f *flags) backup(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	if _, err := os.Stat(filepath.Dir(name)); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the directory %s does not exist; create it first", filepath.Dir(name))
+	}
 	raw, err := os.ReadFile(filepath.Join(f.state, keys.FileName))
 	if err != nil {
 		return fmt.Errorf("%w; run this as the user of the hub, or as root", err)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -34,4 +35,11 @@ func TestHostsAreUnknownAfterARestore(t *testing.T) {
 	f.hosts["web-1"].start(f.hosts["web-1"].joined) // it repeats its report
 	f.hosts["web-2"].start(f.hosts["web-2"].joined) // its heartbeat confirms the one in the backup
 	f.await("two have reported", states(map[filter.State]int{filter.InSync: 1, filter.Drift: 1, filter.New: 1}))
+}
+
+func TestABackupNamesAMissingDirectory(t *testing.T) {
+	dir := t.TempDir()
+	missing := filepath.Join(dir, "missing")
+	err := (&flags{config: os.DevNull, state: dir}).backup(t.Context(), filepath.Join(missing, "hub.tar"))
+	wantText(t, fmt.Sprint(err), "the directory "+missing+" does not exist")
 }
