@@ -106,7 +106,10 @@ func newSSHCleanupCmd(p *program, f *sshFlags) *cobra.Command {
 		Short: "Remove resources that were dropped from the catalog",
 		Long: `cleanup plans gyrum cleanup on each host, then works like gyrum ssh apply. It removes only
 unmodified resources that gyrum created, and lists those that it keeps. It has the same protection
-against lock-outs, for example if it removes the login's key.`,
+against lock-outs, for example if it removes the login's key.
+
+It does not apply the catalog or check for drift. If a dropped site is part of a file that stays,
+gyrum ssh apply takes it offline, so apply first.`,
 		Example:           `  gyrum ssh cleanup role:web`,
 		ValidArgsFunction: p.completeHosts,
 		RunE: func(cmd *cobra.Command, args []string) error {

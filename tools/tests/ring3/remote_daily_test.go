@@ -43,7 +43,9 @@ func TestSSHDailyWork(t *testing.T) {
 		m.operator(0, "gyrum ssh untracked /srv t"+state, "t | /srv/site")
 		cleanup := m.advised(m.operator(0, "gyrum ssh check"+state, "2 resources that gyrum applied on t are no longer"), "cleanup")
 		m.operator(3, cleanup, "- file  /srv/site", "/etc/issue: it was there before")
-		m.operator(0, cleanup+" --auto-confirm", "1 host converged")
+		if out := m.operator(0, cleanup+" --auto-confirm", "1 host converged"); strings.Count(out, "it was there before") != 1 {
+			m.t.Errorf("what stays must be listed once: %s", out)
+		}
 		m.prints("ls /srv/kept /srv/site; cat /etc/issue", "/srv/kept\na")
 		if out := m.operator(0, "gyrum ssh check"+state); strings.Contains(out, "cleanup") {
 			m.t.Errorf("the note outlasts the cleanup: %s", out)
@@ -64,6 +66,29 @@ func TestSSHDailyWork(t *testing.T) {
 		if out := m.operator(0, "gyrum ssh check"+state); strings.Contains(out, "cleanup") {
 			m.t.Errorf("the note outlasts the cleanup: %s", out)
 		}
+	})
+	host.sshCase("a cleanup does not call a drifted host in sync", func(m *managed) {
+		m.resources(kept + "- {type: file, path: /srv/missing, content: a}")
+		if out := m.operator(0, "gyrum ssh cleanup"+state, "1 host: 1 with nothing to remove", "t   nothing to remove"); strings.Contains(out, "in sync") {
+			m.t.Errorf("/srv/missing is drift: %s", out)
+		}
+	})
+	host.sshCase("a cleanup that reloads a unit leaves no reload due", func(m *managed) {
+		const state, site = " --state-dir=/var/lib/reloads", "\n- {type: file, path: /srv/d/site, content: a}"
+		const role = `- {type: file, path: /srv/d/default, state: absent}
+- {type: systemd_unit, name: d.service, state: started, reload_on: ["file:/srv/d/*"]}`
+		m.unit("d.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecReload=sh -c 'ls /srv/d >/srv/read'\n")
+		m.Shell("mkdir /srv/d; touch /srv/d/default; systemctl start d")
+		m.resources(role + site)
+		m.operator(0, "gyrum ssh apply --auto-confirm"+state)
+		m.prints("cat /srv/read", "site")
+		m.resources(role)
+		m.operator(0, "gyrum ssh cleanup --auto-confirm"+state)
+		m.prints("cat /srv/read", "")
+		m.operator(0, "gyrum ssh check"+state)
+		m.Shell("touch /srv/d/default")
+		m.operator(0, "gyrum ssh apply --auto-confirm --skip systemd_unit"+state)
+		m.operator(2, "gyrum ssh check"+state, "has not read its configuration")
 	})
 	host.sshCase("a pause is ended from the controller", func(m *managed) {
 		m.resources(kept + "- {type: file, path: /srv/later, content: a}")

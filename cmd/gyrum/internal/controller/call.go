@@ -80,8 +80,12 @@ func (c *Controller) call(h *host, r remote.Request) *remote.Reply {
 	if h.target.Uploaded > 0 && !r.Remove {
 		c.announceUpload.Do(func() {
 			c.atConsole(func() {
-				c.Say("first contact with %s: each host keeps the program (%d MB) in %s, its part of the catalog in %s/ssh, and "+
-					"compiled plugins in /var/cache/gyrum; %s deletes them", h.Name, h.target.Uploaded/1e6, c.ProgramDir, c.StateDir, c.command("", "remove"))
+				where := " and"
+				if c.ProgramDir != c.StateDir+"/ssh" {
+					where = " in " + c.ProgramDir + ","
+				}
+				c.Say("first contact with %s: each host keeps the program (%d MB)%s its part of the catalog in %s/ssh, and "+
+					"compiled plugins in /var/cache/gyrum; %s deletes them", h.Name, h.target.Uploaded/1e6, where, c.StateDir, c.command("", "remove"))
 			})
 		})
 	}

@@ -116,6 +116,7 @@ func refuseToSpread(hosts []*host, allowed int) error {
 func (s *patching) planHosts() *jointPlan {
 	q := s.asked
 	q.DryRun, q.Rehearse = true, false
+	s.Style.Idle = "nothing to install"
 	s.planEach(readTimeout+q.PackageWait, func(h *host) {
 		reply := h.verified(s.callWithCatalog(h, s.changeRequest(h, q)))
 		if why := patchPlanOf(reply).Error; why != "" && reply.Plan != nil {

@@ -45,6 +45,7 @@ func (c *Controller) Undo(words string, q change.Request, r Rollout) error {
 	if err := c.selectHosts(words); err != nil {
 		return err
 	}
+	c.Style.Idle = "nothing to restore"
 	unconfirmed := change.New(change.Undo)
 	unconfirmed.Run = q.Run
 	c.planEach(readTimeout, func(h *host) {

@@ -109,7 +109,7 @@ func (c *Controller) planEach(timeout time.Duration, plan func(*host)) {
 	c.each(timeout, func(h *host) {
 		if plan(h); prints {
 			row, _ := h.row()
-			c.atConsole(func() { fmt.Fprint(c.Err, text.Style{ASCII: c.Style.ASCII}.Arrived(row, width)) })
+			c.atConsole(func() { fmt.Fprint(c.Err, text.Style{ASCII: c.Style.ASCII, Idle: c.Style.Idle}.Arrived(row, width)) })
 		}
 	})
 	if prints {

@@ -32,7 +32,7 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 	if len(v.Hosts) == 0 {
 		return fmt.Sprintf("No host matches, of %s.\n", findings.Count(v.Total, "host"))
 	}
-	summary := countStates(v)
+	summary := s.countStates(v)
 	if n := len(slices.DeleteFunc(slices.Clone(v.Hosts), func(h view.Host) bool { return h.Health != view.Degraded })); n > 0 {
 		summary += fmt.Sprintf("; %d degraded", n)
 	}
@@ -66,10 +66,12 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 	return b.String()
 }
 
-func countStates(v *view.Fleet) string {
+func (s Style) countStates(v *view.Fleet) string {
 	var counts []string
 	for _, state := range counted {
-		if n := v.States[state]; n > 0 {
+		if n := v.States[state]; n > 0 && state == filter.InSync && s.Idle != "" {
+			counts = append(counts, fmt.Sprintf("%d with %s", n, s.Idle))
+		} else if n > 0 {
 			counts = append(counts, state.Count(n))
 		}
 	}
@@ -83,6 +85,9 @@ var marks = map[filter.State]glyph{
 
 func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 	about := []string{h.State.Name()}
+	if h.State == filter.InSync && s.Idle != "" {
+		about[0] = s.Idle
+	}
 	if h.Differs > 0 && h.State != filter.Silent {
 		about = append(about, findings.Count(h.Differs, "difference"))
 	}
@@ -160,7 +165,10 @@ func (s Style) Paused(v *view.Fleet, hosts []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s cannot change now (%s: %s).\n", Clean(SomeNames(names)), Clean(names[len(names)-1]), Clean(oneLine(why)))
+	if len(names) > 1 {
+		why = names[len(names)-1] + ": " + why
+	}
+	return fmt.Sprintf("%s cannot change now (%s).\n", Clean(SomeNames(names)), Clean(oneLine(why)))
 }
 
 // ApprovalWarnings returns what an approver should know before signing the changes of a view. earlier has the newest rollout first.

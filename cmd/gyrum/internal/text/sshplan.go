@@ -57,7 +57,7 @@ func (s Style) SSHPlan(v view.Fleet, steps []Step, verbose, quiet bool) string {
 	if !quiet {
 		s.steps(&b, steps, verbose)
 	}
-	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), countStates(&v))
+	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), s.countStates(&v))
 	s.hostRows(&b, v.Hosts, verbose)
 	return b.String()
 }

@@ -28,6 +28,8 @@ type Style struct {
 	Width int
 	// ColourMark begins colour codes in place of the escape character, for output that goes through a terminal.Filter.
 	ColourMark string
+	// Idle replaces "in sync" for a plan that does not compare the whole catalog, such as "nothing to remove".
+	Idle string
 }
 
 // tint is an ANSI SGR parameter.
