@@ -11,9 +11,6 @@ import (
 	"gyrum.ai/engine/undo"
 )
 
-// NothingToCleanUp is the note of a cleanup without a plan.
-const NothingToCleanUp = "there is nothing to clean up"
-
 func (r *run) cleanup(ctx context.Context) error {
 	dir, err := r.workDir()
 	if err != nil {
@@ -24,12 +21,14 @@ func (r *run) cleanup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Observer.List("Somebody changed these, so they stay until you remove them or declare them absent:", result.Changed)
-	r.Observer.List("These are in use, so they stay:", result.InUse)
-	r.Observer.List("gyrum never removes these:", result.Never)
-	r.Observer.List("These cannot be removed:", result.Impossible)
+	if r.Confirmer.Via != ViaSSH || r.ConfirmPlan == "" { // otherwise the controller has shown them with the plan
+		r.Observer.List("Somebody changed these, so they stay until you remove them or declare them absent:", result.Changed)
+		r.Observer.List("These are in use, so they stay:", result.InUse)
+		r.Observer.List("gyrum never removes these:", result.Never)
+		r.Observer.List("These cannot be removed:", result.Impossible)
+	}
 	if result.Resources == 0 {
-		r.Observer.Note(NothingToCleanUp)
+		r.Observer.Note("there is nothing to clean up")
 		r.logError(applied.Forget(result))
 		return r.idle(ctx, r.partial(dir, result.Host))
 	}

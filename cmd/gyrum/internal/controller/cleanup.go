@@ -2,7 +2,6 @@ package controller
 
 import (
 	"maps"
-	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/remote"
@@ -22,9 +21,6 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 	c.Style.Idle = "nothing to remove"
 	c.planEach(readTimeout, func(h *host) {
 		h.setPlan(call(h, c.changeRequest(h, change.New(change.Cleanup))))
-		if !c.JSON { // the host's row has this
-			h.planned.Stderr = strings.Replace(h.planned.Stderr, change.NothingToCleanUp+"\n", "", 1)
-		}
 		c.protect(h, q)
 	})
 	if err := c.checkMachines(); err != nil {
@@ -32,9 +28,6 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 	}
 	return c.rollOut(c.showPlan(), q, r, func(h *host) {
 		h.result = call(h, c.job(h, q))
-		if !c.JSON { // the plan has listed what stays
-			h.result.Stderr = strings.TrimPrefix(h.result.Stderr, h.planned.Stderr)
-		}
 		c.logInAgain(h, q)
 	})
 }
