@@ -84,6 +84,8 @@ type Config struct {
 	// Patcher patches the host, and Updates returns its patch level. Both may be nil.
 	Patcher *Patcher
 	Updates func(ctx context.Context) *drift.Updates
+	// Dropped lists what gyrum applied and the catalog no longer declares. It may be nil.
+	Dropped func(*engine.Engine) ([]string, error)
 	// Applying reports whether an apply runs on the host.
 	Applying func() bool
 	// Snapshot examines the host. If it is nil, Examine and Restarts do that.

@@ -139,7 +139,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	if err != nil {
 		return err
 	}
-	health, updates := m.reportedHealth(), m.updates(ctx)
+	health, updates, dropped := m.reportedHealth(), m.updates(ctx), m.dropped(e)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	next := m.last
@@ -169,7 +169,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		signal(m.wake)
 	}
 	r.Approvals, r.ApplyError, r.Ciphertexts = answers, next.ApplyError, map[string]string{}
-	r.Updates, r.Resources = updates, map[string][]string{}
+	r.Updates, r.Dropped, r.Resources = updates, dropped, map[string][]string{}
 	for _, res := range e.Target().Resources {
 		r.Resources[res.Role] = append(r.Resources[res.Role], res.ID)
 		maps.Copy(r.Ciphertexts, res.Ciphertexts)
@@ -210,6 +210,18 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	m.news.reported = true
 	signal(m.wake)
 	return nil
+}
+
+// dropped counts the resources that the catalog no longer declares.
+func (m *Member) dropped(e *engine.Engine) int {
+	if m.Dropped == nil {
+		return 0
+	}
+	things, err := m.Dropped(e)
+	if err != nil {
+		m.Log("dropped resources are unknown: " + err.Error())
+	}
+	return len(things)
 }
 
 // reportAgain requests a check and has its report sent, even if it equals the last one.

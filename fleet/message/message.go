@@ -148,6 +148,8 @@ type Report struct {
 	ApplyError string `json:"apply_error,omitempty"`
 	// Ciphertexts identifies the encrypted secrets in the host's catalog, by reference.
 	Ciphertexts map[string]string `json:"ciphertexts,omitempty"`
+	// Dropped counts the resources that gyrum applied and the catalog no longer declares. Hosts before 0.4.0 send none.
+	Dropped int `json:"dropped,omitempty"`
 	// Paused says why nothing is applied on the host. It is empty if nobody has paused it.
 	Paused string `json:"paused,omitempty"`
 	// Problem is what keeps the host from following the hub or from seeing itself.

@@ -165,6 +165,8 @@ type Host struct {
 	Updates *drift.Updates `json:"updates,omitempty"`
 	// Outdated is set if the host's gyrum is too old to enforce the signing policy and all rollout rules.
 	Outdated bool `json:"outdated,omitempty"`
+	// Dropped counts the resources that gyrum applied and the catalog no longer declares.
+	Dropped int `json:"dropped,omitempty"`
 	// Paused says why nothing can be applied on the host now.
 	Paused string `json:"paused,omitempty"`
 	// Stale says why the last report may be out of date although the host sends heartbeats.

@@ -103,4 +103,13 @@ func TestGuideToAHub(t *testing.T) {
 	if !strings.Contains(link, "HTTPS_PROXY=http://127.0.0.1:9\x00") {
 		t.Errorf("the agent's gyrum-link lacks the proxy of gyrum join: %q", link)
 	}
+
+	if shown := status(""); strings.Contains(shown, "dropped") {
+		t.Errorf("nothing was dropped: %s", shown)
+	}
+	hub.Shell(operator + "sed -i 's,/etc/gyrum-hello,&-2,' host-roles/hello.yaml; git commit -qam move; gyrum fleet publish")
+	await("a resource was dropped", "", "3 with dropped resources")
+	hub.Shell(operator + regexp.MustCompile(`gyrum ssh cleanup web-1`).FindString(strings.Join(strings.Fields(status("")), " ")) + " --auto-confirm")
+	hosts["web-1"].Shell("test ! -e /etc/gyrum-hello")
+	await("one is cleaned up", "", "2 with dropped resources")
 }

@@ -2,9 +2,11 @@ package fleet
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
+	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/fleet/filter"
@@ -72,13 +74,14 @@ type Found struct {
 	// Health is one of the values of view.Host.Health, and Finding the first problem.
 	Health, Finding string
 	Updates         *drift.Updates
+	Dropped         int
 }
 
 func foundIn(r *message.Report, sequence uint64) *Found {
 	f := &Found{Sequence: sequence, Number: r.Number, At: r.At, Gyrum: short(r.Gyrum), Protocol: r.Protocol, OS: short(r.Machine.OS), Problem: short(r.Problem), Paused: short(r.Paused), Approvals: r.Approvals}
 	f.Failure, f.Obstacle, f.Ciphertexts = shortCause(failureIn(r)), short(obstacleIn(r)), r.Ciphertexts
 	f.Health, f.Finding = healthIn(r)
-	f.Updates = updatesIn(r)
+	f.Updates, f.Dropped = updatesIn(r), max(r.Dropped, 0)
 	if s := r.Status; s != nil {
 		f.Apply, f.Ignored = s.Apply, s.Ignored
 	}
@@ -204,9 +207,13 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	}
 	if row.State != filter.Silent && row.Stale == "" {
 		row.Sync, row.Health, row.Finding = h.sync(), r.Health, r.Finding
-		row.Updates = r.Updates
+		row.Updates, row.Dropped = r.Updates, r.Dropped
 	}
 	row.Note = cmp.Or(row.Note, r.Problem, row.Stale, r.Failure, r.Obstacle, r.Paused)
+	if row.Note == "" && row.Dropped > 0 {
+		row.Note = fmt.Sprintf("the catalog no longer has %s that gyrum applied; to review and remove, run gyrum ssh cleanup %s",
+			findings.Count(row.Dropped, "resource"), h.Name)
+	}
 	return row
 }
 

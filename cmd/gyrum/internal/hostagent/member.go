@@ -73,6 +73,7 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		},
 		Patcher:        newPatcher(c),
 		Updates:        new(updates.Reader).Read,
+		Dropped:        (*engine.Engine).Dropped,
 		InstallSigners: agent.InstallSigners,
 		Applying:       func() bool { return local.State(c.StateDir).Applying() != nil },
 		Snapshot: func(ctx context.Context) verdict.Snapshot {

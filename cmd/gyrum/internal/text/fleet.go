@@ -36,6 +36,9 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 	if n := len(slices.DeleteFunc(slices.Clone(v.Hosts), func(h view.Host) bool { return h.Health != view.Degraded })); n > 0 {
 		summary += fmt.Sprintf("; %d degraded", n)
 	}
+	if n := len(slices.DeleteFunc(slices.Clone(v.Hosts), func(h view.Host) bool { return h.Dropped == 0 })); n > 0 {
+		summary += fmt.Sprintf("; %d with dropped resources", n)
+	}
 	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), summary)
 	b.WriteString(releases(v, now) + pools(v) + fleetUpdates(v, now))
 	if len(v.Changes) > 0 {
