@@ -207,14 +207,19 @@ func (f Facts) addPorts(table, text string) {
 	}
 }
 
-// firewallNoise matches comments, counters, and the empty tables that merely listing rules can create.
-var firewallNoise = Pattern(`(?m)^(#.*|\*\w+|COMMIT|:\w+ ACCEPT .*)\n`, ` \[\d+:\d+\]`)
+// firewallNoise matches comments, counters, the names of ufw's application profiles, and the empty tables that merely listing rules can create.
+var firewallNoise = Pattern(`(?m)^(#.*|\*\w+|COMMIT|:\w+ ACCEPT .*)\n`, ` \[\d+:\d+\]`, ` -m comment --comment "\\'[ds]app_[^"]*"`)
+
+// withoutNoise returns what counts in a ruleset. nft prints a second space in place of a comment of iptables.
+func withoutNoise(rules string) string {
+	return strings.TrimSpace(strings.ReplaceAll(firewallNoise().ReplaceAllString(rules+"\n", ""), "  counter ", " counter "))
+}
 
 func (f Facts) addFirewall() {
 	for tool, rules := range map[string]string{
 		"iptables": Ask("iptables-save"), "ip6tables": Ask("ip6tables-save"), "nftables": sortChains(Ask("nft", "--stateless", "list", "ruleset")),
 	} {
-		if rules = strings.TrimSpace(firewallNoise().ReplaceAllString(rules+"\n", "")); rules != "" {
+		if rules = withoutNoise(rules); rules != "" {
 			f["firewall "+tool] = Attributes{"rules": rules}
 		}
 	}
