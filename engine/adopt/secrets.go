@@ -32,6 +32,7 @@ var positional = lazy.Regexp(`(?i)` + strings.Join([]string{
 	`\{(S?SHA\d*|S?MD5)\}[\w+/]{20}`,        // those of htpasswd and LDAP
 	`\b(redis|valkey)-cli\s([^|;&]*\s)?-a\s+["']?[^\s"'$]`, `\becho\s+["']?[\w.-]+:[^\s"'$].*\|\s*(sudo\s+)?chpasswd\b`,
 	`\b(hooks\.slack\.com/services|discord(app)?\.com/api/webhooks)/\w+/[\w/-]{20}`,
+	`"auth"\s*:\s*"[\w+/]{12,}=*"`, // Docker
 	`\bauthorization["':\s]+(basic|bearer)\s+[\w+/.=-]{6}`,
 	`\b(mysql|mariadb)[\w-]*\s([^|;&]*\s)?(?-i:-p)["']?[^\s"'$]`, `\bsshpass\s+-p\s*["']?[^\s"'$]`, `\bcurl\s(.*\s)?(-u|--user)\s*\S+:[^\s"'$]`,
 }, "|"))

@@ -122,6 +122,7 @@ func TestADryRunOfAScript(t *testing.T) {
 		printf 'size = 2\npassword = hunter22\n' >/etc/app.conf
 		(umask 077; echo hunter33 >/etc/private)
 		rm /etc/issue.net
+		echo '10.0.0.9 db' >>/etc/hosts; echo 99 >/proc/sys/net/ipv4/ip_default_ttl
 		echo 'Port 2222' >/etc/ssh/sshd_config.d/port.conf; systemctl restart ssh
 		printf '[Service]\nUser=app\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/app.service
 		systemctl -q enable --now app
@@ -132,7 +133,8 @@ func TestADryRunOfAScript(t *testing.T) {
 
 	r := m.Try("cd /root; gyrum rehearse --catalog /root/catalog --diff --save web -- sh setup.sh")
 	m.exits(0, r, "warning\n", "+ package eager-daemon", "+ user app", "+ file /etc/early.conf", "~ file /etc/app.conf", "-size = 1", "+size = 2",
-		"- file /etc/issue.net", "+ unit app.service: enabled, active", "~ unit ssh.service: restarted", "+ port 2222/tcp", "- port 22/tcp", "equivalent: the command")
+		"- file /etc/issue.net", "+ unit app.service: enabled, active", "~ unit ssh.service: restarted", "+ port 2222/tcp", "- port 22/tcp", "equivalent: the command",
+		"~ sysctl net.ipv4.ip_default_ttl: 64 before, 99 after")
 	if r.Stdout != "a\tb" || strings.Contains(r.Stderr, "hunter") {
 		t.Errorf("want the command's output and no secret: %s", r)
 	}
@@ -152,7 +154,8 @@ func TestADryRunOfAScript(t *testing.T) {
 	m.operator(64, `gyrum ssh rehearse t --save t -- true`, "the catalog has this role")
 	m.Shell("test ! -e /etc/banner -a ! -e /etc/failed")
 
-	m.Shell("gyrum apply --auto-confirm --catalog /root/catalog; systemctl is-active app; grep -q hunter33 /etc/private")
+	m.Shell(`echo '10.0.0.8 other' >>/etc/hosts; gyrum apply --auto-confirm --catalog /root/catalog
+		systemctl is-active app; grep -q hunter33 /etc/private; getent hosts db; getent hosts other`)
 }
 
 func TestCompareOverSSH(t *testing.T) {

@@ -74,6 +74,12 @@ func (d *deriver) declareAccount(s *step, kind, name, idField string, old hostsc
 func (d *deriver) describeUser(it *item, s *step, old, now hostscan.Attributes) {
 	if old == nil {
 		old = hostscan.Attributes{"group": it.Name(), "password": "!"}
+		if s.is("user") && !s.yes("system") { // gyrum has the same defaults, and declaring them would change the account on a host that has it
+			old["home"], old["shell"] = "/home/"+it.Name(), "/bin/sh"
+		}
+	}
+	if s.is("user") && s.Args["groups"] != nil && !s.yes("append") {
+		it.Set("groups", []string{}) // none except those of membership resources
 	}
 	for _, field := range []string{"group", "home", "shell", "comment"} {
 		if s.arg(field) != "" || old[field] != now[field] || field == "group" && now[field] == it.Name() && d.byID["group:"+it.Name()] != nil {
@@ -89,7 +95,7 @@ func (d *deriver) describeUser(it *item, s *step, old, now hostscan.Attributes) 
 	} else if hash != "" && (s.arg("password") != "" || strings.TrimPrefix(old["password"], "!") != hash) {
 		it.Set("password", d.store(it, it.Name()+"_password_hash", []byte(hash)))
 	}
-	if hash != "" && (s.arg("password_lock") != "" || locked) {
+	if hash != "" && (s.arg("password_lock") != "" || locked) || locked && s.yes("password_lock") {
 		it.Set("locked", locked)
 	}
 	if s.arg("expires") != "" || old["expires"] != now["expires"] {

@@ -16,6 +16,9 @@ import (
 // readable matches files that have no secrets although their mode is restrictive.
 var readable = pattern(`^/etc/(sudoers|ufw/|cron|ssh/sshd_config|security/limits|postgresql/.*\.conf$)`, `/\.ssh/(authorized_keys|known_hosts|[^/]+\.pub)$`, `^`+hostscan.Crontabs)
 
+// credentialFile matches files whose syntax does not reveal that they hold passwords.
+var credentialFile = pattern(`/(\.?pgpass|sasl_passwd|passwd\.client|(pap|chap)-secrets|rsyncd\.secrets|pgbouncer/userlist\.txt)$`)
+
 // setContent gives a file its content. Vault values become placeholders. If a secret may remain, the whole content is one.
 func (d *deriver) setContent(it *item, raw []byte, writers []*step) {
 	pieces := d.Vault.split(string(raw))
@@ -33,7 +36,7 @@ func (d *deriver) setContent(it *item, raw []byte, writers []*step) {
 	path, public := it.Name(), rest.String()
 	switch {
 	case len(bytes.TrimSpace(raw)) == 0:
-	case withheld, d.Vault.foundIn(public), adopt.HasSecret([]byte(public)), !rendered && d.isPrivate(path),
+	case withheld, d.Vault.foundIn(public), adopt.HasSecret([]byte(public)), !rendered && d.isPrivate(path), len(pieces) == 1 && credentialFile().MatchString(path),
 		len(pieces) > 1 && (!utf8.Valid(raw) || strings.Contains(public, "{secret:") || strings.Contains(public, "$${x}")):
 		it.Set("content", d.store(it, filepath.Base(path), raw))
 		return

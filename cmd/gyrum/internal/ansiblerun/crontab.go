@@ -9,7 +9,10 @@ import (
 	"gyrum.ai/engine/adopt"
 )
 
-const cronMarker = "#Ansible: "
+const (
+	cronMarker    = "#Ansible: "
+	otherJobStays = "on a host with another version of a job, that version stays"
+)
 
 var (
 	cronLine     = pattern(`^(@\w+|(?:\S+\s+){4}\S+)\s+(\S.*)$`)
@@ -71,7 +74,7 @@ func (d *deriver) crontabEntry(s *step, path, content string) []adopt.Resource {
 	for i, line := range slices.Compact(old) {
 		found = append(found, edit{line: line, remove: true}.resource(path, name+[]string{"-marker", "-job", "-earlier-job"}[i]))
 	}
-	d.notCompared = append(d.notCompared, Finding{Subject: path, Detail: "on a host with another version of a job, that version stays"})
+	d.notCompared = append(d.notCompared, Finding{Subject: path, Detail: otherJobStays})
 	found[1].Comment = "Removes Ansible's entry from the crontab."
 	return found
 }

@@ -148,6 +148,9 @@ var changingWord = pattern(`(?i)[\s"';](delete|drop|alter|insert|create|grant|re
 
 var kernelWrite = pattern(`\bsysctl\s+(-\S+\s+)*["']?[\w./-]+=`, `(>|\btee\s+(-\S+\s+)*)\s*["']?/(proc/sys|sys)/`)
 
+// hostDependent matches commands that may affect more paths on another host.
+var hostDependent = pattern(`(^|[\s;&|(/])rm\s`, `/[\w.-]*\*`, `\bch(mod|own|grp)\s+-\w*R`)
+
 // judge reports a step whose meaning the derived resources may not cover.
 func (d *deriver) judge(s *step, visible bool) {
 	switch {
@@ -159,6 +162,9 @@ func (d *deriver) judge(s *step, visible bool) {
 		d.refuse(s, s.Module, "it changes a kernel setting; declare a sysctl or a command")
 	case s.is(commandModules) && s.usesOnly(queryPrograms) && (visible || !strings.Contains(s.commandLine(), ">")):
 	case s.is(commandModules) && s.usesOnly(queryPrograms+filePrograms) && visible:
+		if hostDependent().MatchString(s.commandLine()) {
+			d.notCompared = append(d.notCompared, s.finding(s.Module, "the roles have only the paths that it found on this machine"))
+		}
 	case s.is(commandModules) && d.managedElsewhere(s) && s.usesOnly("iptables ip6tables nft"): // a first-time flush; the rules are compared
 	case s.RebuiltLibraries:
 		d.refuse(s, s.Module, "it rebuilds "+libraryCache+"; declare a command with run_on")

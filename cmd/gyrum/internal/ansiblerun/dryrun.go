@@ -75,11 +75,17 @@ func (run *DryRun) Save(ctx context.Context, role, host string, progress io.Writ
 		return nil, errors.New("the command changed nothing that a role can declare")
 	}
 	run.recording.Host, run.copies.progress = host, progress
+	run.recording.Script.earlier = map[string]string{}
+	for path := range run.recording.Contents {
+		if e := hostscan.ReadEntry(path); e.Kind == hostscan.Regular && e.Size <= maxFile {
+			run.recording.Script.earlier[path] = hostscan.ReadText(path)
+		}
+	}
 	result, err := run.copies.verify(ctx, run.recording, Options{Path: role, Host: host, Taken: func(string) bool { return false }})
 	if err != nil {
 		return nil, err
 	}
-	result.NotCompared = append(result.NotCompared, Finding{Subject: "other hosts", Detail: "the role lacks what this machine had already"})
+	result.NotCompared = append(result.NotCompared, Finding{Subject: "other hosts", Detail: "the role lacks what this machine had already, and replaces the whole content of its files"})
 	for _, findings := range [][]Finding{result.Differences, result.NotConverted, result.NotCompared} {
 		for i := range findings {
 			findings[i].Task = "" // a command has none

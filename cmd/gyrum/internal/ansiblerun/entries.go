@@ -146,6 +146,9 @@ func (s *step) fstabLine(content string) []adopt.Resource {
 	return []adopt.Resource{edits[0].resource(fstab, slug(s.arg("path", "name")+" "+s.arg("src"), "entry"))}
 }
 
+// knownHost matches the marker and the key type in a line of known_hosts.
+var knownHost = pattern(`^(@\S+\s+)?\S+\s+(\S+)\s+AAAA`)
+
 // ownLines returns the lines that a task other than lineinfile manages in a file, or nil if they are unknown.
 func (s *step) ownLines(content string) (edits []edit) {
 	var lines []string
@@ -169,7 +172,14 @@ func (s *step) ownLines(content string) (edits []edit) {
 		return matching(`^\s*` + regexp.QuoteMeta(s.arg("src")) + `\s`)
 	case s.is("mount") && !oneOf(s.arg("state"), "unmounted remounted ephemeral"):
 		return matching(`^\s*[^#\s]\S*\s+` + regexp.QuoteMeta(strings.ReplaceAll(s.arg("path", "name"), " ", `\040`)) + `\s`)
-	case s.is("authorized_key known_hosts") && !s.yes("exclusive"):
+	case s.is("known_hosts"): // it replaces the host's key of the same type, and other hosts may have the same key
+		for _, line := range s.keyLines("") {
+			if m := knownHost().FindStringSubmatch(line); m != nil {
+				edits = append(edits, matching(`^`+regexp.QuoteMeta(m[1])+`([^#\s]*,)?`+regexp.QuoteMeta(s.arg("name", "host"))+`(,\S*)?\s+`+regexp.QuoteMeta(m[2])+`\s`)...)
+			}
+		}
+		return edits
+	case s.is("authorized_key") && !s.yes("exclusive"):
 		for _, line := range s.keyLines(content) {
 			edits = append(edits, matching(regexp.QuoteMeta(keyMaterial().FindString(line)))...)
 		}

@@ -1,6 +1,7 @@
 package ansiblerun
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -162,6 +163,7 @@ func (d *deriver) declarePath(path string, h *history, s *step) []*item {
 		}
 	}
 	d.setPermissions(it, e, false)
+	d.keepUnnamed(it, e, h)
 	return []*item{it}
 }
 
@@ -196,11 +198,15 @@ func (d *deriver) declareFile(path string, e hostscan.Entry, h *history, s *step
 		lines = d.declareLines(path, raw, h.writers)
 		onlyEntries = onlyEntries && !hostscan.Within(path, hostscan.Crontabs) // cron reads it only with its user as the owner
 	}
+	if lines == nil {
+		old := d.machine(path)
+		lines, onlyEntries = d.declareAppended(path, string(raw), h), old.Mode == e.Mode && old.UID == e.UID && old.GID == e.GID
+	}
 	if lines != nil && onlyEntries {
 		return lines
 	}
 	whole := lines == nil && len(h.writers) > 0
-	if whole && !d.mayOwn(path, h.writers) {
+	if whole && !d.mayOwn(path, h) {
 		return nil
 	}
 	it := d.declare(s, adopt.NewResource("file", "path", path))
@@ -215,6 +221,7 @@ func (d *deriver) declareFile(path string, e hostscan.Entry, h *history, s *step
 		it.Set("once", true)
 	}
 	d.setPermissions(it, e, !whole && !touched)
+	d.keepUnnamed(it, e, h)
 	return append(lines, it)
 }
 
@@ -231,9 +238,38 @@ func (d *deriver) setValidator(it *item, s *step) {
 	}
 }
 
+var defaultMode = map[string]string{hostscan.Regular: "0644", hostscan.Directory: "0755"}
+
+// keepUnnamed declares keep in place of the default permissions that no task asks for, because Ansible leaves those of an existing path alone.
+func (d *deriver) keepUnnamed(it *item, e hostscan.Entry, h *history) {
+	path := it.Name()
+	old := d.machine(path)
+	if e.Kind == hostscan.Symlink || old.Kind != hostscan.Absent && old.Kind != e.Kind || slices.ContainsFunc(h.managers, func(s *step) bool {
+		return !s.is("copy template file lineinfile blockinfile replace ini_file") || s.arg("state") == "absent" && s.is("file")
+	}) {
+		return
+	}
+	unnamed := func(names ...string) bool {
+		return !slices.ContainsFunc(h.managers, func(s *step) bool { return slices.Contains(s.Named, path) && s.arg(names...) != "" })
+	}
+	if e.Mode == defaultMode[e.Kind] && cmp.Or(old.Mode, e.Mode) == e.Mode && unnamed("mode", "directory_mode") {
+		if len(it.secrets) == 0 {
+			it.Set("mode", "keep")
+		} else { // keep would create it with mode 0600
+			d.notCompared = append(d.notCompared, h.managers[0].finding(path, "it has a secret, and an apply makes it world-readable on every host; declare its mode"))
+		}
+	}
+	if e.UID == 0 && old.UID == 0 && unnamed("owner") && d.State.Facts["user keep"] == nil {
+		it.Set("owner", "keep")
+	}
+	if e.GID == 0 && old.GID == 0 && unnamed("group") && d.State.Facts["group keep"] == nil {
+		it.Set("group", "keep")
+	}
+}
+
 // setPermissions sets the mode, owner and group. It omits the defaults unless all is set.
 func (d *deriver) setPermissions(it *item, e hostscan.Entry, all bool) {
-	if e.Kind != hostscan.Symlink && (all || e.Mode != map[string]string{hostscan.Regular: "0644", hostscan.Directory: "0755"}[e.Kind]) {
+	if e.Kind != hostscan.Symlink && (all || e.Mode != defaultMode[e.Kind]) {
 		it.Set("mode", e.Mode)
 	}
 	user, group := d.State.Owners(e)

@@ -43,8 +43,8 @@ func action(before, after bool) string {
 }
 
 func (l *listing) changes() []Change {
-	all := slices.Concat([]Change{}, l.factChanges(), l.fileChanges())
-	order := strings.Fields("package group user membership host directory file symlink files unit port firewall postgres_role postgres_database")
+	all := slices.Concat([]Change{}, l.factChanges(), l.fileChanges(), l.Script.Kernel)
+	order := strings.Fields("package group user membership host directory file symlink files unit port sysctl firewall postgres_role postgres_database")
 	place := func(c Change) int {
 		if oneOf(c.Kind, "directory symlink") || c.Kind == hostscan.Special {
 			c.Kind = "file"
@@ -188,6 +188,9 @@ func incidental(path string, before, after hostscan.Entry, s *step) [2]string {
 	return [2]string{}
 }
 
+// secretBlock matches a YAML key whose secret value is on the following lines.
+var secretBlock = pattern(`(?im)(pass(word|wd|phrase)?|secret|token|[_-]key)["']?:[ \t]*[|>][-+\d]*[ \t\r]*$`)
+
 // diff returns the changed lines of a file without secrets, or the reason why it shows none.
 func (l *listing) diff(path string, before, after hostscan.Entry) []string {
 	var texts [2][]byte
@@ -210,6 +213,9 @@ func (l *listing) diff(path string, before, after hostscan.Entry) []string {
 		}
 		if !filediff.IsText(texts[i]) || strings.Contains(string(texts[i]), "PRIVATE KEY") {
 			return []string{"(not shown: binary data or a private key)"}
+		}
+		if credentialFile().MatchString(path) || secretBlock().Match(texts[i]) {
+			return []string{"(not shown: the file has credentials)"}
 		}
 	}
 	if string(texts[0]) == string(texts[1]) {

@@ -22,13 +22,57 @@ func (s *step) editsPart(path string) bool {
 	return s.seeds() || s.is(entryModules) && !(s.is("authorized_key") && s.yes("exclusive"))
 }
 
-// mayOwn reports whether a role may hold a whole file. If the tasks edit only a part of it, they are reported as not converted.
-func (d *deriver) mayOwn(path string, writers []*step) bool {
-	editors := slices.DeleteFunc(slices.Clone(writers), (*step).seeds)
-	if slices.ContainsFunc(writers, func(s *step) bool { return !s.editsPart(path) }) || len(editors) == 0 {
+// scriptEdits reports whether a rehearsed command keeps what others have written in a file.
+func (d *deriver) scriptEdits(s *step, path string, h *history) bool {
+	if sharedFile().MatchString(path) {
 		return true
 	}
-	shared, why := sharedFile().MatchString(path), "Ansible edits only a part of it, but the role holds the whole file, so an apply removes what others add"
+	if d.machine(path).Kind == hostscan.Absent && h.generator == nil {
+		return false
+	}
+	earlier, final := d.Script.earlier[path], string(d.Contents[path])
+	return earlier != "" && len(final) > len(earlier) && strings.HasPrefix(final, earlier) ||
+		slices.ContainsFunc(strings.Split(strings.ReplaceAll(s.commandLine(), "\\\n", " "), "\n"), func(line string) bool {
+			return editing().MatchString(line) && slices.ContainsFunc(strings.Fields(line), func(word string) bool {
+				return filepath.Base(strings.Trim(word, `>"'`)) == filepath.Base(path)
+			})
+		})
+}
+
+// declareAppended declares the lines that a rehearsed command appended to a shared file. It returns nil if the command did more to it.
+func (d *deriver) declareAppended(path, final string, h *history) (items []*item) {
+	if d.Script == nil || len(h.writers) == 0 || h.generator != nil || !sharedFile().MatchString(path) || hostscan.Within(path, hostscan.Crontabs) {
+		return nil
+	}
+	s, earlier := h.writers[len(h.writers)-1], d.Script.earlier[path]
+	var edits []edit
+	for line := range strings.Lines(strings.TrimPrefix(final, earlier)) {
+		edits = append(edits, edit{step: s, line: strings.TrimSuffix(line, "\n")})
+	}
+	if !strings.HasPrefix(final, earlier) || !reproduces(edits, earlier, final) ||
+		slices.ContainsFunc(edits, func(e edit) bool { return e.line == "" || adopt.HasSecret([]byte(e.line)) }) {
+		return nil
+	}
+	for _, e := range edits {
+		it := d.declare(s, e.resource(path, d.lineKey(path, e)))
+		it.Set("create", d.State.Files[path].Mode)
+		items = append(items, it)
+	}
+	return items
+}
+
+// mayOwn reports whether a role may hold a whole file. If the tasks edit only a part of it, they are reported as not converted.
+func (d *deriver) mayOwn(path string, h *history) bool {
+	editors := slices.DeleteFunc(slices.Clone(h.writers), (*step).seeds)
+	replaces := func(s *step) bool { return !s.editsPart(path) && !(s.is(scriptModule) && d.scriptEdits(s, path, h)) }
+	if slices.ContainsFunc(h.writers, replaces) || len(editors) == 0 {
+		return true
+	}
+	editor := "Ansible"
+	if d.Script != nil {
+		editor = "the command"
+	}
+	shared, why := sharedFile().MatchString(path), editor+" edits only a part of it, but the role holds the whole file, so an apply removes what others add"
 	if shared {
 		why = "the role omits this file, because holding all of it would remove the entries of others; declare the entries"
 	}

@@ -271,7 +271,7 @@ def notified(task, templar, variables, seen):
 
 
 def uses_result(task):
-    return Run.registered & set(re.findall(r"\w+", " ".join(text(condition) for condition in listed(task.when))))
+    return Run.registered & set(re.findall(r"\w+", " ".join(text(condition) for condition in listed(task.when) + listed(task.loop))))
 
 
 @wraps(TaskQueueManager, "send_callback")

@@ -32,6 +32,10 @@ type scriptOutcome struct {
 	Exit int
 	// Before is the copy before the command.
 	Before hostscan.State
+	// Kernel has the network parameters that the command changed. The copy cannot change other kernel parameters.
+	Kernel []Change
+	// earlier has the machine's content of the files that the command wrote. It is read outside the copy.
+	earlier map[string]string
 }
 
 // scriptModule stands for the parts of a command between two runs of dpkg. Like any unknown module, it is converted from its effects.
@@ -67,7 +71,7 @@ func (c *script) record(disk *hostscan.Scanner, out *recording) error {
 	r.Script.Before.Files = maps.Clone(disk.Final(nil))
 	own := task{Name: filepath.Base(c.Argv[0]), Module: scriptModule}
 	r.begin(own)
-	text, runs := c.text(), serviceRuns()
+	text, runs, parameters := c.text(), serviceRuns(), networkParameters(os.DirFS("/proc/sys"))
 	next := func(t task) {
 		r.end(outcome{})
 		now := serviceRuns()
@@ -94,6 +98,7 @@ func (c *script) record(disk *hostscan.Scanner, out *recording) error {
 		return err
 	}
 	next(own)
+	r.Script.Kernel = parameterChanges(parameters, networkParameters(os.DirFS("/proc/sys")))
 	_ = os.Remove(hookPath) // the command may have removed it
 	r.Steps = slices.DeleteFunc(r.Steps, func(s *step) bool { return len(s.own())+len(s.Facts)+len(s.Notifies) == 0 && !s.TouchedData })
 	r.finish()
