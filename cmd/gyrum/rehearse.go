@@ -31,10 +31,12 @@ on this machine, but no timers. Secrets are read as in an apply and discarded wi
 
 With a COMMAND after --, rehearse runs it in the copy instead of an apply, and lists the changed
 files, packages, accounts, units and ports on standard error, also with -o json. Standard output
-and the exit code are the command's. It gets standard input only if that is a file. The copy
-starts this machine's services, except cron, container engines and those for hardware.
+and the exit code are the command's. It gets standard input only if that is a file, and none of
+your environment: use env NAME=VALUE COMMAND. The copy starts this machine's services, except
+cron, container engines and those for hardware.
 --save writes the changes as a role of this host, applies that to a second copy, and exits 2
-if the copies differ. It stores private files in /etc/gyrum/secrets.
+if the copies differ or the command edits a part of a file. Lines appended to authorized_keys,
+/etc/hosts and the like become line resources. Private files go to /etc/gyrum/secrets.
 
 rehearse needs root and the package systemd-container.
 

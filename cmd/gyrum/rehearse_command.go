@@ -52,6 +52,13 @@ func (p *program) commandInput() ([]byte, error) {
 	return io.ReadAll(p.in)
 }
 
+// warnOfPipe tells the user if the command has missed input. It is called afterwards, when the writer has had time.
+func (p *program) warnOfPipe() {
+	if p.served == nil && term.HasPipedInput(p.in) {
+		fmt.Fprintln(p.err, "gyrum: warning: the command did not get the input from the pipe; save it in a file, and redirect that with <FILE")
+	}
+}
+
 // dryRun runs a command in a copy of this machine, reports its changes, and returns its exit code as an error.
 func (p *program) dryRun(cmd *cobra.Command, argv []string, f dryRunFlags) (err error) {
 	var host string
@@ -75,6 +82,7 @@ func (p *program) dryRun(cmd *cobra.Command, argv []string, f dryRunFlags) (err 
 	if err != nil {
 		return err
 	}
+	p.warnOfPipe()
 	asJSON, result := p.flags.format.value == formatJSON, struct {
 		*ansiblerun.DryRun
 		Saved *migrated `json:"saved,omitempty"`
@@ -131,7 +139,7 @@ func addSSHDryRun(p *program, ssh *sshFlags, cmd *cobra.Command) {
 	f, applies := new(dryRunFlags), cmd.RunE
 	f.add(cmd)
 	cmd.Use += " [-- COMMAND...]"
-	cmd.Long += "\n\nA COMMAND runs in each host's copy. To send a script, redirect it to standard input.\n--save needs a single host, and writes into your catalog. It stores secrets as ssh adopt does."
+	cmd.Long += "\n\nA COMMAND runs in each host's copy. To send a script, redirect its file to standard input.\nEach line of output starts with the host's name, and control characters are escaped.\n--save needs a single host, and writes into your catalog. It stores secrets as ssh adopt does."
 	cmd.Example += "\n  gyrum ssh rehearse web-1 --diff -- sh <setup.sh"
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		d := controller.DryRun{Role: f.save, Flags: forwarded(cmd, "diff", "save")}
@@ -148,6 +156,7 @@ func addSSHDryRun(p *program, ssh *sshFlags, cmd *cobra.Command) {
 			if d.Input, err = p.commandInput(); err != nil {
 				return err
 			}
+			defer p.warnOfPipe()
 		}
 		return ssh.control(cmd, p, d.Run)
 	}
