@@ -58,7 +58,7 @@ func (d *deriver) declareLines(path string, final []byte, writers []*step) (item
 	for _, e := range edits {
 		it := d.declare(e.step, e.resource(path, d.lineKey(path, e)))
 		if e.step.is("blockinfile") {
-			d.notCompared = append(d.notCompared, e.step.finding(path, "on a host with another version of the block, its other lines stay"))
+			d.notCompared = append(d.notCompared, e.step.finding(path, "on a host with another version of the block, its other lines stay; a line that is elsewhere in the file is not added"))
 		} else if e.step.is("cron") && !e.step.setsCronVariable() {
 			d.notCompared = append(d.notCompared, Finding{Subject: path, Detail: otherJobStays})
 		} else if e.step.placed() && e.anchor == nil && !e.remove {
