@@ -18,7 +18,9 @@ const freshHelp = `
 
 With --fresh, rehearse shows whether the catalog rebuilds the host. It boots a minimal system
 of the host's release, applies, applies again expecting no change, reboots, checks, and runs
-the health probes. A service that ran before the reboot and not after it is a failure.
+the health probes. A service that ran before the reboot and not after it is a failure. So is a
+custom service that does not stay up for 10 seconds, and a timer, socket or cron job whose
+program, interpreter or user is missing. Jobs are not run.
 The system is built with mmdebstrap and cached for a week, unless --base supplies one.
 For another machine's record, missing secrets get stand-ins. The report lists them, and what
 a container cannot show. Anything else that is skipped, ignored or failing makes it exit 2.

@@ -71,13 +71,18 @@ func TestAFreshRehearsalFindsWhatARebuildWouldLack(t *testing.T) {
 			- {type: file, path: /srv/listen, content: "use IO::Socket::INET; -e '/tmp/ready' or warn 'not listening' and sleep; $s = IO::Socket::INET->new(LocalPort => 81, Listen => 99); 1 while $s->accept"}
 			- {type: command, id: "command:once", run: "touch /tmp/ready /etc/once; systemctl start undeclared; hostnamectl", creates: /etc/once}
 			- {type: systemd_unit, name: good.service, state: started, enabled: true}
+			- {type: file, path: /etc/systemd/system/job.service, content: "[Service]\nExecStart=/opt/job\n"}
+			- {type: file, path: /etc/systemd/system/job.timer, content: "[Timer]\nOnBootSec=1d\n[Install]\nWantedBy=timers.target\n"}
+			- {type: systemd_unit, name: job.timer, state: started, enabled: true}
+			- {type: file, path: /etc/cron.d/nightly, content: "@daily root true\n"}
 			- {type: systemd_unit, name: forgotten.service, state: started}
 			- {type: systemd_unit, name: volatile.service, state: started, enabled: true}
 			- {type: systemd_unit, name: deaf.service, state: started, enabled: true, health: {tcp: 81, timeout: 5s}}`)
 		r := m.Run(onBase...)
 		m.exits(1, r, `the step "reboot" failed`, "forgotten.service ran before the reboot and not after it; it is not enabled",
 			"undeclared.service ran before", "volatile.service ran before", "no ready file", "FAILED check", "FAILED probes",
-			"deaf.service fails its health probe", "not listening")
+			"deaf.service fails its health probe", "not listening",
+			"job.service would fail when job.timer starts it: /opt/job does not exist", "/etc/cron.d/nightly would not run: cron is not running")
 		if n := strings.Count(r.Stdout, "ran before the reboot"); n != 3 || strings.Contains(r.Stdout, "good.service") {
 			t.Errorf("want three lost services: %s", r)
 		}

@@ -77,8 +77,12 @@ func Examine(ctx context.Context, plugins fs.FS, in io.Reader, out io.Writer) er
 	defer e.Close()
 	var x examination
 	var probes []doctor.Finding
+	var unstable []finding
 	if q.Before != nil {
 		begin := time.Now()
+		if unstable, err = watchServices(func() (map[string]unit, error) { return readUnits(ctx) }, time.Sleep); err != nil {
+			return err
+		}
 		<-settled
 		probes = e.ProbeUnits(ctx, true)
 		x.ProbeTime = time.Since(begin)
@@ -96,7 +100,7 @@ func Examine(ctx context.Context, plugins fs.FS, in io.Reader, out io.Writer) er
 		return err
 	}
 	if q.Before != nil {
-		x.judge(ctx, e, q, probes)
+		x.judge(ctx, e, q, probes, unstable)
 	}
 	return json.NewEncoder(out).Encode(x)
 }
@@ -104,7 +108,7 @@ func Examine(ctx context.Context, plugins fs.FS, in io.Reader, out io.Writer) er
 func isOutage(f finding) bool { return f.Kind == verdict.Failed || f.Kind == verdict.CrashLoop }
 
 // judge compares the system with its state before the reboot.
-func (x *examination) judge(ctx context.Context, e *engine.Engine, q question, probes []doctor.Finding) {
+func (x *examination) judge(ctx context.Context, e *engine.Engine, q question, probes []doctor.Finding, unstable []finding) {
 	found := verdict.Judge(q.Before.Snapshot, x.Snapshot, verdict.Change{Reboot: true, Settling: true}).Findings
 	lost := lostUnits(q.Before.Units, x.Units)
 	for i, f := range lost {
@@ -115,7 +119,9 @@ func (x *examination) judge(ctx context.Context, e *engine.Engine, q question, p
 	about := func(all []finding, unit string) bool {
 		return slices.ContainsFunc(all, func(f finding) bool { return f.Subject == unit })
 	}
-	keeps := q.Selection.Plan().Keeper()
+	lost = append(lost, slices.DeleteFunc(unstable, func(f finding) bool { return about(lost, f.Subject) })...)
+	keeps, j := q.Selection.Plan().Keeper(), systemJobs(ctx)
+	lost = slices.Concat(lost, j.brokenServices(x.Units), j.brokenCronJobs(x.Units, e.Target().Resources))
 	for _, f := range probes {
 		res, _ := e.Resource(x.Snapshot.Units[f.Subject].Resource)
 		if keeps(res) && !slices.Contains(q.Selection.Ignore, res.ID) {
@@ -136,7 +142,8 @@ type unit map[string]string
 // readUnits returns the loaded services, sockets and timers by name.
 func readUnits(ctx context.Context) (map[string]unit, error) {
 	units := parseUnits(process.Ask(ctx, time.Minute, "systemctl", "show", "--all",
-		"--property=Id,ActiveState,SubState,UnitFileState,BusName,TriggeredBy,ConditionResult,ConditionTimestampMonotonic", "*.service", "*.socket", "*.timer", "*.path"))
+		"--property=Id,ActiveState,SubState,UnitFileState,BusName,TriggeredBy,ConditionResult,ConditionTimestampMonotonic,FragmentPath,InvocationID,NRestarts,Result",
+		"*.service", "*.socket", "*.timer", "*.path"))
 	if len(units) == 0 {
 		return nil, errors.New("systemctl lists no units")
 	}

@@ -1,0 +1,203 @@
+package fresh
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/process"
+	"gyrum.ai/internal/verdict"
+)
+
+// jobs finds what timers, sockets, path units and cron would fail to start. It runs none of them, since a job may take hours or need
+// another host.
+type jobs struct {
+	// root is "" except in tests.
+	root string
+	ask  func(argv ...string) string
+}
+
+func systemJobs(ctx context.Context) jobs {
+	return jobs{ask: func(argv ...string) string { return process.Ask(ctx, time.Minute, argv...) }}
+}
+
+// brokenServices returns the custom services that wait for an active trigger and lack something that they need to start.
+func (j jobs) brokenServices(units map[string]unit) (found []finding) {
+	for _, name := range slices.Sorted(maps.Keys(units)) {
+		u := units[name]
+		triggers := slices.DeleteFunc(strings.Fields(u["TriggeredBy"]), func(trigger string) bool { return !units[trigger].active() })
+		if len(triggers) == 0 || u["ActiveState"] != "inactive" || !u.custom() {
+			continue
+		}
+		why := j.serviceLacks(j.ask("systemctl", "show", "--property=ExecCondition,ExecStartPre,ExecStart,EnvironmentFiles,WorkingDirectory,"+
+			"User,Group,DynamicUser,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecSearchPath,StateDirectory,CacheDirectory,LogsDirectory", "--", name))
+		if why != "" && j.ask("sh", "-c", `systemd-analyze condition --unit="$1" 2>&1 | grep 'Condition.* failed\.$'`, "sh", name) == "" {
+			found = append(found, finding{Kind: verdict.Down, Subject: name, Text: fmt.Sprintf("%s would fail when %s starts it: %s", name, triggers[0], why)})
+		}
+	}
+	return found
+}
+
+// serviceLacks returns the first reason why a service with these properties cannot start, or "".
+func (j jobs) serviceLacks(properties string) string {
+	values := map[string][]string{}
+	for line := range strings.SplitSeq(properties, "\n") {
+		if name, value, _ := strings.Cut(line, "="); value != "" {
+			values[name] = append(values[name], value)
+		}
+	}
+	has := func(names ...string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return values[name] != nil })
+	}
+	if has("ExecCondition", "RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths", "ExecSearchPath") { // it may not run, or sees other files
+		return ""
+	}
+	if !slices.Contains(values["DynamicUser"], "yes") {
+		for _, kind := range []string{"User", "Group"} {
+			for _, name := range values[kind] {
+				if why := j.accountLacks(strings.ToLower(kind), name); why != "" {
+					return why
+				}
+			}
+		}
+	}
+	needed, earlier := values["EnvironmentFiles"], ""
+	if !has("StateDirectory", "CacheDirectory", "LogsDirectory") { // systemd creates those
+		needed = append(needed, values["WorkingDirectory"]...)
+	}
+	for _, value := range needed {
+		if name := strings.TrimSuffix(value, " (ignore_errors=no)"); !has("ExecStartPre") && !strings.HasSuffix(name, " (ignore_errors=yes)") && j.missing(name) {
+			return name + " does not exist"
+		}
+	}
+	command := regexp.MustCompile(`^\{ path=(.+?) ; argv\[\]=(.*) ; ignore_errors=(\w+) `)
+	for _, value := range slices.Concat(values["ExecStartPre"], values["ExecStart"]) {
+		m := command.FindStringSubmatch(value)
+		if m == nil {
+			continue
+		}
+		_, arguments, _ := strings.Cut(strings.TrimPrefix(m[2], m[1]), " ")
+		if file, why := j.commandLacks(m[1], arguments); why != "" && m[3] == "no" && !mayCreate(earlier, file) {
+			return why
+		}
+		earlier += arguments + " "
+	}
+	return ""
+}
+
+// mayCreate reports whether the arguments of earlier commands name a file, or a directory above it other than one like /opt.
+func mayCreate(arguments, file string) bool {
+	for ; strings.Count(file, "/") > 1; file = path.Dir(file) {
+		if strings.Contains(arguments, file+" ") || strings.Contains(arguments, file+"/ ") {
+			return true
+		}
+	}
+	return false
+}
+
+func (j jobs) accountLacks(kind, name string) string {
+	if strings.Trim(name, "0123456789") != "" && j.ask("getent", strings.Replace(kind, "user", "passwd", 1), "--", name) == "" {
+		return fmt.Sprintf("the %s %s does not exist", kind, name)
+	}
+	return ""
+}
+
+// missing reports whether a name is a literal path that does not exist. Those in /run may come and go.
+func (j jobs) missing(name string) bool {
+	_, err := os.Stat(j.root + name)
+	return os.IsNotExist(err) && path.IsAbs(name) && !strings.ContainsAny(name, "$*?[{`\\'\"%;&|<>()") && !strings.HasPrefix(name, "/run/")
+}
+
+// commandLacks looks for a program, for the interpreter of a script, and for the script of an interpreter. It returns the file at fault.
+func (j jobs) commandLacks(program, arguments string) (file, why string) {
+	if !path.IsAbs(program) {
+		dirs := []string{"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/"}
+		at := slices.IndexFunc(dirs, func(dir string) bool { return !j.missing(dir + program) })
+		if at < 0 {
+			return program, "the program " + program + " does not exist"
+		}
+		program = dirs[at] + program
+	}
+	info, err := os.Stat(j.root + program)
+	script, _, _ := strings.Cut(arguments, " ")
+	switch {
+	case j.missing(program):
+		return program, program + " does not exist"
+	case err != nil || !info.Mode().IsRegular():
+		return "", ""
+	case info.Mode()&0o111 == 0:
+		return program, program + " is not executable"
+	case regexp.MustCompile(`^(sh|bash|python|perl|php|ruby|node)[\d.]*$`).MatchString(path.Base(program)) && j.missing(script):
+		return script, script + " does not exist"
+	}
+	m := regexp.MustCompile(`^#![ \t]*(/\S+)[ \t]*(\S*)`).FindStringSubmatch(head(j.root + program))
+	switch {
+	case m == nil:
+	case j.missing(m[1]):
+		return m[1], program + " needs " + m[1] + ", which does not exist"
+	case path.Base(m[1]) == "env" && regexp.MustCompile(`^(python3?|perl|php|ruby|bash)$`).MatchString(m[2]) && j.missing("/usr/bin/"+m[2]) && j.missing("/usr/local/bin/"+m[2]):
+		return m[2], program + " needs " + m[2] + ", which is not installed"
+	}
+	return "", ""
+}
+
+// brokenCronJobs returns the declared cron files that nothing runs, or that have a job whose user or program is missing.
+func (j jobs) brokenCronJobs(units map[string]unit, resources []drift.Resource) (found []finding) {
+	runs := slices.ContainsFunc(slices.Collect(maps.Values(units)), func(u unit) bool {
+		return u.active() && regexp.MustCompile(`^(cron|crond|cronie|fcron|anacron|cron-update|bcron-sched)\.`).MatchString(u["Id"])
+	})
+	cronFile := regexp.MustCompile(`^(/etc/crontab|/etc/cron\.d/[\w-]+)$|^(/var/spool/cron/crontabs/[^/]+)$|^/etc/cron\.(hourly|daily|weekly|monthly)/[\w-]+$`)
+	for _, res := range resources {
+		_, name := res.Owned()
+		if job, isJob := strings.CutPrefix(res.ID, "cron_job:"); isJob {
+			name = "/etc/cron.d/" + job
+		}
+		m := cronFile.FindStringSubmatch(name)
+		if m == nil {
+			continue
+		}
+		raw, err := os.ReadFile(j.root + name)
+		if err != nil { // it is declared absent
+			continue
+		}
+		var why string
+		table := regexp.MustCompile(`(?m)^[ \t]*(?:@\w+|[\d*]\S*(?:[ \t]+\S+){4})[ \t]+(\S.*)$`).FindAllStringSubmatch(string(raw), -1)
+		switch isScript := m[3] != ""; {
+		case !isScript && table == nil:
+		case !runs:
+			why = "cron is not running; declare the package cron"
+		case !isScript:
+			why = j.tableLacks(table, m[1] != "")
+		}
+		if why != "" {
+			found = append(found, finding{Kind: verdict.Down, Resource: res.ID, Text: name + " would not run: " + why})
+		}
+	}
+	return found
+}
+
+// tableLacks looks at the jobs of a crontab. Only an absolute path is certain to be a program, and not a word of the shell.
+func (j jobs) tableLacks(table [][]string, hasUsers bool) string {
+	for _, job := range table {
+		words := strings.Fields(job[1])
+		if hasUsers && len(words) > 0 {
+			if why := j.accountLacks("user", words[0]); why != "" {
+				return why
+			}
+			words = words[1:]
+		}
+		if len(words) > 0 && path.IsAbs(words[0]) {
+			if _, why := j.commandLacks(words[0], strings.Join(words[1:], " ")); why != "" {
+				return why
+			}
+		}
+	}
+	return ""
+}
