@@ -307,6 +307,8 @@ func dataDifference(a, b Item) string {
 		return fmt.Sprintf("%s here, %s after a rebuild; too large to compare", size, ByteSize(b.Size))
 	case len(lost) == 0:
 		return ""
+	case a.Files == 0 && len(lost) == 1 && b.Entries[lost[0]] != "":
+		return "different mode or owner of " + lost[0]
 	}
 	return fmt.Sprintf("%s; a rebuild loses or changes %s, such as %s", size, count(len(lost), "path"), lost[len(lost)-1])
 }
@@ -329,6 +331,8 @@ func (x *comparer) remedy(a, b Item) (command, advice string) {
 		ids = []string{b.ID}
 	case a.ID == "" && b.Kind != Port && b.Kind != Firewall, a.Origin == Removed:
 		return "", "declare it with state: absent"
+	case x.live[cmp.Or(a.Resource, a.ID)].isTransient():
+		return "", "it was started without a unit file, as by systemd-run; declare one, or accept it in the host record"
 	case a.Resource != "" && !x.Declares(a.Resource):
 		ids = []string{a.Resource}
 	case a.Kind == Port || b.Kind == Port:
@@ -342,6 +346,10 @@ func (x *comparer) remedy(a, b Item) (command, advice string) {
 		advice = "adopt cannot declare it; write a resource, or accept it in the host record"
 	}
 	return command, advice
+}
+
+func (it Item) isTransient() bool {
+	return it.Kind == Unit && it.Attributes["boot"] == "" && !strings.Contains(it.ID, "@")
 }
 
 // maxAdopted is the number of lost paths up to which a data directory is taken for a few files that belong in the catalog.

@@ -64,7 +64,7 @@ func (s *survey) addDirectory(top string) {
 		switch {
 		case path == Crontabs:
 			return fs.SkipDir
-		case err != nil, d.IsDir() && (!emptyCounts || s.owners[path] != nil), info.Mode()&(fs.ModeSocket|fs.ModeNamedPipe|fs.ModeDevice) != 0,
+		case err != nil, d.IsDir() && (!emptyCounts || s.owners[path] != nil && (!installedTree().MatchString(path) || isPlainDirectory(s.attributes(path)))), info.Mode()&(fs.ModeSocket|fs.ModeNamedPipe|fs.ModeDevice) != 0,
 			s.keys[path], !d.IsDir() && (s.origin(path, info) == "" || s.isSkeleton(path, info)):
 			return nil
 		case it.Files == maxCounted:

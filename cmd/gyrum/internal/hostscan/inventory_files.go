@@ -84,9 +84,13 @@ func (s *survey) addConfiguration() {
 			case path == "/etc/.git", s.owners[path] == nil && strings.HasPrefix(path, "/usr/") && (isSoftware(path) || !Within(path, "/usr/local") && !Within(path, "/usr/lib/systemd")):
 				s.addDirectory(path)
 				return fs.SkipDir
-			case s.owners[path] == nil && Within(path, "/etc") && !Within(path, "/etc/systemd"):
-				if e := s.attributes(path); e["mode"] != "0755" || e["owner"] != "root" { // others matter only through their files
-					s.add(Item{ID: "directory:" + path, Kind: Configuration, Package: s.packageOf(path), Origin: Unpackaged, Attributes: e, OfMachine: sysfiles.OfMachine(path + "/x")})
+			case Within(path, "/etc") && !Within(path, "/etc/systemd"):
+				if e := s.attributes(path); !isPlainDirectory(e) { // others matter only through their files
+					it := Item{ID: "directory:" + path, Kind: Configuration, Package: s.packageOf(path), Origin: Unpackaged, Attributes: e, OfMachine: sysfiles.OfMachine(path + "/x")}
+					if s.owners[path] != nil {
+						it.Origin = Permissions
+					}
+					s.add(it)
 				}
 			}
 			return nil
@@ -103,6 +107,8 @@ func (s *survey) addConfiguration() {
 		s.add(Item{ID: "sysctl:" + name, Kind: Configuration, Origin: Unpackaged, Attributes: Attributes{"value": value}})
 	}
 }
+
+func isPlainDirectory(a Attributes) bool { return a["mode"] == "0755" && a["owner"] == "root" }
 
 // lingerDir has a file for each user whose services run without a login.
 const lingerDir = "/var/lib/systemd/linger"
@@ -219,11 +225,14 @@ func (s *survey) origin(path string, info fs.FileInfo) string {
 		return Modified
 	}
 	if st := info.Sys().(*syscall.Stat_t); (Within(path, "/etc") || isProgram(path)) && (st.Uid+st.Gid != 0 || st.Mode&0o7777 != 0o644 && st.Mode&0o7777 != 0o755) ||
-		HasPrivileges(xattrs(s.root+path)) {
+		HasPrivileges(xattrs(s.root+path)) || info.Mode()&0o111 == 0 && (isProgram(path) || runParts().MatchString(path)) {
 		return Permissions
 	}
 	return ""
 }
+
+// runParts matches the scripts that chmod -x turns off.
+var runParts = Pattern(`^/etc/(cron\.(hourly|daily|weekly|monthly)|update-motd\.d|init\.d|grub\.d|kernel/\w+\.d|network/if-[a-z-]+\.d)/[\w-]+$`)
 
 func isProgram(path string) bool { return Within(path, "/usr/bin") || Within(path, "/usr/sbin") }
 

@@ -105,6 +105,36 @@ func TestEachChangeOfAFileIsOneEntryOrSilent(t *testing.T) {
 	}
 }
 
+func TestTheModeOfAPackagedDirectoryOrScriptIsCompared(t *testing.T) {
+	take := func(changed string, mode os.FileMode) *Inventory {
+		root, list := t.TempDir(), "/etc/cron.daily\n/etc/cron.daily/web\n/var/www/html\n"
+		for path, text := range map[string]string{"/var/lib/dpkg/status": "Package: web\nStatus: install ok installed\n", "/var/lib/dpkg/info/web.list": list,
+			"/etc/cron.daily/web": "", "/var/www/html/a": "", "/proc/net/tcp": "header\n", "/etc/passwd": fmt.Sprintf("root:x:%d:0::/root:/bin/sh\n", os.Getuid())} {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(root+path), 0o755), os.WriteFile(root+path, []byte(text), 0o755)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := os.Chmod(root+changed, mode); err != nil {
+			t.Fatal(err)
+		}
+		return (&survey{ctx: t.Context(), root: root, has: func(string) bool { return false }, run: func(...string) (string, error) { return "", nil }}).take()
+	}
+	for id, mode := range map[string]os.FileMode{"directory:/etc/cron.daily": 0o700, "file:/etc/cron.daily/web": 0o644, "data:/var/www/html": 0o775} {
+		if c, got := compareWith(take(Item{ID: id}.Name(), mode), take("/etc", 0o755), nil); got != "web "+id || c.Differences[0].Command == "" {
+			t.Errorf("%s: got %+v", id, c.Differences)
+		}
+	}
+}
+
+func TestATransientUnitGetsNoAdoptCommand(t *testing.T) {
+	live := &Inventory{Items: []Item{{ID: "systemd_unit:a.service", Kind: Unit, Attributes: Attributes{"state": "active"}},
+		{ID: "port:81/tcp", Kind: Port, Resource: "systemd_unit:a.service"}}}
+	c, _ := compareWith(live, &Inventory{}, nil)
+	if len(c.Differences) != 2 || slices.ContainsFunc(c.Differences, func(d Difference) bool { return !strings.Contains(d.Advice, "systemd-run") }) {
+		t.Errorf("got %+v", c.Differences)
+	}
+}
+
 func withUFW() map[string]string {
 	files := debian()
 	maps.Copy(files, map[string]string{"/etc/default/ufw": "IPV6=no\n", "/etc/ufw/ufw.conf": "", "/etc/ufw/user6.rules": "### RULES ###\n\n### END RULES ###\nCOMMIT\n",
