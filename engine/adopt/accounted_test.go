@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/ufw"
 )
 
@@ -61,6 +62,26 @@ func TestRemovedPackagesOfTheInstallationAreListed(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustHave(t, string(roles[0].YAML()), "{type: package, name: nano, state: absent}")
+}
+
+func TestACopyHasEndedWhenDpkgRunsInIt(t *testing.T) {
+	copied := time.Date(2020, 1, 1, 10, 0, 0, 0, time.UTC)
+	i := installation{copied: copied, settled: copied.Add(5 * time.Minute)}
+	i.settleBefore([]pkgdb.Event{{At: copied.Add(-time.Hour)}, {At: copied.Add(time.Minute)}, {At: copied.Add(2 * time.Minute)}})
+	if got := i.settled.Sub(copied); got != 61*time.Second {
+		t.Errorf("it has settled after %v", got)
+	}
+}
+
+func TestADirectoryOfAPackageInUsrLocalIsDeclared(t *testing.T) {
+	h := machine(t, map[string]string{"/usr/local/lib/python3/dist-packages/a.py": "x\n",
+		"/var/log/dpkg.log": "2020-01-01 10:00:00 configure tree:amd64 1 1\n2020-01-01 10:00:09 status installed tree:amd64 1\n"})
+	at := time.Date(2020, 1, 1, 10, 0, 5, 0, time.Local)
+	if err := os.Chtimes(h.path("/usr/local/lib/python3"), at, at); err != nil {
+		t.Fatal(err)
+	}
+	_, got := accounted(t, h)
+	mustHave(t, got, "directory, path: /usr/local/lib/python3}", "directory, path: /usr/local/lib/python3/dist-packages}")
 }
 
 func TestRecommendationsThatWereLeftOut(t *testing.T) {

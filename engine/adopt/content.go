@@ -277,7 +277,7 @@ func (p *proposal) folders(r *Role) {
 	}
 	seen := map[string]bool{}
 	for _, dir := range dirs {
-		for ; !seen[dir] && !p.m.brought(dir) && !slices.Contains(p.known.Paths, dir); dir = filepath.Dir(dir) {
+		for ; !seen[dir] && (isLocal(dir) || !p.m.brought(dir)) && !slices.Contains(p.known.Paths, dir); dir = filepath.Dir(dir) {
 			seen[dir] = true
 			other := p.owner(dir)
 			if repo := p.tracked(dir); repo != nil {
@@ -298,6 +298,9 @@ func (p *proposal) folders(r *Role) {
 
 // standard are folders that every Debian has, apart from those of packages.
 var standard = lazy.Regexp(`^(/|/(etc|home|root|srv|opt|var|usr)(/(local|lib|log|cache|spool)(/(bin|sbin|lib|etc|share|src|include|libexec))?)?|/etc/systemd/system|/etc/default)$`)
+
+// isLocal reports whether a directory was added to /usr/local. No package lists those, so a role cannot require the one that creates it.
+func isLocal(dir string) bool { return within(dir, "/usr/local") && !standard().MatchString(dir) }
 
 // brought reports whether Debian or a package brings a folder. A script of a package has made it if it still has a file from then.
 func (m *Machine) brought(dir string) bool {

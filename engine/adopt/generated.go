@@ -57,6 +57,7 @@ func (m *Machine) readScripts() {
 		}
 	}
 	m.readApacheLinks()
+	m.readPHPLinks()
 	known, _ := os.ReadFile(m.host.path("/var/lib/ucf/hashfile"))
 	for line := range strings.Lines(string(known)) {
 		if words := strings.Fields(line); len(words) == 2 {

@@ -27,6 +27,8 @@ type installation struct {
 	at time.Time
 	// settled is when its inodes changed last. That is later if the files were copied since.
 	settled time.Time
+	// copied is when the copying of its files had begun, or zero.
+	copied time.Time
 }
 
 // readInstallation returns when Debian was installed, by the logs that debootstrap and Debian's installer leave.
@@ -34,13 +36,22 @@ func readInstallation(h Host) installation {
 	var i installation
 	for _, log := range []string{"/var/log/bootstrap.log", "/var/log/installer/status", "/var/log/installer/syslog"} {
 		if info, err := os.Stat(h.path(log)); err == nil && info.ModTime().After(i.at) {
-			i = installation{info.ModTime(), info.ModTime().Add(time.Minute)}
+			i = installation{at: info.ModTime(), settled: info.ModTime().Add(time.Minute)}
 			if changed(info).After(i.settled) {
-				i.settled = changed(info).Add(5 * time.Minute)
+				i.copied, i.settled = changed(info), changed(info).Add(5*time.Minute)
 			}
 		}
 	}
 	return i
+}
+
+// settleBefore ends the copying at the first run of dpkg in the copy.
+func (i *installation) settleBefore(events []pkgdb.Event) {
+	for _, e := range events {
+		if end := e.At.Add(time.Second); !i.copied.IsZero() && e.At.After(i.copied) && end.Before(i.settled) { // the log has whole seconds
+			i.settled = end
+		}
+	}
 }
 
 // came reports whether a file came with the installation.
@@ -59,6 +70,7 @@ func (m *Machine) readPackages() error {
 	events := history(db)
 	m.readProviders()
 	m.readRemoved(events)
+	m.installed.settleBefore(events)
 	for _, e := range events { // a minimal system lacks most standard packages
 		if p := m.packages[e.Package]; p != nil && e.Action == "install" && !m.installed.at.IsZero() && e.At.After(m.installed.at) {
 			p.base = p.Essential

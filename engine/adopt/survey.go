@@ -105,6 +105,20 @@ func (s *Survey) ChangedAfterInstall(path string) bool {
 	return err == nil && !s.p.m.installed.came(info) && s.p.m.betweenInstalls(changed(info))
 }
 
+// ChangedDirectory reports whether a directory that a package brings seems to have got another mode or owner since. New entries change
+// its times too, so this is only known for a web root, and for a directory of root whose attributes changed last.
+func (s *Survey) ChangedDirectory(path string) bool {
+	info, err := s.p.m.stat(path)
+	if err != nil || !info.IsDir() || s.Provides(path) || !s.ChangedAfterInstall(path) {
+		return false
+	}
+	uid, gid := ownerOf(info)
+	if path == "/var/www/html" {
+		return uid+gid != 0 || modeOf(info) != "0755"
+	}
+	return len(s.p.m.owners[path]) > 0 && uid+gid == 0 && modeOf(info) != "0755" && changed(info).After(info.ModTime())
+}
+
 // Explain returns why a configuration file that Covers rejects was not adopted.
 func (s *Survey) Explain(path string) Omission {
 	m := s.p.m

@@ -59,6 +59,9 @@ func account(s *adopt.Survey, inventory *hostscan.Inventory) []adopt.Omission {
 		for _, path := range privileged(s, it) {
 			add("the ACL or capabilities of "+path, adopt.Unsupported, "declare a command that runs setfacl or setcap")
 		}
+		if path := it.Name(); (it.Type() == "directory" || it.Type() == "data") && s.Covers(path) && s.ChangedDirectory(path) {
+			all = append(all, adopt.Omission{What: "the mode or owner of " + path, Reason: adopt.Skipped, Adopt: []string{"directory:" + path}})
+		}
 		switch typ := it.Type(); {
 		case it.Origin == hostscan.Permissions && !hostscan.Within(it.Name(), "/etc"):
 			if !hostscan.HasPrivileges(it.Attributes["extended attributes"]) && s.ChangedAfterInstall(it.Name()) && !s.Provides(it.Name()) {
