@@ -74,10 +74,6 @@ func (s *Survey) Covers(path string) bool {
 		return len(m.owners[path]) == 0 || m.partOfImage(path)
 	case m.installed.came(info):
 		return true
-	case info.IsDir() && within(path, "/etc") && len(m.ownersOf(path)) > 0: // a new entry sets both times, chmod and chown only one
-		uid, gid := ownerOf(info)
-		byPackage := uid+gid != 0 && m.scripted(path) // as /etc/postgresql
-		return byPackage || !changed(info).After(info.ModTime()) || !m.betweenInstalls(changed(info))
 	case info.IsDir():
 		return m.brought(path) || packagesWrite(path) && m.duringInstall(info.ModTime())
 	case !within(path, "/etc"):
@@ -109,7 +105,19 @@ func (s *Survey) ChangedAfterInstall(path string) bool {
 	return err == nil && !s.p.m.installed.came(info) && s.p.m.betweenInstalls(changed(info))
 }
 
-const onlyPermissions = "only its mode or owner differs from the package's"
+// ChangedDirectory reports whether a directory that a package brings seems to have got another mode or owner since. New entries change
+// its times too, so this is only known for a web root, and for a directory of root whose attributes changed last.
+func (s *Survey) ChangedDirectory(path string) bool {
+	info, err := s.p.m.stat(path)
+	if err != nil || !info.IsDir() || s.Provides(path) || !s.ChangedAfterInstall(path) {
+		return false
+	}
+	uid, gid := ownerOf(info)
+	if path == "/var/www/html" {
+		return uid+gid != 0 || modeOf(info) != "0755"
+	}
+	return len(s.p.m.owners[path]) > 0 && uid+gid == 0 && modeOf(info) != "0755" && changed(info).After(info.ModTime())
+}
 
 // Explain returns why a configuration file that Covers rejects was not adopted.
 func (s *Survey) Explain(path string) Omission {
@@ -118,8 +126,6 @@ func (s *Survey) Explain(path string) Omission {
 	switch info, err := m.stat(path); {
 	case within(path, "/etc/letsencrypt"):
 		return Omission{What: path, Reason: Data, Detail: "certbot renews the certificates; restore them before an apply"}
-	case err == nil && info.IsDir() && len(m.ownersOf(path)) > 0:
-		return Omission{What: path, Reason: Skipped, Detail: onlyPermissions, Adopt: []string{"directory:" + path}}
 	case err == nil && info.IsDir():
 		return Omission{What: path, Reason: Skipped, Detail: "no adopted file is in it", Adopt: []string{"directory:" + path}}
 	case f == nil:
@@ -129,7 +135,7 @@ func (s *Survey) Explain(path string) Omission {
 	case sysfiles.OfMachine(path) || slices.Contains([]string{"/etc/hosts", "/etc/fstab", "/etc/apt/sources.list"}, path):
 		return omittedFile(f, ThisMachine, "")
 	case f.target == "" && m.asShipped(f):
-		return omittedFile(f, Skipped, onlyPermissions)
+		return omittedFile(f, Skipped, "only its mode or owner differs from the package's")
 	case m.scripted(path):
 		return omittedFile(f, Skipped, byScript)
 	case len(m.ownersOf(path)) > 0 && !within(path, "/etc"):

@@ -65,7 +65,7 @@ var shopProbes = []struct{ ask, want, omitted string }{
 	{`cat /opt/vendor/tool.bin`, "blob", "/opt/vendor"},
 	{`getent hosts partner | xargs`, "192.0.2.99 partner", "/etc/hosts; gyrum ssh adopt old file:/etc/hosts adds it"},
 	{`getent shadow ann | cut -d: -f5`, "90", "the password aging of ann: declare a command that runs chage -M 90"},
-	{`stat -c %a /etc/cron.d`, "700", "/etc/cron.d: only its mode or owner differs"},
+	{`stat -c %a /etc/cron.d`, "700", "the mode or owner of /etc/cron.d"},
 	{`iptables -S ufw-user-forward | grep -c eth1`, "1", "ufw rule allow routed"},
 }
 
@@ -134,7 +134,7 @@ func TestAnAdoptedServerIsRebuilt(t *testing.T) {
 	if n := strings.Count(listed, "|   "); n > 19 {
 		t.Errorf("adopt lists %d omissions", n)
 	}
-	if n := strings.Count(listed, "only its mode or owner"); n != 1 {
+	if n := strings.Count(listed, "mode or owner"); n != 1 {
 		t.Errorf("adopt lists %d changed modes, want that of /etc/cron.d", n)
 	}
 	m.operator(0, "cd ~/new; gyrum ssh adopt old", "nothing was written")
