@@ -66,6 +66,7 @@ var shopProbes = []struct{ ask, want, omitted string }{
 	{`getent hosts partner | xargs`, "192.0.2.99 partner", "/etc/hosts; gyrum ssh adopt old file:/etc/hosts adds it"},
 	{`getent shadow ann | cut -d: -f5`, "90", "the password aging of ann: declare a command that runs chage -M 90"},
 	{`stat -c %a /etc/cron.d`, "700", "the mode or owner of /etc/cron.d"},
+	{`systemctl get-default`, "multi-user.target", "/etc/systemd/system/default.target"},
 	{`iptables -S ufw-user-forward | grep -c eth1`, "1", "ufw rule allow routed"},
 }
 
@@ -131,7 +132,7 @@ func TestAnAdoptedServerIsRebuilt(t *testing.T) {
 	m.prints(`cd /home/op/new; grep -rl -e needle-of -e 'PRIVATE KEY' -e SCRAM-SHA -e '\$y\$' -e apr1 -e /etc/gyrum/secrets .`, "")
 	m.prints(`cd /home/op/new; grep -ohE 'type: (cron_job|git|postgres_role|postgres_database|sysctl|ufw_rule)' host-roles/*.yaml | sort | uniq -c | xargs`,
 		"2 type: cron_job 1 type: git 3 type: postgres_database 3 type: postgres_role 3 type: sysctl 5 type: ufw_rule")
-	if n := strings.Count(listed, "|   "); n > 19 {
+	if n := strings.Count(listed, "|   "); n > 20 {
 		t.Errorf("adopt lists %d omissions", n)
 	}
 	if n := strings.Count(listed, "mode or owner"); n != 1 {

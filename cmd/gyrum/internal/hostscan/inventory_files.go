@@ -167,7 +167,9 @@ func (s *survey) attributes(path string) Attributes {
 }
 
 // IsDerivedLink reports whether a link is the state of a unit, or a tool derives it from other files.
-func IsDerivedLink(path, target string) bool { return derivedLink().MatchString(path + " " + target) }
+func IsDerivedLink(path, target string) bool {
+	return path != "/etc/systemd/system/default.target" && derivedLink().MatchString(path+" "+target)
+}
 
 var derivedLink = Pattern(`^/etc/systemd/system/[^/]+\.(wants|requires)/[^/]+\.(service|timer|socket|path|mount|automount) `,
 	`^/etc/systemd/system/[^/]+ (/dev/null$|(/usr)?/lib/systemd/system/)`, `^/usr/.* /etc/alternatives/`, `^/etc/runit/runsvdir/\w+/\w+ /etc/sv/`,

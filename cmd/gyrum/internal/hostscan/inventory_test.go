@@ -73,6 +73,7 @@ func TestEachChangeOfAFileIsOneEntryOrSilent(t *testing.T) {
 		{"/etc/hosts", "127.0.0.1 localhost\n10.0.0.1 db\n", "system file:/etc/hosts"},
 		{"/etc/fstab", "/dev/a / ext4 rw\nnas:/ /mnt/nas nfs rw\n", "system mount:/mnt/nas"},
 		{"/root/.ssh/authorized_keys", "key", "users file:/root/.ssh/authorized_keys"},
+		{"/etc/systemd/system/default.target", "->/lib/systemd/system/multi-user.target", "system symlink:/etc/systemd/system/default.target"},
 		{"/usr/local/bin/backup", "x", "system file:/usr/local/bin/backup"},
 		{"/var/spool/cron/crontabs/root", "* * * * * x\n", "system file:/var/spool/cron/crontabs/root"},
 		{"/srv/app/a", "2", "app data:/srv/app"},

@@ -103,6 +103,7 @@ ufw route allow in on eth0 out on eth1
 ufw default reject incoming
 ufw --force enable
 
+systemctl -q set-default multi-user.target
 chage -M 90 ann
 chmod 700 /etc/cron.d
 
