@@ -232,7 +232,7 @@ func TestAProcessHasWhatItNeeds(t *testing.T) {
 	observeOne(t, s, &fakeHost{}, probeResource("/a"))
 	pid := s.types["probe"].observe.child.process.command.Process.Pid
 	for name, want := range map[string]string{
-		"Max data size": strconv.Itoa(512 << 20), "Max cpu time": "140", "Max open files": "16", "Max file size": "0", "Max core file size": "0",
+		"Max data size": strconv.Itoa(512 << 20), "Max cpu time": "660", "Max open files": "16", "Max file size": "0", "Max core file size": "0",
 	} {
 		if got := limitOf(t, pid, name); got != want {
 			t.Errorf("%s: %s, want %s", name, got, want)

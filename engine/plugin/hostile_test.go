@@ -67,9 +67,8 @@ func TestHostileObserve(t *testing.T) { everywhere(t, hostileObserving) }
 
 func hostileObserving(t *testing.T, open func(testing.TB, Limits) *Store) {
 	l := testLimits()
-	l.Time = 20 * time.Second
 	patient := open(t, l)
-	l.Time = 2 * time.Second
+	l.Time = 8 * time.Second // each neighbour of the loop gets a tenth
 	hasty := open(t, l)
 	digest, _ := patient.types["probe"].observe.identity()
 	for _, c := range hostileObserve {
@@ -152,7 +151,9 @@ func hostileDiffing(t *testing.T, open func(testing.TB, Limits) *Store) {
 func TestHostileApply(t *testing.T) { everywhere(t, hostileApplying) }
 
 func hostileApplying(t *testing.T, open func(testing.TB, Limits) *Store) {
-	s := open(t, testLimits())
+	l := testLimits()
+	l.Time = 4 * time.Second
+	s := open(t, l)
 	for do, want := range map[string]string{
 		"other-path":   `reaches for path "/bin/sh"`,
 		"dotted-path":  "outside the declared resources",

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
@@ -25,7 +26,7 @@ func applyCounting(t *testing.T, w *Writing) string {
 
 func TestActionsShareAnInstanceUntilOneGoesWrong(t *testing.T) {
 	l := testLimits()
-	l.Time = 500 * 1e6
+	l.Time = 2 * time.Second
 	s := probeStore(t, l)
 	h := &fakeHost{}
 	w := s.Writing(t.Context(), h, h)

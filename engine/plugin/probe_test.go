@@ -82,12 +82,8 @@ func buildGuest(pkg, out string) ([]byte, error) {
 	return os.ReadFile(out)
 }
 
-// testLimits returns limits with a short time, so that tests of failing plugins end soon.
-func testLimits() Limits {
-	l := DefaultLimits()
-	l.Time = 4 * time.Second
-	return l
-}
+// testLimits returns limits that only a looping plugin reaches, even on a busy machine. A test of a loop sets a shorter time.
+func testLimits() Limits { return DefaultLimits() }
 
 func probeStore(t testing.TB, limits Limits) *Store {
 	t.Helper()

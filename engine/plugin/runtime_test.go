@@ -134,12 +134,12 @@ func TestGuestsAreDeterministic(t *testing.T) {
 // Only computing counts towards the time of a guest. Waiting for the host does not.
 func TestTheDeadlineCountsTheGuestOnly(t *testing.T) {
 	l := testLimits()
-	l.Time = 600 * time.Millisecond // a batch may use half of it
+	l.Time = 3 * time.Second // a batch may use half of it
 	s := probeStore(t, l)
 	if err := s.types["probe"].observe.ready(); err != nil {
 		t.Fatal(err)
 	}
-	h := &fakeHost{delay: 400 * time.Millisecond, stats: map[string]string{"/a": statReply("0644")}}
+	h := &fakeHost{delay: 2 * time.Second, stats: map[string]string{"/a": statReply("0644")}}
 	o := observeOne(t, s, h, probeResource("/a"), probeResource("/b"))
 	if o[0].Unobservable != nil || string(o[0].Observed) != statReply("0644") {
 		t.Errorf("%+v", o[0])

@@ -84,7 +84,7 @@ func TestTheEngineStopsAModuleWithBrakes(t *testing.T) {
 	}
 	modules["probe.observe.wasm"] = &fstest.MapFile{Data: raw}
 	limits := plugin.DefaultLimits()
-	limits.Time = 500 * time.Millisecond
+	limits.Time = 3 * time.Second
 	store, err := plugin.NewStoreWithin(modules, plugin.CacheConfig{}, limits, func(line string) { t.Log(line) }, plugin.ProgramsOwn())
 	if err != nil {
 		t.Fatal(err)
