@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"gyrum.ai/internal/duration"
 )
@@ -109,6 +110,9 @@ func Parse(text string) (Filter, error) {
 }
 
 func parse(text string) (word, error) {
+	if !utf8.ValidString(text) {
+		return word{}, fmt.Errorf("it is not valid UTF-8")
+	}
 	if label, ok := strings.CutPrefix(text, "label."); ok {
 		name, value, ok := strings.Cut(label, "=")
 		if !ok || name == "" {

@@ -36,6 +36,7 @@ func TestWordsSelectHosts(t *testing.T) {
 func TestWordsThatSayNothing(t *testing.T) {
 	for words, want := range map[string]string{
 		"state:green": "the states are", "health:bad": "health:degraded", "label.site": "label.NAME=VALUE", "seen:2h": "seen:>2h", "seen:>x": "seen:>2h", "seen:>2days": "seen:>2h", "seen:": "seen:>2h", "web seen:>": "seen:>2h",
+		"w\xff": "not valid UTF-8", "role:\xff*": "not valid UTF-8",
 	} {
 		if _, err := filter.Parse(words); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v", words, err)
@@ -50,4 +51,19 @@ func TestFiltersForApprovals(t *testing.T) {
 			t.Errorf("%q: %v, %v", words, f.Fixed(), err)
 		}
 	}
+}
+
+func FuzzParse(f *testing.F) {
+	f.Add("web -role:d* label.site=f* state:drift seen:>1d2h differs:file:/etc/* catalog:4f")
+	none := func(func(string) bool) bool { return false }
+	h, now := &filter.Host{Name: "web-1", Roles: []string{"web"}, Has: none, Differs: none}, time.Now()
+	f.Fuzz(func(t *testing.T, words string) {
+		parsed, err := filter.Parse(words)
+		if err != nil {
+			return
+		}
+		if again, err := filter.Parse(parsed.String()); err != nil || again.Match(h, now) != parsed.Match(h, now) {
+			t.Errorf("%q changes its meaning as %q: %v", words, parsed, err)
+		}
+	})
 }
