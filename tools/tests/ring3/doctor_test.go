@@ -38,7 +38,7 @@ func TestDoctorFindsWhatDoesNotWork(t *testing.T) {
 	m.exits(1, m.Run(doctor...), "web.service is declared as started, but is not running")
 	m.Shell("systemctl start bad.service loop.service flaps.service; mkdir -p /run/systemd/system/web.service.d")
 	m.Shell("printf '[Service]\\nExecStart=\\nExecStart=/bin/sleep 9999\\n' > /run/systemd/system/web.service.d/x.conf; systemctl daemon-reload; systemctl restart web.service")
-	m.Shell("until [ $(systemctl show -P NRestarts flaps.service) -ge 3 ]; do sleep 0.2; done")
+	m.Shell("for unit in loop flaps; do until [ $(systemctl show -P NRestarts $unit.service) -ge 3 ]; do sleep 0.2; done; done")
 	m.Shell("mkdir /data; mount -t tmpfs -o size=64k /dev/data /data; head -c 64k /dev/zero >/data/file")
 	m.Write("/etc/apt/sources.list.d/bad.list", "deb nothing\n")
 	r := m.Run(doctor...)
