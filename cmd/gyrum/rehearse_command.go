@@ -52,7 +52,7 @@ func (p *program) commandInput() ([]byte, error) {
 	return io.ReadAll(p.in)
 }
 
-// warnOfPipe tells the user if the command has missed input. It is called afterwards, when the writer has had time.
+// warnOfPipe prints a warning if the command has missed input. It is called afterwards, when the writer has had time.
 func (p *program) warnOfPipe() {
 	if p.served == nil && term.HasPipedInput(p.in) {
 		fmt.Fprintln(p.err, "gyrum: warning: the command did not get the input from the pipe; save it in a file, and redirect that with <FILE")
