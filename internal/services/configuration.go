@@ -1,0 +1,179 @@
+package services
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// Files is the view of a host's files. All paths are absolute.
+type Files interface {
+	// Read returns the content of a regular file, following symlinks. It returns nil for anything else.
+	Read(file string) []byte
+	// Glob returns the existing paths that match a pattern of path.Match.
+	Glob(pattern string) []string
+	// Resolve returns a path with its symlinks resolved, or the path itself.
+	Resolve(file string) string
+}
+
+// Configuration is what a service reads on one host.
+type Configuration struct {
+	// Loaded are the patterns of the files that the process reads when it starts: its main files, what they include, and certificates.
+	// The targets of symlinks are listed too. A pattern can match files that do not exist yet.
+	Loaded []string
+	// Named are the other paths that the configuration mentions, such as password files, logs and document roots.
+	Named []string
+	// Tables are the lookup tables that must be compiled.
+	Tables []Table
+}
+
+// Loads reports whether the process reads a file when it starts or reloads.
+func (c Configuration) Loads(file string) bool {
+	return slices.ContainsFunc(c.Loaded, func(pattern string) bool {
+		ok, _ := path.Match(pattern, file)
+		return ok
+	})
+}
+
+// Mentions reports whether the configuration loads or names a file.
+func (c Configuration) Mentions(file string) bool {
+	return c.Loads(file) || slices.Contains(c.Named, file)
+}
+
+// maxFiles limits how many files of one configuration are read.
+const maxFiles = 5000
+
+// Configuration follows the includes from the main files, and returns what they refer to. It does not know the grammar of any program: it
+// looks at the first word of each statement, and at the words that are paths.
+func (s Service) Configuration(files Files) Configuration {
+	w := walk{service: s, files: files, seen: map[string]bool{}}
+	for _, pattern := range s.Main {
+		w.include(pattern)
+	}
+	if s.HasTables {
+		w.found.Tables = postfixTables(files)
+	}
+	for _, t := range w.found.Tables {
+		w.found.Named = append(w.found.Named, t.Source)
+	}
+	for _, list := range []*[]string{&w.found.Loaded, &w.found.Named} {
+		slices.Sort(*list)
+		*list = slices.Compact(*list)
+	}
+	return w.found
+}
+
+type walk struct {
+	service Service
+	files   Files
+	seen    map[string]bool
+	found   Configuration
+}
+
+// include reads the files that match a pattern, and those in the directories that do.
+func (w *walk) include(pattern string) {
+	for _, file := range w.load(pattern) {
+		if w.seen[file] || len(w.seen) >= maxFiles {
+			continue
+		}
+		w.seen[file] = true
+		for _, words := range statements(string(w.files.Read(file))) {
+			w.follow(file, words)
+		}
+	}
+}
+
+// load records that the process loads the files of a pattern, and returns those that exist.
+func (w *walk) load(pattern string) []string {
+	patterns := []string{pattern}
+	if !strings.ContainsAny(pattern, "*?[") {
+		patterns = append(patterns, pattern+"/*") // it may be a directory
+	}
+	var existing []string
+	for _, p := range patterns {
+		w.found.Loaded = append(w.found.Loaded, p)
+		existing = append(existing, w.files.Glob(p)...)
+	}
+	for _, file := range existing {
+		if real := w.files.Resolve(file); real != file {
+			w.found.Loaded = append(w.found.Loaded, real)
+		}
+	}
+	return existing
+}
+
+// follow records the paths in one statement of a file.
+func (w *walk) follow(file string, words []string) {
+	base := w.service.Directory
+	if base == "" {
+		base = path.Dir(file)
+	}
+	if slices.Contains(w.service.Includes, strings.ToLower(words[0])) {
+		for _, word := range words[1:] {
+			w.include(absolute(base, word))
+		}
+		return
+	}
+	if strings.HasPrefix(words[0], "#") {
+		return
+	}
+	text := strings.ToLower(strings.Join(words, " "))
+	loads := slices.ContainsFunc(w.service.Loads, func(part string) bool { return strings.Contains(text, part) })
+	for _, word := range words[1:] {
+		named, ok := pathIn(word)
+		if !ok && loads && strings.Contains(word, ".") {
+			named = absolute(base, word)
+			ok = len(w.files.Glob(named)) > 0
+		}
+		switch {
+		case !ok:
+		case loads:
+			w.load(named)
+		default:
+			w.found.Named = append(w.found.Named, named, w.files.Resolve(named))
+		}
+	}
+}
+
+func absolute(base, name string) string {
+	if path.IsAbs(name) {
+		return path.Clean(name)
+	}
+	return path.Join(base, name)
+}
+
+// pathIn returns the absolute path in a word, which may follow a prefix such as hash: or file:. A URL is no path.
+func pathIn(word string) (string, bool) {
+	if at := strings.Index(word, ":/"); at >= 0 {
+		word = word[at+1:]
+	}
+	if len(word) < 2 || word[0] != '/' || word[1] == '/' {
+		return "", false
+	}
+	return path.Clean(word), true
+}
+
+// statements splits a configuration into the words of its statements. It drops comments, but keeps sudo's #include.
+func statements(text string) [][]string {
+	var all [][]string
+	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
+		line = strings.TrimSpace(line)
+		isComment := strings.HasPrefix(line, "#") && !strings.HasPrefix(line, "#include") || strings.HasPrefix(line, ";") || strings.HasPrefix(line, "//")
+		if isComment {
+			continue
+		}
+		for _, mark := range []string{" #", "\t#"} {
+			line, _, _ = strings.Cut(line, mark)
+		}
+		for _, statement := range strings.FieldsFunc(line, endsStatement) {
+			if words := strings.FieldsFunc(statement, endsWord); len(words) > 1 {
+				all = append(all, words)
+			}
+		}
+	}
+	return all
+}
+
+func endsStatement(r rune) bool { return r == ';' || r == '{' }
+
+func endsWord(r rune) bool { return strings.ContainsRune(" \t\r\"'=,()<>}", r) }
