@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"path"
 	"time"
 
 	"gyrum.ai/engine/drift"
@@ -115,6 +116,9 @@ func (w *Writer) commandRun(ctx context.Context, q idRequest) (json.RawMessage, 
 		if w.r.CloseFolders(); err != nil {
 			return cmp.Or(err, w.markUnfinished(res, !w.r.dueByPath(res))) // if it is still due, its path misleads nobody
 		}
+		if err := w.flushOutput(res, spec.Dir); err != nil {
+			return err
+		}
 		if err := w.logRun(q.ID); err != nil {
 			return err
 		}
@@ -124,6 +128,29 @@ func (w *Writer) commandRun(ctx context.Context, q idRequest) (json.RawMessage, 
 		return nil, err
 	}
 	return canonical.Marshal(reply)
+}
+
+// flusher is the part of Commands that a machine with disks has.
+type flusher interface {
+	FlushFileSystems(paths []string) error
+}
+
+// flushOutput makes what a command has written durable. Otherwise, a power cut could leave the record of its success with empty files.
+func (w *Writer) flushOutput(res *drift.Resource, cwd string) error {
+	disks, ok := w.cfg.Commands.(flusher)
+	if !ok {
+		return nil
+	}
+	dirs := []string{cwd}
+	for _, field := range []string{"creates", "removes"} {
+		if named := res.Text(field); named != "" {
+			dirs = append(dirs, path.Dir(named))
+		}
+	}
+	if err := disks.FlushFileSystems(dirs); err != nil {
+		return fault.New(fault.Failed, "the command succeeded, but its output may not be on the disk, so it stays due: %w", err)
+	}
+	return nil
 }
 
 // commandFault returns the fault for a command that did not succeed, and nil for one that did.

@@ -112,13 +112,16 @@ func (listedPackages) Unlisted(ctx context.Context, file string) []string {
 	return dpkg.Unlisted(ctx, file)
 }
 
+// commands runs declared commands. On Linux, it can also write their output to the disks.
+type commands struct{ process.Commands }
+
 // Writing returns the parts of the write side.
 func (h *Host) Writing() host.WriteConfig {
 	fs := fsys.System("/")
 	save := systemd.SaveRecords(files.NewWriteTree(fs, h.self), h.options.StateDir, uint32(os.Getegid()))
 	return host.WriteConfig{
 		FS: fs, Kernel: kernelWriter{}, Packages: h.packages, Units: systemd.NewWriter(h.units, h.bus, save, systemd.Sleep),
-		Commands: process.Commands{}, Accounts: account.Tools{Lookup: h.accounts}, Validation: host.Validation{Preview: preview.Run, Env: process.CommandEnv(nil)}, CommandEnv: process.CommandEnv,
+		Commands: commands{}, Accounts: account.Tools{Lookup: h.accounts}, Validation: host.Validation{Preview: preview.Run, Env: process.CommandEnv(nil)}, CommandEnv: process.CommandEnv,
 		Offline: func() bool { return initroot.Check() != nil }, UnitLog: unitlog.Since,
 	}
 }

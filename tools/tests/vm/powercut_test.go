@@ -22,6 +22,7 @@ func TestPowerCuts(t *testing.T) {
 		{"the next apply completes the work", (*guest).completeAfterPowerCut},
 		{"the timer ends a lockout after the boot", (*guest).undoAfterPowerCut},
 		{"a confirmed apply stays", (*guest).keepAfterPowerCut},
+		{"the output of a finished command is whole", (*guest).keepOutputAfterPowerCut},
 	}
 	for _, c := range cases {
 		passed := t.Run(c.name, func(t *testing.T) {
@@ -163,4 +164,19 @@ func (g *guest) keepAfterPowerCut() {
 
 	g.hasFiles("/srv/app", "3", "created", "replaced")
 	g.prints("find /etc/systemd/system /var/lib/gyrum -name 'gyrum-undo.*' -o -name pending.json", "")
+}
+
+// The commands write to both file systems, and also to a file that their resources do not name.
+func (g *guest) keepOutputAfterPowerCut() {
+	const commands = `
+		- {type: command, id: "command:key", run: head -c 3000 /dev/urandom >/srv/app/key, creates: /srv/app/key}
+		- type: command
+		  id: command:pair
+		  run: head -c 3000 /dev/urandom | tee /etc/app.key >/srv/app/public
+		  creates: /srv/app/public`
+	apply := g.cutPowerDuringApply(appFiles("4", "created") + commands)
+	apply.kill()
+	g.powerOn()
+
+	g.prints("stat -c %s /srv/app/key /srv/app/public /etc/app.key", "3000\n3000\n3000")
 }
