@@ -71,7 +71,8 @@ Environment=A={{systemd .values.text}} {{range .selections.peers}}{{json .name}}
 
 // optionals are resources that use optional values, filters and other hosts.
 const optionals = `  - {type: user, for_each: people, name: "${each:value.name}", home: "${each:value.home}", system: "${each:value.admin}"}
-  - {type: command, id: "command:optional", creates: /a, run: [a, "${value:maybe}", "${value:list...}", "${value:text|sql}"]}
+  - {type: command, id: "command:optional", creates: /a, run: [a, "${value:list...}", "${value:text|sql}"]}
+  - {type: setting, format: json, path: /optional.json, key: k, value: [a, "${value:maybe}", "${value:list...}"]}
   - {type: directory, for_each: "selection:peers", path: "/peers/${each:value.name|slug}"}
   - {type: file, path: /filters, content: "${value:text|json} ${value:text|url} ${value:text|shell}\nExecStart=${value:text|systemd}"}
   - {type: file, path: /functions, template: functions.tmpl, secrets: {s: "${value:ref}"}}

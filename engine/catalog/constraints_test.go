@@ -115,7 +115,7 @@ func TestOptionalValues(t *testing.T) {
 		{"a secret", "{a: ~, b: ~}", "{a: {kind: secret, optional: true}, b: {kind: secret, optional: true}}", "- {type: env, path: /e, vars: {A: '${value:a}', B: '${value:b}'}}",
 			"b: {secret_ref: 'file:/s'}", "- {type: env, path: /e, vars: {B: {secret_ref: 'file:/s'}}}"},
 		{"a secret in a template", "{a: ~}", "{a: {kind: secret, optional: true}}", "- {type: file, path: /a, template: a.tmpl, secrets: {s: '${value:a}'}}", "", "- {type: file, path: /a, content: unset, secrets: {}}"},
-		{"an argument, a loop and a comparison", "{a: ~}", optional, "- {type: command, id: 'command:a', creates: /a, run: [x, '${value:a}']}\n- {type: group, name: a, for_each: a}\n- {type: group, name: b, when: {a: 1}}",
+		{"spliced arguments, a loop and a comparison", "{a: ~}", optional, "- {type: command, id: 'command:a', creates: /a, run: [x, '${value:a...}']}\n- {type: group, name: a, for_each: a}\n- {type: group, name: b, when: {a: 1}}",
 			"", "- {type: command, id: 'command:a', creates: /a, run: [x]}"},
 		{"the fields of a list's entries", "{u: [{name: a}]}", "{u: {fields: {name: ~, gid: 1500}}}", "- {type: group, for_each: u, name: '${each:value.name}', gid: '${each:value.gid}'}", "", "- {type: group, name: a, gid: 1500}"},
 		{"a constraint for one entry", "{s: {'*': {p: 1}, m: {}}}", "{s.m.p: {max: 1}}", "- {type: group, name: a}", "s: {x: {p: 2}}", "- {type: group, name: a}"},

@@ -136,7 +136,7 @@ func TestWrongValues(t *testing.T) {
 		{"an empty element in an argument", "{a: x, b: /srv}", "- {type: command, id: 'command:a', creates: /a, run: [rm, -r, '${value:b}/${value:a}']}", "a: ''", "", "hosts/t.yaml:4:17: …would drop an element"},
 		{"an empty part of a regular expression", "{a: x}", "- {type: line, path: /a, key: k, match: '^${value:a}', state: absent}", "a: ''", "", "hosts/t.yaml:4:17: …match other lines"},
 		{"a quoted number for a number", "{a: 1.5}", "  []", "a: '17.10'", "", "hosts/t.yaml:4:17: …quote the role's default"},
-		{"a missing index", "{a: {}}", templated, "", `{{index .values.a "x"}}`, "host-roles/r/files/a.tmpl:1:1: …empty or missing"},
+		{"a missing index", "{a: {}}", templated, "", `{{index .values.a "x"}}`, "host-roles/r/files/a.tmpl:1:1: …index .values.a…empty or missing"},
 		{"a printed list", "{a: [x]}", templated, "", "{{.values.a}}", "host-roles/r/files/a.tmpl:1:1: …a list cannot be a part of a text"},
 		{"a printed reference", "{a: {secret_ref: 'file:/s'}}", templated, "", `{{printf "%v" .values.a}}`, "host-roles/r/files/a.tmpl:1:1: …a secret reference, not the secret"},
 		{"Ansible's variable", "{a: 1}", templated, "", "{{ a }}", "host-roles/r/files/a.tmpl:1:1: syntax: …{{.values.port}}"},

@@ -79,6 +79,56 @@ func TestTextsThatAreNotWhatTheySeem(t *testing.T) {
 	}
 }
 
+func TestAnUnsetValueAllowsNoMore(t *testing.T) {
+	for resource, want := range map[string]string{
+		"{type: ufw_rule, name: db, port: 5432, from: '${value:a}'}":                     "leaving it out would allow more",
+		"{type: cron_job, name: a, schedule: '@daily', command: a, user: '${value:a}'}":  "leaving it out would allow more",
+		"{type: file, path: /a, content: a, mode: '${value:a}'}":                         "leaving it out would allow more",
+		"{type: file, path: /a, mode: '0600', content: '${value:a}'}":                    "empty",
+		"{type: command, id: 'command:a', creates: /a, run: [cp, '${value:a}', /a, /b]}": "the next argument would take its place",
+		"{type: file, path: /a, content: 'pw=${secret:p}', secrets: {p: '${value:a}'}}":  "the optional value is not set",
+	} {
+		opened := fixture.Open(t, constrained(t, "{a: ~}", "{a: {optional: true}}", "- "+resource, ""))
+		found := strings.Join(fixture.Lines(opened.Validate()), "\n")
+		if !strings.Contains(found, want) || !strings.Contains(found, "values.r.a") {
+			t.Errorf("%s: the findings are %q", resource, found)
+		}
+		guarded := strings.Replace(resource, "{", "- {when: {a: {set: true}}, ", 1)
+		if found := fixture.Open(t, constrained(t, "{a: ~}", "{a: {optional: true}}", guarded, "")).Validate(); len(found) > 0 {
+			t.Errorf("%s: %v", guarded, found)
+		}
+	}
+}
+
+// A host that is sent rendered manifests cannot see which text was a value.
+func TestAHostIsSentTheWarningsAboutValues(t *testing.T) {
+	const unit = "- {type: file, path: /etc/systemd/system/a.service, content: 'Environment=W=${value:a}'}"
+	whole := fixture.Plan(t, withValues(t, "{a: x}", unit, "a: dump-%H", ""))
+	files, err := whole.Alone(time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	texts := map[string]string{}
+	for name, raw := range files {
+		texts[name] = string(raw)
+	}
+	part := fixture.Plan(t, fixture.NewCatalog(t, texts))
+	warnings := part.Pitfalls("file:/etc/systemd/system/a.service")
+	if len(warnings) != 1 || !strings.Contains(warnings[0].Message, "is not text in Environment=") || part.Digest != whole.Digest {
+		t.Errorf("%+v", warnings)
+	}
+}
+
+// A value cannot end the quotes of a cron job, whose line cron reads before the shell does.
+func TestAValueIsNoCodeInACronJob(t *testing.T) {
+	for command, value := range map[string]string{"if true; then eval ${value:a}; fi": "b", "trap ${value:a} EXIT": "b", "echo ${value:a}": `"b\n* * * * * root c"`} {
+		job := "- {type: cron_job, name: a, schedule: '@daily', command: '" + command + "'}"
+		if len(fixture.Open(t, withValues(t, "{a: x}", job, "a: "+value, "")).Validate()) == 0 {
+			t.Errorf("%s is accepted with %s", command, value)
+		}
+	}
+}
+
 // grouped returns a catalog in which a group sets values for the host t, whose record goes on in line 4.
 func grouped(t *testing.T, resources, record string) string {
 	return fixture.NewCatalog(t, map[string]string{

@@ -6,6 +6,7 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/schema"
 )
 
 // The keys with which Alone passes on what a host cannot find out from its part of the catalog. Released versions refuse unknown
@@ -15,6 +16,8 @@ const (
 	strictKey = "x-gyrum-strict"
 	// elsewhereKey in the host record lists the patterns that match only resources of other hosts.
 	elsewhereKey = "x-gyrum-matched-elsewhere"
+	// valueWarningsKey in the host record lists the warnings about values, which a rendered manifest does not show.
+	valueWarningsKey = "x-gyrum-value-warnings"
 )
 
 // Strict reports whether the catalog has strict: true. The result is the same on a host that got its part over SSH or from a hub.
@@ -177,8 +180,36 @@ func (p *HostPlan) notePitfalls(rec *catalogRecord) (errs []Finding) {
 				errs = append(errs, f.about(id))
 			} else if !slices.ContainsFunc(p.pitfalls[id], func(known Finding) bool { return known.Message == f.Message }) { // roles can share a resource
 				p.pitfalls[id] = append(p.pitfalls[id], f)
+				if pit.OfValue {
+					p.sendWarning(id, f)
+				}
 			}
 		}
 	}
+	p.receiveWarnings()
 	return errs
+}
+
+// sendWarning adds a warning about a value to the record that the host is sent.
+func (p *HostPlan) sendWarning(id string, f Finding) {
+	warning := &document.Node{Kind: schema.Map}
+	warning.Add("id", document.StringNode(id)).Add("message", document.StringNode(f.Message)).Add("hint", document.StringNode(f.Hint))
+	p.valueWarnings = append(p.valueWarnings, warning)
+}
+
+// receiveWarnings records the warnings that came with the host's record.
+func (p *HostPlan) receiveWarnings() {
+	sent := p.record.record.Get(valueWarningsKey)
+	if sent == nil {
+		return
+	}
+	for _, warning := range sent.Items {
+		id, message, hint := warning.Get("id"), warning.Get("message"), warning.Get("hint")
+		if id == nil || message == nil || hint == nil {
+			continue
+		}
+		f := Finding{Rule: manifest.RulePlaceholder, Severity: SeverityWarn, Message: OneLine(message.Text), Hint: OneLine(hint.Text)}
+		p.pitfalls[id.Text] = append(p.pitfalls[id.Text], f)
+		p.sendWarning(id.Text, f)
+	}
 }

@@ -33,6 +33,8 @@ type HostPlan struct {
 	// pitfalls has the warnings by resource, and elsewhere the patterns that match only on other hosts.
 	pitfalls  map[string][]Finding
 	elsewhere []*document.Node
+	// valueWarnings are the entries of valueWarningsKey.
+	valueWarnings []*document.Node
 }
 
 // Host checks everything that one host uses and returns the host's plan. The plan is nil when a finding is an error.

@@ -92,7 +92,7 @@ func (res *Result) Review(decoded *manifest.Role, report *document.Report) {
 			decoded.Pitfalls = append(decoded.Pitfalls, res.by.unitPitfalls(d, inserted[d.Index])...)
 		}
 		if action := res.by.actions[d.Index]; action != "" {
-			decoded.Pitfalls = append(decoded.Pitfalls, manifest.Pitfall{Of: d, Rule: manifest.RulePlaceholder,
+			decoded.Pitfalls = append(decoded.Pitfalls, manifest.Pitfall{Of: d, Rule: manifest.RulePlaceholder, OfValue: true,
 				Message: "only a template expands {{." + action + "}}, so it stays literal text", Hint: "write " + asPlaceholder(action) + ", or move the text into a template"})
 		}
 	}
@@ -116,7 +116,7 @@ func (r *renderer) unitPitfalls(d *manifest.Declared, insertions []insertion) []
 			continue // the template has made the text itself
 		}
 		o := r.origin(from)
-		return []manifest.Pitfall{{Of: d, Rule: manifest.RulePlaceholder, Uncertain: true,
+		return []manifest.Pitfall{{Of: d, Rule: manifest.RulePlaceholder, Uncertain: true, OfValue: true,
 			Message: fmt.Sprintf("%s (%s:%d) is not text in %s=: systemd %s", o.name, o.File, o.Line, schema.Clip(setting.Key), unitReading(setting, from.Text)),
 			Hint:    advice + " if it is meant as systemd's syntax"}}
 	}

@@ -225,6 +225,7 @@ func (r *renderer) body(it *item, in *entry) {
 	}
 	var uses []use
 	n := r.expand(it.resource, in, &uses)
+	r.checkSecretsAreSet(it.resource, n.Str("content"), in)
 	r.resources, r.uses = append(r.resources, n), append(r.uses, uses)
 	r.actions = append(r.actions, it.action)
 	if r.proceed(it.node, 0) {

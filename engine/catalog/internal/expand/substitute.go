@@ -2,11 +2,13 @@ package expand
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/internal/placeholder"
 )
 
 // expand renders an expression into new nodes at its position, and appends what it has substituted to uses, which may be nil.
@@ -18,6 +20,7 @@ func (r *renderer) expand(e *expr, in *entry, uses *[]use) *document.Node {
 	for i, child := range e.children {
 		switch {
 		case r.isUnset(child, in):
+			r.leaveOut(n, e, i, in, uses)
 		case n.Kind == schema.List:
 			r.addItems(n, e, i, in, uses)
 		default:
@@ -60,6 +63,43 @@ func (r *renderer) expand(e *expr, in *entry, uses *[]use) *document.Node {
 		n.Text = escapeSecrets(n.Text)
 	}
 	return n
+}
+
+// leaveOut handles the ith child of an expression, which is an optional value that nobody has set. A field of a resource becomes
+// empty, so that the rules for empty fields refuse it where leaving it out would allow more.
+func (r *renderer) leaveOut(n *document.Node, e *expr, i int, in *entry, uses *[]use) {
+	child := e.children[i]
+	ref := child.text.refs[0]
+	d, _ := r.find(ref, in)
+	isResource := e.at == "" && n.Kind == schema.Map && uses != nil
+	isArgument := (e.at == ".run" || e.at == ".validate") && !ref.splice
+	switch {
+	case isResource:
+		f := e.node.Fields[i]
+		f.Value = &document.Node{Kind: schema.Null, Line: child.node.Line, Column: child.node.Column}
+		n.Fields = append(n.Fields, f)
+		*uses = append(*uses, use{child, d, r})
+	case isArgument:
+		r.unknown = true
+		r.wrong(d, child.node, document.RuleMissing, "the optional value is not set, and the next argument would take its place",
+			"set it, give the resource a condition with {set: true}, or splice in a list of arguments")
+	}
+}
+
+// checkSecretsAreSet reports an unset optional value that is a secret of a resource whose content uses it.
+func (r *renderer) checkSecretsAreSet(resource *expr, content string, in *entry) {
+	at := slices.IndexFunc(resource.children, func(e *expr) bool { return e.at == ".secrets" })
+	if at < 0 {
+		return
+	}
+	secrets := resource.children[at]
+	parsed, _ := placeholder.Parse(content) // the check of the resource reports errors
+	for i, f := range secrets.node.Fields {
+		isUsed := slices.ContainsFunc(parsed.Uses, func(u placeholder.Use) bool { return u.Name == f.Name })
+		if child := secrets.children[i]; isUsed && r.isUnset(child, in) {
+			r.lookup(child.text.refs[0], in, child.node)
+		}
+	}
 }
 
 // addItems renders the ith item of a list's expression, and appends the result to the list: one item, or those of a spliced list.

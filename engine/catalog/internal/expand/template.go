@@ -231,6 +231,10 @@ func (r *renderer) execute(e *expr, in *entry, out *strings.Builder) {
 			hint = lacking
 		}
 	}
+	if action == printable && errors.Is(err, errNoValue) {
+		lines := strings.Split(e.template.source, "\n")
+		action = strings.TrimSpace(lines[min(line, len(lines))-1])
+	}
 	if action != "" && action != printable {
 		message = schema.Clip(action) + ": " + message
 	}

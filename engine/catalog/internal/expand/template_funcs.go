@@ -30,12 +30,14 @@ type unprintable struct {
 
 func (e unprintable) Error() string { return e.message }
 
+var errNoValue = errors.New("the value is empty or missing")
+
 // textSize returns the size of the largest argument. It refuses those that Go would print in its debugging notation.
 func textSize(args ...any) (size int, err error) {
 	for _, arg := range args {
 		switch v := arg.(type) {
 		case nil:
-			return 0, errors.New("the value is empty or missing")
+			return 0, errNoValue
 		case map[string]any, []any:
 			n := &document.Node{Kind: schema.List}
 			if fields, is := v.(map[string]any); is {

@@ -27,6 +27,8 @@ type Pitfall struct {
 	Pattern *InputPattern
 	// Uncertain is set if the declaration may be harmless, so that a strict catalog may have it.
 	Uncertain bool
+	// OfValue is set if only the role with its values shows the pitfall, and the rendered manifest does not.
+	OfValue bool
 }
 
 // InputPattern is a pattern in restart_on, reload_on or run_on.
