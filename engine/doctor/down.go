@@ -3,20 +3,22 @@ package doctor
 import (
 	"context"
 	"maps"
+	"path"
 	"slices"
 
 	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/verdict"
 )
 
-// down finds the services that must run and are inactive. One that is not installed yet is only drift.
+// down finds the services and timers that must run and are inactive. One that is not installed yet is only drift.
 func down(ctx context.Context, m Machine, states map[string]verdict.Unit) (found []Finding) {
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
 	defer cancel()
 	bus := &systemd.Bus{}
 	defer bus.Close()
 	for _, name := range slices.Sorted(maps.Keys(m.Started)) {
-		if !states[name].Inactive {
+		isTimer := path.Ext(name) == ".timer" // its job does not run without it
+		if !states[name].Inactive && !isTimer {
 			continue
 		}
 		p, err := bus.Properties(ctx, name) // the survey lacks aliases, and stopped units that systemd has unloaded

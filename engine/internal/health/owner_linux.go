@@ -116,11 +116,20 @@ func checkOwner(serving []listener, owners []string) error {
 		switch {
 		case len(units) == 0:
 			return errors.New("the port belongs to a process outside the unit; ss -ltnp shows which")
-		case !slices.ContainsFunc(units, func(unit string) bool { return slices.Contains(owners, unit) }):
+		case !slices.ContainsFunc(units, func(unit string) bool { return isOwner(owners, unit) }):
 			return fmt.Errorf("the port belongs to %s; stop that, or name it in health.listener if it serves this unit", units[len(units)-1])
 		}
 	}
 	return nil
+}
+
+// isOwner reports whether a unit is one of the owners, or the scope that one of them has made for a container, as docker.service
+// makes docker-ID.scope. A container in the host's network listens itself.
+func isOwner(owners []string, unit string) bool {
+	name, isScope := strings.CutSuffix(unit, ".scope")
+	runtime, id, _ := strings.Cut(name, "-")
+	isContainer := isScope && len(id) == 64
+	return slices.Contains(owners, unit) || isContainer && slices.Contains(owners, runtime+".service")
 }
 
 // cgroupRoot returns where cgroup v2 is mounted, or "".
