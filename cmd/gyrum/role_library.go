@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/starter"
+	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog"
@@ -113,6 +115,7 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 
 func newRoleUpdateCmd(p *program) *cobra.Command {
 	var options starter.UpdateOptions
+	var merge, yes bool
 	cmd := &cobra.Command{
 		Use:   "update [ROLE...]",
 		Short: "Update the catalog's copies of library roles",
@@ -120,18 +123,32 @@ func newRoleUpdateCmd(p *program) *cobra.Command {
 prints the diff. It changes no host: review the effect with gyrum diff-catalog HEAD.
 
 It never overwrites local edits. If the library has changed a role that you have edited, update
-prints the diff from your files to the library's, keeps the whole role, and exits with 2. Merge
-the changes by hand and confirm that with --merged. To discard your edits instead, delete the
-role's manifest and files, and add it again.`,
+prints the library's changes, keeps the whole role, and exits with 2. --merge combines them with
+your edits, shows the result, and writes it after you confirm. If they conflict, it writes nothing:
+merge by hand and record that with --merged. To discard your edits instead, delete the role's
+manifest and files, and add it again.`,
 		Example: `  gyrum role update --dry-run
+  gyrum role update --merge nginx
   gyrum role update --merged sshd`,
 		ValidArgsFunction: completeLibrary,
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			roles, err := libraryRoles(args)
 			if err != nil {
 				return err
 			} else if len(args) == 0 && options.Merged {
 				return usage("--merged needs the roles that you have merged")
+			}
+			switch {
+			case merge && options.Merged:
+				return usage("give either --merge, which merges, or --merged, which records a merge by hand")
+			case yes && !merge:
+				return usage("--yes needs --merge")
+			case options.Force && !options.Merged:
+				return usage("--force needs --merged")
+			case merge && yes:
+				options.Merge = func(starter.Copy) (bool, error) { return true, nil }
+			case merge:
+				options.Merge = func(c starter.Copy) (bool, error) { return p.askToMerge(cmd.Context(), c) }
 			}
 			c, err := catalog.Open(p.flags.catalog)
 			if err != nil {
@@ -168,7 +185,23 @@ role's manifest and files, and add it again.`,
 	}
 	cmd.Flags().BoolVar(&options.DryRun, "dry-run", false, "only print the diff; exit with 2 if there is one")
 	cmd.Flags().BoolVar(&options.Merged, "merged", false, "record that you have merged the library's changes into these roles")
+	cmd.Flags().BoolVar(&options.Force, "force", false, "with --merged, also accept a file that has none of the library's changes")
+	cmd.Flags().BoolVar(&merge, "merge", false, "merge the library's changes into edited roles, after asking")
+	cmd.Flags().BoolVar(&yes, "yes", false, "with --merge, do not ask")
 	return cmd
+}
+
+// askToMerge shows what a merge would change in a role, and reports whether the user confirms it.
+func (p *program) askToMerge(ctx context.Context, c starter.Copy) (bool, error) {
+	if !term.IsTerminal(p.in) {
+		return false, exit.With(drift.ExitRefused, errors.New("nothing was merged: add --yes, or run this at a terminal"))
+	}
+	var question strings.Builder
+	for _, change := range c.Changes {
+		question.WriteString(p.style().FileDiff(change.Path, change.Diff))
+	}
+	fmt.Fprintf(&question, "\nMerge these changes into the role %s?", c.Role)
+	return p.confirmAt(ctx, question.String())
 }
 
 func (p *program) printCopies(copies []starter.Copy) {
@@ -177,7 +210,13 @@ func (p *program) printCopies(copies []starter.Copy) {
 	}
 	for _, c := range copies {
 		fmt.Fprintf(p.out, "%s: %s\n", c.Role, c.Summary())
+		for _, conflict := range c.Conflicts {
+			fmt.Fprintf(p.out, "  %s\n", text.Clean(conflict))
+		}
 		for _, change := range c.Changes {
+			if change.WithEdits {
+				p.say("  the diff of %s also reverts your edits, because the version that was copied is unknown", text.Clean(change.Path))
+			}
 			if !p.flags.quiet {
 				fmt.Fprint(p.out, p.style().FileDiff(change.Path, change.Diff))
 			}

@@ -25,11 +25,14 @@ type Role struct {
 	// Constraints is the manifest's section of that name. It is empty if the role has none.
 	Constraints string `json:"constraints,omitempty"`
 	files       []File
+	// earlier has the role's files in earlier releases.
+	earlier []File
 }
 
 // Library returns the roles that gyrum ships, sorted by name.
 func Library() []Role {
 	files := embeddedFiles("library")
+	earlier := embeddedFiles("earlier")
 	var roles []Role
 	for _, f := range files {
 		if path.Dir(f.Path) != rolesDir {
@@ -38,6 +41,7 @@ func Library() []Role {
 		name := roleOf(f.Path)
 		roles = append(roles, Role{Name: name, Version: roleVersion(f.Data), Description: section(f.Data, "description"), Values: section(f.Data, "values"),
 			Constraints: section(f.Data, "constraints"),
+			earlier:     earlierFiles(earlier, name),
 			files:       slices.DeleteFunc(slices.Clone(files), func(f File) bool { return roleOf(f.Path) != name })})
 	}
 	return roles

@@ -105,7 +105,7 @@ func TestAMergedRoleKeepsItsEdits(t *testing.T) {
 		merged  bool
 		want    string
 	}{{2, false, Diverged}, {2, true, Edited}, {2, false, Edited}, {3, false, Diverged}} {
-		copies, err := UpdateRoles(root, webRole(step.library), UpdateOptions{Merged: step.merged})
+		copies, err := UpdateRoles(root, webRole(step.library), UpdateOptions{Merged: step.merged, Force: true})
 		if err != nil || copies[0].State != step.want || contents(dir)[webManifest] != "mine\n" {
 			t.Fatalf("%+v: %+v, %v", step, copies, err)
 		}

@@ -1,12 +1,11 @@
 package starter
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
+	"reflect"
 	"slices"
 
 	"gyrum.ai/cmd/gyrum/internal/filediff"
@@ -28,16 +27,26 @@ type Copy struct {
 	State string `json:"state"`
 	// Edited lists the files that were edited or deleted in the catalog.
 	Edited []string `json:"edited,omitempty"`
-	// Changes lead from the catalog's files to the library's, for the files that have changed in the library.
+	// Changes are the library's changes since the copy was made. After a merge, they lead from the catalog's files to the result.
 	Changes []Change `json:"changes,omitempty"`
 	// Updated is true if the changes were written.
 	Updated bool `json:"updated"`
+	// Conflicts describe why the library's changes cannot be merged with the local edits.
+	Conflicts []string `json:"conflicts,omitempty"`
 }
 
 // Change is the unified diff of one file.
 type Change struct {
 	Path string   `json:"path"`
 	Diff []string `json:"diff"`
+	// WithEdits is true if the diff also reverts local edits, because this program lacks the version that was copied.
+	WithEdits bool `json:"with_edits,omitempty"`
+}
+
+func changeBetween(name string, before, after []byte) Change {
+	lines := filediff.Between(before, after)
+	filediff.HideSecrets(lines)
+	return Change{Path: name, Diff: lines}
 }
 
 // UpdateOptions select what UpdateRoles writes.
@@ -46,10 +55,16 @@ type UpdateOptions struct {
 	DryRun bool
 	// Merged records that diverged copies have the library's changes, so that they count as edited.
 	Merged bool
+	// Force lets Merged accept a file that has none of those changes.
+	Force bool
+	// Merge is asked whether to write the merged files of a diverged copy, which has the changes that this would make. If it is nil,
+	// nothing is merged.
+	Merge func(Copy) (bool, error)
 }
 
 // UpdateRoles replaces the outdated copies of these roles, and returns the state in which it found each. It leaves out roles that were not
-// copied from the library, or were deleted. A role with any edited file stays as it is, since its files depend on each other.
+// copied from the library, or were deleted. A role with any edited file stays as it is, since its files depend on each other,
+// unless all of them merge without a conflict and that is confirmed.
 func UpdateRoles(root *os.Root, roles []Role, o UpdateOptions) ([]Copy, error) {
 	rec, err := readRecord(root, libraryRecord)
 	if err != nil {
@@ -70,7 +85,16 @@ func UpdateRoles(root *os.Root, roles []Role, o UpdateOptions) ([]Copy, error) {
 			return copies, fmt.Errorf("%s: %w", role.Name, err)
 		}
 		if c.State == Diverged && o.Merged {
+			lacking := c.untouched(root, role, base)
+			if lacking != "" && !o.Force {
+				return copies, fmt.Errorf("%s has none of the library's changes, so the role is not merged; gyrum role update %s prints them. To decline them, add --force", lacking, role.Name)
+			}
 			c.State, c.Changes = Edited, nil
+		}
+		if c.State == Diverged {
+			if err := c.merge(root, role, base, o); err != nil {
+				return copies, fmt.Errorf("%s: %w", role.Name, err)
+			}
 		}
 		if c.State == Outdated && !o.DryRun {
 			if err := replaceCopy(root, role, c.Changes); err != nil {
@@ -78,7 +102,8 @@ func UpdateRoles(root *os.Root, roles []Role, o UpdateOptions) ([]Copy, error) {
 			}
 			c.Updated = true
 		}
-		if c.State != Diverged && c.State != Newer && !o.DryRun && !maps.Equal(base, digests(role.files)) {
+		hasLatest := c.Updated || c.State == Current || c.State == Edited
+		if hasLatest && !o.DryRun && !maps.Equal(base, digests(role.files)) {
 			if err := rec.remember(root, role); err != nil {
 				return copies, err
 			}
@@ -88,20 +113,53 @@ func UpdateRoles(root *os.Root, roles []Role, o UpdateOptions) ([]Copy, error) {
 	return copies, nil
 }
 
+// merge notes the conflicts of a diverged copy. If it has none, merge writes the merged files when the options confirm that.
+func (c *Copy) merge(root *os.Root, role Role, base map[string]string, o UpdateOptions) error {
+	m, err := mergeCopy(root, role, base, c.Changes)
+	if err != nil {
+		return err
+	}
+	c.Conflicts = m.conflicts
+	if len(c.Conflicts) > 0 || o.Merge == nil {
+		return nil
+	}
+	c.Changes = m.changes
+	if o.DryRun {
+		return nil
+	}
+	confirmed, err := o.Merge(*c)
+	if err != nil || !confirmed {
+		return err
+	}
+
+	// The user may have edited a file while the question was open.
+	again, err := mergeCopy(root, role, base, c.Changes)
+	if err != nil {
+		return err
+	}
+	if !reflect.DeepEqual(again, m) {
+		return errors.New("its files have changed since the diff was printed; nothing was merged")
+	}
+	if err := m.apply(root); err != nil {
+		return fmt.Errorf("%w; run the command again to complete the merge", err)
+	}
+	c.Updated = true
+	return nil
+}
+
 // compareCopy compares each file with the library's, and with base, the digests that were recorded when it was copied.
 func compareCopy(root *os.Root, role Role, base map[string]string) (Copy, error) {
 	c, latest, newer := Copy{Role: role.Name}, digests(role.files), false
 	names := maps.Clone(base)
 	maps.Copy(names, latest)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		have, err := read(root, name)
-		sum := ""
-		if err == nil {
-			// git may check files out with CRLF.
-			have = bytes.ReplaceAll(have, []byte("\r\n"), []byte("\n"))
-			sum = canonical.Digest(have)
-		} else if !errors.Is(err, fs.ErrNotExist) {
+		have, exists, err := readCopy(root, name)
+		if err != nil {
 			return c, err
+		}
+		sum := ""
+		if exists {
+			sum = canonical.Digest(have)
 		}
 		if sum == latest[name] {
 			continue
@@ -113,9 +171,13 @@ func compareCopy(root *os.Root, role Role, base map[string]string) (Copy, error)
 		}
 		if base[name] != latest[name] {
 			want, _ := role.file(name)
-			lines := filediff.Between(have, want.Data)
-			filediff.HideSecrets(lines)
-			c.Changes = append(c.Changes, Change{name, lines})
+			copied, known := role.earlierFile(base[name])
+			if !known {
+				copied = have
+			}
+			change := changeBetween(name, copied, want.Data)
+			change.WithEdits = !known && sum != base[name]
+			c.Changes = append(c.Changes, change)
 		}
 	}
 	switch edited, changed := len(c.Edited) > 0, len(c.Changes) > 0; {
@@ -157,14 +219,18 @@ func replaceCopy(root *os.Root, role Role, changes []Change) (err error) {
 // Summary describes the state in one line.
 func (c Copy) Summary() string {
 	switch {
+	case c.Updated && c.State == Diverged:
+		return "merged"
 	case c.Updated:
 		return "updated"
 	case c.State == Outdated:
 		return "would be updated"
 	case c.State == Edited:
 		return "has local edits; the library has nothing new"
+	case c.State == Diverged && len(c.Conflicts) == 0:
+		return "not updated, because it has local edits; gyrum role update --merge " + c.Role + " keeps them and adds these changes"
 	case c.State == Diverged:
-		return "not updated, because it has local edits; merge the changes by hand, then run gyrum role update --merged " + c.Role
+		return "not updated, because its local edits conflict with these changes; merge the changes by hand, then run gyrum role update --merged " + c.Role
 	case c.State == Newer:
 		return "not updated, because it comes from a later version of gyrum"
 	}

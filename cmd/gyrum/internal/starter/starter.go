@@ -16,7 +16,7 @@ import (
 	definitions "gyrum.ai/cue"
 )
 
-//go:embed all:files all:example library
+//go:embed all:files all:example library earlier
 var embedded embed.FS
 
 // The folders with manifests. A folder that has one of them is a catalog.
