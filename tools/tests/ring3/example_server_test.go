@@ -49,7 +49,7 @@ func TestExampleServer(t *testing.T) {
 	t.Run("an error in one file changes nothing", func(t *testing.T) {
 		m := m.in(t)
 		m.replace("hosts/server-1.yaml", "{www.example.org: {}}", "{www.example.org: {extra: no_such_directive;}}")
-		m.replace("hosts/server-1.yaml", "  sshd:\n", "  sshd:\n    tcp_forwarding: never\n")
+		m.replace("host-roles/sshd/files/hardening.conf.tmpl", "X11Forwarding no", "X11Forwarding never")
 		const files = "find /etc/nginx /etc/ssh -type f | sort | xargs sha256sum"
 		before := m.Shell(files)
 		if o := m.apply("--host", "server-1"); o.code != 1 || !strings.Contains(o.String(), "conf.d/sites.conf:") || !strings.Contains(o.String(), "00-hardening.conf") {

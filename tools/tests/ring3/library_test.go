@@ -14,7 +14,8 @@ func bootForLibrary(t *testing.T, name string, options realhost.Options, install
 	t.Helper()
 	recipe := realhost.Base()
 	recipe.Archive = []string{"openssh-server", "sudo", "curl", "ca-certificates", "unattended-upgrades", "caddy", "fail2ban", "python3-systemd", "nftables",
-		"chrony", "nginx", "postgresql", "prometheus-node-exporter", "git", "python3-venv", "docker.io", "docker-compose", "busybox-static"}
+		"chrony", "nginx", "postgresql", "prometheus-node-exporter", "git", "python3-venv", "docker.io", "docker-compose", "busybox-static",
+		"certbot", "pebble"}
 	recipe.Installed = installed
 	m := &managed{t: t, catalog: t.TempDir()}
 	if err := os.Chmod(m.catalog, 0o755); err != nil {
@@ -163,12 +164,28 @@ resources:
 	gyrum(0, "ssh check", inSync)
 	bans()
 
+	// nftables.service flushes the ruleset.
+	server.Shell("fail2ban-client set sshd banip 203.0.113.9")
+	for _, verb := range []string{"restart", "reload", "stop"} {
+		server.await("nft list ruleset | grep -q 203.0.113.9")
+		server.Shell("systemctl " + verb + " nftables")
+	}
+	server.await("nft list ruleset | grep -q 203.0.113.9")
+
 	laptop.replace("hosts/web-1.yaml", "request_header", "no_such_directive")
 	laptop.replace("hosts/web-1.yaml", "root_login: false", "port: 2222")
 	gyrum(1, "ssh apply --auto-confirm --only caddy", "no_such_directive")
 	laptop.answers(curl+"http://app.example.org/", "Hello")
 	gyrum(0, "ssh apply --auto-confirm --only sshd")
 	laptop.answers("ssh -p 2222 root@"+address+" id -un", "root")
+
+	// An update that crashes makes its service fail.
+	server.Write("/etc/apt/apt.conf.d/zzz", "Unattended-Upgrade::Package-Blacklist:: \"*-dev\";\n")
+	server.prints("rm -f /var/lib/apt/periodic/*; systemctl start apt-daily-upgrade; systemctl is-failed apt-daily-upgrade", "failed")
+	server.Shell("rm /etc/apt/apt.conf.d/zzz; systemctl start apt-daily-upgrade")
+
+	server.Shell("useradd -m -d /srv/deploy deploy")
+	server.tryValues(serverValues(key))
 }
 
 // installsOnlySecurityUpdates offers new versions in a security archive and in backports, and runs the services of apt's timers.
@@ -202,8 +219,8 @@ git init -q; git add .; git -c user.name=a -c user.email=a@example.org commit -q
 
 func TestLibraryServices(t *testing.T) {
 	t.Parallel()
-	m := bootForLibrary(t, "t", realhost.Options{}, "curl", "ca-certificates", "nginx", "postgresql", "git", "python3-venv")
-	m.Shell("install -d -m 700 /etc/gyrum /etc/gyrum/secrets; gyrum role add chrony node_exporter postgresql python_app nginx --catalog /c --host t")
+	m := bootForLibrary(t, "t", realhost.Options{}, "curl", "ca-certificates", "nginx", "postgresql", "git", "python3-venv", "certbot", "pebble")
+	m.Shell("install -d -m 700 /etc/gyrum /etc/gyrum/secrets; gyrum role add chrony node_exporter postgresql python_app nginx certbot --catalog /c --host t")
 	m.secret("db", "open-sesame")
 	certificate, key := pair(t, 30, "shop.example.org")
 	m.Write("/etc/ssl/shop.pem", certificate)
@@ -212,26 +229,33 @@ func TestLibraryServices(t *testing.T) {
 	m.unit("time-server.service", "[Service]\nExecStart=/usr/sbin/chronyd -d -x -f /srv/time.conf\n[Install]\nWantedBy=multi-user.target\n")
 	m.Repository("/srv/stand-in", realhost.Deb{Name: "systemd-timesyncd", Version: "999", Control: []string{"Provides: time-daemon", "Conflicts: time-daemon"}})
 	m.Shell("dpkg -i /srv/stand-in/*.deb")
+	m.startPebble()
 	commit := m.Shell("V=1; " + pythonRepository)
 	m.put("hosts/t.yaml", `name: t
-roles: [chrony, node_exporter, postgresql, python_app, nginx]
+roles: [chrony, node_exporter, postgresql, python_app, certbot, nginx]
 values:
   chrony: {set_clock: false, sources: [server 127.0.0.1 port 1123 iburst minpoll -2]}
-  node_exporter: {port: 9101}
+  node_exporter: {arguments: '--collector.filesystem.mount-points-exclude=^/run/user/\d+', port: 9101}
+  certbot: {agree_to_terms: true, server: "https://localhost:14000/dir", certificates: {acme.example.org: {aliases: [alias.example.org]}}}
   postgresql:
     users: {shop: {password: {secret_ref: "file:/etc/gyrum/secrets/db"}}}
     databases: {shop: {owner: shop, extensions: [pgcrypto]}, "a/b=c": {}}
+    settings: {max_connections: 50}
+    clients: [{network: 127.0.0.0/8, database: shop, user: shop}]
   python_app:
     apps:
       shop:
         url: /srv/app.git
         commit: "`+commit+`"
         command: python app.py
+        migrate: python -c "open('/var/lib/shop/migrated', 'w')"
         health: http://127.0.0.1:8000/
         env: {TOKEN: {secret_ref: "file:/etc/gyrum/secrets/db"}}
   nginx:
     sites:
       www.example.org: {aliases: [example.org]}
+      acme.example.org: {aliases: [alias.example.org], root: /srv/www/www.example.org}
+      `+strings.Repeat("a-long-name.", 10)+`org: {}
       shop.example.org: {proxy: "http://127.0.0.1:8000", certificate: /etc/ssl/shop.pem, certificate_key: /etc/ssl/shop.key}
 `)
 	m.Shell("gyrum lint --catalog /c")
@@ -248,6 +272,10 @@ values:
 			"curl -sS 127.0.0.1:9101/metrics | grep -c '^node_load1 '", "1",
 			"curl -s 127.0.0.2:9101; echo $?", "7",
 			psql+"'SELECT length(c), length(gen_random_bytes(4)) FROM t'", "1|4",
+			"xargs -0 -n1 printf '%s\\n' </proc/$(systemctl show -P MainPID prometheus-node-exporter)/cmdline | grep -o '/run/user.*'", `/run/user/\d+`,
+			"PGPASSWORD=open-sesame psql -XAtq -h 127.0.0.2 -U shop shop -c 'SHOW max_connections'", "50",
+			"ls /var/lib/shop", "migrated",
+			"curl -sSL --cacert /srv/pebble/root.pem http://alias.example.org/", "Hello",
 			"systemctl is-active postgresql-backup.timer", "active",
 			curl+"http://example.org/", "Hello",
 			curl+"-o /dev/null -w '%{http_code}' http://example.org/.env", "404",
@@ -255,10 +283,16 @@ values:
 	}
 	ask("1")
 
+	m.renewsAndReloads()
+	m.sqlFiltersKeepText()
+
 	// A dump restores, and only old dumps are deleted.
 	m.prints(`set -e; cd /var/backups/postgresql-dumps; touch -d '20 days ago' 20200101T000000Z.shop.dump mine.dump; systemctl start postgresql-backup
 		ls -A | sed 's/^[0-9TZ]*\.//' | sort; runuser -u postgres -- sh -ec 'createdb copy; pg_restore -d copy *.shop.dump; psql -XAtc "TABLE t" copy'`,
 		"a%2Fb=c.dump\nglobals.sql\nmine.dump\npostgres.dump\nshop.dump\nü")
+
+	m.restoresAsDocumented()
+	m.doctorReportsTheBackup()
 
 	m.replace("hosts/t.yaml", commit, m.Shell("V=2; "+pythonRepository))
 	m.converge()
@@ -284,9 +318,11 @@ values:
 
 	m.replace("hosts/t.yaml", "{aliases: [example.org]}", "{extra: 'no_such_directive;'}")
 	m.exits(1, m.apply("--only", "nginx").result, "no_such_directive")
-	m.replace("hosts/t.yaml", "server 127.0.0.1", "no_such_source")
+	m.replace("hosts/t.yaml", "iburst", "no_such_option")
 	m.exits(1, m.apply("--only", "chrony").result, "chronyd -p")
 	m.prints(curl+"http://example.org/; chronyc -c tracking | cut -d, -f2", "Hello\n127.0.0.1")
+
+	m.tryValues(serviceValues(commit))
 }
 
 func TestLibraryCompose(t *testing.T) {
@@ -327,13 +363,21 @@ values:
               build: .
               ports: ["127.0.0.1:8080:80"]
               environment: [WORD]
+              restart: always
+              volumes: [/data]
+              depends_on: {job: {condition: service_completed_successfully}}
+            job:
+              build: .
+              command: [/busybox, "true"]
 `)
 	m.converge()
 	const page = "curl -sS 127.0.0.1:8080"
 	m.answers(page, "first", page+"/word", "open-sesame")
+	m.Shell("docker exec $(docker ps -q) /busybox cp /word /data")
 	m.replace("host-roles/t.yaml", "first", "second")
 	m.converge()
 	m.prints(page, "second")
+	m.prints(page+"/data/word", "open-sesame") // an anonymous volume survives a restart
 
 	m.findsAndRepairs("sed -i s/8080/8081/ /srv/compose/web/compose.yaml; systemctl restart compose-web", "file:/srv/compose/web/compose.yaml")
 	m.prints(page, "second")
@@ -349,4 +393,17 @@ values:
 	m.replace("hosts/t.yaml", "ports:", "prots:")
 	m.exits(1, m.apply().result, "prots")
 	m.prints(page, "second")
+
+	m.replace("hosts/t.yaml", `prots: ["127.0.0.1:8080:80"]`, "network_mode: host")
+	m.replace("hosts/t.yaml", ":8080/", "/")
+	m.converge()
+	m.prints("curl -sS 127.0.0.1", "second")
+
+	// Docker does not start a removed application again.
+	m.put("hosts/t.yaml", "name: t\nroles: [t, compose]\n")
+	m.converge()
+	m.exits(0, m.gyrum("cleanup", "--auto-confirm").result)
+	m.prints("systemctl restart docker; docker ps -q", "")
+
+	m.tryValues(composeValues())
 }

@@ -1,5 +1,5 @@
 role: caddy
-version: 1
+version: 2
 description: Static sites and reverse proxies on Caddy, with automatic HTTPS.
 values:
   # The address to which the certificate authority sends notices.
@@ -19,6 +19,13 @@ values:
       internal_ca: false
       # Further directives for the site block.
       extra: ""
+constraints:
+  email: {kind: email, optional: true}
+  sites: {keys: {kind: dns_name}}
+  sites.*.root: {kind: absolute_path, optional: true, pattern: '(/[^"\\{}/]{0,255})+', message: 'Caddy would interpret quotes, backslashes and braces. A directory name has at most 255 characters.'}
+  sites.*.proxy: {optional: true, pattern: '((https?|h2c)://)?([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])?:[1-9][0-9]{0,4}|(https?|h2c)://[A-Za-z0-9_.-]+|unix//[A-Za-z0-9_./@-]+', message: 'Write an address such as 127.0.0.1:8000, https://app.example.org or unix//run/app.sock.'}
+  sites.*.aliases.*: {pattern: '(\*\.)?[A-Za-z0-9-]{1,63}(\.[A-Za-z0-9-]{1,63})*', message: Write a DNS name. It can begin with *.}
+  sites.*.extra: {kind: text}
 resources:
   - {type: package, names: [ca-certificates, caddy]}
   - for_each: sites

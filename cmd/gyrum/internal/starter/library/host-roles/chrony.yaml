@@ -1,11 +1,14 @@
 role: chrony
-version: 1
+version: 2
 description: Time synchronization with chrony, in place of systemd-timesyncd.
 values:
   # The time sources, as lines of chrony.conf, such as "server ntp.example.org iburst nts".
   sources: [pool 2.debian.pool.ntp.org iburst]
   # Set false in a container, which cannot set the clock. chrony then only measures the offset.
   set_clock: true
+constraints:
+  sources: {min_length: 1}
+  sources.*: {kind: line, pattern: '(server|pool|peer|refclock) +[^ ].*', message: 'Write a line such as "server ntp.example.org iburst".'}
 resources:
   - {type: package, name: systemd-timesyncd, state: absent}
   - {type: package, name: chrony}

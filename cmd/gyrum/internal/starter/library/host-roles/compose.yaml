@@ -1,20 +1,26 @@
 role: compose
-version: 1
+version: 2
 description: Compose applications on the distribution's Docker, each in /srv/compose/NAME.
 values:
   # The applications, by name. A change of any declared file in an application's directory rebuilds and restarts it.
   apps:
     "*":
-      # The text of compose.yaml. If one container exits, all restart. Publish ports on 127.0.0.1: Docker bypasses ufw.
+      # The text of compose.yaml. If one container fails, all restart. Publish ports on 127.0.0.1: Docker bypasses ufw.
       file: ~
       # A URL that must answer, such as http://127.0.0.1:8080/.
       health: ~
       # Variables for that text, each a string or a secret reference.
       env: {}
+constraints:
+  apps: {keys: {pattern: '[a-z0-9][a-z0-9_-]*', max_length: 63, message: 'The name of a Compose project has lower-case letters, digits, hyphens and underscores.'}}
+  apps.*.file: {kind: text, min_length: 1}
+  apps.*.health: {kind: url, pattern: 'http://.*'}
+  apps.*.env: {keys: {pattern: '[A-Za-z_][A-Za-z0-9_]*'}}
 resources:
   # The docker command and AppArmor are only recommended.
   - {type: package, names: [docker.io, docker-compose], recommends: true}
   - {type: systemd_unit, name: docker.service, state: started, enabled: true}
+  - {type: file, path: /usr/local/sbin/compose-app, source: compose-app, mode: "0755"}
   - for_each: apps
     resources:
       - {type: file, path: "/srv/compose/${each:key}/compose.yaml", parents: true, content: "${each:value.file}"}
@@ -29,9 +35,9 @@ resources:
           [Service]
           WorkingDirectory=/srv/compose/${each:key}
           EnvironmentFile=/etc/default/compose-${each:key}
-          ExecStartPre=/usr/bin/docker-compose -f compose.yaml up --no-start --build --remove-orphans
-          ExecStart=/usr/bin/docker-compose -f compose.yaml up --no-color --abort-on-container-exit
-          ExecStop=/usr/bin/docker-compose -f compose.yaml stop
+          ExecStartPre=/usr/local/sbin/compose-app start
+          ExecStart=/usr/local/sbin/compose-app watch
+          ExecStopPost=/usr/local/sbin/compose-app stop
           TimeoutStartSec=15min
           Restart=always
           RestartSec=5

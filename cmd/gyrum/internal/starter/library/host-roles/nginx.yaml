@@ -1,5 +1,5 @@
 role: nginx
-version: 2
+version: 3
 description: Static sites and reverse proxies on nginx.
 values:
   # The sites, by DNS name. Other names get 404. Debian's default site is turned off.
@@ -12,10 +12,22 @@ values:
       # Further DNS names.
       aliases: []
       # The paths of a certificate chain and its key on the host. With them, HTTP redirects to HTTPS.
+      # Without them, the site uses the certificate of its name from the role certbot, if there is one.
       certificate: ""
       certificate_key: ""
       # Further directives for the server block.
       extra: ""
+  # Further directives for the http block.
+  http_extra: ""
+constraints:
+  sites: {keys: {kind: dns_name, pattern: '[^A-Z]+', max_length: 200, message: Write a DNS name in lower case. A name with * can be an alias.}}
+  sites.*.root: {kind: absolute_path, optional: true, pattern: '(/[^"\\$/]{0,255})+', message: 'nginx would interpret quotes, backslashes and dollar signs. A directory name has at most 255 characters.'}
+  sites.*.proxy: {optional: true, pattern: 'https?://([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[1-9][0-9]{0,4})?(/[A-Za-z0-9_./~%+-]*)?|http://unix:/[A-Za-z0-9_./@:-]+', message: 'Write a URL such as http://127.0.0.1:8000 or http://unix:/run/app.sock.'}
+  sites.*.aliases.*: {pattern: '(\*\.)?[A-Za-z0-9-]{1,63}(\.[A-Za-z0-9-]{1,63})*', max_length: 253, message: Write a DNS name. It can begin with *.}
+  sites.*.certificate: {kind: absolute_path, optional: true, pattern: '[^"\\$]+', message: nginx would interpret quotes and backslashes and dollar signs.}
+  sites.*.certificate_key: {kind: absolute_path, optional: true, pattern: '[^"\\$]+', message: nginx would interpret quotes and backslashes and dollar signs.}
+  sites.*.extra: {kind: text}
+  http_extra: {kind: text}
 resources:
   - {type: package, name: nginx}
   - for_each: sites
@@ -30,3 +42,27 @@ resources:
     validate: nginx -t
     reload_on: ["file:/etc/nginx/**"]
     health: {http: "http://127.0.0.1/", status: 404}
+  # nginx reads a certificate only at a reload, whoever replaces the file. The pause lets the writer also replace the key.
+  - type: file
+    path: /etc/systemd/system/nginx-reload.service
+    content: |
+      [Unit]
+      Description=Reload nginx for a new certificate
+      [Service]
+      Type=oneshot
+      ExecStart=/usr/bin/sleep 2
+      ExecStart=/usr/sbin/nginx -t -q
+      ExecStart=/usr/bin/systemctl try-reload-or-restart nginx.service
+  - for_each: sites
+    resources:
+      - type: file
+        when: {'each:value.certificate': {set: true}}
+        path: /etc/systemd/system/nginx-certificate-${each:key}.path
+        content: |
+          [Path]
+          PathChanged=${each:value.certificate|systemd}
+          PathChanged=${each:value.certificate_key|systemd}
+          Unit=nginx-reload.service
+          [Install]
+          WantedBy=multi-user.target
+      - {type: systemd_unit, when: {'each:value.certificate': {set: true}}, name: "nginx-certificate-${each:key}.path", state: started, enabled: true}

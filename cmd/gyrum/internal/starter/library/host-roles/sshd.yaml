@@ -1,5 +1,5 @@
 role: sshd
-version: 4
+version: 5
 description: SSH with keys only, and an administrator's account with sudo.
 values:
   # The administrator's account. It uses sudo without a password.
@@ -14,17 +14,27 @@ values:
   root_login: true
   # "yes" or "local" allows tunnels, which a jump host needs.
   tcp_forwarding: "no"
+constraints:
+  admin: {kind: account_name, pattern: '[a-z_][a-z0-9_.-]*'}
+  key: {kind: line}
+  other_keys: {keys: {kind: line, except: [admin]}}
+  other_keys.*.key: {kind: line}
+  other_keys.*.state: {choices: [present, absent]}
+  port: {kind: port}
+  tcp_forwarding: {choices: ["no", "yes", local, remote, all]}
 resources:
   - {type: package, names: [openssh-server, sudo]}
-  - {type: user, name: "${value:admin}", home: "/home/${value:admin}", create_home: true, shell: /bin/bash}
-  - {type: ssh_key, user: "${value:admin}", name: admin, key: "${value:key}"}
-  - {type: ssh_key, for_each: other_keys, user: "${value:admin}", name: "${each:key}", key: "${each:value.key}", state: "${each:value.state}"}
+  # Without home, so that an existing account keeps its own. The helper creates only a missing one.
+  - {type: user, name: "${value:admin}", shell: /bin/bash}
   - type: file
     path: /etc/sudoers.d/sshd-admin
     content: |
       ${value:admin} ALL=(ALL) NOPASSWD: ALL
     mode: "0440"
     validate: visudo -c
+  - {type: command, id: "command:sshd-admin-home", run: [/usr/sbin/mkhomedir_helper, "${value:admin}", "0077"], run_on: ["file:/etc/sudoers.d/sshd-admin"]}
+  - {type: ssh_key, user: "${value:admin}", name: admin, key: "${value:key}"}
+  - {type: ssh_key, for_each: other_keys, user: "${value:admin}", name: "${each:key}", key: "${each:value.key}", state: "${each:value.state}"}
   # sshd takes the first value of a keyword, so this file sorts before others, such as cloud-init's.
   - {type: file, path: /etc/ssh/sshd_config.d/00-hardening.conf, template: hardening.conf.tmpl}
   - {type: line, path: /etc/ssh/sshd_config, key: include, line: Include /etc/ssh/sshd_config.d/*.conf}
