@@ -111,7 +111,10 @@ func (p *program) storeOutcome(ctx context.Context, outcome *change.Outcome, cod
 		if _, err := failureStore(r).Add(r.Ledger.IfGood...); err != nil {
 			return err
 		}
-		return p.reviewFailures(ctx)
+		if err := p.reviewFailures(ctx); err != nil {
+			return err
+		}
+		return p.beginSoak(ctx)
 	}
 	failure := *r.Ledger.Attempt
 	failure.At = time.Now().UTC()
@@ -121,6 +124,25 @@ func (p *program) storeOutcome(ctx context.Context, outcome *change.Outcome, cod
 	}
 	p.served.reply.Ledger.Failed = &failure
 	_, err := failureStore(r).Add(failure)
+	return err
+}
+
+// beginSoak stores what a later verdict needs, in case the controller does not return after the soak.
+func (p *program) beginSoak(ctx context.Context) error {
+	r := p.served.request
+	if r.Ledger.Soak == 0 {
+		return nil
+	}
+	baseline, err := p.condition(ctx)
+	if err != nil {
+		return err
+	}
+	baseline = baseline.Settled(baseline)
+	soak := *r.Ledger.Attempt
+	soak.Unverified = true
+	soak.SoakEnds = time.Now().UTC().Add(r.Ledger.Soak)
+	soak.Baseline = &baseline
+	_, err = failureStore(r).Add(soak)
 	return err
 }
 

@@ -48,6 +48,7 @@ Exit codes: 0 patched or nothing to do, 1 a host failed or is unreachable, 2 not
 	a.addWaves(cmd)
 	flags := cmd.Flags()
 	a.addApt(cmd)
+	flags.BoolVar(&a.RetryFailed, "retry-failed", false, "go on although a host that may already have these updates is failing")
 	flags.StringVar(&a.planFile, "plan", "", "execute the plan only if it is the one in this `FILE`, saved from ssh patch --dry-run -o json")
 	flags.DurationVar(&a.Soak, "soak", 0, "wait this `TIME` after each wave, then check the patched hosts again")
 	return cmd

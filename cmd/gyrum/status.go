@@ -73,7 +73,7 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		return nil
 	}
 	if p.served != nil {
-		s.FailedRollouts = p.served.reply.Ledger.Failures.Of(p.flags.host).Open()
+		s.FailedRollouts = p.served.reply.Ledger.Failures.Of(p.flags.host).Failed()
 	}
 	p.print(s, func() { fmt.Fprint(p.out, p.style().Status(s, now)) })
 	if s.Outdated() && known.Failure == nil {

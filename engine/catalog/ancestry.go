@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gyrum.ai/engine/internal/git"
@@ -19,6 +20,8 @@ type Ancestry struct {
 	// Superseded are the earlier commits with the same tree, to which a revert has returned. A clone that has only those still lacks
 	// the revert.
 	Superseded []string `json:"superseded,omitempty"`
+	// Committed is the commit's date in seconds since 1970, or 0. A shallow clone of an older commit cannot have its changes.
+	Committed int64 `json:"committed,omitempty"`
 }
 
 var objectID = lazy.Regexp(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
@@ -29,7 +32,7 @@ func AncestryOf(dir string) Ancestry {
 	if commit.ID == "" || commit.released {
 		return Ancestry{Revision: commit.ID}
 	}
-	a := Ancestry{Revision: commit.ID}
+	a := Ancestry{Revision: commit.ID, Committed: commitDate(git.Checkout{Dir: dir, Foreign: true}, commit.ID)}
 	versions, err := versionsOf(git.Checkout{Dir: dir, Foreign: true}, commit.ID)
 	if err != nil || len(versions) == 0 {
 		return a // the commit alone is stricter
@@ -74,7 +77,9 @@ func (a Ancestry) MissingFrom(dir string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if shallow == "true" {
+	headDate := commitDate(checkout, head.ID)
+	isOlder := headDate != 0 && headDate < a.Committed
+	if shallow == "true" && !isOlder {
 		return false, errors.New("the clone is shallow")
 	}
 	return true, nil
@@ -103,6 +108,13 @@ func (a Ancestry) hasContentIn(checkout git.Checkout, applied, head string) (boo
 		}
 	}
 	return false, nil
+}
+
+// commitDate returns 0 if git does not know the commit.
+func commitDate(checkout git.Checkout, commit string) int64 {
+	line, _ := checkout.Line("log", "-1", "--no-show-signature", "--format=%ct", commit, "--")
+	date, _ := strconv.ParseInt(line, 10, 64)
+	return date
 }
 
 func isAncestor(checkout git.Checkout, ancestor, descendant string) bool {

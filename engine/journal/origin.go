@@ -9,4 +9,6 @@ type Origin struct {
 	// Tree and Superseded are those of catalog.Ancestry.
 	Tree       string   `json:"tree,omitempty"`
 	Superseded []string `json:"superseded,omitempty"`
+	// Committed is the date of the catalog's commit, in seconds since 1970.
+	Committed int64 `json:"committed,omitempty"`
 }

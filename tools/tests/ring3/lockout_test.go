@@ -11,7 +11,7 @@ import (
 // outside is a host whose operator is in another network namespace, so that the firewall applies. ssh uses a control master.
 type outside struct{ *managed }
 
-const outsideReset = `ufw --force reset >/dev/null; nft flush ruleset; rm -rf /etc/gyrum-nftables /etc/ssh/sshd_config.d/port.conf /etc/sudoers.d/z /etc/systemd/system/ssh.socket.d
+const outsideReset = `! command -v ufw >/dev/null || ufw --force reset >/dev/null; nft flush ruleset; rm -rf /etc/gyrum-nftables /etc/ssh/sshd_config.d/port.conf /etc/sudoers.d/z /etc/systemd/system/ssh.socket.d
 cp /root/sshd_config /etc/ssh; cp /home/op/.ssh/id_ed25519.pub /etc/ssh/keys; rm -f /home/nopw/.ssh/authorized_keys
 systemctl daemon-reload; systemctl reset-failed; ! systemctl -q is-enabled ssh.socket || { systemctl disable -q --now ssh.socket; systemctl enable -q ssh.service; }
 systemctl restart ssh.service`
@@ -56,6 +56,10 @@ func (o outside) scenario(name string, run func(o outside)) {
 func bootOutside(t *testing.T) outside {
 	recipe := realhost.WithArchive()
 	recipe.Installed = []string{"nftables", "ufw", "iproute2"}
+	return bootOutsideFrom(t, recipe)
+}
+
+func bootOutsideFrom(t *testing.T, recipe realhost.Recipe) outside {
 	host := outside{bootSSH(t, "t", recipe, nil)}
 	host.Shell(`cp /etc/ssh/sshd_config /root; ip netns add client; ip link add lan type veth peer name lan netns client
 		ip addr add 192.0.2.1/24 dev lan; ip link set lan up

@@ -55,6 +55,7 @@ func TestSSHRolloutsHaveAnIdentity(t *testing.T) {
 	hosts.run("an undo takes back one rollout", undoTakesBackOneRollout)
 	hosts.run("a repeated undo finishes the first", repeatedUndoFinishesTheFirst)
 	hosts.run("a failed verdict stays and stops the change", failedVerdictStays)
+	hosts.run("a repeat does not skip an interrupted soak", interruptedSoakIsFinished)
 	hosts.run("a fix is proved on the host that failed", fixIsProvedFirst)
 	hosts.run("the canary is unreachable", canaryIsUnreachable)
 	hosts.run("an old checkout is refused", oldCheckoutIsRefused)
@@ -144,6 +145,33 @@ func failedVerdictStays(p canaryPair) {
 	p.t.operator(0, colleague+applyAll, "1 host converged")
 }
 
+func interruptedSoakIsFinished(p canaryPair) {
+	const records = "/var/lib/gyrum/failed-rollouts.json"
+	// interrupt ends a rollout during the canary's soak, and then lets the time of that soak pass.
+	interrupt := func(content string) {
+		p.t.resources("- {type: file, path: /srv/soaked, content: " + content + "}")
+		controller := p.t.Start(asOperator("echo $$ >~/pid; exec " + applyAll + " --soak 1h >~/out")...)
+		p.t.await("grep -q converged /home/op/out")
+		p.t.Shell("kill -INT $(cat /home/op/pid)")
+		controller.Wait()
+		p.t.Shell("rm /home/op/out")
+		p.t.operator(3, applyAll, "has not passed its soak on u")
+		p.t.operator(3, colleague+applyAll, "has not passed its soak on u")
+		p.u.Shell(`sed -i 's/"soak_ends":"..../"soak_ends":"2001/g' ` + records)
+	}
+	interrupt("good")
+	p.t.operator(0, applyAll+" --soak 1ms", "1 host converged")
+	p.t.operator(0, colleague+"gyrum ssh status", "in sync")
+
+	interrupt("late")
+	p.u.unit("late.service", "[Service]\nExecStart=false\n")
+	p.u.Shell("systemctl start late")
+	p.u.await("systemctl -q is-failed late")
+	p.t.operator(3, applyAll, "after the soak: late.service has failed")
+	p.print("cat /srv/soaked", "late", "good")
+	p.u.Shell("systemctl reset-failed late")
+}
+
 func fixIsProvedFirst(p canaryPair) {
 	p.startVictim("fragile")
 	declare := func(fragile, other string) {
@@ -191,6 +219,15 @@ func oldCheckoutIsRefused(p canaryPair) {
 	p.t.operator(0, "cd ~/old; "+apply+" --allow-rollback", "rolls back")
 	p.t.prints("cat /srv/access", "granted")
 	p.t.operator(0, "cd ~/new; "+apply)
+
+	// An undo that finds nothing to restore leaves the earlier commit on record.
+	p.t.operator(0, git+"cd ~/new; "+commit("extra")+apply)
+	p.t.Write("/srv/access", "revoked")
+	p.t.operator(0, undoAll+" t")
+	p.t.operator(3, "cd ~/old; "+apply, "lacks commit")
+
+	const longAgo = "export GIT_COMMITTER_DATE=2001-01-01T00:00:00Z; "
+	p.t.operator(3, git+longAgo+"cd ~/old; "+commit("ancient")+"git clone -q --depth 1 file://$PWD ~/shallow; cd ~/shallow; "+apply, "lacks commit")
 
 	p.t.resources("- {type: file, path: /srv/access, content: loose}")
 	p.t.operator(0, apply, "cannot verify", "not in a git checkout")

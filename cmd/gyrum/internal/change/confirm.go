@@ -78,7 +78,7 @@ func (r *run) reject(ctx context.Context, id string) error {
 	began := time.Now()
 	err := r.unattended(id).undo(ctx)
 	if isLockout := u.Run == id && (u.GuardLogin > 0 || r.Run != ""); isLockout {
-		err = errors.Join(err, r.reopen(ctx, u, began))
+		err = errors.Join(err, r.reopen(ctx, u, began), r.restoreFirewall(ctx, u))
 	}
 	if ctx.Err() != nil {
 		return err // after a shutdown, the timer starts it again

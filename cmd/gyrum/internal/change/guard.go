@@ -30,6 +30,8 @@ type LoginReport struct {
 	Ports   []string `json:"ports,omitempty"`
 	// Unread is set if sshd has not read its new configuration, so that a login through it proves too little.
 	Unread bool `json:"unread,omitempty"`
+	// NextPort is the port to which sshd will move when it reads that configuration, or 0.
+	NextPort int `json:"next_port,omitempty"`
 	// Refusal is the reason why sshd will refuse this user once it has read its configuration.
 	Refusal string `json:"refusal,omitempty"`
 	// Lockout is the reason why nobody can log in after sshd's next start or a reboot.
@@ -51,6 +53,8 @@ type guard struct {
 	began   time.Time
 	sshd    loginpath.SSHD
 	admits  loginpath.Admission
+	service loginpath.Service
+	boot    loginpath.Boot
 	wasOpen bool // the login would have worked after a reboot
 }
 
@@ -118,6 +122,9 @@ func (g *guard) observeBefore(ctx context.Context) {
 	g.record.Carrier = loginpath.ObserveCarrier(ctx, connection)
 	g.sshd = loginpath.ObserveSSHD(ctx, g.engine.SSHDCommand(), user, connection)
 	g.admits = loginpath.ObserveAdmission(ctx, user, g.sshd)
+	g.record.KernelRules = loginpath.CopyKernelRules(ctx, connection)
+	g.service = loginpath.ObserveService(ctx)
+	g.boot = loginpath.ObserveBoot(ctx, connection)
 	g.wasOpen = g.engine.LoginAfterReboot(ctx, user, nil) == ""
 }
 
@@ -166,31 +173,6 @@ func (g *guard) observeAfter(ctx context.Context) {
 	}
 	if g.armed && !connection.Known() { // nothing shows that the change is harmless
 		g.report.Affected = cmp.Or(g.report.Affected, "sshd or the firewall")
-	}
-}
-
-// judgeNextStart reports what a login through the running sshd cannot show.
-func (g *guard) judgeNextStart(ctx context.Context, sshd loginpath.SSHD) {
-	connection := g.record.Connection
-	if !g.wasOpen {
-		return // it was broken before
-	}
-	if why := g.engine.LoginAfterReboot(ctx, LoginUser(), g.plan); why != "" {
-		g.report.Lockout = g.engine.LoginAfterReboot(ctx, "", g.plan)
-		if why != g.report.Lockout {
-			g.report.Refusal = why
-		}
-	}
-	if !g.sshd.Serves(connection) {
-		return
-	}
-	g.report.Lockout = cmp.Or(g.report.Lockout, sshd.Problem())
-	if sshd.Differs(g.sshd) {
-		g.record.SSHDReloaded = sshd.WasReadSince(g.began)
-		g.report.Unread = !g.record.SSHDReloaded
-	}
-	if warning := sshd.BootWarning(ctx, g.sshd, connection); warning != "" {
-		g.Observer.Note("%s", warning)
 	}
 }
 
@@ -261,5 +243,5 @@ func StartTrial(stateDir string) (net.Conn, error) {
 	if len(u.SSHD) == 0 {
 		return nil, errors.New("no change is awaiting its confirmation")
 	}
-	return loginpath.StartTrial(u.SSHD, u.Connection)
+	return loginpath.StartTrial(slices.Concat(u.Sandbox, u.SSHD), u.Connection)
 }

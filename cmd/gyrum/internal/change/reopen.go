@@ -35,6 +35,18 @@ func (r *run) reopen(ctx context.Context, u unconfirmedRun, undoBegan time.Time)
 	return failures
 }
 
+// restoreFirewall is the last step of the undo of a lock-out. It loads the kernel's earlier rules where they differ for the connection.
+func (r *run) restoreFirewall(ctx context.Context, u unconfirmedRun) error {
+	if ctx.Err() != nil {
+		return nil
+	}
+	tables, err := u.KernelRules.Restore(ctx, u.Connection, u.Carrier)
+	for _, table := range tables {
+		r.Observer.Note("the firewall was not as before; the kernel has its earlier rules of table %s again", table)
+	}
+	return err
+}
+
 // settlesAsBefore reports whether the connection is served as before the change. It gives daemons a few seconds for that.
 func (u unconfirmedRun) settlesAsBefore(ctx context.Context, undoBegan time.Time) bool {
 	const attempts = 5

@@ -28,6 +28,10 @@ type unconfirmedRun struct {
 	// Connection is that of the login that made the change, and Carrier is what carried it before.
 	Connection loginpath.Connection `json:"connection,omitzero"`
 	Carrier    loginpath.Carrier    `json:"carrier,omitzero"`
+	// KernelRules is the firewall as it was before.
+	KernelRules loginpath.KernelRules `json:"kernel_rules,omitzero"`
+	// Sandbox is the command that runs a trial with the new settings of ssh.service. It is empty if those have not changed.
+	Sandbox []string `json:"sandbox,omitempty"`
 	// GuardLogin is that of the request.
 	GuardLogin time.Duration `json:"guard_login,omitempty"`
 	// SSHD is the command line of sshd after the change, and SSHDReloaded is set if sshd has read a new configuration during it.

@@ -129,6 +129,7 @@ func (c *Controller) endFailedLogins(h *host) {
 func (c *Controller) learn(h *host, reply *remote.Reply) {
 	var own, others ledger.Failures
 	for _, f := range reply.Ledger.Failures {
+		f.Baseline = nil
 		if f.Host == h.Name {
 			f.Destination = c.address(h.Name)
 			own = append(own, f)
@@ -167,7 +168,7 @@ func (c *Controller) markFailed(h *host) {
 		isOther := func(finding verdict.Finding) bool { return finding.Kind != verdict.Drift }
 		return len(f.Findings) == 0 || slices.ContainsFunc(f.Findings, isOther)
 	}
-	if h.planned.Exit == drift.ExitOK && slices.ContainsFunc(c.knownFailures().Of(h.Name).Open(), isMoreThanDrift) {
+	if h.planned.Exit == drift.ExitOK && slices.ContainsFunc(c.knownFailures().Of(h.Name).Failed(), isMoreThanDrift) {
 		h.planned.Exit = drift.ExitError
 		h.State = filter.Error
 	}
@@ -239,7 +240,7 @@ func (c *Controller) declaredHost(name string) *host {
 // spreadFailures tells the hosts about the failures of this rollout, so that other controllers see them. It contacts the hosts that
 // are still waiting for the change, and those whose failure only the controller has seen.
 func (c *Controller) spreadFailures(waiting []*host) {
-	failures := c.knownFailures().Filter(func(f ledger.Failure) bool { return f.Rollout == c.origin.Rollout })
+	failures := c.knownFailures().Filter(func(f ledger.Failure) bool { return f.Rollout == c.origin.Rollout && !f.Unverified })
 	if len(failures) == 0 || c.ctx.Err() != nil {
 		return
 	}

@@ -47,6 +47,7 @@ func (c *Controller) identify(plan *jointPlan, kind change.Kind) error {
 	if kind == change.Apply {
 		if ancestry := catalog.AncestryOf(c.Catalog); ancestry.Revision == c.commit().ID {
 			c.origin.Tree = ancestry.Tree
+			c.origin.Committed = ancestry.Committed
 			c.origin.Superseded = ancestry.Superseded
 		}
 	}

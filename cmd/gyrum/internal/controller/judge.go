@@ -104,5 +104,6 @@ func (c *Controller) stillGood(h *host, q change.Request) bool {
 		return false
 	}
 	h.result = applied
+	c.endSoak(h)
 	return true
 }

@@ -66,7 +66,11 @@ func (c *Controller) Patch(words string, q change.Request, r Rollout, limits Pat
 			down = append(down, h.Name)
 		}
 	}
-	if err := cmp.Or(s.limits.Discount(q.Patch.Reboot, down), refuseToSpread(s.hosts, r.MaxFailures)); err != nil && len(plan.changes) > 0 {
+	var spreads error
+	if !r.RetryFailed {
+		spreads = refuseToSpread(s.hosts, r.MaxFailures)
+	}
+	if err := cmp.Or(s.limits.Discount(q.Patch.Reboot, down), spreads); err != nil && len(plan.changes) > 0 {
 		_ = s.finish(plan) // the refusal decides the exit code
 		return err
 	}
@@ -108,7 +112,7 @@ func refuseToSpread(hosts []*host, allowed int) error {
 		return nil
 	}
 	h := failing[0]
-	return exit.With(drift.ExitError, fmt.Errorf("nothing was changed: %s is failing on %s, which may already have these updates; repair that host first, or add -- -host:%[2]s",
+	return exit.With(drift.ExitError, fmt.Errorf("nothing was changed: %s is failing on %s, which may already have these updates; repair that host first, or add -- -host:%[2]s or --retry-failed",
 		h.planned.Plan.Patch.Failing[0], h.Name))
 }
 

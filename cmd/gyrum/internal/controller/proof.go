@@ -141,6 +141,13 @@ func (p *proof) confirmed(reply *remote.Reply) {
 	if h.target.NewPort != 0 {
 		h.tell("sshd has moved to port %d; change the field ssh of the host record, or your ssh_config", h.target.NewPort)
 	}
+	if p.report.NextPort != 0 && h.target.NewPort == 0 {
+		h.tell("warning: sshd will move to port %d at its next start; declare ssh.service with restart_on to move it now, "+
+			"or change your ssh_config or the field ssh of the host record then", p.report.NextPort)
+		if next := remote.WithPort(h.target.Destination, p.report.NextPort); next != "" {
+			h.tell("ssh: %s", next)
+		}
+	}
 	if p.successor != "" {
 		h.tell("%s can no longer log in, and %s can; change the field ssh of the host record", p.report.User, p.successor)
 	}

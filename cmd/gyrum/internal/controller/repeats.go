@@ -108,7 +108,9 @@ func (c *Controller) checkRepeats(plan *jointPlan, retry bool) error {
 
 func (c *Controller) repeatError(f ledger.Failure, further []*host, what string) error {
 	next := "Fix the catalog, or repeat this with --retry-failed"
-	if f.Unverified {
+	if f.IsSoaking() {
+		next = "Repeat this after that time with " + f.Host + " among the hosts, or add --retry-failed"
+	} else if f.Unverified {
 		next = "Run " + c.command(f.Host, "check") + ", or repeat this with --retry-failed"
 	} else if !f.Over {
 		next += ". To restore the changed hosts, run " + c.undoCommand("", f.Rollout)
@@ -151,7 +153,7 @@ func (c *Controller) checkRecovery(h *host) {
 	if len(h.result.Ledger.Failures) == 0 {
 		return
 	}
-	for _, f := range c.knownFailures().Of(h.Name).Open() {
+	for _, f := range c.knownFailures().Of(h.Name).Failed() {
 		h.result.Stderr += fmt.Sprintf("\nthe host has not recovered: %s\n", f)
 		if h.mustRecover {
 			h.result.Stderr += "no further host gets this plan until it is well, unless you add --retry-failed\n"

@@ -34,7 +34,12 @@ func (c *Controller) Apply(words string, q change.Request, r Rollout, flags []st
 		if r.Soak > 0 && !c.takeBaseline(h, q.Kind) {
 			return
 		}
-		h.result = c.callWithCatalog(h, c.job(h, q))
+		job := c.job(h, q)
+		job.Ledger.Soak = r.Soak
+		h.result = c.callWithCatalog(h, job)
+		if r.Soak > 0 && h.result.Exit == drift.ExitOK {
+			c.beginSoak(h, r.Soak)
+		}
 		c.logInAgain(h, q)
 		if r.Soak > 0 && h.result.Exit == drift.ExitOK {
 			c.verify(h, q, "after the apply")

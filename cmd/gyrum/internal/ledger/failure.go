@@ -28,6 +28,10 @@ type Failure struct {
 	Latent bool `json:"latent,omitempty"`
 	// Unverified is set if the controller was interrupted before the host's result arrived. The host settles it at the next contact.
 	Unverified bool `json:"unverified,omitempty"`
+	// SoakEnds is set for an unverified change that has been applied and must still pass its soak. Baseline is the host's condition at the
+	// beginning of that soak. Only the host stores it.
+	SoakEnds time.Time         `json:"soak_ends,omitzero"`
+	Baseline *verdict.Snapshot `json:"baseline,omitempty"`
 	// Over is set once the host is well again, or the change is undone.
 	Over bool `json:"over,omitempty"`
 	// Retried is set once the same change has succeeded.
@@ -36,11 +40,17 @@ type Failure struct {
 
 // String returns the failure as a sentence.
 func (f Failure) String() string {
+	if f.IsSoaking() {
+		return fmt.Sprintf("rollout %s has not passed its soak on %s, which lasts until %s", f.Rollout, f.Host, f.SoakEnds.Local().Format(time.DateTime+" MST"))
+	}
 	if f.Unverified {
 		return fmt.Sprintf("rollout %s was interrupted, and its result on %s is unknown", f.Rollout, f.Host)
 	}
 	return fmt.Sprintf("rollout %s failed on %s: %s", f.Rollout, f.Host, f.Why)
 }
+
+// IsSoaking reports whether the change has succeeded so far, and awaits the verdict after its soak.
+func (f Failure) IsSoaking() bool { return f.Unverified && !f.Over && !f.SoakEnds.IsZero() }
 
 // EndsWithLogin reports whether nothing is known about a failure but that the host did not admit the controller, or gave no result.
 func (f Failure) EndsWithLogin() bool {
@@ -91,6 +101,13 @@ func join(known, other Failure) Failure {
 	known.Over = known.Over || other.Over
 	known.Retried = known.Retried || other.Retried
 	known.Latent = known.Latent || other.Latent
+	if known.Baseline == nil && !other.SoakEnds.IsZero() {
+		known.SoakEnds = other.SoakEnds
+		known.Baseline = other.Baseline
+	}
+	if known.Over {
+		known.Baseline = nil
+	}
 	if len(known.Findings) == 0 {
 		known.Findings = other.Findings
 	}
@@ -114,6 +131,11 @@ func (all Failures) Filter(matches func(Failure) bool) Failures {
 // Of returns the failures of one host.
 func (all Failures) Of(host string) Failures {
 	return all.Filter(func(f Failure) bool { return f.Host == host })
+}
+
+// Failed returns the open failures without the changes that only await the end of their soak.
+func (all Failures) Failed() Failures {
+	return all.Open().Filter(func(f Failure) bool { return !f.IsSoaking() })
 }
 
 // Open returns the failures that are not over.

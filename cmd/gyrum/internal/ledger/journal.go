@@ -45,7 +45,11 @@ func (j Journal) find(matches func(Run) bool) (found *Run, err error) {
 			UndoneBy:  undoneBy[s.RunID],
 			changed:   s.Executed+s.Interrupted > 0,
 			succeeded: s.ExitCode != nil && *s.ExitCode == drift.ExitOK,
-			ancestry:  catalog.Ancestry{Revision: log.Start.Catalog.Revision, Tree: origin.Tree, Superseded: origin.Superseded},
+			ancestry: catalog.Ancestry{Revision: log.Start.Catalog.Revision, Tree: origin.Tree, Superseded: origin.Superseded,
+				Committed: origin.Committed},
+		}
+		if origin.Undoes != "" { // an undo that found nothing to restore has no item that shows its kind
+			run.Kind = "undo"
 		}
 		if origin.Undoes != "" && run.succeeded && run.UndoneBy == "" {
 			undoneBy[origin.Undoes] = run.Identity()
@@ -81,7 +85,8 @@ func (j Journal) Position() (Position, error) {
 	var p Position
 	last, err := j.find(func(r Run) bool {
 		p.LastRollout = max(p.LastRollout, r.Rollout)
-		return r.Kind == "apply" && r.UndoneBy == ""
+		leftNoTrace := !r.changed && r.ancestry.Revision == "" // such as a cleanup that found nothing to remove
+		return r.Kind == "apply" && r.UndoneBy == "" && !leftNoTrace
 	})
 	if last != nil {
 		p.Applied = &last.ancestry

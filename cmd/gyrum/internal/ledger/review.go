@@ -3,6 +3,7 @@ package ledger
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/verdict"
@@ -38,6 +39,8 @@ func (s Store) review(f Failure, examine func() (verdict.Snapshot, error)) (Fail
 		f.Unverified = false
 		f.Why = "the change was undone before anybody had verified it"
 		f.Over = true
+	case f.IsSoaking() && f.Baseline != nil:
+		return s.reviewSoak(f, examine)
 	case f.Unverified:
 		// If the run had failed, it would have replaced this record with its own.
 		f.Over = true
@@ -56,6 +59,45 @@ func (s Store) review(f Failure, examine func() (verdict.Snapshot, error)) (Fail
 		f.Over = err == nil && len(verdict.Remaining(f.Findings, now)) == 0 // a host that cannot be examined is not known to be well
 	}
 	return f, nil
+}
+
+// reviewSoak reaches the verdict that an interrupted controller has left out, once the soak is over.
+func (s Store) reviewSoak(f Failure, examine func() (verdict.Snapshot, error)) (Failure, error) {
+	last, err := Journal(s.Dir).LastChange()
+	if err != nil {
+		return f, err
+	}
+	isSuperseded := last != nil && last.Identity() > f.Rollout // that change has a verdict of its own
+	if !isSuperseded {
+		if time.Now().Before(f.SoakEnds) {
+			return f, nil
+		}
+		now, err := examine()
+		if err != nil { // a host that cannot be examined is not known to be well
+			return f, nil
+		}
+		if v := verdict.Judge(*f.Baseline, now, verdict.Change{}); v.Result != verdict.Good {
+			return f.afterSoak(v), nil
+		}
+	}
+	f.Over = true
+	f.Retried = true
+	return f, nil
+}
+
+// afterSoak returns the failure that a verdict makes of a soak. A verdict without findings is unknown, and decides nothing.
+func (f Failure) afterSoak(v verdict.Verdict) Failure {
+	if len(v.Findings) == 0 {
+		return f
+	}
+	f.Unverified = false
+	f.Baseline = nil
+	f.Why = Summarize("after the soak: " + v.Findings[0].Text)
+	for _, finding := range v.Findings {
+		finding.Log = nil
+		f.Findings = append(f.Findings, finding)
+	}
+	return f
 }
 
 // Explain completes the record of a run that did not succeed, and reports whether it is a failure. A run that only left blocked

@@ -1,5 +1,7 @@
 package ledger
 
+import "time"
+
 // Question is the part of a controller's request that is about rollouts.
 type Question struct {
 	// Failures are for the host to keep. With StoreOnly, the request has no other purpose.
@@ -12,6 +14,8 @@ type Question struct {
 	// Attempt is the record that the host completes if its change fails. It stores IfGood if the change succeeds.
 	Attempt *Failure
 	IfGood  Failures
+	// Soak is how long a change that succeeds stays unverified.
+	Soak time.Duration
 }
 
 // Answer is the part of a host's reply that is about rollouts.

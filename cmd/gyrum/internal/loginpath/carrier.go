@@ -75,6 +75,7 @@ func describeAddress(address netip.Addr) (device, description string) {
 // route is the way of the host's replies.
 type route struct {
 	device, description string
+	gateway             netip.Addr
 }
 
 // listener is a listening TCP socket.

@@ -46,14 +46,28 @@ func (c Connection) Known() bool {
 	return c.Client.IsValid() && c.Server.IsValid() && c.Client.Addr().Is4() == c.Server.Addr().Is4()
 }
 
+// iptables returns the name of iptables for the connection's IP version.
+func (c Connection) iptables() string {
+	if c.Server.Addr().Is6() {
+		return "ip6tables"
+	}
+	return "iptables"
+}
+
 // toolTimeout limits each program that an observation runs.
 const toolTimeout = 30 * time.Second
 
 // output returns what a program of the host prints. The error includes its message.
 func output(ctx context.Context, argv ...string) (string, error) {
+	return outputFor(ctx, "", argv...)
+}
+
+// outputFor is output for a program that reads its input.
+func outputFor(ctx context.Context, input string, argv ...string) (string, error) {
 	var stdout bytes.Buffer
 	var stderr process.Output
-	end, err := process.Run(ctx, process.Spec{Argv: argv, Env: process.ToolEnv(), Timeout: toolTimeout, Stdout: &stdout, Stderr: &stderr})
+	end, err := process.Run(ctx, process.Spec{Argv: argv, Env: process.ToolEnv(), Timeout: toolTimeout, Stdin: strings.NewReader(input),
+		Stdout: &stdout, Stderr: &stderr})
 	if err == nil && end.Exit != 0 {
 		err = fmt.Errorf("%s failed: %s", argv[0], strings.Join(strings.Fields(stderr.End(500)), " "))
 	}

@@ -53,7 +53,8 @@ const (
 	// proceed is for rules that only count or log.
 	proceed action = iota
 	accept
-	// divert drops a packet, rejects it, or sends it elsewhere.
+	// drop drops or rejects a packet, and divert sends it elsewhere.
+	drop
 	divert
 	leaveChain
 	jumpToChain
@@ -87,6 +88,8 @@ type trace struct {
 	mayDivert bool
 	// decided is set if the packet cannot reach the end of the chain or return from it.
 	decided bool
+	// endsInDrop is set if the packet is dropped unless a rule that perhaps matches lets it go on, and mayEscape if there is such a rule.
+	endsInDrop, mayEscape bool
 }
 
 // tracer follows one packet through a rule set.
@@ -123,8 +126,10 @@ func (t *tracer) followRules(rules []rule) (way trace) {
 		}
 		way.steps = append(way.steps, effect.steps...)
 		way.mayDivert = way.mayDivert || effect.mayDivert
+		way.mayEscape = way.mayEscape || effect.mayEscape
 		if matched == always && (effect.decided || leaves) {
 			way.decided = effect.decided && !mayHaveLeft
+			way.endsInDrop = effect.endsInDrop && !mayHaveLeft
 			return way
 		}
 		mayHaveLeft = mayHaveLeft || leaves
@@ -136,9 +141,11 @@ func (t *tracer) followRules(rules []rule) (way trace) {
 func (t *tracer) effectOf(r rule) trace {
 	switch r.action {
 	case accept:
-		return trace{steps: []string{"accept"}, decided: true}
+		return trace{steps: []string{"accept"}, decided: true, mayEscape: true}
+	case drop:
+		return trace{steps: []string{r.text}, mayDivert: true, decided: true, endsInDrop: true}
 	case divert:
-		return trace{steps: []string{r.text}, mayDivert: true, decided: true}
+		return trace{steps: []string{r.text}, mayDivert: true, decided: true, mayEscape: true}
 	case jumpToChain, goToChain:
 		return t.follow(r.target)
 	}
@@ -175,23 +182,25 @@ func packetsOf(c Connection, device string) []packet {
 
 // observeRules returns the obstacles in the kernel's firewall. A tool that is missing or fails contributes none.
 func observeRules(ctx context.Context, c Connection, routeDevice, addressDevice string) (found []string) {
-	save := "iptables-save"
-	if c.Server.Addr().Is6() {
-		save = "ip6tables-save"
-	}
-	saved, _ := output(ctx, save)
+	saved, _ := output(ctx, c.iptables()+"-save")
 	listing, _ := output(ctx, "nft", "--json", "--stateless", "list", "ruleset")
 
 	device := routeDevice
 	if device == "" {
 		device = addressDevice
 	}
-	iptables, inNftables := parseIptables(saved)
-	nftables := parseNftables(listing, c.Server.Addr().Is4(), inNftables)
-	for _, p := range packetsOf(c, device) {
-		found = slices.Concat(found, iptables.obstacles(p), nftables.obstacles(p))
+	for _, rules := range parseRules(c, saved, listing) {
+		for _, p := range packetsOf(c, device) {
+			found = append(found, rules.obstacles(p)...)
+		}
 	}
 	return found
+}
+
+// parseRules returns the rule sets of iptables and of nftables for a connection's IP version.
+func parseRules(c Connection, saved, listing string) []ruleset {
+	iptables, inNftables := parseIptables(saved)
+	return []ruleset{iptables, parseNftables(listing, c.Server.Addr().Is4(), inNftables)}
 }
 
 // addressIn returns whether an address equals an address or lies in a prefix, given as text.

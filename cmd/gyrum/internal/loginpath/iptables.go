@@ -70,6 +70,8 @@ func iptablesRule(rules ruleset, table string, words []string) rule {
 			r.action = jumpToChain
 		case target == "ACCEPT":
 			r.action = accept
+		case target == "DROP" || target == "REJECT":
+			r.action = drop
 		case target == "RETURN":
 			r.action = leaveChain
 		case !slices.Contains(passiveTargets, target):

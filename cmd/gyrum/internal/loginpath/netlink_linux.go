@@ -41,7 +41,8 @@ func routeTo(c Connection) route {
 			}
 		}
 	}
-	return route{device: device, description: fmt.Sprintf("through %s via %s", device, net.IP(gateway))}
+	via, _ := netip.AddrFromSlice(gateway) // it is invalid without a gateway
+	return route{device: device, gateway: via, description: fmt.Sprintf("through %s via %s", device, net.IP(gateway))}
 }
 
 // loopbackIndex is the index of lo in every network namespace.

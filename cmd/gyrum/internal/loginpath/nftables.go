@@ -127,7 +127,9 @@ func (t nftTable) verdict(name string, argument json.RawMessage) (act action, ta
 		return jumpToChain, t.key + destination.Target
 	case "goto":
 		return goToChain, t.key + destination.Target
-	case "drop", "reject", "queue", "dnat", "snat", "redirect", "masquerade", "tproxy", "fwd", "synproxy":
+	case "drop", "reject":
+		return drop, ""
+	case "queue", "dnat", "snat", "redirect", "masquerade", "tproxy", "fwd", "synproxy":
 		return divert, ""
 	}
 	return proceed, ""

@@ -84,6 +84,14 @@ func (s SSHD) Ports(c Connection) (ports []string) {
 	return ports
 }
 
+// NextPorts is Ports unless systemd listens in place of sshd.
+func (s SSHD) NextPorts(c Connection) []string {
+	if s.bySocket {
+		return nil
+	}
+	return s.Ports(c)
+}
+
 // tryListening returns why sshd could listen at none of its endpoints for a connection, or "".
 func (s SSHD) tryListening(c Connection) string {
 	problem := fmt.Sprintf("sshd would not listen at %s, only at %s", c.Server.Addr(), strings.Join(s.values("listenaddress"), ", "))
