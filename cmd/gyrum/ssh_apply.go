@@ -54,7 +54,8 @@ the change has cut that one too, the host undoes it after 2m. --confirm-within 0
 other time starts that timer for every plan, and also undoes a failed apply.
 
 The host also fails if the login would not work after a reboot. A configuration that sshd has not
-read is tested with sshd -i, and the rules of nftables.service in a private network namespace.
+read is tested with sshd -i, and saved firewall rules in a private network namespace. The network's
+configuration must still give the host its address. Where gyrum cannot prove this, it warns.
 
 Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 not confirmed,
 4 another apply is running.`,
@@ -154,6 +155,7 @@ gyrum ssh apply takes it offline, so apply first.`,
 	}
 	a.addConfirmation(cmd)
 	a.addConfirmWithin(cmd)
+	cmd.Flags().BoolVar(&a.DryRun, "dry-run", false, "show the plan, and remove nothing")
 	a.addOverrides(cmd)
 	a.addWaves(cmd)
 	return cmd

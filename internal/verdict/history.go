@@ -105,6 +105,26 @@ func (h History) isUsual(exit Run, change time.Time) bool {
 	return isNewService || exit.duration() >= longRun
 }
 
+// EndedAsUsual reports whether the last run that has ended did so after a change, and like earlier ones before it.
+func (h History) EndedAsUsual(change time.Time) bool {
+	ended := h.filter(Run.hasEnded)
+	if len(ended) == 0 {
+		return false
+	}
+	last := ended[len(ended)-1]
+	return last.Start.After(change) && len(h.precedents(last, change)) > 0 && h.isUsual(last, change)
+}
+
+// EndedAsPlanned reports whether the last run that has ended had worked, and then exited cleanly or reached its time limit.
+func (h History) EndedAsPlanned() bool {
+	ended := h.filter(Run.hasEnded)
+	if len(ended) == 0 {
+		return false
+	}
+	last := ended[len(ended)-1]
+	return (last.Failure == "" || last.Failure == "timeout") && last.duration() >= ShortestWork
+}
+
 // precedentsNeeded returns how often a service must have ended like this before that is usual.
 func (r Run) precedentsNeeded() int {
 	switch r.Failure {

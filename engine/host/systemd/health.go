@@ -45,8 +45,8 @@ func (u *Units) probeFor(ctx context.Context, p Properties, h host.UnitHealth, p
 	}
 }
 
-// unhealthy returns why an active unit fails its probe, or "".
-func (u *Units) unhealthy(ctx context.Context, p Properties, h *host.UnitHealth, freshness string) string {
+// failsProbe returns why the present run of an active unit fails its probe, or "".
+func (u *Units) failsProbe(ctx context.Context, p Properties, h *host.UnitHealth, freshness string) string {
 	if h == nil || u.Probe == nil || !p.Running() || p.ActiveState == "activating" {
 		return ""
 	}
@@ -107,6 +107,14 @@ func (w *Writer) awaitHealth(ctx context.Context, j *job) error {
 			return fault.New(fault.CodeOf(ctx.Err()), "%s: interrupted while waiting for its health probe: %w", j.Name, ctx.Err())
 		case err != nil:
 			return err
+		case time.Now().Before(end) && w.units.hasRecycled(ctx, known, p, j.queued):
+			if !since.IsZero() { // it was healthy until its usual end
+				return nil
+			}
+			if known, err = w.units.nextRun(ctx, p); err != nil {
+				return err
+			}
+			continue
 		case p.Restarts > known.Restarts:
 			return fault.New(fault.Failed, "%s exited before it proved healthy, and systemd restarted it%s", j.Name, logHint(j.Name, p))
 		case p.waitsToRestart(), !p.Running() && p.Job != "restart" && p.Job != "start":

@@ -317,6 +317,9 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 	// Other groups of the apply, and the packages that they install, can restart the unit meanwhile. If it crashed, systemd counts that.
 	crashed := p.Restarts > j.first.Restarts || p.waitsToRestart()
 	switch {
+	case spent > 0 && w.units.hasRecycled(ctx, j.first, p, j.queued):
+		j.end(nil)
+		return
 	case spent > 0 && !crashed && (p.Job == "restart" || p.Job == "start"):
 		j.from = spent // it is on its way
 		return

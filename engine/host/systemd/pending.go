@@ -14,7 +14,7 @@ const (
 	longestTrial = 10 * time.Second
 	// A service that has failed fewRestarts times is taken for a loop, unless its last run lasted for settledRun.
 	fewRestarts = 3
-	settledRun  = time.Minute
+	settledRun  = longestTrial
 	restartPoll = 100 * time.Millisecond
 )
 

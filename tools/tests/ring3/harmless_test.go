@@ -38,6 +38,30 @@ func (m *managed) makeBusy(random *rand.Rand) (workers []string) {
 	return []string{"quick", "pausing", "limited"}
 }
 
+// TestDeclaredWorkersMayRecycle restarts workers whose usual exit comes while the apply still watches or probes them.
+func TestDeclaredWorkersMayRecycle(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := bootSSH(t, "t", realhost.WithArchive(), nil)
+	const worker = "[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=always\n"
+	m.Write("/run/serve.pl", `use IO::Socket::INET; my $s = IO::Socket::INET->new(LocalPort => 8001, Listen => 99, ReuseAddr => 1); select undef, undef, undef, 1.4`)
+	m.unit("brief.service", worker+"ExecStart=sh -c 'sleep 1.4; ! grep -q bad /srv/conf'\n")
+	m.unit("probed.service", worker+"RestartSec=1\nExecStart=perl /run/serve.pl\n")
+	m.Shell("systemctl start brief probed")
+	m.await("test $(systemctl show -P NRestarts probed) -ge 2")
+	declare := func(content string) {
+		m.resources("- {type: file, path: /srv/conf, content: " + content + "}\n" +
+			"- {type: systemd_unit, name: brief.service, state: started, restart_on: ['file:/srv/conf']}\n" +
+			"- {type: systemd_unit, name: probed.service, state: started, restart_on: ['file:/srv/conf'], health: {tcp: 8001}}")
+	}
+	for _, content := range []string{"one", "two"} {
+		declare(content)
+		m.operator(0, applyAll, "1 host converged")
+	}
+	declare("bad")
+	m.operator(1, applyAll, "brief.service")
+}
+
 func TestHarmlessChangesConverge(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)

@@ -158,6 +158,7 @@ func TestTheLoginIsProved(t *testing.T) {
 		o.abandons(fileWith("/etc/ssh/keys", "# nobody"))
 		o.operator(255, newLogin+"22 true")
 		o.isUndoneByTimer()
+		o.operator(0, "gyrum ssh history", "the host has undone it")
 	})
 	host.strictScenario("the timer undoes a change that cuts the first connection", func(o outside) {
 		o.Write("/etc/systemd/system/lan.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh /etc/lan\n")

@@ -103,7 +103,7 @@ func TestNoLockouts(t *testing.T) {
 	for name, firewall := range map[string]func(string) string{"ufw": ufw, "nftables": table} {
 		host.scenario(name, func(o outside) {
 			o.applies(1, firewall("80"), lockout)
-			if out := o.applies(0, firewall("22")); strings.Contains(out, "login") {
+			if out := o.applies(0, firewall("22")); strings.Contains(out, "login") || strings.Contains(out, "warning") {
 				o.t.Errorf("a harmless plan warns: %s", out)
 			}
 			o.applies(1, port+restart+firewall("22"), lockout, "port 2222")
@@ -182,6 +182,7 @@ func TestNoLockouts(t *testing.T) {
 		o.applies(0, fmt.Sprintf("- {type: ssh_key, user: nopw, name: op, key: %q}", o.Shell("cat /etc/ssh/keys")))
 		o.Shell(": >/etc/ssh/keys")
 		o.resources("")
+		o.operator(2, "gyrum ssh cleanup --dry-run", "nopw")
 		o.operator(1, "gyrum ssh cleanup --auto-confirm", undoneAtOnce)
 		o.isRestored()
 	})

@@ -165,7 +165,7 @@ func (g *guard) observeAfter(ctx context.Context) {
 	g.report.Affected = carried
 	if g.Kind != Patch { // a new version of sshd or sudo lists other defaults
 		lost := loginpath.ObserveAdmission(ctx, user, sshd).Loss(g.admits)
-		g.report.Affected = cmp.Or(carried, lost, g.opaqueFile())
+		g.report.Affected = cmp.Or(carried, g.opaqueFile(), lost) // sudo lists no rules if PAM refuses the account
 		g.report.Withdrawn = lost != ""
 	}
 	if g.report.Lockout != "" || g.report.Refusal != "" {

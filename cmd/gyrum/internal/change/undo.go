@@ -29,7 +29,7 @@ func (r *run) undo(ctx context.Context) error {
 			r.Observer.Note("the record of run %s is damaged, so review this plan carefully: %s", id, run.Log.Damage[0])
 		}
 		r.Observer.List("This cannot be undone:", result.Impossible)
-		r.Observer.List("These have changed again since that run, and the undo reverts those changes too:", result.Later)
+		r.Observer.List("These have changed again since that run, and the undo reverts any such change that is still in effect:", result.Later)
 		if r.attended && len(result.Impossible) > 0 {
 			r.ifIdle = fmt.Errorf("nothing was restored: what run %s changed either cannot be undone or is already as before", id)
 		}

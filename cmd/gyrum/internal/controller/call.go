@@ -120,7 +120,9 @@ func (c *Controller) printEarlier(h *host, job remote.Job) {
 	}
 	fmt.Fprintf(c.Err, "gyrum: %s: an earlier %s lost its connection and ended at %s with exit code %d\n%s", h.Name, jobKind(job.ID), at, job.Reply.Exit,
 		text.FromHost(h.Name, job.Reply.Stdout, job.Reply.Stderr))
-	if job.Reply.Pending != "" {
+	if job.Reply.Undone {
+		fmt.Fprintf(c.Err, "gyrum: %s: it was not confirmed, and the host has undone it\n", h.Name)
+	} else if job.Reply.Pending != "" {
 		fmt.Fprintf(c.Err, "gyrum: %s: it was not confirmed, so the host undoes it when its timer expires\n", h.Name)
 	}
 }

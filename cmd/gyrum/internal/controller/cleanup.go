@@ -31,6 +31,9 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 	if err := c.checkMachines(); err != nil {
 		return err
 	}
+	if q.DryRun {
+		return c.finish(c.showPlan())
+	}
 	return c.rollOut(c.showPlan(), q, r, func(h *host) {
 		h.result = call(h, c.job(h, q))
 		c.logInAgain(h, q)

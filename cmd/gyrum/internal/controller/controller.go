@@ -198,10 +198,12 @@ func (c *Controller) readPasswordFile() (line []byte, err error) {
 	return line, err
 }
 
+var errNoPassword = errors.New("sudo needs a password: run this at a terminal, or use --sudo-password-file")
+
 func askPassword(ctx context.Context, destination string) ([]byte, error) {
 	password, err := term.ReadHidden(ctx, "sudo password for "+destination+" (and for other hosts that ask): ")
 	if err != nil && ctx.Err() == nil {
-		return nil, errors.New("sudo needs a password: run this at a terminal, or use --sudo-password-file")
+		return nil, errNoPassword
 	}
 	return password, err
 }

@@ -32,6 +32,8 @@ type standing struct {
 	worse []verdict.Finding
 	// detached is set if the host's job may still be running, and interrupted if the user ended the command before its result.
 	detached, interrupted bool
+	// undone is set once the first connection has undone the host's change.
+	undone bool
 	// declarations caches the results of declaration.
 	declarations map[string]string
 }

@@ -163,8 +163,10 @@ func (p *proof) lockedOut(why error) {
 	if _, isLater := errors.AsType[atNextStart](why); isLater {
 		h.result.Lockout = why.Error()
 		h.tell("a new login fails, at the latest after a reboot: %v", why)
+	} else if errors.Is(why, errNoPassword) {
+		h.tell("a new login failed: sudo asks for a password, or has no rule for this account any more")
 	} else {
-		h.tell("a new login failed: %v", why)
+		h.tell("a new login failed: %s", strings.TrimPrefix(why.Error(), remote.ErrUnreachable.Error()+": "))
 	}
 	if p.report.Affected != "" {
 		h.tell("the change has affected %s", p.report.Affected)
@@ -201,8 +203,13 @@ func (c *Controller) undoLockout(h *host, run string) bool {
 		h.tell("the first connection has ended too, so it cannot undo the change: %s", reply.Stderr)
 		return false
 	}
-	h.result.Stdout += reply.Stdout
+	if c.JSON {
+		h.result.Stdout += reply.Stdout
+	} else { // after the failure that explains it
+		h.tell("undoing the change:\n%s", reply.Stdout)
+	}
 	h.result.Pending = ""
+	h.undone = reply.Exit == drift.ExitOK
 	h.tell("%s", reply.Stderr)
 
 	outcome := "the change was undone through the first connection"

@@ -67,6 +67,7 @@ const maxWhy = 400
 
 // Summarize returns the text for Failure.Why.
 func Summarize(text string) string {
+	text = strings.ReplaceAll(strings.TrimSpace(text), "\n", "; ")
 	characters := []rune(strings.Join(strings.Fields(text), " "))
 	if len(characters) > maxWhy {
 		return string(characters[:maxWhy-1]) + "…"

@@ -72,6 +72,12 @@ func (j Journal) RunOf(rollout string) (*Run, error) {
 	return j.find(func(r Run) bool { return r.changed && r.Rollout == rollout })
 }
 
+// WasUndone reports whether an undo is known to have reverted a run.
+func (j Journal) WasUndone(id string) bool {
+	run, err := j.find(func(r Run) bool { return r.ID == id })
+	return err == nil && run != nil && run.UndoneBy != ""
+}
+
 // Position is what a new rollout continues on a host.
 type Position struct {
 	// LastRollout is the ID of the newest rollout that is known without reading the whole journal.

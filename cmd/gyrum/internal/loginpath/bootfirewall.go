@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -45,17 +46,24 @@ var mentionsFirewall = lazy.Regexp(`(?i)firewall|netfilter|ip6?tables|\bnft`)
 
 // firewallLoaders returns the enabled services that run once at boot and have to do with a firewall, by their own description or commands.
 func firewallLoaders(ctx context.Context) (units []string) {
-	listing, _ := output(ctx, "systemctl", "show", "--all", "--property=Id,Type,Description,ExecStart", "*.service") // without systemd, there are none
+	query := []string{"systemctl", "show", "--property=Id,Type,Description,ExecStart", "--"}
+	links, _ := filepath.Glob("/etc/systemd/system/*.target.*/*.service") // the pattern is valid
+	for _, link := range links {
+		if name := filepath.Base(link); !strings.HasSuffix(name, "@.service") {
+			query = append(query, name)
+		}
+	}
+	listing, _ := output(ctx, query...) // without systemd, there are none
 	for block := range strings.SplitSeq(listing, "\n\n") {
 		unit := parseSettings(block)
 		name := strings.Join(unit.values("", "Id"), "")
 		runsOnce := slices.Contains(unit.values("", "Type"), "oneshot")
-		if runsOnce && mentionsFirewall().MatchString(block) && isEnabled(ctx, name) {
+		if runsOnce && mentionsFirewall().MatchString(block) {
 			units = append(units, name)
 		}
 	}
 	slices.Sort(units)
-	return units
+	return slices.Compact(units)
 }
 
 // startScript returns a shell script that does what starting a unit would do. systemd quotes words much as the shell does.
@@ -90,14 +98,12 @@ func observeBootFirewall(ctx context.Context, c Connection, device string) bootF
 	add := func(argv ...string) {
 		commands = append(commands, host.CommandSpec{Argv: argv, Env: process.ToolEnv(), Dir: "/", Timeout: toolTimeout, WholeStdout: true})
 	}
-	add("sh", "-c", c.iptables()+"-save; echo; echo "+listingSeparator+"; nft --json --stateless list ruleset")
-	list := commands[0]
-	commands = nil
 	add(append([]string{"sh", "-c", `for name; do ip link add name "$name" type veth; done`, "sh"}, standIns()...)...)
 	for _, unit := range b.loaders {
 		add("sh", "-c", startScript(readUnit(ctx, unit)))
 	}
-	outcomes, err := preview.Run(ctx, nil, append(commands, list))
+	add("sh", "-c", c.iptables()+"-save; echo; echo "+listingSeparator+"; nft --json --stateless list ruleset")
+	outcomes, err := preview.Run(ctx, nil, commands)
 	if err != nil {
 		b.problem = err.Error()
 		return b

@@ -1,0 +1,55 @@
+package systemd
+
+import (
+	"context"
+	"time"
+
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/unitlog"
+	"gyrum.ai/internal/verdict"
+)
+
+// hasRecycled reports whether a service has exited since it had the properties was, and in the way in which it did before a time.
+func (u *Units) hasRecycled(ctx context.Context, was, now Properties, before time.Time) bool {
+	return hasExited(was, now) && u.history(ctx, now.ID).EndedAsUsual(before)
+}
+
+func hasExited(was, now Properties) bool { return now.Restarts > was.Restarts || now.waitsToRestart() }
+
+// history returns the runs of a unit, or none if this reader has no journal.
+func (u *Units) history(ctx context.Context, unit string) verdict.History {
+	if u.Reloaded == nil {
+		return nil
+	}
+	process.Ask(ctx, startingTime, "journalctl", "--sync") // the exit is only milliseconds old
+	return unitlog.History(ctx, unit)
+}
+
+// nextRun returns the properties of a service that has recycled, once its restart is over.
+func (u *Units) nextRun(ctx context.Context, p Properties) (Properties, error) {
+	if !AwaitRestart(ctx, u.manager, p) {
+		return p, nil
+	}
+	return u.manager.Properties(ctx, p.ID)
+}
+
+// unhealthy returns why an active unit fails its probe, or "". A worker that recycles during the probe is asked again in its next run.
+func (u *Units) unhealthy(ctx context.Context, p Properties, h *host.UnitHealth, freshness string) string {
+	why := u.failsProbe(ctx, p, h, freshness)
+	if why == "" {
+		return ""
+	}
+	now, err := u.manager.Properties(ctx, p.ID)
+	// Without a change to compare with, failures cannot be told from a crash loop.
+	if err != nil || !hasExited(p, now) || !u.history(ctx, p.ID).EndedAsPlanned() {
+		return why
+	}
+	if now, err = u.nextRun(ctx, now); err == nil {
+		err = u.probeFor(ctx, now, *h, startingTime)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return ""
+}
