@@ -41,6 +41,26 @@ func jobRuns(results string) History {
 	return history
 }
 
+func TestTheLastExitIsComparedWithEarlierOnes(t *testing.T) {
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	earlier := History{{Start: at(1), End: at(3), Restarted: true}, {Start: at(3), End: at(5), Restarted: true}}
+	for name, c := range map[string]struct {
+		history        History
+		usual, planned bool
+	}{
+		"no runs":               {},
+		"no exit since":         {history: earlier, planned: true},
+		"the same exit":         {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(9)}), usual: true, planned: true},
+		"a new failure":         {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(9), Failure: "exit-code"})},
+		"an exit at once":       {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(7)})},
+		"a service that is new": {history: History{{Start: at(7), End: at(9)}}, planned: true},
+	} {
+		if usual, planned := c.history.EndedAsUsual(at(6)), c.history.EndedAsPlanned(); usual != c.usual || planned != c.planned {
+			t.Errorf("%s: usual %t, planned %t", name, usual, planned)
+		}
+	}
+}
+
 func TestRestartsAreJudgedByHistory(t *testing.T) {
 	const name, id = "app.service", "systemd_unit:app.service"
 	restarted := Change{Resources: []string{id}}

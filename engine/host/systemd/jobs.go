@@ -317,9 +317,6 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 	// Other groups of the apply, and the packages that they install, can restart the unit meanwhile. If it crashed, systemd counts that.
 	crashed := p.Restarts > j.first.Restarts || p.waitsToRestart()
 	switch {
-	case spent > 0 && w.units.hasRecycled(ctx, j.first, p, j.queued):
-		j.end(nil)
-		return
 	case spent > 0 && !crashed && (p.Job == "restart" || p.Job == "start"):
 		j.from = spent // it is on its way
 		return
@@ -333,6 +330,10 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 			w.units.noteStart(ctx, j.Name, p)
 			w.noteInputs(ctx, j, p)
 		}
+	}
+	if w.units.hasRecycled(ctx, j.first, p, j.queued) {
+		j.end(nil)
+		return
 	}
 	if j.look(p, spent-j.from); j.ended && j.err == nil && j.Kind == host.ReloadUnit {
 		if j.err = w.awaitReload(ctx, j, j.known); j.err != nil {

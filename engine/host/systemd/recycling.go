@@ -17,9 +17,12 @@ func (u *Units) hasRecycled(ctx context.Context, was, now Properties, before tim
 
 func hasExited(was, now Properties) bool { return now.Restarts > was.Restarts || now.waitsToRestart() }
 
+// hasJournal reports whether the units are those of a real system, whose journal can be read.
+func (u *Units) hasJournal() bool { return u.Reloaded != nil }
+
 // history returns the runs of a unit, or none if this reader has no journal.
 func (u *Units) history(ctx context.Context, unit string) verdict.History {
-	if u.Reloaded == nil {
+	if !u.hasJournal() {
 		return nil
 	}
 	process.Ask(ctx, startingTime, "journalctl", "--sync") // the exit is only milliseconds old
@@ -37,8 +40,8 @@ func (u *Units) nextRun(ctx context.Context, p Properties) (Properties, error) {
 // unhealthy returns why an active unit fails its probe, or "". A worker that recycles during the probe is asked again in its next run.
 func (u *Units) unhealthy(ctx context.Context, p Properties, h *host.UnitHealth, freshness string) string {
 	why := u.failsProbe(ctx, p, h, freshness)
-	if why == "" {
-		return ""
+	if why == "" || !u.hasJournal() {
+		return why
 	}
 	now, err := u.manager.Properties(ctx, p.ID)
 	// Without a change to compare with, failures cannot be told from a crash loop.

@@ -12,6 +12,9 @@ import (
 const (
 	cannotProve = "cannot prove that you can log in after a reboot"
 	noAddress   = "no enabled network service would give lan the address 192.0.2.1"
+	// reloadNetworkd waits for networkd's work, so that the first connection has certainly ended before it can undo the change.
+	reloadNetworkd = `- {type: command, id: "command:reload", run_on: ["file:%[2]s"],
+		    run: "%[1]s; networkctl reload; until ip addr show lan | grep -qF $(grep -o '192[.0-9]*/' %[2]s); do sleep .1; done"}`
 	// resetNetwork leaves the interface lan to no manager, with its addresses.
 	resetNetwork = `systemctl disable -q --now systemd-networkd.socket systemd-networkd fail2ban 2>/dev/null || true; systemctl disable -q networking nftables
 		rm -rf /etc/systemd/network/* /etc/netplan/* /run/systemd/network /etc/systemd/system/ssh.service.d/own.conf; systemctl daemon-reload
@@ -128,16 +131,22 @@ func (o outside) ifupdown() {
 	o.isSilent(fileWith(file, working+"\nauto other\niface other inet manual"))
 }
 
+// startNetworkd lets networkd assign the address itself, because some versions fail to take over one that exists.
+func (o outside) startNetworkd() {
+	o.Shell("ip addr flush dev lan scope global; systemctl start systemd-networkd")
+	o.await("ip addr show lan | grep -q 192.0.2.1/")
+}
+
 func (o outside) networkd() {
 	const file = "/etc/systemd/network/lan.network"
 	network := func(address string) string { return "[Match]\nName=l?n\n[Network]\nAddress=" + address + "/24" }
 	o.Write(file, network("192.0.2.1")+"\n")
-	o.Shell("chmod 644 " + file + "; systemctl enable -q --now systemd-networkd")
-	o.await("networkctl status lan | grep -q " + file)
+	o.Shell("chmod 644 " + file + "; systemctl enable -q systemd-networkd")
+	o.startNetworkd()
 
 	o.isUndone(fileWith("/etc/systemd/network/00-first.network", network("192.0.2.9")), noAddress)
 	o.isSilent(fileWith(file, network("192.0.2.1")+"\nDescription=LAN") + fileWith("/etc/systemd/network/00-other.network", "[Match]\nName=other"))
-	o.isCutOff(fileWith(file, network("192.0.2.9")) + `- {type: command, id: "command:reload", run: networkctl reload, run_on: ["file:` + file + `"]}`)
+	o.isCutOff(fileWith(file, network("192.0.2.9")) + fmt.Sprintf(reloadNetworkd, "true", file))
 	o.applies(0, fileWith(file, "[Match]\nName=lan\n[Network]\nDHCP=yes"), cannotProve, "dynamically")
 }
 
@@ -146,16 +155,15 @@ func (o outside) netplan() {
 	plan := func(address string) string {
 		return "network: {version: 2, ethernets: {lan: {addresses: [" + address + "/24]}}}"
 	}
-	const load = `- {type: command, id: "command:netplan", run: "netplan generate && networkctl reload", run_on: ["file:` + file + `"]}`
 	o.Shell("apt-get -qq install --no-install-recommends netplan.io >/dev/null")
 	o.Write(file, plan("192.0.2.1")+"\n")
-	o.Shell("netplan generate; systemctl start systemd-networkd")
-	o.await("networkctl status lan | grep -q netplan-lan")
+	o.Shell("netplan generate")
+	o.startNetworkd()
 
 	o.isUndone(fileWith(file, plan("192.0.2.9")), noAddress)
 	o.isUndone(fileWith(file, "network: [nonsense"), noAddress)
 	o.isSilent(fileWith(file, "# the LAN\n"+plan("192.0.2.1")))
-	o.isCutOff(fileWith(file, plan("192.0.2.9")) + load)
+	o.isCutOff(fileWith(file, plan("192.0.2.9")) + fmt.Sprintf(reloadNetworkd, "netplan generate", file))
 }
 
 func (o outside) nextSSHD() {
@@ -164,7 +172,9 @@ func (o outside) nextSSHD() {
 	}
 	o.isUndone(dropIn("NoNewPrivileges=yes"), "a test against it failed")
 	o.isUndone(fileWith("/etc/ssh/sshd_not_to_be_run", ""), "ssh.service would not start")
-	o.isSilent(dropIn("LimitNOFILE=8192\nRestart=always"))
+	if out := o.applies(0, dropIn("LimitNOFILE=8192\nRestart=always")); strings.Contains(out, cannotProve) {
+		o.t.Errorf("a harmless setting raises a doubt: %s", out)
+	}
 	o.applies(0, dropIn("IPAddressDeny=203.0.113.0/24"), cannotProve)
 	o.applies(0, fileWith(sshdDropIn, "Port 2222"), "will move to port 2222", "ssh: ssh://nopw@192.0.2.1:2222")
 	o.Shell("systemctl restart ssh")

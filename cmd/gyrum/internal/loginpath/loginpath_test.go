@@ -107,6 +107,23 @@ func TestOnlyNftablesRulesForTheConnectionCount(t *testing.T) {
 	}
 }
 
+func TestOnlyCertainDropsAreLockouts(t *testing.T) {
+	for rules, want := range map[string]match{
+		"":                                       always,
+		"-A INPUT -p tcp --dport 22 -j ACCEPT":   never,
+		"-A INPUT -s 10.9.0.0/16 -j ACCEPT":      always,
+		"-A INPUT -j REJECT\n-A INPUT -j ACCEPT": always,
+		"-A INPUT -m set --match-set admins src -j ACCEPT":                               perhaps,
+		"-A INPUT -m recent --update -j DROP\n-A INPUT -j ACCEPT":                        never,
+		"-A INPUT -j own\n-A own -m limit -j RETURN\n-A own -j DROP\n-A INPUT -j ACCEPT": never,
+	} {
+		parsed, _ := parseIptables("*filter\n:INPUT DROP [0:0]\n:own - [0:0]\n" + rules + "\nCOMMIT\n")
+		if got, _ := parsed.drops(packetsOf(connection, "eth0")[0]); got != want {
+			t.Errorf("%s: got %d, want %d", rules, got, want)
+		}
+	}
+}
+
 func TestListeners(t *testing.T) {
 	const rest = " 0 0 0 0 0 "
 	sockets, _ := procnet.Parse(procnet.TCP, "sl local_address\n0: 010200C0:0016 0:0 0A"+rest+"7\n1: 010200C0:0017 0:0 01"+rest+"8\n"+
@@ -123,6 +140,9 @@ func FuzzObservations(f *testing.F) {
 	f.Add(nftListing("drop", nftMatch("tcp", "dport", "==", "22")+`{"jump": {"target": "in"}}`))
 	f.Fuzz(func(t *testing.T, text string) {
 		ParseConnection(text)
+		startScript(parseSettings(text))
+		KernelRules{Iptables: text}.iptablesScript("filter", text)
+		changedTables(nil, []string{text})
 		iptables, _ := parseIptables(text)
 		for _, rules := range []ruleset{iptables, parseNftables(text, true, nil)} {
 			if first, second := obstaclesOf(rules), obstaclesOf(rules); !slices.Equal(first, second) {
