@@ -145,7 +145,7 @@ func (o outside) networkd() {
 	o.startNetworkd()
 
 	o.isUndone(fileWith("/etc/systemd/network/00-first.network", network("192.0.2.9")), noAddress)
-	o.isSilent(fileWith(file, network("192.0.2.1")+"\nDescription=LAN") + fileWith("/etc/systemd/network/00-other.network", "[Match]\nName=other"))
+	o.isSilent(fileWith(file, network("192.0.2.1")+"\nDescription=LAN") + fileWith("/etc/systemd/network/00-other.network", "[Match]\nDriver=other"))
 	o.isCutOff(fileWith(file, network("192.0.2.9")) + fmt.Sprintf(reloadNetworkd, "true", file))
 	o.applies(0, fileWith(file, "[Match]\nName=lan\n[Network]\nDHCP=yes"), cannotProve, "dynamically")
 }
@@ -184,6 +184,7 @@ func (o outside) nextSSHD() {
 func (o outside) overIPv6() {
 	o.Shell("echo 2001:db8::1 six >>/etc/hosts; printf 'Host six\\nHostKeyAlias 192.0.2.1\\n' >>/home/op/.ssh/config")
 	o.logInAs("nopw@six")
+	o.operator(0, "ssh -O exit nopw@192.0.2.1") // its ControlPath is the same for all hosts
 	o.isSilent(savedRules("rules.v4", "-p tcp --dport 80"))
 	o.isUndone(savedRules("rules.v6", "-p tcp --dport 80"), "drop connections from 2001:db8::2")
 	o.isUndone(fileWith(sshdDropIn, "Match Address 2001:db8::2\nForceCommand /bin/false"), "a test against it failed")

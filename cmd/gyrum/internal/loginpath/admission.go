@@ -16,6 +16,8 @@ import (
 type Admission struct {
 	facts   []fact
 	account account
+	// pam are the files of the PAM services that the login passes.
+	pam []string
 }
 
 // fact is one statement about a subject, which is a phrase for messages.
@@ -35,6 +37,7 @@ func ObserveAdmission(ctx context.Context, user string, sshd SSHD) Admission {
 	a.add("sshd's settings for this login", sshd.settings)
 	a.addAccount(ctx, user)
 	a.addKeys(sshd)
+	a.pam = pamFiles(readRegular, "sshd", "sudo", "sudo-i")
 	if a.account.uid != "0" {
 		a.addSudo(ctx)
 	}
@@ -157,11 +160,14 @@ func (a account) canUse(file string) bool {
 }
 
 // opaqueFiles take part in every login, but no program reports their effect.
-var opaqueFiles = []string{"/etc/pam.d/sshd", "/etc/pam.d/sudo*", "/etc/pam.d/common-*", "/etc/security/*.conf", "/etc/hosts.allow", "/etc/hosts.deny",
+var opaqueFiles = []string{"/etc/security/*.conf", "/etc/hosts.allow", "/etc/hosts.deny",
 	"/etc/nologin", "/etc/nsswitch.conf", "/etc/sudo.conf", "/etc/ssh/sshrc", "~/.ssh/rc", "~/.bashrc", "~/.zshenv", "~/.cshrc"}
 
 // CannotJudge reports whether a file takes part in the login in a way that only a real login shows.
 func (a Admission) CannotJudge(file string) bool {
+	if slices.Contains(a.pam, file) {
+		return true
+	}
 	if rest, inHome := strings.CutPrefix(file, path.Clean(a.account.home)+"/"); inHome {
 		file = "~/" + rest
 	}

@@ -107,8 +107,12 @@ func (n *bootNetwork) addNetworkd(ctx context.Context) {
 		for _, dropIn := range filesByName(dirs, path.Base(file)+".d/*.conf") {
 			text += "\n" + readRegular(dropIn)
 		}
-		if network := parseSettings(text); matchesDevice(network, device) {
+		network := parseSettings(text)
+		matched := matchesDevice(network, device)
+		if matched != never {
 			n.addNetworkFile(network)
+		}
+		if matched == always {
 			return
 		}
 	}
@@ -131,9 +135,8 @@ func (n *bootNetwork) addNetworkFile(network settings) {
 	}
 }
 
-// matchesDevice reports whether the section Match selects an interface. Conditions other than its name and address are taken to hold,
-// unless they select a kind of virtual interface, as the files that come with systemd do.
-func matchesDevice(network settings, device *net.Interface) bool {
+// matchesDevice returns whether the section Match selects an interface. Conditions other than its name and address perhaps hold.
+func matchesDevice(network settings, device *net.Interface) match {
 	holds := func(value string, keys ...string) bool {
 		var patterns []string
 		for _, key := range keys {
@@ -147,9 +150,14 @@ func matchesDevice(network settings, device *net.Interface) bool {
 		return len(patterns) == 0 || isListed != isNegated
 	}
 	hasConditions := slices.ContainsFunc(network, func(s setting) bool { return s.section == "Match" })
-	isForWireless := len(network.values("Match", "WLANInterfaceType")) > 0
+	hasOthers := slices.ContainsFunc(network, func(s setting) bool {
+		return s.section == "Match" && s.key != "Name" && !strings.HasSuffix(s.key, "MACAddress")
+	})
 	isSelected := holds(device.Name, "Name") && holds(device.HardwareAddr.String(), "MACAddress", "PermanentMACAddress")
-	return hasConditions && isSelected && !isForWireless
+	if isSelected && hasOthers {
+		return perhaps
+	}
+	return matchIf(hasConditions && isSelected)
 }
 
 // filesByName returns the files that match a pattern in some directories, sorted by name. The first directory with a name wins.

@@ -124,6 +124,17 @@ func TestOnlyCertainDropsAreLockouts(t *testing.T) {
 	}
 }
 
+func TestPAMFilesAreFollowed(t *testing.T) {
+	files := map[string]string{
+		"/etc/pam.d/sshd": "@include own\n#@include old\nsession optional pam_motd.so motd=/run/motd\n",
+		"/etc/pam.d/own":  "auth substack sshd\n-account required pam_listfile.so file=/etc/admins\n",
+	}
+	got := pamFiles(func(file string) string { return files[file] }, "sshd")
+	if want := []string{"/etc/pam.d/sshd", "/etc/pam.d/own", "/etc/admins"}; !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestListeners(t *testing.T) {
 	const rest = " 0 0 0 0 0 "
 	sockets, _ := procnet.Parse(procnet.TCP, "sl local_address\n0: 010200C0:0016 0:0 0A"+rest+"7\n1: 010200C0:0017 0:0 01"+rest+"8\n"+
@@ -140,6 +151,7 @@ func FuzzObservations(f *testing.F) {
 	f.Add(nftListing("drop", nftMatch("tcp", "dport", "==", "22")+`{"jump": {"target": "in"}}`))
 	f.Fuzz(func(t *testing.T, text string) {
 		ParseConnection(text)
+		pamFiles(func(string) string { return text }, "sshd")
 		startScript(parseSettings(text))
 		KernelRules{Iptables: text}.iptablesScript("filter", text)
 		changedTables(nil, []string{text})
