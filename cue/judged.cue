@@ -364,6 +364,7 @@ import "list"
 	// The format version of this file, the host records and the role manifests; 1 if left out.
 	format?: _
 	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
+	// It also makes `gyrum ssh` undo a change that locks you out.
 	strict?: _
 	// The closed list of role names: each has a manifest, and no other manifest exists.
 	roles?: _

@@ -68,6 +68,7 @@ package gyrum
 	// The format version of this file, the host records and the role manifests; 1 if left out.
 	format?: int & >=1 & <=1 | error("1; a later format needs a newer gyrum")
 	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
+	// It also makes `gyrum ssh` undo a change that locks you out.
 	strict?: bool | error("true or false, without quotes")
 	// The closed list of role names: each has a manifest, and no other manifest exists.
 	roles?: [...#Name]
