@@ -188,8 +188,9 @@ func (o outside) overIPv6() {
 	o.isSilent(savedRules("rules.v4", "-p tcp --dport 80"))
 	o.isUndone(savedRules("rules.v6", "-p tcp --dport 80"), "drop connections from 2001:db8::2")
 	o.isUndone(fileWith(sshdDropIn, "Match Address 2001:db8::2\nForceCommand /bin/false"), "a test against it failed")
-	o.isUndone(`- {type: command, id: "command:six", creates: /run/six, run: "touch /run/six; ip6tables -A INPUT -p tcp --syn -j REJECT"}`,
-		"its earlier rules of table filter")
+	o.applies(1, `- {type: command, id: "command:six", creates: /run/six, run: "touch /run/six; ip6tables -A INPUT -p tcp --syn -j REJECT"}`,
+		"its earlier rules of table filter", "and a new login works")
+	o.prints("ip6tables -S INPUT", "-P INPUT ACCEPT")
 }
 
 func (o outside) fail2ban() {
