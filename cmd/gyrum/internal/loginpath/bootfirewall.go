@@ -102,7 +102,7 @@ func observeBootFirewall(ctx context.Context, c Connection, device string) bootF
 	for _, unit := range b.loaders {
 		add("sh", "-c", startScript(readUnit(ctx, unit)))
 	}
-	add("sh", "-c", c.iptables()+"-save; echo; echo "+listingSeparator+"; nft --json --stateless list ruleset")
+	add("sh", "-c", c.iptables().save+"; echo; echo "+listingSeparator+"; nft --json --stateless list ruleset")
 	outcomes, err := preview.Run(ctx, nil, commands)
 	if err != nil {
 		b.problem = err.Error()

@@ -46,12 +46,15 @@ func (c Connection) Known() bool {
 	return c.Client.IsValid() && c.Server.IsValid() && c.Client.Addr().Is4() == c.Server.Addr().Is4()
 }
 
-// iptables returns the name of iptables for the connection's IP version.
-func (c Connection) iptables() string {
+// iptablesTools are the programs that list and load the rules of one IP version.
+type iptablesTools struct{ save, restore string }
+
+// iptables returns the tools for the connection's IP version.
+func (c Connection) iptables() iptablesTools {
 	if c.Server.Addr().Is6() {
-		return "ip6tables"
+		return iptablesTools{save: "ip6tables-save", restore: "ip6tables-restore"}
 	}
-	return "iptables"
+	return iptablesTools{save: "iptables-save", restore: "iptables-restore"}
 }
 
 // toolTimeout limits each program that an observation runs.

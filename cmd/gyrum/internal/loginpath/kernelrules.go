@@ -23,7 +23,7 @@ func CopyKernelRules(ctx context.Context, c Connection) KernelRules {
 		return KernelRules{}
 	}
 	var rules KernelRules
-	rules.Iptables, _ = output(ctx, c.iptables()+"-save")
+	rules.Iptables, _ = output(ctx, c.iptables().save)
 	rules.Nftables, _ = output(ctx, "nft", "list", "ruleset")
 	return rules
 }
@@ -36,8 +36,8 @@ func (k KernelRules) Restore(ctx context.Context, c Connection, before Carrier) 
 		if isNftables := strings.Contains(table, " "); isNftables {
 			_, failed = outputFor(ctx, k.nftablesScript(table), "nft", "-f", "-")
 		} else {
-			present, _ := output(ctx, c.iptables()+"-save", "-t", table) // without it, the policies stay
-			_, failed = outputFor(ctx, k.iptablesScript(table, present), c.iptables()+"-restore")
+			present, _ := output(ctx, c.iptables().save, "-t", table) // without it, the policies stay
+			_, failed = outputFor(ctx, k.iptablesScript(table, present), c.iptables().restore)
 		}
 		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("cannot restore the firewall's table %s: %w", table, failed))
