@@ -61,7 +61,7 @@ import "list"
 				if x.names != _|_ if x.name != _|_ {["both", "fields", "name and names together; keep one"]},
 				if x.id != _|_ if x.names != _|_ {["id", "wrong-value", "id: an id together with names; leave the id out; each package has the id package:<name>"]},
 				if (x.state & "absent") != _|_ if x.version != _|_ if (x.version & "present") == _|_ {["version", "wrong-value", "version: a version together with state: absent; leave the version out"]},
-				if x.sha256 == _|_ if x.url != _|_ {["sha256", "missing-field", "url: url needs sha256; give sha256: the digest that sha256sum prints for the file"]},
+				if x.sha256 == _|_ if x.url != _|_ {["sha256", "missing-field", "url: url needs sha256; run gyrum pin, or give sha256: the digest that sha256sum prints for the file"]},
 				if x.url == _|_ if x.deb == _|_ if x.sha256 != _|_ {["url", "missing-field", "sha256: sha256 needs url or deb; give url: the URL of the .deb file, or deb: its path on the host"]},
 				if x.sha256 == _|_ if x.deb != _|_ {["debDigest", "missing-field", "deb: deb needs sha256; give sha256: the digest that sha256sum prints for the file"]},
 				if x.deb != _|_ if x.url != _|_ {["debAndURL", "fields", "deb and url together; keep one"]},
@@ -622,11 +622,13 @@ import "list"
 		suites: (list.MinItems(1) & [...=~"^[!-~]+$" | error("a suite, such as bookworm")])
 		components: ([...(=~"^[!-~]+$")])
 		architectures: ([...(=~"^[a-z0-9-]+$")])
-		key:   (#Source)
-		mode:  (#Mode)
-		owner: (#Account)
-		group: (#Account)
-		state: =~"^(present|absent)$"
+		key:        (#Source)
+		key_url:    (=~"^https?://[!-~]+$" & !~#passwordURLs)
+		key_sha256: (=~"^[0-9a-f]{64}$")
+		mode:       (#Mode)
+		owner:      (#Account)
+		group:      (#Account)
+		state:      =~"^(present|absent)$"
 	}
 	cron_job: {
 		type:        =~"^(cron_job)$"
@@ -722,6 +724,7 @@ import "list"
 		id:     string
 		path:   (#Path)
 		url:    (=~"^((https?|ssh|git|file)://|/|[A-Za-z0-9_][A-Za-z0-9_.@-]*:/?[A-Za-z0-9_.~])[!-~]+$" & !~#passwordURLs)
+		ref:    (=~"^[A-Za-z0-9_][A-Za-z0-9_./+@=-]*$")
 		commit: (=~"^[0-9a-f]{40}$")
 		owner:  (#ExistingAccount)
 		group:  (#ExistingAccount)
@@ -1086,6 +1089,8 @@ import "list"
 		components:    "a list; each element a component, such as main"
 		architectures: "a list; each element an architecture, such as amd64"
 		key:           "R10: a path relative to the role's files directory, without . or .. elements"
+		key_url:       "a URL without a password that begins with https:// or http://"
+		key_sha256:    "64 hexadecimal digits in lower case, as sha256sum prints them"
 		mode:          "a quoted octal string such as \"0644\""
 		owner:         "a user or group name, or a numeric id below 4294967295, in quotes"
 		group:         "a user or group name, or a numeric id below 4294967295, in quotes"
@@ -1185,7 +1190,8 @@ import "list"
 		id:        "the id of a checkout is git:<path>, exactly"
 		path:      "an absolute path below /, without .. elements or NUL"
 		url:       "an https, http, ssh, git or file URL without a password, user@host:path, or an absolute path"
-		commit:    "40 hexadecimal digits in lower case, as git rev-parse prints them; a branch or tag can move"
+		ref:       "the name of a branch or tag"
+		commit:    "40 hexadecimal digits in lower case, as git rev-parse prints them; gyrum pin resolves a branch or tag"
 		owner:     "the name of a user"
 		group:     "the name of a group"
 		mode:      "a quoted octal string such as \"0644\""
@@ -1581,11 +1587,13 @@ import "list"
 		suites: [...]
 		components: [...]
 		architectures: [...]
-		key:   string
-		mode:  string
-		owner: string
-		group: string
-		state: string
+		key:        string
+		key_url:    string
+		key_sha256: string
+		mode:       string
+		owner:      string
+		group:      string
+		state:      string
 	}
 	cron_job: {
 		type:        string
@@ -1681,6 +1689,7 @@ import "list"
 		id:     string
 		path:   string
 		url:    string
+		ref:    string
 		commit: string
 		owner:  string
 		group:  string

@@ -46,7 +46,7 @@ import (
 			both: {refuse: "names", beside: "name", message: "name and names together", hint: "keep one"}
 			id: {refuse: "id", beside: "names", message: "an id together with names", hint: "leave the id out; each package has the id package:<name>"}
 			version: {refuse: "version", when: state: "absent", message: "a version together with state: absent", hint: "leave the version out"}
-			sha256: {need: ["sha256"], beside: "url", message: "url needs sha256", hint: "give sha256: the digest that sha256sum prints for the file"}
+			sha256: {need: ["sha256"], beside: "url", message: "url needs sha256", hint: "run gyrum pin, or give sha256: the digest that sha256sum prints for the file"}
 			url: {need: ["url", "deb"], beside: "sha256", message: "sha256 needs url or deb", hint: "give url: the URL of the .deb file, or deb: its path on the host"}
 			debDigest: {need: ["sha256"], beside: "deb", message: "deb needs sha256", hint: "give sha256: the digest that sha256sum prints for the file"}
 			debAndURL: {refuse: "deb", beside: "url", message: "deb and url together", hint: "keep one"}
@@ -385,7 +385,7 @@ import (
 
 		#rules: {
 			url: {need: ["url"], when: state: "present", message: "url is required", hint: "give url: the file's URL"}
-			sha256: {need: ["sha256"], when: state: "present", message: "sha256 is required", hint: "give sha256: the digest that sha256sum prints for the file"}
+			sha256: {need: ["sha256"], when: state: "present", message: "sha256 is required", hint: "run gyrum pin, or give sha256: the digest that sha256sum prints for the file"}
 		}
 	}
 
@@ -489,6 +489,10 @@ import (
 		architectures?: [...=~"^[a-z0-9-]+$" | error("an architecture, such as amd64")]
 		// The public key of the repository, a file in the role's files directory. It is valid for this source alone.
 		key?: #Source | error("R10: a path relative to the role's files directory, without . or .. elements")
+		// The URL from which `gyrum pin` fetches the file `key`. Checks and applies do not use it.
+		key_url?: =~"^https?://[!-~]+$" & !~#passwordURLs | error("a URL without a password that begins with https:// or http://")
+		// The digest that the file `key` must have. `gyrum pin` writes it.
+		key_sha256?: =~"^[0-9a-f]{64}$" | error("64 hexadecimal digits in lower case, as sha256sum prints them")
 		// Permission bits.
 		mode: *"0644" | #Mode | error("a quoted octal string such as \"0644\"")
 		// The owning user.
@@ -501,7 +505,7 @@ import (
 		#rules: {
 			uris: {need: ["uris"], when: state: "present", message: "uris is required", hint: "give uris: [the repository URL]"}
 			suites: {need: ["suites"], when: state: "present", message: "suites is required", hint: "give suites: [the suite, such as bookworm]"}
-			key: {need: ["key"], when: state: "present", message: "key is required", hint: "save the repository's public key in the role's files directory, and give key: its name"}
+			key: {need: ["key"], when: state: "present", message: "key is required", hint: "save the repository's public key in the role's files directory, and give key: its name; or give key_url and run gyrum pin"}
 		}
 	}
 
@@ -724,8 +728,10 @@ import (
 		path!: #Path | error("an absolute path below /, without .. elements or NUL")
 		// The repository. It is contacted only during an apply that lacks the commit.
 		url?: =~"^((https?|ssh|git|file)://|/|[A-Za-z0-9_][A-Za-z0-9_.@-]*:/?[A-Za-z0-9_.~])[!-~]+$" & !~#passwordURLs | error("an https, http, ssh, git or file URL without a password, user@host:path, or an absolute path")
+		// The branch or tag that `gyrum pin` resolves to `commit`. Checks and applies do not use it.
+		ref?: =~"^[A-Za-z0-9_][A-Za-z0-9_./+@=-]*$" | error("the name of a branch or tag")
 		// The full id of the commit.
-		commit?: =~"^[0-9a-f]{40}$" | error("40 hexadecimal digits in lower case, as git rev-parse prints them; a branch or tag can move")
+		commit?: =~"^[0-9a-f]{40}$" | error("40 hexadecimal digits in lower case, as git rev-parse prints them; gyrum pin resolves a branch or tag")
 		// The user who owns the files and runs git.
 		owner: *"root" | #ExistingAccount | error("the name of a user")
 		// The group of the files, except those in .git; if omitted, new files get the owner's, and the group is not compared.
@@ -743,7 +749,7 @@ import (
 
 		#rules: {
 			url: {need: ["url"], when: state: "present", message: "url is required", hint: "give url: the repository's URL"}
-			commit: {need: ["commit"], when: state: "present", message: "commit is required", hint: "give commit: the id that git rev-parse prints"}
+			commit: {need: ["commit"], when: state: "present", message: "commit is required", hint: "run gyrum pin, or give commit: the id that git rev-parse prints"}
 		}
 	}
 

@@ -27,7 +27,7 @@ type program struct {
 	served    *served
 	decrypted map[string][]byte
 
-	// callerEnv is the environment that root's gyrum ignores. Only the user's Ansible and ssh get it.
+	// callerEnv is the environment that root's gyrum ignores. Only the user's Ansible, ssh and git get it.
 	callerEnv []string
 }
 
@@ -132,7 +132,7 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 	completeFlag(root, "host", p.completeHosts)
 	completeFlag(root, "output", cobra.FixedCompletions(p.flags.format.of, cobra.ShellCompDirectiveNoFileComp))
 	addGroup(root, everyDay, onlyReads(newStatusCmd(p)), newCheckCmd(p), newRehearseCmd(p), newApplyCmd(p), newPatchCmd(p), newConfirmCmd(p), newUndoCmd(p), newDoctorCmd(p))
-	addGroup(root, "Authoring", newInitCmd(p), newAdoptCmd(p), onlyReads(newValidateCmd(p)), onlyReads(newLintCmd(p)), onlyReads(newRenderCmd(p)), onlyReads(newDiffCatalogCmd(p)), newRoleCmd(p), newSecretCmd(p), newTestCmd(p), newReplayCmd(p), onlyReads(newExplainCmd(p)))
+	addGroup(root, "Authoring", newInitCmd(p), newAdoptCmd(p), onlyReads(newValidateCmd(p)), onlyReads(newLintCmd(p)), onlyReads(newRenderCmd(p)), onlyReads(newDiffCatalogCmd(p)), newRoleCmd(p), newPinCmd(p), newSecretCmd(p), newTestCmd(p), newReplayCmd(p), onlyReads(newExplainCmd(p)))
 	addGroup(root, "Records", onlyReads(newHistoryCmd(p)), onlyReads(newShowCmd(p)), onlyReads(newEventsCmd(p)), newTapeCmd(p))
 	addGroup(root, theMachine, newBootstrapCmd(p), newJoinCmd(p), newAgentCmd(p), newPauseCmd(p), newCleanupCmd(p), onlyReads(newUntrackedCmd(p)))
 	addGroup(root, "The fleet", newSSHCmd(p), newFleetCmd(p))

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -36,6 +38,10 @@ func TestScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	link, err := filepath.Abs("../../bin/gyrum-link")
+	if err != nil {
+		t.Fatal(err)
+	}
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(e *testscript.Env) error {
@@ -44,6 +50,7 @@ func TestScripts(t *testing.T) {
 			e.Setenv("APT_CONFIG", apt)
 			e.Setenv("CACHE", cache)
 			e.Setenv("GYRUM", program)
+			e.Setenv("LINK", link)
 			e.Setenv("STATE", filepath.Join(e.WorkDir, "state"))
 			e.Setenv("NO_HASH", "sha256:0000000000000000000000000000000000000000000000000000000000000000")
 			// testscript's folders are closed to other users, and then reports do not show what is in them.
@@ -57,7 +64,7 @@ func TestScripts(t *testing.T) {
 			return false, fmt.Errorf("no condition %q", cond)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"fill": fill, "exits": exits, "planhash": planhash, "runid": runID, "equal": equal, "waitfor": waitFor,
+			"fill": fill, "exits": exits, "planhash": planhash, "runid": runID, "equal": equal, "waitfor": waitFor, "serve": serveDirectory,
 		},
 	})
 }
@@ -98,6 +105,16 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if strconv.Itoa(got) != args[0] {
 		ts.Fatalf("exit code %d, want %s", got, args[0])
 	}
+}
+
+// serveDirectory serves a directory over HTTP until the script ends, and sets a variable to its URL.
+func serveDirectory(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: serve DIRECTORY VARIABLE")
+	}
+	server := httptest.NewServer(http.FileServer(http.Dir(ts.MkAbs(args[0]))))
+	ts.Defer(server.Close)
+	ts.Setenv(args[1], server.URL)
 }
 
 // fill replaces $NAME in files with the script's variables.

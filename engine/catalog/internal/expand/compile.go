@@ -94,6 +94,11 @@ type compiler struct {
 
 // Compile checks all of a normalized role that does not depend on a host, whatever its conditions are. It returns nil if it reports an error.
 func Compile(name string, root *document.Node, l *manifest.Loader, r *document.Report) *Role {
+	return CompileUnfinished(name, root, l, r, nil)
+}
+
+// CompileUnfinished is Compile for a role in which the fields with some names may still be wrong.
+func CompileUnfinished(name string, root *document.Node, l *manifest.Loader, r *document.Report, fields []string) *Role {
 	ro := &Role{File: r.File, root: root, templates: map[string]*tmpl{}, typeOf: l.Type, tested: map[string]bool{}}
 	c := &compiler{Report: r, role: ro, name: name, loader: l}
 	(&validate.Checker{Report: r}).Structure(root, schema.Definitions.Role, "")
@@ -103,6 +108,9 @@ func Compile(name string, root *document.Node, l *manifest.Loader, r *document.R
 		c.selections(root.Get("selections"))
 		ro.items = c.items(root.List("resources"), "resources", 0)
 	}
+	r.Findings = slices.DeleteFunc(r.Findings, func(f document.Finding) bool {
+		return slices.Contains(fields, f.Path[strings.LastIndex(f.Path, ".")+1:])
+	})
 	if c.failed() {
 		return nil
 	}

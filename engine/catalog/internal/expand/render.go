@@ -85,6 +85,8 @@ type renderer struct {
 	unescaped []insertion
 	// actions has the field action of each resource's item.
 	actions []string
+	// visit, unless it is nil, is called for each resource in place of rendering it.
+	visit func(it *item, in *entry)
 }
 
 // Check returns what is wrong with the values that a host and its groups set.
@@ -221,6 +223,10 @@ func (r *renderer) body(it *item, in *entry) {
 	}
 	if it.resource == nil {
 		r.items(it.items, in)
+		return
+	}
+	if r.visit != nil {
+		r.visit(it, in)
 		return
 	}
 	var uses []use

@@ -89,6 +89,10 @@ func (d *decoder) aptSource(res *Declared) {
 		d.At(file, "R10", res.At("key"), err.Error(), "check again")
 		return
 	}
+	if pinned := n.Get("key_sha256"); pinned != nil && pinned.Text != key.SHA256 {
+		d.At(pinned, document.RuleValue, res.At("key_sha256"), key.Source+" has another digest", "restore the file, or run gyrum pin --update")
+		return
+	}
 	text, ok := aptsource.Render(raw, document.Texts(n.List("uris")), document.Texts(n.List("suites")), document.Texts(n.List("components")), document.Texts(n.List("architectures")))
 	if !ok {
 		d.At(file, document.RuleValue, res.At("key"), key.Source+" is not a public key", "save the key there that the repository publishes, as text or as a file for gpg")

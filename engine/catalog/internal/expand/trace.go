@@ -1,0 +1,121 @@
+package expand
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/layers"
+	"gyrum.ai/engine/catalog/internal/schema"
+)
+
+// Traced is a resource with some of its fields, and the values that these are made of.
+type Traced struct {
+	Type string
+	// At is the place of the resource in its role.
+	At evaluate.Place
+	// Fields has the fields by name, without those that the resource does not write.
+	Fields map[string]TracedField
+}
+
+// TracedField is a field of a resource.
+type TracedField struct {
+	// Text is empty if a value in the field is missing.
+	Text string
+	// At is the place of the field's text in the role.
+	At evaluate.Place
+	// Values has an entry for each placeholder. Whole is set if the field is one placeholder.
+	Values []TracedValue
+	Whole  bool
+}
+
+// TracedValue is a value that a placeholder names.
+type TracedValue struct {
+	// Name is its key, and Parent identifies the mapping that has this key.
+	Name, Parent string
+	// At is where the role, a group or the host sets it.
+	At evaluate.Place
+}
+
+// TraceRequest selects the resources and fields to trace, and the host.
+type TraceRequest struct {
+	Types, Fields []string
+	// Settings, Host, HostFile and Selector are the arguments of Render. Host is nil for the role's defaults.
+	Settings *layers.Setting
+	Host     *document.Node
+	HostFile string
+	Selector Selector
+}
+
+// Trace returns resources without validating them, so it works while required values are missing. The problems are those that keep
+// loops and conditions from being evaluated.
+func (ro *Role) Trace(q TraceRequest) ([]Traced, []evaluate.Problem) {
+	r := ro.renderer(q.Settings)
+	r.problems = nil
+	r.host, r.hostFile = q.Host, q.HostFile
+	if ro.Selects() && (q.Host == nil || !r.selectHosts(q.Selector)) {
+		return nil, r.problems
+	}
+
+	var traced []Traced
+	r.visit = func(it *item, in *entry) {
+		if it.typ == nil || !slices.Contains(q.Types, it.typ.Name) {
+			return
+		}
+		t := Traced{Type: it.typ.Name, At: r.place(it.node), Fields: map[string]TracedField{}}
+		for i, field := range it.resource.node.Fields {
+			if slices.Contains(q.Fields, field.Name) {
+				t.Fields[field.Name] = r.trace(it.resource.children[i], in)
+			}
+		}
+		traced = append(traced, t)
+	}
+	r.items(ro.items, nil)
+	return traced, r.problems
+}
+
+func (r *renderer) trace(e *expr, in *entry) TracedField {
+	field := TracedField{At: r.place(e.node), Whole: e.whole}
+	for _, ref := range e.text.refs {
+		d, missing := r.find(ref, in)
+		if len(ref.path) == 0 || d.Node == nil {
+			continue
+		}
+		last := len(ref.path) - 1
+		value := TracedValue{Name: ref.path[last], Parent: ref.scope + ":" + strconv.Itoa(ref.up) + ":" + strings.Join(ref.path[:last], ".")}
+		if missing == nil {
+			value.At = r.origin(d).Place
+		}
+		field.Values = append(field.Values, value)
+	}
+
+	n := r.expand(e, in, nil)
+	if !r.failed() && n.IsScalar() && n.Kind != schema.Null {
+		field.Text = n.Text
+	}
+	r.problems = nil
+	return field
+}
+
+// TraceWithoutValues is Trace for the manifest of a role that has no values.
+func TraceWithoutValues(file string, root *document.Node, q TraceRequest) []Traced {
+	place := func(n *document.Node) evaluate.Place {
+		return evaluate.Place{File: file, Line: n.Line, Column: n.Column}
+	}
+	var traced []Traced
+	for _, resource := range root.List("resources") {
+		if !slices.Contains(q.Types, resource.Str("type")) {
+			continue
+		}
+		t := Traced{Type: resource.Str("type"), At: place(resource), Fields: map[string]TracedField{}}
+		for _, f := range resource.Fields {
+			if slices.Contains(q.Fields, f.Name) && f.Value.IsScalar() {
+				t.Fields[f.Name] = TracedField{Text: f.Value.Text, At: place(f.Value)}
+			}
+		}
+		traced = append(traced, t)
+	}
+	return traced
+}

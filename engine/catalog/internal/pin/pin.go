@@ -1,0 +1,138 @@
+// Package pin looks up the commits and digests that manifests need, and writes them where the catalog sets them.
+package pin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/internal/expand"
+)
+
+// Types and Fields are what Run needs to be traced. Results are the fields that it writes.
+var (
+	Results = []string{"commit", "sha256", "key_sha256"}
+	Types   = []string{"git", "download", "package", "apt_source"}
+	Fields  = []string{"state", "url", "ref", "commit", "sha256", "unpack", "key", "key_url", "key_sha256"}
+)
+
+// Resource is a resource of a role, as one host or the role's defaults render it.
+type Resource struct {
+	expand.Traced
+	Role string
+	// HostFile is empty for the role's defaults.
+	HostFile string
+}
+
+// Options control Run.
+type Options struct {
+	// Update also resolves what is pinned already. Check writes nothing.
+	Update, Check bool
+	// Env is the environment of git, or nil for that of this process.
+	Env []string
+}
+
+// Change is a pin that is new, has moved, or could not be resolved.
+type Change struct {
+	// At is the field that has the pin, or the one after which it is added.
+	At evaluate.Place
+	// Source describes what was resolved, and Field names the field for the result.
+	Source, Field string
+	// Old is empty if the pin is new.
+	Old, New string
+	// Warning is set if the change deserves a second look.
+	Warning string
+	Err     error
+}
+
+// Run resolves the pins of some resources and writes them into the catalog. A pin that fails does not stop the others. The second
+// result is the number of pins that stay as they are.
+func Run(ctx context.Context, root *os.Root, resources []Resource, o Options) (changes []Change, unchanged int) {
+	pins := collect(resources)
+	answers := resolver{env: o.Env, known: map[source]answer{}}
+	var changed []*pin
+	for _, p := range pins {
+		if p.Err == nil {
+			p.resolve(ctx, root, &answers, o.Update)
+		}
+		if p.Err == nil && p.New == p.Old && p.key == nil {
+			unchanged++
+			continue
+		}
+		changed = append(changed, p)
+	}
+
+	if !o.Check {
+		write(root, changed)
+	}
+	for _, p := range changed {
+		changes = append(changes, p.Change)
+	}
+	return changes, unchanged
+}
+
+// pin is one field of the catalog that has a commit or a digest.
+type pin struct {
+	Change
+	source source
+	// name is the key in the file, which for a value can differ from the resource's field.
+	name string
+	// extra has further fields to write into the resource, such as the branch that was resolved.
+	extra []assignment
+	// resource is the first resource that uses the pin.
+	resource Resource
+	// keyFile is the path of an apt key in the catalog, and key its new content.
+	keyFile string
+	key     []byte
+}
+
+// collect returns each pin once. It refuses one that resources with different sources share.
+func collect(resources []Resource) []*pin {
+	var pins []*pin
+	for _, res := range resources {
+		p := pinOf(res)
+		if p == nil {
+			continue
+		}
+		same := func(other *pin) bool { return other.At == p.At && other.name == p.name }
+		i := slices.IndexFunc(pins, same)
+		switch {
+		case i < 0:
+			pins = append(pins, p)
+		case pins[i].source != p.source && pins[i].Err == nil:
+			pins[i].Err = fmt.Errorf("%s would need another %s in the same place; make %[2]s a value, and set it beside the value that differs",
+				p.Source, p.Field)
+		}
+	}
+	return pins
+}
+
+// resolve sets New, or Err.
+func (p *pin) resolve(ctx context.Context, root *os.Root, answers *resolver, update bool) {
+	if p.source.kind == aptKey {
+		p.resolveKey(ctx, root, answers, update)
+		return
+	}
+	if p.Old != "" && !update {
+		p.New = p.Old
+		return
+	}
+
+	found := answers.ask(ctx, p.source)
+	p.New, p.Err = found.pin, found.err
+	switch {
+	case p.Err != nil:
+	case found.defaultBranch != "":
+		p.extra = append(p.extra, assignment{p.resource.Fields["url"].At, "ref", found.defaultBranch})
+		p.Source += " " + found.defaultBranch
+	case p.Old != "" && found.isTag:
+		p.Warning = "unless you have changed the ref, the tag was moved; review the new commit"
+	case p.Old != "" && p.source.kind != gitRef:
+		p.Warning = "unless you have changed the URL, the file was replaced; compare the digest with the one that its publisher gives"
+	}
+}
+
+var errNoURL = errors.New("a value in the URL is missing; run gyrum validate")

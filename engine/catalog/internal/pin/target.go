@@ -1,0 +1,157 @@
+package pin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/internal/expand"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/internal/lazy"
+)
+
+var (
+	commitID    = lazy.Regexp(`^[0-9a-f]{40}$`)
+	abbreviated = lazy.Regexp(`^[0-9a-fA-F]{7,64}$`)
+	digest      = lazy.Regexp(`^[0-9a-f]{64}$`)
+)
+
+// pinOf returns the pin of a resource, or nil if it has nothing to resolve.
+func pinOf(res Resource) *pin {
+	urlField := "url"
+	p := &pin{resource: res, Change: Change{Field: "sha256"}}
+	switch {
+	case res.Type == "git":
+		p.source.kind, p.Field = gitRef, "commit"
+	case res.Type == "apt_source":
+		p.source.kind, p.Field, urlField = aptKey, "key_sha256", "key_url"
+	case res.Type == "package":
+		p.source.kind = debFile
+	case res.Fields["unpack"].Text == "true":
+		p.source.kind = archive
+	}
+
+	url, hasURL := res.Fields[urlField]
+	isLeftOut := url.Text == "" && (url.Whole || res.HostFile == "")
+	if !hasURL || isLeftOut || res.Fields["state"].Text == "absent" {
+		return nil
+	}
+	p.source.url, p.source.ref = url.Text, res.Fields["ref"].Text
+	p.locate(url)
+
+	written := res.Fields[p.Field].Text
+	switch {
+	case p.Err != nil:
+	case url.Text == "":
+		p.Err = errNoURL
+	case p.source.kind == gitRef:
+		if !p.readCommit(written) {
+			return nil
+		}
+	case digest().MatchString(written):
+		p.Old = written
+	}
+	if p.source.kind == aptKey {
+		p.nameKeyFile(url)
+	}
+	p.Source = strings.TrimSpace(withoutQuery(p.source.url) + " " + p.source.ref)
+	return p
+}
+
+// withoutQuery shortens a URL for messages, since its query can have a token.
+func withoutQuery(url string) string {
+	short, _, _ := strings.Cut(url, "?")
+	return short
+}
+
+// readCommit interprets the field commit, and reports whether there is a ref to resolve. A commit without a ref was chosen by hand.
+func (p *pin) readCommit(written string) bool {
+	commit := p.resource.Fields["commit"]
+	switch {
+	case commitID().MatchString(written):
+		p.Old = written
+		return p.source.ref != ""
+	case written == "" || p.source.ref != "":
+	case abbreviated().MatchString(written):
+		p.Err = fmt.Errorf("%s is not the full id of a commit; write all 40 digits in lower case, or give ref: a branch or tag", written)
+	case len(commit.Values) > 0:
+		p.Err = fmt.Errorf("the value in commit is the branch or tag %s; use that value for ref, and another one for commit", written)
+	default:
+		p.source.ref = written
+		p.extra = append(p.extra, assignment{commit.At, "ref", written})
+	}
+	return true
+}
+
+// nameKeyFile sets the file for an apt key. Without the field key, it is named after the server.
+func (p *pin) nameKeyFile(url expand.TracedField) {
+	key, isNamed := p.resource.Fields["key"]
+	name := key.Text
+	if !isNamed {
+		_, rest, _ := strings.Cut(url.Text, "://")
+		server, file, _ := strings.Cut(withoutQuery(rest), "/")
+		name = strings.ReplaceAll(server, ":", "-") + "-" + path.Base("/"+file)
+		p.extra = append(p.extra, assignment{url.At, "key", name})
+	}
+	if name == "" || path.IsAbs(name) || slices.Contains(strings.Split(name, "/"), "..") {
+		p.Err = cmp.Or(p.Err, errors.New("key must name a file in the role's files directory"))
+	}
+	p.keyFile = path.Join(tree.RolesDir, p.resource.Role, "files", name)
+	p.source.keyFile = p.keyFile
+}
+
+// locate sets the place of a pin. A pin that is a value goes beside the value that selects the source, so a host that sets its own
+// version gets its own digest.
+func (p *pin) locate(url expand.TracedField) {
+	field, isWritten := p.resource.Fields[p.Field]
+	p.name = p.Field
+	switch {
+	case !isWritten:
+		p.At = cmp.Or(p.resource.Fields["ref"].At, url.At)
+		return
+	case len(field.Values) == 0:
+		p.At = field.At
+		return
+	case !field.Whole:
+		p.At, p.Err = field.At, fmt.Errorf("%s is made of several parts; make it one value", p.Field)
+		return
+	}
+
+	own := field.Values[0]
+	p.At, p.name = own.At, own.Name
+	for _, value := range slices.Concat(url.Values, p.resource.Fields["ref"].Values) {
+		isSibling := value.Parent == own.Parent && value.At.File != ""
+		// In the role, the declared place can be the entry "*", which all entries share.
+		bothInRole := p.layer(value.At) == ofRole && p.layer(p.At) == ofRole && strings.HasPrefix(own.Parent, "each:")
+		if isSibling && (p.layer(value.At) > p.layer(p.At) || bothInRole) {
+			p.At = value.At
+		}
+	}
+	if p.At.File == "" {
+		p.At, p.Err = field.At, fmt.Errorf("no value %s exists to write it to; declare one with the default ~", own.Name)
+	}
+}
+
+// The layers that set values, from the weakest to the strongest.
+const (
+	nowhere = iota
+	ofRole
+	ofGroup
+	ofHost
+)
+
+func (p *pin) layer(at evaluate.Place) int {
+	switch at.File {
+	case "":
+		return nowhere
+	case p.resource.At.File:
+		return ofRole
+	case p.resource.HostFile:
+		return ofHost
+	}
+	return ofGroup
+}

@@ -1,0 +1,137 @@
+package catalog
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/expand"
+	"gyrum.ai/engine/catalog/internal/inventory"
+	"gyrum.ai/engine/catalog/internal/layers"
+	"gyrum.ai/engine/catalog/internal/pin"
+)
+
+// PinOptions control Pin.
+type PinOptions struct {
+	// Roles limits the work to these roles.
+	Roles []string
+	// Update also resolves what is pinned already.
+	Update bool
+	// Check writes nothing.
+	Check bool
+	// Env is the environment of git, or nil for that of this process.
+	Env []string
+}
+
+// PinChange is a commit or digest that is new, has moved, or could not be resolved.
+type PinChange struct {
+	At evaluate.Place
+	// Source describes what was resolved, and Field names the resource's field for the result.
+	Source, Field string
+	// Old is empty for a new pin.
+	Old, New string
+	// Warning is set if the change deserves a second look.
+	Warning string
+	Err     error
+}
+
+// PinResult is what Pin has done.
+type PinResult struct {
+	Changes   []PinChange
+	Unchanged int
+	// Findings has the errors that kept roles or hosts from being read.
+	Findings []Finding
+	// InCUE names the roles that Pin cannot edit.
+	InCUE []string
+}
+
+// Pin resolves git refs to commits and URLs to digests over the network, and writes the results into the catalog's files. The Catalog
+// keeps what it has read, so open it again afterwards.
+func (c *Catalog) Pin(ctx context.Context, o PinOptions) (*PinResult, error) {
+	roles := c.roles
+	if len(o.Roles) > 0 {
+		roles = slices.Compact(slices.Sorted(slices.Values(o.Roles)))
+	}
+	result := &PinResult{}
+	var resources []pin.Resource
+	for _, role := range roles {
+		switch {
+		case !has(c.roles, role):
+			return nil, fmt.Errorf("there is no role %s", role)
+		case c.inCUE[role]:
+			result.InCUE = append(result.InCUE, role)
+		default:
+			traced, found := c.tracePins(role)
+			resources = append(resources, traced...)
+			result.Findings = append(result.Findings, found...)
+		}
+	}
+	result.Findings = slices.DeleteFunc(result.Findings, func(f Finding) bool { return f.Severity == SeverityWarn })
+
+	changes, unchanged := pin.Run(ctx, c.dir.Root, resources, pin.Options{Update: o.Update, Check: o.Check, Env: o.Env})
+	result.Unchanged = unchanged
+	for _, change := range changes {
+		result.Changes = append(result.Changes, PinChange(change))
+	}
+	return result, nil
+}
+
+// tracePins returns the resources of a YAML role that can have a pin, for each host that has the role, or else with its defaults.
+func (c *Catalog) tracePins(role string) (resources []pin.Resource, found []Finding) {
+	request := expand.TraceRequest{Types: pin.Types, Fields: pin.Fields, Settings: &layers.Setting{}}
+	add := func(traced []expand.Traced, hostFile string) {
+		for _, t := range traced {
+			resources = append(resources, pin.Resource{Traced: t, Role: role, HostFile: hostFile})
+		}
+	}
+	file, report := c.parse(c.roleFile(role))
+	root := file.Required(report)
+	if root == nil {
+		return nil, exported(report.Findings)
+	}
+	if !c.TakesValues(role) {
+		add(expand.TraceWithoutValues(report.File, root, request), "")
+		return resources, nil
+	}
+	compiled := expand.CompileUnfinished(role, root, &c.loader, report, pin.Results)
+	if compiled == nil {
+		return nil, exported(report.Findings)
+	}
+
+	rec, _ := c.catalog()
+	isUsed := false
+	for _, name := range c.hosts {
+		h, ofHost := c.host(name)
+		if h == nil {
+			found = append(found, ofHost...)
+			continue
+		}
+		uses := c.effective(h, rec, &document.Report{})
+		i := slices.IndexFunc(uses, func(u use) bool { return u.name == role })
+		if i < 0 {
+			continue
+		}
+		isUsed = true
+		of := &valuesOf{host: h, use: uses[i], settings: c.converted(compiled, h, rec, role, c.settings(h, rec, role, nil))}
+		request.Settings, request.Host, request.HostFile = of.settings, readable(h), h.file
+		request.Selector = func(selections []evaluate.Selection) []*inventory.Match {
+			matches, ofSelections := c.selectHosts(role, selections)
+			found = append(found, ofSelections...)
+			return matches
+		}
+		traced, problems := compiled.Trace(request)
+		add(traced, h.file)
+		r := &document.Report{File: compiled.File}
+		for _, p := range problems {
+			of.report(r, role, p)
+		}
+		found = append(found, exported(r.Findings)...)
+	}
+	if !isUsed {
+		traced, _ := compiled.Trace(request) // without a host, required values are missing
+		add(traced, "")
+	}
+	return resources, found
+}
