@@ -80,7 +80,7 @@ func (c *Catalog) Pin(ctx context.Context, o PinOptions) (*PinResult, error) {
 
 // tracePins returns the resources of a YAML role that can have a pin, for each host that has the role, or else with its defaults.
 func (c *Catalog) tracePins(role string) (resources []pin.Resource, found []Finding) {
-	request := expand.TraceRequest{Types: pin.Types, Fields: pin.Fields, Settings: &layers.Setting{}}
+	request := expand.TraceRequest{Keys: pin.Results, Fields: pin.Fields, Settings: &layers.Setting{}}
 	add := func(traced []expand.Traced, hostFile string) {
 		for _, t := range traced {
 			resources = append(resources, pin.Resource{Traced: t, Role: role, HostFile: hostFile})

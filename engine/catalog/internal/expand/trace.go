@@ -13,7 +13,8 @@ import (
 
 // Traced is a resource with some of its fields, and the values that these are made of.
 type Traced struct {
-	Type string
+	// Definition is that of the resource's type.
+	Definition *schema.Alt
 	// At is the place of the resource in its role.
 	At evaluate.Place
 	// Fields has the fields by name, without those that the resource does not write.
@@ -41,12 +42,22 @@ type TracedValue struct {
 
 // TraceRequest selects the resources and fields to trace, and the host.
 type TraceRequest struct {
-	Types, Fields []string
+	// Fields are traced in the resources of the built-in types that have one of the Keys.
+	Keys, Fields []string
 	// Settings, Host, HostFile and Selector are the arguments of Render. Host is nil for the role's defaults.
 	Settings *layers.Setting
 	Host     *document.Node
 	HostFile string
 	Selector Selector
+}
+
+// definition returns the definition of a type if the request selects it, or else nil.
+func (q TraceRequest) definition(typ string) *schema.Alt {
+	def := schema.Definitions.Find(typ).Def
+	if def == nil || !slices.ContainsFunc(q.Keys, func(key string) bool { return def.Field(key) != nil }) {
+		return nil
+	}
+	return def
 }
 
 // Trace returns resources without validating them, so it works while required values are missing. The problems are those that keep
@@ -61,10 +72,11 @@ func (ro *Role) Trace(q TraceRequest) ([]Traced, []evaluate.Problem) {
 
 	var traced []Traced
 	r.visit = func(it *item, in *entry) {
-		if it.typ == nil || !slices.Contains(q.Types, it.typ.Name) {
+		def := q.definition(it.node.Str("type"))
+		if def == nil {
 			return
 		}
-		t := Traced{Type: it.typ.Name, At: r.place(it.node), Fields: map[string]TracedField{}}
+		t := Traced{Definition: def, At: r.place(it.node), Fields: map[string]TracedField{}}
 		for i, field := range it.resource.node.Fields {
 			if slices.Contains(q.Fields, field.Name) {
 				t.Fields[field.Name] = r.trace(it.resource.children[i], in)
@@ -106,10 +118,11 @@ func TraceWithoutValues(file string, root *document.Node, q TraceRequest) []Trac
 	}
 	var traced []Traced
 	for _, resource := range root.List("resources") {
-		if !slices.Contains(q.Types, resource.Str("type")) {
+		def := q.definition(resource.Str("type"))
+		if def == nil {
 			continue
 		}
-		t := Traced{Type: resource.Str("type"), At: place(resource), Fields: map[string]TracedField{}}
+		t := Traced{Definition: def, At: place(resource), Fields: map[string]TracedField{}}
 		for _, f := range resource.Fields {
 			if slices.Contains(q.Fields, f.Name) && f.Value.IsScalar() {
 				t.Fields[f.Name] = TracedField{Text: f.Value.Text, At: place(f.Value)}

@@ -12,10 +12,9 @@ import (
 	"gyrum.ai/engine/catalog/internal/expand"
 )
 
-// Types and Fields are what Run needs to be traced. Results are the fields that it writes.
+// Results are the fields that Run writes, and Fields all that it needs to be traced.
 var (
 	Results = []string{"commit", "sha256", "key_sha256"}
-	Types   = []string{"git", "download", "package", "apt_source"}
 	Fields  = []string{"state", "url", "ref", "commit", "sha256", "unpack", "key", "key_url", "key_sha256"}
 )
 

@@ -25,11 +25,11 @@ func pinOf(res Resource) *pin {
 	urlField := "url"
 	p := &pin{resource: res, Change: Change{Field: "sha256"}}
 	switch {
-	case res.Type == "git":
+	case res.Definition.Field("commit") != nil:
 		p.source.kind, p.Field = gitRef, "commit"
-	case res.Type == "apt_source":
+	case res.Definition.Field("key_url") != nil:
 		p.source.kind, p.Field, urlField = aptKey, "key_sha256", "key_url"
-	case res.Type == "package":
+	case res.Definition.Field("deb") != nil:
 		p.source.kind = debFile
 	case res.Fields["unpack"].Text == "true":
 		p.source.kind = archive
