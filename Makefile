@@ -65,14 +65,14 @@ modules: ## Download the Go modules that the tests need
 unit: build ## Run the unit tests and the command-line tests, also the slow ones
 	@scripts/test unit
 
-authoring: build ## Test the tools for catalog authors: cue, pre-commit, editors, AssemblyScript
+authoring: build ## Test the tools for catalog authors: cue, pre-commit, editors
 	@scripts/test authoring
 
 race: build ## Run the concurrent packages under the race detector
-	@scripts/test race
+	@scripts/test race race-all
 
 ring3: build ## Run all tests on real hosts
-	@scripts/test main-job hosts ansible images roles
+	@scripts/test main-job hosts ansible playbooks images bases roles large old-systemd
 
 fleet: build ## Boot a hub and five hosts, and roll out a change
 	@scripts/test fleet
@@ -98,6 +98,7 @@ endif
 
 check: build ## Run all checks below, at the lowest CPU weight
 	@scripts/test check cross
+	@$(MAKE) --no-print-directory reproducible
 
 fmt: ## Check that sources and manifests are formatted
 	@! gofmt -l $(MODULES) 2>&1 | grep . || { echo 'run gofmt -w on these files'; exit 1; }

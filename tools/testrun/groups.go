@@ -16,6 +16,8 @@ type group struct {
 	// packages are directories, with their subdirectories. tests are prefixes of test names: with them, the group takes only those tests
 	// of the packages. A test belongs to the first group that takes it.
 	packages, tests []string
+	// raced are the directories that the group tests under the race detector.
+	raced []string
 	// targets are checks in the Makefile.
 	targets []string
 	// releases are the Debian releases of its hosts, if they are not those of its packages.
@@ -54,41 +56,46 @@ func (g *group) releasesOf(dir string) []string {
 // product is what make test runs under -short.
 var product = []string{"cmd/gyrum", "cmd/gyrum-hub", "engine", "plugins", "cue", "bundle", "fleet", "internal", "tools/tests/claims"}
 
-// concurrent are the packages that run under the race detector too.
-var concurrent = []string{"cmd/gyrum-hub", "engine/plugin", "engine/agent", "engine/apply", "engine/host", "fleet/member"}
-
 // firstRelease is for groups whose result does not depend on the Debian release.
 var firstRelease = []string{"bookworm"}
 
-// groups has every test exactly once, except that race and fuzz run tests of other groups in their own way.
+// groups has every test exactly once, except that the race detector and fuzz run tests of other groups in their own way.
 var groups = []*group{
 	{name: "main-job", about: "the main job on a real host", tier: quick, packages: []string{ring3}, tests: []string{"TestRoundTripOfTheWorkedExample"}},
 	{name: "release", about: "make release and go install", tier: all, packages: []string{"tools/tests/release"}},
 	{name: "vm", about: "reboots and power cuts in a virtual machine", tier: all, packages: []string{vm}, releases: firstRelease, timeout: 2 * time.Hour},
 	{name: "arm64", about: "the arm64 build under qemu-user", tier: all, packages: []string{arm64}, releases: firstRelease},
 	{name: "mixed", about: "a fleet with the programs of all releases", tier: all, packages: []string{upgrade}, tests: []string{"TestAPartlyUpgradedFleet"}},
-	{name: "authoring", about: "cue, pre-commit, editors and AssemblyScript", tier: ci,
-		packages: []string{"tools/tests/catalogs", "tools/tests/editor", "tools/tests/assemblyscript"}},
+	{name: "debs", about: "lintian, reproducible packages, and upgrades of gyrum's own package that are killed or meet a working fleet", tier: all,
+		packages: []string{packaging},
+		tests:    []string{"TestLintianReportsNothing", "TestTheSameSourcesGiveTheSamePackage", "TestAFleetWorksDuringAnUpgrade", "TestUpgradesKilledOnTheWay"}},
+	{name: "large", about: "patching a hub's fleet in waves, and the example stack on several hosts", tier: all,
+		packages: []string{packaging, ring3}, tests: []string{"TestPatchingInWaves", "TestExampleStack"}},
+	{name: "old-systemd", about: "a host with systemd 247", tier: all, packages: []string{ring3}, tests: []string{"TestSystemd247"}},
+	{name: "toolchain", about: "the tools that generate and build modules, reproducible modules, and a plugin in AssemblyScript", tier: all,
+		packages: []string{"tools/guestgen", "tools/pluginbuild", "tools/tests/assemblyscript"}, targets: []string{"reproducible"}},
+	{name: "playbooks", about: "the conversions from Ansible that are compared with Ansible on several hosts", tier: all,
+		packages: []string{ring3}, tests: []string{"TestRunningAnsibleKeepsTheEntriesOfOthers", "TestStaticConversionMatchesAnsible"}},
+	{name: "authoring", about: "cue, pre-commit and editors", tier: ci, packages: []string{"tools/tests/catalogs", "tools/tests/editor"}},
 	{name: "browser", about: "the hub's pages in Chromium", tier: ci, packages: []string{"cmd/gyrum-hub"}, tests: []string{"TestThePagesInABrowser"}},
-	{name: "ansible", about: "conversions from Ansible", tier: ci, packages: []string{ring3}, tests: []string{"TestRunningAnsible", "TestStaticConversionMatchesAnsible"}},
-	{name: "images", about: "applies to images", tier: ci, packages: []string{ring3}, tests: []string{"TestAnImage"}},
-	{name: "bases", about: "the base system of a fresh rehearsal", tier: ci, packages: []string{ring3}, tests: []string{"TestAFreshBaseIsBuiltOnce"}},
+	{name: "ansible", about: "conversions from Ansible", tier: ci, packages: []string{ring3}, tests: []string{"TestRunningAnsible"}},
+	{name: "images", about: "applies to images", tier: all, packages: []string{ring3}, tests: []string{"TestAnImage"}},
+	{name: "bases", about: "the base system of a fresh rehearsal", tier: all, packages: []string{ring3}, tests: []string{"TestAFreshBaseIsBuiltOnce"}},
 	{name: "roles", about: "the role library on real hosts", tier: ci, packages: []string{ring3}, tests: []string{"TestLibrary"}},
 	{name: "ubuntu", about: "a host with Ubuntu's defaults", tier: ci, packages: []string{ring3}, tests: []string{"TestUbuntuDefaults"}, releases: []string{"trixie"}},
 	{name: "hosts", about: "all other tests on real hosts", tier: ci, packages: hostPackages},
 	{name: "unit", about: "unit and command-line tests", tier: quick, packages: product},
 	{name: "tools", about: "sweeps, conformance, the manual and the repository's tools", tier: ci, packages: []string{"."}},
-	race,
+	{name: "race", about: "the engine's concurrent packages under the race detector", tier: ci,
+		raced: []string{"engine/agent", "engine/apply", "engine/host", "fleet/member"}},
+	{name: "race-all", about: "the hub and the sandbox under the race detector", tier: all, raced: []string{"cmd/gyrum-hub", "engine/plugin"}},
 	fuzz,
 	{name: "check", about: "formatting, vet, staticcheck, generated files and compatibility", tier: ci,
-		targets: []string{"fmt", "vet", "static", "tidy", "generated", "reproducible", "lint", "compat", "clean-tree"}},
+		targets: []string{"fmt", "vet", "static", "tidy", "generated", "lint", "compat", "clean-tree"}},
 	{name: "cross", about: "builds for macOS, for arm64 and without the workspace", tier: all, targets: []string{"cross", "static-macos", "standalone"}},
 }
 
-var (
-	race = &group{name: "race", about: "the race detector", tier: ci}
-	fuzz = &group{name: "fuzz", about: "a short run of every fuzz target", tier: all}
-)
+var fuzz = &group{name: "fuzz", about: "a short run of every fuzz target", tier: all}
 
 // groupOf returns the group of a test.
 func groupOf(dir, test string) *group {

@@ -65,8 +65,8 @@ func (p *plan) build(packages []testPackage) error {
 		}
 		for _, g := range p.groups {
 			switch {
-			case g == race && len(names) > 0 && within(pkg.dir, concurrent):
-				p.addRace(pkg.dir)
+			case len(names) > 0 && within(pkg.dir, g.raced):
+				p.addRace(g, pkg.dir)
 			case g == fuzz:
 				p.addFuzzTargets(pkg.dir, names)
 			case taken[g] == nil:
@@ -137,14 +137,14 @@ func (p *plan) addFuzzTargets(dir string, names []string) {
 	}
 }
 
-func (p *plan) addRace(dir string) {
+func (p *plan) addRace(g *group, dir string) {
 	if p.noRace != "" {
-		p.add("race detector", race, command{}).unable = p.noRace
+		p.add("race detector", g, command{}).unable = p.noRace
 		return
 	}
-	build, run := compile([]string{"-test", "-race"}, concurrent), goTest(dir, "-race", "-short", "-count=1")
+	build, run := compile([]string{"-test", "-race"}, g.raced), goTest(dir, "-race", "-short", "-count=1")
 	build.env, run.env = []string{"CGO_ENABLED=1"}, []string{"CGO_ENABLED=1"}
-	p.add(dir+" race", race, run, p.add("compile race", race, build))
+	p.add(dir+" race", g, run, p.add("compile "+g.name, g, build))
 }
 
 func (p *plan) addHostTests(g *group, dir string, names []string) {

@@ -33,7 +33,7 @@ func (r report) lacking(j *job) []test {
 			return true
 		case t.name == "TestMain":
 			return false
-		case j.group == race: // the group unit runs the same tests
+		case j.group.raced != nil: // the group unit runs the same tests
 			return true
 		case r.selection.tier == quick: // any other reason may be -short
 			return !strings.HasPrefix(t.reason, "needs ")

@@ -17,7 +17,7 @@ import (
 func TestTheQueueStartsTheLongestChainFirst(t *testing.T) {
 	var started []string
 	var p plan
-	add := func(name string, after ...*job) *job { return p.add(name, race, command{}, after...) }
+	add := func(name string, after ...*job) *job { return p.add(name, fuzz, command{}, after...) }
 	execute := func(_ context.Context, j *job) result {
 		started = append(started, j.name)
 		return result{failure: map[string]string{"broken": "no"}[j.name]}
@@ -38,8 +38,8 @@ func TestTheQueueStartsTheLongestChainFirst(t *testing.T) {
 
 func TestTheQueueAddsJobsWhileTheCPUIsIdle(t *testing.T) {
 	var p plan
-	p.add("waits", race, command{})
-	p.add("second", race, command{})
+	p.add("waits", fuzz, command{})
+	p.add("second", fuzz, command{})
 	second := make(chan struct{})
 	execute := func(_ context.Context, j *job) result {
 		if j.name == "second" {
@@ -83,7 +83,7 @@ func TestEveryTestIsInTheQueueOnce(t *testing.T) {
 		runs := map[string]int{}
 		for _, j := range jobs {
 			ofPackage := j.command.dir == pkg.dir || slices.Contains(j.command.args, "./"+pkg.dir)
-			if !ofPackage || j.group == race || j.group == preparation {
+			if !ofPackage || j.group.raced != nil || j.group == preparation {
 				continue
 			}
 			run, skip := regexp.MustCompile(flagOf(j, "run", ".")), regexp.MustCompile(flagOf(j, "skip", "^$"))
