@@ -17,7 +17,7 @@ import (
 )
 
 func newAdoptCmd(p *program) *cobra.Command {
-	var facts bool
+	var facts, plain bool
 	var role string
 	var playbook string
 	var run ansibleFlags
@@ -36,7 +36,8 @@ if the machine is not in sync with them.
 
 adopt creates a strict catalog if there is none, and adds new roles to the host record. Existing
 roles are unchanged, and declared resources are skipped. Private files and likely secrets are
-stored in /etc/gyrum/secrets, readable only by root. Nothing else on the machine changes.
+stored in /etc/gyrum/secrets, readable only by root; --plain file:PATH takes such a file as plain
+text. Firewall rules are always plain text. The machine's configuration does not change.
 
 With --package, --unit or TYPE:NAME, adopt declares only those resources, in the role given by
 --role or the one that they belong to. A package includes its modified configuration files, and
@@ -72,6 +73,11 @@ date.`,
 			if err := run.validate(playbook, role, facts); err != nil {
 				return err
 			}
+			if plain {
+				if err := adoption.CheckPlain(args); err != nil {
+					return usage("%w", err)
+				}
+			}
 			switch {
 			case facts && len(args) > 0:
 				return usage("--machine writes only host facts; run %s again for the rest", cmd.CommandPath())
@@ -84,7 +90,7 @@ date.`,
 			case playbook != "":
 				return p.adoptAnsible(playbook)
 			}
-			return p.adopt(cmd, args, role)
+			return p.adopt(cmd, args, role, plain)
 		},
 	}
 	cmd.Flags().BoolVar(&facts, "machine", false, "store the machine's facts: architecture, CPU count, memory and OS release")
@@ -92,11 +98,12 @@ date.`,
 	cmd.Flags().StringVar(&role, "role", "", "write only this `ROLE`, or add the given resources to it")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
+	cmd.Flags().BoolVar(&plain, "plain", false, "take the named files as plain text, also if they are private or declared as secrets")
 	run.add(cmd)
 	return cmd
 }
 
-func (p *program) adopt(cmd *cobra.Command, things []string, role string) error {
+func (p *program) adopt(cmd *cobra.Command, things []string, role string, plain bool) error {
 	if err := adopt.CheckRequest(things, role); err != nil {
 		return err
 	}
@@ -107,7 +114,9 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string) error 
 	if os.Geteuid() != 0 {
 		p.say("only root can read all configuration files: run the same command with sudo")
 	}
-	result, err := p.adoptionTarget(cmd, host).Adopt(cmd.Context(), things, role, p.flags.catalog, p.flags.stateDir, p.cacheDir())
+	target := p.adoptionTarget(cmd, host)
+	target.Plain = plain
+	result, err := target.Adopt(cmd.Context(), things, role, p.flags.catalog, p.flags.stateDir, p.cacheDir())
 	if err != nil {
 		return err
 	}
@@ -165,6 +174,7 @@ func (p *program) printAdopted(result *adoption.Result) {
 	for _, name := range result.Secrets {
 		fmt.Fprintln(p.out, "stored the secret", name)
 	}
+	adoption.PrintPrivate(p.out, result.Private, p.adoptCommand())
 	for _, name := range result.Kept {
 		fmt.Fprintf(p.out, "left host-roles/%s.yaml as it is, because it exists\n", name)
 	}

@@ -82,7 +82,9 @@ func (p *printer) Executed(o *change.Outcome, it drift.Item) {
 	if p.bar.Pause(); p.of != o {
 		p.results, p.of = p.style().NewResultPrinter(declaredItems(o.Engine)), o
 	}
-	if p.flags.format.value == formatText && (!p.flags.quiet || it.Result.Status != drift.Applied) && (it.HeldBack == "" || p.flags.verbose) {
+	repeatsPlan := p.served != nil && p.served.request.OmitApplied && o.Undoes == nil && it.Pass <= 1 && it.Result.Note == ""
+	isOmitted := it.Result.Status == drift.Applied && (p.flags.quiet || repeatsPlan)
+	if p.flags.format.value == formatText && !isOmitted && (it.HeldBack == "" || p.flags.verbose) {
 		fmt.Fprint(p.out, p.results.Item(it))
 	}
 }

@@ -72,6 +72,13 @@ func (p *program) editSecrets(cmd *cobra.Command, f *secretFlags, names []string
 	if err := p.commitVault(v); err != nil {
 		return false, err
 	}
+	if cmd.Name() != "rekey" { // that command exists to add the keys of hosts
+		for i, s := range results {
+			if s.IsAdopted() {
+				results[i].Missing = nil
+			}
+		}
+	}
 	return p.printSealed(results), nil
 }
 

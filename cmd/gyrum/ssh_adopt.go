@@ -46,5 +46,6 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.`
 	cmd.Flags().StringVar(&a.Role, "role", "", "write only this `ROLE`, or put single resources into it")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
+	cmd.Flags().BoolVar(&a.Plain, "plain", false, "take the named files as plain text, also if they are private or declared as secrets")
 	return cmd
 }

@@ -68,6 +68,11 @@ type Role struct {
 	inputs []input
 	// expanded is set if the manifest has placeholders.
 	expanded bool
+	// named are the files of other roles that its configuration names.
+	named []string
+	// upToDate are the ids of its commands and units that have already taken effect with their present inputs.
+	upToDate []string
+	revealed []revealed
 }
 
 // Declared is what the catalog already declares for the host. It is not proposed again.
@@ -80,6 +85,8 @@ type Declared struct {
 	Paths []string
 	// Resources are the declared resources. They are optional, and identify firewall rules that have other names.
 	Resources []drift.Resource
+	// Plain makes Take declare the named files as plain text, also if they are private or declared as secrets.
+	Plain bool
 }
 
 // Machine is what was found out about a host.
@@ -109,7 +116,11 @@ type Machine struct {
 	logged     time.Time
 	clusters   []cluster
 	// shipped has the digests of configuration files that ucf manages, by path.
-	shipped map[string]string
+	shipped  map[string]string
+	answers  []answer
+	services []service
+	// mirrorIsSlow is set once the download of a package has timed out.
+	mirrorIsSlow bool
 }
 
 // Read finds out what is on a host.
@@ -120,9 +131,11 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	}
 	m.readScripts()
 	m.readConfigured()
-	m.facts = h.Reader().Read(ctx, inventory.Accounts, inventory.UnitFiles, inventory.Units)
+	m.facts = h.Reader().Read(ctx, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall)
+	m.readAnswers()
 	m.readAccounts()
 	m.readUnits(ctx)
+	m.readServices()
 	m.readClusters(ctx)
 	m.readOffers(ctx)
 	return m, nil

@@ -3,8 +3,6 @@ package adopt
 import (
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 )
 
 // readApacheLinks adds the links that a2enmod and its relatives have a record of. One that is missing was disabled or removed, and a new
@@ -26,15 +24,4 @@ func (m *Machine) readApacheLinks() {
 			}
 		}
 	}
-}
-
-// apacheMPMs returns the ids of the links that choose Apache's processing module. Apache exits if a reload changes that.
-func apacheMPMs(files []Resource) (ids []string) {
-	for _, x := range files {
-		if id := x.ID(); strings.HasPrefix(id, "symlink:/etc/apache2/mods-enabled/mpm_") && strings.HasSuffix(id, ".load") {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-	return ids
 }

@@ -21,3 +21,9 @@ var ownerOf = func(info os.FileInfo) (uid, gid uint32) {
 	}
 	return 0, 0
 }
+
+// hasACL reports whether a file has an access ACL. The group's bits of its mode are then the ACL's mask.
+func hasACL(name string) bool {
+	size, err := syscall.Getxattr(name, "system.posix_acl_access", nil)
+	return err == nil && size > 0
+}

@@ -10,3 +10,5 @@ import (
 func changed(info os.FileInfo) time.Time { return info.ModTime() }
 
 var ownerOf = func(os.FileInfo) (uid, gid uint32) { return 0, 0 }
+
+func hasACL(string) bool { return false }

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/own"
 	"gyrum.ai/engine/internal/keep"
+	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
 )
@@ -59,6 +60,9 @@ func (r *Role) addFile(m *Machine, f *file) {
 	} else {
 		m.addOwner(&x, f.info)
 		x.Comment = remark(f.path)
+		if f.target == "" && isPrivate(f) && f.info.Mode()&0o004 != 0 {
+			x.Comment = strings.TrimSpace(x.Comment + "\n" + allowOpenSecret)
+		}
 	}
 	x.unread = f.unread
 	r.Resources = append(r.Resources, x)
@@ -82,6 +86,9 @@ func (r *Role) trust(m *Machine, f *file) {
 func remark(path string) string {
 	if strings.HasPrefix(path, "/etc/sysctl.") {
 		return "The kernel takes these settings at the next boot, or after systemctl restart systemd-sysctl."
+	}
+	if filepath.Dir(path) == crontab.UserDir {
+		return "Edit the jobs here. A header that says DO NOT EDIT is from crontab, and you can delete it."
 	}
 	return ""
 }
@@ -113,6 +120,9 @@ const shortest = 240
 func (r *Role) content(f *file) (name string, value any) {
 	if isPrivate(f) {
 		return "content", r.secret(filepath.Base(f.path), f.raw)
+	}
+	if f.plain { // a manifest must not have text that looks like a secret
+		return "source", r.store(f.path, f.raw)
 	}
 	return r.public(f.path, f.raw)
 }
@@ -218,10 +228,11 @@ var public = lazy.Regexp(`^/etc/sudoers(\.d/.*)?$|/\.ssh/authorized_keys$|^/etc/
 
 // isPrivate reports whether the content of a file must not be in a catalog: not everybody may read it, or it seems to have a secret.
 func isPrivate(f *file) bool {
-	if len(bytes.TrimSpace(f.raw)) == 0 {
-		return false // there is nothing to keep back, and an empty secret would be an error
+	if f.plain || len(bytes.TrimSpace(f.raw)) == 0 { // an empty secret would be an error
+		return false
 	}
-	return (f.closed && !f.content || f.info.Mode()&0o004 == 0) && !public().MatchString(f.path) || HasSecret(f.raw)
+	isHidden := f.closed && !f.content || f.info.Mode()&0o004 == 0
+	return isHidden && !public().MatchString(f.path) && !isFirewall(f) || HasSecret(f.raw)
 }
 
 // variables declares a file of variables with a secret as such, so that only the secret is kept back.
@@ -261,7 +272,11 @@ func (m *Machine) stat(path string) (fs.FileInfo, error) { return os.Lstat(m.hos
 // folder declares a folder without its content.
 func (m *Machine) folder(path string, info fs.FileInfo) Resource {
 	d := NewResource("directory", "path", path)
-	if mode := modeOf(info); mode != "0755" {
+	switch mode := modeOf(info); {
+	case info.Mode()&0o005 == 0o005 && hasACL(m.host.path(path)):
+		d.Set("mode", keep.Word)
+		d.Comment = "This directory has an ACL, which another host does not get."
+	case mode != "0755":
 		d.Set("mode", mode)
 	}
 	m.addOwner(&d, info)

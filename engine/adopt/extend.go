@@ -23,6 +23,9 @@ import (
 func Extend(root *os.Root, r *Role) error {
 	name := catalog.Locate(root.FS(), path.Join("host-roles", r.Name+".yaml"))
 	raw, err := root.ReadFile(name)
+	if errors.Is(err, fs.ErrNotExist) && len(r.revealed) > 0 {
+		return fmt.Errorf("adopt cannot edit the role that declares %s; if other hosts use it, name it with --role", r.revealed[0].path)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return Write(root, r)
 	}
@@ -36,6 +39,11 @@ func Extend(root *os.Root, r *Role) error {
 	}
 	for _, in := range r.inputs {
 		changed = withInput(changed, in)
+	}
+	for _, v := range r.revealed {
+		if changed, err = v.withSource(changed); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
 	}
 	for file := range r.Files {
 		if _, err := root.Lstat(path.Join("host-roles", r.Name, "files", file)); err == nil {

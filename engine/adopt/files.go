@@ -35,6 +35,8 @@ type file struct {
 	tooLarge bool
 	// content is set for a file of a web root or an application, which is no configuration, and unread if no service loads it.
 	content, unread bool
+	// plain is set if the user has asked for the file as plain text, and whole if the user has named it.
+	plain, whole bool
 }
 
 // changedFiles returns what somebody changed, added or removed in /etc, /usr/local and the crontabs, sorted by path.
@@ -73,6 +75,7 @@ func (m *Machine) changedFiles() []*file {
 			found = append(found, &file{path: path, of: l.of, target: l.target})
 		}
 	}
+	found = slices.DeleteFunc(found, func(f *file) bool { return m.sourceOf(f.path) != "" })
 	slices.SortFunc(found, func(a, b *file) int { return strings.Compare(a.path, b.path) })
 	return found
 }

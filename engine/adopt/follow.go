@@ -68,6 +68,9 @@ func (p *proposal) followAll() {
 			p.follow(r, r.added[r.followed-1])
 		}
 	}
+	if slices.ContainsFunc(p.sortedRoles(), func(r *Role) bool { return r.followed < len(r.added) }) { // a file has joined another role
+		p.followAll()
+	}
 }
 
 // follow adds what a file names: certificates, programs, directories and checkouts.
@@ -91,7 +94,8 @@ func (p *proposal) follow(r *Role, from *file) {
 		}
 		line = strings.ReplaceAll(line, "${APACHE_LOG_DIR}", "/var/log/apache2")
 		for _, found := range namedPath().FindAllStringSubmatch(strings.TrimPrefix(line, "#!"), -1) {
-			p.followPath(r, from, filepath.Clean(found[2]), found[1])
+			path := filepath.Clean(found[2])
+			p.followPath(p.programRole(r, from, path), from, path, found[1])
 		}
 	}
 }
@@ -126,8 +130,12 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 	}
 	if other := p.owner(path); other != nil {
 		r.after = append(r.after, other)
+		if other != r && !unread {
+			r.named = append(r.named, path)
+		}
 	}
-	if subpath.Within(path, "/etc") || subpath.Within(path, "/usr/local") { // changedFiles has seen their files
+	if subpath.Within(path, "/etc") || subpath.Within(path, "/usr/local") { // changedFiles has seen their edited files
+		p.followInstalled(r, path)
 		if info, err := p.m.stat(path); err == nil && info.IsDir() && !generated(path+"/x") {
 			r.directories = append(r.directories, path)
 			for _, name := range slices.Sorted(maps.Keys(p.loose)) {

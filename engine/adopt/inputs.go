@@ -3,6 +3,7 @@ package adopt
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,15 +26,17 @@ type input struct {
 func (p *proposal) newInputs(r *Role) {
 	for _, res := range p.known.Resources {
 		u := p.m.units[res.Text("name")]
-		if res.Type != "systemd_unit" || res.Role != r.Name || u == nil || !u.runs() || !strings.HasSuffix(u.name, ".service") || res.Text("state") != "started" {
+		if res.Type != "systemd_unit" || u == nil || !u.runs() || !strings.HasSuffix(u.name, ".service") || res.Text("state") != "started" {
 			continue
 		}
 		for _, x := range r.Resources {
 			f := &file{path: x.path(), of: p.m.ownerOf(x.path())}
 			ofPackage := u.of != nil && subpath.Within(f.path, "/etc") && p.m.configures(f, p.m.asked(u.of))
 			named := u.local() && (slices.Contains(p.m.mentions(u), f.path) || subpath.Within(f.path, "/etc/"+r.Name))
-			if len(patterns([]Resource{x}, u)) > 0 && (ofPackage || named || unattached().MatchString(f.path)) {
-				r.inputs = append(r.inputs, input{res, u.inputField(), x.ID()})
+			belongs := res.Role == r.Name && len(patterns([]Resource{x}, u)) > 0 && (ofPackage || named || unattached().MatchString(f.path))
+			isParent := hasInstance(u, slices.Collect(maps.Values(p.m.units)))
+			if belongs || x.isFile() && u.loads(f.path) && !isParent {
+				r.inputs = append(r.inputs, input{res, u.fieldFor(f.path), x.ID()})
 			}
 		}
 	}

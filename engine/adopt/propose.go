@@ -84,7 +84,11 @@ func RoleName(name string) string {
 // ofPackage returns the role for a package and for what belongs to it.
 func (p *proposal) ofPackage(of *pkg) *Role {
 	asked := p.m.asked(of)
-	return p.role(p.m.titleOf(asked), sentence(asked.Summary))
+	title, summary := p.m.titleOf(asked), asked.Summary
+	if namesake := p.m.packages[title]; namesake != nil && namesake.base { // the role systemd is not about systemd-container alone
+		summary = namesake.Summary
+	}
+	return p.role(title, sentence(summary))
 }
 
 // sentence makes a sentence of the summary of a package.
@@ -248,31 +252,25 @@ func (p *proposal) finished() []*Role {
 	for _, name := range slices.Sorted(maps.Keys(p.roles)) {
 		r := p.roles[name]
 		r.leaveOutInvalid()
-		files := slices.Clone(r.Resources)
-		units := p.units[name]
-		hasMain := slices.ContainsFunc(units, (*unit).main)
-		for _, u := range units {
-			if hasMain && u.helper() && !p.m.switchedOff(u) && !p.m.switchedOn(u) {
-				continue
-			}
-			x, ok := p.m.unitResource(u)
-			if !ok || p.has(x.ID()) {
-				continue
-			}
-			r.runsAs = append(r.runsAs, p.m.unitField(u, "User"), p.m.unitField(u, "Group"))
-			if u.runs() && strings.HasSuffix(u.name, ".service") && !hasInstance(u, units) {
-				u.inputs(&x, files)
-			}
-			r.Resources = append(r.Resources, x)
-		}
+		p.addServiceSteps(r)
+	}
+	p.addReadingUnits()
+	for _, r := range p.sortedRoles() {
+		p.declareUnits(r)
+	}
+	for _, r := range p.sortedRoles() {
 		if len(r.Resources) > 0 {
 			p.needProviders(r)
 			p.recommendations(r)
-			r.sort()
+			p.listAnswers(r)
 			all = append(all, r)
 		}
 	}
 	p.link(all)
+	for _, r := range all {
+		p.keepOnlyEdits(r)
+		r.sort()
+	}
 	return all
 }
 

@@ -7,28 +7,36 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/crontab"
+	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/subpath"
 )
-
-// readers has the package that acts on the files with a prefix. Other packages own those directories too, or even a minimal system does.
-var readers = map[string]string{"/etc/cron": "cron", crontab.UserDir: "cron", "/etc/logrotate.": "logrotate", "/etc/rsyslog.": "rsyslog", "/etc/sudoers": "sudo"}
 
 // typePackages has the package that a type needs.
 var typePackages = map[string]string{"cron_job": "cron", "git": "git", "ufw_rule": "ufw"}
 
-func readerOf(path string) string {
-	for prefix, name := range readers {
-		if strings.HasPrefix(path, prefix) {
-			return name
+// readerOf returns the package that acts on a file, if the file's directory does not imply it: other packages have that directory too,
+// or even a minimal system does.
+func (m *Machine) readerOf(path string) string {
+	if isCronFile(path) {
+		return "cron"
+	}
+	for _, s := range services.Readers(path) {
+		isShared := slices.ContainsFunc(m.owners[filepath.Dir(path)], func(p *pkg) bool { return p.base })
+		if of := m.packages[s.Package]; of != nil && !of.Essential && (s.Unit == "" && s.Instances == "" || of.base || isShared) {
+			return s.Package
 		}
 	}
 	return ""
 }
 
+func isCronFile(path string) bool {
+	return strings.HasPrefix(path, "/etc/cron") || subpath.Within(path, crontab.UserDir)
+}
+
 // promote treats a package of the installation like one that somebody asked for if it was configured or enabled. A blank host may lack it.
 func (m *Machine) promote(changed []*file) {
 	for _, f := range changed {
-		if of := m.packages[readerOf(f.path)]; of != nil {
+		if of := m.packages[m.readerOf(f.path)]; of != nil {
 			of.base, of.Automatic = false, false
 		}
 	}
@@ -107,7 +115,7 @@ func (p *proposal) needOneOf(r *Role, candidates []*pkg) {
 func (p *proposal) needReaders(r *Role) {
 	for _, x := range slices.Clone(r.Resources) {
 		p.needPackage(r, typePackages[x.Type])
-		p.needPackage(r, readerOf(x.path()))
+		p.needPackage(r, p.m.readerOf(x.path()))
 	}
 	for _, name := range r.needs {
 		if of := p.m.packages[name]; of != nil {

@@ -62,7 +62,7 @@ func (s *Survey) Provides(path string) bool { return s.paths[path] || s.p.tracke
 // Covers reports whether a path needs no further omission: it is declared or in Omitted, or a fresh installation has it too.
 func (s *Survey) Covers(path string) bool {
 	m := s.p.m
-	if s.Provides(path) {
+	if s.Provides(path) || m.isRecompiled(path) {
 		return true
 	}
 	for dir, repo := range s.p.repositories {
@@ -132,6 +132,8 @@ func (s *Survey) Explain(path string) Omission {
 		return Omission{What: path, Reason: Skipped, Detail: "no adopted file is in it", Adopt: []string{"directory:" + path}}
 	case f == nil:
 		return Omission{What: path, Reason: Unsupported, Detail: "it was removed, or cannot be read"}
+	case m.sourceOf(path) != "":
+		return Omission{What: path, Reason: Unsupported, Detail: "it is compiled from " + m.sourceOf(path) + "; declare that file and a command that compiles it"}
 	case strings.HasPrefix(path, "/etc/ssh/ssh_host_"):
 		return Omission{What: "the SSH host keys", Reason: ThisMachine}
 	case sysfiles.OfMachine(path) || slices.Contains([]string{"/etc/hosts", mounttab.Fstab, "/etc/apt/sources.list"}, path):

@@ -68,8 +68,11 @@ func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, erro
 		p.folders(r)
 		p.needReaders(r)
 		p.recommendations(r)
+		p.addServiceSteps(r)
 		p.newInputs(r)
-		if r.sort(); len(r.Resources) > 0 {
+		p.keepOnlyEdits(r)
+		r.sort()
+		if len(r.Resources) > 0 || len(r.revealed) > 0 {
 			all = append(all, r)
 		}
 	}
@@ -136,6 +139,14 @@ func (p *proposal) takeFile(path string) (*Role, []Resource, error) {
 	}
 	if filepath.Dir(f.path) == lingerDir {
 		return p.takeLinger(f)
+	}
+	f.plain, f.whole = p.known.Plain, true
+	if f.plain && p.has("file:"+f.path) {
+		r, err := p.reveal(f)
+		return r, nil, err
+	}
+	if source := p.m.sourceOf(f.path); source != "" {
+		return nil, nil, fmt.Errorf("%s is compiled from %s; adopt file:%[2]s, which adds the command that compiles it", f.path, source)
 	}
 	r := p.roleFor(f)
 	r.addFile(p.m, f)

@@ -24,7 +24,10 @@ type unit struct {
 	environment          []string
 	// triggered is true if a timer, a socket or a path starts the unit.
 	triggered bool
-	of        *pkg
+	// sparesChildren is set if a stop ends only the main process.
+	sparesChildren bool
+	of             *pkg
+	services       []service
 }
 
 // readUnits asks systemd about all units that can be declared.
@@ -39,7 +42,7 @@ func (m *Machine) readUnits(ctx context.Context) {
 			names = append(names, file.Name)
 		}
 	}
-	properties := strings.Fields("Id LoadState ActiveState UnitFileState FragmentPath CanReload Type EnvironmentFiles TriggeredBy")
+	properties := strings.Fields("Id LoadState ActiveState UnitFileState FragmentPath CanReload Type EnvironmentFiles TriggeredBy KillMode")
 	shown, err := m.host.Reader().Show(ctx, properties, names...)
 	if err != nil {
 		m.facts.AddUnknown(inventory.Unknown{Part: inventory.Units, Partial: true, Detail: err.Error()})
@@ -52,9 +55,11 @@ func (m *Machine) readUnits(ctx context.Context) {
 		}
 		u := &unit{
 			name: p.Get("Id"), file: strings.Replace(file, "/usr/lib/systemd/", "/lib/systemd/", 1), state: p.Get("ActiveState"),
-			enabled: p.Get("UnitFileState"), kind: p.Get("Type"), canReload: p.Get("CanReload") == "yes", triggered: p.Get("TriggeredBy") != "",
-			instance: strings.Contains(p.Get("Id"), "@"),
+			enabled: p.Get("UnitFileState"), kind: p.Get("Type"), canReload: p.Get("CanReload") == "yes",
+			instance: strings.Contains(p.Get("Id"), "@"), sparesChildren: p.Get("KillMode") == "process",
 		}
+		startsAtBoot := u.enabled == "enabled" && u.state == "active" && u.kind != "oneshot" // MariaDB does, and has a socket too
+		u.triggered = p.Get("TriggeredBy") != "" && !startsAtBoot
 		for word := range strings.FieldsSeq(p.Get("EnvironmentFiles")) {
 			if strings.HasPrefix(word, "/") {
 				u.environment = append(u.environment, word)
@@ -155,28 +160,6 @@ func (m *Machine) unitResource(u *unit) (Resource, bool) {
 		r.Set("unit_file", u.file)
 	}
 	return r, true
-}
-
-// rereads are services that read their whole configuration again when they are reloaded. Others keep some old settings, as PostgreSQL
-// does with max_connections, so they are restarted.
-var rereads = []string{"apache2.service", "caddy.service", "haproxy.service", "named.service", "nginx.service", "postfix.service", "ssh.service"}
-
-func (u *unit) inputField() string {
-	if u.canReload && slices.Contains(rereads, u.name) {
-		return "reload_on"
-	}
-	return "restart_on"
-}
-
-// inputs adds the files that the unit reads to restart_on or reload_on.
-func (u *unit) inputs(r *Resource, files []Resource) {
-	field := u.inputField()
-	if ids := patterns(files, u); len(ids) > 0 {
-		r.Set(field, ids)
-	}
-	if ids := apacheMPMs(files); len(ids) > 0 && u.name == "apache2.service" && field == "reload_on" {
-		r.Set("restart_on", ids)
-	}
 }
 
 // notRead matches files that a service does not read itself. systemd, cron and logrotate do.

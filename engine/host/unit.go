@@ -92,6 +92,8 @@ type UnitQuery struct {
 	Definitions []string
 	// Health is nil if the resource declares no probe.
 	Health *UnitHealth
+	// Accepted is set if the caller has seen that the running unit has its present inputs, whatever their times suggest.
+	Accepted bool
 }
 
 // UnitInput is one resource that restart_on or reload_on names.

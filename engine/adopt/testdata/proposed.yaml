@@ -8,6 +8,8 @@ resources:
     content: |
       #!/bin/sh
     mode: "0755"
+  # Everybody on the host can read this secret. Consider mode 0640 with the group of the service that reads it.
+  # lint:allow open-secret
   - type: env
     path: /etc/default/app
     mode: "0644"
@@ -41,6 +43,7 @@ resources:
     reload_on:
       - file:/etc/nginx/**
       - symlink:/etc/nginx/**
+    validate: nginx -t
 role: tools
 description: Programs for the people who work on this host.
 resources:

@@ -139,9 +139,26 @@ func (l *linter) openSecret(d *declared) {
 	if d.Field("secrets") != nil && d.Text("create") != "" {
 		field, mode = "create", d.Text("create")
 	}
-	if len(d.Secrets) > 0 && d.present() && strings.ContainsAny(mode[max(0, len(mode)-1):], "4567") {
-		l.warn(d.Pos, RuleSecret, d.ID+": everybody on the host can read the secret (mode "+mode+")", "write "+field+`: "0600", or "0640" with the group that needs it`)
+	isOpen := len(d.Secrets) > 0 && d.present() && strings.ContainsAny(mode[max(0, len(mode)-1):], "4567")
+	if isOpen && !l.allows(d, RuleSecret) {
+		l.warn(d.Pos, RuleSecret, d.ID+": everybody on the host can read the secret (mode "+mode+")", "write "+field+`: "0640" with the group of the service that reads it, or "0600" if only its owner does`)
 	}
+}
+
+// allows reports whether the comments directly above a resource have the line "# lint:allow RULE".
+func (l *linter) allows(d *declared, rule string) bool {
+	source, _ := l.catalog.ReadFile(d.Pos.File) // the catalog has read it
+	lines := strings.Split(string(catalog.UTF8(source)), "\n")
+	for _, line := range slices.Backward(lines[:max(0, min(d.Pos.Line-1, len(lines)))]) {
+		comment, isComment := strings.CutPrefix(strings.TrimSpace(line), "#")
+		if !isComment {
+			break
+		}
+		if strings.TrimSpace(comment) == "lint:allow "+rule {
+			return true
+		}
+	}
+	return false
 }
 
 var (

@@ -136,7 +136,7 @@ func (w *Writer) newRecord(ctx context.Context, q host.UnitQuery, was Record, lo
 	}
 	p, j := look.p, look.fresh
 	switch now := recordOf(p.Invocation, j.inputs); {
-	case j.State == Fresh && len(now.Inputs) == len(j.inputs) && p.Invocation != "":
+	case (j.State == Fresh || q.Accepted && p.Running()) && len(now.Inputs) == len(j.inputs) && p.Invocation != "":
 		now.keepAbsent(was)
 		if was.Invocation != now.Invocation || !maps.Equal(was.Inputs, now.Inputs) || !maps.Equal(was.Changes, now.Changes) {
 			return &now, nil

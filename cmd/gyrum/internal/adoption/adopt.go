@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/inventory"
 )
 
 // Target is the catalog and the host record that get new roles.
@@ -27,6 +28,8 @@ type Target struct {
 	OpenHost    func() (*engine.Engine, error)
 	// Request is nil unless the command came from gyrum ssh.
 	Request *remote.Request
+	// Plain takes the named files as plain text.
+	Plain bool
 }
 
 // Result is the result of gyrum adopt.
@@ -43,6 +46,8 @@ type Result struct {
 	Drift []string `json:"drift"`
 	// Pending are those that describe the machine correctly, but are in sync only after an apply.
 	Pending []string `json:"pending"`
+	// Private are the paths of the files that became secrets only because of their permissions.
+	Private []string `json:"private,omitempty"`
 }
 
 // Adopt writes roles for some resources of this machine, or for all, and checks them. own are gyrum's directories.
@@ -65,8 +70,9 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 	write := adopt.Write
 	if len(things) > 0 {
 		write = adopt.Extend
+		known.Plain = t.Plain
 		for _, id := range things {
-			if known.Has != nil && known.Has(id) {
+			if known.Has != nil && known.Has(id) && !t.Plain {
 				return nil, fmt.Errorf("the manifests of host %s declare %s already", t.Host, id)
 			}
 		}
@@ -88,7 +94,9 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 			omitted = append(omitted, r.Omitted...)
 		}
 		for _, u := range unreported(machine.Facts()) {
-			omitted = append(omitted, unread(hostscan.UnknownOf(u)))
+			if u.Part != inventory.Firewall && u.Part != inventory.Ports { // single resources do not depend on these
+				omitted = append(omitted, unread(hostscan.UnknownOf(u)))
+			}
 		}
 	}
 	if t.Request != nil {
@@ -166,6 +174,7 @@ func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.R
 		result.Written = append(result.Written, catalog.Locate(root.FS(), "host-roles/"+r.Name+".yaml"))
 		result.Secrets = append(append(result.Secrets, moved...), slices.Sorted(maps.Keys(r.Secrets))...)
 		result.Notes = append(result.Notes, r.Notes...)
+		result.Private = append(result.Private, r.PrivateFiles()...)
 	}
 	if len(result.Secrets) > 0 && t.Request != nil && t.Request.SecretsTo == "" {
 		result.Notes = append(result.Notes, "the secrets stay on this host, because you have no key (--identity), or the file recipients lacks it")
@@ -181,10 +190,17 @@ func (t *Target) prove(ctx context.Context, result *Result, roles []*adopt.Role)
 	}
 	defer e.Close()
 	var selection plan.Selection
+	var upToDate []string
 	for _, r := range roles {
 		if !slices.Contains(result.Kept, r.Name) {
 			selection.Only = append(selection.Only, r.Name)
 			result.Notes = append(result.Notes, r.Unwatched(e.Target().Resources)...)
+			upToDate = append(upToDate, r.UpToDate()...)
+		}
+	}
+	if len(upToDate) > 0 {
+		if err := e.AcceptInputs(ctx, upToDate); err != nil {
+			result.Notes = append(result.Notes, "the first apply repeats some steps, because their results could not be recorded: "+err.Error())
 		}
 	}
 	report, err := exit.UntilStopped(ctx, func() (*drift.Report, error) {

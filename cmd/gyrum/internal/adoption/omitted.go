@@ -96,6 +96,7 @@ func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
 			add("the entry for "+it.Name()+" in /etc/fstab", adopt.ThisMachine, "")
 		case it.Held && !s.Holds(it.Name()):
 			add("the hold of package "+it.Name(), adopt.Skipped, "declare the package with its version and hold: true")
+		case s.SavesRules(typ), typ == "nftables_table" && s.SavesRules(inventory.NFTables):
 		case typ == "iptables" || typ == "ip6tables":
 			rules[typ]++
 		case typ == "nftables_table":

@@ -1,8 +1,10 @@
 package adoption
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/hostscan"
@@ -54,4 +56,25 @@ func Describe(o adopt.Omission, command string) string {
 		line += "; " + strings.Join(words, " ") + " adds it"
 	}
 	return text.Clean(line)
+}
+
+// PrintPrivate names the files that are secrets only because of their permissions, and the command that takes one as plain text.
+func PrintPrivate(w io.Writer, paths []string, command string) {
+	if len(paths) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "stored as secrets only because not everybody may read them:")
+	for _, path := range paths {
+		fmt.Fprintln(w, "  "+text.Clean(path))
+	}
+	fmt.Fprintf(w, "  %s --plain file:PATH takes one that has no secret as plain text\n", command)
+}
+
+// CheckPlain returns an error unless the arguments of adopt --plain are files.
+func CheckPlain(things []string) error {
+	isOther := func(id string) bool { return !strings.HasPrefix(id, "file:") }
+	if len(things) == 0 || slices.ContainsFunc(things, isOther) {
+		return errors.New("--plain takes only files that you name, such as file:/opt/app/run.sh")
+	}
+	return nil
 }

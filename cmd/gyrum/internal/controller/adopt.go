@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/cmd/gyrum/internal/adoption"
 	"gyrum.ai/cmd/gyrum/internal/fleetplan"
 	"gyrum.ai/cmd/gyrum/internal/remote"
 	"gyrum.ai/cmd/gyrum/internal/secrets"
@@ -25,6 +26,7 @@ import (
 type Adoption struct {
 	Role                          string
 	Things, Filters, Destinations []string
+	Plain                         bool
 }
 
 // Parse sorts the arguments of the command, and checks them. host is Options.Host.
@@ -51,6 +53,11 @@ func (a *Adoption) Parse(args []string, host string) error {
 		return errors.New("name either destinations or filters")
 	case len(a.Destinations) > 1 && host != "":
 		return errors.New("--host names the record of a single destination")
+	}
+	if a.Plain {
+		if err := adoption.CheckPlain(a.Things); err != nil {
+			return err
+		}
 	}
 	return adopt.CheckRequest(a.Things, a.Role)
 }
@@ -138,6 +145,9 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 	}
 	if r.TakenRoles = a.takenRoles(c, h, r.Files); a.Role != "" {
 		r.Args = append(r.Args, "--role="+a.Role)
+	}
+	if a.Plain {
+		r.Args = append(r.Args, "--plain")
 	}
 	receiver, err := remote.AskForSecrets(c.Catalog, &r, c.key, c.Getenv("USER"))
 	if err != nil {

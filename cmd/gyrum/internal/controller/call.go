@@ -131,8 +131,8 @@ func (c *Controller) printEarlier(h *host, job remote.Job) {
 func (c *Controller) printResult(h *host) {
 	if !c.JSON {
 		c.atConsole(func() {
-			fmt.Fprint(c.Out, text.FromHost(h.Name, h.result.Stdout))
-			fmt.Fprint(c.Err, text.FromHost(h.Name, h.result.Stderr))
+			fmt.Fprint(c.Out, c.Style.WrappedFromHost(h.Name, h.result.Stdout))
+			fmt.Fprint(c.Err, c.Style.WrappedFromHost(h.Name, h.result.Stderr))
 		})
 	}
 }

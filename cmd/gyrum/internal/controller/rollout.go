@@ -54,6 +54,7 @@ func (c *Controller) job(h *host, q change.Request) remote.Request {
 	c.client.Follow(c.ctx, &h.target, h.planned.Access)
 	q.Origin = c.origin
 	r := c.changeRequest(h, q)
+	r.OmitApplied = !c.Verbose && h.planned != nil && h.planned.Plan != nil && len(h.planned.Plan.Items) > maxRepeatedActions
 	r.Ledger.Attempt = c.attempt(h, q.Kind)
 	r.Ledger.IfGood = h.retried()
 	r.Job, r.Downloads = rand.Text(), true
@@ -196,3 +197,6 @@ func (c *Controller) printRollout(started []*host, left, paused []string) {
 	}
 	fmt.Fprintf(c.Out, "\n%s\n", line)
 }
+
+// maxRepeatedActions is the longest plan whose successful actions are listed again as results.
+const maxRepeatedActions = 10

@@ -72,6 +72,8 @@ type Request struct {
 	TakenSecrets []string
 	// Secrets has the plaintext of the catalog's encrypted files, by path.
 	Secrets map[string][]byte
+	// OmitApplied leaves out the results of actions that succeeded without a note, because the user has just read them in the plan.
+	OmitApplied bool
 	// Flags are those of advice.Remote.
 	Flags []string
 	// Env has the variables that shape the command's output.

@@ -124,9 +124,8 @@ func (s Style) Run(r journal.Summary, log *journal.Log) string {
 	if len(log.Items) > 0 {
 		b.WriteString("\n")
 	}
-	if log.After != nil && len(log.After.Items) > 0 {
-		b.WriteString("still not as declared:\n")
-		s.items(&b, log.After.Items, Options{})
+	if log.After != nil {
+		s.remaining(&b, log.After.Items, Options{})
 	}
 	_, what := s.runResult(r)
 	b.WriteString(what + "\n")

@@ -146,7 +146,7 @@ func (s Style) remarks(b *strings.Builder, it drift.Item, always bool) {
 		showReason = always // the text of blocked is enough, because the change will not be made
 	}
 	if showReason && it.Reason.Text != "" && it.Reason.Text != it.Blocked {
-		s.words(b, dim, "", it.Reason.Text)
+		s.words(b, dim, "", shortReason(it.Reason))
 	}
 	s.wordsIfAny(b, red, "blocked", it.Blocked)
 	note := it.Note
@@ -179,4 +179,12 @@ func (s Style) diff(b *strings.Builder, lines []string) {
 		}
 		b.WriteString(strings.Repeat(" ", indent) + shown + "\n")
 	}
+}
+
+// shortReason returns the text of a reason, without a list of all packages that the plan installs earlier.
+func shortReason(reason drift.Reason) string {
+	if reason.Code == "package-may-bring" && strings.Contains(reason.Text, ", ") {
+		return "a package of this plan may bring it"
+	}
+	return reason.Text
 }

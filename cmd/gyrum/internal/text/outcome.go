@@ -135,19 +135,12 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 			left++
 		}
 	}
-	if left > 0 && !o.Quiet {
-		b.WriteString("still not as declared:\n")
+	if !o.Quiet && (left > 0 || after.Patch == nil) {
 		items := slices.Clone(after.Items)
 		for i := range items {
 			items[i].HeldBack = cmp.Or(items[i].HeldBack, heldBack[items[i].Resource.ID])
 		}
-		s.items(&b, items, Options{Verbose: o.Verbose})
-	} else if !o.Quiet && after.Patch == nil {
-		warnings := slices.DeleteFunc(slices.Clone(after.Items), func(it drift.Item) bool { return it.Action.Verb != drift.Noop })
-		if len(warnings) > 0 {
-			b.WriteString("warnings:\n")
-			s.items(&b, warnings, Options{Verbose: o.Verbose})
-		}
+		s.remaining(&b, items, Options{Verbose: o.Verbose})
 	}
 	s.broken(&b, after)
 	var did []string
@@ -187,6 +180,27 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 		s.paragraph(&b, line)
 	}
 	return b.String()
+}
+
+// remaining lists the items of the check after an apply: first the differences, then the warnings.
+func (s Style) remaining(b *strings.Builder, items []drift.Item, o Options) {
+	var differences, warnings []drift.Item
+	for _, it := range items {
+		switch {
+		case it.Severity != drift.SeverityWarn:
+			differences = append(differences, it)
+		case it.Action.Verb == drift.Noop:
+			warnings = append(warnings, it)
+		}
+	}
+	if len(differences) > 0 {
+		b.WriteString("still not as declared:\n")
+		s.items(b, differences, o)
+	}
+	if len(warnings) > 0 {
+		b.WriteString("warnings:\n")
+		s.items(b, warnings, o)
+	}
 }
 
 // broken lists what an apply has broken besides its resources, or why that is unknown.

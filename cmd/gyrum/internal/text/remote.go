@@ -15,3 +15,40 @@ func FromHost(host string, outputs ...string) string {
 	}
 	return b.String()
 }
+
+// WrappedFromHost is like FromHost, but breaks lines that are too long for the terminal between words.
+func (s Style) WrappedFromHost(host, output string) string {
+	if s.Width == 0 {
+		return FromHost(host, output)
+	}
+	width := max(30, s.Width-len(host+" | "))
+	var b strings.Builder
+	for line := range strings.Lines(output) {
+		line = strings.TrimRight(line, " \r\n")
+		margin := strings.Repeat(" ", min(len(line)-len(strings.TrimLeft(line, " "))+2, width/2))
+		rest := []rune(line)
+		room := width
+		for len(rest) > room {
+			at := breakAt(rest, room)
+			if at < 0 {
+				break
+			}
+			b.WriteString(string(rest[:at]) + "\n" + margin)
+			rest = rest[at+1:]
+			room = width - len(margin)
+		}
+		b.WriteString(string(rest) + "\n")
+	}
+	return FromHost(host, b.String())
+}
+
+// breakAt returns the index of the last space after a word that fits into the width, or else of the first such space, or -1.
+func breakAt(line []rune, width int) int {
+	at := -1
+	for i := 1; i < len(line) && (i <= width || at < 0); i++ {
+		if line[i] == ' ' && line[i-1] != ' ' {
+			at = i
+		}
+	}
+	return at
+}

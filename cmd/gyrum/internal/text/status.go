@@ -62,7 +62,9 @@ func (s Style) Status(st Status, now time.Time) string {
 	default:
 		fmt.Fprintf(&b, "%s is %s: %s%s. ", host, s.paint(green, "in sync"), findings.Count(st.Resources, "resource"), ignored)
 	}
-	if st.Check.ID != "" {
+	if st.Check.ID != "" && st.Outdated() {
+		fmt.Fprintf(&b, "It was changed after the last one, which ran %s.\n", ago(now, st.Check.At))
+	} else if st.Check.ID != "" {
 		fmt.Fprintf(&b, "Checked %s.\n", ago(now, st.Check.At))
 	}
 	if len(st.Differences) > 0 && !st.Outdated() {

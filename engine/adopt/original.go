@@ -1,0 +1,87 @@
+package adopt
+
+import (
+	"context"
+	"crypto/md5" // dpkg and ucf record files by it
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/internal/pkgdb"
+)
+
+// downloadTime limits the download of one package.
+const downloadTime = 30 * time.Second
+
+// extractScript downloads the package $2 into the directory $1, preferably in the installed version, and writes its file $3 to $1/original.
+const extractScript = `cd "$1" || exit
+get() { apt-get download -qq -o Acquire::Retries=0 "$1"; }
+get "$2=$(dpkg-query -Wf '${Version}' "$2")" || get "$2" || exit
+dpkg-deb --fsys-tarfile "$2"_*.deb | tar -xO ".$3" >original`
+
+// original returns the content with which a package delivered a configuration file. Only a content with the digest that dpkg or ucf
+// recorded counts, so its source needs no trust.
+func (m *Machine) original(f *file) (raw []byte, found bool) {
+	digest := m.shipped[f.path]
+	var of *pkg
+	for _, p := range m.owners[f.path] {
+		if p.Conffiles[f.path] != "" {
+			digest, of = p.Conffiles[f.path], p
+		}
+	}
+	if digest == "" {
+		return nil, false
+	}
+	candidates := []string{"/var/lib/ucf/cache/" + strings.ReplaceAll(f.path, "/", ":")}
+	for _, suffix := range []string{".dpkg-dist", ".ucf-dist", ".orig", ".bak", "~"} {
+		candidates = append(candidates, f.path+suffix)
+	}
+	if of == nil {
+		candidates = append(candidates, m.packagedWithDigest(digest)...)
+	}
+	for _, path := range candidates {
+		if raw, found := readWithDigest(m.host.path(path), digest); found {
+			return raw, true
+		}
+	}
+	if of == nil {
+		return nil, false
+	}
+	return m.downloadOriginal(of, f.path, digest)
+}
+
+func readWithDigest(name, digest string) ([]byte, bool) {
+	_, raw, err := readFile(name)
+	return raw, err == nil && fmt.Sprintf("%x", md5.Sum(raw)) == digest
+}
+
+// packagedWithDigest returns the files of packages that have a digest, such as the template that ucf copied.
+func (m *Machine) packagedWithDigest(digest string) (paths []string) {
+	for _, list := range pkgdb.Open(m.host.Root).FileLists() {
+		raw, _ := os.ReadFile(strings.TrimSuffix(list.Path, ".list") + ".md5sums") // a package may have none
+		if _, rest, found := strings.Cut(string(raw), digest+"  "); found {
+			path, _, _ := strings.Cut(rest, "\n")
+			paths = append(paths, "/"+path)
+		}
+	}
+	return paths
+}
+
+// downloadOriginal takes a conffile from its package, because dpkg keeps no copy.
+func (m *Machine) downloadOriginal(of *pkg, path, digest string) ([]byte, bool) {
+	if m.mirrorIsSlow {
+		return nil, false
+	}
+	dir, err := os.MkdirTemp("", "gyrum-adopt-")
+	if err != nil {
+		return nil, false
+	}
+	defer os.RemoveAll(dir)
+	ctx, cancel := context.WithTimeout(context.Background(), downloadTime)
+	defer cancel()
+	m.host.Run(ctx, "sh", "-c", extractScript, "extract", dir, of.Name, path)
+	m.mirrorIsSlow = ctx.Err() != nil
+	return readWithDigest(filepath.Join(dir, "original"), digest)
+}
