@@ -80,6 +80,7 @@ func TestTheNextStartIsJudged(t *testing.T) {
 		{name: "IPv6", run: outside.overIPv6, inFull: true},
 		{name: "fail2ban", run: outside.fail2ban, inFull: true},
 		{name: "netplan", run: outside.netplan, inFull: true},
+		{name: "the undo removes the firewall's programs", run: outside.firstFirewall, inFull: true}, // the last, because it removes nft
 	} {
 		if c.inFull && !seed.Full() {
 			continue
@@ -97,6 +98,12 @@ func (o outside) kernelFirewall() {
 		- {type: command, id: "command:close", creates: /run/closed, run: "touch /run/closed; nft 'add table inet own;
 		    add chain inet own in { type filter hook input priority 0; }; add rule inet own in ct state new reject'"}`, "its earlier rules of table filter")
 	o.prints("iptables -S INPUT; nft list tables inet", "-P INPUT ACCEPT\ntable inet other")
+}
+
+func (o outside) firstFirewall() {
+	o.Shell("DEBIAN_FRONTEND=noninteractive apt-get -qq purge nftables iptables netfilter-persistent >/dev/null; mkdir -p /etc/iptables")
+	o.isUndone("- {type: package, name: iptables}\n- {type: package, name: iptables-persistent}\n"+savedRules("rules.v4", "-p tcp --dport 80")+
+		`- {type: systemd_unit, name: netfilter-persistent.service, state: started, restart_on: ["file:/etc/iptables/rules.v4"]}`, "had outlasted its program")
 }
 
 func (o outside) savedFirewall() {

@@ -157,7 +157,8 @@ func (g *guard) observeAfter(ctx context.Context) {
 	sshd := loginpath.ObserveSSHD(ctx, g.record.SSHD, user, connection)
 	g.judgeNextStart(ctx, sshd)
 
-	carried := loginpath.ObserveCarrier(ctx, connection).Difference(g.record.Carrier)
+	g.record.CarrierAfter = loginpath.ObserveCarrier(ctx, connection)
+	carried := g.record.CarrierAfter.Difference(g.record.Carrier)
 	if carried != "" {
 		g.report.OldPort = strconv.Itoa(int(connection.Server.Port()))
 		g.report.Ports, _ = g.engine.SSHPorts(ctx, nil)

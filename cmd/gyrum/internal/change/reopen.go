@@ -44,7 +44,11 @@ func (r *run) restoreFirewall(ctx context.Context, u unconfirmedRun) error {
 	for _, table := range tables {
 		r.Observer.Note("the firewall was not as before; the kernel has its earlier rules of table %s again", table)
 	}
-	return err
+	orphans, failed := u.KernelRules.DeleteOrphans(ctx, u.Connection, u.Carrier, u.CarrierAfter)
+	for _, table := range orphans {
+		r.Observer.Note("the firewall's table %s had outlasted its program, and was deleted", table)
+	}
+	return errors.Join(err, failed)
 }
 
 // settlesAsBefore reports whether the connection is served as before the change. It gives daemons a few seconds for that.

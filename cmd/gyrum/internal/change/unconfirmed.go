@@ -28,6 +28,8 @@ type unconfirmedRun struct {
 	// Connection is that of the login that made the change, and Carrier is what carried it before.
 	Connection loginpath.Connection `json:"connection,omitzero"`
 	Carrier    loginpath.Carrier    `json:"carrier,omitzero"`
+	// CarrierAfter is what carried it at the end of the change.
+	CarrierAfter loginpath.Carrier `json:"carrier_after,omitzero"`
 	// KernelRules is the firewall as it was before.
 	KernelRules loginpath.KernelRules `json:"kernel_rules,omitzero"`
 	// Sandbox is the command that runs a trial with the new settings of ssh.service. It is empty if those have not changed.

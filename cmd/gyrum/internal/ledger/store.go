@@ -57,6 +57,9 @@ func (s Store) Read() (Failures, error) {
 }
 
 func (s Store) keeps(f Failure) bool {
+	if hasPassedSoak := f.Unverified && f.Over && !f.SoakEnds.IsZero(); hasPassedSoak { // these would crowd out the failures
+		return false
+	}
 	isStillUnwell := f.Host == s.Host && !f.Over
 	return isStillUnwell || time.Since(f.At) < memory
 }

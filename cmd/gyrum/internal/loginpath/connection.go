@@ -46,15 +46,15 @@ func (c Connection) Known() bool {
 	return c.Client.IsValid() && c.Server.IsValid() && c.Client.Addr().Is4() == c.Server.Addr().Is4()
 }
 
-// iptablesTools are the programs that list and load the rules of one IP version.
-type iptablesTools struct{ save, restore string }
+// iptablesTools are the programs that list and load the rules of one IP version, and the family of their tables in nftables.
+type iptablesTools struct{ save, restore, family string }
 
 // iptables returns the tools for the connection's IP version.
 func (c Connection) iptables() iptablesTools {
 	if c.Server.Addr().Is6() {
-		return iptablesTools{save: "ip6tables-save", restore: "ip6tables-restore"}
+		return iptablesTools{save: "ip6tables-save", restore: "ip6tables-restore", family: "ip6"}
 	}
-	return iptablesTools{save: "iptables-save", restore: "iptables-restore"}
+	return iptablesTools{save: "iptables-save", restore: "iptables-restore", family: "ip"}
 }
 
 // toolTimeout limits each program that an observation runs.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -44,6 +45,31 @@ func (k KernelRules) Restore(ctx context.Context, c Connection, before Carrier) 
 			continue
 		}
 		tables = append(tables, table)
+	}
+	return tables, err
+}
+
+// DeleteOrphans deletes the tables that a change has added to the connection's way, if its undo has removed the program that could list
+// and restore them. before and after are the carriers around that change. It returns the names of the deleted tables.
+func (k KernelRules) DeleteOrphans(ctx context.Context, c Connection, before, after Carrier) (tables []string, err error) {
+	_, withoutIptables := output(ctx, c.iptables().save)
+	_, withoutNft := output(ctx, "nft", "list", "tables")
+	for _, table := range changedTables(before.Rules, after.Rules) {
+		family, name, isNftables := strings.Cut(table, " ")
+		isOrphan := withoutNft != nil && section(k.Nftables, "table "+table+" {", "}") == ""
+		if !isNftables {
+			family, name = c.iptables().family, table
+			isOrphan = withoutIptables != nil && section(k.Iptables, "*"+table, "COMMIT") == "" && withoutNft != nil
+		}
+		if !isOrphan {
+			continue
+		}
+		failed := deleteTable(family, name)
+		if failed == nil {
+			tables = append(tables, table)
+		} else if !errors.Is(failed, fs.ErrNotExist) {
+			err = errors.Join(err, fmt.Errorf("cannot delete the firewall's table %s: %w", table, failed))
+		}
 	}
 	return tables, err
 }

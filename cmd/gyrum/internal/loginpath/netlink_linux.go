@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -79,26 +80,48 @@ func family(address netip.Addr) byte {
 	return unix.AF_INET6
 }
 
-// appendAttribute appends a netlink attribute. Addresses need no padding.
+// appendAttribute appends a netlink attribute. It must be the last one, unless its length is a multiple of four.
 func appendAttribute(message []byte, kind uint16, value []byte) []byte {
 	message = binary.NativeEndian.AppendUint16(message, uint16(unix.SizeofRtAttr+len(value)))
 	message = binary.NativeEndian.AppendUint16(message, kind)
 	return append(message, value...)
 }
 
+// deleteTable deletes a table of nftables, with all that it contains. It is for hosts that have neither nft nor iptables.
+func deleteTable(family, name string) error {
+	families := map[string]byte{"inet": unix.NFPROTO_INET, "ip": unix.NFPROTO_IPV4, "ip6": unix.NFPROTO_IPV6, "netdev": unix.NFPROTO_NETDEV}
+	batch := []byte{unix.AF_UNSPEC, unix.NFNETLINK_V0, 0, unix.NFNL_SUBSYS_NFTABLES}
+	table := appendAttribute([]byte{families[family], unix.NFNETLINK_V0, 0, 0}, unix.NFTA_TABLE_NAME, []byte(name+"\x00"))
+	_, err := exchange(unix.NETLINK_NETFILTER, slices.Concat(
+		netlinkMessage(unix.NFNL_MSG_BATCH_BEGIN, 0, batch),
+		netlinkMessage(unix.NFNL_SUBSYS_NFTABLES<<8|unix.NFT_MSG_DELTABLE, unix.NLM_F_ACK, table),
+		netlinkMessage(unix.NFNL_MSG_BATCH_END, 0, batch)))
+	return err
+}
+
+// netlinkMessage returns a netlink message with its header and padding.
+func netlinkMessage(kind, flags uint16, body []byte) []byte {
+	padding := make([]byte, -len(body)&3)
+	header := make([]byte, unix.SizeofNlMsghdr)
+	binary.NativeEndian.PutUint32(header, uint32(len(header)+len(body)+len(padding)))
+	binary.NativeEndian.PutUint16(header[4:], kind)
+	binary.NativeEndian.PutUint16(header[6:], unix.NLM_F_REQUEST|flags)
+	return slices.Concat(header, body, padding)
+}
+
 // askKernel sends one request to rtnetlink(7) and returns the first message of the answer.
 func askKernel(kind, flags uint16, body []byte) (*syscall.NetlinkMessage, error) {
-	socket, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
+	return exchange(unix.NETLINK_ROUTE, netlinkMessage(kind, flags, body))
+}
+
+func exchange(protocol int, requests []byte) (*syscall.NetlinkMessage, error) {
+	socket, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, protocol)
 	if err != nil {
 		return nil, err
 	}
 	defer unix.Close(socket)
 
-	header := make([]byte, unix.SizeofNlMsghdr)
-	binary.NativeEndian.PutUint32(header, uint32(len(header)+len(body)))
-	binary.NativeEndian.PutUint16(header[4:], kind)
-	binary.NativeEndian.PutUint16(header[6:], unix.NLM_F_REQUEST|flags)
-	if err := unix.Sendto(socket, append(header, body...), 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
+	if err := unix.Sendto(socket, requests, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
 		return nil, err
 	}
 

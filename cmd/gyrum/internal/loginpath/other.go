@@ -15,4 +15,6 @@ func replicate(Connection) (client, server *net.TCPConn, err error) {
 	return nil, nil, errors.ErrUnsupported
 }
 
+func deleteTable(family, name string) error { return errors.ErrUnsupported }
+
 func changedAt(string) int64 { return 0 }
