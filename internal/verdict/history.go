@@ -112,7 +112,7 @@ func (h History) EndedAsUsual(change time.Time) bool {
 		return false
 	}
 	last := ended[len(ended)-1]
-	return last.Start.After(change) && len(h.precedents(last, change)) > 0 && h.isUsual(last, change)
+	return last.End.After(change) && len(h.precedents(last, change)) > 0 && h.isUsual(last, change)
 }
 
 // EndedAsPlanned reports whether the last run that has ended had worked, and then exited cleanly or reached its time limit.

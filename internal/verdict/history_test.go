@@ -48,12 +48,13 @@ func TestTheLastExitIsComparedWithEarlierOnes(t *testing.T) {
 		history        History
 		usual, planned bool
 	}{
-		"no runs":               {},
-		"no exit since":         {history: earlier, planned: true},
-		"the same exit":         {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(9)}), usual: true, planned: true},
-		"a new failure":         {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(9), Failure: "exit-code"})},
-		"an exit at once":       {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(7)})},
-		"a service that is new": {history: History{{Start: at(7), End: at(9)}}, planned: true},
+		"no runs":                 {},
+		"no exit since":           {history: earlier, planned: true},
+		"the same exit":           {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(9)}), usual: true, planned: true},
+		"a run across the change": {history: append(History{earlier[0], earlier[1]}, Run{Start: at(5), End: at(7)}), usual: true, planned: true},
+		"a new failure":           {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(9), Failure: "exit-code"})},
+		"an exit at once":         {history: append(History{earlier[0], earlier[1]}, Run{Start: at(7), End: at(7)})},
+		"a service that is new":   {history: History{{Start: at(7), End: at(9)}}, planned: true},
 	} {
 		if usual, planned := c.history.EndedAsUsual(at(6)), c.history.EndedAsPlanned(); usual != c.usual || planned != c.planned {
 			t.Errorf("%s: usual %t, planned %t", name, usual, planned)

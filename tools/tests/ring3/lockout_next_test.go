@@ -102,7 +102,7 @@ func (o outside) kernelFirewall() {
 
 func (o outside) firstFirewall() {
 	o.Shell("DEBIAN_FRONTEND=noninteractive apt-get -qq purge nftables iptables netfilter-persistent >/dev/null; mkdir -p /etc/iptables")
-	o.isUndone("- {type: package, name: iptables}\n- {type: package, name: iptables-persistent}\n"+savedRules("rules.v4", "-p tcp --dport 80")+
+	o.isUndone("- {type: package, name: nftables}\n- {type: package, name: iptables}\n- {type: package, name: iptables-persistent}\n"+savedRules("rules.v4", "-p tcp --dport 80")+
 		`- {type: systemd_unit, name: netfilter-persistent.service, state: started, restart_on: ["file:/etc/iptables/rules.v4"]}`, "had outlasted its program")
 }
 
