@@ -78,6 +78,9 @@ date.`,
 					return usage("%w", err)
 				}
 			}
+			if err := checkWatch(cmd); err != nil {
+				return err
+			}
 			switch {
 			case facts && len(args) > 0:
 				return usage("--machine writes only host facts; run %s again for the rest", cmd.CommandPath())
@@ -100,6 +103,7 @@ date.`,
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
 	cmd.Flags().BoolVar(&plain, "plain", false, "take the named files as plain text, also if they are private or declared as secrets")
 	run.add(cmd)
+	addWatchFlag(cmd)
 	return cmd
 }
 
@@ -118,6 +122,9 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string, plain 
 	target.Plain = plain
 	result, err := target.Adopt(cmd.Context(), things, role, p.flags.catalog, p.flags.stateDir, p.cacheDir())
 	if err != nil {
+		return err
+	}
+	if err := p.adoptWatched(cmd, host, result); err != nil {
 		return err
 	}
 	for _, o := range result.Omitted {

@@ -12,6 +12,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/watched"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/rehearse"
 )
@@ -28,6 +29,10 @@ machine itself does not change, and its services keep running.
 
 The copy has no network except for downloads. It starts the managed services that are running
 on this machine, but no timers. Secrets are read as in an apply and discarded with the copy.
+
+Finally, it restarts those services in the copy and records which files they open. It lists
+declared files that a service reads but that are not its inputs, with the line to add, and
+files that neither a package nor the catalog provides. These do not change the exit code.
 
 With a COMMAND after --, rehearse runs it in the copy instead of an apply, and lists the changed
 files, packages, accounts, units and ports on standard error, also with -o json. Standard output
@@ -65,7 +70,7 @@ Exit codes: as for apply, for what happened in the copy.`,
 			defer e.Close()
 			out := p.newPrinter(cmd.Context(), &applyFlags{})
 			defer out.bar.Close()
-			return change.Rehearse(cmd.Context(), e, p.config(), sel.Selection, out)
+			return change.RehearseAndWatch(cmd.Context(), e, p.config(), sel.Selection, out, p.adoptCommandFor(cmd))
 		},
 	}
 	p.addSelection(cmd, &sel.Selection)
@@ -114,4 +119,5 @@ func (p *program) printRehearsal(out io.Writer, r *rehearse.Result) {
 	fmt.Fprint(out, p.style().List("open ports", r.Listening, p.flags.verbose))
 	fmt.Fprint(out, p.style().List("more packages that change", r.MorePackages, p.flags.verbose))
 	fmt.Fprint(out, p.style().List("more files that change", r.MoreFiles, p.flags.verbose))
+	watched.Print(out, r.Reads, p.flags.verbose)
 }

@@ -27,7 +27,8 @@ a container cannot show. Anything else that is skipped, ignored or failing makes
 
 --compare then lists what this machine has and the rebuilt one lacks: configuration, packages,
 accounts, units, ports, firewall rules, databases and data directories. It exits 2 for any
-difference that accepted_differences in the host record lacks, and 1 if a query fails.`
+difference that accepted_differences in the host record lacks, and 1 if a query fails.
+It also names the missing files that the running services open while they start.`
 
 // freshFlags are the flags of rehearse and ssh rehearse for a fresh system.
 type freshFlags struct {
@@ -99,12 +100,18 @@ func (p *program) rehearseFresh(cmd *cobra.Command, o fresh.Options, compare boo
 	out := p.newPrinter(cmd.Context(), &applyFlags{})
 	defer out.bar.Close()
 	o.Live, o.Working = p.served != nil || own == o.Engine.Target().Host, out.Working
-	if compare && p.served != nil {
-		return fresh.Compare(cmd.Context(), o, "gyrum ssh adopt "+p.flags.host)
-	} else if compare {
-		return fresh.Compare(cmd.Context(), o, strings.Join(append([]string{"gyrum adopt"}, quotedFlags(cmd)...), " "))
+	if compare {
+		return fresh.Compare(cmd.Context(), o, p.adoptCommandFor(cmd))
 	}
 	return fresh.Run(cmd.Context(), o)
+}
+
+// adoptCommandFor returns the command that adopts more of the host that a rehearsal is for.
+func (p *program) adoptCommandFor(cmd *cobra.Command) string {
+	if p.served != nil {
+		return "gyrum ssh adopt " + p.flags.host
+	}
+	return strings.Join(append([]string{"gyrum adopt"}, quotedFlags(cmd)...), " ")
 }
 
 // quotedFlags returns the flags by which the user chose the catalog and the host.

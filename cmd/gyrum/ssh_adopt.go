@@ -33,6 +33,7 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.`
 			if err := cmp.Or(a.Parse(args, p.flags.host), f.validate(p.flags.stateDir)); err != nil {
 				return usage("%w", err)
 			}
+			a.Watch = wantsWatch(cmd)
 			if len(a.Destinations) > 0 {
 				root, err := p.openOrCreateCatalog()
 				if err != nil {
@@ -47,5 +48,6 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.`
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
 	cmd.Flags().BoolVar(&a.Plain, "plain", false, "take the named files as plain text, also if they are private or declared as secrets")
+	addWatchFlag(cmd)
 	return cmd
 }

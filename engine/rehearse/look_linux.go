@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/subpath"
 )
 
@@ -91,7 +92,7 @@ func (m *machine) changedFiles() []string {
 				if e != nil && e.IsDir() {
 					return fs.SkipDir
 				}
-			case !e.IsDir() && e.Name() != noWaiting && !sameContent(name, p):
+			case !e.IsDir() && e.Name() != noWaiting && e.Name() != systemdpath.RehearsalDropIn && !sameContent(name, p):
 				changed = append(changed, p)
 			}
 			return nil

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/reads"
 )
 
 // Options describe a rehearsal.
@@ -33,6 +34,10 @@ type Options struct {
 	// Inspect is for a program that examines the copy itself. It can call Layers, and Result.Answer has its standard output.
 	// Output receives only its standard error.
 	Inspect bool
+	// Watch restarts the running services among Units at the end, and records in Result.Opened which files they open. Program may then
+	// be empty. Resolve has paths whose symlinks the recording resolves.
+	Watch   bool
+	Resolve []string
 }
 
 // Result is what a rehearsal showed.
@@ -58,4 +63,7 @@ type Result struct {
 	MoreFiles    []string `json:"more_files"`
 	// Answer is the standard output of a program that ran with Options.Inspect.
 	Answer []byte `json:"answer,omitempty"`
+	// Opened is the recording of Options.Watch. Reads is for the caller, who knows the catalog, to say what follows from it.
+	Opened *reads.Recording `json:"opened,omitempty"`
+	Reads  *reads.Report    `json:"reads,omitempty"`
 }

@@ -80,6 +80,10 @@ func rehearse(ctx context.Context, o Options, shown bool) (*Result, error) {
 			r.NotStarted = append(r.NotStarted, unit+": "+firstLine(out.err))
 		}
 	}
+	if o.Watch && o.Program == "" {
+		r.Opened = m.watch(ctx, o.Units, o.Resolve)
+		return r, nil
+	}
 	// systemd starts the program, with the few rights that it has in a container.
 	argv := append([]string{"systemd-run", "--quiet", "--pipe", "--wait", "--collect", "--service-type=exec", "--working-directory=" + o.Dir,
 		"--setenv=HOME=/root", "--", o.Program}, o.Arguments...)
@@ -116,6 +120,9 @@ func rehearse(ctx context.Context, o Options, shown bool) (*Result, error) {
 	sockets, _ := procnet.Parse(procnet.TCP, tables) // without IPv6, the output has a message of cat
 	r.Listening = ports.Listening(sockets, nil)
 	m.findMore(ctx, r, before)
+	if o.Watch && r.Executed != nil { // it comes last, so that its restarts change no other result
+		r.Opened = m.watch(ctx, r.Running, o.Resolve)
+	}
 	return r, nil
 }
 

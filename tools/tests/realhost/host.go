@@ -38,6 +38,8 @@ type Options struct {
 	Durable bool
 	// Containers lets units of the host run Podman containers.
 	Containers bool
+	// Fanotify lets the host use fanotify, as a real server can. Without it, a rehearsal there cannot record what services read.
+	Fanotify bool
 	// UserNamespace gives the host its own user namespace, with the same IDs as outside. Since Linux 6.7, such a host can mount a
 	// binfmt_misc that concerns only its own processes.
 	UserNamespace bool
@@ -136,6 +138,9 @@ func (h *Host) boot() {
 		args = append(args, "--private-network")
 	} else {
 		args = append(args, "--capability=CAP_NET_ADMIN", "--network-namespace-path="+h.options.Network.namespace(h.name))
+	}
+	if h.options.Fanotify {
+		args = append(args, "--system-call-filter=fanotify_init fanotify_mark")
 	}
 	if h.options.Containers { // overlayfs cannot write to overlayfs, and crun needs a keyring and a device filter
 		args = append(args, "--tmpfs=/var/lib/containers", "--system-call-filter=@keyring bpf")

@@ -31,7 +31,7 @@ func bootForComparison(t *testing.T, recipe, base realhost.Recipe) *managed {
 	if err = errors.Join(err, os.Chmod(m.catalog, 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	m.Host = realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
+	m.Host = realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: "t", Fanotify: true, Binds: []realhost.Bind{
 		{Outside: m.catalog, Inside: "/c"}, ownCache(t), {Outside: program, Inside: "/opt/gyrum"}, {Outside: root, Inside: "/base"},
 	}})
 	return m
@@ -59,7 +59,8 @@ func TestCompareFindsPlantedChanges(t *testing.T) {
 	m.mustApply()
 
 	planted := map[string]string{
-		"file:/etc/nginx/nginx.conf":                       "sed -i 's/768/2048/' /etc/nginx/nginx.conf",
+		"file:/etc/nginx/nginx.conf":                       "sed -i 's/768/2048/; $a include /srv/*.inc;' /etc/nginx/nginx.conf",
+		"data:/srv/extra.inc":                              "echo '# read by nginx' >/srv/extra.inc",
 		"file:/etc/ssl/certs/shop.crt":                     "echo certificate >/etc/ssl/certs/shop.crt",
 		"symlink:/etc/nginx/sites-enabled/default":         "rm /etc/nginx/sites-enabled/default",
 		"file:/usr/bin/chfn":                               "chmod u-s /usr/bin/chfn",
@@ -85,9 +86,15 @@ func TestCompareFindsPlantedChanges(t *testing.T) {
 	m.put("hosts/t.yaml", "name: t\nroles: [t]\naccepted_differences: {\"file:/etc/by-*\": written by the provider, \"file:*.note\": notes}\n")
 
 	r := m.Run(command("rehearse", "--compare", "--base", "/base", "-o", "json")...)
-	var got struct{ Comparison comparison }
+	var got struct {
+		Comparison comparison
+		Reads      readFiles
+	}
 	if err := json.Unmarshal([]byte(r.Stdout), &got); err != nil || r.Code != 2 || strings.Contains(r.Stdout, "hunter22") {
 		t.Fatalf("want exit code 2 and no content: %v: %s", err, r)
+	}
+	if want := "{ [] [{nginx.service [/srv/extra.inc]}] []}"; fmt.Sprint(got.Reads) != want {
+		t.Errorf("what the services read: %v, want %s", got.Reads, want)
 	}
 	found, others := map[string]compared{}, []compared{}
 	for _, d := range got.Comparison.Differences {

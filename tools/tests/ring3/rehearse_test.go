@@ -19,6 +19,7 @@ type rehearsal struct {
 	Logs         map[string][]string `json:"logs"`
 	MorePackages []string            `json:"more_packages"`
 	MoreFiles    []string            `json:"more_files"`
+	Reads        readFiles
 }
 
 func (m *managed) rehearse(flags ...string) rehearsal {
@@ -70,6 +71,9 @@ func TestARehearsalShowsWhatAnApplyWillDo(t *testing.T) {
 	}
 	if got.Exit != 0 || got.Executed == nil || !slices.Contains(got.Running, "web.service") {
 		t.Fatalf("rehearsal: %+v", got)
+	}
+	if !strings.Contains(got.Reads.Unavailable, "fanotify") {
+		t.Errorf("this host lacks fanotify, but the rehearsal says %q", got.Reads.Unavailable)
 	}
 	if want := []string{"base-part 1.0"}; !slices.Equal(got.MorePackages, want) {
 		t.Errorf("more packages: %q, want %q", got.MorePackages, want)

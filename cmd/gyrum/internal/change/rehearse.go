@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/watched"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/rehearse"
@@ -19,6 +20,17 @@ const SecretsArgument = "serve-ssh-rehearsal"
 
 // Rehearse executes an engine's plan on a copy of this machine, which never reboots. It returns an error unless the copy converged.
 func Rehearse(ctx context.Context, e *engine.Engine, c engine.Config, s Selection, observer Observer) error {
+	return rehearsePlan(ctx, e, c, s, observer, nil)
+}
+
+// RehearseAndWatch is like Rehearse, but also reports what the services read while they start.
+func RehearseAndWatch(ctx context.Context, e *engine.Engine, c engine.Config, s Selection, observer Observer, adoptCommand string) error {
+	host := watched.HostOf(e, adoptCommand)
+	return rehearsePlan(ctx, e, c, s, observer, &host)
+}
+
+// rehearsePlan records nothing if host is nil.
+func rehearsePlan(ctx context.Context, e *engine.Engine, c engine.Config, s Selection, observer Observer, host *watched.Host) error {
 	o := rehearse.Options{Units: e.Units(), Arguments: []string{"apply"}}
 	if patch := e.PlannedPatch(); patch != nil {
 		o.Arguments = []string{"patch", "--no-refresh", VersionsFlag(patch.Versions)}
@@ -29,6 +41,10 @@ func Rehearse(ctx context.Context, e *engine.Engine, c engine.Config, s Selectio
 		o.Arguments = append([]string{SecretsArgument}, o.Arguments...)
 		o.Input, _ = json.Marshal(c.Decrypted) // it has only bytes
 	}
+	if host != nil {
+		o.Watch = true
+		o.Resolve = watched.Paths(host.Resources)
+	}
 	var err error
 	if o.Program, err = os.Executable(); err != nil {
 		return err
@@ -37,6 +53,10 @@ func Rehearse(ctx context.Context, e *engine.Engine, c engine.Config, s Selectio
 	r, err := InCopy(ctx, o)
 	if err != nil {
 		return err
+	}
+	if r.Opened != nil {
+		r.Reads = host.Judge(r.Opened)
+		r.Opened = nil
 	}
 	if observer.Rehearsed(r); r.Exit != drift.ExitOK {
 		return exit.With(r.Exit, errors.New("the plan did not converge on a copy of this machine; the machine was not changed"))

@@ -27,6 +27,7 @@ type Adoption struct {
 	Role                          string
 	Things, Filters, Destinations []string
 	Plain                         bool
+	Watch                         bool
 }
 
 // Parse sorts the arguments of the command, and checks them. host is Options.Host.
@@ -95,7 +96,11 @@ func (a *Adoption) Run(c *Controller) error {
 		}
 		c.hosts = nil
 	}
-	c.begin(len(a.Destinations), readTimeout)
+	timeout := readTimeout
+	if a.Watch {
+		timeout = changeTimeout
+	}
+	c.begin(len(a.Destinations), timeout)
 	for _, destination := range a.Destinations {
 		h := &host{}
 		h.Name, _ = recordName(destination, c.Host) // Parse has checked it
@@ -148,6 +153,9 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 	}
 	if a.Plain {
 		r.Args = append(r.Args, "--plain")
+	}
+	if a.Watch {
+		r.Args = append(r.Args, "--watch")
 	}
 	receiver, err := remote.AskForSecrets(c.Catalog, &r, c.key, c.Getenv("USER"))
 	if err != nil {

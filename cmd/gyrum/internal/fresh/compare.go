@@ -9,12 +9,15 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/watched"
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/subpath"
 )
 
 // InventoryArgument makes the program print the inventory of its system. Further arguments are paths to skip.
@@ -80,7 +83,24 @@ func Compare(ctx context.Context, o Options, adoptCommand string) (*Report, erro
 	if report.Comparison = hostscan.Compare(live, rebuilt, catalog); report.Result != Failed {
 		report.Exit = cmp.Or(report.Comparison.ExitCode(), report.Exit)
 	}
+	o.Working("a copy of this machine: what the services read")
+	declared := watched.HostOf(o.Engine, adoptCommand)
+	declared.Ignores = acceptedOr(declared.Ignores, report.Comparison)
+	report.Reads = declared.Judge(declared.RecordRunning(ctx))
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
 	return report, nil
+}
+
+// acceptedOr extends a test for ignored files by the files and data directories whose difference the host record accepts.
+func acceptedOr(ignores func(path string) bool, c *hostscan.Comparison) func(path string) bool {
+	return func(path string) bool {
+		return ignores(path) || slices.ContainsFunc(c.Accepted, func(d hostscan.Difference) bool {
+			_, name, _ := strings.Cut(d.ID, ":")
+			return name == path || d.Kind == hostscan.Data && subpath.Within(path, name)
+		})
+	}
 }
 
 // unfinishedApply returns the apply that ran to its end and failed, or nil. Its system is still worth comparing, because what the

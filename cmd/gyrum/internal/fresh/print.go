@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/watched"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 )
@@ -44,6 +45,9 @@ func (r *Report) Print(w io.Writer, style text.Style, o text.Options) {
 	fmt.Fprintf(w, "%s, host %s, %s\n", summary, text.Clean(r.Host), text.Duration(total))
 	if r.Comparison != nil && r.unfinishedApply() != nil {
 		fmt.Fprintln(w, "\nThe comparison is with the system that the failed apply left. Some differences may explain the failure, and others follow from it.")
+	}
+	if !o.Quiet {
+		watched.Print(w, r.Reads, o.Verbose)
 	}
 	if r.Comparison != nil {
 		r.Comparison.Print(w, style, o)

@@ -6,6 +6,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/reads"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -49,6 +50,8 @@ type Report struct {
 	Skipped []string `json:"skipped"`
 	// Comparison is set by Compare.
 	Comparison *hostscan.Comparison `json:"comparison,omitempty"`
+	// Reads is what the live host's services read while they start. Compare sets it too.
+	Reads *reads.Report `json:"reads,omitempty"`
 }
 
 // Base describes the root file system before the first apply.

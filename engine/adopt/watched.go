@@ -1,0 +1,47 @@
+package adopt
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/lint"
+	"gyrum.ai/engine/drift"
+)
+
+// FromPackages returns a function that reports whether a file of the host comes from its packages: one of them ships it, or it was
+// last changed while the system or a package was being installed.
+func FromPackages(h Host) (func(path string) bool, error) {
+	m := &Machine{host: h, installed: readInstallation(h)}
+	if err := m.readPackages(); err != nil {
+		return nil, err
+	}
+	m.readConfigured()
+	return func(path string) bool {
+		info, err := m.stat(path)
+		if err != nil {
+			return false
+		}
+		return len(m.ownersOf(path)) > 0 || m.installed.came(info) || !m.betweenInstalls(changed(info))
+	}, nil
+}
+
+// AddInputs adds resources to the field restart_on or reload_on of a unit, in the YAML manifest of its role. It returns the manifest's
+// name. If the unit is not written in a simple way, it returns an error and changes nothing.
+func AddInputs(root *os.Root, unit drift.Resource, field string, ids []string) (string, error) {
+	name := catalog.Locate(root.FS(), path.Join("host-roles", unit.Role+".yaml"))
+	raw, err := root.ReadFile(name)
+	if err != nil {
+		return "", err
+	}
+	for _, id := range ids {
+		in := input{unit: unit, field: field, id: id}
+		raw = withInput(raw, in)
+		if _, listed := findUnit(raw, in); !listed {
+			return "", fmt.Errorf("%s in %s cannot be edited automatically", unit.ID, name)
+		}
+	}
+	return name, lint.Replace(root, filepath.FromSlash(name), raw, 0o644)
+}
