@@ -10,5 +10,5 @@ func (p Place) OrACL(d *guest.Decision) *guest.Decision {
 	if d != nil || p.Stat.Acl() == "" {
 		return d
 	}
-	return warning.Decision("acl-grants", "an ACL gives "+p.Stat.Acl()+" more access than mode "+p.Stat.Mode()+" shows; remove the entry with setfacl -x")
+	return warning.Decision("acl-grants", "an ACL gives "+p.Stat.Acl()+" more access than mode "+p.Stat.Mode()+" shows; if that is intended, declare mode: keep")
 }
