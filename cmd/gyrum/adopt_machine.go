@@ -1,18 +1,23 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 
+	"gyrum.ai/cmd/gyrum/internal/adoption"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/host/machine"
 )
 
 // adoptMachine writes the facts about this machine into the host's record.
 func (p *program) adoptMachine() error {
+	facts := machine.Read(os.DirFS("/"))
+	if p.served != nil { // the controller has the record
+		return json.NewEncoder(p.out).Encode(facts)
+	}
 	host, err := p.hostName()
 	if err != nil {
 		return err
@@ -33,25 +38,14 @@ func (p *program) adoptMachine() error {
 	if _, found := catalog.Document(name, raw); p.printFindings(found) > 0 {
 		return fmt.Errorf("%s was not changed, because it has errors", name)
 	}
-	info, err := root.Stat(name)
-	if err != nil {
+	changed, err := adoption.StoreFacts(root, name, facts)
+	switch {
+	case err != nil:
 		return err
-	}
-	field := machine.Read(os.DirFS("/")).YAML()
-	raw = catalog.Tidy(name, raw)
-	written := catalog.ReplaceField(raw, "machine", field)
-	if _, found := catalog.Document(name, written); len(found) > 0 {
-		return fmt.Errorf("%s was not changed, because its layout is not one field per line; add this by hand:\n%s", name, field)
-	}
-	if string(written) == string(raw) {
+	case !changed:
 		p.say("%s is up to date", name)
-		return nil
-	}
-	if err := lint.Replace(root, name, written, info.Mode().Perm()); err != nil {
-		return err
-	}
-	if !p.flags.quiet {
-		fmt.Fprintf(p.out, "wrote into %s:\n%s", name, field)
+	case !p.flags.quiet:
+		fmt.Fprintf(p.out, "wrote into %s:\n%s", name, facts.YAML())
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
@@ -83,7 +84,8 @@ func (p *printer) Executed(o *change.Outcome, it drift.Item) {
 		p.results, p.of = p.style().NewResultPrinter(declaredItems(o.Engine)), o
 	}
 	repeatsPlan := p.served != nil && p.served.request.OmitApplied && o.Undoes == nil && it.Pass <= 1 && it.Result.Note == ""
-	isOmitted := it.Result.Status == drift.Applied && (p.flags.quiet || repeatsPlan)
+	wasNeedless := it.Result.Status == drift.Skipped && strings.HasSuffix(it.Result.Error, "it is as declared")
+	isOmitted := it.Result.Status == drift.Applied && (p.flags.quiet || repeatsPlan) || wasNeedless && repeatsPlan
 	if p.flags.format.value == formatText && !isOmitted && (it.HeldBack == "" || p.flags.verbose) {
 		fmt.Fprint(p.out, p.results.Item(it))
 	}

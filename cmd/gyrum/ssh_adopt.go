@@ -49,5 +49,6 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.`
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
 	cmd.Flags().BoolVar(&a.Plain, "plain", false, "take the named files as plain text, also if they are private or declared as secrets")
 	addWatchFlag(cmd)
+	cmd.Flags().BoolVar(&a.Machine, "machine", false, "store only the host's facts in its record: architecture, CPU count, memory and OS release")
 	return cmd
 }

@@ -105,7 +105,9 @@ func (p *proposal) declareUnits(r *Role) {
 	for _, u := range units {
 		onlyHelps := hasMain && u.helper() && len(u.services) == 0 && !p.m.switchedOff(u) && !p.m.switchedOn(u)
 		x, ok := p.m.unitResource(u)
-		if onlyHelps || !ok || p.has(x.ID()) {
+		// A service that its socket has started keeps its configuration too, although it need not run.
+		isActivated := u.triggered && u.state == "active" && u.kind != "oneshot" && (u.local() || len(u.services) > 0)
+		if onlyHelps || !ok && !isActivated || p.has(x.ID()) {
 			continue
 		}
 		r.runsAs = append(r.runsAs, p.m.unitField(u, "User"), p.m.unitField(u, "Group"))
@@ -116,7 +118,12 @@ func (p *proposal) declareUnits(r *Role) {
 				r.upToDate = append(r.upToDate, x.ID())
 			}
 		}
-		r.Resources = append(r.Resources, x)
+		if isActivated {
+			p.addInputs(r, &x, u)
+		}
+		if ok || len(x.fields) > 1 {
+			r.Resources = append(r.Resources, x)
+		}
 	}
 }
 

@@ -113,6 +113,7 @@ func TestAdoptedRolesAreRightOnTheSecondDay(t *testing.T) {
 	t.Log(listed)
 	m.operator(0, "cd ~/new; gyrum ssh adopt old --plain file:/opt/greeter/greeter file:/opt/report/report.sh")
 	m.operator(0, "cd ~/new; rm secrets/old/greeter.age secrets/old/report.sh.age; gyrum lint")
+	m.operator(0, "cd ~/new; gyrum ssh adopt old --machine >/dev/null; cat hosts/old.yaml", "codename: bookworm")
 	m.operator(0, "cd ~/new; gyrum ssh check old")
 	m.prints(`cd /home/op/new; grep -rl needle-of .; find . -name '*.db*' -o -name php.ini -o -name apache2.conf -o -name 50-server.cnf`, "")
 	m.prints(`cd /home/op/new; grep -h 'tcp:' host-roles/*.yaml | grep -o '[0-9]\+' | sort -n | xargs`, "22 25 80 3306 8000")

@@ -82,6 +82,7 @@ resources:
     target: /etc/nginx/sites-available/default
     state: absent
   - {type: symlink, path: /etc/nginx/sites-enabled/www, target: ../sites-available/www}
+  # If you move the service to another port, change health too.
   - type: systemd_unit
     name: nginx.service
     state: started
@@ -89,6 +90,9 @@ resources:
     reload_on:
       - file:/etc/nginx/**
       - symlink:/etc/nginx/**
+    validate: nginx -t
+    health:
+      tcp: 80
 role: worker
 version: 1
 description: Works for the site.

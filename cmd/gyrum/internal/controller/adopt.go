@@ -3,6 +3,7 @@ package controller
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,14 +21,15 @@ import (
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/machine"
 )
 
 // Adoption is what gyrum ssh adopt is asked for.
 type Adoption struct {
 	Role                          string
 	Things, Filters, Destinations []string
-	Plain                         bool
 	Watch                         bool
+	Plain, Machine                bool
 }
 
 // Parse sorts the arguments of the command, and checks them. host is Options.Host.
@@ -54,6 +56,9 @@ func (a *Adoption) Parse(args []string, host string) error {
 		return errors.New("name either destinations or filters")
 	case len(a.Destinations) > 1 && host != "":
 		return errors.New("--host names the record of a single destination")
+	}
+	if a.Machine && (len(a.Things) > 0 || a.Role != "" || a.Watch) {
+		return errors.New("--machine writes only host facts; run gyrum ssh adopt again for the rest")
 	}
 	if a.Plain {
 		if err := adoption.CheckPlain(a.Things); err != nil {
@@ -148,6 +153,9 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 	if destination != h.Name && destination != h.target.Destination {
 		return fmt.Errorf("%s has the destination %s; edit its field ssh, or name a new record with --host", record, h.target.Destination)
 	}
+	if a.Machine {
+		return c.adoptFacts(h, r)
+	}
 	if r.TakenRoles = a.takenRoles(c, h, r.Files); a.Role != "" {
 		r.Args = append(r.Args, "--role="+a.Role)
 	}
@@ -165,6 +173,31 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 		return errors.New(h.result.Stderr)
 	}
 	return c.storeAdopted(r, h.result, receiver)
+}
+
+// adoptFacts asks a host for its facts, and writes them into its record.
+func (c *Controller) adoptFacts(h *host, r remote.Request) error {
+	r.Args = append(r.Args, "--machine")
+	h.result = c.call(h, r)
+	if h.result.Exit != drift.ExitOK {
+		return errors.New(h.result.Stderr)
+	}
+	var facts machine.Facts
+	if err := json.Unmarshal([]byte(h.result.Stdout), &facts); err != nil {
+		return fmt.Errorf("the host returned no facts: %w", err)
+	}
+	root, err := os.OpenRoot(c.Catalog)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	name := catalog.Locate(root.FS(), "hosts/"+h.Name+".yaml")
+	changed, err := adoption.StoreFacts(root, name, facts)
+	h.result.Stdout = name + " is up to date\n"
+	if changed {
+		h.result.Stdout = "wrote into " + name + ":\n" + facts.YAML()
+	}
+	return err
 }
 
 // storeAdopted writes the roles and the secrets of a reply into the catalog.

@@ -43,6 +43,7 @@ type examination struct {
 	Check           *drift.Report
 	Lost, Unhealthy []finding
 	ProbeTime       time.Duration
+	HasProbes       bool
 }
 
 func (r *run) examine(before *examination) (*examination, error) {
@@ -84,6 +85,7 @@ func Examine(ctx context.Context, plugins fs.FS, in io.Reader, out io.Writer) er
 		<-settled
 		probes = e.ProbeUnits(ctx, true)
 		x.ProbeTime = time.Since(begin)
+		x.HasProbes = slices.ContainsFunc(e.Target().Resources, func(r drift.Resource) bool { return r.Field("health") != nil })
 		if x.Check, err = e.Check(ctx, engine.CheckOptions{Selection: q.Selection.Plan()}); err != nil {
 			return err
 		}

@@ -286,7 +286,7 @@ func (r *run) rebootAndExamine() bool {
 	if after == nil {
 		return false
 	}
-	check, probes := r.report.Steps[len(r.report.Steps)-1], &Step{Name: stepProbes, Duration: after.ProbeTime}
+	check, probes := r.report.Steps[len(r.report.Steps)-1], &Step{Name: stepProbes, Duration: after.ProbeTime, isEmpty: !after.HasProbes}
 	check.Duration -= probes.Duration
 	r.report.Steps = append(r.report.Steps, probes)
 	for s, found := range map[*Step][]finding{reboot: after.Lost, probes: after.Unhealthy} {

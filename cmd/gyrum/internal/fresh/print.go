@@ -99,6 +99,8 @@ func (r *Report) detail(s *Step) string {
 		return r.Base.Release + ", cached"
 	case s.Name == stepBase:
 		return r.Base.Release + ", from " + cmp.Or(r.Base.Path, "mmdebstrap")
+	case s.isEmpty:
+		return "no unit declares one"
 	case s.Executed != nil:
 		return findings.Count(len(s.applied()), "action")
 	case s.After != nil:

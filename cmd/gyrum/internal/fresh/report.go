@@ -74,6 +74,9 @@ type Step struct {
 	After    *drift.Report `json:"after,omitempty"`
 	// Findings are about services, with their logs.
 	Findings []verdict.Finding `json:"findings,omitempty"`
+
+	// isEmpty is set if the step had nothing to test.
+	isEmpty bool
 }
 
 func (s *Step) applied() []drift.Item {

@@ -1,0 +1,38 @@
+package adoption
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/lint"
+	"gyrum.ai/engine/host/machine"
+)
+
+// StoreFacts writes a machine's facts into the host record with the given file name, and reports whether that changed it.
+func StoreFacts(root *os.Root, name string, facts machine.Facts) (changed bool, err error) {
+	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+	for _, word := range []string{facts.Arch, facts.OS.ID, facts.OS.Version, facts.OS.Codename} {
+		if strings.Trim(word, plain) != "" { // it may come from another host, and must not add fields
+			return false, fmt.Errorf("%s was not changed, because %.80q is no architecture or release; write the field machine by hand", name, word)
+		}
+	}
+	raw, err := root.ReadFile(name)
+	if err != nil {
+		return false, err
+	}
+	info, err := root.Stat(name)
+	if err != nil {
+		return false, err
+	}
+	raw = catalog.Tidy(name, raw)
+	written := catalog.ReplaceField(raw, "machine", facts.YAML())
+	if _, found := catalog.Document(name, written); len(found) > 0 {
+		return false, fmt.Errorf("%s was not changed, because its layout is not one field per line; add this by hand:\n%s", name, facts.YAML())
+	}
+	if string(written) == string(raw) {
+		return false, nil
+	}
+	return true, lint.Replace(root, name, written, info.Mode().Perm())
+}
