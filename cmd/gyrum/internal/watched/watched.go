@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/reads"
+	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/subpath"
 	"gyrum.ai/internal/sysfiles"
 )
@@ -96,9 +97,12 @@ func (h Host) judge(recording *reads.Recording, accounted func(file string) bool
 			report.NotRestarted = append(report.NotRestarted, s.Unit)
 		}
 		s.Files = slices.DeleteFunc(slices.Clone(s.Files), func(f reads.File) bool { return ofEveryProgram().MatchString(f.Path) || sysfiles.Generated(f.Path) })
-		unit := d.unit(append([]string{s.Unit}, s.PartOf...)...)
-		if missing := d.missingInputs(s); len(missing) > 0 {
-			report.MissingInputs = append(report.MissingInputs, describeMissing(unit, missing))
+		unit := d.unit(namesOf(s)...)
+		missing := d.missingInputs(s)
+		for _, load := range []services.Load{services.Restart, services.Reload} {
+			if ids := missing[load]; len(ids) > 0 {
+				report.MissingInputs = append(report.MissingInputs, describeMissing(unit, load.Field(), ids))
+			}
 		}
 
 		u := reads.Unprovided{Unit: s.Unit}
@@ -120,10 +124,38 @@ func (h Host) judge(recording *reads.Recording, accounted func(file string) bool
 	return report
 }
 
-// missingInputs returns the ids of the resources that a declared service reads, and whose changes do not reach it.
-func (d *declarations) missingInputs(s reads.Service) (ids []string) {
+// namesOf returns the units whose restart reaches a service, beginning with its own.
+func namesOf(s reads.Service) []string {
+	names := append([]string{s.Unit}, s.PartOf...)
+	for _, f := range s.Files {
+		for _, known := range services.Readers(f.Path) {
+			if known.RunsIn(s.Unit) {
+				return append(names, known.Units()...)
+			}
+		}
+	}
+	return names
+}
+
+// loadOf returns what makes a service use a changed file. For a file that the table of services lacks, it is a reload only if the
+// author reloads the unit already, because a reload may not read every file.
+func loadOf(s reads.Service, unit *drift.Resource, file string) services.Load {
+	for _, known := range services.Readers(file) {
+		if known.RunsIn(s.Unit) {
+			return known.LoadOf(file)
+		}
+	}
+	if len(list(unit, "reload_on")) > 0 {
+		return services.Reload
+	}
+	return services.Restart
+}
+
+// missingInputs returns the ids of the resources that a declared service reads and whose changes do not reach it, by what they need.
+func (d *declarations) missingInputs(s reads.Service) map[services.Load][]string {
+	ids := map[services.Load][]string{}
 	var units []*drift.Resource
-	for _, name := range append([]string{s.Unit}, s.PartOf...) {
+	for _, name := range namesOf(s) {
 		if unit := d.unit(name); unit != nil {
 			units = append(units, unit)
 		}
@@ -141,11 +173,12 @@ func (d *declarations) missingInputs(s reads.Service) (ids []string) {
 			continue
 		}
 		for _, r := range d.providers(f.Path) {
+			load := loadOf(s, units[0], f.Path)
 			neverChanges := r.Enables("once") || isCommand(r)
 			reached := slices.ContainsFunc(units, func(unit *drift.Resource) bool { return d.reaches(r, unit) })
 			hasContent := r.Content != nil || len(r.Secrets) > 0 || r.Type != "file"
-			if id := inputID(r); hasContent && !neverChanges && !reached && !slices.Contains(ids, id) {
-				ids = append(ids, id)
+			if id := inputID(r); hasContent && !neverChanges && !reached && !slices.Contains(ids[load], id) {
+				ids[load] = append(ids[load], id)
 			}
 		}
 	}
@@ -160,12 +193,8 @@ func inputID(r *drift.Resource) string {
 	return r.ID
 }
 
-// describeMissing proposes reload_on only if the author reloads the unit already, because a reload may not read every file.
-func describeMissing(unit *drift.Resource, ids []string) reads.MissingInput {
-	m := reads.MissingInput{Unit: unit.Text("name"), Role: unit.Role, Position: unit.Pos.String(), Field: "restart_on", Resources: ids}
-	if len(list(unit, "reload_on")) > 0 {
-		m.Field = "reload_on"
-	}
+func describeMissing(unit *drift.Resource, field string, ids []string) reads.MissingInput {
+	m := reads.MissingInput{Unit: unit.Text("name"), Role: unit.Role, Position: unit.Pos.String(), Field: field, Resources: ids}
 	m.HasField = len(list(unit, m.Field)) > 0
 	var quoted []string
 	for _, id := range ids {
