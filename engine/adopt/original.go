@@ -5,7 +5,6 @@ import (
 	"crypto/md5" // dpkg and ucf record files by it
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -14,12 +13,6 @@ import (
 
 // downloadTime limits the download of one package.
 const downloadTime = 30 * time.Second
-
-// extractScript downloads the package $2 into the directory $1, preferably in the installed version, and writes its file $3 to $1/original.
-const extractScript = `cd "$1" || exit
-get() { apt-get download -qq -o Acquire::Retries=0 "$1"; }
-get "$2=$(dpkg-query -Wf '${Version}' "$2")" || get "$2" || exit
-dpkg-deb --fsys-tarfile "$2"_*.deb | tar -xO ".$3" >original`
 
 // original returns the content with which a package delivered a configuration file. Only a content with the digest that dpkg or ucf
 // recorded counts, so its source needs no trust.
@@ -81,7 +74,8 @@ func (m *Machine) downloadOriginal(of *pkg, path, digest string) ([]byte, bool) 
 	defer os.RemoveAll(dir)
 	ctx, cancel := context.WithTimeout(context.Background(), downloadTime)
 	defer cancel()
-	m.host.Run(ctx, "sh", "-c", extractScript, "extract", dir, of.Name, path)
+	run := func(argv ...string) string { return m.host.Run(ctx, argv...) }
+	copied := pkgdb.Open(m.host.Root).Extract(run, of.Name, path, dir)
 	m.mirrorIsSlow = ctx.Err() != nil
-	return readWithDigest(filepath.Join(dir, "original"), digest)
+	return readWithDigest(copied, digest)
 }

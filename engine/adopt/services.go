@@ -121,9 +121,13 @@ func (p *proposal) declareUnits(r *Role) {
 		if isActivated {
 			p.addInputs(r, &x, u)
 		}
-		if ok || len(x.fields) > 1 {
-			r.Resources = append(r.Resources, x)
+		if !ok && len(x.fields) == 1 { // it has no inputs
+			continue
 		}
+		if !ok {
+			x.Set("masked", false) // a unit needs one of its states
+		}
+		r.Resources = append(r.Resources, x)
 	}
 }
 

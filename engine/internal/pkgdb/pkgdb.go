@@ -27,6 +27,9 @@ type Database interface {
 	Layout() Layout
 	// Files returns the paths of some packages.
 	Files(run Run, names ...string) []string
+	// Extract downloads a package into an empty directory, and returns the name of a copy of one of its files there. The copy is
+	// missing or empty if that fails, and may be of another version.
+	Extract(run Run, name, path, dir string) string
 	// Unfinished describes the packages that an interrupted transaction left behind, and returns the command that completes it.
 	Unfinished(Run) (packages []string, repair string)
 }

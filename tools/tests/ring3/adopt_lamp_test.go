@@ -55,6 +55,7 @@ var lampSettings = []adoptedSetting{
 	{file: "/etc/default/greeter", old: "stage1", new: "stage2", ask: askGreeter},
 	{file: "/etc/systemd/system/greeter.service", old: "unit1", new: "unit2", ask: askGreeter},
 	{file: "/opt/greeter/greeter", old: "program1", new: "program2", ask: askGreeter},
+	{file: "/etc/waiter/answer", old: "waiter1", new: "waiter2", ask: `curl -s http://127.0.0.1:8001/`},
 	{file: "/opt/report/report.sh", old: "report1", new: "report2", ask: `/opt/report/report.sh`},
 	{file: "/var/spool/cron/crontabs/root", old: "job1", new: "job2", ask: `crontab -l`},
 	{file: "/etc/systemd/journald.conf", old: "=51M", new: "=52M",
@@ -74,14 +75,12 @@ func (s adoptedSetting) edit() string {
 func (s adoptedSetting) expect(t *testing.T, server *realhost.Host, want string) {
 	t.Helper()
 	var answer realhost.Result
-	tries := 0
 	answers := func() bool {
 		answer = server.Try(s.ask)
-		tries++
-		return strings.Contains(answer.Stdout, want) || t.Failed() && tries > 20
+		return strings.Contains(answer.Stdout, want)
 	}
-	if poll.Until(answers); !strings.Contains(answer.Stdout, want) {
-		t.Errorf("%s: the service does not have %q from %s: %s", server.Name(), want, s.file, answer)
+	if !poll.Until(answers) {
+		t.Fatalf("%s: the service does not have %q from %s: %s", server.Name(), want, s.file, answer)
 	}
 }
 
@@ -171,8 +170,9 @@ func expectEachFileIsChanged(t *testing.T, manifests string) {
 		}
 		delete(declared, s.file)
 	}
-	// The probes use the first, the second is empty, and the third belongs to the test host.
-	for _, path := range []string{"/var/www/shop/ini.php", "/etc/iptables/rules.v6", "/etc/systemd/system.conf.d/timeouts.conf"} {
+	// These have no setting, or belong to the test host.
+	for _, path := range []string{"/var/www/shop/ini.php", "/etc/iptables/rules.v6", "/etc/systemd/system.conf.d/timeouts.conf",
+		"/usr/local/bin/waiter", "/etc/systemd/system/waiter.socket", "/etc/systemd/system/waiter.service"} {
 		delete(declared, path)
 	}
 	if len(declared) > 0 {

@@ -15,7 +15,7 @@ func StoreFacts(root *os.Root, name string, facts machine.Facts) (changed bool, 
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 	for _, word := range []string{facts.Arch, facts.OS.ID, facts.OS.Version, facts.OS.Codename} {
 		if strings.Trim(word, plain) != "" { // it may come from another host, and must not add fields
-			return false, fmt.Errorf("%s was not changed, because %.80q is no architecture or release; write the field machine by hand", name, word)
+			return false, fmt.Errorf("%s was not changed, because %.80q is not an architecture or a release; write the field machine by hand", name, word)
 		}
 	}
 	raw, err := root.ReadFile(name)

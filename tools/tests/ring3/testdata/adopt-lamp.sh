@@ -81,6 +81,24 @@ ExecStart=/opt/greeter/greeter
 WantedBy=multi-user.target
 UNIT
 
+# A socket starts this application.
+mkdir /etc/waiter
+echo waiter1 >/etc/waiter/answer
+cat >/usr/local/bin/waiter <<'PROGRAM'
+#!/usr/bin/perl
+use IO::Socket::INET;
+open my $file, '<', '/etc/waiter/answer' or die $!;
+my $answer = <$file>;
+my $server = IO::Socket::INET->new_from_fd(3, 'r');
+while (my $client = $server->accept) {
+	while (<$client>) { last if /^\r?$/ }
+	print $client "HTTP/1.0 200 OK\r\n\r\n$answer";
+}
+PROGRAM
+chmod 755 /usr/local/bin/waiter
+printf '[Socket]\nListenStream=127.0.0.1:8001\n[Install]\nWantedBy=sockets.target\n' >/etc/systemd/system/waiter.socket
+printf '[Service]\nExecStart=/usr/local/bin/waiter\n' >/etc/systemd/system/waiter.service
+
 mkdir /opt/report
 printf '#!/bin/sh\necho report1\n' >/opt/report/report.sh
 chmod 750 /opt/report/report.sh
@@ -94,5 +112,6 @@ iptables -A INPUT -p tcp --dport 9001 -j DROP
 netfilter-persistent save
 
 systemctl daemon-reload
-systemctl enable -q --now greeter
+systemctl enable -q --now greeter waiter.socket
+curl -s http://127.0.0.1:8001/
 systemctl restart apache2 mariadb postfix systemd-journald
