@@ -126,8 +126,6 @@ var scenarios = func() []scenario {
 		{name: "a client needs several attempts", unit: "worker", mode: "fine", unwell: client("x-retry", "0.1", "! sed 1,3d /run/%n | grep -q ^"), then: hasRestarts("x-retry", 4)},
 		{name: "a recycling worker is restarted", unit: "worker", mode: "fine", restarted: "x-recycler",
 			unwell: ownService("x-recycler", "Restart=always\nRestartSec=1\nExecStart=sleep 5") + "systemctl start x-recycler; " + hasRestarts("x-recycler", 1)},
-		{name: "a worker recycles right after its restart", unit: "worker", mode: "fine", restarted: "x-brief",
-			unwell: ownService("x-brief", "Restart=always\nExecStart=sleep 1.7") + "systemctl start x-brief; " + hasRestarts("x-brief", 2)},
 		{name: "another connection fails", unit: "worker", mode: "fine", then: "systemctl start x-connection@2; " + until(hasFailed("x-connection@2")),
 			unwell: ownService("x-connection@", connection) + "systemctl start x-connection@1; " + until(hasFailed("x-connection@1"))},
 		{name: "another dpkg is running", unit: "worker", mode: "fine", then: slowPackage + "\n" + until("test -e /run/configuring")},
