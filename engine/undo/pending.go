@@ -93,7 +93,15 @@ func Arm(ctx context.Context, stateDir, run string, within time.Duration) error 
 
 // Rearm lets the time begin again. An apply calls it when it has ended, so that there is time to confirm however long it took.
 func Rearm(ctx context.Context) error {
-	return errors.Join(systemctl(ctx, "stop", unitName+".service"), systemctl(ctx, "restart", unitName+".timer"))
+	return errors.Join(Suspend(ctx), systemctl(ctx, "start", unitName+".timer"))
+}
+
+// Suspend stops the timer, and the undo that it may have started during a long apply. That undo tries again until the apply has ended, and
+// would then remain as a failed unit.
+func Suspend(ctx context.Context) error {
+	err := errors.Join(systemctl(ctx, "stop", unitName+".timer"), systemctl(ctx, "stop", unitName+".service"))
+	_ = systemctl(ctx, "reset-failed", unitName+".service") // it fails if systemd has unloaded the unit
+	return err
 }
 
 // Disarm keeps the changes of the apply that waited for its confirmation.

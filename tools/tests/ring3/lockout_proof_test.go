@@ -154,6 +154,19 @@ func TestTheLoginIsProved(t *testing.T) {
 			`)
 		o.prints("ls "+pendingFile+"; systemctl is-active gyrum-undo.timer; ufw status | grep -c '^80/tcp '; nft list tables | grep f2b", "inactive\n2\ntable inet f2b")
 	})
+	host.strictScenario("a harmless apply that outlasts the timer stays, and leaves no failed unit", func(o outside) {
+		o.Shell("rm -f /run/go /run/waits")
+		controller := o.startApply(`- {type: file, path: /etc/sudoers.d/long, mode: "0440", content: "plain ALL=/bin/true\n"}
+			- {type: command, id: "command:wait", run: "touch /run/waits; until test -e /run/go; do sleep .1; done", creates: /run/waits}`)
+		o.await("test -e /run/waits")
+		o.Shell(expireTimer)
+		o.await(`test "$(systemctl show -P NRestarts gyrum-undo.service)" -ge 1`)
+		o.Shell("touch /run/go")
+		if r := controller.Wait(); r.Code != 0 {
+			o.t.Errorf("the apply: %s", r)
+		}
+		o.prints("ls /etc/sudoers.d/long; systemctl is-active gyrum-undo.service", "/etc/sudoers.d/long\ninactive")
+	})
 	host.strictScenario("the timer undoes a removed key without the controller", func(o outside) {
 		o.abandons(fileWith("/etc/ssh/keys", "# nobody"))
 		o.operator(255, newLogin+"22 true")

@@ -146,7 +146,7 @@ func (g *guard) end(ctx context.Context) error {
 		}
 	case g.armed:
 		g.armed = false
-		return undo.Disarm(ctx, g.engine.StateDir())
+		return errors.Join(undo.Suspend(ctx), undo.Disarm(ctx, g.engine.StateDir()))
 	}
 	return nil
 }
