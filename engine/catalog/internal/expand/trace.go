@@ -19,6 +19,8 @@ type Traced struct {
 	At evaluate.Place
 	// Fields has the fields by name, without those that the resource does not write.
 	Fields map[string]TracedField
+	// Unknown is a field that the type does not have, or "".
+	Unknown string
 }
 
 // TracedField is a field of a resource.
@@ -124,6 +126,9 @@ func TraceWithoutValues(file string, root *document.Node, q TraceRequest) []Trac
 		}
 		t := Traced{Definition: def, At: place(resource), Fields: map[string]TracedField{}}
 		for _, f := range resource.Fields {
+			if def.Field(f.Name) == nil {
+				t.Unknown = f.Name
+			}
 			if slices.Contains(q.Fields, f.Name) && f.Value.IsScalar() {
 				t.Fields[f.Name] = TracedField{Text: f.Value.Text, At: place(f.Value)}
 			}

@@ -102,7 +102,7 @@ func collect(resources []Resource) []*pin {
 		case i < 0:
 			pins = append(pins, p)
 		case pins[i].source != p.source && pins[i].Err == nil:
-			pins[i].Err = fmt.Errorf("%s would need another %s in the same place; make %[2]s a value, and set it beside the value that differs",
+			pins[i].Err = fmt.Errorf("%s would need another %s in the same place; use a value for %[2]s, and set it to TODO in each record that needs its own",
 				p.Source, p.Field)
 		}
 	}

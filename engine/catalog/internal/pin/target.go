@@ -41,11 +41,16 @@ func pinOf(res Resource) *pin {
 		return nil
 	}
 	p.source.url, p.source.ref = url.Text, res.Fields["ref"].Text
-	p.locate(url)
+	isInherited := p.locate(url)
 
 	written := res.Fields[p.Field].Text
+	if isInherited {
+		written = ""
+	}
 	switch {
 	case p.Err != nil:
+	case res.Unknown != "":
+		p.Err = fmt.Errorf("the resource has the unknown field %s; run gyrum validate", res.Unknown)
 	case url.Text == "":
 		p.Err = errNoURL
 	case p.source.kind == gitRef:
@@ -74,7 +79,7 @@ func (p *pin) readCommit(written string) bool {
 	switch {
 	case commitID().MatchString(written):
 		p.Old = written
-		return p.source.ref != ""
+		return p.source.ref != "" && !p.isHeld()
 	case written == "" || p.source.ref != "":
 	case abbreviated().MatchString(written):
 		p.Err = fmt.Errorf("%s is not the full id of a commit; write all 40 digits in lower case, or give ref: a branch or tag", written)
@@ -85,6 +90,13 @@ func (p *pin) readCommit(written string) bool {
 		p.extra = append(p.extra, assignment{commit.At, "ref", written})
 	}
 	return true
+}
+
+// isHeld reports whether a host or a group sets the commit, but not what it would be resolved from.
+func (p *pin) isHeld() bool {
+	sources := slices.Concat(p.resource.Fields["url"].Values, p.resource.Fields["ref"].Values)
+	selects := func(value expand.TracedValue) bool { return p.layer(value.At) >= p.layer(p.At) }
+	return p.layer(p.At) > ofRole && !slices.ContainsFunc(sources, selects)
 }
 
 // nameKeyFile sets the file for an apt key. Without the field key, it is named after the server.
@@ -105,20 +117,20 @@ func (p *pin) nameKeyFile(url expand.TracedField) {
 }
 
 // locate sets the place of a pin. A pin that is a value goes beside the value that selects the source, so a host that sets its own
-// version gets its own digest.
-func (p *pin) locate(url expand.TracedField) {
+// version gets its own digest. locate reports whether the present pin comes from a weaker layer, and thus belongs to another source.
+func (p *pin) locate(url expand.TracedField) (isInherited bool) {
 	field, isWritten := p.resource.Fields[p.Field]
 	p.name = p.Field
 	switch {
 	case !isWritten:
 		p.At = cmp.Or(p.resource.Fields["ref"].At, url.At)
-		return
+		return false
 	case len(field.Values) == 0:
 		p.At = field.At
-		return
+		return false
 	case !field.Whole:
 		p.At, p.Err = field.At, fmt.Errorf("%s is made of several parts; make it one value", p.Field)
-		return
+		return false
 	}
 
 	own := field.Values[0]
@@ -133,7 +145,9 @@ func (p *pin) locate(url expand.TracedField) {
 	}
 	if p.At.File == "" {
 		p.At, p.Err = field.At, fmt.Errorf("no value %s exists to write it to; declare one with the default ~", own.Name)
+		return false
 	}
+	return p.layer(p.At) > p.layer(own.At)
 }
 
 // The layers that set values, from the weakest to the strongest.
