@@ -465,19 +465,20 @@ import "list"
 		state:      =~"^(present|absent)$"
 	}
 	file: {
-		type:     =~"^(file)$"
-		id:       string
-		path:     (#Path)
-		content:  (#Text)
-		source:   (#Source)
-		secrets:  _
-		once:     (bool)
-		mode:     (#ModeOrKeep)
-		owner:    (#Account)
-		group:    (#Account)
-		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
-		parents:  (bool)
-		state:    =~"^(present|absent)$"
+		type:         =~"^(file)$"
+		id:           string
+		path:         (#Path)
+		content:      (#Text)
+		source:       (#Source)
+		secrets:      _
+		once:         (bool)
+		mode:         (#ModeOrKeep)
+		owner:        (#Account)
+		group:        (#Account)
+		validate:     (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
+		parents:      (bool)
+		test_readers: (bool)
+		state:        =~"^(present|absent)$"
 	}
 	directory: {
 		type:          =~"^(directory)$"
@@ -492,6 +493,7 @@ import "list"
 		group:         (#Account)
 		recursive:     (bool)
 		parents:       (bool)
+		test_readers:  (bool)
 		state:         =~"^(present|absent)$"
 	}
 	systemd_unit: {
@@ -508,16 +510,17 @@ import "list"
 		health:   (#Health)
 	}
 	env: {
-		type:     =~"^(env)$"
-		id:       string
-		path:     (#Path)
-		vars:     _
-		mode:     (#ModeOrKeep)
-		owner:    (#Account)
-		group:    (#Account)
-		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
-		parents:  (bool)
-		state:    =~"^(present|absent)$"
+		type:         =~"^(env)$"
+		id:           string
+		path:         (#Path)
+		vars:         _
+		mode:         (#ModeOrKeep)
+		owner:        (#Account)
+		group:        (#Account)
+		validate:     (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
+		parents:      (bool)
+		test_readers: (bool)
+		state:        =~"^(present|absent)$"
 	}
 	command: {
 		type:    =~"^(command)$"
@@ -534,15 +537,16 @@ import "list"
 		cwd:        (#Directory)
 	}
 	symlink: {
-		type:    =~"^(symlink)$"
-		id:      string
-		path:    (#Path)
-		target:  (=~"^[^\\x00]+$")
-		force:   (bool)
-		owner:   (#Account)
-		group:   (#Account)
-		parents: (bool)
-		state:   =~"^(present|absent)$"
+		type:         =~"^(symlink)$"
+		id:           string
+		path:         (#Path)
+		target:       (=~"^[^\\x00]+$")
+		force:        (bool)
+		owner:        (#Account)
+		group:        (#Account)
+		parents:      (bool)
+		test_readers: (bool)
+		state:        =~"^(present|absent)$"
 	}
 	group: {
 		type:   =~"^(group)$"
@@ -570,18 +574,19 @@ import "list"
 		state:   =~"^(present|absent)$"
 	}
 	download: {
-		type:    =~"^(download)$"
-		id:      string
-		path:    (#Path)
-		url:     (=~"^https?://[!-~]+$" & !~#passwordURLs)
-		sha256:  (=~"^[0-9a-f]{64}$")
-		unpack:  (bool)
-		strip:   (int & >=0 & <=9)
-		mode:    (#Mode)
-		owner:   (#Account)
-		group:   (#Account)
-		parents: (bool)
-		state:   =~"^(present|absent)$"
+		type:         =~"^(download)$"
+		id:           string
+		path:         (#Path)
+		url:          (=~"^https?://[!-~]+$" & !~#passwordURLs)
+		sha256:       (=~"^[0-9a-f]{64}$")
+		unpack:       (bool)
+		strip:        (int & >=0 & <=9)
+		mode:         (#Mode)
+		owner:        (#Account)
+		group:        (#Account)
+		parents:      (bool)
+		test_readers: (bool)
+		state:        =~"^(present|absent)$"
 	}
 	membership: {
 		type:  =~"^(membership)$"
@@ -599,20 +604,21 @@ import "list"
 		state: =~"^(present|absent)$"
 	}
 	line: {
-		type:     =~"^(line)$"
-		id:       string
-		path:     (#Path)
-		key:      (=~"^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$")
-		line:     (#Text & !~"[\\x00-\\x08\\x0a-\\x1f\\x7f]")
-		block:    (#Text & !~"[\\x00-\\x08\\x0b-\\x1f\\x7f]" & !="")
-		secrets:  _
-		comment:  (=~"^[!-~]{1,10}$")
-		create:   (#Mode)
-		match:    (!="")
-		after:    (!="")
-		before:   (!="")
-		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
-		state:    =~"^(present|absent)$"
+		type:         =~"^(line)$"
+		id:           string
+		path:         (#Path)
+		key:          (=~"^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$")
+		line:         (#Text & !~"[\\x00-\\x08\\x0a-\\x1f\\x7f]")
+		block:        (#Text & !~"[\\x00-\\x08\\x0b-\\x1f\\x7f]" & !="")
+		secrets:      _
+		comment:      (=~"^[!-~]{1,10}$")
+		create:       (#Mode)
+		match:        (!="")
+		after:        (!="")
+		before:       (!="")
+		validate:     (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
+		test_readers: (bool)
+		state:        =~"^(present|absent)$"
 	}
 	apt_source: {
 		type: =~"^(apt_source)$"
@@ -647,18 +653,19 @@ import "list"
 		content:     string
 	}
 	setting: {
-		type:     =~"^(setting)$"
-		id:       string
-		path:     (#Path)
-		format:   =~"^(ini|json)$"
-		section:  (!~"[\\x00-\\x1f\\x7f]")
-		key:      (=~"^[^\\x00-\\x1f\\x7f]+$")
-		dialect:  =~"^(plain|python|php|php-fpm|mysql|systemd|git|samba)$"
-		value:    (_)
-		secrets:  _
-		create:   (#Mode)
-		validate: (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
-		state:    =~"^(present|absent)$"
+		type:         =~"^(setting)$"
+		id:           string
+		path:         (#Path)
+		format:       =~"^(ini|json)$"
+		section:      (!~"[\\x00-\\x1f\\x7f]")
+		key:          (=~"^[^\\x00-\\x1f\\x7f]+$")
+		dialect:      =~"^(plain|python|php|php-fpm|mysql|systemd|git|samba)$"
+		value:        (_)
+		secrets:      _
+		create:       (#Mode)
+		validate:     (#Text & =~"[^ \\t\\r\\n]" & !~"\\x00")
+		test_readers: (bool)
+		state:        =~"^(present|absent)$"
 	}
 	sysctl: {
 		type:    =~"^(sysctl)$"
@@ -931,19 +938,20 @@ import "list"
 		state:      "present or absent"
 	}
 	file: {
-		type:     "file"
-		id:       "the id of a file is file:<path>, exactly"
-		path:     "an absolute path below /, without .. elements or NUL"
-		content:  "a string without a literal secret (R11), or {secret_ref: \"provider:name\"}; quote what looks like a number"
-		source:   "R10: a path relative to the role's files directory, without . or .. elements"
-		secrets:  "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
-		once:     "true or false, without quotes"
-		mode:     "a quoted octal string such as \"0644\""
-		owner:    "a user or group name, or a numeric id below 4294967295, in quotes"
-		group:    "a user or group name, or a numeric id below 4294967295, in quotes"
-		validate: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
-		parents:  "true or false, without quotes"
-		state:    "present or absent"
+		type:         "file"
+		id:           "the id of a file is file:<path>, exactly"
+		path:         "an absolute path below /, without .. elements or NUL"
+		content:      "a string without a literal secret (R11), or {secret_ref: \"provider:name\"}; quote what looks like a number"
+		source:       "R10: a path relative to the role's files directory, without . or .. elements"
+		secrets:      "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
+		once:         "true or false, without quotes"
+		mode:         "a quoted octal string such as \"0644\""
+		owner:        "a user or group name, or a numeric id below 4294967295, in quotes"
+		group:        "a user or group name, or a numeric id below 4294967295, in quotes"
+		validate:     "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
+		parents:      "true or false, without quotes"
+		test_readers: "true or false, without quotes"
+		state:        "present or absent"
 	}
 	directory: {
 		type:          "directory"
@@ -958,6 +966,7 @@ import "list"
 		group:         "a user or group name, or a numeric id below 4294967295, in quotes"
 		recursive:     "true or false, without quotes"
 		parents:       "true or false, without quotes"
+		test_readers:  "true or false, without quotes"
 		state:         "present or absent"
 	}
 	systemd_unit: {
@@ -974,16 +983,17 @@ import "list"
 		health:     "{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with address, status, timeout and listener"
 	}
 	env: {
-		type:     "env"
-		id:       "the id of an env file is env:<path>, exactly"
-		path:     "an absolute path below /, without .. elements or NUL"
-		vars:     "a mapping of variables, NAME: \"value\" each"
-		mode:     "a quoted octal string such as \"0644\""
-		owner:    "a user or group name, or a numeric id below 4294967295, in quotes"
-		group:    "a user or group name, or a numeric id below 4294967295, in quotes"
-		validate: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
-		parents:  "true or false, without quotes"
-		state:    "present or absent"
+		type:         "env"
+		id:           "the id of an env file is env:<path>, exactly"
+		path:         "an absolute path below /, without .. elements or NUL"
+		vars:         "a mapping of variables, NAME: \"value\" each"
+		mode:         "a quoted octal string such as \"0644\""
+		owner:        "a user or group name, or a numeric id below 4294967295, in quotes"
+		group:        "a user or group name, or a numeric id below 4294967295, in quotes"
+		validate:     "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
+		parents:      "true or false, without quotes"
+		test_readers: "true or false, without quotes"
+		state:        "present or absent"
 	}
 	command: {
 		type:       "command"
@@ -1000,15 +1010,16 @@ import "list"
 		cwd:        "an absolute path, without .. elements or NUL"
 	}
 	symlink: {
-		type:    "symlink"
-		id:      "the id of a symlink is symlink:<path>, exactly"
-		path:    "an absolute path below /, without .. elements or NUL"
-		target:  "the link target, not empty and without NUL"
-		force:   "true or false, without quotes"
-		owner:   "a user or group name, or a numeric id below 4294967295, in quotes"
-		group:   "a user or group name, or a numeric id below 4294967295, in quotes"
-		parents: "true or false, without quotes"
-		state:   "present or absent"
+		type:         "symlink"
+		id:           "the id of a symlink is symlink:<path>, exactly"
+		path:         "an absolute path below /, without .. elements or NUL"
+		target:       "the link target, not empty and without NUL"
+		force:        "true or false, without quotes"
+		owner:        "a user or group name, or a numeric id below 4294967295, in quotes"
+		group:        "a user or group name, or a numeric id below 4294967295, in quotes"
+		parents:      "true or false, without quotes"
+		test_readers: "true or false, without quotes"
+		state:        "present or absent"
 	}
 	group: {
 		type:   "group"
@@ -1036,18 +1047,19 @@ import "list"
 		state:       "present or absent"
 	}
 	download: {
-		type:    "download"
-		id:      "the id of a download is download:<path>, exactly"
-		path:    "an absolute path below /, without .. elements or NUL"
-		url:     "a URL without a password that begins with https:// or http://"
-		sha256:  "64 hexadecimal digits in lower case, as sha256sum prints them"
-		unpack:  "true or false, without quotes"
-		strip:   "an integer from 0 to 9, without quotes"
-		mode:    "a quoted octal string such as \"0644\""
-		owner:   "a user or group name, or a numeric id below 4294967295, in quotes"
-		group:   "a user or group name, or a numeric id below 4294967295, in quotes"
-		parents: "true or false, without quotes"
-		state:   "present or absent"
+		type:         "download"
+		id:           "the id of a download is download:<path>, exactly"
+		path:         "an absolute path below /, without .. elements or NUL"
+		url:          "a URL without a password that begins with https:// or http://"
+		sha256:       "64 hexadecimal digits in lower case, as sha256sum prints them"
+		unpack:       "true or false, without quotes"
+		strip:        "an integer from 0 to 9, without quotes"
+		mode:         "a quoted octal string such as \"0644\""
+		owner:        "a user or group name, or a numeric id below 4294967295, in quotes"
+		group:        "a user or group name, or a numeric id below 4294967295, in quotes"
+		parents:      "true or false, without quotes"
+		test_readers: "true or false, without quotes"
+		state:        "present or absent"
 	}
 	membership: {
 		type:  "membership"
@@ -1065,20 +1077,21 @@ import "list"
 		state: "present or absent"
 	}
 	line: {
-		type:     "line"
-		id:       "the id of a line is line:<path>#<key>, exactly"
-		path:     "an absolute path below /, without .. elements or NUL"
-		key:      "letters, digits, dots, hyphens and underscores"
-		line:     "a string without line breaks, control characters and literal secrets (R11)"
-		block:    "a string without control characters and literal secrets (R11), not empty"
-		secrets:  "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
-		comment:  "the characters that begin a comment, such as # or //"
-		create:   "a quoted octal string such as \"0644\""
-		match:    "a regular expression (RE2)"
-		after:    "a regular expression (RE2)"
-		before:   "a regular expression (RE2)"
-		validate: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
-		state:    "present or absent"
+		type:         "line"
+		id:           "the id of a line is line:<path>#<key>, exactly"
+		path:         "an absolute path below /, without .. elements or NUL"
+		key:          "letters, digits, dots, hyphens and underscores"
+		line:         "a string without line breaks, control characters and literal secrets (R11)"
+		block:        "a string without control characters and literal secrets (R11), not empty"
+		secrets:      "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
+		comment:      "the characters that begin a comment, such as # or //"
+		create:       "a quoted octal string such as \"0644\""
+		match:        "a regular expression (RE2)"
+		after:        "a regular expression (RE2)"
+		before:       "a regular expression (RE2)"
+		validate:     "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
+		test_readers: "true or false, without quotes"
+		state:        "present or absent"
 	}
 	apt_source: {
 		type:          "apt_source"
@@ -1113,18 +1126,19 @@ import "list"
 		content:     "a string, in quotes where it looks like something else"
 	}
 	setting: {
-		type:     "setting"
-		id:       "the id of a setting is setting:<path>#<section>.<key>, exactly"
-		path:     "an absolute path below /, without .. elements or NUL"
-		format:   "ini or json"
-		section:  "a name without control characters, or a list of names"
-		key:      "a name without control characters"
-		dialect:  "plain, python, php, php-fpm, mysql, systemd, git or samba"
-		value:    "anything"
-		secrets:  "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
-		create:   "a quoted octal string such as \"0644\""
-		validate: "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
-		state:    "present or absent"
+		type:         "setting"
+		id:           "the id of a setting is setting:<path>#<section>.<key>, exactly"
+		path:         "an absolute path below /, without .. elements or NUL"
+		format:       "ini or json"
+		section:      "a name without control characters, or a list of names"
+		key:          "a name without control characters"
+		dialect:      "plain, python, php, php-fpm, mysql, systemd, git or samba"
+		value:        "anything"
+		secrets:      "a mapping of secrets, NAME: {secret_ref: \"provider:name\"} each"
+		create:       "a quoted octal string such as \"0644\""
+		validate:     "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
+		test_readers: "true or false, without quotes"
+		state:        "present or absent"
 	}
 	sysctl: {
 		type:    "sysctl"
@@ -1441,8 +1455,9 @@ import "list"
 		owner: string
 		group: string
 		validate: string | [...]
-		parents: bool
-		state:   string
+		parents:      bool
+		test_readers: bool
+		state:        string
 	}
 	directory: {
 		type:          string
@@ -1457,6 +1472,7 @@ import "list"
 		group:         string
 		recursive:     bool
 		parents:       bool
+		test_readers:  bool
 		state:         string
 	}
 	systemd_unit: {
@@ -1481,8 +1497,9 @@ import "list"
 		owner: string
 		group: string
 		validate: string | [...]
-		parents: bool
-		state:   string
+		parents:      bool
+		test_readers: bool
+		state:        string
 	}
 	command: {
 		type: string
@@ -1499,15 +1516,16 @@ import "list"
 		cwd: string
 	}
 	symlink: {
-		type:    string
-		id:      string
-		path:    string
-		target:  string
-		force:   bool
-		owner:   string
-		group:   string
-		parents: bool
-		state:   string
+		type:         string
+		id:           string
+		path:         string
+		target:       string
+		force:        bool
+		owner:        string
+		group:        string
+		parents:      bool
+		test_readers: bool
+		state:        string
 	}
 	group: {
 		type:   string
@@ -1535,18 +1553,19 @@ import "list"
 		state:   string
 	}
 	download: {
-		type:    string
-		id:      string
-		path:    string
-		url:     string
-		sha256:  string
-		unpack:  bool
-		strip:   int
-		mode:    string
-		owner:   string
-		group:   string
-		parents: bool
-		state:   string
+		type:         string
+		id:           string
+		path:         string
+		url:          string
+		sha256:       string
+		unpack:       bool
+		strip:        int
+		mode:         string
+		owner:        string
+		group:        string
+		parents:      bool
+		test_readers: bool
+		state:        string
 	}
 	membership: {
 		type:  string
@@ -1577,7 +1596,8 @@ import "list"
 		after:   string
 		before:  string
 		validate: string | [...]
-		state: string
+		test_readers: bool
+		state:        string
 	}
 	apt_source: {
 		type: string
@@ -1623,7 +1643,8 @@ import "list"
 		secrets: {...}
 		create: string
 		validate: string | [...]
-		state: string
+		test_readers: bool
+		state:        string
 	}
 	sysctl: {
 		type:    string

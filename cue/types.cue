@@ -87,6 +87,8 @@ import (
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
 		// Whether missing parent directories are created, with mode 0755 and the owner and group of the directory above. Existing ones are never changed.
 		parents?: bool | error("true or false, without quotes")
+		// With false, the services that read the path do not test a change of it. A declared validator still runs.
+		test_readers?: bool | error("true or false, without quotes")
 		// Whether the file should exist.
 		state: *"present" | "absent" | error("present or absent")
 
@@ -128,6 +130,8 @@ import (
 		recursive?: bool | error("true or false, without quotes")
 		// Whether missing parent directories are created, with mode 0755 and the owner and group of the directory above. Existing ones are never changed.
 		parents?: bool | error("true or false, without quotes")
+		// With false, the services that read the path do not test a change of it. A declared validator still runs.
+		test_readers?: bool | error("true or false, without quotes")
 		// Whether the directory should exist; without force, only an empty one is removed.
 		state: *"present" | "absent" | error("present or absent")
 
@@ -226,6 +230,8 @@ import (
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
 		// Whether missing parent directories are created, with mode 0755 and the owner and group of the directory above. Existing ones are never changed.
 		parents?: bool | error("true or false, without quotes")
+		// With false, the services that read the path do not test a change of it. A declared validator still runs.
+		test_readers?: bool | error("true or false, without quotes")
 		// Whether the file should exist.
 		state: *"present" | "absent" | error("present or absent")
 
@@ -289,6 +295,8 @@ import (
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// Whether missing parent directories are created, with mode 0755 and the owner and group of the directory above. Existing ones are never changed.
 		parents?: bool | error("true or false, without quotes")
+		// With false, the services that read the path do not test a change of it. A declared validator still runs.
+		test_readers?: bool | error("true or false, without quotes")
 		// Whether the link should exist; only the link is removed.
 		state: *"present" | "absent" | error("present or absent")
 
@@ -380,6 +388,8 @@ import (
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// Whether missing parent directories are created, with mode 0755 and the owner and group of the directory above. Existing ones are never changed.
 		parents?: bool | error("true or false, without quotes")
+		// With false, the services that read the path do not test a change of it. A declared validator still runs.
+		test_readers?: bool | error("true or false, without quotes")
 		// Whether the file or the directory should exist.
 		state: *"present" | "absent" | error("present or absent")
 
@@ -450,6 +460,8 @@ import (
 		before?: !="" | error("a regular expression (RE2)")
 		// A command that validates the new file before it is installed, such as `visudo -c`; written like `run`. If it fails, nothing changes.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
+		// With false, the services that read the path do not test a change of it. A declared validator still runs.
+		test_readers?: bool | error("true or false, without quotes")
 		// Whether the line should exist.
 		state: *"present" | "absent" | error("present or absent")
 
@@ -572,6 +584,8 @@ import (
 		create?: #Mode | error("a quoted octal string such as \"0644\"")
 		// A command that validates the new file before it is installed, such as `visudo -c`; written like `run`. If it fails, nothing changes.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
+		// With false, the services that read the path do not test a change of it. A declared validator still runs.
+		test_readers?: bool | error("true or false, without quotes")
 		// Whether the key should exist.
 		state: *"present" | "absent" | error("present or absent")
 

@@ -26,7 +26,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 	}
 	writing := e.machine.Writing()
 	options := &apply.Options{
-		Options:  e.planOptions(CheckOptions{Selection: o.Selection}),
+		Options:  e.planOptions(ctx, CheckOptions{Selection: o.Selection}),
 		Observer: e.observer(ctx),
 		NewObserver: func(ctx context.Context) plan.Observer {
 			e.reader.Forget()
@@ -79,5 +79,5 @@ func (e executor) Apply(ctx context.Context, actions []drift.ApplyInput) []drift
 
 // Finish implements apply.Executor.
 func (e executor) Finish(ctx context.Context) error {
-	return errors.Join(e.ReloadUnits(ctx), e.ValidateInterrupted(ctx))
+	return errors.Join(e.ReloadUnits(ctx), e.ValidateInterrupted(ctx), e.ForgetLoaded(ctx))
 }

@@ -32,7 +32,7 @@ func (e *Engine) Check(ctx context.Context, o CheckOptions) (*drift.Report, erro
 	if e.patch != nil {
 		return e.checkPatch(ctx)
 	}
-	p, err := e.plan(ctx, e.planOptions(o))
+	p, err := e.plan(ctx, e.planOptions(ctx, o))
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +60,9 @@ func (e *Engine) Validate(ctx context.Context, report *drift.Report, preview hos
 			return installer != ""
 		}
 		it := &report.Items[i]
+		if test, ok := r.ServiceTest(); ok {
+			installer = repairer(test, acting)
+		}
 		if first := cmp.Or(e.firstWide(report.Items[:i]), installer); first != "" {
 			it.Note = "validate can check the new files only after " + first + "; now it says: " + r.Text
 			return true
@@ -83,6 +86,16 @@ func (e *Engine) installer(r host.Refusal, items []drift.Item, acting []drift.Re
 		}
 	}
 	return e.firstWide(items)
+}
+
+// repairer returns the id of a resource whose action may make the test of a service pass, or "".
+func repairer(test host.ServiceTest, acting []drift.Resource) string {
+	for i := range acting {
+		if test.MayPassAfter(&acting[i]) {
+			return acting[i].ID
+		}
+	}
+	return ""
 }
 
 // firstWide returns the id of the first resource whose action may bring anything to the host, or "" if there is none. A command that every
@@ -112,13 +125,13 @@ func (e *Engine) plan(ctx context.Context, o plan.Options) (*plan.Plan, error) {
 }
 
 // planOptions returns the options for a plan. No writer can be reached from them.
-func (e *Engine) planOptions(o CheckOptions) plan.Options {
+func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	options := plan.Options{
 		Target: e.target, Selection: e.withIgnored(o.Selection), Types: e.types(), Simulate: o.Simulate,
 		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,
 	}
 	if !e.config.Partial {
-		options.Warnings = e.warningsOf
+		options.Warnings = func(s *plan.Step) []drift.Reason { return e.warningsOf(ctx, s) }
 	}
 	if e.tape != nil {
 		e.tape.setOptions(&options)

@@ -148,14 +148,14 @@ func (e *Engine) PlannedPatch() *drift.Patch {
 	return e.patch.summary
 }
 
-func (e *Engine) patchOptions() plan.Options {
-	o := e.planOptions(CheckOptions{})
+func (e *Engine) patchOptions(ctx context.Context) plan.Options {
+	o := e.planOptions(ctx, CheckOptions{})
 	o.Target, o.Types, o.Warnings = e.patch.target, Types(e.store), nil
 	return o
 }
 
 func (e *Engine) checkPatch(ctx context.Context) (*drift.Report, error) {
-	o := e.patchOptions()
+	o := e.patchOptions(ctx)
 	p, err := plan.Make(ctx, &o, e.patch.Observer(e.observer(ctx)))
 	if err != nil {
 		return nil, err
@@ -174,7 +174,7 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 		}
 		return problems
 	})
-	o.Options, o.Observer, o.Stage, o.Parallel = e.patchOptions(), p.Observer(plain.Observer), patch.Stage, 1
+	o.Options, o.Observer, o.Stage, o.Parallel = e.patchOptions(ctx), p.Observer(plain.Observer), patch.Stage, 1
 	o.NewObserver = func(ctx context.Context) plan.Observer { return p.Observer(plain.NewObserver(ctx)) }
 	o.BeforeAction = func(ctx context.Context) plan.Observer { return p.Observer(plain.BeforeAction(ctx)) }
 	o.Begun = func(run string, plan *drift.Report) error {
@@ -225,7 +225,7 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 func (e *Engine) verifyPatch(ctx context.Context, after *drift.Report) (*drift.Report, error) {
 	unhealthy := e.patch.Unhealthy()
 	e.reader.Forget()
-	check, err := e.plan(ctx, e.planOptions(CheckOptions{}))
+	check, err := e.plan(ctx, e.planOptions(ctx, CheckOptions{}))
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func (e *Engine) Record(ctx context.Context, o CheckOptions) (*drift.Report, *ta
 	e.asker = recorder
 	defer func() { e.asker = asker }()
 
-	options := e.planOptions(o)
+	options := e.planOptions(ctx, o)
 	options.Resolve = recorder.Resolve(options.Resolve)
 	options.Prior = sync.OnceValue(options.ReadPrior)
 	p, err := e.plan(ctx, options)

@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"path"
 	"slices"
@@ -18,7 +19,7 @@ import (
 const reasonDropIn = "undeclared-drop-in"
 
 // warningsOf returns what is wrong with a resource although it may be in sync. It takes the whole catalog to know that, so no plugin can.
-func (e *Engine) warningsOf(s *plan.Step) (all []drift.Reason) {
+func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) (all []drift.Reason) {
 	for _, f := range e.declared.Pitfalls(s.Resource.ID) {
 		all = append(all, drift.Reason{Code: f.Rule, Text: f.Message + "; " + f.Hint})
 	}
@@ -32,6 +33,9 @@ func (e *Engine) warningsOf(s *plan.Step) (all []drift.Reason) {
 		if name := e.undeclaredService(&s.Resource); name != "" {
 			all = append(all, drift.Reason{Text: name + " is not declared, so it keeps its old settings if it is running; declare it to have it restarted"})
 		}
+	}
+	if e.tape == nil && !e.config.Image {
+		all = append(all, e.reader.Unloaded(ctx, &s.Resource, changesContent(s))...)
 	}
 	if !s.IsUnit() || !bytes.Contains(s.Observation.Facts, []byte(`"local_drop_ins"`)) {
 		return all
@@ -53,6 +57,17 @@ func (e *Engine) warningsOf(s *plan.Step) (all []drift.Reason) {
 		all = append(all, drift.Reason{Code: reasonDropIn, Text: "an undeclared drop-in changes the unit: " + strings.Join(dropIns, ", ") + advice})
 	}
 	return all
+}
+
+// changesContent reports whether a step acts, and changes more than the mode or the ownership.
+func changesContent(s *plan.Step) bool {
+	if !s.Acts() {
+		return false
+	}
+	changes := s.Decision.Changes
+	return len(changes) == 0 || slices.ContainsFunc(changes, func(c drift.Change) bool {
+		return !slices.Contains([]string{"mode", "owner", "group", "label"}, c.What)
+	})
 }
 
 // idleFileMode reports whether a directory has a file_mode, but no files that it covers.

@@ -21,7 +21,6 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/preview"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/status"
 )
@@ -107,11 +106,11 @@ func (p *program) check(cmd *cobra.Command, sel *selectionFlags, flags checkFlag
 		}
 		folders = append(folders, p.flags.stateDir)
 	}
-	var copied *preview.Copy
+	var copied *reservedCopies
 	if flags.validate {
 		// Later the process is confined and cannot make a copy.
 		var err error
-		if copied, err = preview.Start(); err != nil {
+		if copied, err = reserveCopies(); err != nil {
 			return fmt.Errorf("--validate: %w", err)
 		}
 		defer copied.Close()

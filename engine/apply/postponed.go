@@ -14,12 +14,32 @@ import (
 func (r *run) installer(missing host.Refusal) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if test, ok := missing.ServiceTest(); ok {
+		return r.repairer(test)
+	}
 	for _, s := range slices.Backward(r.pass.todo) {
 		if !r.pass.done[s] && s.Resource.ID != missing.Resource && s.MayInstall(missing.Runs) && r.failures.HoldBack(s, &r.Target) == "" {
 			return s.Resource.ID
 		}
 	}
 	return ""
+}
+
+// repairer returns the id of the last action that has not ended and may make a service's test pass, or "". Actions after one that makes the
+// service load its files come too late. The caller holds mu.
+func (r *run) repairer(test host.ServiceTest) (id string) {
+	for _, s := range r.pass.todo {
+		if r.pass.done[s] || !s.Acts() || r.failures.HoldBack(s, &r.Target) != "" {
+			continue
+		}
+		if test.LoadedBy(&s.Resource) {
+			break
+		}
+		if test.MayPassAfter(&s.Resource) {
+			id = s.Resource.ID
+		}
+	}
+	return id
 }
 
 // validatePostponed runs the validators that are installed by now. A refused resource holds others back like one that failed.

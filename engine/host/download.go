@@ -159,10 +159,11 @@ func (w *Writer) download(ctx context.Context, q downloadRequest) (done, error) 
 	if err != nil {
 		return done{}, err
 	}
-	return done{}, w.contentEffect(ctx, Effect{Resource: res.ID, Name: "download", Target: q.Path}, func() error {
+	e := Effect{Resource: res.ID, Name: "download", Target: q.Path}
+	return done{}, w.contentEffect(ctx, e, func() error {
 		get := func(to io.Writer) error { return w.fetch(ctx, d, to) }
 		if !d.Unpack {
-			return w.tree.ReplaceFrom(q.Path, owner, get)
+			return w.replaceTested(ctx, e, owner, get)
 		}
 		return w.tree.Spool(q.Path, get, func(content *io.SectionReader) error { return w.unpack(ctx, d, content, owner) })
 	})
@@ -193,13 +194,14 @@ func (w *Writer) unpack(ctx context.Context, d declaredDownload, content *io.Sec
 }
 
 func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error) {
-	return done{}, w.contentEffect(ctx, Effect{Resource: w.resourceAt(q.Path), Name: "download_remove", Target: q.Path}, func() error {
+	e := Effect{Resource: w.resourceAt(q.Path), Name: "download_remove", Target: q.Path}
+	return done{}, w.contentEffect(ctx, e, func() error {
 		_, kind, err := w.r.tree.Exists(q.Path)
 		if err != nil {
 			return err
 		}
 		if kind != fsys.KindDirectory {
-			return w.tree.Remove(q.Path)
+			return w.removeTested(ctx, e)
 		}
 		return w.r.archiveAt(ctx, q.Path, "").Remove(w.tree)
 	})

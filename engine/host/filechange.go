@@ -137,6 +137,11 @@ func (w *Writer) commitFiles(ctx context.Context, batch *files.Batch, changes, m
 	defer w.mu.Unlock()
 	end, err := w.markReloads(changes)
 	if err == nil {
+		var settle func()
+		settle, err = w.markLoadsDue(ctx, changes)
+		defer settle()
+	}
+	if err == nil {
 		var withdraw func()
 		withdraw, err = w.logInputs(ctx, slices.Concat(made, changes))
 		defer withdraw()

@@ -36,6 +36,8 @@ type postponed struct {
 	w *Writer
 	// done are the changes that await a validator. restores has the change that reverts each, or nil if another one does.
 	done, restores []*change
+	// readings are the tests of services that failed with these changes.
+	readings []*reading
 }
 
 type postponedKey struct{}
@@ -48,7 +50,8 @@ func (p *Postponed) Context(ctx context.Context) context.Context {
 // standing returns the first refusal that is not merely a validator which has yet to be installed, or nil.
 func (p *Postponed) standing(refusals []Refusal) *Refusal {
 	for i, r := range refusals {
-		if p == nil || !r.Missing || p.Installer(r) == "" {
+		mayBeAnswered := r.Missing || r.reading != nil && !r.reading.final
+		if p == nil || !mayBeAnswered || p.Installer(r) == "" {
 			return &refusals[i]
 		}
 	}
@@ -58,6 +61,11 @@ func (p *Postponed) standing(refusals []Refusal) *Refusal {
 // add postpones the validators of the refusals. The changes have not happened yet.
 func (p *Postponed) add(w *Writer, changes []*change, refusals []Refusal) error {
 	entry := postponed{w: w}
+	for _, r := range refusals {
+		if r.reading != nil {
+			entry.readings = append(entry.readings, r.reading)
+		}
+	}
 	for _, c := range changes {
 		i := slices.IndexFunc(refusals, func(r Refusal) bool { return w.concerns(r, c) })
 		if i < 0 || !c.file.content {
@@ -68,6 +76,9 @@ func (p *Postponed) add(w *Writer, changes []*change, refusals []Refusal) error 
 			return err
 		}
 		c.note = "its validator is not installed yet, and runs after " + p.Installer(refusals[i])
+		if failed := refusals[i].reading; failed != nil {
+			c.note = "the test of " + failed.service.Name + " runs again after " + p.Installer(refusals[i])
+		}
 		entry.done, entry.restores = append(entry.done, c), append(entry.restores, restore)
 	}
 	p.mu.Lock()
@@ -123,8 +134,11 @@ func (p *Postponed) settle(ctx context.Context, entry postponed, refused func(st
 		}
 	}
 	refusals, err := w.r.validatePaths(ctx, changed, nil, w.cfg.Validation)
+	if err == nil && len(refusals) == 0 && len(restores) > 0 {
+		refusals, err = w.testAgain(ctx, entry.readings)
+	}
 	if first := p.standing(refusals); first != nil {
-		err = errors.New(first.Resource + " refused the new files: " + first.Text)
+		err = errors.New(first.message())
 	}
 	if err == nil {
 		return len(refusals) == 0

@@ -81,6 +81,7 @@ type Reader struct {
 	managed   managedPaths
 	logged    inputLogCache
 	sshd      plannedSSHDCache
+	services  serviceCache
 	listeners atomic.Pointer[[]sshdconfig.Listener] // by otherListeners
 	// made and ignored are those of Spare.
 	made    func() []string
@@ -145,6 +146,7 @@ func (r *Reader) Forget() {
 		r.cfg.Labels.Forget()
 	}
 	r.logged.forget()
+	r.services.forget()
 	r.CloseFolders()
 }
 

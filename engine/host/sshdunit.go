@@ -100,3 +100,5 @@ func (r *Reader) unitSettings(files sshdconfig.Source, section, unit string) (ma
 	}
 	return settings, nil
 }
+
+const sshdProgram = "/usr/sbin/sshd"

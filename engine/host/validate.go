@@ -55,6 +55,9 @@ type Refusal struct {
 	Text     string
 	// Missing reports that the validator needs a program that is not installed.
 	Missing bool
+
+	// reading is set if the refusal comes from the test of a service, which no resource declares.
+	reading *reading
 }
 
 // validate runs the validators that concern the changes, on a copy of the host with the changes in place. The error wraps
@@ -64,10 +67,7 @@ func (r *Reader) validate(ctx context.Context, changes []PathChange, v Validatio
 	for _, c := range changes {
 		changed[path.Clean(c.Path)] = true
 	}
-	if refusals, err := r.validatePaths(ctx, changed, changes, v); err != nil || len(refusals) > 0 {
-		return refusals, err
-	}
-	return r.validateSSHD(ctx, changes, v)
+	return r.validatePaths(ctx, changed, changes, v)
 }
 
 // validatePaths runs the validators that concern some paths. changes are those that have not happened yet.
@@ -121,6 +121,9 @@ func (r *Reader) unitOfValidator(res *drift.Resource) (unit string) {
 
 // concerns reports whether the validator of a refusal checks a change.
 func (w *Writer) concerns(r Refusal, c *change) bool {
+	if r.reading != nil {
+		return c.err == nil && r.reading.paths[path.Clean(c.Target)]
+	}
 	return c.err == nil && w.r.dependsOn(w.r.resources[r.Resource], map[string]bool{path.Clean(c.Target): true})
 }
 
@@ -205,8 +208,13 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 		return changes[0], err
 	}
 	if len(refusals) == 0 {
-		return nil, nil
+		return w.testReaders(ctx, changes, paths)
 	}
+	return w.refuseOrPostpone(ctx, changes, refusals)
+}
+
+// refuseOrPostpone returns the change that a refusal stops, unless a later action of the plan may answer every refusal.
+func (w *Writer) refuseOrPostpone(ctx context.Context, changes []*change, refusals []Refusal) (refused *change, err error) {
 	later, _ := ctx.Value(postponedKey{}).(*Postponed)
 	first := later.standing(refusals)
 	if first == nil {
@@ -217,5 +225,12 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 			refused = c
 		}
 	}
-	return refused, fault.New(fault.Invalid, "not changed: %s refused the new files: %s", first.Resource, first.Text)
+	return refused, fault.New(fault.Invalid, "not changed: %s", first.message())
+}
+
+func (r Refusal) message() string {
+	if r.reading != nil {
+		return r.Text
+	}
+	return r.Resource + " refused the new files: " + r.Text
 }

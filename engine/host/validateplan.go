@@ -40,7 +40,10 @@ func (r *Reader) ValidatePlan(ctx context.Context, resources []drift.Resource, v
 		at[c.Path] = len(changes)
 		changes = append(changes, c)
 	}
-	return r.validate(ctx, changes, v)
+	if refusals, err := r.validate(ctx, changes, v); err != nil || len(refusals) > 0 {
+		return refusals, err
+	}
+	return r.testPlannedReaders(ctx, changes, resources, v)
 }
 
 // planned returns a resource's path as it will be. before is what another resource makes of the path, for a file with

@@ -127,7 +127,7 @@ func webRows() []Service {
 		Paths:  []string{"/etc/haproxy", "/etc/default/haproxy"},
 		Main:   []string{"/etc/haproxy/haproxy.cfg", "/etc/default/haproxy"},
 		Loads:  []string{"crt", "ca-file", "crl-file", "errorfile", "map", "acl", "lua-load", "config", "extraopts"},
-		Test:   `haproxy -c -f "${CONFIG:-/etc/haproxy/haproxy.cfg}" $EXTRAOPTS`,
+		Test:   `haproxy -Ws -c -f "${CONFIG:-/etc/haproxy/haproxy.cfg}" $EXTRAOPTS`,
 		Worker: "haproxy",
 	}}
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // Fix applies the safe fixes. It rewrites the forms that cue vet does not accept, renames .yml to .yaml,
-// puts disputed words in quotes, adds required roles to host records that lack them, removes the
-// execute bits from manifests, and removes the write permission for others from manifests and sources. Fix replaces
+// puts disputed words in quotes, adds required roles to host records that lack them, adds the files of known services to the inputs
+// of their units, removes the execute bits from manifests, and removes the write permission for others from manifests and sources. Fix replaces
 // a file by a rename, so that readers never see half of it, and it follows no links. It returns the names of the
 // changed files, relative to the catalog's root.
 func Fix(c *catalog.Catalog) (changed []string, err error) {
@@ -65,7 +65,7 @@ func (l *linter) fix(root *os.Root, name string, roles []string) (changed string
 	}
 	fixed, _ := l.catalog.Tidy(name, raw)
 	if tree.IsYAML(name) {
-		fixed = addRoles(quoteWords(fixed), roles)
+		fixed = l.addInputs(name, addRoles(quoteWords(fixed), roles))
 	}
 	mode := info.Mode().Perm() &^ 0o113
 	if !bytes.Equal(fixed, raw) {

@@ -85,7 +85,11 @@ func makeChange(c host.PathChange) error {
 		}
 		return setOwner(c)
 	}
-	if err := os.Remove(c.Path); err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, unix.ENOTDIR) {
+	remove := os.Remove
+	if c.Kind == "" {
+		remove = os.RemoveAll
+	}
+	if err := remove(c.Path); err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, unix.ENOTDIR) {
 		return err
 	}
 	switch c.Kind {

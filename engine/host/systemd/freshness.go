@@ -93,7 +93,7 @@ type Freshness struct {
 //   - the record is of the running process and has another version: stale;
 //   - an apply changed it after the start, or the daemon-reload that its change needs came after the start: stale;
 //   - its mtime and its ctime are later than the start: stale;
-//   - its ctime is before the start, and for a unit file the manager read all unit files in between: fresh;
+//   - its ctime is before the start, and for a unit file the manager read all unit files in between or a package installed it: fresh;
 //   - otherwise it is unknown.
 //
 // The start is that of the main process, and for a unit file that of the unit.
@@ -178,6 +178,8 @@ func checkInput(p Process, in Input, record *Record) string {
 		return Unknown
 	case p.SameDefinition || p.knew(in, p.Start):
 		return Fresh
+	case in.UnitFile && systemdpath.Packaged(in.Name):
+		return Fresh // dpkg has systemd read a unit file that it installs, but systemd remembers only its last load
 	}
 	return Unknown
 }

@@ -88,6 +88,7 @@ func TestFreshness(t *testing.T) {
 		{"unit file: changed after the last load, started since", running, []Input{unit(350, 350)}, nil, "unknown /etc/systemd/system/a.service"},
 		{"unit file: the same, but it came in for the first time", with(func(p *Process) { p.SameDefinition = true }), []Input{unit(350, 350)}, nil, "fresh"},
 		{"unit file: changed, started, then read again", with(func(p *Process) { p.Loads = []int64{booted, 500} }), []Input{unit(350, 350)}, nil, "unknown /etc/systemd/system/a.service"},
+		{"unit file: installed by a package, started, then read again", with(func(p *Process) { p.Loads = []int64{booted, 500} }), []Input{{Name: "/lib/systemd/system/a.service", UnitFile: true, Digest: "u1", MTime: 10, CTime: 350}}, nil, "fresh"},
 		{"unit file: changed since", with(func(p *Process) { p.SameDefinition = true }), []Input{unit(450, 450)}, nil, "stale /etc/systemd/system/a.service"},
 		{"unit file: a load that was noted when it was started", with(func(p *Process) { p.Loads = []int64{booted, 500, lastLoad} }), []Input{unit(200, 200)}, nil, "fresh"},
 

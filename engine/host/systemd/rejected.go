@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
@@ -61,24 +60,17 @@ func processTitle(dir string) string {
 
 // hasWorkerFrom reports whether an nginx master has a worker that started before a time and is not shutting down.
 func hasWorkerFrom(master string, before time.Time) bool {
-	const tick = 10 * time.Millisecond // USER_HZ, and the resolution of /proc/uptime
-	var seconds float64
-	uptime, _ := os.ReadFile("/proc/uptime")
-	if _, err := fmt.Sscan(string(uptime), &seconds); err != nil {
+	booted, ok := bootTime()
+	if !ok {
 		return false
 	}
-	limit := time.Duration(seconds*float64(time.Second)) - time.Since(before) - 2*tick
+	limit := before.Sub(booted) - 2*tick
 	dirs, _ := filepath.Glob("/proc/[0-9]*")
 	for _, dir := range dirs {
 		if processTitle(dir) != "nginx: worker process" {
 			continue
 		}
-		stat, _ := os.ReadFile(dir + "/stat")
-		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		if len(fields) < 20 || fields[1] != master {
-			continue
-		}
-		if started, err := strconv.ParseInt(fields[19], 10, 64); err == nil && time.Duration(started)*tick < limit {
+		if parent, started, ok := processOrigin(dir); ok && parent == master && started < limit {
 			return true
 		}
 	}

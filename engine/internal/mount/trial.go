@@ -38,6 +38,12 @@ func mountArguments(e Entry) []string {
 	return []string{"--types", e.Type, "--options", cmp.Or(strings.Join(list, ","), "defaults"), "--source", e.Device}
 }
 
+// trialCommand returns the command that runs trialScript for an entry. kind is the option of mktemp.
+func trialCommand(e Entry, kind string) []string {
+	argv := []string{"unshare", "--mount", "--propagation", "private", "sh", "-c", trialScript, "sh", kind, parseOptions(e.Options).atime}
+	return append(argv, mountArguments(e)...)
+}
+
 // try mounts the declared entry where nothing else sees it, and returns an error unless the kernel accepts it.
 func (c *changer) try(ctx context.Context) error {
 	e, err := c.trialEntry()
@@ -59,8 +65,7 @@ func (c *changer) try(ctx context.Context) error {
 		}
 	}
 
-	argv := []string{"unshare", "--mount", "--propagation", "private", "sh", "-c", trialScript, "sh", kind, parseOptions(e.Options).atime}
-	err = c.w.RunMount(ctx, append(argv, mountArguments(e)...)...)
+	err = c.w.RunMount(ctx, trialCommand(e, kind)...)
 	if err == nil {
 		return nil
 	}

@@ -1,0 +1,77 @@
+package host
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/engine/internal/unitfile"
+)
+
+// guessReaders returns the units that probably read a file of which the table knows nothing: those whose command line names it, and
+// those of the package that owns its directory.
+func (r *Reader) guessReaders(p string) []string {
+	if systemdpath.Holds(p) {
+		return nil
+	}
+	units := slices.Concat(r.commandLines()[p], r.unitsOfDirectory(p))
+	slices.Sort(units)
+	return slices.Compact(units)
+}
+
+// commandLines returns the local services by the paths in their command lines.
+func (r *Reader) commandLines() map[string][]string {
+	r.services.mu.Lock()
+	defer r.services.mu.Unlock()
+	if r.services.commandLines != nil {
+		return r.services.commandLines
+	}
+	byPath := map[string][]string{}
+	disk := diskFiles{r}
+	for _, file := range slices.Concat(disk.Glob("/etc/systemd/system/*.service"), disk.Glob("/etc/systemd/system/*.service.d/*.conf")) {
+		unit := systemdpath.UnitOf(file)
+		isAlias := path.Base(disk.Resolve(file)) != path.Base(file)
+		if unit == "" || isAlias || strings.HasSuffix(unit, "@.service") {
+			continue
+		}
+		settings := map[string][]string{}
+		unitfile.MergeSection(settings, "Service", disk.Read(file), strings.NewReplacer("\\\n", " "))
+		for _, word := range unitfile.Words(strings.Join(settings["ExecStart"], " ")) {
+			word = strings.TrimLeft(word[strings.LastIndexByte(word, '=')+1:], "@-:+!")
+			if path.IsAbs(word) {
+				byPath[path.Clean(word)] = append(byPath[path.Clean(word)], unit)
+			}
+		}
+	}
+	r.services.commandLines = byPath
+	return byPath
+}
+
+// maxUnitsOfPackage is the number of services above which a package, such as systemd, gives no hint which of them reads a file.
+const maxUnitsOfPackage = 2
+
+// unitsOfDirectory returns the services of the packages that own the directory in /etc in which a file lies. It reads only the lists of
+// packages whose names begin with that of the directory, which also excludes shared directories such as /etc/cron.d.
+func (r *Reader) unitsOfDirectory(p string) []string {
+	below, inEtc := strings.CutPrefix(p, "/etc/")
+	name, _, inDirectory := strings.Cut(below, "/")
+	if !inEtc || !inDirectory || hasWildcard(name) || name == "systemd" || name == "gyrum" {
+		return nil
+	}
+	var all []string
+	disk := diskFiles{r}
+	for _, list := range disk.Glob("/var/lib/dpkg/info/" + name + "*.list") {
+		paths := strings.Split(string(disk.Read(list)), "\n")
+		var units []string
+		for _, file := range paths {
+			if strings.HasSuffix(path.Dir(file), "lib/systemd/system") && path.Ext(file) == ".service" && !strings.Contains(file, "@") {
+				units = append(units, path.Base(file))
+			}
+		}
+		if slices.Contains(paths, "/etc/"+name) && len(units) <= maxUnitsOfPackage {
+			all = append(all, units...)
+		}
+	}
+	return all
+}

@@ -1,0 +1,304 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/services"
+)
+
+// dueLoadsFile, in the state directory, lists the changed files that nothing in the catalog loads or compiles. It exists only while there
+// are some, so a check of a healthy host asks no service.
+const dueLoadsFile = "loads-due.json"
+
+// The reason codes of the warnings.
+const (
+	reasonNotLoaded   = "not-loaded"
+	reasonNotCompiled = "not-compiled"
+)
+
+type dueLoads struct {
+	Format int       `json:"format"`
+	Due    []dueLoad `json:"due"`
+	// err is why the file could not be read.
+	err error
+}
+
+// dueLoad is a change that takes effect only when a unit loads it, or when a command compiles it.
+type dueLoad struct {
+	Path string `json:"path"`
+	// At is the time just before the last change, in nanoseconds since the epoch. Was is the digest before the first one, or "absent".
+	At  int64  `json:"at"`
+	Was string `json:"was,omitempty"`
+
+	// Unit has to load the file. Stamp and Worker are those of services.Service.
+	Unit   string        `json:"unit,omitempty"`
+	Load   services.Load `json:"load,omitempty"`
+	Stamp  string        `json:"stamp,omitempty"`
+	Worker string        `json:"worker,omitempty"`
+	// Guessed is set if the table has no row for the unit.
+	Guessed bool `json:"guessed,omitempty"`
+
+	// Compiled is the file that Command makes of a table.
+	Compiled string `json:"compiled,omitempty"`
+	Command  string `json:"command,omitempty"`
+}
+
+func (d dueLoad) sameSubject(other dueLoad) bool {
+	return d.Path == other.Path && d.Unit == other.Unit && d.Compiled == other.Compiled
+}
+
+// loadTimes is an optional interface of Units, for a running system.
+type loadTimes interface {
+	// ConfigurationLoaded returns when a unit last began to load its configuration, or zero if it is not active.
+	ConfigurationLoaded(ctx context.Context, unit, worker string) (at int64, hasProcess bool, err error)
+}
+
+// loadsNeededFor returns what a change of a path needs and the catalog does not declare. A table is among them even if a command compiles it.
+func (r *Reader) loadsNeededFor(ctx context.Context, p string) []dueLoad {
+	var all []dueLoad
+	real, inTable := r.realPath(p), false
+	for _, s := range r.installedServices(ctx) {
+		inTable = inTable || s.Covers(p)
+		for _, t := range s.config.Tables {
+			if t.Source == p || t.Source == real {
+				all = append(all, dueLoad{Path: p, Compiled: t.Compiled, Command: strings.Join(t.Command, " ")})
+			}
+		}
+		due := dueLoad{Path: p, Unit: s.Unit, Load: s.LoadOf(p), Stamp: s.Stamp, Worker: s.Worker}
+		loads := due.Load != services.AtEachUse && (s.config.Loads(p) || s.config.Loads(real))
+		if loads && !slices.ContainsFunc(all, due.sameSubject) && !r.declaresLoad(s.Service, p) {
+			all = append(all, due)
+		}
+	}
+	if inTable || len(all) > 0 {
+		return all
+	}
+	for _, unit := range r.guessReaders(p) {
+		if !r.declaresLoad(services.Service{Unit: unit}, p) {
+			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart, Guessed: true})
+		}
+	}
+	return all
+}
+
+// declaresLoad reports whether the catalog stops a service, or has it load a changed path, by an input of its unit or by a command.
+func (r *Reader) declaresLoad(s services.Service, p string) bool {
+	return slices.ContainsFunc(r.ordered, func(res *drift.Resource) bool {
+		if kind, name := res.Owned(); kind == drift.Unit {
+			return s.RunsIn(name) && (res.Text("state") == "stopped" || r.dependsOn(res, map[string]bool{p: true}))
+		}
+		return loadsService(scriptOf(res), s) && r.runsOn(res, p)
+	})
+}
+
+// runsOn reports whether a resource is a command that runs when a path changes.
+func (r *Reader) runsOn(res *drift.Resource, p string) bool {
+	var ids []string
+	if json.Unmarshal(res.Field("run_on"), &ids) != nil {
+		return false
+	}
+	return slices.ContainsFunc(ids, func(id string) bool { return r.resources[id] != nil && pathOf(r.resources[id]) == p })
+}
+
+// isDue reports whether a change made at d.At has yet to take effect.
+func (r *Reader) isDue(ctx context.Context, d dueLoad) (bool, error) {
+	if d.Compiled != "" {
+		source, _, err := r.own.Follow(d.Path)
+		compiled, _, unreadable := r.own.Follow(d.Compiled)
+		return source.Exists && (!compiled.Exists || compiled.MTime < source.MTime), cmp.Or(err, unreadable)
+	}
+	units, isLive := r.cfg.Units.(loadTimes)
+	if !isLive {
+		return false, nil
+	}
+	loaded, hasProcess, err := units.ConfigurationLoaded(ctx, d.Unit, d.Worker)
+	if err != nil || loaded == 0 || d.Guessed && !hasProcess {
+		return false, err
+	}
+	if d.Stamp != "" {
+		stamp, _, _ := r.own.Follow(d.Stamp) // without it, only systemd's times count
+		loaded = max(loaded, stamp.MTime)
+	}
+	return loaded < d.At, nil
+}
+
+// isRunning reports whether a unit would miss a change that happened now.
+func (r *Reader) isRunning(ctx context.Context, d dueLoad) bool {
+	d.At = 1<<63 - 1
+	due, _ := r.isDue(ctx, d) // without a service manager, nothing runs
+	return due
+}
+
+func (r *Reader) readDueLoads() dueLoads {
+	all := dueLoads{Format: 1}
+	all.err = r.readOwn(dueLoadsFile, &all, "remove it, and reload the services whose files the last applies changed")
+	return all
+}
+
+// Unloaded returns the warnings about services that have not loaded a resource's file, and about a table that is not compiled. If willChange
+// is set, they describe the change that an apply is about to make. Warnings about a file that is not declared go to the unit.
+func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange bool) []drift.Reason {
+	if p := filePathOf(res); p != "" && willChange {
+		return r.willBeUnloaded(ctx, res, p)
+	}
+	r.services.mu.Lock()
+	if r.services.due == nil {
+		all := r.readDueLoads()
+		r.services.due = &all
+	}
+	recorded := r.services.due
+	r.services.mu.Unlock()
+
+	if err := recorded.err; err != nil {
+		if len(r.ordered) == 0 || res.ID != r.ordered[0].ID || fault.Of(err).Code == fault.PermissionDenied {
+			return nil
+		}
+		return []drift.Reason{{Code: reasonNotLoaded, Text: "gyrum cannot tell whether services have loaded their changed files: " + err.Error()}}
+	}
+	var warnings []drift.Reason
+	for _, d := range recorded.Due {
+		if r.reporterOf(d) != res.ID || d.Unit != "" && r.declaresLoad(services.Service{Unit: d.Unit}, d.Path) {
+			continue
+		}
+		due, err := r.isDue(ctx, d)
+		switch {
+		case err != nil:
+			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("gyrum cannot tell whether the change of %s is in effect: %v", d.Path, err)})
+		case due:
+			warnings = append(warnings, d.warning())
+		}
+	}
+	return warnings
+}
+
+// reporterOf returns the id of the resource whose item shows a warning: the file's, or else the unit's, or else the host's first.
+func (r *Reader) reporterOf(d dueLoad) string {
+	if res := cmp.Or(r.byPath[d.Path], r.resources[r.ownerID(typeUnit, d.Unit)]); res != nil {
+		return res.ID
+	}
+	return r.ordered[0].ID
+}
+
+func (d dueLoad) warning() drift.Reason {
+	if d.Compiled != "" {
+		return drift.Reason{Code: reasonNotCompiled, Text: fmt.Sprintf("%s was not compiled; run %s, and declare that command with run_on", d.Path, d.Command)}
+	}
+	verb := "has not"
+	if d.Guessed {
+		verb = "may not have"
+	}
+	return drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("%s %s loaded the change of %s; run systemctl %s %[1]s", d.Unit, verb, d.Path, d.Load)}
+}
+
+func (r *Reader) willBeUnloaded(ctx context.Context, res *drift.Resource, p string) []drift.Reason {
+	var warnings []drift.Reason
+	for _, d := range r.loadsNeededFor(ctx, p) {
+		switch {
+		case d.Compiled == "" && r.isRunning(ctx, d):
+			text := fmt.Sprintf("nothing makes %s load this change; add %s to the unit's %s", d.Unit, res.ID, d.Load.Field())
+			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: text})
+		case d.Compiled != "" && res.Text("state") != absent && !slices.ContainsFunc(r.ordered, func(other *drift.Resource) bool { return r.runsOn(other, p) }):
+			text := fmt.Sprintf("nothing compiles this table; declare the command %s with run_on: [%q]", d.Command, res.ID)
+			warnings = append(warnings, drift.Reason{Code: reasonNotCompiled, Text: text})
+		}
+	}
+	return warnings
+}
+
+// markLoadsDue records, before some changes happen, which loads they make due. settle corrects the record afterwards: it drops the changes
+// that failed, and those that restored what the service has loaded. The caller holds mu for both calls.
+func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) (settle func(), err error) {
+	settle = func() {}
+	type mark struct {
+		dueLoad
+		change *change
+	}
+	var marks []mark
+	for _, c := range changes {
+		if c.err != nil || !c.file.content || c.Before != "" && c.Before == c.After {
+			continue
+		}
+		for _, d := range w.r.loadsNeededFor(ctx, path.Clean(c.Target)) {
+			if d.Compiled != "" || w.r.isRunning(ctx, d) {
+				d.At, d.Was = w.now(), w.stateAt(d.Path)
+				marks = append(marks, mark{d, c})
+			}
+		}
+	}
+	if len(marks) == 0 {
+		return settle, nil
+	}
+	before, err := w.stillDue(ctx)
+	if err != nil {
+		return settle, err
+	}
+	merged := func(happened bool) []dueLoad {
+		all := slices.Clone(before)
+		for _, m := range marks {
+			if happened && m.change.err != nil {
+				continue
+			}
+			if i := slices.IndexFunc(before, m.sameSubject); i >= 0 {
+				m.Was = before[i].Was
+			}
+			all = slices.DeleteFunc(all, m.sameSubject)
+			if isAsLoaded := happened && m.Was != "" && m.Was == w.stateAt(m.Path); !isAsLoaded {
+				all = append(all, m.dueLoad)
+			}
+		}
+		return all
+	}
+	if err := w.writeDueLoads(merged(false)); err != nil {
+		return settle, fmt.Errorf("recording the reloads that the change makes due: %w", err)
+	}
+	return func() { _ = w.writeDueLoads(merged(true)) }, nil // a failure costs a needless warning
+}
+
+// stateAt returns a digest that identifies what is at a path, or "" if that is unknown.
+func (w *Writer) stateAt(p string) string {
+	w.r.own.DirCache.Forget()
+	fact, err := w.r.inspectContent(p)
+	if err == nil && !fact.Exists {
+		return absent
+	}
+	return fact.Digest
+}
+
+// stillDue returns the recorded loads that have not happened.
+func (w *Writer) stillDue(ctx context.Context) ([]dueLoad, error) {
+	all := w.r.readDueLoads()
+	return slices.DeleteFunc(all.Due, func(d dueLoad) bool {
+		due, err := w.r.isDue(ctx, d)
+		return err == nil && !due
+	}), all.err
+}
+
+func (w *Writer) writeDueLoads(due []dueLoad) error {
+	w.r.services.mu.Lock()
+	w.r.services.due = nil
+	w.r.services.mu.Unlock()
+	if len(due) == 0 {
+		return w.own.Remove(path.Join(w.r.cfg.StateDir, dueLoadsFile))
+	}
+	return w.writeOwn(dueLoadsFile, dueLoads{Format: 1, Due: due}, json.Marshal)
+}
+
+// ForgetLoaded drops the records of the changes that services have loaded by now.
+func (w *Writer) ForgetLoaded(ctx context.Context) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	recorded := w.r.readDueLoads()
+	due, err := w.stillDue(ctx)
+	if err != nil || len(due) == len(recorded.Due) {
+		return nil // checks report a file that cannot be read
+	}
+	return w.writeDueLoads(due)
+}

@@ -1,0 +1,18 @@
+//go:build linux
+
+package system
+
+import (
+	"context"
+
+	"gyrum.ai/engine/host/systemd"
+)
+
+// ConfigurationLoaded passes the question on to systemd.
+func (l loggedUnits) ConfigurationLoaded(ctx context.Context, unit, worker string) (at int64, hasProcess bool, err error) {
+	units, ok := l.Units.(*systemd.Units)
+	if !ok {
+		return 0, false, nil
+	}
+	return units.ConfigurationLoaded(ctx, unit, worker)
+}

@@ -1,0 +1,72 @@
+package systemd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// ConfigurationLoaded returns when a unit last began to load its configuration, in nanoseconds since the epoch, or zero if it is not active.
+// worker names the processes that the service replaces at each load, if it does; they reveal a reload that bypassed systemd.
+func (u *Units) ConfigurationLoaded(ctx context.Context, unit, worker string) (at int64, hasProcess bool, err error) {
+	p, err := u.manager.Properties(ctx, unit)
+	if err != nil || !p.Running() {
+		return 0, false, err
+	}
+	at = max(p.InactiveExit, p.MainStart)
+	if u.Reloaded != nil {
+		at = max(at, u.lastAcceptedReload(ctx, p))
+	}
+	if worker != "" {
+		at = max(at, oldestWorker(strings.TrimSuffix(p.ID, ".service"), worker, p.MainPID))
+	}
+	return at, p.MainPID != 0, nil
+}
+
+// oldestWorker returns when the oldest process with a name began in the units of a service, or zero if there is none. The main process
+// and workers that are shutting down do not count.
+func oldestWorker(service, name string, mainPID uint32) (began int64) {
+	booted, ok := bootTime()
+	if !ok {
+		return 0
+	}
+	dirs, _ := filepath.Glob("/proc/[0-9]*")
+	for _, dir := range dirs {
+		comm, _ := os.ReadFile(dir + "/comm") // the process may have ended
+		if strings.TrimSpace(string(comm)) != name || dir == fmt.Sprint("/proc/", mainPID) || strings.Contains(processTitle(dir), "shutting down") {
+			continue
+		}
+		cgroup, _ := os.ReadFile(dir + "/cgroup")
+		inService := strings.Contains(string(cgroup), "/"+service+".service") || strings.Contains(string(cgroup), "/"+service+"@")
+		_, started, ok := processOrigin(dir)
+		if at := booted.Add(started).UnixNano(); ok && inService && (began == 0 || at < began) {
+			began = at
+		}
+	}
+	return began
+}
+
+// tick is USER_HZ, and the resolution of /proc/uptime.
+const tick = 10 * time.Millisecond
+
+func bootTime() (time.Time, bool) {
+	var seconds float64
+	uptime, _ := os.ReadFile("/proc/uptime")
+	_, err := fmt.Sscan(string(uptime), &seconds)
+	return time.Now().Add(-time.Duration(seconds * float64(time.Second))), err == nil
+}
+
+// processOrigin returns the parent of the process with a directory in /proc, and how long after the boot the process began.
+func processOrigin(dir string) (parent string, started time.Duration, ok bool) {
+	stat, _ := os.ReadFile(dir + "/stat")
+	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
+	if len(fields) < 20 {
+		return "", 0, false
+	}
+	ticks, err := strconv.ParseInt(fields[19], 10, 64)
+	return fields[1], time.Duration(ticks) * tick, err == nil
+}
