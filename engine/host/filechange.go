@@ -137,9 +137,7 @@ func (w *Writer) commitFiles(ctx context.Context, batch *files.Batch, changes, m
 	defer w.mu.Unlock()
 	end, err := w.markReloads(changes)
 	if err == nil {
-		var settle func()
-		settle, err = w.markLoadsDue(ctx, changes)
-		defer settle()
+		err = w.markLoadsDue(ctx, changes)
 	}
 	if err == nil {
 		var withdraw func()

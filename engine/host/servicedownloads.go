@@ -52,8 +52,7 @@ func (w *Writer) admit(ctx context.Context, c *change, becomes PathChange) error
 func (w *Writer) markLoadDue(ctx context.Context, c *change) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	_, err := w.markLoadsDue(ctx, []*change{c})
-	return err
+	return w.markLoadsDue(ctx, []*change{c})
 }
 
 // smallContent keeps what is written to it, unless that is more than a configuration file can be.

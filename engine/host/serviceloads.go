@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -116,7 +117,8 @@ func (r *Reader) isDue(ctx context.Context, d dueLoad) (bool, error) {
 		return source.Exists && (!compiled.Exists || compiled.MTime < source.MTime), cmp.Or(err, unreadable)
 	}
 	units, isLive := r.cfg.Units.(loadTimes)
-	if !isLive {
+	isAsLoaded := d.Was != "" && d.Was == r.stateAt(d.Path)
+	if !isLive || isAsLoaded {
 		return false, nil
 	}
 	loaded, hasProcess, err := units.ConfigurationLoaded(ctx, d.Unit, d.Worker)
@@ -132,7 +134,7 @@ func (r *Reader) isDue(ctx context.Context, d dueLoad) (bool, error) {
 
 // isRunning reports whether a unit would miss a change that happened now.
 func (r *Reader) isRunning(ctx context.Context, d dueLoad) bool {
-	d.At = 1<<63 - 1
+	d.At = math.MaxInt64
 	due, _ := r.isDue(ctx, d) // without a service manager, nothing runs
 	return due
 }
@@ -213,59 +215,44 @@ func (r *Reader) willBeUnloaded(ctx context.Context, res *drift.Resource, p stri
 	return warnings
 }
 
-// markLoadsDue records, before some changes happen, which loads they make due. settle corrects the record afterwards: it drops the changes
-// that failed, and those that restored what the service has loaded. The caller holds mu for both calls.
-func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) (settle func(), err error) {
-	settle = func() {}
-	type mark struct {
-		dueLoad
-		change *change
-	}
-	var marks []mark
+// markLoadsDue records which loads some changes make due. It does so before they happen, so that a kill cannot lose the record. A change
+// that then fails leaves the file as the service has it, so its record is not due. The caller holds mu.
+func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
+	var marks []dueLoad
 	for _, c := range changes {
 		if c.err != nil || !c.file.content || c.Before != "" && c.Before == c.After {
 			continue
 		}
 		for _, d := range w.r.loadsNeededFor(ctx, path.Clean(c.Target)) {
 			if d.Compiled != "" || w.r.isRunning(ctx, d) {
-				d.At, d.Was = w.now(), w.stateAt(d.Path)
-				marks = append(marks, mark{d, c})
+				d.At, d.Was = w.now(), w.r.stateAt(d.Path)
+				marks = append(marks, d)
 			}
 		}
 	}
 	if len(marks) == 0 {
-		return settle, nil
+		return nil
 	}
-	before, err := w.stillDue(ctx)
+	all, err := w.stillDue(ctx)
 	if err != nil {
-		return settle, err
+		return err
 	}
-	merged := func(happened bool) []dueLoad {
-		all := slices.Clone(before)
-		for _, m := range marks {
-			if happened && m.change.err != nil {
-				continue
-			}
-			if i := slices.IndexFunc(before, m.sameSubject); i >= 0 {
-				m.Was = before[i].Was
-			}
-			all = slices.DeleteFunc(all, m.sameSubject)
-			if isAsLoaded := happened && m.Was != "" && m.Was == w.stateAt(m.Path); !isAsLoaded {
-				all = append(all, m.dueLoad)
-			}
+	for _, d := range marks {
+		if i := slices.IndexFunc(all, d.sameSubject); i >= 0 {
+			all[i].At = d.At
+		} else {
+			all = append(all, d)
 		}
-		return all
 	}
-	if err := w.writeDueLoads(merged(false)); err != nil {
-		return settle, fmt.Errorf("recording the reloads that the change makes due: %w", err)
+	if err := w.writeDueLoads(all); err != nil {
+		return fmt.Errorf("recording the reloads that the change makes due: %w", err)
 	}
-	return func() { _ = w.writeDueLoads(merged(true)) }, nil // a failure costs a needless warning
+	return nil
 }
 
 // stateAt returns a digest that identifies what is at a path, or "" if that is unknown.
-func (w *Writer) stateAt(p string) string {
-	w.r.own.DirCache.Forget()
-	fact, err := w.r.inspectContent(p)
+func (r *Reader) stateAt(p string) string {
+	fact, err := r.inspectContent(p)
 	if err == nil && !fact.Exists {
 		return absent
 	}
@@ -295,6 +282,7 @@ func (w *Writer) writeDueLoads(due []dueLoad) error {
 func (w *Writer) ForgetLoaded(ctx context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.r.CloseFolders()
 	recorded := w.r.readDueLoads()
 	due, err := w.stillDue(ctx)
 	if err != nil || len(due) == len(recorded.Due) {

@@ -146,7 +146,7 @@ func TestNoLockouts(t *testing.T) {
 		o.applies(1, "- {type: line, path: /etc/ssh/sshd_config, key: typo, line: PermitRootLogin never}", "sshd would not start")
 		o.Shell("cmp /root/sshd_config /etc/ssh/sshd_config; printf 'One x\\nTwo x\\n' >" + portFile)
 		o.resources("- {type: file, path: " + portFile + ", content: Two x}") // it was broken before
-		o.converge()
+		expectReport(o.t, "a change of a broken file", o.apply(), 0, "the test failed before this change too", "ssh.service has not loaded")
 		o.Shell("rm " + portFile)
 		o.applies(1, `- {type: file, path: /etc/default/ssh, content: "SSHD_OPTS=-Z\n"}
 			- {type: systemd_unit, name: ssh.service, state: started, restart_on: ["file:/etc/default/ssh"]}`, "was undone")

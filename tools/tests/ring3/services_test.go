@@ -66,7 +66,7 @@ func bootWithServices(t *testing.T) *managed {
 }
 
 // expectReport reports a wrong exit code, or a report that lacks a text.
-func expectReport(t *testing.T, what string, o outcome, code int, texts ...string) {
+func expectReport(t testing.TB, what string, o outcome, code int, texts ...string) {
 	t.Helper()
 	lacks := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(o.result.Stdout+o.result.Stderr, text) })
 	if o.code != code || lacks {

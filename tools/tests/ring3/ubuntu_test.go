@@ -85,6 +85,7 @@ func (m *managed) loseToCloudInit() {
 		- {type: file, path: /etc/ssh/sshd_config.d/99-hard.conf, content: "X11Forwarding no\nPasswordAuthentication no\n"}
 		- {type: setting, path: /etc/ssh/sshd_config.d/70-set.conf, format: ini, dialect: plain, key: PasswordAuthentication, value: "no", create: "0644"}`
 	m.Shell("touch /etc/ssh/sshd_config.d/70-set.conf")
+	m.Shell("systemctl stop ssh.service") // a running sshd would add warnings that it has not loaded the files; its socket stays
 	m.resources(losers)
 	o := m.apply()
 	if o.code != 0 || len(o.last().Items) != 3 {
@@ -94,13 +95,13 @@ func (m *managed) loseToCloudInit() {
 		m.mentionsAll(it.Severity+" "+it.Reason.Text, "warn sshd ignores PasswordAuthentication here", wins)
 		m.mentionsAll(o.find(it.Resource.ID).Note, wins)
 	}
-	m.prints("sshd -T | grep ^passwordauth", "passwordauthentication yes")
+	m.prints("mkdir -p /run/sshd; sshd -T | grep ^passwordauth", "passwordauthentication yes")
 
 	m.resources(losers + "\n- {type: file, path: /etc/ssh/sshd_config.d/50-cloud-init.conf, state: absent}")
 	if o := m.converge(); o.done() != "remove file:/etc/ssh/sshd_config.d/50-cloud-init.conf" {
 		m.t.Errorf("a plan that removes the winner: %s", o)
 	}
-	m.prints("sshd -T | grep ^passwordauth", "passwordauthentication no")
+	m.prints("mkdir -p /run/sshd; sshd -T | grep ^passwordauth", "passwordauthentication no")
 	if o := m.undo(); o.code != 0 {
 		m.t.Errorf("undo: %s", o)
 	}
@@ -108,7 +109,7 @@ func (m *managed) loseToCloudInit() {
 
 // generatedSSHDConfigurations requires a warning exactly if sshd does not use the declared value, and that it names the line that sshd uses.
 func (m *managed) generatedSSHDConfigurations() {
-	m.Shell("cp -a /etc/ssh /root/ssh")
+	m.Shell("cp -a /etc/ssh /root/ssh; systemctl stop ssh.service")
 	defer m.Shell("rm -r /etc/ssh; mv /root/ssh /etc/ssh")
 	random, warned := seed.Rand(m.t), 0
 	pick := func(texts ...string) string { return texts[random.IntN(len(texts))] }
@@ -134,7 +135,7 @@ func (m *managed) generatedSSHDConfigurations() {
 			`- {type: file, path: /etc/ssh/sshd_config.d/`+pick("00.conf", "00.conf", "99.conf", "00.config")+`, content: "%s 9\n"}`), keyword)
 		m.resources(resource)
 		o := m.apply()
-		used := m.Shell("sshd -T -C user=root,host=h,addr=127.0.0.1 | sed -n 's/^" + strings.ToLower(keyword) + " //p'")
+		used := m.Shell("mkdir -p /run/sshd; sshd -T -C user=root,host=h,addr=127.0.0.1 | sed -n 's/^" + strings.ToLower(keyword) + " //p'")
 		if o.code != 0 || (o.drifted() == "") != (used == "9") {
 			m.t.Fatalf("%s\n%s\nsshd uses %s: %s", script, resource, used, o)
 		}
