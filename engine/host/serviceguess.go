@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/internal/unitfile"
 )
@@ -61,7 +62,7 @@ func (r *Reader) unitsOfDirectory(p string) []string {
 	}
 	var all []string
 	disk := diskFiles{r}
-	for _, list := range disk.Glob("/var/lib/dpkg/info/" + name + "*.list") {
+	for _, list := range disk.Glob(pkgdb.FileListPattern(name + "*")) {
 		paths := strings.Split(string(disk.Read(list)), "\n")
 		var units []string
 		for _, file := range paths {

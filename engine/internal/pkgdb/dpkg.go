@@ -157,3 +157,6 @@ func (Dpkg) Unfinished(run Run) (packages []string, repair string) {
 	}
 	return packages, "dpkg --configure -a"
 }
+
+// FileListPattern returns the pattern of the files that list the paths of the packages whose names match a pattern.
+func FileListPattern(names string) string { return Dpkg{Root: "/"}.Path("info/" + names + ".list") }
