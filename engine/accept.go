@@ -20,7 +20,7 @@ func (e *Engine) AcceptInputs(ctx context.Context, ids []string) (err error) {
 	if err := journal.Prepare(writing.FS, e.StateDir()); err != nil {
 		return err
 	}
-	options := e.planOptions(CheckOptions{})
+	options := e.planOptions(ctx, CheckOptions{})
 	release, err := locker.Lock(options.LockPath(), journal.Owner{PID: os.Getpid(), StartedAt: e.now()})
 	if err != nil {
 		return err
