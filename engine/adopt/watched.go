@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/unitinput"
 )
 
 // FromPackages returns a function that reports whether a file of the host comes from its packages: one of them ships it, or it was
@@ -39,7 +40,7 @@ func AddInputs(root *os.Root, unit drift.Resource, field string, ids []string) (
 	for _, id := range ids {
 		in := input{unit: unit, field: field, id: id}
 		raw = withInput(raw, in)
-		if _, listed := findUnit(raw, in); !listed {
+		if !unitinput.Listed(raw, unitinput.Input{Unit: unit.ID, ID: id}) {
 			return "", fmt.Errorf("%s in %s cannot be edited automatically", unit.ID, name)
 		}
 	}

@@ -49,6 +49,12 @@ func Add(raw []byte, in Input) []byte {
 	return changed
 }
 
+// Listed reports whether the unit in a manifest reacts to the input.
+func Listed(raw []byte, in Input) bool {
+	_, listed := findUnit(raw, in)
+	return listed
+}
+
 // findUnit returns the item of a manifest that declares the unit of an input, and whether one of its lists matches the file.
 func findUnit(raw []byte, in Input) (unit *yaml.Node, listed bool) {
 	var manifest struct{ Resources []yaml.Node }
