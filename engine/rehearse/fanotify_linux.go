@@ -46,7 +46,9 @@ func newRecorder(c *rootcopy.Copy, cgroups string) (*recorder, error) {
 		opened: map[string]map[string]bool{}, processes: map[int32]string{}, lastNews: time.Now()}
 	go r.serve()
 	for at := range c.Layers {
-		if err := markOverlay(fd, path.Join(c.Root, at), at); err != nil {
+		err := markOverlay(fd, path.Join(c.Root, at), at)
+		// A mount point leaves the copy when the machine removes it, as it does with /run/user/UID after a logout.
+		if err != nil && !errors.Is(err, unix.ENOENT) {
 			r.stop()
 			return nil, err
 		}
