@@ -15,6 +15,7 @@ cat >server.pl <<'END'
 use IO::Socket::INET;
 my $server = IO::Socket::INET->new(LocalPort => 8000, Listen => 5, ReuseAddr => 1) or die;
 while (my $client = $server->accept) {
+	defined <$client> or next; # a health probe sends no request
 	while (<$client>) { last if /^\r?$/ }
 	print $client "HTTP/1.0 200 OK\r\n\r\n", getpwuid($<) . " ", qx(psql -Atc 'SELECT 6 * 7');
 }
