@@ -106,7 +106,7 @@ import (
 	// A directory and, optionally, its contents.
 	directory: {
 		@synonyms(dir, folder)
-		@restricts(file_mode, mode)
+		@restricts(directory_mode, file_mode, mode)
 		type!: "directory"
 		// directory:<path>; optional.
 		id?: "directory:\(path)" | error("the id of a directory is directory:<path>, exactly")
@@ -116,6 +116,10 @@ import (
 		source?: #Source | error("R10: a path relative to the role's files directory, without . or .. elements")
 		// Permission bits of the files that source declares or, without source, of the files that `recursive` covers; or `keep`.
 		file_mode?: #ModeOrKeep | error("a quoted octal string such as \"0644\"")
+		// Permission bits of those files that `recursive` covers and that are executable, in place of `file_mode`; like the X of chmod.
+		executable_mode?: =~"^0[1357][0-7]{2}$" | error("a quoted octal string such as \"0750\" that lets the owner execute, without a set-id bit")
+		// Permission bits of the subdirectories that `recursive` covers, or `keep`.
+		directory_mode?: #ModeOrKeep | error("a quoted octal string such as \"0644\"")
 		// Whether files and links in the directory are removed if no resource of the host declares them.
 		only_declared?: bool | error("true or false, without quotes")
 		// Allow recursive removal: of this directory if it is declared absent, and of subdirectories that only_declared finds.
@@ -126,7 +130,7 @@ import (
 		owner: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
 		// The owning group, or `keep`.
 		group: *"root" | #Account | error("a user or group name, or a numeric id below 4294967295, in quotes")
-		// Whether owner and group also apply to everything inside that no other resource manages. `mode` does not; see `file_mode`.
+		// Whether owner and group also apply to everything inside that no other resource manages. `mode` does not; see `file_mode` and `directory_mode`.
 		recursive?: bool | error("true or false, without quotes")
 		// Whether missing parent directories are created, with mode 0755 and the owner and group of the directory above. Existing ones are never changed.
 		parents?: bool | error("true or false, without quotes")
@@ -840,7 +844,7 @@ import (
 		state: *"present" | "absent" | error("present or absent")
 	}
 
-	// The privileges of a PostgreSQL role on a database, a schema, or its tables or sequences.
+	// The privileges of a PostgreSQL role on a database, a schema, or its tables, sequences or functions.
 	postgres_grant: {
 		@synonyms(postgresql_privs, postgres_privs, postgresql_grant, grant)
 		@restricts(future, port, state)
@@ -853,11 +857,11 @@ import (
 		database!: #PostgresName | error("1 to 63 printable ASCII characters, or up to 15 of any script, without control characters")
 		// The schema, such as `public`. It is required unless `objects` is `database`.
 		schema?: #PostgresName | error("1 to 63 printable ASCII characters, or up to 15 of any script, without control characters")
-		// What the privileges are for: the database, the schema, or all its tables or sequences.
-		objects!: "database" | "schema" | "tables" | "sequences" | error("database, schema, tables or sequences")
+		// What the privileges are for: the database, the schema, all its tables, sequences or functions, or one of them, as in `table:orders`.
+		objects!: "database" | "schema" | "tables" | "sequences" | "functions" | =~"^(table|sequence|function):[ -~]{1,63}$" | error("database, schema, tables, sequences, functions, table:NAME, sequence:NAME or function:NAME")
 		// The privileges, or `[ALL]`. An empty list revokes all of them.
-		privileges?: [...=~"^(ALL|CONNECT|CREATE|TEMP|TEMPORARY|USAGE|SELECT|INSERT|UPDATE|DELETE|TRUNCATE|REFERENCES|TRIGGER|MAINTAIN|all|connect|create|temp|temporary|usage|select|insert|update|delete|truncate|references|trigger|maintain)$" | error("one privilege, such as SELECT, USAGE or CONNECT, or ALL")]
-		// Whether tables or sequences that are created later get the privileges too.
+		privileges?: [...=~"^(ALL|CONNECT|CREATE|TEMP|TEMPORARY|USAGE|SELECT|INSERT|UPDATE|DELETE|TRUNCATE|REFERENCES|TRIGGER|MAINTAIN|EXECUTE|all|connect|create|temp|temporary|usage|select|insert|update|delete|truncate|references|trigger|maintain|execute)$" | error("one privilege, such as SELECT, USAGE or CONNECT, or ALL")]
+		// Whether tables, sequences or functions that are created later get the privileges too.
 		future: *true | bool | error("true or false, without quotes")
 		// The roles whose future objects get them. If omitted, the owners of the database, the schema and its objects.
 		creators?: [...#PostgresName | error("1 to 63 printable ASCII characters, or up to 15 of any script, without control characters")]
@@ -875,6 +879,7 @@ import (
 			schema: {need: ["schema"], when: objects: "schema", message: "schema is required", hint: "give schema: public, or another one"}
 			tables: {need: ["schema"], when: objects: "tables", message: "schema is required for tables", hint: "give schema: public, or another one"}
 			sequences: {need: ["schema"], when: objects: "sequences", message: "schema is required for sequences", hint: "give schema: public, or another one"}
+			functions: {need: ["schema"], when: objects: "functions", message: "schema is required for functions", hint: "give schema: public, or another one"}
 			database: {refuse: "schema", when: objects: "database", message: "a schema together with objects: database", hint: "leave the schema out, or write objects: schema"}
 			creators: {refuse: "creators", when: future: false, message: "creators together with future: false", hint: "keep one"}
 		}

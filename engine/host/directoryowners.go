@@ -13,7 +13,7 @@ import (
 
 var treeOwnerCapabilities = []Capability{
 	{
-		Name: "tree_owners", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "owner", "group", "file_mode"}, Handler: ask(byID((*Reader).treeOwners)),
+		Name: "tree_owners", Side: Read, Keys: []string{"id"}, DependsOn: []string{"path", "owner", "group", "file_mode", "executable_mode", "directory_mode"}, Handler: ask(byID((*Reader).treeOwners)),
 		Doc: "counts the entries below the resource's directory that lack its owner, group or file_mode",
 	},
 	{
@@ -31,7 +31,7 @@ type misownedReply struct {
 	Unsafe int `json:"unsafe"`
 	// Mounts counts the omitted mount points that have another owner or group and no resource of their own.
 	Mounts int `json:"mounts,omitempty"`
-	// Modes counts the regular files that lack the declared file_mode.
+	// Modes counts the entries that lack the declared file_mode, executable_mode or directory_mode.
 	Modes int `json:"modes,omitempty"`
 }
 
@@ -56,6 +56,12 @@ func (r *Reader) ownership(res *drift.Resource) files.Ownership {
 	// With a source, file_mode is for its files only. Set-id bits are never given to files that a user can have put there.
 	if mode, err := strconv.ParseUint(res.Text("file_mode"), 8, 32); err == nil && res.Text("source") == "" && mode&0o6000 == 0 {
 		o.FileMode = new(uint32(mode))
+	}
+	if mode, err := strconv.ParseUint(res.Text("executable_mode"), 8, 32); err == nil && mode&0o6000 == 0 {
+		o.ExecutableMode = new(uint32(mode))
+	}
+	if mode, err := strconv.ParseUint(res.Text("directory_mode"), 8, 32); err == nil {
+		o.DirectoryMode = new(uint32(mode))
 	}
 	known := map[string]string{"/": "/"}
 	prefix := r.futurePath(pathOf(res), known) + "/"

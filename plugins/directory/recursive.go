@@ -29,15 +29,33 @@ func withContents(in guest.Input, p place.Place, d *guest.Decision) *guest.Decis
 		d.Changes = append(d.Changes, guest.Change{What: "chown contents to", To: p.Declared.GetText("owner") + ":" + p.Declared.GetText("group")})
 		d.Reason.Text = guest.Join(d.Reason.Text, "; ", "entries with another owner or group: "+guest.Shown(guest.Int(count)))
 	}
-	if mode := p.Declared.GetText("file_mode"); modes > 0 {
-		d.Params, d.Changes = d.Params.WithText("file_mode", mode), append(d.Changes, guest.Change{What: "chmod files to", To: mode})
-		d.Reason.Text = guest.Join(d.Reason.Text, "; ", "files with another mode: "+guest.Shown(guest.Int(modes)))
+	if modes > 0 {
+		addModes(d, p.Declared, modes)
 	}
 	if in.Facts.Get("unsafe").Number() > 0 {
 		d.Blocked = guest.Join(d.Blocked, "; ", "it contains devices or files with a hard link outside it, and gyrum does not change their owner; "+
 			"list them with find -xdev ! -type d -links +1 -o -type b,c, then copy, remove or chown them")
 	}
 	return d
+}
+
+// addModes adds the declared modes of the contents to a decision.
+func addModes(d *guest.Decision, declared guest.Value, count int64) {
+	add := func(field, entries string) {
+		if mode := declared.GetText(field); mode != "" && mode != "keep" {
+			d.Params = d.Params.WithText(field, mode)
+			d.Changes = append(d.Changes, guest.Change{What: "chmod " + entries + " to", To: mode})
+		}
+	}
+	add("file_mode", "files")
+	add("executable_mode", "executable files")
+	add("directory_mode", "subdirectories")
+
+	entries := "files"
+	if d.Params.Has("directory_mode") {
+		entries = "entries"
+	}
+	d.Reason.Text = guest.Join(d.Reason.Text, "; ", entries+" with another mode: "+guest.Shown(guest.Int(count)))
 }
 
 // skippedMounts warns of mounts that keep another owner or group.

@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
 	"gyrum.ai/plugins/internal/postgres"
+	"gyrum.ai/plugins/internal/warning"
 )
 
 // Observe reads the state of one database.
@@ -43,7 +44,7 @@ func Diff(in guest.Input) *guest.Decision {
 		d = postgres.Create(summary)
 	default:
 		if d = alter(in, db); d == nil {
-			return nil
+			return warning.Decision("overridden", db.Warning())
 		}
 	}
 	postgres.RequireRoles(d, in, db.MissingRoles())
@@ -82,6 +83,7 @@ func drop(in guest.Input, db read.PostgresDatabase) *guest.Decision {
 		return nil
 	}
 	d := postgres.Drop("drop with all its data")
+	d.Note = db.Warning()
 	switch {
 	case slices.Contains([]string{"postgres", "template0", "template1"}, in.Declared.GetText("name")):
 		d.Blocked = "the server and its tools need this database"

@@ -57,6 +57,10 @@ func Diff(in guest.Input) *guest.Decision {
 	switch name := in.Declared.GetText(g.Missing()); {
 	case g.Missing() == "database" && !slices.Contains(in.Inputs, "postgres_database:"+name):
 		d.Blocked = "the database " + name + " does not exist; declare it as a postgres_database"
+	case g.Missing() == "objects":
+		d.Reason.Text = name + " does not exist"
+		d.Needs = []guest.Need{{Kind: guest.NeedFile, Name: name,
+			Text: name + " does not exist; check the name, or declare before this the command that creates it"}}
 	case g.Missing() == "schema":
 		d.Needs = []guest.Need{{Kind: guest.NeedFile, Name: "the schema " + name,
 			Text: "the schema " + name + " does not exist; check the name, or declare before this the command that creates it"}}

@@ -109,6 +109,7 @@ func drop(in guest.Input, role read.PostgresRole) *guest.Decision {
 		return nil
 	}
 	d := postgres.Drop("drop")
+	d.Note = role.Warning()
 	if members := guest.Words(role.Members()); members != "" {
 		d.Changes = append(d.Changes, guest.Change{What: "revoke it from", To: members})
 	}

@@ -26,8 +26,25 @@ type Ownership struct {
 	UID, GID uint32
 	// FileMode is the mode of the regular files, or nil if that is not managed.
 	FileMode *uint32
+	// ExecutableMode replaces FileMode for the files that have an execute bit, and DirectoryMode is for subdirectories. Both may be nil.
+	ExecutableMode, DirectoryMode *uint32
 	// Except has what others manage, by the path relative to the directory.
 	Except map[string]Exception
+}
+
+// modeFor returns the mode that an entry should have, or nil if that is not managed.
+func (o Ownership) modeFor(i fsys.Info) *uint32 {
+	const executeBits = 0o111
+	becomesExecutable := o.FileMode != nil && *o.FileMode&executeBits != 0
+	switch {
+	case i.Kind == fsys.KindDirectory:
+		return o.DirectoryMode
+	case i.Kind != fsys.KindFile:
+		return nil
+	case o.ExecutableMode != nil && (i.Mode&executeBits != 0 || becomesExecutable):
+		return o.ExecutableMode
+	}
+	return o.FileMode
 }
 
 // Exception says whether others manage the owner of an entry, its group, everything below it, and its mode.
@@ -39,7 +56,7 @@ type Misowned struct {
 	Count, Unsafe int
 	// Mounts counts the mount points and subvolumes with another owner or group that nobody else manages. They are not in Count.
 	Mounts int
-	// Modes counts the files with another mode. They are in Count only if their owner or group differs too, but they can be in Unsafe.
+	// Modes counts the entries with another mode. They are in Count only if their owner or group differs too, but they can be in Unsafe.
 	Modes  int
 	linked map[[2]uint64]*linked
 }
@@ -69,11 +86,11 @@ func (o Owner) owns(i fsys.Info) bool {
 // entryAccess is what one entry of a tree should have.
 type entryAccess struct {
 	Owner
-	fileMode *uint32
+	mode *uint32
 }
 
 func (a entryAccess) hasMode(i fsys.Info) bool {
-	return a.fileMode == nil || i.Kind != fsys.KindFile || i.Mode == *a.fileMode
+	return a.mode == nil || i.Mode == *a.mode
 }
 
 func (a entryAccess) fits(i fsys.Info) bool { return a.owns(i) && a.hasMode(i) }
@@ -113,10 +130,7 @@ func (w *ownerWalk) walk(ctx context.Context, dir fsys.ReadDir, rel string) erro
 }
 
 func (w *ownerWalk) entry(ctx context.Context, dir fsys.ReadDir, parent fsys.Info, rel string) error {
-	name, except, want := path.Base(rel), w.Except[rel], entryAccess{Owner{UID: w.UID, GID: w.GID}, w.FileMode}
-	if except.Mode {
-		want.fileMode = nil
-	}
+	name, except, want := path.Base(rel), w.Except[rel], entryAccess{Owner: Owner{UID: w.UID, GID: w.GID}}
 	if except.Owner {
 		want.UID = Unchanged
 	}
@@ -124,13 +138,16 @@ func (w *ownerWalk) entry(ctx context.Context, dir fsys.ReadDir, parent fsys.Inf
 		want.GID = Unchanged
 	}
 	info, err := dir.Lstat(name)
+	if !except.Mode && !except.Below {
+		want.mode = w.modeFor(info)
+	}
 	isDir := info.Kind == fsys.KindDirectory
 	if err != nil || !isDir && want.fits(info) || w.fence.nameOf(info) != "" {
 		return err
 	}
 	// On overlayfs, only directories have the device of their parent.
 	if mounted, err := dir.Mounted(name); err != nil || mounted || isDir && info.Dev != parent.Dev {
-		if _, managed := w.Except[rel]; !managed && !want.fits(info) {
+		if _, managed := w.Except[rel]; !managed && !want.owns(info) {
 			w.mounts++
 		}
 		return err
@@ -213,12 +230,10 @@ type entryChowner interface {
 // change meanwhile, so Misowned still reports these.
 func (t WriteTree) ChownTree(ctx context.Context, p string, o Ownership) error {
 	// Each change moves the ctime of a file with several links, so the mode takes a pass of its own.
-	mode := o.FileMode
-	o.FileMode = nil
-	if err := t.changeTree(ctx, p, o); err != nil || mode == nil {
+	hasModes := o.FileMode != nil || o.ExecutableMode != nil || o.DirectoryMode != nil
+	if err := t.changeTree(ctx, p, Ownership{UID: o.UID, GID: o.GID, Except: o.Except}); err != nil || !hasModes {
 		return err
 	}
-	o.FileMode = mode
 	return t.changeTree(ctx, p, o)
 }
 
@@ -257,7 +272,7 @@ func (t WriteTree) changeTree(ctx context.Context, p string, o Ownership) error 
 				(!hasOtherNames(info) || l != nil && l.allInside() && l.Info == info && info.CTime <= settled)
 		}
 		if !want.hasMode(seen) {
-			return chowner.ChmodEntry(at.name, *want.fileMode, allow)
+			return chowner.ChmodEntry(at.name, *want.mode, allow)
 		}
 		return chowner.ChownEntry(at.name, want.UID, want.GID, allow)
 	}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -22,6 +23,8 @@ type Database struct {
 	// Provider is icu or builtin, or "" for libc. If it is set, ProviderLocale decides the order in place of LC_COLLATE.
 	Provider       string `json:"provider"`
 	ProviderLocale string `json:"provider_locale"`
+	// ReadOnly reports whether the owner's transactions are read-only by default.
+	ReadOnly bool `json:"read_only"`
 }
 
 // Invalid reports whether an interrupted DROP DATABASE left the database unusable.
@@ -34,6 +37,11 @@ SELECT json_build_object(
   'locale', CASE WHEN datcollate = datctype THEN datcollate::text ELSE datcollate || '/' || datctype END,
   'provider', CASE to_jsonb(d) ->> 'datlocprovider' WHEN 'i' THEN 'icu' WHEN 'b' THEN 'builtin' END,
   'provider_locale', coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale'),
+  'read_only', coalesce(
+    (SELECT split_part(setting, '=', 2)::boolean FROM pg_db_role_setting, unnest(setconfig) setting
+      WHERE setrole IN (0, datdba) AND setdatabase IN (0, d.oid) AND setting LIKE 'default\_transaction\_read\_only=%'
+      ORDER BY setrole DESC, setdatabase DESC LIMIT 1),
+    (SELECT setting::boolean FROM pg_file_settings WHERE name = 'default_transaction_read_only' AND error IS NULL ORDER BY seqno DESC LIMIT 1)),
   'owner_connects', has_database_privilege(datdba, oid, 'CONNECT'))
 FROM pg_database d WHERE datname = $1`
 
@@ -78,8 +86,17 @@ func (c *Conn) PutDatabase(name string, want Settings) error {
 	if want.Encoding != "" || want.Locale != "" {
 		options += " TEMPLATE template0"
 	}
-	return c.exec("CREATE " + database + " OWNER " + owner + options)
+	err = c.exec("CREATE " + database + " OWNER " + owner + options)
+	var refusal *Error
+	if want.Locale != "" && errors.As(err, &refusal) && refusal.State == unknownLocale {
+		return fmt.Errorf("%w; the server knows only the locales that existed when it started, so declare the locale, "+
+			"and then restart PostgreSQL with systemctl restart postgresql", err)
+	}
+	return err
 }
+
+// unknownLocale is the SQLSTATE with which CREATE DATABASE rejects the name of a locale.
+const unknownLocale = "42809"
 
 // DropDatabase removes a database. The server refuses while it has sessions.
 func (c *Conn) DropDatabase(name string) error {

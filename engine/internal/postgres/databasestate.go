@@ -35,6 +35,8 @@ type DatabaseReply struct {
 	MissingExtensions []string `json:"missing_extensions,omitempty"`
 	// Unavailable lists the declared extensions whose files are not installed.
 	Unavailable []string `json:"unavailable,omitempty"`
+	// Warning says that the database is read-only, or names the clients of one that is declared absent.
+	Warning string `json:"warning,omitempty"`
 }
 
 // DatabaseState reads a resource's database.
@@ -44,7 +46,7 @@ func DatabaseState(ctx context.Context, r Host, res *drift.Resource) (DatabaseRe
 	if err := livestate.Decode(res, &d); err != nil {
 		return reply, err
 	}
-	query := Query{Port: d.Port, Database: d.Name, Settings: d.Settings}
+	query := Query{Port: d.Port, Database: d.Name, Settings: d.Settings, Removing: d.State == "absent"}
 	if d.State != "absent" {
 		query.Roles, query.Extensions, query.Enter = []string{d.Owner}, d.Extensions, true
 	}
@@ -53,6 +55,10 @@ func DatabaseState(ctx context.Context, r Host, res *drift.Resource) (DatabaseRe
 	if db := a.Database; db != nil {
 		reply.Exists, reply.Owner, reply.Encoding, reply.Locale, reply.Invalid = true, db.Owner, db.Encoding, db.Locale, db.Invalid()
 		reply.AllowConnections, reply.ConnectionLimit, reply.OwnerConnects = db.AllowConnections, db.ConnectionLimit, db.OwnerConnects
+		reply.Warning = clientsWarning(a.Clients)
+		if db.ReadOnly && d.State != "absent" {
+			reply.Warning = "its owner cannot write, because default_transaction_read_only is on; \\drds in psql or the server's configuration shows where"
+		}
 	}
 	return reply, err
 }

@@ -93,7 +93,7 @@ func (d *DeclaredGrant) wanted(p *Privileges) (want snapshot, err error) {
 			creators = p.Creators
 		}
 		for _, name := range creators {
-			if d.Future && d.inSchema() && name != d.Role {
+			if d.Future && d.inSchema() && d.single() == "" && name != d.Role {
 				want.Future[name] = want.Usual
 			}
 		}
@@ -139,6 +139,9 @@ func (d *DeclaredGrant) changes(p *Privileges) (all []grantChange, err error) {
 	}
 	for _, g := range p.Groups {
 		for _, name := range g.Names {
+			if !g.Future && d.leaves(name) {
+				continue
+			}
 			need, special := want.Except[name]
 			if g.Future {
 				need = want.Future[name]
@@ -148,8 +151,10 @@ func (d *DeclaredGrant) changes(p *Privileges) (all []grantChange, err error) {
 			}
 			excess := d.excess(p, g, need)
 			for _, privilege := range excess {
+				bare, option := strings.CutSuffix(privilege, "*")
+				err = cmp.Or(err, g.revocationObstacle(bare, option, name))
 				if by := g.Foreign[privilege]; by != "" {
-					err = fmt.Errorf("%s granted %s on %s, and only that role can revoke it", by, strings.TrimSuffix(privilege, "*"), name)
+					err = fmt.Errorf("%s granted %s on %s, and only that role can revoke it", by, bare, name)
 				}
 			}
 			add(false, g.Future, without(need, g.Held), name)
@@ -183,6 +188,10 @@ func (d *DeclaredGrant) warning(p *Privileges) string {
 		return "the role cannot use them without CONNECT on the database; add a grant with objects: database"
 	case d.State != "absent" && len(named) > 0 && d.inSchema() && !p.Reaches:
 		return "the role cannot use them without USAGE on the schema; add a grant with objects: schema"
+	case d.State != "absent" && d.Objects == "schema" && slices.Contains(named, "CREATE") && !p.Reaches:
+		return "the role cannot use the objects that it creates without USAGE on the schema; add that privilege"
+	case d.State != "absent" && len(named) > 0:
+		return p.Lacks.warning(named)
 	}
 	return ""
 }
@@ -200,7 +209,7 @@ type GrantReply struct {
 	Changes []string `json:"changes,omitempty"`
 	// MissingRoles lists the declared roles that do not exist.
 	MissingRoles []string `json:"missing_roles,omitempty"`
-	// Missing is database or schema if that does not exist.
+	// Missing is database, schema, or objects for a single object, if that does not exist.
 	Missing string `json:"missing,omitempty"`
 	// Obstacle says why an apply cannot make the changes.
 	Obstacle string `json:"obstacle,omitempty"`
@@ -212,7 +221,27 @@ func declaredGrant(res *drift.Resource) (d DeclaredGrant, err error) {
 	if err = livestate.Decode(res, &d); err == nil && !d.inSchema() && d.Objects != "database" && d.Objects != "schema" {
 		err = livestate.Misusef("%s does not declare the kind of its objects", res.ID)
 	}
+	if err == nil && d.single() != "" && d.Schema == "" {
+		err = fault.New(fault.Invalid, "schema is required for %s; give schema: public, or another one", d.Objects)
+	}
 	return d, err
+}
+
+// leaveSingleObjects excepts the objects for which the role has a resource of their own.
+func (d *DeclaredGrant) leaveSingleObjects(r Host, res *drift.Resource) {
+	if !d.inSchema() || d.single() != "" {
+		return
+	}
+	for _, other := range r.Resources() {
+		if other.Type != res.Type || other.Text("role") != d.Role {
+			continue
+		}
+		o, err := declaredGrant(other)
+		sameSchema := o.Port == d.Port && o.Database == d.Database && o.Schema == d.Schema
+		if err == nil && sameSchema && o.kind() == d.kind() && o.single() != "" {
+			d.Except = append(d.Except, o.single())
+		}
+	}
 }
 
 // GrantState compares a role's privileges with those that a resource declares.
@@ -221,6 +250,7 @@ func GrantState(ctx context.Context, r Host, res *drift.Resource) (GrantReply, e
 	if err != nil {
 		return GrantReply{}, err
 	}
+	d.leaveSingleObjects(r, res)
 	a, err := readPostgres(ctx, r, Query{Port: d.Port, Scope: &d.Scope, Roles: without(append([]string{d.Role}, d.Creators...), []string{Public})})
 	reply, p := GrantReply{Running: a.Running, MissingRoles: a.MissingRoles}, a.Privileges
 	switch {
@@ -234,6 +264,9 @@ func GrantState(ctx context.Context, r Host, res *drift.Resource) (GrantReply, e
 		return reply, nil
 	case !p.SchemaExists && d.Objects != "database":
 		reply.Missing = "schema"
+		return reply, nil
+	case d.single() != "" && len(p.Groups) == 0:
+		reply.Missing = "objects"
 		return reply, nil
 	}
 	was := p.snapshot()
@@ -258,6 +291,7 @@ func ChangeGrant(ctx context.Context, w Writer, res *drift.Resource) error {
 	if err != nil {
 		return err
 	}
+	d.leaveSingleObjects(w, res)
 	effect := "postgres_grant_write"
 	if d.State == "absent" {
 		effect = "postgres_grant_revoke"
@@ -267,6 +301,9 @@ func ChangeGrant(ctx context.Context, w Writer, res *drift.Resource) error {
 			p, err := c.privileges(d.Scope)
 			if err != nil {
 				return err
+			}
+			if p != nil && d.single() != "" && len(p.Groups) == 0 && d.State != "absent" {
+				return fault.New(fault.Invalid, "%s does not exist in the schema %s", d.Objects, d.Schema)
 			}
 			changes, err := d.changes(cmp.Or(p, &Privileges{}))
 			if err != nil {

@@ -47,7 +47,7 @@ type RoleReply struct {
 	Configured bool `json:"configured,omitempty"`
 	// Dependents lists the roles with a membership that this one granted, and that prevents a revocation or the drop.
 	Dependents []string `json:"dependents,omitempty"`
-	// Warning describes an option of a membership that the resource cannot declare.
+	// Warning describes an option of a membership that the resource cannot declare, or the sessions of a role that is declared absent.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -62,7 +62,7 @@ func RoleState(ctx context.Context, r Host, res *drift.Resource) (RoleReply, err
 	if err != nil {
 		reply.Unresolved = err.Error()
 	}
-	a, err := readPostgres(ctx, r, Query{Port: d.Port, Role: d.Name, Roles: d.MemberOf})
+	a, err := readPostgres(ctx, r, Query{Port: d.Port, Role: d.Name, Roles: d.MemberOf, Removing: d.State == "absent"})
 	if err == nil && !a.Running && d.State == "absent" {
 		// An undo or a cleanup removes the server after its roles. Without one, reply as a server without the role does.
 		servers, err := r.Glob(Programs)
@@ -83,6 +83,9 @@ func RoleState(ctx context.Context, r Host, res *drift.Resource) (RoleReply, err
 		dependents, reply.Warning = role.Dependents(d.MemberOf), role.Unmanaged(d.Attributes)
 	} else if reply.UsedIn, reply.Members, reply.Configured = role.UsedIn, role.Members, role.Configured; role.Verifier != "" {
 		reply.Password = "present"
+	}
+	if d.State == "absent" {
+		reply.Warning = clientsWarning(a.Clients)
 	}
 	if len(reply.UsedIn) > 0 {
 		reply.Revokers = revokers(r, d.Name)

@@ -36,6 +36,8 @@ type Query struct {
 	Roles, Extensions []string
 	// Enter asks for a login to the database, which also proves that it can be opened.
 	Enter bool
+	// Removing asks for the sessions that use the role or the database.
+	Removing bool
 	// Scope asks for privileges instead. The answer has none if its database does not exist.
 	Scope *Scope
 }
@@ -47,6 +49,8 @@ type Answer struct {
 	Database                                     *Database
 	Privileges                                   *Privileges
 	MissingRoles, MissingExtensions, Unavailable []string
+	// Clients describes the sessions of the role or in the database, if Query.Removing is set.
+	Clients []string
 }
 
 // Read answers a query in read-only transactions.
@@ -62,6 +66,9 @@ func (s Server) Read(ctx context.Context, q Query) (Answer, error) {
 			a.Role, err = c.Role(q.Role)
 		} else {
 			a.Database, err = c.Database(q.Database, q.Settings)
+		}
+		if err == nil && q.Removing {
+			a.Clients, err = c.clients(q.Role, q.Database)
 		}
 		if err == nil {
 			a.MissingRoles, err = c.MissingRoles(q.Roles...)

@@ -26,6 +26,7 @@ var changes = []change{
 	{capability: "entry_state", fields: []string{"dialect", "state"}},
 	{capability: "tree_owners", fields: []string{"file_mode"}},
 	{capability: "mount_state", fields: []string{"next_boot"}},
+	{capability: "tree_owners", fields: []string{"executable_mode", "directory_mode"}},
 }
 
 // revising is the name of the exchange that holds the revision. It is not in the header, where released versions of gyrum refuse

@@ -662,7 +662,7 @@ func (m Misowned) Unsafe() int64 { return m.Value.Get("unsafe").Number() }
 // Mounts counts the omitted mount points that have another owner or group and no resource of their own.
 func (m Misowned) Mounts() int64 { return m.Value.Get("mounts").Number() }
 
-// Modes counts the regular files that lack the declared file_mode.
+// Modes counts the entries that lack the declared file_mode, executable_mode or directory_mode.
 func (m Misowned) Modes() int64 { return m.Value.Get("modes").Number() }
 
 // Mount is the state of a mount point.
@@ -887,6 +887,9 @@ func (p PostgresDatabase) MissingExtensions() []string {
 // Unavailable lists the declared extensions whose files are not installed.
 func (p PostgresDatabase) Unavailable() []string { return p.Value.Get("unavailable").Texts() }
 
+// Warning says that the database is read-only, or names the clients of one that is declared absent.
+func (p PostgresDatabase) Warning() string { return p.Value.GetText("warning") }
+
 // PostgresGrant is what a role may do with the objects that a resource names.
 type PostgresGrant struct{ guest.Value }
 
@@ -908,7 +911,7 @@ func (p PostgresGrant) Changes() []string { return p.Value.Get("changes").Texts(
 // MissingRoles lists the declared roles that do not exist.
 func (p PostgresGrant) MissingRoles() []string { return p.Value.Get("missing_roles").Texts() }
 
-// Missing is database or schema if that does not exist.
+// Missing is database, schema, or objects for a single object, if that does not exist.
 func (p PostgresGrant) Missing() string { return p.Value.GetText("missing") }
 
 // Obstacle says why an apply cannot make the changes.
@@ -980,7 +983,8 @@ func (p PostgresRole) Configured() bool { return p.Value.Get("configured").True(
 // Dependents lists the roles with a membership that this one granted, and that prevents a revocation or the drop.
 func (p PostgresRole) Dependents() []string { return p.Value.Get("dependents").Texts() }
 
-// Warning describes an option of a membership that the resource cannot declare.
+// Warning describes an option of a membership that the resource cannot declare, or the sessions of a role that is
+// declared absent.
 func (p PostgresRole) Warning() string { return p.Value.GetText("warning") }
 
 // Shadow is what /etc/shadow has of a user.
