@@ -137,10 +137,13 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		e.tape.setOptions(&options)
 		return options
 	}
-	if e.config.Image {
+	switch {
+	case e.config.Image:
 		e.withDeferred(&options)
-	} else if !e.config.Partial {
-		options.Guard = e.guardSSH
+	case e.config.Partial:
+		options.Guard, options.Doubts = e.reader.BeneathMounts, e.reader.Doubts
+	default:
+		options.Guard, options.Doubts = e.guardSSH, e.reader.Doubts
 	}
 	options.State, options.Resolve, options.PartOf = e.machine.Reading().FS, e.reader.Resolve, e.reader.KeyFile
 	if e.config.Locker != nil {

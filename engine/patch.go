@@ -151,6 +151,7 @@ func (e *Engine) PlannedPatch() *drift.Patch {
 func (e *Engine) patchOptions(ctx context.Context) plan.Options {
 	o := e.planOptions(ctx, CheckOptions{})
 	o.Target, o.Types, o.Warnings = e.patch.target, Types(e.store), nil
+	o.Doubts = nil
 	return o
 }
 

@@ -29,6 +29,11 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) (all []drift.Reas
 	if idleFileMode(&s.Resource) {
 		all = append(all, drift.Reason{Code: "overridden", Text: "file_mode applies to no file here; add recursive: true, or a source"})
 	}
+	for _, field := range []string{"executable_mode", "directory_mode"} {
+		if s.Resource.CustomTraits == nil && cmp.Or(s.Resource.Text(field), "keep") != "keep" && !s.Resource.Enables("recursive") {
+			all = append(all, drift.Reason{Code: "overridden", Text: field + " applies to nothing here; add recursive: true"})
+		}
+	}
 	if s.Acts() { // so the warning is a note of the plan
 		if name := e.undeclaredService(&s.Resource); name != "" {
 			all = append(all, drift.Reason{Text: name + " is not declared, so it keeps its old settings if it is running; declare it to have it restarted"})

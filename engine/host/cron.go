@@ -49,7 +49,7 @@ func (r *Reader) describeJob(ctx context.Context, p string, s files.Stat, reply 
 	if reply.JobRefused = cron.Refusal(shadow, time.Now()); unread != nil {
 		reply.JobWarning = "only root can check whether the account " + user + " has expired"
 	}
-	reply.JobWarning = cmp.Or(r.programOutsidePath(res), r.failingCommand(res, s.Exists), reply.JobWarning)
+	reply.JobWarning = cmp.Or(r.programOutsidePath(res, s.Exists), r.failingCommand(res, s.Exists), reply.JobWarning)
 	log, real := r.cfg.Units.(systemLog)
 	if booted, _ := r.own.StatUnchecked("/run/systemd/system"); !real || !booted.Exists || !s.Exists {
 		return nil
@@ -103,13 +103,9 @@ func (r *Reader) lastChangeGaveIDs(user string, entry UserEntry) bool {
 	return !found || earlier.UID != entry.UID || earlier.GID != entry.GID
 }
 
-// programOutsidePath describes a program of a job that is installed where the job does not look for it, or returns "".
-func (r *Reader) programOutsidePath(job *drift.Resource) string {
-	searched := job.Text("search_path")
-	if environment, _ := r.readSettings("/etc/environment"); searched == "" && strings.Contains(string(environment), "PATH=") {
-		return "" // PAM sets it, as on Ubuntu
-	}
-	searched = cmp.Or(searched, cron.DefaultPath)
+// programOutsidePath describes a program of a job that is not where the job looks for it, or returns "".
+func (r *Reader) programOutsidePath(job *drift.Resource, installed bool) string {
+	searched := cmp.Or(job.Text("search_path"), r.assignments("/etc/environment")["PATH"], cron.DefaultPath) // PAM sets it on Ubuntu
 	for _, name := range cron.Programs(job.Text("command")) {
 		has := func(dir string) bool {
 			s, _, _ := r.own.Follow(path.Join(dir, name))
@@ -120,6 +116,10 @@ func (r *Reader) programOutsidePath(job *drift.Resource) string {
 		}
 		if i := slices.IndexFunc(cron.OtherDirs, has); i >= 0 {
 			return "the job's PATH is " + searched + ", so it does not find " + name + "; write " + cron.OtherDirs[i] + "/" + name + ", or give search_path"
+		}
+		// Until the job is installed, a package may yet bring its program. A later command may be conditional.
+		if installed && cron.BeginsWithProgram(job.Text("command"), name) {
+			return "the job's program " + name + " is in no directory of its PATH " + searched + "; write its path, or declare what installs it"
 		}
 	}
 	return ""

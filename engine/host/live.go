@@ -143,6 +143,16 @@ func (r liveReader) LoadedRules(ctx context.Context, t nftables.Table) (rules st
 	return nftables.Stable(listing), true, err
 }
 
+func (r liveReader) LoadedTables(ctx context.Context) (all []nftables.Table) {
+	tables, _ := r.ListFirewall(ctx, firewall.Query{Kind: firewall.Tables})
+	for line := range strings.Lines(tables) {
+		if words := strings.Fields(line); len(words) == 3 {
+			all = append(all, nftables.Table{Family: words[1], Name: words[2]})
+		}
+	}
+	return slices.DeleteFunc(all, func(t nftables.Table) bool { return !t.Valid() })
+}
+
 // ChangeKernel is ChangeFiles for an effect on the kernel and the files that configure it.
 func (w liveWriter) ChangeKernel(ctx context.Context, res *drift.Resource, subject, target string, perform func(context.Context) error) error {
 	if w.cfg.Kernel == nil || w.cfg.Offline != nil && w.cfg.Offline() {

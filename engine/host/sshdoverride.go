@@ -61,6 +61,9 @@ func (r *Reader) planSSHD(ctx context.Context) *plannedSSHD {
 	var options string
 	if options, s.err = r.sshdOptions(); s.err == nil {
 		s.Directives, s.err = sshdconfig.LoadAll(files, options)
+		// OpenSSH 9.8, which has split off sshd-session, takes the first value.
+		session, _, _ := r.own.Exists("/usr/lib/openssh/sshd-session")
+		s.LastSourceLimitWins = !session
 	}
 	return s
 }
@@ -155,6 +158,17 @@ func (r *Reader) ownLines(ctx context.Context, res *drift.Resource, text []byte)
 	return own
 }
 
+// declaresSSHDLine reports whether a resource declares the line of a directive, or its whole file.
+func (r *Reader) declaresSSHDLine(s *plannedSSHD, d sshdconfig.Directive) bool {
+	real := s.real[d.File]
+	return slices.ContainsFunc(r.ordered, func(res *drift.Resource) bool {
+		if !mayConfigureSSHD(pathOf(res)) || r.realPath(pathOf(res)) != real || !editsPart(res) && !declaresContent(res) {
+			return false
+		}
+		return r.ownLines(context.Background(), res, s.texts[real])[d.Line] != ""
+	})
+}
+
 // sshdOverride returns why sshd will not use what a resource declares in one of its configuration files, or "". It quotes no value.
 func (r *Reader) sshdOverride(ctx context.Context, res *drift.Resource) string {
 	p := pathOf(res)
@@ -185,6 +199,7 @@ func (r *Reader) sshdOverride(ctx context.Context, res *drift.Resource) string {
 		if len(res.Secrets) == 0 {
 			name = strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' || c == '=' })[0]
 		}
+		wider, widened := s.Widening(d, func(other sshdconfig.Directive) bool { return r.declaresSSHDLine(s, other) })
 		switch winner, lost := s.Overriding(d); {
 		case d.Rejected():
 			found = append(found, fmt.Sprintf("sshd will not start, because %s is not allowed in the Match block at %s:%d", name, d.Match.File, d.Match.Line))
@@ -192,6 +207,8 @@ func (r *Reader) sshdOverride(ctx context.Context, res *drift.Resource) string {
 			found = append(found, "sshd ignores "+name+" here, because its command line sets another value")
 		case lost:
 			found = append(found, fmt.Sprintf("sshd ignores %s here, because %s:%d sets another value that wins", name, winner.File, winner.Line))
+		case widened && wider.File != "":
+			found = append(found, fmt.Sprintf("sshd adds the undeclared values at %s:%d to %s; remove or declare that line", wider.File, wider.Line, name))
 		case standard && d.Match.File != "" && d.Match.File != d.File:
 			return fmt.Sprintf("sshd includes this file only for the Match block at %s:%d; move the Include line to the top", d.Match.File, d.Match.Line)
 		case d.Match.File == d.File && own[d.Match.Line] == "" && !placed && !indented:

@@ -128,6 +128,29 @@ func (o *Options) blockBeneathMounts(ctx context.Context, observer Observer, ste
 	}
 }
 
+// noteWritersBeneath warns of the packages and commands that run while a declared mount is missing, if their names or texts suggest
+// that they write there.
+func noteWritersBeneath(steps []*Step) {
+	for _, m := range steps {
+		state := m.mountState()
+		if !state.Bare || !m.footprint.present {
+			continue
+		}
+		at := m.footprint.mount
+		for _, s := range steps {
+			mountedFirst := m.position < s.position && (state.BringsFileSystem() || m.fails())
+			if !s.footprint.wide || !s.footprint.present || mountedFirst {
+				continue
+			}
+			namesPath := strings.Contains(string(s.Resource.Field("run")), at+"/")
+			ownsPath := s.footprint.kind == drift.Package && s.mayBring(drift.Need{Kind: "path", Name: path.Base(at)})
+			if namesPath || ownsPath {
+				s.remark("warning: " + m.Resource.ID + " is not mounted at this point, so what this writes there ends up beneath it")
+			}
+		}
+	}
+}
+
 // whyBare returns why the step leaves its mount point without the declared file system, and what to do. It is "" if it does not.
 func (s *Step) whyBare() string {
 	state := s.mountState()

@@ -19,6 +19,12 @@ func (s *Step) unmounts() bool {
 	return s.Decision != nil && (s.Decision.Verb == drift.Remove || s.Decision.Verb == drift.Stop) || !s.footprint.present
 }
 
+// mayFill reports whether the step is a package or a command that is declared after a mount which is missing. Nothing shows where it
+// will write. One that is declared before the mount stays there, because it may create the file system or install its tools.
+func (s *Step) mayFill(m *Step) bool {
+	return s.footprint.wide && s.footprint.present && s.position > m.position && !m.unmounts() && m.mountState().Bare
+}
+
 // aroundMounts moves the steps at or below a mount point behind the step that mounts it, and a step that unmounts behind those below it.
 func aroundMounts(steps []*Step) []*Step {
 	mounts := slices.DeleteFunc(slices.Clone(steps), func(s *Step) bool { return s.footprint.mount == "" || !s.reported() })
@@ -40,6 +46,8 @@ func aroundMounts(steps []*Step) []*Step {
 		for _, s := range steps {
 			at := m.footprint.mount
 			switch {
+			case s.mayFill(m):
+				waitsFor[s], s.mounts = append(waitsFor[s], m), append(s.mounts, m)
 			case s == m, at == "/", !subpath.Within(s.place(), at) && !s.worksIn(at): // the root file system is always there
 			case !m.unmounts():
 				waitsFor[s], s.mounts = append(waitsFor[s], m), append(s.mounts, m)

@@ -85,6 +85,8 @@ type Options struct {
 	PartOf func(*drift.Resource) string
 	// Warnings returns what the report should say about an observed resource besides its plugin's decision. It may be nil.
 	Warnings func(*Step) []drift.Reason
+	// Doubts is called once for each plan. Its result returns the warnings that take a look at the rest of the host. It may be nil.
+	Doubts func() func(res *drift.Resource, verb drift.Verb) []drift.Reason
 	// Guard gets the verbs of all actions by resource id, and returns those that must not be executed together, and why. It may be nil.
 	Guard func(ctx context.Context, actions map[string]drift.Verb) (ids []string, why string)
 	// Running reports whether an apply is under way. It is the kernel's lock file when nil.

@@ -57,6 +57,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("stopped while checking the host: %w", context.Cause(ctx))
 	}
+	noteWritersBeneath(steps)
 	o.addWarnings(steps)
 	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, host: o.Target.Host}
 	findReplacements(steps)

@@ -105,6 +105,11 @@ func (loggedUnits) Log(ctx context.Context, args ...string) string {
 	return process.Ask(ctx, 10*time.Second, append([]string{"journalctl", "--quiet", "--boot", "--output=cat"}, args...)...)
 }
 
+// Resolves reports whether the name service switch finds an address for a name.
+func (loggedUnits) Resolves(ctx context.Context, name string) bool {
+	return process.Ask(ctx, 5*time.Second, "getent", "ahosts", "--", name) != ""
+}
+
 // listedPackages adds a question about apt's lists. Like loggedUnits, it hides the methods that write.
 type listedPackages struct{ host.Packages }
 

@@ -29,7 +29,7 @@ func (t Target) Redirection(home string, read func(file string) string) string {
 	for i := 0; i < min(len(files), maxConfigFiles); i++ {
 		file := files[i]
 		c := parseConfig(read(file))
-		for _, included := range c["include.path"] {
+		for _, included := range t.includes(c, home) {
 			if rest, inHome := strings.CutPrefix(included, "~/"); inHome {
 				included = path.Join(home, rest)
 			} else if !path.IsAbs(included) {
@@ -54,4 +54,23 @@ func (t Target) Redirection(home string, read func(file string) string) string {
 		return ""
 	}
 	return "insteadOf in " + from + " redirects the URL to another repository; declare that one, or remove the setting"
+}
+
+// includes returns the files that a configuration includes for the target. A condition counts as met, unless it is a directory without
+// wildcards that does not hold the checkout.
+func (t Target) includes(c config, home string) []string {
+	files := slices.Clone(c["include.path"])
+	for _, key := range slices.Sorted(maps.Keys(c)) {
+		condition, conditional := strings.CutPrefix(key, "includeif.")
+		condition, isPath := strings.CutSuffix(condition, ".path")
+		if !conditional || !isPath {
+			continue
+		}
+		dir, byDirectory := strings.CutPrefix(strings.Replace(condition, ":~/", ":"+home+"/", 1), "gitdir:")
+		literal := dir[:strings.IndexAny(dir+"*", "*?[")]
+		if !byDirectory || !path.IsAbs(dir) || strings.HasPrefix(path.Join(t.Path, ".git"), literal) {
+			files = append(files, c[key]...)
+		}
+	}
+	return files
 }

@@ -74,6 +74,15 @@ func FirstProgram(command string) string {
 	return ""
 }
 
+// shellWords are the keywords and built-in commands of dash, and source, which Bashism reports.
+const shellWords = " alias break case cd chdir command continue echo eval exec exit export false for getopts hash if kill local printf pwd " +
+	"read readonly return set shift source test times trap true type ulimit umask unalias unset until wait while "
+
+// BeginsWithProgram reports whether the first word of a command is a name that the shell looks up in PATH.
+func BeginsWithProgram(command, name string) bool {
+	return strings.HasPrefix(command+" ", name+" ") && !strings.Contains(shellWords, " "+name+" ") && !strings.Contains(command, "()")
+}
+
 // Bashism returns a word of a command that bash knows and dash does not, or "".
 func Bashism(command string) string {
 	command, _, _ = strings.Cut(unquoted(command), " #")

@@ -292,6 +292,9 @@ func (s *survey) setDefault(ctx context.Context, w livestate.Writer) error {
 	if lang == none {
 		lang = ""
 	}
+	if s.Successor == "" && Normal(s.entry.Name) == Normal(lang) { // the scripts of the package locales know only this spelling
+		lang = s.entry.Name
+	}
 	for _, p := range s.Edits {
 		if err := s.edit(w, p, func(text string) string { return withLang(text, lang) }); err != nil {
 			return err

@@ -212,7 +212,7 @@ func observe(r Host, res *drift.Resource) (*point, error) {
 		return nil, err
 	}
 	p.compareBoot()
-	steps := []func() error{p.checkUnit, p.describe, p.compareKernel, p.deferToBoot, p.checkPlace, p.planProof, p.spareMachine}
+	steps := []func() error{p.checkUnit, p.describe, p.compareKernel, p.deferToBoot, p.checkPlace, p.planProof, p.warnOfNextMount, p.spareMachine}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return nil, err

@@ -114,3 +114,38 @@ func isMask(r livestate.Host, file string) bool {
 	s, _ := r.Tree().StatUnchecked(file) // what cannot be read is no mask
 	return s.Target == "/dev/null"
 }
+
+// Setting is an assignment in the files of a unit.
+type Setting struct{ Key, Value string }
+
+// UnitSettings returns the unit file and the assignments that a unit has once the catalog is applied. It has none if a file is unreadable.
+func UnitSettings(r livestate.Host, unit string) (fragment string, all []Setting) {
+	fragment = fragmentFile(r, unit, systemdpath.Folders())
+	if fragment == "" || isMask(r, fragment) {
+		return fragment, nil
+	}
+	settings, _ := readSettings(r, append([]string{fragment}, dropInFiles(r, unit)...))
+	for _, s := range settings {
+		all = append(all, Setting{s.key, s.value})
+	}
+	return fragment, all
+}
+
+// EnvironmentFilesAfter returns the environment files that a unit reads after one of them.
+func EnvironmentFilesAfter(r livestate.Host, unit, file string) []string {
+	_, settings := UnitSettings(r, unit)
+	var files []string
+	for _, s := range settings {
+		switch {
+		case s.Key != "EnvironmentFile":
+		case s.Value == "":
+			files = nil
+		default:
+			files = append(files, strings.TrimPrefix(s.Value, "-"))
+		}
+	}
+	if i := slices.Index(files, file); i >= 0 {
+		return files[i+1:]
+	}
+	return nil
+}

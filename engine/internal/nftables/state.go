@@ -17,6 +17,8 @@ import (
 type Host interface {
 	livestate.Host
 	LoadedRules(ctx context.Context, t Table) (rules string, loaded bool, err error)
+	// LoadedTables returns the tables in the kernel, or none if they cannot be listed.
+	LoadedTables(ctx context.Context) []Table
 }
 
 // Writer is what an effect needs.
@@ -108,6 +110,7 @@ func State(ctx context.Context, r Host, res *drift.Resource) (Reply, error) {
 		if set := UncomparedSet(t.rules); set != "" {
 			reply.Warning = "a check does not notice if the declared elements of the dynamic set " + set + " are deleted; put them into a set of their own"
 		}
+		reply.Warning = cmp.Or(reply.Warning, otherTableWarning(ctx, r, t.Table, live))
 	}
 	if len(reply.Rules) > maxEarlierRules {
 		reply.Rules = ""

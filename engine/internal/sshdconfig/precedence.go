@@ -31,6 +31,8 @@ type Directives struct {
 	All []Directive
 	// Files are the files that sshd reads.
 	Files []string
+	// LastSourceLimitWins is set for a version of sshd that takes the last value of PerSourceMaxStartups, as 9.2 does.
+	LastSourceLimitWins bool
 }
 
 // LoadAll reads the configuration for all users. After an error, it returns what it has read so far.
@@ -48,6 +50,26 @@ var aliases = map[string]string{
 // The first value does not win for these keywords: they add up, the last one wins, or sshd ignores them.
 var notFirst = strings.Fields(`acceptenv allowgroups allowusers denygroups denyusers hostcertificate hostkey ipqos listenaddress port
 	streamlocalbindmask protocol uselogin useprivilegeseparation rsaauthentication`)
+
+// The last value wins for these keywords.
+var lastValue = []string{"maxstartups", "persourcenetblocksize"}
+
+// These keywords list who may log in, or where. All their lines add up.
+var admitting = []string{"allowusers", "allowgroups", "listenaddress"}
+
+// Widening returns a directive that admits more than another one, in addition to it. It skips those for which ignore returns true.
+func (d *Directives) Widening(own Directive, ignore func(Directive) bool) (Directive, bool) {
+	if !slices.Contains(admitting, own.Keyword) {
+		return Directive{}, false
+	}
+	for _, other := range d.All {
+		adds := slices.ContainsFunc(other.Args, func(arg string) bool { return !slices.Contains(own.Args, arg) })
+		if other.Keyword == own.Keyword && other.criteria == own.criteria && adds && !ignore(other) {
+			return other, true
+		}
+	}
+	return Directive{}, false
+}
 
 // A Match block does not replace the value of these keywords.
 var onlyGlobal = strings.Fields(`addressfamily ciphers compression debianbanner fingerprinthash hostkeyalgorithms kexalgorithms logingracetime
@@ -73,11 +95,12 @@ func (d *Directives) Overriding(own Directive) (winner Directive, found bool) {
 	if slices.Contains(notFirst, own.Keyword) {
 		return winner, false
 	}
+	lastWins := slices.Contains(lastValue, own.Keyword) || own.Keyword == "persourcemaxstartups" && d.LastSourceLimitWins
 	for _, other := range d.All {
 		switch {
 		case other.Keyword != own.Keyword, other.criteria != "" && other.criteria != own.criteria:
 		case own.Keyword == "subsystem" && other.Args[0] != own.Args[0]:
-		case !found, other.inMatch && !winner.inMatch && !slices.Contains(onlyGlobal, own.Keyword):
+		case !found, lastWins, other.inMatch && !winner.inMatch && !slices.Contains(onlyGlobal, own.Keyword):
 			winner, found = other, true
 		}
 	}

@@ -19,6 +19,7 @@ func TestOverriding(t *testing.T) {
 		"ChallengeResponseAuthentication yes\nKbdInteractiveAuthentication no": 1, "Subsystem a x\nSubsystem b y": 0, "Subsystem a x\nSubsystem a y": 1,
 		"K a\nMatch User x\nK b": 0, "Match User x\nK a\nMatch user=x\nK b": 2, "Match User x\nK a\nMatch User y\nK b": 0,
 		"LoginGraceTime 90\nLoginGraceTime 1M30": 0, "ClientAliveInterval 5\nClientAliveInterval 5m": 1, "K 60\nK 1m": 1,
+		"MaxStartups 5\nMaxStartups 7": 0, "PerSourceNetBlockSize 24\nPerSourceNetBlockSize 16": 0,
 		"K a\nMatch all\nK b": 0, "UsePAM no\nMatch all\nUsePAM yes": 1, "Match Address *\nK a\nMatch Group g\nK b": 2,
 	} {
 		d, err := loadAll(text, "")

@@ -22,6 +22,7 @@ func TestHostnameTimezoneAndLocale(t *testing.T) {
 	)
 	// The new hostname is that of another record.
 	m.put("hosts/db-1.yaml", "name: db-1\nroles: []\n")
+	m.Shell("echo '127.0.1.1 db-1.example.org' >>/etc/hosts")
 	m.Shell("localedef -i POSIX -c -f ANSI_X3.4-1968 xx_XX 2>/dev/null || true; echo LC_PAPER=C >>/etc/default/locale")
 	const kept = "grep -hv '^#\\|^$\\|^LANG=C' /etc/locale.gen /etc/default/locale; locale -a; cat /etc/timezone /etc/hostname 2>&1 || true"
 	found := m.Shell(kept)

@@ -152,7 +152,10 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 	if len(did) == 0 && after.Patch != nil {
 		did = []string{nothingPatched(after.Patch)}
 	} else if len(did) == 0 {
-		did = []string{"nothing to do, " + findings.Count(after.Stats.ResourcesChecked, "resource") + " in sync"}
+		did = []string{"nothing to do, " + findings.Count(after.Stats.ResourcesChecked-pendingMounts(after), "resource") + " in sync"}
+	}
+	if pending := pendingMounts(after); pending > 0 {
+		did = append(did, fmt.Sprintf("%d pending until the next boot", pending))
 	}
 	if n := len(after.Deferred); n > 0 {
 		did = append(did, fmt.Sprintf("%d deferred", n))
@@ -211,4 +214,14 @@ func (s Style) broken(b *strings.Builder, after *drift.Report) {
 		}
 		b.WriteString(s.Finding(f.Text, f.Log, advice.Command("doctor")))
 	}
+}
+
+// pendingMounts counts the mounts of a report that only the next boot brings about.
+func pendingMounts(r *drift.Report) (count int) {
+	for _, it := range r.Items {
+		if it.Reason.Code == reasonPending {
+			count++
+		}
+	}
+	return count
 }

@@ -140,7 +140,8 @@ func (e Entry) locate(text *format.Text) (p place, err error) {
 			others = append(others, a)
 		}
 	}
-	err = cmp.Or(p.checkFormat(), p.checkSection(), p.checkOthers(others), p.count())
+	err = cmp.Or(p.checkFormat(), p.checkSection(), p.checkOthers(others), p.checkSambaInclude(), p.count())
+	p.noteRepeatedSection()
 	p.note = cmp.Or(p.unread(), p.note)
 	return p, err
 }
@@ -206,6 +207,49 @@ func (p *place) checkSection() error {
 	case p.file.dialect == systemd && p.Key == "ExecStart" && strings.HasSuffix(p.Path, ".conf") && !p.Absent && p.Values[0] != "":
 		p.note = `in a drop-in, ExecStart adds to the unit's command; write value: ["", COMMAND] to replace it`
 	}
+	return nil
+}
+
+// noteRepeatedSection notes a key that only some of several sections with one name have. WireGuard, for example, reads each on its own.
+func (p *place) noteRepeatedSection() {
+	networkd := p.file.dialect == systemd && slices.Contains([]string{".network", ".netdev"}, path.Ext(p.Path))
+	if p.Absent || p.Section == "" || p.file.dialect != unknown && !networkd {
+		return
+	}
+	sections := 0
+	for _, name := range p.file.headers {
+		if name == p.Section {
+			sections++
+		}
+	}
+	if sections > 1 && len(p.found) < sections {
+		p.note = fmt.Sprintf("the file has %d sections [%s], and not all have the key; if the program reads each on its own, declare the whole file", sections, p.Section)
+	}
+}
+
+// checkSambaInclude refuses a new key after an include, where it belongs to the last section of the included file. It notes an existing one.
+func (p *place) checkSambaInclude() error {
+	if p.file.dialect != samba || p.Absent || fold(p.Key) == "include" {
+		return nil
+	}
+	var include *line
+	for _, l := range p.file.lines {
+		switch {
+		case l.number > p.last().number:
+		case l.header:
+			include = nil
+		case l.section == p.Section && stem(l.content) == "include":
+			include = l
+		}
+	}
+	if include == nil || p.in.last == nil {
+		return nil
+	}
+	text := fmt.Sprintf("after the include in line %d, a key belongs to the last section of the included file", include.number)
+	if len(p.found) == 0 {
+		return fmt.Errorf("%s; add %s above that line, or repeat the header [%s] below it", text, p.Key, p.Section)
+	}
+	p.note = text + "; move it above that line"
 	return nil
 }
 

@@ -50,6 +50,8 @@ type file struct {
 	headers  []string
 	// named has the indexes of the lines that may have a key, by its stem.
 	named map[string][]int
+	// tightExamples is set if those comments have an assignment without spaces around its equals sign.
+	tightExamples bool
 	// examples has the stems of the assignments in the comments before the first header.
 	examples map[string]bool
 	// broken has the lines that begin like a header and are none.
@@ -64,8 +66,10 @@ type file struct {
 }
 
 var (
-	header    = lazy.Regexp(`^\[[ \t]*(.*?)[ \t]*\][ \t]*([#;].*)?$`)
-	directive = lazy.Regexp(`^[!.]include(dir)?\s`)
+	header = lazy.Regexp(`^\[[ \t]*(.*?)[ \t]*\][ \t]*([#;].*)?$`)
+	// tightExample matches an assignment of a shell that is commented out.
+	tightExample = lazy.Regexp(`^#\s*[A-Z][A-Z0-9_]*=`)
+	directive    = lazy.Regexp(`^[!.]include(dir)?\s`)
 )
 
 // invisible reports whether a rune is a space of any kind.
@@ -152,12 +156,16 @@ func scan(raw []byte, d *dialect) *file {
 		case s.open == 0 && (l.content[0] == ';' || l.content[0] == '#'):
 			if len(f.headers) == 0 && strings.Contains(l.content, "=") {
 				f.examples[stem(strings.TrimLeft(l.content, "#; \t"))] = true
+				f.tightExamples = f.tightExamples || tightExample().MatchString(l.content)
 			}
 		default:
 			s.add(&l, at <= lastQuote)
 		}
 	}
 	f.foreign = len(f.headers) == 0 && s.others > 0 && s.others >= s.assignments
+	if s.assignments == 0 && f.tightExamples {
+		f.separator = "="
+	}
 	f.flaw = f.firstFlaw()
 	return f
 }
