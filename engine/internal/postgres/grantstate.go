@@ -33,6 +33,22 @@ type snapshot struct {
 	Usual  []string            `json:"usual,omitempty"`
 	Except map[string][]string `json:"except,omitempty"`
 	Future map[string][]string `json:"future,omitempty"`
+	// Leave lists the objects that have a resource of their own, which an undo does not touch.
+	Leave []string `json:"leave,omitempty"`
+}
+
+// within returns the privileges without the objects that a scope leaves to other resources, and whether the role has any on those.
+func (p *Privileges) within(scope Scope) (rest *Privileges, onOthers bool) {
+	rest = &Privileges{}
+	for _, g := range p.Groups {
+		if !g.Future {
+			names := slices.DeleteFunc(slices.Clone(g.Names), scope.leaves)
+			onOthers = onOthers || len(names) < len(g.Names) && len(g.Held) > 0 && !g.Owned
+			g.Names = names
+		}
+		rest.Groups = append(rest.Groups, g)
+	}
+	return rest, onOthers
 }
 
 func (p *Privileges) snapshot() snapshot {
@@ -232,6 +248,9 @@ func (d *DeclaredGrant) leaveSingleObjects(r Host, res *drift.Resource) {
 	if !d.inSchema() || d.single() != "" {
 		return
 	}
+	var earlier snapshot
+	_ = json.Unmarshal([]byte(d.Previous), &earlier) // wanted reports a malformed one
+	d.Except = earlier.Leave
 	for _, other := range r.Resources() {
 		if other.Type != res.Type || other.Text("role") != d.Role {
 			continue
@@ -269,8 +288,11 @@ func GrantState(ctx context.Context, r Host, res *drift.Resource) (GrantReply, e
 		reply.Missing = "objects"
 		return reply, nil
 	}
-	was := p.snapshot()
-	if reply.Exists = len(was.Usual)+len(was.Except)+len(was.Future) > 0; reply.Exists {
+	own, onOthers := p.within(d.Scope)
+	was := own.snapshot()
+	was.Leave = d.Except
+	reply.Exists = onOthers || len(was.Usual)+len(was.Except)+len(was.Future) > 0
+	if reply.Exists {
 		raw, _ := json.Marshal(was) // it has only strings
 		reply.Privileges, reply.Previous = was.Usual, string(raw)
 	}

@@ -111,9 +111,11 @@ func (m *managed) writesBeneathMissingMounts() {
 	m.resources(strings.Replace(bind, "[bind]", "[rbind]", 1))
 	m.convergeWith("mount:/srv/mirror", "mount-unverified")
 
-	m.resources("- {type: mount, path: /srv/later, device: tmpfs, fstype: tmpfs, next_boot: true}\n")
+	const later = "- {type: mount, path: /srv/later, device: tmpfs, fstype: tmpfs, next_boot: true}\n"
+	m.resources(later)
 	m.convergeWith("mount:/srv/later", "mount-pending")
-	m.holds("gyrum status | grep 'pending until the next boot'; touch /srv/later/f; gyrum check --catalog /c --json | grep 'the boot will hide'")
+	m.holds("gyrum status | grep 'pending until the next boot'; touch /srv/later/f")
+	m.checkMentions(later, "the boot will hide")
 }
 
 func (m *managed) grantsOnSingleObjects() {

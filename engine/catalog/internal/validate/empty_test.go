@@ -13,7 +13,7 @@ import (
 
 // omissionAllows lists the fields of 0.4.0 that must not be empty, by what leaving them out would allow.
 var omissionAllows = map[string]string{
-	"wider permission bits":                 "file.mode directory.mode directory.file_mode env.mode download.mode apt_source.mode cron_job.mode git.mode",
+	"wider permission bits":                 "file.mode directory.mode directory.file_mode directory.directory_mode env.mode download.mode apt_source.mode cron_job.mode git.mode",
 	"running as root":                       "command.user cron_job.user git.owner",
 	"running in another directory":          "command.cwd",
 	"installing a file that was not tested": "file.validate env.validate line.validate setting.validate systemd_unit.validate",
