@@ -16,6 +16,8 @@ func TestWarningsAboutACronJob(t *testing.T) {
 		{"present", "A=1 /bin/text", one, "not an executable"},
 		{"present", "source /etc/profile; a", one, "does not know source"},
 		{"present", "bash -c 'source /etc/profile; a'", one, ""},
+		{"present", "gone -x", one, "in no directory of its PATH"},
+		{"present", "gone -x", "", ""},
 		{"present", "a", two, "all 2 jobs"},
 		{"absent", "a", two, "all 2 jobs"},
 		{"absent", "/bin/gone", one, ""},
@@ -23,6 +25,7 @@ func TestWarningsAboutACronJob(t *testing.T) {
 		s := newStage(t, declare(fmt.Sprintf(`{"type":"cron_job","id":"cron_job:a","path":"/etc/cron.d/a","user":"root","state":%q,"command":%q}`, c[0], c[1])))
 		s.fs.AddFile("/bin/runs", "", 0o755)
 		s.fs.AddFile("/bin/text", "", 0o644)
+		s.fs.AddFile("/bin/bash", "", 0o755)
 		s.fs.AddFile("/bin/dash", "", 0o755)
 		s.fs.AddLink("/bin/sh", "dash", 0)
 		s.fs.AddFile("/etc/shadow", "root:*:::::::\n", 0o600)
