@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/livestate"
 	"gyrum.ai/engine/internal/locale"
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/subpath"
 )
@@ -140,10 +141,10 @@ func merged(p string) string {
 
 // packageFiles returns the paths in dpkg's list for a package, without the directories that hold others.
 func (v *Survey) packageFiles(name string) map[string]bool {
-	const info = "/var/lib/dpkg/info/"
-	lists, _ := v.host.Glob(info + name + ":*.list")
+	ofArchitecture, plain := pkgdb.FileLists(name, "*")
+	lists, _ := v.host.Glob(ofArchitecture)
 	files := map[string]bool{}
-	for _, list := range append(lists, info+name+".list") {
+	for _, list := range append(lists, plain) {
 		text, _ := v.host.ReadSettings(list)
 		for line := range strings.Lines(string(text)) {
 			file := merged(strings.TrimSuffix(line, "\n"))
