@@ -36,6 +36,10 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 		case removes:
 			add("still-needed", survey().Warning(res, false))
 		case r.cfg.Undoing:
+		case declaresDeb(res) && verb == "":
+			add("url-changed", r.changedURL(res))
+		case declaresDeb(res):
+			add("", r.unkeptBuild(res))
 		case res.Text("state") == absent && verb == "":
 			add("still-needed", survey().Warning(res, true))
 		case slices.Contains(res.Traits().Restores, "transient") && verb == "":

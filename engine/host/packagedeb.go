@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -93,7 +94,7 @@ func (w *Writer) changeInOrder(ctx context.Context, changes []PackageChange) (re
 	}
 
 	refused := slices.DeleteFunc(slices.Clone(all), func(p *plannedPackage) bool { return !p.lacksCompany() })
-	if transactions > 1 && len(refused) > 1 {
+	if transactions > 1 && len(refused) > 0 {
 		for _, p := range refused {
 			p.result.Err = nil
 		}
@@ -103,7 +104,7 @@ func (w *Writer) changeInOrder(ctx context.Context, changes []PackageChange) (re
 	for _, p := range all {
 		w.tidyKeptDebs(p)
 		if p.needsFile && p.lacksCompany() {
-			p.result.Err = w.withSiblings(p.result.Err, changes)
+			p.result.Err = w.withSiblings(ctx, p.result.Err, changes)
 		}
 		results = append(results, p.result)
 	}
@@ -130,12 +131,17 @@ func (p *plannedPackage) lacksCompany() bool {
 }
 
 // withSiblings adds advice to an error that names another package with a declared file, which was not among the changes.
-func (w *Writer) withSiblings(err error, changes []PackageChange) error {
+func (w *Writer) withSiblings(ctx context.Context, err error, changes []PackageChange) error {
+	installed, _ := w.r.declaredDebs(ctx)
 	words := strings.FieldsFunc(err.Error(), func(c rune) bool { return c == ' ' || c == ',' })
 	for _, res := range w.r.ordered {
 		name := res.Text("name")
 		together := slices.ContainsFunc(changes, func(c PackageChange) bool { return c.Name == name })
 		if res.Type == typePackage && isDeb(res) && !together && slices.Contains(words, name) {
+			if slices.Contains(installed, name) {
+				return fault.New(fault.Of(err).Code, "%w; the declared file of %s does not fit this one, so change both (dpkg -s %s lists its dependencies)",
+					err, res.ID, name)
+			}
 			return fault.New(fault.Of(err).Code, "%w; if %s has to change with it, declare them next to each other", err, res.ID)
 		}
 	}
@@ -165,6 +171,8 @@ func (w *Writer) transact(ctx context.Context, planned []*plannedPackage) {
 		open, changes = append(open, p), append(changes, p.PackageChange)
 	}
 
+	installed, _ := w.r.declaredDebs(ctx)
+	ctx = pkgdb.Keeping(ctx, installed)
 	var results []PackageResult
 	if len(fetch) > 0 {
 		results = installer.ChangeWithDebs(ctx, changes, fetch, w.declaredAbsentPackages()...)
@@ -176,7 +184,7 @@ func (w *Writer) transact(ctx context.Context, planned []*plannedPackage) {
 		switch {
 		case p.result.Err != nil:
 		case p.needsFile:
-			p.result.Err = w.recordDeb(ctx, p.Name, p.res.Text("sha256"))
+			p.result.Err = cmp.Or(w.recordDeb(ctx, p.Name, p.res.Text("sha256")), w.recordURL(p.res))
 		case p.Reinstall: // the two builds can have the same checksums
 			p.result.Err = w.own.Remove(debsDir + "/" + p.Name)
 		}

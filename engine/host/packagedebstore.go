@@ -41,16 +41,18 @@ func (w *Writer) keepDeb(ctx context.Context, p *plannedPackage) error {
 	if err != nil {
 		return err
 	}
+	var notFetched error
 	err = w.own.ReplaceFrom(file, files.Owner{Mode: 0o600}, func(to io.Writer) error {
 		if local := p.res.Text("deb"); local != "" {
 			return w.copyDeb(local, digest, to)
 		}
-		return w.fetch(ctx, declaredDownload{URL: p.res.Text("url"), SHA256: digest}, to)
+		notFetched = w.fetch(ctx, declaredDownload{URL: p.res.Text("url"), SHA256: digest}, to)
+		return notFetched
 	})
 	if err == nil {
 		p.file, p.wasKept = file, wasKept
 	}
-	return err
+	return cmp.Or(notFetched, err) // the path of the copy means nothing to the user
 }
 
 // copyDeb writes a file of this host, and returns an error unless it has the digest.

@@ -25,6 +25,12 @@ func (s *Step) mayFill(m *Step) bool {
 	return s.footprint.wide && s.footprint.present && s.position > m.position && !m.unmounts() && m.mountState().Bare
 }
 
+// bindsFileOf reports whether the step mounts a file that another one writes. A mount that came first would keep the earlier version.
+func (s *Step) bindsFileOf(writer *Step) bool {
+	source := writer.footprint.path
+	return source != "" && source == s.Resource.Text("device") && !s.unmounts() && !subpath.Within(source, s.footprint.mount)
+}
+
 // aroundMounts moves the steps at or below a mount point behind the step that mounts it, and a step that unmounts behind those below it.
 func aroundMounts(steps []*Step) []*Step {
 	mounts := slices.DeleteFunc(slices.Clone(steps), func(s *Step) bool { return s.footprint.mount == "" || !s.reported() })
@@ -48,6 +54,8 @@ func aroundMounts(steps []*Step) []*Step {
 			switch {
 			case s.mayFill(m):
 				waitsFor[s], s.mounts = append(waitsFor[s], m), append(s.mounts, m)
+			case m.bindsFileOf(s):
+				waitsFor[m] = append(waitsFor[m], s)
 			case s == m, at == "/", !subpath.Within(s.place(), at) && !s.worksIn(at): // the root file system is always there
 			case !m.unmounts():
 				waitsFor[s], s.mounts = append(waitsFor[s], m), append(s.mounts, m)

@@ -167,6 +167,8 @@ type Host struct {
 	Outdated bool `json:"outdated,omitempty"`
 	// Dropped counts the resources that gyrum applied and the catalog no longer declares.
 	Dropped int `json:"dropped,omitempty"`
+	// Pending is set if a mount takes effect only at the next boot. That is no drift, so it does not change State.
+	Pending bool `json:"pending,omitempty"`
 	// Paused says why nothing can be applied on the host now.
 	Paused string `json:"paused,omitempty"`
 	// Stale says why the last report may be out of date although the host sends heartbeats.

@@ -1,6 +1,7 @@
 package dpkg
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/lazy"
 )
@@ -178,13 +180,14 @@ func (m *Manager) simulate(ctx context.Context, open []target, mayRemove []strin
 	s.removes = slices.ContainsFunc(steps, func(st step) bool { return st.remove })
 	switch {
 	case a.exit == 0 && steps.complete(open):
-		s.refuse(refusal(steps, db, open, mayRemove))
+		s.refuse(cmp.Or(refusal(steps, db, open, mayRemove), replacement(steps, open, pkgdb.Kept(ctx))))
 	case len(open) > 1 && missing().MatchString(a.err):
 		s.refuse(fault.New(fault.NotAvailable, "%s", brokenText(a)))
 	case len(open) > 1:
 		s.refuse(fault.New(Broken, "apt cannot do all of this together: %s", brokenText(a)))
 	case open[0].Reinstall:
-		s.refuse(fault.New(fault.NotAvailable, "no repository of this host can replace the .deb file of %s", aptArgument(open[0].Name, open[0].Version)))
+		s.refuse(fault.New(fault.NotAvailable, "gyrum has no copy of the earlier file of %s, and no repository of this host offers it; install that file by hand",
+			aptArgument(open[0].Name, open[0].Version)))
 	case open[0].file != "":
 		s.refuse(fault.New(Broken, "apt cannot install the file: %s", brokenText(a)))
 	case !open[0].Absent:
@@ -269,6 +272,17 @@ func refusal(steps transaction, db *database, open []target, mayRemove []string)
 		return fault.New(fault.WouldRemove, "%s would also remove %s", what, joinNames(others))
 	case len(downgrades) > 0:
 		return fault.New(Broken, "%s would also downgrade %s, and no exact version asks for that", what, joinNames(downgrades))
+	}
+	return nil
+}
+
+// replacement returns the refusal of a transaction that replaces one of the kept packages for the sake of another, or nil.
+func replacement(steps transaction, open []target, kept []string) *fault.Error {
+	for _, st := range steps {
+		if !st.remove && st.old != "" && st.target(open) == nil && slices.Contains(kept, st.name) {
+			return fault.New(Broken, "%s would replace the declared .deb file of %s by version %s of a repository; declare a file that fits",
+				describe(open), st.name, st.version)
+		}
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func getWithApt(ctx context.Context, url string, w io.Writer) error {
 	name := filepath.Join(dir, "download")
 	err = run(ctx, nil, nil, "prlimit", fmt.Sprint("--fsize=", int64(MaxSize)), "/usr/lib/apt/apt-helper", "-o", "APT::Sandbox::User=root", "download-file", url, name)
 	if err != nil {
-		return fmt.Errorf("gyrum-link is not installed beside this program, and apt-helper failed: %w", err)
+		return fmt.Errorf("%w (apt-helper was used, because gyrum-link is not installed beside this program)", err)
 	}
 	f, err := os.Open(name)
 	if err != nil {

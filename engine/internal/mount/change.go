@@ -101,7 +101,7 @@ func (c *changer) checkEntry(ctx context.Context) error {
 	}
 	mountsTheEntry := c.Action == actMount && c.now.Options == c.boot.Options
 	if !mountsTheEntry && (c.BootDiffers || c.Action == actReplace) {
-		return c.try(ctx)
+		return c.withMountedType(c.try(ctx))
 	}
 	return nil
 }
@@ -239,6 +239,11 @@ func (c *changer) mountDeclared(ctx context.Context) error {
 	c.reverts = append(c.reverts, func() error { return c.w.RunMount(ctx, "umount", "--no-canonicalize", "--", c.path) })
 	if err := c.verify(); err != nil {
 		return err
+	}
+	if c.wantsDefaultSubvolume() {
+		if err := c.w.RecordReadback(c.subvolumeRecord(), c.now.Device, c.live.root); err != nil {
+			return err
+		}
 	}
 	// The kernel ignores the driver's options if the file system was mounted already. Then they take a remount.
 	if others := c.others(); len(others) > 0 && !c.changesOnlyItself(parseOptions(c.now.Options)) && c.lacksData() {

@@ -89,13 +89,20 @@ func (p *point) checkSource(e Entry) error {
 	return nil
 }
 
-// checkDiscards finds out whether an unmount loses files. Unless the resource asks for the unmount itself, that needs force.
+// checkDiscards finds out whether an unmount loses files. That needs force.
 func (p *point) checkDiscards() error {
 	if p.live == nil || p.Action != actUnmount && p.Action != actReplace || p.live.fstype != "tmpfs" && p.live.fstype != "ramfs" ||
 		slices.ContainsFunc(p.table, func(m mounted) bool { return m.number == p.live.number && m.id != p.live.id }) {
 		return nil
 	}
-	if p.Discards = true; p.Action == actUnmount || p.force {
+	p.Discards = true
+	if p.mayDiscard {
+		return nil
+	}
+	if p.Action == actUnmount {
+		if p.keepsFiles(p.path) {
+			p.refuse("the unmount discards the files in this %s; empty it, or declare it with state: absent and force: true", p.live.fstype)
+		}
 		return nil
 	}
 	s, err := p.r.Tree().Stat(p.path)
@@ -103,6 +110,26 @@ func (p *point) checkDiscards() error {
 		p.refuse("the change needs an unmount, which discards the files in this %s; empty it, or add force: true", p.live.fstype)
 	}
 	return err
+}
+
+// keepsFiles reports whether a directory of the mount has files that no resource removes, or cannot be read.
+func (p *point) keepsFiles(dir string) bool {
+	const maxEntries = 1000
+	names, more, err := p.r.Tree().Names(dir, maxEntries)
+	if err != nil || more {
+		return true
+	}
+	return slices.ContainsFunc(names, func(name string) bool {
+		entry := path.Join(dir, name)
+		if p.table.at(entry) != nil {
+			return false // it belongs to another file system
+		}
+		if _, kind, _ := p.r.Tree().Exists(entry); kind == fsys.KindDirectory {
+			return p.keepsFiles(entry)
+		}
+		owner := p.r.Owner(entry)
+		return owner == nil || owner.Text("state") != "absent"
+	})
 }
 
 // spareMachine keeps a rehearsal away from devices and servers. Its copy has an overlay in place of each mount of the machine.

@@ -96,6 +96,8 @@ type point struct {
 	boot, now, saved *Entry
 	// optional is set if now need not be mounted.
 	optional, force bool
+	// mayDiscard is set if an unmount may lose files. Unlike force, an undo does not imply it.
+	mayDiscard bool
 	// nextBoot is set if only the entry is to change. hidesAtBoot is set if the next boot then mounts on a bare directory.
 	nextBoot, hidesAtBoot bool
 	// holdsDeclared is set if the declared file system was mounted at the path when it was observed.
@@ -137,7 +139,7 @@ func declaredPoint(r Host, res *drift.Resource) (*point, error) {
 	if !path.IsAbs(e.Path) || (present || d.Mounted != nil && *d.Mounted) && (e.Device == "" || e.Type == "") {
 		return nil, fault.New(fault.Invalid, "%s needs an absolute path, a device and an fstype", res.ID)
 	}
-	p := &point{r: r, path: e.Path, force: d.Force || r.Undoing(), device: e, nextBoot: d.NextBoot}
+	p := &point{r: r, path: e.Path, force: d.Force || r.Undoing(), mayDiscard: d.Force, device: e, nextBoot: d.NextBoot}
 	text, err := r.ReadSettings(Fstab)
 	p.entries = Entries(string(text))
 	for _, saved := range p.entries {
@@ -362,6 +364,10 @@ func (p *point) compareKernel() error {
 	if p.Action = actReplace; p.now == nil {
 		p.Action = actUnmount
 	}
+	if p.bindsReplacedFile() {
+		p.Lacks = "the present version of the file"
+		return nil
+	}
 	saved, err := is(p.saved)
 	// With next_boot, the earlier file system is still mounted when the entry has changed.
 	replacedAtBoot := p.nextBoot && !p.remountedAtBoot()
@@ -401,6 +407,7 @@ func (p *point) compareOptions() error {
 	if slices.Contains(flags, "rw") && p.onReadOnlyLoop() {
 		p.Action = actReplace
 	}
+	p.compareSubvolume()
 	if p.Action == actRemount {
 		p.spareOthers(flags, data)
 	}

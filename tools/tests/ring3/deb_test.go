@@ -48,6 +48,9 @@ func TestDebAndFileMode(t *testing.T) {
 	if n := fetches.Load(); n != 1 {
 		t.Errorf("%d downloads, want 1", n)
 	}
+	m.resources(declare("p-tool", "2", "1", ""))
+	m.warns(map[string]string{"package:p-tool": "url-changed"})
+	m.resources(tool("1", "") + "- {type: package, name: p-rival}")
 	m.reverts("undo", "last")
 	m.Shell("test ! -e /usr/share/p-tool")
 	m.applyPlan()
@@ -60,7 +63,7 @@ func TestDebAndFileMode(t *testing.T) {
 	}
 	m.repairs("dpkg -i /srv/2/*.deb") // another build of the same version
 	m.printsWords(ask, "1 ii 2 ii 2b")
-	if r := m.Run(command("undo", "last", "--auto-confirm")...); r.Code == 0 || !strings.Contains(strings.Join(strings.Fields(r.String()), " "), "no repository of this host can replace the .deb file of p-tool=2") {
+	if r := m.Run(command("undo", "last", "--auto-confirm")...); r.Code == 0 || !strings.Contains(strings.Join(strings.Fields(r.String()), " "), "no copy of the earlier file of p-tool=2") {
 		t.Errorf("the undo does not name what it cannot restore: %s", r)
 	}
 	m.repairs("dpkg -i /srv/1/*.deb")

@@ -200,6 +200,12 @@ func TestNftablesTableFiltersConnections(t *testing.T) {
 	f.reboot()
 	f.open("after a boot with nftables.service", "81")
 	f.tolerates("true")
+
+	f.resources(`- {type: nftables_table, family: inet, name: edge, rules: "chain c { type filter hook input priority 0; tcp dport 80 accept; }"}`)
+	f.converge()
+	f.Shell("nft 'table ip other { chain c { type filter hook input priority 0; policy drop; tcp dport 81 accept; }; }'")
+	f.open("with another table", "81")
+	f.warns(map[string]string{"nftables_table:inet#edge": "firewall-gap"})
 }
 
 func TestUFWRulesFilterConnections(t *testing.T) {

@@ -101,6 +101,16 @@ func TestHostnameTimezoneAndLocale(t *testing.T) {
 
 	m.resources("- {type: timezone, name: UTC}")
 	m.tolerates("ln -sf /usr/share/zoneinfo/Etc/UTC /etc/localtime; echo Etc/UTC >/etc/timezone")
+
+	// The scripts of the package keep the default only in their own spelling.
+	m.resources("- {type: locale, name: en_US.utf8, default: true}")
+	m.converge()
+	m.Shell("dpkg-reconfigure -f noninteractive locales; grep -x 'LANG=.*en_US.UTF-8.*' /etc/default/locale")
+
+	m.Shell("systemd-run -q -u reporter --service-type=exec -E LC_TIME=de_DE.UTF-8 sleep infinity")
+	m.resources("- {type: locale, name: de_DE.UTF-8}")
+	m.converge()
+	m.checkMentions("- {type: locale, name: de_DE.UTF-8, state: absent}", "reporter.service (LC_TIME names it)")
 }
 
 // agentSeesHostname changes the running name under the packaged agent, and replays that from a tape.

@@ -164,4 +164,11 @@ func (m *managed) subvolumes(fs mountcases.FileSystem) {
 	m.resources(declare(",compress=zstd", ",ro,compress=zstd"))
 	m.applyPlan()
 	m.holds(separate + ",compress=zstd:3; umount /srv/old; sed -i /old/d /etc/fstab")
+
+	// An entry without a subvolume mounts the default one.
+	m.resources("- {type: mount, path: /srv/btrfs, device: /var/btrfs.img, fstype: btrfs}\n")
+	m.converge()
+	m.holds("test $(findmnt -no FSROOT /srv/btrfs) = /; umount /srv/btrfs; mount -o subvol=old /var/btrfs.img /srv/btrfs")
+	m.warns(map[string]string{"mount:/srv/btrfs": "mount-unverified"})
+	m.judgeMount(fs.Plain())
 }

@@ -76,7 +76,7 @@ func TestMountsNowAndAtBoot(t *testing.T) {
 	m.holds(`has "/srv/my data" size=8192k; findmnt -s -M "/srv/my data" -O size=8M; test -e "/srv/my data/f"`)
 	m.declines(strings.Replace(data, "0750", "0700", 1), "discards the files")
 	m.Shell(`systemd-run -q -u busy --service-type=exec -p WorkingDirectory="/srv/my data" sleep infinity; cp /etc/fstab /tmp/fstab; mkdir /srv/full; touch /srv/full/f`)
-	m.declines("- {type: mount, path: /srv/my data, state: absent}", "is busy")
+	m.declines("- {type: mount, path: /srv/my data, state: absent, force: true}", "is busy")
 	m.declines("- {type: mount, path: /srv/my data, device: /srv/full, fstype: none, options: bind, force: true}", "is busy")
 	m.Shell("systemctl stop busy; ln -s full /srv/link; mkdir /srv/taken; mount -t tmpfs x /srv/taken")
 	const full = "- {type: mount, path: /srv/full, device: tmpfs, fstype: tmpfs"

@@ -20,6 +20,9 @@ func TestResourcesThatMissTheirPurpose(t *testing.T) {
 		{"overrides", (*managed).overridesInFiles},
 		{"modes", (*managed).modesOfATree},
 		{"mounts", (*managed).writesBeneathMissingMounts},
+		{"tmpfs", (*managed).filesInATmpfs},
+		{"bound file", (*managed).bindMountOfAManagedFile},
+		{"debs", (*managed).debFilesAndRepositories},
 		{"grants", (*managed).grantsOnSingleObjects},
 		{"hostname", (*managed).hostnameThatDoesNotResolve},
 	}
@@ -153,6 +156,10 @@ func (m *managed) grantsOnSingleObjects() {
 	m.Shell("systemd-run -q -u client --uid postgres psql shop -c 'SET ROLE app; SELECT pg_sleep(3600)'")
 	m.await(`runuser -u postgres -- psql -XAtc "SELECT datname FROM pg_stat_activity" | grep -x shop`)
 	m.checkMentions("- {type: postgres_database, name: shop, state: absent, force: true}\n", "connected clients use it: psql from this host")
+	m.sql("", "CREATE ROLE daemon LOGIN")
+	m.Shell("systemd-run -q -u login --uid daemon psql postgres -c 'SELECT pg_sleep(3600)'")
+	m.await(`runuser -u postgres -- psql -XAtc "SELECT usename FROM pg_stat_activity" | grep -x daemon`)
+	m.checkMentions("- {type: postgres_role, name: daemon, state: absent}\n", "connected clients use it: psql from this host")
 	m.declines("- {type: postgres_database, name: german, locale: de_DE.UTF-8}\n", "systemctl restart postgresql")
 }
 
@@ -167,4 +174,75 @@ func (m *managed) hostnameThatDoesNotResolve() {
 	m.converge()
 	m.holds("hostname -f; mkdir /etc/cloud; touch /usr/bin/cloud-init; printf 'manage_etc_hosts: true\\npreserve_hostname: true\\n' >/etc/cloud/cloud.cfg")
 	m.warns(map[string]string{"line:/etc/hosts#name": "boot-uncertain"})
+}
+
+func (m *managed) filesInATmpfs() {
+	const (
+		mounted = "- {type: mount, path: /srv/ram, device: tmpfs, fstype: tmpfs, options: size=10m}\n"
+		absent  = "- {type: mount, path: /srv/ram, state: absent}\n"
+	)
+	m.resources(mounted)
+	m.converge()
+	m.Shell("mkdir /srv/ram/sub; head -c 3M /dev/zero >/srv/ram/sub/data")
+	if r := m.Run(command("undo", "last", "--auto-confirm")...); r.Code == 0 || !strings.Contains(r.String(), "discards") {
+		m.t.Errorf("the undo is not blocked: %s", r)
+	}
+	m.declines(absent, "the unmount discards the files")
+	m.declines(strings.Replace(mounted, "10m", "1m", 1), "cannot become smaller than its files")
+	m.declines(strings.Replace(mounted, "fstype: tmpfs", "fstype: ext4, force: true", 1), "the mounted file system is tmpfs")
+	m.holds("test -s /srv/ram/sub/data")
+
+	forced := strings.Replace(absent, "}", ", force: true}", 1)
+	m.Shell("systemd-run -q -u reader --service-type=exec -p WorkingDirectory=/srv/ram sleep infinity")
+	m.checkMentions(forced, "reader.service (it uses /srv/ram)")
+	m.Shell("systemctl stop reader")
+	m.converge()
+	m.holds("gone /srv/ram")
+
+	// The force of the mount holds for its undo, which may have to end a lock-out.
+	m.resources(strings.Replace(mounted, "}", ", force: true}", 1))
+	m.converge()
+	m.Shell("touch /srv/ram/f")
+	m.reverts("undo", "last")
+	m.holds("gone /srv/ram")
+}
+
+func (m *managed) bindMountOfAManagedFile() {
+	m.Shell("echo old >/srv/f1; touch /srv/f2")
+	for _, content := range []string{"new", "newer"} {
+		m.resources("- {type: mount, path: /srv/f2, device: /srv/f1, fstype: none, options: [bind]}\n" +
+			"- {type: file, path: /srv/f1, content: " + content + "}\n")
+		m.mustApply()
+		m.printsWords("cat /srv/f2", content)
+		m.warns(nil)
+	}
+}
+
+func (m *managed) debFilesAndRepositories() {
+	m.Publish(
+		realhost.Deb{Name: "p-lib", Version: "5"},
+		realhost.Deb{Name: "p-greedy", Version: "1", Control: []string{"Depends: p-lib (>= 5)"}},
+		realhost.Deb{Name: "p-user", Version: "1", Control: []string{"Depends: p-private"}},
+	)
+	m.Repository("/srv/files",
+		realhost.Deb{Name: "p-lib", Version: "1"},
+		realhost.Deb{Name: "p-private", Version: "1"},
+		realhost.Deb{Name: "p-hand", Version: "1"},
+		realhost.Deb{Name: "p-hand", Version: "2"},
+		realhost.Deb{Name: "p-plugin", Version: "1", Control: []string{"Depends: p-hand (= 1)"}},
+	)
+	m.Shell("apt-get update -qq; dpkg -i /srv/files/p-hand_1_all.deb")
+	declare := func(name, version string) string {
+		file := "/srv/files/" + name + "_" + version + "_all.deb"
+		return "- {type: package, name: " + name + ", deb: " + file + ", sha256: '" + m.Shell("sha256sum <"+file+" | cut -c-64") + "'}\n"
+	}
+
+	files := declare("p-private", "1") + declare("p-lib", "1") + declare("p-plugin", "1")
+	m.resources("- {type: package, name: p-user}\n" + files)
+	m.converge()
+	m.declines(files+"- {type: package, name: p-greedy}\n", "would replace the declared .deb file of p-lib by version 5")
+	m.printsWords("dpkg-query -Wf '${Version} ' p-lib p-user", "1 1")
+
+	m.checkMentions(declare("p-hand", "2"), "an undo cannot bring back version 1")
+	m.declines(files+declare("p-hand", "2"), "the declared file of package:p-plugin does not fit this one")
 }

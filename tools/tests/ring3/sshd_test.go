@@ -31,6 +31,32 @@ func bootInstalled(t *testing.T, packages string) *managed {
 	return m
 }
 
+// TestSSHDKeywordsWhoseFirstValueDoesNotWin compares gyrum's warnings with what sshd -T reports.
+func TestSSHDKeywordsWhoseFirstValueDoesNotWin(t *testing.T) {
+	t.Parallel()
+	m := bootInstalled(t, "openssh-server")
+	const dir = "/etc/ssh/sshd_config.d/"
+	m.Shell("systemctl stop ssh; mkdir -p /run/sshd")
+	for _, c := range []struct{ keyword, own, other string }{
+		{"MaxStartups", "11:30:60", "12:30:60"},
+		{"PerSourceNetBlockSize", "24:64", "16:64"},
+		{"PerSourceMaxStartups", "5", "7"},
+		{"AllowUsers", "root", "daemon"},
+	} {
+		m.Write(dir+"50.conf", c.keyword+" "+c.own+"\n")
+		m.resources("- {type: file, path: " + dir + "50.conf, content: \"" + c.keyword + " " + c.own + "\\n\"}\n")
+		for _, file := range []string{"10.conf", "90.conf"} {
+			m.Write(dir+file, c.keyword+" "+c.other+"\n")
+			effective := m.Shell("/usr/sbin/sshd -T | sed -n 's/^" + strings.ToLower(c.keyword) + " //p'")
+			o := m.check()
+			if warned := o.find("file:"+dir+"50.conf").Reason.Code == "overridden"; warned != (effective != c.own) {
+				t.Errorf("with %s in %s, sshd has %q: %s", c.keyword, file, effective, o)
+			}
+			m.Shell("rm " + dir + file)
+		}
+	}
+}
+
 func TestKeysAreWhereSSHDReadsThem(t *testing.T) {
 	t.Parallel()
 	host := bootInstalled(t, "openssh-server")

@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/release"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/pending"
 )
 
 // Host is what the hub knows of one host.
@@ -190,6 +191,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 		row.Since = r.Failed
 	}
 	for _, d := range h.differs {
+		row.Pending = row.Pending || d.of.Reason.Code == pending.Reason
 		if d.of.Severity == drift.SeverityWarn {
 			continue
 		}
@@ -213,6 +215,9 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 		row.Updates, row.Dropped = r.Updates, r.Dropped
 	}
 	row.Note = cmp.Or(row.Note, r.Problem, row.Stale, r.Failure, r.Obstacle, r.Paused)
+	if row.Note == "" && row.Pending {
+		row.Note = "a mount is " + pending.State
+	}
 	if row.Note == "" && row.Dropped > 0 {
 		row.Note = fmt.Sprintf("the catalog no longer has %s that gyrum applied; to review and remove, run gyrum ssh cleanup %s",
 			findings.Count(row.Dropped, "resource"), h.Name)

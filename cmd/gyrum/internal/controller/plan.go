@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/pending"
 )
 
 // jointPlan has the plans of all selected hosts.
@@ -107,6 +108,7 @@ func (h *host) row() (view.Host, []view.Change) {
 	row.Reported, row.Digest, row.Revision = r.Plan.FinishedAt, r.Plan.Catalog.Digest, r.Plan.Catalog.Revision
 	changes := view.ChangesOf(&message.Report{Host: h.Name, Items: r.Plan.Items, Changes: r.Changes, Diffs: r.Diffs})
 	for _, ch := range changes {
+		row.Pending = row.Pending || ch.Reason.Code == pending.Reason
 		if ch.Severity == drift.SeverityWarn {
 			continue
 		}

@@ -86,6 +86,21 @@ func TestAJointPlanReadsLikeALocalOne(t *testing.T) {
 	}
 }
 
+func TestAHostWithAPendingMountIsNotCalledInSync(t *testing.T) {
+	mount := drift.Item{
+		Resource: drift.ResourceRef{ID: "mount:/srv"}, Severity: drift.SeverityWarn, Action: drift.Action{Verb: drift.Noop},
+		Reason: drift.Reason{Code: "mount-pending", Text: "pending: the next boot mounts it"},
+	}
+	h := planned("a")
+	h.planned.Plan.Items = []drift.Item{mount}
+	h.setPlan(h.planned)
+	plan := groupPlans([]*host{h})
+	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, false, false)
+	if strings.Contains(got, "in sync") || strings.Count(got, "pending until the next boot") != 2 {
+		t.Errorf("the summary and the row must say pending:\n%s", got)
+	}
+}
+
 func TestLiveLinesFitTheTerminal(t *testing.T) {
 	var board tally
 	for i := range 50 {

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/pending"
 )
 
 // counted are the states in the order in which the first line of gyrum fleet status has them.
@@ -48,7 +49,7 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 	var rows []view.Host
 	width := 0
 	for _, h := range v.Hosts {
-		if all || len(v.Hosts) <= readable || h.State != filter.InSync && h.State != filter.Drift || h.Health == view.Degraded {
+		if all || len(v.Hosts) <= readable || h.State != filter.InSync && h.State != filter.Drift || h.Health == view.Degraded || h.Pending {
 			rows = append(rows, h)
 			width = max(width, len(h.Name))
 		}
@@ -71,14 +72,32 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 
 func (s Style) countStates(v *view.Fleet) string {
 	var counts []string
+	waiting := 0
+	for _, h := range v.Hosts {
+		if s.isPending(&h) {
+			waiting++
+		}
+	}
 	for _, state := range counted {
-		if n := v.States[state]; n > 0 && state == filter.InSync && s.Idle != "" {
+		n := v.States[state]
+		if state == filter.InSync {
+			n -= waiting
+		}
+		if n > 0 && state == filter.InSync && s.Idle != "" {
 			counts = append(counts, fmt.Sprintf("%d with %s", n, s.Idle))
 		} else if n > 0 {
 			counts = append(counts, state.Count(n))
 		}
 	}
+	if waiting > 0 {
+		counts = append(counts, fmt.Sprintf("%d %s", waiting, pending.State))
+	}
 	return strings.Join(counts, ", ")
+}
+
+// isPending reports whether only a pending mount keeps a host from being in sync.
+func (s Style) isPending(h *view.Host) bool {
+	return h.Pending && h.State == filter.InSync && s.Idle == ""
 }
 
 // marks are the signs and colours of states.
@@ -106,6 +125,9 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 		about = append(about, "staged catalog "+Clean(shortCommit(h.Revision)))
 	}
 	mark := marks[h.State]
+	if s.isPending(h) {
+		mark, about[0] = gNote, pending.State
+	}
 	if h.Health == view.Degraded && h.State == filter.InSync {
 		mark = glyph{"!", "!", yellow}
 	}

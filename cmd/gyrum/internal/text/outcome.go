@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/pending"
 )
 
 // ResultPrinter formats the results of an apply one by one, in aligned columns.
@@ -154,8 +155,8 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 	} else if len(did) == 0 {
 		did = []string{"nothing to do, " + findings.Count(after.Stats.ResourcesChecked-pendingMounts(after), "resource") + " in sync"}
 	}
-	if pending := pendingMounts(after); pending > 0 {
-		did = append(did, fmt.Sprintf("%d pending until the next boot", pending))
+	if n := pendingMounts(after); n > 0 {
+		did = append(did, fmt.Sprintf("%d %s", n, pending.State))
 	}
 	if n := len(after.Deferred); n > 0 {
 		did = append(did, fmt.Sprintf("%d deferred", n))
@@ -219,7 +220,7 @@ func (s Style) broken(b *strings.Builder, after *drift.Report) {
 // pendingMounts counts the mounts of a report that only the next boot brings about.
 func pendingMounts(r *drift.Report) (count int) {
 	for _, it := range r.Items {
-		if it.Reason.Code == reasonPending {
+		if it.Reason.Code == pending.Reason {
 			count++
 		}
 	}

@@ -142,7 +142,7 @@ func (s Style) stepRemarks(b *strings.Builder, step Step, verbose bool) {
 
 // hostRows writes a row for each host. Unless all is set, many hosts with the same row share one, and those in sync have none.
 func (s Style) hostRows(b *strings.Builder, hosts []view.Host, all bool) {
-	key := func(h view.Host) string { return fmt.Sprint(h.State, h.Differs, h.Note) }
+	key := func(h view.Host) string { return fmt.Sprint(h.State, h.Differs, h.Pending, h.Note) }
 	alike := map[string][]string{}
 	for _, h := range hosts {
 		alike[key(h)] = append(alike[key(h)], h.Name)
@@ -151,7 +151,7 @@ func (s Style) hostRows(b *strings.Builder, hosts []view.Host, all bool) {
 	width := 0
 	for _, h := range hosts {
 		if names := alike[key(h)]; !all && len(names) > fewAlike {
-			if h.Name != names[0] || h.State == filter.InSync && h.Note == "" {
+			if h.Name != names[0] || h.State == filter.InSync && h.Note == "" && !h.Pending {
 				continue
 			}
 			h.Name, h.Note = Hosts(names, false), strings.TrimSpace(strings.Join(names, ", ")+"\n"+h.Note)

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/pending"
 )
 
 // Status is what gyrum status prints.
@@ -38,9 +39,6 @@ type Status struct {
 // Outdated reports whether an undo or a cleanup came after the last check.
 func (st Status) Outdated() bool { return st.Apply != nil && st.Check.At.Before(st.Apply.At) }
 
-// reasonPending is the reason of a mount that only the next boot brings about.
-const reasonPending = "mount-pending"
-
 // Status returns the status of a host as text.
 func (s Style) Status(st Status, now time.Time) string {
 	var b strings.Builder
@@ -63,7 +61,7 @@ func (s Style) Status(st Status, now time.Time) string {
 		fmt.Fprintf(&b, "%s differs in %s%s. ", host, findings.Count(n, "place"), ignored)
 	case len(st.FailedRollouts) > 0:
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(red, "has not recovered from a rollout"))
-	case slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return d.Reason.Code == reasonPending }):
+	case slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return d.Reason.Code == pending.Reason }):
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(yellow, "a mount is pending until the next boot"))
 	default:
 		fmt.Fprintf(&b, "%s is %s: %s%s. ", host, s.paint(green, "in sync"), findings.Count(st.Resources, "resource"), ignored)

@@ -1,0 +1,72 @@
+package host
+
+import (
+	"context"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/pkgdb"
+)
+
+// declaredDebs returns the packages that are declared with a file: those that are installed from it, and the others.
+func (r *Reader) declaredDebs(ctx context.Context) (installed, pending []string) {
+	for _, res := range r.ordered {
+		if !declaresDeb(res) {
+			continue
+		}
+		name := res.Text("name")
+		if _, digest := r.installedDeb(ctx, name); digest == res.Text("sha256") {
+			installed = append(installed, pkgdb.BaseName(name))
+		} else {
+			pending = append(pending, name)
+		}
+	}
+	return installed, pending
+}
+
+func declaresDeb(res *drift.Resource) bool {
+	return res.Type == typePackage && isDeb(res) && res.Text("state") != absent
+}
+
+// installedDeb returns the state of a package, and the digest of the file from which gyrum installed it, or "". The package's own
+// resource reports errors.
+func (r *Reader) installedDeb(ctx context.Context, name string) (PackageState, string) {
+	s, _ := r.cfg.Packages.Package(ctx, name)
+	digest, _ := r.debDigest(name, s)
+	return s, digest
+}
+
+// urlRecord returns the name of the readback that has the digest of a package's last URL, and that of the file which it served.
+func urlRecord(res *drift.Resource) string { return "url " + res.ID }
+
+// recordURL notes that the declared URL has served the declared file.
+func (w *Writer) recordURL(res *drift.Resource) error {
+	inImage := w.cfg.Offline != nil && w.cfg.Offline()
+	if res.Text("url") == "" || inImage {
+		return nil
+	}
+	return liveWriter{liveReader{w.r}, w}.RecordReadback(urlRecord(res), res.Text("url"), res.Text("sha256"))
+}
+
+// changedURL returns a warning if the declared file of a package came from another URL than the declared one, or "".
+func (r *Reader) changedURL(res *drift.Resource) string {
+	last, _ := liveReader{r}.Readback(urlRecord(res)) // only for a warning
+	if res.Text("url") == "" || last.Output != res.Text("sha256") || last.Input == livestate.Digest(res.Text("url")) {
+		return ""
+	}
+	return "url has changed, but sha256 is still that of the installed file; update sha256, or, if the file has only moved, delete " +
+		debsDir + "/" + res.Text("name") + " to have it installed from there"
+}
+
+// unkeptBuild returns a warning if an undo would need a repository to bring back the installed version of a package, or "".
+func (r *Reader) unkeptBuild(res *drift.Resource) string {
+	ctx, name := context.Background(), res.Text("name")
+	s, digest := r.installedDeb(ctx, name)
+	if !s.Installed || digest != "" {
+		return ""
+	}
+	if missing, _ := r.cfg.Packages.NotOffered(ctx, map[string]string{name: s.Version}); len(missing) == 0 { // only for a warning
+		return ""
+	}
+	return "an undo cannot bring back version " + s.Version + ", because gyrum has no copy of its file and no repository offers it"
+}
