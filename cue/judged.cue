@@ -216,6 +216,7 @@ import "list"
 				if (x.objects & "schema") != _|_ if x.schema == _|_ {["schema", "missing-field", "schema: it is required"]},
 				if (x.objects & "tables") != _|_ if x.schema == _|_ {["tables", "missing-field", "schema: it is required"]},
 				if (x.objects & "sequences") != _|_ if x.schema == _|_ {["sequences", "missing-field", "schema: it is required"]},
+				if (x.objects & "functions") != _|_ if x.schema == _|_ {["functions", "missing-field", "schema: it is required"]},
 				if (x.objects & "database") != _|_ if x.schema != _|_ {["database", "wrong-value", "database: a schema together with objects: database; leave the schema out, or write objects: schema"]},
 				if (x.future & false) != _|_ if x.creators != _|_ {["creators", "wrong-value", "creators: creators together with future: false; keep one"]},
 			] {w},
@@ -481,20 +482,22 @@ import "list"
 		state:        =~"^(present|absent)$"
 	}
 	directory: {
-		type:          =~"^(directory)$"
-		id:            string
-		path:          (#Directory)
-		source:        (#Source)
-		file_mode:     (#ModeOrKeep)
-		only_declared: (bool)
-		force:         (bool)
-		mode:          (#ModeOrKeep)
-		owner:         (#Account)
-		group:         (#Account)
-		recursive:     (bool)
-		parents:       (bool)
-		test_readers:  (bool)
-		state:         =~"^(present|absent)$"
+		type:            =~"^(directory)$"
+		id:              string
+		path:            (#Directory)
+		source:          (#Source)
+		file_mode:       (#ModeOrKeep)
+		executable_mode: (=~"^0[1357][0-7]{2}$")
+		directory_mode:  (#ModeOrKeep)
+		only_declared:   (bool)
+		force:           (bool)
+		mode:            (#ModeOrKeep)
+		owner:           (#Account)
+		group:           (#Account)
+		recursive:       (bool)
+		parents:         (bool)
+		test_readers:    (bool)
+		state:           =~"^(present|absent)$"
 	}
 	systemd_unit: {
 		type:      =~"^(systemd_unit)$"
@@ -780,8 +783,8 @@ import "list"
 		role:     (#PostgresName & !~"^public$")
 		database: (#PostgresName)
 		schema:   (#PostgresName)
-		objects:  =~"^(database|schema|tables|sequences)$"
-		privileges: ([...(=~"^(ALL|CONNECT|CREATE|TEMP|TEMPORARY|USAGE|SELECT|INSERT|UPDATE|DELETE|TRUNCATE|REFERENCES|TRIGGER|MAINTAIN|all|connect|create|temp|temporary|usage|select|insert|update|delete|truncate|references|trigger|maintain)$")])
+		objects:  =~"^(database|schema|tables|sequences|functions)$"
+		privileges: ([...(=~"^(ALL|CONNECT|CREATE|TEMP|TEMPORARY|USAGE|SELECT|INSERT|UPDATE|DELETE|TRUNCATE|REFERENCES|TRIGGER|MAINTAIN|EXECUTE|all|connect|create|temp|temporary|usage|select|insert|update|delete|truncate|references|trigger|maintain|execute)$")])
 		future: (bool)
 		creators: ([...(#PostgresName)])
 		only_declared: (bool)
@@ -822,6 +825,7 @@ import "list"
 	postgres_role: connection_limit:     (int & >=-1 & <=2147483647)
 	postgres_role: expires:              (=~"^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])(T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z)?$" & !~#missingDays)
 	postgres_role: port:                 (int & >=1 & <=65535)
+	postgres_grant: objects:             (=~"^(table|sequence|function):[ -~]{1,63}$")
 	postgres_grant: port:                (int & >=1 & <=65535)
 	postgres_database: connection_limit: (int & >=-1 & <=2147483647)
 	postgres_database: port:             (int & >=1 & <=65535)
@@ -954,20 +958,22 @@ import "list"
 		state:        "present or absent"
 	}
 	directory: {
-		type:          "directory"
-		id:            "the id of a directory is directory:<path>, exactly"
-		path:          "an absolute path, without .. elements or NUL"
-		source:        "R10: a path relative to the role's files directory, without . or .. elements"
-		file_mode:     "a quoted octal string such as \"0644\""
-		only_declared: "true or false, without quotes"
-		force:         "true or false, without quotes"
-		mode:          "a quoted octal string such as \"0644\""
-		owner:         "a user or group name, or a numeric id below 4294967295, in quotes"
-		group:         "a user or group name, or a numeric id below 4294967295, in quotes"
-		recursive:     "true or false, without quotes"
-		parents:       "true or false, without quotes"
-		test_readers:  "true or false, without quotes"
-		state:         "present or absent"
+		type:            "directory"
+		id:              "the id of a directory is directory:<path>, exactly"
+		path:            "an absolute path, without .. elements or NUL"
+		source:          "R10: a path relative to the role's files directory, without . or .. elements"
+		file_mode:       "a quoted octal string such as \"0644\""
+		executable_mode: "a quoted octal string such as \"0750\" that lets the owner execute, without a set-id bit"
+		directory_mode:  "a quoted octal string such as \"0644\""
+		only_declared:   "true or false, without quotes"
+		force:           "true or false, without quotes"
+		mode:            "a quoted octal string such as \"0644\""
+		owner:           "a user or group name, or a numeric id below 4294967295, in quotes"
+		group:           "a user or group name, or a numeric id below 4294967295, in quotes"
+		recursive:       "true or false, without quotes"
+		parents:         "true or false, without quotes"
+		test_readers:    "true or false, without quotes"
+		state:           "present or absent"
 	}
 	systemd_unit: {
 		type:       "systemd_unit"
@@ -1253,7 +1259,7 @@ import "list"
 		role:          "the name of a role, or PUBLIC in capitals"
 		database:      "1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"
 		schema:        "1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"
-		objects:       "database, schema, tables or sequences"
+		objects:       "database, schema, tables, sequences, functions, table:NAME, sequence:NAME or function:NAME"
 		privileges:    "a list; each element one privilege, such as SELECT, USAGE or CONNECT, or ALL"
 		future:        "true or false, without quotes"
 		creators:      "a list; each element 1 to 63 printable ASCII characters, or up to 15 of any script, without control characters"
@@ -1460,20 +1466,22 @@ import "list"
 		state:        string
 	}
 	directory: {
-		type:          string
-		id:            string
-		path:          string
-		source:        string
-		file_mode:     string
-		only_declared: bool
-		force:         bool
-		mode:          string
-		owner:         string
-		group:         string
-		recursive:     bool
-		parents:       bool
-		test_readers:  bool
-		state:         string
+		type:            string
+		id:              string
+		path:            string
+		source:          string
+		file_mode:       string
+		executable_mode: string
+		directory_mode:  string
+		only_declared:   bool
+		force:           bool
+		mode:            string
+		owner:           string
+		group:           string
+		recursive:       bool
+		parents:         bool
+		test_readers:    bool
+		state:           string
 	}
 	systemd_unit: {
 		type:      string

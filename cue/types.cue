@@ -794,7 +794,7 @@ import (
 		next_boot?: bool | error("true or false, without quotes")
 		// The options in effect, if they are to differ from those at boot. Undo and cleanup use it.
 		running?: #MountOptions | error("mount options without spaces, separated by commas")
-		// Whether the mount may hide existing files, or replace a tmpfs that has files.
+		// Whether the mount may hide existing files, or unmount a tmpfs that has files.
 		force: *false | bool | error("true or false, without quotes")
 		// Whether missing parent directories are created, with mode 0755 and the owner and group of the directory above. Existing ones are never changed.
 		parents?: bool | error("true or false, without quotes")

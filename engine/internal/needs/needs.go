@@ -141,10 +141,9 @@ func merged(p string) string {
 
 // packageFiles returns the paths in dpkg's list for a package, without the directories that hold others.
 func (v *Survey) packageFiles(name string) map[string]bool {
-	ofArchitecture, plain := pkgdb.FileLists(name, "*")
-	lists, _ := v.host.Glob(ofArchitecture)
+	lists, _ := v.host.Glob(pkgdb.FileListPattern(name + ":*"))
 	files := map[string]bool{}
-	for _, list := range append(lists, plain) {
+	for _, list := range append(lists, pkgdb.FileListPattern(name)) {
 		text, _ := v.host.ReadSettings(list)
 		for line := range strings.Lines(string(text)) {
 			file := merged(strings.TrimSuffix(line, "\n"))

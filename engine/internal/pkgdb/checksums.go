@@ -5,9 +5,3 @@ func ChecksumFiles(name, architecture string) (ofArchitecture, plain string) {
 	base := "/var/lib/dpkg/info/" + BaseName(name)
 	return base + ":" + architecture + ".md5sums", base + ".md5sums"
 }
-
-// FileLists returns where dpkg keeps the paths of a package's files: with Multi-Arch: same, and without.
-func FileLists(name, architecture string) (ofArchitecture, plain string) {
-	base := "/var/lib/dpkg/info/" + BaseName(name)
-	return base + ":" + architecture + ".list", base + ".list"
-}
