@@ -68,5 +68,5 @@ func (r *Reader) unkeptBuild(res *drift.Resource) string {
 	if missing, _ := r.cfg.Packages.NotOffered(ctx, map[string]string{name: s.Version}); len(missing) == 0 { // only for a warning
 		return ""
 	}
-	return "an undo cannot bring back version " + s.Version + ", because gyrum has no copy of its file and no repository offers it"
+	return "an undo cannot restore version " + s.Version + ", because gyrum has no copy of its file and no repository offers it"
 }

@@ -243,6 +243,6 @@ func (m *managed) debFilesAndRepositories() {
 	m.declines(files+"- {type: package, name: p-greedy}\n", "would replace the declared .deb file of p-lib by version 5")
 	m.printsWords("dpkg-query -Wf '${Version} ' p-lib p-user", "1 1")
 
-	m.checkMentions(declare("p-hand", "2"), "an undo cannot bring back version 1")
+	m.checkMentions(declare("p-hand", "2"), "an undo cannot restore version 1")
 	m.declines(files+declare("p-hand", "2"), "the declared file of package:p-plugin does not fit this one")
 }
