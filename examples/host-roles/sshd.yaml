@@ -2,7 +2,7 @@ role: sshd
 version: 5
 description: SSH with keys only, and an administrator's account with sudo.
 values:
-  # The administrator's account. It uses sudo without a password.
+  # The administrator's account. It uses sudo without a password, so it cannot be a system account such as www-data.
   admin: ops
   # Its public key: the line in id_ed25519.pub. Required, because passwords stop working.
   key: ~
@@ -24,14 +24,20 @@ constraints:
   tcp_forwarding: {choices: ["no", "yes", local, remote, all]}
 resources:
   - {type: package, names: [openssh-server, sudo]}
-  # Without home, so that an existing account keeps its own. The helper creates only a missing one.
-  - {type: user, name: "${value:admin}", shell: /bin/bash}
+  # This comes before the account, so that a refused one does not get a shell.
   - type: file
     path: /etc/sudoers.d/sshd-admin
     content: |
       ${value:admin} ALL=(ALL) NOPASSWD: ALL
     mode: "0440"
-    validate: visudo -c
+    validate: |-
+      visudo -c || exit
+      uid=$(id -u ${value:admin} 2>/dev/null) || exit 0
+      case $uid in 0) exit 0 ;; ? | ?? | ??? | 65534) ;; *) exit 0 ;; esac
+      echo 'admin is a system account, whose services would become root; choose another name' >&2
+      exit 1
+  # Without home, so that an existing account keeps its own. The helper creates only a missing one.
+  - {type: user, name: "${value:admin}", shell: /bin/bash}
   - {type: command, id: "command:sshd-admin-home", run: [/usr/sbin/mkhomedir_helper, "${value:admin}", "0077"], run_on: ["file:/etc/sudoers.d/sshd-admin"]}
   - {type: ssh_key, user: "${value:admin}", name: admin, key: "${value:key}"}
   - {type: ssh_key, for_each: other_keys, user: "${value:admin}", name: "${each:key}", key: "${each:value.key}", state: "${each:value.state}"}

@@ -76,6 +76,76 @@ func (m *managed) restoresAsDocumented() {
 		m.Shell(commands)
 		m.prints("PGPASSWORD=open-sesame psql -XAtq -h 127.0.0.1 -U shop shop -c 'TABLE t'", "ü")
 	}
+
+	m.Shell("cd /var/backups/postgresql-dumps; head -c -20 " + stamp + ".shop.dump >" + stamp + ".cut.dump")
+	if cut := m.Try(strings.ReplaceAll(commands, ".shop.", ".cut.")); cut.Code == 0 {
+		m.t.Errorf("an incomplete dump is restored: %s", cut)
+	}
+	m.prints("PGPASSWORD=open-sesame psql -XAtq -h 127.0.0.1 -U shop shop -c 'TABLE t'", "ü")
+	m.Shell(strings.ReplaceAll(commands, ".shop.", ".postgres."))
+}
+
+func (m *managed) backupSurvivesADamagedDatabase() {
+	m.t.Helper()
+	m.prints(`cd /var/backups/postgresql-dumps; rm ./*; touch -d '20 days ago' 20200101T000000Z.damaged.dump
+		as="runuser -u postgres --"; $as createdb damaged; $as createdb later
+		file=$($as psql -XAtq damaged -c 'CREATE TABLE x AS SELECT 1' -c CHECKPOINT -c "SELECT pg_relation_filepath('x')")
+		rm /var/lib/postgresql/*/main/"$file"
+		$as /usr/local/sbin/postgresql-backup . 14 2>&1 | tail -1
+		ls *.damaged.dump; ls *.later.dump | cut -d. -f2; $as dropdb damaged; $as dropdb later`,
+		"No dump was made of \"damaged\". All other databases were dumped.\n20200101T000000Z.damaged.dump\nlater")
+
+	for _, directory := range []string{"/run/dumps", "/tmp/dumps"} {
+		m.Shell("install -d -o postgres " + directory)
+		m.exits(1, m.Try("runuser -u postgres -- /usr/local/sbin/postgresql-backup "+directory+" test"), "would be lost")
+	}
+}
+
+// keepsPostgresSettings removes the link to the role's settings, and undoes a setting with which the server cannot start.
+func (m *managed) keepsPostgresSettings() {
+	m.t.Helper()
+	const show = "runuser -u postgres -- psql -XAtc 'SHOW max_connections' 2>/dev/null"
+	m.findsAndRepairs("rm /etc/postgresql/*/main/conf.d/gyrum.conf; systemctl restart postgresql", "command:postgresql-settings")
+	m.prints(show, "50")
+
+	m.replace("hosts/t.yaml", "max_connections: 50", "shared_preload_libraries: misspelled")
+	m.exits(1, m.apply("--only", "postgresql").result)
+	m.exits(0, m.Try("gyrum undo --auto-confirm"))
+	m.answers(show, "50")
+	m.replace("hosts/t.yaml", "shared_preload_libraries: misspelled", "max_connections: 50")
+	m.converge()
+}
+
+// servesOnlyItsNames asks over HTTPS for an unknown name and for a site without a certificate. curl exits with 35 if the handshake fails.
+func (m *managed) servesOnlyItsNames() {
+	m.t.Helper()
+	for _, name := range []string{"other.example.org", "www.example.org"} {
+		m.prints("curl -sk --connect-to ::127.0.0.1: https://"+name+"/ || echo $?", "35")
+	}
+}
+
+// refusesWrongNamesAndRetires gives a name to two sites and an alias only to a site. Then it retires all certificates.
+func (m *managed) refusesWrongNamesAndRetires() {
+	m.t.Helper()
+	m.replace("hosts/t.yaml", "alias.example.org], root", "alias.example.org, example.org], root")
+	m.exits(1, m.apply("--only", "nginx").result, "only one site")
+	m.replace("hosts/t.yaml", " example.org], root", " new.example.org], root")
+	m.exits(1, m.apply().result, "lacks new.example.org")
+	m.exits(1, m.Try("echo 'domains = example.org' >/etc/letsencrypt/requests/example.org.ini; /usr/local/sbin/certbot-check-names example.org"), "is an alias of the site")
+
+	m.replace("hosts/t.yaml", ", certificate: /etc/ssl/shop.pem, certificate_key: /etc/ssl/shop.key", "")
+	m.replace("hosts/t.yaml", "{acme.example.org: {aliases: [alias.example.org]}}", "{}")
+	m.exits(0, m.apply().result)
+	m.servesOnlyItsNames()
+	m.exits(0, m.gyrum("cleanup", "--auto-confirm").result)
+	m.answers("curl -sS http://acme.example.org/", "Hello")
+}
+
+func (m *managed) refusesASystemAccount(key string) {
+	m.t.Helper()
+	m.Write("/v/hosts/"+m.Name()+".yaml", "name: "+m.Name()+"\nroles: [sshd]\nvalues: {sshd: {admin: www-data, key: "+key+"}}\n")
+	m.exits(1, m.Try("gyrum apply --catalog /v --auto-confirm"), "system account")
+	m.prints("getent passwd www-data | cut -d: -f7; grep -c www-data /etc/sudoers.d/sshd-admin; ls -d /var/www/.ssh 2>/dev/null; true", "/usr/sbin/nologin\n0")
 }
 
 func (m *managed) doctorReportsTheBackup() {

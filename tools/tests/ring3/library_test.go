@@ -186,6 +186,7 @@ resources:
 
 	server.Shell("useradd -m -d /srv/deploy deploy")
 	server.tryValues(serverValues(key))
+	server.refusesASystemAccount(key)
 }
 
 // installsOnlySecurityUpdates offers new versions in a security archive and in backports, and runs the services of apt's timers.
@@ -284,6 +285,7 @@ values:
 	ask("1")
 
 	m.renewsAndReloads()
+	m.servesOnlyItsNames()
 	m.sqlFiltersKeepText()
 
 	// A dump restores, and only old dumps are deleted.
@@ -293,6 +295,7 @@ values:
 
 	m.restoresAsDocumented()
 	m.doctorReportsTheBackup()
+	m.backupSurvivesADamagedDatabase()
 
 	m.replace("hosts/t.yaml", commit, m.Shell("V=2; "+pythonRepository))
 	m.converge()
@@ -305,6 +308,7 @@ values:
 		"systemd_unit:postgresql-backup.timer", "command:venv-shop", "postgres_role:shop")
 	ask("2")
 	m.findsAndRepairs("systemctl stop 'postgresql@*'", "systemd_unit:postgresql.service")
+	m.keepsPostgresSettings()
 
 	m.rebootCleanly()
 	ask("2")
@@ -315,6 +319,8 @@ values:
 	m.replace("hosts/t.yaml", "port: 9101", "port: 9101, all_addresses: true")
 	m.exits(0, m.apply("--only", "node_exporter").result)
 	m.prints("curl -sS 127.0.0.2:9101/metrics | grep -c '^node_load1 '", "1")
+
+	m.refusesWrongNamesAndRetires()
 
 	m.replace("hosts/t.yaml", "{aliases: [example.org]}", "{extra: 'no_such_directive;'}")
 	m.exits(1, m.apply("--only", "nginx").result, "no_such_directive")

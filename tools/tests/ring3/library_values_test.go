@@ -126,7 +126,7 @@ func serviceValues(commit string) []roleValue {
 	return []roleValue{
 		{role: "postgresql", values: "{keep_days: VALUE}", works: 1, always: []any{-1},
 			holds: `cd /var/backups/postgresql-dumps; rm -f ./*
-				touch -d "$((V + 2)) days ago" 20200101T000000Z.old.dump; touch -d "$V days ago" 20200101T000000Z.kept.dump
+				touch -d "$V days ago 1 hour ago" 20200101T000000Z.old.dump; touch -d "$V days ago 1 hour" 20200101T000000Z.kept.dump
 				systemctl start postgresql-backup; ls *.postgres.dump *.kept.dump; test ! -e 20200101T000000Z.old.dump`},
 		{role: "postgresql", values: "{backup_directory: VALUE}", prefix: "/srv/v/", works: `/srv/v/it's "5%d" \d $HOME`, always: []any{"/root/dumps"},
 			holds: `systemctl start postgresql-backup; cd "$V"; pg_restore -l "$(ls *.postgres.dump | head -1)"`},

@@ -92,12 +92,30 @@ func TestMergeRole(t *testing.T) {
 	}
 }
 
+func TestAMergeWithAnUnknownBaseNeedsForce(t *testing.T) {
+	dir, root := withWebRole(t, 1)
+	put(t, dir, webManifest, "mine\n")
+	library := webRole(1)
+	library[0].files[0].Data = []byte("role: web\nversion: 2\n")
+
+	copies, err := UpdateRoles(root, library, UpdateOptions{})
+	if err != nil || !strings.Contains(copies[0].Summary(), "does not have the version") {
+		t.Errorf("%+v, %v", copies, err)
+	}
+	if _, err := UpdateRoles(root, library, UpdateOptions{Merged: true}); err == nil {
+		t.Error("a merge that cannot be verified is accepted")
+	}
+	copies, err = UpdateRoles(root, library, UpdateOptions{Merged: true, Force: true})
+	if err != nil || !strings.Contains(copies[0].Summary(), "counts as merged") {
+		t.Errorf("%+v, %v", copies, err)
+	}
+}
+
 // A boolean needs no constraint. Any other value has one, or an entry here that names what keeps it safe.
 func TestEveryLibraryValueIsConstrained(t *testing.T) {
 	quoted := map[string]string{
 		"compose apps.*.env.*":    "the type env quotes it",
 		"python_app apps.*.env.*": "the type env quotes it",
-		"postgresql settings.*":   "the filter sql quotes it, and postgres validates it",
 	}
 	for _, role := range Library() {
 		var manifest struct {

@@ -33,6 +33,9 @@ type Copy struct {
 	Updated bool `json:"updated"`
 	// Conflicts describe why the library's changes cannot be merged with the local edits.
 	Conflicts []string `json:"conflicts,omitempty"`
+
+	// mergedByHand is true if this run has accepted the user's own merge.
+	mergedByHand bool
 }
 
 // Change is the unified diff of one file.
@@ -89,7 +92,11 @@ func UpdateRoles(root *os.Root, roles []Role, o UpdateOptions) ([]Copy, error) {
 			if lacking != "" && !o.Force {
 				return copies, fmt.Errorf("%s has none of the library's changes, so the role is not merged; gyrum role update %s prints them. To decline them, add --force", lacking, role.Name)
 			}
-			c.State, c.Changes = Edited, nil
+			unknown := c.withUnknownBase()
+			if unknown != "" && !o.Force {
+				return copies, fmt.Errorf("this gyrum does not have the version of %s that was copied, so it cannot verify the merge. If you have merged the changes that gyrum role update %s prints, add --force", unknown, role.Name)
+			}
+			c.State, c.Changes, c.mergedByHand = Edited, nil, true
 		}
 		if c.State == Diverged {
 			if err := c.merge(root, role, base, o); err != nil {
@@ -225,6 +232,10 @@ func (c Copy) Summary() string {
 		return "updated"
 	case c.State == Outdated:
 		return "would be updated"
+	case c.mergedByHand:
+		return "counts as merged, and keeps its local edits"
+	case c.State == Diverged && c.withUnknownBase() != "":
+		return "not updated, because it has local edits and this gyrum does not have the version that was copied; merge the changes by hand, then run gyrum role update --merged --force " + c.Role
 	case c.State == Edited:
 		return "has local edits; the library has nothing new"
 	case c.State == Diverged && len(c.Conflicts) == 0:
@@ -235,6 +246,16 @@ func (c Copy) Summary() string {
 		return "not updated, because it comes from a later version of gyrum"
 	}
 	return "up to date"
+}
+
+// withUnknownBase returns an edited file whose copied version this program lacks, or "".
+func (c Copy) withUnknownBase() string {
+	for _, change := range c.Changes {
+		if change.WithEdits {
+			return change.Path
+		}
+	}
+	return ""
 }
 
 // Pending reports whether the library has changes that the copy still lacks.

@@ -134,6 +134,14 @@ func (t *rewritten) action(n *parse.ActionNode) string {
 // printing returns the actions that print an operand.
 func printing(operand parse.Node) string {
 	function, operands := lastCall(operand)
+	if function == functionFail {
+		// Calling a text is an error that quotes the action.
+		message := "print"
+		for _, part := range operands {
+			message += " (" + part.String() + ")"
+		}
+		return "{{call (" + message + ")}}"
+	}
 	if function != functionJoin || len(operands) != 2 {
 		return "{{" + operand.String() + "}}"
 	}

@@ -119,7 +119,7 @@ func explain(err error) (line int, action, message string) {
 
 // functionNames returns gyrum's own functions for the parser, which needs only their names.
 var functionNames = sync.OnceValue(func() template.FuncMap {
-	names := template.FuncMap{functionJoin: fmt.Sprint}
+	names := template.FuncMap{functionJoin: fmt.Sprint, functionFail: fmt.Sprint}
 	for _, name := range filters() {
 		names[name] = fmt.Sprint
 	}
@@ -235,7 +235,8 @@ func (r *renderer) execute(e *expr, in *entry, out *strings.Builder) {
 		lines := strings.Split(e.template.source, "\n")
 		action = strings.TrimSpace(lines[min(line, len(lines))-1])
 	}
-	if action != "" && action != printable {
+	_, isRefusal := errors.AsType[refusal](err)
+	if action != "" && action != printable && !isRefusal {
 		message = schema.Clip(action) + ": " + message
 	}
 	hint = strings.TrimPrefix(fmt.Sprintf("%s; %s:%d uses the template", hint, r.role.File, e.node.Line), "; ")

@@ -11,7 +11,27 @@ import (
 	"gyrum.ai/engine/catalog/internal/schema"
 )
 
-const functionJoin = "join"
+const (
+	functionJoin = "join"
+	functionFail = "fail"
+)
+
+// refusal is the error of a template that calls fail.
+type refusal string
+
+func (e refusal) Error() string { return string(e) }
+
+// fail refuses the values that a template was given. The parts make the message, as for print.
+func fail(parts ...any) (string, error) {
+	size, err := textSize(parts...)
+	if err != nil {
+		return "", err
+	}
+	if size*len(parts) > maxText {
+		return "", errText
+	}
+	return "", refusal(fmt.Sprint(parts...))
+}
 
 // filteredText is the result of a filter in a template.
 type filteredText string
@@ -79,6 +99,7 @@ func (r *renderer) funcs() template.FuncMap {
 			return v, err
 		},
 		functionJoin: r.join,
+		functionFail: fail,
 		"printf": func(format string, args ...any) (string, error) {
 			if wideFormat().MatchString(format) {
 				return "", fmt.Errorf("a width in a format is a number up to %d", maxWidth)

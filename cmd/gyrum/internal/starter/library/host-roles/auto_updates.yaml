@@ -14,7 +14,7 @@ values:
   reboot_at: "04:00"
 constraints:
   origins: {min_length: 1}
-  origins.*: {kind: line, pattern: '(o|origin|l|label|a|suite|archive|c|component|site|n|codename)=[^",\\]+(,(o|origin|l|label|a|suite|archive|c|component|site|n|codename)=[^",\\]+)*', message: 'Write fields of a Release file, as in origin=Debian,label=Debian.'}
+  origins.*: {kind: line, pattern: '(o|origin|l|label|a|suite|archive|c|component|site|n|codename)=([^",\\$]|\$\{distro_(id|codename)\})+(,(o|origin|l|label|a|suite|archive|c|component|site|n|codename)=([^",\\$]|\$\{distro_(id|codename)\})+)*', message: 'Write fields of a Release file, as in origin=Debian,label=Debian. The only variables are distro_id and distro_codename, in braces.'}
   exclude.*: {kind: regexp, pattern: '[^"\s]+', message: 'Write a regular expression for the start of a name, such as .*-dev$, without spaces and quotes.'}
   reboot_at: {pattern: '([01]?[0-9]|2[0-3]):[0-5][0-9]|now', message: 'Write a time such as "04:00", or now.'}
 resources:

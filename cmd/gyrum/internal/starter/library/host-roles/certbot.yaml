@@ -12,7 +12,7 @@ values:
   # The certificates, by DNS name. The site of nginx with the same name gets HTTPS. Each name must lead to port 80 of this host.
   certificates:
     "*":
-      # Further DNS names, such as the aliases of the site.
+      # Further DNS names, which must include the aliases of the site.
       aliases: []
 constraints:
   agree_to_terms: {kind: boolean, choices: [true], message: The certificate authority issues nothing unless you accept its terms.}
@@ -24,6 +24,17 @@ constraints:
 resources:
   - {type: package, names: [ca-certificates, certbot]}
   - {type: directory, path: /var/www/acme, parents: true}
+  # A cleanup runs no command, so this reloads nginx when it removes the file of a retired certificate.
+  - type: file
+    path: /etc/systemd/system/certbot-nginx.path
+    content: |
+      [Path]
+      PathChanged=/etc/letsencrypt/nginx
+      Unit=nginx-reload.service
+      [Install]
+      WantedBy=multi-user.target
+  - {type: systemd_unit, name: certbot-nginx.path, state: started, enabled: true}
+  - {type: file, path: /usr/local/sbin/certbot-check-names, source: certbot-check-names, mode: "0755"}
   - type: file
     path: /etc/letsencrypt/nginx/challenge.inc
     parents: true
@@ -34,7 +45,20 @@ resources:
         allow all;
       }
     validate: nginx -t
-  - {type: command, id: "command:certbot-challenge", run: systemctl restart nginx-reload.service, run_on: ["file:/etc/letsencrypt/nginx/challenge.inc"]}
+  # Without a default server, nginx would answer every name with the first site that has a certificate.
+  - type: file
+    path: /etc/letsencrypt/nginx/default.inc
+    parents: true
+    content: |
+      listen 443 ssl default_server;
+      listen [::]:443 ssl default_server;
+      ssl_protocols TLSv1.2 TLSv1.3;
+      ssl_reject_handshake on;
+    validate: nginx -t
+  - type: command
+    id: command:certbot-challenge
+    run: systemctl restart nginx-reload.service
+    run_on: ["file:/etc/letsencrypt/nginx/challenge.inc", "file:/etc/letsencrypt/nginx/default.inc"]
   - type: file
     path: /etc/letsencrypt/renewal-hooks/deploy/nginx
     parents: true
@@ -47,6 +71,10 @@ resources:
   - for_each: certificates
     resources:
       - {type: file, path: "/etc/letsencrypt/requests/${each:key}.ini", parents: true, template: request.ini.tmpl}
+      - type: command
+        id: command:certbot-names-${each:key}
+        run: [/usr/local/sbin/certbot-check-names, "${each:key}"]
+        run_on: ["file:/etc/letsencrypt/requests/${each:key}.ini", "file:/etc/nginx/conf.d/sites.conf"]
       - type: command
         id: command:certbot-obtain-${each:key}
         run: [certbot, certonly, --non-interactive, --force-renewal, --config, "/etc/letsencrypt/requests/${each:key}.ini"]

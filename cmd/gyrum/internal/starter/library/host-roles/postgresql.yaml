@@ -7,7 +7,7 @@ values:
   # The databases, by name.
   databases: {"*": {owner: postgres, locale: C.UTF-8, extensions: []}}
   # Settings of postgresql.conf, such as {shared_buffers: 1GB}. A change restarts the server.
-  settings: {}
+  settings: {"*": ~, listen_addresses: ~}
   # Who may connect from other hosts, with TLS and a password, such as {network: 192.0.2.0/24, database: shop, user: shop}.
   # With an entry, the server listens on all addresses unless settings has listen_addresses, and the role's file replaces pg_hba.conf.
   clients: []
@@ -25,10 +25,12 @@ constraints:
   databases.*.locale: {pattern: '[A-Za-z0-9_.@-]+', message: Write the name of a locale such as C.UTF-8.}
   databases.*.extensions.*: {kind: line, max_length: 63}
   settings: {keys: {pattern: '[a-z_][a-z0-9_.]*', except: [port, data_directory, hba_file, unix_socket_directories, include, include_dir, include_if_exists], message: Write the name of a setting in lower case. The role depends on the port and the paths.}}
+  settings.*: {kind: text, message: 'Write one text or number. A list is a text with commas, such as "a, b".'}
+  settings.listen_addresses: {optional: true, pattern: '(.*,)? *(localhost|127\.0\.0\.1|0\.0\.0\.0|\*) *(,.*)?', message: 'Include localhost, where the role probes the server, as in "localhost, 192.0.2.2".'}
   clients: {fields: {network: ~, database: ~, user: ~}}
   clients.*.network: {kind: network, pattern: '.*/[0-9]+', message: Write a network such as 192.0.2.0/24 or 192.0.2.7/32.}
-  clients.*.database: {kind: line, pattern: '[^"/][^"]*', except: [all], message: Write the name of one database.}
-  clients.*.user: {kind: line, pattern: '[^"/][^"]*', except: [all], message: Write the name of one user.}
+  clients.*.database: {kind: line, pattern: '[^"/,][^",]*', except: [all], message: Write the name of one database.}
+  clients.*.user: {kind: line, pattern: '[^"/,][^",]*', except: [all], message: Write the name of one user.}
   backup_directory: {kind: absolute_path}
   backup_at: {kind: line}
   keep_days: {min: 1, max: 36500, message: To keep all dumps write 36500.}
@@ -40,12 +42,22 @@ resources:
     parents: true
     template: postgresql.conf.tmpl
     validate: for v in $(pg_lsclusters -h | awk '$3 == 5432 {print $1}'); do /usr/lib/postgresql/$v/bin/postgres -C port -D /tmp --config-file=/etc/postgresql-common/gyrum/postgresql.conf || exit; done
-  # The directory of the cluster has the version of PostgreSQL in its name.
+  # The directory of the cluster has the version of PostgreSQL in its name. The link "cluster" gives it a fixed path, for the check.
   - type: command
     id: command:postgresql-settings
-    run: ln -sf /etc/postgresql-common/gyrum/postgresql.conf "/etc/postgresql/$(pg_lsclusters -h | awk '$3 == 5432 {print $1 "/" $2}')/conf.d/gyrum.conf"
+    run: |-
+      cd /etc/postgresql-common/gyrum &&
+      ln -sfn "/etc/postgresql/$(pg_lsclusters -h | awk '$3 == 5432 {print $1 "/" $2}')" cluster &&
+      ln -sf /etc/postgresql-common/gyrum/postgresql.conf cluster/conf.d/gyrum.conf
+    creates: /etc/postgresql-common/gyrum/cluster/conf.d/gyrum.conf
     run_on: ["file:/etc/postgresql-common/gyrum/**"]
-  - {type: systemd_unit, name: postgresql.service, state: started, enabled: true, restart_on: ["command:postgresql-settings"], health: {tcp: 5432}}
+  - type: systemd_unit
+    name: postgresql.service
+    state: started
+    enabled: true
+    # The files are inputs too, because an undo runs no command.
+    restart_on: ["file:/etc/postgresql-common/gyrum/**", "command:postgresql-settings"]
+    health: {tcp: 5432}
   - {type: postgres_role, for_each: users, name: "${each:key}", password: "${each:value.password}"}
   - type: postgres_database
     for_each: databases

@@ -8,6 +8,8 @@ values:
       # The repository, and the full id of the commit to run.
       url: ~
       commit: ~
+      # A branch or tag, from which gyrum pin fills in commit.
+      ref: ~
       # A program of the virtual environment with its arguments, as in systemd's ExecStart: gunicorn -b 127.0.0.1:8000 app:app
       command: ~
       # A command of the same form that must succeed before each start: python manage.py migrate
@@ -22,6 +24,7 @@ constraints:
   apps: {keys: {kind: account_name, pattern: '[a-z][a-z0-9_-]*', max_length: 32, except: [root]}}
   apps.*.url: {kind: line}
   apps.*.commit: {pattern: '[0-9a-f]{40}|[0-9a-f]{64}', message: Write the full id of a commit.}
+  apps.*.ref: {optional: true, pattern: '[A-Za-z0-9_][A-Za-z0-9_./+@=-]*', message: Write the name of a branch or tag.}
   apps.*.command: {kind: line, pattern: '[A-Za-z0-9_.-]+( ([^%\\]|%%|%[^A-Za-z0-9%\\]|\\\\)*)?', message: Begin with the name of a program in the virtual environment. Double each percent sign and backslash.}
   apps.*.migrate: {kind: line, optional: true, pattern: '[A-Za-z0-9_.-]+( ([^%\\]|%%|%[^A-Za-z0-9%\\]|\\\\)*)?', message: Begin with the name of a program in the virtual environment. Double each percent sign and backslash.}
   apps.*.health: {kind: url, optional: true, pattern: 'http://.*'}
@@ -34,7 +37,7 @@ resources:
       # Without home and shell, so that an existing account keeps them.
       - {type: user, name: "${each:key}", system: true}
       - {type: directory, path: "/srv/${each:key}", owner: "${each:key}", group: "${each:key}"}
-      - {type: git, path: "/srv/${each:key}/src", url: "${each:value.url}", commit: "${each:value.commit}", owner: "${each:key}"}
+      - {type: git, path: "/srv/${each:key}/src", url: "${each:value.url}", ref: "${each:value.ref}", commit: "${each:value.commit}", owner: "${each:key}"}
       - type: command
         id: command:venv-${each:key}
         user: ${each:key}
