@@ -24,7 +24,6 @@ constraints:
   tcp_forwarding: {choices: ["no", "yes", local, remote, all]}
 resources:
   - {type: package, names: [openssh-server, sudo]}
-  # This comes before the account, so that a refused one does not get a shell.
   - type: file
     path: /etc/sudoers.d/sshd-admin
     content: |
@@ -36,6 +35,8 @@ resources:
       case $uid in 0) exit 0 ;; ? | ?? | ??? | 65534) ;; *) exit 0 ;; esac
       echo 'admin is a system account, whose services would become root; choose another name' >&2
       exit 1
+  # If the file is refused, this command keeps the rest of the role from running, so the account gets neither a shell nor a key.
+  - {type: command, id: "command:sshd-admin-accepted", run: ["true"], run_on: ["file:/etc/sudoers.d/sshd-admin"]}
   # Without home, so that an existing account keeps its own. The helper creates only a missing one.
   - {type: user, name: "${value:admin}", shell: /bin/bash}
   - {type: command, id: "command:sshd-admin-home", run: [/usr/sbin/mkhomedir_helper, "${value:admin}", "0077"], run_on: ["file:/etc/sudoers.d/sshd-admin"]}

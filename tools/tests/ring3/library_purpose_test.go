@@ -110,7 +110,7 @@ func (m *managed) keepsPostgresSettings() {
 
 	m.replace("hosts/t.yaml", "max_connections: 50", "shared_preload_libraries: misspelled")
 	m.exits(1, m.apply("--only", "postgresql").result)
-	m.exits(0, m.Try("gyrum undo --auto-confirm"))
+	m.undo()
 	m.answers(show, "50")
 	m.replace("hosts/t.yaml", "shared_preload_libraries: misspelled", "max_connections: 50")
 	m.converge()
