@@ -27,8 +27,9 @@ func (s *Step) mayFill(m *Step) bool {
 
 // bindsFileOf reports whether the step mounts a file that another one writes. A mount that came first would keep the earlier version.
 func (s *Step) bindsFileOf(writer *Step) bool {
+	kind, _ := writer.Resource.Owned()
 	source := writer.footprint.path
-	return source != "" && source == s.Resource.Text("device") && !s.unmounts() && !subpath.Within(source, s.footprint.mount)
+	return kind == drift.File && source != "" && source == s.Resource.Text("device") && !s.unmounts() && !subpath.Within(source, s.footprint.mount)
 }
 
 // aroundMounts moves the steps at or below a mount point behind the step that mounts it, and a step that unmounts behind those below it.
