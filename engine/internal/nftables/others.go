@@ -19,13 +19,22 @@ func inputPolicies(listing string) (policies []string) {
 // otherTableWarning names an undeclared table that drops incoming packets for a port which the listing of a table accepts, or returns "".
 // A packet must pass the chains of all tables.
 func otherTableWarning(ctx context.Context, r Host, own Table, live string) string {
-	accepted := acceptedPorts(live)
-	if len(accepted) == 0 || len(inputPolicies(live)) == 0 {
+	if len(inputPolicies(live)) == 0 {
+		return ""
+	}
+	return OtherTableWarning(ctx, r, []Table{own}, acceptedPorts(live))
+}
+
+// OtherTableWarning is otherTableWarning for ports that some tables accept.
+func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []string) string {
+	if len(accepted) == 0 {
 		return ""
 	}
 	for _, other := range r.LoadedTables(ctx) {
-		overlaps := other.Family == own.Family || other.Family == "inet" || own.Family == "inet" && strings.HasPrefix(other.Family, "ip")
-		if other == own || !overlaps || isDeclared(r, other) {
+		overlaps := func(t Table) bool {
+			return other.Family == t.Family || other.Family == "inet" || t.Family == "inet" && strings.HasPrefix(other.Family, "ip")
+		}
+		if slices.Contains(own, other) || !slices.ContainsFunc(own, overlaps) || isDeclared(r, other) {
 			continue
 		}
 		rules, _, _ := r.LoadedRules(ctx, other) // only for a warning

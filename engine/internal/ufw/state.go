@@ -237,7 +237,7 @@ func State(ctx context.Context, r Host, res *drift.Resource) (reply Reply, err e
 	reply = Reply{Installed: h.installed, Previous: h.set.Snapshot(h.own, h.saved), Edits: h.set.Edit(h.own, after), Obstacle: h.set.Contradiction(h.own, h.saved)}
 	if h.own.Policy == "" {
 		reply.Exists, reply.Loads = reply.Previous != "", h.ruleLoads(reply.Edits)
-	} else if err := describePolicy(r, h, after, &reply); err != nil {
+	} else if err := describePolicy(ctx, r, h, after, &reply); err != nil {
 		return reply, err
 	}
 	if reply.Obstacle == "" && len(reply.Edits)+len(reply.Loads) > 0 {
@@ -266,7 +266,7 @@ func (h *ufwHost) ruleLoads(edits []string) []string {
 	return nil
 }
 
-func describePolicy(r Host, h *ufwHost, after *Saved, reply *Reply) (err error) {
+func describePolicy(ctx context.Context, r Host, h *ufwHost, after *Saved, reply *Reply) (err error) {
 	reply.Exists = h.saved.Enabled()
 	if reply.Loads, err = ufwRestart(r, h, after); err != nil || !after.Enabled() || !h.installed {
 		return err
@@ -279,7 +279,7 @@ func describePolicy(r Host, h *ufwHost, after *Saved, reply *Reply) (err error) 
 	}
 	_, foreign, err := ufwInputs(r, after)
 	if h.own.Previous == "" {
-		reply.Obstacle, reply.Warning = cmp.Or(reply.Obstacle, foreign), ufwWarning(r, h)
+		reply.Obstacle, reply.Warning = cmp.Or(reply.Obstacle, foreign), ufwWarning(ctx, r, h)
 	}
 	return err
 }

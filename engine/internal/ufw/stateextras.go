@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/nftables"
 )
 
 // ufwExtras has, for one address family, the rules outside ufw's chains that its files add.
@@ -126,7 +127,7 @@ func revertExtras(ctx context.Context, w Writer, h *ufwHost, before [2]Live) err
 }
 
 // ufwWarning describes what defeats an enabled ufw without being drift, or returns "".
-func ufwWarning(r Host, h *ufwHost) string {
+func ufwWarning(ctx context.Context, r Host, h *ufwHost) string {
 	conf, _ := r.ReadSettings("/etc/nftables.conf")
 	if r.IsWanted("sysinit.target", "nftables.service") && strings.Contains(withoutComments(string(conf)), "flush ruleset") {
 		return "nftables.service is enabled and flushes ufw's rules; disable it, or remove flush ruleset from /etc/nftables.conf"
@@ -135,5 +136,20 @@ func ufwWarning(r Host, h *ufwHost) string {
 	if slices.Sort(ports); len(ports) > 0 && h.own.Policy != "allow" {
 		return "ports that Docker publishes bypass ufw: " + strings.Join(livestate.Abridged(slices.Compact(ports)), ", ") + "; publish them on 127.0.0.1, or filter them in the chain DOCKER-USER"
 	}
-	return ""
+	own := []nftables.Table{{Family: "ip", Name: "filter"}, {Family: "ip6", Name: "filter"}}
+	return nftables.OtherTableWarning(ctx, r, own, allowedPorts(h.set))
+}
+
+// allowedPorts returns the single ports, and the ends of the ranges, that the declared rules open for incoming connections.
+func allowedPorts(set Set) (ports []string) {
+	for _, d := range set {
+		rule := cmp.Or(d.Rules[V4], d.Rules[V6])
+		if rule == nil || !d.Present() || rule.Direction != "in" || rule.Port == "any" {
+			continue
+		}
+		if rule.Action == "allow" || rule.Action == "limit" {
+			ports = append(ports, strings.FieldsFunc(rule.Port, func(c rune) bool { return c == ',' || c == ':' })...)
+		}
+	}
+	return ports
 }
