@@ -226,8 +226,11 @@ func (s *Server) approved(now time.Time) func(c *view.Change) string {
 
 // sentence returns the most important thing about a fleet.
 func sentence(v *view.Fleet) string {
-	s, degraded := v.States, 0
+	s, degraded, awaitingBoot := v.States, 0, 0
 	for i := range v.Hosts {
+		if v.Hosts[i].Pending {
+			awaitingBoot++
+		}
 		if v.Hosts[i].Health == view.Degraded {
 			degraded++
 		}
@@ -249,6 +252,8 @@ func sentence(v *view.Fleet) string {
 		return "No host has reported yet."
 	case s[filter.New] > 0:
 		return do(s[filter.New], "host has", "hosts have") + " not reported yet. All others are in sync."
+	case awaitingBoot > 0:
+		return do(awaitingBoot, "host has", "hosts have") + " a mount that is pending until the next boot."
 	}
 	return "All hosts are in sync."
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
 )
@@ -27,6 +28,14 @@ func TestPagesShowStagesAndPools(t *testing.T) {
 	wantOnPage(t, "changes", &changesPage{Fleet: v}, map[string]bool{"89ab&#43;dirty</code> is staged": true, "fedcba": false,
 		"a</a> has 3 members. New members get the published": true, "an older catalog": true, "No catalog is approved": true})
 	wantOnPage(t, "host", &hostPage{Host: view.Host{Pool: "a", Stage: "role:web"}}, map[string]bool{"q=pool:a": true, "Staged for": true})
+}
+
+func TestAPendingMountIsNotShownAsInSync(t *testing.T) {
+	host := view.Host{State: filter.InSync, Sync: filter.InSync, Pending: true}
+	wantOnPage(t, "host", &hostPage{Host: host}, map[string]bool{"pending until the next boot": true, "in sync": false})
+	if got := sentence(&view.Fleet{Hosts: []view.Host{host}}); !strings.Contains(got, "pending") {
+		t.Errorf("the summary is %q", got)
+	}
 }
 
 func TestUndoIsOfferedUntilTheHostsAreRestored(t *testing.T) {
