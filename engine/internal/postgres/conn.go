@@ -1,5 +1,5 @@
 // Package postgres reads and changes the roles and databases of a local PostgreSQL server, version 13 or later. It speaks the part of
-// the wire protocol that this needs: a login without a password, and statements with text parameters.
+// the wire protocol that this needs: a login as the superuser, and statements with text parameters.
 package postgres
 
 import (
@@ -38,7 +38,8 @@ var laterSettings = []struct {
 }{{14, "idle_session_timeout", "0"}, {17, "transaction_timeout", "0"}}
 
 // ErrAuthentication means that the server wants more than the identity of the connecting process.
-var ErrAuthentication = errors.New(`the server asks for a password; put "local all postgres peer" first in pg_hba.conf`)
+var ErrAuthentication = errors.New(`the server asks for a password; put "local all postgres peer" first in pg_hba.conf, ` +
+	`or use scram-sha-256 and save the password in /var/lib/postgresql/.pgpass with mode 0600`)
 
 var errProtocol = errors.New("the server sent a malformed message")
 
@@ -67,12 +68,13 @@ type Conn struct {
 	in     *bufio.Reader
 	// version is the server's major version.
 	version int
+	login   scramLogin
 }
 
 // Login starts a session on a connected socket, which it closes after an error. Unless writable is set, all transactions are read-only.
-// version is the server's major version, or 0 if it is not known yet.
-func Login(socket io.ReadWriteCloser, database string, writable bool, version int) (*Conn, error) {
-	c := &Conn{socket: socket, in: bufio.NewReader(socket)}
+// version is the server's major version, or 0 if it is not known yet. password, which may be nil, is called if the server asks for one.
+func Login(socket io.ReadWriteCloser, database string, writable bool, version int, password func() string) (*Conn, error) {
+	c := &Conn{socket: socket, in: bufio.NewReader(socket), login: scramLogin{password: password}}
 	pairs := append([]string{"user", Superuser, "database", database, "default_transaction_read_only", fmt.Sprint(!writable)}, sessionSettings...)
 	for _, s := range laterSettings {
 		if version >= s.since {
@@ -136,8 +138,10 @@ func (c *Conn) exchange(request []byte) (value []byte, failure error) {
 			return nil, failure
 		case err != nil:
 			return nil, err
-		case kind == 'R' && string(body) != "\x00\x00\x00\x00":
-			return nil, ErrAuthentication
+		case kind == 'R':
+			if err := c.authenticate(body); err != nil {
+				return nil, err
+			}
 		case kind == 'S':
 			_, _ = fmt.Sscanf(string(body), "server_version\x00%d", &c.version) // other parameters do not match
 		case kind == 'E':
@@ -151,6 +155,15 @@ func (c *Conn) exchange(request []byte) (value []byte, failure error) {
 			return value, failure
 		}
 	}
+}
+
+func (c *Conn) authenticate(request []byte) error {
+	reply, err := c.login.answer(request)
+	if err != nil || reply == nil {
+		return err
+	}
+	_, err = c.socket.Write(reply)
+	return err
 }
 
 func (c *Conn) receive() (kind byte, body []byte, err error) {

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"crypto/hmac"
-	"crypto/pbkdf2"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
@@ -98,15 +97,10 @@ func verifier(secret string, salt []byte, rounds int) (string, error) {
 	if strings.HasPrefix(secret, scramPrefix) {
 		return secret, nil
 	}
-	salted, err := pbkdf2.Key(sha256.New, secret, salt, rounds, sha256.Size)
+	clientKey, serverKey, err := scramKeys(secret, salt, rounds)
 	if err != nil {
 		return "", err
 	}
-	key := func(name string) []byte {
-		mac := hmac.New(sha256.New, salted)
-		mac.Write([]byte(name))
-		return mac.Sum(nil)
-	}
-	stored, encode := sha256.Sum256(key("Client Key")), base64.StdEncoding.EncodeToString
-	return fmt.Sprintf("%s%d:%s$%s:%s", scramPrefix, rounds, encode(salt), encode(stored[:]), encode(key("Server Key"))), nil
+	stored, encode := sha256.Sum256(clientKey), base64.StdEncoding.EncodeToString
+	return fmt.Sprintf("%s%d:%s$%s:%s", scramPrefix, rounds, encode(salt), encode(stored[:]), encode(serverKey)), nil
 }

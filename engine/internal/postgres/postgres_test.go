@@ -21,21 +21,21 @@ const ready = "Z\x00\x00\x00\x05I"
 
 func TestLogin(t *testing.T) {
 	server := &scripted{Reader: strings.NewReader("R\x00\x00\x00\x08\x00\x00\x00\x0a")}
-	if _, err := Login(server, "db", false, 0); !errors.Is(err, ErrAuthentication) {
+	if _, err := Login(server, "db", false, 0, nil); !errors.Is(err, ErrAuthentication) {
 		t.Errorf("a request for a password: %v", err)
 	}
 	if !strings.Contains(server.received.String(), "default_transaction_read_only\x00true\x00") {
 		t.Errorf("the session is not read-only: %q", server.received.String())
 	}
 	server.Reader = bytes.NewReader(appendMessage(nil, "E", []byte("C57P03\x00Mstarting up\x00\x00")))
-	if _, err := Login(server, "db", false, 0); !NotReady(err) {
+	if _, err := Login(server, "db", false, 0, nil); !NotReady(err) {
 		t.Errorf("a starting server: %v", err)
 	}
 }
 
 func TestTheServerReceivesOnlyAVerifier(t *testing.T) {
 	server := &scripted{Reader: strings.NewReader(strings.Repeat(ready, 50))}
-	c, err := Login(server, "db", true, 0)
+	c, err := Login(server, "db", true, 0, nil)
 	if err == nil {
 		err = c.PutRole("app", Attributes{Expires: "never"}, "pencil")
 	}
@@ -53,7 +53,7 @@ func TestInheritReachesExistingMemberships(t *testing.T) {
 	} {
 		row := appendMessage(nil, "D", appendMessage([]byte{0, 1}, "", []byte(role)))
 		server := &scripted{Reader: strings.NewReader(ready + string(row) + strings.Repeat(ready, 50))}
-		c, err := Login(server, "db", true, 0)
+		c, err := Login(server, "db", true, 0, nil)
 		if err == nil {
 			err = c.PutRole("app", Attributes{Expires: "never"}, "")
 		}
@@ -90,7 +90,7 @@ func FuzzReplies(f *testing.F) {
 	f.Add(scramPrefix + "1:$:")
 	f.Fuzz(func(t *testing.T, replies string) {
 		parseVerifier(replies)
-		if c, err := Login(&scripted{Reader: strings.NewReader(replies)}, "db", false, 0); err == nil {
+		if c, err := Login(&scripted{Reader: strings.NewReader(replies)}, "db", false, 0, nil); err == nil {
 			if _, err := c.Role("app"); err == nil && strings.Count(replies, "Z") < 2 {
 				t.Error("an incomplete reply counts as an answer")
 			}

@@ -130,7 +130,7 @@ func (s Server) session(ctx context.Context, port int, database string, writable
 			return err
 		}
 		context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Now()) })
-		conn, err := Login(socket, database, writable, version)
+		conn, err := Login(socket, database, writable, version, func() string { return savedPassword(port, database) })
 		if err == nil {
 			defer conn.Close()
 			return use(conn)

@@ -22,9 +22,11 @@ func TestResourcesThatMissTheirPurpose(t *testing.T) {
 		{"mounts", (*managed).writesBeneathMissingMounts},
 		{"tmpfs", (*managed).filesInATmpfs},
 		{"bound file", (*managed).bindMountOfAManagedFile},
-		{"debs", (*managed).debFilesAndRepositories},
+		{"another table beside ufw", (*managed).anotherTableBesideUFW},
+		{"debs", (*managed).debFilesAndRepositories}, // it replaces the repository
 		{"grants", (*managed).grantsOnSingleObjects},
 		{"hostname", (*managed).hostnameThatDoesNotResolve},
+		{"hardened host", (*managed).typesOnAHardenedHost},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) { c.run(m.in(t)) })
@@ -245,4 +247,16 @@ func (m *managed) debFilesAndRepositories() {
 
 	m.checkMentions(declare("p-hand", "2"), "an undo cannot restore version 1")
 	m.declines(files+declare("p-hand", "2"), "the declared file of package:p-plugin does not fit this one")
+}
+
+func (m *managed) anotherTableBesideUFW() {
+	m.resources(`- {type: package, names: [ufw, nftables], recommends: false}
+		- {type: ufw_rule, name: web, proto: tcp, port: 80}
+		- {type: ufw_rule, name: default, policy: deny}`)
+	m.converge()
+	defer m.Shell("ufw disable; nft flush ruleset")
+	m.Shell("nft 'table inet other { chain c { type filter hook input priority 0; policy drop; tcp dport 81 accept; }; }'")
+	m.warns(map[string]string{"ufw_rule:default": "firewall-gap"})
+	m.Shell("nft add rule inet other c tcp dport 80 accept")
+	m.warns(nil)
 }
