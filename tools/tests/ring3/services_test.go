@@ -103,8 +103,8 @@ func (c serviceCase) run(t *testing.T, m *managed) {
 	at := strings.LastIndexByte(c.file, '/')
 	file := m.Shell("echo "+c.file[:at]) + c.file[at:]
 	unit := c.unit
-	if strings.Contains(unit, "*") {
-		unit = strings.Replace(unit, "*", strings.Split(file, "/")[3], 1)
+	if before, after, hasVersion := strings.Cut(unit, "*"); hasVersion {
+		unit = before + strings.Split(file, "/")[3] + after
 	}
 	if unit != "" {
 		m.Shell("systemctl start " + unit)
