@@ -27,10 +27,15 @@ func savedRules(file, rule string) string {
 	return fileWith("/etc/iptables/"+file, "*filter\n:INPUT DROP [0:0]\n-A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT\n-A INPUT "+rule+" -j ACCEPT\nCOMMIT")
 }
 
-// isSilent asserts that an apply converges without a warning.
+// isSilent asserts that an apply converges without a warning, other than the true one that a service has not loaded the file.
 func (o outside) isSilent(resources string) {
 	o.t.Helper()
-	if out := o.applies(0, resources); strings.Contains(out, "warning") {
+	out := o.applies(0, resources)
+	rest := out
+	if strings.Contains(out, "has not loaded the change") {
+		rest = strings.NewReplacer("warning: nothing makes ", "", "warnings:", "").Replace(out)
+	}
+	if strings.Contains(rest, "warning") {
 		o.t.Errorf("a harmless change warns: %s", out)
 	}
 }

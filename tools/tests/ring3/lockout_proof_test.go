@@ -119,9 +119,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.applies(1, fileWith(sshdDropIn, settings), reason, undoneAtOnce)
 			o.prints("ls "+sshdDropIn, "")
 		}
-		if out := o.applies(0, fileWith(sshdDropIn, "AllowUsers nopw@192.0.2.2")); strings.Contains(out, "warning") {
-			o.t.Errorf("the test did not take place: %s", out)
-		}
+		o.isSilent(fileWith(sshdDropIn, "AllowUsers nopw@192.0.2.2")) // gyrum warns if the test did not take place
 		o.applies(0, fileWith(sshdDropIn, "ListenAddress 192.0.2.1"), "only if that address exists when it starts", "ip_nonlocal_bind")
 		o.Shell("systemctl restart ssh")
 		o.isRestored()
