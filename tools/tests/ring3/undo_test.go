@@ -53,7 +53,7 @@ func TestAnUndoBringsBackWhatWasThere(t *testing.T) {
 	m.Write("/etc/web.conf", "by hand\n")
 	m.check("--save") // as a timer does
 	o := m.undo()
-	if o.code != 0 || !strings.Contains(o.result.Stderr, "command:once") || !strings.Contains(o.result.Stderr, "reverts those changes too:\n  /etc/web.conf\n") {
+	if o.code != 0 || !strings.Contains(o.result.Stderr, "command:once") || !strings.Contains(o.result.Stderr, "reverts any such change that is still in effect:\n  /etc/web.conf\n") {
 		t.Errorf("undo: %s", o)
 	}
 	m.Shell("rm /srv/made")
@@ -265,7 +265,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 		m.resources(`- {type: package, name: with-conf, version: "1.0"}`)
 		m.converge()
 		m.Shell("sleep 1; apt-get -qq install with-conf=2.0")
-		if o := m.undo(); o.code != 0 || !strings.Contains(o.result.Stderr, "reverts those changes too:\n  package with-conf\n") {
+		if o := m.undo(); o.code != 0 || !strings.Contains(o.result.Stderr, "reverts any such change that is still in effect:\n  package with-conf\n") {
 			t.Errorf("%s", o)
 		}
 	})
