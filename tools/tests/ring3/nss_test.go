@@ -74,7 +74,7 @@ func TestAccountsAsTheShadowToolsSeeThem(t *testing.T) {
 	if o := m.check(); o.code != 2 {
 		t.Errorf("check: %s", o)
 	}
-	m.converge()
+	m.convergeWith("user:boxed", "still-needed") // its service still runs
 	if got := m.Shell("useradd ghost; id -nG ghost; getent shadow temp | cut -d: -f8; getent passwd boxed || true; " + newgrp + " 2>/dev/null || true"); got != "ghost\n21915" {
 		t.Errorf("the host has %q", got)
 	}
