@@ -47,6 +47,9 @@ func TestARehearsalRecordsWhatServicesRead(t *testing.T) {
 	t.Parallel()
 	recipe := realhost.WithArchive()
 	recipe.Installed = []string{"openssh-server", "sudo", "nginx", "curl"}
+	if recipe.Suite != "bookworm" { // the shared list names packages of Debian 12
+		recipe.Archive = recipe.Installed
+	}
 	m := bootForComparison(t, recipe, realhost.Base())
 	m.Shell(sshSetup)
 	m.logInAs("nopw@t")
