@@ -5,7 +5,7 @@ package gyrum
 import "list"
 
 // The closed set of resource types.
-#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | "sysctl" | "hostname" | "timezone" | "locale" | "nftables_table" | "ufw_rule" | "git" | "mount" | "postgres_role" | "postgres_grant" | "postgres_database" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant or postgres_database")
+#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | "sysctl" | "hostname" | "timezone" | "locale" | "nftables_table" | "ufw_rule" | "git" | "mount" | "postgres_role" | "postgres_grant" | "postgres_database" | "alternative" | "mysql_database" | "mysql_user" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database or mysql_user")
 
 // What restart_on, reload_on and run_on may name: resources, or patterns of them.
 #RestartOn: =~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|hostname|timezone|download|git|mount):." | error("R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, hostname, timezone, download, git or mount resource")
@@ -52,7 +52,7 @@ import "list"
 		})) == _|_ {selections: error("\([if (Self.selections & ({...})) == _|_ {"wrong-type"}, "wrong-value"][0]): selections: a mapping with the fields that the definition has")}
 		if Self.resources != _|_ if (Self.resources & [...]) == _|_ {resources: error("wrong-type: resources: a list")}
 		if Self.values != _|_ if Self.resources[0] != _|_ {(#withValues & {#resources: Self.resources}).wrong}
-		if Self.resources[0] != _|_ for i, x in [if Self.values != _|_ {(#withValues & {#resources: Self.resources}).plain}, Self.resources][0] if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant or postgres_database")}
+		if Self.resources[0] != _|_ for i, x in [if Self.values != _|_ {(#withValues & {#resources: Self.resources}).plain}, Self.resources][0] if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database or mysql_user")}
 		if Self.resources[0] != _|_ for i, x in [if Self.values != _|_ {(#withValues & {#resources: Self.resources}).plain}, Self.resources][0] if #may["\(x.type)"] != _|_ for w in [
 			for k, y in x if (#may[x.type][k] & y) == _|_ if (#or[x.type][k] & y) == _|_ {(#says & {#x: x, #k: k}).found},
 			for k, _ in #must[x.type] if x[k] == _|_ {["\(k)", "missing-field", "\(k): it is required"]},
@@ -224,6 +224,9 @@ import "list"
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.force != _|_ if (x.force & false) == _|_ {["force", "wrong-value", "force: force without state: absent; remove force; it only permits dropping the database"]},
 				if (x.allow_connections & false) != _|_ if x.extensions != _|_ {["extensions", "wrong-value", "extensions: extensions in a database that refuses connections; remove extensions; they cannot be checked without a connection"]},
 			] {w},
+			if x.type == "mysql_database" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.force != _|_ if (x.force & false) == _|_ {["force", "wrong-value", "force: force without state: absent; remove force; it only permits dropping the database"]},
+			] {w},
 			if x.id != _|_ for w in [
 				if x.type == "package" if (x.name & string) != _|_ if x.id != "package:\(x.name)" {["id", "wrong-value", "id: the id of a package is package:<name>, exactly"]},
 				if x.type == "file" if (x.path & string) != _|_ if x.id != "file:\(x.path)" {["id", "wrong-value", "id: the id of a file is file:<path>, exactly"]},
@@ -251,6 +254,9 @@ import "list"
 				if x.type == "postgres_role" if (x.name & string) != _|_ if x.id != "postgres_role:\(x.name)" {["id", "wrong-value", "id: the id of a role is postgres_role:<name>, exactly"]},
 				if x.type == "postgres_grant" if (x.role & string) != _|_ if (x.database & string) != _|_ if (x.schema & string) != _|_ if (x.objects & string) != _|_ if x.id != "postgres_grant:\(x.role)#\(x.database).\(x.schema).\(x.objects)" {["id", "wrong-value", "id: the id of a grant is postgres_grant:<role>#<database>.<schema>.<objects>, exactly"]},
 				if x.type == "postgres_database" if (x.name & string) != _|_ if x.id != "postgres_database:\(x.name)" {["id", "wrong-value", "id: the id of a database is postgres_database:<name>, exactly"]},
+				if x.type == "alternative" if (x.name & string) != _|_ if x.id != "alternative:\(x.name)" {["id", "wrong-value", "id: the id of a link group is alternative:<name>, exactly"]},
+				if x.type == "mysql_database" if (x.name & string) != _|_ if x.id != "mysql_database:\(x.name)" {["id", "wrong-value", "id: the id of a database is mysql_database:<name>, exactly"]},
+				if x.type == "mysql_user" if (x.name & string) != _|_ if (x.host & string) != _|_ if x.id != "mysql_user:\(x.name)#\(x.host)" {["id", "wrong-value", "id: the id of an account is mysql_user:<name>#<host>, exactly"]},
 			] {w},
 		] {"resources[\(i)]": "\(w[0])": error("\(w[1]): \((#who & {#x: x}).id): \(w[2])")}
 	}
@@ -448,6 +454,9 @@ import "list"
 #keyedBy: postgres_role:     "name"
 #keyedBy: postgres_grant:    "role#database#schema#objects"
 #keyedBy: postgres_database: "name"
+#keyedBy: alternative:       "name"
+#keyedBy: mysql_database:    "name"
+#keyedBy: mysql_user:        "name#host"
 
 // What the fields of each resource type may hold.
 #may: {
@@ -806,6 +815,31 @@ import "list"
 		force:             (bool)
 		state:             =~"^(present|absent)$"
 	}
+	alternative: {
+		type:   =~"^(alternative)$"
+		id:     string
+		name:   (=~"^[A-Za-z0-9_][A-Za-z0-9_.+-]{0,199}$")
+		choice: (=~"^(auto|(/[^/\\x00-\\x1f\\x7f]+)+)$")
+	}
+	mysql_database: {
+		type:          =~"^(mysql_database)$"
+		id:            string
+		name:          (=~"^[^\\x00-\\x1f\\x7f`\\\\]{0,63}[^\\x00-\\x20\\x7f`\\\\]$")
+		character_set: (=~"^[a-z0-9]{1,32}$" & !~"^utf8$")
+		collation:     (=~"^[a-z0-9_]{1,64}$" & !~"^(utf8|uca1400)_")
+		force:         (bool)
+		state:         =~"^(present|absent)$"
+	}
+	mysql_user: {
+		type: =~"^(mysql_user)$"
+		id:   string
+		name: (=~"^[^\\x00-\\x1f\\x7f`\\\\]{0,79}[^\\x00-\\x20\\x7f`\\\\]$")
+		host: (=~"^[a-z0-9_.:%/-]{1,255}$")
+		password: ({secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")})
+		socket: (bool)
+		grants: ([...(=~"^[A-Z_]+(,? [A-Z_]+)* ON (\\*\\.\\*|[^\\x00-\\x1f\\x7f`'\"*]+\\.(\\*|[^\\x00-\\x1f\\x7f`'\"*. ]+))$")])
+		state: =~"^(present|absent)$"
+	}
 }
 
 // What they may hold instead.
@@ -922,6 +956,17 @@ import "list"
 	}
 	postgres_database: {type: true
 		name: true
+	}
+	alternative: {type: true
+		name:   true
+		choice: true
+	}
+	mysql_database: {type: true
+		name: true
+	}
+	mysql_user: {type: true
+		name: true
+		host: true
 	}
 }
 
@@ -1282,6 +1327,31 @@ import "list"
 		force:             "true or false, without quotes"
 		state:             "present or absent"
 	}
+	alternative: {
+		type:   "alternative"
+		id:     "the id of a link group is alternative:<name>, exactly"
+		name:   "the name of a link group, such as editor"
+		choice: "an absolute path such as /usr/bin/vim.basic, or auto"
+	}
+	mysql_database: {
+		type:          "mysql_database"
+		id:            "the id of a database is mysql_database:<name>, exactly"
+		name:          "1 to 64 characters without backticks, backslashes and control characters, not ending with a space"
+		character_set: "a character set in lower case, such as utf8mb4; for utf8, write utf8mb3"
+		collation:     "a collation in lower case that begins with its character set, such as utf8mb4_unicode_ci; for utf8, write utf8mb3"
+		force:         "true or false, without quotes"
+		state:         "present or absent"
+	}
+	mysql_user: {
+		type:     "mysql_user"
+		id:       "the id of an account is mysql_user:<name>#<host>, exactly"
+		name:     "1 to 80 characters without backticks, backslashes and control characters, not ending with a space"
+		host:     "a host name in lower case, an address, or a pattern such as \"10.0.%\""
+		password: "R11: {secret_ref: \"provider:name\"}, referring to the password"
+		socket:   "true or false, without quotes"
+		grants:   "a list; each element privileges in capitals and an object without quotes, such as \"SELECT, INSERT ON shop.*\""
+		state:    "present or absent"
+	}
 }
 
 // The paths that types make of other fields.
@@ -1430,6 +1500,15 @@ import "list"
 		port:              5432
 		force:             false
 		state:             "present"
+	}
+	alternative: {}
+	mysql_database: {
+		force: false
+		state: "present"
+	}
+	mysql_user: {
+		socket: false
+		state:  "present"
 	}
 }
 
@@ -1789,5 +1868,30 @@ import "list"
 		port:              int
 		force:             bool
 		state:             string
+	}
+	alternative: {
+		type:   string
+		id:     string
+		name:   string
+		choice: string
+	}
+	mysql_database: {
+		type:          string
+		id:            string
+		name:          string
+		character_set: string
+		collation:     string
+		force:         bool
+		state:         string
+	}
+	mysql_user: {
+		type: string
+		id:   string
+		name: string
+		host: string
+		password: {...}
+		socket: bool
+		grants: [...]
+		state: string
 	}
 }

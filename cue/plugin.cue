@@ -39,6 +39,41 @@ package gyrum
 	cleanup?: "restore" | "redeclare" | "never"
 	// The observed fields that undo: "redeclare" declares again.
 	restores?: [...#field]
+	// The commands that the capabilities program_query and program_change run.
+	programs?: {
+		// Commands that the kernel keeps from writing, by name.
+		queries?: [#field]: {
+			#Command
+
+			// The one Unix socket to which the program may connect.
+			socket?: =~"^/"
+			// Input that is appended for each resource with a credential. The program prints 1 or 0 for each, and the plugin learns only that.
+			match?: string
+		}
+		// Commands among which Diff chooses, by name.
+		changes?: [#field]: {
+			#Command
+
+			// The slots that Diff fills, each with a regular expression for the whole value.
+			chosen?: [#field]: string
+		}
+		// How adopt, comparisons and dry runs find the instances of the type.
+		list?: {
+			// A query without slots.
+			query!: #field
+			// A regular expression for the lines of its output that describe an instance. Its named groups are fields.
+			pattern!: string
+			// The id without the type, with slots for these fields.
+			name!: string
+			// The fields that collect the values of several lines, and those that are true or false.
+			lists?: [...#field]
+			booleans?: [...#field]
+			// A file without which the host has no instances, such as the program of a server.
+			server?: =~"^/"
+			// A comment for each adopted resource.
+			note?: string
+		}
+	}
 	// What observe.wasm may import from gyrum:read.
 	observe!: #Capabilities
 	// What apply.wasm may import from gyrum:read and gyrum:write.
@@ -48,6 +83,12 @@ package gyrum
 // Capabilities by name. scope lists fields of the resource. A call may name only the values of these fields, such as the declared
 // path.
 #Capabilities: [=~"^[a-z][a-z0-9_]*$"]: scope!: [...#field]
+
+// A program with its arguments and its standard input. Both can have slots, ${FIELD|KIND}.
+#Command: {
+	run!: [=~"^/", ...string]
+	input?: string
+}
 
 // Something on a host that a declared field names.
 #Thing: {

@@ -918,4 +918,59 @@ import (
 			extensions: {refuse: "extensions", when: allow_connections: false, message: "extensions in a database that refuses connections", hint: "remove extensions; they cannot be checked without a connection"}
 		}
 	}
+
+	// The choice for a link group of update-alternatives.
+	alternative: {
+		@synonyms(alternatives)
+		type!: "alternative"
+		// alternative:<name>; optional.
+		id?: "alternative:\(name)" | error("the id of a link group is alternative:<name>, exactly")
+		// The link group, such as editor.
+		name!: =~"^[A-Za-z0-9_][A-Za-z0-9_.+-]{0,199}$" | error("the name of a link group, such as editor")
+		// The path of one of its alternatives, or `auto` for the one with the highest priority.
+		choice!: =~"^(auto|(/[^/\\x00-\\x1f\\x7f]+)+)$" | error("an absolute path such as /usr/bin/vim.basic, or auto")
+	}
+
+	// A database of the local MariaDB server.
+	mysql_database: {
+		@synonyms(mysql_db, mariadb_database)
+		type!: "mysql_database"
+		// mysql_database:<name>; optional.
+		id?: "mysql_database:\(name)" | error("the id of a database is mysql_database:<name>, exactly")
+		// The database's name. Case matters.
+		name!: =~"^[^\\x00-\\x1f\\x7f`\\\\]{0,63}[^\\x00-\\x20\\x7f`\\\\]$" | error("1 to 64 characters without backticks, backslashes and control characters, not ending with a space")
+		// The default character set of new tables, such as utf8mb4. Unmanaged if omitted.
+		character_set?: =~"^[a-z0-9]{1,32}$" & !~"^utf8$" | error("a character set in lower case, such as utf8mb4; for utf8, write utf8mb3")
+		// The default collation of new tables, such as utf8mb4_unicode_ci. Unmanaged if omitted.
+		collation?: =~"^[a-z0-9_]{1,64}$" & !~"^(utf8|uca1400)_" | error("a collation in lower case that begins with its character set, such as utf8mb4_unicode_ci; for utf8, write utf8mb3")
+		// Whether `state: absent` may drop the database with all its data.
+		force: *false | bool | error("true or false, without quotes")
+		// Whether the database should exist.
+		state: *"present" | "absent" | error("present or absent")
+
+		#rules: {
+			force: {refuse: "force", when: state: "present", message: "force without state: absent", hint: "remove force; it only permits dropping the database"}
+		}
+	}
+
+	// An account of the local MariaDB server.
+	mysql_user: {
+		@synonyms(mariadb_user)
+		@restricts(grants, state)
+		type!: "mysql_user"
+		// mysql_user:<name>#<host>; optional.
+		id?: "mysql_user:\(name)#\(host)" | error("the id of an account is mysql_user:<name>#<host>, exactly")
+		// The user's name. Case matters.
+		name!: =~"^[^\\x00-\\x1f\\x7f`\\\\]{0,79}[^\\x00-\\x20\\x7f`\\\\]$" | error("1 to 80 characters without backticks, backslashes and control characters, not ending with a space")
+		// Where the user connects from: localhost for the socket, a host name, an address, or a pattern with `%`.
+		host!: =~"^[a-z0-9_.:%/-]{1,255}$" | error("a host name in lower case, an address, or a pattern such as \"10.0.%\"")
+		// A secret reference to the password. Unmanaged if omitted.
+		password?: {secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")} | error("R11: {secret_ref: \"provider:name\"}, referring to the password")
+		// Whether only the system user of the same name logs in, through the socket and without a password.
+		socket: *false | bool | error("true or false, without quotes")
+		// The account's privileges, exactly these, such as `SELECT, INSERT ON shop.*`. Unmanaged if omitted.
+		grants?: [...=~"^[A-Z_]+(,? [A-Z_]+)* ON (\\*\\.\\*|[^\\x00-\\x1f\\x7f`'\"*]+\\.(\\*|[^\\x00-\\x1f\\x7f`'\"*. ]+))$" | error("privileges in capitals and an object without quotes, such as \"SELECT, INSERT ON shop.*\"")]
+		// Whether the account should exist.
+		state: *"present" | "absent" | error("present or absent")
+	}
 }

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/machine"
+	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
@@ -149,10 +150,22 @@ func Open(c Config) (*Engine, error) {
 	reading := e.machine.Reading()
 	reading.Undoing = c.Partial
 	reading.Unconfirmed = c.Unconfirmed
+	reading.Templates = templates{e.store}
 	e.reader = host.NewReader(reading, e.target.Resources)
 	e.reader.Spare(e.madePaths, func(p string, folder bool) bool { return e.declared.IgnoresPath(e.now(), p, folder) })
 	e.asker = e.reader
 	return e, nil
+}
+
+// templates implements program.Source.
+type templates struct{ store *plugin.Store }
+
+func (t templates) Of(typ string) *program.Set {
+	info, err := t.store.Info(typ)
+	if err != nil {
+		return nil
+	}
+	return info.Manifest.Programs
 }
 
 // open does what Open does, except that it opens no machine. It calls prepare before it reads the first manifest.

@@ -9,10 +9,10 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/adoption"
 	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/starter"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/drift"
 )
 
@@ -108,7 +108,7 @@ date.`,
 }
 
 func (p *program) adopt(cmd *cobra.Command, things []string, role string, plain bool) error {
-	if err := adopt.CheckRequest(things, role); err != nil {
+	if err := hostscan.ThisHost().CheckRequest(things, role); err != nil {
 		return err
 	}
 	host, err := p.hostName()

@@ -91,6 +91,9 @@ func (p *program) printInspection(in *typeset.Inspection) {
 	for _, file := range slices.Sorted(maps.Keys(in.Signed)) {
 		fmt.Fprintf(p.out, "  %-9s %s by %s\n", "signed", file, in.Signed[file])
 	}
+	for _, line := range in.Programs {
+		fmt.Fprintf(p.out, "  %-9s %s\n", "program", line)
+	}
 	for _, m := range in.Modules {
 		fmt.Fprintf(p.out, "\n%s  %s  %d bytes\n", st.Bold(string(m.Phase)), m.Digest, m.Size)
 		writes := 0

@@ -18,6 +18,9 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/system"
+	"gyrum.ai/engine/internal/jail"
+	"gyrum.ai/engine/internal/program"
+	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/inventory"
 )
 
@@ -29,8 +32,11 @@ type Host struct {
 	Run func(ctx context.Context, argv ...string) string
 	// Skip lists files that are never adopted, such as gyrum itself.
 	Skip []string
+	// Types has the manifests of the types that may list their instances.
+	Types []*plugin.Manifest
 
-	sockets host.Sockets
+	sockets  host.Sockets
+	programs program.Runner
 }
 
 // name is the inverse of path.
@@ -131,7 +137,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	}
 	m.readScripts()
 	m.readConfigured()
-	m.facts = h.Reader().Read(ctx, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall)
+	m.facts = h.Reader().Read(ctx, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances)
 	m.readAnswers()
 	m.readAccounts()
 	m.readUnits(ctx)
@@ -143,7 +149,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 
 // ThisHost returns the machine that the program runs on.
 func ThisHost() Host {
-	h := Host{Root: "/", sockets: system.Sockets(), Run: runOnThisHost}
+	h := Host{Root: "/", sockets: system.Sockets(), programs: jail.Runner{}, Run: runOnThisHost}
 	if program, err := os.Executable(); err == nil {
 		h.Skip = append(h.Skip, program)
 	}

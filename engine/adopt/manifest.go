@@ -22,6 +22,8 @@ type Resource struct {
 	fields  []field
 	// unread is set for a file that the role's services do not load.
 	unread bool
+	// listedAs is the id of a resource that a live type has listed.
+	listedAs string
 }
 
 type field struct {
@@ -59,6 +61,8 @@ func (r *Resource) setUnless(name string, value, fallback any) {
 // path returns the path that the resource manages, or "".
 func (r Resource) path() string {
 	switch {
+	case r.listedAs != "":
+		return ""
 	case r.Type == "cron_job":
 		return cron.Dir + "/" + r.Name()
 	case r.Type != "" && r.Type != "mount" && strings.HasPrefix(r.Name(), "/"):
@@ -141,6 +145,9 @@ func (r Resource) Name() string {
 
 // ID returns the id of the resource.
 func (r Resource) ID() string {
+	if r.listedAs != "" {
+		return r.listedAs
+	}
 	if strings.HasPrefix(r.Name(), r.Type+":") { // a command has no other name
 		return r.Name()
 	}
@@ -243,6 +250,9 @@ func rank(typ, path string, isPolicy bool) int {
 
 // rank sorts a mount among the directories, unless it binds one of them.
 func (r Resource) rank() int {
+	if r.listedAs != "" { // its program or its server comes first
+		return len(kinds)
+	}
 	if r.Type == "mount" && !strings.Contains(r.Text("options"), "bind") {
 		return rank("directory", "", false)
 	}

@@ -113,6 +113,7 @@ func (m *Machine) Survey(known Declared) *Survey {
 	p.firewall()
 	p.databases()
 	p.privileges()
+	p.instances()
 	p.mounts()
 	p.packages(files)
 	p.removedPackages()
@@ -299,6 +300,9 @@ func (r Resource) Invalid() string {
 	text := r.yaml()
 	if strings.Contains(text, "binary ") {
 		return "it has a string that is not UTF-8"
+	}
+	if strings.HasPrefix(r.Type, catalog.OwnPrefix) { // only its catalog knows its fields
+		return ""
 	}
 	if found := catalog.CheckResources([]byte(text)); r.Type != "" && len(found) > 0 {
 		return found[0].Message

@@ -24,14 +24,24 @@ var takes = map[string]func(p *proposal, name string) (*Role, []Resource, error)
 }
 
 // CheckRequest returns an error for arguments of Take that are wrong on any machine. Reading a machine can take a minute.
-func CheckRequest(ids []string, role string) error {
+func CheckRequest(ids []string, role string) error { return Host{}.CheckRequest(ids, role) }
+
+// CheckRequest is like the function CheckRequest, and also accepts the types that list their instances on this host.
+func (h Host) CheckRequest(ids []string, role string) error {
+	types := slices.Collect(maps.Keys(takes))
+	for _, m := range h.Types {
+		if h.listOf(m.Type) != nil {
+			types = append(types, m.Type)
+		}
+	}
+	slices.Sort(types)
 	if role != "" && RoleName(role) != role {
 		return fmt.Errorf("%q cannot be the name of a role; write lower-case letters, digits and hyphens", role)
 	}
 	for _, id := range ids {
 		typ, name, _ := strings.Cut(id, ":")
-		if takes[typ] == nil || name == "" {
-			return fmt.Errorf("%q: write TYPE:NAME, such as file:/etc/motd; the types are %s", id, strings.Join(slices.Sorted(maps.Keys(takes)), ", "))
+		if !h.canTake(typ) || name == "" {
+			return fmt.Errorf("%q: write TYPE:NAME, such as file:/etc/motd; the types are %s", id, strings.Join(types, ", "))
 		}
 		if !utf8.ValidString(name) {
 			return fmt.Errorf("%q cannot be declared, because manifests are UTF-8; rename it first", id)
@@ -44,7 +54,7 @@ func CheckRequest(ids []string, role string) error {
 // given name, or each into the role that Propose would choose. A package brings its changed configuration files.
 func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, error) {
 	p := m.newProposal(known)
-	if err := CheckRequest(ids, role); err != nil {
+	if err := m.host.CheckRequest(ids, role); err != nil {
 		return nil, err
 	}
 	for _, id := range ids {
@@ -52,7 +62,11 @@ func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, erro
 		if role != "" {
 			p.only = p.role(role, "")
 		}
-		r, found, err := takes[typ](p, name)
+		take := takes[typ]
+		if take == nil {
+			take, name = (*proposal).takeInstance, id
+		}
+		r, found, err := take(p, name)
 		if err != nil {
 			return nil, err
 		}

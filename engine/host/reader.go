@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/internal/firewall"
 	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/internal/sshdconfig"
 )
 
@@ -45,6 +46,9 @@ type ReadConfig struct {
 	Mounts MountTable
 	// Sockets is nil for a host without local servers.
 	Sockets Sockets
+	// Programs runs the queries of live types, and Templates has their commands. Either may be nil.
+	Programs  program.Runner
+	Templates program.Source
 	// Labels is nil for a host without SELinux support.
 	Labels Labels
 	// Undoing is set for the temporary catalog of an undo. Only there may a file of another user be replaced by a copy of itself.
@@ -78,6 +82,7 @@ type Reader struct {
 	// lineTexts has files in which resources manage lines.
 	lineTexts texts
 	listings  listings
+	answers   answers
 	managed   managedPaths
 	logged    inputLogCache
 	sshd      plannedSSHDCache
@@ -154,6 +159,7 @@ func (r *Reader) Forget() {
 func (r *Reader) CloseFolders() {
 	r.lineTexts.forget()
 	r.listings.forget()
+	r.answers.forget()
 	r.managed.forget()
 	r.sshd.forget()
 	r.listeners.Store(nil)

@@ -35,7 +35,7 @@ type Capability struct {
 	// are blocked. Without Param, all actions on resources that meet Requires are.
 	Param string
 	// DependsOn names the declared fields that the reply depends on. It is needed for a question with an id in its
-	// request. A recorded reply is reused only if these fields have the same values.
+	// request. A recorded reply is reused only if these fields have the same values. The name * stands for all fields.
 	DependsOn []string
 	// Live marks a query about the running kernel or a server. An image defers the types that are granted one.
 	Live bool

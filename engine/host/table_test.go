@@ -27,14 +27,14 @@ func TestEveryRowIsWhole(t *testing.T) {
 }
 
 // An effect that removes, stops or starts something requires that this is declared. The exceptions run what the
-// resource itself declares, or change nothing on the host.
+// resource itself declares or what the plan shows for it, or change nothing on the host.
 func TestEveryEffectHasARequirement(t *testing.T) {
 	for _, c := range table {
 		switch none := c.Requires == (Requirement{}); {
 		case c.Side == Read && !none:
 			t.Errorf("%s reads and needs no requirement", c.Name)
 		case c.Side == Read:
-		case none && !slices.Contains([]string{"command_run", "unit_reload"}, c.Name):
+		case none && !slices.Contains([]string{"command_run", "program_change", "unit_reload"}, c.Name):
 			t.Errorf("%s can be used whatever the resource declares", c.Name)
 		case strings.HasSuffix(c.Name, "_remove") && c.Requires != declaredAbsent:
 			t.Errorf("%s removes, and requires %+v", c.Name, c.Requires)

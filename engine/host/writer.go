@@ -19,6 +19,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/engine/internal/program"
 )
 
 // WriteConfig has the parts of a host that a Writer changes.
@@ -30,6 +31,8 @@ type WriteConfig struct {
 	Accounts AccountWriter
 	// Kernel is nil for a host whose kernel cannot be changed.
 	Kernel KernelWriter
+	// Programs runs the changes of live types. It may be nil.
+	Programs program.Changer
 	// Validation runs the commands that validate new files.
 	Validation Validation
 	// CommandEnv returns the whole environment of a command, sorted, for the variables that the resource declares.

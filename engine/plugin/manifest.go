@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/internal/lazy"
 )
 
@@ -30,6 +31,8 @@ type Manifest struct {
 	// Observe and Apply list the granted capabilities by name.
 	Observe map[string]Grant `json:"observe"`
 	Apply   map[string]Grant `json:"apply"`
+	// Programs has the commands that the capabilities program_query and program_change run.
+	Programs *program.Set `json:"programs,omitempty"`
 	// Digests are the digests of the modules by phase, with the prefix "sha256:". The build writes them. The engine
 	// refuses to load a module with another digest. If Digests is empty, the engine computes the digests from the
 	// module files.
@@ -91,7 +94,7 @@ func (m *Manifest) Paths() (used, changed []string) {
 
 // Fields returns the declared fields that the manifest names, sorted.
 func (m *Manifest) Fields() []string {
-	names := slices.Concat(m.Uses, m.Interprets, m.Restores)
+	names := slices.Concat(m.Uses, m.Interprets, m.Restores, m.Programs.Fields())
 	if m.Undo == drift.Redeclare || m.Cleanup == drift.Redeclare {
 		names = append(names, "state")
 	}
@@ -165,8 +168,11 @@ func (m *Manifest) check() error {
 			return fmt.Errorf("plugin manifest of %s: there is no verb %q", m.Type, v)
 		}
 	}
-	if err := m.Traits.Check(); err != nil {
+	if err := cmp.Or(m.Traits.Check(), m.Programs.Check()); err != nil {
 		return fmt.Errorf("plugin manifest of %s: %w", m.Type, err)
+	}
+	if _, queries := m.Observe["program_query"]; m.Programs != nil && !queries { // gyrum.lock pins the programs with this capability
+		return fmt.Errorf("plugin manifest of %s: a type with programs needs the capability program_query in observe", m.Type)
 	}
 	for p, d := range m.Digests {
 		if (p != ObservePhase && p != ApplyPhase) || !digestPattern().MatchString(d) {

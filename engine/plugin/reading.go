@@ -28,6 +28,8 @@ type Reading struct {
 	// acting is set if the observations are followed by actions.
 	acting       bool
 	restrictions Restrictions
+	// verbatim is set if decisions stay as the plugin made them.
+	verbatim bool
 
 	mu    sync.Mutex
 	times map[string]time.Duration // the remaining time by type
@@ -49,6 +51,9 @@ func Parallel() Option { return func(r *Reading) { r.parallel = true } }
 // Untraced makes a reading neither use nor store traces. The replay of a tape uses it, because the replies on a tape do
 // not come from a live host.
 func Untraced() Option { return func(r *Reading) { r.untraced = true } }
+
+// Verbatim makes a reading return decisions without the commands of their steps. It is for comparing them with a plugin's cases.
+func Verbatim() Option { return func(r *Reading) { r.verbatim = true } }
 
 // BeforeAction is for a reading right before the actions of a group. The reading uses the traces of the plan, if its resources are
 // the same. It stores none, because the state of a resource in the middle of an apply rarely occurs again. Warm also loads the
@@ -170,6 +175,11 @@ func (r *Reading) Diff(ctx context.Context, typ string, in []drift.DiffInput) ([
 		return &drift.Decision{Verb: drift.Noop, Severity: drift.SeverityError, Reason: why}
 	}
 	decisions, err := f.all(ctx, in)
+	if p.manifest.Programs != nil && !r.verbatim {
+		for i, d := range decisions {
+			p.manifest.Programs.Show(&in[i].Resource, d)
+		}
+	}
 	r.restrictions.block(p.manifest, in, decisions)
 	return decisions, err
 }

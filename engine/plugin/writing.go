@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/program"
 )
 
 // Writing executes actions on a host. It runs the apply modules of a store. asker answers their questions about the
@@ -50,6 +51,7 @@ func (w *Writing) ApplyAll(ctx context.Context, actions []drift.ApplyInput) ([]d
 		views[i] = a.Resource.View
 	}
 	var outputs []drift.ApplyOutput
+	ctx = program.WithActions(ctx, actions...)
 	err = w.run(ctx, actions[0].Resource.Type, body, views, func(answer []byte) error {
 		results, err := readResults(answer)
 		if err == nil {
@@ -69,6 +71,7 @@ func (w *Writing) Apply(ctx context.Context, r drift.Resource, o drift.Observati
 		return nil, err
 	}
 	var output json.RawMessage
+	ctx = program.WithActions(ctx, drift.ApplyInput{Resource: r, Action: a})
 	err = w.run(ctx, r.Type, body, []json.RawMessage{r.View}, func(answer []byte) (err error) { output, err = readOutput(answer); return err })
 	if failed, ok := errors.AsType[*ActionError](err); ok {
 		return failed.Output, failed

@@ -48,8 +48,8 @@ func (f Facts) describe() map[Key]description {
 	for name, database := range f.PostgresDatabases {
 		all[Key{KindPostgresDatabase, name}] = description{database.Fields(), Postgres, database.Cluster}
 	}
-	for _, key := range f.MySQL {
-		all[key] = description{part: MySQL}
+	for _, instance := range f.Instances {
+		all[Key{Kind(instance.Type), instance.Name}] = description{instance.Fields(), Instances, instance.Type}
 	}
 	return all
 }

@@ -1,11 +1,6 @@
 package inventory
 
-import (
-	"strconv"
-	"strings"
-
-	"gyrum.ai/internal/lazy"
-)
+import "strconv"
 
 const defaultPostgresPort = 5432
 
@@ -33,29 +28,3 @@ func (f *Facts) SetClusters(clusters []Cluster) {
 		}
 	}
 }
-
-const mysqlObjects = `SELECT CONCAT('mysql_database:', schema_name) FROM information_schema.schemata` +
-	` UNION SELECT CONCAT('mysql_user:', user, '@', host) FROM mysql.user`
-
-func (q *query) readMySQL() {
-	q.facts.MySQL = nil
-	if !q.Installed("mariadbd") && !q.Installed("mysqld") {
-		return
-	}
-	client := "mysql"
-	if q.Installed("mariadb") {
-		client = "mariadb"
-	}
-	for line := range strings.SplitSeq(q.ask(client, "--batch", "--skip-column-names", "--execute="+mysqlObjects), "\n") {
-		kind, name, _ := strings.Cut(line, ":")
-		if key := (Key{Kind(kind), name}); key.Kind == KindMySQLDatabase || key.Kind == KindMySQLUser {
-			q.facts.MySQL = append(q.facts.MySQL, key)
-		}
-	}
-}
-
-var builtIn = lazy.Whole(`mysql_database (information_schema|mysql|performance_schema|sys)`,
-	`mysql_user ((root|mysql(\.\w+)?|mariadb\.sys|debian-sys-maint)@localhost|PUBLIC@)`)
-
-// BuiltInMySQL reports whether every new server of MariaDB or MySQL has a database or a user.
-func BuiltInMySQL(key Key) bool { return builtIn().MatchString(key.String()) }

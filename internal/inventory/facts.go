@@ -37,8 +37,8 @@ type Facts struct {
 	// The names of these have the suffix @PORT in any cluster but the default one.
 	PostgresRoles     map[string]PostgresRole
 	PostgresDatabases map[string]PostgresDatabase
-	// MySQL has the databases and users of MariaDB or MySQL.
-	MySQL []Key
+	// Instances has what live types list, such as the databases and users of MariaDB.
+	Instances []Instance
 
 	// Parts has the parts that were read, and Unknown those of their queries that failed.
 	Parts   []Part
@@ -48,7 +48,7 @@ type Facts struct {
 // Unknown is a query that failed.
 type Unknown struct {
 	Part Part
-	// Source is the firewall's tool or the PostgreSQL cluster that was not read. It is empty if the failure concerns the whole part.
+	// Source is the firewall's tool, the PostgreSQL cluster or the live type that was not read. It is empty if the failure concerns the whole part.
 	Source string
 	// Partial is set if the answer is usable, and lacks only what Detail names.
 	Partial bool

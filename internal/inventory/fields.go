@@ -21,8 +21,6 @@ const (
 	KindFirewall         Kind = "firewall"
 	KindPostgresRole     Kind = "postgres_role"
 	KindPostgresDatabase Kind = "postgres_database"
-	KindMySQLDatabase    Kind = "mysql_database"
-	KindMySQLUser        Kind = "mysql_user"
 )
 
 // Key identifies a fact.

@@ -40,8 +40,6 @@ func server() fakeHost {
 			"iptables-save":   "-A INPUT -j DROP",
 			"nft":             "table inet a {\n\tchain b {\n\t\tdrop\n\t}\n}",
 			"ufw":             "Status: active",
-			"mariadbd":        "",
-			"mariadb":         "mysql_database:shop",
 		},
 		clusters: []Cluster{{Name: "15/main", Port: 5432, Roles: []PostgresRole{{Name: "app"}}}},
 	}
@@ -57,6 +55,12 @@ func (h fakeHost) reader(t testing.TB) *Reader {
 	}
 	return &Reader{
 		Root: root,
+		ListInstances: func(context.Context) ([]Instance, []Unknown) {
+			if h.failing == "mariadb" {
+				return nil, []Unknown{{Part: Instances, Source: "mysql_database", Detail: "mariadb failed"}}
+			}
+			return []Instance{{Type: "mysql_database", Name: "shop"}}, nil
+		},
 		Run: func(_ context.Context, argv ...string) (string, error) {
 			key := argv[0]
 			if key == "systemctl" {
@@ -108,7 +112,7 @@ func TestEveryKindIsRead(t *testing.T) {
 func TestAFailedQueryIsUnknownAndHidesOnlyItsOwnFacts(t *testing.T) {
 	before := server().read(t)
 	for failing, part := range map[string]Part{"list-packages": Packages, "list-unit-files": UnitFiles, "list-units": Units,
-		"iptables-save": Firewall, "nft": Firewall, "ufw": UFW, "mariadb": MySQL} {
+		"iptables-save": Firewall, "nft": Firewall, "ufw": UFW, "mariadb": Instances} {
 		h := server()
 		h.failing = failing
 		h.clusters[0].Roles = nil

@@ -25,12 +25,13 @@ const (
 	UFW      Part = "ufw"
 	// Postgres uses the Accounts that were read last.
 	Postgres Part = "postgresql"
-	MySQL    Part = "mysql"
+	// Instances has what live types list.
+	Instances Part = "live types"
 )
 
 // All returns all parts.
 func All() []Part {
-	return []Part{Packages, Accounts, UnitFiles, Units, Ports, Firewall, UFW, Postgres, MySQL}
+	return []Part{Packages, Accounts, UnitFiles, Units, Ports, Firewall, UFW, Postgres, Instances}
 }
 
 // Reader reads the facts of one host. adopt.Host.Reader returns one with the engine's back ends.
@@ -45,6 +46,8 @@ type Reader struct {
 	ListPackages func(ask func(argv ...string) string) []Package
 	// ListClusters asks each PostgreSQL server.
 	ListClusters func(ctx context.Context, users map[string]User) []Cluster
+	// ListInstances asks the live types. It may be nil.
+	ListInstances func(ctx context.Context) ([]Instance, []Unknown)
 }
 
 // Read returns some parts of the host's facts, and its name.
@@ -103,8 +106,8 @@ func (q *query) readPart() {
 		q.readUFW()
 	case Postgres:
 		q.facts.SetClusters(q.ListClusters(q.ctx, q.facts.Users))
-	case MySQL:
-		q.readMySQL()
+	case Instances:
+		q.readInstances()
 	}
 }
 

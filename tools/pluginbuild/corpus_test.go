@@ -50,7 +50,7 @@ func TestCorpus(t *testing.T) {
 				t.Fatal(err)
 			}
 			h := &host{}
-			reading := store.Reading(t.Context(), h, plugin.AlwaysRun())
+			reading := store.Reading(t.Context(), h, plugin.AlwaysRun(), plugin.Verbatim())
 			defer reading.Close()
 			writing := store.Writing(t.Context(), h, h)
 			p := corpus.Plugin{

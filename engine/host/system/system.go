@@ -27,6 +27,7 @@ import (
 	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/engine/internal/health"
 	"gyrum.ai/engine/internal/initroot"
+	"gyrum.ai/engine/internal/jail"
 	"gyrum.ai/engine/internal/selinux"
 	"gyrum.ai/engine/internal/unitlog"
 )
@@ -93,8 +94,9 @@ func (h *Host) Reading() host.ReadConfig {
 	return host.ReadConfig{
 		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts, Firewall: firewallLister{}, Sockets: sockets{},
 		Packages: listedPackages{h.packages}, Units: loggedUnits{h.units}, Secrets: h.secrets,
-		Labels: &selinux.Policy{},
-		Mounts: initMounts{},
+		Labels:   &selinux.Policy{},
+		Mounts:   initMounts{},
+		Programs: jail.Runner{},
 	}
 }
 
@@ -128,6 +130,7 @@ func (h *Host) Writing() host.WriteConfig {
 		FS: fs, Kernel: kernelWriter{}, Packages: h.packages, Units: systemd.NewWriter(h.units, h.bus, save, systemd.Sleep),
 		Commands: commands{}, Accounts: account.Tools{Lookup: h.accounts}, Validation: host.Validation{Preview: preview.Run, Env: process.CommandEnv(nil)}, CommandEnv: process.CommandEnv,
 		Offline: func() bool { return initroot.Check() != nil }, UnitLog: unitlog.Since,
+		Programs: jail.Changer{},
 	}
 }
 

@@ -29,7 +29,7 @@ func (l *Lock) Check(info plugin.Info) []string {
 			"with, or see gyrum plugin inspect %s and run gyrum lock --add",
 			info.Type, what, Name, strings.Join(observed(pin.Accept), ", "), info.Type))
 	}
-	for _, w := range wider(pin, scopes(info.Manifest.Observe), scopes(info.Manifest.Apply)) {
+	for _, w := range wider(pin, withPrograms(info.Manifest.Observe, info.Manifest), withPrograms(info.Manifest.Apply, info.Manifest)) {
 		out = append(out, fmt.Sprintf("type %s: %s, which %s does not grant: see gyrum plugin inspect %s and run gyrum lock "+
 			"when that is wanted", info.Type, w, Name, info.Type))
 	}
@@ -58,7 +58,11 @@ func wider(pin *Pin, observe, apply map[string][]string) []string {
 				continue
 			}
 			for _, field := range phase.now[name] {
-				if !slices.Contains(scope, field) {
+				switch {
+				case slices.Contains(scope, field):
+				case strings.Contains(field, " "): // see withPrograms
+					out = append(out, fmt.Sprintf("%s wants the capability %s with the %s", phase.name, name, field))
+				default:
 					out = append(out, fmt.Sprintf("%s wants the capability %s bound to the field %s as well", phase.name, name, field))
 				}
 			}

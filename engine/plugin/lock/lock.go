@@ -163,7 +163,7 @@ func Make(plugins []plugin.Info, old *Lock, add bool) *Lock {
 	for _, info := range plugins {
 		p := &Pin{
 			Accept:  []Modules{{Observe: info.Observe, Apply: info.Apply}},
-			Observe: scopes(info.Manifest.Observe), Apply: scopes(info.Manifest.Apply),
+			Observe: withPrograms(info.Manifest.Observe, info.Manifest), Apply: withPrograms(info.Manifest.Apply, info.Manifest),
 		}
 		if info.Lineage != nil && !l.Exact {
 			// The digests depend on the Go version. Other builds and later releases recognize the reference build.
@@ -201,6 +201,18 @@ func (p *Pin) keep(old *Pin) {
 			pair[0][name] = append([]string{}, slices.Compact(all)...)
 		}
 	}
+}
+
+// withPrograms returns the scopes of a phase. Those of the capabilities that run programs also have the digest of the templates and
+// their sockets, in a place where earlier releases accept them.
+func withPrograms(grants map[string]plugin.Grant, m *plugin.Manifest) map[string][]string {
+	out := scopes(grants)
+	for name, scope := range out {
+		if strings.HasPrefix(name, "program_") {
+			out[name] = slices.Sorted(slices.Values(append(scope, m.Programs.Pins()...)))
+		}
+	}
+	return out
 }
 
 func scopes(grants map[string]plugin.Grant) map[string][]string {

@@ -101,6 +101,9 @@ func (r records) about(capability string, request []byte, without ...string) str
 	if json.Unmarshal(request, &q) != nil || json.Unmarshal(r[q.ID], &declared) != nil {
 		return ""
 	}
+	if slices.Contains(fields, "*") {
+		return canonical.Digest(r[q.ID])
+	}
 	part := map[string]json.RawMessage{}
 	for _, name := range fields {
 		if raw, ok := declared[name]; ok && !slices.Contains(without, name) {

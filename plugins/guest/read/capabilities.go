@@ -183,6 +183,14 @@ func (h Host) PostgresRole(id string) (PostgresRole, *guest.Error) {
 	return PostgresRole{v}, err
 }
 
+// ProgramQuery runs one of the queries in plugin.cue, with the resource's fields in its slots; the kernel keeps it
+// from writing.
+func (h Host) ProgramQuery(id, query string) (Answer, *guest.Error) {
+	request := guest.Record("id", id, "query", query)
+	v, err := guest.Reply(h.callProgramQuery(guest.Encode(request)))
+	return Answer{v}, err
+}
+
 // ShadowEntry returns what /etc/shadow has of a user. It compares the hash of the password with the declared one. The
 // error has the code secret-unresolved if there is no value behind the reference.
 func (h Host) ShadowEntry(id, name string) (Shadow, *guest.Error) {
@@ -272,6 +280,24 @@ func (a Accounts) User() Account { return Account{a.Value.Get("user")} }
 
 // Group is the group that was asked for.
 func (a Accounts) Group() Account { return Account{a.Value.Get("group")} }
+
+// Answer is how a query ended.
+type Answer struct{ guest.Value }
+
+// State is answered, missing if the program is not installed, or stopped if nothing listens on the query's socket.
+func (a Answer) State() string { return a.Value.GetText("state") }
+
+// Exit is the exit status of the program.
+func (a Answer) Exit() int64 { return a.Value.Get("exit").Number() }
+
+// Output is what the program printed. It is empty for a query with match.
+func (a Answer) Output() string { return a.Value.GetText("output") }
+
+// Message is the end of the program's standard error if it failed. It is empty for a query with match.
+func (a Answer) Message() string { return a.Value.GetText("message") }
+
+// Matches reports whether a query with match found the declared credential.
+func (a Answer) Matches() bool { return a.Value.Get("matches").True() }
 
 // BadParent is an ancestor of a path that is not a directory.
 type BadParent struct{ guest.Value }

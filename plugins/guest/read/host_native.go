@@ -33,6 +33,7 @@ func (h Host) callPathExists(request []byte) []byte       { return h.Ask("path_e
 func (h Host) callPostgresDatabase(request []byte) []byte { return h.Ask("postgres_database", request) }
 func (h Host) callPostgresGrant(request []byte) []byte    { return h.Ask("postgres_grant", request) }
 func (h Host) callPostgresRole(request []byte) []byte     { return h.Ask("postgres_role", request) }
+func (h Host) callProgramQuery(request []byte) []byte     { return h.Ask("program_query", request) }
 func (h Host) callShadowEntry(request []byte) []byte      { return h.Ask("shadow_entry", request) }
 func (h Host) callSshKeyState(request []byte) []byte      { return h.Ask("ssh_key_state", request) }
 func (h Host) callSysctlState(request []byte) []byte      { return h.Ask("sysctl_state", request) }

@@ -172,6 +172,13 @@ func (Host) callPostgresRole(request []byte) []byte {
 	return guest.Exchange(importPostgresRole, request)
 }
 
+//go:wasmimport gyrum:read program_query
+func importProgramQuery(request unsafe.Pointer, length int32) int32
+
+func (Host) callProgramQuery(request []byte) []byte {
+	return guest.Exchange(importProgramQuery, request)
+}
+
 //go:wasmimport gyrum:read shadow_entry
 func importShadowEntry(request unsafe.Pointer, length int32) int32
 

@@ -271,6 +271,13 @@ func (h Host) PostgresRoleWrite(id string) *guest.Error {
 	return err
 }
 
+// ProgramChange runs the commands that the plan shows for the resource, in order, until one fails.
+func (h Host) ProgramChange(id string) *guest.Error {
+	request := guest.Record("id", id)
+	_, err := guest.Reply(h.callProgramChange(guest.Encode(request)))
+	return err
+}
+
 // SshKeyRemove removes the resource's key from the user's authorized_keys.
 func (h Host) SshKeyRemove(id, user string) *guest.Error {
 	request := guest.Record("id", id, "user", user)

@@ -57,6 +57,7 @@ func (h Host) callPostgresRoleDrop(request []byte) []byte { return h.Do("postgre
 func (h Host) callPostgresRoleWrite(request []byte) []byte {
 	return h.Do("postgres_role_write", request)
 }
+func (h Host) callProgramChange(request []byte) []byte { return h.Do("program_change", request) }
 func (h Host) callSshKeyRemove(request []byte) []byte  { return h.Do("ssh_key_remove", request) }
 func (h Host) callSshKeyWrite(request []byte) []byte   { return h.Do("ssh_key_write", request) }
 func (h Host) callSymlinkMake(request []byte) []byte   { return h.Do("symlink_make", request) }

@@ -270,6 +270,13 @@ func (Host) callPostgresRoleWrite(request []byte) []byte {
 	return guest.Exchange(importPostgresRoleWrite, request)
 }
 
+//go:wasmimport gyrum:write program_change
+func importProgramChange(request unsafe.Pointer, length int32) int32
+
+func (Host) callProgramChange(request []byte) []byte {
+	return guest.Exchange(importProgramChange, request)
+}
+
 //go:wasmimport gyrum:write ssh_key_remove
 func importSshKeyRemove(request unsafe.Pointer, length int32) int32
 

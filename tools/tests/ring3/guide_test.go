@@ -46,21 +46,24 @@ func TestGuideToANewType(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := &managed{t: t}
-	m.Host = realhost.Boot(t, realhost.Options{Hostname: "router-1", Binds: []realhost.Bind{{Outside: dir, Inside: "/c"}, {Outside: program, Inside: "/opt/gyrum"}}})
+	m.Host = realhost.Boot(t, realhost.Options{Hostname: "web-1", Binds: []realhost.Bind{{Outside: dir, Inside: "/c", Writable: true}, {Outside: program, Inside: "/opt/gyrum"}}})
 	check, apply, ok := strings.Cut(strings.ReplaceAll(admin, "# gyrum", "/opt/gyrum/gyrum"), "\n")
 	if !ok || !strings.Contains(check, " check ") || !strings.Contains(apply, " apply ") {
 		t.Fatalf("the guide's commands for the host: %q", admin)
 	}
-	if out := m.Shell("cd /c && " + check + " || test $? = 2"); !strings.Contains(out, "+ x_sysctl  net.ipv4.ip_forward") {
+	const file = "/usr/share/base-files/motd"
+	if out := m.Shell("cd /c && " + check + " || test $? = 2"); !strings.Contains(out, "x_diversion  "+file) || !strings.Contains(out, "--add") {
 		t.Errorf("check: %s", out)
 	}
 	m.Shell("cd /c && " + strings.TrimSpace(apply) + " --auto-confirm && " + check)
-	if got := m.Shell("cat /etc/sysctl.d/60-net.ipv4.ip_forward.conf"); got != "net.ipv4.ip_forward = 1\n" && got != "net.ipv4.ip_forward = 1" {
-		t.Errorf("the file says %q", got)
+	if got := m.Shell("dpkg-divert --truename " + file); got != file+".distrib" {
+		t.Errorf("after the apply, dpkg installs the file as %s", got)
 	}
-	const file = " /etc/sysctl.d/60-net.ipv4.ip_forward.conf"
-	m.Shell("chmod 666" + file + " && chown nobody" + file + " && cd /c && " + strings.TrimSpace(apply) + " --auto-confirm")
-	if got := strings.TrimSpace(m.Shell("stat -c '%a %U'" + file)); got != "644 root" {
-		t.Errorf("after chmod, chown and an apply, the file has %q", got)
+	m.Shell("cd /c && gyrum undo last --auto-confirm")
+	if got := m.Shell("dpkg-divert --truename " + file); got != file {
+		t.Errorf("after the undo, dpkg installs the file as %s", got)
+	}
+	if got := m.Shell("dpkg-divert --local --rename --add /etc/issue && cd /c && gyrum adopt x_diversion:/etc/issue 2>&1 && grep -r x_diversion host-roles"); !strings.Contains(got, "{type: x_diversion, file: /etc/issue}") {
+		t.Errorf("adopt wrote %s", got)
 	}
 }

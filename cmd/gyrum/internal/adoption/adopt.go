@@ -61,7 +61,9 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 	if err != nil {
 		return nil, err
 	}
-	machine, err := untilCancelled(ctx, func() (*adopt.Machine, error) { return adopt.Read(ctx, adopt.ThisHost()) })
+	host := hostscan.ThisHost()
+	host.Types = append(host.Types, customTypes(root.Name())...)
+	machine, err := untilCancelled(ctx, func() (*adopt.Machine, error) { return adopt.Read(ctx, host) })
 	if err != nil {
 		return nil, err
 	}

@@ -20,8 +20,8 @@ func TestWhatIsNotDeclaredIsListed(t *testing.T) {
 		return entry.Aging
 	}
 	inventory := &hostscan.Inventory{Unknown: []hostscan.Unknown{{Kind: hostscan.Firewall, Detail: "nft failed"}}, Items: []hostscan.Item{
-		{ID: "data:/srv/large", Size: 2_500_000_000}, {ID: "iptables:a"}, {ID: "iptables:b"}, {ID: "mysql_database:mysql"}, {ID: "mysql_database:shop"},
-		{ID: "mysql_user:root@localhost"}, {ID: "package:tree", Held: true}, {ID: "port:80/tcp"},
+		{ID: "data:/srv/large", Size: 2_500_000_000}, {ID: "iptables:a"}, {ID: "iptables:b"},
+		{ID: "package:tree", Held: true}, {ID: "port:80/tcp"},
 		{ID: "user:ann", Aging: aging("0:90:7:14")}, {ID: "user:bob", Aging: aging("0:99999:7:")},
 		{ID: "sysctl:vm.swappiness", Value: "1"},
 		{ID: "file:/etc/adopted.conf", File: hostscan.File{Xattrs: "system.posix_acl_access=02"}},
@@ -53,7 +53,6 @@ not adopted, specific to this machine:
   the SSH host keys
 not adopted, not supported:
   2 loaded iptables rules: another host gets only the rules that a declared file loads
-  MySQL database shop
   the ACL or capabilities of /etc/adopted.conf: declare a command that runs setfacl or setcap
   the password aging of ann: declare a command that runs chage -M 90 -I 14
   what could not be read (firewall): nft failed

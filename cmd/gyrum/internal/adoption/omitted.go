@@ -52,7 +52,7 @@ func unread(u hostscan.Unknown) adopt.Omission {
 func Unwritten(r *adopt.Role) (all []adopt.Omission) {
 	for _, x := range r.Resources {
 		o := adopt.Omission{What: x.ID(), Reason: adopt.Skipped, Detail: "the role " + r.Name + " exists"}
-		if adopt.CheckRequest([]string{x.ID()}, "") == nil {
+		if hostscan.ThisHost().CheckRequest([]string{x.ID()}, "") == nil {
 			o.Adopt, o.Role = []string{x.ID()}, r.Name
 		}
 		all = append(all, o)
@@ -80,7 +80,7 @@ func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
 			if !hostscan.HasPrivileges(it.File.Xattrs) && s.ChangedAfterInstall(it.Name()) && !s.Provides(it.Name()) {
 				add("the mode or owner of "+it.Name(), adopt.Unsupported, hostscan.OverrideAdvice)
 			}
-		case typ == "alternative" && s.ChangedAfterInstall("/etc/alternatives/"+it.Name()):
+		case typ == "alternative" && it.Origin == hostscan.Unpackaged && s.ChangedAfterInstall("/etc/alternatives/"+it.Name()):
 			add("the alternative "+it.Name(), adopt.Unsupported, "declare a command that runs update-alternatives --install")
 		case s.Declares(it.ID) && !it.Held:
 		case typ == "sysctl":
@@ -101,8 +101,6 @@ func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
 			rules[typ]++
 		case typ == "nftables_table":
 			add("the loaded nftables table "+strings.Replace(it.Name(), "#", " ", 1), adopt.Unsupported, onlyFromFiles)
-		case strings.HasPrefix(typ, "mysql_") && !inventory.BuiltInMySQL(inventory.Key{Kind: inventory.Kind(typ), Name: it.Name()}):
-			add("MySQL "+strings.TrimPrefix(typ, "mysql_")+" "+it.Name(), adopt.Unsupported, "")
 		}
 	}
 	for tool, n := range rules {

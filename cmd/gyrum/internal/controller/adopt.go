@@ -16,9 +16,9 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/adoption"
 	"gyrum.ai/cmd/gyrum/internal/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/remote"
 	"gyrum.ai/cmd/gyrum/internal/secrets"
-	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/machine"
@@ -65,7 +65,7 @@ func (a *Adoption) Parse(args []string, host string) error {
 			return err
 		}
 	}
-	return adopt.CheckRequest(a.Things, a.Role)
+	return hostscan.ThisHost().CheckRequest(a.Things, a.Role)
 }
 
 // recordName returns the name of the host record for a destination: the given one, or else its first label or its address.

@@ -69,7 +69,7 @@ func (l *listing) isNoise(d inventory.Difference) bool {
 		ephemeral := before.Ports[d.Name].Ephemeral() || after.Ports[d.Name].Ephemeral()
 		return ephemeral && inventory.MayBeRandom(d.Name, before, after)
 	}
-	return !d.InFirst && inventory.BuiltInMySQL(d.Key)
+	return false
 }
 
 // describe returns the details of a difference. It may also set the action and the diff of its change.

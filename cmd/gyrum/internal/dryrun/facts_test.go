@@ -45,7 +45,7 @@ func TestChangedFactsAreListed(t *testing.T) {
 	units := map[string]inventory.Unit{"a.service": {Name: "a.service", State: "active"}}
 	before := inventory.Facts{Units: units, Users: map[string]inventory.User{"ann": {Hash: "$old"}}}
 	after := inventory.Facts{Units: units, Users: map[string]inventory.User{"ann": {Hash: "$new"}}, Ports: ports(51820),
-		MySQL: []inventory.Key{{Kind: inventory.KindMySQLDatabase, Name: "shop"}, {Kind: inventory.KindMySQLDatabase, Name: "sys"}}}
+		Instances: []inventory.Instance{{Type: "mysql_database", Name: "shop"}}}
 	const want = `The command made these changes in the copy. This machine is unchanged.
   ~ user ann: different password
   ~ unit a.service: reloaded

@@ -48,10 +48,13 @@ func action(before, after bool) string {
 
 func (l *listing) changes() []Change {
 	all := slices.Concat([]Change{}, l.factChanges(), l.fileChanges(), l.Kernel)
-	order := strings.Fields("package group user membership host directory file symlink files unit port sysctl firewall postgres_role postgres_database mysql_database mysql_user")
+	order := strings.Fields("package group user membership host directory file symlink files unit port sysctl firewall postgres_role postgres_database")
 	place := func(c Change) int {
 		if c.Kind == hostscan.Directory || c.Kind == hostscan.Symlink || c.Kind == hostscan.Special {
 			c.Kind = "file"
+		}
+		if !slices.Contains(order, c.Kind) { // an instance of a live type
+			return len(order)
 		}
 		return slices.Index(order, c.Kind)
 	}

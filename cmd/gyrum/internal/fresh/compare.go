@@ -15,7 +15,6 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/cmd/gyrum/internal/watched"
-	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/subpath"
 )
@@ -61,7 +60,7 @@ func Compare(ctx context.Context, o Options, adoptCommand string) (*Report, erro
 	catalog := hostscan.Catalog{Accepted: o.Engine.HostPlan().AcceptedDifferences(),
 		Declares: func(id string) bool { _, declared := o.Engine.Resource(id); return declared },
 		Adopt: func(ids ...string) string {
-			if adopt.CheckRequest(ids, "") != nil {
+			if hostscan.ThisHost().CheckRequest(ids, "") != nil {
 				return ""
 			}
 			command := adoptCommand

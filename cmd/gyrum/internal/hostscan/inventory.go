@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/adopt"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/mounttab"
 	"gyrum.ai/internal/passwd"
@@ -137,7 +136,7 @@ type Unknown struct {
 // kindOf has the kind of the items that each part of the facts yields.
 var kindOf = map[inventory.Part]Kind{
 	inventory.Packages: Package, inventory.Accounts: Account, inventory.UnitFiles: Unit, inventory.Units: Unit, inventory.Ports: Port,
-	inventory.Firewall: Firewall, inventory.UFW: Firewall, inventory.Postgres: Database, inventory.MySQL: Database,
+	inventory.Firewall: Firewall, inventory.UFW: Firewall, inventory.Postgres: Database, inventory.Instances: Database,
 }
 
 // UnknownOf returns a failed query of the facts as one of an inventory.
@@ -165,7 +164,7 @@ func Take(ctx context.Context, skip ...string) (*Inventory, error) {
 
 // Complete is like Take, but reads only the facts that known lacks.
 func Complete(ctx context.Context, known inventory.Facts, skip ...string) (*Inventory, error) {
-	s := &survey{ctx: ctx, skip: skip, facts: adopt.ThisHost().Reader().Refresh(ctx, known, known.Unread()...)}
+	s := &survey{ctx: ctx, skip: skip, facts: ThisHost().Reader().Refresh(ctx, known, known.Unread()...)}
 	return s.take(), ctx.Err()
 }
 

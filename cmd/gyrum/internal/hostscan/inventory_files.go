@@ -287,26 +287,18 @@ func (s *survey) addMounts() {
 	}
 }
 
-// addAlternatives adds the choices that somebody made with update-alternatives, and the commands that no package's script names.
+// addAlternatives adds the commands of update-alternatives that no package's script names. The type alternative lists the choices.
 func (s *survey) addAlternatives() {
 	records, _ := filepath.Glob(s.root + PackageFiles.Dir + "/alternatives/*")
 	for _, record := range records {
 		name := filepath.Base(record)
-		mode, rest, _ := strings.Cut(ReadText(record), "\n")
+		_, rest, _ := strings.Cut(ReadText(record), "\n")
 		link, _, _ := strings.Cut(rest, "\n")
-		path := "/etc/alternatives/" + name
-		it := Item{Kind: Configuration}
-		switch {
-		case strings.HasSuffix(filepath.Dir(link), "bin") && !s.alternativeWords[name]:
-			it.ID = "alternative:" + name
-			it.Origin = Unpackaged
-		case mode == "manual":
-			it.ID = "symlink:" + path
-			it.Origin = Modified
-		default:
+		if !strings.HasSuffix(filepath.Dir(link), "bin") || s.alternativeWords[name] {
 			continue
 		}
-		it.setFile(s.attributes(path))
+		it := Item{ID: "alternative:" + name, Kind: Configuration, Origin: Unpackaged}
+		it.setFile(s.attributes("/etc/alternatives/" + name))
 		s.add(it)
 	}
 }

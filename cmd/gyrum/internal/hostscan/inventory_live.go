@@ -144,9 +144,7 @@ func (s *survey) addDatabases() {
 	for name, database := range s.facts.PostgresDatabases {
 		s.addPostgres(inventory.KindPostgresDatabase, name, database.Name, database.Fields())
 	}
-	for _, key := range s.facts.MySQL {
-		s.add(Item{ID: string(key.Kind) + ":" + key.Name, Kind: Database, Package: cmp.Or(s.namesake("mariadb-server"), s.namesake("mysql-server"))})
-	}
+	s.addInstances()
 }
 
 // addPostgres adds a role or a database. Its key differs from its name if it is not in the default cluster.

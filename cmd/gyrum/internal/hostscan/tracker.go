@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/adopt"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/passwd"
 	"gyrum.ai/internal/subpath"
@@ -40,7 +39,7 @@ type Tracker struct {
 
 // NewTracker returns a tracker for the upper layers of a copy, by mount point.
 func NewTracker(ctx context.Context, layers map[string]string) *Tracker {
-	return &Tracker{Disk: NewScanner(layers), Reader: adopt.ThisHost().Reader(), ctx: ctx}
+	return &Tracker{Disk: NewScanner(layers), Reader: ThisHost().Reader(), ctx: ctx}
 }
 
 // Start takes the first reading.
@@ -92,7 +91,7 @@ func (t *Tracker) Settle(done func(inventory.Facts) bool) inventory.Facts {
 	deadline := time.Now().Add(settleTime)
 	facts := t.Reader.Read(t.ctx, inventory.Packages, inventory.UnitFiles)
 	for {
-		facts = t.Reader.Refresh(t.ctx, facts, inventory.Accounts, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Postgres, inventory.MySQL)
+		facts = t.Reader.Refresh(t.ctx, facts, inventory.Accounts, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Postgres, inventory.Instances)
 		facts.AccountFiles = readAccountFiles(facts)
 		if done(facts) || time.Now().After(deadline) {
 			t.NoteUnknown(facts.Unknown...)

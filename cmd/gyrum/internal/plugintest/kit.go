@@ -120,7 +120,7 @@ func playCases(ctx context.Context, typ string, modules fs.FS, cache string, lim
 		return nil, false, err
 	}
 	p := &player{ctx: ctx, typ: typ}
-	p.reading = store.Reading(ctx, p, plugin.AlwaysRun())
+	p.reading = store.Reading(ctx, p, plugin.AlwaysRun(), plugin.Verbatim())
 	defer p.reading.Close()
 	p.writing = store.Writing(ctx, p, p)
 	with := corpus.Plugin{

@@ -153,6 +153,9 @@ func (d *decoder) identify(res *Declared, def *schema.Alt, at string) (key strin
 	key, second, _ := strings.Cut(id.Alts[0].ID, "#")
 	parts := strings.Split(second, "#") // all but the last are optional
 	for _, field := range []string{cmp.Or(key, "id"), parts[len(parts)-1]} {
+		if n.Get(field) == nil && res.text(field) != "" {
+			d.At(n, document.RuleMissing, at, "the field "+field+" is part of the id, so its default does not apply", "give "+field)
+		}
 		if v := n.Get(field); field != "" && (v == nil || v.Kind != schema.String || !document.Right(d.Wrong, field)) {
 			return key, false
 		}

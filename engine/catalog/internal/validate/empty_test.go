@@ -20,12 +20,12 @@ var omissionAllows = map[string]string{
 	"overwriting an existing file":          "file.once",
 	"another version or origin":             "package.version package.url",
 	"a line that another one overrides":     "line.match line.after line.before",
-	"keeping groups, where [] may be meant": "user.groups postgres_role.member_of",
+	"keeping groups, where [] may be meant": "user.groups postgres_role.member_of mysql_user.grants",
 	"logins":                                "user.shell user.locked user.expires postgres_role.login postgres_role.expires postgres_database.allow_connections",
 	"more connections or privileges":        "postgres_role.connection_limit postgres_role.inherit postgres_database.connection_limit postgres_grant.future",
 	"changing another server":               "postgres_role.port postgres_database.port postgres_grant.port",
 	"granting what was to be revoked": "user.state membership.state ssh_key.state apt_source.state ufw_rule.state mount.state " +
-		"postgres_role.state postgres_grant.state",
+		"postgres_role.state postgres_grant.state mysql_user.state",
 	"more traffic": "ufw_rule.action ufw_rule.direction ufw_rule.port ufw_rule.proto ufw_rule.from ufw_rule.to ufw_rule.interface " +
 		"ufw_rule.policy ufw_rule.outgoing",
 	"deleting firewall rules":                  "ufw_rule.only_declared ufw_rule.keep_bans",

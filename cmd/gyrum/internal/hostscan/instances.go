@@ -1,0 +1,53 @@
+package hostscan
+
+import (
+	"bytes"
+	"io/fs"
+	"slices"
+	"sync"
+
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/plugin"
+	"gyrum.ai/plugins"
+)
+
+// ThisHost returns this machine, with the built-in types that list their instances.
+func ThisHost() adopt.Host {
+	h := adopt.ThisHost()
+	h.Types = slices.Clone(listingTypes())
+	return h
+}
+
+var listingTypes = sync.OnceValue(func() []*plugin.Manifest {
+	var all []*plugin.Manifest
+	modules := plugins.Modules()
+	names, _ := fs.Glob(modules, "*.json") // the pattern is valid
+	for _, name := range names {
+		raw, _ := fs.ReadFile(modules, name) // the files are embedded, and the build has checked them
+		if !bytes.Contains(raw, []byte(`"list"`)) {
+			continue
+		}
+		if m, err := plugin.ParseManifest(raw); err == nil {
+			all = append(all, m)
+		}
+	}
+	return all
+})
+
+// addInstances adds what the live types have listed. An instance in a server counts as a database.
+func (s *survey) addInstances() {
+	for _, instance := range s.facts.Instances {
+		if slices.ContainsFunc(s.Items, func(it Item) bool { return it.ID == instance.ID() }) {
+			continue
+		}
+		it := Item{ID: instance.ID(), Kind: Configuration}
+		if instance.Server != "" {
+			it.Kind = Database
+		}
+		if owners := s.owners[instance.Server]; len(owners) > 0 {
+			it.Package = owners[0]
+		}
+		it.setFields(instance.Fields())
+		s.add(it)
+	}
+}

@@ -1,0 +1,125 @@
+package adopt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/internal/program"
+	"gyrum.ai/internal/inventory"
+)
+
+// listOf returns how a type lists its instances, or nil if it does not.
+func (h Host) listOf(typ string) *program.List {
+	for _, m := range h.Types {
+		if m.Type == typ && m.Programs != nil {
+			return m.Programs.List
+		}
+	}
+	return nil
+}
+
+// listInstances asks each type that has a list.
+func (h Host) listInstances(ctx context.Context) (all []inventory.Instance, unknown []inventory.Unknown) {
+	for _, m := range h.Types {
+		if h.programs == nil || h.listOf(m.Type) == nil {
+			continue
+		}
+		instances, err := h.instancesOf(ctx, m.Type, m.Programs)
+		if err != nil {
+			unknown = append(unknown, inventory.Unknown{Part: inventory.Instances, Source: m.Type, Detail: m.Type + ": " + err.Error()})
+		}
+		all = append(all, instances...)
+	}
+	return all, unknown
+}
+
+func (h Host) instancesOf(ctx context.Context, typ string, set *program.Set) ([]inventory.Instance, error) {
+	t := set.Queries[set.List.Query]
+	if _, err := os.Stat(h.path(cmp.Or(set.List.Server, t.Run[0]))); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	result, err := h.programs.Query(ctx, program.Command{Argv: t.Run, Input: t.Input}, t.Socket)
+	switch {
+	case err != nil:
+		return nil, err
+	case result.State == program.Missing:
+		return nil, fmt.Errorf("%s is not installed", t.Run[0])
+	case result.State == program.Stopped:
+		return nil, fmt.Errorf("no server listens on %s", t.Socket)
+	case result.Exit != 0:
+		return nil, fmt.Errorf("%s ended with status %d: %s", t.Run[0], result.Exit, result.Message)
+	}
+	return set.List.Parse(typ, result.Output), nil
+}
+
+// instances declares what the live types have listed.
+func (p *proposal) instances() {
+	for _, instance := range p.m.facts.Instances {
+		if !p.has(instance.ID()) {
+			r := p.roleOfInstance(instance)
+			r.Resources = append(r.Resources, p.instanceResource(instance))
+		}
+	}
+}
+
+func (p *proposal) takeInstance(id string) (*Role, []Resource, error) {
+	for _, instance := range p.m.facts.Instances {
+		if instance.ID() == id {
+			return p.roleOfInstance(instance), []Resource{p.instanceResource(instance)}, nil
+		}
+	}
+	typ, _, _ := strings.Cut(id, ":")
+	if p.m.host.listOf(typ) == nil {
+		return nil, nil, fmt.Errorf("the catalog has no usable type %s with a list in its plugin.cue", typ)
+	}
+	for _, u := range p.m.facts.Unknown {
+		if u.Source == typ {
+			return nil, nil, errors.New(u.Detail)
+		}
+	}
+	return nil, nil, fmt.Errorf("this host has no %s", id)
+}
+
+// roleOfInstance returns the role that has the package of the server, or of a file that the instance names. Without such a package,
+// it returns the role for the system.
+func (p *proposal) roleOfInstance(instance inventory.Instance) *Role {
+	paths := []string{instance.Server}
+	for _, property := range instance.Properties {
+		paths = append(paths, property.Values...)
+	}
+	for _, path := range paths {
+		if owners := p.m.owners[path]; len(owners) > 0 && !owners[0].base {
+			return p.ofPackage(owners[0])
+		}
+	}
+	return p.role(roleSystem, systemText)
+}
+
+func (p *proposal) instanceResource(instance inventory.Instance) Resource {
+	list := p.m.host.listOf(instance.Type)
+	x := Resource{Type: instance.Type, Comment: list.Note, listedAs: instance.ID()}
+	for _, property := range instance.Properties {
+		switch {
+		case slices.Contains(list.Lists, property.Name):
+			x.Set(property.Name, append([]string{}, property.Values...))
+		case len(property.Values) == 0:
+		case slices.Contains(list.Booleans, property.Name):
+			x.Set(property.Name, property.Values[0] == "true")
+		default:
+			x.Set(property.Name, property.Values[0])
+		}
+	}
+	return x
+}
+
+// canTake reports whether Take may know a type. Only a catalog knows its custom types.
+func (h Host) canTake(typ string) bool {
+	return takes[typ] != nil || h.listOf(typ) != nil || strings.HasPrefix(typ, catalog.OwnPrefix)
+}

@@ -1,0 +1,43 @@
+package mysqldatabase
+
+let client = ["/usr/bin/mariadb", "--no-defaults", "--socket=/run/mysqld/mysqld.sock", "--user=root", "--skip-ssl", "--default-character-set=utf8mb4", "--binary-mode", "-NBr"]
+
+plugin: {
+	type:     "mysql_database"
+	version:  1
+	abi:      1
+	verbs:    ["write", "remove"]
+	decision: "0205-type-mysql-database"
+	render:  "none"
+	batch:   "none"
+	undo:    "alter"
+	cleanup: "never"
+	restores: ["character_set", "collation"]
+	observe: program_query: scope: ["id"]
+	apply: program_change: scope: ["id"]
+	programs: {
+		queries: databases: {
+			run:    client
+			socket: "/run/mysqld/mysqld.sock"
+			input: """
+				SET SESSION TRANSACTION READ ONLY;
+				SELECT REGEXP_REPLACE(schema_name, '[[:cntrl:]]', '?'), default_character_set_name, default_collation_name,
+				IF(BINARY schema_name IN ('information_schema', 'mysql', 'performance_schema', 'sys'), 'system', 'own')
+				FROM information_schema.schemata ORDER BY 1;
+				"""
+		}
+		changes: {
+			create: {run: client, input: "CREATE DATABASE ${name|sql_name};"}
+			character_set: {run: client, input: "ALTER DATABASE ${name|sql_name} CHARACTER SET ${character_set|sql_string};"}
+			collation: {run: client, input: "ALTER DATABASE ${name|sql_name} COLLATE ${collation|sql_string};"}
+			both: {run: client, input: "ALTER DATABASE ${name|sql_name} CHARACTER SET ${character_set|sql_string} COLLATE ${collation|sql_string};"}
+			drop: {run: client, input: "DROP DATABASE ${name|sql_name};"}
+		}
+		list: {
+			query:   "databases"
+			pattern: #"(?P<name>[^\t]+)\t(?P<character_set>\w+)\t(?P<collation>\w+)\town"#
+			name:    "${name|line}"
+			server:  "/usr/sbin/mariadbd"
+		}
+	}
+}

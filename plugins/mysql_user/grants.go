@@ -1,0 +1,108 @@
+package mysqluser
+
+import (
+	"slices"
+
+	"gyrum.ai/plugins/guest"
+	"gyrum.ai/plugins/guest/live"
+)
+
+const allPrivileges = "ALL PRIVILEGES"
+
+// What ALL includes below the level of the server, as far as the server knows these privileges.
+const (
+	onTables    = "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE VIEW, SHOW VIEW, TRIGGER, DELETE HISTORY"
+	onDatabases = onTables + ", CREATE TEMPORARY TABLES, LOCK TABLES, EXECUTE, CREATE ROUTINE, ALTER ROUTINE, EVENT, SHOW CREATE ROUTINE"
+)
+
+// grant is one privilege on one object.
+type grant struct{ privilege, database, table string }
+
+// parseGrants reads entries such as "SELECT, INSERT ON shop.*". It uses the names that the server reports.
+func parseGrants(entries []string) []grant {
+	var all []grant
+	for _, entry := range entries {
+		privileges := live.Split(entry, " ON ")[0]
+		object := entry[min(len(privileges)+len(" ON "), len(entry)):]
+		dot := len(object) - 1
+		for dot >= 0 && object[dot] != '.' {
+			dot--
+		}
+		if dot < 0 {
+			continue
+		}
+		for _, privilege := range live.Split(privileges, ", ") {
+			if privilege != "USAGE" {
+				all = append(all, grant{reportedName(privilege), object[:dot], object[dot+1:]})
+			}
+		}
+	}
+	return all
+}
+
+func reportedName(privilege string) string {
+	switch privilege {
+	case "ALL":
+		return allPrivileges
+	case "REPLICATION CLIENT":
+		return "BINLOG MONITOR"
+	case "REPLICATION REPLICA":
+		return "REPLICATION SLAVE"
+	case "REPLICA MONITOR":
+		return "SLAVE MONITOR"
+	}
+	return privilege
+}
+
+// expanded returns the single privileges that a grant stands for.
+func (g grant) expanded(known []string) []grant {
+	if g.privilege != allPrivileges {
+		return []grant{g}
+	}
+	included := known
+	switch {
+	case g.table != "*":
+		included = live.Split(onTables, ", ")
+	case g.database != "*":
+		included = live.Split(onDatabases, ", ")
+	}
+	var all []grant
+	for _, privilege := range included {
+		if slices.Contains(known, privilege) {
+			all = append(all, grant{privilege, g.database, g.table})
+		}
+	}
+	return all
+}
+
+func (g grant) step(verb string) guest.Value {
+	switch {
+	case g.table != "*":
+		return live.Step(verb+"_on_table", "privilege", g.privilege, "database", g.database, "table", g.table)
+	case g.database != "*":
+		return live.Step(verb+"_on_database", "privilege", g.privilege, "database", g.database)
+	}
+	return live.Step(verb+"_on_server", "privilege", g.privilege)
+}
+
+// grantSteps grants what is missing and then revokes what is not declared, so an application keeps what it needs throughout.
+func grantSteps(in guest.Input) []guest.Value {
+	known := live.Split(in.Facts.GetText("known"), ", ")
+	have := parseGrants(in.Observed.Get("grants").Texts())
+	isMissing := func(g grant) bool { return !slices.Contains(have, g) }
+	var steps []guest.Value
+	var want []grant
+	for _, g := range parseGrants(in.Declared.Get("grants").Texts()) {
+		single := g.expanded(known)
+		if len(single) == 0 || slices.ContainsFunc(single, isMissing) {
+			steps = append(steps, g.step("grant"))
+		}
+		want = append(want, single...)
+	}
+	for _, g := range have {
+		if !slices.Contains(want, g) {
+			steps = append(steps, g.step("revoke"))
+		}
+	}
+	return steps
+}

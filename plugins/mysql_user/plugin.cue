@@ -1,0 +1,108 @@
+package mysqluser
+
+let client = ["/usr/bin/mariadb", "--no-defaults", "--socket=/run/mysqld/mysqld.sock", "--user=root", "--skip-ssl", "--default-character-set=utf8mb4", "--binary-mode", "-NBr"]
+
+let account = "${name|sql_name}@${host|sql_name}"
+let readOnly = "SET SESSION TRANSACTION READ ONLY; SET sql_mode = '', sql_log_off = 1, slow_query_log = 0;\n"
+
+// The statement is prepared in the server, so the password is never parsed as SQL.
+let withPassword = " USER ', QUOTE(${name|sql_string}), '@', QUOTE(${host|sql_string}), ' IDENTIFIED BY ', QUOTE(@password));"
+let prepare = "SET sql_mode = '', sql_log_off = 1; SET @password = X'${password|hex}'; EXECUTE IMMEDIATE CONCAT('"
+
+let privilegeNames = "ALL PRIVILEGES|GRANT OPTION|SELECT|INSERT|UPDATE|DELETE( HISTORY)?|DROP|REFERENCES|INDEX|EXECUTE|EVENT|TRIGGER|LOCK TABLES|" +
+	"CREATE( (TEMPORARY TABLES|VIEW|ROUTINE|USER|TABLESPACE))?|ALTER( ROUTINE)?|SHOW (VIEW|DATABASES|CREATE ROUTINE)|RELOAD|SHUTDOWN|PROCESS|FILE|" +
+	"SUPER|SET USER|BINLOG (MONITOR|REPLAY)|SLAVE MONITOR|REPLICATION SLAVE|(BINLOG|FEDERATED|CONNECTION|READ_ONLY|REPLICATION (SLAVE|MASTER)) ADMIN"
+
+let levels = {
+	server: {on: "*.*", slots: {}}
+	database: {on: "${database|sql_name}.*", slots: database: ".+"}
+	table: {on: "${database|sql_name}.${table|sql_name}", slots: {database: ".+", table: ".+"}}
+}
+
+plugin: {
+	type:     "mysql_user"
+	version:  1
+	abi:      1
+	verbs:    ["write", "remove"]
+	decision: "0206-type-mysql-user"
+	render:  "none"
+	batch:   "none"
+	undo:    "redeclare"
+	cleanup: "redeclare"
+	interprets: ["password"]
+	restores: ["grants", "socket"]
+	observe: program_query: scope: ["id"]
+	apply: program_change: scope: ["id"]
+	programs: {
+		// A row for each account and each object on which it has privileges, and a last one with all privileges that the server knows.
+		queries: users: {
+			run:    client
+			socket: "/run/mysqld/mysqld.sock"
+			input:  readOnly + """
+				SELECT REGEXP_REPLACE(u.User, '[[:cntrl:]]', '?'), u.Host,
+				IF(JSON_VALUE(Priv, '$.plugin') = 'unix_socket' AND NOT JSON_EXISTS(Priv, '$.auth_or'), 'true', ''),
+				IF(u.Host = 'localhost' AND u.User IN ('root', 'mysql', 'mariadb.sys', 'debian-sys-maint'), 'system', 'own'),
+				CONCAT_WS(', ',
+				IF(JSON_EXTRACT(Priv, '$.account_locked') LIKE 'true', 'a lock', NULL),
+				IF(JSON_VALUE(Priv, '$.password_last_changed') = '0', 'an expired password', NULL),
+				IF((u.User, u.Host) IN (SELECT User, Host FROM mysql.columns_priv), 'privileges on columns', NULL),
+				IF((u.User, u.Host) IN (SELECT User, Host FROM mysql.procs_priv), 'privileges on routines', NULL),
+				IF((u.User, u.Host) IN (SELECT User, Host FROM mysql.proxies_priv), 'the privilege PROXY', NULL),
+				IF((u.User, u.Host) IN (SELECT User, Host FROM mysql.roles_mapping), 'roles', NULL)),
+				IFNULL(REGEXP_REPLACE(g.privileges, '[[:cntrl:]]', '?'), '')
+				FROM mysql.global_priv u LEFT JOIN (
+				SELECT BINARY grantee AS account, CONCAT(CONCAT_WS(', ', GROUP_CONCAT(NULLIF(privilege_type, 'USAGE') ORDER BY privilege_type SEPARATOR ', '),
+				IF(MAX(is_grantable) = 'YES', 'GRANT OPTION', NULL)), ' ON ', object) AS privileges FROM (
+				SELECT grantee, privilege_type, is_grantable, '*.*' AS object FROM information_schema.user_privileges
+				UNION ALL SELECT grantee, privilege_type, is_grantable, CONCAT(table_schema, '.*') FROM information_schema.schema_privileges
+				UNION ALL SELECT grantee, privilege_type, is_grantable, CONCAT(table_schema, '.', table_name) FROM information_schema.table_privileges
+				) p WHERE privilege_type <> 'USAGE' OR is_grantable = 'YES' GROUP BY BINARY grantee, BINARY object
+				) g ON g.account = BINARY CONCAT('''', u.User, '''@''', u.Host, '''')
+				WHERE u.Host <> '' ORDER BY 1, 2, 6;
+				SELECT 'known', GROUP_CONCAT(privilege_type ORDER BY privilege_type SEPARATOR ', ') FROM information_schema.user_privileges
+				WHERE BINARY grantee = '''root''@''localhost''';
+				"""
+		}
+		// The server compares the hashes, so none leaves it.
+		queries: password: {
+			run:    client
+			socket: "/run/mysqld/mysqld.sock"
+			input:  readOnly
+			match: """
+				SELECT COUNT(*) FROM mysql.global_priv WHERE User = ${name|sql_string} AND Host = ${host|sql_string}
+				AND JSON_VALUE(Priv, '$.plugin') = 'mysql_native_password' AND NOT JSON_EXISTS(Priv, '$.auth_or')
+				AND BINARY JSON_VALUE(Priv, '$.authentication_string') = CONCAT('*', UPPER(SHA1(UNHEX(SHA1(X'${password|hex}')))));
+
+				"""
+		}
+		changes: {
+			create_with_password: {run: client, input: prepare + "CREATE" + withPassword}
+			create_with_socket: {run: client, input: "CREATE USER \(account) IDENTIFIED VIA unix_socket;"}
+			create: {run: client, input: "CREATE USER \(account) IDENTIFIED VIA mysql_native_password USING 'invalid';"}
+			set_password: {run: client, input: prepare + "ALTER" + withPassword}
+			set_socket: {run: client, input: "ALTER USER \(account) IDENTIFIED VIA unix_socket;"}
+			drop: {run: client, input: "DROP USER \(account);"}
+			for name, level in levels {
+				"grant_on_\(name)": {
+					run:   client
+					input: "GRANT ${privilege|keyword} ON \(level.on) TO \(account);"
+					chosen: level.slots & {privilege: privilegeNames}
+				}
+				"revoke_on_\(name)": {
+					run:   client
+					input: "REVOKE ${privilege|keyword} ON \(level.on) FROM \(account);"
+					chosen: level.slots & {privilege: privilegeNames}
+				}
+			}
+		}
+		list: {
+			query:   "users"
+			pattern: #"(?P<name>[^\t]+)\t(?P<host>[^\t]+)\t(?P<socket>\w*)\town\t[^\t]*\t(?P<grants>.*)"#
+			name:    "${name|line}#${host|line}"
+			lists: ["grants"]
+			booleans: ["socket"]
+			server: "/usr/sbin/mariadbd"
+			note:   "A password cannot be adopted. If the account has one, add it as a secret, or a new host refuses the login."
+		}
+	}
+}

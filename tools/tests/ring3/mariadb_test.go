@@ -1,0 +1,108 @@
+package ring3
+
+import (
+	"encoding/hex"
+	"strings"
+	"testing"
+)
+
+const mariadbResources = `
+	- {type: systemd_unit, name: mariadb.service, state: started}
+	- {type: mysql_database, name: shop, character_set: utf8mb4, collation: utf8mb4_bin}
+	- {type: mysql_database, name: "it's; --"}
+	- {type: mysql_user, name: app, host: localhost, password: {secret_ref: "file:/root/password"}, grants: ["ALL ON shop.*", "REPLICATION CLIENT ON *.*"]}
+	- {type: mysql_user, name: "o'hara", host: "%", password: {secret_ref: "file:/root/password"}, grants: ['SELECT, GRANT OPTION ON my\_db.*']}
+	- {type: mysql_user, name: nobody, host: localhost, socket: true, grants: []}
+	- {type: alternative, name: awk, choice: /usr/bin/mawk}
+`
+
+func (m *managed) mariadb(statements string) string {
+	m.t.Helper()
+	m.Write("/root/statements.sql", statements)
+	return m.Shell("mariadb -NB </root/statements.sql")
+}
+
+func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
+	t.Parallel()
+	m := bootInstalled(t, "mariadb-server")
+	const password = `p'a"s\s; $x %ü`
+	m.Write("/root/password", password+"\n")
+	m.Shell("chmod 600 /root/password; systemctl stop mariadb.socket mariadb")
+	may := func(statement string) bool {
+		return m.RunWith([]string{"MYSQL_PWD=" + password}, statement, "mariadb", "--user=app", "shop").Code == 0
+	}
+	works := func() bool {
+		return may("CREATE OR REPLACE TABLE t (a int); SHOW BINLOG STATUS") && !may("SELECT 1 FROM mysql.db") &&
+			m.mariadb("USE shop; SELECT @@collation_database") == "utf8mb4_bin" &&
+			m.Try("runuser -u nobody -- mariadb -e 'SELECT 1'").Code == 0 && m.Shell("readlink -f /usr/bin/awk") == "/usr/bin/mawk"
+	}
+
+	// One confirmed plan starts the server and fills it.
+	m.resources(mariadbResources)
+	m.applyOnePass()
+	if !works() {
+		t.Fatal("after the first apply")
+	}
+	m.warns(nil)
+	for _, change := range []string{
+		"DROP DATABASE shop; DROP USER nobody@localhost",
+		"ALTER USER app@localhost IDENTIFIED BY 'other'; ALTER DATABASE shop COLLATE utf8mb4_general_ci",
+		"REVOKE DROP ON shop.* FROM app@localhost; GRANT SELECT ON mysql.db TO app@localhost; GRANT SELECT ON *.* TO app@localhost WITH GRANT OPTION",
+	} {
+		m.mariadb(change)
+		m.applyOnePass()
+		if !works() {
+			t.Errorf("not repaired: %s", change)
+		}
+	}
+	m.reverts("undo", "last")
+	if !may("SELECT 1 FROM mysql.db") {
+		t.Error("the undo did not restore the privileges")
+	}
+	if plan := m.Run(command("check")...); !strings.Contains(plan.Stdout, "REVOKE SELECT ON") {
+		t.Errorf("the plan lacks the commands: %s", plan)
+	}
+	m.applyOnePass()
+
+	// The sandbox of the packaged units needs no helper, and an ordinary user learns what the server tells that user.
+	unit, err := readRepository("packaging/units/gyrum-agent.service")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, sandbox, _ := strings.Cut(string(unit), "\nCapabilityBoundingSet=")
+	sandbox, _, _ = strings.Cut(sandbox, "[Install]")
+	m.unit("sandboxed.service", "[Service]\nType=oneshot\nStateDirectory=gyrum\nStateDirectoryMode=0700\nCacheDirectory=gyrum\nCacheDirectoryMode=0700\n"+
+		"ExecStart=/opt/gyrum/gyrum check --catalog /c --host t\nCapabilityBoundingSet="+sandbox)
+	if r := m.Try("systemctl start sandboxed || { journalctl -u sandboxed -o cat; exit 1; }"); r.Code != 0 {
+		t.Errorf("in the agent's sandbox: %s", r)
+	}
+
+	// Neither the password nor its hash is recorded.
+	m.Shell("gyrum check --catalog /c --record /tmp/tape; gyrum check --catalog /c --replay /tmp/tape")
+	hash := m.mariadb("SELECT authentication_string FROM mysql.user WHERE User = 'app'")
+	m.Write("/root/patterns", "$x %\n"+hex.EncodeToString([]byte(password))+"\n"+hash+"\n")
+	if r := m.Try("find /tmp/tape /var/lib/gyrum -type f -exec zcat -f {} + | grep -aFf /root/patterns"); r.Code != 1 {
+		t.Errorf("a secret was recorded: %s", r)
+	}
+
+	m.Shell("mkdir /root/new; gyrum adopt --catalog /root/new --host t mysql_database:shop mysql_user:app#localhost mysql_user:nobody#localhost alternative:awk")
+	m.Shell("gyrum check --catalog /root/new --host t")
+	adopted := m.Shell("cat /root/new/host-roles/*.yaml")
+	for _, want := range []string{"collation: utf8mb4_bin", "BINLOG MONITOR ON *.*", "socket: true", "choice: /usr/bin/mawk"} {
+		if !strings.Contains(adopted, want) {
+			t.Errorf("adopt did not write %s:\n%s", want, adopted)
+		}
+	}
+
+	m.declines("- {type: mysql_database, name: shop, state: absent}", "add force: true")
+	m.declines("- {type: mysql_user, name: root, host: localhost, state: absent}", "needs this account")
+	m.resources(`
+		- {type: mysql_database, name: shop, state: absent, force: true}
+		- {type: mysql_user, name: app, host: localhost, state: absent}
+		- {type: alternative, name: awk, choice: auto}`)
+	m.applyOnePass()
+	if left := m.mariadb("SHOW DATABASES LIKE 'shop'; SELECT User FROM mysql.user WHERE User = 'app'"); left != "" {
+		t.Errorf("not dropped: %s", left)
+	}
+	m.Shell("update-alternatives --query awk | grep -x 'Status: auto'")
+}
