@@ -117,7 +117,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 }, Labels: []Label{
 	{Match: []*Pattern{&expr7}, Value: Value{Alts: []*Alt{&Alt{Kind: "any"}}}},
 }}, Resource: &Alt{Kind: "struct", Fields: []FieldValue{
-	{Name: "type", Required: true, Doc: "The resource type, one of a closed set.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package", "file", "directory", "systemd_unit", "env", "command", "symlink", "group", "user", "download", "membership", "ssh_key", "line", "apt_source", "cron_job", "setting", "sysctl", "hostname", "timezone", "locale", "nftables_table", "ufw_rule", "git", "mount", "postgres_role", "postgres_grant", "postgres_database"}}}, Hint: "a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant or postgres_database"}},
+	{Name: "type", Required: true, Doc: "The resource type, one of a closed set.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package", "file", "directory", "systemd_unit", "env", "command", "symlink", "group", "user", "download", "membership", "ssh_key", "line", "apt_source", "cron_job", "setting", "sysctl", "hostname", "timezone", "locale", "nftables_table", "ufw_rule", "git", "mount", "postgres_role", "postgres_grant", "postgres_database", "alternative", "mysql_database", "mysql_user"}}}, Hint: "a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database or mysql_user"}},
 }}, Formats: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "port", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 65535}}, Hint: "a port from 1 to 65535"}},
 	{Name: "line", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr9}}}, Hint: "one line of text"}},
@@ -654,6 +654,35 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Hint: "remove force; it only permits dropping the database", If: "state", Is: "present", Message: "force without state: absent", Refuse: "force"},
 		{Hint: "remove extensions; they cannot be checked without a connection", If: "allow_connections", Is: "false", Message: "extensions in a database that refuses connections", Refuse: "extensions"},
 	}},
+	{Name: "alternative", Doc: "The choice for a link group of update-alternatives.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"alternative"}}}}},
+		{Name: "id", Doc: "alternative:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a link group is alternative:<name>, exactly"}},
+		{Name: "name", Required: true, Doc: "The link group, such as editor.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr132}}}, Hint: "the name of a link group, such as editor"}},
+		{Name: "choice", Required: true, Doc: "The path of one of its alternatives, or `auto` for the one with the highest priority.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr133}}}, Hint: "an absolute path such as /usr/bin/vim.basic, or auto"}},
+	}}, Synonyms: []string{"alternatives"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Batch: "none", Undo: "alter", Cleanup: "never", Restores: []string{"choice"}}}},
+	{Name: "mysql_database", Doc: "A database of the local MariaDB server.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"mysql_database"}}}}},
+		{Name: "id", Doc: "mysql_database:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a database is mysql_database:<name>, exactly"}},
+		{Name: "name", Required: true, Doc: "The database's name. Case matters.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr134}}}, Hint: "1 to 64 characters without backticks, backslashes and control characters, not ending with a space"}},
+		{Name: "character_set", Doc: "The default character set of new tables, such as utf8mb4. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr135}, Reject: []*Pattern{&expr136}}}, Hint: "a character set in lower case, such as utf8mb4; for utf8, write utf8mb3"}},
+		{Name: "collation", Doc: "The default collation of new tables, such as utf8mb4_unicode_ci. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr137}, Reject: []*Pattern{&expr138}}}, Hint: "a collation in lower case that begins with its character set, such as utf8mb4_unicode_ci; for utf8, write utf8mb3"}},
+		{Name: "force", Doc: "Whether `state: absent` may drop the database with all its data.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "state", Doc: "Whether the database should exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"mysql_db", "mariadb_database"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Batch: "none", Undo: "alter", Cleanup: "never", Restores: []string{"character_set", "collation"}}}, Rules: []Rule{
+		{Hint: "remove force; it only permits dropping the database", If: "state", Is: "present", Message: "force without state: absent", Refuse: "force"},
+	}},
+	{Name: "mysql_user", Doc: "An account of the local MariaDB server.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"mysql_user"}}}}},
+		{Name: "id", Doc: "mysql_user:<name>#<host>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name#host"}}, Hint: "the id of an account is mysql_user:<name>#<host>, exactly"}},
+		{Name: "name", Required: true, Doc: "The user's name. Case matters.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr139}}}, Hint: "1 to 80 characters without backticks, backslashes and control characters, not ending with a space"}},
+		{Name: "host", Required: true, Doc: "Where the user connects from: localhost for the socket, a host name, an address, or a pattern with `%`.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr140}}}, Hint: `a host name in lower case, an address, or a pattern such as "10.0.%"`}},
+		{Name: "password", Doc: "A secret reference to the password. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Fields: []FieldValue{
+			{Name: "secret_ref", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}, Reject: []*Pattern{&expr30}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
+		}}}, Hint: `R11: {secret_ref: "provider:name"}, referring to the password`}},
+		{Name: "socket", Doc: "Whether only the system user of the same name logs in, through the socket and without a password.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "grants", Doc: "The account's privileges, exactly these, such as `SELECT, INSERT ON shop.*`. Unmanaged if omitted.", Restricts: true, Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr141}}}, Hint: `privileges in capitals and an object without quotes, such as "SELECT, INSERT ON shop.*"`}}}}},
+		{Name: "state", Doc: "Whether the account should exist.", Restricts: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"mariadb_user"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"password"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"grants", "socket"}}}},
 }, RestartOn: []string{"file", "env", "directory", "package", "command", "symlink", "line", "apt_source", "cron_job", "setting", "hostname", "timezone", "download", "git", "mount"}, Secrets: []*Pattern{&expr28, &expr23}}
 
 // The regular expressions of the definitions, each compiled when it is first used.
@@ -789,4 +818,14 @@ var (
 	expr129 = Pattern{Text: "^(ALL|CONNECT|CREATE|TEMP|TEMPORARY|USAGE|SELECT|INSERT|UPDATE|DELETE|TRUNCATE|REFERENCES|TRIGGER|MAINTAIN|EXECUTE|all|connect|create|temp|temporary|usage|select|insert|update|delete|truncate|references|trigger|maintain|execute)$", needs: []string{"ALL", "CONNECT", "CREATE", "TEMP", "USAGE", "SELECT", "INSERT", "UPDATE", "DELETE", "TRUNCATE", "REFERENCES", "TRIGGER", "MAINTAIN", "EXECUTE", "all", "connect", "create", "temp", "usage", "select", "insert", "update", "delete", "truncate", "references", "trigger", "maintain", "execute"}}
 	expr130 = Pattern{Text: "^[A-Za-z0-9_-]{1,63}$"}
 	expr131 = Pattern{Text: "^[A-Za-z0-9_.@-]{1,63}$"}
+	expr132 = Pattern{Text: "^[A-Za-z0-9_][A-Za-z0-9_.+-]{0,199}$"}
+	expr133 = Pattern{Text: `^(auto|(/[^/\x00-\x1f\x7f]+)+)$`}
+	expr134 = Pattern{Text: "^[^\\x00-\\x1f\\x7f`\\\\]{0,63}[^\\x00-\\x20\\x7f`\\\\]$"}
+	expr135 = Pattern{Text: "^[a-z0-9]{1,32}$"}
+	expr136 = Pattern{Text: "^utf8$", needs: []string{"utf8"}}
+	expr137 = Pattern{Text: "^[a-z0-9_]{1,64}$"}
+	expr138 = Pattern{Text: "^(utf8|uca1400)_", needs: []string{"utf8_", "uca1400_"}}
+	expr139 = Pattern{Text: "^[^\\x00-\\x1f\\x7f`\\\\]{0,79}[^\\x00-\\x20\\x7f`\\\\]$"}
+	expr140 = Pattern{Text: "^[a-z0-9_.:%/-]{1,255}$"}
+	expr141 = Pattern{Text: "^[A-Z_]+(,? [A-Z_]+)* ON (\\*\\.\\*|[^\\x00-\\x1f\\x7f`'\"*]+\\.(\\*|[^\\x00-\\x1f\\x7f`'\"*. ]+))$", needs: []string{" ON "}}
 )
