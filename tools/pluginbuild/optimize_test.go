@@ -59,7 +59,7 @@ func TestTheProgramEmbedsTheBuiltModules(t *testing.T) {
 		if want, _ := sumOf(file); err != nil || canonical.Digest(embedded) != "sha256:"+want {
 			t.Errorf("%s differs from its embedded copy: %v", file, err)
 		}
-		if packed, err := os.ReadFile(file + ".delta"); err != nil || len(packed) > 400<<10 {
+		if packed, err := os.ReadFile(file + ".delta"); err != nil || len(packed) > 220<<10 {
 			t.Errorf("%s adds %d bytes to the program: %v", file, len(packed), err)
 		}
 	}

@@ -1,5 +1,5 @@
-// Package delta stores a file as its differences from a similar file, the base. It does not compress the rest, so decoding is
-// about as fast as copying, and a program that embeds deltas can itself be compressed well.
+// Package delta stores a file as its differences from a similar file, the base. Each file is packed by itself, so reading
+// one costs nothing for the others.
 //
 // A delta is the file's size and a list of steps. A step has a length and that many literal bytes, then the length and the position
 // of a part of the base. The position is relative to where the base would continue. All numbers are varints.

@@ -22,7 +22,7 @@ func TestAPackedDirectoryShowsTheOriginalFiles(t *testing.T) {
 	if len(delta) > 40 {
 		t.Errorf("the delta has %d bytes", len(delta))
 	}
-	dir := FS{fstest.MapFS{Base: {Data: base}, "a.wasm" + Suffix: {Data: delta}, "a.json": {Data: []byte("{}")}}}
+	dir := FS{fstest.MapFS{Base: {Data: base}, "a.wasm" + Suffix: {Data: NewEncoder(base).Pack(file)}, "a.json": {Data: []byte("{}")}}}
 	if err := fstest.TestFS(dir, "a.wasm", "a.json"); err != nil {
 		t.Error(err)
 	}
@@ -45,6 +45,12 @@ func TestTruncationIsAnError(t *testing.T) {
 			t.Errorf("%d bytes of the delta: %v", n, err)
 		}
 	}
+	packed := NewEncoder(base).Pack(file)
+	for n := range packed {
+		if _, err := Unpack(bytes.NewReader(base), packed[:n]); !errors.Is(err, ErrDamaged) {
+			t.Errorf("%d bytes of the packed file: %v", n, err)
+		}
+	}
 	if _, err := Decode(bytes.NewReader(base[1:]), delta); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a short base: %v", err)
 	}
@@ -57,6 +63,7 @@ func FuzzDelta(f *testing.F) {
 	f.Add([]byte{}, []byte{})
 	f.Fuzz(func(t *testing.T, base, file []byte) {
 		_, _ = Decode(bytes.NewReader(base), file) // must not panic
+		_, _ = Unpack(bytes.NewReader(base), file)
 		if got, err := Decode(bytes.NewReader(base), NewEncoder(base).Encode(file)); err != nil || !bytes.Equal(got, file) {
 			t.Errorf("%q became %q: %v", file, got, err)
 		}

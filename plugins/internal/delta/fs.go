@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A packed directory has the file Base, and a delta named NAME + Suffix for each packed file.
+// A packed directory has the file Base, and a compressed delta named NAME + Suffix for each packed file.
 const (
 	Base   = "modules.base"
 	Suffix = ".delta"
@@ -31,7 +31,7 @@ func (f FS) ReadFile(name string) ([]byte, error) {
 		return nil, err
 	}
 	defer base.Close()
-	content, err := Decode(base.(io.ReaderAt), delta)
+	content, err := Unpack(base.(io.ReaderAt), delta)
 	if err != nil {
 		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
 	}

@@ -33,7 +33,7 @@ func run(args []string) error {
 		if err != nil {
 			return err
 		}
-		if err := os.WriteFile(filepath.Join(args[0], filepath.Base(name)+delta.Suffix), encoder.Encode(module), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(args[0], filepath.Base(name)+delta.Suffix), encoder.Pack(module), 0o644); err != nil {
 			return err
 		}
 	}
