@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -132,6 +133,17 @@ func TestTheOverviewHasAFailureOnce(t *testing.T) {
 	wantText(t, page, "apt-get failed", "Run dpkg --configure -a", ">1</b> degraded", ">0</b> changes wait", "app.service</a>")
 	if strings.Count(page, `href="/infra/hosts/web-1"`) != 1 || strings.Contains(page, "Review ") {
 		t.Errorf("the host is listed again, or its failed service is offered: %s", page)
+	}
+	wantText(t, page, "<caption>Left by a failed rollout")
+	wantText(t, f.get("/infra/hosts/web-1"), "left by a failed rollout")
+	link := regexp.MustCompile(`href="([^"]+)">[^<]*app\.service</a>`).FindStringSubmatch(page)
+	if link == nil {
+		t.Fatalf("the failed service has no link: %s", page)
+	}
+	change := f.get(link[1])
+	wantText(t, change, "a failed rollout</a>", "gyrum fleet undo "+id)
+	if strings.Contains(change, "gyrum fleet approve") {
+		t.Errorf("the page of the failed service offers an approval: %s", change)
 	}
 }
 

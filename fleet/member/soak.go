@@ -168,6 +168,7 @@ func applyFailure(log *journal.Log) string {
 			skipped = cmp.Or(skipped, it.Resource.ID+" was not applied")
 		case it.Result.Status == drift.Failed:
 			// A line of the unit's log must not read as an argument of the command that the line before recommends.
+			// The hub's pages split the text at these marks again.
 			return it.Resource.ID + ": " + strings.Join(strings.Fields(strings.ReplaceAll(strings.TrimSpace(it.Result.Error), "\n", " // ")), " ")
 		case it.Result.Status == drift.Blocked:
 			blocked = true

@@ -53,6 +53,8 @@ type changeRow struct {
 	Rollout string
 	// FailedIn is the rollout in which the change has failed.
 	FailedIn string
+	// leftBehind is set if the change was not part of that rollout, but a result of its failure.
+	leftBehind bool
 }
 
 func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, error) {
@@ -95,8 +97,8 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 		row := changeRow{Change: c, Rollout: approved(c)}
 		if i := slices.IndexFunc(p.Rollouts, func(ro *rolloutPart) bool { return ro.Includes(*c) }); i >= 0 && p.Rollouts[i].Failure() != nil {
 			row.FailedIn = p.Rollouts[i].ID
-		} else if i := slices.IndexFunc(p.Rollouts, func(ro *rolloutPart) bool { return ro.leftBehind(c, v) }); i >= 0 {
-			row.FailedIn = p.Rollouts[i].ID
+		} else if ro := leftBy(p.Rollouts, c, v); ro != nil {
+			row.FailedIn, row.leftBehind = ro.ID, true
 		}
 		if rows = append(rows, row); c.Digest != "" && row.Rollout == "" && row.FailedIn == "" {
 			if p.Waiting++; p.First == nil {
@@ -105,17 +107,19 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 		}
 	}
 	rows, p.Back, p.Next = part(r, rows)
-	groups := []changeGroup{{Title: "Needs attention"}, {Title: "Changed in the catalog"}, {Title: "Changed on the hosts"}}
+	groups := []changeGroup{{Title: "Needs attention"}, {Title: "Left by a failed rollout"}, {Title: "Changed in the catalog"}, {Title: "Changed on the hosts"}}
 	for _, c := range rows {
 		for _, then := range v.Followers(c.Change) {
 			c.Then = append(c.Then, follow(&then))
 		}
-		at := 1
+		at := 2
 		switch {
 		case c.Digest == "":
 			at = 0
+		case c.leftBehind:
+			at = 1
 		case c.Cause == "host":
-			at = 2
+			at = 3
 		}
 		groups[at].Changes = append(groups[at].Changes, c)
 	}
@@ -282,6 +286,8 @@ type changePage struct {
 	At   time.Time
 	// Still is set if the host still differs in this way.
 	Still bool
+	// LeftBy is the ID of the rollout whose failure has caused the change, if any.
+	LeftBy string
 }
 
 // changePage shows a change on all hosts that have it.
@@ -374,6 +380,10 @@ func (s *Server) describe(who *view.Session, v *view.Fleet, c view.Change, repor
 	}
 	if c.Digest == "" {
 		return p
+	}
+	if ro := leftBy(s.currentRollouts(v, who), &c, v); ro != nil {
+		p.LeftBy, p.Rollouts = ro.ID, []*rolloutPart{ro}
+		return p // the rollout's part says how to undo it; starting a broken service again repairs nothing
 	}
 	if s.approved(time.Now())(&c) == "" {
 		p.Command = "gyrum fleet approve --change " + c.Key

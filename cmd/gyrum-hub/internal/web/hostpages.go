@@ -126,6 +126,8 @@ type hostPage struct {
 	May         bool
 	// AskKey and AskCode are set if the host asks to join, and somebody looks who can let it in.
 	AskKey, AskCode string
+	// leftByRollout has the ids of the resources that differ because a rollout has failed.
+	leftByRollout map[string]bool
 	// Before and After are the neighbours in the list that the reader came from.
 	Before, After string
 }
@@ -183,6 +185,7 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 			}
 		}
 		p.Roles, p.Kernel, p.Applies = byRole(report), report.Machine.Kernel, report.Applies[:min(len(report.Applies), shownRuns)]
+		p.leftByRollout = s.leftOnHost(who, row, report)
 		if report.Updates != nil {
 			p.Packages = report.Updates.Packages
 		}

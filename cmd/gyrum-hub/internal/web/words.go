@@ -31,6 +31,7 @@ var functions = template.FuncMap{
 	"changeURL": func(c *view.Change) string { return "/infra/changes/" + c.Key },
 	"lines":     diffLines, "long": func(diff string) bool { return strings.Count(diff, "\n") > 500 }, "changed": changed,
 	"length": length, "until": time.Until, "capital": capital, "titled": titled,
+	"headline": headline, "details": details,
 }
 
 // verbs are the words for actions in a sentence.
