@@ -106,7 +106,8 @@ func newSecretRekeyCmd(p *program) *cobra.Command {
 are. Run it after adding or removing hosts, roles or people. Whoever could read a value may
 have kept it, so also replace the value after removing somebody.
 
-Exit codes: 0 every host can read its secrets, 2 the key of a host is unknown, 1 error.`,
+Exit codes: 0 success, 1 error, 2 the key of a host is unknown although the catalog has a hub or
+the key of another host. With neither, its secrets are for gyrum ssh, which needs no host keys.`,
 		Example: `  gyrum secret rekey
   gyrum secret rekey --trust "web-1=$(ssh root@web-1 gyrum secret key)"`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gyrum.ai/cmd/gyrum/internal/hubsetup"
 	"gyrum.ai/cmd/gyrum/internal/secrets"
 	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
@@ -32,7 +33,7 @@ func (p *program) commitVault(v *secrets.Vault) error {
 }
 
 // editSecrets calls edit for the named secrets, or for all, and writes them only if all edits succeed. complete reports whether all their
-// users have keys.
+// users have the keys that they need.
 func (p *program) editSecrets(cmd *cobra.Command, f *secretFlags, names []string, edit func(*secrets.Vault, string) (bool, error)) (complete bool, err error) {
 	if cmd.Flags().Changed("host") {
 		return false, usage("--host does not apply: a secret is encrypted for all hosts that use it")
@@ -79,7 +80,10 @@ func (p *program) editSecrets(cmd *cobra.Command, f *secretFlags, names []string
 			}
 		}
 	}
-	return p.printSealed(results), nil
+	allHaveKeys := p.printSealed(results)
+	hasHub := f.hub != "" || hubsetup.SavedURL(p.flags.catalog) != ""
+	hostsDecrypt := hasHub || v.HasMachines() // otherwise gyrum ssh decrypts on the controller
+	return allHaveKeys || !hostsDecrypt, nil
 }
 
 // findSecretUsers tells the vault who uses which file, and returns the kind of each host record.

@@ -33,6 +33,9 @@ type Recipients struct {
 	machines map[[2]string]int
 }
 
+// HasMachines reports whether the key of any host or pool is pinned.
+func (r *Recipients) HasMachines() bool { return len(r.machines) > 0 }
+
 // ParseRecipients parses a RecipientsFile.
 func ParseRecipients(text string) (*Recipients, error) {
 	r := &Recipients{machines: map[[2]string]int{}}
