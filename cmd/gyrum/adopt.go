@@ -24,7 +24,7 @@ func newAdoptCmd(p *program) *cobra.Command {
 	var packages, units []string
 	cmd := &cobra.Command{
 		Use:   "adopt [TYPE:NAME]...",
-		Short: "Generate manifests from this machine's state",
+		Short: "Write roles from this machine, single resources or a playbook, or store its facts",
 		Long: `adopt writes one role per application for what differs from a fresh installation: packages,
 configuration, units, accounts, ufw rules, kernel parameters, cron jobs, mounts, time zone,
 locales, PostgreSQL roles, databases and grants, and git checkouts. It follows what the

@@ -90,7 +90,7 @@ func (a *applyFlags) addConfirmation(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&a.Rehearse, "rehearse", false, "first apply the plan to a copy of this machine, and stop if that does not converge")
 	f.StringVar(&a.ConfirmPlan, "confirm-plan", "", "execute the plan only if it has this `HASH`")
-	f.BoolVar(&a.AutoConfirm, "auto-confirm", false, "execute the plan without asking; for timers")
+	f.BoolVar(&a.AutoConfirm, "auto-confirm", false, "execute the plan without asking, as in a timer; --yes is the same")
 }
 
 // repeated returns the flags that a recommended command must keep although the plan's hash does not cover them.

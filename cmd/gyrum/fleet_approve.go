@@ -94,12 +94,12 @@ Exit codes with --wait: 0 done, 1 stopped or unknown, 2 done, but hosts failed o
 // addRollout adds the flags that fleet undo has too.
 func (a *approveFlags) addRollout(cmd *cobra.Command, soak time.Duration) {
 	flags := cmd.Flags()
-	flags.StringVar(&a.why, "why", "", "`TEXT` that explains the change to other approvers and in the audit log")
+	flags.StringVar(&a.why, "why", "", "`TEXT` that explains the change to other approvers and in the audit log; --reason is the same")
 	flags.StringSliceVar(&a.waves, "waves", []string{"1", "10%", "100%"}, "how many hosts have changed after each wave, as `NUMBERS` or percentages")
 	flags.DurationVar(&a.soak, "soak", soak, "the `TIME` for which each wave must stay healthy, the last one too")
 	flags.IntVar(&a.failures, "max-failures", 0, "how many hosts may fail before the rollout stops")
 	flags.DurationVar(&a.valid, "valid", 12*time.Hour, "how long the approval is valid, a `TIME` of at most 720h")
-	flags.BoolVar(&a.yes, "yes", false, "sign without asking")
+	flags.BoolVar(&a.yes, "yes", false, "sign without asking; --auto-confirm is the same")
 	flags.BoolVar(&a.wait, "wait", false, "follow the rollout and exit with its result")
 }
 

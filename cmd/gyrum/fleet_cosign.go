@@ -33,7 +33,7 @@ the change into effect.`,
 		Args:    noArgs,
 		RunE:    f.run(p, func(ctx context.Context, c *operator.Client, _ []string) error { return p.cosign(ctx, c, yes) }),
 	}
-	cmd.Flags().BoolVar(&yes, "yes", false, "sign without asking")
+	cmd.Flags().BoolVar(&yes, "yes", false, "sign without asking; --auto-confirm is the same")
 	return cmd
 }
 

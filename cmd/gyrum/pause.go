@@ -30,7 +30,7 @@ gyrum undo still work. A new pause cannot shorten an existing one.`,
 func (a *applyFlags) addPause(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.DurationVar(&a.PauseFor, "for", 0, "`TIME` that the pause lasts, such as 30m, 2h or 1d")
-	f.StringVar(&a.Reason, "reason", "", "`TEXT` that people see when their apply is refused")
+	f.StringVar(&a.Reason, "reason", "", "`TEXT` that people see when their apply is refused; --why is the same")
 	f.BoolVar(&a.EndPause, "end", false, "end the pause now")
 }
 

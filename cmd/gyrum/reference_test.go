@@ -87,7 +87,7 @@ func commandSection(cmd *cobra.Command) string {
 		if !cmd.HasParent() {
 			head = "flag of every command"
 		}
-		fmt.Fprintf(&b, "\n| %s | |\n|---|---|\n%s\n", head, strings.Join(rows, "\n"))
+		fmt.Fprintf(&b, "\n| %s | meaning |\n|---|---|\n%s\n", head, strings.Join(rows, "\n"))
 	}
 	return b.String()
 }
@@ -111,14 +111,14 @@ func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }
 
 func manifestsPage() string {
 	var b strings.Builder
-	b.WriteString(generated + "# Manifest reference\n\n`gyrum explain TYPE` and `gyrum explain TYPE.FIELD` print the " +
-		"same. Fields without a mark are optional.\n")
+	b.WriteString(generated + "# Manifest reference\n\nThis page lists the fields of a catalog's files. A field is optional unless it is marked " +
+		"as required. The fields of resources are on [the page of each type](../types/README.md), and `gyrum explain TYPE` prints them too.\n")
 	section := func(r catalog.RecordDoc) {
-		title := "type " + r.Name
+		title := r.Name
 		if r.File != "" {
 			title = r.Name + ": `" + r.File + "`"
 		}
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| field | | takes | |\n|---|---|---|---|\n", title, r.Doc)
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| field | required or default | accepted values | meaning |\n|---|---|---|---|\n", title, r.Doc)
 		for i := range r.Fields {
 			f := &r.Fields[i]
 			takes := strings.Join(f.Kinds, " or ")
@@ -133,7 +133,7 @@ func manifestsPage() string {
 			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Name, cell(explain.FieldNote(f)), cell(takes), cell(f.Doc))
 		}
 	}
-	for _, r := range slices.Concat(catalog.DescribeFiles(), catalog.DescribeTypes()) {
+	for _, r := range catalog.DescribeFiles() {
 		section(r)
 	}
 	return regexp.MustCompile(`\(R(\d+)\)`).ReplaceAllString(b.String(), "([R$1](rules.md#r$1))")
@@ -154,7 +154,7 @@ func reasonsPage() string {
 	b.WriteString(generated + "# Report reference\n\n`gyrum explain WORD` prints the same. `gyrum explain RUN#ITEM` " +
 		"describes the words of one recorded item.\n")
 	table := func(title, head string, words []drift.Word) {
-		fmt.Fprintf(&b, "\n## %s\n\n| %s | | |\n|---|---|---|\n", title, head)
+		fmt.Fprintf(&b, "\n## %s\n\n| %s | summary | explanation |\n|---|---|---|\n", title, head)
 		for _, w := range words {
 			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", w.Name, cell(w.Title), cell(w.Doc))
 		}

@@ -22,7 +22,7 @@ func newRehearseCmd(p *program) *cobra.Command {
 	var dryRun dryRunFlags
 	cmd := &cobra.Command{
 		Use:   "rehearse [-- COMMAND...]",
-		Short: "Apply the plan to a temporary copy of this machine",
+		Short: "Try a plan, a script or a rebuild on a temporary copy, or compare with a rebuild",
 		Long: `rehearse makes a copy of this machine in memory and applies the plan there. It shows
 which actions succeed, which services run afterwards, and what else would change. The
 machine itself does not change, and its services keep running.

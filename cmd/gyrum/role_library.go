@@ -187,7 +187,7 @@ manifest and files, and add it again.`,
 	cmd.Flags().BoolVar(&options.Merged, "merged", false, "record that you have merged the library's changes into these roles")
 	cmd.Flags().BoolVar(&options.Force, "force", false, "with --merged, also accept a file that has none of the library's changes")
 	cmd.Flags().BoolVar(&merge, "merge", false, "merge the library's changes into edited roles, after asking")
-	cmd.Flags().BoolVar(&yes, "yes", false, "with --merge, do not ask")
+	cmd.Flags().BoolVar(&yes, "yes", false, "with --merge, do not ask; --auto-confirm is the same")
 	return cmd
 }
 

@@ -39,6 +39,7 @@ func (p *program) run(ctx context.Context, args []string) int {
 	root.SetErr(p.err)
 	if cmd, _, err := root.Find(args); err == nil {
 		cmd.Flags().VisitAll(allowDays)
+		allowSynonyms(cmd.Flags())
 	}
 	cmd, err := root.ExecuteContextC(ctx)
 	code := p.report(err)
@@ -120,7 +121,7 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 		for top.GroupID == "" && top.HasParent() {
 			top = top.Parent()
 		}
-		if top == root || top.GroupID == everyDay || top.GroupID == theMachine {
+		if top == root || top.GroupID == thisMachine || top.GroupID == unattended {
 			p.findHost(cmd)
 		}
 		return p.checkModules(top.Name())
@@ -131,31 +132,9 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 	p.flags.add(root, p.getenv)
 	completeFlag(root, "host", p.completeHosts)
 	completeFlag(root, "output", cobra.FixedCompletions(p.flags.format.of, cobra.ShellCompDirectiveNoFileComp))
-	addGroup(root, everyDay, onlyReads(newStatusCmd(p)), newCheckCmd(p), newRehearseCmd(p), newApplyCmd(p), newPatchCmd(p), newConfirmCmd(p), newUndoCmd(p), newDoctorCmd(p))
-	addGroup(root, "Authoring", newInitCmd(p), newAdoptCmd(p), onlyReads(newValidateCmd(p)), onlyReads(newLintCmd(p)), onlyReads(newRenderCmd(p)), onlyReads(newDiffCatalogCmd(p)), newRoleCmd(p), newPinCmd(p), newSecretCmd(p), newTestCmd(p), newReplayCmd(p), onlyReads(newExplainCmd(p)))
-	addGroup(root, "Records", onlyReads(newHistoryCmd(p)), onlyReads(newShowCmd(p)), onlyReads(newEventsCmd(p)), newTapeCmd(p))
-	addGroup(root, theMachine, newBootstrapCmd(p), newJoinCmd(p), newAgentCmd(p), newPauseCmd(p), newCleanupCmd(p), onlyReads(newUntrackedCmd(p)))
-	addGroup(root, "The fleet", newSSHCmd(p), newFleetCmd(p))
-	addGroup(root, "Extending", newPluginCmd(p), newLockCmd(p), newSchemaCmd(p), newVersionCmd(p), newManCmd(p))
-	root.SetHelpCommandGroupID("Extending")
-	root.SetCompletionCommandGroupID("Extending")
+	addCommands(root, p)
 	addCompletion(root)
 	return root
-}
-
-// The groups of the commands that are about this host.
-const (
-	everyDay   = "Every day"
-	theMachine = "The machine"
-)
-
-// addGroup adds commands under a title of their own in the help.
-func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-	for _, c := range commands {
-		c.GroupID = title
-	}
-	root.AddCommand(commands...)
 }
 
 // say writes a message to standard error, unless -q is given.

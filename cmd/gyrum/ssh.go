@@ -20,7 +20,7 @@ func newSSHCmd(p *program) *cobra.Command {
 	f := &sshFlags{}
 	cmd := &cobra.Command{
 		Use:   "ssh",
-		Short: "Check and change hosts over SSH, with nothing installed on them",
+		Short: "Adopt, check, apply, undo, patch and rehearse on hosts over SSH",
 		Long: `ssh runs gyrum on the hosts of a catalog through your own ssh. The destination is the
 field ssh of the host record, or else the host's name. Log in as root or as a user with sudo.
 The first contact uploads the program; gyrum ssh remove deletes it.

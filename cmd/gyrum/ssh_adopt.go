@@ -13,7 +13,7 @@ func newSSHAdoptCmd(p *program, f *sshFlags) *cobra.Command {
 	var packages, units []string
 	cmd := &cobra.Command{
 		Use:   "adopt [DESTINATION... | FILTER...] [TYPE:NAME...]",
-		Short: "Write manifests for what is on a host",
+		Short: "Write roles from a whole host or single resources, or store its facts",
 		Long: `adopt runs gyrum adopt on each host and writes the roles into your catalog, which it creates if
 there is none. A new destination gets a host record, named after it or by --host. A role whose
 name other hosts use is written as ROLE-HOST. Secrets are encrypted for your key into

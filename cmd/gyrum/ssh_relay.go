@@ -24,7 +24,7 @@ func newSSHRelayCmds(p *program, f *sshFlags) (all []*cobra.Command) {
 		name: "doctor", short: "Find out whether what is deployed on each host works",
 		long: "doctor runs gyrum doctor on each host. It also shows whether the login and sudo work.",
 	}, {
-		name: "rehearse", short: "Apply the plan to a temporary copy of each host",
+		name: "rehearse", short: "Try a plan, a script or a rebuild on a temporary copy, or compare with a rebuild",
 		long:    "rehearse runs gyrum rehearse on each host, which needs the package systemd-container.\n--fresh also needs mmdebstrap there, or --base with an absolute path on the host.",
 		selects: true,
 	}, {

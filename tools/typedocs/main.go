@@ -32,7 +32,7 @@ func main() { generated.Main("typedocs", pages) }
 // pages returns the two pages of each type and the list of types, by path in the repository.
 func pages(root string) (map[string][]byte, error) {
 	out := map[string][]byte{}
-	list := "\n| type | |\n|---|---|\n"
+	list := "\n| type | what it manages |\n|---|---|\n"
 	for _, doc := range catalog.DescribeTypes() {
 		list += fmt.Sprintf("| [%s](%[1]s.md) | %s |\n", doc.Name, cell(doc.Doc))
 		cases, err := corpus.Load(os.DirFS(filepath.Join(root, "plugins", doc.Name, "testdata", "cases")))
@@ -94,15 +94,47 @@ func place(page, tables string) ([]byte, error) {
 
 var ruleNumber = regexp.MustCompile(`\(R(\d+)\)`)
 
+// forUndo matches the description of a field that exists for the catalogs that undo and cleanup generate.
+var forUndo = regexp.MustCompile(`Undo and cleanup use it|An undo uses it|that an undo restores`)
+
 // fieldsTable returns the generated part of a type's page.
 func fieldsTable(doc catalog.RecordDoc) string {
 	var b strings.Builder
-	b.WriteString("\n## Fields\n\n| field | | default | |\n|---|---|---|---|\n")
+	b.WriteString("\n## Fields\n\n")
+	var declared, undoOnly []catalog.FieldDoc
 	for _, f := range doc.Fields {
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Name, cell(kinds(f)), fallback(f), cell(f.Doc))
+		switch {
+		case f.Name == "type":
+		case f.Name == "id" && !f.Required:
+			fmt.Fprintf(&b, "gyrum derives the resource's id from its fields, as %s. Use that id in `--only`, `--skip` and lists of inputs.\n\n", idForms(f))
+		case forUndo.MatchString(f.Doc):
+			undoOnly = append(undoOnly, f)
+		default:
+			declared = append(declared, f)
+		}
+	}
+	writeFields(&b, declared)
+	if len(undoOnly) > 0 {
+		b.WriteString("\nAn undo or a cleanup writes the following fields into its own plan. You do not need them in a role.\n\n")
+		writeFields(&b, undoOnly)
 	}
 	fmt.Fprintf(&b, "\nThe reference lists [what a check decides](../reference/cases/%s.md) in each state of the host.\n\n", doc.Name)
 	return ruleNumber.ReplaceAllString(b.String(), "([R$1](../reference/rules.md#r$1))")
+}
+
+func writeFields(b *strings.Builder, fields []catalog.FieldDoc) {
+	b.WriteString("| field | meaning | accepted values | default |\n|---|---|---|---|\n")
+	for _, f := range fields {
+		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", f.Name, cell(f.Doc), cell(kinds(f)), fallback(f))
+	}
+}
+
+var idForm = regexp.MustCompile(`\w+:<\S*>`)
+
+// idForms returns the description of an optional id, with each form of it as code.
+func idForms(id catalog.FieldDoc) string {
+	forms, _, _ := strings.Cut(id.Doc, "; optional")
+	return idForm.ReplaceAllString(forms, "`$0`")
 }
 
 // casesPage returns the reference page with a type's golden cases.
@@ -173,13 +205,13 @@ func kinds(f catalog.FieldDoc) string {
 			said = f.Allowed
 		}
 	}
-	if f.Required {
-		said += "; required"
-	}
 	return said
 }
 
 func fallback(f catalog.FieldDoc) string {
+	if f.Required {
+		return "required"
+	}
 	if f.Default == nil {
 		return ""
 	}
