@@ -101,12 +101,17 @@ func (m *managed) backupSurvivesADamagedDatabase() {
 	}
 }
 
-// keepsPostgresSettings removes the link to the role's settings, and undoes a setting with which the server cannot start.
+// keepsPostgresSettings removes the link to the role's settings, overrides one of them, and undoes a setting with which the server cannot start.
 func (m *managed) keepsPostgresSettings() {
 	m.t.Helper()
 	const show = "runuser -u postgres -- psql -XAtc 'SHOW max_connections' 2>/dev/null"
 	m.findsAndRepairs("rm /etc/postgresql/*/main/conf.d/gyrum.conf; systemctl restart postgresql", "command:postgresql-settings")
 	m.prints(show, "50")
+
+	const psql = "runuser -u postgres -- psql -XAt "
+	m.findsAndRepairs(psql+`-c 'ALTER SYSTEM SET max_connections = 60' -c 'ALTER SYSTEM SET work_mem = 5120'; systemctl restart postgresql`,
+		"line:/etc/postgresql-common/gyrum/data/postgresql.auto.conf#no-override-of-max_connections")
+	m.prints(psql+"-c 'SHOW max_connections' -c 'SHOW work_mem' 2>/dev/null", "50\n5MB")
 
 	m.replace("hosts/t.yaml", "max_connections: 50", "shared_preload_libraries: misspelled")
 	m.exits(1, m.apply("--only", "postgresql").result)

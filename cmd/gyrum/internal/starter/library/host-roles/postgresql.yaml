@@ -42,21 +42,38 @@ resources:
     parents: true
     template: postgresql.conf.tmpl
     validate: for v in $(pg_lsclusters -h | awk '$3 == 5432 {print $1}'); do /usr/lib/postgresql/$v/bin/postgres -C port -D /tmp --config-file=/etc/postgresql-common/gyrum/postgresql.conf || exit; done
-  # The directory of the cluster has the version of PostgreSQL in its name. The link "cluster" gives it a fixed path, for the check.
+  # The directories of the cluster have the version of PostgreSQL in their names. The links "cluster" and "data" give them fixed paths, for the check.
   - type: command
     id: command:postgresql-settings
     run: |-
       cd /etc/postgresql-common/gyrum &&
       ln -sfn "/etc/postgresql/$(pg_lsclusters -h | awk '$3 == 5432 {print $1 "/" $2}')" cluster &&
+      ln -sfn "$(pg_lsclusters -h | awk '$3 == 5432 {print $6}')" data &&
       ln -sf /etc/postgresql-common/gyrum/postgresql.conf cluster/conf.d/gyrum.conf
     creates: /etc/postgresql-common/gyrum/cluster/conf.d/gyrum.conf
     run_on: ["file:/etc/postgresql-common/gyrum/**"]
+  # ALTER SYSTEM writes to this file, which would override the role's settings. Its other settings stay.
+  - &no_override
+    type: line
+    for_each: settings
+    when: {each:value: {set: true}}
+    path: /etc/postgresql-common/gyrum/data/postgresql.auto.conf
+    key: no-override-of-${each:key}
+    match: '(?i)^\s*\Q${each:key}\E[\s=]'
+    state: absent
+  - {<<: *no_override, when: {each:value: ""}}
+  - type: line
+    when: {clients: {set: true}}
+    path: /etc/postgresql-common/gyrum/data/postgresql.auto.conf
+    key: no-override-for-clients
+    match: '(?i)^\s*(listen_addresses|hba_file)[\s=]'
+    state: absent
   - type: systemd_unit
     name: postgresql.service
     state: started
     enabled: true
     # The files are inputs too, because an undo runs no command.
-    restart_on: ["file:/etc/postgresql-common/gyrum/**", "command:postgresql-settings"]
+    restart_on: ["file:/etc/postgresql-common/gyrum/**", "line:/etc/postgresql-common/gyrum/**", "command:postgresql-settings"]
     health: {tcp: 5432}
   - {type: postgres_role, for_each: users, name: "${each:key}", password: "${each:value.password}"}
   - type: postgres_database
