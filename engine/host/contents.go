@@ -15,10 +15,12 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/unconfirmed"
 )
 
 // contentsName is the folder below the state folder with the contents that applies replaced, by their digests.
@@ -33,6 +35,16 @@ const (
 func contentPath(stateDir, digest string) string {
 	_, sum, _ := strings.Cut(digest, ":")
 	return stateDir + "/" + contentsName + "/" + sum
+}
+
+// copyPath returns the file with the unencrypted copy of a content. It need not exist.
+func copyPath(tree files.Tree, stateDir, digest string) string {
+	lasting := contentPath(stateDir, digest)
+	isTemporary, _, _ := tree.Exists(lasting + unconfirmed.PlainSuffix)
+	if isTemporary {
+		return lasting + unconfirmed.PlainSuffix
+	}
+	return lasting
 }
 
 // KeptPrivately returns a reference to the kept copy of a private content, and "" for other contents. An undo declares it in
@@ -66,7 +78,8 @@ func CopyContent(system fsys.ReadFS, stateDir, digest string, w io.Writer) error
 // CopyContentOf is like CopyContent. With the path that had the content, it can tell why there is no copy.
 func CopyContentOf(system fsys.ReadFS, stateDir, p, digest string, w io.Writer) error {
 	hash := sha256.New()
-	_, _, err := files.Tree{FS: system}.Copy(contentPath(stateDir, digest), io.MultiWriter(w, hash), maxContent)
+	tree := files.Tree{FS: system}
+	_, _, err := tree.Copy(copyPath(tree, stateDir, digest), io.MultiWriter(w, hash), maxContent)
 	if errors.Is(err, fs.ErrNotExist) {
 		var content []byte
 		if content, err = unseal(files.Tree{FS: system}, stateDir, digest); err == nil {
@@ -151,8 +164,12 @@ func (r *Reader) unkeptPath(res *drift.Resource, total *int64) string {
 	switch {
 	case p == "" || err != nil || !s.Exists:
 		return ""
-	case res.Traits().Render == drift.RenderDownload:
+	case res.Traits().Render == drift.RenderDownload && !r.cfg.Unconfirmed:
 		return "gyrum keeps no copy of downloads"
+	case res.Traits().Render == drift.RenderDownload && s.Kind == fsys.KindDirectory && res.Text("state") != absent:
+		return r.unkeptTree(p, r.unpackedPaths, total)
+	case res.Traits().Render == drift.RenderDownload:
+		return r.unkept(p, s, total)
 	case s.Kind != fsys.KindDirectory || res.Text("state") == absent && res.Enables("force"):
 		return r.unkept(p, s, total)
 	case !res.Enables("only_declared"):
@@ -173,6 +190,8 @@ func (r *Reader) unkeptPath(res *drift.Resource, total *int64) string {
 // unkept returns why gyrum keeps no copy of what is at a path if it removes or replaces it.
 func (r *Reader) unkept(p string, s files.Stat, total *int64) string {
 	switch {
+	case s.Kind == fsys.KindDirectory && r.cfg.Unconfirmed:
+		return r.unkeptTree(p, r.treePaths, total)
 	case s.Kind == fsys.KindDirectory:
 		if names, _, err := r.tree.Names(p, 1); err == nil && len(names) == 0 {
 			return ""
@@ -222,7 +241,17 @@ func (w *Writer) placeOf(p string, s files.Stat, digest string) Place {
 // of the content. No copy is made of a file that has a secret, or once had one. An apply does not fail because of a copy. own is the tree that
 // writes the copy.
 func (w *Writer) keepContent(own files.WriteTree, p string, s files.Stat, digest string) {
-	at := contentPath(w.r.cfg.StateDir, digest)
+	w.keepContentAs(own, p, s, digest, copyKind{total: &w.kept})
+}
+
+// copyKind tells lasting copies from those of an unconfirmed change. Each kind has its own limit.
+type copyKind struct {
+	suffix string
+	total  *atomic.Int64
+}
+
+func (w *Writer) keepContentAs(own files.WriteTree, p string, s files.Stat, digest string, kind copyKind) {
+	at := contentPath(w.r.cfg.StateDir, digest) + kind.suffix
 	if digest == "" || w.r.holdsSecret(p) || len(w.r.hadSecrets(p)) > 0 {
 		return
 	}
@@ -231,7 +260,7 @@ func (w *Writer) keepContent(own files.WriteTree, p string, s files.Stat, digest
 		return
 	}
 	// Users can put large files wherever gyrum replaces some.
-	if s.Kind != fsys.KindFile || w.kept.Add(s.Size) > maxContents || kept.MissingParent != "" && own.MakeOwn(path.Dir(at)) != nil {
+	if s.Kind != fsys.KindFile || kind.total.Add(s.Size) > maxContents || kept.MissingParent != "" && own.MakeOwn(path.Dir(at)) != nil {
 		return
 	}
 	_ = own.ReplaceStream(at, files.Owner{Mode: 0o600, UID: w.r.cfg.Self, GID: uint32(os.Getegid())}, func(kept io.Writer) error {
@@ -260,6 +289,9 @@ func (w *Writer) pruneContents() {
 	var all []kept
 	total := int64(0)
 	for _, name := range names {
+		if strings.HasSuffix(name, unconfirmed.Suffix) {
+			continue // it goes at the confirmation, and must not displace the copies of earlier runs
+		}
 		if s, err := w.r.own.Stat(dir + "/" + name); err == nil && s.Exists {
 			all = append(all, kept{dir + "/" + name, s})
 			total += s.Size

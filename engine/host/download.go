@@ -163,9 +163,10 @@ func (w *Writer) download(ctx context.Context, q downloadRequest) (done, error) 
 	return done{}, w.contentEffect(ctx, e, func() error {
 		get := func(to io.Writer) error { return w.fetch(ctx, d, to) }
 		if !d.Unpack {
+			w.keepTree(e)
 			return w.replaceTested(ctx, e, owner, get)
 		}
-		return w.tree.Spool(q.Path, get, func(content *io.SectionReader) error { return w.unpack(ctx, d, content, owner) })
+		return w.tree.Spool(q.Path, get, func(content *io.SectionReader) error { return w.unpack(ctx, e, d, content, owner) })
 	})
 }
 
@@ -182,7 +183,7 @@ func (w *Writer) fetch(ctx context.Context, d declaredDownload, to io.Writer) er
 	return err
 }
 
-func (w *Writer) unpack(ctx context.Context, d declaredDownload, content *io.SectionReader, owner files.Owner) error {
+func (w *Writer) unpack(ctx context.Context, e Effect, d declaredDownload, content *io.SectionReader, owner files.Owner) error {
 	a, err := archive.Open(ctx, content, d.Strip)
 	if err != nil {
 		return fault.New(fault.Invalid, "%s could not be unpacked: %w", d.URL, err)
@@ -190,6 +191,7 @@ func (w *Writer) unpack(ctx context.Context, d declaredDownload, content *io.Sec
 	if !slices.ContainsFunc(a.Entries, func(e archive.Entry) bool { return e.Kind != fsys.KindDirectory }) {
 		return fault.New(fault.Invalid, "with strip: %d, nothing is left of the archive; no file in it is below that many directories", d.Strip)
 	}
+	w.keepUnpacked(e, a)
 	return w.r.archiveAt(ctx, d.Path, d.origin()).Install(ctx, w.treeForArchive(d.Path, a), a, owner)
 }
 
@@ -200,6 +202,7 @@ func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error
 		if err != nil {
 			return err
 		}
+		w.keepTree(e)
 		if kind != fsys.KindDirectory {
 			return w.removeTested(ctx, e)
 		}

@@ -37,7 +37,7 @@ type fileChange struct {
 	write func(ctx context.Context, e *Effect, t files.WriteTree) error
 	// edit is set instead of write for a change that edits what the file holds. mergeEdits then sets write or with.
 	edit *format.Edit
-	// final is set if the old state is not recorded, so that an undo cannot bring it back.
+	// final is set if the old state is not recorded, so that an undo can bring it back only until the change is confirmed.
 	final bool
 	// restores is set if the change puts back what a validator refused to replace. It is not validated.
 	restores bool
@@ -206,7 +206,9 @@ func (w *Writer) stageFile(ctx context.Context, batch *files.Batch, own files.Wr
 		if givesProgramAway && !f.content {
 			c.After = c.Before
 		}
-		if !f.final {
+		if f.final {
+			w.keepTree(c.Effect)
+		} else {
 			c.Was = w.placeOf(c.Target, s, c.Before)
 		}
 	}

@@ -26,7 +26,7 @@ func (r *Reader) streamed(res *drift.Resource) *drift.Content {
 		return nil
 	}
 	digest := "hmac-sha256:" + path.Base(ref.Name)
-	s, err := r.own.Stat(contentPath(r.cfg.StateDir, digest))
+	s, err := r.own.Stat(copyPath(r.own, r.cfg.StateDir, digest))
 	if err != nil || s.Size <= streamAbove || s.UID != r.cfg.Self || s.Mode&0o077 != 0 {
 		return nil
 	}

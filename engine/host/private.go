@@ -86,9 +86,11 @@ type watched struct {
 
 func (w watched) Resolve(ctx context.Context, ref drift.SecretRef) (secret.Value, error) {
 	if w.r.isKept(ref) {
-		if content, err := unseal(w.r.own, w.r.cfg.StateDir, "hmac-sha256:"+path.Base(ref.Name)); err == nil {
+		digest := "hmac-sha256:" + path.Base(ref.Name)
+		if content, err := unseal(w.r.own, w.r.cfg.StateDir, digest); err == nil {
 			return secret.NewValue(content), nil
 		}
+		ref.Name = copyPath(w.r.own, w.r.cfg.StateDir, digest)
 	}
 	v, err := w.Secrets.Resolve(ctx, ref)
 	if err == nil && !w.r.isKept(ref) {

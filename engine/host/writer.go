@@ -65,6 +65,8 @@ type Writer struct {
 
 	// kept counts the bytes of old contents that this run has kept.
 	kept atomic.Int64
+	// keptUnconfirmed counts those that stay only until the confirmation.
+	keptUnconfirmed atomic.Int64
 	// firstContents has what files with sealed copies held before the run, by resolved path. mu guards it.
 	firstContents map[string][]byte
 

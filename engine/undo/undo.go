@@ -29,6 +29,7 @@ import (
 	"gyrum.ai/engine/internal/undorole"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/unconfirmed"
 )
 
 // roles are the roles that the catalog declares, in the order of execution. Units stop before their files and packages go. Each kind
@@ -350,7 +351,9 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 				things = append(things, changed)
 			}
 			known[key].failed = e.Error != ""
-			if e.Before != "" || e.After != "" { // it changed a content
+			// What became of a kept entry is not recorded.
+			changesContent := (e.Before != "" || e.After != "") && e.Name != unconfirmed.EntryEffect
+			if changesContent {
 				known[key].after, known[key].content = e.After, true
 				if e.Error != "" {
 					known[key].after = e.Before // the old content is still there

@@ -1,4 +1,5 @@
-// Package unconfirmed names the encrypted copies of replaced secrets that a host keeps only until a change is confirmed.
+// Package unconfirmed names what a host keeps only until a change is confirmed: encrypted copies of replaced secrets, and copies of
+// replaced downloads and removed directories.
 package unconfirmed
 
 import (

@@ -103,3 +103,17 @@ func (d *directory) hasContent(info fsys.Info, e archive.Entry) (bool, error) {
 	}
 	return true, nil
 }
+
+// Paths returns the directory, its list, and the paths of what was unpacked there, each directory before its contents.
+func (t Target) Paths(tree files.Tree) ([]string, error) {
+	d, err := t.read(tree)
+	if err != nil {
+		return nil, err
+	}
+	defer d.close()
+	paths := []string{t.Path, path.Join(t.Path, ListName)}
+	for _, e := range d.list.sorted() {
+		paths = append(paths, path.Join(t.Path, e.Name))
+	}
+	return paths, nil
+}

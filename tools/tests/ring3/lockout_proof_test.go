@@ -82,12 +82,15 @@ func TestTheLoginIsProved(t *testing.T) {
 		o.isUndoneByTimer()
 	})
 	host.strictScenario("only an apply warns of what no undo restores", func(o outside) {
+		o.Shell("truncate -s 65M /etc/sudoers.d/too.large")
+		defer o.Shell("rm /etc/sudoers.d/too.large")
 		o.resources("- {type: directory, path: /etc/sudoers.d, state: absent, force: true}")
 		o.operator(3, "gyrum ssh apply", "your login depends on directory:/etc/sudoers.d", "the undo may not end a lock-out")
 		if out := o.operator(2, "gyrum ssh check"); strings.Contains(out, "lock-out") {
 			o.t.Errorf("a check warns: %s", out)
 		}
 	})
+	host.strictScenario("downloads and removed directories come back", func(o outside) { o.treesComeBack() })
 	host.strictScenario("replaced secrets are kept until the confirmation", func(o outside) {
 		o.Shell("mkdir -p /etc/gyrum; umask 077; echo '# needle-one' | cat - /etc/ssh/keys >/etc/gyrum/keys")
 		const keys = `- {type: file, path: /etc/ssh/keys, mode: "0644", content: {secret_ref: "file:/etc/gyrum/keys"}}`

@@ -121,6 +121,7 @@ var formats = map[string]map[string][2]string{
 		"failed-rollouts.json": {"srv/cases/ssh/state/failed-rollouts.json", "failures"},
 		"unconfirmed.json":     {"srv/cases/unconfirmed/state/unconfirmed.json", `"format":1`},
 		"unconfirmed copy":     {"srv/cases/unconfirmed/state/contents/*.unconfirmed", ""},
+		"unconfirmed entries":  {"srv/cases/unconfirmed/state/contents/*.entries.unconfirmed", `"format":1`},
 		"loads-due.json":       {"srv/cases/loads/state/loads-due.json", "loads.service"},
 		"signed digest":        {"var/lib/gyrum/fleet/releases/*/.gyrum-digest", "sha256:"},
 	},

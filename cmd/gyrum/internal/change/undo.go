@@ -90,6 +90,7 @@ func (r *run) writeUndo(dir string, run *local.Run) (*undo.Result, error) {
 	if err := undo.CopyTypes(dir, r.Config.Catalog, run.Log); err != nil {
 		return nil, err
 	}
+	run.Log.Records = r.withKeptEntries(run.Log)
 	paths := map[string]string{}
 	for _, record := range run.Log.Records {
 		if record.Effect != nil {
