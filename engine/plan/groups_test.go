@@ -65,6 +65,23 @@ func TestACommandBetweenTwoAccounts(t *testing.T) {
 	}
 }
 
+// A command waits for an input that relies on it. That must not make a later unit start before its file exists.
+func TestACommandBeforeItsInput(t *testing.T) {
+	steps := []*Step{step(t, "a command c run"), step(t, "a file /input"), step(t, "a file /u.service"), step(t, "a unit u start")}
+	steps[0].Observation.Inputs = []string{"file:/input"}
+	steps[3].Observation.Inputs = []string{"file:/u.service"}
+	var got []string
+	for i, s := range steps {
+		s.position = i
+	}
+	for _, s := range order(steps, &Target{}) {
+		got = append(got, s.Resource.ID)
+	}
+	if want := "command:c file:/input file:/u.service unit:u"; strings.Join(got, " ") != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
 func TestGroups(t *testing.T) {
 	for name, tt := range map[string]struct{ steps, want string }{
 		"neighbours of one kind":                  {"a file /a, a file /b, a directory /c, a unit u, a unit v, a package p, a package q, a file /d", "0-2 3-4 5-6 7"},

@@ -44,7 +44,7 @@ func order(steps []*Step, target *Target) []*Step {
 		if i < 0 {
 			// A unit is to start with an input that comes after a command which relies on the unit. The unit starts without the input,
 			// and the next pass restarts it.
-			i = slices.IndexFunc(q.waiting, (*Step).startsUnit)
+			i = q.firstUnitThatCanStart()
 		}
 		q.place(q.take(max(0, i)))
 	}
@@ -127,6 +127,17 @@ func (q *queue) place(s *Step) {
 			}
 		}
 	}
+}
+
+// firstUnitThatCanStart returns the index of the first waiting step that starts a unit and relies on none of those before it, or -1.
+func (q *queue) firstUnitThatCanStart() int {
+	for i, s := range q.waiting {
+		isBehindAnother := slices.ContainsFunc(q.waiting[:i], func(other *Step) bool { return q.reliesOn(s, other) })
+		if s.startsUnit() && !isBehindAnother {
+			return i
+		}
+	}
+	return -1
 }
 
 // take removes a waiting step from the queue.
