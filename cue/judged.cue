@@ -749,9 +749,10 @@ import "list"
 		group:  (#ExistingAccount)
 		mode:   (#Mode)
 		unmanaged: ([...(=~"^[^/\\x00][^\\x00]*$" & !~"(^|/)\\.\\.?(/|$)")])
-		force:   (bool)
-		parents: (bool)
-		state:   =~"^(present|absent)$"
+		force:        (bool)
+		parents:      (bool)
+		test_readers: (bool)
+		state:        =~"^(present|absent)$"
 	}
 	mount: {
 		type:      =~"^(mount)$"
@@ -1251,19 +1252,20 @@ import "list"
 		state:         "present or absent"
 	}
 	git: {
-		type:      "git"
-		id:        "the id of a checkout is git:<path>, exactly"
-		path:      "an absolute path below /, without .. elements or NUL"
-		url:       "an https, http, ssh, git or file URL without a password, user@host:path, or an absolute path"
-		ref:       "the name of a branch or tag"
-		commit:    "40 hexadecimal digits in lower case, as git rev-parse prints them; gyrum pin resolves a branch or tag"
-		owner:     "the name of a user"
-		group:     "the name of a group"
-		mode:      "a quoted octal string such as \"0644\""
-		unmanaged: "a list; each element a path relative to the checkout, without . or .. elements"
-		force:     "true or false, without quotes"
-		parents:   "true or false, without quotes"
-		state:     "present or absent"
+		type:         "git"
+		id:           "the id of a checkout is git:<path>, exactly"
+		path:         "an absolute path below /, without .. elements or NUL"
+		url:          "an https, http, ssh, git or file URL without a password, user@host:path, or an absolute path"
+		ref:          "the name of a branch or tag"
+		commit:       "40 hexadecimal digits in lower case, as git rev-parse prints them; gyrum pin resolves a branch or tag"
+		owner:        "the name of a user"
+		group:        "the name of a group"
+		mode:         "a quoted octal string such as \"0644\""
+		unmanaged:    "a list; each element a path relative to the checkout, without . or .. elements"
+		force:        "true or false, without quotes"
+		parents:      "true or false, without quotes"
+		test_readers: "true or false, without quotes"
+		state:        "present or absent"
 	}
 	mount: {
 		type:      "mount"
@@ -1803,9 +1805,10 @@ import "list"
 		group:  string
 		mode:   string
 		unmanaged: [...]
-		force:   bool
-		parents: bool
-		state:   string
+		force:        bool
+		parents:      bool
+		test_readers: bool
+		state:        string
 	}
 	mount: {
 		type:   string

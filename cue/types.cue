@@ -762,6 +762,8 @@ import (
 		force: *false | bool | error("true or false, without quotes")
 		// Whether missing parent directories are created, with mode 0755 and the owner and group of the directory above. Existing ones are never changed.
 		parents?: bool | error("true or false, without quotes")
+		// With false, the services that read the path do not test a change of it. A declared validator still runs.
+		test_readers?: bool | error("true or false, without quotes")
 		// Whether the checkout should exist.
 		state: *"present" | "absent" | error("present or absent")
 

@@ -192,7 +192,9 @@ func (w *Writer) unpack(ctx context.Context, e Effect, d declaredDownload, conte
 		return fault.New(fault.Invalid, "with strip: %d, nothing is left of the archive; no file in it is below that many directories", d.Strip)
 	}
 	w.keepUnpacked(e, a)
-	return w.r.archiveAt(ctx, d.Path, d.origin()).Install(ctx, w.treeForArchive(d.Path, a), a, owner)
+	target := w.r.archiveAt(ctx, d.Path, d.origin())
+	target.Admit = w.admitTree(ctx, e)
+	return target.Install(ctx, w.treeForArchive(d.Path, a), a, owner)
 }
 
 func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error) {
@@ -205,6 +207,9 @@ func (w *Writer) downloadRemove(ctx context.Context, q pathRequest) (done, error
 		w.keepTree(e)
 		if kind != fsys.KindDirectory {
 			return w.removeTested(ctx, e)
+		}
+		if err := w.testRemovalOfTree(ctx, e); err != nil {
+			return err
 		}
 		return w.r.archiveAt(ctx, q.Path, "").Remove(w.tree)
 	})

@@ -79,7 +79,8 @@ func (w *Writer) fileMode(ctx context.Context, q modeRequest) (done, error) {
 		return done{}, err
 	}
 	e := Effect{Resource: w.resourceAt(q.Path), Name: "file_mode", Target: q.Path}
-	return w.changeFile(ctx, e, fileChange{when: inTurn, write: on(func(t files.WriteTree) error { return t.Chmod(q.Path, bits, q.Kind) })})
+	access := &accessChange{Owner: files.Owner{Mode: bits, UID: files.Unchanged, GID: files.Unchanged}, isDirectory: q.Kind == fsys.KindDirectory}
+	return w.changeFile(ctx, e, fileChange{when: inTurn, access: access, write: on(func(t files.WriteTree) error { return t.Chmod(q.Path, bits, q.Kind) })})
 }
 
 func checkKind(kind string) error {
@@ -107,7 +108,8 @@ func (w *Writer) fileOwner(ctx context.Context, q ownerRequest) (done, error) {
 		return done{}, err
 	}
 	e := Effect{Resource: w.resourceAt(q.Path), Name: "file_owner", Target: q.Path}
-	return w.changeFile(ctx, e, fileChange{when: inTurn, write: on(func(t files.WriteTree) error { return t.Chown(q.Path, owner, q.Kind) })})
+	access := &accessChange{Owner: owner, isDirectory: q.Kind == fsys.KindDirectory}
+	return w.changeFile(ctx, e, fileChange{when: inTurn, access: access, write: on(func(t files.WriteTree) error { return t.Chown(q.Path, owner, q.Kind) })})
 }
 
 // refused returns why a directory will not get the owner and mode that its resource declares, or "".
@@ -181,7 +183,7 @@ func (w *Writer) replaceForeign(ctx context.Context, p, kind string, a Access) (
 	}
 	if content == nil {
 		e := Effect{Resource: res.ID, Name: "file_owner", Target: p}
-		_, err = w.changeFile(ctx, e, fileChange{when: inTurn, write: on(func(t files.WriteTree) error {
+		_, err = w.changeFile(ctx, e, fileChange{when: inTurn, access: &accessChange{Owner: owner}, write: on(func(t files.WriteTree) error {
 			return t.ReplaceByCopy(p, owner, res.Text("sha256"), fetch.MaxSize)
 		})})
 		return true, err

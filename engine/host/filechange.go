@@ -39,6 +39,10 @@ type fileChange struct {
 	edit *format.Edit
 	// final is set if the old state is not recorded, so that an undo can bring it back only until the change is confirmed.
 	final bool
+	// inTree is set for a file of a checkout or an archive, which cannot be taken back by itself.
+	inTree bool
+	// access is set if only the mode or the ownership changes.
+	access *accessChange
 	// restores is set if the change puts back what a validator refused to replace. It is not validated.
 	restores bool
 	// makes is set if an edit makes a missing file, with this owner and mode.

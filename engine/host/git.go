@@ -196,7 +196,9 @@ func (w *Writer) gitCheckout(ctx context.Context, q idRequest) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	return done{}, w.contentEffect(ctx, Effect{Resource: q.ID, Name: "git_checkout", Target: t.Path}, func() error { return t.Update(ctx, w.tree, git) })
+	e := Effect{Resource: q.ID, Name: "git_checkout", Target: t.Path}
+	t.Admit = w.admitTree(ctx, e)
+	return done{}, w.contentEffect(ctx, e, func() error { return t.Update(ctx, w.tree, git) })
 }
 
 // gitAs returns a function that runs git as a user, with that user's SSH keys and credential helpers.
@@ -237,5 +239,9 @@ func (w *Writer) gitRemove(ctx context.Context, q idRequest) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	return done{}, w.contentEffect(ctx, Effect{Resource: q.ID, Name: "git_remove", Target: t.Path}, func() error { return t.Remove(ctx, w.tree) })
+	e := Effect{Resource: q.ID, Name: "git_remove", Target: t.Path}
+	if err := w.testRemovalOfTree(ctx, e); err != nil {
+		return done{}, err
+	}
+	return done{}, w.contentEffect(ctx, e, func() error { return t.Remove(ctx, w.tree) })
 }

@@ -68,7 +68,8 @@ func (p *Postponed) add(w *Writer, changes []*change, refusals []Refusal) error 
 	}
 	for _, c := range changes {
 		i := slices.IndexFunc(refusals, func(r Refusal) bool { return w.concerns(r, c) })
-		if i < 0 || !c.file.content {
+		isAccessOfFile := i >= 0 && refusals[i].reading != nil && c.file.access != nil && !c.file.access.isDirectory
+		if i < 0 || !c.file.content && !isAccessOfFile {
 			continue
 		}
 		restore, err := w.restoring(c)

@@ -92,9 +92,13 @@ func (r *Reader) loadsNeededFor(ctx context.Context, p string) []dueLoad {
 
 // declaresLoad reports whether the catalog stops a service, or has it load a changed path, by an input of its unit or by a command.
 func (r *Reader) declaresLoad(s services.Service, p string) bool {
+	inputs := map[string]bool{p: true}
+	if tree := r.treeAround(p); tree != nil && r.byPath[p] == nil {
+		inputs[inputPath(tree)] = true
+	}
 	return slices.ContainsFunc(r.ordered, func(res *drift.Resource) bool {
 		if kind, name := res.Owned(); kind == drift.Unit {
-			return s.RunsIn(name) && (res.Text("state") == "stopped" || r.dependsOn(res, map[string]bool{p: true}))
+			return s.RunsIn(name) && (res.Text("state") == "stopped" || r.dependsOn(res, inputs))
 		}
 		return loadsService(scriptOf(res), s) && r.runsOn(res, p)
 	})
@@ -106,7 +110,11 @@ func (r *Reader) runsOn(res *drift.Resource, p string) bool {
 	if json.Unmarshal(res.Field("run_on"), &ids) != nil {
 		return false
 	}
-	return slices.ContainsFunc(ids, func(id string) bool { return r.resources[id] != nil && pathOf(r.resources[id]) == p })
+	tree := r.treeAround(p)
+	return slices.ContainsFunc(ids, func(id string) bool {
+		input := r.resources[id]
+		return input != nil && (input == tree || pathOf(input) == p)
+	})
 }
 
 // isDue reports whether a change made at d.At has yet to take effect.
@@ -151,6 +159,13 @@ func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 	if p := filePathOf(res); p != "" && willChange {
 		return r.willBeUnloaded(ctx, res, p)
 	}
+	if willChange && isTreeResource(res) {
+		var warnings []drift.Reason
+		for _, file := range r.loadedFilesIn(ctx, res) {
+			warnings = append(warnings, r.willBeUnloaded(ctx, res, file)...)
+		}
+		return slices.Compact(warnings)
+	}
 	r.services.mu.Lock()
 	if r.services.due == nil {
 		all := r.readDueLoads()
@@ -181,9 +196,9 @@ func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 	return warnings
 }
 
-// reporterOf returns the id of the resource whose item shows a warning: the file's, or else the unit's, or else the host's first.
+// reporterOf returns the id of the resource whose item shows a warning: the file's or its checkout's, or else the unit's, or else the host's first.
 func (r *Reader) reporterOf(d dueLoad) string {
-	if res := cmp.Or(r.byPath[d.Path], r.resources[r.ownerID(typeUnit, d.Unit)]); res != nil {
+	if res := cmp.Or(r.byPath[d.Path], r.treeAround(d.Path), r.resources[r.ownerID(typeUnit, d.Unit)]); res != nil {
 		return res.ID
 	}
 	return r.ordered[0].ID

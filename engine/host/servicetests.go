@@ -32,7 +32,22 @@ type reading struct {
 // touchedPath is a path that a resource writes or removes.
 type touchedPath struct {
 	path, resource string
-	isTree         bool
+	// isTree is set if the change concerns all that is below the path, and final if it cannot be taken back.
+	isTree, final bool
+}
+
+// touchedBy returns the paths that changes write, remove, or give another mode or owner.
+func touchedBy(changes []*change) (touched []touchedPath) {
+	for _, c := range changes {
+		f := c.file
+		isTested := f.final || f.content || f.access != nil
+		if c.err != nil || f.restores || f.when == atOnce || !isTested {
+			continue
+		}
+		isTree := f.final || f.access != nil && f.access.isDirectory
+		touched = append(touched, touchedPath{path: path.Clean(c.Target), resource: c.Resource, isTree: isTree, final: isTree || f.inTree})
+	}
+	return touched
 }
 
 // readingsOf returns the services that have to test some changes.
@@ -65,7 +80,7 @@ func (r *Reader) readingsOf(ctx context.Context, touched []touchedPath) []*readi
 				found.resource = t.resource
 			}
 			found.paths[t.path] = true
-			found.final = found.final || t.isTree
+			found.final = found.final || t.final
 		}
 		if len(found.paths) > 0 {
 			all = append(all, found)
@@ -190,19 +205,13 @@ func (r *Reader) testPlannedReaders(ctx context.Context, changes []PathChange, r
 // testReaders runs the tests of the services that read the targets of some changes. paths are the new states of the targets. If a
 // test refuses, testReaders returns the first change that concerns it.
 func (w *Writer) testReaders(ctx context.Context, changes []*change, paths []PathChange) (refused *change, err error) {
-	var touched []touchedPath
 	for _, c := range changes {
-		if c.err != nil || c.file.restores || c.file.when == atOnce {
-			continue
-		}
-		if c.file.final {
+		if c.err == nil && c.file.final {
 			paths = append(paths, PathChange{Path: c.Target})
 		}
-		if c.file.final || c.file.content {
-			touched = append(touched, touchedPath{path: path.Clean(c.Target), resource: c.Resource, isTree: c.file.final})
-		}
 	}
-	readings := w.r.readingsOf(ctx, touched)
+	readings := w.r.readingsOf(ctx, touchedBy(changes))
+	paths = append(paths, w.previewOfAccess(changes, readings)...)
 	broken, failedBefore, err := w.r.compareTests(ctx, readings, paths, w.cfg.Validation)
 	if errors.Is(err, ErrNoPreview) {
 		for _, one := range readings {

@@ -26,6 +26,8 @@ type Target struct {
 	Force  bool
 	// Claims has what other resources declare inside, by relative path.
 	Claims map[string]unpack.Claim
+	// Admit may be nil.
+	Admit unpack.Admit
 }
 
 // The values of State.Found.

@@ -167,7 +167,10 @@ func (u *updater) prepare(before *State) (s *State, err error) {
 		return nil, fmt.Errorf("the commit would discard what the plan did not name (%s), so no file was changed; move that away, "+
 			"or check again and read the new plan", brief(lost))
 	}
-	return s, cmp.Or(u.checkLocks(), u.checkBlobs(s))
+	if err := cmp.Or(u.checkLocks(), u.checkBlobs(s)); err != nil {
+		return nil, err
+	}
+	return s, u.admit(s)
 }
 
 var errChanged = errors.New(".git has changed meanwhile; apply again")

@@ -27,7 +27,7 @@ func (u *updater) writeFiles(s *State) error {
 			return err
 		}
 	}
-	for _, name := range slices.Backward(slices.Sorted(slices.Values(slices.Concat(s.discard, s.obsolete)))) {
+	for _, name := range s.removals() {
 		if err := u.inParent(name, remove); err != nil {
 			return err
 		}
@@ -42,21 +42,11 @@ func (u *updater) writeFiles(s *State) error {
 				}
 				return handOver(dir, base, fsys.KindDirectory, owner)
 			}
-			blob, err := r.object(e.id, maxBlob)
+			content, err := u.contentOf(r, s, name)
 			if err != nil {
 				return err
 			}
-			if e.mode != modeSymlink {
-				blob.data = s.want.attributesOf(name).withLineEndings(blob.data)
-			}
-			if s.Head != "" && e.mode != modeSymlink { // managed lines are in sync, so their resources will not act
-				for _, edit := range u.Claims[name].Edits {
-					if edited, err := edit(slices.Clone(blob.data)); err == nil { // otherwise that resource reports it
-						blob.data = edited
-					}
-				}
-			}
-			if err = u.replace(dir, base, e, blob.data, owner, false); err == nil && len(u.Claims[name].Edits) == 0 {
+			if err = u.replace(dir, base, e, content, owner, false); err == nil && len(u.Claims[name].Edits) == 0 {
 				s.clean[name], err = dir.Lstat(base)
 			}
 			return err
@@ -69,6 +59,65 @@ func (u *updater) writeFiles(s *State) error {
 		return err
 	}
 	return u.writeMetadata("index", formatIndex(s.want.entries, s.clean))
+}
+
+// removals returns the names that an update removes, each directory after its contents.
+func (s *State) removals() []string {
+	names := slices.Sorted(slices.Values(slices.Concat(s.discard, s.obsolete)))
+	slices.Reverse(names)
+	return names
+}
+
+// contentOf returns what an update writes to a file, or the target of a symlink.
+func (u *updater) contentOf(r *repository, s *State, name string) ([]byte, error) {
+	e := s.write[name]
+	blob, err := r.object(e.id, maxBlob)
+	if err != nil || e.mode == modeSymlink {
+		return blob.data, err
+	}
+	content := s.want.attributesOf(name).withLineEndings(blob.data)
+	if s.Head == "" {
+		return content, nil
+	}
+	for _, edit := range u.Claims[name].Edits { // managed lines are in sync, so their resources will not act
+		if edited, err := edit(slices.Clone(content)); err == nil { // otherwise that resource reports it
+			content = edited
+		}
+	}
+	return content, nil
+}
+
+// admit passes the changes of the work tree to Target.Admit.
+func (u *updater) admit(s *State) error {
+	if u.Admit == nil {
+		return nil
+	}
+	r, err := openRepository(u.ctx, u.work, u.gitDir)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	var changes []unpack.Pending
+	for _, name := range s.removals() {
+		p := path.Join(u.Path, name)
+		_, kind, _ := u.host.Exists(p)  // the update reports what cannot be read
+		if kind != fsys.KindDirectory { // a directory stays if it has other contents
+			changes = append(changes, unpack.Pending{Path: p})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.write)) {
+		e := s.write[name]
+		change := unpack.Pending{Path: path.Join(u.Path, name), Kind: fsys.KindFile, Owner: u.ownerOf(name, e.permissions())}
+		change.Content = func() ([]byte, error) { return u.contentOf(r, s, name) }
+		switch {
+		case e.isDirectory():
+			change.Kind = fsys.KindDirectory
+		case e.mode == modeSymlink:
+			change.Kind = fsys.KindSymlink
+		}
+		changes = append(changes, change)
+	}
+	return u.Admit(changes)
 }
 
 // checkBlobs returns an error if the repository lacks a file that the update would write, so that it does not stop halfway.

@@ -65,6 +65,8 @@ type Target struct {
 	Origin string
 	// Claims has the names relative to Path.
 	Claims map[string]Claim
+	// Admit may be nil.
+	Admit Admit
 }
 
 // directory is an open Target.

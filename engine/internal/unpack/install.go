@@ -45,7 +45,7 @@ func (t Target) Install(ctx context.Context, tree files.WriteTree, a *archive.Ar
 		}
 	}
 	extract := func() error { return a.Extract(ctx, in.files, in.stageFiles) }
-	for _, step := range []func() error{in.sweep, in.begin, in.makeDirectories, extract, in.stageLinks, in.labelStaged, in.sync, in.commit, in.setAccess, in.labelDirectories, in.sync} {
+	for _, step := range []func() error{in.sweep, in.begin, in.makeDirectories, extract, in.stageLinks, in.labelStaged, in.sync, in.admit, in.commit, in.setAccess, in.labelDirectories, in.sync} {
 		if err := step(); err != nil {
 			return errors.Join(err, in.sweep())
 		}
@@ -217,12 +217,15 @@ func (in *installation) sync() error {
 	return nil
 }
 
+// isObsolete reports whether only the previous archive had an entry, and no resource declares it.
+func (in *installation) isObsolete(e archive.Entry) bool {
+	_, declared := in.Claims[e.Name]
+	return !in.next.has(e.Name) && !declared && !in.yields(e.Name, e.Kind)
+}
+
 // commit removes what only the previous archive had, and moves the staged entries into place.
 func (in *installation) commit() error {
-	err := in.removeEntries(func(e archive.Entry) bool {
-		_, declared := in.Claims[e.Name]
-		return !in.next.has(e.Name) && !declared && !in.yields(e.Name, e.Kind)
-	})
+	err := in.removeEntries(in.isObsolete)
 	if err != nil {
 		return err
 	}

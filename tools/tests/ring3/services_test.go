@@ -95,6 +95,8 @@ func TestServicesTestAndLoadTheirFiles(t *testing.T) {
 	t.Run("a table", func(t *testing.T) { compileATable(t, m.in(t)) })
 	t.Run("a command line", func(t *testing.T) { changeAnArgument(t, m.in(t)) })
 	if realhost.Base().Suite == "bookworm" || seed.Full() {
+		t.Run("modes and owners", func(t *testing.T) { changeAccess(t, m.in(t)) })
+		t.Run("a package's directory", func(t *testing.T) { changeAPackagesDirectory(t, m.in(t)) })
 		t.Run("certificates", func(t *testing.T) { changeCertificates(t, m.in(t)) })
 	}
 }

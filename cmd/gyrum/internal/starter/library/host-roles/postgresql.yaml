@@ -51,7 +51,7 @@ resources:
       ln -sfn "$(pg_lsclusters -h | awk '$3 == 5432 {print $6}')" data &&
       ln -sf /etc/postgresql-common/gyrum/postgresql.conf cluster/conf.d/gyrum.conf
     creates: /etc/postgresql-common/gyrum/cluster/conf.d/gyrum.conf
-    run_on: ["file:/etc/postgresql-common/gyrum/**"]
+    run_on: ["file:/etc/postgresql-common/gyrum/*.conf"]
   # ALTER SYSTEM writes to this file, which would override the role's settings. Its other settings stay.
   - &no_override
     type: line
@@ -73,7 +73,7 @@ resources:
     state: started
     enabled: true
     # The files are inputs too, because an undo runs no command.
-    restart_on: ["file:/etc/postgresql-common/gyrum/**", "line:/etc/postgresql-common/gyrum/**", "command:postgresql-settings"]
+    restart_on: ["file:/etc/postgresql-common/gyrum/**", "command:postgresql-settings"]
     health: {tcp: 5432}
   - {type: postgres_role, for_each: users, name: "${each:key}", password: "${each:value.password}"}
   - type: postgres_database
