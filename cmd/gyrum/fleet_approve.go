@@ -304,7 +304,7 @@ func newFleetStopCmd(p *program, f *fleetFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "stop [ID...]",
 		Short: "Stop rollouts immediately",
-		Long: `stop keeps every host from beginning that has not begun. Without an ID, it stops all rollouts
+		Long: `stop ends a rollout, so that no further host begins it. Without an ID, it stops all rollouts
 that have not ended. Hosts that have begun finish their apply; gyrum fleet undo reverts it.`,
 		Example: `  gyrum fleet stop`,
 		RunE: f.run(p, func(ctx context.Context, c *operator.Client, ids []string) error {

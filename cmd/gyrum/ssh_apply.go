@@ -41,9 +41,12 @@ func newSSHApplyCmd(p *program, f *sshFlags) *cobra.Command {
 		Short: "Show one plan for the hosts, and execute it in waves after you confirm it",
 		Long: `apply checks the hosts, shows one plan and asks once. Each host then executes exactly its part
 of that plan, also with --auto-confirm, and refuses if its plan has changed. No wave is larger
-than --waves allows. A failure stops the hosts that have not started. --max-failures tolerates
-some, but none in the first of several waves. A change that has failed goes to no further host
-without --retry-failed. A checkout that lacks a host's last applied commit needs --allow-rollback.
+than --waves allows. By default, no further host starts after one has failed. With --max-failures 2,
+the rollout stops only at the third, unless a host fails in the first of several waves.
+
+apply refuses to take a change that has failed on one host to another, unless you add
+--retry-failed. It also refuses a checkout that lacks the commit which a host last applied. Run
+git pull in that case, or add --allow-rollback if you mean to go back.
 
 An apply continues if the connection drops or you press Ctrl-C. The next contact reports its result.
 

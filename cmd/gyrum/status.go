@@ -27,7 +27,7 @@ gyrum-check.timer, check --save and apply update that result.
 
 It also shows anything that blocks applies, and whether the catalog checkout is up to date.
 Pending updates, the age of the package lists and a due reboot are shown, but are not drift.
-gyrum without a command does the same.
+Running gyrum without a command prints the same as gyrum status.
 
 Exit codes: those of the last check, or 2 if an undo or a cleanup came after it.`,
 		Example: `  gyrum status

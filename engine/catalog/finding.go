@@ -91,27 +91,69 @@ type Rule struct {
 // Rules returns every rule that a finding can name.
 func Rules() []Rule {
 	return []Rule{
-		{"R1", "a host names only roles that exist", "Every name in a host's roles and in the catalog's defaults has a manifest, host-roles/<name>.yaml or host-roles/<name>.cue."},
-		{"R2", "the list of roles is closed", "Where catalog.yaml has roles, it names every manifest in host-roles/, and every name in it has one."},
-		{"R3", "file names match their contents", "host-roles/<role>.yaml declares that role, hosts/<name>.yaml that host, and both end in .yaml or .yml. Two files for one name, and manifests in subdirectories, are errors."},
-		{"R4", "required roles are on the host", "Every role in requires exists, and every host that carries the role carries it too. The base role host requires nothing."},
-		{"R5", "no host has mutually exclusive roles", "Every role in mutually_exclusive exists, and no host carries both, whichever of the two says so."},
-		{"R6", "requires has no cycle", "Roles are applied in the order of requires; roles that require each other have none. The message prints the cycle."},
-		{"R7", "everything has one owner on a host", "No two resources of a host own one path (after cleaning //, /./ and a trailing /), package, unit, uid or gid. Several roles can declare the same resource if their declarations are equal, defaults included; the host then has it once, in the place of the first role. A line is in a file whose content no other resource owns, and two lines of one file neither read the same nor match each other's pattern, nor a line of a block. A user has each SSH key under one name. No owner or group is keep if a resource declares an account of that name. Nothing belongs to a user or a group that another resource declares absent, or is in a directory that another one removes with everything in it (force). No field of a resource names a path in gyrum's own directories: /etc/gyrum with the secrets, the state directory and the cache. Only /etc/gyrum itself, /etc/gyrum/signers and /etc/gyrum/prober.* can be declared."},
-		{"R8", "unit_file is declared or packaged", "A unit_file is a file resource of the same role or of a role it requires, or is in /lib/systemd/system or /usr/lib/systemd/system with a package resource before it."},
-		{"R9", "restart_on, reload_on and run_on name resources of the host", "Every id in these lists is a " + schema.RestartOn() + " resource of a role that the host carries. A pattern such as file:/etc/nginx/** stands for all resources that it matches: * for any text without a slash, ** for any text. One for files also stands for links and for lines of files. If only lines or settings of a file are declared, file:PATH stands for all of them."},
-		{"R10", "a source is in the role's files", "source names a regular file of at most 64 MiB, or a directory of at most 50,000 entries, inside host-roles/<role>/files/, without . or .. elements and without a link that leads out. Use a resource of type download or a Debian package for more."},
-		{"R11", "no secrets in manifests", `A variable whose name means a secret (PASSWORD, TOKEN, API_KEY and their like, but not PASSWORD_FILE or TOKEN_TTL, and not if the value is a switch or a system path), and any string that looks like one (private keys, cloud and forge tokens, URLs with a password), is refused. Write {secret_ref: "provider:name"} with file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME; the value is fetched on the host.`},
+		{"R1", "a host names only roles that exist",
+			"Every name in a host's roles, and in the field defaults of catalog.yaml, needs a manifest. For the role web, create " +
+				"host-roles/web.yaml or host-roles/web.cue, or correct the name."},
+		{"R2", "the list of roles is closed",
+			"If catalog.yaml has the field roles, that list must name exactly the manifests in host-roles/. Add a new role to the list, " +
+				"and remove the name of a role that you have deleted."},
+		{"R3", "file names match their contents",
+			"The role web must be in host-roles/web.yaml, and the host web-1 in hosts/web-1.yaml. The extension .yml works too. Two files " +
+				"for one name are an error, and so is a manifest in a subdirectory such as hosts/prod/."},
+		{"R4", "required roles are on the host",
+			"If the role app has requires: [db], the role db must exist, and every host with app must have db too. gyrum does not add it " +
+				"for you. The base role, host, cannot require other roles."},
+		{"R5", "no host has mutually exclusive roles",
+			"If the role nginx has mutually_exclusive: [caddy], the role caddy must exist, and no host may have both. It is enough that " +
+				"one of the two roles says so."},
+		{"R6", "requires has no cycle",
+			"A role is applied after the roles that it requires, so two roles cannot require each other. The message prints the cycle. " +
+				"Remove one of its links, or move what both roles need into a third one."},
+		{"R7", "everything has one owner on a host",
+			"Two resources of a host cannot manage the same path, package, unit, uid or gid. Paths are compared in their clean form, so " +
+				"/etc//motd is /etc/motd. Several roles can declare the same resource if the declarations are equal, including their defaults;" +
+				" the host then applies it once, with the first of those roles. A line cannot be in a file whose whole content another " +
+				"resource declares. Two lines of one file cannot have the same text, and the match of one cannot find the other or a line of a" +
+				" block. A user cannot have one SSH key under two names. If a resource declares an account named keep, owner: keep and group: " +
+				"keep are ambiguous, so write the numeric ID. A resource cannot belong to a user or a group that is declared absent, or be in " +
+				"a directory that is removed with force. Finally, no resource can name a path in gyrum's own directories, which are " +
+				"/etc/gyrum, the state directory and the cache. The exceptions are /etc/gyrum itself, /etc/gyrum/signers and " +
+				"/etc/gyrum/prober.*."},
+		{"R8", "unit_file is declared or packaged",
+			"The path in a unit's unit_file must come from somewhere. Declare it as a file in the same role, or in a role that this one " +
+				"requires. If a package installs it in /lib/systemd/system or /usr/lib/systemd/system, declare that package before the unit."},
+		{"R9", "restart_on, reload_on and run_on name resources of the host",
+			"Every id in these lists must name a resource in one of the host's roles, of the type " +
+				schema.RestartOn() +
+				". A pattern such as file:/etc/nginx/** stands for all resources that it matches. In a pattern, * matches any text without a " +
+				"slash, and ** any text. A pattern for files also matches symlinks and lines. If you declare only lines or settings of a file," +
+				" file:PATH stands for all of them."},
+		{"R10", "a source is in the role's files",
+			"In the role web, source: site.conf names host-roles/web/files/site.conf. That must be a regular file of at most 64 MiB, or a " +
+				"directory of at most 50,000 entries. The path cannot have . or .. elements, or pass a symlink that leads out of files/. For " +
+				"anything larger, use a resource of type download or a Debian package."},
+		{"R11", "no secrets in manifests",
+			"gyrum refuses a literal value for a variable whose name means a secret, such as PASSWORD, TOKEN or API_KEY. Names such as " +
+				"PASSWORD_FILE and TOKEN_TTL are fine, and so is a value that is a switch or a system path. It also refuses any string that " +
+				"looks like a secret, such as a private key, the token of a cloud or a forge, or a URL with a password. Store the value with " +
+				"gyrum secret set db, and write {secret_ref: \"age:secrets/db.age\"} in its place. For a secret on the host, the reference can " +
+				"also be file:/absolute/path, credential:NAME or exec:NAME."},
 		{"R12", "YAML is unambiguous", "A file has one document, in UTF-8 or UTF-16, without duplicate keys, custom tags or tabs as indentation. Its aliases expand to at most 400,000 values and 8 MiB."},
-		{"R13", "activate and deactivate name roles", "Both name roles that exist, and never the base role host."},
+		{"R13", "activate and deactivate name roles",
+			"Every name in a host's activate and deactivate must be a role that exists. You cannot name the base role, host, because it " +
+				"applies to every host."},
 		{RuleRead, "a manifest can be read", "Whatever ends in .yaml in hosts/ and host-roles/ is a regular file, or a link to one inside the catalog, that whoever runs gyrum may read. Replace or delete directories, named pipes, dangling links and links that point outside the catalog. For permission errors, check the modes of the file and its parent directories. References to an unreadable manifest are not validated."},
 		{RuleRole, "a role in CUE gives a manifest", "A role in host-roles/<role>.cue is evaluated for each host, with the values of that host. The result depends on nothing else: it imports only pure CUE packages and packages below host-roles/, and it embeds only files of its own directory. A role may take four seconds of CPU time and 512 MiB of memory."},
 		{RuleMachine, "host facts are up to date", "The field machine of a host record describes the machine, and roles can use it. A check on the machine warns if it differs from the machine. gyrum adopt --machine writes the field again."},
 		{RuleSyntax, "the file is YAML", "The file is YAML, holds at most 8 MiB and 400,000 separators (commas, colons, brackets, dashes and line breaks), and nests at most 50 levels deep."},
 		{RuleUnknown, "no unknown fields", "Every field must be defined. An unknown field is usually a typo."},
-		{RuleMissing, "required fields are there", "Every required field must be set."},
+		{RuleMissing, "required fields are there",
+			"A field that has no default is missing, such as the path of a file. gyrum explain TYPE shows which fields of a resource type " +
+				"are required."},
 		{RuleType, "values have the right type", "A value is read by the type of its field: 1.10 stays text where a string is wanted, and yes is true where a boolean is. A value with two meanings, such as mode: 640 or an empty content, is an error."},
-		{RuleValue, "values are valid", "The value must satisfy the field's constraints."},
+		{RuleValue, "values are valid",
+			"The value has the right type, but is not one that the field or the role's constraints allow, such as the port 99999. The " +
+				"message says what is allowed."},
 		{RuleFields, "fields go together", "Some fields exclude or need each other, such as content and source, or a version and state: absent."},
 		{RuleLock, "plugins are those that were locked", "gyrum.lock names for each resource type the modules that the catalog accepts and their capabilities. A plugin with another digest, or one that requests an additional capability, is not used. Unless the lock is exact, a built-in type may replace its released predecessor, with the capabilities in the lock. gyrum plugin inspect TYPE shows what a plugin can reach; gyrum lock accepts it."},
 		{RuleOwnType, "custom types are complete", "plugins/x_<type>/ holds plugin.cue and type.cue, what is exported of them (plugin.json and type.json), observe.wasm and apply.wasm. Its decision record in docs/adr/ is accepted and names the type, and gyrum.lock pins the modules. If the lock has keys, the modules are signed."},

@@ -52,14 +52,24 @@ func Rules() []catalog.Rule {
 		catalog.Rule{ID: RuleSigners, Title: "the signers file is valid", Doc: "Each line of the file signers has a name, optional options and an SSH public key. gyrum fleet publish refuses any other file."},
 		catalog.Rule{ID: RuleAmbiguous, Title: "ambiguous YAML scalars are quoted", Doc: "Values such as yes, no, on, off, 1:30 and 2026-01-31 are strings in YAML 1.2 but not in YAML 1.1. Quotes make them unambiguous."},
 		catalog.Rule{ID: RuleStray, Title: "no stray files", Doc: "hosts/ and host-roles/ hold manifests, and a directory host-roles/<role>/ holds files/ beside the manifest of that role. Dotfiles and *.md are ignored."},
-		catalog.Rule{ID: RuleUnused, Title: "every file in files/ is a source", Doc: "A file in host-roles/<role>/files/ is named by source: in that role; otherwise it is unused, or its resource is missing."},
+		catalog.Rule{ID: RuleUnused, Title: "every file in files/ is a source",
+			Doc: "No source or template of the role names this file in host-roles/<role>/files/, so it never reaches a host. Declare the resource that " +
+				"should use it, or delete the file."},
 		catalog.Rule{ID: RuleLink, Title: "symlinks stay inside files/", Doc: "A symlink in files/ must point to an existing file inside that directory."},
 		catalog.Rule{ID: RuleMode, Title: "modes in the catalog", Doc: "Catalog files must not be world-writable, and manifests must not be executable. A source's mode is not copied to the host, so lint warns if an executable source, or a file in bin or sbin, is declared without execute bits."},
-		catalog.Rule{ID: RuleSpelling, Title: "one way to write a name", Doc: "The name in a command's id is lower-case letters and digits with hyphens between."},
+		catalog.Rule{ID: RuleSpelling, Title: "one way to write a name",
+			Doc: "Write the name in a command's id in lower-case letters and digits, with hyphens between the words, as in " +
+				"command:compile-assets."},
 		catalog.Rule{ID: RuleOrder, Title: "resources are ordered so that one apply converges", Doc: "Declare a unit after its package and inputs, and a file after its directory. If a unit needs resources from another role, require that role so that it is applied first on every host."},
 		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too", Doc: "A file next to others that a unit lists in restart_on or reload_on is probably an input too. If it is not listed, the unit keeps its old configuration and no check notices. A pattern such as file:/etc/nginx/** covers a whole directory, including future files."},
 		catalog.Rule{ID: RulePattern, Title: "patterns match something", Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. Otherwise it probably has a typo and triggers nothing. validate, check and apply report it too, as an error with strict: true. Only lint flags an ignore rule in catalog.yaml, if it matches nothing but a resource has a similar name."},
-		catalog.Rule{ID: RuleFilled, Title: "no unexpanded placeholders", Doc: "gyrum copies strings verbatim, so an Ansible placeholder such as {{ name }} would reach the host. Declare it under values and write ${value:name}, which only a role with values expands. It does not expand a source, nor {{.values.name}} outside a template. A value in a unit file needs the filter systemd if systemd would not take it as text. In validate, write the file's path instead of %s: the validator sees the new file there. ${secret:NAME} needs the field secrets; validate, check and apply report it too, as an error with strict: true."},
+		catalog.Rule{ID: RuleFilled, Title: "no unexpanded placeholders",
+			Doc: "gyrum writes strings as they are, so an Ansible placeholder such as {{ name }} would reach the host literally. Declare name " +
+				"under the role's values, and write ${value:name}. Placeholders work only in a role that has the field values, and not in a " +
+				"source; name such a file in template instead. {{.values.name}} works only in a template. In a unit file, write " +
+				"${value:name|systemd} if systemd would not take the value as text. In validate, write the file's path instead of %s, because " +
+				"the validator sees the new file there. ${secret:NAME} needs the field secrets; validate, check and apply report that too, as " +
+				"an error with strict: true."},
 		catalog.Rule{ID: manifest.RuleUnitSecret, Title: "units hold no secrets", Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of its file. systemd also expands each % in them. Write the secret into an env, and name that file in EnvironmentFile=. validate, check and apply report this too, as an error with strict: true. A unit file whose whole content is a secret stays a warning."},
 		catalog.Rule{ID: RuleConverted, Title: "no unconverted Ansible tasks remain", Doc: "gyrum adopt --from-ansible leaves a comment that starts with \"Not converted\" for each task that it cannot translate. A host can be in sync with such a role and still differ from what the playbook sets up. Declare what is missing and delete the comment, or convert with --run."},
 		catalog.Rule{ID: RuleExpired, Title: "no expired ignore rules", Doc: "An ignore rule in catalog.yaml expires after its until date. Remove it or extend it."},
@@ -67,9 +77,13 @@ func Rules() []catalog.Rule {
 		catalog.Rule{ID: ruleStep, Title: "a step in a schedule fits its field", Doc: "cron counts steps within one field and starts again each hour, day, month or week. A step above the field's range, such as */45 for days, matches only the first value, and Debian 13's cron logs a warning."},
 		catalog.Rule{ID: RuleSecret, Title: "secrets are not world-readable", Doc: "A file with a secret needs a mode without permissions for others, such as \"0600\". The default mode is world-readable. To accept that for one resource, write the comment # lint:allow open-secret directly above it."},
 		catalog.Rule{ID: RuleLiteral, Title: "settings hold no literal secrets", Doc: "A setting whose key means a secret, as in R11, takes its value from ${secret:NAME}. A literal value appears in the catalog, in plans and in the journal. If it is not a secret, use a line."},
-		catalog.Rule{ID: RuleMissing, Title: "encrypted secrets exist", Doc: "The file of an age: reference is in the catalog. Otherwise the resource is blocked on every host."},
+		catalog.Rule{ID: RuleMissing, Title: "encrypted secrets exist",
+			Doc: "The catalog lacks the file that an age: reference names, so the resource is blocked on every host. For age:secrets/db.age, " +
+				"run gyrum secret set db, and commit the file."},
 		catalog.Rule{ID: RuleReason, Title: "a command that runs at every apply has a reason", Doc: "A command with idempotent: false needs a reason, which reports show. Without one, they show the start of the role's description."},
-		catalog.Rule{ID: RuleVersion, Title: "a changed role has a higher version", Doc: "When the resources of a role differ from those in git (HEAD, or the commit before it when nothing is changed since; with --since the merge base), its version is higher too."},
+		catalog.Rule{ID: RuleVersion, Title: "a changed role has a higher version",
+			Doc: "If you change the resources of a role, raise its version. lint compares the role with the one in git's HEAD or, if nothing " +
+				"has changed since, in the commit before. With --since, it compares with the merge base of that revision."},
 	)
 }
 
