@@ -38,6 +38,8 @@ import "time"
 	}
 	// The ids of the resources whose changes make the action necessary, such as the files that a service reads.
 	because_of?: [...string]
+	// Where the difference comes from: "new" or "catalog" for a change of the catalog, "host" for a manual edit, "both", or "unknown".
+	origin?: string
 	// Why the action will not be executed; severity is error then.
 	blocked?: string
 	// A remark for people; programs can ignore it.

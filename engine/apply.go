@@ -47,6 +47,9 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 	if e.patch != nil {
 		return e.applyPatch(ctx, options)
 	}
+	if e.hasBaseline() {
+		e.addBaseline(ctx, options)
+	}
 	result, err := apply.Run(ctx, options)
 	if err == nil && result.After != nil && e.config.Image {
 		result.Err = errors.Join(result.Err, e.validateImage(ctx, options.Selection))

@@ -146,6 +146,9 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		options.Guard, options.Doubts = e.guardSSH, e.reader.Doubts
 	}
 	options.State, options.Resolve, options.PartOf = e.machine.Reading().FS, e.reader.Resolve, e.reader.KeyFile
+	if e.hasBaseline() && !e.config.Partial {
+		options.Origins = e.originsOfCheck
+	}
 	if e.config.Locker != nil {
 		options.Running = e.config.Locker
 	}

@@ -64,7 +64,7 @@ func (e *Engine) Applied() undo.Applied {
 	return undo.Applied{StateDir: e.StateDir(), CacheDir: e.store.Cache(), Types: sync.OnceValue(func() []drift.Type { return Types(e.store) })}
 }
 
-// Dropped lists what gyrum applied and the catalog no longer declares.
+// Dropped lists what gyrum applied or adopted and the catalog no longer declares.
 func (e *Engine) Dropped() ([]string, error) {
 	return e.Applied().Dropped(e.target.Host, e.target.Resources, sync.OnceValue(e.Declared))
 }

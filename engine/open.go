@@ -147,12 +147,7 @@ func Open(c Config) (*Engine, error) {
 	} else if c.Machine == nil {
 		e.warnings = append(e.warnings, otherMachine(e.declared.Machine(), machine.Read(os.DirFS("/")))...)
 	}
-	reading := e.machine.Reading()
-	reading.Undoing = c.Partial
-	reading.Unconfirmed = c.Unconfirmed
-	reading.Templates = templates{e.store}
-	e.reader = host.NewReader(reading, e.target.Resources)
-	e.reader.Spare(e.madePaths, func(p string, folder bool) bool { return e.declared.IgnoresPath(e.now(), p, folder) })
+	e.reader = e.newReader(e.target.Resources)
 	e.asker = e.reader
 	return e, nil
 }
@@ -166,6 +161,17 @@ func (t templates) Of(typ string) *program.Set {
 		return nil
 	}
 	return info.Manifest.Programs
+}
+
+// newReader returns a reader of the machine for all resources of one catalog.
+func (e *Engine) newReader(resources []drift.Resource) *host.Reader {
+	reading := e.machine.Reading()
+	reading.Undoing = e.config.Partial
+	reading.Unconfirmed = e.config.Unconfirmed
+	reading.Templates = templates{e.store}
+	reader := host.NewReader(reading, resources)
+	reader.Spare(e.madePaths, func(p string, folder bool) bool { return e.declared.IgnoresPath(e.now(), p, folder) })
+	return reader
 }
 
 // open does what Open does, except that it opens no machine. It calls prepare before it reads the first manifest.

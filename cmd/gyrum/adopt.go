@@ -192,6 +192,7 @@ func (p *program) printAdopted(result *adoption.Result) {
 	for _, line := range result.Pending {
 		fmt.Fprintln(p.out, "drift until the first apply:", text.Clean(line))
 	}
+	adoption.PrintDiffering(p.out, result.Differing, p.adoptCommand())
 	switch {
 	case len(result.Written) == 0 && len(result.Kept) > 0:
 	case len(result.Written) == 0:

@@ -34,11 +34,14 @@ func newCheckCmd(p *program) *cobra.Command {
 		Long: `check observes every resource that the catalog declares for the host. It lists the
 resources that differ, each with the action that an apply would execute. It changes
 nothing on the host except its own cache; --no-cache turns that off. Without --only, a note
-counts the resources that gyrum applied and the catalog has dropped; they are not drift.
+counts the resources that gyrum applied or adopted and the catalog has dropped; they are not drift.
+
+Below each resource, the plan says whether it was changed in the catalog, edited on the host, or
+both. A resource that is new in the catalog has that line only with -v.
 
 --record also writes a tape: gyrum's queries and the host's replies, without file contents or
 secrets. --replay checks a tape instead of this machine. It works anywhere, without root, and
-produces the same report and plan.
+produces the same report and plan, but cannot say where a difference comes from.
 
 Exit codes: 0 in sync, 2 drift found, 1 a resource could not be observed or an action
 is blocked.`,
@@ -216,6 +219,7 @@ func (p *program) printPlan(ctx context.Context, e *engine.Engine, sel *selectio
 func (p *program) pageOptions(ctx context.Context, e *engine.Engine, sel *selectionFlags, report *drift.Report, command string) text.Options {
 	o := text.Options{
 		Command: command,
+		Keep:    p.commandLine("adopt", e.Target().Host, "--drift"),
 		Verbose: p.flags.verbose,
 		Quiet:   p.flags.quiet,
 	}

@@ -15,13 +15,18 @@ func newCleanupCmd(p *program) *cobra.Command {
 cleanup finds such resources in the journal, plans their removal and asks for confirmation.
 
 It removes only unmodified resources that gyrum created, including SSH keys and memberships. It
-lists those that it keeps: resources that were modified or are in use, users, and pre-existing
-files. "gyrum untracked" lists files that belong to neither a manifest nor a Debian package.`,
+lists those that it keeps: resources that were modified or are in use, users, pre-existing files,
+and what was adopted. "gyrum untracked" lists files that belong to neither a manifest nor a
+Debian package.
+
+With --dry-run, the exit code is 2 if there is something to remove, as for check.`,
 		Example: `  gyrum cleanup
+  gyrum cleanup --dry-run
   gyrum cleanup --rehearse`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return p.change(cmd, a) },
 	}
 	a.addConfirmation(cmd)
+	cmd.Flags().BoolVar(&a.DryRun, "dry-run", false, "show the plan, and remove nothing")
 	return cmd
 }

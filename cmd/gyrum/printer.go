@@ -76,7 +76,7 @@ func (p *printer) ask(o *change.Outcome) (bool, error) {
 	} else if p.request.UndoOnFailure {
 		p.List("If the apply fails, this cannot be undone:", o.Engine.Lost(p.ctx, o.Plan))
 	}
-	return p.confirmAt(p.ctx, "Apply this plan to host "+text.Clean(o.Plan.Host)+"?")
+	return p.confirmAt(p.ctx, "Apply this plan to host "+text.Clean(o.Plan.Host)+text.Overwriting(text.Edits(o.Plan.Items)))
 }
 
 func (p *printer) Executed(o *change.Outcome, it drift.Item) {

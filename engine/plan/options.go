@@ -89,6 +89,8 @@ type Options struct {
 	Doubts func() func(res *drift.Resource, verb drift.Verb) []drift.Reason
 	// Guard gets the verbs of all actions by resource id, and returns those that must not be executed together, and why. It may be nil.
 	Guard func(ctx context.Context, actions map[string]drift.Verb) (ids []string, why string)
+	// Origins gets the steps of all checked resources, also of those that are in sync, and sets their Origin. It may be nil.
+	Origins func(ctx context.Context, prior PriorState, checked []*Step)
 	// Running reports whether an apply is under way. It is the kernel's lock file when nil.
 	Running journal.Peeker
 	// Simulate plays the plan on a model of the host and notes where it would not converge.

@@ -65,6 +65,9 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	retireLate(p.Steps)
 	markHeldBack(p.Steps, &o.Target)
 	o.guard(ctx, p.Steps)
+	if o.Origins != nil {
+		o.Origins(ctx, p.Prior, steps)
+	}
 	if o.Simulate && len(p.Steps) > 0 {
 		simulate(steps, p.Steps)
 	}

@@ -25,6 +25,8 @@ type Step struct {
 	Decision *drift.Decision
 	// Derived reports whether the step exists, or has its present action, only because of what other steps will change.
 	Derived bool
+	// Origin is where the difference comes from. Options.Origins sets it.
+	Origin string
 	// becauseOf has the ids of the resources because of which a derived step exists.
 	becauseOf []string
 	// Follows are the steps that must come first although another role may hold them.
@@ -79,6 +81,7 @@ func (s *Step) item(host string) drift.Item {
 		Host: host, Role: s.Resource.Role, Resource: drift.ResourceRef{Type: s.Resource.Type, ID: s.Resource.ID},
 		Declared: s.Resource.Declared, Observed: OrNull(s.Observation.Observed), DiscoveredAt: s.observedAt, Idempotent: true,
 		BecauseOf: s.becauseOf, Note: s.note, Expected: s.expected, HeldBack: s.heldBackBy, Bound: s.Resource.Ciphertexts,
+		Origin: s.Origin,
 	}
 	if reason := s.Observation.Unobservable; reason != nil {
 		it.Observed, it.Action, it.Severity, it.Reason = OrNull(nil), drift.Action{Verb: drift.Noop}, drift.SeverityError, *reason

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/origin"
 )
 
 // Change is a resource that a check found in another state than an earlier one.
@@ -52,9 +53,21 @@ func byID(differences []Difference) map[string]Difference {
 func differencesOf(items []drift.Item) []Difference {
 	var all []Difference
 	for _, it := range items {
-		all = append(all, Difference{Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason, Blocked: it.Blocked})
+		all = append(all, Difference{Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason, Blocked: it.Blocked,
+			Cause: causeOfOrigin(it.Origin)})
 	}
 	return all
+}
+
+// causeOfOrigin returns the cause that the origin of an item proves, or "" if it proves none.
+func causeOfOrigin(o string) Cause {
+	switch o {
+	case origin.Host:
+		return Host
+	case origin.Catalog, origin.Both:
+		return Catalog
+	}
+	return ""
 }
 
 // same reports whether two checks found the same difference.

@@ -6,6 +6,7 @@
 package status
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -225,7 +226,8 @@ func (f *file) add(run Run, report *drift.Report, checked []drift.Resource, whol
 			delete(known, r.ID)
 			continue
 		}
-		d.Since, d.Cause, d.Returned = run.At, causeOf(wasInSync[r.ID], declared), f.Returned[r.ID]
+		d.Since, d.Returned = run.At, f.Returned[r.ID]
+		d.Cause = cmp.Or(d.Cause, causeOf(wasInSync[r.ID], declared))
 		if differed {
 			d.Since = before.Since
 		}

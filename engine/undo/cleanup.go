@@ -34,6 +34,7 @@ type Cleanup struct {
 	planned, leftovers []*thing
 	edited             []*thing // files that were there before gyrum wrote to them, and dropped lines
 	kept               []*thing // what a manifest still declares
+	adopted            []string // the ids of the adopted resources that no manifest declares
 }
 
 // WriteCleanup writes a catalog that removes what applies created and no manifest declares any more. declared reports whether a

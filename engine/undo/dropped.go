@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
@@ -44,8 +45,21 @@ func (t *thing) indexKey() string { return string(t.Kind) + ":" + t.key() }
 
 // Dropped lists what gyrum created, the catalog no longer declares, and nothing else needs. A cleanup removes these, except for accounts
 // and what somebody has changed. Files that gyrum has only edited count until a cleanup has listed them.
-// declared returns the function for WriteCleanup, and is called only if the IDs of the resources leave a doubt.
+// Adopted resources count until then too. declared returns the function for WriteCleanup, and is called only if the IDs of the resources
+// leave a doubt.
 func (a Applied) Dropped(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) ([]string, error) {
+	isPresent := hasID(resources)
+	adopted, err := a.droppedAdopted(hostName, isPresent, declared)
+	if err != nil {
+		return nil, err
+	}
+	spared := sync.OnceValue(func() func(drift.ThingKind, string) bool { return sparing(adopted, declared()) })
+	applied, err := a.droppedApplied(hostName, isPresent, spared)
+	return slices.Concat(applied, unlisted(adopted)), err
+}
+
+// droppedApplied is Dropped for what the journal records.
+func (a Applied) droppedApplied(hostName string, isPresent func(id string) bool, declared func() func(drift.ThingKind, string) bool) ([]string, error) {
 	x, err := a.index()
 	if err != nil {
 		return nil, err
@@ -54,7 +68,7 @@ func (a Applied) Dropped(hostName string, resources []drift.Resource, declared f
 	if x.Host != hostName { // the journal is about another host record
 		return nil, nil
 	}
-	candidates := x.candidates(resources, declared)
+	candidates := x.candidates(isPresent, declared)
 	if len(candidates) == 0 {
 		return nil, nil
 	}
@@ -94,17 +108,13 @@ func (a Applied) Forget(c *Cleanup) error {
 	}
 	x.Judged, x.modified = "", true // somebody may have removed a line by hand
 	a.save(x)
-	return nil
+	return a.markListed(c.adopted)
 }
 
 // candidates returns the sorted keys of the things that are not declared and may still exist.
-func (x *appliedIndex) candidates(resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (keys []string) {
-	ids := make(map[string]bool, len(resources))
-	for i := range resources {
-		ids[resources[i].ID] = true
-	}
+func (x *appliedIndex) candidates(isPresent func(id string) bool, declared func() func(drift.ThingKind, string) bool) (keys []string) {
 	for key, t := range x.Things {
-		if ids[t.ID] && (t.Kind != "" || key == ":"+t.ID) || !t.mayExist() {
+		if isPresent(t.ID) && (t.Kind != "" || key == ":"+t.ID) || !t.mayExist() {
 			continue
 		}
 		if !isDeclared(declared(), t, strings.TrimPrefix(key, string(t.Kind)+":")) {

@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/fleet/message"
+	"gyrum.ai/internal/origin"
 )
 
 // ChangesOf returns the items of a report as changes of its host, in their order. Equal changes of different hosts have the same Key.
@@ -33,6 +34,9 @@ func ChangesOf(r *message.Report) []Change {
 		}
 		changes[i] = Change{Digest: digest, Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason,
 			Changes: it.Changes, Blocked: it.Blocked, Note: it.Note, Diff: r.Diffs[it.Resource.ID], Cause: d.Cause, Since: d.Since, Interrupts: interrupts(it), BecauseOf: it.BecauseOf, Hosts: []string{r.Host}}
+		if origin.Describe(it.Origin) != "" {
+			changes[i].Origin = it.Origin
+		}
 		changes[i].Key = described(&changes[i])
 	}
 	return changes
@@ -58,6 +62,9 @@ func described(c *Change) string {
 	}
 	put(c.Digest, c.Resource.Type, c.Resource.ID, c.Role, string(c.Verb), string(c.Severity), c.Reason.Code, c.Blocked, fmt.Sprint(c.Interrupts))
 	put(c.BecauseOf...)
+	if origin.IsEdit(c.Origin) || c.Origin == origin.Unknown {
+		put("origin", c.Origin)
+	}
 	for _, x := range c.Changes {
 		put(x.What, x.To)
 	}

@@ -199,6 +199,8 @@ type Change struct {
 	// Diff has the lines that would change in a file.
 	Diff  string       `json:"diff,omitempty"`
 	Cause status.Cause `json:"cause,omitempty"`
+	// Origin is that of the items. Hosts on which the resource was edited have a change of their own. Hosts before 0.5.0 send none.
+	Origin string `json:"origin,omitempty"`
 	// Since is when the first of the hosts began to differ.
 	Since time.Time `json:"since,omitzero"`
 	Hosts []string  `json:"hosts"`

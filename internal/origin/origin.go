@@ -2,10 +2,12 @@
 // "origin" of an item in a report.
 package origin
 
-// The origins of a difference. An item has none if it follows from other items, as a restart does, if it is no difference, or if an
-// older version of gyrum made the report.
+// The origins of a difference. An item has none if it follows from other items, as a restart does, if it is no difference, if the
+// host has no readable record of an apply or an adopt, or if an older version of gyrum made the report.
 const (
-	// Catalog means that the declaration is new or has changed, and no edit of the host is known.
+	// New means that the host has never matched a declaration of the resource.
+	New = "new"
+	// Catalog means that the catalog has changed, and the host still matches the earlier declaration.
 	Catalog = "catalog"
 	// Host means that the host once matched the present declaration, and was changed outside gyrum since then.
 	Host = "host"
@@ -18,4 +20,21 @@ const (
 // IsEdit reports whether a difference of this origin includes a manual edit.
 func IsEdit(origin string) bool {
 	return origin == Host || origin == Both
+}
+
+// Describe returns an origin in words for a plan, or "" if it is not one of the constants.
+func Describe(origin string) string {
+	switch origin {
+	case New:
+		return "new in the catalog"
+	case Catalog:
+		return "changed in the catalog"
+	case Host:
+		return "edited on the host"
+	case Both:
+		return "edited on the host, and changed in the catalog too"
+	case Unknown:
+		return "gyrum cannot tell whether this was edited on the host"
+	}
+	return ""
 }

@@ -41,7 +41,7 @@ func TestSSHDailyWork(t *testing.T) {
 		}
 		m.operator(0, "gyrum ssh check -o json"+state, `"dropped":["file /srv/site","file /etc/issue"]`)
 		m.operator(0, "gyrum ssh untracked /srv t"+state, "t | /srv/site")
-		cleanup := m.advised(m.operator(0, "gyrum ssh check"+state, "2 resources that gyrum applied on t are no longer"), "cleanup")
+		cleanup := m.advised(m.operator(0, "gyrum ssh check"+state, "2 resources that gyrum managed on t are no longer"), "cleanup")
 		m.operator(3, cleanup, "- file  /srv/site", "/etc/issue: it was there before")
 		if out := m.operator(0, cleanup+" --auto-confirm", "1 host converged"); strings.Count(out, "it was there before") != 1 {
 			m.t.Errorf("what stays must be listed once: %s", out)

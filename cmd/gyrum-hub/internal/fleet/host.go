@@ -219,7 +219,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 		row.Note = "a mount is " + pending.State
 	}
 	if row.Note == "" && row.Dropped > 0 {
-		row.Note = fmt.Sprintf("the catalog no longer has %s that gyrum applied; to review and remove, run gyrum ssh cleanup %s",
+		row.Note = fmt.Sprintf("the catalog no longer has %s that gyrum managed; to review and remove, run gyrum ssh cleanup %s",
 			findings.Count(row.Dropped, "resource"), h.Name)
 	}
 	return row

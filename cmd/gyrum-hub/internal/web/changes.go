@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/origin"
 )
 
 // changesPage is the first page.
@@ -118,7 +119,7 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 			at = 0
 		case c.leftBehind:
 			at = 1
-		case c.Cause == "host":
+		case c.Cause == "host", origin.IsEdit(c.Origin):
 			at = 3
 		}
 		groups[at].Changes = append(groups[at].Changes, c)

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/origin"
 )
 
 // functions are those of the templates.
@@ -127,6 +128,9 @@ func summary(c *view.Change) string {
 }
 
 func cause(c *view.Change) string {
+	if c.Origin == origin.Both || c.Origin == origin.Unknown { // Cause has no value for these
+		return origin.Describe(c.Origin)
+	}
 	switch c.Cause {
 	case status.Host:
 		return "changed on the host"

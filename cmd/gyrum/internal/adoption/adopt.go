@@ -48,6 +48,8 @@ type Result struct {
 	Pending []string `json:"pending"`
 	// Private are the paths of the files that became secrets only because of their permissions.
 	Private []string `json:"private,omitempty"`
+	// Differing are the resources that were declared before and are not in sync.
+	Differing []Differing `json:"differing,omitempty"`
 }
 
 // Adopt writes roles for some resources of this machine, or for all, and checks them. own are gyrum's directories.
@@ -114,7 +116,7 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 			return nil, err
 		}
 	}
-	return result, nil
+	return result, t.record(ctx, result, known.Resources, len(things) == 0)
 }
 
 // untilCancelled abandons a scan of the machine when the context ends. The scan must change nothing.

@@ -50,7 +50,7 @@ type Request struct {
 	// Origin is for the journal. An undo adds the run that it reverts.
 	Origin journal.Origin
 
-	// Patch and DryRun are only for a patch.
+	// Patch is only for a patch, and DryRun for a patch or a cleanup.
 	Patch  engine.PatchOptions
 	DryRun bool
 	// Run is the run to undo, or the one to confirm. Reject makes Confirm undo it.

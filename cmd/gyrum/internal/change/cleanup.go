@@ -32,15 +32,20 @@ func (r *run) cleanup(ctx context.Context) error {
 		r.Observer.List("gyrum never removes these:", result.Never)
 		r.Observer.List("These cannot be removed:", result.Impossible)
 	}
+	forget := func() {
+		if !r.DryRun {
+			r.logError(applied.Forget(result))
+		}
+	}
 	if result.Resources == 0 {
 		r.Observer.Note("there is nothing to clean up")
-		r.logError(applied.Forget(result))
+		forget()
 		return r.idle(ctx, r.partial(dir, result.Host))
 	}
 	if err := r.apply(ctx, r.partial(dir, result.Host)); err != nil {
 		return err
 	}
-	r.logError(applied.Forget(result))
+	forget()
 	return nil
 }
 
@@ -62,7 +67,7 @@ func (r *run) writeCleanup(ctx context.Context, dir string) (*undo.Cleanup, undo
 	hasContent, done := host.ContentTest(local.FS(), r.Config.StateDir)
 	defer done()
 	applied := e.Applied() // it keeps the types after the engine is closed
-	result, err := undo.WriteCleanup(dir, e.Target().Host, logs, applied.Types(), e.Declared(), hasContent)
+	result, err := applied.WriteCleanup(dir, e.Target().Host, logs, e.Target().Resources, e.Declared(), hasContent)
 	return result, applied, err
 }
 

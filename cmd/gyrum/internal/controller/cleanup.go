@@ -23,7 +23,9 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 		return err
 	}
 	c.planEach(readTimeout, func(h *host) {
-		r := c.changeRequest(h, change.New(change.Cleanup))
+		planning := change.New(change.Cleanup)
+		planning.DryRun = q.DryRun // so the host does not note that the user has reviewed what stays
+		r := c.changeRequest(h, planning)
 		r.Ledger.Position = true
 		h.setPlan(c.callAndReview(h, r, call))
 		c.protect(h, q)

@@ -206,6 +206,7 @@ func (c *Controller) showPlan() *jointPlan {
 		return "An automatic undo would not restore:\n  " + strings.Join(r.Lost, "\n  ")
 	})
 	c.noteDropped()
+	c.noteEdits(p)
 	if len(p.changes) > 0 && !c.Quiet {
 		fmt.Fprintf(c.Out, "\nplan %s\n", text.Clean(p.PlanHash))
 	}
@@ -245,4 +246,26 @@ func (c *Controller) noteDropped() {
 		cleanup = strings.TrimSpace(c.command("", "cleanup") + " " + c.words)
 	}
 	c.Say("%s", text.Dropped(slices.Compact(dropped), text.Hosts(hosts, c.Verbose), cleanup, c.Verbose))
+}
+
+// edits returns how many manual edits a plan would overwrite, and on which hosts.
+func (c *Controller) edits(p *jointPlan) (count int, hosts []string) {
+	for _, h := range c.hosts {
+		if p.changes[h.Name] == "" || h.planned.Plan == nil {
+			continue
+		}
+		if n := text.Edits(h.planned.Plan.Items); n > 0 {
+			count, hosts = count+n, append(hosts, h.Name)
+		}
+	}
+	return count, hosts
+}
+
+// noteEdits prints how many manual edits a plan would overwrite, and the command that keeps them.
+func (c *Controller) noteEdits(p *jointPlan) {
+	count, hosts := c.edits(p)
+	if count == 0 {
+		return
+	}
+	fmt.Fprintf(c.Out, "\n%s\n", text.Overwrites(count, text.Hosts(hosts, c.Verbose), c.command(text.OneHost(hosts), "adopt", "--drift")))
 }

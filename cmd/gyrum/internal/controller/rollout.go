@@ -74,7 +74,9 @@ func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves int) err
 	if c.Quiet { // nobody is asked about a plan that was not shown
 		fmt.Fprint(c.Out, c.Style.SSHPlan(plan.Fleet, plan.steps, false, false))
 	}
-	yes, err := c.Ask(c.ctx, fmt.Sprintf("Apply this plan to %s in %s?", findings.Count(len(plan.changes), "host"), findings.Count(waves, "wave")))
+	question := fmt.Sprintf("Apply this plan to %s in %s", findings.Count(len(plan.changes), "host"), findings.Count(waves, "wave"))
+	edits, _ := c.edits(plan)
+	yes, err := c.Ask(c.ctx, question+text.Overwriting(edits))
 	if err == nil && !yes {
 		return errors.New("the plan was not confirmed")
 	}

@@ -171,6 +171,7 @@ func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
 			changes = []drift.Change{{What: cmp.Or(c.Blocked, c.Reason.Text)}}
 		}
 		s.item(&b, itemGlyph(items[i]), c.Resource, columns, "", append([]drift.Change{{What: where}}, changes...))
+		s.origin(&b, c.Origin, false)
 		if diffs && c.Diff != "" {
 			s.diff(&b, strings.Split(strings.TrimRight(c.Diff, "\n"), "\n"))
 		}
@@ -198,10 +199,11 @@ func (s Style) Paused(v *view.Fleet, hosts []string) string {
 
 // ApprovalWarnings returns what an approver should know before signing the changes of a view.
 func (s Style) ApprovalWarnings(v *view.Fleet) string {
+	warnings := fleetEdits(v)
 	if n := v.States[filter.Silent]; n > 0 {
-		return fmt.Sprintf("Not included: %s.\n", findings.Count(n, "silent host"))
+		warnings += fmt.Sprintf("Not included: %s.\n", findings.Count(n, "silent host"))
 	}
-	return ""
+	return warnings
 }
 
 // UnknownHosts returns a line for each cause that kept hosts out of a plan.

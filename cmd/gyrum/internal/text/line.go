@@ -148,6 +148,7 @@ func (s Style) remarks(b *strings.Builder, it drift.Item, always bool) {
 	if showReason && it.Reason.Text != "" && it.Reason.Text != it.Blocked {
 		s.words(b, dim, "", shortReason(it.Reason))
 	}
+	s.origin(b, it.Origin, always)
 	s.wordsIfAny(b, red, "blocked", it.Blocked)
 	note := it.Note
 	if !always {

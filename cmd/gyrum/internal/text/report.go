@@ -15,6 +15,8 @@ type Options struct {
 	Failed bool
 	// Command is the command line that applies the plan, without the hash. If it is empty, no command is shown.
 	Command string
+	// Keep is the command line that takes manual edits into the catalog. If it is empty, they are not counted.
+	Keep string
 	// Verbose adds the reason of every item, default values, the items that only wait for another one, and the resources that are in
 	// sync.
 	Verbose bool
@@ -59,6 +61,9 @@ func (s Style) Plan(r *drift.Report, o Options) string {
 		s.paragraph(&b, o.Unseen)
 	}
 	s.patchNotes(&b, r.Patch)
+	if sentence := Overwrites(Edits(r.Items), "", o.Keep); sentence != "" && o.Keep != "" {
+		b.WriteString(sentence + "\n") // a command is not wrapped
+	}
 	if o.Quiet {
 		return b.String()
 	}

@@ -37,7 +37,7 @@ func Dropped(things []string, hosts, cleanup string, all bool) string {
 	if !all && len(things) > fewAlike {
 		shown = append(slices.Clone(things[:fewAlike]), "...")
 	}
-	return Clean(fmt.Sprintf("%s that gyrum applied%s %s no longer in the catalog (%s); to review and remove, run %s",
+	return Clean(fmt.Sprintf("%s that gyrum managed%s %s no longer in the catalog (%s); to review and remove, run %s",
 		findings.Count(len(things), "resource"), hosts, are, strings.Join(shown, ", "), cleanup))
 }
 

@@ -1,0 +1,205 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+
+	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/plan"
+)
+
+func (e *Engine) secretsOf(ctx context.Context, r *drift.Resource) *baseline.Secrets {
+	values, file := e.reader.SecretDigests(ctx, r)
+	return baseline.SecretsOf(r, values, file)
+}
+
+// recordsOf returns the records of the steps that are in sync, by id.
+func (e *Engine) recordsOf(ctx context.Context, checked []*plan.Step) map[string]baseline.Record {
+	records := map[string]baseline.Record{}
+	for _, s := range checked {
+		if isInSync(s) && hasState(&s.Resource) {
+			records[s.Resource.ID] = baseline.NewRecord(&s.Resource, plan.OrNull(s.Observation.Observed), e.secretsOf(ctx, &s.Resource))
+		}
+	}
+	return records
+}
+
+// updateBaseline lets change modify the baseline, including what checks have seen since it was written.
+func (e *Engine) updateBaseline(change func(*baseline.Baseline)) error {
+	err := baseline.Update(e.machine.Writing().FS, e.StateDir(), func(b *baseline.Baseline) {
+		for id, record := range e.seen().Read(b) {
+			b.Set(id, record)
+		}
+		change(b)
+	})
+	if err != nil {
+		return fmt.Errorf("the state of the resources could not be recorded, so plans may not recognize manual edits: %w", err)
+	}
+	return nil
+}
+
+// baselineKeeper keeps the baseline true during one apply.
+type baselineKeeper struct {
+	engine *Engine
+	// run is the id of the apply, and undoes that of the apply which it reverts, if any.
+	run, undoes string
+	// before has the records as they were before the first action.
+	before map[string]baseline.Record
+	// planned has the observed record of each resource with an action.
+	planned map[string]json.RawMessage
+	// checked has the steps of the newest plan.
+	checked []*plan.Step
+}
+
+// addBaseline makes an apply record what it leaves. A failure to do so is only logged, because it must not keep a host from being repaired.
+func (e *Engine) addBaseline(ctx context.Context, o *apply.Options) {
+	ctx = context.WithoutCancel(ctx)
+	k := &baselineKeeper{engine: e, undoes: o.Origin.Undoes, planned: map[string]json.RawMessage{}}
+	logged := func(err error) {
+		if err != nil && e.config.Log != nil {
+			e.config.Log(err.Error())
+		}
+	}
+	if !e.config.Partial {
+		o.Origins = func(ctx context.Context, _ plan.PriorState, checked []*plan.Step) {
+			k.checked = checked
+			if k.run == "" { // later plans show the effects of this apply
+				e.setOrigins(ctx, checked)
+			}
+		}
+	}
+	begun, verify := o.Begun, o.Verify
+	o.Begun = func(run string, report *drift.Report) error {
+		if begun != nil {
+			if err := begun(run, report); err != nil {
+				return err
+			}
+		}
+		logged(k.begin(run, report))
+		return nil
+	}
+	o.Verify = func(after *drift.Report) error {
+		if e.config.Partial {
+			logged(k.endUndo(after))
+		} else {
+			logged(errors.Join(k.endApply(ctx), k.updateAdopted()))
+		}
+		if verify == nil {
+			return nil
+		}
+		return verify(after)
+	}
+}
+
+// begin marks the resources that the run will change. If it fails or is killed, its effects then do not count as manual edits.
+func (k *baselineKeeper) begin(run string, report *drift.Report) error {
+	k.run = run
+	for _, it := range report.Items {
+		if it.Action.Verb != drift.Noop && it.Severity != drift.SeverityError {
+			k.planned[it.Resource.ID] = it.Observed
+		}
+	}
+	return k.engine.updateBaseline(func(b *baseline.Baseline) {
+		k.before = maps.Clone(b.Records)
+		for id := range k.planned {
+			b.SetTouched(id, true)
+		}
+		for _, id := range b.ChangedBy(k.undoes) { // an undo restores a line by its file, which has another id
+			b.SetTouched(id, true)
+		}
+	})
+}
+
+// endUndo restores the records from before the apply that a successful undo has reverted.
+func (k *baselineKeeper) endUndo(after *drift.Report) error {
+	if k.undoes == "" || after.ExitCode() != drift.ExitOK {
+		return nil
+	}
+	return k.engine.updateBaseline(func(b *baseline.Baseline) { b.Revert(k.undoes) })
+}
+
+// endApply records the resources that are in sync, and forgets those that the catalog has dropped.
+func (k *baselineKeeper) endApply(ctx context.Context) error {
+	records := k.engine.recordsOf(ctx, k.checked)
+	return k.engine.updateBaseline(func(b *baseline.Baseline) {
+		for _, s := range k.checked {
+			id := s.Resource.ID
+			record, inSync := records[id]
+			observed, planned := k.planned[id]
+			switch {
+			case inSync && planned:
+				b.SetChanged(id, record, k.run, k.previous(id))
+			case inSync:
+				b.Set(id, record)
+			case planned && baseline.SameDocument(observed, s.Observation.Observed): // the action was skipped or rolled back
+				b.SetTouched(id, k.before[id].Touched)
+			}
+		}
+		maps.DeleteFunc(b.Records, func(id string, _ baseline.Record) bool { return !k.engine.declares(id) })
+	})
+}
+
+func (k *baselineKeeper) previous(id string) *baseline.Record {
+	if record, found := k.before[id]; found {
+		return &record
+	}
+	return nil
+}
+
+// updateAdopted forgets the adopted resources that the apply has removed, and notes which are declared again.
+func (k *baselineKeeper) updateAdopted() error {
+	e := k.engine
+	return baseline.UpdateAdopted(e.machine.Writing().FS, e.StateDir(), func(a *baseline.Adopted) {
+		a.Host = e.target.Host // an apply can rename the host
+		for _, s := range k.checked {
+			if _, adopted := a.Things[s.Resource.ID]; !adopted || !isInSync(s) {
+				continue
+			}
+			if thing, remains := baseline.ThingOf(&s.Resource); remains {
+				a.Things[s.Resource.ID] = thing
+			} else {
+				delete(a.Things, s.Resource.ID)
+			}
+		}
+	})
+}
+
+// RecordAdopted checks the host, and records the resources that are in sync as an apply does, so that later plans recognize their manual
+// edits. adopted has the ids of the resources that gyrum adopt has just declared. Checks report if the catalog drops one of them, and a
+// cleanup never removes it. RecordAdopted changes nothing but the state directory.
+func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
+	if err := e.AcceptInputs(ctx, nil); err != nil { // it creates the state directory and the key for digests
+		return err
+	}
+	defer e.reader.CloseFolders()
+	var records map[string]baseline.Record
+	options := e.planOptions(ctx, CheckOptions{})
+	options.Origins = func(ctx context.Context, _ plan.PriorState, checked []*plan.Step) {
+		records = e.recordsOf(ctx, checked)
+	}
+	if _, err := e.plan(ctx, options); err != nil {
+		return err
+	}
+	err := e.updateBaseline(func(b *baseline.Baseline) {
+		for id, record := range records {
+			b.Set(id, record)
+		}
+	})
+	return errors.Join(err, baseline.UpdateAdopted(e.machine.Writing().FS, e.StateDir(), func(a *baseline.Adopted) {
+		if a.Host != e.target.Host {
+			a.Host = e.target.Host
+			clear(a.Things)
+		}
+		for _, id := range adopted {
+			r, _ := e.Resource(id)
+			if thing, remains := baseline.ThingOf(&r); remains {
+				a.Things[id] = thing
+			}
+		}
+	}))
+}

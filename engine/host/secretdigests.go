@@ -1,0 +1,36 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+)
+
+// SecretDigests returns two keyed digests for a resource with secrets: one of their references and values, and one of the file at
+// the resource's path. A digest is empty if the host has no key yet, or if what it covers cannot be read.
+func (r *Reader) SecretDigests(ctx context.Context, res *drift.Resource) (secrets, file string) {
+	if len(res.Secrets) == 0 {
+		return "", ""
+	}
+	if p := pathOf(res); p != "" {
+		file, _, _ = r.digestFile(p, drift.MaxContentSize, true)
+	}
+	secrets, _, _ = r.digestOf(true, func(to io.Writer) error {
+		for _, field := range slices.Sorted(maps.Keys(res.Secrets)) {
+			ref := res.Secrets[field]
+			value, err := r.cfg.Secrets.Resolve(ctx, ref)
+			if err != nil {
+				return err
+			}
+			if _, err := fmt.Fprintf(to, "%q %q %q\n", field, ref.String(), value.Bytes()); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return secrets, file
+}
