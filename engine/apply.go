@@ -49,6 +49,9 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 	}
 	if e.hasBaseline() {
 		e.addBaseline(ctx, options)
+		if e.config.Machine == nil {
+			e.addDiffs(ctx, options)
+		}
 	}
 	result, err := apply.Run(ctx, options)
 	if err == nil && result.After != nil && e.config.Image {

@@ -54,12 +54,14 @@ func (e *Engine) dueOutside(ctx context.Context, selection plan.Selection) ([]dr
 	return slices.DeleteFunc(report.Items, func(it drift.Item) bool { return it.Severity != drift.SeverityDrift || it.Blocked != "" }), nil
 }
 
-// SaveCheck stores the report of a check with this selection in the journal, and in what status.Read returns.
+// SaveCheck stores the report of a check with this selection in the journal, and in what status.Read returns. It also records the
+// manual edits that the check is the first to see.
 func (e *Engine) SaveCheck(system fsys.FS, report *drift.Report, selection plan.Selection) error {
 	if err := journal.SaveCheck(system, e.StateDir(), report); err != nil {
 		return err
 	}
-	return e.remember(system, runOf(report), report, selection, false)
+	unrecorded := e.recordEdits(system, report.RunID, e.newEdits(system, report))
+	return errors.Join(unrecorded, e.remember(system, runOf(report), report, selection, false))
 }
 
 // UpdateCheck does what SaveCheck does if the check found something else than the status of the host says. Otherwise, the journal gets no
@@ -70,6 +72,9 @@ func (e *Engine) UpdateCheck(system fsys.FS, report *drift.Report, selection pla
 	changes := status.Changes(known, report, checked)
 	recorded, err := status.Read(system, e.StateDir())
 	if err != nil || recorded == nil || recorded.Check.ID == "" || len(status.Changes(recorded.Differences, report, checked)) > 0 { // this check also replaces a damaged file
+		return changes, e.SaveCheck(system, report, selection)
+	}
+	if len(e.newEdits(system, report)) > 0 { // a further edit of a file leaves its difference the same
 		return changes, e.SaveCheck(system, report, selection)
 	}
 	if !whole {

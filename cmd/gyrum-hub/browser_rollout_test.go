@@ -30,7 +30,7 @@ func (b *browser) degradedHost(s *simulated) {
 	b.open("/infra/hosts/web-2")
 	wantText(b.t, b.text("#findings"), "backup.service")
 	wantText(b.t, b.text("aside"), "site=ams", "debian 13", "1.4.0")
-	wantText(b.t, b.text("main"), r.Health.Log, r.Machine.Kernel, "192.0.2.2", "Serves the shop.")
+	wantText(b.t, b.text("main"), r.Health.Log, r.Machine.Kernel, "192.0.2.2", "Serves the shop.", "Runs <nginx>.")
 	wantText(b.t, b.text("#applies"), "succeeded", "4 s", "alice", "interrupted")
 	wantText(b.t, b.text("#timeline"), "in sync", "differs")
 	b.accessible("a degraded host")

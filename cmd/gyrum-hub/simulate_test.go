@@ -49,6 +49,7 @@ func (s *simulated) release(key *signaturetest.Key, signers string) (*release.Bu
 	bundle, err := b.Sign(signers, func(text []byte) ([]byte, error) { return key.Sign(signature.Catalog, text), nil })
 	bundle.CommitMessage = "Disable root logins over SSH\n\nAll administrators have personal accounts."
 	bundle.Records = map[string]release.Record{"web-2": {Description: "Serves the shop.", Address: "192.0.2.2"}}
+	bundle.RoleDescriptions = map[string]string{"web": "Runs <nginx>."}
 	return bundle, err
 }
 

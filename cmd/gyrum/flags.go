@@ -186,7 +186,7 @@ func (p *program) addSelection(cmd *cobra.Command, s *change.Selection) {
 	f.StringArrayVar(&s.Only, "only", nil, "use only this `ROLE|TYPE|ID` (can be repeated; a list such as nginx,docker works too)")
 	f.StringArrayVar(&s.Skip, "skip", nil, "skip this `ROLE|TYPE|ID` (can be repeated)")
 	f.StringArrayVar(&s.Ignore, "ignore", nil, "ignore the resource with this `ID` (can be repeated)")
-	f.StringArrayVar(&s.Rerun, "rerun", nil, "plan to run the command with this `ID` even if it is not due (can be repeated)")
+	f.StringArrayVar(&s.Rerun, "rerun", nil, "plan to run the command, or to restart the unit, with this `ID` even if that is not due (can be repeated)")
 	completeFlag(cmd, "only", p.completeSelection)
 	completeFlag(cmd, "skip", p.completeSelection)
 }

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,58 +17,97 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/rundiff"
 )
 
 // recentRuns is the default number of runs that history lists.
 const recentRuns = 20
 
 func newHistoryCmd(p *program) *cobra.Command {
-	limit := recentRuns
+	var flags historyFlags
 	cmd := &cobra.Command{
-		Use:   "history",
+		Use:   "history [RESOURCE]...",
 		Short: "List the recorded applies and saved checks of this host",
+		Long: `history prints a line for each run, with who confirmed it, the commit of the catalog, and the
+resources that it changed. The line of a saved check names the manual edits that it was the first
+to see. A line names three resources; -v lists all.
+
+RESOURCE is the id of a resource, or an absolute path, which stands for the resources at it and
+below it. history then lists only the runs that changed such a resource or saw it edited.`,
 		Example: `  gyrum history
+  gyrum history --since yesterday
+  gyrum history /etc/nginx package:nginx
   gyrum history --limit 0 -o json
   gyrum history verify`,
-		Args: unknownCommand,
-		RunE: func(*cobra.Command, []string) error {
-			if err := checkLimit(limit); err != nil {
+		Args: func(cmd *cobra.Command, args []string) error {
+			return unknownCommand(cmd, slices.DeleteFunc(slices.Clone(args), local.IsResource))
+		},
+		RunE: func(cmd *cobra.Command, resources []string) error {
+			query, err := flags.query(cmd, resources)
+			if err != nil {
 				return err
 			}
-			dir := p.flags.stateDir
-			runs, err := undo.List(local.FS(), dir)
-			if err != nil {
-				return local.Hint(err)
-			}
-			if limit > 0 && len(runs) > limit {
-				runs = runs[len(runs)-limit:]
-			}
-			p.print(append([]journal.Summary{}, runs...), func() {
-				if len(runs) == 0 {
-					p.say("no apply of this host is recorded in %s", dir)
-				}
-				fmt.Fprint(p.out, p.style().History(runs))
-			})
-			for _, r := range runs {
-				if r.Damage != nil {
-					return local.Damaged(dir, *r.Damage)
-				}
-			}
-			return nil
+			return p.history(query)
 		},
 	}
-	cmd.Flags().IntVar(&limit, "limit", recentRuns, "list the newest `N` runs; 0 lists all")
+	flags.add(cmd)
 	cmd.AddCommand(newHistoryVerifyCmd(p), newHistoryPruneCmd(p))
 	return cmd
 }
 
-func checkLimit(limit int) error {
-	if limit < 0 {
-		return usage("--limit %d: write a number from 1, or 0 for all runs", limit)
+func (p *program) history(query local.HistoryQuery) error {
+	dir := p.flags.stateDir
+	runs, err := local.State(dir).History(query)
+	if err != nil {
+		return err
+	}
+	p.print(runs, func() {
+		isSelective := !query.Since.IsZero() || len(query.Resources) > 0
+		if len(runs) == 0 && isSelective {
+			p.say("no recorded run of this host matches")
+		} else if len(runs) == 0 {
+			p.say("no apply of this host is recorded in %s", dir)
+		}
+		fmt.Fprint(p.out, p.style().History(runs, p.flags.verbose))
+	})
+	for _, r := range runs {
+		if r.Damage != nil {
+			return local.Damaged(dir, *r.Damage)
+		}
 	}
 	return nil
+}
+
+// historyFlags are the flags that select runs.
+type historyFlags struct {
+	limit int
+	since string
+}
+
+func (f *historyFlags) add(cmd *cobra.Command) {
+	cmd.Flags().IntVar(&f.limit, "limit", recentRuns, "list the newest `N` runs; 0 lists all")
+	cmd.Flags().StringVar(&f.since, "since", "", "list all runs since this `TIME`: today, yesterday, an age such as 3d, or a date")
+}
+
+// query checks the flags, and returns what they select.
+func (f *historyFlags) query(cmd *cobra.Command, resources []string) (local.HistoryQuery, error) {
+	query := local.HistoryQuery{Limit: f.limit, Resources: resources}
+	if f.limit < 0 {
+		return query, usage("--limit %d: write a number from 1, or 0 for all runs", f.limit)
+	}
+	if !cmd.Flags().Changed("since") {
+		return query, nil
+	}
+	since, err := local.ParseSince(f.since, time.Now())
+	if err != nil {
+		return query, usage("%w", err)
+	}
+	query.Since = since
+	if !cmd.Flags().Changed("limit") {
+		query.Limit = 0
+	}
+	return query, nil
 }
 
 // anchorPattern matches an anchor, the digest of a record.
@@ -156,7 +197,7 @@ func newHistoryPruneCmd(p *program) *cobra.Command {
 			p.print(map[string]any{"removed": append([]string{}, removed...)}, func() {
 				fmt.Fprintf(p.out, "removed %s\n", plural(len(removed), "run"))
 			})
-			return err
+			return errors.Join(err, rundiff.Prune(dir))
 		},
 	}
 	limits.add(cmd)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gyrum.ai/cmd/gyrum/internal/filediff"
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/drift"
@@ -21,7 +22,11 @@ func newShowCmd(p *program) *cobra.Command {
 		Long: `show prints an apply from the journal, or a check that was saved with --save. RUN is the
 id of a run, an id prefix, or the word last. RUN#ITEM shows one item. ITEM is
 its number, counted from 0, or the id of its resource. Use RUN#ITEM to refer to a change,
-for example in a ticket.`,
+for example in a ticket.
+
+For an apply, show prints the lines that it changed in each file. For a check, it prints those of
+the manual edits that the check was the first to see. It prints no secret, and no line of a file
+that is not world-readable.`,
 		Example: `  gyrum show last
   gyrum show '01KBCD…#2' -o json
   gyrum show 'last#file:/etc/motd'`,
@@ -47,12 +52,33 @@ for example in a ticket.`,
 	}
 }
 
+// recordedDiffs are the diffs of a run, by the ids of their resources.
+type recordedDiffs map[string]filediff.Shown
+
+func (p *program) recordedDiffs(r *local.Run) recordedDiffs {
+	diffs, err := filediff.Recorded(p.flags.stateDir, r.Summary.RunID)
+	if err != nil {
+		p.say("the changed lines cannot be shown: %v", err)
+	}
+	return diffs
+}
+
+// of implements text.Options.Diff.
+func (d recordedDiffs) of(it drift.Item) (lines []string, remark string) {
+	if it.Pass > 1 { // the diffs are those of the confirmed plan
+		return nil, ""
+	}
+	return d[it.Resource.ID].Lines, d[it.Resource.ID].Remark
+}
+
 func (p *program) showRun(r *local.Run) {
+	diffs := p.recordedDiffs(r)
+	o := text.Options{Verbose: p.flags.verbose, Quiet: p.flags.quiet, Diff: diffs.of}
 	if r.Report != nil {
-		p.print(r.Report, func() {
-			o := text.Options{Verbose: p.flags.verbose, Quiet: p.flags.quiet}
-			fmt.Fprint(p.out, p.style().RunHead(r.Summary), p.style().Plan(r.Report, o))
-		})
+		p.print(struct {
+			*drift.Report
+			Diffs recordedDiffs `json:"diffs,omitempty"`
+		}{r.Report, diffs}, func() { fmt.Fprint(p.out, p.style().RunHead(r.Summary), p.style().Plan(r.Report, o)) })
 		return
 	}
 	p.print(struct {
@@ -60,12 +86,15 @@ func (p *program) showRun(r *local.Run) {
 		Items       []drift.Item        `json:"items"`
 		After       *drift.Report       `json:"after,omitempty"`
 		Interrupted []drift.Interrupted `json:"interrupted,omitempty"`
-	}{r.Summary, append([]drift.Item{}, r.Log.Items...), r.Log.After, r.Log.Interrupted},
-		func() { fmt.Fprint(p.out, p.style().Run(r.Summary, r.Log)) })
+		Diffs       recordedDiffs       `json:"diffs,omitempty"`
+	}{r.Summary, append([]drift.Item{}, r.Log.Items...), r.Log.After, r.Log.Interrupted, diffs},
+		func() { fmt.Fprint(p.out, p.style().Run(r.Summary, r.Log, o)) })
 }
 
 func (p *program) showItem(r *local.Run, item int) {
 	entry := r.Entry(item)
+	diffs := p.recordedDiffs(r)
+	entry.Diff = diffs.of
 	p.print(struct {
 		Run       string            `json:"run_id"`
 		Index     int               `json:"index"`
@@ -74,8 +103,9 @@ func (p *program) showItem(r *local.Run, item int) {
 		Confirmed journal.Confirmer `json:"confirmed,omitzero"`
 		Item      drift.Item        `json:"item"`
 		Effects   []journal.Effect  `json:"effects"`
+		Diff      filediff.Shown    `json:"diff,omitzero"`
 	}{r.Summary.RunID, item, entry.PlanHash, entry.Plugin, r.Summary.Confirmed, entry.Item,
-		append([]journal.Effect{}, entry.Effects...)}, func() { fmt.Fprint(p.out, p.style().Item(entry)) })
+		append([]journal.Effect{}, entry.Effects...), diffs[entry.Item.Resource.ID]}, func() { fmt.Fprint(p.out, p.style().Item(entry)) })
 }
 
 // completeRuns completes the ids of recorded runs.

@@ -4,24 +4,29 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/controller"
 	"gyrum.ai/cmd/gyrum/internal/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/engine/journal"
 )
 
 func newSSHHistoryCmd(p *program, f *sshFlags) *cobra.Command {
 	var verify, prune bool
-	var limit int
+	var selected historyFlags
 	var limits pruneFlags
 	cmd := &cobra.Command{
-		Use:   "history [FILTER...]",
+		Use:   "history [FILTER...] [RESOURCE...]",
 		Short: "List the recorded applies and saved checks of each host",
-		Long:  "history runs gyrum history on each host. A first argument verify or prune stands for that flag.",
+		Long: `history runs gyrum history on each host. RESOURCE is the id of a resource or an absolute path.
+The days of --since are those of this machine. A first argument verify or prune stands for that flag.`,
 		Example: `  gyrum ssh history web-1
+  gyrum ssh history --since yesterday
+  gyrum ssh history role:web /etc/nginx
   gyrum ssh history --verify
   gyrum ssh history prune role:web --days 400`,
 		ValidArgsFunction: p.completeHosts,
@@ -30,15 +35,25 @@ func newSSHHistoryCmd(p *program, f *sshFlags) *cobra.Command {
 				verify, prune, filters = verify || filters[0] == "verify", prune || filters[0] == "prune", filters[1:]
 			}
 			keep := forwarded(cmd, "days", "runs")
-			switch err := checkLimit(limit); {
+			resources := slices.DeleteFunc(slices.Clone(filters), func(arg string) bool { return !local.IsResource(arg) })
+			filters = slices.DeleteFunc(filters, local.IsResource)
+			query, err := selected.query(cmd, resources)
+			isSelective := len(resources) > 0 || !query.Since.IsZero()
+			switch {
 			case err != nil:
 				return err
 			case prune && verify || !prune && len(keep) > 0:
 				return usage("--days and --runs need --prune, which cannot be combined with --verify")
+			case (prune || verify) && isSelective:
+				return usage("--prune and --verify cover the whole journal, so they take neither --since nor a resource")
 			case verify:
 				return f.read(cmd, p, filters, "verify")
 			case !prune:
-				return f.read(cmd, p, filters, forwarded(cmd, "limit")...)
+				args := append(forwarded(cmd, "limit"), resources...)
+				if !query.Since.IsZero() { // the hosts may be in other time zones
+					args = append(args, "--since="+query.Since.Format(time.RFC3339))
+				}
+				return f.read(cmd, p, filters, args...)
 			}
 			if err := limits.check(); err != nil {
 				return err
@@ -46,7 +61,7 @@ func newSSHHistoryCmd(p *program, f *sshFlags) *cobra.Command {
 			return f.read(cmd, p, []string{fleetplan.Exact(strings.Join(filters, " "))}, append([]string{"prune"}, keep...)...)
 		},
 	}
-	cmd.Flags().IntVar(&limit, "limit", recentRuns, "list the newest `N` runs; 0 lists all")
+	selected.add(cmd)
 	cmd.Flags().BoolVar(&verify, "verify", false, "verify the journal's hash chain instead")
 	cmd.Flags().BoolVar(&prune, "prune", false, "remove old runs instead, as --days or --runs selects them")
 	limits.add(cmd)

@@ -34,3 +34,10 @@ func (r *Reader) SecretDigests(ctx context.Context, res *drift.Resource) (secret
 	})
 	return secrets, file
 }
+
+// IsPrivate reports whether the file of a resource has, or will have, a content that not every user of the host may read.
+func (r *Reader) IsPrivate(res *drift.Resource) bool {
+	p := pathOf(res)
+	s, err := r.tree.Stat(p)
+	return err != nil || r.hides(p, s.Private)
+}

@@ -36,7 +36,7 @@ func diffType(ctx context.Context, observer Observer, typ string, steps []*Step,
 				Reason: drift.Reason{Code: ReasonPluginFailed, Text: fmt.Sprintf("the %s plugin could not compare: %v", typ, err)}}
 			continue
 		}
-		s.Decision = decisions[i]
+		s.Decision = rerunReason(s, decisions[i])
 		if d := s.Decision; d != nil && d.Idempotent != nil && !*d.Idempotent && s.Resource.Why != "" {
 			d.Reason.Text += ": " + s.Resource.Why // a plugin knows no role
 		}

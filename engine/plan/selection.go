@@ -29,7 +29,7 @@ type Selection struct {
 	Skip []string
 	// Ignore drops these resources, and the report lists them with their reasons.
 	Ignore []drift.Ignored
-	// Rerun has the ids of commands to run even if they are not due.
+	// Rerun has the ids of commands to run, and of units to restart, even if that is not due.
 	Rerun []string `json:",omitempty"`
 }
 

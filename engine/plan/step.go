@@ -53,7 +53,7 @@ type Step struct {
 	mounts []*Step
 	// workplaces are the directories, without symlinks, in which the step writes or runs. They are known only if the host declares a mount.
 	workplaces []string
-	// rerun is set for a command in Selection.Rerun. Its plugin gets the command itself as a changing input.
+	// rerun is set for a resource in Selection.Rerun. Its plugin gets the resource itself as a changing input.
 	rerun bool
 }
 

@@ -27,6 +27,12 @@ func Pack(c *engine.Catalog, now time.Time) (*Builder, error) {
 			b = New(p.Revision(commit), p.People(), now)
 			b.Content, b.quorum, b.guards, b.records = map[string][]byte{}, c.Quorum(), Guards{}, map[string]Record{}
 			b.editions = map[string][]catalog.Edition{}
+			b.roles = map[string]string{}
+		}
+		for _, role := range p.Roles {
+			if role.Description != "" {
+				b.roles[role.Name] = role.Description
+			}
 		}
 		if description, address := p.Describe(); description+address != "" {
 			b.records[name] = Record{Description: description, Address: address}

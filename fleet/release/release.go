@@ -75,6 +75,8 @@ type Ticket struct {
 // Builder collects the entries of a release.
 type Builder struct {
 	records map[string]Record
+	// roles has the descriptions of the roles, by name.
+	roles map[string]string
 	// Content has the files of the release by their SHA-256, if Pack has made it. Most hosts share most of them. Sources above
 	// catalog.MaxSource are in streamed instead; Upload sends both.
 	Content  map[string][]byte
@@ -163,13 +165,15 @@ type Bundle struct {
 	CommitMessage string `json:"commit_message,omitempty"`
 	// Records is for the hub's pages too, by host name.
 	Records map[string]Record `json:"records,omitempty"`
+	// RoleDescriptions is for the hub's pages too, by role name.
+	RoleDescriptions map[string]string `json:"role_descriptions,omitempty"`
 	// Recover asks the hub to take a policy that lacks signatures. Only an admin may do that, and hosts do not follow.
 	Recover bool `json:"recover,omitempty"`
 }
 
 // Sign signs the release and returns it with all entries.
 func (b *Builder) Sign(signers string, sign func(text []byte) ([]byte, error)) (*Bundle, error) {
-	bundle := &Bundle{Signers: signers, Records: b.records}
+	bundle := &Bundle{Signers: signers, Records: b.records, RoleDescriptions: b.roles}
 	_, err := b.Tickets(func(text []byte) ([]byte, error) {
 		signed, err := sign(text)
 		bundle.Text, bundle.Signature = string(text), string(signed)

@@ -51,7 +51,16 @@ func TestCommandsAsInputs(t *testing.T) {
 	m.Shell("systemctl restart a.service b.service")
 	m.exits(0, m.check().result)
 
-	for _, flags := range [][]string{{"--rerun=build"}, {"--rerun=systemd_unit:a.service"}, {rerun, "--skip=command"}} {
+	untouched := m.property("a.service", "InvocationID")
+	restarted := m.property("b.service", "InvocationID")
+	m.exits(0, m.apply("--rerun=systemd_unit:b.service").result, "named by --rerun")
+	if m.property("b.service", "InvocationID") == restarted {
+		t.Error("--rerun has not restarted the unit")
+	}
+	m.prints("systemctl show -P InvocationID a.service", untouched)
+	m.exits(0, m.check().result)
+
+	for _, flags := range [][]string{{"--rerun=build"}, {"--rerun=systemd_unit:other.service"}, {rerun, "--skip=command"}} {
 		m.exits(64, m.Run(command("apply", append(flags, "--auto-confirm")...)...), "is not among the selected commands")
 	}
 	m.exits(64, m.Run(command("check", rerun, "--save")...))

@@ -123,6 +123,11 @@ var formats = map[string]map[string][2]string{
 		"unconfirmed copy":     {"srv/cases/unconfirmed/state/contents/*.unconfirmed", ""},
 		"unconfirmed entries":  {"srv/cases/unconfirmed/state/contents/*.entries.unconfirmed", `"format":1`},
 		"loads-due.json":       {"srv/cases/loads/state/loads-due.json", "loads.service"},
+		"baseline.json":        {"var/lib/gyrum/baseline.json", `"records"`},
+		"adopted.json":         {"srv/cases/adopted/state/adopted.json", `"things"`},
+		"edits.json":           {"var/lib/gyrum/edits.json", `"format":1`},
+		"diffs of a run":       {"var/lib/gyrum/diffs/*.json", `"format":1`},
+		"role descriptions":    {hubStreams + "KV_FILES/msgs/*.blk", "FILES.role-descriptions"},
 		"signed digest":        {"var/lib/gyrum/fleet/releases/*/.gyrum-digest", "sha256:"},
 	},
 }

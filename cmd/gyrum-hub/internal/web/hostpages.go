@@ -124,6 +124,8 @@ type hostPage struct {
 	LastApply   time.Time
 	ApplyFailed bool
 	May         bool
+	// RoleDescriptions has those of the whole catalog, by role name.
+	RoleDescriptions map[string]string
 	// AskKey and AskCode are set if the host asks to join, and somebody looks who can let it in.
 	AskKey, AskCode string
 	// leftByRollout has the ids of the resources that differ because a rollout has failed.
@@ -174,6 +176,7 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 	_ = s.Store.Peek(r.Context(), message.Files, recordsKey, &records) // a catalog need not have any
 	data.Record, data.Rollouts = records[cmp.Or(row.Pool, name)], s.Fleet.RolloutsOf(name, shownRuns)
 	p := &hostPage{page: page{Title: name}, Host: row, Record: data.Record, Rollouts: data.Rollouts, Timeline: timelineOf(data.History, row, time.Now()), Known: row.State != filter.Silent && row.State != filter.New}
+	_ = s.Store.Peek(r.Context(), message.Files, rolesKey, &p.RoleDescriptions) // older publishers send none
 	p.May = p.Known && who.May(view.Approver)
 	p.Known = p.Known && row.Stale == ""
 	p.Commits = s.commitsOf(r.Context(), []string{name})

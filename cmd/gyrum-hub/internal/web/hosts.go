@@ -255,6 +255,9 @@ const signersKey = "signers"
 // recordsKey is where release.Bundle.Records is, also among those files.
 const recordsKey = "records"
 
+// rolesKey is the same for release.Bundle.RoleDescriptions.
+const rolesKey = "role-descriptions"
+
 // announce lets somebody send a release whose signature counts. Other signers need an admin, or the signatures of approvers.
 func (s *Server) announce(r *http.Request, who *view.Session, in release.Bundle) (any, error) {
 	ctx := r.Context()
@@ -342,6 +345,11 @@ func (s *Server) release(r *http.Request, who *view.Session, in release.Bundle) 
 	if text.Stage == "" && (len(in.Records) > 0 || stored[recordsKey]) {
 		if err := s.Store.Put(ctx, message.Files, recordsKey, in.Records); err != nil {
 			s.Log("the hosts' descriptions and addresses: " + err.Error()) // the release does not depend on them
+		}
+	}
+	if text.Stage == "" && (len(in.RoleDescriptions) > 0 || stored[rolesKey]) {
+		if err := s.Store.Put(ctx, message.Files, rolesKey, in.RoleDescriptions); err != nil {
+			s.Log("the roles' descriptions: " + err.Error())
 		}
 	}
 	return out, s.publish(r, who.Name, text, tickets, in.Signers, stored, needed)

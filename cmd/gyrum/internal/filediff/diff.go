@@ -47,7 +47,12 @@ func Lines(ctx context.Context, e *engine.Engine, it drift.Item, private bool) (
 	case !IsText(c.Have) || !IsText(c.Want):
 		return nil, fmt.Sprintf("not text: %s on the host, %d declared", findings.Count(len(c.Have), "byte"), len(c.Want))
 	}
-	lines = Between(c.Have, c.Want)
+	return shownLines(c.Have, c.Want)
+}
+
+// shownLines returns the lines of a diff between two texts without what looks like a secret, and a remark if these are not all.
+func shownLines(before, after []byte) (lines []string, remark string) {
+	lines = Between(before, after)
 	HideSecrets(lines)
 	if len(lines) > MaxLines {
 		remark = fmt.Sprintf("the first %d of %d lines:", MaxLines, len(lines))

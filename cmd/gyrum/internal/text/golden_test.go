@@ -231,7 +231,9 @@ func TestLongListsInNotes(t *testing.T) {
 
 func TestTheHistoryNamesWhoApproved(t *testing.T) {
 	by := journal.Confirmer{How: journal.ByHash, User: "root", Via: "unit"}
-	line := func() string { return Style{}.History([]journal.Summary{{RunID: "01", Kind: "apply", Confirmed: by}}) }
+	line := func() string {
+		return Style{}.History([]HistoryEntry{{Summary: journal.Summary{RunID: "01", Kind: "apply", Confirmed: by}}}, false)
+	}
 	if got := line(); !strings.Contains(got, "confirmed by hash, root (unit)") {
 		t.Error(got)
 	}

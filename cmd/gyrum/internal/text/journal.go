@@ -11,31 +11,10 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/origin"
 )
 
 func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
-
-// History returns a list of runs as text, the oldest first.
-func (s Style) History(runs []journal.Summary) string {
-	var b strings.Builder
-	host, kind := 0, len("apply")
-	for _, r := range runs {
-		host, kind = max(host, len(r.Host)), max(kind, len(r.Kind))
-	}
-	for _, r := range runs {
-		g, what := s.runResult(r)
-		fmt.Fprintf(&b, "%s %s  %s  %s  %s  %s", s.glyph(g), r.RunID, s.paint(dim, timestamp(r.StartedAt)), pad(r.Kind, kind),
-			pad(Clean(r.Host), host), what)
-		if by := confirmedBy(r.Confirmed); by != "" {
-			b.WriteString(s.paint(dim, ", "+by))
-		}
-		if r.Rollout != "" {
-			b.WriteString(s.paint(dim, ", rollout "+Clean(r.Rollout)))
-		}
-		b.WriteString("\n")
-	}
-	return b.String()
-}
 
 // runResult returns the result of a run in a few words, with its glyph.
 func (s Style) runResult(r journal.Summary) (glyph, string) {
@@ -110,13 +89,14 @@ func (s Style) facts(b *strings.Builder, width int, rows [][2]string) {
 	}
 }
 
-// Run returns a recorded apply as text.
-func (s Style) Run(r journal.Summary, log *journal.Log) string {
+// Run returns a recorded apply as text. Of the options, it uses only Diff.
+func (s Style) Run(r journal.Summary, log *journal.Log, o Options) string {
 	var b strings.Builder
 	b.WriteString(s.RunHead(r))
 	f := s.NewResultPrinter(log.Items)
 	for _, it := range log.Items {
 		b.WriteString(f.Item(it))
+		s.recordedDiff(&b, it, o.Diff)
 	}
 	for _, i := range log.Interrupted {
 		s.words(&b, red, "interrupted", fmt.Sprintf("during %s of %s; its result was not recorded", i.Verb, i.Resource))
@@ -132,6 +112,21 @@ func (s Style) Run(r journal.Summary, log *journal.Log) string {
 	return b.String()
 }
 
+// recordedDiff writes whether an action has overwritten a manual edit, and the lines that it has changed. diff may be nil.
+func (s Style) recordedDiff(b *strings.Builder, it drift.Item, diff func(drift.Item) ([]string, string)) {
+	if it.Result != nil && it.Result.Status != drift.Applied {
+		return
+	}
+	if it.Result != nil && origin.IsEdit(it.Origin) {
+		s.words(b, dim, "", "this overwrote a manual edit")
+	}
+	if diff != nil {
+		lines, remark := diff(it)
+		s.wordsIfAny(b, dim, "", remark)
+		s.diff(b, lines)
+	}
+}
+
 // Entry is one item of a recorded run, with everything that the journal has about it.
 type Entry struct {
 	Run   journal.Summary
@@ -141,6 +136,8 @@ type Entry struct {
 	// none did.
 	PlanHash, Plugin string
 	Effects          []journal.Effect
+	// Diff is like Options.Diff.
+	Diff func(drift.Item) (lines []string, remark string)
 }
 
 // Item returns an entry as text.
@@ -154,6 +151,7 @@ func (s Style) Item(e Entry) string {
 	if it.Result != nil && it.Blocked == "" && it.Note != "" && it.Result.Status == drift.Applied {
 		s.words(&b, dim, "note", it.Note)
 	}
+	s.recordedDiff(&b, it, e.Diff)
 	s.record(&b, "declared", it.Declared)
 	s.record(&b, "observed", it.Observed)
 	if string(it.Observed) == "null" {

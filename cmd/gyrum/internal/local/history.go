@@ -1,0 +1,138 @@
+package local
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/duration"
+	"gyrum.ai/internal/origin"
+	"gyrum.ai/internal/rundiff"
+)
+
+// HistoryQuery selects runs.
+type HistoryQuery struct {
+	// Since is zero for runs of any age.
+	Since time.Time
+	// Resources has terms for which IsResource reports true. If there are any, only the runs that changed such a resource, or saw it
+	// edited, are selected.
+	Resources []string
+	// Limit is the number of the newest runs that are selected, or 0 for all.
+	Limit int
+}
+
+// IsResource reports whether an argument names resources: it is an id, or an absolute path.
+func IsResource(term string) bool {
+	typ, name, _ := strings.Cut(term, ":")
+	isType := drift.TraitsOf(typ) != drift.TraitsOf("") || strings.HasPrefix(typ, "x_")
+	return path.IsAbs(term) || isType && name != ""
+}
+
+// selects reports whether the query is about a resource. A path stands for the resources at it and below it.
+func (q HistoryQuery) selects(id string) bool {
+	_, name, _ := strings.Cut(id, ":")
+	return len(q.Resources) == 0 || slices.ContainsFunc(q.Resources, func(term string) bool {
+		if !path.IsAbs(term) {
+			return term == id
+		}
+		term = path.Clean(term)
+		return name == term || strings.HasPrefix(name, term+"#") || strings.HasPrefix(name, strings.TrimSuffix(term, "/")+"/")
+	})
+}
+
+// ParseSince returns the time that a value of --since means. Days begin in the time zone of now.
+func ParseSince(value string, now time.Time) (time.Time, error) {
+	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, now.Location())
+	switch value {
+	case "today":
+		return today, nil
+	case "yesterday":
+		return today.AddDate(0, 0, -1), nil
+	}
+	if age, err := duration.Parse(value); err == nil && age > 0 {
+		return now.Add(-age), nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateTime, "2006-01-02 15:04", time.DateOnly} {
+		if t, err := time.ParseInLocation(layout, value, now.Location()); err == nil {
+			return t, nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("--since %s: write today, yesterday, an age such as 12h or 3d, or a time such as 2026-12-24 or '2026-12-24 18:00'", value)
+}
+
+// History returns the selected runs and saved checks, the oldest first.
+func (s State) History(q HistoryQuery) ([]text.HistoryEntry, error) {
+	edits, err := rundiff.ReadEdits(string(s))
+	if err != nil {
+		return nil, Hint(err)
+	}
+	entries := []text.HistoryEntry{}
+	var unread error
+	err = journal.Backward(FS(), string(s), "", func(summary journal.Summary, log *journal.Log) bool {
+		if summary.StartedAt.Before(q.Since) && summary.Damage == nil {
+			return true // an older run may have a later time, if the clock was set back
+		}
+		summary.Kind = undo.KindOf(summary)
+		entry := applyEntry(summary, log)
+		if log == nil && summary.Damage == nil {
+			entry, unread = s.checkEntry(summary, edits)
+		}
+		entry.Changed = slices.DeleteFunc(entry.Changed, func(c text.HistoryChange) bool { return !q.selects(c.Resource) })
+		if len(q.Resources) == 0 || len(entry.Changed) > 0 || summary.Damage != nil {
+			entries = append(entries, entry)
+		}
+		return unread == nil && (q.Limit == 0 || len(entries) < q.Limit)
+	})
+	if err == nil {
+		err = unread
+	}
+	if err != nil {
+		return nil, Hint(err)
+	}
+	slices.Reverse(entries)
+	return entries, nil
+}
+
+// applyEntry returns the entry of a run with its executed actions. log may be nil.
+func applyEntry(summary journal.Summary, log *journal.Log) text.HistoryEntry {
+	entry := text.HistoryEntry{Summary: summary}
+	if log == nil {
+		return entry
+	}
+	if log.Start != nil {
+		entry.Revision = log.Start.Catalog.Revision
+	}
+	for i, it := range log.Items {
+		wasBegun := it.Result == nil && log.Intent(i) != nil
+		wasExecuted := it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)
+		if wasBegun || wasExecuted {
+			entry.Changed = append(entry.Changed, text.HistoryChange{
+				Resource: it.Resource.ID, Changes: it.Changes, Edit: origin.IsEdit(it.Origin),
+				Failed: wasBegun || it.Result.Status == drift.Failed,
+			})
+		}
+	}
+	return entry
+}
+
+// checkEntry returns the entry of a saved check with the manual edits that it was the first to see.
+func (s State) checkEntry(summary journal.Summary, edits []rundiff.Edit) (text.HistoryEntry, error) {
+	entry := text.HistoryEntry{Summary: summary}
+	report, err := journal.ReadCheck(FS(), string(s), summary.RunID)
+	if err != nil {
+		return entry, err
+	}
+	entry.Revision = report.Catalog.Revision
+	for _, edit := range edits {
+		if edit.Run == summary.RunID {
+			entry.Changed = append(entry.Changed, text.HistoryChange{Resource: edit.Resource, Edit: true})
+		}
+	}
+	return entry, nil
+}

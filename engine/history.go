@@ -1,0 +1,169 @@
+package engine
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"unicode/utf8"
+
+	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/statefile"
+	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/origin"
+	"gyrum.ai/internal/rundiff"
+)
+
+const (
+	// maxCompared is the size of the largest file whose changed lines are kept, and maxDiffs that of all lines of one run.
+	maxCompared = 1 << 20
+	maxDiffs    = 256 << 10
+	// maxEdits is how many manual edits a host remembers.
+	maxEdits = 5000
+)
+
+// addDiffs makes an apply keep the lines that it changes, for gyrum show. Only now is the catalog at hand to hide its secrets.
+func (e *Engine) addDiffs(ctx context.Context, o *apply.Options) {
+	begun := o.Begun
+	o.Begun = func(run string, report *drift.Report) error {
+		if err := begun(run, report); err != nil {
+			return err
+		}
+		err := e.keepDiffs(e.machine.Writing().FS, run, e.diffsOf(ctx, report.Items))
+		e.reader.CloseFolders() // an open directory would keep a file system from being unmounted
+		if err != nil && e.config.Log != nil {
+			e.config.Log(err.Error())
+		}
+		return nil
+	}
+}
+
+// diffsOf returns how the actions of some items change files.
+func (e *Engine) diffsOf(ctx context.Context, items []drift.Item) []rundiff.Diff {
+	var diffs []rundiff.Diff
+	size := 0
+	for _, it := range items {
+		if it.Action.Verb != drift.Write || it.Severity == drift.SeverityError {
+			continue
+		}
+		d, isFile := e.diffOf(ctx, it.Resource.ID)
+		if !isFile {
+			continue
+		}
+		if length := len(d.Before) + len(d.After); size+length > maxDiffs {
+			d = rundiff.Diff{Resource: d.Resource, Remark: fmt.Sprintf("no diff was kept, because a run keeps at most %d KiB of them", maxDiffs>>10)}
+		} else {
+			size += length
+		}
+		diffs = append(diffs, d)
+	}
+	return diffs
+}
+
+// diffOf returns the diff from the present content of a resource to the declared one. It reports false if the resource declares none.
+func (e *Engine) diffOf(ctx context.Context, id string) (rundiff.Diff, bool) {
+	c, isFile, err := e.Compare(ctx, id, maxCompared)
+	r, _ := e.Resource(id)
+	d := rundiff.Diff{Resource: id}
+	switch {
+	case !isFile:
+		return d, false
+	case errors.Is(err, host.ErrSecretContent), errors.Is(err, host.ErrOnceSecret):
+		d.Remark = err.Error()
+	case err != nil:
+		d.Remark = "no diff was kept, because the contents could not be compared"
+	case c.Private || len(c.Have) == 0 && e.reader.IsPrivate(&r):
+		d.Remark = "no diff was kept, because the file is not world-readable"
+	case c.TooLarge:
+		d.Remark = "no diff was kept, because the file is too large"
+	case !isText(c.Have) || !isText(c.Want):
+		d.Remark = "no diff was kept, because the file is not text"
+	default:
+		d = rundiff.New(id, c.Have, c.Want)
+	}
+	return d, true
+}
+
+func isText(content []byte) bool {
+	return utf8.Valid(content) && bytes.IndexByte(content, 0) < 0
+}
+
+// keepDiffs stores the diffs of a run that the journal has, and removes those of the runs that it has lost.
+func (e *Engine) keepDiffs(system fsys.FS, run string, diffs []rundiff.Diff) error {
+	if len(diffs) == 0 {
+		return nil
+	}
+	err := files.NewWriteTree(system, uint32(os.Geteuid())).MakeOwn(rundiff.Dir(e.StateDir()))
+	if err == nil {
+		err = statefile.Write(system, rundiff.RunFile(e.StateDir(), run), rundiff.Run{Format: rundiff.Format, Diffs: diffs})
+	}
+	if err == nil {
+		err = rundiff.Prune(e.StateDir())
+	}
+	if err != nil {
+		return fmt.Errorf("the changed lines could not be recorded: %w", err)
+	}
+	return nil
+}
+
+// newEdits returns the items of a check with a manual edit that no saved check has seen. It must be called before the status is updated.
+func (e *Engine) newEdits(system fsys.ReadFS, report *drift.Report) []drift.Item {
+	var edited []drift.Item
+	for _, it := range report.Items {
+		if origin.IsEdit(it.Origin) {
+			edited = append(edited, it)
+		}
+	}
+	if len(edited) == 0 || e.config.Machine != nil {
+		return nil
+	}
+	differed := map[string]bool{}
+	if known, _ := status.Read(system, e.StateDir()); known != nil { // without a status, every edit is new
+		for _, d := range known.Differences {
+			differed[d.Resource.ID] = true
+		}
+	}
+	seen, _ := rundiff.ReadEdits(e.StateDir()) // recordEdits replaces a damaged file
+	lastSeen := map[string]string{}
+	for _, edit := range seen {
+		lastSeen[edit.Resource] = edit.Observed
+	}
+	var found []drift.Item
+	for _, it := range edited {
+		if !differed[it.Resource.ID] || lastSeen[it.Resource.ID] != canonical.Digest(it.Observed) {
+			found = append(found, it)
+		}
+	}
+	return found
+}
+
+// recordEdits stores the result of newEdits for a saved check, with the lines that the edits have changed.
+func (e *Engine) recordEdits(system fsys.FS, run string, edited []drift.Item) error {
+	if len(edited) == 0 {
+		return nil
+	}
+	diffs := e.diffsOf(context.Background(), edited)
+	e.reader.CloseFolders()
+	for i := range diffs { // an edit goes from the declared content to the present one
+		diffs[i].Before, diffs[i].After = diffs[i].After, diffs[i].Before
+	}
+	if err := e.keepDiffs(system, run, diffs); err != nil {
+		return err
+	}
+	defer statefile.Lock(e.StateDir())()
+	edits, _ := rundiff.ReadEdits(e.StateDir()) // Write refuses to replace a newer format
+	for _, it := range edited {
+		edits = append(edits, rundiff.Edit{Run: run, Resource: it.Resource.ID, Observed: canonical.Digest(it.Observed)})
+	}
+	stored := rundiff.Edits{Format: rundiff.Format, Edits: edits[max(0, len(edits)-maxEdits):]}
+	if err := statefile.Write(system, rundiff.EditsFile(e.StateDir()), stored); err != nil {
+		return fmt.Errorf("the manual edits could not be recorded: %w", err)
+	}
+	return nil
+}
