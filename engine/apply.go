@@ -49,7 +49,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 	}
 	if e.hasBaseline() {
 		e.addBaseline(ctx, options)
-		if e.config.Machine == nil {
+		if e.config.Machine == nil && !e.config.Partial { // the catalog of an undo lacks the secrets to hide
 			e.addDiffs(ctx, options)
 		}
 	}

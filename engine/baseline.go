@@ -48,6 +48,8 @@ type baselineKeeper struct {
 	engine *Engine
 	// run is the id of the apply, and undoes that of the apply which it reverts, if any.
 	run, undoes string
+	// whole is set if the apply covers all resources.
+	whole bool
 	// before has the records as they were before the first action.
 	before map[string]baseline.Record
 	// planned has the observed record of each resource with an action.
@@ -60,6 +62,7 @@ type baselineKeeper struct {
 func (e *Engine) addBaseline(ctx context.Context, o *apply.Options) {
 	ctx = context.WithoutCancel(ctx)
 	k := &baselineKeeper{engine: e, undoes: o.Origin.Undoes, planned: map[string]json.RawMessage{}}
+	k.whole = len(o.Selection.Only)+len(o.Selection.Skip) == 0
 	logged := func(err error) {
 		if err != nil && e.config.Log != nil {
 			e.config.Log(err.Error())
@@ -140,7 +143,9 @@ func (k *baselineKeeper) endApply(ctx context.Context) error {
 				b.SetTouched(id, k.before[id].Touched)
 			}
 		}
-		maps.DeleteFunc(b.Records, func(id string, _ baseline.Record) bool { return !k.engine.declares(id) })
+		if k.whole { // otherwise a dropped resource may still explain the difference of one that was left out
+			maps.DeleteFunc(b.Records, func(id string, _ baseline.Record) bool { return !k.engine.declares(id) })
+		}
 	})
 }
 
