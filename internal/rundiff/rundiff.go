@@ -44,7 +44,7 @@ func New(resource string, before, after []byte) Diff {
 		tail++
 	}
 	head = max(0, head-context)
-	tail = max(0, tail-context-1) // the last element is not a whole line
+	tail = max(0, tail-context)
 	return Diff{
 		Resource: resource,
 		Before:   string(bytes.Join(old[head:len(old)-tail], nil)),
