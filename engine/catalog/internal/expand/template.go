@@ -199,24 +199,8 @@ func (r *renderer) execute(e *expr, in *entry, out *strings.Builder) {
 	if r.templates[shared] == nil {
 		r.templates[shared] = template.Must(shared.Clone()).Option("missingkey=error").Funcs(r.funcs()) // Clone cannot fail
 	}
-	data := map[string]any{"values": r.data}
-	if e.template.readsHost && r.host != nil {
-		if r.hostData == nil {
-			r.hostData = native(r.host)
-		}
-		data[scopeHost] = r.hostData
-	}
-	if in != nil {
-		data[scopeEach] = r.nativeEntry(in)
-	}
-	if r.selected != nil {
-		if r.selectedData == nil {
-			r.selectedData = native(r.selected)
-		}
-		data["selections"] = r.selectedData
-	}
 	r.writing = output{e, out}
-	err := r.templates[shared].Execute(metered{r, out}, data)
+	err := r.templates[shared].Execute(metered{r, out}, r.templateData(e, in))
 	if err == nil {
 		return
 	}
@@ -246,6 +230,27 @@ func (r *renderer) execute(e *expr, in *entry, out *strings.Builder) {
 	}
 	hint += r.setters(e.template, line, err)
 	r.problems = append(r.problems, evaluate.Problem{Kind: rule, Message: message, Hint: hint, Place: evaluate.Place{File: e.template.file, Line: line, Column: 1}})
+}
+
+// templateData returns what the template of an expression can read.
+func (r *renderer) templateData(e *expr, in *entry) map[string]any {
+	data := map[string]any{"values": r.data}
+	if e.template.readsHost && r.host != nil {
+		if r.hostData == nil {
+			r.hostData = native(r.host)
+		}
+		data[scopeHost] = r.hostData
+	}
+	if in != nil {
+		data[scopeEach] = r.nativeEntry(in)
+	}
+	if r.selected != nil {
+		if r.selectedData == nil {
+			r.selectedData = native(r.selected)
+		}
+		data["selections"] = r.selectedData
+	}
+	return data
 }
 
 // setters returns a note for each value in a line of a template that a host or a group sets. err is the error in that line.

@@ -99,6 +99,12 @@ type Declared struct {
 	Wrong []string
 }
 
+// IsFromDirectory reports whether the source of a directory declares the resource.
+func (d *Declared) IsFromDirectory() bool { return d.listed != d.Node }
+
+// IsListed reports whether the manifest has an item for the resource, be it only an override.
+func (d *Declared) IsListed() bool { return d.listed != nil }
+
 // right reports whether a field, such as mode or restart_on[0], has no finding. A missing field counts as right.
 func (d *Declared) right(field string) bool { return document.Right(d.Wrong, field) }
 

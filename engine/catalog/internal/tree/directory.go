@@ -37,6 +37,8 @@ type Directory struct {
 	Blobs sync.Map // by file, the objectIDs of the bytes that were read
 	// Placeholders has, by source, the name in its first placeholder of a secret.
 	Placeholders sync.Map
+	// Pending has contents that Read and Sources.Content return in place of those on disk, by file.
+	Pending map[string][]byte
 }
 
 // Parse reads a YAML file. The result is nil if the file cannot be used.
@@ -56,8 +58,29 @@ func (d *Directory) Read(name string) ([]byte, *document.Report) {
 		d.unreadable(r, err)
 		return nil, r
 	}
+	if pending, isPending := d.pending(name); isPending {
+		raw = pending
+	}
 	d.Blobs.Store(name, ObjectIDs(raw))
 	return raw, r
+}
+
+// pending returns the pending content of a file, also if the name is a link to it.
+func (d *Directory) pending(name string) (content []byte, isPending bool) {
+	if len(d.Pending) == 0 {
+		return nil, false
+	}
+	info, err := d.Root.Stat(name)
+	if err != nil {
+		return nil, false
+	}
+	for other, content := range d.Pending {
+		otherInfo, err := d.Root.Stat(other)
+		if err == nil && os.SameFile(info, otherInfo) {
+			return content, true
+		}
+	}
+	return nil, false
 }
 
 var errNotRegular = errors.New("it is not a regular file")

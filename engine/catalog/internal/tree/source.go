@@ -78,8 +78,13 @@ func (s *Sources) Content(name string) (c *drift.Content, refused *refusal) {
 		return nil, &refusal{fmt.Sprintf("%s has %d bytes, and a source has at most %d (%d MiB)", full, size, drift.MaxContentSize, drift.MaxContentSize>>20),
 			"fetch the file with a resource of type download, or ship it in a Debian package"}
 	}
+	var from io.Reader = f
+	pending, isPending := s.catalog.pending(full)
+	if isPending {
+		from, size = bytes.NewReader(pending), int64(len(pending))
+	}
 	var secret placeholder.Finder
-	ids, err := copyBlob(io.MultiWriter(hash, &secret), f, size)
+	ids, err := copyBlob(io.MultiWriter(hash, &secret), from, size)
 	if err != nil {
 		return nil, s.explain(name, err)
 	}
@@ -88,6 +93,9 @@ func (s *Sources) Content(name string) (c *drift.Content, refused *refusal) {
 		s.catalog.Placeholders.Store(full, secret.Name)
 	}
 	digest := hex.EncodeToString(hash.Sum(nil))
+	if isPending {
+		return &drift.Content{SHA256: digest, Size: size, Source: full, Open: func() ([]byte, error) { return bytes.Clone(pending), nil }}, nil
+	}
 	return &drift.Content{SHA256: digest, Size: size, Source: full,
 		Stream: func(w io.Writer) error { return s.stream(w, name, digest) },
 		Open: func() ([]byte, error) {

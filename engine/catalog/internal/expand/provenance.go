@@ -1,0 +1,128 @@
+package expand
+
+import (
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/reverse"
+	"gyrum.ai/engine/catalog/internal/schema"
+)
+
+// Provenance describes where a field of a rendered resource comes from. It is empty for a field that the role writes out or omits.
+type Provenance struct {
+	// Value is set if the field is one value of the role, or a part of one.
+	Value *reverse.Value
+	// Text is set for a text with placeholders and for a template. Template is the path of the latter.
+	Text     *reverse.Text
+	Template string
+	// IsComputed is set if the field is made in another way, such as from a fact of the host.
+	IsComputed bool
+}
+
+// Provenance returns where a field comes from. index is the place of the resource in the rendered manifest, and path leads to the field.
+func (ro *Role) Provenance(q TraceRequest, index int, path []string) Provenance {
+	r := ro.renderer(q.Settings)
+	r.host, r.hostFile = q.Host, q.HostFile
+	found := Provenance{IsComputed: true}
+	if ro.Selects() && !r.selectHosts(q.Selector) {
+		return found
+	}
+	visited := 0
+	r.visit = func(it *item, in *entry) {
+		if visited == index {
+			found = r.provenance(it.resource, in, path)
+		}
+		visited++
+	}
+	r.items(ro.items, nil)
+	return found
+}
+
+func (r *renderer) provenance(e *expr, in *entry, path []string) Provenance {
+	for len(path) > 0 && !e.whole {
+		i := slices.IndexFunc(e.node.Fields, func(f document.Field) bool { return f.Name == path[0] })
+		if i < 0 {
+			return Provenance{}
+		}
+		e, path = e.children[i], path[1:]
+	}
+	switch {
+	case e.whole:
+		d, _ := r.find(e.text.refs[0], in)
+		for _, name := range path {
+			d = d.below(name, d.Get(name))
+		}
+		value := r.settable(d)
+		return Provenance{Value: value, IsComputed: value == nil}
+	case e.template != nil:
+		text := r.traceTemplate(e, in)
+		return Provenance{Text: text, Template: e.template.file, IsComputed: text == nil}
+	case len(e.text.refs) > 0:
+		return Provenance{Text: r.traceText(e, in)}
+	}
+	return Provenance{IsComputed: e.dynamic}
+}
+
+// settable returns a datum as a value that the host can set, or nil if it is not among the role's values.
+func (r *renderer) settable(d datum) *reverse.Value {
+	if len(d.path) < 2 || d.path[0] != "values" {
+		return nil
+	}
+	value := &reverse.Value{Path: d.path[1:], Kind: schema.String}
+	if d.Node != nil {
+		value.Kind = d.Kind
+		value.IsBlock = strings.Contains(d.Text, "\n")
+	}
+	n := r.values
+	for i, name := range value.Path {
+		if n != nil && n.Kind == schema.List {
+			value.List, value.ListPath = n, value.Path[:i]
+			break
+		}
+		n = n.Get(name)
+	}
+	if set, isSet := r.settings.At(value.ListPath); isSet && value.List != nil {
+		value.List = set.Node // without the defaults of its entries
+	}
+	return value
+}
+
+// traceText renders a string with placeholders.
+func (r *renderer) traceText(e *expr, in *entry) *reverse.Text {
+	source := e.node.Text
+	parsed, _ := parseText(source) // the compiler has checked it; e.text has marks for secrets
+	traced := &reverse.Text{Source: source, Escape: escapeText}
+	at := 0
+	for i, literal := range parsed.literals {
+		if i == len(e.text.refs) {
+			traced.Spans = append(traced.Spans, reverse.Span{Text: literal, From: at, To: len(source), Literal: true})
+			break
+		}
+		from := min(len(source), at+len(escapeText("", literal, "${")))
+		to := from + strings.IndexByte(source[from:], '}') + 1
+		traced.Spans = append(traced.Spans, reverse.Span{Text: literal, From: at, To: from, Literal: true})
+
+		ref, before := e.text.refs[i], traced.String()
+		d := r.lookup(ref, in, e.node)
+		span := reverse.Span{Text: r.asText(e, ref, d, before), From: from, To: to}
+		if ref.filter != filterSlug {
+			span.Value = printedAs(r.settable(d), ref.filter, e.lead+before)
+		}
+		traced.Spans = append(traced.Spans, span)
+		at = to
+	}
+	return traced
+}
+
+// printedAs notes how a value, which may be nil, is printed after some text.
+func printedAs(value *reverse.Value, filter, before string) *reverse.Value {
+	if value == nil {
+		return nil
+	}
+	line := before[strings.LastIndexByte(before, '\n')+1:]
+	beginsLine := strings.TrimSpace(line) == ""
+	value.Filter, value.Before = filter, before
+	value.IsBlock = value.IsBlock || filter == filterRaw && beginsLine
+	return value
+}

@@ -1,0 +1,226 @@
+package catalog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/internal/document"
+	"gyrum.ai/engine/catalog/internal/expand"
+	"gyrum.ai/engine/catalog/internal/inventory"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/reverse"
+	"gyrum.ai/engine/catalog/internal/schema"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/manualedit"
+)
+
+// fileChange is one change of a file in the catalog.
+type fileChange struct {
+	file string
+	// path and value are the arguments of document.Update. Without a path, content replaces the whole file.
+	path    []string
+	value   *document.Node
+	content []byte
+	// ifMissing leaves a value alone that the file has already.
+	ifMissing bool
+}
+
+// apply makes the change in files, which has the contents that differ from those on disk.
+func (f fileChange) apply(dir *tree.Directory, files map[string][]byte) error {
+	info, err := dir.Root.Lstat(f.file)
+	if err != nil {
+		return tree.Bare(err)
+	}
+	if !info.Mode().IsRegular() {
+		return errors.New("it is a link, which gyrum does not replace; edit the file that it leads to")
+	}
+	if f.path == nil {
+		files[f.file] = f.content
+		return nil
+	}
+
+	raw, isChanged := files[f.file]
+	if !isChanged {
+		raw, err = tree.ReadRegular(dir.Root, f.file, document.MaxFile)
+		if err != nil {
+			return tree.Bare(err)
+		}
+	}
+	if f.ifMissing && document.Parse(&document.Report{}, raw).At(f.path) != nil {
+		return nil
+	}
+	raw, err = document.Update(raw, f.path, f.value)
+	if err != nil {
+		return err
+	}
+	files[f.file] = raw
+	return nil
+}
+
+// attempts returns the sets of changes that may make the draft render an edit, the best first.
+func (d *draft) attempts(declared *manifest.Declared, edit manualedit.Edit) ([][]fileChange, error) {
+	s, err := d.siteOf(declared)
+	if err != nil {
+		return nil, err
+	}
+	var parts [][][]fileChange // the alternatives for each field
+	if edit.Content != nil {
+		ways, err := s.content(*edit.Content)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, ways)
+	}
+	for _, field := range edit.Fields {
+		ways, err := s.field(field.Path(), document.FromJSON(field.Value))
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, ways)
+	}
+
+	most := 0
+	for _, ways := range parts {
+		most = max(most, len(ways))
+	}
+	attempts := make([][]fileChange, most)
+	for rank := range attempts {
+		for _, ways := range parts {
+			attempts[rank] = append(attempts[rank], ways[min(rank, len(ways)-1)]...)
+		}
+	}
+	return attempts, nil
+}
+
+// site is where the catalog declares a resource for a host.
+type site struct {
+	declared *manifest.Declared
+	hostFile string
+	// role is the role's file as it is written, and item the path of the resource in it.
+	role *document.Node
+	item []string
+	// compiled is nil for a role without values.
+	compiled *expand.Role
+	request  expand.TraceRequest
+}
+
+func (d *draft) siteOf(declared *manifest.Declared) (*site, error) {
+	c, h := d.catalog, d.plan.record
+	file, report := c.dir.Parse(declared.Pos.File)
+	s := &site{declared: declared, hostFile: h.file, role: file.Required(report)}
+	if s.role != nil {
+		s.item = s.role.PathOf(declared.Pos.Line, declared.Pos.Column)
+	}
+	if s.item == nil {
+		return nil, fmt.Errorf("%s has no item of its own for it; change the role by hand", declared.Pos.File)
+	}
+
+	s.compiled, _ = c.withValues(declared.Role)
+	if s.compiled != nil {
+		rec, _ := c.catalog()
+		settings := c.converted(s.compiled, h, rec, declared.Role, c.settings(h, rec, declared.Role, nil))
+		s.request = expand.TraceRequest{Settings: settings, Host: readable(h), HostFile: h.file}
+		s.request.Selector = func(selections []evaluate.Selection) []*inventory.Match {
+			matches, _ := c.selectHosts(declared.Role, selections) // the plan has no errors
+			return matches
+		}
+	}
+	return s, nil
+}
+
+// content returns the ways to give a file another content.
+func (s *site) content(content []byte) ([][]fileChange, error) {
+	if source := s.declared.Content.Source; source != "" {
+		return [][]fileChange{{{file: source, content: content}}}, nil
+	}
+	if !utf8.Valid(content) {
+		return nil, errors.New("the file is not UTF-8 text; put it into the role's files directory, and name it with source")
+	}
+	return s.field([]string{"content"}, document.StringNode(string(content)))
+}
+
+// field returns the ways to give a field another value, or to remove it if the value is nil.
+func (s *site) field(path []string, value *document.Node) ([][]fileChange, error) {
+	if !s.declared.IsListed() {
+		return s.override(path, value)
+	}
+	var from expand.Provenance
+	if s.compiled != nil && !s.declared.IsFromDirectory() {
+		from = s.compiled.Provenance(s.request, s.declared.Index, path)
+	}
+	isText := value != nil && value.IsScalar()
+	switch {
+	case from.IsComputed, from.Text != nil && !isText:
+		return nil, fmt.Errorf("its field %s is made from something that the host's record cannot set; change %s by hand", path[0], s.declared.Pos)
+	case from.Value != nil:
+		if isText && value.Kind == schema.String {
+			value = from.Value.Typed(value.Text)
+		}
+		return [][]fileChange{s.inRecord(reverse.Assignment{Value: from.Value, To: value})}, nil
+	case from.Text != nil:
+		return s.text(path, from, value.Text)
+	}
+	return [][]fileChange{{s.inRole(path, s.literal(value))}}, nil
+}
+
+// literal returns a value, which may be nil, as the role has to write it.
+func (s *site) literal(value *document.Node) *document.Node {
+	if s.compiled == nil || value == nil {
+		return value
+	}
+	return expand.Literal(value)
+}
+
+// override gives a file from the source of a directory an item of its own, with a field.
+func (s *site) override(path []string, value *document.Node) ([][]fileChange, error) {
+	if !s.declared.Traits().OwnsA(drift.File) || path[0] == "state" {
+		return nil, fmt.Errorf("it comes from the source of the directory in %s; change that by hand", s.declared.Pos)
+	}
+	item := []string{"resources", strconv.Itoa(len(s.role.List("resources")))}
+	resource := (&document.Node{Kind: schema.Map}).Add("type", document.StringNode(s.declared.Type)).Add("path", document.StringNode(s.declared.Path))
+	return [][]fileChange{{
+		{file: s.declared.Pos.File, path: item, value: s.literal(resource), ifMissing: true},
+		{file: s.declared.Pos.File, path: slices.Concat(item, path), value: s.literal(value)},
+	}}, nil
+}
+
+// text returns the ways in which a template, or a string with placeholders, may yield an edited text.
+func (s *site) text(path []string, from expand.Provenance, edited string) ([][]fileChange, error) {
+	proposals, err := from.Text.Propose(edited)
+	if err != nil {
+		return nil, err
+	}
+	ways := make([][]fileChange, len(proposals))
+	for i, proposal := range proposals {
+		for _, assignment := range proposal.Values {
+			ways[i] = append(ways[i], s.inRecord(assignment)...)
+		}
+		switch {
+		case proposal.Source == from.Text.Source:
+		case from.Template != "":
+			ways[i] = append(ways[i], fileChange{file: from.Template, content: []byte(proposal.Source)})
+		default:
+			ways[i] = append(ways[i], s.inRole(path, document.StringNode(proposal.Source)))
+		}
+	}
+	return ways, nil
+}
+
+func (s *site) inRole(path []string, value *document.Node) fileChange {
+	return fileChange{file: s.declared.Pos.File, path: slices.Concat(s.item, path), value: value}
+}
+
+// inRecord returns the changes that set a value in the host's record. A value inside a list brings the whole list there.
+func (s *site) inRecord(a reverse.Assignment) []fileChange {
+	values := []string{"values", s.declared.Role}
+	var changes []fileChange
+	if a.Value.List != nil {
+		changes = append(changes, fileChange{file: s.hostFile, path: slices.Concat(values, a.Value.ListPath), value: a.Value.List.Clone(), ifMissing: true})
+	}
+	return append(changes, fileChange{file: s.hostFile, path: slices.Concat(values, a.Value.Path), value: a.To})
+}

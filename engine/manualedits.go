@@ -1,0 +1,42 @@
+package engine
+
+import (
+	"context"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/manualedit"
+	"gyrum.ai/internal/origin"
+)
+
+// ManualEdits returns the resources in the report of a check that were edited on the host, with what the host has in their place.
+// Unless named is empty, it is limited to those resources, and takes them also if the origin of their difference is unknown. With
+// plain, a new line may resemble one that has a secret.
+func (e *Engine) ManualEdits(ctx context.Context, report *drift.Report, named []string, plain bool) []manualedit.Edit {
+	edits := []manualedit.Edit{}
+	for _, item := range report.Items {
+		res, isDeclared := e.Resource(item.Resource.ID)
+		isNamed := slices.Contains(named, res.ID)
+		if !isDeclared || e.reader == nil || len(named) > 0 && !isNamed {
+			continue
+		}
+
+		refusal := ""
+		switch {
+		case item.Severity == drift.SeverityError && item.Blocked == "":
+			refusal = "it could not be observed: " + item.Reason.Text
+		case item.Origin == origin.Host, item.Origin == origin.Unknown && isNamed:
+			edits = append(edits, e.reader.ManualEdit(ctx, &res, item, plain))
+		case item.Origin == origin.Both:
+			refusal = "the catalog has changed too; merge the two changes by hand, or revert the catalog's and try again"
+		case item.Origin == origin.Unknown:
+			refusal = "gyrum has no record of it being in sync, so the catalog may have changed; name it in the command to take the host's version"
+		case item.Origin == origin.Catalog && isNamed:
+			refusal = "the difference comes from a change of the catalog, not from an edit on the host"
+		}
+		if refusal != "" {
+			edits = append(edits, manualedit.Edit{Resource: res.ID, Refusal: refusal})
+		}
+	}
+	return edits
+}
