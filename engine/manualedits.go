@@ -22,16 +22,18 @@ func (e *Engine) ManualEdits(ctx context.Context, report *drift.Report, named []
 		}
 
 		refusal := ""
+		isUnknown := item.Origin == origin.Unknown || item.Origin == ""
 		switch {
 		case item.Severity == drift.SeverityError && item.Blocked == "":
 			refusal = "it could not be observed: " + item.Reason.Text
-		case item.Origin == origin.Host, item.Origin == origin.Unknown && isNamed:
+		case item.Severity == drift.SeverityWarn || len(item.BecauseOf) > 0 && item.Origin == "":
+		case item.Origin == origin.Host, isUnknown && isNamed:
 			edits = append(edits, e.reader.ManualEdit(ctx, &res, item, plain))
 		case item.Origin == origin.Both:
 			refusal = "the catalog has changed too; merge the two changes by hand, or revert the catalog's and try again"
 		case item.Origin == origin.Unknown:
 			refusal = "gyrum has no record of it being in sync, so the catalog may have changed; name it in the command to take the host's version"
-		case item.Origin == origin.Catalog && isNamed:
+		case isNamed:
 			refusal = "the difference comes from a change of the catalog, not from an edit on the host"
 		}
 		if refusal != "" {

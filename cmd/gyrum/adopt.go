@@ -21,6 +21,7 @@ func newAdoptCmd(p *program) *cobra.Command {
 	var role string
 	var playbook string
 	var run ansibleFlags
+	var edits driftFlags
 	var packages, units []string
 	cmd := &cobra.Command{
 		Use:   "adopt [TYPE:NAME]...",
@@ -44,6 +45,8 @@ With --package, --unit or TYPE:NAME, adopt declares only those resources, in the
 a database its owner. ufw_rule:default is ufw's policy with all rules. sysctl:NAME declares the
 running value.
 
+` + driftHelp + `
+
 With --from-ansible, adopt converts the common modules of an Ansible playbook or role without
 running it. Conditions on the Debian release are evaluated for this machine. Tasks that cannot
 be converted reliably become comments with the reason. Existing roles are unchanged.
@@ -60,6 +63,7 @@ date.`,
   sudo gyrum adopt --role nginx
   sudo gyrum adopt --package nginx --unit nginx file:/etc/nginx/nginx.conf --role web
   sudo gyrum adopt ufw_rule:default postgres_database:shop git:/srv/app
+  sudo gyrum adopt --drift
   gyrum adopt --from-ansible site.yml
   sudo gyrum adopt --from-ansible site.yml --run -i inventory --limit web-1
   gyrum adopt --machine`,
@@ -69,6 +73,13 @@ date.`,
 			}
 			for _, name := range units {
 				args = append(args, "systemd_unit:"+name)
+			}
+			keep, err := edits.options(cmd, args, role, plain)
+			if err != nil {
+				return err
+			}
+			if edits.enabled {
+				return p.adoptDrift(cmd, keep)
 			}
 			if err := run.validate(playbook, role, facts); err != nil {
 				return err
@@ -98,11 +109,12 @@ date.`,
 	}
 	cmd.Flags().BoolVar(&facts, "machine", false, "store the machine's facts: architecture, CPU count, memory and OS release")
 	cmd.Flags().StringVar(&playbook, "from-ansible", "", "convert the Ansible playbook or role at `PATH`")
-	cmd.Flags().StringVar(&role, "role", "", "write only this `ROLE`, or add the given resources to it")
+	cmd.Flags().StringVar(&role, "role", "", "write only this `ROLE`, or add the given resources to it; with --drift, allow it to change for others too")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
 	cmd.Flags().BoolVar(&plain, "plain", false, "take the named files as plain text, also if they are private or declared as secrets")
 	run.add(cmd)
+	edits.add(cmd)
 	addWatchFlag(cmd)
 	return cmd
 }

@@ -11,6 +11,7 @@ import (
 func newSSHAdoptCmd(p *program, f *sshFlags) *cobra.Command {
 	var a controller.Adoption
 	var packages, units []string
+	var edits driftFlags
 	cmd := &cobra.Command{
 		Use:   "adopt [DESTINATION... | FILTER...] [TYPE:NAME...]",
 		Short: "Write roles from a whole host or single resources, or store its facts",
@@ -18,10 +19,13 @@ func newSSHAdoptCmd(p *program, f *sshFlags) *cobra.Command {
 there is none. A new destination gets a host record, named after it or by --host. A role whose
 name other hosts use is written as ROLE-HOST. Secrets are encrypted for your key into
 secrets/HOST/, so that a second host can use them. Without a key that can decrypt, they stay on
-the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.`,
+the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.
+
+` + driftHelp,
 		Example: `  gyrum ssh adopt web-1
   gyrum ssh adopt admin@192.0.2.7 --host db-1
-  gyrum ssh adopt web-1 file:/etc/motd --role banner`,
+  gyrum ssh adopt web-1 file:/etc/motd --role banner
+  gyrum ssh adopt web-1 --drift`,
 		ValidArgsFunction: p.completeHosts,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range packages {
@@ -30,8 +34,16 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.`
 			for _, name := range units {
 				a.Things = append(a.Things, "systemd_unit:"+name)
 			}
+			a.Drift = edits.enabled
 			if err := cmp.Or(a.Parse(args, p.flags.host), f.validate(p.flags.stateDir)); err != nil {
 				return usage("%w", err)
+			}
+			keep, err := edits.options(cmd, a.Things, a.Role, a.Plain)
+			if err != nil {
+				return err
+			}
+			if a.Drift {
+				return f.control(cmd, p, func(c *controller.Controller) error { return a.KeepEdits(c, keep) })
 			}
 			a.Watch = wantsWatch(cmd)
 			if len(a.Destinations) > 0 {
@@ -44,11 +56,12 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.`
 			return f.control(cmd, p, a.Run)
 		},
 	}
-	cmd.Flags().StringVar(&a.Role, "role", "", "write only this `ROLE`, or put single resources into it")
+	cmd.Flags().StringVar(&a.Role, "role", "", "write only this `ROLE`, or put single resources into it; with --drift, allow it to change for others too")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
 	cmd.Flags().BoolVar(&a.Plain, "plain", false, "take the named files as plain text, also if they are private or declared as secrets")
 	addWatchFlag(cmd)
+	edits.add(cmd)
 	cmd.Flags().BoolVar(&a.Machine, "machine", false, "store only the host's facts in its record: architecture, CPU count, memory and OS release")
 	return cmd
 }

@@ -77,7 +77,7 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		known.Plain = t.Plain
 		for _, id := range things {
 			if known.Has != nil && known.Has(id) && !t.Plain {
-				return nil, fmt.Errorf("the manifests of host %s declare %s already", t.Host, id)
+				return nil, fmt.Errorf("the manifests of host %s declare %s already; to keep a manual edit of it, add --drift", t.Host, id)
 			}
 		}
 		if roles, err = machine.Take(things, role, known); err != nil {

@@ -30,6 +30,8 @@ type Adoption struct {
 	Things, Filters, Destinations []string
 	Watch                         bool
 	Plain, Machine                bool
+	// Drift is set for KeepEdits, whose Things may be of any type.
+	Drift bool
 }
 
 // Parse sorts the arguments of the command, and checks them. host is Options.Host.
@@ -56,6 +58,9 @@ func (a *Adoption) Parse(args []string, host string) error {
 		return errors.New("name either destinations or filters")
 	case len(a.Destinations) > 1 && host != "":
 		return errors.New("--host names the record of a single destination")
+	}
+	if a.Drift {
+		return nil
 	}
 	if a.Machine && (len(a.Things) > 0 || a.Role != "" || a.Watch) {
 		return errors.New("--machine writes only host facts; run gyrum ssh adopt again for the rest")
@@ -90,6 +95,15 @@ func recordName(destination, given string) (string, error) {
 	return name, nil
 }
 
+// recordOf returns the name of the record that a destination has in the catalog, or would get.
+func (c *Controller) recordOf(destination string) string {
+	if record, found := catalog.ResolveHost(c.Catalog, cmp.Or(c.Host, destination[strings.LastIndex(destination, "@")+1:])); found {
+		return record
+	}
+	name, _ := recordName(destination, c.Host) // Parse has checked it
+	return name
+}
+
 // Run adopts one host after the other, because each takes role names.
 func (a *Adoption) Run(c *Controller) error {
 	if len(a.Destinations) == 0 {
@@ -108,10 +122,7 @@ func (a *Adoption) Run(c *Controller) error {
 	c.begin(len(a.Destinations), timeout)
 	for _, destination := range a.Destinations {
 		h := &host{}
-		h.Name, _ = recordName(destination, c.Host) // Parse has checked it
-		if record, found := catalog.ResolveHost(c.Catalog, cmp.Or(c.Host, destination[strings.LastIndex(destination, "@")+1:])); found {
-			h.Name = record
-		}
+		h.Name = c.recordOf(destination)
 		if err := a.adopt(c, h, destination); err != nil {
 			h.result = remote.Failure(err)
 		}

@@ -94,7 +94,8 @@ func (r *Request) NeedsOwnMachine() bool {
 	if r.Change != nil {
 		return slices.Contains([]change.Kind{change.Patch, change.Cleanup, change.Pause}, r.Change.Kind)
 	}
-	return slices.Contains([]string{"check", "status", "doctor", "history", "show", "untracked"}, r.Args[0])
+	keepsEdits := r.Args[0] == "adopt" && slices.Contains(r.Args, "--drift")
+	return keepsEdits || slices.Contains([]string{"check", "status", "doctor", "history", "show", "untracked"}, r.Args[0])
 }
 
 // Reply is the outcome of a command. The controller must not trust it.

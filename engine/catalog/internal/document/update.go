@@ -10,7 +10,7 @@ import (
 )
 
 // Update returns a YAML file in which a path has another value. The path has the keys of mappings and the indexes of lists. Missing
-// mappings are added, and the index after a list's last item appends one. A nil value removes a field. Comments and everything else
+// mappings are added, and the index after a list's last item appends one. A nil value removes one. Comments and everything else
 // stay as they are. Update fails if the result would differ in anything else, as it does through an anchor.
 func Update(raw []byte, path []string, value *Node) ([]byte, error) {
 	f := Read(&Report{}, raw)
@@ -84,10 +84,10 @@ func Equal(a, b *Node) bool {
 func (n *Node) put(path []string, value *Node) bool {
 	child := n.Child(path[0])
 	switch {
-	case value == nil && len(path) == 1:
-		n.Fields = n.Without(path[0]).Fields
-		return n.Kind == schema.Map
 	case value == nil && child == nil:
+	case value == nil && len(path) == 1:
+		n.Fields = slices.DeleteFunc(n.Fields, func(field Field) bool { return field.Value == child })
+		n.Items = slices.DeleteFunc(n.Items, func(item *Node) bool { return item == child })
 	case child != nil && (len(path) == 1 || child.Kind == schema.Null):
 		*child = *nested(path[1:], value)
 	case child != nil:
@@ -123,8 +123,7 @@ func (f *File) ways(path []string, value *Node) []edit {
 	isOwn := old != nil && (old.alias == nil || old.alias == old)
 	switch {
 	case value == nil && isOwn:
-		field := parent.Fields[slices.IndexFunc(parent.Fields, func(field Field) bool { return field.Value == old })]
-		return f.removals(field)
+		return f.removals(parent, old)
 	case value == nil:
 		return nil
 	case isOwn:
@@ -133,13 +132,21 @@ func (f *File) ways(path []string, value *Node) []edit {
 	return []edit{f.addition(parent, path[0], nested(path[1:], value))}
 }
 
-func (f *File) removals(field Field) []edit {
-	from, to := f.offset(field.Line, field.Column), f.end(field.Value)
-	before := strings.TrimRight(f.text[:from], " ")
-	if strings.HasSuffix(before, ",") {
-		return []edit{{len(before) - 1, to, ""}, f.cutField(from, to)}
+// removals returns the edits that remove a value from a mapping, with its key, or from a list.
+func (f *File) removals(parent, value *Node) []edit {
+	from, to := f.offset(value.Line, value.Column), f.end(value)
+	empty := "[]"
+	if i := slices.IndexFunc(parent.Fields, func(field Field) bool { return field.Value == value }); i >= 0 {
+		from, empty = f.offset(parent.Fields[i].Line, parent.Fields[i].Column), "{}"
 	}
-	return []edit{f.cutField(from, to), {from, to, "{}"}}
+	before := strings.TrimRight(f.text[:from], " ")
+	switch {
+	case strings.HasSuffix(before, ","):
+		return []edit{{len(before) - 1, to, ""}, f.cutField(from, to)}
+	case parent.Kind == schema.List && !f.isFlow(parent):
+		from = max(0, len(before)-1) // the dash
+	}
+	return []edit{f.cutField(from, to), {from, to, empty}, {from, to, "  " + empty}}
 }
 
 // begin returns the offset of a node's value, after its anchor and tag.

@@ -11,6 +11,7 @@ type layout struct {
 	spans  []Span
 	text   string
 	starts []int
+	passes []pass
 }
 
 func newLayout(t *Text) *layout {
@@ -20,6 +21,7 @@ func newLayout(t *Text) *layout {
 		l.starts = append(l.starts, at)
 		at += len(span.Text)
 	}
+	l.passes = passes(l)
 	return l
 }
 
@@ -46,6 +48,8 @@ type change struct {
 // option is one way to assign a hunk to spans.
 type option struct {
 	changes []change
+	// entries adds entries to lists, or removes them.
+	entries []Assignment
 	cost    int
 }
 
@@ -59,6 +63,7 @@ const (
 
 func (o *option) add(other option) {
 	o.changes = append(o.changes, other.changes...)
+	o.entries = append(o.entries, other.entries...)
 	o.cost += other.cost
 }
 
@@ -66,7 +71,10 @@ func (o *option) add(other option) {
 func (l *layout) options(hunk replacement) []option {
 	var options []option
 	for _, moved := range l.positions(hunk) {
-		options = append(options, l.inOneValue(moved)...)
+		options = slices.Concat(options, l.inOneValue(moved), l.inList(moved))
+	}
+	for _, moved := range l.withinLine(hunk) {
+		options = append(options, l.inList(moved)...)
 	}
 
 	// An edit of a value must not become literal text in its place because the role refuses that value.
@@ -90,7 +98,7 @@ func (l *layout) options(hunk replacement) []option {
 	}
 
 	slices.SortStableFunc(options, func(a, b option) int { return a.cost - b.cost })
-	return slices.CompactFunc(options, func(a, b option) bool { return slices.Equal(a.changes, b.changes) })
+	return slices.CompactFunc(options, func(a, b option) bool { return a.entries == nil && slices.Equal(a.changes, b.changes) })
 }
 
 // positions returns a hunk, and for added or removed lines also the same edit with the line break before them. Templates that trim
@@ -104,6 +112,23 @@ func (l *layout) positions(hunk replacement) []replacement {
 		return []replacement{hunk, {hunk.from - 1, hunk.to - 1, ""}}
 	}
 	return []replacement{hunk}
+}
+
+// withinLine returns each position at which a changed line only gains or only loses a piece of text.
+func (l *layout) withinLine(hunk replacement) []replacement {
+	old := l.text[hunk.from:hunk.to]
+	if old == "" || hunk.text == "" || len(l.passes) == 0 {
+		return nil
+	}
+	shorter := min(len(old), len(hunk.text))
+	var found []replacement
+	for head := 0; head <= shorter && old[:head] == hunk.text[:head]; head++ {
+		tail := shorter - head
+		if old[len(old)-tail:] == hunk.text[len(hunk.text)-tail:] {
+			found = append(found, replacement{hunk.from + head, hunk.to - tail, hunk.text[head : len(hunk.text)-tail]})
+		}
+	}
+	return found
 }
 
 // byWords returns a hunk as the words that differ, and as one piece from the first of them to the last.
@@ -210,7 +235,7 @@ func (l *layout) insertion(r replacement) (option, bool) {
 		}
 		if span.Literal && (best.changes == nil || cost < best.cost) {
 			at := r.from - l.starts[i]
-			best = option{[]change{{span: i, replacement: replacement{at, at, r.text}}}, cost}
+			best = option{changes: []change{{span: i, replacement: replacement{at, at, r.text}}}, cost: cost}
 		}
 	}
 	return best, best.changes != nil

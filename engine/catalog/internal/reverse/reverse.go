@@ -57,7 +57,7 @@ type Proposal struct {
 	Values []Assignment
 }
 
-// Assignment sets a value in a host's record.
+// Assignment sets a value in a host's record, or removes it if To is nil.
 type Assignment struct {
 	Value *Value
 	To    *document.Node
@@ -86,12 +86,13 @@ func (t *Text) Propose(edited string) ([]Proposal, error) {
 
 	var proposals []Proposal
 	for _, ranks := range rankings(choices) {
-		var changes []change
+		var all option
 		for i, rank := range ranks {
-			changes = append(changes, choices[i][rank].changes...)
+			all.add(choices[i][rank])
 		}
-		proposal, ok := t.proposal(changes)
+		proposal, ok := t.proposal(all.changes)
 		if ok {
+			proposal.Values = append(proposal.Values, inOrder(all.entries)...)
 			proposals = append(proposals, proposal)
 		}
 	}

@@ -1,0 +1,59 @@
+package controller
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/keeping"
+	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/engine/drift"
+)
+
+// KeepEdits takes the manual edits of the one host that an adoption names into the catalog.
+func (a *Adoption) KeepEdits(c *Controller, o keeping.Options) error {
+	words := fleetplan.Exact(strings.Join(a.Filters, " "))
+	for _, destination := range a.Destinations {
+		words = "host:" + c.recordOf(destination)
+	}
+	if err := c.selectHosts(words); err != nil {
+		return err
+	}
+	if len(c.hosts) > 1 || len(a.Destinations) > 1 {
+		return exit.Usage("--drift keeps the edits of one host at a time; name one")
+	}
+
+	h := c.hosts[0]
+	run := &keeping.Run{Options: o, Catalog: c.Catalog, Modules: c.Modules, Host: h.Name, Out: c.Out, Style: c.Style, Ask: c.Ask,
+		CheckCommand: c.command(h.Name, "check")}
+	if c.JSON {
+		run.PrintJSON = c.PrintJSON
+	}
+	run.Find = func() (*keeping.Found, error) { return c.findEdits(h, o) }
+	found, err := run.Find()
+	if err != nil {
+		return err
+	}
+	return run.Do(c.ctx, found)
+}
+
+// findEdits asks a host for its manual edits, with the catalog as it is now.
+func (c *Controller) findEdits(h *host, o keeping.Options) (*keeping.Found, error) {
+	if err := c.loadCatalog(); err != nil {
+		return nil, err
+	}
+	h.declared, h.findings = c.catalog.Host(h.Name)
+	args := append([]string{"adopt", "--drift", fmt.Sprint("--plain=", o.Plain)}, o.Resources...)
+	c.each(readTimeout, func(h *host) { h.result = c.callWithCatalog(h, c.request(h, args...)) })
+	if h.result.Exit != drift.ExitOK {
+		return nil, errors.New(strings.TrimSpace(text.FromHost(h.Name, h.result.Stderr)))
+	}
+	found := &keeping.Found{}
+	if err := json.Unmarshal([]byte(h.result.Stdout), found); err != nil {
+		return nil, fmt.Errorf("%s returned no list of edits: %w", h.Name, err)
+	}
+	return found, nil
+}

@@ -1,0 +1,147 @@
+package catalog_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/catalog/testdata/fixture"
+	"gyrum.ai/internal/manualedit"
+)
+
+var keptCatalog = map[string]string{
+	"hosts/a.yaml": "name: a # the first\nroles: [web, own]\nlabels: {site: fra}\n",
+	"hosts/b.yaml": "name: b\nroles: [web]\nlabels: {site: fra}\n",
+	"catalog.yaml": "groups:\n  - where: {site: fra}\n    values: {web: {sites: {one: {root: /srv/one}, two: {root: /srv/two}}}}\n",
+	"host-roles/web.yaml": `role: web
+version: 1
+values:
+  port: 80
+  title: it's
+  peers: [p1, p2]
+  sites: {"*": {root: ~}}
+constraints:
+  port: {max: 9000}
+resources:
+  - {type: file, path: /srv/main, template: main.tmpl}
+  - {type: file, path: /srv/twice, content: "a ${value:port}\nb ${value:port}\n"}
+  - {type: file, path: /srv/quoted, content: "echo ${value:title|shell}\n"}
+  - for_each: sites
+    type: file
+    path: /srv/${each:key}.conf
+    content: |
+      name ${each:key}
+      root ${each:value.root}
+`,
+	"host-roles/web/files/main.tmpl": "start\n{{- range .values.peers}}\npeer {{.}}\n{{- end}}\n{{- range .values.sites}}\nsite {{.root}};\n{{- end}}\nend\n",
+	"host-roles/own.yaml": `role: own
+version: 4
+values: {level: 1}
+resources:
+  # The banner.
+  - type: file
+    path: /srv/banner
+    content: | # shown at login
+      level ${value:level}
+      bye
+  - {type: env, path: /srv/env, vars: {A: "1", LEVEL: "${value:level}"}}
+  - {type: directory, path: /srv/www, source: www}
+`,
+	"host-roles/own/files/www/index": "hello\n",
+}
+
+func contentEdit(path, content string) manualedit.Edit {
+	raw := []byte(content)
+	return manualedit.Edit{Resource: "file:" + path, Content: &raw}
+}
+
+func fieldEdit(id, name, key, value string) manualedit.Edit {
+	field := manualedit.Field{Name: name, Key: key}
+	if value != "" {
+		field.Value = json.RawMessage(value)
+	}
+	return manualedit.Edit{Resource: id, Fields: []manualedit.Field{field}}
+}
+
+func TestKeep(t *testing.T) {
+	t.Parallel()
+	const sites = "site /srv/one;\nsite /srv/two;\nend\n"
+	type edits = []manualedit.Edit
+	for name, c := range map[string]struct {
+		edits edits
+		role  string
+		// written has a part of each changed file. report is a part of the refusals and effects.
+		written map[string]string
+		report  string
+	}{
+		"a value in a role's loop": {edits: edits{contentEdit("/srv/two.conf", "name two\nroot /data\n")},
+			written: map[string]string{"hosts/a.yaml": "a # the first\nroles: [web, own]\nlabels: {site: fra}\nvalues:\n  web:\n    sites:\n      two:\n        root: \"/data\"\n"},
+			report:  "{a file:/srv/main content}"},
+		"an entry of a list": {edits: edits{contentEdit("/srv/main", "start\npeer p1\npeer p9\n"+sites)},
+			written: map[string]string{"hosts/a.yaml": "peers: [p1, p9]"}},
+		"a new entry of a list": {edits: edits{contentEdit("/srv/main", "start\npeer p1\npeer p2\npeer p3\n"+sites)},
+			written: map[string]string{"hosts/a.yaml": "peers: [p1, p2, p3]"}},
+		"a removed entry of a list": {edits: edits{contentEdit("/srv/main", "start\npeer p2\n"+sites)},
+			written: map[string]string{"hosts/a.yaml": "peers: [p2]"}},
+		"a filtered value": {edits: edits{contentEdit("/srv/quoted", `echo 'that'\''s all'`+"\n")},
+			written: map[string]string{"hosts/a.yaml": `title: "that's all"`}},
+		"a value in both places":        {edits: edits{contentEdit("/srv/twice", "a 81\nb 81\n")}, written: map[string]string{"hosts/a.yaml": "port: 81\n"}},
+		"a value in one of two places":  {edits: edits{contentEdit("/srv/twice", "a 81\nb 80\n")}, role: "web", report: "renders exactly"},
+		"a value that the role refuses": {edits: edits{contentEdit("/srv/twice", "a 9001\nb 9001\n")}, role: "web", report: "9001 is not allowed"},
+		"a key":                         {edits: edits{contentEdit("/srv/one.conf", "name uno\nroot /srv/one\n")}, role: "web", report: "neither a value nor literal"},
+		"a shared template":             {edits: edits{contentEdit("/srv/main", "begin\npeer p1\npeer p2\n"+sites)}, report: "web [{b file:/srv/main content}]"},
+		"a shared template with its role": {edits: edits{contentEdit("/srv/main", "start\nnew {{x}}\npeer p1\npeer p2\n"+sites)}, role: "web",
+			written: map[string]string{"host-roles/web/files/main.tmpl": "start\nnew {{\"{\"}}{x}}\n{{- range", "host-roles/web.yaml": "version: 2"},
+			report:  "{b file:/srv/main content}"},
+		"one entry of a template's loop": {edits: edits{contentEdit("/srv/main", "start\nnode p1\npeer p2\n"+sites)}, role: "web", report: "renders exactly"},
+		"other entries of a role's loop": {edits: edits{contentEdit("/srv/one.conf", "name one\nroot /srv/one\nmore\n")}, report: "{a file:/srv/two.conf content}"},
+		"text and a value": {edits: edits{contentEdit("/srv/banner", "level 2\nbye ${value:level}\n")},
+			written: map[string]string{"hosts/a.yaml": "level: 2", "host-roles/own.yaml": "version: 5\nvalues: {level: 1}\nresources:\n  # The banner.\n" +
+				"  - type: file\n    path: /srv/banner\n    content: | # shown at login\n      level ${value:level}\n      bye $${value:level}\n  - {"},
+			role: "own", report: "{a env:/srv/env vars}"},
+		"a mode":             {edits: edits{fieldEdit("file:/srv/banner", "mode", "", `"0600"`)}, written: map[string]string{"host-roles/own.yaml": "bye\n    mode: \"0600\"\n"}},
+		"a removed variable": {edits: edits{fieldEdit("env:/srv/env", "vars", "A", "")}, written: map[string]string{"host-roles/own.yaml": `vars: {LEVEL: "${value:level}"}}`}},
+		"a variable from a value": {edits: edits{fieldEdit("env:/srv/env", "vars", "LEVEL", `"3"`)},
+			written: map[string]string{"hosts/a.yaml": "level: 3\n"}, report: "{a file:/srv/banner content}"},
+		"a file of a directory": {edits: edits{contentEdit("/srv/www/index", "closed\n")},
+			written: map[string]string{"host-roles/own/files/www/index": "closed\n", "host-roles/own.yaml": "version: 5"}},
+		"its mode": {edits: edits{fieldEdit("file:/srv/www/index", "mode", "", `"0600"`)},
+			written: map[string]string{"host-roles/own.yaml": `  - {type: file, path: "/srv/www/index", mode: "0600"}`}},
+		"a typed secret":          {edits: edits{contentEdit("/srv/www/index", "hello\npassword = hunter22\n")}, report: "seems to have a secret"},
+		"a secret variable":       {edits: edits{fieldEdit("env:/srv/env", "vars", "DB_PASSWORD", `"hunter22"`)}, report: "seems to have a secret"},
+		"a reference to a secret": {edits: edits{fieldEdit("env:/srv/env", "vars", "B", `{"secret_ref":"file:/etc/shadow"}`)}, report: "secret"},
+		"a command":               {edits: edits{fieldEdit("file:/srv/banner", "validate", "", `"true"`)}, report: "does not take from a host"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			opened := fixture.Open(t, fixture.NewCatalog(t, maps.Clone(keptCatalog)))
+			patch, err := opened.Keep(manualedit.Request{Host: "a", Edits: c.edits, Roles: []string{c.role}, HasSecret: adopt.HasSecret})
+			must(t, err)
+			report := fmt.Sprint(patch.Refused, patch.Effects)
+			if !strings.Contains(report, c.report) || c.report == "" && report != "[] []" {
+				t.Errorf("the report is %s; want %q", report, c.report)
+			}
+			if len(patch.Files) != len(c.written) {
+				t.Errorf("%d files change; want %d", len(patch.Files), len(c.written))
+			}
+			for _, file := range patch.Files {
+				if want := c.written[file.Name]; want == "" || !strings.Contains(string(file.After), want) {
+					t.Errorf("%s is\n%s\nwant\n%s", file.Name, file.After, want)
+				}
+			}
+		})
+	}
+}
+
+// FuzzKeep requires that any text is kept exactly or refused, and that an accepted one stays text.
+func FuzzKeep(f *testing.F) {
+	f.Add("start\npeer p1\n{{end}} ${value:port} {%if\n")
+	f.Add("level 1$\n\t${host:name}\n\n")
+	f.Fuzz(func(t *testing.T, content string) {
+		dir := fixture.NewCatalog(t, maps.Clone(keptCatalog))
+		s := sample{dir, renderAll(t, dir)}
+		s.keep(t, "a", []manualedit.Edit{contentEdit("/srv/main", content), contentEdit("/srv/banner", content)}, "web", "own")
+	})
+}
