@@ -141,7 +141,8 @@ func (k *keeper) admit(plan *HostPlan, edit manualedit.Edit) error {
 	for _, field := range edit.Fields {
 		value := document.FromJSON(field.Value)
 		isMalformed := field.Value != nil && value == nil
-		if !slices.Contains(keptFields, field.Name) || isMalformed {
+		removesProbe := field.Name == "health" && field.Key == "" && field.Value == nil
+		if !slices.Contains(keptFields, field.Name) && !removesProbe || isMalformed {
 			return fmt.Errorf("the host has reported the field %s, which gyrum does not take from a host", schema.Printable(field.Name))
 		}
 		label := field.Key

@@ -150,7 +150,8 @@ func (s *site) field(path []string, value *document.Node) ([][]fileChange, error
 		return s.override(path, value)
 	}
 	var from expand.Provenance
-	if s.compiled != nil && !s.declared.IsFromDirectory() {
+	removesField := value == nil && len(path) == 1
+	if s.compiled != nil && !s.declared.IsFromDirectory() && !removesField {
 		from = s.compiled.Provenance(s.request, s.declared.Index, path)
 	}
 	isText := value != nil && value.IsScalar()

@@ -28,7 +28,7 @@ var libraryValues = map[string]string{
 	"caddy":        `{email: ann@example.org, sites: {a.example: {aliases: [www.a.example], root: /srv/first}, b.example: {proxy: "127.0.0.1:8000", extra: "header X-Tier gold"}}}`,
 	"certbot":      `{agree_to_terms: true, email: ann@example.org, certificates: {a.example: {aliases: [www.a.example]}, b.example: {}}}`,
 	"chrony":       `{sources: [server ntp1.example iburst, server ntp2.example iburst]}`,
-	"compose":      `{apps: {blog: {file: "services: {web: {image: nginx}}\n"}, wiki: {file: "services: {web: {image: caddy}}\n"}}}`,
+	"compose":      `{apps: {blog: {file: "services: {web: {image: nginx}}\n", health: "http://127.0.0.1:8001/"}, wiki: {file: "services: {web: {image: caddy}}\n", health: "http://127.0.0.1:8002/"}}}`,
 	"fail2ban":     `{ignore: [192.0.2.0/24, 198.51.100.7]}`,
 	"nginx": `{http_extra: "gzip_comp_level 5;", sites: {a.example: {aliases: [www.a.example], root: /srv/first, extra: "client_max_body_size 8m;"},
       b.example: {proxy: "http://127.0.0.1:8000", certificate: /etc/ssl/b.pem, certificate_key: /etc/ssl/b.key}}}`,

@@ -49,6 +49,11 @@ resources:
       bye
   - {type: env, path: /srv/env, vars: {A: "1", LEVEL: "${value:level}"}}
   - {type: directory, path: /srv/www, source: www}
+  - type: systemd_unit
+    name: app.service
+    health:
+      tcp: 80
+    state: started # always
 `,
 	"host-roles/own/files/www/index": "hello\n",
 }
@@ -110,6 +115,8 @@ func TestKeep(t *testing.T) {
 			written: map[string]string{"host-roles/own/files/www/index": "closed\n", "host-roles/own.yaml": "version: 5"}},
 		"its mode": {edits: edits{fieldEdit("file:/srv/www/index", "mode", "", `"0600"`)},
 			written: map[string]string{"host-roles/own.yaml": `  - {type: file, path: "/srv/www/index", mode: "0600"}`}},
+		"a stopped unit": {edits: edits{{Resource: "systemd_unit:app.service", Fields: []manualedit.Field{manualedit.NewField("state", "stopped"), {Name: "health"}}}},
+			written: map[string]string{"host-roles/own.yaml": "    name: app.service\n    state: stopped # always\n"}},
 		"a typed secret":          {edits: edits{contentEdit("/srv/www/index", "hello\npassword = hunter22\n")}, report: "seems to have a secret"},
 		"a secret variable":       {edits: edits{fieldEdit("env:/srv/env", "vars", "DB_PASSWORD", `"hunter22"`)}, report: "seems to have a secret"},
 		"a reference to a secret": {edits: edits{fieldEdit("env:/srv/env", "vars", "B", `{"secret_ref":"file:/etc/shadow"}`)}, report: "secret"},

@@ -122,6 +122,7 @@ func (f *editFinder) unit() error {
 	var declared struct {
 		State           string
 		Enabled, Masked *bool
+		Health          json.RawMessage
 	}
 	var observed struct {
 		Active, Enabled bool
@@ -147,6 +148,9 @@ func (f *editFinder) unit() error {
 			return fmt.Errorf("the unit is %s, which is not an edit; see systemctl status", observed.ActiveState)
 		}
 		f.add(manualedit.NewField("state", state))
+		if declared.Health != nil { // a stopped unit cannot have a probe
+			f.add(manualedit.Field{Name: "health"})
+		}
 	}
 	if isMasked != (declared.Masked != nil && *declared.Masked) {
 		f.add(manualedit.NewField("masked", isMasked))

@@ -68,9 +68,18 @@ func TestTutorial(t *testing.T) {
 			}
 		}
 	}
-	for _, command := range []string{"ssh adopt", "secret set", "ssh apply", "ssh check", "ssh undo", "ssh rehearse --fresh"} {
+	for _, command := range []string{"ssh adopt", "secret set", "ssh apply", "ssh check", "ssh undo", "ssh adopt web-1 --drift", "ssh rehearse --fresh"} {
 		if !strings.Contains(done, "gyrum "+command) {
 			t.Errorf("the tutorial does not run gyrum %s", command)
 		}
+	}
+
+	// The states of a unit are kept too. Only a real host has units, and this one is running already.
+	for _, edit := range []struct{ command, declared string }{{"disable", "enabled: false"}, {"stop", "state: stopped"}} {
+		server.Shell("systemctl " + edit.command + " nginx")
+		m.operator(0, `cd "$(cat ~/cwd)" && gyrum ssh adopt web-1 --drift --auto-confirm && gyrum ssh check && grep -x '    `+edit.declared+`' host-roles/nginx.yaml`)
+	}
+	if state := server.Shell("systemctl is-active nginx; systemctl is-enabled nginx; true"); strings.Join(strings.Fields(state), " ") != "inactive disabled" {
+		t.Errorf("after its edits were kept, nginx is %q", state)
 	}
 }

@@ -48,6 +48,8 @@ func (r *renderer) provenance(e *expr, in *entry, path []string) Provenance {
 		e, path = e.children[i], path[1:]
 	}
 	switch {
+	case e.whole && e.text.refs[0].isKey():
+		return Provenance{IsComputed: true}
 	case e.whole:
 		d, _ := r.find(e.text.refs[0], in)
 		for _, name := range path {
@@ -63,6 +65,9 @@ func (r *renderer) provenance(e *expr, in *entry, path []string) Provenance {
 	}
 	return Provenance{IsComputed: e.dynamic}
 }
+
+// isKey reports whether a reference yields the key of a loop's entry, which is not a value.
+func (r *ref) isKey() bool { return r.scope == scopeEach && r.path[0] == "key" }
 
 // settable returns a datum as a value that the host can set, or nil if it is not among the role's values.
 func (r *renderer) settable(d datum) *reverse.Value {
@@ -106,7 +111,7 @@ func (r *renderer) traceText(e *expr, in *entry) *reverse.Text {
 		ref, before := e.text.refs[i], traced.String()
 		d := r.lookup(ref, in, e.node)
 		span := reverse.Span{Text: r.asText(e, ref, d, before), From: from, To: to}
-		if ref.filter != filterSlug {
+		if ref.filter != filterSlug && !ref.isKey() {
 			span.Value = printedAs(r.settable(d), ref.filter, e.lead+before)
 		}
 		traced.Spans = append(traced.Spans, span)
