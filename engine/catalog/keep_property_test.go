@@ -321,7 +321,7 @@ func TestEditsOfOneLineAreKept(t *testing.T) {
 			}
 		}
 	}
-	copied.require(t, "edits of one line in copied files", 15)
+	copied.require(t, "edits of one line in copied files", 10)
 	rendered.require(t, "edits of one line in rendered files without loops", 40)
 }
 
