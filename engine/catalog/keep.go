@@ -118,7 +118,7 @@ func (k *keeper) admit(plan *HostPlan, edit manualedit.Edit) error {
 	case edit.Refusal != "":
 		return errors.New(edit.Refusal)
 	case declared == nil:
-		return errors.New("no role lists it; declare it first")
+		return errors.New("no role lists it, because gyrum derives it from other declarations")
 	case k.base.inCUE[declared.Role]:
 		return fmt.Errorf("the role %s is written in CUE, which gyrum does not edit; change %s by hand", declared.Role, declared.Pos.File)
 	case edit.Content == nil && len(edit.Fields) == 0:
@@ -164,7 +164,20 @@ func declaresContent(d *manifest.Declared) bool {
 
 // hasNewSecret reports whether the lines that an edit has added or changed seem to have a secret.
 func (k *keeper) hasNewSecret(edit manualedit.Edit, old, edited string) bool {
-	return !slices.Contains(k.request.Plain, edit.Resource) && k.request.HasSecret([]byte(manualedit.NewLines(old, edited)))
+	if slices.Contains(k.request.Plain, edit.Resource) {
+		return false
+	}
+	added := manualedit.NewLines(old, edited) + manualedit.NewLines(uncommented(old), uncommented(edited))
+	return k.request.HasSecret([]byte(added))
+}
+
+// uncommented removes the comment signs from the beginning of each line. People keep a former password in a comment.
+func uncommented(text string) string {
+	var lines strings.Builder
+	for line := range strings.Lines(text) {
+		lines.WriteString(strings.TrimLeft(line, "#;/ \t"))
+	}
+	return lines.String()
 }
 
 // asLines returns a value as a configuration file would have it, so that the name of a setting can reveal a secret.

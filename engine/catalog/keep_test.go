@@ -107,6 +107,8 @@ func TestKeep(t *testing.T) {
 			written: map[string]string{"hosts/a.yaml": "level: 2", "host-roles/own.yaml": "version: 5\nvalues: {level: 1}\nresources:\n  # The banner.\n" +
 				"  - type: file\n    path: /srv/banner\n    content: | # shown at login\n      level ${value:level}\n      bye $${value:level}\n  - {"},
 			role: "own", report: "{a env:/srv/env vars}"},
+		"a value beside added lines": {edits: edits{contentEdit("/srv/twice", "# why\na 81\nb 81\nc\n")}, role: "web", report: "{b file:/srv/twice content}",
+			written: map[string]string{"hosts/a.yaml": "port: 81", "host-roles/web.yaml": `"# why\na ${value:port}\nb ${value:port}\nc\n"`}},
 		"a mode":             {edits: edits{fieldEdit("file:/srv/banner", "mode", "", `"0600"`)}, written: map[string]string{"host-roles/own.yaml": "bye\n    mode: \"0600\"\n"}},
 		"a removed variable": {edits: edits{fieldEdit("env:/srv/env", "vars", "A", "")}, written: map[string]string{"host-roles/own.yaml": `vars: {LEVEL: "${value:level}"}}`}},
 		"a variable from a value": {edits: edits{fieldEdit("env:/srv/env", "vars", "LEVEL", `"3"`)},
@@ -118,6 +120,7 @@ func TestKeep(t *testing.T) {
 		"a stopped unit": {edits: edits{{Resource: "systemd_unit:app.service", Fields: []manualedit.Field{manualedit.NewField("state", "stopped"), {Name: "health"}}}},
 			written: map[string]string{"host-roles/own.yaml": "    name: app.service\n    state: stopped # always\n"}},
 		"a typed secret":          {edits: edits{contentEdit("/srv/www/index", "hello\npassword = hunter22\n")}, report: "seems to have a secret"},
+		"a secret in a comment":   {edits: edits{contentEdit("/srv/www/index", "hello\n# password = hunter22\n")}, report: "seems to have a secret"},
 		"a secret variable":       {edits: edits{fieldEdit("env:/srv/env", "vars", "DB_PASSWORD", `"hunter22"`)}, report: "seems to have a secret"},
 		"a reference to a secret": {edits: edits{fieldEdit("env:/srv/env", "vars", "B", `{"secret_ref":"file:/etc/shadow"}`)}, report: "secret"},
 		"a command":               {edits: edits{fieldEdit("file:/srv/banner", "validate", "", `"true"`)}, report: "does not take from a host"},

@@ -19,7 +19,8 @@ const ignoreDays = 14
 
 func count(edits int) string { return findings.Count(edits, "manual edit") }
 
-// diffs returns all lines that a patch changes, by file, without secrets.
+// diffs returns all lines that a patch changes, by file. It hides what looks like a secret only in the lines around them, because the
+// user must be able to read what enters the catalog.
 func diffs(patch *manualedit.Patch) map[string][]string {
 	all := map[string][]string{}
 	for _, file := range patch.Files {
@@ -28,7 +29,13 @@ func diffs(patch *manualedit.Patch) map[string][]string {
 			continue
 		}
 		lines := filediff.Between(file.Before, file.After)
-		filediff.HideSecrets(lines)
+		hidden := slices.Clone(lines)
+		filediff.HideSecrets(hidden)
+		for i, line := range lines {
+			if strings.HasPrefix(line, " ") {
+				lines[i] = hidden[i]
+			}
+		}
 		all[file.Name] = lines
 	}
 	return all

@@ -9,23 +9,48 @@ import (
 // maxTable limits the table of a comparison. Larger texts differ in one piece between their common beginning and end.
 const maxTable = 4 << 20
 
-// lineHunks returns the replacements of whole lines that turn one text into another. Lines that replace as many others are paired.
+// lineHunks returns the replacements that turn one text into another. Each changes one line, or only adds or only removes lines.
 func lineHunks(old, edited string) []replacement {
 	var hunks []replacement
 	for _, hunk := range differences(slices.Collect(strings.Lines(old)), slices.Collect(strings.Lines(edited))) {
 		removed := slices.Collect(strings.Lines(old[hunk.from:hunk.to]))
 		added := slices.Collect(strings.Lines(hunk.text))
-		if len(removed) != len(added) {
+		if len(removed) != len(added) && len(removed)*len(added) > maxTable {
 			hunks = append(hunks, hunk)
 			continue
 		}
+
 		at := hunk.from
-		for i, line := range removed {
-			hunks = append(hunks, replacement{at, at + len(line), added[i]})
-			at += len(line)
+		take := func(removedLines, addedLines int) {
+			size := len(strings.Join(removed[:removedLines], ""))
+			if removedLines+addedLines > 0 {
+				hunks = append(hunks, replacement{at, at + size, strings.Join(added[:addedLines], "")})
+			}
+			at, removed, added = at+size, removed[removedLines:], added[addedLines:]
 		}
+		for len(removed) > 0 && len(added) > 0 {
+			if surplus := len(added) - len(removed); surplus >= 0 {
+				take(0, mostSimilar(removed[0], added[:surplus+1]))
+			} else {
+				take(mostSimilar(added[0], removed[:1-surplus]), 0)
+			}
+			take(1, 1)
+		}
+		take(len(removed), len(added))
 	}
 	return hunks
+}
+
+// mostSimilar returns the index of the first candidate that shares the most bytes with a line at its beginning and end.
+func mostSimilar(line string, candidates []string) int {
+	best, most := 0, 0
+	for i, candidate := range candidates {
+		head, tail := commonEnds([]byte(line), []byte(candidate))
+		if head+tail > most {
+			best, most = i, head+tail
+		}
+	}
+	return best
 }
 
 // words splits a text into runs of letters and digits, and single other characters.
