@@ -79,7 +79,7 @@ func TestTutorial(t *testing.T) {
 		server.Shell("systemctl " + edit.command + " nginx")
 		m.operator(0, `cd "$(cat ~/cwd)" && gyrum ssh adopt web-1 --drift --auto-confirm && gyrum ssh check && grep -x '    `+edit.declared+`' host-roles/nginx.yaml`)
 	}
-	if state := server.Shell("systemctl is-active nginx; systemctl is-enabled nginx; true"); strings.Join(strings.Fields(state), " ") != "inactive disabled" {
+	if state := server.Shell("systemctl show -P ActiveState nginx; systemctl show -P UnitFileState nginx"); strings.Join(strings.Fields(state), " ") != "inactive disabled" {
 		t.Errorf("after its edits were kept, nginx is %q", state)
 	}
 }
