@@ -45,7 +45,7 @@ var children = []child{
 	{argument: hostagent.PatchOrderArgument, values: 1, run: servePatchOrder},
 	{argument: fresh.ExamineArgument, run: serveFreshExamination},
 	{argument: fresh.InventoryArgument, run: func(ctx context.Context, p *program, skip []string) error {
-		return fresh.PrintInventory(ctx, skip, p.out.f)
+		return fresh.PrintInventory(ctx, skip, p.in, p.out.f)
 	}},
 	{argument: remote.LoginArgument, values: 1, run: serveLogin},
 	{argument: remote.RelayArgument, values: 1, run: func(_ context.Context, p *program, socket []string) error {

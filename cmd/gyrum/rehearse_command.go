@@ -72,7 +72,7 @@ func (p *program) dryRun(cmd *cobra.Command, argv []string, f dryRunFlags) (err 
 			return usage("--save %s: the catalog has this role; choose another name", f.save)
 		}
 	}
-	c := dryrun.Command{Argv: argv, Stdout: untabbed{p.out}, Stderr: untabbed{p.err}, Diff: f.diff, All: p.flags.verbose}
+	c := dryrun.Command{Argv: argv, Stdout: untabbed{p.out}, Stderr: untabbed{p.err}, Diff: f.diff, All: p.flags.verbose, Catalog: p.flags.catalog}
 	if !term.IsTerminal(p.out.f) {
 		c.Stdout = unfiltered{p.out}
 	}

@@ -46,7 +46,15 @@ func TestGuideToANewType(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := &managed{t: t}
-	m.Host = realhost.Boot(t, realhost.Options{Hostname: "web-1", Binds: []realhost.Bind{{Outside: dir, Inside: "/c", Writable: true}, {Outside: program, Inside: "/opt/gyrum"}}})
+	recipe := realhost.WithArchive()
+	base, err := recipe.Build(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	recipe.Installed = []string{"openssh-server", "sudo"}
+	m.Host = realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: "web-1", Fanotify: true, Binds: []realhost.Bind{
+		{Outside: dir, Inside: "/c", Writable: true}, {Outside: program, Inside: "/opt/gyrum"}, {Outside: base, Inside: "/base"}, ownCache(t),
+	}})
 	check, apply, ok := strings.Cut(strings.ReplaceAll(admin, "# gyrum", "/opt/gyrum/gyrum"), "\n")
 	if !ok || !strings.Contains(check, " check ") || !strings.Contains(apply, " apply ") {
 		t.Fatalf("the guide's commands for the host: %q", admin)
@@ -63,7 +71,16 @@ func TestGuideToANewType(t *testing.T) {
 	if got := m.Shell("dpkg-divert --truename " + file); got != file {
 		t.Errorf("after the undo, dpkg installs the file as %s", got)
 	}
-	if got := m.Shell("dpkg-divert --local --rename --add /etc/issue && cd /c && gyrum adopt x_diversion:/etc/issue 2>&1 && grep -r x_diversion host-roles"); !strings.Contains(got, "{type: x_diversion, file: /etc/issue}") {
+	m.Shell("dpkg-divert --local --rename --add /etc/issue")
+	m.exits(2, m.Try("cd /c && gyrum rehearse --compare --base /base -o json"), `"x_diversion:/etc/issue"`, "adopt")
+
+	// Over SSH, the type also finds its instances on a host that declares none.
+	m.Shell(sshSetup)
+	m.Shell(`cp -r /c /home/op/c; printf 'name: web-1\nssh: nopw@localhost\nroles: []\n' >/home/op/c/hosts/web-1.yaml; chown -R op /home/op/c`)
+	m.operator(0, "cd ~/c; gyrum ssh rehearse web-1 -- dpkg-divert --local --no-rename --add /etc/motd", "+ x_diversion /etc/motd")
+	m.operator(0, "cd ~/c; gyrum ssh adopt web-1 x_diversion:/etc/issue && grep -r x_diversion host-roles", "file: /etc/issue}")
+
+	if got := m.Shell("cd /c && gyrum adopt x_diversion:/etc/issue 2>&1 && grep -r x_diversion host-roles"); !strings.Contains(got, "{type: x_diversion, file: /etc/issue}") {
 		t.Errorf("adopt wrote %s", got)
 	}
 }

@@ -63,8 +63,7 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 	if err != nil {
 		return nil, err
 	}
-	host := hostscan.ThisHost()
-	host.Types = append(host.Types, customTypes(root.Name())...)
+	host := hostscan.ThisHost(hostscan.CustomTypes(root.Name())...)
 	machine, err := untilCancelled(ctx, func() (*adopt.Machine, error) { return adopt.Read(ctx, host) })
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/remote"
 	"gyrum.ai/engine/drift"
 )
@@ -40,8 +41,9 @@ func (d *DryRun) Run(c *Controller) error {
 	}
 	c.each(changeTimeout, func(h *host) {
 		r := c.request(h, append([]string{"rehearse"}, d.Flags...)...)
-		if r.Command, r.Input = d.Argv, d.Input; d.Role == "" {
-			h.result = c.call(h, r)
+		r.Command, r.Input = d.Argv, d.Input
+		if d.Role == "" {
+			h.result = d.show(c, h, r)
 		} else {
 			h.result = d.save(c, h, r)
 		}
@@ -55,6 +57,17 @@ func (d *DryRun) Run(c *Controller) error {
 		}
 	}
 	return err
+}
+
+// show sends a catalog only for the sake of its custom types.
+func (d *DryRun) show(c *Controller, h *host, r remote.Request) *remote.Reply {
+	if h.declared == nil || len(hostscan.CustomTypes(c.Catalog)) == 0 {
+		return c.call(h, r)
+	}
+	if err := c.attachFiles(h, &r); err != nil {
+		return remote.Failure(err)
+	}
+	return c.call(h, r)
 }
 
 func (d *DryRun) save(c *Controller, h *host, r remote.Request) *remote.Reply {

@@ -246,7 +246,7 @@ func (c *Controller) attachFiles(h *host, r *remote.Request) (err error) {
 	if revision := h.declared.Revision(c.commit()); revision != "" {
 		r.Files[catalog.RevisionFile] = []byte(revision)
 	}
-	return nil
+	return c.attachListingTypes(r)
 }
 
 func (h *host) catalogError() error {

@@ -25,6 +25,8 @@ type Command struct {
 	Stdout, Stderr io.Writer
 	// Diff asks for the changed lines of files, and All for the paths that are otherwise only counted.
 	Diff, All bool
+	// Catalog is a directory whose custom types list their instances. It need not exist.
+	Catalog string
 }
 
 // DryRun is what a command did in a copy of this machine.
@@ -75,7 +77,8 @@ func Rehearse(ctx context.Context, c Command) (*DryRun, error) {
 	}
 
 	job := copyjob.Job{Argument: argument, Units: units, Output: &streams{stdout: c.Stdout, stderr: c.Stderr}}
-	recording, notStarted, err := copyjob.Run[Recording](ctx, job, script{Argv: c.Argv, Dir: dir, Input: c.Input, Services: len(units) > 0})
+	request := script{Argv: c.Argv, Dir: dir, Input: c.Input, Services: len(units) > 0, Types: hostscan.CustomTypes(c.Catalog)}
+	recording, notStarted, err := copyjob.Run[Recording](ctx, job, request)
 	if err != nil {
 		return nil, err
 	}

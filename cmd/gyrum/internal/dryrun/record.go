@@ -77,6 +77,7 @@ func record(c *script, tracker *hostscan.Tracker) (*Recording, error) {
 	if err := errors.Join(errEvents, errAnswers, os.WriteFile(hookPath, []byte(hooks), 0o644)); err != nil {
 		return nil, err
 	}
+	tracker.Reader = hostscan.ThisHost(c.Types...).Reader()
 	r := &recorder{tracker: tracker}
 	if err := r.start(c); err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/hostscan"
+	"gyrum.ai/engine/plugin"
 )
 
 // script is the job of a copy that runs any command.
@@ -20,6 +21,8 @@ type script struct {
 	Input []byte
 	// Services is set if the copy has started some, which may still be opening their ports.
 	Services bool
+	// Types has the custom types that list their instances.
+	Types []*plugin.Manifest
 }
 
 func (c *script) name() string { return filepath.Base(c.Argv[0]) }

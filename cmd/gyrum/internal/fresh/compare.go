@@ -16,15 +16,21 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/cmd/gyrum/internal/watched"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/subpath"
 )
 
-// InventoryArgument makes the program print the inventory of its system. Further arguments are paths to skip.
+// InventoryArgument makes the program print the inventory of its system. Further arguments are paths to skip, and its input
+// has the manifests of custom types in JSON.
 const InventoryArgument = "take-inventory"
 
 // PrintInventory serves InventoryArgument.
-func PrintInventory(ctx context.Context, skip []string, out io.Writer) error {
-	inventory, err := hostscan.Take(ctx, skip...)
+func PrintInventory(ctx context.Context, skip []string, in io.Reader, out io.Writer) error {
+	var custom []*plugin.Manifest
+	if err := json.NewDecoder(in).Decode(&custom); err != nil {
+		return err
+	}
+	inventory, err := hostscan.Take(ctx, custom, skip...)
 	if err != nil {
 		return err
 	}
@@ -39,10 +45,15 @@ func Compare(ctx context.Context, o Options, adoptCommand string) (*Report, erro
 		return nil, fmt.Errorf("--compare needs the live host, and this machine is not %s; run gyrum ssh rehearse --fresh --compare %[1]s", host)
 	}
 	skip := o.ownPaths()
+	custom := hostscan.CustomTypes(o.Config.Catalog)
+	manifests, err := json.Marshal(custom)
+	if err != nil {
+		return nil, err
+	}
 	var rebuilt *hostscan.Inventory
 	o.Inspect = func(s *System) error {
 		o.Working("fresh system: inventory")
-		out, err := s.Gyrum(nil, append([]string{InventoryArgument}, skip...)...)
+		out, err := s.Gyrum(manifests, append([]string{InventoryArgument}, skip...)...)
 		if err == nil && (json.Unmarshal(out.Stdout, &rebuilt) != nil || rebuilt == nil) {
 			err = errors.New("the rebuilt system returned no inventory: " + strings.TrimSpace(out.Stderr))
 		}
@@ -53,7 +64,7 @@ func Compare(ctx context.Context, o Options, adoptCommand string) (*Report, erro
 		return report, err
 	}
 	o.Working("this machine: inventory")
-	live, err := hostscan.Take(ctx, skip...)
+	live, err := hostscan.Take(ctx, custom, skip...)
 	if err != nil {
 		return nil, err
 	}

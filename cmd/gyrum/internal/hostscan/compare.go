@@ -136,7 +136,7 @@ func (c *Comparison) accept(found []Difference, reasons map[string]string) {
 		expression := regexp.MustCompile(`(?s)^` + strings.ReplaceAll(regexp.QuoteMeta(strings.ToValidUTF8(pattern, "")), `\*`, `.*`) + `$`)
 		used := false
 		for i, d := range found {
-			if expression.MatchString(d.ID) {
+			if expression.MatchString(d.ID) || expression.MatchString(formerID(d.ID)) {
 				used, found[i].Reason = true, cmp.Or(d.Reason, reasons[pattern])
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io/fs"
 	"slices"
+	"strings"
 	"sync"
 
 	"gyrum.ai/engine/adopt"
@@ -11,10 +12,10 @@ import (
 	"gyrum.ai/plugins"
 )
 
-// ThisHost returns this machine, with the built-in types that list their instances.
-func ThisHost() adopt.Host {
+// ThisHost returns this machine, with the built-in types that list their instances, and these custom ones.
+func ThisHost(custom ...*plugin.Manifest) adopt.Host {
 	h := adopt.ThisHost()
-	h.Types = slices.Clone(listingTypes())
+	h.Types = slices.Concat(listingTypes(), custom)
 	return h
 }
 
@@ -50,4 +51,15 @@ func (s *survey) addInstances() {
 		it.setFields(instance.Fields())
 		s.add(it)
 	}
+}
+
+// formerID returns the ID that release 0.4.0 gave to a difference, which a host record may accept.
+func formerID(id string) string {
+	if name, found := strings.CutPrefix(id, "alternative:"); found {
+		return "symlink:/etc/alternatives/" + name
+	}
+	if at := strings.LastIndex(id, "#"); at >= 0 && strings.HasPrefix(id, "mysql_user:") {
+		return id[:at] + "@" + id[at+1:]
+	}
+	return id
 }

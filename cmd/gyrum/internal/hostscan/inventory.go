@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/mounttab"
 	"gyrum.ai/internal/passwd"
@@ -157,9 +158,10 @@ type survey struct {
 	foreign, keys map[string]bool
 }
 
-// Take returns the inventory of the system that the program runs in. It leaves out the paths in skip, such as the catalog.
-func Take(ctx context.Context, skip ...string) (*Inventory, error) {
-	return Complete(ctx, inventory.Facts{}, skip...)
+// Take returns the inventory of the system that the program runs in. It includes the instances of the custom types, and leaves out the
+// paths in skip, such as the catalog.
+func Take(ctx context.Context, custom []*plugin.Manifest, skip ...string) (*Inventory, error) {
+	return Complete(ctx, ThisHost(custom...).Reader().Read(ctx, inventory.All()...), skip...)
 }
 
 // Complete is like Take, but reads only the facts that known lacks.

@@ -10,8 +10,11 @@ import (
 
 // HasPrivileges reports whether the extended attributes of an Entry include an ACL or capabilities.
 func HasPrivileges(xattrs string) bool {
-	return strings.Contains(xattrs, "system.posix_acl_") || strings.Contains(xattrs, "security.capability=")
+	return HasACL(xattrs) || strings.Contains(xattrs, "security.capability=")
 }
+
+// HasACL reports whether the extended attributes of an Entry include an ACL.
+func HasACL(xattrs string) bool { return strings.Contains(xattrs, "system.posix_acl_") }
 
 func hasDefaultACL(xattrs string) bool { return strings.Contains(xattrs, "system.posix_acl_default=") }
 
