@@ -137,7 +137,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	}
 	m.readScripts()
 	m.readConfigured()
-	m.facts = h.Reader().Read(ctx, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances)
+	m.facts = h.Reader().Read(ctx, inventory.Packages, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances)
 	m.readAnswers()
 	m.readAccounts()
 	m.readUnits(ctx)

@@ -51,8 +51,11 @@ func (p *proposal) survey(roles []*Role) *Survey {
 // Declares reports whether the catalog or a role has a resource.
 func (s *Survey) Declares(id string) bool { return s.p.has(id) || s.p.declarer(id) != nil }
 
-// Holds reports whether the catalog declares the hold of a package.
+// Holds reports whether the catalog or a role declares the hold of a package.
 func (s *Survey) Holds(name string) bool {
+	if s.p.find(func(x Resource) bool { return x.ID() == "package:"+name && x.Value("hold") == true }) != nil {
+		return true
+	}
 	return slices.ContainsFunc(s.p.known.Resources, func(r drift.Resource) bool { return r.ID == "package:"+name && r.Enables("hold") })
 }
 
@@ -102,9 +105,11 @@ func packagesWrite(path string) bool {
 }
 
 // ChangedAfterInstall reports whether somebody changed a file or its attributes while no package was being installed.
-func (s *Survey) ChangedAfterInstall(path string) bool {
-	info, err := s.p.m.stat(path)
-	return err == nil && !s.p.m.installed.came(info) && s.p.m.betweenInstalls(changed(info))
+func (s *Survey) ChangedAfterInstall(path string) bool { return s.p.m.changedAfterInstall(path) }
+
+func (m *Machine) changedAfterInstall(path string) bool {
+	info, err := m.stat(path)
+	return err == nil && !m.installed.came(info) && m.betweenInstalls(changed(info))
 }
 
 // ChangedDirectory reports whether a directory that a package brings seems to have got another mode or owner since. New entries change

@@ -103,7 +103,7 @@ func (p *proposal) takePackage(name string) (*Role, []Resource, error) {
 	if of == nil {
 		return nil, nil, fmt.Errorf("the package %s is not installed", name)
 	}
-	return p.ofPackage(of), []Resource{NewResource("package", "name", name)}, nil
+	return p.ofPackage(of), []Resource{p.m.packageResource(of)}, nil
 }
 
 func (p *proposal) takeUnit(name string) (*Role, []Resource, error) {
@@ -165,26 +165,6 @@ func (p *proposal) takeFile(path string) (*Role, []Resource, error) {
 	r := p.roleFor(f)
 	r.addFile(p.m, f)
 	return r, nil, nil
-}
-
-// lingerDir has a file for each user whose services run without a login.
-const lingerDir = "/var/lib/systemd/linger"
-
-// takeLinger declares such a file after its user. logind reads the directory only when it starts, so a command tells it.
-func (p *proposal) takeLinger(f *file) (*Role, []Resource, error) {
-	name := filepath.Base(f.path)
-	role := roleUsers
-	for _, known := range p.known.Resources {
-		if known.ID == "user:"+name && known.Role != catalog.BaseRole {
-			role = known.Role
-		}
-	}
-	r := p.role(role, usersText)
-	r.addFile(p.m, f)
-	x := NewResource("command", "id", "command:enable-linger-"+RoleName(name))
-	x.Set("run", []string{"loginctl", "enable-linger", name})
-	x.Set("run_on", []string{"file:" + f.path})
-	return r, []Resource{x}, nil
 }
 
 // roleFor is roleOf, except that a file of no application joins the role that declares its directory, or else the role whose

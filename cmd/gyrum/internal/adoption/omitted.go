@@ -67,6 +67,9 @@ func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
 	}
 	for _, it := range found.Items {
 		for _, path := range privileged(s, it) {
+			if s.SetsCapabilities(path) && !hostscan.HasACL(hostscan.ReadEntry(path).Xattrs) {
+				continue
+			}
 			add("the ACL or capabilities of "+path, adopt.Unsupported, "declare a command that runs setfacl or setcap")
 		}
 		if options := agingOptions(it.Aging); options != "" {
