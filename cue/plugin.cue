@@ -56,6 +56,8 @@ package gyrum
 
 			// The slots that Diff fills, each with a regular expression for the whole value.
 			chosen?: [#field]: string
+			// The values that the resource must declare for the change to run.
+			requires?: [#field]: string | bool
 		}
 		// How adopt, comparisons and dry runs find the instances of the type.
 		list?: {

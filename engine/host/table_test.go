@@ -27,7 +27,8 @@ func TestEveryRowIsWhole(t *testing.T) {
 }
 
 // An effect that removes, stops or starts something requires that this is declared. The exceptions run what the
-// resource itself declares or what the plan shows for it, or change nothing on the host.
+// resource itself declares or what the plan shows for it, or change nothing on the host. The templates of program_change
+// have their own requirements.
 func TestEveryEffectHasARequirement(t *testing.T) {
 	for _, c := range table {
 		switch none := c.Requires == (Requirement{}); {

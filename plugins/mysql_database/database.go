@@ -6,12 +6,16 @@ import (
 	"gyrum.ai/plugins/guest/live"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
+	"gyrum.ai/plugins/internal/mariadb"
 )
 
 // Observe reads one database from the list of all, which the resources of a host share.
 func Observe(h read.Host, declared guest.Value) guest.Observation {
 	all, err := h.ProgramQuery(declared.GetText("id"), "databases")
 	if o := live.Unanswered(all.Value, err); o != nil {
+		return *o
+	}
+	if o := mariadb.RefuseCapitals(declared.GetText("name")); o != nil && mariadb.Folds(all.Output()) {
 		return *o
 	}
 	for _, row := range live.Rows(all.Output(), "\t", 4) {

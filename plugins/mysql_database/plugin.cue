@@ -24,6 +24,7 @@ plugin: {
 				SELECT REGEXP_REPLACE(schema_name, '[[:cntrl:]]', '?'), default_character_set_name, default_collation_name,
 				IF(BINARY schema_name IN ('information_schema', 'mysql', 'performance_schema', 'sys'), 'system', 'own')
 				FROM information_schema.schemata ORDER BY 1;
+				SELECT CONCAT('lower_case_table_names=', @@lower_case_table_names);
 				"""
 		}
 		changes: {
@@ -31,7 +32,7 @@ plugin: {
 			character_set: {run: client, input: "ALTER DATABASE ${name|sql_name} CHARACTER SET ${character_set|sql_string};"}
 			collation: {run: client, input: "ALTER DATABASE ${name|sql_name} COLLATE ${collation|sql_string};"}
 			both: {run: client, input: "ALTER DATABASE ${name|sql_name} CHARACTER SET ${character_set|sql_string} COLLATE ${collation|sql_string};"}
-			drop: {run: client, input: "DROP DATABASE ${name|sql_name};"}
+			drop: {run: client, input: "DROP DATABASE ${name|sql_name};", requires: {state: "absent", force: true}}
 		}
 		list: {
 			query:   "databases"

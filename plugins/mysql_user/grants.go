@@ -88,7 +88,10 @@ func (g grant) step(verb string) guest.Value {
 // grantSteps grants what is missing and then revokes what is not declared, so an application keeps what it needs throughout.
 func grantSteps(in guest.Input) []guest.Value {
 	known := live.Split(in.Facts.GetText("known"), ", ")
-	have := parseGrants(in.Observed.Get("grants").Texts())
+	var have []grant
+	for _, g := range parseGrants(in.Observed.Get("grants").Texts()) {
+		have = append(have, g.expanded(known)...)
+	}
 	isMissing := func(g grant) bool { return !slices.Contains(have, g) }
 	var steps []guest.Value
 	var want []grant

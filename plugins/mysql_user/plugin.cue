@@ -34,7 +34,8 @@ plugin: {
 	observe: program_query: scope: ["id"]
 	apply: program_change: scope: ["id"]
 	programs: {
-		// A row for each account and each object on which it has privileges, and a last one with all privileges that the server knows.
+		// A row for each account and each object on which it has privileges, one with all privileges that the server knows, and one with how it treats names.
+		// The table mysql.db has a column for each privilege on a database. An account that has all of them has ALL PRIVILEGES.
 		queries: users: {
 			run:    client
 			socket: "/run/mysqld/mysqld.sock"
@@ -51,16 +52,20 @@ plugin: {
 				IF((u.User, u.Host) IN (SELECT User, Host FROM mysql.roles_mapping), 'roles', NULL)),
 				IFNULL(REGEXP_REPLACE(g.privileges, '[[:cntrl:]]', '?'), '')
 				FROM mysql.global_priv u LEFT JOIN (
-				SELECT BINARY grantee AS account, CONCAT(CONCAT_WS(', ', GROUP_CONCAT(NULLIF(privilege_type, 'USAGE') ORDER BY privilege_type SEPARATOR ', '),
+				SELECT BINARY grantee AS account, CONCAT(CONCAT_WS(', ',
+				IF(COUNT(*) = MAX(complete), 'ALL PRIVILEGES', GROUP_CONCAT(NULLIF(privilege_type, 'USAGE') ORDER BY privilege_type SEPARATOR ', ')),
 				IF(MAX(is_grantable) = 'YES', 'GRANT OPTION', NULL)), ' ON ', object) AS privileges FROM (
-				SELECT grantee, privilege_type, is_grantable, '*.*' AS object FROM information_schema.user_privileges
-				UNION ALL SELECT grantee, privilege_type, is_grantable, CONCAT(table_schema, '.*') FROM information_schema.schema_privileges
-				UNION ALL SELECT grantee, privilege_type, is_grantable, CONCAT(table_schema, '.', table_name) FROM information_schema.table_privileges
+				SELECT grantee, privilege_type, is_grantable, '*.*' AS object, 0 AS complete FROM information_schema.user_privileges
+				UNION ALL SELECT grantee, privilege_type, is_grantable, CONCAT(table_schema, '.*'),
+				(SELECT COUNT(*) FROM information_schema.columns WHERE table_schema = 'mysql' AND table_name = 'db'
+				AND column_name LIKE '%priv' AND column_name <> 'Grant_priv') FROM information_schema.schema_privileges
+				UNION ALL SELECT grantee, privilege_type, is_grantable, CONCAT(table_schema, '.', table_name), 0 FROM information_schema.table_privileges
 				) p WHERE privilege_type <> 'USAGE' OR is_grantable = 'YES' GROUP BY BINARY grantee, BINARY object
 				) g ON g.account = BINARY CONCAT('''', u.User, '''@''', u.Host, '''')
 				WHERE u.Host <> '' ORDER BY 1, 2, 6;
 				SELECT 'known', GROUP_CONCAT(privilege_type ORDER BY privilege_type SEPARATOR ', ') FROM information_schema.user_privileges
 				WHERE BINARY grantee = '''root''@''localhost''';
+				SELECT CONCAT('lower_case_table_names=', @@lower_case_table_names);
 				"""
 		}
 		// The server compares the hashes, so none leaves it.
@@ -81,7 +86,7 @@ plugin: {
 			create: {run: client, input: "CREATE USER \(account) IDENTIFIED VIA mysql_native_password USING 'invalid';"}
 			set_password: {run: client, input: prepare + "ALTER" + withPassword}
 			set_socket: {run: client, input: "ALTER USER \(account) IDENTIFIED VIA unix_socket;"}
-			drop: {run: client, input: "DROP USER \(account);"}
+			drop: {run: client, input: "DROP USER \(account);", requires: state: "absent"}
 			for name, level in levels {
 				"grant_on_\(name)": {
 					run:   client

@@ -6,6 +6,7 @@ import (
 	"gyrum.ai/plugins/guest/live"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
+	"gyrum.ai/plugins/internal/mariadb"
 )
 
 // The columns of the query users.
@@ -25,6 +26,11 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 	all, err := h.ProgramQuery(id, "users")
 	if o := live.Unanswered(all.Value, err); o != nil {
 		return *o
+	}
+	for _, g := range parseGrants(declared.Get("grants").Texts()) {
+		if o := mariadb.RefuseCapitals(g.database + "." + g.table); o != nil && mariadb.Folds(all.Output()) {
+			return *o
+		}
 	}
 	o := guest.Observation{Facts: guest.Object()}
 	for _, row := range live.Rows(all.Output(), "\t", 2) {

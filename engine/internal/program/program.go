@@ -34,6 +34,8 @@ type Template struct {
 	Match string `json:"match,omitempty"`
 	// Chosen has the slots of a change that Diff fills, each with a regular expression for the whole value.
 	Chosen map[string]string `json:"chosen,omitempty"`
+	// Requires has the strings and booleans that the resource must declare for a change to run, by field.
+	Requires map[string]any `json:"requires,omitempty"`
 }
 
 // Check returns the first mistake in the templates. A nil Set has none.
@@ -61,6 +63,8 @@ func (t Template) checkQuery() error {
 	switch {
 	case len(t.Chosen) > 0:
 		return errors.New("only a change has chosen slots")
+	case len(t.Requires) > 0:
+		return errors.New("only a change has requires")
 	case t.Socket != "" && !isCleanPath(t.Socket):
 		return errors.New("socket must be an absolute path")
 	}
@@ -110,6 +114,7 @@ func (s *Set) Fields() []string {
 	}
 	var names []string
 	for _, t := range slices.Concat(slices.Collect(maps.Values(s.Queries)), slices.Collect(maps.Values(s.Changes))) {
+		names = slices.AppendSeq(names, maps.Keys(t.Requires))
 		for _, found := range slotsIn(strings.Join(t.texts(), "\n")) {
 			if _, chosen := t.Chosen[found.name]; !chosen {
 				names = append(names, found.name)
@@ -124,7 +129,7 @@ func (s *Set) Pins() []string {
 	if s == nil {
 		return nil
 	}
-	raw, _ := canonical.Marshal(s) // it has only strings
+	raw, _ := canonical.Marshal(s) // it has only strings and booleans
 	pins := []string{"programs " + canonical.Digest(raw)}
 	for _, t := range s.Queries {
 		if t.Socket != "" {
@@ -154,6 +159,9 @@ func (s *Set) Describe() []string {
 		line := fmt.Sprintf("change %s (unconfined): %s", name, Command{Argv: t.Run, Input: t.Input})
 		for _, slot := range slices.Sorted(maps.Keys(t.Chosen)) {
 			line += fmt.Sprintf("; the plugin chooses %s from %s", slot, t.Chosen[slot])
+		}
+		for _, field := range slices.Sorted(maps.Keys(t.Requires)) {
+			line += fmt.Sprintf("; only with %s: %v", field, t.Requires[field])
 		}
 		lines = append(lines, line)
 	}

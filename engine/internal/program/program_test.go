@@ -116,3 +116,23 @@ func FuzzFill(f *testing.F) {
 		}
 	})
 }
+
+func TestAChangeNeedsWhatItRequires(t *testing.T) {
+	set := &Set{Changes: map[string]Template{"drop": {Run: []string{"/bin/drop"}, Requires: map[string]any{"state": "absent", "force": true}}}}
+	for declared, allowed := range map[string]bool{
+		`{"force":true,"state":"absent"}`:   true,
+		`{"force":false,"state":"absent"}`:  false,
+		`{"force":"true","state":"absent"}`: false,
+		`{"force":true,"state":"present"}`:  false,
+		`{"state":"absent"}`:                false,
+	} {
+		res := &drift.Resource{ID: "x_a:a", Declared: []byte(declared)}
+		d := &drift.Decision{Params: []byte(`{"steps":[{"change":"drop"}]}`)}
+		set.Show(res, d)
+		ctx := WithActions(t.Context(), drift.ApplyInput{Resource: *res, Action: drift.Action{Params: d.Params}})
+		commands, err := set.Take(ctx, Values{Resource: res})
+		if (d.Blocked == "") != allowed || (len(commands) == 1) != allowed {
+			t.Errorf("%s: blocked by %q; commands %v, error %v", declared, d.Blocked, commands, err)
+		}
+	}
+}

@@ -1,10 +1,12 @@
 package program
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -59,7 +61,7 @@ func (s *Set) shown(p params, res *drift.Resource) ([]string, error) {
 }
 
 // Show adds the commands of a decision's steps to its parameters, which the plan hash covers, and to its changes. It blocks a decision
-// whose slots cannot be filled.
+// whose slots cannot be filled, or whose changes require what the resource does not declare.
 func (s *Set) Show(res *drift.Resource, d *drift.Decision) {
 	if s == nil || d == nil || len(d.Params) == 0 {
 		return
@@ -86,7 +88,10 @@ func (s *Set) show(res *drift.Resource, d *drift.Decision) error {
 	members["commands"], _ = json.Marshal(lines) // strings always encode
 	d.Changes = append(d.Changes, drift.Change{What: "run", To: strings.Join(lines, "\n")})
 	d.Params, err = canonical.Marshal(members)
-	return err
+	if err != nil || len(d.Needs) > 0 { // Diff decides again once the needs are met
+		return err
+	}
+	return s.checkRequirements(p, res)
 }
 
 // planned has the parameters of the actions that are being applied, by the id of the resource.
@@ -124,5 +129,23 @@ func (s *Set) Take(ctx context.Context, v Values) ([]Command, error) {
 	if !slices.Equal(lines, p.Commands) {
 		return nil, errors.New("the commands are not those that the plan showed")
 	}
+	if err := s.checkRequirements(p, v.Resource); err != nil {
+		return nil, err
+	}
 	return s.commands(p, v)
+}
+
+// checkRequirements returns an error for the first step whose change requires a value that the resource does not declare.
+func (s *Set) checkRequirements(p params, res *drift.Resource) error {
+	declared := canonical.Members(res.Declared)
+	for _, step := range p.Steps {
+		requires := s.Changes[step["change"]].Requires
+		for _, field := range slices.Sorted(maps.Keys(requires)) {
+			want, err := canonical.Marshal(requires[field])
+			if err != nil || !bytes.Equal(declared.Get(field), want) {
+				return fmt.Errorf("the change %s needs %s: %v", step["change"], field, requires[field])
+			}
+		}
+	}
+	return nil
 }

@@ -2,8 +2,12 @@ package ring3
 
 import (
 	"encoding/hex"
+	"fmt"
+	"strconv"
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 const mariadbResources = `
@@ -16,6 +20,15 @@ const mariadbResources = `
 	- {type: alternative, name: awk, choice: /usr/bin/mawk}
 `
 
+// bootForMariaDB starts a host that can install the server, and can be its own controller.
+func bootForMariaDB(t testing.TB, installed ...string) *managed {
+	t.Helper()
+	recipe := realhost.Base()
+	recipe.Archive = []string{"mariadb-server", "openssh-server", "sudo"}
+	recipe.Installed = installed
+	return bootSSH(t, "t", recipe, nil)
+}
+
 func (m *managed) mariadb(statements string) string {
 	m.t.Helper()
 	m.Write("/root/statements.sql", statements)
@@ -24,7 +37,7 @@ func (m *managed) mariadb(statements string) string {
 
 func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 	t.Parallel()
-	m := bootInstalled(t, "mariadb-server")
+	m := bootForMariaDB(t, "mariadb-server")
 	const password = `p'a"s\s; $x %ü`
 	m.Write("/root/password", password+"\n")
 	m.Shell("chmod 600 /root/password; systemctl stop mariadb.socket mariadb")
@@ -64,7 +77,7 @@ func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 	}
 	m.applyOnePass()
 
-	// The sandbox of the packaged units needs no helper, and an ordinary user learns what the server tells that user.
+	// The sandbox of the packaged units needs no helper.
 	unit, err := readRepository("packaging/units/gyrum-agent.service")
 	if err != nil {
 		t.Fatal(err)
@@ -77,6 +90,14 @@ func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 		t.Errorf("in the agent's sandbox: %s", r)
 	}
 
+	// An ordinary user can run queries, and the server's refusal is never taken for an absent database.
+	unprivileged := m.operator(1, "gyrum check -v", "Access denied")
+	if strings.Contains(unprivileged, "CREATE ") || strings.Contains(unprivileged, "! alternative") {
+		t.Errorf("a check without root: %s", unprivileged)
+	}
+	m.exits(0, m.Try(`cd /; gyrum rehearse --catalog /c -- mariadb -e 'CREATE DATABASE wiki; CREATE USER wiki@localhost; DROP DATABASE shop'`),
+		"+ mysql_database wiki", "+ mysql_user wiki#localhost", "- mysql_database shop")
+
 	// Neither the password nor its hash is recorded.
 	m.Shell("gyrum check --catalog /c --record /tmp/tape; gyrum check --catalog /c --replay /tmp/tape")
 	hash := m.mariadb("SELECT authentication_string FROM mysql.user WHERE User = 'app'")
@@ -88,7 +109,7 @@ func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 	m.Shell("mkdir /root/new; gyrum adopt --catalog /root/new --host t mysql_database:shop mysql_user:app#localhost mysql_user:nobody#localhost alternative:awk")
 	m.Shell("gyrum check --catalog /root/new --host t")
 	adopted := m.Shell("cat /root/new/host-roles/*.yaml")
-	for _, want := range []string{"collation: utf8mb4_bin", "BINLOG MONITOR ON *.*", "socket: true", "choice: /usr/bin/mawk"} {
+	for _, want := range []string{"collation: utf8mb4_bin", "BINLOG MONITOR ON *.*", "ALL PRIVILEGES ON shop.*", "socket: true", "choice: /usr/bin/mawk"} {
 		if !strings.Contains(adopted, want) {
 			t.Errorf("adopt did not write %s:\n%s", want, adopted)
 		}
@@ -105,4 +126,40 @@ func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 		t.Errorf("not dropped: %s", left)
 	}
 	m.Shell("update-alternatives --query awk | grep -x 'Status: auto'")
+
+	m.mariadbQueriesCannotWrite()
+	m.anyMariaDBPasswordWorks()
+	m.mariadbGrantsThatOtherToolsRepeat()
+	m.cleanupKeepsMariaDBData()
+}
+
+// BenchmarkMariaDB measures the whole process of a warm check of 10 users and 5 databases, which may take 100 ms.
+func BenchmarkMariaDB(b *testing.B) {
+	m := bootForMariaDB(b, "mariadb-server")
+	m.Shell("systemctl start mariadb")
+	resources := ""
+	for i := range 5 {
+		resources += fmt.Sprintf("- {type: mysql_database, name: db%d, character_set: utf8mb4}\n", i)
+	}
+	for i := range 10 {
+		m.Shell(fmt.Sprintf("umask 077; echo password-%d >/root/password-%[1]d", i))
+		resources += fmt.Sprintf(`- {type: mysql_user, name: user%d, host: localhost, password: {secret_ref: "file:/root/password-%[1]d"}, grants: ["ALL ON db%d.*"]}`+"\n", i, i/2)
+	}
+	m.resources(resources)
+	m.converge()
+	median := m.Shell(`for run in $(seq 21); do
+			start=$(date +%s%N)
+			gyrum check --catalog /c --host t >/dev/null || echo failed >/root/failed
+			echo $(($(date +%s%N) - start))
+		done | sort -n | sed -n 11p
+		test ! -e /root/failed`)
+	nanoseconds, err := strconv.ParseFloat(median, 64)
+	if err != nil {
+		b.Fatal(err)
+	}
+	milliseconds := nanoseconds / 1e6
+	b.ReportMetric(milliseconds, "check-ms")
+	if milliseconds >= 100 {
+		b.Errorf("a warm check takes %.0f ms", milliseconds)
+	}
 }
