@@ -56,19 +56,26 @@ resources:
 	m.prints("runuser -u postgres -- psql -XAt -f /tmp/q.sql", value+"|"+value)
 }
 
-// restoresAsDocumented loses a database and its owner, and runs the commands of the manual.
-func (m *managed) restoresAsDocumented() {
+// documentedCommands returns the first block of commands after a heading of the page about roles.
+func (m *managed) documentedCommands(heading string) string {
 	m.t.Helper()
 	page, err := readRepository("docs/roles.md")
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	_, rest, _ := strings.Cut(string(page), "### Restore a dump")
+	_, rest, _ := strings.Cut(string(page), heading)
 	_, rest, _ = strings.Cut(rest, "```sh\n")
 	commands, _, found := strings.Cut(rest, "```")
 	if !found {
-		m.t.Fatal("docs/roles.md has no commands for a restore")
+		m.t.Fatalf("docs/roles.md has no commands after %q", heading)
 	}
+	return commands
+}
+
+// restoresAsDocumented loses a database and its owner, and runs the commands of the manual.
+func (m *managed) restoresAsDocumented() {
+	m.t.Helper()
+	commands := m.documentedCommands("### Restore a dump")
 	stamp := m.Shell("cd /var/backups/postgresql-dumps; ls *.globals.sql | cut -d. -f1")
 	m.Shell("runuser -u postgres -- sh -ec 'dropdb copy; dropdb shop; dropuser shop'")
 	commands = strings.ReplaceAll(commands, "20261227T023000Z", stamp)
