@@ -27,7 +27,7 @@ func TestLibraryMariaDB(t *testing.T) {
 	m := bootForMariaDB(t)
 	m.Write("/root/t.yaml", mariadbHost)
 	m.Shell("(umask 077; echo open-sesame >/root/password); install -D -m 644 -t /v/hosts /root/t.yaml; gyrum role add mariadb --catalog /v")
-	m.operator(0, "cd /v; gyrum lint && gyrum ssh apply --auto-confirm && gyrum ssh check", "1 host converged", "1 in sync")
+	m.operator(0, "cd /v; gyrum lint && gyrum ssh apply --auto-confirm >~/applied; tail -n 20 ~/applied; gyrum ssh check", "1 host converged", "1 in sync")
 	m.Shell(asShop + `"CREATE TABLE t (a text, b blob); INSERT t VALUES ('😀', X'00FF0D0A'); CREATE PROCEDURE p() SELECT a, HEX(b) FROM t"`)
 	m.Shell("systemctl restart mariadb")
 	m.prints(asShop+"'SELECT @@max_connections, @@collation_database'", "50\tutf8mb4_bin")
@@ -100,7 +100,7 @@ func mariadbValues() []roleValue {
 		{role: "mariadb", values: "{backup_directory: VALUE}", prefix: "/srv/v/", works: `/srv/v/it's "5%d" \d $HOME`, always: []any{"/proc"},
 			holds: `systemctl start mariadb-backup; cd "$V"; gzip -t ./*.shop.sql.gz`},
 		{role: "mariadb", values: "{backup_at: VALUE}", works: "Mon 03:15", holds: `systemctl show -P NextElapseUSecRealtime mariadb-backup.timer | grep -q 20`},
-		{role: "mariadb", values: "{settings: {max_connections: VALUE}}", works: 60, always: []any{0}, holds: `test "$(` + sql + `-e 'SELECT @@max_connections')" = "$V"`},
+		{role: "mariadb", values: "{settings: {max_connections: VALUE}}", works: 60, always: []any{0, 70000}, holds: `test "$(` + sql + `-e 'SELECT @@max_connections')" = "$V"`},
 		{role: "mariadb", values: "{settings: {report_host: VALUE}}", works: `it's 5%d # $HOME`, holds: `test "$(` + sql + `-e 'SELECT @@report_host')" = "$V"`},
 		{role: "mariadb", values: "{settings: {bind_address: VALUE}}", works: "127.0.0.1,127.0.0.2", holds: sql + `-h 127.0.0.2 -e '' 2>&1 | grep -v 'ERROR 2002' || test -z "$V"`},
 		{role: "mariadb", values: "{databases: {VALUE: {}}}", works: `it's "5%d"`,

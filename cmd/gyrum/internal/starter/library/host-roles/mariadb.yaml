@@ -38,6 +38,10 @@ resources:
     path: /etc/mysql/mariadb.conf.d/90-gyrum.cnf
     template: server.cnf.tmpl
     validate: |-
+      if awk -F'"' '/^max_connections = / && ($2 !~ /^[0-9]+$/ || $2 + 0 > 10000) { found = 1 } END { exit !found }' /etc/mysql/mariadb.conf.d/90-gyrum.cnf; then
+        echo 'max_connections must be a number up to 10000, or the server may lower it for lack of open files' >&2
+        exit 1
+      fi
       messages=$(mariadbd --help --verbose --datadir="$(mktemp -d)" 2>&1 >/dev/null) || { echo "$messages" >&2; exit 1; }
       ! echo "$messages" | grep -E "option '.*(adjusted to|wasn't recognized)|was removed|ignor" >&2
   - type: systemd_unit
