@@ -294,6 +294,8 @@ import "list"
 	address?: _
 	// Where `gyrum ssh` logs in: an alias of your ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]. The default is the host's name.
 	ssh?: _
+	// How often the host checks itself, in place of the catalog's check_schedule.
+	check_schedule?: _
 	// What `gyrum rehearse --compare` accepts: the reason for each entry, by its id, in which * matches any text.
 	accepted_differences?: _
 	// Free-form labels. The groups in catalog.yaml select hosts by them, and roles can read them.
@@ -323,6 +325,7 @@ import "list"
 		if Self.description != _|_ if (Self.description & (string)) == _|_ {description: error("\([if (Self.description & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): description: a string, in quotes where it looks like something else")}
 		if Self.address != _|_ if (Self.address & (=~"^[A-Za-z0-9:]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9:])?$")) == _|_ {address: error("\([if (Self.address & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): address: an IP address or a DNS name, without a port, brackets or a prefix length")}
 		if Self.ssh != _|_ if (Self.ssh & (=~"^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$")) == _|_ {ssh: error("\([if (Self.ssh & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): ssh: an SSH destination such as admin@192.0.2.7 or ssh://admin@web.example.org:2222; put options into ssh_config")}
+		if Self.check_schedule != _|_ if (Self.check_schedule & =~"^(hourly|daily|weekly|never)$") == _|_ {check_schedule: error("\([if (Self.check_schedule & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): check_schedule: hourly, daily, weekly or never")}
 		if Self.accepted_differences != _|_ if (Self.accepted_differences & ({
 			[string]: =~"[^ \t\n]" | error("the reason why the host may differ")
 		})) == _|_ {accepted_differences: error("\([if (Self.accepted_differences & ({...})) == _|_ {"wrong-type"}, "wrong-value"][0]): accepted_differences: a mapping, each value a string in quotes")}
@@ -352,6 +355,7 @@ import "list"
 	description:          true
 	address:              true
 	ssh:                  true
+	check_schedule:       true
 	accepted_differences: true
 	labels:               true
 	values:               true
@@ -373,6 +377,8 @@ import "list"
 	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
 	// It also makes `gyrum ssh` undo a change that locks you out.
 	strict?: _
+	// How often hosts that are managed with `gyrum ssh` compare themselves with the last applied catalog; never if left out.
+	check_schedule?: _
 	// The closed list of role names: each has a manifest, and no other manifest exists.
 	roles?: _
 	// Roles that every host carries.
@@ -396,6 +402,7 @@ import "list"
 	_wrong: {
 		if Self.format != _|_ if (Self.format & (int & >=1 & <=1)) == _|_ {format: error("\([if (Self.format & (int)) == _|_ {"wrong-type"}, "wrong-value"][0]): format: 1; a later format needs a newer gyrum")}
 		if Self.strict != _|_ if (Self.strict & (bool)) == _|_ {strict: error("\([if (Self.strict & (bool)) == _|_ {"wrong-type"}, "wrong-value"][0]): strict: true or false, without quotes")}
+		if Self.check_schedule != _|_ if (Self.check_schedule & =~"^(hourly|daily|weekly|never)$") == _|_ {check_schedule: error("\([if (Self.check_schedule & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): check_schedule: hourly, daily, weekly or never")}
 		if Self.roles != _|_ if (Self.roles & [...]) == _|_ {roles: error("wrong-type: roles: a list")}
 		if Self.roles[0] != _|_ for i, x in Self.roles if (x & (=~"^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$")) == _|_ {"roles[\(i)]": error("\([if (x & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): roles[\(i)]: a role name: lower-case letters, digits, inner hyphens and underscores, at most 63")}
 		if Self.defaults != _|_ if (Self.defaults & [...]) == _|_ {defaults: error("wrong-type: defaults: a list")}
@@ -415,15 +422,16 @@ import "list"
 
 // The fields that #Catalog has, and those that it must have.
 #hasCatalog: {
-	format:    true
-	strict:    true
-	roles:     true
-	defaults:  true
-	enforce:   true
-	groups:    true
-	ignore:    true
-	approvals: true
-	freeze:    true
+	format:         true
+	strict:         true
+	check_schedule: true
+	roles:          true
+	defaults:       true
+	enforce:        true
+	groups:         true
+	ignore:         true
+	approvals:      true
+	freeze:         true
 }
 #mustCatalog: {}
 

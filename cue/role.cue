@@ -42,6 +42,8 @@ package gyrum
 	address?: =~"^[A-Za-z0-9:]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9:])?$" | error("an IP address or a DNS name, without a port, brackets or a prefix length")
 	// Where `gyrum ssh` logs in: an alias of your ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]. The default is the host's name.
 	ssh?: =~"^(ssh://)?[A-Za-z0-9_]([A-Za-z0-9_.:-]|@[A-Za-z0-9_:])*$" | error("an SSH destination such as admin@192.0.2.7 or ssh://admin@web.example.org:2222; put options into ssh_config")
+	// How often the host checks itself, in place of the catalog's check_schedule.
+	check_schedule?: "hourly" | "daily" | "weekly" | "never" | error("hourly, daily, weekly or never")
 	// What `gyrum rehearse --compare` accepts: the reason for each entry, by its id, in which * matches any text.
 	accepted_differences?: [string]: =~"[^ \t\n]" | error("the reason why the host may differ")
 	// Free-form labels. The groups in catalog.yaml select hosts by them, and roles can read them.
@@ -70,6 +72,8 @@ package gyrum
 	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
 	// It also makes `gyrum ssh` undo a change that locks you out.
 	strict?: bool | error("true or false, without quotes")
+	// How often hosts that are managed with `gyrum ssh` compare themselves with the last applied catalog; never if left out.
+	check_schedule?: "hourly" | "daily" | "weekly" | "never" | error("hourly, daily, weekly or never")
 	// The closed list of role names: each has a manifest, and no other manifest exists.
 	roles?: [...#Name]
 	// Roles that every host carries.

@@ -21,6 +21,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/secretdigest"
 )
 
 // DefaultStateDir is the folder where a host records its applies.
@@ -51,6 +52,11 @@ type Config struct {
 	// Decrypted has the values of age secrets that were decrypted elsewhere, by their paths in the catalog. The machine's own
 	// identity decrypts the others. A whole reference as the key supplies a secret of any provider.
 	Decrypted map[string][]byte
+	// SecretDigests, unless nil, records digests of the secrets in Decrypted, or lets a check do without those secrets.
+	SecretDigests *secretdigest.Set
+	// OwnRole, unless empty, is the manifest of a role that the program adds after the host's roles. The catalog's digest does not cover
+	// it, and a Partial catalog does not get it.
+	OwnRole string
 	// Unconfirmed is set if an apply awaits a confirmation. It then keeps encrypted copies of all secrets that it replaces, and the
 	// caller deletes them at the confirmation.
 	Unconfirmed bool
@@ -168,6 +174,7 @@ func (e *Engine) newReader(resources []drift.Resource) *host.Reader {
 	reading := e.machine.Reading()
 	reading.Undoing = e.config.Partial
 	reading.Unconfirmed = e.config.Unconfirmed
+	reading.SecretDigests = e.config.SecretDigests
 	reading.Templates = templates{e.store}
 	reader := host.NewReader(reading, resources)
 	reader.Spare(e.madePaths, func(p string, folder bool) bool { return e.declared.IgnoresPath(e.now(), p, folder) })
@@ -212,6 +219,10 @@ func open(c Config, prepare func(*Engine) error) (*Engine, error) {
 		return nil, &CatalogError{c.Catalog, c.Host, findings}
 	}
 	e.target, e.warnings, e.declared = targetOf(p, commit), findings, p
+	if err := e.addOwnRole(); err != nil {
+		e.Close()
+		return nil, err
+	}
 	return e, nil
 }
 

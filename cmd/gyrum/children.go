@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/fresh"
 	"gyrum.ai/cmd/gyrum/internal/hostagent"
 	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/cmd/gyrum/internal/tapes"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
@@ -47,6 +48,8 @@ var children = []child{
 	{argument: fresh.InventoryArgument, run: func(ctx context.Context, p *program, skip []string) error {
 		return fresh.PrintInventory(ctx, skip, p.in, p.out.f)
 	}},
+	{argument: schedule.Argument, values: 1, run: serveSchedule}, // gyrum-schedule.service
+	{argument: scheduledCheckChild, values: 2, run: serveScheduledCheck},
 	{argument: remote.LoginArgument, values: 1, run: serveLogin},
 	{argument: remote.RelayArgument, values: 1, run: func(_ context.Context, p *program, socket []string) error {
 		return remote.Relay(socket[0], p.in, p.out.f)

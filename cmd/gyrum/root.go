@@ -26,6 +26,8 @@ type program struct {
 	// served is set if the command runs for a controller of gyrum ssh, and decrypted has the secrets that it sent.
 	served    *served
 	decrypted map[string][]byte
+	// ownRole is the role for the timer of check_schedule, or "".
+	ownRole string
 
 	// callerEnv is the environment that root's gyrum ignores. Only the user's Ansible, ssh and git get it.
 	callerEnv []string

@@ -18,8 +18,8 @@ type sshRelay struct {
 
 func newSSHRelayCmds(p *program, f *sshFlags) (all []*cobra.Command) {
 	for _, r := range []sshRelay{{
-		name: "status", short: "Show what the last apply or saved check found on each host",
-		long: "status runs gyrum status on each host. It shows what the last apply or\ngyrum ssh check --save recorded. It examines a host only if a rollout has failed there, to see\nwhether the host is well again.",
+		name: "status", short: "Show what the last apply or check found on each host",
+		long: "status runs gyrum status on each host. It shows what the last apply, scheduled check or\ngyrum ssh check --save recorded, and how long ago. It examines a host only if a rollout has\nfailed there, to see whether the host is well again.\n\nHosts check themselves if the catalog has check_schedule. If that check has failed or is\noverdue, status exits with 1.",
 	}, {
 		name: "doctor", short: "Find out whether what is deployed on each host works",
 		long: "doctor runs gyrum doctor on each host. It also shows whether the login and sudo work.",
@@ -29,8 +29,8 @@ func newSSHRelayCmds(p *program, f *sshFlags) (all []*cobra.Command) {
 		selects: true,
 	}, {
 		name: "remove", short: "Delete the uploaded programs and catalogs from each host",
-		long: "remove deletes what gyrum ssh has uploaded, and the cache unless gyrum is installed there.\nThe journal, the secrets and all " +
-			"managed resources stay. It refuses while an apply runs or\nis awaiting confirmation.",
+		long: "remove deletes what gyrum ssh has uploaded, the timer of check_schedule, and the cache unless\ngyrum is installed there. The journal, the secrets and all " +
+			"managed resources stay. It refuses\nwhile an apply runs or is awaiting confirmation.",
 		changes: true,
 	}} {
 		all = append(all, r.command(p, f))

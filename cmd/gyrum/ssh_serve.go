@@ -93,6 +93,7 @@ func serveRequest(ctx context.Context, r *remote.Request, progress func(string))
 	}}
 	p.flags = commonFlags{catalog: cmp.Or(r.Catalog, local.State(r.StateDir).Catalog(), "."), host: r.Host, stateDir: r.StateDir, format: choice{value: formatText},
 		quiet: r.Quiet, verbose: r.Verbose, noCache: r.NoCache}
+	p.ownRole = scheduleRole(r)
 	if r.JSON {
 		p.flags.format.value = formatJSON
 	}
@@ -123,7 +124,7 @@ func (p *program) serveChange(ctx context.Context, q change.Request) error {
 			return err
 		}
 	}
-	outcome, err := p.runner(p.newPrinter(ctx, &applyFlags{Request: q})).Do(ctx, q)
+	outcome, err := p.doWithSchedule(ctx, p.runner(p.newPrinter(ctx, &applyFlags{Request: q})), q)
 	p.served.reply.Login, p.served.reply.Undone = outcome.Login, outcome.Undone
 	p.recordOutcome(ctx, outcome, err)
 	if p.served.reply.Pending = outcome.Pending; outcome.Result != nil && outcome.Result.After != nil {

@@ -23,13 +23,14 @@ func newStatusCmd(p *program) *cobra.Command {
 		Use:   "status",
 		Short: "Show the last known drift and its age",
 		Long: `status prints the last stored result without checking the host again. The agent,
-gyrum-check.timer, check --save and apply update that result.
+scheduled checks, check --save and apply update that result.
 
 It also shows anything that blocks applies, and whether the catalog checkout is up to date.
 Pending updates, the age of the package lists and a due reboot are shown, but are not drift.
 Running gyrum without a command prints the same as gyrum status.
 
-Exit codes: those of the last check, or 2 if an undo or a cleanup came after it.`,
+Exit codes: those of the last check, 2 if an undo or a cleanup came after it, or 1 if the
+check that check_schedule asks for has failed or is overdue.`,
 		Example: `  gyrum status
   gyrum status --fetch -o json`,
 		Args: noArgs,
@@ -76,6 +77,9 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		s.FailedRollouts = p.served.reply.Ledger.Failures.Of(p.flags.host).Failed()
 	}
 	p.print(s, func() { fmt.Fprint(p.out, p.style().Status(s, now)) })
+	if s.Schedule.Problem() != "" {
+		return exit.With(drift.ExitError, nil)
+	}
 	if s.Outdated() && known.Failure == nil {
 		return exit.With(drift.ExitDrift, nil)
 	}

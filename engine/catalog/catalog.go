@@ -158,7 +158,11 @@ type catalogRecord struct {
 	people   int // who have to approve a change; 0 if the catalog does not say it
 	// strictOrigin is set in a host's part of a strict catalog.
 	strict, strictOrigin bool
+	schedule             string // the value of scheduleField, or ""
 }
+
+// scheduleField concerns only gyrum ssh, which passes it on by itself. A host's part of the catalog does not have it.
+const scheduleField = "check_schedule"
 
 // readCatalog reads catalog.yaml, which may be missing.
 func (c *Catalog) readCatalog() (*catalogRecord, []Finding) {
@@ -184,6 +188,7 @@ func (c *Catalog) readCatalog() (*catalogRecord, []Finding) {
 		rec.ignore = readIgnore(r, n)
 		rec.freezes = readFreezes(r, n)
 		rec.strict, rec.strictOrigin = isTrue(n.Get("strict")), isTrue(n.Get(strictKey))
+		rec.schedule = n.Str(scheduleField)
 		if people := n.Get("approvals").Get("people"); people != nil {
 			rec.people, _ = strconv.Atoi(people.Text)
 		}

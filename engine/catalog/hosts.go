@@ -246,6 +246,8 @@ type Contact struct {
 	Labels map[string]string
 	// Pool is set if the record stands for any number of machines, which have no destination.
 	Pool bool
+	// CheckSchedule is the field check_schedule of the record or else of the catalog. It is "never" if neither has one.
+	CheckSchedule string
 }
 
 // Contact reads only the host's record, so it works while a role is invalid. It returns nil if the record has errors.
@@ -258,5 +260,7 @@ func (c *Catalog) Contact(name string) (*Contact, []Finding) {
 		return nil, found
 	}
 	p := &HostPlan{record: h}
-	return &Contact{SSH: cmp.Or(h.record.Str("ssh"), name), Labels: p.Labels(), Pool: p.IsPool()}, nil
+	settings, _ := c.catalog() // Host reports its findings
+	schedule := cmp.Or(h.record.Str(scheduleField), settings.schedule, "never")
+	return &Contact{SSH: cmp.Or(h.record.Str("ssh"), name), Labels: p.Labels(), Pool: p.IsPool(), CheckSchedule: schedule}, nil
 }

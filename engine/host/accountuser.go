@@ -193,7 +193,11 @@ func (r *Reader) passwordHash(ctx context.Context, res *drift.Resource) (*secret
 	if !declared {
 		return nil, nil
 	}
-	value, err := r.cfg.Secrets.Resolve(ctx, ref)
+	place := secretPlace{resource: res, name: "password", read: func() string {
+		entry, _ := r.shadow(res.Text("name")) // shadowEntry reports the error
+		return entry.Hash
+	}}
+	value, err := r.withheldValue(ctx, place, ref, false)
 	if hash := value.Variable(); err == nil && (!strings.HasPrefix(hash, "$") || strings.ContainsAny(hash, ":\n ")) {
 		err = fault.New(fault.SecretUnresolved, "%s is not a password hash; make one with mkpasswd", ref)
 	}

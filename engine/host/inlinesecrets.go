@@ -47,14 +47,23 @@ func (r *Reader) secretValues(ctx context.Context, res *drift.Resource) (map[str
 
 // expand returns a text of a resource with its secrets. fallback is as in placeholder.Expand.
 func (r *Reader) expand(ctx context.Context, res *drift.Resource, text, fallback string) (string, error) {
+	expanded := ""
 	values, err := r.secretValues(ctx, res)
-	if err != nil {
-		return "", err
+	if err == nil {
+		if expanded, err = placeholder.Expand(text, values, fallback); err != nil {
+			return "", fault.New(fault.SecretUnresolved, "%w", err)
+		}
 	}
-	if text, err = placeholder.Expand(text, values, fallback); err != nil {
-		return "", fault.New(fault.SecretUnresolved, "%w", err)
+	if !r.hasWithheld(res) {
+		return expanded, err
 	}
-	return text, nil
+	if template, malformed := placeholder.Parse(text); malformed == nil && len(template.Uses) == 0 { // one of several values
+		return template.Rest, nil
+	}
+	place := r.inFile(res, canonical.Digest([]byte(text)))
+	place.template, place.filter = text, fallback
+	place.mayBeRespelled = res.Content == nil
+	return r.withheld(ctx, place, expanded, err)
 }
 
 // expandLines expands a line or a block. It fails if the result could not be found again.

@@ -79,7 +79,7 @@ func (r *Reader) templatesOf(id string) (*drift.Resource, *program.Set, error) {
 // valuesWithSecrets returns the values for a command that is going to run.
 func (r *Reader) valuesWithSecrets(ctx context.Context, res *drift.Resource) program.Values {
 	return program.Values{Resource: res, Secret: func(ref drift.SecretRef) (string, error) {
-		value, err := r.cfg.Secrets.Resolve(ctx, ref)
+		value, err := r.credential(ctx, ref)
 		if err == nil && value.Variable() == "" {
 			err = fault.New(fault.SecretUnresolved, "the secret %s is empty", ref)
 		}

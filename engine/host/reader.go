@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/internal/livestate"
 	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/internal/sshdconfig"
+	"gyrum.ai/internal/secretdigest"
 )
 
 // Secrets resolves references to secrets. Package secret has the implementation.
@@ -40,6 +41,8 @@ type ReadConfig struct {
 	Packages Packages
 	Units    Units
 	Secrets  Secrets
+	// SecretDigests is nil unless secrets are recorded for a scheduled check, or withheld from one.
+	SecretDigests *secretdigest.Set
 	// Firewall is nil for a host whose kernel cannot be asked.
 	Firewall firewall.Lister
 	// Mounts is nil for a host without a PID 1.

@@ -20,6 +20,9 @@ type Host interface {
 	DialPostgres(ctx context.Context, socket string) (net.Conn, error)
 	Dial(ctx context.Context, socket string) (net.Conn, error)
 	Secret(ctx context.Context, ref drift.SecretRef) (secret.Value, error)
+	// RecordVerifier and CheckVerifier let a scheduled check compare a password that it lacks.
+	RecordVerifier(ctx context.Context, res *drift.Resource, verifier string)
+	CheckVerifier(ctx context.Context, res *drift.Resource, verifier string, unresolved error) error
 	Glob(pattern string) ([]string, error)
 	Resources() []*drift.Resource
 }

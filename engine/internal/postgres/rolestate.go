@@ -58,11 +58,19 @@ func RoleState(ctx context.Context, r Host, res *drift.Resource) (RoleReply, err
 	if err := livestate.Decode(res, &d); err != nil {
 		return reply, err
 	}
-	password, err := postgresPassword(ctx, r, res)
-	if err != nil {
-		reply.Unresolved = err.Error()
-	}
+	password, unresolved := postgresPassword(ctx, r, res)
 	a, err := readPostgres(ctx, r, Query{Port: d.Port, Role: d.Name, Roles: d.MemberOf, Removing: d.State == "absent"})
+	verifier := ""
+	if a.Role != nil {
+		verifier = a.Role.Verifier
+	}
+	if unresolved != nil {
+		if unknown := r.CheckVerifier(ctx, res, verifier, unresolved); unknown != nil {
+			reply.Unresolved = unknown.Error()
+		} else {
+			password = verifier
+		}
+	}
 	if err == nil && !a.Running && d.State == "absent" {
 		// An undo or a cleanup removes the server after its roles. Without one, reply as a server without the role does.
 		servers, err := r.Glob(Programs)
@@ -77,6 +85,9 @@ func RoleState(ctx context.Context, r Host, res *drift.Resource) (RoleReply, err
 	reply.ConnectionLimit, reply.Expires, reply.MemberOf = role.ConnectionLimit, role.Expires, role.MemberOf
 	if password != "" {
 		reply.Password = map[bool]string{true: "match", false: "differs"}[role.HasPassword(password)]
+	}
+	if reply.Password == "match" {
+		r.RecordVerifier(ctx, res, verifier)
 	}
 	dependents := role.Granted
 	if d.State != "absent" {

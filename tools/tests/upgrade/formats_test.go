@@ -128,6 +128,9 @@ var formats = map[string]map[string][2]string{
 		"edits.json":           {"var/lib/gyrum/edits.json", `"format":1`},
 		"diffs of a run":       {"var/lib/gyrum/diffs/*.json", `"format":1`},
 		"role descriptions":    {hubStreams + "KV_FILES/msgs/*.blk", "FILES.role-descriptions"},
+		"scheduled catalogs":   {"srv/cases/ssh/state/ssh/schedule/applied.json", `"applies"`},
+		"scheduled check":      {"srv/cases/ssh/state/ssh/schedule/last-run.json", `"format":1`},
+		"scheduled program":    {"srv/cases/ssh/state/ssh/gyrum-schedule/program.json", `"version"`},
 		"signed digest":        {"var/lib/gyrum/fleet/releases/*/.gyrum-digest", "sha256:"},
 	},
 }

@@ -13,7 +13,7 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 		return err
 	}
 	call := func(h *host, r remote.Request) *remote.Reply {
-		if err := c.attachTypes(h, &r); err != nil { // a cleanup needs no secrets
+		if err := c.attachTypes(h, &r); err != nil {
 			return remote.Failure(err)
 		}
 		return c.call(h, r)
@@ -43,8 +43,13 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 }
 
 // attachTypes is attachFiles with all custom types, since the host may no longer declare a resource of the one that must remove it.
+// A cleanup needs no secrets, but a host that checks itself records their digests with the new catalog.
 func (c *Controller) attachTypes(h *host, r *remote.Request) error {
-	if err := c.attachFiles(h, r); err != nil {
+	attach := c.attachFiles
+	if h.schedule.IsSet() {
+		attach = c.attachCatalog
+	}
+	if err := attach(h, r); err != nil {
 		return err
 	}
 	c.reading.Lock()

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
@@ -30,6 +31,8 @@ type host struct {
 	selection change.Selection
 	// undecrypted lists the age secrets that the controller has no key for.
 	undecrypted []string
+	// schedule is how often the host should check itself.
+	schedule schedule.Interval
 	// planned is the reply with the host's plan, and result the reply that decides its exit code.
 	planned, result *remote.Reply
 	// baseline is the condition before the change, for a verdict.
@@ -158,6 +161,7 @@ func (c *Controller) loadHost(name string, f *filters) *host {
 	if h.Labels = contact.Labels; contact.Pool || excludes(f.record) {
 		return nil
 	}
+	h.schedule = schedule.Interval(contact.CheckSchedule)
 	var roles []catalog.RoleUse
 	if h.declared, h.findings = c.catalog.Host(name); h.declared != nil {
 		roles = h.declared.Roles
@@ -190,7 +194,7 @@ func (c *Controller) selectResources(sel change.Selection) error {
 		}
 		existing := func(given []string) []string {
 			return slices.DeleteFunc(change.Terms(given), func(term string) bool {
-				exists := slices.Contains(h.Roles, term) ||
+				exists := slices.Contains(h.Roles, term) || h.schedule.IsSet() && schedule.Selects(term) ||
 					slices.ContainsFunc(h.declared.Resources, func(r drift.Resource) bool { return r.ID == term || r.Type == term })
 				used[term] = used[term] || exists
 				return !exists
@@ -228,6 +232,7 @@ func (c *Controller) attachFiles(h *host, r *remote.Request) (err error) {
 	}
 	c.reading.Lock()
 	defer c.reading.Unlock()
+	r.Schedule = h.schedule
 	r.Sources = map[string]*drift.Content{}
 	for _, res := range h.declared.Resources {
 		if res.Content != nil && res.Content.Source != "" {

@@ -43,18 +43,24 @@ func (c *Controller) identify(plan *jointPlan, kind change.Kind) error {
 	if err != nil {
 		return err
 	}
-	c.origin = journal.Origin{Rollout: plan.Rollout}
-	if kind == change.Apply {
-		if ancestry := catalog.AncestryOf(c.Catalog); ancestry.Revision == c.commit().ID {
-			c.origin.Tree = ancestry.Tree
-			c.origin.Committed = ancestry.Committed
-			c.origin.Superseded = ancestry.Superseded
-		}
-	}
+	c.origin = c.originOf(kind, plan.Rollout)
 	if !c.Quiet {
 		c.Say("rollout %s", plan.Rollout)
 	}
 	return nil
+}
+
+// originOf returns what the hosts record about where a change came from. rollout is empty for an apply that changes nothing.
+func (c *Controller) originOf(kind change.Kind, rollout string) journal.Origin {
+	origin := journal.Origin{Rollout: rollout}
+	if kind == change.Apply {
+		if ancestry := catalog.AncestryOf(c.Catalog); ancestry.Revision == c.commit().ID {
+			origin.Tree = ancestry.Tree
+			origin.Committed = ancestry.Committed
+			origin.Superseded = ancestry.Superseded
+		}
+	}
+	return origin
 }
 
 // conclude records how a host's change or its soak has ended, and reports whether it has succeeded.

@@ -110,6 +110,7 @@ func (c *Controller) rollOut(plan *jointPlan, q change.Request, r Rollout, do fu
 		_ = c.finish(plan) // the refusal decides the exit code
 		return exit.With(drift.ExitRefused, fmt.Errorf("nothing was changed: %w", err))
 	}
+	c.applyWithoutChanges(plan, q, r)
 	if len(hosts) == 0 {
 		if len(paused) > 0 {
 			c.printRollout(nil, nil, paused)

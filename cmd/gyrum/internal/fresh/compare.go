@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/hostscan"
+	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/cmd/gyrum/internal/watched"
 	"gyrum.ai/engine/drift"
@@ -83,6 +84,11 @@ func Compare(ctx context.Context, o Options, adoptCommand string) (*Report, erro
 	for _, remark := range report.NotShown {
 		if !strings.HasPrefix(remark.Subject, "file:") { // files are written even if they have no effect
 			catalog.Unapplied = append(catalog.Unapplied, remark.Subject)
+		}
+	}
+	for _, res := range o.Engine.Target().Resources {
+		if res.Role == schedule.Name { // gyrum ssh installs the timer, but the rebuilt system applies the catalog by itself
+			catalog.Unapplied = append(catalog.Unapplied, res.ID)
 		}
 	}
 	if apply := report.unfinishedApply(); apply != nil { // the report of that step has them

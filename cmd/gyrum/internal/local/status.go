@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/adopt"
@@ -29,6 +30,9 @@ func (s State) Status(known *status.Status, dir string, now time.Time) (out text
 	}
 	if err == nil {
 		out.Agent, _, err = agent.Read(FS(), string(s))
+	}
+	if s.JoinedAs() == "" { // the agent of a hub's member replaces the timer
+		out.Schedule = schedule.Host{StateDir: string(s)}.State(now)
 	}
 	if running := s.Applying(); running != nil {
 		out.Applying, out.Interrupted = running.Error(), nil

@@ -128,10 +128,11 @@ func (s *Server) execute(ctx context.Context, o *order) (reply *Reply, err error
 	if o.Change != nil {
 		o.Change.Connection = s.Connection
 	}
+	o.StateDir, o.Program = s.StateDir, s.Self
 	if o.Remove {
-		return s.remove(advice.Remote{Host: o.Host, Flags: o.Flags})
+		return s.remove(ctx, advice.Remote{Host: o.Host, Flags: o.Flags}, o.ScheduledHost())
 	}
-	if o.StateDir = s.StateDir; len(o.Digests) > 0 {
+	if len(o.Digests) > 0 {
 		if o.Catalog, err = s.receiveCatalog(o.Host, o.Digests); err != nil {
 			return nil, err
 		}
@@ -139,6 +140,7 @@ func (s *Server) execute(ctx context.Context, o *order) (reply *Reply, err error
 	if err := s.receiveLink(o.Link); err != nil {
 		return nil, err
 	}
+	_ = o.ScheduledHost().UpdateProgram(s.Self) // the timer keeps its program, and the status shows if that fails
 	s.prunePrograms()
 	if o.Job == "" {
 		return s.Handle(ctx, &o.Request, func(text string) { s.progress.Store(text) }), nil

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
@@ -17,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
@@ -123,14 +125,21 @@ func (s *Server) prunePrograms() {
 	}
 }
 
-// remove deletes programs, catalogs and the cache. The journal stays.
-func (s *Server) remove(host advice.Remote) (*Reply, error) {
+// remove deletes programs, catalogs, the timer of the scheduled check and the cache. The journal stays.
+func (s *Server) remove(ctx context.Context, host advice.Remote, scheduled schedule.Host) (*Reply, error) {
 	if slices.ContainsFunc(s.jobs(), func(j Job) bool { return j.Reply == nil }) {
 		return &Reply{Exit: drift.ExitLocked, Stderr: "nothing was removed: an apply is running"}, nil
 	}
 	if slices.ContainsFunc(s.programs(), func(e entry) bool { return undo.Needs(e.path) }) {
 		return &Reply{Exit: drift.ExitRefused, Stderr: "nothing was removed: the undo of an unconfirmed apply needs the program; " +
 			"run " + host.Command("confirm") + " or " + host.Command("confirm", "--undo") + " first"}, nil
+	}
+	removed := "removed the uploaded programs and catalogs"
+	if scheduled.HasUnits() {
+		removed += ", and the timer of the scheduled check"
+	}
+	if err := scheduled.Remove(ctx); err != nil {
+		return nil, err
 	}
 	s.release()
 	for _, e := range slices.Concat(s.programs(), s.parts(), entries(s.dataDir(), catalogPrefix)) {
@@ -146,7 +155,7 @@ func (s *Server) remove(host advice.Remote) (*Reply, error) {
 	for _, dir := range []string{s.CacheDir, s.dataDir(), s.StateDir} {
 		_ = syscall.Rmdir(dir) // only if it is empty
 	}
-	return &Reply{Stdout: "removed the uploaded programs and catalogs"}, nil
+	return &Reply{Stdout: removed}, nil
 }
 
 // receiveCatalog returns a directory with these files. It asks only for those that the host's previous catalog lacks.

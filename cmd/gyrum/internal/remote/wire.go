@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +25,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/ledger"
+	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/verdict"
 )
@@ -85,8 +87,16 @@ type Request struct {
 	// Downloads is set if the command may need gyrum-link.
 	Downloads bool
 
-	// Catalog is the directory that holds Files on the host. The server sets it and StateDir.
-	Catalog, StateDir string
+	// Schedule is how often the host should check itself. It is empty in a request without a catalog.
+	Schedule schedule.Interval
+
+	// Catalog is the directory that holds Files on the host, and Program the uploaded program. The server sets them and StateDir.
+	Catalog, Program, StateDir string
+}
+
+// ScheduledHost returns the host that serves the request, as its scheduled check knows it.
+func (r *Request) ScheduledHost() schedule.Host {
+	return schedule.Host{StateDir: r.StateDir, ProgramDir: filepath.Dir(filepath.Dir(r.Program))}
 }
 
 // NeedsOwnMachine reports whether the host must refuse the request if its last apply was for another host record. An apply does that itself.

@@ -76,10 +76,14 @@ func Empty(dir string) error {
 	if roles, err := manifests(root, rolesDir); err != nil || len(roles) > 0 {
 		return err
 	}
-	return new(Result).create(root, []File{{Path: "catalog.yaml", KeepExisting: true, Data: []byte(strictSetting)}})
+	return new(Result).create(root, []File{{Path: "catalog.yaml", KeepExisting: true, Data: []byte(strictSetting + scheduleOffer)}})
 }
 
 const strictSetting = "# Refuse likely errors, such as a ${secret:NAME} that stays literal text.\nstrict: true\n"
+
+// scheduleOffer is a comment, because a timer is a change of the hosts that their owner has to ask for.
+const scheduleOffer = "# Let hosts that are managed with gyrum ssh check themselves: hourly, daily or weekly. gyrum ssh status shows the result.\n" +
+	"# check_schedule: daily\n"
 
 // create writes all files. It writes none if one of them exists with other content.
 func (r *Result) create(root *os.Root, files []File) error {
@@ -94,7 +98,7 @@ func (r *Result) create(root *os.Root, files []File) error {
 		case errors.Is(err, fs.ErrNotExist):
 			todo = append(todo, f)
 		case err == nil && bytes.Equal(have, f.Data):
-		case err == nil && (f.KeepExisting || string(have) == strictSetting):
+		case err == nil && (f.KeepExisting || string(have) == strictSetting || string(have) == strictSetting+scheduleOffer):
 			r.Kept = append(r.Kept, f.Path)
 		default:
 			taken = append(taken, f.Path)

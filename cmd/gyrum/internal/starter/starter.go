@@ -97,7 +97,7 @@ func catalogFile(roles []string) File {
 		list[i] = yamlString(role)
 	}
 	return File{Path: "catalog.yaml", KeepExisting: true, Data: fmt.Appendf(nil, "# yaml-language-server: $schema=schemas/catalog.v1.json\n# All roles of this catalog. Each of them has a manifest "+
-		"in host-roles/.\nroles: [%s]\n", strings.Join(list, ", "))}
+		"in host-roles/.\nroles: [%s]\n%s", strings.Join(list, ", "), scheduleOffer)}
 }
 
 // yamlWords are the words that are not strings in some version of YAML.

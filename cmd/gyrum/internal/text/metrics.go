@@ -39,6 +39,9 @@ func Metrics(st Status) string {
 	if a := st.Agent; a != nil {
 		metric("agent_needs_help", "1 while the agent cannot complete a full check, or has stopped applying.", gauge[a.Problem+a.Stopped != ""])
 	}
+	if s := st.Schedule; s != nil && !s.Deadline().IsZero() {
+		metric("next_check_deadline_timestamp_seconds", "When the next scheduled check is overdue.", s.Deadline().Unix())
+	}
 	updateMetrics(st.Updates, metric)
 	return b.String()
 }

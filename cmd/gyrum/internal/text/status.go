@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/ledger"
+	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
@@ -32,6 +33,8 @@ type Status struct {
 	UnfinishedPatch bool `json:"unfinished_patch,omitempty"`
 	// FailedRollouts are the rollouts of gyrum ssh from which the host has not recovered.
 	FailedRollouts ledger.Failures `json:"failed_rollouts,omitempty"`
+	// Schedule is nil unless the host checks itself for gyrum ssh.
+	Schedule *schedule.State `json:"schedule,omitempty"`
 	// Agent is what the agent remembers. It is nil if there never was one.
 	Agent *agent.State `json:"-"`
 }
@@ -61,6 +64,8 @@ func (s Style) Status(st Status, now time.Time) string {
 		fmt.Fprintf(&b, "%s differs in %s%s. ", host, findings.Count(n, "place"), ignored)
 	case len(st.FailedRollouts) > 0:
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(red, "has not recovered from a rollout"))
+	case st.Schedule.Problem() != "":
+		fmt.Fprintf(&b, "%s had no drift, but %s. ", host, s.paint(red, st.Schedule.Problem()))
 	case slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return d.Reason.Code == pending.Reason }):
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(yellow, "a mount is pending until the next boot"))
 	default:
@@ -123,6 +128,9 @@ func (st Status) remarks(now time.Time) []string {
 	} else if f != nil {
 		lines = append(lines, fmt.Sprintf("The check %s failed, so all this is older: %s", ago(now, f.At), f.Error))
 	}
+	if st.Schedule != nil {
+		lines = append(lines, st.scheduled(now))
+	}
 	for _, f := range st.FailedRollouts {
 		lines = append(lines, fmt.Sprintf("The %s. Repair the host, or run %s.", f, advice.Command("undo", "--rollout", f.Rollout)))
 	}
@@ -156,6 +164,26 @@ func (st Status) remarks(now time.Time) []string {
 		last = "Last apply " + ago(now, st.Apply.At) + "."
 	}
 	return append(lines, strings.TrimSpace(st.catalog(now)+" "+last))
+}
+
+// scheduled returns how the scheduled checks are going.
+func (st Status) scheduled(now time.Time) string {
+	s := st.Schedule
+	last := "no scheduled check has run yet"
+	if !s.LastRun.IsZero() {
+		last = "the last scheduled check ran " + ago(now, s.LastRun)
+	}
+	isFailureShown := st.Failure != nil && st.Failure.Error == s.Failure
+	switch {
+	case s.Missing:
+		return fmt.Sprintf("The host should check itself %s, but the timer is missing; %s. gyrum ssh apply installs it.", s.Interval, last)
+	case s.Overdue:
+		return fmt.Sprintf("The host should check itself %s, but the check is overdue; %s. See %s.", s.Interval, last,
+			advice.OnHost("systemctl status "+schedule.Name+".timer "+schedule.Name+".service"))
+	case s.Failure != "" && !isFailureShown:
+		return fmt.Sprintf("The host checks itself %s; %s and failed: %s", s.Interval, last, s.Failure)
+	}
+	return fmt.Sprintf("The host checks itself %s; %s.", s.Interval, last)
 }
 
 // catalog returns how old the catalog's checkout is, and which one the last check used.

@@ -1,0 +1,217 @@
+package schedule
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"gyrum.ai/cmd/gyrum/internal/ledger"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/atomicfile"
+	"gyrum.ai/internal/secretdigest"
+)
+
+const (
+	// format is the version of this package's JSON files.
+	format = 1
+	// keptApplies is how many applies can be undone in a row before the check has no catalog left, plus one.
+	keptApplies   = 10
+	catalogPrefix = "catalog-"
+)
+
+// Applied is a catalog that gyrum ssh has applied.
+type Applied struct {
+	// Run is the apply whose undo makes the previous catalog count again.
+	Run      string   `json:"run"`
+	Host     string   `json:"host"`
+	Interval Interval `json:"interval"`
+	// Role is the manifest that Host.Role returned for the apply. A later program might generate another one, which would be drift.
+	Role    string            `json:"role"`
+	Secrets *secretdigest.Set `json:"secrets"`
+	// Copy is the name of the directory with the catalog.
+	Copy string `json:"copy"`
+}
+
+// appliedFile lists the applied catalogs, the newest first.
+type appliedFile struct {
+	Format  int       `json:"format"`
+	Applies []Applied `json:"applies"`
+}
+
+// dir is beside the uploaded catalogs, but no controller prunes it.
+func (h Host) dir() string { return filepath.Join(h.StateDir, "ssh", "schedule") }
+
+func (h Host) appliedPath() string { return filepath.Join(h.dir(), "applied.json") }
+
+// Catalog returns the directory of an applied catalog.
+func (h Host) Catalog(a *Applied) string { return filepath.Join(h.dir(), filepath.Base(a.Copy)) }
+
+// HasRecords reports whether the host has had a schedule since the last gyrum ssh remove.
+func (h Host) HasRecords() bool {
+	_, err := os.Stat(h.dir())
+	return err == nil
+}
+
+// readJSON leaves into as it is if the file does not exist.
+func readJSON(path string, into any) error {
+	raw, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := drift.CheckFormat(raw, "format", format); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if err := json.Unmarshal(raw, into); err != nil {
+		return fmt.Errorf("%s is damaged (%w); gyrum ssh apply writes it again", path, err)
+	}
+	return nil
+}
+
+func writeJSON(path string, value any) error {
+	raw, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	return atomicfile.Write(path, raw, atomicfile.Options{})
+}
+
+// inEffect returns the index of the newest apply that was not undone, or -1.
+func (h Host) inEffect(applies []Applied) int {
+	return slices.IndexFunc(applies, func(a Applied) bool { return !ledger.Journal(h.StateDir).WasUndone(a.Run) })
+}
+
+// LastApplied returns the catalog of the newest apply that was not undone, or nil if there is none.
+func (h Host) LastApplied() (*Applied, error) {
+	var stored appliedFile
+	if err := readJSON(h.appliedPath(), &stored); err != nil {
+		return nil, err
+	}
+	i := h.inEffect(stored.Applies)
+	if i < 0 {
+		return nil, nil
+	}
+	return &stored.Applies[i], nil
+}
+
+// Record makes the catalog in a directory the one that the timer checks. An apply that has not changed the host cannot be undone, so
+// its catalog takes the place of the one in effect, and goes with that one's undo.
+func (h Host) Record(a Applied, catalog string, changedHost bool) error {
+	if err := os.MkdirAll(h.dir(), 0o700); err != nil {
+		return err
+	}
+	unlock, err := lockDir(h.dir(), syscall.LOCK_EX)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	var stored appliedFile
+	if err := readJSON(h.appliedPath(), &stored); errors.Is(err, drift.ErrNewer) {
+		return err
+	} else if err != nil {
+		stored.Applies = nil
+	}
+	a.Copy = catalogPrefix + rand.Text()
+	if err := linkTree(catalog, h.Catalog(&a)); err != nil {
+		return errors.Join(err, os.RemoveAll(h.Catalog(&a)))
+	}
+	applies := stored.Applies
+	if i := h.inEffect(applies); i >= 0 && !changedHost {
+		a.Run = applies[i].Run
+		applies[i] = a
+	} else {
+		applies = slices.Insert(applies, 0, a)
+	}
+	applies = applies[:min(len(applies), keptApplies)]
+	if err := writeJSON(h.appliedPath(), appliedFile{Format: format, Applies: applies}); err != nil {
+		return err
+	}
+	h.prune(applies)
+	return nil
+}
+
+// prune deletes the catalogs of other applies. What it cannot delete is left for the next apply.
+func (h Host) prune(kept []Applied) {
+	entries, _ := os.ReadDir(h.dir())
+	for _, e := range entries {
+		isKept := slices.ContainsFunc(kept, func(a Applied) bool { return a.Copy == e.Name() })
+		if strings.HasPrefix(e.Name(), catalogPrefix) && !isKept {
+			_ = os.RemoveAll(filepath.Join(h.dir(), e.Name()))
+		}
+	}
+}
+
+// linkTree copies a directory with hard links, and syncs the copy: uploads are not synced, and no login repairs this one after a power cut.
+func linkTree(from, to string) error {
+	var made []string
+	err := fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		target := filepath.Join(to, name)
+		made = append(made, target)
+		if entry.IsDir() {
+			return os.Mkdir(target, 0o700)
+		}
+		return os.Link(filepath.Join(from, name), target)
+	})
+	if err != nil {
+		return err
+	}
+	return syncPaths(made...)
+}
+
+func syncPaths(paths ...string) error {
+	for _, path := range paths {
+		f, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(f.Sync(), f.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func lockDir(path string, how int) (unlock func() error, err error) {
+	dir, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		err := syscall.Flock(int(dir.Fd()), how)
+		if err == nil {
+			return dir.Close, nil
+		}
+		if !errors.Is(err, syscall.EINTR) {
+			return nil, errors.Join(err, dir.Close())
+		}
+	}
+}
+
+// BeginChange keeps scheduled checks waiting until end is called. The apply's own lock would not do: it is released before Record.
+func (h Host) BeginChange() (end func() error, err error) {
+	return lockDir(filepath.Dir(h.dir()), syscall.LOCK_SH)
+}
+
+// IsChanging reports whether a process is between BeginChange and its end.
+func (h Host) IsChanging() bool {
+	unlock, err := lockDir(filepath.Dir(h.dir()), syscall.LOCK_EX|syscall.LOCK_NB)
+	if err == nil {
+		_ = unlock()
+	}
+	return errors.Is(err, syscall.EWOULDBLOCK)
+}

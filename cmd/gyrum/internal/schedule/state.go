@@ -1,0 +1,83 @@
+package schedule
+
+import (
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// State is how the scheduled checks of a host are going.
+type State struct {
+	Interval Interval `json:"interval"`
+	// LastRun is when the last scheduled check ended. Failure is why it could not compare the host, or "".
+	LastRun time.Time `json:"last_run,omitzero"`
+	Failure string    `json:"failure,omitempty"`
+	// Overdue reports that one and a half intervals have passed without a scheduled check.
+	Overdue bool `json:"overdue,omitempty"`
+	// Missing reports that the last applied catalog asks for a timer that is not installed.
+	Missing bool `json:"missing,omitempty"`
+}
+
+// Problem returns in a few words why the schedule does not vouch for the host, or "". s may be nil.
+func (s *State) Problem() string {
+	switch {
+	case s == nil:
+		return ""
+	case s.Missing:
+		return "the timer for its scheduled check is missing"
+	case s.Overdue:
+		return "its scheduled check is overdue"
+	case s.Failure != "":
+		return "its scheduled check has failed"
+	}
+	return ""
+}
+
+// Deadline returns the time at which the next check is overdue. It is zero before the first check.
+func (s *State) Deadline() time.Time {
+	if s.LastRun.IsZero() {
+		return time.Time{}
+	}
+	return s.LastRun.Add(s.Interval.patience())
+}
+
+// patience allows for the timer's random delay, the duration of the check, and daylight saving time.
+func (i Interval) patience() time.Duration { return i.length() * 3 / 2 }
+
+type lastRunFile struct {
+	Format  int       `json:"format"`
+	At      time.Time `json:"at"`
+	Failure string    `json:"failure,omitempty"`
+}
+
+func (h Host) lastRunPath() string { return filepath.Join(h.dir(), "last-run.json") }
+
+// RecordRun records the end of a scheduled check. failure is empty if the check has compared the host.
+func (h Host) RecordRun(at time.Time, failure string) error {
+	return writeJSON(h.lastRunPath(), lastRunFile{Format: format, At: at.UTC().Truncate(time.Second), Failure: failure})
+}
+
+// State returns nil if the host has no schedule.
+func (h Host) State(now time.Time) *State {
+	s := &State{Interval: h.Installed()}
+	var last lastRunFile
+	if err := readJSON(h.lastRunPath(), &last); err != nil {
+		last.Failure = err.Error()
+	}
+	s.LastRun, s.Failure = last.At, last.Failure
+	timer, err := os.Stat(timerFile())
+	if err != nil || !s.Interval.IsSet() {
+		applied, _ := h.LastApplied() // without a timer, damage there harms nothing
+		if applied == nil || !applied.Interval.IsSet() {
+			return nil
+		}
+		s.Interval, s.Missing = applied.Interval, true
+		return s
+	}
+	since := last.At
+	if timer.ModTime().After(since) { // a new timer has not had the time yet
+		since = timer.ModTime()
+	}
+	s.Overdue = now.Sub(since).Abs() > s.Interval.patience() // a time in the future would hide a dead timer
+	return s
+}

@@ -1,0 +1,38 @@
+package secretdigest
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+func reversible(text []byte) string { return "digest of " + string(text) }
+
+func TestFind(t *testing.T) {
+	const line = "key = secret;"
+	recorded := Text{Digest: reversible([]byte(line)), Length: len(line)}
+	for content, want := range map[string]bool{
+		line:                               true,
+		"first\n" + line + "\nlast":        true,
+		"key = second;\nkey = x\n" + line:  true,
+		"key = secreT;":                    false,
+		"key = secret":                     false,
+		"key = secret2;\nkey = the secret": false,
+		"":                                 false,
+	} {
+		for _, known := range [][2]string{{"", ""}, {"key = ", ";"}} {
+			text, found, err := recorded.Find(content, known[0], known[1], reversible)
+			if err != nil || found != want || found && text != line {
+				t.Errorf("%q with %q: got %q, %v, %v", content, known, text, found, err)
+			}
+		}
+	}
+}
+
+func TestASearchThatGivesUpDoesNotClaimAbsence(t *testing.T) {
+	recorded := Text{Digest: "other", Length: 1 << 20}
+	_, _, err := recorded.Find(strings.Repeat("x", 2<<20), "", "", func([]byte) string { return "" })
+	if !errors.Is(err, ErrTooLarge) {
+		t.Errorf("got %v", err)
+	}
+}
