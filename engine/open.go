@@ -60,6 +60,8 @@ type Config struct {
 	// Unconfirmed is set if an apply awaits a confirmation. It then keeps encrypted copies of all secrets that it replaces, and the
 	// caller deletes them at the confirmation.
 	Unconfirmed bool
+	// Release is the codename of a Debian release for which the catalog is rendered, in place of the one in the host record.
+	Release string
 	// Machine is the host to observe and to change. The default is this machine.
 	Machine Machine
 	// Locker ensures that only one apply runs on the machine. The default is a file lock of the kernel.
@@ -150,7 +152,7 @@ func Open(c Config) (*Engine, error) {
 			e.Close()
 			return nil, err
 		}
-	} else if c.Machine == nil {
+	} else if c.Machine == nil && c.Release == "" {
 		e.warnings = append(e.warnings, otherMachine(e.declared.Machine(), machine.Read(os.DirFS("/")))...)
 	}
 	e.reader = e.newReader(e.target.Resources)
@@ -198,6 +200,10 @@ func open(c Config, prepare func(*Engine) error) (*Engine, error) {
 		}
 	}
 	if e.catalog, err = OpenCatalog(c.Catalog, e.store); err != nil {
+		e.Close()
+		return nil, err
+	}
+	if err := e.catalog.AssumeRelease(c.Release); err != nil {
 		e.Close()
 		return nil, err
 	}

@@ -55,12 +55,19 @@ var children = []child{
 		return remote.Relay(socket[0], p.in, p.out.f)
 	}},
 	{argument: remote.JobArgument, run: func(ctx context.Context, _ *program, _ []string) error { return remote.ServeJob(ctx, serveRequest) }},
-	{argument: change.SecretsArgument, values: 1, run: func(ctx context.Context, p *program, args []string) error { // a rehearsal over SSH
-		if err := json.NewDecoder(p.in).Decode(&p.decrypted); err != nil {
-			return err
-		}
-		return exit.With(p.run(ctx, args), nil)
+	{argument: change.SecretsArgument, values: 1, run: runWithSecrets}, // a rehearsal over SSH
+	{argument: fresh.ReleaseArgument, values: 2, run: func(ctx context.Context, p *program, args []string) error {
+		p.release = args[0]
+		return runWithSecrets(ctx, p, args[1:])
 	}},
+}
+
+// runWithSecrets runs a command line whose decrypted secrets are on standard input.
+func runWithSecrets(ctx context.Context, p *program, args []string) error {
+	if err := json.NewDecoder(p.in).Decode(&p.decrypted); err != nil {
+		return err
+	}
+	return exit.With(p.run(ctx, args), nil)
 }
 
 // serveOrRun serves as a child if the arguments ask for that, and otherwise runs a command.

@@ -28,13 +28,15 @@ type dryRunFlags struct {
 }
 
 func (f *dryRunFlags) add(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.diff, "diff", false, "with a COMMAND, show the changed lines of files, without secrets")
+	cmd.Flags().BoolVar(&f.diff, "diff", false, "with a COMMAND or --release, show the changed lines of files, without secrets")
 	cmd.Flags().StringVar(&f.save, "save", "", "write the changes of a COMMAND as the new `ROLE`, and verify it in another copy")
 }
 
 func (f *dryRunFlags) validate(cmd *cobra.Command, argv []string) error {
 	switch saves := cmd.Flags().Changed("save"); {
-	case len(argv) == 0 && (f.diff || saves):
+	case len(argv) > 0 && cmd.Flags().Changed("release"):
+		return usage("--release takes no COMMAND")
+	case len(argv) == 0 && (f.diff || saves) && !cmd.Flags().Changed("release"):
 		return usage("--diff and --save need a COMMAND after --")
 	case saves && (adopt.RoleName(f.save) != f.save || f.save == catalog.BaseRole):
 		return usage("--save %q: name a new role with lower-case letters, digits and hyphens", f.save)

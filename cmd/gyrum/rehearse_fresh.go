@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/fresh"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/plugins"
 )
 
@@ -28,19 +30,34 @@ a container cannot show. Anything else that is skipped, ignored or failing makes
 --compare then lists what this machine has and the rebuilt one lacks: configuration, packages,
 accounts, units, ports, firewall rules, databases and data directories. It exits 2 for any
 difference that accepted_differences in the host record lacks, and 1 if a query fails.
-It also names the missing files that the running services open while they start.`
+It also names the missing files that the running services open while they start.
+
+With --release, rehearse upgrades the copy to the next Debian release, applies the catalog as
+rendered for that release, and reboots the copy. It lists what needs a decision: failing
+services, packages that are gone, edited configuration files, files that nothing reads, old
+database clusters, and repositories that lack the release. It exits 2 if there is any, and
+refuses if the copy would not fit into memory. With --fresh, it rebuilds the host on that release.`
 
 // freshFlags are the flags of rehearse and ssh rehearse for a fresh system.
 type freshFlags struct {
 	fresh, compare bool
-	base           string
+	base, release  string
 }
 
 func (f *freshFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.fresh, "fresh", false, "rebuild the host on a minimal system instead of a copy, and reboot that")
 	cmd.Flags().StringVar(&f.base, "base", "", "with --fresh, start from this `DIR|TARBALL` with a root file system, on the machine that rehearses")
 	cmd.Flags().BoolVar(&f.compare, "compare", false, "list what the live host has and the rebuilt one lacks; implies --fresh")
+	cmd.Flags().StringVar(&f.release, "release", "", "upgrade the copy to the Debian release `CODENAME`, or with --fresh, rebuild the host on it")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		if cmd.Flags().Changed("release") {
+			if _, err := catalog.DebianVersion(f.release); err != nil {
+				return usage("--release %w", err)
+			}
+			if f.compare || cmd.Flags().Changed("save") {
+				return usage("--release cannot be combined with --compare or --save")
+			}
+		}
 		if f.compare {
 			_ = cmd.Flags().Set("fresh", "true") // it is a valid value
 		}
@@ -62,6 +79,9 @@ func (f *freshFlags) arguments() (args []string) {
 	if f.compare {
 		args = append(args, "--compare")
 	}
+	if f.release != "" {
+		args = append(args, "--release="+f.release)
+	}
 	if f.base != "" {
 		args = append(args, "--base="+f.base)
 	}
@@ -73,14 +93,18 @@ func (p *program) addFresh(cmd *cobra.Command, sel *change.Selection) {
 	f, onCopy := new(freshFlags), cmd.RunE
 	f.add(cmd)
 	cmd.Long += freshHelp
-	cmd.Example += "\n  gyrum rehearse --fresh --host web-1"
+	cmd.Example += "\n  gyrum rehearse --fresh --host web-1\n  gyrum rehearse --release trixie"
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if !f.fresh {
+		switch {
+		case !f.fresh && f.release == "":
 			return onCopy(cmd, args)
-		} else if len(args) > 0 {
+		case len(args) > 0 && f.fresh:
 			return usage("--fresh takes no COMMAND")
+		case len(args) > 0:
+			return usage("--release takes no COMMAND")
 		}
-		report, err := p.rehearseFresh(cmd, fresh.Options{Selection: *sel, Base: f.base}, f.compare)
+		p.release = f.release
+		report, err := p.rehearseSystem(cmd, fresh.Options{Selection: *sel, Base: f.base}, f)
 		if err != nil {
 			return err
 		}
@@ -89,8 +113,14 @@ func (p *program) addFresh(cmd *cobra.Command, sel *change.Selection) {
 	}
 }
 
-// rehearseFresh completes the options and runs the rehearsal.
-func (p *program) rehearseFresh(cmd *cobra.Command, o fresh.Options, compare bool) (report *fresh.Report, err error) {
+// systemReport is the report of a rebuild or of an upgrade.
+type systemReport interface {
+	Print(io.Writer, text.Style, text.Options)
+	ExitCode() int
+}
+
+// rehearseSystem completes the options and runs the rehearsal.
+func (p *program) rehearseSystem(cmd *cobra.Command, o fresh.Options, f *freshFlags) (report systemReport, err error) {
 	o.Config = p.config()
 	if o.Engine, err = p.openAnyHost(cmd, o.Config); err != nil {
 		return nil, err
@@ -100,7 +130,11 @@ func (p *program) rehearseFresh(cmd *cobra.Command, o fresh.Options, compare boo
 	out := p.newPrinter(cmd.Context(), &applyFlags{})
 	defer out.bar.Close()
 	o.Live, o.Working = p.served != nil || own == o.Engine.Target().Host, out.Working
-	if compare {
+	if !f.fresh {
+		diff, _ := cmd.Flags().GetBool("diff") // dryRunFlags has defined it
+		return fresh.Upgrade(cmd.Context(), o, diff)
+	}
+	if f.compare {
 		return fresh.Compare(cmd.Context(), o, p.adoptCommandFor(cmd))
 	}
 	return fresh.Run(cmd.Context(), o)

@@ -28,6 +28,8 @@ type program struct {
 	decrypted map[string][]byte
 	// ownRole is the role for the timer of check_schedule, or "".
 	ownRole string
+	// release is the codename for which a rehearsal renders the catalog, or "".
+	release string
 
 	// callerEnv is the environment that root's gyrum ignores. Only the user's Ansible, ssh and git get it.
 	callerEnv []string

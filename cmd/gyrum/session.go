@@ -26,7 +26,7 @@ import (
 // config returns the configuration of the engine from the common flags.
 func (p *program) config() engine.Config {
 	return engine.Config{Catalog: p.flags.catalog, Host: p.flags.host, StateDir: p.flags.stateDir, CacheDir: p.cacheDir(),
-		Plugins: plugins.Modules(), Log: p.log, Decrypted: p.decrypted, Image: p.flags.image, OwnRole: p.ownRole,
+		Plugins: plugins.Modules(), Log: p.log, Decrypted: p.decrypted, Image: p.flags.image, OwnRole: p.ownRole, Release: p.release,
 		Unconfirmed: p.served != nil && p.served.request.Unconfirmed}
 }
 

@@ -25,7 +25,7 @@ func newSSHRelayCmds(p *program, f *sshFlags) (all []*cobra.Command) {
 		long: "doctor runs gyrum doctor on each host. It also shows whether the login and sudo work.",
 	}, {
 		name: "rehearse", short: "Try a plan, a script or a rebuild on a temporary copy, or compare with a rebuild",
-		long:    "rehearse runs gyrum rehearse on each host, which needs the package systemd-container.\n--fresh also needs mmdebstrap there, or --base with an absolute path on the host.",
+		long:    "rehearse runs gyrum rehearse on each host, which needs the package systemd-container.\n--fresh also needs mmdebstrap there, or --base with an absolute path on the host.\n--release upgrades each copy to the next Debian release, and lists what needs a decision.",
 		selects: true,
 	}, {
 		name: "remove", short: "Delete the uploaded programs and catalogs from each host",
@@ -54,8 +54,9 @@ func (r sshRelay) command(p *program, f *sshFlags) *cobra.Command {
 		if r.changes {
 			words = fleetplan.Exact(words)
 		}
+		f.Release = onFresh.release
 		return f.control(cmd, p, func(c *controller.Controller) error {
-			return c.Relay(r.name, words, sel.Selection, onFresh.arguments()...)
+			return c.Relay(r.name, words, sel.Selection, append(onFresh.arguments(), forwarded(cmd, "diff")...)...)
 		})
 	}
 	if r.name == "rehearse" {

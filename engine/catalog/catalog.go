@@ -50,6 +50,8 @@ type Catalog struct {
 	dirtyHosts files[bool]
 
 	catalog func() (*catalogRecord, []Finding)
+	// release replaces machine.os in host records. It is nil unless AssumeRelease was called.
+	release *document.Node
 
 	roleFiles files[*manifest.Role]
 	yamlRoles files[*yamlRole]

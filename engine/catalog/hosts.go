@@ -40,7 +40,7 @@ func (c *Catalog) readHost(name string) (*host, []Finding) {
 	}
 	(&validate.Checker{Report: r}).Structure(n, schema.Definitions.Host, "")
 	validate.Stem(r, n, "name", name)
-	h := &host{file: file, name: name, record: n, roles: n.Strings("roles"), activate: n.Strings("activate"), deactivate: n.Strings("deactivate")}
+	h := &host{file: file, name: name, record: c.withRelease(n), roles: n.Strings("roles"), activate: n.Strings("activate"), deactivate: n.Strings("deactivate")}
 	validate.Unique(r, "roles", h.roles)
 	inventory.CheckAddress(r, n.Get("address"))
 	c.checkValues(r, n.Get("values"), "values")

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -41,7 +42,7 @@ func Missing() string {
 // Run makes a copy of the machine, runs the program in it, and removes the copy. It returns an error only if the copy
 // could not be made.
 func Run(ctx context.Context, o Options) (*Result, error) {
-	s, err := launch(ctx, "a copy of this machine", o.Output)
+	s, err := launch(ctx, "a copy of this machine", o.Output, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -58,11 +59,12 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 }
 
 // launch starts the process that answers requests in Serve. what names its system in errors. stderr may be nil.
-func launch(ctx context.Context, what string, stderr io.Writer) (*System, error) {
+// memory is a limit in bytes, or 0 for the usual one.
+func launch(ctx context.Context, what string, stderr io.Writer, memory int64) (*System, error) {
 	if missing := Missing(); missing != "" {
 		return nil, errors.New(missing)
 	}
-	cmd, err := launcher()
+	cmd, err := launcher(memory)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +91,7 @@ func launch(ctx context.Context, what string, stderr io.Writer) (*System, error)
 
 // launcher returns the command that starts this program again, with a mount namespace of its own and a part of the cgroup
 // tree. On a machine that systemd runs, a unit has both. It also limits the memory, and ends everything in it.
-func launcher() (*exec.Cmd, error) {
+func launcher(memory int64) (*exec.Cmd, error) {
 	program, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -100,9 +102,13 @@ func launcher() (*exec.Cmd, error) {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Cloneflags: unix.CLONE_NEWNS | unix.CLONE_NEWPID}
 		return cmd, nil
 	}
-	return exec.Command("/usr/bin/systemd-run", "--quiet", "--pipe", "--wait", "--collect", fmt.Sprintf("--unit=gyrum-rehearsal-%d.service", os.Getpid()),
-		"--property=Delegate=yes", "--property=PrivateMounts=yes", "--property=MemoryMax=60%", "--property=KillSignal=SIGKILL",
-		fmt.Sprintf("--property=RuntimeMaxSec=%d", int(longest.Seconds())), "--", program, argument), nil
+	limits := []string{"--property=MemoryMax=60%"}
+	if memory > 0 { // if the machine runs short all the same, the kernel ends the copy's processes first
+		limits = []string{fmt.Sprint("--property=MemoryMax=", memory), "--property=MemorySwapMax=0", "--property=OOMScoreAdjust=1000"}
+	}
+	arguments := []string{"--quiet", "--pipe", "--wait", "--collect", fmt.Sprintf("--unit=gyrum-rehearsal-%d.service", os.Getpid()),
+		"--property=Delegate=yes", "--property=PrivateMounts=yes", "--property=KillSignal=SIGKILL", fmt.Sprintf("--property=RuntimeMaxSec=%d", int(longest.Seconds()))}
+	return exec.Command("/usr/bin/systemd-run", slices.Concat(arguments, limits, []string{"--", program, argument})...), nil
 }
 
 func underSystemd() bool {

@@ -51,12 +51,9 @@ func rehearse(ctx context.Context, o Options, shown bool) (*Result, error) {
 		return nil, err
 	}
 	defer leave()
-	c, err := rootcopy.Mount("/tmp", "size=50%")
+	c, err := copyMachine("size=50%")
 	if err != nil {
 		return nil, err
-	}
-	if err := errors.Join(furnish(c.Root), keepTemporaryFiles(c.Root), spareClock(c.Root, maySetClock())); err != nil {
-		return nil, fmt.Errorf("prepare the copy: %w", err)
 	}
 	if o.Inspect {
 		if err := shareLayers(c); err != nil {
@@ -124,6 +121,18 @@ func rehearse(ctx context.Context, o Options, shown bool) (*Result, error) {
 		r.Opened = m.watch(ctx, r.Running, o.Resolve)
 	}
 	return r, nil
+}
+
+// copyMachine mounts a copy of this machine that is ready to boot. size limits its changes, as a mount option of tmpfs.
+func copyMachine(size string) (*rootcopy.Copy, error) {
+	c, err := rootcopy.Mount("/tmp", size)
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(furnish(c.Root), keepTemporaryFiles(c.Root), spareClock(c.Root, maySetClock())); err != nil {
+		return nil, fmt.Errorf("prepare the copy: %w", err)
+	}
+	return c, nil
 }
 
 // readReports reads the two reports that an executed apply prints. An apply that refused prints one.

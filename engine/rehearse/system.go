@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/netip"
 	"strings"
+
+	"gyrum.ai/internal/reads"
 )
 
 // Dir is the rehearsal's own directory in a copy or a System.
@@ -24,6 +26,11 @@ type Fresh struct {
 	Shares map[string]string
 	// Files are written before the first boot, and PrivateFiles so that only root can read them.
 	Files, PrivateFiles map[string]string
+	// OfMachine makes the system a copy of this machine instead, which boots only to basic.target. Of the other fields, only Addresses
+	// and MemoryLimit then count.
+	OfMachine bool
+	// MemoryLimit, unless it is 0, is the number of bytes that the system's processes and changed files may take together.
+	MemoryLimit int64
 }
 
 // System is a running fresh system. Like a copy, it has no network except for downloads, and its timers start nothing.
@@ -43,13 +50,14 @@ type Output struct {
 	Stderr string
 }
 
-// request has one of Rehearse, Boot, Reboot and Argv.
+// request has one of Rehearse, Boot, Reboot, Watch and Argv.
 type request struct {
 	Rehearse *Options
 	// Shown is set if the output of Rehearse's program goes to standard error.
 	Shown  bool
 	Boot   *Fresh
 	Reboot bool
+	Watch  *Options
 	Argv   []string
 	Input  []byte
 }
@@ -74,6 +82,15 @@ func (s *System) Reboot() error {
 	return err
 }
 
+// Watch restarts the running services among some units and returns which files they open, like Options.Watch.
+func (s *System) Watch(units, resolve []string) (*reads.Recording, error) {
+	r, err := s.reply(request{Watch: &Options{Units: units, Resolve: resolve}})
+	if err != nil {
+		return nil, err
+	}
+	return r.Result.Opened, nil
+}
+
 // Close ends the system and discards its changes.
 func (s *System) Close() { s.end() }
 
@@ -86,14 +103,19 @@ func (s *System) exchange(q request) (r reply, err error) {
 }
 
 func (s *System) call(q request) (Output, error) {
+	r, err := s.reply(q)
+	return r.Output, err
+}
+
+func (s *System) reply(q request) (reply, error) {
 	r, err := s.exchange(q)
 	switch {
 	case s.ctx.Err() != nil:
-		return Output{}, fmt.Errorf("the rehearsal was stopped: %w", context.Cause(s.ctx))
+		return r, fmt.Errorf("the rehearsal was stopped: %w", context.Cause(s.ctx))
 	case err != nil:
-		return Output{}, errors.New(strings.TrimSpace("the fresh system ended early, perhaps for lack of memory: " + s.end()))
+		return r, errors.New(strings.TrimSpace("the system of the rehearsal ended early, perhaps for lack of memory: " + s.end()))
 	case r.Error != "":
-		return Output{}, errors.New(r.Error)
+		return r, errors.New(r.Error)
 	}
-	return r.Output, nil
+	return r, nil
 }

@@ -23,7 +23,7 @@ const servicesTime = 5 * time.Minute
 
 // Boot starts a fresh system with its default target, and waits until its services have started. The system ends with ctx.
 func Boot(ctx context.Context, f Fresh) (*System, error) {
-	s, err := launch(ctx, "a fresh system", nil)
+	s, err := launch(ctx, "a fresh system", nil, f.MemoryLimit)
 	if err != nil {
 		return nil, err
 	}
@@ -57,9 +57,12 @@ func Serve() {
 	for q := range requests {
 		var r reply
 		var err error
-		if q.Rehearse != nil {
+		switch {
+		case q.Rehearse != nil:
 			r.Result, err = rehearse(ctx, *q.Rehearse, q.Shown)
-		} else {
+		case q.Watch != nil && s.machine != nil:
+			r.Result = &Result{Opened: s.machine.watch(ctx, q.Watch.Units, q.Watch.Resolve)}
+		default:
 			r.Output, err = s.serve(ctx, q)
 		}
 		if err != nil {
@@ -116,12 +119,20 @@ func (s *server) prepare(f *Fresh) (err error) {
 		return err
 	}
 	s.leave = leave
-	sources := map[string]string{"/": f.Root}
-	maps.Copy(sources, f.Shares)
-	if s.copy, err = rootcopy.MountTree("/tmp", "size=50%", sources); err != nil {
+	s.fresh = f
+	size := "size=50%"
+	if f.MemoryLimit > 0 {
+		size = fmt.Sprint("size=", f.MemoryLimit)
+	}
+	if f.OfMachine {
+		s.copy, err = copyMachine(size)
 		return err
 	}
-	s.fresh = f
+	sources := map[string]string{"/": f.Root}
+	maps.Copy(sources, f.Shares)
+	if s.copy, err = rootcopy.MountTree("/tmp", size, sources); err != nil {
+		return err
+	}
 	root, err := os.OpenRoot(s.copy.Root)
 	if err != nil {
 		return err
@@ -148,7 +159,12 @@ func (s *server) prepare(f *Fresh) (err error) {
 }
 
 func (s *server) boot(ctx context.Context) (err error) {
-	if s.machine, err = start(ctx, s.copy, nspawn(s.copy, s.fresh.Hostname)); err != nil {
+	if s.fresh.OfMachine {
+		s.machine, err = boot(ctx, s.copy)
+	} else {
+		s.machine, err = start(ctx, s.copy, nspawn(s.copy, s.fresh.Hostname))
+	}
+	if err != nil {
 		return err
 	}
 	if err := s.machine.addAddresses(s.fresh.Addresses); err != nil {

@@ -76,6 +76,7 @@ var groups = []*group{
 		packages: []string{"tools/guestgen", "tools/pluginbuild", "tools/tests/assemblyscript"}, targets: []string{"reproducible"}},
 	{name: "playbooks", about: "the conversions from Ansible that are compared with Ansible on several hosts", tier: all,
 		packages: []string{ring3}, tests: []string{"TestRunningAnsibleKeepsTheEntriesOfOthers", "TestStaticConversionMatchesAnsible"}},
+	{name: "next-release", about: "rehearsed upgrades to the next Debian release", tier: all, packages: []string{ring3}, tests: []string{"TestTheNextRelease"}, releases: firstRelease, timeout: time.Hour},
 	{name: "authoring", about: "cue, pre-commit and editors", tier: ci, packages: []string{"tools/tests/catalogs", "tools/tests/editor"}},
 	{name: "browser", about: "the hub's pages in Chromium", tier: ci, packages: []string{"cmd/gyrum-hub"}, tests: []string{"TestThePagesInABrowser"}},
 	{name: "ansible", about: "conversions from Ansible", tier: ci, packages: []string{ring3}, tests: []string{"TestRunningAnsible"}},

@@ -41,6 +41,8 @@ type Options struct {
 	// Host, unless empty, selects one host. StateDir and NoCache are for the hosts.
 	Catalog, Host, StateDir string
 	NoCache                 bool
+	// Release, unless empty, is the codename for which the catalog is rendered.
+	Release string
 	// Flags are those of advice.Remote.
 	Flags []string
 	// NoAutomaticUndo is set if the user has given --confirm-within. With the time 0, a lock-out is not undone.
@@ -127,7 +129,7 @@ func (c *Controller) loadCatalog() error {
 		c.catalog.Close()
 	}
 	c.catalog, c.commit = opened, sync.OnceValue(opened.Commit)
-	return nil
+	return opened.AssumeRelease(c.Release)
 }
 
 // readKey returns the key that gyrum secret would use. It is nil if the default one is missing or cannot decrypt, as a security key.

@@ -101,6 +101,9 @@ func serve[Request, Answer any](handle func(*Request, *hostscan.Tracker) (*Answe
 var notStarted = lazy.Regexp(`^(systemd-|gyrum|cloud-|ifup|NetworkManager|networking|dhcpcd|wpa_supplicant|qemu-|open-vm|libvirt|lxc|session-)`, `getty`,
 	`^(cron|anacron|atd|docker|containerd|podman|kubelet|k3s|auditd|multipathd|watchdog|puppet|salt-minion)\.`)
 
+// MayStart reports whether a copy starts a service that the catalog does not declare.
+func MayStart(unit string) bool { return !notStarted().MatchString(unit) && !inventory.OnDemand(unit) }
+
 // UnitsToStart returns the machine's services that a command or a playbook may expect to be running.
 func UnitsToStart(ctx context.Context) ([]string, error) {
 	running, err := adopt.ThisHost().Reader().RunningServices(ctx)
@@ -110,7 +113,7 @@ func UnitsToStart(ctx context.Context) ([]string, error) {
 	var units []string
 	for _, unit := range running {
 		transient := hostscan.ReadEntry("/run/systemd/transient/"+unit).Kind != hostscan.Absent // a job of systemd-run, perhaps this one
-		if !transient && !notStarted().MatchString(unit) && !inventory.OnDemand(unit) {
+		if !transient && MayStart(unit) {
 			units = append(units, unit)
 		}
 	}

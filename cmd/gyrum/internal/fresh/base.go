@@ -35,6 +35,9 @@ func (r *run) base(ctx context.Context) (root string, err error) {
 		return "", err
 	}
 	release := machine.Read(os.DirFS(root)).OS
+	if !agrees(recorded.OS, release) && r.release != "" {
+		return "", fmt.Errorf("the base is %s, but --release is %s", describe(release), r.release)
+	}
 	if !agrees(recorded.OS, release) {
 		return "", fmt.Errorf("the base is %s, but machine.os in the host record is %s", describe(release), describe(recorded.OS))
 	}
@@ -67,8 +70,16 @@ func (r *run) build(ctx context.Context, recorded, local machine.Release) (strin
 		if err := errors.Join(os.WriteFile(proxies, []byte(r.proxies), 0o600), os.WriteFile(list, []byte(strings.Join(sources, "\n")+"\n"), 0o600)); err != nil {
 			return err
 		}
-		err := isolated(ctx, lock, slices.Concat([]string{"mmdebstrap"}, buildOptions, []string{"--keyring=" + keyring, "--aptopt=" + proxies, release.Codename, root, list})...)
-		if err != nil {
+		argv := slices.Concat([]string{"mmdebstrap"}, buildOptions, []string{"--keyring=" + keyring, "--aptopt=" + proxies})
+		switch {
+		case len(sources) > 0:
+			argv = append(argv, release.Codename, root, list)
+		case release.ID == "ubuntu":
+			argv = append(argv, "--components=main,universe", release.Codename, root)
+		default:
+			argv = append(argv, release.Codename, root)
+		}
+		if err := isolated(ctx, lock, argv...); err != nil {
 			return fmt.Errorf("%s cannot be built; --base can supply a root file system: %w", describe(release), err)
 		}
 		return errors.Join(os.RemoveAll(root+"/etc/apt/apt.conf.d/99mmdebstrap"), os.RemoveAll(root+"/etc/dpkg/dpkg.cfg.d/99mmdebstrap"))

@@ -29,10 +29,11 @@ type finding = verdict.Finding
 
 // question is the input of Examine. Before is nil until the system has rebooted.
 type question struct {
-	Host      string
-	Secrets   map[string][]byte
-	Selection change.Selection
-	Before    *examination
+	Host              string
+	Secrets           map[string][]byte
+	Selection         change.Selection
+	Before            *examination
+	Release, StateDir string
 }
 
 // examination is the output of Examine. Before the reboot, it has only the first two fields.
@@ -47,7 +48,7 @@ type examination struct {
 }
 
 func (r *run) examine(before *examination) (*examination, error) {
-	input, err := json.Marshal(question{r.host, r.secrets, r.Selection, before})
+	input, err := json.Marshal(question{r.host, r.secrets, r.Selection, before, r.release, r.stateDir})
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +70,8 @@ func Examine(ctx context.Context, plugins fs.FS, in io.Reader, out io.Writer) er
 		return err
 	}
 	settled := time.After(settleTime)
-	e, err := engine.Open(engine.Config{Catalog: catalogDir, Host: q.Host, CacheDir: cacheDir, Plugins: plugins, Decrypted: q.Secrets})
+	e, err := engine.Open(engine.Config{Catalog: catalogDir, Host: q.Host, CacheDir: cacheDir, Plugins: plugins, Decrypted: q.Secrets,
+		Release: q.Release, StateDir: q.StateDir})
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,6 @@
 // Package fresh shows whether a catalog rebuilds a host. It boots a minimal system in a container, applies the host's roles twice,
-// reboots, and examines the result. This machine does not change, except for its cache.
+// reboots, and examines the result. It can also upgrade a copy of this machine to the next release and examine that.
+// This machine does not change, except for its cache.
 package fresh
 
 import (
@@ -52,7 +53,13 @@ type System struct {
 	system  *rehearse.System
 	host    string
 	secrets map[string][]byte
+	// release is that of engine.Config. stateDir is empty unless the system is a copy of this machine.
+	release, stateDir string
 }
+
+// ReleaseArgument precedes the codename of a release, and a command line like that of change.SecretsArgument. The command renders the
+// catalog for that release.
+const ReleaseArgument = "serve-release-rehearsal"
 
 // Gyrum runs this program in the system with exactly these arguments, such as those of a child command.
 func (s *System) Gyrum(input []byte, args ...string) (rehearse.Output, error) {
@@ -62,7 +69,14 @@ func (s *System) Gyrum(input []byte, args ...string) (rehearse.Output, error) {
 // Command runs a gyrum command for the host, with its catalog and its secrets.
 func (s *System) Command(args ...string) (rehearse.Output, error) {
 	input, _ := json.Marshal(s.secrets) // it has only bytes
-	return s.Gyrum(input, slices.Concat([]string{change.SecretsArgument}, args, []string{"--catalog=" + catalogDir, "--host=" + s.host, "--cache-dir=" + cacheDir})...)
+	child := []string{change.SecretsArgument}
+	if s.release != "" {
+		child = []string{ReleaseArgument, s.release}
+	}
+	if s.stateDir != "" {
+		args = append(slices.Clone(args), "--state-dir="+s.stateDir)
+	}
+	return s.Gyrum(input, slices.Concat(child, args, []string{"--catalog=" + catalogDir, "--host=" + s.host, "--cache-dir=" + cacheDir})...)
 }
 
 type run struct {
@@ -71,6 +85,8 @@ type run struct {
 	report   *Report
 	proxies  string
 	cleanups []func()
+	// memoryLimit is that of rehearse.Fresh.
+	memoryLimit int64
 }
 
 // Run rehearses. It returns an error if it was stopped, if there is no base, or if Inspect fails; in the last case, it also returns the
@@ -79,14 +95,15 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	if missing := rehearse.Missing(); missing != "" {
 		return nil, fmt.Errorf("this machine cannot rehearse: %s", missing)
 	}
-	host := o.Engine.Target().Host
-	r := &run{Options: o, System: System{host: host}, proxies: aptProxies(ctx),
-		report: &Report{Host: host, StandIns: []Remark{}, LocalSecrets: []string{}, NotShown: []Remark{}, Skipped: []string{}}}
-	defer func() {
-		for _, f := range slices.Backward(r.cleanups) {
-			f()
+	r := newRun(ctx, o)
+	defer r.cleanUp()
+	if o.Config.Release != "" {
+		memory, err := estimateMemory(ctx, o.Live)
+		if err := cmp.Or(err, memory.fit()); err != nil {
+			return nil, err
 		}
-	}()
+		r.memoryLimit = memory.Limit
+	}
 	resources := r.selectResources()
 	if err := r.resolveSecrets(ctx, resources); err != nil {
 		return nil, err
@@ -107,6 +124,18 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		err = o.Inspect(&r.System)
 	}
 	return r.report, err
+}
+
+func newRun(ctx context.Context, o Options) *run {
+	host := o.Engine.Target().Host
+	return &run{Options: o, System: System{host: host, release: o.Config.Release}, proxies: aptProxies(ctx),
+		report: &Report{Host: host, StandIns: []Remark{}, LocalSecrets: []string{}, NotShown: []Remark{}, Skipped: []string{}}}
+}
+
+func (r *run) cleanUp() {
+	for _, f := range slices.Backward(r.cleanups) {
+		f()
+	}
 }
 
 func (r *run) atEnd(f func()) { r.cleanups = append(r.cleanups, f) }
@@ -131,7 +160,7 @@ func (r *run) boot(ctx context.Context, root string, resources []drift.Resource)
 	}
 	resolver, _ := os.ReadFile("/etc/resolv.conf") // downloads use this machine's network; with a proxy, it may have no resolver
 	short, _, _ := strings.Cut(r.host, ".")
-	f := rehearse.Fresh{Root: root, Hostname: r.host, Shares: shares, Addresses: probedAddresses(resources), Files: map[string]string{
+	f := rehearse.Fresh{Root: root, Hostname: r.host, Shares: shares, MemoryLimit: r.memoryLimit, Addresses: probedAddresses(resources), Files: map[string]string{
 		"/etc/resolv.conf": string(resolver),
 		"/etc/hosts":       fmt.Sprintf("127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n127.0.1.1 %s\n", strings.Join(slices.Compact([]string{r.host, short}), " ")),
 		"/etc/apt/apt.conf.d/99-gyrum-rehearsal-proxy": r.proxies,

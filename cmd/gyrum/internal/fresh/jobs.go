@@ -156,6 +156,8 @@ var (
 	cronName = lazy.Regexp(`^[\w-]+$`)
 )
 
+const noCron = "cron is not running; declare the package cron"
+
 // brokenCronJobs returns the declared cron files that nothing runs, or that have a job whose user or program is missing.
 func (j jobs) brokenCronJobs(units map[string]verdict.UnitStatus, resources []drift.Resource) (found []finding) {
 	runs := slices.ContainsFunc(slices.Collect(maps.Values(units)), func(u verdict.UnitStatus) bool {
@@ -182,7 +184,7 @@ func (j jobs) brokenCronJobs(units map[string]verdict.UnitStatus, resources []dr
 		switch {
 		case isTable && len(tableJobs) == 0:
 		case !runs:
-			why = "cron is not running; declare the package cron"
+			why = noCron
 		case isTable:
 			why = j.tableLacks(tableJobs)
 		}

@@ -65,13 +65,14 @@ type source struct {
 var pockets = []string{"", "-updates", "-security"}
 
 // archiveSources returns the lines of a sources.list for a release. They use this machine's mirrors if it has the same distribution.
+// Otherwise there are none, and mmdebstrap uses its default.
 func archiveSources(ctx context.Context, r, local machine.Release) (lines []string) {
 	var found []source
 	if r.ID == local.ID {
 		found = distributionSources(process.Ask(ctx, aptTime, "apt-get", "indextargets", "--no-release-info", "--format="+targetFormat, "Created-By: Packages"), local)
 	}
 	if !slices.ContainsFunc(found, func(s source) bool { return s.pocket == "" }) {
-		found = officialSources(r.ID, machine.Arch())
+		return nil
 	}
 	for _, s := range found {
 		lines = append(lines, fmt.Sprintf("deb %s %s%s %s", s.uri, r.Codename, s.pocket, strings.Join(s.components, " ")))
@@ -133,18 +134,6 @@ func field(header, name string) string {
 	_, rest, _ := strings.Cut("\n"+header, "\n"+name+":")
 	value, _, _ := strings.Cut(rest, "\n")
 	return strings.TrimSpace(value)
-}
-
-func officialSources(id, arch string) (all []source) {
-	archive, security, components := "http://deb.debian.org/debian", "http://deb.debian.org/debian-security", []string{"main"}
-	if id == "ubuntu" {
-		archive, components = "http://ports.ubuntu.com/ubuntu-ports", []string{"main", "universe"}
-		if arch == "amd64" {
-			archive = "http://archive.ubuntu.com/ubuntu"
-		}
-		security = archive
-	}
-	return []source{{archive, "", components}, {archive, "-updates", components}, {security, "-security", components}}
 }
 
 // withoutLogins returns lines of a sources.list for a report.

@@ -1,0 +1,141 @@
+package ring3
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// bootWithDebian starts a host whose apt reaches the mirror that the test hosts are built from. It also has a vendor's repository, which
+// is empty and exists only for bookworm.
+func bootWithDebian(t *testing.T, installed ...string) *managed {
+	t.Helper()
+	realhost.OneRelease(t)
+	recipe := realhost.WithArchive()
+	recipe.Installed = append([]string{"openssh-server", "sudo"}, installed...)
+	m := bootForComparison(t, recipe, realhost.Base())
+	root, err := recipe.Build(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	line, err := os.ReadFile(recipe.MirrorSources(root))
+	if err != nil {
+		t.Fatal(err)
+	}
+	mirror, err := url.Parse(strings.Fields(string(line))[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/debian/", http.StripPrefix("/debian", &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(mirror) }}))
+	mux.HandleFunc("/vendor/dists/bookworm/Release", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, "Codename: bookworm\nComponents: main\nDate: Sat, 10 Jun 2023 09:00:00 UTC\n")
+	})
+	mux.HandleFunc("/vendor/dists/bookworm/main/{arch}/Packages", func(http.ResponseWriter, *http.Request) {})
+	go http.Serve(m.Listen("127.0.0.1:3142"), mux)
+	m.Shell(sshSetup)
+	m.Shell(`echo 'deb http://127.0.0.1:3142/debian bookworm main' >/etc/apt/sources.list
+		echo 'Acquire::Languages "none"; APT::Install-Recommends "false";' >/etc/apt/apt.conf.d/small; apt-get update -qq`)
+	m.put("hosts/t.yaml", "name: t\nssh: nopw@t\nroles: [t]\nmachine: {os: {id: debian, version: \"12\", codename: bookworm}}\n")
+	return m
+}
+
+func TestTheNextReleaseOfASimpleHost(t *testing.T) {
+	t.Parallel()
+	m := bootWithDebian(t, "nginx")
+	m.resources(`
+		- {type: package, name: nginx}
+		- {type: package, name: openssh-server}
+		- {type: file, path: /etc/nginx/conf.d/a.conf, content: "server { listen 81; return 200 old; }", when: {host.machine.os.codename: bookworm}}
+		- {type: file, path: /etc/nginx/conf.d/b.conf, content: "server { listen 82; return 200 new; }", when: {host.machine.os.codename: trixie}}
+		- {type: command, id: "command:new", run: "test -e /etc/nginx/conf.d/b.conf && grep trixie /etc/os-release >/etc/new", creates: /etc/new, when: {host.machine.os.codename: trixie}}
+		- {type: systemd_unit, name: ssh.service, state: started, enabled: true}
+		- {type: systemd_unit, name: nginx.service, state: started, enabled: true, reload_on: ["file:/etc/nginx/**"], health: {tcp: 81}}`)
+	m.mustApply()
+	m.operator(64, "gyrum ssh rehearse --release 13 t", "not the codename")
+	m.operator(1, "gyrum ssh rehearse --release forky t", "only Debian 13")
+	before := m.Snapshot("/etc", "/usr/sbin", "/var/lib/dpkg")
+	t.Log(m.operator(0, "gyrum ssh rehearse --release trixie t", "bookworm to trixie: nothing needs a decision", "kernel, boot loader"))
+	if changes := before.Changes(m.Snapshot("/etc", "/usr/sbin", "/var/lib/dpkg")); len(changes) > 0 {
+		t.Errorf("the host has changed: %q", changes)
+	}
+}
+
+const (
+	onBookworm = "when: {host.machine.os.codename: bookworm}"
+	onTrixie   = "when: {host.machine.os.codename: trixie}"
+	// mailAndWeb is what both releases share.
+	mailAndWeb = `
+		- {type: package, name: nginx}
+		- {type: package, name: postgresql}
+		- {type: package, name: dovecot-imapd}
+		- {type: file, path: /srv/index.php, content: "<?php echo ini_get('memory_limit') == '77M' ? 'ok' : http_response_code(500);"}
+		- {type: file, path: /etc/nginx/conf.d/php.conf, content: "server { listen 81; location / { include fastcgi_params; fastcgi_param SCRIPT_FILENAME /srv/index.php; fastcgi_pass unix:/run/php/php-fpm.sock; } }"}
+		- {type: systemd_unit, name: nginx.service, state: started, enabled: true, reload_on: ["file:/etc/nginx/**"], health: {http: "http://localhost:81/"}}
+		- {type: systemd_unit, name: dovecot.service, state: started, enabled: true, restart_on: ["file:/etc/dovecot/**"], health: {tcp: 143}}`
+)
+
+// phpResources returns one version of PHP-FPM, with more fields for each resource.
+func phpResources(version, fields string) string {
+	return fmt.Sprintf(`
+		- {type: package, name: php%[1]s-fpm, %[2]s}
+		- {type: file, path: /etc/php/%[1]s/fpm/conf.d/99-own.ini, content: "memory_limit = 77M\n", %[2]s}
+		- {type: systemd_unit, name: php%[1]s-fpm.service, state: started, enabled: true, restart_on: ["file:/etc/php/**"], %[2]s}`, version, fields)
+}
+
+func TestTheNextReleaseOfAHostWithOldSettings(t *testing.T) {
+	t.Parallel()
+	m := bootWithDebian(t, "nginx", "postgresql-15")
+	const oldMail = `
+		- {type: file, path: /etc/dovecot/conf.d/99-own.conf, content: "disable_plaintext_auth = no\nmail_location = maildir:~/Maildir\n", %s}`
+	m.resources(mailAndWeb + phpResources("8.2", "") + fmt.Sprintf(oldMail, ""))
+	m.mustApply()
+	m.Shell(`sed -i s/768/2048/ /etc/nginx/nginx.conf
+		printf 'Types: deb\nURIs: http://127.0.0.1:3142/vendor\nSuites: bookworm\nComponents: main\nTrusted: yes\n' >/etc/apt/sources.list.d/vendor.sources`)
+
+	r := m.Run(asOperator("gyrum ssh rehearse --release trixie t")...)
+	t.Log(r.Stdout)
+	m.exits(2, r, "dovecot.service ran before the upgrade", "disable_plaintext_auth", "php8.2-fpm is not in trixie, which has php8.4-fpm",
+		"reads file:/etc/php/8.2/fpm/conf.d/99-own.ini", "cluster 15/main stays on version 15", "/etc/nginx/nginx.conf is edited", "/vendor has no suite trixie")
+	if lines := strings.Count(r.Stdout, "\n"); lines > 40 {
+		t.Errorf("the report has %d lines", lines)
+	}
+
+	m.resources(mailAndWeb + phpResources("8.2", onBookworm) + phpResources("8.4", onTrixie) + fmt.Sprintf(oldMail, onBookworm) + `
+		- {type: file, path: /etc/dovecot/conf.d/99-own.conf, content: "auth_allow_cleartext = yes\n", ` + onTrixie + `}
+		- {type: package, name: php8.2-fpm, state: absent, ` + onTrixie + `}`)
+	r = m.Run(command("rehearse", "--release", "trixie", "--diff", "-o", "json")...)
+	var got struct {
+		Running   []string
+		Decisions []struct {
+			Kind, Subject string
+			Diff          []string
+		}
+	}
+	if err := json.Unmarshal([]byte(r.Stdout), &got); err != nil {
+		t.Fatalf("%v: %s", err, r)
+	}
+	var left []string
+	for _, d := range got.Decisions {
+		left = append(left, d.Kind+" "+d.Subject)
+		if d.Kind == "configuration" && !strings.Contains(strings.Join(d.Diff, "\n"), "2048") {
+			t.Errorf("the diff of %s lacks the edit: %q", d.Subject, d.Diff)
+		}
+	}
+	if want := []string{"database 15/main", "configuration /etc/nginx/nginx.conf", "source http://127.0.0.1:3142/vendor"}; !slices.Equal(left, want) {
+		t.Errorf("want only what the catalog cannot settle, %q: %s", want, r)
+	}
+	for _, unit := range []string{"nginx.service", "php8.4-fpm.service", "dovecot.service", "postgresql@15-main.service"} {
+		if !slices.Contains(got.Running, unit) {
+			t.Errorf("%s does not run: %q", unit, got.Running)
+		}
+	}
+}
