@@ -108,8 +108,17 @@ func (s *server) serve(ctx context.Context, q request) (Output, error) {
 		}
 	}
 	out := runWith(ctx, bytes.NewReader(q.Input), s.machine.enter(append([]string{"systemd-run", "--quiet", "--pipe", "--wait", "--collect",
-		"--unit=gyrum-rehearsal-" + rand.Text(), "--service-type=exec", "--setenv=HOME=/root", "--property=EnvironmentFile=-" + EnvironmentFile, "--"}, q.Argv...)))
+		"--unit=gyrum-rehearsal-" + rand.Text(), "--service-type=exec", "--setenv=HOME=/root", "--property=EnvironmentFile=-" + EnvironmentFile, "--"}, literally(q.Argv)...)))
 	return Output{out.exit, []byte(out.out), out.err}, nil
+}
+
+// literally keeps systemd from replacing ${NAME} in the arguments of a command line.
+func literally(argv []string) []string {
+	escaped := []string{argv[0]}
+	for _, argument := range argv[1:] {
+		escaped = append(escaped, strings.ReplaceAll(argument, "$", "$$"))
+	}
+	return escaped
 }
 
 func (s *server) prepare(f *Fresh) (err error) {

@@ -244,13 +244,15 @@ func (u *upgrade) offers() (map[string]bool, error) {
 	return offered, err
 }
 
-// aptScript runs apt-get without questions, and keeps edited files. It holds the packages in $HOLD meanwhile.
+// aptScript runs apt-get without questions, and keeps edited files. It holds the packages in $HOLD meanwhile. A new apt can
+// bring methods that the copy's own directory of methods lacks, such as the one that verifies signatures.
 const aptScript = `export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none NEEDRESTART_SUSPEND=1 LC_ALL=C.UTF-8
 [ -z "$HOLD" ] || apt-mark hold $HOLD >/dev/null
 apt-get -qq -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold -o Dpkg::Options::=--force-unsafe-io "$@" >&2
 status=$?
 [ -z "$HOLD" ] || apt-mark unhold $HOLD >/dev/null
 apt-get clean
+ln -s /usr/lib/apt/methods/* ` + rehearse.Dir + `/methods/ 2>/dev/null
 exit $status`
 
 // apt runs one stage of the upgrade. Its failure is a decision, because the real upgrade would stop there too.
