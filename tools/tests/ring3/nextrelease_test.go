@@ -48,10 +48,15 @@ func bootWithDebian(t *testing.T, installed ...string) *managed {
 	return m
 }
 
+// conditionalResources writes the host's role so that its resources can have the field when.
+func (m *managed) conditionalResources(list string) {
+	m.put("host-roles/t.yaml", "role: t\nversion: 1\ndescription: for two releases\nvalues: {}\nresources:"+strings.ReplaceAll(list, "\t", " ")+"\n")
+}
+
 func TestTheNextReleaseOfASimpleHost(t *testing.T) {
 	t.Parallel()
 	m := bootWithDebian(t, "nginx")
-	m.resources(`
+	m.conditionalResources(`
 		- {type: package, name: nginx}
 		- {type: package, name: openssh-server}
 		- {type: file, path: /etc/nginx/conf.d/a.conf, content: "server { listen 81; return 200 old; }", when: {host.machine.os.codename: bookworm}}
@@ -70,8 +75,8 @@ func TestTheNextReleaseOfASimpleHost(t *testing.T) {
 }
 
 const (
-	onBookworm = "when: {host.machine.os.codename: bookworm}"
-	onTrixie   = "when: {host.machine.os.codename: trixie}"
+	onBookworm = ", when: {host.machine.os.codename: bookworm}"
+	onTrixie   = ", when: {host.machine.os.codename: trixie}"
 	// mailAndWeb is what both releases share.
 	mailAndWeb = `
 		- {type: package, name: nginx}
@@ -86,17 +91,17 @@ const (
 // phpResources returns one version of PHP-FPM, with more fields for each resource.
 func phpResources(version, fields string) string {
 	return fmt.Sprintf(`
-		- {type: package, name: php%[1]s-fpm, %[2]s}
-		- {type: file, path: /etc/php/%[1]s/fpm/conf.d/99-own.ini, content: "memory_limit = 77M\n", %[2]s}
-		- {type: systemd_unit, name: php%[1]s-fpm.service, state: started, enabled: true, restart_on: ["file:/etc/php/**"], %[2]s}`, version, fields)
+		- {type: package, name: php%[1]s-fpm%[2]s}
+		- {type: file, path: /etc/php/%[1]s/fpm/conf.d/99-own.ini, content: "memory_limit = 77M\n"%[2]s}
+		- {type: systemd_unit, name: php%[1]s-fpm.service, state: started, enabled: true, restart_on: ["file:/etc/php/**"]%[2]s}`, version, fields)
 }
 
 func TestTheNextReleaseOfAHostWithOldSettings(t *testing.T) {
 	t.Parallel()
 	m := bootWithDebian(t, "nginx", "postgresql-15")
 	const oldMail = `
-		- {type: file, path: /etc/dovecot/conf.d/99-own.conf, content: "disable_plaintext_auth = no\nmail_location = maildir:~/Maildir\n", %s}`
-	m.resources(mailAndWeb + phpResources("8.2", "") + fmt.Sprintf(oldMail, ""))
+		- {type: file, path: /etc/dovecot/conf.d/99-own.conf, content: "disable_plaintext_auth = no\nmail_location = maildir:~/Maildir\n"%s}`
+	m.conditionalResources(mailAndWeb + phpResources("8.2", "") + fmt.Sprintf(oldMail, ""))
 	m.mustApply()
 	m.Shell(`sed -i s/768/2048/ /etc/nginx/nginx.conf
 		printf 'Types: deb\nURIs: http://127.0.0.1:3142/vendor\nSuites: bookworm\nComponents: main\nTrusted: yes\n' >/etc/apt/sources.list.d/vendor.sources`)
@@ -109,9 +114,9 @@ func TestTheNextReleaseOfAHostWithOldSettings(t *testing.T) {
 		t.Errorf("the report has %d lines", lines)
 	}
 
-	m.resources(mailAndWeb + phpResources("8.2", onBookworm) + phpResources("8.4", onTrixie) + fmt.Sprintf(oldMail, onBookworm) + `
-		- {type: file, path: /etc/dovecot/conf.d/99-own.conf, content: "auth_allow_cleartext = yes\n", ` + onTrixie + `}
-		- {type: package, name: php8.2-fpm, state: absent, ` + onTrixie + `}`)
+	m.conditionalResources(mailAndWeb + phpResources("8.2", onBookworm) + phpResources("8.4", onTrixie) + fmt.Sprintf(oldMail, onBookworm) + `
+		- {type: file, path: /etc/dovecot/conf.d/99-own.conf, content: "auth_allow_cleartext = yes\n"` + onTrixie + `}
+		- {type: package, name: php8.2-fpm, state: absent` + onTrixie + `}`)
 	r = m.Run(command("rehearse", "--release", "trixie", "--diff", "-o", "json")...)
 	var got struct {
 		Running   []string
