@@ -57,8 +57,10 @@ func (u *upgrade) judgeServices(before, after state) {
 		})
 		replaced := hasSuccessor && after.Units[f.Subject].ActiveState != "failed"
 		lacksCron := strings.HasSuffix(f.Text, noCron) // a copy does not start it
+		was := before.Units[f.Subject]
+		retiredBootStep := was.Boot == "static" && was.SubState == "exited" && after.Units[f.Subject].ActiveState != "failed"
 		subject := cmp.Or(f.Subject, f.Resource)
-		if replaced || lacksCron || u.decided(subject) {
+		if replaced || retiredBootStep || lacksCron || u.decided(subject) {
 			continue
 		}
 		u.decide(Decision{Kind: FailedService, Subject: subject, Text: strings.Replace(f.Text, "before the reboot", "before the upgrade", 1), Log: f.Log,
