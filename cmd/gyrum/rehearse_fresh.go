@@ -130,6 +130,10 @@ func (p *program) rehearseSystem(cmd *cobra.Command, o fresh.Options, f *freshFl
 	out := p.newPrinter(cmd.Context(), &applyFlags{})
 	defer out.bar.Close()
 	o.Live, o.Working = p.served != nil || own == o.Engine.Target().Host, out.Working
+	hasOtherProgress := out.bar != nil || p.served != nil
+	if f.release != "" && !hasOtherProgress {
+		o.Working = func(step string) { p.say("%s", step) }
+	}
 	if !f.fresh {
 		diff, _ := cmd.Flags().GetBool("diff") // dryRunFlags has defined it
 		return fresh.Upgrade(cmd.Context(), o, diff)

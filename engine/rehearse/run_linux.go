@@ -104,7 +104,8 @@ func launcher(memory int64) (*exec.Cmd, error) {
 	}
 	limits := []string{"--property=MemoryMax=60%"}
 	if memory > 0 { // if the machine runs short all the same, the kernel ends the copy's processes first
-		limits = []string{fmt.Sprint("--property=MemoryMax=", memory), "--property=MemorySwapMax=0", "--property=OOMScoreAdjust=1000"}
+		limits = []string{fmt.Sprint("--property=MemoryMax=", memory), "--property=MemorySwapMax=0", "--property=OOMScoreAdjust=1000",
+			"--property=OOMPolicy=kill"} // a single killed process would look like a fault of the host
 	}
 	arguments := []string{"--quiet", "--pipe", "--wait", "--collect", fmt.Sprintf("--unit=gyrum-rehearsal-%d.service", os.Getpid()),
 		"--property=Delegate=yes", "--property=PrivateMounts=yes", "--property=KillSignal=SIGKILL", fmt.Sprintf("--property=RuntimeMaxSec=%d", int(longest.Seconds()))}

@@ -2,6 +2,7 @@ package realhost
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,7 +44,7 @@ func (h *Host) enter(env, command []string) []string {
 }
 
 func (h *Host) exec(ctx context.Context, stdin string, env, command []string) Result {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(h.timeout, Timeout))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "nsenter", h.enter(env, command)...)
 	cmd.Dir = "/"
@@ -68,6 +69,9 @@ func resultOf(err error, stdout, stderr *bytes.Buffer) Result {
 	}
 	return r
 }
+
+// Allow replaces Timeout for the later commands of this host. It is for tests whose commands take minutes even on an idle machine.
+func (h *Host) Allow(timeout time.Duration) { h.timeout = timeout }
 
 // Run runs a command inside the host. The test decides what a failure means.
 func (h *Host) Run(command ...string) Result {

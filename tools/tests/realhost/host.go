@@ -59,6 +59,7 @@ type guest struct {
 	options Options
 	address string
 	machine *machine
+	timeout time.Duration // of one command, or 0 for Timeout
 }
 
 // machine is one boot of a host.

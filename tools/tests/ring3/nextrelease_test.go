@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"gyrum.ai/tools/tests/realhost"
 )
@@ -22,6 +23,7 @@ func bootWithDebian(t *testing.T, installed ...string) *managed {
 	recipe := realhost.WithArchive()
 	recipe.Installed = append([]string{"openssh-server", "sudo"}, installed...)
 	m := bootForComparison(t, recipe, realhost.Base())
+	m.Allow(25 * time.Minute) // for an upgrade of every package
 	root, err := recipe.Build(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -101,23 +103,24 @@ func TestTheNextReleaseOfAHostWithOldSettings(t *testing.T) {
 	m := bootWithDebian(t, "nginx", "postgresql-15")
 	const oldMail = `
 		- {type: file, path: /etc/dovecot/conf.d/99-own.conf, content: "disable_plaintext_auth = no\nmail_location = maildir:~/Maildir\n"%s}`
-	m.conditionalResources(mailAndWeb + phpResources("8.2", "") + fmt.Sprintf(oldMail, ""))
+	m.conditionalResources(phpResources("8.2", "") + mailAndWeb + fmt.Sprintf(oldMail, ""))
 	m.mustApply()
 	m.Shell(`sed -i s/768/2048/ /etc/nginx/nginx.conf
 		printf 'Types: deb\nURIs: http://127.0.0.1:3142/vendor\nSuites: bookworm\nComponents: main\nTrusted: yes\n' >/etc/apt/sources.list.d/vendor.sources`)
 
 	r := m.Run(asOperator("gyrum ssh rehearse --release trixie t")...)
-	t.Log(r.Stdout)
-	m.exits(2, r, "dovecot.service ran before the upgrade", "disable_plaintext_auth", "php8.2-fpm is not in trixie, which has php8.4-fpm",
+	t.Log(r)
+	m.exits(2, r, "dovecot.service ran before the upgrade", "disable_plaintext_auth", "stops at dovecot-core", "nginx.service fails its health probe", "7 decisions", "php8.2-fpm is not in trixie, which has php8.4-fpm",
 		"reads file:/etc/php/8.2/fpm/conf.d/99-own.ini", "cluster 15/main stays on version 15", "/etc/nginx/nginx.conf is edited", "/vendor has no suite trixie")
 	if lines := strings.Count(r.Stdout, "\n"); lines > 40 {
 		t.Errorf("the report has %d lines", lines)
 	}
 
-	m.conditionalResources(mailAndWeb + phpResources("8.2", onBookworm) + phpResources("8.4", onTrixie) + fmt.Sprintf(oldMail, onBookworm) + `
+	m.conditionalResources(phpResources("8.2", onBookworm) + phpResources("8.4", onTrixie) + mailAndWeb + fmt.Sprintf(oldMail, onBookworm) + `
 		- {type: file, path: /etc/dovecot/conf.d/99-own.conf, content: "auth_allow_cleartext = yes\n"` + onTrixie + `}
 		- {type: package, name: php8.2-fpm, state: absent` + onTrixie + `}`)
 	r = m.Run(command("rehearse", "--release", "trixie", "--diff", "-o", "json")...)
+	t.Logf("%.3000s", r.Stdout)
 	var got struct {
 		Running   []string
 		Decisions []struct {
@@ -143,4 +146,41 @@ func TestTheNextReleaseOfAHostWithOldSettings(t *testing.T) {
 			t.Errorf("%s does not run: %q", unit, got.Running)
 		}
 	}
+}
+
+// The release notes of Debian 13 and the reports of its users name these problems. None of them makes a service fail.
+func TestTheNextReleaseBreaksThingsSilently(t *testing.T) {
+	t.Parallel()
+	m := bootWithDebian(t)
+	for name, target := range map[string]string{"InRelease": "/srv/weak/dists/stable/InRelease", "key.asc": "/etc/apt/keyrings/weak.asc"} {
+		raw, err := os.ReadFile("testdata/weak-key/" + name) // the key is RSA with 1024 bits
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.Write(target, string(raw))
+	}
+	m.Write("/srv/weak/dists/stable/main/binary-all/Packages", "")
+	m.Shell(`echo 'deb [signed-by=/etc/apt/keyrings/weak.asc arch=all] file:/srv/weak stable main' >/etc/apt/sources.list.d/weak.list
+		apt-get update -qq --error-on=any
+		apt-get install -qq python3 cron
+		python3 -m venv --without-pip /opt/certbot
+		echo net.ipv4.ip_forward=1 >>/etc/sysctl.conf
+		echo MaxAuthTries 4 >>/etc/ssh/sshd_config`)
+	m.conditionalResources(`
+		- {type: file, path: /etc/cron.d/logins, content: "0 6 * * * root /usr/bin/last\n"}`)
+	m.mustApply()
+	t.Log(m.operator(2, "gyrum ssh rehearse -v --diff --release trixie t", "5 decisions to make",
+		"/usr/bin/last does not exist", "environment /opt/certbot does not fit", "/etc/sysctl.conf is edited, and no package of trixie uses it",
+		"/etc/ssh/sshd_config is edited", "-MaxAuthTries 4", "refuses the repository file:/srv/weak", "news of openssh", "DSA", "/tmp: trixie keeps it in memory"))
+}
+
+func TestTheNextReleaseOnAFreshSystem(t *testing.T) {
+	t.Parallel()
+	m := bootWithDebian(t)
+	m.Shell("apt-get install -qq mmdebstrap")
+	m.conditionalResources(`
+		- {type: command, id: "command:old", run: "false", creates: /etc/old` + onBookworm + `}
+		- {type: command, id: "command:new", run: "grep trixie /etc/os-release >/etc/new", creates: /etc/new` + onTrixie + `}`)
+	m.operator(1, "gyrum ssh rehearse --fresh --base /base --release trixie t", "the base is debian 12 bookworm, but --release is trixie")
+	t.Log(m.operator(0, "gyrum ssh rehearse -v --fresh --release trixie t", "debian 13 trixie, from mmdebstrap", "command:new"))
 }

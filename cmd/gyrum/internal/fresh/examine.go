@@ -34,6 +34,7 @@ type question struct {
 	Selection         change.Selection
 	Before            *examination
 	Release, StateDir string
+	IsCopy            bool
 }
 
 // examination is the output of Examine. Before the reboot, it has only the first two fields.
@@ -48,7 +49,7 @@ type examination struct {
 }
 
 func (r *run) examine(before *examination) (*examination, error) {
-	input, err := json.Marshal(question{r.host, r.secrets, r.Selection, before, r.release, r.stateDir})
+	input, err := json.Marshal(question{r.host, r.secrets, r.Selection, before, r.release, r.stateDir, r.isCopy})
 	if err != nil {
 		return nil, err
 	}
@@ -123,6 +124,7 @@ func (x *examination) judge(ctx context.Context, e *engine.Engine, q question, p
 	}
 	lost = append(lost, slices.DeleteFunc(unstable, func(f finding) bool { return about(lost, f.Subject) })...)
 	keeps, j := q.Selection.Plan().Keeper(), systemJobs(ctx)
+	j.assumesCron = q.IsCopy
 	lost = slices.Concat(lost, j.brokenServices(x.Units), j.brokenCronJobs(x.Units, e.Target().Resources))
 	for _, f := range probes {
 		res, _ := e.Resource(x.Snapshot.Units[f.Subject].Resource)

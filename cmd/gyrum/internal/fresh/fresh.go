@@ -55,6 +55,8 @@ type System struct {
 	secrets map[string][]byte
 	// release is that of engine.Config. stateDir is empty unless the system is a copy of this machine.
 	release, stateDir string
+	// isCopy is set if the system is a copy of this machine.
+	isCopy bool
 }
 
 // ReleaseArgument precedes the codename of a release, and a command line like that of change.SecretsArgument. The command renders the

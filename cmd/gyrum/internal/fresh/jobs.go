@@ -25,6 +25,8 @@ type jobs struct {
 	// root is "" except in tests.
 	root string
 	ask  func(argv ...string) string
+	// assumesCron is set in a copy of a machine, which does not start cron.
+	assumesCron bool
 }
 
 func systemJobs(ctx context.Context) jobs {
@@ -156,8 +158,6 @@ var (
 	cronName = lazy.Regexp(`^[\w-]+$`)
 )
 
-const noCron = "cron is not running; declare the package cron"
-
 // brokenCronJobs returns the declared cron files that nothing runs, or that have a job whose user or program is missing.
 func (j jobs) brokenCronJobs(units map[string]verdict.UnitStatus, resources []drift.Resource) (found []finding) {
 	runs := slices.ContainsFunc(slices.Collect(maps.Values(units)), func(u verdict.UnitStatus) bool {
@@ -183,8 +183,8 @@ func (j jobs) brokenCronJobs(units map[string]verdict.UnitStatus, resources []dr
 		tableJobs := table.Of(crontab.Job)
 		switch {
 		case isTable && len(tableJobs) == 0:
-		case !runs:
-			why = noCron
+		case !runs && !j.assumesCron:
+			why = "cron is not running; declare the package cron"
 		case isTable:
 			why = j.tableLacks(tableJobs)
 		}

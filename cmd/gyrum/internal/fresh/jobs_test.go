@@ -25,7 +25,7 @@ func jobsIn(t testing.TB, files map[string]string) jobs {
 			t.Fatal(err)
 		}
 	}
-	return jobs{root, func(argv ...string) string { return map[string]string{"app": "app:x:1"}[argv[len(argv)-1]] }}
+	return jobs{root: root, ask: func(argv ...string) string { return map[string]string{"app": "app:x:1"}[argv[len(argv)-1]] }}
 }
 
 func execLine(property, command string) string {

@@ -33,11 +33,24 @@ type upgrade struct {
 	migration
 	diff   bool
 	result *UpgradeReport
-	// started are the services that were started before the upgrade, and offered the packages that the old release's sources have.
+	// started are the services that were started before the upgrade.
 	started []string
+	old     oldRelease
+	// offered has the packages that the new release's sources have, and present those that are installed at the end.
 	offered map[string]bool
-	// obsolete has the installed packages that only the old release offers.
-	obsolete []string
+	present []string
+	// stuck is the failure of the full upgrade, until an attempt succeeds.
+	stuck *aptFailure
+	// explained has the units whose loss follows from a decision about their package.
+	explained []string
+}
+
+// oldRelease is what the copy has before the upgrade.
+type oldRelease struct {
+	offered      map[string]bool
+	shipped      map[string]shippedFile
+	versions     map[string]string
+	environments []string
 }
 
 // state is what the copy does at one time.
@@ -68,8 +81,8 @@ func Upgrade(ctx context.Context, o Options, diff bool) (*UpgradeReport, error) 
 	if err := memory.fit(); err != nil {
 		return nil, err
 	}
-	u := &upgrade{run: newRun(ctx, o), migration: migration{from: local.Codename, to: o.Config.Release}, diff: diff,
-		result: &UpgradeReport{Host: host, From: local.Codename, To: o.Config.Release, Memory: memory, Decisions: []Decision{}}}
+	u := &upgrade{run: newRun(ctx, o), migration: migration{from: local.Codename, fromVersion: local.Version, to: o.Config.Release}, diff: diff,
+		result: &UpgradeReport{Host: host, From: local.Codename, To: o.Config.Release, Memory: memory, Decisions: []Decision{}, Interruptions: []Remark{}}}
 	defer u.cleanUp()
 	u.notShown("kernel, boot loader, names of network interfaces", "a container has none of its own; read the release notes about them")
 	if err := u.rehearse(ctx); err != nil {
@@ -121,9 +134,9 @@ func (u *upgrade) rehearse(ctx context.Context) error {
 			return err
 		}},
 		{"switching the apt sources to " + u.to, u.switchSources},
-		{"upgrading the packages that need no new ones", func() error { return u.apt("upgrade") }},
+		{"upgrading the packages that need no new ones", u.minimalUpgrade},
 		{"upgrading all other packages", u.fullUpgrade},
-		{"applying the catalog for " + u.to, func() error { return u.applyAnyway(apply) }},
+		{"applying the catalog for " + u.to, func() error { return u.applyAndFinish(apply) }},
 		{"rebooting the copy", u.rebootCopy},
 		{"checking and probing the services", func() (err error) {
 			after, err = u.observe(before.examination, paths)
@@ -165,6 +178,7 @@ func (u *upgrade) bootCopy(ctx context.Context, resources []drift.Resource) erro
 		}
 	}
 	u.started = running
+	u.isCopy = true
 	return u.startServices()
 }
 
@@ -204,11 +218,12 @@ func (u *upgrade) switchSources() error {
 	if _, err := u.ask("apt-get", "update", "-qq"); err != nil { // older lists are good enough
 		return err
 	}
-	if u.offered, err = u.offers(); err != nil {
+	if err := u.recordOldRelease(); err != nil {
 		return err
 	}
 	out, err := u.writeSources(sources)
-	if u.lacking = lackingIn(out.Stderr); err == nil && len(u.lacking) > 0 {
+	u.lacking = lackingIn(out.Stderr)
+	if err == nil && len(u.lacking) > 0 {
 		out, err = u.writeSources(sources)
 	}
 	if err != nil {
@@ -218,10 +233,23 @@ func (u *upgrade) switchSources() error {
 		return fmt.Errorf("apt-get update failed:\n%s", strings.TrimSpace(out.Stderr))
 	}
 	policy, err := u.ask("apt-cache", "policy")
-	if err == nil && !strings.Contains(policy, ",n="+u.to+",l=Debian,") {
-		return fmt.Errorf("no apt source of this machine offers Debian %s; its sources must name %s", u.to, u.from)
+	if err != nil {
+		return err
 	}
+	if !strings.Contains(policy, ",n="+u.to+",l=Debian,") {
+		return fmt.Errorf("no apt source of this machine offers Debian %s; its sources must name %s, on a mirror that has both releases", u.to, u.from)
+	}
+	u.offered, err = u.offers()
 	return err
+}
+
+func (u *upgrade) recordOldRelease() error {
+	var errs [4]error
+	u.old.offered, errs[0] = u.offers()
+	u.old.shipped, errs[1] = u.shippedFiles()
+	u.old.versions, errs[2] = u.sourceVersions()
+	u.old.environments, errs[3] = u.workingEnvironments()
+	return errors.Join(errs[:]...)
 }
 
 func (u *upgrade) writeSources(sources map[string]string) (rehearse.Output, error) {
@@ -242,74 +270,6 @@ func (u *upgrade) offers() (map[string]bool, error) {
 		offered[name] = true
 	}
 	return offered, err
-}
-
-// aptScript runs apt-get without questions, and keeps edited files. It holds the packages in $HOLD meanwhile. A new apt can
-// bring methods that the copy's own directory of methods lacks, such as the one that verifies signatures.
-const aptScript = `export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none NEEDRESTART_SUSPEND=1 LC_ALL=C.UTF-8
-[ -z "$HOLD" ] || apt-mark hold $HOLD >/dev/null
-apt-get -qq -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold -o Dpkg::Options::=--force-unsafe-io "$@" >&2
-status=$?
-[ -z "$HOLD" ] || apt-mark unhold $HOLD >/dev/null
-apt-get clean
-ln -s /usr/lib/apt/methods/* ` + rehearse.Dir + `/methods/ 2>/dev/null
-exit $status`
-
-// apt runs one stage of the upgrade. Its failure is a decision, because the real upgrade would stop there too.
-func (u *upgrade) apt(command string) error {
-	installed, err := u.installed()
-	if err != nil {
-		return err
-	}
-	hold := slices.DeleteFunc(installed, func(name string) bool { return !bootPackage().MatchString(name) })
-	out, err := u.system.Run(nil, "env", "HOLD="+strings.Join(hold, " "), "sh", "-c", aptScript, "sh", command)
-	if err != nil || out.Exit == 0 {
-		return err
-	}
-	if strings.Contains(out.Stderr, "No space left on device") {
-		return errors.New("the copy ran out of memory; rehearse on a larger clone of the host")
-	}
-	u.decide(Decision{Kind: FailedUpgrade, Subject: command, Text: "apt-get " + command + " fails", Log: strings.Split(strings.TrimSpace(out.Stderr), "\n"),
-		Advice: "Remove or repair the package that it names before the upgrade; -v shows more of the output."})
-	return nil
-}
-
-func (u *upgrade) installed() ([]string, error) {
-	list, err := u.ask("dpkg-query", "--show", "--showformat=${db:Status-Status} ${Package}\\n")
-	var names []string
-	for line := range strings.Lines(list) {
-		if status, name, _ := strings.Cut(strings.TrimSpace(line), " "); status != "config-files" && status != "not-installed" {
-			names = append(names, name)
-		}
-	}
-	return names, err
-}
-
-// fullUpgrade ends as the release notes do, by removing the packages that nothing needs any more.
-func (u *upgrade) fullUpgrade() error {
-	if err := u.apt("full-upgrade"); err != nil {
-		return err
-	}
-	release, err := u.ask("cat", "/etc/os-release")
-	if err != nil {
-		return err
-	}
-	if !strings.Contains(release, "VERSION_CODENAME="+u.to) {
-		why := []string{"the copy still has " + u.from + "; look for held packages and for pins in /etc/apt/preferences.d"}
-		for _, d := range u.result.Decisions {
-			why = append(why, d.Log...)
-		}
-		return errors.New(strings.Join(why, "\n"))
-	}
-	return u.apt("autoremove")
-}
-
-// applyAnyway returns an error only if the apply has no report. What fails in it becomes a decision.
-func (u *upgrade) applyAnyway(s *Step) error {
-	if err := u.firstApply(s); s.After == nil {
-		return err
-	}
-	return nil
 }
 
 // rebootCopy also starts the declared services again, which a copy's boot does not do for those such as cron.

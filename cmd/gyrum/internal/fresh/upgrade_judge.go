@@ -2,19 +2,19 @@ package fresh
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/filediff"
-	"gyrum.ai/cmd/gyrum/internal/watched"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/process"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/reads"
+	"gyrum.ai/internal/verdict"
 )
 
 var (
@@ -36,31 +36,50 @@ func (u *upgrade) judge(resources []drift.Resource, before, after state, apply *
 			u.result.Running = append(u.result.Running, name)
 		}
 	}
-	u.judgeServices(before, after)
-	if err := u.judgePackages(resources); err != nil {
+	if err := u.takeStock(); err != nil {
 		return err
 	}
-	err := errors.Join(u.judgeDatabases(), u.judgeUnread(resources, before, after), u.judgeConfiguration(), u.judgeSources(resources))
+	if err := errors.Join(u.judgePackages(resources), u.judgeRemovedServices(resources, before, after), u.judgeObsoleteServices(after)); err != nil {
+		return err
+	}
+	u.judgeServices(before, after)
+	u.judgeUnread(resources, before, after)
+	err := errors.Join(u.judgeDatabases(), u.judgeDropped(resources, after), u.judgeConfiguration(), u.judgeEnvironments(), u.judgeSources(resources),
+		u.noteTemporaryFiles(), u.collectNews())
 	u.judgeResources(apply, after)
 	return err
 }
 
+// takeStock notes the installed packages, and those of the sources that the catalog declares for the new release.
+func (u *upgrade) takeStock() error {
+	offered, err := u.offers()
+	if err != nil {
+		return err
+	}
+	maps.Copy(u.offered, offered)
+	u.present, err = u.installed()
+	return err
+}
+
+// isGone reports whether only the old release offers a package.
+func (u *upgrade) isGone(name string) bool { return u.old.offered[name] && !u.offered[name] }
+
+// hasFuture reports whether a package is installed at the end, and is not a leftover of the old release.
+func (u *upgrade) hasFuture(name string) bool {
+	return slices.Contains(u.present, name) && !u.isGone(name)
+}
+
 // decided reports whether a decision is about a subject already.
 func (u *upgrade) decided(subject string) bool {
-	return slices.ContainsFunc(u.result.Decisions, func(d Decision) bool { return d.Subject == subject })
+	return slices.Contains(u.explained, subject) || slices.ContainsFunc(u.result.Decisions, func(d Decision) bool { return d.Subject == subject })
 }
 
 func (u *upgrade) judgeServices(before, after state) {
 	for _, f := range slices.Concat(after.Lost, after.Unhealthy) {
-		hasSuccessor := slices.ContainsFunc(u.result.Running, func(unit string) bool {
-			return unit != f.Subject && unversioned(unit) == unversioned(f.Subject) && !before.Units[unit].Active()
-		})
-		replaced := hasSuccessor && after.Units[f.Subject].ActiveState != "failed"
-		lacksCron := strings.HasSuffix(f.Text, noCron) // a copy does not start it
-		was := before.Units[f.Subject]
-		retiredBootStep := was.Boot == "static" && was.SubState == "exited" && after.Units[f.Subject].ActiveState != "failed"
 		subject := cmp.Or(f.Subject, f.Resource)
-		if replaced || retiredBootStep || lacksCron || u.decided(subject) {
+		failed := after.Units[f.Subject].ActiveState == "failed"
+		excused := !failed && (u.isReplaced(f.Subject, before) || u.isRetired(before.Units[f.Subject]))
+		if excused || u.decided(subject) {
 			continue
 		}
 		u.decide(Decision{Kind: FailedService, Subject: subject, Text: strings.Replace(f.Text, "before the reboot", "before the upgrade", 1), Log: f.Log,
@@ -73,43 +92,123 @@ func (u *upgrade) judgeServices(before, after state) {
 	}
 }
 
-func (u *upgrade) judgePackages(resources []drift.Resource) error {
-	offered, err := u.offers()
-	if err != nil {
-		return err
+// isReplaced reports whether a new service runs whose name differs from that of a unit only in its version.
+func (u *upgrade) isReplaced(unit string, before state) bool {
+	return slices.ContainsFunc(u.result.Running, func(other string) bool {
+		return other != unit && unversioned(other) == unversioned(unit) && !before.Units[other].Active()
+	})
+}
+
+// isRetired reports whether a unit was no daemon, and its package is in the new release but has dropped it.
+func (u *upgrade) isRetired(was verdict.UnitStatus) bool {
+	if was.SubState == "running" || was.File == "" {
+		return false
 	}
-	installed, err := u.installed()
-	if err != nil {
-		return err
+	out, err := u.system.Run(nil, "test", "-e", was.File)
+	if err != nil || out.Exit == 0 {
+		return false
 	}
-	isGone := func(name string) bool { return u.offered[name] && !offered[name] }
-	u.obsolete = slices.DeleteFunc(installed, func(name string) bool { return !isGone(name) })
-	names := slices.Sorted(maps.Keys(offered))
-	for _, r := range resources {
-		name, _, _ := strings.Cut(r.Text("name"), ":")
-		if r.Type != "package" || r.Text("state") == "absent" || !isGone(name) {
+	return u.hasFuture(ownerOf(was.File))
+}
+
+// ownerOf returns the package of this machine that ships a unit file, or "". dpkg may know the file under /lib or under /usr/lib.
+func ownerOf(file string) string {
+	if file == "" {
+		return ""
+	}
+	found := process.Ask(context.Background(), aptTime, "dpkg-query", "--search", "*"+strings.TrimPrefix(file, "/usr"))
+	for line := range strings.Lines(found) {
+		owner, _, _ := strings.Cut(line, ":")
+		if !strings.Contains(owner, " ") { // otherwise, the line is about a diversion
+			return owner
+		}
+	}
+	return ""
+}
+
+// judgeRemovedServices explains the units that are lost because their package is removed. It names the package, unless another decision
+// does, the catalog removes it, or a successor runs. A timer or a socket of a package that nobody has asked for needs no decision.
+func (u *upgrade) judgeRemovedServices(resources []drift.Resource, before, after state) error {
+	automatic := strings.Fields(process.Ask(context.Background(), aptTime, "apt-mark", "showauto"))
+	for _, f := range after.Lost {
+		owner := ownerOf(before.Units[f.Subject].File)
+		if owner == "" || slices.Contains(u.present, owner) {
 			continue
 		}
-		d := Decision{Kind: GonePackage, Subject: r.ID, Text: fmt.Sprintf("the declared package %s is not in %s", name, u.to),
-			Advice: "Declare the new package for the new release, and the old one only for " + u.from + "."}
-		successors, err := u.successors(name, names)
-		if err != nil {
-			return err
+		u.explained = append(u.explained, f.Subject)
+		id := "package:" + owner
+		isUnwanted := slices.ContainsFunc(resources, func(r drift.Resource) bool { return r.ID == id && r.Text("state") == "absent" })
+		isAuxiliary := path.Ext(f.Subject) != ".service" && slices.Contains(automatic, owner)
+		if u.decided(id) || isUnwanted || isAuxiliary || u.isReplaced(f.Subject, before) {
+			continue
 		}
-		if len(successors) > 0 {
-			d.Text += ", which has " + strings.Join(successors, ", ")
+		text := fmt.Sprintf("%s is lost, because the upgrade removes its package %s", f.Subject, owner)
+		if u.isGone(owner) {
+			gone, err := u.describeGone(owner)
+			if err != nil {
+				return err
+			}
+			text = f.Subject + " is lost: " + gone
 		}
-		u.decide(d)
+		u.decide(Decision{Kind: GonePackage, Subject: id, Text: text, Advice: "Declare the package or its successor for the new release, or declare it as absent."})
 	}
 	return nil
 }
 
+// judgeObsoleteServices names the services that still run from a package that the new release lacks, unless that package is reported.
+// It removes them from the recording, because what only they read has no future.
+func (u *upgrade) judgeObsoleteServices(after state) error {
+	for _, unit := range u.result.Running {
+		owner := ownerOf(after.Units[unit].File)
+		if !u.isGone(owner) || !slices.Contains(u.present, owner) {
+			continue
+		}
+		after.opened.Services = slices.DeleteFunc(after.opened.Services, func(s reads.Service) bool { return s.Unit == unit })
+		if u.decided("package:" + owner) {
+			continue
+		}
+		text, err := u.describeGone(owner)
+		if err != nil {
+			return err
+		}
+		u.decide(Decision{Kind: GonePackage, Subject: "package:" + owner, Text: fmt.Sprintf("%s keeps running without updates: %s", unit, text),
+			Advice: "Declare its successor for the new release, and the old package as absent."})
+	}
+	return nil
+}
+
+func (u *upgrade) judgePackages(resources []drift.Resource) error {
+	for _, r := range resources {
+		name, _, _ := strings.Cut(r.Text("name"), ":")
+		if r.Type != "package" || r.Text("state") == "absent" || !u.isGone(name) {
+			continue
+		}
+		text, err := u.describeGone(name)
+		if err != nil {
+			return err
+		}
+		u.decide(Decision{Kind: GonePackage, Subject: r.ID, Text: "the declared package " + text,
+			Advice: "Declare the new package for the new release, and the old one only for " + u.from + "."})
+	}
+	return nil
+}
+
+// describeGone returns a clause about a package that is gone, with its successors.
+func (u *upgrade) describeGone(name string) (string, error) {
+	text := fmt.Sprintf("%s is not in %s", name, u.to)
+	successors, err := u.successors(name)
+	if len(successors) > 0 {
+		text += ", which has " + strings.Join(successors, ", ")
+	}
+	return text, err
+}
+
 // successors returns the new packages that have the same name with another version, or else those that provide the name.
-func (u *upgrade) successors(name string, offered []string) ([]string, error) {
+func (u *upgrade) successors(name string) ([]string, error) {
 	var found []string
 	stem := unversioned(name)
-	for _, other := range offered {
-		if !u.offered[other] && unversioned(other) == stem {
+	for _, other := range slices.Sorted(maps.Keys(u.offered)) {
+		if !u.old.offered[other] && unversioned(other) == stem {
 			found = append(found, other)
 		}
 	}
@@ -131,111 +230,17 @@ func (u *upgrade) judgeDatabases() error {
 	clusters, err := u.ask("sh", "-c", "! command -v pg_lsclusters >/dev/null || pg_lsclusters --no-header")
 	for line := range strings.Lines(clusters) {
 		fields := strings.Fields(line)
-		if len(fields) < 2 || !u.offered["postgresql-"+fields[0]] {
+		if len(fields) < 2 || !u.old.offered["postgresql-"+fields[0]] {
 			continue
 		}
 		version, name := fields[0], fields[1]
-		if slices.Contains(u.obsolete, "postgresql-"+version) || strings.Contains(line, "binaries_missing") {
+		if u.isGone("postgresql-"+version) || strings.Contains(line, "binaries_missing") {
 			u.decide(Decision{Kind: OldDatabase, Subject: version + "/" + name,
 				Text:   fmt.Sprintf("the PostgreSQL cluster %s/%s stays on version %[1]s, which %[3]s does not update", version, name, u.to),
 				Advice: fmt.Sprintf("After the upgrade, back it up and run pg_upgradecluster %s %s.", version, name)})
 		}
 	}
 	return err
-}
-
-// judgeUnread names the declared files that a service read before, and that none with a future reads now. A service that fails has its
-// own decision.
-func (u *upgrade) judgeUnread(resources []drift.Resource, before, after state) error {
-	if why := cmp.Or(before.opened.Unavailable, after.opened.Unavailable); why != "" {
-		u.notShown("declared files that nothing reads afterwards", why)
-		return nil
-	}
-	var obsoleteFiles string
-	if len(u.obsolete) > 0 {
-		var err error
-		if obsoleteFiles, err = u.ask(append([]string{"dpkg-query", "--listfiles"}, u.obsolete...)...); err != nil {
-			return err
-		}
-	}
-	before.opened.Services = slices.DeleteFunc(before.opened.Services, func(s reads.Service) bool { return u.decided(s.Unit) })
-	after.opened.Services = slices.DeleteFunc(after.opened.Services, func(s reads.Service) bool { return strings.Contains(obsoleteFiles, "/"+s.Unit+"\n") })
-	wasRead := watched.Read(resources, before.opened)
-	isRead := watched.Read(resources, after.opened)
-	for _, r := range resources {
-		if wasRead[r.ID] && !isRead[r.ID] {
-			u.decide(Decision{Kind: UnreadFile, Subject: r.ID, Text: fmt.Sprintf("no service of %s reads %s", u.to, r.ID),
-				Advice: "Declare these settings where the new version reads them."})
-		}
-	}
-	return nil
-}
-
-// judgeConfiguration names the edited files next to which dpkg or ucf has put a new version. If the catalog has given the file other
-// content for the new release, the decision has been made.
-func (u *upgrade) judgeConfiguration() error {
-	list, err := u.ask("find", "/etc", "(", "-name", "*.dpkg-dist", "-o", "-name", "*.ucf-dist", ")", "-type", "f", "-print0")
-	if err != nil {
-		return err
-	}
-	for _, packaged := range slices.Sorted(strings.SplitSeq(strings.TrimSuffix(list, "\x00"), "\x00")) {
-		name := strings.TrimSuffix(packaged, path.Ext(packaged))
-		live, err := os.ReadFile(name)
-		if err != nil { // the administrator has deleted it
-			continue
-		}
-		now, nowErr := u.ask("cat", name)
-		shipped, shippedErr := u.ask("cat", packaged)
-		if err := errors.Join(nowErr, shippedErr); err != nil {
-			return err
-		}
-		earlier, _ := os.ReadFile(packaged) // an earlier upgrade may have left one
-		if now != string(live) || shipped == now || shipped == string(earlier) {
-			continue
-		}
-		d := Decision{Kind: ChangedDefault, Subject: name, Text: fmt.Sprintf("%s is edited, and %s ships another version", name, u.to),
-			Advice: "Merge the new version, or move your edits into a drop-in; --diff shows the differences."}
-		if u.diff {
-			d.Diff = difference(name, live, []byte(shipped))
-		}
-		u.decide(d)
-	}
-	return nil
-}
-
-// difference returns the lines that lead from the host's file to the packaged one, without secrets.
-func difference(name string, live, shipped []byte) []string {
-	info, err := os.Stat(name)
-	private := err != nil || info.Mode()&0o004 == 0 || strings.Contains(string(live), "PRIVATE KEY")
-	if private || !filediff.IsText(live) || !filediff.IsText(shipped) {
-		return []string{"(not shown, because the file is private or not text)"}
-	}
-	lines := filediff.Between(live, shipped)
-	filediff.HideSecrets(lines)
-	return lines
-}
-
-// judgeSources names the repositories that lack the release, and the declared sources that would take the host back to the old one.
-func (u *upgrade) judgeSources(resources []drift.Resource) error {
-	for _, r := range u.lacking {
-		u.decide(Decision{Kind: OldSource, Subject: r.uri, Text: fmt.Sprintf("the repository %s has no suite %s, so the copy kept its old one", r.uri, r.suite),
-			Advice: "Wait for its publisher, or remove the source and its packages."})
-	}
-	for _, r := range resources {
-		_, name := r.Owned()
-		if !strings.HasPrefix(name, "/etc/apt/sources.list") || r.Text("state") == "absent" {
-			continue
-		}
-		text, err := u.ask("cat", name)
-		if err != nil {
-			return err
-		}
-		if u.rewrite(name, text) != text {
-			u.decide(Decision{Kind: OldSource, Subject: r.ID, Text: fmt.Sprintf("%s still declares %s", r.ID, u.from),
-				Advice: "Take the suite from host.machine.os.codename."})
-		}
-	}
-	return nil
 }
 
 // judgeResources names what the apply could not do, and the drift that remains, unless another decision explains it.

@@ -19,13 +19,14 @@ const (
 	FailedService  DecisionKind = "service"
 	GonePackage    DecisionKind = "package"
 	OldDatabase    DecisionKind = "database"
+	OldEnvironment DecisionKind = "environment"
 	UnreadFile     DecisionKind = "unread_file"
 	ChangedDefault DecisionKind = "configuration"
 	OldSource      DecisionKind = "source"
 	FailedResource DecisionKind = "resource"
 )
 
-var decisionKinds = []DecisionKind{FailedUpgrade, FailedService, GonePackage, OldDatabase, UnreadFile, ChangedDefault, OldSource, FailedResource}
+var decisionKinds = []DecisionKind{FailedUpgrade, FailedService, GonePackage, OldDatabase, OldEnvironment, UnreadFile, ChangedDefault, OldSource, FailedResource}
 
 // Decision is something to settle before the real upgrade.
 type Decision struct {
@@ -46,8 +47,12 @@ type UpgradeReport struct {
 	Exit      int        `json:"exit_code"`
 	Memory    Memory     `json:"memory"`
 	Decisions []Decision `json:"decisions"`
+	// Interruptions are the failures of apt-get that a later attempt has overcome.
+	Interruptions []Remark `json:"interruptions"`
 	// Running has the services that run in the copy at the end.
 	Running []string `json:"running"`
+	// News has what the upgraded packages announce.
+	News []News `json:"news"`
 	// NotShown is what the rehearsal has not verified.
 	NotShown []Remark      `json:"not_shown"`
 	Duration time.Duration `json:"duration_ns"`
@@ -61,6 +66,9 @@ const shownLogLines = 3
 
 // Print writes the report as text. Consecutive decisions with the same advice share one line for it.
 func (r *UpgradeReport) Print(w io.Writer, style text.Style, o text.Options) {
+	if o.Verbose {
+		r.printNews(w, style)
+	}
 	for i, d := range r.Decisions {
 		if o.Quiet {
 			break
@@ -78,6 +86,7 @@ func (r *UpgradeReport) Print(w io.Writer, style text.Style, o text.Options) {
 		}
 	}
 	if !o.Quiet {
+		printRemarks(w, style, "expect during the upgrade", r.Interruptions)
 		printRemarks(w, style, "not verified", r.NotShown)
 		fmt.Fprintln(w)
 	}
@@ -86,6 +95,16 @@ func (r *UpgradeReport) Print(w io.Writer, style text.Style, o text.Options) {
 		summary = findings.Count(len(r.Decisions), "decision") + " to make"
 	}
 	fmt.Fprintf(w, "%s to %s: %s, host %s, %s\n", text.Clean(r.From), r.To, summary, text.Clean(r.Host), text.Duration(r.Duration))
+}
+
+func (r *UpgradeReport) printNews(w io.Writer, style text.Style) {
+	for _, entry := range r.News {
+		fmt.Fprintln(w, style.Bold(text.Clean("news of "+entry.Package+" "+entry.Version+":")))
+		for line := range strings.SplitSeq(entry.Text, "\n") {
+			fmt.Fprintln(w, text.Clean(strings.ReplaceAll(line, "\t", "    ")))
+		}
+		fmt.Fprintln(w)
+	}
 }
 
 // tellingLines returns the last few lines of a log, and prefers the service's own to those of systemd.

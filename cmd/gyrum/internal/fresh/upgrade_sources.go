@@ -1,11 +1,14 @@
 package fresh
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/lazy"
 )
 
@@ -23,6 +26,8 @@ func newRepository(uri, suite string) repository {
 // migration rewrites apt's sources from one release to the next.
 type migration struct {
 	from, to string
+	// fromVersion is the number of the old release.
+	fromVersion string
 	// lacking has the repositories that do not exist for the new release. They keep their old suite.
 	lacking []repository
 }
@@ -34,8 +39,12 @@ var (
 	urisField   = lazy.Regexp(`(?mi)^URIs[ \t]*:(.*(?:\n[ \t]+\S.*)*)`)
 	suitesField = lazy.Regexp(`(?mi)^(Suites[ \t]*:)(.*(?:\n[ \t]+\S.*)*)`)
 	anyWord     = lazy.Regexp(`\S+`)
-	// noReleaseFile matches apt's error for a suite that a server does not have.
-	noReleaseFile = lazy.Regexp(`The repository '(\S+) (\S+) Release' (?:does not have|no longer has) a Release file`)
+	// noReleaseFile matches apt's errors for a suite that a server does not have. Some servers answer 403, which apt calls not signed.
+	noReleaseFile = lazy.Regexp(`The repository '(\S+) (\S+) (?:In)?Release' (?:(?:does not have|no longer has) a Release file|is not signed)`)
+	// noIndex matches the error for such a suite if the source is trusted, and so needs no Release file.
+	noIndex = lazy.Regexp(`Failed to fetch (\S+)/dists/(\S+)/[^/\s]+/(?:binary-\S+/Packages|source/Sources)\S*\s+40[34] `)
+	// failedDownload matches a failure in the progress lines of apt-get update, with its reason.
+	failedDownload = lazy.Regexp(`(?m)^Err:\d+ (\S+) .*\n +(.*)`)
 )
 
 // suite returns the name of a suite in the new release, as trixie-security for bookworm-security.
@@ -74,8 +83,11 @@ func (m migration) rewrite(name, text string) string {
 
 // lackingIn returns the repositories that the messages of apt-get update name as missing.
 func lackingIn(messages string) (found []repository) {
-	for _, m := range noReleaseFile().FindAllStringSubmatch(messages, -1) {
-		found = append(found, newRepository(m[1], m[2]))
+	for _, m := range slices.Concat(noReleaseFile().FindAllStringSubmatch(messages, -1), noIndex().FindAllStringSubmatch(messages, -1)) {
+		r := newRepository(m[1], m[2])
+		if !slices.Contains(found, r) {
+			found = append(found, r)
+		}
 	}
 	return found
 }
@@ -94,4 +106,75 @@ func readSources() (map[string]string, error) {
 		}
 	}
 	return sources, nil
+}
+
+// judgeSources names the repositories that lack the release, and the declared sources that would take the host back to the old one.
+func (u *upgrade) judgeSources(resources []drift.Resource) error {
+	for _, r := range u.lacking {
+		u.decide(Decision{Kind: OldSource, Subject: r.uri, Text: fmt.Sprintf("the repository %s has no suite %s that apt accepts, so the copy kept its old one", r.uri, r.suite),
+			Advice: "Wait for its publisher, or remove the source and its packages."})
+	}
+	for _, r := range resources {
+		_, name := r.Owned()
+		if !strings.HasPrefix(name, "/etc/apt/sources.list") || r.Text("state") == "absent" {
+			continue
+		}
+		text, err := u.ask("cat", name)
+		if err != nil {
+			return err
+		}
+		if u.rewrite(name, text) != text {
+			u.decide(Decision{Kind: OldSource, Subject: r.ID, Text: fmt.Sprintf("%s still declares %s", r.ID, u.from),
+				Advice: "Take the suite from host.machine.os.codename."})
+		}
+	}
+	if err := u.judgeAddresses(); err != nil {
+		return err
+	}
+	return u.judgeUpdate()
+}
+
+// leftBehind returns the repositories that have the old release in their address, and not the new one in their suite. Each line of
+// targets has an address and a suite, which is empty for a flat repository.
+func (m migration) leftBehind(targets string) (uris []string) {
+	namesOld := regexp.MustCompile(`(?i)` + regexp.QuoteMeta(m.from) + `|debian[_/-]?` + regexp.QuoteMeta(m.fromVersion) + `\b`)
+	for line := range strings.Lines(targets) {
+		uri, suite, _ := strings.Cut(strings.TrimSpace(line), " ")
+		uri = newRepository(uri, suite).uri
+		if namesOld.MatchString(uri) && !strings.Contains(suite, m.to) && !slices.Contains(uris, uri) {
+			uris = append(uris, uri)
+		}
+	}
+	return uris
+}
+
+func (u *upgrade) judgeAddresses() error {
+	targets, err := u.ask("apt-get", "indextargets", "--no-release-info", "--format=$(REPO_URI) $(RELEASE)", "Created-By: Packages")
+	for _, uri := range u.leftBehind(targets) {
+		if !u.decided(uri) {
+			u.decide(Decision{Kind: OldSource, Subject: uri, Text: fmt.Sprintf("the address of the repository %s names the old release", uri),
+				Advice: "Declare the publisher's address for " + u.to + "."})
+		}
+	}
+	return err
+}
+
+// judgeUpdate names the repositories that the new apt refuses, which has stricter rules for signatures.
+func (u *upgrade) judgeUpdate() error {
+	out, err := u.system.Run(nil, "env", "LC_ALL=C", "apt-get", "update", "-q", "--error-on=any", "--allow-releaseinfo-change")
+	if err != nil || out.Exit == 0 {
+		return err
+	}
+	const advice = "Install the publisher's current key and name it in Signed-By, or remove the source."
+	failures := failedDownload().FindAllStringSubmatch(string(out.Stdout), -1)
+	for _, failure := range failures {
+		uri := newRepository(failure[1], "").uri
+		reason := strings.Join(strings.Fields(failure[2]), " ")
+		u.decide(Decision{Kind: OldSource, Subject: uri, Text: fmt.Sprintf("the apt of %s refuses the repository %s", u.to, uri), Log: []string{reason}, Advice: advice})
+	}
+	if len(failures) == 0 {
+		u.decide(Decision{Kind: OldSource, Subject: "update", Text: "apt-get update fails after the upgrade", Log: strings.Split(strings.TrimSpace(out.Stderr), "\n"),
+			Advice: "Correct the source or the setting that it names."})
+	}
+	return nil
 }

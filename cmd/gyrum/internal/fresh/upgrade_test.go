@@ -1,13 +1,15 @@
 package fresh
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
 	"gyrum.ai/engine/host/machine"
 )
 
-var toTrixie = migration{from: "bookworm", to: "trixie",
+var toTrixie = migration{from: "bookworm", fromVersion: "12", to: "trixie",
 	lacking: lackingIn("E: The repository 'https://vendor.example/apt trixie Release' does not have a Release file.\n")}
 
 // sourceCases has NAME where the suite must change from bookworm to trixie.
@@ -56,5 +58,81 @@ func TestACopyThatWouldNotFitIsRefused(t *testing.T) {
 	needed := installedSize("nginx 2048\nlinux-image-6.1.0-9-amd64 400000\nremoved \n")
 	if err := (Memory{Needed: needed, Limit: 1 << 20}).fit(); err == nil || !strings.Contains(err.Error(), "about 2.0 MiB of memory, and this machine can spare only 1.0 MiB") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestEachWayOfLackingTheReleaseIsRecognized(t *testing.T) {
+	got := lackingIn(`E: The repository 'http://a.example/apt trixie Release' does not have a Release file.
+E: The repository 'http://b.example trixie InRelease' is not signed.
+E: Failed to fetch http://c.example/x/dists/trixie/db/7.0/main/binary-amd64/Packages  404  Not Found [IP: 192.0.2.1 80]
+E: Failed to fetch http://c.example/x/dists/trixie/db/7.0/main/source/Sources  404  Not Found [IP: 192.0.2.1 80]
+E: Failed to fetch http://d.example/dists/trixie/main/binary-amd64/Packages  503  Service Unavailable
+`)
+	want := []repository{{"http://a.example/apt", "trixie"}, {"http://b.example", "trixie"}, {"http://c.example/x", "trixie/db/7.0"}}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAnAddressCanNameTheOldRelease(t *testing.T) {
+	got := toTrixie.leftBehind("http://a.example/Debian_12/ \nhttp://me:secret@b.example/bookworm/ ./\nhttp://b.example/bookworm/ ./\n" +
+		"http://c.example/bookworm/ trixie\nhttp://d.example/debian/ stable\nhttp://e.example/debian/120/ any\n")
+	if want := []string{"http://a.example/Debian_12", "http://b.example/bookworm"}; !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+const newsFiles = `openssh (1:9.8p1-1) unstable; urgency=medium
+
+  DSA keys are refused.
+
+ -- A Maintainer <a@example.org>  Wed, 31 Jul 2024 17:16:04 +0100
+
+openssh (1:9.2p1-1) unstable; urgency=medium
+
+  This is known.
+sqv (1.3-1) unstable; urgency=low
+
+  This package is new on the host.
+`
+
+func TestOnlyNewsSinceTheInstalledVersionCounts(t *testing.T) {
+	got := newsSince(newsFiles+newsFiles, map[string]string{"openssh": "1:9.2p1-2+deb12u7"})
+	if want := []News{{Package: "openssh", Version: "1:9.8p1-1", Text: "  DSA keys are refused."}}; !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestShippedFilesComeFromDpkgAndUcf(t *testing.T) {
+	got := parseShipped("a\n\nb\n /etc/b 11\n /etc/old 22 obsolete\n", "c \t /etc/c\n", "33  /etc/c\n44  /etc/unowned\n")
+	if want := map[string]shippedFile{"/etc/b": {"b", "11"}, "/etc/c": {"c", "33"}}; !maps.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func FuzzOutputOfThePackageTools(f *testing.F) {
+	f.Add(newsFiles)
+	f.Add("b\n /etc/b 11\nhttp://me:x@a.example/bookworm ./\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, entry := range newsSince(text, map[string]string{"openssh": "1"}) {
+			if entry.Package != "openssh" || !strings.Contains(text, entry.Text) {
+				t.Errorf("%q has no entry %q", text, entry)
+			}
+		}
+		for name := range parseShipped(text, text, text) {
+			if !strings.Contains(text, name) {
+				t.Errorf("%q has no file %q", text, name)
+			}
+		}
+		lackingIn(text)
+		newAptFailure("upgrade", text)
+		toTrixie.leftBehind(text)
+	})
+}
+
+func TestAFailureOfAptNamesItsPackages(t *testing.T) {
+	got := newAptFailure("full-upgrade", "cause\nErrors were encountered while processing:\n a\n b:amd64\nE: Sub-process /usr/bin/dpkg returned an error code (1)\n")
+	if got.what != "apt-get full-upgrade stops at a, b:amd64" || !slices.Equal(got.log, []string{"cause"}) {
+		t.Errorf("got %q", got)
 	}
 }

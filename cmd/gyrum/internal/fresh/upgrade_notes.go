@@ -1,0 +1,108 @@
+package fresh
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/host/dpkg"
+	"gyrum.ai/internal/lazy"
+)
+
+// News is an entry of a package's NEWS.Debian file, in which its maintainer announces an incompatible change.
+type News struct {
+	// Package is the name of the source package.
+	Package string `json:"package"`
+	Version string `json:"version"`
+	Text    string `json:"text"`
+}
+
+var newsHeading = lazy.Regexp(`(?m)^([a-z0-9][a-z0-9+.-]*) \(([^()\s]+)\) .*;.*\n`)
+
+// newsSince returns the entries of NEWS.Debian files that are newer than some versions, which are given by source package.
+func newsSince(files string, versions map[string]string) []News {
+	found := []News{}
+	headings := newsHeading().FindAllStringSubmatchIndex(files, -1)
+	for i, at := range headings {
+		end := len(files)
+		if i+1 < len(headings) {
+			end = headings[i+1][0]
+		}
+		body, _, _ := strings.Cut(files[at[1]:end], "\n -- ") // the signature
+		entry := News{Package: files[at[2]:at[3]], Version: files[at[4]:at[5]], Text: strings.Trim(body, "\n")}
+		old, wasInstalled := versions[entry.Package]
+		order, err := dpkg.Compare(entry.Version, old)
+		if wasInstalled && err == nil && order > 0 && !slices.Contains(found, entry) {
+			found = append(found, entry)
+		}
+	}
+	return found
+}
+
+// sourceVersions returns the versions of the copy's source packages.
+func (u *upgrade) sourceVersions() (map[string]string, error) {
+	list, err := u.ask("dpkg-query", "--show", "--showformat=${db:Status-Status} ${source:Package} ${source:Version}\\n")
+	versions := map[string]string{}
+	for line := range strings.Lines(list) {
+		if words := strings.Fields(line); len(words) == 3 && words[0] == "installed" {
+			versions[words[1]] = words[2]
+		}
+	}
+	return versions, err
+}
+
+// collectNews points to the changes that break no service and no probe, such as a kind of SSH key that is no longer accepted.
+func (u *upgrade) collectNews() error {
+	files, err := u.ask("sh", "-c", "zcat /usr/share/doc/*/NEWS.Debian.gz")
+	u.result.News = newsSince(files, u.old.versions)
+	var names []string
+	for _, entry := range u.result.News {
+		names = append(names, entry.Package)
+	}
+	slices.Sort(names)
+	if len(names) > 0 {
+		u.notShown("changes that packages announce", "-v prints the news of "+strings.Join(slices.Compact(names), ", "))
+	}
+	return err
+}
+
+// noteTemporaryFiles reports if the new release mounts /tmp and this machine does not. A copy never does.
+func (u *upgrade) noteTemporaryFiles() error {
+	out, err := u.system.Run(nil, "test", "-e", "/usr/lib/systemd/system/local-fs.target.wants/tmp.mount")
+	for _, dir := range []string{"/usr/lib/systemd/system/local-fs.target.wants", "/etc/systemd/system", "/run/systemd/generator"} {
+		if _, statErr := os.Lstat(dir + "/tmp.mount"); statErr == nil { // it is mounted already, masked, or in /etc/fstab
+			return err
+		}
+	}
+	if err == nil && out.Exit == 0 {
+		u.notShown("/tmp", u.to+" keeps it in memory, but the copy does not; systemctl mask tmp.mount keeps it on the disk")
+	}
+	return err
+}
+
+// environmentsScript prints the Python environments that have a directory of modules for the interpreter to which they link.
+const environmentsScript = `find /opt /srv /usr/local /home /root /var/www /var/lib -maxdepth 7 -name pyvenv.cfg -printf '%h\n' | while IFS= read -r dir; do
+	python=$(readlink -e "$dir/bin/python3") && [ -d "$dir/lib/${python##*/}" ] && printf '%s\n' "$dir"
+done`
+
+// workingEnvironments returns the directories of the copy's Python environments that fit their interpreter. It runs none of them.
+func (u *upgrade) workingEnvironments() ([]string, error) {
+	list, err := u.ask("sh", "-c", environmentsScript)
+	return slices.Sorted(strings.FieldsFuncSeq(list, func(r rune) bool { return r == '\n' })), err
+}
+
+// judgeEnvironments names the Python environments that have lost their modules. No service fails for one that only a job uses.
+func (u *upgrade) judgeEnvironments() error {
+	if len(u.old.environments) == 0 {
+		return nil
+	}
+	working, err := u.workingEnvironments()
+	for _, dir := range u.old.environments {
+		if !slices.Contains(working, dir) {
+			u.decide(Decision{Kind: OldEnvironment, Subject: dir, Text: fmt.Sprintf("the Python environment %s does not fit the Python of %s", dir, u.to),
+				Advice: "Create it again after the upgrade, and install its modules again."})
+		}
+	}
+	return err
+}
