@@ -162,14 +162,15 @@ func TestTheNextReleaseBreaksThingsSilently(t *testing.T) {
 	m.Write("/srv/weak/dists/stable/main/binary-all/Packages", "")
 	m.Shell(`echo 'deb [signed-by=/etc/apt/keyrings/weak.asc arch=all] file:/srv/weak stable main' >/etc/apt/sources.list.d/weak.list
 		apt-get update -qq --error-on=any
-		apt-get install -qq python3 cron
+		apt-get install -qq python3 cron hello
+		apt-mark hold hello
 		python3 -m venv --without-pip /opt/certbot
 		echo net.ipv4.ip_forward=1 >>/etc/sysctl.conf
 		echo MaxAuthTries 4 >>/etc/ssh/sshd_config`)
 	m.conditionalResources(`
 		- {type: file, path: /etc/cron.d/logins, content: "0 6 * * * root /usr/bin/last\n"}`)
 	m.mustApply()
-	t.Log(m.operator(2, "gyrum ssh rehearse -v --diff --release trixie t", "5 decisions to make",
+	t.Log(m.operator(2, "gyrum ssh rehearse -v --diff --release trixie t", "6 decisions to make", "hello is held",
 		"/usr/bin/last does not exist", "environment /opt/certbot does not fit", "/etc/sysctl.conf is edited, and no package of trixie uses it",
 		"/etc/ssh/sshd_config is edited", "-MaxAuthTries 4", "refuses the repository file:/srv/weak", "news of openssh", "DSA", "/tmp: trixie keeps it in memory"))
 }

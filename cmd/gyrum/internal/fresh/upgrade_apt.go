@@ -74,7 +74,13 @@ func (u *upgrade) interrupted(f *aptFailure, advice string) {
 	u.result.Interruptions = append(u.result.Interruptions, Remark{Subject: f.what, Text: advice})
 }
 
+// skipInitramfs keeps packages from building an initramfs in the copy, which takes much memory and can fail without disks.
+const skipInitramfs = `[ ! -e /usr/sbin/update-initramfs ] || { dpkg-divert --quiet --local --rename /usr/sbin/update-initramfs && ln -s /bin/true /usr/sbin/update-initramfs; }`
+
 func (u *upgrade) minimalUpgrade() error {
+	if err := u.must("sh", "-c", skipInitramfs); err != nil {
+		return err
+	}
 	failure, err := u.apt("upgrade")
 	if failure != nil { // if the cause lasts, the full upgrade fails too
 		u.interrupted(failure, "continue with apt full-upgrade")

@@ -39,7 +39,7 @@ func (u *upgrade) judge(resources []drift.Resource, before, after state, apply *
 	if err := u.takeStock(); err != nil {
 		return err
 	}
-	if err := errors.Join(u.judgePackages(resources), u.judgeRemovedServices(resources, before, after), u.judgeObsoleteServices(after)); err != nil {
+	if err := errors.Join(u.judgePackages(resources), u.judgeHolds(resources), u.judgeRemovedServices(resources, before, after), u.judgeObsoleteServices(after)); err != nil {
 		return err
 	}
 	u.judgeServices(before, after)
@@ -191,6 +191,25 @@ func (u *upgrade) judgePackages(resources []drift.Resource) error {
 			Advice: "Declare the new package for the new release, and the old one only for " + u.from + "."})
 	}
 	return nil
+}
+
+// judgeHolds names the packages that a hold on this machine has kept from the upgrade, unless the catalog holds them on the new release too.
+func (u *upgrade) judgeHolds(resources []drift.Resource) error {
+	held := strings.Fields(process.Ask(context.Background(), aptTime, "apt-mark", "showhold"))
+	if len(held) == 0 {
+		return nil
+	}
+	upgradable, err := u.ask("apt", "list", "--upgradable")
+	for _, name := range held {
+		id := "package:" + name
+		isDeclared := slices.ContainsFunc(resources, func(r drift.Resource) bool { return r.ID == id && r.Enables("hold") })
+		if isDeclared || bootPackage().MatchString(name) || !strings.Contains("\n"+upgradable, "\n"+name+"/") {
+			continue
+		}
+		u.decide(Decision{Kind: GonePackage, Subject: id, Text: fmt.Sprintf("the package %s is held, and so is not upgraded", name),
+			Advice: "Release the hold before the upgrade, or declare it with hold: true."})
+	}
+	return err
 }
 
 // describeGone returns a clause about a package that is gone, with its successors.
