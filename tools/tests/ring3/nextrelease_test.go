@@ -164,15 +164,23 @@ func TestTheNextReleaseBreaksThingsSilently(t *testing.T) {
 		apt-get update -qq --error-on=any
 		apt-get install -qq python3 cron hello
 		apt-mark hold hello
+		# Like a real server, it has a kernel and a boot loader. With MODULES=dep, no initramfs can be built in a container.
+		INITRD=No apt-get install -qq linux-image-cloud-"$(dpkg --print-architecture)" grub2-common
+		echo placeholder >/boot/initrd.img-"$(ls /lib/modules)"
+		echo MODULES=dep >/etc/initramfs-tools/conf.d/dep
 		python3 -m venv --without-pip /opt/certbot
 		echo net.ipv4.ip_forward=1 >>/etc/sysctl.conf
 		echo MaxAuthTries 4 >>/etc/ssh/sshd_config`)
 	m.conditionalResources(`
 		- {type: file, path: /etc/cron.d/logins, content: "0 6 * * * root /usr/bin/last\n"}`)
 	m.mustApply()
-	t.Log(m.operator(2, "gyrum ssh rehearse -v --diff --release trixie t", "6 decisions to make", "hello is held",
+	out := m.operator(2, "gyrum ssh rehearse -v --diff --release trixie t", "6 decisions to make", "hello is held",
 		"/usr/bin/last does not exist", "environment /opt/certbot does not fit", "/etc/sysctl.conf is edited, and no package of trixie uses it",
-		"/etc/ssh/sshd_config is edited", "-MaxAuthTries 4", "refuses the repository file:/srv/weak", "news of openssh", "DSA", "/tmp: trixie keeps it in memory"))
+		"/etc/ssh/sshd_config is edited", "-MaxAuthTries 4", "refuses the repository file:/srv/weak", "news of openssh", "DSA", "/tmp: trixie keeps it in memory")
+	t.Log(out)
+	if strings.Contains(out, "expect during the upgrade") {
+		t.Error("apt has stopped")
+	}
 }
 
 func TestTheNextReleaseOnAFreshSystem(t *testing.T) {
@@ -183,5 +191,5 @@ func TestTheNextReleaseOnAFreshSystem(t *testing.T) {
 		- {type: command, id: "command:old", run: "false", creates: /etc/old` + onBookworm + `}
 		- {type: command, id: "command:new", run: "grep trixie /etc/os-release >/etc/new", creates: /etc/new` + onTrixie + `}`)
 	m.operator(1, "gyrum ssh rehearse --fresh --base /base --release trixie t", "the base is debian 12 bookworm, but --release is trixie")
-	t.Log(m.operator(0, "gyrum ssh rehearse -v --fresh --release trixie t", "debian 13 trixie, from mmdebstrap", "command:new"))
+	t.Log(m.operator(0, "gyrum ssh rehearse -v --fresh --release trixie t", "debian 13 trixie, from mmdebstrap", "run grep trixie /etc/os-release"))
 }
