@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -46,6 +47,8 @@ func (d Dpkg) Installed() (all []Package, err error) {
 				p.Recommends = append(p.Recommends, names)
 			}
 		}
+		kibibytes, _ := strconv.ParseInt(s["installed-size"], 10, 64) // the field is optional
+		p.Size = kibibytes << 10
 		p.Summary, _, _ = strings.Cut(s["description"], "\n")
 		p.Source, _, _ = strings.Cut(cmp.Or(s["source"], p.Name), " ")
 		for line := range strings.Lines(s["conffiles"]) {

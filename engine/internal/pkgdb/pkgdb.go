@@ -27,6 +27,10 @@ type Database interface {
 	Layout() Layout
 	// Files returns the paths of some packages.
 	Files(run Run, names ...string) []string
+	// Owner returns the first package that ships a path which matches a pattern, or "".
+	Owner(run Run, pattern string) string
+	// Conffiles returns the configuration files that packages ship, by path. It includes those of removed packages.
+	Conffiles(Run) map[string]Conffile
 	// Extract downloads a package into an empty directory, and returns the name of a copy of one of its files there. The copy is
 	// missing or empty if that fails, and may be of another version.
 	Extract(run Run, name, path, dir string) string
@@ -47,6 +51,8 @@ type Package struct {
 	Recommends [][]string
 	// Conffiles has the MD5 digests of the configuration files as shipped, by path.
 	Conffiles map[string]string
+	// Size is the number of bytes that the package takes on the disk.
+	Size int64
 }
 
 // Record is a file that the database keeps about a package. Kind is list or the name of a script, such as postinst.

@@ -122,6 +122,7 @@ func TestTheNextReleaseOfAHostWithOldSettings(t *testing.T) {
 	r = m.Run(command("rehearse", "--release", "trixie", "--diff", "-o", "json")...)
 	t.Logf("%.3000s", r.Stdout)
 	var got struct {
+		Memory    struct{ Needed int64 }
 		Running   []string
 		Decisions []struct {
 			Kind, Subject string
@@ -130,6 +131,9 @@ func TestTheNextReleaseOfAHostWithOldSettings(t *testing.T) {
 	}
 	if err := json.Unmarshal([]byte(r.Stdout), &got); err != nil {
 		t.Fatalf("%v: %s", err, r)
+	}
+	if got.Memory.Needed < 600<<20 {
+		t.Errorf("the estimate is %d bytes, but the copy's files alone take more", got.Memory.Needed)
 	}
 	var left []string
 	for _, d := range got.Decisions {

@@ -100,7 +100,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	r := newRun(ctx, o)
 	defer r.cleanUp()
 	if o.Config.Release != "" {
-		memory, err := estimateMemory(ctx, o.Live)
+		memory, err := estimateMemory(o.Live)
 		if err := cmp.Or(err, memory.fit()); err != nil {
 			return nil, err
 		}

@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/machine"
+	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/rehearse"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/reads"
@@ -49,7 +50,7 @@ type upgrade struct {
 type oldRelease struct {
 	offered      map[string]bool
 	shipped      map[string]shippedFile
-	versions     map[string]string
+	news         []News
 	environments []string
 }
 
@@ -74,7 +75,7 @@ func Upgrade(ctx context.Context, o Options, diff bool) (*UpgradeReport, error) 
 	if err := checkNext(local, o.Config.Release); err != nil {
 		return nil, err
 	}
-	memory, err := estimateMemory(ctx, true)
+	memory, err := estimateMemory(true)
 	if err != nil {
 		return nil, err
 	}
@@ -188,6 +189,18 @@ func (u *upgrade) ask(argv ...string) (string, error) {
 	return string(out.Stdout), err
 }
 
+// inCopy returns ask in the form that the package database needs. It adds the errors to failure.
+func (u *upgrade) inCopy(failure *error) func(argv ...string) string {
+	return func(argv ...string) string {
+		out, err := u.ask(argv...)
+		*failure = errors.Join(*failure, err)
+		return out
+	}
+}
+
+// onMachine returns the output of a program on this machine.
+func onMachine(argv ...string) string { return process.Ask(context.Background(), aptTime, argv...) }
+
 // startServices starts what a boot would start, except for what a copy must not run, and what ran before.
 func (u *upgrade) startServices() error {
 	wanted, err := u.ask("systemctl", "show", "--property=Wants", "--value", "multi-user.target")
@@ -247,7 +260,7 @@ func (u *upgrade) recordOldRelease() error {
 	var errs [4]error
 	u.old.offered, errs[0] = u.offers()
 	u.old.shipped, errs[1] = u.shippedFiles()
-	u.old.versions, errs[2] = u.sourceVersions()
+	u.old.news, errs[2] = u.readNews()
 	u.old.environments, errs[3] = u.workingEnvironments()
 	return errors.Join(errs[:]...)
 }

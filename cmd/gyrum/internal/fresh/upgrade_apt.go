@@ -58,11 +58,11 @@ func (u *upgrade) apt(command string, options ...string) (*aptFailure, error) {
 	return newAptFailure(command, out.Stderr), nil
 }
 
-func (u *upgrade) installed() ([]string, error) {
-	list, err := u.ask("dpkg-query", "--show", "--showformat=${db:Status-Status} ${Package}\\n")
-	var names []string
-	for line := range strings.Lines(list) {
-		if status, name, _ := strings.Cut(strings.TrimSpace(line), " "); status != "config-files" && status != "not-installed" {
+// installed returns the packages that are at least unpacked in the copy, without their architectures.
+func (u *upgrade) installed() (names []string, err error) {
+	for _, p := range rehearse.Packages().States(u.inCopy(&err)) {
+		if p.Status != "config-files" {
+			name, _, _ := strings.Cut(p.Name, ":")
 			names = append(names, name)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/filediff"
 	"gyrum.ai/cmd/gyrum/internal/watched"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/rehearse"
 	"gyrum.ai/internal/reads"
 )
 
@@ -87,25 +88,18 @@ func difference(name string, live, shipped []byte) []string {
 type shippedFile struct{ owner, md5 string }
 
 // shippedFiles returns the configuration files that the copy's packages ship, by path.
-func (u *upgrade) shippedFiles() (map[string]shippedFile, error) {
-	conffiles, dpkgErr := u.ask("dpkg-query", "--show", "--showformat=${Package}\\n${Conffiles}\\n")
-	registry, registryErr := u.ask("cat", "/var/lib/ucf/registry")
-	sums, sumsErr := u.ask("cat", "/var/lib/ucf/hashfile")
-	return parseShipped(conffiles, registry, sums), errors.Join(dpkgErr, registryErr, sumsErr)
+func (u *upgrade) shippedFiles() (files map[string]shippedFile, err error) {
+	ask := u.inCopy(&err)
+	files = parseUcf(ask("cat", "/var/lib/ucf/registry"), ask("cat", "/var/lib/ucf/hashfile"))
+	for name, conffile := range rehearse.Packages().Conffiles(ask) {
+		files[name] = shippedFile{owner: conffile.Package, md5: conffile.MD5}
+	}
+	return files, err
 }
 
-// parseShipped reads package names that are each followed by their conffiles, ucf's owners, and ucf's checksums.
-func parseShipped(conffiles, registry, sums string) map[string]shippedFile {
+// parseUcf reads ucf's owners and checksums.
+func parseUcf(registry, sums string) map[string]shippedFile {
 	files := map[string]shippedFile{}
-	var owner string
-	for line := range strings.Lines(conffiles) {
-		switch words := strings.Fields(line); len(words) {
-		case 1:
-			owner = words[0]
-		case 2: // a third word marks a file that the package has dropped
-			files[words[0]] = shippedFile{owner: owner, md5: words[1]}
-		}
-	}
 	owners := map[string]string{}
 	for line := range strings.Lines(registry) {
 		if words := strings.Fields(line); len(words) == 2 {

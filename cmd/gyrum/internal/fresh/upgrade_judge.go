@@ -2,7 +2,6 @@ package fresh
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,7 +10,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/rehearse"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/reads"
 	"gyrum.ai/internal/verdict"
@@ -116,20 +115,16 @@ func ownerOf(file string) string {
 	if file == "" {
 		return ""
 	}
-	found := process.Ask(context.Background(), aptTime, "dpkg-query", "--search", "*"+strings.TrimPrefix(file, "/usr"))
-	for line := range strings.Lines(found) {
-		owner, _, _ := strings.Cut(line, ":")
-		if !strings.Contains(owner, " ") { // otherwise, the line is about a diversion
-			return owner
-		}
-	}
-	return ""
+	return rehearse.Packages().Owner(onMachine, "*"+strings.TrimPrefix(file, "/usr"))
 }
 
 // judgeRemovedServices explains the units that are lost because their package is removed. It names the package, unless another decision
 // does, the catalog removes it, or a successor runs. A timer or a socket of a package that nobody has asked for needs no decision.
 func (u *upgrade) judgeRemovedServices(resources []drift.Resource, before, after state) error {
-	automatic := strings.Fields(process.Ask(context.Background(), aptTime, "apt-mark", "showauto"))
+	manual := map[string]bool{}
+	for _, p := range rehearse.Packages().States(onMachine) {
+		manual[p.Name] = p.Manual
+	}
 	for _, f := range after.Lost {
 		owner := ownerOf(before.Units[f.Subject].File)
 		if owner == "" || slices.Contains(u.present, owner) {
@@ -138,7 +133,7 @@ func (u *upgrade) judgeRemovedServices(resources []drift.Resource, before, after
 		u.explained = append(u.explained, f.Subject)
 		id := "package:" + owner
 		isUnwanted := slices.ContainsFunc(resources, func(r drift.Resource) bool { return r.ID == id && r.Text("state") == "absent" })
-		isAuxiliary := path.Ext(f.Subject) != ".service" && slices.Contains(automatic, owner)
+		isAuxiliary := path.Ext(f.Subject) != ".service" && !manual[owner]
 		if u.decided(id) || isUnwanted || isAuxiliary || u.isReplaced(f.Subject, before) {
 			continue
 		}
@@ -195,7 +190,12 @@ func (u *upgrade) judgePackages(resources []drift.Resource) error {
 
 // judgeHolds names the packages that a hold on this machine has kept from the upgrade, unless the catalog holds them on the new release too.
 func (u *upgrade) judgeHolds(resources []drift.Resource) error {
-	held := strings.Fields(process.Ask(context.Background(), aptTime, "apt-mark", "showhold"))
+	var held []string
+	for _, p := range rehearse.Packages().States(onMachine) {
+		if p.Held {
+			held = append(held, p.Name)
+		}
+	}
 	if len(held) == 0 {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package fresh
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -10,7 +9,7 @@ import (
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/hostscan"
-	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/rehearse"
 )
 
 const (
@@ -38,7 +37,7 @@ func (m Memory) fit() error {
 
 // estimateMemory assumes that every package is downloaded and replaced, and that every service runs a second time. Unless like is set,
 // the system does not resemble this machine, and only the limit says much.
-func estimateMemory(ctx context.Context, like bool) (Memory, error) {
+func estimateMemory(like bool) (Memory, error) {
 	info, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
 		return Memory{}, err
@@ -52,7 +51,10 @@ func estimateMemory(ctx context.Context, like bool) (Memory, error) {
 	}
 	m := Memory{Needed: bootMemory, Limit: available - max(minReserve, available/10)}
 	if like {
-		packages := installedSize(process.Ask(ctx, aptTime, "dpkg-query", "--show", "--showformat=${Package} ${Installed-Size}\\n"))
+		packages, err := upgradedSize()
+		if err != nil {
+			return Memory{}, err
+		}
 		services := numberAfter(hostscan.ReadText("/sys/fs/cgroup/system.slice/memory.stat"), "anon")
 		m.Needed += packages*3/2 + services + openForWriting()
 	}
@@ -70,14 +72,15 @@ func numberAfter(text, word string) int64 {
 	return 0
 }
 
-// installedSize adds up lines with a package and its size in KiB, except for the packages that the copy does not upgrade.
-func installedSize(list string) (total int64) {
-	for line := range strings.Lines(list) {
-		if name, _, _ := strings.Cut(line, " "); !bootPackage().MatchString(name) {
-			total += numberAfter(line, name) << 10
+// upgradedSize returns the size of this machine's packages, except for those that the copy does not upgrade.
+func upgradedSize() (total int64, err error) {
+	installed, err := rehearse.Packages().Installed()
+	for _, p := range installed {
+		if !bootPackage().MatchString(p.Name) {
+			total += p.Size
 		}
 	}
-	return total
+	return total, err
 }
 
 // openForWriting returns the size of the files in /var/lib and /srv that processes have open for writing, such as those of a database.

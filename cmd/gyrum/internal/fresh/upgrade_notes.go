@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/dpkg"
+	"gyrum.ai/engine/rehearse"
 	"gyrum.ai/internal/lazy"
 )
 
@@ -20,8 +20,8 @@ type News struct {
 
 var newsHeading = lazy.Regexp(`(?m)^([a-z0-9][a-z0-9+.-]*) \(([^()\s]+)\) .*;.*\n`)
 
-// newsSince returns the entries of NEWS.Debian files that are newer than some versions, which are given by source package.
-func newsSince(files string, versions map[string]string) []News {
+// parseNews returns the distinct entries of some NEWS.Debian files.
+func parseNews(files string) []News {
 	found := []News{}
 	headings := newsHeading().FindAllStringSubmatchIndex(files, -1)
 	for i, at := range headings {
@@ -31,31 +31,38 @@ func newsSince(files string, versions map[string]string) []News {
 		}
 		body, _, _ := strings.Cut(files[at[1]:end], "\n -- ") // the signature
 		entry := News{Package: files[at[2]:at[3]], Version: files[at[4]:at[5]], Text: strings.Trim(body, "\n")}
-		old, wasInstalled := versions[entry.Package]
-		order, err := dpkg.Compare(entry.Version, old)
-		if wasInstalled && err == nil && order > 0 && !slices.Contains(found, entry) {
+		if !slices.Contains(found, entry) {
 			found = append(found, entry)
 		}
 	}
 	return found
 }
 
-// sourceVersions returns the versions of the copy's source packages.
-func (u *upgrade) sourceVersions() (map[string]string, error) {
-	list, err := u.ask("dpkg-query", "--show", "--showformat=${db:Status-Status} ${source:Package} ${source:Version}\\n")
-	versions := map[string]string{}
-	for line := range strings.Lines(list) {
-		if words := strings.Fields(line); len(words) == 3 && words[0] == "installed" {
-			versions[words[1]] = words[2]
-		}
-	}
-	return versions, err
+func (u *upgrade) readNews() ([]News, error) {
+	files, err := u.ask("sh", "-c", "zcat /usr/share/doc/*/NEWS.Debian.gz")
+	return parseNews(files), err
+}
+
+// unreadNews returns the entries that the old release lacks. Only those of the given source packages count.
+func unreadNews(all, old []News, sources map[string]bool) []News {
+	return slices.DeleteFunc(all, func(entry News) bool {
+		isKnown := slices.ContainsFunc(old, func(other News) bool { return other.Package == entry.Package && other.Version == entry.Version })
+		return isKnown || !sources[entry.Package]
+	})
 }
 
 // collectNews points to the changes that break no service and no probe, such as a kind of SSH key that is no longer accepted.
 func (u *upgrade) collectNews() error {
-	files, err := u.ask("sh", "-c", "zcat /usr/share/doc/*/NEWS.Debian.gz")
-	u.result.News = newsSince(files, u.old.versions)
+	installed, err := rehearse.Packages().Installed()
+	if err != nil {
+		return err
+	}
+	sources := map[string]bool{}
+	for _, p := range installed {
+		sources[p.Source] = true
+	}
+	all, err := u.readNews()
+	u.result.News = unreadNews(all, u.old.news, sources)
 	var names []string
 	for _, entry := range u.result.News {
 		names = append(names, entry.Package)

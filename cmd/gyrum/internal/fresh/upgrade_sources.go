@@ -152,8 +152,8 @@ func (u *upgrade) judgeAddresses() error {
 	targets, err := u.ask("apt-get", "indextargets", "--no-release-info", "--format=$(REPO_URI) $(RELEASE)", "Created-By: Packages")
 	for _, uri := range u.leftBehind(targets) {
 		if !u.decided(uri) {
-			u.decide(Decision{Kind: OldSource, Subject: uri, Text: fmt.Sprintf("the address of the repository %s names the old release", uri),
-				Advice: "Declare the publisher's address for " + u.to + "."})
+			u.decide(Decision{Kind: OldSource, Subject: uri, Text: fmt.Sprintf("the repository URL %s names the old release", uri),
+				Advice: "Declare the publisher's URL for " + u.to + "."})
 		}
 	}
 	return err

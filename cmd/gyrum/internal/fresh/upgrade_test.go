@@ -55,8 +55,7 @@ func TestOnlyTheNextReleaseIsAnUpgrade(t *testing.T) {
 }
 
 func TestACopyThatWouldNotFitIsRefused(t *testing.T) {
-	needed := installedSize("nginx 2048\nlinux-image-6.1.0-9-amd64 400000\nremoved \n")
-	if err := (Memory{Needed: needed, Limit: 1 << 20}).fit(); err == nil || !strings.Contains(err.Error(), "about 2.0 MiB of memory, and this machine can spare only 1.0 MiB") {
+	if err := (Memory{Needed: 2 << 20, Limit: 1 << 20}).fit(); err == nil || !strings.Contains(err.Error(), "about 2.0 MiB of memory, and this machine can spare only 1.0 MiB") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -97,15 +96,15 @@ sqv (1.3-1) unstable; urgency=low
 `
 
 func TestOnlyNewsSinceTheInstalledVersionCounts(t *testing.T) {
-	got := newsSince(newsFiles+newsFiles, map[string]string{"openssh": "1:9.2p1-2+deb12u7"})
+	got := unreadNews(parseNews(newsFiles+newsFiles), []News{{Package: "openssh", Version: "1:9.2p1-1"}}, map[string]bool{"openssh": true})
 	if want := []News{{Package: "openssh", Version: "1:9.8p1-1", Text: "  DSA keys are refused."}}; !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
 }
 
-func TestShippedFilesComeFromDpkgAndUcf(t *testing.T) {
-	got := parseShipped("a\n\nb\n /etc/b 11\n /etc/old 22 obsolete\n", "c \t /etc/c\n", "33  /etc/c\n44  /etc/unowned\n")
-	if want := map[string]shippedFile{"/etc/b": {"b", "11"}, "/etc/c": {"c", "33"}}; !maps.Equal(got, want) {
+func TestAFileOfUcfNeedsAnOwner(t *testing.T) {
+	got := parseUcf("c \t /etc/c\n", "33  /etc/c\n44  /etc/unowned\n")
+	if want := map[string]shippedFile{"/etc/c": {"c", "33"}}; !maps.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}
 }
@@ -114,12 +113,12 @@ func FuzzOutputOfThePackageTools(f *testing.F) {
 	f.Add(newsFiles)
 	f.Add("b\n /etc/b 11\nhttp://me:x@a.example/bookworm ./\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, entry := range newsSince(text, map[string]string{"openssh": "1"}) {
-			if entry.Package != "openssh" || !strings.Contains(text, entry.Text) {
+		for _, entry := range parseNews(text) {
+			if !strings.Contains(text, entry.Text) {
 				t.Errorf("%q has no entry %q", text, entry)
 			}
 		}
-		for name := range parseShipped(text, text, text) {
+		for name := range parseUcf(text, text) {
 			if !strings.Contains(text, name) {
 				t.Errorf("%q has no file %q", text, name)
 			}
