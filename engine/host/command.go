@@ -34,6 +34,10 @@ type CommandSpec struct {
 	User *CommandUser
 	// Unit is the systemd unit whose directories and variables a Preview gives the command. It may be empty.
 	Unit string
+	// AsUnitUser makes a Preview run the command as the unit's user.
+	AsUnitUser bool `json:",omitempty"`
+	// OwnAddresses makes a Preview offer only the IPv4 addresses on which a program of the host could listen.
+	OwnAddresses bool `json:",omitempty"`
 	// WholeStdout puts all of the standard output into the Head of its record.
 	WholeStdout bool
 	// Secrets are hidden in the record of the output. It may be nil.

@@ -16,12 +16,12 @@ func (r *Reader) guessReaders(p string) []string {
 	if systemdpath.Holds(p) {
 		return nil
 	}
-	units := slices.Concat(r.commandLines()[p], r.unitsOfDirectory(p))
+	units := slices.Concat(r.commandLines()[p], r.unitsOfDirectory(p), r.unitOfDefaults(p))
 	slices.Sort(units)
 	return slices.Compact(units)
 }
 
-// commandLines returns the local services by the paths in their command lines.
+// commandLines returns the local services by the paths in their command lines, and by their environment files.
 func (r *Reader) commandLines() map[string][]string {
 	r.services.mu.Lock()
 	defer r.services.mu.Unlock()
@@ -36,17 +36,37 @@ func (r *Reader) commandLines() map[string][]string {
 		if unit == "" || isAlias || strings.HasSuffix(unit, "@.service") {
 			continue
 		}
-		settings := map[string][]string{}
-		unitfile.MergeSection(settings, "Service", disk.Read(file), strings.NewReplacer("\\\n", " "))
-		for _, word := range unitfile.Words(strings.Join(settings["ExecStart"], " ")) {
-			word = strings.TrimLeft(word[strings.LastIndexByte(word, '=')+1:], "@-:+!")
-			if path.IsAbs(word) {
-				byPath[path.Clean(word)] = append(byPath[path.Clean(word)], unit)
-			}
+		for _, p := range pathsInUnit(disk.Read(file)) {
+			byPath[p] = append(byPath[p], unit)
 		}
 	}
 	r.services.commandLines = byPath
 	return byPath
+}
+
+// pathsInUnit returns the paths in the command line of a service, and its environment files.
+func pathsInUnit(unitFile []byte) (paths []string) {
+	settings := map[string][]string{}
+	unitfile.MergeSection(settings, "Service", unitFile, strings.NewReplacer("\\\n", " "))
+	for _, word := range unitfile.Words(strings.Join(slices.Concat(settings["ExecStart"], settings["EnvironmentFile"]), " ")) {
+		word = strings.TrimLeft(word[strings.LastIndexByte(word, '=')+1:], "@-:+!")
+		if path.IsAbs(word) {
+			paths = append(paths, path.Clean(word))
+		}
+	}
+	return paths
+}
+
+// unitOfDefaults returns the packaged service NAME if it reads the file /etc/default/NAME.
+func (r *Reader) unitOfDefaults(p string) []string {
+	if path.Dir(p) != "/etc/default" {
+		return nil
+	}
+	unit := path.Base(p) + ".service"
+	if !slices.Contains(pathsInUnit(diskFiles{r}.Read("/lib/systemd/system/"+unit)), p) {
+		return nil
+	}
+	return []string{unit}
 }
 
 // maxUnitsOfPackage is the number of services above which a package, such as systemd, gives no hint which of them reads a file.

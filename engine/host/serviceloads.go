@@ -44,6 +44,8 @@ type dueLoad struct {
 	Load   services.Load `json:"load,omitempty"`
 	Stamp  string        `json:"stamp,omitempty"`
 	Worker string        `json:"worker,omitempty"`
+	// Setting is a changed setting that only a restart applies, or "".
+	Setting string `json:"setting,omitempty"`
 	// Guessed is set if the table has no row for the unit.
 	Guessed bool `json:"guessed,omitempty"`
 
@@ -53,7 +55,7 @@ type dueLoad struct {
 }
 
 func (d dueLoad) sameSubject(other dueLoad) bool {
-	return d.Path == other.Path && d.Unit == other.Unit && d.Compiled == other.Compiled
+	return d.Path == other.Path && d.Unit == other.Unit && d.Compiled == other.Compiled && (d.Setting == "") == (other.Setting == "")
 }
 
 // loadTimes is an optional interface of Units, for a running system.
@@ -74,7 +76,11 @@ func (r *Reader) loadsNeededFor(ctx context.Context, p string) []dueLoad {
 			}
 		}
 		due := dueLoad{Path: p, Unit: s.Unit, Load: s.LoadOf(p), Stamp: s.Stamp, Worker: s.Worker}
-		loads := due.Load != services.AtEachUse && (s.config.Loads(p) || s.config.Loads(real))
+		isLoaded := s.config.Loads(p) || s.config.Loads(real) || r.byPath[p] != nil && r.leadsThrough(s.config.Loaded, p)
+		loads := due.Load != services.AtEachUse && isLoaded
+		if loads {
+			all = append(all, r.neverCompiled(s)...)
+		}
 		if loads && !slices.ContainsFunc(all, due.sameSubject) && !r.declaresLoad(s.Service, p) {
 			all = append(all, due)
 		}
@@ -129,6 +135,9 @@ func (r *Reader) isDue(ctx context.Context, d dueLoad) (bool, error) {
 	if !isLive || isAsLoaded {
 		return false, nil
 	}
+	if d.Setting != "" {
+		return r.isRestartDue(ctx, d)
+	}
 	loaded, hasProcess, err := units.ConfigurationLoaded(ctx, d.Unit, d.Worker)
 	if err != nil || loaded == 0 || d.Guessed && !hasProcess {
 		return false, err
@@ -182,7 +191,11 @@ func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 	}
 	var warnings []drift.Reason
 	for _, d := range recorded.Due {
-		if r.reporterOf(d) != res.ID || d.Unit != "" && r.declaresLoad(services.Service{Unit: d.Unit}, d.Path) {
+		if r.reporterOf(d) != res.ID {
+			continue
+		}
+		isDriftOfUnit := d.Unit != "" && d.Setting == "" && r.declaresLoad(services.Service{Unit: d.Unit}, d.Path)
+		if isDriftOfUnit {
 			continue
 		}
 		due, err := r.isDue(ctx, d)
@@ -207,6 +220,9 @@ func (r *Reader) reporterOf(d dueLoad) string {
 func (d dueLoad) warning() drift.Reason {
 	if d.Compiled != "" {
 		return drift.Reason{Code: reasonNotCompiled, Text: fmt.Sprintf("%s was not compiled; run %s, and declare that command with run_on", d.Path, d.Command)}
+	}
+	if d.Setting != "" {
+		return drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("%s has not loaded the change of %s, because %s needs a restart; run systemctl restart %[1]s", d.Unit, d.Path, d.Setting)}
 	}
 	verb := "has not"
 	if d.Guessed {
@@ -238,7 +254,12 @@ func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
 		if c.err != nil || !c.file.content || c.Before != "" && c.Before == c.After {
 			continue
 		}
-		for _, d := range w.r.loadsNeededFor(ctx, path.Clean(c.Target)) {
+		restarts := w.restartsNeededFor(ctx, c)
+		for _, d := range slices.Concat(restarts, w.r.loadsNeededFor(ctx, path.Clean(c.Target))) {
+			isCovered := d.Setting == "" && slices.ContainsFunc(restarts, func(restart dueLoad) bool { return restart.Unit == d.Unit })
+			if isCovered {
+				continue
+			}
 			if d.Compiled != "" || w.r.isRunning(ctx, d) {
 				d.At, d.Was = w.now(), w.r.stateAt(d.Path)
 				marks = append(marks, d)

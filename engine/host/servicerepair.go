@@ -25,8 +25,11 @@ func (t ServiceTest) MayPassAfter(res *drift.Resource) bool {
 		return false
 	}
 	kind, name := res.Owned()
+	lacksAddress := strings.Contains(t.refusal.Text, "assign requested address") || strings.Contains(t.refusal.Text, "no local interface")
 	switch p := pathOf(res); {
 	case kind == drift.Package || scriptOf(res) != "":
+		return !t.LoadedBy(res)
+	case lacksAddress && p == "": // a unit or a sysctl may provide it
 		return !t.LoadedBy(res)
 	case kind == drift.User || kind == drift.AccountGroup:
 		return strings.Contains(t.refusal.Text, name)

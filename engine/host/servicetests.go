@@ -34,6 +34,8 @@ type touchedPath struct {
 	path, resource string
 	// isTree is set if the change concerns all that is below the path, and final if it cannot be taken back.
 	isTree, final bool
+	// inTree is set for one of the many files of a checkout or an archive.
+	inTree bool
 }
 
 // touchedBy returns the paths that changes write, remove, or give another mode or owner.
@@ -45,7 +47,7 @@ func touchedBy(changes []*change) (touched []touchedPath) {
 			continue
 		}
 		isTree := f.final || f.access != nil && f.access.isDirectory
-		touched = append(touched, touchedPath{path: path.Clean(c.Target), resource: c.Resource, isTree: isTree, final: isTree || f.inTree})
+		touched = append(touched, touchedPath{path: path.Clean(c.Target), resource: c.Resource, isTree: isTree, final: isTree || f.inTree, inTree: f.inTree})
 	}
 	return touched
 }
@@ -70,6 +72,7 @@ func (r *Reader) readingsOf(ctx context.Context, touched []touchedPath) []*readi
 		found := &reading{service: s, paths: map[string]bool{}, tested: tested}
 		for i, t := range touched {
 			reads := s.reads(t.path, t.isTree) || real[i] != t.path && s.reads(real[i], t.isTree)
+			reads = reads || !t.inTree && r.leadsThrough(slices.Concat(s.config.Loaded, s.config.Named), t.path)
 			if res := r.byPath[t.path]; !reads && s.Name == services.SSHD && res != nil {
 				reads = r.changesSSHD(ctx, res) // the unit's options can name any file
 			}
@@ -101,7 +104,7 @@ func (r *Reader) skipsTests(res *drift.Resource) bool {
 
 // testOf returns the command that tests a service, and false if there is none.
 func (r *Reader) testOf(s services.Service, v Validation) (CommandSpec, bool) {
-	spec := CommandSpec{Env: v.Env, Dir: "/", Timeout: validateTime, Unit: s.Unit}
+	spec := CommandSpec{Env: v.Env, Dir: "/", Timeout: validateTime, Unit: s.Unit, OwnAddresses: true, AsUnitUser: s.AsUnitUser}
 	if s.Name == services.SSHD {
 		options, err := r.sshdOptions() // the resource warns about options that cannot be read
 		spec.Argv = append([]string{sshdProgram, "-t"}, unitfile.Words(options)...)

@@ -70,6 +70,10 @@ type Service struct {
 	Test string
 	// Trial is a script that finds mistakes which Test misses. Both may run only in a private copy of the host.
 	Trial string
+	// AsUnitUser is set if the program reads its files as the user of its unit, so that both must run as that user.
+	AsUnitUser bool
+	// StartSettings is a command that prints the settings which a reload does not apply, each as the first word of a line.
+	StartSettings string
 
 	// Stamp is a file that the program writes whenever it loads its configuration. Worker is the name of the processes that it replaces
 	// then. Either reveals a reload that did not go through systemd.
@@ -166,7 +170,7 @@ func (s Service) instanceAt(file string) (Service, bool) {
 		pairs = append(pairs, "{"+strconv.Itoa(len(pairs)/2+1)+"}", names[i])
 	}
 	replacer := strings.NewReplacer(pairs...)
-	for _, text := range []*string{&s.Name, &s.Package, &s.Program, &s.Unit, &s.Directory, &s.Test, &s.Trial, &s.Stamp} {
+	for _, text := range []*string{&s.Name, &s.Package, &s.Program, &s.Unit, &s.Directory, &s.Test, &s.Trial, &s.StartSettings, &s.Stamp} {
 		*text = replacer.Replace(*text)
 	}
 	for _, list := range []*[]string{&s.Aliases, &s.RestartPaths, &s.Paths, &s.Unloaded, &s.Main} {

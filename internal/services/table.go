@@ -107,7 +107,7 @@ func webRows() []Service {
 		Paths:    []string{"/etc/php/{1}/fpm", "/etc/php/{1}/mods-available"},
 		Main:     []string{"/etc/php/{1}/fpm/php-fpm.conf", "/etc/php/{1}/fpm/php.ini", "/etc/php/{1}/fpm/conf.d/*.ini"},
 		Includes: []string{"include"},
-		Test:     "php-fpm{1} -t", Trial: phpTrial("fpm"),
+		Test:     "php-fpm{1} -t", Trial: phpTrial("fpm") + " && " + fpmSocketsTrial,
 		Stamp: "/run/php/php{1}-fpm.pid",
 	}, {
 		Name: "PHP {1}", Package: "php{1}-cli", Program: "/usr/bin/php{1}", Instances: "/etc/php/*",
@@ -119,7 +119,7 @@ func webRows() []Service {
 		Paths:     []string{"/etc/caddy"},
 		Main:      []string{"/etc/caddy/Caddyfile"},
 		Directory: "/etc/caddy", Includes: []string{"import"}, Loads: []string{"tls"},
-		Test:  "caddy validate --config /etc/caddy/Caddyfile",
+		Test: "caddy validate --config /etc/caddy/Caddyfile", AsUnitUser: true,
 		Stamp: "/var/lib/caddy/.config/caddy/autosave.json",
 	}, {
 		Name: "HAProxy", Package: "haproxy", Program: "/usr/sbin/haproxy",
@@ -141,8 +141,10 @@ func dataRows() []Service {
 		Unloaded:  []string{"/etc/aliases", "/etc/postfix/*.db", "/etc/postfix/*/*.db"},
 		Main:      []string{"/etc/postfix/main.cf", "/etc/postfix/master.cf"},
 		Directory: "/etc/postfix", Loads: []string{"tls", "myorigin", "regexp:", "pcre:", "cidr:", "texthash:", "sql:", "ldap:"},
-		Test:   "postfix check",
-		Worker: "qmgr", HasTables: true,
+		// Without a terminal, postfix check reports a wrong value only to syslog. postmap prints it.
+		Test: "postmap -q test static:ok >/dev/null && postfix check", Trial: postfixTrial,
+		StartSettings: `printf 'inet_interfaces\ninet_protocols\n'`,
+		Worker:        "qmgr", HasTables: true,
 	}, {
 		Name: "Dovecot", Package: "dovecot-core", Program: "/usr/sbin/dovecot",
 		Unit: "dovecot.service", Load: Restart,
@@ -150,7 +152,7 @@ func dataRows() []Service {
 		Unloaded: []string{"/etc/dovecot/users", "/etc/dovecot/passwd"},
 		Main:     []string{"/etc/dovecot/dovecot.conf"},
 		Includes: []string{"!include", "!include_try"}, Loads: []string{"ssl_", ".conf.ext"},
-		Test:   "doveconf -x >/dev/null",
+		Test: "doveconf -x >/dev/null", Trial: dovecotTrial,
 		Worker: "config",
 	}, {
 		Name: "MariaDB", Package: "mariadb-server", Program: "/usr/sbin/mariadbd",
@@ -159,7 +161,7 @@ func dataRows() []Service {
 		Unloaded: []string{"/etc/mysql/debian*", "/etc/mysql/*/*client*.cnf", "/etc/mysql/conf.d/mysql.cnf", "/etc/mysql/conf.d/mysqldump.cnf"},
 		Main:     []string{"/etc/mysql/my.cnf"},
 		Includes: []string{"!include", "!includedir"}, Loads: []string{"ssl"},
-		Test: `mariadbd --help --verbose --datadir="$(mktemp -d)" >/dev/null`,
+		Test: `mariadbd --help --verbose --datadir="$(mktemp -d)" >/dev/null`, Trial: mariadbTrial, AsUnitUser: true,
 	}, {
 		Name: "PostgreSQL {1}/{2}", Package: "postgresql-{1}", Program: "/usr/lib/postgresql/{1}/bin/postgres", Instances: "/etc/postgresql/*/*",
 		Unit: "postgresql@{1}-{2}.service", Aliases: []string{"postgresql.service"}, Load: Reload,
@@ -168,8 +170,9 @@ func dataRows() []Service {
 		Unloaded:     []string{"/etc/postgresql/{1}/{2}/start.conf", "/etc/postgresql/{1}/{2}/pg_ctl.conf"},
 		Main:         []string{"/etc/postgresql/{1}/{2}/postgresql.conf", "/etc/postgresql/{1}/{2}/pg_hba.conf", "/etc/postgresql/{1}/{2}/pg_ident.conf"},
 		Includes:     []string{"include", "include_dir", "include_if_exists"}, Loads: []string{"ssl_", "hba_file", "ident_file"},
-		Test:  asPostgres + "/usr/lib/postgresql/{1}/bin/postgres -D /etc/postgresql/{1}/{2} -C data_directory",
-		Trial: postgresTrial,
+		Test:          asPostgres + "/usr/lib/postgresql/{1}/bin/postgres -D /etc/postgresql/{1}/{2} -C data_directory",
+		Trial:         postgresTrial,
+		StartSettings: "/usr/lib/postgresql/{1}/bin/postgres --describe-config | awk '$2 == \"postmaster\"'",
 	}, {
 		Name: "Redis", Package: "redis-server", Program: "/usr/bin/redis-server",
 		Unit: "redis-server.service", Aliases: []string{"redis.service"}, Load: Restart,
@@ -177,21 +180,21 @@ func dataRows() []Service {
 		Unloaded: []string{"/etc/redis/sentinel.conf"},
 		Main:     []string{"/etc/redis/redis.conf"},
 		Includes: []string{"include"}, Loads: []string{"tls-", "aclfile"},
-		Trial: redisTrial,
+		Trial: redisTrial, AsUnitUser: true,
 	}, {
 		Name: "BIND", Package: "bind9", Program: "/usr/sbin/named",
 		Unit: "named.service", Aliases: []string{"bind9.service"}, Load: Reload, RestartPaths: []string{"/etc/default/named"},
 		Paths:     []string{"/etc/bind", "/etc/default/named"},
 		Main:      []string{"/etc/bind/named.conf", "/etc/default/named"},
 		Directory: "/var/cache/bind", Includes: []string{"include"}, Loads: []string{"file"},
-		Test: "named-checkconf -z",
+		Test: "named-checkconf -z", Trial: bindTrial,
 	}, {
 		Name: "Unbound", Package: "unbound", Program: "/usr/sbin/unbound",
 		Unit: "unbound.service", Load: Restart,
 		Paths:     []string{"/etc/unbound"},
 		Main:      []string{"/etc/unbound/unbound.conf"},
 		Directory: "/etc/unbound", Includes: []string{"include:", "include-toplevel:"}, Loads: []string{"tls-", "root-hints", "zonefile"},
-		Test: "unbound-checkconf",
+		Test: "unbound-checkconf", Trial: unboundTrial,
 	}, {
 		Name: "Samba", Package: "samba", Program: "/usr/sbin/smbd",
 		Unit: "smbd.service", Aliases: []string{"smb.service"}, Load: Reload,

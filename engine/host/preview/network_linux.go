@@ -13,7 +13,7 @@ import (
 // and machines that the copy's own empty network does not have, and nginx, haproxy and postfix refuse it then. If the kernel does not
 // allow this, the network stays as it is. It must be called before enterCopy, which makes /proc read-only.
 func allowAnyAddress() {
-	for _, name := range []string{"/proc/sys/net/ipv4/ip_nonlocal_bind", "/proc/sys/net/ipv6/ip_nonlocal_bind"} {
+	for _, name := range []string{nonlocalBind, "/proc/sys/net/ipv6/ip_nonlocal_bind"} {
 		if err := os.WriteFile(name, []byte("1"), 0); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return // a network with lo, but without these settings, would refuse more than one without lo
 		}
@@ -61,6 +61,9 @@ func answerNames() {
 	}()
 }
 
+// anyName is the address of every name in the copy.
+var anyName = [4]byte{192, 0, 2, 1}
+
 // nameAnswer returns the answer to a question of DNS (RFC 1035): 192.0.2.1, an address for examples, to a question for an IPv4 address,
 // and no records to any other. It returns nil for what is no question.
 func nameAnswer(question []byte) []byte {
@@ -76,7 +79,8 @@ func nameAnswer(question []byte) []byte {
 	a := append([]byte{question[0], question[1], 0x81, 0x80, 0, 1, 0, 0, 0, 0, 0, 0}, question[header:end]...)
 	if binary.BigEndian.Uint16(question[end-typeAndClass:]) == 1 {
 		a[7] = 1
-		a = append(a, 0xc0, header, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, 192, 0, 2, 1)
+		a = append(a, 0xc0, header, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4)
+		a = append(a, anyName[:]...)
 	}
 	return a
 }

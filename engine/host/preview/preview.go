@@ -16,12 +16,15 @@ package preview
 import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
+	"net/netip"
 )
 
 // order is what Run sends to the process that makes the copy.
 type order struct {
 	Changes  []host.PathChange
 	Commands []host.CommandSpec
+	// Addresses are the only IPv4 addresses of the copy. Without any, it has all.
+	Addresses []netip.Addr
 }
 
 // answer is what that process returns. One of the fields is set.

@@ -39,6 +39,9 @@ func provide(spec host.CommandSpec) host.CommandSpec {
 	if s.loadCredentials() {
 		vars["CREDENTIALS_DIRECTORY"] = credentials
 	}
+	if spec.AsUnitUser {
+		spec.User = s.account(vars)
+	}
 	for _, assignment := range unitfile.Words(strings.Join(s["Environment"], " ")) {
 		if name, value, ok := strings.Cut(assignment, "="); ok {
 			vars[name] = value

@@ -81,7 +81,7 @@ func (c *Copy) Run(ctx context.Context, changes []host.PathChange, commands []ho
 	stop := context.AfterFunc(ctx, func() { _ = c.command.Process.Kill() })
 	defer stop()
 	var got answer
-	err := json.NewEncoder(c.in).Encode(order{changes, commands})
+	err := json.NewEncoder(c.in).Encode(order{Changes: changes, Commands: commands, Addresses: addressesFor(commands)})
 	if err == nil {
 		err = json.NewDecoder(c.out).Decode(&got)
 	}

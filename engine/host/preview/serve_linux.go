@@ -48,6 +48,7 @@ func serve() ([]host.CommandOutcome, error) {
 		return nil, err
 	}
 	allowAnyAddress()
+	limitAddresses(o.Addresses)
 	if err := enterCopy(); err != nil {
 		return nil, err
 	}

@@ -16,3 +16,12 @@ func (l loggedUnits) ConfigurationLoaded(ctx context.Context, unit, worker strin
 	}
 	return units.ConfigurationLoaded(ctx, unit, worker)
 }
+
+// StartedAt passes the question on to systemd.
+func (l loggedUnits) StartedAt(ctx context.Context, unit string) (int64, error) {
+	units, ok := l.Units.(*systemd.Units)
+	if !ok {
+		return 0, nil
+	}
+	return units.StartedAt(ctx, unit)
+}

@@ -27,6 +27,15 @@ func (u *Units) ConfigurationLoaded(ctx context.Context, unit, worker string) (a
 	return at, p.MainPID != 0, nil
 }
 
+// StartedAt returns when a unit last started, in nanoseconds since the epoch, or zero if it is not active.
+func (u *Units) StartedAt(ctx context.Context, unit string) (int64, error) {
+	p, err := u.manager.Properties(ctx, unit)
+	if err != nil || !p.Running() {
+		return 0, err
+	}
+	return max(p.InactiveExit, p.MainStart), nil
+}
+
 // oldestWorker returns when the oldest process with a name began in the units of a service, or zero if there is none. The main process
 // and workers that are shutting down do not count.
 func oldestWorker(service, name string, mainPID uint32) (began int64) {

@@ -91,12 +91,15 @@ func TestServicesTestAndLoadTheirFiles(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) { c.run(t, m.in(t)) })
 	}
+	t.Run("what the program's test misses", func(t *testing.T) { makeHiddenMistakes(t, m.in(t)) })
 	t.Run("fstab", func(t *testing.T) { tryFstabEntries(t, m.in(t)) })
 	t.Run("a table", func(t *testing.T) { compileATable(t, m.in(t)) })
 	t.Run("a command line", func(t *testing.T) { changeAnArgument(t, m.in(t)) })
 	if realhost.Base().Suite == "bookworm" || seed.Full() {
 		t.Run("modes and owners", func(t *testing.T) { changeAccess(t, m.in(t)) })
 		t.Run("a package's directory", func(t *testing.T) { changeAPackagesDirectory(t, m.in(t)) })
+		t.Run("a link on the way", func(t *testing.T) { changeALink(t, m.in(t)) })
+		t.Run("a setting that needs a restart", func(t *testing.T) { changeStartSettings(t, m.in(t)) })
 		t.Run("certificates", func(t *testing.T) { changeCertificates(t, m.in(t)) })
 	}
 }

@@ -1,0 +1,45 @@
+package preview
+
+import (
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/unitfile"
+)
+
+// account returns the user and the groups of a service, or nil if it runs as root or as an unknown user. It sets HOME in vars, and hands the
+// service's credentials over to the user.
+func (s service) account(vars map[string]string) *host.CommandUser {
+	u, err := user.Lookup(s.last("User"))
+	if err != nil || u.Uid == "0" {
+		return nil
+	}
+	account := &host.CommandUser{UID: idOf(u.Uid), GID: idOf(u.Gid)}
+	if g, err := user.LookupGroup(s.last("Group")); err == nil {
+		account.GID = idOf(g.Gid)
+	}
+	groups, _ := u.GroupIds() // without them, the test fails before the change too
+	for _, name := range unitfile.Words(strings.Join(s["SupplementaryGroups"], " ")) {
+		if g, err := user.LookupGroup(name); err == nil {
+			groups = append(groups, g.Gid)
+		}
+	}
+	for _, id := range groups {
+		account.Groups = append(account.Groups, idOf(id))
+	}
+	vars["HOME"] = u.HomeDir
+	loaded, _ := filepath.Glob(credentials + "/*")
+	for _, file := range append(loaded, credentials) {
+		_ = os.Lchown(file, int(account.UID), int(account.GID))
+	}
+	return account
+}
+
+func idOf(text string) uint32 {
+	id, _ := strconv.ParseUint(text, 10, 32) // package user returns decimal numbers
+	return uint32(id)
+}
