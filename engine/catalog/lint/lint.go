@@ -58,8 +58,8 @@ func Rules() []catalog.Rule {
 		catalog.Rule{ID: RuleLink, Title: "symlinks stay inside files/", Doc: "A symlink in files/ must point to an existing file inside that directory."},
 		catalog.Rule{ID: RuleMode, Title: "modes in the catalog", Doc: "Catalog files must not be world-writable, and manifests must not be executable. A source's mode is not copied to the host, so lint warns if an executable source, or a file in bin or sbin, is declared without execute bits."},
 		catalog.Rule{ID: RuleSpelling, Title: "one way to write a name",
-			Doc: "Write the name in a command's id in lower-case letters and digits, with hyphens between the words, as in " +
-				"command:compile-assets."},
+			Doc: "Write the name in a command's id in lower-case letters and digits, with hyphens between the words, " +
+				"as in command:compile-assets."},
 		catalog.Rule{ID: RuleOrder, Title: "resources are ordered so that one apply converges", Doc: "Declare a unit after its package and inputs, and a file after its directory. If a unit needs resources from another role, require that role so that it is applied first on every host."},
 		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too", Doc: "A file next to others that a unit lists in restart_on or reload_on is probably an input too. If it is not listed, the unit keeps its old configuration and no check notices. A pattern such as file:/etc/nginx/** covers a whole directory, including future files."},
 		catalog.Rule{ID: RulePattern, Title: "patterns match something", Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. Otherwise it probably has a typo and triggers nothing. validate, check and apply report it too, as an error with strict: true. Only lint flags an ignore rule in catalog.yaml, if it matches nothing but a resource has a similar name."},

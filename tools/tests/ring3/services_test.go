@@ -57,6 +57,7 @@ func bootWithServices(t *testing.T) *managed {
 	})
 	m := bareWith(t, &recipe, ownCache(t), realhost.Bind{Outside: t.TempDir(), Inside: "/etc/systemd/system/multi-user.target.wants", Writable: true})
 	m.Shell(`test -e /usr/sbin/postfix || DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends postfix
+		newaliases # the installation leaves that out while no systemd runs
 		echo 'DAEMON_OPTS="-x"' >/etc/default/chrony
 		mkdir /etc/systemd/system/chrony.service.d
 		printf '[Unit]\nConditionCapability=\n' >/etc/systemd/system/chrony.service.d/container.conf
