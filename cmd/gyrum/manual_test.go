@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"gyrum.ai/cmd/gyrum/internal/local"
 )
 
 var (
@@ -61,6 +63,7 @@ func unknownWord(c *cobra.Command, args []string) string {
 				i++
 			}
 		case !c.HasSubCommands():
+		case c.CommandPath() == "gyrum history" && local.IsResource(word): // it has subcommands, and takes resources too
 		case word == strings.ToUpper(word), word == "flags": // a placeholder, such as COMMAND
 			return ""
 		default:
