@@ -153,7 +153,7 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string, plain 
 
 // adoptionTarget returns the catalog that gets a host's new roles.
 func (p *program) adoptionTarget(cmd *cobra.Command, host string) *adoption.Target {
-	t := &adoption.Target{Host: host, OpenCatalog: p.openOrCreateCatalog}
+	t := &adoption.Target{Host: host, OpenCatalog: p.openOrCreateCatalog, StateDir: p.flags.stateDir}
 	if p.served != nil {
 		t.Request = p.served.request
 	}

@@ -34,6 +34,8 @@ type Host struct {
 	Skip []string
 	// Types has the manifests of the types that may list their instances.
 	Types []*plugin.Manifest
+	// StateDir is gyrum's state directory, whose journal shows which files an apply has written. It is optional.
+	StateDir string
 
 	sockets  host.Sockets
 	programs program.Runner
@@ -113,6 +115,9 @@ type Machine struct {
 	installed installation
 	// mentioned are the paths in /etc that the scripts of packages name.
 	mentioned map[string]bool
+	// namedBy has the packages of those scripts by path, and checksums the file with the digests of each such package.
+	namedBy   map[string][]string
+	checksums map[string]string
 	// links are the links that the scripts of packages make in /etc, by path.
 	links map[string]link
 	// configured are the times in which dpkg configured packages.
@@ -120,6 +125,8 @@ type Machine struct {
 	// installing are the times in which any step of dpkg may have written a file. logged is when its logs begin.
 	installing []span
 	logged     time.Time
+	edges      []edge
+	own        ownWrites
 	clusters   []cluster
 	// shipped has the digests of configuration files that ucf manages, by path.
 	shipped  map[string]string
@@ -137,6 +144,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	}
 	m.readScripts()
 	m.readConfigured()
+	m.readOwnWrites()
 	m.facts = h.Reader().Read(ctx, inventory.Packages, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances)
 	m.readAnswers()
 	m.readAccounts()

@@ -8,8 +8,14 @@ import (
 	"gyrum.ai/engine/internal/pkgdb"
 )
 
-// span is the time in which dpkg configured a package.
+// span is a time in which a program ran. It excludes its end.
 type span struct{ from, to time.Time }
+
+func (s span) has(at time.Time) bool { return !at.Before(s.from) && at.Before(s.to) }
+
+func anyHas(spans []span, at time.Time) bool {
+	return slices.ContainsFunc(spans, func(s span) bool { return s.has(at) })
+}
 
 // history returns dpkg's log with true times. The log has local times, and the time zone may have changed since. A package's list of
 // files is written when it is unpacked, which shows the offset of the events around it.
@@ -54,7 +60,15 @@ func (m *Machine) readConfigured() {
 	if info, err := os.Stat(db.Layout().Status); err == nil {
 		last = info.ModTime()
 	}
-	for _, e := range history(db) {
+	events := history(db)
+	m.readEdges(db, events, last)
+	for i, e := range events {
+		if e.Action == "startup" && i > 0 && !continues(events[i-1], e) { // a step that failed has ended with its run
+			for _, from := range busy {
+				m.installing = append(m.installing, span{from, events[i-1].At.Add(time.Second)})
+			}
+			clear(busy)
+		}
 		if m.logged.IsZero() || e.At.Before(m.logged) {
 			m.logged = e.At
 		}
@@ -82,12 +96,12 @@ func (m *Machine) readConfigured() {
 // count, because somebody may have written the file right afterwards.
 func (m *Machine) madeByPackage(info os.FileInfo) bool {
 	at := info.ModTime()
-	return slices.ContainsFunc(m.configured, func(s span) bool { return !at.Before(s.from) && at.Before(s.to) })
+	return anyHas(m.configured, at) && !m.atEdge(at)
 }
 
 // duringInstall reports whether a time is in a step of dpkg, including the last second.
 func (m *Machine) duringInstall(at time.Time) bool {
-	return slices.ContainsFunc(m.installing, func(s span) bool { return !at.Before(s.from) && at.Before(s.to) })
+	return anyHas(m.installing, at)
 }
 
 // betweenInstalls reports whether dpkg's logs show that it was not running at a time.

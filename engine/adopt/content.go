@@ -61,7 +61,7 @@ func (r *Role) addFile(m *Machine, f *file) {
 		m.addOwner(&x, f.info)
 		x.Comment = remark(f.path)
 		if f.target == "" && isPrivate(f) && f.info.Mode()&0o004 != 0 {
-			x.Comment = strings.TrimSpace(x.Comment + "\n" + allowOpenSecret)
+			x.Comment = strings.TrimSpace(x.Comment + "\n" + openSecretComment(f))
 		}
 	}
 	x.unread = f.unread

@@ -108,8 +108,9 @@ func lineResource(path, key string, rule lines.Rule) Resource {
 	return x
 }
 
-// keyOfLine matches the name of the setting in a line, which may be commented out.
-var keyOfLine = lazy.Regexp(`^[ \t]*([#;]*)[ \t]*([A-Za-z_$][\w./$-]*)`)
+// keyOfLine matches the name of the setting in a line, which may be commented out. The name is either all the words before an equals
+// sign, as in "map to guest = never" and "export LANG=C", or the first word with its subscripts, as in "env[PATH] = /bin".
+var keyOfLine = lazy.Regexp(`^[ \t]*([#;]*)[ \t]*(?:([A-Za-z]\w*(?:[ :]+[A-Za-z*][\w-]*)+)[ \t]*=|([A-Za-z_$][\w./$-]*(?:\[[^\]]*\])*))`)
 
 // key returns the name of the setting that the edit concerns, or "", and whether its line is a comment.
 func (e lineEdit) key() (name string, isComment bool) {
@@ -121,7 +122,7 @@ func (e lineEdit) key() (name string, isComment bool) {
 	if found == nil {
 		return "", false
 	}
-	return found[2], found[1] != ""
+	return found[2] + found[3], found[1] != ""
 }
 
 // name returns a key for the line resource that no earlier one in taken has.
@@ -160,7 +161,7 @@ func (e lineEdit) rule(original, text, edited []byte) (rule lines.Rule, found bo
 		before = 0
 	}
 	for _, prefix := range []string{`^\s*`, `^[#;]?`, `^\s*[#;]?`, `^\s*[#;]*\s*`} {
-		for _, suffix := range []string{`\b`, `\s*=`, `([\s=:]|$)`} {
+		for _, suffix := range []string{`\s*=`, `\s`, `([\s=:]|$)`, `\b`} { // the last one also matches longer names, such as bind-source
 			rule.Match = regexp.MustCompile(prefix + regexp.QuoteMeta(name) + suffix)
 			selectsEdit := rule.Match.MatchString(e.new) && (e.old == "" || rule.Match.MatchString(e.old))
 			if selectsEdit && rule.Inspect(text).Managed == before && rule.Inspect(edited).Managed == 1 {

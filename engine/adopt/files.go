@@ -163,11 +163,12 @@ func (m *Machine) byHand(f *file) bool {
 	if generated(f.path) || slices.Contains(m.host.Skip, f.path) || m.installed.came(f.info) {
 		return false
 	}
-	if len(m.owners[f.path]) == 0 && m.madeByPackage(f.info) {
+	byGyrum := m.writtenByGyrum(f)
+	if len(m.owners[f.path]) == 0 && m.madeByPackage(f.info) && !byGyrum {
 		return false
 	}
 	if f.target != "" {
-		return len(m.owners[f.path]) == 0 && !m.mentioned[f.path] && !subpath.Within(f.path, "/etc/systemd") && !f.enabledByPackage(m) &&
+		return len(m.owners[f.path]) == 0 && (byGyrum || !m.mentioned[f.path]) && !subpath.Within(f.path, "/etc/systemd") && !f.enabledByPackage(m) &&
 			!(subpath.Within(f.path, "/etc/runit/runsvdir") && len(m.owners[f.target]) > 0) &&
 			!(subpath.Within(f.path, "/etc/ssl/certs") && strings.Contains(f.target, "/share/ca-certificates/"))
 	}
@@ -181,7 +182,8 @@ func (m *Machine) byHand(f *file) bool {
 	if shipped, ok := m.shipped[f.path]; ok {
 		return shipped != digest
 	}
-	return len(m.owners[f.path]) == 0 && (!m.scripted(f.path) || m.betweenInstalls(f.info.ModTime()))
+	notByScript := byGyrum || !m.scripted(f.path) || m.betweenInstalls(f.info.ModTime()) || m.writtenBesideDpkg(f)
+	return len(m.owners[f.path]) == 0 && notByScript
 }
 
 // enabledByPackage reports whether a package made a link, and not an administrator.

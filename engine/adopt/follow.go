@@ -179,7 +179,7 @@ func (p *proposal) adoptable(path string, web bool) *file {
 		return nil
 	}
 	f := p.m.look(path)
-	if f == nil || f.tooLarge || p.m.installed.came(f.info) || p.m.madeByPackage(f.info) {
+	if f == nil || f.tooLarge || p.m.installed.came(f.info) || p.m.madeByPackage(f.info) && !p.m.writtenByGyrum(f) {
 		return nil
 	}
 	isProgram := f.info.Mode()&0o100 != 0 && (strings.HasPrefix(string(f.raw), "#!") || strings.HasPrefix(string(f.raw), "\x7fELF"))

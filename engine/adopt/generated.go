@@ -3,6 +3,7 @@ package adopt
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/internal/pkgdb"
@@ -45,11 +46,17 @@ type link struct {
 // readScripts notes which files the scripts of packages create, and how ucf knows the files that it manages for them.
 func (m *Machine) readScripts() {
 	m.mentioned, m.links, m.shipped = map[string]bool{}, map[string]link{}, map[string]string{}
+	m.namedBy, m.checksums = map[string][]string{}, map[string]string{}
 	for _, script := range pkgdb.Open(m.host.Root).Scripts() {
 		raw, _ := os.ReadFile(script.Path)
 		for _, name := range inScript().FindAllString(string(raw), -1) {
-			m.mentioned[filepath.Clean(name)] = true
+			name = filepath.Clean(name)
+			m.mentioned[name] = true
+			if !slices.Contains(m.namedBy[name], script.Package) {
+				m.namedBy[name] = append(m.namedBy[name], script.Package)
+			}
 		}
+		m.checksums[script.Package] = strings.TrimSuffix(script.Path, script.Kind) + "md5sums"
 		for _, made := range makesLink().FindAllStringSubmatch(string(raw), -1) {
 			if p := m.packages[script.Package]; p != nil && script.Kind == "postinst" {
 				m.links[made[2]] = link{made[1], p}

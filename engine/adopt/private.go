@@ -29,6 +29,18 @@ func isFirewall(f *file) bool {
 const allowOpenSecret = "Everybody on the host can read this secret. Consider mode 0640 with the group of the service that reads it.\n" +
 	"lint:allow open-secret"
 
+// allowEnclosedSecret is that comment for a file in a directory that not everybody may enter.
+const allowEnclosedSecret = "Only the mode of its directory keeps other users from reading this file.\n" +
+	"lint:allow open-secret"
+
+// openSecretComment returns the comment for a secret whose own mode lets everybody read it.
+func openSecretComment(f *file) string {
+	if f.closed {
+		return allowEnclosedSecret
+	}
+	return allowOpenSecret
+}
+
 // PrivateFiles returns the paths of the files that are stored as secrets only because not everybody on the host may read them.
 // A name such as sasl_passwd is another reason.
 func (r *Role) PrivateFiles() (paths []string) {

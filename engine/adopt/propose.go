@@ -197,7 +197,7 @@ func (p *proposal) packages(files []*file) {
 		}
 	}
 	for _, u := range p.m.units {
-		if u.of != nil && (u.runs() || p.m.switchedOff(u) || p.m.switchedOn(u)) {
+		if u.of != nil && (u.runs() || u.hasFailed() && !u.of.base || p.m.switchedOff(u) || p.m.switchedOn(u)) {
 			touched[p.m.asked(u.of).Name] = true
 		}
 	}

@@ -107,6 +107,9 @@ func (p *proposal) declareUnits(r *Role) {
 		x, ok := p.m.unitResource(u)
 		// A service that its socket has started keeps its configuration too, although it need not run.
 		isActivated := u.triggered && u.state == "active" && u.kind != "oneshot" && (u.local() || len(u.services) > 0)
+		if !p.has(x.ID()) {
+			r.noteFailure(u)
+		}
 		if onlyHelps || !ok && !isActivated || p.has(x.ID()) {
 			continue
 		}
@@ -118,7 +121,8 @@ func (p *proposal) declareUnits(r *Role) {
 				r.upToDate = append(r.upToDate, x.ID())
 			}
 		}
-		if isActivated {
+		willRunAgain := u.hasFailed() && !u.triggered && u.kind != "oneshot" && strings.HasSuffix(u.name, ".service")
+		if isActivated || willRunAgain {
 			p.addInputs(r, &x, u)
 		}
 		if !ok && len(x.fields) == 1 { // it has no inputs

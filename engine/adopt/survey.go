@@ -82,7 +82,7 @@ func (s *Survey) Covers(path string) bool {
 	case info.IsDir():
 		return m.brought(path) || packagesWrite(path) && m.duringInstall(info.ModTime())
 	case !subpath.Within(path, "/etc"):
-		return packagesWrite(path) && m.duringInstall(info.ModTime())
+		return packagesWrite(path) && m.duringInstall(info.ModTime()) && !anyHas(m.own.byPath[path], info.ModTime())
 	}
 	f := m.look(path)
 	switch {
@@ -92,6 +92,8 @@ func (s *Survey) Covers(path string) bool {
 		return false
 	case f.target == "" && m.asShipped(f): // only its mode or its owner can have changed
 		return !m.betweenInstalls(changed(info)) || subpath.Within(path, "/etc/ufw") // ufw rewrites its files
+	case m.isDoubtful(f) || anyHas(m.own.byPath[path], info.ModTime()):
+		return f.enabledByPackage(m) || m.claimedByUFW(f)
 	case m.scripted(path) && m.duringInstall(changed(info)) && !m.betweenInstalls(info.ModTime()): // a script copied it with its time
 		return true
 	}
@@ -145,6 +147,8 @@ func (s *Survey) Explain(path string) Omission {
 		return omittedFile(f, ThisMachine, "")
 	case f.target == "" && m.asShipped(f):
 		return omittedFile(f, Skipped, "only its mode or owner differs from the package's")
+	case m.isDoubtful(f):
+		return omittedFile(f, Skipped, sameSecond)
 	case m.scripted(path):
 		return omittedFile(f, Skipped, byScript)
 	case len(m.ownersOf(path)) > 0 && !subpath.Within(path, "/etc"):

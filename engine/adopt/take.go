@@ -119,10 +119,13 @@ func (p *proposal) takeUnit(name string) (*Role, []Resource, error) {
 		x.Set("state", "stopped")
 	}
 	if u.of != nil {
-		return p.ofPackage(u.of), []Resource{x}, nil
+		r := p.ofPackage(u.of)
+		r.noteFailure(u)
+		return r, []Resource{x}, nil
 	}
 	stem, _, _ := strings.Cut(strings.TrimSuffix(name, filepath.Ext(name)), "@")
 	r := p.role(stem, p.m.describe(u))
+	r.noteFailure(u)
 	if f := p.m.look(u.file); u.local() && f != nil {
 		r.addFile(p.m, f)
 	}

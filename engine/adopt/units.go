@@ -82,6 +82,21 @@ func (u *unit) runs() bool {
 	return slices.Contains([]string{"active", "activating", "reloading"}, u.state) && !u.triggered
 }
 
+// hasFailed reports whether the unit is down although it was meant to run.
+func (u *unit) hasFailed() bool { return u.state == "failed" && u.enabled != "masked" }
+
+// noteFailure lists a unit that has failed, because its resource declares no state that a check would miss.
+func (r *Role) noteFailure(u *unit) {
+	if !u.hasFailed() {
+		return
+	}
+	advice := "repair it, and declare state: started if it should run"
+	if u.triggered {
+		advice = "repair it"
+	}
+	r.omit("the state of "+u.name, Skipped, "it has failed (journalctl -u "+u.name+" says why); "+advice)
+}
+
 // readDefaults notes which units packages have enabled. Debian's deb-systemd-helper records their links.
 func (m *Machine) readDefaults() {
 	m.defaults = map[string]bool{}
@@ -125,7 +140,7 @@ func (m *Machine) switchedOn(u *unit) bool {
 	links, _ := filepath.Glob(m.host.path("/etc/systemd/system/*.wants/" + u.name))
 	return u.enabled == "enabled" && !m.defaults[u.name] && slices.ContainsFunc(links, func(link string) bool {
 		info, err := os.Lstat(link)
-		return err == nil && !m.installed.came(info) && !m.duringInstall(info.ModTime())
+		return err == nil && !m.installed.came(info) && (!m.duringInstall(info.ModTime()) || m.atEdge(info.ModTime()))
 	})
 }
 

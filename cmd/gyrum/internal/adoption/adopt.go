@@ -30,6 +30,8 @@ type Target struct {
 	Request *remote.Request
 	// Plain takes the named files as plain text.
 	Plain bool
+	// StateDir has the host's journal.
+	StateDir string
 }
 
 // Result is the result of gyrum adopt.
@@ -64,6 +66,7 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		return nil, err
 	}
 	host := hostscan.ThisHost(hostscan.CustomTypes(root.Name())...)
+	host.StateDir = t.StateDir
 	machine, err := untilCancelled(ctx, func() (*adopt.Machine, error) { return adopt.Read(ctx, host) })
 	if err != nil {
 		return nil, err
