@@ -226,6 +226,8 @@ func (w *Writer) failure(ctx context.Context, j *job, p Properties, result strin
 	case j.Kind == host.ReloadUnit && p.What != "":
 		return fmt.Sprintf("%s could not be remounted with its new options, and keeps the old ones; if they cannot be changed while it is "+
 			"mounted, run systemctl restart '%s'%s", j.Name, j.Name, logHint(j.Name, p))
+	case j.Kind == host.ReloadUnit && j.before.Running() && (!p.Running() || p.Invocation != j.before.Invocation):
+		return exitedAtReload(j.Name, p)
 	case j.Kind == host.ReloadUnit:
 		return fmt.Sprintf("%s did not reload its configuration and runs with the old one: the job's result is %s%s", j.Name, result, logHint(j.Name, p))
 	case len(services) > 0:
@@ -235,6 +237,10 @@ func (w *Writer) failure(ctx context.Context, j *job, p Properties, result strin
 		p.Result = "start-limit-hit" // systemd has not tried to start it, and its own word is about an earlier failure
 	}
 	return fmt.Sprintf("%s did not start: %s%s", j.Name, resultText(p, result), logHint(j.Name, p))
+}
+
+func exitedAtReload(name string, p Properties) string {
+	return fmt.Sprintf("%s exited%s when it was reloaded%s", name, exitText(p), logHint(name, p))
 }
 
 // awaitStop waits for the job of a unit that should stop.
@@ -374,6 +380,10 @@ func (j *job) look(p Properties, spent time.Duration) {
 		if j.health == nil || j.Kind == host.ReloadUnit { // during a reload, the old configuration passes the probe
 			watch = watchTime
 		}
+	case "notify", "dbus": // these report their start, but a reload that only sends a signal ends before the service has acted on it
+		if j.Kind == host.ReloadUnit {
+			watch = watchTime
+		}
 	}
 	switch {
 	case p.ActiveState == "activating" && !p.waitsToRestart():
@@ -382,6 +392,10 @@ func (j *job) look(p Properties, spent time.Duration) {
 			j.end(fault.New(fault.Timeout, "%s is still activating (%s) after %v", j.Name, p.SubState, spent))
 		}
 	case p.ActiveState != "active" && p.ActiveState != "reloading" && p.ActiveState != "refreshing":
+		if j.Kind == host.ReloadUnit {
+			j.end(fault.New(fault.Failed, "%s", exitedAtReload(j.Name, p)))
+			return
+		}
 		j.end(fault.New(fault.Failed, "%s", notUpText(j.Name, p)))
 	case p.Invocation != j.first.Invocation || p.Restarts > j.first.Restarts:
 		j.end(fault.New(fault.Failed, "%s was started, exited within %v and was restarted: %s%s", j.Name, watch,
