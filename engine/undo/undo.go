@@ -122,7 +122,12 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 	byRole := map[string][]map[string]any{}
 	restored, removed := map[string]bool{}, map[string]bool{} // paths
 	unpacked, owners := newArchives(things), newOwnerNames(things)
+	steps := map[*thing]compileStep{}
 	for i, t := range slices.Backward(things) {
+		if step, found := compileStepOf(t); found && result.does != cleaning {
+			steps[t] = step
+			continue
+		}
 		r, err := t.takeBack(result.does == cleaning)
 		if err == nil && t.strategy == drift.Redeclare {
 			err = dropDerived(known, r.Declared)
@@ -178,6 +183,19 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 		if t.isCheckout() && r.Declared["state"] != "absent" {
 			byRole[role] = append(byRole[role], t.sharedPaths(things)...)
 		}
+	}
+	for _, t := range things {
+		step, found := steps[t]
+		if !found {
+			continue
+		}
+		command := t.compileAgain(step, resources)
+		if command == nil {
+			result.Impossible = append(result.Impossible, fmt.Sprintf("%s: the compiled form of %s stays as it is", t, step.source))
+			continue
+		}
+		role := result.roleOf(drift.File, nil)
+		resources, byRole[role] = append(resources, command), append(byRole[role], command)
 	}
 	for _, t := range things {
 		readAgain(resources, t, restored)
@@ -290,6 +308,9 @@ func Lost(plan *drift.Report, types []drift.Type, unkept func(resources []string
 	why := unkept(ids)
 	for _, it := range acting {
 		t, reason := thingOf(it, types, false), why[it.Resource.ID]
+		if step, found := compileStepOf(t); found && slices.ContainsFunc(acting, step.changesTable) {
+			continue
+		}
 		inFiles := t.Kind.IsPath() || t.Kind == "" && t.strategy == drift.Restore && t.traits != nil && (t.traits.Render != drift.RenderNone || t.isKey())
 		if t.strategy == drift.Redeclare && t.isCustom() {
 			reason = "only " + advice.Command("undo", "last") + " with the catalog can take it back"
