@@ -53,7 +53,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 			e.addDiffs(ctx, options)
 		}
 	}
-	result, err := apply.Run(ctx, options)
+	result, err := apply.Run(host.WithSelection(ctx, options.Selection.Keeper()), options)
 	if err == nil && result.After != nil && e.config.Image {
 		result.Err = errors.Join(result.Err, e.validateImage(ctx, options.Selection))
 	} else if err == nil && result.After != nil {

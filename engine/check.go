@@ -130,9 +130,11 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		Target: e.target, Selection: e.withIgnored(o.Selection), Types: e.types(), Simulate: o.Simulate,
 		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,
 	}
-	if !e.config.Partial {
-		options.Warnings = func(s *plan.Step) []drift.Reason { return e.warningsOf(ctx, s) }
+	selected, warnings := host.WithSelection(ctx, options.Selection.Keeper()), e.warningsOf
+	if e.config.Partial {
+		warnings = e.unloaded
 	}
+	options.Warnings = func(s *plan.Step) []drift.Reason { return warnings(selected, s) }
 	if e.tape != nil {
 		e.tape.setOptions(&options)
 		return options

@@ -19,7 +19,8 @@ import (
 const reasonDropIn = "undeclared-drop-in"
 
 // warningsOf returns what is wrong with a resource although it may be in sync. It takes the whole catalog to know that, so no plugin can.
-func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) (all []drift.Reason) {
+func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
+	all := e.unloaded(ctx, s) // first, because only the first warning of a resource keeps its code
 	for _, f := range e.declared.Pitfalls(s.Resource.ID) {
 		all = append(all, drift.Reason{Code: f.Rule, Text: f.Message + "; " + f.Hint})
 	}
@@ -38,9 +39,6 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) (all []drift.Reas
 		if name := e.undeclaredService(&s.Resource); name != "" {
 			all = append(all, drift.Reason{Text: name + " is not declared, so it keeps its old settings if it is running; declare it to have it restarted"})
 		}
-	}
-	if e.tape == nil && !e.config.Image {
-		all = append(all, e.reader.Unloaded(ctx, &s.Resource, changesContent(s))...)
 	}
 	if !s.IsUnit() || !bytes.Contains(s.Observation.Facts, []byte(`"local_drop_ins"`)) {
 		return all
@@ -62,6 +60,14 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) (all []drift.Reas
 		all = append(all, drift.Reason{Code: reasonDropIn, Text: "an undeclared drop-in changes the unit: " + strings.Join(dropIns, ", ") + advice})
 	}
 	return all
+}
+
+// unloaded returns the warnings about services that lack a resource's change. They hold for the catalog of an undo or a cleanup too.
+func (e *Engine) unloaded(ctx context.Context, s *plan.Step) []drift.Reason {
+	if e.tape != nil || e.config.Image {
+		return nil
+	}
+	return e.reader.Unloaded(ctx, &s.Resource, changesContent(s))
 }
 
 // changesContent reports whether a step acts, and changes more than the mode or the ownership.

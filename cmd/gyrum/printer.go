@@ -24,6 +24,8 @@ type printer struct {
 	// results prints the actions of one outcome.
 	results *text.ResultPrinter
 	of      *change.Outcome
+	// shown is the outcome whose plan was printed.
+	shown *change.Outcome
 }
 
 func (p *program) newPrinter(ctx context.Context, a *applyFlags) *printer {
@@ -61,6 +63,7 @@ func (p *printer) Rehearsed(r *rehearse.Result) {
 
 func (p *printer) Planned(o *change.Outcome) {
 	p.bar.Pause()
+	p.shown = o
 	sel := &selectionFlags{p.request.Selection, p.request.diffFlags}
 	p.printPlan(p.ctx, o.Engine, sel, o.Plan, p.repeat(o, sel))
 	if p.served != nil && o.Undoes != nil {
@@ -86,6 +89,10 @@ func (p *printer) Executed(o *change.Outcome, it drift.Item) {
 	repeatsPlan := p.served != nil && p.served.request.OmitApplied && o.Undoes == nil && it.Pass <= 1 && it.Result.Note == ""
 	wasNeedless := it.Result.Status == drift.Skipped && strings.HasSuffix(it.Result.Error, "it is as declared")
 	isOmitted := it.Result.Status == drift.Applied && (p.flags.quiet || repeatsPlan) || wasNeedless && repeatsPlan
+	planWasShown := p.shown == o || p.served != nil && p.request.ConfirmPlan != ""
+	if planWasShown && it.Pass <= 1 && !p.flags.quiet {
+		it = text.WithoutWarnings(it)
+	}
 	if p.flags.format.value == formatText && !isOmitted && (it.HeldBack == "" || p.flags.verbose) {
 		fmt.Fprint(p.out, p.results.Item(it))
 	}

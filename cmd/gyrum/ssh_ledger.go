@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
@@ -122,9 +123,19 @@ func (p *program) storeOutcome(ctx context.Context, outcome *change.Outcome, cod
 		p.served.reply.Ledger.Harmless = outcome.Result.Err == nil
 		return nil
 	}
+	failure.Unchanged = p.changedNothing(outcome.Result.Executed.RunID)
 	p.served.reply.Ledger.Failed = &failure
 	_, err := failureStore(r).Add(failure)
 	return err
+}
+
+// changedNothing reports whether the journal shows that a run began no change of the host.
+func (p *program) changedNothing(id string) bool {
+	run, err := p.state().Run(id)
+	if err != nil || run.Log == nil || len(run.Log.Damage) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(run.Log.Records, func(rec journal.Record) bool { return rec.Effect != nil })
 }
 
 // beginSoak stores what a later verdict needs, in case the controller does not return after the soak.

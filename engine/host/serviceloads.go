@@ -35,6 +35,8 @@ type dueLoads struct {
 // dueLoad is a change that takes effect only when a unit loads it, or when a command compiles it.
 type dueLoad struct {
 	Path string `json:"path"`
+	// Resource is the id of the resource that changed the file last.
+	Resource string `json:"resource,omitempty"`
 	// At is the time just before the last change, in nanoseconds since the epoch. Was is the digest before the first one, or "absent".
 	At  int64  `json:"at"`
 	Was string `json:"was,omitempty"`
@@ -64,8 +66,16 @@ type loadTimes interface {
 	ConfigurationLoaded(ctx context.Context, unit, worker string) (at int64, hasProcess bool, err error)
 }
 
-// loadsNeededFor returns what a change of a path needs and the catalog does not declare. A table is among them even if a command compiles it.
+// loadsNeededFor returns what a change of a path needs and this run does not do. A table is among them even if a command compiles it.
 func (r *Reader) loadsNeededFor(ctx context.Context, p string) []dueLoad {
+	all := r.loadsOfReaders(ctx, p)
+	leftOut := r.loadsLeftOut(ctx, p, all)
+	all = slices.DeleteFunc(all, func(guess dueLoad) bool { return slices.ContainsFunc(leftOut, guess.sameSubject) })
+	return append(all, leftOut...)
+}
+
+// loadsOfReaders is loadsNeededFor for the services that are known or guessed to read the path.
+func (r *Reader) loadsOfReaders(ctx context.Context, p string) []dueLoad {
 	var all []dueLoad
 	real, inTable := r.realPath(p), false
 	for _, s := range r.installedServices(ctx) {
@@ -81,7 +91,7 @@ func (r *Reader) loadsNeededFor(ctx context.Context, p string) []dueLoad {
 		if loads {
 			all = append(all, r.neverCompiled(s)...)
 		}
-		if loads && !slices.ContainsFunc(all, due.sameSubject) && !r.declaresLoad(s.Service, p) {
+		if loads && !slices.ContainsFunc(all, due.sameSubject) && !r.declaresLoad(ctx, s.Service, p) {
 			all = append(all, due)
 		}
 	}
@@ -89,20 +99,29 @@ func (r *Reader) loadsNeededFor(ctx context.Context, p string) []dueLoad {
 		return all
 	}
 	for _, unit := range r.guessReaders(p) {
-		if !r.declaresLoad(services.Service{Unit: unit}, p) {
+		if !r.declaresLoad(ctx, services.Service{Unit: unit}, p) {
 			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart, Guessed: true})
 		}
 	}
 	return all
 }
 
-// declaresLoad reports whether the catalog stops a service, or has it load a changed path, by an input of its unit or by a command.
-func (r *Reader) declaresLoad(s services.Service, p string) bool {
+// inputsFor returns the paths by which a unit's inputs can name a file.
+func (r *Reader) inputsFor(p string) map[string]bool {
 	inputs := map[string]bool{p: true}
 	if tree := r.treeAround(p); tree != nil && r.byPath[p] == nil {
 		inputs[inputPath(tree)] = true
 	}
+	return inputs
+}
+
+// declaresLoad reports whether a selected resource stops a service, or has it load a changed path, by an input of its unit or by a command.
+func (r *Reader) declaresLoad(ctx context.Context, s services.Service, p string) bool {
+	inputs := r.inputsFor(p)
 	return slices.ContainsFunc(r.ordered, func(res *drift.Resource) bool {
+		if !isSelected(ctx, res) {
+			return false
+		}
 		if kind, name := res.Owned(); kind == drift.Unit {
 			return s.RunsIn(name) && (res.Text("state") == "stopped" || r.dependsOn(res, inputs))
 		}
@@ -162,6 +181,17 @@ func (r *Reader) readDueLoads() dueLoads {
 	return all
 }
 
+// recordedLoads is readDueLoads with a cache.
+func (r *Reader) recordedLoads() *dueLoads {
+	r.services.mu.Lock()
+	defer r.services.mu.Unlock()
+	if r.services.due == nil {
+		all := r.readDueLoads()
+		r.services.due = &all
+	}
+	return r.services.due
+}
+
 // Unloaded returns the warnings about services that have not loaded a resource's file, and about a table that is not compiled. If willChange
 // is set, they describe the change that an apply is about to make. Warnings about a file that is not declared go to the unit.
 func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange bool) []drift.Reason {
@@ -175,14 +205,7 @@ func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		}
 		return slices.Compact(warnings)
 	}
-	r.services.mu.Lock()
-	if r.services.due == nil {
-		all := r.readDueLoads()
-		r.services.due = &all
-	}
-	recorded := r.services.due
-	r.services.mu.Unlock()
-
+	recorded := r.recordedLoads()
 	if err := recorded.err; err != nil {
 		if len(r.ordered) == 0 || res.ID != r.ordered[0].ID || fault.Of(err).Code == fault.PermissionDenied {
 			return nil
@@ -191,10 +214,11 @@ func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 	}
 	var warnings []drift.Reason
 	for _, d := range recorded.Due {
-		if r.reporterOf(d) != res.ID {
+		reporter, isRelated := r.reporterOf(ctx, d)
+		if reporter == nil || reporter.ID != res.ID {
 			continue
 		}
-		isDriftOfUnit := d.Unit != "" && d.Setting == "" && r.declaresLoad(services.Service{Unit: d.Unit}, d.Path)
+		isDriftOfUnit := d.Unit != "" && d.Setting == "" && r.declaresLoad(ctx, r.serviceOf(ctx, d.Unit), d.Path)
 		if isDriftOfUnit {
 			continue
 		}
@@ -203,23 +227,22 @@ func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		case err != nil:
 			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("gyrum cannot tell whether the change of %s is in effect: %v", d.Path, err)})
 		case due:
-			warnings = append(warnings, d.warning())
+			warning := d.warning()
+			if d.Compiled != "" && r.lacksCompileStep(ctx, d.Path) {
+				warning.Text += ", and declare that command with run_on"
+			}
+			if !isRelated {
+				warning.Text = "about the host, not this resource: " + warning.Text
+			}
+			warnings = append(warnings, warning)
 		}
 	}
 	return warnings
 }
 
-// reporterOf returns the id of the resource whose item shows a warning: the file's or its checkout's, or else the unit's, or else the host's first.
-func (r *Reader) reporterOf(d dueLoad) string {
-	if res := cmp.Or(r.byPath[d.Path], r.treeAround(d.Path), r.resources[r.ownerID(typeUnit, d.Unit)]); res != nil {
-		return res.ID
-	}
-	return r.ordered[0].ID
-}
-
 func (d dueLoad) warning() drift.Reason {
 	if d.Compiled != "" {
-		return drift.Reason{Code: reasonNotCompiled, Text: fmt.Sprintf("%s was not compiled; run %s, and declare that command with run_on", d.Path, d.Command)}
+		return drift.Reason{Code: reasonNotCompiled, Text: fmt.Sprintf("%s was not compiled; run %s", d.Path, d.Command)}
 	}
 	if d.Setting != "" {
 		return drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("%s has not loaded the change of %s, because %s needs a restart; run systemctl restart %[1]s", d.Unit, d.Path, d.Setting)}
@@ -229,21 +252,6 @@ func (d dueLoad) warning() drift.Reason {
 		verb = "may not have"
 	}
 	return drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("%s %s loaded the change of %s; run systemctl %s %[1]s", d.Unit, verb, d.Path, d.Load)}
-}
-
-func (r *Reader) willBeUnloaded(ctx context.Context, res *drift.Resource, p string) []drift.Reason {
-	var warnings []drift.Reason
-	for _, d := range r.loadsNeededFor(ctx, p) {
-		switch {
-		case d.Compiled == "" && r.isRunning(ctx, d):
-			text := fmt.Sprintf("nothing makes %s load this change; add %s to the unit's %s", d.Unit, res.ID, d.Load.Field())
-			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: text})
-		case d.Compiled != "" && res.Text("state") != absent && !slices.ContainsFunc(r.ordered, func(other *drift.Resource) bool { return r.runsOn(other, p) }):
-			text := fmt.Sprintf("nothing compiles this table; declare the command %s with run_on: [%q]", d.Command, res.ID)
-			warnings = append(warnings, drift.Reason{Code: reasonNotCompiled, Text: text})
-		}
-	}
-	return warnings
 }
 
 // markLoadsDue records which loads some changes make due. It does so before they happen, so that a kill cannot lose the record. A change
@@ -262,6 +270,7 @@ func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
 			}
 			if d.Compiled != "" || w.r.isRunning(ctx, d) {
 				d.At, d.Was = w.now(), w.r.stateAt(d.Path)
+				d.Resource = c.Resource
 				marks = append(marks, d)
 			}
 		}
@@ -275,7 +284,7 @@ func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
 	}
 	for _, d := range marks {
 		if i := slices.IndexFunc(all, d.sameSubject); i >= 0 {
-			all[i].At = d.At
+			all[i].At, all[i].Resource = d.At, d.Resource
 		} else {
 			all = append(all, d)
 		}

@@ -149,18 +149,24 @@ func (c *Controller) learn(h *host, reply *remote.Reply) {
 // showFailures adds the failures that are not over to the hosts' rows.
 func (c *Controller) showFailures() {
 	for _, h := range c.hosts {
-		shown := map[string]bool{}
-		for _, f := range c.knownFailures().Of(h.Name).Open() {
-			if shown[f.Why] { // a repeat has failed in the same way
-				continue
-			}
-			shown[f.Why] = true
-			h.failureNote += "\n" + f.String()
-			if !f.Unverified {
-				h.failureNote += "\nrepair the host, or run " + c.undoCommand(h.Name, f.Rollout)
-			}
+		for _, attempts := range c.knownFailures().Of(h.Name).Open().Attempts() {
+			h.failureNote += "\n" + c.describeAttempts(attempts)
 		}
 	}
+}
+
+// describeAttempts returns the newest message of some failures with the same problem, and what to do about them.
+func (c *Controller) describeAttempts(attempts ledger.Failures) string {
+	newest := attempts[len(attempts)-1]
+	shown := attempts.Filter(func(f ledger.Failure) bool { return f.Why == newest.Why })[0]
+	changed := attempts.Filter(func(f ledger.Failure) bool { return !f.Unchanged })
+	switch {
+	case shown.Unverified:
+		return shown.String()
+	case len(changed) == 0:
+		return shown.String() + "\nthat rollout changed nothing; correct the cause, and apply again"
+	}
+	return shown.String() + "\nrepair the host, or run " + c.undoCommand(shown.Host, changed[0].Rollout)
 }
 
 // markFailed makes a host an error that has no drift, but has not recovered from a rollout.
@@ -199,6 +205,7 @@ func (c *Controller) recordResult(h *host, kind change.Kind) {
 	case reported != nil:
 		f.Why = ledger.Summarize(reported.Why)
 		f.Findings = reported.Findings
+		f.Unchanged = reported.Unchanged
 	case c.ctx.Err() != nil && mayHaveChanged:
 		f.Unverified = true
 	case !mayHaveChanged || h.result.Exit != drift.ExitError || onlyLeftDifferences:

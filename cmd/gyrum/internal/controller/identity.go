@@ -93,7 +93,10 @@ func (c *Controller) finishRollout(changed, waiting []*host) {
 func (c *Controller) adviseUndo(changed []*host, q change.Request) {
 	hasFailed := func(h *host) bool { return h.result.Exit != drift.ExitOK }
 	succeeded := !slices.ContainsFunc(changed, hasFailed) && c.ctx.Err() == nil
-	changed = slices.DeleteFunc(slices.Clone(changed), func(h *host) bool { return h.undone || (h.result.Run == "" && !h.detached) })
+	changed = slices.DeleteFunc(slices.Clone(changed), func(h *host) bool {
+		wasRefused := q.Kind != change.Undo && h.result.Ledger.Failed != nil && h.result.Ledger.Failed.Unchanged
+		return h.undone || wasRefused || (h.result.Run == "" && !h.detached)
+	})
 	filters := strings.TrimSpace(c.words)
 	if len(changed) == 1 && q.Kind != change.Undo {
 		filters = changed[0].Name

@@ -122,3 +122,22 @@ func TestRecommendedFiltersSelectTheSameHosts(t *testing.T) {
 		t.Errorf("got %s, %v; want %s", got, err, want)
 	}
 }
+
+func TestTheSummaryCountsWarnings(t *testing.T) {
+	warning := func(id, code string) drift.Item {
+		return drift.Item{
+			Resource: drift.ResourceRef{ID: id}, Severity: drift.SeverityWarn, Action: drift.Action{Verb: drift.Noop},
+			Reason: drift.Reason{Code: code, Text: "about " + code},
+		}
+	}
+	h := planned("a")
+	h.planned.Plan.Items = []drift.Item{warning("file:/a", "not-loaded"), warning("file:/b", "overridden")}
+	h.setPlan(h.planned)
+	plan := groupPlans([]*host{h, planned("b"), planned("c"), planned("d"), planned("e")})
+	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, false, true)
+	for _, want := range []string{"about not-loaded", "5 hosts: 5 in sync; 2 warnings\n", "a   in sync, 2 warnings\n"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "overridden") {
+			t.Errorf("want %q in the quiet plan:\n%s", want, got)
+		}
+	}
+}

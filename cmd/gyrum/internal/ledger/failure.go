@@ -24,6 +24,8 @@ type Failure struct {
 	Changes map[string][]string `json:"changes,omitempty"`
 	// Findings are what must be gone before the host is well again. A failure without them is over when a new login works.
 	Findings []verdict.Finding `json:"findings,omitempty"`
+	// Unchanged is set if the run was refused before it changed anything, so that there is nothing to undo.
+	Unchanged bool `json:"unchanged,omitempty"`
 	// Latent is set if the harm shows only after a restart. Only an undo or a later change ends such a failure.
 	Latent bool `json:"latent,omitempty"`
 	// Unverified is set if the controller was interrupted before the host's result arrived. The host settles it at the next contact.
@@ -122,6 +124,27 @@ func join(known, other Failure) Failure {
 		known.Changes = changes
 	}
 	return known
+}
+
+// Attempts returns the failures in groups that have the same problem, each with the oldest first. Their texts can differ, because
+// programs put times and process IDs into their messages.
+func (all Failures) Attempts() (groups []Failures) {
+	for _, f := range all {
+		at := slices.IndexFunc(groups, func(group Failures) bool { return group[0].hasSameProblem(f) })
+		if at < 0 {
+			groups = append(groups, Failures{f})
+		} else {
+			groups[at] = append(groups[at], f)
+		}
+	}
+	return groups
+}
+
+func (f Failure) hasSameProblem(other Failure) bool {
+	if len(f.Findings) == 0 || len(other.Findings) == 0 {
+		return f.Why == other.Why
+	}
+	return f.Findings[0].Kind == other.Findings[0].Kind && f.Findings[0].Subject == other.Findings[0].Subject
 }
 
 // Filter returns the failures that match.

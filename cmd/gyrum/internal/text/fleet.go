@@ -105,7 +105,7 @@ var marks = map[filter.State]glyph{
 	filter.InSync: gDone, filter.Drift: gChange, filter.Error: gError, filter.Silent: {"?", "?", yellow}, filter.New: {"?", "?", dim}, filter.OldCatalog: gNote, filter.Paused: gNote,
 }
 
-func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
+func (s Style) fleetHost(h *view.Host, width int, now time.Time, more ...string) string {
 	about := []string{h.State.Name()}
 	if h.State == filter.InSync && s.Idle != "" {
 		about[0] = s.Idle
@@ -134,7 +134,7 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time) string {
 	if h.Gyrum != "" && h.State != filter.Silent && h.State != filter.New { // only a hub knows the version and the health
 		about = append(about, Clean(cmp.Or(h.Health, "health unknown")))
 	}
-	about = append(about, hostUpdates(h, now)...)
+	about = slices.Concat(about, hostUpdates(h, now), more)
 	line := fmt.Sprintf("  %s %s   %s\n", s.glyph(mark), pad(Clean(h.Name), width), strings.Join(about, ", "))
 	var b strings.Builder
 	s.wordsIfAny(&b, "", "", h.Note)

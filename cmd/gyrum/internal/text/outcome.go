@@ -51,6 +51,18 @@ func onlyWarns(it drift.Item) bool {
 	return it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop && it.Result != nil && it.Result.Status == drift.Skipped
 }
 
+// isWithoutEffect reports whether an item warns that a change has not reached its service. Even a quiet report shows that, because its
+// summary would otherwise claim too much.
+func isWithoutEffect(it drift.Item) bool {
+	return it.Severity == drift.SeverityWarn && (it.Reason.Code == "not-loaded" || it.Reason.Code == "not-compiled")
+}
+
+// WithoutWarnings returns an item without the warnings in its note, for a reader who has seen them in the plan.
+func WithoutWarnings(it drift.Item) drift.Item {
+	it.Note, _, _ = strings.Cut(it.Note, "warning: ")
+	return it
+}
+
 func (s Style) result(b *strings.Builder, it drift.Item, c columns) {
 	var line []drift.Change
 	if it.Blocked == "" { // the plan does not show what will not be done either
@@ -120,9 +132,12 @@ func (s Style) output(b *strings.Builder, raw json.RawMessage) {
 func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 	var b strings.Builder
 	n := map[drift.Status]int{}
-	heldBack := map[string]string{}
+	heldBack, shownNotes := map[string]string{}, map[string]string{}
 	for _, it := range executed.Items {
 		heldBack[it.Resource.ID] = it.HeldBack
+		if it.Result != nil && (it.Result.Status == drift.Failed || it.Result.Status == drift.Blocked) {
+			shownNotes[it.Resource.ID] = shortNote(it)
+		}
 		if it.Result != nil && !onlyWarns(it) {
 			n[it.Result.Status]++
 		}
@@ -136,10 +151,13 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 			left++
 		}
 	}
-	if !o.Quiet && (left > 0 || after.Patch == nil) {
-		items := slices.Clone(after.Items)
-		for i := range items {
-			items[i].HeldBack = cmp.Or(items[i].HeldBack, heldBack[items[i].Resource.ID])
+	if left > 0 || after.Patch == nil {
+		items := slices.DeleteFunc(slices.Clone(after.Items), func(it drift.Item) bool { return o.Quiet && !isWithoutEffect(it) })
+		for i, it := range items {
+			items[i].HeldBack = cmp.Or(it.HeldBack, heldBack[it.Resource.ID])
+			if note, wasShown := shownNotes[it.Resource.ID]; wasShown && note == shortNote(it) {
+				items[i].Note = ""
+			}
 		}
 		s.remaining(&b, items, Options{Verbose: o.Verbose})
 	}

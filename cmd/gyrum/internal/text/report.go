@@ -20,7 +20,7 @@ type Options struct {
 	// Verbose adds the reason of every item, default values, the items that only wait for another one, and the resources that are in
 	// sync.
 	Verbose bool
-	// Quiet shows only errors and the summary.
+	// Quiet shows only errors, changes that have not reached their service, and the summary.
 	Quiet bool
 	// NoCheckout leaves the age of the catalog out of a verdict. The copy that gyrum ssh uploads has none.
 	NoCheckout bool
@@ -50,7 +50,7 @@ func (s Style) Plan(r *drift.Report, o Options) string {
 	s.interrupted(&b, r)
 	shown := r.Items
 	if o.Quiet {
-		shown = slices.DeleteFunc(slices.Clone(shown), func(it drift.Item) bool { return it.Severity != drift.SeverityError })
+		shown = slices.DeleteFunc(slices.Clone(shown), func(it drift.Item) bool { return it.Severity != drift.SeverityError && !isWithoutEffect(it) })
 	}
 	o.wholeChanges = true
 	s.items(&b, shown, o)

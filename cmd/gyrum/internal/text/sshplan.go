@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/pending"
 )
 
 // Step is a change that several hosts share, with the item of each.
@@ -54,12 +55,29 @@ func (s Style) SSHPlan(v view.Fleet, steps []Step, verbose, quiet bool) string {
 		return s.Fleet(&v, verbose, time.Time{})
 	}
 	var b strings.Builder
-	if !quiet {
-		s.steps(&b, steps, verbose)
+	s.steps(&b, slices.DeleteFunc(slices.Clone(steps), func(step Step) bool { return quiet && !isWithoutEffect(step.Items[0]) }), verbose)
+	summary := s.countStates(&v)
+	warnings, total := countWarnings(steps)
+	if total > 0 {
+		summary += "; " + s.paint(yellow, findings.Count(total, "warning"))
 	}
-	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), s.countStates(&v))
-	s.hostRows(&b, v.Hosts, verbose)
+	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), summary)
+	s.hostRows(&b, v.Hosts, warnings, verbose)
 	return b.String()
+}
+
+// countWarnings counts the items that only warn, for each host and for all.
+func countWarnings(steps []Step) (byHost map[string]int, total int) {
+	byHost = map[string]int{}
+	for _, step := range steps {
+		for i, it := range step.Items {
+			if it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop && it.Reason.Code != pending.Reason { // that one is a state
+				byHost[step.Hosts[i]]++
+				total++
+			}
+		}
+	}
+	return byHost, total
 }
 
 func (s Style) steps(b *strings.Builder, steps []Step, verbose bool) {
@@ -141,27 +159,33 @@ func (s Style) stepRemarks(b *strings.Builder, step Step, verbose bool) {
 }
 
 // hostRows writes a row for each host. Unless all is set, many hosts with the same row share one, and those in sync have none.
-func (s Style) hostRows(b *strings.Builder, hosts []view.Host, all bool) {
-	key := func(h view.Host) string { return fmt.Sprint(h.State, h.Differs, h.Pending, h.Note) }
+func (s Style) hostRows(b *strings.Builder, hosts []view.Host, warnings map[string]int, all bool) {
+	key := func(h view.Host) string { return fmt.Sprint(h.State, h.Differs, h.Pending, warnings[h.Name], h.Note) }
 	alike := map[string][]string{}
 	for _, h := range hosts {
 		alike[key(h)] = append(alike[key(h)], h.Name)
 	}
 	var rows []view.Host
+	var remarks [][]string
 	width := 0
 	for _, h := range hosts {
+		var remark []string
+		if n := warnings[h.Name]; n > 0 {
+			remark = []string{findings.Count(n, "warning")}
+		}
 		if names := alike[key(h)]; !all && len(names) > fewAlike {
-			if h.Name != names[0] || h.State == filter.InSync && h.Note == "" && !h.Pending {
+			if h.Name != names[0] || h.State == filter.InSync && h.Note == "" && !h.Pending && remark == nil {
 				continue
 			}
 			h.Name, h.Note = Hosts(names, false), strings.TrimSpace(strings.Join(names, ", ")+"\n"+h.Note)
 		}
 		rows, width = append(rows, h), max(width, len(h.Name))
+		remarks = append(remarks, remark)
 	}
 	if len(rows) > 0 {
 		b.WriteString("\n")
 	}
-	for _, h := range rows {
-		b.WriteString(s.fleetHost(&h, width, time.Time{}))
+	for i, h := range rows {
+		b.WriteString(s.fleetHost(&h, width, time.Time{}, remarks[i]...))
 	}
 }
