@@ -2,6 +2,7 @@ package ring3
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -34,6 +35,7 @@ func (o outside) isSilent(resources string) {
 	rest := out
 	if strings.Contains(out, "has not loaded the change") {
 		rest = strings.NewReplacer("warning: nothing makes ", "", "warnings:", "").Replace(out)
+		rest = regexp.MustCompile(`[;,] \d+ warnings?`).ReplaceAllString(rest, "") // the summary counts the same ones
 	}
 	if strings.Contains(rest, "warning") {
 		o.t.Errorf("a harmless change warns: %s", out)
