@@ -5,7 +5,7 @@ package gyrum
 import "list"
 
 // The closed set of resource types.
-#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | "sysctl" | "hostname" | "timezone" | "locale" | "nftables_table" | "ufw_rule" | "git" | "mount" | "postgres_role" | "postgres_grant" | "postgres_database" | "alternative" | "mysql_database" | "mysql_user" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database or mysql_user")
+#Type: "package" | "file" | "directory" | "systemd_unit" | "env" | "command" | "symlink" | "group" | "user" | "download" | "membership" | "ssh_key" | "line" | "apt_source" | "cron_job" | "setting" | "sysctl" | "hostname" | "timezone" | "locale" | "nftables_table" | "ufw_rule" | "git" | "mount" | "postgres_role" | "postgres_grant" | "postgres_database" | "alternative" | "mysql_database" | "mysql_user" | "swap" | "kernel_module" | "acl" | "debconf" | error("a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database, mysql_user, swap, kernel_module, acl or debconf")
 
 // What restart_on, reload_on and run_on may name: resources, or patterns of them.
 #RestartOn: =~"^(file|env|directory|package|command|symlink|line|apt_source|cron_job|setting|hostname|timezone|download|git|mount):." | error("R9: an id of a file, env, directory, package, command, symlink, line, apt_source, cron_job, setting, hostname, timezone, download, git or mount resource")
@@ -52,7 +52,7 @@ import "list"
 		})) == _|_ {selections: error("\([if (Self.selections & ({...})) == _|_ {"wrong-type"}, "wrong-value"][0]): selections: a mapping with the fields that the definition has")}
 		if Self.resources != _|_ if (Self.resources & [...]) == _|_ {resources: error("wrong-type: resources: a list")}
 		if Self.values != _|_ if Self.resources[0] != _|_ {(#withValues & {#resources: Self.resources}).wrong}
-		if Self.resources[0] != _|_ for i, x in [if Self.values != _|_ {(#withValues & {#resources: Self.resources}).plain}, Self.resources][0] if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database or mysql_user")}
+		if Self.resources[0] != _|_ for i, x in [if Self.values != _|_ {(#withValues & {#resources: Self.resources}).plain}, Self.resources][0] if #may["\(x.type)"] == _|_ {"resources[\(i)]": type: error("wrong-value: type: a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database, mysql_user, swap, kernel_module, acl or debconf")}
 		if Self.resources[0] != _|_ for i, x in [if Self.values != _|_ {(#withValues & {#resources: Self.resources}).plain}, Self.resources][0] if #may["\(x.type)"] != _|_ for w in [
 			for k, y in x if (#may[x.type][k] & y) == _|_ if (#or[x.type][k] & y) == _|_ {(#says & {#x: x, #k: k}).found},
 			for k, _ in #must[x.type] if x[k] == _|_ {["\(k)", "missing-field", "\(k): it is required"]},
@@ -227,6 +227,19 @@ import "list"
 			if x.type == "mysql_database" for w in [
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.force != _|_ if (x.force & false) == _|_ {["force", "wrong-value", "force: force without state: absent; remove force; it only permits dropping the database"]},
 			] {w},
+			if x.type == "kernel_module" for w in [
+				if x.module != _|_ if ("\(x.name)" & string) != _|_ if x.module != "\(x.name)" {["module", "wrong-value", "module: it is derived from other fields; leave it out"]},
+				if x.config_file != _|_ if ("/etc/modprobe.d/zz-gyrum-\(x.name).conf" & string) != _|_ if x.config_file != "/etc/modprobe.d/zz-gyrum-\(x.name).conf" {["config_file", "wrong-value", "config_file: it is derived from other fields; leave it out"]},
+				if x.load_file != _|_ if ("/etc/modules-load.d/zz-gyrum-\(x.name).conf" & string) != _|_ if x.load_file != "/etc/modules-load.d/zz-gyrum-\(x.name).conf" {["load_file", "wrong-value", "load_file: it is derived from other fields; leave it out"]},
+			] {w},
+			if x.type == "acl" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.entries == _|_ if x.default == _|_ {["entries", "missing-field", "entries: it is required"]},
+			] {w},
+			if x.type == "debconf" for w in [
+				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.value == _|_ if x.password == _|_ {["value", "missing-field", "value: it is required"]},
+				if x.value != _|_ if x.password != _|_ {["both", "fields", "value and password together; keep one"]},
+				if x.seen != _|_ if x.password != _|_ {["seen", "wrong-value", "seen: seen together with password; leave seen out"]},
+			] {w},
 			if x.id != _|_ for w in [
 				if x.type == "package" if (x.name & string) != _|_ if x.id != "package:\(x.name)" {["id", "wrong-value", "id: the id of a package is package:<name>, exactly"]},
 				if x.type == "file" if (x.path & string) != _|_ if x.id != "file:\(x.path)" {["id", "wrong-value", "id: the id of a file is file:<path>, exactly"]},
@@ -257,6 +270,10 @@ import "list"
 				if x.type == "alternative" if (x.name & string) != _|_ if x.id != "alternative:\(x.name)" {["id", "wrong-value", "id: the id of a link group is alternative:<name>, exactly"]},
 				if x.type == "mysql_database" if (x.name & string) != _|_ if x.id != "mysql_database:\(x.name)" {["id", "wrong-value", "id: the id of a database is mysql_database:<name>, exactly"]},
 				if x.type == "mysql_user" if (x.name & string) != _|_ if (x.host & string) != _|_ if x.id != "mysql_user:\(x.name)#\(x.host)" {["id", "wrong-value", "id: the id of an account is mysql_user:<name>#<host>, exactly"]},
+				if x.type == "swap" if (x.path & string) != _|_ if x.id != "swap:\(x.path)" {["id", "wrong-value", "id: the id of a swap area is swap:<path>, exactly"]},
+				if x.type == "kernel_module" if (x.name & string) != _|_ if x.id != "kernel_module:\(x.name)" {["id", "wrong-value", "id: the id of a kernel module is kernel_module:<name>, exactly"]},
+				if x.type == "acl" if (x.path & string) != _|_ if x.id != "acl:\(x.path)" {["id", "wrong-value", "id: the id of an ACL is acl:<path>, exactly"]},
+				if x.type == "debconf" if (x.question & string) != _|_ if x.id != "debconf:\(x.question)" {["id", "wrong-value", "id: the id of an answer is debconf:<question>, exactly"]},
 			] {w},
 		] {"resources[\(i)]": "\(w[0])": error("\(w[1]): \((#who & {#x: x}).id): \(w[2])")}
 	}
@@ -465,6 +482,10 @@ import "list"
 #keyedBy: alternative:       "name"
 #keyedBy: mysql_database:    "name"
 #keyedBy: mysql_user:        "name#host"
+#keyedBy: swap:              "path"
+#keyedBy: kernel_module:     "name"
+#keyedBy: acl:               "path"
+#keyedBy: debconf:           "question"
 
 // What the fields of each resource type may hold.
 #may: {
@@ -849,6 +870,46 @@ import "list"
 		grants: ([...(=~"^[A-Z_]+(,? [A-Z_]+)* ON (\\*\\.\\*|[^\\x00-\\x1f\\x7f`'\"*]+\\.(\\*|[^\\x00-\\x1f\\x7f`'\"*. ]+))$")])
 		state: =~"^(present|absent)$"
 	}
+	swap: {
+		type:     =~"^(swap)$"
+		id:       string
+		path:     (=~"^(/[A-Za-z0-9_][A-Za-z0-9_.:+@=-]*|/\\.[A-Za-z0-9_][A-Za-z0-9_.-]*)+$")
+		size:     (=~"^([1-9][0-9]{0,5}[MG]|[1-9][0-9]{3,9}K)$")
+		priority: (int & >=0 & <=32767)
+		active:   (bool)
+		boot:     (bool)
+		state:    =~"^(present|absent)$"
+	}
+	kernel_module: {
+		type: =~"^(kernel_module)$"
+		id:   string
+		name: (=~"^[A-Za-z0-9][A-Za-z0-9_-]{0,54}$")
+		options: ([...(=~"^[A-Za-z0-9_]+=[A-Za-z0-9_.,:/+@=-]+$")])
+		blocked:     (bool)
+		loaded:      (bool)
+		state:       =~"^(present|absent)$"
+		module:      string
+		config_file: string
+		load_file:   string
+	}
+	acl: {
+		type: =~"^(acl)$"
+		id:   string
+		path: (#Path)
+		entries: ([...(=~"^((user|group):[A-Za-z0-9_][A-Za-z0-9_.@$\\\\-]*|group:|mask:):([r-][w-][x-]|r?w?x|r?w|r)$")])
+		default: ([...(=~"^((user|group):[A-Za-z0-9_][A-Za-z0-9_.@$\\\\-]*|user:|group:|other:|mask:):([r-][w-][x-]|r?w?x|r?w|r)$")])
+		state: =~"^(present|absent)$"
+	}
+	debconf: {
+		type:     =~"^(debconf)$"
+		id:       string
+		question: (=~"^[A-Za-z0-9][A-Za-z0-9_.+:@-]*(/[A-Za-z0-9_.+:@-]+)+$")
+		package:  (#PackageName)
+		value:    (#Text & =~"^[^\\x00-\\x1f\\x7f]*$" & !~"\\\\n")
+		password: ({secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")})
+		seen:  (bool)
+		state: =~"^(present|absent)$"
+	}
 }
 
 // What they may hold instead.
@@ -872,6 +933,7 @@ import "list"
 	postgres_grant: port:                (int & >=1 & <=65535)
 	postgres_database: connection_limit: (int & >=-1 & <=2147483647)
 	postgres_database: port:             (int & >=1 & <=65535)
+	debconf: value:                      (bool)
 }
 
 // The fields that each resource type must have.
@@ -976,6 +1038,19 @@ import "list"
 	mysql_user: {type: true
 		name: true
 		host: true
+	}
+	swap: {type: true
+		path: true
+	}
+	kernel_module: {type: true
+		name: true
+	}
+	acl: {type: true
+		path: true
+	}
+	debconf: {type: true
+		question: true
+		package:  true
 	}
 }
 
@@ -1362,6 +1437,46 @@ import "list"
 		grants:   "a list; each element privileges in capitals and an object without quotes, such as \"SELECT, INSERT ON shop.*\""
 		state:    "present or absent"
 	}
+	swap: {
+		type:     "swap"
+		id:       "the id of a swap area is swap:<path>, exactly"
+		path:     "an absolute path without spaces, such as /swapfile; for UUID=…, write /dev/disk/by-uuid/…"
+		size:     "a whole number with M or G, such as 512M or 2G"
+		priority: "a number from 0 to 32767, without quotes"
+		active:   "true or false, without quotes"
+		boot:     "true or false, without quotes"
+		state:    "present or absent"
+	}
+	kernel_module: {
+		type:        "kernel_module"
+		id:          "the id of a kernel module is kernel_module:<name>, exactly"
+		name:        "the name of a module without .ko, such as br_netfilter"
+		options:     "a list; each element one parameter with underscores and its value, without spaces, such as nbds_max=4"
+		blocked:     "true or false, without quotes"
+		loaded:      "true or false, without quotes"
+		state:       "present or absent; to block the module, write blocked: true"
+		module:      "a string, in quotes where it looks like something else"
+		config_file: "a string, in quotes where it looks like something else"
+		load_file:   "a string, in quotes where it looks like something else"
+	}
+	acl: {
+		type:    "acl"
+		id:      "the id of an ACL is acl:<path>, exactly"
+		path:    "an absolute path below /, without .. elements or NUL"
+		entries: "a list; each element an entry such as user:alice:rw- or group:adm:r-x; the mode has the permissions of the owner and of others"
+		default: "a list; each element an entry such as user:alice:rwx or group:adm:r-x, without default: before it"
+		state:   "present or absent"
+	}
+	debconf: {
+		type:     "debconf"
+		id:       "the id of an answer is debconf:<question>, exactly"
+		question: "the name of a question, such as postfix/mailname"
+		package:  "a Debian package name: lower-case letters, digits, + - and ., at least two"
+		value:    "true, false, or one line without \\n and without a literal secret (R11); quote a number"
+		password: "R11: {secret_ref: \"provider:name\"}, referring to the password"
+		seen:     "true or false, without quotes"
+		state:    "present or absent"
+	}
 }
 
 // The paths that types make of other fields.
@@ -1519,6 +1634,21 @@ import "list"
 	mysql_user: {
 		socket: false
 		state:  "present"
+	}
+	swap: {
+		active: true
+		boot:   true
+		state:  "present"
+	}
+	kernel_module: {
+		blocked: false
+		state:   "present"
+	}
+	acl: {
+		state: "present"
+	}
+	debconf: {
+		state: "present"
 	}
 }
 
@@ -1903,6 +2033,46 @@ import "list"
 		password: {...}
 		socket: bool
 		grants: [...]
+		state: string
+	}
+	swap: {
+		type:     string
+		id:       string
+		path:     string
+		size:     string
+		priority: int
+		active:   bool
+		boot:     bool
+		state:    string
+	}
+	kernel_module: {
+		type: string
+		id:   string
+		name: string
+		options: [...]
+		blocked:     bool
+		loaded:      bool
+		state:       string
+		module:      string
+		config_file: string
+		load_file:   string
+	}
+	acl: {
+		type: string
+		id:   string
+		path: string
+		entries: [...]
+		default: [...]
+		state: string
+	}
+	debconf: {
+		type:     string
+		id:       string
+		question: string
+		package:  string
+		value:    string | bool
+		password: {...}
+		seen:  bool
 		state: string
 	}
 }

@@ -70,6 +70,10 @@ package gyrum
 			// The fields that collect the values of several lines, and those that are true or false.
 			lists?: [...#field]
 			booleans?: [...#field]
+			// The fields that are integers.
+			integers?: [...#field]
+			// Whether comparisons and dry runs skip the list, because they see the same state in files.
+			adopt_only?: bool
 			// A file without which the host has no instances, such as the program of a server.
 			server?: =~"^/"
 			// A comment for each adopted resource.
@@ -94,7 +98,7 @@ package gyrum
 
 // Something on a host that a declared field names.
 #Thing: {
-	kind!:  #ownable | "kernel" | "ruleset" | "database_role" | "database" | "database_grant" | "mount"
+	kind!:  #ownable | "kernel" | "ruleset" | "database_role" | "database" | "database_grant" | "mount" | "package_input" | "permissions"
 	field!: #field
 	// A declared field that, when it has a value, says that another thing takes this one's place.
 	unless?: #field

@@ -975,4 +975,94 @@ import (
 		// Whether the account should exist.
 		state: *"present" | "absent" | error("present or absent")
 	}
+
+	// A swap file or partition, now and at boot.
+	swap: {
+		@synonyms(swapfile, swap_file)
+		type!: "swap"
+		// swap:<path>; optional.
+		id?: "swap:\(path)" | error("the id of a swap area is swap:<path>, exactly")
+		// The swap file, or a device such as /dev/disk/by-partlabel/swap.
+		path!: =~"^(/[A-Za-z0-9_][A-Za-z0-9_.:+@=-]*|/\\.[A-Za-z0-9_][A-Za-z0-9_.-]*)+$" | error("an absolute path without spaces, such as /swapfile; for UUID=…, write /dev/disk/by-uuid/…")
+		// The size of a file, in units of 1024. If omitted, the file or device must exist.
+		size?: =~"^([1-9][0-9]{0,5}[MG]|[1-9][0-9]{3,9}K)$" | error("a whole number with M or G, such as 512M or 2G")
+		// The kernel uses areas with a higher priority first. If omitted, the kernel chooses one below 0.
+		priority?: int & >=0 & <=32767 | error("a number from 0 to 32767, without quotes")
+		// Whether the kernel uses it now.
+		active: *true | bool | error("true or false, without quotes")
+		// Whether /etc/fstab activates it at boot.
+		boot: *true | bool | error("true or false, without quotes")
+		// With `absent`, it is deactivated and removed from /etc/fstab, and a swap file is deleted.
+		state: *"present" | "absent" | error("present or absent")
+	}
+
+	// A kernel module that is loaded or blocked, now and at boot.
+	kernel_module: {
+		@synonyms(modprobe, kmod, kernel_blacklist)
+		type!: "kernel_module"
+		// kernel_module:<name>; optional.
+		id?: "kernel_module:\(name)" | error("the id of a kernel module is kernel_module:<name>, exactly")
+		// The module's name, not an alias. Dashes and underscores are equivalent.
+		name!: =~"^[A-Za-z0-9][A-Za-z0-9_-]{0,54}$" | error("the name of a module without .ko, such as br_netfilter")
+		// Its parameters, such as `nbds_max=4`.
+		options?: [...=~"^[A-Za-z0-9_]+=[A-Za-z0-9_.,:/+@=-]+$" | error("one parameter with underscores and its value, without spaces, such as nbds_max=4")]
+		// Whether the module is unloaded, and modprobe refuses to load it.
+		blocked: *false | bool | error("true or false, without quotes")
+		// Whether it is loaded now, if that is to differ from the next boot. Undo and cleanup use it.
+		loaded?: bool | error("true or false, without quotes")
+		// With `absent`, the module is unloaded, and gyrum neither loads nor blocks it at boot.
+		state: *"present" | "absent" | error("present or absent; to block the module, write blocked: true")
+		// The name as the kernel spells it. It is derived, so omit it.
+		module: "\(strings.Replace(name, "-", "_", -1))"
+		// The file with its options, or the lines that block it. It is derived, so omit it.
+		config_file: "/etc/modprobe.d/zz-gyrum-\(strings.Replace(name, "-", "_", -1)).conf"
+		// The file that loads it at boot. It is derived, so omit it.
+		load_file: "/etc/modules-load.d/zz-gyrum-\(strings.Replace(name, "-", "_", -1)).conf"
+	}
+
+	// The POSIX ACL of a file or directory, and the default ACL of a directory.
+	acl: {
+		@synonyms(setfacl, posix_acl)
+		type!: "acl"
+		// acl:<path>; optional.
+		id?: "acl:\(path)" | error("the id of an ACL is acl:<path>, exactly")
+		// The file or directory, without symbolic links. Another resource or a package creates it.
+		path!: #Path | error("an absolute path below /, without .. elements or NUL")
+		// All entries for named users and groups, such as `user:www-data:r-x`. `group::` and `mask::` are managed only if they are listed.
+		entries?: [...=~"^((user|group):[A-Za-z0-9_][A-Za-z0-9_.@$\\\\-]*|group:|mask:):([r-][w-][x-]|r?w?x|r?w|r)$" | error("an entry such as user:alice:rw- or group:adm:r-x; the mode has the permissions of the owner and of others")]
+		// The entries that new files in a directory get, in the same form. `user::`, `group::`, `other::` and `mask::` are managed only if they are listed.
+		default?: [...=~"^((user|group):[A-Za-z0-9_][A-Za-z0-9_.@$\\\\-]*|user:|group:|other:|mask:):([r-][w-][x-]|r?w?x|r?w|r)$" | error("an entry such as user:alice:rwx or group:adm:r-x, without default: before it")]
+		// With `absent`, the path has neither ACL.
+		state: *"present" | "absent" | error("present or absent")
+
+		#rules: {
+			entries: {need: ["entries", "default"], when: state: "present", message: "entries or default is required", hint: "give entries: a list such as [\"user:alice:r--\"], or write state: absent"}
+		}
+	}
+
+	// The answer to a question that a package asks when it is installed.
+	debconf: {
+		@synonyms(preseed)
+		type!: "debconf"
+		// debconf:<question>; optional.
+		id?: "debconf:\(question)" | error("the id of an answer is debconf:<question>, exactly")
+		// The question, as `debconf-show PACKAGE` prints it.
+		question!: =~"^[A-Za-z0-9][A-Za-z0-9_.+:@-]*(/[A-Za-z0-9_.+:@-]+)+$" | error("the name of a question, such as postfix/mailname")
+		// The package that asks it.
+		package!: #PackageName | error("a Debian package name: lower-case letters, digits, + - and ., at least two")
+		// The answer. Separate the choices of a multiselect with commas.
+		value?: #Text & =~"^[^\\x00-\\x1f\\x7f]*$" & !~"\\\\n" | bool | error("true, false, or one line without \\n and without a literal secret (R11); quote a number")
+		// A secret reference to the answer to a password question, in place of `value`.
+		password?: {secret_ref!: #Reference | error("R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME")} | error("R11: {secret_ref: \"provider:name\"}, referring to the password")
+		// Whether an interactive installation skips the question. If omitted, it is set together with the answer, and not compared.
+		seen?: bool | error("true or false, without quotes")
+		// With `absent`, the question has its default.
+		state: *"present" | "absent" | error("present or absent")
+
+		#rules: {
+			value: {need: ["value", "password"], when: state: "present", message: "value or password is required", hint: "give value: the answer"}
+			both: {refuse: "value", beside: "password", message: "value and password together", hint: "keep one"}
+			seen: {refuse: "seen", beside: "password", message: "seen together with password", hint: "leave seen out"}
+		}
+	}
 }

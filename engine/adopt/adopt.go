@@ -130,8 +130,9 @@ type Machine struct {
 	clusters   []cluster
 	// shipped has the digests of configuration files that ucf manages, by path.
 	shipped  map[string]string
-	answers  []answer
 	services []service
+	// adoptOnly has the instances that facts omits.
+	adoptOnly []inventory.Instance
 	// mirrorIsSlow is set once the download of a package has timed out.
 	mirrorIsSlow bool
 }
@@ -146,7 +147,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	m.readConfigured()
 	m.readOwnWrites()
 	m.facts = h.Reader().Read(ctx, inventory.Packages, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances)
-	m.readAnswers()
+	m.readAdoptOnly(ctx)
 	m.readAccounts()
 	m.readUnits(ctx)
 	m.readServices()

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/own"
 	"gyrum.ai/engine/internal/keep"
+	"gyrum.ai/engine/internal/livekind"
 	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
@@ -273,7 +274,7 @@ func (m *Machine) stat(path string) (fs.FileInfo, error) { return os.Lstat(m.hos
 func (m *Machine) folder(path string, info fs.FileInfo) Resource {
 	d := NewResource("directory", "path", path)
 	switch mode := modeOf(info); {
-	case info.Mode()&0o005 == 0o005 && hasACL(m.host.path(path)):
+	case info.Mode()&0o005 == 0o005 && hasACL(m.host.path(path)) && !m.isMadeByInstance(livekind.Permissions, path):
 		d.Set("mode", keep.Word)
 		d.Comment = "This directory has an ACL, which another host does not get."
 	case mode != "0755":

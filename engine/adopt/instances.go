@@ -8,9 +8,13 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/livestate"
 	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/internal/inventory"
 )
@@ -25,10 +29,14 @@ func (h Host) listOf(typ string) *program.List {
 	return nil
 }
 
-// listInstances asks each type that has a list.
-func (h Host) listInstances(ctx context.Context) (all []inventory.Instance, unknown []inventory.Unknown) {
+// listInstances asks each type that has a list for comparisons.
+func (h Host) listInstances(ctx context.Context) ([]inventory.Instance, []inventory.Unknown) {
+	return h.listSome(ctx, false)
+}
+
+func (h Host) listSome(ctx context.Context, adoptOnly bool) (all []inventory.Instance, unknown []inventory.Unknown) {
 	for _, m := range h.Types {
-		if h.programs == nil || h.listOf(m.Type) == nil {
+		if h.programs == nil || h.listOf(m.Type) == nil || m.Programs.List.AdoptOnly != adoptOnly {
 			continue
 		}
 		instances, err := h.instancesOf(ctx, m.Type, m.Programs)
@@ -61,8 +69,8 @@ func (h Host) instancesOf(ctx context.Context, typ string, set *program.Set) ([]
 
 // instances declares what the live types have listed.
 func (p *proposal) instances() {
-	for _, instance := range p.m.facts.Instances {
-		if !p.has(instance.ID()) {
+	for _, instance := range p.m.allInstances() {
+		if !p.has(instance.ID()) && !p.m.host.isAttached(instance) {
 			r := p.roleOfInstance(instance)
 			r.Resources = append(r.Resources, p.instanceResource(instance))
 		}
@@ -70,7 +78,7 @@ func (p *proposal) instances() {
 }
 
 func (p *proposal) takeInstance(id string) (*Role, []Resource, error) {
-	for _, instance := range p.m.facts.Instances {
+	for _, instance := range p.m.allInstances() {
 		if instance.ID() == id {
 			return p.roleOfInstance(instance), []Resource{p.instanceResource(instance)}, nil
 		}
@@ -105,13 +113,23 @@ func (p *proposal) roleOfInstance(instance inventory.Instance) *Role {
 func (p *proposal) instanceResource(instance inventory.Instance) Resource {
 	list := p.m.host.listOf(instance.Type)
 	x := Resource{Type: instance.Type, Comment: list.Note, listedAs: instance.ID()}
+	traits := &p.m.host.manifestOf(instance).Traits
+	x.preparesPackage = livestate.Field(traits, livekind.PackageInput) != ""
 	for _, property := range instance.Properties {
+		isOwnFile := slices.Contains(traits.Makes, drift.Thing{Kind: drift.File, Field: property.Name})
 		switch {
+		case isOwnFile && !strings.Contains(list.Name, "${"+property.Name+"|"): // the type derives it from the name
 		case slices.Contains(list.Lists, property.Name):
 			x.Set(property.Name, append([]string{}, property.Values...))
 		case len(property.Values) == 0:
 		case slices.Contains(list.Booleans, property.Name):
 			x.Set(property.Name, property.Values[0] == "true")
+		case slices.Contains(list.Integers, property.Name):
+			number, err := strconv.Atoi(property.Values[0])
+			x.Set(property.Name, number)
+			if err != nil { // the validation of the role reports it
+				x.Set(property.Name, property.Values[0])
+			}
 		default:
 			x.Set(property.Name, property.Values[0])
 		}

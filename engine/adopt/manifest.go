@@ -24,6 +24,8 @@ type Resource struct {
 	unread bool
 	// listedAs is the id of a resource that a live type has listed.
 	listedAs string
+	// preparesPackage is set for a listed resource that a package reads while it is installed.
+	preparesPackage bool
 }
 
 type field struct {
@@ -250,6 +252,9 @@ func rank(typ, path string, isPolicy bool) int {
 
 // rank sorts a mount among the directories, unless it binds one of them.
 func (r Resource) rank() int {
+	if r.preparesPackage {
+		return rank("apt_source", "", false)
+	}
 	if r.listedAs != "" { // its program or its server comes first
 		return len(kinds)
 	}

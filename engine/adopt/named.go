@@ -1,10 +1,11 @@
 package adopt
 
 import (
-	"os"
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/subpath"
 	"gyrum.ai/internal/sysfiles"
 )
@@ -19,58 +20,20 @@ func (p *proposal) followInstalled(r *Role, path string) {
 	if f == nil || f.target != "" || f.tooLarge {
 		return
 	}
-	isAnswer := slices.ContainsFunc(p.m.answers, func(a answer) bool { return a.value == strings.TrimSpace(string(f.raw)) })
+	isAnswer := p.m.isAnswer(strings.TrimSpace(string(f.raw)))
 	// Everything else that describes one machine, such as its hostname or its keys, exists on every host.
 	if path == "/etc/mailname" || isAnswer && !sysfiles.OfMachine(path) {
 		r.addFile(p.m, f)
 	}
 }
 
-// answer is what somebody told debconf.
-type answer struct{ question, owner, value string }
-
-// readAnswers reads the questions of debconf that somebody answered or preseeded. Passwords are in another file.
-func (m *Machine) readAnswers() {
-	raw, _ := os.ReadFile(m.host.path("/var/cache/debconf/config.dat")) // a minimal system lacks debconf
-	for paragraph := range strings.SplitSeq(string(raw), "\n\n") {
-		var a answer
-		seen := false
-		for line := range strings.Lines(paragraph) {
-			name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
-			switch name {
-			case "Name":
-				a.question = value
-			case "Value":
-				a.value = value
-			case "Owners":
-				a.owner, _, _ = strings.Cut(value, ",")
-			case "Flags":
-				seen = strings.Contains(value, "seen")
-			}
-		}
-		if seen && a.value != "" {
-			m.answers = append(m.answers, a)
-		}
-	}
-}
-
-// listAnswers lists the questions of a role's packages that another host would answer with their defaults.
-func (p *proposal) listAnswers(r *Role) {
-	var questions []string
-	for _, a := range p.m.answers {
-		of := p.m.packages[a.owner]
-		if of == nil || of.base {
-			continue
-		}
-		id := "package:" + p.m.asked(of).Name
-		if slices.ContainsFunc(r.Resources, func(x Resource) bool { return x.ID() == id }) {
-			questions = append(questions, a.question)
-		}
-	}
-	if len(questions) > 0 {
-		r.omit("the answers to debconf's questions "+strings.Join(questions, ", "), Unsupported,
-			"another host gets the default answers, and only the files that the role "+r.Name+" declares")
-	}
+// isAnswer reports whether a text is the value of something that a package reads while it is installed.
+func (m *Machine) isAnswer(text string) bool {
+	return slices.ContainsFunc(m.allInstances(), func(instance inventory.Instance) bool {
+		packages := m.host.madeBy(instance, livekind.PackageInput)
+		hasText := func(property inventory.Property) bool { return slices.Contains(property.Values, text) }
+		return len(packages) > 0 && !slices.Contains(packages, text) && slices.ContainsFunc(instance.Properties, hasText)
+	})
 }
 
 // programRole returns the role for a path that a file of the role r names. A program that a cron job runs from its own directory in

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
 )
@@ -123,6 +124,7 @@ func (m *Machine) Survey(known Declared) *Survey {
 	p.packagedUnits()
 	p.users()
 	p.regional()
+	p.attachedInstances()
 	return p.survey(p.finished())
 }
 
@@ -130,7 +132,8 @@ func (m *Machine) Survey(known Declared) *Survey {
 func (p *proposal) unclaimed(files []*file) []*file {
 	return slices.DeleteFunc(slices.Clone(files), func(f *file) bool {
 		if f.info != nil && f.target == "" && !slices.Contains(p.known.Paths, f.path) {
-			p.claimed[f.path] = p.m.claimedByUFW(f) || sysctlFile().MatchString(f.path) && p.parameters(f)
+			p.claimed[f.path] = p.m.claimedByUFW(f) || p.m.isMadeByInstance(drift.File, f.path) ||
+				sysctlFile().MatchString(f.path) && p.parameters(f)
 		}
 		return p.claimed[f.path]
 	})
@@ -266,7 +269,6 @@ func (p *proposal) finished() []*Role {
 		if len(r.Resources) > 0 {
 			p.needProviders(r)
 			p.recommendations(r)
-			p.listAnswers(r)
 			all = append(all, r)
 		}
 	}

@@ -76,7 +76,8 @@ func (t *Traits) Check() error {
 	for i, thing := range things {
 		kinds := ThingKinds()
 		if i < len(t.Makes) {
-			kinds = append(kinds, livekind.Kernel, livekind.Ruleset, livekind.DatabaseRole, livekind.Database, livekind.DatabaseGrant, livekind.Mount)
+			kinds = append(kinds, livekind.Kernel, livekind.Ruleset, livekind.DatabaseRole, livekind.Database, livekind.DatabaseGrant, livekind.Mount,
+				livekind.PackageInput, livekind.Permissions)
 		}
 		if !slices.Contains(kinds, thing.Kind) {
 			return fmt.Errorf("there is no kind %q of things; write one of %v", thing.Kind, kinds)

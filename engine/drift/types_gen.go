@@ -65,4 +65,18 @@ var builtIn = map[string]*Traits{
 	"alternative":    {Dispatch: Dispatch{Render: "none", Batch: "none", Undo: "alter", Cleanup: "never", Restores: []string{"choice"}}},
 	"mysql_database": {Dispatch: Dispatch{Render: "none", Batch: "none", Undo: "alter", Cleanup: "never", Restores: []string{"character_set", "collation"}}},
 	"mysql_user":     {Dispatch: Dispatch{Render: "none", Interprets: []string{"password"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"grants", "socket"}}},
+	"swap": {Makes: []Thing{
+		{Kind: "kernel", Field: "path"},
+	}, Uses: []string{"path"}, Dispatch: Dispatch{Render: "none", Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"active", "boot", "priority", "size"}}},
+	"kernel_module": {Makes: []Thing{
+		{Kind: "file", Field: "config_file"},
+		{Kind: "file", Field: "load_file"},
+		{Kind: "kernel", Field: "name"},
+	}, Wide: true, Dispatch: Dispatch{Render: "none", Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"blocked", "loaded", "options", "state"}}},
+	"acl": {Makes: []Thing{
+		{Kind: "permissions", Field: "path"},
+	}, Uses: []string{"path"}, Dispatch: Dispatch{Render: "none", Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"default", "entries", "state"}}},
+	"debconf": {Makes: []Thing{
+		{Kind: "package_input", Field: "package"},
+	}, Dispatch: Dispatch{Render: "none", Interprets: []string{"password"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"seen", "value"}}},
 }

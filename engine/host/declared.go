@@ -31,7 +31,7 @@ func (r *Reader) resource(id string) (*drift.Resource, error) {
 
 // pathOf returns the cleaned path that a resource declares, or "" if it has no path.
 func pathOf(res *drift.Resource) string {
-	if p := res.Text("path"); p != "" {
+	if p := res.Text("path"); p != "" && !livestate.BorrowsPath(res) {
 		return path.Clean(p)
 	}
 	return ""

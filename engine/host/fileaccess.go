@@ -137,6 +137,9 @@ func (r *Reader) aclGrants(p string, s files.Stat) string {
 	if s.Mode>>3&^s.Mode&7 == 0 || res == nil || res.Text("mode") == "" { // the group's bits limit every entry
 		return ""
 	}
+	if r.declaredPermissions[path.Clean(p)] {
+		return ""
+	}
 	acl, _ := r.tree.ACL(p) // a file system may have none
 	uids, gids := fsys.NamedInACL(s.Info, acl)
 	var names []string

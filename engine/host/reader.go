@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/internal/firewall"
+	"gyrum.ai/engine/internal/livekind"
 	"gyrum.ai/engine/internal/livestate"
 	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/internal/sshdconfig"
@@ -72,6 +74,8 @@ type Reader struct {
 	mounts []*drift.Resource
 	// byPath has the resource that owns a path. The keys are cleaned paths.
 	byPath map[string]*drift.Resource
+	// declaredPermissions has the paths whose access beyond the mode a resource manages.
+	declaredPermissions map[string]bool
 	// implied has the directories of parents and create_home by path. They claim nothing, so they are not in ordered and byPath.
 	implied map[string]*drift.Resource
 	// secretPaths are the files in which a resource declares a secret, and closedPaths those whose content is private
@@ -115,6 +119,7 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 		cfg: cfg, own: files.Tree{FS: cfg.FS, Self: cfg.Self, DirCache: &files.DirCache{}}, known: &secret.Known{},
 		resources: map[string]*drift.Resource{}, byPath: map[string]*drift.Resource{}, implied: map[string]*drift.Resource{},
 		secretPaths: map[string]bool{}, closedPaths: map[string]bool{}, memberships: map[string][]string{},
+		declaredPermissions: map[string]bool{},
 	}
 	r.tree = files.Tree{FS: cfg.FS, Self: cfg.Self, DirCache: &files.DirCache{}, Fence: r.own.NewFence(cfg.StateDir, cfg.CacheDir)}
 	r.once, r.onceAt = loadOnce(r.own, cfg.StateDir), map[string][]string{}
@@ -131,6 +136,9 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 		}
 		r.ordered = append(r.ordered, res)
 		r.noteMembership(res)
+		if field := livestate.Field(res.Traits(), livekind.Permissions); field != "" {
+			r.declaredPermissions[path.Clean(res.Text(field))] = true
+		}
 		p := pathOf(res)
 		if livestate.IsMount(res) && p != "/" && res.Text("state") != absent {
 			r.mounts = append(r.mounts, res)

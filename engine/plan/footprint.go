@@ -36,6 +36,8 @@ type footprint struct {
 	kernel, ruleset bool
 	// mount is the path at which it mounts a file system.
 	mount string
+	// prepares is the package that reads what the resource makes while it is installed.
+	prepares string
 	// batch names the steps with which it can form a group.
 	batch string
 }
@@ -88,6 +90,8 @@ func (f *footprint) add(t drift.Thing, text func(string) string, at *string) {
 		f.kernel = true
 	case livekind.Mount:
 		f.mount = cleanPath(name)
+	case livekind.PackageInput:
+		f.prepares = name
 	case livekind.Ruleset:
 		f.ruleset = true
 	}

@@ -50,7 +50,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 		s.samePath, s.realPath = names.same[s.Resource.ID], names.real[s.Resource.ID]
 	}
 	o.findWorkplaces(steps)
-	steps = behindArchives(aroundMounts(steps))
+	steps = beforePackages(behindArchives(aroundMounts(steps)))
 	diffUntilStable(ctx, observer, steps)
 	o.blockBeneathMounts(ctx, observer, steps)
 	// What a cancelled call returned is no observation.

@@ -39,6 +39,7 @@ func resolvePrerequisites(steps []*Step) {
 			s.Follows = append(s.Follows, archive)
 		}
 		s.Follows = append(s.Follows, s.mounts...)
+		s.Follows = append(s.Follows, s.preparedBy...)
 		if s.footprint.present {
 			earlier.add(s)
 		}

@@ -51,6 +51,8 @@ type Step struct {
 	inside *Step
 	// mounts are the steps that mount a file system which this one needs.
 	mounts []*Step
+	// preparedBy has the steps that make what a package may read while this step installs it.
+	preparedBy []*Step
 	// workplaces are the directories, without symlinks, in which the step writes or runs. They are known only if the host declares a mount.
 	workplaces []string
 	// rerun is set for a resource in Selection.Rerun. Its plugin gets the resource itself as a changing input.

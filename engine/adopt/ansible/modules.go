@@ -37,13 +37,14 @@ var instead = map[string]string{
 	"ufw":                   "declare a ufw_rule for each rule",
 	"iptables":              "declare an nftables_table",
 	"ini_file":              "declare a setting",
-	"modprobe":              "write a file in /etc/modules-load.d",
+	"modprobe":              "declare a kernel_module",
 	"pam_limits":            "write a file in /etc/security/limits.d",
 	"locale_gen":            "declare a locale",
 	"mount":                 "declare a mount",
 	"hostname":              "declare a hostname",
 	"timezone":              "declare a timezone",
-	"debconf":               "declare a command with creates",
+	"debconf":               "declare a debconf",
+	"acl":                   "declare an acl",
 	"git":                   "declare the checkout with the type git",
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/livestate"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 
@@ -51,7 +53,7 @@ func Split(all []drift.Resource, live func(typ string) bool) (onDisk []drift.Res
 // whole returns why nothing of a resource can be applied to an image, or "".
 func whole(r *drift.Resource, all []drift.Resource, mounts []string, live func(string) bool) string {
 	switch kind, name := r.Owned(); {
-	case live(r.Type):
+	case live(r.Type) && livestate.Field(r.Traits(), livekind.PackageInput) == "": // the image's packages need their inputs
 		return "live state"
 	case volatile(r.Text("path")):
 		return "the path is not on disk"

@@ -6,3 +6,6 @@ const Kernel, Ruleset, DatabaseRole, Database = "kernel", "ruleset", "database_r
 
 // Mount is a file system at a path, and DatabaseGrant the privileges of a role.
 const Mount, DatabaseGrant = "mount", "database_grant"
+
+// PackageInput is something that a package reads while it is installed, and Permissions the access to a path beyond its mode.
+const PackageInput, Permissions = "package_input", "permissions"

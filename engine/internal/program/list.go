@@ -21,6 +21,10 @@ type List struct {
 	// Lists has the fields that collect the values of all lines with the same name, and Booleans those that are true or false.
 	Lists    []string `json:"lists,omitempty"`
 	Booleans []string `json:"booleans,omitempty"`
+	// Integers has the fields that are integers.
+	Integers []string `json:"integers,omitempty"`
+	// AdoptOnly is set if comparisons and dry runs skip the list, because they see the same state in files.
+	AdoptOnly bool `json:"adopt_only,omitempty"`
 	// Server is a file whose absence means that the host has no instances. The default is the query's program.
 	Server string `json:"server,omitempty"`
 	// Note is a comment for each adopted resource.

@@ -109,5 +109,5 @@ func bootWarning(r livestate.Host, p parameter) (string, error) {
 			return "", err
 		}
 	}
-	return "at boot it is set only if the module " + module + " is loaded by then; name the module in a file in /etc/modules-load.d", nil
+	return "at boot it is set only if the module " + module + " is loaded by then; declare it as a kernel_module", nil
 }

@@ -108,7 +108,8 @@ func TestAdoptedRolesAreRightOnTheSecondDay(t *testing.T) {
 	old.Shell(string(setup))
 
 	listed := m.operator(0, "mkdir ~/new; cd ~/new; gyrum ssh adopt root@old", "this machine is in sync with the new roles",
-		"--plain file:PATH", "the ACL or capabilities of /var/log/greeter", "postfix/mailname")
+		"--plain file:PATH")
+	m.operator(0, "cat ~/new/host-roles/*.yaml", "user:greeter:", "question: postfix/mailname")
 	t.Log(listed)
 	m.operator(0, "cd ~/new; gyrum ssh adopt old --plain file:/opt/greeter/greeter file:/opt/report/report.sh")
 	m.operator(0, "cd ~/new; rm secrets/old/greeter.age secrets/old/report.sh.age; gyrum lint")

@@ -148,10 +148,12 @@ func TestADryRunAndAdoptReadDatabasesAlike(t *testing.T) {
 	}
 
 	r = m.Try("gyrum adopt --catalog /root/catalog")
-	for _, want := range []string{"PostgreSQL cluster 15/main: ", "the ACL or capabilities of /var/log/app"} {
-		if strings.Count(r.Stdout+r.Stderr, want) != 1 {
-			t.Errorf("want %q once: %s", want, r)
-		}
+	if want := "PostgreSQL cluster 15/main: "; strings.Count(r.Stdout+r.Stderr, want) != 1 {
+		t.Errorf("want %q once: %s", want, r)
+	}
+	m.prints("cat /root/catalog/host-roles/*.yaml | grep -c user:www-data:rwx", "1")
+	if strings.Contains(r.Stdout+r.Stderr, "of /var/log/app") {
+		t.Errorf("a declared ACL is listed as omitted: %s", r)
 	}
 	if strings.Contains(r.Stdout+r.Stderr, "what could not be read") {
 		t.Errorf("another query failed: %s", r)

@@ -105,16 +105,9 @@ var disksByUUID = lasting{
 	},
 }
 
-// swapFile follows the example in docs/types/command.md.
 var swapFile = lasting{
-	name: "swap",
-	resources: `
-		- type: command
-		  id: command:swapfile
-		  run: fallocate -l 32M /swapfile && chmod 600 /swapfile && mkswap /swapfile
-		  creates: /swapfile
-		- {type: line, path: /etc/fstab, key: swap, line: /swapfile none swap sw 0 0}
-		- {type: command, id: "command:swapon", run: swapon -a, run_on: ["line:/etc/fstab#swap"]}`,
+	name:      "swap",
+	resources: "- {type: swap, path: /swapfile, size: 32M}",
 	verify: func(g *guest) {
 		g.prints("swapon --show=NAME,TYPE,SIZE --noheadings --raw", "/swapfile file 32M")
 	},

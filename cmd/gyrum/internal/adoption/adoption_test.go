@@ -53,7 +53,7 @@ not adopted, specific to this machine:
   the SSH host keys
 not adopted, not supported:
   2 loaded iptables rules: another host gets only the rules that a declared file loads
-  the ACL or capabilities of /etc/adopted.conf: declare a command that runs setfacl or setcap
+  the ACL or capabilities of /etc/adopted.conf: declare an acl, or a command that runs setcap
   the password aging of ann: declare a command that runs chage -M 90 -I 14
   what could not be read (firewall): nft failed
 not adopted, for you to decide:

@@ -67,10 +67,10 @@ func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
 	}
 	for _, it := range found.Items {
 		for _, path := range privileged(s, it) {
-			if s.SetsCapabilities(path) && !hostscan.HasACL(hostscan.ReadEntry(path).Xattrs) {
+			if declaresPrivileges(s, path) {
 				continue
 			}
-			add("the ACL or capabilities of "+path, adopt.Unsupported, "declare a command that runs setfacl or setcap")
+			add("the ACL or capabilities of "+path, adopt.Unsupported, "declare an acl, or a command that runs setcap")
 		}
 		if options := agingOptions(it.Aging); options != "" {
 			add("the password aging of "+it.Name(), adopt.Unsupported, "declare a command that runs chage"+options)
@@ -144,6 +144,14 @@ func privileged(s *adopt.Survey, it hostscan.Item) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// declaresPrivileges reports whether resources bring back both the ACL and the capabilities of a path.
+func declaresPrivileges(s *adopt.Survey, path string) bool {
+	xattrs := hostscan.ReadEntry(path).Xattrs
+	lacksACL := hostscan.HasACL(xattrs) && !s.DeclaresPermissions(path)
+	lacksCapabilities := hostscan.HasCapabilities(xattrs) && !s.SetsCapabilities(path)
+	return hostscan.HasPrivileges(xattrs) && !lacksACL && !lacksCapabilities
 }
 
 const onlyFromFiles = "another host gets only the rules that a declared file loads"

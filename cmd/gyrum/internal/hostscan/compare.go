@@ -326,7 +326,7 @@ func (x *comparer) remedy(a, b Item) (command, advice string) {
 			return "", "back it up, and accept it in the host record"
 		}
 	case HasPrivileges(a.File.Xattrs) && a.File.Xattrs != b.File.Xattrs && (a.Origin == Permissions || x.Declares(a.ID)):
-		return "", "declare a command that runs setfacl or setcap"
+		return "", "declare an acl, or a command that runs setcap"
 	case a.Origin == Permissions && subpath.Within(a.Name(), "/usr"), a.ID == "" && b.Origin == Permissions && subpath.Within(b.Name(), "/usr"):
 		return "", OverrideAdvice
 	case x.Declares(cmp.Or(a.ID, b.ID)) && a.Kind != Unit:

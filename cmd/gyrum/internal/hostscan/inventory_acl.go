@@ -10,8 +10,11 @@ import (
 
 // HasPrivileges reports whether the extended attributes of an Entry include an ACL or capabilities.
 func HasPrivileges(xattrs string) bool {
-	return HasACL(xattrs) || strings.Contains(xattrs, "security.capability=")
+	return HasACL(xattrs) || HasCapabilities(xattrs)
 }
+
+// HasCapabilities reports whether the extended attributes of an Entry include capabilities.
+func HasCapabilities(xattrs string) bool { return strings.Contains(xattrs, "security.capability=") }
 
 // HasACL reports whether the extended attributes of an Entry include an ACL.
 func HasACL(xattrs string) bool { return strings.Contains(xattrs, "system.posix_acl_") }

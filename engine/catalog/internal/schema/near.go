@@ -22,7 +22,7 @@ var peers = map[string][]string{
 	"tasks": {"resources"}, "items": {"resources"}, "hostname": {"name"}, "rolename": {"role"},
 	"regexp": {"match"}, "makedirs": {"parents"}, "createhome": {"create_home"}, "managehome": {"create_home"},
 	// modules of Ansible whose work another type does
-	"cron": {"file"}, "pamlimits": {"file"}, "modprobe": {"file"}, "replace": {"line"},
+	"cron": {"file"}, "pamlimits": {"file"}, "replace": {"line"},
 	"mount": {"systemd_unit"}, "timezone": {"symlink"}, "aptkey": {"apt_source"},
 	// words
 	"installed": {"present"}, "latest": {"present"}, "exists": {"present"}, "removed": {"absent"}, "purged": {"absent"}, "uninstalled": {"absent"},

@@ -119,7 +119,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 }, Labels: []Label{
 	{Match: []*Pattern{&expr7}, Value: Value{Alts: []*Alt{&Alt{Kind: "any"}}}},
 }}, Resource: &Alt{Kind: "struct", Fields: []FieldValue{
-	{Name: "type", Required: true, Doc: "The resource type, one of a closed set.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package", "file", "directory", "systemd_unit", "env", "command", "symlink", "group", "user", "download", "membership", "ssh_key", "line", "apt_source", "cron_job", "setting", "sysctl", "hostname", "timezone", "locale", "nftables_table", "ufw_rule", "git", "mount", "postgres_role", "postgres_grant", "postgres_database", "alternative", "mysql_database", "mysql_user"}}}, Hint: "a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database or mysql_user"}},
+	{Name: "type", Required: true, Doc: "The resource type, one of a closed set.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"package", "file", "directory", "systemd_unit", "env", "command", "symlink", "group", "user", "download", "membership", "ssh_key", "line", "apt_source", "cron_job", "setting", "sysctl", "hostname", "timezone", "locale", "nftables_table", "ufw_rule", "git", "mount", "postgres_role", "postgres_grant", "postgres_database", "alternative", "mysql_database", "mysql_user", "swap", "kernel_module", "acl", "debconf"}}}, Hint: "a resource type: package, file, directory, systemd_unit, env, command, symlink, group, user, download, membership, ssh_key, line, apt_source, cron_job, setting, sysctl, hostname, timezone, locale, nftables_table, ufw_rule, git, mount, postgres_role, postgres_grant, postgres_database, alternative, mysql_database, mysql_user, swap, kernel_module, acl or debconf"}},
 }}, Formats: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "port", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 65535}}, Hint: "a port from 1 to 65535"}},
 	{Name: "line", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr9}}}, Hint: "one line of text"}},
@@ -686,6 +686,64 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "grants", Doc: "The account's privileges, exactly these, such as `SELECT, INSERT ON shop.*`. Unmanaged if omitted.", Restricts: true, Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr141}}}, Hint: `privileges in capitals and an object without quotes, such as "SELECT, INSERT ON shop.*"`}}}}},
 		{Name: "state", Doc: "Whether the account should exist.", Restricts: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
 	}}, Synonyms: []string{"mariadb_user"}, Traits: drift.Traits{Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"password"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"grants", "socket"}}}},
+	{Name: "swap", Doc: "A swap file or partition, now and at boot.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"swap"}}}}},
+		{Name: "id", Doc: "swap:<path>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "path"}}, Hint: "the id of a swap area is swap:<path>, exactly"}},
+		{Name: "path", Required: true, Doc: "The swap file, or a device such as /dev/disk/by-partlabel/swap.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr142}}}, Hint: "an absolute path without spaces, such as /swapfile; for UUID=…, write /dev/disk/by-uuid/…"}},
+		{Name: "size", Doc: "The size of a file, in units of 1024. If omitted, the file or device must exist.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr143}}}, Hint: "a whole number with M or G, such as 512M or 2G"}},
+		{Name: "priority", Doc: "The kernel uses areas with a higher priority first. If omitted, the kernel chooses one below 0.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 0, Max: 32767}}, Hint: "a number from 0 to 32767, without quotes"}},
+		{Name: "active", Doc: "Whether the kernel uses it now.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: true}},
+		{Name: "boot", Doc: "Whether /etc/fstab activates it at boot.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: true}},
+		{Name: "state", Doc: "With `absent`, it is deactivated and removed from /etc/fstab, and a swap file is deleted.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"swapfile", "swap_file"}, Traits: drift.Traits{Makes: []drift.Thing{
+		{Kind: "kernel", Field: "path"},
+	}, Uses: []string{"path"}, Dispatch: drift.Dispatch{Render: "none", Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"active", "boot", "priority", "size"}}}},
+	{Name: "kernel_module", Doc: "A kernel module that is loaded or blocked, now and at boot.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"kernel_module"}}}}},
+		{Name: "id", Doc: "kernel_module:<name>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "name"}}, Hint: "the id of a kernel module is kernel_module:<name>, exactly"}},
+		{Name: "name", Required: true, Doc: "The module's name, not an alias. Dashes and underscores are equivalent.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr144}}}, Hint: "the name of a module without .ko, such as br_netfilter"}},
+		{Name: "options", Doc: "Its parameters, such as `nbds_max=4`.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr145}}}, Hint: "one parameter with underscores and its value, without spaces, such as nbds_max=4"}}}}},
+		{Name: "blocked", Doc: "Whether the module is unloaded, and modprobe refuses to load it.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes", Default: false}},
+		{Name: "loaded", Doc: "Whether it is loaded now, if that is to differ from the next boot. Undo and cleanup use it.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
+		{Name: "state", Doc: "With `absent`, the module is unloaded, and gyrum neither loads nor blocks it at boot.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent; to block the module, write blocked: true", Default: "present"}},
+		{Name: "module", Doc: "The name as the kernel spells it. It is derived, so omit it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Made: []string{"", "name", ""}, Replace: [][]string{{"-", "_"}}}}}},
+		{Name: "config_file", Doc: "The file with its options, or the lines that block it. It is derived, so omit it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Made: []string{"/etc/modprobe.d/zz-gyrum-", "name", ".conf"}, Replace: [][]string{{"-", "_"}}}}}},
+		{Name: "load_file", Doc: "The file that loads it at boot. It is derived, so omit it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Made: []string{"/etc/modules-load.d/zz-gyrum-", "name", ".conf"}, Replace: [][]string{{"-", "_"}}}}}},
+	}}, Synonyms: []string{"modprobe", "kmod", "kernel_blacklist"}, Traits: drift.Traits{Makes: []drift.Thing{
+		{Kind: "file", Field: "config_file"},
+		{Kind: "file", Field: "load_file"},
+		{Kind: "kernel", Field: "name"},
+	}, Wide: true, Dispatch: drift.Dispatch{Render: "none", Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"blocked", "loaded", "options", "state"}}}},
+	{Name: "acl", Doc: "The POSIX ACL of a file or directory, and the default ACL of a directory.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"acl"}}}}},
+		{Name: "id", Doc: "acl:<path>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "path"}}, Hint: "the id of an ACL is acl:<path>, exactly"}},
+		{Name: "path", Required: true, Doc: "The file or directory, without symbolic links. Another resource or a package creates it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr24, &expr25}, Reject: []*Pattern{&expr26}, Def: "Path"}}, Hint: "an absolute path below /, without .. elements or NUL"}},
+		{Name: "entries", Doc: "All entries for named users and groups, such as `user:www-data:r-x`. `group::` and `mask::` are managed only if they are listed.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr146}}}, Hint: "an entry such as user:alice:rw- or group:adm:r-x; the mode has the permissions of the owner and of others"}}}}},
+		{Name: "default", Doc: "The entries that new files in a directory get, in the same form. `user::`, `group::`, `other::` and `mask::` are managed only if they are listed.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr147}}}, Hint: "an entry such as user:alice:rwx or group:adm:r-x, without default: before it"}}}}},
+		{Name: "state", Doc: "With `absent`, the path has neither ACL.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"setfacl", "posix_acl"}, Traits: drift.Traits{Makes: []drift.Thing{
+		{Kind: "permissions", Field: "path"},
+	}, Uses: []string{"path"}, Dispatch: drift.Dispatch{Render: "none", Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"default", "entries", "state"}}}, Rules: []Rule{
+		{Hint: `give entries: a list such as ["user:alice:r--"], or write state: absent`, If: "state", Is: "present", Message: "entries or default is required", Need: []string{"entries", "default"}},
+	}},
+	{Name: "debconf", Doc: "The answer to a question that a package asks when it is installed.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
+		{Name: "type", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"debconf"}}}}},
+		{Name: "id", Doc: "debconf:<question>; optional.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", ID: "question"}}, Hint: "the id of an answer is debconf:<question>, exactly"}},
+		{Name: "question", Required: true, Doc: "The question, as `debconf-show PACKAGE` prints it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr148}}}, Hint: "the name of a question, such as postfix/mailname"}},
+		{Name: "package", Required: true, Doc: "The package that asks it.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr20}, Def: "PackageName"}}, Hint: "a Debian package name: lower-case letters, digits, + - and ., at least two"}},
+		{Name: "value", Doc: "The answer. Separate the choices of a multiselect with commas.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr149}, Reject: []*Pattern{&expr28, &expr150}, Def: "Text"}, &Alt{Kind: "bool"}}, Hint: `true, false, or one line without \n and without a literal secret (R11); quote a number`}},
+		{Name: "password", Doc: "A secret reference to the answer to a password question, in place of `value`.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Fields: []FieldValue{
+			{Name: "secret_ref", Required: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr29}, Reject: []*Pattern{&expr30}, Def: "Reference"}}, Hint: "R11: file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"}},
+		}}}, Hint: `R11: {secret_ref: "provider:name"}, referring to the password`}},
+		{Name: "seen", Doc: "Whether an interactive installation skips the question. If omitted, it is set together with the answer, and not compared.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
+		{Name: "state", Doc: "With `absent`, the question has its default.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
+	}}, Synonyms: []string{"preseed"}, Traits: drift.Traits{Makes: []drift.Thing{
+		{Kind: "package_input", Field: "package"},
+	}, Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"password"}, Batch: "none", Undo: "redeclare", Cleanup: "redeclare", Restores: []string{"seen", "value"}}}, Rules: []Rule{
+		{Hint: "give value: the answer", If: "state", Is: "present", Message: "value or password is required", Need: []string{"value", "password"}},
+		{Beside: "password", Hint: "keep one", Message: "value and password together", Refuse: "value"},
+		{Beside: "password", Hint: "leave seen out", Message: "seen together with password", Refuse: "seen"},
+	}},
 }, RestartOn: []string{"file", "env", "directory", "package", "command", "symlink", "line", "apt_source", "cron_job", "setting", "hostname", "timezone", "download", "git", "mount"}, Secrets: []*Pattern{&expr28, &expr23}}
 
 // The regular expressions of the definitions, each compiled when it is first used.
@@ -831,4 +889,13 @@ var (
 	expr139 = Pattern{Text: "^[^\\x00-\\x1f\\x7f`\\\\]{0,79}[^\\x00-\\x20\\x7f`\\\\]$"}
 	expr140 = Pattern{Text: "^[a-z0-9_.:%/-]{1,255}$"}
 	expr141 = Pattern{Text: "^[A-Z_]+(,? [A-Z_]+)* ON (\\*\\.\\*|[^\\x00-\\x1f\\x7f`'\"*]+\\.(\\*|[^\\x00-\\x1f\\x7f`'\"*. ]+))$", needs: []string{" ON "}}
+	expr142 = Pattern{Text: `^(/[A-Za-z0-9_][A-Za-z0-9_.:+@=-]*|/\.[A-Za-z0-9_][A-Za-z0-9_.-]*)+$`}
+	expr143 = Pattern{Text: "^([1-9][0-9]{0,5}[MG]|[1-9][0-9]{3,9}K)$"}
+	expr144 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_-]{0,54}$"}
+	expr145 = Pattern{Text: "^[A-Za-z0-9_]+=[A-Za-z0-9_.,:/+@=-]+$"}
+	expr146 = Pattern{Text: `^((user|group):[A-Za-z0-9_][A-Za-z0-9_.@$\\-]*|group:|mask:):([r-][w-][x-]|r?w?x|r?w|r)$`, needs: []string{"user:", "group:", "group:", "mask:"}}
+	expr147 = Pattern{Text: `^((user|group):[A-Za-z0-9_][A-Za-z0-9_.@$\\-]*|user:|group:|other:|mask:):([r-][w-][x-]|r?w?x|r?w|r)$`, needs: []string{"user:", "group:", "user:", "group:", "other:", "mask:"}}
+	expr148 = Pattern{Text: "^[A-Za-z0-9][A-Za-z0-9_.+:@-]*(/[A-Za-z0-9_.+:@-]+)+$"}
+	expr149 = Pattern{Text: `^[^\x00-\x1f\x7f]*$`}
+	expr150 = Pattern{Text: `\\n`}
 )

@@ -1,0 +1,167 @@
+// Package debconf is the resource type debconf: the answer to a question that a package asks when it is installed.
+package debconf
+
+import (
+	"slices"
+
+	"gyrum.ai/plugins/guest"
+	"gyrum.ai/plugins/guest/live"
+	"gyrum.ai/plugins/guest/read"
+	"gyrum.ai/plugins/guest/write"
+	"gyrum.ai/plugins/internal/answer"
+)
+
+const password = "password"
+
+// Observe reads one answer. A question that has only its default counts as absent.
+func Observe(h read.Host, declared guest.Value) guest.Observation {
+	id := declared.GetText("id")
+	owner, err := h.Package(declared.GetText("package"))
+	if err != nil {
+		return guest.Unobservable(err)
+	}
+	query := "value"
+	if declared.Has(password) {
+		query = password
+	}
+	reply, err := h.ProgramQuery(id, query)
+	// The removal of a password declares none. Only root can run its query.
+	if query != password && answer.Lines(reply.Output()).Get("type") == password {
+		reply, err = h.ProgramQuery(id, password)
+	}
+	if o := live.Unanswered(reply.Value, err); o != nil {
+		return *o
+	}
+
+	question := answer.Lines(reply.Output())
+	o := guest.Observation{Facts: guest.Record("question", reply.Output()).With("installed", guest.Bool(owner.Installed()))}
+	switch {
+	case question.Has("value"):
+		o.Observed = guest.Record("value", question.Get("value")).With("seen", guest.Bool(question.Has("seen")))
+	case question.Has("stored") && declared.Has(password) && declared.GetText("state") != "absent":
+		comparison, err := h.ProgramQuery(id, "compare")
+		if o := live.Unanswered(comparison.Value, err); o != nil {
+			return *o
+		}
+		o.Observed = guest.Record(password, "differs")
+		if comparison.Matches() {
+			o.Observed = guest.Record(password, "match")
+		}
+	case question.Has("stored"):
+		o.Observed = guest.Record(password, "set")
+	}
+	return o
+}
+
+// Diff compares one answer with its declaration.
+func Diff(in guest.Input) *guest.Decision {
+	if d := live.Await(in, "/usr/bin/perl", ""); d != nil {
+		return d
+	}
+	question := answer.Lines(in.Facts.GetText("question"))
+	var d *guest.Decision
+	switch {
+	case in.Declared.GetText("state") == "absent":
+		return remove(in, question)
+	case in.Declared.Has(password):
+		d = setPassword(in, question)
+	case in.Declared.Has("value"):
+		d = setValue(in, question)
+	}
+	if d != nil && d.Verb == "write" && in.Facts.Get("installed").True() {
+		d.Note = in.Declared.GetText("package") + " is installed, so it reads the answer only when it is upgraded or reconfigured"
+	}
+	return d
+}
+
+func remove(in guest.Input, question answer.Lines) *guest.Decision {
+	// A reset stores the default as the value.
+	isReset := question.Has("default") && !question.Has("seen") && !question.Has("preseeded")
+	if in.Observed.IsNull() || isReset {
+		return nil
+	}
+	steps := []guest.Value{live.Step("reset")}
+	if question.Has("preseeded") { // no package has registered the question
+		steps = append(steps, live.Step("unregister"))
+	}
+	return live.Decide("remove", "present", "has an answer, declared absent", steps...)
+}
+
+func setPassword(in guest.Input, question answer.Lines) *guest.Decision {
+	// Most packages erase a password once they have used it. To store it again would only leave it on the disk.
+	isConsumed := in.Observed.IsNull() && in.Facts.Get("installed").True() && question.Get("type") == password && !question.Has("preseeded")
+	switch {
+	case question.Has("type") && question.Get("type") != password:
+		return guest.ErrorDecision("attributes-differ", "it is not a password question, so every user could read the answer; declare value")
+	case isConsumed || in.Observed.GetText(password) == "match":
+		return nil
+	}
+	return decide(in, live.Step("set_password"))
+}
+
+func setValue(in guest.Input, question answer.Lines) *guest.Decision {
+	declared := in.Declared.Get("value")
+	want := declared.Text()
+	if declared.Kind() != guest.KindString {
+		want = string(guest.Encode(declared))
+	}
+	// debconf-set-selections overwrites the type of a question, so a known one is passed on.
+	kind := question.Get("type")
+	isGuessed := kind == "" || question.Has("preseeded") && kind != password
+	switch {
+	case isGuessed && (want == "true" || want == "false"):
+		kind = "boolean"
+	case isGuessed:
+		kind = "string"
+	case kind == password:
+		return guest.ErrorDecision("attributes-differ", "it is a password question; declare password with a secret reference")
+	case kind == "boolean" && want != "true" && want != "false":
+		return guest.ErrorDecision("attributes-differ", "the answer to this question is true or false")
+	}
+
+	seen := in.Declared.Get("seen")
+	hasValue := question.Has("value") && sameAnswer(question.Get("value"), want, kind)
+	if hasValue && (seen.IsNull() || seen.True() == question.Has("seen")) {
+		return nil
+	}
+	steps := []guest.Value{live.Step("set", "kind", kind)}
+	if !seen.IsNull() && !seen.True() {
+		steps = append(steps, live.Step("unsee"))
+	}
+	d := decide(in, steps...)
+	d.Changes = []guest.Change{{What: "value", From: question.Get("value"), To: want}}
+	return d
+}
+
+func decide(in guest.Input, steps ...guest.Value) *guest.Decision {
+	if in.Observed.IsNull() {
+		return live.Decide("write", "missing", "has no answer", steps...)
+	}
+	return live.Decide("write", "attributes-differ", "has another answer", steps...)
+}
+
+// sameAnswer reports whether two answers are equal. A package may store the choices of a multiselect in its own order.
+func sameAnswer(have, want, kind string) bool {
+	if kind != "multiselect" {
+		return have == want
+	}
+	stored := choices(have)
+	declared := choices(want)
+	return includes(stored, declared) && includes(declared, stored)
+}
+
+func choices(value string) []string {
+	return live.Split(answer.Join(live.Split(value, ", "), ","), ",")
+}
+
+func includes(all, some []string) bool {
+	return !slices.ContainsFunc(some, func(choice string) bool { return !slices.Contains(all, choice) })
+}
+
+// Apply runs the commands of the plan.
+func Apply(_ read.Host, h write.Host, declared guest.Value, action guest.Action) (guest.Value, *guest.Error) {
+	if action.Verb != "write" && action.Verb != "remove" {
+		return guest.Null, guest.UnknownVerb(action)
+	}
+	return guest.Null, h.ProgramChange(declared.GetText("id"))
+}

@@ -1,0 +1,48 @@
+// Package answer reads the output of queries that print one fact on each line: a name, a space and a value.
+package answer
+
+import "gyrum.ai/plugins/guest/live"
+
+// Lines is such an output.
+type Lines string
+
+// All returns the values of the lines that begin with a name, which may have several words.
+func (l Lines) All(name string) []string {
+	var values []string
+	for _, line := range live.Split(string(l), "\n") {
+		prefix := name + " "
+		if len(line) >= len(prefix) && line[:len(prefix)] == prefix {
+			values = append(values, line[len(prefix):])
+		}
+	}
+	return values
+}
+
+// Get returns the first value with a name, or "".
+func (l Lines) Get(name string) string {
+	if values := l.All(name); len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}
+
+// Has reports whether a line has a name.
+func (l Lines) Has(name string) bool { return len(l.All(name)) > 0 }
+
+// Cut returns the text before and after the first separator. Without one, it returns the whole text and "".
+func Cut(text, separator string) (before, after string) {
+	parts := live.Split(text, separator)
+	return parts[0], Join(parts[1:], separator)
+}
+
+// Join is strings.Join, whose package would add its Unicode tables to a module.
+func Join(parts []string, separator string) string {
+	text := ""
+	for i, part := range parts {
+		if i > 0 {
+			text += separator
+		}
+		text += part
+	}
+	return text
+}
