@@ -15,32 +15,98 @@ const (
 
 const rarelyNeeded = "Rarely needed"
 
-// addCommands adds all commands to root. The help lists them in this order, which begins with those that are used most.
-func addCommands(root *cobra.Command, p *program) {
-	var order []*cobra.Command
-	addGroup := func(title string, commands ...*cobra.Command) {
-		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-		for _, c := range commands {
-			c.GroupID = title
-		}
-		root.AddCommand(commands...)
-		order = append(order, commands...)
+// topCommand is a command of root. Building all of them with their flags takes longer than many commands run.
+type topCommand struct {
+	name  string
+	build func(*program) *cobra.Command
+}
+
+type commandGroup struct {
+	title    string
+	commands []topCommand
+}
+
+// commandGroups returns the commands in the order of the help, which begins with those that are used most.
+func commandGroups() []commandGroup {
+	reading := func(build func(*program) *cobra.Command) func(*program) *cobra.Command {
+		return func(p *program) *cobra.Command { return onlyReads(build(p)) }
 	}
-	addGroup("Every day",
-		newSSHCmd(p), onlyReads(newLintCmd(p)), onlyReads(newExplainCmd(p)), newSecretCmd(p), newRoleCmd(p), newPinCmd(p))
-	addGroup("Create and review a catalog",
-		newInitCmd(p), newAdoptCmd(p), onlyReads(newValidateCmd(p)), onlyReads(newRenderCmd(p)), onlyReads(newDiffCatalogCmd(p)))
-	addGroup(thisMachine,
-		newCheckCmd(p), newApplyCmd(p), newUndoCmd(p), onlyReads(newStatusCmd(p)), newRehearseCmd(p), newPatchCmd(p), newDoctorCmd(p),
-		newCleanupCmd(p), newPauseCmd(p), newConfirmCmd(p), onlyReads(newUntrackedCmd(p)))
-	addGroup("This machine's journal",
-		onlyReads(newHistoryCmd(p)), onlyReads(newShowCmd(p)), onlyReads(newEventsCmd(p)))
-	addGroup(unattended,
-		newBootstrapCmd(p), newAgentCmd(p), newJoinCmd(p))
-	addGroup("With a hub",
-		newFleetCmd(p))
-	addGroup(rarelyNeeded,
-		newTestCmd(p), newReplayCmd(p), newTapeCmd(p), newPluginCmd(p), newLockCmd(p), newSchemaCmd(p), newVersionCmd(p), newManCmd(p))
+	return []commandGroup{
+		{"Every day", []topCommand{
+			{"ssh", newSSHCmd},
+			{"lint", reading(newLintCmd)},
+			{"explain", reading(newExplainCmd)},
+			{"secret", newSecretCmd},
+			{"role", newRoleCmd},
+			{"pin", newPinCmd},
+		}},
+		{"Create and review a catalog", []topCommand{
+			{"init", newInitCmd},
+			{"adopt", newAdoptCmd},
+			{"validate", reading(newValidateCmd)},
+			{"render", reading(newRenderCmd)},
+			{"diff-catalog", reading(newDiffCatalogCmd)},
+		}},
+		{thisMachine, []topCommand{
+			{"check", newCheckCmd},
+			{"apply", newApplyCmd},
+			{"undo", newUndoCmd},
+			{"status", reading(newStatusCmd)},
+			{"rehearse", newRehearseCmd},
+			{"patch", newPatchCmd},
+			{"doctor", newDoctorCmd},
+			{"cleanup", newCleanupCmd},
+			{"pause", newPauseCmd},
+			{"confirm", newConfirmCmd},
+			{"untracked", reading(newUntrackedCmd)},
+		}},
+		{"This machine's journal", []topCommand{
+			{"history", reading(newHistoryCmd)},
+			{"show", reading(newShowCmd)},
+			{"events", reading(newEventsCmd)},
+		}},
+		{unattended, []topCommand{
+			{"bootstrap", newBootstrapCmd},
+			{"agent", newAgentCmd},
+			{"join", newJoinCmd},
+		}},
+		{"With a hub", []topCommand{
+			{"fleet", newFleetCmd},
+		}},
+		{rarelyNeeded, []topCommand{
+			{"test", newTestCmd},
+			{"replay", newReplayCmd},
+			{"tape", newTapeCmd},
+			{"plugin", newPluginCmd},
+			{"lock", newLockCmd},
+			{"schema", newSchemaCmd},
+			{"version", newVersionCmd},
+			{"man", newManCmd},
+		}},
+	}
+}
+
+// isEnoughAlone reports whether a command line with this first argument needs no other command of root. man describes all of them.
+func isEnoughAlone(first string) bool {
+	return first != "man" && slices.ContainsFunc(commandGroups(), func(g commandGroup) bool {
+		return slices.ContainsFunc(g.commands, func(c topCommand) bool { return c.name == first })
+	})
+}
+
+// addCommands adds the command with a name to root, or all commands if the name is empty.
+func addCommands(root *cobra.Command, p *program, only string) {
+	var order []*cobra.Command
+	for _, group := range commandGroups() {
+		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
+		for _, c := range group.commands {
+			if only == "" || c.name == only {
+				cmd := c.build(p)
+				cmd.GroupID = group.title
+				root.AddCommand(cmd)
+				order = append(order, cmd)
+			}
+		}
+	}
 	root.SetHelpCommandGroupID(rarelyNeeded)
 	root.SetCompletionCommandGroupID(rarelyNeeded)
 	listInOrder(root, order)

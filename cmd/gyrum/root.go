@@ -37,7 +37,11 @@ type program struct {
 
 // run executes a command line and returns the exit code.
 func (p *program) run(ctx context.Context, args []string) int {
-	root := newRootCmd(p)
+	only := ""
+	if len(args) > 0 && isEnoughAlone(args[0]) {
+		only = args[0]
+	}
+	root := newRootWith(p, only)
 	root.SetArgs(args)
 	root.SetIn(p.in)
 	root.SetErr(p.err)
@@ -74,7 +78,8 @@ func (p *program) report(err error) int {
 	return code
 }
 
-func newRootCmd(p *program) *cobra.Command {
+// newRootWith returns the root with one of its commands, or with all of them if the name is empty.
+func newRootWith(p *program, only string) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "gyrum",
 		Short: "Keep Linux hosts in the state that a catalog declares",
@@ -136,8 +141,10 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 	p.flags.add(root, p.getenv)
 	completeFlag(root, "host", p.completeHosts)
 	completeFlag(root, "output", cobra.FixedCompletions(p.flags.format.of, cobra.ShellCompDirectiveNoFileComp))
-	addCommands(root, p)
-	addCompletion(root)
+	addCommands(root, p, only)
+	if only == "" {
+		addCompletion(root)
+	}
 	return root
 }
 

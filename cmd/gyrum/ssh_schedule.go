@@ -100,7 +100,7 @@ func (p *program) recordApplied(ctx context.Context, executed *drift.Report) err
 			p.say("warning: the scheduled check cannot compare the secrets: %v", err)
 		}
 	}
-	applied := schedule.Applied{Run: executed.RunID, Host: r.Host, Interval: wantedSchedule(r), Role: p.ownRole, Secrets: digests}
+	applied := schedule.Applied{Run: executed.RunID, Host: r.Host, Interval: wantedSchedule(r), Role: p.ownRole, Secrets: digests, Types: r.Types}
 	return r.ScheduledHost().Record(applied, r.Catalog, len(executed.Items) > 0)
 }
 

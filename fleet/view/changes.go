@@ -6,13 +6,13 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/fleet/message"
+	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/origin"
 )
 
@@ -29,7 +29,7 @@ func ChangesOf(r *message.Report) []Change {
 		it := &r.Items[i]
 		d := history[it.Resource.ID]
 		digest := r.Changes[it.Resource.ID]
-		if !isDigest.MatchString(digest) {
+		if !isDigest().MatchString(digest) {
 			digest = ""
 		}
 		changes[i] = Change{Digest: digest, Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason,
@@ -77,7 +77,7 @@ func described(c *Change) string {
 }
 
 // isDigest matches a change digest. Anything else that a host sends could be a command for whoever copies it.
-var isDigest = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
+var isDigest = lazy.Regexp(`^sha256:[0-9a-f]{64}$`)
 
 // SortChanges puts the changes with the most hosts first.
 func SortChanges(all []Change) {

@@ -2,6 +2,7 @@ package delta
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"io/fs"
 	"slices"
@@ -14,6 +15,8 @@ const (
 	Suffix = ".delta"
 )
 
+var errHollow = errors.New("gyrum ssh has uploaded this program without that module; run the command through gyrum ssh, which adds it")
+
 // FS shows a packed directory without subdirectories as it was before packing. Its other files are unchanged.
 type FS struct {
 	// Packed must have files that implement io.ReaderAt.
@@ -25,6 +28,10 @@ func (f FS) ReadFile(name string) ([]byte, error) {
 	delta, err := fs.ReadFile(f.Packed, name+Suffix)
 	if err != nil {
 		return fs.ReadFile(f.Packed, name)
+	}
+	isHollow := len(delta) > 0 && len(bytes.TrimLeft(delta, "\x00")) == 0
+	if isHollow {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: errHollow}
 	}
 	base, err := f.Packed.Open(Base)
 	if err != nil {

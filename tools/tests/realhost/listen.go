@@ -13,11 +13,30 @@ import (
 // Network.
 func (h *Host) Listen(address string) net.Listener {
 	h.t.Helper()
-	type result struct {
-		listener net.Listener
-		err      error
+	var listener net.Listener
+	err := h.inNetwork(func() (err error) {
+		listener, err = net.Listen("tcp", address)
+		return err
+	})
+	if err != nil {
+		h.t.Fatalf("listen on %s in the host: %v", address, err)
 	}
-	done := make(chan result)
+	h.t.Cleanup(func() { listener.Close() })
+	return listener
+}
+
+// Dial connects to a loopback address of the host.
+func (h *Host) Dial(address string) (conn net.Conn, err error) {
+	err = h.inNetwork(func() (err error) {
+		conn, err = net.Dial("tcp", address)
+		return err
+	})
+	return conn, err
+}
+
+// inNetwork calls a function in the host's network namespace.
+func (h *Host) inNetwork(do func() error) error {
+	done := make(chan error)
 	go func() {
 		// Only this thread enters the host's network. Go ends it with the goroutine, because it stays locked.
 		runtime.LockOSThread()
@@ -30,17 +49,10 @@ func (h *Host) Listen(address string) net.Listener {
 			defer unix.Close(space)
 			err = unix.Setns(space, unix.CLONE_NEWNET)
 		}
-		if err != nil {
-			done <- result{err: err}
-			return
+		if err == nil {
+			err = do()
 		}
-		listener, err := net.Listen("tcp", address)
-		done <- result{listener, err}
+		done <- err
 	}()
-	r := <-done
-	if r.err != nil {
-		h.t.Fatalf("listen on %s in the host: %v", address, r.err)
-	}
-	h.t.Cleanup(func() { r.listener.Close() })
-	return r.listener
+	return <-done
 }

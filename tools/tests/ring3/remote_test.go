@@ -108,13 +108,24 @@ func TestSSHLogins(t *testing.T) {
 	const stored = "/var/lib/gyrum/ssh/gyrum-*/gyrum"
 	host.sshCase("the program is uploaded once", func(m *managed) {
 		m.operator(0, "gyrum ssh check", "first contact", "/var/lib/gyrum/ssh", "gyrum ssh remove", "1 in sync")
-		m.Shell("cmp /opt/gyrum/gyrum /var/lib/gyrum/ssh/gyrum-$(sha256sum </opt/gyrum/gyrum | cut -c-64)/gyrum")
+		m.Shell("test $(sha256sum " + stored + " | cut -c-64) = $(echo " + stored + " | grep -oE '[0-9a-f]{64}')")
 		inode, logins := m.Shell("stat -c %i "+stored), m.logged("Accepted publickey")
 		m.operator(0, "gyrum ssh check")
 		m.prints("stat -c %i "+stored, inode)
 		if n := m.logged("Accepted publickey") - logins; n != 1 {
 			m.t.Errorf("a warm check took %d logins", n)
 		}
+	})
+	host.sshCase("a host gets the modules that it needs", func(m *managed) {
+		defer m.resources("")
+		m.resources("- {type: line, path: /etc/needed, key: k, line: text, create: '0644'}")
+		m.operator(2, "gyrum ssh check")
+		m.prints("cat /var/lib/gyrum/ssh/gyrum-*/verified", "line")
+		m.operator(0, "gyrum ssh apply --auto-confirm")
+		m.prints("cat /var/lib/gyrum/ssh/gyrum-*/verified", "line directory file symlink")
+		m.Shell(stored + " undo last --auto-confirm; test ! -e /etc/needed") // as the timer would, without a controller
+		m.operator(0, "gyrum ssh cleanup --auto-confirm")
+		m.Shell("cmp /opt/gyrum/gyrum " + stored)
 	})
 	host.sshCase("a damaged upload is rejected and a damaged program is replaced", func(m *managed) {
 		m.Shell("truncate -s 1000 " + stored)
@@ -123,7 +134,7 @@ func TestSSHLogins(t *testing.T) {
 		m.operator(1, "gyrum ssh check", "wrong SHA-256 digest")
 		m.prints("ls /var/lib/gyrum/ssh | grep part", "")
 		m.Shell("rm /usr/bin/dpkg-deb") // gzip takes its place
-		m.operator(0, "gyrum ssh check")
+		m.operator(0, "gyrum ssh cleanup --auto-confirm")
 		m.Shell("cmp /opt/gyrum/gyrum " + stored)
 	})
 	host.sshCase("root through a jump host", func(m *managed) {

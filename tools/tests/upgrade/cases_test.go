@@ -42,9 +42,7 @@ ran"`,
 	"patch": `apt-get install -y -qq with-conf=1.0; echo changed >file; systemctl stop site
 		gyrum patch --auto-confirm --versions with-conf=2.0 $at
 		grep -x a=2 /etc/with-conf.conf; apt-mark showauto | grep -x with-conf; grep -x patched file; systemctl is-active site; test ! -e state/patch.json`,
-	// The host has the program already, which saves its compression.
-	"ssh": `program=/opt/uploads/gyrum-$(sha256sum </opt/gyrum/gyrum | cut -c-64); mkdir -p $program; cp /opt/gyrum/gyrum /opt/gyrum/gyrum-link $program
-		touch $program/verified; ls -di state/ssh/catalog-* >before
+	"ssh": `ls -di state/ssh/catalog-* >before
 		exits 0 env PATH=$PWD/bin:$PATH gyrum ssh check web-1 --program-dir /opt/uploads $at
 		grep 'earlier apply lost its connection.*exit code 0' said; grep 'converged: 1 applied' said
 		ls -di state/ssh/catalog-* | cmp before; test -z "$(find state/ssh -name 'job-*')"`,

@@ -25,6 +25,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/plugins"
 )
 
 // The defaults of Options.Timeout.
@@ -157,7 +158,7 @@ func (c *Controller) newClient() (*remote.Client, error) {
 		return nil, err
 	}
 	client := &remote.Client{Config: c.SSHConfig, ProgramDir: c.ProgramDir, StateDir: c.StateDir, ConnectTimeout: c.ConnectTimeout,
-		Build: c.Build, Programs: &remote.Programs{Self: self, Cache: c.Modules.Cache()}}
+		Build: c.Build, Programs: &remote.Programs{Self: self, Cache: c.Modules.Cache(), Modules: plugins.Modules()}}
 	if c.Getenv("SUDO_UID") == "" { // under sudo, it would be another user's
 		client.Env = c.Env
 	}

@@ -105,7 +105,7 @@ func (c *Controller) callAndReview(h *host, r remote.Request, call func(*host, r
 	if h.lost || len(c.failedLogins(h)) == 0 {
 		return reply
 	}
-	fresh := remote.Target{Destination: h.target.Destination, Progress: h.target.Progress, NewConnection: true}
+	fresh := remote.Target{Destination: h.target.Destination, Progress: h.target.Progress, NewConnection: true, Types: noModules}
 	if _, err := c.client.Call(c.ctx, &fresh, remote.Request{Host: h.Name, Ping: true}); err != nil {
 		return reply
 	}

@@ -233,6 +233,7 @@ func (c *Controller) attachFiles(h *host, r *remote.Request) (err error) {
 	c.reading.Lock()
 	defer c.reading.Unlock()
 	r.Schedule = h.schedule
+	r.Types = h.checkedTypes()
 	r.Sources = map[string]*drift.Content{}
 	for _, res := range h.declared.Resources {
 		if res.Content != nil && res.Content.Source != "" {

@@ -55,6 +55,10 @@ func (c *Controller) checkHosts(words string, q change.Request, flags []string) 
 		return nil, err
 	}
 	c.planEach(readTimeout, func(h *host) {
+		h.target.Types = h.checkedTypes()
+		if q.Kind != "" {
+			h.target.Types = h.appliedTypes()
+		}
 		r := c.request(h, append([]string{"check"}, flags...)...)
 		r.Rename, r.ListLost = q.Rename, q.ConfirmWithin > 0 || q.UndoOnFailure
 		r.Keep, r.Unconfirmed = q.Kind != "", !q.UndoOnFailure // the undo after a soak comes later

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"crypto/rand"
+	"slices"
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
@@ -25,6 +26,9 @@ func (c *Controller) Relay(command, words string, sel change.Selection, args ...
 		timeout = changeTimeout
 	}
 	c.each(timeout, func(h *host) {
+		if slices.Contains([]string{"status", "history", "show", "remove"}, command) {
+			h.target.Types = noModules
+		}
 		switch r := c.request(h, append([]string{command}, args...)...); command {
 		case "status":
 			h.result = c.status(h, r)

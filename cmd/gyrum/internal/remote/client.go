@@ -47,6 +47,8 @@ type Target struct {
 	Progress func(string)
 	// NewConnection keeps ssh from using a control master.
 	NewConnection bool
+	// Types are the resource types whose modules the calls need. With nil, the host gets all of them.
+	Types []string
 	// Uploaded is the size of the program if a call had to upload it.
 	Uploaded int64
 	// Earlier has the jobs of other logins whose replies had not been delivered.
@@ -115,6 +117,7 @@ func (c *Client) Call(ctx context.Context, t *Target, r Request) (*Reply, error)
 
 // startSession logs in and starts the program.
 func (c *Client) startSession(ctx context.Context, t *Target) (*session, error) {
+	go c.Programs.prepareOwn()
 	l, platform, err := c.connect(ctx, t)
 	if t.mayBeRateLimited(err) && awaitQuiet(ctx, t.Progress) == nil {
 		l, platform, err = c.connect(ctx, t)
@@ -170,37 +173,6 @@ func (c *Client) password(t *Target) (password string, err error) {
 	}
 	c.Terminal(func() { password, err = c.Password(t.Destination) })
 	return password, err
-}
-
-// startProgram is the controller's side of start.sh.
-func (c *Client) startProgram(l *login, t *Target, p *program) error {
-	if _, err := fmt.Fprintln(l, p.digest); err != nil {
-		return err
-	}
-	format, err := l.marked()
-	if err != nil || format == "ready" {
-		return err
-	}
-	pack := p.packed[format]
-	if pack == nil {
-		return fmt.Errorf("unexpected output from the host: %.80q", format)
-	}
-	t.Progress("uploading gyrum")
-	packed, err := pack()
-	if err != nil {
-		return err
-	}
-	if _, err := fmt.Fprintln(l, len(packed)); err != nil {
-		return err
-	}
-	if _, err := l.Write(packed); err != nil {
-		return err
-	}
-	l.patience *= 4 // ssh has buffered megabytes, and the script sends no heartbeats
-	if _, err = l.marked(); err == nil {
-		l.patience, t.Uploaded = c.ConnectTimeout, p.size
-	}
-	return err
 }
 
 // sendOrder answers the host's greeting, and returns the key of the login.

@@ -187,6 +187,7 @@ func (l *login) explain() error {
 	if before, _, quotesScript := strings.Cut(said, " -c set -e;"); quotesScript {
 		said = before + "'; gyrum needs sudo for all commands"
 	}
+	said = said[max(0, len(said)-maxStderr):]
 	var exit *exec.ExitError
 	switch {
 	case errors.As(ended, &exit) && (exit.ExitCode() == sshFailed || !exit.Exited()):
@@ -216,7 +217,7 @@ func (w *stderrWatcher) Write(p []byte) (int, error) {
 			w.login.cancel(err)
 		}
 	}
-	w.tail = w.tail[max(0, len(w.tail)-maxStderr):]
+	w.tail = w.tail[max(0, len(w.tail)-maxStderr-len(startScript)):] // a refusal of sudo quotes the script
 	return len(p), nil
 }
 

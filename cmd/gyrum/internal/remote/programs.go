@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -29,16 +30,20 @@ type Programs struct {
 	Self string
 	// Cache is a private directory for digests and compressed programs. It may be empty.
 	Cache string
+	// Modules are the built-in modules, of which a host gets only those that it needs. It may be nil.
+	Modules fs.FS
 
 	mu     sync.Mutex
 	byArch map[string]*program
 }
 
 type program struct {
-	path, digest string
-	size         int64
-	// packed returns the program in each format that start.sh can ask for.
-	packed map[string]func() ([]byte, error)
+	path string
+	info fs.FileInfo
+	size int64
+	layout
+	// pieces return the parts of the hollow program, in each format that start.sh can ask for.
+	pieces map[string][]func() ([]byte, error)
 	// linkDigest returns "" if gyrum-link is not installed. Hosts then download with apt.
 	linkDigest func() (string, error)
 }
@@ -53,6 +58,12 @@ func beside(program, name string) string {
 }
 
 func (p *program) linkPath() string { return beside(p.path, linkName) }
+
+// prepareOwn examines the running program while a login is under way, since most hosts have its platform.
+func (ps *Programs) prepareOwn() {
+	machine := map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH]
+	_, _ = ps.find("Linux " + machine) // a login that needs it reports the error
+}
 
 // find returns the program for the output of uname -sm.
 func (ps *Programs) find(platform string) (*program, error) {
@@ -73,20 +84,21 @@ func (ps *Programs) find(platform string) (*program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the host needs gyrum for linux/%s: %w; %s", arch, err, howToGetPrograms)
 	}
+	p.info = info
+	p.size = info.Size()
 	// Hashing the program would cost more than the rest of a check.
 	identity := fmt.Append(nil, p.path, info.Size(), info.ModTime().UnixNano(), info.Sys().(*syscall.Stat_t).Ino)
-	digest, err := ps.cached(arch+".digest", digestOf(identity), func() ([]byte, error) {
-		digest, err := digestOfFile(p.path)
-		return []byte(digest), err
-	})
+	encoded, err := ps.cached(arch+".layout", digestOf(identity), func() ([]byte, error) { return layoutOf(p.path, ps.Modules) })
+	if err == nil {
+		err = json.Unmarshal(encoded, &p.layout)
+	}
 	if err != nil {
 		return nil, err
 	}
-	p.digest, p.size, p.packed = string(digest), info.Size(), map[string]func() ([]byte, error){}
-	for format, pack := range map[string]func([]byte) ([]byte, error){"deb": packDeb, "gzip": packGzip} {
-		p.packed[format] = sync.OnceValues(func() ([]byte, error) {
-			return ps.cached(arch+"."+format, p.digest, func() ([]byte, error) { return p.pack(pack) })
-		})
+	hollow := sync.OnceValues(p.readHollow)
+	p.pieces = map[string][]func() ([]byte, error){
+		"deb":  ps.piecesOf(p, arch+".deb", hollow, packDeb),
+		"gzip": ps.piecesOf(p, arch+".gzip", hollow, packGzip),
 	}
 	p.linkDigest = sync.OnceValues(func() (string, error) {
 		digest, err := digestOfFile(p.linkPath())
@@ -102,15 +114,25 @@ func (ps *Programs) find(platform string) (*program, error) {
 	return p, nil
 }
 
-func (p *program) pack(compress func([]byte) ([]byte, error)) ([]byte, error) {
-	raw, err := os.ReadFile(p.path)
-	if err != nil {
-		return nil, err
+// pieceSize divides the program, so that one piece is compressed while another is sent and a third is unpacked.
+const pieceSize = 6 << 20
+
+// piecesOf returns functions that compress each piece of a program once.
+func (ps *Programs) piecesOf(p *program, name string, read func() ([]byte, error), compress func([]byte) ([]byte, error)) []func() ([]byte, error) {
+	var pieces []func() ([]byte, error)
+	for start := int64(0); start < p.size; start += pieceSize {
+		pack := func() ([]byte, error) {
+			raw, err := read()
+			if err != nil {
+				return nil, err
+			}
+			return compress(raw[start:min(start+pieceSize, p.size)])
+		}
+		pieces = append(pieces, sync.OnceValues(func() ([]byte, error) {
+			return ps.cached(fmt.Sprint(name, ".", start/pieceSize), p.Digest, pack)
+		}))
 	}
-	if digestOf(raw) != p.digest {
-		return nil, fmt.Errorf("%s has changed; run the command again", p.path)
-	}
-	return compress(raw)
+	return pieces
 }
 
 // cached returns what compute returned for the same key. An entry is the key, a checksum and the value, so a torn write is a miss.
@@ -151,7 +173,7 @@ func packGzip(raw []byte) ([]byte, error) {
 // packDeb compresses with zstd and wraps the result as the data member of a .deb, because dpkg-deb is the only zstd decoder of a
 // minimal Debian. No package is installed.
 func packDeb(raw []byte) ([]byte, error) {
-	w, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedBetterCompression), zstd.WithWindowSize(32<<20), zstd.WithEncoderConcurrency(1))
+	w, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedBetterCompression), zstd.WithWindowSize(8<<20), zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func TestEachPlatformGetsItsProgram(t *testing.T) {
 			}
 			for _, content := range []string{"first", "rebuilt"} {
 				put(t, path, content)
-				if p, err := find(); err != nil || p.digest != digestOf([]byte(content)) {
+				if p, err := find(); err != nil || p.Digest != digestOf([]byte(content)) {
 					t.Errorf("%s in %s: %+v, %v", platform, layout, p, err)
 				}
 			}

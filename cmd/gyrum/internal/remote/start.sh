@@ -9,7 +9,7 @@ state=$2;
 connection=$3;
 fail() { echo "$*" >&2; exit 1; };
 echo "$0 $(uname -sm)";
-read -r digest;
+read -r digest wanted;
 umask 077;
 [ -d "$1" ] || mkdir -p "$1";
 cd -P "$1";
@@ -19,27 +19,60 @@ while [ -n "$dir" ]; do set -- "$@" "$dir"; dir=${dir%/*}; done;
 unsafe=$(find "$@" -maxdepth 0 "(" -not -user 0 -o -perm -020 -o -perm -002 ")");
 [ -z "$unsafe" ] || fail "users other than root can write to $unsafe; choose another directory with --program-dir";
 dir=$PWD/gyrum-$digest;
-if [ -x "$dir/gyrum" ] && [ -e "$dir/verified" ]; then have=true; else have=false; fi;
-if [ "$dir/gyrum" -nt "$dir/verified" ]; then have=false; fi;
-if [ $have = false ]; then
+# The program arrives with zeros in place of its modules. The file "verified" lists the types whose modules have been filled in.
+inspect() {
+	have=false;
+	has=;
+	if [ -x "$dir/gyrum" ] && [ -e "$dir/verified" ]; then have=true; fi;
+	if [ "$dir/gyrum" -nt "$dir/verified" ]; then have=false; fi;
+	if $have; then read -r has <"$dir/verified" || true; fi;
+};
+receive() { dd bs=1M count="$1" iflag=fullblock,count_bytes status=none of="$2"; };
+verify() { [ "$(sha256sum <$1)" = "$2  -" ] || fail "the uploaded program has the wrong SHA-256 digest and was deleted"; };
+inspect;
+scheduled=;
+if [ -e "$state/ssh/schedule/types" ]; then read -r scheduled <"$state/ssh/schedule/types" || true; fi;
+missing=;
+for type in $wanted $scheduled; do
+	case " $has $missing " in *" $type "*) ;; *) missing="$missing $type";; esac;
+done;
+if [ $have = false ] || [ -n "$missing" ]; then
 	new=$(mktemp -d gyrum-part-XXXXXXXX);
 	trap "rm -rf $new" EXIT;
 	trap "exit 1" HUP PIPE TERM;
 	: >$new/gyrum;
 	chmod 755 $new/gyrum;
 	$new/gyrum 2>/dev/null || fail "cannot run programs in $PWD (mounted noexec?); choose another directory with --program-dir";
-	if dpkg-deb --help 2>/dev/null | grep -q zstd;
-	then echo "$0 deb"; unpack="dpkg-deb --fsys-tarfile";
-	else echo "$0 gzip"; unpack="gzip -dc";
+	if $have; then format=modules;
+	elif dpkg-deb --help 2>/dev/null | grep -q zstd; then format=deb; unpack="dpkg-deb --fsys-tarfile";
+	else format=gzip; unpack="gzip -dc";
 	fi;
-	read -r size;
-	head -c "$size" >$new/packed;
-	$unpack $new/packed >$new/gyrum;
-	[ "$(sha256sum <$new/gyrum)" = "$digest  -" ] || fail "the uploaded program has the wrong SHA-256 digest and was deleted";
-	sync $new/gyrum;
+	echo "$0 $format$missing";
+	while read -r size && [ "$size" -gt 0 ]; do
+		receive "$size" $new/packed;
+		$unpack $new/packed >>$new/gyrum;
+	done;
+	read -r size sum places;
+	receive "$size" $new/modules;
+	verify $new/modules "$sum";
+	[ $format = modules ] || verify $new/gyrum "$digest";
+# Another login may be adding other modules.
+	exec 9<.;
+	flock 9;
+	inspect;
+	if $have; then cat "$dir/gyrum" >$new/gyrum; fi;
+	[ -s $new/gyrum ] || fail "the uploaded program has just been deleted; run the command again";
+	from=0;
+	for place in $places; do
+		dd bs=1M if=$new/modules skip=$from count=${place#*:} of=$new/gyrum seek=${place%:*}
+			iflag=skip_bytes,count_bytes oflag=seek_bytes conv=notrunc status=none;
+		from=$((from + ${place#*:}));
+	done;
+	echo $has $missing >$new/verified;
+	sync $new/gyrum $new/verified;
 	mkdir -p "$dir";
-	mv -f $new/gyrum "$dir/gyrum";
-	touch "$dir/verified";
+	mv -f $new/gyrum $new/verified "$dir";
+	exec 9<&-;
 	rm -rf $new;
 	trap - EXIT HUP PIPE TERM;
 fi;

@@ -89,6 +89,8 @@ type Request struct {
 
 	// Schedule is how often the host should check itself. It is empty in a request without a catalog.
 	Schedule schedule.Interval
+	// Types are those that a check of the catalog needs.
+	Types []string
 
 	// Catalog is the directory that holds Files on the host, and Program the uploaded program. The server sets them and StateDir.
 	Catalog, Program, StateDir string

@@ -35,6 +35,8 @@ type Applied struct {
 	// Role is the manifest that Host.Role returned for the apply. A later program might generate another one, which would be drift.
 	Role    string            `json:"role"`
 	Secrets *secretdigest.Set `json:"secrets"`
+	// Types are those whose modules the check needs.
+	Types []string `json:"types"`
 	// Copy is the name of the directory with the catalog.
 	Copy string `json:"copy"`
 }
@@ -88,6 +90,18 @@ func writeJSON(path string, value any) error {
 	return atomicfile.Write(path, raw, atomicfile.Options{})
 }
 
+// listTypes writes the types of the catalogs on one line. Every login has the controller add their modules to its program, which may
+// become the timer's.
+func (h Host) listTypes(applies []Applied) error {
+	var types []string
+	for _, a := range applies {
+		types = append(types, a.Types...)
+	}
+	slices.Sort(types)
+	line := strings.Join(slices.Compact(types), " ") + "\n"
+	return atomicfile.Write(filepath.Join(h.dir(), "types"), []byte(line), atomicfile.Options{})
+}
+
 // inEffect returns the index of the newest apply that was not undone, or -1.
 func (h Host) inEffect(applies []Applied) int {
 	return slices.IndexFunc(applies, func(a Applied) bool { return !ledger.Journal(h.StateDir).WasUndone(a.Run) })
@@ -135,6 +149,9 @@ func (h Host) Record(a Applied, catalog string, changedHost bool) error {
 		applies = slices.Insert(applies, 0, a)
 	}
 	applies = applies[:min(len(applies), keptApplies)]
+	if err := h.listTypes(applies); err != nil {
+		return err
+	}
 	if err := writeJSON(h.appliedPath(), appliedFile{Format: format, Applies: applies}); err != nil {
 		return err
 	}
