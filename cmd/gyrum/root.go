@@ -144,6 +144,8 @@ Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 	addCommands(root, p, only)
 	if only == "" {
 		addCompletion(root)
+	} else {
+		root.CompletionOptions.DisableDefaultCmd = true
 	}
 	return root
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"gyrum.ai/engine/host/confine"
 )
@@ -104,20 +105,27 @@ func handle[Request, Reply any](r *Reader, request []byte, answer func(Request) 
 	return encode(reply, r.concealed(err))
 }
 
-var byName = func() map[string]Capability {
-	m := map[string]Capability{}
-	for _, c := range table {
-		m[c.Name] = c
+var byName = sync.OnceValue(func() map[string]*Capability {
+	m := map[string]*Capability{}
+	for _, table := range tables {
+		for i := range table {
+			m[table[i].Name] = &table[i]
+		}
 	}
 	return m
-}()
+})
 
 // Find returns the capability with a name. If there is none, the result has an empty name.
-func Find(name string) Capability { return byName[name] }
+func Find(name string) Capability {
+	if c := byName()[name]; c != nil {
+		return *c
+	}
+	return Capability{}
+}
 
 // Capabilities lists every capability: first the read side, then the write side, each sorted by name.
 func Capabilities() []Capability {
-	return slices.SortedFunc(slices.Values(table), func(a, b Capability) int {
+	return slices.SortedFunc(slices.Values(slices.Concat(tables...)), func(a, b Capability) int {
 		return cmp.Or(cmp.Compare(a.Side, b.Side), cmp.Compare(a.Name, b.Name))
 	})
 }

@@ -2,6 +2,4 @@
 
 package host
 
-import "slices"
-
-var table = slices.Concat(accountCapabilities, groupCapabilities, memberCapabilities, userCapabilities, commandCapabilities, runCapabilities, directoryCapabilities, undeclaredCapabilities, treeOwnerCapabilities, downloadCapabilities, entryCapabilities, envCapabilities, fileCapabilities, accessCapabilities, digestCapabilities, gitCapabilities, identityCapabilities, lineCapabilities, mountCapabilities, nftablesCapabilities, packageCapabilities, postgresCapabilities, grantCapabilities, programCapabilities, sshKeyCapabilities, linkEffects, sysctlCapabilities, ufwCapabilities, unitCapabilities)
+var tables = [][]Capability{accountCapabilities, groupCapabilities, memberCapabilities, userCapabilities, commandCapabilities, runCapabilities, directoryCapabilities, undeclaredCapabilities, treeOwnerCapabilities, downloadCapabilities, entryCapabilities, envCapabilities, fileCapabilities, accessCapabilities, digestCapabilities, gitCapabilities, identityCapabilities, lineCapabilities, mountCapabilities, nftablesCapabilities, packageCapabilities, postgresCapabilities, grantCapabilities, programCapabilities, sshKeyCapabilities, linkEffects, sysctlCapabilities, ufwCapabilities, unitCapabilities}

@@ -10,6 +10,7 @@ import (
 
 // Every row needs a unique name, a text, and a handler for its side.
 func TestEveryRowIsWhole(t *testing.T) {
+	table := Capabilities()
 	for _, c := range table {
 		if asks, does := c.Handler.ask != nil, c.Handler.do != nil; asks != (c.Side == Read) || does != (c.Side == Write) {
 			t.Errorf("%s: the side is %q; a question has it and a handler from ask, an effect one from do: %v, %v", c.Name, c.Side, asks, does)
@@ -21,8 +22,8 @@ func TestEveryRowIsWhole(t *testing.T) {
 			t.Errorf("a row lacks its name or its text: %q, %q", c.Name, c.Doc)
 		}
 	}
-	if len(byName) != len(table) {
-		t.Errorf("%d rows have %d names", len(table), len(byName))
+	if len(byName()) != len(table) {
+		t.Errorf("%d rows have %d names", len(table), len(byName()))
 	}
 }
 
@@ -30,7 +31,7 @@ func TestEveryRowIsWhole(t *testing.T) {
 // resource itself declares or what the plan shows for it, or change nothing on the host. The templates of program_change
 // have their own requirements.
 func TestEveryEffectHasARequirement(t *testing.T) {
-	for _, c := range table {
+	for _, c := range Capabilities() {
 		switch none := c.Requires == (Requirement{}); {
 		case c.Side == Read && !none:
 			t.Errorf("%s reads and needs no requirement", c.Name)
