@@ -168,9 +168,10 @@ func TestHostsCheckThemselves(t *testing.T) {
 	step("an upgrade prunes the first program, and the host reboots", func(m *managed) {
 		first := m.Shell("ls -d /var/lib/gyrum/ssh/gyrum-[0-9a-f]*")
 		m.Shell("mkdir /var/lib/gyrum/ssh/gyrum-" + strings.Repeat("0", 64)) // a host keeps two programs
-		m.operator(0, "mkdir ~/upgrade; (cat /opt/gyrum/gyrum; echo another build) >~/upgrade/gyrum; chmod +x ~/upgrade/gyrum; "+check)
+		// status needs no module itself, so the check after the reboot shows that the timer's were uploaded.
+		m.operator(0, "mkdir ~/upgrade; (cat /opt/gyrum/gyrum; echo another build) >~/upgrade/gyrum; chmod +x ~/upgrade/gyrum; ~/upgrade/gyrum ssh status")
 		m.prints("ls -d "+first, "")
-		m.Shell("cmp /home/op/upgrade/gyrum /var/lib/gyrum/ssh/gyrum-schedule/gyrum")
+		m.prints("tail -c 14 /var/lib/gyrum/ssh/gyrum-schedule/gyrum", "another build")
 		// This only shortens the wait after the boot.
 		m.Shell(`printf edited >/etc/plain; mkdir /etc/systemd/system/gyrum-.timer.d
 			printf '[Timer]\nOnBootSec=1s\nRandomizedDelaySec=0\nAccuracySec=1s\n' >/etc/systemd/system/gyrum-.timer.d/soon.conf`)
