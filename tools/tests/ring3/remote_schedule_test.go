@@ -169,7 +169,7 @@ func TestHostsCheckThemselves(t *testing.T) {
 		first := m.Shell("ls -d /var/lib/gyrum/ssh/gyrum-[0-9a-f]*")
 		m.Shell("mkdir /var/lib/gyrum/ssh/gyrum-" + strings.Repeat("0", 64)) // a host keeps two programs
 		// status needs no module itself, so the check after the reboot shows that the timer's were uploaded.
-		m.operator(0, "mkdir ~/upgrade; (cat /opt/gyrum/gyrum; echo another build) >~/upgrade/gyrum; chmod +x ~/upgrade/gyrum; ~/upgrade/gyrum ssh status")
+		m.operator(0, "mkdir ~/upgrade; (cat /opt/gyrum/gyrum; echo another build) >~/upgrade/gyrum; chmod +x ~/upgrade/gyrum; "+status)
 		m.prints("ls -d "+first, "")
 		m.prints("tail -c 14 /var/lib/gyrum/ssh/gyrum-schedule/gyrum", "another build")
 		// This only shortens the wait after the boot.
