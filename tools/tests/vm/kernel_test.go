@@ -45,10 +45,10 @@ func TestSwapAndKernelModules(t *testing.T) {
 	g.prints("systemctl is-system-running --wait || systemctl --failed", "running")
 	g.verifySwapAndModules("after a reboot")
 
-	t.Run("adopt", func(t *testing.T) { g.in(t).adoptsSwapAndModules() })
 	t.Run("repair and undo", func(t *testing.T) { g.in(t).repairsSwapAndModules() })
 	t.Run("refusals", func(t *testing.T) { g.in(t).keepsDataAndDevices() })
 	t.Run("cleanup", func(t *testing.T) { g.in(t).cleansUpSwapAndModules() })
+	t.Run("adopt", func(t *testing.T) { g.in(t).adoptsSwapAndModules() })
 }
 
 func (g *guest) verifySwapAndModules(when string) {
@@ -62,9 +62,17 @@ func (g *guest) verifySwapAndModules(when string) {
 	})
 }
 
+// adoptsSwapAndModules comes last, because cleanup keeps what was adopted.
 func (g *guest) adoptsSwapAndModules() {
 	g.declare("[]")
-	g.gyrum("adopt", hostName, "swap:/srv/btrfs/swapfile", "kernel_module:nbd", "kernel_module:eql", "kernel_module:virtio_net", "--role", "adopted")
+	g.shell(`fallocate -l 8M /byhand; chmod 600 /byhand; mkswap -q /byhand
+		echo '/byhand none swap sw,pri=2 0 0' >>/etc/fstab
+		swapon -p 2 /byhand
+		printf 'blacklist eql\ninstall eql /bin/false\n' >/etc/modprobe.d/zz-gyrum-eql.conf
+		echo options nbd nbds_max=1 max_part=0x3 >/etc/modprobe.d/zz-gyrum-nbd.conf
+		echo nbd >>/etc/modules
+		modprobe nbd`)
+	g.gyrum("adopt", hostName, "swap:/byhand", "kernel_module:nbd", "kernel_module:eql", "kernel_module:virtio_net", "--role", "adopted")
 	adopted := g.takeRole("adopted")
 	for _, want := range []string{"size: 8M, priority: 2", "max_part=0x3, nbds_max=1", "name: eql, blocked: true", "name: virtio_net"} {
 		if !strings.Contains(adopted, want) {
