@@ -42,6 +42,7 @@ func bootWithDebian(t *testing.T, installed ...string) *managed {
 		fmt.Fprint(w, "Codename: bookworm\nComponents: main\nDate: Sat, 10 Jun 2023 09:00:00 UTC\n")
 	})
 	mux.HandleFunc("/vendor/dists/bookworm/main/{arch}/Packages", func(http.ResponseWriter, *http.Request) {})
+	mux.Handle("/bookworm/", http.StripPrefix("/bookworm", mux)) // the same repositories under a URL that names the release
 	go http.Serve(m.Listen("127.0.0.1:3142"), mux)
 	m.Shell(sshSetup)
 	m.Shell(`echo 'deb http://127.0.0.1:3142/debian bookworm main' >/etc/apt/sources.list
@@ -166,7 +167,17 @@ func TestTheNextReleaseBreaksThingsSilently(t *testing.T) {
 	m.Write("/srv/weak/dists/stable/main/binary-all/Packages", "")
 	m.Shell(`echo 'deb [signed-by=/etc/apt/keyrings/weak.asc arch=all] file:/srv/weak stable main' >/etc/apt/sources.list.d/weak.list
 		apt-get update -qq --error-on=any
-		apt-get install -qq python3 cron hello
+		apt-get install -qq python3 cron hello ed pcregrep
+		cp /usr/bin/pcregrep /usr/local/bin/search
+		apt-get purge -qq pcregrep
+		printf 'Package: ed\nPin: version 1.19*\nPin-Priority: 1001\n' >/etc/apt/preferences.d/ed
+		echo '@daily cd / && lastb | wc -l' | crontab -u nopw -
+		printf '[Service]\nExecStart=/usr/bin/nice /usr/bin/python3.11 -V\nType=oneshot\n' >/etc/systemd/system/job.service
+		printf '[Timer]\nOnCalendar=2099-01-01\n[Install]\nWantedBy=timers.target\n' >/etc/systemd/system/job.timer
+		systemctl enable --quiet --now job.timer
+		for dir in /usr/local/lib/python3.11/dist-packages /home/nopw/.local/lib/python3.11/site-packages /usr/local/share/perl/5.36.0; do
+			install -D /dev/null $dir/module
+		done
 		apt-mark hold hello
 		# Like a real server, it has a kernel and a boot loader. With MODULES=dep, no initramfs can be built in a container.
 		INITRD=No apt-get install -qq linux-image-cloud-"$(dpkg --print-architecture)" grub2-common
@@ -178,12 +189,24 @@ func TestTheNextReleaseBreaksThingsSilently(t *testing.T) {
 	m.conditionalResources(`
 		- {type: file, path: /etc/cron.d/logins, content: "0 6 * * * root /usr/bin/last\n"}`)
 	m.mustApply()
-	out := m.operator(2, "gyrum ssh rehearse -v --diff --release trixie t", "6 decisions to make", "hello is held",
+	m.Write("/etc/apt/apt.conf.d/default", `APT::Default-Release "bookworm";`)
+	m.operator(1, "gyrum ssh rehearse --release trixie t", "is invalid for APT::Default-Release")
+	m.Shell(`rm /etc/apt/apt.conf.d/default
+		echo 'deb [trusted=yes] http://127.0.0.1:3142/bookworm/vendor bookworm main' >/etc/apt/sources.list.d/named.list`)
+
+	before := m.Snapshot("/etc", "/var/lib/dpkg", "/var/lib/apt")
+	out := m.operator(2, "gyrum ssh rehearse -v --diff --release trixie t", "14 decisions to make", "hello is held", "a pin keeps the package ed",
+		"crontabs/nopw would fail: the program lastb does not exist", "job.service would fail: /usr/bin/python3.11 does not exist",
+		"/usr/local/bin/search needs libpcre.so.3", "modules in /usr/local/lib/python3.11/dist-packages", "modules in /home/nopw/.local/lib/python3.11",
+		"modules in /usr/local/share/perl/5.36.0", "/bookworm/vendor names the old release",
 		"/usr/bin/last does not exist", "environment /opt/certbot does not fit", "/etc/sysctl.conf is edited, and no package of trixie uses it",
 		"/etc/ssh/sshd_config is edited", "-MaxAuthTries 4", "refuses the repository file:/srv/weak", "news of openssh", "DSA", "/tmp: trixie keeps it in memory")
 	t.Log(out)
 	if strings.Contains(out, "expect during the upgrade") {
 		t.Error("apt has stopped")
+	}
+	if changes := before.Changes(m.Snapshot("/etc", "/var/lib/dpkg", "/var/lib/apt")); len(changes) > 0 {
+		t.Errorf("the host has changed: %q", changes)
 	}
 }
 

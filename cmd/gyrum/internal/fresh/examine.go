@@ -37,10 +37,12 @@ type question struct {
 	IsCopy            bool
 }
 
-// examination is the output of Examine. Before the reboot, it has only the first two fields.
+// examination is the output of Examine. Before the reboot, it has only the first three fields.
 type examination struct {
 	Snapshot verdict.Snapshot
 	Units    map[string]verdict.UnitStatus
+	// Programs is set only in a copy of a machine.
+	Programs []programUse
 
 	Check           *drift.Report
 	Lost, Unhealthy []finding
@@ -101,6 +103,9 @@ func Examine(ctx context.Context, plugins fs.FS, in io.Reader, out io.Writer) er
 	x.Snapshot.BootID, x.Snapshot.Booting = id, !up
 	if x.Units, err = readUnits(ctx); err != nil {
 		return err
+	}
+	if q.IsCopy {
+		x.Programs = systemJobs(ctx).programUses(x.Units)
 	}
 	if q.Before != nil {
 		x.judge(ctx, e, q, probes, unstable)

@@ -52,6 +52,7 @@ type oldRelease struct {
 	shipped      map[string]shippedFile
 	news         []News
 	environments []string
+	modulePath   []string
 }
 
 // state is what the copy does at one time.
@@ -245,11 +246,14 @@ func (u *upgrade) switchSources() error {
 	if out.Exit != 0 {
 		return fmt.Errorf("apt-get update failed:\n%s", strings.TrimSpace(out.Stderr))
 	}
-	policy, err := u.ask("apt-cache", "policy")
+	policy, err := u.system.Run(nil, "apt-cache", "policy")
 	if err != nil {
 		return err
 	}
-	if !strings.Contains(policy, ",n="+u.to+",l=Debian,") {
+	if policy.Exit != 0 { // for example, APT::Default-Release names the old release
+		return fmt.Errorf("apt rejects its settings in /etc/apt with the sources of %s; correct them first:\n%s", u.to, strings.TrimSpace(policy.Stderr))
+	}
+	if !strings.Contains(string(policy.Stdout), ",n="+u.to+",l=Debian,") {
 		return fmt.Errorf("no apt source of this machine offers Debian %s; its sources must name %s, on a mirror that has both releases", u.to, u.from)
 	}
 	u.offered, err = u.offers()
@@ -257,11 +261,12 @@ func (u *upgrade) switchSources() error {
 }
 
 func (u *upgrade) recordOldRelease() error {
-	var errs [4]error
+	var errs [5]error
 	u.old.offered, errs[0] = u.offers()
 	u.old.shipped, errs[1] = u.shippedFiles()
 	u.old.news, errs[2] = u.readNews()
 	u.old.environments, errs[3] = u.workingEnvironments()
+	u.old.modulePath, errs[4] = u.modulePath()
 	return errors.Join(errs[:]...)
 }
 

@@ -42,7 +42,7 @@ func (u *upgrade) judgeUnread(resources []drift.Resource, before, after state) {
 
 // judgeConfiguration names the edited files next to which dpkg or ucf has put a new version. If the catalog has given the file other
 // content for the new release, the decision has been made.
-func (u *upgrade) judgeConfiguration() error {
+func (u *upgrade) judgeConfiguration(resources []drift.Resource) error {
 	list, err := u.ask("find", "/etc", "(", "-name", "*.dpkg-dist", "-o", "-name", "*.ucf-dist", ")", "-type", "f", "-print0")
 	if err != nil {
 		return err
@@ -64,12 +64,22 @@ func (u *upgrade) judgeConfiguration() error {
 		}
 		d := Decision{Kind: ChangedDefault, Subject: name, Text: fmt.Sprintf("%s is edited, and %s ships another version", name, u.to),
 			Advice: "Merge the new version, or move your edits into a drop-in; --diff shows the differences."}
+		if declaresPartOf(resources, name) {
+			d.Advice = "If --diff shows no edits besides the declared ones, take the new version when dpkg asks; the next apply repeats them."
+		}
 		if u.diff {
 			d.Diff = difference(name, live, []byte(shipped))
 		}
 		u.decide(d)
 	}
 	return nil
+}
+
+// declaresPartOf reports whether the catalog has lines or settings in a file.
+func declaresPartOf(resources []drift.Resource, name string) bool {
+	return slices.ContainsFunc(resources, func(r drift.Resource) bool {
+		return (r.Type == "line" || r.Type == "setting") && r.Text("path") == name
+	})
 }
 
 // difference returns the lines that lead from the host's file to the packaged one, without secrets.
@@ -114,6 +124,12 @@ func parseUcf(registry, sums string) map[string]shippedFile {
 	return files
 }
 
+// isEdited reports whether a configuration file of this machine differs from what its package has shipped.
+func (u *upgrade) isEdited(name string) bool {
+	live, err := os.ReadFile(name)
+	return err == nil && fmt.Sprintf("%x", md5.Sum(live)) != u.old.shipped[name].md5
+}
+
 // judgeDropped names the edited files that no package of the new release ships, such as /etc/sysctl.conf. dpkg renames or forgets such a
 // file without a question, so that its settings silently lose their effect.
 func (u *upgrade) judgeDropped(resources []drift.Resource, after state) error {
@@ -133,10 +149,7 @@ func (u *upgrade) judgeDropped(resources []drift.Resource, after state) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.old.shipped)) {
-		was := u.old.shipped[name]
-		live, err := os.ReadFile(name)
-		isEdited := err == nil && fmt.Sprintf("%x", md5.Sum(live)) != was.md5
-		if !isEdited || settled[name] || u.hasFuture(shipped[name].owner) {
+		if !u.isEdited(name) || settled[name] || u.hasFuture(shipped[name].owner) {
 			continue
 		}
 		u.decide(Decision{Kind: UnreadFile, Subject: name, Text: fmt.Sprintf("%s is edited, and no package of %s uses it", name, u.to), Advice: adviceMoveSettings})

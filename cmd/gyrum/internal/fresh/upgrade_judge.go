@@ -18,6 +18,8 @@ import (
 
 var (
 	digits = lazy.Regexp(`[0-9]+(\.[0-9]+)*`)
+	// upgradableLine matches the name and the installed version in a line of apt list.
+	upgradableLine = lazy.Regexp(`(?m)^([^/\s]+)/.*upgradable from: ([^\s\]]+)\]`)
 	// systemdLine matches what systemd itself logs about a unit.
 	systemdLine = lazy.Regexp(`systemd\[1\]: `, `(^|: )(Start(ing|ed)|Stopp(ing|ed)|Failed to start) \S+\.service`, `\S+\.service: `)
 )
@@ -38,13 +40,14 @@ func (u *upgrade) judge(resources []drift.Resource, before, after state, apply *
 	if err := u.takeStock(); err != nil {
 		return err
 	}
-	if err := errors.Join(u.judgePackages(resources), u.judgeHolds(resources), u.judgeRemovedServices(resources, before, after), u.judgeObsoleteServices(after)); err != nil {
+	if err := errors.Join(u.judgePackages(resources), u.judgeHolds(resources), u.judgePins(resources), u.judgeRemovedServices(resources, before, after), u.judgeObsoleteServices(after)); err != nil {
 		return err
 	}
 	u.judgeServices(before, after)
+	u.judgePrograms(before.Programs, after.Programs)
 	u.judgeUnread(resources, before, after)
-	err := errors.Join(u.judgeDatabases(), u.judgeDropped(resources, after), u.judgeConfiguration(), u.judgeEnvironments(), u.judgeSources(resources),
-		u.noteTemporaryFiles(), u.collectNews())
+	err := errors.Join(u.judgeDatabases(), u.judgeDropped(resources, after), u.judgeConfiguration(resources), u.judgeEnvironments(), u.judgeModules(),
+		u.judgeSources(resources), u.noteTemporaryFiles(), u.collectNews())
 	u.judgeResources(apply, after)
 	return err
 }
@@ -199,17 +202,53 @@ func (u *upgrade) judgeHolds(resources []drift.Resource) error {
 	if len(held) == 0 {
 		return nil
 	}
-	upgradable, err := u.ask("apt", "list", "--upgradable")
+	upgradable, err := u.upgradable()
 	for _, name := range held {
 		id := "package:" + name
-		isDeclared := slices.ContainsFunc(resources, func(r drift.Resource) bool { return r.ID == id && r.Enables("hold") })
-		if isDeclared || bootPackage().MatchString(name) || !strings.Contains("\n"+upgradable, "\n"+name+"/") {
+		if declaresHold(resources, name) || bootPackage().MatchString(name) || upgradable[name] == "" {
 			continue
 		}
 		u.decide(Decision{Kind: GonePackage, Subject: id, Text: fmt.Sprintf("the package %s is held, and so is not upgraded", name),
 			Advice: "Release the hold before the upgrade, or declare it with hold: true."})
 	}
 	return err
+}
+
+// upgradable returns the installed versions of the copy's packages that apt could upgrade, by name.
+func (u *upgrade) upgradable(options ...string) (map[string]string, error) {
+	list, err := u.ask(append([]string{"env", "LC_ALL=C", "apt", "list", "--upgradable"}, options...)...)
+	versions := map[string]string{}
+	for _, line := range upgradableLine().FindAllStringSubmatch(list, -1) {
+		versions[line[1]] = line[2]
+	}
+	return versions, err
+}
+
+// judgePins names the packages that a pin keeps on a version that no source offers. A pin that only prefers a source needs no decision.
+func (u *upgrade) judgePins(resources []drift.Resource) error {
+	withPins, withErr := u.upgradable()
+	withoutPins, withoutErr := u.upgradable("-o", "Dir::Etc::Preferences=/dev/null", "-o", "Dir::Etc::PreferencesParts=/dev/null")
+	if err := errors.Join(withErr, withoutErr); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(withoutPins)) {
+		if withPins[name] != "" || declaresHold(resources, name) {
+			continue
+		}
+		offers, err := u.ask("apt-cache", "madison", name)
+		if err != nil {
+			return err
+		}
+		if version := withoutPins[name]; !slices.Contains(strings.Fields(offers), version) {
+			u.decide(Decision{Kind: GonePackage, Subject: "package:" + name, Text: fmt.Sprintf("a pin keeps the package %s on version %s", name, version),
+				Advice: "Remove the pin from /etc/apt/preferences or preferences.d before the upgrade, or declare the package with hold: true."})
+		}
+	}
+	return nil
+}
+
+func declaresHold(resources []drift.Resource, name string) bool {
+	return slices.ContainsFunc(resources, func(r drift.Resource) bool { return r.ID == "package:"+name && r.Enables("hold") })
 }
 
 // describeGone returns a clause about a package that is gone, with its successors.

@@ -113,3 +113,44 @@ func (u *upgrade) judgeEnvironments() error {
 	}
 	return err
 }
+
+// modulePathScript prints the directories in which the system's interpreters look for modules, including those of each user's pip.
+const modulePathScript = `cd /
+/usr/bin/python3 -I -c 'import pwd, sys
+print(*sys.path, *(u.pw_dir + "/.local/lib/python%d.%d/site-packages" % sys.version_info[:2] for u in pwd.getpwall()), sep="\n")'
+/usr/bin/perl -le 'print for @INC'
+/usr/bin/ruby -e 'puts Gem.path.map { |dir| dir + "/gems" }'`
+
+// modulePath returns the directories of the copy from which interpreters load the modules of pip, cpan and gem. Those of packages are
+// left out, because the upgrade replaces them.
+func (u *upgrade) modulePath() ([]string, error) {
+	list, err := u.ask("sh", "-c", modulePathScript)
+	dirs := slices.DeleteFunc(strings.Split(list, "\n"), func(dir string) bool {
+		isPackaged := strings.HasPrefix(dir, "/usr/") && !strings.HasPrefix(dir, "/usr/local/")
+		return isPackaged || !strings.HasPrefix(dir, "/")
+	})
+	slices.Sort(dirs)
+	return slices.Compact(dirs), err
+}
+
+// judgeModules names the directories with modules that the new interpreters do not search.
+func (u *upgrade) judgeModules() error {
+	searched, err := u.modulePath()
+	if err != nil {
+		return err
+	}
+	for _, dir := range u.old.modulePath {
+		if slices.Contains(searched, dir) {
+			continue
+		}
+		module, err := u.ask("find", dir+"/", "-type", "f", "!", "-name", "*.pyc", "-print", "-quit")
+		if err != nil {
+			return err
+		}
+		if module != "" {
+			u.decide(Decision{Kind: OldEnvironment, Subject: dir, Text: fmt.Sprintf("no interpreter of %s finds the modules in %s", u.to, dir),
+				Advice: "Install these modules again after the upgrade, and remove the old directory."})
+		}
+	}
+	return nil
+}

@@ -17,6 +17,7 @@ type DecisionKind string
 const (
 	FailedUpgrade  DecisionKind = "upgrade"
 	FailedService  DecisionKind = "service"
+	BrokenProgram  DecisionKind = "program"
 	GonePackage    DecisionKind = "package"
 	OldDatabase    DecisionKind = "database"
 	OldEnvironment DecisionKind = "environment"
@@ -26,7 +27,7 @@ const (
 	FailedResource DecisionKind = "resource"
 )
 
-var decisionKinds = []DecisionKind{FailedUpgrade, FailedService, GonePackage, OldDatabase, OldEnvironment, UnreadFile, ChangedDefault, OldSource, FailedResource}
+var decisionKinds = []DecisionKind{FailedUpgrade, FailedService, BrokenProgram, GonePackage, OldDatabase, OldEnvironment, UnreadFile, ChangedDefault, OldSource, FailedResource}
 
 // Decision is something to settle before the real upgrade.
 type Decision struct {

@@ -111,6 +111,9 @@ func readSources() (map[string]string, error) {
 // judgeSources names the repositories that lack the release, and the declared sources that would take the host back to the old one.
 func (u *upgrade) judgeSources(resources []drift.Resource) error {
 	for _, r := range u.lacking {
+		if len(u.leftBehind(r.uri)) > 0 { // the publisher has another URL for each release, which judgeAddresses reports
+			continue
+		}
 		u.decide(Decision{Kind: OldSource, Subject: r.uri, Text: fmt.Sprintf("the repository %s has no suite %s that apt accepts, so the copy kept its old one", r.uri, r.suite),
 			Advice: "Wait for its publisher, or remove the source and its packages."})
 	}
