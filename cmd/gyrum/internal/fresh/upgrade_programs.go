@@ -128,7 +128,9 @@ func (j jobs) programLacks(program string) string {
 	if !strings.HasPrefix(head(j.root+program), "\x7fELF") {
 		return ""
 	}
-	if library := missingLibrary().FindStringSubmatch(j.ask("ldd", program)); library != nil {
+	// Any user can name a program in a crontab, and a crafted one can make ldd load its code, so ldd runs without privileges.
+	libraries := j.ask("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--no-new-privs", "ldd", program)
+	if library := missingLibrary().FindStringSubmatch(libraries); library != nil {
 		return program + " needs " + library[1] + ", which is not installed"
 	}
 	return ""
