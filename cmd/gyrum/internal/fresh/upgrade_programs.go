@@ -123,7 +123,7 @@ func (j jobs) programLacks(program string) string {
 		return ""
 	}
 	if !j.isExecutable(program) {
-		return program + " is no program"
+		return program + " is not a program"
 	}
 	if !strings.HasPrefix(head(j.root+program), "\x7fELF") {
 		return ""
