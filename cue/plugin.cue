@@ -49,6 +49,8 @@ package gyrum
 			socket?: =~"^/"
 			// Input that is appended for each resource with a credential. The program prints 1 or 0 for each, and the plugin learns only that.
 			match?: string
+			// Input that takes the place of match in a scheduled check without the secret. The program prints one word that changes with the stored credential.
+			verifier?: string
 		}
 		// Commands among which Diff chooses, by name.
 		changes?: [#field]: {

@@ -97,11 +97,15 @@ func (r *Reader) programQuery(ctx context.Context, q programRequest) (answerRepl
 		return answerReply{}, misusef("the plugin.cue of %s has no query %q", res.Type, q.Query)
 	}
 	// The plugin may see the output of this part, so it never gets a secret.
-	c, err := t.Fill(program.Values{Resource: res, Secret: func(drift.SecretRef) (string, error) {
+	public := program.Values{Resource: res, Secret: func(drift.SecretRef) (string, error) {
 		return "", misusef("the query %s has a secret outside match", q.Query)
-	}})
+	}}
+	c, err := t.Fill(public)
 	if err != nil {
 		return answerReply{}, err
+	}
+	if t.Verifier != "" && r.hasWithheld(res) {
+		return r.matchWithheld(ctx, t, c, public)
 	}
 	if t.Match != "" {
 		return r.matchCredential(ctx, res, t, c)
@@ -145,6 +149,38 @@ func (r *Reader) matchCredential(ctx context.Context, res *drift.Resource, t pro
 		return answerReply{}, fault.New(fault.Failed, "%s did not compare the credential (exit status %d)", c.Argv[0], result.Exit)
 	}
 	return answerReply{State: result.State, Matches: lines[own] == "1"}, nil
+}
+
+// matchWithheld is matchCredential for a secret that a scheduled check lacks. Such a check takes the credential for the declared one as
+// long as the server stores what it stored after the last apply.
+func (r *Reader) matchWithheld(ctx context.Context, t program.Template, c program.Command, public program.Values) (answerReply, error) {
+	res := public.Resource
+	reply, unmatched := r.matchCredential(ctx, res, t, c)
+	records := r.cfg.SecretDigests.IsRecording() && reply.Matches
+	lacksSecret := unmatched != nil && fault.Of(unmatched).Code == fault.SecretUnresolved
+	if !records && !lacksSecret {
+		return reply, unmatched
+	}
+
+	if err := t.AppendVerifier(&c, public); err != nil {
+		return answerReply{}, err
+	}
+	result, err := r.runQuery(ctx, c, t.Socket)
+	if err != nil || result.State != program.Answered {
+		return answerReply{State: result.State}, err
+	}
+	words := strings.Fields(result.Output)
+	if result.Exit != 0 || len(words) != 1 {
+		return answerReply{}, fault.New(fault.Failed, "%s did not print the verifier of the credential (exit status %d)", c.Argv[0], result.Exit)
+	}
+	if records {
+		liveReader{r}.RecordVerifier(ctx, res, words[0])
+		return reply, nil
+	}
+	if err := (liveReader{r}).CheckVerifier(ctx, res, words[0], unmatched); err != nil {
+		return answerReply{}, err
+	}
+	return answerReply{State: result.State, Matches: true}, nil
 }
 
 func (w *Writer) programChange(ctx context.Context, q idRequest) (done, error) {

@@ -79,6 +79,12 @@ plugin: {
 				AND BINARY JSON_VALUE(Priv, '$.authentication_string') = CONCAT('*', UPPER(SHA1(UNHEX(SHA1(X'${password|hex}')))));
 
 				"""
+			verifier: """
+				SELECT SHA2(IFNULL(MAX(CONCAT_WS(':', JSON_VALUE(Priv, '$.plugin'), JSON_EXISTS(Priv, '$.auth_or'),
+				JSON_VALUE(Priv, '$.authentication_string'))), ''), 256)
+				FROM mysql.global_priv WHERE User = ${name|sql_string} AND Host = ${host|sql_string};
+
+				"""
 		}
 		changes: {
 			create_with_password: {run: client, input: prepare + "CREATE" + withPassword}

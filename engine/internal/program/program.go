@@ -32,6 +32,9 @@ type Template struct {
 	// Match makes a query compare credentials. It is appended to Input for each resource that declares all of its fields, and the
 	// program prints one line for each: 1 or 0.
 	Match string `json:"match,omitempty"`
+	// Verifier takes the place of Match for one resource whose secret a scheduled check lacks. The program prints one word that changes
+	// with the stored credential, such as its hash.
+	Verifier string `json:"verifier,omitempty"`
 	// Chosen has the slots of a change that Diff fills, each with a regular expression for the whole value.
 	Chosen map[string]string `json:"chosen,omitempty"`
 	// Requires has the strings and booleans that the resource must declare for a change to run, by field.
@@ -67,13 +70,15 @@ func (t Template) checkQuery() error {
 		return errors.New("only a change has requires")
 	case t.Socket != "" && !isCleanPath(t.Socket):
 		return errors.New("socket must be an absolute path")
+	case t.Verifier != "" && t.Match == "":
+		return errors.New("verifier needs match")
 	}
 	return t.check()
 }
 
 func (t Template) checkChange() error {
-	if t.Socket != "" || t.Match != "" {
-		return errors.New("only a query has socket and match")
+	if t.Socket != "" || t.Match != "" || t.Verifier != "" {
+		return errors.New("only a query has socket and match, or a verifier")
 	}
 	for name, pattern := range t.Chosen {
 		if _, err := regexp.Compile(pattern); err != nil {
@@ -103,7 +108,7 @@ func (t Template) check() error {
 	return nil
 }
 
-func (t Template) texts() []string { return append([]string{t.Input, t.Match}, t.Run...) }
+func (t Template) texts() []string { return append([]string{t.Input, t.Match, t.Verifier}, t.Run...) }
 
 func isCleanPath(p string) bool { return path.IsAbs(p) && path.Clean(p) == p }
 
@@ -152,7 +157,7 @@ func (s *Set) Describe() []string {
 		if t.Socket != "" {
 			reach = "may connect to " + t.Socket + ", so only its text keeps it from writing"
 		}
-		lines = append(lines, fmt.Sprintf("query %s (%s): %s", name, reach, Command{Argv: t.Run, Input: t.Input + t.Match}))
+		lines = append(lines, fmt.Sprintf("query %s (%s): %s", name, reach, Command{Argv: t.Run, Input: t.Input + t.Match + t.Verifier}))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Changes)) {
 		t := s.Changes[name]

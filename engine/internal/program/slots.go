@@ -129,6 +129,9 @@ func (t Template) Fill(v Values) (Command, error) {
 // AppendMatch adds the comparison for one resource to a command. After an error, the command is unchanged.
 func (t Template) AppendMatch(c *Command, v Values) error { return t.appendInput(c, t.Match, v) }
 
+// AppendVerifier adds the question for the stored credential of one resource to a command.
+func (t Template) AppendVerifier(c *Command, v Values) error { return t.appendInput(c, t.Verifier, v) }
+
 func (t Template) fillArgument(argument string, v Values) (string, error) {
 	filled, err := replaceSlots(argument, func(s slot) (string, error) {
 		if _, secret := v.secretOf(s); secret {
