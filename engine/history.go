@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/origin"
 	"gyrum.ai/internal/rundiff"
+	"gyrum.ai/internal/secretdigest"
 )
 
 const (
@@ -76,6 +77,8 @@ func (e *Engine) diffOf(ctx context.Context, id string) (rundiff.Diff, bool) {
 		return d, false
 	case errors.Is(err, host.ErrSecretContent), errors.Is(err, host.ErrOnceSecret):
 		d.Remark = err.Error()
+	case errors.Is(err, secretdigest.ErrNotRecorded), errors.Is(err, secretdigest.ErrTooLarge):
+		d.Remark = "no diff was kept, because the scheduled check could not search the edit for secrets"
 	case err != nil:
 		d.Remark = "no diff was kept, because the contents could not be compared"
 	case c.Private || len(c.Have) == 0 && e.reader.IsPrivate(&r):

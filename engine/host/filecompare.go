@@ -62,6 +62,9 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 	if expands(res) {
 		c.Have, c.Private = r.redact(ctx, res, c.Have, c.Want), false
 	}
+	if unknown := r.knowWithheld(c); unknown != nil {
+		return Comparison{Private: c.Private}, true, unknown
+	}
 	known := r.knowSecrets(ctx)
 	c.Have, c.Want = []byte(known.Hide(string(c.Have))), []byte(known.Hide(string(c.Want)))
 	return c, true, err

@@ -130,6 +130,7 @@ func (w *Writer) keepOwn(at string, content []byte) {
 // redact reduces the content of a file with secrets to text from the catalog.
 func (r *Reader) redact(ctx context.Context, res *drift.Resource, content, template []byte) []byte {
 	values, _ := r.secretValues(ctx, res) // lines with an unresolved secret are hidden
+	r.addWithheld(ctx, res, values)
 	earlier, _ := r.own.Read(r.templatePath(pathOf(res)), placeholder.MaxTemplate)
 	return []byte(placeholder.Redact(string(content), values, string(template), string(earlier)))
 }

@@ -86,6 +86,8 @@ type Reader struct {
 
 	known      *secret.Known
 	formerOnce sync.Once
+	// secretsRecorded is set once recordSecrets has begun.
+	secretsRecorded atomic.Bool
 	// lineTexts has files in which resources manage lines.
 	lineTexts texts
 	listings  listings

@@ -154,6 +154,7 @@ func (r *Reader) recordText(ctx context.Context, p secretPlace, text string) {
 	if !hasKey {
 		return
 	}
+	r.recordSecrets(ctx, key)
 	premises, err := r.premises(ctx, p.resource, key)
 	if err != nil {
 		return

@@ -16,6 +16,8 @@ type Set struct {
 	Withheld []string `json:"withheld"`
 	// Texts has the digests by the resource and the place in it.
 	Texts map[string]Text `json:"texts"`
+	// Lines is nil if the lines of the secrets could not be recorded.
+	Lines *Lines `json:"lines,omitempty"`
 
 	recording bool
 	mu        sync.Mutex

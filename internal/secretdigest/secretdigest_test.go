@@ -36,3 +36,20 @@ func TestASearchThatGivesUpDoesNotClaimAbsence(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestLinesAreFoundAnywhere(t *testing.T) {
+	lines := NewLines([]string{"needle", "second line"}, reversible)
+	found, err := lines.Find("a=needle;\nneedl\n# the second line\n", reversible)
+	if got := strings.Join(found, ","); err != nil || got != "needle,second line" {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if _, err := lines.Find("needle", func([]byte) string { return "another key" }); !errors.Is(err, ErrNotRecorded) {
+		t.Errorf("with another key: %v", err)
+	}
+	if _, err := (*Lines)(nil).Find("needle", reversible); !errors.Is(err, ErrNotRecorded) {
+		t.Errorf("without a record: %v", err)
+	}
+	if _, err := lines.Find(strings.Repeat("x", 1<<20), reversible); !errors.Is(err, ErrTooLarge) {
+		t.Errorf("in a long text: %v", err)
+	}
+}
