@@ -31,8 +31,9 @@ func contentOf(file string) string {
 }
 
 func newHost(t *testing.T) Host {
-	units, prometheus := unitDir, prometheusDir
-	t.Cleanup(func() { unitDir, prometheusDir = units, prometheus })
+	units, prometheus, show := unitDir, prometheusDir, showUnits
+	t.Cleanup(func() { unitDir, prometheusDir, showUnits = units, prometheus, show })
+	showUnits = func() string { return shownUnits("active", "loaded") }
 	unitDir, prometheusDir = t.TempDir(), t.TempDir()
 	return Host{StateDir: t.TempDir(), ProgramDir: t.TempDir()}
 }
@@ -95,6 +96,21 @@ func TestState(t *testing.T) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func shownUnits(timer, service string) string {
+	return "LoadState=loaded\nActiveState=" + timer + "\n\nLoadState=" + service + "\nActiveState=inactive\n"
+}
+
+func TestATimerThatWillNotRunIsAProblemAtOnce(t *testing.T) {
+	h := newHost(t)
+	put(t, timerFile(), h.timer("weekly"))
+	for _, shown := range []string{shownUnits("inactive", "loaded"), shownUnits("active", "masked"), shownUnits("active", "not-found"), ""} {
+		showUnits = func() string { return shown }
+		if got := h.State(time.Now()).Problem(); !strings.HasSuffix(got, "stopped") {
+			t.Errorf("with %q, the problem is %q", shown, got)
+		}
 	}
 }
 

@@ -1,9 +1,14 @@
 package schedule
 
 import (
+	"context"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
+
+	"gyrum.ai/engine/host/process"
+	show "gyrum.ai/internal/systemctl"
 )
 
 // State is how the scheduled checks of a host are going.
@@ -16,6 +21,8 @@ type State struct {
 	Overdue bool `json:"overdue,omitempty"`
 	// Missing reports that the last applied catalog asks for a timer that is not installed.
 	Missing bool `json:"missing,omitempty"`
+	// Stopped reports that systemd will not start the next check, because the timer is not active or its service cannot be loaded.
+	Stopped bool `json:"stopped,omitempty"`
 }
 
 // Problem returns in a few words why the schedule does not vouch for the host, or "". s may be nil.
@@ -25,6 +32,8 @@ func (s *State) Problem() string {
 		return ""
 	case s.Missing:
 		return "the timer for its scheduled check is missing"
+	case s.Stopped:
+		return "the timer for its scheduled check is stopped"
 	case s.Overdue:
 		return "its scheduled check is overdue"
 	case s.Failure != "":
@@ -79,5 +88,25 @@ func (h Host) State(now time.Time) *State {
 		since = timer.ModTime()
 	}
 	s.Overdue = now.Sub(since).Abs() > s.Interval.patience() // a time in the future would hide a dead timer
+	s.Stopped = !willRun(showUnits())
 	return s
+}
+
+// showUnits returns what systemctl show prints for the timer and its service. It is a variable for tests.
+var showUnits = func() string {
+	var shown strings.Builder
+	argv := []string{"systemctl", "show", "--property=ActiveState,LoadState", timerUnit, serviceUnit}
+	// If systemd does not answer, it starts no check either.
+	_, _ = process.Run(context.Background(), process.Spec{Argv: argv, Env: process.ToolEnv(), Timeout: time.Minute, Stdout: &shown})
+	return shown.String()
+}
+
+// willRun reports whether the result of showUnits promises another check.
+func willRun(shown string) bool {
+	units, err := show.ParseShow(shown)
+	if err != nil || len(units) != 2 {
+		return false
+	}
+	timer, service := units[0], units[1]
+	return timer.Get("ActiveState") == "active" && service.Get("LoadState") == "loaded"
 }

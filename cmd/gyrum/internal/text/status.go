@@ -177,6 +177,9 @@ func (st Status) scheduled(now time.Time) string {
 	switch {
 	case s.Missing:
 		return fmt.Sprintf("The host should check itself %s, but the timer is missing; %s. gyrum ssh apply installs it.", s.Interval, last)
+	case s.Stopped:
+		return fmt.Sprintf("The host should check itself %s, but the timer is stopped or cannot start its service; %s. See %s.", s.Interval, last,
+			advice.OnHost("systemctl status "+schedule.Name+".timer "+schedule.Name+".service"))
 	case s.Overdue:
 		return fmt.Sprintf("The host should check itself %s, but the check is overdue; %s. See %s.", s.Interval, last,
 			advice.OnHost("systemctl status "+schedule.Name+".timer "+schedule.Name+".service"))
