@@ -99,6 +99,24 @@ type unitState struct {
 	Active      bool   `json:"active"`
 	FileState   string `json:"unit_file_state"`
 	ActiveState string `json:"active_state"`
+	Enabled     bool   `json:"enabled"`
+	HasFile     bool   `json:"unit_file_present"`
+}
+
+// isAsDeclared reports whether a unit has all the states that its resource declares. Its difference is then only a due restart or reload.
+func (u unitState) isAsDeclared(r *drift.Resource) bool {
+	var declared struct {
+		State   string
+		Enabled *bool
+		Masked  bool
+	}
+	if json.Unmarshal(r.Declared, &declared) != nil {
+		return false
+	}
+	runs := declared.State == "" || u.Active == (declared.State == "started")
+	startsAtBoot := declared.Enabled == nil || u.Enabled == *declared.Enabled
+	isMasked := strings.HasPrefix(u.FileState, "masked")
+	return u.HasFile && runs && startsAtBoot && isMasked == declared.Masked
 }
 
 // mayBeEdited reports whether a step's observation can be the result of an edit since the record was made. For a unit, a crash or a due
@@ -110,6 +128,9 @@ func mayBeEdited(s *plan.Step, record baseline.Record) bool {
 	var was, is unitState
 	_ = json.Unmarshal(record.Observed, &was) // a unit that does not exist has no record
 	_ = json.Unmarshal(s.Observation.Observed, &is)
+	if is.isAsDeclared(&s.Resource) {
+		return false
+	}
 	hasCrashed := is.ActiveState == "failed" || is.ActiveState == "activating"
 	return was.FileState != is.FileState || was.Active != is.Active && !hasCrashed
 }
