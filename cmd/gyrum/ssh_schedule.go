@@ -48,7 +48,7 @@ func wantedSchedule(r *remote.Request) schedule.Interval {
 // scheduleRole returns the role that gyrum adds to the catalog of a request, or "".
 func scheduleRole(r *remote.Request) string {
 	host := r.ScheduledHost()
-	adopts := len(r.Args) > 0 && r.Args[0] == "adopt"
+	adopts := len(r.Args) > 0 && r.Args[0] == "adopt" && !slices.Contains(r.Args, "--drift")
 	if r.Schedule != "" && !adopts {
 		return host.Role(wantedSchedule(r))
 	}

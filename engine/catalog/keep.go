@@ -262,9 +262,12 @@ func (k *keeper) try(declared *manifest.Declared, edit manualedit.Edit, changes 
 		return nil, err
 	}
 	broken := slices.IndexFunc(k.kept, func(kept manualedit.Edit) bool { return !next.plan.renders(kept) })
+	removed := k.alsoRemoved(next)
 	switch {
 	case !next.plan.renders(edit):
 		err = errInexact
+	case removed != "":
+		err = fmt.Errorf("declaring it absent would also remove %s from this host; if it is an entry of a loop, delete the entry from the values", removed)
 	case broken >= 0:
 		err = fmt.Errorf("it contradicts the edit of %s", k.kept[broken].Resource)
 	case !maps.Equal(declared.Secrets, next.plan.declared(edit.Resource).Secrets):
@@ -274,6 +277,23 @@ func (k *keeper) try(declared *manifest.Declared, edit manualedit.Edit, changes 
 	}
 	k.release(next)
 	return nil, err
+}
+
+// alsoRemoved returns a resource that a draft newly declares absent although nobody has removed it from the host, or "".
+func (k *keeper) alsoRemoved(next *draft) string {
+	for i := range next.plan.Resources {
+		res := &next.plan.Resources[i]
+		if res.Text("state") != "absent" || slices.Contains(k.editedFields(res.ID, next), "state") {
+			continue
+		}
+		wasPresent := slices.ContainsFunc(k.now.plan.Resources, func(was drift.Resource) bool {
+			return was.ID == res.ID && was.Text("state") != "absent"
+		})
+		if wasPresent {
+			return res.ID
+		}
+	}
+	return ""
 }
 
 // accept makes a draft the current one, unless it has effects that the request does not allow.

@@ -103,6 +103,10 @@ func TestKeep(t *testing.T) {
 			report:  "{b file:/srv/main content}"},
 		"one entry of a template's loop": {edits: edits{contentEdit("/srv/main", "start\nnode p1\npeer p2\n"+sites)}, role: "web", report: "renders exactly"},
 		"other entries of a role's loop": {edits: edits{contentEdit("/srv/one.conf", "name one\nroot /srv/one\nmore\n")}, report: "{a file:/srv/two.conf content}"},
+		"a removed entry of a role's loop": {edits: edits{fieldEdit("file:/srv/one.conf", "state", "", `"absent"`)}, role: "web",
+			report: "would also remove file:/srv/two.conf"},
+		"a removed entry beside a kept one": {edits: edits{contentEdit("/srv/one.conf", "name one\nroot /data\n"), fieldEdit("file:/srv/two.conf", "state", "", `"absent"`)},
+			role: "web", written: map[string]string{"hosts/a.yaml": `root: "/data"`}, report: "would also remove file:/srv/one.conf"},
 		"text and a value": {edits: edits{contentEdit("/srv/banner", "level 2\nbye ${value:level}\n")},
 			written: map[string]string{"hosts/a.yaml": "level: 2", "host-roles/own.yaml": "version: 5\nvalues: {level: 1}\nresources:\n  # The banner.\n" +
 				"  - type: file\n    path: /srv/banner\n    content: | # shown at login\n      level ${value:level}\n      bye $${value:level}\n  - {"},

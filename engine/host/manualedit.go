@@ -77,6 +77,9 @@ func (f *editFinder) find(ctx context.Context) error {
 	}
 
 	if !traits.Shared {
+		if f.opensSecret() {
+			return errors.New("its new mode lets every user read a secret; if you intend that, change the mode in the role by hand")
+		}
 		f.access(info.UID, info.GID)
 	}
 	if kind != fsys.KindFile || f.item.Action.Verb != drift.Write {
@@ -101,6 +104,17 @@ func (f *editFinder) find(ctx context.Context) error {
 		return nil
 	}
 	return err
+}
+
+// opensSecret reports whether a file with a secret has become readable for everybody.
+func (f *editFinder) opensSecret() bool {
+	return len(f.res.Secrets) > 0 && isClosed(f.res.Text("mode")) && !isClosed(canonical.Members(f.item.Observed).Text("mode"))
+}
+
+// isClosed reports whether an octal mode keeps other users from reading.
+func isClosed(mode string) bool {
+	bits, err := strconv.ParseUint(mode, 8, 32)
+	return err == nil && bits&0o004 == 0
 }
 
 // access adds the mode, the owners and the target of a link, as far as the resource declares them.
@@ -181,15 +195,25 @@ func (f *editFinder) public(ctx context.Context, declared, edited string) (strin
 		}
 	}
 	added := manualedit.NewLines(declared, edited)
-	if f.r.Hide(ctx, added) != added {
+	searched := added + manualedit.DecodedWords(added)
+	if f.r.Hide(ctx, searched) != searched {
 		return "", errDeclaredSecret
+	}
+	if !f.plain && isClosed(f.res.Text("mode")) && manualedit.HasBareToken(added) {
+		return "", errors.New("a new line of this private file may be a password; if it is none, name the resource and add --plain")
 	}
 	return edited, nil
 }
 
 func (f *editFinder) content(ctx context.Context, content []byte) error {
-	if f.res.Content == nil {
-		return errors.New("its content is a secret; store the new one with gyrum secret set")
+	ref, isSecret := f.res.Secrets["content"]
+	switch {
+	case isSecret && ref.Provider == "age":
+		return fmt.Errorf("its content is a secret; store the new one with gyrum secret set %s", ref.Name)
+	case isSecret:
+		return fmt.Errorf("its content is a secret; store the new one in %s", ref)
+	case f.res.Content == nil:
+		return errors.New("it declares no content; change the role by hand")
 	}
 	declared, err := f.res.Content.Open()
 	if err != nil {

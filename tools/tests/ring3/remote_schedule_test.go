@@ -196,3 +196,59 @@ func TestHostsCheckThemselves(t *testing.T) {
 		m.prints("ls -d /var/lib/gyrum/ssh; "+traces, "inactive")
 	})
 }
+
+func TestScheduledChecksAndManualEdits(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := bootForMariaDB(t, "mariadb-server")
+	const gyrum = "cd ~/s && gyrum ssh "
+	step := func(name string, run func(m *managed)) {
+		t.Run(name, func(t *testing.T) { run(m.in(t)) })
+	}
+	m.unit("idle.service", "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n")
+	m.put("catalog.yaml", "check_schedule: weekly\n")
+	m.operator(0, `mkdir ~/s; cp -r catalog.yaml hosts host-roles ~/s; cd ~/s; for name in a db; do echo "needle-$name" | gyrum secret set $name || exit; done`)
+	m.resources(`
+	- {type: file, path: /etc/plain, content: "one\n"}
+	- {type: file, path: /etc/inside, mode: "0600", content: "key=${secret:a}\nsize=1\n", secrets: {a: {secret_ref: "age:secrets/a.age"}}}
+	- {type: mysql_user, name: app, host: localhost, password: {secret_ref: "age:secrets/db.age"}}
+	- {type: systemd_unit, name: idle.service, state: started, enabled: true, restart_on: ["file:/etc/plain"]}`)
+	m.await("mariadb-admin ping")
+	m.operator(0, "cp -r host-roles ~/s; "+gyrum+"apply --auto-confirm")
+
+	step("a password that only MariaDB has", func(m *managed) {
+		m.scheduledCheck()
+		m.operator(0, gyrum+"status", "in sync")
+		for _, login := range []string{"BY 'other'", "VIA mysql_native_password USING PASSWORD('needle-db') OR unix_socket"} {
+			m.mariadb("ALTER USER app@localhost IDENTIFIED " + login)
+			m.scheduledCheck()
+			m.operator(1, gyrum+"status", "the password has been set or removed")
+		}
+		m.mariadb("DROP USER app@localhost; CREATE USER app@localhost IDENTIFIED BY 'needle-db'")
+		m.scheduledCheck()
+		m.operator(0, gyrum+"status", "in sync")
+	})
+	step("the history has no secret that was pasted into another file", func(m *managed) {
+		m.Shell("echo see needle-db or needle-a >>/etc/plain; sed -i s/size=1/size=2/ /etc/inside")
+		m.scheduledCheck()
+		m.prints("grep -rlsF -D skip needle- /var/lib/gyrum", "")
+		m.operator(0, gyrum+`show t --run "$(gyrum ssh history /etc/plain | grep -o '[0-9A-Z]\{26\}.* check ' | tail -n 1 | cut -c 1-26)"`,
+			"+see [secret] or [secret]", " key=${secret:a}", "-size=1")
+		m.operator(0, gyrum+"apply --auto-confirm")
+	})
+	step("a kept unit that waits for a restart is no manual edit", func(m *managed) {
+		m.Shell("echo two >/etc/plain; systemctl disable idle.service")
+		m.operator(0, gyrum+"adopt t --drift --auto-confirm", "kept 2 manual edits")
+		if out := m.operator(2, gyrum+"check", "restart"); strings.Contains(out, "edit") {
+			m.t.Errorf("the plan has a manual edit: %s", out)
+		}
+		m.operator(0, gyrum+"apply --auto-confirm")
+	})
+	step("a stopped or edited timer", func(m *managed) {
+		m.scheduledCheck()
+		m.Shell("systemctl stop gyrum-schedule.timer")
+		m.operator(1, gyrum+"status", "timer is stopped")
+		m.Shell("sed -i s/weekly/daily/ /etc/systemd/system/gyrum-schedule.timer")
+		m.operator(2, gyrum+"adopt t --drift --auto-confirm", "system/gyrum-schedule.timer: gyrum derives it from check_schedule")
+	})
+}

@@ -44,6 +44,8 @@ func (a *Adoption) Parse(args []string, host string) error {
 			a.Filters = append(a.Filters, arg)
 		case isThing.MatchString(arg) && !strings.HasPrefix(arg, "ssh://"):
 			a.Things = append(a.Things, arg)
+		case strings.HasPrefix(arg, "/"):
+			return fmt.Errorf("%s is a path; write the id of its resource, such as file:%[1]s", arg)
 		default:
 			if _, err := recordName(arg, host); err != nil {
 				return err

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/adopt"
@@ -59,6 +60,11 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 		return nil, err
 	}
 	found := &Found{Edits: e.ManualEdits(ctx, report, o.Resources, o.Plain)}
+	for i, edit := range found.Edits {
+		if res, _ := e.Resource(edit.Resource); res.Role == schedule.Name {
+			found.Edits[i] = manualedit.Edit{Resource: edit.Resource, Refusal: "gyrum derives it from check_schedule; change that field instead"}
+		}
+	}
 	for _, item := range report.Items {
 		if item.Severity != drift.SeverityWarn && !found.has(item.Resource.ID) {
 			found.Others++
@@ -102,7 +108,7 @@ type result struct {
 
 // Do shows the patch of the catalog that keeps the edits of a first check, and writes it once it is confirmed.
 func (r *Run) Do(ctx context.Context, found *Found) error {
-	patch, labels, err := r.patch(found)
+	patch, scope, err := r.patch(found)
 	if err != nil {
 		return err
 	}
@@ -111,7 +117,7 @@ func (r *Run) Do(ctx context.Context, found *Found) error {
 		r.Out = io.Discard
 		defer func() { r.PrintJSON(outcome) }()
 	}
-	r.printPatch(outcome, labels)
+	r.printPatch(outcome, scope)
 
 	if len(patch.Files) > 0 {
 		if err := r.confirm(ctx, patch); err != nil {
@@ -141,8 +147,8 @@ func (r *Run) Do(ctx context.Context, found *Found) error {
 	return nil
 }
 
-// patch returns the change of the catalog that keeps the edits, and the labels of the host.
-func (r *Run) patch(found *Found) (*manualedit.Patch, map[string]string, error) {
+// patch returns the change of the catalog that keeps the edits, and the scope of an ignore rule for the others.
+func (r *Run) patch(found *Found) (*manualedit.Patch, *ruleScope, error) {
 	c, err := engine.OpenCatalog(r.Catalog, r.Modules)
 	if err != nil {
 		return nil, nil, err
@@ -167,8 +173,30 @@ func (r *Run) patch(found *Found) (*manualedit.Patch, map[string]string, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	contact, _ := c.Contact(r.Host) // Keep has found no error in the record
-	return patch, contact.Labels, nil
+	return patch, scopeOf(c, r.Host), nil
+}
+
+// ruleScope is the narrowest selection of a host that an ignore rule can make.
+type ruleScope struct {
+	labels map[string]string
+	// others are the other hosts that have all of the labels.
+	others []string
+}
+
+func scopeOf(c *engine.Catalog, host string) *ruleScope {
+	contact, _ := c.Contact(host) // Keep has found no error in the record
+	scope := &ruleScope{labels: contact.Labels}
+	for _, name := range c.HostNames() {
+		other, _ := c.Contact(name)
+		isSelected := other != nil && name != host
+		for label, value := range scope.labels {
+			isSelected = isSelected && other.Labels[label] == value
+		}
+		if isSelected {
+			scope.others = append(scope.others, name)
+		}
+	}
+	return scope
 }
 
 func (r *Run) confirm(ctx context.Context, patch *manualedit.Patch) error {

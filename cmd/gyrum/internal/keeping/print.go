@@ -41,7 +41,7 @@ func diffs(patch *manualedit.Patch) map[string][]string {
 	return all
 }
 
-func (r *Run) printPatch(outcome *result, labels map[string]string) {
+func (r *Run) printPatch(outcome *result, scope *ruleScope) {
 	for _, id := range outcome.Kept {
 		fmt.Fprintln(r.Out, "keep", text.Clean(id))
 	}
@@ -61,19 +61,24 @@ func (r *Run) printPatch(outcome *result, labels map[string]string) {
 		}
 	}
 	if len(outcome.Refused) > 0 {
-		r.printIgnoreRules(outcome.Refused, labels)
+		r.printIgnoreRules(outcome.Refused, scope)
 	}
 }
 
 func (r *Run) printEffects(effects []manualedit.Effect) {
 	for _, effect := range effects {
 		place := strings.TrimSpace(effect.Host + "  " + effect.Resource)
-		fmt.Fprintf(r.Out, "  %s (%s)\n", text.Clean(place), text.Clean(effect.Change))
+		change := effect.Change
+		if change == "removed" {
+			change = "no longer declared; an apply does not delete it"
+		}
+		fmt.Fprintf(r.Out, "  %s (%s)\n", text.Clean(place), text.Clean(change))
 	}
 }
 
 // printIgnoreRules offers the rules that protect the refused edits from applies for some time.
-func (r *Run) printIgnoreRules(refused []manualedit.Refusal, labels map[string]string) {
+func (r *Run) printIgnoreRules(refused []manualedit.Refusal, scope *ruleScope) {
+	labels := scope.labels
 	var where []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		where = append(where, strconv.Quote(name)+": "+strconv.Quote(labels[name]))
@@ -90,6 +95,9 @@ func (r *Run) printIgnoreRules(refused []manualedit.Refusal, labels map[string]s
 		if len(where) > 0 {
 			fmt.Fprintf(r.Out, "    where: {%s}\n", strings.Join(where, ", "))
 		}
+	}
+	if len(scope.others) > 0 {
+		fmt.Fprintf(r.Out, "# This also covers %s. To avoid that, give %s a label of its own.\n", text.SomeNames(scope.others), r.Host)
 	}
 }
 

@@ -1,0 +1,35 @@
+package manualedit
+
+import (
+	"encoding/base64"
+	"strings"
+	"unicode"
+)
+
+// minToken is the length of the shortest word that counts as an encoded or a bare secret.
+const minToken = 8
+
+// DecodedWords returns one line for each word of a text that is valid base64, such as the credentials in an Authorization header.
+func DecodedWords(text string) string {
+	isOutside := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '+' && r != '/' }
+	var decoded strings.Builder
+	for word := range strings.FieldsFuncSeq(text, isOutside) {
+		raw, err := base64.RawStdEncoding.DecodeString(word)
+		if err == nil && len(word) >= minToken {
+			decoded.WriteString(string(raw) + "\n")
+		}
+	}
+	return decoded.String()
+}
+
+// HasBareToken reports whether a line of a text is only one word with letters and digits. No name reveals whether that is a password.
+func HasBareToken(text string) bool {
+	for line := range strings.Lines(text) {
+		word := strings.TrimRight(strings.TrimSpace(line), "=") // the padding of base64
+		isWord := len(word) >= minToken && !strings.ContainsAny(word, " \t=")
+		if isWord && strings.ContainsFunc(word, unicode.IsLetter) && strings.ContainsFunc(word, unicode.IsDigit) {
+			return true
+		}
+	}
+	return false
+}
