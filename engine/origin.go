@@ -91,7 +91,8 @@ func needsOrigin(s *plan.Step) bool {
 	if d == nil || s.Derived || d.Verb == drift.Noop || d.Severity != drift.SeverityDrift || d.Blocked != "" {
 		return false
 	}
-	return hasState(&s.Resource)
+	couldNotAsk := d.Reason.Code == "server-stopped" || d.Reason.Code == "program-missing"
+	return hasState(&s.Resource) && !couldNotAsk
 }
 
 // unitState is the part of a unit's observed record that an administrator sets.
