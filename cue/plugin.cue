@@ -78,6 +78,8 @@ package gyrum
 			adopt_only?: bool
 			// A file without which the host has no instances, such as the program of a server.
 			server?: =~"^/"
+			// A query without slots. Each line of its output names something that the type cannot declare, which adopt lists.
+			omitted?: #field
 			// A comment for each adopted resource.
 			note?: string
 		}

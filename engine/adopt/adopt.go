@@ -133,6 +133,8 @@ type Machine struct {
 	services []service
 	// adoptOnly has the instances that facts omits.
 	adoptOnly []inventory.Instance
+	// undeclarable has what the live types have found besides their instances.
+	undeclarable []undeclarable
 	// mirrorIsSlow is set once the download of a package has timed out.
 	mirrorIsSlow bool
 }
@@ -148,6 +150,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	m.readOwnWrites()
 	m.facts = h.Reader().Read(ctx, inventory.Packages, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances)
 	m.readAdoptOnly(ctx)
+	m.readUndeclarable(ctx)
 	m.readAccounts()
 	m.readUnits(ctx)
 	m.readServices()

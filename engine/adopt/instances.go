@@ -49,31 +49,66 @@ func (h Host) listSome(ctx context.Context, adoptOnly bool) (all []inventory.Ins
 }
 
 func (h Host) instancesOf(ctx context.Context, typ string, set *program.Set) ([]inventory.Instance, error) {
-	t := set.Queries[set.List.Query]
+	output, err := h.ask(ctx, set, set.List.Query)
+	if err != nil || output == "" {
+		return nil, err
+	}
+	return set.List.Parse(typ, output), nil
+}
+
+// ask returns the output of a query without slots. It is empty if the host lacks the program or the server.
+func (h Host) ask(ctx context.Context, set *program.Set, query string) (string, error) {
+	t := set.Queries[query]
 	if _, err := os.Stat(h.path(cmp.Or(set.List.Server, t.Run[0]))); errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return "", nil
 	}
 	result, err := h.programs.Query(ctx, program.Command{Argv: t.Run, Input: t.Input}, t.Socket)
 	switch {
 	case err != nil:
-		return nil, err
+		return "", err
 	case result.State == program.Missing:
-		return nil, fmt.Errorf("%s is not installed", t.Run[0])
+		return "", fmt.Errorf("%s is not installed", t.Run[0])
 	case result.State == program.Stopped:
-		return nil, fmt.Errorf("no server listens on %s", t.Socket)
+		return "", fmt.Errorf("no server listens on %s", t.Socket)
 	case result.Exit != 0:
-		return nil, fmt.Errorf("%s ended with status %d: %s", t.Run[0], result.Exit, result.Message)
+		return "", fmt.Errorf("%s ended with status %d: %s", t.Run[0], result.Exit, result.Message)
 	}
-	return set.List.Parse(typ, result.Output), nil
+	return result.Output, nil
 }
 
-// instances declares what the live types have listed.
+// undeclarable is something that a live type has found and cannot declare.
+type undeclarable struct{ what, server string }
+
+// readUndeclarable asks each type what its list omits.
+func (m *Machine) readUndeclarable(ctx context.Context) {
+	for _, manifest := range m.host.Types {
+		list := m.host.listOf(manifest.Type)
+		isUnread := slices.ContainsFunc(m.facts.Unknown, func(u inventory.Unknown) bool { return u.Source == manifest.Type })
+		if m.host.programs == nil || list == nil || list.Omitted == "" || isUnread {
+			continue
+		}
+		output, err := m.host.ask(ctx, manifest.Programs, list.Omitted)
+		if err != nil {
+			m.facts.AddUnknown(inventory.Unknown{Part: inventory.Instances, Source: manifest.Type, Partial: true, Detail: manifest.Type + ": " + err.Error()})
+		}
+		for line := range strings.SplitSeq(output, "\n") {
+			if line != "" {
+				m.undeclarable = append(m.undeclarable, undeclarable{what: line, server: list.Server})
+			}
+		}
+	}
+}
+
+// instances declares what the live types have listed, and lists what they cannot declare.
 func (p *proposal) instances() {
 	for _, instance := range p.m.allInstances() {
 		if !p.has(instance.ID()) && !p.m.host.isAttached(instance) {
 			r := p.roleOfInstance(instance)
 			r.Resources = append(r.Resources, p.instanceResource(instance))
 		}
+	}
+	for _, u := range p.m.undeclarable {
+		p.roleOfInstance(inventory.Instance{Server: u.server}).omit(u.what, Unsupported, "")
 	}
 }
 

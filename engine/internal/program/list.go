@@ -27,6 +27,8 @@ type List struct {
 	AdoptOnly bool `json:"adopt_only,omitempty"`
 	// Server is a file whose absence means that the host has no instances. The default is the query's program.
 	Server string `json:"server,omitempty"`
+	// Omitted names a query without slots. Each line of its output describes something that the type cannot declare.
+	Omitted string `json:"omitted,omitempty"`
 	// Note is a comment for each adopted resource.
 	Note string `json:"note,omitempty"`
 }
@@ -35,9 +37,11 @@ func (s *Set) checkList() error {
 	if s.List == nil {
 		return nil
 	}
-	t, known := s.Queries[s.List.Query]
-	if !known || slotsIn(strings.Join(t.texts(), "\n")) != nil {
+	if !s.hasQueryWithoutSlots(s.List.Query) {
 		return errors.New("query must name a query without slots")
+	}
+	if s.List.Omitted != "" && !s.hasQueryWithoutSlots(s.List.Omitted) {
+		return errors.New("omitted must name a query without slots")
 	}
 	if _, err := regexp.Compile(s.List.Pattern); err != nil {
 		return fmt.Errorf("pattern: %w", err)
@@ -48,6 +52,11 @@ func (s *Set) checkList() error {
 		return errors.New("name needs slots, and each must be a named group of pattern")
 	}
 	return nil
+}
+
+func (s *Set) hasQueryWithoutSlots(name string) bool {
+	t, known := s.Queries[name]
+	return known && slotsIn(strings.Join(t.texts(), "\n")) == nil
 }
 
 func (l *List) fields() []string {

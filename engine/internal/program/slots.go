@@ -188,7 +188,7 @@ func (t Template) plainValue(s slot, v Values) (string, error) {
 		value, given := v.Chosen[s.name]
 		allowed, err := regexp.MatchString(`^(?:`+pattern+`)$`, value)
 		if err != nil || !given || !allowed {
-			return "", fmt.Errorf("%s is %q, which plugin.cue does not allow", s.name, value)
+			return "", fmt.Errorf("the type does not accept %q as %s", value, s.name)
 		}
 		return s.encode(value)
 	}
