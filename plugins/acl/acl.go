@@ -18,7 +18,7 @@ func declaredLists(declared guest.Value) (access, defaults list) {
 func Observe(h read.Host, declared guest.Value) guest.Observation {
 	wantAccess, wantDefaults := declaredLists(declared)
 	wanted := slices.Concat(wantAccess, wantDefaults)
-	o := observe(h, declared, wanted)
+	o := observe(h, declared)
 	o.Inputs = []string{declared.GetText("path")}
 	for _, e := range wanted.named() {
 		if !slices.Contains(o.Inputs, e.key()) {
@@ -28,7 +28,7 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 	return o
 }
 
-func observe(h read.Host, declared guest.Value, wanted list) guest.Observation {
+func observe(h read.Host, declared guest.Value) guest.Observation {
 	stat, err := h.FileStat(declared.GetText("path"))
 	if err != nil {
 		return guest.Unobservable(err)
@@ -46,13 +46,13 @@ func observe(h read.Host, declared guest.Value, wanted list) guest.Observation {
 		facts = facts.WithText(query, reply.Output())
 	}
 
-	access, defaults := parseOutput(facts.GetText("names"), facts.GetText("numbers"), wanted)
+	wantAccess, wantDefaults := declaredLists(declared)
+	access, defaults := parseOutput(facts.GetText("names"), facts.GetText("numbers"), wantAccess, wantDefaults)
 	observed := guest.Record("state", "absent")
 	if access.isExtended() || len(defaults) > 0 {
 		observed = guest.Record("state", "present")
 	}
 	// The other entries belong to the mode, which an undo of this resource must not change.
-	wantAccess, _ := declaredLists(declared)
 	ownsGroupBits := access.isExtended() || wantAccess.has("group:") || wantAccess.has("mask:")
 	own := slices.DeleteFunc(slices.Clone(access), func(e entry) bool {
 		isGroupOrMask := e.key() == "group:" || e.key() == "mask:"
@@ -70,7 +70,7 @@ func observe(h read.Host, declared guest.Value, wanted list) guest.Observation {
 // Diff compares the ACLs of one path with their declaration.
 func Diff(in guest.Input) *guest.Decision {
 	wantAccess, wantDefaults := declaredLists(in.Declared)
-	access, defaults := parseOutput(in.Facts.GetText("names"), in.Facts.GetText("numbers"), slices.Concat(wantAccess, wantDefaults))
+	access, defaults := parseOutput(in.Facts.GetText("names"), in.Facts.GetText("numbers"), wantAccess, wantDefaults)
 	if d := live.Await(in, "/usr/bin/getfacl", ""); d != nil {
 		d.Needs[0].Text = "getfacl is not installed; declare the package acl before this"
 		return d

@@ -44,17 +44,17 @@ func parseList(texts []string) list {
 	return l
 }
 
-// parseOutput reads what getfacl prints with names and with numbers. An entry gets its number where the declaration uses that.
-func parseOutput(names, numbers string, declared list) (access, defaults list) {
+// parseOutput reads what getfacl prints with names and with numbers. An entry gets its number where its declared list uses that.
+func parseOutput(names, numbers string, wantAccess, wantDefaults list) (access, defaults list) {
 	numbered := live.Split(numbers, "\n")
 	for i, line := range live.Split(names, "\n") {
-		target := &access
+		target, declared := &access, wantAccess
 		number := line
 		if i < len(numbered) {
 			number = numbered[i]
 		}
 		if prefix, rest := answer.Cut(line, ":"); prefix == "default" {
-			target = &defaults
+			target, declared = &defaults, wantDefaults
 			line = rest
 			_, number = answer.Cut(number, ":")
 		}
