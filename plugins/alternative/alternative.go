@@ -49,7 +49,46 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 		observed = observed.WithText("choice", choice)
 	}
 	facts := guest.Record("status", header.GetText("Status")).With("offered", guest.Strings(offered))
+	links, err := h.ProgramQuery(id, "links")
+	if o := live.Unanswered(links.Value, err); o != nil {
+		return *o
+	}
+	if wrong := wrongLinks(links.Output(), slavesOf(group.Output(), header.GetText("Value"))); len(wrong) > 0 {
+		observed = observed.With("wrong_links", guest.Strings(wrong))
+	}
 	return guest.Observation{Observed: observed, Facts: facts}
+}
+
+// slavesOf returns the targets that one alternative has for the other links of its group, by their names.
+func slavesOf(group, alternative string) guest.Value {
+	targets := guest.Object()
+	for _, paragraph := range live.Split(group, "\n\n") {
+		lines := live.Split(paragraph, "\n")
+		if lines[0] != "Alternative: "+alternative {
+			continue
+		}
+		for _, line := range lines {
+			if words := live.Split(line, " "); len(words) > 2 && words[0] == "" {
+				name := words[1]
+				targets = targets.WithText(name, line[len(" "+name+" "):])
+			}
+		}
+	}
+	return targets
+}
+
+// wrongLinks returns the paths in the output of the query links that do not lead to the current alternative.
+func wrongLinks(output string, slaves guest.Value) []string {
+	var wrong []string
+	for _, row := range live.Rows(output, "\t", 4) {
+		name, path, target, chosen := row[0], row[1], row[2], row[3]
+		bypassesGroup := target != "/etc/alternatives/"+name
+		followsAnother := slaves.Has(name) && chosen != slaves.GetText(name)
+		if bypassesGroup || followsAnother {
+			wrong = append(wrong, path)
+		}
+	}
+	return wrong
 }
 
 // Diff compares one link group with its declaration.
@@ -66,7 +105,7 @@ func Diff(in guest.Input) *guest.Decision {
 		return d
 	}
 	if have == want && in.Facts.GetText("status") == status {
-		return nil
+		return repair(in.Observed.Get("wrong_links").Texts(), step)
 	}
 	d := live.Decide("write", "attributes-differ", "the choice is not fixed to "+want, step)
 	if want == auto {
@@ -84,6 +123,16 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Needs = []guest.Need{{Kind: guest.NeedFile, Name: want,
 			Text: want + " is not an alternative for " + name + "; declare its package before this, or choose one of " + guest.Words(offered)}}
 	}
+	return d
+}
+
+// repair returns the decision for a group with the right choice. Choosing it again restores the links.
+func repair(wrong []string, step guest.Value) *guest.Decision {
+	if len(wrong) == 0 {
+		return nil
+	}
+	d := live.Decide("write", "attributes-differ", "the choice is not in effect for "+guest.Words(wrong), step)
+	d.Changes = []guest.Change{{What: "restore the link " + guest.Words(wrong)}}
 	return d
 }
 
