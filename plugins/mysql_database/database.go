@@ -32,14 +32,18 @@ func Diff(in guest.Input) *guest.Decision {
 	if in.Declared.GetText("state") == "absent" {
 		return drop(in)
 	}
-	creation := append([]guest.Value{live.Step("create")}, settings(in.Declared)...)
-	if d := live.Await(in, "/usr/bin/mariadb", "mariadb", creation...); d != nil {
+	defaults := declaredDefaults(in.Declared)
+	creation := live.Step("create")
+	if defaults != "" { // in one statement, so that no database is left behind if the server refuses them
+		creation = live.Step("create_with_" + defaults)
+	}
+	if d := live.Await(in, "/usr/bin/mariadb", "mariadb", creation); d != nil {
 		return d
 	}
 	if in.Observed.IsNull() {
-		return live.Decide("write", "missing", "does not exist", creation...)
+		return live.Decide("write", "missing", "does not exist", creation)
 	}
-	d := live.Decide("write", "attributes-differ", "its defaults are not as declared", settings(in.Declared)...)
+	d := live.Decide("write", "attributes-differ", "its defaults are not as declared", live.Step("set_"+defaults))
 	d.Changes = nil
 	for _, field := range []string{"character_set", "collation"} {
 		have := in.Observed.GetText(field)
@@ -54,17 +58,17 @@ func Diff(in guest.Input) *guest.Decision {
 	return d
 }
 
-// settings returns the step that sets the declared defaults, if there are any. In one statement, the server refuses two that do not fit.
-func settings(declared guest.Value) []guest.Value {
+// declaredDefaults returns the end of the name of the change that sets the declared defaults, or "" if there are none.
+func declaredDefaults(declared guest.Value) string {
 	switch {
 	case declared.Has("character_set") && declared.Has("collation"):
-		return []guest.Value{live.Step("both")}
+		return "both"
 	case declared.Has("character_set"):
-		return []guest.Value{live.Step("character_set")}
+		return "character_set"
 	case declared.Has("collation"):
-		return []guest.Value{live.Step("collation")}
+		return "collation"
 	}
-	return nil
+	return ""
 }
 
 func drop(in guest.Input) *guest.Decision {

@@ -2,6 +2,12 @@ package mysqldatabase
 
 let client = ["/usr/bin/mariadb", "--no-defaults", "--socket=/run/mysqld/mysqld.sock", "--user=root", "--skip-ssl", "--default-character-set=utf8mb4", "--binary-mode", "-NBr"]
 
+let defaults = {
+	character_set: "CHARACTER SET ${character_set|sql_string}"
+	collation:     "COLLATE ${collation|sql_string}"
+	both:          "\(character_set) \(collation)"
+}
+
 plugin: {
 	type:     "mysql_database"
 	version:  1
@@ -16,11 +22,13 @@ plugin: {
 	observe: program_query: scope: ["id"]
 	apply: program_change: scope: ["id"]
 	programs: {
+		// A session inherits the server's limits, which would silently cut the answer short.
 		queries: databases: {
 			run:    client
 			socket: "/run/mysqld/mysqld.sock"
 			input: """
 				SET SESSION TRANSACTION READ ONLY;
+				SET sql_mode = '', sql_select_limit = 18446744073709551615, sql_big_selects = 1;
 				SELECT REGEXP_REPLACE(schema_name, '[[:cntrl:]]', '?'), default_character_set_name, default_collation_name,
 				IF(BINARY schema_name IN ('information_schema', 'mysql', 'performance_schema', 'sys'), 'system', 'own')
 				FROM information_schema.schemata ORDER BY 1;
@@ -29,9 +37,10 @@ plugin: {
 		}
 		changes: {
 			create: {run: client, input: "CREATE DATABASE ${name|sql_name};"}
-			character_set: {run: client, input: "ALTER DATABASE ${name|sql_name} CHARACTER SET ${character_set|sql_string};"}
-			collation: {run: client, input: "ALTER DATABASE ${name|sql_name} COLLATE ${collation|sql_string};"}
-			both: {run: client, input: "ALTER DATABASE ${name|sql_name} CHARACTER SET ${character_set|sql_string} COLLATE ${collation|sql_string};"}
+			for name, clause in defaults {
+				"create_with_\(name)": {run: client, input: "CREATE DATABASE ${name|sql_name} \(clause);"}
+				"set_\(name)": {run: client, input: "ALTER DATABASE ${name|sql_name} \(clause);"}
+			}
 			drop: {run: client, input: "DROP DATABASE ${name|sql_name};", requires: {state: "absent", force: true}}
 		}
 		list: {

@@ -74,16 +74,30 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 // Diff compares one account with its declaration.
 func Diff(in guest.Input) *guest.Decision {
 	d := decide(in)
+	unmanaged := relevantUnmanaged(in)
 	switch {
 	case in.Declared.Has("password") && in.Declared.Get("socket").True():
 		return guest.ErrorDecision("attributes-differ", "password and socket: true exclude each other; remove one")
 	case d != nil && in.Facts.GetText("origin") == "system":
 		d.Blocked = "the server, its package or gyrum needs this account as it is; declare another one"
-	case d == nil && in.Declared.Has("grants") && in.Facts.GetText("unmanaged") != "":
-		text := "the account also has " + in.Facts.GetText("unmanaged") + ", which this type does not manage"
+	case d == nil && unmanaged != "":
+		text := "the account also has " + unmanaged + ", which this type does not manage"
 		return &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: guest.Reason{Code: "attributes-differ", Text: text}}
 	}
 	return d
+}
+
+// relevantUnmanaged returns what the account has beyond its fields, as far as that defeats a field that is declared.
+func relevantUnmanaged(in guest.Input) string {
+	declaresLogin := in.Declared.Has("password") || in.Declared.Get("socket").True()
+	relevant := ""
+	for _, item := range live.Split(in.Facts.GetText("unmanaged"), ", ") {
+		preventsLogin := item == "a lock" || item == "an expired password"
+		if in.Declared.Has("grants") || declaresLogin && preventsLogin {
+			relevant = guest.Join(relevant, ", ", item)
+		}
+	}
+	return relevant
 }
 
 func decide(in guest.Input) *guest.Decision {

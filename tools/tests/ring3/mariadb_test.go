@@ -131,6 +131,8 @@ func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 	m.anyMariaDBPasswordWorks()
 	m.mariadbGrantsThatOtherToolsRepeat()
 	m.cleanupKeepsMariaDBData()
+	m.mariadbWithAHistory()
+	m.alternativeLinksAreRepaired()
 }
 
 // BenchmarkMariaDB measures the whole process of a warm check of 10 users and 5 databases, which may take 100 ms.
