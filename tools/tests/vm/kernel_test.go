@@ -68,6 +68,7 @@ func (g *guest) adoptsSwapAndModules() {
 	g.shell(`fallocate -l 8M /byhand; chmod 600 /byhand; mkswap -q /byhand
 		echo '/byhand none swap sw,pri=2 0 0' >>/etc/fstab
 		swapon -p 2 /byhand
+		rmmod eql # the cleanup has loaded it again
 		printf 'blacklist eql\ninstall eql /bin/false\n' >/etc/modprobe.d/zz-gyrum-eql.conf
 		echo options nbd nbds_max=1 max_part=0x3 >/etc/modprobe.d/zz-gyrum-nbd.conf
 		echo nbd >>/etc/modules

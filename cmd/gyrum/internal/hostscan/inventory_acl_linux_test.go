@@ -36,7 +36,9 @@ func TestTheACLOfADirectoryIsComparedWhereverItIs(t *testing.T) {
 	}
 	for _, dir := range strings.Fields("/var/log/app /var/cache/app /var/lib/app /var/www /home/ann /etc/app /usr/local/etc") {
 		c, _ := compareWith(take(dir, dir, dir+"/below"), take(dir), nil)
-		isListed := func(d Difference) bool { return d.ID == "directory:"+dir && strings.Contains(d.Advice, "declare an acl") }
+		isListed := func(d Difference) bool {
+			return d.ID == "directory:"+dir && strings.Contains(d.Advice, "declare an acl")
+		}
 		if !slices.ContainsFunc(c.Differences, isListed) {
 			t.Errorf("%s: got %+v", dir, c.Differences)
 		}
