@@ -136,7 +136,7 @@ func dataRows() []Service {
 	return []Service{{
 		// On Debian 12, postfix.service only stands for the instance postfix@-.service.
 		Name: "Postfix", Package: "postfix", Program: "/usr/sbin/postfix",
-		Unit: "postfix.service", Aliases: []string{"postfix@-.service"}, Load: Reload,
+		Unit: "postfix.service", Aliases: []string{"postfix@-.service"}, Load: Reload, RestartPaths: []string{"/etc/postfix/main.cf"},
 		Paths:     []string{"/etc/postfix", "/etc/aliases", "/etc/mailname"},
 		Unloaded:  []string{"/etc/aliases", "/etc/postfix/*.db", "/etc/postfix/*/*.db"},
 		Main:      []string{"/etc/postfix/main.cf", "/etc/postfix/master.cf"},
