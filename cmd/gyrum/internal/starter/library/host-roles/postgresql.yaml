@@ -53,15 +53,21 @@ resources:
     creates: /etc/postgresql-common/gyrum/cluster/conf.d/gyrum.conf
     run_on: ["file:/etc/postgresql-common/gyrum/*.conf"]
   # ALTER SYSTEM writes to this file, which would override the role's settings. Its other settings stay.
-  - &no_override
-    type: line
+  - type: line
     for_each: settings
-    when: {each:value: {set: true}}
+    when: {"each:value": {set: true}}
     path: /etc/postgresql-common/gyrum/data/postgresql.auto.conf
     key: no-override-of-${each:key}
     match: '(?i)^\s*\Q${each:key}\E[\s=]'
     state: absent
-  - {<<: *no_override, when: {each:value: ""}}
+  # An empty text is a setting too. Only listen_addresses can be left unset.
+  - type: line
+    for_each: settings
+    when: {"each:value": ""}
+    path: /etc/postgresql-common/gyrum/data/postgresql.auto.conf
+    key: no-override-of-${each:key}
+    match: '(?i)^\s*\Q${each:key}\E[\s=]'
+    state: absent
   - type: line
     when: {clients: {set: true}}
     path: /etc/postgresql-common/gyrum/data/postgresql.auto.conf
