@@ -176,7 +176,8 @@ func (k *baselineKeeper) updateAdopted() error {
 
 // RecordAdopted checks the host, and records the resources that are in sync as an apply does, so that later plans recognize their manual
 // edits. adopted has the ids of the resources that gyrum adopt has just declared. Checks report if the catalog drops one of them, and a
-// cleanup never removes it. RecordAdopted changes nothing but the state directory.
+// cleanup never removes it. What an apply has put there remains gyrum's, so that an adopt into another catalog does not keep a cleanup from
+// removing it. RecordAdopted changes nothing but the state directory.
 func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 	if err := e.AcceptInputs(ctx, nil); err != nil { // it creates the state directory and the key for digests
 		return err
@@ -190,7 +191,11 @@ func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 	if _, err := e.plan(ctx, options); err != nil {
 		return err
 	}
-	err := e.updateBaseline(func(b *baseline.Baseline) {
+	isTracked, err := e.Applied().Tracked()
+	if err != nil {
+		return err
+	}
+	err = e.updateBaseline(func(b *baseline.Baseline) {
 		for id, record := range records {
 			b.Set(id, record)
 		}
@@ -202,7 +207,7 @@ func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 		}
 		for _, id := range adopted {
 			r, _ := e.Resource(id)
-			if thing, remains := baseline.ThingOf(&r); remains {
+			if thing, remains := baseline.ThingOf(&r); remains && !isTracked(&r) {
 				a.Things[id] = thing
 			}
 		}

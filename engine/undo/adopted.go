@@ -25,6 +25,23 @@ func (a Applied) droppedAdopted(hostName string, isPresent func(id string) bool,
 	return adopted.Things, nil
 }
 
+// Tracked returns a function that reports whether applies have left a resource, or the thing that it owns, on the machine.
+func (a Applied) Tracked() (func(*drift.Resource) bool, error) {
+	x, err := a.index()
+	if err != nil {
+		return nil, err
+	}
+	tracked := map[indexed]bool{}
+	for _, t := range x.Things {
+		tracked[indexed{ID: t.ID}] = true
+		tracked[indexed{Kind: t.Kind, Name: t.Name}] = t.Kind != ""
+	}
+	return func(r *drift.Resource) bool {
+		kind, name := r.Owned()
+		return tracked[indexed{ID: r.ID}] || tracked[indexed{Kind: kind, Name: name}]
+	}, nil
+}
+
 // sparing returns a function like declared that also reports true for some adopted resources, so that no cleanup plans their removal.
 // That matters once an apply has had to create one of them again.
 func sparing(adopted map[string]baseline.Thing, declared func(drift.ThingKind, string) bool) func(drift.ThingKind, string) bool {

@@ -110,8 +110,7 @@ func (m *managed) grantsByACL() {
 }
 
 func (m *managed) adoptsAnswersAndACLs() {
-	// With the usual state directory, cleanup would keep what is adopted here.
-	m.Shell("gyrum adopt --catalog /root/new --host t --state-dir /root/adopt-state; gyrum check --catalog /root/new --host t")
+	m.Shell("gyrum adopt --catalog /root/new --host t; gyrum check --catalog /root/new --host t")
 	adopted := m.Shell("cat /root/new/host-roles/*.yaml")
 	for _, want := range []string{"question: shop/open", "user:ann:rwx", "group:www-data:r--"} {
 		if !strings.Contains(adopted, want) {

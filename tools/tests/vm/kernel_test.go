@@ -62,7 +62,7 @@ func (g *guest) verifySwapAndModules(when string) {
 	})
 }
 
-// adoptsSwapAndModules comes last, because cleanup keeps what was adopted.
+// adoptsSwapAndModules adopts what was set up by hand.
 func (g *guest) adoptsSwapAndModules() {
 	g.declare("[]")
 	g.shell(`fallocate -l 8M /byhand; chmod 600 /byhand; mkswap -q /byhand
