@@ -233,7 +233,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 		- {type: directory, path: /srv/clean, only_declared: true}
 	`)
 	stays := []string{"user ann: the old password", "group crew: who was in it", "user gone: gyrum does not recreate a removed user", "package with-conf: its old configuration files",
-		"directory /srv/tree: gyrum", "file /srv/closed/link: ", "command:once: gyrum does not know"}
+		"file /srv/closed/link: ", "command:once: gyrum does not know"}
 	r := m.Run(append(command("apply", "--auto-confirm"), "--confirm-within", "2s")...)
 	if r.Code != 0 {
 		t.Fatalf("apply: %s", r)
@@ -254,6 +254,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 	if got := m.Shell("getent passwd ann odd | cut -d: -f7; getent group crew; cat /etc/link; dpkg-query -W with-conf"); got != "/bin/sh\n/bin/sh\ncrew:x:4242:ann\nfile\nwith-conf\t1.0" {
 		t.Errorf("after the undo: %s", got)
 	}
+	m.Shell("test -d /srv/tree/a") // the host keeps a removed directory until the confirmation
 	t.Run("the undo of an undo", func(t *testing.T) {
 		if o := m.in(t).undo(); o.code != 0 || m.Shell("readlink /etc/link") != "elsewhere" {
 			t.Errorf("%s", o)
