@@ -253,9 +253,10 @@ func (o outside) confirmationRaces() {
 func (m *managed) closeRootWithTheRole() {
 	m.Shell(`sed -i 's|^AuthorizedKeysFile|& .ssh/authorized_keys|' /etc/ssh/sshd_config.d/test.conf
 		chmod 0440 /etc/sudoers.d/test; systemctl stop ssh.service; systemctl is-active ssh.socket`)
-	m.operator(0, `mkdir -p ~/own/hosts; cd ~/own; echo 'strict: true' >catalog.yaml; gyrum role add sshd
+	out := m.operator(0, `mkdir -p ~/own/hosts; cd ~/own; echo 'strict: true' >catalog.yaml; gyrum role add sshd
 		printf 'name: t\nssh: root@t\nroles: [sshd]\nvalues: {sshd: {root_login: false, key: %s}}\n' "$(cat ~/.ssh/id_ed25519.pub)" >hosts/t.yaml
 		gyrum ssh apply --auto-confirm --rename`, "ssh: ops@t", "1 host converged")
+	m.t.Log(out, m.Try("ps -o pid,lstart,args -C sshd; journalctl -n 20 -u ssh.service"))
 	m.operator(255, "ssh root@t true")
 	m.operator(0, "ssh ops@t sudo -n true")
 }
