@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,13 +28,31 @@ func (u *Units) ConfigurationLoaded(ctx context.Context, unit, worker string) (a
 	return at, p.MainPID != 0, nil
 }
 
-// StartedAt returns when a unit last started, in nanoseconds since the epoch, or zero if it is not active.
+// StartedAt returns when a unit last started, in nanoseconds since the epoch, or zero if it is not active. For a unit that only stands for
+// its parts, as postfix.service does on Debian 12, it returns the start of the oldest one.
 func (u *Units) StartedAt(ctx context.Context, unit string) (int64, error) {
 	p, err := u.manager.Properties(ctx, unit)
 	if err != nil || !p.Running() {
 		return 0, err
 	}
-	return max(p.InactiveExit, p.MainStart), nil
+	started := max(p.InactiveExit, p.MainStart)
+	if p.MainPID != 0 {
+		return started, nil
+	}
+	var starts []int64
+	for _, name := range p.Parts {
+		part, err := u.manager.Properties(ctx, name)
+		if err != nil {
+			return 0, err
+		}
+		if part.Running() {
+			starts = append(starts, max(part.InactiveExit, part.MainStart))
+		}
+	}
+	if len(starts) == 0 {
+		return started, nil
+	}
+	return slices.Min(starts), nil
 }
 
 // oldestWorker returns when the oldest process with a name began in the units of a service, or zero if there is none. The main process
