@@ -17,6 +17,7 @@ func makeHiddenMistakes(t *testing.T, m *managed) {
 	m.Shell(makePairs + "; echo '10.9.0.1/99 OK' >/etc/postfix/bad.cidr; echo '10.9.0.0/16 OK' >/etc/postfix/good.cidr")
 	m.Shell(`ip addr add 198.51.100.7/32 dev lo
 		for mode in 600 644; do touch /srv/empty$mode; printf '(snippet) {\n}\n' >/srv/snippet$mode; chmod $mode /srv/*$mode; done`)
+	m.Shell("systemctl start unbound; systemctl stop unbound") // its first start creates the trust anchor, without which its test fails
 	fpmPool := m.Shell("echo /etc/php/*/fpm/pool.d") + "/t.conf"
 	dovecotPair := "ssl_cert = </srv/pairs/1/cert\nssl_key = </srv/pairs/%s/key"
 	if strings.HasPrefix(m.Shell("dovecot --version"), "2.4") {
