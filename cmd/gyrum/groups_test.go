@@ -1,12 +1,6 @@
 package main
 
-import (
-	"testing"
-
-	"github.com/spf13/cobra"
-)
-
-func newRootCmd(p *program) *cobra.Command { return newRootWith(p, "") }
+import "testing"
 
 func TestACommandIsBuiltAloneUnderItsName(t *testing.T) {
 	for _, group := range commandGroups() {

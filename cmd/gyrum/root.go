@@ -37,11 +37,7 @@ type program struct {
 
 // run executes a command line and returns the exit code.
 func (p *program) run(ctx context.Context, args []string) int {
-	only := ""
-	if len(args) > 0 && isEnoughAlone(args[0]) {
-		only = args[0]
-	}
-	root := newRootWith(p, only)
+	root := newRootFor(p, args)
 	root.SetArgs(args)
 	root.SetIn(p.in)
 	root.SetErr(p.err)
@@ -76,6 +72,17 @@ func (p *program) report(err error) int {
 		p.tell("%s", message)
 	}
 	return code
+}
+
+// newRootCmd returns the root with all commands.
+func newRootCmd(p *program) *cobra.Command { return newRootWith(p, "") }
+
+// newRootFor returns the root with the commands that a command line needs.
+func newRootFor(p *program, args []string) *cobra.Command {
+	if len(args) > 0 && isEnoughAlone(args[0]) {
+		return newRootWith(p, args[0])
+	}
+	return newRootCmd(p)
 }
 
 // newRootWith returns the root with one of its commands, or with all of them if the name is empty.
