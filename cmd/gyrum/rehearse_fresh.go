@@ -108,7 +108,13 @@ func (p *program) addFresh(cmd *cobra.Command, sel *change.Selection) {
 		if err != nil {
 			return err
 		}
-		p.print(report, func() { report.Print(p.out, p.style(), text.Options{Quiet: p.flags.quiet, Verbose: p.flags.verbose}) })
+		printText := func() { report.Print(p.out, p.style(), text.Options{Quiet: p.flags.quiet, Verbose: p.flags.verbose}) }
+		switch document := report.(type) { // make compat needs the concrete types to compare the JSON with earlier releases
+		case *fresh.Report:
+			p.print(document, printText)
+		case *fresh.UpgradeReport:
+			p.print(document, printText)
+		}
 		return exit.For(report)
 	}
 }

@@ -140,7 +140,18 @@ func (s shape) add(path string, t types.Type, parents []types.Type) {
 	}
 }
 
+// extends joins a path and the name of a public struct, all of whose fields the object at that path has too.
+const extends = " extends "
+
 func (s shape) addFields(path string, t *types.Struct, parents []types.Type) {
+	embedded := map[string]shape{}
+	defer func() {
+		for name, promoted := range embedded {
+			if len(promoted.lostIn(s)) == 0 { // no field of t hides one of them
+				s[path+extends+name] = "object"
+			}
+		}
+	}()
 	for i := range t.NumFields() {
 		field := t.Field(i)
 		name, options, _ := strings.Cut(reflect.StructTag(t.Tag(i)).Get("json"), ",")
@@ -153,6 +164,9 @@ func (s shape) addFields(path string, t *types.Struct, parents []types.Type) {
 			promoted.add(path, inner.Underlying(), parents)
 			for at, kind := range promoted {
 				s[at] = cmp.Or(s[at], kind)
+			}
+			if named, isNamed := inner.(*types.Named); isNamed && public(named.Obj()) {
+				embedded[inner.String()] = promoted
 			}
 		} else if field.Exported() && name != "-" {
 			at := path + "." + cmp.Or(name, field.Name())
@@ -171,7 +185,10 @@ func (s shape) addFields(path string, t *types.Struct, parents []types.Type) {
 func (s shape) lostIn(next shape) []string {
 	var lost []string
 	for path, kind := range s {
-		if now := next[path]; now != kind && now+optional != kind {
+		now := next[path]
+		isExtended := now == "object" && next[path+extends+kind] != ""
+		isKept := now == kind || now+optional == kind || isExtended
+		if !isKept && !strings.Contains(path, extends) {
 			lost = append(lost, fmt.Sprintf("%s: was %s; is %s", cmp.Or(path, "."), kind, cmp.Or(now, "removed")))
 		}
 	}
