@@ -1,6 +1,7 @@
 package ring3
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"gyrum.ai/engine/agent"
 	"gyrum.ai/internal/poll"
 	"gyrum.ai/tools/tests/realhost"
 )
@@ -114,11 +116,12 @@ func TestTheAgentKnowsTheHost(t *testing.T) {
 	in("descriptors", func(o *observed) {
 		// A check that is still running has files open too. Only those that stay open are a leak.
 		const functions = `p=$(systemctl show -P MainPID gyrum-agent)
-			reload() { for i in $(seq $1); do kill -HUP $p; sleep .3; done; }
 			fewest() { for i in $(seq 10); do ls /proc/$p/fd | wc -l; sleep .1; done | sort -n | head -1; }
 			`
-		before := o.Shell(functions + "reload 3; fewest; reload 20")
-		o.await(functions + "ls -l /proc/$p/fd; test $(fewest) -le $((" + before + " + 3))")
+		o.reload(3)
+		before := o.Shell(functions + "fewest")
+		o.reload(20)
+		o.await(functions + "echo before: " + before + "; ls -l /proc/$p/fd; test $(fewest) -le $((" + before + " + 3))")
 		if open := o.Shell("find /proc/$(systemctl show -P MainPID gyrum-agent)/fd -lname '/srv*'"); open != "" {
 			t.Errorf("the agent keeps directories open, so that their file system cannot be unmounted: %s", open)
 		}
@@ -174,6 +177,32 @@ func TestTheAgentKnowsTheHost(t *testing.T) {
 		o.awaitOutput("gyrum status | grep -o 'No check\\|in sync' || true", "in sync")
 	})
 	in("enforced", enforced)
+}
+
+// reload asks the agent for checks of everything, and waits for the end of each. During such a check, the agent has closed its watchers.
+func (o *observed) reload(times int) {
+	o.t.Helper()
+	for range times {
+		asked := time.Now()
+		o.Shell("kill -HUP $(systemctl show -P MainPID gyrum-agent)")
+		if !poll.Until(func() bool { return o.lastFullCheck().After(asked) }) {
+			o.t.Fatalf("the agent does not check after SIGHUP: %s", o.Shell("cat /var/lib/gyrum/agent/state.json"))
+		}
+	}
+}
+
+// lastFullCheck returns the start time of the last check of everything that the agent has completed.
+func (o *observed) lastFullCheck() time.Time {
+	o.t.Helper()
+	raw, err := os.ReadFile(filepath.Join(o.state, "agent", "state.json"))
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	var state agent.State
+	if err := json.Unmarshal(raw, &state); err != nil {
+		o.t.Fatal(err)
+	}
+	return state.CheckedAt
 }
 
 // cpuShare returns the share of one CPU that the agent uses during the next period.
