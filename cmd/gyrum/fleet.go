@@ -61,15 +61,18 @@ func (f *fleetFlags) add(cmd *cobra.Command, p *program) {
 	flags.StringVar(&f.key, "key", cmp.Or(p.getenv("GYRUM_KEY"), filepath.Join(home, ".ssh/id_ed25519")), "SSH key `FILE`; by default $GYRUM_KEY")
 }
 
+// hubURL returns the URL from --hub, GYRUM_HUB or the catalog, or "" if there is no hub.
+func (f *fleetFlags) hubURL(p *program) string {
+	return cmp.Or(f.hub, hubsetup.SavedURL(p.flags.catalog))
+}
+
 // ask connects with the hub for one command.
 func (f *fleetFlags) ask(cmd *cobra.Command, p *program, do func(ctx context.Context, c *operator.Client) error) error {
 	if cmd.Flags().Changed("host") { // ignoring it would act on all hosts
 		return usage("%s does not take --host. publish --to, status, plan and approve select hosts with filters such as host:%s",
 			cmd.CommandPath(), p.flags.host)
 	}
-	if f.hub == "" {
-		f.hub = hubsetup.SavedURL(p.flags.catalog)
-	}
+	f.hub = f.hubURL(p)
 	if f.hub == "" {
 		return usage("name the hub with --hub or GYRUM_HUB; gyrum-hub prints its URL when it starts")
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/hubsetup"
 	"gyrum.ai/cmd/gyrum/internal/secrets"
 	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
@@ -81,7 +80,7 @@ func (p *program) editSecrets(cmd *cobra.Command, f *secretFlags, names []string
 		}
 	}
 	allHaveKeys := p.printSealed(results)
-	hasHub := f.hub != "" || hubsetup.SavedURL(p.flags.catalog) != ""
+	hasHub := f.hubURL(p) != ""
 	hostsDecrypt := hasHub || v.HasMachines() // otherwise gyrum ssh decrypts on the controller
 	return allHaveKeys || !hostsDecrypt, nil
 }

@@ -25,29 +25,46 @@ func (p *program) pinHosts(cmd *cobra.Command, f *secretFlags, v *secrets.Vault,
 			return usage("--trust %s: %w", host, err)
 		}
 	}
-	if f.hub == "" || f.offline || len(files) == 0 {
+	if f.hubURL(p) == "" || f.offline || len(files) == 0 {
 		return nil
 	}
-	return f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
-		var offered map[string]*invite.Recipient
-		if err := c.Get(ctx, "/infra/recipients.json", &offered); err != nil && !fleetplan.NotFound(err) { // an older hub has no keys
-			return fmt.Errorf("%w; --offline uses only the pinned keys", err)
-		}
-		signers, err := p.catalogSigners()
-		if err != nil {
-			return err
-		}
-		for _, file := range files {
-			for _, u := range v.Users(file) {
-				if u.Kind != secrets.Host || trusted[u.Name] {
-					continue
-				}
-				if err := v.Learn(u, offered[u.Name], c.Hub.Pin, signers); err != nil {
-					return fmt.Errorf("nothing was written: the hub offers an age key for %s, but %w. Run gyrum secret key on that host and pass "+
-						"--trust %[1]s=KEY, or use --offline", u.Name, err)
-				}
+	hubIsNamed := f.hub != "" // by --hub or GYRUM_HUB, and not only by the catalog
+	offered, hubKey, err := p.fetchHostKeys(cmd, f)
+	if err != nil && !hubIsNamed && cmd.Context().Err() == nil {
+		// People and jobs without access to the hub can edit the secrets of its catalog.
+		p.say("using only the pinned keys, because the hub in hub.url cannot be asked for those of hosts: %v. With --offline, gyrum does not try", err)
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("%w; --offline uses only the pinned keys", err)
+	}
+	signers, err := p.catalogSigners()
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		for _, u := range v.Users(file) {
+			if u.Kind != secrets.Host || trusted[u.Name] {
+				continue
+			}
+			if err := v.Learn(u, offered[u.Name], hubKey, signers); err != nil {
+				return fmt.Errorf("nothing was written: the hub offers an age key for %s, but %w. Run gyrum secret key on that host and pass "+
+					"--trust %[1]s=KEY, or use --offline", u.Name, err)
 			}
 		}
-		return nil
+	}
+	return nil
+}
+
+// fetchHostKeys returns the unverified age keys that the hub offers, by host, and the fingerprint of the hub's own key.
+func (p *program) fetchHostKeys(cmd *cobra.Command, f *secretFlags) (offered map[string]*invite.Recipient, hubKey string, err error) {
+	err = f.ask(cmd, p, func(ctx context.Context, c *operator.Client) error {
+		hubKey = c.Hub.Pin
+		err := c.Get(ctx, "/infra/recipients.json", &offered)
+		if fleetplan.NotFound(err) { // an older hub has no keys
+			return nil
+		}
+		return err
 	})
+	return offered, hubKey, err
 }
