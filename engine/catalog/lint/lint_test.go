@@ -539,6 +539,19 @@ func TestFixAddsRequiredRoles(t *testing.T) {
 	}
 }
 
+// Scripts write host records with jq, and may read them again.
+func TestAddRolesKeepsJSON(t *testing.T) {
+	for was, want := range map[string]string{
+		`{"name":"t","roles":[]}`:                  `{"name":"t","roles":["base", "users"]}`,
+		"{\n  \"roles\": [\n    \"web\"\n  ]\n}\n": "{\n  \"roles\": [\n    \"web\", \"base\", \"users\"]\n}\n",
+	} {
+		got, ok := lint.AddRoles([]byte(was), []string{"base", "users"})
+		if !ok || string(got) != want {
+			t.Errorf("%q became %q, %v; want %q", was, got, ok, want)
+		}
+	}
+}
+
 // A virtual host that nobody listed would never be loaded.
 func TestFilesBesideInputs(t *testing.T) {
 	const unit = "  - {type: systemd_unit, name: nginx.service, state: started, %s}\n"

@@ -2,6 +2,7 @@ package lint
 
 import (
 	"bytes"
+	"encoding/json"
 	"path"
 	"slices"
 	"strings"
@@ -65,7 +66,11 @@ func addRoles(raw []byte, names []string) []byte {
 		if list != "" {
 			list += ", "
 		}
-		fixed = slices.Concat(raw[:at[2]], []byte(list+strings.Join(names, ", ")), raw[at[3]:])
+		added := strings.Join(names, ", ")
+		if json.Valid(raw) { // other programs may read such a record, so it must stay JSON
+			added = `"` + strings.Join(names, `", "`) + `"`
+		}
+		fixed = slices.Concat(raw[:at[2]], []byte(list+added), raw[at[3]:])
 	} else if at := rolesInList().FindSubmatchIndex(raw); at != nil {
 		item := string(raw[at[2]:at[3]])
 		fixed = slices.Concat(raw[:at[1]], []byte(item+strings.Join(names, "\n"+item)+"\n"), raw[at[1]:])
