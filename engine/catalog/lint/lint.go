@@ -49,7 +49,10 @@ const (
 func Rules() []catalog.Rule {
 	return append(catalog.Rules(),
 		catalog.Rule{ID: catalog.RuleForm, Title: "cue vet accepts the files", Doc: "gyrum reads forms that plain CUE does not, such as the extension .yml, enabled: yes, mode: 0640 and one item in place of a list. gyrum lint --fix rewrites them and keeps comments."},
-		catalog.Rule{ID: RuleSigners, Title: "the signers file is valid", Doc: "Each line of the file signers has a name, optional options and an SSH public key. gyrum fleet publish refuses any other file."},
+		catalog.Rule{ID: RuleSigners, Title: "the signers file is valid", Doc: "The catalog's file signers lists the keys that may publish and approve through a hub. " +
+			"Each line has a name, options if there are any, and an SSH public key. " +
+			"For example, a line without options is the name alice followed by the content of that person's id_ed25519.pub. " +
+			"gyrum fleet publish refuses the catalog if a line has another form."},
 		catalog.Rule{ID: RuleAmbiguous, Title: "ambiguous YAML scalars are quoted", Doc: "Values such as yes, no, on, off, 1:30 and 2026-01-31 are strings in YAML 1.2 but not in YAML 1.1. Quotes make them unambiguous."},
 		catalog.Rule{ID: RuleStray, Title: "no stray files", Doc: "hosts/ and host-roles/ hold manifests, and a directory host-roles/<role>/ holds files/ beside the manifest of that role. Dotfiles and *.md are ignored."},
 		catalog.Rule{ID: RuleUnused, Title: "every file in files/ is a source",
