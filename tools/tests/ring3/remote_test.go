@@ -123,6 +123,7 @@ func TestSSHLogins(t *testing.T) {
 		m.prints("cat /var/lib/gyrum/ssh/gyrum-*/verified", "line")
 		m.operator(0, "gyrum ssh apply --auto-confirm")
 		m.prints("cat /var/lib/gyrum/ssh/gyrum-*/verified", "line directory file symlink")
+		m.prints("find /var/lib/gyrum/ssh -name gyrum-link", "")
 		m.Shell(stored + " undo last --auto-confirm; test ! -e /etc/needed") // as the timer would, without a controller
 		m.operator(0, "gyrum ssh cleanup --auto-confirm")
 		m.Shell("cmp /opt/gyrum/gyrum " + stored)

@@ -87,7 +87,8 @@ func (c *Controller) undoFailed(h *host) {
 	q := change.New(change.Undo)
 	q.Run, q.AutoConfirm = h.result.Run, true
 	r := c.changeRequest(h, q)
-	r.Job, r.Downloads = rand.Text(), true
+	r.Job = rand.Text()
+	r.Downloads = h.mayFetch()
 	reply, end := c.callUndo(h, r), "the apply was undone as far as possible"
 	if reply.Exit != drift.ExitOK {
 		end = "the undo failed; try again with " + c.command(h.Name, "undo", q.Run)

@@ -29,8 +29,23 @@ func (h *host) checkedTypes() []string {
 // directories and symlinks, whatever type has made them. That of a custom type can need any type.
 func (h *host) appliedTypes() []string {
 	types := h.checkedTypes()
-	if slices.ContainsFunc(types, func(name string) bool { return strings.HasPrefix(name, catalog.OwnPrefix) }) {
+	if slices.ContainsFunc(types, isCustom) {
 		return nil
 	}
 	return append(types, "directory", "file", "symlink")
 }
+
+// mayFetch reports whether an apply of the host's catalog, or its undo, may fetch a URL. Only then does the host need gyrum-link.
+func (h *host) mayFetch() bool {
+	if h.declared == nil {
+		return true
+	}
+	for _, res := range h.declared.Resources {
+		if res.Text("url") != "" || isCustom(res.Type) {
+			return true
+		}
+	}
+	return false
+}
+
+func isCustom(typeName string) bool { return strings.HasPrefix(typeName, catalog.OwnPrefix) }

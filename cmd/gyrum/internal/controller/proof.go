@@ -197,7 +197,9 @@ func (c *Controller) undoLockout(h *host, run string) bool {
 	q := change.New(change.Confirm)
 	q.Run, q.Reject = run, true
 	r := c.changeRequest(h, q)
-	r.Job, r.Downloads, r.Keep = rand.Text(), true, true
+	r.Job = rand.Text()
+	r.Downloads = h.mayFetch()
+	r.Keep = true
 	reply := c.callUndo(h, r)
 	if h.lost {
 		h.tell("the first connection has ended too, so it cannot undo the change: %s", reply.Stderr)

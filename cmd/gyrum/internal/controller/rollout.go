@@ -57,7 +57,8 @@ func (c *Controller) job(h *host, q change.Request) remote.Request {
 	r.OmitApplied = !c.Verbose && h.planned != nil && h.planned.Plan != nil && len(h.planned.Plan.Items) > maxRepeatedActions
 	r.Ledger.Attempt = c.attempt(h, q.Kind)
 	r.Ledger.IfGood = h.retried()
-	r.Job, r.Downloads = rand.Text(), true
+	r.Job = rand.Text()
+	r.Downloads = q.Kind != change.Apply || h.mayFetch()
 	return r
 }
 

@@ -106,8 +106,9 @@ func (c *Client) Call(ctx context.Context, t *Target, r Request) (*Reply, error)
 	if err != nil {
 		return nil, err
 	}
-	reply, err := c.exchange(s, t, r)
+	reply, err := c.answer(s, t, r)
 	if err == nil && r.Keep {
+		s.answeredAt = time.Now()
 		t.hold(c, s)
 	} else {
 		s.close()
@@ -136,12 +137,24 @@ func (c *Client) startSession(ctx context.Context, t *Target) (*session, error) 
 		l.close()
 		return nil, err
 	}
-	return &session{l, program}, nil
+	return &session{login: l, program: program}, nil
+}
+
+// answer returns the reply to a request. On a new login, the greeting already answers a ping: it shows that gyrum runs as root.
+func (c *Client) answer(s *session, t *Target, r Request) (*Reply, error) {
+	isNew := s.answeredAt.IsZero()
+	if !isNew || !r.Ping {
+		return c.exchange(s, t, r)
+	}
+	if _, err := s.awaitGreeting(); err != nil {
+		return nil, err
+	}
+	return &Reply{}, nil
 }
 
 // exchange sends one request and returns its reply.
 func (c *Client) exchange(s *session, t *Target, r Request) (*Reply, error) {
-	key, err := c.sendOrder(s.login, t, s.program, r)
+	key, err := c.sendOrder(s, t, r)
 	if err != nil {
 		return nil, err
 	}
@@ -176,18 +189,17 @@ func (c *Client) password(t *Target) (password string, err error) {
 }
 
 // sendOrder answers the host's greeting, and returns the key of the login.
-func (c *Client) sendOrder(l *login, t *Target, p *program, r Request) (age.Recipient, error) {
-	m, err := l.receive()
-	for err == nil && m.Hello == nil { // the last heartbeats of the previous request
-		m, err = l.receive()
-	}
+func (c *Client) sendOrder(s *session, t *Target, r Request) (age.Recipient, error) {
+	greeting, err := s.awaitGreeting()
 	if err != nil {
 		return nil, err
 	}
-	if m.Hello.Build != c.Build {
+	s.greeting = nil
+	p := s.program
+	if greeting.Build != c.Build {
 		return nil, fmt.Errorf("%s is not the same version as this gyrum; %s", p.path, howToGetPrograms)
 	}
-	key, err := age.ParseX25519Recipient(m.Hello.Key)
+	key, err := age.ParseX25519Recipient(greeting.Key)
 	if err != nil {
 		return nil, errors.New("the host sent an invalid key")
 	}
@@ -206,7 +218,7 @@ func (c *Client) sendOrder(l *login, t *Target, p *program, r Request) (age.Reci
 	if t.Earlier == nil {
 		t.Earlier = map[string]Job{}
 	}
-	for _, job := range m.Hello.Jobs {
+	for _, job := range greeting.Jobs {
 		if job.ID == r.Job {
 			continue
 		}
@@ -219,7 +231,7 @@ func (c *Client) sendOrder(l *login, t *Target, p *program, r Request) (age.Reci
 		return nil, err
 	}
 	t.Progress("running")
-	return key, seal(l, key, raw)
+	return key, seal(s.login, key, raw)
 }
 
 func awaitReply(l *login, t *Target, key age.Recipient, p *program, r Request) (*Reply, error) {

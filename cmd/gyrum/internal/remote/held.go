@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"time"
 )
 
 // ExitAgain is the exit code with which a server asks start.sh for another one on the same connection. Each request needs its own
@@ -19,12 +20,34 @@ const maxHeld = 256
 type session struct {
 	*login
 	program *program
+	// greeting is the hello of the server that waits for the next order, if it has been read.
+	greeting *hello
+	// answeredAt is when the host last answered a call.
+	answeredAt time.Time
+}
+
+// justAnswered is the age up to which an answer shows as much as a ping would. It saves a round trip when nobody is asked to confirm a plan.
+const justAnswered = 20 * time.Millisecond
+
+// awaitGreeting returns the hello of the server that takes the next order.
+func (s *session) awaitGreeting() (*hello, error) {
+	for s.greeting == nil { // the last heartbeats of the previous request come first
+		m, err := s.receive()
+		if err != nil {
+			return nil, err
+		}
+		s.greeting = m.Hello
+	}
+	return s.greeting, nil
 }
 
 // open returns the host's open session if that still answers, and otherwise a new one.
 func (c *Client) open(ctx context.Context, t *Target) (*session, error) {
 	if s := t.take(c); s != nil {
 		s.bind(ctx)
+		if time.Since(s.answeredAt) < justAnswered {
+			return s, nil
+		}
 		if _, err := c.exchange(s, t, Request{Ping: true, Keep: true}); err == nil {
 			return s, nil
 		}

@@ -42,6 +42,8 @@ type program struct {
 	info fs.FileInfo
 	size int64
 	layout
+	// isNew is set if the cache did not know the program.
+	isNew bool
 	// pieces return the parts of the hollow program, in each format that start.sh can ask for.
 	pieces map[string][]func() ([]byte, error)
 	// linkDigest returns "" if gyrum-link is not installed. Hosts then download with apt.
@@ -59,10 +61,14 @@ func beside(program, name string) string {
 
 func (p *program) linkPath() string { return beside(p.path, linkName) }
 
-// prepareOwn examines the running program while a login is under way, since most hosts have its platform.
+// prepareOwn examines the running program while a login is under way, since most hosts have its platform. No host has a program that
+// this controller has never seen, so its first piece is compressed too.
 func (ps *Programs) prepareOwn() {
 	machine := map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH]
-	_, _ = ps.find("Linux " + machine) // a login that needs it reports the error
+	p, err := ps.find("Linux " + machine)
+	if err == nil && p.isNew { // a login that needs the program reports its errors
+		_, _ = p.pieces["deb"][0]()
+	}
 }
 
 // find returns the program for the output of uname -sm.
@@ -88,7 +94,10 @@ func (ps *Programs) find(platform string) (*program, error) {
 	p.size = info.Size()
 	// Hashing the program would cost more than the rest of a check.
 	identity := fmt.Append(nil, p.path, info.Size(), info.ModTime().UnixNano(), info.Sys().(*syscall.Stat_t).Ino)
-	encoded, err := ps.cached(arch+".layout", digestOf(identity), func() ([]byte, error) { return layoutOf(p.path, ps.Modules) })
+	encoded, err := ps.cached(arch+".layout", digestOf(identity), func() ([]byte, error) {
+		p.isNew = true
+		return layoutOf(p.path, ps.Modules)
+	})
 	if err == nil {
 		err = json.Unmarshal(encoded, &p.layout)
 	}

@@ -25,7 +25,7 @@ func (c *Client) Reconnect(ctx context.Context, t *Target, r Request, within tim
 	if err != nil {
 		t.hold(c, first)
 	} else if first != nil {
-		first.close()
+		go first.close() // it has nothing left to deliver, and waiting would cost a round trip
 	}
 	return reply, err
 }

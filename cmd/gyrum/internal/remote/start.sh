@@ -28,7 +28,15 @@ inspect() {
 	if $have; then read -r has <"$dir/verified" || true; fi;
 };
 receive() { dd bs=1M count="$1" iflag=fullblock,count_bytes status=none of="$2"; };
-verify() { [ "$(sha256sum <$1)" = "$2  -" ] || fail "the uploaded program has the wrong SHA-256 digest and was deleted"; };
+# Each piece is hashed and synced while the next one is under way.
+unpackPieces() {
+	while read -r size && [ "$size" -gt 0 ]; do
+		receive "$size" $new/packed;
+		$unpack $new/packed;
+		sync $new/gyrum;
+	done;
+};
+verify() { [ "$1" = "$2  -" ] || fail "the uploaded program has the wrong SHA-256 digest and was deleted"; };
 inspect;
 scheduled=;
 if [ -e "$state/ssh/schedule/types" ]; then read -r scheduled <"$state/ssh/schedule/types" || true; fi;
@@ -48,14 +56,11 @@ if [ $have = false ] || [ -n "$missing" ]; then
 	else format=gzip; unpack="gzip -dc";
 	fi;
 	echo "$0 $format$missing";
-	while read -r size && [ "$size" -gt 0 ]; do
-		receive "$size" $new/packed;
-		$unpack $new/packed >>$new/gyrum;
-	done;
+	received=$(unpackPieces | { tee $new/gyrum || echo incomplete; } | sha256sum);
+	[ $format = modules ] || verify "$received" "$digest";
 	read -r size sum places;
 	receive "$size" $new/modules;
-	verify $new/modules "$sum";
-	[ $format = modules ] || verify $new/gyrum "$digest";
+	verify "$(sha256sum <$new/modules)" "$sum";
 # Another login may be adding other modules.
 	exec 9<.;
 	flock 9;
