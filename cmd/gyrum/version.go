@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -16,6 +17,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/plugins"
 )
 
 // version is the first version in CHANGELOG.md. make replaces it with the output of packaging/version, which names the commit of a version that is not a release.
@@ -55,6 +57,10 @@ func newVersionCmd(p *program) *cobra.Command {
 		Args:  noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			v := buildInfo()
+			if p.flags.format.value != formatJSON {
+				p.printVersion(v)
+				return nil
+			}
 			store, err := p.store()
 			if err != nil {
 				return err
@@ -64,15 +70,19 @@ func newVersionCmd(p *program) *cobra.Command {
 			for _, t := range store.Types() {
 				v.Types = append(v.Types, moduleInfo{t.Type, t.Observe, t.Apply})
 			}
-			p.print(v, func() {
-				fmt.Fprintf(p.out, "gyrum %s\n  go        %s\n  wazero    %s\n  boundary  %s\n  platform  %s\n  types     %d\n",
-					v.engine(), v.Go, v.Wazero, v.Boundary, v.Platform, len(v.Types))
-				if v.Sources != "" {
-					fmt.Fprintf(p.out, "  sources   %s\n", v.Sources)
-				}
-			})
+			p.json(v)
 			return nil
 		},
+	}
+}
+
+// printVersion only counts the types, because reading their manifests takes as long as the start of the program.
+func (p *program) printVersion(v versionInfo) {
+	manifests, _ := fs.Glob(plugins.Modules(), "*.json") // the pattern is valid
+	fmt.Fprintf(p.out, "gyrum %s\n  go        %s\n  wazero    %s\n  boundary  %s\n  platform  %s\n  types     %d\n",
+		v.engine(), v.Go, v.Wazero, v.Boundary, v.Platform, len(manifests))
+	if v.Sources != "" {
+		fmt.Fprintf(p.out, "  sources   %s\n", v.Sources)
 	}
 }
 
