@@ -91,7 +91,8 @@ bench: build ## Measure gyrum and cf-agent side by side on a real host (BENCH=-h
 ifndef BENCH
 	$(GO) run ./tools/tests/bench -set tutorial
 	$(GO) run ./tools/tests/bench -fresh
-	$(GO) test -count=1 -timeout 30m -run NONE -bench OverSSH -benchtime 1x ./tools/tests/ring3
+	$(GO) run ./tools/tests/bench -start
+	$(GO) test -count=1 -timeout 45m -run NONE -bench OverSSH -benchtime 1x ./tools/tests/ring3
 endif
 
 ##@ Check

@@ -18,16 +18,22 @@ type bench struct {
 	rounds  int
 	tools   []tool
 	current workload
+	// hasRelease is set if an earlier gyrum is measured too.
+	hasRelease bool
 }
 
-func boot(s *session, binary string, rounds int, chosen []tool) *bench {
+func boot(s *session, binary, release string, rounds int, chosen []tool) *bench {
 	recipe := realhost.Base()
 	recipe.Packages = append(recipe.Packages, packagesOfWorkloads()...)
 	for _, t := range chosen {
 		recipe.Include = append(recipe.Include, t.packages...)
 	}
 	program := s.TempDir()
-	for name, from := range map[string]string{"gyrum": binary, "bench": "/proc/self/exe"} {
+	programs := map[string]string{"gyrum": binary, "bench": "/proc/self/exe"}
+	if release != "" {
+		programs[releaseName] = release
+	}
+	for name, from := range programs {
 		raw, err := os.ReadFile(from)
 		if err == nil {
 			err = os.WriteFile(filepath.Join(program, name), raw, 0o755)
@@ -36,7 +42,7 @@ func boot(s *session, binary string, rounds int, chosen []tool) *bench {
 			s.Fatal(err)
 		}
 	}
-	b := &bench{session: s, rounds: rounds, tools: chosen}
+	b := &bench{session: s, rounds: rounds, tools: chosen, hasRelease: release != ""}
 	b.Host = realhost.Boot(s, realhost.Options{Durable: true, Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
 		{Outside: program, Inside: "/opt/gyrum"}, {Outside: plainFolder(s), Inside: "/etc/many", Writable: true},
 		{Outside: plainFolder(s), Inside: filepath.Dir(stateDir), Writable: true},
@@ -97,6 +103,9 @@ func (b *bench) compare(r row) []figure {
 			run.Prepare += "sync -f /etc/many" // no tool waits for the writes of another
 		}
 		j.Jobs = append(j.Jobs, run)
+		if t.name == "gyrum" && b.hasRelease {
+			j.Jobs = append(j.Jobs, asRelease(run))
+		}
 	}
 	b.measure(jobs{Rounds: 1, Jobs: j.Jobs}) // warms the caches of every tool
 	return b.measure(j)

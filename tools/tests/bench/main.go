@@ -20,6 +20,8 @@ func main() {
 	peers := flag.String("peers", "cf-agent,floor", "the tools beside gyrum, of cf-agent, floor, puppet and ansible; the last two are slow")
 	write := flag.Bool("write", false, "replace the measured tables in docs/performance.md; needs an idle machine")
 	binary := flag.String("gyrum", "bin/gyrum", "the program")
+	release := flag.String("release", "", "the gyrum of an earlier release, which is measured in the same rounds")
+	starting := flag.Bool("start", false, "measure how long gyrum takes to start; needs neither root nor a host")
 	large := flag.Bool("catalogs", false, "measure gyrum validate, gyrum lint and cue vet on large catalogs; needs neither root nor a host")
 	rebuild := flag.Bool("fresh", false, "measure gyrum rehearse --fresh for the nginx example, with a cached base; needs a Debian mirror")
 	inside := flag.Bool("measure", false, "used within the host: measures the commands that standard input lists")
@@ -34,6 +36,8 @@ func main() {
 			s.measure()
 		case *least != "":
 			s.check(floor(*least))
+		case *starting:
+			s.start(*binary, *release)
 		case *large:
 			s.catalogs(*binary, *rounds)
 		case *rebuild:
@@ -58,7 +62,7 @@ func main() {
 				}
 			}
 			needIdle(idleBefore)
-			b := boot(s, *binary, *rounds, chosen)
+			b := boot(s, *binary, *release, *rounds, chosen)
 			for _, t := range tables {
 				text := b.table(t)
 				fmt.Print("\n", text)

@@ -60,6 +60,7 @@ func (b *bench) table(t table) string {
 		last = figures[0].Computing
 		line := tableRow(columns, r, figures)
 		fmt.Fprint(os.Stderr, line)
+		reportRelease(r, figures)
 		out.WriteString(line)
 		if r.task == priming {
 			fmt.Fprintf(&notes, "The installation leaves %s MiB in the cache. The program's size is %sB.\n",

@@ -91,7 +91,7 @@ func (s *slowLink) relay(listener net.Listener, host *managed) {
 
 // BenchmarkOverSSHOnASlowLink prints the table "Over a slow link" of docs/performance.md.
 func BenchmarkOverSSHOnASlowLink(b *testing.B) {
-	const hostCount, rounds = 10, 3
+	const hostCount, rounds = 10, 5
 	recipe := realhost.WithArchive()
 	controller := bootSSH(b, "c", recipe, nil)
 	link := &slowLink{}
@@ -134,23 +134,24 @@ func BenchmarkOverSSHOnASlowLink(b *testing.B) {
 		var login time.Duration
 		for _, task := range []struct {
 			name, command string
+			rounds        int
 			prepare       func()
 		}{
-			{"`ssh HOST sudo true`", strings.Join(logins, " ") + " wait", func() {}},
-			{"first contact", "gyrum ssh check " + filter, func() { controller.operator(0, "gyrum ssh remove "+filter+"; rm -rf ~/.cache/gyrum") }},
-			{"check", "gyrum ssh check " + filter, func() {}},
-			{"apply of one file", "gyrum ssh apply --auto-confirm --waves 100% " + filter, changeOneFile},
+			{"`ssh HOST sudo true`", strings.Join(logins, " ") + " wait", rounds, func() {}},
+			{"first contact", "gyrum ssh check " + filter, max(1, rounds/count), func() { controller.operator(0, "gyrum ssh remove "+filter+"; rm -rf ~/.cache/gyrum") }},
+			{"check", "gyrum ssh check " + filter, rounds, func() {}},
+			{"apply of one file", "gyrum ssh apply --auto-confirm --waves 100% " + filter, rounds, changeOneFile},
 		} {
 			var times []time.Duration
 			var sent int
-			for range rounds {
+			for range task.rounds {
 				task.prepare()
 				before := link.up.total()
 				times = append(times, controller.timeOf(task.command))
 				sent = link.up.total() - before
 			}
 			slices.Sort(times)
-			median := times[rounds/2]
+			median := times[len(times)/2]
 			if login == 0 {
 				login = median
 			}
