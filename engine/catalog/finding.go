@@ -142,11 +142,23 @@ func Rules() []Rule {
 		{"R13", "activate and deactivate name roles",
 			"Every name in a host's activate and deactivate must be a role that exists. You cannot name the base role, host, because it " +
 				"applies to every host."},
-		{RuleRead, "a manifest can be read", "Whatever ends in .yaml in hosts/ and host-roles/ is a regular file, or a link to one inside the catalog, that whoever runs gyrum may read. Replace or delete directories, named pipes, dangling links and links that point outside the catalog. For permission errors, check the modes of the file and its parent directories. References to an unreadable manifest are not validated."},
+		{RuleRead, "a manifest can be read",
+			"gyrum cannot read a file in hosts/ or host-roles/ whose name ends in .yaml. It must be a regular file, or a link to one " +
+				"inside the catalog. Replace or delete it if it is a directory, a named pipe, a dangling link or a link that leads out of the " +
+				"catalog. If permission is denied, check the modes of the file and of its parent directories. Until then, gyrum does not " +
+				"validate the references to that manifest."},
 		{RuleRole, "a role in CUE gives a manifest", "A role in host-roles/<role>.cue is evaluated for each host, with the values of that host. The result depends on nothing else: it imports only pure CUE packages and packages below host-roles/, and it embeds only files of its own directory. A role may take four seconds of CPU time and 512 MiB of memory."},
-		{RuleMachine, "host facts are up to date", "The field machine of a host record describes the machine, and roles can use it. A check on the machine warns if it differs from the machine. gyrum adopt --machine writes the field again."},
-		{RuleSyntax, "the file is YAML", "The file is YAML, holds at most 8 MiB and 400,000 separators (commas, colons, brackets, dashes and line breaks), and nests at most 50 levels deep."},
-		{RuleUnknown, "no unknown fields", "Every field must be defined. An unknown field is usually a typo."},
+		{RuleMachine, "host facts are up to date",
+			"The field machine of a host record has facts that roles can use, such as the number of CPUs. A check warns if the real " +
+				"machine differs from them, for example after you have given it more memory. To update the record, run gyrum ssh adopt HOST " +
+				"--machine, or gyrum adopt --machine on the host."},
+		{RuleSyntax, "the file is YAML",
+			"The file is not valid YAML, or it is too large. Correct it at the position that the message names. A file can have at most 8 " +
+				"MiB, 400,000 separators (commas, colons, brackets, dashes and line breaks) and 50 levels of nesting. Move a long content into " +
+				"a file that you name in source."},
+		{RuleUnknown, "no unknown fields",
+			"The manifest has a field that gyrum does not know at this place, usually because of a typo or a wrong indentation. gyrum " +
+				"explain TYPE lists the fields of a resource type."},
 		{RuleMissing, "required fields are there",
 			"A field that has no default is missing, such as the path of a file. gyrum explain TYPE shows which fields of a resource type " +
 				"are required."},
@@ -154,8 +166,14 @@ func Rules() []Rule {
 		{RuleValue, "values are valid",
 			"The value has the right type, but is not one that the field or the role's constraints allow, such as the port 99999. The " +
 				"message says what is allowed."},
-		{RuleFields, "fields go together", "Some fields exclude or need each other, such as content and source, or a version and state: absent."},
+		{RuleFields, "fields go together",
+			"Some fields exclude each other, and some need another one. For example, a file cannot have both content and source, and a " +
+				"package with state: absent cannot have a version. The message says which field to add or remove."},
 		{RuleLock, "plugins are those that were locked", "gyrum.lock names for each resource type the modules that the catalog accepts and their capabilities. A plugin with another digest, or one that requests an additional capability, is not used. Unless the lock is exact, a built-in type may replace its released predecessor, with the capabilities in the lock. gyrum plugin inspect TYPE shows what a plugin can reach; gyrum lock accepts it."},
-		{RuleOwnType, "custom types are complete", "plugins/x_<type>/ holds plugin.cue and type.cue, what is exported of them (plugin.json and type.json), observe.wasm and apply.wasm. Its decision record in docs/adr/ is accepted and names the type, and gyrum.lock pins the modules. If the lock has keys, the modules are signed."},
+		{RuleOwnType, "custom types are complete",
+			"The directory plugins/x_NAME/ of a custom type must have plugin.cue, type.cue, and four files that its script build writes: " +
+				"observe.wasm, apply.wasm, plugin.json and type.json. The type's decision record in docs/adr/ must name the type and have the " +
+				"status Accepted. gyrum.lock must pin the modules, so run gyrum lock after each build. If the lock has keys, one of them must " +
+				"have signed the modules. gyrum plugin verify x_NAME lists what is missing."},
 	}
 }

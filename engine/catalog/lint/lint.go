@@ -53,8 +53,13 @@ func Rules() []catalog.Rule {
 			"Each line has a name, options if there are any, and an SSH public key. " +
 			"For example, a line without options is the name alice followed by the content of that person's id_ed25519.pub. " +
 			"gyrum fleet publish refuses the catalog if a line has another form."},
-		catalog.Rule{ID: RuleAmbiguous, Title: "ambiguous YAML scalars are quoted", Doc: "Values such as yes, no, on, off, 1:30 and 2026-01-31 are strings in YAML 1.2 but not in YAML 1.1. Quotes make them unambiguous."},
-		catalog.Rule{ID: RuleStray, Title: "no stray files", Doc: "hosts/ and host-roles/ hold manifests, and a directory host-roles/<role>/ holds files/ beside the manifest of that role. Dotfiles and *.md are ignored."},
+		catalog.Rule{ID: RuleAmbiguous, Title: "ambiguous YAML scalars are quoted",
+			Doc: "Values such as yes, no, on, off, 1:30 and 2026-01-31 are strings in YAML 1.2, but programs that use YAML 1.1 read them as " +
+				"booleans, numbers or dates. Put such a value in quotes if you mean the text, as in \"no\"."},
+		catalog.Rule{ID: RuleStray, Title: "no stray files",
+			Doc: "gyrum does not read this file, so move or delete it. The directories hosts/ and host-roles/ are only for manifests, and the " +
+				"other files of the role web belong in host-roles/web/files/. Files whose names begin with a dot or end in .md can be " +
+				"anywhere."},
 		catalog.Rule{ID: RuleUnused, Title: "every file in files/ is a source",
 			Doc: "No source or template of the role names this file in host-roles/<role>/files/, so it never reaches a host. Declare the resource that " +
 				"should use it, or delete the file."},
@@ -75,8 +80,15 @@ func Rules() []catalog.Rule {
 				"an error with strict: true."},
 		catalog.Rule{ID: manifest.RuleUnitSecret, Title: "units hold no secrets", Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of its file. systemd also expands each % in them. Write the secret into an env, and name that file in EnvironmentFile=. validate, check and apply report this too, as an error with strict: true. A unit file whose whole content is a secret stays a warning."},
 		catalog.Rule{ID: RuleConverted, Title: "no unconverted Ansible tasks remain", Doc: "gyrum adopt --from-ansible leaves a comment that starts with \"Not converted\" for each task that it cannot translate. A host can be in sync with such a role and still differ from what the playbook sets up. Declare what is missing and delete the comment, or convert with --run."},
-		catalog.Rule{ID: RuleExpired, Title: "no expired ignore rules", Doc: "An ignore rule in catalog.yaml expires after its until date. Remove it or extend it."},
-		catalog.Rule{ID: RuleSkipped, Title: "files have names that their programs read", Doc: "sudo skips files in /etc/sudoers.d with a dot in their name or a ~ at its end. cron does so in /etc/cron.d with all characters but letters, digits, hyphens and underscores, and run-parts in /etc/cron.daily and its like, also with files that are not executable. cron also skips a file whose last line has no line break. Other directories need .conf or .sh at the end. Nothing reports a skipped file."},
+		catalog.Rule{ID: RuleExpired, Title: "no expired ignore rules",
+			Doc: "The date in the field until of an ignore rule in catalog.yaml has passed, so checks and applies cover its resources again. " +
+				"Remove the rule, or give it a later date."},
+		catalog.Rule{ID: RuleSkipped, Title: "files have names that their programs read",
+			Doc: "Some programs silently skip a file because of its name, so the file would have no effect. sudo skips a file in /etc/sudoers.d " +
+				"if its name has a dot or ends in ~. cron skips a file in /etc/cron.d unless its name has only letters, digits, hyphens and " +
+				"underscores, so write /etc/cron.d/backup and not /etc/cron.d/backup.cron. The same holds for /etc/cron.daily and the " +
+				"directories like it, where the file must also be executable. cron also skips a file whose last line has no line break. In " +
+				"some other directories, the name must end in .conf or .sh."},
 		catalog.Rule{ID: ruleStep, Title: "a step in a schedule fits its field", Doc: "cron counts steps within one field and starts again each hour, day, month or week. A step above the field's range, such as */45 for days, matches only the first value, and Debian 13's cron logs a warning."},
 		catalog.Rule{ID: RuleSecret, Title: "secrets are not world-readable", Doc: "A file with a secret needs a mode without permissions for others, such as \"0600\". The default mode is world-readable. To accept that for one resource, write the comment # lint:allow open-secret directly above it."},
 		catalog.Rule{ID: RuleLiteral, Title: "settings hold no literal secrets", Doc: "A setting whose key means a secret, as in R11, takes its value from ${secret:NAME}. A literal value appears in the catalog, in plans and in the journal. If it is not a secret, use a line."},
@@ -85,8 +97,9 @@ func Rules() []catalog.Rule {
 				"run gyrum secret set db, and commit the file."},
 		catalog.Rule{ID: RuleReason, Title: "a command that runs at every apply has a reason", Doc: "A command with idempotent: false needs a reason, which reports show. Without one, they show the start of the role's description."},
 		catalog.Rule{ID: RuleVersion, Title: "a changed role has a higher version",
-			Doc: "If you change the resources of a role, raise its version. lint compares the role with the one in git's HEAD or, if nothing " +
-				"has changed since, in the commit before. With --since, it compares with the merge base of that revision."},
+			Doc: "If you change the resources of a role, raise the number in its field version. gyrum lint compares the role with the one in " +
+				"git's HEAD or, if nothing has changed since, with the one in the commit before. With --since REVISION, it compares with the " +
+				"merge base of that revision."},
 	)
 }
 
