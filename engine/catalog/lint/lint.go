@@ -72,12 +72,13 @@ func Rules() []catalog.Rule {
 		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too", Doc: "A file next to others that a unit lists in restart_on or reload_on is probably an input too. If it is not listed, the unit keeps its old configuration and no check notices. A pattern such as file:/etc/nginx/** covers a whole directory, including future files."},
 		catalog.Rule{ID: RulePattern, Title: "patterns match something", Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. Otherwise it probably has a typo and triggers nothing. validate, check and apply report it too, as an error with strict: true. Only lint flags an ignore rule in catalog.yaml, if it matches nothing but a resource has a similar name."},
 		catalog.Rule{ID: RuleFilled, Title: "no unexpanded placeholders",
-			Doc: "gyrum writes strings as they are, so an Ansible placeholder such as {{ name }} would reach the host literally. Declare name " +
-				"under the role's values, and write ${value:name}. Placeholders work only in a role that has the field values, and not in a " +
-				"source; name such a file in template instead. {{.values.name}} works only in a template. In a unit file, write " +
-				"${value:name|systemd} if systemd would not take the value as text. In validate, write the file's path instead of %s, because " +
-				"the validator sees the new file there. ${secret:NAME} needs the field secrets; validate, check and apply report that too, as " +
-				"an error with strict: true."},
+			Doc: "gyrum writes strings as they are, so a placeholder that it does not expand would reach the host literally. In place of " +
+				"Ansible's {{ name }}, declare name under the role's values, and write ${value:name}. Such placeholders work only in a role " +
+				"that has the field values. They do not work in a file that you name in source; name that file in template instead, and write " +
+				"{{.values.name}} there. That form works only in a template. In a unit file, write ${value:name|systemd} if the value has " +
+				"characters that are special to systemd, such as %. In the field validate, write the file's real path in place of Ansible's " +
+				"%s, because the validator sees the new file there. For ${secret:NAME}, the resource needs the field secrets. gyrum validate, " +
+				"check and apply also report that case, and it is an error with strict: true."},
 		catalog.Rule{ID: manifest.RuleUnitSecret, Title: "units hold no secrets", Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of its file. systemd also expands each % in them. Write the secret into an env, and name that file in EnvironmentFile=. validate, check and apply report this too, as an error with strict: true. A unit file whose whole content is a secret stays a warning."},
 		catalog.Rule{ID: RuleConverted, Title: "no unconverted Ansible tasks remain", Doc: "gyrum adopt --from-ansible leaves a comment that starts with \"Not converted\" for each task that it cannot translate. A host can be in sync with such a role and still differ from what the playbook sets up. Declare what is missing and delete the comment, or convert with --run."},
 		catalog.Rule{ID: RuleExpired, Title: "no expired ignore rules",
