@@ -72,14 +72,30 @@ func (r *Reader) unitOfDefaults(p string) []string {
 // maxUnitsOfPackage is the number of services above which a package, such as systemd, gives no hint which of them reads a file.
 const maxUnitsOfPackage = 2
 
-// unitsOfDirectory returns the services of the packages that own the directory in /etc in which a file lies. It reads only the lists of
-// packages whose names begin with that of the directory, which also excludes shared directories such as /etc/cron.d.
+// unitsOfDirectory returns the services of the packages that own the directory in /etc in which a file lies.
 func (r *Reader) unitsOfDirectory(p string) []string {
 	below, inEtc := strings.CutPrefix(p, "/etc/")
 	name, _, inDirectory := strings.Cut(below, "/")
 	if !inEtc || !inDirectory || hasWildcard(name) || name == "systemd" || name == "gyrum" {
 		return nil
 	}
+	r.services.mu.Lock()
+	defer r.services.mu.Unlock()
+	units, known := r.services.ofDirectory[name]
+	if known {
+		return units
+	}
+	if r.services.ofDirectory == nil {
+		r.services.ofDirectory = map[string][]string{}
+	}
+	units = r.unitsOfPackages(name)
+	r.services.ofDirectory[name] = units
+	return units
+}
+
+// unitsOfPackages returns the services of the packages that own /etc/NAME. It reads only the lists of packages whose names begin with
+// NAME, which also excludes shared directories such as /etc/cron.d.
+func (r *Reader) unitsOfPackages(name string) []string {
 	var all []string
 	disk := diskFiles{r}
 	for _, list := range disk.Glob(pkgdb.FileListPattern(name + "*")) {

@@ -33,13 +33,16 @@ type serviceCache struct {
 	mu           sync.Mutex
 	installed    *[]installedService
 	commandLines map[string][]string
-	due          *dueLoads
+	// ofDirectory has the results of unitsOfPackages.
+	ofDirectory map[string][]string
+	due         *dueLoads
 }
 
 func (c *serviceCache) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.installed, c.commandLines, c.due = nil, nil, nil
+	c.ofDirectory = nil
 }
 
 // installedServices returns the services of the table that the host has. Their configurations are read as the catalog declares them, so
