@@ -346,9 +346,9 @@ func estimateLoads(boot int64) Loads {
 	return Loads{Boot: boot, Last: max(boot, info.ModTime().UnixNano())}
 }
 
-func queryFailed(ctx context.Context, conn *dbus.Conn, pattern string) ([]string, error) {
+func queryInState(ctx context.Context, conn *dbus.Conn, state, pattern string) ([]string, error) {
 	var units [][]any
-	err := begin(ctx, conn, managerPath, managerInterface+".ListUnitsByPatterns", []string{"failed"}, []string{pattern}).end(&units)
+	err := begin(ctx, conn, managerPath, managerInterface+".ListUnitsByPatterns", []string{state}, []string{pattern}).end(&units)
 	if err != nil {
 		return nil, explain(pattern, err)
 	}

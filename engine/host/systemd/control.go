@@ -104,6 +104,13 @@ func (b *Bus) MaskFile(ctx context.Context, name string, masked bool) error {
 
 // Reload runs a daemon-reload. It returns when the generators have run and all unit files are read.
 func (b *Bus) Reload(ctx context.Context) error {
+	if err := b.forgetUnreadAliases(ctx); err != nil {
+		return err
+	}
+	return b.reload(ctx)
+}
+
+func (b *Bus) reload(ctx context.Context) error {
 	return b.send(ctx, "daemon-reload", func(ctx context.Context, conn *sysd.Conn) error { return conn.ReloadContext(ctx) })
 }
 

@@ -80,7 +80,9 @@ func (b *Bus) Loads(ctx context.Context) (Loads, error) {
 
 // Failed lists the failed units that match a shell pattern.
 func (b *Bus) Failed(ctx context.Context, pattern string) ([]string, error) {
-	return queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) ([]string, error) { return queryFailed(ctx, conn, pattern) })
+	return queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) ([]string, error) {
+		return queryInState(ctx, conn, "failed", pattern)
+	})
 }
 
 // queuedJob is a job that the manager has accepted.

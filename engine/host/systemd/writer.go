@@ -152,7 +152,14 @@ func (w *Writer) Disable(ctx context.Context, name string) error {
 }
 
 // LinksOutdate implements host.UnitWriter. Versions of systemd differ in this. Where links outdate anything, they outdate all units.
+// A new alias cannot wait for a daemon-reload by somebody else, which may lose the state of its unit.
 func (w *Writer) LinksOutdate(ctx context.Context, names []string) (bool, error) {
+	if bus, isReal := w.control.(*Bus); isReal {
+		aliases, err := bus.unreadAliases(ctx)
+		if err != nil || len(aliases) > 0 {
+			return true, err
+		}
+	}
 	i := slices.IndexFunc(names, func(name string) bool { return !isTemplate(name) })
 	if i < 0 {
 		return true, nil // a template has no state

@@ -458,6 +458,8 @@ func TestChangedUnits(t *testing.T) {
 		m.converge()
 	})
 
+	t.Run("a new alias that another unit mentions", func(t *testing.T) { addMentionedAliases(m.in(t)) })
+
 	t.Run("files that a link or a directory brings", func(t *testing.T) {
 		m := m.in(t)
 		m.Shell("mkdir /opt/own")
