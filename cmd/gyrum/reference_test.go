@@ -33,7 +33,7 @@ func TestReferencePagesSayWhatTheProgramSays(t *testing.T) {
 	t.Setenv("HOME", "~") // a default names the home directory
 	pages := map[string]string{
 		"commands.md":  commandsPage(),
-		"manifests.md": manifestsPage(),
+		"manifests.md": manifestsPage(t),
 		"rules.md":     rulesPage(),
 		"reasons.md":   reasonsPage(),
 	}
@@ -109,10 +109,12 @@ func commandsPage() string {
 // cell escapes a text for a cell of a table.
 func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }
 
-func manifestsPage() string {
+// manifestsPage returns a table of fields for each kind of file, followed by its example from testdata/manifests.
+func manifestsPage(t *testing.T) string {
 	var b strings.Builder
-	b.WriteString(generated + "# Manifest reference\n\nThis page lists the fields of a catalog's files. A field is optional unless it is marked " +
-		"as required. The fields of resources are on [the page of each type](../types/README.md), and `gyrum explain TYPE` prints them too.\n")
+	b.WriteString(generated + "# Manifest reference\n\nThis page lists the fields of the files in a *catalog*, the directory that " +
+		"describes your hosts. A field is optional unless it is marked as required. Run `gyrum validate` after an edit. " +
+		"The fields of resources are on [the page of each type](../types/README.md), and `gyrum explain TYPE` prints them too.\n")
 	section := func(r catalog.RecordDoc) {
 		title := r.Name
 		if r.File != "" {
@@ -132,6 +134,11 @@ func manifestsPage() string {
 			}
 			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Name, cell(explain.FieldNote(f)), cell(takes), cell(f.Doc))
 		}
+		example, err := os.ReadFile(filepath.Join("testdata", "manifests", r.Name+".txt"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprintf(&b, "\n%s", example)
 	}
 	for _, r := range catalog.DescribeFiles() {
 		section(r)
@@ -142,7 +149,8 @@ func manifestsPage() string {
 func rulesPage() string {
 	var b strings.Builder
 	b.WriteString(generated + "# Rules\n\n`gyrum validate` and `gyrum lint` print the name of a rule with each finding. " +
-		"`gyrum explain RULE` prints the same as this page.\n")
+		"`gyrum explain RULE` prints the same as this page. A *manifest* is the file that defines a role, such as `host-roles/web.yaml`, " +
+		"and a *host record* is the file that gives a host its roles, such as `hosts/web-1.yaml`.\n")
 	for _, r := range lint.Rules() {
 		fmt.Fprintf(&b, "\n## %s\n\n**%s.** %s\n", r.ID, r.Title, r.Doc)
 	}

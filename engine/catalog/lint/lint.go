@@ -48,7 +48,9 @@ const (
 // Rules returns the descriptions of all rules that Catalog can report, including those of validation.
 func Rules() []catalog.Rule {
 	return append(catalog.Rules(),
-		catalog.Rule{ID: catalog.RuleForm, Title: "cue vet accepts the files", Doc: "gyrum reads forms that plain CUE does not, such as the extension .yml, enabled: yes, mode: 0640 and one item in place of a list. gyrum lint --fix rewrites them and keeps comments."},
+		catalog.Rule{ID: catalog.RuleForm, Title: "cue vet accepts the files",
+			Doc: "gyrum accepts some spellings that cue vet and the schemas for editors refuse, such as the extension .yml, enabled: yes, " +
+				"mode: 0640 and one item in place of a list. Run gyrum lint --fix, which rewrites them and keeps comments."},
 		catalog.Rule{ID: RuleSigners, Title: "the signers file is valid", Doc: "The catalog's file signers lists the keys that may publish and approve through a hub. " +
 			"Each line has a name, options if there are any, and an SSH public key. " +
 			"For example, a line without options is the name alice followed by the content of that person's id_ed25519.pub. " +
@@ -61,42 +63,81 @@ func Rules() []catalog.Rule {
 				"other files of the role web belong in host-roles/web/files/. Files whose names begin with a dot or end in .md can be " +
 				"anywhere."},
 		catalog.Rule{ID: RuleUnused, Title: "every file in files/ is a source",
-			Doc: "No source or template of the role names this file in host-roles/<role>/files/, so it never reaches a host. Declare the resource that " +
-				"should use it, or delete the file."},
-		catalog.Rule{ID: RuleLink, Title: "symlinks stay inside files/", Doc: "A symlink in files/ must point to an existing file inside that directory."},
-		catalog.Rule{ID: RuleMode, Title: "modes in the catalog", Doc: "Catalog files must not be world-writable, and manifests must not be executable. A source's mode is not copied to the host, so lint warns if an executable source, or a file in bin or sbin, is declared without execute bits."},
+			Doc: "No source or template of the role names this file in the role's files/ directory, so it never reaches a host. Delete the " +
+				"file, or use it in a resource. For host-roles/web/files/site.conf, write source: site.conf in the role web."},
+		catalog.Rule{ID: RuleLink, Title: "symlinks stay inside files/",
+			Doc: "A symlink in a role's files/ directory must point to an existing file inside that directory. Give the link a relative " +
+				"target there, replace it with a copy of the file, or delete it."},
+		catalog.Rule{ID: RuleMode, Title: "modes in the catalog",
+			Doc: "Files in the catalog must not be world-writable, and manifests must not be executable. Run gyrum lint --fix to correct " +
+				"their modes. gyrum does not copy the mode of a source to the host. lint therefore also warns if a resource has no execute " +
+				"bits although its source is executable, or its path is in a directory named bin or sbin. Write mode: \"0755\" in that " +
+				"resource."},
 		catalog.Rule{ID: RuleSpelling, Title: "one way to write a name",
 			Doc: "Write the name in a command's id in lower-case letters and digits, with hyphens between the words, " +
 				"as in command:compile-assets."},
-		catalog.Rule{ID: RuleOrder, Title: "resources are ordered so that one apply converges", Doc: "Declare a unit after its package and inputs, and a file after its directory. If a unit needs resources from another role, require that role so that it is applied first on every host."},
-		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too", Doc: "A file next to others that a unit lists in restart_on or reload_on is probably an input too. If it is not listed, the unit keeps its old configuration and no check notices. A pattern such as file:/etc/nginx/** covers a whole directory, including future files."},
-		catalog.Rule{ID: RulePattern, Title: "patterns match something", Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. Otherwise it probably has a typo and triggers nothing. validate, check and apply report it too, as an error with strict: true. Only lint flags an ignore rule in catalog.yaml, if it matches nothing but a resource has a similar name."},
+		catalog.Rule{ID: RuleOrder, Title: "resources are ordered so that one apply converges",
+			Doc: "A role's resources are applied in the order in which you list them, so a wrong order may need a second apply. List a file " +
+				"after its directory. List a unit after its package, and after the resources in its restart_on and reload_on. If a unit " +
+				"needs resources of another role, such as db, add requires: [db] to the unit's role, so that db is applied first on every " +
+				"host."},
+		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too",
+			Doc: "A unit's inputs are the resources in its restart_on and reload_on. This file is in the same directory as an input, so the " +
+				"service probably reads it too. If the file is not listed, the service keeps its old configuration when the file changes, " +
+				"and no check notices. Add the file to one of the two lists, or list a pattern such as file:/etc/nginx/**, which covers a " +
+				"whole directory, including future files."},
+		catalog.Rule{ID: RulePattern, Title: "patterns match something",
+			Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. A pattern with a typo, such " +
+				"as file:/etc/ngnix/**, triggers nothing, so correct or delete it. validate, check and apply warn about it too, and refuse it " +
+				"if catalog.yaml has strict: true. lint also reports an entry under ignore in catalog.yaml that matches no resource, if a " +
+				"resource has a similar name."},
 		catalog.Rule{ID: RuleFilled, Title: "no unexpanded placeholders",
-			Doc: "gyrum writes strings as they are, so a placeholder that it does not expand would reach the host literally. In place of " +
-				"Ansible's {{ name }}, declare name under the role's values, and write ${value:name}. Such placeholders work only in a role " +
-				"that has the field values. They do not work in a file that you name in source; name that file in template instead, and write " +
-				"{{.values.name}} there. That form works only in a template. In a unit file, write ${value:name|systemd} if the value has " +
-				"characters that are special to systemd, such as %. In the field validate, write the file's real path in place of Ansible's " +
-				"%s, because the validator sees the new file there. For ${secret:NAME}, the resource needs the field secrets. gyrum validate, " +
-				"check and apply also report that case, and it is an error with strict: true."},
-		catalog.Rule{ID: manifest.RuleUnitSecret, Title: "units hold no secrets", Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of its file. systemd also expands each % in them. Write the secret into an env, and name that file in EnvironmentFile=. validate, check and apply report this too, as an error with strict: true. A unit file whose whole content is a secret stays a warning."},
-		catalog.Rule{ID: RuleConverted, Title: "no unconverted Ansible tasks remain", Doc: "gyrum adopt --from-ansible leaves a comment that starts with \"Not converted\" for each task that it cannot translate. A host can be in sync with such a role and still differ from what the playbook sets up. Declare what is missing and delete the comment, or convert with --run."},
+			Doc: "The text has a placeholder that gyrum would not replace, so it would reach the host literally. In place of Ansible's {{ " +
+				"name }}, declare name under the role's values, and write ${value:name}. Such placeholders work only in a role that has the " +
+				"field values, which can be values: {}. They do not work in a file that is named in source; name that file in template " +
+				"instead. {{.values.name}} works only in a template. In a unit file, write ${value:name|systemd} if the value has " +
+				"characters that systemd would interpret, such as %. In the field validate, write the file's path instead of %s, because " +
+				"the command sees the new file at that path. ${secret:db} needs the field secrets in its resource, as in secrets: {db: " +
+				"{secret_ref: \"age:secrets/db.age\"}}. Without that field, validate, check and apply warn too, and refuse the role if " +
+				"catalog.yaml has strict: true."},
+		catalog.Rule{ID: manifest.RuleUnitSecret, Title: "units hold no secrets",
+			Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of " +
+				"its file. systemd also expands each % in them. Put the secret into a resource of the type env, which writes an environment " +
+				"file, and name that file in EnvironmentFile=. validate, check and apply warn about this too, and refuse the role if " +
+				"catalog.yaml has strict: true. If the whole content of the unit file is one secret, they only warn."},
+		catalog.Rule{ID: RuleConverted, Title: "no unconverted Ansible tasks remain",
+			Doc: "gyrum adopt --from-ansible leaves a comment that starts with \"Not converted\" for each task that it cannot translate. A " +
+				"host can be in sync with such a role and still differ from what the playbook sets up. Write resources that do what the " +
+				"task did, and delete the comment. If you converted without --run, try that flag, which runs the playbook in a copy of the " +
+				"machine and converts more."},
 		catalog.Rule{ID: RuleExpired, Title: "no expired ignore rules",
 			Doc: "The date in the field until of an ignore rule in catalog.yaml has passed, so checks and applies cover its resources again. " +
 				"Remove the rule, or give it a later date."},
 		catalog.Rule{ID: RuleSkipped, Title: "files have names that their programs read",
-			Doc: "Some programs silently skip a file because of its name, so the file would have no effect. sudo skips a file in /etc/sudoers.d " +
-				"if its name has a dot or ends in ~. cron skips a file in /etc/cron.d unless its name has only letters, digits, hyphens and " +
-				"underscores, so write /etc/cron.d/backup and not /etc/cron.d/backup.cron. The same holds for /etc/cron.daily and the " +
-				"directories like it, where the file must also be executable. cron also skips a file whose last line has no line break. In " +
-				"some other directories, the name must end in .conf or .sh."},
-		catalog.Rule{ID: ruleStep, Title: "a step in a schedule fits its field", Doc: "cron counts steps within one field and starts again each hour, day, month or week. A step above the field's range, such as */45 for days, matches only the first value, and Debian 13's cron logs a warning."},
-		catalog.Rule{ID: RuleSecret, Title: "secrets are not world-readable", Doc: "A file with a secret needs a mode without permissions for others, such as \"0600\". The default mode is world-readable. To accept that for one resource, write the comment # lint:allow open-secret directly above it."},
-		catalog.Rule{ID: RuleLiteral, Title: "settings hold no literal secrets", Doc: "A setting whose key means a secret, as in R11, takes its value from ${secret:NAME}. A literal value appears in the catalog, in plans and in the journal. If it is not a secret, use a line."},
+			Doc: "Some programs silently skip files, so the resource would have no effect. Change its path, mode or content. In " +
+				"/etc/sudoers.d, a name cannot have a dot or end in ~. In /etc/cron.d, and in /etc/cron.daily and the directories like it, " +
+				"a name can have only letters, digits, hyphens and underscores, so write backup instead of backup.sh. A file in /etc/cron.d " +
+				"must end with a line break, and one in /etc/cron.daily needs a mode such as \"0755\". A name must end in .conf in " +
+				"/etc/sysctl.d, /etc/modules-load.d and /etc/tmpfiles.d, and in .sh in /etc/profile.d."},
+		catalog.Rule{ID: ruleStep, Title: "a step in a schedule fits its field",
+			Doc: "cron counts steps within one field and starts again each hour, day, month or week. A step above the field's range, such as " +
+				"*/45 for days, matches only the first value, and Debian 13's cron logs a warning. Write that value in place of the step, " +
+				"or use a systemd timer for a longer interval."},
+		catalog.Rule{ID: RuleSecret, Title: "secrets are not world-readable",
+			Doc: "A file is world-readable by default, so every user of the host could read a secret in it. Give the resource a mode without " +
+				"permissions for others, such as mode: \"0600\". If the file is meant to be readable, write the comment # lint:allow " +
+				"open-secret directly above the resource."},
+		catalog.Rule{ID: RuleLiteral, Title: "settings hold no literal secrets",
+			Doc: "A resource of the type setting has a literal value for a key that means a secret, such as password. The value would appear " +
+				"in the catalog, in plans and in gyrum's journal. Store it with gyrum secret set db, and write value: ${secret:db} and " +
+				"secrets: {db: {secret_ref: \"age:secrets/db.age\"}} in the resource. If the value is not a secret, use a resource of the " +
+				"type line instead."},
 		catalog.Rule{ID: RuleMissing, Title: "encrypted secrets exist",
-			Doc: "The catalog lacks the file that an age: reference names, so the resource is blocked on every host. For age:secrets/db.age, " +
-				"run gyrum secret set db, and commit the file."},
-		catalog.Rule{ID: RuleReason, Title: "a command that runs at every apply has a reason", Doc: "A command with idempotent: false needs a reason, which reports show. Without one, they show the start of the role's description."},
+			Doc: "The catalog lacks the encrypted file that an age: reference names, so no host can apply the resource. For " +
+				"age:secrets/db.age, run gyrum secret set db, and commit the file."},
+		catalog.Rule{ID: RuleReason, Title: "a command that runs at every apply has a reason",
+			Doc: "A command with idempotent: false needs a reason, because every apply runs it. Add a sentence for the reports, as in " +
+				"reason: The cache must be rebuilt at each deployment. Without a reason, reports show the start of the role's description."},
 		catalog.Rule{ID: RuleVersion, Title: "a changed role has a higher version",
 			Doc: "If you change the resources of a role, raise the number in its field version. gyrum lint compares the role with the one in " +
 				"git's HEAD or, if nothing has changed since, with the one in the commit before. With --since REVISION, it compares with the " +
