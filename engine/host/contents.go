@@ -228,7 +228,7 @@ func (w *Writer) placeOf(p string, s files.Stat, digest string) Place {
 	}
 	var owner files.Owner
 	plain, keyed, err := w.r.digestOf(false, func(to io.Writer) (err error) {
-		owner, err = w.r.tree.CopyToEdit(p, to, maxContent)
+		owner, err = w.r.tree.CopyToRestore(p, to, maxContent)
 		return err
 	})
 	if err != nil || plain != digest && keyed != digest {

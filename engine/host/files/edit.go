@@ -22,6 +22,16 @@ func (t Tree) ReadToEdit(p string, limit int64) ([]byte, Owner, error) {
 
 // CopyToEdit is like ReadToEdit, but streams the content.
 func (t Tree) CopyToEdit(p string, w io.Writer, limit int64) (Owner, error) {
+	return t.copyWithOwner(p, w, limit, false)
+}
+
+// CopyToRestore is like CopyToEdit, for a content that will come back unchanged. It also accepts a file in the directory of another
+// user, who gains nothing from getting back a file that was there. A set-id file in such a place is still refused.
+func (t Tree) CopyToRestore(p string, w io.Writer, limit int64) (Owner, error) {
+	return t.copyWithOwner(p, w, limit, true)
+}
+
+func (t Tree) copyWithOwner(p string, w io.Writer, limit int64, unchanged bool) (Owner, error) {
 	at, err := t.parentOf(p, false)
 	if err != nil {
 		return Owner{}, err
@@ -32,7 +42,7 @@ func (t Tree) CopyToEdit(p string, w io.Writer, limit int64) (Owner, error) {
 		return Owner{}, explain(p, err)
 	}
 	defer f.Close()
-	o, err := t.ownerToKeep(at, p, f)
+	o, err := t.ownerToKeep(at, p, f, unchanged)
 	if err != nil {
 		return Owner{}, explainOnce(p, err)
 	}
@@ -43,13 +53,15 @@ func (t Tree) CopyToEdit(p string, w io.Writer, limit int64) (Owner, error) {
 }
 
 // ownerToKeep returns the owner and mode of an open file. If Replace will drop the file's ACL, the mode gives nobody more
-// access than before.
-func (t Tree) ownerToKeep(at *location, p string, f fsys.OpenFile) (Owner, error) {
+// access than before. unchanged reports that the new file will have the same content.
+func (t Tree) ownerToKeep(at *location, p string, f fsys.OpenFile, unchanged bool) (Owner, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return Owner{}, err
 	}
-	if !t.trusted(at.owner) && info.UID != at.owner {
+	mayBeMovedIn := !t.trusted(at.owner) && info.UID != at.owner
+	isSetID := info.Mode&0o6000 != 0
+	if mayBeMovedIn && (!unchanged || isSetID) {
 		return Owner{}, fault.New(fault.UnsafePath,
 			"%s belongs to user %d but is in a directory of user %d, who could have moved it there: give both to one owner",
 			printable(p), info.UID, at.owner)

@@ -311,3 +311,20 @@ func TestPermissionsOfAnEditedFile(t *testing.T) {
 		}
 	}
 }
+
+// Root often writes authorized_keys into a user's directory without giving it away. An undo must be able to bring that file back.
+func TestAFileInAnotherUsersDirectoryCanBeRestored(t *testing.T) {
+	for _, w := range worlds(t, true) {
+		w.places()
+		w.owned("/home/alice/roots", fsys.KindFile, 0, 0o644)
+		var text strings.Builder
+		o, err := w.CopyToRestore("/home/alice/roots", &text, 100)
+		if err != nil || text.String() != "text" || o != (files.Owner{Mode: 0o644}) {
+			t.Errorf("%s: %q, %+v, %v", w.name, text.String(), o, err)
+		}
+		w.owned("/home/alice/program", fsys.KindFile, 0, 0o4755)
+		if _, err := w.CopyToRestore("/home/alice/program", &text, 100); err == nil || fault.Of(err).Code != fault.UnsafePath {
+			t.Errorf("%s: a set-id program: %v", w.name, err)
+		}
+	}
+}

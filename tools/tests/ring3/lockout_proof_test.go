@@ -70,6 +70,9 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.applies(1, resource, undoneAtOnce)
 			o.isRestored()
 		}
+		o.Shell("chown root /home/nopw/.ssh/authorized_keys; chmod 0644 /home/nopw/.ssh/authorized_keys") // the directory stays the user's
+		o.applies(1, `- {type: file, path: /home/nopw/.ssh/authorized_keys, content: ""}`, undoneAtOnce)
+		o.isRestored()
 	})
 	host.strictScenario("a crash after the keys are gone leaves the timer", func(o outside) {
 		o.Shell("rm -f /run/waits")
