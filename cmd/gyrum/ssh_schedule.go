@@ -235,6 +235,9 @@ func serveScheduledCheck(ctx context.Context, p *program, args []string) error {
 	if applied == nil {
 		return errors.New("no applied catalog is stored, or all stored ones were undone; run gyrum ssh apply")
 	}
+	if err := host.Verify(applied); err != nil {
+		return err
+	}
 	p.flags = commonFlags{catalog: host.Catalog(applied), host: applied.Host, stateDir: host.StateDir, format: choice{value: formatText}}
 	c := p.config()
 	c.OwnRole, c.SecretDigests = applied.Role, applied.Secrets

@@ -157,7 +157,7 @@ func TestHostsCheckThemselves(t *testing.T) {
 			sed -i "s/\"at\":\"[^\"]*/\"at\":\"$(date -u -d '-50 hours' +%FT%TZ)/" ` + stored + "/last-run.json")
 		overdue := m.operator(1, status, "overdue", "2 days ago")
 		m.Shell("systemctl daemon-reload; sed -i 's/^resources/broken/' " + stored + "/catalog-*/host-roles/t.yaml")
-		failed := expect(m, 1, "has failed", "broken")
+		failed := expect(m, 1, "has failed", "was edited or is damaged")
 		if strings.Contains(overdue+failed, "in sync") {
 			m.t.Errorf("the host is shown as good: %s%s", overdue, failed)
 		}

@@ -21,6 +21,7 @@ type Run struct {
 	UndoneBy string `json:"undone_by,omitempty"`
 
 	changed, succeeded bool
+	via                string
 	ancestry           catalog.Ancestry
 }
 
@@ -44,6 +45,7 @@ func (j Journal) find(matches func(Run) bool) (found *Run, err error) {
 			Kind:      undo.KindOf(s),
 			UndoneBy:  undoneBy[s.RunID],
 			changed:   s.Executed+s.Interrupted > 0,
+			via:       s.Confirmed.Via,
 			succeeded: s.ExitCode != nil && *s.ExitCode == drift.ExitOK,
 			ancestry: catalog.Ancestry{Revision: log.Start.Catalog.Revision, Tree: origin.Tree, Superseded: origin.Superseded,
 				Committed: origin.Committed},
@@ -76,6 +78,20 @@ func (j Journal) RunOf(rollout string) (*Run, error) {
 func (j Journal) WasUndone(id string) bool {
 	run, err := j.find(func(r Run) bool { return r.ID == id })
 	return err == nil && run != nil && run.UndoneBy != ""
+}
+
+// ApplyOfEarlierRelease returns the newest apply after a run with which gyrum ssh of release 0.4.0 or earlier has changed the host, and
+// that was not undone. It returns "" if there is none.
+func (j Journal) ApplyOfEarlierRelease(after string) (string, error) {
+	run, err := j.find(func(r Run) bool {
+		isOfEarlierRelease := r.via == "ssh" && r.Rollout == ""
+		isInEffect := r.Kind == "apply" && r.changed && r.UndoneBy == ""
+		return r.ID <= after || isOfEarlierRelease && isInEffect
+	})
+	if run == nil || run.ID <= after {
+		return "", err
+	}
+	return run.ID, err
 }
 
 // Position is what a new rollout continues on a host.

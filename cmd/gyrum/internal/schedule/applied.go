@@ -14,6 +14,8 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/ledger"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/atomicfile"
 	"gyrum.ai/internal/secretdigest"
 )
@@ -39,6 +41,10 @@ type Applied struct {
 	Types []string `json:"types"`
 	// Copy is the name of the directory with the catalog.
 	Copy string `json:"copy"`
+	// Digest is that of the directory's files.
+	Digest string `json:"digest"`
+	// LastRun was the newest run in the journal when the catalog was stored. It is later than Run if the apply has changed nothing.
+	LastRun string `json:"last_run"`
 }
 
 // appliedFile lists the applied catalogs, the newest first.
@@ -136,6 +142,14 @@ func (h Host) Record(a Applied, catalog string, changedHost bool) error {
 		return err
 	} else if err != nil {
 		stored.Applies = nil
+	}
+	a.Digest, err = digestOfTree(catalog)
+	if err != nil {
+		return err
+	}
+	a.LastRun, err = journal.LastApply(fsys.ReadOnly(fsys.System("/")), h.StateDir)
+	if err != nil {
+		return err
 	}
 	a.Copy = catalogPrefix + rand.Text()
 	if err := linkTree(catalog, h.Catalog(&a)); err != nil {

@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -88,25 +89,26 @@ func (h Host) State(now time.Time) *State {
 		since = timer.ModTime()
 	}
 	s.Overdue = now.Sub(since).Abs() > s.Interval.patience() // a time in the future would hide a dead timer
-	s.Stopped = !willRun(showUnits())
+	units, err := show.ParseShow(showUnits())
+	if err != nil || len(units) != 2 {
+		s.Stopped = true
+		return s
+	}
+	service := units[1]
+	s.Stopped = units[0].Get("ActiveState") != "active" || service.Get("LoadState") != "loaded"
+	// A check that has crashed, or whose program cannot start, records nothing. The start limit only ends a quick series of checks.
+	result := service.Get("Result")
+	if service.Get("ActiveState") == "failed" && result != "start-limit-hit" {
+		s.Failure = fmt.Sprintf("%s ended with the result %q before it could record the check; see journalctl -u %[1]s on the host", serviceUnit, result)
+	}
 	return s
 }
 
 // showUnits returns what systemctl show prints for the timer and its service. It is a variable for tests.
 var showUnits = func() string {
 	var shown strings.Builder
-	argv := []string{"systemctl", "show", "--property=ActiveState,LoadState", timerUnit, serviceUnit}
+	argv := []string{"systemctl", "show", "--property=ActiveState,LoadState,Result", timerUnit, serviceUnit}
 	// If systemd does not answer, it starts no check either.
 	_, _ = process.Run(context.Background(), process.Spec{Argv: argv, Env: process.ToolEnv(), Timeout: time.Minute, Stdout: &shown})
 	return shown.String()
-}
-
-// willRun reports whether the result of showUnits promises another check.
-func willRun(shown string) bool {
-	units, err := show.ParseShow(shown)
-	if err != nil || len(units) != 2 {
-		return false
-	}
-	timer, service := units[0], units[1]
-	return timer.Get("ActiveState") == "active" && service.Get("LoadState") == "loaded"
 }
