@@ -188,6 +188,8 @@ func TestSSHLogins(t *testing.T) {
 		m.operator(1, "gyrum ssh check", "noexec", "--program-dir")
 		m.operator(1, "gyrum ssh check --program-dir /home/plain/programs", "other than root can write to /home/plain")
 		m.operator(0, "gyrum ssh check --program-dir /opt/programs")
+		m.Shell("mount -o remount,exec,size=5m /var/lib/gyrum")
+		m.operator(1, "gyrum ssh check", "no room for the upload", "--program-dir")
 	})
 	host.sshCase("a broken host is an error for itself alone", func(m *managed) {
 		m.put("hosts/broken.yaml", "name: broken\nssh: plain@t\nroles: [t]\n")

@@ -194,6 +194,8 @@ func (l *login) explain() error {
 		return fmt.Errorf("%w: %s", ErrUnreachable, cmp.Or(said, "the connection was closed"))
 	case strings.Contains(said, "must have a tty"):
 		return errors.New(`sudo requires a terminal: add "Defaults:USER !requiretty" to sudoers, or log in as root`)
+	case strings.Contains(said, "No space left on device"):
+		return fmt.Errorf("the host has no room for the upload; free some space, or choose another directory with --program-dir (%s)", said)
 	case said == "":
 		return errors.New("the login ended without a reply; check the account's shell and any forced command")
 	}
