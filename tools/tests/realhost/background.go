@@ -12,8 +12,21 @@ var QuietGit = []string{
 	"GIT_CONFIG_KEY_1=maintenance.auto", "GIT_CONFIG_VALUE_1=false",
 }
 
+// quietServices act on the host by themselves, as fail2ban does when it bans a test's logins. If a recipe installs one, it is disabled
+// before the first boot. A test that needs it starts or enables it.
+var quietServices = []string{"fail2ban.service"}
+
+// quietLinks returns the links that would start quietServices at boot, relative to the root directory.
+func quietLinks() []string {
+	var links []string
+	for _, name := range quietServices {
+		links = append(links, "etc/systemd/system/multi-user.target.wants/"+name)
+	}
+	return links
+}
+
 // calendarTimers are Debian's timers that take apt's lock or write files at a time of day. The first name is a prefix.
-var calendarTimers = []string{"apt-", "dpkg-db-backup", "e2scrub_all", "logrotate", "man-db"}
+var calendarTimers = []string{"apt-", "dpkg-db-backup", "e2scrub_all", "logrotate", "man-db", "phpsessionclean"}
 
 // quietTimers returns the mounts that keep Debian's timers from firing during a test. The timers stay enabled and active, and the root file
 // system stays as Debian made it.

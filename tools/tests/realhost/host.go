@@ -59,6 +59,7 @@ type guest struct {
 	options Options
 	address string
 	machine *machine
+	disable []string      // the links that the next boot removes
 	timeout time.Duration // of one command, or 0 for Timeout
 }
 
@@ -109,6 +110,9 @@ func Boot(t T, options Options) *Host {
 			t.Fatalf("join the network: %v", err)
 		}
 	}
+	if options.Root == "" {
+		h.disable = quietLinks()
+	}
 	t.Cleanup(h.discard)
 	h.boot()
 	return h
@@ -127,6 +131,7 @@ mkdir -p "/sys/fs/cgroup$own/$CGROUP"
 echo $$ >"/sys/fs/cgroup$own/$CGROUP/cgroup.procs"
 rm -rf "$SCRATCH/work/work/incompat" # left by a volatile mount, and refused by the next one
 mount -t overlay overlay -o "lowerdir=$LOWER,upperdir=$SCRATCH/upper,workdir=$SCRATCH/work,index=off,metacopy=off$VOLATILE" "$SCRATCH/merged"
+for link in $DISABLE; do rm -f "$SCRATCH/merged/$link"; done
 exec systemd-nspawn --register=no --keep-unit -q -b -D "$SCRATCH/merged" --console=pipe --link-journal=no --timezone=off "$@"
 `
 
@@ -168,6 +173,8 @@ func (h *Host) boot() {
 	cmd := exec.Command("unshare", args...)
 	cmd.Env = append(os.Environ(), "CGROUP="+cgroupName(h.name), "LOWER="+h.root, "SCRATCH="+h.scratch)
 	cmd.Env = append(cmd.Env, "SYSTEMD_NSPAWN_API_VFS_WRITABLE=network") // every host has its own network namespace
+	cmd.Env = append(cmd.Env, "DISABLE="+strings.Join(h.disable, " "))
+	h.disable = nil
 	if !h.options.Durable {
 		cmd.Env = append(cmd.Env, "VOLATILE=,volatile")
 	}
