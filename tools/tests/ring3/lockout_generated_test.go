@@ -54,7 +54,7 @@ func TestGeneratedLockouts(t *testing.T) {
 	apply := func(t *testing.T, resource string) string {
 		m := laptop.in(t)
 		m.resources(resource)
-		out := m.operator(0, "gyrum ssh apply --auto-confirm --connect-timeout 20s label.server=yes || true")
+		out := m.operator(0, "gyrum ssh apply --auto-confirm label.server=yes || true")
 		t.Log(out)
 		for _, s := range servers {
 			m.operator(0, login(s), asRoot)

@@ -30,7 +30,7 @@ func fileWith(path, content string) string {
 // startApply starts an apply from outside. The process id of the controller, which leads a process group, is in /home/op/pid.
 func (o outside) startApply(resources string) *realhost.Process {
 	o.resources(resources)
-	const script = "echo $$ >~/pid; exec gyrum ssh apply --auto-confirm --connect-timeout 10s"
+	const script = "echo $$ >~/pid; exec gyrum ssh apply --auto-confirm"
 	return o.Start(append([]string{"nsenter", "--net=/run/netns/client"}, asOperator(script)...)...)
 }
 
@@ -143,7 +143,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			"root can no longer log in, and admin can", "ssh: admin@192.0.2.1")
 		o.Shell("systemctl restart ssh")
 		o.operator(255, "ssh -S none root@192.0.2.1 true")
-		o.operator(0, "ssh -S none admin@192.0.2.1 sudo -n true")
+		o.operator(0, "ssh -S none "+patiently+"admin@192.0.2.1 sudo -n true")
 		o.isRestored()
 	})
 	host.strictScenario("a controller that goes away leaves harmless changes", func(o outside) {
@@ -256,10 +256,11 @@ func (o outside) confirmationRaces() {
 func (m *managed) closeRootWithTheRole() {
 	m.Shell(`sed -i 's|^AuthorizedKeysFile|& .ssh/authorized_keys|' /etc/ssh/sshd_config.d/test.conf
 		chmod 0440 /etc/sudoers.d/test; systemctl stop ssh.service; systemctl is-active ssh.socket`)
-	out := m.operator(0, `mkdir -p ~/own/hosts; cd ~/own; echo 'strict: true' >catalog.yaml; gyrum role add sshd
+	m.operator(0, `mkdir -p ~/own/hosts; cd ~/own; echo 'strict: true' >catalog.yaml; gyrum role add sshd
 		printf 'name: t\nssh: root@t\nroles: [sshd]\nvalues: {sshd: {root_login: false, key: %s}}\n' "$(cat ~/.ssh/id_ed25519.pub)" >hosts/t.yaml
 		gyrum ssh apply --auto-confirm --rename`, "ssh: ops@t", "1 host converged")
-	m.t.Log(out, m.Try("ps -o pid,lstart,args -C sshd; journalctl -n 20 -u ssh.service"))
+	// An old sshd that systemd has lost would share the socket, and accept some of root's logins.
+	m.prints(`pgrep -f '^sshd: .*\[listener\]'`, m.property("ssh.service", "MainPID"))
 	m.operator(255, "ssh root@t true")
 	m.operator(0, "ssh ops@t sudo -n true")
 }

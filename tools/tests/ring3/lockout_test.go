@@ -29,16 +29,19 @@ func (o outside) operator(code int, script string, parts ...string) string {
 
 const newLogin = "ssh -S none -o HostKeyAlias=192.0.2.1 nopw@192.0.2.1 -p "
 
+// patiently is the option of ssh for a login that has to work. The operator's own limit is short, because a lock-out waits for it.
+const patiently = "-o ConnectTimeout=300 "
+
 // logsIn asserts that a new login on a port can become root.
 func (o outside) logsIn(port string) {
 	o.t.Helper()
-	o.operator(0, newLogin+port+" sudo -n true")
+	o.operator(0, newLogin+port+" "+patiently+"sudo -n true")
 }
 
 func (o outside) applies(code int, resources string, parts ...string) string {
 	o.t.Helper()
 	o.resources(resources)
-	return o.operator(code, "gyrum ssh apply --auto-confirm --connect-timeout 10s", parts...)
+	return o.operator(code, "gyrum ssh apply --auto-confirm", parts...)
 }
 
 func (o outside) scenario(name string, run func(o outside)) {
@@ -47,7 +50,7 @@ func (o outside) scenario(name string, run func(o outside)) {
 		o.Shell(outsideReset)
 		o.put("catalog.yaml", "strict: false\n")
 		o.logInAs("nopw@192.0.2.1")
-		o.operator(0, "ssh -O exit nopw@192.0.2.1; ssh nopw@192.0.2.1 true")
+		o.operator(0, "ssh -O exit nopw@192.0.2.1; ssh "+patiently+"nopw@192.0.2.1 true")
 		run(o)
 	})
 }
@@ -66,7 +69,7 @@ func bootOutsideFrom(t *testing.T, recipe realhost.Recipe) outside {
 		nsenter --net=/run/netns/client sh -ec 'ip addr add 192.0.2.2/24 dev lan; ip link set lan up'
 		sed -i 's|^AuthorizedKeysFile|& .ssh/authorized_keys|' /etc/ssh/sshd_config.d/test.conf
 		mkdir /etc/systemd/system/ssh.service.d; printf '[Unit]\nStartLimitIntervalSec=0\n' >/etc/systemd/system/ssh.service.d/test.conf`)
-	host.Write("/home/op/.ssh/config", "ControlMaster auto\nControlPath ~/master-%p\nControlPersist 10m\nConnectTimeout 3\n")
+	host.Write("/home/op/.ssh/config", "ControlMaster auto\nControlPath ~/master-%p\nControlPersist 10m\nConnectTimeout 10\n")
 	return host
 }
 

@@ -164,10 +164,10 @@ func TestAnswersReachOnlyHosts(t *testing.T) {
 				}
 			}
 		}
-		if m, err := conn.Request(message.DesiredSubject("web-1"), nil, 5*time.Second); err != nil || string(m.Data) != `"web-1"` { // and all before it was answered
+		if m, err := conn.Request(message.DesiredSubject("web-1"), nil, poll.Limit); err != nil || string(m.Data) != `"web-1"` { // and all before it was answered
 			t.Fatalf("%v %v", m, err)
 		}
-		if m, err := conn.Request(message.ApprovalSubject, message.ApprovalQuery("x"), 5*time.Second); err != nil || !strings.Contains(string(m.Data), `"data"`) {
+		if m, err := conn.Request(message.ApprovalSubject, message.ApprovalQuery("x"), poll.Limit); err != nil || !strings.Contains(string(m.Data), `"data"`) {
 			t.Errorf("an approval: %s %v", m.Data, err)
 		}
 		if err := b.Conn.Flush(); err != nil { // what the server has queued for the subscription arrives first
@@ -213,7 +213,7 @@ func TestAHubAsksHosts(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if m, err := b.Request(message.CheckPrefix+"web-1", []byte(message.FromHub), 5*time.Second); err != nil || string(m.Data) != "yes" {
+		if m, err := b.Request(message.CheckPrefix+"web-1", []byte(message.FromHub), poll.Limit); err != nil || string(m.Data) != "yes" {
 			t.Errorf("web-1 answers %v: %v", m, err)
 		}
 		<-heard
