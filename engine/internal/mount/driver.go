@@ -113,8 +113,8 @@ func (m memory) compareData(want []string, live *mounted) (other, unreported []s
 	return other, unreported
 }
 
-// fixedAtMount lists options that a remount accepts and ignores.
-var fixedAtMount = strings.Fields("mode uid gid umask dmask fmask subvol subvolid lowerdir upperdir workdir")
+// fixedAtMount lists options that a remount ignores or, like dirsync on Debian 13, rejects.
+var fixedAtMount = strings.Fields("mode uid gid umask dmask fmask subvol subvolid lowerdir upperdir workdir dirsync")
 
 // remountable reports whether a remount can change an option of a mount's driver.
 func (m *mounted) remountable(option string) bool {
