@@ -52,6 +52,7 @@ func decode(u property) Properties {
 
 		activeExit:   nanoseconds(u("ActiveExitTimestamp")),
 		restartDelay: time.Duration(nanoseconds(u("RestartUSec"))),
+		mayRestart:   !slices.Contains([]string{"", "no"}, get[string](u, "Restart")),
 	}
 }
 

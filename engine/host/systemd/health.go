@@ -101,7 +101,7 @@ func (w *Writer) awaitHealth(ctx context.Context, j *job) error {
 	var since time.Time // of the first in a row of passed probes
 	for known, end := j.known, time.Now().Add(j.health.Timeout); ; Sleep(ctx, probeInterval) {
 		failure := w.units.Probe(ctx, *j.health, portOwners(known, *j.health))
-		p, err := w.units.manager.Properties(ctx, j.Name)
+		p, err := w.units.settledProperties(ctx, j.Name)
 		switch {
 		case ctx.Err() != nil:
 			return fault.New(fault.CodeOf(ctx.Err()), "%s: interrupted while waiting for its health probe: %w", j.Name, ctx.Err())

@@ -314,7 +314,7 @@ func (w *Writer) watch(ctx context.Context, jobs []*job) {
 func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 	p, err := w.units.manager.Activity(ctx, j.Name)
 	if err == nil && (spent == 0 || p.ActiveState != "active" || p.Invocation != j.known.Invocation || p.Restarts != j.known.Restarts) {
-		p, err = w.units.manager.Properties(ctx, j.Name) // it is new, or something is wrong with it
+		p, err = w.units.settledProperties(ctx, j.Name) // it is new, or something is wrong with it
 	}
 	if err != nil {
 		j.end(err)

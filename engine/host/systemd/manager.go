@@ -100,6 +100,8 @@ type Properties struct {
 	// activeExit is when the unit last stopped being active, and restartDelay is RestartSec=.
 	activeExit   int64
 	restartDelay time.Duration
+	// mayRestart is set unless Restart= is "no".
+	mayRestart bool
 }
 
 // readsEarlier reports whether other processes of a service can have read its files before the one that systemd calls the main process.

@@ -21,10 +21,12 @@ const (
 // AwaitRestart waits until systemd has restarted a service that has just exited, and reports whether it has waited. The pause between
 // two runs of a worker, or after a single failure, says nothing about the service. It does not wait for a service that is in a loop.
 func AwaitRestart(ctx context.Context, m Manager, p Properties) bool {
-	if !p.restartIsPending() {
-		return false
-	}
 	// The caller asks again, so it sees any error of these queries itself.
+	wasEnding := p.isEndingRun()
+	p, err := afterEndOfRun(ctx, m, p)
+	if err != nil || !p.restartIsPending() {
+		return wasEnding
+	}
 	deadline := time.Unix(0, p.activeExit).Add(restartPatience)
 	restarts := p.Restarts
 	if p.SubState == "auto-restart" {
@@ -45,6 +47,28 @@ func AwaitRestart(ctx context.Context, m Manager, p Properties) bool {
 		awaitNextExit(ctx, m, p.ID, min(p.lastRun()+time.Second, longestTrial))
 	}
 	return true
+}
+
+// afterEndOfRun returns the properties of a service once systemd has cleaned up after a run that is ending. Only then does systemd
+// show whether it will restart the service. For any other unit, it returns p.
+func afterEndOfRun(ctx context.Context, m Manager, p Properties) (Properties, error) {
+	if !p.isEndingRun() {
+		return p, nil
+	}
+	deadline := time.Unix(0, p.activeExit).Add(restartPatience)
+	for ctx.Err() == nil && time.Now().Before(deadline) {
+		Sleep(ctx, restartPoll)
+		now, err := m.Activity(ctx, p.ID)
+		if err != nil || now.ActiveState != "deactivating" {
+			break
+		}
+	}
+	return m.Properties(ctx, p.ID)
+}
+
+// isEndingRun reports whether a service that systemd may restart is stopping, although nobody has asked it to.
+func (p Properties) isEndingRun() bool {
+	return p.ActiveState == "deactivating" && p.Job == "" && p.mayRestart
 }
 
 // awaitNextExit returns when a service is not active, or when the time is over. A service that fails regularly must not pass for

@@ -17,6 +17,15 @@ func (u *Units) hasRecycled(ctx context.Context, was, now Properties, before tim
 
 func hasExited(was, now Properties) bool { return now.Restarts > was.Restarts || now.waitsToRestart() }
 
+// settledProperties returns the properties of a unit. If a worker's run is just ending, it returns those after that end.
+func (u *Units) settledProperties(ctx context.Context, name string) (Properties, error) {
+	p, err := u.manager.Properties(ctx, name)
+	if err != nil {
+		return p, err
+	}
+	return afterEndOfRun(ctx, u.manager, p)
+}
+
 // hasJournal reports whether the units are those of a real system, whose journal can be read.
 func (u *Units) hasJournal() bool { return u.Reloaded != nil }
 
@@ -43,7 +52,7 @@ func (u *Units) unhealthy(ctx context.Context, p Properties, h *host.UnitHealth,
 	if why == "" || !u.hasJournal() {
 		return why
 	}
-	now, err := u.manager.Properties(ctx, p.ID)
+	now, err := u.settledProperties(ctx, p.ID)
 	// Without a change to compare with, failures cannot be told from a crash loop.
 	if err != nil || !hasExited(p, now) || !u.history(ctx, p.ID).EndedAsPlanned() {
 		return why

@@ -62,6 +62,23 @@ func TestDeclaredWorkersMayRecycle(t *testing.T) {
 	m.operator(1, applyAll, "brief.service")
 }
 
+// TestAWorkerMayStopSlowly checks and restarts a worker that spends much of its time between the end of one run and the next start.
+func TestAWorkerMayStopSlowly(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := bootSSH(t, "t", realhost.WithArchive(), nil)
+	m.unit("slow.service", "[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=always\nRuntimeMaxSec=1.8\nExecStart=sleep infinity\nExecStopPost=sleep 2\n")
+	m.Shell("systemctl start slow")
+	m.await("test $(systemctl show -P NRestarts slow) -ge 2")
+	m.resources("- {type: systemd_unit, name: slow.service, state: started}")
+	m.operator(0, "gyrum ssh check", "in sync")
+	m.await("test $(systemctl show -P SubState slow) = stop-post")
+	m.operator(0, "gyrum ssh check", "in sync")
+	m.resources("- {type: file, path: /srv/conf, content: one}\n" +
+		"- {type: systemd_unit, name: slow.service, state: started, restart_on: ['file:/srv/conf']}")
+	m.operator(0, applyAll, "1 host converged")
+}
+
 func TestHarmlessChangesConverge(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)
