@@ -103,14 +103,14 @@ func (w watched) Resolve(ctx context.Context, ref drift.SecretRef) (secret.Value
 // in what a program prints. A secret that does not resolve is not known to anybody here.
 func (r *Reader) knowSecrets(ctx context.Context) *secret.Known {
 	seen := map[drift.SecretRef]bool{}
-	for _, res := range r.ordered {
+	for _, res := range r.withSecrets {
 		for _, ref := range res.Secrets {
 			if !seen[ref] {
 				seen[ref] = true
 				_, _ = r.cfg.Secrets.Resolve(ctx, ref)
 			}
 		}
-		if len(res.Secrets) > 0 && expands(res) {
+		if expands(res) {
 			_, _ = r.secretValues(ctx, res)
 		}
 	}

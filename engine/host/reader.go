@@ -70,6 +70,8 @@ type Reader struct {
 	tree, own files.Tree
 	resources map[string]*drift.Resource // by id
 	ordered   []*drift.Resource
+	// unitOwners and withSecrets are the parts of ordered that declare units, and that refer to secrets.
+	unitOwners, withSecrets []*drift.Resource
 	// mounts are the resources that mount a file system below /.
 	mounts []*drift.Resource
 	// byPath has the resource that owns a path. The keys are cleaned paths.
@@ -137,6 +139,12 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 			continue
 		}
 		r.ordered = append(r.ordered, res)
+		if res.Traits().OwnsA(drift.Unit) {
+			r.unitOwners = append(r.unitOwners, res)
+		}
+		if len(res.Secrets) > 0 {
+			r.withSecrets = append(r.withSecrets, res)
+		}
 		r.noteMembership(res)
 		if field := livestate.Field(res.Traits(), livekind.Permissions); field != "" {
 			r.declaredPermissions[path.Clean(res.Text(field))] = true

@@ -42,8 +42,8 @@ func (r *Reader) serviceOf(ctx context.Context, unit string) services.Service {
 // loadsLeftOut returns the loads of the units that declare a path as their input, and that the selection leaves out. It omits those that
 // known has for certain.
 func (r *Reader) loadsLeftOut(ctx context.Context, p string, known []dueLoad) (more []dueLoad) {
-	for _, res := range r.ordered {
-		if isSelected(ctx, res) || !res.Traits().OwnsA(drift.Unit) {
+	for _, res := range r.unitOwners {
+		if isSelected(ctx, res) {
 			continue
 		}
 		query, err := r.unitQuery(res)

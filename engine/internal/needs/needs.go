@@ -24,13 +24,13 @@ type Host interface {
 type Survey struct {
 	host     Host
 	services []Service
-	// open caches Service.openPaths by the service's name.
-	open map[string][]string
+	// required and used cache requiredBy and paths by the service's name, because a plan can remove thousands of files.
+	required, used map[string][]string
 }
 
 // NewSurvey reads the services of a host.
 func NewSurvey(h Host) *Survey {
-	return &Survey{host: h, services: Services(h), open: map[string][]string{}}
+	return &Survey{host: h, services: Services(h), required: map[string][]string{}, used: map[string][]string{}}
 }
 
 // Warning names the services that need what a resource removes, or returns "". If it is gone already, only what keeps systemd from
@@ -107,21 +107,32 @@ func (v *Survey) usesGroup(s Service, name string) string {
 
 // paths returns all paths that a service is seen to use.
 func (v *Survey) paths(s Service) []string {
-	open, known := v.open[s.Name]
+	used, known := v.used[s.Name]
 	if !known {
-		open = s.openPaths(v.host)
-		v.open[s.Name] = open
+		used = slices.Concat(v.requiredBy(s), s.namedPaths(), s.openPaths(v.host))
+		v.used[s.Name] = used
 	}
-	return slices.Concat(s.requiredPaths(), s.namedPaths(), open)
+	return used
+}
+
+// requiredBy returns the paths without which systemd does not start a service.
+func (v *Survey) requiredBy(s Service) []string {
+	required, known := v.required[s.Name]
+	if !known {
+		required = s.requiredPaths()
+		v.required[s.Name] = required
+	}
+	return required
 }
 
 func (v *Survey) usesPath(s Service, removed string, gone bool) string {
-	paths := s.requiredPaths()
+	paths := v.requiredBy(s)
 	if !gone {
 		paths = v.paths(s)
 	}
+	removed = merged(removed)
 	for _, p := range paths {
-		if subpath.Within(merged(p), merged(removed)) {
+		if subpath.Within(merged(p), removed) {
 			return "it uses " + livestate.Shown(p)
 		}
 	}
