@@ -119,12 +119,35 @@ func (p *point) spareOthers(lacksFlags, lacksData []string) {
 // and at a boot the first mount would decide for all.
 func (p *point) spareHolders() error {
 	holders, err := p.holders(*p.now)
-	if err != nil || len(holders) == 0 || !p.BootDiffers || p.boot == nil {
+	if err != nil || len(holders) == 0 {
 		return err
+	}
+	p.refuseWhileHeld(holders)
+	if !p.BootDiffers || p.boot == nil {
+		return nil
 	}
 	unproven, err := p.unproven()
 	p.refuseToSurprise(holders, unproven)
 	return err
+}
+
+// refuseWhileHeld blocks options that only the first mount of a device can set, if the device stays mounted elsewhere without them.
+// The kernel would accept the new mount and ignore them.
+func (p *point) refuseWhileHeld(holders table) {
+	elsewhere := slices.DeleteFunc(slices.Clone(holders), func(m mounted) bool { return m.path == p.path })
+	if len(elsewhere) == 0 || p.nextBoot || p.r.Undoing() {
+		return
+	}
+	first := &elsewhere[0]
+	other, unreported := p.compareData(p.dataFor(*p.now, first), first)
+	ignored := slices.DeleteFunc(slices.Concat(other, unreported), func(option string) bool {
+		selectsSubvolume := strings.HasPrefix(option, "subvol") // each mount has its own
+		return selectsSubvolume || first.remountable(option)
+	})
+	if len(ignored) > 0 {
+		p.refuse("only the first mount of a file system can set %s, and this one is also mounted at %s; unmount that first",
+			redact(strings.Join(ignored, ",")), shownPaths(elsewhere.paths()))
+	}
 }
 
 func (p *point) refuseToSurprise(mounts table, changes []string) {

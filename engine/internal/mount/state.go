@@ -403,6 +403,11 @@ func (p *point) compareOptions() error {
 	}
 	if slices.ContainsFunc(data, func(option string) bool { return !p.live.remountable(option) }) {
 		p.Action = actReplace
+		holders, err := p.holders(*p.now)
+		if err != nil {
+			return err
+		}
+		p.refuseWhileHeld(holders)
 	}
 	if slices.Contains(flags, "rw") && p.onReadOnlyLoop() {
 		p.Action = actReplace

@@ -114,12 +114,27 @@ func (m *managed) optionsOfOtherSystems(fs mountcases.FileSystem) {
 	m.expectMount(busy, "nofail,commit=5,acl", true)
 	m.expectMount(busy, "discard,sb=12345", false)
 	m.holds("has /srv/ext4 nodiscard")
+	m.optionsOfTheFirstMount(fs)
 
 	// The kernel parses the options of a disk that is not attached.
 	const detached = "- {type: mount, path: /srv/usb, device: UUID=1234, fstype: ext4, options: 'noauto,"
 	m.declines(detached+"typo'}", "a trial failed")
 	m.resources(detached + "noatime'}")
 	m.converge()
+}
+
+// While another mount holds the file system, the kernel ignores dirsync in a new mount, at the same path or at another one.
+func (m *managed) optionsOfTheFirstMount(fs mountcases.FileSystem) {
+	c := fs.Plain()
+	c.Options = append(c.Options, "dirsync")
+	m.Shell("set -- /srv/neighbour; mkdir -p $1; " + fs.Neighbour)
+	m.declines(c.Resource(), "also mounted at /srv/neighbour")
+	m.Shell("umount /srv/neighbour")
+	m.declines(strings.Replace(c.Resource(), fs.Path(), "/srv/second", 1), "also mounted at "+fs.Path())
+	m.holds("! grep -q dirsync /etc/fstab")
+
+	m.expectMount(fs.Plain(), "dirsync", true)
+	m.holds("findmnt -no FS-OPTIONS " + fs.Path() + " | grep -qw dirsync")
 }
 
 func (m *managed) optionsThatARemountIgnores(fs mountcases.FileSystem) {
