@@ -106,8 +106,10 @@ func (p *point) trialEntry() (Entry, error) {
 	}
 	holders, err := p.holders(e)
 	if len(holders) > 0 && p.holdsDeclared {
-		// A second mount must agree with the first one on whether the file system is writable.
-		e.Options += "," + writability(holders[0].superReadOnly())
+		// A second mount must agree with the first one on whether the file system is writable. The declared flag must go, because
+		// Debian 13's mount(8) passes both rw and ro to btrfs, which then fails on a read-only device.
+		rest := slices.DeleteFunc(split(e.Options), func(option string) bool { return option == "ro" || option == "rw" })
+		e.Options = strings.Join(append(rest, writability(holders[0].superReadOnly())), ",")
 	}
 	return e, err
 }

@@ -186,4 +186,9 @@ func (m *managed) subvolumes(fs mountcases.FileSystem) {
 	m.holds("test $(findmnt -no FSROOT /srv/btrfs) = /; umount /srv/btrfs; mount -o subvol=old /var/btrfs.img /srv/btrfs")
 	m.warns(map[string]string{"mount:/srv/btrfs": "mount-unverified"})
 	m.judgeMount(fs.Plain())
+
+	// An image that was attached read-only becomes writable again.
+	m.expectMount(fs.Plain(), "ro", true)
+	m.expectMount(fs.Plain(), "rw", true)
+	m.holds("touch /srv/btrfs/writable")
 }
