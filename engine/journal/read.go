@@ -107,7 +107,9 @@ func decodeRun(raw []byte) decodedRun {
 	run := decodedRun{make([]decodedLine, len(complete)), torn}
 	for i, line := range complete {
 		rec, ok := decode(line)
-		run.lines[i] = decodedLine{rec, line, ok}
+		// Every earlier item takes up room in the file. A larger number is damage, and assemble must not fill that gap.
+		startsTooFar := rec.Plan != nil && rec.Plan.First > len(raw)
+		run.lines[i] = decodedLine{rec, line, ok && !startsTooFar}
 	}
 	return run
 }
