@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"os"
 	"os/exec"
@@ -97,27 +96,45 @@ func (d Deb) build(ctx context.Context, dir string) error {
 
 // writeRepository builds the packages in dir and writes the index of a flat apt repository for all packages there.
 func writeRepository(ctx context.Context, dir string, packages []Deb) error {
+	index, err := buildAndIndex(ctx, dir, packages)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "Packages"), index, 0o644)
+}
+
+// buildAndIndex builds the packages in dir and returns the index of all packages there.
+func buildAndIndex(ctx context.Context, dir string, packages []Deb) ([]byte, error) {
 	for _, d := range packages {
 		if err := d.build(ctx, dir); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*.deb"))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var index bytes.Buffer
+	var index []byte
 	for _, file := range files {
-		control, err := exec.CommandContext(ctx, "dpkg-deb", "--field", file).Output()
+		entry, err := indexEntry(ctx, file)
 		if err != nil {
-			return fmt.Errorf("dpkg-deb --field %s: %w", file, err)
+			return nil, err
 		}
-		raw, err := os.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		sum := sha256.Sum256(raw)
-		fmt.Fprintf(&index, "%s\nFilename: ./%s\nSize: %d\nSHA256: %s\n\n", bytes.TrimSpace(control), filepath.Base(file), len(raw), hex.EncodeToString(sum[:]))
+		index = append(index, entry...)
 	}
-	return os.WriteFile(filepath.Join(dir, "Packages"), index.Bytes(), 0o644)
+	return index, nil
+}
+
+// indexEntry returns the paragraph that describes a package in the index of a flat repository.
+func indexEntry(ctx context.Context, file string) ([]byte, error) {
+	control, err := exec.CommandContext(ctx, "dpkg-deb", "--field", file).Output()
+	if err != nil {
+		return nil, fmt.Errorf("dpkg-deb --field %s: %w", file, err)
+	}
+	raw, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	const format = "%s\nFilename: ./%s\nSize: %d\nSHA256: %x\n\n"
+	return fmt.Appendf(nil, format, bytes.TrimSpace(control), filepath.Base(file), len(raw), sha256.Sum256(raw)), nil
 }

@@ -26,7 +26,7 @@ type Recipe struct {
 	// Packages are built by the test and offered by the local apt repository at /srv/repo.
 	Packages []Deb
 	// Archive lists Debian's own packages that the repository offers too, with their dependencies and recommendations.
-	// They are downloaded once, when the root is built, so that hosts need no network.
+	// They come from one archive for each release when the root is built, so that hosts need no network.
 	Archive []string `json:",omitempty"`
 	// Installed lists packages of the repository that are installed, without their recommendations, before a host boots.
 	Installed []string `json:"-"`
@@ -61,7 +61,7 @@ func WithArchive() Recipe {
 }
 
 // layout must increase when furnish changes, because the change does not show in the recipe.
-const layout = 2
+const layout = 3
 
 // timeouts replaces systemd's limits for starting and stopping a unit. Like Timeout, they only end what hangs. A test of a unit that takes
 // too long sets that unit's own limit.
@@ -106,14 +106,11 @@ func (r Recipe) MirrorSources(root string) string {
 
 // once creates dir with build. Until it is complete, the folder has another name.
 func once(dir string, build func(dir string) error) error {
-	lock, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	held, err := lock(dir)
 	if err != nil {
 		return err
 	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return fmt.Errorf("lock %s: %w", lock.Name(), err)
-	}
+	defer held.Close()
 	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
@@ -125,6 +122,19 @@ func once(dir string, build func(dir string) error) error {
 		return err
 	}
 	return os.Rename(part, dir)
+}
+
+// lock waits until no other process works on dir. Closing the file releases the lock.
+func lock(dir string) (*os.File, error) {
+	file, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("lock %s: %w", file.Name(), err), file.Close())
+	}
+	return file, nil
 }
 
 func (r Recipe) bootstrap(ctx context.Context, dir string) error {
@@ -150,13 +160,16 @@ func (r Recipe) furnish(ctx context.Context, bare, dir string) error {
 	if err := os.MkdirAll(repo, 0o755); err != nil {
 		return err
 	}
-	if err := fetch(ctx, dir, r.Archive); err != nil {
+	own, err := buildAndIndex(ctx, repo, r.Packages)
+	if err != nil {
 		return err
 	}
-	if err := writeRepository(ctx, repo, r.Packages); err != nil {
+	debian, err := linkFromArchive(ctx, bare, repo, r.Archive)
+	if err != nil {
 		return err
 	}
 	for name, text := range map[string]string{
+		repoDir + "/Packages":                     string(own) + string(debian),
 		"etc/apt/sources.list":                    "deb [trusted=yes] file:" + repoDir + " ./\n",
 		"etc/dpkg/dpkg.cfg.d/test-host":           "force-unsafe-io\n",
 		"etc/resolv.conf":                         "",
@@ -177,29 +190,6 @@ func (r Recipe) furnish(ctx context.Context, bare, dir string) error {
 		}
 	}
 	return run(ctx, "chroot", dir, "apt-get", "update", "-qq")
-}
-
-// fetch downloads packages with their dependencies from the Debian mirror into the repository.
-func fetch(ctx context.Context, dir string, packages []string) error {
-	if len(packages) == 0 {
-		return nil
-	}
-	fmt.Fprintf(os.Stderr, "realhost: fetching %s and what they need, once\n", strings.Join(packages, ", "))
-	if err := download(func() error { return run(ctx, "chroot", dir, "apt-get", "update", "-qq", "--error-on=any") }); err != nil {
-		return err
-	}
-	// apt in a container image may be configured to delete archives after the download. That option only concerns its
-	// own folder.
-	get := append([]string{dir, "apt-get", "install", "-y", "-qq", "--download-only", "-o", "APT::Sandbox::User=root", "-o", "Dir::Cache::archives=" + repoDir}, packages...)
-	if err := download(func() error { return run(ctx, "chroot", get...) }); err != nil {
-		return err
-	}
-	for _, leftover := range []string{"partial", "lock"} {
-		if err := os.RemoveAll(filepath.Join(dir, repoDir, leftover)); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // download tries a step that needs the Debian mirror up to three times.
