@@ -5,8 +5,10 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
+	"time"
 )
 
 var buildRoot = flag.Bool("build-root", false, "build the root file system before the tests")
@@ -87,4 +89,36 @@ func TestHostsOfANetworkReachEachOther(t *testing.T) {
 	if got := a.Run("bash", "-c", "exec 3<>/dev/tcp/"+b.Address()+"/7000; cat <&3").Stdout; got != "hello\n" {
 		t.Errorf("from the other host: %q", got)
 	}
+}
+
+func TestACgroupCountsProcessesThatNobodyWaitsFor(t *testing.T) {
+	t.Parallel()
+	cgroup, err := NewCgroup()
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The orphan spins until the kernel ends it after a second of CPU time. The pipe stays open until then.
+	cmd := exec.Command("sh", "-c", `(ulimit -c 0; ulimit -t 1; while :; do :; done) & sleep infinity >/dev/null 2>&1 & echo $!`)
+	cgroup.Contain(cmd)
+	sleeper, err := cmd.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cpu, err := cgroup.CPU()
+	if err != nil || cpu < time.Second/2 {
+		t.Errorf("the cgroup has counted %v: %v", cpu, err)
+	}
+	err = cgroup.Remove()
+	commandLine, _ := os.ReadFile("/proc/" + strings.TrimSpace(string(sleeper)) + "/cmdline")
+	if err != nil || len(commandLine) > 0 {
+		t.Errorf("after the removal of the cgroup, %q still runs: %v", commandLine, err)
+	}
+}
+
+func TestDebiansPackagesAreStoredUncompressed(t *testing.T) {
+	t.Parallel()
+	recipe := Base()
+	recipe.Archive = []string{"nginx", "openssh-server", "sudo"}
+	h := Boot(t, Options{Recipe: &recipe})
+	h.Shell("head -c 200 /srv/repo/sudo_*.deb | grep -aq 'control.tar '; apt-get install -y -qq sudo >/dev/null 2>&1; sudo -u nobody true")
 }
