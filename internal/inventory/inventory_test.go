@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"gyrum.ai/internal/procnet"
+	"gyrum.ai/internal/systemctl"
 )
 
 // fakeHost is a host in a temporary directory.
@@ -173,6 +174,18 @@ func TestATransientUnitCountsOnlyIfItIsLoaded(t *testing.T) {
 	h.answers["list-units"] = "worker.service loaded active running\n"
 	if units := h.read(t).Units; len(units) != 1 || !units["worker.service"].Active() {
 		t.Errorf("got %v", units)
+	}
+}
+
+func TestNoServiceRunsWithoutSystemdButASilentSystemdIsAnError(t *testing.T) {
+	silent := errors.New("systemctl gave no answer")
+	absent := fmt.Errorf("systemd cannot be asked: %w", systemctl.NoManager("PID 1 is not systemd"))
+	for failure, want := range map[error]error{absent: nil, silent: silent} {
+		r := Reader{Run: func(context.Context, ...string) (string, error) { return "", failure }}
+		running, err := r.RunningServices(t.Context())
+		if len(running) > 0 || !errors.Is(err, want) {
+			t.Errorf("%v: got %v and the error %v", failure, running, err)
+		}
 	}
 }
 

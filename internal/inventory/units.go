@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -53,9 +54,12 @@ func (r *Reader) listUnits(ctx context.Context, filters ...string) ([]systemctl.
 	return systemctl.ParseLoaded(out)
 }
 
-// RunningServices returns the names of all services that have a running process.
+// RunningServices returns the names of all services that have a running process. Without a running systemd, there are none.
 func (r *Reader) RunningServices(ctx context.Context) ([]string, error) {
 	loaded, err := r.listUnits(ctx, "--type=service", "--state=running")
+	if _, absent := errors.AsType[systemctl.NoManager](err); absent {
+		return nil, nil
+	}
 	var names []string
 	for _, u := range loaded {
 		names = append(names, u.Name)

@@ -6,6 +6,11 @@ import (
 	"strings"
 )
 
+// NoManager is the error of a query where no systemd manages the root directory, as in most containers. Its text is the reason.
+type NoManager string
+
+func (e NoManager) Error() string { return string(e) }
+
 // Properties is what systemctl show prints for one unit. A property such as ExecStart can have several values.
 type Properties map[string][]string
 

@@ -10,15 +10,17 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/mounttab"
+	"gyrum.ai/internal/systemctl"
 )
 
-var errChroot = errors.New("this is a chroot, and the running systemd manages another root directory")
+const errChroot = systemctl.NoManager("this is a chroot, and the running systemd manages another root directory")
 
-// Check returns an error unless PID 1 is systemd and has the same root directory as this process.
+// Check returns an error unless PID 1 is systemd and has the same root directory as this process. If it is certain that this is not
+// so, the error is a systemctl.NoManager.
 func Check() error {
 	switch name, err := os.ReadFile("/proc/1/comm"); {
 	case err == nil && string(name) != "systemd\n":
-		return fmt.Errorf("PID 1 is %q, not systemd", strings.TrimSpace(string(name)))
+		return systemctl.NoManager(fmt.Sprintf("PID 1 is %q, not systemd", strings.TrimSpace(string(name))))
 	case err != nil:
 		if _, err := os.Stat("/proc/self"); err != nil {
 			return errors.New("/proc is not mounted, so this may be a chroot")
