@@ -35,7 +35,8 @@ STATICCHECK = scripts/tool honnef.co/go/tools/cmd/staticcheck@v0.8.2
 help: ## List the targets
 	@awk -F ':.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z].*## / { printf "  %-14s%s\n", $$1, $$2 }' Makefile
 
-quickstart: build ## Show check, apply, drift and repair on a disposable copy of this machine
+quickstart: ## Build only gyrum, and show check, apply, drift and repair on a disposable copy of this machine
+	@scripts/build gyrum
 	@scripts/quickstart
 
 build: ## Build the plugins, and the binaries into bin/

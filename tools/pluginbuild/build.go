@@ -6,12 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"sort"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"gyrum.ai/engine/plugin"
 )
@@ -37,10 +39,13 @@ type build struct {
 	dist    string
 	state   string // the file that records the digest of each built module
 	version string
+	records []record
 	types   []*plugin.Manifest
 	modules []*module
 	built   int
 	packed  string // see packedDigest
+	// progress receives a line for every tenth module that is built.
+	progress io.Writer
 }
 
 func newBuild(root string) (*build, error) {
@@ -49,16 +54,22 @@ func newBuild(root string) (*build, error) {
 		return nil, err
 	}
 	b := &build{
-		plugins: filepath.Join(root, "plugins"),
-		dist:    filepath.Join(root, "plugins", "dist"),
-		state:   filepath.Join(root, ".cache", "pluginbuild.json"),
+		plugins:  filepath.Join(root, "plugins"),
+		dist:     filepath.Join(root, "plugins", "dist"),
+		state:    filepath.Join(root, ".cache", "pluginbuild.json"),
+		progress: io.Discard,
 	}
 	out, err := b.goTool("env", "GOVERSION")
 	if err != nil {
 		return nil, err
 	}
 	b.version = strings.TrimSpace(string(out))
-	if b.types, err = manifests(b.plugins); err != nil {
+	b.records, err = readRecords(b.plugins)
+	if err != nil {
+		return nil, err
+	}
+	b.types, err = manifests(b.records)
+	if err != nil {
 		return nil, err
 	}
 	shared, err := b.digest("go.mod", "guest")
@@ -153,18 +164,7 @@ func (b *build) run(jobs int, fresh bool) error {
 		}
 	}
 	b.built = len(due)
-	errs := make([]error, len(due))
-	var wg sync.WaitGroup
-	slots := make(chan struct{}, max(1, jobs))
-	for i, m := range due {
-		wg.Go(func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			errs[i] = b.module(m)
-		})
-	}
-	wg.Wait()
-	if err := errors.Join(errs...); err != nil {
+	if err := b.buildAll(due, jobs); err != nil {
 		return err
 	}
 	if err := b.export(); err != nil {
@@ -177,6 +177,41 @@ func (b *build) run(jobs int, fresh bool) error {
 		return err
 	}
 	return b.remember()
+}
+
+// buildAll builds modules, with a limit on how many at once. Two go commands that run together would both compile a package that the
+// cache lacks. So the first module compiles the runtime alone, and the modules of one type follow each other.
+func (b *build) buildAll(due []*module, jobs int) error {
+	if len(due) == 0 {
+		return nil
+	}
+	var finished atomic.Int64
+	buildOne := func(m *module) error {
+		err := b.module(m)
+		n := finished.Add(1)
+		if n%10 == 0 {
+			fmt.Fprintf(b.progress, "   built %d of %d modules\n", n, len(due))
+		}
+		return err
+	}
+
+	errs := make([]error, len(due))
+	errs[0] = buildOne(due[0])
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, max(1, jobs))
+	for _, t := range b.types {
+		wg.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			for i := 1; i < len(due); i++ {
+				if due[i].Type == t.Type {
+					errs[i] = buildOne(due[i])
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return errors.Join(errs...)
 }
 
 // module builds one module in a temporary folder and then renames it into dist, so that no program embeds half a

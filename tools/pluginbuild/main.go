@@ -1,8 +1,8 @@
 // Command pluginbuild builds the modules of every resource type into plugins/dist and exports each plugin.cue as JSON
-// beside them. It also keeps plugins/dist/SHA256SUMS up to date. Run it in the repository:
+// beside them. It also keeps plugins/dist/SHA256SUMS and plugins/manifests.jsonl up to date. Run it in the repository:
 //
-//	go run ./tools/pluginbuild          builds what is out of date and updates SHA256SUMS
-//	go run ./tools/pluginbuild -check   builds what is out of date and fails if SHA256SUMS differs
+//	go run ./tools/pluginbuild          builds what is out of date and updates both files
+//	go run ./tools/pluginbuild -check   builds what is out of date and fails if either file differs
 //	go run ./tools/pluginbuild -fresh   builds everything again
 //
 // The same sources produce the same bytes in any folder, but only with the same Go version. dist/GOVERSION contains
@@ -14,6 +14,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime"
 	"time"
 )
 
@@ -23,7 +24,7 @@ func main() {
 	fresh := flag.Bool("fresh", false, "build everything anew")
 	adopt := flag.Bool("adopt", false, "write SHA256SUMS also when this Go is another version than it was made with")
 	quiet := flag.Bool("q", false, "say nothing when all is well")
-	jobs := flag.Int("j", 2, "modules to build at once")
+	jobs := flag.Int("j", runtime.GOMAXPROCS(0), "modules to build at once")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintln(os.Stderr, "pluginbuild: it takes flags only; see -help")
@@ -32,7 +33,13 @@ func main() {
 	start := time.Now()
 	b, err := newBuild(*root)
 	if err == nil {
+		if !*quiet {
+			b.progress = os.Stdout
+		}
 		err = b.run(*jobs, *fresh)
+	}
+	if err == nil {
+		err = b.storeRecords(*check)
 	}
 	var said string
 	if err == nil {

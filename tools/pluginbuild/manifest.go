@@ -7,27 +7,15 @@ import (
 	"path/filepath"
 
 	"gyrum.ai/engine/plugin"
-	"gyrum.ai/tools/internal/plugincue"
 )
 
-// manifests reads every plugin.cue, in the order of the types.
-func manifests(plugins string) ([]*plugin.Manifest, error) {
-	files, err := filepath.Glob(filepath.Join(plugins, "*", "plugin.cue"))
-	if err != nil {
-		return nil, err
-	}
-	if len(files) == 0 {
-		return nil, fmt.Errorf("no plugins/<type>/plugin.cue under %s; run it in the repository or say -root", filepath.Dir(plugins))
-	}
+// manifests returns the manifest in each record.
+func manifests(records []record) ([]*plugin.Manifest, error) {
 	var list []*plugin.Manifest
-	for _, file := range files {
-		source, err := os.ReadFile(file)
+	for _, r := range records {
+		m, err := plugin.ParseManifest(fmt.Appendf(nil, `{"plugin": %s}`, r.Plugin))
 		if err != nil {
-			return nil, err
-		}
-		m, err := plugincue.Parse(file, source)
-		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("plugins/%s/plugin.cue: %w", r.Type, err)
 		}
 		list = append(list, m)
 	}
