@@ -22,6 +22,13 @@ expect() {
 	fi
 }
 
+# http_get HOST PORT prints the server's name and its front page. It uses bash, because a minimal Debian has neither curl nor wget.
+http_get() {
+	bash -c 'exec 3<>"/dev/tcp/$1/$2" && printf "GET / HTTP/1.0\r\n\r\n" >&3 && tr -d "\r" <&3' http_get "$@" >response || return
+	sed -n '1p; /^Server:/p; /^$/,$p' response
+	grep -q '^HTTP/1.1 200' response
+}
+
 mkdir "$work/hosts" "$work/host-roles"
 cp examples/hosts/hello.yaml "$work/hosts"
 cp examples/host-roles/hello.yaml "$work/host-roles"
@@ -29,8 +36,10 @@ cd "$work"
 # A state directory of its own keeps the example apart from a gyrum that already manages the machine.
 flags="--host hello --state-dir state"
 page=/srv/hello/index.html
+show_page="http_get 127.0.0.1 8080"
 if [ "${1:-files}" != nginx ]; then
 	page=$work/www/index.html
+	show_page="head -1 $page"
 	cat >host-roles/hello.yaml <<END
 role: hello
 version: 1
@@ -57,5 +66,5 @@ expect 0 gyrum apply $flags --auto-confirm
 expect 0 sed -i s/Hello/Goodbye/ "$page"
 expect 2 gyrum check $flags --diff
 expect 0 gyrum apply $flags --auto-confirm
-expect 0 head -1 "$page"
+expect 0 $show_page
 expect 0 gyrum check $flags

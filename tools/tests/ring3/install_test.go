@@ -15,28 +15,59 @@ func bootWithCheckout(t *testing.T) *managed {
 	return m
 }
 
+// quickstartShows runs a command in /src. It must show the example and some texts, and leave nothing on the host.
+func (m *managed) quickstartShows(command string, texts ...string) {
+	m.t.Helper()
+	out := m.Shell("cd /src; " + command + " 2>&1")
+	for _, text := range append(texts, "Goodbye!", "\nHello!\n", "hello is in sync") {
+		if !strings.Contains(out, text) {
+			m.t.Errorf("%s does not show %q:\n%s", command, text, out)
+		}
+	}
+	m.Shell("test ! -e /srv/hello; test ! -e /var/lib/gyrum; test ! -e /etc/nginx/conf.d/hello.conf; ! ls -d /tmp/gyrum.*")
+}
+
+// servedByNginx is in the response to the quickstart's request.
+const servedByNginx = "HTTP/1.1 200 OK\nServer: nginx"
+
 func TestQuickstart(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)
 	m := bootWithCheckout(t)
 	m.Shell("mkdir ~alice/.cache; cp -r /var/cache/gyrum ~alice/.cache || true; chown -R alice: ~alice") // other tests write to that cache
-	shows := func(command string, texts ...string) {
-		t.Helper()
-		out := m.Shell("cd /src; " + command + " 2>&1")
-		for _, text := range append(texts, "Goodbye!", "\nHello!\n", "hello is in sync") {
-			if !strings.Contains(out, text) {
-				t.Errorf("%s does not show %q:\n%s", command, text, out)
-			}
-		}
-		m.Shell("test ! -e /srv/hello; test ! -e /var/lib/gyrum; test ! -e /etc/nginx; ! ls -d /tmp/gyrum.*")
-	}
-	shows("runuser -u alice scripts/quickstart", "no root or sudo")
-	shows("setpriv --bounding-set=-sys_admin scripts/quickstart", "containers cannot run here")
+	m.quickstartShows("runuser -u alice scripts/quickstart", "nginx did not run: no root or sudo")
+	m.quickstartShows("setpriv --bounding-set=-sys_admin scripts/quickstart", "nginx did not run: containers cannot run here", "Operation not permitted")
+
 	m.Shell("apt-get install -y -qq sudo; echo 'alice ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/alice")
 	// The host has no network, so a local package gives it systemd-nspawn back.
 	m.Repository("/srv/more", realhost.Deb{Name: "systemd-container", Version: "999", Scripts: map[string]string{"postinst": "cp /srv/systemd-nspawn /usr/bin"}})
 	m.Shell("mv /usr/bin/systemd-nspawn /srv; echo 'deb [trusted=yes] file:/srv/more ./' >/etc/apt/sources.list.d/more.list")
-	shows("runuser -u alice scripts/quickstart", "Installing Debian packages: systemd-container", "nginx.service", "The copy is removed")
+	// A service occupies the port of nginx's default site, and a socket that of the role.
+	m.Write("/etc/systemd/system/other.service", "[Service]\nExecStart=systemd-socket-activate --listen=80 true\n")
+	m.Write("/etc/systemd/system/proxy.socket", "[Socket]\nListenStream=8080\nService=other.service\n[Install]\nWantedBy=sockets.target\n")
+	m.Shell("systemctl enable --now proxy.socket; systemctl start other.service")
+	m.quickstartShows("runuser -u alice scripts/quickstart", "Installing Debian packages: systemd-container", servedByNginx, "The copy is removed")
+	m.Shell("test ! -e /etc/nginx; systemctl is-active other.service; systemctl is-active proxy.socket")
+}
+
+// The machine has nginx already, with a site on the role's port.
+func TestQuickstartWithoutSystemd(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	m := bootWithCheckout(t)
+	// Like a container, the command gets its own cgroup, PID 1 and /run.
+	const container = `systemd-run -qPd --wait -p Delegate=yes unshare --mount --pid --fork --mount-proc sh -c 'mount -t tmpfs none /run && "$0"' `
+	m.Write("/etc/apt/preferences.d/no-nginx", "Package: nginx\nPin: version *\nPin-Priority: -1\n")
+	m.quickstartShows(container+"scripts/quickstart", "has no installation candidate", "nginx did not run: apt-get could not download nginx")
+
+	m.Shell("rm /etc/apt/preferences.d/no-nginx; apt-get install -y -qq nginx")
+	m.Write("/etc/nginx/conf.d/a.conf", "server { listen 8080 default_server; return 403; }\n")
+	m.quickstartShows(container+"scripts/quickstart", servedByNginx, "The copy is removed")
+	m.Shell("test -e /etc/nginx/conf.d/a.conf; grep sites-enabled /etc/nginx/nginx.conf")
+
+	// systemd runs, but the query fails.
+	m.Shell("mount --bind /usr/bin/false /usr/bin/systemctl")
+	m.quickstartShows("scripts/quickstart", "the running services of this machine cannot be listed", "nginx did not run: gyrum rehearse exited with status 1")
 }
 
 func TestInstallFromSourceAndBootstrap(t *testing.T) {
