@@ -58,6 +58,9 @@ func copyExamples(t *testing.T, to string) {
 // record checks each host of the catalog on a test host, adds the plans and stores the tapes.
 func (r *corpusRun) record(release string, all results) {
 	recipe := realhost.WithArchive()
+	if r.has("packages") {
+		recipe.Archive = strings.Fields(read(r.t, r.path("packages")))
+	}
 	h := realhost.Boot(r.t, realhost.Options{Recipe: &recipe, Hostname: "corpus", Network: realhost.NewNetwork(r.t), Binds: []realhost.Bind{
 		{Outside: r.bin, Inside: "/opt/gyrum"}, {Outside: r.cache, Inside: "/var/cache/gyrum", Writable: true}, {Outside: r.tmp, Inside: "/w", Writable: true}}})
 	if r.has("prepare.sh") {

@@ -1,0 +1,2 @@
+roles: [site]
+check_schedule: daily

@@ -1,0 +1,3 @@
+name: web-1
+roles: [site]
+check_schedule: weekly
