@@ -51,6 +51,9 @@ func continueRestoredHub(t *testing.T, h *realhost.Host, release string) {
 	}
 
 	contains(t, get("/infra/hosts/web-1"), "The host of the fixtures.")
+	if since(release, fifth) {
+		contains(t, get("/infra/hosts/web-1"), "A fixture.") // the description of its role
+	}
 
 	then := leftOut(decode[[]view.Rollout](t, string(files["srv/cases/restored/rollouts.json"])))
 	if len(then) == 0 {

@@ -54,14 +54,19 @@ func continueCases(t *testing.T, h *realhost.Host, release string) {
 	if since(release, fourth) {
 		maps.Copy(cases, fourthCases)
 	}
+	if since(release, fifth) {
+		maps.Copy(cases, fifthCases)
+	}
+	files := archivedFiles(t, release)
 	for name, script := range cases {
 		t.Run(name, func(t *testing.T) {
 			h.In(t).Shell(`exits() { want=$1; shift; got=0; "$@" >said 2>&1 || got=$?; cat said; test $got = $want; }
+				remote() { PATH=/srv/cases/ssh/bin:$PATH gyrum ssh "$@" --program-dir ${programs:-/opt/uploads} $at; }
 				cd /srv/cases/` + name + `; at="--catalog $PWD/catalog --state-dir $PWD/state"; set -x
 				` + script)
+			compareDocuments(t, h.In(t), files, name)
 		})
 	}
-	files := archivedFiles(t, release)
 	h.Shell("rm -r /var/lib/gyrum /etc/gyrum /var/lib/gyrum-hub; tar -C / -xf /w/fixture.tar var/lib/gyrum-hub; " +
 		"cp -a /" + memberState + " /var/lib/gyrum; cp -a /srv/cases/member/etc /etc/gyrum")
 	t.Run("orders", func(t *testing.T) { executeOrders(t, h.In(t), files) })

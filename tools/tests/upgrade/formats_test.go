@@ -17,8 +17,8 @@ import (
 
 // releases lists the commits of the releases, oldest first, and versions has their numbers.
 var (
-	releases = []string{first, second, third, fourth}
-	versions = map[string]string{first: "0.1.0", second: "0.2.0", third: "0.3.0", fourth: "0.4.0"}
+	releases = []string{first, second, third, fourth, fifth}
+	versions = map[string]string{first: "0.1.0", second: "0.2.0", third: "0.3.0", fourth: "0.4.0", fifth: "0.5.0"}
 )
 
 // hubStreams matches the directory of the hub's streams, and restoredStreams that of the hub which was restored from its backup.
@@ -116,26 +116,35 @@ var formats = map[string]map[string][2]string{
 		"host descriptions":        {restoredStreams + "KV_FILES/msgs/*.blk", "FILES.records"},
 		"restore marker":           {restoredStreams + "KV_PROGRESS/msgs/*.blk", "PROGRESS.restored"},
 	},
-	"next": {
-		"kept .deb":            {"var/lib/gyrum-debs/_files/*/*.deb", "debian-binary"},
-		"failed-rollouts.json": {"srv/cases/ssh/state/failed-rollouts.json", "failures"},
-		"unconfirmed.json":     {"srv/cases/unconfirmed/state/unconfirmed.json", `"format":1`},
-		"unconfirmed copy":     {"srv/cases/unconfirmed/state/contents/*.unconfirmed", ""},
-		"unconfirmed entries":  {"srv/cases/unconfirmed/state/contents/*.entries.unconfirmed", `"format":1`},
-		"loads-due.json":       {"srv/cases/loads/state/loads-due.json", "loads.service"},
-		"baseline.json":        {"var/lib/gyrum/baseline.json", `"records"`},
-		"adopted.json":         {"srv/cases/adopted/state/adopted.json", `"things"`},
-		"edits.json":           {"var/lib/gyrum/edits.json", `"format":1`},
-		"diffs of a run":       {"var/lib/gyrum/diffs/*.json", `"format":1`},
-		"role descriptions":    {hubStreams + "KV_FILES/msgs/*.blk", "FILES.role-descriptions"},
-		"scheduled catalogs":   {"srv/cases/ssh/state/ssh/schedule/applied.json", `"applies"`},
-		"scheduled check":      {"srv/cases/ssh/state/ssh/schedule/last-run.json", `"format":1`},
-		"scheduled program":    {"srv/cases/ssh/state/ssh/gyrum-schedule/program.json", `"version"`},
-		"signed digest":        {"var/lib/gyrum/fleet/releases/*/.gyrum-digest", "sha256:"},
+	fifth: {
+		"kept .deb":             {"var/lib/gyrum-debs/_files/kept/*.deb", "debian-binary"},
+		"kept .deb in a run":    {"srv/cases/kept/state/runs/*.jsonl", "_files/kept/"},
+		"failed-rollouts.json":  {"srv/cases/failed/state/failed-rollouts.json", `"findings"`},
+		"controller's failures": {"srv/cases/failed/controller/failed-rollouts.json", `"destination"`},
+		"interrupted soak":      {"srv/cases/soak/state/failed-rollouts.json", `"baseline"`},
+		"origin of a run":       {"srv/cases/commits/state/runs/*.jsonl", `"tree"`},
+		"unconfirmed.json":      {"srv/cases/unconfirmed/state/unconfirmed.json", `"carrier_after"`},
+		"unconfirmed secret":    {"srv/cases/unconfirmed/state/contents/*[0-9a-f].unconfirmed", ""},
+		"unconfirmed copy":      {"srv/cases/unconfirmed/state/contents/*.plain.unconfirmed", "kept"},
+		"unconfirmed entries":   {"srv/cases/unconfirmed/state/contents/*.entries.unconfirmed", `"format":1`},
+		"confirm.lock":          {"var/lib/gyrum/confirm.lock", noContent},
+		"loads-due.json":        {"srv/cases/loads/state/loads-due.json", "loads.service"},
+		"baseline.json":         {"srv/cases/baseline/state/baseline.json", `"previous"`},
+		"adopted.json":          {"srv/cases/adopted/state/adopted.json", `"listed":true`},
+		"edits.json":            {"srv/cases/edits/state/edits.json", `"format":1`},
+		"diffs of a run":        {"srv/cases/edits/state/diffs/*.json", `"skipped"`},
+		"role descriptions":     {restoredStreams + "KV_FILES/msgs/*.blk", "FILES.role-descriptions"},
+		"scheduled catalogs":    {"srv/cases/schedule/state/ssh/schedule/applied.json", `"by_length"`},
+		"scheduled catalog":     {"srv/cases/schedule/state/ssh/schedule/catalog-*/hosts/*", "web-1"},
+		"scheduled types":       {"srv/cases/schedule/state/ssh/schedule/types", "systemd_unit"},
+		"scheduled check":       {"srv/cases/schedule/state/ssh/schedule/last-run.json", `"format":1`},
+		"scheduled program":     {"opt/scheduled/gyrum-schedule/program.json", `"version"`},
+		"scheduled units":       {"etc/systemd/system/gyrum-schedule.service", "serve-scheduled-check"},
+		"signed digest":         {"var/lib/gyrum/fleet/releases/*/.gyrum-digest", "sha256:"},
 	},
 }
 
-// noContent stands in formats for a file that is empty, because only its time counts.
+// noContent stands in formats for a file that is empty, because only its time or its lock counts.
 const noContent = "(empty)"
 
 // hasText reports whether the content of a file fits the text that formats lists for it.
@@ -156,6 +165,9 @@ func archivedFiles(t *testing.T, release string) map[string][]byte {
 		}
 		if err == nil && header.Typeflag == tar.TypeReg {
 			files[header.Name], err = io.ReadAll(in)
+		}
+		if err == nil && header.Typeflag == tar.TypeLink {
+			files[header.Name] = files[header.Linkname]
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/compat"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -44,6 +46,9 @@ func TestHostsGoOn(t *testing.T) {
 
 		h.Shell(`gyrum undo --auto-confirm --catalog /srv/catalog "$(cut -d '"' -f 4 /srv/out/pending.json)"; grep 'edited last' /srv/site/motd`)
 		bootstrapAgain(t, h)
+		if since(release, fifth) {
+			readSignedDigest(t, h)
+		}
 		continueFleet(t, h)
 		refuseNewer(t, h)
 		if release != second {
@@ -72,6 +77,15 @@ func bootstrapAgain(t *testing.T, h *realhost.Host) {
 		t.Errorf("bootstrap objects to a marker: %s", said)
 	}
 	keeps(t, "apply.done", then, decode[any](t, h.Shell(marker)))
+}
+
+// readSignedDigest checks that today's program gives the installed release the digest that was signed for it.
+func readSignedDigest(t *testing.T, h *realhost.Host) {
+	signed := h.Shell("cat /etc/gyrum/catalog/" + compat.DigestFile)
+	report := decode[drift.Report](t, h.Try("gyrum check -o json --catalog /etc/gyrum/catalog").Stdout)
+	if report.Catalog.Digest != signed {
+		t.Errorf("the installed release has the digest %s, and %s was signed", report.Catalog.Digest, signed)
+	}
 }
 
 const operator = `export GYRUM_HUB=$(head -n 1 /srv/out/hub) GYRUM_KEY=/srv/out/alice GYRUM_CATALOG=/srv/catalog

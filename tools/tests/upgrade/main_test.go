@@ -31,6 +31,8 @@ const (
 	third = "3c647696"
 	// fourth is the release with values in YAML roles and the role library.
 	fourth = "c97673a1"
+	// fifth is the release with the baseline, rollouts over SSH and scheduled checks.
+	fifth = "b34f567e"
 )
 
 // eachRelease runs a test for each archive in testdata.

@@ -73,6 +73,8 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.follows(today)
 	f.publish("0.4.0", valuesRole)
 	f.follows(today)
+	f.publish("0.5.0", valuesRole)
+	f.follows(today)
 	f.publish(today, absentValueRole)
 	f.follows(today)
 
@@ -95,13 +97,24 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.publish(today, cueRole)
 	f.follows("0.4.0")
 
-	if resource := newestResource(t); resource != "" {
+	resource := newestResource(t)
+	newestRole := "role: site\nversion: 1\nresources:\n- {type: file, path: RELEASE, content: a}\n" + resource
+	if resource != "" {
 		t.Logf("it names the version for a new feature itself:\n%s", resource)
-		f.publish(today, "role: site\nversion: 1\nresources:\n- {type: file, path: RELEASE, content: a}\n"+resource)
+		f.publish(today, newestRole)
 		f.refuses(compat.Current)
 		f.h.Await("journalctl -u gyrum-agent | grep 'needs gyrum " + compat.Current + "'")
 		f.upgrade(today)
 		f.follows(today)
+	}
+
+	t.Log("a host of 0.5.0 follows today's releases, except those with a new feature")
+	f.publish(today, valuesRole)
+	f.join("0.5.0")
+	f.follows("0.5.0")
+	if resource != "" {
+		f.publish(today, newestRole)
+		f.refuses(compat.Current)
 	}
 
 	t.Log("a host of 0.2.0 follows what it can")

@@ -8,6 +8,7 @@ mkdir -p $out /srv/site /etc/gyrum/secrets
 later() { [ "$release" != 32294f41 ]; }
 has_pools() { later && [ "$release" != fc75bcda ]; }
 has_values() { has_pools && [ "$release" != 3c647696 ]; }
+has_baseline() { has_values && [ "$release" != c97673a1 ]; }
 drifts() { "$@" || [ $? = 2 ]; }
 role() { printf 'role: %s\nversion: 1\ndescription: A fixture.\nrequires: []\nmutually_exclusive: []\nresources:\n' "$1"; }
 await() { timeout 120 sh -c "until $1; do sleep 0.5; done"; }
@@ -152,10 +153,12 @@ fi
 
 if has_pools; then . /root/write-0.3.0.sh; fi
 if has_values; then . /root/write-0.4.0.sh; fi
+if has_baseline; then . /root/write-0.5.0.sh; fi
 
 cd /
 set -- srv/out srv/site srv/catalog srv/custom srv/killed srv/killed-state etc/gyrum* etc/systemd/system/site*.service var/lib/gyrum*
 if later; then set -- "$@" etc/systemd/system/gyrum-* etc/default/gyrum; fi
 if has_pools; then set -- "$@" srv/cases; fi
 if has_values; then set -- "$@" var/lib/apt/periodic/gyrum-update-stamp; fi
+if has_baseline; then set -- "$@" opt/scheduled/gyrum-schedule/program.json; fi
 tar --numeric-owner -cf /w/fixture.tar "$@"
