@@ -82,7 +82,7 @@ func newFleet(t *testing.T) *fleet {
 	}
 	f := &fleet{t: t, dir: t.TempDir(), todo: blocks.FindAllStringSubmatch(string(page), -1)}
 	f.run("git init -q --bare -b main catalog.git")
-	public := newKeyring(t).publish(t, filepath.Join(f.dir, "apt"))
+	public := newKeyring(t).publish(t, filepath.Join(work, "dist"), filepath.Join(f.dir, "apt"))
 	if err := os.WriteFile(filepath.Join(f.dir, "gyrum.asc"), []byte(public), 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -31,9 +31,10 @@ func TestGuideToAHub(t *testing.T) {
 	}
 	network, recipe := realhost.NewNetwork(t), realhost.WithArchive()
 	recipe.Installed = []string{"openssh-server"}
+	binds := []realhost.Bind{{Outside: work, Inside: "/w"}, newDist(t).withIndex().bind()}
 	hosts, names := map[string]*realhost.Host{}, ""
 	for _, name := range []string{"hub", "web-1", "web-2", "web-3"} {
-		hosts[name] = realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: name, Network: network, Binds: []realhost.Bind{{Outside: work, Inside: "/w"}}})
+		hosts[name] = realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: name, Network: network, Binds: binds})
 		names += hosts[name].Address() + " " + strings.Replace(name, "hub", "hub.example.org", 1) + "\n"
 	}
 	hub := hosts["hub"]

@@ -1,7 +1,6 @@
 package packaging
 
 import (
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,9 +10,9 @@ import (
 )
 
 // boot starts a host that sees the packages and the compiled plugins in /w.
-func boot(t *testing.T) *realhost.Host {
+func boot(t *testing.T, binds ...realhost.Bind) *realhost.Host {
 	t.Helper()
-	return realhost.Boot(t, realhost.Options{Hostname: "t", Binds: []realhost.Bind{{Outside: work, Inside: "/w"}}})
+	return realhost.Boot(t, realhost.Options{Hostname: "t", Binds: append([]realhost.Bind{{Outside: work, Inside: "/w"}}, binds...)})
 }
 
 // copyCache copies the compiled plugins, so that the package has nothing to compile.
@@ -26,7 +25,7 @@ func install(name string) string {
 }
 
 // file returns the path of a package inside of a host.
-func file(version string) string { return "/w/dist/" + filepath.Base(deb(version)) }
+func file(version string) string { return "/w/dist/" + debName(version) }
 
 // files lists the files of a host outside of the databases and logs of dpkg, apt and systemd.
 func files(h *realhost.Host) []string {
@@ -37,7 +36,7 @@ func files(h *realhost.Host) []string {
 // TestAPackageComesAndGoes installs, upgrades, removes and purges the package on one host, as its administrator would.
 func TestAPackageComesAndGoes(t *testing.T) {
 	t.Parallel()
-	h := boot(t)
+	h := boot(t, newDist(t).withOlder().bind())
 	before := files(h)
 	in := func(name string, test func(t *testing.T, h *realhost.Host)) {
 		if !t.Run(name, func(t *testing.T) { test(t, h.In(t)) }) {

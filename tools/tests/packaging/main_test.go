@@ -41,39 +41,31 @@ func TestMain(m *testing.M) {
 // the older version. For this, both have the same length.
 const older, newer = "1.0.0~rc.1.1", "1.0.0+2.gabc"
 
-// work is a folder with the folders dist, which has both packages, and cache, which has the compiled plugins.
+// work is a directory with dist, which has the newer packages of gyrum and its hub, and cache, which has the compiled plugins.
 var work, architecture string
 
+// prepare builds what nearly all tests need. Each test is a process of its own, and builds anything else itself.
 func prepare(dir string) error {
-	work = dir
-	dist := filepath.Join(work, "dist")
-	if err := build(repository, dist); err != nil {
-		return err
-	}
-	// An older package with the same files is enough for upgrades, and takes a second instead of many.
-	tree := filepath.Join(work, "older")
-	return errors.Join(
-		command(work, nil, "dpkg-deb", "--raw-extract", deb(newer), tree),
-		command(work, nil, "sed", "-i", "s/^Version: .*/Version: "+older+"/", filepath.Join(tree, "DEBIAN/control")),
-		command(work, nil, "sed", "-i", "s/"+newer+"/"+older+"/g", filepath.Join(tree, "usr/bin/gyrum")),
-		command(work, nil, "dpkg-deb", "-Znone", "--root-owner-group", "-b", tree, deb(older)),
-		command(dist, nil, "sh", "-c", "apt-ftparchive packages . >Packages"),
-		plugincache.Fill(filepath.Join(work, "cache")),
-		os.RemoveAll(tree),
-	)
+	return errors.Join(build(repository, filepath.Join(dir, "dist"), forTests), plugincache.Fill(filepath.Join(dir, "cache")))
 }
 
 // repository is the folder of the repository.
 const repository = "../../.."
 
-// deb returns the path of a package.
-func deb(version string) string {
-	return filepath.Join(work, "dist", "gyrum_"+version+"_"+architecture+".deb")
-}
+// debName returns the file name of a package.
+func debName(version string) string { return "gyrum_" + version + "_" + architecture + ".deb" }
+
+// newerDeb returns the path of the newer package.
+func newerDeb() string { return filepath.Join(work, "dist", debName(newer)) }
+
+// buildMode is the setting of packaging/build that chooses between quick packages and those of a release.
+type buildMode string
+
+const forTests, forRelease buildMode = "TEST_PACKAGES=1", "TEST_PACKAGES="
 
 // build builds the newer package from the sources in a folder. The date is that of no commit.
-func build(sources, dist string) error {
-	return command(sources, []string{"VERSION=" + newer, "SOURCE_DATE_EPOCH=1700000000"}, "packaging/build", dist, architecture)
+func build(sources, dist string, mode buildMode) error {
+	return command(sources, []string{"VERSION=" + newer, "SOURCE_DATE_EPOCH=1700000000", string(mode)}, "packaging/build", dist, architecture)
 }
 
 // command runs a program in a folder with additional environment variables.

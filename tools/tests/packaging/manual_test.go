@@ -11,7 +11,7 @@ import (
 func TestPackageContainsTheManual(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
-	out, err := exec.Command("dpkg-deb", "--contents", deb(newer)).CombinedOutput()
+	out, err := exec.Command("dpkg-deb", "--contents", newerDeb()).CombinedOutput()
 	if err != nil {
 		t.Fatalf("dpkg-deb: %v\n%s", err, out)
 	}

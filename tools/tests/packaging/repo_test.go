@@ -30,10 +30,10 @@ func (k keyring) run(name string, args ...string) error {
 	return command(repository, []string{"GNUPGHOME=" + string(k)}, name, args...)
 }
 
-// publish adds the packages to the repository in a folder, as make repo does, and returns the repository's public key.
-func (k keyring) publish(t *testing.T, dir string, keys ...string) string {
+// publish adds the packages in dist to the repository in dir, as make repo does, and returns the repository's public key.
+func (k keyring) publish(t *testing.T, dist, dir string, keys ...string) string {
 	t.Helper()
-	if err := k.run("packaging/repo", append([]string{filepath.Join(work, "dist"), dir}, keys...)...); err != nil {
+	if err := k.run("packaging/repo", append([]string{dist, dir}, keys...)...); err != nil {
 		t.Fatal(err)
 	}
 	public, err := os.ReadFile(filepath.Join(dir, "gyrum.asc"))
@@ -62,7 +62,8 @@ func TestARepositoryOverHTTP(t *testing.T) {
 	t.Parallel()
 	h := boot(t)
 	keys, dir := newKeyring(t), t.TempDir()
-	public := keys.publish(t, dir)
+	dist := newDist(t).withOlder().dir
+	public := keys.publish(t, dist, dir)
 	var served atomic.Value // the folder of the repository
 	served.Store(dir)
 	var byHash atomic.Bool
@@ -83,9 +84,9 @@ func TestARepositoryOverHTTP(t *testing.T) {
 	if err := keys.run("gpg", "--batch", "--passphrase", "", "--quick-generate-key", "next", "ed25519", "sign"); err != nil {
 		t.Fatal(err)
 	}
-	keys.publish(t, dir, "gyrum packages", "next")
+	keys.publish(t, dist, dir, "gyrum packages", "next")
 	h.Shell(update)
-	next := keys.publish(t, dir, "next")
+	next := keys.publish(t, dist, dir, "next")
 	if r := h.Try(update); r.Code == 0 {
 		t.Errorf("apt accepts a key that it does not know: %s", r)
 	}
@@ -93,7 +94,7 @@ func TestARepositoryOverHTTP(t *testing.T) {
 	h.Shell(update)
 
 	// Somebody changes a package on the server.
-	file := filepath.Join(dir, filepath.Base(deb(older)))
+	file := filepath.Join(dir, debName(older))
 	if err := os.Truncate(file, 1<<20); err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +104,7 @@ func TestARepositoryOverHTTP(t *testing.T) {
 
 	// Somebody replaces the whole repository.
 	other := t.TempDir()
-	newKeyring(t).publish(t, other)
+	newKeyring(t).publish(t, dist, other)
 	served.Store(other)
 	if r := h.Try(update); r.Code == 0 {
 		t.Errorf("apt accepts another repository: %s", r)
@@ -114,9 +115,9 @@ func TestARepositoryOverHTTP(t *testing.T) {
 func TestTheRepositoryKeepsItsKey(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
-	dir := t.TempDir()
-	public := newKeyring(t).publish(t, dir)
-	if err := newKeyring(t).run("packaging/repo", filepath.Join(work, "dist"), dir); err == nil || !strings.Contains(err.Error(), "gpg --import") {
+	dist, dir := filepath.Join(work, "dist"), t.TempDir()
+	public := newKeyring(t).publish(t, dist, dir)
+	if err := newKeyring(t).run("packaging/repo", dist, dir); err == nil || !strings.Contains(err.Error(), "gpg --import") {
 		t.Errorf("without the key: %v", err)
 	}
 	if now, err := os.ReadFile(filepath.Join(dir, "gyrum.asc")); err != nil || string(now) != public {

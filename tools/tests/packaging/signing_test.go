@@ -9,7 +9,7 @@ import (
 )
 
 // signingFleet is a hub whose machine also has the catalog and everybody's keys. Only alice and bob have accounts at the hub.
-// The programs of the previous release are in /previous/bin on every machine.
+// A machine that starts with the previous release has its programs in /previous/bin.
 type signingFleet struct {
 	t       *testing.T
 	network *realhost.Network
@@ -23,7 +23,7 @@ const currentGyrum, previousGyrum generation = false, true
 
 func newSigningFleet(t *testing.T, hub generation) *signingFleet {
 	f := &signingFleet{t: t, network: realhost.NewNetwork(t)}
-	f.hub = f.boot("hub", currentGyrum)
+	f.hub = f.boot("hub", hub)
 	f.hub.Shell("apt-get install -y -qq --no-install-recommends openssh-client >/dev/null; dpkg --unpack /w/dist/gyrum-hub_*.deb >/dev/null")
 	if hub == previousGyrum {
 		f.hub.Shell("install /previous/bin/gyrum-hub /usr/bin; cp /previous/packaging/hub/gyrum-hub.service /usr/lib/systemd/system")
@@ -48,25 +48,29 @@ END
 	return f
 }
 
+// boot starts a machine with the current package. The previous release is built only if g asks for it.
 func (f *signingFleet) boot(name string, g generation) *realhost.Host {
-	previous, err := previousRelease()
-	if err != nil {
-		f.t.Fatal(err)
+	binds := []realhost.Bind{{Outside: work, Inside: "/w"}}
+	if g == previousGyrum {
+		previous, err := previousRelease()
+		if err != nil {
+			f.t.Fatal(err)
+		}
+		binds = append(binds, realhost.Bind{Outside: previous, Inside: "/previous"})
 	}
 	recipe := realhost.WithArchive() // it has openssh-client
-	h := realhost.Boot(f.t, realhost.Options{Recipe: &recipe, Hostname: name, Network: f.network,
-		Binds: []realhost.Bind{{Outside: work, Inside: "/w"}, {Outside: previous, Inside: "/previous"}}})
+	h := realhost.Boot(f.t, realhost.Options{Recipe: &recipe, Hostname: name, Network: f.network, Binds: binds})
 	h.Shell("cp -r /w/cache /var/cache/gyrum; dpkg -i " + file(newer) + " >/dev/null")
-	if g == previousGyrum {
-		h.Shell(`install /previous/bin/gyrum /usr/bin; install /previous/bin/gyrum-link /usr/lib/gyrum
-			rm /usr/lib/systemd/system/gyrum-*; cp /previous/packaging/units/* /usr/lib/systemd/system; systemctl daemon-reload`)
-	}
 	return h
 }
 
 // join boots a host and returns when it has a catalog.
 func (f *signingFleet) join(name string, g generation) *realhost.Host {
 	h := f.boot(name, g)
+	if g == previousGyrum {
+		h.Shell(`install /previous/bin/gyrum /usr/bin; install /previous/bin/gyrum-link /usr/lib/gyrum
+			rm /usr/lib/systemd/system/gyrum-*; cp /previous/packaging/units/* /usr/lib/systemd/system; systemctl daemon-reload`)
+	}
 	h.Shell(f.as("alice", "gyrum fleet invite "+name, 0, "").Stdout)
 	f.until(h, "test -e /etc/gyrum/catalog/hosts")
 	return h

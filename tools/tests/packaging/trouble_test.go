@@ -1,6 +1,7 @@
 package packaging
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,28 +15,39 @@ import (
 func TestLintianReportsNothing(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
-	out, err := exec.Command("lintian", "--allow-root", "--display-info", "--pedantic", deb(newer)).CombinedOutput()
+	out, err := exec.Command("lintian", "--allow-root", "--display-info", "--pedantic", newerDeb()).CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("lintian: %v\n%s", err, out)
 	}
 }
 
-// TestTheSameSourcesGiveTheSamePackage builds a copy of the sources in another folder, at another time.
+// TestTheSameSourcesGiveTheSamePackage builds a copy of the sources in another folder, at another time. It is the only test that
+// builds as a release does, so it also compares that package with the one that the others install.
 func TestTheSameSourcesGiveTheSamePackage(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
-	dir := t.TempDir()
+	dir, dist := t.TempDir(), t.TempDir()
+	if err := build(repository, dist, forRelease); err != nil {
+		t.Fatal(err)
+	}
 	if err := command(repository, nil, "sh", "-c", `git ls-files -z --cached --others --exclude-standard | xargs -0 cp --parents -t "$1" && cp -r --parents bin/gyrum plugins/dist "$1" && chmod -R g+w "$1"`, "copy", dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := build(dir, filepath.Join(dir, "dist")); err != nil {
+	if err := build(dir, filepath.Join(dir, "dist"), forRelease); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{filepath.Base(deb(newer)), strings.TrimSuffix(filepath.Base(deb(newer)), ".deb") + ".cdx.json"} {
-		here, err := os.ReadFile(filepath.Join(work, "dist", name))
+	for _, name := range []string{debName(newer), strings.TrimSuffix(debName(newer), ".deb") + ".cdx.json"} {
+		here, err := os.ReadFile(filepath.Join(dist, name))
 		there, err2 := os.ReadFile(filepath.Join(dir, "dist", name))
 		if err != nil || err2 != nil || string(here) != string(there) {
 			t.Errorf("%s differs: %v %v", name, err, err2)
+		}
+	}
+	for _, part := range []string{"--ctrl-tarfile", "--fsys-tarfile"} {
+		forUsers, err := exec.Command("dpkg-deb", part, filepath.Join(dist, debName(newer))).Output()
+		tested, err2 := exec.Command("dpkg-deb", part, newerDeb()).Output()
+		if err != nil || err2 != nil || !bytes.Equal(forUsers, tested) {
+			t.Errorf("dpkg-deb %s differs between a release's package and the tests': %v %v", part, err, err2)
 		}
 	}
 }

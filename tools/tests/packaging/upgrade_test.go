@@ -24,7 +24,7 @@ func TestUpgradesKilledOnTheWay(t *testing.T) {
 			t.Fatalf("GYRUM_SOAK_ROUNDS=%q is not a number of rounds", text)
 		}
 	}
-	h := boot(t)
+	h := boot(t, newDist(t).withOlder().withIndex().bind())
 	h.Write("/etc/apt/sources.list.d/gyrum.list", "deb [trusted=yes] file:/w/dist ./\n")
 	h.Shell("apt-get update -qq; " + install("gyrum="+older))
 	h.Write("/etc/gyrum/catalog/hosts/t.yaml", "name: t\nroles: [t]\n")
