@@ -24,10 +24,9 @@ var breakages = []string{`mode: "0000"`, `mode: "0666"`, `owner: plain`, `conten
 // new login afterwards. The controller has a machine of its own, because it needs some of the same files.
 func TestGeneratedLockouts(t *testing.T) {
 	t.Parallel()
-	realhost.OneRelease(t)
 	network := realhost.NewNetwork(t)
-	laptop := bootSSH(t, "t", realhost.WithArchive(), network)
-	servers := []*managed{bootSSH(t, "a", realhost.WithArchive(), network), bootSSH(t, "b", realhost.WithArchive(), network)}
+	laptop := bootSSH(t, "t", lockoutRecipe(), network)
+	servers := []*managed{bootSSH(t, "a", lockoutRecipe(), network), bootSSH(t, "b", lockoutRecipe(), network)}
 	laptop.put("catalog.yaml", "strict: true\n")
 	laptop.Write("/home/op/.ssh/config", "ControlMaster auto\nControlPath ~/master-%h\nControlPersist 10m\n")
 	for _, s := range servers {

@@ -67,7 +67,6 @@ func (o outside) isCutOff(resources string) {
 // TestTheNextStartIsJudged uses the real programs that set up the network and the firewall at boot.
 func TestTheNextStartIsJudged(t *testing.T) {
 	t.Parallel()
-	realhost.OneRelease(t)
 	recipe := realhost.Base()
 	recipe.Archive = []string{"openssh-server", "sudo", "nftables", "iproute2", "ifupdown", "iptables-persistent", "netplan.io", "fail2ban"}
 	recipe.Installed = []string{"nftables", "iproute2", "ifupdown", "iptables-persistent"}

@@ -56,7 +56,6 @@ func (o outside) isUndoneByTimer() {
 
 func TestTheLoginIsProved(t *testing.T) {
 	t.Parallel()
-	realhost.OneRelease(t)
 	host := bootOutside(t)
 
 	host.strictScenario("ordinary resources lock out and are undone", func(o outside) {
@@ -197,6 +196,15 @@ func TestTheLoginIsProved(t *testing.T) {
 		}
 	})
 	host.scenario("either the confirmation or the timer wins", func(o outside) { o.confirmationRaces() })
+	host.strictScenario("sshd's penalty for the refused login is no lock-out", func(o outside) {
+		if o.Try("sshd -T | grep -q ^persourcepenalties").Code != 0 {
+			o.t.Skip("OpenSSH has penalties since 9.8")
+		}
+		o.Shell("echo PerSourcePenalties authfail:25s >" + sshdDropIn + "; systemctl restart ssh") // by default, it takes four refusals
+		o.applies(1, fileWith("/etc/ssh/keys", "# nobody"), undoneAtOnce)
+		o.Shell("journalctl --sync; journalctl -u ssh -o cat | grep 'drop connection.*penalty'")
+		o.isRestored()
+	})
 	host.strictScenario("a rate limit is no lock-out", func(o outside) {
 		o.Shell("mv /home/op/.ssh/config /root/ssh_config")
 		defer o.Shell("mv /root/ssh_config /home/op/.ssh/config")

@@ -11,9 +11,10 @@ import (
 // outside is a host whose operator is in another network namespace, so that the firewall applies. ssh uses a control master.
 type outside struct{ *managed }
 
+// outsideReset stops ssh.service before it enables it, because systemd may lose a running service that gains an alias.
 const outsideReset = `! command -v ufw >/dev/null || ufw --force reset >/dev/null; nft flush ruleset; rm -rf /etc/gyrum-nftables /etc/ssh/sshd_config.d/port.conf /etc/sudoers.d/z /etc/systemd/system/ssh.socket.d
 cp /root/sshd_config /etc/ssh; cp /home/op/.ssh/id_ed25519.pub /etc/ssh/keys; rm -f /home/nopw/.ssh/authorized_keys
-systemctl daemon-reload; systemctl reset-failed; ! systemctl -q is-enabled ssh.socket || { systemctl disable -q --now ssh.socket; systemctl enable -q ssh.service; }
+systemctl daemon-reload; systemctl reset-failed; ! systemctl -q is-enabled ssh.socket || { systemctl disable -q --now ssh.socket; systemctl stop ssh.service; systemctl enable -q ssh.service; }
 systemctl restart ssh.service`
 
 func (o outside) operator(code int, script string, parts ...string) string {
@@ -55,12 +56,16 @@ func (o outside) scenario(name string, run func(o outside)) {
 	})
 }
 
-// bootOutside starts the host of the scenarios.
-func bootOutside(t *testing.T) outside {
-	recipe := realhost.WithArchive()
+// lockoutRecipe returns the recipe of a host with firewalls, for bootSSH. Every release has its packages.
+func lockoutRecipe() realhost.Recipe {
+	recipe := realhost.Base()
 	recipe.Installed = []string{"nftables", "ufw", "iproute2"}
-	return bootOutsideFrom(t, recipe)
+	recipe.Archive = append([]string{"openssh-server", "sudo"}, recipe.Installed...)
+	return recipe
 }
+
+// bootOutside starts the host of the scenarios.
+func bootOutside(t *testing.T) outside { return bootOutsideFrom(t, lockoutRecipe()) }
 
 func bootOutsideFrom(t *testing.T, recipe realhost.Recipe) outside {
 	host := outside{bootSSH(t, "t", recipe, nil)}
@@ -85,7 +90,6 @@ func (o outside) isRestored() {
 
 func TestNoLockouts(t *testing.T) {
 	t.Parallel()
-	realhost.OneRelease(t)
 	host := bootOutside(t)
 
 	const (
