@@ -107,6 +107,18 @@ func TestNoLockouts(t *testing.T) {
 		return fmt.Sprintf("- {type: nftables_table, family: inet, name: edge, rules: %q}\n",
 			"chain input {\ntype filter hook input priority 0; policy drop\nct state established,related accept\niif lo accept\ntcp dport "+port+" accept\n}")
 	}
+	// This comes first, because it needs ufw as the package leaves it: ufw.service loads the rules at the next boot.
+	host.scenario("ssh.socket", func(o outside) {
+		o.Shell("systemctl disable -q --now ssh.service; systemctl enable -q --now ssh.socket")
+		o.applies(1, port+restart+ufw("2222"), lockout, "port 22")
+		o.applies(1, port+restart+table("2222"), lockout, "ssh.socket sets that port")
+		o.logsIn("22")
+		const socket = `- {type: file, path: /etc/systemd/system/ssh.socket.d/port.conf, parents: true, content: "[Socket]\nListenStream=\nListenStream=2222\n"}
+			- {type: systemd_unit, name: ssh.socket, state: started}` + "\n"
+		o.applies(1, socket+table("22"), lockout)
+		o.applies(0, socket+ufw("2222"), "moved to port 2222")
+		o.logsIn("2222")
+	})
 	for name, firewall := range map[string]func(string) string{"ufw": ufw, "nftables": table} {
 		host.scenario(name, func(o outside) {
 			o.applies(1, firewall("80"), lockout)
@@ -136,17 +148,6 @@ func TestNoLockouts(t *testing.T) {
 	}
 	host.scenario("ufw is enabled for the new port", func(o outside) {
 		o.applies(0, port+restart+ufw("2222"), "moved to port 2222")
-		o.logsIn("2222")
-	})
-	host.scenario("ssh.socket", func(o outside) {
-		o.Shell("systemctl disable -q --now ssh.service; systemctl enable -q --now ssh.socket")
-		o.applies(1, port+restart+ufw("2222"), lockout, "port 22")
-		o.applies(1, port+restart+table("2222"), lockout, "ssh.socket sets that port")
-		o.logsIn("22")
-		const socket = `- {type: file, path: /etc/systemd/system/ssh.socket.d/port.conf, parents: true, content: "[Socket]\nListenStream=\nListenStream=2222\n"}
-			- {type: systemd_unit, name: ssh.socket, state: started}` + "\n"
-		o.applies(1, socket+table("22"), lockout)
-		o.applies(0, socket+ufw("2222"), "moved to port 2222")
 		o.logsIn("2222")
 	})
 	host.scenario("sshd would not start", func(o outside) {

@@ -142,7 +142,7 @@ func (p *proof) confirmed(reply *remote.Reply) {
 		h.tell("sshd has moved to port %d; change the field ssh of the host record, or your ssh_config", h.target.NewPort)
 	}
 	if p.report.NextPort != 0 && h.target.NewPort == 0 {
-		h.tell("warning: sshd will move to port %d at its next start; declare ssh.service with restart_on to move it now, "+
+		h.tell("warning: sshd will move to port %d at its next start; declare ssh.service or ssh.socket with restart_on to move it now, "+
 			"or change your ssh_config or the field ssh of the host record then", p.report.NextPort)
 		if next := remote.WithPort(h.target.Destination, p.report.NextPort); next != "" {
 			h.tell("ssh: %s", next)

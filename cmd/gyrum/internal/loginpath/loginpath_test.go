@@ -135,6 +135,22 @@ func TestPAMFilesAreFollowed(t *testing.T) {
 	}
 }
 
+func TestTheSocketDecidesTheNextPorts(t *testing.T) {
+	for streams, want := range map[string]string{
+		"22":                          "22",
+		"22,,2222":                    "2222",
+		"0.0.0.0:2222,[::1]:22":       "2222",
+		"192.0.2.1:2222,192.0.2.9:22": "2222",
+		"/run/ssh.sock,vsock::22":     "",
+	} {
+		unit := "[Socket]\nListenStream=" + strings.ReplaceAll(streams, ",", "\nListenStream=")
+		s := SSHD{settings: "listenaddress 0.0.0.0:2200\n", bySocket: true, socket: parseSettings(unit)}
+		if got := strings.Join(s.NextPorts(connection), " "); got != want {
+			t.Errorf("%s: got %q, want %q", streams, got, want)
+		}
+	}
+}
+
 func TestListeners(t *testing.T) {
 	const rest = " 0 0 0 0 0 "
 	sockets, _ := procnet.Parse(procnet.TCP, "sl local_address\n0: 010200C0:0016 0:0 0A"+rest+"7\n1: 010200C0:0017 0:0 01"+rest+"8\n"+
@@ -153,6 +169,7 @@ func FuzzObservations(f *testing.F) {
 		ParseConnection(text)
 		pamFiles(func(string) string { return text }, "sshd")
 		startScript(parseSettings(text))
+		SSHD{bySocket: true, socket: parseSettings(text)}.NextPorts(connection)
 		KernelRules{Iptables: text}.iptablesScript("filter", text)
 		changedTables(nil, []string{text})
 		iptables, _ := parseIptables(text)

@@ -24,6 +24,8 @@ type SSHD struct {
 	rejection error
 	// bySocket is set if systemd listens in place of sshd after the next boot.
 	bySocket bool
+	// socket has the settings of ssh.socket if bySocket is set.
+	socket settings
 	// listenProblem is the reason why sshd would not listen at the connection's address, or "".
 	listenProblem string
 }
@@ -42,7 +44,9 @@ func ObserveSSHD(ctx context.Context, command []string, user string, c Connectio
 	}
 	socket, _ := output(ctx, "systemctl", "is-enabled", "ssh.socket") // it fails for a disabled unit
 	s := SSHD{settings: settings, bySocket: strings.TrimSpace(socket) == "enabled"}
-	if !s.bySocket {
+	if s.bySocket {
+		s.socket = readUnit(ctx, "ssh.socket")
+	} else {
 		s.listenProblem = s.tryListening(c)
 	}
 	return s
@@ -84,12 +88,21 @@ func (s SSHD) Ports(c Connection) (ports []string) {
 	return ports
 }
 
-// NextPorts is Ports unless systemd listens in place of sshd.
-func (s SSHD) NextPorts(c Connection) []string {
-	if s.bySocket {
-		return nil
+// NextPorts returns the ports on which sshd, or systemd in its place, will listen at the server's address after a reboot.
+func (s SSHD) NextPorts(c Connection) (ports []string) {
+	if !s.bySocket {
+		return s.Ports(c)
 	}
-	return s.Ports(c)
+	for _, text := range s.socket.values("Socket", "ListenStream") {
+		if !strings.Contains(text, ":") { // a port alone stands for all addresses
+			text = "[::]:" + text
+		}
+		endpoint, err := netip.ParseAddrPort(text)
+		if err == nil && covers(endpoint.Addr(), c.Server.Addr()) {
+			ports = append(ports, strconv.Itoa(int(endpoint.Port())))
+		}
+	}
+	return ports
 }
 
 // tryListening returns why sshd could listen at none of its endpoints for a connection, or "".
