@@ -15,7 +15,8 @@ import (
 func TestLintianReportsNothing(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
-	out, err := exec.Command("lintian", "--allow-root", "--display-info", "--pedantic", newerDeb()).CombinedOutput()
+	const onlyInTests = "uses-no-compression-for-data-tarball" // TestTheSameSourcesGiveTheSamePackage checks a release's compression
+	out, err := exec.Command("lintian", "--allow-root", "--display-info", "--pedantic", "--suppress-tags", onlyInTests, newerDeb()).CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("lintian: %v\n%s", err, out)
 	}
@@ -42,6 +43,9 @@ func TestTheSameSourcesGiveTheSamePackage(t *testing.T) {
 		if err != nil || err2 != nil || string(here) != string(there) {
 			t.Errorf("%s differs: %v %v", name, err, err2)
 		}
+	}
+	if err := command(dist, nil, "sh", "-c", `head -c 64K "$1" | grep -qF data.tar.xz`, "sh", debName(newer)); err != nil {
+		t.Errorf("a release's package is not compressed with xz: %v", err)
 	}
 	for _, part := range []string{"--ctrl-tarfile", "--fsys-tarfile"} {
 		forUsers, err := exec.Command("dpkg-deb", part, filepath.Join(dist, debName(newer))).Output()
