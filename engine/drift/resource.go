@@ -38,6 +38,9 @@ type Resource struct {
 	Pos Position
 	// ImpliedBy is set for a directory that no manifest lists. It has the resources whose parents or create_home ask for it.
 	ImpliedBy []*Resource `json:"-"`
+	// CoveredMounts has the ids of the mounts that are inputs only because a pattern for files covers their paths. Such an input is the
+	// mount point as a directory, and the resource does not need the file system to be mounted.
+	CoveredMounts []string `json:"-"`
 	// CustomTraits are the traits of a custom type, with defaults. They are nil for a built-in type.
 	CustomTraits *Traits `json:"-"`
 }

@@ -121,6 +121,7 @@ func (r *Reader) presentRun(ctx context.Context, res *drift.Resource) (now succe
 		}
 		fact, err := r.InspectInput(in.Path)
 		note(in.ID, fact.Change)
+		note(in.ID, in.Change)
 		switch {
 		case err != nil:
 			return now, nil, err
@@ -152,7 +153,7 @@ func (r *Reader) namedInputs(res *drift.Resource, ids []string) ([]UnitInput, er
 			key = inputPath(input)
 		}
 		in := UnitInput{ID: id, Package: key, Change: log.Changes[id]}
-		if mount.UnitOfInput(id) != "" {
+		if mount.UnitOfInput(id) != "" && !slices.Contains(res.CoveredMounts, id) {
 			in.Package = "" // like a command, it has only the time of its last change
 		} else if path.IsAbs(key) {
 			in.Path, in.Package = path.Clean(key), ""

@@ -97,7 +97,8 @@ func (s *Step) writesInto(m *drift.Resource) bool {
 		return false
 	}
 	fills := s.footprint.unpacks && s.place() == at
-	isInput := slices.Contains(s.Observation.Inputs, m.ID) || slices.Contains(s.Observation.Inputs, mount.Contents(m))
+	isNamed := slices.Contains(s.Observation.Inputs, m.ID) && !slices.Contains(s.Resource.CoveredMounts, m.ID)
+	isInput := isNamed || slices.Contains(s.Observation.Inputs, mount.Contents(m))
 	return fills || isInput || s.worksIn(at)
 }
 

@@ -105,6 +105,8 @@ func (u *Units) file(q host.UnitQuery, name, path string) (Input, error) {
 // resource returns an input that restart_on or reload_on names.
 func (u *Units) resource(ctx context.Context, q host.UnitQuery, r host.UnitInput) (Input, error) {
 	switch {
+	case r.Path != "" && mount.UnitOfInput(r.ID) != "":
+		return u.mountPointInput(ctx, q, r)
 	case r.Path != "":
 		return u.file(q, r.ID, r.Path)
 	case r.Package != "":
@@ -150,4 +152,19 @@ func (u *Units) mountInput(ctx context.Context, r host.UnitInput) (Input, error)
 	}
 	changed := max(r.Change.At, mounted, 1)
 	return Input{Name: r.ID, Digest: "mount " + strconv.FormatInt(mounted, 10), MTime: changed, CTime: changed, Change: r.Change}, nil
+}
+
+// mountPointInput returns an input that is a mount which a pattern for files covers. It changes when an apply changes the mount, and when
+// the directory at its path does. Its ctime is that of the mount, because each new file in the directory changes the directory's own.
+func (u *Units) mountPointInput(ctx context.Context, q host.UnitQuery, r host.UnitInput) (Input, error) {
+	in, err := u.file(q, r.ID, r.Path)
+	if err != nil {
+		return Input{}, err
+	}
+	mounted, err := u.mountInput(ctx, r)
+	in.CTime = mounted.CTime
+	if r.Change.At != 0 {
+		in.Change = r.Change
+	}
+	return in, err
 }

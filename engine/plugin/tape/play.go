@@ -29,6 +29,8 @@ func Unknown(it drift.Item) bool {
 // type. For all other questions it returns an error reply with the code NotOnTape.
 type Player struct {
 	records records
+	// uncovered has the declarations that differ if a pattern for files stands for no mount.
+	uncovered records
 	// changes are those that the recorder of the tape did not know.
 	changes []change
 	// rotated has a changed secret for each resource that uses one.
@@ -49,6 +51,7 @@ type question struct{ typ, capability, request, about string }
 // Player returns a Player that answers the questions of a check of the resources rs.
 func (t *Tape) Player(rs []drift.Resource) *Player {
 	p := &Player{records: recordsOf(rs), changes: t.changesSince(), rotated: t.rotated(rs), replies: map[question][]json.RawMessage{}, others: map[question]bool{}}
+	p.uncovered = withoutCoveredMounts(rs)
 	p.ambiguous = t.ambiguousKeeps(rs)
 	for _, e := range t.Exchanges {
 		q := question{e.Type, e.Capability, string(e.Request), e.About}

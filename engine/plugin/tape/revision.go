@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 )
 
@@ -15,6 +16,8 @@ type change struct {
 	fields []string
 	// members were added to its request.
 	members []string
+	// coveredMounts is set if patterns for files began to stand for mounts in the capability's lists of inputs.
+	coveredMounts bool
 	// reply is set if plugins began to ask the question. It is the reply with which they decide as they did without asking.
 	reply string
 }
@@ -27,6 +30,8 @@ var changes = []change{
 	{capability: "tree_owners", fields: []string{"file_mode"}},
 	{capability: "mount_state", fields: []string{"next_boot"}},
 	{capability: "tree_owners", fields: []string{"executable_mode", "directory_mode"}},
+	{capability: "unit", coveredMounts: true},
+	{capability: "command_inputs", coveredMounts: true},
 }
 
 // revising is the name of the exchange that holds the revision. It is not in the header, where released versions of gyrum refuse
@@ -53,6 +58,7 @@ func (t *Tape) changesSince() []change {
 // findEarlier undoes the changes to a question, newest first, until the tape has a reply. It returns nil if there is none.
 func (p *Player) findEarlier(q question) json.RawMessage {
 	var without []string
+	declared := p.records
 	for _, c := range slices.Backward(p.changes) {
 		if c.capability != q.capability {
 			continue
@@ -62,12 +68,36 @@ func (p *Player) findEarlier(q question) json.RawMessage {
 		}
 		without = append(without, c.fields...)
 		q.request = withoutMembers(q.request, c.members)
-		q.about = p.records.about(q.capability, []byte(q.request), without...)
+		if c.coveredMounts {
+			declared = p.uncovered
+		}
+		q.about = declared.about(q.capability, []byte(q.request), without...)
 		if reply := p.find(q); reply != nil {
 			return reply
 		}
 	}
 	return nil
+}
+
+// withoutCoveredMounts returns the declarations of the resources that have covered mounts, without those inputs.
+func withoutCoveredMounts(rs []drift.Resource) records {
+	out := records{}
+	for _, r := range rs {
+		var fields map[string]json.RawMessage
+		if len(r.CoveredMounts) == 0 || json.Unmarshal(r.View, &fields) != nil {
+			continue
+		}
+		for _, name := range []string{"restart_on", "reload_on", "run_on"} {
+			var ids []string
+			if json.Unmarshal(fields[name], &ids) != nil {
+				continue
+			}
+			ids = slices.DeleteFunc(ids, func(id string) bool { return slices.Contains(r.CoveredMounts, id) })
+			fields[name], _ = json.Marshal(ids) // strings always encode
+		}
+		out[r.ID], _ = json.Marshal(fields) // they were decoded from JSON
+	}
+	return out
 }
 
 func withoutMembers(request string, names []string) string {

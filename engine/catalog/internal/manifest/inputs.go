@@ -33,11 +33,11 @@ func Pattern(id string) *regexp.Regexp {
 }
 
 // Meets reports whether a pattern in restart_on, reload_on or run_on stands for a resource. A pattern for files also stands for links, for
-// lines and for whatever else is at such a path, because a program reads them all as files.
+// lines, for mounts and for whatever else is at such a path, because a program reads them all as files.
 func Meets(pattern *regexp.Regexp, id string) bool {
 	kind, p, _ := strings.Cut(id, ":")
 	p, _, _ = strings.Cut(p, "#") // one line of a file
-	return pattern.MatchString(id) || kind != "directory" && kind != livekind.Mount && strings.HasPrefix(p, "/") && pattern.MatchString("file:"+p)
+	return pattern.MatchString(id) || kind != "directory" && strings.HasPrefix(p, "/") && pattern.MatchString("file:"+p)
 }
 
 // ExpandInputs replaces the patterns by the ids of the host's resources that they match. So nothing but the catalog knows patterns. The
@@ -61,7 +61,9 @@ func ExpandInputs(resources []drift.Resource) {
 			if slices.Equal(all, ids) && !slices.ContainsFunc(ids, IsPattern) {
 				continue
 			}
-			declared[field], _ = json.Marshal(matching(all, r.ID, resources))
+			found := matching(all, r, resources)
+			declared[field], _ = json.Marshal(found)
+			r.CoveredMounts = append(r.CoveredMounts, coveredMounts(r, found)...)
 			changed = true
 		}
 		if !changed {
@@ -71,6 +73,27 @@ func ExpandInputs(resources []drift.Resource) {
 			r.Declared, r.View = raw, raw
 		}
 	}
+}
+
+func isMount(id string) bool { return strings.HasPrefix(id, livekind.Mount+":") }
+
+// coveredMounts returns those mounts among the inputs of a resource that only a pattern for files stands for.
+func coveredMounts(r *drift.Resource, inputs []string) (covered []string) {
+	for _, id := range inputs {
+		if isMount(id) && !namesAsMount(r, id) {
+			covered = append(covered, id)
+		}
+	}
+	return covered
+}
+
+// namesAsMount reports whether a resource lists a mount by its id, or by a pattern for mounts.
+func namesAsMount(r *drift.Resource, id string) bool {
+	return slices.ContainsFunc(inputFields, func(field string) bool {
+		var entries []string
+		_ = json.Unmarshal(r.Field(field), &entries) // a missing field has no entries
+		return slices.ContainsFunc(entries, func(entry string) bool { return Pattern(entry).MatchString(id) })
+	})
 }
 
 // withContents adds what is declared by the source of each directory in a list. Other files there do not count: the unit itself may
@@ -107,10 +130,10 @@ func triggers(r *drift.Resource, id string, pattern *regexp.Regexp) bool {
 }
 
 // matching returns the ids in a list, with those that its patterns match, each once.
-func matching(ids []string, own string, resources []drift.Resource) []string {
+func matching(ids []string, of *drift.Resource, resources []drift.Resource) []string {
 	found := []string{}
 	add := func(id string) {
-		if id != own && !slices.Contains(found, id) {
+		if id != of.ID && !slices.Contains(found, id) {
 			found = append(found, id)
 		}
 	}
@@ -121,8 +144,10 @@ func matching(ids []string, own string, resources []drift.Resource) []string {
 		}
 		pattern := Pattern(id)
 		for i := range resources {
-			if triggers(&resources[i], id, pattern) {
-				add(resources[i].ID)
+			other := &resources[i]
+			isLeftToItsEntry := isMount(other.ID) && !pattern.MatchString(other.ID) && namesAsMount(of, other.ID)
+			if !isLeftToItsEntry && triggers(other, id, pattern) {
+				add(other.ID)
 			}
 		}
 	}
