@@ -36,8 +36,8 @@ type Role struct {
 	templates  map[string]*tmpl // by their names in the role's files directory
 	typeOf     func(string) *schema.Type
 	selections []selection
-	// tested has the names of the values that a condition takes as true if they are not empty.
-	tested map[string]bool
+	// tested is the slot of all values. It shows which of them a condition takes as true if they are not empty.
+	tested *slot
 	// sources has the first placeholder in each file that a resource has named in source so far.
 	sources sync.Map
 }
@@ -90,6 +90,8 @@ type compiler struct {
 	loader *manifest.Loader
 	// loops has the declarations of the key and the value of each enclosing loop.
 	loops [][2]*decl
+	// entry is the slot of the innermost loop's entry, with the members value and parent. It is nil outside of loops.
+	entry *slot
 }
 
 // Compile checks all of a normalized role that does not depend on a host, whatever its conditions are. It returns nil if it reports an error.
@@ -99,12 +101,13 @@ func Compile(name string, root *document.Node, l *manifest.Loader, r *document.R
 
 // CompileUnfinished is Compile for a role in which the fields with some names may still be wrong.
 func CompileUnfinished(name string, root *document.Node, l *manifest.Loader, r *document.Report, fields []string) *Role {
-	ro := &Role{File: r.File, root: root, templates: map[string]*tmpl{}, typeOf: l.Type, tested: map[string]bool{}}
+	ro := &Role{File: r.File, root: root, templates: map[string]*tmpl{}, typeOf: l.Type}
 	c := &compiler{Report: r, role: ro, name: name, loader: l}
 	(&validate.Checker{Report: r}).Structure(root, schema.Definitions.Role, "")
 	if values := root.Get("values"); values.Kind == schema.Map {
 		ro.values = c.declare(values, nil, "values", "")
 		c.constraints(root.Get("constraints"))
+		ro.tested = &slot{decl: ro.values}
 		c.selections(root.Get("selections"))
 		ro.items = c.items(root.List("resources"), "resources", 0)
 	}
@@ -197,7 +200,9 @@ func (c *compiler) item(n *document.Node, at string, depth int) *item {
 	}
 	if over := n.Get("for_each"); over != nil {
 		it.over = c.loop(over, at+".for_each")
-		defer func() { c.loops = c.loops[:len(c.loops)-1] }()
+		outer := c.entry
+		c.entry = c.entryOf(it.over)
+		defer func() { c.loops, c.entry = c.loops[:len(c.loops)-1], outer }()
 	}
 	if when := n.Get("when"); when != nil {
 		c.conditions(it, when, at+".when")
@@ -343,7 +348,7 @@ func (c *compiler) conditions(it *item, when *document.Node, at string) {
 		}
 		if wanted, is := wantedSet(f.Value); is {
 			cond.set, cond.anyOf = &wanted, nil
-			c.role.tested[cond.path[len(cond.path)-1]] = true
+			c.slotsOf(cond.ref).markTested()
 		}
 		for _, want := range cond.anyOf {
 			c.checkWanted(cond.ref, want, at)

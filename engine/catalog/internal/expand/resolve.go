@@ -43,9 +43,9 @@ func (r *renderer) resolve(d *decl, s *layers.Setting, path []string) *document.
 		r.unknown = true
 		r.refuse(d, path, evaluate.Problem{Kind: document.RuleMissing, Rule: d.rule(), Hint: d.message()})
 		return d.Node
-	case s != nil && r.role.misleads(d, s):
+	case s != nil && r.role.misleads(d, s, path[1:]):
 		r.refuse(d, path, evaluate.Problem{Kind: document.RuleType, Rule: d.rule(),
-			Message: s.Node.Text + " would be a text, which a condition of the role takes as true", Hint: `write "" to leave it unset, or put it in quotes`})
+			Message: s.Node.Text + " would be a text, which a condition of the role takes as true", Hint: `put it in quotes to keep the text, or write "" to make the condition false`})
 		return d.Node
 	case s != nil && !d.accepts(s.Node.Kind):
 		r.refuse(d, path, evaluate.Problem{Kind: document.RuleType, Rule: d.rule(), Hint: typeHint(d, s.Node)})
@@ -75,13 +75,14 @@ func (r *renderer) resolve(d *decl, s *layers.Setting, path []string) *document.
 	return value
 }
 
-// misleads reports whether a setting is a boolean for a text that a condition tests. The text "false" is not empty.
-func (ro *Role) misleads(d *decl, s *layers.Setting) bool {
+// misleads reports whether a setting is a boolean for a text that a condition tests. The text "false" is not empty. path is the
+// name of the setting among the values.
+func (ro *Role) misleads(d *decl, s *layers.Setting, path []string) bool {
 	truth, _ := document.Boolean(s.Node.Text)
 	isOff := s.Node.Switch && !truth // yes and on are words of many programs, and the condition takes them as they are meant
 	isBoolean := s.Node.Kind == schema.Bool || isOff
 	isChoice := slices.ContainsFunc(d.constraints, func(c *constraint) bool { return listed(s.Node, c.choices) })
-	return isBoolean && d.Kind == schema.String && ro.tested[s.Key.Name] && !isChoice
+	return isBoolean && d.Kind == schema.String && ro.tested.isTested(path) && !isChoice
 }
 
 // refuse adds a problem with the value at a path.
@@ -194,7 +195,7 @@ func (r *renderer) checkKeys(d *decl, value *document.Node, path []string) {
 // Wanted returns the types that the role declares for the values in a setting.
 func (ro *Role) Wanted(s *layers.Setting) *evaluate.Shape {
 	shape := ro.values.shape()
-	ro.addShapes(shape, ro.values, s)
+	ro.addShapes(shape, ro.values, s, nil)
 	return shape
 }
 
@@ -207,17 +208,17 @@ func (d *decl) shape() *evaluate.Shape {
 }
 
 // addShapes adds the types of what is in a setting to its shape. The entries of a list share one shape.
-func (ro *Role) addShapes(shape *evaluate.Shape, d *decl, s *layers.Setting) {
+func (ro *Role) addShapes(shape *evaluate.Shape, d *decl, s *layers.Setting, path []string) {
 	if d.item != nil && d.item.Kind != schema.Null {
 		shape.Items = cmp.Or(shape.Items, d.item.shape())
-		for _, item := range s.Items() {
-			ro.addShapes(shape.Items, d.item, item)
+		for i, item := range s.Items() {
+			ro.addShapes(shape.Items, d.item, item, append(path, strconv.Itoa(i)))
 		}
 	}
 	for entry := range s.Entries() {
 		name := entry.Key.Name
 		of := d.field(name)
-		if of == nil || of.Kind == schema.Null || ro.misleads(of, entry) {
+		if of == nil || of.Kind == schema.Null || ro.misleads(of, entry, append(path, name)) {
 			continue
 		}
 		// An empty field counts as left out. That must not drop an entry such as a site, nor a host's way to unset a group's value.
@@ -226,6 +227,6 @@ func (ro *Role) addShapes(shape *evaluate.Shape, d *decl, s *layers.Setting) {
 			continue
 		}
 		shape.Fields[name] = cmp.Or(shape.Fields[name], of.shape())
-		ro.addShapes(shape.Fields[name], of, entry)
+		ro.addShapes(shape.Fields[name], of, entry, append(path, name))
 	}
 }
