@@ -193,19 +193,20 @@ const maxScanned = 1 << 20
 
 // valuesWithoutDeclaration reports the syntax of a template, and a placeholder in a source, in a role without values.
 func (l *linter) valuesWithoutDeclaration(d *declared) {
-	if m := action().FindSubmatch(d.Declared); m != nil {
-		l.warn(d.Pos, RuleFilled, fmt.Sprintf("%s: only a template expands {{.values.%s}}", d.ID, m[1]), fmt.Sprintf("write ${value:%s}, and declare it under values in the role", m[1]))
+	const orLiteral = "; for literal text, write # lint:allow " + RuleFilled + " above the resource"
+	if m := action().FindSubmatch(d.Declared); m != nil && !l.allows(d, RuleFilled) {
+		l.warn(d.Pos, RuleFilled, fmt.Sprintf("%s: only a template expands {{.values.%s}}", d.ID, m[1]), fmt.Sprintf("write ${value:%s}, and declare it under values in the role", m[1])+orLiteral)
 	}
 	content := d.Resource.Content
 	if content == nil || content.Source == "" || content.Size > maxScanned {
 		return
 	}
 	raw, _ := content.Open() // validation reports errors
-	if !bytes.Contains(raw, []byte("${value:")) {
+	if !bytes.Contains(raw, []byte("${value:")) || expand.HasShellValue(string(raw)) {
 		return
 	}
-	if p := expand.Placeholder(string(raw)); p != "" {
-		l.warn(d.Pos, RuleFilled, d.ID+": "+p+" stays literal text in "+content.Source, "declare the role's values, and name the file in template in place of source")
+	if p := expand.Placeholder(string(raw)); p != "" && !l.allows(d, RuleFilled) {
+		l.warn(d.Pos, RuleFilled, d.ID+": "+p+" stays literal text in "+content.Source, "declare the role's values, and name the file in template in place of source"+orLiteral)
 	}
 }
 

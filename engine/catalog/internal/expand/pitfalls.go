@@ -2,6 +2,7 @@ package expand
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/document"
@@ -10,6 +11,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/schema"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/internal/lazy"
 )
 
 // unitSyntax has the characters that can mean something in a setting of systemd.
@@ -31,8 +33,11 @@ func (r *renderer) noteUnescaped(e *expr, before, text string, from datum) {
 	}
 }
 
-// unitReading returns what systemd makes of a text in a setting other than the text itself, or "".
-func unitReading(setting placeholder.UnitSetting, text string) string {
+// unitReading returns what systemd makes of a text in a setting other than the text itself, or "". unit is the text of the file.
+func unitReading(setting placeholder.UnitSetting, text, unit string) string {
+	if setting.IsCommand() {
+		text = withoutMeantSyntax(setting, text, unit)
+	}
 	isInside := func(quote string) bool { return strings.Count(setting.Value, quote)%2 == 1 }
 	isQuoted := isInside(`"`) || isInside(`'`)
 	isVariable := setting.Key == "Environment" && strings.Contains(setting.Value, "=")
@@ -47,7 +52,7 @@ func unitReading(setting placeholder.UnitSetting, text string) string {
 		return ""
 	case strings.Contains(text, `\`):
 		return "reads the backslash as an escape"
-	case setting.IsCommand() && strings.Contains(text, "$"):
+	case setting.IsCommand() && hasVariable(setting.Value, text, isQuoted):
 		return "expands $ as a variable"
 	case isInside(`"`) && strings.Contains(text, `"`), isInside(`'`) && strings.Contains(text, `'`):
 		return "ends the quoted word at the quote"
@@ -55,6 +60,41 @@ func unitReading(setting placeholder.UnitSetting, text string) string {
 		return "splits the variable at spaces and removes quotes"
 	}
 	return ""
+}
+
+var (
+	// upperVariable matches $NAME and ${NAME} with a name in capital letters.
+	upperVariable = lazy.Regexp(`\$(?:\{[A-Z_][A-Z0-9_]*\}|[A-Z_][A-Z0-9_]*\b)`)
+	// commandSyntax removes the variables and the escapes of a command line.
+	commandSyntax = strings.NewReplacer("%%", "_", `\\`, "_", `\"`, "_", `\'`, "_", "$", "_")
+)
+
+// withoutMeantSyntax returns a text in a command without what is evidently written for systemd. A text that has the program and its
+// arguments is a command line. Any other text can name the variables that the unit sets.
+func withoutMeantSyntax(setting placeholder.UnitSetting, text, unit string) string {
+	const blanks = " \t"
+	isInProgram := !strings.ContainsAny(strings.TrimLeft(setting.Value, blanks), blanks+`"'`)
+	if isInProgram && strings.ContainsAny(text, blanks) {
+		return commandSyntax.Replace(text)
+	}
+	return upperVariable().ReplaceAllStringFunc(text, func(variable string) string {
+		name := strings.Trim(variable, "${}")
+		if strings.Contains(unit, "EnvironmentFile=") || strings.Contains(unit, name+"=") {
+			return "_"
+		}
+		return variable
+	})
+}
+
+// hasVariable reports whether a text in a command has a $ that does not stay. Outside of quotes, which may hold a script, systemd
+// keeps a single one inside a word. before is the command up to the text.
+func hasVariable(before, text string, isQuoted bool) bool {
+	if isQuoted || strings.ContainsAny(text, `"'`) {
+		return strings.Contains(text, "$")
+	}
+	before = " " + before
+	joined := before[len(before)-1:] + text
+	return slices.ContainsFunc([]string{"${", "$$", " $", "\t$"}, func(start string) bool { return strings.Contains(joined, start) })
 }
 
 // hasSpecifier reports whether systemd would replace a percent sign. It keeps one that no letter, digit or percent sign follows.
@@ -100,16 +140,17 @@ func (res *Result) Review(decoded *manifest.Role, report *document.Report) {
 
 // unitPitfalls returns a warning for the first value in a unit file that systemd would not take as text.
 func (r *renderer) unitPitfalls(d *manifest.Declared, insertions []insertion) []manifest.Pitfall {
+	unit := d.Node.Str("content") + d.Node.Str("block")
 	for _, ins := range insertions {
 		setting := placeholder.UnitSettingAt(ins.in.lead + ins.before)
-		if unitReading(setting, ins.text) == "" {
+		if unitReading(setting, ins.text, unit) == "" {
 			continue
 		}
 		from, advice := ins.from, "add |systemd to the placeholder to keep it as text, or |raw"
 		if from.Node == nil {
 			advice = "pipe it to systemd in the template to keep it as text, or to raw"
 			from = datum{r.values, []string{"values"}}.search(func(n *document.Node) bool {
-				return n.Kind == schema.String && unitReading(setting, n.Text) != "" && strings.Contains(ins.text, n.Text)
+				return n.Kind == schema.String && unitReading(setting, n.Text, unit) != "" && strings.Contains(ins.text, n.Text)
 			})
 		}
 		if from.Node == nil {
@@ -117,7 +158,7 @@ func (r *renderer) unitPitfalls(d *manifest.Declared, insertions []insertion) []
 		}
 		o := r.origin(from)
 		return []manifest.Pitfall{{Of: d, Rule: manifest.RulePlaceholder, Uncertain: true, OfValue: true,
-			Message: fmt.Sprintf("%s (%s:%d) is not text in %s=: systemd %s", o.name, o.File, o.Line, schema.Clip(setting.Key), unitReading(setting, from.Text)),
+			Message: fmt.Sprintf("%s (%s:%d) is not text in %s=: systemd %s", o.name, o.File, o.Line, schema.Clip(setting.Key), unitReading(setting, from.Text, unit)),
 			Hint:    advice + " if it is meant as systemd's syntax"}}
 	}
 	return nil
@@ -174,7 +215,7 @@ func (ro *Role) firstPlaceholder(content *drift.Content) (found misplaced) {
 	if !strings.Contains(source, "${") || strings.Contains(source, "\x00") {
 		return found
 	}
-	number := 0
+	number, hasOwnValue := 0, HasShellValue(source)
 	for line := range strings.Lines(source) {
 		number++
 		t, _ := parseText(line)
@@ -182,13 +223,19 @@ func (ro *Role) firstPlaceholder(content *drift.Content) (found misplaced) {
 			if ro.has(r) {
 				return misplaced{number, r}
 			}
-			if found.ref == nil && r.scope == scopeValue {
+			if found.ref == nil && r.scope == scopeValue && !hasOwnValue {
 				found = misplaced{number, r}
 			}
 		}
 	}
 	return found
 }
+
+// shellValue matches an assignment to a shell's variable value, and its uses that cannot be placeholders.
+var shellValue = lazy.Regexp(`(?m)(?:^|[;(])[ \t]*(?:local )?values?=|\$values?\b|\$\{#?values?[}#%/\[]|\bfor values? in |\bread(?: -\w+)* values?\b`)
+
+// HasShellValue reports whether a script has a variable named value, so that ${value:offset} is a part of that variable.
+func HasShellValue(source string) bool { return shellValue().MatchString(source) }
 
 // has reports whether a reference begins with something that exists. The shell's ${host:offset} does not.
 func (ro *Role) has(r *ref) bool {
