@@ -30,9 +30,8 @@ use yamlfmt (https://github.com/google/yamlfmt) for that. gyrum init sets it up.
 
 With --fix, lint fixes what has only one solution: it rewrites forms that cue vet does
 not accept (.yml, enabled: yes, mode: 0640), quotes ambiguous words, adds a role to a host
-if another role of the host requires it, and corrects the modes of files. It also adds a
-configuration file of a known service, such as nginx, to reload_on or restart_on of its
-unit in the same role. It keeps comments, and lists the other findings.
+if another role of the host requires it, and corrects the modes of files. It changes only
+what it would report without --fix, keeps comments, and lists the other findings.
 
 To find changed roles, lint compares their resources with the git commit HEAD, or with
 the commit before it if nothing has changed since HEAD. In CI, name the branch into which

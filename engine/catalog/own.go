@@ -82,6 +82,18 @@ func (c *Catalog) Adopt(types ...OwnType) {
 	}
 }
 
+// Reopen opens the catalog again, with the same types and evaluator. The result has read no manifest yet.
+func (c *Catalog) Reopen() (*Catalog, error) {
+	fresh, err := Open(c.Root())
+	if err != nil {
+		return nil, err
+	}
+	fresh.SetEvaluator(c.Evaluator())
+	maps.Copy(fresh.loader.Own, c.loader.Own)
+	maps.Copy(fresh.loader.Declined, c.loader.Declined)
+	return fresh, nil
+}
+
 // Decline records why one of the catalog's own types cannot be used. The findings for resources of that type include
 // the reason.
 func (c *Catalog) Decline(typ, why string) { c.loader.Declined[typ] = why }

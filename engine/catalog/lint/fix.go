@@ -8,13 +8,15 @@ import (
 	"path/filepath"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/atomicfile"
 )
 
-// Fix applies the safe fixes. It rewrites the forms that cue vet does not accept, renames .yml to .yaml,
-// puts disputed words in quotes, adds required roles to host records that lack them, adds the files of known services to the inputs
-// of their units, removes the execute bits from manifests, and removes the write permission for others from manifests and sources. Fix replaces
+// Fix corrects those findings of Catalog that have only one solution, and changes nothing else. It rewrites the forms that cue vet
+// does not accept, renames .yml to .yaml, puts disputed words in quotes, adds required roles to host records that lack them, removes the
+// execute bits from manifests, and removes the write permission for others from manifests and sources. Fix replaces
 // a file by a rename, so that readers never see half of it, and it follows no links. It returns the names of the
 // changed files, relative to the catalog's root.
 func Fix(c *catalog.Catalog) (changed []string, err error) {
@@ -23,13 +25,13 @@ func Fix(c *catalog.Catalog) (changed []string, err error) {
 		return nil, err
 	}
 	defer root.Close()
-	required, err := requiredRoles(c)
+	todo, err := faultsOf(c)
 	if err != nil {
 		return nil, err
 	}
 	l := &linter{catalog: c, files: root.FS()}
 	for _, name := range l.manifests() {
-		fixed, err := l.fix(root, name, required[tree.Stem(name)+tree.Extension])
+		fixed, err := l.fix(root, name, todo)
 		if err != nil {
 			return changed, fmt.Errorf("fix %s: %w", name, err)
 		}
@@ -39,8 +41,8 @@ func Fix(c *catalog.Catalog) (changed []string, err error) {
 	}
 	for _, role := range c.RoleNames() {
 		err := fs.WalkDir(l.files, "host-roles/"+role+"/files", func(name string, e fs.DirEntry, err error) error {
-			if err != nil || e.Type()&fs.ModeSymlink != 0 {
-				return nil // the folder is missing, or cannot be read
+			if err != nil || e.Type()&fs.ModeSymlink != 0 || !todo.reported[fault{name, RuleMode}] {
+				return nil // an error means that the folder is missing, or cannot be read
 			}
 			info, err := e.Info()
 			if err != nil || info.Mode()&0o002 == 0 {
@@ -56,18 +58,63 @@ func Fix(c *catalog.Catalog) (changed []string, err error) {
 	return changed, nil
 }
 
+// fault is a rule that a file breaks.
+type fault struct{ file, rule string }
+
+// faults is what lint reports before the fix.
+type faults struct {
+	reported map[fault]bool
+	// undecided has the files with an ambiguous word that is an error. Only the author knows whether such a no means false or a text.
+	undecided map[string]bool
+	// required has the roles that each host record lacks.
+	required map[string][]string
+}
+
+// faultsOf opens the catalog again, because a catalog keeps what it has read, and Fix is about to change it.
+func faultsOf(of *catalog.Catalog) (faults, error) {
+	c, err := of.Reopen()
+	if err != nil {
+		return faults{}, err
+	}
+	defer c.Close()
+	all := faults{reported: map[fault]bool{}, undecided: map[string]bool{}, required: requiredRoles(c)}
+	found, refused := newLinter(c).findings(), map[drift.Position]bool{}
+	for _, f := range found {
+		all.reported[fault{f.Pos.File, f.Rule}] = true
+		if f.Rule == document.RuleType || f.Rule == document.RuleValue {
+			refused[f.Pos] = true
+		}
+	}
+	for _, f := range found {
+		if f.Rule == RuleAmbiguous && refused[f.Pos] {
+			all.undecided[f.Pos.File] = true
+		}
+	}
+	return all, nil
+}
+
 // fix fixes one manifest and returns its name afterwards, or "" if it has not changed.
-func (l *linter) fix(root *os.Root, name string, roles []string) (changed string, err error) {
+func (l *linter) fix(root *os.Root, name string, todo faults) (changed string, err error) {
 	raw, unreadable := readManifest(l.files, name)
 	info, err := root.Lstat(name)
 	if unreadable != nil || err != nil || !info.Mode().IsRegular() {
 		return "", nil // validation reports what cannot be read
 	}
-	fixed, _ := l.catalog.Tidy(name, raw)
-	if tree.IsYAML(name) {
-		fixed = l.addInputs(name, addRoles(quoteWords(fixed), roles))
+	fixed, mode := raw, info.Mode().Perm()
+	if todo.reported[fault{name, catalog.RuleForm}] {
+		fixed, _ = l.catalog.Tidy(name, raw)
 	}
-	mode := info.Mode().Perm() &^ 0o113
+	if tree.IsYAML(name) {
+		fixed = addRoles(fixed, todo.required[tree.Stem(name)+tree.Extension])
+	}
+	hasWords := todo.reported[fault{name, RuleAmbiguous}] || !bytes.Equal(fixed, raw) // a fix can bring a new one
+	if tree.IsYAML(name) && hasWords && !todo.undecided[name] {
+		_, left := l.catalog.Tidy(name, fixed)
+		fixed = quoteWords(fixed, left...)
+	}
+	if todo.reported[fault{name, RuleMode}] {
+		mode &^= 0o113
+	}
 	if !bytes.Equal(fixed, raw) {
 		changed, err = name, Replace(root, name, fixed, mode)
 	} else if mode != info.Mode().Perm() {

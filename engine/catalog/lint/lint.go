@@ -99,7 +99,8 @@ func Rules() []catalog.Rule {
 				"characters that systemd would interpret, such as %. In the field validate, write the file's path instead of %s, because " +
 				"the command sees the new file at that path. ${secret:db} needs the field secrets in its resource, as in secrets: {db: " +
 				"{secret_ref: \"age:secrets/db.age\"}}. Without that field, validate, check and apply warn too, and refuse the role if " +
-				"catalog.yaml has strict: true."},
+				"catalog.yaml has strict: true. In a role without values, the comment # lint:allow placeholder directly above a resource " +
+				"permits a literal {{.values.name}} in it, and a literal ${value:name} in its source."},
 		catalog.Rule{ID: manifest.RuleUnitSecret, Title: "units hold no secrets",
 			Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of " +
 				"its file. systemd also expands each % in them. Put the secret into a resource of the type env, which writes an environment " +
@@ -155,7 +156,18 @@ type Options struct {
 // Catalog returns all findings for a catalog, sorted. These are the errors and warnings of validation, and the warnings
 // of the rules in this package. Catalog returns an error if it cannot compare the catalog with Since.
 func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
-	l := &linter{catalog: c, files: c.Files(), declaring: map[string][]declaration{}}
+	l := newLinter(c)
+	err := l.versions(o.Since)
+	return l.findings(), err
+}
+
+func newLinter(c *catalog.Catalog) *linter {
+	return &linter{catalog: c, files: c.Files(), declaring: map[string][]declaration{}}
+}
+
+// findings applies the rules that need no earlier version, and returns all findings.
+func (l *linter) findings() []catalog.Finding {
+	c := l.catalog
 	for _, name := range l.manifests() {
 		l.words(name)
 		l.unconverted(name)
@@ -178,7 +190,6 @@ func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
 			l.warn(at, RulePattern, "no resource of any host matches "+resource, "correct it, or remove the rule")
 		}
 	}
-	err := l.versions(o.Since)
 	found := c.Validate()
 	wrong := map[drift.Position]bool{}
 	for _, f := range found {
@@ -190,7 +201,7 @@ func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
 	})
 	found = slices.Concat(found, c.Warnings(), l.found)
 	catalog.Sort(found)
-	return found, err
+	return found
 }
 
 // linter collects the findings for one catalog.
@@ -237,10 +248,7 @@ func (l *linter) words(name string) {
 	if l.found = append(l.found, forms...); !tree.IsYAML(name) {
 		return
 	}
-	for _, w := range disputedWords(catalog.UTF8(raw)) {
-		if slices.ContainsFunc(forms, func(f catalog.Finding) bool { return f.Pos.Line == w.line && f.Pos.Column == w.column }) {
-			continue
-		}
+	for _, w := range ambiguousWords(catalog.UTF8(raw), forms) {
 		l.warn(drift.Position{File: name, Line: w.line, Column: w.column}, RuleAmbiguous, "an unquoted word that some YAML readers take for a boolean, a number or a date", "put it in quotes")
 	}
 }

@@ -13,22 +13,15 @@ import (
 	"gyrum.ai/internal/lazy"
 )
 
-// requiredRoles returns, for each host record that lacks required roles, the names of these roles. It opens the catalog again,
-// because a catalog keeps what it has read, and Fix is about to change it.
-func requiredRoles(of *catalog.Catalog) (map[string][]string, error) {
-	c, err := catalog.Open(of.Root())
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	c.SetEvaluator(of.Evaluator())
+// requiredRoles returns, for each host record that lacks required roles, the names of these roles.
+func requiredRoles(c *catalog.Catalog) map[string][]string {
 	missing := map[string][]string{}
 	for _, host := range c.HostNames() {
 		if roles := c.MissingRoles(host); len(roles) > 0 {
 			missing[path.Join("hosts", host+".yaml")] = roles
 		}
 	}
-	return missing, nil
+	return missing
 }
 
 var (

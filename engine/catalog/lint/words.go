@@ -74,11 +74,18 @@ func isString(n *yaml.Node) bool {
 	return !slices.Contains([]string{"!!bool", "!!int", "!!null", "!!merge"}, n.ShortTag())
 }
 
-// quoteWords returns the file with its disputed words in double quotes.
-func quoteWords(raw []byte) []byte {
+// ambiguousWords returns the disputed words of a manifest, without those that stand for another form, as yes does for true.
+func ambiguousWords(raw []byte, forms []catalog.Finding) []word {
+	return slices.DeleteFunc(disputedWords(raw), func(w word) bool {
+		return slices.ContainsFunc(forms, func(f catalog.Finding) bool { return f.Pos.Line == w.line && f.Pos.Column == w.column })
+	})
+}
+
+// quoteWords returns the file with its ambiguous words in double quotes.
+func quoteWords(raw []byte, forms ...catalog.Finding) []byte {
 	var out []byte
 	from := 0
-	for _, w := range disputedWords(raw) {
+	for _, w := range ambiguousWords(raw, forms) {
 		out = append(append(append(out, raw[from:w.at]...), '"'), w.text...)
 		out = append(out, '"')
 		from = w.at + len(w.text)
