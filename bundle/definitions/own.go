@@ -18,7 +18,7 @@ import (
 // vendored is the folder in which plain cue finds the definitions that a catalog imports.
 const vendored = "cue.mod/pkg/gyrum.ai/cue"
 
-// Export returns the files that programs without CUE read of a catalog's own types, and the types' files for the catalog's copy of
+// Export returns the files that programs without CUE read of a catalog's own types, and all files of the catalog's copy of
 // the definitions. It reads the types together with gyrum's definitions, as plain cue does. All paths are those in the catalog.
 // sources has plugin.cue and type.cue of each type, and digests has the digests of its modules.
 func Export(sources, digests map[string]string) (map[string]string, error) {
@@ -71,8 +71,8 @@ func Export(sources, digests map[string]string) (map[string]string, error) {
 		}
 		out[dir+"type.json"] = string(raw)
 	}
-	for _, name := range append(names, "role") { // older exporters wrote the types' names into role.cue
-		out[vendored+"/"+name+".cue"] = string(files[name+".cue"])
+	for name, raw := range files {
+		out[vendored+"/"+name] = string(raw)
 	}
 	judged, err := r.judged()
 	out[vendored+"/"+judgedFile] = string(judged)

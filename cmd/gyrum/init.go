@@ -13,6 +13,8 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/engine/catalog/owntype"
 )
 
 func newInitCmd(p *program) *cobra.Command {
@@ -37,8 +39,8 @@ the directory already has manifests in hosts/ or host-roles/, init adds only the
 
 With --update, init replaces gyrum's definitions and schemas in DIR with those of this version,
 and adds files that cue needs. If one of them was changed by hand, init changes nothing and
-lists the changed files. It leaves out files that were generated with the custom types;
-generate them again. The schemas include the values and constraints of the catalog's YAML
+lists the changed files. It also generates the definitions of the catalog's custom types
+again. The schemas include the values and constraints of the catalog's YAML
 roles, so run it again after you change those.`,
 		Example: `  gyrum init catalog
   gyrum init catalog --host web-1
@@ -133,8 +135,13 @@ func (p *program) initCatalog(dir string) error {
 	return nil
 }
 
+// updateDefinitions replaces all definitions and schemas of a catalog, or none.
+func updateDefinitions(dir string) (*starter.Result, error) {
+	return starter.Update(dir, version, func() (map[string]string, error) { return owntype.Definitions(dir, &evaluate.Program{}) })
+}
+
 func (p *program) updateCatalog(dir string) error {
-	result, err := starter.Update(dir, version)
+	result, err := updateDefinitions(dir)
 	if err == nil && scaffold.HasSDK(dir) {
 		err = scaffold.WriteSDK(dir)
 	}
@@ -155,10 +162,7 @@ func (p *program) updateCatalog(dir string) error {
 	for _, f := range result.Removed {
 		fmt.Fprintf(p.out, "removed %s\n", filepath.Join(dir, f))
 	}
-	if len(result.Generated) > 0 {
-		p.say("did not update %s, generated with the custom types: run gyrum plugin export --catalog %s",
-			strings.Join(result.Generated, ", "), text.ShellQuote(dir))
-	} else if len(result.Written)+len(result.Removed) == 0 {
+	if len(result.Written)+len(result.Removed) == 0 {
 		p.say("the definitions in %s are up to date", text.Clean(dir))
 	}
 	return nil

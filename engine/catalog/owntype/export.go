@@ -21,8 +21,15 @@ import (
 // vendored is the folder with the catalog's copy of the definitions, which plain cue vet reads.
 const vendored = "cue.mod/pkg/gyrum.ai/cue"
 
+// ErrOtherDefinitions means that the definitions of a type cannot be added to the catalog's copy of gyrum's own, because that copy is
+// not the one of this version.
+var ErrOtherDefinitions = errors.New("the definitions in " + vendored + " are not those of this version of gyrum")
+
 // Export writes the files that are made of the sources of the catalog's own types: plugin.json, type.json, and the definitions for
 // plain cue vet if the catalog has any. It returns the paths of the files that changed. With check it writes nothing.
+//
+// Export never mixes the definitions of two versions. If the catalog has other ones, it leaves them alone, and returns
+// ErrOtherDefinitions with the changed files if they lack the present definition of a type.
 func Export(folder string, program *evaluate.Program, check bool) (changed []string, err error) {
 	root, err := os.OpenRoot(folder)
 	if err != nil {
@@ -33,18 +40,12 @@ func Export(folder string, program *evaluate.Program, check bool) (changed []str
 	if err != nil || len(found) == 0 {
 		return nil, errors.Join(err, errors.New("the catalog has no custom types; gyrum plugin new x_NAME creates one"))
 	}
-	sources, digests := map[string]string{}, map[string]string{}
+	sources, err := readSources(root, found)
+	if err != nil {
+		return nil, err
+	}
+	digests := map[string]string{}
 	for _, dir := range found {
-		if err := refuseNewer(root, dir); err != nil {
-			return nil, err
-		}
-		for _, file := range []string{pluginCUE, typeCUE} {
-			raw, err := readIn(root, path.Join(dir, file), maxText)
-			if err != nil {
-				return nil, fmt.Errorf("%s/%s cannot be read: %w", dir, file, err)
-			}
-			sources[path.Join(dir, file)] = string(raw)
-		}
 		for _, phase := range []plugin.Phase{plugin.ObservePhase, plugin.ApplyPhase} {
 			file := path.Join(dir, string(phase)+".wasm")
 			raw, err := readIn(root, file, maxModule)
@@ -71,21 +72,84 @@ func Export(folder string, program *evaluate.Program, check bool) (changed []str
 			return nil, fmt.Errorf("%s/%s: %w", dir, pluginCUE, err)
 		}
 	}
-	_, err = root.Stat(vendored)
-	for _, name := range slices.Sorted(maps.Keys(files)) {
-		have, unread := readIn(root, name, maxText)
-		if unread == nil && bytes.Equal(have, []byte(files[name])) || err != nil && strings.HasPrefix(name, vendored) {
-			continue
-		}
-		changed = append(changed, name)
-		if check {
-			continue
-		}
+	changed, mismatch := outdated(root, files)
+	if check {
+		return changed, mismatch
+	}
+	for i, name := range changed {
 		if err := root.WriteFile(name, []byte(files[name]), 0o644); err != nil {
-			return changed, err
+			return changed[:i+1], err
 		}
 	}
-	return changed, nil
+	return changed, mismatch
+}
+
+// outdated returns the names of the exported files that are to be written. The error is nil or ErrOtherDefinitions.
+func outdated(root *os.Root, files map[string]string) (names []string, mismatch error) {
+	var definitions []string
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		have, unread := readIn(root, name, maxText)
+		switch {
+		case unread == nil && bytes.Equal(have, []byte(files[name])):
+		case path.Dir(name) == vendored:
+			definitions = append(definitions, name)
+		default:
+			names = append(names, name)
+		}
+	}
+	_, err := root.Stat(vendored)
+	switch {
+	case err != nil:
+		return names, nil
+	case !slices.ContainsFunc(definitions, isGyrums):
+		return append(definitions, names...), nil
+	case slices.ContainsFunc(definitions, definesOwnType):
+		return names, ErrOtherDefinitions
+	}
+	return names, nil
+}
+
+func definesOwnType(name string) bool { return strings.HasPrefix(path.Base(name), catalog.OwnPrefix) }
+
+// isGyrums reports whether a file of the definitions is the same in all catalogs. Older exporters wrote the types' names into role.cue.
+func isGyrums(name string) bool {
+	return !definesOwnType(name) && path.Base(name) != "role.cue" && path.Base(name) != "judged.cue"
+}
+
+// Definitions returns the files of the definitions that depend on the catalog's own types, by their paths. It needs no modules.
+func Definitions(folder string, program *evaluate.Program) (map[string]string, error) {
+	root, err := os.OpenRoot(folder)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	found, _ := fs.Glob(root.FS(), Folder+"/"+catalog.OwnPrefix+"*") // the pattern is valid
+	sources, err := readSources(root, found)
+	if err != nil {
+		return nil, err
+	}
+	// A request is one for an export only if it has a digest. The definitions do not depend on digests.
+	files, err := program.Export(sources, map[string]string{Folder: ""})
+	maps.DeleteFunc(files, func(name, _ string) bool { return path.Dir(name) != vendored || isGyrums(name) })
+	return files, err
+}
+
+// readSources returns plugin.cue and type.cue of the types in some folders, by their paths.
+func readSources(root *os.Root, dirs []string) (map[string]string, error) {
+	sources := map[string]string{}
+	for _, dir := range dirs {
+		if err := refuseNewer(root, dir); err != nil {
+			return nil, err
+		}
+		for _, file := range []string{pluginCUE, typeCUE} {
+			raw, err := readIn(root, path.Join(dir, file), maxText)
+			if err != nil {
+				return nil, fmt.Errorf("%s/%s cannot be read: %w", dir, file, err)
+			}
+			sources[path.Join(dir, file)] = string(raw)
+		}
+	}
+	return sources, nil
 }
 
 // refuseNewer returns an error if a newer gyrum has exported the type in dir. Missing and damaged files may be written again.

@@ -24,7 +24,7 @@ type Result struct {
 	Removed []string `json:"removed,omitempty"`
 	// Kept are existing files with other content that were kept.
 	Kept []string `json:"kept,omitempty"`
-	// Generated are definitions that were generated with the catalog's own types. Update does not replace them.
+	// Generated are definitions that are generated with the catalog's own types.
 	Generated []string `json:"generated,omitempty"`
 	// Example is true if example manifests were written. A folder that already has manifests gets none.
 	Example bool `json:"example"`

@@ -61,7 +61,7 @@ func TestUpdateReplacesWhatAnOlderGyrumWrote(t *testing.T) {
 	if err := errors.Join(os.Remove(filepath.Join(dir, "catalog.cue")), os.Symlink("notes", filepath.Join(dir, "catalog.cue.new"))); err != nil {
 		t.Fatal(err)
 	}
-	got, err := Update(dir, "1.0")
+	got, err := Update(dir, "1.0", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestUpdateReplacesWhatAnOlderGyrumWrote(t *testing.T) {
 	if raw, _ := os.ReadFile(filepath.Join(dir, recordFile)); !strings.Contains(string(raw), `"gyrum": "1.0"`) || strings.Contains(string(raw), "gone.cue") {
 		t.Errorf("the record is %s", raw)
 	}
-	if got, err = Update(dir, "1.0"); err != nil || len(got.Written)+len(got.Removed) > 0 {
+	if got, err = Update(dir, "1.0", nil); err != nil || len(got.Written)+len(got.Removed) > 0 {
 		t.Errorf("a second update: %+v %v", got, err)
 	}
 }
@@ -88,7 +88,7 @@ func TestUpdateReplacesWhatAnOlderGyrumWrote(t *testing.T) {
 func TestUpdateTouchesNothingWhereSomebodyWorked(t *testing.T) {
 	dir := older(t)
 	put(t, dir, definitionsDir+"/gone.cue", "package gyrum // mine\n")
-	_, err := Update(dir, "1.0")
+	_, err := Update(dir, "1.0", nil)
 	if !errors.Is(err, ErrEdited) || !strings.Contains(err.Error(), "gone.cue") || strings.Contains(err.Error(), "types.cue") {
 		t.Errorf("error %v", err)
 	}
@@ -102,14 +102,14 @@ func TestUpdateReachesNothingOutsideTheCatalog(t *testing.T) {
 	outside := filepath.Join(filepath.Dir(dir), "outside")
 	put(t, filepath.Dir(dir), "outside", "package gyrum\n")
 	save(t, dir, record{Files: map[string]string{"../outside": canonical.Digest([]byte("package gyrum\n"))}})
-	if _, err := Update(dir, "1.0"); err == nil {
+	if _, err := Update(dir, "1.0", nil); err == nil {
 		t.Error("a record that names a file outside was taken")
 	}
 	save(t, dir, record{Files: map[string]string{"link": canonical.Digest([]byte("package gyrum\n"))}})
 	if err := os.Symlink(outside, filepath.Join(dir, "link")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Update(dir, "1.0"); !errors.Is(err, ErrEdited) {
+	if _, err := Update(dir, "1.0", nil); !errors.Is(err, ErrEdited) {
 		t.Errorf("a link was followed: %v", err)
 	}
 	if _, err := os.Stat(outside); err != nil {
@@ -146,19 +146,29 @@ func TestInitFinishesWhatWasCutShort(t *testing.T) {
 	}
 }
 
-// A catalog with types of its own has two definitions that are generated with them; an update is about the others.
-func TestUpdateLeavesWhatIsGeneratedWithOwnTypes(t *testing.T) {
+// A catalog with types of its own has two definitions that are generated with them. An update replaces all definitions or none.
+func TestUpdateGeneratesTheDefinitionsOfOwnTypes(t *testing.T) {
 	dir := older(t)
 	put(t, dir, definitionsDir+"/role.cue", "package gyrum // with x_thing\n")
 	put(t, dir, definitionsDir+"/judged.cue", "package gyrum // with x_thing\n")
-	if _, err := Update(dir, "1.0"); !errors.Is(err, ErrEdited) || !strings.Contains(err.Error(), "judged.cue") {
+	if _, err := Update(dir, "1.0", nil); !errors.Is(err, ErrEdited) || !strings.Contains(err.Error(), "judged.cue") {
 		t.Fatalf("without own types: %v", err)
 	}
 	if err := os.MkdirAll(filepath.Join(dir, "plugins/x_thing"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	before, _ := os.ReadFile(filepath.Join(dir, definitionsDir, "types.cue"))
+	_, err := Update(dir, "1.0", func() (map[string]string, error) { return nil, errors.ErrUnsupported })
+	after, _ := os.ReadFile(filepath.Join(dir, definitionsDir, "types.cue"))
+	if !errors.Is(err, errors.ErrUnsupported) || string(after) != string(before) {
+		t.Fatalf("with a type that cannot be read: %v", err)
+	}
+	const generated = "package gyrum // with x_thing, again\n"
+	generate := func() (map[string]string, error) {
+		return map[string]string{definitionsDir + "/role.cue": generated, definitionsDir + "/judged.cue": generated}, nil
+	}
 	for range 2 {
-		got, err := Update(dir, "1.0")
+		got, err := Update(dir, "1.0", generate)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -168,12 +178,12 @@ func TestUpdateLeavesWhatIsGeneratedWithOwnTypes(t *testing.T) {
 	}
 	for name, want := range map[string]bool{"role.cue": true, "types.cue": false} {
 		raw, err := os.ReadFile(filepath.Join(dir, definitionsDir, name))
-		if err != nil || strings.HasPrefix(string(raw), "package gyrum // with") != want || string(raw) == "package gyrum\n" {
+		if err != nil || (string(raw) == generated) != want || string(raw) == "package gyrum\n" {
 			t.Errorf("%s: %.40s %v", name, raw, err)
 		}
 	}
 	put(t, dir, definitionsDir+"/types.cue", "package gyrum // mine\n")
-	if _, err := Update(dir, "1.0"); !errors.Is(err, ErrEdited) || strings.Contains(err.Error(), "role.cue") {
+	if _, err := Update(dir, "1.0", nil); !errors.Is(err, ErrEdited) || strings.Contains(err.Error(), "role.cue") {
 		t.Errorf("a change by hand: %v", err)
 	}
 }
@@ -192,7 +202,7 @@ func TestUpdateCompletesCatalogsOnly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := Update(dir, "1.0")
+	got, err := Update(dir, "1.0", nil)
 	if err != nil || !slices.Equal(got.Written, []string{"cue.mod/module.cue"}) {
 		t.Errorf("%+v %v", got, err)
 	}
@@ -200,13 +210,13 @@ func TestUpdateCompletesCatalogsOnly(t *testing.T) {
 		t.Errorf("%s %v", raw, err)
 	}
 	put(t, dir, "cue.mod/module.cue", "module: \"example.org\"\n")
-	if got, err := Update(dir, "1.0"); err != nil || len(got.Written) > 0 {
+	if got, err := Update(dir, "1.0", nil); err != nil || len(got.Written) > 0 {
 		t.Errorf("the catalog's own module file: %+v %v", got, err)
 	}
 
 	dir = t.TempDir()
 	put(t, dir, "notes.txt", "mine\n")
-	if _, err := Update(dir, "1.0"); !errors.Is(err, ErrNoCatalog) {
+	if _, err := Update(dir, "1.0", nil); !errors.Is(err, ErrNoCatalog) {
 		t.Errorf("no catalog: %v", err)
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {

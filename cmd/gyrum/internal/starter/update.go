@@ -62,11 +62,11 @@ func (r record) file(name string) File {
 var generatedWithTypes = []string{definitionsDir + "/role.cue", definitionsDir + "/judged.cue"}
 
 // Update replaces the definitions and schemas in a catalog with those of this version, and removes those that no longer
-// exist. It creates the CUE module if it is missing. It does not replace definitions that were generated with the catalog's
-// own types, and lists them in Generated: they have to be generated again.
+// exist. It creates the CUE module if it is missing. If definitions were generated with the catalog's own types, it
+// calls generate for their new contents, by path, and changes nothing if that fails.
 //
 // If a file was changed by hand, Update changes nothing, and the error wraps ErrEdited and lists all such files.
-func Update(dir, version string) (*Result, error) {
+func Update(dir, version string, generate func() (map[string]string, error)) (*Result, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err
@@ -110,6 +110,13 @@ func Update(dir, version string) (*Result, error) {
 	if len(edited) > 0 {
 		return nil, fmt.Errorf("%w: %s", ErrEdited, strings.Join(edited, ", "))
 	}
+	if len(result.Generated) > 0 {
+		generated, err := generate()
+		if err != nil {
+			return nil, fmt.Errorf("nothing was changed, because the definitions of the custom types cannot be generated: %w", err)
+		}
+		result.addGenerated(root, generated, want)
+	}
 	// An existing module file belongs to the catalog and is kept.
 	if _, err := root.Lstat(filepath.FromSlash(moduleCUE)); errors.Is(err, fs.ErrNotExist) {
 		if want[moduleCUE], err = embedded.ReadFile("files/" + moduleCUE); err != nil {
@@ -131,6 +138,18 @@ func Update(dir, version string) (*Result, error) {
 		return result, nil
 	}
 	return result, write(root, newRecord(version, files))
+}
+
+// addGenerated puts the generated definitions into want, and lists those as written that differ from the catalog's.
+func (r *Result) addGenerated(root *os.Root, generated map[string]string, want map[string][]byte) {
+	for p, text := range generated {
+		want[p] = []byte(text)
+		if have, _ := read(root, p); string(have) != text { // what cannot be read is written again
+			r.Written = append(r.Written, p)
+		}
+	}
+	slices.Sort(r.Written)
+	r.Written = slices.Compact(r.Written)
 }
 
 // readRecord reads a record. It returns an empty record if there is none, as in a catalog that was not created by gyrum init.

@@ -1,0 +1,68 @@
+package upgrade
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// definitionsIn returns the contents of a catalog's files for cue vet, by name.
+func (f *fixture) definitionsIn(catalog string) map[string]string {
+	files := map[string]string{"catalog.cue": f.read(catalog + "/catalog.cue")}
+	dir := catalog + "/cue.mod/pkg/gyrum.ai/cue/"
+	for _, name := range namesIn(f.path(dir + "*")) {
+		files[name] = f.read(dir + name)
+	}
+	return files
+}
+
+// cue vet fails if a catalog has definitions of two versions.
+func TestDefinitionsAreOfOneVersion(t *testing.T) {
+	eachRelease(t, func(t *testing.T, release string) {
+		f := unpack(t, release)
+		const typeFile, definitions = "/plugins/x_note/type.cue", "/cue.mod/pkg/gyrum.ai/cue/"
+		f.gyrum(0, "init --catalog srv/custom")
+		f.gyrum(0, "plugin export --catalog srv/custom")
+		current := f.definitionsIn("srv/custom")
+
+		// earlier returns a catalog in which the release has exported a text of the type.
+		earlier := func(name, exported string) string {
+			for to, from := range map[string]string{name: "srv/catalog", name + "/plugins": "srv/custom/plugins"} {
+				if err := os.CopyFS(f.path(to), os.DirFS(f.path(from))); err != nil {
+					t.Fatal(err)
+				}
+			}
+			write(t, f.path(name+definitions+"x_note.cue"), exported)
+			judged := name + definitions + "judged.cue"
+			write(t, f.path(judged), f.read(judged)+"// x_note\n")
+			return name
+		}
+		same := earlier("same", f.read("srv/custom"+typeFile))
+		before := f.definitionsIn(same)
+		f.gyrum(0, "plugin export --catalog same")
+		if after := f.definitionsIn(same); !maps.Equal(after, before) && !maps.Equal(after, current) {
+			t.Error("the export of an unchanged type has changed some of the definitions")
+		}
+		f.gyrum(0, "plugin export --check --catalog same")
+		f.gyrum(0, "init --update --catalog same")
+		if !maps.Equal(f.definitionsIn(same), current) {
+			t.Error("init --update has not written all definitions")
+		}
+
+		changed := earlier("changed", "package gyrum\n")
+		f.gyrum(1, "plugin export --check --catalog changed")
+		f.gyrum(0, "plugin export --catalog changed")
+		if !maps.Equal(f.definitionsIn(changed), current) {
+			t.Error("the export of a changed type has not written all definitions")
+		}
+
+		edited := earlier("edited", "package gyrum\n")
+		write(t, filepath.Join(f.path(edited+definitions), "types.cue"), "package gyrum\n")
+		before = f.definitionsIn(edited)
+		contains(t, f.gyrum(0, "plugin export --catalog edited").all, "did not update the definitions")
+		if !maps.Equal(f.definitionsIn(edited), before) {
+			t.Error("the export has changed some of the definitions beside an edited one")
+		}
+	})
+}
