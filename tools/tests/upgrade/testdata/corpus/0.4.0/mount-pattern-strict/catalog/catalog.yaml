@@ -1,0 +1,2 @@
+roles: [data]
+strict: true

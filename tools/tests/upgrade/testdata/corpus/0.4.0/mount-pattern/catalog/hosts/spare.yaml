@@ -1,0 +1,2 @@
+name: spare
+roles: [spare]

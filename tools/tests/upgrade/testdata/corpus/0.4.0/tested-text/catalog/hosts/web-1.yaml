@@ -1,0 +1,4 @@
+name: web-1
+roles: [site]
+values:
+  site: {a: no}
