@@ -198,7 +198,7 @@ func TestTheLoginIsProved(t *testing.T) {
 	host.scenario("either the confirmation or the timer wins", func(o outside) { o.confirmationRaces() })
 	host.strictScenario("sshd's penalty for the refused login is no lock-out", func(o outside) {
 		if o.Try("sshd -T | grep -q ^persourcepenalties").Code != 0 {
-			o.t.Skip("OpenSSH has penalties since 9.8")
+			o.t.Skip("runs on releases with OpenSSH 9.8 or later, which has penalties")
 		}
 		o.Shell("echo PerSourcePenalties authfail:25s >" + sshdDropIn + "; systemctl restart ssh") // by default, it takes four refusals
 		o.applies(1, fileWith("/etc/ssh/keys", "# nobody"), undoneAtOnce)
