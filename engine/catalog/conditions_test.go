@@ -37,6 +37,9 @@ func TestAConditionTestsTheValueWithItsWholeName(t *testing.T) {
 		{"- {for_each: s, resources: [{type: file, path: /f, template: a.tmpl, for_each: [1]}]}", "{{if .each.parent.value.x}}{{end}}", "s"},
 		{"- {type: group, name: g, when: {a.x: {set: true}}}", "", "a"},
 		{"- {type: group, name: g, for_each: s, when: {'each:value.x': {set: true}}}", "", "s"},
+		{"- {type: group, name: 'g${each:key}', for_each: a, when: {'each:value': {set: true}}}", "", ""},
+		{looped("a"), "{{if .each.value}}{{end}}", ""},
+		{looped(`[{y: "${value:b.x}"}]`), "{{if .each.value.y}}{{end}}", ""},
 		{"- {type: group, name: g, when: {'host:labels.x': {set: true}}}", "", ""},
 	} {
 		for name, set := range settings {

@@ -348,7 +348,7 @@ func (c *compiler) conditions(it *item, when *document.Node, at string) {
 		}
 		if wanted, is := wantedSet(f.Value); is {
 			cond.set, cond.anyOf = &wanted, nil
-			c.slotsOf(cond.ref).markTested()
+			c.slotsOf(cond.ref).markTested(cond.path[len(cond.path)-1])
 		}
 		for _, want := range cond.anyOf {
 			c.checkWanted(cond.ref, want, at)

@@ -82,7 +82,7 @@ func (ro *Role) misleads(d *decl, s *layers.Setting, path []string) bool {
 	isOff := s.Node.Switch && !truth // yes and on are words of many programs, and the condition takes them as they are meant
 	isBoolean := s.Node.Kind == schema.Bool || isOff
 	isChoice := slices.ContainsFunc(d.constraints, func(c *constraint) bool { return listed(s.Node, c.choices) })
-	return isBoolean && d.Kind == schema.String && ro.tested.isTested(path) && !isChoice
+	return isBoolean && d.Kind == schema.String && ro.tested.isTested(path, s.Key.Name) && !isChoice
 }
 
 // refuse adds a problem with the value at a path.

@@ -16,7 +16,8 @@ type slot struct {
 	unnamed *slot
 	// members has the parts of what is built of values. decl is then nil.
 	members map[string]slots
-	tested  bool
+	// testedAs has the last elements of the names by which conditions test the value.
+	testedAs []string
 }
 
 // slots lists what a name may stand for. It is empty for what is no declared value.
@@ -69,9 +70,9 @@ func (all slots) entries() (entries slots) {
 	return entries
 }
 
-func (all slots) markTested() {
+func (all slots) markTested(name string) {
 	for _, p := range all {
-		p.tested = true
+		p.testedAs = append(p.testedAs, name)
 	}
 }
 
@@ -96,15 +97,16 @@ func (p *slot) part(name string) slots {
 	return slots{p.named[name]}
 }
 
-// isTested reports whether a condition tests the value at a path below p, which may be nil.
-func (p *slot) isTested(path []string) bool {
+// isTested reports whether a condition tests the value at a path below p, which may be nil, and calls it by its key. A condition on
+// whatever a loop yields does not count, because every release accepts a boolean there.
+func (p *slot) isTested(path []string, key string) bool {
 	if p == nil {
 		return false
 	}
 	if len(path) == 0 {
-		return p.tested
+		return slices.Contains(p.testedAs, key)
 	}
-	return p.named[path[0]].isTested(path[1:]) || p.unnamed.isTested(path[1:])
+	return p.named[path[0]].isTested(path[1:], key) || p.unnamed.isTested(path[1:], key)
 }
 
 // slotsOf returns what a reference may stand for.

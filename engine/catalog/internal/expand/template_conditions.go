@@ -46,8 +46,8 @@ type binding struct {
 // term is what a part of an action may yield.
 type term struct {
 	slots slots
-	// isNamed is set if the template spells the last element of the value's name. The entry of a loop has no such name.
-	isNamed bool
+	// name is the last element of the value's name as the template spells it. The entry of a loop has none.
+	name string
 	// key is the text of a constant, and nil for anything else.
 	key *string
 }
@@ -113,8 +113,8 @@ func (f testFinder) branch(n *parse.BranchNode) {
 
 // test records that a condition takes a term as true or false.
 func (f testFinder) test(o term) {
-	if o.isNamed && !f.ignoresTests {
-		o.slots.markTested()
+	if o.name != "" && !f.ignoresTests {
+		o.slots.markTested(o.name)
 	}
 }
 
@@ -124,7 +124,7 @@ func (f *testFinder) assign(pipe *parse.PipeNode, result term) {
 		name := declared.Ident[0]
 		if pipe.IsAssign { // the assignment may be in a branch that is not taken
 			v := f.variable(name)
-			v.term = term{slots: v.slots.with(result.slots), isNamed: result.isNamed}
+			v.term = term{slots: v.slots.with(result.slots), name: result.name}
 		} else {
 			f.variables = append(slices.Clip(f.variables), &binding{name, result})
 		}
@@ -151,15 +151,15 @@ func (f testFinder) evaluate(node parse.Node) term {
 	case *parse.NumberNode:
 		return term{key: &n.Text}
 	case *parse.FieldNode:
-		return term{slots: f.dot.below(n.Ident...), isNamed: true}
+		return term{slots: f.dot.below(n.Ident...), name: n.Ident[len(n.Ident)-1]}
 	case *parse.ChainNode:
-		return term{slots: f.evaluate(n.Node).slots.below(n.Field...), isNamed: true}
+		return term{slots: f.evaluate(n.Node).slots.below(n.Field...), name: n.Field[len(n.Field)-1]}
 	case *parse.VariableNode:
 		v := f.variable(n.Ident[0])
 		if len(n.Ident) == 1 {
 			return v.term
 		}
-		return term{slots: v.slots.below(n.Ident[1:]...), isNamed: true}
+		return term{slots: v.slots.below(n.Ident[1:]...), name: n.Ident[len(n.Ident)-1]}
 	case *parse.PipeNode:
 		var result term
 		for _, command := range n.Cmds {
@@ -191,8 +191,12 @@ func (f testFinder) command(command *parse.CommandNode) term {
 	case "slice":
 		return term{slots: args[0].slots}
 	case "index":
-		_, isNamed := command.Args[len(args)].(*parse.StringNode)
-		return term{slots: indexed(args[0].slots, args[1:]), isNamed: isNamed}
+		result := term{slots: indexed(args[0].slots, args[1:])}
+		key, isNamed := command.Args[len(args)].(*parse.StringNode)
+		if isNamed {
+			result.name = key.Text
+		}
+		return result
 	}
 	return term{}
 }
@@ -200,7 +204,7 @@ func (f testFinder) command(command *parse.CommandNode) term {
 // either returns the result of and or or, which is one of the arguments. They test all but the last one.
 func (f testFinder) either(args []term) term {
 	last := len(args) - 1
-	result := term{slots: args[last].slots, isNamed: args[last].isNamed}
+	result := term{slots: args[last].slots, name: args[last].name}
 	for _, arg := range args[:last] {
 		f.test(arg)
 		result.slots = result.slots.with(arg.slots)
