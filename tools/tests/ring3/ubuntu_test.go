@@ -20,7 +20,9 @@ echo '%admin ALL=(ALL) ALL' >>/etc/sudoers
 ln -sf sudo-rs /usr/bin/sudo
 rm /etc/apt/sources.list
 printf 'Types: deb\nURIs: file:/srv/repo\nSuites: ./\nTrusted: yes\n' >/etc/apt/sources.list.d/ubuntu.sources
-echo 'Unattended-Upgrade::Origins-Pattern { "origin=Ubuntu,archive=noble-security"; };' >/etc/apt/apt.conf.d/51ubuntu`
+echo 'Unattended-Upgrade::Origins-Pattern { "origin=Ubuntu,archive=noble-security"; };' >/etc/apt/apt.conf.d/51ubuntu
+# apt installs an update that is phased to 0 % for one machine ID in 101. This ID is not one of them.
+echo 'APT::Machine-ID "0123456789abcdef0123456789abcdef";' >/etc/apt/apt.conf.d/52machine-id`
 
 // ubuntuSuite serves packages as a suite with Ubuntu's origin, from a deb822 source.
 func (m *managed) ubuntuSuite(suite string, packages ...realhost.Deb) {
