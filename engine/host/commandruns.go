@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/internal/mount"
+	"gyrum.ai/internal/mounttab"
 )
 
 // runsFile is a file in the state folder. For each command with run_on, it has what the last successful run worked with. A run that
@@ -129,11 +130,27 @@ func (r *Reader) presentRun(ctx context.Context, res *drift.Resource) (now succe
 			now.Inputs[in.ID] = "absent"
 		case fact.Digest == "": // too large, or private while there is no key
 			now.Inputs[in.ID] = fmt.Sprintf("changed at %d", fact.MTime)
+		case r.isUnmounted(in): // a later mount makes the command due, but an unmount does not
+			now.Inputs[in.ID], others[in.ID] = "unmounted "+fact.Digest, fact.Digest
 		default:
 			now.Inputs[in.ID], others[in.ID] = fact.Digest, fact.Other
 		}
 	}
 	return now, others, nil
+}
+
+// isUnmounted reports whether an input with a path is a mount at which nothing is mounted.
+func (r *Reader) isUnmounted(in UnitInput) bool {
+	if mount.UnitOfInput(in.ID) == "" {
+		return false
+	}
+	table, err := liveReader{r}.MountTable()
+	if err != nil {
+		return false // the mount's own resource reports that
+	}
+	mounts, err := mounttab.ParseInfo(table)
+	at := r.realPath(in.Path)
+	return err == nil && !slices.ContainsFunc(mounts, func(m mounttab.Mount) bool { return m.Path == at })
 }
 
 // namedInputs returns the resources that a list such as restart_on or run_on names.

@@ -37,6 +37,7 @@ func decode(u property) Properties {
 		StopWith: slices.Concat(get[[]string](u, "RequiredBy"), get[[]string](u, "BoundBy"), get[[]string](u, "ConsistsOf")),
 		Accept:   get[bool](u, "Accept"), Where: get[string](u, "Where"), Parts: get[[]string](u, "ConsistsOf"),
 		WantedBy:     slices.Concat(get[[]string](u, "WantedBy"), get[[]string](u, "RequiredBy")),
+		before:       get[[]string](u, "Before"),
 		Invocation:   invocation(get[[]byte](u, "InvocationID")),
 		InactiveExit: nanoseconds(u("InactiveExitTimestamp")), InactiveEnter: nanoseconds(u("InactiveEnterTimestamp")),
 		ActiveEnter: nanoseconds(u("ActiveEnterTimestamp")),

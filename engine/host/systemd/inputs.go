@@ -65,7 +65,7 @@ func (u *Units) inputs(ctx context.Context, p Properties, q host.UnitQuery) ([]I
 	}
 	for _, r := range q.Inputs {
 		if !seen[r.Path] { // else the file is already in the list, by its path
-			in, err := u.resource(ctx, q, r)
+			in, err := u.resource(ctx, p, q, r)
 			in.Reload = r.Reload
 			add(in, err)
 		}
@@ -103,10 +103,10 @@ func (u *Units) file(q host.UnitQuery, name, path string) (Input, error) {
 }
 
 // resource returns an input that restart_on or reload_on names.
-func (u *Units) resource(ctx context.Context, q host.UnitQuery, r host.UnitInput) (Input, error) {
+func (u *Units) resource(ctx context.Context, p Properties, q host.UnitQuery, r host.UnitInput) (Input, error) {
 	switch {
 	case r.Path != "" && mount.UnitOfInput(r.ID) != "":
-		return u.mountPointInput(ctx, q, r)
+		return u.mountPointInput(ctx, p, q, r)
 	case r.Path != "":
 		return u.file(q, r.ID, r.Path)
 	case r.Package != "":
@@ -146,25 +146,71 @@ func (u *Units) mountInput(ctx context.Context, r host.UnitInput) (Input, error)
 	if err != nil {
 		return Input{}, err
 	}
-	mounted := p.ActiveEnter
-	if len(p.TriggeredBy) > 0 {
-		mounted = 0
-	}
-	changed := max(r.Change.At, mounted, 1)
-	return Input{Name: r.ID, Digest: "mount " + strconv.FormatInt(mounted, 10), MTime: changed, CTime: changed, Change: r.Change}, nil
+	return inputOfMount(p, r), nil
 }
 
-// mountPointInput returns an input that is a mount which a pattern for files covers. It changes when an apply changes the mount, and when
-// the directory at its path does. Its ctime is that of the mount, because each new file in the directory changes the directory's own.
-func (u *Units) mountPointInput(ctx context.Context, q host.UnitQuery, r host.UnitInput) (Input, error) {
-	in, err := u.file(q, r.ID, r.Path)
+// inputOfMount is mountInput for the properties of the mount's unit.
+func inputOfMount(m Properties, r host.UnitInput) Input {
+	changed := max(r.Change.At, mountedAt(m), 1)
+	return Input{Name: r.ID, Digest: "mount " + strconv.FormatInt(mountedAt(m), 10), MTime: changed, CTime: changed, Change: r.Change}
+}
+
+// mountedAt returns when the file system of a mount unit was last mounted, and zero for an automount.
+func mountedAt(m Properties) int64 {
+	if len(m.TriggeredBy) > 0 {
+		return 0
+	}
+	return m.ActiveEnter
+}
+
+// mountPointInput returns an input that is a mount which a pattern for files covers. If the unit has missed the mount, that is the input
+// of a listed mount. Otherwise it is the directory at the mount's path, which the records of all versions have. Its ctime is that of the
+// last change by an apply, because each new file in the directory changes the directory's own.
+func (u *Units) mountPointInput(ctx context.Context, p Properties, q host.UnitQuery, r host.UnitInput) (Input, error) {
+	m, err := u.manager.Properties(ctx, mount.UnitOfInput(r.ID))
 	if err != nil {
 		return Input{}, err
 	}
-	mounted, err := u.mountInput(ctx, r)
-	in.CTime = mounted.CTime
+	missed, err := u.missedMount(ctx, p, m)
+	if missed || err != nil {
+		return inputOfMount(m, r), err
+	}
+	in, err := u.file(q, r.ID, r.Path)
+	in.CTime = max(r.Change.At, 1)
 	if r.Change.At != 0 {
 		in.Change = r.Change
 	}
 	return in, err
+}
+
+// missedMount reports whether a file system was mounted after a running unit had started. It does not count if the same would happen at
+// each start: the unit is ordered before the mount, or may have mounted it itself.
+func (u *Units) missedMount(ctx context.Context, p, m Properties) (bool, error) {
+	start := max(p.InactiveExit, p.firstMainStart())
+	if len(m.WantedBy) == 0 { // systemd does not mount it
+		start = max(start, p.ActiveEnter)
+	}
+	isLater := p.Running() && m.Running() && mountedAt(m) > start
+	if !isLater {
+		return false, nil
+	}
+	precedes, err := u.precedes(ctx, p, m.ID)
+	return !precedes, err
+}
+
+// precedes reports whether a unit is ordered before another one, directly or through others.
+func (u *Units) precedes(ctx context.Context, p Properties, other string) (bool, error) {
+	later := slices.Clone(p.before)
+	for i := 0; i < len(later) && !slices.Contains(later, other); i++ {
+		next, err := u.manager.Properties(ctx, later[i])
+		if err != nil {
+			return false, err
+		}
+		for _, name := range next.before {
+			if !slices.Contains(later, name) {
+				later = append(later, name)
+			}
+		}
+	}
+	return slices.Contains(later, other), nil
 }

@@ -102,10 +102,22 @@ type Properties struct {
 	restartDelay time.Duration
 	// mayRestart is set unless Restart= is "no".
 	mayRestart bool
+	// before has the units that are ordered after this one.
+	before []string
 }
 
 // readsEarlier reports whether other processes of a service can have read its files before the one that systemd calls the main process.
 func (p Properties) readsEarlier() bool { return p.Type == "forking" || p.Type == "oneshot" }
+
+// firstMainStart returns the value for Process.MainStart.
+func (p Properties) firstMainStart() int64 {
+	// A main process that began later has taken the place of the first one, and has that one's environment.
+	isFirst := p.MainStart <= p.ActiveEnter || p.ActiveState == "activating"
+	if !isFirst || p.readsEarlier() {
+		return 0
+	}
+	return p.MainStart
+}
 
 // EnvironmentFile is one EnvironmentFile= setting.
 type EnvironmentFile struct {

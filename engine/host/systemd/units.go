@@ -305,12 +305,8 @@ func (u *Units) process(name string, p Properties, l Loads) Process {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	r := Process{
-		Running: true, Invocation: p.Invocation, Start: p.InactiveExit,
+		Running: true, Invocation: p.Invocation, Start: p.InactiveExit, MainStart: p.firstMainStart(),
 		Loads: append([]int64{l.Boot, l.Last}, u.knownLoads...), SameDefinition: sameDefinition(p, l),
-	}
-	// A main process that began later has taken the place of the first one, and has that one's environment.
-	if isFirst := p.MainStart <= p.ActiveEnter || p.ActiveState == "activating"; isFirst && !p.readsEarlier() {
-		r.MainStart = p.MainStart
 	}
 	if born, ok := u.appeared[strings.TrimPrefix(p.Fragment, "/usr")]; ok {
 		// The unit cannot have been loaded before its file was there.

@@ -44,6 +44,24 @@ func TestAPatternCoversAMount(t *testing.T) {
 	m.converge()
 	m.holds(seen)
 
+	// Somebody else mounts the file system after the start, and after the run.
+	m.Shell("umount /srv/app/data; systemctl restart app")
+	m.apply("--only", "command", "--rerun", "command:index")
+	m.Shell("systemctl start srv-app-data.mount")
+	m.holds("test -e /srv/app/data/marker; test ! -s /run/seen; test ! -s /run/index")
+	m.converge()
+	m.holds("grep -qx marker /run/seen")
+	m.holds("grep -qx marker /run/index")
+
+	// The order of a boot makes nothing due.
+	m.Shell("systemctl stop app srv-app-data.mount; systemctl start srv-app-data.mount; systemctl start app")
+	report := m.check()
+	for _, id := range []string{"systemd_unit:app.service", "command:index"} {
+		if it := report.find(id); it.Reason.Code != "" {
+			t.Errorf("after a mount and then a start: %+v", it)
+		}
+	}
+
 	// A mount that stays unmounted blocks nothing.
 	spare := tmpfsAt("/srv/app/spare", "noauto", "")
 	m.Shell("systemctl stop app")
@@ -57,4 +75,17 @@ func TestAPatternCoversAMount(t *testing.T) {
 		tmpfsAt("/srv/late", "x-systemd.requires=early.service", ""))
 	m.converge()
 	m.holds("systemctl is-active early; mountpoint /srv/late")
+	m.Shell("systemctl stop early; systemctl start srv-late.mount")
+	if it := m.check().find("systemd_unit:early.service"); it.Reason.Code != "" {
+		t.Errorf("after a mount that has started the service: %+v", it)
+	}
+
+	// A service can mount the file system itself.
+	m.Write("/usr/local/bin/own", "#!/bin/sh\nexec $1 /srv/own\n")
+	m.Shell("chmod +x /usr/local/bin/own")
+	m.unit("own.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=own mount\nExecStop=own umount\n")
+	m.resources(tmpfsAt("/srv/own", "noauto", "") +
+		`- {type: systemd_unit, name: own.service, state: started, restart_on: ["file:/srv/own*"]}` + "\n")
+	m.converge()
+	m.holds("mountpoint /srv/own")
 }
