@@ -66,3 +66,19 @@ func TestDefinitionsAreOfOneVersion(t *testing.T) {
 		}
 	})
 }
+
+func TestDefinitionsOfARemovedTypeAreRemoved(t *testing.T) {
+	eachRelease(t, func(t *testing.T, release string) {
+		f := unpack(t, release)
+		f.gyrum(0, "init --catalog srv/custom")
+		plain := f.definitionsIn("srv/custom")
+		f.gyrum(0, "plugin export --catalog srv/custom")
+		if err := os.RemoveAll(f.path("srv/custom/plugins/x_note")); err != nil {
+			t.Fatal(err)
+		}
+		contains(t, f.gyrum(0, "init --update --catalog srv/custom").all, "x_note.cue")
+		if !maps.Equal(f.definitionsIn("srv/custom"), plain) {
+			t.Error("the definitions are not those of a catalog without custom types")
+		}
+	})
+}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -61,6 +62,19 @@ func (r record) file(name string) File {
 // generatedWithTypes are the definitions that differ in a catalog with types of its own. tools/schemagen generates them there.
 var generatedWithTypes = []string{definitionsDir + "/role.cue", definitionsDir + "/judged.cue"}
 
+// wasGenerated reports whether a file is a definition that was generated with a custom type.
+func wasGenerated(p string, content []byte) bool {
+	return slices.Contains(generatedWithTypes, p) && strings.Contains(string(content), `"x_`)
+}
+
+// definitionsOfRemovedTypes returns the copies of type.cue whose types are not among the directories in own.
+func definitionsOfRemovedTypes(root *os.Root, own []string) []string {
+	copies, _ := fs.Glob(root.FS(), definitionsDir+"/x_*.cue") // the pattern is valid
+	return slices.DeleteFunc(copies, func(p string) bool {
+		return slices.Contains(own, "plugins/"+strings.TrimSuffix(path.Base(p), ".cue"))
+	})
+}
+
 // Update replaces the definitions and schemas in a catalog with those of this version, and removes those that no longer
 // exist. It creates the CUE module if it is missing. If definitions were generated with the catalog's own types, it
 // calls generate for their new contents, by path, and changes nothing if that fails.
@@ -88,6 +102,7 @@ func Update(dir, version string, generate func() (map[string]string, error)) (*R
 	}
 	slices.Sort(paths)
 	own, _ := fs.Glob(root.FS(), "plugins/x_*") // the pattern is valid
+	result.Removed = definitionsOfRemovedTypes(root, own)
 	var edited []string
 	for _, p := range slices.Compact(paths) {
 		data, wanted := want[p]
@@ -99,6 +114,8 @@ func Update(dir, version string, generate func() (map[string]string, error)) (*R
 		case err == nil && wanted && string(have) == string(data):
 		case err == nil && wanted && len(own) > 0 && canonical.Digest(have) != old.Files[p] && slices.Contains(generatedWithTypes, p):
 			result.Generated = append(result.Generated, p)
+		case err == nil && wanted && wasGenerated(p, have): // the last type was removed
+			result.Written = append(result.Written, p)
 		case err != nil || canonical.Digest(have) != old.Files[p]:
 			edited = append(edited, p)
 		case wanted:
