@@ -41,7 +41,13 @@ Exit codes: 0 written or up to date, 1 --check found a file out of date.`,
 			for _, name := range changed {
 				fmt.Fprintf(p.out, "%s  %s\n", word, name)
 			}
+			const mixed = "the definitions for cue vet are not all of one version of gyrum: run gyrum init --update"
+			isMixed := starter.HasMixedDefinitions(p.flags.catalog)
 			switch {
+			case check && isMixed:
+				return errors.New(mixed)
+			case isMixed:
+				p.say(mixed)
 			case check && len(changed) > 0:
 				return fmt.Errorf("%s out of date: run gyrum plugin export", plural(len(changed), "file"))
 			case len(changed) == 0:

@@ -50,6 +50,16 @@ func TestDefinitionsAreOfOneVersion(t *testing.T) {
 			t.Error("init --update has not written all definitions")
 		}
 
+		// The export of 0.5.0 wrote its own role.cue beside the definitions of any release.
+		mixed := earlier("mixed", f.read("srv/custom"+typeFile))
+		if before["role.cue"] != current["role.cue"] {
+			write(t, f.path(mixed+definitions+"role.cue"), current["role.cue"])
+			contains(t, f.gyrum(0, "plugin export --catalog mixed").all, "gyrum init --update")
+			contains(t, f.gyrum(1, "plugin export --check --catalog mixed").all, "gyrum init --update")
+			f.gyrum(0, "init --update --catalog mixed")
+			f.gyrum(0, "plugin export --check --catalog mixed")
+		}
+
 		changed := earlier("changed", "package gyrum\n")
 		f.gyrum(1, "plugin export --check --catalog changed")
 		f.gyrum(0, "plugin export --catalog changed")

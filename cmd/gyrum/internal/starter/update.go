@@ -157,6 +157,24 @@ func Update(dir, version string, generate func() (map[string]string, error)) (*R
 	return result, write(root, newRecord(version, files))
 }
 
+// HasMixedDefinitions reports whether an export has put role.cue of its own version among the definitions of an earlier one. It is
+// false if the catalog's files cannot show that.
+func HasMixedDefinitions(dir string) bool {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return false
+	}
+	defer root.Close()
+	const role = definitionsDir + "/role.cue"
+	old, _ := readRecord(root, recordFile) // Update reports a damaged record
+	have, err := read(root, role)
+	isReplaced := err == nil && old.Files[role] != "" && old.Files[role] != canonical.Digest(have) && !wasGenerated(role, have)
+	return isReplaced && slices.ContainsFunc(vendored(), func(f File) bool {
+		other, _ := read(root, f.Path) // a missing file differs too
+		return path.Dir(f.Path) == definitionsDir && !slices.Contains(generatedWithTypes, f.Path) && string(other) != string(f.Data)
+	})
+}
+
 // addGenerated puts the generated definitions into want, and lists those as written that differ from the catalog's.
 func (r *Result) addGenerated(root *os.Root, generated map[string]string, want map[string][]byte) {
 	for p, text := range generated {
