@@ -8,9 +8,7 @@ import (
 	"path/filepath"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/atomicfile"
 )
 
@@ -77,19 +75,12 @@ func faultsOf(of *catalog.Catalog) (faults, error) {
 		return faults{}, err
 	}
 	defer c.Close()
-	all := faults{reported: map[fault]bool{}, undecided: map[string]bool{}, required: requiredRoles(c)}
-	found, refused := newLinter(c).findings(), map[drift.Position]bool{}
-	for _, f := range found {
+	l := newLinter(c)
+	all := faults{reported: map[fault]bool{}, required: requiredRoles(c)}
+	for _, f := range l.findings() {
 		all.reported[fault{f.Pos.File, f.Rule}] = true
-		if f.Rule == document.RuleType || f.Rule == document.RuleValue {
-			refused[f.Pos] = true
-		}
 	}
-	for _, f := range found {
-		if f.Rule == RuleAmbiguous && refused[f.Pos] {
-			all.undecided[f.Pos.File] = true
-		}
-	}
+	all.undecided = l.undecided
 	return all, nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/internal/document"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
@@ -162,7 +163,7 @@ func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
 }
 
 func newLinter(c *catalog.Catalog) *linter {
-	return &linter{catalog: c, files: c.Files(), declaring: map[string][]declaration{}}
+	return &linter{catalog: c, files: c.Files(), declaring: map[string][]declaration{}, undecided: map[string]bool{}}
 }
 
 // findings applies the rules that need no earlier version, and returns all findings.
@@ -191,10 +192,21 @@ func (l *linter) findings() []catalog.Finding {
 		}
 	}
 	found := c.Validate()
-	wrong := map[drift.Position]bool{}
+	wrong, refused := map[drift.Position]bool{}, map[drift.Position]bool{}
 	for _, f := range found {
 		wrong[f.Pos] = true
+		if f.Rule == document.RuleType || f.Rule == document.RuleValue {
+			refused[f.Pos] = true
+		}
 	}
+	// The error about such a word names both meanings, so the advice to quote it would mislead.
+	isUndecided := func(f catalog.Finding) bool { return f.Rule == RuleAmbiguous && refused[f.Pos] }
+	for _, f := range l.found {
+		if isUndecided(f) {
+			l.undecided[f.Pos.File] = true
+		}
+	}
+	l.found = slices.DeleteFunc(l.found, isUndecided)
 	// The hint of a form would not correct a value that is wrong in any form.
 	l.found = slices.DeleteFunc(l.found, func(f catalog.Finding) bool {
 		return (f.Rule == catalog.RuleForm || f.Rule == RuleStray) && wrong[f.Pos]
@@ -212,6 +224,8 @@ type linter struct {
 	// declaring maps the key of each resource to its declarations in all roles.
 	declaring map[string][]declaration
 	needs     []need
+	// undecided is as in faults.
+	undecided map[string]bool
 }
 
 func (l *linter) warn(at drift.Position, rule, message, hint string) {
