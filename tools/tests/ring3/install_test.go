@@ -35,6 +35,7 @@ func TestQuickstart(t *testing.T) {
 	realhost.OneRelease(t)
 	m := bootWithCheckout(t)
 	m.Shell("mkdir ~alice/.cache; cp -r /var/cache/gyrum ~alice/.cache || true; chown -R alice: ~alice") // other tests write to that cache
+	m.Shell("cd /src; DEMO=file scripts/quickstart 2>/run/refusal && exit 1; grep -q 'DEMO=file is unknown' /run/refusal")
 	m.quickstartShows("runuser -u alice scripts/quickstart", "nginx did not run: no root or sudo")
 	m.quickstartShows("setpriv --bounding-set=-sys_admin scripts/quickstart", "nginx did not run: containers cannot run here", "Operation not permitted")
 
