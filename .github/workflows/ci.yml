@@ -25,3 +25,6 @@ jobs:
           go-version: ${{ steps.go.outputs.version }}
           cache-dependency-path: "**/go.sum"
       - run: .ci/run
+        env:
+          # After the first push or a forced push, the clone has no earlier commit of the branch.
+          GYRUM_SINCE: ${{ github.event.pull_request.base.sha || (!github.event.created && !github.event.forced && github.event.before) || '' }}

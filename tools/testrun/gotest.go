@@ -52,15 +52,18 @@ func execute(ctx context.Context, j *job) result {
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = c.dir, slices.Concat(os.Environ(), realhost.QuietGit, c.env), &out, &out
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 30 * time.Second
-	start := time.Now()
-	err := cmd.Run()
-	r := result{wall: time.Since(start)}
-	if cmd.ProcessState != nil {
-		r.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	}
+	r, err := measure(cmd)
 	var output string
-	if r.tests, output = readEvents(out.Bytes()); err != nil {
+	r.tests, output = readEvents(out.Bytes())
+	if err != nil {
 		r.failure = fmt.Sprintf("%s%s: %v\n", output, strings.Join(slices.Concat(c.env, c.args), " "), err)
+		return r
+	}
+	for _, name := range j.subtests {
+		hasRun := func(t test) bool { return t.name == name || t.name == "TestMain" } // the latter is a skip, which the report shows
+		if !slices.ContainsFunc(r.tests, hasRun) {
+			r.failure += fmt.Sprintf("%s did not run. If it has a new name, change it in tools/testrun/core.go.\n", name)
+		}
 	}
 	return r
 }
@@ -111,6 +114,8 @@ func readEvents(stream []byte) (tests []test, output string) {
 type testPackage struct {
 	dir   string // relative to the repository
 	files []string
+	// startsPrograms is set if the tests or any code of this repository that they import can start a program.
+	startsPrograms bool
 }
 
 // listPackages returns the packages of the workspace that have tests.
@@ -119,11 +124,15 @@ func listPackages(ctx context.Context) ([]testPackage, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := exec.CommandContext(ctx, goProgram(), "list", "-e", "-f", `{{.Dir}}{{range .TestGoFiles}}	{{.}}{{end}}{{range .XTestGoFiles}}	{{.}}{{end}}`, "work")
+	list := exec.CommandContext(ctx, goProgram(), "list", "-e", "-f", `{{.Dir}}	{{.ImportPath}}{{range .TestGoFiles}}	{{.}}{{end}}{{range .XTestGoFiles}}	{{.}}{{end}}`, "work")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
+	}
+	starters, err := listStarters(ctx)
+	if err != nil {
+		return nil, err
 	}
 	var all []testPackage
 	for line := range strings.Lines(string(out)) {
@@ -132,8 +141,8 @@ func listPackages(ctx context.Context) ([]testPackage, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(fields) > 1 {
-			all = append(all, testPackage{dir, fields[1:]})
+		if len(fields) > 2 {
+			all = append(all, testPackage{dir: dir, files: fields[2:], startsPrograms: starters[fields[1]]})
 		}
 	}
 	return all, nil
@@ -148,12 +157,22 @@ func (p testPackage) testNames() ([]string, error) {
 			return nil, err
 		}
 		for _, decl := range file.Decls {
-			if f, is := decl.(*ast.FuncDecl); is && f.Recv == nil && f.Name.Name != "TestMain" && testName.MatchString(f.Name.Name) {
-				names = append(names, f.Name.Name)
+			test, isTest := nameOfTest(decl)
+			if isTest {
+				names = append(names, test)
 			}
 		}
 	}
 	return names, nil
+}
+
+// nameOfTest returns the name of a declaration, and whether it is a function that go test runs.
+func nameOfTest(decl ast.Decl) (string, bool) {
+	f, isFunction := decl.(*ast.FuncDecl)
+	if !isFunction || f.Recv != nil {
+		return "", false
+	}
+	return f.Name.Name, f.Name.Name != "TestMain" && testName.MatchString(f.Name.Name)
 }
 
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)($|\P{Ll})`)

@@ -24,6 +24,8 @@ type group struct {
 	releases []string
 	// timeout replaces usualTimeout for its jobs.
 	timeout time.Duration
+	// neverInALanding is for a group of the tier all that is too slow for a landing even if its tests have changed.
+	neverInALanding bool
 }
 
 const (
@@ -62,10 +64,12 @@ var firstRelease = []string{"bookworm"}
 // groups has every test exactly once, except that the race detector and fuzz run tests of other groups in their own way.
 var groups = []*group{
 	{name: "main-job", about: "the main job on a real host", tier: quick, packages: []string{ring3}, tests: []string{"TestRoundTripOfTheWorkedExample"}},
-	{name: "release", about: "make release and go install", tier: all, packages: []string{"tools/tests/release"}},
-	{name: "vm", about: "reboots and power cuts in a virtual machine", tier: all, packages: []string{vm}, releases: firstRelease, timeout: 2 * time.Hour},
-	{name: "arm64", about: "the arm64 build under qemu-user", tier: all, packages: []string{arm64}, releases: firstRelease},
-	{name: "mixed", about: "a fleet with the programs of all releases", tier: all, packages: []string{upgrade}, tests: []string{"TestAPartlyUpgradedFleet"}},
+	{name: "release", about: "make release and go install", tier: all, packages: []string{"tools/tests/release"}, neverInALanding: true},
+	{name: "vm", about: "reboots and power cuts in a virtual machine", tier: all, packages: []string{vm}, releases: firstRelease, timeout: 2 * time.Hour,
+		neverInALanding: true},
+	{name: "arm64", about: "the arm64 build under qemu-user", tier: all, packages: []string{arm64}, releases: firstRelease, neverInALanding: true},
+	{name: "mixed", about: "a fleet with the programs of all releases", tier: all, packages: []string{upgrade}, tests: []string{"TestAPartlyUpgradedFleet"},
+		neverInALanding: true},
 	{name: "debs", about: "lintian, reproducible packages, and upgrades of gyrum's own package that are killed or meet a working fleet", tier: all,
 		packages: []string{packaging},
 		tests:    []string{"TestLintianReportsNothing", "TestTheSameSourcesGiveTheSamePackage", "TestAFleetWorksDuringAnUpgrade", "TestUpgradesKilledOnTheWay"}},
@@ -73,10 +77,12 @@ var groups = []*group{
 		packages: []string{packaging, ring3}, tests: []string{"TestPatchingInWaves", "TestExampleStack"}},
 	{name: "old-systemd", about: "a host with systemd 247", tier: all, packages: []string{ring3}, tests: []string{"TestSystemd247"}},
 	{name: "toolchain", about: "the tools that generate and build modules, reproducible modules, and custom types in Go and AssemblyScript", tier: all,
-		packages: []string{"tools/guestgen", "tools/pluginbuild", "tools/tests/owntype", "tools/tests/assemblyscript"}, targets: []string{"reproducible"}},
+		packages: []string{"tools/guestgen", "tools/pluginbuild", "tools/tests/owntype", "tools/tests/assemblyscript"}, targets: []string{"reproducible"},
+		neverInALanding: true},
 	{name: "playbooks", about: "the conversions from Ansible that are compared with Ansible on several hosts", tier: all,
 		packages: []string{ring3}, tests: []string{"TestRunningAnsibleKeepsTheEntriesOfOthers", "TestStaticConversionMatchesAnsible"}},
-	{name: "next-release", about: "rehearsed upgrades to the next Debian release", tier: all, packages: []string{ring3}, tests: []string{"TestTheNextRelease"}, releases: firstRelease, timeout: time.Hour},
+	{name: "next-release", about: "rehearsed upgrades to the next Debian release", tier: all, packages: []string{ring3}, tests: []string{"TestTheNextRelease"}, releases: firstRelease, timeout: time.Hour,
+		neverInALanding: true},
 	{name: "authoring", about: "cue, pre-commit and editors", tier: ci, packages: []string{"tools/tests/catalogs", "tools/tests/editor"}},
 	{name: "browser", about: "the hub's pages in Chromium", tier: ci, packages: []string{"cmd/gyrum-hub"}, tests: []string{"TestThePagesInABrowser"}},
 	{name: "ansible", about: "conversions from Ansible", tier: ci, packages: []string{ring3}, tests: []string{"TestRunningAnsible"}},

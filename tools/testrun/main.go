@@ -1,9 +1,10 @@
 // Command testrun runs groups of tests and checks from one queue, and prints their times. scripts/test installs what they need and
 // calls it in the root of the repository:
 //
-//	testrun [-match REGEXP] [-stress N] [-write-times] TIER | GROUP...
+//	testrun [-match REGEXP] [-stress N] [-measure] [-list] TIER | GROUP...
 //
 // The tier quick is make test, ci is .ci/run, and all is make test-all. groups.go lists the groups and their tiers.
+// The tier ci is a landing, which runs only some of its jobs: see landing.go.
 package main
 
 import (
@@ -25,12 +26,13 @@ import (
 )
 
 type options struct {
-	names      []string
-	match      *regexp.Regexp
-	stress     int
-	writeTimes bool
-	plan       plan
-	out        io.Writer
+	names   []string
+	match   *regexp.Regexp
+	stress  int
+	measure bool
+	list    bool
+	plan    plan
+	out     io.Writer
 }
 
 func main() {
@@ -41,7 +43,8 @@ func main() {
 	})
 	flag.IntVar(&o.stress, "stress", 0, "run each job this `number` of times, each with another seed, on a saturated CPU")
 	flag.StringVar(&o.plan.fuzzTime, "fuzztime", "2000x", "run each fuzz target for this `duration` or number of inputs")
-	flag.BoolVar(&o.writeTimes, "write-times", false, "update "+timesFile+", which orders the queue")
+	flag.BoolVar(&o.measure, "measure", false, "write the times of the jobs that pass to "+costsFile+", and give new jobs a share")
+	flag.BoolVar(&o.list, "list", false, "print the jobs instead of running them")
 	flag.StringVar(&o.plan.noHosts, "no-hosts", "", "skip the tests on real hosts for this `reason`")
 	flag.StringVar(&o.plan.noRace, "no-race", "", "skip the race detector for this `reason`")
 	flag.Parse()
@@ -61,7 +64,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	times, err := parseTimes(recordedTimes)
+	recorded, err := readCosts()
 	if err != nil {
 		return err
 	}
@@ -70,7 +73,13 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	p.uncached = o.stress > 0
+	if o.measure {
+		err = checkMeasurable(o, p.tier)
+		if err != nil {
+			return err
+		}
+	}
+	p.uncached = o.stress > 0 || o.measure
 	p.work, err = os.MkdirTemp("", "gyrum-tests-")
 	if err != nil {
 		return err
@@ -80,15 +89,35 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
+	r := report{out: o.out, selection: p.selection, seed: runSeed, requireAll: os.Getenv("GYRUM_REQUIRE_ALL") == "1"}
+	if p.tier == ci { // a changed test may be in any group
+		p.groups = groups
+	}
 	if err := errors.Join(os.Chmod(p.work, 0o755), p.build(packages)); err != nil {
 		return err
 	}
-	jobs := matching(p.jobs, o.match)
+	isWanted := func(j *job) bool { return o.match == nil || o.match.MatchString(j.name) }
+	jobs := p.jobs
+	if p.tier == ci {
+		l, err := newLanding(ctx, recorded, packages)
+		if err != nil {
+			return err
+		}
+		l.describe(o.out, jobs)
+		r.unselected = l.leftOut(jobs)
+		jobs = withPreparations(jobs, l.runs)
+	}
+	jobs = withPreparations(jobs, isWanted)
 	if len(jobs) == 0 {
 		return errors.New("no job matches")
 	}
+	if o.list {
+		for _, j := range jobs {
+			fmt.Fprintln(o.out, j.name)
+		}
+		return nil
+	}
 
-	r := report{out: o.out, selection: p.selection, seed: runSeed, requireAll: os.Getenv("GYRUM_REQUIRE_ALL") == "1"}
 	cores := runtime.GOMAXPROCS(0)
 	q := queue{min: cores, max: 4 * cores, idle: idleMeter(), interval: 500 * time.Millisecond, execute: execute, finished: r.finished}
 	if o.stress > 0 {
@@ -96,10 +125,11 @@ func run(ctx context.Context, o options) error {
 		q.min = q.max
 	}
 	r.begin(len(jobs))
-	q.run(ctx, jobs, times)
+	q.run(ctx, jobs, recorded.wallTimes())
 
-	if o.writeTimes {
-		if err := os.WriteFile(timesFile, []byte(formatTimes(jobs)), 0o644); err != nil {
+	if o.measure {
+		err = writeCosts(recorded, packages, filter(jobs, r.isMeasured))
+		if err != nil {
 			return err
 		}
 	}
@@ -109,17 +139,22 @@ func run(ctx context.Context, o options) error {
 	return nil
 }
 
-// matching returns the jobs whose name matches, with those they need. A job must come after those it needs.
-func matching(jobs []*job, pattern *regexp.Regexp) []*job {
-	wanted := map[*job]bool{}
+func filter(jobs []*job, keep func(*job) bool) []*job {
+	return slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return !keep(j) })
+}
+
+// withPreparations returns the wanted jobs and those that they need. A job must come after those it needs.
+func withPreparations(jobs []*job, isWanted func(*job) bool) []*job {
+	kept := map[*job]bool{}
 	for _, j := range slices.Backward(jobs) {
-		if wanted[j] = wanted[j] || pattern == nil || pattern.MatchString(j.name); wanted[j] {
+		if kept[j] || isWanted(j) {
+			kept[j] = true
 			for _, needed := range j.after {
-				wanted[needed] = true
+				kept[needed] = true
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return !wanted[j] })
+	return filter(jobs, func(j *job) bool { return kept[j] })
 }
 
 // remove deletes the work directory, in which root may have prepared fixtures.

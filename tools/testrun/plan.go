@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,7 +17,7 @@ import (
 type plan struct {
 	// The tier quick runs tests under -short, and boots only the first Debian release.
 	selection
-	// uncached keeps Go's test cache from answering for the tier quick. Other tiers never use it.
+	// uncached keeps Go's test cache from answering.
 	uncached bool
 	// fuzzTime is the value of -fuzztime.
 	fuzzTime string
@@ -73,11 +74,12 @@ func (p *plan) build(packages []testPackage) error {
 			case within(pkg.dir, hostPackages):
 				p.addHostTests(g, pkg.dir, taken[g])
 			case len(taken) > 1 && g.tests != nil:
-				p.addPackage(g, pkg.dir+" "+g.name, pkg.dir, "-run="+exactly(taken[g]))
+				p.addPackage(g, pkg.dir+" "+g.name, pkg, taken[g], "-run="+exactly(taken[g]))
 			case len(taken) > 1:
-				p.addPackage(g, pkg.dir, pkg.dir, "-skip="+exactly(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return groupOf(pkg.dir, name) == g })))
+				others := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return groupOf(pkg.dir, name) == g })
+				p.addPackage(g, pkg.dir, pkg, taken[g], "-skip="+exactly(others))
 			default:
-				p.addPackage(g, pkg.dir, pkg.dir)
+				p.addPackage(g, pkg.dir, pkg, names)
 			}
 		}
 	}
@@ -114,16 +116,24 @@ func goTest(dir string, flags ...string) command {
 // usualTimeout only ends a job that hangs.
 const usualTimeout = 40 * time.Minute
 
-func (p *plan) addPackage(g *group, name, dir string, flags ...string) {
+func (p *plan) addPackage(g *group, name string, pkg testPackage, tests []string, flags ...string) {
 	if p.tier == quick {
 		flags = append(flags, "-short")
 	}
-	if p.tier != quick || p.uncached {
+	// Go's test cache notices changed sources, files and variables, but not a change in a program that a test starts.
+	mayBeCached := p.tier == quick || (p.tier == ci && !pkg.startsPrograms)
+	if p.uncached || !mayBeCached {
 		flags = append(flags, "-count=1")
 	}
-	c := goTest(dir, flags...)
-	c.background = dir == sweep
-	p.add(name, g, c, p.compiled())
+	c := goTest(pkg.dir, flags...)
+	c.background = pkg.dir == sweep
+	p.add(name, g, c, p.compiled()).runs(pkg.dir, tests...)
+}
+
+// runs notes which tests the job runs.
+func (j *job) runs(dir string, tests ...string) {
+	j.dir = dir
+	j.tests = tests
 }
 
 // addFuzzTargets adds a job for each fuzz target among the tests of a package.
@@ -157,14 +167,40 @@ func (p *plan) addHostTests(g *group, dir string, names []string) {
 			return
 		}
 		if !slices.Contains(splitPackages, dir) {
-			p.add(path.Base(dir)+" "+release, g, p.asRoot(g, dir, release, "."), p.program(dir), p.root(release))
+			name := path.Base(dir) + " " + release
+			if g.tests != nil { // another group has the package's other tests
+				name += " " + g.name
+			}
+			p.add(name, g, p.asRoot(g, dir, release, exactly(names)), p.program(dir), p.root(release)).runs(dir, names...)
 			continue
 		}
 		fixtures := p.add("fixtures of "+path.Base(dir), preparation, p.asRoot(preparation, dir, release, "^$"), p.program(dir))
 		for _, name := range names {
-			p.add(path.Base(dir)+" "+name+" "+release, g, p.asRoot(g, dir, release, "^"+name+"$"), fixtures, p.root(release))
+			whole := p.add(path.Base(dir)+" "+name+" "+release, g, p.asRoot(g, dir, release, "^"+name+"$"), fixtures, p.root(release))
+			whole.runs(dir, name)
+			if p.tier == ci {
+				p.addCoreSubtests(whole, release)
+			}
 		}
 	}
+}
+
+// addCoreSubtests adds a job for the cases of a long test that belong to the core, if it has any.
+func (p *plan) addCoreSubtests(whole *job, release string) {
+	test := whole.tests[0]
+	var patterns, names []string
+	for _, c := range coreCases {
+		if c.job == whole.name && c.subtest != "" {
+			subtest := strings.ReplaceAll(c.subtest, " ", "_")
+			patterns = append(patterns, regexp.QuoteMeta(subtest))
+			names = append(names, test+"/"+subtest)
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+	c := p.asRoot(whole.group, whole.dir, release, "^"+test+"$/"+exactly(patterns))
+	p.add(whole.name+coreSuffix, whole.group, c, whole.after...).subtests = names
 }
 
 // root returns the job that builds the root file system of a release, unless it is cached.

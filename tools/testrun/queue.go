@@ -16,6 +16,11 @@ type job struct {
 	group   *group
 	after   []*job // must pass first
 	command command
+	// dir is the directory of the package whose tests the job runs, and tests are their names. Other jobs have neither.
+	dir   string
+	tests []string
+	// subtests are the full names of the cases to which the job is limited. Each of them must run.
+	subtests []string
 	// unable is the reason why this machine cannot run the job, which then has no command.
 	unable string
 

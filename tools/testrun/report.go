@@ -17,6 +17,8 @@ type report struct {
 	// requireAll makes it a failure if this machine cannot run a test.
 	requireAll bool
 	selection  selection
+	// unselected describes the jobs of the selection that a landing has left out.
+	unselected []string
 	seed       uint64
 }
 
@@ -91,12 +93,15 @@ func (r report) summary(jobs []*job, elapsed time.Duration) bool {
 	for _, t := range all[:min(len(all), 25)] {
 		fmt.Fprintf(r.out, "%7.1f s  %s\n", t.wall.Seconds(), t.name)
 	}
-	fmt.Fprintln(r.out, "\n== Groups: the sum of their jobs, without the CPU time of services in test hosts")
+	fmt.Fprintln(r.out, "\n== Groups: the sum of their jobs")
+	if whyNoCgroups() != nil {
+		fmt.Fprintf(r.out, "The CPU times omit the services in test hosts, because jobs cannot get a cgroup: %v\n", whyNoCgroups())
+	}
 	for _, g := range order {
 		fmt.Fprintf(r.out, "%s  %s\n", times(wall[g], cpu[g]), g.name)
 	}
 	fmt.Fprintln(r.out)
-	for _, what := range r.selection.leftOut() {
+	for _, what := range slices.Concat(r.unselected, r.selection.leftOut()) {
 		fmt.Fprintln(r.out, "left out:", what)
 	}
 	failures, skips := 0, 0

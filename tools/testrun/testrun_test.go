@@ -112,9 +112,6 @@ func TestEveryTestIsInTheQueueOnce(t *testing.T) {
 			t.Errorf("the group %s is empty", g.name)
 		}
 	}
-	if _, err := parseTimes(recordedTimes); err != nil {
-		t.Error(err)
-	}
 }
 
 func flagOf(j *job, name, otherwise string) string {
@@ -141,7 +138,8 @@ func TestVerdicts(t *testing.T) {
 	t.Setenv(seed.Env, "7")
 	t.Setenv(seed.FullEnv, "")
 	t.Setenv("GOWORK", "off")
-	t.Chdir(t.TempDir())
+	enterNewRepository(t)
+	write(t, costsFile, "")
 	write(t, "go.mod", "module example.invalid/m\n\ngo 1.26\n")
 	write(t, "Makefile", "%:\n\t@test $$(nice) = 19\n")
 	for _, dir := range product {
@@ -166,6 +164,7 @@ func TestIt(t *testing.T) {
 	case "release": t.Skip("runs on trixie only")
 	}
 }`)
+	commitAt(t, 0)
 	for i, c := range []struct {
 		name, behaviour, require string
 		stress                   int
