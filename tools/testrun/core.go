@@ -76,7 +76,8 @@ func (j *job) isForLandings() bool { return j.group != preparation && j.group.ti
 // isShared reports whether the job belongs to a share.
 func (j *job) isShared() bool {
 	isCase := slices.ContainsFunc(coreCases, func(c coreCase) bool { return c.jobName() == j.name })
-	return j.isForLandings() && within(j.dir, hostPackages) && !isCase
+	isExpensive := j.group.shared || within(j.dir, hostPackages)
+	return j.isForLandings() && isExpensive && !isCase
 }
 
 // isCore reports whether every landing runs the job.

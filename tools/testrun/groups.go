@@ -24,6 +24,8 @@ type group struct {
 	releases []string
 	// timeout replaces usualTimeout for its jobs.
 	timeout time.Duration
+	// shared puts the jobs of a group that boots no host into the shares.
+	shared bool
 	// neverInALanding is for a group of the tier all that is too slow for a landing even if its tests have changed.
 	neverInALanding bool
 }
@@ -83,8 +85,8 @@ var groups = []*group{
 		packages: []string{ring3}, tests: []string{"TestRunningAnsibleKeepsTheEntriesOfOthers", "TestStaticConversionMatchesAnsible"}},
 	{name: "next-release", about: "rehearsed upgrades to the next Debian release", tier: all, packages: []string{ring3}, tests: []string{"TestTheNextRelease"}, releases: firstRelease, timeout: time.Hour,
 		neverInALanding: true},
-	{name: "authoring", about: "cue, pre-commit and editors", tier: ci, packages: []string{"tools/tests/catalogs", "tools/tests/editor"}},
-	{name: "browser", about: "the hub's pages in Chromium", tier: ci, packages: []string{"cmd/gyrum-hub"}, tests: []string{"TestThePagesInABrowser"}},
+	{name: "authoring", about: "cue, pre-commit and editors", tier: ci, packages: []string{"tools/tests/catalogs", "tools/tests/editor"}, shared: true},
+	{name: "browser", about: "the hub's pages in Chromium", tier: ci, packages: []string{"cmd/gyrum-hub"}, tests: []string{"TestThePagesInABrowser"}, shared: true},
 	{name: "ansible", about: "conversions from Ansible", tier: ci, packages: []string{ring3}, tests: []string{"TestRunningAnsible"}},
 	{name: "images", about: "applies to images", tier: all, packages: []string{ring3}, tests: []string{"TestAnImage"}},
 	{name: "bases", about: "the base system of a fresh rehearsal", tier: all, packages: []string{ring3}, tests: []string{"TestAFreshBaseIsBuiltOnce"}},
@@ -94,7 +96,7 @@ var groups = []*group{
 	{name: "unit", about: "unit and command-line tests", tier: quick, packages: product},
 	{name: "tools", about: "sweeps, conformance, the manual and the repository's tools", tier: ci, packages: []string{"."}},
 	{name: "race", about: "the engine's concurrent packages under the race detector", tier: ci,
-		raced: []string{"engine/agent", "engine/apply", "engine/host", "fleet/member"}},
+		raced: []string{"engine/agent", "engine/apply", "engine/host", "fleet/member"}, shared: true},
 	{name: "race-all", about: "the hub and the sandbox under the race detector", tier: all, raced: []string{"cmd/gyrum-hub", "engine/plugin"}},
 	fuzz,
 	{name: "check", about: "formatting, vet, staticcheck, generated files and compatibility", tier: ci,

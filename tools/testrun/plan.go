@@ -154,7 +154,7 @@ func (p *plan) addRace(g *group, dir string) {
 	}
 	build, run := compile([]string{"-test", "-race"}, g.raced), goTest(dir, "-race", "-short", "-count=1")
 	build.env, run.env = []string{"CGO_ENABLED=1"}, []string{"CGO_ENABLED=1"}
-	p.add(dir+" race", g, run, p.add("compile "+g.name, g, build))
+	p.add(dir+" race", g, run, p.add("compile "+g.name, preparation, build))
 }
 
 func (p *plan) addHostTests(g *group, dir string, names []string) {
