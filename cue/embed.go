@@ -3,8 +3,15 @@
 package cue
 
 import (
+	"bytes"
+	"compress/gzip"
 	"embed"
+	"io"
 	"io/fs"
+	"path"
+	"strings"
+	"sync"
+	"testing/fstest"
 )
 
 // Definitions holds the CUE package gyrum as its .cue files. A catalog has them in
@@ -18,11 +25,41 @@ var embedded embed.FS
 
 // Schemas holds the JSON schemas by file name, such as drift-item.v1.json.
 func Schemas() fs.FS {
-	sub, err := fs.Sub(embedded, "embedded/schemas")
+	files, err := schemas()
 	if err != nil {
-		panic(err) // the folder is embedded
+		panic(err) // the files are embedded
 	}
-	return sub
+	return files
+}
+
+// schemas reads the embedded schemas, and decompresses those whose names end in .gz.
+var schemas = sync.OnceValues(func() (fs.FS, error) {
+	const dir = "embedded/schemas"
+	entries, err := embedded.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	files := fstest.MapFS{}
+	for _, entry := range entries {
+		raw, err := embedded.ReadFile(path.Join(dir, entry.Name()))
+		name, isCompressed := strings.CutSuffix(entry.Name(), ".gz")
+		if err == nil && isCompressed {
+			raw, err = decompress(raw)
+		}
+		if err != nil {
+			return nil, err
+		}
+		files[name] = &fstest.MapFile{Data: raw, Mode: 0o444}
+	}
+	return files, nil
+})
+
+func decompress(compressed []byte) ([]byte, error) {
+	text, err := gzip.NewReader(bytes.NewReader(compressed))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(text)
 }
 
 // CatalogFile is catalog.cue, which lies in a catalog's root and applies the definitions to its files.

@@ -10,6 +10,7 @@ require (
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3
 	golang.org/x/exp v0.0.0-20250620022241-b7579e27df2b
 	gyrum.ai/bundle v0.0.0
+	gyrum.ai/cue v0.0.0
 	gyrum.ai/engine v0.0.0
 	gyrum.ai/fleet v0.0.0
 )
@@ -23,7 +24,6 @@ require (
 	github.com/ulikunitz/xz v0.5.17 // indirect
 	go.yaml.in/yaml/v4 v4.0.0-rc.2 // indirect
 	golang.org/x/tools/go/packages/packagestest v0.1.1-deprecated // indirect
-	gyrum.ai/cue v0.0.0 // indirect
 	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
 	mvdan.cc/sh/v3 v3.14.1 // indirect
 )

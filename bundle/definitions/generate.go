@@ -8,10 +8,16 @@ package definitions
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/json"
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 )
+
+// compressedSchema is embedded in compressed form, because it would add half a megabyte to the program.
+const compressedSchema = "cue/embedded/schemas/role-manifest.v1.json"
 
 // Generate returns all generated files, by path in the repository.
 func Generate(root string) (map[string][]byte, error) {
@@ -40,6 +46,11 @@ func Generate(root string) (map[string][]byte, error) {
 		}
 		out["cue/embedded/schemas/"+name] = out["schemas/"+name]
 	}
+	out[compressedSchema+".gz"], err = compress(out[compressedSchema], filepath.Join(root, compressedSchema+".gz"))
+	if err != nil {
+		return nil, err
+	}
+	delete(out, compressedSchema)
 	// Programs embed copies in the module cue, because a Go module can embed only its own files.
 	drifts, err := readDriftSchemas(root)
 	if err != nil {
@@ -61,6 +72,29 @@ func Generate(root string) (map[string][]byte, error) {
 		return nil, err
 	}
 	return out, nil
+}
+
+// compress returns a text in gzip's format. If the existing file has that text, it returns the file, because the compressor's output
+// depends on the version of Go.
+func compress(text []byte, existing string) ([]byte, error) {
+	old, err := os.ReadFile(existing)
+	if err == nil && decompressesTo(old, text) {
+		return old, nil
+	}
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	_, err = w.Write(text)
+	err = errors.Join(err, w.Close())
+	return b.Bytes(), err
+}
+
+func decompressesTo(compressed, text []byte) bool {
+	r, err := gzip.NewReader(bytes.NewReader(compressed))
+	if err != nil {
+		return false
+	}
+	got, err := io.ReadAll(r)
+	return err == nil && bytes.Equal(got, text)
 }
 
 // encode returns indented JSON with one newline at the end.

@@ -17,7 +17,7 @@ func newSchemaCmd(p *program) *cobra.Command {
 		Short: "Print a JSON schema of reports or manifests, or list the schemas",
 		Example: `  gyrum schema
   gyrum schema drift-report`,
-		ValidArgsFunction: cobra.FixedCompletions(schemaNames(), cobra.ShellCompDirectiveNoFileComp),
+		ValidArgsFunction: completeSchemas,
 		Args:              optionalArg("name"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -32,6 +32,11 @@ func newSchemaCmd(p *program) *cobra.Command {
 			return err
 		},
 	}
+}
+
+// completeSchemas lists the schemas only when the shell asks, so that no other command decompresses them.
+func completeSchemas(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return schemaNames(), cobra.ShellCompDirectiveNoFileComp
 }
 
 // schemaNames returns the sorted names of the schemas, such as drift-report.v1.

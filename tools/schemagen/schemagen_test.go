@@ -1,10 +1,14 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,6 +16,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/bundle/definitions"
+	"gyrum.ai/cue"
 	"gyrum.ai/tools/internal/generated"
 )
 
@@ -24,6 +29,22 @@ func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	}
 	for _, name := range stale {
 		t.Errorf("%s is out of date; run go run ./tools/schemagen", name)
+	}
+}
+
+func TestEmbeddedSchemasAreThePublishedOnes(t *testing.T) {
+	published := os.DirFS(filepath.Join(root, "schemas"))
+	names, err := fs.Glob(cue.Schemas(), "*")
+	if err != nil || !slices.Contains(names, "role-manifest.v1.json") {
+		t.Fatalf("the embedded schemas are %v: %v", names, err)
+	}
+	for _, name := range names {
+		want, wantErr := fs.ReadFile(published, name)
+		got, gotErr := fs.ReadFile(cue.Schemas(), name)
+		err := errors.Join(wantErr, gotErr)
+		if err != nil || !bytes.Equal(got, want) {
+			t.Errorf("the embedded %s is not the published one: %v", name, err)
+		}
 	}
 }
 
