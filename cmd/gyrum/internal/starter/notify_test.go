@@ -24,7 +24,7 @@ type notifier struct {
 
 func newNotifier(t *testing.T, settings string) notifier {
 	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("runs on a machine with curl")
+		t.Skip("needs curl")
 	}
 	n := notifier{t: t, dir: t.TempDir(), posted: make(chan string, 10)}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
