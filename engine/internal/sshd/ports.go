@@ -153,8 +153,8 @@ func (srv *Server) unitAfter(ctx context.Context, name string, acting []*drift.R
 		if state := res.Text("state"); state != "" {
 			u.active = state == "started"
 		}
-		if res.Field("enabled") != nil || res.Enables("masked") {
-			u.enabled = res.Enables("enabled")
+		if enabled, isDeclared := declares.Enabled(res); isDeclared {
+			u.enabled = enabled
 		}
 		u.starts = actions[res.ID] == drift.Start
 	}
