@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,9 +20,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/implied"
 	"gyrum.ai/engine/internal/initroot"
@@ -32,7 +29,6 @@ import (
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/systemctl"
 	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/unconfirmed"
 )
 
 // roles are the roles that the catalog declares, in the order of execution. Units stop before their files and packages go. Each kind
@@ -66,35 +62,6 @@ type Result struct {
 
 	does    string   // undoing, redoing or cleaning
 	outages []string // the services that the run has brought down
-}
-
-// thing is something on the host that the run changed.
-type thing struct {
-	// byUndo is set if an undo changed it last.
-	byUndo bool
-	host.Changed
-	id       string        // of its resource
-	traits   *drift.Traits // of the resource's type; nil if that is unknown
-	strategy string        // drift.Restore, Redeclare or Never
-	content  bool          // the run changed its content
-	after    string        // the digest of its content when the run left it
-	at       time.Time     // when the run ended
-	failed   bool          // the last of its effects failed
-	mustRun  bool          // a reader that starts even if it is down, since a patch may have broken it
-	isDown   bool          // a service that the run has brought down; it starts even if nothing that it reads is restored
-
-	unmounted bool              // the run took a file system away from its mount point
-	spelled   string            // its path in the manifest, if the thing has another name for it
-	spellings map[string]string // those of all things of the run, by their paths
-
-	// Only for a cleanup: whether gyrum created it, whether somebody else changed it in between, and whether gyrum removed it again.
-	created, replaced, gone bool
-	earlier                 *thing // what the run before left of it
-	// declaredAs is the baseline.KeyOf of the resource in the host's own catalog, and declaredID its id. An undo may use another type.
-	declaredAs, declaredID string
-	pruned                 bool // the run has pruned it
-	losesLogin             bool // it is an account that stays without its login
-	losesDefault           bool // it is a locale that stays, and the earlier default returns
 }
 
 // Unchanged reports whether a path still has the content with a digest.
@@ -322,142 +289,6 @@ func (result *Result) writeRole(dir, role, description string, resources []map[s
 	result.Resources -= len(resources) - len(kept)
 	_, err := write(kept...)
 	return err
-}
-
-// Lost lists what an undo could not bring back if a plan were executed, each with its reason. unkept returns which of the resources are
-// about a file or a package that gyrum could not bring back, and why.
-func Lost(plan *drift.Report, types []drift.Type, unkept func(resources []string) map[string]string) []string {
-	var acting []drift.Item
-	var ids, lost []string
-	for _, it := range plan.Items {
-		if misowned := canonical.Members(it.Observed).Get("misowned"); it.Blocked == "" && misowned != nil && string(misowned) != "0" {
-			lost = append(lost, fmt.Sprintf("%s: the old owners of its contents", thingOf(it, types, false)))
-		}
-		if it.Blocked == "" && canonical.Members(it.Observed).Get("wrong_mode") != nil {
-			lost = append(lost, fmt.Sprintf("%s: the old modes of its files", thingOf(it, types, false)))
-		}
-		if it.Blocked == "" && it.Severity == drift.SeverityDrift && it.Action.Verb != drift.Chmod && it.Action.Verb != drift.Chown {
-			acting, ids = append(acting, it), append(ids, it.Resource.ID)
-		}
-	}
-	why := unkept(ids)
-	for _, it := range acting {
-		t, reason := thingOf(it, types, false), why[it.Resource.ID]
-		if step, found := compileStepOf(t); found && slices.ContainsFunc(acting, step.changesTable) {
-			continue
-		}
-		inFiles := t.Kind.IsPath() || t.Kind == "" && t.strategy == drift.Restore && t.traits != nil && (t.traits.Render != drift.RenderNone || t.isKey())
-		if t.strategy == drift.Redeclare && t.isCustom() {
-			reason = "only " + advice.Command("undo", "last") + " with the catalog can take it back"
-		} else if !inFiles {
-			if r, err := t.takeBack(false); err != nil {
-				reason = err.Error()
-			} else {
-				reason = cmp.Or(r.Lost, reason)
-			}
-		}
-		if reason != "" {
-			lost = append(lost, fmt.Sprintf("%s: %s", t, reason))
-		}
-	}
-	return lost
-}
-
-// thingsOf returns what the run changed, in that order, each thing once. It adds to the result what belongs to nothing. For a cleanup, an
-// SSH key is a thing, and not the file that has it.
-func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result) []*thing {
-	var things []*thing
-	known := map[string]*thing{}
-	types = withRecorded(types, log)
-	effects := map[int][]*journal.Effect{}
-	for _, rec := range log.Records {
-		if rec.Effect != nil {
-			effects[rec.Effect.Item] = append(effects[rec.Effect.Item], rec.Effect)
-		}
-	}
-	tree := files.Tree{FS: fsys.System("/"), DirCache: &files.DirCache{}}
-	defer tree.DirCache.Forget()
-	places := placesOf(log, types, tree)
-	for i, it := range log.Items {
-		if cleanup && it.Role == drift.PatchRole {
-			continue // no manifest ever declared a new dependency, such as a kernel
-		}
-		t := thingOf(it, types, cleanup)
-		if t.Kind == drift.Unit || t.Kind == drift.Package {
-			if before := log.Before(it.Resource.ID); before != nil {
-				t.Observed = before // another package of the run may have installed or started it before its own action
-			}
-		}
-		for _, e := range effects[i] { // also those of an action that was interrupted
-			if e.Name == host.DaemonReload || e.Name == host.ResetFailed {
-				continue // there is nothing to take back
-			}
-			changed := t
-			if (t.Kind.IsPath() || t.Kind == "" && !cleanup && t.strategy == drift.Restore && path.IsAbs(e.Target)) && path.Clean(e.Target) != path.Clean(t.Name) {
-				// A directory of which only declared files are to stay has removed another one, or a key is in the file of a user.
-				changed = &thing{Changed: host.Changed{Kind: drift.File, Name: e.Target}}
-			}
-			changed = changed.atPlace(e.Target, places[e], cleanup, tree)
-			key := changed.placeIn(tree)
-			if known[key] == nil && e.Phase != "before" {
-				result.Impossible = append(result.Impossible, e.Target+": the record of what was there is damaged")
-				continue
-			}
-			if known[key] == nil {
-				changed.at = log.Records[len(log.Records)-1].Time
-				known[key] = changed
-				things = append(things, changed)
-			}
-			known[key].failed = e.Error != ""
-			// What became of a kept entry is not recorded.
-			changesContent := (e.Before != "" || e.After != "") && e.Name != unconfirmed.EntryEffect
-			if changesContent {
-				known[key].after, known[key].content = e.After, true
-				if e.Error != "" {
-					known[key].after = e.Before // the old content is still there
-				}
-			}
-			if e.Phase == "before" {
-				target := e.Target
-				if changed.spelled != "" {
-					target = places[e]
-				}
-				known[key].Effects = append(known[key].Effects, host.Effect{Name: e.Name, Target: target, Before: e.Before, Was: e.Was})
-			}
-		}
-	}
-	return things
-}
-
-// place returns one name for a thing, however a resource spells its path. A catalog can declare a path only once.
-func (t *thing) place() string { return t.placeIn(files.Tree{FS: fsys.System("/")}) }
-
-func (t *thing) placeIn(tree files.Tree) string {
-	if !t.Kind.IsPath() {
-		return t.String()
-	}
-	return resolve(tree, t.Name)
-}
-
-// realPath returns a path without symlinks to folders.
-func realPath(name string) string { return resolve(files.Tree{FS: fsys.System("/")}, name) }
-
-func resolve(tree files.Tree, name string) string {
-	if real, err := tree.Resolve(name); err == nil {
-		return real
-	}
-	return path.Clean(name)
-}
-
-// String returns what people call the thing.
-func (t *thing) String() string {
-	if t.Kind == "" {
-		return t.Name
-	}
-	if t.Kind == drift.Directory && t.isDownload() {
-		return "download " + t.Name
-	}
-	return string(t.Kind) + " " + t.Name
 }
 
 func writeYAML(name string, document any) error {

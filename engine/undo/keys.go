@@ -1,0 +1,53 @@
+package undo
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+)
+
+// isThere reports whether a part of something else can still be there. The files of users are asked about their keys, because an undo brings
+// back whole files.
+func (t *thing) isThere() bool {
+	if _, key, _ := strings.Cut(t.key(), "#"); t.keyFile() != "" {
+		return bytes.Contains(readKeys(t.keyFile()), []byte(key))
+	}
+	return t.resource().Text("state") != "" // a command has no state
+}
+
+func (t *thing) isKey() bool { return t.resource().Traits().Checks(drift.ConflictSSHKey) }
+
+// keyFile returns the file with an SSH key, and "" if the thing is none.
+func (t *thing) keyFile() string {
+	for _, e := range t.Effects {
+		if e.Name == "line_write" && t.isKey() {
+			return e.Target
+		}
+	}
+	return ""
+}
+
+// readKeys returns a file with SSH keys. It is empty if the file cannot be read.
+func readKeys(file string) []byte {
+	text, _ := files.Tree{FS: fsys.System("/")}.Read(file, files.MaxContent)
+	return text
+}
+
+// keysWithout returns the lines of a file with SSH keys that remain if these things go.
+func keysWithout(things []*thing, file string) string {
+	var left strings.Builder
+	for line := range strings.Lines(string(readKeys(file))) {
+		line = strings.TrimSpace(line)
+		goes := func(t *thing) bool {
+			return t.created && t.isKey() && strings.TrimSpace(t.resource().Text("key")) == line
+		}
+		if line != "" && line[0] != '#' && !slices.ContainsFunc(things, goes) {
+			left.WriteString(line + "\n")
+		}
+	}
+	return left.String()
+}

@@ -1,0 +1,50 @@
+package undo
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/advice"
+)
+
+// Lost lists what an undo could not bring back if a plan were executed, each with its reason. unkept returns which of the resources are
+// about a file or a package that gyrum could not bring back, and why.
+func Lost(plan *drift.Report, types []drift.Type, unkept func(resources []string) map[string]string) []string {
+	var acting []drift.Item
+	var ids, lost []string
+	for _, it := range plan.Items {
+		if misowned := canonical.Members(it.Observed).Get("misowned"); it.Blocked == "" && misowned != nil && string(misowned) != "0" {
+			lost = append(lost, fmt.Sprintf("%s: the old owners of its contents", thingOf(it, types, false)))
+		}
+		if it.Blocked == "" && canonical.Members(it.Observed).Get("wrong_mode") != nil {
+			lost = append(lost, fmt.Sprintf("%s: the old modes of its files", thingOf(it, types, false)))
+		}
+		if it.Blocked == "" && it.Severity == drift.SeverityDrift && it.Action.Verb != drift.Chmod && it.Action.Verb != drift.Chown {
+			acting, ids = append(acting, it), append(ids, it.Resource.ID)
+		}
+	}
+	why := unkept(ids)
+	for _, it := range acting {
+		t, reason := thingOf(it, types, false), why[it.Resource.ID]
+		if step, found := compileStepOf(t); found && slices.ContainsFunc(acting, step.changesTable) {
+			continue
+		}
+		inFiles := t.Kind.IsPath() || t.Kind == "" && t.strategy == drift.Restore && t.traits != nil && (t.traits.Render != drift.RenderNone || t.isKey())
+		if t.strategy == drift.Redeclare && t.isCustom() {
+			reason = "only " + advice.Command("undo", "last") + " with the catalog can take it back"
+		} else if !inFiles {
+			if r, err := t.takeBack(false); err != nil {
+				reason = err.Error()
+			} else {
+				reason = cmp.Or(r.Lost, reason)
+			}
+		}
+		if reason != "" {
+			lost = append(lost, fmt.Sprintf("%s: %s", t, reason))
+		}
+	}
+	return lost
+}

@@ -1,0 +1,131 @@
+package undo
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/machine"
+	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/journal"
+)
+
+// key returns what a cleanup knows the thing by. A key or a line that took the place of another one is another thing, even if the
+// resource is the same.
+func (t *thing) key() string {
+	if t.Kind == drift.Package {
+		return strings.TrimSuffix(t.Name, ":"+machine.Arch())
+	}
+	if t.Kind.IsPath() {
+		return realPath(t.Name) // the manifest may have spelled it otherwise in another run
+	}
+	if t.Kind == "" && t.traits != nil && t.traits.Render == drift.RenderLines {
+		return baseline.KeyOf(t.builtIn())
+	}
+	if parts := host.PartsOf(t.resource()); t.Kind == "" && len(parts) > 0 {
+		return parts[0]
+	}
+	return t.Name
+}
+
+// managed returns what the runs changed. It notes for each thing whether gyrum created it, and whether it has removed it.
+func managed(logs []*journal.Log, types []drift.Type) []*thing {
+	var order []string
+	known := map[string]*thing{}
+	undone := undoneRuns(logs)
+	for _, log := range logs {
+		for _, t := range thingsOf(log, types, true, &Result{}) {
+			if t.pruned && undone[log.RunID] {
+				continue // an undo brings a key or a setting back with its file, so no later record has it
+			}
+			key := t.indexKey()
+			state := t.resource().Text("state")
+			t.gone = !t.failed && (state == "absent" || state == "stopped" && !t.isProject() || t.Declared == nil) // only_declared removes what nobody declares
+			if known[key] == nil {
+				order = append(order, key)
+			}
+			if IsUndo(log) && t.Kind == drift.File && t.content {
+				forgetKeys(known, order, t)
+			}
+			t.earlier, t.byUndo = known[key], IsUndo(log)
+			t.follow(known[key], IsUndo(log))
+			if t.pruned && t.Kind == drift.File && t.traits.Shared {
+				t.gone = !t.created // only a line has gone, and a file that gyrum created goes with its last one
+			}
+			known[key] = t
+		}
+	}
+	var things []*thing
+	for _, key := range order {
+		things = append(things, known[key])
+	}
+	return things
+}
+
+// undoneRuns returns the runs of which an undo has begun.
+func undoneRuns(logs []*journal.Log) map[string]bool {
+	undone := map[string]bool{}
+	for _, log := range logs {
+		if log.Start != nil && log.Start.Origin.Undoes != "" {
+			undone[log.Start.Origin.Undoes] = true
+		}
+	}
+	return undone
+}
+
+// forgetKeys notes that an undo brought back a file with SSH keys as it was before gyrum wrote some of them. If they are there again, they
+// are somebody's own.
+func forgetKeys(known map[string]*thing, order []string, file *thing) {
+	undone := false
+	for _, key := range order {
+		if k := known[key]; k != nil && k.Kind == "" && k.keyFile() != "" && realPath(k.keyFile()) == realPath(file.Name) {
+			undone = undone || k.OldContent() == file.after
+			k.gone = k.gone || undone
+		}
+	}
+}
+
+// follow notes whether gyrum created the thing. was is what the run before left of it, and nil if there is none.
+func (t *thing) follow(was *thing, undo bool) {
+	isNew := t.isNew()
+	if t.declaredAs == "" && was != nil {
+		t.declaredAs, t.declaredID = was.declaredAs, was.declaredID
+	}
+	if undo && was != nil && was.strategy == drift.Never {
+		t.strategy = drift.Never // an undo declares it with a built-in type
+	}
+	switch {
+	case undo && isNew: // it also brings back what was there before gyrum
+		t.created, t.replaced = was != nil && was.created, was != nil && was.replaced
+	case was == nil || was.gone || isNew && (t.Kind.IsPath() || t.Kind == "") && !t.wasAbsent():
+		t.created = isNew
+	default:
+		t.replaced = was.replaced || t.foundChanged(was)
+		t.created, t.Effects, t.Observed = was.created, was.Effects, was.Observed
+		if t.content = t.content || was.content; t.after == "" {
+			t.after = was.after
+		}
+	}
+}
+
+// foundChanged reports whether a later run found something else than an earlier one had left. Then it may be somebody's own.
+func (t *thing) foundChanged(was *thing) bool {
+	if t.content && was.content {
+		return t.OldContent() != was.after
+	}
+	return bytes.Equal(t.Declared, was.Declared)
+}
+
+// isNew reports whether the thing did not exist before its first effect. A unit counts as new if it was neither running nor enabled.
+func (t *thing) isNew() bool {
+	switch t.Kind {
+	case drift.File, drift.Directory:
+		return len(t.Effects) > 0 && t.Effects[0].Was.Kind == host.Nothing
+	case "", drift.User, drift.AccountGroup:
+		return string(t.Observed) == "null" || t.wasAbsent()
+	}
+	var was struct{ Installed, Active, Enabled bool }
+	return json.Unmarshal(t.Observed, &was) == nil && !was.Installed && !was.Active && !was.Enabled
+}

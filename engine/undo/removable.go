@@ -1,0 +1,265 @@
+package undo
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/user"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/implied"
+	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/engine/internal/systemdpath"
+)
+
+// removable returns the things that can go, and adds the others to the result.
+func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, string) bool, unchanged Unchanged) []*thing {
+	goes := map[*thing]bool{}
+	gone := map[string]bool{}
+	known := readPackaged(things)
+	// A directory comes after what it contains, and a unit after what brings it.
+	order := slices.SortedStableFunc(slices.Values(things), func(a, b *thing) int {
+		return cmp.Or(cmp.Compare(turn(a), turn(b)), cmp.Compare(len(b.Name), len(a.Name)))
+	})
+	for _, t := range order {
+		var why string
+		var list *[]string
+		switch t.Kind {
+		case "":
+			if !t.isThere() {
+				continue
+			}
+			list, why = c.judgePart(t, things, declared)
+		case drift.User, drift.AccountGroup:
+			list, why = &c.Never, "files may belong to it; declare it absent, and an apply removes it"
+		case drift.File, drift.Directory:
+			if _, err := os.Lstat(t.Name); err != nil {
+				continue // somebody removed it
+			}
+			list, why = c.judgePath(t, gone, known, declared, unchanged)
+		case drift.Package:
+			list, why = c.judgePackage(t, gone, known, declared)
+		case drift.Unit:
+			losesFile := slices.ContainsFunc(unitFiles(t.Name, things), func(file string) bool { return gone[file] })
+			if !losesFile && !c.stops(t) {
+				list, why = &c.Never, "gyrum changed its state, but did not create it"
+			}
+			t.Observed = json.RawMessage("{}") // it can neither run nor be enabled without its file, also if its package did that first
+		}
+		if list == nil && t.strategy == drift.Never {
+			list, why = &c.Never, "its type is never cleaned up; declare it absent, and an apply removes it"
+		}
+		if successor := c.successors.of(t); list == nil && successor != "" {
+			list, why = &c.InUse, successor+" still needs it"
+		}
+		if t.isOwnDefault() {
+			t.losesDefault, goes[t] = true, true
+		}
+		if c.endsLogin(t, list != nil) {
+			t.losesLogin, goes[t] = true, true
+			why += "; it loses its login"
+		}
+		if c.successors != nil && t.Kind == drift.File && !t.created && t.resource().Traits().Render == drift.RenderLines {
+			continue // its lines are judged one by one
+		}
+		if list != nil {
+			*list = append(*list, fmt.Sprintf("%s: %s", t, why))
+			if t.Kind == drift.Unit || t.Kind == drift.Directory {
+				c.staying = append(c.staying, t)
+			}
+			if list == &c.Changed || t.created && (t.Kind == drift.User || t.Kind == drift.AccountGroup) {
+				c.leftovers = append(c.leftovers, t)
+			} else if t.Kind == drift.File && t.content && !t.created && !t.byUndo {
+				c.edited = append(c.edited, t)
+			}
+			continue
+		}
+		goes[t] = true
+		if t.Kind == drift.File || t.Kind == drift.Directory {
+			gone[t.Name] = true
+		} else if t.isCheckout() || t.mountPoint() != "" {
+			gone[t.resource().Text("path")] = true
+		}
+	}
+	return slices.DeleteFunc(things, func(t *thing) bool { return !goes[t] })
+}
+
+func turn(t *thing) int {
+	kinds := []drift.ThingKind{drift.Package, drift.Unit}
+	if t.isProject() {
+		return len(kinds)
+	}
+	return slices.Index(kinds, t.Kind)
+}
+
+func (t *thing) isProject() bool { return t.traits != nil && t.makes(livekind.ComposeProject) }
+
+// judgePart returns why a redeclared resource stays, and the list for it. The list is nil if it can go.
+func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.ThingKind, string) bool) (*[]string, string) {
+	if !t.created {
+		return &c.Never, "it was there before gyrum changed it"
+	}
+	if t.hasBeenDefault(slices.Concat(things, c.kept)) {
+		return &c.InUse, "it has been the default, so a database may need it; declare it absent, and an apply removes it"
+	}
+	if err := t.keptDatabase(things, true); err != nil {
+		return &c.InUse, err.Error()
+	}
+	if database := t.formerDatabase(slices.Concat(things, c.kept)); database != "" {
+		return &c.InUse, "it has owned the database " + database + ", and may still own tables there; declare it absent, and an apply removes it"
+	}
+	if heir, _ := heirOf(t.builtIn(), c.resources); heir != "" {
+		return &c.InUse, heir + " still needs it"
+	}
+	if p := t.declaredBelow(c.kept); p != "" {
+		return &c.InUse, "a manifest declares " + p + " in it"
+	}
+	if _, file := t.resource().Owned(); t.resource().Traits().Shared && declared("", "the content of "+realPath(file)) {
+		return &c.InUse, "a manifest declares the whole file " + file
+	}
+	var part struct{ User, Group string }
+	_ = json.Unmarshal(t.Declared, &part) // other resources need not have these
+	if file := t.keyFile(); file != "" {
+		switch left := keysWithout(things, file); {
+		case declared(drift.File, file):
+			return &c.InUse, "a manifest declares the whole file " + file
+		case strings.Contains(left, strings.TrimPrefix(t.key(), part.User+"#")):
+			return &c.Changed, "somebody changed it after gyrum wrote it"
+		case part.User == "root" && left == "" && !c.inApply: // an apply spares the last administrator, whoever that is
+			return &c.InUse, "root has no other key"
+		}
+	} else if u, err := user.Lookup(part.User); err == nil && t.traits.Checks(drift.ConflictMembership) && u.Gid == groupID(part.Group) {
+		return &c.InUse, "it is the user's primary group now"
+	}
+	return nil, ""
+}
+
+// judgePath returns why a file or a directory stays, and the list for it. The list is nil if it can go.
+func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, declared func(drift.ThingKind, string) bool, unchanged Unchanged) (*[]string, string) {
+	var foreign string
+	if t.Kind == drift.Directory { // a link to a directory can go, whatever is in there
+		foreign = remainingEntry(t.Name, gone)
+	}
+	same, err := unchanged(t.Name, t.after)
+	switch {
+	case !t.created && t.resource().Traits().Render == drift.RenderLines:
+		return &c.Never, "it was there before gyrum wrote a line into it; declare the line absent, and an apply removes it"
+	case t.isDownload() && string(t.Observed) == "null":
+		return &c.Never, "gyrum fetched it; declare the download absent, and an apply removes it"
+	case !t.created:
+		return &c.Never, "it was there before gyrum changed it"
+	case t.replaced:
+		return &c.Changed, "somebody changed it before gyrum wrote it again"
+	case t.content && (err != nil || !same) || !t.hasDeclaredAccess():
+		return &c.Changed, "somebody changed it after gyrum wrote it"
+	case known.owners[merged(realPath(t.Name))] != "":
+		return &c.InUse, "it belongs to the package " + known.owners[merged(realPath(t.Name))]
+	case declared("", t.Name):
+		return &c.InUse, "a manifest declares a key in it"
+	case realPath(t.Name) == "/root/.ssh/authorized_keys":
+		return &c.InUse, "root logs in with the keys in it"
+	case t.isHome() && userID(t.resource().Text("owner")) != "":
+		return &c.InUse, "it is the home directory of " + t.resource().Text("owner")
+	case foreign != "":
+		return &c.InUse, "it contains " + foreign + ", which gyrum did not create"
+	}
+	return nil, ""
+}
+
+// remainingEntry returns the name of the first entry of a directory that is not among the paths that go, or "".
+func remainingEntry(dir string, gone map[string]bool) string {
+	entries, _ := os.ReadDir(dir) // the plugin refuses to remove a directory that is not empty
+	for _, e := range entries {
+		if !gone[path.Join(dir, e.Name())] {
+			return e.Name()
+		}
+	}
+	return ""
+}
+
+func (t *thing) isHome() bool { return implied.KindOf(t.resource()) == implied.Home }
+
+// hasDeclaredAccess reports whether a path still is of the kind that gyrum made, with the owner, the group and the mode that were
+// declared last. A link leads where it led.
+func (t *thing) hasDeclaredAccess() bool {
+	res := t.resource() // what it does not say is not compared
+	is, err := files.Tree{FS: fsys.System("/")}.Stat(t.Name)
+	if err != nil || is.Target != res.LinkTarget() || t.content && res.LinkTarget() == "" && is.Kind != fsys.KindFile {
+		return false
+	}
+	if t.isHome() {
+		return true // its user may be gone, and until then decides about the mode
+	}
+	mode, err := strconv.ParseUint(res.Text("mode"), 8, 32)
+	return (err != nil || uint32(mode) == uint32(is.Mode)) && isAccount(res.Text("owner"), is.UID, userID) && isAccount(res.Text("group"), is.GID, groupID)
+}
+
+func userID(name string) string {
+	if u, err := user.Lookup(name); err == nil {
+		return u.Uid
+	}
+	return ""
+}
+
+func groupID(name string) string {
+	if g, err := user.LookupGroup(name); err == nil {
+		return g.Gid
+	}
+	return ""
+}
+
+// isAccount reports whether a declared owner or group, which may be a number, has this id.
+func isAccount(declared string, id uint32, idOf func(name string) string) bool {
+	number := strconv.FormatUint(uint64(id), 10)
+	return declared == "" || declared == number || idOf(declared) == number
+}
+
+// judgePackage returns why a package stays, and the list for it. If it can go, it notes which files of units go with it.
+func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, declared func(drift.ThingKind, string) bool) (*[]string, string) {
+	if !t.created {
+		return &c.Never, "it was installed before gyrum changed it"
+	}
+	if changedAfter(t.Name, t.at, "install") {
+		return &c.Changed, "somebody installed it again after gyrum did"
+	}
+	if pkgdb.BaseName(t.Name) == "sudo" && !readLogins("/").rootHasPassword() {
+		return &c.InUse, "it refuses its removal while root has no password"
+	}
+	units := known.units[pkgdb.BaseName(t.Name)]
+	for _, file := range units {
+		if unit := path.Base(file); declared(drift.Unit, unit) {
+			return &c.InUse, "a manifest declares its unit " + unit
+		}
+	}
+	for _, file := range units {
+		gone[file] = t.strategy != drift.Never
+	}
+	return nil, ""
+}
+
+// unitFiles returns where the file of a unit can be, and its quadlets among the things. An instance has the file of its template.
+func unitFiles(name string, things []*thing) []string {
+	var files []string
+	for _, t := range things {
+		if t.Kind != drift.File || !systemdpath.Quadlet(t.Name) {
+			continue
+		}
+		if d, _ := systemdpath.DefinitionAt(t.Name); !d.DropIn && systemdpath.Defines(t.Name, name) {
+			files = append(files, t.Name)
+		}
+	}
+	for _, d := range systemdpath.Definitions(name) {
+		if !d.DropIn {
+			files = append(files, "/etc/systemd/system/"+d.Name, "/lib/systemd/system/"+d.Name, "/usr/lib/systemd/system/"+d.Name)
+		}
+	}
+	return files
+}
