@@ -39,7 +39,8 @@ func pages(root string) (map[string][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if out["docs/dev/cases/"+doc.Name+".md"], err = casesPage(root, doc.Name, cases); err != nil {
+		out["docs/dev/cases/"+doc.Name+".md"], err = casesPage(root, doc.Name, cases)
+		if err != nil {
 			return nil, err
 		}
 		name := "docs/types/" + doc.Name + ".md"

@@ -26,7 +26,8 @@ func enterCopy() (*room, error) {
 		return nil, err
 	}
 	memory, err := os.OpenRoot(scratch)
-	if err := errors.Join(err, mountKernel(c.Root), c.Close()); err != nil {
+	err = errors.Join(err, mountKernel(c.Root), c.Close())
+	if err != nil {
 		return nil, err
 	}
 	// The old root comes to lie on top of the new one, since both arguments are the same folder. Unmount removes it.

@@ -121,7 +121,8 @@ func addAccounts(lines map[string]string, r *room) error {
 			return err
 		}
 		_, err = f.WriteString(text)
-		if err := errors.Join(err, f.Close()); err != nil {
+		err = errors.Join(err, f.Close())
+		if err != nil {
 			return err
 		}
 	}

@@ -41,14 +41,17 @@ func TestWhatComposeWouldNotRecreate(t *testing.T) {
 		change           func(*shop)
 		recreated, drift string
 	}{
-		"nothing":           {func(*shop) {}, "", ""},
-		"a config":          {replacing("one", "two"), "web", "compose.yaml"},
-		"an unused config":  {replacing("spare", "two"), "", "compose.yaml"},
-		"a volume's name":   {replacing("data: {}", "data: {name: x}"), "db", "compose.yaml"},
-		"its variable":      {func(s *shop) { s.edit(".env", "WORD=c\nTOKEN=b") }, "web", ".env"},
-		"a secret":          {func(s *shop) { s.edit(".env", "WORD=a\nTOKEN=c") }, "web", ".env"},
-		"another variable":  {func(s *shop) { s.edit(".env", "WORD=a\nTOKEN=b\nX=1") }, "", ".env"},
-		"a manual up":       {func(s *shop) { replacing("one", "two")(s); s.db = s.create("db") }, "web", "web was created with other configs"},
+		"nothing":          {func(*shop) {}, "", ""},
+		"a config":         {replacing("one", "two"), "web", "compose.yaml"},
+		"an unused config": {replacing("spare", "two"), "", "compose.yaml"},
+		"a volume's name":  {replacing("data: {}", "data: {name: x}"), "db", "compose.yaml"},
+		"its variable":     {func(s *shop) { s.edit(".env", "WORD=c\nTOKEN=b") }, "web", ".env"},
+		"a secret":         {func(s *shop) { s.edit(".env", "WORD=a\nTOKEN=c") }, "web", ".env"},
+		"another variable": {func(s *shop) { s.edit(".env", "WORD=a\nTOKEN=b\nX=1") }, "", ".env"},
+		"a manual up": {func(s *shop) {
+			replacing("one", "two")(s)
+			s.db = s.create("db")
+		}, "web", "web was created with other configs"},
 		"new containers":    {func(s *shop) { s.web.ID, s.db.ID = dockertest.ID("a"), dockertest.ID("b") }, "web", ""},
 		"a lost network":    {func(s *shop) { s.web.Networks = nil }, "web", "web is detached from the network shop_default"},
 		"a foreign network": {func(s *shop) { s.web.Networks = []string{"proxy", "shop_default"} }, "", ""},
@@ -82,19 +85,22 @@ func TestAPlanNamesWhatAnUpRemovesOrLeavesBehind(t *testing.T) {
 		change func(*shop)
 		want   []string
 	}{
-		"nothing":            {func(*shop) {}, nil},
-		"a renamed volume":   {replacing(`"data:`, `"other:`), []string{"shop_data"}},
-		"with its old name":  {replacing(`"data:`, `"other:`, "other: {}", "other: {name: shop_data}"), nil},
-		"an empty section":   {replacing("data: {}", "data: null"), nil},
-		"another target":     {replacing(`"data:/data"`, "{type: volume, source: data, target: /srv}"), nil},
-		"a bind mount":       {replacing(`"data:/data"`, "./data:/data, ./image:/image/"), []string{"image", "shop_data"}},
-		"a dropped volume":   {replacing(", /cache", ""), []string{"cache"}},
-		"a renamed service":  {replacing("db: {", "postgres: {"), []string{"cache", "image"}},
-		"a kept directory":   {func(s *shop) { mountData(s, "/opt/shop") }, nil},
-		"a moved project":    {func(s *shop) { mountData(s, "/srv/shop") }, []string{"/srv/shop/data"}},
-		"an inactive one":    {replacing("scale: 1", "profiles: [x]"), nil},
-		"a manual scale":     {scale, []string{"shop-db-2", "own"}},
-		"one that is stated": {func(s *shop) { scale(s); replacing("scale: 1", `deploy: {replicas: "${N:-2}"}`)(s) }, nil},
+		"nothing":           {func(*shop) {}, nil},
+		"a renamed volume":  {replacing(`"data:`, `"other:`), []string{"shop_data"}},
+		"with its old name": {replacing(`"data:`, `"other:`, "other: {}", "other: {name: shop_data}"), nil},
+		"an empty section":  {replacing("data: {}", "data: null"), nil},
+		"another target":    {replacing(`"data:/data"`, "{type: volume, source: data, target: /srv}"), nil},
+		"a bind mount":      {replacing(`"data:/data"`, "./data:/data, ./image:/image/"), []string{"image", "shop_data"}},
+		"a dropped volume":  {replacing(", /cache", ""), []string{"cache"}},
+		"a renamed service": {replacing("db: {", "postgres: {"), []string{"cache", "image"}},
+		"a kept directory":  {func(s *shop) { mountData(s, "/opt/shop") }, nil},
+		"a moved project":   {func(s *shop) { mountData(s, "/srv/shop") }, []string{"/srv/shop/data"}},
+		"an inactive one":   {replacing("scale: 1", "profiles: [x]"), nil},
+		"a manual scale":    {scale, []string{"shop-db-2", "own"}},
+		"one that is stated": {func(s *shop) {
+			scale(s)
+			replacing("scale: 1", `deploy: {replicas: "${N:-2}"}`)(s)
+		}, nil},
 	} {
 		s := newSuppliedShop(t)
 		c.change(s)

@@ -108,14 +108,27 @@ func TestDrift(t *testing.T) {
 		change func(s *shop)
 		want   string
 	}{
-		"nothing":            {func(*shop) {}, ""},
-		"a manual edit":      {func(s *shop) { s.edit("db.env", "A=1") }, changed + "db.env"},
-		"a new override":     {func(s *shop) { s.edit("compose.override.yaml", "services: {}") }, changed + "compose.override.yaml"},
-		"a manual up":        {func(s *shop) { s.edit(".env", "TAG=2"); s.web = s.create("web") }, ""},
-		"a killed apply":     {func(s *shop) { s.rewrite(".env", "TAG=2"); s.web = s.create("web") }, changed + ".env"},
-		"a restored file":    {func(s *shop) { s.edit(".env", "TAG=2"); s.web = s.create("web"); s.rewrite(".env", "TAG=1") }, changed + ".env"},
-		"a mounted file":     {func(s *shop) { s.edit("site.conf", "b") }, changed + "site.conf"},
-		"a manual restart":   {func(s *shop) { s.rewrite("site.conf", "b"); s.web.Started = s.FS.Now() }, ""},
+		"nothing":        {func(*shop) {}, ""},
+		"a manual edit":  {func(s *shop) { s.edit("db.env", "A=1") }, changed + "db.env"},
+		"a new override": {func(s *shop) { s.edit("compose.override.yaml", "services: {}") }, changed + "compose.override.yaml"},
+		"a manual up": {func(s *shop) {
+			s.edit(".env", "TAG=2")
+			s.web = s.create("web")
+		}, ""},
+		"a killed apply": {func(s *shop) {
+			s.rewrite(".env", "TAG=2")
+			s.web = s.create("web")
+		}, changed + ".env"},
+		"a restored file": {func(s *shop) {
+			s.edit(".env", "TAG=2")
+			s.web = s.create("web")
+			s.rewrite(".env", "TAG=1")
+		}, changed + ".env"},
+		"a mounted file": {func(s *shop) { s.edit("site.conf", "b") }, changed + "site.conf"},
+		"a manual restart": {func(s *shop) {
+			s.rewrite("site.conf", "b")
+			s.web.Started = s.FS.Now()
+		}, ""},
 		"a removed one":      {func(s *shop) { s.db = docker.Container{} }, "db has no container"},
 		"a clean stop":       {func(s *shop) { s.db.Status = docker.Exited }, "db has exited with status 0"},
 		"a pause":            {func(s *shop) { s.db.Status = docker.Paused }, "db is paused"},
@@ -176,7 +189,10 @@ func TestWhatOnlyARecordShows(t *testing.T) {
 	}{
 		{func() {}, ""},
 		{func() { s.more = nil }, "db has 1 of 2 containers"},
-		{func() { s.accept(); s.edit("state.db", "replaced") }, "changed since it was last brought up: /opt/shop/state.db"},
+		{func() {
+			s.accept()
+			s.edit("state.db", "replaced")
+		}, "changed since it was last brought up: /opt/shop/state.db"},
 		{func() { s.web = s.create("web") }, "somebody has recreated web with another configuration"},
 	} {
 		c.change()

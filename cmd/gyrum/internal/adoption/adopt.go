@@ -164,7 +164,11 @@ func (t *Target) declared(ctx context.Context, root *os.Root) (adopt.Declared, *
 			}
 		}
 	}
-	known := adopt.Declared{Host: t.Host, Secrets: secrets, Paths: e.DeclaredPaths(), Resources: e.Target().Resources, Has: func(id string) bool { _, ok := e.Resource(id); return ok }}
+	has := func(id string) bool {
+		_, found := e.Resource(id)
+		return found
+	}
+	known := adopt.Declared{Host: t.Host, Secrets: secrets, Paths: e.DeclaredPaths(), Resources: e.Target().Resources, Has: has}
 	return known, hostscan.NewBackups(e.HostPlan().Backups()), nil
 }
 

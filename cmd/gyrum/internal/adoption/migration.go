@@ -54,7 +54,8 @@ func (t *Target) WriteMigration(m *ansiblerun.Result) (*Result, error) {
 	written.Written, written.Secrets = append(changed, written.Written...), append(secrets, written.Secrets...)
 	slices.Sort(written.Secrets)
 	written.Secrets = slices.Compact(written.Secrets)
-	if _, _, err = t.declared(context.Background(), root); err == nil {
+	_, _, err = t.declared(context.Background(), root)
+	if err == nil {
 		return written, nil
 	}
 	err = fmt.Errorf("the new roles were not added to %s, because the host would be invalid: %v", record, err)

@@ -344,7 +344,8 @@ func (u *upgrade) rebootCopy(before state) error {
 	if err := u.system.Reboot(); err != nil {
 		return err
 	}
-	if err := u.startServices(); err != nil || len(instances) == 0 {
+	err = u.startServices()
+	if err != nil || len(instances) == 0 {
 		return err
 	}
 	shown, err = u.ask("systemctl", "show", "--property=Id,SubState", "--", "*.service")

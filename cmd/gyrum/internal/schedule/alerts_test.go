@@ -122,7 +122,8 @@ func TestWhenAlertsAreSent(t *testing.T) {
 				}
 				isDown := strings.Contains(things, "down")
 				isSilent := isDown || strings.Contains(things, "crash")
-				if pinged := a.take("pinged") != ""; pinged == isSilent {
+				pinged := a.take("pinged") != ""
+				if pinged == isSilent {
 					t.Errorf("step %d: heartbeat %v", i, pinged)
 				}
 				if s := a.State(time.Now()); s.IsError() != isDown {
