@@ -146,6 +146,7 @@ func (p *program) style() text.Style {
 		Width: term.Width(p.out.f),
 
 		ColourMark: p.out.filter.ColourMark(),
+		Commands:   p.flags.verbose,
 	}
 }
 

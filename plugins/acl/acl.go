@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/plugins/guest/live"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
+	"gyrum.ai/plugins/internal/answer"
 )
 
 func declaredLists(declared guest.Value) (access, defaults list) {
@@ -71,7 +72,7 @@ func observe(h read.Host, declared guest.Value) guest.Observation {
 func Diff(in guest.Input) *guest.Decision {
 	wantAccess, wantDefaults := declaredLists(in.Declared)
 	access, defaults := parseOutput(in.Facts.GetText("names"), in.Facts.GetText("numbers"), wantAccess, wantDefaults)
-	if d := live.Await(in, "/usr/bin/getfacl", ""); d != nil {
+	if d := answer.Await(in, "/usr/bin/getfacl", "entries", "default"); d != nil {
 		d.Needs[0].Text = "getfacl is not installed; declare the package acl before this"
 		return d
 	}
@@ -87,6 +88,7 @@ func Diff(in guest.Input) *guest.Decision {
 	if isReplaced {
 		access, defaults = nil, nil
 	}
+	changes := slices.Concat(accessChanges(access, wantAccess, len(wantAccess) == 0), defaultChanges(defaults, wantDefaults))
 	var steps []guest.Value
 	if len(wantAccess) == 0 && access.isExtended() {
 		steps = append(steps, live.Step("clear"))
@@ -98,9 +100,7 @@ func Diff(in guest.Input) *guest.Decision {
 	}
 
 	d := live.Decide("write", "attributes-differ", "its entries are not as declared", steps...)
-	if changes := slices.Concat(changeOf("entries", access, wantAccess), changeOf("default", defaults, wantDefaults)); len(changes) > 0 {
-		d.Changes = changes
-	}
+	d.Changes = changes
 	switch {
 	case in.Facts.GetText("kind") == "":
 		d.Reason = guest.Reason{Code: "missing", Text: "the path does not exist"}
@@ -115,17 +115,6 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Blocked = obstacle(in)
 	}
 	return d
-}
-
-// changeOf describes the difference between two lists, if they have one.
-func changeOf(what string, have, wanted list) []guest.Change {
-	if have.includes(wanted) && have.undeclared(wanted) == "" {
-		return nil
-	}
-	if len(wanted) == 0 {
-		return []guest.Change{{What: what, From: have.named().String(), To: "none"}}
-	}
-	return []guest.Change{{What: what, From: have.named().String(), To: wanted.String()}}
 }
 
 // remove keeps one of the declared entries, the owning group's. An undo restores the mode with it.
@@ -143,6 +132,11 @@ func remove(in guest.Input, access, defaults, wantAccess list) *guest.Decision {
 		return nil
 	}
 	d := live.Decide("remove", "present", "has an ACL, declared absent", steps...)
+	var kept list
+	if isUndo {
+		kept = list{group}
+	}
+	d.Changes = slices.Concat(accessChanges(access, kept, true), defaultChanges(defaults, nil))
 	d.Blocked = obstacle(in)
 	return d
 }

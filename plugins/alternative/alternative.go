@@ -102,6 +102,7 @@ func Diff(in guest.Input) *guest.Decision {
 		status = auto
 	}
 	if d := live.Await(in, program, "", step); d != nil {
+		d.Changes = append(d.Changes, guest.Set(in.Declared, "choice")...)
 		return d
 	}
 	if have == want && in.Facts.GetText("status") == status {

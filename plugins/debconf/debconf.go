@@ -59,7 +59,7 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 
 // Diff compares one answer with its declaration.
 func Diff(in guest.Input) *guest.Decision {
-	if d := live.Await(in, "/usr/bin/perl", ""); d != nil {
+	if d := answer.Await(in, "/usr/bin/perl", "value", password); d != nil {
 		return d
 	}
 	question := answer.Lines(in.Facts.GetText("question"))
@@ -97,7 +97,9 @@ func remove(in guest.Input, question answer.Lines) *guest.Decision {
 	if question.Has("preseeded") { // no package has registered the question
 		steps = append(steps, live.Step("unregister"))
 	}
-	return live.Decide("remove", "present", "has an answer, declared absent", steps...)
+	d := live.Decide("remove", "present", "has an answer, declared absent", steps...)
+	d.Changes = []guest.Change{{What: "remove the answer", To: question.Get("value")}}
+	return d
 }
 
 func setPassword(in guest.Input, question answer.Lines) *guest.Decision {
@@ -109,7 +111,9 @@ func setPassword(in guest.Input, question answer.Lines) *guest.Decision {
 	case isConsumed || in.Observed.GetText(password) == "match":
 		return nil
 	}
-	return decide(in, live.Step("set_password"))
+	d := decide(in, live.Step("set_password"))
+	d.Changes = []guest.Change{{What: "new password"}}
+	return d
 }
 
 func setValue(in guest.Input, question answer.Lines) *guest.Decision {
@@ -138,7 +142,13 @@ func setValue(in guest.Input, question answer.Lines) *guest.Decision {
 		steps = append(steps, live.Step("unsee"))
 	}
 	d := decide(in, steps...)
-	d.Changes = []guest.Change{{What: "value", From: question.Get("value"), To: want}}
+	d.Changes = nil
+	if !hasValue {
+		d.Changes = []guest.Change{{What: "value", From: question.Get("value"), To: guest.Shown(guest.String(want))}}
+	}
+	if !seen.IsNull() && seen.True() != question.Has("seen") {
+		d.Changes = append(d.Changes, guest.Changes(guest.Object().With("seen", guest.Bool(!seen.True())), in.Declared, "seen")...)
+	}
 	return d
 }
 

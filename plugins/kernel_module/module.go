@@ -75,7 +75,7 @@ func moduleOf(declared, facts guest.Value) module {
 
 // Diff compares one module with its declaration.
 func Diff(in guest.Input) *guest.Decision {
-	if d := live.Await(in, "/sbin/modprobe", ""); d != nil {
+	if d := answer.Await(in, "/sbin/modprobe", "blocked", "options"); d != nil {
 		d.Needs[0].Text = "modprobe is not installed; declare the package kmod before this"
 		return d
 	}
@@ -90,11 +90,11 @@ func Diff(in guest.Input) *guest.Decision {
 	case len(steps) == 0:
 		return m.remainder()
 	case in.Declared.GetText("state") == "absent":
-		return live.Decide("remove", "present", "is loaded or configured, declared absent", steps...)
+		return m.decide("remove", "present", "is loaded or configured, declared absent", steps)
 	case len(kernelSteps) == 0:
-		return live.Decide("write", "boot-differs", "its configuration for the next boot is not as declared", steps...)
+		return m.decide("write", "boot-differs", "its configuration for the next boot is not as declared", steps)
 	}
-	d := live.Decide("write", "kernel-differs", "the running kernel does not have it as declared", steps...)
+	d := m.decide("write", "kernel-differs", "the running kernel does not have it as declared", steps)
 	if m.now && !m.state.Has("load") && m.infoField("name") == "" {
 		d.Needs = []guest.Need{{Kind: guest.NeedFile, Name: "/lib/modules/" + m.name,
 			Text: "the running kernel has no module " + m.name + "; check the name, declare its package before this, or reboot after a kernel update"}}

@@ -41,6 +41,7 @@ func decide(in guest.Input) *guest.Decision {
 		creation = live.Step("create_with_" + defaults)
 	}
 	if d := live.Await(in, "/usr/bin/mariadb", "mariadb", creation); d != nil {
+		d.Changes = append([]guest.Change{{What: "create or alter if necessary"}}, guest.Set(in.Declared, "character_set", "collation")...)
 		return d
 	}
 	if in.Observed.IsNull() {

@@ -167,7 +167,11 @@ func decide(in guest.Input) *guest.Decision {
 	a.addGrants("revoke", surplus)
 	a.addLock(in)
 	if d := live.Await(in, "/usr/bin/mariadb", "mariadb", a.steps...); d != nil {
-		d.Changes = append(d.Changes, guest.Set(in.Declared, "grants")...)
+		d.Changes = a.changes // those for a new account, which begin with its creation
+		d.Changes[0].What = "create or alter if necessary"
+		if in.Declared.Has("grants") {
+			d.Changes = append(d.Changes, guest.Change{What: "revoke any other privileges"})
+		}
 		return d
 	}
 	if len(a.steps) == 0 {
@@ -191,8 +195,12 @@ func decide(in guest.Input) *guest.Decision {
 
 // drop returns the decision for an account that is declared absent. Objects in a database that the plan drops do not keep it.
 func drop(in guest.Input) *guest.Decision {
-	if d := live.Await(in, "/usr/bin/mariadb", "mariadb", live.Step("drop")); d != nil || in.Observed.IsNull() {
+	if d := live.Await(in, "/usr/bin/mariadb", "mariadb", live.Step("drop")); d != nil {
+		d.Changes = []guest.Change{{What: "drop with its privileges if it exists"}}
 		return d
+	}
+	if in.Observed.IsNull() {
+		return nil
 	}
 	d := live.Decide("remove", "present", "exists, declared absent", live.Step("drop"))
 	d.Changes = []guest.Change{{What: "drop with its privileges"}}
@@ -233,7 +241,7 @@ func (a *action) addAuthentication(in guest.Input) (change string) {
 	if socket {
 		a.describe("set the login " + socketMethod)
 	} else if in.Declared.Has("password") {
-		a.describe("set the password")
+		a.describe("new password")
 	}
 	lost := in.Observed.Get("other_logins").Texts()
 	if in.Observed.Get("socket").True() {

@@ -44,7 +44,7 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 
 // Diff compares one swap area with its declaration.
 func Diff(in guest.Input) *guest.Decision {
-	if d := live.Await(in, "/usr/bin/perl", ""); d != nil {
+	if d := answer.Await(in, "/usr/bin/perl", "size", "priority"); d != nil {
 		return d
 	}
 	a := area{declared: in.Declared, path: in.Declared.GetText("path"), state: answer.Lines(in.Facts.GetText("state"))}
@@ -77,7 +77,7 @@ func (a area) remove() *guest.Decision {
 	if len(steps) == 0 {
 		return nil
 	}
-	d := live.Decide("remove", "present", "exists, declared absent", steps...)
+	d := a.decide("remove", "present", "exists, declared absent", steps)
 	if deletes {
 		d.Blocked = a.unsafeDirectory()
 	}
@@ -97,7 +97,7 @@ func (a area) provide() *guest.Decision {
 		return guest.ErrorDecision("kind-differs", why)
 	}
 	if a.state.Has("container") {
-		return inContainer(bootSteps)
+		return a.inContainer(bootSteps)
 	}
 
 	steps, reason := a.prepare(wanted)
@@ -109,19 +109,16 @@ func (a area) provide() *guest.Decision {
 	if len(steps) == 0 {
 		return nil
 	}
-	d := live.Decide("write", reason.Code, reason.Text, steps...)
+	d := a.decide("write", reason.Code, reason.Text, steps)
 	d.Blocked = a.unsafeDirectory()
 	d.Needs = a.needs()
-	if size := a.declared.GetText("size"); size != "" && kibibytes(size) != kibibytes(a.state.Get("size")) {
-		d.Changes = []guest.Change{{What: "size", From: a.state.Get("size"), To: size}}
-	}
 	return d
 }
 
 // inContainer returns the decision for a host that shares its kernel, such as the copy in a rehearsal.
-func inContainer(bootSteps []guest.Value) *guest.Decision {
+func (a area) inContainer(bootSteps []guest.Value) *guest.Decision {
 	if len(bootSteps) > 0 {
-		return live.Decide("write", "boot-differs", "its entry in /etc/fstab is not as declared", bootSteps...)
+		return a.decide("write", "boot-differs", "its entry in /etc/fstab is not as declared", bootSteps)
 	}
 	reason := guest.Reason{Code: "kernel-differs", Text: "a container shares its kernel, so only the entry in /etc/fstab is managed"}
 	return &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: reason}

@@ -1,7 +1,10 @@
 // Package answer reads the output of queries that print one fact on each line: a name, a space and a value.
 package answer
 
-import "gyrum.ai/plugins/guest/live"
+import (
+	"gyrum.ai/plugins/guest"
+	"gyrum.ai/plugins/guest/live"
+)
 
 // Lines is such an output.
 type Lines string
@@ -45,4 +48,18 @@ func Join(parts []string, separator string) string {
 		text += part
 	}
 	return text
+}
+
+// Await is live.Await for a program without a server. Its decision lists the declared values of some fields, since it has no difference
+// to show yet.
+func Await(in guest.Input, program string, fields ...string) *guest.Decision {
+	d := live.Await(in, program, "")
+	switch {
+	case d == nil:
+	case d.Verb == "remove":
+		d.Changes = []guest.Change{{What: "remove if necessary"}}
+	default:
+		d.Changes = append(d.Changes, guest.Set(in.Declared, fields...)...)
+	}
+	return d
 }

@@ -33,7 +33,8 @@ func TestLibraryMariaDB(t *testing.T) {
 	m.prints(asShop+"'SELECT @@max_connections, @@collation_database'", "50\tutf8mb4_bin")
 
 	m.Shell("mariadb -e 'REVOKE INSERT ON shop.* FROM shop@localhost'")
-	m.operator(2, "cd /v; gyrum ssh check", "GRANT ALL PRIVILEGES ON `shop`.*")
+	m.operator(2, "cd /v; gyrum ssh check", "grant ALL PRIVILEGES on shop.*")
+	m.operator(2, "cd /v; gyrum ssh check -v", "GRANT ALL PRIVILEGES ON `shop`.*")
 
 	m.prints("ls -A "+mariadbDumps+"; systemctl start mariadb-backup; ls "+mariadbDumps+" | cut -d. -f2-", "-it's a%2Fb%25.sql.gz\naccounts.gz\nshop.sql.gz")
 	m.restoresMariaDBAsDocumented()

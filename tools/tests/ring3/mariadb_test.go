@@ -72,7 +72,10 @@ func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 	if !may("SELECT 1 FROM mysql.db") {
 		t.Error("the undo did not restore the privileges")
 	}
-	if plan := m.Run(command("check")...); !strings.Contains(plan.Stdout, "REVOKE SELECT ON") {
+	if plan := m.Run(command("check")...); !strings.Contains(plan.Stdout, "revoke SELECT on mysql.db") || strings.Contains(plan.Stdout, "REVOKE") {
+		t.Errorf("the plan does not describe the change in words: %s", plan)
+	}
+	if plan := m.Run(command("check", "-v")...); !strings.Contains(plan.Stdout, "REVOKE SELECT ON") {
 		t.Errorf("the plan lacks the commands: %s", plan)
 	}
 	m.applyOnePass()

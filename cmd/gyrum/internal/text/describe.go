@@ -3,6 +3,7 @@ package text
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -57,7 +58,8 @@ func restarts(it drift.Item) bool {
 
 // changes returns the changes of an item, safe to print. line has those for the item's own line. If whole is true, beneath
 // has the texts of several lines, which are printed below it: a plan must show them completely, because a person approves it.
-// Otherwise line has only their first lines. Default values of a new thing are left out unless always is true.
+// Otherwise line has only their first lines. Default values of a new thing, and the command lines of a built-in type, are left out unless
+// always is true.
 func changes(it drift.Item, whole, always bool) (line, beneath []drift.Change) {
 	if it.Action.Verb == drift.Noop {
 		return nil, nil
@@ -69,10 +71,11 @@ func changes(it drift.Item, whole, always bool) (line, beneath []drift.Change) {
 		}
 		return []drift.Change{{What: Clean(what)}}, nil
 	}
-	for _, c := range it.Changes {
-		if !always && isDefault(it, c) {
-			continue
-		}
+	shown := it.Changes
+	if !always {
+		shown = essential(it)
+	}
+	for _, c := range shown {
 		if lines := strings.Count(c.To, "\n"); lines > 0 && c.From == "" {
 			if whole {
 				beneath = append(beneath, c)
@@ -84,6 +87,47 @@ func changes(it drift.Item, whole, always bool) (line, beneath []drift.Change) {
 		line = append(line, drift.Change{What: Clean(c.What), From: Clean(c.From), To: Clean(c.To)})
 	}
 	return line, beneath
+}
+
+// essential returns the changes of an item without the command lines that its other changes describe, or else without default values.
+func essential(it drift.Item) []drift.Change {
+	words, commands := splitCommands(it.Resource, it.Changes)
+	if len(commands) > 0 {
+		return words
+	}
+	return slices.DeleteFunc(slices.Clone(words), func(c drift.Change) bool { return isDefault(it, c) })
+}
+
+// splitCommands separates the changes that a built-in type has described from the command lines that the engine has added behind them.
+// The command lines of a custom type stay among its words, because the catalog supplies that code. So do those of an older version
+// that has described nothing.
+func splitCommands(ref drift.ResourceRef, all []drift.Change) (words, commands []drift.Change) {
+	at := slices.IndexFunc(all, func(c drift.Change) bool { return c.What == "run" })
+	isDescribed := at > 0 && all[0] != drift.Change{What: "change"}
+	if !isDescribed || strings.HasPrefix(ref.Type, catalog.OwnPrefix) {
+		return all, nil
+	}
+	return slices.Concat(all[:at], all[at+1:]), all[at : at+1]
+}
+
+// described returns the changes of a resource, with the command lines of a built-in type only if the style asks for them.
+func (s Style) described(ref drift.ResourceRef, all []drift.Change) []drift.Change {
+	if s.Commands {
+		return all
+	}
+	words, _ := splitCommands(ref, all)
+	return words
+}
+
+// commands writes the command lines of a built-in type below its result, if the style asks for them.
+func (s Style) commands(b *strings.Builder, it drift.Item) {
+	if !s.Commands || it.Blocked != "" {
+		return
+	}
+	_, commands := splitCommands(it.Resource, it.Changes)
+	for _, c := range commands {
+		s.longChange(b, c)
+	}
 }
 
 // isDefault reports whether a change says nothing that the glyph, or the documentation of the type, does not say already: that a new

@@ -163,7 +163,7 @@ func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
 			continue
 		}
 		where := Hosts(c.Hosts, false)
-		changes := slices.Clone(c.Changes)
+		changes := slices.Clone(s.described(c.Resource, c.Changes))
 		for i := range changes { // a host could add lines to the plan that others see
 			changes[i] = drift.Change{What: oneLine(changes[i].What), From: oneLine(changes[i].From), To: oneLine(changes[i].To)}
 		}
@@ -292,7 +292,8 @@ func FleetMarkdown(v *view.Fleet, unknown []string) string {
 	}
 	for _, c := range v.Changes {
 		var how []string
-		for _, x := range c.Changes {
+		words, _ := splitCommands(c.Resource, c.Changes)
+		for _, x := range words {
 			if x.From != "" {
 				x.From += " → "
 			}

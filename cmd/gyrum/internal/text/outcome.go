@@ -79,6 +79,7 @@ func (s Style) result(b *strings.Builder, it drift.Item, c columns) {
 		g, took = gNote, "skipped"
 	}
 	s.item(b, g, it.Resource, c, took, line)
+	s.commands(b, it)
 	if e := it.Result.Error; e != "" {
 		t := dim
 		if it.Result.Status == drift.Failed || it.Result.Status == drift.Blocked {

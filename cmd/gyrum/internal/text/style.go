@@ -28,6 +28,8 @@ type Style struct {
 	ColourMark string
 	// Idle replaces "in sync" for a plan that does not compare the whole catalog, such as "nothing to remove".
 	Idle string
+	// Commands adds the command lines of built-in types to results and to the plans of a hub.
+	Commands bool
 }
 
 // tint is an ANSI SGR parameter.
