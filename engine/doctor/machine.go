@@ -123,20 +123,29 @@ func disks(_ context.Context, m Machine) []Finding {
 		}
 		seen[s.Fsid] = true
 		for _, part := range []struct {
-			what       string
-			all, avail uint64
-			next       string
+			what string
+			used uint64
+			next string
 		}{
-			{"of its space", s.Blocks, s.Bavail, "du -xh --max-depth=2 " + dir + " | sort -h | tail"},
-			{"of its inodes", s.Files, s.Ffree, "du -x --inodes --max-depth=2 " + dir + " | sort -n | tail"},
+			{"of its space", percentUsed(s.Blocks, s.Bfree, s.Bavail), "du -xh --max-depth=2 " + dir + " | sort -h | tail"},
+			{"of its inodes", percentUsed(s.Files, s.Ffree, s.Ffree), "du -x --inodes --max-depth=2 " + dir + " | sort -n | tail"},
 		} {
-			if used := 100 - 100*part.avail/max(part.all, 1); part.all > 0 && used >= almostFull {
+			if part.used >= almostFull {
 				found = append(found, Finding{Kind: "disk", Subject: dir, Aspect: part.what,
-					What: fmt.Sprintf("the disk of %s has used %d %% %s", dir, used, part.what), Next: part.next})
+					What: fmt.Sprintf("the disk of %s has used %d %% %s", dir, part.used, part.what), Next: part.next})
 			}
 		}
 	}
 	return found
+}
+
+// percentUsed returns the figure that df prints. What is free but reserved counts neither as used nor as available.
+func percentUsed(all, free, available uint64) uint64 {
+	usable := all - min(free, all) + available
+	if usable == 0 {
+		return 0
+	}
+	return 100 - 100*available/usable
 }
 
 // stateFolder finds out whether an apply could be recorded.
