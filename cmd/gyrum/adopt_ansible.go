@@ -57,6 +57,6 @@ func (p *program) adoptAnsible(path string) error {
 	if n := p.printFindings(wrong); n > 0 {
 		return fmt.Errorf("the new manifests have %s; correct them before you use the roles", plural(n, "error"))
 	}
-	fmt.Fprintln(p.out, "next: add the roles, in this order, to the record of a host that Ansible has set up; gyrum check then shows what differs")
+	fmt.Fprintln(p.out, "next: add the roles, in this order, to the record of a host that Ansible has set up; gyrum ssh check then shows what differs")
 	return nil
 }

@@ -15,9 +15,10 @@ import (
 func newExplainCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain [TOPIC]",
-		Short: "Describe a type, field, rule, reason code, item or host",
+		Short: "Describe a term, type, field, rule, reason code, item or host",
 		Long: `explain describes the terms used in manifests and reports. TOPIC is one of these:
 
+  TERM                   a term of the manual, such as wave, verdict or new login
   TYPE, TYPE.FIELD       a resource type or one of its fields, such as file.mode
   role, host, catalog    one of the three kinds of file; also with .FIELD
   RULE                   a rule of validate or lint: R1 to R13, unknown-field, …
@@ -41,7 +42,7 @@ Without a topic, explain lists all topics.`,
   gyrum explain 'last#file:/etc/motd'`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
-			case len(args) == 3 && args[0] == "value":
+			case len(args) == 3 && args[0] == "value", explain.IsTerm(args):
 			case len(args) > 0 && args[0] == "value":
 				return usage("%s value needs a host and a value, such as web-1 web.port", cmd.CommandPath())
 			case len(args) > 2, len(args) == 2 && args[0] != "host":
@@ -51,6 +52,9 @@ Without a topic, explain lists all topics.`,
 		},
 		ValidArgsFunction: p.completeTopics,
 		RunE: func(_ *cobra.Command, args []string) error {
+			if explain.IsTerm(args) {
+				args = []string{strings.Join(args, "-")}
+			}
 			switch len(args) {
 			case 3:
 				return p.explainValue(args[1], args[2])
@@ -82,7 +86,7 @@ func (p *program) explain(topics []explain.Topic, name string) error {
 	}
 	i := slices.IndexFunc(topics, func(t explain.Topic) bool { return t.Name == name })
 	if i < 0 {
-		i = slices.IndexFunc(topics, func(t explain.Topic) bool { return strings.EqualFold(t.Name, name) })
+		i = slices.IndexFunc(topics, func(t explain.Topic) bool { return strings.EqualFold(t.Name, strings.ReplaceAll(name, " ", "-")) })
 	}
 	if i >= 0 {
 		t := topics[i]
@@ -130,7 +134,15 @@ func (p *program) explainAll(all []explain.Topic) {
 		}
 		page.Tables = append(page.Tables, t)
 	}
+	var terms []string
+	for _, t := range all {
+		if t.Kind == explain.KindTerm {
+			terms = append(terms, t.Name)
+		}
+	}
+	slices.Sort(terms)
 	page.Tables = append(page.Tables, text.Table{Title: "and", Rows: []text.Row{
+		{Name: "TERM", Text: strings.Join(terms, ", ")},
 		{Name: "TYPE.FIELD", Text: "a field of a type or a file, such as file.mode or host.activate"},
 		{Name: "TYPE:NAME", Text: "a resource that the host declares"},
 		{Name: "RUN#ITEM", Text: "an item of a recorded run; gyrum history lists runs"},

@@ -68,7 +68,7 @@ func (c *commonFlags) add(cmd *cobra.Command, getenv func(string) string) {
 	catalog := cmp.Or(getenv("GYRUM_CATALOG"), ".")
 	f := cmd.PersistentFlags()
 	f.StringVar(&c.catalog, "catalog", catalog, "`DIR` with hosts/ and host-roles/; $GYRUM_CATALOG sets the default")
-	f.StringVar(&c.host, "host", "", "`NAME` of the host record to use (this machine's short name in lower case)")
+	f.StringVar(&c.host, "host", "", "`NAME` of the host record to use (without ssh, this machine's short name in lower case)")
 	f.VarP(&c.format, "output", "o", "output format")
 	f.StringVar(&c.stateDir, "state-dir", engine.DefaultStateDir, "`DIR` with the journal of applies")
 	f.StringVar(&c.cacheDir, "cache-dir", "", "`DIR` for compiled plugins (/var/cache/gyrum for root, otherwise the user's cache directory)")

@@ -23,7 +23,14 @@ func (p *program) hasSSHForm(cmd *cobra.Command) bool {
 	return isTopCommand && slices.Contains(commandNames(newSSHCmd(p)), cmd.Name())
 }
 
-// sshHint returns the advice for a local command that has failed and seems to be meant for other hosts, or "".
+// suggestSSH prints the sshHint of a command that has failed or found nothing.
+func (p *program) suggestSSH(cmd *cobra.Command) {
+	if hint := p.sshHint(cmd); hint != "" {
+		p.tell("%s", hint)
+	}
+}
+
+// sshHint returns the advice for a local command that seems to be meant for other hosts, or "".
 func (p *program) sshHint(cmd *cobra.Command) string {
 	if p.caller.namesThisMachine() || !p.hasSSHForm(cmd) {
 		return ""
@@ -32,8 +39,7 @@ func (p *program) sshHint(cmd *cobra.Command) string {
 	if len(args) > 0 && p.mayBeHost(cmd, args[0]) {
 		return "for another host, run " + p.sshForm(cmd, args...)
 	}
-	needsRecord := slices.Contains([]string{"check", "apply", "cleanup", "doctor", "patch", "rehearse"}, cmd.Name())
-	if !needsRecord || p.flags.host != "" || !local.IsCatalog(p.flags.catalog) {
+	if p.flags.host != "" || !local.IsCatalog(p.flags.catalog) {
 		return ""
 	}
 	_, hasRecord := p.recordOfThisMachine()

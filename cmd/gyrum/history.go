@@ -29,9 +29,10 @@ func newHistoryCmd(p *program) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history [RESOURCE]...",
 		Short: "List the recorded applies and saved checks of this host",
-		Long: `history prints a line for each run, with who confirmed it, the commit of the catalog, and the
-resources that it changed. The line of a saved check names the manual edits that it was the first
-to see. A line names three resources; -v lists all.
+		Long: `history prints a line for each run: what it changed, its time in UTC, and its ID for show and
+undo. The line of a saved check names the manual edits that it was the first to see. A line fits
+the terminal; without one, it has $COLUMNS or 80 characters. -v lists all resources, who confirmed
+the run, its rollout, and the commit of the catalog.
 
 RESOURCE is the id of a resource, or an absolute path, which stands for the resources at it and
 below it. history then lists only the runs that changed such a resource or saw it edited.`,
@@ -48,7 +49,7 @@ below it. history then lists only the runs that changed such a resource or saw i
 			if err != nil {
 				return err
 			}
-			return p.history(query)
+			return p.history(cmd, query)
 		},
 	}
 	flags.add(cmd)
@@ -56,7 +57,7 @@ below it. history then lists only the runs that changed such a resource or saw i
 	return cmd
 }
 
-func (p *program) history(query local.HistoryQuery) error {
+func (p *program) history(cmd *cobra.Command, query local.HistoryQuery) error {
 	dir := p.flags.stateDir
 	runs, err := local.State(dir).History(query)
 	if err != nil {
@@ -69,7 +70,15 @@ func (p *program) history(query local.HistoryQuery) error {
 		} else if len(runs) == 0 {
 			p.say("no apply of this host is recorded in %s", dir)
 		}
-		fmt.Fprint(p.out, p.style().History(runs, p.flags.verbose))
+		style := p.style()
+		switch {
+		case len(runs) == 0:
+			p.suggestSSH(cmd)
+		case p.flags.verbose:
+			fmt.Fprint(p.out, style.FullHistory(runs))
+		default:
+			fmt.Fprint(p.out, style.History(runs, style.HistoryWidth(p.getenv("COLUMNS")), time.Now()))
+		}
 	})
 	for _, r := range runs {
 		if r.Damage != nil {

@@ -53,9 +53,7 @@ func (p *program) run(ctx context.Context, args []string) int {
 	cmd, err := root.ExecuteContextC(ctx)
 	code := p.report(err)
 	if code == drift.ExitUsage || code == drift.ExitError {
-		if hint := p.sshHint(cmd); hint != "" {
-			p.tell("%s", hint)
-		}
+		p.suggestSSH(cmd)
 	}
 	if code == drift.ExitUsage {
 		if cmd.Name() == "help" {

@@ -25,8 +25,8 @@ its number, counted from 0, or the id of its resource. Use RUN#ITEM to refer to 
 for example in a ticket.
 
 For an apply, show prints the lines that it changed in each file. For a check, it prints those of
-the manual edits that the check was the first to see. It prints no secret, and no line of a file
-that is not world-readable.`,
+the manual edits that the check was the first to see, as a plan does: - marks the host's lines, and
++ those of the catalog. It prints no secret, and no line of a file that is not world-readable.`,
 		Example: `  gyrum show last
   gyrum show '01KBCD…#2' -o json
   gyrum show 'last#file:/etc/motd'`,
@@ -56,7 +56,9 @@ that is not world-readable.`,
 type recordedDiffs map[string]filediff.Shown
 
 func (p *program) recordedDiffs(r *local.Run) recordedDiffs {
-	diffs, err := filediff.Recorded(p.flags.stateDir, r.Summary.RunID)
+	// A check stores how an edit has changed the host. Its text is a plan, in which everything goes from the host to the catalog.
+	isPlan := r.Report != nil && p.flags.format.value != formatJSON
+	diffs, err := filediff.Recorded(p.flags.stateDir, r.Summary.RunID, isPlan)
 	if err != nil {
 		p.say("the changed lines cannot be shown: %v", err)
 	}

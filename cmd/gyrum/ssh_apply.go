@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -99,8 +100,8 @@ func newSSHUndoCmd(p *program, f *sshFlags) *cobra.Command {
 that this rollout did not change, and otherwise works like gyrum ssh apply. If it is interrupted,
 the same command finishes it; once the rollout is undone, that command changes nothing.
 
-An earlier rollout, or an undo, needs its ID. Each rollout prints its ID, and gyrum ssh history
-lists them. --run undoes a single run of one host, such as a local apply.`,
+An earlier rollout, or an undo, needs its ID. Each rollout prints its ID, and gyrum ssh history -v
+lists them. --run undoes a single run of one host, by the ID at the end of its line in the history.`,
 		Example: `  gyrum ssh undo
   gyrum ssh undo --rollout 01MA1EBZ7M3K5V9Q2W8XN4RTYD
   gyrum ssh undo web-1 --run 01KBCD`,
@@ -113,10 +114,11 @@ lists them. --run undoes a single run of one host, such as a local apply.`,
 				}
 				a.Run = strings.ToUpper(rollout)
 				if !journal.IsID(a.Run) {
-					return usage("--rollout %s: write the whole ID of a rollout; gyrum ssh history lists them", rollout)
+					return usage("--rollout %s: write the whole ID of a rollout; gyrum ssh history -v lists them, and --run takes the ID of a run", rollout)
 				}
-			} else if len(args) > 0 && (args[0] == "last" || journal.IsID(args[0])) && !cmd.Flags().Changed("run") { // as the local command takes it
-				a.Run, args = args[0], args[1:]
+			} else if i := slices.IndexFunc(args, isRun); i >= 0 && !cmd.Flags().Changed("run") { // as the local command takes it
+				a.Run = args[i]
+				args = slices.Delete(args, i, i+1)
 			}
 			if strings.HasPrefix(a.Run, "-") {
 				return usage("--run %s: write the id of a run, or last", a.Run)

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/controller"
 	"gyrum.ai/cmd/gyrum/internal/fleetplan"
 	"gyrum.ai/cmd/gyrum/internal/local"
+	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/journal"
 )
 
@@ -22,7 +23,10 @@ func newSSHHistoryCmd(p *program, f *sshFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history [FILTER...] [RESOURCE...]",
 		Short: "List the recorded applies and saved checks of each host",
-		Long: `history runs gyrum history on each host. RESOURCE is the id of a resource or an absolute path.
+		Long: `history prints a line for each run: what it changed, its time in UTC, and its ID for show and
+undo on that host. -v lists all resources, who confirmed the run, its rollout, and the commit of
+the catalog. RESOURCE is the id of a resource or an absolute path.
+
 The days of --since are those of this machine. A first argument verify or prune stands for that flag.`,
 		Example: `  gyrum ssh history web-1
   gyrum ssh history --since yesterday
@@ -77,7 +81,7 @@ func newSSHShowCmd(p *program, f *sshFlags) *cobra.Command {
   gyrum ssh show web-1 --run '01KBCD#file:/etc/motd'`,
 		ValidArgsFunction: p.completeHosts,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if i := slices.IndexFunc(args, isRun); i >= 0 && !cmd.Flags().Changed("run") { // as the local command takes it
+			if i := slices.IndexFunc(args, isRunOrItem); i >= 0 && !cmd.Flags().Changed("run") { // as the local command takes it
 				run = args[i]
 				args = slices.Delete(args, i, i+1)
 			}
@@ -91,7 +95,14 @@ func newSSHShowCmd(p *program, f *sshFlags) *cobra.Command {
 	return cmd
 }
 
-func isRun(arg string) bool { return arg == "last" || journal.IsID(arg) || strings.Contains(arg, "#") }
+// isRun reports whether an argument is last, or a run's ID as the history prints it. Unlike a host's name, that has capital letters.
+func isRun(arg string) bool {
+	hasCapitals := arg != strings.ToLower(arg)
+	isPrefix := len(arg) >= text.ShortID && hasCapitals && runIDPattern().MatchString(arg)
+	return arg == "last" || journal.IsID(arg) || isPrefix
+}
+
+func isRunOrItem(arg string) bool { return isRun(arg) || strings.Contains(arg, "#") }
 
 func newSSHUntrackedCmd(p *program, f *sshFlags) *cobra.Command {
 	return &cobra.Command{

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/ledger"
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog"
@@ -46,7 +47,7 @@ fail_on_problems: true in catalog.yaml, the problems that this check has found a
 				return local.Hint(err)
 			}
 			if known == nil {
-				return fmt.Errorf("no check or apply of this host is recorded yet; run %s, or %s", advice.Command("check", "--save"), advice.Command("apply"))
+				return fmt.Errorf("no check or apply of this host is recorded yet; run %s", advice.Command("check", "--save"))
 			}
 			return p.showStatus(cmd, known, metrics)
 		},
@@ -74,7 +75,9 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		fmt.Fprint(p.out, text.Metrics(s))
 		return nil
 	}
-	s.FailedRollouts = p.caller.failedRollouts()
+	failed := p.caller.failedRollouts()
+	s.FailedRollouts = failed.Where(ledger.State.IsUnwell)
+	s.Reminder = failed.Reminder(s.MayLack)
 	p.print(s, func() { fmt.Fprint(p.out, p.style().Status(s, now)) })
 	if s.Schedule.IsError() {
 		return exit.With(drift.ExitError, nil)

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/internal/document"
 	"gyrum.ai/engine/internal/implied"
 	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/internal/advice"
 )
 
 // HostPlan is the desired state of one host: its roles and resources in the order of apply.
@@ -265,14 +266,14 @@ func (c *Catalog) noHost(name string) Finding {
 	if full := slices.DeleteFunc(c.HostNames(), func(h string) bool { return !strings.HasPrefix(h, name+".") }); len(full) > 0 {
 		hint = "give the full name with --host: " + schema.Clip(strings.Join(full, ", "))
 	}
-	if hint == "" {
+	switch {
+	case hint != "":
+	case len(c.hosts) > 0: // the name may be that of a workstation, which should get no record
+		hint = "the catalog has " + advice.Some(c.hosts, 10)
+	case IsHostName(name):
+		hint = "write hosts/" + schema.Clip(name) + ".yaml"
+	default:
 		hint = "write its record"
-		if IsHostName(name) {
-			hint = "write hosts/" + schema.Clip(name) + ".yaml"
-		}
-		if n := len(c.hosts); n > 0 && n <= 10 {
-			hint += "; the catalog has " + strings.Join(c.hosts, ", ")
-		}
 	}
 	return Finding{Pos: drift.Position{File: tree.HostsDir + "/" + schema.Clip(name) + tree.Extension}, Rule: "R1", Severity: SeverityError,
 		Message: "the catalog has no host " + schema.Clip(name), Hint: hint}

@@ -137,7 +137,7 @@ func aCheckInItsUnit(t *testing.T, h *realhost.Host) {
 		t.Fatalf("check: %s", byHand)
 	}
 	log := h.Shell("journalctl -u gyrum-check.service -o cat")
-	if hash := planHash(t, byHand.Stdout); !strings.Contains(log, hash) || !strings.Contains(h.Shell("gyrum history"), "check") {
+	if hash := planHash(t, byHand.Stdout); !strings.Contains(log, hash) || !strings.Contains(h.Shell("gyrum history -v"), "check") {
 		t.Errorf("the unit should find plan %s, and save its report:\n%s", hash, log)
 	}
 }

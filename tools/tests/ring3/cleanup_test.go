@@ -58,7 +58,7 @@ func TestCleanupRemovesOnlyWhatGyrumMade(t *testing.T) {
 	if r := m.Run(command("cleanup", "--auto-confirm")...); r.Code != 0 || !strings.Contains(r.Stderr, "nothing to clean up") {
 		t.Errorf("a second cleanup: %s", r)
 	}
-	if r := m.Run("gyrum", "history", "--limit", "1"); !strings.Contains(r.Stdout, "Z  cleanup  t  converged") {
+	if r := m.Run("gyrum", "history", "--limit", "1"); !strings.Contains(r.Stdout, " cleanup: ") {
 		t.Errorf("the history does not say that this was a cleanup: %s", r)
 	}
 	if r := m.Run("setpriv", "--reuid=65534", "--clear-groups", "gyrum", "apply", "--catalog", "/c", "--host", "t"); r.Code != 1 || strings.TrimSpace(r.Stderr) != "gyrum: only root can read the journal: run the same command with sudo" {

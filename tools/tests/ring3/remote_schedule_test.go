@@ -84,7 +84,7 @@ func TestHostsCheckThemselves(t *testing.T) {
 			m.t.Errorf("the status has a secret: %s", out)
 		}
 		m.prints("grep -rlsF -D skip needle- /var/lib/gyrum", "")
-		m.operator(0, gyrum+"history", "/etc/plain")
+		m.operator(0, gyrum+"history -v", "/etc/plain")
 		m.prints("cat /etc/plain /etc/whole; grep ^gyrum_last_check_exit_code "+metrics, "editedneedle-b\ngyrum_last_check_exit_code 2")
 		m.operator(0, apply)
 		m.Shell("sed -i 's/needle-db/needle-xx/' /etc/vars")
@@ -232,8 +232,8 @@ func TestScheduledChecksAndManualEdits(t *testing.T) {
 		m.Shell("echo see needle-db or needle-a >>/etc/plain; sed -i s/size=1/size=2/ /etc/inside")
 		m.scheduledCheck()
 		m.prints("grep -rlsF -D skip needle- /var/lib/gyrum", "")
-		m.operator(0, gyrum+`show t --run "$(gyrum ssh history /etc/plain | grep -o '[0-9A-Z]\{26\}.* check ' | tail -n 1 | cut -c 1-26)"`,
-			"+see [secret] or [secret]", " key=${secret:a}", "-size=1")
+		m.operator(0, gyrum+`show t "$(gyrum ssh history /etc/plain | grep ' edited: ' | tail -n 1 | sed 's/.* //')"`,
+			"-see [secret] or [secret]", " key=${secret:a}", "+size=1")
 		m.operator(0, gyrum+"apply --auto-confirm")
 	})
 	step("a kept unit that waits for a restart is no manual edit", func(m *managed) {

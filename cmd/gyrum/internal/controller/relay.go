@@ -3,6 +3,7 @@ package controller
 import (
 	"crypto/rand"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
@@ -36,6 +37,7 @@ func (c *Controller) Relay(command, words string, sel change.Selection, args ...
 		case "doctor":
 			h.result = c.doctor(h, r)
 		case "history", "show":
+			r.Env["COLUMNS"] = strconv.Itoa(max(1, c.Style.HistoryWidth(c.Getenv("COLUMNS"))-len(h.Name+" | ")))
 			h.result = c.call(h, r)
 		case "remove":
 			h.result = c.call(h, remote.Request{Kind: remote.Remove, Host: h.Name, Flags: c.Flags})

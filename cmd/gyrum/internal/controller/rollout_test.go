@@ -76,9 +76,12 @@ func TestAFailedHostGoesFirst(t *testing.T) {
 		"an undone lock-out is tried there again": func(f *fleet) {
 			failOnB(f, lockout)
 			f.apply().want(drift.ExitError, "undone through the first connection, and a new login works").changed("b").lacks("to undo this rollout")
-			f.apply(on("host:a")).want(drift.ExitRefused, "b must pass first, but it is not selected")
+			f.check("host:b").want(drift.ExitDrift, "was undone or repaired: a new login failed")
+			f.relay("status", "host:b").want(drift.ExitOK, "a new login failed")
+			f.apply(on("host:a")).want(drift.ExitRefused, "b must pass first, but it is not selected").lacks("converged")
 			f.declare(stricter)
 			f.apply(on("host:b")).want(drift.ExitOK)
+			f.check("host:b").want(drift.ExitOK).lacks("earlier attempt")
 			f.handOver()
 			f.apply().want(drift.ExitOK).changed("a c")
 		},

@@ -80,7 +80,7 @@ func (c *Controller) chooseUndo(id string, onlyRollout bool) (string, error) {
 	}
 	if run.Rollout == "" && len(c.hosts) > 1 {
 		return "", change.Refusal(fmt.Sprintf("the last change, on %s, belongs to no rollout. To undo it, run %s; %s lists the rollouts",
-			newest.Name, c.commandToUndo(newest), c.command("", "history")))
+			newest.Name, c.commandToUndo(newest), c.command("", "history", "-v")))
 	}
 	return run.Identity(), nil
 }
@@ -119,7 +119,7 @@ func (c *Controller) keepOnly(target string, onlyRollout bool) {
 	}
 	hasPlan := func(h *host) bool { return h.planned.Plan != nil || h.planned.Exit != drift.ExitOK }
 	if isUndone && !slices.ContainsFunc(c.hosts, hasPlan) {
-		c.Say("%s is already undone. To undo an earlier rollout or the undo itself, pass its ID; %s lists them", text.Clean(target), c.command("", "history"))
+		c.Say("%s is already undone. To undo an earlier rollout or the undo itself, pass its ID; %s lists them", text.Clean(target), c.command("", "history", "-v"))
 	} else {
 		c.Say("undoing %s", text.Clean(target))
 	}

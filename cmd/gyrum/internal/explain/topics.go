@@ -24,6 +24,7 @@ const (
 	KindVerb     = "verb"
 	KindSeverity = "severity"
 	KindStatus   = "status"
+	KindTerm     = "term"
 )
 
 // Topic is something that `gyrum explain` describes by its name.
@@ -89,6 +90,11 @@ func Topics(set *typeset.Set) []Topic {
 			out = append(out, Topic{Kind: words.kind, Name: w.Name, Title: w.Title, Doc: w.Doc})
 		}
 	}
+	for _, term := range terms() {
+		if !slices.ContainsFunc(out, func(t Topic) bool { return t.Name == term.Name }) {
+			out = append(out, term)
+		}
+	}
 	return out
 }
 
@@ -99,6 +105,8 @@ func (t Topic) Page() text.Page {
 		return t.recordPage()
 	case t.Field != nil:
 		return fieldPage(t.Name, t.Field)
+	case t.Kind == KindTerm:
+		return text.Page{Title: t.Name, Words: []string{t.Doc}}
 	}
 	return text.Page{Title: fmt.Sprintf("%s: %s", t.Name, t.Summary()), Words: []string{t.Doc}}
 }

@@ -14,13 +14,17 @@ type Shown struct {
 }
 
 // Recorded returns the diffs that a host has kept of a run, by the ids of their resources. They show no secret.
-func Recorded(stateDir, run string) (map[string]Shown, error) {
+// With reverse, they go from the later content to the earlier one.
+func Recorded(stateDir, run string, reverse bool) (map[string]Shown, error) {
 	diffs, err := rundiff.ReadRun(files.Own(fsys.System("/")), stateDir, run)
 	shown := map[string]Shown{}
 	for _, d := range diffs {
 		if d.Remark != "" {
 			shown[d.Resource] = Shown{Remark: d.Remark}
 			continue
+		}
+		if reverse {
+			d.Before, d.After = d.After, d.Before
 		}
 		lines, remark := shownLines(d.Texts())
 		shown[d.Resource] = Shown{Lines: lines, Remark: remark}

@@ -172,6 +172,17 @@ func (f Failure) hasSameProblem(other Failure) bool {
 	return f.Findings[0].Kind == other.Findings[0].Kind && f.Findings[0].Subject == other.Findings[0].Subject
 }
 
+// Reminder returns a sentence about the newest change that has failed and still lacks its proof, although its host is well again. It
+// considers the records that match, and returns "" if there is none.
+func (all Failures) Reminder(matches func(Failure) bool) string {
+	for _, f := range slices.Backward(all) {
+		if f.State() == Recovered && matches(f) {
+			return "an earlier attempt failed, and was undone or repaired: " + f.Why
+		}
+	}
+	return ""
+}
+
 // Has reports whether the list has a record in its present state.
 func (all Failures) Has(f Failure) bool {
 	return slices.ContainsFunc(all, func(known Failure) bool { return known.IsCopyOf(f) && known.State() == f.State() })

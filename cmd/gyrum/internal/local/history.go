@@ -119,6 +119,8 @@ func applyEntry(summary journal.Summary, log *journal.Log) text.HistoryEntry {
 			})
 		}
 	}
+	hasFailed := slices.ContainsFunc(entry.Changed, func(c text.HistoryChange) bool { return c.Failed })
+	entry.Refused = hasFailed && summary.ExitCode != nil && (&Run{Log: log}).ChangedNothing()
 	return entry
 }
 

@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -61,6 +62,14 @@ func (r *Run) Damaged(dir string) error {
 		return nil
 	}
 	return Damaged(dir, *r.Summary.Damage)
+}
+
+// ChangedNothing reports whether the journal shows that an apply began no change of the host.
+func (r *Run) ChangedNothing() bool {
+	if r.Log == nil || len(r.Log.Damage) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(r.Log.Records, func(rec journal.Record) bool { return rec.Effect != nil })
 }
 
 // Entry returns the item with this index. It panics if there is none.

@@ -3,13 +3,11 @@ package serve
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/ledger"
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -84,10 +82,7 @@ func (s *Session) recordFailure(result *apply.Result) error {
 // changedNothing reports whether the journal shows that a run began no change of the host.
 func (s *Session) changedNothing(id string) bool {
 	run, err := s.state().Run(id)
-	if err != nil || run.Log == nil || len(run.Log.Damage) > 0 {
-		return false
-	}
-	return !slices.ContainsFunc(run.Log.Records, func(rec journal.Record) bool { return rec.Effect != nil })
+	return err == nil && run.ChangedNothing()
 }
 
 // soaking returns the attempt with what the verdict after its soak needs.

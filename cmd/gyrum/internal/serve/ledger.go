@@ -25,9 +25,9 @@ func (s *Session) record(context.Context) error {
 	return err
 }
 
-// FailedRollouts returns those from which the host has not recovered, if the controller has asked for a review.
+// FailedRollouts returns those that have failed on the host and are not settled, if the controller has asked for a review.
 func (s *Session) FailedRollouts() ledger.Failures {
-	return s.reply.Ledger.Failures.Of(s.Request.Host).Where(ledger.State.IsUnwell)
+	return s.reply.Ledger.Failures.Of(s.Request.Host).Where(func(state ledger.State) bool { return state.IsUnwell() || state == ledger.Recovered })
 }
 
 // readLedger adds to the reply what the controller has asked about earlier rollouts. It precedes the command, because a check gives up

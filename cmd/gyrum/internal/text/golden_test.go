@@ -232,7 +232,7 @@ func TestLongListsInNotes(t *testing.T) {
 func TestTheHistoryNamesWhoApproved(t *testing.T) {
 	by := journal.Confirmer{How: journal.ByHash, User: "root", Via: "unit"}
 	line := func() string {
-		return Style{}.History([]HistoryEntry{{Summary: journal.Summary{RunID: "01", Kind: "apply", Confirmed: by}}}, false)
+		return Style{}.FullHistory([]HistoryEntry{{Summary: journal.Summary{RunID: "01", Kind: "apply", Confirmed: by}}})
 	}
 	if got := line(); !strings.Contains(got, "confirmed by hash, root (unit)") {
 		t.Error(got)

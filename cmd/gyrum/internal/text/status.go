@@ -33,6 +33,8 @@ type Status struct {
 	UnfinishedPatch bool `json:"unfinished_patch,omitempty"`
 	// FailedRollouts are the rollouts of gyrum ssh from which the host has not recovered.
 	FailedRollouts ledger.Failures `json:"failed_rollouts,omitempty"`
+	// Reminder is that of ledger.Failures.
+	Reminder string `json:"-"`
 	// Schedule is nil unless the host checks itself for gyrum ssh.
 	Schedule *schedule.State `json:"schedule,omitempty"`
 	// Agent is what the agent remembers. It is nil if there never was one.
@@ -41,6 +43,12 @@ type Status struct {
 
 // Outdated reports whether an undo or a cleanup came after the last check.
 func (st Status) Outdated() bool { return st.Apply != nil && st.Check.At.Before(st.Apply.At) }
+
+// MayLack reports whether the host may still differ in a resource that a rollout was to change.
+func (st Status) MayLack(f ledger.Failure) bool {
+	differs := slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return f.Touches(d.Resource.ID) })
+	return differs || st.Outdated()
+}
 
 // problems returns what doctor found in the last scheduled check.
 func (st Status) problems() []schedule.Problem {
@@ -162,6 +170,9 @@ func (st Status) remarks(now time.Time) []string {
 			next = "It changed nothing; correct the cause, and apply again"
 		}
 		lines = append(lines, fmt.Sprintf("The %s. %s.", f, next))
+	}
+	if st.Reminder != "" && len(st.FailedRollouts) == 0 {
+		lines = append(lines, strings.ToUpper(st.Reminder[:1])+st.Reminder[1:])
 	}
 	for _, access := range st.DroppedAccess {
 		if !st.Outdated() {
