@@ -25,6 +25,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		return nil, errors.New("a tape can be checked, but not changed")
 	}
 	writing := e.machine.Writing()
+	var writer *host.Writer
 	options := &apply.Options{
 		Options:  e.planOptions(ctx, CheckOptions{Selection: o.Selection}),
 		Observer: e.observer(ctx),
@@ -38,8 +39,8 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		},
 		StateFS: writing.FS, Locker: e.config.Locker,
 		NewExecutor: func(ctx context.Context, on host.EffectFunc) (apply.Executor, error) {
-			w := host.NewWriter(e.reader, writing, on)
-			return executor{w, e.store.RestrictedRequest(e.catalog.restrictions), e.patch}, nil
+			writer = host.NewWriter(e.reader, writing, on)
+			return executor{writer, e.store.RestrictedRequest(e.catalog.restrictions), e.patch}, nil
 		},
 		Settings: o.Settings,
 	}
@@ -48,6 +49,9 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		return e.applyPatch(ctx, options)
 	}
 	result, err := apply.Run(host.WithSelection(ctx, options.Selection.Keeper()), options)
+	if err == nil && result.After != nil && writer != nil {
+		result.After.Passed = writer.PassedTests()
+	}
 	if err == nil && result.After != nil && e.config.Image {
 		result.Err = errors.Join(result.Err, e.validateImage(ctx, options.Selection))
 	} else if err == nil && result.After != nil {

@@ -32,6 +32,8 @@ type Report struct {
 	Patch *Patch `json:"patch,omitempty"`
 	// Verdict is set in the last report of an apply that root has run.
 	Verdict *Verdict `json:"verdict,omitempty"`
+	// Passed names the tests and validators that the changes have passed, in the last report of an apply. Only the text output uses it.
+	Passed []string `json:"-"`
 }
 
 // ProgramUpgrade names the version of gyrum that finished an apply, and the one that the host has since then.

@@ -69,6 +69,9 @@ func (w *Writer) testReaders(ctx context.Context, changes []*change, paths []rea
 	return w.refuseOrPostpone(ctx, changes, broken)
 }
 
+// PassedTests returns the names of the tests and validators that the changes have passed, such as "nginx -t".
+func (w *Writer) PassedTests() []string { return w.readers.Passed() }
+
 // addNotes gives each note to the first change that it concerns.
 func (w *Writer) addNotes(changes []*change, notes []readers.Note) {
 	for _, note := range notes {

@@ -191,13 +191,16 @@ type Apply struct {
 	mayHaveLoaded   atomic.Bool
 	// edited has the id of the resource that changed each file last.
 	edited map[string]string
-	// passing guards passed, which has the last tests that each file has passed, and open.
+	// passing guards passed, which has the last tests that each file has passed, open, and results.
 	passing sync.Mutex
 	passed  map[string][]*Test
 	open    []openTest
+	// results reports for the name of each test and validator whether its last run has passed.
+	results map[string]bool
 }
 
 // NewApply returns the Apply for the host of a survey.
 func NewApply(survey *Survey, writer Writer, preview Preview) *Apply {
-	return &Apply{survey: survey, writer: writer, preview: preview, edited: map[string]string{}, passed: map[string][]*Test{}}
+	return &Apply{survey: survey, writer: writer, preview: preview, edited: map[string]string{}, passed: map[string][]*Test{},
+		results: map[string]bool{}}
 }

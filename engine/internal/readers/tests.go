@@ -258,6 +258,7 @@ func (a *Apply) Test(ctx context.Context, tests []*Test, paths []PathChange) (br
 	if err != nil {
 		return nil, nil, err
 	}
+	a.noteTests(tests, broken, notes)
 	if len(broken) == 0 {
 		a.notePassed(tests)
 	}
@@ -273,7 +274,10 @@ func (a *Apply) TestAgain(ctx context.Context, tests []*Test) ([]Refusal, error)
 	disk := diskFiles{a.survey.host}
 	tests = slices.DeleteFunc(slices.Clone(tests), func(t *Test) bool { return len(disk.Glob(t.service.Program)) == 0 })
 	failures, err := a.survey.runTests(ctx, tests, nil, a.preview)
-	refusals, _ := judge(failures) // an old error that remains is no reason to restore the old files
+	refusals, notes := judge(failures) // an old error that remains is no reason to restore the old files
+	if err == nil {
+		a.noteTests(tests, refusals, notes)
+	}
 	for _, test := range tests {
 		if test.service.Name != services.Fstab {
 			continue

@@ -67,5 +67,8 @@ func (a *Apply) ValidateAgain(ctx context.Context, paths map[string]bool) ([]Ref
 	for _, f := range failures {
 		refusals = append(refusals, f.refusal(f.Text))
 	}
+	if err == nil {
+		a.noteValidators(paths, refusals, nil)
+	}
 	return refusals, err
 }

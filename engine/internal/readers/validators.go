@@ -34,16 +34,25 @@ func validatorLine(res *drift.Resource) ([]string, error) {
 // Validate runs the validators that concern some changes, on a copy of the host with the changes in place. The error wraps ErrNoPreview
 // if no copy can be made.
 func (a *Apply) Validate(ctx context.Context, changes []PathChange) ([]Refusal, []Note, error) {
-	return a.survey.validate(ctx, changes, a.preview)
+	refusals, notes, err := a.survey.validate(ctx, changes, a.preview)
+	if err == nil {
+		a.noteValidators(pathsOf(changes), refusals, notes)
+	}
+	return refusals, notes, err
+}
+
+func pathsOf(changes []PathChange) map[string]bool {
+	paths := map[string]bool{}
+	for _, c := range changes {
+		paths[path.Clean(c.Path)] = true
+	}
+	return paths
 }
 
 // validate excuses fewer failures than the test of a service does, because a validator may state a condition that the old files did not
 // meet either, and because it keeps its unit from loading what it rejects.
 func (s *Survey) validate(ctx context.Context, changes []PathChange, preview Preview) (refusals []Refusal, notes []Note, err error) {
-	changed := map[string]bool{}
-	for _, c := range changes {
-		changed[path.Clean(c.Path)] = true
-	}
+	changed := pathsOf(changes)
 	failures, err := s.runValidators(ctx, changed, changes, preview)
 	if err != nil {
 		return nil, nil, err
@@ -96,15 +105,19 @@ func (r rejection) notTested(reason string) Note {
 	return Note{Resource: r.resource, Text: "not tested with the validator of " + r.resource + ": " + reason + r.Text}
 }
 
+// validatorsOf returns the resources whose validators check some changed paths.
+func (s *Survey) validatorsOf(changed map[string]bool) []*drift.Resource {
+	return slices.DeleteFunc(slices.Clone(s.validated()), func(res *drift.Resource) bool {
+		return !s.dependsOn(res, changed) || s.onlyRetires(res, changed)
+	})
+}
+
 // runValidators returns the validators of some paths that fail. changes are those that have not happened yet.
 func (s *Survey) runValidators(ctx context.Context, changed map[string]bool, changes []PathChange, preview Preview) ([]rejection, error) {
 	var resources []string
 	var commands []Command
 	var hiders []func(string) string
-	for _, res := range s.validated() {
-		if !s.dependsOn(res, changed) || s.onlyRetires(res, changed) {
-			continue
-		}
+	for _, res := range s.validatorsOf(changed) {
 		var v compose.Validator
 		var err error
 		if livestate.IsProject(res) {
