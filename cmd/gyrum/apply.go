@@ -59,7 +59,7 @@ Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if a.DryRun {
-				return p.check(cmd, &selectionFlags{a.Selection, a.diffFlags}, checkFlags{speculate: true, applyWith: a.repeated()})
+				return p.check(cmd, &selectionFlags{Selection: a.Selection, diffFlags: a.diffFlags}, checkFlags{speculate: true, applyWith: a.repeated()})
 			}
 			return p.change(cmd, a)
 		},
@@ -247,8 +247,11 @@ func (p *program) change(cmd *cobra.Command, a *applyFlags) (err error) {
 	if a.Reject {
 		r.Config.Catalog = cmp.Or(remote.LastCatalog(p.flags.stateDir), p.flags.catalog) // for custom types
 	}
-	_, err = r.Do(cmd.Context(), a.Request)
-	return err
+	outcome, err := r.Do(cmd.Context(), a.Request)
+	if r.Confirmer.Approval != "" { // nobody on a member of a hub is meant to undo it
+		return err
+	}
+	return out.conclude(outcome, err)
 }
 
 func (p *program) runner(o change.Observer) change.Runner {

@@ -122,9 +122,7 @@ func (sshCaller) commandLine(_ *program, command, _ string, args []string) strin
 
 func (c sshCaller) showPlan(ctx context.Context, _ *program, e *engine.Engine, sel *selectionFlags, report *drift.Report, _ string) {
 	c.SetPlan(ctx, e, report)
-	if sel.diff {
-		c.SetDiffs(ctx, e, report, sel.showPrivate)
-	}
+	c.SetDiffs(ctx, e, report, sel.restores)
 }
 
 func (c sshCaller) checkCatalog() error {

@@ -17,7 +17,6 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/filediff"
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/tapes"
-	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
@@ -242,9 +241,11 @@ func (p *program) pageOptions(ctx context.Context, e *engine.Engine, sel *select
 	if os.Geteuid() != 0 {
 		o.Unseen = "Some resources could not be observed, perhaps for lack of permission: run the same command with sudo."
 	}
-	if sel.diff {
-		private := sel.showPrivate || os.Geteuid() == 0 && term.IsTerminal(p.out.f)
-		o.Diff = func(it drift.Item) ([]string, string) { return filediff.Lines(ctx, e, it, private) }
+	detail := sel.detail(p.out)
+	detail.Private = detail.Private || (detail.Whole && detail.Terminal && os.Geteuid() == 0)
+	o.Diff = filediff.OfPlan(ctx, e, report.Items, detail, sel.restores)
+	if !sel.restores {
+		o.Places = e.Target().Resources
 	}
 	return o
 }

@@ -28,6 +28,7 @@ With --dry-run, the exit code is 2 if there is something to remove, as for check
 		RunE: func(cmd *cobra.Command, _ []string) error { return p.change(cmd, a) },
 	}
 	a.addConfirmation(cmd)
+	a.diffFlags.add(cmd)
 	a.addUndoOn(cmd)
 	cmd.Flags().BoolVar(&a.DryRun, "dry-run", false, "show the plan, and remove nothing")
 	return cmd

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/filediff"
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
@@ -162,6 +163,8 @@ func (p *program) progress() *term.Progress {
 type selectionFlags struct {
 	change.Selection
 	diffFlags
+	// restores is as for filediff.OfPlan.
+	restores bool
 }
 
 type diffFlags struct {
@@ -176,9 +179,14 @@ func (s *selectionFlags) add(p *program, cmd *cobra.Command) {
 }
 
 func (d *diffFlags) add(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&d.diff, "diff", false, "show which lines of files differ; secrets are never shown")
+	cmd.Flags().BoolVar(&d.diff, "diff", false, "show all changed lines of files, with their context; secrets are never shown")
 	cmd.Flags().BoolVar(&d.showPrivate, "show-private", false, "let --diff show files that are not world-readable; the default for root at a "+
 		"terminal")
+}
+
+// detail returns what a plan shows of files if it is printed to out.
+func (d *diffFlags) detail(out *output) filediff.Detail {
+	return filediff.Detail{Whole: d.diff, Private: d.showPrivate, Terminal: term.IsTerminal(out.f)}
 }
 
 // addSelection adds only the flags that select resources.

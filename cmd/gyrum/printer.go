@@ -3,9 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/term"
 	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/catalog"
@@ -23,10 +23,12 @@ type printer struct {
 	// results prints the actions of one outcome.
 	results *text.ResultPrinter
 	of      *change.Outcome
-	// omitApplied leaves out the results that only repeat a plan which the user has read elsewhere.
-	omitApplied bool
-	// callerConfirms is set if the user need not confirm a pending change, and noCheckout if the catalog is a copy.
-	callerConfirms, noCheckout bool
+	// planWasShown leaves out what only repeats the plan.
+	planWasShown bool
+	// forController is set if gyrum ssh prints the output below the host's name, confirms a pending change and sums up.
+	forController bool
+	// repeatCommand plans the request again.
+	repeatCommand string
 }
 
 func (p *program) newPrinter(ctx context.Context, a *applyFlags) *printer {
@@ -65,13 +67,24 @@ func (p *printer) Rehearsed(r *rehearse.Result) {
 
 func (p *printer) Planned(o *change.Outcome) {
 	p.bar.Pause()
-	sel := &selectionFlags{p.request.Selection, p.request.diffFlags}
+	sel := p.selection(o)
 	p.printPlan(p.ctx, o.Engine, sel, o.Plan, p.repeat(o, sel))
+}
+
+// selection returns the flags that select the resources of an outcome.
+func (p *printer) selection(o *change.Outcome) *selectionFlags {
+	sel := &selectionFlags{diffFlags: p.request.diffFlags, restores: o.Undoes != nil || p.request.Kind == change.Cleanup}
+	if o.Undoes == nil {
+		sel.Selection = p.request.Selection
+	}
+	return sel
 }
 
 // ask shows the plan and asks the person at the controlling terminal to confirm it.
 func (p *printer) ask(o *change.Outcome) (bool, error) {
-	p.Planned(o)
+	p.bar.Pause()
+	p.printPlan(p.ctx, o.Engine, p.selection(o), o.Plan, "")
+	p.planWasShown = !p.flags.quiet
 	if p.request.ConfirmWithin > 0 && o.Undoes == nil {
 		p.List(change.LostTitle, o.Engine.Lost(p.ctx, o.Plan))
 	} else if o.UndoesFailure {
@@ -89,38 +102,93 @@ func (p *printer) ask(o *change.Outcome) (bool, error) {
 }
 
 func (p *printer) Executed(o *change.Outcome, it drift.Item) {
-	if p.bar.Pause(); p.of != o {
+	p.bar.Pause()
+	if p.of != o {
 		p.results, p.of = p.style().NewResultPrinter(declaredItems(o.Engine)), o
+		p.results.Places = p.places(o)
 	}
-	repeatsPlan := p.omitApplied && o.Undoes == nil && it.Pass <= 1 && it.Result.Note == ""
-	wasNeedless := it.Result.Status == drift.Skipped && strings.HasSuffix(it.Result.Error, "it is as declared")
-	isOmitted := it.Result.Status == drift.Applied && (p.flags.quiet || repeatsPlan) || wasNeedless && repeatsPlan
-	if p.flags.format.value == formatText && !isOmitted && (it.HeldBack == "" || p.flags.verbose) {
+	isOmitted := (p.flags.quiet && it.Result.Status == drift.Applied) || it.HeldBack != "" || (p.planWasShown && text.RepeatsPlan(it))
+	switch {
+	case p.flags.format.value != formatText, isOmitted && !p.flags.verbose:
+	case p.forController && !p.flags.verbose:
+		fmt.Fprint(p.out, text.BriefResult(it))
+	default:
 		fmt.Fprint(p.out, p.results.Item(it))
 	}
 }
 
+// places returns where the resources of an outcome are declared, or nil if its catalog is temporary or a copy.
+func (p *printer) places(o *change.Outcome) text.Places {
+	if p.forController || o.Undoes != nil || p.request.Kind != change.Apply {
+		return nil
+	}
+	return o.Engine.Target().Resources
+}
+
 func (p *printer) Finished(o *change.Outcome) {
-	if p.bar.Pause(); o.Pending != "" && !p.callerConfirms {
+	p.bar.Pause()
+	if o.Pending != "" && !p.forController {
 		p.say("these changes are undone in %s, unless you run %s from a new login", p.request.ConfirmWithin, advice.Command("confirm"))
 	}
 	p.print(o.Result.Executed, func() {})
 	if o.Result.After == nil { // the error says why
 		return
 	}
-	p.print(o.Result.After, func() {
-		next := &selectionFlags{}
-		if o.Undoes == nil {
-			next = &selectionFlags{p.request.Selection, p.request.diffFlags}
-		}
-		next.Rerun = nil // as in the final check
-		page := p.pageOptions(p.ctx, o.Engine, next, o.Result.After, p.repeat(o, next))
-		page.Failed, page.NoCheckout = p.flags.image && o.Result.Err != nil, p.noCheckout
-		fmt.Fprint(p.out, p.style().Verdict(o.Result.Executed, o.Result.After, page))
-	})
+	p.print(o.Result.After, func() { p.printVerdict(o) })
 	if p.request.Kind == change.Apply && o.Undoes == nil && !p.flags.image {
 		p.noteLeftovers(p.ctx, o.Engine, false)
 	}
+}
+
+func (p *printer) printVerdict(o *change.Outcome) {
+	page := text.Options{Verbose: p.flags.verbose, Quiet: p.flags.quiet, PlanWasShown: p.planWasShown, Places: p.places(o)}
+	page.Failed = p.flags.image && o.Result.Err != nil
+	page.Undoes = o.Undoes != nil && p.request.Kind != change.Undo
+	if !page.Undoes {
+		p.repeatCommand = p.repeat(o, p.selection(o))
+	}
+	if p.forController {
+		fmt.Fprint(p.out, p.style().Aftermath(o.Result.Executed, o.Result.After, page), p.style().Epilogue(o.Result.After))
+	} else {
+		fmt.Fprint(p.out, p.style().Verdict(o.Result.Executed, o.Result.After, page))
+	}
+}
+
+// conclude ends a local change with the state of the host and the next command. It prints the change's error before that, and returns
+// the exit code.
+func (p *printer) conclude(o *change.Outcome, failure error) error {
+	isPlain := o.Result != nil && o.Result.After != nil && !o.Result.Interrupted && o.Pending == "" && !p.flags.image
+	hasOwnAdvice := o.Outage != nil && !o.Reverted
+	isApply := p.request.Kind == change.Apply || p.request.Kind == change.Cleanup
+	if !isPlain || hasOwnAdvice || !isApply || p.flags.format.value != formatText {
+		return failure
+	}
+	undo := ""
+	if text.CanUndo(o.Result.Executed.Items) {
+		undo = p.commandLine("undo", o.Result.After.Host, o.Result.Executed.RunID)
+	}
+	if failure == nil {
+		if undo != "" && !p.flags.quiet {
+			fmt.Fprint(p.out, p.style().Ending("", text.ToUndo, undo))
+		}
+		return nil
+	}
+
+	code := p.report(failure)
+	sentence, advice, command := "The changes that were made stay.", text.ToRepeat, p.repeatCommand
+	switch {
+	case o.Reverted:
+		sentence = "The change was undone."
+	case !o.Changed:
+		sentence = "Nothing has changed."
+	case undo != "":
+		advice, command = text.ToUndo, undo
+	}
+	if p.notTheHost != "" && advice == text.ToRepeat { // whoever has forgotten ssh would copy it
+		command = ""
+	}
+	fmt.Fprint(p.out, p.style().Ending(sentence, advice, command))
+	return exit.With(code, nil)
 }
 
 // repeat returns the command line that computes an outcome's plan again.

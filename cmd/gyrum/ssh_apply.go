@@ -75,11 +75,13 @@ Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 n
 				return err
 			}
 			return f.control(cmd, p, func(c *controller.Controller) error {
-				words, flags := fleetplan.Exact(strings.Join(args, " ")), forwarded(cmd, "diff", "show-private")
-				if c.NoAutomaticUndo = cmd.Flags().Changed("confirm-within"); a.DryRun {
-					return c.Check(words, a.Selection, append(flags, "--speculate"))
+				words := fleetplan.Exact(strings.Join(args, " "))
+				c.Detail = a.detail(p.out)
+				c.NoAutomaticUndo = cmd.Flags().Changed("confirm-within")
+				if a.DryRun {
+					return c.Check(words, a.Selection, []string{"--speculate"})
 				}
-				return c.Apply(words, a.Request, a.Rollout, flags)
+				return c.Apply(words, a.Request, a.Rollout)
 			})
 		},
 	}
@@ -100,7 +102,7 @@ func newSSHUndoCmd(p *program, f *sshFlags) *cobra.Command {
 that this rollout did not change, and otherwise works like gyrum ssh apply. If it is interrupted,
 the same command finishes it; once the rollout is undone, that command changes nothing.
 
-An earlier rollout, or an undo, needs its ID. Each rollout prints its ID, and gyrum ssh history -v
+An earlier rollout, or an undo, needs its ID. A rollout ends with that command, and gyrum ssh history -v
 lists them. --run undoes a single run of one host, by the ID at the end of its line in the history.`,
 		Example: `  gyrum ssh undo
   gyrum ssh undo --rollout 01MA1EBZ7M3K5V9Q2W8XN4RTYD
@@ -127,11 +129,13 @@ lists them. --run undoes a single run of one host, by the ID at the end of its l
 				return err
 			}
 			return f.control(cmd, p, func(c *controller.Controller) error {
+				c.Detail = a.detail(p.out)
 				return c.Undo(fleetplan.Exact(strings.Join(args, " ")), a.Request, a.Rollout, byRollout)
 			})
 		},
 	}
 	a.addConfirmation(cmd)
+	a.diffFlags.add(cmd)
 	a.addWaves(cmd)
 	cmd.Flags().StringVar(&a.Run, "run", "last", "undo the run with this `ID`")
 	cmd.Flags().StringVar(&rollout, "rollout", "", "undo the rollout with this `ID`")
@@ -157,11 +161,13 @@ gyrum ssh apply takes it offline, so apply first.`,
 			}
 			return f.control(cmd, p, func(c *controller.Controller) error {
 				c.NoAutomaticUndo = cmd.Flags().Changed("confirm-within")
+				c.Detail = a.detail(p.out)
 				return c.Cleanup(fleetplan.Exact(strings.Join(args, " ")), a.Request, a.Rollout)
 			})
 		},
 	}
 	a.addConfirmation(cmd)
+	a.diffFlags.add(cmd)
 	a.addConfirmWithin(cmd)
 	a.addUndoOn(cmd)
 	cmd.Flags().BoolVar(&a.DryRun, "dry-run", false, "show the plan, and remove nothing")

@@ -25,7 +25,8 @@ recovered from a rollout.`,
 		ValidArgsFunction: p.completeHosts,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.control(cmd, p, func(c *controller.Controller) error {
-				return c.Check(strings.Join(args, " "), sel.Selection, forwarded(cmd, append(sshCheckFlags, "diff", "show-private")...))
+				c.Detail = sel.detail(p.out)
+				return c.Check(strings.Join(args, " "), sel.Selection, forwarded(cmd, sshCheckFlags...))
 			})
 		},
 	}

@@ -81,8 +81,7 @@ func (p sessionProgram) Report(err error) int                       { return p.r
 func (p sessionProgram) Runner(ctx context.Context, q change.Request) change.Runner {
 	q.Patch.Fixed = false // for the recommended command: ssh patch has no --versions
 	out := p.newPrinter(ctx, &applyFlags{Request: q})
-	out.omitApplied = p.request.OmitApplied
-	out.callerConfirms = true
-	out.noCheckout = true
+	out.forController = true
+	out.planWasShown = true
 	return p.runner(out)
 }

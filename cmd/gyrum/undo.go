@@ -27,6 +27,7 @@ undo that was interrupted, "last" finishes it.`,
 		},
 	}
 	a.addConfirmation(cmd)
+	a.diffFlags.add(cmd)
 	return cmd
 }
 

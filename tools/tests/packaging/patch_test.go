@@ -172,7 +172,7 @@ func (l *patchLab) canaryStaysDownOverSSH() {
 	l.last.Shell("apt-mark hold core; touch /run/reboot-required") // so the canary does not stand for it
 	wait := l.start(sshPatch + "--max-failures 5 --reboot-timeout 15s")
 	l.awaitShutdown(l.canary)
-	wait(1, "did not return", "stopped before web-2")
+	wait(1, "did not return", "web-2 was not started")
 	l.run(1, sshPatch, "web-1 cannot be reached")
 	l.powerOn(l.canary)
 	l.last.Shell("apt-mark unhold core; rm /run/reboot-required")
@@ -185,7 +185,7 @@ func (l *patchLab) unhealthyCanaryOverSSH() {
 	wait := l.start(sshPatch + "--max-failures 5 --reboot-timeout 45s")
 	l.awaitShutdown(l.canary)
 	l.powerOn(l.canary)
-	wait(1, "stopped before web-2")
+	wait(1, "web-2 was not started")
 	l.canary.Shell("rm /etc/sick")
 	l.want(patchState, "4 1 4", "2 1 2")
 }

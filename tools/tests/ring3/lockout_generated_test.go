@@ -62,7 +62,7 @@ func TestGeneratedLockouts(t *testing.T) {
 	}
 	t.Run("the mode of home", func(t *testing.T) {
 		out := apply(t, `- {type: directory, path: /home, mode: "0750"}`)
-		laptop.in(t).mentionsAll(out, undoneAtOnce, "0 hosts converged, 1 failed; stopped before")
+		laptop.in(t).mentionsAll(out, undoneAtOnce, "The change was undone on", "not started")
 	})
 
 	type damage struct{ file, breakage string }

@@ -45,7 +45,7 @@ func (o outside) isSilent(resources string) {
 // isUndone asserts that an apply fails for a reason, and is undone at once.
 func (o outside) isUndone(resources, reason string) {
 	o.t.Helper()
-	if out := o.applies(1, resources, reason, undoneAtOnce); strings.Contains(out, "to undo this rollout") {
+	if out := o.applies(1, resources, reason, undoneAtOnce); strings.Contains(out, "To undo") {
 		o.t.Errorf("an undo of an undone change is recommended: %s", out)
 	}
 	o.isRestored()

@@ -180,7 +180,7 @@ func TestNoLockouts(t *testing.T) {
 	})
 	host.scenario("a removed key is noticed", func(o outside) {
 		key := o.Shell("cd /home/nopw; mkdir -p .ssh; tee .ssh/authorized_keys </etc/ssh/keys; : >/etc/ssh/keys; chown -R nopw: .ssh")
-		o.applies(1, fmt.Sprintf("- {type: ssh_key, user: nopw, name: op, key: %q, state: absent}", key), "a new login failed", "the changes stay", "1 failed")
+		o.applies(1, fmt.Sprintf("- {type: ssh_key, user: nopw, name: op, key: %q, state: absent}", key), "a new login failed", "the changes stay", "✗ t")
 		o.operator(255, newLogin+"22 true")
 	})
 	host.scenario("--confirm-within 0 opts out", func(o outside) {

@@ -57,7 +57,7 @@ func TestAnOutageIsUndone(t *testing.T) {
 	withSite("a reload kills Apache over SSH", "undo_on: outage", func(m *managed) {
 		m.declareApache("new", "right", missingAddress)
 		out := m.says(1, "gyrum ssh apply --auto-confirm", "could not bind to address 192.0.2.99", "and was undone")
-		m.saysNot(out, "to undo this rollout", "too late")
+		m.saysNot(out, "To undo", "too late")
 		m.saysNot(m.says(2, "gyrum ssh check"), "repair the host")
 	})
 	withSite("a wrong key", "strict: true", func(m *managed) {

@@ -54,12 +54,12 @@ func TestSSHApplies(t *testing.T) {
 		m.Write("/etc/greeting", "edited\n")
 		m.operator(3, "gyrum ssh apply --plan ~/plan")
 		m.Shell("chown op /etc/greeting") // the operator edits it while the question is open
-		m.operator(3, atTerminal("gyrum ssh apply", "Type yes", "late' >/etc/greeting; echo 'yes"), "1 failed")
+		m.operator(3, atTerminal("gyrum ssh apply", "Type yes", "late' >/etc/greeting; echo 'yes"), "Nothing has changed on t")
 		m.prints("cat /etc/greeting", "late")
 		m.operator(0, "gyrum ssh check -o json | gyrum ssh apply --plan -", "1 host converged")
 		m.prints("cat /etc/greeting", "new")
 		m.operator(0, "gyrum ssh status", "t | ")
-		m.operator(3, "gyrum ssh undo t", "/etc/greeting", "undoes apply")
+		m.operator(3, "gyrum ssh undo t", "/etc/greeting", "undoes the apply")
 		m.operator(0, "gyrum ssh undo t --auto-confirm")
 		m.prints("cat /etc/greeting", "late")
 	})
@@ -117,7 +117,7 @@ func TestSSHApplies(t *testing.T) {
 		m.resources(`
 		- {type: file, path: /etc/needed, state: absent}
 		- {type: command, id: "command:settle", run: "until systemctl -q is-failed needy; do sleep .1; done", run_on: ["file:/etc/needed"]}`)
-		m.operator(1, "gyrum ssh apply --auto-confirm --undo-on-failure", "needy.service has failed", "not converged", "was undone")
+		m.operator(1, "gyrum ssh apply --auto-confirm --undo-on-failure", "needy.service has failed", "✗ t", "was undone")
 		m.prints("ls /etc/needed; systemctl reset-failed needy", "/etc/needed")
 		if out := m.operator(2, "gyrum ssh status", "needs a new check", "gyrum ssh check t --save"); strings.Contains(out, "differs in") {
 			m.t.Errorf("the status is that before the undo: %s", out)
@@ -152,7 +152,7 @@ func TestSSHApplies(t *testing.T) {
 	host.sshCase("the controller reconnects", func(m *managed) {
 		controller := m.startSlowApply("/etc/reconnected")
 		m.Shell("kill -9 $(ps -o pid= --ppid $(cat /home/op/pid)); touch /run/go")
-		if r := controller.Wait(); r.Code != 0 || !strings.Contains(r.Stdout, "2 applied") {
+		if r := controller.Wait(); r.Code != 0 || !strings.Contains(r.Stdout, "1 host converged") {
 			m.t.Errorf("apply: %s", r)
 		}
 		m.prints("cat /etc/reconnected", "done")
@@ -267,12 +267,12 @@ func TestSSHToTwoHosts(t *testing.T) {
 		m.put("host-roles/private.yaml", "role: private\nversion: 1\nresources:\n  - {type: file, path: /etc/private, content: only-for-t}\n")
 		m.resources(`- {type: command, id: "command:step", run: "test ! -e /etc/broken && touch /etc/stepped", creates: /etc/stepped}`)
 		m.Write("/etc/broken", "")
-		m.operator(1, "gyrum ssh apply --auto-confirm", "t, u", "1 failed; stopped before u")
+		m.operator(1, "gyrum ssh apply --auto-confirm", "t, u", "stay on t, and u was not started")
 		u.prints("ls /etc/stepped; grep -rl only-for-t /var/lib/gyrum; ls /var/lib/gyrum/ssh/catalog-*/hosts", "u.yaml")
-		m.operator(1, "gyrum ssh apply --auto-confirm --max-failures 1", "failed on t", "1 failed; stopped before u")
+		m.operator(1, "gyrum ssh apply --auto-confirm --max-failures 1", "failed on t", "stay on t, and u was not started")
 		m.put("hosts/u.yaml", "name: u\nssh: nopw@u\nroles: [t]\nlabels: {rollout: first}\n")
 		m.put("hosts/t.yaml", "name: t\nssh: root@t\nroles: [t, private]\n")
-		m.operator(1, "gyrum ssh apply --auto-confirm --max-failures 1 --soak 1ms --retry-failed", "wave 1 of 2: u", "1 host converged, 1 failed")
+		m.operator(1, "gyrum ssh apply --auto-confirm --max-failures 1 --soak 1ms --retry-failed", "✓ u", "1 host converged. The changes that were made stay on t")
 		u.Shell("test -e /etc/stepped")
 		m.operator(0, "gyrum ssh apply --auto-confirm --only private", "1 host:")
 		u.Shell("systemd-run --wait --unit crashed false || true")
@@ -281,7 +281,7 @@ func TestSSHToTwoHosts(t *testing.T) {
 	host.sshCase("a lock-out stops later waves", func(m *managed) {
 		m.put("hosts/u.yaml", "name: u\nssh: nopw@u\nroles: [t]\nlabels: {rollout: first}\n")
 		m.resources(`- {type: file, path: /etc/ssh/keys, content: "# nobody\n"}`)
-		m.operator(1, "gyrum ssh apply --auto-confirm --max-failures 1", "a new login failed", "stopped before t")
+		m.operator(1, "gyrum ssh apply --auto-confirm --max-failures 1", "a new login failed", "t was not started")
 		m.operator(0, "ssh nopw@t true")
 	})
 }

@@ -96,7 +96,7 @@ func TestSSHDailyWork(t *testing.T) {
 		if r := m.Try("gyrum patch --catalog /c --auto-confirm -o json" + state); r.Code != 3 || !strings.Contains(r.Stdout, `"patch":{`) {
 			m.t.Errorf("a paused patch must print its plan and refuse: %s", r)
 		}
-		m.operator(0, m.advised(m.operator(3, "gyrum ssh apply --auto-confirm"+state, "nopw paused", "moving", "0 hosts converged; left out because applies are blocked: t\n"), "pause"))
+		m.operator(0, m.advised(m.operator(3, "gyrum ssh apply --auto-confirm"+state, "nopw paused", "moving", "\nt was left out because applies are blocked.\n"), "pause"))
 		m.operator(0, "gyrum ssh apply --auto-confirm"+state)
 	})
 	host.sshCase("an unconfirmed apply is undone at once", func(m *managed) {
@@ -116,7 +116,7 @@ func TestSSHDailyWork(t *testing.T) {
 	const behind = "Host jump\nHostName t\nPort 2222\nUser pw\n%s\nHost h*\nHostName t\nUser root\nProxyJump jump"
 	host.sshCase("a jump host drops logins beyond MaxStartups", func(m *managed) {
 		m.temporarily("/etc/jump", fmt.Sprintf(behind, ""))
-		m.operator(0, "gyrum ssh check -F /etc/jump 'host:h*'", "6 hosts: 6 in sync", "h5   in sync")
+		m.operator(0, "gyrum ssh check -F /etc/jump 'host:h*'", "6 hosts: 6 in sync")
 		if m.logged("MaxStartups") == 0 {
 			m.t.Error("sshd dropped no connection")
 		}

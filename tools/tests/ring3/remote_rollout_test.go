@@ -69,7 +69,7 @@ func undoTakesBackOneRollout(p canaryPair) {
 	p.print("cat /var/lib/gyrum/runs/*.jsonl | grep -c "+first, "1", "1")
 
 	p.t.resources(good + "- {type: file, path: /srv/half, content: a}\n- {type: command, id: 'command:fail', run: 'false', creates: /never}")
-	advised := p.recommended(p.t.operator(1, applyAll, "stopped before t"))
+	advised := p.recommended(p.t.operator(1, applyAll, "t was not started"))
 	p.t.operator(0, colleague+advised+" --auto-confirm", "1 host converged")
 	p.print("echo /srv/good* /srv/hal[f]", "/srv/good /srv/hal[f]", "/srv/good /srv/hal[f]")
 }
@@ -119,17 +119,17 @@ func failedVerdictStays(p canaryPair) {
 			"- {type: command, id: 'command:revive', run: 'grep -q bad /srv/victim || systemctl start victim', run_on: ['file:/srv/victim']}")
 	}
 	declare("bad", "one")
-	p.t.operator(1, applyAll+" --soak 2s", "victim.service has failed", "stopped before t")
+	p.t.operator(1, applyAll+" --soak 2s", "victim.service has failed", "t was not started")
 	p.t.operator(1, colleague+"gyrum ssh status u", "has not recovered", "victim.service")
 	p.t.operator(3, applyAll, "still broken and has nothing to apply", "--retry-failed")
 	p.t.operator(3, colleague+applyAll+" t", "failed on u", "is not selected")
 	declare("bad", "two")
-	p.t.operator(1, applyAll, "has not recovered", "stopped before t")
+	p.t.operator(1, applyAll, "has not recovered", "t was not started")
 	p.print("systemctl is-active victim", "failed", "active")
 
 	declare("good", "two")
 	p.t.put("hosts/u.yaml", "name: u\nssh: nopw@u\nroles: [t]\nlabels: {rollout: last}\n")
-	p.t.operator(0, applyAll, "wave 1 of 2: u", "2 hosts converged")
+	p.t.operator(0, applyAll, "\n\n  ✓ u ", "2 hosts converged")
 	p.print("systemctl is-active victim; cat /srv/victim", "active\ngood", "active\ngood")
 }
 

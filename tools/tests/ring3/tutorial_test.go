@@ -13,6 +13,7 @@ var (
 	tutorialBlock = regexp.MustCompile("(?ms)^```[a-z]+(?: (\\S+))?\n(.*?)^```$")
 	// question matches a prompt at which the reader types yes.
 	question = regexp.MustCompile(`(?m)^(.+) yes$`)
+	duration = regexp.MustCompile(`\d+\.\d s `)
 	escapes  = regexp.MustCompile("\x1b\\[[0-9;?]*[a-zA-Z]")
 )
 
@@ -57,9 +58,9 @@ func TestTutorial(t *testing.T) {
 			}
 			out := m.operator(0, `export LANG=C.UTF-8; cd "$(cat ~/cwd)" && { `+script+"\n} 2>&1 && pwd >~/cwd")
 			t.Logf("$ %s\n%s", line, out)
-			rest := strings.Join(strings.Fields(escapes.ReplaceAllString(out, "")), " ")
+			rest := strings.Join(strings.Fields(duration.ReplaceAllString(escapes.ReplaceAllString(out, ""), "")), " ")
 			for shown := range strings.Lines(want) {
-				_, after, found := strings.Cut(rest, strings.Join(strings.Fields(shown), " "))
+				_, after, found := strings.Cut(rest, strings.Join(strings.Fields(duration.ReplaceAllString(shown, "")), " "))
 				if !found {
 					t.Errorf("$ %s\ndoes not print %q", line, shown)
 					continue

@@ -68,14 +68,14 @@ var fifthCases = map[string]string{
 	"failed": `rollout=$(grep -o '"rollout":"[^"]*' state/failed-rollouts.json | cut -d '"' -f 4)
 		own=/root/.local/state/gyrum
 		exits 2 remote check web-1
-		grep "rollout $rollout failed on web-1: command:fails: exit status 1" said
+		grep -A 1 "failed on web-1: command:fails: exit status 1" said | grep "$rollout"
 		exits 1 remote apply web-1 --auto-confirm
 		mv state/failed-rollouts.json failures.now
 		rm -r $own
 		cp -a controller $own
 		sed -i "s/\"at\":\"[^\"]*/\"at\":\"$(date -u +%FT%TZ)/" $own/failed-rollouts.json
 		exits 2 remote check web-1
-		grep "rollout $rollout failed on web-1: command:fails: exit status 1" said`,
+		grep -A 1 "failed on web-1: command:fails: exit status 1" said | grep "$rollout"`,
 	// The soak lasts for an hour, so its end is dated to the past. Of the two failed units, only one was healthy when it began.
 	"soak": `touch /run/site-broken /run/site-healthy
 		systemctl start site-broken site-healthy

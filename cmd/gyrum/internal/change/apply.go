@@ -127,6 +127,7 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 	}
 	g.conclude(result.Executed)
 	r.outcome.Plan, r.outcome.Result = nil, result
+	r.outcome.Changed = r.hasEffects(result.Executed)
 	return nil
 }
 
@@ -229,7 +230,7 @@ func (r Runner) Blocked() (string, error) {
 	if err != nil || pending == nil {
 		return "", err
 	}
-	return fmt.Sprintf("apply %s is awaiting confirmation until %s; run %s, or %s", pending.Run, pending.Deadline.Local().Format(time.TimeOnly+" MST"),
+	return fmt.Sprintf("an apply is awaiting confirmation until %s; run %s, or %s", pending.Deadline.Local().Format(time.TimeOnly+" MST"),
 		advice.Command("confirm"), advice.Command("undo", pending.Run)), nil
 }
 

@@ -95,6 +95,8 @@ type Outcome struct {
 	Plan *drift.Report
 	// Result is nil unless a plan was executed.
 	Result *apply.Result
+	// Changed is set unless the host is known to be untouched. Reverted is set if the change has failed and was undone at once.
+	Changed, Reverted bool
 	// Undoes is the run that an undo reverts, and Pending the ID of a run that now awaits confirmation.
 	Undoes  *journal.Summary
 	Pending string

@@ -45,7 +45,7 @@ func TestAConfirmationKeepsTheChange(t *testing.T) {
 	onMachine(t, func(b *bench) {
 		b.declare(changetest.File(motd, "new"))
 		run := b.do(applyWithin(time.Minute)).want(drift.ExitOK).Pending
-		b.do(apply()).want(drift.ExitRefused, "apply "+run+" is awaiting confirmation")
+		b.do(apply()).want(drift.ExitRefused, "an apply is awaiting confirmation", "gyrum undo "+run)
 		b.do(confirm("")).want(drift.ExitOK, "the changes of apply "+run+" stay")
 		wait(time.Hour)
 		b.wantContent(motd, "new")

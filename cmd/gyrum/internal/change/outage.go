@@ -15,7 +15,6 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
-	"gyrum.ai/internal/advice"
 )
 
 // Outage describes the services that a change has brought down.
@@ -101,7 +100,7 @@ func (r *run) endOutage(ctx context.Context, id string, failure error) error {
 	undoing := r.unattended(id)
 	switch {
 	case r.UndoesOutage() && len(outage.Objections()) == 0:
-		r.Observer.Note("%s, so the policy requires the undo of run %s", outage, id)
+		r.announceUndo(outage.Error())
 	case r.UndoesOutage():
 		r.Observer.List("The undo is not automatic, because:", outage.Objections())
 		return r.outageRemains(id, failure)
@@ -118,17 +117,18 @@ func (r *run) endOutage(ctx context.Context, id string, failure error) error {
 	switch code {
 	case drift.ExitOK:
 		outage.Undone = true
+		r.outcome.Reverted = true
 		return exit.With(drift.ExitError, besides(failure, fmt.Errorf("%w, and was undone; correct the catalog before you apply again", outage)))
 	case drift.ExitRefused:
 		return r.outageRemains(id, failure)
 	}
-	return exit.With(drift.ExitError, besides(failure, errors.Join(why, fmt.Errorf("%w, and its undo has failed; try again with %s", outage, advice.Command("undo", id)))))
+	return exit.With(drift.ExitError, besides(failure, errors.Join(why, r.withUndoAdvice(fmt.Errorf("%w, and its undo has failed", outage), "try again with", id))))
 }
 
 // outageRemains returns the error of a change whose outage was not undone. The exit code stays.
 func (r *run) outageRemains(id string, failure error) error {
 	code, _ := exit.Split(failure)
-	return exit.With(code, besides(failure, fmt.Errorf("%w, and stays; to undo it, run %s", r.outcome.Outage, advice.Command("undo", id))))
+	return exit.With(code, besides(failure, r.withUndoAdvice(fmt.Errorf("%w, and stays", r.outcome.Outage), "to undo it, run", id)))
 }
 
 // besides joins the message of a change's failure with what has become of its outage, unless it says nothing but the outage.

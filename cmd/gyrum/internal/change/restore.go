@@ -42,19 +42,48 @@ func (r *run) hasChanged(executed *drift.Report) bool {
 	return err != nil || mayHaveChanged(run.Summary)
 }
 
+// hasEffects reports whether an apply has begun a change of the host, or its journal cannot rule that out. An action that a validator has
+// refused has none.
+func (r *run) hasEffects(executed *drift.Report) bool {
+	has := func(status drift.Status) bool {
+		return slices.ContainsFunc(executed.Items, func(it drift.Item) bool { return it.Result != nil && it.Result.Status == status })
+	}
+	if !has(drift.Failed) {
+		return has(drift.Applied)
+	}
+	run, err := r.state.Run(executed.RunID)
+	return err != nil || !run.ChangedNothing()
+}
+
+// withUndoAdvice adds to a message the command that undoes a run, unless a controller recommends the undo of its whole rollout.
+func (r *run) withUndoAdvice(message error, lead, id string) error {
+	if r.Confirmer.Via == ViaSSH {
+		return message
+	}
+	return fmt.Errorf("%w; %s %s", message, lead, advice.Command("undo", id))
+}
+
+// announceUndo explains the output of an automatic undo, which follows. A controller gets all output at once, with its ending.
+func (r *run) announceUndo(why string) {
+	if r.Confirmer.Via != ViaSSH {
+		r.Observer.Note("%s, so the policy requires its undo", why)
+	}
+}
+
 // undoFailed undoes an apply that has failed or not converged. The exit code stays that of the apply, unless the undo fails too.
 func (r *run) undoFailed(ctx context.Context, result *apply.Result) error {
 	id := result.Executed.RunID
-	r.Observer.Note("the apply has failed, so the policy requires the undo of run %s", id)
+	r.announceUndo("the apply has failed")
 	code, why := exit.Split(r.unattended(id).restore(ctx))
 	r.dropPending()
 	if code == drift.ExitOK {
+		r.outcome.Reverted = true
 		if r.outcome.Outage != nil {
 			r.outcome.Outage.Undone = true
 		}
 		return exit.With(result.ExitCode(), errors.Join(result.Err, errors.New("the apply failed and was undone as far as possible")))
 	}
-	return exit.With(drift.ExitError, errors.Join(result.Err, why, fmt.Errorf("the apply failed, and so did its undo; try again with %s", advice.Command("undo", id))))
+	return exit.With(drift.ExitError, errors.Join(result.Err, why, r.withUndoAdvice(errors.New("the apply failed, and so did its undo"), "try again with", id)))
 }
 
 // dropPending removes the run that awaits confirmation from the outcome if an undo has ended that wait.

@@ -38,7 +38,7 @@ func (c *Controller) atConsole(use func()) {
 // request returns the request for a local command with the user's common flags.
 func (c *Controller) request(h *host, args ...string) remote.Request {
 	r := remote.Request{Kind: remote.Command, Host: h.Name, Args: args, JSON: c.JSON, Quiet: c.Quiet, Verbose: c.Verbose, NoCache: c.NoCache,
-		Flags: c.Flags, Env: map[string]string{}}
+		Flags: c.Flags, Detail: c.Detail, Env: map[string]string{}}
 	for _, name := range []string{"LANG", "LC_ALL", "LC_CTYPE"} {
 		r.Env[name] = c.Getenv(name)
 	}
@@ -120,7 +120,7 @@ func (c *Controller) printEarlier(h *host, job remote.Job) {
 		return
 	}
 	fmt.Fprintf(c.Err, "gyrum: %s: an earlier %s lost its connection and ended at %s with exit code %d\n%s", h.Name, jobKind(job.ID), at, job.Reply.Exit,
-		text.FromHost(h.Name, job.Reply.Stdout, job.Reply.Stderr))
+		text.FromHost(h.Name, strings.Join(job.Reply.Proved, ", "), job.Reply.Stdout, job.Reply.Stderr))
 	if job.Reply.Undone {
 		fmt.Fprintf(c.Err, "gyrum: %s: it was not confirmed, and the host has undone it\n", h.Name)
 	} else if job.Reply.Pending != "" {

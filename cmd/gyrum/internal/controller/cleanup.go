@@ -33,6 +33,7 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 	}
 	if q.DryRun {
 		plan := c.showPlan()
+		c.printHash(plan)
 		c.noteRollback(plan)
 		return c.finish(plan)
 	}

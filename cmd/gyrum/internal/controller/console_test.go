@@ -20,7 +20,7 @@ func TestARolloutMeetsWhatHappensOnAHost(t *testing.T) {
 			f.once("a", "before apply", func() {
 				f.hosts["a"].atConsole(change.Request{Kind: change.Pause, PauseFor: time.Hour, Reason: "lunch"}).want(drift.ExitOK)
 			})
-			f.apply().want(drift.ExitRefused, "lunch", "stopped before b")
+			f.apply().want(drift.ExitRefused, "lunch", "b was not started")
 			f.send("host:a", change.Request{Kind: change.Pause, PauseFor: time.Minute, Reason: "tea"}).want(drift.ExitRefused, "lunch")
 			f.wantContents(motd, "", "")
 			wait(time.Hour)
@@ -65,7 +65,7 @@ func TestARolloutMeetsWhatHappensOnAHost(t *testing.T) {
 func TestAnOutageStaysIfItsUndoMayRestoreAccess(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		f.declare(site(changetest.Broken), file("/etc/hosts.deny", "ALL: 192.0.2.9"))
-		f.apply(undoOn(change.OnOutage)).want(drift.ExitError, "The undo is not automatic", "may restore access", "to undo it, run").changed("a")
+		f.apply(undoOn(change.OnOutage)).want(drift.ExitError, "The undo is not automatic", "may restore access", "To undo: gyrum ssh undo a").changed("a")
 		f.wantContents(changetest.AppConfig, changetest.Broken, changetest.Working)
 	})
 }
@@ -75,7 +75,7 @@ func TestAServiceOutsideThePlanStopsARollout(t *testing.T) {
 		f.settings = ""
 		f.declare(file(motd, "new"))
 		f.once("a", "after an action", f.hosts["a"].crashApp)
-		f.apply().want(drift.ExitError, "app.service has failed", "stopped before b").changed("a")
+		f.apply().want(drift.ExitError, "app.service has failed", "b was not started").changed("a")
 	})
 }
 

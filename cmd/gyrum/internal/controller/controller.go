@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/filediff"
 	"gyrum.ai/cmd/gyrum/internal/ledger"
 	"gyrum.ai/cmd/gyrum/internal/remote"
 	"gyrum.ai/cmd/gyrum/internal/rollback"
@@ -66,6 +67,7 @@ type Console struct {
 	Style                text.Style
 	Bar                  *term.Progress
 	JSON, Quiet, Verbose bool
+	Detail               filediff.Detail
 	Say                  func(format string, args ...any)
 	PrintJSON            func(any)
 	// Rows returns the height of the terminal, or 0.
@@ -104,6 +106,13 @@ type Controller struct {
 	stored ledger.Failures
 	// awaited are the failures whose resources the plan changes on further hosts.
 	awaited ledger.Failures
+	// undone is the rollout that this one undoes, or "". unfinished is the advice after an earlier rollout has failed in this command.
+	undone     string
+	unfinished nextStep
+	// printed has the results of the hosts so far.
+	printed []printedResult
+	// proving has for the destination of each new login after a change what precedes its question for a password.
+	proving sync.Map
 	// halted stops a rollout whatever Rollout.MaxFailures allows.
 	halted atomic.Bool
 }
@@ -198,7 +207,7 @@ func (c *Controller) sudoPassword() (func(string) (string, error), error) {
 		}
 	}
 	return func(destination string) (string, error) {
-		once.Do(func() { password, err = askPassword(c.ctx, destination) })
+		once.Do(func() { password, err = c.askPassword(destination) })
 		return strings.TrimRight(string(password), "\r\n"), err
 	}, nil
 }
@@ -219,9 +228,11 @@ func (c *Controller) readPasswordFile() (line []byte, err error) {
 
 var errNoPassword = errors.New("sudo needs a password: run this at a terminal, or use --sudo-password-file")
 
-func askPassword(ctx context.Context, destination string) ([]byte, error) {
-	password, err := term.ReadHidden(ctx, "sudo password for "+destination+" (and for other hosts that ask): ")
-	if err != nil && ctx.Err() == nil {
+func (c *Controller) askPassword(destination string) ([]byte, error) {
+	why, _ := c.proving.Load(destination)
+	prompt, _ := why.(string)
+	password, err := term.ReadHidden(c.ctx, prompt+"sudo password for "+destination+" (and for other hosts that ask): ")
+	if err != nil && c.ctx.Err() == nil {
 		return nil, errNoPassword
 	}
 	return password, err

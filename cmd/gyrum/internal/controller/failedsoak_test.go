@@ -67,12 +67,12 @@ func TestAResumedSoakEndsLikeAnUninterruptedOne(t *testing.T) {
 	}
 	for _, policy := range []change.UndoOn{change.OnOutage, change.OnFailure} {
 		withFleet(t, func(f *fleet) {
-			resume(f, policy).want(drift.ExitError, "was undone").lacks("to undo this rollout")
+			resume(f, policy).want(drift.ExitError, "was undone").lacks("To undo")
 			f.wantWorking()
 		})
 	}
 	withFleet(t, func(f *fleet) {
-		advised := resume(f, change.Never).want(drift.ExitError, "to undo this rollout on a").rollout()
+		advised := resume(f, change.Never).want(drift.ExitError, "To undo: gyrum ssh undo a --rollout").rollout()
 		f.undo(advised, on("host:a")).want(drift.ExitOK)
 		f.wantContents(changetest.AppConfig, changetest.Working, changetest.Working)
 	})

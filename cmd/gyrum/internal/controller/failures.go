@@ -93,13 +93,13 @@ func (c *Controller) knownFailures() ledger.Failures {
 	return c.failures
 }
 
-// planAndReview is planEach for a plan that earlier rollouts may hold back. A host is asked again if another one has reported news
+// planAndReview is each for a plan that earlier rollouts may hold back. A host is asked again if another one has reported news
 // about it.
 func (c *Controller) planAndReview(plan func(*host)) error {
 	if err := c.loadFailures(); err != nil {
 		return err
 	}
-	c.planEach(readTimeout, plan)
+	c.each(readTimeout, plan)
 	remote.Each(c.hosts, c.Forks, func(h *host) {
 		isNews := func(f ledger.Failure) bool { return f.State().IsOpen() && !h.records.Has(f) }
 		if h.planned.Plan != nil && slices.ContainsFunc(c.knownFailures().Of(h.Name), isNews) {
@@ -158,8 +158,8 @@ func (c *Controller) showFailures() {
 			h.failureNote += "\n" + f.String()
 		}
 		if u := h.planned.Unconfirmed; u.WillRevert() && u.Login != nil {
-			h.failureNote += fmt.Sprintf("\napply %s is awaiting confirmation until %s; %s confirms it with a new login",
-				u.Run, u.UndoneAt.Local().Format(time.TimeOnly+" MST"), c.command(h.Name, "apply"))
+			h.failureNote += fmt.Sprintf("\nan apply is awaiting confirmation until %s; %s confirms it with a new login",
+				u.UndoneAt.Local().Format(time.TimeOnly+" MST"), c.command(h.Name, "apply"))
 		}
 	}
 }
@@ -172,7 +172,8 @@ func (c *Controller) describeAttempts(attempts ledger.Failures) string {
 	if len(changed) == 0 {
 		return shown.String() + "\nthat rollout changed nothing; correct the cause, and apply again"
 	}
-	return shown.String() + "\nrepair the host, or run " + c.undoCommand(shown.Host, changed[0].Rollout)
+	withoutID := strings.Replace(shown.String(), "rollout "+changed[0].Rollout, "a rollout", 1) // the command has it
+	return withoutID + "\nrepair the host, or run " + c.undoCommand(shown.Host, changed[0].Rollout)
 }
 
 // markFailed makes a host an error that has no drift, but has not recovered from a rollout or, in a check, is about to undo one.

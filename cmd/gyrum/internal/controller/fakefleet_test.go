@@ -345,7 +345,7 @@ func (f *fleet) apply(flags ...flag) ending {
 			o.AutoConfirm = false
 			c.Ask = func(context.Context, string) (bool, error) { return true, nil }
 		}
-		return c.Apply(o.filters, o.Request, o.Rollout, nil)
+		return c.Apply(o.filters, o.Request, o.Rollout)
 	})
 }
 

@@ -44,7 +44,7 @@ func (c *Controller) identify(plan *jointPlan, kind change.Kind) error {
 		c.origin = rollback.OriginOf(c.Catalog, c.commit().ID)
 	}
 	c.origin.Rollout = plan.Rollout
-	if !c.Quiet {
+	if c.Verbose {
 		c.Say("rollout %s", plan.Rollout)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -26,6 +27,9 @@ type protection struct {
 	// note is what the plan says about it, or "".
 	note string
 }
+
+// timer returns the time after which a host undoes a change that awaits its confirmation.
+func (p protection) timer() time.Duration { return cmp.Or(p.confirmWithin, p.guardLogin, loginTime) }
 
 // protect decides how a host's plan is protected. q has no kind for a check.
 func (c *Controller) protect(h *host, q change.Request) {

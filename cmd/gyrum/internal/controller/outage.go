@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/remote"
@@ -42,9 +43,9 @@ func (c *Controller) offerUndo(h *host) {
 	var yes bool
 	var err error
 	c.atConsole(func() {
-		c.Say("%s: %s", h.Name, text.Clean(outage.Error()))
+		c.Say("%s", text.Clean(outage.Error()))
 		for _, objection := range outage.Objections() {
-			c.Say("%s: before you undo it, note that %s", h.Name, text.Clean(objection))
+			c.Say("before you undo it, note that %s", text.Clean(objection))
 		}
 		yes, err = c.Ask(c.ctx, fmt.Sprintf("Undo the change on host %s?", h.Name))
 		if err != nil {
@@ -58,9 +59,10 @@ func (c *Controller) offerUndo(h *host) {
 	q.Run = h.reply.Run
 	q.Down = outage.Services
 	q.AutoConfirm = true
+	h.began = time.Now()
 	c.undoChange(h, q)
 	a := &account{Controller: c, host: h, result: remote.Reply{Exit: drift.ExitError}}
 	a.tellOfUndo()
 	h.result = &a.result
-	c.printResult(h)
+	c.printOffered(h)
 }

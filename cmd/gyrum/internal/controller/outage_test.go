@@ -23,7 +23,7 @@ func (f *fleet) applyAndAnswer(answers []bool, flags ...flag) ending {
 			questions++
 			return questions <= len(answers) && answers[questions-1], nil
 		}
-		return c.Apply(o.filters, o.Request, o.Rollout, nil)
+		return c.Apply(o.filters, o.Request, o.Rollout)
 	})
 	if questions != len(answers) {
 		f.t.Fatalf("%d questions, want %d:\n%s", questions, len(answers), ended.output)
@@ -42,12 +42,12 @@ func (f *fleet) wantWorking() {
 func TestAnOutageIsUndoneAndStopsTheRollout(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		f.declare(changetest.Site(changetest.Broken))
-		f.apply(undoOn(change.OnOutage)).want(drift.ExitError, "and was undone").changed("a").lacks("to undo this rollout")
+		f.apply(undoOn(change.OnOutage)).want(drift.ExitError, "and was undone").changed("a").lacks("To undo")
 		f.wantWorking()
 		f.check("").lacks("repair the host")
 
 		f.declare(changetest.Site(leaky))
-		f.apply(undoOn(change.OnOutage), soak(time.Minute)).want(drift.ExitError, "after the soak", "and was undone").changed("a").lacks("to undo this rollout")
+		f.apply(undoOn(change.OnOutage), soak(time.Minute)).want(drift.ExitError, "after the soak", "and was undone").changed("a").lacks("To undo")
 		f.wantWorking()
 
 		f.declare(changetest.Site("new"))
@@ -58,7 +58,7 @@ func TestAnOutageIsUndoneAndStopsTheRollout(t *testing.T) {
 func TestTheUndoOfAnOutageIsOfferedAfterATypedYes(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		f.declare(changetest.Site(changetest.Broken), changetest.File("/etc/hosts.deny", "ALL: 192.0.2.9"))
-		f.applyAndAnswer([]bool{true, true}).want(drift.ExitError, "note that it may restore access", "was undone").lacks("to undo this rollout")
+		f.applyAndAnswer([]bool{true, true}).want(drift.ExitError, "note that it may restore access", "was undone").lacks("To undo")
 		f.wantWorking()
 
 		f.declare(changetest.Site(leaky))
@@ -66,7 +66,7 @@ func TestTheUndoOfAnOutageIsOfferedAfterATypedYes(t *testing.T) {
 		f.wantWorking()
 
 		f.declare(changetest.Site(changetest.Broken))
-		f.applyAndAnswer([]bool{true, false}).want(drift.ExitError, "to undo this rollout on a")
+		f.applyAndAnswer([]bool{true, false}).want(drift.ExitError, "To undo: gyrum ssh undo a --rollout")
 		f.wantContents(changetest.AppConfig, changetest.Broken, changetest.Working)
 	})
 }

@@ -44,6 +44,7 @@ const (
 // outcome is what has happened to a host in a rollout. report.go puts it into words.
 type outcome struct {
 	stage stage
+	began time.Time
 	// attempt is the record of the change.
 	attempt ledger.Failure
 	// reply is the host's answer to the change.
@@ -101,7 +102,11 @@ func (o *outcome) isUndone() bool {
 	if o.undo != nil {
 		return o.undo.reply.Exit == drift.ExitOK
 	}
-	return o.outage() != nil && o.outage().Undone
+	return o.reply.Reverted || (o.outage() != nil && o.outage().Undone)
+}
+
+func (o *outcome) isConfirmed() bool {
+	return o.login != nil && o.login.confirms && o.login.answer != nil
 }
 
 // blamesCredentials reports whether the host refuses the login as it did before the undo, although nothing of the change that could
@@ -139,7 +144,7 @@ func (c *Controller) conclude(h *host, kind change.Kind) bool {
 	h.interrupted = !h.succeeded() && c.ctx.Err() != nil && h.reply.Ledger.Failed == nil
 	c.recordOutcome(h)
 	h.result = c.report(h, kind)
-	c.printResult(h)
+	c.printOutcome(h, kind)
 	c.offerUndo(h)
 	return h.succeeded()
 }

@@ -59,6 +59,7 @@ func (c *Controller) Patch(words string, q change.Request, r Rollout, limits Pat
 		return err
 	}
 	if q.DryRun {
+		s.printHash(plan)
 		return s.finish(plan)
 	}
 	var down []string
@@ -122,7 +123,7 @@ func (s *patching) planHosts() *jointPlan {
 	q := s.asked
 	q.DryRun, q.Rehearse = true, false
 	s.Style.Idle = "nothing to install"
-	s.planEach(readTimeout+q.PackageWait, func(h *host) {
+	s.each(readTimeout+q.PackageWait, func(h *host) {
 		reply := h.verified(s.callWithCatalog(h, s.changeRequest(h, q)))
 		if why := patchPlanOf(reply).Error; why != "" && reply.Plan != nil {
 			reply = remote.Failure(errors.New(why))
@@ -141,9 +142,9 @@ func (s *patching) planHosts() *jointPlan {
 	if s.JSON {
 		return plan
 	}
-	if fmt.Fprint(s.Out, s.Style.PatchPlans(plans)); len(patched) > 0 {
-		fmt.Fprintf(s.Out, "\n%s%splan %s\n", text.PatchTerms(s.limits.MaxUnavailable, q.Patch.Reboot, s.limits.RebootTimeout),
-			s.Style.Paused(&plan.Fleet, patched), text.Clean(plan.PlanHash))
+	fmt.Fprint(s.Out, s.Style.PatchPlans(plans))
+	if len(patched) > 0 {
+		fmt.Fprintf(s.Out, "\n%s%s", text.PatchTerms(s.limits.MaxUnavailable, q.Patch.Reboot, s.limits.RebootTimeout), s.Style.Paused(&plan.Fleet, patched))
 	}
 	return plan
 }
@@ -152,6 +153,7 @@ func (s *patching) planHosts() *jointPlan {
 func (s *patching) patchHost(h *host) {
 	if err := s.takeBaseline(h); err != nil {
 		h.reply = remote.Failure(fmt.Errorf("nothing was changed: %w", err))
+		h.reply.Unchanged = true
 		return
 	}
 	q := s.asked

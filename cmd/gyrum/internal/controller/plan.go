@@ -41,6 +41,7 @@ func (c *Controller) Check(words string, sel change.Selection, flags []string) e
 	if err != nil {
 		return err
 	}
+	c.printHash(plan)
 	c.noteRollback(plan)
 	return c.finish(plan)
 }
@@ -151,6 +152,14 @@ func (h *host) unreadSecret(changes []view.Change) string {
 	return cmp.Or(slices.DeleteFunc(remote.EncryptedFiles(failed), func(name string) bool { return !slices.Contains(h.undecrypted, name) })...)
 }
 
+// places returns where the host's resources are declared, or nil.
+func (h *host) places() text.Places {
+	if h.declared == nil {
+		return nil
+	}
+	return h.declared.Resources
+}
+
 // groupPlans joins the plans of the hosts.
 func groupPlans(hosts []*host) *jointPlan {
 	p := &jointPlan{Fleet: view.Fleet{States: map[filter.State]int{}, Hosts: []view.Host{}, Changes: []view.Change{}}, changes: map[string]string{}}
@@ -172,7 +181,7 @@ func groupPlans(hosts []*host) *jointPlan {
 				p.Changes[at].Hosts = append(p.Changes[at].Hosts, h.Name)
 			} else {
 				at, index[ch.Key] = len(p.Changes), len(p.Changes)
-				p.Changes, p.steps = append(p.Changes, ch), append(p.steps, text.Step{Diff: ch.Diff})
+				p.Changes, p.steps = append(p.Changes, ch), append(p.steps, text.Step{Diff: ch.Diff, Places: h.places()})
 			}
 			it := h.planned.Plan.Items[i]
 			it.HeldBack, it.Expected = h.planned.HeldBack[it.Resource.ID], h.planned.Expected[it.Resource.ID]
@@ -214,10 +223,14 @@ func (c *Controller) showPlan() *jointPlan {
 	})
 	c.noteLeftovers()
 	c.noteEdits(p)
-	if len(p.changes) > 0 && !c.Quiet {
+	return p
+}
+
+// printHash prints the hash by which a later command can confirm a plan.
+func (c *Controller) printHash(p *jointPlan) {
+	if len(p.changes) > 0 && !c.Quiet && !c.JSON {
 		fmt.Fprintf(c.Out, "\nplan %s\n", text.Clean(p.PlanHash))
 	}
-	return p
 }
 
 // printOnce prints a text about the plan of each host, and identical ones only once.
@@ -232,7 +245,11 @@ func (c *Controller) printOnce(about func(*remote.Reply) string) {
 		hosts[said] = append(hosts[said], h.Name)
 	}
 	for _, said := range texts {
-		fmt.Fprint(c.Err, text.FromHost(text.Hosts(hosts[said], c.Verbose), said))
+		speakers := text.Hosts(hosts[said], c.Verbose)
+		if len(texts) == 1 && len(c.hosts) > 1 {
+			speakers = "all"
+		}
+		fmt.Fprint(c.Err, c.Style.WrappedFromHost(speakers, said))
 	}
 }
 
@@ -255,5 +272,6 @@ func (c *Controller) noteEdits(p *jointPlan) {
 	if count == 0 {
 		return
 	}
-	fmt.Fprintf(c.Out, "\n%s\n", text.Overwrites(count, c.keepableEdits(hosts), text.Hosts(hosts, c.Verbose), c.command(text.OneHost(hosts), "adopt", "--drift")))
+	sentences := text.Overwrites(count, c.keepableEdits(hosts), text.Hosts(hosts, c.Verbose), c.command(text.OneHost(hosts), "adopt", "--drift"))
+	fmt.Fprint(c.Out, "\n"+c.Style.Advice(sentences))
 }

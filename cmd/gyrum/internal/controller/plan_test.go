@@ -36,7 +36,7 @@ func FuzzSSHPlan(f *testing.F) {
 		plan := groupPlans([]*host{h})
 		plan.Total = 1
 		shown := text.Style{Width: 80}.SSHPlan(plan.Fleet, plan.steps, true, false)
-		if strings.Contains(shown, "\x1b") || strings.Count(shown, h.Name) <= len(plan.Changes) {
+		if strings.Contains(shown, "\x1b") || !strings.Contains(shown, h.Name) || strings.Count(shown, "\n  ") < len(plan.Changes) {
 			t.Errorf("%q", shown)
 		}
 	})
@@ -72,16 +72,17 @@ func TestAJointPlanReadsLikeALocalOne(t *testing.T) {
 	}
 	plan := groupPlans([]*host{planned("a", reload), planned("b", chmod("0644", ""), run, reload), planned("c", install, chmod("0666", "only here"))})
 	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, false, false)
-	const want = `web
-  + package       z    c         install
-  ~ file          /f   b, c      mode (varies) → 0600
+	const want = `a, b, c: 4 changes
+
+web
+  + package       z    install, on c
+  ~ file          /f   mode (varies) → 0600, on b, c
       on c:
       note: only here
-  ▶ command       a    b         run
-  ↻ systemd_unit  m    a, b      reload
-
-3 hosts`
-	if !strings.HasPrefix(got, want) {
+  ▶ command       a    run, on b
+  ↻ systemd_unit  m    reload, on a, b
+`
+	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
@@ -96,8 +97,8 @@ func TestAHostWithAPendingMountIsNotCalledInSync(t *testing.T) {
 	h.setPlan(h.planned)
 	plan := groupPlans([]*host{h})
 	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, false, false)
-	if strings.Contains(got, "in sync") || strings.Count(got, "pending until the next boot") != 2 {
-		t.Errorf("the summary and the row must say pending:\n%s", got)
+	if strings.Contains(got, "in sync") || !strings.Contains(got, "1 pending until the next boot") {
+		t.Errorf("the summary must say pending:\n%s", got)
 	}
 }
 

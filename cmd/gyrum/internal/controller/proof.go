@@ -74,7 +74,21 @@ func (p *proof) tryAccount() (*remote.Reply, error) {
 		r.Keep = true
 		r.Ledger.ReviewAfter = h.reply.Exit == drift.ExitOK
 	}
+	p.proving.Store(h.target.Destination, h.beforePassword())
+	defer p.proving.Delete(h.target.Destination)
 	return p.Transport.Reconnect(p.ctx, &h.target, r, cmp.Or(h.confirmWithin, p.ConnectTimeout))
+}
+
+// beforePassword returns why a new login asks for a password although no earlier one has, and what depends on the answer.
+func (h *host) beforePassword() string {
+	lines := h.Name + " is changed, and sudo now asks the new login for a password.\n"
+	switch {
+	case h.reply.Pending != "":
+		lines += fmt.Sprintf("Unless that login works within %s, the host undoes the change.\n", h.timer())
+	case h.undoes:
+		lines += "If that login fails, the change is undone.\n"
+	}
+	return lines
 }
 
 // successors returns the accounts that may be meant to replace the one of the host record: those to which the plan adds a key, and

@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -9,13 +8,10 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/remote"
-	"gyrum.ai/cmd/gyrum/internal/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/undo"
 )
 
-// This file has all that a rollout prints about the outcomes of its hosts.
+// This file puts the outcome of a host into words.
 
 // account is the result of one host while it is put into words.
 type account struct {
@@ -115,10 +111,6 @@ func (a *account) tellOfLogin() {
 	if l.answer == nil {
 		return
 	}
-	isNews := h.reply.Exit != drift.ExitOK || h.confirmWithin > 0
-	if l.answer.Exit == drift.ExitOK && isNews && !h.wasRejected() {
-		a.tell("%s", l.answer.Stderr)
-	}
 	destination := remote.WithPort(h.target.Destination, h.target.NewPort)
 	if h.target.NewPort != 0 {
 		a.tell("sshd has moved to port %d; change the field ssh of the host record, or your ssh_config", h.target.NewPort)
@@ -164,7 +156,7 @@ func (a *account) tellOfUndo() {
 	case h.fault != loginFailed && h.isUndone():
 		a.tell("the apply was undone as far as possible")
 	case h.fault != loginFailed:
-		a.tell("the undo failed; try again with %s", a.command(h.Name, "undo", h.reply.Run))
+		a.tell("the undo failed")
 	case h.blamesCredentials():
 		a.tell("%s, and a new login fails in the same way; check your key or your agent, which may have expired or need a confirmation", outcome)
 	case undo.stillRefused != nil:
@@ -177,103 +169,16 @@ func (a *account) tellOfUndo() {
 // tellWhatRemains says what becomes of a change that is neither confirmed nor undone.
 func (a *account) tellWhatRemains() {
 	h := a.host
-	isConfirmed := h.login != nil && h.login.confirms && h.login.answer != nil
 	switch {
-	case isConfirmed || (h.undo != nil && !h.undo.lost):
+	case h.isConfirmed() || (h.undo != nil && !h.undo.lost):
 	case h.fault == connectionLost && h.confirmWithin > 0:
 		a.tell("not confirmed: the host undoes this apply after %s", h.confirmWithin)
 	case h.fault == connectionLost && h.guardLogin > 0:
 		a.tell("not confirmed: if the change has affected the address, the route, the firewall rules or the login of this connection, "+
 			"the host undoes it after %s", h.guardLogin)
 	case h.reply.Pending != "":
-		a.tell("not confirmed: the host undoes this apply after %s, unless you run %s", cmp.Or(h.confirmWithin, h.guardLogin, loginTime), a.command(h.Name, "confirm"))
+		a.tell("not confirmed: the host undoes this apply after %s, unless you run %s", h.timer(), a.command(h.Name, "confirm"))
 	case h.fault == loginFailed && h.login != nil && h.undo == nil:
-		a.tell("the changes stay; if that is not intended, run %s, or repair the host through an open session or its console",
-			a.command(h.Name, "undo", h.login.Run))
+		a.tell("the changes stay; if that is not intended, undo them, or repair the host through an open session or its console")
 	}
-}
-
-// printSummary prints the last line of a rollout.
-func (c *Controller) printSummary() {
-	if c.JSON {
-		return
-	}
-	var converged, failed int
-	var running, unverified, faulty []string
-	for _, h := range c.hosts {
-		switch {
-		case h.stage == uninvolved && h.result.Exit != drift.ExitOK:
-			faulty = append(faulty, h.Name)
-		case h.stage != started:
-		case h.succeeded():
-			converged++
-		case !h.interrupted:
-			failed++
-		case h.detached:
-			running = append(running, h.Name)
-		default:
-			unverified = append(unverified, h.Name)
-		}
-	}
-	line := findings.Count(converged, "host") + " converged"
-	if failed > 0 {
-		line += fmt.Sprintf(", %d failed", failed)
-	}
-	add := func(what string, names []string) {
-		if len(names) > 0 {
-			line += "; " + what + " " + text.SomeNames(names)
-		}
-	}
-	add("still running on", running)
-	add("interrupted on", unverified)
-	add("left out because of errors:", faulty)
-	add("left out because applies are blocked:", namesOf(c.hostsAt(blocked)))
-	add("stopped before", namesOf(c.hostsAt(waiting)))
-	fmt.Fprintf(c.Out, "\n%s\n", line)
-}
-
-// adviseUndo prints the command that takes back a rollout which has not succeeded, or that completes an undo.
-func (c *Controller) adviseUndo(q change.Request) {
-	var changed []*host
-	succeeded, wasUndone := c.ctx.Err() == nil, q.UndoOnFailure
-	for _, h := range c.hostsAt(started) {
-		succeeded = succeeded && h.succeeded()
-		wasRefused := q.Kind != change.Undo && h.wasRejected()
-		if !h.isUndone() && !wasRefused && (h.reply.Run != "" || h.detached) {
-			changed = append(changed, h)
-			wasUndone = wasUndone && !h.succeeded() && !h.lost
-		}
-	}
-	filters := strings.TrimSpace(c.words)
-	if len(changed) == 1 && q.Kind != change.Undo {
-		filters = changed[0].Name
-	}
-	switch {
-	case len(changed) == 0 || wasUndone:
-	case q.Kind == change.Undo && succeeded:
-		if !c.Quiet {
-			c.Say("to apply the undone changes again, run %s", c.undoCommand(filters, c.origin.Rollout))
-		}
-	case q.Kind == change.Undo:
-		c.Say("the undo is not complete; the same command continues it")
-	case !succeeded:
-		c.warnOfRotations(changed)
-		c.adviseUndoOn(changed, filters, c.origin.Rollout)
-	}
-}
-
-// warnOfRotations names the accounts whose logins an undo of the hosts' plans would break.
-func (c *Controller) warnOfRotations(changed []*host) {
-	for _, h := range changed {
-		if h.planned == nil || h.planned.Plan == nil {
-			continue
-		}
-		for _, w := range undo.RotationWarnings(h.planned.Plan.Items) {
-			c.Say("%s: warning: a new password of %s cannot be undone; %s", h.Name, text.Clean(w.Account), text.Clean(w.Text))
-		}
-	}
-}
-
-func (c *Controller) adviseUndoOn(changed []*host, filters, rollout string) {
-	c.Say("to undo this rollout on %s, run %s", text.SomeNames(namesOf(changed)), c.undoCommand(filters, rollout))
 }

@@ -25,10 +25,10 @@ type Rollout struct {
 	RetryFailed, AllowRollback bool
 }
 
-// Apply shows one plan for the hosts that the words select, and executes it. flags are as for Check.
-func (c *Controller) Apply(words string, q change.Request, r Rollout, flags []string) error {
+// Apply shows one plan for the hosts that the words select, and executes it.
+func (c *Controller) Apply(words string, q change.Request, r Rollout) error {
 	q = q.WithSetting(c.catalog.Catalog)
-	plan, err := c.checkHosts(words, q, flags)
+	plan, err := c.checkHosts(words, q, nil)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,6 @@ func (c *Controller) job(h *host, q change.Request) remote.Request {
 	c.Transport.Follow(c.ctx, &h.target, h.planned.Access)
 	q.Origin = c.origin
 	r := c.changeRequest(h, q)
-	r.OmitApplied = !c.Verbose && h.planned != nil && h.planned.Plan != nil && len(h.planned.Plan.Items) > maxRepeatedActions
 	c.beginAttempt(h, q.Kind)
 	r.Ledger.Attempt = &h.attempt
 	r.Job = rand.Text()
@@ -59,9 +58,10 @@ func (c *Controller) job(h *host, q change.Request) remote.Request {
 }
 
 // confirmed returns an error unless the user confirms the plan.
-func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves int) error {
+func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves [][]string) error {
 	switch {
 	case q.ConfirmPlan != "" && q.ConfirmPlan != plan.PlanHash:
+		c.printHash(plan)
 		return fmt.Errorf("the confirmed plan (%s) is not the one that the hosts need now; read the new one and confirm that", q.ConfirmPlan)
 	case q.AutoConfirm:
 		c.confirmedBy = journal.ByFlag
@@ -69,12 +69,19 @@ func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves int) err
 	case q.ConfirmPlan != "" || len(plan.changes) == 0:
 		return nil
 	case c.Ask == nil:
+		c.printHash(plan)
 		return errors.New("the plan is not confirmed; run this at a terminal, name its hash with --confirm-plan, or use --auto-confirm")
 	}
 	if c.Quiet { // nobody is asked about a plan that was not shown
 		fmt.Fprint(c.Out, c.Style.SSHPlan(plan.Fleet, plan.steps, false, false))
 	}
-	question := fmt.Sprintf("Apply this plan to %s in %s", findings.Count(len(plan.changes), "host"), findings.Count(waves, "wave"))
+	question := "Apply this to " + findings.Count(len(plan.changes), "host")
+	switch {
+	case len(plan.changes) == 1:
+		question = "Apply this to " + waves[0][0]
+	case len(waves) > 1:
+		question += ", " + text.Hosts(waves[0], false) + " first"
+	}
 	edits, _ := c.edits(plan)
 	yes, err := c.Ask(c.ctx, question+text.Removing(c.removals(plan))+text.Overwriting(edits))
 	if err == nil && !yes {
@@ -107,14 +114,14 @@ func (c *Controller) rollOut(plan *jointPlan, q change.Request, r Rollout, do st
 		if err := c.identify(plan, q.Kind); err != nil {
 			return err
 		}
+		if c.confirmedBy != journal.ByYes && !c.JSON { // the question has ended the plan
+			fmt.Fprintln(c.Out)
+		}
 		c.runWaves(waves, plan, q, r, do)
 	}
 	c.shareRecords(planned)
 	if len(c.hostsAt(uninvolved)) < len(c.hosts) {
-		c.printSummary()
-	}
-	if plan.Rollout != "" {
-		c.adviseUndo(q)
+		c.printSummary(plan, q)
 	}
 	err = c.finishRollout(plan, q.Kind)
 	if c.ctx.Err() != nil {
@@ -151,7 +158,7 @@ func (c *Controller) prepare(plan *jointPlan, q change.Request, r Rollout) ([][]
 		return nil, err
 	}
 	waves = c.provingFirst(waves)
-	return waves, c.confirmed(plan, q, len(waves))
+	return waves, c.confirmed(plan, q, waves)
 }
 
 func (c *Controller) runWaves(waves [][]string, plan *jointPlan, q change.Request, r Rollout, do steps) {
@@ -159,11 +166,14 @@ func (c *Controller) runWaves(waves [][]string, plan *jointPlan, q change.Reques
 	defer c.Bar.Pause()
 	failures := remote.Rollout{Waves: waves, Plans: plan.changes, Forks: c.Forks, MaxFailures: r.MaxFailures, Soak: plan.soak, Halted: &c.halted,
 		Begin: func(i int) {
-			c.atConsole(func() { c.Say("wave %d of %d: %s", i+1, len(waves), text.SomeNames(waves[i])) })
+			if c.Verbose {
+				c.atConsole(func() { c.Say("wave %d of %d: %s", i+1, len(waves), text.SomeNames(waves[i])) })
+			}
 		},
 		Change: func(name string) bool {
 			h := c.hostNamed(name)
 			h.stage = started
+			h.began = time.Now()
 			do.change(h)
 			c.tally.finished()
 			succeeded := c.conclude(h, q.Kind)
@@ -174,7 +184,7 @@ func (c *Controller) runWaves(waves [][]string, plan *jointPlan, q change.Reques
 		},
 		Verify: func(name string) bool {
 			h := c.hostNamed(name)
-			h.outcome = outcome{stage: started, attempt: h.attempt, reply: &remote.Reply{Run: h.reply.Run}} // the change has been printed
+			h.outcome = outcome{stage: started, attempt: h.attempt, reply: &remote.Reply{Run: h.reply.Run, Suspects: h.reply.Suspects}} // the change has been printed
 			c.afterSoak(h, q, do.judge)
 			return h.succeeded() || c.conclude(h, q.Kind)
 		},
@@ -193,6 +203,3 @@ func (c *Controller) finishRollout(plan *jointPlan, kind change.Kind) error {
 	}
 	return c.finish(plan)
 }
-
-// maxRepeatedActions is the longest plan whose successful actions are listed again as results.
-const maxRepeatedActions = 10

@@ -49,13 +49,13 @@ func TestAFailedHostGoesFirst(t *testing.T) {
 	failOnB := func(f *fleet, resources ...string) {
 		f.declare(resources...)
 		f.makeCanary("b")
-		f.apply().want(drift.ExitError, "stopped before a, c").changed("b")
+		f.apply().want(drift.ExitError, "a and c were not started").changed("b")
 		f.makeCanary("a")
 	}
 	runAll(t, map[string]func(*fleet){
 		"a repeat fails on the same host, whatever the limit": func(f *fleet) {
 			failOnB(f, site(changetest.Broken))
-			f.apply(tolerant).want(drift.ExitError, "wave 1 of 3: b").changed("b")
+			f.apply(tolerant).want(drift.ExitError, "✗ b").changed("b")
 			f.handOver()
 			f.apply(tolerant).want(drift.ExitError).changed("b")
 		},
@@ -75,7 +75,7 @@ func TestAFailedHostGoesFirst(t *testing.T) {
 		},
 		"an undone lock-out is tried there again": func(f *fleet) {
 			failOnB(f, lockout)
-			f.apply().want(drift.ExitError, "undone through the first connection, and a new login works").changed("b").lacks("to undo this rollout")
+			f.apply().want(drift.ExitError, "undone through the first connection, and a new login works").changed("b").lacks("To undo")
 			f.check("host:b").want(drift.ExitDrift, "was undone or repaired: a new login failed")
 			f.relay("status", "host:b").want(drift.ExitOK, "a new login failed")
 			f.apply(on("host:a")).want(drift.ExitRefused, "b must pass first, but it is not selected").lacks("converged")
@@ -105,7 +105,7 @@ func TestARefusalNeedsAHostThatCannotGiveTheProof(t *testing.T) {
 	late := file(changetest.AppConfig, leaky)
 	failLate := func(f *fleet) {
 		f.declare(late)
-		f.apply(soak(time.Minute)).want(drift.ExitError, "after the soak: app.service has failed", "stopped before b")
+		f.apply(soak(time.Minute)).want(drift.ExitError, "after the soak: app.service has failed", "b was not started")
 	}
 	runAll(t, map[string]func(*fleet){
 		"it is still broken with nothing to apply": func(f *fleet) {
@@ -113,7 +113,7 @@ func TestARefusalNeedsAHostThatCannotGiveTheProof(t *testing.T) {
 			f.check("host:a").want(drift.ExitError, "app.service has failed", "gyrum ssh undo a --rollout")
 			f.apply().want(drift.ExitRefused, "still broken and has nothing to apply").changed("")
 			f.declare(late, file(motd, "new"))
-			f.apply().want(drift.ExitError, "has not recovered", "stopped before b").changed("a")
+			f.apply().want(drift.ExitError, "has not recovered", "b was not started").changed("a")
 			f.must(f.hosts["a"].Units.Set(changetest.App, true))
 			f.apply(on("host:a")).want(drift.ExitOK)
 			f.apply(on("host:b")).want(drift.ExitRefused, "a must pass first")
@@ -126,7 +126,7 @@ func TestARefusalNeedsAHostThatCannotGiveTheProof(t *testing.T) {
 			f.handOver()
 			f.apply().want(drift.ExitRefused, "failed on a")
 			f.declare(file(motd, "new"))
-			f.apply().want(drift.ExitError, "1 host converged; left out because of errors: a").changed("b")
+			f.apply().want(drift.ExitError, "1 host converged. a was left out because of errors").changed("b")
 		},
 		"it was selected alone": func(f *fleet) {
 			f.declare(site(changetest.Broken))
@@ -181,7 +181,7 @@ func TestARefusalNeedsAHostThatCannotGiveTheProof(t *testing.T) {
 			f.declare(file(motd, "new"))
 			f.apply().want(drift.ExitOK)
 			f.declare(lockout)
-			f.apply().want(drift.ExitError, "a new login failed", "the changes stay", "stopped before b")
+			f.apply().want(drift.ExitError, "a new login failed", "the changes stay", "b was not started")
 			f.handOver()
 			f.apply().want(drift.ExitRefused, "failed on a")
 			f.undo("last").want(drift.ExitError, "may have changed only a")
@@ -259,7 +259,7 @@ func TestARepeatFinishesARollout(t *testing.T) {
 			f.declare(site(changetest.Broken))
 			f.apply(within(time.Minute)).want(drift.ExitError, "not confirmed: the host undoes this apply after 1m0s")
 			f.apply().want(drift.ExitRefused, "is blocked")
-			f.apply(on("host:a")).want(drift.ExitRefused, "applies are blocked: a")
+			f.apply(on("host:a")).want(drift.ExitRefused, "a was left out because applies are blocked")
 			wait(time.Hour)
 			f.wantContents(changetest.AppConfig, changetest.Working, changetest.Working)
 		},
@@ -417,7 +417,7 @@ func TestAnUndoTakesBackOneRollout(t *testing.T) {
 			f.declare(file(motd, "first"))
 			first := f.apply().want(drift.ExitOK).rollout()
 			f.declare(file(motd, "first"), site(changetest.Broken))
-			advised := f.apply().want(drift.ExitError, "to undo this rollout on a").rollout()
+			advised := f.apply().want(drift.ExitError, "To undo: gyrum ssh undo a --rollout").rollout()
 			f.handOver()
 			undo := f.undo("last").want(drift.ExitOK, "1 host converged", "not changed by").rollout()
 			f.wantContents(changetest.AppConfig, changetest.Working, changetest.Working)
@@ -484,7 +484,7 @@ func TestAPausedHostIsNoCanary(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		f.declare(file(motd, "new"))
 		f.send("host:a", change.Request{Kind: change.Pause, PauseFor: time.Hour, Reason: "lunch"}).want(drift.ExitOK)
-		f.apply().want(drift.ExitRefused, "2 hosts converged; left out because applies are blocked: a")
+		f.apply().want(drift.ExitRefused, "2 hosts converged. a was left out because applies are blocked")
 		f.wantContents(motd, "", "new", "new")
 	}, "a", "b", "c")
 }
@@ -501,8 +501,8 @@ func TestOnlyAConfirmedPlanIsRolledOut(t *testing.T) {
 				return true, nil
 			}
 			o := parse(change.Apply, []flag{unconfirmed})
-			return c.Apply("", o.Request, o.Rollout, nil)
-		}).want(drift.ExitRefused, "1 failed; stopped before b")
+			return c.Apply("", o.Request, o.Rollout)
+		}).want(drift.ExitRefused, "Nothing has changed on a, and b was not started")
 		f.apply(on("host:b")).want(drift.ExitOK)
 	})
 }

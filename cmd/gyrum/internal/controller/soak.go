@@ -11,9 +11,11 @@ import (
 	"gyrum.ai/engine/drift"
 )
 
+const afterTheSoak = "after the soak"
+
 // afterSoak logs in to a changed host once more, and has it judged. It undoes a bad change if the request says so.
 func (c *Controller) afterSoak(h *host, q change.Request, judge func(*host)) {
-	h.moment = "after the soak"
+	h.moment = afterTheSoak
 	err := c.ping(h)
 	if err != nil {
 		c.fail(h, loginFailed, err)

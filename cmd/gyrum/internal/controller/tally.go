@@ -99,20 +99,3 @@ func (c *Controller) progress(host, what string) {
 		})
 	})
 }
-
-// planEach is each for the first phase of a plan. It prints the state of each host as it arrives.
-func (c *Controller) planEach(timeout time.Duration, plan func(*host)) {
-	width, prints := 0, len(c.hosts) > 1 && !c.Quiet && !c.JSON
-	for _, h := range c.hosts {
-		width = max(width, len(h.Name))
-	}
-	c.each(timeout, func(h *host) {
-		if plan(h); prints {
-			row, _ := h.row()
-			c.atConsole(func() { fmt.Fprint(c.Err, text.Style{ASCII: c.Style.ASCII, Idle: c.Style.Idle}.Arrived(row, width)) })
-		}
-	})
-	if prints {
-		fmt.Fprintln(c.Err)
-	}
-}

@@ -115,6 +115,8 @@ func (c *Controller) keepOnly(target string, onlyRollout bool) {
 			kept.Stderr = "already undone by " + run.UndoneBy
 			h.setPlan(kept)
 			isUndone = true
+		default:
+			c.undone = run.Rollout
 		}
 	}
 	hasPlan := func(h *host) bool { return h.planned.Plan != nil || h.planned.Exit != drift.ExitOK }

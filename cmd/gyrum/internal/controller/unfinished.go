@@ -7,6 +7,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/ledger"
 	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/text"
 )
 
 // This file finishes what an interrupted controller has left of its rollout: the new login, and the soak.
@@ -80,17 +81,16 @@ func (c *Controller) finishEarlier(q change.Request, r Rollout) bool {
 // resume takes a step of an earlier rollout on a host. If that succeeds, the host is where it was in this one.
 func (c *Controller) resume(h *host, rollout string, kind change.Kind, step func()) {
 	present, result := h.outcome, h.result
-	h.outcome = outcome{stage: started, attempt: c.record(h, rollout), reply: &remote.Reply{}}
+	h.outcome = outcome{stage: started, began: time.Now(), attempt: c.record(h, rollout), reply: &remote.Reply{}}
 	step()
 	if c.conclude(h, kind) {
-		c.atConsole(func() { c.Say("%s: passed", h.Name) })
 		h.outcome = present
 		h.result = result
 		return
 	}
 	c.halted.Store(true)
 	if !h.isUndone() && !h.interrupted {
-		c.atConsole(func() { c.adviseUndoOn([]*host{h}, h.Name, rollout) })
+		c.atConsole(func() { c.unfinished = nextStep{text.ToUndo, c.undoCommand(h.Name, rollout)} })
 	}
 }
 

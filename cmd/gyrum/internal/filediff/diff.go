@@ -36,18 +36,27 @@ func Lines(ctx context.Context, e *engine.Engine, it drift.Item, private bool) (
 	switch {
 	case !ok:
 		return nil, ""
-	case errors.Is(err, host.ErrSecretContent), errors.Is(err, host.ErrOnceSecret):
-		return nil, err.Error()
-	case err != nil:
-		return nil, fmt.Sprintf("the contents cannot be compared: %v", err)
-	case c.Private && !private:
+	case err == nil && c.Private && !private:
 		return nil, "the file is not world-readable: use --show-private, or run as root at a terminal"
-	case c.TooLarge:
-		return nil, fmt.Sprintf("too large to compare by lines: more than %d bytes", MaxSize)
-	case !IsText(c.Have) || !IsText(c.Want):
-		return nil, fmt.Sprintf("not text: %s on the host, %d declared", findings.Count(len(c.Have), "byte"), len(c.Want))
+	case whyNoLines(c, err) != "":
+		return nil, whyNoLines(c, err)
 	}
 	return shownLines(c.Have, c.Want)
+}
+
+// whyNoLines returns why the result of a comparison cannot be shown as lines to anybody, or "".
+func whyNoLines(c host.Comparison, err error) string {
+	switch {
+	case errors.Is(err, host.ErrSecretContent), errors.Is(err, host.ErrOnceSecret):
+		return err.Error()
+	case err != nil:
+		return fmt.Sprintf("the contents cannot be compared: %v", err)
+	case c.TooLarge:
+		return fmt.Sprintf("too large to compare by lines: more than %d bytes", MaxSize)
+	case !IsText(c.Have) || !IsText(c.Want):
+		return fmt.Sprintf("not text: %s on the host, %d declared", findings.Count(len(c.Have), "byte"), len(c.Want))
+	}
+	return ""
 }
 
 // shownLines returns the lines of a diff between two texts without what looks like a secret, and a remark if these are not all.

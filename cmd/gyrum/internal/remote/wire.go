@@ -23,6 +23,7 @@ import (
 	"filippo.io/age"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/filediff"
 	"gyrum.ai/cmd/gyrum/internal/ledger"
 	"gyrum.ai/cmd/gyrum/internal/schedule"
 	"gyrum.ai/engine/drift"
@@ -104,8 +105,8 @@ type Request struct {
 	moved []string
 	// Secrets has the plaintext of the catalog's encrypted files, by path.
 	Secrets map[string][]byte
-	// OmitApplied leaves out the results of actions that succeeded without a note, because the user has just read them in the plan.
-	OmitApplied bool
+	// Detail chooses the changed lines of a plan.
+	Detail filediff.Detail
 	// Flags are those of advice.Remote.
 	Flags []string
 	// Env has the variables that shape the command's output.
@@ -176,6 +177,12 @@ type Reply struct {
 	Outage *change.Outage `json:"outage,omitempty"`
 	// Run is the run that has executed the plan.
 	Run string `json:"run,omitempty"`
+	// Unchanged is set if the host knows that a change has not touched it, and Reverted if it has undone the change after a failure.
+	Unchanged bool `json:"unchanged,omitempty"`
+	Reverted  bool `json:"reverted,omitempty"`
+	// Proved and Suspects are the results of the functions of package text with these names.
+	Proved   []string `json:"proved,omitempty"`
+	Suspects []string `json:"suspects,omitempty"`
 	// Ledger answers Request.Ledger.
 	Ledger ledger.Answer `json:"ledger,omitzero"`
 	// CommandExit is Exit for a request with a Command, where any code is valid.

@@ -72,17 +72,11 @@ func (s *Session) recordFailure(result *apply.Result) error {
 		f = f.After(ledger.Passed)
 	}
 	if f.State() == ledger.Failed {
-		f.Unchanged = s.changedNothing(result.Executed.RunID)
+		f.Unchanged = s.reply.Unchanged
 		s.reply.Ledger.Failed = &f
 	}
 	all, err := failureStore(s.Request).Add(f)
 	return s.answer(all.With(f), err)
-}
-
-// changedNothing reports whether the journal shows that a run began no change of the host.
-func (s *Session) changedNothing(id string) bool {
-	run, err := s.state().Run(id)
-	return err == nil && run.ChangedNothing()
 }
 
 // soaking returns the attempt with what the verdict after its soak needs.

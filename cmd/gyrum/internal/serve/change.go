@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/text"
 )
 
 // change plans a change, or executes the plan that the controller has confirmed.
@@ -25,17 +26,22 @@ func (s *Session) change(ctx context.Context) error {
 	}
 	before, err := s.beginAttempt(ctx)
 	if err != nil {
+		s.reply.Unchanged = true
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	outcome, err := s.doWithSchedule(ctx, runner, q)
 	s.reply.Login, s.reply.Undone, s.reply.Pending = outcome.Login, outcome.Undone, outcome.Pending
 	s.reply.Outage = outcome.Outage
+	s.reply.Unchanged = !outcome.Changed
+	s.reply.Reverted = outcome.Reverted
 	if q.Reject {
 		s.reply.Lost = outcome.Lost
 	}
 	s.endAttempt(context.WithoutCancel(ctx), before, outcome.Result)
 	if outcome.Result != nil && outcome.Result.After != nil {
 		s.reply.Patch, s.reply.Run = outcome.Result.After.Patch, outcome.Result.Executed.RunID
+		s.reply.Proved = text.Proved(outcome.Result.Executed, outcome.Result.After)
+		s.reply.Suspects = text.Suspects(outcome.Result.Executed, outcome.Result.After)
 	}
 	onlyPlanned := outcome.Plan != nil && q.ConfirmPlan == ""
 	if onlyPlanned {
@@ -57,6 +63,11 @@ func (o observer) Planned(outcome *change.Outcome) {
 		o.session.reply.Undoes = run.RunID
 		o.session.reply.Paused = "" // a pause does not block an undo
 		o.session.reply.Unconfirmed = change.Unconfirmed{}
-		o.session.program.Say("undoes apply %s of %s", run.RunID, run.StartedAt.Local().Format(time.DateTime+" MST"))
+		at := run.StartedAt.Local()
+		if o.session.Request.Verbose {
+			o.session.program.Say("undoes run %s of %s", run.RunID, at.Format(time.DateTime+" MST"))
+		} else { // the hosts of one rollout mostly agree on the minute
+			o.session.program.Say("undoes the %s of %s", run.Kind, at.Format("2006-01-02 15:04 MST"))
+		}
 	}
 }

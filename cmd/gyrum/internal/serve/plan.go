@@ -63,11 +63,15 @@ func (s *Session) setObstacles() (err error) {
 	return err
 }
 
-// SetDiffs hands the diffs of a plan to the controller. Without private, it leaves out those of files that are not world-readable.
-func (s *Session) SetDiffs(ctx context.Context, e *engine.Engine, report *drift.Report, private bool) {
+// SetDiffs hands the changed lines of a plan to the controller. restores is as for filediff.OfPlan.
+func (s *Session) SetDiffs(ctx context.Context, e *engine.Engine, report *drift.Report, restores bool) {
+	if s.Request.JSON && !s.Request.Detail.Whole {
+		return
+	}
 	s.reply.Diffs = map[string]string{}
+	linesOf := filediff.OfPlan(ctx, e, report.Items, s.Request.Detail, restores)
 	for _, it := range report.Items {
-		lines, remark := filediff.Lines(ctx, e, it, private)
+		lines, remark := linesOf(it)
 		s.reply.Diffs[it.Resource.ID] = strings.TrimSuffix(strings.Join(append(lines, remark), "\n"), "\n")
 	}
 }

@@ -125,16 +125,37 @@ func (s Style) wordsIfAny(b *strings.Builder, t tint, lead, text string) {
 	}
 }
 
-// planned writes the line of a planned item, and its long changes below it.
-func (s Style) planned(b *strings.Builder, it drift.Item, c columns, result string, o Options) {
+// planned writes the line of a planned item, and its long changes below it. hosts, unless empty, ends the line.
+func (s Style) planned(b *strings.Builder, it drift.Item, c columns, hosts string, o Options) {
 	line, beneath := changes(it, o.wholeChanges, o.Verbose)
 	if it.Blocked != "" && !o.Verbose {
 		line, beneath = nil, nil // nothing will be done
 	}
-	s.item(b, itemGlyph(it), it.Resource, c, result, line)
+	if !o.Verbose {
+		line = withoutDigests(line, o.hasLines)
+	}
+	if hosts != "" {
+		line = append(line, drift.Change{What: hosts})
+	}
+	s.item(b, itemGlyph(it), it.Resource, c, "", line)
 	for _, change := range beneath {
 		s.longChange(b, change)
 	}
+}
+
+// withoutDigests replaces the digests of an old and a new content by words, or omits them if the changed lines follow.
+func withoutDigests(changes []drift.Change, hasLines bool) (kept []drift.Change) {
+	const shortDigest = 7
+	for _, c := range changes {
+		hasDigests := c.What == "content" && len(c.To) == shortDigest && strings.Trim(c.To, "0123456789abcdef") == ""
+		switch {
+		case !hasDigests:
+			kept = append(kept, c)
+		case !hasLines:
+			kept = append(kept, drift.Change{What: "new content"})
+		}
+	}
+	return kept
 }
 
 // remarks writes the lines below a planned item: the reason, why it is blocked, the note and the warnings. Most changes need no reason,
@@ -180,7 +201,7 @@ func shortNote(it drift.Item) string {
 
 // diff writes the changed lines of a file below an item, coloured by the first byte of each line.
 func (s Style) diff(b *strings.Builder, lines []string) {
-	colours := map[byte]tint{'+': green, '-': red, '@': blue, '\\': dim}
+	colours := map[byte]tint{'+': green, '-': red, '@': blue, '\\': dim, '(': dim}
 	for _, l := range lines {
 		shown := Clean(strings.ReplaceAll(l, "\t", "    "))
 		if colour, ok := colours[(l + " ")[0]]; ok {

@@ -1,7 +1,6 @@
 package text
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -10,12 +9,14 @@ import (
 
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/pending"
+	"gyrum.ai/internal/lazy"
 )
 
 // ResultPrinter formats the results of an apply one by one, in aligned columns.
 type ResultPrinter struct {
+	// Places, unless nil, adds to each failure where its resource is declared.
+	Places Places
+
 	style Style
 	cols  columns
 	role  string
@@ -43,12 +44,25 @@ func (f *ResultPrinter) Item(it drift.Item) string {
 	}
 	f.role, f.pass, f.begun = it.Role, it.Pass, true
 	f.style.result(&b, it, f.cols)
+	if hasFailed(it) {
+		f.style.place(&b, it, f.Places)
+	}
 	return b.String()
 }
 
 // onlyWarns reports whether an executed item had no action. The verdict lists it among the warnings.
 func onlyWarns(it drift.Item) bool {
 	return it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop && it.Result != nil && it.Result.Status == drift.Skipped
+}
+
+// wasNeedless reports whether earlier actions have made the action of an item unnecessary.
+func wasNeedless(it drift.Item) bool {
+	return it.Result != nil && it.Result.Status == drift.Skipped && strings.HasSuffix(it.Result.Error, "it is as declared")
+}
+
+// RepeatsPlan reports whether the result of an item adds nothing to its plan.
+func RepeatsPlan(it drift.Item) bool {
+	return (wasApplied(it) || wasNeedless(it)) && it.Pass <= 1 && it.Result.Note == ""
 }
 
 // isWithoutEffect reports whether an item warns that a change has not reached its service. Even a quiet report shows that, because its
@@ -78,9 +92,9 @@ func (s Style) result(b *strings.Builder, it drift.Item, c columns) {
 	case drift.Skipped:
 		g, took = gNote, "skipped"
 	}
-	s.item(b, g, it.Resource, c, took, line)
+	s.item(b, g, it.Resource, c, took, withoutDigests(line, false))
 	s.commands(b, it)
-	if e := it.Result.Error; e != "" {
+	if e := errorOf(it); e != "" {
 		t := dim
 		if it.Result.Status == drift.Failed || it.Result.Status == drift.Blocked {
 			t = red
@@ -91,7 +105,9 @@ func (s Style) result(b *strings.Builder, it drift.Item, c columns) {
 		s.words(b, red, "blocked", it.Blocked)
 	}
 	if it.Result.Status == drift.Failed {
-		s.output(b, it.Result.Output)
+		for _, line := range outputOf(it.Result.Output) {
+			b.WriteString(strings.Repeat(" ", indent) + s.paint(dim, line.stream+": ") + Clean(line.text) + "\n")
+		}
 	}
 	s.wordsIfAny(b, yellow, "note", it.Result.Note)
 	if it.Result.Status != drift.Applied {
@@ -99,14 +115,23 @@ func (s Style) result(b *strings.Builder, it drift.Item, c columns) {
 	}
 }
 
+// logPrefix matches the time, the level and the process with which nginx begins an error.
+var logPrefix = lazy.Regexp(`\d{4}/\d\d/\d\d \d\d:\d\d:\d\d \[\w+\] \d+#\d+: `)
+
+// errorOf returns the error of an executed item, without what only a log needs.
+func errorOf(it drift.Item) string { return logPrefix().ReplaceAllString(it.Result.Error, "") }
+
 // outputLines is the number of lines that are shown of each output of a failed command. The journal has more of them.
 const outputLines = 10
 
-// output writes the last lines that a failed command printed.
-func (s Style) output(b *strings.Builder, raw json.RawMessage) {
+// outputLine is a line that a command has printed.
+type outputLine struct{ stream, text string }
+
+// outputOf returns the last lines that a failed command printed.
+func outputOf(raw json.RawMessage) (lines []outputLine) {
 	var printed struct{ Stdout, Stderr struct{ Head, Tail string } }
 	if json.Unmarshal(raw, &printed) != nil {
-		return
+		return nil
 	}
 	for _, stream := range [][2]string{{"stdout", printed.Stdout.Head + printed.Stdout.Tail}, {"stderr",
 		printed.Stderr.Head + printed.Stderr.Tail}} {
@@ -119,124 +144,8 @@ func (s Style) output(b *strings.Builder, raw json.RawMessage) {
 			ls = append([]string{"(" + findings.Count(len(ls)-outputLines, "line") + " before)"}, ls[len(ls)-outputLines:]...)
 		}
 		for _, l := range ls {
-			b.WriteString(strings.Repeat(" ", indent) + s.paint(dim, stream[0]+": ") + Clean(strings.TrimRight(l, "\r")) + "\n")
+			lines = append(lines, outputLine{stream[0], strings.TrimRight(l, "\r")})
 		}
 	}
-}
-
-// Verdict returns the end of an apply as text: the resources that are still not as declared or have warnings, and whether the host converged.
-func (s Style) Verdict(executed, after *drift.Report, o Options) string {
-	var b strings.Builder
-	n := map[drift.Status]int{}
-	heldBack, shownNotes := map[string]string{}, map[string]string{}
-	for _, it := range executed.Items {
-		heldBack[it.Resource.ID] = it.HeldBack
-		if it.Result != nil && (it.Result.Status == drift.Failed || it.Result.Status == drift.Blocked) {
-			shownNotes[it.Resource.ID] = shortNote(it)
-		}
-		if it.Result != nil && !onlyWarns(it) {
-			n[it.Result.Status]++
-		}
-	}
-	if slices.ContainsFunc(executed.Items, func(it drift.Item) bool { return !onlyWarns(it) }) {
-		b.WriteString("\n")
-	}
-	left := 0
-	for _, it := range after.Items {
-		if it.Severity != drift.SeverityWarn {
-			left++
-		}
-	}
-	if left > 0 || after.Patch == nil {
-		items := slices.DeleteFunc(slices.Clone(after.Items), func(it drift.Item) bool { return o.Quiet && !isWithoutEffect(it) })
-		for i, it := range items {
-			items[i].HeldBack = cmp.Or(it.HeldBack, heldBack[it.Resource.ID])
-			if note, wasShown := shownNotes[it.Resource.ID]; wasShown && note == shortNote(it) {
-				items[i].Note = ""
-			}
-		}
-		s.remaining(&b, items, Options{Verbose: o.Verbose})
-	}
-	s.broken(&b, after)
-	var did []string
-	for _, st := range []drift.Status{drift.Applied, drift.Failed, drift.Blocked, drift.Skipped} {
-		if n[st] > 0 {
-			did = append(did, fmt.Sprintf("%d %s", n[st], st))
-		}
-	}
-	if len(did) == 0 && after.Patch != nil {
-		did = []string{nothingPatched(after.Patch)}
-	} else if len(did) == 0 {
-		did = []string{"nothing to do, " + findings.Count(after.Stats.ResourcesChecked-pendingMounts(after), "resource") + " in sync"}
-	}
-	if n := pendingMounts(after); n > 0 {
-		did = append(did, fmt.Sprintf("%d %s", n, pending.State))
-	}
-	if n := len(after.Deferred); n > 0 {
-		did = append(did, fmt.Sprintf("%d deferred", n))
-	}
-	if !o.Quiet {
-		deferred(&b, after)
-	}
-	verdict := s.paint(green, "converged")
-	if o.Failed || after.Verdict != nil && after.Verdict.Fails || left > 0 || n[drift.Failed]+n[drift.Blocked] > 0 || after.Patch != nil && len(after.Patch.Unhealthy) > 0 {
-		verdict = s.paint(red, "not converged")
-		if left > 0 {
-			did = append(did, fmt.Sprintf("%d still not as declared", left))
-		}
-	}
-	if n := len(after.Broken()); n > 0 && after.Verdict.Result == "worse" {
-		did = append(did, s.paint(red, findings.Count(n, "new problem")))
-	}
-	fmt.Fprintf(&b, "%s: %s, host %s, %s\n", verdict, strings.Join(did, ", "), Clean(after.Host),
-		Duration(after.FinishedAt.Sub(executed.StartedAt)))
-	s.patchNotes(&b, after.Patch)
-	if u := after.Upgraded; u != nil {
-		fmt.Fprintf(&b, "finished by gyrum %s; the host now has gyrum %s\n", Clean(u.FinishedBy), Clean(u.Installed))
-	}
-	if line := checkout(after.Catalog.Checkout, after.FinishedAt); line != "" && !o.Quiet && !o.NoCheckout {
-		s.paragraph(&b, line)
-	}
-	return b.String()
-}
-
-// remaining lists the items of the check after an apply: first the differences, then the warnings.
-func (s Style) remaining(b *strings.Builder, items []drift.Item, o Options) {
-	var differences, warnings []drift.Item
-	for _, it := range items {
-		switch {
-		case it.Severity != drift.SeverityWarn:
-			differences = append(differences, it)
-		case it.Action.Verb == drift.Noop || len(it.Warnings) > 0:
-			warnings = append(warnings, it)
-		}
-	}
-	if len(differences) > 0 {
-		b.WriteString("still not as declared:\n")
-		s.items(b, differences, o)
-	}
-	if len(warnings) > 0 {
-		b.WriteString("warnings:\n")
-		s.items(b, warnings, o)
-	}
-}
-
-// broken lists what an apply has broken besides its resources, or why that is unknown.
-func (s Style) broken(b *strings.Builder, after *drift.Report) {
-	for i, f := range after.Broken() {
-		if i == 0 && after.Verdict.Result == "worse" {
-			b.WriteString("worse than before:\n")
-		}
-		b.WriteString(s.Finding(f.Text, f.Log, advice.Command("doctor")))
-	}
-}
-
-// pendingMounts counts the mounts of a report that only the next boot brings about.
-func pendingMounts(r *drift.Report) (count int) {
-	for _, it := range r.Items {
-		if it.Reason.Code == pending.Reason {
-			count++
-		}
-	}
-	return count
+	return lines
 }

@@ -2,11 +2,14 @@ package text
 
 import "strings"
 
+// maxFromHost is how many bytes of one host's output are printed.
+const maxFromHost = 16 << 20
+
 // FromHost returns what a host printed with its name before each line, so that no host can speak for another.
 func FromHost(host string, outputs ...string) string {
 	var b strings.Builder
 	for line := range strings.Lines(strings.Join(outputs, "\n")) {
-		if b.Len() > 16<<20 {
+		if b.Len() > maxFromHost {
 			return b.String() + host + " | (output truncated)\n"
 		}
 		if line = strings.TrimRight(line, " \r\n"); line != "" {
@@ -21,7 +24,11 @@ func (s Style) WrappedFromHost(host, output string) string {
 	if s.Width == 0 {
 		return FromHost(host, output)
 	}
-	width := max(30, s.Width-len(host+" | "))
+	return FromHost(host, wrapLines(output, max(30, s.Width-len(host+" | "))))
+}
+
+// wrapLines breaks long lines between words, and indents their continuations.
+func wrapLines(output string, width int) string {
 	var b strings.Builder
 	for line := range strings.Lines(output) {
 		line = strings.TrimRight(line, " \r\n")
@@ -39,7 +46,7 @@ func (s Style) WrappedFromHost(host, output string) string {
 		}
 		b.WriteString(string(rest) + "\n")
 	}
-	return FromHost(host, b.String())
+	return b.String()
 }
 
 // breakAt returns the index of the last space after a word that fits into the width, or else of the first such space, or -1.

@@ -11,8 +11,12 @@ import (
 
 // Options select what is shown besides the items.
 type Options struct {
-	// Failed marks an apply that failed although no item shows it.
-	Failed bool
+	// Failed marks an apply that failed although no item shows it, and Undoes the automatic undo of one.
+	Failed, Undoes bool
+	// PlanWasShown leaves the warnings of the plan out of a verdict.
+	PlanWasShown bool
+	// Places, unless nil, adds to each error where its resource is declared.
+	Places Places
 	// Command is the command line that applies the plan, without the hash. If it is empty, no command is shown.
 	Command string
 	// Keep is the command line that takes manual edits into the catalog. If it is empty, they are not counted.
@@ -22,15 +26,13 @@ type Options struct {
 	Verbose bool
 	// Quiet shows only errors, changes that have not reached their service, and the summary.
 	Quiet bool
-	// NoCheckout leaves the age of the catalog out of a verdict. The copy that gyrum ssh uploads has none.
-	NoCheckout bool
 	// InSync lists the resources without an item, for Verbose.
 	InSync []drift.ResourceRef
 	// Diff returns the changed lines of an item's content in the unified format, or a remark if there are none to show. It
 	// may be nil.
 	Diff func(drift.Item) (lines []string, remark string)
-	// wholeChanges shows changes of several lines completely.
-	wholeChanges bool
+	// wholeChanges shows changes of several lines completely. hasLines is set while an item is written whose lines follow.
+	wholeChanges, hasLines bool
 	// Unseen is a hint that is shown below the items if some resources could not be observed.
 	Unseen string
 }
@@ -62,7 +64,7 @@ func (s Style) Plan(r *drift.Report, o Options) string {
 	}
 	s.patchNotes(&b, r.Patch)
 	if sentence := Overwrites(Edits(r.Items), Keepable(r.Items), "", o.Keep); sentence != "" && o.Keep != "" {
-		b.WriteString(sentence + "\n") // a command is not wrapped
+		b.WriteString(s.Advice(sentence))
 	}
 	if o.Quiet {
 		return b.String()
@@ -82,7 +84,9 @@ func (s Style) Plan(r *drift.Report, o Options) string {
 	case r.PlanHash == "" && r.NoPlanHash != "" && len(r.Items) > 0:
 		s.paragraph(&b, r.NoPlanHash)
 	case slices.ContainsFunc(r.Items, WouldExecute) && o.Command != "" && r.PlanHash != "":
-		fmt.Fprintf(&b, "%s %s\n", s.paint(dim, "plan "), r.PlanHash)
+		if s.Width == 0 { // for scripts; a person needs only the command
+			fmt.Fprintf(&b, "%s %s\n", s.paint(dim, "plan "), r.PlanHash)
+		}
 		fmt.Fprintf(&b, "%s %s --confirm-plan %s\n", s.paint(dim, "apply"), o.Command, r.PlanHash)
 	}
 	return strings.TrimRight(b.String(), "\n") + "\n"
@@ -164,7 +168,15 @@ func (s Style) items(b *strings.Builder, items []drift.Item, o Options) {
 			s.heading(b, it.Role, i > 0)
 			role = it.Role
 		}
+		var lines []string
+		var remark string
+		if o.Diff != nil {
+			lines, remark = o.Diff(it)
+		}
+		o.hasLines = len(lines) > 0
 		s.planned(b, it, c, "", o)
+		s.wordsIfAny(b, dim, "", remark)
+		s.diff(b, lines)
 		if why := problem(it); why != "" && told[why] && !o.Verbose {
 			s.words(b, dim, "", "the same problem as above")
 			s.warnings(b, it.Warnings)
@@ -172,16 +184,14 @@ func (s Style) items(b *strings.Builder, items []drift.Item, o Options) {
 			s.remarks(b, it, o.Verbose)
 			told[why] = true
 		}
+		if it.Blocked != "" {
+			s.place(b, it, o.Places)
+		}
 		if n := wait[it.Resource.ID]; n > 0 && !o.Verbose {
 			s.words(b, dim, "", waitFor(n))
 		}
 		if why := problem(it); why != "" && alike[why] > fewAlike {
 			s.words(b, dim, "", fmt.Sprintf("%d more resources have the same problem (-v lists them)", alike[why]-1))
-		}
-		if o.Diff != nil {
-			lines, remark := o.Diff(it)
-			s.wordsIfAny(b, dim, "", remark)
-			s.diff(b, lines)
 		}
 	}
 	if len(items) > 0 {

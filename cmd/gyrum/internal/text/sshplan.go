@@ -1,6 +1,7 @@
 package text
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,8 @@ type Step struct {
 	Hosts []string
 	Items []drift.Item
 	Diff  string
+	// Places are those of the first host.
+	Places Places
 }
 
 // Hosts names a few hosts, and counts more unless all is set.
@@ -28,28 +31,120 @@ func Hosts(names []string, all bool) string {
 	return strings.Join(names, ", ")
 }
 
-// Arrived returns the line for a host whose plan has arrived. width is that of the longest name.
-func (s Style) Arrived(h view.Host, width int) string {
-	h.Note = ""
-	return s.fleetHost(&h, width, time.Time{})
-}
-
-// SSHPlan returns the steps as in a local plan, then the hosts. Unlike a hub's plan it includes warnings, because an apply also runs the
-// commands that are only warnings in a check.
+// SSHPlan returns a line for the hosts that have steps, the steps as in a local plan, and then what else there is to say about any host.
+// Unlike a hub's plan it includes warnings, because an apply also runs the commands that are only warnings in a check.
 func (s Style) SSHPlan(v view.Fleet, steps []Step, verbose, quiet bool) string {
 	if len(v.Hosts) == 0 {
 		return s.Fleet(&v, verbose, time.Time{})
 	}
 	var b strings.Builder
-	s.steps(&b, slices.DeleteFunc(slices.Clone(steps), func(step Step) bool { return quiet && !isWithoutEffect(step.Items[0]) }), verbose)
-	summary := s.countStates(&v)
-	warnings, total := countWarnings(steps)
-	if total > 0 {
-		summary += "; " + s.paint(yellow, findings.Count(total, "warning"))
+	shown := slices.DeleteFunc(slices.Clone(steps), func(step Step) bool { return quiet && !isWithoutEffect(step.Items[0]) })
+	named := hostsOf(v.Hosts, shown)
+	if len(named) > 0 {
+		s.paragraph(&b, headline(named, shown, verbose))
+		b.WriteString("\n")
 	}
-	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), summary)
-	s.hostRows(&b, v.Hosts, warnings, verbose)
-	return b.String()
+	s.steps(&b, shown, named, verbose)
+
+	warnings, total := countWarnings(steps)
+	isNamed := func(h view.Host) bool { return slices.Contains(named, h.Name) }
+	rows := withoutProblemsOf(v.Hosts, shown)
+	allDiffer := !slices.ContainsFunc(rows, func(h view.Host) bool { return !isNamed(h) || h.State != filter.Drift })
+	if !allDiffer {
+		summary := s.countStates(&v)
+		if total > 0 && (quiet || len(named) == 0) {
+			summary += "; " + s.paint(yellow, findings.Count(total, "warning"))
+		}
+		fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), summary)
+	}
+	haveOneNote := !slices.ContainsFunc(rows, func(h view.Host) bool { return h.Note != rows[0].Note })
+	if allDiffer && haveOneNote {
+		for line := range strings.Lines(rows[0].Note) {
+			s.paragraph(&b, strings.TrimSpace(line))
+		}
+	} else {
+		rows = slices.DeleteFunc(rows, func(h view.Host) bool { return isNamed(h) && h.Note == "" && !quiet })
+		s.hostRows(&b, rows, warnings, verbose)
+	}
+	return strings.ReplaceAll(strings.TrimRight(b.String(), "\n"), "\n\n\n", "\n\n") + "\n"
+}
+
+// hostsOf returns the names of the hosts that have a part in some steps.
+func hostsOf(hosts []view.Host, steps []Step) (names []string) {
+	hasStep := map[string]bool{}
+	for _, step := range steps {
+		for _, name := range step.Hosts {
+			hasStep[name] = true
+		}
+	}
+	for _, h := range hosts {
+		if hasStep[h.Name] {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+// headline returns the first line of a plan, such as "web-1, web-2: 2 changes".
+func headline(hosts []string, steps []Step, verbose bool) string {
+	var changes, problems, waiting, warnings int
+	for _, step := range steps {
+		it := step.Items[0]
+		warnings += len(it.Warnings)
+		switch {
+		case it.HeldBack != "":
+			waiting++
+		case it.Severity == drift.SeverityError:
+			problems++
+		case it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop:
+			warnings++
+		default:
+			changes++
+		}
+	}
+	var counts []string
+	add := func(n int, text string) {
+		if n > 0 {
+			counts = append(counts, text)
+		}
+	}
+	add(changes, findings.Count(changes, "change"))
+	add(problems, findings.Count(problems, "error"))
+	add(waiting, fmt.Sprintf("%d waiting", waiting))
+	add(warnings, findings.Count(warnings, "warning"))
+	names := SomeNames(hosts)
+	if verbose {
+		names = strings.Join(hosts, ", ")
+	}
+	return names + ": " + strings.Join(counts, ", ")
+}
+
+// withoutProblemsOf returns hosts without the notes that repeat why a step cannot be executed.
+func withoutProblemsOf(hosts []view.Host, steps []Step) []view.Host {
+	hosts = slices.Clone(hosts)
+	byName := map[string]*view.Host{}
+	for i := range hosts {
+		byName[hosts[i].Name] = &hosts[i]
+	}
+	for _, step := range steps {
+		for i, it := range step.Items {
+			h := byName[step.Hosts[i]]
+			h.Note = strings.TrimSpace(strings.TrimPrefix(h.Note, strings.TrimSpace(it.Resource.ID+": "+cmp.Or(it.Blocked, it.Reason.Text))))
+		}
+	}
+	return hosts
+}
+
+// among returns the words for the hosts of a step, or "" if they are all those of the plan.
+func among(hosts, all []string, verbose bool) string {
+	others := len(all) - len(hosts)
+	switch {
+	case others == 0:
+		return ""
+	case len(hosts) > fewAlike && others <= fewAlike && !verbose:
+		return "on all but " + strings.Join(slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(hosts, name) }), ", ")
+	}
+	return "on " + Hosts(hosts, verbose)
 }
 
 // countWarnings counts the warnings, and the items that only warn, for each host and for all.
@@ -68,7 +163,7 @@ func countWarnings(steps []Step) (byHost map[string]int, total int) {
 	return byHost, total
 }
 
-func (s Style) steps(b *strings.Builder, steps []Step, verbose bool) {
+func (s Style) steps(b *strings.Builder, steps []Step, hosts []string, verbose bool) {
 	waiting := map[string]int{}
 	steps = slices.DeleteFunc(slices.Clone(steps), func(step Step) bool {
 		if verbose || slices.ContainsFunc(step.Items, func(it drift.Item) bool { return it.HeldBack == "" }) {
@@ -77,11 +172,8 @@ func (s Style) steps(b *strings.Builder, steps []Step, verbose bool) {
 		waiting[step.Hosts[0]+" "+step.Items[0].HeldBack]++
 		return true
 	})
-	items, width := make([]drift.Item, len(steps)), resultWidth
+	items := make([]drift.Item, len(steps))
 	for i, step := range steps {
-		if n := len(Hosts(step.Hosts, verbose)); n <= widestName/2 {
-			width = max(width, n)
-		}
 		items[i] = step.Items[0]
 	}
 	c := layout(items)
@@ -90,17 +182,21 @@ func (s Style) steps(b *strings.Builder, steps []Step, verbose bool) {
 		if i == 0 || it.Role != items[i-1].Role {
 			s.heading(b, it.Role, i > 0)
 		}
-		s.planned(b, it, c, pad(Hosts(step.Hosts, verbose), width), Options{Verbose: verbose, wholeChanges: true})
+		hasLines := strings.IndexAny(step.Diff, "+-@") == 0
+		s.planned(b, it, c, among(step.Hosts, hosts, verbose), Options{Verbose: verbose, wholeChanges: true, hasLines: hasLines})
+		if step.Diff != "" {
+			s.diff(b, strings.Split(strings.TrimRight(step.Diff, "\n"), "\n"))
+		}
 		s.stepRemarks(b, step, verbose)
+		if it.Blocked != "" {
+			s.place(b, it, step.Places)
+		}
 		n := 0
 		for _, host := range step.Hosts {
 			n += waiting[host+" "+it.Resource.ID]
 		}
 		if n > 0 {
 			s.words(b, dim, "", waitFor(n))
-		}
-		if step.Diff != "" {
-			s.diff(b, strings.Split(strings.TrimRight(step.Diff, "\n"), "\n"))
 		}
 	}
 	if len(steps) > 0 {

@@ -1,0 +1,185 @@
+package filediff
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/engine/drift"
+)
+
+// Detail chooses what a plan shows of the files that it writes. By default, that is the first changed lines of each.
+type Detail struct {
+	// Whole is --diff, and Private is --show-private, which counts only with it.
+	Whole, Private bool
+	// Terminal is set if a person reads the plan. Otherwise it may end up in a log, and gets the host's lines only with Whole.
+	Terminal bool
+}
+
+const (
+	// briefLines is how many changed lines of a file a plan shows by default, and briefWidth how many characters of each.
+	briefLines = 10
+	briefWidth = 200
+	// briefNewFiles is how many files a plan can create and still show their lines by default.
+	briefNewFiles = 10
+)
+
+// planned shows the files of one plan.
+type planned struct {
+	Detail
+	engine *engine.Engine
+	// restores is set if the plan's new contents are earlier ones of the host, as in an undo.
+	restores bool
+	// created has the ids of the files that the plan creates.
+	created []string
+}
+
+// OfPlan returns a function that is like Lines for the items of a plan. restores is set for the plan of an undo or a cleanup.
+func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail, restores bool) func(drift.Item) ([]string, string) {
+	p := &planned{Detail: d, engine: e, restores: restores}
+	for _, it := range items {
+		if isAbsent(it) && p.writesText(it) {
+			p.created = append(p.created, it.Resource.ID)
+		}
+	}
+	return func(it drift.Item) ([]string, string) {
+		switch block := p.block(it); {
+		case len(block) > 0 && d.Whole:
+			return block, ""
+		case len(block) > 0:
+			return firstChanges(block, p.signs(it)), ""
+		case d.Whole:
+			return Lines(ctx, e, it, d.Private)
+		}
+		return p.brief(ctx, it)
+	}
+}
+
+// block returns the declared lines that an item writes into a shared file, as those of a diff. An undo's may be private.
+func (p *planned) block(it drift.Item) (lines []string) {
+	if it.Action.Verb != drift.Write || it.Blocked != "" || p.restores || it.Pruned != "" {
+		return nil
+	}
+	res, isDeclared := p.engine.Resource(it.Resource.ID)
+	if !isDeclared || !res.Traits().Shared || res.Text("state") == "absent" {
+		return nil
+	}
+	for line := range strings.Lines(res.Text("block")) {
+		lines = append(lines, "+"+strings.TrimSuffix(line, "\n"))
+	}
+	HideSecrets(lines)
+	return lines
+}
+
+// signs returns the first characters of those lines of an item's diff that the plan may show by default.
+func (p *planned) signs(it drift.Item) string {
+	switch isOfHost := p.restores || it.Pruned != ""; {
+	case p.Terminal:
+		return "+-"
+	case isOfHost:
+		return ""
+	}
+	return "+"
+}
+
+func isAbsent(it drift.Item) bool { return len(it.Observed) == 0 || string(it.Observed) == "null" }
+
+// writesText reports whether an item writes a whole file with a declared content. The types for parts of a file name their changes.
+func (p *planned) writesText(it drift.Item) bool {
+	if it.Action.Verb != drift.Write || it.Blocked != "" {
+		return false
+	}
+	res, isDeclared := p.engine.Resource(it.Resource.ID)
+	return isDeclared && res.Content != nil && !res.Traits().Shared
+}
+
+func (p *planned) brief(ctx context.Context, it drift.Item) (lines []string, remark string) {
+	if !p.writesText(it) {
+		return nil, ""
+	}
+	isOneOfMany := isAbsent(it) && len(p.created) > briefNewFiles
+	switch {
+	case isOneOfMany && it.Resource.ID == p.created[0]:
+		return nil, fmt.Sprintf("(--diff shows the lines of the %d new files)", len(p.created))
+	case isOneOfMany:
+		return nil, ""
+	}
+	c, ok, err := p.engine.Compare(ctx, it.Resource.ID, MaxSize)
+	isPrivate := c.Private || (c.WillBePrivate && len(c.Have) == 0)
+	switch {
+	case !ok:
+		return nil, ""
+	case err == nil && isPrivate:
+		return nil, "(not world-readable; --diff --show-private shows the lines)"
+	case whyNoLines(c, err) != "":
+		return nil, "(" + whyNoLines(c, err) + ")"
+	}
+	all := Between(c.Have, c.Want)
+	HideSecrets(all)
+	return firstChanges(all, p.signs(it)), ""
+}
+
+// firstChanges returns the first lines of a unified diff that begin with one of some signs, and a last line that counts the other
+// changed ones. Added and removed lines get equal room.
+func firstChanges(diff []string, signs string) (lines []string) {
+	count := func(sign string) int {
+		return len(slices.DeleteFunc(slices.Clone(diff), func(line string) bool { return line[:1] != sign }))
+	}
+	added, removed := count("+"), count("-")
+	var roomForAdded, roomForRemoved int
+	if strings.Contains(signs, "-") {
+		roomForRemoved = min(removed, max(briefLines/2, briefLines-added))
+	}
+	if strings.Contains(signs, "+") {
+		roomForAdded = min(added, briefLines-roomForRemoved)
+	}
+	rest := restOfChanges(added-roomForAdded, removed-roomForRemoved)
+
+	// A missing line end matters only if it tells two lines apart.
+	showsLineEnd := count(`\`) == 1 && removed > 0
+	wasShown := false
+	for _, line := range diff {
+		switch sign := line[0]; {
+		case sign == '+' && roomForAdded > 0:
+			roomForAdded--
+		case sign == '-' && roomForRemoved > 0:
+			roomForRemoved--
+		case sign == '\\' && wasShown && showsLineEnd:
+			lines = append(lines, line)
+			continue
+		default:
+			wasShown = false
+			continue
+		}
+		wasShown = true
+		lines = append(lines, briefLine(line))
+	}
+	if rest != "" {
+		lines = append(lines, rest)
+	}
+	return lines
+}
+
+// briefLine sets the sign of a changed line apart from its text, and shortens a very long one.
+func briefLine(line string) string {
+	text := []rune(line[1:])
+	if len(text) > briefWidth {
+		return line[:1] + " " + string(text[:briefWidth]) + "... (--diff shows the rest)"
+	}
+	return strings.TrimSuffix(line[:1]+" "+string(text), " ")
+}
+
+func restOfChanges(added, removed int) string {
+	switch {
+	case added > 0 && removed > 0:
+		return fmt.Sprintf("(--diff also shows %d added and %s)", added, findings.Count(removed, "removed line"))
+	case added > 0:
+		return "(--diff also shows " + findings.Count(added, "added line") + ")"
+	case removed > 0:
+		return "(--diff also shows " + findings.Count(removed, "removed line") + ")"
+	}
+	return ""
+}

@@ -1,0 +1,210 @@
+package text
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/pending"
+)
+
+// Verdict returns the end of an apply as text: its Aftermath, what it has proved, and whether the host converged.
+func (s Style) Verdict(executed, after *drift.Report, o Options) string {
+	var b strings.Builder
+	if slices.ContainsFunc(executed.Items, func(it drift.Item) bool { return !onlyWarns(it) }) {
+		b.WriteString("\n")
+	}
+	b.WriteString(s.Aftermath(executed, after, o))
+
+	verdict := s.paint(green, "converged")
+	switch proofs := Proved(executed, after); {
+	case o.Failed || !hasConverged(executed, after):
+		verdict = s.paint(red, "not converged")
+		hasPlace := func(id string) bool {
+			return slices.ContainsFunc(executed.Items, func(it drift.Item) bool { return it.Resource.ID == id && hasFailed(it) })
+		}
+		for line := range strings.Lines(o.Places.Lines(slices.DeleteFunc(Suspects(executed, after), hasPlace))) {
+			s.paragraph(&b, strings.TrimSpace(line))
+		}
+	case o.Undoes:
+		verdict = s.paint(green, "undone")
+	case len(proofs) > 0 && !o.Quiet:
+		s.paragraph(&b, "proved: "+strings.Join(proofs, ", "))
+	}
+	fmt.Fprintf(&b, "%s: %s, host %s, %s\n", verdict, strings.Join(s.counts(executed, after), ", "), Clean(after.Host),
+		Duration(after.FinishedAt.Sub(executed.StartedAt)))
+	b.WriteString(s.Epilogue(after))
+	if line := checkout(after.Catalog.Checkout, after.FinishedAt); line != "" && !o.Quiet && !o.PlanWasShown {
+		s.paragraph(&b, line)
+	}
+	return b.String()
+}
+
+// HeldBackLead begins the line that names the actions which a failure has kept from beginning.
+const HeldBackLead = "held back: "
+
+// Aftermath returns what the results of an apply do not show: the resources that are still not as declared, those with warnings, and what
+// else has broken.
+func (s Style) Aftermath(executed, after *drift.Report, o Options) string {
+	var b strings.Builder
+	var heldBack []string
+	for _, it := range executed.Items {
+		if it.HeldBack != "" && !slices.Contains(heldBack, it.Resource.ID) {
+			heldBack = append(heldBack, it.Resource.ID)
+		}
+	}
+	if len(heldBack) > 0 && !o.Verbose && !o.Quiet {
+		s.paragraph(&b, HeldBackLead+advice.Some(heldBack, fewAlike))
+	}
+	if differences(after) > 0 || after.Patch == nil {
+		s.remaining(&b, unreported(executed, after, o), Options{Verbose: o.Verbose})
+	}
+	s.broken(&b, after)
+	if !o.Quiet {
+		deferred(&b, after)
+	}
+	return b.String()
+}
+
+// Epilogue returns the notes about a patch, and about an upgrade of gyrum itself.
+func (s Style) Epilogue(after *drift.Report) string {
+	var b strings.Builder
+	s.patchNotes(&b, after.Patch)
+	if u := after.Upgraded; u != nil {
+		fmt.Fprintf(&b, "finished by gyrum %s; the host now has gyrum %s\n", Clean(u.FinishedBy), Clean(u.Installed))
+	}
+	return b.String()
+}
+
+// unreported returns the items of the last check, without what the results or the plan have said about them.
+func unreported(executed, after *drift.Report, o Options) (items []drift.Item) {
+	last := map[string]drift.Item{}
+	for _, it := range executed.Items {
+		last[it.Resource.ID] = it
+	}
+	for _, it := range after.Items {
+		earlier := last[it.Resource.ID]
+		if o.PlanWasShown {
+			it.Warnings = slices.DeleteFunc(slices.Clone(it.Warnings), func(w drift.Reason) bool { return hasWarned(earlier, w) })
+		}
+		if hasFailed(earlier) && shortNote(earlier) == shortNote(it) {
+			it.Note = ""
+		}
+		hasNews := len(it.Warnings) > 0
+		switch {
+		case o.Quiet && !isWithoutEffect(it), earlier.HeldBack != "":
+			continue
+		case it.Severity == drift.SeverityWarn:
+			hasNews = hasNews || !o.PlanWasShown || !hasWarned(earlier, it.Reason)
+		case hasFailed(earlier):
+			hasNews = hasNews || it.Note != "" || !strings.Contains(cmp.Or(earlier.Blocked, earlier.Result.Error), problem(it))
+		default:
+			hasNews = true
+		}
+		if hasNews {
+			items = append(items, it)
+		}
+	}
+	return items
+}
+
+// hasWarned reports whether a planned item has had a warning.
+func hasWarned(it drift.Item, warning drift.Reason) bool {
+	isReason := it.Severity == drift.SeverityWarn && it.Reason.Text == warning.Text
+	return isReason || slices.ContainsFunc(it.Warnings, func(w drift.Reason) bool { return w.Text == warning.Text })
+}
+
+// differences counts the resources of a check that are not as declared.
+func differences(r *drift.Report) (n int) {
+	for _, it := range r.Items {
+		if it.Severity != drift.SeverityWarn {
+			n++
+		}
+	}
+	return n
+}
+
+func hasConverged(executed, after *drift.Report) bool {
+	isWorse := after.Verdict != nil && after.Verdict.Fails
+	isUnhealthy := after.Patch != nil && len(after.Patch.Unhealthy) > 0
+	return !isWorse && !isUnhealthy && differences(after) == 0 && !slices.ContainsFunc(executed.Items, hasFailed)
+}
+
+// counts returns the numbers in the last line of an apply.
+func (s Style) counts(executed, after *drift.Report) (did []string) {
+	const needless = drift.Status("already as declared")
+	n := map[drift.Status]int{}
+	for _, it := range executed.Items {
+		switch {
+		case wasNeedless(it):
+			n[needless]++
+		case it.Result != nil && !onlyWarns(it):
+			n[it.Result.Status]++
+		}
+	}
+	add := func(n int, what string) {
+		if n > 0 {
+			did = append(did, fmt.Sprintf("%d %s", n, what))
+		}
+	}
+	for _, status := range []drift.Status{drift.Applied, drift.Failed, drift.Blocked, drift.Skipped, needless} {
+		add(n[status], string(status))
+	}
+	if len(did) == 0 && after.Patch != nil {
+		did = []string{nothingPatched(after.Patch)}
+	} else if len(did) == 0 {
+		did = []string{"nothing to do, " + findings.Count(after.Stats.ResourcesChecked-pendingMounts(after), "resource") + " in sync"}
+	}
+	add(pendingMounts(after), pending.State)
+	add(len(after.Deferred), "deferred")
+	add(differences(after), "still not as declared")
+	if n := len(after.Broken()); n > 0 && after.Verdict.Result == "worse" {
+		did = append(did, s.paint(red, findings.Count(n, "new problem")))
+	}
+	return did
+}
+
+// remaining lists the items of the check after an apply: first the differences, then the warnings.
+func (s Style) remaining(b *strings.Builder, items []drift.Item, o Options) {
+	var differences, warnings []drift.Item
+	for _, it := range items {
+		switch {
+		case it.Severity != drift.SeverityWarn:
+			differences = append(differences, it)
+		case it.Action.Verb == drift.Noop || len(it.Warnings) > 0:
+			warnings = append(warnings, it)
+		}
+	}
+	if len(differences) > 0 {
+		b.WriteString("still not as declared:\n")
+		s.items(b, differences, o)
+	}
+	if len(warnings) > 0 {
+		b.WriteString("warnings:\n")
+		s.items(b, warnings, o)
+	}
+}
+
+// broken lists what an apply has broken besides its resources, or why that is unknown.
+func (s Style) broken(b *strings.Builder, after *drift.Report) {
+	for i, f := range after.Broken() {
+		if i == 0 && after.Verdict.Result == "worse" {
+			b.WriteString("worse than before:\n")
+		}
+		b.WriteString(s.Finding(f.Text, f.Log, advice.Command("doctor")))
+	}
+}
+
+// pendingMounts counts the mounts of a report that only the next boot brings about.
+func pendingMounts(r *drift.Report) (count int) {
+	for _, it := range r.Items {
+		if it.Reason.Code == pending.Reason {
+			count++
+		}
+	}
+	return count
+}
