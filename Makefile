@@ -171,7 +171,7 @@ man: build ## Write the man pages into bin/man
 	bin/gyrum man bin/man
 
 picture: build ## Draw the picture in README.md; needs root
-	@scripts/pictures quickstart
+	@scripts/pictures session
 
 pictures: build ## Take the screenshots in docs/hub/README.md; needs chromium and npm
 	@scripts/pictures hub
