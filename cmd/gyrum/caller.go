@@ -84,7 +84,7 @@ func (localCaller) showPlan(ctx context.Context, p *program, e *engine.Engine, s
 func (localCaller) showLeftovers(p *program, host string, left leftover.Report) {
 	command := func(name string) string { return p.commandLine(name, host) }
 	for _, access := range left.Access {
-		p.say("%s", text.StillWorks(access, "", command))
+		p.say("%s", p.style().StillWorks(access, "", command))
 	}
 	if len(left.Dropped) > 0 {
 		p.say("%s", text.Dropped(left, "", command("cleanup"), p.flags.verbose))

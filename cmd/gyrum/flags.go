@@ -145,6 +145,7 @@ func (p *program) style() text.Style {
 		Color: !p.flags.noColor && term.Color(p.out.f, p.getenv),
 		ASCII: !term.UTF8(p.getenv),
 		Width: term.Width(p.out.f),
+		Log:   !term.IsTerminal(p.out.f) && !p.reachesTerminal && !p.flags.verbose,
 
 		ColourMark: p.out.filter.ColourMark(),
 		Commands:   p.flags.verbose,

@@ -148,7 +148,7 @@ func (p *printer) printVerdict(o *change.Outcome) {
 		p.repeatCommand = p.repeat(o, p.selection(o))
 	}
 	if p.forController {
-		fmt.Fprint(p.out, p.style().Aftermath(o.Result.Executed, o.Result.After, page), p.style().Epilogue(o.Result.After))
+		fmt.Fprint(p.out, "\n", p.style().Aftermath(o.Result.Executed, o.Result.After, page), p.style().Epilogue(o.Result.After))
 	} else {
 		fmt.Fprint(p.out, p.style().Verdict(o.Result.Executed, o.Result.After, page))
 	}
@@ -175,7 +175,7 @@ func (p *printer) conclude(o *change.Outcome, failure error) error {
 	}
 
 	code := p.report(failure)
-	sentence, advice, command := "The changes that were made stay.", text.ToRepeat, p.repeatCommand
+	sentence, advice, command := "What was changed stays.", text.ToRepeat, p.repeatCommand
 	switch {
 	case o.Reverted:
 		sentence = "The change was undone."

@@ -26,6 +26,8 @@ type program struct {
 	caller caller
 	// onStep, unless nil, is told each step of a long command.
 	onStep func(string)
+	// reachesTerminal is set if a controller prints the output at a terminal.
+	reachesTerminal bool
 	// decrypted has the secrets that a controller has sent, and unconfirmed is as for engine.Config.
 	decrypted   map[string][]byte
 	unconfirmed bool

@@ -96,6 +96,7 @@ func (f *sshFlags) control(cmd *cobra.Command, p *program, do func(*controller.C
 	console := controller.Console{In: p.in, Out: p.out, Err: p.err, Style: p.style(), Bar: p.progress(), Say: p.say, PrintJSON: p.json,
 		JSON: p.flags.format.value == formatJSON, Quiet: p.flags.quiet, Verbose: p.flags.verbose, Rows: func() int { return term.Height(p.err.f) }}
 	defer console.Bar.Close()
+	console.Detail.Terminal = term.IsTerminal(p.out.f)
 	if !console.JSON && term.IsTerminal(p.in) {
 		console.Ask = p.confirmAt
 	}

@@ -60,7 +60,7 @@ type sessionProgram struct {
 func startSession(s *serve.Session) serve.Program {
 	r := s.Request
 	p := &program{out: &output{f: s.Stdout}, err: &output{f: s.Stderr}, caller: sshCaller{s},
-		decrypted: r.Secrets, ownRole: s.OwnRole, unconfirmed: r.Unconfirmed, onStep: s.Progress}
+		decrypted: r.Secrets, ownRole: s.OwnRole, unconfirmed: r.Unconfirmed, onStep: s.Progress, reachesTerminal: r.Detail.Terminal}
 	p.getenv = func(name string) string {
 		if value, sent := r.Env[name]; sent {
 			return value

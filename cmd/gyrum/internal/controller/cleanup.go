@@ -32,12 +32,12 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 		return err
 	}
 	if q.DryRun {
-		plan := c.showPlan()
+		plan := c.showPlan(q)
 		c.printHash(plan)
 		c.noteRollback(plan)
 		return c.finish(plan)
 	}
-	return c.rollOut(c.showPlan(), q, r, steps{change: func(h *host) {
+	return c.rollOut(c.showPlan(q), q, r, steps{change: func(h *host) {
 		h.reply = call(h, c.job(h, q))
 		c.logInAgain(h, q)
 	}})

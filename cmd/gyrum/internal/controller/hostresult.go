@@ -84,11 +84,8 @@ func (h *host) withPlaces(output, messages string) string {
 	suspects := h.reply.Suspects
 	isOnlyFailure := len(suspects) == 1 && strings.HasPrefix(output, suspects[0]+" ") && places.Of(suspects[0]) != ""
 	if isOnlyFailure {
-		end := strings.Index(output, "\n"+text.HeldBackLead) + 1
-		if end == 0 {
-			end = len(output)
-		}
-		return output[:end] + "declared in " + places.Of(suspects[0]) + "\n" + output[end:] + messages
+		failure, aftermath, _ := strings.Cut(output, "\n\n")
+		return failure + "\ndeclared in " + places.Of(suspects[0]) + "\n" + aftermath + messages
 	}
 	return all + places.Lines(suspects)
 }

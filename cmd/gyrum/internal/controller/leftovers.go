@@ -31,7 +31,7 @@ func (c *Controller) noteLeftovers() {
 	}
 	for _, access := range left.Access {
 		on := hostsWith[access]
-		c.Say("%s", text.StillWorks(access, strings.Join(on, ", "), func(name string) string { return c.commandFor(on, name) }))
+		c.Say("%s", c.Style.StillWorks(access, strings.Join(on, ", "), func(name string) string { return c.commandFor(on, name) }))
 	}
 	if len(hosts) > 0 {
 		slices.Sort(left.Dropped)

@@ -33,7 +33,7 @@ func (p protection) timer() time.Duration { return cmp.Or(p.confirmWithin, p.gua
 
 // protect decides how a host's plan is protected. q has no kind for a check.
 func (c *Controller) protect(h *host, q change.Request) {
-	asks := c.Ask != nil && q.ConfirmPlan == "" && !q.AutoConfirm
+	asks := c.asks(q)
 	strict := h.declared != nil && h.declared.Strict()
 	optedOut := c.NoAutomaticUndo && q.ConfirmWithin == 0
 	isProtected := q.UndoOn.Includes(change.OnLockout) || q.UndoOn == "" && (strict || asks)

@@ -77,7 +77,7 @@ func (c *Controller) checkHosts(words string, q change.Request, flags []string) 
 	c.showFailures()
 	// A host without a plan might match, so it stays and is reported.
 	c.hosts = slices.DeleteFunc(c.hosts, func(h *host) bool { return h.planned.Plan != nil && !observed.Match(&h.Host, time.Now()) })
-	return c.showPlan(), nil
+	return c.showPlan(q), nil
 }
 
 // verified returns the reply of a check, or a failure if it does not answer the question.
@@ -202,13 +202,14 @@ func groupPlans(hosts []*host) *jointPlan {
 }
 
 // showPlan returns the joint plan, and prints it unless the output is JSON.
-func (c *Controller) showPlan() *jointPlan {
+func (c *Controller) showPlan(q change.Request) *jointPlan {
 	p := groupPlans(c.hosts)
 	p.Total = len(c.catalog.HostNames())
+	willAsk := q.Kind != "" && !q.DryRun && c.asks(q) // nobody is asked about a plan that was not shown
 	if c.JSON {
 		return p
 	}
-	fmt.Fprint(c.Out, c.Style.SSHPlan(p.Fleet, p.steps, c.Verbose, c.Quiet))
+	fmt.Fprint(c.Out, c.Style.SSHPlan(p.Fleet, p.steps, c.Verbose, c.Quiet && !willAsk))
 	c.printOnce(func(r *remote.Reply) string {
 		if r.Plan == nil { // its row has the messages
 			return ""

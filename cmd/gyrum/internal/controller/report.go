@@ -44,8 +44,8 @@ func (c *Controller) report(h *host, kind change.Kind) *remote.Reply {
 	if h.rebootTime > 0 {
 		a.tell("rebooted, checked and healthy after %s", h.rebootTime.Round(time.Second))
 	}
-	for _, f := range h.unwell {
-		a.tell("the host has not recovered: %s", f)
+	for _, attempts := range h.unwell.Attempts() {
+		a.tell("the host has not recovered: %s", attempts[len(attempts)-1])
 	}
 	a.tell("%s", h.faultText())
 	if h.fault == loginFailed && h.login != nil && h.login.Affected != "" {

@@ -57,6 +57,11 @@ func (c *Controller) job(h *host, q change.Request) remote.Request {
 	return r
 }
 
+// asks reports whether a person confirms a request.
+func (c *Controller) asks(q change.Request) bool {
+	return c.Ask != nil && q.ConfirmPlan == "" && !q.AutoConfirm
+}
+
 // confirmed returns an error unless the user confirms the plan.
 func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves [][]string) error {
 	switch {
@@ -71,9 +76,6 @@ func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves [][]stri
 	case c.Ask == nil:
 		c.printHash(plan)
 		return errors.New("the plan is not confirmed; run this at a terminal, name its hash with --confirm-plan, or use --auto-confirm")
-	}
-	if c.Quiet { // nobody is asked about a plan that was not shown
-		fmt.Fprint(c.Out, c.Style.SSHPlan(plan.Fleet, plan.steps, false, false))
 	}
 	question := "Apply this to " + findings.Count(len(plan.changes), "host")
 	switch {
@@ -184,7 +186,8 @@ func (c *Controller) runWaves(waves [][]string, plan *jointPlan, q change.Reques
 		},
 		Verify: func(name string) bool {
 			h := c.hostNamed(name)
-			h.outcome = outcome{stage: started, attempt: h.attempt, reply: &remote.Reply{Run: h.reply.Run, Suspects: h.reply.Suspects}} // the change has been printed
+			unprinted := &remote.Reply{Run: h.reply.Run, Suspects: h.reply.Suspects, NothingToRestore: h.reply.NothingToRestore}
+			h.outcome = outcome{stage: started, attempt: h.attempt, reply: unprinted}
 			c.afterSoak(h, q, do.judge)
 			return h.succeeded() || c.conclude(h, q.Kind)
 		},

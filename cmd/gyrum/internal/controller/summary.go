@@ -36,7 +36,7 @@ const (
 
 // clauses word the fates for one host, and for several if that differs.
 var clauses = map[fate]struct{ one, several string }{
-	keepsChange:  {one: "The changes that were made stay on %s"},
+	keepsChange:  {one: "What was changed stays on %s"},
 	awaitsTimer:  {"%s undoes the change unless it is confirmed", "%s undo the change unless it is confirmed"},
 	reverted:     {one: "The change was undone on %s"},
 	unchanged:    {one: "Nothing has changed on %s"},
@@ -160,19 +160,19 @@ func (c *Controller) printSummary(plan *jointPlan, q change.Request) {
 
 func (c *Controller) stepAfterSuccess(q change.Request) nextStep {
 	undo := c.undoCommand(strings.TrimSpace(c.words), c.origin.Rollout)
-	canUndo := func(h *host) bool { return h.planned.Plan != nil && text.CanUndo(h.planned.Plan.Items) }
+	canUndo := func(h *host) bool { return !h.reply.NothingToRestore }
 	switch {
 	case q.Kind == change.Patch || !slices.ContainsFunc(c.hostsWith(converged), canUndo):
 		return nextStep{}
 	case q.Kind == change.Undo:
 		return nextStep{"To apply the undone changes again", undo}
 	}
-	return nextStep{text.ToUndo, undo}
+	return nextStep{toUndo(c.hostsWith(converged)), undo}
 }
 
 func (c *Controller) stepAfterFailure(q change.Request) nextStep {
 	changed := c.hostsWith(converged, keepsChange, awaitsTimer, unknown, stillRunning, unverified)
-	changed = slices.DeleteFunc(changed, func(h *host) bool { return h.reply.Run == "" && !h.detached })
+	changed = slices.DeleteFunc(changed, func(h *host) bool { return h.reply.NothingToRestore || (h.reply.Run == "" && !h.detached) })
 	switch {
 	case q.Kind == change.Undo && c.undone != "":
 		return nextStep{"To complete the undo", c.undoCommand(strings.TrimSpace(c.words), c.undone)}
@@ -184,11 +184,20 @@ func (c *Controller) stepAfterFailure(q change.Request) nextStep {
 		if len(changed) == 1 {
 			filters = changed[0].Name
 		}
-		return nextStep{text.ToUndo, c.undoCommand(filters, c.origin.Rollout)}
+		return nextStep{toUndo(changed), c.undoCommand(filters, c.origin.Rollout)}
 	case c.ctx.Err() != nil:
 		return nextStep{}
 	}
 	return nextStep{text.ToRepeat, c.repeatCommand(q)}
+}
+
+// toUndo returns the advice before the command that undoes the change of some hosts.
+func toUndo(changed []*host) string {
+	hasNewLogin := func(h *host) bool { return h.target.NewPort != 0 || (h.login != nil && h.login.successor != "") }
+	if slices.ContainsFunc(changed, hasNewLogin) {
+		return "To undo, update the field ssh first, and run"
+	}
+	return text.ToUndo
 }
 
 // repeatCommand returns the command that plans a request again.

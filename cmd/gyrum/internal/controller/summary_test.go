@@ -19,7 +19,7 @@ func TestARolloutEndsWithTheStateOfEachHost(t *testing.T) {
 		},
 		"a failed change stays": func(f *fleet) {
 			f.declare(site(changetest.Broken))
-			f.apply().want(drift.ExitError, "is declared in host-roles/site.yaml:", "The changes that were made stay on a, and b was not started. "+toUndo)
+			f.apply().want(drift.ExitError, "is declared in host-roles/site.yaml:", "What was changed stays on a, and b was not started. "+toUndo)
 		},
 		"the host undoes an outage": func(f *fleet) {
 			f.declare(site(changetest.Broken))
@@ -29,9 +29,13 @@ func TestARolloutEndsWithTheStateOfEachHost(t *testing.T) {
 			f.declare(site(changetest.Broken))
 			f.apply(undoOnFailure).want(drift.ExitError, "The change was undone on a").lacks(toUndo)
 		},
+		"only a command has failed": func(f *fleet) {
+			f.declare("  - {type: command, id: 'command:fails', run: 'false', creates: /never}\n")
+			f.apply().want(drift.ExitError, "b was not started. "+toRepeat).lacks(toUndo)
+		},
 		"a soak fails": func(f *fleet) {
 			f.declare(site(leaky))
-			f.apply(soak(time.Minute)).want(drift.ExitError, "The changes that were made stay on a, and b was not started. "+toUndo).lacks("passed the soak")
+			f.apply(soak(time.Minute)).want(drift.ExitError, "What was changed stays on a, and b was not started. "+toUndo).lacks("passed the soak")
 		},
 		"the second host refuses": func(f *fleet) {
 			f.declare(file(motd, "new"))

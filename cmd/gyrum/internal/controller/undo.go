@@ -33,7 +33,7 @@ func (c *Controller) Undo(words string, q change.Request, r Rollout, onlyRollout
 	if target != "" {
 		c.keepOnly(target, onlyRollout)
 	}
-	return c.rollOut(c.showPlan(), q, r, steps{change: func(h *host) {
+	return c.rollOut(c.showPlan(q), q, r, steps{change: func(h *host) {
 		own := q
 		own.Run = h.planned.Undoes
 		h.reply = c.callUndo(h, c.job(h, own))

@@ -29,6 +29,15 @@ const (
 // Lines returns the lines that an item will change in a file. It returns nothing for items that do not write a declared
 // content. If it cannot show lines, remark contains the reason. It shows no secret, and a private content only with private.
 func Lines(ctx context.Context, e *engine.Engine, it drift.Item, private bool) (lines []string, remark string) {
+	lines, remark = allLines(ctx, e, it, private)
+	if remark != "" {
+		return nil, remark
+	}
+	return limited(lines)
+}
+
+// allLines is Lines without the limit of MaxLines.
+func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private bool) (lines []string, remark string) {
 	if it.Action.Verb != drift.Write {
 		return nil, ""
 	}
@@ -41,7 +50,7 @@ func Lines(ctx context.Context, e *engine.Engine, it drift.Item, private bool) (
 	case whyNoLines(c, err) != "":
 		return nil, whyNoLines(c, err)
 	}
-	return shownLines(c.Have, c.Want)
+	return withoutSecrets(c.Have, c.Want), ""
 }
 
 // whyNoLines returns why the result of a comparison cannot be shown as lines to anybody, or "".
@@ -61,13 +70,20 @@ func whyNoLines(c host.Comparison, err error) string {
 
 // shownLines returns the lines of a diff between two texts without what looks like a secret, and a remark if these are not all.
 func shownLines(before, after []byte) (lines []string, remark string) {
-	lines = Between(before, after)
+	return limited(withoutSecrets(before, after))
+}
+
+func withoutSecrets(before, after []byte) []string {
+	lines := Between(before, after)
 	HideSecrets(lines)
+	return lines
+}
+
+func limited(lines []string) (first []string, remark string) {
 	if len(lines) > MaxLines {
-		remark = fmt.Sprintf("the first %d of %d lines:", MaxLines, len(lines))
-		lines = lines[:MaxLines]
+		return lines[:MaxLines], fmt.Sprintf("the first %d of %d lines:", MaxLines, len(lines))
 	}
-	return lines, remark
+	return lines, ""
 }
 
 // Between returns the lines of a unified diff. It hides nothing.

@@ -52,7 +52,7 @@ func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail,
 		case len(block) > 0:
 			return firstChanges(block, p.signs(it)), ""
 		case d.Whole:
-			return Lines(ctx, e, it, d.Private)
+			return allLines(ctx, e, it, d.Private)
 		}
 		return p.brief(ctx, it)
 	}
@@ -117,9 +117,7 @@ func (p *planned) brief(ctx context.Context, it drift.Item) (lines []string, rem
 	case whyNoLines(c, err) != "":
 		return nil, "(" + whyNoLines(c, err) + ")"
 	}
-	all := Between(c.Have, c.Want)
-	HideSecrets(all)
-	return firstChanges(all, p.signs(it)), ""
+	return firstChanges(withoutSecrets(c.Have, c.Want), p.signs(it)), ""
 }
 
 // firstChanges returns the first lines of a unified diff that begin with one of some signs, and a last line that counts the other
@@ -168,6 +166,9 @@ func briefLine(line string) string {
 	text := []rune(line[1:])
 	if len(text) > briefWidth {
 		return line[:1] + " " + string(text[:briefWidth]) + "... (--diff shows the rest)"
+	}
+	if strings.HasSuffix(line, " ") || strings.HasSuffix(line, "\t") {
+		return line[:1] + " " + string(text) + "(ends in white space)"
 	}
 	return strings.TrimSuffix(line[:1]+" "+string(text), " ")
 }

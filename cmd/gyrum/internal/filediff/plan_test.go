@@ -19,6 +19,7 @@ func TestTheFirstChangedLines(t *testing.T) {
 		"an undo in a log":     {"old\n", "new\n", "", "(--diff also shows 1 added and 1 removed line)"},
 		"an empty line":        {"a\n", "a\n\n", "+-", "+"},
 		"only the line end":    {"a", "a\n", "+-", `- a|\ No newline at end of file|+ a`},
+		"a trailing space":     {"a \n", "a\n", "+-", "- a (ends in white space)|+ a"},
 		"a new file":           {"", "a", "+-", "+ a"},
 		"a line like a header": {"-- a\n", "++ b\n", "+", "+ ++ b|(--diff also shows 1 removed line)"},
 		"a long line":          {"", strings.Repeat("é", 201) + "\n", "+", "+ " + strings.Repeat("é", 200) + "... (--diff shows the rest)"},

@@ -75,7 +75,12 @@ func (s State) History(q HistoryQuery) ([]text.HistoryEntry, error) {
 	}
 	entries := []text.HistoryEntry{}
 	var unread error
+	undone := map[string]bool{}
 	err = journal.Backward(FS(), string(s), "", func(summary journal.Summary, log *journal.Log) bool {
+		hasSucceeded := summary.ExitCode != nil && *summary.ExitCode == drift.ExitOK
+		if log != nil && log.Start != nil && hasSucceeded && !undone[summary.RunID] {
+			undone[log.Start.Origin.Undoes] = true
+		}
 		if summary.StartedAt.Before(q.Since) && summary.Damage == nil {
 			return true // an older run may have a later time, if the clock was set back
 		}
@@ -84,6 +89,7 @@ func (s State) History(q HistoryQuery) ([]text.HistoryEntry, error) {
 		if log == nil && summary.Damage == nil {
 			entry, unread = s.checkEntry(summary, edits)
 		}
+		entry.Undone = undone[summary.RunID]
 		entry.Changed = slices.DeleteFunc(entry.Changed, func(c text.HistoryChange) bool { return !q.selects(c.Resource) })
 		if len(q.Resources) == 0 || len(entry.Changed) > 0 || summary.Damage != nil {
 			entries = append(entries, entry)

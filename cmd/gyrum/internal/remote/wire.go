@@ -180,6 +180,8 @@ type Reply struct {
 	// Unchanged is set if the host knows that a change has not touched it, and Reverted if it has undone the change after a failure.
 	Unchanged bool `json:"unchanged,omitempty"`
 	Reverted  bool `json:"reverted,omitempty"`
+	// NothingToRestore is set if the change has completed no action that an undo could revert.
+	NothingToRestore bool `json:"nothing_to_restore,omitempty"`
 	// Proved and Suspects are the results of the functions of package text with these names.
 	Proved   []string `json:"proved,omitempty"`
 	Suspects []string `json:"suspects,omitempty"`

@@ -23,6 +23,8 @@ type HistoryEntry struct {
 	Changed []HistoryChange `json:"changed,omitempty"`
 	// Refused is set if all these actions have failed before they touched the host, as when a validator rejects a file.
 	Refused bool `json:"-"`
+	// Undone is set if a later run has undone this one.
+	Undone bool `json:"-"`
 }
 
 // HistoryChange is the change of one resource.
@@ -72,6 +74,9 @@ func (s Style) History(runs []HistoryEntry, width int, now time.Time) string {
 		}
 		when := pad(r.StartedAt.UTC().Format(layout), len(minuteLayout))
 		g, _ := s.runResult(r.Summary)
+		if r.Undone && g == gDone {
+			g = gNote
+		}
 		fmt.Fprintf(&b, "%s %s  %s  %s\n", s.glyph(g), pad(whats[i], widest), s.paint(dim, when), r.RunID[:min(ShortID, len(r.RunID))])
 	}
 	return b.String()
@@ -130,6 +135,9 @@ func (r HistoryEntry) lead(changes []HistoryChange) []string {
 	var words []string
 	if r.Kind != "apply" {
 		words = append(words, r.Kind)
+	}
+	if r.Undone {
+		words = append(words, "undone")
 	}
 	switch {
 	case r.Kind == "check" && len(changes) > 0:
@@ -216,6 +224,9 @@ func (s Style) FullHistory(runs []HistoryEntry) string {
 			lead = "refused"
 		}
 		s.wordsIfAny(&b, "", lead, Clean(strings.Join(names, ", ")))
+		if r.Undone {
+			result += ", and undone later"
+		}
 		facts := []string{result, confirmedBy(r.Confirmed), rolloutOf(r.Summary)}
 		if r.Revision != "" {
 			facts = append(facts, "commit "+shortRevision(r.Revision))

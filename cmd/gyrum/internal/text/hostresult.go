@@ -59,6 +59,7 @@ func seconds(d time.Duration) string {
 }
 
 // BriefResult returns what a person who has read the plan still has to know about an executed item, as the text of a HostResult.
+// It has no empty line.
 func BriefResult(it drift.Item) string {
 	if it.Result == nil || onlyWarns(it) || it.HeldBack != "" || wasNeedless(it) {
 		return ""
@@ -68,7 +69,7 @@ func BriefResult(it drift.Item) string {
 	switch status := it.Result.Status; {
 	case status == drift.Blocked && it.Severity == drift.SeverityError && it.Pass <= 1:
 		lines = append(lines, id+" is blocked, as the plan says")
-	case strings.HasPrefix(it.Result.Error, "not changed: "):
+	case strings.HasPrefix(it.Result.Error, "not changed"):
 		lines = append(lines, id+" was "+errorOf(it))
 	case status != drift.Applied:
 		lines = append(lines, fmt.Sprintf("%s %s: %s", id, status, errorOf(it)))
@@ -86,7 +87,7 @@ func BriefResult(it drift.Item) string {
 	if len(lines) == 0 {
 		return ""
 	}
-	return strings.Join(lines, "\n") + "\n"
+	return strings.Join(strings.FieldsFunc(strings.Join(lines, "\n"), func(r rune) bool { return r == '\n' }), "\n") + "\n"
 }
 
 // Ending returns the last lines of a change: a sentence, which may be empty, and the advice with its command, which is never wrapped.

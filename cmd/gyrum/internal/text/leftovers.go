@@ -35,7 +35,7 @@ func onHosts(hosts string) string {
 }
 
 // StillWorks returns the warning about dropped access. hosts is empty for this machine, and command words a command of gyrum for them.
-func StillWorks(a leftover.Access, hosts string, command func(name string) string) string {
+func (s Style) StillWorks(a leftover.Access, hosts string, command func(name string) string) string {
 	what, state, end, declaration := a.ID, "still works", "revoke", "state: absent"
 	if a.EarlierKey != "" {
 		what = fmt.Sprintf("the earlier key of %s (%s)", a.ID, a.EarlierKey)
@@ -43,6 +43,9 @@ func StillWorks(a leftover.Access, hosts string, command func(name string) strin
 	}
 	if a.Line != "" {
 		what = fmt.Sprintf("the line %q of %s", a.Line, a.ID)
+		if s.Log {
+			what = "a key or a sudo rule of " + a.ID + " (-v shows the line)"
+		}
 		declaration += " in a line resource of its own"
 	}
 	if a.IsUnit {

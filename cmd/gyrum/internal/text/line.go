@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/lazy"
 )
 
 // resultWidth is the width of the column for results, such as 0.12 s or skipped.
@@ -132,7 +133,7 @@ func (s Style) planned(b *strings.Builder, it drift.Item, c columns, hosts strin
 		line, beneath = nil, nil // nothing will be done
 	}
 	if !o.Verbose {
-		line = withoutDigests(line, o.hasLines)
+		line = s.forReader(it, line, o.hasLines)
 	}
 	if hosts != "" {
 		line = append(line, drift.Change{What: hosts})
@@ -143,17 +144,27 @@ func (s Style) planned(b *strings.Builder, it drift.Item, c columns, hosts strin
 	}
 }
 
-// withoutDigests replaces the digests of an old and a new content by words, or omits them if the changed lines follow.
-func withoutDigests(changes []drift.Change, hasLines bool) (kept []drift.Change) {
+// keptContent matches the copy from which an undo restores a private file.
+var keptContent = lazy.Regexp(`^file:/.*/contents/[^/]+$`)
+
+// forReader returns the changes of an item with words in place of digests, which it omits if the changed lines follow. In a log, a
+// variable has only its declared value.
+func (s Style) forReader(it drift.Item, changes []drift.Change, hasLines bool) (kept []drift.Change) {
 	const shortDigest = 7
+	hidesOld := s.Log && drift.TraitsOf(it.Resource.Type).Render == drift.RenderEnv
 	for _, c := range changes {
 		hasDigests := c.What == "content" && len(c.To) == shortDigest && strings.Trim(c.To, "0123456789abcdef") == ""
 		switch {
-		case !hasDigests:
-			kept = append(kept, c)
-		case !hasLines:
-			kept = append(kept, drift.Change{What: "new content"})
+		case hasDigests && hasLines:
+			continue
+		case hasDigests:
+			c = drift.Change{What: "new content"}
+		case strings.HasPrefix(c.What, "content") && keptContent().MatchString(c.To):
+			c = drift.Change{What: "earlier content"}
+		case hidesOld && strings.HasPrefix(c.What, "~"):
+			c.From = ""
 		}
+		kept = append(kept, c)
 	}
 	return kept
 }

@@ -92,7 +92,7 @@ func (s Style) result(b *strings.Builder, it drift.Item, c columns) {
 	case drift.Skipped:
 		g, took = gNote, "skipped"
 	}
-	s.item(b, g, it.Resource, c, took, withoutDigests(line, false))
+	s.item(b, g, it.Resource, c, took, s.forReader(it, line, false))
 	s.commands(b, it)
 	if e := errorOf(it); e != "" {
 		t := dim

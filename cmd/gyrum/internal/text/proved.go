@@ -75,10 +75,11 @@ func declaresHealth(it drift.Item) bool {
 	return json.Unmarshal(it.Declared, &declared) == nil && len(declared.Health) > 0
 }
 
-// CanUndo reports whether some items change anything that an undo restores. Commands and restarts leave nothing of the kind.
+// CanUndo reports whether some executed items may have changed anything that an undo restores. Commands and successful restarts leave
+// nothing of the kind.
 func CanUndo(items []drift.Item) bool {
 	return slices.ContainsFunc(items, func(it drift.Item) bool {
-		isDone := it.Result == nil || wasApplied(it)
-		return isDone && WouldExecute(it) && it.Action.Verb != drift.Run && !restarts(it)
+		wasBegun := it.Result != nil && it.Result.Status == drift.Failed && !strings.HasPrefix(it.Result.Error, "not changed")
+		return it.Action.Verb != drift.Run && (wasBegun || (wasApplied(it) && !restarts(it)))
 	})
 }

@@ -76,3 +76,14 @@ func TestAVerdictRepeatsNoWarningOfItsPlan(t *testing.T) {
 		}
 	}
 }
+
+func TestWrappingKeepsCommandsWhole(t *testing.T) {
+	const command = "gyrum ssh cleanup web-2 && gyrum ssh apply web-2"
+	for _, message := range []string{"change one host at a time: " + command, "repair the host, or run " + command + "; then apply again"} {
+		for _, wrapped := range []string{strings.Join(wrap(message, 30), "\n"), wrapLines(message, 30)} {
+			if !strings.Contains(wrapped, command) || !strings.Contains(strings.TrimSpace(wrapped), "\n") {
+				t.Errorf("got %q", wrapped)
+			}
+		}
+	}
+}

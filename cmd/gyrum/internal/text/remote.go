@@ -31,7 +31,7 @@ func (s Style) WrappedFromHost(host, output string) string {
 func wrapLines(output string, width int) string {
 	var b strings.Builder
 	for line := range strings.Lines(output) {
-		line = strings.TrimRight(line, " \r\n")
+		line = joinCommands(strings.TrimRight(line, " \r\n"))
 		margin := strings.Repeat(" ", min(len(line)-len(strings.TrimLeft(line, " "))+2, width/2))
 		rest := []rune(line)
 		room := width
@@ -46,7 +46,7 @@ func wrapLines(output string, width int) string {
 		}
 		b.WriteString(string(rest) + "\n")
 	}
-	return b.String()
+	return splitCommand(b.String())
 }
 
 // breakAt returns the index of the last space after a word that fits into the width, or else of the first such space, or -1.

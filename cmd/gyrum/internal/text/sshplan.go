@@ -242,7 +242,8 @@ func (s Style) stepRemarks(b *strings.Builder, step Step, verbose bool) {
 	}
 }
 
-// hostRows writes a row for each host. Unless all is set, many hosts with the same row share one, and those in sync have none.
+// hostRows writes a row for each host. Unless all is set, hosts with the same note or many with the same row share one, and many in sync
+// have none.
 func (s Style) hostRows(b *strings.Builder, hosts []view.Host, warnings map[string]int, all bool) {
 	key := func(h view.Host) string { return fmt.Sprint(h.State, h.Differs, h.Pending, warnings[h.Name], h.Note) }
 	alike := map[string][]string{}
@@ -257,11 +258,14 @@ func (s Style) hostRows(b *strings.Builder, hosts []view.Host, warnings map[stri
 		if n := warnings[h.Name]; n > 0 {
 			remark = []string{findings.Count(n, "warning")}
 		}
-		if names := alike[key(h)]; !all && len(names) > fewAlike {
+		if names := alike[key(h)]; !all && (len(names) > fewAlike || h.Note != "") {
 			if h.Name != names[0] || h.State == filter.InSync && h.Note == "" && !h.Pending && remark == nil {
 				continue
 			}
-			h.Name, h.Note = Hosts(names, false), strings.TrimSpace(strings.Join(names, ", ")+"\n"+h.Note)
+			h.Name = Hosts(names, false)
+			if len(names) > fewAlike {
+				h.Note = strings.TrimSpace(strings.Join(names, ", ") + "\n" + h.Note)
+			}
 		}
 		rows, width = append(rows, h), max(width, len(h.Name))
 		remarks = append(remarks, remark)

@@ -110,7 +110,7 @@ func (s Style) Status(st Status, now time.Time) string {
 		}
 		b.WriteString(s.Finding(p.What, []string{age}, p.Next))
 	}
-	for _, line := range st.remarks(now) {
+	for _, line := range st.remarks(s, now) {
 		s.paragraph(&b, line)
 	}
 	s.updates(&b, st.Updates, now)
@@ -151,7 +151,7 @@ func describe(d status.Difference) string {
 }
 
 // remarks returns what else people must know before they apply.
-func (st Status) remarks(now time.Time) []string {
+func (st Status) remarks(s Style, now time.Time) []string {
 	var lines []string
 	if f := st.Failure; f != nil && st.Check.ID == "" {
 		lines = append(lines, fmt.Sprintf("The last one failed %s: %s", ago(now, f.At), f.Error))
@@ -176,7 +176,7 @@ func (st Status) remarks(now time.Time) []string {
 	}
 	for _, access := range st.DroppedAccess {
 		if !st.Outdated() {
-			lines = append(lines, StillWorks(access, "", endingCommand))
+			lines = append(lines, s.StillWorks(access, "", endingCommand))
 		}
 	}
 	if st.Outdated() {

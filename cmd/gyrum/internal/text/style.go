@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/lazy"
 )
 
 // Style has the abilities of the terminal or file that shows the text.
@@ -26,6 +27,8 @@ type Style struct {
 	Width int
 	// ColourMark begins colour codes in place of the escape character, for output that goes through a terminal.Filter.
 	ColourMark string
+	// Log is set if no person may be reading. Text from the files of a host is then left out.
+	Log bool
 	// Idle replaces "in sync" for a plan that does not compare the whole catalog, such as "nothing to remove".
 	Idle string
 	// Commands adds the command lines of built-in types to results and to the plans of a hub.
@@ -129,7 +132,8 @@ func wrap(text string, width int) []string {
 	}
 	var out []string
 	line, used := "", 0
-	for _, w := range strings.Fields(text) {
+	for _, w := range strings.Fields(joinCommands(text)) {
+		w = splitCommand(w)
 		n := utf8.RuneCountInString(w)
 		if line != "" && used+1+n > width {
 			out, line, used = append(out, line), "", 0
@@ -141,6 +145,19 @@ func wrap(text string, width int) []string {
 	}
 	return append(out, line)
 }
+
+// advisedCommand matches a command of gyrum that a message recommends, up to the end of its clause.
+var advisedCommand = lazy.Regexp(`(?:run |with )gyrum [^;,\n]+|gyrum ssh [^;,\n]+`)
+
+// joinCommands makes each recommended command one word, so that it can be copied from wrapped text. splitCommand restores its spaces.
+func joinCommands(text string) string {
+	return advisedCommand().ReplaceAllStringFunc(text, func(match string) string {
+		at := strings.Index(match, "gyrum ")
+		return match[:at] + strings.ReplaceAll(match[at:], " ", "\x00")
+	})
+}
+
+func splitCommand(text string) string { return strings.ReplaceAll(text, "\x00", " ") }
 
 // SomeNames joins the beginning of a list.
 func SomeNames(all []string) string { return advice.Some(all, 10) }

@@ -44,9 +44,6 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 	return b.String()
 }
 
-// HeldBackLead begins the line that names the actions which a failure has kept from beginning.
-const HeldBackLead = "held back: "
-
 // Aftermath returns what the results of an apply do not show: the resources that are still not as declared, those with warnings, and what
 // else has broken.
 func (s Style) Aftermath(executed, after *drift.Report, o Options) string {
@@ -58,7 +55,7 @@ func (s Style) Aftermath(executed, after *drift.Report, o Options) string {
 		}
 	}
 	if len(heldBack) > 0 && !o.Verbose && !o.Quiet {
-		s.paragraph(&b, HeldBackLead+advice.Some(heldBack, fewAlike))
+		s.paragraph(&b, "held back: "+advice.Some(heldBack, fewAlike))
 	}
 	if differences(after) > 0 || after.Patch == nil {
 		s.remaining(&b, unreported(executed, after, o), Options{Verbose: o.Verbose})
@@ -112,10 +109,12 @@ func unreported(executed, after *drift.Report, o Options) (items []drift.Item) {
 	return items
 }
 
-// hasWarned reports whether a planned item has had a warning.
+// hasWarned reports whether a planned item has had a warning, perhaps in other words.
 func hasWarned(it drift.Item, warning drift.Reason) bool {
-	isReason := it.Severity == drift.SeverityWarn && it.Reason.Text == warning.Text
-	return isReason || slices.ContainsFunc(it.Warnings, func(w drift.Reason) bool { return w.Text == warning.Text })
+	isSame := func(w drift.Reason) bool {
+		return w.Text == warning.Text || (w.Code != "" && w.Code == warning.Code && it.Action.Verb != drift.Noop)
+	}
+	return (it.Severity == drift.SeverityWarn && isSame(it.Reason)) || slices.ContainsFunc(it.Warnings, isSame)
 }
 
 // differences counts the resources of a check that are not as declared.
