@@ -94,6 +94,11 @@ date.`,
 			if err := checkWatch(cmd); err != nil {
 				return err
 			}
+			if playbook == "" {
+				if err := p.refuseWorkstation(); err != nil {
+					return err
+				}
+			}
 			switch {
 			case facts && len(args) > 0:
 				return usage("--machine writes only host facts; run %s again for the rest", cmd.CommandPath())

@@ -2,12 +2,15 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"io/fs"
 	"os"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/local"
@@ -39,8 +42,15 @@ func (p *program) sshHint(cmd *cobra.Command) string {
 	if len(args) > 0 && p.mayBeHost(cmd, args[0]) {
 		return "for another host, run " + p.sshForm(cmd, args...)
 	}
-	if p.flags.host != "" || !local.IsCatalog(p.flags.catalog) {
+	if !local.IsCatalog(p.flags.catalog) {
 		return ""
+	}
+	if p.flags.host != "" {
+		record, destination := p.otherRecord(cmd)
+		if destination == "" {
+			return ""
+		}
+		return "to work on " + record + " and not on this machine, run " + p.sshForm(cmd, record)
 	}
 	_, hasRecord := p.recordOfThisMachine()
 	if hasRecord {
@@ -56,8 +66,17 @@ func (p *program) mayBeHost(cmd *cobra.Command, word string) bool {
 	return isRecord || isLogin || takesNoArguments
 }
 
+// sshForm returns the SSH command with the switches that choose what the user's command does, such as --drift.
 func (p *program) sshForm(cmd *cobra.Command, args ...string) string {
-	return strings.Join(quoted(slices.Concat([]string{"gyrum", "ssh", cmd.Name()}, args, forwarded(cmd, "catalog"))), " ")
+	words := slices.Concat([]string{"gyrum", "ssh", cmd.Name()}, args)
+	twin, _, _ := newSSHCmd(p).Find([]string{cmd.Name()}) // hasSSHForm has found it
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		isSwitch := f.Value.Type() == "bool" && f.Value.String() == "true" && f.Name != "auto-confirm"
+		if isSwitch && twin.Flags().Lookup(f.Name) != nil {
+			words = append(words, "--"+f.Name)
+		}
+	})
+	return strings.Join(quoted(append(words, forwarded(cmd, "catalog")...)), " ")
 }
 
 // recordOfThisMachine returns the name of the record that a command would use without --host.
@@ -69,20 +88,26 @@ func (p *program) recordOfThisMachine() (name string, exists bool) {
 	return catalog.ResolveHost(p.flags.catalog, name)
 }
 
-// noteOtherRecord warns if --host names a record that has an SSH destination and is not known to be that of this machine.
-func (p *program) noteOtherRecord(cmd *cobra.Command) error {
+// otherRecord returns the record that --host names, if that has an SSH destination and is not known to be the record of this machine.
+func (p *program) otherRecord(cmd *cobra.Command) (record, destination string) {
 	isForPerson := p.flags.format.value == formatText && !p.caller.namesThisMachine()
 	if !isForPerson || !cmd.Flags().Changed("host") || p.flags.image {
-		return nil
+		return "", ""
 	}
-	record, _ := catalog.ResolveHost(p.flags.catalog, p.flags.host)
+	record, _ = catalog.ResolveHost(p.flags.catalog, p.flags.host)
 	own, _ := p.recordOfThisMachine()
 	if own == record || !p.hasSSHForm(cmd) {
-		return nil
+		return "", ""
 	}
-	destination, err := exit.UntilStopped(cmd.Context(), func() (string, error) { return p.destinationOf(record), nil })
-	if destination == "" || err != nil {
-		return err
+	destination, _ = exit.UntilStopped(cmd.Context(), func() (string, error) { return p.destinationOf(record), nil }) // the caller sees a stop
+	return record, destination
+}
+
+// noteOtherRecord warns of the otherRecord.
+func (p *program) noteOtherRecord(cmd *cobra.Command) (err error) {
+	record, destination := p.otherRecord(cmd)
+	if destination == "" {
+		return nil
 	}
 	p.notTheHost, err = engine.ShortHostName()
 	if err != nil {
@@ -90,6 +115,22 @@ func (p *program) noteOtherRecord(cmd *cobra.Command) error {
 	}
 	p.tell("warning: this works on this machine, %s, and not on %s; for that host, run %s", p.notTheHost, destination, p.sshForm(cmd, record))
 	return nil
+}
+
+// refuseWorkstation returns an error if adopt would take this machine into a catalog of SSH hosts, although nobody has named it.
+func (p *program) refuseWorkstation() error {
+	if p.caller.namesThisMachine() || p.flags.host != "" {
+		return nil
+	}
+	if _, hasRecord := p.recordOfThisMachine(); hasRecord {
+		return nil
+	}
+	records, _ := fs.Glob(os.DirFS(p.flags.catalog), "hosts/*") // the pattern is valid
+	isReachedOverSSH := func(file string) bool { return p.destinationOf(strings.TrimSuffix(path.Base(file), path.Ext(file))) != "" }
+	if !slices.ContainsFunc(records, isReachedOverSSH) {
+		return nil
+	}
+	return errors.New("nothing was adopted: this machine is not a host of the catalog; only if it should become one, name it with --host")
 }
 
 // maxRecordSize is far more than a host record needs.

@@ -30,7 +30,7 @@ Edit the catalog:
   secret         Encrypt secrets for the hosts that use them
   explain        Describe a resource type, a field or a message
 
-Without ssh, the same commands work on this machine.
+Without ssh, these commands check or change this machine instead.
 There are also cleanup, doctor, pause, pin, init and fleet.
 "gyrum help all" lists every command, and "gyrum help COMMAND" describes one.
 `

@@ -165,7 +165,7 @@ func (c *Controller) stepAfterSuccess(q change.Request) nextStep {
 	case q.Kind == change.Patch || !slices.ContainsFunc(c.hostsWith(converged), canUndo):
 		return nextStep{}
 	case q.Kind == change.Undo:
-		return nextStep{"To apply the undone changes again", undo}
+		return nextStep{"To reverse this undo", undo}
 	}
 	return nextStep{toUndo(c.hostsWith(converged)), undo}
 }

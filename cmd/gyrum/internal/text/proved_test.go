@@ -87,3 +87,12 @@ func TestWrappingKeepsCommandsWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUndoNamesNoCopyOfAPrivateFile(t *testing.T) {
+	it := executedItem("file:/etc/sudoers.d/ops", drift.Write, "{}", drift.Applied)
+	it.Changes = []drift.Change{{What: "content differs from secret", To: "file:/var/lib/gyrum/contents/" + strings.Repeat("a", 64)}}
+	got := Style{}.Plan(&drift.Report{Items: []drift.Item{it}}, Options{})
+	if !strings.Contains(got, "/etc/sudoers.d/ops   earlier content\n") {
+		t.Errorf("got\n%s", got)
+	}
+}
