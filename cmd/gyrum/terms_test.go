@@ -53,8 +53,10 @@ func termsOfTheManual(t *testing.T) string {
 			add(term, paragraphs[i])
 		}
 	}
-	for _, row := range regexp.MustCompile(`(?m)^\| ([a-z ]+) \| (.*\.) \|$`).FindAllStringSubmatch(glossary, -1) {
-		add(row[1], row[2])
+	for _, row := range regexp.MustCompile(`(?m)^\| ([a-z, ]+) \| (.*\.) \|$`).FindAllStringSubmatch(glossary, -1) {
+		for term := range strings.SplitSeq(row[1], ", ") {
+			add(term, row[2])
+		}
 	}
 	var b strings.Builder
 	for _, text := range texts {
