@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/ledger"
@@ -83,8 +84,12 @@ func (localCaller) showPlan(ctx context.Context, p *program, e *engine.Engine, s
 
 func (localCaller) showLeftovers(p *program, host string, left leftover.Report) {
 	command := func(name string) string { return p.commandLine(name, host) }
+	var warnings []string
 	for _, access := range left.Access {
-		p.say("%s", p.style().StillWorks(access, "", command))
+		warnings = append(warnings, p.style().StillWorks(access, "", command))
+	}
+	for _, warning := range slices.Compact(warnings) { // a log does not tell the lines of one file apart
+		p.say("%s", warning)
 	}
 	if len(left.Dropped) > 0 {
 		p.say("%s", text.Dropped(left, "", command("cleanup"), p.flags.verbose))

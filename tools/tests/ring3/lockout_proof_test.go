@@ -252,7 +252,7 @@ func (o outside) confirmationRaces() {
 		out := o.operator(0, "gyrum ssh apply --auto-confirm --confirm-within "+within+"; echo exit=$?")
 		o.await("! systemctl -q is-active gyrum-undo.service")
 		kept := o.Shell("cat /etc/raced") == within
-		saysKept := strings.Contains(out, "stay") && strings.Contains(out, "exit=0")
+		saysKept := strings.Contains(out, "new login works, confirmed") && strings.Contains(out, "exit=0")
 		saysUndone := strings.Contains(out, "came too late") && strings.Contains(out, "exit=1")
 		if kept != saysKept || kept == saysUndone {
 			o.t.Errorf("the change was kept: %t; %s", kept, out)

@@ -29,9 +29,13 @@ func (c *Controller) noteLeftovers() {
 			left.AllStay = left.AllStay && h.planned.AllStay
 		}
 	}
+	var warnings []string
 	for _, access := range left.Access {
 		on := hostsWith[access]
-		c.Say("%s", c.Style.StillWorks(access, strings.Join(on, ", "), func(name string) string { return c.commandFor(on, name) }))
+		warnings = append(warnings, c.Style.StillWorks(access, strings.Join(on, ", "), func(name string) string { return c.commandFor(on, name) }))
+	}
+	for _, warning := range slices.Compact(warnings) { // a log does not tell the lines of one file apart
+		c.Say("%s", warning)
 	}
 	if len(hosts) > 0 {
 		slices.Sort(left.Dropped)
