@@ -33,7 +33,7 @@ func (o outside) bootFirewall() {
 	}
 
 	judged(0, enable) // Debian's own file
-	judged(1, script("tcp dport 80 accept"), closes, "run gyrum ssh undo t --run")
+	judged(1, script("tcp dport 80 accept"), closes, "To undo: gyrum ssh undo t --rollout")
 	o.Shell("systemctl disable -q nftables")
 	o.applies(0, script("tcp dport 443 accept"))
 	judged(1, enable, closes)

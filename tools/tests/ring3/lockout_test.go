@@ -131,8 +131,8 @@ func TestNoLockouts(t *testing.T) {
 	for name, firewall := range map[string]func(string) string{"ufw": ufw, "nftables": table} {
 		host.scenario(name, func(o outside) {
 			o.applies(1, firewall("80"), lockout)
-			out := withoutLeftovers(o.applies(0, firewall("22")))
-			if strings.Contains(out, "login") || strings.Contains(out, "warning") {
+			out := withoutLeftovers(o.applies(0, firewall("22"), "new login works"))
+			if strings.Count(out, "login") > 1 || strings.Contains(out, "warning") {
 				o.t.Errorf("a harmless plan warns: %s", out)
 			}
 			o.applies(1, port+restart+firewall("22"), lockout, "port 2222")
@@ -218,7 +218,7 @@ func TestNoLockouts(t *testing.T) {
 	host.scenario("sshd's next start would lock out", func(o outside) {
 		const allow = `- {type: file, path: ` + portFile + `, content: "AllowUsers %s\n"}`
 		o.applies(0, fmt.Sprintf(allow, "nopw"))
-		o.applies(1, fmt.Sprintf(allow, "op"), "a test against it failed", "run gyrum ssh undo t --run")
+		o.applies(1, fmt.Sprintf(allow, "op"), "a test against it failed", "To undo: gyrum ssh undo t --rollout")
 		o.applies(1, fmt.Sprintf(allow, "pw"), "a test against it failed") // it is still no configuration that admits the login
 		o.Shell("rm " + portFile)
 		o.put("catalog.yaml", "strict: true\n")

@@ -76,18 +76,17 @@ func (h *host) news() string {
 // withPlaces returns the text of a failure, with the places in the catalog that may have caused it. The host knows only a copy of the
 // roles, whose lines differ.
 func (h *host) withPlaces(output, messages string) string {
-	all := strings.TrimSpace(output+"\n"+messages) + "\n"
-	if h.interrupted || h.reply.Run == "" {
-		return all
-	}
-	places := h.places()
-	suspects := h.reply.Suspects
-	isOnlyFailure := len(suspects) == 1 && strings.HasPrefix(output, suspects[0]+" ") && places.Of(suspects[0]) != ""
-	if isOnlyFailure {
-		failure, aftermath, _ := strings.Cut(output, "\n\n")
+	failure, aftermath, _ := strings.Cut("\n"+output, "\n\n")
+	places, suspects := h.places(), h.reply.Suspects
+	switch {
+	case h.interrupted || h.reply.Run == "":
+		return output + "\n" + messages
+	case h.fault != noFault: // the controller has found the cause, and the host only what else is new
+		return failure + "\n" + messages + places.Lines(suspects) + aftermath
+	case len(suspects) == 1 && strings.HasPrefix(output, suspects[0]+" ") && places.Of(suspects[0]) != "":
 		return failure + "\ndeclared in " + places.Of(suspects[0]) + "\n" + aftermath + messages
 	}
-	return all + places.Lines(suspects)
+	return output + "\n" + messages + places.Lines(suspects)
 }
 
 // withoutRepetition returns the text of a host's result, or a reference to the host that has had the same one. The caller holds the console.

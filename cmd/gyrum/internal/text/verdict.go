@@ -109,12 +109,10 @@ func unreported(executed, after *drift.Report, o Options) (items []drift.Item) {
 	return items
 }
 
-// hasWarned reports whether a planned item has had a warning, perhaps in other words.
+// hasWarned reports whether a planned item has had a warning.
 func hasWarned(it drift.Item, warning drift.Reason) bool {
-	isSame := func(w drift.Reason) bool {
-		return w.Text == warning.Text || (w.Code != "" && w.Code == warning.Code && it.Action.Verb != drift.Noop)
-	}
-	return (it.Severity == drift.SeverityWarn && isSame(it.Reason)) || slices.ContainsFunc(it.Warnings, isSame)
+	isReason := it.Severity == drift.SeverityWarn && it.Reason.Text == warning.Text
+	return isReason || slices.ContainsFunc(it.Warnings, func(w drift.Reason) bool { return w.Text == warning.Text })
 }
 
 // differences counts the resources of a check that are not as declared.
