@@ -162,7 +162,7 @@ func (l *patchLab) overSSH() {
 	l.run(2, "gyrum ssh patch --security --reboot --dry-run -o json >/srv/plan")
 	wait := l.start("gyrum ssh patch --security --reboot --plan /srv/plan --soak 1s")
 	l.rebootBoth("3")
-	wait(0, "web-2 | rebooted, checked and healthy")
+	wait(0, "✓ web-2", "rebooted, checked and healthy")
 	l.want(patchState, "2 1 2", "2 1 2")
 }
 

@@ -257,7 +257,7 @@ func TestSSHToTwoHosts(t *testing.T) {
 		other.Write("/srv/extra", "one more\n")
 		m.operator(0, "cd ~/new; gyrum ssh adopt u file:/srv/extra && grep -r 'one more' .")
 		other.Write("/etc/site.conf", "edited\n")
-		m.operator(0, "cd ~/new; gyrum ssh apply --auto-confirm state:drift", "1 host:")
+		m.operator(0, "cd ~/new; gyrum ssh apply --auto-confirm state:drift", "u: 1 change", "1 host converged")
 		other.in(m.t.(*testing.T)).prints("cat /etc/site.conf", "of u")
 	})
 	host.sshCase("a failure stops later waves", func(m *managed) {

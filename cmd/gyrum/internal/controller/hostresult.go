@@ -53,6 +53,9 @@ func (h *host) proofs() []string {
 	if h.confirmWithin > 0 && h.isConfirmed() {
 		proofs = append(proofs, "confirmed")
 	}
+	if h.rebootTime > 0 {
+		proofs = append(proofs, h.rebootText())
+	}
 	if h.moment == afterTheSoak {
 		proofs = append(proofs, "soak passed")
 	}
@@ -62,6 +65,9 @@ func (h *host) proofs() []string {
 // news returns the messages of a host's result, without those that its plan or its output already has.
 func (h *host) news() string {
 	known := slices.Collect(strings.Lines(h.planned.Stderr))
+	if h.succeeded() {
+		known = append(known, h.rebootText()+"\n") // it is among the proofs
+	}
 	var b strings.Builder
 	for line := range strings.Lines(h.result.Stderr) {
 		isRepeated := slices.Contains(known, line) || strings.Contains(h.result.Stdout, strings.TrimSpace(line)+"\n")

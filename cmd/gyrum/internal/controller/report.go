@@ -42,7 +42,7 @@ func (c *Controller) report(h *host, kind change.Kind) *remote.Reply {
 		a.tellOfLogin()
 	}
 	if h.rebootTime > 0 {
-		a.tell("rebooted, checked and healthy after %s", h.rebootTime.Round(time.Second))
+		a.tell("%s", h.rebootText())
 	}
 	for _, attempts := range h.unwell.Attempts() {
 		a.tell("the host has not recovered: %s", attempts[len(attempts)-1])
@@ -75,6 +75,10 @@ func (a *account) tell(format string, args ...any) {
 		a.result.Stderr += "\n"
 	}
 	a.result.Stderr += line + "\n"
+}
+
+func (o *outcome) rebootText() string {
+	return fmt.Sprintf("rebooted, checked and healthy after %s", o.rebootTime.Round(time.Second))
 }
 
 // faultText returns the sentence about the fault, or "".

@@ -61,7 +61,8 @@ func seconds(d time.Duration) string {
 // BriefResult returns what a person who has read the plan still has to know about an executed item, as the text of a HostResult.
 // It has no empty line.
 func BriefResult(it drift.Item) string {
-	if it.Result == nil || onlyWarns(it) || it.HeldBack != "" || wasNeedless(it) {
+	isReboot := it.Resource.ID == drift.RebootID && wasApplied(it) // the controller reports how it has ended
+	if it.Result == nil || onlyWarns(it) || it.HeldBack != "" || wasNeedless(it) || isReboot {
 		return ""
 	}
 	var lines []string
