@@ -120,7 +120,7 @@ func (c *Controller) printEarlier(h *host, job remote.Job) {
 		return
 	}
 	fmt.Fprintf(c.Err, "gyrum: %s: an earlier %s lost its connection and ended at %s with exit code %d\n%s", h.Name, jobKind(job.ID), at, job.Reply.Exit,
-		text.FromHost(h.Name, strings.Join(job.Reply.Proved, ", "), job.Reply.Stdout, job.Reply.Stderr))
+		text.FromHost(h.Name, job.Reply.Applied, strings.Join(job.Reply.Proved, ", "), job.Reply.Stdout, job.Reply.Stderr))
 	if job.Reply.Undone {
 		fmt.Fprintf(c.Err, "gyrum: %s: it was not confirmed, and the host has undone it\n", h.Name)
 	} else if job.Reply.Pending != "" {

@@ -182,6 +182,8 @@ type Reply struct {
 	Reverted  bool `json:"reverted,omitempty"`
 	// NothingToRestore is set if the change has completed no action that an undo could revert.
 	NothingToRestore bool `json:"nothing_to_restore,omitempty"`
+	// Applied names the first resources that the change has applied, for a later controller that has not seen its plan.
+	Applied string `json:"applied,omitempty"`
 	// Proved and Suspects are the results of the functions of package text with these names.
 	Proved   []string `json:"proved,omitempty"`
 	Suspects []string `json:"suspects,omitempty"`

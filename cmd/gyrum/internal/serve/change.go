@@ -41,6 +41,7 @@ func (s *Session) change(ctx context.Context) error {
 	if outcome.Result != nil && outcome.Result.After != nil {
 		s.reply.Patch, s.reply.Run = outcome.Result.After.Patch, outcome.Result.Executed.RunID
 		s.reply.NothingToRestore = !text.CanUndo(outcome.Result.Executed.Items)
+		s.reply.Applied = text.Applied(outcome.Result.Executed)
 		s.reply.Proved = text.Proved(outcome.Result.Executed, outcome.Result.After)
 		s.reply.Suspects = text.Suspects(outcome.Result.Executed, outcome.Result.After)
 	}

@@ -51,6 +51,20 @@ func summarize(subjects []string, done, plural string) (phrases []string) {
 	return phrases
 }
 
+// Applied returns a line with the first resources that an apply has changed, or "".
+func Applied(executed *drift.Report) string {
+	var ids []string
+	for _, it := range executed.Items {
+		if wasApplied(it) {
+			ids = append(ids, it.Resource.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return ""
+	}
+	return "applied: " + SomeNames(ids)
+}
+
 func wasApplied(it drift.Item) bool { return it.Result != nil && it.Result.Status == drift.Applied }
 
 // serviceChange returns what an item does to a service, as a participle, or "".
