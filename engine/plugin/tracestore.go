@@ -19,8 +19,26 @@ import (
 // a drifted resource appear in sync.
 type traceStore struct {
 	cache   *cache
-	writing sync.WaitGroup
+	writing background
 	mu      sync.Mutex // one writer at a time
+}
+
+// background is like sync.WaitGroup, but one reading may wait while another one starts more work.
+type background struct{ running sync.RWMutex }
+
+// Go calls work in a new goroutine.
+func (b *background) Go(work func()) {
+	b.running.RLock()
+	go func() {
+		defer b.running.RUnlock()
+		work()
+	}()
+}
+
+// Wait returns once the work that has begun is done.
+func (b *background) Wait() {
+	b.running.Lock()
+	defer b.running.Unlock()
 }
 
 // tracesDir is the folder for traces. Its number changes when the layout changes.
