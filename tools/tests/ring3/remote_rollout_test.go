@@ -136,7 +136,7 @@ func failedVerdictStays(p canaryPair) {
 func interruptedSoakIsFinished(p canaryPair) {
 	p.t.resources("- {type: file, path: /srv/soaked, content: late}")
 	controller := p.t.Start(asOperator("echo $$ >~/pid; exec " + applyAll + " --soak 1h >~/out")...)
-	p.t.await("grep -q converged /home/op/out")
+	p.t.await("grep -q 'new login works' /home/op/out")
 	p.t.Shell("kill -INT $(cat /home/op/pid)")
 	controller.Wait()
 
