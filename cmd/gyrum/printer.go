@@ -141,7 +141,7 @@ func (p *printer) Finished(o *change.Outcome) {
 }
 
 func (p *printer) printVerdict(o *change.Outcome) {
-	page := text.Options{Verbose: p.flags.verbose, Quiet: p.flags.quiet, PlanWasShown: p.planWasShown, Places: p.places(o)}
+	page := text.Options{Verbose: p.flags.verbose, Quiet: p.flags.quiet, PlanWasShown: p.planWasShown && !p.flags.quiet, Places: p.places(o)}
 	page.Failed = p.flags.image && o.Result.Err != nil
 	page.Undoes = o.Undoes != nil && p.request.Kind != change.Undo
 	if !page.Undoes {

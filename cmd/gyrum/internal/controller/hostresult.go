@@ -23,7 +23,7 @@ func (c *Controller) printOutcome(h *host, kind change.Kind) {
 	}
 	r := text.HostResult{Host: h.Name, Succeeded: h.succeeded(), Took: time.Since(h.began)}
 	messages := h.news()
-	if r.Succeeded && c.Quiet && messages == "" {
+	if r.Succeeded && c.Quiet && strings.TrimSpace(h.result.Stdout+messages) == "" {
 		return
 	}
 	r.Text = h.result.Stdout + "\n" + messages
