@@ -99,6 +99,7 @@ func skipALoad(m *managed) {
 		m.t.Errorf("the warning is not at the line that has changed: %s", o)
 	}
 	m.converge()
+	m.Shell("systemctl stop reader") // later catalogs lack it, and would warn that it still runs
 }
 
 func undoATable(m *managed) {
