@@ -157,6 +157,7 @@ var varying = []struct {
 	{regexp.MustCompile(`\d+\.\d+ s\b`), "0.25 s"},
 	{regexp.MustCompile(`(✓ web-\d) +0.25 s`), "$1    1.5 s"},
 	{scriptsOwnLine, ""},
+	{regexp.MustCompile(`(?m)^gyrum: (web|db)-\d: (connecting|running|reading|checking|start|write)\b.*\n`), ""}, // a step that was slow
 	{regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d`), "2026-01-01 12:00"},
 }
 

@@ -138,7 +138,7 @@ func (a *account) tellOfLogin() {
 func (a *account) tellOfReply(undo *remote.Reply) {
 	if a.JSON {
 		a.result.Stdout += undo.Stdout
-	} else if undo.Stdout != "" { // after the failure that explains it
+	} else if strings.TrimSpace(undo.Stdout) != "" { // after the failure that explains it
 		a.tell("undoing the change:\n%s", undo.Stdout)
 	}
 	a.tell("%s", undo.Stderr)

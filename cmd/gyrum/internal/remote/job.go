@@ -138,7 +138,7 @@ func (s *Server) jobs() (all []Job) {
 		}
 		job := Job{ID: strings.TrimPrefix(filepath.Base(e.path), jobPrefix), At: e.modified}
 		if r := jobReply(file); r != nil {
-			job.Reply = &Reply{Exit: r.Exit, Pending: r.Pending, Stdout: end(r.Stdout), Stderr: end(r.Stderr)}
+			job.Reply = &Reply{Exit: r.Exit, Pending: r.Pending, Applied: r.Applied, Proved: r.Proved, Stdout: end(r.Stdout), Stderr: end(r.Stderr)}
 			job.Reply.Undone = r.Pending != "" && ledger.Journal(s.StateDir).WasUndone(r.Pending)
 		}
 		file.Close()
