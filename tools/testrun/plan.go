@@ -116,9 +116,15 @@ func goTest(dir string, flags ...string) command {
 // usualTimeout only ends a job that hangs.
 const usualTimeout = 40 * time.Minute
 
+// fullTimeout replaces it for a package's tests in the tier all, where sweeps try every case while hosts compete for the CPU.
+const fullTimeout = 4 * time.Hour
+
 func (p *plan) addPackage(g *group, name string, pkg testPackage, tests []string, flags ...string) {
 	if p.tier == quick {
 		flags = append(flags, "-short")
+	}
+	if p.tier == all {
+		flags = append(flags, "-timeout="+fullTimeout.String())
 	}
 	// Go's test cache notices changed sources, files and variables, but not a change in a program that a test starts.
 	mayBeCached := p.tier == quick || (p.tier == ci && !pkg.startsPrograms)
