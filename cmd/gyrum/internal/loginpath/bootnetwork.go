@@ -180,8 +180,8 @@ func filesByName(dirs []string, pattern string) (files []string) {
 // generateNetplan returns a temporary directory with the files that netplan would write for networkd, or "" if it is not installed.
 // The directory is empty if netplan rejects its configuration.
 func generateNetplan(ctx context.Context) (dir string, remove func()) {
-	const generator = "/usr/libexec/netplan/generate"
-	if _, err := os.Stat(generator); err != nil {
+	generator := netplanGenerator()
+	if generator == "" {
 		return "", func() {}
 	}
 	root, err := os.MkdirTemp("/run", "gyrum-netplan-")
@@ -194,4 +194,15 @@ func generateNetplan(ctx context.Context) (dir string, remove func()) {
 	}
 	observe(ctx, generator, "--root-dir", root)
 	return root + "/run/systemd/network", func() { _ = os.RemoveAll(root) }
+}
+
+// netplanGenerator returns the path of the program, which differs between netplan's releases, or "" if it is not installed.
+func netplanGenerator() string {
+	for _, generator := range []string{"/usr/libexec/netplan/generate", "/lib/netplan/generate"} {
+		_, err := os.Stat(generator)
+		if err == nil {
+			return generator
+		}
+	}
+	return ""
 }
