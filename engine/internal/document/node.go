@@ -23,6 +23,8 @@ type Node struct {
 	Swallowed bool
 	// Switch is set for yes, no, on and off without quotes, which are booleans in YAML 1.1 and strings in YAML 1.2.
 	Switch bool
+	// Template is the path of the file from which Text was rendered, if it was.
+	Template string
 
 	alias *Node // the outermost alias that the node is a part of
 	wish  *wish // nil unless Update is to write the node in a certain way

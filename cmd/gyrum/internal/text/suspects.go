@@ -67,6 +67,9 @@ func (p Places) Of(id string) string {
 	if res.Content != nil && res.Text("source") != "" {
 		place += ", with the content of " + res.Content.Source
 	}
+	if res.Template != "" {
+		place += ", with the template " + res.Template
+	}
 	return place
 }
 

@@ -36,6 +36,7 @@ func (r *renderer) expand(e *expr, in *entry, uses *[]use) *document.Node {
 	var out strings.Builder
 	if e.template != nil {
 		r.execute(e, in, &out)
+		n.Template = e.template.file
 	}
 	for i, literal := range e.text.literals {
 		out.WriteString(literal)

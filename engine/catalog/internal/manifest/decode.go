@@ -51,6 +51,9 @@ func (d *decoder) resource(n *document.Node, index int) (res Declared, ok bool) 
 	res = Declared{Node: n, Index: index, Schema: of}
 	res.Role, res.Type, res.CustomTraits = d.role.Name, n.Str("type"), of.Custom
 	res.Pos = drift.Position{File: d.role.File, Line: n.Line, Column: n.Column}
+	for _, f := range n.Fields {
+		res.Template = cmp.Or(res.Template, f.Value.Template)
+	}
 	d.Across(n, of, at)
 	key, ok := d.identify(&res, def, at)
 	if ok {
