@@ -79,7 +79,9 @@ func (localCaller) adoptCommand(flags ...string) string {
 }
 
 func (localCaller) showPlan(ctx context.Context, p *program, e *engine.Engine, sel *selectionFlags, report *drift.Report, command string) {
-	p.print(report, func() { fmt.Fprint(p.out, p.style().Plan(report, p.pageOptions(ctx, e, sel, report, command))) })
+	style := p.style()
+	style.OmitsRoles = sel.restores
+	p.print(report, func() { fmt.Fprint(p.out, style.Plan(report, p.pageOptions(ctx, e, sel, report, command))) })
 }
 
 func (localCaller) showLeftovers(p *program, host string, left leftover.Report) {

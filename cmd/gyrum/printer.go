@@ -104,7 +104,9 @@ func (p *printer) ask(o *change.Outcome) (bool, error) {
 func (p *printer) Executed(o *change.Outcome, it drift.Item) {
 	p.bar.Pause()
 	if p.of != o {
-		p.results, p.of = p.style().NewResultPrinter(declaredItems(o.Engine)), o
+		style := p.style()
+		style.OmitsRoles = p.selection(o).restores
+		p.results, p.of = style.NewResultPrinter(declaredItems(o.Engine)), o
 		p.results.Places = p.places(o)
 	}
 	isOmitted := (p.flags.quiet && it.Result.Status == drift.Applied) || it.HeldBack != "" || (p.planWasShown && text.RepeatsPlan(it))

@@ -20,6 +20,7 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 		return c.call(h, r)
 	}
 	c.Style.Idle = "nothing to remove"
+	c.Style.OmitsRoles = true
 	err := c.planAndReview(func(h *host) {
 		planning := change.New(change.Cleanup)
 		planning.DryRun = q.DryRun // so the host does not note that the user has reviewed what stays

@@ -250,7 +250,11 @@ func (c *Controller) printOnce(about func(*remote.Reply) string) {
 		if len(texts) == 1 && len(c.hosts) > 1 {
 			speakers = "all"
 		}
-		fmt.Fprint(c.Err, c.Style.WrappedFromHost(speakers, said))
+		lines := c.Style.WrappedFromHost(speakers, said)
+		if lines != "" && !c.Style.Log {
+			fmt.Fprintln(c.Err)
+		}
+		fmt.Fprint(c.Err, lines)
 	}
 }
 

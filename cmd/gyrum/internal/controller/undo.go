@@ -20,6 +20,7 @@ func (c *Controller) Undo(words string, q change.Request, r Rollout, onlyRollout
 		return err
 	}
 	c.Style.Idle = "nothing to restore"
+	c.Style.OmitsRoles = true
 	c.each(readTimeout, func(h *host) { c.planUndo(h, q.Run, onlyRollout) })
 	if err := c.checkMachines(); err != nil {
 		return err

@@ -200,6 +200,9 @@ func (s Style) items(b *strings.Builder, items []drift.Item, o Options) {
 }
 
 func (s Style) heading(b *strings.Builder, role string, gap bool) {
+	if s.OmitsRoles {
+		return
+	}
 	if gap {
 		b.WriteString("\n")
 	}

@@ -31,6 +31,8 @@ type Style struct {
 	Log bool
 	// Idle replaces "in sync" for a plan that does not compare the whole catalog, such as "nothing to remove".
 	Idle string
+	// OmitsRoles is set for an undo or a cleanup, whose roles are gyrum's own and mean nothing to the reader.
+	OmitsRoles bool
 	// Commands adds the command lines of built-in types to results and to the plans of a hub.
 	Commands bool
 }
