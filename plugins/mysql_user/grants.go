@@ -108,19 +108,29 @@ func grantChanges(in guest.Input) (missing, surplus []grant) {
 }
 
 // addGrants adds the steps that grant or revoke privileges, and describes those on one object together, as "revoke UPDATE on shop.*".
+// The object is left out for privileges such as PROCESS, which exist only for the whole server.
 func (a *action) addGrants(verb string, grants []grant) {
 	privileges := ""
+	needsObject := false
 	for i, g := range grants {
+		needsObject = needsObject || !g.isOnlyForServer()
 		a.steps = append(a.steps, g.step(verb))
 		privileges = guest.Join(privileges, ", ", g.privilege)
 		continues := i+1 < len(grants) && grants[i+1].database == g.database && grants[i+1].table == g.table
 		if continues {
 			continue
 		}
-		if g.database != "*" {
+		if needsObject {
 			privileges += " on " + g.database + "." + g.table
 		}
 		a.describe(verb + " " + privileges)
 		privileges = ""
+		needsObject = false
 	}
+}
+
+// isOnlyForServer reports whether a grant is for the whole server, and its privilege could not be limited to a database.
+func (g grant) isOnlyForServer() bool {
+	narrower := append(live.Split(onDatabases, ", "), allPrivileges, "GRANT OPTION")
+	return g.database == "*" && !slices.Contains(narrower, g.privilege)
 }
