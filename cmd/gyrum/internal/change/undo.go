@@ -23,6 +23,7 @@ func (r *run) undo(ctx context.Context) error {
 	return r.withUndo(func(run *local.Run, result *undo.Result, c engine.Config) (err error) {
 		id := run.Summary.RunID
 		r.Origin.Undoes = id
+		r.Origin.Incomplete = len(result.Impossible) > 0
 		r.outcome.Lost = result.Impossible
 		if undo.IsUndo(run.Log) {
 			r.Observer.Note("run %s was itself an undo; this reapplies the changes that it reverted", id)

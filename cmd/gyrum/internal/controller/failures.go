@@ -172,6 +172,10 @@ func (c *Controller) describeAttempts(attempts ledger.Failures) string {
 	if len(changed) == 0 {
 		return shown.String() + "\nthat rollout changed nothing; correct the cause, and apply again"
 	}
+	changed = changed.Filter(func(f ledger.Failure) bool { return !f.NothingToRestore })
+	if len(changed) == 0 {
+		return shown.String() + "\ncorrect the cause, and apply again"
+	}
 	withoutID := strings.Replace(shown.String(), "rollout "+changed[0].Rollout, "a rollout", 1) // the command has it
 	return withoutID + "\nrepair the host, or run " + c.undoCommand(shown.Host, changed[0].Rollout)
 }

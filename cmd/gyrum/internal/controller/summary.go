@@ -93,6 +93,10 @@ func (c *Controller) summary(soak time.Duration) string {
 	var sentences, parts []string
 	if n := len(c.hostsWith(converged)); n > 0 {
 		sentence := findings.Count(n, "host") + " converged"
+		hasLeftChanges := func(h *host) bool { return len(h.reply.Lost) > 0 }
+		if slices.ContainsFunc(c.hostsWith(converged), hasLeftChanges) {
+			sentence += ", except for what cannot be undone"
+		}
 		if soak > 0 && c.ctx.Err() == nil && !c.hasFailures() {
 			sentence += fmt.Sprintf(", and passed the soak of %s", soak)
 		}

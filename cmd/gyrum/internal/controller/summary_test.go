@@ -32,6 +32,12 @@ func TestARolloutEndsWithTheStateOfEachHost(t *testing.T) {
 		"only a command has failed": func(f *fleet) {
 			f.declare("  - {type: command, id: 'command:fails', run: 'false', creates: /never}\n")
 			f.apply().want(drift.ExitError, "b was not started. "+toRepeat).lacks(toUndo)
+			f.check("").want(drift.ExitDrift, "correct the cause, and apply again").lacks("ssh undo")
+		},
+		"an undo cannot take back a command": func(f *fleet) {
+			f.declare(file(motd, "new"), "- {type: command, id: 'command:always', run: 'true', idempotent: false}\n")
+			f.apply().want(drift.ExitOK)
+			f.undo("last").want(drift.ExitOK, "2 hosts converged, except for what cannot be undone.")
 		},
 		"a soak fails": func(f *fleet) {
 			f.declare(site(leaky))

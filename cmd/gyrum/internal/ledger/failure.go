@@ -28,6 +28,8 @@ type Failure struct {
 	Findings []verdict.Finding `json:"findings,omitempty"`
 	// Unchanged is set if the run was refused before it changed anything, so that there is nothing to undo.
 	Unchanged bool `json:"unchanged,omitempty"`
+	// NothingToRestore is set if the run has changed nothing that an undo could revert, as when its only action was a command.
+	NothingToRestore bool `json:"nothing_to_restore,omitempty"`
 	// Latent is set if the harm shows only after a restart. Only an undo or a later change of the same resources ends such a failure.
 	Latent bool `json:"latent,omitempty"`
 	// SoakEnds is set once a change with a soak has been applied. Only the host stores Baseline, its condition before that change, and
@@ -135,6 +137,7 @@ func join(known, other Failure) Failure {
 		known.Why = other.Why
 		known.Findings = other.Findings
 		known.Unchanged = other.Unchanged
+		known.NothingToRestore = other.NothingToRestore
 	}
 	if known.Baseline == nil && !other.SoakEnds.IsZero() {
 		known.SoakEnds = other.SoakEnds

@@ -76,10 +76,12 @@ func (s State) History(q HistoryQuery) ([]text.HistoryEntry, error) {
 	entries := []text.HistoryEntry{}
 	var unread error
 	undone := map[string]bool{}
+	partly := map[string]bool{}
 	err = journal.Backward(FS(), string(s), "", func(summary journal.Summary, log *journal.Log) bool {
 		hasSucceeded := summary.ExitCode != nil && *summary.ExitCode == drift.ExitOK
 		if log != nil && log.Start != nil && hasSucceeded && !undone[summary.RunID] {
 			undone[log.Start.Origin.Undoes] = true
+			partly[log.Start.Origin.Undoes] = log.Start.Origin.Incomplete
 		}
 		if summary.StartedAt.Before(q.Since) && summary.Damage == nil {
 			return true // an older run may have a later time, if the clock was set back
@@ -90,6 +92,7 @@ func (s State) History(q HistoryQuery) ([]text.HistoryEntry, error) {
 			entry, unread = s.checkEntry(summary, edits)
 		}
 		entry.Undone = undone[summary.RunID]
+		entry.PartlyUndone = partly[summary.RunID]
 		entry.Changed = slices.DeleteFunc(entry.Changed, func(c text.HistoryChange) bool { return !q.selects(c.Resource) })
 		if len(q.Resources) == 0 || len(entry.Changed) > 0 || summary.Damage != nil {
 			entries = append(entries, entry)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/ledger"
+	"gyrum.ai/cmd/gyrum/internal/text"
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/verdict"
@@ -73,6 +74,8 @@ func (s *Session) recordFailure(result *apply.Result) error {
 	}
 	if f.State() == ledger.Failed {
 		f.Unchanged = s.reply.Unchanged
+		hasOutages := result.After != nil && result.After.Verdict != nil && len(result.After.Verdict.Outages) > 0 // an undo starts these
+		f.NothingToRestore = !hasOutages && !text.CanUndo(result.Executed.Items)
 		s.reply.Ledger.Failed = &f
 	}
 	all, err := failureStore(s.Request).Add(f)

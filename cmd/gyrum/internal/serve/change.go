@@ -34,7 +34,7 @@ func (s *Session) change(ctx context.Context) error {
 	s.reply.Outage = outcome.Outage
 	s.reply.Unchanged = !outcome.Changed
 	s.reply.Reverted = outcome.Reverted
-	if q.Reject {
+	if q.Reject || q.Kind == change.Undo {
 		s.reply.Lost = outcome.Lost
 	}
 	s.endAttempt(context.WithoutCancel(ctx), before, outcome.Result)

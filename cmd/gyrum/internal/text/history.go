@@ -23,8 +23,9 @@ type HistoryEntry struct {
 	Changed []HistoryChange `json:"changed,omitempty"`
 	// Refused is set if all these actions have failed before they touched the host, as when a validator rejects a file.
 	Refused bool `json:"-"`
-	// Undone is set if a later run has undone this one.
-	Undone bool `json:"-"`
+	// Undone is set if a later run has undone this one, and PartlyUndone if that has had to leave something.
+	Undone       bool `json:"-"`
+	PartlyUndone bool `json:"-"`
 }
 
 // HistoryChange is the change of one resource.
@@ -130,6 +131,13 @@ func (s Style) shorten(text string, width int) string {
 	return ellipsis + string(characters[len(characters)-kept:])
 }
 
+func (r HistoryEntry) howUndone() string {
+	if r.PartlyUndone {
+		return "partly undone"
+	}
+	return "undone"
+}
+
 // lead returns the words before the names of a line. An apply that has converged needs none.
 func (r HistoryEntry) lead(changes []HistoryChange) []string {
 	var words []string
@@ -137,7 +145,7 @@ func (r HistoryEntry) lead(changes []HistoryChange) []string {
 		words = append(words, r.Kind)
 	}
 	if r.Undone {
-		words = append(words, "undone")
+		words = append(words, r.howUndone())
 	}
 	switch {
 	case r.Kind == "check" && len(changes) > 0:
@@ -225,7 +233,7 @@ func (s Style) FullHistory(runs []HistoryEntry) string {
 		}
 		s.wordsIfAny(&b, "", lead, Clean(strings.Join(names, ", ")))
 		if r.Undone {
-			result += ", and undone later"
+			result += ", and " + r.howUndone() + " later"
 		}
 		facts := []string{result, confirmedBy(r.Confirmed), rolloutOf(r.Summary)}
 		if r.Revision != "" {

@@ -168,6 +168,8 @@ func (st Status) remarks(s Style, now time.Time) []string {
 		next := "Repair the host, or run " + advice.Command("undo", "--rollout", f.Rollout)
 		if f.Unchanged {
 			next = "It changed nothing; correct the cause, and apply again"
+		} else if f.NothingToRestore {
+			next = "Correct the cause, and apply again"
 		}
 		lines = append(lines, fmt.Sprintf("The %s. %s.", f, next))
 	}
