@@ -286,8 +286,11 @@ func TestPrivateValuesDoNotLeak(t *testing.T) {
 	}
 	// This shows that the rule is the reason: what everybody may read is shown.
 	m.Shell("printf 'PORT=" + mark("Public") + "\n' >/srv/open/env; chmod 644 /srv/open/env")
-	if r := m.Run(command("check")...); !strings.Contains(r.Stdout, "ZqPublic5vKw") {
+	if r := m.Run(command("check", "--diff")...); !strings.Contains(r.Stdout, "ZqPublic5vKw") {
 		t.Errorf("a value that everybody may read is not shown: %s", r)
+	}
+	if r := m.Run(command("check")...); strings.Contains(r.Stdout, "ZqPublic5vKw") {
+		t.Errorf("a log gets the host's value without --diff: %s", r)
 	}
 }
 
