@@ -1,7 +1,5 @@
 package mount
 
-import ()
-
 // Reply is the state of a mount point.
 type Reply struct {
 	// Saved is set if /etc/fstab has an entry for the path.
