@@ -226,7 +226,7 @@ func (h *fakeHost) rebootIfKilled() bool {
 	if h.staysUp {
 		return true
 	}
-	h.fleet.must(h.Units.Reboot())
+	h.fleet.must(h.Reboot())
 	h.closedByBoot = h.Content(changetest.BootFirewall) == changetest.Broken
 	h.leakLater()
 	return true

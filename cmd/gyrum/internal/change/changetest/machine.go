@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -68,6 +69,7 @@ type Machine struct {
 	Writing func() error
 
 	plugins *plugin.Store
+	reboots int
 }
 
 // Plugins opens gyrum's resource types for the machines of one test. Call it inside the test's synctest bubble.
@@ -120,6 +122,13 @@ func (m *Machine) Runner(catalog, via string) change.Runner {
 		Timer:     m.Timer,
 		Login:     login{m},
 	}
+}
+
+// Reboot starts the enabled units anew.
+func (m *Machine) Reboot() error {
+	m.reboots++
+	m.Timer.boot()
+	return m.Units.Reboot()
 }
 
 // Content returns the content of a file, or "".
@@ -177,7 +186,7 @@ func (p *process) Close() {}
 
 // Snapshot answers in place of package doctor.
 func (p *process) Snapshot(declared doctor.Machine) verdict.Snapshot {
-	s := verdict.Snapshot{Units: map[string]verdict.Unit{}, At: declared.Now}
+	s := verdict.Snapshot{Units: map[string]verdict.Unit{}, At: declared.Now, BootID: strconv.Itoa(p.machine.reboots)}
 	for _, name := range declared.Units {
 		runs := p.machine.Runs(name)
 		s.Units[name] = verdict.Unit{Resource: declared.Started[name], Running: runs, Inactive: !runs}

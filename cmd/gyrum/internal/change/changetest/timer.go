@@ -86,6 +86,16 @@ func (t *Timer) Disarm(context.Context) error {
 	return os.RemoveAll(t.pendingFile())
 }
 
+// boot starts a timer that was suspended but not disarmed, since its unit is still enabled.
+func (t *Timer) boot() {
+	_, err := os.Stat(t.pendingFile())
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err == nil && t.running == nil {
+		t.start(t.within)
+	}
+}
+
 // IsRunning reports whether the timer will undo a run unless somebody confirms it.
 func (t *Timer) IsRunning() bool {
 	t.mu.Lock()
