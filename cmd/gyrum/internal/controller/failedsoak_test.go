@@ -58,6 +58,38 @@ func TestAFailedSoakMustBePassedAgain(t *testing.T) {
 	})
 }
 
+func TestASoakWithoutEvidenceDoesNotPass(t *testing.T) {
+	runAll(t, map[string]func(*fleet){
+		"a reboot has restarted the failed service": func(f *fleet) {
+			f.declare(site(leaky))
+			f.once("a", "before record", f.hosts["a"].kill)
+			f.apply(soak(time.Minute)).want(drift.ExitError).changed("a")
+			f.apply(soak(time.Minute)).want(drift.ExitError, "after the soak: app.service has failed").changed("a")
+		},
+		"a good change passes the soak after a reboot": func(f *fleet) {
+			f.declare(site("new"))
+			f.once("a", "before record", f.hosts["a"].kill)
+			f.apply(soak(time.Minute)).want(drift.ExitError).changed("a")
+			f.apply(soak(time.Minute)).want(drift.ExitOK).changed("a b")
+		},
+		"the host cannot store its baseline": func(f *fleet) {
+			f.declare(site(leaky))
+			isApplied := false
+			f.at = func(_ *fakeHost, point string) error {
+				isApplied = isApplied || point == "after an action"
+				if isApplied && point == "write to failed-rollouts.json" {
+					f.at = nil
+					return errInjected
+				}
+				return nil
+			}
+			f.apply(soak(time.Minute)).want(drift.ExitError, "its soak cannot be judged").changed("a")
+			f.handOver()
+			f.apply(soak(time.Minute)).want(drift.ExitError).changed("a")
+		},
+	})
+}
+
 func TestAResumedSoakEndsLikeAnUninterruptedOne(t *testing.T) {
 	resume := func(f *fleet, policy change.UndoOn) ending {
 		f.declare(site(leaky))

@@ -143,6 +143,9 @@ func (r *Review) reviewSoak(f Failure) (Failure, error) {
 	}
 	v := r.judge(f)
 	switch {
+	case v.Result == verdict.Good && r.hasLostEvidence(f):
+		f.Why = "the host has rebooted before its soak was judged"
+		return f.After(Recovered), nil
 	case v.Result == verdict.Good:
 		r.soaked = append(r.soaked, f)
 		return f.After(Passed), nil
@@ -154,13 +157,26 @@ func (r *Review) reviewSoak(f Failure) (Failure, error) {
 	return f, nil
 }
 
+// hasLostEvidence reports whether the verdict comes after the end of its rollout and after a reboot. A reboot starts failed services
+// anew, so their health then says nothing about the soak.
+func (r *Review) hasLostEvidence(f Failure) bool {
+	now, _ := r.Examine() // an error has prevented a good verdict
+	hasRebooted := f.Baseline.BootID != "" && f.Baseline.BootID != now.BootID
+	return hasRebooted && !r.isAskedByRollout(f)
+}
+
+// isAskedByRollout reports whether the controller that has made a change asks for its verdict.
+func (r *Review) isAskedByRollout(f Failure) bool {
+	return r.Soak.SameCatalog && r.Soak.Rollout == f.Rollout
+}
+
 // judge compares the host with the baseline of a soak. Mere drift counts only against the catalog that was applied.
 func (r *Review) judge(f Failure) verdict.Verdict {
 	now, err := r.Examine()
 	if err != nil {
 		return verdict.Verdict{Result: verdict.Unknown, Findings: []verdict.Finding{{Kind: verdict.Unanswered, Text: err.Error()}}}
 	}
-	hasSameCatalog := r.Soak.SameCatalog && r.Soak.Rollout == f.Rollout
+	hasSameCatalog := r.isAskedByRollout(f)
 	now.Findings = slices.DeleteFunc(slices.Clone(now.Findings), func(found verdict.Finding) bool {
 		isIgnored := found.Kind == verdict.Drift && slices.Contains(r.Soak.Ignore, found.Subject)
 		return isIgnored || (isMereDrift(found) && !hasSameCatalog)

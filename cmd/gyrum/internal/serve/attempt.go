@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/ledger"
@@ -35,7 +36,7 @@ func (s *Session) beginAttempt(ctx context.Context) (before verdict.Snapshot, er
 }
 
 // endAttempt stores how a change or its confirmation has ended. result is nil unless a plan was executed.
-func (s *Session) endAttempt(ctx context.Context, before verdict.Snapshot, result *apply.Result) {
+func (s *Session) endAttempt(ctx context.Context, before verdict.Snapshot, result *apply.Result) error {
 	asked := s.Request.Ledger
 	switch {
 	case asked.ReviewAfter:
@@ -46,10 +47,25 @@ func (s *Session) endAttempt(ctx context.Context, before verdict.Snapshot, resul
 	case result.ExitCode() != drift.ExitOK:
 		s.warnOfRecord(s.recordFailure(result))
 	case asked.SoakTime > 0:
-		s.warnOfRecord(s.review(ctx, s.soaking(ctx, before, result.Executed)))
+		return s.beginSoak(ctx, s.soaking(ctx, before, result.Executed))
 	default:
 		s.warnOfRecord(s.review(ctx, *asked.Attempt))
 	}
+	return nil
+}
+
+// beginSoak stores the record with the baseline of a soak. Without it, there can be no verdict, so the attempt fails and owes its soak.
+func (s *Session) beginSoak(ctx context.Context, f ledger.Failure) error {
+	err := s.review(ctx, f)
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("the change was applied, but its soak cannot be judged: %w", err)
+	f = f.Unfinished(err.Error())
+	s.reply.Ledger.Failed = &f
+	all, unstored := failureStore(s.Request).Add(f)
+	s.warnOfRecord(s.answer(all.With(f), unstored))
+	return err
 }
 
 func (s *Session) warnOfRecord(err error) {

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -37,7 +38,8 @@ func (s *Session) change(ctx context.Context) error {
 	if q.Reject || q.Kind == change.Undo {
 		s.reply.Lost = outcome.Lost
 	}
-	s.endAttempt(context.WithoutCancel(ctx), before, outcome.Result)
+	unrecorded := s.endAttempt(context.WithoutCancel(ctx), before, outcome.Result)
+	err = cmp.Or(err, unrecorded)
 	if outcome.Result != nil && outcome.Result.After != nil {
 		s.reply.Patch, s.reply.Run = outcome.Result.After.Patch, outcome.Result.Executed.RunID
 		s.reply.NothingToRestore = !text.CanUndo(outcome.Result.Executed.Items)

@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/updates"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -82,7 +83,9 @@ func (s *Session) condition(ctx context.Context) (verdict.Snapshot, error) {
 	if err != nil {
 		return verdict.Snapshot{}, err
 	}
-	return e.Snapshot(ctx).With(drift.Findings(report.Items)), nil
+	now := e.Snapshot(ctx).With(drift.Findings(report.Items))
+	now.BootID = cmp.Or(now.BootID, updates.BootID())
+	return now, nil
 }
 
 // findUndo replaces the run of an undo's request by the one that it stands for on this host. It reports whether that needs a plan.
