@@ -126,7 +126,9 @@ func (p *program) refuseWorkstation() error {
 		return nil
 	}
 	records, _ := fs.Glob(os.DirFS(p.flags.catalog), "hosts/*") // the pattern is valid
-	isReachedOverSSH := func(file string) bool { return p.destinationOf(strings.TrimSuffix(path.Base(file), path.Ext(file))) != "" }
+	isReachedOverSSH := func(file string) bool {
+		return p.destinationOf(strings.TrimSuffix(path.Base(file), path.Ext(file))) != ""
+	}
 	if !slices.ContainsFunc(records, isReachedOverSSH) {
 		return nil
 	}
