@@ -131,7 +131,7 @@ func (b *browser) text(selector string) (text string) {
 	b.t.Helper()
 	// A live update may replace the element, so it is found and read in one step.
 	element := "document.querySelector(" + strconv.Quote(selector) + ")"
-	b.await(element + " !== null")
+	b.await(`document.readyState === "complete" && ` + element + " !== null")
 	b.do(chromedp.Evaluate(element+".innerText", &text))
 	return text
 }
