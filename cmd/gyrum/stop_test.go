@@ -3,15 +3,18 @@
 package main
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"golang.org/x/sys/unix"
 
+	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/internal/poll"
 )
 
@@ -72,4 +75,20 @@ func TestASignalWhileTheCatalogIsRead(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNoReadBeginsAfterASignal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		hasBegun := false
+		_, err := exit.UntilStopped(ctx, func() (string, error) {
+			hasBegun = true
+			return "", nil
+		})
+		synctest.Wait()
+		if err == nil || hasBegun {
+			t.Errorf("error %v, and the read has begun: %t", err, hasBegun)
+		}
+	})
 }

@@ -62,6 +62,11 @@ func UntilStopped[T any](ctx context.Context, read func() (T, error)) (T, error)
 		value T
 		err   error
 	}
+	var none T
+	interrupted := errors.New("interrupted while it was reading")
+	if ctx.Err() != nil { // an earlier read may still block its thread, and the confinement in this one would wait for that thread
+		return none, interrupted
+	}
 	results := make(chan result, 1)
 	go func() {
 		defer ReportCrash()
@@ -72,7 +77,6 @@ func UntilStopped[T any](ctx context.Context, read func() (T, error)) (T, error)
 	case r := <-results:
 		return r.value, r.err
 	case <-ctx.Done():
-		var none T
-		return none, errors.New("interrupted while it was reading")
+		return none, interrupted
 	}
 }
