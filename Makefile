@@ -22,9 +22,9 @@ ALL         = $(MODULES:%=./%/...)
 ON_MACOS    = ./engine/... ./cmd/gyrum/... ./bundle/gyrum-eval ./fleet/gyrum-link/...
 # vet and staticcheck compile every dependency for another platform, but read only its types.
 UNOPTIMIZED = GOFLAGS="$(GOFLAGS) '-gcflags=all=-N -l -dwarf=false'"
-MANIFESTS   = catalog.yaml 'hosts/*.yaml' 'host-roles/*.yaml' 'examples/**/*.yaml' 'cmd/gyrum/internal/starter/library/host-roles/*.yaml'
+MANIFESTS   = catalog.yaml 'hosts/*.yaml' 'host-roles/*.yaml' 'examples/**/*.yaml' 'cmd/gyrum/internal/author/starter/library/host-roles/*.yaml'
 # These are the settings that gyrum init writes into a new catalog.
-YAMLFMT     = scripts/tool github.com/google/yamlfmt/cmd/yamlfmt@v0.21.0 -conf cmd/gyrum/internal/starter/files/.yamlfmt
+YAMLFMT     = scripts/tool github.com/google/yamlfmt/cmd/yamlfmt@v0.21.0 -conf cmd/gyrum/internal/author/starter/files/.yamlfmt
 STATICCHECK = scripts/tool honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 .DEFAULT_GOAL := build

@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/plan"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/containers"
-	"gyrum.ai/engine/internal/declares"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/docker"

@@ -6,8 +6,8 @@ import (
 
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/declares"
-	"gyrum.ai/engine/internal/unitlog"
+	"gyrum.ai/engine/internal/effect/unitlog"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/verdict"
 )

@@ -11,7 +11,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/leftover"

@@ -18,7 +18,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/machine"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"

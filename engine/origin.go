@@ -9,8 +9,8 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/baseline"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/origin"

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livekind"
-	"gyrum.ai/engine/internal/livestate"
-	"gyrum.ai/engine/internal/nftables"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/backend/nftables"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/lazy"

@@ -34,7 +34,7 @@ func Generate(root string) (map[string][]byte, error) {
 		return nil, err
 	}
 	out := map[string][]byte{}
-	if out["engine/internal/schema/table_gen.go"], err = goFile(t); err != nil {
+	if out["engine/internal/manifest/schema/table_gen.go"], err = goFile(t); err != nil {
 		return nil, err
 	}
 	if out["cue/"+judgedFile], err = r.judged(); err != nil {

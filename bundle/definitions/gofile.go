@@ -77,7 +77,7 @@ func (g *goWriter) literal(v reflect.Value) string {
 	return fmt.Sprint(v)
 }
 
-// goType returns the name of a type in engine/internal/schema.
+// goType returns the name of a type in engine/internal/manifest/schema.
 func goType(t reflect.Type) string {
 	name := strings.NewReplacer("definitions.TypeDef", "Type", "definitions.", "").Replace(t.String())
 	if name == "Alt" || name == "Pattern" {

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/adoption"
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/hostscan"
-	"gyrum.ai/cmd/gyrum/internal/starter"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/adopt/adoption"
+	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
+	"gyrum.ai/cmd/gyrum/internal/author/starter"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/tool"

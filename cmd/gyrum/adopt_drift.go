@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/keeping"
-	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/cmd/gyrum/internal/adopt/keeping"
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
 )
 
 // driftHelp describes --drift for adopt and ssh adopt.

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"gyrum.ai/cmd/gyrum/internal/adoption"
+	"gyrum.ai/cmd/gyrum/internal/adopt/adoption"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host/machine"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/adoption"
+	"gyrum.ai/cmd/gyrum/internal/adopt/adoption"
 	"gyrum.ai/engine/rehearse"
 )
 

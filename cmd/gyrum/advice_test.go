@@ -18,8 +18,8 @@ import (
 // notOverSSH matches the files whose messages no controller relays, with the reason.
 var notOverSSH = regexp.MustCompile(`_test\.go$|_gen\.go$|/testdata/` +
 	`|^engine/(adopt|agent|bootstrap|catalog/(finding|lint/lint)\.go)` + // adopt's hints are its own; the others are local or reference texts
-	`|^engine/(undo/pending|internal/checkout/update)\.go` + // unit descriptions and a reflog entry
-	`|^cmd/gyrum/internal/(ansiblerun|chroot|fleetplan|hostagent|hostscan|publish|scaffold|starter|tapes|text/(agent|fleet|metrics))`)
+	`|^engine/(undo/pending|internal/backend/checkout/update)\.go` + // unit descriptions and a reflog entry
+	`|^cmd/gyrum/internal/[a-z]+/(ansiblerun|chroot|fleetplan|hostagent|hostscan|publish|scaffold|starter|tapes|text/(agent|fleet|metrics))`)
 
 // Code that runs on a host names a command only through package advice, and gyrum ssh accepts each such command.
 func TestRecommendedCommandsWorkOverSSH(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/hostagent"
+	"gyrum.ai/cmd/gyrum/internal/fleet/hostagent"
 	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/member"

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/remote"
-	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
 	"gyrum.ai/engine/drift"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
 	"gyrum.ai/engine/agent"
 	"gyrum.ai/engine/journal"
 )

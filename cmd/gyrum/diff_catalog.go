@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/filediff"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/compare"

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/remote"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
 	"gyrum.ai/engine/journal"
 )
 

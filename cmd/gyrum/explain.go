@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/explain"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/ui/explain"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/internal/lazy"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 )

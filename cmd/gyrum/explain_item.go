@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"path"
 
-	"gyrum.ai/cmd/gyrum/internal/explain"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/ui/explain"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 )

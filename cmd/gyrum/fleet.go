@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/hubsetup"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/fleet/hubsetup"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/view"

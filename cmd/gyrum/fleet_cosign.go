@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/publish"
-	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/signature"

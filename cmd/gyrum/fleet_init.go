@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/controller"
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/hubsetup"
-	"gyrum.ai/cmd/gyrum/internal/publish"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/fleet/hubsetup"
+	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
+	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
 	"gyrum.ai/fleet/operator"
 )
 

@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/publish"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/signature"

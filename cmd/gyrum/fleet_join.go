@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/hostagent"
-	"gyrum.ai/cmd/gyrum/internal/publish"
+	"gyrum.ai/cmd/gyrum/internal/fleet/hostagent"
+	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
 	"gyrum.ai/engine/bootstrap"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/invite"

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/fleet/approval"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/fleet/operator"
 )

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/publish"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/operator"
 )

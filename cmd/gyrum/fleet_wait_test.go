@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/view"

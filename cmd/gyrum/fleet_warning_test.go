@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/view"

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/scaffold"
-	"gyrum.ai/cmd/gyrum/internal/starter"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/author/scaffold"
+	"gyrum.ai/cmd/gyrum/internal/author/starter"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"

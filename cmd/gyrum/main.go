@@ -13,7 +13,7 @@ import (
 	"runtime/debug"
 	"syscall"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine/host/process"
 )
 

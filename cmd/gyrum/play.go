@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/tapes"
+	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine"
 )
 

@@ -18,8 +18,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/explain"
-	"gyrum.ai/cmd/gyrum/internal/reference"
+	"gyrum.ai/cmd/gyrum/internal/ui/explain"
+	"gyrum.ai/cmd/gyrum/internal/ui/reference"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/drift"

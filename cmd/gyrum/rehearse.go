@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/copyjob"
-	"gyrum.ai/cmd/gyrum/internal/text"
-	"gyrum.ai/cmd/gyrum/internal/watched"
+	"gyrum.ai/cmd/gyrum/internal/rehearse/copyjob"
+	"gyrum.ai/cmd/gyrum/internal/rehearse/watched"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/rehearse"
 )

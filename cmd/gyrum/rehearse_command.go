@@ -9,12 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ansiblerun"
-	"gyrum.ai/cmd/gyrum/internal/controller"
-	"gyrum.ai/cmd/gyrum/internal/dryrun"
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/term"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/adopt/ansiblerun"
+	"gyrum.ai/cmd/gyrum/internal/rehearse/dryrun"
+	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"

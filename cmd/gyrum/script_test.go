@@ -18,7 +18,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/cmd/gyrum/internal/tapes"
+	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/poll"
 )

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/secrets"
-	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/cmd/gyrum/internal/author/secrets"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/internal/lazy"

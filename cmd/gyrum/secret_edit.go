@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/secrets"
-	"gyrum.ai/cmd/gyrum/internal/term"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/author/secrets"
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 )
 
 func (p *program) openVault(ctx context.Context, identity string) (*secrets.Vault, error) {

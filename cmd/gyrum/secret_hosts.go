@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/secrets"
+	"gyrum.ai/cmd/gyrum/internal/author/secrets"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
 	"gyrum.ai/fleet/invite"
 	"gyrum.ai/fleet/operator"
 )

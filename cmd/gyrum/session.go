@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gyrum.ai/cmd/gyrum/internal/author/typeset"
 	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/typeset"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/controller"
-	"gyrum.ai/cmd/gyrum/internal/remote"
-	"gyrum.ai/cmd/gyrum/internal/term"
+	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
 )
 
 // sshFlags are the flags of all commands of gyrum ssh.

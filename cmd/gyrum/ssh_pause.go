@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/controller"
-	"gyrum.ai/cmd/gyrum/internal/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
 )
 
 func newSSHPauseCmd(p *program, f *sshFlags) *cobra.Command {

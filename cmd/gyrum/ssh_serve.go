@@ -9,10 +9,10 @@ import (
 	"os/exec"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/remote"
-	"gyrum.ai/cmd/gyrum/internal/serve"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/cmd/gyrum/internal/ssh/serve"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift/canonical"

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/ledger"
 	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"

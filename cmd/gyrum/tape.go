@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/tapes"
+	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
 )
 
 // engine returns the version and the revision of the program.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/backend/ufw"
+	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/engine/internal/ufw"
 )
 
 // accounted returns the manifests for a host, followed by the omissions.

@@ -18,7 +18,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/system"
-	"gyrum.ai/engine/internal/jail"
+	"gyrum.ai/engine/internal/backend/jail"
 	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/docker"

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // machine is a small Debian with nginx and a service of its own. Its files count as root's, whoever runs the test.

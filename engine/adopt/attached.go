@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livekind"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/inventory"
 )

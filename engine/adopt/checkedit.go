@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/adopt/internal/passwords"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/declares"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/manualedit"
 )

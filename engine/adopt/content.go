@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 
 	"gyrum.ai/engine/host/own"
-	"gyrum.ai/engine/internal/keep"
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/manifest/keep"
 	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"

@@ -10,8 +10,8 @@ import (
 	"strconv"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // Extend adds the resources of a role to its manifest in the catalog, each before those that depend on it. Everything that the manifest has stays as

@@ -12,7 +12,7 @@ import (
 
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/checkout"
+	"gyrum.ai/engine/internal/backend/checkout"
 	"gyrum.ai/internal/subpath"
 	"gyrum.ai/internal/sysfiles"
 )

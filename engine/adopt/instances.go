@@ -14,8 +14,8 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livekind"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/internal/inventory"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/internal/crontab"
 )
 

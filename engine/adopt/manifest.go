@@ -9,7 +9,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"gyrum.ai/engine/internal/cron"
+	"gyrum.ai/engine/internal/backend/cron"
 	"gyrum.ai/internal/subpath"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/subpath"
 	"gyrum.ai/internal/sysfiles"

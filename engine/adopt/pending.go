@@ -2,7 +2,7 @@ package adopt
 
 import (
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/ufw"
+	"gyrum.ai/engine/internal/backend/ufw"
 )
 
 // Pending returns what the first apply does about an item that is drift although its resource was adopted correctly, or "".

@@ -1,6 +1,6 @@
 package adopt
 
-import "gyrum.ai/engine/internal/placeholder"
+import "gyrum.ai/engine/internal/manifest/placeholder"
 
 // escapePlaceholders keeps text that only looks like the placeholder of a secret, which a strict catalog would refuse.
 func (r *Role) escapePlaceholders() {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/compose"
+	"gyrum.ai/engine/internal/backend/compose"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/subpath"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/adopt/internal/passwords"
-	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/internal/docker"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/hostname"
-	"gyrum.ai/engine/internal/locale"
-	"gyrum.ai/engine/internal/timezone"
+	"gyrum.ai/engine/internal/backend/hostname"
+	"gyrum.ai/engine/internal/backend/locale"
+	"gyrum.ai/engine/internal/backend/timezone"
 )
 
 // regional proposes the hostname, a time zone other than UTC, and the locales that are not built in.

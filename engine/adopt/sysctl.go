@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/sysctl"
+	"gyrum.ai/engine/internal/backend/sysctl"
 	"gyrum.ai/internal/lazy"
 )
 

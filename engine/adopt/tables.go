@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/nftables"
+	"gyrum.ai/engine/internal/backend/nftables"
 )
 
 // withTableFiles also counts as declared the files and the unit that gyrum writes for each table of nftables. A role with copies of

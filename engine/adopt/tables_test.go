@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/nftables"
+	"gyrum.ai/engine/internal/backend/nftables"
 )
 
 func TestTheFilesOfADeclaredTableAreNotAdopted(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/engine/internal/postgres"
 )
 

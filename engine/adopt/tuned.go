@@ -6,7 +6,7 @@ import (
 	"strings"
 	"syscall"
 
-	"gyrum.ai/engine/internal/sysctl"
+	"gyrum.ai/engine/internal/backend/sysctl"
 )
 
 // kernelDefaults has the parameters that administrators commonly tune, with the values that the kernels of supported releases start with.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/ufw"
+	"gyrum.ai/engine/internal/backend/ufw"
 	"gyrum.ai/internal/lazy"
 )
 

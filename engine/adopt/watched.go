@@ -8,7 +8,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // FromPackages returns a function that reports whether a file of the host comes from its packages: one of them ships it, or it was

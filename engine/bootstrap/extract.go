@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/archive"
+	"gyrum.ai/engine/internal/backend/archive"
 )
 
 // extract unpacks an archive into an empty, private directory.

@@ -16,7 +16,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/fetch"
+	"gyrum.ai/engine/internal/backend/fetch"
 	"gyrum.ai/engine/internal/git"
 	"gyrum.ai/internal/tool"
 )

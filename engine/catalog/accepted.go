@@ -3,7 +3,7 @@ package catalog
 import (
 	"cmp"
 
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // Older hosts reject the field acceptedField, so the record that a host is sent has it under acceptedKey.

@@ -11,8 +11,8 @@ import (
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // Alone returns the files of a catalog that declares this host and nothing else, by their paths. The host has the same digest there.

@@ -1,6 +1,6 @@
 package catalog
 
-import "gyrum.ai/engine/internal/document"
+import "gyrum.ai/engine/internal/manifest/document"
 
 // Backup is an entry of a role's field backups.
 type Backup struct {

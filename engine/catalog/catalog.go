@@ -18,9 +18,9 @@ import (
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/reserved"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/reserved"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // BaseRole is the role that every host carries when the catalog contains it.

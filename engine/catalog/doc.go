@@ -23,7 +23,7 @@ package catalog
 
 import (
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // These limits keep the cost of refusing bad input low. Ship larger files in Debian packages.

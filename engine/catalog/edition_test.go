@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/compat"
 )
 

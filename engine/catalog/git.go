@@ -15,7 +15,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/git"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // usedFiles returns the files that a host's plan depends on, including files that may be missing.

@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/reserved"
+	"gyrum.ai/engine/internal/manifest/reserved"
 )
 
 // Guard identifies the parts of a host's catalog that take effect without an approval, or that decide who approves. A fleet's

@@ -13,8 +13,8 @@ import (
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/catalog/suggest"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // ignoreRule is an entry of ignore in catalog.yaml.

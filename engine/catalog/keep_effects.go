@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/internal/manualedit"
 )
 

@@ -16,8 +16,8 @@ import (
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/manualedit"
 	"gyrum.ai/internal/seed"
 )
@@ -46,7 +46,7 @@ var libraryValues = map[string]string{
 func editedCatalogs(t *testing.T) []string {
 	examples, library := t.TempDir(), t.TempDir()
 	must(t, os.CopyFS(examples, os.DirFS("../../examples")))
-	must(t, os.CopyFS(library, os.DirFS("../../cmd/gyrum/internal/starter/library")))
+	must(t, os.CopyFS(library, os.DirFS("../../cmd/gyrum/internal/author/starter/library")))
 	must(t, os.Mkdir(library+"/hosts", 0o755))
 	roles, err := filepath.Glob(library + "/host-roles/*.yaml")
 	must(t, err)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	released "gyrum.ai/engine/catalog/internal/schema"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // OwnPrefix is the prefix of a catalog's own resource types.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // DecodeOwnRole returns the name and the resources of a manifest that the program has generated. The manifest has no values and no sources.

@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/inert"
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // The keys with which Alone passes on what a host cannot find out from its part of the catalog. Released versions refuse unknown

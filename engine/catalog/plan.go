@@ -12,9 +12,9 @@ import (
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/implied"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/implied"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/advice"
 )
 

@@ -9,7 +9,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/lazy"
 )
 

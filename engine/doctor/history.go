@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/engine/internal/unitlog"
+	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/verdict"
 )

@@ -13,8 +13,8 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/engine/internal/initroot"
-	"gyrum.ai/engine/internal/unitlog"
 	"gyrum.ai/internal/verdict"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
 )
 
 // Dispatch is the part of a plugin.cue that selects engine behaviour for a type. Apart from type, id, state and path, a field means

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
 )
 
 // Type is what the engine knows of a resource type. Everything but the digests comes from the type's plugin.cue, so

@@ -7,8 +7,8 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/compose"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/compose"
+	"gyrum.ai/engine/internal/backend/livestate"
 )
 
 // AcceptInputs records that some commands have succeeded, and that some running units and Compose projects were started, with their present inputs. It also

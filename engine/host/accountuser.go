@@ -12,8 +12,8 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/needs"
-	"gyrum.ai/engine/internal/withheld"
+	"gyrum.ai/engine/internal/effect/needs"
+	"gyrum.ai/engine/internal/history/withheld"
 	"gyrum.ai/internal/passwd"
 )
 

@@ -3,8 +3,8 @@ package host
 import (
 	"slices"
 
-	"gyrum.ai/engine/internal/access"
-	"gyrum.ai/engine/internal/permissions"
+	"gyrum.ai/engine/internal/effect/access"
+	"gyrum.ai/engine/internal/effect/permissions"
 	"gyrum.ai/internal/passwd"
 )
 

@@ -9,8 +9,8 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/readers"
-	"gyrum.ai/engine/internal/unpack"
+	"gyrum.ai/engine/internal/backend/unpack"
+	"gyrum.ai/engine/internal/effect/readers"
 )
 
 // Downloads, checkouts and archives do not go through changeFiles, so these functions give them the tests and warnings of other files.

@@ -9,7 +9,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/readers"
+	"gyrum.ai/engine/internal/effect/readers"
 )
 
 // This file describes the changes of a group to package readers, and stops those that it refuses.

@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/declares"
+	"gyrum.ai/engine/internal/manifest/declares"
 )
 
 // Commands runs commands. It belongs to the write side: a check never runs a declared command.

@@ -11,8 +11,8 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/declares"
-	"gyrum.ai/engine/internal/mount"
+	"gyrum.ai/engine/internal/backend/mount"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/mounttab"
 	"gyrum.ai/internal/state"
 )

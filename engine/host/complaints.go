@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/runnable"
-	"gyrum.ai/engine/internal/unitlog"
+	"gyrum.ai/engine/internal/effect/runnable"
+	"gyrum.ai/engine/internal/effect/unitlog"
 )
 
 // runnableHost implements runnable.Host.

@@ -7,8 +7,8 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/compose"
-	"gyrum.ai/engine/internal/declares"
+	"gyrum.ai/engine/internal/backend/compose"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/state"
 )

@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/internal/unconfirmed"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/archive"
-	"gyrum.ai/engine/internal/unpack"
+	"gyrum.ai/engine/internal/backend/archive"
+	"gyrum.ai/engine/internal/backend/unpack"
 	"gyrum.ai/internal/unconfirmed"
 )
 

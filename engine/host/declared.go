@@ -5,8 +5,8 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/declares"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/manifest/declares"
 )
 
 // Packages, units, users and groups have plain names, and all four can have the same one. Only the resource type

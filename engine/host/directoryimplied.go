@@ -8,7 +8,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/implied"
+	"gyrum.ai/engine/internal/manifest/implied"
 )
 
 // makeImplied creates a home for its user and the user's primary group, or a parent for the owner and group of the directory above it.

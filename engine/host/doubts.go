@@ -7,13 +7,13 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/hba"
-	"gyrum.ai/engine/internal/hostname"
-	"gyrum.ai/engine/internal/livestate"
-	"gyrum.ai/engine/internal/mount"
-	"gyrum.ai/engine/internal/needs"
-	"gyrum.ai/engine/internal/readers"
-	"gyrum.ai/engine/internal/variables"
+	"gyrum.ai/engine/internal/backend/hostname"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/backend/mount"
+	"gyrum.ai/engine/internal/effect/hba"
+	"gyrum.ai/engine/internal/effect/needs"
+	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/engine/internal/effect/variables"
 	"gyrum.ai/internal/state"
 )
 

@@ -13,9 +13,9 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/archive"
-	"gyrum.ai/engine/internal/fetch"
-	"gyrum.ai/engine/internal/unpack"
+	"gyrum.ai/engine/internal/backend/archive"
+	"gyrum.ai/engine/internal/backend/fetch"
+	"gyrum.ai/engine/internal/backend/unpack"
 )
 
 var downloadCapabilities = []Capability{

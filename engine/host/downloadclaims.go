@@ -9,7 +9,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/unpack"
+	"gyrum.ai/engine/internal/backend/unpack"
 )
 
 // archiveAt returns the directory of an archive, with what other resources declare inside it.

@@ -6,9 +6,9 @@ import (
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/effect/layers"
 	"gyrum.ai/engine/internal/format"
 	"gyrum.ai/engine/internal/format/ini"
-	"gyrum.ai/engine/internal/layers"
 )
 
 // configFiles reads the files that a program reads besides a declared one.

@@ -17,9 +17,9 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/aptfiles"
-	"gyrum.ai/engine/internal/cron"
-	"gyrum.ai/engine/internal/keep"
+	"gyrum.ai/engine/internal/backend/cron"
+	"gyrum.ai/engine/internal/effect/aptfiles"
+	"gyrum.ai/engine/internal/manifest/keep"
 )
 
 var fileCapabilities = []Capability{

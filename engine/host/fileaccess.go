@@ -12,9 +12,9 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/fetch"
-	"gyrum.ai/engine/internal/keep"
-	"gyrum.ai/engine/internal/undorole"
+	"gyrum.ai/engine/internal/backend/fetch"
+	"gyrum.ai/engine/internal/history/undorole"
+	"gyrum.ai/engine/internal/manifest/keep"
 )
 
 var accessCapabilities = []Capability{

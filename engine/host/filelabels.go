@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/archive"
+	"gyrum.ai/engine/internal/backend/archive"
 )
 
 // Labels is a host's SELinux policy. Paths have no symlinks among their parents.

@@ -15,9 +15,9 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/checkout"
-	"gyrum.ai/engine/internal/fetch"
-	"gyrum.ai/engine/internal/unpack"
+	"gyrum.ai/engine/internal/backend/checkout"
+	"gyrum.ai/engine/internal/backend/fetch"
+	"gyrum.ai/engine/internal/backend/unpack"
 	"gyrum.ai/internal/lazy"
 )
 

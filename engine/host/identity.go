@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/backend/hostname"
+	"gyrum.ai/engine/internal/backend/locale"
+	"gyrum.ai/engine/internal/backend/timezone"
 	"gyrum.ai/engine/internal/firewall"
-	"gyrum.ai/engine/internal/hostname"
-	"gyrum.ai/engine/internal/locale"
-	"gyrum.ai/engine/internal/timezone"
 	"gyrum.ai/internal/state"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/declares"
-	"gyrum.ai/engine/internal/livestate"
-	"gyrum.ai/engine/internal/mount"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/backend/mount"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/state"
 )

@@ -11,10 +11,10 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/backend/nftables"
+	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/engine/internal/firewall"
-	"gyrum.ai/engine/internal/livestate"
-	"gyrum.ai/engine/internal/nftables"
-	"gyrum.ai/engine/internal/readers"
 	"gyrum.ai/internal/state"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/edits"
+	"gyrum.ai/engine/internal/history/edits"
 	"gyrum.ai/internal/manualedit"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/mount"
+	"gyrum.ai/engine/internal/backend/mount"
 )
 
 var mountCapabilities = []Capability{

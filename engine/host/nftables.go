@@ -2,7 +2,7 @@ package host
 
 import (
 	"gyrum.ai/engine/host/confine"
-	"gyrum.ai/engine/internal/nftables"
+	"gyrum.ai/engine/internal/backend/nftables"
 )
 
 var nftablesCapabilities = []Capability{

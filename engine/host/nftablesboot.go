@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/nftables"
-	"gyrum.ai/engine/internal/sshd"
+	"gyrum.ai/engine/internal/backend/nftables"
+	"gyrum.ai/engine/internal/effect/sshd"
 	"gyrum.ai/internal/packetfilter"
 	"gyrum.ai/internal/unitfile"
 )

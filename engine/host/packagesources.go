@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/aptfiles"
+	"gyrum.ai/engine/internal/effect/aptfiles"
 )
 
 // sourceChecker is optional for a PackageWriter. CheckSource returns an error if the repositories in a source file are not usable.

@@ -9,7 +9,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/readers"
+	"gyrum.ai/engine/internal/effect/readers"
 )
 
 // plannedChanges returns the paths of some resources as they will be. Large files are left out unless a validator may need them.

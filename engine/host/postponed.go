@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/readers"
+	"gyrum.ai/engine/internal/effect/readers"
 )
 
 // Postponed holds the validators that could not run because the plan has yet to install them. Their files take their places, since a

@@ -11,8 +11,8 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/mount"
-	"gyrum.ai/engine/internal/readers"
+	"gyrum.ai/engine/internal/backend/mount"
+	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/internal/state"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/effect/sshd"
 	"gyrum.ai/engine/internal/format"
-	"gyrum.ai/engine/internal/sshd"
 	"gyrum.ai/internal/passwd"
 )
 

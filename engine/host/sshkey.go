@@ -8,8 +8,8 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/lines"
+	"gyrum.ai/engine/internal/effect/sshd"
 	"gyrum.ai/engine/internal/format"
-	"gyrum.ai/engine/internal/sshd"
 )
 
 var sshKeyCapabilities = []Capability{

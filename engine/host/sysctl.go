@@ -1,6 +1,6 @@
 package host
 
-import "gyrum.ai/engine/internal/sysctl"
+import "gyrum.ai/engine/internal/backend/sysctl"
 
 var sysctlCapabilities = []Capability{
 	{

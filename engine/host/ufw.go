@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"gyrum.ai/engine/host/confine"
-	"gyrum.ai/engine/internal/ufw"
+	"gyrum.ai/engine/internal/backend/ufw"
 )
 
 var ufwCapabilities = []Capability{

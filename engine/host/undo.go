@@ -5,7 +5,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/reversal"
+	"gyrum.ai/engine/internal/history/reversal"
 )
 
 // Place is what was at a path before an effect.

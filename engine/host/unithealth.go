@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/livestate"
 )
 
 // UnitHealth is the health probe of a unit. At least one of TCP and HTTP is set.

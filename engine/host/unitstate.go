@@ -11,7 +11,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/unitlog"
+	"gyrum.ai/engine/internal/effect/unitlog"
 )
 
 var unitCapabilities = []Capability{

@@ -8,8 +8,8 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/cron"
-	"gyrum.ai/engine/internal/readers"
+	"gyrum.ai/engine/internal/backend/cron"
+	"gyrum.ai/engine/internal/effect/readers"
 )
 
 // PathChange is one path as it will be.

@@ -19,8 +19,8 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/engine/internal/program"
-	"gyrum.ai/engine/internal/readers"
 )
 
 // WriteConfig has the parts of a host that a Writer changes.

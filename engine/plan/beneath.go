@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livestate"
-	"gyrum.ai/engine/internal/mount"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/backend/mount"
 	"gyrum.ai/internal/subpath"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/mount"
+	"gyrum.ai/engine/internal/backend/mount"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/subpath"
 )

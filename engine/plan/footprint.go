@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
 )
 
 // footprint is what a resource's action can change on the host, worked out from its declared fields and its type's plugin.cue.

@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/internal/mount"
+	"gyrum.ai/engine/internal/backend/mount"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 

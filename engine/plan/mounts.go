@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/mount"
-	"gyrum.ai/engine/internal/undorole"
+	"gyrum.ai/engine/internal/backend/mount"
+	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/internal/subpath"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/undorole"
+	"gyrum.ai/engine/internal/history/undorole"
 )
 
 // settleRetired takes the errors from live state that cannot be observed because its server has been retired on purpose.

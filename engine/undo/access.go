@@ -9,7 +9,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 )
 
 // Remains is a key, an account, a membership, a grant, a unit, or a file or line with keys or sudo rules that the catalog no longer

@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
 )
 

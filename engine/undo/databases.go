@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
 )
 
 // made returns the name of the live state of a kind that the thing's resource makes, or "".

@@ -14,7 +14,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/state"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/locale"
+	"gyrum.ai/engine/internal/backend/locale"
 )
 
 func (t *thing) isLocale() bool {

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/baseline"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
+	"gyrum.ai/engine/internal/history/baseline"
 )
 
 func TestDroppedFilesAndLinesThatStillAdmitSomebody(t *testing.T) {

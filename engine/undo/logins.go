@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/baseline"
-	"gyrum.ai/engine/internal/livekind"
-	"gyrum.ai/engine/internal/sshdconfig"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/effect/sshdconfig"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/internal/passwd"
 )
 

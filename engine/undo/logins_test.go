@@ -10,7 +10,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 )
 
 func keyLine(name string) string { return "ssh-ed25519 " + strings.Repeat(name[:1], 68) + " " + name }

@@ -8,7 +8,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/machine"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
 )
 

@@ -14,7 +14,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/initroot"
-	"gyrum.ai/engine/internal/reserved"
+	"gyrum.ai/engine/internal/manifest/reserved"
 	"gyrum.ai/internal/state"
 	"gyrum.ai/internal/tool"
 )

@@ -12,8 +12,8 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/baseline"
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
 )

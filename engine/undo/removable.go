@@ -14,8 +14,8 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/implied"
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/manifest/implied"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
 )

@@ -14,8 +14,8 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/livekind"
-	"gyrum.ai/engine/internal/ufw"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/backend/ufw"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/lazy"
 )

@@ -15,8 +15,8 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/baseline"
-	"gyrum.ai/engine/internal/undorole"
+	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/engine/journal"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livekind"
+	"gyrum.ai/engine/internal/backend/livekind"
 	"gyrum.ai/engine/internal/postgres"
 	"gyrum.ai/internal/unitfile"
 )

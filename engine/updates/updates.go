@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/own"
 	"gyrum.ai/engine/host/system"
-	"gyrum.ai/engine/internal/baseline"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/internal/state"
 )

@@ -17,7 +17,8 @@ import (
 )
 
 // tableFiles lists the places in which releases have had the generated table of manifest definitions.
-var tableFiles = []string{"engine/internal/schema/table_gen.go", "engine/catalog/internal/schema/table_gen.go", "engine/catalog/table_gen.go"}
+var tableFiles = []string{"engine/internal/manifest/schema/table_gen.go", "engine/internal/schema/table_gen.go",
+	"engine/catalog/internal/schema/table_gen.go", "engine/catalog/table_gen.go"}
 
 // unrecorded lists the members of the table that do not decide whether a manifest is accepted or how it is read.
 var unrecorded = []string{"Doc", "RoleDoc", "HostDoc", "CatalogDoc", "Hint", "Message", "Synonyms", "Traits", "Resource", "RestartOn", "Secrets"}

@@ -22,10 +22,10 @@ const (
 )
 
 // printers are the packages whose private types are output. Those of other packages are caches or stored formats, which may migrate.
-var printers = []string{"gyrum.ai/cmd/gyrum", "gyrum.ai/cmd/gyrum/internal/controller", "gyrum.ai/cmd/gyrum/internal/tapes", "gyrum.ai/cmd/gyrum/internal/hostagent",
-	"gyrum.ai/cmd/gyrum/internal/explain", "gyrum.ai/cmd/gyrum/internal/secrets", "gyrum.ai/cmd/gyrum/internal/typeset",
-	"gyrum.ai/cmd/gyrum/internal/ansiblerun", "gyrum.ai/cmd/gyrum/internal/dryrun", "gyrum.ai/cmd/gyrum/internal/hostscan", "gyrum.ai/cmd/gyrum/internal/adoption",
-	"gyrum.ai/cmd/gyrum-hub/internal/web", "gyrum.ai/cmd/gyrum-hub/internal/fleet", "gyrum.ai/engine/catalog/findings", "gyrum.ai/cmd/gyrum/internal/fresh"}
+var printers = []string{"gyrum.ai/cmd/gyrum", "gyrum.ai/cmd/gyrum/internal/ssh/controller", "gyrum.ai/cmd/gyrum/internal/rehearse/tapes", "gyrum.ai/cmd/gyrum/internal/fleet/hostagent",
+	"gyrum.ai/cmd/gyrum/internal/ui/explain", "gyrum.ai/cmd/gyrum/internal/author/secrets", "gyrum.ai/cmd/gyrum/internal/author/typeset",
+	"gyrum.ai/cmd/gyrum/internal/adopt/ansiblerun", "gyrum.ai/cmd/gyrum/internal/rehearse/dryrun", "gyrum.ai/cmd/gyrum/internal/adopt/hostscan", "gyrum.ai/cmd/gyrum/internal/adopt/adoption",
+	"gyrum.ai/cmd/gyrum-hub/internal/web", "gyrum.ai/cmd/gyrum-hub/internal/fleet", "gyrum.ai/engine/catalog/findings", "gyrum.ai/cmd/gyrum/internal/rehearse/fresh"}
 
 // shapes returns the JSON documents that a package defines.
 func shapes(p *packages.Package) map[string]shape {

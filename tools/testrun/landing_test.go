@@ -221,7 +221,7 @@ func TestChangedDataStandsForTheTestsThatNameIt(t *testing.T) {
 
 func TestOnlyPackagesThatStartNoProgramUseTheTestCache(t *testing.T) {
 	_, jobs := repositoryPlan(t, "ci")
-	for name, want := range map[string]bool{"internal/mounttab": false, "engine/internal/checkout": true, "cmd/gyrum": true} {
+	for name, want := range map[string]bool{"internal/mounttab": false, "engine/internal/backend/checkout": true, "cmd/gyrum": true} {
 		i := slices.IndexFunc(jobs, func(j *job) bool { return j.name == name })
 		if i < 0 || slices.Contains(jobs[i].command.args, "-count=1") != want {
 			t.Errorf("%s must bypass the cache: %t", name, want)

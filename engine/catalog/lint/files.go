@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/inert"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // errTooLarge is returned for a file that is too large or not regular. Validation reports such a file.

@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/internal/atomicfile"
 )
 

@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/inert"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/implied"
+	"gyrum.ai/engine/internal/manifest/implied"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/lazy"
 )

@@ -9,7 +9,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // disputed matches strings of YAML 1.2 that YAML 1.1 (yaml.org/type) reads as booleans, numbers, dates or special

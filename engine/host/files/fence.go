@@ -8,7 +8,7 @@ import (
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/reserved"
+	"gyrum.ai/engine/internal/manifest/reserved"
 )
 
 // Fence keeps resources out of gyrum's own folders, by whatever links or mounts a path leads there. A Tree checks it

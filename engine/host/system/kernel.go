@@ -13,8 +13,8 @@ import (
 
 	"gyrum.ai/engine/host/confine"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/backend/health"
 	"gyrum.ai/engine/internal/firewall"
-	"gyrum.ai/engine/internal/health"
 	"gyrum.ai/internal/tool"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"syscall"
 
-	"gyrum.ai/engine/internal/ports"
-	"gyrum.ai/engine/internal/sshdconfig"
+	"gyrum.ai/engine/internal/backend/ports"
+	"gyrum.ai/engine/internal/effect/sshdconfig"
 )
 
 // maxExamined limits the processes that are examined in each service. A listener is among the first.

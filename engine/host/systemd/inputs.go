@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/mount"
+	"gyrum.ai/engine/internal/backend/mount"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
 )

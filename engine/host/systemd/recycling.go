@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/unitlog"
+	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/internal/verdict"
 )
 

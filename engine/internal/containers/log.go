@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/internal/unitlog"
+	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/tool"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/compose"
+	"gyrum.ai/engine/internal/backend/compose"
 )
 
 // Ask asks a capability of the read side.

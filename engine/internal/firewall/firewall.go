@@ -4,7 +4,7 @@ package firewall
 import (
 	"context"
 
-	"gyrum.ai/engine/internal/nftables"
+	"gyrum.ai/engine/internal/backend/nftables"
 )
 
 // The kinds of queries.

@@ -8,8 +8,8 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/livekind"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/livestate"
 )
 
 // mountPoints returns the paths at which the booted host is to mount something.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/livestate"
+	"gyrum.ai/engine/internal/backend/livestate"
 )
 
 type declaredPostgresDatabase struct {

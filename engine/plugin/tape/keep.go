@@ -6,7 +6,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/keep"
+	"gyrum.ai/engine/internal/manifest/keep"
 )
 
 // ambiguousKeeps returns, by request, the replies about the resources whose keep is ambiguous on the recorded host. A host gives

@@ -17,7 +17,7 @@ func TestTestsAdoptThroughAHelper(t *testing.T) {
 	writesNoRoles := regexp.MustCompile(`--(drift|machine|from-ansible|auto-confirm)\b`)
 	exempt := []string{
 		"engine/adopt/quiet_test.go", "tools/tests/claims/adopting_test.go",
-		"cmd/gyrum/internal/adoption/adoption_test.go", // it writes no catalog
+		"cmd/gyrum/internal/adopt/adoption/adoption_test.go", // it writes no catalog
 		// These add single resources to a catalog that they have written themselves.
 		"tools/tests/upgrade/cases_fifth_test.go", "tools/tests/vm/kernel_test.go",
 	}
@@ -28,7 +28,7 @@ func TestTestsAdoptThroughAHelper(t *testing.T) {
 		}
 		text, err := fs.ReadFile(os.DirFS(root), file)
 		usesAdopt := strings.HasPrefix(file, "engine/adopt/") || strings.Contains(string(text), `"gyrum.ai/engine/adopt"`) ||
-			strings.HasPrefix(file, "cmd/gyrum/internal/adoption/")
+			strings.HasPrefix(file, "cmd/gyrum/internal/adopt/adoption/")
 		if call := inProcess.Find(text); call != nil && usesAdopt {
 			t.Errorf("%s calls %s); use adoptAll or adoptSome", file, call)
 		}

@@ -46,7 +46,7 @@ func selects(parsed *ast.File, pattern string) bool {
 func TestYAMLHasOneEditor(t *testing.T) {
 	var cutting, encoding, matching []string
 	sources(t, func(file string, parsed *ast.File) {
-		if path.Dir(file) == "engine/internal/document" || !imports(parsed, `yaml|/document"`) {
+		if path.Dir(file) == "engine/internal/manifest/document" || !imports(parsed, `yaml|/document"`) {
 			return
 		}
 		if selects(parsed, `\.(Line|Column)$`) && selects(parsed, `^(strings|bytes)\.SplitAfter`) {
@@ -69,7 +69,7 @@ func TestYAMLHasOneEditor(t *testing.T) {
 		"engine/adopt/manifest.go",
 		"engine/bootstrap/cloudinit.go",
 		"engine/undo/undo.go",
-		"cmd/gyrum/internal/ansiblerun/share.go",
+		"cmd/gyrum/internal/adopt/ansiblerun/share.go",
 	}, "encodes YAML: if it changes a user's file, use document.Update or catalog.SetFields")
 }
 
@@ -105,5 +105,5 @@ func TestLinesHaveOneDiff(t *testing.T) {
 		"internal/linediff/linediff.go",
 		"engine/catalog/suggest/suggest.go", // it measures the distance between two names
 	}, "aligns two sequences: use internal/linediff")
-	onlyIn(t, importing, []string{"cmd/gyrum/internal/filediff/diff.go"}, "imports a diff: use internal/linediff, or filediff.Between to print one")
+	onlyIn(t, importing, []string{"cmd/gyrum/internal/ui/filediff/diff.go"}, "imports a diff: use internal/linediff, or filediff.Between to print one")
 }

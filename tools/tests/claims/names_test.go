@@ -21,12 +21,12 @@ var typeNames = map[string]string{
 	// Conflict checks, suggestions, and the names of effects.
 	"engine/catalog/internal/manifest/firewall.go": "ConflictNftables ConflictUFW",
 	"engine/catalog/internal/manifest/inputs.go":   "directory file",
-	"engine/internal/schema/near.go":               "apt_source systemd_unit",
+	"engine/internal/manifest/schema/near.go":      "apt_source systemd_unit",
 	"engine/catalog/internal/validate/fields.go":   "systemd_unit",
-	"engine/internal/nftables/state.go":            "ConflictUFW",
-	"engine/internal/sysctl/stateboot.go":          "ConflictSysctl",
-	"engine/internal/sysctl/state.go":              "sysctl",
-	"engine/internal/ufw/state.go":                 "ConflictUFW",
+	"engine/internal/backend/nftables/state.go":    "ConflictUFW",
+	"engine/internal/backend/sysctl/stateboot.go":  "ConflictSysctl",
+	"engine/internal/backend/sysctl/state.go":      "sysctl",
+	"engine/internal/backend/ufw/state.go":         "ConflictUFW",
 	// The input file:PATH also stands for the lines and settings of a file.
 	"engine/catalog/internal/manifest/parts.go": "file",
 	"engine/catalog/lint/inputs.go":             "file",
@@ -40,13 +40,13 @@ var typeNames = map[string]string{
 	// Accounts, packages and units find each other by id.
 	"engine/host/declared.go": "group membership package systemd_unit user",
 	// Undo and patch declare resources of built-in types.
-	"engine/drift/patch.go":                "command",
-	"engine/internal/patch/patch.go":       "package",
-	"engine/internal/reversal/reversal.go": "directory file package symlink systemd_unit",
-	"engine/undo/contents.go":              "file",
-	"engine/undo/patch.go":                 "package",
-	"engine/undo/readers.go":               "package systemd_unit",
-	"engine/undo/undo.go":                  "systemd_unit",
+	"engine/drift/patch.go":                        "command",
+	"engine/internal/patch/patch.go":               "package",
+	"engine/internal/history/reversal/reversal.go": "directory file package symlink systemd_unit",
+	"engine/undo/contents.go":                      "file",
+	"engine/undo/patch.go":                         "package",
+	"engine/undo/readers.go":                       "package systemd_unit",
+	"engine/undo/undo.go":                          "systemd_unit",
 }
 
 var (

@@ -11,7 +11,7 @@ import (
 // The predictions remain only for the programs that use the engine as a library.
 func TestTheNextBootIsTestedOnce(t *testing.T) {
 	callers := map[string][]string{
-		"LoadBoot":            {"cmd/gyrum/internal/loginpath/bootfirewall.go", "engine/host/nftablesboot.go"},
+		"LoadBoot":            {"cmd/gyrum/internal/ssh/loginpath/bootfirewall.go", "engine/host/nftablesboot.go"},
 		"FirewallAfterReboot": {"engine/sshaccess.go"},
 		"LoginAfterReboot":    {"engine/sshaccess.go", "engine/host/sshaccess.go"},
 	}

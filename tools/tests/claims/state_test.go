@@ -44,20 +44,20 @@ func TestStateHasOneStore(t *testing.T) {
 		{`^(syscall|unix)\.Flock\(\)$`, "call state.Lock", nil},
 		{`^state\.File\{\}$`, "declare the file in internal/state", nil},
 		{`^(drift|state)\.CheckFormat\(\)$`, "call state.File.Read", []string{
-			"engine/drift",                                                                                                              // the released name
-			"engine/catalog/catalogtest", "engine/internal/schema", "engine/plugin", "engine/plugin/lock", "cmd/gyrum/internal/starter", // a catalog
+			"engine/drift",                                                                                                                              // the released name
+			"engine/catalog/catalogtest", "engine/internal/manifest/schema", "engine/plugin", "engine/plugin/lock", "cmd/gyrum/internal/author/starter", // a catalog
 			"cmd/gyrum-hub/internal/keys",
 		}},
 		{`^atomicfile\.(Write|Stream)\(\)$`, "call state.File.Write", []string{
-			"engine/catalog/lint", "engine/catalog/internal/pin", "cmd/gyrum/internal/starter", "cmd/gyrum/internal/secrets", // a catalog
-			"cmd/gyrum/internal/typeset",
-			"engine/host/own", "cmd/gyrum/internal/tapes", "cmd/gyrum/internal/schedule", // tapes, reports and metrics
-			"cmd/gyrum/internal/orders", "cmd/gyrum/internal/remote", "fleet/member", // queues, uploads and signers
+			"engine/catalog/lint", "engine/catalog/internal/pin", "cmd/gyrum/internal/author/starter", "cmd/gyrum/internal/author/secrets", // a catalog
+			"cmd/gyrum/internal/author/typeset",
+			"engine/host/own", "cmd/gyrum/internal/rehearse/tapes", "cmd/gyrum/internal/ssh/schedule", // tapes, reports and metrics
+			"cmd/gyrum/internal/fleet/orders", "cmd/gyrum/internal/ssh/remote", "fleet/member", // queues, uploads and signers
 			"cmd/gyrum-hub", "cmd/gyrum-hub/internal/keys",
 		}},
 		{`^"/?[a-z][a-z-]*\.json"$`, "declare the file in internal/state", []string{
-			"engine/catalog", "engine/catalog/owntype", "cmd/gyrum/internal/plugintest", "cmd/gyrum/internal/starter", "bundle/definitions", // a catalog
-			"engine/rehearse", "cmd/gyrum/internal/ansiblerun", // in a temporary copy of a host
+			"engine/catalog", "engine/catalog/owntype", "cmd/gyrum/internal/author/plugintest", "cmd/gyrum/internal/author/starter", "bundle/definitions", // a catalog
+			"engine/rehearse", "cmd/gyrum/internal/adopt/ansiblerun", // in a temporary copy of a host
 			"cmd/gyrum-hub/internal/backup", "cmd/gyrum-hub/internal/keys",
 			"fleet/message", "fleet/operator", // URLs
 			"engine/host", // the released constant UnitRecordFile

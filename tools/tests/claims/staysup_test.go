@@ -11,7 +11,7 @@ import (
 )
 
 // observersOfServices are the packages that watch services, and internal/verdict itself.
-var observersOfServices = []string{"engine/host/systemd", "engine/doctor", "cmd/gyrum/internal/fresh", "internal/docker", "internal/verdict"}
+var observersOfServices = []string{"engine/host/systemd", "engine/doctor", "cmd/gyrum/internal/rehearse/fresh", "internal/docker", "internal/verdict"}
 
 // A second answer to "does this service stay up?" needs a limit for the number of restarts, or for the length of a run.
 func TestWhetherAServiceStaysUpHasOneAnswer(t *testing.T) {

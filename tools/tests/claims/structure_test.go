@@ -83,7 +83,7 @@ func TestFormatsArePure(t *testing.T) {
 
 func TestOnlyPackageMainKnowsFlags(t *testing.T) {
 	literals(t, func(file, text string) {
-		if strings.HasPrefix(text, "github.com/spf13/") && path.Dir(file) != "cmd/gyrum/internal/reference" { // it documents the commands
+		if strings.HasPrefix(text, "github.com/spf13/") && path.Dir(file) != "cmd/gyrum/internal/ui/reference" { // it documents the commands
 			t.Errorf("%s imports %s: take a request or options instead of flags", file, text)
 		}
 	}, "cmd/gyrum/internal")

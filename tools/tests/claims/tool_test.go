@@ -41,13 +41,13 @@ func TestSystemdHasOneRunnerAndEachLanguageOneQuoter(t *testing.T) {
 		allowed []string
 	}{
 		{`^(/usr)?(/bin/)?(systemctl|journalctl)$`, "tool.Systemctl or tool.Journal", []string{"internal/tool",
-			"engine/rehearse", "cmd/gyrum/internal/fresh/upgrade.go", // they name the programs of a copy of the machine
+			"engine/rehearse", "cmd/gyrum/internal/rehearse/fresh/upgrade.go", // they name the programs of a copy of the machine
 			"internal/inventory", "engine/adopt/facts.go"}}, // an inventory gets its runner, which may be that of a copy
 		{`^'\\{1,2}''$|^'\\?"'\\?"'$`, "tool.ShellQuote", []string{"internal/tool"}},
 		{`^\$\$$`, "tool.SystemdQuote", []string{"internal/tool",
-			"engine/internal/placeholder", "engine/catalog/internal/expand/pitfalls.go", // a catalog's filter depends on the setting around it
-			"engine/internal/compose/variables.go", // Compose has the same escape
-			"engine/rehearse/system_linux.go"}},    // systemd-run takes arguments, and no command line
+			"engine/internal/manifest/placeholder", "engine/catalog/internal/expand/pitfalls.go", // a catalog's filter depends on the setting around it
+			"engine/internal/backend/compose/variables.go", // Compose has the same escape
+			"engine/rehearse/system_linux.go"}},            // systemd-run takes arguments, and no command line
 	} {
 		source := regexp.MustCompile(c.literal)
 		used := map[string]bool{}

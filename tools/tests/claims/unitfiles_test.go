@@ -20,11 +20,11 @@ func TestUnitFilesHaveOneReader(t *testing.T) {
 	}{
 		{`go-systemd/v\d+/unit$|SYSTEMCTL_INSTALL_CLIENT_SIDE`, []string{"internal/unitfile"}},
 		{`^\.d/(\[\^\.\])?\*\.conf$`, []string{
-			"engine/host/hosttest",         // it models systemd, independently of the code that it tests
-			"cmd/gyrum/internal/loginpath", // the drop-ins of networkd
-			"engine/internal/layers",       // those of fail2ban
-			"engine/host/systemd",          // it names drop-ins that nobody has declared, without reading them
-			"engine/internal/nftables",     // so does this
+			"engine/host/hosttest",             // it models systemd, independently of the code that it tests
+			"cmd/gyrum/internal/ssh/loginpath", // the drop-ins of networkd
+			"engine/internal/effect/layers",    // those of fail2ban
+			"engine/host/systemd",              // it names drop-ins that nobody has declared, without reading them
+			"engine/internal/backend/nftables", // so does this
 		}},
 		{`^/usr/local/lib/systemd/system/?$|^/etc/systemd/system\.attached$`, []string{"internal/unitfile",
 			"engine/agent"}}, // it watches the directories that people edit

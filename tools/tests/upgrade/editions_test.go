@@ -255,7 +255,7 @@ func TestTheCurrentVersionFollowsTheRecordedOnes(t *testing.T) {
 		t.Errorf("set Current in internal/compat to %s", newest)
 	}
 	for _, release := range releases[1:] {
-		read(t, repository+"/engine/internal/schema/released/"+versions[release]+".json.gz")
+		read(t, repository+"/engine/internal/manifest/schema/released/"+versions[release]+".json.gz")
 		if !compat.Before(versions[release], compat.Current) {
 			t.Errorf("%s is released: set Current in internal/compat to the coming version", versions[release])
 		}

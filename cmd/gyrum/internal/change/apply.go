@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/chroot"
-	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/change/chroot"
 	"gyrum.ai/cmd/gyrum/internal/local"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"

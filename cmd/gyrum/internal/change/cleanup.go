@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/local"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"

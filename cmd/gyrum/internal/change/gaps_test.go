@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/cmd/gyrum/internal/loginpath"
+	"gyrum.ai/cmd/gyrum/internal/ssh/loginpath"
 	"gyrum.ai/internal/tool/tooltest"
 )
 

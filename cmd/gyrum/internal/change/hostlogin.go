@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/loginpath"
+	"gyrum.ai/cmd/gyrum/internal/ssh/loginpath"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"

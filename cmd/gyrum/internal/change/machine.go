@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/loginpath"
+	"gyrum.ai/cmd/gyrum/internal/ssh/loginpath"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"

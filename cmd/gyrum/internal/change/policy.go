@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine/catalog"
 )
 

@@ -8,9 +8,9 @@ import (
 	"os"
 	"slices"
 
-	"gyrum.ai/cmd/gyrum/internal/copyjob"
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/watched"
+	"gyrum.ai/cmd/gyrum/internal/rehearse/copyjob"
+	"gyrum.ai/cmd/gyrum/internal/rehearse/watched"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/rehearse"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine/catalog/suggest"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/loginpath"
+	"gyrum.ai/cmd/gyrum/internal/ssh/loginpath"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/state"
 	"gyrum.ai/internal/unconfirmed"

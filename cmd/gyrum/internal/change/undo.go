@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
 	"gyrum.ai/cmd/gyrum/internal/local"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/exit"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/schedule"
-	"gyrum.ai/cmd/gyrum/internal/text"
+	"gyrum.ai/cmd/gyrum/internal/ssh/schedule"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/agent"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/internal/lazy"
 )
 

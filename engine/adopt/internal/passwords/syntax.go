@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
 )

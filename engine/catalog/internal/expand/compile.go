@@ -12,8 +12,8 @@ import (
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // maxNesting is how many groups can be around a resource. cue/values.cue has the same limit.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // The kinds that need more than a type or a format.

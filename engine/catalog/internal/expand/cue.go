@@ -12,8 +12,8 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/tool"
 )

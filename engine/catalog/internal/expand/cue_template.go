@@ -8,8 +8,8 @@ import (
 	"text/template"
 	"text/template/parse"
 
-	"gyrum.ai/engine/internal/placeholder"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/placeholder"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // filterMark surrounds each part of a rewritten template's output that still needs its filter. No value contains NUL.

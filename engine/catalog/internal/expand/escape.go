@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/internal/lazy"
 )
 

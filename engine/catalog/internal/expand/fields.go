@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/placeholder"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/placeholder"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // resource compiles a resource, and checks its fields that have no placeholder.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 )
 
 // The filters that values have and secrets do not.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/lazy"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/internal/seed"
 	"gyrum.ai/internal/tool"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/reverse"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // Provenance describes where a field of a rendered resource comes from. It is empty for a field that the role writes out or omits.

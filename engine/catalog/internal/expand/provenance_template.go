@@ -8,7 +8,7 @@ import (
 	"text/template/parse"
 
 	"gyrum.ai/engine/catalog/internal/reverse"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/lazy"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/placeholder"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/placeholder"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/tool"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/internal/declares"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/crontab"
 )
 

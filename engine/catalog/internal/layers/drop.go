@@ -3,8 +3,8 @@ package layers
 import (
 	"slices"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // Miss is a name that Drop did not find.

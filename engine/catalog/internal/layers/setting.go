@@ -10,8 +10,8 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // Setting is a value for a role, or a mapping of such values, with the layer and the file that set it.

@@ -3,8 +3,8 @@ package layers
 import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // Normalized returns a copy of the values that one layer sets for a role, converted to the types that the role wants. Without a

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/implied"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/implied"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // CheckConflicts checks R7 across the roles of one host. named has the place where the host's record names each role.

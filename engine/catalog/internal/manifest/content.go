@@ -11,9 +11,9 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
 	"gyrum.ai/engine/internal/format/aptsource"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // contentView is the format in which a view has the digest and the size of a content.

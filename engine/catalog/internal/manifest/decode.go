@@ -11,10 +11,10 @@ import (
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/keep"
-	"gyrum.ai/engine/internal/livestate"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/keep"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/lazy"
 )
 

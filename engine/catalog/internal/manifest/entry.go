@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/document"
 	"gyrum.ai/engine/internal/format/keyed"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // partNames returns the strings in some fields, each of which is missing, a string or a list.

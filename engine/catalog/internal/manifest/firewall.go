@@ -2,9 +2,9 @@ package manifest
 
 import (
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/nftables"
-	"gyrum.ai/engine/internal/ufw"
+	"gyrum.ai/engine/internal/backend/nftables"
+	"gyrum.ai/engine/internal/backend/ufw"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // firewall reports the errors in firewall rules that a regular expression cannot find.

@@ -14,10 +14,10 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/declares"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/livekind"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // inputFields are the fields that list resources, or patterns of them, whose change matters to the resource itself.

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/keep"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/keep"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // allowsKeep reports whether a type accepts keep for mode, owner and group. The declared record omits such a field.

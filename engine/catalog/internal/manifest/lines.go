@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // placed is a resource with a path, prepared for the rules about lines.

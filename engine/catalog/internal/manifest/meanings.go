@@ -8,10 +8,10 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/keep"
-	"gyrum.ai/engine/internal/nftables"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/backend/nftables"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/keep"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // laterMeaning is a feature that the definitions of earlier releases accept, although those releases do not implement it.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/reserved"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/reserved"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // places checks every path that a resource names, in whatever field. None may lead into gyrum's own folders. What the

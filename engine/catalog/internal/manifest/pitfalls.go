@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/placeholder"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/placeholder"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // The rules of pitfalls. They are also the reason codes in reports.

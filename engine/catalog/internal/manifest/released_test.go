@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // A field that is added with a default changes the view of every resource of its type, but not what earlier releases compute.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 

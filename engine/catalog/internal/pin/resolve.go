@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/fetch"
+	"gyrum.ai/engine/internal/backend/fetch"
 )
 
 type kind int

@@ -1,7 +1,7 @@
-// Package schema keeps the import path of the one type of engine/internal/schema that importers can reach, through catalog.OwnType.
+// Package schema keeps the import path of the one type of engine/internal/manifest/schema that importers can reach, through catalog.OwnType.
 package schema
 
-import "gyrum.ai/engine/internal/schema"
+import "gyrum.ai/engine/internal/manifest/schema"
 
 // Pattern is a regular expression of a definition.
 type Pattern schema.Pattern

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/document"
+	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/internal/lazy"
 )
 

@@ -14,7 +14,7 @@ import (
 	"syscall"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/placeholder"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 )
 
 // Sources reads the files folder of one role.

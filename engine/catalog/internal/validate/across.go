@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // fields is one resource, prepared for the rules that compare several of its fields. A rule depends only on the fields

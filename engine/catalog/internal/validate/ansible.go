@@ -1,8 +1,8 @@
 package validate
 
 import (
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // ansibleKeyword returns gyrum's way to write a keyword of Ansible that a role or a resource does not have, or "".

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // Decoder stores nodes in Go values. It accepts the same forms as a manifest does.

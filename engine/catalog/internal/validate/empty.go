@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/lazy"
 )
 

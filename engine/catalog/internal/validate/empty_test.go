@@ -7,8 +7,8 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // omissionAllows lists the fields of 0.4.0 that must not be empty, by what leaving them out would allow.

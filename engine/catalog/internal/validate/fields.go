@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // Checker checks nodes against the table of definitions.

@@ -1,8 +1,8 @@
 package validate
 
 import (
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // UnknownTo returns what a release refuses in a resource that is valid today, or "" if it accepts the resource. The resource has a

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/internal/document"
-	"gyrum.ai/engine/internal/schema"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // IsLiteralSecret reports whether R11 would refuse a variable with this value, because of its name or its shape.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/state"

@@ -1,0 +1,245 @@
+package adoption
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/inventory"
+)
+
+// Target is the catalog and the host record that get new roles.
+type Target struct {
+	Host string
+	// OpenCatalog creates the catalog if there is none. OpenHost loads it as it is at that time.
+	OpenCatalog func() (*os.Root, error)
+	OpenHost    func() (*engine.Engine, error)
+	// Request is nil unless the command came from gyrum ssh.
+	Request *remote.Request
+	// Plain takes the named files as text, whatever values they have.
+	Plain bool
+	// StateDir has the host's journal.
+	StateDir string
+}
+
+// Result is the result of gyrum adopt.
+type Result struct {
+	// Written are the manifests, Secrets the files with secrets, both by path.
+	Written []string `json:"written"`
+	Secrets []string `json:"secrets"`
+	// Kept are the roles that have a manifest already.
+	Kept  []string `json:"kept"`
+	Notes []string `json:"notes"`
+	// Omitted is what is not declared. In JSON, Notes has it too, in words.
+	Omitted []adopt.Omission `json:"omitted"`
+	// Drift are the resources that are not in sync.
+	Drift []string `json:"drift"`
+	// Pending are those that describe the machine correctly, but are in sync only after an apply.
+	Pending []string `json:"pending"`
+	// Private are the paths of the files that are encrypted whole although adopt found no password in them.
+	Private []string `json:"private,omitempty"`
+	// Differing are the resources that were declared before and are not in sync.
+	Differing []Differing `json:"differing,omitempty"`
+}
+
+// Adopt writes roles for some resources of this machine, or for all, and checks them. own are gyrum's directories.
+func (t *Target) Adopt(ctx context.Context, things []string, role string, own ...string) (*Result, error) {
+	root, err := t.OpenCatalog()
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	known, backups, err := t.declared(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	host := hostscan.ThisHost(hostscan.CustomTypes(root.Name())...)
+	host.StateDir = t.StateDir
+	machine, err := untilCancelled(ctx, func() (*adopt.Machine, error) { return adopt.Read(ctx, host) })
+	if err != nil {
+		return nil, err
+	}
+	var roles []*adopt.Role
+	var omitted []adopt.Omission
+	write := adopt.Write
+	if len(things) > 0 {
+		write = adopt.Extend
+		known.Plain = t.Plain
+		for _, id := range things {
+			if known.Has != nil && known.Has(id) && !strings.HasPrefix(id, "file:") { // a file can change its form
+				return nil, fmt.Errorf("the manifests of host %s declare %s already; to keep a manual edit of it, add --drift", t.Host, id)
+			}
+		}
+		if roles, err = machine.Take(things, role, known); err != nil {
+			return nil, err
+		}
+	} else {
+		survey, err := untilCancelled(ctx, func() (*adopt.Survey, error) { return machine.Survey(known), nil })
+		if err == nil && role == "" {
+			omitted, err = Omitted(ctx, survey, machine.Facts(), backups, own...)
+		}
+		if err != nil {
+			return nil, err
+		}
+		roles = slices.DeleteFunc(survey.Roles, func(r *adopt.Role) bool { return role != "" && r.Name != role })
+	}
+	if len(things) > 0 || role != "" {
+		for _, r := range roles {
+			omitted = append(omitted, r.Omitted...)
+		}
+		for _, u := range unreported(machine.Facts()) {
+			if u.Part != inventory.Firewall && u.Part != inventory.Ports { // single resources do not depend on these
+				omitted = append(omitted, unread(hostscan.UnknownOf(u)))
+			}
+		}
+	}
+	if t.Request != nil {
+		t.Request.RenameTaken(roles, len(things) > 0)
+	}
+	result, err := t.writeRoles(root, roles, write)
+	if err != nil {
+		return nil, err
+	}
+	isDumped := func(o adopt.Omission) bool { return o.Directory != "" && backups.Covers(o.Directory) }
+	result.Omitted = append(result.Omitted, slices.DeleteFunc(omitted, isDumped)...)
+	notes, err := adopt.Excuse(root, roles)
+	if err != nil {
+		return nil, err
+	}
+	result.Notes = append(result.Notes, notes...)
+	if len(result.Written) > 0 {
+		if err := t.prove(ctx, result, roles); err != nil {
+			return nil, err
+		}
+	}
+	return result, t.record(ctx, result, known.Resources, len(things) == 0)
+}
+
+// untilCancelled abandons a scan of the machine when the context ends. The scan must change nothing.
+func untilCancelled[T any](ctx context.Context, scan func() (T, error)) (T, error) {
+	var found, none T
+	ended := make(chan error, 1)
+	go func() {
+		defer exit.ReportCrash()
+		var err error
+		found, err = scan()
+		ended <- err
+	}()
+	select {
+	case err := <-ended:
+		return found, err
+	case <-ctx.Done():
+		return none, fmt.Errorf("no role was written: %w", context.Cause(ctx))
+	}
+}
+
+// declared returns what the catalog declares for the host already, and what its roles back up.
+func (t *Target) declared(ctx context.Context, root *os.Root) (adopt.Declared, *hostscan.Backups, error) {
+	if _, err := root.Stat(catalog.Locate(root.FS(), "hosts/"+t.Host+".yaml")); errors.Is(err, fs.ErrNotExist) {
+		return adopt.Declared{Host: t.Host}, nil, nil
+	}
+	e, err := t.OpenHost()
+	if err != nil {
+		return adopt.Declared{}, nil, err
+	}
+	defer e.Close()
+	secrets := map[drift.SecretRef][]byte{}
+	for _, res := range e.Target().Resources {
+		for _, ref := range res.Secrets {
+			if value, err := e.Secret(ctx, ref); err == nil { // the check reports one that cannot be read
+				secrets[ref] = value.Bytes()
+			}
+		}
+	}
+	has := func(id string) bool {
+		_, found := e.Resource(id)
+		return found
+	}
+	known := adopt.Declared{Host: t.Host, Secrets: secrets, Paths: e.DeclaredPaths(), Resources: e.Target().Resources, Has: has}
+	return known, hostscan.NewBackups(e.HostPlan().Backups()), nil
+}
+
+// writeRoles writes roles with their secrets. write decides what happens to a manifest that exists.
+func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.Root, *adopt.Role) error) (*Result, error) {
+	result := &Result{Written: []string{}, Secrets: []string{}, Kept: []string{}, Notes: []string{}, Omitted: []adopt.Omission{}, Drift: []string{}, Pending: []string{}}
+	var names []string
+	for _, r := range roles {
+		var moved []string
+		if t.Request != nil {
+			moved = t.Request.MoveSecrets(r)
+		}
+		err := write(root, r)
+		if errors.Is(err, adopt.ErrExists) {
+			result.Kept = append(result.Kept, r.Name)
+			result.Omitted = append(result.Omitted, Unwritten(r)...)
+			continue
+		}
+		if err == nil && t.Request != nil {
+			err = t.Request.WriteSecrets(root, moved)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if err := adopt.StoreSecrets(adopt.ThisHost(), r); err != nil { // the check names what lacks its secret
+			result.Notes = append(result.Notes, "not all secrets of "+r.Name+" were stored: "+err.Error())
+		}
+		names = append(names, r.Name)
+		result.Written = append(result.Written, catalog.Locate(root.FS(), "host-roles/"+r.Name+".yaml"))
+		result.Secrets = append(append(result.Secrets, moved...), slices.Sorted(maps.Keys(r.Secrets))...)
+		result.Notes = append(result.Notes, r.Notes...)
+		result.Private = append(result.Private, r.PrivateFiles()...)
+	}
+	slices.Sort(result.Secrets)
+	result.Secrets = slices.Compact(result.Secrets) // roles share passwords
+	if len(result.Secrets) > 0 && t.Request != nil && t.Request.SecretsTo == "" {
+		result.Notes = append(result.Notes, "the secrets stay on this host, because you have no key (--identity), or the file recipients lacks it")
+	}
+	return result, adopt.AddRoles(root, t.Host, names)
+}
+
+// prove checks the new roles.
+func (t *Target) prove(ctx context.Context, result *Result, roles []*adopt.Role) error {
+	e, err := t.OpenHost()
+	if err != nil {
+		return err
+	}
+	defer e.Close()
+	var selection plan.Selection
+	var upToDate []string
+	for _, r := range roles {
+		if !slices.Contains(result.Kept, r.Name) {
+			selection.Only = append(selection.Only, r.Name)
+			result.Notes = append(result.Notes, r.Unwatched(e.Target().Resources)...)
+			upToDate = append(upToDate, r.UpToDate()...)
+		}
+	}
+	acceptInputs(ctx, e, result, upToDate)
+	report, err := exit.UntilStopped(ctx, func() (*drift.Report, error) {
+		return e.Check(ctx, engine.CheckOptions{Selection: selection})
+	})
+	if err != nil {
+		return err
+	}
+	for _, item := range report.Items {
+		if why := adopt.Pending(item); why != "" {
+			result.Pending = append(result.Pending, item.Resource.ID+": "+why)
+		} else if item.Severity != drift.SeverityWarn {
+			result.Drift = append(result.Drift, item.Resource.ID+" "+item.Reason.Text)
+		}
+	}
+	acceptUnits(ctx, e, result, report, selection)
+	return nil
+}

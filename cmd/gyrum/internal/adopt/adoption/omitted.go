@@ -1,0 +1,231 @@
+// Package adoption writes the roles of gyrum adopt into a catalog, checks them, and lists what they leave out.
+package adoption
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/inventory"
+	"gyrum.ai/internal/mounttab"
+	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/subpath"
+)
+
+// maxListed is the number of paths in one directory above which only the directory is listed.
+const maxListed = 5
+
+// Omitted returns what on this machine differs from a fresh installation and is not declared, sorted by reason. known are the facts
+// from which the survey was made. It skips gyrum's own directories.
+func Omitted(ctx context.Context, s *adopt.Survey, known inventory.Facts, backups *hostscan.Backups, own ...string) ([]adopt.Omission, error) {
+	for i, dir := range own {
+		if absolute, err := filepath.Abs(dir); err == nil && dir != "" {
+			own[i] = absolute
+		}
+	}
+	known.Unknown = unreported(known)
+	found, err := hostscan.Complete(ctx, known, backups, own...)
+	if err != nil {
+		return nil, err
+	}
+	return account(s, found), nil
+}
+
+// unreported returns the failed queries that the roles do not list among their own omissions.
+func unreported(facts inventory.Facts) []inventory.Unknown {
+	return slices.DeleteFunc(slices.Clone(facts.Unknown), func(u inventory.Unknown) bool { return u.Part == inventory.Postgres })
+}
+
+func unread(u hostscan.Unknown) adopt.Omission {
+	return adopt.Omission{What: "what could not be read (" + string(u.Kind) + ")", Reason: adopt.Unsupported, Detail: u.Detail}
+}
+
+// Unwritten returns the resources of a role whose manifest exists, and so was not written.
+func Unwritten(r *adopt.Role) (all []adopt.Omission) {
+	for _, x := range r.Resources {
+		o := adopt.Omission{What: x.ID(), Reason: adopt.Skipped, Detail: "the role " + r.Name + " exists"}
+		if hostscan.ThisHost().CheckRequest([]string{x.ID()}, "") == nil {
+			o.Adopt, o.Role = []string{x.ID()}, r.Name
+		}
+		all = append(all, o)
+	}
+	return all
+}
+
+func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
+	all, files, rules := slices.Clone(s.Omitted), []adopt.Omission{}, map[string]int{}
+	add := func(what string, reason adopt.Reason, detail string) {
+		all = append(all, adopt.Omission{What: what, Reason: reason, Detail: detail})
+	}
+	for _, it := range found.Items {
+		for _, path := range privileged(s, it) {
+			if declaresPrivileges(s, path) {
+				continue
+			}
+			add("the ACL or capabilities of "+path, adopt.Unsupported, "declare an acl, or a command that runs setcap")
+		}
+		if options := agingOptions(it.Aging); options != "" {
+			add("the password aging of "+it.Name(), adopt.Unsupported, "declare a command that runs chage"+options)
+		}
+		if path := it.Name(); (it.Type() == "directory" || it.Type() == "data") && s.Covers(path) && s.ChangedDirectory(path) {
+			all = append(all, adopt.Omission{What: "the mode or owner of " + path, Reason: adopt.Skipped, Adopt: []string{"directory:" + path}})
+		}
+		switch typ := it.Type(); {
+		case it.Origin == hostscan.Permissions && !subpath.Within(it.Name(), "/etc"):
+			if !hostscan.HasPrivileges(it.File.Xattrs) && s.ChangedAfterInstall(it.Name()) && !s.Provides(it.Name()) {
+				add("the mode or owner of "+it.Name(), adopt.Unsupported, hostscan.OverrideAdvice)
+			}
+		case typ == "alternative" && it.Origin == hostscan.Unpackaged && s.ChangedAfterInstall("/etc/alternatives/"+it.Name()):
+			add("the alternative "+it.Name(), adopt.Unsupported, "declare a command that runs update-alternatives --install")
+		case it.BackedUp, s.Declares(it.ID) && !it.Held:
+		case typ == "sysctl":
+			all = append(all, adopt.Omission{What: "the kernel parameter " + it.Name() + " = " + it.Value, Reason: adopt.Skipped,
+				Detail: "no file sets this value", Adopt: []string{it.ID}})
+		case typ == "data":
+			for _, part := range data(s, it) {
+				part.Detail = strings.Trim(part.Detail+"; "+it.Gap, "; ")
+				all = append(all, part)
+			}
+		case typ == "file" || typ == "symlink" || typ == "directory":
+			if !s.Covers(it.Name()) {
+				files = append(files, s.Explain(it.Name()))
+			}
+		case typ == "mount" && !s.Provides(it.ID) && !s.Covers(mounttab.Fstab):
+			add("the entry for "+it.Name()+" in /etc/fstab", adopt.ThisMachine, "")
+		case it.Held && !s.Holds(it.Name()):
+			add("the hold of package "+it.Name(), adopt.Skipped, "declare the package with its version and hold: true")
+		case s.SavesRules(typ), typ == "nftables_table" && s.SavesRules(inventory.NFTables):
+		case typ == "iptables" || typ == "ip6tables":
+			rules[typ]++
+		case typ == "nftables_table":
+			add("the loaded nftables table "+strings.Replace(it.Name(), "#", " ", 1), adopt.Unsupported, onlyFromFiles)
+		}
+	}
+	for tool, n := range rules {
+		add(findings.Count(n, "loaded "+tool+" rule"), adopt.Unsupported, onlyFromFiles)
+	}
+	for _, u := range found.Unknown {
+		all = append(all, unread(u))
+	}
+	all = append(all, collapsed(files)...)
+	slices.SortFunc(all, func(a, b adopt.Omission) int {
+		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.What, b.What), cmp.Compare(a.Detail, b.Detail))
+	})
+	return slices.CompactFunc(all, func(a, b adopt.Omission) bool { return a.What == b.What && a.Detail == b.Detail })
+}
+
+// agingOptions returns the options of chage for the limits on a user's password, or "" if it has none.
+func agingOptions(aging passwd.Aging) (options string) {
+	for _, limit := range []struct {
+		option string
+		days   passwd.Days
+		usual  int64
+	}{{"-m", aging.Min, 0}, {"-M", aging.Max, 99999}, {"-W", aging.Warn, 7}, {"-I", aging.Inactive, -1}} {
+		if limit.days.Set && limit.days.N != limit.usual {
+			options += " " + limit.option + " " + limit.days.String()
+		}
+	}
+	return options
+}
+
+// privileged returns the paths of an item with an ACL or capabilities that neither their resource nor their package brings back.
+func privileged(s *adopt.Survey, it hostscan.Item) (paths []string) {
+	if hostscan.HasPrivileges(it.File.Xattrs) && (s.Provides(it.Name()) || s.ChangedAfterInstall(it.Name())) {
+		paths = append(paths, it.Name())
+	}
+	for path := range it.Entries {
+		if s.Provides(path) && hostscan.HasPrivileges(hostscan.ReadEntry(path).Xattrs) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// declaresPrivileges reports whether resources bring back both the ACL and the capabilities of a path.
+func declaresPrivileges(s *adopt.Survey, path string) bool {
+	xattrs := hostscan.ReadEntry(path).Xattrs
+	lacksACL := hostscan.HasACL(xattrs) && !s.DeclaresPermissions(path)
+	lacksCapabilities := hostscan.HasCapabilities(xattrs) && !s.SetsCapabilities(path)
+	return hostscan.HasPrivileges(xattrs) && !lacksACL && !lacksCapabilities
+}
+
+const onlyFromFiles = "another host gets only the rules that a declared file loads"
+
+// data returns the largest parts of a data directory in which nothing is declared.
+func data(s *adopt.Survey, it hostscan.Item) []adopt.Omission {
+	whole := adopt.Omission{What: it.Name(), Reason: adopt.Data, Bytes: it.Size, Detail: it.Use}
+	if it.OfMachine {
+		whole.Reason = adopt.ThisMachine
+	}
+	isDeclaredFile := func(path string) bool {
+		return s.Provides(path) && !strings.HasPrefix(it.Entries[path], hostscan.Directory)
+	}
+	isContainerData := it.Use != "" && !slices.ContainsFunc(hostscan.Keys(it.Entries), isDeclaredFile)
+	if it.Entries == nil || isContainerData { // without entries, there are too many to tell apart
+		return []adopt.Omission{whole}
+	}
+	mixed, left := map[string]bool{}, map[string]int64{}
+	for path := range it.Entries {
+		switch info, err := os.Lstat(path); {
+		case err != nil: // it has vanished
+		case !s.Covers(path) && info.IsDir():
+			left[path] = 0
+		case !s.Covers(path):
+			left[path] = info.Size()
+		case !info.IsDir() && s.Provides(path):
+			for _, dir := range hostscan.Parents(path) {
+				mixed[dir] = true
+			}
+		}
+	}
+	whole.Bytes, whole.Detail = 0, strings.TrimPrefix(it.Use+"; all that no role declares", "; ")
+	parts := map[string]adopt.Omission{}
+	for path, size := range left {
+		top := path
+		for top != whole.What && !mixed[filepath.Dir(top)] {
+			top = filepath.Dir(top)
+		}
+		if size > 0 && path != top { // a backup should cover the files that come later
+			path = filepath.Dir(path)
+		}
+		part := adopt.Omission{What: cmp.Or(parts[top].What, path), Reason: whole.Reason, Detail: it.Use, Bytes: parts[top].Bytes + size}
+		for !subpath.Within(path, part.What) {
+			part.What = filepath.Dir(part.What)
+		}
+		parts[top], whole.Bytes = part, whole.Bytes+size
+	}
+	if len(parts) > maxListed {
+		return []adopt.Omission{whole}
+	}
+	return slices.Collect(maps.Values(parts))
+}
+
+// collapsed replaces many omissions of one kind below a directory such as /etc/letsencrypt by one.
+func collapsed(files []adopt.Omission) (all []adopt.Omission) {
+	groups := map[[3]string][]adopt.Omission{}
+	for _, o := range files {
+		elements := strings.SplitN(o.What, "/", 4)
+		key := [3]string{strings.Join(elements[:min(3, len(elements))], "/"), string(o.Reason), o.Detail}
+		groups[key] = append(groups[key], o)
+	}
+	for key, group := range groups {
+		if len(group) <= maxListed || !filepath.IsAbs(key[0]) {
+			all = append(all, group...)
+			continue
+		}
+		one := adopt.Omission{What: fmt.Sprintf("%d files in %s", len(group), key[0]), Reason: group[0].Reason, Detail: key[2]}
+		for _, o := range group {
+			one.Adopt = append(one.Adopt, o.Adopt...)
+		}
+		all = append(all, one)
+	}
+	return all
+}

@@ -1,0 +1,125 @@
+package keeping
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/manualedit"
+)
+
+// ignoreDays is how long the offered ignore rule lasts.
+const ignoreDays = 14
+
+func count(edits int) string { return findings.Count(edits, "manual edit") }
+
+// diffs returns all lines that a patch changes, by file. It hides what looks like a secret only in the lines around them, because the
+// user must be able to read what enters the catalog.
+func diffs(patch *manualedit.Patch) map[string][]string {
+	all := map[string][]string{}
+	for _, file := range patch.Files {
+		if !filediff.IsText(file.Before) || !filediff.IsText(file.After) {
+			all[file.Name] = []string{fmt.Sprintf("@@ not text: %d bytes in place of %d", len(file.After), len(file.Before))}
+			continue
+		}
+		lines := filediff.Between(file.Before, file.After)
+		hidden := slices.Clone(lines)
+		filediff.HideSecrets(hidden)
+		for i, line := range lines {
+			if strings.HasPrefix(line, " ") {
+				lines[i] = hidden[i]
+			}
+		}
+		all[file.Name] = lines
+	}
+	return all
+}
+
+func (r *Run) printPatch(outcome *result, scope *ruleScope) {
+	for _, id := range outcome.Kept {
+		fmt.Fprintln(r.Out, "keep", text.Clean(id))
+	}
+	for _, file := range outcome.Files {
+		fmt.Fprint(r.Out, r.Style.FileDiff(file.Name, outcome.Diffs[file.Name]))
+	}
+	if len(outcome.Effects) > 0 {
+		fmt.Fprintln(r.Out, "the next apply will also change:")
+		r.printEffects(outcome.Effects)
+	}
+
+	for _, refusal := range outcome.Refused {
+		fmt.Fprintf(r.Out, "not kept: %s: %s\n", text.Clean(refusal.Resource), text.Clean(refusal.Reason))
+		r.printEffects(refusal.Effects)
+		if refusal.Role != "" {
+			fmt.Fprintf(r.Out, "  to accept that, run the command again with --role %s\n", refusal.Role)
+		}
+	}
+	if len(outcome.Refused) > 0 {
+		r.printIgnoreRules(outcome.Refused, scope)
+	}
+}
+
+func (r *Run) printEffects(effects []manualedit.Effect) {
+	for _, effect := range effects {
+		place := strings.TrimSpace(effect.Host + "  " + effect.Resource)
+		change := effect.Change
+		if change == "removed" {
+			change = "no longer declared; an apply does not delete it"
+		}
+		fmt.Fprintf(r.Out, "  %s (%s)\n", text.Clean(place), text.Clean(change))
+	}
+}
+
+// printIgnoreRules offers the rules that protect the refused edits from applies for some time.
+func (r *Run) printIgnoreRules(refused []manualedit.Refusal, scope *ruleScope) {
+	labels := scope.labels
+	var where []string
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		where = append(where, strconv.Quote(name)+": "+strconv.Quote(labels[name]))
+	}
+	until := time.Now().UTC().AddDate(0, 0, ignoreDays).Format(time.DateOnly)
+	hosts := "every host"
+	if len(where) > 0 {
+		hosts = "the hosts with these labels"
+	}
+
+	fmt.Fprintf(r.Out, "the next apply overwrites what is not kept; to leave it alone on %s for %d days, add to catalog.yaml:\nignore:\n", hosts, ignoreDays)
+	for _, refusal := range refused {
+		fmt.Fprintf(r.Out, "  - resource: %s\n    reason: Edited by hand on %s.\n    until: %q\n", strconv.Quote(refusal.Resource), r.Host, until)
+		if len(where) > 0 {
+			fmt.Fprintf(r.Out, "    where: {%s}\n", strings.Join(where, ", "))
+		}
+	}
+	if len(scope.others) > 0 {
+		fmt.Fprintf(r.Out, "# This also covers %s. To avoid that, give %s a label of its own.\n", text.SomeNames(scope.others), r.Host)
+	}
+}
+
+func (r *Run) printWritten(patch *manualedit.Patch) {
+	for _, file := range patch.Files {
+		fmt.Fprintln(r.Out, "wrote", text.Clean(file.Name))
+	}
+}
+
+func (r *Run) printVerdict(outcome *result, others int) {
+	switch {
+	case len(outcome.Differing) > 0:
+		fmt.Fprintln(r.Out, "checked: these still differ from the catalog:")
+		for _, id := range outcome.Differing {
+			fmt.Fprintln(r.Out, "  "+text.Clean(id))
+		}
+	case len(outcome.Kept) > 0:
+		fmt.Fprintf(r.Out, "kept %s of %s\n", count(len(outcome.Kept)), r.Host)
+	case len(outcome.Refused) == 0:
+		fmt.Fprintf(r.Out, "found no manual edit to keep on %s\n", r.Host)
+	}
+	if others > 0 {
+		fmt.Fprintf(r.Out, "note: an apply would change %s; see %s\n", findings.Count(others, "other resource"), r.CheckCommand)
+	}
+}

@@ -1,0 +1,72 @@
+package controller
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/adopt/keeping"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/drift"
+)
+
+// KeepEdits takes the manual edits of the one host that an adoption names into the catalog.
+func (a *Adoption) KeepEdits(c *Controller, o keeping.Options) error {
+	words := fleetplan.Exact(strings.Join(a.Filters, " "))
+	for _, destination := range a.Destinations {
+		words = "host:" + c.recordOf(destination)
+	}
+	if err := c.selectHosts(words); err != nil {
+		return err
+	}
+	if len(c.hosts) > 1 || len(a.Destinations) > 1 {
+		return exit.Usage("--drift keeps the edits of one host at a time; name one")
+	}
+
+	h := c.hosts[0]
+	run := &keeping.Run{Options: o, Catalog: c.Catalog, Modules: c.Modules, Host: h.Name, Out: c.Out, Style: c.Style, Ask: c.Ask,
+		CheckCommand: c.command(h.Name, "check")}
+	if c.JSON {
+		run.PrintJSON = c.PrintJSON
+	}
+	run.Find = func() (*keeping.Found, error) { return c.findEdits(h, o) }
+	found, err := run.Find()
+	if err != nil {
+		return err
+	}
+	return run.Do(c.ctx, found)
+}
+
+// findEdits asks a host for its manual edits, with the catalog as it is now.
+func (c *Controller) findEdits(h *host, o keeping.Options) (*keeping.Found, error) {
+	if err := c.loadCatalog(); err != nil {
+		return nil, err
+	}
+	h.declared, h.findings = c.catalog.Host(h.Name)
+	r := c.request(h)
+	r.Kind, r.Edited, r.Plain = remote.Edits, o.Resources, o.Plain
+	c.each(readTimeout, func(h *host) { h.result = c.callWithCatalog(h, r) })
+	if h.result.Exit != drift.ExitOK {
+		return nil, errors.New(strings.TrimSpace(text.FromHost(h.Name, h.result.Stderr)))
+	}
+	found := &keeping.Found{}
+	if err := json.Unmarshal([]byte(h.result.Stdout), found); err != nil {
+		return nil, fmt.Errorf("%s returned no list of edits: %w", h.Name, err)
+	}
+	return found, nil
+}
+
+// keepableEdits returns how many of the manual edits that a plan would overwrite on some hosts KeepEdits may keep.
+func (c *Controller) keepableEdits(hosts []string) (count int) {
+	for _, h := range c.hosts {
+		if slices.Contains(hosts, h.Name) {
+			count += text.Keepable(h.planned.Plan.Items)
+		}
+	}
+	return count
+}

@@ -1,0 +1,62 @@
+package controller
+
+import (
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/cmd/gyrum/internal/ssh/rollback"
+	"gyrum.ai/engine/drift"
+)
+
+// applyWithoutChanges applies the empty plan of each host that checks itself. Otherwise such a host would keep checking an earlier
+// catalog, for example one that lacks a manual edit which has since been adopted. It does the same for a host that must record what
+// it may prune later, or that is rolled back to this checkout.
+func (c *Controller) applyWithoutChanges(plan *jointPlan, q change.Request, r Rollout) {
+	if q.Kind != change.Apply {
+		return
+	}
+	idle := slices.DeleteFunc(slices.Clone(c.hosts), func(h *host) bool {
+		isInSync := h.planned.Plan != nil && h.planned.Exit == drift.ExitOK && plan.changes[h.Name] == ""
+		if !isInSync || h.planned.Paused != "" {
+			return true
+		}
+		needsApply := h.schedule.IsSet() || h.planned.NeedsRecord
+		if !needsApply && r.AllowRollback {
+			_, needsApply = c.laterResource(h)
+		}
+		return !needsApply
+	})
+	idle = slices.DeleteFunc(idle, func(h *host) bool {
+		consequence := "keeps checking its earlier catalog"
+		if !h.schedule.IsSet() {
+			consequence = "keeps its record of the earlier catalog"
+		}
+		return !r.AllowRollback && c.hasLaterCatalog(h, consequence)
+	})
+	if len(idle) == 0 {
+		return
+	}
+	origin := rollback.OriginOf(c.Catalog, c.commit().ID)
+	c.begin(len(idle), readTimeout)
+	defer c.Bar.Pause()
+	remote.Each(idle, c.Forks, func(h *host) {
+		defer c.tally.finished()
+		empty := q
+		empty.ConfirmPlan, empty.AutoConfirm, empty.Origin = h.planned.Plan.PlanHash, false, origin
+		empty.ConfirmWithin, empty.Rehearse = 0, false
+		request := c.changeRequest(h, empty)
+		request.Keep = false
+		reply := c.callWithCatalog(h, request)
+		if reply.Exit == drift.ExitOK {
+			return
+		}
+		consequence := "the scheduled check may still use an earlier catalog: "
+		if !h.schedule.IsSet() {
+			consequence = "a later apply may not prune what this catalog declares: "
+		}
+		h.result = &remote.Reply{Exit: reply.Exit, Stderr: consequence + strings.TrimSpace(reply.Stderr)}
+		c.printResult(h)
+	})
+}

@@ -1,0 +1,232 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/tool"
+)
+
+// This file has the end of a rollout: the state in which it leaves each host, and the next command.
+
+// fate is the state in which a rollout leaves a host. The summary names them in this order.
+type fate int
+
+const (
+	unaffected fate = iota
+	converged
+	keepsChange
+	awaitsTimer
+	reverted
+	unchanged
+	unknown
+	stillRunning
+	unverified
+	hadErrors
+	wasBlocked
+	notStarted
+)
+
+// clauses word the fates for one host, and for several if that differs.
+var clauses = map[fate]struct{ one, several string }{
+	keepsChange:  {one: "What was changed stays on %s"},
+	awaitsTimer:  {"%s undoes the change unless it is confirmed", "%s undo the change unless it is confirmed"},
+	reverted:     {one: "The change was undone on %s"},
+	unchanged:    {one: "Nothing has changed on %s"},
+	unknown:      {one: "The state of %s is unknown"},
+	stillRunning: {one: "The change is still running on %s"},
+	unverified:   {one: "The rollout was interrupted on %s"},
+	hadErrors:    {"%s was left out because of errors", "%s were left out because of errors"},
+	wasBlocked:   {"%s was left out because applies are blocked", "%s were left out because applies are blocked"},
+	notStarted:   {"%s was not started", "%s were not started"},
+}
+
+func (h *host) fate() fate {
+	switch {
+	case h.stage == uninvolved && h.result.Exit != drift.ExitOK:
+		return hadErrors
+	case h.stage == uninvolved:
+		return unaffected
+	case h.stage == blocked:
+		return wasBlocked
+	case h.stage == waiting:
+		return notStarted
+	case h.succeeded():
+		return converged
+	case h.interrupted && h.detached:
+		return stillRunning
+	case h.interrupted:
+		return unverified
+	}
+	return h.fateAfterFailure()
+}
+
+func (h *host) fateAfterFailure() fate {
+	neverArrived := h.lost && !h.detached && h.reply.Run == ""
+	wasTooLate := h.login != nil && h.login.answer != nil && h.login.answer.Undone
+	switch {
+	case h.reply.Unchanged || h.wasRejected() || neverArrived:
+		return unchanged
+	case h.isUndone() || wasTooLate:
+		return reverted
+	case h.reply.Pending != "" && !h.isConfirmed() && (h.undo == nil || h.undo.lost):
+		return awaitsTimer
+	case h.reply.Run == "" || (h.undo != nil && h.undo.lost):
+		return unknown
+	}
+	return keepsChange
+}
+
+func (c *Controller) hostsWith(fates ...fate) []*host {
+	return slices.DeleteFunc(slices.Clone(c.hosts), func(h *host) bool { return !slices.Contains(fates, h.fate()) })
+}
+
+// summary returns the sentences about the state of the hosts.
+func (c *Controller) summary(soak time.Duration) string {
+	var sentences, parts []string
+	if n := len(c.hostsWith(converged)); n > 0 {
+		sentence := findings.Count(n, "host") + " converged"
+		hasLeftChanges := func(h *host) bool { return len(h.reply.Lost) > 0 }
+		if slices.ContainsFunc(c.hostsWith(converged), hasLeftChanges) {
+			sentence += ", except for what cannot be undone"
+		}
+		if soak > 0 && c.ctx.Err() == nil && !c.hasFailures() {
+			sentence += fmt.Sprintf(", and passed the soak of %s", soak)
+		}
+		sentences = append(sentences, sentence+".")
+	}
+	for f := keepsChange; f <= notStarted; f++ {
+		names := namesOf(c.hostsWith(f))
+		if len(names) == 0 {
+			continue
+		}
+		clause := clauses[f].one
+		if len(names) > 1 && clauses[f].several != "" {
+			clause = clauses[f].several
+		}
+		if len(parts) > 0 {
+			clause = strings.ToLower(clause[:1]) + clause[1:]
+		}
+		parts = append(parts, fmt.Sprintf(clause, listOfHosts(names)))
+	}
+	if last := len(parts) - 1; last > 0 {
+		parts[last] = "and " + parts[last]
+	}
+	if len(parts) > 0 {
+		sentences = append(sentences, strings.Join(parts, ", ")+".")
+	}
+	return strings.Join(sentences, " ")
+}
+
+// listOfHosts joins names as a sentence does.
+func listOfHosts(names []string) string {
+	list := text.SomeNames(names)
+	at := strings.LastIndex(list, ", ")
+	if at < 0 || strings.HasSuffix(list, " more") {
+		return list
+	}
+	return list[:at] + " and " + list[at+len(", "):]
+}
+
+func (c *Controller) hasFailures() bool {
+	return slices.ContainsFunc(c.hostsAt(started), func(h *host) bool { return !h.succeeded() })
+}
+
+// nextStep is the advice at the end of a rollout. It is empty if there is none.
+type nextStep struct{ advice, command string }
+
+// printSummary prints the end of a rollout. With JSON, only a failure gets its advice, as a message.
+func (c *Controller) printSummary(plan *jointPlan, q change.Request) {
+	hasFailed := c.hasFailures() || c.ctx.Err() != nil
+	var next nextStep
+	switch {
+	case plan.Rollout == "" && c.unfinished.command != "":
+		next = c.unfinished
+	case plan.Rollout == "":
+	case hasFailed:
+		next = c.stepAfterFailure(q)
+	case !c.Quiet && !c.JSON:
+		next = c.stepAfterSuccess(q)
+	}
+	if !c.JSON {
+		fmt.Fprint(c.Out, "\n"+c.Style.Ending(c.summary(plan.soak), next.advice, next.command))
+	} else if next.command != "" {
+		c.Say("%s: %s", next.advice, next.command)
+	}
+}
+
+func (c *Controller) stepAfterSuccess(q change.Request) nextStep {
+	undo := c.undoCommand(strings.TrimSpace(c.words), c.origin.Rollout)
+	canUndo := func(h *host) bool { return !h.reply.NothingToRestore }
+	switch {
+	case q.Kind == change.Patch || !slices.ContainsFunc(c.hostsWith(converged), canUndo):
+		return nextStep{}
+	case q.Kind == change.Undo:
+		return nextStep{"To reverse this undo", undo}
+	}
+	return nextStep{toUndo(c.hostsWith(converged)), undo}
+}
+
+func (c *Controller) stepAfterFailure(q change.Request) nextStep {
+	changed := c.hostsWith(converged, keepsChange, awaitsTimer, unknown, stillRunning, unverified)
+	changed = slices.DeleteFunc(changed, func(h *host) bool { return h.reply.NothingToRestore || (h.reply.Run == "" && !h.detached) })
+	switch {
+	case q.Kind == change.Undo && c.undone != "":
+		return nextStep{"To complete the undo", c.undoCommand(strings.TrimSpace(c.words), c.undone)}
+	case q.Kind == change.Undo:
+		return nextStep{}
+	case len(changed) > 0:
+		c.warnOfRotations(changed)
+		filters := strings.TrimSpace(c.words)
+		if len(changed) == 1 {
+			filters = changed[0].Name
+		}
+		return nextStep{toUndo(changed), c.undoCommand(filters, c.origin.Rollout)}
+	case c.ctx.Err() != nil:
+		return nextStep{}
+	}
+	return nextStep{text.ToRepeat, c.repeatCommand(q)}
+}
+
+// toUndo returns the advice before the command that undoes the change of some hosts.
+func toUndo(changed []*host) string {
+	hasNewLogin := func(h *host) bool { return h.target.NewPort != 0 || (h.login != nil && h.login.successor != "") }
+	if slices.ContainsFunc(changed, hasNewLogin) {
+		return "To undo, update the field ssh first, and run"
+	}
+	return text.ToUndo
+}
+
+// repeatCommand returns the command that plans a request again.
+func (c *Controller) repeatCommand(q change.Request) string {
+	var args []string
+	for _, arg := range q.Selection.Arguments() {
+		args = append(args, tool.ShellQuote(arg))
+	}
+	if q.Patch.Security {
+		args = append(args, "--security")
+	}
+	if q.Patch.Reboot {
+		args = append(args, "--reboot")
+	}
+	return strings.TrimSpace(c.command("", string(q.Kind), args...) + " " + c.words)
+}
+
+// warnOfRotations names the accounts whose logins an undo of the hosts' plans would break.
+func (c *Controller) warnOfRotations(changed []*host) {
+	for _, h := range changed {
+		if h.planned == nil || h.planned.Plan == nil {
+			continue
+		}
+		for _, w := range undo.RotationWarnings(h.planned.Plan.Items) {
+			c.Say("%s: warning: a new password of %s cannot be undone; %s", h.Name, text.Clean(w.Account), text.Clean(w.Text))
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package controller
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/drift"
+)
+
+// Undo is like Apply for the undo of one rollout, on the hosts that it has changed. q.Run is the ID of that rollout, or last for the
+// newest one that was no undo. Unless onlyRollout is set, it can also be the ID of a run.
+func (c *Controller) Undo(words string, q change.Request, r Rollout, onlyRollout bool) error {
+	if err := c.selectHosts(words); err != nil {
+		return err
+	}
+	c.Style.Idle = "nothing to restore"
+	c.Style.OmitsRoles = true
+	c.each(readTimeout, func(h *host) { c.planUndo(h, q.Run, onlyRollout) })
+	if err := c.checkMachines(); err != nil {
+		return err
+	}
+	target, err := c.chooseUndo(q.Run, onlyRollout)
+	if err != nil {
+		c.dropPlans()
+		_ = c.finish(nil) // the refusal decides the exit code
+		return err
+	}
+	if target != "" {
+		c.keepOnly(target, onlyRollout)
+	}
+	return c.rollOut(c.showPlan(q), q, r, steps{change: func(h *host) {
+		own := q
+		own.Run = h.planned.Undoes
+		h.reply = c.callUndo(h, c.job(h, own))
+		c.logInAgain(h, q)
+	}})
+}
+
+// planUndo asks a host which of its runs an ID stands for, and for the plan of its undo.
+func (c *Controller) planUndo(h *host, id string, onlyRollout bool) {
+	q := change.New(change.Undo)
+	q.Run = id
+	r := c.changeRequest(h, q)
+	r.Ledger.FindUndo = true
+	r.Ledger.OnlyRollout = onlyRollout
+	r.Ledger.Position = true
+	h.setPlan(c.callUndo(h, r))
+	h.planned.Lost = nil // an undo is not undone
+}
+
+// chooseUndo returns the identity of what the command undoes, or "" if the user has named a run.
+func (c *Controller) chooseUndo(id string, onlyRollout bool) (string, error) {
+	var newest *host
+	var unknown []string
+	for _, h := range c.hosts {
+		run := h.planned.Ledger.ToUndo
+		switch {
+		case run == nil && h.planned.Exit != drift.ExitOK:
+			unknown = append(unknown, h.Name)
+		case run == nil:
+		case newest == nil || run.Identity() > newest.planned.Ledger.ToUndo.Identity():
+			newest = h
+		}
+	}
+	if newest == nil {
+		return "", nothingToUndo(id, onlyRollout, len(unknown) > 0)
+	}
+	run := newest.planned.Ledger.ToUndo
+	if id != "last" {
+		return id, nil
+	}
+	if len(unknown) > 0 {
+		return "", exit.With(drift.ExitError, fmt.Errorf("nothing was changed: the last rollout may have changed only %s, whose journal "+
+			"cannot be read. To undo the newest rollout of the other hosts, run %s", text.SomeNames(unknown), c.commandToUndo(newest)))
+	}
+	if run.Rollout == "" && len(c.hosts) > 1 {
+		return "", change.Refusal(fmt.Sprintf("the last change, on %s, belongs to no rollout. To undo it, run %s; %s lists the rollouts",
+			newest.Name, c.commandToUndo(newest), c.command("", "history", "-v")))
+	}
+	return run.Identity(), nil
+}
+
+// nothingToUndo returns the error if no host has a run for an ID. It returns nil if the hosts' own errors say more.
+func nothingToUndo(id string, onlyRollout, hostsHaveErrors bool) error {
+	switch {
+	case hostsHaveErrors:
+		return nil
+	case id == "last":
+		return exit.With(drift.ExitError, errors.New("no apply has changed anything on these hosts, as far as their journals know"))
+	case onlyRollout:
+		return exit.With(drift.ExitError, fmt.Errorf("rollout %s has changed none of these hosts", id))
+	}
+	return nil
+}
+
+// keepOnly leaves only the plans that undo one rollout or run.
+func (c *Controller) keepOnly(target string, onlyRollout bool) {
+	isUndone := false
+	for _, h := range c.hosts {
+		run := h.planned.Ledger.ToUndo
+		kept := &remote.Reply{Ledger: h.planned.Ledger}
+		// A host that the rollout has not changed answers with an error if the ID could be that of a run too.
+		isUnknown := h.lost || (onlyRollout && h.planned.Exit != drift.ExitOK)
+		switch {
+		case run == nil && isUnknown:
+		case run == nil || run.Identity() != target:
+			kept.Stderr = "not changed by " + target
+			h.setPlan(kept)
+		case run.UndoneBy != "":
+			kept.Stderr = "already undone by " + run.UndoneBy
+			h.setPlan(kept)
+			isUndone = true
+		default:
+			c.undone = run.Rollout
+		}
+	}
+	hasPlan := func(h *host) bool { return h.planned.Plan != nil || h.planned.Exit != drift.ExitOK }
+	if isUndone && !slices.ContainsFunc(c.hosts, hasPlan) {
+		c.Say("%s is already undone. To undo an earlier rollout or the undo itself, pass its ID; %s lists them", text.Clean(target), c.command("", "history", "-v"))
+	} else {
+		c.Say("undoing %s", text.Clean(target))
+	}
+}
+
+// dropPlans prints the errors of the hosts, and marks the others as refused.
+func (c *Controller) dropPlans() {
+	for _, h := range c.hosts {
+		if h.planned.Plan == nil {
+			c.printResult(h)
+		} else {
+			h.setPlan(&remote.Reply{Exit: drift.ExitRefused})
+		}
+	}
+}
+
+// commandToUndo returns the command that undoes the run which a host has offered, together with the rest of its rollout.
+func (c *Controller) commandToUndo(h *host) string {
+	run := h.planned.Ledger.ToUndo
+	if run.Rollout == "" {
+		return text.Clean(c.command(h.Name, "undo", run.ID))
+	}
+	return text.Clean(c.undoCommand("", run.Rollout))
+}
+
+// undoCommand returns the command that undoes a rollout on the hosts that some filters select.
+func (c *Controller) undoCommand(filters, rollout string) string {
+	if strings.HasPrefix(filters, "-- ") { // flags cannot follow the dashes
+		return c.command("", "undo", "--rollout", rollout) + " " + filters
+	}
+	return c.command(filters, "undo", "--rollout", rollout)
+}
+
+// callUndo sends the catalog if it is usable, for its custom types. An undo must work without it too, and needs no secrets.
+func (c *Controller) callUndo(h *host, r remote.Request) *remote.Reply {
+	if err := c.attachTypes(h, &r); err != nil {
+		r.Files, r.Sources = nil, nil
+	}
+	return c.call(h, r)
+}

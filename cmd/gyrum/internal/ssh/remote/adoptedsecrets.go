@@ -1,0 +1,138 @@
+package remote
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"filippo.io/age"
+
+	"gyrum.ai/cmd/gyrum/internal/author/secrets"
+	"gyrum.ai/engine/adopt"
+)
+
+// secretsDir is the only place in the catalog to which an adopted host can add secrets.
+func (q *Request) secretsDir() string { return secrets.Dir + "/" + q.Host }
+
+func (q *Request) isNewSecret(name string) bool {
+	return path.Dir(name) == q.secretsDir() && !slices.ContainsFunc(q.TakenSecrets, func(taken string) bool { return strings.EqualFold(taken, name) })
+}
+
+// MoveSecrets makes an adopted role refer to new files in the catalog, and returns their names. It returns none unless the controller
+// asked for the secrets.
+func (q *Request) MoveSecrets(r *adopt.Role) (names []string) {
+	if q.SecretsTo == "" {
+		return nil
+	}
+	if q.Secrets == nil {
+		q.Secrets = map[string][]byte{}
+	}
+	r.MoveSecrets(func(base string, value []byte) string {
+		name := q.secretsDir() + "/" + base + ".age"
+		isShared := func() bool {
+			return slices.Contains(q.moved, name) && len(value) > 0 && bytes.Equal(q.Secrets[name], value)
+		} // another role has the same password
+		for n := 2; !q.isNewSecret(name) && !isShared(); n++ {
+			name = fmt.Sprintf("%s/%s-%d.age", q.secretsDir(), base, n)
+		}
+		names, q.TakenSecrets, q.Secrets[name] = append(names, name), append(q.TakenSecrets, name), value
+		q.moved = append(q.moved, name)
+		return "age:" + name
+	})
+	return names
+}
+
+// WriteSecrets encrypts moved secrets for the controller's login. SSH encrypts the reply, but sudo may log it.
+func (q *Request) WriteSecrets(root *os.Root, names []string) error {
+	for _, name := range names {
+		to, err := age.ParseX25519Recipient(q.SecretsTo)
+		if err != nil {
+			return err
+		}
+		var sealed bytes.Buffer
+		w, err := age.Encrypt(&sealed, to)
+		if err != nil {
+			return err
+		}
+		_, err = w.Write(q.Secrets[name])
+		if err = errors.Join(err, w.Close(), root.MkdirAll(q.secretsDir(), 0o700)); err != nil {
+			return err
+		}
+		if err := root.WriteFile(name, sealed.Bytes(), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Receiver is the controller's end for the secrets of one adopted host. Its key exists only in memory.
+type Receiver struct {
+	key    *age.X25519Identity
+	person secrets.Recipient
+	// Pinned is set once the user's key was added to the catalog's recipients.
+	Pinned bool
+}
+
+// AskForSecrets makes an adopt request return its secrets. It returns nil if the user could not decrypt them afterwards: id is nil,
+// or the catalog encrypts only for other people.
+func AskForSecrets(dir string, q *Request, id *secrets.Identity, user string) (*Receiver, error) {
+	v, err := secrets.Open(dir, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	if id == nil || len(v.People) > 0 && !slices.ContainsFunc(v.People, func(p secrets.Recipient) bool { return strings.HasPrefix(p.Key+" ", id.Public+" ") }) {
+		return nil, nil
+	}
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return nil, err
+	}
+	q.SecretsTo = key.Recipient().String()
+	entries, _ := os.ReadDir(filepath.Join(dir, q.secretsDir())) // it may be missing, and store never replaces a file
+	for _, e := range entries {
+		q.TakenSecrets = append(q.TakenSecrets, q.secretsDir()+"/"+e.Name())
+	}
+	return &Receiver{key: key, person: id.As(user)}, nil
+}
+
+// store encrypts the secrets that a host returned for the catalog's recipients.
+func (r *Receiver) store(dir, host string, sealed map[string][]byte) error {
+	if len(sealed) == 0 {
+		return nil
+	}
+	v, err := secrets.Open(dir, nil)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	if r.Pinned = len(v.People) == 0; r.Pinned {
+		if err := v.Pin(r.person); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(sealed)) {
+		var value []byte
+		plain, err := age.Decrypt(bytes.NewReader(sealed[name]), r.key)
+		if err == nil {
+			value, err = io.ReadAll(plain)
+		}
+		if err == nil && v.Exists(name) {
+			err = os.ErrExist
+		}
+		if v.Use(name, secrets.Host, host); err == nil {
+			err = v.Set(name, value)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return v.Commit()
+}

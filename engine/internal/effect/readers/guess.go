@@ -1,0 +1,142 @@
+package readers
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/internal/backend/timezone"
+	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/unitfile"
+)
+
+// guessReaders returns the units that probably read a file of which the table knows nothing: those whose command line names it, and
+// those of the package that owns its directory.
+func (s *Survey) guessReaders(p string) []string {
+	if systemdpath.Holds(p) {
+		return s.undeclaredService(p)
+	}
+	if p == timezone.Path {
+		return []string{"cron.service"} // it takes its zone when it starts
+	}
+	units := slices.Concat(s.commandLines()[p], s.unitsOfDirectory(p), s.unitOfDefaults(p))
+	slices.Sort(units)
+	return slices.Compact(units)
+}
+
+// restartsWithout reports whether this run takes a path out of a service's unit file, and so restarts the service.
+func (s *Survey) restartsWithout(ctx context.Context, unit, p string) bool {
+	unitFile := "/etc/systemd/system/" + unit
+	service, file := s.host.UnitOwner(unit), s.host.Owner(unitFile)
+	if service == nil || file == nil || service.Text("state") != "started" || !isSelected(ctx, service) || !isSelected(ctx, file) {
+		return false
+	}
+	planned, err := s.host.Planned(ctx, file, nil)
+	if err != nil {
+		return false // the file's own item reports it
+	}
+	return slices.Contains(pathsInUnit(diskFiles{s.host}.Read(unitFile)), p) && !slices.Contains(pathsInUnit(planned.Content), p)
+}
+
+// undeclaredService returns the service of which a file is a drop-in, unless a resource declares it and so compares its files.
+func (s *Survey) undeclaredService(p string) []string {
+	d, ok := systemdpath.DefinitionAt(p)
+	isForSeveral := strings.HasSuffix(d.Name, "@.service") || strings.HasSuffix(d.Name, "-.service")
+	if !ok || !d.DropIn || path.Ext(d.Name) != ".service" || isForSeveral || s.host.UnitOwner(d.Name) != nil {
+		return nil
+	}
+	return []string{d.Name}
+}
+
+// commandLines returns the local services by the paths in their command lines, and by their environment files.
+func (s *Survey) commandLines() map[string][]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.byCommandLine != nil {
+		return s.byCommandLine
+	}
+	byPath := map[string][]string{}
+	disk := diskFiles{s.host}
+	for _, file := range slices.Concat(disk.Glob("/etc/systemd/system/*.service"), disk.Glob("/etc/systemd/system/*.service.d/*.conf")) {
+		unit := systemdpath.UnitOf(file)
+		isAlias := path.Base(disk.Resolve(file)) != path.Base(file)
+		if unit == "" || isAlias || strings.HasSuffix(unit, "@.service") {
+			continue
+		}
+		for _, p := range pathsInUnit(disk.Read(file)) {
+			byPath[p] = append(byPath[p], unit)
+		}
+	}
+	s.byCommandLine = byPath
+	return byPath
+}
+
+// pathsInUnit returns the paths in the command line of a service, and its environment files.
+func pathsInUnit(unitFile []byte) (paths []string) {
+	settings := unitfile.Parse("", unitFile)
+	for _, word := range slices.Concat(settings.Words("Service", "ExecStart"), settings.Words("Service", "EnvironmentFile")) {
+		word = strings.TrimLeft(word[strings.LastIndexByte(word, '=')+1:], "@-:+!")
+		if path.IsAbs(word) {
+			paths = append(paths, path.Clean(word))
+		}
+	}
+	return paths
+}
+
+// unitOfDefaults returns the packaged service NAME if it reads the file /etc/default/NAME.
+func (s *Survey) unitOfDefaults(p string) []string {
+	if path.Dir(p) != "/etc/default" {
+		return nil
+	}
+	unit := path.Base(p) + ".service"
+	if !slices.Contains(pathsInUnit(diskFiles{s.host}.Read("/lib/systemd/system/"+unit)), p) {
+		return nil
+	}
+	return []string{unit}
+}
+
+// maxUnitsOfPackage is the number of services above which a package, such as systemd, gives no hint which of them reads a file.
+const maxUnitsOfPackage = 2
+
+// unitsOfDirectory returns the services of the packages that own the directory in /etc in which a file lies.
+func (s *Survey) unitsOfDirectory(p string) []string {
+	below, inEtc := strings.CutPrefix(p, "/etc/")
+	name, _, inDirectory := strings.Cut(below, "/")
+	if !inEtc || !inDirectory || strings.ContainsAny(name, wildcards) || name == "systemd" || name == "gyrum" {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	units, known := s.ofDirectory[name]
+	if known {
+		return units
+	}
+	if s.ofDirectory == nil {
+		s.ofDirectory = map[string][]string{}
+	}
+	units = s.unitsOfPackages(name)
+	s.ofDirectory[name] = units
+	return units
+}
+
+// unitsOfPackages returns the services of the packages that own /etc/NAME. It reads only the lists of packages whose names begin with
+// NAME, which also excludes shared directories such as /etc/cron.d.
+func (s *Survey) unitsOfPackages(name string) []string {
+	var all []string
+	disk := diskFiles{s.host}
+	for _, list := range disk.Glob(pkgdb.FileListPattern(name + "*")) {
+		paths := strings.Split(string(disk.Read(list)), "\n")
+		var units []string
+		for _, file := range paths {
+			if strings.HasSuffix(path.Dir(file), "lib/systemd/system") && path.Ext(file) == ".service" && !strings.Contains(file, "@") {
+				units = append(units, path.Base(file))
+			}
+		}
+		if slices.Contains(paths, "/etc/"+name) && len(units) <= maxUnitsOfPackage {
+			all = append(all, units...)
+		}
+	}
+	return all
+}

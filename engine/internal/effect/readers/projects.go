@@ -1,0 +1,42 @@
+package readers
+
+import (
+	"context"
+	"path"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/backend/compose"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/manifest/declares"
+)
+
+// isValidated reports whether a resource declares a validator, or is a Compose project, whose files Compose validates.
+func isValidated(res *drift.Resource) bool { return HasValidator(res) || livestate.IsProject(res) }
+
+// projectReads reports whether Compose validates one of the paths for a project. The project's item reports an error.
+func (s *Survey) projectReads(project *drift.Resource, paths map[string]bool) bool {
+	v, err := s.host.ProjectValidator(project)
+	return err == nil && v.Argv != nil && slices.ContainsFunc(v.Sources, func(p string) bool { return paths[p] })
+}
+
+// projectValidator returns the validator of a project, and adds the declared state of its other files to some changes. They belong together,
+// although a plan may write some of them later.
+func (s *Survey) projectValidator(ctx context.Context, project *drift.Resource, changes []PathChange) (compose.Validator, []PathChange, error) {
+	v, err := s.host.ProjectValidator(project)
+	if err != nil {
+		return v, nil, err
+	}
+	for _, p := range v.Sources {
+		owner := s.host.Owner(p)
+		isChanging := slices.ContainsFunc(changes, func(c PathChange) bool { return path.Clean(c.Path) == p })
+		if isChanging || owner == nil || declares.FilePath(owner) == "" || s.host.KeepsContent(owner) {
+			continue
+		}
+		planned, err := s.host.Planned(ctx, owner, nil)
+		if err == nil { // otherwise the file stays as it is, and its own item reports why
+			changes = append(slices.Clip(changes), planned)
+		}
+	}
+	return v, changes, nil
+}

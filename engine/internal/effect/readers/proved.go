@@ -1,0 +1,75 @@
+package readers
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/internal/lazy"
+)
+
+// This file remembers which tests the changes of an apply have passed.
+
+// Passed returns the names of the tests and validators whose last run has passed, such as "nginx -t".
+func (a *Apply) Passed() []string {
+	a.passing.Lock()
+	defer a.passing.Unlock()
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.results)), func(name string) bool { return !a.results[name] })
+}
+
+func (a *Apply) noteResult(name string, passed bool) {
+	a.passing.Lock()
+	defer a.passing.Unlock()
+	a.results[name] = passed
+}
+
+// noteTests records the results of some tests. One with a note has not run, or has failed without the change too.
+func (a *Apply) noteTests(tests []*Test, refusals []Refusal, notes []Note) {
+	for _, test := range tests {
+		if _, hasCommand := a.survey.commandOf(test); !hasCommand {
+			continue
+		}
+		isRefused := slices.ContainsFunc(refusals, func(r Refusal) bool { return r.Test == test })
+		isExcused := slices.ContainsFunc(notes, func(n Note) bool { return n.Test == test })
+		command := strings.TrimSuffix(strings.TrimSuffix(test.service.Test, " >/dev/null"), " $SSHD_OPTS")
+		a.noteResult(nameOfTest(command, "the test of "+test.service.Name), !isRefused && !isExcused)
+	}
+}
+
+// noteValidators is noteTests for the validators of some changed paths.
+func (a *Apply) noteValidators(changed map[string]bool, refusals []Refusal, notes []Note) {
+	for _, res := range a.survey.validatorsOf(changed) {
+		isRefused := slices.ContainsFunc(refusals, func(r Refusal) bool { return r.Resource == res.ID })
+		isExcused := slices.ContainsFunc(notes, func(n Note) bool { return n.Resource == res.ID })
+		name := "Compose's validation"
+		if !livestate.IsProject(res) {
+			argv, err := validatorLine(res)
+			if err != nil || len(argv) == 0 {
+				continue
+			}
+			_, subject, _ := strings.Cut(res.ID, ":")
+			name = nameOfTest(commandText(argv), "the validator of "+path.Base(subject))
+		}
+		a.noteResult(name, !isRefused && !isExcused)
+	}
+}
+
+// commandText returns a validator as its manifest has it, without the program's directory.
+func commandText(argv []string) string {
+	if isScript := len(argv) == 3 && argv[1] == "-c" && path.Base(argv[0]) == "sh"; isScript {
+		argv = strings.Split(argv[2], " ")
+	}
+	return strings.Join(append([]string{path.Base(argv[0])}, argv[1:]...), " ")
+}
+
+// plainCommand matches a command line that is short enough to name its test.
+var plainCommand = lazy.Regexp(`^[\w. -]{1,24}$`)
+
+func nameOfTest(command, otherwise string) string {
+	if plainCommand().MatchString(command) {
+		return command
+	}
+	return otherwise
+}

@@ -1,0 +1,290 @@
+package readers
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/history/undorole"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/mounttab"
+	"gyrum.ai/internal/services"
+)
+
+// Test is the test of one service with the changed paths that it reads.
+type Test struct {
+	service installedService
+	paths   map[string]bool
+	// resource is the id of the first resource that changes one of the paths.
+	resource string
+	// tested are the ids of all resources whose changes the test has seen.
+	tested map[string]bool
+	// final is set if a change cannot be taken back, so that the test cannot wait for a later action.
+	final bool
+	// fstabBefore is the content of /etc/fstab before the change, if that is the file.
+	fstabBefore string
+	// before is how the test ended without the change, if it failed with it.
+	before Outcome
+	// remarks is what the test printed when it passed.
+	remarks string
+}
+
+// Service returns the name of the tested service.
+func (t *Test) Service() string { return t.service.Name }
+
+// Reads reports whether a path is one of the changed ones that the service reads.
+func (t *Test) Reads(p string) bool { return t.paths[path.Clean(p)] }
+
+// AnyReads reports whether one of some tests reads a path.
+func AnyReads(tests []*Test, p string) bool {
+	return slices.ContainsFunc(tests, func(t *Test) bool { return t.Reads(p) })
+}
+
+// Touched is a cleaned path that a resource writes, removes, or gives another mode or owner.
+type Touched struct {
+	Path, Resource string
+	// IsTree is set if the change concerns all that is below the path.
+	IsTree bool
+	// InTree is set for one of the many files of a checkout or an archive.
+	InTree bool
+}
+
+// isFinal reports whether the change cannot be taken back.
+func (t Touched) isFinal() bool { return t.IsTree || t.InTree }
+
+// TestsOf returns the tests of the services that read some paths.
+func (s *Survey) TestsOf(ctx context.Context, touched []Touched) []*Test {
+	tested, exempt := map[string]bool{}, map[string]bool{}
+	for _, t := range touched {
+		tested[t.Resource] = true
+		exempt[t.Path] = exempt[t.Path] || s.skipsTests(s.host.ByID(t.Resource))
+	}
+	touched = slices.DeleteFunc(slices.Clone(touched), func(t Touched) bool { return exempt[t.Path] })
+	if len(touched) == 0 {
+		return nil
+	}
+	resolved := make([]resolvedPath, len(touched))
+	for i, t := range touched {
+		resolved[i] = s.resolve(t.Path)
+	}
+	var all []*Test
+	for _, service := range s.installedServices(ctx) {
+		found := &Test{service: service, paths: map[string]bool{}, tested: tested}
+		for i, t := range touched {
+			if !s.affects(ctx, t, resolved[i], service) || s.isRetiredBy(service.Service, s.host.ByID(t.Resource)) {
+				continue
+			}
+			if found.resource == "" {
+				found.resource = t.Resource
+			}
+			found.paths[t.Path] = true
+			found.final = found.final || t.isFinal()
+		}
+		if len(found.paths) > 0 {
+			all = append(all, found)
+		}
+	}
+	return all
+}
+
+// affects reports whether a change can affect the test of a service.
+func (s *Survey) affects(ctx context.Context, t Touched, p resolvedPath, service installedService) bool {
+	if service.reads(t.Path, t.IsTree) || p.real != t.Path && service.reads(p.real, t.IsTree) {
+		return true
+	}
+	if !t.InTree && (s.leadsThrough(service.config.Loaded, p) || s.leadsThrough(service.config.Named, p)) {
+		return true
+	}
+	res := s.host.Owner(t.Path)
+	return service.Name == services.SSHD && res != nil && s.sshd.ConfiguredBy(ctx, res)
+}
+
+// skipsTests reports whether a resource opts out, or restores what was there before a run. Nothing may keep an undo from doing that.
+func (s *Survey) skipsTests(res *drift.Resource) bool {
+	if res == nil {
+		return s.undoing
+	}
+	restores := s.undoing && !strings.HasPrefix(res.Role, undorole.Cleanup)
+	optsOut := res.CustomTraits == nil && string(canonical.Members(res.Declared).Get("test_readers")) == "false"
+	return restores || optsOut
+}
+
+// commandOf returns the command that tests a service, and false if there is none.
+func (s *Survey) commandOf(test *Test) (Command, bool) {
+	service := test.service.Service
+	if service.Inspection != "" {
+		return inspection(service, slices.Sorted(maps.Keys(test.paths))), true
+	}
+	command := Command{Unit: service.Unit, OwnAddresses: true, AsUnitUser: service.AsUnitUser}
+	if service.Name == services.SSHD {
+		var err error
+		command.Argv, err = s.sshd.Command("-t")
+		return command, err == nil // the resource warns about options that cannot be read
+	}
+	var scripts []string
+	for _, script := range []string{service.Test, service.Trial} {
+		if script != "" {
+			scripts = append(scripts, "("+script+")")
+		}
+	}
+	command.Argv = []string{"/bin/sh", "-c", strings.Join(scripts, " && ")}
+	return command, len(scripts) > 0
+}
+
+// failure is a test that has failed.
+type failure struct {
+	test *Test
+	Outcome
+}
+
+// runTests returns the tests that fail on a copy of the host with some changes.
+func (s *Survey) runTests(ctx context.Context, tests []*Test, changes []PathChange, preview Preview) ([]failure, error) {
+	var commands []Command
+	var running []*Test
+	for _, test := range tests {
+		if command, ok := s.commandOf(test); ok {
+			commands = append(commands, command)
+			running = append(running, test)
+		}
+	}
+	if len(commands) == 0 {
+		return nil, nil
+	}
+	outcomes, err := preview(ctx, changes, commands)
+	if err != nil {
+		return nil, err
+	}
+	var failures []failure
+	for i, o := range outcomes {
+		if o.Failed {
+			failures = append(failures, failure{running[i], o})
+		} else {
+			running[i].remarks = o.Output
+		}
+	}
+	return failures, nil
+}
+
+func (t *Test) notTested(reason string) Note {
+	return Note{Resource: t.resource, Test: t, Text: "not tested with " + t.service.Name + ": " + strings.ReplaceAll(reason, "\r", "")}
+}
+
+func (t *Test) refusal(output string) Refusal {
+	consequence := t.service.Name + " would not start: "
+	switch {
+	case t.service.Name == services.Fstab:
+		consequence = "the next boot would fail: "
+	case t.service.Unit == "":
+		consequence = t.service.Name + " would reject its configuration: "
+	}
+	return Refusal{Resource: t.resource, Text: consequence + strings.ReplaceAll(output, "\r", ""), Test: t}
+}
+
+// compareTests runs the tests with the changes, and those that fail also without them. It returns the refusals of the tests that report
+// a new error, and notes about those that cannot pass.
+func (s *Survey) compareTests(ctx context.Context, tests []*Test, changes []PathChange, preview Preview) (broken []Refusal, notes []Note, err error) {
+	after, err := s.runTests(ctx, tests, changes, preview)
+	if errors.Is(err, ErrNoPreview) {
+		for _, test := range tests {
+			notes = append(notes, test.notTested(err.Error()))
+		}
+		return nil, notes, nil
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	var failing []*Test
+	for _, f := range after {
+		if !f.Unable {
+			failing = append(failing, f.test)
+		}
+	}
+	before, err := s.runTests(ctx, failing, withoutChanges(changes), preview)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, f := range before {
+		f.test.before = f.Outcome
+	}
+	broken, notes = judge(after)
+	return broken, notes, nil
+}
+
+// judge divides failures into those that a change has caused, and the others.
+func judge(failures []failure) (broken []Refusal, notes []Note) {
+	for _, f := range failures {
+		switch objection := f.against(f.test.before); {
+		case f.Unable:
+			notes = append(notes, f.test.notTested(couldNotRun+f.Text))
+		case objection == "":
+			notes = append(notes, f.test.notTested(failedBefore+f.Text))
+		default:
+			broken = append(broken, f.test.refusal(objection))
+		}
+	}
+	return broken, notes
+}
+
+// TestPlan returns the refusals of the validators that concern the planned changes of some resources. If there are none, it returns those
+// of the services that the changes would break. The error wraps ErrNoPreview only if a validator could not run.
+func (s *Survey) TestPlan(ctx context.Context, changes []PathChange, resources []drift.Resource, preview Preview) ([]Refusal, []Note, error) {
+	refusals, notes, err := s.validate(ctx, changes, preview)
+	if err != nil || len(refusals) > 0 {
+		return refusals, notes, err
+	}
+	var touched []Touched
+	for i := range resources {
+		res := &resources[i]
+		p := declares.Path(res)
+		isFile := slices.ContainsFunc(changes, func(c PathChange) bool { return c.Path == p && c.Kind != fsys.KindDirectory })
+		isDownload := res.Text("url") != "" // a check downloads nothing
+		if isFile && declares.FilePath(res) != "" && !isDownload {
+			touched = append(touched, Touched{Path: p, Resource: res.ID})
+		}
+	}
+	broken, untested, err := s.compareTests(ctx, s.TestsOf(ctx, touched), changes, preview)
+	return broken, append(notes, untested...), err
+}
+
+// Test runs some tests with the new states of the changed paths. It returns the refusals of those that the changes break.
+func (a *Apply) Test(ctx context.Context, tests []*Test, paths []PathChange) (broken []Refusal, notes []Note, err error) {
+	broken, notes, err = a.survey.compareTests(ctx, tests, paths, a.preview)
+	if err != nil {
+		return nil, nil, err
+	}
+	a.noteTests(tests, broken, notes)
+	if len(broken) == 0 {
+		a.notePassed(tests)
+	}
+	unmountable, err := a.tryFstab(ctx, tests, paths)
+	if err != nil {
+		return nil, nil, err
+	}
+	return append(broken, unmountable...), notes, nil
+}
+
+// TestAgain repeats tests that were postponed, on the files as they are now. A service that has been removed since has no test.
+func (a *Apply) TestAgain(ctx context.Context, tests []*Test) ([]Refusal, error) {
+	disk := diskFiles{a.survey.host}
+	tests = slices.DeleteFunc(slices.Clone(tests), func(t *Test) bool { return len(disk.Glob(t.service.Program)) == 0 })
+	failures, err := a.survey.runTests(ctx, tests, nil, a.preview)
+	refusals, notes := judge(failures) // an old error that remains is no reason to restore the old files
+	if err == nil {
+		a.noteTests(tests, refusals, notes)
+	}
+	for _, test := range tests {
+		if test.service.Name != services.Fstab {
+			continue
+		}
+		unmountable, unread := a.tryEntries(ctx, test, mounttab.Fstab)
+		refusals = append(refusals, unmountable...)
+		err = errors.Join(err, unread)
+	}
+	return refusals, err
+}

@@ -1,0 +1,97 @@
+package sshd
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/backend/nftables"
+	"gyrum.ai/engine/internal/backend/ufw"
+	"gyrum.ai/engine/internal/effect/sshdconfig"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/lazy"
+)
+
+var (
+	loginPath = lazy.Regexp(`^/etc(/ssh(/(sshd|ssh_host_).*)?|/sudo.*|/pam\.d(/.*)?|/security(/.*)?|/hosts\.(allow|deny)|/nologin|/passwd|/shadow|/group|` +
+		`/nsswitch\.conf|/fail2ban/.*)$`)
+	loginSoftware = lazy.Regexp(`^(openssh-server|ssh|sudo(-.*)?|libpam.*|fail2ban(\.service)?)$`)
+	loginCommand  = lazy.Regexp(`\b(sshd|ssh\.s\w+|sshd_config|authorized_keys|sudoers|usermod|userdel|deluser|gpasswd|chpasswd|passwd|chage|chsh)\b`)
+)
+
+// AffectsLogin reports whether a resource has one of the names that are known to matter for a user's login by SSH.
+// Many other changes lock a user out too, so this is only a guess for the time in which the effect of a change cannot be observed yet.
+func (srv *Server) AffectsLogin(ctx context.Context, res *drift.Resource, user string) bool {
+	_, _, isTable := nftables.Declared(res)
+	if isTable || ufw.Declares(res) || ChangesFirewallOpaquely(res) || srv.ConfiguredBy(ctx, res) {
+		return true
+	}
+	entry, _ := srv.host.User(user) // without it, only the name is known
+	switch kind, name := res.Owned(); {
+	case kind == drift.Package || kind == drift.Unit:
+		return loginSoftware().MatchString(name)
+	case kind == drift.User:
+		return name == user
+	case kind == drift.AccountGroup:
+		groups, err := entry.Groups()
+		return err != nil || slices.Contains(groups, name)
+	case res.Traits().Checks(drift.ConflictSSHKey), res.Traits().Checks(drift.ConflictMembership):
+		return res.Text("user") == user
+	case declares.Path(res) == "":
+		return loginCommand().MatchString(declares.Script(res)) || restartsSSHD().MatchString(declares.Script(res))
+	}
+	p := declares.Path(res)
+	if loginPath().MatchString(p) || p == entry.Shell {
+		return true
+	}
+	if rest, inHome := strings.CutPrefix(p, path.Clean(entry.Home)+"/"); inHome && slices.Contains([]string{".bashrc", ".zshenv", ".cshrc", ".ssh/rc"}, rest) {
+		return true
+	}
+	config, err := srv.configFor(entry)
+	f := Key{User: entry, config: config}
+	if err == nil {
+		err = srv.locate(&f)
+	}
+	if err != nil {
+		return mayConfigure(p)
+	}
+	for _, setting := range slices.Concat(f.config.Possible("trustedusercakeys", "none"), f.config.Possible("revokedkeys", "none")) {
+		f.shared = append(f.shared, setting.Args[0])
+	}
+	return slices.Contains(slices.Concat(f.keyPaths(), f.others, f.shared), p)
+}
+
+// LoginAfterReboot returns why sshd will refuse a user once it has read its files again, or "" if no reason is known. Without a user,
+// it returns only reasons that hold for everybody.
+func (srv *Server) LoginAfterReboot(ctx context.Context, user string) string {
+	if user != "" {
+		entry, err := srv.host.User(user)
+		if err != nil || !entry.Exists {
+			return ""
+		}
+		config, err := srv.configFor(entry)
+		if err != nil || !config.Found {
+			return ""
+		}
+		if why := refusesUser(config, entry); why != "" {
+			return why
+		}
+	}
+	if p := srv.ports(ctx, nil, nil); len(p.configured) > 0 && len(p.boot) == 0 {
+		return "neither " + sshService + " nor " + sshSocket + " is enabled"
+	}
+	return ""
+}
+
+// refusesUser returns the setting that keeps a user out with any credentials and from any address, or "".
+func refusesUser(config *sshdconfig.Config, entry User) string {
+	if entry.UID == 0 && config.Always("permitrootlogin", "no", "prohibit-password") {
+		return "sshd has PermitRootLogin no"
+	}
+	if excluded, _ := config.Excluded(); excluded != "" {
+		return "sshd's " + excluded + " keeps " + entry.Name + " out"
+	}
+	return ""
+}

@@ -1,0 +1,101 @@
+package sshd
+
+import (
+	"cmp"
+	"slices"
+
+	"gyrum.ai/engine/internal/effect/sshdconfig"
+)
+
+// otherListeners returns the running sshd processes whose options are not those in ssh.service, such as one behind a wrapper script.
+// A process can choose its title, so they lead to warnings only, never to edits.
+func (srv *Server) otherListeners() []sshdconfig.Listener {
+	if known := srv.listeners.Load(); known != nil {
+		return *known
+	}
+	var all []sshdconfig.Listener
+	if srv.running != nil {
+		options, err := srv.options()
+		if err != nil {
+			return srv.running.SSHListeners() // none is known to have the unit's options
+		}
+		all = slices.DeleteFunc(srv.running.SSHListeners(), func(l sshdconfig.Listener) bool { return sshdconfig.SameOptions(l.Options, options) })
+	}
+	srv.listeners.Store(&all)
+	return all
+}
+
+// keyFileFor returns where a running sshd looks for a key.
+func (srv *Server) keyFileFor(l sshdconfig.Listener, f Key) (Key, error) {
+	config, err := srv.configWith(l.Options, f.User)
+	if err != nil {
+		return Key{}, err
+	}
+	there := Key{User: f.User, Line: f.Line, config: config}
+	err = srv.locate(&there)
+	return there, err
+}
+
+// fileWithKey returns the first of the files that has the key. If none has it, it returns the error of the first that cannot be read.
+func (srv *Server) fileWithKey(f Key, paths ...string) (found string, unread error) {
+	for _, p := range paths {
+		text, err := srv.host.ReadSettings(p)
+		if f.Line.Inspect(text).Managed > 0 {
+			return p, nil
+		}
+		unread = cmp.Or(unread, err)
+	}
+	return "", unread
+}
+
+// acceptedByListener returns why a running sshd may accept a key that is in none of the files of ssh.service, or "".
+func (srv *Server) acceptedByListener(f Key) string {
+	for _, l := range srv.otherListeners() {
+		sshd := "the sshd that runs in " + l.Unit
+		there, err := srv.keyFileFor(l, f)
+		if err != nil {
+			return "gyrum cannot read the configuration of " + sshd + ", which may accept the key"
+		}
+		if excluded, _ := there.config.Excluded(); excluded != "" || srv.revoked(there) {
+			continue
+		}
+		p, err := srv.fileWithKey(f, slices.Concat([]string{there.Path}, there.others, there.shared)...)
+		if err != nil {
+			return "gyrum cannot read the key files of " + sshd + ", which may accept the key"
+		}
+		if p != "" {
+			return sshd + " still reads the key from " + p + "; remove it there, for example with an absent line"
+		}
+		if !there.config.Always("authorizedkeyscommand", "none", "none") {
+			return sshd + " has an AuthorizedKeysCommand, which may still supply the key; list it in that sshd's RevokedKeys file"
+		}
+	}
+	return ""
+}
+
+// ignoredByListener returns why the sshd that runs in ssh.service does not accept a key, although the unit's files suggest it, or "".
+func (srv *Server) ignoredByListener(f Key) string {
+	for _, l := range srv.otherListeners() {
+		if l.Unit != "ssh.service" {
+			continue
+		}
+		const cause = "the running sshd has other options than ssh.service shows: "
+		there, err := srv.keyFileFor(l, f)
+		if err != nil {
+			return cause + "gyrum cannot read its configuration"
+		}
+		if there.Path != f.Path {
+			p, err := srv.fileWithKey(f, append(there.shared, there.Path)...)
+			switch {
+			case err != nil:
+				return cause + "gyrum cannot read its key files"
+			case p == "":
+				return cause + "it reads " + there.Path + "; restart it, or move the options of a wrapper script into the unit"
+			}
+		}
+		if why := srv.whyIgnored(there); why != "" {
+			return cause + why
+		}
+	}
+	return ""
+}

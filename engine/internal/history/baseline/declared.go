@@ -1,0 +1,195 @@
+package baseline
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/history/reversal"
+	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/state"
+)
+
+// Declared is what applies have seen declared, whether or not they had to change it. It is apart from the baseline, because every check
+// reads it. Its maps are keyed by KeyOf.
+type Declared struct {
+	Host string `json:"host"`
+	// Roles and Prunable are empty unless the last apply had the setting prune.
+	Roles    []string            `json:"roles,omitempty"`
+	Prunable map[string]Prunable `json:"prunable,omitempty"`
+	// Access has the declarations that AccessOf accepts. A dropped one stays for as long as it may work.
+	Access map[string]json.RawMessage `json:"access,omitempty"`
+}
+
+// Prunable is a resource that may be pruned once the catalog drops it.
+type Prunable struct {
+	Roles []string `json:"roles"`
+	// Readers has the resources that list it as an input, each with the field that does.
+	Readers map[string]string `json:"readers,omitempty"`
+	// Dropped is set once an apply has found it dropped. It stays after the removal, because an undo makes that due again.
+	Dropped bool `json:"dropped,omitempty"`
+}
+
+// KeyOf returns the id of a resource. For an SSH key or a line, that stands in place of the name, since a resource can get another one.
+func KeyOf(r *drift.Resource) string {
+	if r.Traits().Render == drift.RenderLines && r.Text("line") != "" {
+		return r.Type + ":" + r.Text("path") + "#" + canonical.Digest([]byte(r.Text("line")))
+	}
+	if r.Traits().Checks(drift.ConflictSSHKey) {
+		if parts := reversal.Parts(r); len(parts) > 0 {
+			return r.Type + ":" + parts[0]
+		}
+	}
+	return r.ID
+}
+
+// Access is the way in which a resource lets somebody in, or keeps something running.
+type Access int
+
+// The kinds of access, the most urgent first.
+const (
+	NoAccess Access = iota
+	SSHKey
+	// LoginLines is a file with SSH keys or sudo rules, or a line or a block in one.
+	LoginLines
+	Account
+	DatabaseAccount
+	Membership
+	Grant
+	RunningUnit
+)
+
+// AccessOf returns the access that a resource of a built-in type declares.
+func AccessOf(r *drift.Resource) Access {
+	if r.CustomTraits != nil {
+		return NoAccess
+	}
+	kind := accessOfType(r.Traits())
+	if kind == NoAccess && writesLoginLines(r) {
+		kind = LoginLines
+	}
+	if kind == NoAccess || r.Text("state") == "absent" {
+		return NoAccess
+	}
+	if kind == RunningUnit && r.Text("state") != "started" && string(canonical.Members(r.Declared).Get("enabled")) != "true" {
+		return NoAccess
+	}
+	return kind
+}
+
+// loginFile matches the paths that may have SSH keys or sudo rules. Only the host knows which of them are read.
+var loginFile = lazy.Regexp(`/authorized_keys|^/etc/ssh/.*keys|^/etc/sudoers`)
+
+func writesLoginLines(r *drift.Resource) bool {
+	kind, name := r.Owned()
+	if kind != drift.File || !loginFile().MatchString(name) {
+		return false
+	}
+	return r.Traits().Render == drift.RenderLines || r.Field("content") != nil || r.Field("source") != nil
+}
+
+func accessOfType(traits *drift.Traits) Access {
+	grants := slices.ContainsFunc(traits.Makes, func(m drift.Thing) bool {
+		return m.Kind == livekind.DatabaseGrant || m.Kind == livekind.Permissions
+	})
+	hasLogin := slices.Contains(traits.Restores, "login") || slices.Contains(traits.Restores, "locked")
+	switch {
+	case traits.Checks(drift.ConflictSSHKey):
+		return SSHKey
+	case traits.OwnsA(drift.User):
+		return Account
+	case traits.Reads("password") && hasLogin:
+		return DatabaseAccount
+	case traits.Checks(drift.ConflictMembership):
+		return Membership
+	case grants:
+		return Grant
+	case traits.OwnsA(drift.Unit):
+		return RunningUnit
+	}
+	return NoAccess
+}
+
+// ResourceOf returns the resource of a built-in type that has a stored declaration. It has neither a content nor secrets.
+func ResourceOf(declared json.RawMessage) drift.Resource {
+	declared = canonicalForm(declared)
+	r := drift.Resource{Declared: declared, View: declared}
+	r.Type, r.ID = r.Text("type"), r.Text("id")
+	return r
+}
+
+// ReadDeclared returns what applies have seen declared for a host. It is empty if the machine was another host then.
+func ReadDeclared(system fsys.ReadFS, stateDir, host string) (*Declared, error) {
+	d := &Declared{}
+	_, err := state.Declared.Read(files.Own(system), stateDir, d)
+	if err != nil || d.Host != host {
+		return &Declared{Host: host}, err
+	}
+	return d, nil
+}
+
+// UpdateDeclared stores the result of next if it differs. A damaged file is replaced, but one in a newer format is left alone.
+func UpdateDeclared(system fsys.FS, stateDir, host string, next func(*Declared) *Declared) error {
+	defer state.LockDir(stateDir)()
+	stored, err := ReadDeclared(system, stateDir, host)
+	if errors.Is(err, drift.ErrNewer) {
+		return err
+	}
+	d := next(stored)
+	isSame := err == nil && d.SamePrunable(stored) && maps.EqualFunc(d.Access, stored.Access, SameDocument)
+	if isSame {
+		return nil
+	}
+	tree := files.WritableOwn(system)
+	types := strings.Join(d.types(), " ") + "\n"
+	if err := state.DeclaredTypes.WriteRaw(tree, stateDir, []byte(types)); err != nil {
+		return err
+	}
+	return state.Declared.Write(tree, stateDir, d)
+}
+
+// types returns the types that a plan needs in order to prune or observe what the catalog drops. Paths are removed as files.
+func (d *Declared) types() (types []string) {
+	if len(d.Prunable) > 0 {
+		types = append(types, string(drift.File))
+	}
+	for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(d.Prunable)), maps.Keys(d.Access)) {
+		typ, _, _ := strings.Cut(key, ":")
+		types = append(types, typ)
+	}
+	slices.Sort(types)
+	return slices.Compact(types)
+}
+
+// SamePrunable reports whether two records allow the same removals.
+func (d *Declared) SamePrunable(other *Declared) bool {
+	return slices.Equal(d.Roles, other.Roles) && maps.EqualFunc(d.Prunable, other.Prunable, func(a, b Prunable) bool {
+		return a.Dropped == b.Dropped && slices.Equal(a.Roles, b.Roles) && maps.Equal(a.Readers, b.Readers)
+	})
+}
+
+// Dropped returns the entries that may be pruned if a host now has these roles, and resources with these keys. The roles of an entry must
+// all have stayed. A catalog with other roles and none of the earlier resources is another catalog, even if it has a role of the same name.
+func (d *Declared) Dropped(roles []string, keys map[string]bool) map[string]Prunable {
+	dropped := map[string]Prunable{}
+	hasEarlierResource := false
+	for key, entry := range d.Prunable {
+		hasLeft := len(entry.Roles) == 0 || slices.ContainsFunc(entry.Roles, func(role string) bool { return !slices.Contains(roles, role) })
+		if keys[key] {
+			hasEarlierResource = true
+		} else if !hasLeft {
+			dropped[key] = entry
+		}
+	}
+	if !hasEarlierResource && !slices.Equal(d.Roles, roles) {
+		return nil
+	}
+	return dropped
+}
