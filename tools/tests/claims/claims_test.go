@@ -2,10 +2,15 @@
 package claims
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -66,38 +71,80 @@ func TestAptIsNeverToldToTrust(t *testing.T) {
 	}
 }
 
-// The page about the architecture names every package of the engine, so that newcomers find where a change belongs.
-func TestArchitectureNamesEveryPackage(t *testing.T) {
-	raw, err := os.ReadFile(filepath.Join(root, "docs/dev/architecture.md"))
+// Newcomers find a package through the page about the architecture, which has a section for each of these directories.
+// A directory in them that has no code of its own is a group, and its README says what belongs there.
+func TestArchitectureNamesEveryDirectory(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(root, "docs/dev/architecture.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A row names several packages of one folder as `engine/host/files`, `lines`.
-	named, folder := map[string]bool{}, ""
-	for _, row := range regexp.MustCompile("(?m)^\\| (`[^|]+`) \\|").FindAllStringSubmatch(string(raw), -1) {
-		for _, name := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(row[1], -1) {
-			named[name[1]], named[folder+"/"+name[1]] = true, true
-			if strings.Contains(name[1], "/") {
-				folder = filepath.Dir(name[1])
+	parents := []string{"engine", "engine/internal", "cmd/gyrum/internal"}
+	for _, parent := range parents {
+		_, rest, _ := strings.Cut(string(page), "### Directories of `"+parent+"`\n")
+		section, _, _ := strings.Cut(rest, "\n#")
+		firstColumn := strings.Join(firstCell.FindAllString(section, -1), "")
+		for name, hasCode := range directoriesIn(t, parent) {
+			dir := path.Join(parent, name)
+			if slices.Contains(parents, dir) {
+				continue
+			}
+			if !strings.Contains(firstColumn, "`"+name+"`") {
+				t.Errorf("docs/dev/architecture.md does not say what %s is for", dir)
+			}
+			if hasCode {
+				continue
+			}
+			readme := dir + "/README.md"
+			_, err := os.Stat(filepath.Join(root, readme))
+			if err != nil {
+				t.Errorf("the group %s needs a README that says what belongs there: %v", dir, err)
+			}
+			if !strings.Contains(firstColumn, "(../../"+readme+")") {
+				t.Errorf("docs/dev/architecture.md does not link to %s", readme)
 			}
 		}
 	}
-	sources, err := filepath.Glob(filepath.Join(root, "engine/*/*.go"))
-	if err != nil {
-		t.Fatal(err)
+}
+
+// firstCell matches the first cell of a row in a table.
+var firstCell = regexp.MustCompile(`(?m)^\|[^|\n]+`)
+
+// directoriesIn returns the directories directly below parent that contain packages, and whether each is a package itself.
+func directoriesIn(t *testing.T, parent string) map[string]bool {
+	t.Helper()
+	hasCode := map[string]bool{}
+	sources(t, func(file string, _ *ast.File) {
+		name, below, isInDirectory := strings.Cut(strings.TrimPrefix(file, parent+"/"), "/")
+		if !isInDirectory {
+			return
+		}
+		isOwnFile := !strings.Contains(below, "/")
+		hasCode[name] = hasCode[name] || isOwnFile
+	}, parent)
+	if len(hasCode) == 0 {
+		t.Fatalf("%s has no packages", parent)
 	}
-	deeper, err := filepath.Glob(filepath.Join(root, "engine/*/*/*.go"))
-	if err != nil || len(sources) == 0 || len(deeper) == 0 {
-		t.Fatalf("the engine has no packages: %v", err)
-	}
-	for _, source := range append(sources, deeper...) {
-		pkg, err := filepath.Rel(root, filepath.Dir(source))
+	return hasCode
+}
+
+// The page about the architecture leaves it to the doc comments to say what each package does.
+func TestEveryPackageSaysWhatItDoes(t *testing.T) {
+	documented := map[string]bool{}
+	sources(t, func(file string, _ *ast.File) {
+		header, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.PackageClauseOnly|parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !named[pkg] && !strings.HasPrefix(pkg, "engine/internal/") {
-			t.Errorf("docs/dev/architecture.md does not say what %s does", pkg)
-			named[pkg] = true
+		dir := path.Dir(file)
+		describesPackage := strings.HasPrefix(header.Doc.Text(), "Package "+header.Name.Name+" ")
+		documented[dir] = documented[dir] || describesPackage
+	}, "engine", "cmd/gyrum/internal", "internal")
+	if len(documented) == 0 {
+		t.Fatal("no packages were found")
+	}
+	for dir, hasComment := range documented {
+		if !hasComment {
+			t.Errorf("%s has no doc comment that begins with \"Package NAME\"", dir)
 		}
 	}
 }
