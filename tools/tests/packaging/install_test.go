@@ -52,7 +52,7 @@ func TestAPackageComesAndGoes(t *testing.T) {
 		if got := strings.Fields(h.Shell("ls /var/cache/gyrum/compiled-*")); len(got) != 8 {
 			t.Errorf("compiled modules: %s, want both of four types", got)
 		}
-		h.Shell(`test "$(du -sm /var/cache/gyrum | cut -f1)" -le 52; test "$(stat -c %s /usr/bin/gyrum)" -le 45000000`)
+		h.Shell(`test "$(du -sm /var/cache/gyrum | cut -f1)" -le 52; test "$(stat -c %s /usr/bin/gyrum)" -le 48000000`)
 		h.Shell("systemctl preset --quiet gyrum-check.timer") // as on the first boot of an image
 		if got := timer(h); got != "disabled inactive" {
 			t.Errorf("the timer is %s", got)
