@@ -79,7 +79,7 @@ func Plugins(t testing.TB) *plugin.Store {
 	if err != nil {
 		cache = t.TempDir()
 	}
-	store, err := engine.OpenPlugins(plugins.Modules(), filepath.Join(cache, "gyrum-tests"), nil)
+	store, err := engine.OpenPlugins(plugins.Modules(), filepath.Join(cache, "gyrum-package-tests"), nil) // see "Tests" in CONTRIBUTING.md
 	if err != nil {
 		t.Fatal(err)
 	}
