@@ -56,8 +56,11 @@ install: build ## Install gyrum (PREFIX, DESTDIR)
 test: modules build ## Run the unit tests, the command-line tests, and the main job on one real host (SUITE)
 	@scripts/test $(SUITE)
 
-test-all: modules build ## Run every test and check, also a virtual machine, arm64 and fuzzing; fail if this machine cannot run one
+test-all: modules build ## Run the checks and every test once, in about an hour; a repeat resumes the run
 	@GYRUM_REQUIRE_ALL=1 scripts/test all
+
+test-deep: modules build ## Run the rest, for hours: the other Debian release, full sweeps, fuzzing, a virtual machine and release builds
+	@GYRUM_REQUIRE_ALL=1 scripts/test deep
 
 # In the workspace, go mod download would fetch more and change go.work.sum.
 modules: ## Download the Go modules that the tests need
@@ -73,7 +76,7 @@ race: build ## Run the concurrent packages under the race detector
 	@scripts/test race race-all
 
 ring3: build ## Run all tests on real hosts
-	@scripts/test main-job hosts ansible playbooks images bases roles large old-systemd
+	@scripts/test main-job hosts debian-13 ansible playbooks images bases roles large old-systemd
 
 fleet: build ## Boot a hub and five hosts, and roll out a change
 	@scripts/test fleet

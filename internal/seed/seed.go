@@ -14,7 +14,7 @@ import (
 const (
 	// Env is the environment variable with the seed of a run. Without it, the seed is Default.
 	Env = "GYRUM_SEED"
-	// FullEnv is the environment variable that make test-all sets to 1, so that sweeps try every case instead of a sample.
+	// FullEnv is the environment variable that make test-deep sets to 1, so that sweeps try every case instead of a sample.
 	FullEnv = "GYRUM_FULL"
 	// Default is the seed of CI.
 	Default = 1

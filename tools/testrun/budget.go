@@ -15,6 +15,9 @@ const (
 	shareBudget = 9 * time.Minute
 )
 
+// allBudget is for make test-all, which should take about an hour on 2 cores.
+const allBudget = 115 * time.Minute
+
 // budget applies the budgets to the figures of all jobs that a landing can run.
 type budget struct {
 	costs costs
@@ -65,6 +68,20 @@ func (b budget) faults() []string {
 		if b.cpuOf(share) > shareBudget {
 			faults = append(faults, fmt.Sprintf("share %s takes %v of CPU time, and its budget is %v", share, b.cpuOf(share), shareBudget))
 		}
+	}
+	return faults
+}
+
+// faultsOfAll returns the reasons why the figures do not show that the jobs, which are those of make test-all, are within its budget.
+func (b budget) faultsOfAll() []string {
+	var faults []string
+	for _, j := range b.jobs {
+		if b.costs[j.name].cpu == 0 {
+			faults = append(faults, fmt.Sprintf("the job %q has no figure", j.name))
+		}
+	}
+	if b.sum(b.jobs) > allBudget {
+		faults = append(faults, fmt.Sprintf("make test-all takes %v of CPU time, and its budget is %v", b.sum(b.jobs), allBudget))
 	}
 	return faults
 }

@@ -13,12 +13,7 @@ import (
 
 // repositoryBudget returns the committed figures with the jobs of this repository.
 func repositoryBudget(t *testing.T) budget {
-	t.Chdir("../..")
-	packages, err := listPackages(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	jobs, err := everyJob(packages)
+	jobs, err := everyJob(repositoryPackages(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,6 +34,37 @@ func TestALandingIsWithinItsBudget(t *testing.T) {
 	}
 	for share := core; share <= b.costs.shares(); share++ {
 		t.Logf("%s: %v", share, b.cpuOf(share))
+	}
+}
+
+// The seed moves the sum a little, because it chooses each host test's release. The budget holds for the default seed.
+func TestTheFullRunIsWithinItsBudget(t *testing.T) {
+	b := budget{jobs: jobsOfTier(t, repositoryPackages(t), "all", seed.Default)}
+	var err error
+	b.costs, err = readCosts()
+	if err != nil {
+		t.Fatal(err)
+	}
+	faults := b.faultsOfAll()
+	if len(faults) > 0 {
+		t.Errorf("%s:\n%s\nMeasure a job with scripts/test -measure -match=NAME GROUP, or leave some of its cases to seed.Full.",
+			costsFile, strings.Join(faults, "\n"))
+	}
+	t.Logf("make test-all: %v", b.sum(b.jobs))
+}
+
+func TestFaultsOfTheFullRun(t *testing.T) {
+	b := budget{jobs: []*job{{name: "long"}, {name: "short"}}, costs: costs{"long": {cpu: allBudget - time.Second}}}
+	for cpu, want := range map[time.Duration]string{
+		0:               `the job "short" has no figure`,
+		time.Second:     "",
+		2 * time.Second: "make test-all takes 1h55m1s of CPU time, and its budget is 1h55m0s",
+	} {
+		b.costs["short"] = cost{cpu: cpu}
+		got := strings.Join(b.faultsOfAll(), "\n")
+		if got != want {
+			t.Errorf("with %v, the faults are %q, want %q", cpu, got, want)
+		}
 	}
 }
 

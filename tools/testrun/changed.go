@@ -1,10 +1,6 @@
 package main
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
 	"os"
 	"path"
 	"path/filepath"
@@ -60,58 +56,4 @@ func (p testPackage) testsOfFiles(files []string) ([]string, error) {
 		}
 	}
 	return all, nil
-}
-
-// usersOf returns the tests that use a declaration of a file, directly or through other declarations.
-func (p testPackage) usersOf(file string) ([]string, error) {
-	positions := token.NewFileSet()
-	var parsed []*ast.File
-	var declarations, reached []ast.Decl
-	for _, name := range p.files {
-		f, err := parser.ParseFile(positions, filepath.Join(p.dir, name), nil, parser.SkipObjectResolution)
-		if err != nil {
-			return nil, err
-		}
-		parsed = append(parsed, f)
-		declarations = append(declarations, f.Decls...)
-		if name == file {
-			reached = slices.Clone(f.Decls)
-		}
-	}
-	// Names of the package itself resolve without its imports, so the errors about those do not matter.
-	info := types.Info{Uses: map[*ast.Ident]types.Object{}}
-	config := types.Config{Error: func(error) {}}
-	_, _ = config.Check(p.dir, positions, parsed, &info)
-
-	used := map[ast.Decl][]token.Pos{}
-	for _, d := range declarations {
-		used[d] = definitionsUsedBy(d, info)
-	}
-	var users []string
-	for i := 0; i < len(reached); i++ {
-		target := reached[i]
-		isInTarget := func(at token.Pos) bool { return target.Pos() <= at && at < target.End() }
-		for _, d := range declarations {
-			if slices.ContainsFunc(used[d], isInTarget) && !slices.Contains(reached, d) {
-				reached = append(reached, d)
-			}
-		}
-		name, isTest := nameOfTest(target)
-		if isTest {
-			users = append(users, name)
-		}
-	}
-	return users, nil
-}
-
-// definitionsUsedBy returns where the names that a declaration uses are defined.
-func definitionsUsedBy(d ast.Decl, info types.Info) []token.Pos {
-	var definitions []token.Pos
-	for node := range ast.Preorder(d) {
-		name, isName := node.(*ast.Ident)
-		if isName && info.Uses[name] != nil {
-			definitions = append(definitions, info.Uses[name].Pos())
-		}
-	}
-	return definitions
 }

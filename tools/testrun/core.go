@@ -42,6 +42,7 @@ var coreCases = []coreCase{
 	{job: "ring3 TestAnUndoBringsBackWhatWasThere bookworm", proves: "the undo"},
 	{job: "ring3 TestAnApplyThatNobodyConfirmsIsUndone bookworm", proves: "the timed undo"},
 	{job: "ring3 TestAnOutageIsUndone bookworm", subtest: "a reload kills Apache over SSH", proves: "the undo of an outage"},
+	{job: "ring3 TestDeletingAnEntryRemovesIt bookworm", proves: "pruning"},
 	{job: "ring3 TestCleanupRemovesOnlyWhatGyrumMade bookworm", proves: "the cleanup"},
 	{job: "ring3 TestCleanupKnowsWhatIsWhose bookworm", subtest: "what somebody needs", proves: "a cleanup keeps the last login"},
 	{job: "ring3 TestSecretsDoNotLeak bookworm", proves: "secrets"},

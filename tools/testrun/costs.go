@@ -14,14 +14,14 @@ import (
 const costsFile = "tools/testrun/costs.txt"
 
 const costsHeader = `# The part of a landing that each job belongs to, its CPU seconds, its wall seconds and its name. scripts/test -measure writes this file.
-# A part is "core" or the number of a share. "-" marks a preparation, a job that only make test-all runs, or an unknown CPU time.
+# A part is "core" or the number of a share. "-" marks a preparation, a job that no landing runs, or an unknown CPU time.
 `
 
 // part is the core, or a share by its number.
 type part int
 
 const (
-	// noPart is for preparations, which run when another job needs them, and for the jobs that only make test-all runs.
+	// noPart is for preparations, which run when another job needs them, and for the jobs that no landing runs.
 	noPart part = -1
 	core   part = 0
 )

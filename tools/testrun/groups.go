@@ -26,7 +26,7 @@ type group struct {
 	timeout time.Duration
 	// shared puts the jobs of a group that boots no host into the shares.
 	shared bool
-	// neverInALanding is for a group of the tier all that is too slow for a landing even if its tests have changed.
+	// neverInALanding is for a group of the tiers all and deep that is too slow for a landing even if its tests have changed.
 	neverInALanding bool
 }
 
@@ -40,37 +40,23 @@ const (
 	sweep     = "tools/sweep"
 )
 
-// hostPackages boot real hosts. They run as root, once for each Debian release.
+// hostPackages boot real hosts. They run as root, with a job for each Debian release.
 var hostPackages = []string{harness, ring3, packaging, upgrade, "tools/tests/hostile", "tools/tests/envfile", vm, arm64}
 
 // splitPackages take too long for one job, so each of their tests is a job. They prepare their fixtures with realhost.Fixtures.
 var splitPackages = []string{ring3, packaging}
 
-// releasesOf returns the Debian releases on which the group's tests of a package boot hosts.
-func (g *group) releasesOf(dir string) []string {
-	if g.releases != nil {
-		return g.releases
-	}
-	if dir == upgrade { // stored data does not depend on the release
-		return firstRelease
-	}
-	return []string{"bookworm", "trixie"}
-}
-
 // product is what make test runs under -short.
 var product = []string{"cmd/gyrum", "cmd/gyrum-hub", "engine", "plugins", "cue", "bundle", "fleet", "internal", "tools/tests/claims"}
 
-// firstRelease is for groups whose result does not depend on the Debian release.
-var firstRelease = []string{"bookworm"}
-
-// groups has every test exactly once, except that the race detector and fuzz run tests of other groups in their own way.
+// groups has every test exactly once, except that the race detector, fuzz and full run tests of other groups in their own way.
 var groups = []*group{
 	{name: "main-job", about: "the main job on a real host", tier: quick, packages: []string{ring3}, tests: []string{"TestRoundTripOfTheWorkedExample"}},
-	{name: "release", about: "make release and go install", tier: all, packages: []string{"tools/tests/release"}, neverInALanding: true},
-	{name: "vm", about: "reboots and power cuts in a virtual machine", tier: all, packages: []string{vm}, releases: firstRelease, timeout: 2 * time.Hour,
+	{name: "release", about: "make release and go install", tier: deep, packages: []string{"tools/tests/release"}, neverInALanding: true},
+	{name: "vm", about: "reboots and power cuts in a virtual machine", tier: deep, packages: []string{vm}, releases: firstRelease, timeout: 2 * time.Hour,
 		neverInALanding: true},
-	{name: "arm64", about: "the arm64 build under qemu-user", tier: all, packages: []string{arm64}, releases: firstRelease, neverInALanding: true},
-	{name: "mixed", about: "a fleet with the programs of all releases", tier: all, packages: []string{upgrade}, tests: []string{"TestAPartlyUpgradedFleet"},
+	{name: "arm64", about: "the arm64 build under qemu-user", tier: deep, packages: []string{arm64}, releases: firstRelease, neverInALanding: true},
+	{name: "mixed", about: "a fleet with the programs of all releases", tier: deep, packages: []string{upgrade}, tests: []string{"TestAPartlyUpgradedFleet"},
 		neverInALanding: true},
 	{name: "debs", about: "lintian, reproducible packages, and upgrades of gyrum's own package that are killed or meet a working fleet", tier: all,
 		packages: []string{packaging},
@@ -87,25 +73,36 @@ var groups = []*group{
 		neverInALanding: true},
 	{name: "authoring", about: "cue, pre-commit and editors", tier: ci, packages: []string{"tools/tests/catalogs", "tools/tests/editor"}, shared: true},
 	{name: "sweeps", about: "the sweeps over manifests, and the conformance of the built modules", tier: ci, packages: []string{sweep, "tools/tests/conformance"}, shared: true},
+	{name: "corpus", about: "the corpus of good and bad manifests", tier: ci, packages: []string{"tools/corpus"}, shared: true},
 	{name: "browser", about: "the hub's pages in Chromium", tier: ci, packages: []string{"cmd/gyrum-hub"}, tests: []string{"TestThePagesInABrowser"}, shared: true},
 	{name: "ansible", about: "conversions from Ansible", tier: ci, packages: []string{ring3}, tests: []string{"TestRunningAnsible"}},
 	{name: "images", about: "applies to images", tier: all, packages: []string{ring3}, tests: []string{"TestAnImage"}},
 	{name: "bases", about: "the base system of a fresh rehearsal", tier: all, packages: []string{ring3}, tests: []string{"TestAFreshBaseIsBuiltOnce"}},
 	{name: "roles", about: "the role library on real hosts", tier: ci, packages: []string{ring3}, tests: []string{"TestLibrary"}},
-	{name: "ubuntu", about: "a host with Ubuntu's defaults", tier: ci, packages: []string{ring3}, tests: []string{"TestUbuntuDefaults"}, releases: []string{"trixie"}},
+	{name: "ubuntu", about: "a host with Ubuntu's defaults", tier: ci, packages: []string{ring3}, tests: []string{"TestUbuntuDefaults"}, releases: lastRelease},
+	{name: "debian-13", about: "programs that Debian 12 lacks", tier: ci, packages: []string{ring3},
+		tests: []string{"TestPodmanRecipe", "TestAComposeProjectWithTheCurrentCompose"}, releases: lastRelease},
 	{name: "hosts", about: "all other tests on real hosts", tier: ci, packages: hostPackages},
 	{name: "unit", about: "unit and command-line tests", tier: quick, packages: product},
 	{name: "tools", about: "the manual and the repository's tools", tier: ci, packages: []string{"."}},
 	{name: "race", about: "the engine's concurrent packages under the race detector", tier: ci,
 		raced: []string{"engine/agent", "engine/apply", "engine/host", "fleet/member"}, shared: true},
-	{name: "race-all", about: "the hub and the sandbox under the race detector", tier: all, raced: []string{"cmd/gyrum-hub", "engine/plugin"}},
+	{name: "race-all", about: "the hub and the sandbox under the race detector", tier: deep, raced: []string{"cmd/gyrum-hub", "engine/plugin"}},
 	fuzz,
+	full,
 	{name: "check", about: "formatting, vet, staticcheck, generated files and compatibility", tier: ci,
 		targets: []string{"fmt", "vet", "static", "tidy", "generated", "lint", "compat", "clean-tree"}},
-	{name: "cross", about: "builds for macOS, for arm64 and without the workspace", tier: all, targets: []string{"cross", "static-macos", "standalone"}},
+	{name: "cross", about: "builds for macOS, for arm64 and without the workspace", tier: deep, targets: []string{"cross", "static-macos", "standalone"}},
 }
 
-var fuzz = &group{name: "fuzz", about: "a short run of every fuzz target", tier: all}
+var fuzz = &group{name: "fuzz", about: "a short run of every fuzz target", tier: deep}
+
+// full has a job for each test that calls fullFunction, and lets that function report true.
+var full = &group{name: "full", about: "every case of the sweeps, the generators and the simulation", tier: deep, timeout: 4 * time.Hour,
+	neverInALanding: true}
+
+// fullFunction tells a test whether to try all of its cases or a sample.
+const fullFunction = "seed.Full"
 
 // groupOf returns the group of a test.
 func groupOf(dir, test string) *group {

@@ -76,7 +76,7 @@ func chooseShares(ctx context.Context, choice string, count part) ([]part, error
 }
 
 func (l landing) hasChanged(j *job) bool {
-	return slices.ContainsFunc(j.tests, func(name string) bool { return slices.Contains(l.changed[j.dir], name) })
+	return j.runsOneOf(l.changed[j.dir])
 }
 
 // isDue reports whether the job runs whether or not it has changed. A job without a share always runs, so that none is forgotten.

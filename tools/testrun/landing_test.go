@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gyrum.ai/internal/seed"
 )
 
 func namesOf(jobs []*job) string {
@@ -220,7 +222,7 @@ func TestChangedDataStandsForTheTestsThatNameIt(t *testing.T) {
 }
 
 func TestOnlyPackagesThatStartNoProgramUseTheTestCache(t *testing.T) {
-	_, jobs := repositoryPlan(t, "ci")
+	jobs := jobsOfTier(t, repositoryPackages(t), "ci", seed.Default)
 	for name, want := range map[string]bool{"internal/mounttab": false, "engine/internal/backend/checkout": true, "cmd/gyrum": true} {
 		i := slices.IndexFunc(jobs, func(j *job) bool { return j.name == name })
 		if i < 0 || slices.Contains(jobs[i].command.args, "-count=1") != want {

@@ -3,8 +3,8 @@
 //
 //	testrun [-match REGEXP] [-stress N] [-measure] [-list] TIER | GROUP...
 //
-// The tier quick is make test, ci is .ci/run, and all is make test-all. groups.go lists the groups and their tiers.
-// The tier ci is a landing, which runs only some of its jobs: see landing.go.
+// The tier quick is make test, ci is .ci/run, all is make test-all, and deep is make test-deep. groups.go lists the groups and their
+// tiers. The tier ci is a landing, which runs only some of its jobs: see landing.go. Any other run can be resumed: see resume.go.
 package main
 
 import (
@@ -69,6 +69,7 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	p := o.plan
+	p.seed = runSeed
 	p.selection, err = selectGroups(o.names)
 	if err != nil {
 		return err
@@ -80,6 +81,10 @@ func run(ctx context.Context, o options) error {
 		}
 	}
 	p.uncached = o.stress > 0 || o.measure
+	p.cache, err = os.UserCacheDir()
+	if err != nil {
+		return err
+	}
 	p.work, err = os.MkdirTemp("", "gyrum-tests-")
 	if err != nil {
 		return err
@@ -89,7 +94,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	r := report{out: o.out, selection: p.selection, seed: runSeed, requireAll: os.Getenv("GYRUM_REQUIRE_ALL") == "1"}
+	r := &report{out: o.out, selection: p.selection, seed: runSeed, requireAll: os.Getenv("GYRUM_REQUIRE_ALL") == "1"}
 	if p.tier == ci { // a changed test may be in any group
 		p.groups = groups
 	}
@@ -118,8 +123,16 @@ func run(ctx context.Context, o options) error {
 		return nil
 	}
 
+	if o.mayResume(p.tier) {
+		jobs = r.resume(ctx, p, jobs)
+	}
+
+	finished := func(j *job) {
+		r.finished(j)
+		r.remember(ctx, j)
+	}
 	cores := runtime.GOMAXPROCS(0)
-	q := queue{min: cores, max: 4 * cores, idle: idleMeter(), interval: 500 * time.Millisecond, execute: execute, finished: r.finished}
+	q := queue{min: cores, max: 4 * cores, idle: idleMeter(), interval: 500 * time.Millisecond, execute: execute, finished: finished}
 	if o.stress > 0 {
 		jobs = repeated(jobs, o.stress, runSeed)
 		q.min = q.max
@@ -128,7 +141,7 @@ func run(ctx context.Context, o options) error {
 	q.run(ctx, jobs, recorded.wallTimes())
 
 	if o.measure {
-		err = writeCosts(recorded, packages, filter(jobs, r.isMeasured))
+		err = writeCosts(recorded, packages, filter(jobs, r.hasPassedCompletely))
 		if err != nil {
 			return err
 		}

@@ -57,13 +57,6 @@ func checkMeasurable(o options, t tier) error {
 	return nil
 }
 
-// isMeasured reports whether the job has run completely, and as a landing would run it. The tier all gives each job more cases.
-func (r report) isMeasured(j *job) bool {
-	hasPassed := j.result.failure == "" && len(r.lacking(j)) == 0
-	hasMoreCases := r.selection.tier == all && j.isForLandings()
-	return hasPassed && !hasMoreCases
-}
-
 // writeCosts updates costsFile with the results of some jobs.
 func writeCosts(recorded costs, packages []testPackage, measured []*job) error {
 	jobs, err := everyJob(packages)

@@ -17,12 +17,16 @@ import (
 type plan struct {
 	// The tier quick runs tests under -short, and boots only the first Debian release.
 	selection
+	// seed chooses the Debian release of each host test in the tier all.
+	seed uint64
 	// uncached keeps Go's test cache from answering.
 	uncached bool
 	// fuzzTime is the value of -fuzztime.
 	fuzzTime string
 	// work is a temporary directory for test programs and their fixtures.
 	work string
+	// cache is the user's cache directory.
+	cache string
 	// noHosts is the reason why this machine cannot boot hosts, and noRace why it has no race detector.
 	noHosts, noRace string
 
@@ -36,24 +40,28 @@ func (p *plan) add(name string, g *group, c command, after ...*job) *job {
 	if i := slices.IndexFunc(p.jobs, func(j *job) bool { return j.name == name }); i >= 0 {
 		return p.jobs[i]
 	}
-	c.env = append(c.env, p.environment()...)
 	j := &job{name: name, group: g, command: c, after: after}
 	p.jobs = append(p.jobs, j)
 	return j
 }
 
-// environment returns the variables that every job gets.
-func (p *plan) environment() []string {
-	if p.tier == all {
-		return []string{seed.FullEnv + "=1"}
-	}
-	return nil
-}
-
 // preparation is the group of the jobs that others wait for.
 var preparation = &group{name: "preparation"}
 
+// build adds the jobs of the selection, each after those that it needs.
 func (p *plan) build(packages []testPackage) error {
+	err := p.addGroups(packages)
+	if err != nil {
+		return err
+	}
+	if p.tier == all || p.tier == deep {
+		err = p.chooseReleases(packages)
+	}
+	p.jobs = withPreparations(p.jobs, p.includes)
+	return err
+}
+
+func (p *plan) addGroups(packages []testPackage) error {
 	for _, pkg := range packages {
 		names, err := pkg.testNames()
 		if err != nil {
@@ -63,6 +71,12 @@ func (p *plan) build(packages []testPackage) error {
 		for _, name := range names {
 			g := groupOf(pkg.dir, name)
 			taken[g] = append(taken[g], name)
+		}
+		if slices.Contains(p.groups, full) {
+			err = p.addFullTests(pkg)
+			if err != nil {
+				return err
+			}
 		}
 		for _, g := range p.groups {
 			switch {
@@ -105,7 +119,14 @@ func compile(flags, dirs []string) command {
 
 // compiled returns the job that compiles the product and what its tests import.
 func (p *plan) compiled() *job {
-	return p.add("compile", preparation, compile([]string{"-test"}, product))
+	return p.add("compile", preparation, compile([]string{"-test"}, product), p.primed())
+}
+
+// primed returns the job that compiles the plugins into the cache that tests share. Without it, tests that start together would each
+// compile the same modules, and replace them while others load them.
+func (p *plan) primed() *job {
+	args := []string{"bin/gyrum", "plugin", "prime", "--cache-dir", filepath.Join(p.cache, "gyrum-tests")}
+	return p.add("compile plugins", preparation, command{args: args, background: true})
 }
 
 // goTest returns the command that tests a package. make vet runs vet.
@@ -116,15 +137,12 @@ func goTest(dir string, flags ...string) command {
 // usualTimeout only ends a job that hangs.
 const usualTimeout = 40 * time.Minute
 
-// fullTimeout replaces it for a package's tests in the tier all, where sweeps try every case while hosts compete for the CPU.
-const fullTimeout = 4 * time.Hour
-
-func (p *plan) addPackage(g *group, name string, pkg testPackage, tests []string, flags ...string) {
+func (p *plan) addPackage(g *group, name string, pkg testPackage, tests []string, flags ...string) *job {
 	if p.tier == quick {
 		flags = append(flags, "-short")
 	}
-	if p.tier == all {
-		flags = append(flags, "-timeout="+fullTimeout.String())
+	if g.timeout != 0 {
+		flags = append(flags, "-timeout="+g.timeout.String())
 	}
 	// Go's test cache notices changed sources, files and variables, but not a change in a program that a test starts.
 	mayBeCached := p.tier == quick || (p.tier == ci && !pkg.startsPrograms)
@@ -133,7 +151,34 @@ func (p *plan) addPackage(g *group, name string, pkg testPackage, tests []string
 	}
 	c := goTest(pkg.dir, flags...)
 	c.background = pkg.dir == sweep
-	p.add(name, g, c, p.compiled()).runs(pkg.dir, tests...)
+	j := p.add(name, g, c, p.compiled())
+	j.runs(pkg.dir, tests...)
+	return j
+}
+
+// addFullTests adds the jobs that run the sampled tests of a package with all of their cases.
+func (p *plan) addFullTests(pkg testPackage) error {
+	sampled, err := pkg.callersOf(fullFunction)
+	if err != nil {
+		return err
+	}
+	for _, name := range sampled {
+		var jobs []*job
+		switch {
+		case !within(pkg.dir, hostPackages):
+			jobs = append(jobs, p.addPackage(full, pkg.dir+" "+name+" "+full.name, pkg, []string{name}, "-run=^"+name+"$"))
+		case p.noHosts != "":
+			p.addUnableGroup(full)
+		default:
+			for _, release := range groupOf(pkg.dir, name).releasesOf(pkg.dir) {
+				jobs = append(jobs, p.addHostTest(full, pkg.dir, name, release))
+			}
+		}
+		for _, j := range jobs {
+			j.command.env = append(j.command.env, seed.FullEnv+"=1")
+		}
+	}
+	return nil
 }
 
 // runs notes which tests the job runs.
@@ -165,7 +210,7 @@ func (p *plan) addRace(g *group, dir string) {
 
 func (p *plan) addHostTests(g *group, dir string, names []string) {
 	if p.noHosts != "" {
-		p.add("group "+g.name, g, command{}).unable = p.noHosts
+		p.addUnableGroup(g)
 		return
 	}
 	for i, release := range g.releasesOf(dir) {
@@ -177,22 +222,43 @@ func (p *plan) addHostTests(g *group, dir string, names []string) {
 			if g.tests != nil { // another group has the package's other tests
 				name += " " + g.name
 			}
-			p.add(name, g, p.asRoot(g, dir, release, exactly(names)), p.program(dir), p.root(release)).runs(dir, names...)
+			j := p.add(name, g, p.asRoot(g, dir, release, exactly(names)), p.program(dir), p.root(release))
+			j.runs(dir, names...)
+			j.release = release
 			continue
 		}
-		fixtures := p.add("fixtures of "+path.Base(dir), preparation, p.asRoot(preparation, dir, release, "^$"), p.program(dir))
 		for _, name := range names {
-			whole := p.add(path.Base(dir)+" "+name+" "+release, g, p.asRoot(g, dir, release, "^"+name+"$"), fixtures, p.root(release))
-			whole.runs(dir, name)
+			whole := p.addHostTest(g, dir, name, release)
 			if p.tier == ci {
-				p.addCoreSubtests(whole, release)
+				p.addCoreSubtests(whole)
 			}
 		}
 	}
 }
 
+// addUnableGroup adds one job that stands for the host tests of a group, on a machine that cannot boot hosts.
+func (p *plan) addUnableGroup(g *group) {
+	p.add("group "+g.name, g, command{}).unable = p.noHosts
+}
+
+// addHostTest adds the job that runs one test on one release.
+func (p *plan) addHostTest(g *group, dir, test, release string) *job {
+	prepared := p.program(dir)
+	if slices.Contains(splitPackages, dir) {
+		prepared = p.add("fixtures of "+path.Base(dir), preparation, p.asRoot(preparation, dir, firstRelease[0], "^$"), prepared)
+	}
+	name := path.Base(dir) + " " + test + " " + release
+	if g == full {
+		name += " " + full.name
+	}
+	j := p.add(name, g, p.asRoot(g, dir, release, "^"+test+"$"), prepared, p.root(release))
+	j.runs(dir, test)
+	j.release = release
+	return j
+}
+
 // addCoreSubtests adds a job for the cases of a long test that belong to the core, if it has any.
-func (p *plan) addCoreSubtests(whole *job, release string) {
+func (p *plan) addCoreSubtests(whole *job) {
 	test := whole.tests[0]
 	var patterns, names []string
 	for _, c := range coreCases {
@@ -205,7 +271,7 @@ func (p *plan) addCoreSubtests(whole *job, release string) {
 	if len(names) == 0 {
 		return
 	}
-	c := p.asRoot(whole.group, whole.dir, release, "^"+test+"$/"+exactly(patterns))
+	c := p.asRoot(whole.group, whole.dir, whole.release, "^"+test+"$/"+exactly(patterns))
 	p.add(whole.name+coreSuffix, whole.group, c, whole.after...).subtests = names
 }
 
@@ -219,7 +285,7 @@ func (p *plan) root(release string) *job {
 // program returns the job that compiles the tests of a package. It does so as the caller, not as root.
 func (p *plan) program(dir string) *job {
 	c := command{args: []string{goProgram(), "test", "-c", "-vet=off", "-o", p.programPath(dir), "./" + dir}, background: true}
-	return p.add("compile "+path.Base(dir), preparation, c)
+	return p.add("compile "+path.Base(dir), preparation, c, p.primed())
 }
 
 func (p *plan) programPath(dir string) string { return filepath.Join(p.work, path.Base(dir)+".test") }

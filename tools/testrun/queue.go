@@ -19,6 +19,10 @@ type job struct {
 	// dir is the directory of the package whose tests the job runs, and tests are their names. Other jobs have neither.
 	dir   string
 	tests []string
+	// release is the Debian release on which its tests boot hosts, if they do. make test-all leaves the job to make test-deep if
+	// isOnOtherRelease is set.
+	release          string
+	isOnOtherRelease bool
 	// subtests are the full names of the cases to which the job is limited. Each of them must run.
 	subtests []string
 	// unable is the reason why this machine cannot run the job, which then has no command.

@@ -20,15 +20,25 @@ type report struct {
 	// unselected describes the jobs of the selection that a landing has left out.
 	unselected []string
 	seed       uint64
+	// progress records the jobs that pass, if the run can be resumed. resumed counts the jobs that it skips.
+	progress *progress
+	resumed  int
 }
 
 // begin prints what is needed to repeat a run that never reaches its summary.
-func (r report) begin(jobs int) {
+func (r *report) begin(jobs int) {
+	r.printResumed()
 	fmt.Fprintf(r.out, "Running %d jobs with %s=%d.\n", jobs, seed.Env, r.seed)
 }
 
+func (r *report) printResumed() {
+	if r.resumed > 0 {
+		fmt.Fprintf(r.out, "Skipped %d jobs that have passed with the same files, seed and options. %s=0 runs them again.\n", r.resumed, resumeEnv)
+	}
+}
+
 // lacking returns the tests of a job that were skipped because of this machine.
-func (r report) lacking(j *job) []test {
+func (r *report) lacking(j *job) []test {
 	return slices.DeleteFunc(slices.Clone(j.result.tests), func(t test) bool {
 		switch {
 		case t.action != "skip":
@@ -39,17 +49,30 @@ func (r report) lacking(j *job) []test {
 			return true
 		case r.selection.tier == quick: // any other reason may be -short
 			return !strings.HasPrefix(t.reason, "needs ")
+		case r.selection.tier == all && skipsItsRelease(t): // no other job of this run has the test
+			return false
 		}
 		return strings.HasPrefix(t.reason, "runs on ") || strings.HasPrefix(t.reason, "runs in ") // another release, or make soak
 	})
 }
 
-func (r report) failed(j *job) bool {
+// skipsItsRelease reports whether a whole test was skipped because it needs another Debian release.
+func skipsItsRelease(t test) bool {
+	namesRelease := func(release string) bool { return t.reason == "runs on "+release+" only" }
+	return !strings.Contains(t.name, "/") && slices.ContainsFunc(bothReleases, namesRelease)
+}
+
+// hasPassedCompletely reports whether the job has passed, and this machine has skipped none of its tests.
+func (r *report) hasPassedCompletely(j *job) bool {
+	return j.result.failure == "" && len(r.lacking(j)) == 0
+}
+
+func (r *report) failed(j *job) bool {
 	return j.result.failure != "" || r.requireAll && len(r.lacking(j)) > 0
 }
 
 // finished prints the times of a job, and its output if it failed. It leaves out jobs whose tests all run elsewhere.
-func (r report) finished(j *job) {
+func (r *report) finished(j *job) {
 	ran := slices.ContainsFunc(j.result.tests, func(t test) bool { return t.action != "skip" })
 	switch {
 	case strings.HasPrefix(j.result.failure, notRun):
@@ -66,7 +89,7 @@ func times(wall, cpu time.Duration) string {
 
 // summary prints the slowest tests, the time of each group, and what failed or was skipped. The failures come last, where a cut log
 // still has them. It reports whether the run has passed.
-func (r report) summary(jobs []*job, elapsed time.Duration) bool {
+func (r *report) summary(jobs []*job, elapsed time.Duration) bool {
 	var all []test
 	var order []*group
 	wall, cpu, counts := map[*group]time.Duration{}, map[*group]time.Duration{}, map[string]int{}
@@ -115,6 +138,7 @@ func (r report) summary(jobs []*job, elapsed time.Duration) bool {
 		failures++
 		fmt.Fprintf(r.out, "FAILED: %s\n%s\n", j.name, tail(cmp.Or(j.result.failure, "GYRUM_REQUIRE_ALL allows no test to be skipped"), 3000))
 	}
+	r.printResumed()
 	fmt.Fprintf(r.out, "%d of %d jobs passed in %v with %s=%d.\n", len(jobs)-failures, len(jobs), elapsed.Round(time.Second), seed.Env, r.seed)
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", counts["pass"], max(counts["fail"], failures), skips)
 	return failures == 0

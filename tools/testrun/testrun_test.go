@@ -55,26 +55,34 @@ func TestTheQueueAddsJobsWhileTheCPUIsIdle(t *testing.T) {
 	}
 }
 
-// repositoryPlan returns the packages of this repository, and the jobs of a tier.
-func repositoryPlan(t *testing.T, name string) ([]testPackage, []*job) {
+// repositoryPackages makes this repository the working directory, and returns its packages.
+func repositoryPackages(t *testing.T) []testPackage {
 	t.Chdir("../..")
 	packages, err := listPackages(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	var p plan
-	p.selection, err = selectGroups([]string{name})
+	return packages
+}
+
+// jobsOfTier returns the jobs that a tier has with a seed.
+func jobsOfTier(t *testing.T, packages []testPackage, name string, runSeed uint64) []*job {
+	t.Helper()
+	selected, err := selectGroups([]string{name})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.build(packages); err != nil {
+	p := plan{selection: selected, seed: runSeed}
+	err = p.build(packages)
+	if err != nil {
 		t.Fatal(err)
 	}
-	return packages, p.jobs
+	return p.jobs
 }
 
 func TestEveryTestIsInTheQueueOnce(t *testing.T) {
-	packages, jobs := repositoryPlan(t, "all")
+	packages := repositoryPackages(t)
+	jobs := slices.Concat(jobsOfTier(t, packages, "all", seed.Value()), jobsOfTier(t, packages, "deep", seed.Value()))
 	for _, pkg := range packages {
 		names, err := pkg.testNames()
 		if err != nil {
@@ -83,7 +91,7 @@ func TestEveryTestIsInTheQueueOnce(t *testing.T) {
 		runs := map[string]int{}
 		for _, j := range jobs {
 			ofPackage := j.command.dir == pkg.dir || slices.Contains(j.command.args, "./"+pkg.dir)
-			if !ofPackage || j.group.raced != nil || j.group == preparation {
+			if !ofPackage || j.group.raced != nil || j.group == preparation || j.group == full {
 				continue
 			}
 			run, skip := regexp.MustCompile(flagOf(j, "run", ".")), regexp.MustCompile(flagOf(j, "skip", "^$"))
@@ -133,28 +141,47 @@ func write(t *testing.T, name, text string) {
 	}
 }
 
-// TestVerdicts runs a small repository with the real go command. Its tests are in the groups tools and release.
-func TestVerdicts(t *testing.T) {
+// enterSmallRepository makes a repository without tests the working directory, in which every check passes.
+func enterSmallRepository(t *testing.T) {
 	t.Setenv(seed.Env, "7")
 	t.Setenv(seed.FullEnv, "")
+	t.Setenv(resumeEnv, "")
 	t.Setenv("GOWORK", "off")
 	enterNewRepository(t)
 	write(t, costsFile, "")
+	write(t, ".gitignore", "/.cache/\n/bin/\n")
 	write(t, "go.mod", "module example.invalid/m\n\ngo 1.26\n")
 	write(t, "Makefile", "%:\n\t@test $$(nice) = 19\n")
+	write(t, "bin/gyrum", "#!/bin/sh\n")
+	err := os.Chmod("bin/gyrum", 0o755)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, dir := range product {
 		write(t, dir+"/p.go", "package p\n")
 	}
+}
+
+// TestVerdicts runs a small repository with the real go command. Its tests are in the groups tools and release.
+func TestVerdicts(t *testing.T) {
+	enterSmallRepository(t)
+	t.Setenv(resumeEnv, "0")
 	write(t, "tools/tests/release/release_test.go", `package release
-import ("os"; "testing")
-func TestRelease(t *testing.T) { if os.Getenv("GYRUM_FULL") != "1" { t.Error("not a full run") } }`)
+import "testing"
+func TestRelease(t *testing.T) {}`)
+	write(t, "seed/seed.go", `package seed
+import "os"
+func Full() bool { return os.Getenv("GYRUM_FULL") == "1" }`)
 	write(t, "tools/some/some_test.go", `package some
-import ("fmt"; "os"; "testing")
+import ("fmt"; "os"; "testing"; "example.invalid/m/seed")
 func TestMain(m *testing.M) {
 	if os.Getenv("CASE") == "no main" { fmt.Println("skipped: no root"); return }
 	os.Exit(m.Run())
 }
-func TestOther(t *testing.T) { t.Log("noise") }
+func TestOther(t *testing.T) {
+	if seed.Full() && os.Getenv("CASE") == "rare" { t.Fatal("a rare case") }
+	t.Log("noise")
+}
 func TestIt(t *testing.T) {
 	switch os.Getenv("CASE") {
 	case "fail": t.Error("the reason")
@@ -177,9 +204,12 @@ func TestIt(t *testing.T) {
 		{"ci", "no main", "1", 0, false, "no root"},
 		{"ci", "skip", "", 0, true, "2 passed, 0 failed, 1 skipped"},
 		{"ci", "release", "1", 0, true, "1 passed, 0 failed, 0 skipped"},
-		{"ci", "", "1", 0, true, "left out: group release: make release and go install (make test-all)"},
+		{"ci", "", "1", 0, true, "left out: group release: make release and go install (make test-deep)"},
 		{"ci", "seed", "1", 0, true, "with GYRUM_SEED=7."},
-		{"all", "", "1", 0, true, "3 passed, 0 failed, 0 skipped"},
+		{"all", "release", "1", 0, false, "skipped: tools/some TestIt: runs on trixie only"},
+		{"all", "rare", "1", 0, true, "2 passed, 0 failed, 0 skipped"},
+		{"deep", "rare", "1", 0, false, "FAILED: tools/some TestOther full\n"},
+		{"deep", "fail", "1", 0, true, "2 passed, 0 failed, 0 skipped"},
 		{"tools", "seed", "1", 3, false, "FAILED: tools/some, seed 8\n"},
 		{"tools", "seed", "1", 3, false, "5 passed, 1 failed, 0 skipped"},
 	} {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// tier is a fixed selection of groups. Each tier contains the smaller ones.
+// tier is a fixed selection of groups. Each tier up to all has the groups of the smaller ones.
 type tier int
 
 const (
@@ -16,11 +16,16 @@ const (
 	quick
 	// ci is .ci/run.
 	ci
-	// all is make test-all.
+	// all is make test-all. It runs most host tests on one Debian release.
 	all
+	// deep is make test-deep. It has exactly the jobs that all lacks.
+	deep
 )
 
-var tiers = map[string]tier{"quick": quick, "ci": ci, "all": all}
+var tiers = map[string]tier{"quick": quick, "ci": ci, "all": all, "deep": deep}
+
+// tierCommands has the command with which people run a tier.
+var tierCommands = map[tier]string{quick: "make test", ci: ".ci/run", all: "make test-all", deep: "make test-deep"}
 
 // selection is what a run was asked for.
 type selection struct {
@@ -43,28 +48,42 @@ func selectGroups(names []string) (selection, error) {
 	}
 	unknown := func(name string) bool { return !slices.Contains(known, name) }
 	if len(names) == 0 || slices.ContainsFunc(names, unknown) {
-		return selection{}, fmt.Errorf("name one tier (quick, ci, all) or groups (%s), not %q", strings.Join(known, ", "), strings.Join(names, " "))
+		return selection{}, fmt.Errorf("name one tier (quick, ci, all, deep) or groups (%s), not %q", strings.Join(known, ", "), strings.Join(names, " "))
 	}
 	return s, nil
 }
 
+// includes reports whether a job of the selected groups belongs to the tier. Only all and deep divide their groups' jobs between them.
+func (s selection) includes(j *job) bool {
+	isDeep := j.group.tier == deep || j.isOnOtherRelease
+	switch {
+	case j.group == preparation:
+		return false
+	case s.tier == all:
+		return !isDeep
+	case s.tier == deep:
+		return isDeep
+	}
+	return true
+}
+
 // leftOut describes what a tier does not run, each with the smallest command that does.
 func (s selection) leftOut() []string {
-	if s.tier == named {
-		return nil
-	}
-	commands := map[tier]string{ci: ".ci/run", all: "make test-all"}
 	var lines []string
-	if s.tier == quick {
-		lines = append(lines, "the slow unit tests, and the main job on Debian 13 ("+commands[ci]+")")
+	switch s.tier {
+	case named:
+		return nil
+	case quick:
+		lines = append(lines, "the slow unit tests, and the main job on Debian 13 ("+tierCommands[ci]+")")
+	case all:
+		lines = append(lines, "most host tests on their other Debian release ("+tierCommands[deep]+")")
+	case deep:
+		lines = append(lines, "the checks, and every test with its usual sample ("+tierCommands[all]+")")
 	}
 	for _, g := range groups {
 		if g.tier > s.tier {
-			lines = append(lines, fmt.Sprintf("group %s: %s (%s)", g.name, g.about, commands[g.tier]))
+			lines = append(lines, fmt.Sprintf("group %s: %s (%s)", g.name, g.about, tierCommands[g.tier]))
 		}
-	}
-	if s.tier != all {
-		lines = append(lines, "the cases of sweeps and generators that are not in this seed's sample ("+commands[all]+")")
 	}
 	return append(lines, "hours of randomized tests with a new seed (make soak)")
 }

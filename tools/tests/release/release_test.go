@@ -62,10 +62,12 @@ func TestGoInstallOfARelease(t *testing.T) {
 	s.run(`cd $W/clone; fails make release`, "Name the version")
 	s.run(`cd $W/clone; echo '## 1.999.0 (2026-12-20)' >CHANGELOG.md; fails make release`, "Commit them first")
 	s.run(`cd $W/clone; cp "$SOURCE"/plugins/dist/* plugins/dist; mkdir .cache; cp "$SOURCE"/.cache/pluginbuild.json .cache
-		sed -i '/^test-all:/,+1c test-all:\n\ttest -e $$W/tests-pass' Makefile # this test is one of them
+		sed -i '/^test-all:/,+1c test-all:\n\ttest -e $$W/all-passes' Makefile
+		sed -i '/^test-deep:/,+1c test-deep:\n\ttest -e $$W/deep-passes' Makefile # this test is one of them
 		touch cue/nul; git add .; git commit -qm version
 		fails make release ARCHITECTURES=; test -z "$(git tag)"`, "make test-all failed")
-	s.run(`cd $W/clone; touch $W/tests-pass; fails make release ARCHITECTURES=; test -z "$(git tag)"`, `"nul" disallowed`)
+	s.run(`cd $W/clone; touch $W/all-passes; fails make release ARCHITECTURES=; test -z "$(git tag)"`, "make test-deep failed")
+	s.run(`cd $W/clone; touch $W/deep-passes; fails make release ARCHITECTURES=; test -z "$(git tag)"`, `"nul" disallowed`)
 	s.run(`cd $W/clone; git rm -q cue/nul; git commit -qm "a fix after the date"; head=$(git rev-parse HEAD)
 		make release ARCHITECTURES=
 		test "$(git rev-parse main v1.999.0 engine/v1.999.0^ | uniq)" = $head

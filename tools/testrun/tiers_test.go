@@ -1,0 +1,69 @@
+package main
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// releasesByTest returns the releases on which some jobs run each test of ring3.
+func releasesByTest(jobs []*job) map[string]string {
+	releases := map[string]string{}
+	for _, j := range jobs {
+		if j.dir == ring3 {
+			releases[j.tests[0]] = strings.TrimSpace(releases[j.tests[0]] + " " + j.release)
+		}
+	}
+	return releases
+}
+
+func TestTheFullRunHasMostHostTestsOnOneRelease(t *testing.T) {
+	packages := repositoryPackages(t)
+	first := releasesByTest(jobsOfTier(t, packages, "all", 1))
+	second := releasesByTest(jobsOfTier(t, packages, "all", 2))
+	fixed := map[string]string{
+		"TestRoundTripOfTheWorkedExample": "bookworm trixie",
+		"TestTheNextStartIsJudged":        "bookworm trixie",
+		"TestPodmanRecipe":                "trixie",
+		"TestTutorial":                    "bookworm",
+	}
+	for test, want := range fixed {
+		if first[test] != want || second[test] != want {
+			t.Errorf("%s runs on %q and %q, want %q with each seed", test, first[test], second[test], want)
+		}
+	}
+	moves := map[string]int{}
+	for test, release := range first {
+		if fixed[test] == "" && !slices.Contains(bothReleases, release) {
+			t.Errorf("%s runs on %q", test, release)
+		}
+		moves[release+" to "+second[test]]++
+	}
+	if moves["bookworm to trixie"] < 10 || moves["trixie to bookworm"] < 10 {
+		t.Errorf("another seed hardly changes the releases: %v", moves)
+	}
+}
+
+func TestTheCallersOfAFunctionAreFound(t *testing.T) {
+	t.Chdir(t.TempDir())
+	files := map[string]string{
+		"inner_test.go": `package p; func TestDirect() { seed.Full() }; func TestText() { _ = "seed.Full()" }`,
+		"outer_test.go": `package p_test; var rounds = count(seed.Full()); func play() { _ = rounds }
+			func TestIndirect(t *testing.T) { t.Run("", func() { play() }) }; func TestOther() { seed.Rand() }`,
+	}
+	for name, text := range files {
+		write(t, name, text)
+	}
+	pkg := testPackage{dir: ".", files: slices.Sorted(maps.Keys(files))}
+	got, err := pkg.callersOf(fullFunction)
+	if err != nil || strings.Join(got, " ") != "TestDirect TestIndirect" {
+		t.Errorf("the callers are %q: %v", got, err)
+	}
+
+	write(t, "inner_test.go", `package p; func TestMain() { rounds = seed.Full() }`)
+	_, err = pkg.callersOf(fullFunction)
+	if err == nil || !strings.Contains(err.Error(), "inner_test.go uses seed.Full outside any test") {
+		t.Errorf("a use that no test reaches: %v", err)
+	}
+}
