@@ -2,9 +2,11 @@ package packaging
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"gyrum.ai/internal/seed"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -60,6 +62,50 @@ type scenario struct {
 	late bool
 	// restarted is a further unit that the catalog declares and the change restarts. Such a scenario has the long soak.
 	restarted string
+	// variantOf is set if other scenarios prove the same mechanism. The usual run has one of them.
+	variantOf mechanism
+	// inFull is set if the scenario is a variant of one that always runs.
+	inFull bool
+}
+
+// mechanism is a part of the verdict that has several scenarios.
+type mechanism string
+
+const (
+	seesLoops        mechanism = "a loop counts"
+	seesClosedPorts  mechanism = "a failing probe counts"
+	seesParts        mechanism = "a part of a declared unit counts"
+	seesNeighbours   mechanism = "an undeclared unit counts"
+	seesLateHarm     mechanism = "harm after the apply counts"
+	excusesOldStates mechanism = "what was so before does not count"
+	excusesRestarts  mechanism = "a harmless restart does not count"
+)
+
+func (s scenario) asVariantOf(m mechanism) scenario {
+	s.variantOf = m
+	return s
+}
+
+func (s scenario) onlyInFull() scenario {
+	s.inFull = true
+	return s
+}
+
+// sampleScenarios returns the scenarios of this run in the order of the table. The seed chooses among the variants of a mechanism.
+func sampleScenarios(t *testing.T) []scenario {
+	if seed.Full() {
+		return scenarios
+	}
+	random := seed.Rand(t)
+	chosen := map[mechanism]string{}
+	for _, i := range random.Perm(len(scenarios)) {
+		chosen[scenarios[i].variantOf] = scenarios[i].name
+	}
+	isLeftOut := func(s scenario) bool {
+		isOtherVariant := s.variantOf != "" && s.name != chosen[s.variantOf]
+		return s.inFull || isOtherVariant
+	}
+	return slices.DeleteFunc(slices.Clone(scenarios), isLeftOut)
 }
 
 func isDown(unit string) string { return "! systemctl -q is-active " + unit }
@@ -74,7 +120,7 @@ var scenarios = func() []scenario {
 		return scenario{name: name, unit: unit, mode: mode, then: until(broken), broken: broken, culprit: unit + ".service"}
 	}
 	late := func(name, unit, mode, broken string) scenario {
-		return scenario{name: name, unit: unit, mode: mode + " 4", broken: broken, culprit: unit + ".service", late: true}
+		return scenario{name: name, unit: unit, mode: mode + " 4", broken: broken, culprit: unit + ".service", late: true, variantOf: seesLateHarm}
 	}
 	crash := func(unit string) string { return "printf crash >/etc/mode/" + unit + "; " + until(isDown(unit)) }
 	hasRestarts := func(unit string, n int) string {
@@ -96,37 +142,43 @@ var scenarios = func() []scenario {
 	const connection = "ExecStart=sh -c 'exit 1'"
 	return []scenario{
 		atOnce("a service crashes", "worker", "crash", isDown("worker")),
-		atOnce("a service exits 0", "worker", "exit", isDown("worker")),
-		atOnce("a service loops", "looper", "crash", restarted),
-		atOnce("a service stops listening", "app", "deaf", deaf),
-		atOnce("a part crashes", "part", "crash", isDown("part")),
-		atOnce("a part exits 0", "part", "exit", isDown("part")),
-		atOnce("a neighbour crashes", "neighbour", "crash", isDown("neighbour")),
-		atOnce("a neighbour loops", "restless", "crash", isDown("restless")),
-		{name: "the firewall", unit: "worker", mode: "fine", broken: deaf, culprit: "app.service",
+		atOnce("a service exits 0", "worker", "exit", isDown("worker")).onlyInFull(),
+		atOnce("a service loops", "looper", "crash", restarted).asVariantOf(seesLoops),
+		atOnce("a service stops listening", "app", "deaf", deaf).asVariantOf(seesClosedPorts),
+		atOnce("a part crashes", "part", "crash", isDown("part")).asVariantOf(seesParts),
+		atOnce("a part exits 0", "part", "exit", isDown("part")).asVariantOf(seesParts),
+		atOnce("a neighbour crashes", "neighbour", "crash", isDown("neighbour")).asVariantOf(seesNeighbours),
+		atOnce("a neighbour loops", "restless", "crash", isDown("restless")).asVariantOf(seesNeighbours),
+		{name: "the firewall", variantOf: seesClosedPorts, unit: "worker", mode: "fine", broken: deaf, culprit: "app.service",
 			then: "nft 'add table t; add chain t in { type filter hook input priority 0; }; add rule t in tcp dport 8080 reject with tcp reset'"},
 		{name: "the name server", unit: "worker", mode: "fine", unwell: withNameServer, then: "echo nameserver 127.0.0.2 >/etc/resolv.conf",
 			broken: "grep -q 127.0.0.2 /etc/resolv.conf", culprit: "name server"},
-		{name: "a job fails for the first time", unit: "worker", mode: "fine", unwell: runningJob("x-good", "0"),
+		{name: "a job fails for the first time", variantOf: seesNeighbours, unit: "worker", mode: "fine", unwell: runningJob("x-good", "0"),
 			then: until(hasFailed("x-good")), broken: hasFailed("x-good"), culprit: "x-good.service"},
-		{name: "a recycling worker begins to crash", unit: "worker", mode: "fine", then: until(keepsCrashing), broken: keepsCrashing, culprit: "x-turns.service",
+		{name: "a recycling worker begins to crash", variantOf: seesLoops, unit: "worker", mode: "fine",
+			then: until(keepsCrashing), broken: keepsCrashing, culprit: "x-turns.service",
 			unwell: ownService("x-turns", "Restart=always\nRestartSec=0.3\nExecStart=sh -c 'test ! -e /run/step && sleep 2'") + "systemctl start x-turns; " + hasRestarts("x-turns", 1)},
 		late("a service crashes late", "worker", "crash", isDown("worker")),
 		late("a service exits 0 late", "worker", "exit", isDown("worker")),
 		late("a neighbour crashes late", "neighbour", "crash", isDown("neighbour")),
 
-		{name: "a neighbour had failed", unit: "worker", mode: "fine", unwell: crash("neighbour")},
-		{name: "a neighbour was looping", unit: "worker", mode: "fine", unwell: crash("restless")},
-		{name: "a part had failed", unit: "worker", mode: "fine", unwell: crash("part")},
-		{name: "a service had been restarted", unit: "worker", mode: "fine", unwell: "systemctl kill looper; " + until("test $(systemctl show -P NRestarts looper) = 1")},
-		{name: "a service is repaired", unit: "worker", mode: "fine", unwell: crash("worker")},
-		{name: "the name server stays", unit: "worker", mode: "fine", unwell: withNameServer},
-		{name: "a job fails as it always does", unit: "worker", mode: "fine", unwell: runningJob("x-bad", "1"), then: until(hasFailed("x-bad"))},
-		{name: "a client exits once", unit: "worker", mode: "fine", unwell: client("x-once", "3", "! test -s /run/%n"), then: until("test -s /run/x-once.service")},
-		{name: "a client needs several attempts", unit: "worker", mode: "fine", unwell: client("x-retry", "0.1", "! sed 1,3d /run/%n | grep -q ^"), then: hasRestarts("x-retry", 4)},
-		{name: "a recycling worker is restarted", unit: "worker", mode: "fine", restarted: "x-recycler",
+		{name: "a neighbour had failed", variantOf: excusesOldStates, unit: "worker", mode: "fine", unwell: crash("neighbour")},
+		{name: "a neighbour was looping", variantOf: excusesOldStates, unit: "worker", mode: "fine", unwell: crash("restless")},
+		{name: "a part had failed", variantOf: excusesOldStates, unit: "worker", mode: "fine", unwell: crash("part")},
+		{name: "a service had been restarted", variantOf: excusesOldStates, unit: "worker", mode: "fine",
+			unwell: "systemctl kill looper; " + until("test $(systemctl show -P NRestarts looper) = 1")},
+		{name: "a service is repaired", variantOf: excusesOldStates, unit: "worker", mode: "fine", unwell: crash("worker")},
+		{name: "the name server stays", variantOf: excusesOldStates, unit: "worker", mode: "fine", unwell: withNameServer},
+		{name: "a job fails as it always does", variantOf: excusesOldStates, unit: "worker", mode: "fine",
+			unwell: runningJob("x-bad", "1"), then: until(hasFailed("x-bad"))},
+		{name: "a client exits once", variantOf: excusesRestarts, unit: "worker", mode: "fine",
+			unwell: client("x-once", "3", "! test -s /run/%n"), then: until("test -s /run/x-once.service")},
+		{name: "a client needs several attempts", variantOf: excusesRestarts, unit: "worker", mode: "fine",
+			unwell: client("x-retry", "0.1", "! sed 1,3d /run/%n | grep -q ^"), then: hasRestarts("x-retry", 4)},
+		{name: "a recycling worker is restarted", variantOf: excusesRestarts, unit: "worker", mode: "fine", restarted: "x-recycler",
 			unwell: ownService("x-recycler", "Restart=always\nRestartSec=1\nExecStart=sleep 5") + "systemctl start x-recycler; " + hasRestarts("x-recycler", 1)},
-		{name: "another connection fails", unit: "worker", mode: "fine", then: "systemctl start x-connection@2; " + until(hasFailed("x-connection@2")),
+		{name: "another connection fails", variantOf: excusesOldStates, unit: "worker", mode: "fine",
+			then:   "systemctl start x-connection@2; " + until(hasFailed("x-connection@2")),
 			unwell: ownService("x-connection@", connection) + "systemctl start x-connection@1; " + until(hasFailed("x-connection@1"))},
 		{name: "another dpkg is running", unit: "worker", mode: "fine", then: slowPackage + "\n" + until("test -e /run/configuring")},
 		{name: "the plan stops a service", unit: "worker", mode: "fine", unwell: crash("neighbour"), stopped: "whole"},
@@ -172,7 +224,7 @@ func TestAllRoutesJudgeAlike(t *testing.T) {
 	l.hosts[2].Shell(l.hub.Shell(operatorEnv + "gyrum fleet invite member"))
 	l.await("1 in sync")
 
-	for _, s := range scenarios {
+	for _, s := range sampleScenarios(t) {
 		t.Run(s.name, func(t *testing.T) {
 			hub := l.hub.In(t)
 			for _, h := range l.hosts {
