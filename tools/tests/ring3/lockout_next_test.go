@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/seed"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -73,26 +72,20 @@ func TestTheNextStartIsJudged(t *testing.T) {
 	host := bootOutsideFrom(t, recipe)
 	host.Shell("nsenter --net=/run/netns/client ip addr add 2001:db8::2/64 dev lan nodad")
 
-	for _, c := range []struct {
-		name   string
-		run    func(outside)
-		inFull bool
-	}{
+	for _, c := range sampleCases(t, []lockoutCase{
 		{name: "an undo restores the kernel's firewall", run: outside.kernelFirewall},
 		{name: "saved firewall rules", run: outside.savedFirewall},
-		{name: "ifupdown", run: outside.ifupdown},
-		{name: "networkd", run: outside.networkd},
+		{name: "ifupdown", run: outside.ifupdown, variantOf: networkAtNextBoot},
+		{name: "networkd", run: outside.networkd, variantOf: networkAtNextBoot},
 		{name: "the next start of sshd", run: outside.nextSSHD},
 		{name: "IPv6", run: outside.overIPv6, inFull: true},
 		{name: "fail2ban", run: outside.fail2ban, inFull: true},
 		{name: "netplan", run: outside.netplan, inFull: true},
 		{name: "the undo removes the firewall's programs", run: outside.firstFirewall, inFull: true}, // the last, because it removes nft
-	} {
-		if c.inFull && !seed.Full() {
-			continue
-		}
+	}) {
 		host.Shell(resetNetwork)
-		host.strictScenario(c.name, c.run)
+		c.strict = true
+		host.runCase(c)
 	}
 }
 
@@ -124,8 +117,9 @@ func (o outside) savedFirewall() {
 			"ct state established accept\niif lan tcp dport 22 ip saddr "+network+" accept\n}\n}") + "- {type: systemd_unit, name: nftables.service, enabled: true}"
 	}
 	o.isUndone(admitting("10.9.0.0/16"), dropped)
-	o.isSilent(admitting("192.0.2.0/24"))
-	o.isSilent(admitting("192.0.2.0/24 ct state new limit rate 15/minute"))
+	for _, network := range sampleVariants(o.t, []string{"192.0.2.0/24", "192.0.2.0/24 ct state new limit rate 15/minute"}) {
+		o.isSilent(admitting(network))
+	}
 	o.prints("nft list ruleset | grep -c drop", "0")
 	o.Shell("systemctl start nftables")
 	o.logsIn("22")
@@ -136,11 +130,13 @@ func (o outside) ifupdown() {
 	const file, working = "/etc/network/interfaces", "auto lan\niface lan inet static\naddress 192.0.2.1/24"
 	o.Write(file, working+"\n")
 	o.Shell("systemctl enable -q networking")
-	o.isUndone("- {type: systemd_unit, name: networking.service, enabled: false}", noAddress)
-	o.isUndone(fileWith(file, "auto lan\niface lan inet manual"), noAddress)
-	if seed.Full() {
-		o.isUndone(fileWith(file, strings.TrimPrefix(working, "auto lan\n")), noAddress)
-		o.isUndone("- {type: package, name: ifupdown, state: absent}", noAddress)
+	for _, resources := range sampleVariants(o.t, []string{
+		"- {type: systemd_unit, name: networking.service, enabled: false}",
+		fileWith(file, "auto lan\niface lan inet manual"),
+		fileWith(file, strings.TrimPrefix(working, "auto lan\n")),
+		"- {type: package, name: ifupdown, state: absent}",
+	}) {
+		o.isUndone(resources, noAddress)
 	}
 	o.isSilent(fileWith(file, working+"\nauto other\niface other inet manual"))
 }

@@ -15,14 +15,6 @@ const (
 		sed -i s/^OnActiveSec.*/OnActiveSec=1ms/ /etc/systemd/system/gyrum-undo.timer; systemctl daemon-reload; systemctl try-restart gyrum-undo.timer || true`
 )
 
-// strictScenario is scenario with a strict catalog.
-func (o outside) strictScenario(name string, run func(o outside)) {
-	o.scenario(name, func(o outside) {
-		o.put("catalog.yaml", "strict: true\n")
-		run(o)
-	})
-}
-
 func fileWith(path, content string) string {
 	return fmt.Sprintf("- {type: file, path: %s, content: %q}\n", path, content+"\n")
 }
@@ -58,167 +50,170 @@ func TestTheLoginIsProved(t *testing.T) {
 	t.Parallel()
 	host := bootOutside(t)
 
-	host.strictScenario("ordinary resources lock out and are undone", func(o outside) {
-		o.Shell("install -d -o nopw /home/nopw/.ssh; install -o nopw /etc/ssh/keys /home/nopw/.ssh/authorized_keys; : >/etc/ssh/keys")
-		for _, resource := range []string{
-			`- {type: line, path: /etc/environment, key: p, line: "PATH=$PATH:/opt/app/bin", create: "0644"}`,
-			`- {type: mount, path: /home/nopw, device: tmpfs, fstype: tmpfs, force: true}`,
-			`- {type: file, path: /usr/bin/sudo, owner: plain}`,
-			fileWith(sshdDropIn, "PubkeyAuthentication no") + `- {type: command, id: "command:hup", run: systemctl restart ssh, run_on: ["file:` + sshdDropIn + `"]}`,
-		} {
-			o.applies(1, resource, undoneAtOnce)
+	host.runCases([]lockoutCase{
+		{name: "ordinary resources lock out and are undone", strict: true, run: func(o outside) {
+			o.Shell("install -d -o nopw /home/nopw/.ssh; install -o nopw /etc/ssh/keys /home/nopw/.ssh/authorized_keys; : >/etc/ssh/keys")
+			for _, resource := range sampleVariants(o.t, []string{
+				`- {type: line, path: /etc/environment, key: p, line: "PATH=$PATH:/opt/app/bin", create: "0644"}`,
+				`- {type: mount, path: /home/nopw, device: tmpfs, fstype: tmpfs, force: true}`,
+				`- {type: file, path: /usr/bin/sudo, owner: plain}`,
+				fileWith(sshdDropIn, "PubkeyAuthentication no") + `- {type: command, id: "command:hup", run: systemctl restart ssh, run_on: ["file:` + sshdDropIn + `"]}`,
+			}) {
+				o.applies(1, resource, undoneAtOnce)
+				o.isRestored()
+			}
+			o.Shell("chown root /home/nopw/.ssh/authorized_keys; chmod 0644 /home/nopw/.ssh/authorized_keys") // the directory stays the user's
+			o.applies(1, `- {type: file, path: /home/nopw/.ssh/authorized_keys, content: ""}`, undoneAtOnce)
 			o.isRestored()
-		}
-		o.Shell("chown root /home/nopw/.ssh/authorized_keys; chmod 0644 /home/nopw/.ssh/authorized_keys") // the directory stays the user's
-		o.applies(1, `- {type: file, path: /home/nopw/.ssh/authorized_keys, content: ""}`, undoneAtOnce)
-		o.isRestored()
-	})
-	host.strictScenario("a crash after the keys are gone leaves the timer", func(o outside) {
-		o.Shell("rm -f /run/waits")
-		controller := o.startApply(fileWith("/etc/ssh/keys", "# nobody") +
-			`- {type: command, id: "command:wait", run: "touch /run/waits; sleep infinity", creates: /run/waits}`)
-		o.await("test -e /run/waits")
-		o.Shell("kill -9 -$(cat /home/op/pid); systemctl kill --signal=KILL 'gyrum-ssh-*.scope'")
-		controller.Wait()
-		o.prints("cat /etc/ssh/keys", "# nobody")
-		o.isUndoneByTimer()
-	})
-	host.strictScenario("only an apply warns of what no undo restores", func(o outside) {
-		o.Shell("truncate -s 65M /etc/sudoers.d/too.large")
-		defer o.Shell("rm /etc/sudoers.d/too.large")
-		o.resources("- {type: directory, path: /etc/sudoers.d, state: absent, force: true}")
-		o.operator(3, "gyrum ssh apply", "your login depends on directory:/etc/sudoers.d", "the undo may not end a lock-out")
-		if out := o.operator(2, "gyrum ssh check"); strings.Contains(out, "lock-out") {
-			o.t.Errorf("a check warns: %s", out)
-		}
-	})
-	host.strictScenario("downloads and removed directories come back", func(o outside) { o.treesComeBack() })
-	host.strictScenario("replaced secrets are kept until the confirmation", func(o outside) {
-		o.Shell("mkdir -p /etc/gyrum; umask 077; echo '# needle-one' | cat - /etc/ssh/keys >/etc/gyrum/keys")
-		const keys = `- {type: file, path: /etc/ssh/keys, mode: "0644", content: {secret_ref: "file:/etc/gyrum/keys"}}`
-		o.applies(0, keys)
-		o.isRestored()
-		o.Shell("echo '# needle-two' >/etc/gyrum/keys")
-		for _, resource := range []string{keys, "- {type: file, path: /etc/ssh/keys, state: absent}"} {
-			o.applies(1, resource, undoneAtOnce)
-			o.prints("head -1 /etc/ssh/keys", "# needle-one")
+		}},
+		{name: "a crash after the keys are gone leaves the timer", strict: true, run: func(o outside) {
+			o.Shell("rm -f /run/waits")
+			controller := o.startApply(fileWith("/etc/ssh/keys", "# nobody") +
+				`- {type: command, id: "command:wait", run: "touch /run/waits; sleep infinity", creates: /run/waits}`)
+			o.await("test -e /run/waits")
+			o.Shell("kill -9 -$(cat /home/op/pid); systemctl kill --signal=KILL 'gyrum-ssh-*.scope'")
+			controller.Wait()
+			o.prints("cat /etc/ssh/keys", "# nobody")
+			o.isUndoneByTimer()
+		}},
+		{name: "only an apply warns of what no undo restores", strict: true, inFull: true, run: func(o outside) {
+			o.Shell("truncate -s 65M /etc/sudoers.d/too.large")
+			defer o.Shell("rm /etc/sudoers.d/too.large")
+			o.resources("- {type: directory, path: /etc/sudoers.d, state: absent, force: true}")
+			o.operator(3, "gyrum ssh apply", "your login depends on directory:/etc/sudoers.d", "the undo may not end a lock-out")
+			if out := o.operator(2, "gyrum ssh check"); strings.Contains(out, "lock-out") {
+				o.t.Errorf("a check warns: %s", out)
+			}
+		}},
+		{name: "downloads and removed directories come back", strict: true, run: outside.treesComeBack},
+		{name: "replaced secrets are kept until the confirmation", strict: true, run: func(o outside) {
+			o.Shell("mkdir -p /etc/gyrum; umask 077; echo '# needle-one' | cat - /etc/ssh/keys >/etc/gyrum/keys")
+			const keys = `- {type: file, path: /etc/ssh/keys, mode: "0644", content: {secret_ref: "file:/etc/gyrum/keys"}}`
+			o.applies(0, keys)
 			o.isRestored()
-		}
+			o.Shell("echo '# needle-two' >/etc/gyrum/keys")
+			for _, resource := range []string{keys, "- {type: file, path: /etc/ssh/keys, state: absent}"} {
+				o.applies(1, resource, undoneAtOnce)
+				o.prints("head -1 /etc/ssh/keys", "# needle-one")
+				o.isRestored()
+			}
 
-		o.Shell("cat /etc/ssh/keys >>/etc/gyrum/keys")
-		o.abandons(keys + "\n")
-		o.prints("ls /var/lib/gyrum/contents | grep -c unconfirmed; grep -rl needle- /var/lib/gyrum", "1")
-		o.operator(0, "gyrum ssh confirm")
-		o.isRestored()
-		o.Shell("rm /var/lib/gyrum/secret-places.json")
-	})
-	host.strictScenario("a configuration that sshd has not read is tested", func(o outside) {
-		o.Shell("systemd-run -q -u squatter systemd-socket-activate -l 2200 true")
-		defer o.Shell("systemctl stop squatter")
-		for settings, reason := range map[string]string{
-			"AuthenticationMethods publickey,password\nPasswordAuthentication yes": "a test against it failed",
-			"Match Address 192.0.2.2\nForceCommand /bin/false":                     "a test against it failed",
-			"ListenAddress 127.0.0.1":                                              "would not listen at 192.0.2.1",
-			"Port 2200":                                                            "address already in use",
-		} {
-			o.applies(1, fileWith(sshdDropIn, settings), reason, undoneAtOnce)
-			o.prints("ls "+sshdDropIn, "")
-		}
-		o.isSilent(fileWith(sshdDropIn, "AllowUsers nopw@192.0.2.2")) // gyrum warns if the test did not take place
-		o.applies(0, fileWith(sshdDropIn, "ListenAddress 192.0.2.1"), "only if that address exists when it starts", "ip_nonlocal_bind")
-		o.Shell("systemctl restart ssh")
-		o.isRestored()
-	})
-	host.strictScenario("root's login is closed on purpose", func(o outside) {
-		o.logInAs("root@192.0.2.1")
-		o.operator(0, "ssh -O exit nopw@192.0.2.1") // its ControlPath is the same for all users
-		o.Shell("cp /etc/ssh/keys /root/key")
-		admin := fmt.Sprintf(`- {type: user, name: admin, home: /home/admin, create_home: true}
+			o.Shell("cat /etc/ssh/keys >>/etc/gyrum/keys")
+			o.abandons(keys + "\n")
+			o.prints("ls /var/lib/gyrum/contents | grep -c unconfirmed; grep -rl needle- /var/lib/gyrum", "1")
+			o.operator(0, "gyrum ssh confirm")
+			o.isRestored()
+			o.Shell("rm /var/lib/gyrum/secret-places.json")
+		}},
+		{name: "a configuration that sshd has not read is tested", strict: true, run: func(o outside) {
+			o.Shell("systemd-run -q -u squatter systemd-socket-activate -l 2200 true")
+			defer o.Shell("systemctl stop squatter")
+			type mistake struct{ settings, reason string }
+			for _, m := range sampleVariants(o.t, []mistake{
+				{"AuthenticationMethods publickey,password\nPasswordAuthentication yes", "a test against it failed"},
+				{"Match Address 192.0.2.2\nForceCommand /bin/false", "a test against it failed"},
+				{"ListenAddress 127.0.0.1", "would not listen at 192.0.2.1"},
+				{"Port 2200", "address already in use"},
+			}) {
+				o.applies(1, fileWith(sshdDropIn, m.settings), m.reason, undoneAtOnce)
+				o.prints("ls "+sshdDropIn, "")
+			}
+			o.isSilent(fileWith(sshdDropIn, "AllowUsers nopw@192.0.2.2")) // gyrum warns if the test did not take place
+			o.applies(0, fileWith(sshdDropIn, "ListenAddress 192.0.2.1"), "only if that address exists when it starts", "ip_nonlocal_bind")
+			o.Shell("systemctl restart ssh")
+			o.isRestored()
+		}},
+		{name: "root's login is closed on purpose", strict: true, run: func(o outside) {
+			o.logInAs("root@192.0.2.1")
+			o.operator(0, "ssh -O exit nopw@192.0.2.1") // its ControlPath is the same for all users
+			o.Shell("cp /etc/ssh/keys /root/key")
+			admin := fmt.Sprintf(`- {type: user, name: admin, home: /home/admin, create_home: true}
 			- {type: ssh_key, user: admin, name: op, key: %q}
 			`, o.Shell("cat /root/key"))
-		closing := fileWith(sshdDropIn, "PermitRootLogin no")
-		o.applies(1, admin+closing, "as admin", undoneAtOnce) // without sudo
-		o.applies(0, admin+closing+`- {type: file, path: /etc/sudoers.d/z, mode: "0440", content: "admin ALL=NOPASSWD: ALL\n"}`,
-			"root can no longer log in, and admin can", "ssh: admin@192.0.2.1")
-		o.Shell("systemctl restart ssh")
-		o.operator(255, "ssh -S none root@192.0.2.1 true")
-		o.operator(0, "ssh -S none "+patiently+"admin@192.0.2.1 sudo -n true")
-		o.isRestored()
-	})
-	host.strictScenario("a controller that goes away leaves harmless changes", func(o outside) {
-		const rules = "- {type: ufw_rule, name: ssh, proto: tcp, port: 22}\n%s- {type: ufw_rule, name: default, policy: deny}\n"
-		o.applies(0, fmt.Sprintf(rules, ""))
-		o.abandons(fmt.Sprintf(rules, "- {type: ufw_rule, name: web, proto: tcp, port: 80}\n") +
-			`- {type: file, path: /etc/sudoers.d/z, mode: "0440", content: "plain ALL=/bin/true\n"}
+			closing := fileWith(sshdDropIn, "PermitRootLogin no")
+			o.applies(1, admin+closing, "as admin", undoneAtOnce) // without sudo
+			o.applies(0, admin+closing+`- {type: file, path: /etc/sudoers.d/z, mode: "0440", content: "admin ALL=NOPASSWD: ALL\n"}`,
+				"root can no longer log in, and admin can", "ssh: admin@192.0.2.1")
+			o.Shell("systemctl restart ssh")
+			o.operator(255, "ssh -S none root@192.0.2.1 true")
+			o.operator(0, "ssh -S none "+patiently+"admin@192.0.2.1 sudo -n true")
+			o.isRestored()
+		}},
+		{name: "a controller that goes away leaves harmless changes", strict: true, run: func(o outside) {
+			const rules = "- {type: ufw_rule, name: ssh, proto: tcp, port: 22}\n%s- {type: ufw_rule, name: default, policy: deny}\n"
+			o.applies(0, fmt.Sprintf(rules, ""))
+			o.abandons(fmt.Sprintf(rules, "- {type: ufw_rule, name: web, proto: tcp, port: 80}\n") +
+				`- {type: file, path: /etc/sudoers.d/z, mode: "0440", content: "plain ALL=/bin/true\n"}
 			- {type: command, id: "command:bridge", creates: /sys/class/net/docker0, run: "ip link add docker0 up type veth; ip addr add 198.51.100.1/24 dev docker0;
 			    iptables -t nat -A POSTROUTING -s 198.51.100.0/24 ! -o docker0 -j MASQUERADE; iptables -I INPUT -s 203.0.113.9 -p tcp --dport 22 -j REJECT;
 			    nft 'add table inet f2b; add set inet f2b bans { type ipv4_addr; elements = { 203.0.113.7 }; };
 			    add chain inet f2b in { type filter hook input priority -1; }; add rule inet f2b in tcp dport 22 ip saddr @bans reject'"}
 			`)
-		o.prints("ls "+pendingFile+"; systemctl is-active gyrum-undo.timer; ufw status | grep -c '^80/tcp '; nft list tables | grep f2b", "inactive\n2\ntable inet f2b")
-	})
-	host.strictScenario("a harmless apply that outlasts the timer stays, and leaves no failed unit", func(o outside) {
-		o.Shell("rm -f /run/go /run/waits")
-		controller := o.startApply(`- {type: file, path: /etc/sudoers.d/long, mode: "0440", content: "plain ALL=/bin/true\n"}
+			o.prints("ls "+pendingFile+"; systemctl is-active gyrum-undo.timer; ufw status | grep -c '^80/tcp '; nft list tables | grep f2b", "inactive\n2\ntable inet f2b")
+		}},
+		{name: "a harmless apply that outlasts the timer stays, and leaves no failed unit", strict: true, run: func(o outside) {
+			o.Shell("rm -f /run/go /run/waits")
+			controller := o.startApply(`- {type: file, path: /etc/sudoers.d/long, mode: "0440", content: "plain ALL=/bin/true\n"}
 			- {type: command, id: "command:wait", run: "touch /run/waits; until test -e /run/go; do sleep .1; done", creates: /run/waits}`)
-		o.await("test -e /run/waits")
-		o.Shell(expireTimer)
-		o.await(`test "$(systemctl show -P NRestarts gyrum-undo.service)" -ge 1`)
-		o.Shell("touch /run/go")
-		if r := controller.Wait(); r.Code != 0 {
-			o.t.Errorf("the apply: %s", r)
-		}
-		o.prints("ls /etc/sudoers.d/long; systemctl is-active gyrum-undo.service", "/etc/sudoers.d/long\ninactive")
-	})
-	host.strictScenario("the timer undoes a removed key without the controller", func(o outside) {
-		o.abandons(fileWith("/etc/ssh/keys", "# nobody"))
-		o.operator(255, newLogin+"22 true")
-		o.isUndoneByTimer()
-		o.operator(0, "gyrum ssh history", "the host has undone it")
-	})
-	host.strictScenario("the timer undoes a change that cuts the first connection", func(o outside) {
-		o.Write("/etc/systemd/system/lan.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh /etc/lan\n")
-		const working = "ip addr flush dev lan; ip route flush type blackhole; ip addr add 192.0.2.1/24 dev lan"
-		const unit = `- {type: systemd_unit, name: lan.service, state: started, restart_on: ["file:/etc/lan"]}`
-		o.Shell("systemctl daemon-reload")
-		o.applies(0, fileWith("/etc/lan", working)+unit)
-		for _, resources := range []string{
-			fileWith("/etc/lan", strings.Replace(working, "2.1/", "2.9/", 1)) + unit,
-			fileWith("/etc/lan", working+"; ip route add blackhole 192.0.2.2") + unit,
-			fileWith("/etc/lan", "ip addr flush dev lan") + `- {type: command, id: "command:lan", run: sh /etc/lan, run_on: ["file:/etc/lan"]}`,
-		} {
-			controller := o.startApply(resources)
-			o.await("test -e " + pendingFile + " && ! systemctl -q is-active 'gyrum-ssh-*.scope'")
+			o.await("test -e /run/waits")
+			o.Shell(expireTimer)
+			o.await(`test "$(systemctl show -P NRestarts gyrum-undo.service)" -ge 1`)
+			o.Shell("touch /run/go")
+			if r := controller.Wait(); r.Code != 0 {
+				o.t.Errorf("the apply: %s", r)
+			}
+			o.prints("ls /etc/sudoers.d/long; systemctl is-active gyrum-undo.service", "/etc/sudoers.d/long\ninactive")
+		}},
+		{name: "the timer undoes a removed key without the controller", strict: true, inFull: true, run: func(o outside) {
+			o.abandons(fileWith("/etc/ssh/keys", "# nobody"))
 			o.operator(255, newLogin+"22 true")
-			o.Shell("kill -9 -$(cat /home/op/pid)")
-			controller.Wait()
 			o.isUndoneByTimer()
-		}
-	})
-	host.scenario("either the confirmation or the timer wins", func(o outside) { o.confirmationRaces() })
-	host.strictScenario("sshd's penalty for the refused login is no lock-out", func(o outside) {
-		if o.Try("sshd -T | grep -q ^persourcepenalties").Code != 0 {
-			o.t.Skip("runs on releases with OpenSSH 9.8 or later, which has penalties")
-		}
-		o.Shell("echo PerSourcePenalties authfail:25s >" + sshdDropIn + "; systemctl restart ssh") // by default, it takes four refusals
-		o.applies(1, fileWith("/etc/ssh/keys", "# nobody"), undoneAtOnce)
-		o.Shell("journalctl --sync; journalctl -u ssh -o cat | grep 'drop connection.*penalty'")
-		o.isRestored()
-	})
-	host.strictScenario("a rate limit is no lock-out", func(o outside) {
-		o.Shell("mv /home/op/.ssh/config /root/ssh_config")
-		defer o.Shell("mv /root/ssh_config /home/op/.ssh/config")
-		logins := o.logged("Accepted publickey")
-		o.applies(0, fileWith("/etc/first", "a"))
-		if n := o.logged("Accepted publickey") - logins; n != 2 {
-			o.t.Errorf("an apply took %d logins", n)
-		}
+			o.operator(0, "gyrum ssh history", "the host has undone it")
+		}},
+		{name: "the timer undoes a change that cuts the first connection", strict: true, run: func(o outside) {
+			o.Write("/etc/systemd/system/lan.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh /etc/lan\n")
+			const working = "ip addr flush dev lan; ip route flush type blackhole; ip addr add 192.0.2.1/24 dev lan"
+			const unit = `- {type: systemd_unit, name: lan.service, state: started, restart_on: ["file:/etc/lan"]}`
+			o.Shell("systemctl daemon-reload")
+			o.applies(0, fileWith("/etc/lan", working)+unit)
+			for _, resources := range sampleVariants(o.t, []string{
+				fileWith("/etc/lan", strings.Replace(working, "2.1/", "2.9/", 1)) + unit,
+				fileWith("/etc/lan", working+"; ip route add blackhole 192.0.2.2") + unit,
+				fileWith("/etc/lan", "ip addr flush dev lan") + `- {type: command, id: "command:lan", run: sh /etc/lan, run_on: ["file:/etc/lan"]}`,
+			}) {
+				controller := o.startApply(resources)
+				o.await("test -e " + pendingFile + " && ! systemctl -q is-active 'gyrum-ssh-*.scope'")
+				o.operator(255, newLogin+"22 true")
+				o.Shell("kill -9 -$(cat /home/op/pid)")
+				controller.Wait()
+				o.isUndoneByTimer()
+			}
+		}},
+		{name: "either the confirmation or the timer wins", run: outside.confirmationRaces},
+		{name: "sshd's penalty for the refused login is no lock-out", strict: true, run: func(o outside) {
+			if o.Try("sshd -T | grep -q ^persourcepenalties").Code != 0 {
+				o.t.Skip("runs on releases with OpenSSH 9.8 or later, which has penalties")
+			}
+			o.Shell("echo PerSourcePenalties authfail:25s >" + sshdDropIn + "; systemctl restart ssh") // by default, it takes four refusals
+			o.applies(1, fileWith("/etc/ssh/keys", "# nobody"), undoneAtOnce)
+			o.Shell("journalctl --sync; journalctl -u ssh -o cat | grep 'drop connection.*penalty'")
+			o.isRestored()
+		}},
+		{name: "a rate limit is no lock-out", strict: true, run: func(o outside) {
+			o.Shell("mv /home/op/.ssh/config /root/ssh_config")
+			defer o.Shell("mv /root/ssh_config /home/op/.ssh/config")
+			logins := o.logged("Accepted publickey")
+			o.applies(0, fileWith("/etc/first", "a"))
+			if n := o.logged("Accepted publickey") - logins; n != 2 {
+				o.t.Errorf("an apply took %d logins", n)
+			}
 
-		// The apply's first login is the fifth, so ufw rejects the proof.
-		o.Shell("ufw limit 22/tcp; ufw --force enable")
-		o.resources(fileWith("/etc/first", "b"))
-		o.operator(0, "for i in 1 2 3 4; do "+newLogin+"22 true; done; gyrum ssh apply --auto-confirm", "1 host converged")
-		o.prints("cat /etc/first", "b")
+			// The apply's first login is the fifth, so ufw rejects the proof.
+			o.Shell("ufw limit 22/tcp; ufw --force enable")
+			o.resources(fileWith("/etc/first", "b"))
+			o.operator(0, "for i in 1 2 3 4; do "+newLogin+"22 true; done; gyrum ssh apply --auto-confirm", "1 host converged")
+			o.prints("cat /etc/first", "b")
+		}},
 	})
 }
 

@@ -30,11 +30,11 @@ func (o outside) treesComeBack() {
 		find $top -printf '%p %y %m %u %g %l\n'; find $top -type f -exec sha256sum {} +; done | sort`
 	before := o.Shell(dump)
 
-	for _, resources := range []string{
+	for _, resources := range sampleVariants(o.t, []string{
 		"- {type: directory, path: /etc/sudoers.d, state: absent, force: true}\n- {type: directory, path: /srv/tree, only_declared: true, force: true}",
 		fmt.Sprintf(`- {type: download, path: /etc/ssh/keys, url: "http://127.0.0.1/keys", sha256: "%x"}`, sha256.Sum256([]byte(noKeys))) + "\n" + archive(second),
 		lockOut + "- {type: download, path: /opt/a, state: absent}",
-	} {
+	}) {
 		out := o.applies(1, resources, undoneAtOnce)
 		if strings.Contains(out, "cannot be undone") || strings.Contains(out, "may not end a lock-out") {
 			o.t.Errorf("a false alarm: %s", out)
