@@ -71,22 +71,67 @@ type scene struct {
 }
 
 // TestSimulatedRollouts interrupts rollouts, and then repeats the command as its user would. The seed chooses scenes in which each
-// point, each accident and each detour occurs. With GYRUM_FULL=1, it plays each accident at each point of each story.
+// point, each accident and each detour occurs. Under -short, it chooses a story of each kind, and leaves out most points.
+// everyscene_test.go plays each accident at each point of each story.
 func TestSimulatedRollouts(t *testing.T) {
 	random := seed.Rand(t)
+	names := storyNames()
+	choose := sample
+	if testing.Short() {
+		names = storyOfEachKind(random)
+		choose = shortSample
+	}
 	synctest.Test(t, func(t *testing.T) {
 		plugins := changetest.Plugins(t)
-		all := allScenes(t, plugins, random)
+		all := allScenes(t, plugins, random, names)
 		random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-		chosen := all
-		if !seed.Full() {
-			chosen = sample(all)
-		}
+		chosen := choose(all)
 		for _, s := range chosen {
 			s.play(newFleet(t, plugins))
 		}
 		t.Logf("played %d of %d scenes", len(chosen), len(all))
 	})
+}
+
+func storyNames() []string { return slices.Sorted(maps.Keys(stories)) }
+
+// storyOfEachKind returns a harmless edit, an outage, a lock-out, and a story that is no edit.
+func storyOfEachKind(random *rand.Rand) (chosen []string) {
+	var harmlessEdits, outages, lockouts, others []string
+	for _, name := range storyNames() {
+		e, isEdit := stories[name].(edit)
+		switch {
+		case !isEdit:
+			others = append(others, name)
+		case e.harm == harmless:
+			harmlessEdits = append(harmlessEdits, name)
+		case e.harm == locksOut:
+			lockouts = append(lockouts, name)
+		default:
+			outages = append(outages, name)
+		}
+	}
+	for _, kind := range [][]string{harmlessEdits, outages, lockouts, others} {
+		chosen = append(chosen, kind[random.IntN(len(kind))])
+	}
+	return chosen
+}
+
+// shortSample returns the first scene of each accident, and further ones until each story and each detour occurs.
+func shortSample(all []scene) (chosen []scene) {
+	addFirst := func(matches func(scene) bool) {
+		if !slices.ContainsFunc(chosen, matches) {
+			chosen = append(chosen, all[slices.IndexFunc(all, matches)])
+		}
+	}
+	for _, s := range all {
+		addFirst(func(other scene) bool { return other.accident == s.accident })
+	}
+	for _, s := range all {
+		addFirst(func(other scene) bool { return other.story == s.story })
+		addFirst(func(other scene) bool { return other.detour == s.detour })
+	}
+	return chosen
 }
 
 // sample returns the abandoned and the split changes, and the first scene of each point, accident and detour.
@@ -104,10 +149,10 @@ func sample(all []scene) (chosen []scene) {
 	return chosen
 }
 
-// allScenes finds the points of each story in a rollout without an accident, which it verifies too.
-func allScenes(t *testing.T, plugins *plugin.Store, random *rand.Rand) (scenes []scene) {
-	abandoned := 0
-	for _, name := range slices.Sorted(maps.Keys(stories)) {
+// allScenes finds the points of each named story in a rollout without an accident, which it verifies too.
+func allScenes(t *testing.T, plugins *plugin.Store, random *rand.Rand, names []string) (scenes []scene) {
+	abandoned := slices.Index(storyNames(), names[0]) // tests of a few stories must not all begin with the same detour
+	for _, name := range names {
 		p := scene{story: name}.begin(newFleet(t, plugins))
 		passed := 0
 		p.at = func(h *fakeHost, point string) error {
