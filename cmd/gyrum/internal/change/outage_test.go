@@ -44,7 +44,7 @@ func (b *bench) wantUndone(want bool) {
 func TestEachPolicyIncludesTheOneBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := changetest.Plugins(t)
-		for _, c := range []struct {
+		for _, c := range fewerIfShort(t, []struct {
 			settings string
 			flag     change.UndoOn
 			oldFlag  bool
@@ -62,7 +62,7 @@ func TestEachPolicyIncludesTheOneBefore(t *testing.T) {
 			{settings: "undo_on: failure", flag: change.OnOutage, undoes: "outage"},
 			{settings: "undo_on: failure", flag: change.Never},
 			{settings: "undo_on: lockout", oldFlag: true, undoes: "outage, failure"},
-		} {
+		}) {
 			for harm, resources := range map[string]string{"outage": brokenSite, "failure": failingFile} {
 				t.Logf("%+v, %s", c, harm)
 				b := newBench(t, store)
@@ -81,7 +81,7 @@ func TestEachPolicyIncludesTheOneBefore(t *testing.T) {
 func TestWhatKeepsAnOutageFromBeingUndone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := changetest.Plugins(t)
-		for _, c := range []struct{ resource, objection string }{
+		for _, c := range fewerIfShort(t, []struct{ resource, objection string }{
 			{`{type: command, id: "command:migrate", run: migrate, run_on: ["file:/etc/motd"]}`, "it cannot restore command:migrate"},
 			{`{type: package, name: db, version: "3"}`, "it would downgrade package db from 3 to 2"},
 			{`{type: package, name: db, version: "1"}`, ""},
@@ -101,7 +101,7 @@ func TestWhatKeepsAnOutageFromBeingUndone(t *testing.T) {
 			{`{type: user, name: bob, shell: /usr/sbin/nologin}`, "revoked through user bob"},
 			{`{type: user, name: root, comment: Admin}`, ""},
 			{`{type: user, name: bob, state: absent}`, "does not recreate a removed user"},
-		} {
+		}) {
 			t.Log(c.resource)
 			b := newBench(t, store)
 			b.Packages.Offer(hosttest.Package{Name: "db", Version: "1"}, hosttest.Package{Name: "db", Version: "2"},

@@ -263,10 +263,10 @@ const countingCommand = `{type: command, id: "command:count", run: "echo run >>@
 
 func TestPruning(t *testing.T) {
 	store := changetest.Plugins(t)
-	for name, story := range pruneStories {
+	for _, name := range fewerIfShort(t, slices.Sorted(maps.Keys(pruneStories))) {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t, store)
-			for _, step := range story {
+			for _, step := range pruneStories[name] {
 				t.Log(step)
 				s.do(step)
 			}
@@ -277,7 +277,7 @@ func TestPruning(t *testing.T) {
 // Whatever is declared, dropped and edited, an apply removes only what gyrum created, settles at once, and can be undone.
 func TestPruningRemovesOnlyWhatGyrumCreated(t *testing.T) {
 	store := changetest.Plugins(t)
-	for number := range seed.Cases(3) {
+	for _, number := range fewerIfShort(t, slices.Collect(seed.Cases(3))) {
 		random, s := rand.New(rand.NewPCG(number, 0)), newSite(t, store)
 		s.do("put conf mine=1|")
 		s.do("put f0 mine")

@@ -72,7 +72,7 @@ func TestTheUndoOfAnOutageIsOfferedAfterATypedYes(t *testing.T) {
 }
 
 func TestWhichPoliciesUndoALockout(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range fewerIfShort(t, []struct {
 		settings string
 		flag     flag
 		undone   bool
@@ -84,7 +84,7 @@ func TestWhichPoliciesUndoALockout(t *testing.T) {
 		{"", undoOn(change.OnFailure), true},
 		{"", undoOnFailure, false},
 		{"strict: true\nundo_on: failure", undoOn(change.Never), false},
-	} {
+	}) {
 		withFleet(t, func(f *fleet) {
 			f.settings = c.settings
 			f.declare(changetest.File(changetest.AccessConfig, changetest.Broken))
@@ -99,12 +99,12 @@ func TestWhichPoliciesUndoALockout(t *testing.T) {
 
 func TestALoginThatFailsAlikeAfterTheUndoIsNotBlamedOnTheHost(t *testing.T) {
 	const command = "- {type: command, id: \"command:other\", run: other, run_on: [\"file:/etc/motd\"]}\n"
-	for _, c := range []struct{ resources, want string }{
+	for _, c := range fewerIfShort(t, []struct{ resources, want string }{
 		{"", "check your key or your agent"},
 		{command, "check your key or your agent"},
 		{changetest.File(changetest.NetworkConfig, "new"), "check your key or your agent"},
 		{changetest.File(changetest.NetworkConfig, "new") + command, "repair the host"}, // the command may be the cause
-	} {
+	}) {
 		withFleet(t, func(f *fleet) {
 			f.declare(changetest.File(motd, "new"), c.resources)
 			f.once("a", "after apply", func() { f.hosts["a"].FS.AddFile(changetest.AccessConfig, changetest.Broken, 0o644) })

@@ -2,9 +2,11 @@ package controller_test
 
 import (
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -39,8 +41,8 @@ func (f *fleet) records(host string) string {
 }
 
 func runAll(t *testing.T, cases map[string]func(*fleet), hosts ...string) {
-	for name, test := range cases {
-		t.Run(name, func(t *testing.T) { withFleet(t, test, hosts...) })
+	for _, name := range fewerIfShort(t, slices.Sorted(maps.Keys(cases))) {
+		t.Run(name, func(t *testing.T) { withFleet(t, cases[name], hosts...) })
 	}
 }
 

@@ -1,6 +1,7 @@
 package controller_test
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -98,7 +99,7 @@ func TestBothRoutesStopAtTheSameWave(t *testing.T) {
 // The service's configuration has failed on a. Each case then takes some files to b.
 func TestNeitherRouteSpreadsAFailedChange(t *testing.T) {
 	type files map[string]string
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		next    files
 		filters string
 		// A hub knows a change by its content, and gyrum ssh by its resources and the host that has to prove it.
@@ -110,7 +111,9 @@ func TestNeitherRouteSpreadsAFailedChange(t *testing.T) {
 		"another change":          {next: files{motd: "new"}, filters: "host:b", reachesBOverSSH: true, reachesBThroughHub: true},
 		"a fix":                   {next: files{changetest.AppConfig: "fixed"}, reachesBOverSSH: true, reachesBThroughHub: true},
 		"a fix that a has missed": {next: files{changetest.AppConfig: "fixed"}, filters: "host:b", reachesBThroughHub: true},
-	} {
+	}
+	for _, name := range fewerIfShort(t, slices.Sorted(maps.Keys(cases))) {
+		c := cases[name]
 		t.Run(name, func(t *testing.T) {
 			withFleet(t, func(f *fleet) {
 				f.declare(site(changetest.Broken))

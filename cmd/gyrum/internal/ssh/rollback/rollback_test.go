@@ -1,9 +1,13 @@
 package rollback
 
 import (
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/seed"
 )
 
 // flows are lists of team.step. Each begins with the files key, motd and conf, which are committed, pushed and applied.
@@ -380,15 +384,40 @@ var flows = map[string][]string{
 	},
 }
 
+// kindsOfFlows are words in the names of flows. A flow is of the first kind that its name contains, and all others are one further kind.
+var kindsOfFlows = []string{"submodule", "0.5.0", "cleanup", "squash", "rebase", "amend", "revert", "behind", "uncommitted", "undo", "secret"}
+
+// flowOfEachKind returns the names of flows that the seed chooses.
+func flowOfEachKind(t *testing.T) (chosen []string) {
+	names := slices.Sorted(maps.Keys(flows))
+	seen := map[int]bool{}
+	for _, i := range seed.Rand(t).Perm(len(names)) {
+		kind := slices.IndexFunc(kindsOfFlows, func(word string) bool { return strings.Contains(names[i], word) })
+		if !seen[kind] {
+			seen[kind] = true
+			chosen = append(chosen, names[i])
+		}
+	}
+	return chosen
+}
+
 func TestFlowsOfATeam(t *testing.T) {
-	for name, steps := range flows {
-		t.Run(name, func(t *testing.T) { newTeam(t, ".", 10).follow(steps) })
+	names := slices.Sorted(maps.Keys(flows))
+	if testing.Short() {
+		names = flowOfEachKind(t)
+	}
+	for _, name := range names {
+		t.Run(name, func(t *testing.T) { newTeam(t, ".", 10).follow(flows[name]) })
 	}
 }
 
 // Dates cannot order the commits of a script or of a rebase.
 func TestFlowsInASubdirectoryWithinOneSecond(t *testing.T) {
-	for _, name := range []string{"revert", "squash onto a main that has moved", "cleanup and a branch from before the resource", "submodule", "shallow clone"} {
+	names := []string{"revert", "squash onto a main that has moved", "cleanup and a branch from before the resource", "submodule", "shallow clone"}
+	if testing.Short() {
+		names = []string{names[seed.Rand(t).IntN(len(names))]}
+	}
+	for _, name := range names {
 		t.Run(name, func(t *testing.T) { newTeam(t, "infra/catalog", 0).follow(flows[name]) })
 	}
 }
