@@ -132,6 +132,7 @@ var continuedDocuments = map[string][]continuedDocument{
 	"failed":   {{stored: "state/failed-rollouts.json", now: "failures.now", added: "failures"}},
 	"commits":  {{stored: "history.json", now: "history.now"}},
 	"schedule": {{stored: "state/ssh/schedule/applied.json", now: "state/ssh/schedule/applied.json", added: "applies", newestFirst: true}},
+	"compose":  {{stored: "check.json", now: "check.now"}, {stored: "apply.json", now: "apply.now"}},
 }
 
 // compareDocuments reports each stored value of a case that today's program has lost.
@@ -141,7 +142,8 @@ func compareDocuments(t *testing.T, h *realhost.Host, files map[string][]byte, n
 		then := decode[any](t, string(files[dir+d.stored]))
 		now := decode[any](t, h.Shell("cat /"+dir+d.now))
 		if members, isObject := then.(map[string]any); isObject {
-			delete(members, "serial") // the baseline gets a new one with each change
+			delete(members, "serial")   // the baseline gets a new one with each change
+			delete(members, "last_run") // and names the run of that change
 		}
 		if d.added != "" {
 			d.dropAdded(t, now)

@@ -42,9 +42,12 @@ ran"`,
 	"patch": `apt-get install -y -qq with-conf=1.0; echo changed >file; systemctl stop site
 		gyrum patch --auto-confirm --versions with-conf=2.0 $at
 		grep -x a=2 /etc/with-conf.conf; apt-mark showauto | grep -x with-conf; grep -x patched file; systemctl is-active site; test ! -e state/patch.json`,
+	// Until 0.5.0, the stored result has the apply's output. Later ones have a summary in its place.
 	"ssh": `ls -di state/ssh/catalog-* >before
+		cat state/ssh/job-* >result
 		exits 0 env PATH=$PWD/bin:$PATH gyrum ssh check web-1 --program-dir /opt/uploads $at
-		grep 'earlier apply lost its connection.*exit code 0' said; grep 'converged: 1 applied' said
+		grep 'earlier apply lost its connection.*exit code 0' said
+		if grep -q '"applied":' result; then grep 'applied: command:hang-up' said; else grep 'converged: 1 applied' said; fi
 		ls -di state/ssh/catalog-* | cmp before; test -z "$(find state/ssh -name 'job-*')"`,
 }
 
@@ -56,6 +59,9 @@ func continueCases(t *testing.T, h *realhost.Host, release string) {
 	}
 	if since(release, fifth) {
 		maps.Copy(cases, fifthCases)
+	}
+	if since(release, sixth) {
+		maps.Copy(cases, sixthCases)
 	}
 	files := archivedFiles(t, release)
 	for name, script := range cases {

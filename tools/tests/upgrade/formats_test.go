@@ -17,8 +17,8 @@ import (
 
 // releases lists the commits of the releases, oldest first, and versions has their numbers.
 var (
-	releases = []string{first, second, third, fourth, fifth}
-	versions = map[string]string{first: "0.1.0", second: "0.2.0", third: "0.3.0", fourth: "0.4.0", fifth: "0.5.0"}
+	releases = []string{first, second, third, fourth, fifth, sixth}
+	versions = map[string]string{first: "0.1.0", second: "0.2.0", third: "0.3.0", fourth: "0.4.0", fifth: "0.5.0", sixth: "0.6.0"}
 )
 
 // hubStreams matches the directory of the hub's streams, and restoredStreams that of the hub which was restored from its backup.
@@ -122,7 +122,7 @@ var formats = map[string]map[string][2]string{
 		"failed-rollouts.json":  {"srv/cases/failed/state/failed-rollouts.json", `"findings"`},
 		"controller's failures": {"srv/cases/failed/controller/failed-rollouts.json", `"destination"`},
 		"interrupted soak":      {"srv/cases/soak/state/failed-rollouts.json", `"baseline"`},
-		"origin of a run":       {"srv/cases/commits/state/runs/*.jsonl", `"tree"`},
+		"origin of a run":       {"srv/cases/commits/state/runs/*.jsonl", `"committed"`},
 		"unconfirmed.json":      {"srv/cases/unconfirmed/state/unconfirmed.json", `"carrier_after"`},
 		"unconfirmed secret":    {"srv/cases/unconfirmed/state/contents/*[0-9a-f].unconfirmed", ""},
 		"unconfirmed copy":      {"srv/cases/unconfirmed/state/contents/*.plain.unconfirmed", "kept"},
@@ -141,6 +141,21 @@ var formats = map[string]map[string][2]string{
 		"scheduled program":     {"opt/scheduled/gyrum-schedule/program.json", `"version"`},
 		"scheduled units":       {"etc/systemd/system/gyrum-schedule.service", "serve-scheduled-check"},
 		"signed digest":         {"var/lib/gyrum/fleet/releases/*/.gyrum-digest", "sha256:"},
+	},
+	sixth: {
+		"drift report 4":      {"srv/cases/compose/state/runs/0*.json", "drift-report.v4"},
+		"projects.json":       {"srv/cases/compose/state/projects.json", `"containers"`},
+		"pins.lock":           {"srv/cases/pins/catalog/pins.lock", "http://127.0.0.1/app.tar.gz"},
+		"declared.json":       {"srv/cases/declared/state/declared.json", `"prunable"`},
+		"declared-types":      {"srv/cases/declared/state/declared-types", "systemd_unit"},
+		"complaints.json":     {"srv/cases/complaints/state/complaints.json", "site-hindered.service"},
+		"scheduled alerts":    {"srv/cases/alerts/state/ssh/schedule/alerts.json", `"delivered":true`},
+		"scheduled problems":  {"srv/cases/alerts/state/ssh/schedule/problems.json", "site-broken.service"},
+		"unit with alerts":    {"srv/cases/alerts/units/gyrum-schedule.service", "X-Notify="},
+		"clone of a run":      {"srv/cases/commits/state/runs/*.jsonl", `"clone"`},
+		"baseline's last run": {"srv/cases/baseline/state/baseline.json", `"last_run"`},
+		// 0.2.0 has added this format, but no earlier archive has it.
+		"bootstrap claim": {"srv/cases/fetched/state/bootstrap/folder.json", "/srv/cases/fetched/into"},
 	},
 }
 

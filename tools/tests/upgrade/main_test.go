@@ -33,6 +33,8 @@ const (
 	fourth = "c97673a1"
 	// fifth is the release with the baseline, rollouts over SSH and scheduled checks.
 	fifth = "b34f567e"
+	// sixth is the release with Compose projects, pruning and alerts.
+	sixth = "461ca3e3"
 )
 
 // eachRelease runs a test for each archive in testdata.

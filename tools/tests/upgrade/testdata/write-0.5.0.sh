@@ -96,7 +96,7 @@ rm -rf /root/.local/state/gyrum
 if remote apply web-1 --auto-confirm; then exit 1; fi
 mv /root/.local/state/gyrum $dir/controller
 
-# The controller dies during the soak. The host has recorded that one of two units had failed before.
+# The controller dies during the soak, after its new login. The host has recorded that one of two units had failed before.
 begin soak <<'END'
   - {type: file, path: DIR/file, content: soaking}
 END
@@ -107,7 +107,7 @@ touch /run/site-broken
 systemctl daemon-reload
 systemctl start site-broken site-healthy
 await 'systemctl is-failed site-broken'
-(await "grep -qs '\"baseline\"' $dir/state/failed-rollouts.json" && eval "$kill") &
+(await "grep -qs '\"baseline\"' $dir/state/failed-rollouts.json && test ! -e $dir/state/unconfirmed.json" && eval "$kill") &
 killed env PATH=/srv/cases/ssh/bin:$PATH gyrum ssh apply web-1 --auto-confirm --soak 1h --program-dir /opt/uploads $at
 systemctl stop site-healthy
 systemctl reset-failed site-broken

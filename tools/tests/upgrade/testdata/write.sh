@@ -9,6 +9,7 @@ later() { [ "$release" != 32294f41 ]; }
 has_pools() { later && [ "$release" != fc75bcda ]; }
 has_values() { has_pools && [ "$release" != 3c647696 ]; }
 has_baseline() { has_values && [ "$release" != c97673a1 ]; }
+has_compose() { has_baseline && [ "$release" != b34f567e ]; }
 drifts() { "$@" || [ $? = 2 ]; }
 role() { printf 'role: %s\nversion: 1\ndescription: A fixture.\nrequires: []\nmutually_exclusive: []\nresources:\n' "$1"; }
 await() { timeout 120 sh -c "until $1; do sleep 0.5; done"; }
@@ -154,6 +155,7 @@ fi
 if has_pools; then . /root/write-0.3.0.sh; fi
 if has_values; then . /root/write-0.4.0.sh; fi
 if has_baseline; then . /root/write-0.5.0.sh; fi
+if has_compose; then . /root/write-0.6.0.sh; fi
 
 cd /
 set -- srv/out srv/site srv/catalog srv/custom srv/killed srv/killed-state etc/gyrum* etc/systemd/system/site*.service var/lib/gyrum*
