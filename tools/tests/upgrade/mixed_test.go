@@ -42,6 +42,8 @@ resources: [{type: "file", path: "RELEASE", content: "a"}, {type: "sysctl", name
 	// 0.3.0 accepts these two resources and does something else.
 	absentValueRole = plainRole + "  - {type: setting, path: /srv/php.ini, format: ini, section: PHP, key: extension, value: ftp, state: absent}\n"
 	fileModeRole    = plainRole + "  - {type: directory, path: /srv/z, recursive: true, file_mode: '0600'}\n"
+	// 0.6.0 has added this field.
+	satisfiedRole = plainRole + "  - {type: package, name: plain, satisfied_by: [bash]}\n"
 )
 
 // TestAPartlyUpgradedFleet runs the real programs of each release with those of the others.
@@ -75,6 +77,8 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.follows(today)
 	f.publish("0.5.0", valuesRole)
 	f.follows(today)
+	f.publish("0.6.0", valuesRole)
+	f.follows(today)
 	f.publish(today, absentValueRole)
 	f.follows(today)
 
@@ -97,24 +101,31 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.publish(today, cueRole)
 	f.follows("0.4.0")
 
-	resource := newestResource(t)
-	newestRole := "role: site\nversion: 1\nresources:\n- {type: file, path: RELEASE, content: a}\n" + resource
-	if resource != "" {
-		t.Logf("it names the version for a new feature itself:\n%s", resource)
-		f.publish(today, newestRole)
-		f.refuses(compat.Current)
-		f.h.Await("journalctl -u gyrum-agent | grep 'needs gyrum " + compat.Current + "'")
-		f.upgrade(today)
-		f.follows(today)
-	}
+	t.Log("it names the version for a new feature itself")
+	f.publish(today, satisfiedRole)
+	f.refuses("0.6.0")
+	f.h.Await("journalctl -u gyrum-agent | grep 'needs gyrum 0.6.0'")
+	f.upgrade(today)
+	f.follows(today)
 
 	t.Log("a host of 0.5.0 follows today's releases, except those with a new feature")
 	f.publish(today, valuesRole)
 	f.join("0.5.0")
 	f.follows("0.5.0")
+	f.publish(today, satisfiedRole)
+	f.refuses("0.6.0")
+
+	t.Log("a host of 0.6.0 follows that one without a new release")
+	f.upgrade("0.6.0")
+	f.follows("0.6.0")
+
+	resource := newestResource(t)
 	if resource != "" {
-		f.publish(today, newestRole)
+		t.Logf("it refuses a feature of the coming version:\n%s", resource)
+		f.publish(today, "role: site\nversion: 1\nresources:\n- {type: file, path: RELEASE, content: a}\n"+resource)
 		f.refuses(compat.Current)
+		f.upgrade(today)
+		f.follows(today)
 	}
 
 	t.Log("a host of 0.2.0 follows what it can")
