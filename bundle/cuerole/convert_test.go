@@ -231,7 +231,11 @@ func sameInCUE(t *testing.T, dir string, roles ...string) (text string) {
 }
 
 func TestAConvertedRoleRendersTheSame(t *testing.T) {
-	for seed := range seed.Cases(30) {
+	count := 30
+	if testing.Short() {
+		count = 5
+	}
+	for seed := range seed.Cases(count) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &generator{Rand: rand.New(rand.NewPCG(43, seed)), files: map[string]string{}}
 			role := "role: r\nversion: 1\n" + defaults + "resources:\n  # The first.\n"

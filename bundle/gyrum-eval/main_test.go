@@ -215,6 +215,9 @@ func TestFaultOfTheCollector(t *testing.T) {
 
 // Roles that would run for hours or fill the memory end soon, and the message names them. Other hosts are not affected.
 func TestExpensiveRoles(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it computes until the limits end it")
+	}
 	dir := fleet(t, 1)
 	costly := func(name, value string) string {
 		return "package " + name + "\n\nimport (\n\tgyrum \"gyrum.ai/cue:gyrum\"\n\t\"list\"\n\t\"strings\"\n)\n\n" +

@@ -42,6 +42,9 @@ func onlyVisible(t *testing.T, dir string, args ...string) {
 
 // Every command gets the text as its argument and as the value of each of its flags.
 func TestNoArgumentControlsTheTerminal(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts the program for every flag")
+	}
 	root := newRootCmd(testProgram())
 	var visit func(cmd *cobra.Command, path []string)
 	visit = func(cmd *cobra.Command, path []string) {

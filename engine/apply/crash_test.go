@@ -114,6 +114,9 @@ func (b *bench) resume(t *testing.T, cut int, did []string, whole *bench) {
 
 // A run that was to settle what an earlier one left open may be cut off too: nothing is forgotten over that.
 func TestTwoCutsInARowForgetNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it tries hundreds of pairs of cuts")
+	}
 	whole := crashing(t)
 	whole.apply()
 	points := whole.fs.Power.Count()

@@ -212,6 +212,9 @@ func valuePaths(n *document.Node, path []string) (paths [][]string) {
 // test to know where values are printed. The edit counts as kept only if nothing but the host's record changes.
 func TestEditsInsideValuesAreKept(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("its quota needs edits of most values")
+	}
 	random := seed.Rand(t)
 	var q quota
 	for _, dir := range editedCatalogs(t) {
@@ -296,6 +299,9 @@ func editOneLine(random *rand.Rand, content string) string {
 // TestEditsOfOneLineAreKept edits every rendered file. Files with loops have no quota, but must also be kept exactly or refused.
 func TestEditsOfOneLineAreKept(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("its quotas need several edits of every rendered file")
+	}
 	random := seed.Rand(t)
 	rounds := 3
 	if seed.Full() {

@@ -154,6 +154,9 @@ func nested(n, locals int) string {
 // The engine must kill the process of a module that takes too long to compile. Closing the store must end such a
 // process at once.
 func TestACompileBombIsKilled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it compiles until the limit ends it")
+	}
 	bomb := bare(1, "i32.const 0", func(m *tinywasm.Module) { m.Func("i>i", 4000, nested(4000, 4000)) })
 	l := testLimits()
 	l.Load = 2 * time.Second

@@ -63,6 +63,13 @@ func everywhere(t *testing.T, test func(t *testing.T, open func(testing.TB, Limi
 	t.Run("in its own", func(t *testing.T) { test(t, foreignProbe) })
 }
 
+// skipLoopIfShort skips the case in which a plugin computes until its time limit.
+func skipLoopIfShort(t *testing.T, do string) {
+	if testing.Short() && do == "loop" {
+		t.Skip("it computes for seconds")
+	}
+}
+
 func TestHostileObserve(t *testing.T) { everywhere(t, hostileObserving) }
 
 func hostileObserving(t *testing.T, open func(testing.TB, Limits) *Store) {
@@ -73,6 +80,7 @@ func hostileObserving(t *testing.T, open func(testing.TB, Limits) *Store) {
 	digest, _ := patient.types["probe"].observe.identity()
 	for _, c := range hostileObserve {
 		t.Run(c.do, func(t *testing.T) {
+			skipLoopIfShort(t, c.do)
 			s := patient
 			if c.do == "loop" {
 				s = hasty
@@ -166,6 +174,7 @@ func hostileApplying(t *testing.T, open func(testing.TB, Limits) *Store) {
 		"fail-long":    "the output of its action has",
 	} {
 		t.Run(do, func(t *testing.T) {
+			skipLoopIfShort(t, do)
 			t.Parallel()
 			h := &fakeHost{}
 			out, err := s.Writing(t.Context(), h, h).Apply(t.Context(), probeResource("/a", "do", do), drift.Observation{}, drift.Action{Verb: drift.Write})

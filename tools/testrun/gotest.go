@@ -114,6 +114,8 @@ func readEvents(stream []byte) (tests []test, output string) {
 type testPackage struct {
 	dir   string // relative to the repository
 	files []string
+	// imports has the packages that its tests import, apart from itself.
+	imports []string
 	// startsPrograms is set if the tests or any code of this repository that they import can start a program.
 	startsPrograms bool
 }
@@ -124,7 +126,9 @@ func listPackages(ctx context.Context) ([]testPackage, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := exec.CommandContext(ctx, goProgram(), "list", "-e", "-f", `{{.Dir}}	{{.ImportPath}}{{range .TestGoFiles}}	{{.}}{{end}}{{range .XTestGoFiles}}	{{.}}{{end}}`, "work")
+	const format = `{{.Dir}}	{{.ImportPath}}	{{join .TestImports " "}} {{join .XTestImports " "}}` +
+		`{{range .TestGoFiles}}	{{.}}{{end}}{{range .XTestGoFiles}}	{{.}}{{end}}`
+	list := exec.CommandContext(ctx, goProgram(), "list", "-e", "-f", format, "work")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {
@@ -141,8 +145,10 @@ func listPackages(ctx context.Context) ([]testPackage, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(fields) > 2 {
-			all = append(all, testPackage{dir: dir, files: fields[2:], startsPrograms: starters[fields[1]]})
+		importPath, files := fields[1], fields[3:]
+		imports := slices.DeleteFunc(strings.Fields(fields[2]), func(imported string) bool { return imported == importPath })
+		if len(files) > 0 {
+			all = append(all, testPackage{dir: dir, files: files, imports: imports, startsPrograms: starters[importPath]})
 		}
 	}
 	return all, nil

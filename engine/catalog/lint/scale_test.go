@@ -34,8 +34,15 @@ func fixWords(t testing.TB, n int) {
 	}
 }
 
-func TestManyFiles(t *testing.T) { lintFiles(t, 40000) }
-func TestManyWords(t *testing.T) { fixWords(t, 32000) }
+func TestManyFiles(t *testing.T) { lintFiles(t, fewerIfShort(40000)) }
+func TestManyWords(t *testing.T) { fixWords(t, fewerIfShort(32000)) }
+
+func fewerIfShort(count int) int {
+	if testing.Short() {
+		return count / 10
+	}
+	return count
+}
 
 func BenchmarkManyFiles(b *testing.B) { scale(b, lintFiles) }
 func BenchmarkManyWords(b *testing.B) { scale(b, fixWords) }

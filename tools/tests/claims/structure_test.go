@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -21,7 +22,7 @@ func sources(t *testing.T, visit func(file string, parsed *ast.File), dirs ...st
 			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") || strings.HasSuffix(file, "_gen.go") || strings.Contains(file, "/testdata/") {
 				return err
 			}
-			parsed, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.SkipObjectResolution)
+			parsed, err := parseOnce(file)
 			if err != nil {
 				return err
 			}
@@ -32,6 +33,27 @@ func sources(t *testing.T, visit func(file string, parsed *ast.File), dirs ...st
 			t.Fatal(err)
 		}
 	}
+}
+
+// parsedFiles has the syntax trees by file. Most guards read the whole product, and none changes a tree.
+var parsedFiles = struct {
+	sync.Mutex
+	trees map[string]*ast.File
+}{trees: map[string]*ast.File{}}
+
+func parseOnce(file string) (*ast.File, error) {
+	parsedFiles.Lock()
+	defer parsedFiles.Unlock()
+	known := parsedFiles.trees[file]
+	if known != nil {
+		return known, nil
+	}
+	parsed, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	parsedFiles.trees[file] = parsed
+	return parsed, nil
 }
 
 // literals calls visit with each string literal and import path in these files.
