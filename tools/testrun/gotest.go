@@ -75,35 +75,38 @@ var logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: `)
 // prints a line that begins with "skipped: ", that counts as a skipped test.
 func readEvents(stream []byte) (tests []test, output string) {
 	type event struct {
-		Action, Test, Output string
-		Elapsed              float64
+		Action, Package, Test, Output string
+		Elapsed                       float64
 	}
+	type testID struct{ pkg, name string }
 	var printed []event
-	harmless, message := map[string]bool{}, map[string]string{}
+	harmless, message := map[testID]bool{}, map[testID]string{}
 	for line := range bytes.Lines(stream) {
 		var e event
 		if json.Unmarshal(line, &e) != nil {
 			e = event{Output: string(line)}
 		}
+		id := testID{e.Package, e.Test}
 		switch {
 		case e.Output != "":
 			if reason, is := strings.CutPrefix(e.Output, "skipped: "); is && e.Test == "" {
 				tests = append(tests, test{name: "TestMain", action: "skip", reason: strings.TrimSpace(reason)})
 			} else if at := logLine.FindString(e.Output); at != "" {
-				message[e.Test] = strings.TrimSpace(e.Output[len(at):])
+				message[id] = strings.TrimSpace(e.Output[len(at):])
 			}
 			printed = append(printed, e)
 		case e.Test != "" && (e.Action == "pass" || e.Action == "fail" || e.Action == "skip"):
 			t := test{name: e.Test, action: e.Action, wall: time.Duration(e.Elapsed * float64(time.Second))}
 			if e.Action == "skip" {
-				t.reason = message[e.Test]
+				t.reason = message[id]
 			}
-			tests, harmless[e.Test] = append(tests, t), e.Action != "fail"
+			tests = append(tests, t)
+			harmless[id] = e.Action != "fail"
 		}
 	}
 	var text strings.Builder
 	for _, e := range printed {
-		if !harmless[e.Test] && !strings.HasPrefix(e.Output, "=== ") {
+		if !harmless[testID{e.Package, e.Test}] && !strings.HasPrefix(e.Output, "=== ") {
 			text.WriteString(e.Output)
 		}
 	}
@@ -114,8 +117,6 @@ func readEvents(stream []byte) (tests []test, output string) {
 type testPackage struct {
 	dir   string // relative to the repository
 	files []string
-	// imports has the packages that its tests import, apart from itself.
-	imports []string
 	// startsPrograms is set if the tests or any code of this repository that they import can start a program.
 	startsPrograms bool
 }
@@ -126,9 +127,7 @@ func listPackages(ctx context.Context) ([]testPackage, error) {
 	if err != nil {
 		return nil, err
 	}
-	const format = `{{.Dir}}	{{.ImportPath}}	{{join .TestImports " "}} {{join .XTestImports " "}}` +
-		`{{range .TestGoFiles}}	{{.}}{{end}}{{range .XTestGoFiles}}	{{.}}{{end}}`
-	list := exec.CommandContext(ctx, goProgram(), "list", "-e", "-f", format, "work")
+	list := exec.CommandContext(ctx, goProgram(), "list", "-e", "-f", `{{.Dir}}	{{.ImportPath}}{{range .TestGoFiles}}	{{.}}{{end}}{{range .XTestGoFiles}}	{{.}}{{end}}`, "work")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {
@@ -145,10 +144,8 @@ func listPackages(ctx context.Context) ([]testPackage, error) {
 		if err != nil {
 			return nil, err
 		}
-		importPath, files := fields[1], fields[3:]
-		imports := slices.DeleteFunc(strings.Fields(fields[2]), func(imported string) bool { return imported == importPath })
-		if len(files) > 0 {
-			all = append(all, testPackage{dir: dir, files: files, imports: imports, startsPrograms: starters[importPath]})
+		if len(fields) > 2 {
+			all = append(all, testPackage{dir: dir, files: fields[2:], startsPrograms: starters[fields[1]]})
 		}
 	}
 	return all, nil

@@ -102,6 +102,9 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	isWanted := func(j *job) bool { return o.match == nil || o.match.MatchString(j.name) }
+	if p.tier == quick && o.match == nil {
+		p.batchSmallPackages(recorded)
+	}
 	jobs := p.jobs
 	if p.tier == ci {
 		l, err := newLanding(ctx, recorded, packages)

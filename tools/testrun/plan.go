@@ -30,9 +30,7 @@ type plan struct {
 	// noHosts is the reason why this machine cannot boot hosts, and noRace why it has no race detector.
 	noHosts, noRace string
 
-	// testImports has the packages that the product's tests import.
-	testImports []string
-	jobs        []*job
+	jobs []*job
 }
 
 func goProgram() string { return cmp.Or(os.Getenv("GO"), "go") }
@@ -52,7 +50,6 @@ var preparation = &group{name: "preparation"}
 
 // build adds the jobs of the selection, each after those that it needs.
 func (p *plan) build(packages []testPackage) error {
-	p.testImports = importsOfTests(packages)
 	err := p.addGroups(packages)
 	if err != nil {
 		return err
@@ -112,37 +109,17 @@ func (p *plan) addGroups(packages []testPackage) error {
 func exactly(names []string) string { return "^(" + strings.Join(names, "|") + ")$" }
 
 // compile returns a command that fills the build cache, so that concurrent jobs do not compile the same packages.
-func compile(arguments, dirs []string) command {
-	args := slices.Concat([]string{goProgram(), "list", "-export", "-f={{if false}}{{end}}"}, arguments)
+func compile(flags, dirs []string) command {
+	args := slices.Concat([]string{goProgram(), "list", "-export", "-f={{if false}}{{end}}"}, flags)
 	for _, dir := range dirs {
 		args = append(args, "./"+dir+"/...")
 	}
 	return command{args: args, background: true}
 }
 
-// compiled returns the job that compiles the product and its tests. In the tier quick, it compiles only what the tests import, because
-// each job compiles its own tests with cheapCompilation.
+// compiled returns the job that compiles the product and what its tests import.
 func (p *plan) compiled() *job {
-	c := compile([]string{"-test"}, product)
-	if p.tier == quick {
-		c = compile(p.testImports, nil)
-	}
-	return p.add("compile", preparation, c, p.primed())
-}
-
-// cheapCompilation compiles the package under test in about half the time. Its imports keep their usual code from the build cache.
-const cheapCompilation = "-gcflags=-l -dwarf=false"
-
-// importsOfTests returns the packages that the product's tests import.
-func importsOfTests(packages []testPackage) []string {
-	var imports []string
-	for _, pkg := range packages {
-		if within(pkg.dir, product) {
-			imports = append(imports, pkg.imports...)
-		}
-	}
-	slices.Sort(imports)
-	return slices.Compact(imports)
+	return p.add("compile", preparation, compile([]string{"-test"}, product), p.primed())
 }
 
 // primed returns the job that compiles the plugins into the cache that tests share. Without it, tests that start together would each
@@ -162,7 +139,7 @@ const usualTimeout = 40 * time.Minute
 
 func (p *plan) addPackage(g *group, name string, pkg testPackage, tests []string, flags ...string) *job {
 	if p.tier == quick {
-		flags = append(flags, "-short", cheapCompilation)
+		flags = append(flags, "-short")
 	}
 	if g.timeout != 0 {
 		flags = append(flags, "-timeout="+g.timeout.String())
@@ -305,9 +282,11 @@ func (p *plan) root(release string) *job {
 	return p.add("root file system "+release, preparation, c, p.program(harness))
 }
 
-// program returns the job that compiles the tests of a package. It does so as the caller, not as root.
+// program returns the job that compiles the tests of a package. It does so as the caller, not as root. These tests only drive hosts,
+// so they need neither inlining nor debug information, which take half of the time.
 func (p *plan) program(dir string) *job {
-	c := command{args: []string{goProgram(), "test", "-c", "-vet=off", cheapCompilation, "-ldflags=-w", "-o", p.programPath(dir), "./" + dir}, background: true}
+	args := []string{goProgram(), "test", "-c", "-vet=off", "-gcflags=-l -dwarf=false", "-ldflags=-w", "-o", p.programPath(dir), "./" + dir}
+	c := command{args: args, background: true}
 	return p.add("compile "+path.Base(dir), preparation, c, p.primed())
 }
 

@@ -67,3 +67,39 @@ func TestTheCallersOfAFunctionAreFound(t *testing.T) {
 		t.Errorf("a use that no test reaches: %v", err)
 	}
 }
+
+func TestBatchesKeepEveryPackage(t *testing.T) {
+	tested := func(jobs []*job) []string {
+		var arguments []string
+		for _, j := range jobs {
+			for _, arg := range j.command.args {
+				if strings.HasPrefix(arg, "./") || isSkipFlag(arg) {
+					arguments = append(arguments, arg)
+				}
+			}
+		}
+		slices.Sort(arguments)
+		return arguments
+	}
+	p := plan{jobs: jobsOfTier(t, repositoryPackages(t), "quick", 1)}
+	recorded, err := readCosts()
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, count := tested(p.jobs), len(p.jobs)
+	p.batchSmallPackages(recorded)
+	after := tested(p.jobs)
+	if !slices.Equal(before, after) || len(p.jobs) > count/2 {
+		t.Errorf("%d jobs test %q, and %d tested %q", len(p.jobs), after, count, before)
+	}
+}
+
+func TestAFailureIsShownIfAnotherPackageHasTheSameTest(t *testing.T) {
+	_, output := readEvents([]byte(`{"Action":"output","Package":"a","Test":"TestX","Output":"the reason\n"}
+{"Action":"fail","Package":"a","Test":"TestX"}
+{"Action":"output","Package":"b","Test":"TestX","Output":"noise\n"}
+{"Action":"pass","Package":"b","Test":"TestX"}`))
+	if output != "the reason\n" {
+		t.Errorf("the output is %q", output)
+	}
+}

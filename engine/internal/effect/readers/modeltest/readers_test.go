@@ -1,4 +1,6 @@
-package readers_test
+// Package modeltest tests package readers on the model host. Beside the private tests of readers, these would make go test compile
+// engine/host a second time.
+package modeltest
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package document_test
+package catalog_test
 
 import (
 	"strings"

@@ -1,4 +1,6 @@
-package compose_test
+// Package modeltest tests package compose on the model host. Beside the private tests of compose, these would make go test compile
+// engine/host a second time.
+package modeltest
 
 import (
 	"context"

@@ -1,4 +1,6 @@
-package unpack_test
+// Package modeltest tests package unpack on the model host. Beside the private tests of unpack, these would make go test compile
+// engine/host a second time.
+package modeltest
 
 import (
 	"archive/tar"
