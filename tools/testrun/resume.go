@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -40,10 +41,7 @@ func openProgress(ctx context.Context, p plan) (*progress, error) {
 	key := digestOf(current.digest, runOptions, digestOf(settings()...))
 	file := filepath.Join(".cache", "passed-jobs-"+key[:16])
 	if os.Getenv(resumeEnv) == "0" {
-		err = os.Remove(file)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+		return &progress{tree: current, file: file}, os.RemoveAll(file)
 	}
 	text, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -53,13 +51,16 @@ func openProgress(ctx context.Context, p plan) (*progress, error) {
 	return &progress{tree: current, file: file, passed: lines[:len(lines)-1]}, nil // a line without its end was cut off
 }
 
+// settingName matches the variables of gyrum and of Go, and those of the time zone and the locale.
+var settingName = regexp.MustCompile(`^(GYRUM_.*|GO[A-Z0-9]*|CGO_.*|TZ|LANG|LC_.*)$`)
+
 // settings returns the variables of the environment, apart from the seed, that can change what a job does.
 func settings() []string {
 	var found []string
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
-		isForTests := strings.HasPrefix(name, "GYRUM_") || name == "GOFLAGS" || name == "CGO_ENABLED"
-		if isForTests && name != resumeEnv && name != seed.Env {
+		isOwn := name == resumeEnv || name == seed.Env
+		if settingName.MatchString(name) && !isOwn {
 			found = append(found, variable)
 		}
 	}

@@ -35,6 +35,7 @@ func TestARunIsResumed(t *testing.T) {
 	write(t, "tools/a/a_test.go", tracingTest)
 	write(t, "tools/b/b_test.go", tracingTest)
 	write(t, "notes", "first")
+	write(t, ".git/info/exclude", "private\n")
 	commitAt(t, 0)
 	setenv := func(name, value string) func() { return func() { t.Setenv(name, value) } }
 	edit := func(name, text string) func() { return func() { write(t, name, text) } }
@@ -55,6 +56,8 @@ func TestARunIsResumed(t *testing.T) {
 		{situation: "another seed", before: setenv(seed.Env, "8"), runs: "a b"},
 		{situation: "the first seed again", before: setenv(seed.Env, "7")},
 		{situation: "another setting", before: setenv("GYRUM_SOAK_ROUNDS", "2"), runs: "a b"},
+		{situation: "another time zone", before: setenv("TZ", "Pacific/Chatham"), runs: "a b"},
+		{situation: "a file that only the user ignores", before: edit("private", ""), runs: "a b"},
 		{situation: "a new file", before: edit("new", ""), runs: "a b"},
 		{situation: "another program", before: edit("bin/gyrum", "#!/bin/sh\n:\n"), runs: "a b"},
 		{situation: "an edit", before: edit("notes", "second"), behaviour: "a file is edited", runs: "a b", prints: errTreeChanged.Error()},
@@ -87,5 +90,17 @@ func TestARunIsResumed(t *testing.T) {
 		if ran != step.runs || !strings.Contains(out.String(), step.prints) {
 			t.Errorf("%s: %q have run, want %q and %q in:\n%s", step.situation, ran, step.runs, step.prints, &out)
 		}
+	}
+}
+
+func TestACopyInsideAnotherRepositoryIsNotResumed(t *testing.T) {
+	enterNewRepository(t)
+	write(t, ".gitignore", "/copy/\n")
+	write(t, "copy/main.go", "")
+	commitAt(t, 0)
+	t.Chdir("copy")
+	_, err := readTree(t.Context())
+	if err == nil {
+		t.Error("the copy has a digest, which lacks its files")
 	}
 }

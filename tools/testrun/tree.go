@@ -23,6 +23,13 @@ type tree struct {
 }
 
 func readTree(ctx context.Context) (tree, error) {
+	below, err := git(ctx, "rev-parse", "--show-prefix")
+	if err != nil {
+		return tree{}, err
+	}
+	if below != "" { // a copy inside another repository, which may ignore it
+		return tree{}, errors.New("this directory is not a git checkout")
+	}
 	commit, err := git(ctx, "rev-parse", "HEAD")
 	if err != nil {
 		return tree{}, err
@@ -43,7 +50,8 @@ func (t tree) hasChanged(ctx context.Context) bool {
 
 // digestOfFiles returns a digest of what describe returns for each file of the tree.
 func digestOfFiles(ctx context.Context, describe func(name string, info fs.FileInfo) (string, error)) (string, error) {
-	sources, err := git(ctx, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+	// The user's own lists of ignored files do not count, because Go compiles such files too.
+	sources, err := git(ctx, "ls-files", "-z", "--cached", "--others", "--exclude-per-directory=.gitignore")
 	if err != nil {
 		return "", err
 	}
@@ -61,6 +69,9 @@ func digestOfFiles(ctx context.Context, describe func(name string, info fs.FileI
 		}
 		if err != nil {
 			return "", err
+		}
+		if info.IsDir() { // another repository, such as a linked work tree
+			continue
 		}
 		description, err := describe(name, info)
 		if err != nil {
