@@ -46,7 +46,11 @@ func (h *Host) Snapshot(roots ...string) Snapshot {
 			if os.IsNotExist(err) {
 				return nil
 			}
-			snapshot[strings.TrimPrefix(path, inside)] = entry
+			name := strings.TrimPrefix(path, inside)
+			if filepath.Dir(name) == repoDir { // building another root file system links these files again, which sets their ctime
+				entry.CTime = entry.MTime
+			}
+			snapshot[name] = entry
 			return err
 		})
 		if err != nil {

@@ -54,6 +54,8 @@ func TestExampleShop(t *testing.T) {
 			if o := m.check("--host", host.name); o.code != 0 || o.drifted() != "" {
 				t.Fatalf("check after apply: %s", o)
 			}
+			// The harness shares these files between hosts. tar fails if another host's preparation links one while it is read.
+			m.Shell("mount -t tmpfs tmpfs /srv/repo")
 
 			get := func(site string) string {
 				return `echo '<?php echo 6 * 7;' | ssh -i /root/key -o BatchMode=yes -o StrictHostKeyChecking=accept-new deploy@127.0.0.1 "cat >/srv/` + site + `/a.php"
