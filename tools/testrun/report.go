@@ -39,6 +39,8 @@ func (r *report) printResumed() {
 
 // lacking returns the tests of a job that were skipped because of this machine.
 func (r *report) lacking(j *job) []test {
+	isCoreCase := j.release != "" && j.isCore()
+	countsOnItsRelease := isCoreCase || r.selection.tier == all // no other job of the run stands in for it
 	return slices.DeleteFunc(slices.Clone(j.result.tests), func(t test) bool {
 		switch {
 		case t.action != "skip":
@@ -49,7 +51,7 @@ func (r *report) lacking(j *job) []test {
 			return true
 		case r.selection.tier == quick: // any other reason may be -short
 			return !strings.HasPrefix(t.reason, "needs ")
-		case r.selection.tier == all && skipsItsRelease(t): // no other job of this run has the test
+		case countsOnItsRelease && skipsItsRelease(t):
 			return false
 		}
 		return strings.HasPrefix(t.reason, "runs on ") || strings.HasPrefix(t.reason, "runs in ") // another release, or make soak

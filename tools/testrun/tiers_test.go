@@ -103,3 +103,14 @@ func TestAFailureIsShownIfAnotherPackageHasTheSameTest(t *testing.T) {
 		t.Errorf("the output is %q", output)
 	}
 }
+
+func TestACaseOfTheCoreCannotSkipItsRelease(t *testing.T) {
+	r := report{selection: selection{tier: ci}, requireAll: true}
+	for name, want := range map[string]bool{"ring3 TestRoundTripOfTheWorkedExample trixie": true, "ring3 TestTutorial trixie": false} {
+		j := &job{name: name, group: hostGroup, dir: ring3, release: "trixie"}
+		j.result.tests = []test{{name: "TestIt", action: "skip", reason: "runs on bookworm only"}}
+		if r.failed(j) != want {
+			t.Errorf("%s has failed: %t, want %t", name, !want, want)
+		}
+	}
+}

@@ -3,8 +3,6 @@ package ring3
 import (
 	"strings"
 	"testing"
-
-	"gyrum.ai/tools/tests/realhost"
 )
 
 // fourItems are the items of the worked example on a bare host, in the order of execution.
@@ -15,7 +13,6 @@ var probed = []string{"/etc", "/usr", "/opt", "/srv", "/root", "/var/lib/dpkg", 
 
 // TestRoundTripOfTheWorkedExample takes a bare host to the declared state, changes it by hand, and takes it back.
 func TestRoundTripOfTheWorkedExample(t *testing.T) {
-	realhost.OneRelease(t)
 	t.Parallel()
 	bare(t).roundTrip(t)
 }
