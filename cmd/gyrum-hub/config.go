@@ -15,7 +15,7 @@ import (
 	"gyrum.ai/engine/catalog"
 )
 
-// config is the file /etc/gyrum-hub/config.yaml. docs/reference/hub-config.md is generated from the doc tags.
+// config is the file /etc/gyrum-hub/config.yaml. docs/hub/config.md is generated from the doc tags.
 type config struct {
 	Format      int             `yaml:"format" doc:"Version of the file format. A hub refuses a newer one."`
 	Listen      string          `yaml:"listen" doc:"Address and port for HTTPS. Hosts, browsers and gyrum fleet need no other port."`

@@ -19,7 +19,7 @@ func newPluginNewCmd(p *program) *cobra.Command {
 		Short: "Create a new resource type",
 		Long: `new creates a small but complete resource type: the plugin, its definition, golden cases, and
 the draft of a decision record. Change these files into the type that you need.
-docs/dev/plugin-guide.md in gyrum's repository describes the steps.
+docs/plugins/guide.md in gyrum's repository describes the steps.
 
 A name with the prefix x_ creates a custom type in the catalog. new also vendors the plugin
 SDK, so building it needs only Go.
@@ -58,7 +58,7 @@ there until the decision record is accepted and the generators have written the 
 				fmt.Fprintf(p.out, "changed  %s\n", name)
 			}
 			if own {
-				p.say("next: plugins/%s/build, then gyrum plugin test %[1]s; docs/dev/plugin-guide.md in gyrum's repository has the next steps", args[0])
+				p.say("next: plugins/%s/build, then gyrum plugin test %[1]s; docs/plugins/guide.md in gyrum's repository has the next steps", args[0])
 				return nil
 			}
 			p.say("next: go run ./tools/schemagen && make build && go run ./tools/typedocs, then bin/gyrum plugin test "+

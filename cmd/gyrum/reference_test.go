@@ -16,12 +16,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"gyrum.ai/cmd/gyrum/internal/ui/explain"
 	"gyrum.ai/cmd/gyrum/internal/ui/reference"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
 )
@@ -30,12 +27,9 @@ var update = flag.Bool("update", false, "write the pages in docs/reference")
 
 // The pages are generated from the texts in the program, so both always have the same content.
 func TestReferencePagesSayWhatTheProgramSays(t *testing.T) {
-	t.Setenv("HOME", "~") // a default names the home directory
 	pages := map[string]string{
 		"commands.md":  commandsPage(),
 		"manifests.md": manifestsPage(t),
-		"rules.md":     rulesPage(),
-		"reasons.md":   reasonsPage(),
 	}
 	dir := filepath.Join("..", "..", "docs", "reference")
 	for name, want := range pages {
@@ -61,46 +55,15 @@ func testProgram() *program {
 	return &program{caller: localCaller{}, in: os.Stdin, out: &output{f: os.Stdout}, err: &output{f: os.Stderr}, getenv: func(string) string { return "" }}
 }
 
-// commandSection returns the help of one command as Markdown.
-func commandSection(cmd *cobra.Command) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "## %s\n\n%s.\n", cmd.CommandPath(), strings.TrimSuffix(cmd.Short, "."))
-	if cmd.Runnable() && !cmd.HasSubCommands() {
-		fmt.Fprintf(&b, "\n```\n%s\n```\n", cmd.UseLine())
-	}
-	if cmd.Long != "" {
-		fmt.Fprintf(&b, "\n```text\n%s\n```\n", strings.TrimRight(cmd.Long, "\n"))
-	}
-	if cmd.Example != "" {
-		fmt.Fprintf(&b, "\nExamples:\n```\n%s\n```\n", reference.Unindent(cmd.Example))
-	}
-	flags := cmd.NonInheritedFlags()
-	if !cmd.HasParent() {
-		flags = cmd.PersistentFlags()
-	}
-	var rows []string
-	for _, f := range reference.Visible(flags) {
-		rows = append(rows, fmt.Sprintf("| `%s` | %s |", strings.ReplaceAll(reference.FlagName(f), "|", `\|`), strings.ReplaceAll(reference.Usage(f), "|", `\|`)))
-	}
-	if len(rows) > 0 {
-		head := "flag"
-		if !cmd.HasParent() {
-			head = "flag of every command"
-		}
-		fmt.Fprintf(&b, "\n| %s | meaning |\n|---|---|\n%s\n", head, strings.Join(rows, "\n"))
-	}
-	return b.String()
-}
-
+// commandsPage returns a table with one row for each command.
 func commandsPage() string {
 	var b strings.Builder
-	b.WriteString(generated + "# Commands\n\n`gyrum help all COMMAND` prints the same. `gyrum man DIR` writes man " +
-		"pages. `gyrum completion SHELL` prints a script for tab completion in a shell.\n")
-	root := newRootCmd(testProgram())
-	root.InitDefaultCompletionCmd()
-	for _, c := range reference.Commands(root) {
-		if c.Name() != "completion" && (c.Parent() == nil || c.Parent().Name() != "completion") {
-			b.WriteString("\n" + commandSection(c))
+	b.WriteString(generated + "# Commands\n\n`gyrum help all COMMAND` prints the description, the examples and the flags of a command. " +
+		"`gyrum man DIR` writes man pages. `gyrum completion SHELL` prints a script for tab completion in a shell.\n\n" +
+		"| command | purpose |\n|---|---|\n")
+	for _, c := range reference.Commands(newRootCmd(testProgram())) {
+		if c.HasParent() {
+			fmt.Fprintf(&b, "| `%s` | %s. |\n", c.CommandPath(), cell(strings.TrimSuffix(c.Short, ".")))
 		}
 	}
 	return b.String()
@@ -113,7 +76,7 @@ func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }
 func manifestsPage(t *testing.T) string {
 	var b strings.Builder
 	b.WriteString(generated + "# Manifest reference\n\nThis page lists the fields of the files in a [catalog](../how-it-works.md#the-catalog). " +
-		"A field is optional unless it is marked as required. Run `gyrum lint` after an edit. " +
+		"A field is optional unless it is marked as required. Run `gyrum lint` after an edit. `gyrum explain R7` describes a rule such as R7. " +
 		"The fields of resources are on [the page of each type](../types/README.md), and `gyrum explain TYPE` prints them too.\n")
 	section := func(r catalog.RecordDoc) {
 		title := r.Name
@@ -143,33 +106,6 @@ func manifestsPage(t *testing.T) string {
 	for _, r := range catalog.DescribeFiles() {
 		section(r)
 	}
-	return regexp.MustCompile(`\(R(\d+)\)`).ReplaceAllString(b.String(), "([R$1](rules.md#r$1))")
-}
-
-func rulesPage() string {
-	var b strings.Builder
-	b.WriteString(generated + "# Rules\n\n`gyrum validate` and `gyrum lint` print the name of a rule with each finding. " +
-		"`gyrum explain RULE` prints the same as this page. A *manifest* is the file that defines a role, such as `host-roles/web.yaml`.\n")
-	for _, r := range lint.Rules() {
-		fmt.Fprintf(&b, "\n## %s\n\n**%s.** %s\n", r.ID, r.Title, r.Doc)
-	}
-	return b.String()
-}
-
-func reasonsPage() string {
-	var b strings.Builder
-	b.WriteString(generated + "# Report reference\n\n`gyrum explain WORD` prints the same. `gyrum explain RUN#ITEM` " +
-		"describes the words of one recorded item.\n")
-	table := func(title, head string, words []drift.Word) {
-		fmt.Fprintf(&b, "\n## %s\n\n| %s | summary | explanation |\n|---|---|---|\n", title, head)
-		for _, w := range words {
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", w.Name, cell(w.Title), cell(w.Doc))
-		}
-	}
-	table("Reason codes", "`reason.code`", drift.Reasons())
-	table("Action verbs", "`action_to_apply.verb`", drift.VerbWords())
-	table("Severities", "`severity`", drift.SeverityWords())
-	table("Item results", "`result.status`", drift.StatusWords())
 	return b.String()
 }
 

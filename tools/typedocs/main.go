@@ -1,5 +1,5 @@
 // Command typedocs writes the table of fields on each page in docs/types, from the type's definition. It also writes the
-// list of all types, the first version of a new type's page, and docs/dev/cases, where each golden case is one row.
+// list of all types, the table of the fields that several types share, and the first version of a new type's page.
 // All other text in docs/types is written by hand.
 //
 //	go run ./tools/typedocs
@@ -13,7 +13,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/catalog"
@@ -29,24 +31,16 @@ const (
 
 func main() { generated.Main("typedocs", pages) }
 
-// pages returns the two pages of each type and the list of types, by path in the repository.
+// pages returns the page of each type and the list of types, by path in the repository.
 func pages(root string) (map[string][]byte, error) {
 	out := map[string][]byte{}
 	list := "\n| type | what it manages |\n|---|---|\n"
 	for _, doc := range catalog.DescribeTypes() {
 		list += fmt.Sprintf("| [%s](%[1]s.md) | %s |\n", doc.Name, cell(doc.Doc))
-		cases, err := corpus.Load(os.DirFS(filepath.Join(root, "plugins", doc.Name, "testdata", "cases")))
-		if err != nil {
-			return nil, err
-		}
-		out["docs/dev/cases/"+doc.Name+".md"], err = casesPage(root, doc.Name, cases)
-		if err != nil {
-			return nil, err
-		}
 		name := "docs/types/" + doc.Name + ".md"
 		text, err := os.ReadFile(filepath.Join(root, name))
 		if errors.Is(err, fs.ErrNotExist) {
-			text, err = firstPage(root, doc, cases)
+			text, err = firstPage(root, doc)
 		}
 		if err != nil {
 			return nil, err
@@ -58,13 +52,20 @@ func pages(root string) (map[string][]byte, error) {
 	const name = "docs/types/README.md"
 	text, err := os.ReadFile(filepath.Join(root, name))
 	if err == nil {
-		out[name], err = place(string(text), list+"\n")
+		out[name], err = place(string(text), list+commonFieldsTable()+"\n")
 	}
 	return out, err
 }
 
 // firstPage returns the page of a new type without its tables. The example on the page is the first golden case.
-func firstPage(root string, doc catalog.RecordDoc, cases []corpus.Case) ([]byte, error) {
+func firstPage(root string, doc catalog.RecordDoc) ([]byte, error) {
+	cases, err := corpus.Load(os.DirFS(filepath.Join(root, "plugins", doc.Name, "testdata", "cases")))
+	if err != nil {
+		return nil, err
+	}
+	if len(cases) == 0 {
+		return nil, fmt.Errorf("plugins/%s/testdata/cases has no case", doc.Name)
+	}
 	plugin, err := os.ReadFile(filepath.Join(root, "plugins", doc.Name, "plugin.cue"))
 	if err != nil {
 		return nil, err
@@ -93,34 +94,49 @@ func place(page, tables string) ([]byte, error) {
 	return []byte(before + begin + tables + end + after), nil
 }
 
-var ruleNumber = regexp.MustCompile(`\(R(\d+)\)`)
+// notForRoles matches the description of a field that gyrum derives, or that exists for the catalogs that undo and cleanup generate.
+var notForRoles = regexp.MustCompile(`It is derived|Undo and cleanup use it|An undo uses it|that an undo restores`)
 
-// forUndo matches the description of a field that exists for the catalogs that undo and cleanup generate.
-var forUndo = regexp.MustCompile(`Undo and cleanup use it|An undo uses it|that an undo restores`)
+// commonFields returns the fields that mean the same in several types, as the type file defines them.
+func commonFields() []catalog.FieldDoc {
+	types := catalog.DescribeTypes()
+	file := types[slices.IndexFunc(types, func(doc catalog.RecordDoc) bool { return doc.Name == "file" })]
+	return slices.DeleteFunc(file.Fields, func(f catalog.FieldDoc) bool {
+		return !slices.Contains([]string{"parents", "test_readers", "validate"}, f.Name)
+	})
+}
+
+// commonFieldsTable returns the section of the list of types that describes the common fields.
+func commonFieldsTable() string {
+	var b strings.Builder
+	b.WriteString("\n## Common fields\n\n")
+	writeFields(&b, commonFields())
+	return b.String()
+}
 
 // fieldsTable returns the generated part of a type's page.
 func fieldsTable(doc catalog.RecordDoc) string {
 	var b strings.Builder
 	b.WriteString("\n## Fields\n\n")
-	var declared, undoOnly []catalog.FieldDoc
+	common := commonFields()
+	var own []catalog.FieldDoc
+	var commonNames []string
 	for _, f := range doc.Fields {
 		switch {
-		case f.Name == "type":
+		case f.Name == "type", notForRoles.MatchString(f.Doc):
 		case f.Name == "id" && !f.Required:
 			fmt.Fprintf(&b, "The resource's [id](../how-it-works.md#resources) is %s.\n\n", idForms(f))
-		case forUndo.MatchString(f.Doc):
-			undoOnly = append(undoOnly, f)
+		case slices.ContainsFunc(common, func(c catalog.FieldDoc) bool { return reflect.DeepEqual(c, f) }):
+			commonNames = append(commonNames, "`"+f.Name+"`")
 		default:
-			declared = append(declared, f)
+			own = append(own, f)
 		}
 	}
-	writeFields(&b, declared)
-	if len(undoOnly) > 0 {
-		b.WriteString("\nAn undo or a cleanup writes the following fields into its own plan. You do not need them in a role.\n\n")
-		writeFields(&b, undoOnly)
+	writeFields(&b, own)
+	if len(commonNames) > 0 {
+		fmt.Fprintf(&b, "\nThe type also has these [common fields](README.md#common-fields): %s.\n", strings.Join(commonNames, ", "))
 	}
-	fmt.Fprintf(&b, "\nThe test cases list [what a check decides](../dev/cases/%s.md) in each state of the host.\n\n", doc.Name)
-	return ruleNumber.ReplaceAllString(b.String(), "([R$1](../reference/rules.md#r$1))")
+	return b.String() + "\n"
 }
 
 func writeFields(b *strings.Builder, fields []catalog.FieldDoc) {
@@ -136,61 +152,6 @@ var idForm = regexp.MustCompile(`\w+:<\S*>`)
 func idForms(id catalog.FieldDoc) string {
 	forms, _, _ := strings.Cut(id.Doc, "; optional")
 	return idForm.ReplaceAllString(forms, "`$0`")
-}
-
-// casesPage returns the page with a type's golden cases.
-func casesPage(root, name string, cases []corpus.Case) ([]byte, error) {
-	if len(cases) == 0 {
-		return nil, fmt.Errorf("plugins/%s/testdata/cases has no case", name)
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "<!-- Written by go run ./tools/typedocs. Change the cases, not this page. -->\n# %s: what a check decides\n\n"+
-		"Each row is a test case in `plugins/%[1]s/testdata/cases`. See also [the type's page](../../types/%[1]s.md) and the [reason codes](../../reference/reasons.md).\n", name)
-	file := ""
-	for _, c := range cases {
-		if c.File != file {
-			file = c.File
-			fmt.Fprintf(&b, "\n## %s\n\n| on the host | action | reason | blocked, or what it needs |\n|---|---|---|---|\n", strings.TrimSuffix(file, ".txt"))
-		}
-		action, reason := outcome(c.Expect["want"])
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", cell(c.Name), action, reason, cell(hindrance(c)))
-	}
-	states, err := os.ReadFile(filepath.Join(root, "plugins", name, "testdata", "states.txt"))
-	if err == nil {
-		fmt.Fprintf(&b, "\n## every state\n\n```text\n%s```\n", states)
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	return []byte(b.String()), nil
-}
-
-// outcome returns the table cells for the result that a case expects. The result is "in sync", "unobservable", or a
-// verb with its severity and reason code.
-func outcome(want string) (action, reason string) {
-	words := strings.Fields(want)
-	switch {
-	case want == "in sync":
-		return "none, in sync", ""
-	case want == "unobservable":
-		return "none, `error`", "`unobservable`"
-	case len(words) != 3:
-		return cell(want), ""
-	}
-	action = "`" + words[0] + "`"
-	if words[1] != "drift" {
-		action += ", `" + words[1] + "`"
-	}
-	return action, "`" + words[2] + "`"
-}
-
-func hindrance(c corpus.Case) string {
-	var parts []string
-	for _, part := range []struct{ key, lead string }{{"blocked", "blocked: "}, {"needs", "needs "}, {"fails", "the action fails: "}} {
-		if text := c.Expect[part.key]; text != "" {
-			parts = append(parts, part.lead+text)
-		}
-	}
-	return strings.Join(parts, "; ")
 }
 
 // kinds returns a text that describes the values that a field accepts.

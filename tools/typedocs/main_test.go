@@ -9,7 +9,7 @@ import (
 	"gyrum.ai/tools/internal/generated"
 )
 
-// TestPagesAreUpToDate compares the pages with the definitions and the golden cases.
+// TestPagesAreUpToDate compares the pages with the definitions.
 func TestPagesAreUpToDate(t *testing.T) {
 	stale, err := generated.Update("../..", true, pages)
 	if err != nil {
@@ -32,7 +32,7 @@ func TestMarksAreNeeded(t *testing.T) {
 // The command creates the page of a new type.
 func TestFirstPage(t *testing.T) {
 	root := t.TempDir()
-	for _, dir := range []string{"docs/types", "docs/dev/cases", "plugins"} {
+	for _, dir := range []string{"docs/types", "plugins"} {
 		if err := os.CopyFS(filepath.Join(root, dir), os.DirFS(filepath.Join("../..", dir))); err != nil {
 			t.Fatal(err)
 		}
@@ -51,9 +51,31 @@ func TestFirstPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"# group\n\nA group, without its members.\n", "```yaml\n- type: \"group\"\n  name: ", "[ADR 0017](../adr/0017-group.md)", "| `gid` |", "(../dev/cases/group.md)"} {
+	for _, want := range []string{"# group\n\nA group, without its members.\n", "```yaml\n- type: \"group\"\n  name: ", "[ADR 0017](../adr/0017-group.md)", "| `gid` |"} {
 		if !strings.Contains(string(raw), want) {
 			t.Errorf("the page lacks %q:\n%.600s", want, raw)
+		}
+	}
+}
+
+func TestAPageListsOnlyTheFieldsOfItsOwn(t *testing.T) {
+	all, err := pages("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		page, text string
+		want       bool
+	}{
+		{"README", "| `parents` |", true},
+		{"env", "| `parents` |", false},
+		{"env", "(README.md#common-fields): `validate`, `parents`, `test_readers`.", true},
+		{"systemd_unit", "| `validate` |", true}, // it means something else there
+		{"timezone", "| `path` |", false},        // it is derived
+	} {
+		got := strings.Contains(string(all["docs/types/"+c.page+".md"]), c.text)
+		if got != c.want {
+			t.Errorf("%s.md has %q: %v, want %v", c.page, c.text, got, c.want)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func generate(root string) (map[string][]byte, error) {
 	raw = append(raw, '\n')
 	api, err := openAPI(r)
 	return map[string][]byte{"schemas/fleet.v1.json": raw, "cue/embedded/schemas/fleet.v1.json": raw,
-		"docs/reference/openapi.json": api, "docs/reference/hub-api.md": apiPage()}, err
+		"docs/reference/openapi.json": api, "docs/hub/api.md": apiPage()}, err
 }
 
 // name returns the name of a definition. Two packages can have types with the same name.

@@ -52,9 +52,9 @@ func paraphrases(text string) []string {
 	return found
 }
 
-// The generated reference brings help texts, field descriptions and gyrum explain into this test.
+// The generated reference brings the descriptions of fields into this test, and words.txt has the reason codes of gyrum explain.
 func TestManualUsesStandardTerms(t *testing.T) {
-	for _, name := range sources(t, ".md") {
+	for _, name := range append(sources(t, ".md"), "engine/drift/words.txt") {
 		if strings.HasPrefix(name, "docs/adr/0") || name == "CHANGELOG.md" { // historical records
 			continue
 		}

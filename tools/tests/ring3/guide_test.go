@@ -14,10 +14,10 @@ import (
 // blocks matches the code blocks of a page that are commands: sh for the author's machine, console for the host.
 var blocks = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```")
 
-// The commands in docs/dev/plugin-guide.md lead from an empty folder to a host with a new type.
+// The commands in docs/plugins/guide.md lead from an empty folder to a host with a new type.
 func TestGuideToANewType(t *testing.T) {
 	realhost.OneRelease(t)
-	page, err := os.ReadFile(filepath.Join(repository(), "docs/dev/plugin-guide.md"))
+	page, err := os.ReadFile(filepath.Join(repository(), "docs/plugins/guide.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

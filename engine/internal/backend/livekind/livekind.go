@@ -1,4 +1,4 @@
-// Package livekind has the kinds of live state that the trait makes can name. docs/reference/traits.md describes their effects.
+// Package livekind has the kinds of live state that the trait makes can name. docs/plugins/reference.md describes their effects.
 package livekind
 
 // The kinds.
