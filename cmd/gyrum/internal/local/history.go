@@ -9,10 +9,12 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/duration"
+	"gyrum.ai/internal/mounttab"
 	"gyrum.ai/internal/origin"
 	"gyrum.ai/internal/rundiff"
 )
@@ -35,16 +37,50 @@ func IsResource(term string) bool {
 	return path.IsAbs(term) || isType && name != ""
 }
 
-// selects reports whether the query is about a resource. A path stands for the resources at it and below it.
-func (q HistoryQuery) selects(id string) bool {
-	_, name, _ := strings.Cut(id, ":")
+// selects reports whether the query is about a change. A path stands for the resources that are at it or below it, or that write there.
+func (q HistoryQuery) selects(c text.HistoryChange) bool {
+	_, name, _ := strings.Cut(c.Resource, ":")
+	places := append([]string{name}, c.Paths...)
 	return len(q.Resources) == 0 || slices.ContainsFunc(q.Resources, func(term string) bool {
 		if !path.IsAbs(term) {
-			return term == id
+			return term == c.Resource
 		}
 		term = path.Clean(term)
-		return name == term || strings.HasPrefix(name, term+"#") || strings.HasPrefix(name, strings.TrimSuffix(term, "/")+"/")
+		return slices.ContainsFunc(places, func(place string) bool {
+			return place == term || strings.HasPrefix(place, term+"#") || strings.HasPrefix(place, strings.TrimSuffix(term, "/")+"/")
+		})
 	})
+}
+
+// declaredPaths returns the files and directories that an item's resource manages, which its id need not name.
+func declaredPaths(it drift.Item) []string {
+	r := &drift.Resource{Type: it.Resource.Type, Declared: it.Declared, View: it.Declared}
+	things := slices.Clone(r.Traits().Makes)
+	if r.Traits().Owns != nil {
+		things = append(things, *r.Traits().Owns)
+	}
+	var paths []string
+	for _, thing := range things {
+		switch thing.Kind {
+		case drift.File, drift.Directory:
+			paths = append(paths, r.Text(thing.Field))
+		case "mount":
+			paths = append(paths, mounttab.Fstab)
+		}
+	}
+	return paths
+}
+
+// targetsOfEffects returns what each resource has changed in a run, by its id.
+func targetsOfEffects(log *journal.Log) map[string][]string {
+	targets := map[string][]string{}
+	for _, record := range log.Records {
+		isChange := record.Effect != nil && record.Effect.Name != host.DaemonReload
+		if isChange {
+			targets[record.Effect.Resource] = append(targets[record.Effect.Resource], record.Effect.Target)
+		}
+	}
+	return targets
 }
 
 // ParseSince returns the time that a value of --since means. Days begin in the time zone of now.
@@ -93,7 +129,7 @@ func (s State) History(q HistoryQuery) ([]text.HistoryEntry, error) {
 		}
 		entry.Undone = undone[summary.RunID]
 		entry.PartlyUndone = partly[summary.RunID]
-		entry.Changed = slices.DeleteFunc(entry.Changed, func(c text.HistoryChange) bool { return !q.selects(c.Resource) })
+		entry.Changed = slices.DeleteFunc(entry.Changed, func(c text.HistoryChange) bool { return !q.selects(c) })
 		if len(q.Resources) == 0 || len(entry.Changed) > 0 || summary.Damage != nil {
 			entries = append(entries, entry)
 		}
@@ -118,6 +154,7 @@ func applyEntry(summary journal.Summary, log *journal.Log) text.HistoryEntry {
 	if log.Start != nil {
 		entry.Revision = log.Start.Catalog.Revision
 	}
+	targets := targetsOfEffects(log)
 	for i, it := range log.Items {
 		wasBegun := it.Result == nil && log.Intent(i) != nil
 		wasExecuted := it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)
@@ -125,6 +162,7 @@ func applyEntry(summary journal.Summary, log *journal.Log) text.HistoryEntry {
 			entry.Changed = append(entry.Changed, text.HistoryChange{
 				Resource: it.Resource.ID, Changes: it.Changes, Edit: origin.IsEdit(it.Origin),
 				Failed: wasBegun || it.Result.Status == drift.Failed,
+				Paths:  append(declaredPaths(it), targets[it.Resource.ID]...),
 			})
 		}
 	}
@@ -142,9 +180,15 @@ func (s State) checkEntry(summary journal.Summary, edits []rundiff.Edit) (text.H
 	}
 	entry.Revision = report.Catalog.Revision
 	for _, edit := range edits {
-		if edit.Run == summary.RunID {
-			entry.Changed = append(entry.Changed, text.HistoryChange{Resource: edit.Resource, Edit: true})
+		if edit.Run != summary.RunID {
+			continue
 		}
+		change := text.HistoryChange{Resource: edit.Resource, Edit: true}
+		at := slices.IndexFunc(report.Items, func(it drift.Item) bool { return it.Resource.ID == edit.Resource })
+		if at >= 0 {
+			change.Paths = declaredPaths(report.Items[at])
+		}
+		entry.Changed = append(entry.Changed, change)
 	}
 	return entry, nil
 }

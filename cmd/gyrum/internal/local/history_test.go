@@ -1,8 +1,13 @@
 package local
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/journal"
 )
 
 func TestParseSince(t *testing.T) {
@@ -36,6 +41,44 @@ func TestResourcesAreNotFilters(t *testing.T) {
 	} {
 		if IsResource(term) != want {
 			t.Errorf("%s: want %t", term, want)
+		}
+	}
+}
+
+func TestAPathSelectsTheResourcesThatWroteBelowIt(t *testing.T) {
+	applied := func(typ, name, declared string) drift.Item {
+		resource := drift.ResourceRef{Type: typ, ID: typ + ":" + name}
+		return drift.Item{Resource: resource, Declared: []byte(declared), Result: &drift.Result{Status: drift.Applied}}
+	}
+	log := &journal.Log{
+		Items: []drift.Item{
+			applied("cron_job", "nightly", `{"path":"/etc/cron.d/nightly"}`),
+			applied("sysctl", "vm.swappiness", `{"file":"/etc/sysctl.d/swap.conf","name":"vm.swappiness"}`),
+			applied("ssh_key", "ann#laptop", `{"user":"ann"}`),
+			applied("mount", "/srv", `{"path":"/srv"}`),
+			applied("systemd_unit", "app.service", `{"name":"app.service"}`),
+		},
+		Records: []journal.Record{
+			{Effect: &journal.Effect{Resource: "ssh_key:ann#laptop", Name: "line_write", Target: "/home/ann/.ssh/authorized_keys"}},
+			{Effect: &journal.Effect{Resource: "systemd_unit:app.service", Name: host.DaemonReload, Target: "/etc/systemd/system/app.service"}},
+		},
+	}
+	for term, want := range map[string][]string{
+		"/etc/cron.d":  {"cron_job:nightly"},
+		"/etc/cron":    nil,
+		"/home/ann/":   {"ssh_key:ann#laptop"},
+		"/srv":         {"mount:/srv"},
+		"/etc":         {"cron_job:nightly", "sysctl:vm.swappiness", "mount:/srv"},
+		"/etc/systemd": nil,
+	} {
+		var got []string
+		for _, change := range applyEntry(journal.Summary{}, log).Changed {
+			if (HistoryQuery{Resources: []string{term}}).selects(change) {
+				got = append(got, change.Resource)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s selects %q, want %q", term, got, want)
 		}
 	}
 }

@@ -37,6 +37,8 @@ type HistoryChange struct {
 	Edit bool `json:"manual_edit,omitempty"`
 	// Failed is set if the action has failed or was interrupted.
 	Failed bool `json:"failed,omitempty"`
+	// Paths are the files and directories that the resource manages or has written. A query for a path looks at them.
+	Paths []string `json:"-"`
 }
 
 const (
