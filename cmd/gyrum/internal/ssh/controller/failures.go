@@ -151,7 +151,7 @@ func (c *Controller) showFailures() {
 		for _, attempts := range own.Where(ledger.State.IsUnwell).Attempts() {
 			h.failureNote += "\n" + c.describeAttempts(attempts)
 		}
-		if reminder := own.Reminder(h.touches); reminder != "" && h.failureNote == "" {
+		if reminder := own.Reminder(h.repeats); reminder != "" && h.failureNote == "" {
 			h.failureNote = "\n" + reminder
 		}
 		for _, f := range own.Where(ledger.State.IsUnproved) {

@@ -32,6 +32,15 @@ func (h *host) causes() []string {
 // touches reports whether the host's plan changes a resource of an earlier rollout.
 func (h *host) touches(f ledger.Failure) bool { return slices.ContainsFunc(h.causes(), f.Touches) }
 
+// repeats reports whether the host's plan changes all resources of an earlier rollout.
+func (h *host) repeats(f ledger.Failure) bool {
+	left := maps.Clone(f.Changes)
+	for _, id := range h.causes() {
+		delete(left, id)
+	}
+	return len(f.Changes) > 0 && len(left) == 0
+}
+
 // orderProofs finds the hosts that go first. It returns an error if others would get a change for which one cannot give the proof.
 func (c *Controller) orderProofs(retry bool) error {
 	for _, f := range slices.Backward(c.knownFailures().Where(ledger.State.NeedsProof)) {

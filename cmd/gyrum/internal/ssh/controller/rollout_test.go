@@ -87,6 +87,19 @@ func TestAFailedHostGoesFirst(t *testing.T) {
 			f.handOver()
 			f.apply().want(drift.ExitOK).changed("a c")
 		},
+		"a plan for a part of it does not mention an undone failure": func(f *fleet) {
+			failOnB(f, file(motd, "new"), lockout)
+			f.declare(file(motd, "other"))
+			f.check("host:b").want(drift.ExitDrift).lacks("earlier attempt")
+		},
+		"nor does a plan after another change, but the host still goes first": func(f *fleet) {
+			failOnB(f, lockout)
+			f.declare(file(motd, "new"))
+			f.apply().want(drift.ExitOK).lacks("earlier attempt")
+			f.declare(file(motd, "new"), stricter)
+			f.check("host:b").want(drift.ExitDrift).lacks("earlier attempt")
+			f.apply().want(drift.ExitOK).changed("b a c")
+		},
 		"another change that passes there proves nothing": func(f *fleet) {
 			failOnB(f, file(motd, "new"), lockout)
 			f.apply(on("host:b"), only("file:"+motd)).want(drift.ExitOK)

@@ -32,6 +32,8 @@ type Failure struct {
 	NothingToRestore bool `json:"nothing_to_restore,omitempty"`
 	// Latent is set if the harm shows only after a restart. Only an undo or a later change of the same resources ends such a failure.
 	Latent bool `json:"latent,omitempty"`
+	// Superseded is set once the host has recovered, and has had another change since.
+	Superseded bool `json:"superseded,omitempty"`
 	// SoakEnds is set once a change with a soak has been applied. Only the host stores Baseline, its condition before that change, and
 	// Applied, the resources that the change has brought into sync.
 	SoakEnds time.Time         `json:"soak_ends,omitzero"`
@@ -151,6 +153,7 @@ func join(known, other Failure) Failure {
 	known.SoakTime = max(known.SoakTime, other.SoakTime)
 	known.Run = cmp.Or(known.Run, other.Run)
 	known.Latent = known.Latent || other.Latent
+	known.Superseded = known.Superseded || other.Superseded
 	return known.After(other.State())
 }
 
@@ -175,11 +178,12 @@ func (f Failure) hasSameProblem(other Failure) bool {
 	return f.Findings[0].Kind == other.Findings[0].Kind && f.Findings[0].Subject == other.Findings[0].Subject
 }
 
-// Reminder returns a sentence about the newest change that has failed and still lacks its proof, although its host is well again. It
+// Reminder returns a sentence about a host's last change, if that has failed and still lacks its proof although the host is well again. It
 // considers the records that match, and returns "" if there is none.
 func (all Failures) Reminder(matches func(Failure) bool) string {
 	for _, f := range slices.Backward(all) {
-		if f.State() == Recovered && matches(f) {
+		isLastAttempt := f.State() == Recovered && !f.Superseded
+		if isLastAttempt && matches(f) {
 			return "an earlier attempt failed, and was undone or repaired: " + f.Why
 		}
 	}

@@ -50,6 +50,10 @@ func (r *Review) review(f Failure) (Failure, error) {
 	switch {
 	case state == Recovered && f.isProvedBy(r.confirmed):
 		return r.settle(f), nil
+	case state == Recovered && !f.Superseded:
+		last, err := Journal(r.Dir).LastChange()
+		f.Superseded = last != nil && last.Identity() > f.Rollout
+		return f, err
 	case state == Passed && f.Rollout == r.Soak.Rollout:
 		return r.reviewSoak(f)
 	case !state.IsOpen():
