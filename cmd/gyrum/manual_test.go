@@ -96,7 +96,7 @@ func unknownCalls(page string) (problems []string, calls int) {
 // ADRs and the changelog are left out, because they may name commands of the past.
 func TestManualNamesExistingCommandsAndFlags(t *testing.T) {
 	total := 0
-	for _, pattern := range []string{"README.md", "CONTRIBUTING.md", "examples/README.md", "docs/*.md", "docs/types/*.md", "docs/reference/*.md", "docs/hub/*.md", "docs/dev/*.md"} {
+	for _, pattern := range []string{"README.md", "CONTRIBUTING.md", "examples/README.md", "docs/*.md", "docs/types/*.md", "docs/reference/*.md", "docs/hub/*.md", "docs/plugins/*.md", "docs/dev/*.md"} {
 		names, err := filepath.Glob("../../" + pattern)
 		if err != nil || len(names) == 0 {
 			t.Fatalf("no page matches %s: %v", pattern, err)
