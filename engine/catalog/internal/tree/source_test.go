@@ -51,7 +51,7 @@ func TestSourceFolderWithLeftovers(t *testing.T) {
 		"hosts/t.yaml":      "name: t\nroles: [r]\n",
 		"host-roles/r.yaml": "role: r\nversion: 1\nresources: [{type: directory, path: /a, source: d}]\n",
 	}
-	for _, name := range []string{"x.conf", ".hidden", "x#1", ".gitkeep", "x.conf~", ".x.conf.swp", "#x.conf#"} {
+	for _, name := range []string{"x.conf", ".hidden", "x#1", ".gitkeep", ".DS_Store", "x.conf~", ".x.conf.swp", "#x.conf#"} {
 		files["host-roles/r/files/d/"+name] = name
 	}
 	dir := fixture.NewCatalog(t, files)

@@ -14,8 +14,8 @@ import (
 	"gyrum.ai/internal/lazy"
 )
 
-// NoSource matches what git and editors leave in a folder: .gitkeep, backups, locks and swap files. nginx and others would read them.
-var NoSource = lazy.Regexp(`^(\.gitkeep|.*~|\.#.*|#.*#|\..*\.sw[a-p])$`)
+// NoSource matches what git, editors and macOS leave in a folder: .gitkeep, .DS_Store, backups, locks and swap files. nginx and others would read them.
+var NoSource = lazy.Regexp(`^(\.gitkeep|\.DS_Store|.*~|\.#.*|#.*#|\..*\.sw[a-p])$`)
 
 // maxEntries limits the entries of one source directory, and all entries that a source reaches through links to directories.
 const maxEntries = 50_000
