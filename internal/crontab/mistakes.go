@@ -18,13 +18,15 @@ type Mistake struct{ Message, Hint string }
 type field struct {
 	name      string
 	low, high int
+	// period is the number of values after which the field starts again, or 0 if that varies.
+	period int
 	// words are the names of its values, from low on.
 	words string
 }
 
 var fields = []field{
-	{"minute", 0, 59, ""}, {"hour", 0, 23, ""}, {"day of the month", 1, 31, ""},
-	{"month", 1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"}, {"day of the week", 0, 7, "sun mon tue wed thu fri sat"},
+	{"minute", 0, 59, 60, ""}, {"hour", 0, 23, 24, ""}, {"day of the month", 1, 31, 0, ""},
+	{"month", 1, 12, 12, "jan feb mar apr may jun jul aug sep oct nov dec"}, {"day of the week", 0, 7, 7, "sun mon tue wed thu fri sat"},
 }
 
 // value returns the number that a text stands for.
@@ -65,15 +67,28 @@ func (l Line) spans() (all []span) {
 	return all
 }
 
-// IdleSteps returns the steps in a job's schedule that never reach a second value.
+// IdleSteps returns the steps in a job's schedule that never reach a second value, so that the job has another interval than the written one.
 func (l Line) IdleSteps() (all []Mistake) {
 	for _, s := range l.spans() {
-		if s.from <= s.to && s.step > max(1, s.to-s.from) {
+		isIdle := s.from <= s.to && s.step > max(1, s.to-s.from)
+		if isIdle && !l.hasInterval(s) {
 			all = append(all, Mistake{fmt.Sprintf("%s matches only the first %s, because steps do not carry over", s.text, s.name),
 				"write that value, or use a systemd timer for a longer interval"})
 		}
 	}
 	return all
+}
+
+// hasInterval reports whether the only value of a span recurs after its step, as with */60 for the minutes, or with */120 in every
+// second hour.
+func (l Line) hasInterval(s span) bool {
+	if s.field == fields[0] && s.step%s.period == 0 {
+		hours := s.step / s.period
+		if strings.Fields(l.Schedule)[1] == fmt.Sprint("*/", hours) && 24%hours == 0 {
+			return true
+		}
+	}
+	return s.step == s.period
 }
 
 // Mistakes returns why a job does not run when it seems to, or runs another command.

@@ -13,6 +13,10 @@ func TestMistakes(t *testing.T) {
 		"0 0 * nov-feb * a": "write 11-12,1-2", "0 0 30 feb * a": "never has", "0 0 */45 * * a": "only the first", "@daily a\r": "carriage return",
 		"5-55/10 7-23 * jan-dec sun-sat a": "", "0 0 * * fri-7 a": "", "0 0 30 2 1 a": "", "0 0 29 2 * a": "", "@daily a # b\r": "",
 
+		"*/60 * * * * a": "", "5-59/60 9-17 * * * a": "", "0 */24 * * * a": "", "0 0 1 */12 * a": "", "0 0 * * 1-5/7 a": "", "*/120 */2 * * * a": "",
+		"*/90 * * * * a": "only the first", "*/120 * * * * a": "only the first", "*/300 */5 * * * a": "only the first", "0 */48 * * * a": "only the first",
+		"0 0 */31 * * a": "only the first", "0-9/30 * * * * a": "only the first",
+
 		"@daily touch /a-$(date +%F)": cut, "@daily a `date +%F`": cut, "@daily date +%F": cut, `@daily a "5% b"`: cut, "@daily a ${b%c}": cut,
 		"@daily curl http://a/b%20c": cut, "@daily find -printf %p": cut, "@daily a --max 80% -v": cut, "@daily a b%": cut, "@daily a b%c >/dev/null": cut,
 		`@daily a $(date +\%F)`: "", `@daily mail -s "It's $(date)" ann%Ann,%%it is late.%`: "", "@daily psql %select 2 > 1": "", "@daily a # 5% more": "",
