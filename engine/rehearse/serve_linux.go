@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -213,6 +214,7 @@ func start(ctx context.Context, c *rootcopy.Copy, cmd *exec.Cmd) (*machine, erro
 		close(ended)
 	}()
 	m := &machine{copy: c, nspawn: cmd.Process, ended: ended}
+	var asked output
 	for deadline := time.Now().Add(bootTime); time.Now().Before(deadline); {
 		select {
 		case <-ctx.Done():
@@ -223,13 +225,17 @@ func start(ctx context.Context, c *rootcopy.Copy, cmd *exec.Cmd) (*machine, erro
 		}
 		if m.first == "" {
 			m.first = firstProcess(cmd.Process.Pid)
-		} else if m.run(ctx, "systemctl", "is-active", "--quiet", "basic.target").exit == 0 {
+			continue
+		}
+		asked = m.run(ctx, "systemctl", "is-active", "--quiet", "basic.target")
+		if asked.exit == 0 {
 			// This folder is the machine's own. A program in the copy could make it writable.
 			m.run(ctx, "umount", "--recursive", "/run/host/incoming")
 			return m, nil
 		}
 	}
-	return m, fmt.Errorf("the copy did not start within %v: %s", bootTime, strings.TrimSpace(said.End(1000)))
+	reason := cmp.Or(strings.TrimSpace(said.End(1000)+"\n"+firstLine(asked.err)), "its systemd has not reached basic.target")
+	return m, fmt.Errorf("the copy did not start within %v: %s", bootTime, reason)
 }
 
 // firstProcess returns the child of nspawn that is the first process of its process namespace, or "".
@@ -361,9 +367,9 @@ type output struct {
 // run runs a program in the copy.
 func (m *machine) run(ctx context.Context, argv ...string) output { return run(ctx, m.enter(argv)...) }
 
-// enter returns the command line that runs a program in the copy.
+// enter returns the command line that runs a program in the copy. Its working directory is that of the first process, which is the root.
 func (m *machine) enter(argv []string) []string {
-	return append([]string{"nsenter", "--target=" + m.first, "--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root", "--wdns=/", "--"}, argv...)
+	return append([]string{"nsenter", "--target=" + m.first, "--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root", "--wd", "--"}, argv...)
 }
 
 func run(ctx context.Context, argv ...string) output { return runWith(ctx, nil, argv) }
