@@ -9,8 +9,15 @@ import (
 
 // This file has the rows whose files do not depend on each other, so that their programs are asked about single files.
 
-// NoUser precedes the name of a missing user in the output of an inspection.
-const NoUser = "there is no user "
+// The fixed texts in the output of an inspection.
+const (
+	// NoUser precedes the name of a missing user.
+	NoUser = "there is no user "
+	// Remark begins a line that is not a reason why the inspection fails.
+	Remark = "warning: "
+	// Unusable begins the output if the inspection cannot judge files on this host. The reason follows.
+	Unusable = "the test rejects even a harmless file on this host: "
+)
 
 func inspectedRows() []Service {
 	rows := []Service{{
@@ -45,60 +52,106 @@ func inspectedRows() []Service {
 			Inspection: "name=" + name + "\n" + daemonInspection,
 		})
 	}
+	for i := range rows {
+		rows[i].Inspection = "inspect() (\n" + rows[i].Inspection + "\n)\n" + controlledInspection
+	}
 	return rows
 }
+
+// controlledInspection calls the function inspect, and passes its objections on only if it has none against a file with just a comment.
+// An older program may lack an option, for example. Each call gets the directory $work, where it leaves the program's messages as log.
+// The file's name makes it a unit for systemd, and means nothing to the other programs. Older versions of systemd color even a log file.
+const controlledInspection = `export SYSTEMD_LOG_COLOR=0
+work=$(mktemp -d) || exit
+objections=$(inspect "$@" 2>&1)
+status=$?
+test $status != 0 || test -n "$objections" || exit 0
+work=$(mktemp -d) && harmless=$work/harmless.target || exit
+echo '# A comment.' >"$harmless" && chmod 644 "$harmless" || exit
+reason=$(inspect "$harmless" 2>&1) && test -z "$reason" || {
+	printf '%s\n' "` + Unusable + `$(grep -s -m 1 . "$work/log" || echo "${reason:-it prints no reason}")"
+	exit 1
+}
+printf '%s\n' "$objections"
+exit $status`
 
 // ownFiles returns the patterns of the configuration of one of systemd's programs.
 func ownFiles(name string) []string {
 	return []string{"/etc/systemd/" + name + ".conf", "/etc/systemd/" + name + ".conf.d/*.conf"}
 }
 
-// unitsInspection verifies the units that the files define. A drop-in for a whole group of services gets a stand-in. A template that takes
-// a whole value from its instance is left out, because systemd would judge it with the instance "i".
-const unitsInspection = `set -f
-work=$(mktemp -d) && units= || exit
+// unitsInspection verifies the units that the files define. Only systemd's verdict about a real unit rejects a file. For a template, or a
+// drop-in for a group of units, those are the enabled units to which it applies. Such a file is also read for a unit with an invented
+// name. What systemd says about that one is a remark, unless it follows from the invented instance.
+const unitsInspection = `real= invented=
 for file; do
 	case $file in
 	*/system/*.d/*.conf) unit=${file%.d/*} ;;
 	*/system/*/*) continue ;;
 	*) unit=$file ;;
 	esac
-	unit=${unit##*/}
+	unit=${unit##*/} && type=${unit##*.}
+	case $type in service | socket | timer | path | mount | automount | swap | target | slice) ;; *) continue ;; esac
 	case $unit in
 	*[!A-Za-z0-9:_.@\\-]* | [.@]*) continue ;;
-	service | *-.service)
-		unit=${unit%service} && unit=${unit%.}stand-in.service
-		printf '[Service]\nExecStart=/bin/true\n' >"$work/$unit" ;;
-	*@.*) grep -sE '^[A-Za-z]+ *= *-?%[iI]' "$file" | grep -qvE '^(User|Group|Description|SyslogIdentifier)' && continue ;;
+	"$type" | *@."$type" | ?*-."$type")
+		prefix=${unit%"$type"} && prefix=${prefix%.}
+		units=$(find /etc/systemd/system -mindepth 2 -maxdepth 2 -type l -name '*[!@]'".$type" -printf '%f\n' |
+			prefix=$prefix awk 'substr($0, 1, length(ENVIRON["prefix"])) == ENVIRON["prefix"]')
+		unit=${prefix}i.$type
+		invented="$invented $unit"
+		case $prefix in *@) printf '%s: \n' $unit $units >>"$work/ours" ;; *) echo '[Unit]' >"$work/$unit" ;; esac ;;
+	*)
+		units=$unit
+		printf '%s: \n' "$unit" >>"$work/ours" ;;
 	esac
-	case $unit in *.service | *.socket | *.timer | *.path | *.mount | *.automount | *.swap | *.target | *.slice)
-		units="$units $unit"
-		printf '%s\n' "${file#/usr}:" "$unit: " "${unit%@.*}@i.${unit##*.}: " >>"$work/ours"
-	esac
+	real="$real $units"
+	printf '%s:\n' "${file#/usr}" >>"$work/ours"
 done
-test -n "$units" || exit 0
-SYSTEMD_UNIT_PATH=$work: systemd-analyze verify --man=no -- $units >"$work/log" 2>&1
-grep -F -f "$work/ours" "$work/log" | grep -vE 'is not executable|: Failed to create '
+verify() {
+	: >"$work/log"
+	test $# = 0 || SYSTEMD_UNIT_PATH=$work: systemd-analyze verify --man=no -- "$@" >"$work/log" 2>&1
+	grep -sF -f "$work/ours" "$work/log" | grep -vE 'is not executable|: Failed to create '
+}
+{
+	verify $invented | awk -F: '` + skipInventedInstance + `'
+	verify $(printf '%s\n' $real | sort -u)
+} | awk '!seen[$0]++' >"$work/said"
+sed -nE 's/^Unit (\S+) (has a bad unit file setting|failed to load properly).*/\1/p' "$work/log" >"$work/rejected"
+grep -vF -f "$work/rejected" "$work/said" | sed 's/^/` + Remark + `/'
+grep -F -f "$work/rejected" "$work/said"
 ! grep -E '^(Unit \S+ (has a bad unit file setting|failed to load properly)|Failed to initialize manager)' "$work/log"`
+
+// skipInventedInstance is an awk program that drops systemd's messages about lines with the instance, and the verdicts that follow them.
+const skipInventedInstance = `$2 !~ /^[0-9]+$/ { if (!skipped) print; next }
+{
+	for (n = 0; n < $2; n++) getline text <$1
+	close($1)
+	if (text ~ /%[fiIjJnN]/) skipped = 1; else print
+}`
 
 // rejectBrokenFile ends an inspection of systemd's own files, whose complaints are in $work/log. systemd reads no further in such a file.
 const rejectBrokenFile = `for file; do grep -F "$file:" "$work/log"; done | awk '{ print } /Failed to parse file|Invalid section header/ { broken = 1 } END { exit broken }'`
 
 // managerInspection presents each file as the configuration of a user's manager. That has the same settings, and is read by any process.
-const managerInspection = `work=$(mktemp -d) && mkdir "$work/systemd" || exit
+const managerInspection = `own=/etc/systemd/user.conf
 for file; do
-	test -f "$file" && cp "$file" "$work/systemd/user.conf" || continue
+	test -f "$file" && cp "$file" "$work/tested" || continue
+	mv $own "$work/own" 2>/dev/null
+	cp "$work/tested" $own
 	XDG_CONFIG_HOME=$work SYSTEMD_LOG_TARGET=console /lib/systemd/systemd --test --user 2>&1 >/dev/null |
-		file=$file awk -F: -v own="$work/systemd/user.conf" '$1 == own { print ENVIRON["file"] substr($0, length(own) + 1) }'
+		file=$file awk -F: -v own=$own '$1 == own { print ENVIRON["file"] substr($0, length(own) + 1) }'
+	rm $own
+	mv "$work/own" $own 2>/dev/null
 done >"$work/log"
 ` + rejectBrokenFile
 
 // daemonInspection runs a daemon without privileges until it complains about a last drop-in, which shows that it has read all others.
-const daemonInspection = `work=$(mktemp -d) && last=/etc/systemd/$name.conf.d/~last.conf || exit
+const daemonInspection = `last=/etc/systemd/$name.conf.d/~last.conf
 mkdir -p "${last%/*}" && echo Last=1 >"$last" && chmod -R a+rX "/etc/systemd/$name".conf* && : >"$work/log" || exit
 SYSTEMD_LOG_TARGET=console setpriv --reuid=65534 --regid=65534 --clear-groups "/lib/systemd/systemd-$name" >"$work/log" 2>&1 &
 until grep -qE '~last.conf|Invalid section header|Failed to parse file' "$work/log"; do
-	test -z "$ended" || { echo "systemd-$name ended before it read its configuration" >&2; exit 1; }
+	test -z "$ended" || { echo "systemd-$name ended before it read its configuration: $(tail -n 1 "$work/log")"; rm "$work/log"; exit 1; }
 	kill -0 $! 2>/dev/null || ended=1
 	sleep 0.01
 done
@@ -117,8 +170,8 @@ exit 0`
 const sysusersInspection = `status=0
 for file; do
 	test -f "$file" || continue
-	output=$(systemd-sysusers --dry-run "$file" 2>&1) || status=1
-	printf '%s\n' "$output" | grep -F "$file:"
+	systemd-sysusers --dry-run "$file" >"$work/log" 2>&1 || status=1
+	grep -F "$file:" "$work/log"
 done
 exit $status`
 
@@ -134,7 +187,7 @@ exit 0`
 
 // cronInspection has crontab parse each table, without the field for the user. It adds what only the daemon checks: owners, modes and
 // users. A directory service cannot be asked in a copy.
-const cronInspection = `work=$(mktemp -d) && status=0 || exit
+const cronInspection = `status=0
 reject() { printf '%s\n' "$file: $1"; status=1; }
 exists() { getent passwd -- "$1" >/dev/null || grep -qsE '^passwd:.*(sss|ldap|winbind|nis)' /etc/nsswitch.conf; }
 schedule='^([[:blank:]]*(@[a-z]+|[*0-9][^[:blank:]]*([[:blank:]]+[^[:blank:]]+){4})[[:blank:]]+)'

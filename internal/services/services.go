@@ -81,7 +81,7 @@ type Service struct {
 	// Trial is a script that finds mistakes which Test misses. Both may run only in a private copy of the host.
 	Trial string
 	// Inspection takes the place of both if the files stand alone. It is a script that gets some files as its arguments, prints each
-	// complaint as a line that names the file or its unit, and fails if the program rejects a file.
+	// complaint as a line that names the file or its unit, and fails if the program rejects a file, or is Unusable.
 	Inspection string
 	// AsUnitUser is set if the program reads its files as the user of its unit, so that both must run as that user.
 	AsUnitUser bool

@@ -25,6 +25,8 @@ func TestProgramsAreAskedAboutTheirFiles(t *testing.T) {
 	t.Parallel()
 	m := bootInstalled(t, "cron")
 	t.Run("rejected", func(t *testing.T) { refuseRejectedFiles(t, m.in(t)) })
+	t.Run("units that are not real", func(t *testing.T) { judgeOnlyRealUnits(t, m.in(t)) })
+	t.Run("a broken test", func(t *testing.T) { blameNoFileForABrokenTest(t, m.in(t)) })
 	t.Run("ignored", func(t *testing.T) { warnOfIgnoredKeys(t, m.in(t)) })
 	t.Run("journal", func(t *testing.T) { hearTheJournal(t, m.in(t)) })
 	t.Run("access", func(t *testing.T) { nameUnitsThatCannotRun(t, m.in(t)) })
@@ -52,7 +54,6 @@ func refuseRejectedFiles(t *testing.T, m *managed) {
 		{"/var/spool/cron/crontabs/root", "61 3 * * * true\n", `mode: "0600"`, "bad minute"},
 		{"/var/spool/cron/crontabs/root", "0 3 * * * true\n", `mode: "0644"`, "0600"},
 		{"/etc/systemd/system/t.service", "[Service]\nExecStar=/bin/true\n", "", "has no ExecStart="},
-		{"/etc/systemd/system/t@.timer", "[Timer]\nOnCalendar=dayly\n", "", "dayly"},
 		{"/etc/systemd/system/cron.service.d/t.conf", "[Service]\nExecStart=/bin/true\n", "parents: true", "more than one ExecStart="},
 		{"/etc/systemd/journald.conf.d/t.conf", "[Journal\nStorage=auto\n", "parents: true", "Invalid section header"},
 		{"/etc/sysusers.d/t.conf", "user t -\n", "parents: true", "t.conf:1"},
@@ -72,6 +73,43 @@ func refuseRejectedFiles(t *testing.T, m *managed) {
 		declaredFile("/etc/systemd/system/later.service.d/t.conf", "[Service]\nNice=1\n", "parents: true") +
 		"- {type: user, name: late}\n")
 	m.convergeWith("file:/etc/systemd/system/later.service.d/t.conf", "skipped-file") // its unit does not exist yet
+}
+
+// judgeOnlyRealUnits declares templates and drop-ins for groups of units, about which systemd can be asked only with an invented name.
+func judgeOnlyRealUnits(t *testing.T, m *managed) {
+	const units = "/etc/systemd/system/"
+	valid := declaredFile(units+"each@.timer", "[Timer]\nOnCalendar=*:0/%i\n[Install]\nWantedBy=timers.target\n", "") +
+		declaredFile(units+"each@.service", "[Service]\nExecStart=/bin/true\n", "") +
+		declaredFile(units+"user-.slice.d/50.conf", "[Slice]\nTasksMax=500\n", "parents: true") +
+		declaredFile(units+"logs.service", "[Service]\nExecStart=/bin/true\nStandardOutput=syslog\n", "")
+	m.resources(valid)
+	if o := m.converge(); strings.Contains(o.result.Stdout, "not tested") {
+		t.Errorf("valid units: %s", o)
+	}
+	m.Shell("systemctl enable --quiet --now each@15.timer")
+
+	m.resources(strings.Replace(valid, "*:0/%i", "dayly", 1))
+	expectReport(t, "a template with an enabled instance", m.apply(), 1, "would reject", "each@15.timer")
+	m.Shell("grep -q %i " + units + "each@.timer; systemctl disable --quiet --now each@15.timer")
+	m.appliesWithWarning(strings.Replace(valid, "*:0/%i", "dayly", 1), "dayly")
+
+	// A unit that systemd has rejected before must not turn a remark about another one into a new error.
+	m.Write(units+"broken.service", "[Service]\nNice=1\n")
+	m.resources(valid + declaredFile(units+"broken.service", "[Service]\nNice=2\n", "") +
+		declaredFile(units+"logs2.service", "[Service]\nExecStart=/bin/true\nStandardOutput=syslog\n", ""))
+	expectReport(t, "beside a broken unit", m.apply(), 0, "failed before")
+	m.resources(valid + "- {type: file, path: " + units + "broken.service, state: absent}\n")
+	m.converge()
+}
+
+// blameNoFileForABrokenTest replaces crontab with a program that fails for every file.
+func blameNoFileForABrokenTest(t *testing.T, m *managed) {
+	m.Write("/usr/local/bin/crontab", "#!/bin/sh\necho \"crontab: unknown option\" >&2; exit 1\n")
+	m.Shell("chmod 755 /usr/local/bin/crontab")
+	defer m.Shell("rm /usr/local/bin/crontab")
+	m.resources("- {type: cron_job, name: nightly, schedule: \"17 3 * * *\", command: /bin/true}")
+	expectReport(t, "the apply", m.converge(), 0, "not tested with cron", "crontab: unknown option")
+	m.Shell("grep -q '^17 3' /etc/cron.d/nightly")
 }
 
 func warnOfIgnoredKeys(t *testing.T, m *managed) {

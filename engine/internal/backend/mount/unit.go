@@ -110,7 +110,7 @@ dir=$(mktemp --directory /run/gyrum-unit.XXXXXX) || exit
 trap 'rm -r "$dir"' EXIT
 mkdir "$dir/units"
 printf '%s\n' "$1" >"$dir/fstab"
-export SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info
+export SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info SYSTEMD_LOG_COLOR=0
 SYSTEMD_FSTAB=$dir/fstab SYSTEMD_PROC_CMDLINE= $generator "$dir/units" "$dir/units" "$dir/units" || exit
 [ -e "$dir/units/$2" ] || exit 0
 cd "$dir"

@@ -201,6 +201,7 @@ func (a *Apply) inspect(ctx context.Context, recorded []complaint) (all []compla
 	for i, o := range outcomes {
 		names := namesOf(files[i])
 		for line := range strings.Lines(o.Output) {
+			line = strings.TrimPrefix(line, services.Remark)
 			m, found := names.in(line)
 			isFinding := ignoring().MatchString(line) || strings.Contains(line, "Refusing")
 			if !found && isFinding {

@@ -143,6 +143,11 @@ type failure struct {
 	Outcome
 }
 
+// isUnusable reports whether an inspection has failed for a harmless file too, which implies nothing about the changed ones.
+func (f failure) isUnusable() bool {
+	return f.test.service.Inspection != "" && strings.HasPrefix(f.Output, services.Unusable)
+}
+
 // runTests returns the tests that fail on a copy of the host with some changes.
 func (s *Survey) runTests(ctx context.Context, tests []*Test, changes []PathChange, preview Preview) ([]failure, error) {
 	var commands []Command
@@ -201,7 +206,7 @@ func (s *Survey) compareTests(ctx context.Context, tests []*Test, changes []Path
 	}
 	var failing []*Test
 	for _, f := range after {
-		if !f.Unable {
+		if !f.Unable && !f.isUnusable() {
 			failing = append(failing, f.test)
 		}
 	}
@@ -220,6 +225,8 @@ func (s *Survey) compareTests(ctx context.Context, tests []*Test, changes []Path
 func judge(failures []failure) (broken []Refusal, notes []Note) {
 	for _, f := range failures {
 		switch objection := f.against(f.test.before); {
+		case f.isUnusable():
+			notes = append(notes, f.test.notTested(f.Text))
 		case f.Unable:
 			notes = append(notes, f.test.notTested(couldNotRun+f.Text))
 		case objection == "":
