@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/rehearse/copyjob"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/unitfile"
 )
 
 // limits has the resources whose effect a container cannot show, as patterns for their IDs. The first match counts.
@@ -78,8 +79,21 @@ func (r *run) leaveOut(id, why string) {
 
 // unmetByContainer returns the condition about the kernel or the container because of which systemd has skipped a unit, or "".
 func (r *run) unmetByContainer(name string) string {
-	out, _ := r.system.Run(nil, "systemd-analyze", "condition", "--unit="+name) // the next step reports an error
-	return unmetCondition(string(out.Stdout) + out.Stderr)
+	files, _ := r.system.Run(nil, "systemctl", "cat", "--", name) // the next step reports an error
+	out, _ := r.system.Run(nil, conditionsTest(name, string(files.Stdout))...)
+	return unmetCondition(string(out.Stdout))
+}
+
+// conditionsTest returns a command that prints the unmet conditions in the files of a unit. systemd-analyze takes the name of a unit only
+// from version 250 on.
+func conditionsTest(name, files string) []string {
+	argv := []string{"sh", "-c", `SYSTEMD_LOG_COLOR=0 systemd-analyze condition "$@" 2>&1 | grep 'Condition.* failed\.$'`, "sh"}
+	for _, setting := range unitfile.Parse(name, []byte(files)).InEffect().Expand(name) {
+		if setting.Section == "Unit" && setting.KeyBegins("Condition") {
+			argv = append(argv, setting.String())
+		}
+	}
+	return argv
 }
 
 func unmetCondition(analysis string) string {

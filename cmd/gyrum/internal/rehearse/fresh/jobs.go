@@ -61,7 +61,7 @@ func (j jobs) brokenServices(units map[string]verdict.UnitStatus) (found []findi
 		}
 		why := j.serviceLacks(j.show("--property=ExecCondition,ExecStartPre,ExecStart,EnvironmentFiles,WorkingDirectory,"+
 			"User,Group,DynamicUser,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecSearchPath,StateDirectory,CacheDirectory,LogsDirectory", "--", name))
-		if why != "" && j.ask("sh", "-c", `systemd-analyze condition --unit="$1" 2>&1 | grep 'Condition.* failed\.$'`, "sh", name) == "" {
+		if why != "" && j.ask(conditionsTest(name, j.ask("systemctl", "cat", "--", name))...) == "" {
 			found = append(found, finding{Kind: verdict.Down, Subject: name, Text: fmt.Sprintf("%s would fail when %s starts it: %s", name, triggers[0], why)})
 		}
 	}
