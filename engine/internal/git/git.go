@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gyrum.ai/internal/lazy"
 )
 
 // Checkout is a folder in a git checkout. Paths that git takes and returns are relative to that folder.
@@ -30,6 +32,9 @@ var patience = 30 * time.Second
 
 // hardened keeps git from running hooks, a pager or a file system monitor.
 var hardened = []string{"--no-pager", "-c", "core.hooksPath=/dev/null", "-c", "core.fsmonitor=false", "-c", "core.quotePath=false"}
+
+// refusedRepository matches git's refusal of a repository that belongs to another user. Its group is the top of the work tree.
+var refusedRepository = lazy.Regexp(`^fatal: detected dubious ownership in repository at '(.*)'\n`)
 
 // Run runs a git command and returns what it printed, also when it failed. It removes the caller's GIT_* variables:
 // inside a hook they hold paths that are relative to another directory.
@@ -52,6 +57,10 @@ func (c Checkout) run(extra []string, in io.Reader, args ...string) ([]byte, err
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
+	refused := refusedRepository().FindStringSubmatch(stderr.String())
+	if c.Foreign && refused != nil && extra == nil { // git before 2.38 ignores safe.directory as an option, but trusts a named repository
+		return c.run([]string{"GIT_DIR=" + refused[1] + "/.git", "GIT_WORK_TREE=" + refused[1]}, in, args...)
+	}
 	if err != nil {
 		if text := strings.Join(strings.Fields(stderr.String()), " "); text != "" {
 			return out, fmt.Errorf("git %s: %s", args[0], text)
