@@ -23,6 +23,9 @@ import (
 var startScript string
 
 const (
+	// needDpkg comes first, so that nobody installs sudo or types a password for a host that gyrum cannot manage.
+	needDpkg = `command -v dpkg >/dev/null || { echo "the host has no dpkg; gyrum manages Debian 12 and 13 on amd64 and arm64, ` +
+		`and may work on systems that are based on them, or on Ubuntu" >&2; exit 1; }; `
 	// becomeRoot runs the script $1. sudo's prompt is built from the marker $2, so that an error that quotes the command lacks it.
 	// sudo drops SSH_CONNECTION, so that becomes an argument.
 	becomeRoot = `set -- "$@" "$SSH_CONNECTION"; [ "$(id -u)" = 0 ] && exec sh -c "$@"; ` +
@@ -66,7 +69,7 @@ func (c *Client) remoteCommand(marker string) string {
 			script = append(script, strings.TrimSpace(line))
 		}
 	}
-	return fmt.Sprintf("exec sh -c '%s' sh '%s' %s %s %s", becomeRoot, strings.Join(script, " "), marker, c.ProgramDir, c.StateDir)
+	return fmt.Sprintf("exec sh -c '%s' sh '%s' %s %s %s", needDpkg+becomeRoot, strings.Join(script, " "), marker, c.ProgramDir, c.StateDir)
 }
 
 func (c *Client) startLogin(ctx context.Context, t *Target, patience time.Duration, options ...string) (*login, error) {

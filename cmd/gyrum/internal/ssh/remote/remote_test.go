@@ -48,6 +48,21 @@ func TestTheCommandNeedsNoQuotingInAnyShell(t *testing.T) {
 	}
 }
 
+// TestAHostWithoutDpkgIsToldWhatGyrumManages runs the login's command with a PATH that has only the shell.
+func TestAHostWithoutDpkgIsToldWhatGyrumManages(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Symlink("/bin/sh", dir+"/sh"); err != nil {
+		t.Fatal(err)
+	}
+	put(t, dir+"/ssh", "#!/bin/sh\nfor command; do :; done; exec sh -c \"$command\"\n")
+	c := &Client{Env: []string{"PATH=" + dir}, ProgramDir: dir + "/a", StateDir: dir + "/b", ConnectTimeout: time.Minute, Timeout: time.Minute,
+		Programs: &Programs{Self: dir + "/ssh"}, Build: "own"}
+	_, err := c.Call(t.Context(), &Target{Destination: "mock.invalid", Progress: func(string) {}}, Request{})
+	if err == nil || !strings.Contains(err.Error(), "has no dpkg; gyrum manages Debian 12 and 13") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestEachPlatformGetsItsProgram(t *testing.T) {
 	for platform, arch := range map[string]string{"Linux x86_64": "amd64", "Linux aarch64": "arm64"} {
 		for _, layout := range []string{"bin", "lib/gyrum"} {
