@@ -76,6 +76,8 @@ import "list"
 				if (x.state & "absent") != _|_ if x.hold != _|_ {["hold", "wrong-value", "hold: hold together with state: absent; leave hold out"]},
 				if (x.state & "absent") != _|_ if x.recommends != _|_ {["recommends", "wrong-value", "recommends: recommends together with state: absent; leave recommends out"]},
 				if (x.state & "absent") != _|_ if x.satisfied_by != _|_ {["satisfiedBy", "fields", "satisfied_by together with state: absent; leave satisfied_by out"]},
+				if (x.state & "absent") != _|_ if x.fallback != _|_ {["fallback", "wrong-value", "fallback: fallback together with state: absent; leave fallback out"]},
+				if x.fallback != _|_ if x.sha256 != _|_ {["fallbackFile", "fields", "fallback together with a .deb file; leave fallback out"]},
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.purge != _|_ {["purge", "wrong-value", "purge: purge without state: absent; write state: absent, or leave purge out"]},
 			] {w},
 			if x.type == "file" for w in [
@@ -535,7 +537,8 @@ import "list"
 		purge:      (bool)
 		recommends: (bool)
 		satisfied_by: ([...(#PackageName)])
-		state: =~"^(present|absent)$"
+		fallback: (#PackageName)
+		state:    =~"^(present|absent)$"
 	}
 	file: {
 		type:         =~"^(file)$"
@@ -1120,6 +1123,7 @@ import "list"
 		purge:        "true or false, without quotes"
 		recommends:   "true or false, without quotes"
 		satisfied_by: "a list; each element a Debian package name: lower-case letters, digits, + - and ., at least two"
+		fallback:     "a Debian package name: lower-case letters, digits, + - and ., at least two"
 		state:        "present or absent"
 	}
 	file: {
@@ -1736,7 +1740,8 @@ import "list"
 		purge:      bool
 		recommends: bool
 		satisfied_by: [...]
-		state: string
+		fallback: string
+		state:    string
 	}
 	file: {
 		type: string

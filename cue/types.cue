@@ -40,6 +40,8 @@ import (
 		recommends?: bool | error("true or false, without quotes")
 		// Other packages that serve as well. If the host has or declares one of them, this package is not installed.
 		satisfied_by?: [...#PackageName | error("a Debian package name: lower-case letters, digits, + - and ., at least two")]
+		// Another declared package, which takes the place of this one on a host where apt can install only that one.
+		fallback?: #PackageName | error("a Debian package name: lower-case letters, digits, + - and ., at least two")
 		// Whether the package should be installed.
 		state: *"present" | "absent" | error("present or absent")
 
@@ -59,6 +61,8 @@ import (
 			hold: {refuse: "hold", when: state: "absent", message: "hold together with state: absent", hint: "leave hold out"}
 			recommends: {refuse: "recommends", when: state: "absent", message: "recommends together with state: absent", hint: "leave recommends out"}
 			satisfiedBy: {refuse: "satisfied_by", when: state: "absent", message: "satisfied_by together with state: absent", hint: "leave satisfied_by out"}
+			fallback: {refuse: "fallback", when: state: "absent", message: "fallback together with state: absent", hint: "leave fallback out"}
+			fallbackFile: {refuse: "fallback", beside: "sha256", message: "fallback together with a .deb file", hint: "leave fallback out"}
 			purge: {refuse: "purge", when: state: "present", message: "purge without state: absent", hint: "write state: absent, or leave purge out"}
 		}
 	}

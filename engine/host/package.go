@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
@@ -186,23 +187,62 @@ func (r *Reader) packageState(ctx context.Context, q nameRequest) (packageReply,
 	return packageReply(s), err
 }
 
-// isSatisfied reports whether the host will have one of the packages in a declared package's field satisfied_by.
+// isSatisfied reports whether the host will have one of the packages in a declared package's fields satisfied_by and fallback.
 func (r *Reader) isSatisfied(ctx context.Context, name string) (bool, error) {
-	for _, other := range satisfiedBy(r.resources[typePackage+":"+name]) {
+	res := r.resources[typePackage+":"+name]
+	for _, other := range satisfiedBy(res) {
 		declared := r.resources[typePackage+":"+other]
 		if declared != nil && declared.Text("state") == absent {
 			continue
 		}
 		// Two packages that name each other must not both stay away.
-		if declared != nil && satisfiedBy(declared) == nil {
+		if declared != nil && !hasAlternatives(declared) {
 			return true, nil
 		}
-		state, err := r.cfg.Packages.Package(ctx, other)
-		if err != nil || state.Installed || state.Half {
-			return err == nil, err
+		isThere, err := r.hasPackage(ctx, other)
+		if err != nil || isThere {
+			return isThere, err
+		}
+		if fallbackOf(declared) == name && r.canInstall(ctx, declared) {
+			return true, nil
 		}
 	}
-	return false, nil
+	return r.fallsBack(ctx, res)
+}
+
+// fallsBack reports whether the fallback of a package takes its place. While apt can install neither, as before it has fetched its lists,
+// both stay in the plan.
+func (r *Reader) fallsBack(ctx context.Context, res *drift.Resource) (bool, error) {
+	fallback := r.resources[typePackage+":"+fallbackOf(res)]
+	if fallback == nil || fallback.Text("state") == absent || r.canInstall(ctx, res) {
+		return false, nil
+	}
+	isThere, err := r.hasPackage(ctx, fallbackOf(res))
+	return err == nil && (isThere || r.canInstall(ctx, fallback)), err
+}
+
+func (r *Reader) hasPackage(ctx context.Context, name string) (bool, error) {
+	state, err := r.cfg.Packages.Package(ctx, name)
+	return err == nil && (state.Installed || state.Half), err
+}
+
+// canInstall reports whether apt's simulation shows that a declared package can be installed.
+func (r *Reader) canInstall(ctx context.Context, res *drift.Resource) bool {
+	change := PackageChange{Name: res.Text("name"), Version: strings.TrimPrefix(res.Text("version"), "present"), Recommends: r.recommends(res.Text("name"))}
+	s, err := r.cfg.Packages.Simulate(ctx, change)
+	return err == nil && s.OK
+}
+
+// hasAlternatives reports whether a declared package may never be installed.
+func hasAlternatives(res *drift.Resource) bool {
+	return satisfiedBy(res) != nil || fallbackOf(res) != ""
+}
+
+func fallbackOf(res *drift.Resource) string {
+	if res == nil {
+		return ""
+	}
+	return res.Text("fallback")
 }
 
 func satisfiedBy(res *drift.Resource) (names []string) {
@@ -215,7 +255,7 @@ func satisfiedBy(res *drift.Resource) (names []string) {
 // firstPackage returns the name of the declared package that reports an interrupted run of dpkg: the first one that is
 // declared present, or else the first one. One that may never be installed comes last, since it could not complete that run.
 func (r *Reader) firstPackage() string {
-	changes := slices.DeleteFunc(r.declaredPackages(), func(c PackageChange) bool { return satisfiedBy(r.resources[typePackage+":"+c.Name]) != nil })
+	changes := slices.DeleteFunc(r.declaredPackages(), func(c PackageChange) bool { return hasAlternatives(r.resources[typePackage+":"+c.Name]) })
 	if len(changes) == 0 {
 		changes = r.declaredPackages()
 	}

@@ -40,3 +40,39 @@ func TestAnotherPackageSatisfiesADeclaredOne(t *testing.T) {
 		}
 	}
 }
+
+func TestAFallbackTakesThePlaceOfAPackageThatAptLacks(t *testing.T) {
+	for _, c := range []struct{ offered, installed, wanted string }{
+		{offered: "new old", wanted: "new"},
+		{offered: "new old", installed: "old", wanted: "new old"},
+		{offered: "new", wanted: "new"},
+		{offered: "old", wanted: "old"},
+		{offered: "old", installed: "new", wanted: "new"},
+		{installed: "old", wanted: "old"},
+		{wanted: "new old"},
+	} {
+		var offers []hosttest.Package
+		for name := range strings.FieldsSeq(c.offered) {
+			offers = append(offers, hosttest.Package{Name: name, Version: "1.0"})
+		}
+		s := newStage(t)
+		packages := hosttest.NewPackages(s.power, s.fs, nil)
+		packages.Offer(offers...)
+		if c.installed != "" {
+			packages.Set(c.installed, "1.0")
+		}
+		s.r = host.NewReader(host.ReadConfig{FS: s.fs, Packages: packages}, []drift.Resource{
+			declare(`{"type":"package","id":"package:new","name":"new","version":"present","fallback":"old"}`),
+			declare(`{"type":"package","id":"package:old","name":"old","version":"present","satisfied_by":["new"]}`),
+		})
+		var wanted []string
+		for _, name := range []string{"new", "old"} {
+			if !strings.Contains(s.ask("package", `{"name":"`+name+`"}`), `"satisfied":true`) {
+				wanted = append(wanted, name)
+			}
+		}
+		if got := strings.Join(wanted, " "); got != c.wanted {
+			t.Errorf("%+v: the host is to have %q", c, got)
+		}
+	}
+}

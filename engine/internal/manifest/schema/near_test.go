@@ -11,7 +11,7 @@ import (
 // that describes what to write instead.
 func TestSuggestions(t *testing.T) {
 	for _, c := range []struct{ what, resource, want string }{
-		{"an unknown field", "{type: package, name: curl, enabled: true}", "the field enabled does not exist; the fields here are type, id, name, names, version, url, deb, sha256, hold, purge, recommends, satisfied_by, state"},
+		{"an unknown field", "{type: package, name: curl, enabled: true}", "the field enabled does not exist; the fields here are type, id, name, names, version, url, deb, sha256, hold, purge, recommends, satisfied_by, fallback, state"},
 		{"a letter too many", "{type: package, namee: curl}", "did you mean name?"},
 		{"letters swapped", "{type: file, paht: /a, content: x}", "did you mean path?"},
 		{"a letter missing", "{type: file, path: /a, conten: x}", "did you mean content?"},

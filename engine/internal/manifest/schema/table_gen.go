@@ -155,6 +155,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "purge", Doc: "Whether removal also deletes the configuration files.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "recommends", Doc: "Whether apt also installs recommended packages when it installs or upgrades this one. If omitted, apt's configuration decides.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "satisfied_by", Doc: "Other packages that serve as well. If the host has or declares one of them, this package is not installed.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Def: "PackageName"}}, Hint: "a Debian package name: lower-case letters, digits, + - and ., at least two"}}}}},
+		{Name: "fallback", Doc: "Another declared package, which takes the place of this one on a host where apt can install only that one.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr21}, Def: "PackageName"}}, Hint: "a Debian package name: lower-case letters, digits, + - and ., at least two"}},
 		{Name: "state", Doc: "Whether the package should be installed.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"present", "absent"}}}, Hint: "present or absent", Default: "present"}},
 	}}, Synonyms: []string{"apt", "pkg", "packages", "deb"}, Traits: drift.Traits{Binds: []string{"automatic", "installed", "version"}, Owns: &drift.Thing{Kind: "package", Field: "name"}, Uses: []string{"deb"}, Wide: true, Dispatch: drift.Dispatch{Render: "none", Batch: "packages", Undo: "restore", Cleanup: "restore"}}, Rules: []Rule{
 		{Hint: "give name: a Debian package name, or names: a list of them", Message: "name or names is required", Need: []string{"name", "names"}},
@@ -172,6 +173,8 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Hint: "leave hold out", If: "state", Is: "absent", Message: "hold together with state: absent", Refuse: "hold"},
 		{Hint: "leave recommends out", If: "state", Is: "absent", Message: "recommends together with state: absent", Refuse: "recommends"},
 		{Hint: "leave satisfied_by out", If: "state", Is: "absent", Message: "satisfied_by together with state: absent", Refuse: "satisfied_by"},
+		{Hint: "leave fallback out", If: "state", Is: "absent", Message: "fallback together with state: absent", Refuse: "fallback"},
+		{Beside: "sha256", Hint: "leave fallback out", Message: "fallback together with a .deb file", Refuse: "fallback"},
 		{Hint: "write state: absent, or leave purge out", If: "state", Is: "present", Message: "purge without state: absent", Refuse: "purge"},
 	}},
 	{Name: "file", Doc: "A regular file.", Def: &Alt{Kind: "struct", Fields: []FieldValue{

@@ -1,5 +1,5 @@
 role: compose
-version: 3
+version: 4
 description: Compose applications, each in /srv/compose/NAME.
 values:
   # Whether the role installs Debian's Docker on a host that has none. Turn it off if you provide Docker in another way.
@@ -23,8 +23,11 @@ resources:
     resources:
       # The docker command and AppArmor are only recommended.
       - {type: package, name: docker.io, recommends: true, satisfied_by: [docker-ce]}
-      - {type: package, name: docker-compose, recommends: true, satisfied_by: [docker-ce, docker-compose-plugin, docker-compose-v2]}
       - {type: systemd_unit, name: docker.service, state: started, enabled: true}
+      # On Ubuntu, docker-compose is Compose 1, which cannot recreate a container under a current Docker. Debian has only that name.
+      # These follow the unit, so that apt has fetched its lists for docker.io before one of them is chosen.
+      - {type: package, name: docker-compose-v2, recommends: true, satisfied_by: [docker-ce, docker-compose-plugin], fallback: docker-compose}
+      - {type: package, name: docker-compose, recommends: true, satisfied_by: [docker-ce, docker-compose-plugin, docker-compose-v2]}
   - {type: file, path: /usr/local/sbin/compose-start, source: compose-start, mode: "0755"}
   - for_each: apps
     resources:
