@@ -79,16 +79,32 @@ func (r *run) leaveOut(id, why string) {
 
 // unmetByContainer returns the condition about the kernel or the container because of which systemd has skipped a unit, or "".
 func (r *run) unmetByContainer(name string) string {
-	files, _ := r.system.Run(nil, "systemctl", "cat", "--", name) // the next step reports an error
-	out, _ := r.system.Run(nil, conditionsTest(name, string(files.Stdout))...)
+	out, _ := r.system.Run(nil, conditionsTest(r.unitFiles(), name)...) // the next step reports an error
 	return unmetCondition(string(out.Stdout))
 }
 
-// conditionsTest returns a command that prints the unmet conditions in the files of a unit. systemd-analyze takes the name of a unit only
-// from version 250 on.
-func conditionsTest(name, files string) []string {
+// unitFiles returns the unit files of the fresh system. What cannot be read counts as missing, and so excuses no unit.
+func (r *run) unitFiles() unitfile.Source {
+	ask := func(argv ...string) []byte {
+		out, err := r.system.Run(nil, argv...)
+		if err != nil || out.Exit != 0 {
+			return nil
+		}
+		return out.Stdout
+	}
+	return unitfile.Source{
+		Names:  func(dir string) ([]string, error) { return strings.Fields(string(ask("ls", "-A", "--", dir))), nil },
+		Target: func(file string) string { return strings.TrimSpace(string(ask("readlink", "--", file))) },
+		Read:   func(file string) ([]byte, error) { return ask("cat", "--", file), nil },
+	}
+}
+
+// conditionsTest returns a command that prints the unmet conditions of a unit. systemd-analyze takes the name of a unit only from version
+// 250 on.
+func conditionsTest(files unitfile.Source, name string) []string {
 	argv := []string{"sh", "-c", `SYSTEMD_LOG_COLOR=0 systemd-analyze condition "$@" 2>&1 | grep 'Condition.* failed\.$'`, "sh"}
-	for _, setting := range unitfile.Parse(name, []byte(files)).InEffect().Expand(name) {
+	settings, _ := unitfile.NewFinder(files).Find(name).Settings() // an unreadable unit is not excused
+	for _, setting := range settings.InEffect().Expand(name) {
 		if setting.Section == "Unit" && setting.KeyBegins("Condition") {
 			argv = append(argv, setting.String())
 		}

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/systemctl"
 	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/unitfile"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -61,7 +62,7 @@ func (j jobs) brokenServices(units map[string]verdict.UnitStatus) (found []findi
 		}
 		why := j.serviceLacks(j.show("--property=ExecCondition,ExecStartPre,ExecStart,EnvironmentFiles,WorkingDirectory,"+
 			"User,Group,DynamicUser,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecSearchPath,StateDirectory,CacheDirectory,LogsDirectory", "--", name))
-		if why != "" && j.ask(conditionsTest(name, j.ask("systemctl", "cat", "--", name))...) == "" {
+		if why != "" && j.ask(conditionsTest(unitfile.Disk(), name)...) == "" {
 			found = append(found, finding{Kind: verdict.Down, Subject: name, Text: fmt.Sprintf("%s would fail when %s starts it: %s", name, triggers[0], why)})
 		}
 	}
