@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
@@ -178,78 +177,13 @@ func (r *Reader) packageState(ctx context.Context, q nameRequest) (packageReply,
 		}
 	}
 	if err == nil && !s.Installed && !s.Half {
-		s.Satisfied, err = r.isSatisfied(ctx, q.Name)
+		s.Satisfied, err = packageChoice{r}.isSatisfied(ctx, q.Name)
 	}
 	if !s.Installed {
 		s.Substitutes = slices.DeleteFunc(slices.Clone(s.Providers), func(name string) bool { return r.resources[typePackage+":"+name] != nil })
 	}
 	fillNil(&s.Providers, &s.HalfNeeds)
 	return packageReply(s), err
-}
-
-// isSatisfied reports whether the host will have one of the packages in a declared package's fields satisfied_by and fallback.
-func (r *Reader) isSatisfied(ctx context.Context, name string) (bool, error) {
-	res := r.resources[typePackage+":"+name]
-	for _, other := range satisfiedBy(res) {
-		declared := r.resources[typePackage+":"+other]
-		if declared != nil && declared.Text("state") == absent {
-			continue
-		}
-		// Two packages that name each other must not both stay away.
-		if declared != nil && !hasAlternatives(declared) {
-			return true, nil
-		}
-		isThere, err := r.hasPackage(ctx, other)
-		if err != nil || isThere {
-			return isThere, err
-		}
-		if fallbackOf(declared) == name && r.canInstall(ctx, declared) {
-			return true, nil
-		}
-	}
-	return r.fallsBack(ctx, res)
-}
-
-// fallsBack reports whether the fallback of a package takes its place. While apt can install neither, as before it has fetched its lists,
-// both stay in the plan.
-func (r *Reader) fallsBack(ctx context.Context, res *drift.Resource) (bool, error) {
-	fallback := r.resources[typePackage+":"+fallbackOf(res)]
-	if fallback == nil || fallback.Text("state") == absent || r.canInstall(ctx, res) {
-		return false, nil
-	}
-	isThere, err := r.hasPackage(ctx, fallbackOf(res))
-	return err == nil && (isThere || r.canInstall(ctx, fallback)), err
-}
-
-func (r *Reader) hasPackage(ctx context.Context, name string) (bool, error) {
-	state, err := r.cfg.Packages.Package(ctx, name)
-	return err == nil && (state.Installed || state.Half), err
-}
-
-// canInstall reports whether apt's simulation shows that a declared package can be installed.
-func (r *Reader) canInstall(ctx context.Context, res *drift.Resource) bool {
-	change := PackageChange{Name: res.Text("name"), Version: strings.TrimPrefix(res.Text("version"), "present"), Recommends: r.recommends(res.Text("name"))}
-	s, err := r.cfg.Packages.Simulate(ctx, change)
-	return err == nil && s.OK
-}
-
-// hasAlternatives reports whether a declared package may never be installed.
-func hasAlternatives(res *drift.Resource) bool {
-	return satisfiedBy(res) != nil || fallbackOf(res) != ""
-}
-
-func fallbackOf(res *drift.Resource) string {
-	if res == nil {
-		return ""
-	}
-	return res.Text("fallback")
-}
-
-func satisfiedBy(res *drift.Resource) (names []string) {
-	if res != nil {
-		_ = json.Unmarshal(canonical.Members(res.Declared).Get("satisfied_by"), &names) // a missing field lists nothing
-	}
-	return names
 }
 
 // firstPackage returns the name of the declared package that reports an interrupted run of dpkg: the first one that is
@@ -317,7 +251,7 @@ func (r *Reader) packageSimulate(ctx context.Context, q simulateRequest) (simula
 	}
 	change := PackageChange{Name: q.Name, Version: q.Version, Absent: q.State == "absent", Recommends: r.recommends(q.Name)}
 	others := slices.DeleteFunc(r.declaredPackages(), func(c PackageChange) bool {
-		satisfied, err := r.isSatisfied(ctx, c.Name) // the package's own observation reports an error
+		satisfied, err := packageChoice{r}.isSatisfied(ctx, c.Name) // the package's own observation reports an error
 		return satisfied || err != nil || isDeb(r.resources[typePackage+":"+c.Name])
 	})
 	installed, pending := r.declaredDebs(ctx)
