@@ -22,11 +22,16 @@ var (
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)
+	followTutorial(t, realhost.WithArchive())
+}
+
+// followTutorial is TestTutorial for a recipe whose repository has curl, nginx, openssh-server and sudo.
+func followTutorial(t *testing.T, recipe realhost.Recipe) {
 	page, err := readRepository("docs/tutorial.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	recipe, network := realhost.WithArchive(), realhost.NewNetwork(t)
+	network := realhost.NewNetwork(t)
 	base, err := recipe.Build(t.Context())
 	if err != nil {
 		t.Fatal(err)
