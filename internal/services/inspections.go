@@ -1,6 +1,8 @@
 package services
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
 	"gyrum.ai/internal/crontab"
@@ -16,7 +18,7 @@ const (
 	// Remark begins a line that is not a reason why the inspection fails.
 	Remark = "warning: "
 	// Unusable begins the output if the inspection cannot judge files on this host. The reason follows.
-	Unusable = "the test rejects even a harmless file on this host: "
+	Unusable = "the program may be too old for this test, which fails even for a harmless file: "
 )
 
 func inspectedRows() []Service {
@@ -43,7 +45,7 @@ func inspectedRows() []Service {
 	}, {
 		Name: "cron", Program: "/usr/sbin/cron",
 		Paths:      []string{crontab.SystemFile, crontab.SystemDir, crontab.UserDir},
-		Inspection: cronInspection,
+		Inspection: cronInspection, withoutProgram: `crontab() { true; }; inspect "$@"`,
 	}}
 	for _, name := range []string{"journald", "logind", "networkd", "resolved", "timesyncd"} {
 		rows = append(rows, Service{
@@ -53,13 +55,15 @@ func inspectedRows() []Service {
 		})
 	}
 	for i := range rows {
-		rows[i].Inspection = "inspect() (\n" + rows[i].Inspection + "\n)\n" + controlledInspection
+		row := &rows[i]
+		row.Inspection = fmt.Sprintf("inspect() (\n%s\n)\nwithout_program() (%s)\n%s", row.Inspection, cmp.Or(row.withoutProgram, "true"), controlledInspection)
 	}
 	return rows
 }
 
 // controlledInspection calls the function inspect, and passes its objections on only if it has none against a file with just a comment.
-// An older program may lack an option, for example. Each call gets the directory $work, where it leaves the program's messages as log.
+// An older program may lack an option, for example; then only the function without_program can object.
+// Each call gets the directory $work, where it leaves the program's messages as log.
 // The file's name makes it a unit for systemd, and means nothing to the other programs. Older versions of systemd color even a log file.
 const controlledInspection = `export SYSTEMD_LOG_COLOR=0
 work=$(mktemp -d) || exit
@@ -69,7 +73,9 @@ test $status != 0 || test -n "$objections" || exit 0
 work=$(mktemp -d) && harmless=$work/harmless.target || exit
 echo '# A comment.' >"$harmless" && chmod 644 "$harmless" || exit
 reason=$(inspect "$harmless" 2>&1) && test -z "$reason" || {
-	printf '%s\n' "` + Unusable + `$(grep -s -m 1 . "$work/log" || echo "${reason:-it prints no reason}")"
+	reason=$(grep -s -m 1 . "$work/log" || echo "${reason:-it prints no reason}")
+	if without_program "$harmless" >/dev/null 2>&1; then without_program "$@" 2>&1 || exit; fi
+	printf '%s\n' "` + Unusable + `$reason"
 	exit 1
 }
 printf '%s\n' "$objections"
@@ -209,7 +215,7 @@ for file; do
 		test "$owner" = root || reject "cron ignores a table that belongs to $owner" ;;
 	esac
 	if ! crontab -u root -n "$work/table" >"$work/log" 2>&1; then
-		reject "$(sed -E '1!d; s/^"[^"]*":[0-9]+: //; s/^new crontab file is |, can.t install.*//g' "$work/log"), so cron ignores the whole table"
+		reject "$(grep -v '^Warning: ' "$work/log" | sed -E '1!d; s/^"[^"]*":[0-9]+: //; s/^new crontab file is |, can.t install.*//g'), so cron ignores the whole table"
 		continue
 	fi
 	set -f

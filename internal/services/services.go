@@ -83,6 +83,8 @@ type Service struct {
 	// Inspection takes the place of both if the files stand alone. It is a script that gets some files as its arguments, prints each
 	// complaint as a line that names the file or its unit, and fails if the program rejects a file, or is Unusable.
 	Inspection string
+	// withoutProgram is the part of Inspection that still finds errors if the program cannot test files on a host.
+	withoutProgram string
 	// AsUnitUser is set if the program reads its files as the user of its unit, so that both must run as that user.
 	AsUnitUser bool
 	// StartSettings is a command that prints the settings which a reload does not apply, each as the first word of a line.

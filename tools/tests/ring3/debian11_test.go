@@ -133,11 +133,17 @@ func applyEverydayTypes(t *testing.T, m *managed) {
 	m.Shell("chown -R op /srv/catalog; gyrum check --catalog /srv/catalog --host t -o json | grep -q " + revision)
 }
 
-// inspectOnDebian11 shows that the old systemd either finds an error, or is not taken to have looked. It verifies units only with access to
-// the cgroups, which the copy of a host lacks.
+// inspectOnDebian11 shows that an old program either finds an error, or is not taken to have looked. The old systemd verifies units only
+// with access to the cgroups, which the copy of a host lacks.
 func inspectOnDebian11(t *testing.T, m *managed) {
 	m.resources(declaredFile("/etc/systemd/system/t.service", "[Service]\nExecStar=/bin/true\n", ""))
 	expectReport(t, "a unit without a command", m.apply(), 0, "not tested with systemd: ", "cgroup")
+	m.resources(declaredFile("/etc/cron.d/open", "0 3 * * * root true\n", `mode: "0664"`))
+	expectReport(t, "a table that cron ignores", m.apply(), 1, "would reject", "others may write")
+	m.resources(declaredFile("/etc/cron.d/a", "0 3 * * * late true\n", "") + declaredFile("/etc/cron.d/b", "0 3 * * * root true\n", "") + "- {type: user, name: late}")
+	expectReport(t, "tables that cron reads", m.apply(), 0)
+	m.resources(declaredFile("/etc/cron.d/a", "0 4 * * * late true\n", "") + declaredFile("/etc/cron.d/b", "0 4 * * * root true\n", ""))
+	expectReport(t, "two changed tables", m.apply(), 0, "invalid option", "/etc/cron.d/a, /etc/cron.d/b")
 	m.appliesWithWarning(declaredFile("/etc/systemd/system.conf.d/t.conf", "[Manager]\nDefaultTaskMax=5000\n", ""), "DefaultTaskMax")
 	m.Shell("rm /etc/systemd/system.conf.d/t.conf")
 }

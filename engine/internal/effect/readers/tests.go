@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/mounttab"
 	"gyrum.ai/internal/services"
 )
@@ -180,6 +181,14 @@ func (t *Test) notTested(reason string) Note {
 	return Note{Resource: t.resource, Test: t, Text: "not tested with " + t.service.Name + ": " + strings.ReplaceAll(reason, "\r", "")}
 }
 
+// namesOfSeveral returns the end of a note that stands at one resource, although it concerns several files.
+func (t *Test) namesOfSeveral() string {
+	if len(t.paths) < 2 {
+		return ""
+	}
+	return "; this holds for " + advice.Some(slices.Sorted(maps.Keys(t.paths)), 5)
+}
+
 func (t *Test) refusal(output string) Refusal {
 	consequence := t.service.Name + " would not start: "
 	switch {
@@ -226,7 +235,7 @@ func judge(failures []failure) (broken []Refusal, notes []Note) {
 	for _, f := range failures {
 		switch objection := f.against(f.test.before); {
 		case f.isUnusable():
-			notes = append(notes, f.test.notTested(f.Text))
+			notes = append(notes, f.test.notTested(f.Text+f.test.namesOfSeveral()))
 		case f.Unable:
 			notes = append(notes, f.test.notTested(couldNotRun+f.Text))
 		case objection == "":
