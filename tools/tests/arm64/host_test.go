@@ -32,7 +32,8 @@ type managed struct {
 }
 
 // boot builds gyrum for arm64, and starts a host that can run it. gyrum has never run there, so it compiles the plugins itself.
-func boot(t *testing.T) managed {
+// The options may have a recipe and further binds.
+func boot(t *testing.T, options realhost.Options) managed {
 	t.Helper()
 	realhost.OneRelease(t)
 	if testing.Short() {
@@ -46,14 +47,12 @@ func boot(t *testing.T) managed {
 		t.Skip("needs " + emulator)
 	}
 
-	m := managed{t: t, Host: realhost.Boot(t, realhost.Options{
-		Hostname:      "t",
-		UserNamespace: true,
-		Binds: []realhost.Bind{
-			{Outside: crossBuild(t), Inside: "/opt/gyrum"},
-			{Outside: emulatorPath, Inside: "/opt/" + emulator},
-		},
-	})}
+	options.Hostname = "t"
+	options.UserNamespace = true
+	options.Binds = append(options.Binds,
+		realhost.Bind{Outside: crossBuild(t), Inside: "/opt/gyrum"},
+		realhost.Bind{Outside: emulatorPath, Inside: "/opt/" + emulator})
+	m := managed{t: t, Host: realhost.Boot(t, options)}
 	m.registerEmulator()
 	return m
 }

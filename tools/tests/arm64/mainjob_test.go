@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // TestMainJobAndUndo takes a bare host to the state of the worked example, repairs changes that were made by hand, and undoes the repair.
 func TestMainJobAndUndo(t *testing.T) {
 	t.Parallel()
-	m := boot(t)
+	m := boot(t, realhost.Options{})
 	role, err := os.ReadFile(filepath.Join(repository, "host-roles/gyrum-prober.yaml"))
 	if err != nil {
 		t.Fatal(err)
