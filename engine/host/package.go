@@ -177,7 +177,7 @@ func (r *Reader) packageState(ctx context.Context, q nameRequest) (packageReply,
 		}
 	}
 	if err == nil && !s.Installed && !s.Half {
-		s.Satisfied, err = r.isSatisfied(ctx, q.Name)
+		s.Satisfied, err = packageChoice{r}.isSatisfied(ctx, q.Name)
 	}
 	if !s.Installed {
 		s.Substitutes = slices.DeleteFunc(slices.Clone(s.Providers), func(name string) bool { return r.resources[typePackage+":"+name] != nil })
@@ -186,36 +186,10 @@ func (r *Reader) packageState(ctx context.Context, q nameRequest) (packageReply,
 	return packageReply(s), err
 }
 
-// isSatisfied reports whether the host will have one of the packages in a declared package's field satisfied_by.
-func (r *Reader) isSatisfied(ctx context.Context, name string) (bool, error) {
-	for _, other := range satisfiedBy(r.resources[typePackage+":"+name]) {
-		declared := r.resources[typePackage+":"+other]
-		if declared != nil && declared.Text("state") == absent {
-			continue
-		}
-		// Two packages that name each other must not both stay away.
-		if declared != nil && satisfiedBy(declared) == nil {
-			return true, nil
-		}
-		state, err := r.cfg.Packages.Package(ctx, other)
-		if err != nil || state.Installed || state.Half {
-			return err == nil, err
-		}
-	}
-	return false, nil
-}
-
-func satisfiedBy(res *drift.Resource) (names []string) {
-	if res != nil {
-		_ = json.Unmarshal(canonical.Members(res.Declared).Get("satisfied_by"), &names) // a missing field lists nothing
-	}
-	return names
-}
-
 // firstPackage returns the name of the declared package that reports an interrupted run of dpkg: the first one that is
 // declared present, or else the first one. One that may never be installed comes last, since it could not complete that run.
 func (r *Reader) firstPackage() string {
-	changes := slices.DeleteFunc(r.declaredPackages(), func(c PackageChange) bool { return satisfiedBy(r.resources[typePackage+":"+c.Name]) != nil })
+	changes := slices.DeleteFunc(r.declaredPackages(), func(c PackageChange) bool { return hasAlternatives(r.resources[typePackage+":"+c.Name]) })
 	if len(changes) == 0 {
 		changes = r.declaredPackages()
 	}
@@ -277,7 +251,7 @@ func (r *Reader) packageSimulate(ctx context.Context, q simulateRequest) (simula
 	}
 	change := PackageChange{Name: q.Name, Version: q.Version, Absent: q.State == "absent", Recommends: r.recommends(q.Name)}
 	others := slices.DeleteFunc(r.declaredPackages(), func(c PackageChange) bool {
-		satisfied, err := r.isSatisfied(ctx, c.Name) // the package's own observation reports an error
+		satisfied, err := packageChoice{r}.isSatisfied(ctx, c.Name) // the package's own observation reports an error
 		return satisfied || err != nil || isDeb(r.resources[typePackage+":"+c.Name])
 	})
 	installed, pending := r.declaredDebs(ctx)

@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/mounttab"
 	"gyrum.ai/internal/services"
 )
@@ -143,6 +144,11 @@ type failure struct {
 	Outcome
 }
 
+// isUnusable reports whether an inspection has failed for a harmless file too, which implies nothing about the changed ones.
+func (f failure) isUnusable() bool {
+	return f.test.service.Inspection != "" && strings.HasPrefix(f.Output, services.Unusable)
+}
+
 // runTests returns the tests that fail on a copy of the host with some changes.
 func (s *Survey) runTests(ctx context.Context, tests []*Test, changes []PathChange, preview Preview) ([]failure, error) {
 	var commands []Command
@@ -175,6 +181,14 @@ func (t *Test) notTested(reason string) Note {
 	return Note{Resource: t.resource, Test: t, Text: "not tested with " + t.service.Name + ": " + strings.ReplaceAll(reason, "\r", "")}
 }
 
+// namesOfSeveral returns the end of a note that stands at one resource, although it concerns several files.
+func (t *Test) namesOfSeveral() string {
+	if len(t.paths) < 2 {
+		return ""
+	}
+	return "; this holds for " + advice.Some(slices.Sorted(maps.Keys(t.paths)), 5)
+}
+
 func (t *Test) refusal(output string) Refusal {
 	consequence := t.service.Name + " would not start: "
 	switch {
@@ -201,7 +215,7 @@ func (s *Survey) compareTests(ctx context.Context, tests []*Test, changes []Path
 	}
 	var failing []*Test
 	for _, f := range after {
-		if !f.Unable {
+		if !f.Unable && !f.isUnusable() {
 			failing = append(failing, f.test)
 		}
 	}
@@ -220,6 +234,8 @@ func (s *Survey) compareTests(ctx context.Context, tests []*Test, changes []Path
 func judge(failures []failure) (broken []Refusal, notes []Note) {
 	for _, f := range failures {
 		switch objection := f.against(f.test.before); {
+		case f.isUnusable():
+			notes = append(notes, f.test.notTested(f.Text+f.test.namesOfSeveral()))
 		case f.Unable:
 			notes = append(notes, f.test.notTested(couldNotRun+f.Text))
 		case objection == "":
