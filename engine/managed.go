@@ -66,7 +66,7 @@ func (e *Engine) declaredBy(resources []drift.Resource) func(drift.ThingKind, st
 // Applied returns the index of what applies have left on this machine.
 func (e *Engine) Applied() undo.Applied {
 	types := sync.OnceValue(func() []drift.Type { return Types(e.store) })
-	return undo.Applied{StateDir: e.StateDir(), CacheDir: e.store.Cache(), Types: types, Prunes: e.catalog.Prunes()}
+	return undo.Applied{StateDir: e.StateDir(), CacheDir: e.store.Cache(), Types: types, Prunes: e.catalog.Prunes(), Machine: e.config.Machine}
 }
 
 // Dropped lists what gyrum applied or adopted and the catalog no longer declares.
@@ -76,7 +76,9 @@ func (e *Engine) Dropped() ([]string, error) {
 
 // Lost lists what an undo could not bring back if a plan were executed, each with its reason.
 func (e *Engine) Lost(ctx context.Context, plan *drift.Report) []string {
-	lost := undo.Lost(plan, e.types(), func(ids []string) map[string]string { return e.reader.Unkept(ctx, ids) })
+	applied := e.Applied()
+	applied.Types = e.types
+	lost := applied.Lost(plan, func(ids []string) map[string]string { return e.reader.Unkept(ctx, ids) })
 	return undo.ExplainRotations(lost, plan.Items)
 }
 

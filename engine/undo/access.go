@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/baseline"
 )
 
@@ -28,7 +27,8 @@ type Remains struct {
 // DroppedAccess returns the remains of what applies have changed or seen declared, and of what adopt has declared. The arguments are those
 // of Dropped.
 func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) ([]Remains, error) {
-	known, err := a.knownAccess(hostName, resources, declared)
+	f := a.facts()
+	known, err := a.knownAccess(f, hostName, resources, declared)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 	if len(known) == 0 {
 		return nil, nil
 	}
-	logins := readLogins("/")
+	logins := f.logins()
 	var found []Remains
 	for _, key := range slices.Sorted(maps.Keys(known)) {
 		r := baseline.ResourceOf(known[key])
@@ -57,8 +57,8 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 }
 
 // knownAccess returns the last declarations of all access, by baseline.KeyOf.
-func (a Applied) knownAccess(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (map[string]json.RawMessage, error) {
-	system := fsys.ReadOnly(fsys.System("/"))
+func (a Applied) knownAccess(f *facts, hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (map[string]json.RawMessage, error) {
+	system := f.system
 	seen, err := baseline.ReadDeclared(system, a.StateDir, hostName)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (a Applied) knownAccess(hostName string, resources []drift.Resource, declar
 	for _, t := range x.Things {
 		isAccepted := t.Kind == drift.Unit && t.Listed
 		isRecorded := t.Kind == drift.File && len(seen.Access) > 0 // once the record has forgotten a file, its lines are those of others
-		if x.Host == hostName && t.Access != "" && t.PrunedBy == "" && !isAccepted && !isRecorded && t.mayExist() {
+		if x.Host == hostName && t.Access != "" && t.PrunedBy == "" && !isAccepted && !isRecorded && t.mayExist(f) {
 			known[cmp.Or(t.DeclaredAs, t.ID)] = json.RawMessage(t.Access)
 		}
 	}
@@ -131,5 +131,5 @@ func (a Applied) forgetUnits(c *Cleanup) error {
 	if c.Result == nil || c.declared == nil {
 		return nil
 	}
-	return baseline.UpdateDeclared(fsys.System("/"), a.StateDir, c.Host, without)
+	return baseline.UpdateDeclared(a.stateFS(), a.StateDir, c.Host, without)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
 )
@@ -14,13 +13,14 @@ import (
 // reports whether the catalog has a resource with an id, and saves the call of declared.
 func (a Applied) droppedAdopted(hostName string, isPresent func(id string) bool, declared func() func(drift.ThingKind, string) bool,
 ) (map[string]baseline.Thing, error) {
-	adopted, err := baseline.ReadAdopted(fsys.ReadOnly(fsys.System("/")), a.StateDir)
+	f := a.facts()
+	adopted, err := baseline.ReadAdopted(f.system, a.StateDir)
 	if err != nil || adopted.Host != hostName {
 		return nil, err
 	}
 	maps.DeleteFunc(adopted.Things, func(id string, t baseline.Thing) bool {
 		thing := indexed{Kind: t.Kind, Name: t.Name, ID: id}
-		return isPresent(id) || !thing.mayExist() || isDeclared(declared(), thing, t.Name)
+		return isPresent(id) || !thing.mayExist(f) || isDeclared(declared(), thing, t.Name)
 	})
 	return adopted.Things, nil
 }
@@ -94,7 +94,7 @@ func (a Applied) markListed(ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	return baseline.UpdateAdopted(fsys.System("/"), a.StateDir, func(adopted *baseline.Adopted) {
+	return baseline.UpdateAdopted(a.stateFS(), a.StateDir, func(adopted *baseline.Adopted) {
 		for _, id := range ids {
 			if thing, found := adopted.Things[id]; found {
 				thing.Listed = true

@@ -10,6 +10,7 @@ import (
 // Cleanup says what a cleanup removes and what it leaves.
 type Cleanup struct {
 	*Result
+	on *facts
 	// Changed, InUse and Never list what no manifest declares any more and what stays, each with its reason: somebody changed it,
 	// something needs it, or gyrum never removes it.
 	Changed, InUse, Never []string
@@ -33,7 +34,7 @@ type Cleanup struct {
 func WriteCleanup(dir, hostName string, logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool,
 	unchanged Unchanged,
 ) (*Cleanup, error) {
-	c := &Cleanup{}
+	c := &Cleanup{on: factsOf(nil)}
 	return c, c.writeCatalog(dir, hostName, logs, types, declared, unchanged)
 }
 
@@ -48,11 +49,11 @@ func (c *Cleanup) writeCatalog(dir, hostName string, logs []*journal.Log, types 
 			readers = append(readers, t)
 		}
 	}
-	planned, err := withAddOns(c.planned)
+	planned, err := c.on.withAddOns(c.planned)
 	if err != nil {
 		return err
 	}
-	return c.write(dir, "What gyrum created and no manifest declares any more.", planned, readers, nil, unchanged)
+	return c.write(c.on, dir, "What gyrum created and no manifest declares any more.", planned, readers, nil, unchanged)
 }
 
 // judge plans the removal of those things and lines that can go, and lists the others.
@@ -65,7 +66,7 @@ func (c *Cleanup) judge(things, lines []*thing, declared func(drift.ThingKind, s
 
 // undeclared returns what the runs have left and no manifest declares, and the units that are still declared.
 func (c *Cleanup) undeclared(logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool) (things, readers []*thing) {
-	things = slices.DeleteFunc(managed(logs, types), func(t *thing) bool {
+	things = slices.DeleteFunc(c.on.managed(logs, types), func(t *thing) bool {
 		stays := isDeclared(declared, indexed{Kind: t.Kind, Name: t.Name, ID: t.id}, t.key())
 		if kind, name := t.resource().Owned(); t.Kind == "" && name != "" && !t.traits.Shared {
 			stays = stays || declared(kind, name) // a resource of another type has taken it over

@@ -12,8 +12,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 )
 
 // Contents returns a content that a run replaced, by its digest. private is the reference to a content that not every user
@@ -36,7 +34,7 @@ func (t *thing) lostInCopy(r *host.Restored) string {
 	if r.Declared["type"] != "file" || r.Declared["state"] == "absent" || r.Content != "" || len(t.Effects) == 0 {
 		return ""
 	}
-	tree, was := files.Tree{FS: fsys.System("/"), Self: uint32(os.Geteuid())}, t.Effects[0].Was
+	tree, was := t.on.tree(), t.Effects[0].Was
 	now, err := tree.Stat(t.Name)
 	if foreign, _ := tree.Foreign(t.Name, was.UID); err != nil || !foreign {
 		return ""

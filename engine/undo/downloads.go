@@ -17,7 +17,7 @@ func (t *thing) sharedPaths(things []*thing) (resources []map[string]any) {
 	shared, _ := fieldsOf(t.Observed)["shared"].([]any)
 	for _, element := range shared {
 		r, _ := element.(map[string]any)
-		if p, ok := r["path"].(string); ok && !slices.ContainsFunc(things, func(other *thing) bool { return other.place() == realPath(p) }) {
+		if p, ok := r["path"].(string); ok && !slices.ContainsFunc(things, func(other *thing) bool { return other.place() == t.on.realPath(p) }) {
 			resources = append(resources, r)
 		}
 	}

@@ -3,7 +3,6 @@ package undo
 import (
 	"cmp"
 	"errors"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,8 +11,6 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/state"
@@ -27,6 +24,8 @@ type Applied struct {
 	Types func() []drift.Type
 	// Prunes is set if the catalog has prune: true.
 	Prunes bool
+	// Machine is the host. The default is this machine.
+	Machine Machine
 }
 
 // indexEdition changes when the index gets a field that must be filled from all runs.
@@ -84,7 +83,7 @@ func (a Applied) Leftovers(hostName string, resources []drift.Resource, declared
 		return unlisted(adopted), nil, err
 	}
 	defer a.save(x)
-	candidates := x.candidates(hasID(resources), spared)
+	candidates := x.candidates(a.facts(), hasID(resources), spared)
 	if x.Host != hostName || len(candidates) == 0 { // the journal may be about another host record
 		return unlisted(adopted), nil, nil
 	}
@@ -104,9 +103,9 @@ func (a Applied) judgeCandidates(x *appliedIndex, candidates []string, resources
 	if err != nil {
 		return err
 	}
-	unchanged, done := host.ContentTest(fsys.System("/"), a.StateDir)
-	defer done()
 	c := a.newCleanup(resources)
+	unchanged, done := host.ContentTest(c.on.system, a.StateDir)
+	defer done()
 	things, _ := c.undeclared(logs, a.Types(), declared())
 	c.judge(things, c.droppedLines(logs, a.Types(), declared()), declared(), func(string, string) (bool, error) { return true, nil }) // a changed file counts too
 	x.Judged, x.Dropped, x.Removable, x.modified = digest, nil, nil, true
@@ -127,7 +126,7 @@ func (a Applied) judgeCandidates(x *appliedIndex, candidates []string, resources
 func (a Applied) changingRuns(x *appliedIndex) ([]*journal.Log, error) {
 	var logs []*journal.Log
 	for _, id := range x.Changing {
-		log, err := journal.Read(fsys.ReadOnly(fsys.System("/")), a.StateDir, id)
+		log, err := journal.Read(a.facts().system, a.StateDir, id)
 		if err != nil {
 			return nil, err
 		}
@@ -155,12 +154,12 @@ func (a Applied) Forget(c *Cleanup) error {
 }
 
 // candidates returns the sorted keys of the things that are not declared and may still exist.
-func (x *appliedIndex) candidates(isPresent func(id string) bool, declared func() func(drift.ThingKind, string) bool) (keys []string) {
+func (x *appliedIndex) candidates(f *facts, isPresent func(id string) bool, declared func() func(drift.ThingKind, string) bool) (keys []string) {
 	for key, t := range x.Things {
 		isSettled := t.PrunedBy != "" || t.Listed || t.LostLogin && t.Kind == drift.User // no cleanup removes a user
 		isLine := key == ":"+t.DeclaredAs && t.DeclaredAs != t.ID
 		isSame := isPresent(t.ID) && (t.Kind != "" || key == ":"+t.ID) || isLine && isPresent(t.DeclaredAs)
-		if isSettled || isSame || !t.mayExist() {
+		if isSettled || isSame || !t.mayExist(f) {
 			continue
 		}
 		if isLine && isPresent(t.ID) || !isDeclared(declared(), t, strings.TrimPrefix(key, string(t.Kind)+":")) {
@@ -175,29 +174,26 @@ func isDeclared(declared func(drift.ThingKind, string) bool, t indexed, key stri
 	return declared(t.Kind, key) || declared(t.Kind, t.Name) || declared("", t.ID)
 }
 
-func (t indexed) mayExist() bool {
+func (t indexed) mayExist(f *facts) bool {
 	switch {
 	case t.Kind.IsPath():
-		_, err := os.Lstat(t.Name)
-		return err == nil
-	case t.Kind == drift.User:
-		return userID(t.Name) != ""
-	case t.Kind == drift.AccountGroup:
-		return groupID(t.Name) != ""
+		return f.mayExist(t.Name)
+	case t.Kind == drift.User || t.Kind == drift.AccountGroup:
+		return f.mayHaveAccount(t.Kind, t.Name)
 	}
 	return true
 }
 
 // index returns the cached index with the runs that have been added or pruned since.
 func (a Applied) index() (*appliedIndex, error) {
-	system := fsys.ReadOnly(fsys.System("/"))
-	ids, err := journal.Applies(system, a.StateDir)
+	f := a.facts()
+	ids, err := journal.Applies(f.system, a.StateDir)
 	if err != nil || len(ids) == 0 {
 		return &appliedIndex{}, err
 	}
 	x := &appliedIndex{}
 	if a.CacheDir != "" {
-		if _, err := a.file().Read(files.Own(system), a.CacheDir, x); err != nil {
+		if _, err := a.file().Read(cacheTree(), a.CacheDir, x); err != nil {
 			x = &appliedIndex{}
 		}
 	}
@@ -207,11 +203,11 @@ func (a Applied) index() (*appliedIndex, error) {
 	}
 	x.Changing = slices.DeleteFunc(x.Changing, func(id string) bool { return id < ids[0] })
 	for i := last + 1; i < len(ids); i++ {
-		log, err := journal.Read(system, a.StateDir, ids[i])
+		log, err := journal.Read(f.system, a.StateDir, ids[i])
 		if err != nil {
 			return nil, err
 		}
-		x.add(log, a.Types())
+		x.add(f, log, a.Types())
 		if log.End != nil || i < len(ids)-1 { // otherwise it may still be running, and is read again
 			x.Last, x.modified = ids[i], true
 		}
@@ -220,18 +216,18 @@ func (a Applied) index() (*appliedIndex, error) {
 }
 
 // add may be repeated for the newest run.
-func (x *appliedIndex) add(log *journal.Log, types []drift.Type) {
+func (x *appliedIndex) add(f *facts, log *journal.Log, types []drift.Type) {
 	if log.Start != nil {
 		x.Host = log.Start.Host
 	}
-	things := managed([]*journal.Log{log}, types)
+	things := f.managed([]*journal.Log{log}, types)
 	if len(things) > 0 && !slices.Contains(x.Changing, log.RunID) {
 		x.Changing = append(x.Changing, log.RunID)
 	}
 	if log.Start != nil && log.Start.Origin.Undoes != "" {
 		x.unprune(log.Start.Origin.Undoes)
 	}
-	for _, t := range append(things, linesOf(log, types)...) {
+	for _, t := range append(things, f.linesOf(log, types)...) {
 		key := t.indexKey()
 		was, isKnown := x.Things[key]
 		if t.gone {

@@ -6,15 +6,14 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 )
 
 // isThere reports whether a part of something else can still be there. The files of users are asked about their keys, because an undo brings
 // back whole files.
 func (t *thing) isThere() bool {
 	if _, key, _ := strings.Cut(t.key(), "#"); t.keyFile() != "" {
-		return bytes.Contains(readKeys(t.keyFile()), []byte(key))
+		text, err := t.on.read(t.keyFile())
+		return err != nil || bytes.Contains(text, []byte(key))
 	}
 	return t.resource().Text("state") != "" // a command has no state
 }
@@ -31,16 +30,11 @@ func (t *thing) keyFile() string {
 	return ""
 }
 
-// readKeys returns a file with SSH keys. It is empty if the file cannot be read.
-func readKeys(file string) []byte {
-	text, _ := files.Tree{FS: fsys.System("/")}.Read(file, files.MaxContent)
-	return text
-}
-
 // keysWithout returns the lines of a file with SSH keys that remain if these things go.
-func keysWithout(things []*thing, file string) string {
+func (f *facts) keysWithout(things []*thing, file string) (string, error) {
+	text, err := f.read(file)
 	var left strings.Builder
-	for line := range strings.Lines(string(readKeys(file))) {
+	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		goes := func(t *thing) bool {
 			return t.created && t.isKey() && strings.TrimSpace(t.resource().Text("key")) == line
@@ -49,5 +43,5 @@ func keysWithout(things []*thing, file string) string {
 			left.WriteString(line + "\n")
 		}
 	}
-	return left.String()
+	return left.String(), err
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // linesOf returns the lines and blocks that a run has written or pruned. Everything else in a cleanup knows only their file.
-func linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
+func (f *facts) linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
 	for _, rec := range log.Records {
 		e := rec.Effect
 		if e == nil || e.Phase != "before" || e.Item < 0 || e.Item >= len(log.Items) {
@@ -25,7 +25,7 @@ func linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
 		if e.Name != "line_write" && !isPruned {
 			continue
 		}
-		if t := thingOf(log.Items[e.Item], withRecorded(types, log), true); t.traits != nil && t.traits.Render == drift.RenderLines {
+		if t := f.thingOf(log.Items[e.Item], withRecorded(types, log), true); t.traits != nil && t.traits.Render == drift.RenderLines {
 			t.Kind, t.Name, t.gone = "", t.id, t.resource().Text("state") == "absent"
 			found = append(found, t)
 		}
@@ -36,16 +36,16 @@ func linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
 // droppedLines returns the lines that no manifest declares any more. Without the setting prune, a cleanup knows only their file, unless a
 // manifest still declares something else of it.
 func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool) (dropped []*thing) {
-	for _, t := range knownLines(logs, types) {
+	for _, t := range c.on.knownLines(logs, types) {
 		res := t.builtIn()
 		file, line := res.Text("path"), res.Text("line")
 		isOwnThing := c.successors != nil || declared(drift.File, file)
 		if t.gone || !isOwnThing || !t.isInFile() {
 			continue
 		}
-		isEdited := slices.ContainsFunc(c.resources, func(r drift.Resource) bool { return r.ID == t.id && abandons(&r, res) })
-		isTakenOver := declared("", "the content of "+realPath(file)) || declared("", "the line "+line+" in "+realPath(file))
-		isDeclaredKey := authorizedkeys.Blob(line) != "" && hasDeclaredKey(readLogins("/").ownersOfKeys(file), line, declared)
+		isEdited := slices.ContainsFunc(c.resources, func(r drift.Resource) bool { return r.ID == t.id && c.on.abandons(&r, res) })
+		isTakenOver := declared("", "the content of "+c.on.realPath(file)) || declared("", "the line "+line+" in "+c.on.realPath(file))
+		isDeclaredKey := authorizedkeys.Blob(line) != "" && hasDeclaredKey(c.on.logins().ownersOfKeys(file), line, declared)
 		if declared("", t.id) && !isEdited || isTakenOver || isDeclaredKey {
 			continue
 		}
@@ -59,15 +59,15 @@ func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared
 }
 
 // knownLines returns the lines and blocks that the runs have written, by thing.key.
-func knownLines(logs []*journal.Log, types []drift.Type) map[string]*thing {
+func (f *facts) knownLines(logs []*journal.Log, types []drift.Type) map[string]*thing {
 	known, latest, undone := map[string]*thing{}, map[string]*thing{}, undoneRuns(logs)
 	for _, log := range logs {
-		for _, t := range linesOf(log, types) {
+		for _, t := range f.linesOf(log, types) {
 			if t.pruned && undone[log.RunID] {
 				continue
 			}
 			was := known[t.key()]
-			if earlier := latest[t.id]; earlier != nil && !earlier.gone && !t.isNew() && overlapInFile(earlier.builtIn(), t.builtIn()) {
+			if earlier := latest[t.id]; earlier != nil && !earlier.gone && !t.isNew() && f.overlapInFile(earlier.builtIn(), t.builtIn()) {
 				replaced := *earlier
 				was, earlier.gone = &replaced, !undone[log.RunID]
 			}
@@ -79,14 +79,14 @@ func knownLines(logs []*journal.Log, types []drift.Type) map[string]*thing {
 }
 
 // abandons reports whether a resource no longer finds the line that it had in an earlier declaration.
-func abandons(r, earlier *drift.Resource) bool {
-	return earlier.Text("line") != "" && !overlapInFile(earlier, r)
+func (f *facts) abandons(r, earlier *drift.Resource) bool {
+	return earlier.Text("line") != "" && !f.overlapInFile(earlier, r)
 }
 
 // judgeLine plans the removal of a dropped line, or lists it.
 func (c *Cleanup) judgeLine(t *thing) {
 	goesWithFile := slices.ContainsFunc(c.planned, func(other *thing) bool {
-		return other.Kind == drift.File && other.key() == realPath(t.resource().Text("path"))
+		return other.Kind == drift.File && other.key() == c.on.realPath(t.resource().Text("path"))
 	})
 	why := ""
 	switch {
@@ -123,14 +123,18 @@ func (c *Cleanup) judgeLine(t *thing) {
 // isIntactLine reports whether the file has the line or the block exactly once, as gyrum wrote it. Of one with secrets, that is unknown.
 func (t *thing) isIntactLine() bool {
 	r := t.resource()
-	state := partOf(r).Inspect(readKeys(r.Text("path")))
-	return r.Field("secrets") == nil && state.Managed == 1 && state.Same == 1
+	text, err := t.on.read(r.Text("path"))
+	state := partOf(r).Inspect(text)
+	return err == nil && r.Field("secrets") == nil && state.Managed == 1 && state.Same == 1
 }
 
-// isInFile reports whether the file has the text of the line or the block. Another block with the same text does not count.
+// isInFile reports whether the file may have the text of the line or the block. Another block with the same text does not count.
 func (t *thing) isInFile() bool {
 	r := t.resource()
-	text := readKeys(r.Text("path"))
+	text, err := t.on.read(r.Text("path"))
+	if err != nil {
+		return true
+	}
 	hasMarkers := r.Text("block") == "" || partOf(r).Inspect(text).Managed > 0
 	return hasMarkers && containsLines(text, r.Text("line")+r.Text("block"))
 }

@@ -1,7 +1,6 @@
 package undo
 
 import (
-	"os"
 	"slices"
 
 	"gyrum.ai/engine/drift/canonical"
@@ -23,7 +22,7 @@ func (t *thing) hasBeenDefault(things []*thing) bool {
 }
 
 func (t *thing) isDefault() bool {
-	variables, err := os.ReadFile(locale.PAMPath)
+	variables, err := t.on.read(locale.PAMPath)
 	return err == nil && t.isNamed(locale.Variable(string(variables), "LANG"))
 }
 
@@ -43,7 +42,7 @@ func (t *thing) formerDefault() string {
 func (t *thing) isNamed(name string) bool {
 	own := t.resource().Text("name")
 	providesBoth := func(e locale.Entry) bool { return e.Provides(own) && e.Provides(name) }
-	list, err := os.ReadFile(locale.ListPath)
+	list, err := t.on.read(locale.ListPath)
 	return locale.Normal(name) == locale.Normal(own) || err == nil && slices.ContainsFunc(locale.Entries(string(list)), providesBoth)
 }
 

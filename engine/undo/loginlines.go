@@ -17,10 +17,10 @@ var sudoRule = lazy.Regexp(`^([^#@\s]\S*)\s[^#]*=`)
 // undeclaredLines returns the SSH keys and sudo rules that a dropped file, block or line has left, and that no resource declares. Those of
 // expired users are closed.
 func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource, declared func(drift.ThingKind, string) bool) (working, closed []string) {
-	file := realPath(old.Text("path"))
+	file := l.on.realPath(old.Text("path"))
 	inFile := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool {
 		kind, name := r.Owned()
-		return kind != drift.File || path.Base(name) != path.Base(file) || realPath(name) != file
+		return kind != drift.File || path.Base(name) != path.Base(file) || l.on.realPath(name) != file
 	})
 	isIgnored := len(inFile) == 0 && declared(drift.File, file)
 	isRemoved := slices.ContainsFunc(inFile, func(r drift.Resource) bool { return !r.Traits().Shared && r.Text("state") == "absent" })
@@ -28,7 +28,8 @@ func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource
 		return nil, nil
 	}
 	owners := l.ownersOfKeys(file)
-	for line := range strings.Lines(string(readKeys(file))) {
+	text, _ := l.on.read(file)
+	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		admitted := l.admittedBy(file, line, owners)
 		isOfOthers := old.Traits().Shared && !hasLine(old, line)
@@ -69,7 +70,7 @@ func (l *logins) admittedBy(file, line string, owners []string) []string {
 // ownersOfKeys returns the users whose keys sshd reads from a file.
 func (l *logins) ownersOfKeys(file string) (names []string) {
 	for _, u := range l.users {
-		if slices.ContainsFunc(l.keyFiles(u), func(own string) bool { return realPath(own) == realPath(file) }) {
+		if slices.ContainsFunc(l.keyFiles(u), func(own string) bool { return l.on.realPath(own) == l.on.realPath(file) }) {
 			names = append(names, u.Name)
 		}
 	}

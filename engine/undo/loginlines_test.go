@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"gyrum.ai/engine/drift"
@@ -14,7 +13,7 @@ import (
 )
 
 func TestDroppedFilesAndLinesThatStillAdmitSomebody(t *testing.T) {
-	root := realPath(t.TempDir())
+	root := t.TempDir()
 	const keys, team, eve, fay = "/home/eve/.ssh/authorized_keys", "/etc/sudoers.d/team", "eve ALL=(ALL) NOPASSWD:ALL", "fay ALL=/bin/ls"
 	for file, text := range map[string]string{
 		"/etc/passwd":                    "eve:x:1000:1000::/home/eve:/bin/sh\ngus:x:1001:1001::/home/gus:/bin/sh\n",
@@ -27,12 +26,12 @@ func TestDroppedFilesAndLinesThatStillAdmitSomebody(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(root+file), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(root+file, []byte(strings.ReplaceAll(text, ":/home", ":"+root+"/home")), 0o644); err != nil {
+		if err := os.WriteFile(root+file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	resource := func(typ, file, fields string) drift.Resource {
-		return baseline.ResourceOf(json.RawMessage(`{"type":"` + typ + `","path":"` + root + file + `",` + fields + `}`))
+		return baseline.ResourceOf(json.RawMessage(`{"type":"` + typ + `","path":"` + file + `",` + fields + `}`))
 	}
 	whole := func(file string) drift.Resource { return resource("file", file, `"content":"x"`) }
 	line := func(text string) drift.Resource { return resource("line", team, `"line":"`+text+`"`) }
@@ -48,9 +47,9 @@ func TestDroppedFilesAndLinesThatStillAdmitSomebody(t *testing.T) {
 		"a rule that became a line":    {old: whole(team), resources: []drift.Resource{line(eve)}, want: []string{fay}},
 		"rules that sudo skips":        {old: whole(team + ".off")},
 		"an edited line":               {old: line(eve), resources: []drift.Resource{line(fay)}, want: []string{eve}},
-		"a line in a declared file":    {old: line(eve), declared: "the content of " + root + team},
+		"a line in a declared file":    {old: line(eve), declared: "the content of " + team},
 	} {
-		got, _ := readLogins(root).undeclaredLines(&c.old, c.resources, func(_ drift.ThingKind, name string) bool { return name == c.declared })
+		got, _ := factsBelow(root).logins().undeclaredLines(&c.old, c.resources, func(_ drift.ThingKind, name string) bool { return name == c.declared })
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
@@ -75,7 +74,7 @@ func TestAGrantForAllTablesKeepsItsPrivileges(t *testing.T) {
 		`"role":"r","objects":"sequences","privileges":["SELECT"]`:                   {},
 		`"role":"s","objects":"tables","privileges":["SELECT"]`:                      {},
 	} {
-		c := &Cleanup{resources: []drift.Resource{grant(fields)}}
+		c := &Cleanup{on: old.on, resources: []drift.Resource{grant(fields)}}
 		list, why := c.judgePart(old, nil, func(drift.ThingKind, string) bool { return false })
 		_, isWhole := heirOf(old.builtIn(), c.resources)
 		if (list != nil) != want.stays || isWhole != want.isWhole {

@@ -1,8 +1,8 @@
 package undo
 
 import (
+	"fmt"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -68,7 +68,7 @@ func (t *thing) builtIn() *drift.Resource {
 
 // logins is what decides who can log in to a machine, and who can become root there.
 type logins struct {
-	root    string
+	on      *facts
 	users   []passwd.User
 	groups  []passwd.Group
 	shadows []passwd.Shadow
@@ -76,17 +76,17 @@ type logins struct {
 	sudoers map[string][]string
 }
 
-// readLogins reads the accounts below a root directory. What cannot be read or parsed is missing from the result.
-func readLogins(root string) *logins {
-	text := func(file string) string { return string(readKeys(path.Join(root, file))) }
-	l := &logins{root: root, sudoers: map[string][]string{}}
-	l.users, _ = passwd.ParseUsers(text(passwd.UsersFile))
-	l.groups, _ = passwd.ParseGroups(text(passwd.GroupsFile))
-	l.shadows, _ = passwd.ParseShadows(text(passwd.ShadowFile))
-	dropIns, _ := filepath.Glob(path.Join(root, "/etc/sudoers.d/*")) // the pattern is valid
+// readLogins reads the accounts. What cannot be read or parsed is missing from the result.
+func (f *facts) readLogins() *logins {
+	l := &logins{on: f, sudoers: map[string][]string{}}
+	l.users, _ = f.users()
+	l.groups, _ = f.groups()
+	l.shadows, _ = parsed(f, passwd.ShadowFile, passwd.ParseShadows)
+	dropIns, _ := f.glob("/etc/sudoers.d/*")
 	dropIns = slices.DeleteFunc(dropIns, func(file string) bool { return strings.ContainsAny(path.Base(file), ".~") })
-	for _, file := range append(dropIns, path.Join(root, "/etc/sudoers")) {
-		l.sudoers[file] = unrestrictedIn(string(readKeys(file)))
+	for _, file := range append(dropIns, "/etc/sudoers") {
+		text, _ := f.read(file)
+		l.sudoers[file] = unrestrictedIn(string(text))
 	}
 	return l
 }
@@ -129,8 +129,8 @@ func (l *logins) hasPassword(u passwd.User) bool {
 // sshdFor returns sshd's configuration for a user, as far as it can be read.
 func (l *logins) sshdFor(u passwd.User) *sshdconfig.Config {
 	config, _ := sshdconfig.Load(sshdconfig.Source{ // the rest has sshd's defaults
-		Read:   func(file string) ([]byte, error) { return readKeys(path.Join(l.root, file)), nil },
-		Glob:   filepath.Glob,
+		Read:   func(file string) ([]byte, error) { return l.on.read(file) },
+		Glob:   l.on.glob,
 		Groups: func() ([]string, error) { return l.groupsOf(u, nil), nil },
 	}, "", u.Name)
 	return config
@@ -154,7 +154,10 @@ func (l *logins) rootHasPassword() bool {
 // hasKey reports whether a user has an SSH key after some things have gone.
 func (l *logins) hasKey(u passwd.User, going []*thing) bool {
 	going = slices.DeleteFunc(slices.Clone(going), func(t *thing) bool { return !l.isPartOfLogin(t, u) })
-	return slices.ContainsFunc(l.keyFiles(u), func(file string) bool { return !hasPath(going, file) && keysWithout(going, file) != "" })
+	return slices.ContainsFunc(l.keyFiles(u), func(file string) bool {
+		left, _ := l.on.keysWithout(going, file)
+		return !hasPath(going, file) && left != ""
+	})
 }
 
 // groupsOf returns the names of a user's groups after some things have gone.
@@ -237,4 +240,9 @@ func (l *logins) isPartOfLogin(t *thing, u passwd.User) bool {
 		return r.Text("user") == u.Name
 	}
 	return t.Kind == drift.File && slices.Contains(l.keyFiles(u), t.Name)
+}
+
+func (l *logins) isPrimaryGroup(user, group string) bool {
+	u, exists := l.user(user)
+	return exists && fmt.Sprint(u.GID) == l.on.groupID(group)
 }

@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/baseline"
 )
 
@@ -18,7 +19,7 @@ func keyLine(name string) string { return "ssh-ed25519 " + strings.Repeat(name[:
 // createdThing returns a thing that gyrum has created.
 func createdThing(declared string) *thing {
 	r := baseline.ResourceOf(json.RawMessage(declared))
-	t := &thing{Changed: host.Changed{Name: r.ID, Declared: r.Declared}, id: r.ID, created: true}
+	t := &thing{on: factsOf(nil), Changed: host.Changed{Name: r.ID, Declared: r.Declared}, id: r.ID, created: true}
 	if kind, name := r.Owned(); name != "" && !r.Traits().Shared {
 		t.Kind, t.Name = kind, name
 	}
@@ -32,7 +33,7 @@ func TestTheLastAdministratorKeepsItsLogin(t *testing.T) {
 	const (
 		account    = `{"type":"user","id":"ops","name":"ops","state":"present"}`
 		membership = `{"type":"membership","id":"sudo","user":"ops","group":"sudo","state":"present"}`
-		sudoers    = `{"type":"file","id":"sudoers","path":"ROOT/etc/sudoers.d/dev","state":"present"}`
+		sudoers    = `{"type":"file","id":"sudoers","path":"/etc/sudoers.d/dev","state":"present"}`
 	)
 	const opsKeys, rootKeys, devKeys = "home/ops/.ssh/authorized_keys", "root/.ssh/authorized_keys", "home/dev/.ssh/authorized_keys"
 	for name, c := range map[string]struct {
@@ -49,7 +50,7 @@ func TestTheLastAdministratorKeepsItsLogin(t *testing.T) {
 		"a key of somebody else is new":   {going: []string{key("ops", "ann")}, declared: []string{key("dev", "bob")}},
 		"root has a key":                  {files: map[string]string{rootKeys: keyLine("eve")}, going: []string{account, membership}, want: "ops sudo"},
 		"sshd refuses root":               {files: map[string]string{rootKeys: keyLine("eve"), "etc/ssh/sshd_config": "PermitRootLogin no"}, going: []string{account}},
-		"a key in another file":           {files: map[string]string{"keys/ops": keyLine("eve"), "etc/ssh/sshd_config": "AuthorizedKeysFile ROOT/keys/%u .ssh/authorized_keys"}, going: []string{key("ops", "ann")}, want: "ops#ann"},
+		"a key in another file":           {files: map[string]string{"keys/ops": keyLine("eve"), "etc/ssh/sshd_config": "AuthorizedKeysFile /keys/%u .ssh/authorized_keys"}, going: []string{key("ops", "ann")}, want: "ops#ann"},
 		"root's only key":                 {files: map[string]string{rootKeys: keyLine("eve")}, going: []string{key("root", "eve")}, want: "root#eve"},
 		"root has only a password":        {files: map[string]string{"etc/shadow": "root:$y$hash:1::::::\n"}, going: []string{account}},
 		"the other user has no sudo":      {files: map[string]string{devKeys: keyLine("bob")}, going: []string{account, key("dev", "bob")}, want: "dev#bob"},
@@ -59,29 +60,29 @@ func TestTheLastAdministratorKeepsItsLogin(t *testing.T) {
 		"the other one has expired":       {files: map[string]string{rootKeys: keyLine("eve"), "etc/shadow": "root:*:1:::::1:\n"}, going: []string{account}},
 		"the last password":               {files: map[string]string{opsKeys: "", "etc/shadow": "ops:$y$hash:1::::::\n"}, going: []string{account}},
 	} {
-		root := realPath(t.TempDir())
+		root := t.TempDir()
 		contents := map[string]string{
-			"etc/passwd":  "root:x:0:0::ROOT/root:/bin/sh\nops:x:1000:1000::ROOT/home/ops:/bin/sh\ndev:x:1001:1001::ROOT/home/dev:/bin/sh\n",
+			"etc/passwd":  "root:x:0:0::/root:/bin/sh\nops:x:1000:1000::/home/ops:/bin/sh\ndev:x:1001:1001::/home/dev:/bin/sh\n",
 			"etc/group":   "sudo:x:27:ops\n",
 			"etc/sudoers": "Defaults env_reset\n%sudo ALL=(ALL:ALL) ALL # comment\n",
 			opsKeys:       keyLine("ann"),
 		}
 		maps.Copy(contents, c.files)
 		for file, content := range contents {
-			if err := write(path.Join(root, file), []byte(strings.ReplaceAll(content, "ROOT", root))); err != nil {
+			if err := write(path.Join(root, file), []byte(content)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		var going []*thing
 		for _, declared := range c.going {
-			going = append(going, createdThing(strings.ReplaceAll(declared, "ROOT", root)))
+			going = append(going, createdThing(declared))
 		}
 		var resources []drift.Resource
 		for _, declared := range c.declared {
 			resources = append(resources, baseline.ResourceOf(json.RawMessage(declared)))
 		}
 		var got []string
-		for _, t := range readLogins(root).sparingLastAdministrator(going, resources) {
+		for _, t := range factsBelow(root).logins().sparingLastAdministrator(going, resources) {
 			got = append(got, t.id)
 		}
 		if strings.Join(got, " ") != c.want {
@@ -130,9 +131,12 @@ func TestARenamedFirewallRuleStays(t *testing.T) {
 	}
 	old := createdThing(rule("web", `"port":80`))
 	for fields, isSame := range map[string]bool{`"port":80`: true, `"port":"80","from":"any"`: true, `"port":81`: false, `"port":80,"from":"10.0.0.0/8"`: false} {
-		successor := newSuccessors([]drift.Resource{baseline.ResourceOf(json.RawMessage(rule("http", fields)))}).of(old)
+		successor := old.on.newSuccessors([]drift.Resource{baseline.ResourceOf(json.RawMessage(rule("http", fields)))}).of(old)
 		if (successor != "") != isSame {
 			t.Errorf("%s: the successor is %q", fields, successor)
 		}
 	}
 }
+
+// factsBelow returns the facts of a machine whose files are below a directory.
+func factsBelow(root string) *facts { return factsOf(reading{host.ReadConfig{FS: fsys.System(root)}}) }

@@ -13,14 +13,20 @@ import (
 // Lost lists what an undo could not bring back if a plan were executed, each with its reason. unkept returns which of the resources are
 // about a file or a package that gyrum could not bring back, and why.
 func Lost(plan *drift.Report, types []drift.Type, unkept func(resources []string) map[string]string) []string {
+	return Applied{Types: func() []drift.Type { return types }}.Lost(plan, unkept)
+}
+
+// Lost is like the function Lost.
+func (a Applied) Lost(plan *drift.Report, unkept func(resources []string) map[string]string) []string {
+	f, types := a.facts(), a.Types()
 	var acting []drift.Item
 	var ids, lost []string
 	for _, it := range plan.Items {
 		if misowned := canonical.Members(it.Observed).Get("misowned"); it.Blocked == "" && misowned != nil && string(misowned) != "0" {
-			lost = append(lost, fmt.Sprintf("%s: the old owners of its contents", thingOf(it, types, false)))
+			lost = append(lost, fmt.Sprintf("%s: the old owners of its contents", f.thingOf(it, types, false)))
 		}
 		if it.Blocked == "" && canonical.Members(it.Observed).Get("wrong_mode") != nil {
-			lost = append(lost, fmt.Sprintf("%s: the old modes of its files", thingOf(it, types, false)))
+			lost = append(lost, fmt.Sprintf("%s: the old modes of its files", f.thingOf(it, types, false)))
 		}
 		if it.Blocked == "" && it.Severity == drift.SeverityDrift && it.Action.Verb != drift.Chmod && it.Action.Verb != drift.Chown {
 			acting, ids = append(acting, it), append(ids, it.Resource.ID)
@@ -28,7 +34,7 @@ func Lost(plan *drift.Report, types []drift.Type, unkept func(resources []string
 	}
 	why := unkept(ids)
 	for _, it := range acting {
-		t, reason := thingOf(it, types, false), why[it.Resource.ID]
+		t, reason := f.thingOf(it, types, false), why[it.Resource.ID]
 		if step, found := compileStepOf(t); found && slices.ContainsFunc(acting, step.changesTable) {
 			continue
 		}

@@ -19,7 +19,7 @@ func (t *thing) key() string {
 		return strings.TrimSuffix(t.Name, ":"+machine.Arch())
 	}
 	if t.Kind.IsPath() {
-		return realPath(t.Name) // the manifest may have spelled it otherwise in another run
+		return t.on.realPath(t.Name) // the manifest may have spelled it otherwise in another run
 	}
 	if t.Kind == "" && t.traits != nil && t.traits.Render == drift.RenderLines {
 		return baseline.KeyOf(t.builtIn())
@@ -31,12 +31,12 @@ func (t *thing) key() string {
 }
 
 // managed returns what the runs changed. It notes for each thing whether gyrum created it, and whether it has removed it.
-func managed(logs []*journal.Log, types []drift.Type) []*thing {
+func (f *facts) managed(logs []*journal.Log, types []drift.Type) []*thing {
 	var order []string
 	known := map[string]*thing{}
 	undone := undoneRuns(logs)
 	for _, log := range logs {
-		for _, t := range thingsOf(log, types, true, &Result{}) {
+		for _, t := range f.thingsOf(log, types, true, &Result{}) {
 			if t.pruned && undone[log.RunID] {
 				continue // an undo brings a key or a setting back with its file, so no later record has it
 			}
@@ -80,7 +80,7 @@ func undoneRuns(logs []*journal.Log) map[string]bool {
 func forgetKeys(known map[string]*thing, order []string, file *thing) {
 	undone := false
 	for _, key := range order {
-		if k := known[key]; k != nil && k.Kind == "" && k.keyFile() != "" && realPath(k.keyFile()) == realPath(file.Name) {
+		if k := known[key]; k != nil && k.Kind == "" && k.keyFile() != "" && k.on.realPath(k.keyFile()) == k.on.realPath(file.Name) {
 			undone = undone || k.OldContent() == file.after
 			k.gone = k.gone || undone
 		}

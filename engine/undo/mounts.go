@@ -2,7 +2,6 @@ package undo
 
 import (
 	"fmt"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -58,8 +57,8 @@ func moveToBindSources(things []*thing) {
 		}
 		for i := first + 1; i < len(things); i++ {
 			name := things[i].path()
-			place := realPath(path.Join(source, strings.TrimPrefix(name, at)))
-			if subpath.Below(name, at) && isSameFile(path.Dir(name), path.Dir(place)) && !hasPath(things, place) {
+			place := m.on.realPath(path.Join(source, strings.TrimPrefix(name, at)))
+			if subpath.Below(name, at) && m.on.isSameFile(path.Dir(name), path.Dir(place)) && !hasPath(things, place) {
 				things[i] = things[i].movedTo(place)
 			}
 		}
@@ -72,12 +71,6 @@ func (t *thing) wasMounted() bool {
 
 func hasPath(things []*thing, name string) bool {
 	return slices.ContainsFunc(things, func(t *thing) bool { return t.path() == name })
-}
-
-func isSameFile(a, b string) bool {
-	first, errFirst := os.Stat(a)
-	second, errSecond := os.Stat(b)
-	return errFirst == nil && errSecond == nil && os.SameFile(first, second)
 }
 
 // declaredBelow returns the path of one of the things that lies below the thing's mount point, or "".

@@ -21,7 +21,7 @@ func outagesOf(log *journal.Log) []string {
 
 // broughtDown returns the services that a run has brought down without an action on their units. All restored paths are their inputs,
 // since they may be in a loop, or have reached their limit of starts.
-func (result *Result) broughtDown(things []*thing, restored map[string]bool) (services []*thing) {
+func (result *Result) broughtDown(f *facts, things []*thing, restored map[string]bool) (services []*thing) {
 	var inputs []string
 	for _, p := range slices.Sorted(maps.Keys(restored)) {
 		inputs = append(inputs, string(drift.File)+":"+p)
@@ -30,7 +30,7 @@ func (result *Result) broughtDown(things []*thing, restored map[string]bool) (se
 	for _, name := range result.outages {
 		isRestored := slices.ContainsFunc(things, func(t *thing) bool { return t.Kind == drift.Unit && t.Name == name })
 		if !isRestored {
-			services = append(services, &thing{Changed: host.Changed{Kind: drift.Unit, Name: name, Declared: declared}, isDown: true})
+			services = append(services, &thing{on: f, Changed: host.Changed{Kind: drift.Unit, Name: name, Declared: declared}, isDown: true})
 		}
 	}
 	return services

@@ -1,21 +1,24 @@
 package undo
 
 import (
-	"os/user"
+	"fmt"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/passwd"
 )
 
 // ownerNames replaces the numeric IDs of the journal with names, for those who read the plan.
 type ownerNames struct {
 	// changing has the accounts that the undo itself changes. Their names may have other IDs afterwards.
 	changing map[string]bool
+	on       *facts
 	known    map[[2]string]string
 }
 
-func newOwnerNames(things []*thing) *ownerNames {
-	n := &ownerNames{changing: map[string]bool{"keep": true}, known: map[[2]string]string{}} // keep is a keyword
+func (f *facts) newOwnerNames(things []*thing) *ownerNames {
+	n := &ownerNames{on: f, changing: map[string]bool{"keep": true}, known: map[[2]string]string{}} // keep is a keyword
 	for _, t := range things {
 		if t.Kind == drift.User || t.Kind == drift.AccountGroup {
 			n.changing[t.Name] = true
@@ -34,7 +37,7 @@ func (n *ownerNames) name(declared map[string]any) {
 		key := [2]string{field, id}
 		if n.known[key] == "" {
 			n.known[key] = id
-			if name := accountName(field, id); isPlainName(name) && !n.changing[name] {
+			if name := n.on.accountName(field, id); isPlainName(name) && !n.changing[name] {
 				n.known[key] = name
 			}
 		}
@@ -43,13 +46,17 @@ func (n *ownerNames) name(declared map[string]any) {
 }
 
 // accountName returns "" unless the name leads back to the ID.
-func accountName(field, id string) string {
+func (f *facts) accountName(field, id string) string {
 	if field == "owner" {
-		if u, err := user.LookupId(id); err == nil && userID(u.Username) == id {
-			return u.Username
+		users, _ := f.users() // the ID stays a number
+		if i := slices.IndexFunc(users, func(u passwd.User) bool { return fmt.Sprint(u.UID) == id }); i >= 0 && f.userID(users[i].Name) == id {
+			return users[i].Name
 		}
-	} else if g, err := user.LookupGroupId(id); err == nil && groupID(g.Name) == id {
-		return g.Name
+		return ""
+	}
+	groups, _ := f.groups()
+	if i := slices.IndexFunc(groups, func(g passwd.Group) bool { return fmt.Sprint(g.GID) == id }); i >= 0 && f.groupID(groups[i].Name) == id {
+		return groups[i].Name
 	}
 	return ""
 }

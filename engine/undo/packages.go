@@ -1,8 +1,9 @@
 package undo
 
 import (
+	"cmp"
 	"encoding/json"
-	"os"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -18,10 +19,12 @@ type packaged struct {
 	owners map[string]string
 	// units has the unit files of packages.
 	units map[string][]string
+	// unknown is why a list could not be read, or nil.
+	unknown error
 }
 
 // readPackaged asks dpkg's lists of files about some things.
-func readPackaged(things []*thing) *packaged {
+func (f *facts) readPackaged(things []*thing) *packaged {
 	p := &packaged{owners: map[string]string{}, units: map[string][]string{}}
 	if len(things) == 0 {
 		return p
@@ -29,18 +32,22 @@ func readPackaged(things []*thing) *packaged {
 	paths := map[string]bool{}
 	for _, t := range things {
 		if t.Kind.IsPath() {
-			paths[merged(realPath(t.Name))] = true
+			paths[merged(f.realPath(t.Name))] = true
 		}
 	}
-	for _, list := range pkgdb.Open("/").FileLists() {
-		raw, _ := os.ReadFile(list.Path)
+	lists, err := f.glob(pkgdb.FileListPattern("*"))
+	p.unknown = err
+	for _, list := range lists {
+		name := pkgdb.BaseName(strings.TrimSuffix(path.Base(list), ".list"))
+		raw, err := f.read(list)
+		p.unknown = cmp.Or(p.unknown, err)
 		for line := range strings.Lines(string(raw)) {
 			file := strings.TrimSuffix(line, "\n")
 			if strings.Contains(file, "/systemd/system/") {
-				p.units[list.Package] = append(p.units[list.Package], file)
+				p.units[name] = append(p.units[name], file)
 			}
 			if file = merged(file); paths[file] {
-				p.owners[file] = list.Package
+				p.owners[file] = name
 			}
 		}
 	}
@@ -48,17 +55,17 @@ func readPackaged(things []*thing) *packaged {
 }
 
 // merged returns one name for a path below /lib and the same below /usr/lib. dpkg can know either.
-func merged(path string) string { return strings.TrimPrefix(path, "/usr") }
+func merged(file string) string { return strings.TrimPrefix(file, "/usr") }
 
 // changedAfter reports whether dpkg did one of these to a package after a time: install, upgrade, remove.
-func changedAfter(name string, after time.Time, actions ...string) bool {
-	return slices.ContainsFunc(pkgdb.Open("/").History(), func(e pkgdb.Event) bool {
+func (f *facts) changedAfter(name string, after time.Time, actions ...string) bool {
+	return slices.ContainsFunc(f.packageHistory(), func(e pkgdb.Event) bool {
 		return e.Package == pkgdb.BaseName(name) && slices.Contains(actions, e.Action) && e.At.After(after)
 	})
 }
 
 // withAddOns adds to some things the packages that apt installed for one of them, and that depend on it in turn. apt cannot remove it alone.
-func withAddOns(things []*thing) ([]*thing, error) {
+func (f *facts) withAddOns(things []*thing) ([]*thing, error) {
 	going := map[string]bool{}
 	for _, t := range things {
 		if t.Kind == drift.Package {
@@ -68,7 +75,7 @@ func withAddOns(things []*thing) ([]*thing, error) {
 	if len(going) == 0 {
 		return things, nil
 	}
-	installed, err := pkgdb.Open("/").Installed()
+	installed, err := f.installedPackages()
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +91,7 @@ func withAddOns(things []*thing) ([]*thing, error) {
 			if !isAddOn || going[other.Name] {
 				continue
 			}
-			addOn := &thing{Changed: host.Changed{Kind: drift.Package, Name: other.Name, Observed: nothing, Declared: nothing},
+			addOn := &thing{on: f, Changed: host.Changed{Kind: drift.Package, Name: other.Name, Observed: nothing, Declared: nothing},
 				strategy: drift.Restore, at: time.Now()}
 			things = append(things, addOn)
 		}

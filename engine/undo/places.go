@@ -3,7 +3,6 @@ package undo
 import (
 	"cmp"
 	"encoding/json"
-	"os"
 	"path"
 	"strings"
 
@@ -27,8 +26,8 @@ type linkReplay struct {
 }
 
 // placesOf returns the places of those effects whose paths led through a symlink that the run changed.
-func placesOf(log *journal.Log, types []drift.Type, tree files.Tree) map[*journal.Effect]string {
-	tree.Self = uint32(os.Geteuid())
+func (f *facts) placesOf(log *journal.Log, types []drift.Type, tree files.Tree) map[*journal.Effect]string {
+	tree.Self = f.tree().Self
 	replay := linkReplay{tree, map[string]string{}}
 	for _, rec := range log.Records {
 		e := rec.Effect
@@ -58,7 +57,7 @@ func placesOf(log *journal.Log, types []drift.Type, tree files.Tree) map[*journa
 		at := resolve(tree, e.Target)
 		_, isLink := replay.targets[at]
 		if isLink && e.Phase == "after" && e.Error == "" {
-			replay.targets[at] = thingOf(log.Items[e.Item], types, false).resource().LinkTarget()
+			replay.targets[at] = f.thingOf(log.Items[e.Item], types, false).resource().LinkTarget()
 		}
 	}
 	return places

@@ -11,7 +11,6 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/backend/livekind"
 	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/internal/lazy"
@@ -46,12 +45,13 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 		return nil, err
 	}
 	defer a.save(x)
+	f := a.facts()
 	isPresent := hasID(p.Resources)
 	allowed := appliedIndex{Things: maps.Clone(x.Things)}
 	maps.DeleteFunc(allowed.Things, func(_ string, t indexed) bool {
 		return t.LostLogin || t.Kind == drift.Package || !p.Allows(t.DeclaredAs)
 	})
-	if x.Host != p.Host || len(allowed.candidates(isPresent, p.Declared)) == 0 {
+	if x.Host != p.Host || len(allowed.candidates(f, isPresent, p.Declared)) == 0 {
 		return nil, nil
 	}
 	adopted, err := a.droppedAdopted(p.Host, isPresent, p.Declared)
@@ -63,18 +63,18 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 		return nil, err
 	}
 	declared := sparing(adopted, p.Declared())
-	unchanged, done := host.ContentTest(fsys.System("/"), a.StateDir)
+	unchanged, done := host.ContentTest(f.system, a.StateDir)
 	defer done()
 
-	c := &Cleanup{successors: newSuccessors(p.Resources), resources: p.Resources, inApply: true}
+	c := &Cleanup{on: f, successors: f.newSuccessors(p.Resources), resources: p.Resources, inApply: true}
 	things, _ := c.undeclared(logs, a.Types(), declared)
 	lines := slices.DeleteFunc(c.droppedLines(logs, a.Types(), declared), func(t *thing) bool { return !p.Allows(t.declaredAs) })
-	c.judge(p.narrow(things), lines, declared, unchanged)
+	c.judge(p.narrow(f, things), lines, declared, unchanged)
 	return p.removalsOf(c.planned), nil
 }
 
 // narrow returns those things that an apply may remove if a cleanup would.
-func (p Pruning) narrow(all []*thing) []*thing {
+func (p Pruning) narrow(f *facts, all []*thing) []*thing {
 	things := slices.DeleteFunc(slices.Clone(all), func(t *thing) bool { return !p.Allows(t.declaredAs) || !t.isPrunable() })
 	var earlier []drift.Resource
 	for _, t := range things {
@@ -82,7 +82,7 @@ func (p Pruning) narrow(all []*thing) []*thing {
 	}
 	spared := p.Spares(earlier)
 	things = slices.DeleteFunc(things, func(t *thing) bool { return spared[t.id] })
-	logins := readLogins("/")
+	logins := f.logins()
 	var needed []string // homes, mount points, and the files of the units and projects that stay
 	for _, u := range logins.users {
 		needed = append(needed, u.Home)
@@ -177,10 +177,11 @@ func depth(t *thing) int {
 
 // newCleanup returns a cleanup for a host with these resources.
 func (a Applied) newCleanup(resources []drift.Resource) *Cleanup {
+	f := a.facts()
 	if !a.Prunes {
-		return &Cleanup{resources: resources}
+		return &Cleanup{on: f, resources: resources}
 	}
-	return &Cleanup{successors: newSuccessors(resources), resources: resources}
+	return &Cleanup{on: f, successors: f.newSuccessors(resources), resources: resources}
 }
 
 // stops reports whether a dropped unit is stopped although its file stays. That of sshd never is.
@@ -196,7 +197,7 @@ func (c *Cleanup) endsLogin(t *thing, stays bool) bool {
 		return false
 	}
 	if t.Kind == drift.User {
-		return readLogins("/").mayWork(t.Name)
+		return c.on.logins().mayWork(t.Name)
 	}
 	return c.inApply || stays && !t.hasEnded()
 }
@@ -239,7 +240,7 @@ func (a Applied) HasHad(matches func(id string) bool) bool {
 	for _, t := range x.Things {
 		ids = append(ids, t.ID)
 	}
-	if adopted, err := baseline.ReadAdopted(fsys.ReadOnly(fsys.System("/")), a.StateDir); err == nil {
+	if adopted, err := baseline.ReadAdopted(a.facts().system, a.StateDir); err == nil {
 		ids = slices.AppendSeq(ids, maps.Keys(adopted.Things))
 	}
 	return slices.ContainsFunc(ids, matches)

@@ -4,15 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/user"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/backend/livekind"
 	"gyrum.ai/engine/internal/manifest/implied"
@@ -24,7 +21,7 @@ import (
 func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, string) bool, unchanged Unchanged) []*thing {
 	goes := map[*thing]bool{}
 	gone := map[string]bool{}
-	known := readPackaged(things)
+	known := c.on.readPackaged(things)
 	// A directory comes after what it contains, and a unit after what brings it.
 	order := slices.SortedStableFunc(slices.Values(things), func(a, b *thing) int {
 		return cmp.Or(cmp.Compare(turn(a), turn(b)), cmp.Compare(len(b.Name), len(a.Name)))
@@ -41,7 +38,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 		case drift.User, drift.AccountGroup:
 			list, why = &c.Never, "files may belong to it; declare it absent, and an apply removes it"
 		case drift.File, drift.Directory:
-			if _, err := os.Lstat(t.Name); err != nil {
+			if !c.on.mayExist(t.Name) {
 				continue // somebody removed it
 			}
 			list, why = c.judgePath(t, gone, known, declared, unchanged)
@@ -122,13 +119,16 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 	if p := t.declaredBelow(c.kept); p != "" {
 		return &c.InUse, "a manifest declares " + p + " in it"
 	}
-	if _, file := t.resource().Owned(); t.resource().Traits().Shared && declared("", "the content of "+realPath(file)) {
+	if _, file := t.resource().Owned(); t.resource().Traits().Shared && declared("", "the content of "+c.on.realPath(file)) {
 		return &c.InUse, "a manifest declares the whole file " + file
 	}
 	var part struct{ User, Group string }
 	_ = json.Unmarshal(t.Declared, &part) // other resources need not have these
 	if file := t.keyFile(); file != "" {
-		switch left := keysWithout(things, file); {
+		left, err := c.on.keysWithout(things, file)
+		switch {
+		case err != nil:
+			return &c.InUse, "its file cannot be read: " + err.Error()
 		case declared(drift.File, file):
 			return &c.InUse, "a manifest declares the whole file " + file
 		case strings.Contains(left, strings.TrimPrefix(t.key(), part.User+"#")):
@@ -136,7 +136,7 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 		case part.User == "root" && left == "" && !c.inApply: // an apply spares the last administrator, whoever that is
 			return &c.InUse, "root has no other key"
 		}
-	} else if u, err := user.Lookup(part.User); err == nil && t.traits.Checks(drift.ConflictMembership) && u.Gid == groupID(part.Group) {
+	} else if t.traits.Checks(drift.ConflictMembership) && c.on.logins().isPrimaryGroup(part.User, part.Group) {
 		return &c.InUse, "it is the user's primary group now"
 	}
 	return nil, ""
@@ -146,7 +146,7 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, declared func(drift.ThingKind, string) bool, unchanged Unchanged) (*[]string, string) {
 	var foreign string
 	if t.Kind == drift.Directory { // a link to a directory can go, whatever is in there
-		foreign = remainingEntry(t.Name, gone)
+		foreign = c.on.remainingEntry(t.Name, gone)
 	}
 	same, err := unchanged(t.Name, t.after)
 	switch {
@@ -160,13 +160,15 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 		return &c.Changed, "somebody changed it before gyrum wrote it again"
 	case t.content && (err != nil || !same) || !t.hasDeclaredAccess():
 		return &c.Changed, "somebody changed it after gyrum wrote it"
-	case known.owners[merged(realPath(t.Name))] != "":
-		return &c.InUse, "it belongs to the package " + known.owners[merged(realPath(t.Name))]
+	case known.unknown != nil:
+		return &c.InUse, "it is unknown whether it belongs to a package: " + known.unknown.Error()
+	case known.owners[merged(c.on.realPath(t.Name))] != "":
+		return &c.InUse, "it belongs to the package " + known.owners[merged(c.on.realPath(t.Name))]
 	case declared("", t.Name):
 		return &c.InUse, "a manifest declares a key in it"
-	case realPath(t.Name) == "/root/.ssh/authorized_keys":
+	case c.on.realPath(t.Name) == "/root/.ssh/authorized_keys":
 		return &c.InUse, "root logs in with the keys in it"
-	case t.isHome() && userID(t.resource().Text("owner")) != "":
+	case t.isHome() && c.on.mayHaveAccount(drift.User, t.resource().Text("owner")):
 		return &c.InUse, "it is the home directory of " + t.resource().Text("owner")
 	case foreign != "":
 		return &c.InUse, "it contains " + foreign + ", which gyrum did not create"
@@ -175,11 +177,11 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 }
 
 // remainingEntry returns the name of the first entry of a directory that is not among the paths that go, or "".
-func remainingEntry(dir string, gone map[string]bool) string {
-	entries, _ := os.ReadDir(dir) // the plugin refuses to remove a directory that is not empty
-	for _, e := range entries {
-		if !gone[path.Join(dir, e.Name())] {
-			return e.Name()
+func (f *facts) remainingEntry(dir string, gone map[string]bool) string {
+	names, _ := f.names(dir) // the plugin refuses to remove a directory that is not empty
+	for _, name := range names {
+		if !gone[path.Join(dir, name)] {
+			return name
 		}
 	}
 	return ""
@@ -191,7 +193,7 @@ func (t *thing) isHome() bool { return implied.KindOf(t.resource()) == implied.H
 // declared last. A link leads where it led.
 func (t *thing) hasDeclaredAccess() bool {
 	res := t.resource() // what it does not say is not compared
-	is, err := files.Tree{FS: fsys.System("/")}.Stat(t.Name)
+	is, err := t.on.tree().Stat(t.Name)
 	if err != nil || is.Target != res.LinkTarget() || t.content && res.LinkTarget() == "" && is.Kind != fsys.KindFile {
 		return false
 	}
@@ -199,21 +201,7 @@ func (t *thing) hasDeclaredAccess() bool {
 		return true // its user may be gone, and until then decides about the mode
 	}
 	mode, err := strconv.ParseUint(res.Text("mode"), 8, 32)
-	return (err != nil || uint32(mode) == uint32(is.Mode)) && isAccount(res.Text("owner"), is.UID, userID) && isAccount(res.Text("group"), is.GID, groupID)
-}
-
-func userID(name string) string {
-	if u, err := user.Lookup(name); err == nil {
-		return u.Uid
-	}
-	return ""
-}
-
-func groupID(name string) string {
-	if g, err := user.LookupGroup(name); err == nil {
-		return g.Gid
-	}
-	return ""
+	return (err != nil || uint32(mode) == uint32(is.Mode)) && isAccount(res.Text("owner"), is.UID, t.on.userID) && isAccount(res.Text("group"), is.GID, t.on.groupID)
 }
 
 // isAccount reports whether a declared owner or group, which may be a number, has this id.
@@ -227,10 +215,10 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 	if !t.created {
 		return &c.Never, "it was installed before gyrum changed it"
 	}
-	if changedAfter(t.Name, t.at, "install") {
+	if c.on.changedAfter(t.Name, t.at, "install") {
 		return &c.Changed, "somebody installed it again after gyrum did"
 	}
-	if pkgdb.BaseName(t.Name) == "sudo" && !readLogins("/").rootHasPassword() {
+	if pkgdb.BaseName(t.Name) == "sudo" && !c.on.logins().rootHasPassword() {
 		return &c.InUse, "it refuses its removal while root has no password"
 	}
 	units := known.units[pkgdb.BaseName(t.Name)]

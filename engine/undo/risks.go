@@ -39,9 +39,10 @@ var grantKinds = []drift.ThingKind{livekind.DatabaseGrant, livekind.Permissions}
 // Risks lists why a person should decide about the undo of a run, apart from what it cannot restore: it would fail, downgrade a
 // package, or restore access that the run may have revoked. plan is that of the undo, and machine is the host.
 func Risks(log *journal.Log, types []drift.Type, plan *drift.Report, machine host.ReadConfig) []string {
-	risks := risksOfPlan(plan, types, machine.Packages)
-	keyFiles := keyFilesOf(log, types)
-	for _, t := range thingsOf(log, types, false, &Result{}) {
+	f := factsOf(reading{machine})
+	risks := f.risksOfPlan(plan, types, machine.Packages)
+	keyFiles := f.keyFilesOf(log, types)
+	for _, t := range f.thingsOf(log, types, false, &Result{}) {
 		revokes := t.revokesAccess()
 		if t.Kind.IsPath() {
 			isGrantList := keyFiles[t.Name] || grantList().MatchString(t.Name)
@@ -54,9 +55,9 @@ func Risks(log *journal.Log, types []drift.Type, plan *drift.Report, machine hos
 	return risks
 }
 
-func risksOfPlan(plan *drift.Report, types []drift.Type, packages host.Packages) (risks []string) {
+func (f *facts) risksOfPlan(plan *drift.Report, types []drift.Type, packages host.Packages) (risks []string) {
 	for _, it := range plan.Items {
-		t := thingOf(it, types, false)
+		t := f.thingOf(it, types, false)
 		switch {
 		case it.Blocked != "":
 			risks = append(risks, fmt.Sprintf("it cannot restore %s: %s", t, it.Blocked))
@@ -78,10 +79,10 @@ func isAtLeast(packages host.Packages, version, other string) bool {
 }
 
 // keyFilesOf returns the files in which a run has changed SSH keys. sshd's settings can give them any name.
-func keyFilesOf(log *journal.Log, types []drift.Type) map[string]bool {
+func (f *facts) keyFilesOf(log *journal.Log, types []drift.Type) map[string]bool {
 	found := map[string]bool{}
 	for i, it := range log.Items {
-		if !thingOf(it, types, false).isKey() {
+		if !f.thingOf(it, types, false).isKey() {
 			continue
 		}
 		for _, effect := range log.Effects(i) {

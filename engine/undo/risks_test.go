@@ -35,7 +35,7 @@ func TestWhichChangesMayRevokeAccess(t *testing.T) {
 	} {
 		typ := canonical.Members([]byte(c.declared)).Text("type")
 		it := drift.Item{Resource: drift.ResourceRef{Type: typ, ID: typ + ":x"}, Declared: json.RawMessage(c.declared), Observed: json.RawMessage(c.observed)}
-		changed := thingOf(it, []drift.Type{{Name: typ, Traits: *drift.TraitsOf(typ)}}, false)
+		changed := factsOf(nil).thingOf(it, []drift.Type{{Name: typ, Traits: *drift.TraitsOf(typ)}}, false)
 		if got := changed.revokesAccess(); got != c.want {
 			t.Errorf("%s after %s: %t", c.declared, c.observed, got)
 		}

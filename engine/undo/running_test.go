@@ -1,26 +1,37 @@
 package undo
 
 import (
+	"context"
 	"testing"
 
+	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/tool/tooltest"
 )
 
 func TestAnUndoSaysIfItIsUnknownWhetherAUnitRuns(t *testing.T) {
 	for _, c := range []struct {
-		script  string
-		runs    bool
-		remarks int
+		script    string
+		runs      bool
+		isUnknown bool
 	}{
-		{"echo active", true, 0},
-		{"echo inactive; exit 3", false, 0},
-		{tooltest.Dies, false, 1},
+		{"echo active", true, false},
+		{"echo inactive; exit 3", false, false},
+		{tooltest.Dies, false, true},
 	} {
 		tooltest.Fake(t, "systemctl", c.script)
-		var result Result
-		runs := result.isRunning(&thing{})
-		if runs != c.runs || len(result.Impossible) != c.remarks {
-			t.Errorf("%s: got %v, %q", c.script, runs, result.Impossible)
+		if runs, err := isActive("a.service"); runs != c.runs || (err != nil) != c.isUnknown {
+			t.Errorf("%s: got %v, %v", c.script, runs, err)
 		}
 	}
+	var result Result
+	unit := &thing{on: factsOf(reading{host.ReadConfig{Units: silentUnits{}}})}
+	if result.isRunning(unit) || len(result.Impossible) != 1 {
+		t.Errorf("the remarks are %q", result.Impossible)
+	}
+}
+
+type silentUnits struct{ host.Units }
+
+func (silentUnits) Unit(context.Context, host.UnitQuery) (host.UnitState, error) {
+	return host.UnitState{}, context.DeadlineExceeded
 }

@@ -40,12 +40,13 @@ func KindOf(r journal.Summary) string {
 
 // TookBack reports whether a run was an undo, and a plan makes changes that it may have taken back.
 func TookBack(log *journal.Log, types []drift.Type, plan *drift.Report) bool {
+	f := factsOf(nil)
 	undone := map[string]bool{}
 	for _, it := range log.Items {
-		undone[thingOf(it, types, false).place()] = true
+		undone[f.thingOf(it, types, false).place()] = true
 	}
 	return IsUndo(log) && slices.ContainsFunc(plan.Items, func(it drift.Item) bool {
-		t := thingOf(it, types, false)
+		t := f.thingOf(it, types, false)
 		return it.Severity == drift.SeverityDrift && (t.Kind == "" || undone[t.place()]) // an SSH key comes back with its whole file
 	})
 }

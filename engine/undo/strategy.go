@@ -26,8 +26,8 @@ var errUnknownChange = errors.New("gyrum does not know what it changes")
 var stateMember = map[drift.ThingKind]string{drift.Package: "installed", drift.Unit: "active"}
 
 // thingOf returns what an undo or a cleanup takes back of an item: the thing that its resource owns, or else the resource itself.
-func thingOf(it drift.Item, types []drift.Type, cleanup bool) *thing {
-	t := &thing{Changed: host.Changed{Name: it.Resource.ID, Observed: it.Observed}, id: it.Resource.ID, strategy: drift.Restore}
+func (f *facts) thingOf(it drift.Item, types []drift.Type, cleanup bool) *thing {
+	t := &thing{on: f, Changed: host.Changed{Name: it.Resource.ID, Observed: it.Observed}, id: it.Resource.ID, strategy: drift.Restore}
 	i := slices.IndexFunc(types, func(t drift.Type) bool { return t.Name == it.Resource.Type })
 	if i < 0 {
 		return t

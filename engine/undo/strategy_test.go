@@ -24,7 +24,7 @@ func TestStrategies(t *testing.T) {
 		{ownsPackage, `{"name":"a"}`, `{"there":true}`, "its type does not support undo"},
 	} {
 		it := drift.Item{Resource: drift.ResourceRef{Type: "x_a", ID: "x_a:a"}, Declared: []byte(tt.declared), Observed: []byte(tt.observed)}
-		r, err := thingOf(it, []drift.Type{{Name: "x_a", Traits: tt.traits}}, false).takeBack(false)
+		r, err := factsOf(nil).thingOf(it, []drift.Type{{Name: "x_a", Traits: tt.traits}}, false).takeBack(false)
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprint(r.Declared)

@@ -18,16 +18,17 @@ import (
 
 // successors finds the declared resources that have taken a dropped thing over under another id, so that its removal would undo their work.
 type successors struct {
+	on        *facts
 	resources []drift.Resource
 	// paths has the paths that the resources have or make, and all directories above them. units has the units by their own names.
 	paths, units func() map[string]string
 	finder       func() *unitfile.Finder
 }
 
-func newSuccessors(resources []drift.Resource) *successors {
-	s := &successors{resources: slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return r.Text("state") == "absent" })}
+func (f *facts) newSuccessors(resources []drift.Resource) *successors {
+	s := &successors{on: f, resources: slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return r.Text("state") == "absent" })}
 	s.paths, s.units = sync.OnceValue(s.findPaths), sync.OnceValue(s.findUnits)
-	s.finder = sync.OnceValue(func() *unitfile.Finder { return unitfile.NewFinder(unitfile.Disk()) })
+	s.finder = sync.OnceValue(f.unitFinder)
 	return s
 }
 
@@ -45,7 +46,7 @@ func (s *successors) of(t *thing) string {
 	}
 	old := t.builtIn()
 	for i := range s.resources {
-		if r := &s.resources[i]; overlapInFile(old, r) || isSameRule(old, r) {
+		if r := &s.resources[i]; s.on.overlapInFile(old, r) || isSameRule(old, r) {
 			return r.ID
 		}
 	}
@@ -66,7 +67,7 @@ func (s *successors) findPaths() map[string]string {
 		}
 	}
 	for _, p := range slices.Sorted(maps.Keys(paths)) {
-		for real := realPath(p); real != "/" && paths[real] == ""; real = path.Dir(real) {
+		for real := s.on.realPath(p); real != "/" && paths[real] == ""; real = path.Dir(real) {
 			paths[real] = paths[p]
 		}
 	}
@@ -92,8 +93,8 @@ func heirOf(old *drift.Resource, resources []drift.Resource) (id string, isWhole
 }
 
 // overlapInFile reports whether two lines, blocks or settings may be the same text of one file.
-func overlapInFile(old, r *drift.Resource) bool {
-	if !old.Traits().Shared || !r.Traits().Shared || realPath(old.Text("path")) != realPath(r.Text("path")) {
+func (f *facts) overlapInFile(old, r *drift.Resource) bool {
+	if !old.Traits().Shared || !r.Traits().Shared || f.realPath(old.Text("path")) != f.realPath(r.Text("path")) {
 		return false
 	}
 	oldText, text := old.Text("line")+old.Text("block"), r.Text("line")+r.Text("block")

@@ -37,7 +37,7 @@ func compileStepOf(t *thing) (step compileStep, found bool) {
 		}
 		words = strings.Fields(script)
 	}
-	files := services.Disk("/")
+	files := serviceFiles{t.on}
 	for _, s := range services.Installed(files) {
 		if !s.HasTables {
 			continue

@@ -7,7 +7,6 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/unconfirmed"
 )
@@ -16,6 +15,7 @@ import (
 type thing struct {
 	// byUndo is set if an undo changed it last.
 	byUndo bool
+	on     *facts // of the machine that has it
 	host.Changed
 	id       string        // of its resource
 	traits   *drift.Traits // of the resource's type; nil if that is unknown
@@ -43,7 +43,7 @@ type thing struct {
 
 // thingsOf returns what the run changed, in that order, each thing once. It adds to the result what belongs to nothing. For a cleanup, an
 // SSH key is a thing, and not the file that has it.
-func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result) []*thing {
+func (f *facts) thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result) []*thing {
 	var things []*thing
 	known := map[string]*thing{}
 	types = withRecorded(types, log)
@@ -53,14 +53,14 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 			effects[rec.Effect.Item] = append(effects[rec.Effect.Item], rec.Effect)
 		}
 	}
-	tree := files.Tree{FS: fsys.System("/"), DirCache: &files.DirCache{}}
+	tree := files.Tree{FS: f.system, DirCache: &files.DirCache{}}
 	defer tree.DirCache.Forget()
-	places := placesOf(log, types, tree)
+	places := f.placesOf(log, types, tree)
 	for i, it := range log.Items {
 		if cleanup && it.Role == drift.PatchRole {
 			continue // no manifest ever declared a new dependency, such as a kernel
 		}
-		t := thingOf(it, types, cleanup)
+		t := f.thingOf(it, types, cleanup)
 		if t.Kind == drift.Unit || t.Kind == drift.Package {
 			if before := log.Before(it.Resource.ID); before != nil {
 				t.Observed = before // another package of the run may have installed or started it before its own action
@@ -73,7 +73,7 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 			changed := t
 			if (t.Kind.IsPath() || t.Kind == "" && !cleanup && t.strategy == drift.Restore && path.IsAbs(e.Target)) && path.Clean(e.Target) != path.Clean(t.Name) {
 				// A directory of which only declared files are to stay has removed another one, or a key is in the file of a user.
-				changed = &thing{Changed: host.Changed{Kind: drift.File, Name: e.Target}}
+				changed = &thing{on: f, Changed: host.Changed{Kind: drift.File, Name: e.Target}}
 			}
 			changed = changed.atPlace(e.Target, places[e], cleanup, tree)
 			key := changed.placeIn(tree)
@@ -108,7 +108,7 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 }
 
 // place returns one name for a thing, however a resource spells its path. A catalog can declare a path only once.
-func (t *thing) place() string { return t.placeIn(files.Tree{FS: fsys.System("/")}) }
+func (t *thing) place() string { return t.placeIn(t.on.tree()) }
 
 func (t *thing) placeIn(tree files.Tree) string {
 	if !t.Kind.IsPath() {
@@ -116,9 +116,6 @@ func (t *thing) placeIn(tree files.Tree) string {
 	}
 	return resolve(tree, t.Name)
 }
-
-// realPath returns a path without symlinks to folders.
-func realPath(name string) string { return resolve(files.Tree{FS: fsys.System("/")}, name) }
 
 func resolve(tree files.Tree, name string) string {
 	if real, err := tree.Resolve(name); err == nil {

@@ -7,7 +7,6 @@ package undo
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,7 +14,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"gopkg.in/yaml.v3"
 
@@ -23,12 +21,9 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/undorole"
-	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/internal/manifest/implied"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/systemctl"
-	"gyrum.ai/internal/tool"
 )
 
 // roles are the roles that the catalog declares, in the order of execution. Units stop before their files and packages go. Each kind
@@ -74,6 +69,11 @@ func Write(dir string, log *journal.Log, types []drift.Type, contents Contents, 
 
 // WriteStreamed is like Write, but holds no content in memory.
 func WriteStreamed(dir string, log *journal.Log, types []drift.Type, contents Copies, unchanged Unchanged) (*Result, error) {
+	return Applied{Types: func() []drift.Type { return types }}.WriteUndo(dir, log, contents, unchanged)
+}
+
+// WriteUndo is like WriteStreamed.
+func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchanged Unchanged) (*Result, error) {
 	if log.Start == nil {
 		return nil, fmt.Errorf("run %s has no readable beginning, so it cannot be undone", log.RunID)
 	}
@@ -84,15 +84,16 @@ func WriteStreamed(dir string, log *journal.Log, types []drift.Type, contents Co
 	if IsUndo(log) {
 		result.does = redoing
 	}
-	things, restart := result.splitPatch(log, thingsOf(log, types, false, result))
+	f := a.facts()
+	things, restart := result.splitPatch(log, f.thingsOf(log, a.Types(), false, result))
 	moveToBindSources(things)
 	noteSpellings(things)
-	return result, result.write(dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
+	return result, result.write(f, dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
 }
 
 // write writes the catalog that brings the things back to their state before the first of their effects. readers are units that stay as they
 // are. They read their files again if one of those changes.
-func (result *Result) write(dir, description string, things, readers []*thing, contents Copies, unchanged Unchanged) error {
+func (result *Result) write(f *facts, dir, description string, things, readers []*thing, contents Copies, unchanged Unchanged) error {
 	if err := errors.Join(os.MkdirAll(filepath.Join(dir, "hosts"), 0o700), os.MkdirAll(filepath.Join(dir, "host-roles"), 0o700)); err != nil {
 		return err
 	}
@@ -104,7 +105,7 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 	var resources []map[string]any
 	byRole := map[string][]map[string]any{}
 	restored, removed := map[string]bool{}, map[string]bool{} // paths
-	unpacked, owners := newArchives(things), newOwnerNames(things)
+	unpacked, owners := newArchives(things), f.newOwnerNames(things)
 	steps := map[*thing]compileStep{}
 	for i, t := range slices.Backward(things) {
 		if step, found := compileStepOf(t); found && result.does != cleaning {
@@ -124,7 +125,7 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 		if err == nil && r.Declared["state"] == "absent" && t.isCheckout() && restoresBelow(resources, t.resource().Text("path")) {
 			err = errors.New("it stays, because files in it are restored; " + advice.Command("cleanup") + " removes it once no manifest declares it")
 		}
-		if err == nil && r.Declared["state"] == "absent" && implied.KindOf(t.resource()) != "" && remainingEntry(t.Name, removed) != "" {
+		if err == nil && r.Declared["state"] == "absent" && implied.KindOf(t.resource()) != "" && f.remainingEntry(t.Name, removed) != "" {
 			err = errors.New("it stays, because it is not empty")
 		}
 		if err == nil && r.Declared["state"] == "absent" {
@@ -188,13 +189,13 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 	for _, t := range things {
 		readAgain(resources, t, restored)
 	}
-	for _, t := range slices.Concat(readers, result.broughtDown(slices.Concat(things, readers), restored)) {
+	for _, t := range slices.Concat(readers, result.broughtDown(f, slices.Concat(things, readers), restored)) {
 		unit := map[string]any{"type": "systemd_unit", "name": t.Name, "state": "started"}
 		hasRestoredInput := readAgain(append(resources, unit), t, restored)
 		if !hasRestoredInput && !t.isDown {
 			continue
 		}
-		if t.isDown || t.mustRun || (initroot.Check() == nil && result.isRunning(t)) {
+		if t.isDown || t.mustRun || result.isRunning(t) {
 			role := result.roleOf(t.Kind, unit)
 			resources, byRole[role] = append(resources, unit), append(byRole[role], unit)
 		}
@@ -216,28 +217,23 @@ func (result *Result) write(dir, description string, things, readers []*thing, c
 // isRunning reports whether the unit of a thing is known to run. If systemd does not answer, the undo must not start the unit, and
 // says that it is left as it is.
 func (result *Result) isRunning(t *thing) bool {
-	state, err := tool.Systemctl(context.Background(), time.Minute, "is-active", "--", t.Name)
+	runs, err := t.on.runs(t.Name)
 	if err != nil {
 		result.Impossible = append(result.Impossible, fmt.Sprintf("%s: it does not read its restored files, since it is unknown whether it runs: %v", t, err))
 	}
-	return systemctl.IsActive(state)
+	return runs
 }
 
 // isGoneAccount reports whether something else removed a user or a group after the run. An undo must let nobody in again.
 func (t *thing) isGoneAccount() bool {
-	switch {
-	case t.resource().Text("state") == "absent":
-		return false
-	case t.Kind == drift.User:
-		return userID(t.Name) == ""
-	}
-	return t.Kind == drift.AccountGroup && groupID(t.Name) == ""
+	isAccount := t.Kind == drift.User || t.Kind == drift.AccountGroup
+	return isAccount && t.resource().Text("state") != "absent" && !t.on.mayHaveAccount(t.Kind, t.Name)
 }
 
 // changedSince reports whether something else has changed the thing since the run.
 func (t *thing) changedSince(unchanged Unchanged) bool {
 	if t.Kind == drift.Package {
-		return changedAfter(t.Name, t.at, "install", "upgrade", "remove")
+		return t.on.changedAfter(t.Name, t.at, "install", "upgrade", "remove")
 	}
 	if !t.Kind.IsPath() || !t.content {
 		return false

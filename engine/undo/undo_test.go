@@ -66,8 +66,8 @@ func FuzzRecords(f *testing.F) {
 // Only of a line does a cleanup say how to remove it. A repository for apt has a key, too.
 func TestWhatWasThereBeforeStays(t *testing.T) {
 	for typ, want := range map[string]bool{"line": true, "apt_source": false} {
-		it := &thing{Changed: host.Changed{Kind: drift.File, Name: "/etc/passwd", Declared: []byte(`{"type":"` + typ + `","key":"k"}`)}}
-		_, why := (&Cleanup{Result: &Result{}}).judgePath(it, nil, &packaged{}, nil, func(string, string) (bool, error) { return true, nil })
+		it := &thing{on: factsOf(nil), Changed: host.Changed{Kind: drift.File, Name: "/etc/passwd", Declared: []byte(`{"type":"` + typ + `","key":"k"}`)}}
+		_, why := (&Cleanup{on: it.on, Result: &Result{}}).judgePath(it, nil, &packaged{}, nil, func(string, string) (bool, error) { return true, nil })
 		if strings.Contains(why, "declare the line absent") != want {
 			t.Errorf("%s: %s", typ, why)
 		}
@@ -82,7 +82,7 @@ func TestTheContentBesideAFailure(t *testing.T) {
 	log := &journal.Log{Items: []drift.Item{{Resource: drift.ResourceRef{Type: "file", ID: "file:/a"}, Declared: []byte(`{"path":"/a"}`)}}, Records: []journal.Record{
 		effect("before", "file_replace", "sha256:1", ""), effect("after", "file_replace", "sha256:1", ""), effect("before", "file_mode", "", ""), effect("after", "file_mode", "", "no"),
 	}}
-	if things := thingsOf(log, types, false, &Result{}); len(things) != 1 || things[0].after != "sha256:1" {
+	if things := factsOf(nil).thingsOf(log, types, false, &Result{}); len(things) != 1 || things[0].after != "sha256:1" {
 		t.Errorf("%+v", things)
 	}
 }
@@ -125,7 +125,7 @@ func TestAUnitThatCouldNotBeObserved(t *testing.T) {
 		{Kind: journal.KindPlan, Plan: first}, {Kind: journal.KindPlan, Plan: second},
 		{Kind: journal.KindEffect, Effect: &journal.Effect{Phase: "before", Name: "unit_restart", Target: "a"}},
 	}}
-	if things := thingsOf(log, types, false, &Result{}); len(things) != 1 || string(things[0].Observed) != `{"active":true}` {
+	if things := factsOf(nil).thingsOf(log, types, false, &Result{}); len(things) != 1 || string(things[0].Observed) != `{"active":true}` {
 		t.Errorf("%+v", things)
 	}
 }

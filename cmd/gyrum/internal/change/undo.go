@@ -112,7 +112,8 @@ func (r *run) writeUndo(dir string, run *local.Run) (*undo.Result, error) {
 	}
 	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
 	defer done()
-	result, err := undo.WriteStreamed(dir, run.Log, types,
+	applied := undo.Applied{StateDir: r.Config.StateDir, Types: func() []drift.Type { return types }, Machine: r.Config.Machine}
+	result, err := applied.WriteUndo(dir, run.Log,
 		func(digest string, w io.Writer) (string, error) {
 			private := host.KeptPrivately(r.Config.StateDir, digest)
 			if private != "" {

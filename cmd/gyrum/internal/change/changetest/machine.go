@@ -6,7 +6,7 @@
 //	outcome, err := m.Runner(catalog, change.ViaSSH).Do(ctx, request)
 //
 // The machine runs sshd and the service App. The contents of a few files decide whether those and the network work, so an undo that
-// restores the files also ends the failure. A cleanup looks at the disk, so it finds only files in a test's temporary directory.
+// restores the files also ends the failure.
 package changetest
 
 import (
@@ -97,6 +97,7 @@ func NewMachine(t testing.TB, store *plugin.Store, name string) *Machine {
 	m := &Machine{Host: hosttest.NewHost(), Name: name, StateDir: filepath.Join(dir, "state"), plugins: store}
 	m.Timer = &Timer{machine: m}
 	t.Cleanup(m.Timer.stop)
+	t.Cleanup(func() { os.Remove(state.AppliedIndex.Of(m.StateDir).Path(store.Cache())) })
 
 	for _, file := range []string{AppConfig, AppKey, NetworkConfig, AccessConfig, BootFirewall} {
 		m.FS.AddFile(file, Working, 0o644)

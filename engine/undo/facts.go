@@ -1,0 +1,235 @@
+package undo
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/initroot"
+	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/systemctl"
+	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/unitfile"
+)
+
+// This file has all that the package reads from a machine. Only the timer in pending.go goes its own way.
+
+// Machine is a host other than this machine, such as a model in a test. An engine.Machine is one.
+type Machine interface {
+	Reading() host.ReadConfig
+	Writing() host.WriteConfig
+}
+
+// facts answers the questions of one decision about a machine.
+type facts struct {
+	// machine is nil for this machine.
+	machine Machine
+	system  fsys.ReadFS
+	// users, groups and logins read their files once.
+	users  func() ([]passwd.User, error)
+	groups func() ([]passwd.Group, error)
+	logins func() *logins
+}
+
+func factsOf(machine Machine) *facts {
+	f := &facts{machine: machine, system: fsys.ReadOnly(fsys.System("/"))}
+	if machine != nil {
+		f.system = machine.Reading().FS
+	}
+	f.users = sync.OnceValues(func() ([]passwd.User, error) { return parsed(f, passwd.UsersFile, passwd.ParseUsers) })
+	f.groups = sync.OnceValues(func() ([]passwd.Group, error) { return parsed(f, passwd.GroupsFile, passwd.ParseGroups) })
+	f.logins = sync.OnceValue(f.readLogins)
+	return f
+}
+
+func (a Applied) facts() *facts { return factsOf(a.Machine) }
+
+// stateFS returns the file system for changes of gyrum's own records.
+func (a Applied) stateFS() fsys.FS {
+	if a.Machine != nil {
+		return a.Machine.Writing().FS
+	}
+	return fsys.System("/")
+}
+
+func (f *facts) tree() files.Tree { return files.Own(f.system) }
+
+// read returns the content of the regular file to which a path leads, or nil if there is none.
+func (f *facts) read(file string) ([]byte, error) {
+	is, real, err := f.tree().Follow(file)
+	if err != nil || is.Kind != fsys.KindFile {
+		return nil, err
+	}
+	text := bytes.NewBuffer([]byte{})
+	err = f.tree().CopyUnchecked(real, text)
+	return text.Bytes(), err
+}
+
+// parsed returns the entries of a file. After an error, it returns those that it could read.
+func parsed[Entry any](f *facts, file string, parse func(string) ([]Entry, error)) ([]Entry, error) {
+	text, unread := f.read(file)
+	entries, err := parse(string(text))
+	if err != nil {
+		err = fmt.Errorf("%s: %w", file, err)
+	}
+	return entries, errors.Join(unread, err)
+}
+
+// names returns the sorted entries of the directory to which a path leads, or none if there is no such directory.
+func (f *facts) names(dir string) ([]string, error) {
+	is, real, err := f.tree().Follow(dir)
+	if err != nil || is.Kind != fsys.KindDirectory {
+		return nil, err
+	}
+	names, _, err := f.tree().NamesUnchecked(real, math.MaxInt32)
+	return names, err
+}
+
+// glob returns the sorted paths that exist and match an absolute pattern.
+func (f *facts) glob(pattern string) (found []string, err error) {
+	if !strings.ContainsAny(pattern, "*?[") {
+		exists, _, err := f.tree().Exists(pattern)
+		if !exists {
+			return nil, err
+		}
+		return []string{pattern}, nil
+	}
+	dirs, err := f.glob(path.Dir(pattern))
+	for _, dir := range dirs {
+		names, unread := f.names(dir)
+		err = errors.Join(err, unread)
+		for _, name := range names {
+			if matches, _ := path.Match(path.Base(pattern), name); matches { // a malformed pattern matches nothing
+				found = append(found, path.Join(dir, name))
+			}
+		}
+	}
+	return found, err
+}
+
+// mayExist reports whether something is at a path, or that is unknown.
+func (f *facts) mayExist(name string) bool {
+	exists, _, err := f.tree().Exists(name)
+	return exists || err != nil
+}
+
+// realPath returns a path without symlinks to folders.
+func (f *facts) realPath(name string) string { return resolve(f.tree(), name) }
+
+func (f *facts) isSameFile(a, b string) bool {
+	first, _, errFirst := f.tree().Follow(a)
+	second, _, errSecond := f.tree().Follow(b)
+	return errFirst == nil && errSecond == nil && first.Exists && first.Same(second.Info)
+}
+
+// userID returns the uid of a user, or "" if none is known.
+func (f *facts) userID(name string) string {
+	users, _ := f.users() // mayHaveAccount tells a missing user from an unknown one
+	if i := slices.IndexFunc(users, func(u passwd.User) bool { return u.Name == name }); i >= 0 {
+		return fmt.Sprint(users[i].UID)
+	}
+	return ""
+}
+
+// groupID returns the gid of a group, or "" if none is known.
+func (f *facts) groupID(name string) string {
+	groups, _ := f.groups() // as in userID
+	if i := slices.IndexFunc(groups, func(g passwd.Group) bool { return g.Name == name }); i >= 0 {
+		return fmt.Sprint(groups[i].GID)
+	}
+	return ""
+}
+
+// mayHaveAccount reports whether a user or a group exists, or that is unknown.
+func (f *facts) mayHaveAccount(kind drift.ThingKind, name string) bool {
+	if kind == drift.User {
+		_, err := f.users()
+		return err != nil || f.userID(name) != ""
+	}
+	_, err := f.groups()
+	return err != nil || f.groupID(name) != ""
+}
+
+// unitFinder finds the files of units.
+func (f *facts) unitFinder() *unitfile.Finder {
+	target := func(file string) string {
+		is, _ := f.tree().StatUnchecked(file) // reading the file reports the error
+		return is.Target
+	}
+	return unitfile.NewFinder(unitfile.Source{Names: f.names, Target: target, Read: f.read})
+}
+
+// serviceFiles implements services.Files. What cannot be read names no further files.
+type serviceFiles struct{ *facts }
+
+func (f serviceFiles) Read(file string) []byte {
+	text, _ := f.read(file)
+	return text
+}
+
+func (f serviceFiles) Glob(pattern string) []string {
+	found, _ := f.glob(pattern)
+	return found
+}
+
+func (f serviceFiles) Resolve(file string) string {
+	if is, real, err := f.tree().Follow(file); err == nil && is.Exists {
+		return real
+	}
+	return file
+}
+
+// runs reports whether a unit is active. None is in a root directory that systemd has not booted.
+func (f *facts) runs(unit string) (bool, error) {
+	if f.machine != nil {
+		state, err := f.machine.Reading().Units.Unit(context.Background(), host.UnitQuery{Name: unit})
+		return systemctl.IsActive(state.ActiveState), err
+	}
+	if initroot.Check() != nil {
+		return false, nil
+	}
+	return isActive(unit)
+}
+
+func isActive(unit string) (bool, error) {
+	state, err := tool.Systemctl(context.Background(), time.Minute, "is-active", "--", unit)
+	return systemctl.IsActive(state), err
+}
+
+// packageHistory returns the log of dpkg. Only this machine has one.
+func (f *facts) packageHistory() []pkgdb.Event {
+	if f.machine != nil {
+		return nil
+	}
+	return pkgdb.Open("/").History()
+}
+
+// installedPackages returns the packages with their dependencies. Only this machine has those.
+func (f *facts) installedPackages() ([]pkgdb.Package, error) {
+	if f.machine != nil {
+		return nil, nil
+	}
+	return pkgdb.Open("/").Installed()
+}
+
+// cacheTree returns the tree with the cache, which belongs to this process whatever its machine is.
+func cacheTree() files.Tree { return files.Own(fsys.ReadOnly(fsys.System("/"))) }
+
+// reading is a Machine that is only asked.
+type reading struct{ config host.ReadConfig }
+
+func (r reading) Reading() host.ReadConfig { return r.config }
+
+func (reading) Writing() host.WriteConfig { return host.WriteConfig{} }
