@@ -31,12 +31,14 @@ The catalog contains
   - gyrum's definitions, with which "cue vet -c ." validates the catalog without gyrum
   - schemas and settings for editors
   - pre-commit hooks and a check for CI
+  - a .gitattributes that keeps git from converting line ends
 
 The example changes nothing: gyrum check finds this machine in sync.
 
 init does not overwrite files. If a file exists with other content, init writes nothing
-and lists all such files; but it keeps an existing README.md, .gitignore and .yamlfmt. If
-the directory already has manifests in hosts/ or host-roles/, init adds only the other files.
+and lists all such files; but it keeps an existing README.md, .gitignore, .gitattributes and
+.yamlfmt. If the directory already has manifests in hosts/ or host-roles/, init adds only the
+other files.
 
 With --update, init replaces gyrum's definitions and schemas in DIR with those of this version,
 and adds files that cue needs. If one of them was changed by hand, init changes nothing and

@@ -76,7 +76,9 @@ func Empty(dir string) error {
 	if roles, err := manifests(root, rolesDir); err != nil || len(roles) > 0 {
 		return err
 	}
-	return new(Result).create(root, []File{{Path: "catalog.yaml", KeepExisting: true, Data: []byte(emptySettings[0])}})
+	files := slices.DeleteFunc(supportFiles(), func(f File) bool { return f.Path != gitAttributes })
+	files = append(files, File{Path: "catalog.yaml", KeepExisting: true, Data: []byte(emptySettings[0])})
+	return new(Result).create(root, files)
 }
 
 const strictSetting = "# Refuse likely errors, such as a ${secret:NAME} that stays literal text.\nstrict: true\n"

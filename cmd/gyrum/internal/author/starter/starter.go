@@ -32,6 +32,9 @@ const (
 	catalogCUE = "catalog.cue"
 )
 
+// gitAttributes keeps git from converting line ends, as it usually does on Windows.
+const gitAttributes = ".gitattributes"
+
 // File is a file of a catalog.
 type File struct {
 	// Path is relative to the catalog's root, with slashes.
@@ -72,7 +75,7 @@ func supportFiles() []File {
 	for i := range out {
 		f := &out[i]
 		f.Executable = strings.HasPrefix(f.Path, "ci/")
-		f.KeepExisting = slices.Contains([]string{"README.md", ".gitignore", ".yamlfmt"}, f.Path)
+		f.KeepExisting = slices.Contains([]string{"README.md", ".gitignore", gitAttributes, ".yamlfmt"}, f.Path)
 	}
 	return out
 }
