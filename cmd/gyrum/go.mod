@@ -15,6 +15,7 @@ require (
 	gyrum.ai/engine v0.0.0
 	gyrum.ai/fleet v0.0.0
 	gyrum.ai/plugins v0.0.0
+	pgregory.net/rapid v1.3.0
 )
 
 require mvdan.cc/sh/v3 v3.14.1 // indirect

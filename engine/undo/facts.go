@@ -194,7 +194,9 @@ func (f serviceFiles) Resolve(file string) string {
 // runs reports whether a unit is active. None is in a root directory that systemd has not booted.
 func (f *facts) runs(unit string) (bool, error) {
 	if f.machine != nil {
-		state, err := f.machine.Reading().Units.Unit(context.Background(), host.UnitQuery{Name: unit})
+		reader := host.NewReader(f.machine.Reading(), nil)
+		defer reader.CloseFolders()
+		state, err := f.machine.Reading().Units.Unit(context.Background(), host.UnitQuery{Name: unit, Inspect: reader.InspectInput})
 		return systemctl.IsActive(state.ActiveState), err
 	}
 	if initroot.Check() != nil {

@@ -1,6 +1,7 @@
 package change_test
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -54,13 +55,19 @@ type result struct {
 }
 
 func (b *bench) doWith(r change.Runner, q change.Request) result {
-	outcome, err := r.Do(b.t.Context(), q)
+	done := resultOf(b.t.Context(), r, q)
+	done.t = b.t
+	return done
+}
+
+func resultOf(ctx context.Context, r change.Runner, q change.Request) result {
+	outcome, err := r.Do(ctx, q)
 	code, message := exit.Split(err)
 	text := r.Observer.(*changetest.Transcript).String()
 	if message != nil {
 		text += "error: " + message.Error()
 	}
-	return result{Outcome: outcome, t: b.t, code: code, text: text}
+	return result{Outcome: outcome, code: code, text: text}
 }
 
 func (b *bench) do(q change.Request) result { return b.doWith(b.Runner(b.catalog, terminal), q) }

@@ -27,6 +27,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/docker"
+	"gyrum.ai/internal/state"
 	"gyrum.ai/internal/verdict"
 	"gyrum.ai/plugins"
 )
@@ -68,8 +69,9 @@ type Machine struct {
 	// Writing, unless nil, is called before each write of the engine to the state directory, such as to the journal. An error fails it.
 	Writing func() error
 
-	plugins *plugin.Store
-	reboots int
+	plugins  *plugin.Store
+	reboots  int
+	hasNginx bool
 }
 
 // Plugins opens gyrum's resource types for the machines of one test. Call it inside the test's synctest bubble.
@@ -173,6 +175,9 @@ func (m *Machine) newProcess() *process {
 	p.read.FS = system
 	p.read.Docker = m.Docker
 	p.write.FS = system
+	if m.hasNginx {
+		p.write.Validation.Preview = m.preview
+	}
 	p.read.StateDir = m.StateDir
 	p.read.Self = uint32(os.Geteuid())
 	p.read.Secrets = &secret.Resolver{Tree: files.Tree{FS: system, Self: p.read.Self}, Kept: host.KeptPrivately(m.StateDir, "")}
