@@ -31,6 +31,7 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 			continue
 		}
 		access := leftover.Access{ID: r.Earlier.ID, IsUnit: baseline.AccessOf(&r.Earlier) == baseline.RunningUnit, IsUnverified: effects[i] == mayWork}
+		access.IsInFile = baseline.AccessOf(&r.Earlier) == baseline.LoginLines
 		if slices.Contains(pruned, r.Key) {
 			access.EndedBy = leftover.Apply
 		} else if slices.Contains(removable, r.Key) {
@@ -107,6 +108,8 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 			effects[i] = isDormant
 		case baseline.AccessOf(&r.Earlier) == baseline.Account || len(r.Lines) > 0:
 			effects[i] = works
+		case baseline.AccessOf(&r.Earlier) == baseline.LoginLines:
+			effects[i] = mayWork
 		case !e.isInDeclaredFile(&r.Earlier):
 			effects[i] = e.observeEarlier(ctx, removedForms([]drift.Resource{r.Earlier}))[0].effect()
 		}
@@ -204,7 +207,7 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 	}
 	for i := range e.declared.Resources {
 		if r := &e.declared.Resources[i]; baseline.AccessOf(r) != baseline.NoAccess {
-			access[baseline.KeyOf(r)] = r.View
+			access[baseline.KeyOf(r)] = baseline.AccessRecord(r)
 		}
 	}
 	return access, err

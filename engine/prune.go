@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"sync"
 
@@ -24,6 +25,8 @@ import (
 type pruning struct {
 	// keys has the baseline.KeyOf of each dropped resource, by the id of its removal.
 	keys map[string]string
+	// needs has undo.Removal.Needs, by the id of the removal.
+	needs map[string][]string
 	// isSuspended is set if the removals are unknown.
 	isSuspended bool
 }
@@ -75,6 +78,7 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 		setFields(&resources[i], reopened[resources[i].ID])
 	}
 	e.pruning.keys = map[string]string{}
+	e.pruning.needs = map[string][]string{}
 	for _, removal := range removals {
 		entry := dropped[removal.Key]
 		r, isUsable := e.resourceOf(removal, entry.Roles)
@@ -82,10 +86,27 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 			continue // checks report it as left to a cleanup
 		}
 		e.pruning.keys[r.ID] = removal.Key
+		e.pruning.needs[r.ID] = removal.Needs
 		addInput(resources, entry.Readers, r.ID)
 		resources = slices.Insert(resources, e.placeOf(&r, resources, entry.Readers), r)
 	}
 	return resources, nil
+}
+
+// withoutUnsafeRemovals adds to the ignored resources each removal that relies on a key which the selection leaves out.
+func (e *Engine) withoutUnsafeRemovals(s plan.Selection) plan.Selection {
+	keeper := s.Keeper()
+	isLeftOut := func(id string) bool {
+		r, _ := e.Resource(id)
+		return !keeper(r)
+	}
+	for _, id := range slices.Sorted(maps.Keys(e.pruning.needs)) {
+		needs := e.pruning.needs[id]
+		if i := slices.IndexFunc(needs, isLeftOut); i >= 0 && !isLeftOut(id) {
+			s.Ignore = append(slices.Clone(s.Ignore), drift.Ignored{Resource: id, Reason: "this run leaves out " + needs[i] + ", which may have to replace it"})
+		}
+	}
+	return s
 }
 
 // findRemovals returns the removals of those dropped resources that may be pruned.

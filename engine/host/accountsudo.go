@@ -2,7 +2,8 @@ package host
 
 import (
 	"slices"
-	"strings"
+
+	"gyrum.ai/internal/sudoers"
 )
 
 // describeOwnGroup adds what a new user gets through the group of its name, if the manifest declares no primary group.
@@ -19,21 +20,14 @@ func (r *Reader) describeOwnGroup(user string, reply *userReply) error {
 // sudoRule returns a sudoers file that names a group and that no resource writes, or "". Ubuntu's names admin even if there is no such
 // group. Only root can read these files, and only root can create the user.
 func (r *Reader) sudoRule(group string) string {
-	files, _ := r.expandGlob("/etc/sudoers.d/*")
-	files = slices.DeleteFunc(files, func(p string) bool { return strings.ContainsAny(p[len("/etc/sudoers.d/"):], ".~") }) // as sudo does
-	for _, p := range append(files, "/etc/sudoers", "/etc/sudoers-rs") {
+	files, _ := sudoers.Files(r.expandGlob)
+	for _, p := range files {
 		if res := r.byPath[p]; res != nil && (declaresContent(res) || !editsPart(res) && res.Text("state") == absent) {
 			continue
 		}
 		text, _ := r.readSettings(p)
-		for line := range strings.Lines(string(text)) {
-			line, _, _ = strings.Cut(line, "#")
-			if !strings.HasPrefix(strings.TrimSpace(line), "User_Alias") {
-				line, _, _ = strings.Cut(line, "=") // what follows is not who may use sudo
-			}
-			if slices.Contains(strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(" \t\r\n,=\"", c) }), "%"+group) {
-				return p
-			}
+		if slices.ContainsFunc(sudoers.Parse(string(text)), func(e sudoers.Entry) bool { return slices.Contains(e.Users, "%"+group) }) {
+			return p
 		}
 	}
 	return ""

@@ -20,7 +20,7 @@ type Remains struct {
 	Earlier drift.Resource
 	// IsClosed is set if it belongs to a user as whom nobody can log in.
 	IsClosed bool
-	// Lines has the keys or sudo rules of a file, a block or a line that still work.
+	// Lines has the keys or sudo rules of a file, a block or a line that are known to work.
 	Lines []string
 }
 
@@ -45,9 +45,9 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 		_, isInherited := heirOf(&r, resources)
 		switch access := baseline.AccessOf(&r); {
 		case access == baseline.LoginLines:
-			working, closed := logins.undeclaredLines(&r, resources, declared())
-			if len(working)+len(closed) > 0 {
-				found = append(found, Remains{Key: key, Earlier: r, IsClosed: len(working) == 0, Lines: working})
+			working, closed, err := logins.undeclaredLines(&r, resources, declared())
+			if len(working)+len(closed) > 0 || err != nil {
+				found = append(found, Remains{Key: key, Earlier: r, IsClosed: len(working) == 0 && err == nil, Lines: working})
 			}
 		case access != baseline.NoAccess && !isInherited && !isStillDeclared(&r, declared()):
 			found = append(found, Remains{Key: key, Earlier: r, IsClosed: logins.isClosed(&r)})

@@ -27,7 +27,12 @@ type Cleanup struct {
 	inApply    bool
 	resources  []drift.Resource // those of the host, if they are known
 	declared   func(drift.ThingKind, string) bool
+	// lastWayIn has what stays because an administrator may need it, and awaitsKeys what would if an apply added no declared key.
+	lastWayIn, awaitsKeys map[*thing]bool
 }
+
+// noOtherAdministrator is why a thing in Cleanup.lastWayIn stays.
+const noOtherAdministrator = "no administrator is known who could log in without it"
 
 // WriteCleanup writes a catalog that removes what applies created and no manifest declares any more. declared reports whether a
 // manifest declares a thing now. logs are all applies of the host, the oldest first.
@@ -58,6 +63,11 @@ func (c *Cleanup) writeCatalog(dir, hostName string, logs []*journal.Log, types 
 
 // judge plans the removal of those things and lines that can go, and lists the others.
 func (c *Cleanup) judge(things, lines []*thing, declared func(drift.ThingKind, string) bool, unchanged Unchanged) {
+	going := slices.DeleteFunc(slices.Concat(things, lines), func(t *thing) bool { return !t.created })
+	if len(going) > 0 {
+		c.awaitsKeys = c.on.logins().lastWayIn(going, c.resources, false)
+		c.lastWayIn = c.on.logins().lastWayIn(going, c.resources, c.inApply)
+	}
 	c.planned = c.removable(things, declared, unchanged)
 	for _, t := range lines {
 		c.judgeLine(t)

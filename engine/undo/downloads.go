@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/history/kinds"
 )
 
-func (t *thing) isDownload() bool { return t.resource().Traits().Render == drift.RenderDownload }
+func (t *thing) isDownload() bool { return t.kind() == kinds.Download }
 
-func (t *thing) isCheckout() bool { return t.resource().Traits().Render == drift.RenderGit }
+func (t *thing) isCheckout() bool { return t.kind() == kinds.Checkout }
 
 // sharedPaths returns the resources that declared the mode or owners of tracked paths in a checkout, and that the run did not change.
 // Without them, the checkout would give these paths its own.

@@ -96,13 +96,20 @@ func (c *Cleanup) judgeLine(t *thing) {
 		why = "its file is still managed"
 	case c.successors.of(t) != "":
 		return
-	case !t.created:
-		why = "it has replaced a line that was there before"
+	case c.lastWayIn[t]:
+		c.InUse = append(c.InUse, t.Name+": "+noOtherAdministrator)
+		return
 	case t.isCustom() || !t.isIntactLine():
 		why = "gyrum cannot prove that nobody has changed it"
 	}
 	if why != "" {
-		c.Never = append(c.Never, t.Name+": "+why+"; declare the line absent, and an apply removes it")
+		why += "; declare the line absent, and an apply removes it"
+	}
+	if !t.created {
+		why = "it has replaced a line that was there before, and its value stays; to get the old value back, declare that"
+	}
+	if why != "" {
+		c.Never = append(c.Never, t.Name+": "+why)
 		c.edited = append(c.edited, t)
 		return
 	}

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"errors"
 	"path"
 	"regexp"
 	"slices"
@@ -8,15 +9,13 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/internal/sudoers"
 )
 
-// sudoRule matches a line of a sudoers file that may allow commands. Its group is the first word.
-var sudoRule = lazy.Regexp(`^([^#@\s]\S*)\s[^#]*=`)
-
 // undeclaredLines returns the SSH keys and sudo rules that a dropped file, block or line has left, and that no resource declares. Those of
-// expired users are closed.
-func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource, declared func(drift.ThingKind, string) bool) (working, closed []string) {
+// expired users are closed. After an error, there may be more.
+func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource, declared func(drift.ThingKind, string) bool) (working, closed []string, err error) {
 	file := l.on.realPath(old.Text("path"))
 	inFile := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool {
 		kind, name := r.Owned()
@@ -25,14 +24,14 @@ func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource
 	isIgnored := len(inFile) == 0 && declared(drift.File, file)
 	isRemoved := slices.ContainsFunc(inFile, func(r drift.Resource) bool { return !r.Traits().Shared && r.Text("state") == "absent" })
 	if isIgnored || isRemoved || declared("", "the content of "+file) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	owners := l.ownersOfKeys(file)
-	text, _ := l.on.read(file)
+	text, err := l.on.read(file)
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		admitted := l.admittedBy(file, line, owners)
-		isOfOthers := old.Traits().Shared && !hasLine(old, line)
+		isOfOthers := old.Traits().Shared && !hasLine(old, line) || baseline.LackedLine(old, line)
 		if len(admitted) == 0 || isOfOthers || slices.ContainsFunc(inFile, func(r drift.Resource) bool { return managesLine(&r, line) }) {
 			continue
 		}
@@ -44,33 +43,29 @@ func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource
 			closed = append(closed, line)
 		}
 	}
-	return working, closed
+	if text == nil {
+		return nil, nil, err
+	}
+	return working, closed, errors.Join(err, l.unknown)
 }
 
 // admittedBy returns whom a line of a file lets in or allows sudo, apart from the rules that sudo ships. owners is from ownersOfKeys.
 func (l *logins) admittedBy(file, line string, owners []string) []string {
-	if _, isSudoers := l.sudoers[file]; !isSudoers {
-		if strings.HasPrefix(line, "#") || authorizedkeys.Blob(line) == "" {
-			return nil
-		}
+	_, isSudoers := l.sudoers[file]
+	if !isSudoers && isKeyLine(line) {
 		return owners
 	}
-	rule := sudoRule().FindStringSubmatch(line)
-	if rule == nil {
+	entries := sudoers.Parse(line)
+	if !isSudoers || len(entries) == 0 || entries[0].IsAlias || entries[0].IsShipped(file) {
 		return nil
 	}
-	who := rule[1]
-	isShipped := path.Base(file) == "sudoers" && slices.Contains([]string{"%sudo", "%admin"}, who)
-	if isShipped || who == "root" || strings.HasPrefix(who, "Defaults") || strings.HasSuffix(who, "_Alias") {
-		return nil
-	}
-	return strings.Split(who, ",")
+	return entries[0].Users
 }
 
 // ownersOfKeys returns the users whose keys sshd reads from a file.
 func (l *logins) ownersOfKeys(file string) (names []string) {
 	for _, u := range l.users {
-		if slices.ContainsFunc(l.keyFiles(u), func(own string) bool { return l.on.realPath(own) == l.on.realPath(file) }) {
+		if l.hasKeyFile(u, l.on.realPath(file)) {
 			names = append(names, u.Name)
 		}
 	}

@@ -2,6 +2,7 @@ package undo
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/internal/sudoers"
 )
 
 func keyLine(name string) string { return "ssh-ed25519 " + strings.Repeat(name[:1], 68) + " " + name }
@@ -33,7 +35,7 @@ func TestTheLastAdministratorKeepsItsLogin(t *testing.T) {
 	const (
 		account    = `{"type":"user","id":"ops","name":"ops","state":"present"}`
 		membership = `{"type":"membership","id":"sudo","user":"ops","group":"sudo","state":"present"}`
-		sudoers    = `{"type":"file","id":"sudoers","path":"/etc/sudoers.d/dev","state":"present"}`
+		dropIn     = `{"type":"file","id":"sudoers","path":"/etc/sudoers.d/dev","state":"present"}`
 	)
 	const opsKeys, rootKeys, devKeys = "home/ops/.ssh/authorized_keys", "root/.ssh/authorized_keys", "home/dev/.ssh/authorized_keys"
 	for name, c := range map[string]struct {
@@ -41,24 +43,32 @@ func TestTheLastAdministratorKeepsItsLogin(t *testing.T) {
 		going, declared []string
 		want            string
 	}{
-		"the only key":                    {going: []string{key("ops", "ann")}},
-		"its account":                     {going: []string{account}},
-		"its group":                       {going: []string{membership}},
-		"one of two keys":                 {files: map[string]string{opsKeys: keyLine("ann") + "\n" + keyLine("bob")}, going: []string{key("ops", "bob")}, want: "ops#bob"},
-		"both of two keys":                {files: map[string]string{opsKeys: keyLine("ann") + "\n" + keyLine("bob")}, going: []string{key("ops", "ann"), key("ops", "bob")}},
-		"a key that is replaced":          {going: []string{key("ops", "ann")}, declared: []string{key("ops", "bob")}, want: "ops#ann"},
-		"a key of somebody else is new":   {going: []string{key("ops", "ann")}, declared: []string{key("dev", "bob")}},
-		"root has a key":                  {files: map[string]string{rootKeys: keyLine("eve")}, going: []string{account, membership}, want: "ops sudo"},
-		"sshd refuses root":               {files: map[string]string{rootKeys: keyLine("eve"), "etc/ssh/sshd_config": "PermitRootLogin no"}, going: []string{account}},
-		"a key in another file":           {files: map[string]string{"keys/ops": keyLine("eve"), "etc/ssh/sshd_config": "AuthorizedKeysFile /keys/%u .ssh/authorized_keys"}, going: []string{key("ops", "ann")}, want: "ops#ann"},
-		"root's only key":                 {files: map[string]string{rootKeys: keyLine("eve")}, going: []string{key("root", "eve")}, want: "root#eve"},
-		"root has only a password":        {files: map[string]string{"etc/shadow": "root:$y$hash:1::::::\n"}, going: []string{account}},
-		"the other user has no sudo":      {files: map[string]string{devKeys: keyLine("bob")}, going: []string{account, key("dev", "bob")}, want: "dev#bob"},
-		"the other user has sudo":         {files: map[string]string{devKeys: keyLine("bob"), "etc/sudoers.d/dev": "dev ALL=(ALL) NOPASSWD: ALL"}, going: []string{account}, want: "ops"},
-		"the other user loses sudo too":   {files: map[string]string{devKeys: keyLine("bob"), "etc/sudoers.d/dev": "dev ALL=(ALL) ALL"}, going: []string{account, sudoers}},
-		"the other user may run one tool": {files: map[string]string{devKeys: keyLine("bob"), "etc/sudoers.d/dev": "dev ALL=(ALL) /bin/ls"}, going: []string{account}},
-		"the other one has expired":       {files: map[string]string{rootKeys: keyLine("eve"), "etc/shadow": "root:*:1:::::1:\n"}, going: []string{account}},
-		"the last password":               {files: map[string]string{opsKeys: "", "etc/shadow": "ops:$y$hash:1::::::\n"}, going: []string{account}},
+		"the only key":                     {going: []string{key("ops", "ann")}},
+		"its account":                      {going: []string{account}},
+		"its group":                        {going: []string{membership}},
+		"one of two keys":                  {files: map[string]string{opsKeys: keyLine("ann") + "\n" + keyLine("bob")}, going: []string{key("ops", "bob")}, want: "ops#bob"},
+		"both of two keys":                 {files: map[string]string{opsKeys: keyLine("ann") + "\n" + keyLine("bob")}, going: []string{key("ops", "ann"), key("ops", "bob")}},
+		"a key that is replaced":           {going: []string{key("ops", "ann")}, declared: []string{key("ops", "bob")}, want: "ops#ann"},
+		"a key of somebody else is new":    {going: []string{key("ops", "ann")}, declared: []string{key("dev", "bob")}},
+		"root has a key":                   {files: map[string]string{rootKeys: keyLine("eve")}, going: []string{account, membership}, want: "ops sudo"},
+		"sshd refuses root":                {files: map[string]string{rootKeys: keyLine("eve"), "etc/ssh/sshd_config": "PermitRootLogin no"}, going: []string{account}},
+		"a key in another file":            {files: map[string]string{"keys/ops": keyLine("eve"), "etc/ssh/sshd_config": "AuthorizedKeysFile /keys/%u .ssh/authorized_keys"}, going: []string{key("ops", "ann")}, want: "ops#ann"},
+		"root's only key":                  {files: map[string]string{rootKeys: keyLine("eve")}, going: []string{key("root", "eve")}, want: "root#eve"},
+		"root has only a password":         {files: map[string]string{"etc/shadow": "root:$y$hash:1::::::\n"}, going: []string{account}},
+		"the other user has no sudo":       {files: map[string]string{devKeys: keyLine("bob")}, going: []string{account, key("dev", "bob")}, want: "dev#bob"},
+		"the other user has sudo":          {files: map[string]string{devKeys: keyLine("bob"), "etc/sudoers.d/dev": "dev ALL=(ALL) NOPASSWD: ALL"}, going: []string{account}, want: "ops"},
+		"the other user loses sudo too":    {files: map[string]string{devKeys: keyLine("bob"), "etc/sudoers.d/dev": "dev ALL=(ALL) ALL"}, going: []string{account, dropIn}},
+		"the other user may run one tool":  {files: map[string]string{devKeys: keyLine("bob"), "etc/sudoers.d/dev": "dev ALL=(ALL) /bin/ls"}, going: []string{account}},
+		"the other one has expired":        {files: map[string]string{rootKeys: keyLine("eve"), "etc/shadow": "root:*:1:::::1:\n"}, going: []string{account}},
+		"the last password":                {files: map[string]string{opsKeys: "", "etc/shadow": "ops:$y$hash:1::::::\n"}, going: []string{account}},
+		"an alias":                         {files: map[string]string{"etc/sudoers": "User_Alias A = ops\nA ALL=(ALL) ALL"}, going: []string{account, key("ops", "ann"), membership}},
+		"an alias, and another key":        {files: map[string]string{"etc/sudoers": "A ALL=(ALL) ALL", opsKeys: keyLine("ann") + "\n" + keyLine("bob")}, going: []string{key("ops", "bob")}, want: "ops#bob"},
+		"an alias, and a password of root": {files: map[string]string{"etc/sudoers": "A ALL=(ALL) ALL", "etc/shadow": "root:$y$hash:1::::::\n", "etc/ssh/sshd_config": "Port 22"}, going: []string{key("ops", "ann")}},
+		"an unreadable shadow file":        {files: map[string]string{rootKeys: keyLine("eve"), "etc/shadow": "damaged"}, going: []string{account}},
+		"root's key is for backups":        {files: map[string]string{rootKeys: `command="backup" ` + keyLine("eve")}, going: []string{account}},
+		"root is not in AllowUsers":        {files: map[string]string{rootKeys: keyLine("eve"), "etc/ssh/sshd_config": "AllowUsers ops"}, going: []string{account}},
+		"root's key is declared absent":    {files: map[string]string{rootKeys: keyLine("eve")}, going: []string{account}, declared: []string{strings.Replace(key("root", "eve"), "present", "absent", 1)}},
+		"the line with its sudo rule":      {files: map[string]string{"etc/sudoers": "ops ALL=ALL\n"}, going: []string{`{"type":"line","id":"rule","path":"/etc/sudoers","line":"ops ALL=ALL"}`}},
 	} {
 		root := t.TempDir()
 		contents := map[string]string{
@@ -82,8 +92,11 @@ func TestTheLastAdministratorKeepsItsLogin(t *testing.T) {
 			resources = append(resources, baseline.ResourceOf(json.RawMessage(declared)))
 		}
 		var got []string
-		for _, t := range factsBelow(root).logins().sparingLastAdministrator(going, resources) {
-			got = append(got, t.id)
+		spared := factsBelow(root).logins().lastWayIn(going, resources, true)
+		for _, t := range going {
+			if !spared[t] {
+				got = append(got, t.id)
+			}
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: %q go, want %q", name, got, c.want)
@@ -91,12 +104,28 @@ func TestTheLastAdministratorKeepsItsLogin(t *testing.T) {
 	}
 }
 
+func TestWhomSudoersNames(t *testing.T) {
+	for line, want := range map[string]string{
+		"ann , %sudo ALL=(ALL:ALL) NOPASSWD: ALL # all": "[{[ann %sudo] false true}]",
+		"ann ALL=(www-data) ALL":                        "[{[ann] false false}]",
+		"ann db=ALL":                                    "[{[ann] false false}]",
+		"ALL,!ann ALL=ALL":                              "[{[ALL !ann] false false}]",
+		"ann ALL=ALL, \\\n !/bin/sh":                    "[{[ann] false false}]",
+		`User_Alias A = ann, "%ops" : B = bob`:          "[{[ann %ops bob] true false}]",
+		"Defaults:ann umask=077\nCmnd_Alias C = ALL\n#includedir /a=b\n# ann ALL=ALL": "[]",
+	} {
+		if got := fmt.Sprint(sudoers.Parse(line)); got != want {
+			t.Errorf("%s: got %s, want %s", line, got, want)
+		}
+	}
+}
+
 func FuzzSudoers(f *testing.F) {
-	f.Add("ann, %sudo ALL=(ALL) NOPASSWD: ALL\n#includedir /etc/sudoers.d\nDefaults:ann !lecture\n")
+	f.Add("ann, %sudo ALL=(ALL) NOPASSWD: ALL\n#includedir /etc/sudoers.d\nDefaults:ann !lecture\nUser_Alias A = b : C = d\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, name := range unrestrictedIn(text) {
-			if name == "" || !strings.Contains(text, name) {
-				t.Errorf("%q is not in the file", name)
+		for _, entry := range sudoers.Parse(text) {
+			if slices.Contains(entry.Users, "") || entry.IsUnrestricted && !strings.Contains(text, "ALL") {
+				t.Errorf("%+v is not in the file", entry)
 			}
 		}
 	})

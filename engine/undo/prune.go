@@ -11,8 +11,9 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/effect/gates"
 	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
 )
@@ -36,6 +37,8 @@ type Removal struct {
 	Key, ID string
 	// Declared has the fields of the resource, as a manifest would.
 	Declared map[string]any
+	// Needs has the ids of the declared SSH keys without which the removal may leave no administrator.
+	Needs []string
 }
 
 // Prune returns the part of a cleanup that an apply may do, in the order of execution. It reads no run unless the index has a candidate.
@@ -70,7 +73,7 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	things, _ := c.undeclared(logs, a.Types(), declared)
 	lines := slices.DeleteFunc(c.droppedLines(logs, a.Types(), declared), func(t *thing) bool { return !p.Allows(t.declaredAs) })
 	c.judge(p.narrow(f, things), lines, declared, unchanged)
-	return p.removalsOf(c.planned), nil
+	return p.removalsOf(c.planned, c.awaitsKeys), nil
 }
 
 // narrow returns those things that an apply may remove if a cleanup would.
@@ -82,9 +85,9 @@ func (p Pruning) narrow(f *facts, all []*thing) []*thing {
 	}
 	spared := p.Spares(earlier)
 	things = slices.DeleteFunc(things, func(t *thing) bool { return spared[t.id] })
-	logins := f.logins()
+	users, err := f.users()
 	var needed []string // homes, mount points, and the files of the units and projects that stay
-	for _, u := range logins.users {
+	for _, u := range users {
 		needed = append(needed, u.Home)
 	}
 	for _, t := range all {
@@ -96,8 +99,10 @@ func (p Pruning) narrow(f *facts, all []*thing) []*thing {
 			needed = append(needed, pathsWithin(t.resource().Text("path"), all)...)
 		}
 	}
-	things = slices.DeleteFunc(things, func(t *thing) bool { return t.Kind.IsPath() && slices.Contains(needed, t.Name) })
-	return logins.sparingLastAdministrator(things, p.Resources)
+	return slices.DeleteFunc(things, func(t *thing) bool {
+		mayBeHome := t.Kind == drift.Directory && err != nil
+		return mayBeHome || t.Kind.IsPath() && slices.Contains(needed, t.Name)
+	})
 }
 
 func pathsWithin(dir string, things []*thing) (paths []string) {
@@ -111,8 +116,8 @@ func pathsWithin(dir string, things []*thing) (paths []string) {
 
 var (
 	dropPolicy = lazy.Regexp(`\bpolicy\s+drop\b`)
-	// weightyUnit matches the units that stand for a mount, for swap, or for a whole firewall.
-	weightyUnit = lazy.Regexp(`\.(mount|automount|swap)$|^(nftables|ufw|firewalld|netfilter-persistent|ip6?tables)\.service$`)
+	// storageUnit matches the units that stand for a mount or for swap.
+	storageUnit = lazy.Regexp(`\.(mount|automount|swap)$`)
 )
 
 // isPrunable reports whether the thing is of a kind that holds no data, that an undo can restore, and that is no firewall's policy.
@@ -121,7 +126,7 @@ func (t *thing) isPrunable() bool {
 	access := baseline.AccessOf(r)
 	switch {
 	case t.Kind == drift.Unit:
-		return !weightyUnit().MatchString(t.Name)
+		return !storageUnit().MatchString(t.Name) && !gates.Has(t.Name, gates.Restricts)
 	case t.Kind.IsPath():
 		return true
 	case t.isCustom() || !t.created: // an automatic undo lacks the plugin of a custom type
@@ -130,17 +135,16 @@ func (t *thing) isPrunable() bool {
 		return true
 	case access == baseline.Account || access == baseline.DatabaseAccount:
 		return switchOf(r).field != ""
-	case isFirewallRule(r):
+	case t.kind() == kinds.FirewallRule:
 		return r.Text("policy") == ""
-	case t.made(livekind.Ruleset) != "":
+	case t.kind() == kinds.Ruleset:
 		return !dropPolicy().MatchString(r.Text("rules"))
 	}
-	isKernelSetting := t.made(livekind.Kernel) != "" && t.made(drift.File) != ""
-	return access != baseline.NoAccess || r.Traits().Shared || isKernelSetting
+	return access != baseline.NoAccess || r.Traits().Shared || t.kind() == kinds.KernelSetting
 }
 
 // removalsOf returns the resources that take the things back. Units stop first, and a directory follows its contents.
-func (p Pruning) removalsOf(things []*thing) (removals []Removal) {
+func (p Pruning) removalsOf(things []*thing, awaitsKeys map[*thing]bool) (removals []Removal) {
 	things = slices.Clone(things)
 	slices.Reverse(things)
 	slices.SortStableFunc(things, func(a, b *thing) int { return cmp.Or(cmp.Compare(turn(b), turn(a)), cmp.Compare(depth(b), depth(a))) })
@@ -163,7 +167,13 @@ func (p Pruning) removalsOf(things []*thing) (removals []Removal) {
 			r.Declared["name"] = fmt.Sprintf("%.60s-old-%d", r.Declared["name"], len(removals)+1)
 		}
 		keys[t.id] = true
-		removals = append(removals, Removal{Key: t.declaredAs, ID: t.declaredID, Declared: r.Declared})
+		removal := Removal{Key: t.declaredAs, ID: t.declaredID, Declared: r.Declared}
+		for _, key := range p.Resources {
+			if awaitsKeys[t] && baseline.AccessOf(&key) == baseline.SSHKey {
+				removal.Needs = append(removal.Needs, key.ID)
+			}
+		}
+		removals = append(removals, removal)
 	}
 	return removals
 }
@@ -186,9 +196,8 @@ func (a Applied) newCleanup(resources []drift.Resource) *Cleanup {
 
 // stops reports whether a dropped unit is stopped although its file stays. That of sshd never is.
 func (c *Cleanup) stops(unit *thing) bool {
-	stem, _, _ := strings.Cut(unit.Name, ".")
 	wasStarted := unit.created && baseline.AccessOf(unit.builtIn()) == baseline.RunningUnit
-	return c.successors != nil && wasStarted && stem != "ssh" && stem != "sshd"
+	return c.successors != nil && wasStarted && !gates.Has(unit.Name, gates.Admits)
 }
 
 // endsLogin reports whether the thing is an account that loses its login instead of going. An apply never removes one.

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/internal/manifest/implied"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
@@ -57,10 +58,13 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 		if successor := c.successors.of(t); list == nil && successor != "" {
 			list, why = &c.InUse, successor+" still needs it"
 		}
+		if list == nil && c.lastWayIn[t] {
+			list, why = &c.InUse, noOtherAdministrator
+		}
 		if t.isOwnDefault() {
 			t.losesDefault, goes[t] = true, true
 		}
-		if c.endsLogin(t, list != nil) {
+		if !c.lastWayIn[t] && c.endsLogin(t, list != nil) {
 			t.losesLogin, goes[t] = true, true
 			why += "; it loses its login"
 		}
@@ -90,11 +94,11 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 }
 
 func turn(t *thing) int {
-	kinds := []drift.ThingKind{drift.Package, drift.Unit}
+	order := []drift.ThingKind{drift.Package, drift.Unit}
 	if t.isProject() {
-		return len(kinds)
+		return len(order)
 	}
-	return slices.Index(kinds, t.Kind)
+	return slices.Index(order, t.Kind)
 }
 
 func (t *thing) isProject() bool { return t.traits != nil && t.makes(livekind.ComposeProject) }
@@ -136,7 +140,7 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 		case part.User == "root" && left == "" && !c.inApply: // an apply spares the last administrator, whoever that is
 			return &c.InUse, "root has no other key"
 		}
-	} else if t.traits.Checks(drift.ConflictMembership) && c.on.logins().isPrimaryGroup(part.User, part.Group) {
+	} else if t.kind() == kinds.Membership && c.on.logins().isPrimaryGroup(part.User, part.Group) {
 		return &c.InUse, "it is the user's primary group now"
 	}
 	return nil, ""
@@ -151,7 +155,7 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 	same, err := unchanged(t.Name, t.after)
 	switch {
 	case !t.created && t.resource().Traits().Render == drift.RenderLines:
-		return &c.Never, "it was there before gyrum wrote a line into it; declare the line absent, and an apply removes it"
+		return &c.Never, "it was there before gyrum wrote a line into it; if that line is new, declare the line absent, and an apply removes it"
 	case t.isDownload() && string(t.Observed) == "null":
 		return &c.Never, "gyrum fetched it; declare the download absent, and an apply removes it"
 	case !t.created:

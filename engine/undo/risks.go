@@ -14,27 +14,14 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/engine/internal/backend/ufw"
+	"gyrum.ai/engine/internal/effect/gates"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/lazy"
 )
 
-var (
-	// grantList matches the files in which each line admits somebody.
-	grantList = lazy.Regexp(`/(authorized_(keys|principals)[^/]*|[^/]*htpasswd[^/]*|pg_(hba|ident)\.conf|users\.acl)$|` +
-		`^/etc/(sudoers|sudoers\.d/.+|passwd|shadow|group|exports|dovecot/(users|passwd)|wireguard/.+)$`)
-	// exclusion matches a line of such a file that keeps somebody out.
-	exclusion = lazy.Regexp(`\breject\b|[\s,:=]!`)
-	// accessRules matches the files in which any change may keep somebody out.
-	accessRules = lazy.Regexp(`\.crl$|/crl\.pem$|` +
-		`^/etc/(ssh/(sshd_config.*|.*revoked.*)|(pam\.d|iptables|ufw)/.+|security/access\..+|hosts\.(allow|deny)|nologin|nftables.*)$`)
-	// gatekeeper matches the units that keep people out while they run.
-	gatekeeper = lazy.Regexp(`^(ufw|nftables|netfilter-persistent|firewalld)\.service$`)
-)
-
-// grantKinds are the kinds of things, besides memberships and accounts, whose existence grants access.
-var grantKinds = []drift.ThingKind{livekind.DatabaseGrant, livekind.Permissions}
+// exclusion matches a line of a list of grants that keeps somebody out.
+var exclusion = lazy.Regexp(`\breject\b|[\s,:=]!`)
 
 // Risks lists why a person should decide about the undo of a run, apart from what it cannot restore: it would fail, downgrade a
 // package, or restore access that the run may have revoked. plan is that of the undo, and machine is the host.
@@ -45,8 +32,8 @@ func Risks(log *journal.Log, types []drift.Type, plan *drift.Report, machine hos
 	for _, t := range f.thingsOf(log, types, false, &Result{}) {
 		revokes := t.revokesAccess()
 		if t.Kind.IsPath() {
-			isGrantList := keyFiles[t.Name] || grantList().MatchString(t.Name)
-			revokes = accessRules().MatchString(t.Name) && t.content || isGrantList && t.revokesLine(machine.FS, machine.StateDir)
+			isGrantList := keyFiles[t.Name] || gates.Has(t.Name, gates.Grants)
+			revokes = gates.Has(t.Name, gates.Restricts) && t.content || isGrantList && t.revokesLine(machine.FS, machine.StateDir)
 		}
 		if revokes {
 			risks = append(risks, "it may restore access that was revoked through "+t.String())
@@ -126,23 +113,23 @@ func entriesOf(text string) (entries []string) {
 func (t *thing) revokesAccess() bool {
 	declared, was := t.resource(), canonical.Members(t.Observed)
 	onlyAdds := t.isNew() && declared.Text("state") != "absent"
-	switch {
-	case t.traits == nil:
-		return false
-	case t.Kind == drift.Unit:
+	switch t.Kind {
+	case drift.Unit:
 		wasActive := string(was.Get("active")) == "true"
-		closesSSH := strings.HasPrefix(t.Name, "ssh.") && wasActive && declared.Text("state") == "stopped"
-		return closesSSH || gatekeeper().MatchString(t.Name) && !wasActive
-	case t.Kind == drift.User:
+		closesSSH := gates.Has(t.Name, gates.Admits) && wasActive && declared.Text("state") == "stopped"
+		return closesSSH || gates.Has(t.Name, gates.Restricts) && !wasActive
+	case drift.User:
 		return was != nil && t.restrictsUser()
-	case ufw.Declares(declared):
-		return !onlyAdds || declared.Text("action") != "allow" || declared.Text("policy") != ""
-	case t.makes(livekind.Ruleset):
-		return true
 	}
-	isAccount := t.traits.Reads("password")
-	grants := isAccount || t.traits.Checks(drift.ConflictMembership) || slices.ContainsFunc(grantKinds, t.makes)
-	return grants && !onlyAdds
+	switch t.kind() {
+	case kinds.FirewallRule:
+		return !onlyAdds || declared.Text("action") != "allow" || declared.Text("policy") != ""
+	case kinds.Ruleset:
+		return true
+	case kinds.DatabaseAccount, kinds.Membership, kinds.Grant:
+		return !onlyAdds
+	}
+	return false
 }
 
 func (t *thing) makes(kind drift.ThingKind) bool {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/internal/tool/tooltest"
 )
 
@@ -24,7 +25,7 @@ func TestAnUndoSaysIfItIsUnknownWhetherAUnitRuns(t *testing.T) {
 		}
 	}
 	var result Result
-	unit := &thing{on: factsOf(reading{host.ReadConfig{Units: silentUnits{}}})}
+	unit := &thing{on: factsOf(reading{host.ReadConfig{FS: fsys.System(t.TempDir()), Units: silentUnits{}}})}
 	if result.isRunning(unit) || len(result.Impossible) != 1 {
 		t.Errorf("the remarks are %q", result.Impossible)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/internal/postgres"
 	"gyrum.ai/internal/unitfile"
 )
@@ -132,15 +133,9 @@ func foldKey(key string) string {
 	return strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(key))
 }
 
-// isFirewallRule reports whether a resource is one rule in a list of rules, or the policy of that list.
-func isFirewallRule(r *drift.Resource) bool {
-	isLive := slices.ContainsFunc(r.Traits().Makes, func(m drift.Thing) bool { return m.Kind == livekind.Kernel })
-	return isLive && r.CustomTraits == nil && r.Text("direction") != ""
-}
-
 // isSameRule reports whether two firewall rules differ only in their names.
 func isSameRule(old, r *drift.Resource) bool {
-	if !isFirewallRule(old) || r.Type != old.Type {
+	if kinds.Of(old) != kinds.FirewallRule || r.Type != old.Type {
 		return false
 	}
 	a, b := fieldsOf(old.Declared), fieldsOf(r.Declared)

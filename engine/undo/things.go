@@ -7,6 +7,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/unconfirmed"
 )
@@ -40,6 +41,19 @@ type thing struct {
 	losesLogin             bool // it is an account that stays without its login
 	losesDefault           bool // it is a locale that stays, and the earlier default returns
 }
+
+// builtIn is like resource, but has the id, and no custom traits unless the type is a custom one.
+func (t *thing) builtIn() *drift.Resource {
+	r := t.resource()
+	r.ID, r.View = t.id, t.Declared
+	if !t.isCustom() {
+		r.CustomTraits = nil
+	}
+	return r
+}
+
+// kind returns the meaning of the thing's type.
+func (t *thing) kind() kinds.Kind { return kinds.Of(t.resource()) }
 
 // thingsOf returns what the run changed, in that order, each thing once. It adds to the result what belongs to nothing. For a cleanup, an
 // SSH key is a thing, and not the file that has it.

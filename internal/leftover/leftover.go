@@ -24,6 +24,8 @@ type Access struct {
 	EarlierKey string `json:"earlier_key,omitempty"`
 	// Line is the SSH key or the sudo rule that a file, a block or a line has left.
 	Line string `json:"line,omitempty"`
+	// IsInFile is set for such a key or rule, also if Line is empty because it is secret or could not be read.
+	IsInFile bool `json:"in_file,omitempty"`
 	// IsUnverified is set if it could not be observed.
 	IsUnverified bool `json:"unverified,omitempty"`
 	// EndedBy is Apply or Cleanup. It is empty if only a declaration ends it.

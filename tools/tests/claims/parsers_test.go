@@ -29,6 +29,7 @@ func TestEachSourceOfHostFactsHasOneReader(t *testing.T) {
 		{`^/proc/net/`, "internal/procnet", []string{"internal/procnet"}},
 		{`^/etc/(passwd|group|g?shadow)-?$`, "internal/passwd", []string{"internal/passwd",
 			"engine/host/hosttest"}}, // it models the tools that write these files
+		{`User_Alias|^/etc/sudoers\.d/\*$`, "internal/sudoers", []string{"internal/sudoers"}},
 		{`^/var/spool/cron/crontabs/?$|@\\w\+`, "internal/crontab", []string{"internal/crontab"}},
 		{`^list-unit(s|-files)$|information_schema\.schemata`, "internal/inventory", []string{"internal/inventory",
 			"internal/systemctl"}}, // it parses the answers

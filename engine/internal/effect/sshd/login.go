@@ -9,17 +9,13 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/nftables"
 	"gyrum.ai/engine/internal/backend/ufw"
+	"gyrum.ai/engine/internal/effect/gates"
 	"gyrum.ai/engine/internal/effect/sshdconfig"
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/lazy"
 )
 
-var (
-	loginPath = lazy.Regexp(`^/etc(/ssh(/(sshd|ssh_host_).*)?|/sudo.*|/pam\.d(/.*)?|/security(/.*)?|/hosts\.(allow|deny)|/nologin|/passwd|/shadow|/group|` +
-		`/nsswitch\.conf|/fail2ban/.*)$`)
-	loginSoftware = lazy.Regexp(`^(openssh-server|ssh|sudo(-.*)?|libpam.*|fail2ban(\.service)?)$`)
-	loginCommand  = lazy.Regexp(`\b(sshd|ssh\.s\w+|sshd_config|authorized_keys|sudoers|usermod|userdel|deluser|gpasswd|chpasswd|passwd|chage|chsh)\b`)
-)
+var loginCommand = lazy.Regexp(`\b(sshd|ssh\.s\w+|sshd_config|authorized_keys|sudoers|usermod|userdel|deluser|gpasswd|chpasswd|passwd|chage|chsh)\b`)
 
 // AffectsLogin reports whether a resource has one of the names that are known to matter for a user's login by SSH.
 // Many other changes lock a user out too, so this is only a guess for the time in which the effect of a change cannot be observed yet.
@@ -31,7 +27,7 @@ func (srv *Server) AffectsLogin(ctx context.Context, res *drift.Resource, user s
 	entry, _ := srv.host.User(user) // without it, only the name is known
 	switch kind, name := res.Owned(); {
 	case kind == drift.Package || kind == drift.Unit:
-		return loginSoftware().MatchString(name)
+		return gates.Has(name, gates.AffectsLogin)
 	case kind == drift.User:
 		return name == user
 	case kind == drift.AccountGroup:
@@ -43,7 +39,7 @@ func (srv *Server) AffectsLogin(ctx context.Context, res *drift.Resource, user s
 		return loginCommand().MatchString(declares.Script(res)) || restartsSSHD().MatchString(declares.Script(res))
 	}
 	p := declares.Path(res)
-	if loginPath().MatchString(p) || p == entry.Shell {
+	if gates.Has(p, gates.AffectsLogin) || p == entry.Shell {
 		return true
 	}
 	if rest, inHome := strings.CutPrefix(p, path.Clean(entry.Home)+"/"); inHome && slices.Contains([]string{".bashrc", ".zshenv", ".cshrc", ".ssh/rc"}, rest) {

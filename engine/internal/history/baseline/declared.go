@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -11,9 +12,9 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/effect/gates"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/internal/history/reversal"
-	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/state"
 )
 
@@ -71,7 +72,7 @@ func AccessOf(r *drift.Resource) Access {
 	if r.CustomTraits != nil {
 		return NoAccess
 	}
-	kind := accessOfType(r.Traits())
+	kind := accessOfKind[kinds.Of(r)]
 	if kind == NoAccess && writesLoginLines(r) {
 		kind = LoginLines
 	}
@@ -84,37 +85,46 @@ func AccessOf(r *drift.Resource) Access {
 	return kind
 }
 
-// loginFile matches the paths that may have SSH keys or sudo rules. Only the host knows which of them are read.
-var loginFile = lazy.Regexp(`/authorized_keys|^/etc/ssh/.*keys|^/etc/sudoers`)
-
 func writesLoginLines(r *drift.Resource) bool {
 	kind, name := r.Owned()
-	if kind != drift.File || !loginFile().MatchString(name) {
+	if kind != drift.File || !gates.Has(name, gates.HoldsLogins) {
 		return false
 	}
 	return r.Traits().Render == drift.RenderLines || r.Field("content") != nil || r.Field("source") != nil
 }
 
-func accessOfType(traits *drift.Traits) Access {
-	grants := slices.ContainsFunc(traits.Makes, func(m drift.Thing) bool {
-		return m.Kind == livekind.DatabaseGrant || m.Kind == livekind.Permissions
-	})
-	hasLogin := slices.Contains(traits.Restores, "login") || slices.Contains(traits.Restores, "locked")
-	switch {
-	case traits.Checks(drift.ConflictSSHKey):
-		return SSHKey
-	case traits.OwnsA(drift.User):
-		return Account
-	case traits.Reads("password") && hasLogin:
-		return DatabaseAccount
-	case traits.Checks(drift.ConflictMembership):
-		return Membership
-	case grants:
-		return Grant
-	case traits.OwnsA(drift.Unit):
-		return RunningUnit
+var accessOfKind = map[kinds.Kind]Access{
+	kinds.SSHKey: SSHKey, kinds.Account: Account, kinds.DatabaseAccount: DatabaseAccount, kinds.Membership: Membership, kinds.Grant: Grant,
+	kinds.Unit: RunningUnit,
+}
+
+// linesField is added to the stored declaration of a whole file with keys or sudo rules. It has a digest of each line.
+const linesField = "x-lines"
+
+// AccessRecord returns the entry of Declared.Access for a resource.
+func AccessRecord(r *drift.Resource) json.RawMessage {
+	hasPlainContent := r.Content != nil && r.Content.Open != nil && len(r.Secrets) == 0
+	var members map[string]any
+	if AccessOf(r) != LoginLines || r.Traits().Shared || !hasPlainContent || json.Unmarshal(r.View, &members) != nil {
+		return r.View
 	}
-	return NoAccess
+	content, err := r.Content.Open()
+	if err != nil {
+		return r.View
+	}
+	digests := []string{}
+	for line := range bytes.Lines(content) {
+		digests = append(digests, canonical.Digest(bytes.TrimSpace(line)))
+	}
+	members[linesField] = digests
+	record, _ := json.Marshal(members) // it was decoded from JSON
+	return record
+}
+
+// LackedLine reports whether the file of a stored declaration is known not to have had a line, which has no indentation.
+func LackedLine(r *drift.Resource, line string) bool {
+	digests := r.Field(linesField)
+	return digests != nil && !bytes.Contains(digests, []byte(canonical.Digest([]byte(line))))
 }
 
 // ResourceOf returns the resource of a built-in type that has a stored declaration. It has neither a content nor secrets.

@@ -21,7 +21,7 @@ func Dropped(left leftover.Report, hosts, cleanup string, all bool) string {
 	}
 	remedy := "to review and remove, run " + cleanup
 	if left.AllStay {
-		remedy = "only state: absent removes such a resource; to keep what is left and end this note, run " + cleanup
+		remedy = "what gyrum has written stays, so declare the old value if you want it back; to end this note and see why, run " + cleanup
 	}
 	return Clean(fmt.Sprintf("%s that gyrum managed%s %s no longer in the catalog (%s); %s",
 		findings.Count(len(things), "resource"), onHosts(hosts), are, strings.Join(shown, ", "), remedy))
@@ -41,10 +41,12 @@ func (s Style) StillWorks(a leftover.Access, hosts string, command func(name str
 		what = fmt.Sprintf("the earlier key of %s (%s)", a.ID, a.EarlierKey)
 		declaration += " under another name"
 	}
-	if a.Line != "" {
-		what = fmt.Sprintf("the line %q of %s", a.Line, a.ID)
-		if s.Log {
-			what = "a key or a sudo rule of " + a.ID + " (-v shows the line)"
+	if a.Line != "" || a.IsInFile { // the file itself may have other people's keys
+		what = "a key or a sudo rule of " + a.ID
+		if a.Line != "" && s.Log {
+			what += " (-v shows the line)"
+		} else if a.Line != "" {
+			what = fmt.Sprintf("the line %q of %s", a.Line, a.ID)
 		}
 		declaration += " in a line resource of its own"
 	}

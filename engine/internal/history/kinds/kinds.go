@@ -1,0 +1,45 @@
+// Package kinds says what each built-in type means to pruning and undo. It is the only place where they know types by name.
+package kinds
+
+import "gyrum.ai/engine/drift"
+
+// Kind is the meaning of a type.
+type Kind int
+
+// The kinds. Other is for all types that need no rule of their own, and for custom ones.
+const (
+	Other Kind = iota
+	SSHKey
+	Account
+	DatabaseAccount
+	Membership
+	Grant
+	Unit
+	// FirewallRule is one rule in a list of rules, or the policy of that list. Ruleset is a whole table.
+	FirewallRule
+	Ruleset
+	KernelSetting
+	// Download and Checkout may deliver a program.
+	Download
+	Checkout
+)
+
+var byType = map[string]Kind{
+	"acl":            Grant,
+	"download":       Download,
+	"git":            Checkout,
+	"kernel_module":  KernelSetting,
+	"membership":     Membership,
+	"mysql_user":     DatabaseAccount,
+	"nftables_table": Ruleset,
+	"postgres_grant": Grant,
+	"postgres_role":  DatabaseAccount,
+	"ssh_key":        SSHKey,
+	"sysctl":         KernelSetting,
+	"systemd_unit":   Unit,
+	"ufw_rule":       FirewallRule,
+	"user":           Account,
+}
+
+// Of returns the kind of a resource.
+func Of(r *drift.Resource) Kind { return byType[r.Type] }
