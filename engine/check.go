@@ -97,7 +97,7 @@ func (e *Engine) installer(r host.Refusal, items []drift.Item, acting []drift.Re
 // repairer returns the id of a resource whose action may make the test of a service pass, or "".
 func repairer(test host.ServiceTest, acting []drift.Resource) string {
 	for i := range acting {
-		if test.MayPassAfter(&acting[i]) {
+		if !acting[i].PrunedLast && test.MayPassAfter(&acting[i]) {
 			return acting[i].ID
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -49,7 +48,7 @@ func (e *Engine) UndoRisks(ctx context.Context, log *journal.Log) ([]string, err
 	if err != nil {
 		return nil, err
 	}
-	return undo.Risks(log, Types(e.store), plan, e.machine.Reading()), nil
+	return e.Applied().Risks(log, plan, e.machine.Reading().Packages), nil
 }
 
 // isInput reports whether a unit lists a resource in restart_on or reload_on.

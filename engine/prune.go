@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"path"
 	"slices"
 	"sync"
 
@@ -90,7 +91,26 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 		addInput(resources, entry.Readers, r.ID)
 		resources = slices.Insert(resources, e.placeOf(&r, resources, entry.Readers), r)
 	}
+	reader := e.newReader(resources)
+	defer reader.CloseFolders()
+	for i := range resources {
+		r := &resources[i]
+		r.PrunedLast = r.Pruned != "" && !mayCollide(ctx, r, reader, e.target.Resources)
+	}
 	return resources, nil
+}
+
+// mayCollide reports whether a removal has to precede its successors: that of a unit or a project, which may have their port, and that of
+// a file which is tested together with theirs.
+func mayCollide(ctx context.Context, removal *drift.Resource, reader *host.Reader, declared []drift.Resource) bool {
+	kind, name := removal.Owned()
+	if kind != drift.File {
+		return kind == drift.Unit || livestate.IsProject(removal)
+	}
+	isProjectOfFile := func(r drift.Resource) bool {
+		return livestate.IsProject(&r) && path.Clean(r.Text("path")) == path.Dir(name)
+	}
+	return reader.IsTested(ctx, name) || slices.ContainsFunc(declared, isProjectOfFile)
 }
 
 // withoutUnsafeRemovals adds to the ignored resources each removal that relies on a key which the selection leaves out.
@@ -177,8 +197,8 @@ func (e *Engine) resourceOf(removal undo.Removal, roles []string) (drift.Resourc
 }
 
 // placeOf returns the index of a removal among the resources. Units and files go before the first declared unit of their role, so that a
-// renamed service finds its port free, and a renamed file is tested without the old one. Access ends last, after its successor has begun.
-// Each goes before the commands and units of its role that react to it.
+// renamed service finds its port free, and a renamed file is tested without the old one. Each goes before the commands and
+// units of its role that react to it. The plan moves what has PrunedLast to its end.
 func (e *Engine) placeOf(removal *drift.Resource, resources []drift.Resource, readers map[string]string) int {
 	kind, _ := removal.Owned()
 	isEarly := kind == drift.Unit || kind.IsPath() || livestate.IsProject(removal)

@@ -29,7 +29,7 @@ func (r *run) installer(missing host.Refusal) string {
 // service load its files come too late. The caller holds mu.
 func (r *run) repairer(test host.ServiceTest) (id string) {
 	for _, s := range r.pass.todo {
-		if r.pass.done[s] || !s.Acts() || r.failures.HoldBack(s, &r.Target) != "" {
+		if r.pass.done[s] || !s.Acts() || s.Resource.PrunedLast || r.failures.HoldBack(s, &r.Target) != "" {
 			continue
 		}
 		if test.LoadedBy(&s.Resource) {
@@ -50,6 +50,7 @@ func (r *run) validatePostponed() {
 		}
 		return nil
 	}
+	said := ""
 	r.postponed.Run(r.work, func(id string) bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -58,7 +59,10 @@ func (r *run) validatePostponed() {
 	}, func(id string, why error) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.failed[id], r.refused = true, errors.Join(r.refused, fmt.Errorf("%s: %w", id, why))
+		r.failed[id] = true
+		if why.Error() != said { // all files that a test has seen have the same reason
+			r.refused, said = errors.Join(r.refused, fmt.Errorf("%s: %w", id, why)), why.Error()
+		}
 		if s := step(id); s != nil {
 			r.failures.Add(s, id+" "+string(drift.Failed))
 		}

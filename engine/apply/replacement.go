@@ -10,12 +10,12 @@ import (
 )
 
 // restoreReplaced starts and enables again the units that the pass retired for a successor that then failed. A successor often needs the
-// old unit's port, so it cannot be tried first. No group is running.
+// old unit's port, so it cannot be tried first. No group is running. A pruned unit may have lost more than its state, and is left to the caller.
 func (r *run) restoreReplaced() {
 	failed := func(s *plan.Step) bool { return r.failed[s.Resource.ID] || r.failures.HoldBack(s, &r.Target) != "" }
 	for _, old := range r.pass.todo {
 		successor, before := old.Unreplaced(failed)
-		if successor == nil || r.broken != nil || !slices.Contains(r.begun, old) {
+		if successor == nil || old.Resource.Pruned != "" || r.broken != nil || !slices.Contains(r.begun, old) {
 			continue
 		}
 		outcome := "was restored"

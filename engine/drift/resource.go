@@ -36,6 +36,8 @@ type Resource struct {
 	Why string
 	// Pruned is set for a resource that no manifest lists, and that removes one which the catalog has dropped. It is the id of that one.
 	Pruned string `json:",omitempty"`
+	// PrunedLast is set for such a resource if it is in nobody's way. It follows the other actions, and only if none has failed.
+	PrunedLast bool `json:",omitempty"`
 	// Pos is the place in the manifest that lists the resource.
 	Pos Position
 	// Template is the path of the template from which the resource's text was rendered, if there is one.

@@ -64,7 +64,8 @@ func (w *Writer) testReaders(ctx context.Context, changes []*change, paths []rea
 	}
 	w.addNotes(changes, notes)
 	if len(broken) == 0 {
-		return nil, nil
+		later, _ := ctx.Value(postponedKey{}).(*Postponed)
+		return changes[0], later.join(w, changes, tests)
 	}
 	return w.refuseOrPostpone(ctx, changes, broken)
 }

@@ -86,6 +86,36 @@ func (p *Postponed) add(w *Writer, changes []*change, refusals []readers.Refusal
 	return w.readers.MarkUnvalidated(entry.targets(), true)
 }
 
+// join adds some changes to the postponed test of a service that reads them. That test fails already, so it has proved nothing about them.
+// p may be nil.
+func (p *Postponed) join(w *Writer, changes []*change, tests []*readers.Test) error {
+	if p == nil {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i := range p.waiting {
+		entry := &p.waiting[i]
+		waiting := slices.DeleteFunc(slices.Clone(tests), func(t *readers.Test) bool {
+			return !slices.ContainsFunc(entry.tests, func(failed *readers.Test) bool { return failed.Service() == t.Service() })
+		})
+		for _, c := range changes {
+			if c.err != nil || !c.file.content || !readers.AnyReads(waiting, c.Target) {
+				continue
+			}
+			restore, err := w.restoring(c)
+			if err != nil {
+				return err
+			}
+			if slices.Contains(entry.targets(), c.Target) {
+				restore = nil // the earlier change of the file has the old content
+			}
+			entry.done, entry.restores = append(entry.done, c), append(entry.restores, restore)
+		}
+	}
+	return nil
+}
+
 // restoring returns a change that puts back what is at the target of another one now.
 func (w *Writer) restoring(c *change) (*change, error) {
 	p := c.Target

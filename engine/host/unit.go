@@ -57,6 +57,16 @@ func Started(ctx context.Context) {
 	}
 }
 
+type outagesKey struct{}
+
+// JudgingOutages returns a context for Run in which a restarted unit is watched longer, because its outage would be undone.
+func JudgingOutages(ctx context.Context) context.Context {
+	return context.WithValue(ctx, outagesKey{}, true)
+}
+
+// JudgesOutages reports whether a context is from JudgingOutages.
+func JudgesOutages(ctx context.Context) bool { return ctx.Value(outagesKey{}) != nil }
+
 // UnitJob is a unit to start or stop.
 type UnitJob struct {
 	Name string

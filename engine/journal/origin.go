@@ -6,7 +6,9 @@ type Origin struct {
 	Rollout string `json:"rollout,omitempty"`
 	// Undoes is the run that an undo reverts.
 	Undoes string `json:"undoes,omitempty"`
-	// Incomplete is set if that run has changed something that no undo can restore.
+	// Returns is the failed apply whose pruning a run takes back.
+	Returns string `json:"returns,omitempty"`
+	// Incomplete is set if the undone run has changed something that no undo can restore.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Tree and Superseded are those of catalog.Ancestry. Only release 0.5.0 records Tree.
 	Tree       string   `json:"tree,omitempty"`

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"slices"
 
@@ -17,6 +18,8 @@ type Group struct {
 
 	number int
 	batch  string
+	// prunesLast is drift.Resource.PrunedLast of the steps.
+	prunesLast bool
 	// paths are those of the steps so far; true for a folder that the group makes.
 	paths map[string]bool
 	// shared are the paths of which the steps change only parts, such as single lines.
@@ -63,7 +66,11 @@ func Groups(steps []*Step, target *Target, beside bool) []*Group {
 func groupsBefore(s *Step, target *Target, latest map[string]*Group, shared map[string][]*Group, of map[*Step]*Group) []*Group {
 	role := s.Resource.Role
 	var before []*Group
-	for _, name := range append([]string{role, BaseRole}, target.Required(role)...) {
+	roles := append([]string{role, BaseRole}, target.Required(role)...)
+	if s.Resource.PrunedLast {
+		roles = slices.Sorted(maps.Keys(latest))
+	}
+	for _, name := range roles {
 		if latest[name] != nil {
 			before = append(before, latest[name])
 		}
@@ -84,7 +91,7 @@ func (g *Group) takes(s *Step, of map[*Step]*Group) bool {
 	if !s.Acts() || len(g.paths) == 0 {
 		return true // it does nothing, or nothing was done yet
 	}
-	if g.batch == drift.BatchNone || s.batch() != g.batch {
+	if g.batch == drift.BatchNone || s.batch() != g.batch || s.Resource.PrunedLast != g.prunesLast {
 		return false
 	}
 	if g.batch != drift.BatchFiles {
@@ -111,7 +118,7 @@ func (g *Group) add(s *Step) {
 	if !s.Acts() {
 		return
 	}
-	g.batch = s.batch()
+	g.batch, g.prunesLast = s.batch(), s.Resource.PrunedLast
 	f := s.footprint
 	g.shared[f.path] = f.shared
 	g.paths[f.path] = f.kind == drift.Directory && s.Decision.Verb == drift.Write

@@ -16,6 +16,8 @@ type Failures struct {
 	byName map[string]string
 	// byRole has the cause by the role of a package or a command that failed, since that may have brought anything.
 	byRole map[string]string
+	// first is the first cause. The failure of what is pruned last does not count, so that it keeps no key alive.
+	first string
 }
 
 // Add enters a step. cause is the id of the resource that failed: the step's own, or the one that held it back.
@@ -25,6 +27,9 @@ func (f *Failures) Add(s *Step, cause string) {
 	}
 	first := func(m map[string]string, key string) { m[key] = cmp.Or(m[key], cause) }
 	first(f.byName, s.Resource.ID)
+	if !s.Resource.PrunedLast {
+		f.first = cmp.Or(f.first, cause)
+	}
 	for _, p := range []string{s.footprint.path, s.footprint.creates} {
 		if p != "" && s.footprint.present { // what stays although it should go stands in nobody's way
 			first(f.byName, p)
@@ -56,8 +61,12 @@ func definitionKey(d systemdpath.Definition) string {
 // HoldBack returns the id of the failed resource that holds a step back, and an empty string if there is none. What lies below
 // the path of a failed resource waits for it, and so does what names it. After a package or a command, the rest of its role
 // waits, and the roles that require it. What is being replaced stays if its successor failed or will be held back.
+// What is pruned last stays after any failure.
 func (f *Failures) HoldBack(s *Step, target *Target) string {
 	cause := f.lacking(s, target)
+	if s.Resource.PrunedLast {
+		cause = cmp.Or(cause, f.first)
+	}
 	for _, successor := range s.replacedBy {
 		cause = cmp.Or(cause, f.byName[successor.Resource.ID], f.lacking(successor, target))
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/history/baseline"
 )
@@ -77,6 +78,9 @@ func (a Applied) knownAccess(f *facts, hostName string, resources []drift.Resour
 		}
 	}
 	maps.Copy(known, seen.Access)
+	maps.DeleteFunc(known, func(_ string, declared json.RawMessage) bool {
+		return x.Generated[canonical.Digest(baseline.ResourceOf(declared).Declared)]
+	})
 	if len(seen.Access) > 0 {
 		return known, nil
 	}

@@ -3,6 +3,7 @@ package undo
 import (
 	"cmp"
 	"errors"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,7 +30,7 @@ type Applied struct {
 }
 
 // indexEdition changes when the index gets a field that must be filled from all runs.
-const indexEdition = 3
+const indexEdition = 4
 
 // appliedIndex is the cached index.
 type appliedIndex struct {
@@ -41,6 +42,8 @@ type appliedIndex struct {
 	Things   map[string]indexed
 	// Removed has the ids of the resources whose things are gone.
 	Removed map[string]bool
+	// Generated has the digests of the resources with which undos have restored access. Release 0.6.0 recorded them as declarations.
+	Generated map[string]bool
 	// Dropped is the result of Applied.Dropped for the runs and candidates whose digest is Judged. Removable has the baseline.KeyOf of
 	// those that a cleanup would change.
 	Judged             string
@@ -54,6 +57,9 @@ type indexed struct {
 	Name, ID string
 	// DeclaredAs is that of the thing. Access is its declaration, if baseline.AccessOf accepts that.
 	DeclaredAs, Access string `json:",omitempty"`
+	// HasSecrets is set if the declaration had a secret. Delivers is the path of a download or a checkout.
+	HasSecrets bool   `json:",omitempty"`
+	Delivers   string `json:",omitempty"`
 	// PrunedBy is the run that has removed it. An undo of that run brings it back.
 	PrunedBy string `json:",omitempty"`
 	// LostLogin is set for an account whose login gyrum has ended, and Listed once a cleanup has dealt with the thing.
@@ -198,8 +204,12 @@ func (a Applied) index() (*appliedIndex, error) {
 		}
 	}
 	last, known := slices.BinarySearch(ids, x.Last)
-	if !known || x.Things == nil || x.Removed == nil || x.Edition != indexEdition {
-		x, last = &appliedIndex{Edition: indexEdition, Things: map[string]indexed{}, Removed: map[string]bool{}}, -1
+	var outdated map[string]indexed
+	if known && x.Edition != indexEdition {
+		outdated = x.Things
+	}
+	if !known || x.Things == nil || x.Removed == nil || x.Generated == nil || x.Edition != indexEdition {
+		x, last = &appliedIndex{Edition: indexEdition, Things: map[string]indexed{}, Removed: map[string]bool{}, Generated: map[string]bool{}}, -1
 	}
 	x.Changing = slices.DeleteFunc(x.Changing, func(id string) bool { return id < ids[0] })
 	for i := last + 1; i < len(ids); i++ {
@@ -210,6 +220,12 @@ func (a Applied) index() (*appliedIndex, error) {
 		x.add(f, log, a.Types())
 		if log.End != nil || i < len(ids)-1 { // otherwise it may still be running, and is read again
 			x.Last, x.modified = ids[i], true
+		}
+	}
+	for key, was := range outdated { // no run says what a cleanup has listed
+		if entry, found := x.Things[key]; found && was.Listed {
+			entry.Listed = true
+			x.Things[key] = entry
 		}
 	}
 	return x, nil
@@ -224,8 +240,8 @@ func (x *appliedIndex) add(f *facts, log *journal.Log, types []drift.Type) {
 	if len(things) > 0 && !slices.Contains(x.Changing, log.RunID) {
 		x.Changing = append(x.Changing, log.RunID)
 	}
-	if log.Start != nil && log.Start.Origin.Undoes != "" {
-		x.unprune(log.Start.Origin.Undoes)
+	if run := takesBack(log); run != "" {
+		x.unprune(run)
 	}
 	for _, t := range append(things, f.linesOf(log, types)...) {
 		key := t.indexKey()
@@ -242,6 +258,10 @@ func (x *appliedIndex) add(f *facts, log *journal.Log, types []drift.Type) {
 		default:
 			x.Things[key] = t.indexEntry(was)
 		}
+		isOnlyGenerated := t.declaredAs == "" && was.DeclaredAs != t.id
+		if isOnlyGenerated && baseline.AccessOf(t.builtIn()) != baseline.NoAccess {
+			x.Generated[canonical.Digest(t.Declared)] = true
+		}
 	}
 }
 
@@ -250,8 +270,16 @@ func (t *thing) indexEntry(was indexed) indexed {
 	entry := indexed{Kind: t.Kind, Name: t.Name, ID: t.id, DeclaredAs: cmp.Or(t.declaredAs, was.DeclaredAs)}
 	isOwnDoing := t.pruned || t.declaredAs == ""
 	entry.LostLogin = isOwnDoing && t.hasEnded()
+	if t.declaredAs == "" { // what gyrum generates for an undo or a cleanup is no declaration
+		entry.Access, entry.HasSecrets, entry.Delivers = was.Access, was.HasSecrets, was.Delivers
+		return entry
+	}
 	if baseline.AccessOf(t.builtIn()) != baseline.NoAccess {
 		entry.Access = string(t.Declared)
+	}
+	entry.HasSecrets = t.hasSecrets()
+	if t.isDownload() || t.isCheckout() {
+		entry.Delivers = path.Clean(t.resource().Text("path"))
 	}
 	return entry
 }

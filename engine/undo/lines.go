@@ -16,13 +16,15 @@ import (
 
 // linesOf returns the lines and blocks that a run has written or pruned. Everything else in a cleanup knows only their file.
 func (f *facts) linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
+	takenBack := takenBackIn(log)
 	for _, rec := range log.Records {
 		e := rec.Effect
-		if e == nil || e.Phase != "before" || e.Item < 0 || e.Item >= len(log.Items) {
+		if e == nil || e.Item < 0 || e.Item >= len(log.Items) || takenBack[e.Target] {
 			continue
 		}
-		isPruned := e.Name == "line_remove" && log.Items[e.Item].Pruned != ""
-		if e.Name != "line_write" && !isPruned {
+		mayBeWritten := e.Name == "line_write" && e.Phase == "before"
+		isPruned := e.Name == "line_remove" && e.Phase == "after" && e.Error == "" && log.Items[e.Item].Pruned != ""
+		if !mayBeWritten && !isPruned {
 			continue
 		}
 		if t := f.thingOf(log.Items[e.Item], withRecorded(types, log), true); t.traits != nil && t.traits.Render == drift.RenderLines {

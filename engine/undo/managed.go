@@ -1,7 +1,7 @@
 package undo
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"strings"
 
@@ -42,15 +42,18 @@ func (f *facts) managed(logs []*journal.Log, types []drift.Type) []*thing {
 			}
 			key := t.indexKey()
 			state := t.resource().Text("state")
-			t.gone = !t.failed && (state == "absent" || state == "stopped" && !t.isProject() || t.Declared == nil) // only_declared removes what nobody declares
+			t.gone = state == "absent" || state == "stopped" && !t.isProject() || t.Declared == nil // only_declared removes what nobody declares
+			if t.gone && t.failed {
+				continue // it may be as the earlier runs have left it, which the host shows
+			}
 			if known[key] == nil {
 				order = append(order, key)
 			}
 			if IsUndo(log) && t.Kind == drift.File && t.content {
 				forgetKeys(known, order, t)
 			}
-			t.earlier, t.byUndo = known[key], IsUndo(log)
-			t.follow(known[key], IsUndo(log))
+			t.earlier, t.byUndo = known[key], IsUndo(log) || takesBack(log) != ""
+			t.follow(known[key], t.byUndo)
 			if t.pruned && t.Kind == drift.File && t.traits.Shared {
 				t.gone = !t.created // only a line has gone, and a file that gyrum created goes with its last one
 			}
@@ -64,15 +67,21 @@ func (f *facts) managed(logs []*journal.Log, types []drift.Type) []*thing {
 	return things
 }
 
-// undoneRuns returns the runs of which an undo has begun.
+// undoneRuns returns the runs of which an undo has begun, if only of their pruning.
 func undoneRuns(logs []*journal.Log) map[string]bool {
 	undone := map[string]bool{}
 	for _, log := range logs {
-		if log.Start != nil && log.Start.Origin.Undoes != "" {
-			undone[log.Start.Origin.Undoes] = true
-		}
+		undone[takesBack(log)] = true
 	}
 	return undone
+}
+
+// takesBack returns the run that another one undoes, or whose pruning it takes back. It returns "" for all other runs.
+func takesBack(log *journal.Log) string {
+	if log.Start == nil {
+		return ""
+	}
+	return cmp.Or(log.Start.Origin.Undoes, log.Start.Origin.Returns)
 }
 
 // forgetKeys notes that an undo brought back a file with SSH keys as it was before gyrum wrote some of them. If they are there again, they
@@ -98,11 +107,19 @@ func (t *thing) follow(was *thing, undo bool) {
 	}
 	switch {
 	case undo && isNew: // it also brings back what was there before gyrum
-		t.created, t.replaced = was != nil && was.created, was != nil && was.replaced
+		t.created = was != nil && was.created
+		t.hasForeignContent = t.content && !was.hasLeftContent(t.after)
 	case was == nil || was.gone || isNew && (t.Kind.IsPath() || t.Kind == "") && !t.wasAbsent():
 		t.created = isNew
 	default:
-		t.replaced = was.replaced || t.foundChanged(was)
+		switch {
+		case !t.content:
+			t.hasForeignContent = was.hasForeignContent
+		case undo:
+			t.hasForeignContent = !was.hasLeftContent(t.after)
+		case t.failed || t.traits != nil && t.traits.Shared: // what was there has stayed
+			t.hasForeignContent = !was.hasLeftContent(t.OldContent())
+		}
 		t.created, t.Effects, t.Observed = was.created, was.Effects, was.Observed
 		if t.content = t.content || was.content; t.after == "" {
 			t.after = was.after
@@ -110,12 +127,9 @@ func (t *thing) follow(was *thing, undo bool) {
 	}
 }
 
-// foundChanged reports whether a later run found something else than an earlier one had left. Then it may be somebody's own.
-func (t *thing) foundChanged(was *thing) bool {
-	if t.content && was.content {
-		return t.OldContent() != was.after
-	}
-	return bytes.Equal(t.Declared, was.Declared)
+// hasLeftContent reports whether this run or an earlier one has left a file with a content, all of which gyrum has written. t may be nil.
+func (t *thing) hasLeftContent(digest string) bool {
+	return t != nil && (t.after == digest && !t.hasForeignContent || t.earlier.hasLeftContent(digest))
 }
 
 // isNew reports whether the thing did not exist before its first effect. A unit counts as new if it was neither running nor enabled.

@@ -78,7 +78,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 			}
 			if list == &c.Changed || t.created && (t.Kind == drift.User || t.Kind == drift.AccountGroup) {
 				c.leftovers = append(c.leftovers, t)
-			} else if t.Kind == drift.File && t.content && !t.created && !t.byUndo {
+			} else if t.staysChanged() {
 				c.edited = append(c.edited, t)
 			}
 			continue
@@ -93,6 +93,12 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 	return slices.DeleteFunc(things, func(t *thing) bool { return !goes[t] })
 }
 
+// staysChanged reports whether the thing is a file or a setting that was there before, and has what a catalog has declared for it.
+func (t *thing) staysChanged() bool {
+	isSetting := t.Kind == "" && t.resource().Traits().Shared
+	return !t.created && !t.byUndo && (t.Kind == drift.File || isSetting)
+}
+
 func turn(t *thing) int {
 	order := []drift.ThingKind{drift.Package, drift.Unit}
 	if t.isProject() {
@@ -105,6 +111,9 @@ func (t *thing) isProject() bool { return t.traits != nil && t.makes(livekind.Co
 
 // judgePart returns why a redeclared resource stays, and the list for it. The list is nil if it can go.
 func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.ThingKind, string) bool) (*[]string, string) {
+	if !t.created && t.resource().Traits().Shared {
+		return &c.Never, "it was there before gyrum changed it, and its value stays; to get the old value back, declare that"
+	}
 	if !t.created {
 		return &c.Never, "it was there before gyrum changed it"
 	}
@@ -160,7 +169,7 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 		return &c.Never, "gyrum fetched it; declare the download absent, and an apply removes it"
 	case !t.created:
 		return &c.Never, "it was there before gyrum changed it"
-	case t.replaced:
+	case t.hasForeignContent:
 		return &c.Changed, "somebody changed it before gyrum wrote it again"
 	case t.content && (err != nil || !same) || !t.hasDeclaredAccess():
 		return &c.Changed, "somebody changed it after gyrum wrote it"

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -12,8 +11,6 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/effect/gates"
 	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/journal"
@@ -23,23 +20,40 @@ import (
 // exclusion matches a line of a list of grants that keeps somebody out.
 var exclusion = lazy.Regexp(`\breject\b|[\s,:=]!`)
 
-// Risks lists why a person should decide about the undo of a run, apart from what it cannot restore: it would fail, downgrade a
-// package, or restore access that the run may have revoked. plan is that of the undo, and machine is the host.
+// Risks lists why a person should decide about the undo of a run, apart from what it cannot restore: it would fail, return to an earlier
+// version of a program, or restore access that the run may have revoked. plan is that of the undo, and machine is the host.
 func Risks(log *journal.Log, types []drift.Type, plan *drift.Report, machine host.ReadConfig) []string {
-	f := factsOf(reading{machine})
-	risks := f.risksOfPlan(plan, types, machine.Packages)
+	a := Applied{StateDir: machine.StateDir, Types: func() []drift.Type { return types }, Machine: reading{machine}}
+	return a.Risks(log, plan, machine.Packages)
+}
+
+// Risks is like the function Risks.
+func (a Applied) Risks(log *journal.Log, plan *drift.Report, packages host.Packages) []string {
+	f, types := a.facts(), a.Types()
+	things := f.thingsOf(log, types, false, &Result{})
+	risks := slices.Concat(f.risksOfPlan(plan, types, packages), a.earlierVersions(things))
 	keyFiles := f.keyFilesOf(log, types)
-	for _, t := range f.thingsOf(log, types, false, &Result{}) {
-		revokes := t.revokesAccess()
-		if t.Kind.IsPath() {
-			isGrantList := keyFiles[t.Name] || gates.Has(t.Name, gates.Grants)
-			revokes = gates.Has(t.Name, gates.Restricts) && t.content || isGrantList && t.revokesLine(machine.FS, machine.StateDir)
-		}
-		if revokes {
+	for _, t := range things {
+		if t.revokes(keyFiles, a.StateDir) {
 			risks = append(risks, "it may restore access that was revoked through "+t.String())
 		}
 	}
 	return risks
+}
+
+// revokes reports whether the change of a thing may have kept somebody out. keyFiles is from keyFilesOf.
+func (t *thing) revokes(keyFiles map[string]bool, stateDir string) bool {
+	switch {
+	case t.takenBack:
+		return false
+	case !t.Kind.IsPath():
+		return t.revokesAccess()
+	case gates.Has(t.Name, gates.Restricts) && t.content:
+		return true
+	case keyFiles[t.Name] || gates.Has(t.Name, gates.Grants):
+		return t.revokesLine(stateDir)
+	}
+	return false
 }
 
 func (f *facts) risksOfPlan(plan *drift.Report, types []drift.Type, packages host.Packages) (risks []string) {
@@ -80,22 +94,28 @@ func (f *facts) keyFilesOf(log *journal.Log, types []drift.Type) map[string]bool
 }
 
 // revokesLine reports whether a list of grants has lost a line or gained an exclusion. A content that cannot be read counts as that.
-func (t *thing) revokesLine(system fsys.ReadFS, stateDir string) bool {
+func (t *thing) revokesLine(stateDir string) bool {
 	if !t.content && t.OldContent() == "" {
 		return false
 	}
-	var old bytes.Buffer
-	if digest := t.OldContent(); digest != "" && host.CopyContentOf(system, stateDir, t.Name, digest, &old) != nil {
+	old, present, err := t.contents(stateDir)
+	if err != nil {
 		return true
 	}
-	present, err := files.Tree{FS: system}.Read(t.Name, files.MaxContent)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return true
-	}
-	before, after := entriesOf(old.String()), entriesOf(string(present))
+	before, after := entriesOf(old), entriesOf(present)
 	isLost := func(line string) bool { return !slices.Contains(after, line) }
 	isNewExclusion := func(line string) bool { return exclusion().MatchString(line) && !slices.Contains(before, line) }
 	return slices.ContainsFunc(before, isLost) || slices.ContainsFunc(after, isNewExclusion)
+}
+
+// contents returns what a file had before the run, and what it has now.
+func (t *thing) contents(stateDir string) (old, present string, err error) {
+	var copied bytes.Buffer
+	if digest := t.OldContent(); digest != "" {
+		err = host.CopyContentOf(t.on.system, stateDir, t.Name, digest, &copied)
+	}
+	now, unread := t.on.read(t.Name)
+	return copied.String(), string(now), errors.Join(err, unread)
 }
 
 // entriesOf returns the lines of a text that are neither empty nor comments, with single spaces between their words.
@@ -115,9 +135,8 @@ func (t *thing) revokesAccess() bool {
 	onlyAdds := t.isNew() && declared.Text("state") != "absent"
 	switch t.Kind {
 	case drift.Unit:
-		wasActive := string(was.Get("active")) == "true"
-		closesSSH := gates.Has(t.Name, gates.Admits) && wasActive && declared.Text("state") == "stopped"
-		return closesSSH || gates.Has(t.Name, gates.Restricts) && !wasActive
+		closesSSH := gates.Has(t.Name, gates.Admits) && t.wasActive() && declared.Text("state") == "stopped"
+		return closesSSH || gates.Has(t.Name, gates.Restricts) && !t.wasActive()
 	case drift.User:
 		return was != nil && t.restrictsUser()
 	}
@@ -130,6 +149,10 @@ func (t *thing) revokesAccess() bool {
 		return !onlyAdds
 	}
 	return false
+}
+
+func (t *thing) wasActive() bool {
+	return string(canonical.Members(t.Observed).Get("active")) == "true"
 }
 
 func (t *thing) makes(kind drift.ThingKind) bool {

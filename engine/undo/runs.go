@@ -30,7 +30,7 @@ func List(system fsys.ReadFS, stateDir string) ([]journal.Summary, error) {
 
 // KindOf returns the kind of a run as List does.
 func KindOf(r journal.Summary) string {
-	for does, kind := range map[string]string{undoing: "undo", redoing: "undo", cleaning: "cleanup"} {
+	for does, kind := range map[string]string{undoing: "undo", redoing: "undo", returning: "undo", cleaning: "cleanup"} {
 		if isOwn(r.Role, does) {
 			return kind
 		}

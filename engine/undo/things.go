@@ -7,6 +7,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/unconfirmed"
@@ -18,23 +19,24 @@ type thing struct {
 	byUndo bool
 	on     *facts // of the machine that has it
 	host.Changed
-	id       string        // of its resource
-	traits   *drift.Traits // of the resource's type; nil if that is unknown
-	strategy string        // drift.Restore, Redeclare or Never
-	content  bool          // the run changed its content
-	after    string        // the digest of its content when the run left it
-	at       time.Time     // when the run ended
-	failed   bool          // the last of its effects failed
-	mustRun  bool          // a reader that starts even if it is down, since a patch may have broken it
-	isDown   bool          // a service that the run has brought down; it starts even if nothing that it reads is restored
+	id        string        // of its resource
+	traits    *drift.Traits // of the resource's type; nil if that is unknown
+	strategy  string        // drift.Restore, Redeclare or Never
+	content   bool          // the run changed its content
+	after     string        // the digest of its content when the run left it
+	at        time.Time     // when the run ended
+	failed    bool          // the last of its effects failed, or did not end
+	takenBack bool          // the run has left it as it was, because a postponed test has refused the change
+	mustRun   bool          // a reader that starts even if it is down, since a patch may have broken it
+	isDown    bool          // a service that the run has brought down; it starts even if nothing that it reads is restored
 
 	unmounted bool              // the run took a file system away from its mount point
 	spelled   string            // its path in the manifest, if the thing has another name for it
 	spellings map[string]string // those of all things of the run, by their paths
 
-	// Only for a cleanup: whether gyrum created it, whether somebody else changed it in between, and whether gyrum removed it again.
-	created, replaced, gone bool
-	earlier                 *thing // what the run before left of it
+	// Only for a cleanup: whether gyrum created it, whether it has content of somebody else, and whether gyrum removed it again.
+	created, hasForeignContent, gone bool
+	earlier                          *thing // what the run before left of it
 	// declaredAs is the baseline.KeyOf of the resource in the host's own catalog, and declaredID its id. An undo may use another type.
 	declaredAs, declaredID string
 	pruned                 bool // the run has pruned it
@@ -70,6 +72,7 @@ func (f *facts) thingsOf(log *journal.Log, types []drift.Type, cleanup bool, res
 	tree := files.Tree{FS: f.system, DirCache: &files.DirCache{}}
 	defer tree.DirCache.Forget()
 	places := f.placesOf(log, types, tree)
+	takenBack := takenBackIn(log)
 	for i, it := range log.Items {
 		if cleanup && it.Role == drift.PatchRole {
 			continue // no manifest ever declared a new dependency, such as a kernel
@@ -83,6 +86,9 @@ func (f *facts) thingsOf(log *journal.Log, types []drift.Type, cleanup bool, res
 		for _, e := range effects[i] { // also those of an action that was interrupted
 			if e.Name == host.DaemonReload || e.Name == host.ResetFailed {
 				continue // there is nothing to take back
+			}
+			if cleanup && takenBack[e.Target] {
+				continue
 			}
 			changed := t
 			if (t.Kind.IsPath() || t.Kind == "" && !cleanup && t.strategy == drift.Restore && path.IsAbs(e.Target)) && path.Clean(e.Target) != path.Clean(t.Name) {
@@ -100,7 +106,11 @@ func (f *facts) thingsOf(log *journal.Log, types []drift.Type, cleanup bool, res
 				known[key] = changed
 				things = append(things, changed)
 			}
-			known[key].failed = e.Error != ""
+			known[key].failed = e.Error != "" || e.Phase == "before"
+			if !cleanup {
+				known[key].takenBack = takenBack[e.Target]
+				known[key].pruned = known[key].pruned || it.Pruned != ""
+			}
 			// What became of a kept entry is not recorded.
 			changesContent := (e.Before != "" || e.After != "") && e.Name != unconfirmed.EntryEffect
 			if changesContent {
@@ -119,6 +129,33 @@ func (f *facts) thingsOf(log *journal.Log, types []drift.Type, cleanup bool, res
 		}
 	}
 	return things
+}
+
+// takenBackIn returns the paths that a run has changed and then restored.
+func takenBackIn(log *journal.Log) map[string]bool {
+	first, takenBack := map[string]*journal.Effect{}, map[string]bool{}
+	isSecond := map[string]bool{}
+	for _, rec := range log.Records {
+		e := rec.Effect
+		if e == nil || !path.IsAbs(e.Target) {
+			continue
+		}
+		was := first[e.Target]
+		switch {
+		case e.Phase == "before" && was == nil:
+			first[e.Target] = e
+		case e.Phase == "before":
+			isSecond[e.Target], takenBack[e.Target] = true, false
+		case !isSecond[e.Target] || e.Error != "":
+		case was.Was.Kind == host.Nothing:
+			takenBack[e.Target] = e.Name == "file_remove" || e.Name == "directory_remove"
+		case was.Was.Kind == fsys.KindSymlink:
+			takenBack[e.Target] = e.Name == "symlink_make" && was.Name != e.Name
+		default:
+			takenBack[e.Target] = e.Name == "file_replace" && e.After == was.Before
+		}
+	}
+	return takenBack
 }
 
 // place returns one name for a thing, however a resource spells its path. A catalog can declare a path only once.

@@ -7,6 +7,7 @@ package undo
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -32,9 +33,10 @@ var roles = []string{"resources", "stop", "packages", undorole.Files, "units", "
 
 // The prefixes of the roles.
 const (
-	undoing  = undorole.Undo
-	redoing  = undorole.Redo
-	cleaning = undorole.Cleanup
+	undoing   = undorole.Undo
+	redoing   = undorole.Redo
+	cleaning  = undorole.Cleanup
+	returning = undorole.Return
 )
 
 func (result *Result) roleOf(kind drift.ThingKind, declared map[string]any) string {
@@ -52,11 +54,14 @@ type Result struct {
 	Resources int
 	// Impossible lists what cannot be undone, each with its reason.
 	Impossible []string
+	// Returning lists the access that may have been revoked and the secrets that may have been replaced, which the undo brings back.
+	Returning []string
 	// Later lists the files and packages that something else changed after the run. The undo takes back these changes too.
 	Later []string
 
-	does    string   // undoing, redoing or cleaning
-	outages []string // the services that the run has brought down
+	does    string                     // undoing, redoing, cleaning or returning
+	outages []string                   // the services that the run has brought down
+	probes  map[probed]json.RawMessage // the probes from before the run
 }
 
 // Unchanged reports whether a path still has the content with a digest.
@@ -74,11 +79,8 @@ func WriteStreamed(dir string, log *journal.Log, types []drift.Type, contents Co
 
 // WriteUndo is like WriteStreamed.
 func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchanged Unchanged) (*Result, error) {
-	if log.Start == nil {
-		return nil, fmt.Errorf("run %s has no readable beginning, so it cannot be undone", log.RunID)
-	}
-	if !fsys.ValidName(log.Start.Host) { // it becomes the name of a file
-		return nil, fmt.Errorf("the record of run %s is damaged: %q is not a host", log.RunID, log.Start.Host)
+	if err := checkStart(log); err != nil {
+		return nil, err
 	}
 	result := &Result{Host: log.Start.Host, does: undoing, outages: outagesOf(log)}
 	if IsUndo(log) {
@@ -88,7 +90,20 @@ func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchan
 	things, restart := result.splitPatch(log, f.thingsOf(log, a.Types(), false, result))
 	moveToBindSources(things)
 	noteSpellings(things)
+	records := a.earlierRecords(f, log)
+	result.probes = probesOf(records, log)
+	result.Returning = a.returning(f, log, things, records)
 	return result, result.write(f, dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
+}
+
+func checkStart(log *journal.Log) error {
+	if log.Start == nil {
+		return fmt.Errorf("run %s has no readable beginning, so it cannot be undone", log.RunID)
+	}
+	if !fsys.ValidName(log.Start.Host) { // it becomes the name of a file
+		return fmt.Errorf("the record of run %s is damaged: %q is not a host", log.RunID, log.Start.Host)
+	}
+	return nil
 }
 
 // write writes the catalog that brings the things back to their state before the first of their effects. readers are units that stay as they
@@ -147,7 +162,7 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		if lost := cmp.Or(r.Lost, t.lostInCopy(r)); lost != "" {
 			result.Impossible = append(result.Impossible, fmt.Sprintf("%s: %s", t, lost))
 		}
-		if t.changedSince(unchanged) {
+		if t.changedSince(unchanged) && !t.isAsBefore(unchanged) {
 			result.Later = append(result.Later, strings.TrimPrefix(t.String(), "file "))
 		}
 		if t.Kind == "" && slices.ContainsFunc(resources, func(other map[string]any) bool { return other["id"] == t.Name }) {
@@ -200,6 +215,7 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 			resources, byRole[role] = append(resources, unit), append(byRole[role], unit)
 		}
 	}
+	result.addProbes(resources)
 	result.Resources = len(resources)
 	var names []string
 	for _, role := range roles {
@@ -240,6 +256,15 @@ func (t *thing) changedSince(unchanged Unchanged) bool {
 	}
 	same, err := unchanged(t.Name, t.after)
 	return err != nil || !same
+}
+
+// isAsBefore reports whether a file that the run has pruned has its old content again.
+func (t *thing) isAsBefore(unchanged Unchanged) bool {
+	if !t.pruned || t.OldContent() == "" {
+		return false
+	}
+	same, err := unchanged(t.Name, t.OldContent())
+	return err == nil && same
 }
 
 // writeRole writes the manifest of a role. It leaves out what no manifest can declare, such as a group with an unusual name, because that

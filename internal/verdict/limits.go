@@ -20,6 +20,7 @@ const (
 	AfterContainerStart
 	AfterNeighboursStart
 	BeforeContainerSurvey
+	AfterRestart
 )
 
 // limits say how much a service must show on one occasion.
@@ -45,6 +46,8 @@ var occasions = [...]limits{
 	// systemd takes most services for started, or for reloaded, before they have read their configuration. One that rejects it exits
 	// within this time, and every apply that starts a service pays for it.
 	AfterStart: {rule: limits.mustNotExit, proof: 2 * time.Second},
+	// Where an outage is undone, a service that was running gets the time of a container. It may need some seconds to reach its database.
+	AfterRestart: {rule: limits.mustNotExit, proof: 10 * time.Second},
 	// The service has reported that it is ready, or a probe will show that. It only must not have ended already.
 	AfterReadiness: {rule: limits.mustNotExit},
 	// A single answer would hide a crash right after it.

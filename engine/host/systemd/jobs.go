@@ -21,8 +21,10 @@ const longestJob = 30 * time.Minute
 type job struct {
 	host.UnitJob
 	before Properties // of the unit before its job
-	bound  time.Duration
-	queued time.Time
+	// judgesOutage is set if an outage of the unit would be undone.
+	judgesOutage bool
+	bound        time.Duration
+	queued       time.Time
 	// wait returns when the job has ended or bound is over; late is set then.
 	wait func() (result string, late bool, err error)
 	// first describes a started unit when its job has ended, and known the process that is watched, when all jobs have ended.
@@ -59,6 +61,7 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 			ask = w.units.manager.Activity // limits asks for the rest when systemd works on the job
 		}
 		var err error
+		jobs[i].judgesOutage = host.JudgesOutages(ctx)
 		if jobs[i].before, err = ask(ctx, u.Name); err != nil {
 			jobs[i].end(err)
 		}
@@ -278,8 +281,7 @@ func restartHint(p Properties) string {
 // of one unit can restart another one. After the first look, it lets the next groups begin.
 func (w *Writer) watch(ctx context.Context, jobs []*job) {
 	w.units.Forget() // a start can be the reason why the manager has read the unit files again
-	watchTime := verdict.AfterStart.Proof()
-	step, until := 50*time.Millisecond, watchTime
+	step, until := 50*time.Millisecond, verdict.AfterStart.Proof()
 	for spent := time.Duration(0); ; spent += step {
 		began, open := time.Now(), false
 		for _, j := range jobs {
@@ -290,7 +292,7 @@ func (w *Writer) watch(ctx context.Context, jobs []*job) {
 			if !j.ended && ctx.Err() != nil {
 				j.end(fault.New(fault.CodeOf(ctx.Err()), "%s: interrupted while checking that it keeps running: %w", j.Name, ctx.Err()))
 			}
-			open, until = open || !j.ended, max(until, j.from+watchTime)
+			open, until = open || !j.ended, max(until, j.from+max(j.occasion().Proof(), verdict.AfterStart.Proof()))
 		}
 		if !open {
 			return
@@ -382,6 +384,9 @@ func (j *job) occasion() verdict.Occasion {
 	// A reload that only sends a signal ends before the service has acted on it, and meanwhile the old configuration passes the probe.
 	isBlindReload := j.Kind == host.ReloadUnit && (startsAtOnce || reportsStart)
 	isBlindStart := startsAtOnce && j.health == nil
+	if isBlindStart && j.Kind == host.RestartUnit && j.before.Running() && j.judgesOutage {
+		return verdict.AfterRestart
+	}
 	if isBlindReload || isBlindStart {
 		return verdict.AfterStart
 	}

@@ -32,7 +32,7 @@ func (x Examination) Risks(run Run) (risks []string) {
 	}
 	for _, s := range x.Services {
 		isDown := slices.Contains(run.Down, s.Subject)
-		isReverted := isDown || slices.Contains(run.NewImages, s.Subject)
+		isReverted := slices.Contains(run.NewImages, s.Subject)
 		if data := s.data(); isReverted && data != "" && !s.Project.UndoWithData {
 			risks = append(risks, fmt.Sprintf("%s can write to %s, and the new version may have migrated that data%s", s.Subject, data, s.optIn()))
 		}

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/advice"
@@ -109,6 +110,9 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 		}
 	}
 	r.Observer.Working("checking " + e.Target().Host)
+	if r.UndoesOutage() {
+		ctx = host.JudgingOutages(ctx)
+	}
 	result, err := e.Apply(ctx, o)
 	switch {
 	case refused != nil:
@@ -179,6 +183,7 @@ func (r *run) finish(ctx context.Context, e *engine.Engine) error {
 		r.Observer.Note("the last patch did not finish, so services may still use replaced libraries; run %s", advice.Command("patch"))
 	}
 	r.Observer.Finished(&r.outcome)
+	defer r.putBack(ctx, result) // after any undo of the whole run
 	var failure error
 	if code := result.ExitCode(); code != drift.ExitOK {
 		failure = exit.With(code, result.Err)

@@ -84,7 +84,7 @@ func (r *run) applies() ([]*journal.Log, error) {
 	}
 	var logs []*journal.Log
 	for _, s := range runs {
-		if !mayHaveChanged(s) {
+		if !hasExecuted(s) {
 			continue
 		}
 		log, err := journal.Read(local.FS(), r.Config.StateDir, s.RunID)

@@ -283,10 +283,16 @@ func (s *sequence) apply(only ...string) {
 }
 
 func (s *sequence) undo() {
-	if before := s.beforeRun; before != nil {
-		if r := s.do(undoOf("last")); r.code == drift.ExitOK {
-			s.judgeUndo(before, r)
-		}
+	before := s.beforeRun
+	if before == nil {
+		return
+	}
+	hadTypo := slices.ContainsFunc(slices.Collect(maps.Values(before)), func(state string) bool { return strings.Contains(state, changetest.Broken) })
+	r := s.do(undoOf("last"))
+	if r.code == drift.ExitOK {
+		s.judgeUndo(before, r)
+	} else if !hadTypo && len(r.Lost) == 0 {
+		s.Fatal("property 3: the undo has failed without a cause")
 	}
 }
 

@@ -33,12 +33,19 @@ func (r *run) undo(ctx context.Context) error {
 		}
 		r.Observer.List("This cannot be undone:", result.Impossible)
 		r.Observer.List("These have changed again since that run, and the undo reverts any such change that is still in effect:", result.Later)
+		if !r.AutoConfirm && r.ConfirmPlan == "" {
+			r.Observer.List("The undo brings back:", result.Returning)
+		}
 		if r.attended && len(result.Impossible) > 0 {
 			r.ifIdle = fmt.Errorf("nothing was restored: what run %s changed either cannot be undone or is already as before", id)
 		}
 		switch r.outcome.Undoes = &run.Summary; {
 		case result.Resources > 0:
-			if err := r.apply(ctx, c); err != nil {
+			err := r.apply(ctx, c)
+			if r.outcome.Changed {
+				r.Observer.List("The undo has brought back:", result.Returning)
+			}
+			if err != nil {
 				return err
 			}
 		case len(result.Impossible) > 0:
@@ -104,28 +111,35 @@ func (r *run) writeUndo(dir string, run *local.Run) (*undo.Result, error) {
 	if len(r.Down) > 0 { // the journal lacks what a soak has found
 		run.Log.After = &drift.Report{Verdict: &drift.Verdict{Outages: r.Down}}
 	}
-	paths := map[string]string{}
-	for _, record := range run.Log.Records {
-		if record.Effect != nil {
-			paths[record.Effect.Before] = record.Effect.Target
-		}
-	}
 	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
 	defer done()
-	applied := undo.Applied{StateDir: r.Config.StateDir, Types: func() []drift.Type { return types }, Machine: r.Config.Machine}
-	result, err := applied.WriteUndo(dir, run.Log,
-		func(digest string, w io.Writer) (string, error) {
-			private := host.KeptPrivately(r.Config.StateDir, digest)
-			if private != "" {
-				w = io.Discard
-			}
-			return private, host.CopyContentOf(r.files(), r.Config.StateDir, paths[digest], digest, w)
-		}, hasContent)
+	result, err := r.applied(types).WriteUndo(dir, run.Log, r.copies(run.Log), hasContent)
 	if err != nil {
 		return nil, err
 	}
 	result.Impossible = undo.ExplainRotations(result.Impossible, run.Log.Items)
 	return result, nil
+}
+
+func (r *run) applied(types []drift.Type) undo.Applied {
+	return undo.Applied{StateDir: r.Config.StateDir, Types: func() []drift.Type { return types }, Machine: r.Config.Machine}
+}
+
+// copies returns the contents that a run has replaced.
+func (r *run) copies(log *journal.Log) undo.Copies {
+	paths := map[string]string{}
+	for _, record := range log.Records {
+		if record.Effect != nil {
+			paths[record.Effect.Before] = record.Effect.Target
+		}
+	}
+	return func(digest string, w io.Writer) (string, error) {
+		private := host.KeptPrivately(r.Config.StateDir, digest)
+		if private != "" {
+			w = io.Discard
+		}
+		return private, host.CopyContentOf(r.files(), r.Config.StateDir, paths[digest], digest, w)
+	}
 }
 
 // types returns the resource types that the program was built with.
@@ -185,4 +199,7 @@ func isInterruptedUndo(log *journal.Log) bool {
 	return log.End == nil || log.End.Interrupted
 }
 
-func mayHaveChanged(s journal.Summary) bool { return s.Kind != "check" && s.Executed+s.Interrupted > 0 }
+// mayHaveChanged reports whether a run is a change of its own.
+func mayHaveChanged(s journal.Summary) bool { return hasExecuted(s) && !undo.IsReturn(s) }
+
+func hasExecuted(s journal.Summary) bool { return s.Kind != "check" && s.Executed+s.Interrupted > 0 }

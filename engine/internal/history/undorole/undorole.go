@@ -8,13 +8,17 @@ const (
 	Undo    = "undo-"
 	Redo    = "redo-"
 	Cleanup = "cleanup-"
+	// Return puts back what a failed apply has pruned. It begins as Cleanup does, because services test the changes of both.
+	Return = Cleanup + "back-"
 )
 
 // Files ends the name of the role with files and directories.
 const Files = "files"
 
 // RestoresFiles reports whether a role gives files the state that they had before a run.
-func RestoresFiles(role string) bool { return role == Undo+Files || role == Redo+Files }
+func RestoresFiles(role string) bool {
+	return role == Undo+Files || role == Redo+Files || role == Return+Files
+}
 
 // IsTemporary reports whether a role is that of an undo, of the undo of an undo, or of a cleanup.
 func IsTemporary(role string) bool {

@@ -67,13 +67,25 @@ func (r diskRoot) OpenDir(name string) (fsys.ReadDir, error) {
 	return topDir{dir}, nil
 }
 
-// topDir is the directory of the disk, usually /tmp. It hides that others may write there, since gyrum reads no secret below such a one.
+// topDir is a directory of the disk. It hides that others may write to one such as /tmp or /dev/shm, since gyrum reads no secret below such a one.
 type topDir struct{ fsys.ReadDir }
 
 func (d topDir) Stat() (fsys.Info, error) { return closed(d.ReadDir.Stat()) }
 
+func (d topDir) Lstat(name string) (fsys.Info, error) { return closed(d.ReadDir.Lstat(name)) }
+
+func (d topDir) OpenDir(name string) (fsys.ReadDir, error) {
+	dir, err := d.ReadDir.OpenDir(name)
+	if err != nil {
+		return nil, err
+	}
+	return topDir{dir}, nil
+}
+
 func closed(info fsys.Info, err error) (fsys.Info, error) {
-	info.Mode = 0o755
+	if info.Kind == fsys.KindDirectory {
+		info.Mode &^= 0o1022
+	}
 	return info, err
 }
 

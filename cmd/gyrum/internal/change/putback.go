@@ -1,0 +1,129 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+
+	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/undo"
+)
+
+// putBack restores what a failed apply has pruned, apart from access. Units, projects and tested files have to go before their successors
+// come, and a service can fail after the last action.
+func (r *run) putBack(ctx context.Context, result *apply.Result) {
+	hasPruned := func(it drift.Item) bool { return it.Pruned != "" && wasBegun(it) }
+	hasFailed := result.ExitCode() == drift.ExitError && !result.Interrupted
+	if !hasFailed || r.outcome.Reverted || !slices.ContainsFunc(result.Executed.Items, hasPruned) {
+		return
+	}
+	back := r.unattended(result.Executed.RunID)
+	back.Origin.Returns = back.Run
+	seen := &results{Observer: r.Observer, last: map[string]drift.Item{}}
+	back.Observer = seen
+	written, err := back.restorePruned(ctx, seen)
+
+	var restored, missing []string
+	for _, id := range slices.Sorted(maps.Keys(seen.last)) {
+		switch it := seen.last[id]; {
+		case it.Result.Status == drift.Applied && len(it.BecauseOf) == 0:
+			restored = append(restored, id)
+		case hasProblem(it):
+			missing = append(missing, id+": "+it.Result.Error)
+		}
+	}
+	if err != nil && len(missing) == 0 {
+		missing = append(missing, err.Error())
+	}
+	if written != nil {
+		missing = append(missing, written.Impossible...)
+		r.Observer.List("The apply has failed, but these stay as it has pruned them, because they govern access:", written.Revoked)
+	}
+	r.Observer.List("The apply has failed, so what it had pruned is back:", restored)
+	r.Observer.List("The apply has failed, and this could not be put back:", missing)
+}
+
+// restorePruned applies the catalog of putBack.
+func (r *run) restorePruned(ctx context.Context, seen *results) (*undo.Return, error) {
+	failed, err := r.state.Run(r.Run)
+	if err != nil {
+		return nil, err
+	}
+	types, err := r.types()
+	if err != nil {
+		return nil, err
+	}
+	dir, err := r.workDir()
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
+	written, err := r.applied(types).WriteReturn(dir, failed.Log, r.copies(failed.Log), hasContent)
+	done()
+	if err != nil || written.Resources == 0 {
+		return written, err
+	}
+	c := r.partial(dir, written.Host)
+	err = r.apply(ctx, c)
+	// A service's test refuses all files of a group if one of them collides with its successor, so each gets an attempt of its own.
+	refused := seen.refusedFiles()
+	if len(refused) < 2 {
+		return written, err
+	}
+	for i := range refused {
+		r.Selection.Skip = slices.Delete(slices.Clone(refused), i, i+1)
+		err = errors.Join(err, r.apply(ctx, c))
+	}
+	return written, err
+}
+
+func wasBegun(it drift.Item) bool {
+	return it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)
+}
+
+func hasProblem(it drift.Item) bool {
+	return it.Result.Status == drift.Failed || it.Result.Status == drift.Blocked || it.HeldBack != ""
+}
+
+// results is an Observer that keeps the results of a run instead of reporting them.
+type results struct {
+	Observer
+	// last has the last item of each resource.
+	last map[string]drift.Item
+}
+
+func (*results) Findings([]catalog.Finding) {}
+
+func (s *results) Executed(_ *Outcome, it drift.Item) { s.last[it.Resource.ID] = it }
+
+// Finished notes the changes that a postponed test has taken back after their results.
+func (s *results) Finished(o *Outcome) {
+	if o.Result.After == nil {
+		return
+	}
+	for _, left := range o.Result.After.Items {
+		it, isKnown := s.last[left.Resource.ID]
+		if isKnown && left.Severity == drift.SeverityDrift && it.Result.Status == drift.Applied {
+			it.Result = &drift.Result{Status: drift.Failed, Error: "it collides with what the apply has changed"}
+			s.last[left.Resource.ID] = it
+		}
+	}
+}
+
+// refusedFiles returns the sorted ids of the paths whose actions have failed.
+func (s *results) refusedFiles() (ids []string) {
+	for id, it := range s.last {
+		if it.Result.Status == drift.Failed && canonical.Members(it.Declared).Text("path") != "" {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}

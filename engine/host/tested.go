@@ -1,0 +1,11 @@
+package host
+
+import (
+	"context"
+	"path"
+)
+
+// IsTested reports whether a validator or the test of a service reads a declared file together with others.
+func (r *Reader) IsTested(ctx context.Context, file string) bool {
+	return r.readers.IsTested(ctx, path.Clean(file))
+}

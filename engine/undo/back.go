@@ -1,0 +1,47 @@
+package undo
+
+import (
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/journal"
+)
+
+// IsReturn reports whether a run has only put back what a failed apply had pruned. It counts as a part of that apply.
+func IsReturn(r journal.Summary) bool { return isOwn(r.Role, returning) }
+
+// Return describes a catalog that puts back what a failed apply has pruned.
+type Return struct {
+	*Result
+	// Revoked lists what stays away because it may admit somebody.
+	Revoked []string
+}
+
+// WriteReturn is like WriteUndo, for only what the run has pruned. Access does not return.
+func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unchanged Unchanged) (*Return, error) {
+	if err := checkStart(log); err != nil {
+		return nil, err
+	}
+	f, types := a.facts(), a.Types()
+	back := &Return{Result: &Result{Host: log.Start.Host, does: returning}}
+	all := f.thingsOf(log, types, false, back.Result)
+	keyFiles := f.keyFilesOf(log, types)
+	startsProgram := func(t *thing) bool { return t.Kind == drift.Unit && t.isNew() }
+	hasNewVersion := slices.ContainsFunc(all, (*thing).isDelivered) && slices.ContainsFunc(all, startsProgram)
+	var pruned, readers []*thing
+	for _, t := range all {
+		switch {
+		case !t.pruned && t.Kind == drift.Unit:
+			t.mustRun = t.wasActive()
+			readers = append(readers, t)
+		case !t.pruned || t.takenBack:
+		case t.revokes(keyFiles, a.StateDir):
+			back.Revoked = append(back.Revoked, t.String())
+		case t.Kind == drift.Unit && hasNewVersion:
+			back.Impossible = append(back.Impossible, t.String()+": it may run an earlier version of a program that has converted its data")
+		default:
+			pruned = append(pruned, t)
+		}
+	}
+	return back, back.write(f, dir, "What the failed run "+log.RunID+" has pruned.", pruned, readers, contents, unchanged)
+}
