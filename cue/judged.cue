@@ -407,6 +407,8 @@ import "list"
 #Catalog: close({
 	// The format version of this file, the host records and the role manifests; 1 if left out.
 	format?: _
+	// Tells this catalog from others that manage the same host. Only the catalog that last declared a thing removes it.
+	id?: _
 	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
 	// Without `undo_on`, it also makes `gyrum ssh` undo a change that locks you out.
 	strict?: _
@@ -442,6 +444,7 @@ import "list"
 #judgedCatalog: Self={
 	_wrong: {
 		if Self.format != _|_ if (Self.format & (int & >=1 & <=1)) == _|_ {format: error("\([if (Self.format & (int)) == _|_ {"wrong-type"}, "wrong-value"][0]): format: 1; a later format needs a newer gyrum")}
+		if Self.id != _|_ if (Self.id & (=~"^[a-z][a-z0-9-]{0,62}$")) == _|_ {id: error("\([if (Self.id & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): id: a lower-case letter, then lower-case letters, digits and hyphens, at most 63 in all")}
 		if Self.strict != _|_ if (Self.strict & (bool)) == _|_ {strict: error("\([if (Self.strict & (bool)) == _|_ {"wrong-type"}, "wrong-value"][0]): strict: true or false, without quotes")}
 		if Self.undo_on != _|_ if (Self.undo_on & =~"^(lockout|outage|failure)$") == _|_ {undo_on: error("\([if (Self.undo_on & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): undo_on: lockout, outage or failure; only the flag --undo-on takes never")}
 		if Self.prune != _|_ if (Self.prune & (bool)) == _|_ {prune: error("\([if (Self.prune & (bool)) == _|_ {"wrong-type"}, "wrong-value"][0]): prune: true or false, without quotes")}
@@ -468,6 +471,7 @@ import "list"
 // The fields that #Catalog has, and those that it must have.
 #hasCatalog: {
 	format:           true
+	id:               true
 	strict:           true
 	undo_on:          true
 	prune:            true

@@ -83,6 +83,8 @@ package gyrum
 	@restricts(strict, approvals, undo_on)
 	// The format version of this file, the host records and the role manifests; 1 if left out.
 	format?: int & >=1 & <=1 | error("1; a later format needs a newer gyrum")
+	// Tells this catalog from others that manage the same host. Only the catalog that last declared a thing removes it.
+	id?: =~"^[a-z][a-z0-9-]{0,62}$" | error("a lower-case letter, then lower-case letters, digits and hyphens, at most 63 in all")
 	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
 	// Without `undo_on`, it also makes `gyrum ssh` undo a change that locks you out.
 	strict?: bool | error("true or false, without quotes")

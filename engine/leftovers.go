@@ -79,6 +79,10 @@ func (e *Engine) droppedAccess() ([]undo.Remains, error) {
 	own := slices.DeleteFunc(slices.Clone(e.target.Resources), func(r drift.Resource) bool { return r.Pruned != "" })
 	declared := sync.OnceValue(func() func(drift.ThingKind, string) bool { return e.declaredBy(own) })
 	remains, err := e.Applied().DroppedAccess(e.target.Host, own, declared)
+	if len(remains) > 0 {
+		owners := e.owners()
+		remains = slices.DeleteFunc(remains, func(r undo.Remains) bool { return e.isOfOtherCatalog(owners, r.Key) })
+	}
 	e.dropsNoAccess.Store(err == nil && len(remains) == 0)
 	slices.SortStableFunc(remains, func(a, b undo.Remains) int {
 		return cmp.Compare(baseline.AccessOf(&a.Earlier), baseline.AccessOf(&b.Earlier))
@@ -219,6 +223,7 @@ func (e *Engine) recordAccess(ctx context.Context) error {
 	return errors.Join(unread, baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
 		next := *seen
 		next.Access = merged(seen.Access, access)
+		next.Owners = e.nextOwners(seen.Owners)
 		return &next
 	}))
 }

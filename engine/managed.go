@@ -12,7 +12,8 @@ import (
 	"gyrum.ai/engine/undo"
 )
 
-// Declared returns a function that reports whether a resource of the host manages a thing, or the catalog tells gyrum to leave it alone.
+// Declared returns a function that reports whether a resource of the host manages a thing, another catalog owns it, or the catalog
+// tells gyrum to leave it alone.
 // Two paths that lead to the same place through symlinks are the same thing, as are a package with and without the machine's own
 // architecture. Without a kind, the name is one of host.Parts, a file with SSH keys, the id of a resource, "the content of PATH",
 // or "the line TEXT in PATH".
@@ -21,24 +22,47 @@ func (e *Engine) Declared() func(drift.ThingKind, string) bool {
 }
 
 func (e *Engine) declaredBy(resources []drift.Resource) func(drift.ThingKind, string) bool {
-	key := func(kind drift.ThingKind, name string) string {
-		if !path.IsAbs(name) {
-			return string(kind) + ":" + strings.TrimSuffix(name, ":"+machine.Arch())
-		}
-		if real, err := e.reader.Resolve(name); err == nil {
-			name = real
-		}
-		if kind == "" {
-			return "a key in " + path.Clean(name)
-		}
-		return path.Clean(name)
+	managed, owners := e.namesOf(resources), e.owners()
+	return func(kind drift.ThingKind, name string) bool {
+		key := e.nameOf(kind, name)
+		return managed[key] != 0 || e.declared.IgnoresThing(e.now(), kind, name) || e.isOfOtherCatalog(owners, key)
 	}
-	managed := map[string]bool{}
+}
+
+// nameOf returns one name for all spellings of a thing. Its arguments are those of the result of Declared.
+func (e *Engine) nameOf(kind drift.ThingKind, name string) string {
+	if !path.IsAbs(name) {
+		return string(kind) + ":" + strings.TrimSuffix(name, ":"+machine.Arch())
+	}
+	if real, err := e.reader.Resolve(name); err == nil {
+		name = real
+	}
+	if kind == "" {
+		return "a key in " + path.Clean(name)
+	}
+	return path.Clean(name)
+}
+
+// share is how much of a thing a resource manages.
+type share int
+
+const (
+	isPart share = iota + 1
+	isWhole
+)
+
+// namesOf returns the nameOf of everything that some resources manage.
+func (e *Engine) namesOf(resources []drift.Resource) map[string]share {
+	key := e.nameOf
+	managed := map[string]share{}
 	for _, r := range resources {
 		if kind, name := r.Owned(); name != "" {
-			managed[key(kind, name)] = true
+			managed[key(kind, name)] = isWhole
+			if r.Traits().Shared {
+				managed[key(kind, name)] = isPart
+			}
 			if (r.Content != nil || r.Field("content") != nil || r.Field("vars") != nil) && !r.Enables("once") {
-				managed[key("", "the content of "+key(kind, name))] = true
+				managed[key("", "the content of "+key(kind, name))] = isWhole
 			}
 		}
 		parts := host.PartsOf(&r)
@@ -52,15 +76,13 @@ func (e *Engine) declaredBy(resources []drift.Resource) func(drift.ThingKind, st
 			}
 		}
 		for _, part := range parts {
-			managed[key("", part)] = true
+			managed[key("", part)] = isWhole
 		}
 		if file := e.reader.KeyFile(&r); file != "" {
-			managed[key("", file)] = true
+			managed[key("", file)] = isPart
 		}
 	}
-	return func(kind drift.ThingKind, name string) bool {
-		return managed[key(kind, name)] || e.declared.IgnoresThing(e.now(), kind, name)
-	}
+	return managed
 }
 
 // Applied returns the index of what applies have left on this machine.

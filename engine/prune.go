@@ -69,7 +69,7 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 	if err != nil {
 		return nil, err
 	}
-	dropped := seen.Dropped(e.roleNames(), e.declaredKeys())
+	dropped := seen.Dropped(e.catalog.ID(), e.roleNames(), e.declaredKeys())
 	removals, err := e.findRemovals(ctx, dropped)
 	if err != nil || len(removals)+len(reopened) == 0 {
 		return nil, err
@@ -282,10 +282,11 @@ func (e *Engine) recordDeclared(ctx context.Context, needless map[string]bool, o
 	access, unread := e.accessToRecord(ctx, observe)
 	err := baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
 		next := e.nextPrunable(seen, needless)
-		next.Access = access
-		if unread != nil {
-			next.Access = merged(seen.Access, access)
-		}
+		kept := maps.Clone(seen.Access)
+		maps.DeleteFunc(kept, func(key string, _ json.RawMessage) bool {
+			return unread == nil && !e.isOfOtherCatalog(next.Owners, key)
+		})
+		next.Access = merged(kept, access)
 		return next
 	})
 	if err != nil {
@@ -297,17 +298,26 @@ func (e *Engine) recordDeclared(ctx context.Context, needless map[string]bool, o
 // nextPrunable returns the record that follows seen, without its access. Of the dropped resources, it forgets those that are left to a
 // cleanup, so that checks need not judge them again. needless has the ids of the removals that had nothing to do.
 func (e *Engine) nextPrunable(seen *baseline.Declared, needless map[string]bool) *baseline.Declared {
-	next := &baseline.Declared{Host: e.target.Host}
+	id, keys := e.catalog.ID(), e.declaredKeys()
+	next := &baseline.Declared{Host: e.target.Host, Owners: e.nextOwners(seen.Owners), Prunable: map[string]baseline.Prunable{}}
+	for key, entry := range seen.Prunable {
+		if seen.Owners[key] != id && !keys[key] {
+			next.Prunable[key] = entry
+		}
+	}
+	if id != "" {
+		next.Roles = seen.Roles
+	} else if e.prunes() {
+		next.Roles = e.roleNames()
+	}
 	if !e.prunes() {
 		return next
 	}
-	next.Roles = e.roleNames()
-	next.Prunable = map[string]baseline.Prunable{}
 	isDue := map[string]bool{}
-	for id, key := range e.pruning.keys {
-		isDue[key] = !needless[id]
+	for removal, key := range e.pruning.keys {
+		isDue[key] = !needless[removal]
 	}
-	for key, entry := range seen.Dropped(next.Roles, e.declaredKeys()) {
+	for key, entry := range seen.Dropped(id, e.roleNames(), keys) {
 		due, isRemoval := isDue[key]
 		mayFollow := entry.Dropped || e.pruning.isSuspended || seen.Access[key] != nil // its server may be down, or a successor may come
 		if due || !isRemoval && mayFollow {

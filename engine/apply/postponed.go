@@ -35,7 +35,8 @@ func (r *run) repairer(test host.ServiceTest) (id string) {
 		if test.LoadedBy(&s.Resource) {
 			break
 		}
-		if test.MayPassAfter(&s.Resource) {
+		isMade := s.Resource.Traits().OwnsA(drift.Directory) && slices.Contains(r.begun, s) // a group makes its directories before the test
+		if !isMade && test.MayPassAfter(&s.Resource) {
 			id = s.Resource.ID
 		}
 	}

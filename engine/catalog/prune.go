@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -16,12 +17,15 @@ const (
 	// pruneKey stands for prune, and pruneObstacleKey has the result of PruneObstacle.
 	pruneKey         = "x-gyrum-prune"
 	pruneObstacleKey = "x-gyrum-prune-obstacle"
+	// idKey stands for id.
+	idKey = "x-gyrum-id"
 	// unprovenKey lists the patterns that are errors unless they have had a match on the host.
 	unprovenKey = "x-gyrum-unproven-patterns"
 )
 
 // pruning is what catalog.yaml says about removals.
 type pruning struct {
+	id       string
 	isOn     bool
 	obstacle string
 	unproven []string
@@ -29,6 +33,7 @@ type pruning struct {
 
 func readPruning(settings *document.Node) pruning {
 	return pruning{
+		id:       cmp.Or(settings.Str("id"), settings.Str(idKey)),
 		isOn:     isTrue(settings.Get("prune")) || isTrue(settings.Get(pruneKey)),
 		obstacle: settings.Str(pruneObstacleKey),
 		unproven: document.Texts(settings.Strings(unprovenKey)),
@@ -39,6 +44,12 @@ func readPruning(settings *document.Node) pruning {
 func (c *Catalog) Prunes() bool {
 	rec, _ := c.catalog() // Host reports the findings
 	return rec.pruning.isOn
+}
+
+// ID returns the id of the catalog, or "". A host's part has it if it came over SSH.
+func (c *Catalog) ID() string {
+	rec, _ := c.catalog() // Host reports the findings
+	return rec.pruning.id
 }
 
 // PruneObstacle returns an error if any part of the catalog is invalid, even one that a host does not use. Nothing may be pruned then.
@@ -83,11 +94,14 @@ func (p *HostPlan) excuses(rec *catalogRecord, pit manifest.Pitfall, f *Finding)
 // AddSSHSettings adds the settings that only gyrum ssh passes on to the files that Alone has returned for the same time.
 func (p *HostPlan) AddSSHSettings(files map[string][]byte, now time.Time) {
 	c := p.catalog
-	if !c.Prunes() && len(p.unproven) == 0 {
+	if !c.Prunes() && c.ID() == "" && len(p.unproven) == 0 {
 		return
 	}
 	settings := withoutStrict(p.aloneSettings(now))
 	settings.AddList(unprovenKey, p.unproven)
+	if c.ID() != "" {
+		settings.Add(idKey, document.StringNode(c.ID()))
+	}
 	if c.Prunes() {
 		settings.Add(pruneKey, &document.Node{Kind: schema.Bool, Text: "true"})
 		if err := c.PruneObstacle(); err != nil {

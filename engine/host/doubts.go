@@ -4,6 +4,7 @@ import (
 	"context"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 
 	"gyrum.ai/engine/drift"
@@ -14,6 +15,7 @@ import (
 	"gyrum.ai/engine/internal/effect/needs"
 	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/engine/internal/effect/variables"
+	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/internal/state"
 )
 
@@ -32,7 +34,9 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 				all = append(all, drift.Reason{Code: code, Text: text})
 			}
 		}
-		removes := verb == drift.Remove || verb == drift.Stop && livestate.IsMount(res)
+		isDropped := res.Pruned != "" || strings.HasPrefix(res.Role, undorole.Cleanup)
+		endsUnit := isDropped && (verb == drift.Stop || verb == drift.Disable)
+		removes := verb == drift.Remove || verb == drift.Stop && livestate.IsMount(res) || endsUnit
 		switch {
 		case removes:
 			add("still-needed", survey().Warning(res, false))

@@ -90,7 +90,8 @@ func (c *Cleanup) undeclared(logs []*journal.Log, types []drift.Type, declared f
 		if stays && !t.gone {
 			c.kept = append(c.kept, t)
 		}
-		return t.gone || stays
+		wasNeverDeclared := t.byUndo && t.declaredAs == "" && !t.created
+		return t.gone || stays || wasNeverDeclared
 	})
 	return things, readers
 }

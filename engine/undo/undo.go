@@ -59,9 +59,10 @@ type Result struct {
 	// Later lists the files and packages that something else changed after the run. The undo takes back these changes too.
 	Later []string
 
-	does    string                     // undoing, redoing, cleaning or returning
-	outages []string                   // the services that the run has brought down
-	probes  map[probed]json.RawMessage // the probes from before the run
+	does     string                     // undoing, redoing, cleaning or returning
+	outages  []string                   // the services that the run has brought down
+	probes   map[probed]json.RawMessage // the probes from before the run
+	reverted []*thing                   // what the catalog takes back
 }
 
 // Unchanged reports whether a path still has the content with a digest.
@@ -92,8 +93,9 @@ func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchan
 	noteSpellings(things)
 	records := a.earlierRecords(f, log)
 	result.probes = probesOf(records, log)
-	result.Returning = a.returning(f, log, things, records)
-	return result, result.write(f, dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
+	err := result.write(f, dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
+	result.Returning = a.returning(f, log, result.reverted, records)
+	return result, err
 }
 
 func checkStart(log *journal.Log) error {
@@ -175,6 +177,7 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		if t.strategy == drift.Restore {
 			owners.name(r.Declared)
 		}
+		result.reverted = append(result.reverted, t)
 		role := result.roleOf(t.Kind, r.Declared)
 		if t.isCheckout() || t.mountPoint() != "" {
 			role = result.roleOf(drift.Directory, nil) // after its service has stopped, and in order with the files around it

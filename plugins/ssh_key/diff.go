@@ -9,13 +9,13 @@ import (
 // Diff compares one key with its declaration.
 func Diff(in guest.Input) *guest.Decision {
 	key, exists := read.Key{Value: in.Facts.Get("key")}, in.Facts.Get("exists").True()
-	user, name := in.Declared.GetText("user"), in.Declared.GetText("name")
+	user := in.Declared.GetText("user")
 	there := exists && key.Managed() > 0
 	if in.Declared.GetText("state") == "absent" {
 		if !exists {
 			return nil
 		}
-		return revoke(key, name)
+		return revoke(key, in.Declared.GetText("key"))
 	}
 	d := &guest.Decision{Verb: "write", Params: guest.Record("key", in.Declared.GetText("key")), Changes: []guest.Change{{What: "add", To: in.Declared.GetText("key")}},
 		Reason: guest.Reason{Code: "missing", Text: user + " cannot log in with this key"}}
@@ -48,12 +48,12 @@ func Diff(in guest.Input) *guest.Decision {
 }
 
 // revoke decides about a key that is declared absent.
-func revoke(key read.Key, name string) *guest.Decision {
+func revoke(key read.Key, line string) *guest.Decision {
 	files := key.Get("copies").Texts()
 	if key.Managed() > 0 {
 		files = append([]string{key.Path()}, files...)
 	}
-	d := &guest.Decision{Verb: "remove", Changes: []guest.Change{{What: "remove", To: "key " + name}}}
+	d := &guest.Decision{Verb: "remove", Changes: []guest.Change{{What: "remove", To: "key " + line}}}
 	switch {
 	case len(files) > 0:
 	case key.Shared() != "":

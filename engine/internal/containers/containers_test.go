@@ -261,8 +261,9 @@ func TestWhatSpeaksAgainstTheUndoOfAContainer(t *testing.T) {
 		want      string
 	}{
 		"no data":             {declared, harmless, []string{web}, ""},
-		"a volume":            {declared, edits(looping, volume), nil, "web can write to the volume at /data, and the new version may have migrated that data; undo_with_data"},
-		"a mount":             {declared, edits(looping, bind), nil, "web can write to /srv/shop"},
+		"a volume":            {declared, edits(looping, volume), []string{web}, "web can write to the volume at /data, and the new version may have migrated that data; undo_with_data"},
+		"a mount":             {declared, edits(looping, bind), []string{web}, "web can write to /srv/shop"},
+		"the same image":      {declared, edits(looping, volume), nil, ""},
 		"the project opts in": {optedIn, edits(looping, volume), []string{"container shop/db"}, ""},
 		"a new database too":  {declared, harmless, []string{"container shop/db"}, "db can write to the volume"},
 		"undeclared, looping": {nil, harmless, nil, ""},

@@ -73,6 +73,7 @@ func TestCleanupKnowsWhatIsWhose(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
 	m := boot(t)
+	m.addAdministrator()
 	t.Run("what an undo brought back", func(t *testing.T) { broughtBack(m.in(t)) })
 	t.Run("what belongs to a package", func(t *testing.T) { packagedFiles(m.in(t)) })
 	t.Run("what a service reads", func(t *testing.T) { filesOfAService(m.in(t)) })
@@ -393,8 +394,8 @@ func neededLogins(m *managed) {
 	m.resources(`- {type: file, path: /var/run/again, content: "x\n"}`)
 	m.converge()
 	m.resources("")
-	if o := m.gyrum("cleanup"); !strings.Contains(o.result.Stderr, "/run/again: somebody changed it before gyrum wrote it again") {
-		m.t.Errorf("cleanup takes the place of somebody's file for its own: %s", o)
+	if o := m.gyrum("cleanup"); !strings.Contains(o.drifted(), "run/again") {
+		m.t.Errorf("cleanup keeps a file whose edit an apply has overwritten: %s", o)
 	}
 }
 

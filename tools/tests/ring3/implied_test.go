@@ -14,6 +14,7 @@ func TestParentsAndHomes(t *testing.T) {
 	realhost.OneRelease(t)
 	m := bootInstalled(t, "openssh-server")
 	key := m.Shell("ssh-keygen -q -t ed25519 -N '' -C test -f /root/key; cat /root/key.pub")
+	m.Shell("echo 'ssh-ed25519 " + keyOf("root") + "' | install -D -m 600 /dev/stdin /root/.ssh/authorized_keys") // ann's is not the last way in
 	m.Shell("useradd -g games old; useradd -m kept; chmod 751 /home/kept; install -d -o daemon -g games -m 2750 /srv/mine; ln -s mine /srv/link")
 	want := func(script, text string) {
 		t.Helper()

@@ -252,6 +252,8 @@ func TestNoLockouts(t *testing.T) {
 			o.put("catalog.yaml", "strict: true\n")
 			o.applies(0, fmt.Sprintf("- {type: ssh_key, user: nopw, name: op, key: %q}", o.Shell("cat /etc/ssh/keys")))
 			o.Shell(": >/etc/ssh/keys")
+			o.addAdministrator() // otherwise the cleanup spares the key
+			defer o.Shell("userdel -r chief; rm /etc/sudoers.d/chief")
 			o.resources("")
 			o.operator(2, "gyrum ssh cleanup --dry-run", "nopw")
 			o.operator(1, "gyrum ssh cleanup --auto-confirm", undoneAtOnce)

@@ -26,7 +26,7 @@ func TestTheOutageOfAnUndeclaredContainer(t *testing.T) {
 		want  string
 	}{
 		{docker.Mount{Kind: "bind", Source: motd}, drift.ExitError, "has brought down container proxy, and was undone"},
-		{docker.Mount{Kind: "bind", Source: "/etc", Writable: true}, drift.ExitError, "container proxy can write to /etc"},
+		{docker.Mount{Kind: "bind", Source: "/etc", Writable: true}, drift.ExitError, "has brought down container proxy, and was undone"},
 		{docker.Mount{Kind: "bind", Source: "/srv"}, drift.ExitOK, ""},
 	} {
 		b := newBench(t, store)
@@ -89,9 +89,9 @@ func TestTheOutageOfAContainerDuringASoak(t *testing.T) {
 		proxy.Finished = proxy.Started
 		daemon.Set(proxy)
 		r := b.do(q)
-		if r.Outage == nil || (len(r.Outage.Risks) > 0) != hasData {
+		if r.Outage == nil || len(r.Outage.Risks) > 0 { // its image is the same
 			t.Fatalf("the outage is %+v:\n%s", r.Outage, r.text)
 		}
-		b.wantUndone(!hasData)
+		b.wantUndone(true)
 	}
 }

@@ -138,7 +138,7 @@ func isNamedIn(output, subject string) bool {
 	case isPart:
 		return strings.Contains(output, file+"#"+name) || strings.Contains(output, file+"#default-"+name)
 	}
-	return strings.Contains(output, subject)
+	return strings.Contains(strings.ReplaceAll(output, "user ", "user:"), subject)
 }
 
 // newServer returns a machine with a web server, on which ann is the only administrator.

@@ -50,8 +50,9 @@ func TestAHostDependsOnItsCatalogAndNotOnItsHistory(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		s := newSequence(sequenceT{TB: t, rapid: r}, store)
 		s.addKind("site")
-		s.add()
-		s.add()
+		for range rapid.IntRange(0, 2).Draw(r, "entries") {
+			s.add()
+		}
 		s.apply()
 		for range rapid.IntRange(2, 5).Draw(r, "rounds") {
 			for range rapid.IntRange(1, 3).Draw(r, "edits") {
@@ -187,6 +188,7 @@ func (s *sequence) editByHand(e entry) {
 	}
 	before, subject := factsOf(s.host), draw(s, "subject", subjects...)
 	file, _, isPart := strings.Cut(subject, " ")
+	s.Logf("by hand: %s", subject)
 	s.edits++
 	own := fmt.Sprint("mine", s.edits)
 	switch {
@@ -211,10 +213,11 @@ func (s *sequence) command() {
 		s.undo()
 	case "try and revert":
 		earlier := slices.Clone(s.entries)
-		s.add()
+		s.addKind(draw(s, "kind", "key", "guest", "unit", "site", "line", "account"))
 		s.apply()
 		s.undo()
 		s.entries = earlier
+		s.apply()
 	case "only":
 		s.apply(draw(s, "only", "a", "b", "file"))
 	case "cleanup":
@@ -272,6 +275,9 @@ func (s *sequence) apply(only ...string) {
 	}
 	s.judgeRemovals(before, r)
 	mustFail := slices.ContainsFunc(s.entries, func(e entry) bool { return e.hasTypo || e.kind == "failure" })
+	for subject, state := range before { // an edited site stays, and may have the port of its successor
+		mustFail = mustFail || path.Dir(subject) == changetest.Sites && !s.subjects()[subject] && strings.Contains(state, "mine")
+	}
 	switch {
 	case r.code != drift.ExitOK && !mustFail && only == nil:
 		s.Fatal("a correct catalog is refused")
@@ -367,7 +373,7 @@ func (s *sequence) cannotReturn(subject string, before hostFacts, r result) bool
 func (s *sequence) judgeUndo(before hostFacts, r result) {
 	now := factsOf(s.host)
 	for _, subject := range differences(before, now) {
-		if !isNamedIn(strings.ReplaceAll(strings.Join(r.Lost, "\n"), "user ", "user:"), subject) {
+		if !isNamedIn(strings.Join(r.Lost, "\n"), subject) {
 			s.Fatalf("property 3: %s was %q, and is %q", subject, before[subject], now[subject])
 		}
 	}

@@ -23,7 +23,7 @@ import (
 	"gyrum.ai/internal/seed"
 )
 
-// site is a host whose resources are in a temporary directory, since pruning looks at the disk. In its texts, @ stands for that directory.
+// site is a host whose resources are in a temporary directory. In its texts, @ stands for that directory.
 type site struct {
 	t                          *testing.T
 	store                      *plugin.Store
@@ -220,15 +220,17 @@ var pruneStories = map[string][]string{
 		"catalog hosts/other.yaml {name: other, roles: []}", "apply", "has"},
 	"--only and --skip": {"role a: file f; env v", "role b: file g", "apply", "role a:", "role b:", "apply --only=base", "has f g v",
 		"apply --skip=env --skip=b", "has g v", "apply --skip=env:@/v", "has v", "apply --only=env:@/v", "has"},
-	"a modified file":          {"role a: dir d; file d/f", "apply", "put d/f mine", "role a:", "apply", "has d d/f", "left directory @/d, file @/d/f", "cleanup", "left", "has d d/f"},
-	"a file that was filled":   {"role a: empty log", "apply", "put log data", "role a:", "apply", "is log data"},
-	"a file that was there":    {"put f mine", "put g declared", "role a: file f; file g", "apply", "role a:", "apply", "has f g"},
-	"a directory with data":    {"role a: dir d", "apply", "put d/data mine", "role a:", "apply", "has d d/data"},
-	"a directory gets a file":  {"role a: dir d", "apply", "role a: file d/f", "apply", "has d d/f", "left"},
-	"a link on the way":        {"put d/x mine", "role a: link l d", "apply", "role a: file l/f", "apply", "has d d/f d/x l"},
-	"another spelling":         {"role a: dir d; link l d; file d/f", "apply", "role a: dir d; link l d; file l/f", "apply", "has d d/f l"},
-	"another type":             {"role a: env f", "apply", "role a: file f", "apply", "is f declared", "role a:", "apply", "has"},
-	"the creating run is gone": {"role a: file f", "apply", "role a: file f; file g", "apply", "forget", "role a:", "apply", "has f"},
+	"a modified file":               {"role a: dir d; file d/f", "apply", "put d/f mine", "role a:", "apply", "has d d/f", "left directory @/d, file @/d/f", "cleanup", "left", "has d d/f"},
+	"an edit that was overwritten":  {"role a: file f", "apply", "put f mine", "apply", "role a:", "apply", "has"},
+	"an edit that an undo restored": {"role a: file f", "apply", "put f mine", "apply", "undo", "role a:", "apply", "is f mine"},
+	"a file that was filled":        {"role a: empty log", "apply", "put log data", "role a:", "apply", "is log data"},
+	"a file that was there":         {"put f mine", "put g declared", "role a: file f; file g", "apply", "role a:", "apply", "has f g"},
+	"a directory with data":         {"role a: dir d", "apply", "put d/data mine", "role a:", "apply", "has d d/data"},
+	"a directory gets a file":       {"role a: dir d", "apply", "role a: file d/f", "apply", "has d d/f", "left"},
+	"a link on the way":             {"put d/x mine", "role a: link l d", "apply", "role a: file l/f", "apply", "has d d/f d/x l"},
+	"another spelling":              {"role a: dir d; link l d; file d/f", "apply", "role a: dir d; link l d; file l/f", "apply", "has d d/f l"},
+	"another type":                  {"role a: env f", "apply", "role a: file f", "apply", "is f declared", "role a:", "apply", "has"},
+	"the creating run is gone":      {"role a: file f", "apply", "role a: file f; file g", "apply", "forget", "role a:", "apply", "has f"},
 	"lines": {"put c mine|", "role a: line c one; line c two", "apply", "role a: line c two", "apply", "is c mine|two=1|", "role a:", "apply", "is c mine|", "left",
 		"undo", "is c mine|two=1|", "apply", "is c mine|"},
 	"a line that was there":    {"put c one=1|", "role a: line c one", "apply", "role a:", "apply", "is c one=1|"},
@@ -283,11 +285,13 @@ func TestPruningRemovesOnlyWhatGyrumCreated(t *testing.T) {
 		s.do("put f0 mine")
 		s.do("apply")
 		foreign := map[string]bool{"conf": true, "f0": true}
+		edited := map[string]bool{}
 		for range 5 {
 			declared := s.declareRandomly(random)
 			before := s.disk()
 			hasChanged := s.change("apply", nil) > 0
 			after := s.disk()
+			maps.DeleteFunc(foreign, func(name string, _ bool) bool { return edited[name] && declared[name] }) // it is gyrum's again
 			for name := range foreign {
 				if _, exists := after[name]; !exists {
 					t.Fatalf("case %d: %s was removed", number, name)
@@ -310,7 +314,7 @@ func TestPruningRemovesOnlyWhatGyrumCreated(t *testing.T) {
 			}
 			if name := fmt.Sprint("f", random.IntN(4)); declared[name] && random.IntN(3) == 0 {
 				s.do("put " + name + " edited")
-				foreign[name] = true
+				foreign[name], edited[name] = true, name != "f0"
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/subpath"
 )
 
 // cronName matches the names of the tables that cron reads.
@@ -43,6 +44,61 @@ func (v *Survey) filesNaming(res *drift.Resource, gone bool) (found []string) {
 	}
 	slices.Sort(found)
 	return found
+}
+
+// jobsNaming returns the tables and scripts of cron that name a path which a resource is about to remove.
+func (v *Survey) jobsNaming(res *drift.Resource, gone bool) (found []string) {
+	kind, name := res.Owned()
+	removes := func(p string) bool { return subpath.Within(merged(p), merged(name)) }
+	switch {
+	case gone:
+		return nil
+	case kind == drift.Package:
+		files := packageFiles(v.host, name)
+		removes = func(p string) bool { return files[merged(p)] }
+	case livestate.IsMount(res):
+		name = res.Text("path")
+	case !kind.IsPath():
+		return nil
+	}
+	for file, paths := range v.jobPaths() {
+		if i := slices.IndexFunc(paths, removes); i >= 0 && !removes(file) {
+			found = append(found, livestate.Shown(file)+" (a job uses "+livestate.Shown(paths[i])+")")
+		}
+	}
+	slices.Sort(found)
+	return found
+}
+
+// jobPaths returns the absolute paths in each table and script of cron, as the catalog leaves them.
+func (v *Survey) jobPaths() map[string][]string {
+	if v.jobs != nil {
+		return v.jobs
+	}
+	v.jobs = map[string][]string{}
+	for _, dir := range []string{crontab.SystemDir, crontab.UserDir, "/etc/cron.hourly", "/etc/cron.daily", "/etc/cron.weekly", "/etc/cron.monthly"} {
+		for file, text := range v.declaredTexts(false, crontab.SystemFile, dir) {
+			if owner := v.host.Owner(file); owner != nil && owner.Text("command") != "" && !declares.Absent(owner) {
+				text = owner.Text("command") // its file is generated
+			}
+			if dir != crontab.UserDir && !cronName().MatchString(path.Base(file)) {
+				continue
+			}
+			v.jobs[file] = pathsInScript(text)
+		}
+	}
+	return v.jobs
+}
+
+// pathsInScript returns the absolute paths in the lines of shell commands that are no comments.
+func pathsInScript(text string) (paths []string) {
+	for line := range strings.Lines(text) {
+		words := strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(" \t\r\n\"'`;&|<>()", c) })
+		if len(words) > 0 && words[0][0] != '#' {
+			paths = append(paths, pathsAmong(words)...)
+		}
+	}
+	return paths
 }
 
 // keepsGroup reports whether the group with the name of a user outlasts that user.

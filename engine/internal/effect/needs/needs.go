@@ -27,6 +27,8 @@ type Survey struct {
 	required, used map[string][]string
 	// changing caches mayChange.
 	changing map[string]bool
+	// jobs caches jobPaths.
+	jobs map[string][]string
 }
 
 // NewSurvey reads the services of a host.
@@ -48,7 +50,7 @@ func (v *Survey) Warning(res *drift.Resource, gone bool) string {
 		}
 	}
 	remedy := "change or stop and disable that service"
-	if files := v.filesNaming(res, gone); len(files) > 0 {
+	if files := slices.Concat(v.filesNaming(res, gone), v.jobsNaming(res, gone)); len(files) > 0 {
 		found, remedy = append(files, found...), "change or remove what names it"
 	}
 	if len(found) == 0 {
@@ -68,6 +70,8 @@ func (v *Survey) test(res *drift.Resource, gone bool) func(Service) string {
 	case kind == drift.Package && !gone:
 		files := packageFiles(v.host, name)
 		return func(s Service) string { return v.usesPackage(s, files) }
+	case kind == drift.Unit && !gone:
+		return func(s Service) string { return s.requires(name) }
 	case (kind == drift.File || kind == drift.Directory) && !res.Traits().Shared:
 		return func(s Service) string { return v.usesPath(s, name, gone) }
 	case livestate.IsMount(res) && !gone:
@@ -76,6 +80,16 @@ func (v *Survey) test(res *drift.Resource, gone bool) func(Service) string {
 		return func(s Service) string { return v.usesLocale(s, res.Text("name"), gone) }
 	}
 	return nil
+}
+
+// requires returns the setting by which the service depends on another unit, or "".
+func (s Service) requires(unit string) string {
+	for _, key := range []string{"Requires", "Requisite", "BindsTo", "PartOf", "Wants", "Upholds"} {
+		if slices.Contains(s.values(key), unit) {
+			return key + "=" + unit
+		}
+	}
+	return ""
 }
 
 // account returns the setting with a key if it names an account that systemd does not create itself, or "".

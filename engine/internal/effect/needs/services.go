@@ -35,7 +35,8 @@ func Services(h livestate.Host) []Service {
 		}
 	}
 	links, _ := h.Glob("/etc/systemd/system/*.wants/*")
-	for _, link := range links {
+	required, _ := h.Glob("/etc/systemd/system/*.requires/*")
+	for _, link := range append(links, required...) {
 		name := path.Base(link)
 		if slices.Contains([]string{".service", ".timer", ".socket", ".path"}, path.Ext(name)) && !isStopped(h, name) {
 			name = strings.TrimSuffix(name, path.Ext(name)) + ".service"
@@ -118,7 +119,15 @@ func (s Service) requiredPaths() (paths []string) {
 
 // namedPaths returns the paths in the service's commands, and the mounts that it requires.
 func (s Service) namedPaths() (paths []string) {
-	for _, word := range slices.Concat(s.values("ExecStartPre"), s.values("ExecStart"), s.values("RequiresMountsFor")) {
+	for _, key := range []string{"ExecCondition", "ExecStartPre", "ExecStart", "ExecStartPost", "ExecReload", "ExecStop", "ExecStopPost", "RequiresMountsFor"} {
+		paths = append(paths, pathsAmong(s.values(key))...)
+	}
+	return paths
+}
+
+// pathsAmong returns the absolute paths among the words of a command, and in its assignments.
+func pathsAmong(words []string) (paths []string) {
+	for _, word := range words {
 		if _, value, assigns := strings.Cut(word, "="); assigns {
 			word = value
 		}

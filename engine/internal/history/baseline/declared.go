@@ -22,7 +22,9 @@ import (
 // reads it. Its maps are keyed by KeyOf.
 type Declared struct {
 	Host string `json:"host"`
-	// Roles and Prunable are empty unless the last apply had the setting prune.
+	// Owners has the id of the catalog that last declared a thing, by KeyOf and by the engine's names for what a resource manages.
+	Owners map[string]string `json:"owners,omitempty"`
+	// Prunable has the resources of the catalogs whose last apply had the setting prune. Roles are those of the one without an id.
 	Roles    []string            `json:"roles,omitempty"`
 	Prunable map[string]Prunable `json:"prunable,omitempty"`
 	// Access has the declarations that AccessOf accepts. A dropped one stays for as long as it may work.
@@ -135,12 +137,12 @@ func ResourceOf(declared json.RawMessage) drift.Resource {
 	return r
 }
 
-// ReadDeclared returns what applies have seen declared for a host. It is empty if the machine was another host then.
+// ReadDeclared returns what applies have seen declared for a host. It has only the owners if the machine was another host then.
 func ReadDeclared(system fsys.ReadFS, stateDir, host string) (*Declared, error) {
 	d := &Declared{}
 	_, err := state.Declared.Read(files.Own(system), stateDir, d)
 	if err != nil || d.Host != host {
-		return &Declared{Host: host}, err
+		return &Declared{Host: host, Owners: d.Owners}, err
 	}
 	return d, nil
 }
@@ -180,17 +182,20 @@ func (d *Declared) types() (types []string) {
 
 // SamePrunable reports whether two records allow the same removals.
 func (d *Declared) SamePrunable(other *Declared) bool {
-	return slices.Equal(d.Roles, other.Roles) && maps.EqualFunc(d.Prunable, other.Prunable, func(a, b Prunable) bool {
+	return slices.Equal(d.Roles, other.Roles) && maps.Equal(d.Owners, other.Owners) && maps.EqualFunc(d.Prunable, other.Prunable, func(a, b Prunable) bool {
 		return a.Dropped == b.Dropped && slices.Equal(a.Roles, b.Roles) && maps.Equal(a.Readers, b.Readers)
 	})
 }
 
-// Dropped returns the entries that may be pruned if a host now has these roles, and resources with these keys. The roles of an entry must
-// all have stayed. A catalog with other roles and none of the earlier resources is another catalog, even if it has a role of the same name.
-func (d *Declared) Dropped(roles []string, keys map[string]bool) map[string]Prunable {
+// Dropped returns the entries that may be pruned if the catalog with an id now gives a host these roles, and resources with these keys. The
+// roles of an entry must all have stayed. Without an id, a catalog with other roles and none of the earlier resources is another catalog.
+func (d *Declared) Dropped(catalog string, roles []string, keys map[string]bool) map[string]Prunable {
 	dropped := map[string]Prunable{}
 	hasEarlierResource := false
 	for key, entry := range d.Prunable {
+		if d.Owners[key] != catalog {
+			continue
+		}
 		hasLeft := len(entry.Roles) == 0 || slices.ContainsFunc(entry.Roles, func(role string) bool { return !slices.Contains(roles, role) })
 		if keys[key] {
 			hasEarlierResource = true
@@ -198,7 +203,7 @@ func (d *Declared) Dropped(roles []string, keys map[string]bool) map[string]Prun
 			dropped[key] = entry
 		}
 	}
-	if !hasEarlierResource && !slices.Equal(d.Roles, roles) {
+	if catalog == "" && !hasEarlierResource && !slices.Equal(d.Roles, roles) {
 		return nil
 	}
 	return dropped

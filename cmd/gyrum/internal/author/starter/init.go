@@ -2,17 +2,20 @@ package starter
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/atomicfile"
+	"gyrum.ai/internal/lazy"
 )
 
 // ErrTaken is returned if files of a new catalog exist with other content.
@@ -99,7 +102,17 @@ var emptySettings = []string{
 const scheduleOffer = "# Let hosts that are managed with gyrum ssh check themselves: hourly, daily or weekly. gyrum ssh status shows the result.\n" +
 	"# check_schedule: daily\n"
 
-// create writes all files. It writes none if one of them exists with other content.
+const settingsFile = "catalog.yaml"
+
+const idComment = "# Only the catalog that last declared a thing removes it from a host. Give a copy that is to be another catalog another id.\n"
+
+// idLines matches a result of newID.
+var idLines = lazy.Regexp(regexp.QuoteMeta(idComment) + `id: \S+\n`)
+
+// newID returns the lines of catalog.yaml that tell a new catalog from all others.
+func newID() string { return idComment + "id: catalog-" + strings.ToLower(rand.Text()[:12]) + "\n" }
+
+// create writes all files. It writes none if one of them exists with other content. A new catalog.yaml gets an id.
 func (r *Result) create(root *os.Root, files []File) error {
 	var taken []string
 	var todo []File
@@ -108,6 +121,9 @@ func (r *Result) create(root *os.Root, files []File) error {
 			f.Path = catalog.Locate(root.FS(), f.Path)
 		}
 		have, err := read(root, f.Path)
+		if f.Path == settingsFile {
+			have = idLines().ReplaceAll(have, nil)
+		}
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			todo = append(todo, f)
@@ -122,6 +138,9 @@ func (r *Result) create(root *os.Root, files []File) error {
 		return fmt.Errorf("%w: %s", ErrTaken, strings.Join(taken, ", "))
 	}
 	for _, f := range todo {
+		if f.Path == settingsFile {
+			f.Data = append(slices.Clone(f.Data), newID()...)
+		}
 		if err := write(root, f); err != nil {
 			return err
 		}

@@ -10,6 +10,10 @@
 package changetest
 
 import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -64,6 +68,8 @@ type Machine struct {
 	Timer          *Timer
 	// Docker is the zero value for a machine without containers.
 	Docker docker.Reader
+	// Downloads has the content of each URL.
+	Downloads map[string]string
 	// Intercept, unless nil, is called before each call of the timer, with a name such as "Arm". An error fails that call.
 	Intercept func(call string) error
 	// Writing, unless nil, is called before each write of the engine to the state directory, such as to the journal. An error fails it.
@@ -175,6 +181,9 @@ func (m *Machine) newProcess() *process {
 	p.read.FS = system
 	p.read.Docker = m.Docker
 	p.write.FS = system
+	if m.Downloads != nil {
+		p.write.Fetch = m.fetch
+	}
 	if m.hasNginx {
 		p.write.Validation.Preview = m.preview
 	}
@@ -182,6 +191,11 @@ func (m *Machine) newProcess() *process {
 	p.read.Self = uint32(os.Geteuid())
 	p.read.Secrets = &secret.Resolver{Tree: files.Tree{FS: system, Self: p.read.Self}, Kept: host.KeptPrivately(m.StateDir, "")}
 	return p
+}
+
+func (m *Machine) fetch(_ context.Context, url string, to io.Writer) (string, error) {
+	_, err := io.WriteString(to, m.Downloads[url])
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(m.Downloads[url]))), err
 }
 
 func (p *process) Reading() host.ReadConfig { return p.read }

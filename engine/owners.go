@@ -1,0 +1,51 @@
+package engine
+
+import (
+	"maps"
+
+	"gyrum.ai/engine/internal/history/baseline"
+)
+
+// A thing belongs to the catalog that has declared it last. To all other catalogs, it is as if they ignored it.
+
+// severalOwners is the owner of a file in which two catalogs have declared parts. It is no valid id.
+const severalOwners = "*"
+
+// isOfOtherCatalog reports whether another catalog owns the thing with one of the names of baseline.Declared.Owners.
+func (e *Engine) isOfOtherCatalog(owners map[string]string, name string) bool {
+	return owners[name] != "" && owners[name] != e.catalog.ID()
+}
+
+// owners returns baseline.Declared.Owners.
+func (e *Engine) owners() map[string]string {
+	if e.machine == nil {
+		return nil
+	}
+	seen, _ := baseline.ReadDeclared(e.machine.Reading().FS, e.StateDir(), e.target.Host) // pruning and the report of access return the error
+	return seen.Owners
+}
+
+// nextOwners returns the owners once this catalog has taken what it declares. A catalog without an id leaves its things without one.
+func (e *Engine) nextOwners(owners map[string]string) map[string]string {
+	id := e.catalog.ID()
+	if id == "" && len(owners) == 0 {
+		return nil
+	}
+	names := e.namesOf(e.declared.Resources)
+	for key := range e.declaredKeys() {
+		names[key] = isWhole
+	}
+	next := map[string]string{}
+	maps.Copy(next, owners)
+	for name, share := range names {
+		switch {
+		case share == isPart && e.isOfOtherCatalog(owners, name):
+			next[name] = severalOwners
+		case id == "":
+			delete(next, name)
+		default:
+			next[name] = id
+		}
+	}
+	return next
+}
