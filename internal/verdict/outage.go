@@ -18,8 +18,10 @@ func Outages(before, now Snapshot, worse []Finding, failed []string) (services [
 		isBroken := slices.ContainsFunc(worse, func(f Finding) bool { return f.ServiceDown() == name })
 		// Judge reports this only as drift, which it may excuse.
 		hasEnded := is.Inactive && strings.HasSuffix(is.Resource, ":"+name)
-		// The action gives up at the first exit, and the snapshot may then fall between two exits.
-		exitsAfterAction := slices.Contains(failed, is.Resource) && is.Restarts > 0 && is.Restarts != was.Restarts
+		// The action gives up at the first exit, and the snapshot may then fall between two exits. A restart resets systemd's counter, which
+		// may have its old value again by then.
+		hasCrashed := is.Restarts > 0 && is.Restarts != was.Restarts || slices.ContainsFunc(now.History[name].exitsSince(before.At), Run.hasFailed)
+		exitsAfterAction := slices.Contains(failed, is.Resource) && hasCrashed
 		if isBroken || hasEnded || exitsAfterAction {
 			services = append(services, name)
 		}

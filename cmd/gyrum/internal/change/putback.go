@@ -20,8 +20,12 @@ import (
 func (r *run) putBack(ctx context.Context, result *apply.Result) {
 	hasPruned := func(it drift.Item) bool { return it.Pruned != "" && wasBegun(it) }
 	hasFailed := result.ExitCode() == drift.ExitError && !result.Interrupted
-	if !hasFailed || r.outcome.Reverted || !slices.ContainsFunc(result.Executed.Items, hasPruned) {
+	if !hasFailed || !slices.ContainsFunc(result.Executed.Items, hasPruned) {
 		return
+	}
+	newest, err := r.state.Newest(mayHaveChanged)
+	if err == nil && newest != nil && newest.Summary.RunID != result.Executed.RunID {
+		return // the whole apply has been undone
 	}
 	back := r.unattended(result.Executed.RunID)
 	back.Origin.Returns = back.Run

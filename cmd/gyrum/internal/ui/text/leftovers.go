@@ -21,7 +21,7 @@ func Dropped(left leftover.Report, hosts, cleanup string, all bool) string {
 	}
 	remedy := "to review and remove, run " + cleanup
 	if left.AllStay {
-		remedy = "what gyrum has written stays, so declare the old value if you want it back; to end this note and see why, run " + cleanup
+		remedy = "such a resource stays as it is, and a replaced value returns only if you declare the old one; to see why and end this note, run " + cleanup
 	}
 	return Clean(fmt.Sprintf("%s that gyrum managed%s %s no longer in the catalog (%s); %s",
 		findings.Count(len(things), "resource"), onHosts(hosts), are, strings.Join(shown, ", "), remedy))
