@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -44,6 +45,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		},
 		Settings: o.Settings,
 	}
+	options.Origin.Catalog = cmp.Or(options.Origin.Catalog, e.catalog.ID())
 	e.addSteps(ctx, options)
 	if e.patch != nil {
 		return e.applyPatch(ctx, options)

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,6 +49,8 @@ type baselineKeeper struct {
 	engine *Engine
 	// run is the id of the apply, and undoes that of the apply which it reverts, if any.
 	run, undoes string
+	// returns is the failed apply whose pruning it takes back, if any.
+	returns string
 	// whole is set if the apply covers all resources.
 	whole bool
 	// before has the records as they were before the first action.
@@ -60,7 +63,7 @@ type baselineKeeper struct {
 
 // newBaselineKeeper returns the keeper that records what an apply leaves, and lets it follow the plans of that apply.
 func (e *Engine) newBaselineKeeper(o *apply.Options) *baselineKeeper {
-	k := &baselineKeeper{engine: e, undoes: o.Origin.Undoes, planned: map[string]json.RawMessage{}}
+	k := &baselineKeeper{engine: e, undoes: o.Origin.Undoes, returns: o.Origin.Returns, planned: map[string]json.RawMessage{}}
 	k.whole = len(o.Selection.Only)+len(o.Selection.Skip) == 0
 	if e.hasBaseline() && !e.config.Partial {
 		o.Origins = func(ctx context.Context, _ plan.PriorState, checked []*plan.Step) {
@@ -91,7 +94,7 @@ func (k *baselineKeeper) begin(ctx context.Context, run string, report *drift.Re
 		for id := range k.planned {
 			b.SetTouched(id, true)
 		}
-		for _, id := range b.ChangedBy(k.undoes) { // an undo restores a line by its file, which has another id
+		for _, id := range b.ChangedBy(cmp.Or(k.undoes, k.returns)) { // an undo restores a line by its file, which has another id
 			b.SetTouched(id, true)
 		}
 	}))

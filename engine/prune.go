@@ -110,7 +110,7 @@ func mayCollide(ctx context.Context, removal *drift.Resource, reader *host.Reade
 	isProjectOfFile := func(r drift.Resource) bool {
 		return livestate.IsProject(&r) && path.Clean(r.Text("path")) == path.Dir(name)
 	}
-	return reader.IsTested(ctx, name) || slices.ContainsFunc(declared, isProjectOfFile)
+	return host.IsTested(ctx, reader, name) || slices.ContainsFunc(declared, isProjectOfFile)
 }
 
 // withoutUnsafeRemovals adds to the ignored resources each removal that relies on a key which the selection leaves out.

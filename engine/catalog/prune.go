@@ -52,6 +52,9 @@ func (c *Catalog) ID() string {
 	return rec.pruning.id
 }
 
+// CatalogID returns the id of the plan's catalog, or "".
+func (p *HostPlan) CatalogID() string { return p.catalog.ID() }
+
 // PruneObstacle returns an error if any part of the catalog is invalid, even one that a host does not use. Nothing may be pruned then.
 func (c *Catalog) PruneObstacle() error {
 	c.obstacleOnce.Do(func() {

@@ -35,8 +35,8 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 			}
 		}
 		isDropped := res.Pruned != "" || strings.HasPrefix(res.Role, undorole.Cleanup)
-		endsUnit := isDropped && (verb == drift.Stop || verb == drift.Disable)
-		removes := verb == drift.Remove || verb == drift.Stop && livestate.IsMount(res) || endsUnit
+		ends := isDropped && (verb == drift.Stop || verb == drift.Disable || verb != "" && res.Traits().OwnsA(drift.User))
+		removes := verb == drift.Remove || verb == drift.Stop && livestate.IsMount(res) || ends
 		switch {
 		case removes:
 			add("still-needed", survey().Warning(res, false))

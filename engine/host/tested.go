@@ -6,6 +6,6 @@ import (
 )
 
 // IsTested reports whether a validator or the test of a service reads a declared file together with others.
-func (r *Reader) IsTested(ctx context.Context, file string) bool {
+func IsTested(ctx context.Context, r *Reader, file string) bool {
 	return r.readers.IsTested(ctx, path.Clean(file))
 }

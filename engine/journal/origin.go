@@ -4,6 +4,8 @@ package journal
 type Origin struct {
 	// Rollout is the ID that the runs of one gyrum ssh command share on all hosts.
 	Rollout string `json:"rollout,omitempty"`
+	// Catalog is the id of the catalog of an apply or a cleanup, if it has one.
+	Catalog string `json:"catalog,omitempty"`
 	// Undoes is the run that an undo reverts.
 	Undoes string `json:"undoes,omitempty"`
 	// Returns is the failed apply whose pruning a run takes back.

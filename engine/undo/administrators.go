@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"bytes"
 	"path"
 	"slices"
 	"strings"
@@ -20,12 +21,14 @@ type losses struct {
 	going []*drift.Resource
 	// arriving are the declared SSH keys that count as there.
 	arriving []*drift.Resource
+	// isStrict counts no rule that asks a user for a password which the account lacks. PAM may admit the user in another way.
+	isStrict bool
 }
 
 // lastWayIn returns those of some things that must stay, because no administrator is known to be able to log in without them. What the
 // declared resources remove counts as gone too. With countsNewKeys, the SSH keys among them count as there.
 func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNewKeys bool) map[*thing]bool {
-	after := losses{logins: l}
+	after := losses{logins: l, isStrict: true}
 	for _, t := range things {
 		after.going = append(after.going, t.builtIn())
 	}
@@ -88,7 +91,8 @@ func (l losses) maySudo(u passwd.User) bool {
 		}
 	}
 	allows := func(e sudoers.Entry) bool {
-		return e.IsUnrestricted && slices.ContainsFunc(e.Users, func(name string) bool { return slices.Contains(names, name) })
+		canAuthenticate := !l.isStrict || e.NeedsNoPassword || l.hasPassword(u)
+		return e.IsUnrestricted && canAuthenticate && slices.ContainsFunc(e.Users, func(name string) bool { return slices.Contains(names, name) })
 	}
 	for file, text := range l.sudoers {
 		left := slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool { return l.losesLine(file, strings.TrimSpace(line)) })
@@ -161,5 +165,12 @@ func (l losses) mayNeed(administrators []passwd.User, r *drift.Resource) bool {
 	file := l.on.realPath(name)
 	_, isSudoers := l.sudoers[file]
 	mayBeRead := len(administrators) == 0 && gates.Has(file, gates.HoldsLogins)
-	return isSudoers || mayBeRead || slices.ContainsFunc(users, func(u passwd.User) bool { return l.hasKeyFile(u, file) })
+	return isSudoers || mayBeRead || l.mayBeIncluded(file) || slices.ContainsFunc(users, func(u passwd.User) bool { return l.hasKeyFile(u, file) })
+}
+
+// mayBeIncluded reports whether a file has a sudo rule for every command, or an alias, so that sudoers may include it.
+func (l *logins) mayBeIncluded(file string) bool {
+	text, _ := l.on.read(file) // a file that cannot be read is not pruned
+	mayHave := bytes.Contains(text, []byte("ALL")) || bytes.Contains(text, []byte("_Alias"))
+	return mayHave && slices.ContainsFunc(sudoers.Parse(string(text)), func(e sudoers.Entry) bool { return e.IsUnrestricted || e.IsAlias })
 }

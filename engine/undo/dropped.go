@@ -60,7 +60,7 @@ type indexed struct {
 	// HasSecrets is set if the declaration had a secret. Delivers is the path of a download or a checkout.
 	HasSecrets bool   `json:",omitempty"`
 	Delivers   string `json:",omitempty"`
-	// PrunedBy is the run that has pruned it, or the undo that has removed it. An undo of that run brings it back.
+	// PrunedBy is the run that has removed it. An undo of that run brings it back.
 	PrunedBy string `json:",omitempty"`
 	// LostLogin is set for an account whose login gyrum has ended, and Listed once a cleanup has dealt with the thing.
 	LostLogin, Listed bool `json:",omitempty"`
@@ -250,12 +250,10 @@ func (x *appliedIndex) add(f *facts, log *journal.Log, types []drift.Type) {
 			x.Removed[cmp.Or(t.declaredID, t.id)] = true
 		}
 		switch {
-		case t.gone && isKnown && (t.pruned || t.byUndo):
+		case t.gone && isKnown:
 			was.PrunedBy = log.RunID
 			x.Things[key] = was
-		case t.gone:
-			delete(x.Things, key)
-		default:
+		case !t.gone:
 			x.Things[key] = t.indexEntry(was)
 		}
 		isOnlyGenerated := t.declaredAs == "" && was.DeclaredAs != t.id

@@ -100,6 +100,7 @@ func (c *Cleanup) judgeLine(t *thing) {
 		return
 	case c.lastWayIn[t]:
 		c.InUse = append(c.InUse, t.Name+": "+noOtherAdministrator)
+		c.edited = append(c.edited, t)
 		return
 	case t.isCustom() || !t.isIntactLine():
 		why = "gyrum cannot prove that nobody has changed it"

@@ -37,11 +37,12 @@ func (f *facts) managed(logs []*journal.Log, types []drift.Type) []*thing {
 	undone := undoneRuns(logs)
 	for _, log := range logs {
 		for _, t := range f.thingsOf(log, types, true, &Result{}) {
-			if t.pruned && undone[log.RunID] {
-				continue // an undo brings a key or a setting back with its file, so no later record has it
-			}
 			key := t.indexKey()
 			state := t.resource().Text("state")
+			isRemovedPart := t.Kind == "" && state == "absent" && (t.isKey() || t.resource().Traits().Shared)
+			if (t.pruned || isRemovedPart) && undone[log.RunID] {
+				continue // an undo brings a key or a setting back with its file, so no later record has it
+			}
 			t.gone = state == "absent" || state == "stopped" && !t.isProject() || t.Declared == nil // only_declared removes what nobody declares
 			if t.gone && t.failed {
 				continue // it may be as the earlier runs have left it, which the host shows

@@ -76,7 +76,8 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 			if t.Kind == drift.Unit || t.Kind == drift.Directory {
 				c.staying = append(c.staying, t)
 			}
-			if list == &c.Changed || t.created && (t.Kind == drift.User || t.Kind == drift.AccountGroup) {
+			isNeededFile := c.lastWayIn[t] && t.Kind == drift.File
+			if list == &c.Changed || isNeededFile || t.created && (t.Kind == drift.User || t.Kind == drift.AccountGroup) {
 				c.leftovers = append(c.leftovers, t)
 			} else if t.staysChanged() {
 				c.edited = append(c.edited, t)

@@ -53,7 +53,24 @@ func (t *thing) revokes(keyFiles map[string]bool, stateDir string) bool {
 	case keyFiles[t.Name] || gates.Has(t.Name, gates.Grants):
 		return t.revokesLine(stateDir)
 	}
-	return false
+	return t.losesCredential(stateDir)
+}
+
+// credential matches a line that gives a user a password hash, as in an htpasswd file.
+var credential = lazy.Regexp(`^[^:\s]+:(\$\w+\$|\{S?SHA\})`)
+
+// maxCredentialFile is the size up to which a file is searched for credentials.
+const maxCredentialFile = 1 << 20
+
+// losesCredential reports whether a file of any name is known to have lost a line with a password hash.
+func (t *thing) losesCredential(stateDir string) bool {
+	is, err := t.on.tree().StatUnchecked(t.Name)
+	if err != nil || t.OldContent() == "" || t.isDownload() || is.Size > maxCredentialFile {
+		return false
+	}
+	old, present, err := t.contents(stateDir)
+	after := entriesOf(present)
+	return err == nil && slices.ContainsFunc(entriesOf(old), func(line string) bool { return credential().MatchString(line) && !slices.Contains(after, line) })
 }
 
 func (f *facts) risksOfPlan(plan *drift.Report, types []drift.Type, packages host.Packages) (risks []string) {

@@ -2,6 +2,7 @@ package undo
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
 )
 
@@ -20,8 +22,11 @@ func (t *thing) isDelivered() bool {
 	return slices.ContainsFunc(t.Effects, fetches) && !t.failed && !isSameCommit
 }
 
+// number matches a version in a path.
+var number = lazy.Regexp(`[0-9][0-9.]*`)
+
 // earlierVersions lists the downloads and checkouts from which an undo of some things would return to an earlier version. The run has
-// either replaced that version, or has pointed a link, a unit or a script at another directory.
+// replaced that version, has put another one beside it, or has pointed a link or a file at another one.
 func (a Applied) earlierVersions(things []*thing) (risks []string) {
 	const risk = "it would return to an earlier version of %s, and the new one may have converted data"
 	x, err := a.index()
@@ -29,8 +34,12 @@ func (a Applied) earlierVersions(things []*thing) (risks []string) {
 		return []string{"it is unknown whether it would return to an earlier version of a program: " + err.Error()}
 	}
 	for _, t := range things {
-		if t.isDelivered() && string(t.Observed) != "null" {
-			risks = append(risks, fmt.Sprintf(risk, t.resource().Text("path")))
+		file := path.Clean(t.resource().Text("path"))
+		isOtherVersion := func(other indexed) bool {
+			return other.Delivers != file && number().ReplaceAllString(other.Delivers, "") == number().ReplaceAllString(file, "")
+		}
+		if t.isDelivered() && (string(t.Observed) != "null" || slices.ContainsFunc(slices.Collect(maps.Values(x.Things)), isOtherVersion)) {
+			risks = append(risks, fmt.Sprintf(risk, file))
 		}
 	}
 	for _, t := range things {
@@ -45,11 +54,11 @@ func (a Applied) earlierVersions(things []*thing) (risks []string) {
 	return slices.Compact(risks)
 }
 
-// newlyNames returns a function that reports whether the thing is a link, a script or a file of a unit that did not name a path before the
+// newlyNames returns a function that reports whether the thing is a link or a file that did not name a path before the
 // run, and does now.
 func (t *thing) newlyNames(stateDir string) func(delivered string) bool {
-	definition, isOfUnit := systemdpath.DefinitionAt(t.Name)
-	if t.Kind != drift.File || t.isNew() && !definition.DropIn {
+	definition, _ := systemdpath.DefinitionAt(t.Name)
+	if t.Kind != drift.File || t.isNew() && !definition.DropIn || t.isDownload() {
 		return func(string) bool { return false }
 	}
 	if target := t.resource().LinkTarget(); target != "" {
@@ -65,8 +74,7 @@ func (t *thing) newlyNames(stateDir string) func(delivered string) bool {
 		}
 	}
 	old, present, _ := t.contents(stateDir) // an undo that lacks the old content is not automatic anyway
-	runsPrograms := t.content && (isOfUnit || strings.HasPrefix(present, "#!"))
 	return func(delivered string) bool {
-		return runsPrograms && strings.Contains(present, delivered) && !strings.Contains(old, delivered)
+		return t.content && strings.Contains(present, delivered) && !strings.Contains(old, delivered)
 	}
 }

@@ -28,7 +28,8 @@ type Entry struct {
 	Users   []string
 	IsAlias bool
 	// IsUnrestricted is set for a rule that certainly lets all its users run every command as root.
-	IsUnrestricted bool
+	IsUnrestricted  bool
+	NeedsNoPassword bool
 }
 
 var (
@@ -54,7 +55,8 @@ func Parse(text string) (entries []Entry) {
 		case !strings.HasSuffix(words[0], "_Alias"):
 			users, hosts := strings.Join(words[:len(words)-1], " "), words[len(words)-1]
 			isForAll := hosts == "ALL" && !strings.Contains(users, "!")
-			entries = append(entries, Entry{Users: names(users), IsUnrestricted: isForAll && everyCommand().MatchString(what)})
+			entries = append(entries, Entry{Users: names(users), IsUnrestricted: isForAll && everyCommand().MatchString(what),
+				NeedsNoPassword: strings.Contains(what, "NOPASSWD:")})
 		}
 	}
 	return entries

@@ -135,14 +135,16 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 	return nil
 }
 
-// failIfWorse fails an apply for what the engine only reports, or reports as drift: an outage that is to be undone, and over SSH
-// anything that has broken. Later waves then stop, whether or not the catalog is strict.
+// failIfWorse fails an apply for what the engine only reports, or reports as drift: an outage that is to be undone, a failed
+// successor, and over SSH anything that has broken. Later waves then stop, whether or not the catalog is strict.
 func (r *run) failIfWorse(result *apply.Result) {
 	code, broken := result.ExitCode(), result.After.Broken()
 	switch {
 	case code != drift.ExitError && r.outcome.Outage != nil && r.UndoesOutage():
 		result.Err = r.outcome.Outage
 		result.After.Verdict.Fails = len(broken) > 0
+	case code == drift.ExitDrift && failedSuccessor(result) != "":
+		result.Err = errors.New(failedSuccessor(result) + " has not stayed up")
 	case code == drift.ExitOK && r.Confirmer.Via == ViaSSH && len(broken) > 0:
 		result.Err = errors.New(broken[0].Text)
 		result.After.Verdict.Fails = true

@@ -59,6 +59,7 @@ func (r *run) writeCleanup(ctx context.Context, dir string) (*undo.Cleanup, undo
 		return nil, undo.Applied{}, err
 	}
 	defer e.Close()
+	r.Origin.Catalog = e.HostPlan().CatalogID()
 	logs, err := r.applies()
 	if err == nil {
 		err = undo.CopyTypes(dir, r.Config.Catalog, logs...)

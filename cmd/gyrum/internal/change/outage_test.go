@@ -93,6 +93,7 @@ func TestWhatKeepsAnOutageFromBeingUndone(t *testing.T) {
 			{`{type: file, path: /etc/app/htpasswd, content: "ann:x\n"}`, "revoked through file /etc/app/htpasswd"},
 			{`{type: file, path: /etc/app/htpasswd, content: "# users\nbob:y\ncid:z\nann:x\n"}`, ""},
 			{`{type: file, path: /etc/app/htpasswd, state: absent}`, "revoked through file /etc/app/htpasswd"},
+			{`{type: file, path: /etc/app/shop.users, content: ""}`, "revoked through file /etc/app/shop.users"},
 			{`{type: file, path: /etc/app/pg_hba.conf, content: "host all bob all reject\n"}`, "revoked through"},
 			{`{type: file, path: /etc/app/pg_hba.conf, content: "host all bob all md5\n"}`, ""},
 			{`{type: file, path: /etc/hosts.deny, content: "ALL: 192.0.2.9\n"}`, "revoked through file /etc/hosts.deny"},
@@ -110,6 +111,7 @@ func TestWhatKeepsAnOutageFromBeingUndone(t *testing.T) {
 			b.FS.AddFile(keys, annsKey+"\n", 0o600)
 			b.FS.AddFile("/usr/sbin/nologin", "", 0o755)
 			b.FS.AddFile("/etc/app/htpasswd", "ann:x\nbob:y\n", 0o644)
+			b.FS.AddFile("/etc/app/shop.users", "bob:$apr1$salt$hash\n", 0o644)
 			b.FS.AddFile("/etc/passwd", "root:x:0:0::/root:/bin/sh\nbob:x:1000:1000::/home/bob:/bin/sh\n", 0o644)
 			b.FS.AddFile("/etc/shadow", "root:*:1::::::\nbob:*:1::::::\n", 0o600)
 			b.FS.AddFile("/etc/group", "root:x:0:\nbob:x:1000:\nadmin:x:27:bob\n", 0o644)

@@ -18,7 +18,6 @@ import (
 // putBack restores what a failed apply has pruned, apart from access. Units, projects and tested files have to go before their successors
 // come, and a service can fail after the last action.
 func (r *run) putBack(ctx context.Context, result *apply.Result) {
-	hasPruned := func(it drift.Item) bool { return it.Pruned != "" && wasBegun(it) }
 	hasFailed := result.ExitCode() == drift.ExitError && !result.Interrupted
 	if !hasFailed || !slices.ContainsFunc(result.Executed.Items, hasPruned) {
 		return
@@ -87,6 +86,27 @@ func (r *run) restorePruned(ctx context.Context, seen *results) (*undo.Return, e
 	}
 	return written, err
 }
+
+// failedSuccessor returns a service that an apply which has pruned something has started, and that is down at its end. It returns "" if
+// there is none.
+func failedSuccessor(result *apply.Result) string {
+	executed := result.Executed.Items
+	if !slices.ContainsFunc(executed, hasPruned) {
+		return ""
+	}
+	for _, left := range result.After.Items {
+		wasStarted := func(it drift.Item) bool {
+			return it.Resource.ID == left.Resource.ID && it.Action.Verb == drift.Start && wasBegun(it)
+		}
+		isDown := slices.Contains([]string{"not-running", "failed-state", "crash-loop", "unhealthy"}, left.Reason.Code)
+		if isDown && slices.ContainsFunc(executed, wasStarted) {
+			return left.Resource.ID
+		}
+	}
+	return ""
+}
+
+func hasPruned(it drift.Item) bool { return it.Pruned != "" && wasBegun(it) }
 
 func wasBegun(it drift.Item) bool {
 	return it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)

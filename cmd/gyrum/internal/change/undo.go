@@ -34,7 +34,7 @@ func (r *run) undo(ctx context.Context) error {
 		r.Observer.List("This cannot be undone:", result.Impossible)
 		r.Observer.List("These have changed again since that run, and the undo reverts any such change that is still in effect:", result.Later)
 		if !r.AutoConfirm && r.ConfirmPlan == "" {
-			r.Observer.List("The undo brings back:", result.Returning)
+			r.noteEach("the undo restores", result.Returning)
 		}
 		if r.attended && len(result.Impossible) > 0 {
 			r.ifIdle = fmt.Errorf("nothing was restored: what run %s changed either cannot be undone or is already as before", id)
@@ -43,7 +43,7 @@ func (r *run) undo(ctx context.Context) error {
 		case result.Resources > 0:
 			err := r.apply(ctx, c)
 			if r.outcome.Changed {
-				r.Observer.List("The undo has brought back:", result.Returning)
+				r.noteEach("the undo has restored", result.Returning)
 			}
 			if err != nil {
 				return err
@@ -56,6 +56,13 @@ func (r *run) undo(ctx context.Context) error {
 		}
 		return errors.Join(err, r.undone(ctx, id))
 	})
+}
+
+// noteEach gives each item a line of its own. A list would be shortened, and gyrum ssh omits the lines that a plan has had.
+func (r *run) noteEach(lead string, items []string) {
+	for _, item := range items {
+		r.Observer.Note("%s %s", lead, item)
+	}
 }
 
 // withUndo calls use while the catalog for undoing Request.Run exists.

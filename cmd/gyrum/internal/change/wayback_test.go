@@ -247,6 +247,36 @@ func TestASecondRejectedSiteIsTakenBackToo(t *testing.T) {
 	})
 }
 
+func TestAKeyWhoseRevocationWasUndoneIsPruned(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		appendTo(b.Machine, annsKeys, publicKey("own")+"\n")
+		key := lines(entry{kind: "guest", name: "red"})
+		b.converge(prunes, key)
+		b.converge(prunes, strings.Replace(key, "}", ", state: absent}", 1))
+		b.do(undoOf("last")).want(drift.ExitOK)
+		b.converge(prunes, lines(entry{kind: "guest", name: "red", version: 1}))
+		b.wantFacts(false, bobsKeys+" red0")
+	})
+}
+
+func TestAPrunedUnitReturnsIfItsSuccessorExitsBeforeTheEnd(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		b.converge(prunes, lines(entry{kind: "unit", name: "old"}))
+		b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "new"}))
+		runner := b.Runner(b.catalog, terminal)
+		runner.Observer = &changetest.Transcript{AfterAction: func(it drift.Item) {
+			if it.Resource.ID == "systemd_unit:new.service" {
+				_ = b.Units.Set("new.service", false) // stopping cannot fail
+			}
+		}}
+		runner.Ask = func(*change.Outcome) (bool, error) { return true, nil }
+		b.doWith(runner, change.New(change.Apply)).want(drift.ExitError, "new.service has not stayed up")
+		if !b.Runs("old.service") {
+			b.t.Error("the old service is down")
+		}
+	})
+}
+
 func TestAFileWithLinesOfOthersStays(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		const file = "/etc/app/lines"
@@ -293,10 +323,11 @@ func TestAnEarlierVersionOfAProgramDoesNotReturnByItself(t *testing.T) {
 	}
 	const stays = "it would return to an earlier version of /etc/app/"
 	for name, c := range map[string]struct{ settings, before, after, want string }{
-		"in place":        {onOutage, download("/etc/app/bin", "v1"), download("/etc/app/bin", "v2"), stays + "bin"},
-		"behind a link":   {onOutage, download("/etc/app/v1", "v1") + link("v1"), download("/etc/app/v2", "v2") + link("v2"), stays + "v2"},
-		"another program": {onOutage, "", download("/etc/app/tool", "v1"), "and was undone"},
-		"any failure":     {"undo_on: failure", download("/etc/app/bin", "v1"), download("/etc/app/bin", "v2"), "and was undone"},
+		"in place":           {onOutage, download("/etc/app/bin", "v1"), download("/etc/app/bin", "v2"), stays + "bin"},
+		"behind a link":      {onOutage, download("/etc/app/old", "v1") + link("old"), download("/etc/app/new", "v2") + link("new"), stays + "new"},
+		"beside the old one": {onOutage, download("/etc/app/v1", "v1"), download("/etc/app/v2", "v2"), stays + "v2"},
+		"another program":    {onOutage, "", download("/etc/app/tool", "v1"), "and was undone"},
+		"any failure":        {"undo_on: failure", download("/etc/app/bin", "v1"), download("/etc/app/bin", "v2"), "and was undone"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, func(b *bench) {
@@ -322,7 +353,7 @@ func TestAnUndoNamesTheAccessAndTheSecretsThatComeBack(t *testing.T) {
 		b.converge(prunes, env("low"), lines(entry{kind: "guest", name: "laptop"}))
 		b.declareWith(prunes, kept, env("high"), lines(entry{kind: "guest", name: "laptop"}))
 		b.do(applyWithin(time.Hour)).want(drift.ExitOK) // the host keeps a secret only until the confirmation
-		if plan := b.do(change.Request{Kind: change.Undo, Run: "last"}).want(drift.ExitRefused); strings.Contains(plan.text, "brings back") {
+		if plan := b.do(change.Request{Kind: change.Undo, Run: "last"}).want(drift.ExitRefused); strings.Contains(plan.text, "the undo restores") {
 			b.t.Errorf("the secret is the same:\n%s", plan.text)
 		}
 
@@ -331,8 +362,8 @@ func TestAnUndoNamesTheAccessAndTheSecretsThatComeBack(t *testing.T) {
 		b.declareWith(prunes, kept, env("high"))
 		b.do(applyWithin(time.Hour)).want(drift.ExitOK)
 		const key, secret = " the access that may have been revoked through file " + bobsKeys + " (SSH key laptop0)", " the earlier secret in /etc/app/env"
-		b.do(change.Request{Kind: change.Undo, Run: "last"}).want(drift.ExitRefused, "brings back:"+key, "brings back:"+secret)
-		b.do(undoOf("last")).want(drift.ExitOK, "has brought back:"+key, "has brought back:"+secret)
+		b.do(change.Request{Kind: change.Undo, Run: "last"}).want(drift.ExitRefused, "the undo restores"+key, "the undo restores"+secret)
+		b.do(undoOf("last")).want(drift.ExitOK, "has restored"+key, "has restored"+secret)
 	})
 }
 
@@ -355,7 +386,9 @@ func TestARestartIsWatchedLongerWhereAnOutageIsUndone(t *testing.T) {
 
 func TestThePlanOfARemovalNamesWhatRefersToIt(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
-		b.converge(prunes, lines(entry{kind: "unit", name: "db"}), changetest.File("/srv/nightly", "#!/bin/sh"), changetest.File("/srv/night", ""))
+		b.converge(prunes, lines(entry{kind: "unit", name: "db"}), changetest.File("/srv/nightly", "#!/bin/sh"), changetest.File("/srv/night", ""),
+			changetest.File("/etc/systemd/system/hand.service", "[Service]\nExecStart=/usr/sbin/daemon\n"))
+		b.FS.AddLink("/etc/systemd/system/multi-user.target.wants/hand.service", "/etc/systemd/system/hand.service", 0)
 		b.FS.AddFile("/etc/systemd/system/front.service", "[Unit]\nRequires=db.service\n[Service]\nExecStart=/usr/sbin/daemon\n", 0o644)
 		b.FS.AddLink("/etc/systemd/system/multi-user.target.wants/front.service", "/etc/systemd/system/front.service", 0)
 		b.FS.AddFile("/etc/cron.d/own", "# /srv/night\n@daily root cd / && /srv/nightly>/dev/null\n", 0o644)
@@ -367,7 +400,9 @@ func TestThePlanOfARemovalNamesWhatRefersToIt(t *testing.T) {
 				warnings = append(warnings, it.Resource.ID+": "+needed)
 			}
 		}
-		want := []string{"systemd_unit:db.service: it is needed by front.service (Requires=db.service)", "file:/srv/nightly: it is needed by /etc/cron.d/own (a job uses /srv/nightly)"}
+		want := []string{"systemd_unit:db.service: it is needed by front.service (Requires=db.service)",
+			"file:/etc/systemd/system/hand.service: it is needed by hand.service (this is its unit file)",
+			"file:/srv/nightly: it is needed by /etc/cron.d/own (a job uses /srv/nightly)"}
 		if !slices.Equal(warnings, want) {
 			b.t.Errorf("the warnings are %q", warnings)
 		}

@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
@@ -68,6 +69,25 @@ func (v *Survey) jobsNaming(res *drift.Resource, gone bool) (found []string) {
 	}
 	slices.Sort(found)
 	return found
+}
+
+// jobsOfExpired returns the warning about a user who loses the login, and for whom cron then runs no jobs. It returns "" if there are none.
+func (v *Survey) jobsOfExpired(user string) string {
+	var found []string
+	for file, text := range v.declaredTexts(false, crontab.SystemFile, crontab.SystemDir) {
+		if cronName().MatchString(path.Base(file)) && runsJobAs(text, user) {
+			found = append(found, livestate.Shown(file))
+		}
+	}
+	own := path.Join(crontab.UserDir, user)
+	if text, _ := v.host.ReadSettings(own); len(text) > 0 { // only root can read it
+		found = append(found, own)
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	slices.Sort(found)
+	return "it is needed by " + advice.Some(found, 5) + " (cron runs no job of an expired account); change or remove what names it, or keep this"
 }
 
 // jobPaths returns the absolute paths in each table and script of cron, as the catalog leaves them.

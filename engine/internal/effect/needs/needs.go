@@ -8,7 +8,9 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/backend/locale"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/subpath"
 )
@@ -39,6 +41,9 @@ func NewSurvey(h Host) *Survey {
 // Warning names the services and jobs that need what a resource removes, or returns "". If it is gone already, only what keeps systemd from
 // starting a service counts.
 func (v *Survey) Warning(res *drift.Resource, gone bool) string {
+	if kind, name := res.Owned(); kind == drift.User && !declares.Absent(res) {
+		return v.jobsOfExpired(name)
+	}
 	uses := v.test(res, gone)
 	if uses == nil {
 		return ""
@@ -139,6 +144,9 @@ func (v *Survey) requiredBy(s Service) []string {
 }
 
 func (v *Survey) usesPath(s Service, removed string, gone bool) string {
+	if d, _ := systemdpath.DefinitionAt(removed); !gone && s.File == "" && !d.DropIn && systemdpath.Defines(removed, s.Name) {
+		return "this is its unit file"
+	}
 	paths := v.requiredBy(s)
 	if !gone {
 		paths = v.paths(s)

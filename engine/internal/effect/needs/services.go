@@ -120,7 +120,7 @@ func (s Service) requiredPaths() (paths []string) {
 // namedPaths returns the paths in the service's commands, and the mounts that it requires.
 func (s Service) namedPaths() (paths []string) {
 	for _, key := range []string{"ExecCondition", "ExecStartPre", "ExecStart", "ExecStartPost", "ExecReload", "ExecStop", "ExecStopPost", "RequiresMountsFor"} {
-		paths = append(paths, pathsAmong(s.values(key))...)
+		paths = append(paths, pathsInScript(strings.Join(s.values(key), " "))...)
 	}
 	return paths
 }

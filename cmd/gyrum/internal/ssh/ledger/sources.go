@@ -13,8 +13,9 @@ import (
 // Source is where the last change of a resource came from.
 type Source struct {
 	catalog.Ancestry
-	// Clone is that of journal.Origin.
-	Clone string `json:"clone,omitempty"`
+	// Clone and Catalog are those of journal.Origin.
+	Clone   string `json:"clone,omitempty"`
+	Catalog string `json:"catalog,omitempty"`
 	// Declaration is the result of the function of this name, or Undeclared after a cleanup or pruning.
 	Declaration string `json:"declaration"`
 }
@@ -43,7 +44,7 @@ func (j Journal) Sources() (map[string]Source, error) {
 		if r.UndoneBy != "" || r.Kind != "apply" && r.Kind != "cleanup" {
 			return false
 		}
-		source := Source{Clone: r.log.Start.Origin.Clone, Ancestry: r.ancestry()}
+		source := Source{Clone: r.log.Start.Origin.Clone, Catalog: r.log.Start.Origin.Catalog, Ancestry: r.ancestry()}
 		for i, it := range r.log.Items {
 			id := cmp.Or(it.Pruned, it.Resource.ID)
 			if _, isKnown := sources[id]; isKnown || IsRestart(it) {

@@ -49,7 +49,8 @@ func (c *Checkout) Losses(plan *catalog.HostPlan, sources map[string]ledger.Sour
 	var losses []Loss
 	for _, id := range slices.Sorted(maps.Keys(sources)) {
 		source, now := sources[id], declarationIn(plan, id)
-		if now == source.Declaration || !isAffected(id, now != ledger.Undeclared) {
+		isOfOtherCatalog := source.Catalog != "" && plan.CatalogID() != "" && source.Catalog != plan.CatalogID() // it has other commits
+		if isOfOtherCatalog || now == source.Declaration || !isAffected(id, now != ledger.Undeclared) {
 			continue
 		}
 		in := func(commit string) catalog.Version { return c.version(commit, plan.Host, id) }
