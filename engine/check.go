@@ -97,7 +97,7 @@ func (e *Engine) installer(r host.Refusal, items []drift.Item, acting []drift.Re
 // repairer returns the id of a resource whose action may make the test of a service pass, or "".
 func repairer(test host.ServiceTest, acting []drift.Resource) string {
 	for i := range acting {
-		if test.MayPassAfter(&acting[i]) {
+		if !acting[i].PrunedLast && test.MayPassAfter(&acting[i]) {
 			return acting[i].ID
 		}
 	}
@@ -133,7 +133,7 @@ func (e *Engine) plan(ctx context.Context, o plan.Options) (*plan.Plan, error) {
 // planOptions returns the options for a plan. No writer can be reached from them.
 func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	options := plan.Options{
-		Target: e.target, Selection: e.withIgnored(o.Selection), Types: e.types(), Simulate: o.Simulate,
+		Target: e.target, Selection: e.withoutUnsafeRemovals(e.withIgnored(o.Selection)), Types: e.types(), Simulate: o.Simulate,
 		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,
 	}
 	selected, warnings := host.WithSelection(ctx, options.Selection.Keeper()), e.warningsOf

@@ -31,6 +31,7 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 			continue
 		}
 		access := leftover.Access{ID: r.Earlier.ID, IsUnit: baseline.AccessOf(&r.Earlier) == baseline.RunningUnit, IsUnverified: effects[i] == mayWork}
+		access.IsInFile = baseline.AccessOf(&r.Earlier) == baseline.LoginLines
 		if slices.Contains(pruned, r.Key) {
 			access.EndedBy = leftover.Apply
 		} else if slices.Contains(removable, r.Key) {
@@ -78,6 +79,10 @@ func (e *Engine) droppedAccess() ([]undo.Remains, error) {
 	own := slices.DeleteFunc(slices.Clone(e.target.Resources), func(r drift.Resource) bool { return r.Pruned != "" })
 	declared := sync.OnceValue(func() func(drift.ThingKind, string) bool { return e.declaredBy(own) })
 	remains, err := e.Applied().DroppedAccess(e.target.Host, own, declared)
+	if len(remains) > 0 {
+		owners := e.owners()
+		remains = slices.DeleteFunc(remains, func(r undo.Remains) bool { return e.isOfOtherCatalog(owners, r.Key) })
+	}
 	e.dropsNoAccess.Store(err == nil && len(remains) == 0)
 	slices.SortStableFunc(remains, func(a, b undo.Remains) int {
 		return cmp.Compare(baseline.AccessOf(&a.Earlier), baseline.AccessOf(&b.Earlier))
@@ -107,6 +112,8 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 			effects[i] = isDormant
 		case baseline.AccessOf(&r.Earlier) == baseline.Account || len(r.Lines) > 0:
 			effects[i] = works
+		case baseline.AccessOf(&r.Earlier) == baseline.LoginLines:
+			effects[i] = mayWork
 		case !e.isInDeclaredFile(&r.Earlier):
 			effects[i] = e.observeEarlier(ctx, removedForms([]drift.Resource{r.Earlier}))[0].effect()
 		}
@@ -204,7 +211,7 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 	}
 	for i := range e.declared.Resources {
 		if r := &e.declared.Resources[i]; baseline.AccessOf(r) != baseline.NoAccess {
-			access[baseline.KeyOf(r)] = r.View
+			access[baseline.KeyOf(r)] = baseline.AccessRecord(r)
 		}
 	}
 	return access, err
@@ -216,6 +223,7 @@ func (e *Engine) recordAccess(ctx context.Context) error {
 	return errors.Join(unread, baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
 		next := *seen
 		next.Access = merged(seen.Access, access)
+		next.Owners = e.nextOwners(seen.Owners)
 		return &next
 	}))
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
+	"path"
 	"slices"
 	"sync"
 
@@ -24,6 +26,8 @@ import (
 type pruning struct {
 	// keys has the baseline.KeyOf of each dropped resource, by the id of its removal.
 	keys map[string]string
+	// needs has undo.Removal.Needs, by the id of the removal.
+	needs map[string][]string
 	// isSuspended is set if the removals are unknown.
 	isSuspended bool
 }
@@ -65,7 +69,7 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 	if err != nil {
 		return nil, err
 	}
-	dropped := seen.Dropped(e.roleNames(), e.declaredKeys())
+	dropped := seen.Dropped(e.catalog.ID(), e.roleNames(), e.declaredKeys())
 	removals, err := e.findRemovals(ctx, dropped)
 	if err != nil || len(removals)+len(reopened) == 0 {
 		return nil, err
@@ -75,6 +79,7 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 		setFields(&resources[i], reopened[resources[i].ID])
 	}
 	e.pruning.keys = map[string]string{}
+	e.pruning.needs = map[string][]string{}
 	for _, removal := range removals {
 		entry := dropped[removal.Key]
 		r, isUsable := e.resourceOf(removal, entry.Roles)
@@ -82,10 +87,46 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 			continue // checks report it as left to a cleanup
 		}
 		e.pruning.keys[r.ID] = removal.Key
+		e.pruning.needs[r.ID] = removal.Needs
 		addInput(resources, entry.Readers, r.ID)
 		resources = slices.Insert(resources, e.placeOf(&r, resources, entry.Readers), r)
 	}
+	reader := e.newReader(resources)
+	defer reader.CloseFolders()
+	for i := range resources {
+		r := &resources[i]
+		r.PrunedLast = r.Pruned != "" && !mayCollide(ctx, r, reader, e.target.Resources)
+	}
 	return resources, nil
+}
+
+// mayCollide reports whether a removal has to precede its successors: that of a unit or a project, which may have their port, and that of
+// a file which is tested together with theirs.
+func mayCollide(ctx context.Context, removal *drift.Resource, reader *host.Reader, declared []drift.Resource) bool {
+	kind, name := removal.Owned()
+	if kind != drift.File {
+		return kind == drift.Unit || livestate.IsProject(removal)
+	}
+	isProjectOfFile := func(r drift.Resource) bool {
+		return livestate.IsProject(&r) && path.Clean(r.Text("path")) == path.Dir(name)
+	}
+	return host.IsTested(ctx, reader, name) || slices.ContainsFunc(declared, isProjectOfFile)
+}
+
+// withoutUnsafeRemovals adds to the ignored resources each removal that relies on a key which the selection leaves out.
+func (e *Engine) withoutUnsafeRemovals(s plan.Selection) plan.Selection {
+	keeper := s.Keeper()
+	isLeftOut := func(id string) bool {
+		r, _ := e.Resource(id)
+		return !keeper(r)
+	}
+	for _, id := range slices.Sorted(maps.Keys(e.pruning.needs)) {
+		needs := e.pruning.needs[id]
+		if i := slices.IndexFunc(needs, isLeftOut); i >= 0 && !isLeftOut(id) {
+			s.Ignore = append(slices.Clone(s.Ignore), drift.Ignored{Resource: id, Reason: "this run leaves out " + needs[i] + ", which may have to replace it"})
+		}
+	}
+	return s
 }
 
 // findRemovals returns the removals of those dropped resources that may be pruned.
@@ -156,8 +197,8 @@ func (e *Engine) resourceOf(removal undo.Removal, roles []string) (drift.Resourc
 }
 
 // placeOf returns the index of a removal among the resources. Units and files go before the first declared unit of their role, so that a
-// renamed service finds its port free, and a renamed file is tested without the old one. Access ends last, after its successor has begun.
-// Each goes before the commands and units of its role that react to it.
+// renamed service finds its port free, and a renamed file is tested without the old one. Each goes before the commands and
+// units of its role that react to it. The plan moves what has PrunedLast to its end.
 func (e *Engine) placeOf(removal *drift.Resource, resources []drift.Resource, readers map[string]string) int {
 	kind, _ := removal.Owned()
 	isEarly := kind == drift.Unit || kind.IsPath() || livestate.IsProject(removal)
@@ -241,10 +282,11 @@ func (e *Engine) recordDeclared(ctx context.Context, needless map[string]bool, o
 	access, unread := e.accessToRecord(ctx, observe)
 	err := baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
 		next := e.nextPrunable(seen, needless)
-		next.Access = access
-		if unread != nil {
-			next.Access = merged(seen.Access, access)
-		}
+		kept := maps.Clone(seen.Access)
+		maps.DeleteFunc(kept, func(key string, _ json.RawMessage) bool {
+			return unread == nil && !e.isOfOtherCatalog(next.Owners, key)
+		})
+		next.Access = merged(kept, access)
 		return next
 	})
 	if err != nil {
@@ -256,17 +298,26 @@ func (e *Engine) recordDeclared(ctx context.Context, needless map[string]bool, o
 // nextPrunable returns the record that follows seen, without its access. Of the dropped resources, it forgets those that are left to a
 // cleanup, so that checks need not judge them again. needless has the ids of the removals that had nothing to do.
 func (e *Engine) nextPrunable(seen *baseline.Declared, needless map[string]bool) *baseline.Declared {
-	next := &baseline.Declared{Host: e.target.Host}
+	id, keys := e.catalog.ID(), e.declaredKeys()
+	next := &baseline.Declared{Host: e.target.Host, Owners: e.nextOwners(seen.Owners), Prunable: map[string]baseline.Prunable{}}
+	for key, entry := range seen.Prunable {
+		if seen.Owners[key] != id && !keys[key] {
+			next.Prunable[key] = entry
+		}
+	}
+	if id != "" {
+		next.Roles = seen.Roles
+	} else if e.prunes() {
+		next.Roles = e.roleNames()
+	}
 	if !e.prunes() {
 		return next
 	}
-	next.Roles = e.roleNames()
-	next.Prunable = map[string]baseline.Prunable{}
 	isDue := map[string]bool{}
-	for id, key := range e.pruning.keys {
-		isDue[key] = !needless[id]
+	for removal, key := range e.pruning.keys {
+		isDue[key] = !needless[removal]
 	}
-	for key, entry := range seen.Dropped(next.Roles, e.declaredKeys()) {
+	for key, entry := range seen.Dropped(id, e.roleNames(), keys) {
 		due, isRemoval := isDue[key]
 		mayFollow := entry.Dropped || e.pruning.isSuspended || seen.Access[key] != nil // its server may be down, or a successor may come
 		if due || !isRemoval && mayFollow {

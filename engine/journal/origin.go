@@ -4,9 +4,13 @@ package journal
 type Origin struct {
 	// Rollout is the ID that the runs of one gyrum ssh command share on all hosts.
 	Rollout string `json:"rollout,omitempty"`
+	// Catalog is the id of the catalog of an apply or a cleanup, if it has one.
+	Catalog string `json:"catalog,omitempty"`
 	// Undoes is the run that an undo reverts.
 	Undoes string `json:"undoes,omitempty"`
-	// Incomplete is set if that run has changed something that no undo can restore.
+	// Returns is the failed apply whose pruning a run takes back.
+	Returns string `json:"returns,omitempty"`
+	// Incomplete is set if the undone run has changed something that no undo can restore.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Tree and Superseded are those of catalog.Ancestry. Only release 0.5.0 records Tree.
 	Tree       string   `json:"tree,omitempty"`

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/baseline"
 )
 
@@ -21,14 +21,15 @@ type Remains struct {
 	Earlier drift.Resource
 	// IsClosed is set if it belongs to a user as whom nobody can log in.
 	IsClosed bool
-	// Lines has the keys or sudo rules of a file, a block or a line that still work.
+	// Lines has the keys or sudo rules of a file, a block or a line that are known to work.
 	Lines []string
 }
 
 // DroppedAccess returns the remains of what applies have changed or seen declared, and of what adopt has declared. The arguments are those
 // of Dropped.
 func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) ([]Remains, error) {
-	known, err := a.knownAccess(hostName, resources, declared)
+	f := a.facts()
+	known, err := a.knownAccess(f, hostName, resources, declared)
 	if err != nil {
 		return nil, err
 	}
@@ -38,16 +39,16 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 	if len(known) == 0 {
 		return nil, nil
 	}
-	logins := readLogins("/")
+	logins := f.logins()
 	var found []Remains
 	for _, key := range slices.Sorted(maps.Keys(known)) {
 		r := baseline.ResourceOf(known[key])
 		_, isInherited := heirOf(&r, resources)
 		switch access := baseline.AccessOf(&r); {
 		case access == baseline.LoginLines:
-			working, closed := logins.undeclaredLines(&r, resources, declared())
-			if len(working)+len(closed) > 0 {
-				found = append(found, Remains{Key: key, Earlier: r, IsClosed: len(working) == 0, Lines: working})
+			working, closed, err := logins.undeclaredLines(&r, resources, declared())
+			if len(working)+len(closed) > 0 || err != nil {
+				found = append(found, Remains{Key: key, Earlier: r, IsClosed: len(working) == 0 && err == nil, Lines: working})
 			}
 		case access != baseline.NoAccess && !isInherited && !isStillDeclared(&r, declared()):
 			found = append(found, Remains{Key: key, Earlier: r, IsClosed: logins.isClosed(&r)})
@@ -57,8 +58,8 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 }
 
 // knownAccess returns the last declarations of all access, by baseline.KeyOf.
-func (a Applied) knownAccess(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (map[string]json.RawMessage, error) {
-	system := fsys.ReadOnly(fsys.System("/"))
+func (a Applied) knownAccess(f *facts, hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (map[string]json.RawMessage, error) {
+	system := f.system
 	seen, err := baseline.ReadDeclared(system, a.StateDir, hostName)
 	if err != nil {
 		return nil, err
@@ -72,11 +73,14 @@ func (a Applied) knownAccess(hostName string, resources []drift.Resource, declar
 	for _, t := range x.Things {
 		isAccepted := t.Kind == drift.Unit && t.Listed
 		isRecorded := t.Kind == drift.File && len(seen.Access) > 0 // once the record has forgotten a file, its lines are those of others
-		if x.Host == hostName && t.Access != "" && t.PrunedBy == "" && !isAccepted && !isRecorded && t.mayExist() {
+		if x.Host == hostName && t.Access != "" && t.PrunedBy == "" && !isAccepted && !isRecorded && t.mayExist(f) {
 			known[cmp.Or(t.DeclaredAs, t.ID)] = json.RawMessage(t.Access)
 		}
 	}
 	maps.Copy(known, seen.Access)
+	maps.DeleteFunc(known, func(_ string, declared json.RawMessage) bool {
+		return x.Generated[canonical.Digest(baseline.ResourceOf(declared).Declared)]
+	})
 	if len(seen.Access) > 0 {
 		return known, nil
 	}
@@ -131,5 +135,5 @@ func (a Applied) forgetUnits(c *Cleanup) error {
 	if c.Result == nil || c.declared == nil {
 		return nil
 	}
-	return baseline.UpdateDeclared(fsys.System("/"), a.StateDir, c.Host, without)
+	return baseline.UpdateDeclared(a.stateFS(), a.StateDir, c.Host, without)
 }

@@ -10,6 +10,7 @@ import (
 // Cleanup says what a cleanup removes and what it leaves.
 type Cleanup struct {
 	*Result
+	on *facts
 	// Changed, InUse and Never list what no manifest declares any more and what stays, each with its reason: somebody changed it,
 	// something needs it, or gyrum never removes it.
 	Changed, InUse, Never []string
@@ -26,14 +27,19 @@ type Cleanup struct {
 	inApply    bool
 	resources  []drift.Resource // those of the host, if they are known
 	declared   func(drift.ThingKind, string) bool
+	// lastWayIn has what stays because an administrator may need it, and awaitsKeys what would if an apply added no declared key.
+	lastWayIn, awaitsKeys map[*thing]bool
 }
+
+// noOtherAdministrator is why a thing in Cleanup.lastWayIn stays.
+const noOtherAdministrator = "no administrator is known who could log in without it"
 
 // WriteCleanup writes a catalog that removes what applies created and no manifest declares any more. declared reports whether a
 // manifest declares a thing now. logs are all applies of the host, the oldest first.
 func WriteCleanup(dir, hostName string, logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool,
 	unchanged Unchanged,
 ) (*Cleanup, error) {
-	c := &Cleanup{}
+	c := &Cleanup{on: factsOf(nil)}
 	return c, c.writeCatalog(dir, hostName, logs, types, declared, unchanged)
 }
 
@@ -48,15 +54,20 @@ func (c *Cleanup) writeCatalog(dir, hostName string, logs []*journal.Log, types 
 			readers = append(readers, t)
 		}
 	}
-	planned, err := withAddOns(c.planned)
+	planned, err := c.on.withAddOns(c.planned)
 	if err != nil {
 		return err
 	}
-	return c.write(dir, "What gyrum created and no manifest declares any more.", planned, readers, nil, unchanged)
+	return c.write(c.on, dir, "What gyrum created and no manifest declares any more.", planned, readers, nil, unchanged)
 }
 
 // judge plans the removal of those things and lines that can go, and lists the others.
 func (c *Cleanup) judge(things, lines []*thing, declared func(drift.ThingKind, string) bool, unchanged Unchanged) {
+	going := slices.DeleteFunc(slices.Concat(things, lines), func(t *thing) bool { return !t.created })
+	if len(going) > 0 {
+		c.awaitsKeys = c.on.logins().lastWayIn(going, c.resources, false)
+		c.lastWayIn = c.on.logins().lastWayIn(going, c.resources, c.inApply)
+	}
 	c.planned = c.removable(things, declared, unchanged)
 	for _, t := range lines {
 		c.judgeLine(t)
@@ -65,7 +76,7 @@ func (c *Cleanup) judge(things, lines []*thing, declared func(drift.ThingKind, s
 
 // undeclared returns what the runs have left and no manifest declares, and the units that are still declared.
 func (c *Cleanup) undeclared(logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool) (things, readers []*thing) {
-	things = slices.DeleteFunc(managed(logs, types), func(t *thing) bool {
+	things = slices.DeleteFunc(c.on.managed(logs, types), func(t *thing) bool {
 		stays := isDeclared(declared, indexed{Kind: t.Kind, Name: t.Name, ID: t.id}, t.key())
 		if kind, name := t.resource().Owned(); t.Kind == "" && name != "" && !t.traits.Shared {
 			stays = stays || declared(kind, name) // a resource of another type has taken it over
@@ -79,7 +90,8 @@ func (c *Cleanup) undeclared(logs []*journal.Log, types []drift.Type, declared f
 		if stays && !t.gone {
 			c.kept = append(c.kept, t)
 		}
-		return t.gone || stays
+		wasNeverDeclared := t.byUndo && t.declaredAs == "" && !t.created
+		return t.gone || stays || wasNeverDeclared
 	})
 	return things, readers
 }

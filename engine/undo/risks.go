@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -12,51 +11,71 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/engine/internal/backend/ufw"
+	"gyrum.ai/engine/internal/effect/gates"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/lazy"
 )
 
-var (
-	// grantList matches the files in which each line admits somebody.
-	grantList = lazy.Regexp(`/(authorized_(keys|principals)[^/]*|[^/]*htpasswd[^/]*|pg_(hba|ident)\.conf|users\.acl)$|` +
-		`^/etc/(sudoers|sudoers\.d/.+|passwd|shadow|group|exports|dovecot/(users|passwd)|wireguard/.+)$`)
-	// exclusion matches a line of such a file that keeps somebody out.
-	exclusion = lazy.Regexp(`\breject\b|[\s,:=]!`)
-	// accessRules matches the files in which any change may keep somebody out.
-	accessRules = lazy.Regexp(`\.crl$|/crl\.pem$|` +
-		`^/etc/(ssh/(sshd_config.*|.*revoked.*)|(pam\.d|iptables|ufw)/.+|security/access\..+|hosts\.(allow|deny)|nologin|nftables.*)$`)
-	// gatekeeper matches the units that keep people out while they run.
-	gatekeeper = lazy.Regexp(`^(ufw|nftables|netfilter-persistent|firewalld)\.service$`)
-)
+// exclusion matches a line of a list of grants that keeps somebody out.
+var exclusion = lazy.Regexp(`\breject\b|[\s,:=]!`)
 
-// grantKinds are the kinds of things, besides memberships and accounts, whose existence grants access.
-var grantKinds = []drift.ThingKind{livekind.DatabaseGrant, livekind.Permissions}
-
-// Risks lists why a person should decide about the undo of a run, apart from what it cannot restore: it would fail, downgrade a
-// package, or restore access that the run may have revoked. plan is that of the undo, and machine is the host.
+// Risks lists why a person should decide about the undo of a run, apart from what it cannot restore: it would fail, return to an earlier
+// version of a program, or restore access that the run may have revoked. plan is that of the undo, and machine is the host.
 func Risks(log *journal.Log, types []drift.Type, plan *drift.Report, machine host.ReadConfig) []string {
-	risks := risksOfPlan(plan, types, machine.Packages)
-	keyFiles := keyFilesOf(log, types)
-	for _, t := range thingsOf(log, types, false, &Result{}) {
-		revokes := t.revokesAccess()
-		if t.Kind.IsPath() {
-			isGrantList := keyFiles[t.Name] || grantList().MatchString(t.Name)
-			revokes = accessRules().MatchString(t.Name) && t.content || isGrantList && t.revokesLine(machine.FS, machine.StateDir)
-		}
-		if revokes {
+	a := Applied{StateDir: machine.StateDir, Types: func() []drift.Type { return types }, Machine: reading{machine}}
+	return a.Risks(log, plan, machine.Packages)
+}
+
+// Risks is like the function Risks.
+func (a Applied) Risks(log *journal.Log, plan *drift.Report, packages host.Packages) []string {
+	f, types := a.facts(), a.Types()
+	things := f.thingsOf(log, types, false, &Result{})
+	risks := slices.Concat(f.risksOfPlan(plan, types, packages), a.earlierVersions(things))
+	keyFiles := f.keyFilesOf(log, types)
+	for _, t := range things {
+		if t.revokes(keyFiles, a.StateDir) {
 			risks = append(risks, "it may restore access that was revoked through "+t.String())
 		}
 	}
 	return risks
 }
 
-func risksOfPlan(plan *drift.Report, types []drift.Type, packages host.Packages) (risks []string) {
+// revokes reports whether the change of a thing may have kept somebody out. keyFiles is from keyFilesOf.
+func (t *thing) revokes(keyFiles map[string]bool, stateDir string) bool {
+	switch {
+	case t.takenBack:
+		return false
+	case !t.Kind.IsPath():
+		return t.revokesAccess()
+	case gates.Has(t.Name, gates.Restricts) && t.content:
+		return true
+	case keyFiles[t.Name] || gates.Has(t.Name, gates.Grants):
+		return t.revokesLine(stateDir)
+	}
+	return t.losesCredential(stateDir)
+}
+
+// credential matches a line that gives a user a password hash, as in an htpasswd file.
+var credential = lazy.Regexp(`^[^:\s]+:(\$\w+\$|\{S?SHA\})`)
+
+// maxCredentialFile is the size up to which a file is searched for credentials.
+const maxCredentialFile = 1 << 20
+
+// losesCredential reports whether a file of any name is known to have lost a line with a password hash.
+func (t *thing) losesCredential(stateDir string) bool {
+	is, err := t.on.tree().StatUnchecked(t.Name)
+	if err != nil || t.OldContent() == "" || t.isDownload() || is.Size > maxCredentialFile {
+		return false
+	}
+	old, present, err := t.contents(stateDir)
+	after := entriesOf(present)
+	return err == nil && slices.ContainsFunc(entriesOf(old), func(line string) bool { return credential().MatchString(line) && !slices.Contains(after, line) })
+}
+
+func (f *facts) risksOfPlan(plan *drift.Report, types []drift.Type, packages host.Packages) (risks []string) {
 	for _, it := range plan.Items {
-		t := thingOf(it, types, false)
+		t := f.thingOf(it, types, false)
 		switch {
 		case it.Blocked != "":
 			risks = append(risks, fmt.Sprintf("it cannot restore %s: %s", t, it.Blocked))
@@ -78,10 +97,10 @@ func isAtLeast(packages host.Packages, version, other string) bool {
 }
 
 // keyFilesOf returns the files in which a run has changed SSH keys. sshd's settings can give them any name.
-func keyFilesOf(log *journal.Log, types []drift.Type) map[string]bool {
+func (f *facts) keyFilesOf(log *journal.Log, types []drift.Type) map[string]bool {
 	found := map[string]bool{}
 	for i, it := range log.Items {
-		if !thingOf(it, types, false).isKey() {
+		if !f.thingOf(it, types, false).isKey() {
 			continue
 		}
 		for _, effect := range log.Effects(i) {
@@ -92,22 +111,28 @@ func keyFilesOf(log *journal.Log, types []drift.Type) map[string]bool {
 }
 
 // revokesLine reports whether a list of grants has lost a line or gained an exclusion. A content that cannot be read counts as that.
-func (t *thing) revokesLine(system fsys.ReadFS, stateDir string) bool {
+func (t *thing) revokesLine(stateDir string) bool {
 	if !t.content && t.OldContent() == "" {
 		return false
 	}
-	var old bytes.Buffer
-	if digest := t.OldContent(); digest != "" && host.CopyContentOf(system, stateDir, t.Name, digest, &old) != nil {
+	old, present, err := t.contents(stateDir)
+	if err != nil {
 		return true
 	}
-	present, err := files.Tree{FS: system}.Read(t.Name, files.MaxContent)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return true
-	}
-	before, after := entriesOf(old.String()), entriesOf(string(present))
+	before, after := entriesOf(old), entriesOf(present)
 	isLost := func(line string) bool { return !slices.Contains(after, line) }
 	isNewExclusion := func(line string) bool { return exclusion().MatchString(line) && !slices.Contains(before, line) }
 	return slices.ContainsFunc(before, isLost) || slices.ContainsFunc(after, isNewExclusion)
+}
+
+// contents returns what a file had before the run, and what it has now.
+func (t *thing) contents(stateDir string) (old, present string, err error) {
+	var copied bytes.Buffer
+	if digest := t.OldContent(); digest != "" {
+		err = host.CopyContentOf(t.on.system, stateDir, t.Name, digest, &copied)
+	}
+	now, unread := t.on.read(t.Name)
+	return copied.String(), string(now), errors.Join(err, unread)
 }
 
 // entriesOf returns the lines of a text that are neither empty nor comments, with single spaces between their words.
@@ -125,23 +150,26 @@ func entriesOf(text string) (entries []string) {
 func (t *thing) revokesAccess() bool {
 	declared, was := t.resource(), canonical.Members(t.Observed)
 	onlyAdds := t.isNew() && declared.Text("state") != "absent"
-	switch {
-	case t.traits == nil:
-		return false
-	case t.Kind == drift.Unit:
-		wasActive := string(was.Get("active")) == "true"
-		closesSSH := strings.HasPrefix(t.Name, "ssh.") && wasActive && declared.Text("state") == "stopped"
-		return closesSSH || gatekeeper().MatchString(t.Name) && !wasActive
-	case t.Kind == drift.User:
+	switch t.Kind {
+	case drift.Unit:
+		closesSSH := gates.Has(t.Name, gates.Admits) && t.wasActive() && declared.Text("state") == "stopped"
+		return closesSSH || gates.Has(t.Name, gates.Restricts) && !t.wasActive()
+	case drift.User:
 		return was != nil && t.restrictsUser()
-	case ufw.Declares(declared):
-		return !onlyAdds || declared.Text("action") != "allow" || declared.Text("policy") != ""
-	case t.makes(livekind.Ruleset):
-		return true
 	}
-	isAccount := t.traits.Reads("password")
-	grants := isAccount || t.traits.Checks(drift.ConflictMembership) || slices.ContainsFunc(grantKinds, t.makes)
-	return grants && !onlyAdds
+	switch t.kind() {
+	case kinds.FirewallRule:
+		return !onlyAdds || declared.Text("action") != "allow" || declared.Text("policy") != ""
+	case kinds.Ruleset:
+		return true
+	case kinds.DatabaseAccount, kinds.Membership, kinds.Grant:
+		return !onlyAdds
+	}
+	return false
+}
+
+func (t *thing) wasActive() bool {
+	return string(canonical.Members(t.Observed).Get("active")) == "true"
 }
 
 func (t *thing) makes(kind drift.ThingKind) bool {

@@ -30,7 +30,7 @@ func List(system fsys.ReadFS, stateDir string) ([]journal.Summary, error) {
 
 // KindOf returns the kind of a run as List does.
 func KindOf(r journal.Summary) string {
-	for does, kind := range map[string]string{undoing: "undo", redoing: "undo", cleaning: "cleanup"} {
+	for does, kind := range map[string]string{undoing: "undo", redoing: "undo", returning: "undo", cleaning: "cleanup"} {
 		if isOwn(r.Role, does) {
 			return kind
 		}
@@ -40,12 +40,13 @@ func KindOf(r journal.Summary) string {
 
 // TookBack reports whether a run was an undo, and a plan makes changes that it may have taken back.
 func TookBack(log *journal.Log, types []drift.Type, plan *drift.Report) bool {
+	f := factsOf(nil)
 	undone := map[string]bool{}
 	for _, it := range log.Items {
-		undone[thingOf(it, types, false).place()] = true
+		undone[f.thingOf(it, types, false).place()] = true
 	}
 	return IsUndo(log) && slices.ContainsFunc(plan.Items, func(it drift.Item) bool {
-		t := thingOf(it, types, false)
+		t := f.thingOf(it, types, false)
 		return it.Severity == drift.SeverityDrift && (t.Kind == "" || undone[t.place()]) // an SSH key comes back with its whole file
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/unconfirmed"
 )
@@ -16,24 +17,26 @@ import (
 type thing struct {
 	// byUndo is set if an undo changed it last.
 	byUndo bool
+	on     *facts // of the machine that has it
 	host.Changed
-	id       string        // of its resource
-	traits   *drift.Traits // of the resource's type; nil if that is unknown
-	strategy string        // drift.Restore, Redeclare or Never
-	content  bool          // the run changed its content
-	after    string        // the digest of its content when the run left it
-	at       time.Time     // when the run ended
-	failed   bool          // the last of its effects failed
-	mustRun  bool          // a reader that starts even if it is down, since a patch may have broken it
-	isDown   bool          // a service that the run has brought down; it starts even if nothing that it reads is restored
+	id        string        // of its resource
+	traits    *drift.Traits // of the resource's type; nil if that is unknown
+	strategy  string        // drift.Restore, Redeclare or Never
+	content   bool          // the run changed its content
+	after     string        // the digest of its content when the run left it
+	at        time.Time     // when the run ended
+	failed    bool          // the last of its effects failed, or did not end
+	takenBack bool          // the run has left it as it was, because a postponed test has refused the change
+	mustRun   bool          // a reader that starts even if it is down, since a patch may have broken it
+	isDown    bool          // a service that the run has brought down; it starts even if nothing that it reads is restored
 
 	unmounted bool              // the run took a file system away from its mount point
 	spelled   string            // its path in the manifest, if the thing has another name for it
 	spellings map[string]string // those of all things of the run, by their paths
 
-	// Only for a cleanup: whether gyrum created it, whether somebody else changed it in between, and whether gyrum removed it again.
-	created, replaced, gone bool
-	earlier                 *thing // what the run before left of it
+	// Only for a cleanup: whether gyrum created it, whether it has content of somebody else, and whether gyrum removed it again.
+	created, hasForeignContent, gone bool
+	earlier                          *thing // what the run before left of it
 	// declaredAs is the baseline.KeyOf of the resource in the host's own catalog, and declaredID its id. An undo may use another type.
 	declaredAs, declaredID string
 	pruned                 bool // the run has pruned it
@@ -41,9 +44,22 @@ type thing struct {
 	losesDefault           bool // it is a locale that stays, and the earlier default returns
 }
 
+// builtIn is like resource, but has the id, and no custom traits unless the type is a custom one.
+func (t *thing) builtIn() *drift.Resource {
+	r := t.resource()
+	r.ID, r.View = t.id, t.Declared
+	if !t.isCustom() {
+		r.CustomTraits = nil
+	}
+	return r
+}
+
+// kind returns the meaning of the thing's type.
+func (t *thing) kind() kinds.Kind { return kinds.Of(t.resource()) }
+
 // thingsOf returns what the run changed, in that order, each thing once. It adds to the result what belongs to nothing. For a cleanup, an
 // SSH key is a thing, and not the file that has it.
-func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result) []*thing {
+func (f *facts) thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result) []*thing {
 	var things []*thing
 	known := map[string]*thing{}
 	types = withRecorded(types, log)
@@ -53,14 +69,15 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 			effects[rec.Effect.Item] = append(effects[rec.Effect.Item], rec.Effect)
 		}
 	}
-	tree := files.Tree{FS: fsys.System("/"), DirCache: &files.DirCache{}}
+	tree := files.Tree{FS: f.system, DirCache: &files.DirCache{}}
 	defer tree.DirCache.Forget()
-	places := placesOf(log, types, tree)
+	places := f.placesOf(log, types, tree)
+	takenBack := takenBackIn(log)
 	for i, it := range log.Items {
 		if cleanup && it.Role == drift.PatchRole {
 			continue // no manifest ever declared a new dependency, such as a kernel
 		}
-		t := thingOf(it, types, cleanup)
+		t := f.thingOf(it, types, cleanup)
 		if t.Kind == drift.Unit || t.Kind == drift.Package {
 			if before := log.Before(it.Resource.ID); before != nil {
 				t.Observed = before // another package of the run may have installed or started it before its own action
@@ -70,10 +87,13 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 			if e.Name == host.DaemonReload || e.Name == host.ResetFailed {
 				continue // there is nothing to take back
 			}
+			if cleanup && takenBack[e.Target] {
+				continue
+			}
 			changed := t
 			if (t.Kind.IsPath() || t.Kind == "" && !cleanup && t.strategy == drift.Restore && path.IsAbs(e.Target)) && path.Clean(e.Target) != path.Clean(t.Name) {
 				// A directory of which only declared files are to stay has removed another one, or a key is in the file of a user.
-				changed = &thing{Changed: host.Changed{Kind: drift.File, Name: e.Target}}
+				changed = &thing{on: f, Changed: host.Changed{Kind: drift.File, Name: e.Target}}
 			}
 			changed = changed.atPlace(e.Target, places[e], cleanup, tree)
 			key := changed.placeIn(tree)
@@ -86,7 +106,11 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 				known[key] = changed
 				things = append(things, changed)
 			}
-			known[key].failed = e.Error != ""
+			known[key].failed = e.Error != "" || e.Phase == "before"
+			if !cleanup {
+				known[key].takenBack = takenBack[e.Target]
+				known[key].pruned = known[key].pruned || it.Pruned != ""
+			}
 			// What became of a kept entry is not recorded.
 			changesContent := (e.Before != "" || e.After != "") && e.Name != unconfirmed.EntryEffect
 			if changesContent {
@@ -107,8 +131,35 @@ func thingsOf(log *journal.Log, types []drift.Type, cleanup bool, result *Result
 	return things
 }
 
+// takenBackIn returns the paths that a run has changed and then restored.
+func takenBackIn(log *journal.Log) map[string]bool {
+	first, takenBack := map[string]*journal.Effect{}, map[string]bool{}
+	isSecond := map[string]bool{}
+	for _, rec := range log.Records {
+		e := rec.Effect
+		if e == nil || !path.IsAbs(e.Target) {
+			continue
+		}
+		was := first[e.Target]
+		switch {
+		case e.Phase == "before" && was == nil:
+			first[e.Target] = e
+		case e.Phase == "before":
+			isSecond[e.Target], takenBack[e.Target] = true, false
+		case !isSecond[e.Target] || e.Error != "":
+		case was.Was.Kind == host.Nothing:
+			takenBack[e.Target] = e.Name == "file_remove" || e.Name == "directory_remove"
+		case was.Was.Kind == fsys.KindSymlink:
+			takenBack[e.Target] = e.Name == "symlink_make" && was.Name != e.Name
+		default:
+			takenBack[e.Target] = e.Name == "file_replace" && e.After == was.Before
+		}
+	}
+	return takenBack
+}
+
 // place returns one name for a thing, however a resource spells its path. A catalog can declare a path only once.
-func (t *thing) place() string { return t.placeIn(files.Tree{FS: fsys.System("/")}) }
+func (t *thing) place() string { return t.placeIn(t.on.tree()) }
 
 func (t *thing) placeIn(tree files.Tree) string {
 	if !t.Kind.IsPath() {
@@ -116,9 +167,6 @@ func (t *thing) placeIn(tree files.Tree) string {
 	}
 	return resolve(tree, t.Name)
 }
-
-// realPath returns a path without symlinks to folders.
-func realPath(name string) string { return resolve(files.Tree{FS: fsys.System("/")}, name) }
 
 func resolve(tree files.Tree, name string) string {
 	if real, err := tree.Resolve(name); err == nil {

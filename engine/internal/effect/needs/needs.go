@@ -8,7 +8,9 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/backend/locale"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/subpath"
 )
@@ -27,6 +29,8 @@ type Survey struct {
 	required, used map[string][]string
 	// changing caches mayChange.
 	changing map[string]bool
+	// jobs caches jobPaths.
+	jobs map[string][]string
 }
 
 // NewSurvey reads the services of a host.
@@ -37,6 +41,9 @@ func NewSurvey(h Host) *Survey {
 // Warning names the services and jobs that need what a resource removes, or returns "". If it is gone already, only what keeps systemd from
 // starting a service counts.
 func (v *Survey) Warning(res *drift.Resource, gone bool) string {
+	if kind, name := res.Owned(); kind == drift.User && !declares.Absent(res) {
+		return v.jobsOfExpired(name)
+	}
 	uses := v.test(res, gone)
 	if uses == nil {
 		return ""
@@ -48,7 +55,7 @@ func (v *Survey) Warning(res *drift.Resource, gone bool) string {
 		}
 	}
 	remedy := "change or stop and disable that service"
-	if files := v.filesNaming(res, gone); len(files) > 0 {
+	if files := slices.Concat(v.filesNaming(res, gone), v.jobsNaming(res, gone)); len(files) > 0 {
 		found, remedy = append(files, found...), "change or remove what names it"
 	}
 	if len(found) == 0 {
@@ -68,6 +75,8 @@ func (v *Survey) test(res *drift.Resource, gone bool) func(Service) string {
 	case kind == drift.Package && !gone:
 		files := packageFiles(v.host, name)
 		return func(s Service) string { return v.usesPackage(s, files) }
+	case kind == drift.Unit && !gone:
+		return func(s Service) string { return s.requires(name) }
 	case (kind == drift.File || kind == drift.Directory) && !res.Traits().Shared:
 		return func(s Service) string { return v.usesPath(s, name, gone) }
 	case livestate.IsMount(res) && !gone:
@@ -76,6 +85,16 @@ func (v *Survey) test(res *drift.Resource, gone bool) func(Service) string {
 		return func(s Service) string { return v.usesLocale(s, res.Text("name"), gone) }
 	}
 	return nil
+}
+
+// requires returns the setting by which the service depends on another unit, or "".
+func (s Service) requires(unit string) string {
+	for _, key := range []string{"Requires", "Requisite", "BindsTo", "PartOf", "Wants", "Upholds"} {
+		if slices.Contains(s.values(key), unit) {
+			return key + "=" + unit
+		}
+	}
+	return ""
 }
 
 // account returns the setting with a key if it names an account that systemd does not create itself, or "".
@@ -125,6 +144,9 @@ func (v *Survey) requiredBy(s Service) []string {
 }
 
 func (v *Survey) usesPath(s Service, removed string, gone bool) string {
+	if d, _ := systemdpath.DefinitionAt(removed); !gone && s.File == "" && !d.DropIn && systemdpath.Defines(removed, s.Name) {
+		return "this is its unit file"
+	}
 	paths := v.requiredBy(s)
 	if !gone {
 		paths = v.paths(s)

@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -11,9 +12,9 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/engine/internal/effect/gates"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/internal/history/reversal"
-	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/state"
 )
 
@@ -21,7 +22,9 @@ import (
 // reads it. Its maps are keyed by KeyOf.
 type Declared struct {
 	Host string `json:"host"`
-	// Roles and Prunable are empty unless the last apply had the setting prune.
+	// Owners has the id of the catalog that last declared a thing, by KeyOf and by the engine's names for what a resource manages.
+	Owners map[string]string `json:"owners,omitempty"`
+	// Prunable has the resources of the catalogs whose last apply had the setting prune. Roles are those of the one without an id.
 	Roles    []string            `json:"roles,omitempty"`
 	Prunable map[string]Prunable `json:"prunable,omitempty"`
 	// Access has the declarations that AccessOf accepts. A dropped one stays for as long as it may work.
@@ -71,7 +74,7 @@ func AccessOf(r *drift.Resource) Access {
 	if r.CustomTraits != nil {
 		return NoAccess
 	}
-	kind := accessOfType(r.Traits())
+	kind := accessOfKind[kinds.Of(r)]
 	if kind == NoAccess && writesLoginLines(r) {
 		kind = LoginLines
 	}
@@ -84,37 +87,46 @@ func AccessOf(r *drift.Resource) Access {
 	return kind
 }
 
-// loginFile matches the paths that may have SSH keys or sudo rules. Only the host knows which of them are read.
-var loginFile = lazy.Regexp(`/authorized_keys|^/etc/ssh/.*keys|^/etc/sudoers`)
-
 func writesLoginLines(r *drift.Resource) bool {
 	kind, name := r.Owned()
-	if kind != drift.File || !loginFile().MatchString(name) {
+	if kind != drift.File || !gates.Has(name, gates.HoldsLogins) {
 		return false
 	}
 	return r.Traits().Render == drift.RenderLines || r.Field("content") != nil || r.Field("source") != nil
 }
 
-func accessOfType(traits *drift.Traits) Access {
-	grants := slices.ContainsFunc(traits.Makes, func(m drift.Thing) bool {
-		return m.Kind == livekind.DatabaseGrant || m.Kind == livekind.Permissions
-	})
-	hasLogin := slices.Contains(traits.Restores, "login") || slices.Contains(traits.Restores, "locked")
-	switch {
-	case traits.Checks(drift.ConflictSSHKey):
-		return SSHKey
-	case traits.OwnsA(drift.User):
-		return Account
-	case traits.Reads("password") && hasLogin:
-		return DatabaseAccount
-	case traits.Checks(drift.ConflictMembership):
-		return Membership
-	case grants:
-		return Grant
-	case traits.OwnsA(drift.Unit):
-		return RunningUnit
+var accessOfKind = map[kinds.Kind]Access{
+	kinds.SSHKey: SSHKey, kinds.Account: Account, kinds.DatabaseAccount: DatabaseAccount, kinds.Membership: Membership, kinds.Grant: Grant,
+	kinds.Unit: RunningUnit,
+}
+
+// linesField is added to the stored declaration of a whole file with keys or sudo rules. It has a digest of each line.
+const linesField = "x-lines"
+
+// AccessRecord returns the entry of Declared.Access for a resource.
+func AccessRecord(r *drift.Resource) json.RawMessage {
+	hasPlainContent := r.Content != nil && r.Content.Open != nil && len(r.Secrets) == 0
+	var members map[string]any
+	if AccessOf(r) != LoginLines || r.Traits().Shared || !hasPlainContent || json.Unmarshal(r.View, &members) != nil {
+		return r.View
 	}
-	return NoAccess
+	content, err := r.Content.Open()
+	if err != nil {
+		return r.View
+	}
+	digests := []string{}
+	for line := range bytes.Lines(content) {
+		digests = append(digests, canonical.Digest(bytes.TrimSpace(line)))
+	}
+	members[linesField] = digests
+	record, _ := json.Marshal(members) // it was decoded from JSON
+	return record
+}
+
+// LackedLine reports whether the file of a stored declaration is known not to have had a line, which has no indentation.
+func LackedLine(r *drift.Resource, line string) bool {
+	digests := r.Field(linesField)
+	return digests != nil && !bytes.Contains(digests, []byte(canonical.Digest([]byte(line))))
 }
 
 // ResourceOf returns the resource of a built-in type that has a stored declaration. It has neither a content nor secrets.
@@ -125,12 +137,12 @@ func ResourceOf(declared json.RawMessage) drift.Resource {
 	return r
 }
 
-// ReadDeclared returns what applies have seen declared for a host. It is empty if the machine was another host then.
+// ReadDeclared returns what applies have seen declared for a host. It has only the owners if the machine was another host then.
 func ReadDeclared(system fsys.ReadFS, stateDir, host string) (*Declared, error) {
 	d := &Declared{}
 	_, err := state.Declared.Read(files.Own(system), stateDir, d)
 	if err != nil || d.Host != host {
-		return &Declared{Host: host}, err
+		return &Declared{Host: host, Owners: d.Owners}, err
 	}
 	return d, nil
 }
@@ -170,17 +182,20 @@ func (d *Declared) types() (types []string) {
 
 // SamePrunable reports whether two records allow the same removals.
 func (d *Declared) SamePrunable(other *Declared) bool {
-	return slices.Equal(d.Roles, other.Roles) && maps.EqualFunc(d.Prunable, other.Prunable, func(a, b Prunable) bool {
+	return slices.Equal(d.Roles, other.Roles) && maps.Equal(d.Owners, other.Owners) && maps.EqualFunc(d.Prunable, other.Prunable, func(a, b Prunable) bool {
 		return a.Dropped == b.Dropped && slices.Equal(a.Roles, b.Roles) && maps.Equal(a.Readers, b.Readers)
 	})
 }
 
-// Dropped returns the entries that may be pruned if a host now has these roles, and resources with these keys. The roles of an entry must
-// all have stayed. A catalog with other roles and none of the earlier resources is another catalog, even if it has a role of the same name.
-func (d *Declared) Dropped(roles []string, keys map[string]bool) map[string]Prunable {
+// Dropped returns the entries that may be pruned if the catalog with an id now gives a host these roles, and resources with these keys. The
+// roles of an entry must all have stayed. Without an id, a catalog with other roles and none of the earlier resources is another catalog.
+func (d *Declared) Dropped(catalog string, roles []string, keys map[string]bool) map[string]Prunable {
 	dropped := map[string]Prunable{}
 	hasEarlierResource := false
 	for key, entry := range d.Prunable {
+		if d.Owners[key] != catalog {
+			continue
+		}
 		hasLeft := len(entry.Roles) == 0 || slices.ContainsFunc(entry.Roles, func(role string) bool { return !slices.Contains(roles, role) })
 		if keys[key] {
 			hasEarlierResource = true
@@ -188,7 +203,7 @@ func (d *Declared) Dropped(roles []string, keys map[string]bool) map[string]Prun
 			dropped[key] = entry
 		}
 	}
-	if !hasEarlierResource && !slices.Equal(d.Roles, roles) {
+	if catalog == "" && !hasEarlierResource && !slices.Equal(d.Roles, roles) {
 		return nil
 	}
 	return dropped

@@ -6,10 +6,14 @@
 //	outcome, err := m.Runner(catalog, change.ViaSSH).Do(ctx, request)
 //
 // The machine runs sshd and the service App. The contents of a few files decide whether those and the network work, so an undo that
-// restores the files also ends the failure. A cleanup looks at the disk, so it finds only files in a test's temporary directory.
+// restores the files also ends the failure.
 package changetest
 
 import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,6 +31,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/docker"
+	"gyrum.ai/internal/state"
 	"gyrum.ai/internal/verdict"
 	"gyrum.ai/plugins"
 )
@@ -63,13 +68,16 @@ type Machine struct {
 	Timer          *Timer
 	// Docker is the zero value for a machine without containers.
 	Docker docker.Reader
+	// Downloads has the content of each URL.
+	Downloads map[string]string
 	// Intercept, unless nil, is called before each call of the timer, with a name such as "Arm". An error fails that call.
 	Intercept func(call string) error
 	// Writing, unless nil, is called before each write of the engine to the state directory, such as to the journal. An error fails it.
 	Writing func() error
 
-	plugins *plugin.Store
-	reboots int
+	plugins  *plugin.Store
+	reboots  int
+	hasNginx bool
 }
 
 // Plugins opens gyrum's resource types for the machines of one test. Call it inside the test's synctest bubble.
@@ -97,6 +105,7 @@ func NewMachine(t testing.TB, store *plugin.Store, name string) *Machine {
 	m := &Machine{Host: hosttest.NewHost(), Name: name, StateDir: filepath.Join(dir, "state"), plugins: store}
 	m.Timer = &Timer{machine: m}
 	t.Cleanup(m.Timer.stop)
+	t.Cleanup(func() { os.Remove(state.AppliedIndex.Of(m.StateDir).Path(store.Cache())) })
 
 	for _, file := range []string{AppConfig, AppKey, NetworkConfig, AccessConfig, BootFirewall} {
 		m.FS.AddFile(file, Working, 0o644)
@@ -172,10 +181,21 @@ func (m *Machine) newProcess() *process {
 	p.read.FS = system
 	p.read.Docker = m.Docker
 	p.write.FS = system
+	if m.Downloads != nil {
+		p.write.Fetch = m.fetch
+	}
+	if m.hasNginx {
+		p.write.Validation.Preview = m.preview
+	}
 	p.read.StateDir = m.StateDir
 	p.read.Self = uint32(os.Geteuid())
 	p.read.Secrets = &secret.Resolver{Tree: files.Tree{FS: system, Self: p.read.Self}, Kept: host.KeptPrivately(m.StateDir, "")}
 	return p
+}
+
+func (m *Machine) fetch(_ context.Context, url string, to io.Writer) (string, error) {
+	_, err := io.WriteString(to, m.Downloads[url])
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(m.Downloads[url]))), err
 }
 
 func (p *process) Reading() host.ReadConfig { return p.read }
