@@ -74,6 +74,8 @@ type Role struct {
 	directories []string
 	// parents are the roles that declare its parent directories, and after those that provide anything else.
 	parents, after []*Role
+	// named are the paths that its files name, and that some role declares.
+	named []string
 	// inputs has the new files that units of the catalog read.
 	inputs []input
 	// expanded is set if the manifest has placeholders.
@@ -85,6 +87,8 @@ type Role struct {
 	replacesLines []string
 	// private has the files that are encrypted whole, although they have no password.
 	private []string
+	// readable has the files that are private or have a password, and whose text is in the role.
+	readable []string
 }
 
 // Declared is what the catalog already declares for the host. It is not proposed again.
@@ -99,7 +103,7 @@ type Declared struct {
 	Resources []drift.Resource
 	// Secrets has the values of the secrets that the resources refer to. It is optional. A password among them is not stored again.
 	Secrets map[drift.SecretRef][]byte
-	// Plain makes Take declare the named files as text, also if they may have a secret besides their passwords.
+	// Plain makes Take write the doubtful values of the named files as they are. Only passwords get placeholders.
 	Plain bool
 }
 

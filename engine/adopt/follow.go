@@ -123,8 +123,8 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 			return
 		}
 	}
-	if other := p.owner(path); other != nil {
-		r.after = append(r.after, other)
+	if p.owner(path) != nil {
+		r.named = append(r.named, path)
 	}
 	if subpath.Within(path, "/etc") || subpath.Within(path, "/usr/local") { // changedFiles has seen their edited files
 		p.followInstalled(r, path)

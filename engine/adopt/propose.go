@@ -261,6 +261,7 @@ func (p *proposal) packagedUnits() {
 // finished adds the folders and the units, and returns the roles that have resources.
 func (p *proposal) finished() []*Role {
 	var all []*Role
+	p.separateSharedFiles()
 	for _, r := range p.sortedRoles() {
 		p.folders(r)
 		p.needReaders(r)

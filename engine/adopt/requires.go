@@ -104,11 +104,15 @@ func (p *proposal) needOneOf(r *Role, candidates []*pkg) {
 	if slices.ContainsFunc(r.Resources, brings) {
 		return
 	}
-	if other := p.find(brings); other != nil {
+	chosen := candidates[max(0, slices.IndexFunc(candidates, func(of *pkg) bool { return !of.Automatic }))]
+	switch other := p.find(brings); {
+	case r.Name == roleShared:
+		p.needPackageFirst(r, chosen)
+	case other != nil:
 		r.after = append(r.after, other)
-		return
+	default:
+		p.needPackage(r, chosen.Name)
 	}
-	p.needPackage(r, candidates[max(0, slices.IndexFunc(candidates, func(of *pkg) bool { return !of.Automatic }))].Name)
 }
 
 // needReaders declares the packages without which the role's resources have no effect.
@@ -175,7 +179,12 @@ func (p *proposal) link(all []*Role) {
 				})
 			})
 		},
-		func(r *Role) []*Role { return r.after },
+		func(r *Role) (others []*Role) {
+			for _, path := range r.named {
+				others = append(others, p.owner(path))
+			}
+			return append(others, r.after...)
+		},
 		func(r *Role) (others []*Role) { // an added service may need any program and any database
 			for _, u := range p.units[r.Name] {
 				if u.local() && u.runs() {
