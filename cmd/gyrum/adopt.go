@@ -37,10 +37,10 @@ machine, not supported, or for you to decide. Finally, adopt checks the new role
 if the machine is not in sync with them.
 
 adopt creates a strict catalog if there is none, and adds new roles to the host record. Existing
-roles are unchanged, and declared resources are skipped. Passwords are stored in
-/etc/gyrum/secrets, readable only by root, and files have ${secret:NAME} in their place. A file
-that may have a further secret is stored there whole, unless you name it with --plain file:PATH.
-The machine's configuration does not change.
+roles are unchanged, and declared resources are skipped. Passwords, and values that may be secrets,
+are stored in /etc/gyrum/secrets, readable only by root, and files have ${secret:NAME} in their
+place. Keys are stored there whole. Adopt cannot recognize every secret, so read the files that
+it lists last before you commit. The machine's configuration does not change.
 
 With --package, --unit or TYPE:NAME, adopt declares only those resources, in the role given by
 --role or the one that they belong to. A package includes its modified configuration files, and
@@ -119,7 +119,7 @@ date.`,
 	cmd.Flags().StringVar(&role, "role", "", "write only this `ROLE`, or add the given resources to it; with --drift, allow it to change for others too")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
-	cmd.Flags().BoolVar(&plain, "plain", false, "take the named files as text, also if they may have a secret besides their passwords")
+	cmd.Flags().BoolVar(&plain, "plain", false, "write the values of the named files that only may be secrets to the catalog, and name their lines")
 	run.add(cmd)
 	edits.add(cmd)
 	addWatchFlag(cmd)
@@ -216,4 +216,5 @@ func (p *program) printAdopted(result *adoption.Result) {
 			fmt.Fprintln(p.out, "  "+text.Clean(line))
 		}
 	}
+	adoption.PrintReadable(p.out, result.Readable)
 }

@@ -59,7 +59,7 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.
 	cmd.Flags().StringVar(&a.Role, "role", "", "write only this `ROLE`, or put single resources into it; with --drift, allow it to change for others too")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
-	cmd.Flags().BoolVar(&a.Plain, "plain", false, "take the named files as text, also if they may have a secret besides their passwords")
+	cmd.Flags().BoolVar(&a.Plain, "plain", false, "write the values of the named files that only may be secrets to the catalog, and name their lines")
 	addWatchFlag(cmd)
 	edits.add(cmd)
 	cmd.Flags().BoolVar(&a.Machine, "machine", false, "store only the host's facts in its record: architecture, CPU count, memory and OS release")

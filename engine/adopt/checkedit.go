@@ -24,25 +24,35 @@ type editedText struct {
 // CheckEdit returns an error if the new lines of a manual edit may have a secret, by the test that adopt applies to a file. The error has
 // no value of the edit. read is called only if a line does not pass without the host's packages. CheckEdit exists for gyrum adopt --drift.
 func (h Host) CheckEdit(res drift.Resource, edit manualedit.Edit, read func() (*Machine, error)) error {
-	texts, err := editedTexts(res, edit)
-	if err != nil {
+	places, err := h.DoubtsAbout(res, edit, read)
+	if err != nil || places == "" {
 		return err
 	}
+	return fmt.Errorf("the edit seems to have a secret in %s; store that with gyrum secret set and refer to it in the role, "+
+		"or, if it is none, name the resource and add --plain", places)
+}
+
+// DoubtsAbout describes the places for which CheckEdit refuses an edit. It returns "" if there are none.
+func (h Host) DoubtsAbout(res drift.Resource, edit manualedit.Edit, read func() (*Machine, error)) (string, error) {
+	texts, err := editedTexts(res, edit)
+	if err != nil {
+		return "", err
+	}
+	var places []string
 	for _, text := range texts {
-		doubt := (&Machine{host: h}).doubtAbout(res, text)
-		if doubt == nil {
+		place := (&Machine{host: h}).doubtAbout(res, text)
+		if place == "" {
 			continue
 		}
 		m, err := read()
 		if err == nil { // otherwise the doubt remains
-			doubt = m.doubtAbout(res, text)
+			place = m.doubtAbout(res, text)
 		}
-		if doubt != nil {
-			return fmt.Errorf("the edit seems to have a secret in %s; store that with gyrum secret set and refer to it in the role, "+
-				"or, if it is none, name the resource and add --plain", text.place(doubt))
+		if place != "" {
+			places = append(places, place)
 		}
 	}
-	return nil
+	return strings.Join(places, ", "), nil
 }
 
 func editedTexts(res drift.Resource, edit manualedit.Edit) (texts []editedText, err error) {
@@ -71,12 +81,12 @@ func editedTexts(res drift.Resource, edit manualedit.Edit) (texts []editedText, 
 
 var secretPlaceholder = lazy.Regexp(`\$\{secret:[\w-]+(\|[a-z_]+)?\}`)
 
-// doubtAbout returns nil if the new lines of a text may be in a catalog. What the catalog has already counts as public.
-func (m *Machine) doubtAbout(res drift.Resource, text editedText) *passwords.Doubt {
+// doubtAbout describes the new lines of a text that may not be in a catalog, or returns "". What the catalog has already counts as public.
+func (m *Machine) doubtAbout(res drift.Resource, text editedText) string {
 	withoutNames := func(s string) string { return secretPlaceholder().ReplaceAllLiteralString(s, "${secret}") }
 	declared, edited := withoutNames(text.declared), withoutNames(text.edited)
 	if strings.TrimSpace(manualedit.NewLines(declared, edited)) == "" {
-		return nil
+		return ""
 	}
 	known, names := map[string]bool{}, map[string]bool{res.ID: true}
 	for line := range strings.Lines(declared) {
@@ -95,19 +105,17 @@ func (m *Machine) doubtAbout(res drift.Resource, text editedText) *passwords.Dou
 	if f != nil && m.packages != nil {
 		isShipped = m.publicLines(f)
 	}
-	return passwords.Read(passwords.File{
+	read := passwords.Read(passwords.File{
 		Path: path, Content: edited, IsPrivate: f == nil || isHidden(f), HasPlaceholders: len(res.Secrets) > 0, Vocabulary: m.vocabulary(names),
 		IsPublic: func(line string) bool { return known[line] || isShipped(line) },
-	}).DoubtAsItIs()
-}
-
-// place describes where a doubt is.
-func (t editedText) place(doubt *passwords.Doubt) string {
-	switch {
-	case t.field != "":
-		return withKey("the field "+t.field, doubt)
-	case doubt.Line > 0:
-		return withKey(fmt.Sprint("line ", doubt.Line), doubt)
+	})
+	switch doubts := read.DoubtsAsItIs(); {
+	case len(doubts) > 0 && text.field != "":
+		return withKey("the field "+text.field, doubts[0])
+	case len(doubts) > 0:
+		return describeLines(doubts)
+	case read.Obstacle() != "":
+		return "a file that is not text, or whose name suggests one"
 	}
-	return "a file that is not text, or whose name suggests one"
+	return ""
 }

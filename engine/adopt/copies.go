@@ -28,7 +28,7 @@ var notSearched = lazy.Regexp(`^(\.git|\.cache|\.?venv|node_modules|vendor|\.vim
 
 // noteCopies names the undeclared files that also have a password of the new roles, because a rotation does not change them.
 func (p *proposal) noteCopies(v *vault, adopted []*adoptedFile) {
-	used := slices.DeleteFunc(v.sorted(), func(pw *password) bool { return len(pw.users) == 0 })
+	used := slices.DeleteFunc(v.sorted(), func(pw *password) bool { return len(pw.users) == 0 || pw.isDoubtful })
 	if len(used) == 0 {
 		return
 	}

@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"slices"
 	"strings"
 
 	"gyrum.ai/internal/lazy"
@@ -70,6 +71,31 @@ func (m *Machine) publicLines(f *file) func(line string) bool {
 	}
 }
 
-// PrivateFiles returns the paths of the files that are encrypted whole only because not everybody on the host may read them, and because
-// they have a value that is not plain.
+// PrivateFiles returns the paths of the files that are encrypted whole, although adopt has found no password in them.
 func (r *Role) PrivateFiles() (paths []string) { return r.private }
+
+// Readable is a file that is private or has a password, and whose text is in a catalog. It may have a secret that reads like words.
+type Readable struct {
+	Path string `json:"path"`
+	// In is the file of the catalog that has the text.
+	In string `json:"in"`
+}
+
+// ReadableFiles returns the files of the role that a person must read before they are committed.
+func (r *Role) ReadableFiles() (all []Readable) {
+	resources := slices.Clone(r.Resources)
+	for _, v := range r.revealed {
+		resources = append(resources, v.resource)
+	}
+	for _, x := range resources {
+		if !slices.Contains(r.readable, x.path()) {
+			continue
+		}
+		in := "host-roles/" + r.Name + ".yaml"
+		if source := x.Text("source"); source != "" {
+			in = "host-roles/" + r.Name + "/files/" + source
+		}
+		all = append(all, Readable{Path: x.path(), In: in})
+	}
+	return slices.Compact(all)
+}

@@ -291,11 +291,11 @@ func TestDockerRestartsOnlyForItsOwnSettings(t *testing.T) {
 }
 
 func TestAnEncryptedEnvironmentFileStaysEncrypted(t *testing.T) {
-	m := must(Read(t.Context(), dockerHost(t, map[string]string{"/opt/shop/.env": "LICENCE=xK9fQ2vLp7Zr4TbW8nYc\n"})))
+	m := must(Read(t.Context(), dockerHost(t, map[string]string{"/opt/shop/.env": "LICENCE=caf\xe9\n"})))
 	declared := drift.Resource{Role: "shop", Type: "file", ID: "file:/opt/shop/.env", Declared: []byte(`{"path":"/opt/shop/.env"}`),
 		Secrets: map[string]drift.SecretRef{"content": {}}}
 	_, err := adoptSome(t, m, []string{declared.ID}, "", Declared{Paths: []string{"/opt/shop/.env"}, Resources: []drift.Resource{declared}})
-	expectParts(t, fmt.Sprint(err), "stays encrypted whole, because line 1 (LICENCE)")
+	expectParts(t, fmt.Sprint(err), "stays encrypted whole, because it is not UTF-8")
 }
 
 func TestAProjectIsTakenByName(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/passwd"
 )
 
 // SecretsDir is where values are stored that must not be in a catalog.
@@ -31,17 +32,21 @@ type password struct {
 	ref  secretRef
 	// servers are the roles whose accounts or packaged services ask for it, and users those that refer to it.
 	servers, users []*Role
+	// isDoubtful is set if it only may be a secret.
+	isDoubtful bool
 }
 
 // vault has the passwords of a host by their values.
 type vault struct {
 	p       *proposal
 	byValue map[string]*password
+	// names are those that it has given out.
+	names map[string]bool
 }
 
 // newVault returns a vault with the passwords that the catalog has for the host.
 func (p *proposal) newVault() *vault {
-	v := &vault{p: p, byValue: map[string]*password{}}
+	v := &vault{p: p, byValue: map[string]*password{}, names: map[string]bool{}}
 	byName := func(a, b drift.SecretRef) int { return strings.Compare(a.String(), b.String()) }
 	for _, ref := range slices.SortedFunc(maps.Keys(p.known.Secrets), byName) {
 		value := secret.NewValue(p.known.Secrets[ref]).Variable()
@@ -85,13 +90,14 @@ func (v *vault) freeName(hint, value string) string {
 	if stem == "" || stem[0] <= '9' {
 		stem = strings.TrimSuffix("secret-"+stem, "-")
 	}
-	stem = stem[:min(len(stem), 80)]
+	stem = withKind(stem[:min(len(stem), 80)], value)
 	for n := 1; ; n++ {
 		name := stem
 		if n > 1 {
 			name = fmt.Sprint(stem, "-", n)
 		}
-		if v.isFree(name, value) {
+		if !v.names[name] && v.isFree(name, value) {
+			v.names[name] = true
 			return name
 		}
 	}
@@ -103,8 +109,15 @@ func (v *vault) isFree(name, value string) bool {
 	if value != "" && err == nil && string(stored) != value {
 		return false
 	}
-	inRole := slices.ContainsFunc(v.p.sortedRoles(), func(r *Role) bool { return r.Secrets[path] != nil })
-	return !inRole && !slices.ContainsFunc(v.sorted(), func(other *password) bool { return other.name == name })
+	return !slices.ContainsFunc(v.p.sortedRoles(), func(r *Role) bool { return r.Secrets[path] != nil })
+}
+
+// withKind adds to the name of a secret that it is a hash, so that nobody stores a password in its place.
+func withKind(name, value string) string {
+	if passwd.HashMethod(value) == "" || strings.Contains(name, "hash") {
+		return name
+	}
+	return name + "-hash"
 }
 
 func (v *vault) sorted() []*password {
@@ -133,7 +146,7 @@ func (v *vault) orderRoles() {
 
 // secret keeps a value that is no password for the host, and returns the reference to it.
 func (r *Role) secret(name string, value []byte) secretRef {
-	name = r.prefixed(name)
+	name = withKind(r.prefixed(name), string(value))
 	path := SecretsDir + "/" + name
 	for i := 2; r.Secrets[path] != nil; i++ {
 		path = fmt.Sprintf("%s/%s-%d", SecretsDir, name, i)

@@ -24,12 +24,11 @@ type adoptedFile struct {
 	// resource points into the role's resources or its revealed files.
 	resource *Resource
 	text     *passwords.Text
-	// doubt is set if the file may have a secret besides its passwords.
-	doubt       *passwords.Doubt
-	isEncrypted bool
+	// obstacle is set if the file is encrypted whole.
+	obstacle passwords.Obstacle
 }
 
-// addContents gives each file its content: text with a placeholder for each password, or else a secret. It also gives the accounts of
+// addContents gives each file its content: text with a placeholder for each password and each doubtful value, or else a secret. It also gives the accounts of
 // databases their passwords.
 func (p *proposal) addContents() {
 	names := p.names()
@@ -38,6 +37,9 @@ func (p *proposal) addContents() {
 	p.addLogins(v, files)
 	for _, f := range files {
 		for _, place := range f.text.Places() {
+			if place.IsDoubtful {
+				continue
+			}
 			pw := f.addPassword(v, place)
 			if f.isConffile() {
 				pw.servers = append(pw.servers, f.role)
@@ -56,14 +58,13 @@ func (p *proposal) addContents() {
 	words := slices.DeleteFunc(slices.Clone(ordinary), func(value string) bool { return names[value] || len(value) < minWord })
 	for _, f := range files {
 		p.markPasswords(f, distinct, words)
-		for _, place := range f.text.Places() { // an encoded password is a new secret
+		for _, place := range f.text.Places() { // an encoded password and a doubtful value are new secrets
 			f.addPassword(v, place)
 		}
 		f.addContent(p.m, v)
-		f.noteTokens()
 	}
 	for _, f := range files {
-		if f.isEncrypted {
+		if f.obstacle != "" {
 			f.noteEncrypted(v)
 		}
 	}
@@ -77,7 +78,13 @@ func (p *proposal) addContents() {
 }
 
 func (f *adoptedFile) addPassword(v *vault, place passwords.Place) *password {
-	return v.add(place.Value, f.role.prefixed(cmp.Or(place.Name, "password")))
+	if !place.IsDoubtful {
+		return v.add(place.Value, f.role.prefixed(cmp.Or(place.Name, "password")))
+	}
+	isNew := v.byValue[place.Value] == nil
+	pw := v.add(place.Value, f.role.prefixed(cmp.Or(place.Name, filepath.Base(f.path))))
+	pw.isDoubtful = pw.isDoubtful || isNew
+	return pw
 }
 
 // isConffile reports whether a package has shipped the file, and not only its directory.
@@ -133,9 +140,10 @@ func (p *proposal) readTexts(names map[string]bool) []*adoptedFile {
 			return
 		}
 		f := &adoptedFile{file: x.from, role: r, resource: x}
-		source := passwords.File{Path: f.path, Content: string(f.raw), IsPrivate: isHidden(f.file), Vocabulary: vocabulary, Compose: reads[f.path]}
+		source := passwords.File{Path: f.path, Content: string(f.raw), IsPrivate: isHidden(f.file), IsSecret: f.use == secretFile,
+			Vocabulary: vocabulary, Compose: reads[f.path]}
 		f.text = passwords.Read(source)
-		if f.text.IsSensitive() { // only then is the package's version worth a download
+		if f.text.IsSensitive() || f.text.HasSecret() { // only then is the package's version worth a download
 			source.IsPublic = p.m.publicLines(f.file)
 			f.text = passwords.Read(source)
 		}
@@ -159,7 +167,7 @@ func (p *proposal) readTexts(names map[string]bool) []*adoptedFile {
 	return slices.Concat(shipped, packaged, others)
 }
 
-// markPasswords finds the host's passwords in a file where nothing else reveals them, and decides whether it can be text.
+// markPasswords finds the host's passwords in a file where nothing else reveals them, and the doubtful values. It decides whether it can be text.
 func (p *proposal) markPasswords(f *adoptedFile, distinct, words []string) {
 	mark := func() {
 		f.text.Mark(distinct)
@@ -167,49 +175,54 @@ func (p *proposal) markPasswords(f *adoptedFile, distinct, words []string) {
 		f.text.MarkEncoded(slices.Concat(distinct, words))
 	}
 	mark()
-	if f.text.IsPublic == nil && (f.text.IsSensitive() || len(f.text.Tokens()) > 0) {
+	if f.text.IsPublic == nil && len(f.text.DoubtsAsItIs()) > 0 {
 		source := f.text.File
 		source.IsPublic = p.m.publicLines(f.file)
 		f.text = passwords.Read(source)
 		mark()
 	}
-	if !f.plain && len(bytes.TrimSpace(f.raw)) > 0 { // an empty secret would be an error
-		f.doubt = f.text.Doubt()
-		if f.doubt == nil && f.use == secretFile && len(f.text.Places()) == 0 { // it may consist of plain words
-			f.doubt = &passwords.Doubt{}
-		}
+	switch {
+	case f.plain:
+		f.notePlain()
+	case len(bytes.TrimSpace(f.raw)) > 0: // an empty secret would be an error
+		f.text.MarkDoubtful()
+		f.obstacle = f.text.Obstacle()
 	}
 }
 
 func (f *adoptedFile) addContent(m *Machine, v *vault) {
 	r, x := f.role, f.resource
-	isPlain := f.doubt == nil && len(f.text.Places()) == 0
+	template, err := f.text.Template(func(value string) string { return v.byValue[value].name })
+	hasPlaces := len(f.text.Places()) > 0
+	if hasPlaces && err != nil {
+		f.obstacle = cmp.Or(f.obstacle, passwords.Inseparable)
+	}
+	if f.obstacle == "" && f.text.IsSensitive() && f.text.HasOwnText() {
+		r.readable = append(r.readable, f.path)
+	}
+	isPlain := f.obstacle == "" && !hasPlaces
 	if x.Type != "file" && isPlain { // a cron_job has its text already
 		return
 	}
 	if x.Type != "file" {
 		*x = m.fileResource(f.file)
 	}
-	template, err := f.text.Template(func(value string) string { return v.byValue[value].name })
 	switch {
-	case isPlain && (f.plain || f.isDeclared || f.use == composeFile || f.use == variablesFile || catalog.Conceal(f.text.Content) != f.text.Content): // a manifest must not look like a secret
+	case isPlain && f.needsSource():
 		x.setContent("source", r.store(f.path, f.raw))
-		f.notePlain()
 		return
 	case isPlain:
 		x.setContent(r.public(f.path, f.raw))
 		return
-	case f.doubt == nil && err == nil:
+	case f.obstacle == "":
 		x.setContent("source", r.store(f.path, []byte(template)))
 		x.Set("secrets", f.secrets(v))
 		f.noteUnguarded()
-		f.notePlain()
 	case f.isDeclared:
-		x.Comment = f.path + " stays encrypted whole, because " + f.whyEncrypted(v)
+		x.Comment = f.path + " stays encrypted whole, because " + string(f.obstacle) + "; if it has no secret, add --plain"
 		return
 	default:
 		x.setContent("content", r.secret(filepath.Base(f.path), f.raw))
-		f.isEncrypted = true
 	}
 	if f.info.Mode()&0o004 != 0 {
 		x.Comment = strings.TrimSpace(x.Comment + "\n" + openSecretComment(f.file))
@@ -217,6 +230,12 @@ func (f *adoptedFile) addContent(m *Machine, v *vault) {
 	if unitFile().MatchString(f.path) {
 		x.Comment = strings.TrimSpace(x.Comment + "\n" + allowUnitSecret)
 	}
+}
+
+// needsSource reports whether even a short text stays out of the manifest, where it would look like a secret or a template of gyrum.
+func (f *adoptedFile) needsSource() bool {
+	text := f.text.Content
+	return f.plain || f.isDeclared || f.use == composeFile || f.use == variablesFile || catalog.Conceal(text) != text || strings.Contains(text, "{{")
 }
 
 // secrets returns the references for the placeholders of the file.
@@ -233,11 +252,13 @@ func (f *adoptedFile) secrets(v *vault) map[string]any {
 	return refs
 }
 
-// notePlain warns if the user has asked for a file as text that seems to have a secret.
+// notePlain names what would have been a secret, had the user not asked for the file as text.
 func (f *adoptedFile) notePlain() {
-	line := f.text.Suspect()
-	if line > 0 {
-		f.role.Notes = append(f.role.Notes, fmt.Sprintf("line %d of %s looks like a secret, and is in the catalog as plain text", line, f.path))
+	if doubts := f.text.Doubts(); len(doubts) > 0 {
+		f.role.Notes = append(f.role.Notes, "--plain has written what may be a secret in "+describeLines(doubts)+" of "+f.path+" to the catalog")
+	}
+	if obstacle := f.text.Obstacle(); obstacle != "" {
+		f.role.Notes = append(f.role.Notes, "--plain has written "+f.path+" to the catalog, although "+string(obstacle))
 	}
 }
 
@@ -250,61 +271,44 @@ func (f *adoptedFile) noteUnguarded() {
 	}
 }
 
-// noteTokens names the lines with a random value in a file that did not have to pass the allow list.
-func (f *adoptedFile) noteTokens() {
-	if f.plain || f.text.IsSensitive() {
-		return
-	}
+// describeLines lists doubted lines, each with the name that it begins with.
+func describeLines(doubts []passwords.Doubt) string {
 	var lines []string
-	for _, number := range f.text.Tokens() {
-		lines = append(lines, fmt.Sprint("line ", number))
+	for _, doubt := range doubts {
+		lines = append(lines, withKey(fmt.Sprint("line ", doubt.Line), doubt))
 	}
-	if len(lines) > 0 {
-		f.role.Notes = append(f.role.Notes, fmt.Sprintf("%s has a random value in %s, which is in the catalog as plain text; "+
-			"if it is a secret, replace it with a placeholder before you commit", f.path, firstOf(lines)))
-	}
+	return strings.Join(lines, ", ")
 }
 
-// withKey adds the name with which a doubted line begins to the description of its place.
-func withKey(place string, doubt *passwords.Doubt) string {
+func withKey(place string, doubt passwords.Doubt) string {
 	return strings.TrimSuffix(place+" ("+doubt.Key+")", " ()")
 }
 
-// noteEncrypted explains why a file is encrypted whole, unless it is a key or a binary file.
+// noteEncrypted explains why a file is encrypted whole, unless it is a key or a binary file, and which rotations do not reach it.
 func (f *adoptedFile) noteEncrypted(v *vault) {
-	hasPassword := len(f.text.Places()) > 0
-	if !hasPassword && (bytes.HasPrefix(f.raw, []byte("-----BEGIN")) || bytes.Contains(f.raw, []byte{0})) {
-		return
-	}
-	f.role.Notes = append(f.role.Notes, f.path+" is encrypted whole, because "+f.whyEncrypted(v))
-	if !f.text.HasSecret() {
-		f.role.private = append(f.role.private, f.path)
-	}
-}
-
-func (f *adoptedFile) whyEncrypted(v *vault) string {
-	why := "it is not UTF-8 text that placeholders can reproduce, or its name suggests a secret"
-	if f.doubt != nil && f.doubt.Line > 0 {
-		why = withKey(fmt.Sprint("line ", f.doubt.Line), f.doubt) + " has a value that may be a secret"
-	}
-	why += "; if it has no secret besides its passwords, adopt it again with --plain file:" + f.path
 	var shared []string
 	for _, place := range f.text.Places() {
 		if pw := v.byValue[place.Value]; len(pw.users) > 0 || pw.ref.Ref != "" {
 			shared = append(shared, pw.name)
 		}
 	}
+	note := f.path + " is encrypted whole, because " + string(f.obstacle) + "; change it with gyrum secret edit"
 	if len(shared) > 0 {
-		why += ". Until then, a rotation of " + strings.Join(sortedSet(shared), " or ") + " has to change this file too, with gyrum secret edit"
+		note += ", also when you rotate " + strings.Join(sortedSet(shared), " or ")
+	} else if f.obstacle == passwords.Key || f.obstacle == passwords.Binary {
+		return
 	}
-	return why
+	f.role.Notes = append(f.role.Notes, note)
+	if !slices.ContainsFunc(f.text.Places(), func(p passwords.Place) bool { return !p.IsDoubtful }) {
+		f.role.private = append(f.role.private, f.path)
+	}
 }
 
 // noteMentions names the files in which an ordinary password also stands as a word, where it stays.
 func (pw *password) noteMentions(files []*adoptedFile) {
 	var paths []string
 	for _, f := range files {
-		if f.doubt == nil && f.text.Mentions(pw.value) {
+		if f.obstacle == "" && f.text.Mentions(pw.value) {
 			paths = append(paths, f.path)
 		}
 	}

@@ -78,7 +78,8 @@ func TestOneValueIsOneSecret(t *testing.T) {
 	text, notes, secrets := catalogOf(adoptAll(t, m, Declared{}).Roles)
 	expectAll(t, text, example+"requirepass ${secret:nginx-requirepass}\n", "root date ${secret:nginx-requirepass|cron}\n", "requires: [nginx, tools, users]", "QUEUE=${secret:nginx-requirepass|systemd}\n",
 		"# $${secret:x}\nURL=redis://:${secret:nginx-requirepass|url}@db\nUSER=deploy\nDB_PASSWORD=${secret:app-db-password}\n")
-	expectAll(t, notes, "/etc/mixed.conf is encrypted whole, because line 2 (licence) has", "a rotation of nginx-requirepass", "app-db-password is an ordinary word")
+	expectAll(t, text, "password = ${secret:nginx-requirepass}\nlicence = ${secret:system-licence}\n")
+	expectAll(t, notes, "app-db-password is an ordinary word")
 	if len(secrets) != 3 || secrets["nginx-requirepass"] != "k3/Jd8sQm" || strings.Contains(text+notes, "Jd8sQm") || strings.Contains(text+notes, "7be01d4c554f") {
 		t.Errorf("the secrets are %q, with\n%s%s", secrets, text, notes)
 	}
@@ -96,16 +97,16 @@ func TestOtherPlacesOfAPasswordAreNamed(t *testing.T) {
 		"/home/dev/.bash_history":  "mysql -pXk7pQ2vLm9Rt4w\n",
 	})
 	text, notes, secrets := catalogOf(adoptAll(t, readMachine(t, h), Declared{}).Roles)
-	expectAll(t, text, "basic: ${secret:system-basic}\n")
-	expectAll(t, notes, "/etc/upstream.yml has the password nginx-requirepass in an encoding", "/etc/ping.conf has a random value in line 1,",
+	expectAll(t, text, "basic: ${secret:system-basic}\n", "url https://ping.example/${secret:system-url}\n")
+	expectAll(t, notes, "/etc/upstream.yml has the password nginx-requirepass in an encoding",
 		"nginx-requirepass also stands in /home/dev/.my.cnf, /srv/blog/wp-config.php, where a rotation")
 	if secrets["system-basic"] != encoded || strings.Contains(text+notes, encoded) || strings.Contains(text+notes, "Xk7p") {
 		t.Errorf("the secrets are %q, with\n%s%s", secrets, text, notes)
 	}
 }
 
-func TestPrivateFilesAreTextIfTheyArePlain(t *testing.T) {
-	for text, isEncrypted := range map[string]bool{
+func TestPrivateFilesNeedNoSecretIfTheyArePlain(t *testing.T) {
+	for text, isDoubted := range map[string]bool{
 		"# Generated\n*filter\n-A INPUT -i br-3f2a1b9c0d1e -j DROP\nCOMMIT\n": false,
 		"*filter\n# 3f2a1b9c0d1e\nCOMMIT\n":                                   true,
 		"#!/bin/sh\n/sbin/iptables -A INPUT -i br-3f2a1b9c0d1e -j DROP\n":     false,
@@ -116,8 +117,8 @@ func TestPrivateFilesAreTextIfTheyArePlain(t *testing.T) {
 		h := machine(t, map[string]string{"/etc/mine": text})
 		makePrivate(t, h, "/etc/mine")
 		_, _, secrets := catalogOf(adoptAll(t, readMachine(t, h), Declared{}).Roles)
-		if got := secrets["system-mine"] == text; got != isEncrypted {
-			t.Errorf("%q is encrypted: %v", text, got)
+		if got := secrets["system-mine"]+secrets["system-ping"] == "3f2a1b9c0d1e"; got != isDoubted {
+			t.Errorf("%q has a secret: %v", text, got)
 		}
 	}
 }
@@ -138,7 +139,7 @@ func TestARoleOfPostgreSQLSharesItsPassword(t *testing.T) {
 	text, _, secrets := catalogOf(s.Roles)
 	expectAll(t, text, "PGPASSWORD=${secret:postgresql-role-app}", `password: {secret_ref: "file:/etc/gyrum/secrets/postgresql-role-app"}`, "${secret:postgresql-role-old|single_quoted}")
 	expectAll(t, fmt.Sprint(s.Omitted), "the password of postgres_role:lost")
-	if len(secrets) != 3 || secrets["postgresql-role-app"] != "pencil" || !strings.HasPrefix(secrets["postgresql-role-other"], "SCRAM") {
+	if len(secrets) != 3 || secrets["postgresql-role-app"] != "pencil" || !strings.HasPrefix(secrets["postgresql-role-other-hash"], "SCRAM") {
 		t.Errorf("the secrets are %q", secrets)
 	}
 }
@@ -151,14 +152,14 @@ func TestAFileThatWasEncryptedWholeBecomesText(t *testing.T) {
 		{ID: "env:/etc/b", Type: "env", Role: "a", Declared: []byte(`{"path":"/etc/b"}`), Secrets: map[string]drift.SecretRef{"vars.PASSWORD": db}},
 	}}
 	m := readMachine(t, machine(t, map[string]string{"/etc/a.conf": "login k3Jd8sQm old\nlicence 7be01d4c554f9c2a\n"}))
-	if _, err := adoptSome(t, m, []string{"file:/etc/a.conf"}, "", known); err == nil || !strings.Contains(err.Error(), "line 2 (licence)") {
-		t.Errorf("without --plain: %v", err)
-	}
+	text, _, _ := catalogOf(must(adoptSome(t, m, []string{"file:/etc/a.conf"}, "", known)))
+	expectAll(t, text, "licence ${secret:a-licence}\n")
 	known.Plain = true
 	roles, err := adoptSome(t, m, []string{"file:/etc/a.conf"}, "", known)
 	if err != nil || len(roles[0].Secrets) > 0 {
 		t.Fatalf("with --plain: %v, %v", roles, err)
 	}
+	expectAll(t, fmt.Sprint(roles[0].Notes, roles[0].ReadableFiles()), "a secret in line 2 (licence) of /etc/a.conf", "{/etc/a.conf host-roles/a/files/a.conf}")
 	changed, err := document.Update([]byte(manifest), roles[0].extend)
 	expectAll(t, fmt.Sprint(string(changed), string(roles[0].Files["a.conf"]), err), "source: a.conf\n", "age:secrets/h/db.age", "login ${secret:db} old\n")
 }

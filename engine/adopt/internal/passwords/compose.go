@@ -102,6 +102,8 @@ func (l line) inScalar(p Place) Place {
 // Unguarded returns the number of the first line in one of Compose's files whose password could be rotated to a value that Compose
 // misreads, or 0.
 func (t *Text) Unguarded() int {
-	isUnguarded := func(p Place) bool { return p.filter != t.Compose.Filter && p.filter != placeholder.URL }
+	isUnguarded := func(p Place) bool {
+		return !p.IsDoubtful && p.filter != t.Compose.Filter && p.filter != placeholder.URL
+	}
 	return 1 + slices.IndexFunc(t.lines, func(l markedLine) bool { return t.Compose.Filter != "" && slices.ContainsFunc(l.places, isUnguarded) })
 }

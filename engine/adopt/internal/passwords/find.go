@@ -2,7 +2,6 @@ package passwords
 
 import (
 	"cmp"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/passwd"
 )
 
 // Place is where a password stands in a line.
@@ -18,6 +18,8 @@ type Place struct {
 	Name string
 	// Value is the password. If no filter writes it as it is spelled here, Value is that spelling, and Meant probably the password.
 	Value, Meant string
+	// IsDoubtful is set if it only may be a password, so that it is not searched for elsewhere.
+	IsDoubtful bool
 
 	from, to int
 	filter   string
@@ -41,7 +43,8 @@ const argument = `(?:"[^"]*"|'[^']*'|[^,"']+)\s*,\s*`
 var forms = []form{
 	{pattern: lazy.Regexp(`[A-Za-z][\w+.-]*://[^/\s:@"']*:(?P<value>[^\s"@]+(?:@[^\s"'@/:,]+)*)@`), isURL: true},
 	{pattern: lazy.Regexp(`\b\w+:(?P<value>[^\s"']+)@(?:tcp|unix)\(`)}, // Go's driver for MySQL
-	{pattern: lazy.Regexp(`(?:^(?P<name>[\w.@-]+):)?(?P<value>\$(?:1|2[aby]|5|6|y|apr1|argon2id?)\$[./\w$=+,]{20,}|\{(?:S?SHA\d*|S?MD5)\}[\w+/=]{20,})`)},
+	{pattern: lazy.Regexp(`(?:^(?P<name>[\w.@-]+):(?:\{[\w.-]+\})?)?(?P<value>` + passwd.HashPattern + `)`)},
+	{pattern: lazy.Regexp(`^(?P<name>[\w.@-]+):\{(?i:PLAIN|CLEAR|CLEARTEXT)\}(?P<value>.+?)(?::\d*:\d*(?::.*)?)?$`)},
 	{pattern: lazy.Regexp(`\b(?:hooks\.slack\.com/services|discord(?:app)?\.com/api/(?P<name>webhooks))/(?P<value>\w+/[\w/-]{20,})`)},
 	{pattern: lazy.Regexp(`(?i)\b(?P<name>authorization)["':\s]+(?:basic|bearer)\s+(?P<value>[\w+/.=~-]{6,})`)},
 	{pattern: lazy.Regexp(`"(?P<name>auth)"\s*:\s*"(?P<value>[\w+/]{12,}=*)"`)}, // Docker
@@ -65,7 +68,7 @@ var forms = []form{
 	{pattern: lazy.Regexp(`\b(?P<name>ipmitool|mosquitto_[ps]ub)\s(?:[^|;&]*?\s)?-P\s*`)},
 	{pattern: lazy.Regexp(`\b(?P<name>smbclient)\s(?:[^|;&]*?\s)?-U\s*["']?[^\s%]+%`)},
 	{pattern: lazy.Regexp(`\becho\s+["']?(?P<name>[\w.-]+):`), line: lazy.Regexp(`\|\s*(sudo\s+)?chpasswd\b`)},
-	{pattern: lazy.Regexp(`\s--(?P<name>(?:[a-z0-9-]+-)?(?:requirepass|pass(?:word|wd|phrase)?|token|secret))\s+`)},
+	{pattern: lazy.Regexp(`\s` + passwordOption + `\s+`)},
 	{pattern: lazy.Regexp(`(?i)\b(?:IDENTIFIED\s+BY|(?:WITH|LOGIN|ENCRYPTED)\s+PASSWORD)\s+`), isQuoted: true},
 	{pattern: lazy.Regexp(`(?:\bmysqli_connect|\bnew\s+\\?(?:mysqli|PDO)|\bDBI->connect)\(\s*` + argument + argument), isQuoted: true},
 	{pattern: lazy.Regexp(`(?:\.|->)(?P<name>auth)\(\s*`), isQuoted: true},
@@ -139,10 +142,11 @@ func isRandom(value string) bool {
 	return len(value) >= minToken && value[0] != '/' && !Vocabulary(nil).IsPlain(value)
 }
 
-// passwords returns the places in which the line has a password, in no order.
-func (l line) passwords() (places []Place) {
-	for _, p := range slices.Concat(l.inForms(forms), l.named(), l.passedOn()) {
+// passwords returns the places in which the line has a password, in no order. The other lines of its file may reveal more.
+func (l line) passwords(more ...Place) (places []Place) {
+	for _, p := range slices.Concat(l.inForms(forms), l.named(), l.passedOn(), l.inList(), more) {
 		p = l.inScalar(p)
+		p.IsDoubtful = l.isComment() && !Vocabulary(nil).hasToken(l.text[p.from:p.to]) // it may be an example
 		if l.isLiteral(p) && !overlaps(places, p) {
 			places = append(places, l.decode(p))
 		}
@@ -274,7 +278,6 @@ func (l line) isLiteral(p Place) bool {
 }
 
 var (
-	secretFileName = lazy.Regexp(`(?i)pass|secret|token|key|cred|(^|[._-])pwd?($|[._-])`)
 	// passwordWord matches a line that speaks of a secret, and blockValue one whose secret is on the following lines.
 	passwordWord = lazy.Regexp(`(?i)pass(word|wd|phrase)|secret|token\b|api.?key`)
 	blockValue   = lazy.Regexp(`^\s*(?:-\s+)?([\w.-]+):\s*[|>][+-]?\s*$`)
@@ -286,13 +289,10 @@ const maxProse = 200
 // isSuspect reports whether a line seems to have a secret that is in no known place.
 func (l line) isSuspect() bool {
 	block := blockValue().FindStringSubmatch(l.text)
-	return block != nil && meansSecret(block[1], "value") || catalog.Conceal(l.text) != l.text && !l.isExample()
+	return block != nil && meansSecret(block[1], "value") || hasSecretShape(l.text) && !l.isExample()
 }
 
 // isExample reports whether a comment shows the form of a URL with a login.
 func (l line) isExample() bool {
 	return l.isComment() && strings.Contains(l.text, "://") && Vocabulary(nil).IsPlain(l.text)
 }
-
-// hasSecretName reports whether the name of a file means a secret.
-func hasSecretName(name string) bool { return secretFileName().MatchString(path.Base(name)) }

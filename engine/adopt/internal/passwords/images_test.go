@@ -63,8 +63,8 @@ shm_size: 128mb
 condition: service_healthy`
 	for line := range strings.Lines(lines) {
 		text := Read(File{Path: "/opt/shop/compose.yaml", Content: "    " + line, IsPrivate: true})
-		if text.Doubt() != nil || len(text.Places()) > 0 {
-			t.Errorf("%s: the doubt is %v, and the passwords are %v", strings.TrimSpace(line), text.Doubt(), text.Places())
+		if text.Obstacle() != "" || len(text.DoubtsAsItIs()) > 0 {
+			t.Errorf("%s: the doubt is %v, and the passwords are %v", strings.TrimSpace(line), text.Doubts(), text.Places())
 		}
 	}
 }
@@ -84,7 +84,7 @@ func TestOnlyImagesPassUnread(t *testing.T) {
 		{"/opt/shop/compose.yaml", "  image: user:" + token + "@example.org/web", false},
 		{"/opt/shop/compose.yaml", "  image: web # " + token, false},
 	} {
-		doubt := Read(File{Path: c.path, Content: c.line + "\n", IsPrivate: true}).DoubtAsItIs()
+		doubt := Read(File{Path: c.path, Content: c.line + "\n", IsPrivate: true}).DoubtsAsItIs()
 		if (doubt == nil) != c.passes {
 			t.Errorf("%s in %s: the doubt is %v", c.line, c.path, doubt)
 		}

@@ -1,9 +1,10 @@
-// Package passwords separates the passwords in a text file from the rest, and decides whether that rest may be in a catalog.
-// Recognizing a password is a heuristic. The rest has to pass an allow list, so a token that the heuristic misses is noticed.
+// Package passwords separates the passwords in a text file from the rest. Recognizing a password is a heuristic, so the values that
+// only may be one get a place too.
 //
 //	text := passwords.Read(passwords.File{Path: "/etc/app.ini", Content: content})
 //	text.Mark(known)
-//	if doubt := text.Doubt(); doubt == nil {
+//	text.MarkDoubtful()
+//	if text.Obstacle() == "" {
 //		template, err := text.Template(nameOf)
 //	}
 package passwords
@@ -14,7 +15,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/internal/crontab"
@@ -24,8 +24,8 @@ import (
 // File is a file of a host.
 type File struct {
 	Path, Content string
-	// IsPrivate is set if not everybody may read it.
-	IsPrivate bool
+	// IsPrivate is set if not everybody may read it, and IsSecret if a program takes it as a secret.
+	IsPrivate, IsSecret bool
 	// HasPlaceholders is set if its passwords have been replaced already.
 	HasPlaceholders bool
 	// IsPublic, unless nil, reports whether a line is known to have no secret, as one that comes from the package.
@@ -39,6 +39,8 @@ type Text struct {
 	File
 	lines    []markedLine
 	isBinary bool
+	// hidesPasswords is set for a file of credentials in which none was found.
+	hidesPasswords bool
 }
 
 type markedLine struct {
@@ -46,34 +48,48 @@ type markedLine struct {
 	// end is the line break.
 	end      string
 	isPublic bool
-	places   []Place
+	// isAmbiguous is set if it has a password whose extent is unknown.
+	isAmbiguous bool
+	places      []Place
 }
 
 // Read finds the passwords that their names or their syntax reveal.
 func Read(f File) *Text {
 	t := &Text{File: f, isBinary: strings.Contains(f.Content, "\x00")}
-	syntax := f.syntax()
+	syntax, above, isInPublicBlock := f.syntax(), "", false
 	for raw := range strings.Lines(f.Content) {
 		text := strings.TrimRight(raw, "\r\n")
 		l := markedLine{line: line{text: text, path: f.Path, syntax: syntax, compose: f.Compose}, end: raw[len(text):]}
 		if syntax == job && crontab.ParseLine(text, crontab.User).Kind == crontab.Variable {
 			l.syntax = settings
 		}
-		l.isPublic = f.IsPublic != nil && f.IsPublic(text) || l.namesImage()
+		isInPublicBlock = publicHeader().MatchString(text) || isInPublicBlock && encodedLine().MatchString(text)
+		l.isPublic = f.IsPublic != nil && f.IsPublic(text) || l.namesImage() || isInPublicBlock
 		if !l.isPublic && !t.isBinary {
-			l.places = l.passwords()
+			l.places = l.passwords(l.afterOption(above)...)
 		}
-		t.lines = append(t.lines, l)
+		t.lines, above = append(t.lines, l), text
+	}
+	if !t.isBinary {
+		t.markAccounts()
 	}
 	if t.isOnePassword() {
 		t.lines[0].places = []Place{{Name: path.Base(f.Path), Value: t.lines[0].text, to: len(t.lines[0].text)}}
 	}
+	t.hidesPasswords = t.isOfCredentials() && !t.hasPassword()
 	return t
+}
+
+// hasPassword reports whether a password stands outside of the comments.
+func (t *Text) hasPassword() bool {
+	return slices.ContainsFunc(t.lines, func(l markedLine) bool {
+		return !l.isComment() && slices.ContainsFunc(l.places, func(p Place) bool { return !p.IsDoubtful })
+	})
 }
 
 // isOnePassword reports whether a private file has nothing but a password, as one that a program reads it from.
 func (t *Text) isOnePassword() bool {
-	if !t.IsPrivate || len(t.lines) != 1 || len(t.lines[0].places) > 0 || t.lines[0].isPublic {
+	if !t.IsPrivate || len(t.lines) != 1 || len(t.lines[0].places) > 0 || t.lines[0].isPublic || t.lines[0].isAmbiguous {
 		return false
 	}
 	text := t.lines[0].text
@@ -190,14 +206,8 @@ func (l markedLine) rest() string {
 }
 
 // HasSecret reports whether the text has a password, or seems to have a secret whose place is unknown.
-func (t *Text) HasSecret() bool { return len(t.Places()) > 0 || t.Suspect() > 0 }
-
-// Suspect returns the number of the first line that seems to have a secret besides its passwords, or 0.
-func (t *Text) Suspect() int {
-	return 1 + slices.IndexFunc(t.lines, func(l markedLine) bool {
-		l.text = l.rest()
-		return !l.isPublic && l.isSuspect()
-	})
+func (t *Text) HasSecret() bool {
+	return slices.ContainsFunc(t.lines, func(l markedLine) bool { return len(l.places) > 0 || !l.isPublic && l.isSuspect() })
 }
 
 // speaksOfSecret reports whether a line has both a word such as "password" and a value that is not plain.
@@ -205,50 +215,42 @@ func (t *Text) speaksOfSecret(l markedLine) bool {
 	return !l.isPublic && len(l.text) <= maxProse && !t.isBinary && passwordWord().MatchString(l.text) && !t.Vocabulary.IsPlain(l.text)
 }
 
-// IsSensitive reports whether the text has to pass the allow list.
-func (t *Text) IsSensitive() bool {
-	return t.IsPrivate || t.HasPlaceholders || t.HasSecret() || slices.ContainsFunc(t.lines, t.speaksOfSecret)
+// IsSensitive reports whether the text is private or has a password.
+func (t *Text) IsSensitive() bool { return t.IsPrivate || t.HasPlaceholders || t.hasPassword() }
+
+// HasOwnText reports whether the file has anything besides its places and its public lines.
+func (t *Text) HasOwnText() bool {
+	return slices.ContainsFunc(t.lines, func(l markedLine) bool {
+		return !l.isPublic && !pemBoundary().MatchString(l.text) && len(Words(strings.ReplaceAll(l.rest(), "${secret}", ""))) > 0
+	})
 }
 
-// Doubt is why a text may have a secret besides its passwords.
+// Doubt is a line that may have a secret.
 type Doubt struct {
-	// Line counts from 1. It is 0 if the file is not text, or if its name means a secret that was not found.
+	// Line counts from 1.
 	Line int
 	// Key is the name with which the line begins, or "".
 	Key string
 }
 
-// Doubt returns nil if the text may be in a catalog once its passwords are replaced.
-func (t *Text) Doubt() *Doubt {
-	if !t.IsSensitive() {
-		return nil
-	}
-	hasLineBreak := slices.ContainsFunc(t.Places(), func(p Place) bool { return strings.Contains(p.Value, "\r") })
-	if t.isBinary || hasLineBreak || !utf8.ValidString(t.Content) {
-		return &Doubt{}
-	}
-	for i, l := range t.lines {
-		l.text = l.rest()
-		if !l.isPublic && (l.isSuspect() || !t.Vocabulary.IsPlain(l.text)) {
-			return &Doubt{Line: i + 1, Key: l.key()}
-		}
-	}
-	isProgram := strings.HasPrefix(t.Content, "#!") || syntaxOf(t.Path, t.Content) == code
-	if hasSecretName(t.Path) && !isProgram && !t.HasPlaceholders && len(t.Places()) == 0 { // its secret may consist of plain words
-		return &Doubt{}
-	}
-	return nil
-}
+// Doubts returns the lines whose doubtful values would be in a catalog if only the places that the text has now were replaced.
+func (t *Text) Doubts() []Doubt { return t.doubts(false) }
 
-// DoubtAsItIs is Doubt for a text whose passwords will not be replaced.
-func (t *Text) DoubtAsItIs() *Doubt {
-	for i, l := range t.lines {
-		if len(l.places) > 0 {
-			l.text = l.rest()
-			return &Doubt{Line: i + 1, Key: l.key()}
+// DoubtsAsItIs is Doubts for a text whose passwords will not be replaced either. Any odd line that speaks of a password counts.
+func (t *Text) DoubtsAsItIs() []Doubt { return t.doubts(true) }
+
+func (t *Text) doubts(isKeptAsItIs bool) (all []Doubt) {
+	marked := *t
+	marked.lines = slices.Clone(t.lines)
+	marked.MarkDoubtful()
+	for i, l := range marked.lines {
+		isDoubted := len(l.places) > len(t.lines[i].places) || isKeptAsItIs && (len(l.places) > 0 || t.speaksOfSecret(l))
+		l.text = l.rest()
+		if isDoubted || !l.isPublic && !t.isBinary && (l.isAmbiguous || l.isSuspect()) {
+			all = append(all, Doubt{Line: i + 1, Key: l.key()})
 		}
 	}
-	return t.Doubt()
+	return all
 }
 
 // Template returns the text with a placeholder for each password. name returns the name of a password's secret. It fails unless the

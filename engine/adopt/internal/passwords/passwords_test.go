@@ -1,6 +1,7 @@
 package passwords
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
@@ -12,13 +13,14 @@ import (
 	"gyrum.ai/internal/seed"
 )
 
-// separated returns the template of a text and its passwords, or the line that keeps it from having one.
+// separated returns the template of a text and its passwords, or the obstacle that keeps it from having one.
 func separated(t *testing.T, f File, known ...string) (template string, values []string) {
 	t.Helper()
 	text := Read(f)
 	text.Mark(known)
-	if doubt := text.Doubt(); doubt != nil {
-		return fmt.Sprint("line ", doubt.Line), nil
+	text.MarkDoubtful()
+	if obstacle := text.Obstacle(); obstacle != "" {
+		return string(obstacle), nil
 	}
 	for _, p := range text.Places() {
 		values = append(values, p.Value)
@@ -74,6 +76,20 @@ func TestPasswordsBecomePlaceholders(t *testing.T) {
 		{"a.json", `{"smtp":{"user":"a","pw":"one1"}}`, `{"smtp":{"user":"a","pw":"${secret:a|json}"}}`, "one1"},
 		{"a.php", `define('AUTH_SALT', 'Ph7Pk3Ey9Zx4');`, `define('AUTH_SALT', '${secret:a|single_quoted}');`, "Ph7Pk3Ey9Zx4"},
 		{"db-password", "sunshine\n", "${secret:a}\n", "sunshine"},
+		{"rsyncd.secrets", "# users\ncopier:papertray\n", "# users\ncopier:${secret:a}\n", "papertray"},
+		{"users", "alerts:{PLAIN}tall green ladder\n", "alerts:{PLAIN}${secret:a}\n", "tall green ladder"},
+		{"users", "scanner:{PLAIN}copyroom:1000:1000::/home/a\n", "scanner:{PLAIN}${secret:a}:1000:1000::/home/a\n", "copyroom"},
+		{"users", "mmueller:{SHA512-CRYPT}$6$Xk7pQ2vL$m9Rt4wZq81mW0x/Lp4::::\n", "mmueller:{SHA512-CRYPT}${secret:a}::::\n", "$6$Xk7pQ2vL$m9Rt4wZq81mW0x/Lp4"},
+		{"passwd", "sensor:$7$101$Xk7pQ2vL$m9Rt4wZq81+W0x==\n", "sensor:${secret:a}\n", "$7$101$Xk7pQ2vL$m9Rt4wZq81+W0x=="},
+		{"a.yml", `command: ["server", "--password", "two words", "-v"]`, `command: ["server", "--password", "${secret:a|json}", "-v"]`, "two words"},
+		{"a.yml", `test: [CMD, mysqladmin, ping, -psunshine]`, `test: [CMD, mysqladmin, ping, -p${secret:a}]`, "sunshine"},
+		{"a.yml", "command:\n  - --requirepass\n  - sunshine\n", "command:\n  - --requirepass\n  - ${secret:a}\n", "sunshine"},
+		{"wg0.conf", "[Peer]\nPublicKey = xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg=\n", "[Peer]\nPublicKey = ${secret:a}\n", "xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg="},
+		{".env", "NOTIFY=gotify://push.example.org/Ax7Hq2Lw9Zx4Tb8N?priority=1\n", "NOTIFY=gotify://push.example.org/${secret:a}?priority=1\n", "Ax7Hq2Lw9Zx4Tb8N"},
+		{"a.conf", "# the old one was 4f9c2a7be01d4c55, until May\n", "# the old one was ${secret:a}, until May\n", "4f9c2a7be01d4c55"},
+		{"a.conf", "mail = abcd efgh jkwq mnzp qrsx\n", "mail = ${secret:a}\n", "abcd efgh jkwq mnzp qrsx"},
+		{"a.conf", "office\nharmonica7\n", "office\n${secret:a}\n", "harmonica7"},
+		{"a.py", `call("shop","k3Jd8sQm2L", 1)`, `call("shop","${secret:a|json}", 1)`, "k3Jd8sQm2L"},
 	} {
 		got, values := separated(t, File{Path: "/etc/" + c.path, Content: c.content, IsPrivate: true})
 		if got != c.want || !slices.Equal(values, []string{c.value}) {
@@ -176,7 +192,7 @@ func TestAMissedTokenNeverBecomesText(t *testing.T) {
 				line := fmt.Sprintf(format, token)
 				for _, f := range []File{{Content: "user = a\n" + line, IsPrivate: true}, {Content: "password = one1\n" + line}} {
 					f.Path = "/etc/app.conf"
-					if got, _ := separated(t, f); got != "line 2" && strings.Contains(got, token[len(token)-8:]) {
+					if got, _ := separated(t, f); strings.Contains(got, token[len(token)-8:]) {
 						t.Fatalf("%q becomes %q", f.Content, got)
 					}
 				}
@@ -191,9 +207,13 @@ func TestOnlyARandomValueIsAToken(t *testing.T) {
 		"env[MAILER] = Fc9Gi4Pa7Ra2Mx": true, "client = 7f3a9c1e5b8d4026af71c3e9d5b20486": true,
 		"UUID=c4e1a7b2-93df-4c58-8a16-5e7d20f9b3ac / ext4 defaults 0 1": false, "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGWTYC22udmB4COvk ann": false,
 		"KexAlgorithms sntrup761x25519-sha512@openssh.com": false, "SSLProxyCheckPeerCN off": false, "iface enx00e04c68a1b3 inet dhcp": false,
-		`<script src="/app.3f2a1b9c0d1e.js">`: false, "@ IN SOA ns hostmaster 2026122901": false, `rewrite ^/([a-z0-9]{8})/(.*)$ /x?a=$1&b=$2;`: false,
+		"curl https://ping.example/c4e1a7b2-93df-4c58-8a16-5e7d20f9b3ac >/dev/null": true, "HMAC_SHA256=7f3a9c1e5b8d4026af71c3e9": true,
+		"url https://push.example/qzkvjxwpfhgmbtyrdl": true, "# Benachrichtigungseinstellungen": false, "kernel.shmmax = 18446744073692774399": false,
+		"mail._domainkey TXT ( \"v=DKIM1; \"\n  \"p=MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8A\"\n  \"Ht6Gf9Ds2Aq5Zx8Cv\" )": false,
+		"return 301 $scheme://$host$1$is_args$args$request_uri;":                                                   false,
+		`<script src="/app.3f2a1b9c0d1e.js">`:                                                                      false, "@ IN SOA ns hostmaster 2026122901": false, `rewrite ^/([a-z0-9]{8})/(.*)$ /x?a=$1&b=$2;`: false,
 	} {
-		if got := len(Read(File{Content: line}).Tokens()) > 0; got != want {
+		if got := len(Read(File{Content: line}).DoubtsAsItIs()) > 0; got != want {
 			t.Errorf("%s has a token: %v", line, got)
 		}
 	}
@@ -201,19 +221,44 @@ func TestOnlyARandomValueIsAToken(t *testing.T) {
 
 func TestWhatKeepsAFileFromBeingText(t *testing.T) {
 	const token = "id = 4f9c2a7be01d4c55"
-	for want, f := range map[string]File{
-		token:           {Content: token},
-		"line 1":        {Content: token, IsPrivate: true},
-		token + "\n":    {Content: token + "\n", IsPrivate: true, IsPublic: func(line string) bool { return line == token }},
-		"line 2":        {Content: "a: b\npassword: |\n  plain words\n"},
-		"line 3":        {Content: "a\nb\n# the password was 4f9c2a7be01d4c55\n"},
-		"line 4":        {Content: "\n\n\nmail = abcd efgh jkwq mnzp qrsx\n", IsPrivate: true},
-		"line 0":        {Path: "/etc/ppp/chap-secrets", Content: "ann * plain *\n", IsPrivate: true},
-		"just words\n":  {Content: "just words\n", IsPrivate: true},
-		"\x7fELF\x00xq": {Content: "\x7fELF\x00xq"},
+	const certificate = "-----BEGIN CERTIFICATE-----\nMIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8A\n-----END CERTIFICATE-----\n"
+	for _, c := range []struct {
+		file File
+		want Obstacle
+	}{
+		{File{Content: token + "\n", IsPrivate: true, IsPublic: func(line string) bool { return line == token }}, ""},
+		{File{Content: "just words\n", IsPrivate: true}, ""},
+		{File{Content: "\x7fELF\x00xq"}, ""},
+		{File{Content: "caf\xe9\n"}, ""},
+		{File{Path: "/etc/keycloak.crt", Content: certificate, IsPrivate: true}, ""},
+		{File{Content: "\x7fELF\x00xq", IsPrivate: true}, Binary},
+		{File{Content: strings.ReplaceAll(certificate, "CERTIFICATE", "EC PRIVATE KEY")}, Key},
+		{File{Path: "/etc/site.p12", Content: "0\x82\x00"}, Key},
+		{File{Content: "\xff\xfea\x00"}, Unsearchable},
+		{File{Content: "p\x00a\x00s\x00s\x00=\x00x\x00"}, Unsearchable},
+		{File{Content: "password = caf\xe9\n"}, Unsearchable},
+		{File{Content: "a: b\npassword: |\n  plain words\n"}, Inseparable},
+		{File{Path: "/etc/htpasswd", Content: "ann:realm:words\n"}, Inseparable},
+		{File{Path: "/etc/ppp/chap-secrets", Content: "ann * plain *\nbob * Xk7pQ2vLm9 *\n", IsPrivate: true}, Credentials},
+		{File{Path: "/etc/office.auth", Content: "office\nharmonica\n", IsPrivate: true}, Credentials},
 	} {
-		if got, _ := separated(t, f); got != want {
-			t.Errorf("%q becomes %q, want %q", f.Content, got, want)
+		got, _ := separated(t, c.file)
+		if want := cmp.Or(string(c.want), c.file.Content); got != want {
+			t.Errorf("%q becomes %q, want %q", c.file.Content, got, want)
+		}
+	}
+}
+
+func TestCommentsAndPublicKeysLeaveAFileReadable(t *testing.T) {
+	for _, line := range []string{
+		"# Allowed in the password: `A-Za-z0-9`, nothing else", "# KEY=-----BEGIN RSA PRIVATE KEY-----...", "# password: |", "# url = mysql://user:pass@host/db",
+		"# Generate it with: tr -dc 'A-Za-z0-9!#%' </dev/urandom | head -c32", "SSH=ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGWTYC22udmB4COvk ann",
+	} {
+		for _, isPrivate := range []bool{false, true} {
+			got, _ := separated(t, File{Path: "/opt/a/.env", Content: "VERSION=1\n" + line + "\nDB_PASSWORD=MadeUp77MadeUp77\n", IsPrivate: isPrivate})
+			if !strings.HasPrefix(got, "VERSION=1\n") || strings.Contains(got, "MadeUp") {
+				t.Errorf("with %q, the file becomes %q", line, got)
+			}
 		}
 	}
 }
@@ -231,8 +276,9 @@ func FuzzTemplate(f *testing.F) {
 		text.MarkArguments([]string{known})
 		text.MarkEncoded([]string{known})
 		text.Guesses()
-		text.Tokens()
-		if text.Doubt() != nil || len(text.Places()) == 0 {
+		text.DoubtsAsItIs()
+		text.MarkDoubtful()
+		if text.Obstacle() != "" || len(text.Places()) == 0 {
 			return
 		}
 		_, err := text.Template(func(value string) string { return "s" + hex.EncodeToString([]byte(value)) })

@@ -69,6 +69,9 @@ var commentStart = lazy.Regexp(`^\s*(#|;|//|/\*|\* |-- |<!--)`)
 
 func (l line) isComment() bool { return commentStart().MatchString(l.text) }
 
+// isContent reports whether the line is neither blank nor a comment.
+func (l line) isContent() bool { return strings.TrimSpace(l.text) != "" && !l.isComment() }
+
 const imageReference = `["']?[\w./:${}-]{1,200}(@sha256:[0-9a-f]{64})?["']?\s*$`
 
 var (

@@ -59,36 +59,3 @@ func (f File) Has(value string, isOrdinary bool) bool {
 	f.IsPublic = func(line string) bool { return !strings.Contains(line, value) }
 	return slices.ContainsFunc(Read(f).Places(), func(p Place) bool { return p.Value == value })
 }
-
-var (
-	uuid = lazy.Regexp(`\b[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\b`)
-	// identifies matches a line whose random value is public: a digest, a public key, or the name of a device or of an asset.
-	identifies = lazy.Regexp(`(?i)uuid|/dev/|\b(enx|wlx)|ssh-(rsa|ed25519)|ecdsa-sha2|pub(lic)?.?key|dkim|signed-by|keyserver|fingerprint|` +
-		`sha-?(1|256|384|512)|md5|checksum|digest|\b(commit|rev(ision)?)\b|\.(js|css|woff2?|png|svg|jpe?g|webp)\b`)
-)
-
-// isToken reports whether a run of letters and digits is long, and changes between cases and digits as only a random one does.
-func (v Vocabulary) isToken(run string) bool {
-	longestPart := 3 // on average
-	if strings.ContainsAny(run, "0123456789") {
-		longestPart = 4
-	}
-	return len(run) >= minToken && len(split(run))*longestPart > len(run) && v.read(run) == opaque
-}
-
-func (v Vocabulary) hasToken(text string) bool {
-	return uuid().MatchString(text) || slices.ContainsFunc(alphanumeric().FindAllString(text, -1), v.isToken)
-}
-
-// Tokens returns the numbers of the lines that have a random value, although nothing names it a secret. It is far more lenient than Doubt.
-func (t *Text) Tokens() (numbers []int) {
-	if t.isBinary || strings.Contains(t.Content, "-----BEGIN") {
-		return nil
-	}
-	for i, l := range t.lines {
-		if !l.isPublic && len(l.text) <= 2*maxProse && t.Vocabulary.hasToken(l.rest()) && !identifies().MatchString(l.text) {
-			numbers = append(numbers, i+1)
-		}
-	}
-	return numbers
-}

@@ -51,6 +51,8 @@ type Result struct {
 	Pending []string `json:"pending"`
 	// Private are the paths of the files that are encrypted whole although adopt found no password in them.
 	Private []string `json:"private,omitempty"`
+	// Readable are the files that a person must read before the catalog is committed.
+	Readable []adopt.Readable `json:"readable,omitempty"`
 	// Differing are the resources that were declared before and are not in sync.
 	Differing []Differing `json:"differing,omitempty"`
 }
@@ -106,6 +108,7 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 			}
 		}
 	}
+	dropMissingRequires(root, roles, known.Resources)
 	if t.Request != nil {
 		t.Request.RenameTaken(roles, len(things) > 0)
 	}
@@ -126,6 +129,23 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		}
 	}
 	return result, t.record(ctx, result, known.Resources, len(things) == 0)
+}
+
+// dropMissingRequires lets roles require only those that are written with them, or that the host has already.
+func dropMissingRequires(root *os.Root, roles []*adopt.Role, declared []drift.Resource) {
+	exists := func(name string) bool {
+		_, err := root.Lstat("host-roles/" + name) // adopt writes no role whose name a file or a directory has
+		isWritten := err != nil && slices.ContainsFunc(roles, func(r *adopt.Role) bool { return r.Name == name })
+		return isWritten || slices.ContainsFunc(declared, func(res drift.Resource) bool { return slices.Contains(res.Roles(), name) })
+	}
+	for _, r := range roles {
+		missing := slices.DeleteFunc(slices.Clone(r.Requires), exists)
+		r.Requires = slices.DeleteFunc(r.Requires, func(name string) bool { return slices.Contains(missing, name) })
+		if len(missing) > 0 {
+			r.Notes = append(r.Notes, fmt.Sprintf("on another host, the role %s needs %s, which was not written; adopt that too, and add it to requires",
+				r.Name, strings.Join(missing, " and ")))
+		}
+	}
 }
 
 // untilCancelled abandons a scan of the machine when the context ends. The scan must change nothing.
@@ -201,6 +221,7 @@ func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.R
 		result.Secrets = append(append(result.Secrets, moved...), slices.Sorted(maps.Keys(r.Secrets))...)
 		result.Notes = append(result.Notes, r.Notes...)
 		result.Private = append(result.Private, r.PrivateFiles()...)
+		result.Readable = append(result.Readable, r.ReadableFiles()...)
 	}
 	slices.Sort(result.Secrets)
 	result.Secrets = slices.Compact(result.Secrets) // roles share passwords

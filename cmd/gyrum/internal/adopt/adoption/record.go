@@ -21,8 +21,6 @@ type Differing struct {
 	Reason   string `json:"reason"`
 	// Origin is that of the item in a check.
 	Origin string `json:"origin,omitempty"`
-
-	canKeep bool
 }
 
 // record notes on the host which resources were adopted. before are those that the catalog declared already. If compare is set, the
@@ -68,7 +66,7 @@ func differing(ctx context.Context, e *engine.Engine, ids map[string]bool) ([]Di
 	for _, it := range report.Items {
 		isOwnDifference := it.Severity != drift.SeverityWarn && len(it.BecauseOf) == 0 && adopt.Pending(it) == ""
 		if ids[it.Resource.ID] && isOwnDifference {
-			found = append(found, Differing{Resource: it.Resource.ID, Reason: it.Reason.Text, Origin: it.Origin, canKeep: text.CanKeep(it)})
+			found = append(found, Differing{Resource: it.Resource.ID, Reason: it.Reason.Text, Origin: it.Origin})
 		}
 	}
 	return found, nil
@@ -83,7 +81,7 @@ func PrintDiffering(w io.Writer, found []Differing, command string) {
 	for _, d := range found {
 		fmt.Fprintln(w, "  "+text.Clean(d.Resource+": "+cmp.Or(origin.Describe(d.Origin), d.Reason)))
 	}
-	if slices.ContainsFunc(found, func(d Differing) bool { return d.canKeep }) {
+	if slices.ContainsFunc(found, func(d Differing) bool { return d.Origin == origin.Host }) {
 		fmt.Fprintf(w, "  %s --drift takes manual edits into the catalog\n", command)
 	}
 }

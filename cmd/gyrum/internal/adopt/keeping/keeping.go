@@ -51,6 +51,8 @@ type Found struct {
 	Edits []manualedit.Edit `json:"edits"`
 	// Others counts the resources that an apply would change for another reason.
 	Others int `json:"others"`
+	// Doubts has the places that only Plain lets into the catalog, by resource.
+	Doubts map[string]string `json:"doubts,omitempty"`
 	// IsScheduled is set if the host checks itself, which it does against the catalog of its last apply.
 	IsScheduled bool `json:"scheduled,omitempty"`
 	// Unrecorded is why the host's status lacks this check, if it does.
@@ -68,7 +70,7 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := &Found{Edits: e.ManualEdits(ctx, report, o.Resources, o.Plain)}
+	found := &Found{Edits: e.ManualEdits(ctx, report, o.Resources, o.Plain), Doubts: map[string]string{}}
 	machine := sync.OnceValues(func() (*adopt.Machine, error) { return adopt.Read(ctx, hostscan.ThisHost()) })
 	for i, edit := range found.Edits {
 		res, _ := e.Resource(edit.Resource)
@@ -77,7 +79,12 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 			found.Edits[i] = manualedit.Edit{Resource: edit.Resource, Refusal: "gyrum derives it from check_schedule; change that field instead"}
 		case edit.NeedsDiscovery:
 			found.Edits[i] = discover(machine, res)
-		case !o.Plain:
+		case o.Plain:
+			found.Doubts[res.ID], err = hostscan.ThisHost().DoubtsAbout(res, edit, machine)
+			if err != nil {
+				return nil, err
+			}
+		default:
 			err := hostscan.ThisHost().CheckEdit(res, edit, machine)
 			if err != nil {
 				found.Edits[i] = manualedit.Edit{Resource: edit.Resource, Refusal: err.Error()}
@@ -165,6 +172,7 @@ func (r *Run) Do(ctx context.Context, found *Found) error {
 		defer func() { r.PrintJSON(outcome) }()
 	}
 	r.printPatch(outcome, scope)
+	r.printDoubts(patch.Kept, found.Doubts)
 
 	if len(patch.Files) > 0 {
 		if err := r.confirm(ctx, patch); err != nil {

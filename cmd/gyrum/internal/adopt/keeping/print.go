@@ -65,6 +65,14 @@ func (r *Run) printPatch(outcome *result, scope *ruleScope) {
 	}
 }
 
+func (r *Run) printDoubts(kept []string, doubts map[string]string) {
+	for _, id := range kept {
+		if doubts[id] != "" {
+			fmt.Fprintln(r.Out, "note:", text.Clean("--plain writes what may be a secret in "+doubts[id]+" of "+id+" to the catalog"))
+		}
+	}
+}
+
 func (r *Run) printEffects(effects []manualedit.Effect) {
 	for _, effect := range effects {
 		place := strings.TrimSpace(effect.Host + "  " + effect.Resource)

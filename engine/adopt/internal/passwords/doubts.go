@@ -1,0 +1,196 @@
+package passwords
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manualedit"
+)
+
+// decided stands for each byte of a line that needs no further test.
+const decided = "\x00"
+
+var (
+	// The spans of a line that can be a doubtful value, the narrowest first.
+	quotedSpan = lazy.Regexp(`[^\x00\s"']+`)
+	fieldSpan  = lazy.Regexp(`[^\x00\s]+`)
+	lineSpan   = lazy.Regexp(`[^\x00]+`)
+
+	// settingName matches the beginning of a line up to the value of its setting, and usualName a name that is too regular for a token.
+	settingName = lazy.Regexp(`^[\s#;-]*(?:export\s+)?([A-Za-z_][\w.@-]*)\s*(?:=\s*[^=\s]|:\s*\S|[=:]\s|:$)`)
+	usualName   = lazy.Whole(`[A-Z][A-Z\d]{0,11}([_.-]+[A-Z\d]{1,12})*`, `[a-z][a-z\d]{0,11}([_.@-]+[a-z]{1,12}\d{0,3})*`)
+
+	separator = lazy.Regexp(`[=:,;/?&@()<>\[\]{}]+`)
+	authority = lazy.Regexp(`://[^/]*/$`)
+	// structure matches a line of one word that is a heading, a path, or a statement.
+	structure = lazy.Regexp(`^\s*[\[</]|[:;,){]\s*$`)
+)
+
+// MarkDoubtful adds the places of the values that may be secrets, although nothing names them so.
+//
+// In a file that is private or has a password, that is every value that is not plain. In other files, it is a long random value, or a
+// jumble in a line that speaks of a password. Digests and public keys are doubtful only in a private file.
+func (t *Text) MarkDoubtful() {
+	if t.isBinary || !t.IsPrivate && publicFileName().MatchString(path.Base(t.Path)) {
+		return
+	}
+	isStrict, continuesPublic := t.IsSensitive(), false
+	for i := range t.lines {
+		l := &t.lines[i]
+		isMinified := !isStrict && l.syntax == code && len(l.text) > 2*maxProse
+		if l.isPublic || isMinified {
+			continue
+		}
+		isContinuation := continuesPublic && onlyValue().MatchString(l.text)
+		continuesPublic = isContinuation || !t.IsPrivate && namesPublicValue(l.text)
+		if !isContinuation {
+			t.markDoubtfulIn(l, isStrict)
+		}
+	}
+}
+
+func (t *Text) markDoubtfulIn(l *markedLine, isStrict bool) {
+	open := t.undecided(*l)
+	spans := []*regexp.Regexp{quotedSpan()}
+	if isStrict {
+		spans = append(spans, fieldSpan(), lineSpan())
+	}
+	for _, span := range spans {
+		for _, at := range span.FindAllStringIndex(open, -1) {
+			if !t.isDoubtful(*l, open[at[0]:at[1]], isStrict) {
+				continue
+			}
+			open = decide(open, at[0], at[1])
+			from, to := t.Vocabulary.valueIn(l.text[at[0]:at[1]])
+			isIdentifier := !t.IsPrivate && (namesPublicValue(l.text[:at[0]+from]) || asset().MatchString(l.text[at[0]:at[1]]))
+			if from < to && (!isIdentifier || hasSecretShape(l.text[at[0]:at[1]])) {
+				l.addDoubtful(at[0]+from, at[0]+to)
+			}
+		}
+	}
+}
+
+func (l *markedLine) addDoubtful(from, to int) {
+	p := Place{Name: l.key(), IsDoubtful: true, from: from, to: to}
+	quote, start := l.openQuote(from)
+	p.quote = quote
+	p.isPart = quote != 0 && (start != from || !strings.HasPrefix(l.text[to:], string(quote)))
+	l.places = append(l.places, l.decode(p))
+}
+
+// undecided returns the text of a line without its passwords, and without the name of its setting.
+func (t *Text) undecided(l markedLine) string {
+	open := l.text
+	for _, p := range l.places {
+		open = decide(open, p.from, p.to)
+	}
+	match := settingName().FindStringSubmatchIndex(open)
+	if match == nil {
+		return open
+	}
+	name := open[match[2]:match[3]]
+	isURL := strings.HasPrefix(open[match[3]:], "://")
+	isName := t.Vocabulary.IsPlain(name) || usualName().MatchString(name) && !t.Vocabulary.hasToken(name)
+	if isURL || !isName || hasSecretShape(name) {
+		return open
+	}
+	return decide(open, 0, match[3]+strings.IndexAny(open[match[3]:], "=:")+1)
+}
+
+func decide(text string, from, to int) string {
+	return text[:from] + strings.Repeat(decided, to-from) + text[to:]
+}
+
+func (t *Text) isDoubtful(l markedLine, span string, isStrict bool) bool {
+	isBareWord := t.IsPrivate && len(l.places) == 0 && manualedit.HasBareToken(l.text) && !structure().MatchString(l.text)
+	switch {
+	case hasSecretShape(span) && !l.isExample(), isBareWord:
+		return true
+	case isStrict:
+		return !t.Vocabulary.IsPlain(span)
+	case t.speaksOfSecret(l) && strings.ContainsFunc(span, unicode.IsDigit) && !t.Vocabulary.IsPlain(span):
+		return true
+	}
+	return t.Vocabulary.hasToken(span)
+}
+
+func hasSecretShape(text string) bool { return catalog.Conceal(text) != text }
+
+// valueIn returns the part of a doubtful span that is neither punctuation nor words, such as the token in a URL.
+func (v Vocabulary) valueIn(span string) (from, to int) {
+	from = len(span) - len(strings.TrimLeft(span, " \t\"'`([{<>"))
+	to = max(from, len(strings.TrimRight(span, " \t\"'`)]}>,;")))
+	start, end := from, to
+	separators := separator().FindAllStringIndex(span[start:end], -1)
+	for _, at := range separators {
+		label := span[start : start+at[1]]
+		if start+at[1] == end || !v.IsPlain(label) {
+			break
+		}
+		runs := alphanumeric().FindAllString(label, -1)
+		if authority().MatchString(label) || len(runs) > 0 && v.isLabel(runs[len(runs)-1]) {
+			from = start + at[1]
+		}
+	}
+	for _, at := range slices.Backward(separators) {
+		rest := span[start+at[0] : end]
+		if start+at[0] <= from || !v.IsPlain(rest) {
+			break
+		}
+		run := alphanumeric().FindString(rest)
+		if len(run) >= maxCode && v.isLabel(run) {
+			to = start + at[0]
+		}
+	}
+	return from, to
+}
+
+// isLabel reports whether a run of letters is too much of a word to be a piece of a random value.
+func (v Vocabulary) isLabel(run string) bool {
+	isInOneCase := run == strings.ToLower(run) || run == strings.ToUpper(run)
+	return (isInOneCase || len(run) > maxCode) && len(run) > 1 && v.read(run) == word
+}
+
+var (
+	uuid = lazy.Regexp(`\b[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\b`)
+	// identifies matches what precedes a random value that is public: a digest, a public key, or the name of a device.
+	identifies = lazy.Regexp(`(?i)uuid|/dev/(disk|mapper|serial)/|ssh-(rsa|ed25519)|ecdsa-sha2|pub(lic)?.?key|dkim|signed-by|keyserver|fingerprint|` +
+		`\b(DNSKEY|DS|SSHFP|TLSA|RRSIG)\b|sha-?(1|256|384|512)|md5|checksum|digest|integrity|;base64,|\b(commit|rev(ision)?)\b`)
+	// protects matches what precedes a secret, even if it names a digest too.
+	protects = lazy.Regexp(`(?i)pass|secret|token|private|hmac`)
+	// asset matches a file or a network interface that is named after its digest or its address, and a value that names its own kind.
+	asset          = lazy.Regexp(`\.(js|css|woff2?|png|svg|jpe?g|webp)\b|\b(enx|wlx|br-)[[:xdigit:]]{12}\b|\b(sha(1|256|384|512)|md5)[:-]`)
+	publicFileName = lazy.Regexp(`(?i)\.(pub|asc|svg|css|map|lock)$|-lock\.\w+$|(md5|sha\d+|check)sums?(\.txt)?$`)
+	// onlyValue matches a line that continues the value, or the list, of the line above.
+	onlyValue = lazy.Regexp(`^\s*(-\s+)?"?(p=)?[\w+/]*=*"?[\s,)]*(;.*)?$`)
+)
+
+func namesPublicValue(before string) bool {
+	return identifies().MatchString(before) && !protects().MatchString(before)
+}
+
+// minLetters is the length from which letters in one case can be told to be random.
+const minLetters = 16
+
+// isToken reports whether a run of letters and digits is long, and is as irregular as only a random one is.
+func (v Vocabulary) isToken(run string) bool {
+	if len(run) < minToken || isNumber(run) || v.read(run) != opaque {
+		return false
+	}
+	parts := split(run)
+	longestPart := 3 // on average
+	if strings.ContainsFunc(run, unicode.IsDigit) {
+		longestPart = 4
+	}
+	isGibberish := len(run) >= minLetters && 2*uncommonSequences(strings.ToLower(run)) > len(run)
+	return len(parts)*longestPart > len(run) || isGibberish
+}
+
+func (v Vocabulary) hasToken(text string) bool {
+	return uuid().MatchString(text) || slices.ContainsFunc(alphanumeric().FindAllString(text, -1), v.isToken)
+}
