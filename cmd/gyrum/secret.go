@@ -25,7 +25,10 @@ type secretFlags struct {
 	identity       string
 	trust          []string
 	offline, force bool
+	notAHash       bool
 }
+
+const notAHashHelp = "replace a password hash even if the new value is no hash of the same kind"
 
 const identityHelp = "private age or SSH key that decrypts secrets, a `FILE`; by default $GYRUM_IDENTITY, or else --key"
 
@@ -58,11 +61,11 @@ A SECRET is a path in the catalog. A plain name such as db stands for secrets/db
 
 func newSecretSetCmd(p *program) *cobra.Command {
 	f := &secretFlags{force: true}
-	return f.addTo(&cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "set SECRET",
 		Short: "Encrypt a value from standard input",
 		Long: `set encrypts standard input byte for byte, and replaces the secret if it exists. At a terminal,
-it reads one line without echo.`,
+it reads one line without echo. It replaces a password hash only by another of the same kind.`,
 		Example: `  gyrum secret set db
   gyrum secret set secrets/tls.age <server.key`,
 		Args: oneArg("the name of a secret"),
@@ -74,7 +77,9 @@ it reads one line without echo.`,
 				return exit.UntilStopped(cmd.Context(), func() ([]byte, error) { return io.ReadAll(io.LimitReader(p.in, secrets.MaxValue+1)) })
 			})
 		},
-	}, p)
+	}
+	cmd.Flags().BoolVar(&f.notAHash, "not-a-hash", false, notAHashHelp)
+	return f.addTo(cmd, p)
 }
 
 func newSecretGenerateCmd(p *program) *cobra.Command {
@@ -94,6 +99,7 @@ func newSecretGenerateCmd(p *program) *cobra.Command {
 	}
 	cmd.Flags().IntVar(&length, "length", 32, "generate `N` characters")
 	cmd.Flags().BoolVar(&f.force, "force", false, "replace the secret if it exists")
+	cmd.Flags().BoolVar(&f.notAHash, "not-a-hash", false, notAHashHelp)
 	return f.addTo(cmd, p)
 }
 
@@ -181,6 +187,11 @@ func (p *program) setSecret(cmd *cobra.Command, f *secretFlags, name string, val
 		raw, err := value()
 		if err != nil {
 			return false, err
+		}
+		if !f.notAHash {
+			if err := v.CheckHash(file, raw); err != nil {
+				return false, fmt.Errorf("%w; hash the new password with the service's own tool, and give only the hash to gyrum secret set, or add --not-a-hash", err)
+			}
 		}
 		return true, v.Set(file, raw)
 	})

@@ -16,6 +16,8 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/atomicfile"
+	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/passwd"
 )
 
 // Dir is where a catalog usually has its secrets. poolDir has the private keys of pools, encrypted for people only.
@@ -134,6 +136,25 @@ func (v *Vault) Set(file string, value []byte) error {
 	}
 	return v.put(file, value)
 }
+
+// CheckHash returns an error if a file has a password hash, and a value is no hash of that kind. A service would take the value for one,
+// and refuse every login. If the file cannot be decrypted, its name decides.
+func (v *Vault) CheckHash(file string, value []byte) error {
+	if !v.Exists(file) {
+		return nil
+	}
+	old, err := v.Value(file)
+	method := passwd.HashMethod(string(old))
+	switch {
+	case err != nil && hashName().MatchString(file) && passwd.HashMethod(string(value)) == "":
+		return errors.New("its name says that it is a password hash, and the new value is none")
+	case method != "" && !passwd.CanReplaceHash(string(old), string(value)):
+		return fmt.Errorf("it is a password hash that begins with %s, and the new value is not", method)
+	}
+	return nil
+}
+
+var hashName = lazy.Regexp(`[-_.]hash(-\d+)?\.age$`)
 
 func (v *Vault) put(file string, value []byte) error {
 	keys, _, err := v.keys(file)
