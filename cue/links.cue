@@ -290,7 +290,9 @@ import (
 	let q = (#record & {#of: #y}).fields
 	// The names of packages, with their architectures.
 	let named = [if #key =~ "^package " for r in [#x, #y] {[if r.name != _|_ {r.name}, if r.names[0] != _|_ for n in r.names if strings.HasPrefix("package \(n):", "\(#key):") {n}][0]}]
-	let same = [if #a[0] != #b[0] if p == q if [if len(named) == 2 {named[0] == named[1]}, true][0] {"same"}]
+	// A role that leaves out recommends accepts the choice of another.
+	let open = [if #key =~ "^package " if p.recommends == _|_ || q.recommends == _|_ {"recommends"}, ""][0]
+	let same = [if #a[0] != #b[0] if {for k, v in p if k != open {(k): v}} == {for k, v in q if k != open {(k): v}} if [if len(named) == 2 {named[0] == named[1]}, true][0] {"same"}]
 	let differ = strings.Join([if #a[0] != #b[0] if #x.type == #y.type for k, _ in {p, q} if p[k] == _|_ || q[k] == _|_ || [if p[k] != _|_ if q[k] != _|_ {p[k] != q[k]}, false][0] {k}], ", ")
 	// Two architectures of one package.
 	let apart = [if len(named) == 2 if named[0] != named[1] if strings.Contains(named[0], ":") if strings.Contains(named[1], ":") {"apart"}]

@@ -113,6 +113,7 @@ func Rules() []Rule {
 		{"R7", "everything has one owner on a host",
 			"Two resources of a host cannot manage the same path, package, unit, uid or gid. For example, two roles of a host cannot " +
 				"declare /etc/motd with different contents. Delete one of the declarations, or make them equal, including their defaults. " +
+				"A role may leave out the recommends that another gives to a package. " +
 				"The host applies equal declarations once, with the first of their roles. Paths are compared in their clean form, so " +
 				"/etc//motd is /etc/motd. A line cannot be in a file whose whole content another resource declares; put the line into that " +
 				"content. Two line resources of one file cannot have the same text, and the match of one cannot find the other or a line of " +

@@ -96,7 +96,10 @@ func (c *Catalog) planOf(name string, h *host, rec *catalogRecord, evaluated map
 		p.Roles = append(p.Roles, RoleUse{Name: ro.Name, Description: ro.Description, Version: ro.Version, Requires: document.Texts(ro.Requires), From: u.from})
 		for i := range ro.Resources {
 			res := ro.Resources[i].ForHost()
-			if at, twice := places[res.ID]; twice { // the two are equal, or hostLinks would have refused them
+			if at, twice := places[res.ID]; twice { // the two agree, or hostLinks would have refused them
+				if manifest.Completes(&res, &p.Resources[at]) {
+					p.Resources[at].Declared, p.Resources[at].View = res.Declared, res.View
+				}
 				p.Resources[at].SharedWith = append(p.Resources[at].SharedWith, ro.Name)
 				continue
 			}

@@ -26,7 +26,9 @@ func CheckConflicts(roles []*Role, named map[*Role]*document.Node, r *document.R
 			} else if o.Role != d.Role {
 				if !o.same(d) {
 					r.At(named[ro], "R7", "", fmt.Sprintf("%s is declared by %s (%s:%d) and by %s (%s:%d)%s", key, o.Role, o.Pos.File, o.Node.Line, ro.Name, ro.File, d.Node.Line, o.difference(d)),
-						"declare it in one role, and let the other require that")
+						"declare it in one role, and let the other require that; if one role replaces the other, take that off the host")
+				} else if Completes(&d.Resource, &o.Resource) {
+					owners[key] = d
 				}
 				break
 			}
@@ -68,7 +70,24 @@ func eachResource(roles []*Role, f func(*Role, *Declared)) {
 // same reports whether two roles declare the same resource. It compares the records with their defaults filled in. A resource
 // with a mistake counts as the same, because its own finding says what is wrong.
 func (d *Declared) same(other *Declared) bool {
-	return d.ID == other.ID && (len(d.Wrong) > 0 || len(other.Wrong) > 0 || bytes.Equal(d.Declared, other.Declared))
+	agrees := bytes.Equal(d.Declared, other.Declared) || Completes(&d.Resource, &other.Resource) || Completes(&other.Resource, &d.Resource)
+	return d.ID == other.ID && (len(d.Wrong) > 0 || len(other.Wrong) > 0 || agrees)
+}
+
+// installationField matters only while a package is installed. A role that leaves it out accepts the choice of another.
+const installationField = "recommends"
+
+// Completes reports whether a resource differs from another one only by a field for its installation, which the other leaves out.
+func Completes(res, other *drift.Resource) bool {
+	if !res.Traits().OwnsA(drift.Package) || res.Field(installationField) == nil || other.Field(installationField) != nil {
+		return false
+	}
+	var fields, others map[string]json.RawMessage
+	if json.Unmarshal(res.Declared, &fields) != nil || json.Unmarshal(other.Declared, &others) != nil {
+		return false
+	}
+	delete(fields, installationField)
+	return maps.EqualFunc(fields, others, func(a, b json.RawMessage) bool { return bytes.Equal(a, b) })
 }
 
 // maxShown is the maximum length of a value that a message shows.
