@@ -85,7 +85,7 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 			defer root.Close()
 			written, err := starter.AddRoles(root, roles)
 			if errors.Is(err, starter.ErrTaken) {
-				return fmt.Errorf("%w; no role was added. Rename the catalog's own role, or move the files away", err)
+				return takenError(roles, err)
 			} else if err != nil {
 				return err
 			}
@@ -95,6 +95,7 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 			if err := starter.RefreshSchemas(root); err != nil {
 				return err
 			}
+			defer p.noteRivals(root, roles)
 			p.print(map[string]any{"roles": roles, "written": written}, func() {
 				if p.flags.quiet {
 					return
