@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/manualedit"
 	"gyrum.ai/internal/origin"
 )
@@ -42,29 +41,4 @@ func (e *Engine) ManualEdits(ctx context.Context, report *drift.Report, named []
 		}
 	}
 	return edits
-}
-
-// noteUnkeptEdits notes in the steps of manual edits why adopt --drift would refuse them, as far as the host can tell.
-func (e *Engine) noteUnkeptEdits(ctx context.Context, steps []*plan.Step) {
-	if e.reader == nil || e.tape != nil {
-		return
-	}
-	for _, s := range steps {
-		if s.Origin != origin.Host {
-			continue
-		}
-		d := s.Decision
-		item := drift.Item{Observed: plan.OrNull(s.Observation.Observed), Action: drift.Action{Verb: d.Verb}, Reason: d.Reason, Changes: d.Changes}
-		refusal := e.reader.ManualEdit(ctx, &s.Resource, item, true).Refusal
-		switch {
-		case e.config.OwnRole != "" && s.Resource.Role == e.target.Roles[len(e.target.Roles)-1].Name:
-			refusal = "gyrum derives it from the catalog's settings"
-		case e.catalog.InCUE(s.Resource.Role):
-			refusal = "its role is written in CUE"
-		}
-		if refusal != "" {
-			s.OriginNote = manualedit.CannotKeep + refusal
-		}
-	}
-	e.reader.CloseFolders()
 }

@@ -162,7 +162,6 @@ func (e *Engine) setOrigins(ctx context.Context, checked []*plan.Step) {
 	default:
 		e.newOriginFinder(b).setOrigins(ctx, differing)
 	}
-	e.noteUnkeptEdits(ctx, differing)
 }
 
 // setOriginsByStatus is setOrigins for a host without a baseline.

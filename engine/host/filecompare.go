@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 )
 
 // Comparison is the content at the path of a resource, and the one that it declares. It is for people who may read both,
@@ -24,6 +25,11 @@ type Comparison struct {
 	WillBePrivate bool
 	// TooLarge reports whether one of the contents is larger than the limit. Then both are empty.
 	TooLarge bool
+}
+
+// FromCatalog returns Have without the text that Want lacks, as a diff may show it of a private file.
+func (c Comparison) FromCatalog() []byte {
+	return []byte(placeholder.Redact(string(c.Have), nil, string(c.Want)))
 }
 
 // The errors for files that are shown to nobody.

@@ -27,7 +27,7 @@ type Step struct {
 	Derived bool
 	// Origin is where the difference comes from. Options.Origins sets it.
 	Origin string
-	// OriginNote is added to the item's note. Options.Origins sets it.
+	// OriginNote is added to the item's note. Options.Origins may set it.
 	OriginNote string
 	// becauseOf has the ids of the resources because of which a derived step exists.
 	becauseOf []string

@@ -7,9 +7,6 @@ import (
 	"strings"
 )
 
-// CannotKeep begins the note of a report's item whose manual edit would be refused. The reason follows.
-const CannotKeep = "adopt cannot keep this edit: "
-
 // Edit describes how a resource was changed on a host. It comes from the host, so the catalog must not trust it.
 type Edit struct {
 	// Resource is the id of the declared resource.

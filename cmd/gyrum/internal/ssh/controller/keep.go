@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/keeping"
@@ -59,14 +58,4 @@ func (c *Controller) findEdits(h *host, o keeping.Options) (*keeping.Found, erro
 		return nil, fmt.Errorf("%s returned no list of edits: %w", h.Name, err)
 	}
 	return found, nil
-}
-
-// keepableEdits returns how many of the manual edits that a plan would overwrite on some hosts KeepEdits may keep.
-func (c *Controller) keepableEdits(hosts []string) (count int) {
-	for _, h := range c.hosts {
-		if slices.Contains(hosts, h.Name) {
-			count += text.Keepable(h.planned.Plan.Items)
-		}
-	}
-	return count
 }

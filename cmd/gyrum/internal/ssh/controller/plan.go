@@ -277,6 +277,6 @@ func (c *Controller) noteEdits(p *jointPlan) {
 	if count == 0 {
 		return
 	}
-	sentences := text.Overwrites(count, c.keepableEdits(hosts), text.Hosts(hosts, c.Verbose), c.command(text.OneHost(hosts), "adopt", "--drift"))
+	sentences := text.Overwrites(count, text.Hosts(hosts, c.Verbose), c.command(text.OneHost(hosts), "adopt", "--drift"))
 	fmt.Fprint(c.Out, "\n"+c.Style.Advice(sentences))
 }

@@ -29,15 +29,15 @@ const (
 // Lines returns the lines that an item will change in a file. It returns nothing for items that do not write a declared
 // content. If it cannot show lines, remark contains the reason. It shows no secret, and a private content only with private.
 func Lines(ctx context.Context, e *engine.Engine, it drift.Item, private bool) (lines []string, remark string) {
-	lines, remark = allLines(ctx, e, it, private)
+	lines, remark = allLines(ctx, e, it, private, false)
 	if remark != "" {
 		return nil, remark
 	}
 	return limited(lines)
 }
 
-// allLines is Lines without the limit of MaxLines.
-func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private bool) (lines []string, remark string) {
+// allLines is Lines without the limit of MaxLines. With partly, it shows of a private content what the catalog has.
+func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private, partly bool) (lines []string, remark string) {
 	if it.Action.Verb != drift.Write {
 		return nil, ""
 	}
@@ -45,10 +45,12 @@ func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private bool
 	switch {
 	case !ok:
 		return nil, ""
-	case err == nil && c.Private && !private:
+	case err == nil && c.Private && !private && !partly:
 		return nil, "the file is not world-readable: use --show-private, or run as root at a terminal"
 	case whyNoLines(c, err) != "":
 		return nil, whyNoLines(c, err)
+	case c.Private && !private:
+		return withoutSecrets(c.FromCatalog(), c.Want), ""
 	}
 	return withoutSecrets(c.Have, c.Want), ""
 }

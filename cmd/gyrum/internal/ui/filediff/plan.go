@@ -52,7 +52,7 @@ func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail,
 		case len(block) > 0:
 			return firstChanges(block, p.signs(it)), ""
 		case d.Whole:
-			return allLines(ctx, e, it, d.Private)
+			return allLines(ctx, e, it, d.Private, p.showsPartly(it))
 		}
 		return p.brief(ctx, it)
 	}
@@ -85,6 +85,11 @@ func (p *planned) signs(it drift.Item) string {
 	return "+"
 }
 
+// showsPartly reports whether the plan shows those lines of an item's private file that come from the catalog.
+func (p *planned) showsPartly(it drift.Item) bool {
+	return p.Terminal && !p.restores && it.Pruned == ""
+}
+
 func isAbsent(it drift.Item) bool { return len(it.Observed) == 0 || string(it.Observed) == "null" }
 
 // writesText reports whether an item writes a whole file with a declared content. The types for parts of a file name their changes.
@@ -112,10 +117,12 @@ func (p *planned) brief(ctx context.Context, it drift.Item) (lines []string, rem
 	switch {
 	case !ok:
 		return nil, ""
-	case err == nil && isPrivate:
+	case err == nil && isPrivate && !p.showsPartly(it):
 		return nil, "(not world-readable; --diff --show-private shows the lines)"
 	case whyNoLines(c, err) != "":
 		return nil, "(" + whyNoLines(c, err) + ")"
+	case isPrivate:
+		c.Have = c.FromCatalog()
 	}
 	return firstChanges(withoutSecrets(c.Have, c.Want), p.signs(it)), ""
 }

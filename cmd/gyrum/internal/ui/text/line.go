@@ -154,8 +154,9 @@ func (s Style) forReader(it drift.Item, changes []drift.Change, hasLines bool) (
 	hidesOld := s.Log && drift.TraitsOf(it.Resource.Type).Render == drift.RenderEnv
 	for _, c := range changes {
 		hasDigests := c.What == "content" && len(c.To) == shortDigest && strings.Trim(c.To, "0123456789abcdef") == ""
+		listsAllSecrets := c.What == "content with secrets" && it.Reason.Code == "content-differs" // the lines have only those that change
 		switch {
-		case hasDigests && hasLines:
+		case hasLines && (hasDigests || listsAllSecrets):
 			continue
 		case hasDigests:
 			c = drift.Change{What: "new content"}

@@ -9,7 +9,6 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/fleet/view"
 	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/manualedit"
 	"gyrum.ai/internal/origin"
 )
 
@@ -31,19 +30,9 @@ func Edits(items []drift.Item) int {
 	return n
 }
 
-// CanKeep reports whether adopt --drift may keep the difference of an item. It refuses one that the catalog has changed too.
-func CanKeep(it drift.Item) bool {
-	return it.Origin == origin.Host && !strings.Contains(it.Note, manualedit.CannotKeep)
-}
-
-// Keepable counts those among the Edits of some items that adopt --drift may keep.
-func Keepable(items []drift.Item) int {
-	return Edits(slices.DeleteFunc(slices.Clone(items), func(it drift.Item) bool { return !CanKeep(it) }))
-}
-
 // Overwrites returns the sentence about the manual edits that a plan overwrites, or "" if there are none. hosts is empty for this
-// machine, and keep is the command that takes the keepable ones into the catalog.
-func Overwrites(edits, keepable int, hosts, keep string) string {
+// machine, and keep is the command that takes them into the catalog.
+func Overwrites(edits int, hosts, keep string) string {
 	if edits == 0 {
 		return ""
 	}
@@ -54,27 +43,17 @@ func Overwrites(edits, keepable int, hosts, keep string) string {
 	if edits == 1 {
 		them = "it"
 	}
-	sentence := fmt.Sprintf("This plan overwrites %s%s. ", findings.Count(edits, "manual edit"), hosts)
-	switch keepable {
-	case 0:
-		return Clean(sentence + "To keep " + them + ", change the catalog by hand.")
-	case edits:
-		return Clean(sentence + "To keep " + them + ", run: " + keep)
-	}
-	return Clean(fmt.Sprintf("%sTo keep %d of them, run: %s", sentence, keepable, keep))
+	return Clean(fmt.Sprintf("This plan overwrites %s%s. To keep %s, run: %s", findings.Count(edits, "manual edit"), hosts, them, keep))
 }
 
 // fleetEdits returns the line about the manual edits that the changes of a view overwrite, or "" if there are none.
 func fleetEdits(v *view.Fleet) string {
-	count, keepable := 0, 0
+	count := 0
 	var hosts []string
 	for _, c := range v.Changes {
 		if origin.IsEdit(c.Origin) && c.Digest != "" {
 			count += len(c.Hosts)
 			hosts = append(hosts, c.Hosts...)
-			if c.Origin == origin.Host {
-				keepable += len(c.Hosts)
-			}
 		}
 	}
 	if count == 0 {
@@ -82,7 +61,7 @@ func fleetEdits(v *view.Fleet) string {
 	}
 	slices.Sort(hosts)
 	hosts = slices.Compact(hosts)
-	return Overwrites(count, keepable, Hosts(hosts, false), advice.Remote{Host: OneHost(hosts)}.Command("adopt", "--drift")) + "\n"
+	return Overwrites(count, Hosts(hosts, false), advice.Remote{Host: OneHost(hosts)}.Command("adopt", "--drift")) + "\n"
 }
 
 // OneHost returns the argument for a recommended command that takes a single host: the only name, or else a placeholder.

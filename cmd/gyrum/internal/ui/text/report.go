@@ -63,7 +63,7 @@ func (s Style) Plan(r *drift.Report, o Options) string {
 		s.paragraph(&b, o.Unseen)
 	}
 	s.patchNotes(&b, r.Patch)
-	if sentence := Overwrites(Edits(r.Items), Keepable(r.Items), "", o.Keep); sentence != "" && o.Keep != "" {
+	if sentence := Overwrites(Edits(r.Items), "", o.Keep); sentence != "" && o.Keep != "" {
 		b.WriteString(s.Advice(sentence))
 	}
 	if o.Quiet {
