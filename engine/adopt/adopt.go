@@ -23,6 +23,7 @@ import (
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/inventory"
+	"gyrum.ai/internal/mounttab"
 )
 
 // Host is the machine that is read.
@@ -41,6 +42,7 @@ type Host struct {
 	sockets  host.Sockets
 	programs program.Runner
 	docker   docker.Reader
+	foreign  []mounttab.Mount
 }
 
 // name is the inverse of path.
@@ -155,7 +157,7 @@ type Machine struct {
 
 // Read finds out what is on a host.
 func Read(ctx context.Context, h Host) (*Machine, error) {
-	m := &Machine{host: h, installed: readInstallation(h), originals: map[string]original{}}
+	m := &Machine{host: h.withForeignMounts(), installed: readInstallation(h), originals: map[string]original{}}
 	if err := m.readPackages(); err != nil {
 		return nil, err
 	}

@@ -41,13 +41,13 @@ func (h Host) sourceOf(m docker.Mount) string {
 	return h.resolved(filepath.Clean(m.Source))
 }
 
-// binds returns what some containers mount, except for the system's own paths.
+// binds returns what some containers mount, except for the system's own paths and those in FUSE and network file systems.
 func (h Host) binds(d inventory.Docker, containers []docker.Container) (all []bind) {
 	for _, c := range containers {
 		for _, m := range c.Mounts {
 			b := bind{path: h.sourceOf(m), source: filepath.Clean(m.Source)}
 			isListed := slices.ContainsFunc(all, func(other bind) bool { return other.path == b.path })
-			if b.path != "" && !isListed && !isOfSystem(b.source, d) && !isOfSystem(b.path, d) {
+			if b.path != "" && !isListed && !isOfSystem(b.source, d) && !isOfSystem(b.path, d) && !h.isForeign(b.path) {
 				all = append(all, h.withUses(b, d.Containers))
 			}
 		}
@@ -97,7 +97,7 @@ func (h Host) configurationIn(b bind) (paths []string, isConfiguration bool) {
 			size += info.Size()
 		}
 		paths = append(paths, path)
-		isConfiguration = len(paths) <= maxTree && size <= maxAdopted && h.mayConfigure(b, path, e)
+		isConfiguration = len(paths) <= maxTree && size <= maxAdopted && !h.isForeign(path) && h.mayConfigure(b, path, e)
 		if !isConfiguration {
 			return fs.SkipAll
 		}

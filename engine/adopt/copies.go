@@ -108,6 +108,9 @@ func (m *Machine) smallFiles(skipped map[string]bool) (paths []string) {
 
 // someEntries returns a limited number of a directory's entries by name, or none if it cannot be read.
 func (m *Machine) someEntries(dir string) []fs.DirEntry {
+	if m.host.isForeign(dir) {
+		return nil
+	}
 	f, err := os.OpenFile(m.host.path(dir), os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return nil

@@ -21,6 +21,7 @@ func (m *Machine) Facts() inventory.Facts { return m.facts }
 
 // Reader returns the reader of the host's facts that Read uses. It exists for gyrum's own commands, so that all of them see a host alike.
 func (h Host) Reader() *inventory.Reader {
+	h = h.withForeignMounts()
 	return &inventory.Reader{
 		Root:           h.Root,
 		Run:            h.query,

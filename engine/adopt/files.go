@@ -52,7 +52,7 @@ func (m *Machine) changedFiles() []*file {
 			}
 			path := m.host.name(name)
 			if e.IsDir() {
-				if generated(path+"/x") || m.isCheckout(path) || m.isSoftware(path) || m.isWrittenByContainer(path) && len(m.owners[path]) == 0 {
+				if m.host.isForeign(path) || generated(path+"/x") || m.isCheckout(path) || m.isSoftware(path) || m.isWrittenByContainer(path) && len(m.owners[path]) == 0 {
 					return fs.SkipDir
 				}
 				return nil
@@ -65,7 +65,7 @@ func (m *Machine) changedFiles() []*file {
 	}
 	for path, owners := range m.owners {
 		for _, p := range owners {
-			if p.Conffiles[path] == "" {
+			if p.Conffiles[path] == "" || m.host.isForeign(path) {
 				continue
 			}
 			if _, err := os.Lstat(m.host.path(path)); os.IsNotExist(err) && !m.partOfImage(path) {
@@ -107,8 +107,16 @@ func (m *Machine) partOfImage(path string) bool {
 	return err != nil || !info.ModTime().After(m.installed.at)
 }
 
-// look reads a file, and returns nil if it is neither a regular file nor a link.
+// look is read for a file that adopt has come upon. It returns nil in a FUSE or network file system.
 func (m *Machine) look(path string) *file {
+	if m.host.isForeign(path) {
+		return nil
+	}
+	return m.read(path)
+}
+
+// read reads a file, and returns nil if it is neither a regular file nor a link.
+func (m *Machine) read(path string) *file {
 	info, err := os.Lstat(m.host.path(path))
 	if err != nil {
 		return nil

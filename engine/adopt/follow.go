@@ -101,7 +101,7 @@ func (p *proposal) follow(r *Role, from *file) {
 }
 
 func (p *proposal) followPath(r *Role, from *file, path, directive string) {
-	if volatile().MatchString(path) || slices.Contains(p.m.host.Skip, path) {
+	if volatile().MatchString(path) || p.m.host.isForeign(path) || slices.Contains(p.m.host.Skip, path) {
 		return
 	}
 	// A service does not read what only its cron job or its logrotate file names.
@@ -203,6 +203,8 @@ func (p *proposal) addTree(r *Role, top string, web bool) {
 		case err != nil: // it stays undeclared, and is listed as such
 		case len(found)+len(dirs) > maxTree:
 			return fs.SkipAll
+		case e.IsDir() && p.m.host.isForeign(path):
+			return fs.SkipDir
 		case e.IsDir() && path != top && (p.m.isCheckout(path) || sysfiles.Generated(path+"/x") || p.m.isWrittenByContainer(path)):
 			return fs.SkipDir
 		case e.IsDir():

@@ -24,6 +24,9 @@ type repository struct {
 }
 
 func (m *Machine) isCheckout(dir string) bool {
+	if m.host.isForeign(dir) {
+		return false
+	}
 	_, err := m.stat(dir + "/.git")
 	return err == nil && dir != "/" && !subpath.Within(dir, "/etc")
 }
@@ -41,14 +44,23 @@ func (m *Machine) checkoutOf(path string) string {
 // checkouts declares those in the usual places for deployed code. Elsewhere, configuration has to name them.
 func (p *proposal) checkouts() {
 	for _, top := range []string{"/srv", "/opt", "/var/www", "/usr/local"} {
-		for _, depth := range []string{"/*", "/*/*", "/*/*/*"} {
-			found, _ := filepath.Glob(p.m.host.path(top + depth + "/.git"))
-			for _, name := range found {
-				dir := p.m.host.name(filepath.Dir(name))
-				if p.repositories[dir] == nil && p.m.resolved(dir) == dir && p.m.checkoutOf(filepath.Dir(dir)) == "" {
-					p.checkout(p.roleOfCheckout(dir), dir)
-				}
-			}
+		p.checkoutsIn(top, 3)
+	}
+}
+
+// checkoutsIn declares the checkouts that are at most some levels below a directory, and not behind a link.
+func (p *proposal) checkoutsIn(top string, levels int) {
+	if levels == 0 || p.m.host.isForeign(top) || p.m.resolved(top) != top {
+		return
+	}
+	entries, _ := os.ReadDir(p.m.host.path(top)) // the host need not have it
+	for _, e := range entries {
+		switch dir := filepath.Join(top, e.Name()); {
+		case !e.IsDir() || p.repositories[dir] != nil:
+		case p.m.isCheckout(dir) && p.m.checkoutOf(top) == "":
+			p.checkout(p.roleOfCheckout(dir), dir)
+		default:
+			p.checkoutsIn(dir, levels-1)
 		}
 	}
 }

@@ -158,7 +158,7 @@ func (p *proposal) takeAccount(name string) (*Role, []Resource, error) {
 }
 
 func (p *proposal) takeFile(path string) (*Role, []Resource, error) {
-	f := p.m.look(filepath.Clean(path))
+	f := p.m.read(filepath.Clean(path))
 	if f == nil {
 		return nil, nil, fmt.Errorf("%s is not a file that can be read", path)
 	}

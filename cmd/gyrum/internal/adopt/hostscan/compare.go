@@ -118,6 +118,7 @@ func Compare(live, rebuilt *Inventory, catalog Catalog) *Comparison {
 			c.BackedUp = append(c.BackedUp, id)
 		case detail == "" && !here && it.Kind == Package:
 			c.OnlyRebuilt = append(c.OnlyRebuilt, id)
+		case it.IsUnread && (here && there || x.Declares("mount:"+it.Name())): // a rebuilt host mounts it again
 		case detail == "", slices.Contains(x.Unapplied, id) && x.Declares(id):
 		case it.Kind != Configuration && it.Kind != Data && (!here && unknown[0][it.Kind] || !there && unknown[1][it.Kind]): // it may well exist
 		case !there && it.Type() == "group" && x.live["user:"+it.Name()].PrimaryGroup == it.Name() && x.rebuilt["user:"+it.Name()].ID == "": // the user is an entry
@@ -324,6 +325,8 @@ func dataDifference(a, b Item) string {
 	}
 	lost := lostEntries(a, b)
 	switch {
+	case a.IsUnread:
+		return a.Use + "; missing after a rebuild"
 	case a.Use != "":
 		return a.Use + "; " + size + ", missing after a rebuild"
 	case b.ID == "":

@@ -35,6 +35,9 @@ func (s *survey) addContainers() {
 		}
 	}
 	for _, data := range d.Data {
+		if s.isForeign(data.Path) { // its mount point is listed
+			continue
+		}
 		it := s.measure(data.Path)
 		it.Use, it.Package, it.Application = data.Use, "", "docker"
 		if data.Project != "" {

@@ -84,7 +84,9 @@ type Item struct {
 	Size    int64 `json:"size,omitempty"`
 	Files   int   `json:"files,omitempty"`
 	Partial bool  `json:"partial,omitempty"`
-	// Use describes a volume or a mounted path by the containers that have it.
+	// IsUnread is set for the mount point of a FUSE or network file system.
+	IsUnread bool `json:"unread,omitempty"`
+	// Use describes such a file system, or a volume or a mounted path by the containers that have it.
 	Use string `json:"use,omitempty"`
 	// BackedUp is set for data that backups cover entirely. Otherwise, the fields above and below describe what they leave, and Gap may
 	// explain it.

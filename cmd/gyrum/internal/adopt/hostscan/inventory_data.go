@@ -35,7 +35,7 @@ var (
 
 func (s *survey) addData() {
 	for _, parent := range dataParents {
-		if s.foreign[parent] || s.apart[parent] {
+		if s.isForeign(parent) || s.apart[parent] {
 			continue
 		}
 		entries, err := os.ReadDir(s.root + parent)
@@ -51,7 +51,7 @@ func (s *survey) addData() {
 }
 
 func (s *survey) addDirectory(top string) {
-	if s.apart[top] {
+	if s.apart[top] || s.foreign[top] {
 		return
 	}
 	it := s.measure(top)

@@ -29,8 +29,8 @@ const (
 	Permissions = "permissions"
 )
 
-// foreignMount matches the types of file systems that are not on this machine's disks. Reading them can block.
-var foreignMount = lazy.Regexp(`^(nfs|cifs|smb|fuse|9p|ceph|gluster|autofs|proc|sysfs|nsfs|devtmpfs|rpc_pipefs)`)
+// kernelMount matches the types of the kernel's own file systems.
+var kernelMount = lazy.Regexp(`^(proc|sysfs|nsfs|devtmpfs|rpc_pipefs|nfsd|fusectl)$`)
 
 // readMounts finds the mount points that the survey does not enter.
 func (s *survey) readMounts() {
@@ -46,17 +46,31 @@ func (s *survey) readMounts() {
 	s.fail(Data, err)
 	s.foreign = map[string]bool{}
 	for _, m := range mounts {
-		notOnDisk := foreignMount().MatchString(m.Type) && m.Type != "fuseblk"
 		containerRoot := m.Type == "overlay" && strings.Count(m.Path, "/") > 3
 		lostAtReboot := m.Type == "tmpfs" && inMemory[m.Path]
-		s.foreign[m.Path] = notOnDisk || containerRoot || lostAtReboot
+		s.foreign[m.Path] = kernelMount().MatchString(m.Type) || containerRoot || lostAtReboot
 	}
+	for _, m := range mounttab.Foreign(mounts) {
+		s.foreign[m.Path] = true
+		if !systemMount().MatchString(m.Path) {
+			s.add(Item{ID: "data:" + m.Path, Kind: Data, Use: "a file system of the type " + m.Type + ", which gyrum does not read",
+				IsUnread: true, BackedUp: s.backups.Covers(m.Path)})
+		}
+	}
+}
+
+// systemMount matches the mount points that have no data, whatever their file system is.
+var systemMount = lazy.Regexp(`^/(proc|sys|dev|run|tmp|boot|efi|var/lib/(lxcfs|docker|containers))(/|$)`)
+
+// isForeign reports whether a path is at or below a mount point that the survey does not enter.
+func (s *survey) isForeign(path string) bool {
+	return slices.ContainsFunc(append(Parents(path), path), func(dir string) bool { return s.foreign[dir] })
 }
 
 // walk visits what is at and below a path, except generated files, and adds the ACLs of the directories.
 // visit can return fs.SkipDir or fs.SkipAll.
 func (s *survey) walk(kind Kind, top string, visit func(path string, d fs.DirEntry) error) {
-	if s.foreign[top] {
+	if s.isForeign(top) {
 		return
 	}
 	s.fail(kind, filepath.WalkDir(s.root+top, func(name string, d fs.DirEntry, err error) error {
@@ -145,7 +159,7 @@ func (s *survey) addRemoved() {
 	}
 	for path := range s.owners {
 		isConfiguration := s.shipped[path] != ""
-		if !isConfiguration && (!installedTree().MatchString(path) || slices.ContainsFunc(Parents(path), func(dir string) bool { return s.foreign[dir] })) {
+		if !isConfiguration && (!installedTree().MatchString(path) || s.isForeign(path)) {
 			continue
 		}
 		if missing(path) && (isConfiguration || !stripped().MatchString(path) && !sysfiles.Generated(path) && !missing(filepath.Dir(path))) {
@@ -157,7 +171,7 @@ func (s *survey) addRemoved() {
 // keyFiles returns the default locations of authorized SSH keys.
 func (s *survey) keyFiles() (paths []string) {
 	for _, user := range s.facts.Users {
-		if home := filepath.Clean(user.Home); filepath.IsAbs(home) && !slices.ContainsFunc(append(Parents(home), home), func(dir string) bool { return s.foreign[dir] }) {
+		if home := filepath.Clean(user.Home); filepath.IsAbs(home) && !s.isForeign(home) {
 			if info, err := os.Stat(s.root + home); err == nil && info.IsDir() {
 				paths = append(paths, filepath.Join(home, ".ssh/authorized_keys"), filepath.Join(home, ".ssh/authorized_keys2"))
 			}
