@@ -21,54 +21,85 @@ var (
 	fieldSpan  = lazy.Regexp(`[^\x00\s]+`)
 	lineSpan   = lazy.Regexp(`[^\x00]+`)
 
-	// settingName matches the beginning of a line up to the value of its setting, and usualName a name that is too regular for a token.
-	settingName = lazy.Regexp(`^[\s#;-]*(?:export\s+)?([A-Za-z_][\w.@-]*)\s*(?:=\s*[^=\s]|:\s*\S|[=:]\s|:$)`)
-	usualName   = lazy.Whole(`[A-Z][A-Z\d]{0,11}([_.-]+[A-Z\d]{1,12})*`, `[a-z][a-z\d]{0,11}([_.@-]+[a-z]{1,12}\d{0,3})*`)
+	// settingName matches the name of a line's setting with its operator, and directiveName one that only white space follows.
+	settingName   = lazy.Regexp(`^([\s#;-]*(?:export\s+)?([A-Za-z_][\w.@-]*)\s*[=:])(?:[^=/]|/[^/]|$)`)
+	directiveName = lazy.Regexp(`^(\s*([a-z][a-z_.-]*))\s+\S`)
+	longJumble    = lazy.Regexp(`[[:alnum:]]{13}`)
 
 	separator = lazy.Regexp(`[=:,;/?&@()<>\[\]{}]+`)
-	authority = lazy.Regexp(`://[^/]*/$`)
+	authority = lazy.Regexp(`://([^/]*/)?$`)
 	// structure matches a line of one word that is a heading, a path, or a statement.
 	structure = lazy.Regexp(`^\s*[\[</]|[:;,){]\s*$`)
 )
 
+// rigour is how much of a line is doubtful.
+type rigour int
+
+const (
+	// onlyTokens doubts long random values, and alsoJumbles shorter ones that look like passwords.
+	onlyTokens rigour = iota
+	alsoJumbles
+	// allOdd doubts every value that is not plain.
+	allOdd
+)
+
+// minJumble is the length from which letters and digits that are not plain look like a password.
+const minJumble = 8
+
 // MarkDoubtful adds the places of the values that may be secrets, although nothing names them so.
 //
-// In a file that is private or has a password, that is every value that is not plain. In other files, it is a long random value, or a
-// jumble in a line that speaks of a password. Digests and public keys are doubtful only in a private file.
-func (t *Text) MarkDoubtful() {
-	if t.isBinary || !t.IsPrivate && publicFileName().MatchString(path.Base(t.Path)) {
+// In a private file, that is every value that is not plain. In other files, it is a long random value that is no digest or public key,
+// and a jumble near a password.
+func (t *Text) MarkDoubtful() { t.markDoubtful(t.IsPrivate) }
+
+func (t *Text) markDoubtful(isStrict bool) {
+	if t.isBinary || !isStrict && publicFileName().MatchString(path.Base(t.Path)) {
 		return
 	}
-	isStrict, continuesPublic := t.IsSensitive(), false
+	hasPassword, continuesPublic := t.hasPassword(), false
 	for i := range t.lines {
 		l := &t.lines[i]
-		isMinified := !isStrict && l.syntax == code && len(l.text) > 2*maxProse
-		if l.isPublic || isMinified {
-			continue
-		}
+		isMinified := l.syntax == code && len(l.text) > 2*maxProse
 		isContinuation := continuesPublic && onlyValue().MatchString(l.text)
-		continuesPublic = isContinuation || !t.IsPrivate && namesPublicValue(l.text)
-		if !isContinuation {
-			t.markDoubtfulIn(l, isStrict)
+		continuesPublic = isContinuation || !isStrict && namesPublicValue(l.text)
+		switch {
+		case l.isPublic, isContinuation:
+		case isStrict:
+			t.markDoubtfulIn(l, allOdd)
+		case hasPassword && l.syntax != code, t.speaksOfSecret(*l):
+			t.markDoubtfulIn(l, alsoJumbles)
+		case !isMinified:
+			t.markDoubtfulIn(l, onlyTokens)
 		}
 	}
 }
 
-func (t *Text) markDoubtfulIn(l *markedLine, isStrict bool) {
+func (t *Text) markDoubtfulIn(l *markedLine, r rigour) {
 	open := t.undecided(*l)
+	isBareWord := t.IsPrivate && len(l.places) == 0 && manualedit.HasBareToken(l.text) && !structure().MatchString(l.text)
+	hasShape := hasSecretShape(open) && !l.isExample()
+	isHarmless := t.Vocabulary.IsPlain
+	if r == onlyTokens {
+		isHarmless = func(text string) bool { return !t.Vocabulary.hasToken(text) }
+	}
 	spans := []*regexp.Regexp{quotedSpan()}
-	if isStrict {
+	if r == allOdd {
 		spans = append(spans, fieldSpan(), lineSpan())
 	}
-	for _, span := range spans {
-		for _, at := range span.FindAllStringIndex(open, -1) {
-			if !t.isDoubtful(*l, open[at[0]:at[1]], isStrict) {
+	for _, pattern := range spans {
+		for _, at := range pattern.FindAllStringIndex(open, -1) {
+			span := open[at[0]:at[1]]
+			isCertain := isBareWord || hasShape && hasSecretShape(span)
+			if !isCertain && isHarmless(span) {
 				continue
 			}
 			open = decide(open, at[0], at[1])
-			from, to := t.Vocabulary.valueIn(l.text[at[0]:at[1]])
-			isIdentifier := !t.IsPrivate && (namesPublicValue(l.text[:at[0]+from]) || asset().MatchString(l.text[at[0]:at[1]]))
-			if from < to && (!isIdentifier || hasSecretShape(l.text[at[0]:at[1]])) {
+			from, to := t.Vocabulary.valueIn(span, isHarmless)
+			value := span[from:to]
+			isJumble := len(value) >= minJumble && strings.ContainsFunc(value, unicode.IsDigit)
+			isIdentifier := namesPublicValue(l.text[:at[0]+from]) || asset().MatchString(span)
+			isSecretLike := !isIdentifier && (isJumble || t.Vocabulary.hasToken(span))
+			if value != "" && (isCertain || r == allOdd || isSecretLike) {
 				l.addDoubtful(at[0]+from, at[0]+to)
 			}
 		}
@@ -91,45 +122,34 @@ func (t *Text) undecided(l markedLine) string {
 	}
 	match := settingName().FindStringSubmatchIndex(open)
 	if match == nil {
+		match = directiveName().FindStringSubmatchIndex(open)
+	}
+	if match == nil {
 		return open
 	}
-	name := open[match[2]:match[3]]
-	isURL := strings.HasPrefix(open[match[3]:], "://")
-	isName := t.Vocabulary.IsPlain(name) || usualName().MatchString(name) && !t.Vocabulary.hasToken(name)
-	if isURL || !isName || hasSecretShape(name) {
+	name := open[match[4]:match[5]]
+	isIrregular := longJumble().MatchString(name) && strings.ContainsFunc(name, unicode.IsDigit)
+	if isIrregular || t.Vocabulary.hasToken(name) || hasSecretShape(name) {
 		return open
 	}
-	return decide(open, 0, match[3]+strings.IndexAny(open[match[3]:], "=:")+1)
+	return decide(open, 0, match[3])
 }
 
 func decide(text string, from, to int) string {
 	return text[:from] + strings.Repeat(decided, to-from) + text[to:]
 }
 
-func (t *Text) isDoubtful(l markedLine, span string, isStrict bool) bool {
-	isBareWord := t.IsPrivate && len(l.places) == 0 && manualedit.HasBareToken(l.text) && !structure().MatchString(l.text)
-	switch {
-	case hasSecretShape(span) && !l.isExample(), isBareWord:
-		return true
-	case isStrict:
-		return !t.Vocabulary.IsPlain(span)
-	case t.speaksOfSecret(l) && strings.ContainsFunc(span, unicode.IsDigit) && !t.Vocabulary.IsPlain(span):
-		return true
-	}
-	return t.Vocabulary.hasToken(span)
-}
-
 func hasSecretShape(text string) bool { return catalog.Conceal(text) != text }
 
 // valueIn returns the part of a doubtful span that is neither punctuation nor words, such as the token in a URL.
-func (v Vocabulary) valueIn(span string) (from, to int) {
+func (v Vocabulary) valueIn(span string, isHarmless func(string) bool) (from, to int) {
 	from = len(span) - len(strings.TrimLeft(span, " \t\"'`([{<>"))
 	to = max(from, len(strings.TrimRight(span, " \t\"'`)]}>,;")))
 	start, end := from, to
 	separators := separator().FindAllStringIndex(span[start:end], -1)
 	for _, at := range separators {
 		label := span[start : start+at[1]]
-		if start+at[1] == end || !v.IsPlain(label) {
+		if start+at[1] == end || !isHarmless(label) {
 			break
 		}
 		runs := alphanumeric().FindAllString(label, -1)
@@ -139,11 +159,12 @@ func (v Vocabulary) valueIn(span string) (from, to int) {
 	}
 	for _, at := range slices.Backward(separators) {
 		rest := span[start+at[0] : end]
-		if start+at[0] <= from || !v.IsPlain(rest) {
+		if start+at[0] <= from || !isHarmless(rest) {
 			break
 		}
 		run := alphanumeric().FindString(rest)
-		if len(run) >= maxCode && v.isLabel(run) {
+		isHost := rest[0] == '@' && strings.Contains(span[:from], "://")
+		if isHost || len(run) >= maxCode && v.isLabel(run) {
 			to = start + at[0]
 		}
 	}
@@ -160,7 +181,7 @@ var (
 	uuid = lazy.Regexp(`\b[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\b`)
 	// identifies matches what precedes a random value that is public: a digest, a public key, or the name of a device.
 	identifies = lazy.Regexp(`(?i)uuid|/dev/(disk|mapper|serial)/|ssh-(rsa|ed25519)|ecdsa-sha2|pub(lic)?.?key|dkim|signed-by|keyserver|fingerprint|` +
-		`\b(DNSKEY|DS|SSHFP|TLSA|RRSIG)\b|sha-?(1|256|384|512)|md5|checksum|digest|integrity|;base64,|\b(commit|rev(ision)?)\b`)
+		`\b(DNSKEY|DS|SSHFP|TLSA|RRSIG)\b|sha-?(1|256|384|512)|md5|checksum|digest|integrity|;base64,|/blob/|\b(commit|rev(ision)?)\b`)
 	// protects matches what precedes a secret, even if it names a digest too.
 	protects = lazy.Regexp(`(?i)pass|secret|token|private|hmac`)
 	// asset matches a file or a network interface that is named after its digest or its address, and a value that names its own kind.
@@ -183,6 +204,12 @@ func (v Vocabulary) isToken(run string) bool {
 		return false
 	}
 	parts := split(run)
+	isMostlyWord := func(part string) bool {
+		return len(part) > maxCode && 3*len(part) > len(run) && !isNumber(part) && uncommonSequences(strings.ToLower(part)) == 0
+	}
+	if slices.ContainsFunc(parts, isMostlyWord) {
+		return false
+	}
 	longestPart := 3 // on average
 	if strings.ContainsFunc(run, unicode.IsDigit) {
 		longestPart = 4

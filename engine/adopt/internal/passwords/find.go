@@ -265,7 +265,7 @@ func (l line) isLiteral(p Place) bool {
 	isPlain := Vocabulary(nil).IsPlain(value)
 	isVerbatim := p.quote == '\'' && !p.isPart && value != "" && value[0] == '$' && !strings.HasPrefix(value, "${") && l.syntax != unknown
 	switch {
-	case len(Words(value)) == 0:
+	case len(Words(value)) == 0, len(value) == 1 && l.syntax == code: // as in accesskey="p"
 		return false
 	case isVerbatim:
 	case expansion().MatchString(value), variable().MatchString(value) && isPlain:

@@ -236,13 +236,14 @@ type Doubt struct {
 // Doubts returns the lines whose doubtful values would be in a catalog if only the places that the text has now were replaced.
 func (t *Text) Doubts() []Doubt { return t.doubts(false) }
 
-// DoubtsAsItIs is Doubts for a text whose passwords will not be replaced either. Any odd line that speaks of a password counts.
+// DoubtsAsItIs is Doubts for a text whose passwords will not be replaced either. Any odd value counts in a file that has a
+// password, and in a line that speaks of one.
 func (t *Text) DoubtsAsItIs() []Doubt { return t.doubts(true) }
 
 func (t *Text) doubts(isKeptAsItIs bool) (all []Doubt) {
 	marked := *t
 	marked.lines = slices.Clone(t.lines)
-	marked.MarkDoubtful()
+	marked.markDoubtful(t.IsPrivate || isKeptAsItIs && t.IsSensitive())
 	for i, l := range marked.lines {
 		isDoubted := len(l.places) > len(t.lines[i].places) || isKeptAsItIs && (len(l.places) > 0 || t.speaksOfSecret(l))
 		l.text = l.rest()
