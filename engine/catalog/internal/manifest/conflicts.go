@@ -79,11 +79,11 @@ const installationField = "recommends"
 
 // Completes reports whether a resource differs from another one only by a field for its installation, which the other leaves out.
 func Completes(res, other *drift.Resource) bool {
-	if !res.Traits().OwnsA(drift.Package) || res.Field(installationField) == nil || other.Field(installationField) != nil {
+	var fields, others map[string]json.RawMessage
+	if !res.Traits().OwnsA(drift.Package) || json.Unmarshal(res.Declared, &fields) != nil || json.Unmarshal(other.Declared, &others) != nil {
 		return false
 	}
-	var fields, others map[string]json.RawMessage
-	if json.Unmarshal(res.Declared, &fields) != nil || json.Unmarshal(other.Declared, &others) != nil {
+	if fields[installationField] == nil {
 		return false
 	}
 	delete(fields, installationField)
