@@ -48,9 +48,9 @@ func TestAdoptedPasswordsAreSharedSecrets(t *testing.T) {
 	expectShop(t, old)
 
 	t.Log(m.operator(0, "mkdir ~/new; cd ~/new; gyrum ssh adopt root@old", "this machine is in sync with the new roles",
-		"/etc/shop/mail.conf is encrypted whole, because line 2", "the password of mysql_user:analyst#localhost"))
-	m.prints("cd /home/op/new; grep -rl needle .; grep -h -B1 'content: {secret_ref' host-roles/*.yaml | grep path:", "path: /etc/shop/mail.conf")
-	m.prints("cd /home/op/new; ls secrets/old | xargs", "mysql-backup-password.age mysql-shop-password.age redis-requirepass.age shop-mail.conf.age")
+		"files/mail.conf (/etc/shop/mail.conf)", "the password of mysql_user:analyst#localhost"))
+	m.prints("cd /home/op/new; grep -rl needle .; grep 'content: {secret_ref' host-roles/*.yaml; true", "")
+	m.prints("cd /home/op/new; ls secrets/old | xargs", "mysql-backup-password.age mysql-shop-password.age redis-requirepass.age shop-mail-conf.age")
 	m.operator(0, "cd ~/new; cat host-roles/*/files/*", "maxmemory 64mb", "MaxAuthTries 4", "#PermitRootLogin", "user = backup", "$ENV{MYSQL_PWD}")
 	m.operator(0, "cd ~/new; gyrum secret show secrets/old/mysql-shop-password.age", "needle@db/'7%")
 
@@ -74,12 +74,10 @@ func TestAdoptedPasswordsAreSharedSecrets(t *testing.T) {
 	m.operator(2, "cd ~/new; gyrum ssh check old", "dev", "sudo")
 	m.operator(0, "cd ~/new; gyrum ssh adopt old --drift --auto-confirm && cat host-roles/users.yaml", "groups: [sudo]")
 
-	// The encrypted file can be edited. Once it is text, its changes can be shown and undone.
-	m.operator(0, `cd ~/new; EDITOR='sed -i /needle/d' gyrum secret edit secrets/old/shop-mail.conf.age && gyrum ssh apply old --auto-confirm &&
-		gyrum ssh adopt old file:/etc/shop/mail.conf && rm secrets/old/shop-mail.conf.age`, "in sync with the new roles")
-	m.operator(2, "cd ~/new; sed -i s/587/465/ host-roles/*/files/mail.conf; gyrum ssh check old --diff --show-private", "-port = 587", "+port = 465")
+	// A file with a doubtful value is text, so its changes can be shown and undone.
+	m.operator(2, "cd ~/new; sed -i s/587/465/ host-roles/*/files/mail.conf; gyrum ssh check old --diff --show-private", "+port = 465", "was ${secret:shop-mail-conf}")
 	m.operator(0, "cd ~/new; gyrum ssh apply old --auto-confirm && gyrum ssh undo old --auto-confirm")
-	if got := old.Shell("cat /etc/shop/mail.conf"); got != "port = 587" {
+	if got := old.Shell("head -n 1 /etc/shop/mail.conf"); got != "port = 587" {
 		t.Errorf("the undo leaves %q", got)
 	}
 
