@@ -104,14 +104,13 @@ func (p *proposal) needOneOf(r *Role, candidates []*pkg) {
 	if slices.ContainsFunc(r.Resources, brings) {
 		return
 	}
-	chosen := candidates[max(0, slices.IndexFunc(candidates, func(of *pkg) bool { return !of.Automatic }))]
 	switch other := p.find(brings); {
-	case r.Name == roleShared:
-		p.needPackageFirst(r, chosen)
-	case other != nil:
-		r.after = append(r.after, other)
+	case other == nil:
+		p.needPackage(r, candidates[max(0, slices.IndexFunc(candidates, func(of *pkg) bool { return !of.Automatic }))].Name)
+	case r.Name == roleShared && len(p.units[other.Name]) > 0: // it cannot follow a role that may read its files
+		r.repeatPackage(other, other.Resources[slices.IndexFunc(other.Resources, brings)])
 	default:
-		p.needPackage(r, chosen.Name)
+		r.after = append(r.after, other)
 	}
 }
 

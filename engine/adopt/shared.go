@@ -55,17 +55,12 @@ func (p *proposal) isShared(holder *Role, x Resource, readings map[*Role][]*read
 	return readers > 1
 }
 
-// needPackageFirst declares a package in the role for shared files, which cannot follow the roles that read them. If one of those has
-// the package too, the two declarations are equal, and the answers to its questions come along.
-func (p *proposal) needPackageFirst(shared *Role, of *pkg) {
-	needed := []Resource{NewResource("package", "name", of.Name)}
-	id := needed[0].ID()
-	if other := p.declarer(id); other != nil {
-		needed = slices.DeleteFunc(slices.Clone(other.Resources), func(x Resource) bool { return x.Type == "" || x.ID() != id && !x.preparesPackage })
-	}
-	for _, x := range needed {
-		if !slices.ContainsFunc(shared.Resources, func(known Resource) bool { return known.ID() == x.ID() }) {
-			shared.Resources = append(shared.Resources, x)
+// repeatPackage declares a package of another role too, with the answers to its questions. A host applies equal declarations once.
+func (r *Role) repeatPackage(other *Role, of Resource) {
+	for _, x := range other.Resources {
+		isRepeated := slices.ContainsFunc(r.Resources, func(known Resource) bool { return known.ID() == x.ID() })
+		if x.Type != "" && !isRepeated && (x.ID() == of.ID() || x.preparesPackage) {
+			r.Resources = append(r.Resources, x)
 		}
 	}
 }

@@ -13,3 +13,14 @@ func TestAFileThatSeveralServicesReadComesBeforeThem(t *testing.T) {
 	expectParts(t, string(roleNamed(t, s, "nginx").YAML()), "requires: [shared-files]", "name: nginx.service", "file:/etc/ssl/certs/office.crt")
 	expectParts(t, string(roleNamed(t, s, "app").YAML()), roleShared, "name: app.service", "!nginx")
 }
+
+func TestASharedFileInAPackagesDirectoryBringsThePackage(t *testing.T) {
+	s := adoptAll(t, readMachine(t, machine(t, map[string]string{
+		"/etc/nginx/nginx.conf":           "ssl_certificate /etc/nginx/office.crt;\n",
+		"/etc/systemd/system/app.service": "[Service]\nExecStart=/usr/local/bin/app -c /etc/app.conf\n",
+		"/etc/app.conf":                   "certificate /etc/nginx/office.crt\n",
+		"/etc/nginx/office.crt":           "certificate\n",
+	})), Declared{})
+	expectParts(t, string(roleNamed(t, s, roleShared).YAML()), "office.crt", "{type: package, name: nginx}", "!requires")
+	expectParts(t, string(roleNamed(t, s, "nginx").YAML()), "requires: [shared-files]", "{type: package, name: nginx}", "name: nginx.service")
+}
