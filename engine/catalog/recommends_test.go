@@ -3,6 +3,8 @@ package catalog_test
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/engine/catalog/testdata/fixture"
 )
 
 func TestAPackageKeepsTheRecommendsOfALaterRole(t *testing.T) {
