@@ -34,7 +34,7 @@ var lampSettings = []adoptedSetting{
 	{file: "/etc/apache2/apache2.conf", old: "Timeout 11", new: "Timeout 12", ask: askApache + ` | sed 's/timeout=/Timeout /'`},
 	{file: "/etc/apache2/conf-available/shop.conf", old: "conf1", new: "conf2", ask: askApache},
 	{file: "/etc/apache2/sites-available/shop.conf", old: "site1", new: "site2", ask: askApache},
-	{file: "/etc/apache2/.htpasswd", old: "sesame", new: "simsim", secret: "apache2-user1", content: "{SHA}FY9P5WKjWHrfNwCN/6ZIWv9bFTo=",
+	{file: "/etc/apache2/.htpasswd", old: "sesame", new: "simsim", secret: "apache2-user1-hash", content: "{SHA}FY9P5WKjWHrfNwCN/6ZIWv9bFTo=",
 		ask: `for word in sesame simsim; do curl -sfo /dev/null -u user1:$word http://127.0.0.1/staff/ && echo $word; done`},
 	{file: "/var/www/shop/staff/index.html", old: "page1", new: "page2",
 		ask: `for word in sesame simsim; do curl -sf -u user1:$word http://127.0.0.1/staff/; done`},
