@@ -181,6 +181,9 @@ func (p *program) setSecret(cmd *cobra.Command, f *secretFlags, name string, val
 		if v.Exists(file) && !f.force {
 			return false, errors.New("the secret exists; replace it with --force")
 		}
+		if cmd.Name() == "generate" && v.IsWholeFile(file) {
+			return false, errors.New("it is a key or a whole file, and no password; change it with gyrum secret edit or gyrum secret set")
+		}
 		if namesake := v.Namesake(file); namesake != "" && len(v.Users(file)) == 0 {
 			v.Notes = append(v.Notes, "no host uses "+file+"; "+namesake)
 		}

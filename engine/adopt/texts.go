@@ -78,12 +78,16 @@ func (p *proposal) addContents() {
 }
 
 func (f *adoptedFile) addPassword(v *vault, place passwords.Place) *password {
-	if !place.IsDoubtful {
-		return v.add(place.Value, f.role.prefixed(cmp.Or(place.Name, "password")))
+	hint := cmp.Or(place.Name, "password")
+	if place.IsDoubtful {
+		hint = cmp.Or(place.Name, filepath.Base(f.path))
+	}
+	if place.IsHash && !strings.Contains(strings.ToLower(hint), "hash") {
+		hint += "-hash"
 	}
 	isNew := v.byValue[place.Value] == nil
-	pw := v.add(place.Value, f.role.prefixed(cmp.Or(place.Name, filepath.Base(f.path))))
-	pw.isDoubtful = pw.isDoubtful || isNew
+	pw := v.add(place.Value, f.role.prefixed(hint))
+	pw.isDoubtful = place.IsDoubtful && (pw.isDoubtful || isNew)
 	return pw
 }
 
@@ -197,7 +201,7 @@ func (f *adoptedFile) addContent(m *Machine, v *vault) {
 	if hasPlaces && err != nil {
 		f.obstacle = cmp.Or(f.obstacle, passwords.Inseparable)
 	}
-	if f.obstacle == "" && f.text.IsSensitive() && f.text.HasOwnText() {
+	if f.obstacle == "" && (f.text.IsSensitive() || hasPlaces) && f.text.HasOwnText() {
 		r.readable = append(r.readable, f.path)
 	}
 	isPlain := f.obstacle == "" && !hasPlaces
@@ -314,7 +318,7 @@ func (pw *password) noteMentions(files []*adoptedFile) {
 	}
 	if len(paths) > 0 && len(pw.users) > 0 {
 		r := pw.users[0]
-		r.Notes = append(r.Notes, fmt.Sprintf("the password %s is an ordinary word or name, which adopt has replaced only where it is a password; it also stands in %s, so rotate it",
+		r.Notes = append(r.Notes, fmt.Sprintf("the password %s is an ordinary word or name, which adopt has replaced only where it is a password; it also stands in %s, so write its placeholder where that is the password, and rotate it",
 			pw.name, firstOf(paths)))
 	}
 }

@@ -26,6 +26,9 @@ var (
 	directiveName = lazy.Regexp(`^(\s*([a-z][a-z_.-]*))\s+\S`)
 	longJumble    = lazy.Regexp(`[[:alnum:]]{13}`)
 
+	// shortOption matches the option that most programs take a password with.
+	shortOption = lazy.Regexp(`(^|\s)-[pP]`)
+
 	separator = lazy.Regexp(`[=:,;/?&@()<>\[\]{}]+`)
 	authority = lazy.Regexp(`://([^/]*/)?$`)
 	// structure matches a line of one word that is a heading, a path, or a statement.
@@ -66,7 +69,7 @@ func (t *Text) markDoubtful(isStrict bool) {
 		case l.isPublic, isContinuation:
 		case isStrict:
 			t.markDoubtfulIn(l, allOdd)
-		case hasPassword && l.syntax != code, t.speaksOfSecret(*l):
+		case hasPassword && l.syntax != code, t.speaksOfSecret(*l), l.hasWords() && shortOption().MatchString(l.text):
 			t.markDoubtfulIn(l, alsoJumbles)
 		case !isMinified:
 			t.markDoubtfulIn(l, onlyTokens)
@@ -97,7 +100,7 @@ func (t *Text) markDoubtfulIn(l *markedLine, r rigour) {
 			from, to := t.Vocabulary.valueIn(span, isHarmless)
 			value := span[from:to]
 			isJumble := len(value) >= minJumble && strings.ContainsFunc(value, unicode.IsDigit)
-			isIdentifier := namesPublicValue(l.text[:at[0]+from]) || asset().MatchString(span)
+			isIdentifier := !hasSecretName(t.Path) && namesPublicValue(l.text[:at[0]+from]) || asset().MatchString(span)
 			isSecretLike := !isIdentifier && (isJumble || t.Vocabulary.hasToken(span))
 			if value != "" && (isCertain || r == allOdd || isSecretLike) {
 				l.addDoubtful(at[0]+from, at[0]+to)
@@ -144,7 +147,10 @@ func hasSecretShape(text string) bool { return catalog.Conceal(text) != text }
 // valueIn returns the part of a doubtful span that is neither punctuation nor words, such as the token in a URL.
 func (v Vocabulary) valueIn(span string, isHarmless func(string) bool) (from, to int) {
 	from = len(span) - len(strings.TrimLeft(span, " \t\"'`([{<>"))
-	to = max(from, len(strings.TrimRight(span, " \t\"'`)]}>,;")))
+	to = max(from, len(strings.TrimRight(span, " \t\"'`)]}>,;:")))
+	if strings.HasPrefix(strings.ToLower(span), "-p") && to > len("-p") {
+		from = len("-p")
+	}
 	start, end := from, to
 	separators := separator().FindAllStringIndex(span[start:end], -1)
 	for _, at := range separators {

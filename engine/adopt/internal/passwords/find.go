@@ -20,6 +20,8 @@ type Place struct {
 	Value, Meant string
 	// IsDoubtful is set if it only may be a password, so that it is not searched for elsewhere.
 	IsDoubtful bool
+	// IsHash is set if its line shows it to be a hash, although it does not name its method.
+	IsHash bool
 
 	from, to int
 	filter   string
@@ -68,6 +70,7 @@ var forms = []form{
 	{pattern: lazy.Regexp(`\b(?P<name>ipmitool|mosquitto_[ps]ub)\s(?:[^|;&]*?\s)?-P\s*`)},
 	{pattern: lazy.Regexp(`\b(?P<name>smbclient)\s(?:[^|;&]*?\s)?-U\s*["']?[^\s%]+%`)},
 	{pattern: lazy.Regexp(`\becho\s+["']?(?P<name>[\w.-]+):`), line: lazy.Regexp(`\|\s*(sudo\s+)?chpasswd\b`)},
+	{pattern: lazy.Regexp(`(?i)[;"'](?P<name>pwd)=(?P<value>[^;"']+)`)}, // a connection string
 	{pattern: lazy.Regexp(`\s` + passwordOption + `\s+`)},
 	{pattern: lazy.Regexp(`(?i)\b(?:IDENTIFIED\s+BY|(?:WITH|LOGIN|ENCRYPTED)\s+PASSWORD)\s+`), isQuoted: true},
 	{pattern: lazy.Regexp(`(?:\bmysqli_connect|\bnew\s+\\?(?:mysqli|PDO)|\bDBI->connect)\(\s*` + argument + argument), isQuoted: true},
@@ -89,8 +92,9 @@ var (
 	assignment = lazy.Regexp(`([A-Za-z_][\w.-]*)(["']?\]?(?:: str)?\s*(?:=>|:=|=|:)\s*)`)
 	directive  = lazy.Regexp(`^\s*(?:[#;]+\s*)?["']?([A-Za-z_][\w.-]*)["']?\s+`)
 	// settingStart matches what can precede the name of a setting in its line.
-	settingStart = lazy.Regexp(`^\s*(export\s+|set\s+|-\s+|env\[)?["'$]?$`)
-	stringPrefix = lazy.Regexp(`^[bru]["']`)
+	settingStart     = lazy.Regexp(`^\s*(export\s+|set\s+|-\s+|env\[)?["'$]?$`)
+	operatorOrOption = lazy.Regexp(`^([=:]|-[A-Za-z]{1,4}\s)`)
+	stringPrefix     = lazy.Regexp(`^[bru]["']`)
 
 	// soundsSecret is a quick test that every name of a secret passes.
 	soundsSecret = lazy.Regexp(`(?i)pass|pw|secret|token|key|cred|auth|pin|salt|seed|pepper|psk|community`)
@@ -144,7 +148,11 @@ func isRandom(value string) bool {
 
 // passwords returns the places in which the line has a password, in no order. The other lines of its file may reveal more.
 func (l line) passwords(more ...Place) (places []Place) {
-	for _, p := range slices.Concat(l.inForms(forms), l.named(), l.passedOn(), l.inList(), more) {
+	inForms, rest := l.inForms(forms), l
+	for _, p := range inForms { // a password that ends in "secret" is no name of a setting
+		rest.text = decide(rest.text, p.from, p.to)
+	}
+	for _, p := range slices.Concat(inForms, rest.named(), l.passedOn(), l.inList(), more) {
 		p = l.inScalar(p)
 		p.IsDoubtful = l.isComment() && !Vocabulary(nil).hasToken(l.text[p.from:p.to]) // it may be an example
 		if l.isLiteral(p) && !overlaps(places, p) {
@@ -213,7 +221,7 @@ func (l line) named() (places []Place) {
 		}
 	}
 	match := directive().FindStringSubmatchIndex(l.text)
-	if match != nil && l.syntax != code && strings.IndexAny(l.text[match[1]:], "=:") != 0 {
+	if match != nil && l.syntax != code && !operatorOrOption().MatchString(l.text[match[1]:]) {
 		if p, found := l.valueAt(match[1], false); found {
 			p.Name = l.text[match[2]:match[3]]
 			places = append(places, p)

@@ -6,11 +6,13 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/passwd"
 )
 
 var (
 	// account matches a line of a table of accounts: the name, the password, and any further fields as in passwd(5).
 	account       = lazy.Regexp(`^([A-Za-z_][\w.@-]*):([^\s/].*?)(:\d*:\d*(?::.*)?)?$`)
+	oldCrypt      = lazy.Whole(`[./[:alnum:]]{13}`)
 	tableFileName = lazy.Regexp(`(?i)passw|secrets|cred`)
 )
 
@@ -22,18 +24,20 @@ func (t *Text) markAccounts() {
 	if !isRevealed || t.syntax() != unknown || pgpassName().MatchString(t.Path) || slices.ContainsFunc(t.lines, isOther) {
 		return
 	}
+	hasHash := slices.ContainsFunc(t.Places(), func(p Place) bool { return passwd.HashMethod(p.Value) != "" })
 	for i, l := range t.lines {
-		if l.isPublic || !l.isContent() || len(l.places) > 0 {
+		if l.isPublic || !l.isContent() {
 			continue
 		}
 		match := account().FindStringSubmatchIndex(l.text)
 		p := Place{Name: l.text[match[2]:match[3]], from: match[4], to: match[5]}
 		password := l.text[p.from:p.to]
 		switch {
-		case len(password) == 1, strings.Contains(password, "${secret"): // a single character locks the account
+		case overlaps(l.places, p), len(password) == 1, strings.Contains(password, "${secret"): // a single character locks the account
 		case strings.Contains(password, ":"):
 			t.lines[i].isAmbiguous = true
 		default:
+			p.IsHash = hasHash && oldCrypt().MatchString(password)
 			t.lines[i].places = []Place{l.decode(p)}
 		}
 	}
@@ -42,6 +46,8 @@ func (t *Text) markAccounts() {
 var (
 	// listSyntax matches what stands between two arguments in a list, and listItem an argument on a line of its own.
 	listSyntax = lazy.Regexp(`["']?,\s*["']?|\[\s*["']?`)
+	nameField  = lazy.Regexp(`^[\s-]*"?(?:name|key)"?:\s*["']?([\w.-]+)["']?,?\s*$`)
+	valueField = lazy.Regexp(`^\s*"?value"?:\s*`)
 	listItem   = lazy.Regexp(`^\s*(?:-\s+["']?|["'])(.*?)["']?,?\s*$`)
 )
 
@@ -67,8 +73,17 @@ func (l line) inList() (places []Place) {
 	return places
 }
 
-// afterOption returns the password in an argument on a line of its own, if the line above has an option that takes one.
+// afterOption returns the password in an argument on a line of its own, if the line above has an option that takes one. It does
+// the same for a value below its name.
 func (l line) afterOption(above string) []Place {
+	name, value := nameField().FindStringSubmatch(above), valueField().FindStringIndex(l.text)
+	if name != nil && value != nil {
+		p, found := l.valueAt(value[1], true)
+		p.Name = name[1]
+		if found && meansSecret(p.Name, l.text[p.from:p.to]) {
+			return []Place{p}
+		}
+	}
 	option, item := listItem().FindStringSubmatch(above), listItem().FindStringSubmatchIndex(l.text)
 	if option == nil || item == nil || strings.HasPrefix(l.text[item[2]:], "-") || !wholeOption().MatchString(option[1]) {
 		return nil
@@ -82,3 +97,16 @@ func (l line) afterOption(above string) []Place {
 const passwordOption = `--(?P<name>(?:[a-z0-9-]+-)?(?:requirepass|pass(?:word|wd|phrase)?|token|secret))`
 
 var wholeOption = lazy.Whole(passwordOption)
+
+var (
+	longHex = lazy.Regexp(`[[:xdigit:]]{32}$`)
+	// beforeHash matches what precedes the hexadecimal digits of a hash: its method, a mark, or a user and a realm.
+	beforeHash = lazy.Regexp(`(?i)sha\d|md5|pbkdf2|hash|[\s"'][#*]$|^[^\s:]+:[^:]+:$`)
+)
+
+// showsHash reports whether a place has hexadecimal digits that its line calls a hash.
+func (l line) showsHash(p Place) bool {
+	upToValue := l.text[:p.to]
+	hasMethod := strings.HasPrefix(p.Value, "md5") || beforeHash().MatchString(strings.TrimRight(upToValue, "0123456789abcdefABCDEF"))
+	return hasMethod && longHex().MatchString(upToValue)
+}

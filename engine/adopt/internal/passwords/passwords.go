@@ -99,7 +99,10 @@ func (t *Text) isOnePassword() bool {
 // Places returns the places of the passwords.
 func (t *Text) Places() (all []Place) {
 	for _, l := range t.lines {
-		all = append(all, l.places...)
+		for _, p := range l.places {
+			p.IsHash = p.IsHash || l.showsHash(p)
+			all = append(all, p)
+		}
 	}
 	return all
 }

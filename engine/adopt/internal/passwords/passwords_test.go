@@ -79,6 +79,13 @@ func TestPasswordsBecomePlaceholders(t *testing.T) {
 		{"rsyncd.secrets", "# users\ncopier:papertray\n", "# users\ncopier:${secret:a}\n", "papertray"},
 		{"users", "alerts:{PLAIN}tall green ladder\n", "alerts:{PLAIN}${secret:a}\n", "tall green ladder"},
 		{"users", "scanner:{PLAIN}copyroom:1000:1000::/home/a\n", "scanner:{PLAIN}${secret:a}:1000:1000::/home/a\n", "copyroom"},
+		{"users", "carol:{PLAIN}hunter2secret:5001:5001::/home/carol\n", "carol:{PLAIN}${secret:a}:5001:5001::/home/carol\n", "hunter2secret"},
+		{"passwd", "bert:B3rtPlainPw:5000:5000::/srv/bert\n", "bert:${secret:a}:5000:5000::/srv/bert\n", "B3rtPlainPw"},
+		{"a.json", `{"db":"Server=db;Uid=sa;Pwd=C0nnStr1ngPw;"}`, `{"db":"Server=db;Uid=sa;Pwd=${secret:a|json};"}`, "C0nnStr1ngPw"},
+		{"a.yml", "- name: DB_PASSWORD\n  value: sunshine\n", "- name: DB_PASSWORD\n  value: ${secret:a}\n", "sunshine"},
+		{"a.sh", "htpasswd -b /tmp/x al Htp4sswdB", "htpasswd -b /tmp/x al ${secret:a}", "Htp4sswdB"},
+		{"a.sh", "pack -pS3venZipPw a", "pack -p${secret:a} a", "S3venZipPw"},
+		{"a.conf", "url smtp://anna%40example.org:Slash9Pass@mx", "url smtp://anna%40example.org:${secret:a|url}@mx", "Slash9Pass"},
 		{"users", "mmueller:{SHA512-CRYPT}$6$Xk7pQ2vL$m9Rt4wZq81mW0x/Lp4::::\n", "mmueller:{SHA512-CRYPT}${secret:a}::::\n", "$6$Xk7pQ2vL$m9Rt4wZq81mW0x/Lp4"},
 		{"passwd", "sensor:$7$101$Xk7pQ2vL$m9Rt4wZq81+W0x==\n", "sensor:${secret:a}\n", "$7$101$Xk7pQ2vL$m9Rt4wZq81+W0x=="},
 		{"a.yml", `command: ["server", "--password", "two words", "-v"]`, `command: ["server", "--password", "${secret:a|json}", "-v"]`, "two words"},
@@ -233,6 +240,7 @@ func TestWhatKeepsAFileFromBeingText(t *testing.T) {
 		{File{Path: "/etc/keycloak.crt", Content: certificate, IsPrivate: true}, ""},
 		{File{Content: "\x7fELF\x00xq", IsPrivate: true}, Binary},
 		{File{Content: strings.ReplaceAll(certificate, "CERTIFICATE", "EC PRIVATE KEY")}, Key},
+		{File{Path: "/etc/site.der", Content: "0.\x02\x01\x000\x05"}, Key},
 		{File{Path: "/etc/site.p12", Content: "0\x82\x00"}, Key},
 		{File{Content: "\xff\xfea\x00"}, Unsearchable},
 		{File{Content: "p\x00a\x00s\x00s\x00=\x00x\x00"}, Unsearchable},
@@ -245,6 +253,21 @@ func TestWhatKeepsAFileFromBeingText(t *testing.T) {
 		got, _ := separated(t, c.file)
 		if want := cmp.Or(string(c.want), c.file.Content); got != want {
 			t.Errorf("%q becomes %q, want %q", c.file.Content, got, want)
+		}
+	}
+}
+
+func TestAHashWithoutItsMethodIsKnownByItsLine(t *testing.T) {
+	const digits = "4f9c2a7be01d4c554f9c2a7be01d4c55"
+	for content, want := range map[string]bool{
+		"ann:$apr1$abcdefgh$abcdefghijklmnopqrstuv\ndan:Xk7pQ2vLm9Rt4\n": true, "dig:realm:" + digits: true, `"pool" "md5` + digits + `"`: true,
+		"user alice on #" + digits: true, "root_password_sha2 = " + digits: true, "token = " + digits: false,
+	} {
+		text := Read(File{Path: "/etc/a", Content: content, IsPrivate: true})
+		text.MarkDoubtful()
+		places := text.Places()
+		if len(places) == 0 || places[len(places)-1].IsHash != want {
+			t.Errorf("%q has the places %+v", content, places)
 		}
 	}
 }

@@ -62,7 +62,7 @@ var (
 	notation = lazy.Regexp(strings.Join([]string{
 		`(\\?%[A-Za-z][-_:./T]?){2,}|%[sd]\b|(^|[\s"'\[])(%[A-Za-z]{1,4}[/:\]]?)+|\\[nrt]|\[\^?(a-[zf]|A-[ZF]|0-9)+`, // formats, escapes and ranges
 		`\d{4}-\d\d-\d\dT\d\d:|\b[[:xdigit:]]{2}(:[[:xdigit:]]{2}){5}\b`,                                             // times and hardware addresses
-		`\{(S?SHA\d*|MD5|BLF|ARGON2ID?)(-CRYPT)?\}|\$\{\w\}|\{\w\}|\$[{(]|[-=]>|>&\d|</`,
+		`%40|\{(S?SHA\d*|MD5|BLF|ARGON2ID?)(-CRYPT)?\}|\$\{\w\}|\{\w\}|\$[{(]|[-=]>|>&\d|</`,
 		`\b((?i:rfc)\d{3,4}|SC\d{4}|[xX]509v3)\b|\b[xX]11`,
 		`-X(m[snx]|ss)\d{1,6}[kKmMgG]?\b|-XX:[+-]?|G1GC\b`, // options of Java
 	}, "|"))

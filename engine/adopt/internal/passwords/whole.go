@@ -29,11 +29,13 @@ var (
 	publicHeader  = lazy.Regexp(`^\s*-----BEGIN [A-Z\d ]*(CERTIFICATE|PUBLIC KEY|PARAMETERS|CRL)[A-Z ]*-----\s*$`)
 	encodedLine   = lazy.Regexp(`^\s*[\w+/=.]*\s*$`)
 	binaryKeyName = lazy.Regexp(`\.(key|p12|pfx|jks|keytab)$`)
+	// binaryKey matches the beginning of a private key in DER: a sequence that begins with its version.
+	binaryKey = lazy.Regexp(`(?s)^0.{1,3}\x02\x01[\x00\x01\x03]`)
 	// wideText matches the beginning of a text in UTF-16 without a byte order mark.
 	wideText = lazy.Regexp(`^\x00?([\t-~]\x00){6}`)
 
 	secretFileName = lazy.Regexp(`(?i)pass|secret|token|key|cred|(^|[._-])pwd?($|[._-])|(^|[._-])(auth|psk|pin)$`)
-	publicKeyName  = lazy.Regexp(`(?i)\.pub$|public|pubkey`)
+	publicKeyName  = lazy.Regexp(`(?i)\.pub$|public|pubkey|authorized_keys`)
 )
 
 // hasSecretName reports whether the name of a file means a secret.
@@ -55,7 +57,7 @@ func (t *Text) Obstacle() Obstacle {
 	switch {
 	case isWide(t.Content):
 		return Unsearchable
-	case slices.ContainsFunc(t.lines, hasKey), t.isBinary && binaryKeyName().MatchString(t.Path):
+	case slices.ContainsFunc(t.lines, hasKey), t.isBinary && binaryKeyName().MatchString(t.Path), binaryKey().MatchString(t.Content):
 		return Key
 	case !isProtected:
 		return ""

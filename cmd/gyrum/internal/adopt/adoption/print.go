@@ -40,7 +40,7 @@ func Print(w io.Writer, omitted []adopt.Omission, command string) {
 // PrintReadable lists the files that may have brought a secret into the catalog.
 func PrintReadable(w io.Writer, files []adopt.Readable) {
 	if len(files) > 0 {
-		fmt.Fprintln(w, "read these before you commit; they are private on the host or have a password, and adopt cannot recognize every secret:")
+		fmt.Fprintln(w, "read these before you commit; they are private on the host or have a secret, and adopt cannot recognize every secret:")
 	}
 	for _, f := range files {
 		fmt.Fprintln(w, "  "+text.Clean(f.In+" ("+f.Path+")"))

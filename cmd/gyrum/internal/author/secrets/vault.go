@@ -11,6 +11,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"filippo.io/age"
 
@@ -145,16 +146,33 @@ func (v *Vault) CheckHash(file string, value []byte) error {
 	}
 	old, err := v.Value(file)
 	method := passwd.HashMethod(string(old))
+	hasHashName := hashName().MatchString(path.Base(file))
 	switch {
-	case err != nil && hashName().MatchString(file) && passwd.HashMethod(string(value)) == "":
-		return errors.New("its name says that it is a password hash, and the new value is none")
 	case method != "" && !passwd.CanReplaceHash(string(old), string(value)):
-		return fmt.Errorf("it is a password hash that begins with %s, and the new value is not", method)
+		return fmt.Errorf("it is a password hash that begins with %s, and the new value is no complete hash of that kind", method)
+	case method != "", !hasHashName, passwd.HashMethod(string(value)) != "":
+		return nil
+	case err != nil || !hasSameShape(strings.TrimSpace(string(old)), strings.TrimSpace(string(value))):
+		return errors.New("its name says that it is a password hash, and the new value does not look like one of its kind")
 	}
 	return nil
 }
 
-var hashName = lazy.Regexp(`[-_.]hash(-\d+)?\.age$`)
+var (
+	hashName = lazy.Regexp(`[-_.]hash[-_.]`)
+	longHex  = lazy.Regexp(`[[:xdigit:]]{32}$`)
+)
+
+// hasSameShape compares two hashes that do not name their method.
+func hasSameShape(old, value string) bool {
+	return len(old) == len(value) && longHex().MatchString(old) == longHex().MatchString(value)
+}
+
+// IsWholeFile reports whether a secret is known to have several lines or to be binary, so that no password can take its place.
+func (v *Vault) IsWholeFile(file string) bool {
+	old, err := v.Value(file)
+	return err == nil && (!utf8.Valid(old) || strings.ContainsAny(strings.TrimSpace(string(old)), "\n\x00"))
+}
 
 func (v *Vault) put(file string, value []byte) error {
 	keys, _, err := v.keys(file)
