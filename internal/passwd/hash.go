@@ -12,6 +12,8 @@ var (
 	// method matches the part of a hash that names its method, and ofSystem the methods that crypt(3) tells apart by itself.
 	method   = lazy.Regexp(`^(\{[^}]+\}|\$?[^$]+\$)`)
 	ofSystem = lazy.Regexp(`^\$(1|2[aby]|5|6|g?y)\$`)
+	// ofWebServer matches the methods of web servers, which know those of crypt(3) too.
+	ofWebServer = lazy.Whole(`\$apr1\$`, `\{SHA\}`)
 	// schemeOfHash matches a scheme in front of a hash that names its method itself.
 	schemeOfHash = lazy.Regexp(`^\{[\w.-]+\}\$`)
 )
@@ -31,5 +33,8 @@ func HashMethod(value string) string {
 // CanReplaceHash reports whether a program that verifies one hash is likely to verify another.
 func CanReplaceHash(old, value string) bool {
 	before, now := HashMethod(old), HashMethod(value)
+	if ofWebServer().MatchString(before) {
+		return ofWebServer().MatchString(now) || ofSystem().MatchString(now)
+	}
 	return before == now || ofSystem().MatchString(before) && ofSystem().MatchString(now)
 }
