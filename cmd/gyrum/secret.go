@@ -28,7 +28,7 @@ type secretFlags struct {
 	notAHash       bool
 }
 
-const notAHashHelp = "replace a password hash even if the new value is no hash of the same kind"
+const notAHashHelp = "replace a password hash even if the new value is not a hash of the same kind"
 
 const identityHelp = "private age or SSH key that decrypts secrets, a `FILE`; by default $GYRUM_IDENTITY, or else --key"
 
@@ -182,7 +182,7 @@ func (p *program) setSecret(cmd *cobra.Command, f *secretFlags, name string, val
 			return false, errors.New("the secret exists; replace it with --force")
 		}
 		if cmd.Name() == "generate" && v.IsWholeFile(file) {
-			return false, errors.New("it is a key or a whole file, and no password; change it with gyrum secret edit or gyrum secret set")
+			return false, errors.New("it is a key or a whole file, and not a password; change it with gyrum secret edit or gyrum secret set")
 		}
 		if namesake := v.Namesake(file); namesake != "" && len(v.Users(file)) == 0 {
 			v.Notes = append(v.Notes, "no host uses "+file+"; "+namesake)

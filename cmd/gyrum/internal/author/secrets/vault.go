@@ -138,7 +138,7 @@ func (v *Vault) Set(file string, value []byte) error {
 	return v.put(file, value)
 }
 
-// CheckHash returns an error if a file has a password hash, and a value is no hash of that kind. A service would take the value for one,
+// CheckHash returns an error if a file has a password hash, and a value is not a hash of that kind. A service would take the value for one,
 // and refuse every login. If the file cannot be decrypted, its name decides.
 func (v *Vault) CheckHash(file string, value []byte) error {
 	if !v.Exists(file) {
@@ -149,7 +149,7 @@ func (v *Vault) CheckHash(file string, value []byte) error {
 	hasHashName := hashName().MatchString(path.Base(file))
 	switch {
 	case method != "" && !passwd.CanReplaceHash(string(old), string(value)):
-		return fmt.Errorf("it is a password hash that begins with %s, and the new value is no complete hash of that kind", method)
+		return fmt.Errorf("it is a password hash that begins with %s, and the new value is not a complete hash of that kind", method)
 	case method != "", !hasHashName, passwd.HashMethod(string(value)) != "":
 		return nil
 	case err != nil || !hasSameShape(strings.TrimSpace(string(old)), strings.TrimSpace(string(value))):
