@@ -23,6 +23,7 @@ import (
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/inventory"
+	"gyrum.ai/internal/mounttab"
 )
 
 // Host is the machine that is read.
@@ -41,6 +42,7 @@ type Host struct {
 	sockets  host.Sockets
 	programs program.Runner
 	docker   docker.Reader
+	foreign  []mounttab.Mount
 }
 
 // name is the inverse of path.
@@ -74,6 +76,8 @@ type Role struct {
 	directories []string
 	// parents are the roles that declare its parent directories, and after those that provide anything else.
 	parents, after []*Role
+	// named are the paths that its files name, and that some role declares.
+	named []string
 	// inputs has the new files that units of the catalog read.
 	inputs []input
 	// expanded is set if the manifest has placeholders.
@@ -85,6 +89,8 @@ type Role struct {
 	replacesLines []string
 	// private has the files that are encrypted whole, although they have no password.
 	private []string
+	// readable has the files that are private or have a password, and whose text is in the role.
+	readable []string
 }
 
 // Declared is what the catalog already declares for the host. It is not proposed again.
@@ -99,7 +105,7 @@ type Declared struct {
 	Resources []drift.Resource
 	// Secrets has the values of the secrets that the resources refer to. It is optional. A password among them is not stored again.
 	Secrets map[drift.SecretRef][]byte
-	// Plain makes Take declare the named files as text, also if they may have a secret besides their passwords.
+	// Plain makes Take write the doubtful values of the named files as they are. Only passwords get placeholders.
 	Plain bool
 }
 
@@ -151,7 +157,7 @@ type Machine struct {
 
 // Read finds out what is on a host.
 func Read(ctx context.Context, h Host) (*Machine, error) {
-	m := &Machine{host: h, installed: readInstallation(h), originals: map[string]original{}}
+	m := &Machine{host: h.withForeignMounts(), installed: readInstallation(h), originals: map[string]original{}}
 	if err := m.readPackages(); err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ var notSearched = lazy.Regexp(`^(\.git|\.cache|\.?venv|node_modules|vendor|\.vim
 
 // noteCopies names the undeclared files that also have a password of the new roles, because a rotation does not change them.
 func (p *proposal) noteCopies(v *vault, adopted []*adoptedFile) {
-	used := slices.DeleteFunc(v.sorted(), func(pw *password) bool { return len(pw.users) == 0 })
+	used := slices.DeleteFunc(v.sorted(), func(pw *password) bool { return len(pw.users) == 0 || pw.isDoubtful })
 	if len(used) == 0 {
 		return
 	}
@@ -108,6 +108,9 @@ func (m *Machine) smallFiles(skipped map[string]bool) (paths []string) {
 
 // someEntries returns a limited number of a directory's entries by name, or none if it cannot be read.
 func (m *Machine) someEntries(dir string) []fs.DirEntry {
+	if m.host.isForeign(dir) {
+		return nil
+	}
 	f, err := os.OpenFile(m.host.path(dir), os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
 		return nil

@@ -104,11 +104,14 @@ func (p *proposal) needOneOf(r *Role, candidates []*pkg) {
 	if slices.ContainsFunc(r.Resources, brings) {
 		return
 	}
-	if other := p.find(brings); other != nil {
+	switch other := p.find(brings); {
+	case other == nil:
+		p.needPackage(r, candidates[max(0, slices.IndexFunc(candidates, func(of *pkg) bool { return !of.Automatic }))].Name)
+	case r.Name == roleShared && len(p.units[other.Name]) > 0: // it cannot follow a role that may read its files
+		r.repeatPackage(other, other.Resources[slices.IndexFunc(other.Resources, brings)])
+	default:
 		r.after = append(r.after, other)
-		return
 	}
-	p.needPackage(r, candidates[max(0, slices.IndexFunc(candidates, func(of *pkg) bool { return !of.Automatic }))].Name)
 }
 
 // needReaders declares the packages without which the role's resources have no effect.
@@ -175,7 +178,12 @@ func (p *proposal) link(all []*Role) {
 				})
 			})
 		},
-		func(r *Role) []*Role { return r.after },
+		func(r *Role) (others []*Role) {
+			for _, path := range r.named {
+				others = append(others, p.owner(path))
+			}
+			return append(others, r.after...)
+		},
 		func(r *Role) (others []*Role) { // an added service may need any program and any database
 			for _, u := range p.units[r.Name] {
 				if u.local() && u.runs() {

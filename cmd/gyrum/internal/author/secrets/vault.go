@@ -11,11 +11,14 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"filippo.io/age"
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/atomicfile"
+	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/passwd"
 )
 
 // Dir is where a catalog usually has its secrets. poolDir has the private keys of pools, encrypted for people only.
@@ -133,6 +136,42 @@ func (v *Vault) Set(file string, value []byte) error {
 		return fmt.Errorf("the value is larger than %d bytes", MaxValue)
 	}
 	return v.put(file, value)
+}
+
+// CheckHash returns an error if a file has a password hash, and a value is not a hash of that kind. A service would take the value for one,
+// and refuse every login. If the file cannot be decrypted, its name decides.
+func (v *Vault) CheckHash(file string, value []byte) error {
+	if !v.Exists(file) {
+		return nil
+	}
+	old, err := v.Value(file)
+	method := passwd.HashMethod(string(old))
+	hasHashName := hashName().MatchString(path.Base(file))
+	switch {
+	case method != "" && !passwd.CanReplaceHash(string(old), string(value)):
+		return fmt.Errorf("it is a password hash that begins with %s, and the new value is not a complete hash of that kind", method)
+	case method != "", !hasHashName, passwd.HashMethod(string(value)) != "":
+		return nil
+	case err != nil || !hasSameShape(strings.TrimSpace(string(old)), strings.TrimSpace(string(value))):
+		return errors.New("its name says that it is a password hash, and the new value does not look like one of its kind")
+	}
+	return nil
+}
+
+var (
+	hashName = lazy.Regexp(`[-_.]hash[-_.]`)
+	longHex  = lazy.Regexp(`[[:xdigit:]]{32}$`)
+)
+
+// hasSameShape compares two hashes that do not name their method.
+func hasSameShape(old, value string) bool {
+	return len(old) == len(value) && longHex().MatchString(old) == longHex().MatchString(value)
+}
+
+// IsWholeFile reports whether a secret is known to have several lines or to be binary, so that no password can take its place.
+func (v *Vault) IsWholeFile(file string) bool {
+	old, err := v.Value(file)
+	return err == nil && (!utf8.Valid(old) || strings.ContainsAny(strings.TrimSpace(string(old)), "\n\x00"))
 }
 
 func (v *Vault) put(file string, value []byte) error {
