@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/compose"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/inventory"
@@ -35,6 +36,11 @@ func (p *proposal) projects() {
 		}
 		r := p.roleOfProject(found)
 		what := "the Compose project " + found.Project
+		if file := p.declaredComposeFile(found); file != "" {
+			why := "the catalog declares " + file + " already, so a unit or a command may manage its containers, and the project must not have two managers"
+			r.Omitted = append(r.Omitted, Omission{What: what, Reason: Skipped, Detail: why, Adopt: []string{"compose:" + found.WorkingDir}})
+			continue
+		}
 		proj, err := p.addProject(r, found)
 		if err != nil {
 			r.omit(what, Unsupported, err.Error())
@@ -49,6 +55,20 @@ func (p *proposal) projects() {
 		r.upToDate = append(r.upToDate, x.ID())
 	}
 	p.singleContainers()
+}
+
+// declaredComposeFile returns one of a project's Compose files that the catalog provides, itself or in a checkout, or "".
+func (p *proposal) declaredComposeFile(found inventory.Project) string {
+	for _, file := range p.m.labelledFiles(found, found.ConfigFiles) {
+		isFile := func(path string) bool { return p.m.resolved(path) == p.m.resolved(file) }
+		isCheckout := func(res drift.Resource) bool {
+			return res.Type == "git" && subpath.Within(file, p.m.resolved(res.Text("path")))
+		}
+		if slices.ContainsFunc(p.known.Paths, isFile) || slices.ContainsFunc(p.known.Resources, isCheckout) {
+			return file
+		}
+	}
+	return ""
 }
 
 // takeProject also declares a project to which projects objects. The first apply then brings it up.
