@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -43,6 +44,8 @@ type Container struct {
 	Publishes bool
 	// Networks has the sorted names of the networks to which it is attached.
 	Networks []string
+	// NetworkOf is the id or the name of the container whose network it shares, or "".
+	NetworkOf string
 }
 
 // Compose has the labels that Compose sets. Project is empty for a container outside any project.
@@ -98,6 +101,20 @@ type Mount struct {
 	// Source is the path on the host, and Destination that in the container. Only a volume has a Name.
 	Source, Destination, Name string
 	Writable                  bool
+}
+
+// WritableData describes the first volume or path of the host to which a container can write, or returns "".
+func (c Container) WritableData() string {
+	for _, m := range c.Mounts {
+		switch {
+		case !m.Writable || m.Kind == "tmpfs":
+		case m.Kind == "volume":
+			return "the volume at " + m.Destination
+		default:
+			return cmp.Or(m.Source, m.Destination)
+		}
+	}
+	return ""
 }
 
 // Port is a published port.

@@ -55,6 +55,7 @@ type inspected struct {
 	}
 	HostConfig struct {
 		AutoRemove    bool
+		NetworkMode   string
 		PortBindings  map[string][]binding
 		RestartPolicy struct{ Name string }
 	}
@@ -108,6 +109,9 @@ func decodeContainer(body []byte) (Container, error) {
 		Created:       in.Created,
 		Started:       in.State.StartedAt,
 		Finished:      in.State.FinishedAt,
+	}
+	if owner, isShared := strings.CutPrefix(in.HostConfig.NetworkMode, "container:"); isShared {
+		c.NetworkOf = owner
 	}
 	if slices.Contains([]Health{Starting, Healthy, Unhealthy}, in.State.Health.Status) {
 		c.Health = in.State.Health.Status

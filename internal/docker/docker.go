@@ -1,5 +1,5 @@
 // Package docker reads the containers of a host's Docker daemon. Whoever can use the daemon's socket is root, so this is the only
-// package that opens it. It sends two fixed GET requests, and keeps only the fields of Container.
+// package that opens it. It sends only fixed GET requests, and keeps only the fields of Container and Shared.
 //
 //	state, err := docker.Local().Read(ctx)
 package docker

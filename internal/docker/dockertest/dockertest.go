@@ -25,7 +25,7 @@ import (
 // Secret is in each container's environment, command, foreign labels and health log. It must appear in nothing that gyrum keeps.
 const Secret = "secret-of-a-container"
 
-// Daemon serves the two requests of package docker, and fails the test at any other.
+// Daemon serves the requests of package docker, and fails the test at any other.
 type Daemon struct {
 	// Reader reads this daemon.
 	Reader docker.Reader
@@ -33,8 +33,10 @@ type Daemon struct {
 	t          testing.TB
 	mutex      sync.Mutex
 	containers []docker.Container
-	isStopped  bool
-	intercept  func(http.ResponseWriter, *http.Request) bool
+	// shared has the volumes and the networks by the paths of their requests.
+	shared    map[string]docker.Shared
+	isStopped bool
+	intercept func(http.ResponseWriter, *http.Request) bool
 }
 
 // ID returns a container id that depends only on the seed.
@@ -59,7 +61,7 @@ func Plain(name string) docker.Container {
 func Start(t testing.TB, containers ...docker.Container) *Daemon {
 	t.Helper()
 	root, err := os.MkdirTemp("", "docker") // t.TempDir may be too long for the path of a socket
-	d := &Daemon{Reader: docker.Reader{Root: root}, t: t, containers: containers}
+	d := &Daemon{Reader: docker.Reader{Root: root}, t: t, containers: containers, shared: map[string]docker.Shared{}}
 	d.must(err)
 	t.Cleanup(func() { d.must(os.RemoveAll(root)) })
 	d.write(fmt.Sprintf("proc/%d/comm", os.Getpid()), "dockerd\n")
@@ -77,6 +79,13 @@ func (d *Daemon) Set(containers ...docker.Container) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	d.containers = containers
+}
+
+// SetShared creates or replaces a volume or a network.
+func (d *Daemon) SetShared(kind, name string, shared docker.Shared) {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	d.shared["/"+kind+"s/"+name] = shared
 }
 
 // Stop ends the daemon's process and leaves its socket, as systemctl stop does. A connection then fails the test.
@@ -118,6 +127,7 @@ func (d *Daemon) noteConnection(_ net.Conn, state http.ConnState) {
 func (d *Daemon) serve(w http.ResponseWriter, r *http.Request) {
 	d.mutex.Lock()
 	containers, intercept := d.containers, d.intercept
+	shared, isShared := d.shared[r.RequestURI]
 	d.mutex.Unlock()
 	if intercept != nil && intercept(w, r) {
 		return
@@ -134,7 +144,9 @@ func (d *Daemon) serve(w http.ResponseWriter, r *http.Request) {
 		d.respond(w, list)
 	case i >= 0:
 		d.respond(w, describe(containers[i]))
-	case len(id) == len(ID("")):
+	case isShared:
+		d.respond(w, shared)
+	case len(id) == len(ID("")), strings.HasPrefix(request, "GET /volumes/"), strings.HasPrefix(request, "GET /networks/"):
 		http.NotFound(w, r)
 	default:
 		d.t.Errorf("the daemon has received %s", request)
@@ -179,9 +191,13 @@ func describe(c docker.Container) object {
 	for _, name := range c.Networks {
 		networks[name] = object{"Aliases": []string{c.Name}}
 	}
+	mode := "default"
+	if c.NetworkOf != "" {
+		mode = "container:" + c.NetworkOf
+	}
 	return object{"Id": c.ID, "Name": "/" + c.Name, "Image": c.ImageID, "Created": c.Created, "RestartCount": c.Restarts, "Args": []string{Secret},
 		"State": state, "Config": config, "Mounts": mounts, "NetworkSettings": object{"Ports": ports, "Networks": networks},
-		"HostConfig": object{"AutoRemove": c.AutoRemove, "PortBindings": bindings, "RestartPolicy": object{"Name": c.RestartPolicy}}}
+		"HostConfig": object{"AutoRemove": c.AutoRemove, "NetworkMode": mode, "PortBindings": bindings, "RestartPolicy": object{"Name": c.RestartPolicy}}}
 }
 
 func labels(c docker.Compose) object {
