@@ -8,7 +8,10 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io/fs"
+	"iter"
+	"math"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
@@ -101,9 +104,8 @@ func unseal(tree files.Tree, stateDir, digest string) ([]byte, error) {
 	if key.Digest(present) == digest {                 // it is restored already
 		return present, nil
 	}
-	for _, successor := range [][]byte{present, nil} {
-		content, err := sealer(key, successor).Open(nil, nil, sealed, nil)
-		if err == nil && key.Digest(content) == digest {
+	for content := range earlierContents(key, [][]byte{present, nil}, sealedCopies(tree, stateDir, string(p), sealed)) {
+		if key.Digest(content) == digest {
 			return content, nil
 		}
 	}
@@ -111,4 +113,47 @@ func unseal(tree files.Tree, stateDir, digest string) ([]byte, error) {
 		return nil, unread
 	}
 	return nil, errors.New("it contains secrets, and its copy cannot be decrypted with what the file has now; undo later runs first, or declare the old content again and apply")
+}
+
+// sealedCopies yields a ciphertext, and then all others of its path. It leaves out those that cannot be read.
+func sealedCopies(tree files.Tree, stateDir, p string, first []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		if !yield(first) {
+			return
+		}
+		dir := stateDir + "/" + contentsName
+		names, _, _ := tree.Names(dir, math.MaxInt32)
+		for _, name := range names {
+			if !strings.HasSuffix(name, sealedSuffix) && !strings.HasSuffix(name, unconfirmed.Suffix) {
+				continue
+			}
+			raw, _ := tree.Read(dir+"/"+name, 2*maxSealed)
+			sealed, isOfPath := bytes.CutPrefix(raw, []byte(p+"\x00"))
+			if isOfPath && !yield(sealed) {
+				return
+			}
+		}
+	}
+}
+
+// earlierContents yields what some contents of a file have replaced, then what that has replaced, and so on. An undo goes back that far
+// if a failed run has left a content that never took effect.
+func earlierContents(key secret.Key, successors [][]byte, copies iter.Seq[[]byte]) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for i := 0; i < len(successors); i++ {
+			aead := sealer(key, successors[i])
+			for sealed := range copies {
+				content, err := aead.Open(nil, nil, sealed, nil)
+				if err != nil {
+					continue
+				}
+				if !yield(content) {
+					return
+				}
+				if !slices.ContainsFunc(successors, func(known []byte) bool { return bytes.Equal(known, content) }) {
+					successors = append(successors, content)
+				}
+			}
+		}
+	}
 }
