@@ -952,8 +952,9 @@ import "list"
 		name: (=~"^[a-z0-9][a-z0-9_-]{0,127}$")
 		files: ([...(=~"^[^\\x00-\\x1f,-][^\\x00-\\x1f,]*$")])
 		profiles: ([...(=~"^([A-Za-z0-9][A-Za-z0-9_.-]*|\\*)$")])
-		env_file:       (=~"^[^\\x00-\\x1f,]+$")
-		exports:        (#Path)
+		env_file: (=~"^[^\\x00-\\x1f,]+$")
+		exports:  (#Path)
+		config_dirs: ([...(=~"^[^\\x00-\\x1f]+$")])
 		health:         (#Health)
 		undo_with_data: (bool)
 		state:          =~"^(up|stopped|absent)$"
@@ -1539,6 +1540,7 @@ import "list"
 		profiles:       "a list; each element the name of a profile"
 		env_file:       "the path of one file without a comma, such as production.env"
 		exports:        "an absolute path below /, without .. elements or NUL"
+		config_dirs:    "a list; each element the path of a directory, such as conf"
 		health:         "{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with address, status, timeout and listener"
 		undo_with_data: "true or false, without quotes"
 		state:          "up, stopped or absent"
@@ -2155,6 +2157,7 @@ import "list"
 		profiles: [...]
 		env_file: string
 		exports:  string
+		config_dirs: [...]
 		health: {...}
 		undo_with_data: bool
 		state:          string

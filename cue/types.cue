@@ -1089,6 +1089,8 @@ import (
 		env_file?: =~"^[^\\x00-\\x1f,]+$" | error("the path of one file without a comma, such as production.env")
 		// The path of an `env` resource, or of another file that a shell can read. Compose gets its variables in the environment, where they override those of `.env`.
 		exports?: #Path | error("an absolute path below /, without .. elements or NUL")
+		// Mounted directories with configuration, relative to `path` or absolute. When an apply changes something in one, the containers that mount it restart.
+		config_dirs?: [...=~"^[^\\x00-\\x1f]+$" | error("the path of a directory, such as conf")]
 		// A probe on this host that the project must pass. An apply waits for it, and a check reports a failure as drift.
 		health?: #Health | error("{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with address, status, timeout and listener")
 		// With true, `undo_on` may restore the old version of a service that has a writable volume or mount.

@@ -29,6 +29,9 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 	}
 	refusals, notes, err := w.readers.Validate(ctx, paths)
 	w.addNotes(changes, notes)
+	if err == nil && len(refusals) == 0 {
+		refusals = w.prepareProjects(ctx, paths)
+	}
 	switch {
 	case errors.Is(err, ErrNoPreview):
 		for _, c := range changes {

@@ -8,21 +8,64 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/backend/compose"
+	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/subpath"
 )
 
 var composeCapabilities = []Capability{
 	{
 		Name: "compose_state", Side: Read, Live: true, Keys: []string{"id"}, Handler: ask(liveQuery(compose.State)),
-		DependsOn: []string{"path", "name", "files", "profiles", "env_file", "exports", "health", "state"},
+		DependsOn: []string{"path", "name", "files", "profiles", "env_file", "exports", "config_dirs", "health", "state"},
 		Doc:       "compares the containers of the resource's Compose project with its files. It never starts Docker",
 	},
 	{
-		Name: "compose_change", Side: Write, Keys: []string{"id"}, Handler: do(liveEffect(compose.Change)),
+		Name: "compose_change", Side: Write, Keys: []string{"id"}, Handler: do(liveEffect(changeProject)),
 		Doc: "brings the resource's Compose project up, stops it or removes its containers, as the resource declares. Volumes and images stay",
 	},
+}
+
+// changeProject adds the services that it has brought up to the outcome of the action.
+func changeProject(ctx context.Context, w liveWriter, res *drift.Resource) error {
+	summary, err := compose.Change(ctx, w, res)
+	g, hasOutcome := ctx.Value(notesKey{}).(*Group)
+	if hasOutcome && summary != "" {
+		g.ended = append(g.ended, &change{Effect: Effect{Resource: res.ID}, note: summary})
+	}
+	return err
+}
+
+// prepareProjects lets the Compose projects whose files some changes replace pull their images first, and returns what they refuse. It
+// leaves that to a project's own action if a later step of the plan may bring an image or a login.
+func (w *Writer) prepareProjects(ctx context.Context, changes []readers.PathChange) []readers.Refusal {
+	later, _ := ctx.Value(postponedKey{}).(*Postponed) // it is nil outside an apply
+	return w.r.readers.PrepareProjects(ctx, changes, func(res *drift.Resource, planned []readers.PathChange) error {
+		if later != nil && later.Installer(Refusal{Resource: res.ID, Text: compose.RegistryLogins}) != "" {
+			return nil
+		}
+		return compose.Prepare(ctx, liveWriter{liveReader{w.r}, w}, res, w.previewOf(planned))
+	})
+}
+
+// previewOf returns the output of a command with its secrets, unlike Validation.preview.
+func (w *Writer) previewOf(changes []readers.PathChange) compose.Run {
+	var paths []PathChange
+	for _, c := range changes {
+		paths = append(paths, PathChange(c))
+	}
+	return func(ctx context.Context, argv []string) (string, error) {
+		spec := validatorSpec(readers.Command{Argv: argv, WholeOutput: true}, w.cfg.Validation.Env)
+		ended, err := w.cfg.Validation.Preview(ctx, paths, []CommandSpec{spec})
+		if err != nil {
+			return "", err
+		}
+		if wrong := commandFault(ended[0], validateTime); wrong != nil {
+			return "", wrong
+		}
+		return ended[0].Stdout.Head, nil
+	}
 }
 
 func (r liveReader) StateDir() string                     { return r.cfg.StateDir }
@@ -44,6 +87,28 @@ func (r liveReader) LastApplied(p string) (int64, error) {
 		return 0, err
 	}
 	return log.Changes[r.realPath(p)].At, nil
+}
+
+func (r liveReader) LastAppliedWithin(p string) (at int64, err error) {
+	log, err := r.inputLog()
+	if err != nil {
+		return 0, err
+	}
+	real := r.realPath(p)
+	for key, c := range log.Changes {
+		if subpath.Within(key, real) {
+			at = max(at, c.At)
+		}
+	}
+	return at, nil
+}
+
+func (r liveReader) KeyedDigest(content []byte) (string, error) {
+	key, hasKey, err := r.newestKey()
+	if !hasKey {
+		return "", err
+	}
+	return key.Digest(content), nil
 }
 
 func (r liveReader) PlannedContent(ctx context.Context, p string) (content []byte, isPlanned bool) {

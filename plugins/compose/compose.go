@@ -3,6 +3,7 @@ package compose
 
 import (
 	"slices"
+	"strings"
 
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
@@ -34,12 +35,12 @@ func Diff(in guest.Input) *guest.Decision {
 	case "absent":
 		d = remove(s)
 	default:
-		d = bringUp(s, in.Inputs)
+		d = withWarnings(bringUp(s, in.Inputs), s, in.Inputs)
 	}
 	if s.Obstacle() == "" {
 		return d
 	}
-	if d == nil {
+	if d == nil || d.Verb == "noop" {
 		return guest.ErrorDecision("project-name", s.Obstacle())
 	}
 	d.Blocked = s.Obstacle()
@@ -120,6 +121,36 @@ func bringUp(s read.Compose, changing []string) *guest.Decision {
 		d.Needs = append(d.Needs, guest.Need{Kind: guest.NeedFile, Name: file, Text: file + " does not exist; declare it, or name the Compose files in files"})
 	}
 	return d
+}
+
+// withWarnings adds what an up would leave as it is to a decision, which may be nil.
+func withWarnings(d *guest.Decision, s read.Compose, changing []string) *guest.Decision {
+	var warnings []guest.Reason
+	for _, text := range s.Warnings() {
+		warnings = append(warnings, guest.Reason{Code: "old-definition", Text: text})
+	}
+	if dirs := unwatched(s, changing); len(dirs) > 0 {
+		text := "nothing restarts for the change in " + guest.Words(dirs) + "; if a container reads it only when it starts, list it in config_dirs"
+		warnings = append(warnings, guest.Reason{Code: "no-restart", Text: text})
+	}
+	if d == nil && len(warnings) > 0 {
+		d = &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: warnings[0]}
+		warnings = warnings[1:]
+	}
+	for _, warning := range warnings {
+		d.Note = strings.TrimPrefix(d.Note+"; warning: "+warning.Text, "; ")
+	}
+	return d
+}
+
+// unwatched returns the mounted directories in which the plan changes something that is no input.
+func unwatched(s read.Compose, changing []string) []string {
+	return slices.DeleteFunc(s.Directories(), func(dir string) bool {
+		return !slices.ContainsFunc(changing, func(id string) bool {
+			_, path, _ := strings.Cut(id, ":")
+			return strings.HasPrefix(path+"/", dir+"/") && !slices.Contains(s.Inputs(), id)
+		})
+	})
 }
 
 func among(names, wanted []string) []string {

@@ -36,6 +36,7 @@ var changes = []change{
 	{capability: "command_inputs", coveredMounts: true},
 	{capability: "program_query", query: "replication", reply: `{"state":"answered","output":"0\n"}`},
 	{capability: "program_query", query: "definitions", reply: `{"state":"answered"}`},
+	{capability: "compose_state", fields: []string{"config_dirs"}},
 }
 
 // revising is the name of the exchange that holds the revision. It is not in the header, where released versions of gyrum refuse

@@ -430,6 +430,12 @@ func (c Compose) Inputs() []string { return c.Value.Get("inputs").Texts() }
 // Mounted returns the member mounted of the reply.
 func (c Compose) Mounted() []string { return c.Value.Get("mounted").Texts() }
 
+// Directories are the other paths that running containers mount. A change in them restarts nothing.
+func (c Compose) Directories() []string { return c.Value.Get("directories").Texts() }
+
+// Warnings describe the volumes and networks that Compose has kept although they were redefined.
+func (c Compose) Warnings() []string { return c.Value.Get("warnings").Texts() }
+
 // After has other paths and ids whose changes come first.
 func (c Compose) After() []string { return c.Value.Get("after").Texts() }
 

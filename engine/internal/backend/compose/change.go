@@ -4,12 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"time"
-
-	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
@@ -43,205 +40,78 @@ type change struct {
 	*project
 	w   Writer
 	res *drift.Resource
-	// looping has the ids of the containers that looped before the up.
-	looping []string
-	// policies has the restart policy that the files give to each service.
-	policies map[string]string
+	// resolved is nil until Compose has resolved the files. digests are those of it.
+	resolved *resolution
+	digests  *resolvedRecord
+	// before has the containers from before the change, and ailing the ids of those that still await their restart.
+	before []docker.Container
+	ailing []string
 }
 
-// Change brings a project into its declared state.
-func Change(ctx context.Context, w Writer, res *drift.Resource) error {
+// begin returns a change of a project whose daemon runs.
+func begin(ctx context.Context, w Writer, res *drift.Resource) (*change, error) {
 	c := &change{w: w, res: res}
 	err := c.refresh(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if c.daemon != docker.Running {
-		return fault.New(fault.Unavailable, "the Docker daemon does not run")
+		return nil, fault.New(fault.Unavailable, "the Docker daemon does not run")
+	}
+	c.before = c.containers
+	return c, nil
+}
+
+// Change brings a project into its declared state. After an up, it returns a clause that names the services which it has brought up.
+func Change(ctx context.Context, w Writer, res *drift.Resource) (summary string, err error) {
+	c, err := begin(ctx, w, res)
+	if err != nil {
+		return "", err
 	}
 	switch c.declared.State {
 	case stopped:
-		return w.Record(res, "compose_stop", func() error { return c.stop(ctx) })
+		return "", w.Record(res, "compose_stop", func() error { return c.stop(ctx) })
 	case absent:
-		return w.Record(res, "compose_remove", func() error { return c.remove(ctx) })
+		return "", w.Record(res, "compose_remove", func() error { return c.remove(ctx) })
 	}
-	return w.Record(res, "compose_up", func() error { return c.up(ctx) })
+	err = w.Record(res, "compose_up", func() error { return c.up(ctx) })
+	if err != nil {
+		return "", err
+	}
+	return c.summary(), nil
 }
 
 // refresh reads the containers and the files again.
 func (c *change) refresh(ctx context.Context) error {
 	c.w.ProjectCache().Forget()
 	p, err := find(ctx, c.w, c.res, c.w.ReadSettings)
-	if err == nil {
-		c.project = p
-	}
-	return err
-}
-
-func (c *change) up(ctx context.Context) error {
-	if c.obstacle != "" {
-		return fault.New(fault.Invalid, "%s", c.obstacle)
-	}
-	inputs, err := c.versions(c.configuration()) // from before: what changes meanwhile makes an up due again
 	if err != nil {
 		return err
 	}
-	err = c.provideImages(ctx, c.changedInputs(inputs))
-	if err != nil {
-		return fault.New(fault.Of(err).Code, "no container was changed: %w", err)
-	}
-	for _, step := range []func(context.Context) error{c.refresh, c.revive, c.converge, c.refresh, c.restorePolicies, c.restartStale, c.refresh} {
-		err := step(ctx)
-		if err != nil {
-			return err
-		}
-	}
-	err = c.remember(inputs)
-	if err != nil {
-		return err
-	}
-	why, err := c.w.Probe(ctx, c.res, true)
-	if why != "" {
-		return fault.New(fault.Failed, "it is up, but fails its health probe: %s", why)
-	}
-	return err
-}
-
-// provideImages validates the files, pulls the missing images and builds the outdated ones. Compose 1 would remove containers first.
-func (c *change) provideImages(ctx context.Context, changed []string) error {
-	text, err := c.compose(ctx, "config")
-	if err != nil {
-		return err
-	}
-	var resolved document
-	if yaml.Unmarshal([]byte(text), &resolved) != nil { // its error could quote a secret
-		return fault.New(fault.Failed, "the output of compose config is not a Compose file")
-	}
-	isProvided := map[string]bool{"": true}
-	c.policies = map[string]string{}
-	for name, s := range resolved.Services {
-		c.policies[name] = s.Restart
-		isProvided[s.Image] = isProvided[s.Image] || s.Build != nil
-	}
-	var pull, images, build []string
-	for _, name := range slices.Sorted(maps.Keys(resolved.Services)) {
-		image := resolved.Services[name].Image
-		switch {
-		case !c.mayBeActive(name):
-		case c.needsBuild(name, changed):
-			build = append(build, name)
-		case !isProvided[image] && !c.hasImage(ctx, image):
-			pull = append(pull, name)
-			images = append(images, image)
-		}
-	}
-	if len(pull) > 0 {
-		_, err = c.compose(ctx, append([]string{"pull", "--quiet", "--"}, pull...)...)
-	}
-	if err != nil {
-		names := c.w.Hide(ctx, strings.Join(sortedSet(images), ", "))
-		return fault.New(fault.Of(err).Code, "it needs %s, and %w", withoutSecrets(c.w, c.EnvFiles, names), err)
-	}
-	if len(build) > 0 {
-		_, err = c.compose(ctx, append([]string{"build", "--"}, build...)...)
-	}
-	return err
-}
-
-func (c *change) hasImage(ctx context.Context, image string) bool {
-	return c.docker(ctx, "image", "inspect", "--format", "{{.Id}}", "--", image) == nil
-}
-
-func (c *change) needsBuild(service string, changed []string) bool {
-	inputs := c.buildInputs(service)
-	if len(inputs) == 0 {
-		return false
-	}
-	was, isRecorded := c.record.Services[service]
-	isNew := !slices.Contains(servicesOf(c.containers), service) && !isRecorded
-	isRedefined := isRecorded && was.Build != c.Services[service].Build.Digest
-	return isNew || isRedefined || slices.ContainsFunc(inputs, func(input string) bool { return slices.Contains(changed, input) })
-}
-
-// revive deals with the containers that Compose would wait for in vain, and notes those that loop.
-func (c *change) revive(ctx context.Context) error {
-	for _, k := range c.judged() {
-		if k.Condition == docker.Loops {
-			c.looping = append(c.looping, k.ID)
-		}
-	}
-	err := c.each(ctx, c.judged(), func(k docker.Container) bool { return k.Status == docker.Paused }, "unpause")
-	if err != nil {
-		return err
-	}
-	return c.each(ctx, c.judged(), func(k docker.Container) bool { return k.Condition == docker.Sick }, "restart")
-}
-
-// converge lets Compose recreate the changed services.
-func (c *change) converge(ctx context.Context) error {
-	err := c.each(ctx, c.deactivated(), isRunning, "stop")
-	if err != nil {
-		return err
-	}
-	altered := servicesOf(slices.DeleteFunc(c.judged(), func(k docker.Container) bool { return !c.needsRecreation(k) }))
-	if len(altered) > 0 { // the up below starts them in the order of their dependencies
-		_, err = c.compose(ctx, append([]string{"up", "--no-start", "--no-deps", "--force-recreate", "--"}, altered...)...)
-	}
-	if err != nil {
-		return err
-	}
-	args := []string{"up", "--detach"}
-	if len(c.orphans()) > 0 {
-		args = append(args, "--remove-orphans")
-	}
-	if c.formerDir != "" {
-		args = append(args, "--force-recreate") // the labels must name the new directory
-	}
-	_, err = c.compose(ctx, args...)
-	return err
-}
-
-// restorePolicies turns on the restart policies that docker update has turned off. Compose does not notice that.
-func (c *change) restorePolicies(ctx context.Context) error {
-	for _, k := range c.judged() {
-		policy := cmp.Or(c.policies[k.Compose.Service], "no")
-		if k.RestartPolicy != "no" || policy == "no" {
-			continue
-		}
-		err := c.docker(ctx, "update", "--restart="+policy, k.ID)
-		if err != nil {
-			return err
-		}
+	c.project = p
+	if c.resolved != nil {
+		c.setActive(c.resolved.serviceNames())
 	}
 	return nil
 }
 
-// restartStale restarts the containers that Compose has left as they were, although they loop or have the old version of a mounted file.
-func (c *change) restartStale(ctx context.Context) error {
-	var stale []docker.Container
-	for _, k := range c.judged() {
-		files, err := c.staleMounts(k)
-		if err != nil {
-			return err
-		}
-		if len(files) > 0 || slices.Contains(c.looping, k.ID) {
-			stale = append(stale, k)
-		}
-	}
-	return c.each(ctx, stale, isRunning, "restart")
-}
-
-func (c *change) remember(inputs map[string]Version) error {
-	r, err := c.newRecord(inputs)
+// resolve lets Compose validate and resolve the files.
+func (c *change) resolve(ctx context.Context) error {
+	text, err := c.compose(ctx, "config")
 	if err != nil {
 		return err
 	}
-	for name := range c.Services {
-		if _, hasContainers := r.Services[name]; !hasContainers && c.isActive(name) {
-			r.Services[name] = serviceRecord{} // Compose has found that it needs none
-		}
+	return c.setResolution(text)
+}
+
+func (c *change) setResolution(text string) (err error) {
+	c.resolved, err = parseResolution(text, c.profiles)
+	if err != nil {
+		return err
 	}
-	return writeRecord(c.w, c.declared.Path, r)
+	c.setActive(c.resolved.serviceNames())
+	c.digests, err = c.digestsOf(c.resolved)
+	return err
 }
 
 // stop needs no files, since a plan may have removed them. If they are there, Compose stops the services in the order of their dependencies.
@@ -267,7 +137,7 @@ func (c *change) remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = writeRecord(c.w, c.declared.Path, record{Name: c.name}) // the volumes that stay have this name
+	err = writeRecord(c.w, c.declared.Path, c.removedRecord())
 	if err != nil {
 		return err
 	}
@@ -293,11 +163,24 @@ func (c *change) each(ctx context.Context, containers []docker.Container, select
 }
 
 func (c *change) docker(ctx context.Context, args ...string) error {
+	_, err := c.dockerOutput(ctx, args...)
+	return err
+}
+
+func (c *change) dockerOutput(ctx context.Context, args ...string) (string, error) {
 	client := findProgram(c.w, "docker")
 	if client == "" {
-		return fault.New(fault.Unavailable, "the command docker is not installed; declare the package docker-cli")
+		return "", fault.New(fault.Unavailable, "the command docker is not installed; declare the package docker-cli")
 	}
-	_, err := c.run(ctx, "docker "+args[0], "/", slices.Concat(environment("/"), []string{client}, args))
+	return c.run(ctx, "docker "+args[0], "/", slices.Concat(environment("/"), []string{client}, args))
+}
+
+// forServices runs one command of Compose for some services, if there are any.
+func (c *change) forServices(ctx context.Context, services []string, args ...string) error {
+	if len(services) == 0 {
+		return nil
+	}
+	_, err := c.compose(ctx, slices.Concat(args, []string{"--"}, services)...)
 	return err
 }
 
@@ -324,8 +207,13 @@ var secretName = lazy.Regexp(`(?i)pass|pwd|secret|token|key|credential|auth|dsn|
 
 // withoutSecrets hides the values of those variables that may be secrets although the catalog does not declare them.
 func withoutSecrets(h Host, envFiles []string, text string) string {
+	return WithoutSecrets(h.ReadSettings, envFiles, text)
+}
+
+// WithoutSecrets is withoutSecrets for a project that no catalog declares.
+func WithoutSecrets(read ReadFile, envFiles []string, text string) string {
 	for _, file := range envFiles {
-		content, err := h.ReadSettings(file)
+		content, err := read(file)
 		if err != nil {
 			continue // Compose could not read it either
 		}

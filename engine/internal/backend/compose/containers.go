@@ -61,8 +61,8 @@ func (p *project) alteration(c docker.Container) string {
 // copied into a container.
 func (p *project) needsRecreation(c docker.Container) bool {
 	s := p.Services[c.Compose.Service]
-	if s == nil {
-		return false
+	if s == nil || p.hasLostNetwork(c) {
+		return p.hasLostNetwork(c)
 	}
 	was, isRecorded := p.record.Containers[c.ID]
 	if isRecorded {

@@ -43,6 +43,8 @@ type Definition struct {
 	IsPartial bool
 
 	profiles []string
+	// active has the services that Compose has found active. It is nil if only the files are known.
+	active map[string]bool
 	// volumes and networks are the top-level sections, and substituted has the variables for them.
 	volumes, networks map[string]sharedSection
 	substituted       variables
@@ -78,11 +80,27 @@ type Build struct {
 	UsesVariables bool
 }
 
-// isActive reports whether the project's profiles select a service that it has.
+// isActive reports whether a service is known and active.
 func (d *Definition) isActive(name string) bool {
 	s := d.Services[name]
-	isSelected := func(profile string) bool { return profile == "*" || slices.Contains(s.Profiles, profile) }
-	return s != nil && (len(s.Profiles) == 0 || slices.ContainsFunc(d.profiles, isSelected))
+	if s != nil && d.active != nil {
+		return d.active[name]
+	}
+	return s != nil && selects(d.profiles, s.Profiles)
+}
+
+// selects reports whether the active profiles select a service that has some.
+func selects(active, ofService []string) bool {
+	isSelected := func(profile string) bool { return profile == "*" || slices.Contains(ofService, profile) }
+	return len(ofService) == 0 || slices.ContainsFunc(active, isSelected)
+}
+
+// setActive replaces what the files seem to say with the answer of Compose.
+func (d *Definition) setActive(services []string) {
+	d.active = map[string]bool{}
+	for _, name := range services {
+		d.active[name] = true
+	}
 }
 
 func (d *Definition) serviceNames() []string { return slices.Sorted(maps.Keys(d.Services)) }

@@ -14,29 +14,38 @@ import (
 // pluginDirectories are those in which the command docker finds Compose.
 var pluginDirectories = []string{"/usr/libexec/docker", "/usr/lib/docker", "/usr/local/libexec/docker", "/usr/local/lib/docker", rootHome + "/.docker"}
 
-// findProgram returns the path of an installed program, or "".
-func findProgram(h Host, name string) string {
+// programs finds the installed programs. It reports whether the host has a file.
+type programs func(path string) bool
+
+// find returns the path of an installed program, or "".
+func (has programs) find(name string) string {
 	for _, dir := range append(strings.Split(tool.StandardPath, ":"), "/snap/bin") {
-		if file := path.Join(dir, name); isFile(h, file) {
+		if file := path.Join(dir, name); has(file) {
 			return file
 		}
 	}
 	return ""
 }
 
-// findCompose returns the command of the installed Compose, or nil. It prefers the plugin, because a separate program is usually older.
-func findCompose(h Host) []string {
-	hasPlugin := slices.ContainsFunc(pluginDirectories, func(dir string) bool { return isFile(h, dir+"/cli-plugins/docker-compose") })
-	if client := findProgram(h, "docker"); hasPlugin && client != "" {
+// compose returns the command of the installed Compose, or nil. It prefers the plugin, because a separate program is usually older.
+func (has programs) compose() []string {
+	hasPlugin := slices.ContainsFunc(pluginDirectories, func(dir string) bool { return has(dir + "/cli-plugins/docker-compose") })
+	if client := has.find("docker"); hasPlugin && client != "" {
 		return []string{client, "compose"}
 	}
 	for _, name := range []string{"docker-compose", "docker.compose"} { // the second is that of the snap
-		if program := findProgram(h, name); program != "" {
+		if program := has.find(name); program != "" {
 			return []string{program}
 		}
 	}
 	return nil
 }
+
+func programsOf(h Host) programs { return func(p string) bool { return isFile(h, p) } }
+
+func findProgram(h Host, name string) string { return programsOf(h).find(name) }
+
+func findCompose(h Host) []string { return programsOf(h).compose() }
 
 // environment returns the beginning of a command line for Docker or Compose. It selects the daemon that a check reads, whatever root's
 // context is.

@@ -35,6 +35,10 @@ type Host interface {
 	Version(path string) (Version, error)
 	// LastApplied returns only Version.Applied, and does not read the file.
 	LastApplied(path string) (int64, error)
+	// LastAppliedWithin is LastApplied for a path and everything below it.
+	LastAppliedWithin(path string) (int64, error)
+	// KeyedDigest returns a digest that reveals nothing without the host's key, or "" while there is no key.
+	KeyedDigest(content []byte) (string, error)
 	// PlannedContent returns the content that a resource gives to a whole file, or nil if it removes the file. It reports false if the
 	// file stays as it is, or if the content is unknown.
 	PlannedContent(ctx context.Context, path string) (content []byte, isPlanned bool)
@@ -92,6 +96,8 @@ type declaration struct {
 	Path  string `json:"path"`
 	Name  string `json:"name"`
 	State string `json:"state"`
+	// ConfigDirs are no Options, since they do not change what Compose resolves.
+	ConfigDirs []string `json:"config_dirs"`
 	Options
 }
 
@@ -113,6 +119,8 @@ type project struct {
 	name   string
 	// containers are those of its services. others are the rest of the host's, without one-off containers.
 	containers, others []docker.Container
+	// all has every container of the host.
+	all []docker.Container
 	// obstacle is why the project must not be brought up.
 	obstacle string
 	// formerDir is another directory from which containers with its name come. Unless there is an obstacle, it has no project any more.
@@ -133,7 +141,7 @@ func find(ctx context.Context, h Host, res *drift.Resource, read ReadFile) (*pro
 	if err != nil {
 		return nil, err
 	}
-	p := &project{host: h, declared: declared, Definition: definition, daemon: daemon.Daemon, record: records[declared.Path]}
+	p := &project{host: h, declared: declared, Definition: definition, daemon: daemon.Daemon, all: daemon.Containers, record: records[declared.Path]}
 	p.claim(daemon.Containers)
 	return p, nil
 }

@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"context"
 	"fmt"
 	"path"
 	"slices"
@@ -31,7 +30,7 @@ func (v Version) differs(was Version) bool {
 	return v.Digest != was.Digest && (v.Other == "" || v.Other != was.Digest)
 }
 
-// record is what a project was last brought up with. That of a removed project has only its name.
+// record is what a project was last brought up with. That of a removed project has no inputs.
 type record struct {
 	Name string `json:"name"`
 	Options
@@ -39,6 +38,9 @@ type record struct {
 	Services map[string]serviceRecord `json:"services,omitempty"`
 	// Containers are keyed by their ids.
 	Containers map[string]containerRecord `json:"containers,omitempty"`
+	// Resolved is nil in the records of gyrum 0.6.0.
+	Resolved *resolvedRecord `json:"resolved,omitempty"`
+	Kept     []keptObject    `json:"kept,omitempty"`
 }
 
 type serviceRecord struct {
@@ -77,23 +79,6 @@ func writeRecord(w Writer, dir string, r record) error {
 	})
 }
 
-// Accept records that a project's containers were brought up with its present files.
-func Accept(ctx context.Context, w Writer, res *drift.Resource) error {
-	p, err := find(ctx, w, res, w.ReadSettings)
-	if err != nil || len(p.containers) == 0 {
-		return err
-	}
-	inputs, err := p.versions(p.configuration())
-	if err != nil {
-		return err
-	}
-	r, err := p.newRecord(inputs)
-	if err != nil {
-		return err
-	}
-	return writeRecord(w, p.declared.Path, r)
-}
-
 // newRecord returns the record of the present containers, which were created from some inputs.
 func (p *project) newRecord(inputs map[string]Version) (record, error) {
 	r := record{Name: p.name, Options: p.declared.Options, Inputs: inputs, Services: map[string]serviceRecord{}, Containers: map[string]containerRecord{}}
@@ -111,7 +96,7 @@ func (p *project) newRecord(inputs map[string]Version) (record, error) {
 		}
 		r.Services[name] = service
 		r.Containers[c.ID] = p.recordOf(c)
-		for _, file := range p.mountedFiles(c) {
+		for _, file := range p.mountedInputs(c) {
 			version, err := p.mountedVersion(file)
 			if err != nil {
 				return r, err
@@ -126,6 +111,9 @@ func (p *project) newRecord(inputs map[string]Version) (record, error) {
 
 // mayBeActive reports whether a service is an active one of the definition, or may be in a part of it that is unknown.
 func (p *project) mayBeActive(service string) bool {
+	if p.active != nil {
+		return p.active[service]
+	}
 	return p.isActive(service) || p.IsPartial && p.Services[service] == nil
 }
 
@@ -212,11 +200,19 @@ func (p *project) mountedFiles(c docker.Container) (files []string) {
 	return files
 }
 
+// mountedInputs returns the files and the directories whose change restarts a container.
+func (p *project) mountedInputs(c docker.Container) []string {
+	return slices.Concat(p.mountedFiles(c), p.mountedConfiguration(c))
+}
+
 // inodePrefix begins the digest of a mounted file whose content the catalog does not declare. A container may write to such a file, and
 // it sees what others write in place. So only a replacement counts.
 const inodePrefix = "inode "
 
 func (p *project) mountedVersion(file string) (Version, error) {
+	if !isFile(p.host, file) {
+		return p.directoryVersion(file)
+	}
 	owner := p.host.Owner(file)
 	isDeclared := owner != nil && !declares.Part(owner) && !owner.Enables("once") && (declares.Content(owner) || owner.Traits().Render != drift.RenderContent)
 	if isDeclared || slices.Contains(p.Sources, file) {
@@ -230,13 +226,18 @@ func (p *project) mountedVersion(file string) (Version, error) {
 	return Version{Digest: fmt.Sprint(inodePrefix, s.Ino), Applied: applied, CTime: s.CTime}, err
 }
 
-// staleMounts returns the files that were replaced since a running container mounted them.
-func (p *project) staleMounts(c docker.Container) (stale []string, err error) {
+// staleMounts is replacedMounts for a container that runs.
+func (p *project) staleMounts(c docker.Container) ([]string, error) {
 	if c.Status != docker.Up {
 		return nil, nil
 	}
+	return p.replacedMounts(c)
+}
+
+// replacedMounts returns the mounted inputs that have changed since a container was last started.
+func (p *project) replacedMounts(c docker.Container) (stale []string, err error) {
 	started := c.Started.UnixNano()
-	for _, file := range p.mountedFiles(c) {
+	for _, file := range p.mountedInputs(c) {
 		now, err := p.mountedVersion(file)
 		if err != nil {
 			return nil, err

@@ -45,6 +45,10 @@ type Reply struct {
 	// Inputs are the paths whose change makes an up due. Mounted are those of them that a container mounts.
 	Inputs  []string `json:"inputs,omitempty"`
 	Mounted []string `json:"mounted,omitempty"`
+	// Directories are the other paths that running containers mount. A change in them restarts nothing.
+	Directories []string `json:"directories,omitempty"`
+	// Warnings describe the volumes and networks that Compose has kept although they were redefined.
+	Warnings []string `json:"warnings,omitempty"`
 	// After has other paths and ids whose changes come first.
 	After []string `json:"after,omitempty"`
 	// Restart has the services whose containers are restarted unless they are recreated.
@@ -74,6 +78,10 @@ func State(ctx context.Context, h Host, res *drift.Resource) (Reply, error) {
 		p.describeRemains(&reply)
 		return reply, nil
 	}
+	err = p.preferRecord(ctx)
+	if err != nil {
+		return Reply{}, err
+	}
 	reply.Obstacle = p.obstacle
 	reply.MovedFrom = p.formerDir
 	reply.MissingFile = p.Missing
@@ -88,6 +96,10 @@ func State(ctx context.Context, h Host, res *drift.Resource) (Reply, error) {
 		return reply, nil
 	}
 	err = p.describeChanges(&reply)
+	if err != nil {
+		return Reply{}, err
+	}
+	reply.Warnings, err = p.keptWarnings(ctx)
 	if err != nil {
 		return Reply{}, err
 	}
@@ -147,10 +159,16 @@ func (p *project) describeRemains(reply *Reply) {
 
 // describeInputs lists the inputs, also those that a plan has yet to create.
 func (p *project) describeInputs(reply *Reply) {
+	var configDirs []string
 	for _, c := range p.judged() {
 		reply.Mounted = append(reply.Mounted, p.mountedFiles(c)...)
+		configDirs = append(configDirs, p.mountedConfiguration(c)...)
+		if isRunning(c) {
+			reply.Directories = append(reply.Directories, mountedPaths(c)...)
+		}
 	}
-	reply.Mounted = sortedSet(reply.Mounted)
+	reply.Mounted = sortedSet(slices.Concat(reply.Mounted, configDirs, p.declaredIn(configDirs)))
+	reply.Directories = without(reply.Directories, reply.Mounted)
 	inputs := slices.Concat(p.configuration(), reply.Mounted)
 	reply.Inputs = slices.Clone(inputs)
 	if daemon := p.host.UnitOwner(docker.Service); daemon != nil {
@@ -209,7 +227,11 @@ func (p *project) describeChanges(reply *Reply) error {
 		if how := p.alteration(c); how != "" {
 			altered = append(altered, how)
 		}
-		if len(stale) > 0 || isAiling(c) || p.needsRecreation(c) {
+		isCutOff := p.hasOldNetwork(c) || p.hasLostNetwork(c)
+		if isCutOff {
+			altered = append(altered, c.Compose.Service+" is older than the container whose network it shares")
+		}
+		if len(stale) > 0 || isAiling(c) || isCutOff || p.needsRecreation(c) {
 			reply.Restart = append(reply.Restart, c.Compose.Service)
 		}
 	}
@@ -242,11 +264,21 @@ func (p *project) judged() []docker.Container {
 	return slices.DeleteFunc(slices.Clone(p.containers), func(c docker.Container) bool { return !p.mayBeActive(c.Compose.Service) })
 }
 
+// containersOf returns the containers of some services.
+func (p *project) containersOf(services ...string) []docker.Container {
+	return slices.DeleteFunc(slices.Clone(p.containers), func(c docker.Container) bool { return !slices.Contains(services, c.Compose.Service) })
+}
+
+// servicesWith returns the active services that have a selected container.
+func (p *project) servicesWith(selects func(docker.Container) bool) []string {
+	return servicesOf(slices.DeleteFunc(p.judged(), func(c docker.Container) bool { return !selects(c) }))
+}
+
 func (p *project) orphans() []string {
 	if p.IsPartial {
 		return nil
 	}
-	return slices.DeleteFunc(servicesOf(p.containers), func(name string) bool { return p.Services[name] != nil })
+	return slices.DeleteFunc(servicesOf(p.containers), func(name string) bool { return p.Services[name] != nil || p.active[name] })
 }
 
 // deactivated returns the running containers that gyrum has brought up for a profile which is no longer active.
@@ -318,6 +350,10 @@ func (p *project) isFinishedJob(c docker.Container) bool {
 // isAiling reports whether a container needs a restart that Compose would not give it.
 func isAiling(c docker.Container) bool {
 	return c.Condition == docker.Loops || c.Condition == docker.Sick
+}
+
+func hasID(id string) func(docker.Container) bool {
+	return func(c docker.Container) bool { return c.ID == id }
 }
 
 func servicesOf(containers []docker.Container) (names []string) {

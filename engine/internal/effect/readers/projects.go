@@ -40,3 +40,21 @@ func (s *Survey) projectValidator(ctx context.Context, project *drift.Resource, 
 	}
 	return v, changes, nil
 }
+
+// PrepareProjects calls prepare for each project whose files some changes replace, with all its files as they will be. An error of
+// prepare refuses the changes. Nothing holds back the files that an undo restores.
+func (s *Survey) PrepareProjects(ctx context.Context, changes []PathChange, prepare func(*drift.Resource, []PathChange) error) (refusals []Refusal) {
+	for _, res := range s.validatorsOf(pathsOf(changes)) {
+		if !livestate.IsProject(res) || s.undoing {
+			continue
+		}
+		_, planned, err := s.projectValidator(ctx, res, changes)
+		if err == nil {
+			err = prepare(res, planned)
+		}
+		if err != nil {
+			refusals = append(refusals, Refusal{Resource: res.ID, Text: err.Error()})
+		}
+	}
+	return refusals
+}

@@ -766,6 +766,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "profiles", Doc: "The profiles to activate.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr154}}}, Hint: "the name of a profile"}}}}},
 		{Name: "env_file", Doc: "The file with the variables for the Compose files, in place of `.env`; relative to `path` or absolute.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr155}}}, Hint: "the path of one file without a comma, such as production.env"}},
 		{Name: "exports", Doc: "The path of an `env` resource, or of another file that a shell can read. Compose gets its variables in the environment, where they override those of `.env`.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr25, &expr26}, Reject: []*Pattern{&expr27}, Def: "Path"}}, Hint: "an absolute path below /, without .. elements or NUL"}},
+		{Name: "config_dirs", Doc: "Mounted directories with configuration, relative to `path` or absolute. When an apply changes something in one, the containers that mount it restart.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr156}}}, Hint: "the path of a directory, such as conf"}}}}},
 		{Name: "health", Doc: "A probe on this host that the project must pass. An apply waits for it, and a check reports a failure as drift.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Def: "Health", Fields: []FieldValue{
 			{Name: "tcp", Doc: "A TCP port that must accept connections on address, by default on 127.0.0.1 or ::1.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 65535}}, Hint: "a port from 1 to 65535; an IP address belongs in the field address"}},
 			{Name: "address", Doc: "An IP address of this host, for tcp.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr47}}}, Hint: "an IP address of this host, without a port or brackets"}},
@@ -942,4 +943,5 @@ var (
 	expr153 = Pattern{Text: `^[^\x00-\x1f,-][^\x00-\x1f,]*$`}
 	expr154 = Pattern{Text: `^([A-Za-z0-9][A-Za-z0-9_.-]*|\*)$`}
 	expr155 = Pattern{Text: `^[^\x00-\x1f,]+$`}
+	expr156 = Pattern{Text: `^[^\x00-\x1f]+$`}
 )

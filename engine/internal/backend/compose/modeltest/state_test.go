@@ -3,7 +3,6 @@
 package modeltest
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -37,11 +36,11 @@ type shop struct {
 	web, db, job docker.Container
 	more         []docker.Container
 	fields       string
-	commands     []string
+	programs
 }
 
 func newShop(t *testing.T) *shop {
-	s := &shop{Host: hosttest.NewHost(), t: t, daemon: dockertest.Start(t), fields: `"state":"up"`}
+	s := &shop{Host: hosttest.NewHost(), t: t, daemon: dockertest.Start(t), fields: `"state":"up"`, programs: newPrograms()}
 	s.FS.AddFile("/usr/bin/docker", "", 0o755)
 	s.FS.AddFile("/usr/bin/docker-compose", "", 0o755)
 	for name, content := range map[string]string{"compose.yaml": shopFile, ".env": "TAG=1", "db.env": "DB_PASSWORD=" + dockertest.Secret, "site.conf": "a", "state.db": ""} {
@@ -57,6 +56,8 @@ func (s *shop) edit(name, content string) { s.FS.AddFile("/opt/shop/"+name, cont
 
 func (s *shop) create(service string) docker.Container {
 	c := dockertest.Service("shop", service)
+	c.Image = strings.Replace(service, "web", "web:1", 1)
+	c.ImageID = "id-" + service
 	c.Created = s.FS.Now()
 	c.Started, c.Compose.ConfigHash = c.Created, c.Created.String()
 	return c
@@ -72,7 +73,7 @@ func (s *shop) open() (*host.Reader, *host.Writer) {
 	s.daemon.Set(slices.DeleteFunc(append([]docker.Container{s.web, s.db, s.job}, s.more...), func(c docker.Container) bool { return c.ID == "" })...)
 	read, write := s.Configs()
 	read.Docker = s.daemon.Reader
-	write.Commands = s
+	write.Commands = &s.programs
 	r := host.NewReader(read, []drift.Resource{
 		{Type: "compose", ID: shopID, Declared: []byte(`{"path":"/opt/shop",` + s.fields + `}`)},
 		{Type: "file", ID: "file:/opt/shop/site.conf", Declared: []byte(`{"path":"/opt/shop/site.conf"}`), Content: &drift.Content{}},
@@ -201,30 +202,5 @@ func TestWhatOnlyARecordShows(t *testing.T) {
 		if got := s.drift(); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
-	}
-}
-
-// Run stands for Docker and Compose. It has no image, and its registry refuses the pull with an error that quotes a secret.
-func (s *shop) Run(_ context.Context, spec host.CommandSpec) (host.CommandOutcome, error) {
-	line := strings.Join(spec.Argv, " ")
-	s.commands = append(s.commands, line)
-	if strings.HasSuffix(line, " config") {
-		return host.CommandOutcome{Stdout: host.CommandOutput{Head: shopFile}}, nil
-	}
-	return host.CommandOutcome{Exit: 1, Stderr: host.CommandOutput{Head: "denied: " + dockertest.Secret}}, nil
-}
-
-func TestAFailedPullChangesNothing(t *testing.T) {
-	s := newShop(t)
-	s.db.Health = docker.Unhealthy
-	s.edit("compose.yaml", "name: renamed\n"+shopFile)
-	_, w := s.open()
-	reply, err := w.Do(t.Context(), "compose_change", []byte(`{"id":"`+shopID+`"}`))
-	if err != nil || !strings.Contains(string(reply), "no container was changed: it needs db, job, web:${TAG}, and compose pull failed: denied: [secret]") {
-		t.Errorf("%s, %v", reply, err)
-	}
-	last := s.commands[len(s.commands)-1]
-	if len(s.commands) != 5 || !strings.HasSuffix(last, "--project-name shop --file /opt/shop/compose.yaml pull --quiet -- db job web") {
-		t.Errorf("%q", s.commands)
 	}
 }

@@ -1,0 +1,180 @@
+package compose
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/docker"
+)
+
+// This file compares containers with their resolved definitions. It reads their variables with Docker's client, and returns only names.
+
+// Run runs a command line of Docker or Compose, and returns its standard output. The error must not quote a secret.
+type Run func(ctx context.Context, argv []string) (stdout string, err error)
+
+// Difference is what the next creation of a service's container would change.
+type Difference struct {
+	Service string
+	// Variables are those of its environment, and Fields its other fields in the Compose files.
+	Variables, Fields []string
+}
+
+// String returns a clause.
+func (d Difference) String() string {
+	var parts []string
+	if len(d.Variables) > 0 {
+		parts = append(parts, "other values of "+strings.Join(d.Variables, ", "))
+	}
+	if len(d.Fields) > 0 {
+		parts = append(parts, "other settings for "+strings.Join(d.Fields, ", "))
+	}
+	return d.Service + " was created with " + strings.Join(parts, " and ") + " than its files give it"
+}
+
+// Existing is a project that no catalog declares yet.
+type Existing struct {
+	Dir, Name  string
+	Options    Options
+	Containers []docker.Container
+}
+
+// Differences lets Compose resolve a project's files as an apply would, and compares its containers with the result. isFile reports
+// whether the host has a file.
+func (d *Definition) Differences(ctx context.Context, e Existing, isFile func(path string) bool, run Run) ([]Difference, error) {
+	program, client := programs(isFile).compose(), programs(isFile).find("docker")
+	if program == nil || client == "" {
+		return nil, fault.New(fault.Unavailable, "the command docker or Compose is not installed")
+	}
+	text, err := run(ctx, composeLine(program, declaration{Path: e.Dir, Options: e.Options}, e.Name, d.Files, "config"))
+	if err != nil {
+		return nil, err
+	}
+	r, err := parseResolution(text, d.profiles)
+	if err != nil {
+		return nil, err
+	}
+	return r.differences(ctx, e.Containers, func(ctx context.Context, args []string) (string, error) {
+		return run(ctx, slices.Concat(environment("/"), []string{client}, args))
+	})
+}
+
+// created is what a container or an image was created with.
+type created struct {
+	Config struct {
+		Env, Cmd, Entrypoint       []string
+		Labels                     map[string]string
+		User, Hostname, WorkingDir string
+	}
+	HostConfig struct {
+		PortBindings map[string][]struct{ HostPort string }
+	}
+}
+
+// differences gets a function that runs Docker's client with some arguments.
+func (r *resolution) differences(ctx context.Context, containers []docker.Container, client Run) (all []Difference, err error) {
+	for _, k := range containers {
+		s, isActive := r.Services[k.Compose.Service]
+		if !isActive {
+			continue
+		}
+		text, err := client(ctx, []string{"inspect", "--", k.ID, k.ImageID})
+		if err != nil {
+			return nil, err
+		}
+		var both []created
+		if json.Unmarshal([]byte(text), &both) != nil || len(both) != 2 {
+			return nil, fault.New(fault.Failed, "the output of docker inspect is malformed")
+		}
+		d := Difference{Service: k.Compose.Service, Variables: s.otherVariables(both[0], both[1]), Fields: s.otherFields(k, both[0])}
+		isListed := slices.ContainsFunc(all, func(other Difference) bool { return other.Service == d.Service })
+		if len(d.Variables)+len(d.Fields) > 0 && !isListed {
+			all = append(all, d)
+		}
+	}
+	return all, nil
+}
+
+// isResolvedTo reports whether a value in the output of compose config, which doubles dollar signs, stands for a text.
+func isResolvedTo(value, text string) bool {
+	return value == text || strings.ReplaceAll(value, "$$", "$") == text
+}
+
+// otherVariables returns those that a container has with another value, lacks, or has in addition to those of its image.
+func (s resolvedService) otherVariables(container, image created) (names []string) {
+	has := map[string]string{}
+	for _, assignment := range container.Config.Env {
+		name, value, isSet := strings.Cut(assignment, "=")
+		if !isSet {
+			continue
+		}
+		has[name] = value
+		isFromDocker := name == "PATH" || strings.HasSuffix(strings.ToLower(name), "_proxy") // the client's settings can add proxies
+		if s.Environment[name] == nil && !isFromDocker && !slices.Contains(image.Config.Env, assignment) {
+			names = append(names, name)
+		}
+	}
+	for name, want := range s.Environment {
+		value, isSet := has[name]
+		if want != nil && (!isSet || !isResolvedTo(*want, value)) {
+			names = append(names, name)
+		}
+	}
+	return sortedSet(names)
+}
+
+// otherFields compares the fields in which variables are common. Adopt compares the mounts itself.
+func (s resolvedService) otherFields(k docker.Container, container created) (names []string) {
+	has := container.Config
+	isOther := func(want, value string) bool { return want != "" && !isResolvedTo(want, value) }
+	isOtherLabel := func(key string) bool { return !isResolvedTo(s.Labels[key], has.Labels[key]) }
+	differs := map[string]bool{
+		"image":       isOther(s.Image, k.Image) && !strings.HasPrefix(k.Image, "sha256:"),
+		"command":     isOther(unquoted(s.Command), unquoted(strings.Join(has.Cmd, ""))),
+		"entrypoint":  isOther(unquoted(s.Entrypoint), unquoted(strings.Join(has.Entrypoint, ""))),
+		"user":        isOther(s.User, has.User),
+		"hostname":    isOther(s.Hostname, has.Hostname) && k.NetworkOf == "",
+		"working_dir": isOther(s.WorkingDir, has.WorkingDir),
+		"labels":      slices.ContainsFunc(slices.Collect(maps.Keys(s.Labels)), isOtherLabel),
+		"ports":       !slices.Equal(s.publishedPorts(), container.publishedPorts()),
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(differs)), func(name string) bool { return !differs[name] })
+}
+
+// unquoted returns a command without spaces and quotes, because Compose 1 does not print it split into words.
+func unquoted(command any) string {
+	drop := func(r rune) rune {
+		if strings.ContainsRune(" \t\r\n\"'\\", r) {
+			return -1
+		}
+		return r
+	}
+	return strings.Map(drop, strings.Join(texts(command, ""), ""))
+}
+
+// publishedPorts returns the fixed ports of the host. Compose 1 prints one with an address as ADDRESS:PUBLISHED:TARGET.
+func (s resolvedService) publishedPorts() (ports []string) {
+	for _, port := range s.Ports {
+		if published := member(port, "published"); published != nil {
+			ports = append(ports, fmt.Sprint(published))
+		}
+		short, _ := port.(string) // the long form has no parts
+		if parts := strings.Split(short, ":"); len(parts) > 1 {
+			ports = append(ports, parts[len(parts)-2])
+		}
+	}
+	return without(ports, []string{"", "0"})
+}
+
+func (c created) publishedPorts() (ports []string) {
+	for _, bindings := range c.HostConfig.PortBindings {
+		for _, b := range bindings {
+			ports = append(ports, b.HostPort)
+		}
+	}
+	return without(ports, []string{"", "0"})
+}

@@ -1,0 +1,77 @@
+package compose
+
+import (
+	"path"
+	"slices"
+
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/docker"
+	"gyrum.ai/internal/subpath"
+)
+
+// This file makes inputs of the directories in the field config_dirs. Only what an apply changes in them counts, since a container may
+// write there too.
+
+// mountedPaths returns the paths of the host that a container mounts. A monitor that mounts the root reads no settings there.
+func mountedPaths(c docker.Container) (paths []string) {
+	for _, m := range c.Mounts {
+		if m.Kind == "bind" && m.Source != "/" {
+			paths = append(paths, path.Clean(m.Source))
+		}
+	}
+	return paths
+}
+
+// mountedConfiguration returns the parts of config_dirs that a container mounts as directories, without symlinks.
+func (p *project) mountedConfiguration(c docker.Container) (dirs []string) {
+	for _, declared := range p.declared.ConfigDirs {
+		dir := p.resolved(absolute(p.declared.Path, declared))
+		for _, source := range mountedPaths(c) {
+			source = p.resolved(source)
+			switch {
+			case subpath.Within(dir, source):
+				dirs = append(dirs, dir)
+			case subpath.Below(source, dir):
+				dirs = append(dirs, source)
+			}
+		}
+	}
+	return slices.DeleteFunc(sortedSet(dirs), func(dir string) bool { return isFile(p.host, dir) })
+}
+
+// declaredIn returns the paths of the resources in some directories.
+func (p *project) declaredIn(dirs []string) (paths []string) {
+	if len(dirs) == 0 {
+		return nil
+	}
+	for _, res := range p.host.Resources() {
+		at := declares.Path(res)
+		if at == "" {
+			continue
+		}
+		real := path.Join(p.resolved(path.Dir(at)), path.Base(at))
+		if slices.ContainsFunc(dirs, func(dir string) bool { return subpath.Within(real, dir) }) {
+			paths = append(paths, at)
+		}
+	}
+	return paths
+}
+
+// directoryVersion returns when an apply last changed something in a directory, or the checkout or archive that has it.
+func (p *project) directoryVersion(dir string) (Version, error) {
+	paths := []string{dir}
+	for _, res := range p.host.Resources() {
+		if declares.Tree(res) && subpath.Within(dir, p.resolved(declares.Path(res))) {
+			paths = append(paths, p.host.InputPath(res))
+		}
+	}
+	version := Version{Digest: "directory"}
+	for _, name := range paths {
+		applied, err := p.host.LastAppliedWithin(name)
+		if err != nil {
+			return Version{}, err
+		}
+		version.Applied = max(version.Applied, applied)
+	}
+	return version, nil
+}
