@@ -67,7 +67,11 @@ func (c *change) admit(ctx context.Context, services []string) error {
 	if len(services) == 0 {
 		return nil
 	}
-	err := c.pullMissing(ctx, services)
+	err := c.refuseLegacyCompose(ctx)
+	if err != nil {
+		return err
+	}
+	err = c.pullMissing(ctx, services)
 	if err != nil {
 		return err
 	}

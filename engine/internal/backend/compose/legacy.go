@@ -1,0 +1,34 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"gyrum.ai/engine/host/fault"
+)
+
+// firstAPIWithoutLegacy is the minor version of Docker's API that dropped a field which Compose 1 reads after it has stopped a container.
+const firstAPIWithoutLegacy = 45
+
+// refuseLegacyCompose returns an error if the installed Compose cannot recreate a container with this daemon.
+func (c *change) refuseLegacyCompose(ctx context.Context) error {
+	if c.resolved.Name != "" {
+		return nil
+	}
+	version, err := c.compose(ctx, "version", "--short")
+	if err != nil || !strings.HasPrefix(version, "1.") {
+		return err
+	}
+	api, err := c.dockerOutput(ctx, "version", "--format", "{{.Server.APIVersion}}")
+	if err != nil {
+		return err
+	}
+	var minor int
+	_, err = fmt.Sscanf(api, "1.%d", &minor)
+	if err == nil && minor < firstAPIWithoutLegacy {
+		return nil
+	}
+	return fault.New(fault.Unavailable, "Compose %s cannot recreate a container under Docker 26 or later; "+
+		"install the package docker-compose-v2, or docker-compose-plugin for Docker's own packages", strings.TrimSpace(version))
+}
