@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/system"
+	"gyrum.ai/engine/internal/backend/compose"
 	"gyrum.ai/engine/internal/backend/jail"
 	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/plugin"
@@ -41,6 +42,8 @@ type Host struct {
 	sockets  host.Sockets
 	programs program.Runner
 	docker   docker.Reader
+	// runDocker runs Docker's client and Compose. It is nil unless the host is this machine.
+	runDocker compose.Run
 }
 
 // name is the inverse of path.
@@ -147,6 +150,8 @@ type Machine struct {
 	mirrorIsSlow bool
 	// originals has the packages' versions of files by path, as far as they were looked for.
 	originals map[string]original
+	// undeployed has, by the name of a Compose project, how its containers differ from its files.
+	undeployed map[string]string
 }
 
 // Read finds out what is on a host.
@@ -167,12 +172,14 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	m.readServices()
 	m.readClusters(ctx)
 	m.readOffers(ctx)
+	m.compareProjects(ctx)
 	return m, nil
 }
 
 // ThisHost returns the machine that the program runs on.
 func ThisHost() Host {
 	h := Host{Root: "/", sockets: system.Sockets(), programs: jail.Runner{}, docker: docker.Local(), Run: runOnThisHost}
+	h.runDocker = runDockerOnThisHost
 	if program, err := os.Executable(); err == nil {
 		h.Skip = append(h.Skip, program)
 	}

@@ -2,14 +2,17 @@ package adopt
 
 import (
 	"bytes"
+	"io/fs"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"gyrum.ai/engine/internal/backend/compose"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/subpath"
 )
 
 // roleDocker has Docker's packages, whether they are Debian's or Docker's own.
@@ -24,8 +27,7 @@ var (
 // daemonSettings has the only input of each of Docker's daemons. People keep much else beside it, and a restart stops all containers.
 var daemonSettings = map[string]string{docker.Service: "/etc/docker/daemon.json", "containerd.service": "/etc/containerd/config.toml"}
 
-// registryLogins has the passwords with which root pulls private images.
-const registryLogins = "/root/.docker/config.json"
+const registryLogins = compose.RegistryLogins
 
 // use is what a Compose project does with a file.
 type use int
@@ -37,6 +39,8 @@ const (
 	variablesFile
 	secretFile
 	mountedFile
+	// mountedData is declared without its content.
+	mountedData
 	buildFile
 )
 
@@ -52,7 +56,7 @@ func (p *proposal) addProjectFiles(proj *project) {
 		}
 	}
 	for _, b := range p.m.host.binds(p.m.facts.Docker, proj.Containers) {
-		p.addBind(r, b)
+		p.addBind(proj, b)
 	}
 	for _, name := range slices.Sorted(maps.Keys(proj.Services)) {
 		build := proj.Services[name].Build
@@ -64,15 +68,22 @@ func (p *proposal) addProjectFiles(proj *project) {
 	}
 }
 
-// addBind adds a mount whole if it is configuration. Of data, it adds only the directory, since a container may need its owner.
-func (p *proposal) addBind(r *Role, b bind) {
+// addBind adds a mount whole if it is configuration. Of data, it adds only the directory or an empty file, since a container may need
+// its owner, and Docker would create a directory in place of a file.
+func (p *proposal) addBind(proj *project, b bind) {
+	r := proj.role
 	if len(p.m.ownersOf(b.path)) > 0 { // the package's role has its edits
 		return
 	}
 	p.addLinksTo(r, b.source, true)
 	paths, isConfiguration := p.m.host.configurationIn(b)
 	if !isConfiguration {
-		paths = slices.DeleteFunc([]string{b.path}, func(path string) bool { return !p.m.isDirectory(path) })
+		p.addProjectPath(r, b.path, mountedData)
+		return
+	}
+	hasProject := subpath.Within(proj.WorkingDir, b.path) // each change of a Compose file would restart the container
+	if p.m.isDirectory(b.path) && !hasProject && !needsNoRestart(b, paths) {
+		proj.configDirs = append(proj.configDirs, relativeTo(proj.WorkingDir, b.path))
 	}
 	kind := mountedFile
 	if slices.ContainsFunc(b.destinations, func(path string) bool { return strings.HasPrefix(path, "/run/secrets") }) {
@@ -81,6 +92,18 @@ func (p *proposal) addBind(r *Role, b bind) {
 	for _, path := range paths {
 		p.addProjectPath(r, path, kind)
 	}
+}
+
+var (
+	pageName     = lazy.Regexp(`(?i)\.(html?|php)$`)
+	settingsFile = lazy.Regexp(`(?i)\.(conf|cfg|cnf|ini|ya?ml|toml|properties)$`)
+)
+
+// needsNoRestart reports whether a mounted directory has only a site, or the scripts that a database runs when it creates its data.
+func needsNoRestart(b bind, paths []string) bool {
+	isForFirstStart := func(destination string) bool { return strings.HasPrefix(destination, "/docker-entrypoint-initdb") }
+	isSite := slices.ContainsFunc(paths, pageName().MatchString) && !slices.ContainsFunc(paths, settingsFile().MatchString)
+	return isSite || slices.ContainsFunc(b.destinations, isForFirstStart)
 }
 
 // addContext adds a build's context by the rule for an application's directory. What that leaves out is listed as data.
@@ -105,7 +128,7 @@ func (p *proposal) isCheckedOut(r *Role, path string) bool {
 
 // addProjectPath adds a file, a link or a directory, unless something else provides it or it does not exist.
 func (p *proposal) addProjectPath(r *Role, path string, kind use) {
-	isInMount := kind == mountedFile || kind == secretFile
+	isInMount := kind == mountedFile || kind == secretFile || kind == mountedData
 	if !isInMount {
 		p.addLinksTo(r, path, true)
 		path = p.m.resolved(path)
@@ -115,14 +138,17 @@ func (p *proposal) addProjectPath(r *Role, path string, kind use) {
 	if err != nil || isProvided || p.isCheckedOut(r, path) || p.declares(path) {
 		return
 	}
-	f := p.m.look(path)
 	first := len(r.Resources)
 	switch {
 	case info.IsDir():
 		r.Resources = append(r.Resources, p.m.folder(path, info))
-	case f != nil:
-		f.use, f.unread = kind, true
-		r.addFile(p.m, f)
+	case kind == mountedData && info.Mode().IsRegular():
+		r.Resources = append(r.Resources, emptyFile(path, info))
+	case kind != mountedData:
+		if f := p.m.look(path); f != nil {
+			f.use, f.unread = kind, true
+			r.addFile(p.m, f)
+		}
 	}
 	if !isInMount || len(r.Resources) == first {
 		return
@@ -131,6 +157,15 @@ func (p *proposal) addProjectPath(r *Role, path string, kind use) {
 	uid, gid := ownerOf(info)
 	r.Resources[first].setUnless("owner", strconv.Itoa(int(uid)), "0")
 	r.Resources[first].setUnless("group", strconv.Itoa(int(gid)), "0")
+}
+
+// emptyFile declares that a file with data exists.
+func emptyFile(path string, info fs.FileInfo) Resource {
+	x := NewResource("file", "path", path)
+	x.Set("content", "")
+	x.Set("once", true)
+	x.setUnless("mode", modeOf(info), "0644")
+	return x
 }
 
 // needDocker lets a project follow the packages of the daemon, its client and Compose, and root's logins at registries.

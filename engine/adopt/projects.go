@@ -24,8 +24,12 @@ type project struct {
 	options compose.Options
 	shared  []compose.Shared
 	role    *Role
-	// passwords are the variables that its files use as passwords, and unset those that they need and do not define.
-	passwords, unset []string
+	// passwords are the variables that its files use as passwords.
+	passwords []string
+	// unset has the variables that its Compose files use and no file defines, each with its lines.
+	unset map[string]string
+	// configDirs are the mounted directories that its role has as configuration.
+	configDirs []string
 }
 
 // projects makes a role for each Compose project, and lists the other containers.
@@ -71,12 +75,16 @@ func (p *proposal) declaredComposeFile(found inventory.Project) string {
 	return ""
 }
 
-// takeProject also declares a project to which projects objects. The first apply then brings it up.
+// takeProject also declares a project to which projects objects, unless its containers differ from its files. The first apply then brings
+// it up.
 func (p *proposal) takeProject(dir string) (*Role, []Resource, error) {
 	all := p.m.facts.Docker.Projects()
 	at := slices.IndexFunc(all, func(found inventory.Project) bool { return found.WorkingDir == p.m.resolved(filepath.Clean(dir)) })
 	if at < 0 {
 		return nil, nil, fmt.Errorf("no container of a Compose project is known to come from %s; give the project's directory, and start Docker if it is stopped", dir)
+	}
+	if why := p.m.undeployed[all[at].Project]; why != "" {
+		return nil, nil, fmt.Errorf("the Compose project in %s cannot be declared yet: %s", dir, why)
 	}
 	r := p.roleOfProject(all[at])
 	proj, err := p.addProject(r, all[at])
@@ -112,8 +120,6 @@ func (p *proposal) addProject(r *Role, found inventory.Project) (*project, error
 	p.composed = append(p.composed, proj)
 	p.addProjectFiles(proj)
 	p.needDocker(proj)
-	p.m.noteUndeployed(proj)
-	p.m.noteVariables(proj)
 	return proj, nil
 }
 
@@ -218,6 +224,9 @@ func (proj *project) resource() Resource {
 	if proj.options.Profiles != nil {
 		x.Set("profiles", proj.options.Profiles)
 	}
+	if proj.configDirs != nil {
+		x.Set("config_dirs", sortedSet(proj.configDirs))
+	}
 	if !compose.Runs(proj.Containers) {
 		x.Set("state", "stopped")
 	}
@@ -236,6 +245,9 @@ func (m *Machine) objection(proj *project) string {
 			return "it mounts " + b.source + ", but its files lead to another path when root reads them; replace ~ and the variables of your shell in them"
 		}
 	}
+	if why := m.undeployed[proj.Project.Project]; why != "" {
+		return why
+	}
 	seen := map[string]bool{}
 	for _, c := range proj.Containers {
 		name := c.Compose.Service
@@ -253,19 +265,6 @@ func (m *Machine) objection(proj *project) string {
 func (m *Machine) isDirectory(path string) bool {
 	info, err := m.stat(m.resolved(path))
 	return err == nil && info.IsDir()
-}
-
-// noteUndeployed names the services whose files have another image than their containers.
-func (m *Machine) noteUndeployed(proj *project) {
-	var notes []string
-	for _, c := range proj.Containers {
-		s := proj.Services[c.Compose.Service]
-		if s != nil && s.Image != "" && s.Image != c.Image && !strings.HasPrefix(c.Image, "sha256:") {
-			notes = append(notes, fmt.Sprintf("%s of the project %s has the image %s, but its files name %s; the next deployment changes that",
-				c.Compose.Service, proj.Project.Project, c.Image, s.Image))
-		}
-	}
-	proj.role.Notes = append(proj.role.Notes, sortedSet(notes)...)
 }
 
 // linkProjects lets each project follow the roles of what it mounts and of the networks and volumes that it expects, and lets the units

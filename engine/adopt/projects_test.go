@@ -134,7 +134,7 @@ func TestAProjectBecomesARole(t *testing.T) {
 	}
 	s := adoptAll(t, must(Read(t.Context(), h)), Declared{})
 	shop := roleNamed(t, s, "shop")
-	expectParts(t, string(shop.YAML()), "requires: [docker]", "{type: compose, path: /opt/shop}", "source: compose.yaml", "source: env",
+	expectParts(t, string(shop.YAML()), "requires: [docker]", "{type: compose, path: /opt/shop, config_dirs: [conf]}", "source: compose.yaml", "source: env",
 		`{type: directory, path: /opt/shop/pg, owner: "150"}`, "path: /opt/shop/site.conf", "path: /opt/shop/conf/app.yml", "!postgresql.conf", "!localtime")
 	expectParts(t, string(shop.Files["compose.yaml"]), "@sha256:5660c2", "${TAG:-1}", "POSTGRES_PASSWORD: ${secret:shop-database-url|compose}", "shop:${secret:shop-database-url|url}@")
 	expectParts(t, string(shop.Files["env"]), "TAG=sha-9f3c1e7b\nSMTP_PASSWORD=${secret:")
@@ -144,8 +144,7 @@ func TestAProjectBecomesARole(t *testing.T) {
 		catalog += fmt.Sprintf("%s", r.Files)
 	}
 	expectParts(t, catalog, "!"+shopPassword, "!Mm4Kq9", "!xK9fQ2", "!horse", "!c2hvcD", "!"+dockertest.Secret,
-		"unsupported: the container cache: it runs 127.0.0.1:5000/app:1 outside", "the stopped containers hello",
-		"web of the project shop has the image 127.0.0.1:5000/app:1, but its files name 127.0.0.1:5000/app:sha-9f3c1e7b")
+		"unsupported: the container cache: it runs 127.0.0.1:5000/app:1 outside", "the stopped containers hello")
 	if !slices.Contains(shop.UpToDate(), "compose:/opt/shop") {
 		t.Errorf("the first apply would bring the project up again: %q", shop.UpToDate())
 	}
@@ -168,7 +167,7 @@ func TestHowProjectsAreDeclared(t *testing.T) {
 		containers []docker.Container
 		want       []string
 	}{
-		"a short file is a file too": {files{file: webOnly}, []docker.Container{web}, []string{plain, "source: compose.yaml", "!next deployment"}},
+		"a short file is a file too": {files{file: webOnly}, []docker.Container{web}, []string{plain, "source: compose.yaml"}},
 		"an override file": {files{file: webOnly, "/opt/shop/compose.override.yaml": "services: {}\n"},
 			[]docker.Container{from("web", "/opt/shop", file, "/opt/shop/compose.override.yaml")}, []string{plain, "source: compose.override.yaml"}},
 		"an unused override file": {files{file: webOnly, "/opt/shop/compose.override.yaml": "services: {}\n"},
@@ -194,11 +193,9 @@ func TestHowProjectsAreDeclared(t *testing.T) {
 		"a profile that was stopped": {files{file: withDB + "    profiles: [debug]\n"}, []docker.Container{web, exited(db, 137)}, []string{plain}},
 		"the names of services are words": {files{file: webOnly + "    container_name: qbittorrentvpn\n    environment: {DB_PASSWORD: " + shopPassword + "}\n"},
 			[]docker.Container{named}, []string{"source: compose.yaml"}},
-		"stopped":  {files{file: withDB}, []docker.Container{exited(web, 0), exited(db, 137)}, []string{"path: /opt/shop, state: stopped}"}},
-		"--scale":  {files{file: webOnly}, []docker.Container{web, second}, []string{none, "web has several containers"}},
-		"replicas": {files{file: webOnly + "    deploy: {replicas: 2}\n"}, []docker.Container{web, second}, []string{plain}},
-		"variables of a shell": {files{file: webOnly + "    command: run $A ${B:-1} $$C ${D} ${PWD}\n# $E\n", "/opt/shop/.env": "D=1\n"}, []docker.Container{web},
-			[]string{plain, "the project shop uses A, which no file sets", "/opt/shop/.env is newer than the containers"}},
+		"stopped":        {files{file: withDB}, []docker.Container{exited(web, 0), exited(db, 137)}, []string{"path: /opt/shop, state: stopped}"}},
+		"--scale":        {files{file: webOnly}, []docker.Container{web, second}, []string{none, "web has several containers"}},
+		"replicas":       {files{file: webOnly + "    deploy: {replicas: 2}\n"}, []docker.Container{web, second}, []string{plain}},
 		"a finished job": {files{file: withDB}, []docker.Container{web, job}, []string{plain}},
 		"partly stopped": {files{file: withDB}, []docker.Container{web, exited(db, 137)},
 			[]string{none, "source: compose.yaml", "skipped: the state of the Compose project shop: db has exited with status 137", "[compose:/opt/shop]"}},

@@ -1,12 +1,17 @@
 package adopt
 
 import (
-	"fmt"
+	"context"
+	"maps"
 	"slices"
+	"strings"
+	"time"
 
 	"gyrum.ai/engine/adopt/internal/passwords"
+	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/internal/backend/compose"
 	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/internal/docker"
+	"gyrum.ai/internal/tool"
 )
 
 // filterOf returns the filter for the secrets in one of the project's sources.
@@ -17,9 +22,10 @@ func (proj *project) filterOf(source string) string {
 	return placeholder.Compose
 }
 
-// readVariables finds the variables that a project uses as passwords, and those that its Compose files need and no file defines.
+// readVariables finds the variables that a project uses as passwords, and those that its Compose files use and no file defines.
 func (proj *project) readVariables(m *Machine) error {
 	defined := []string{"HOME", "PWD"}
+	proj.unset = map[string]string{}
 	for _, source := range proj.Sources {
 		raw, err := m.readSource(source)
 		if err != nil {
@@ -32,13 +38,18 @@ func (proj *project) readVariables(m *Machine) error {
 			if v.IsPassword {
 				proj.passwords = append(proj.passwords, v.Name)
 			}
-			if !v.IsOptional && f.Compose.Filter == placeholder.Compose {
-				proj.unset = append(proj.unset, v.Name)
+			if f.Compose.Filter == placeholder.Compose {
+				proj.unset[v.Name] += linesWith(f.Content, v.Name)
 			}
 		}
 	}
-	proj.unset = slices.DeleteFunc(sortedSet(proj.unset), func(name string) bool { return slices.Contains(defined, name) })
+	maps.DeleteFunc(proj.unset, func(name, _ string) bool { return slices.Contains(defined, name) })
 	return nil
+}
+
+func linesWith(text, part string) string {
+	lines := slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool { return !strings.Contains(line, part) })
+	return strings.Join(lines, "\n")
 }
 
 // composeReads returns how the adopted projects read the files that they have, by path.
@@ -53,18 +64,53 @@ func (p *proposal) composeReads() map[string]passwords.Compose {
 	return reads
 }
 
-// noteVariables names the signs that the containers have other variables than the files. gyrum does not read those of a container.
-func (m *Machine) noteVariables(proj *project) {
-	r := proj.role
-	if len(proj.unset) > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("the project %s uses %s, which no file sets; add what came from a shell to its environment file, or the next deployment goes without it",
-			proj.Project.Project, firstOf(proj.unset)))
-	}
-	for _, path := range proj.EnvFiles {
-		info, err := m.stat(m.resolved(path))
-		isNewer := err == nil && !slices.ContainsFunc(proj.Containers, func(c docker.Container) bool { return !c.Created.Before(info.ModTime()) })
-		if isNewer {
-			r.Notes = append(r.Notes, fmt.Sprintf("%s is newer than the containers of the project %s, so the next deployment may change their variables", path, proj.Project.Project))
+// compareProjects finds the projects to whose containers the next deployment would do something that no file shows.
+func (m *Machine) compareProjects(ctx context.Context) {
+	m.undeployed = map[string]string{}
+	for _, found := range m.facts.Docker.Projects() {
+		proj, err := m.readProject(found)
+		if err == nil && m.host.runDocker != nil { // the proposal reports the error
+			m.undeployed[found.Project] = m.compareProject(ctx, proj)
 		}
 	}
+}
+
+// compareProject returns how a project's containers differ from what Compose resolves its files to, or "". It names no value.
+func (m *Machine) compareProject(ctx context.Context, proj *project) string {
+	existing := compose.Existing{Dir: proj.WorkingDir, Name: proj.Project.Project, Options: proj.options, Containers: proj.Containers}
+	isFile := func(path string) bool {
+		info, err := m.stat(m.resolved(path))
+		return err == nil && info.Mode().IsRegular()
+	}
+	differences, err := proj.Differences(ctx, existing, isFile, m.host.runDocker)
+	if err != nil {
+		return "its containers cannot be compared with its files: " + compose.WithoutSecrets(m.readSource, proj.EnvFiles, err.Error())
+	}
+	if len(differences) == 0 {
+		return ""
+	}
+	var clauses []string
+	for _, d := range differences {
+		clauses = append(clauses, d.String())
+	}
+	if suspects := proj.suspects(differences); len(suspects) > 0 {
+		clauses = append(clauses, "no file sets "+strings.Join(suspects, ", "))
+	}
+	return strings.Join(clauses, "; ") + "; add what came from a shell to its environment file, or bring it up with its present files"
+}
+
+// suspects returns the unset variables that may cause some differences.
+func (proj *project) suspects(differences []compose.Difference) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(proj.unset)), func(name string) bool {
+		isOnItsLines := func(variable string) bool { return strings.Contains(proj.unset[name], variable) }
+		return !slices.ContainsFunc(differences, func(d compose.Difference) bool {
+			return len(d.Fields) > 0 || slices.ContainsFunc(d.Variables, isOnItsLines)
+		})
+	})
+}
+
+// runDockerOnThisHost is a compose.Run. Like an apply, it passes on no variable of the user's shell.
+func runDockerOnThisHost(ctx context.Context, argv []string) (string, error) {
+	answer, err := tool.Query{Argv: argv, Name: "Docker or Compose", Env: process.CommandEnv(nil), Timeout: time.Minute}.Run(ctx)
+	return answer.Output, err
 }
