@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/containers"
 	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/engine/internal/patch"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/docker"
@@ -55,13 +56,29 @@ func (e *Engine) ContainerRisks(ctx context.Context, items []drift.Item, after *
 	if after != nil && after.Verdict != nil {
 		run.NewImages = after.Verdict.NewImages
 	}
-	if len(run.NewImages) == 0 && !slices.ContainsFunc(down, verdict.IsContainer) {
+	updates := patch.UpdatesIn(items, down)
+	if len(updates)+len(run.NewImages) == 0 && !slices.ContainsFunc(down, verdict.IsContainer) {
 		return nil
 	}
 	for _, it := range executedOf(items) {
 		run.Executed = append(run.Executed, it.Resource.ID)
 	}
-	return e.containers().Examine(ctx).Risks(run)
+	examined := e.containers().Examine(ctx)
+	if len(updates) > 0 {
+		run.NewImages = servicesOfUpdated(examined, updates)
+	}
+	return examined.Risks(run)
+}
+
+// servicesOfUpdated returns all services of the projects of some updates. Nobody has chosen those versions, and an application without a
+// volume may have migrated the database next to it.
+func servicesOfUpdated(examined containers.Examination, updates []drift.ImageUpdate) (subjects []string) {
+	for _, s := range examined.Services {
+		if slices.ContainsFunc(updates, func(u drift.ImageUpdate) bool { return u.Project == s.Compose.Project }) {
+			subjects = append(subjects, s.Subject)
+		}
+	}
+	return subjects
 }
 
 // dockerWarnings returns where a step's part of the firewall and Docker defeat each other.

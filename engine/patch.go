@@ -36,15 +36,39 @@ type PatchOptions struct {
 	// Versions lists NAME=VERSION. It replaces apt's candidates, and Security, if it is not empty or Fixed is set.
 	Versions []string
 	Fixed    bool
+	// Images updates the images of the declared Compose projects in place of packages. Only the next two fields apply to it.
+	Images bool
+	// Projects and Digests are those of host.ImageSearch.
+	Projects []string
+	Digests  map[string]string
 }
 
 // patching is a planned patch.
 type patching struct {
+	// Either Patch or images is nil.
 	*patch.Patch
-	target  plan.Target
+	images *patch.Images
+	target plan.Target
+	// summary is nil for an undo.
 	summary *drift.Patch
 	// check is that of the whole catalog after the patch, or nil.
 	check *drift.Report
+}
+
+// Observer returns the observer for the target of the patch.
+func (p *patching) Observer(plugins plan.Observer) plan.Observer {
+	if p.images != nil {
+		return p.images.Observer(plugins)
+	}
+	return p.Patch.Observer(plugins)
+}
+
+// Apply executes a group of actions.
+func (p *patching) Apply(ctx context.Context, w *host.Writer, actions []drift.ApplyInput, plugins host.Request) []drift.ApplyOutput {
+	if p.images != nil {
+		return p.images.Apply(ctx, w, actions)
+	}
+	return p.Patch.Apply(ctx, w, actions, plugins)
 }
 
 // PendingPatch returns the packages that a patch would install with the present package lists, and the updates that it would hold back.
@@ -119,6 +143,9 @@ func (e *Engine) hidden(ctx context.Context, err error) error {
 // PlanPatch chooses the versions of a patch. From then on, Check returns the plan of that patch and Apply executes it, once. Both
 // disregard their selection.
 func (e *Engine) PlanPatch(ctx context.Context, o PatchOptions) error {
+	if o.Images {
+		return e.planImages(ctx, o)
+	}
 	if err := initroot.Check(); o.Reboot && err != nil {
 		return fmt.Errorf("a reboot needs systemd: %w", err)
 	}
@@ -167,17 +194,10 @@ func (e *Engine) checkPatch(ctx context.Context) (*drift.Report, error) {
 	return p.Report, nil
 }
 
-// applyPatch executes the planned patch. plain are the options of an ordinary apply.
-func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.Result, error) {
+// optionsOfPatch returns the options that execute the planned patch. plain are those of an ordinary apply.
+func (e *Engine) optionsOfPatch(ctx context.Context, plain *apply.Options) *apply.Options {
 	p, o := e.patch, *plain
-	p.Unhealthy = sync.OnceValue(func() (problems []string) {
-		e.reader.Forget()
-		for _, f := range e.ProbeUnits(ctx, true) {
-			problems = append(problems, strings.Join(slices.Insert(f.Details, 0, f.What), "\n"))
-		}
-		return problems
-	})
-	o.Options, o.Observer, o.Stage, o.Parallel = e.patchOptions(ctx), p.Observer(plain.Observer), patch.Stage, 1
+	o.Options, o.Observer, o.Parallel = e.patchOptions(ctx), p.Observer(plain.Observer), 1
 	o.NewObserver = func(ctx context.Context) plan.Observer { return p.Observer(plain.NewObserver(ctx)) }
 	o.BeforeAction = func(ctx context.Context) plan.Observer { return p.Observer(plain.BeforeAction(ctx)) }
 	if plain.Confirm != nil {
@@ -186,25 +206,34 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 			return plain.Confirm(plan)
 		}
 	}
-	result, err := apply.Run(ctx, &o)
+	return &o
+}
+
+// applyPatch executes the planned patch.
+func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.Result, error) {
+	p := e.patch
+	if p.images != nil {
+		return e.applyImages(ctx, plain)
+	}
+	p.Unhealthy = sync.OnceValue(func() (problems []string) {
+		e.reader.Forget()
+		for _, f := range e.ProbeUnits(ctx, true) {
+			problems = append(problems, strings.Join(slices.Insert(f.Details, 0, f.What), "\n"))
+		}
+		return problems
+	})
+	o := e.optionsOfPatch(ctx, plain)
+	o.Stage = patch.Stage
+	result, err := apply.Run(ctx, o)
 	if err != nil {
 		return nil, err
 	}
 	result.Plan.Patch = p.summary
-	check := p.check
-	if check == nil {
+	if p.check == nil {
 		return result, nil
 	}
 	result.Executed.Patch = result.After.Patch
-	// The status gets the check of the whole catalog, since the patch's own reports omit earlier drift.
-	run := runOf(check)
-	run.ID = result.Executed.RunID
-	err = e.remember(o.StateFS, run, check, plan.Selection{}, false)
-	run.ExitCode = result.ExitCode()
-	if known, _ := status.Read(o.StateFS, e.StateDir()); known != nil && known.Apply != nil {
-		run.Follows = cmp.Or(known.Apply.Follows, known.Apply.ID) // the agent must still respect an undo
-	}
-	result.Err = errors.Join(result.Err, err, status.RecordApply(o.StateFS, e.StateDir(), run))
+	e.rememberPatch(o, result)
 	if p.Rebooting() && result.ExitCode() == drift.ExitOK {
 		result.Err = patch.ScheduleReboot(ctx)
 		result.After.Patch.Rebooting = result.Err == nil
@@ -212,8 +241,20 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 	return result, nil
 }
 
+// rememberPatch gives the status the check of the whole catalog, since the patch's own reports omit earlier drift.
+func (e *Engine) rememberPatch(o *apply.Options, result *apply.Result) {
+	run := runOf(e.patch.check)
+	run.ID = result.Executed.RunID
+	err := e.remember(o.StateFS, run, e.patch.check, plan.Selection{}, false)
+	run.ExitCode = result.ExitCode()
+	if known, _ := status.Read(o.StateFS, e.StateDir()); known != nil && known.Apply != nil {
+		run.Follows = cmp.Or(known.Apply.Follows, known.Apply.ID) // the agent must still respect an undo
+	}
+	result.Err = errors.Join(result.Err, err, status.RecordApply(o.StateFS, e.StateDir(), run))
+}
+
 func (e *Engine) beginPatch() error {
-	if e.patch == nil {
+	if e.patch == nil || e.patch.images != nil {
 		return nil
 	}
 	return e.patch.Begin()
@@ -221,19 +262,30 @@ func (e *Engine) beginPatch() error {
 
 // endPatch probes the services, checks the whole catalog, and adds the summary to the last report of a patch.
 func (e *Engine) endPatch(ctx context.Context, after *drift.Report) error {
-	if e.patch == nil {
+	if e.PlannedPatch() == nil {
 		return nil
 	}
+	if e.patch.images != nil { // their actions have waited for the probes
+		after.Patch = e.patch.summary
+		return e.checkAfterPatch(ctx)
+	}
 	unhealthy := e.patch.Unhealthy()
-	e.reader.Forget()
-	check, err := e.plan(ctx, e.planOptions(ctx, CheckOptions{}))
+	err := e.checkAfterPatch(ctx)
 	if err != nil {
 		return err
 	}
-	e.patch.check = check.Report
-	after.Patch, err = e.patch.Summary(ctx, check.Report)
+	after.Patch, err = e.patch.Summary(ctx, e.patch.check)
 	if after.Patch.Unhealthy = unhealthy; len(unhealthy) > 0 {
 		err = errors.Join(err, fmt.Errorf("unhealthy after the patch: %s", strings.Join(unhealthy, "\n")))
 	}
 	return errors.Join(err, e.patch.End(after))
+}
+
+func (e *Engine) checkAfterPatch(ctx context.Context) error {
+	e.reader.Forget()
+	check, err := e.plan(ctx, e.planOptions(ctx, CheckOptions{}))
+	if err == nil {
+		e.patch.check = check.Report
+	}
+	return err
 }

@@ -24,6 +24,7 @@ import (
 func newFleetPatchCmd(p *program, f *fleetFlags) *cobra.Command {
 	var a approveFlags
 	var w patchWaveFlags
+	var images bool
 	cmd := &cobra.Command{
 		Use:   "patch [WORD...]",
 		Short: "Sign package updates, so that the hosts install them in waves",
@@ -40,6 +41,9 @@ found work, 3 not signed. With --wait, also those of gyrum fleet approve.`,
 		Example: `  gyrum fleet patch --security --dry-run
   gyrum fleet patch role:web --security --reboot --max-unavailable 2 --wait`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if images {
+				return usage("a hub cannot patch container images; use gyrum ssh patch --images, or run gyrum patch --images on each host")
+			}
 			if a.failures < 0 || a.soak < 0 {
 				return usage("--max-failures and --soak cannot be negative")
 			}
@@ -54,6 +58,7 @@ found work, 3 not signed. With --wait, also those of gyrum fleet approve.`,
 		},
 	}
 	w.add(cmd)
+	cmd.Flags().BoolVar(&images, "images", false, "not available through a hub; use gyrum ssh patch --images")
 	cmd.Flags().BoolVar(&a.retryFailed, "retry-failed", false, "sign although an earlier rollout of these updates failed")
 	a.addRollout(cmd, 10*time.Minute)
 	return cmd

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -33,7 +34,7 @@ func newPatchCmd(p *program) *cobra.Command {
 	o := &a.Patch
 	cmd := &cobra.Command{
 		Use:   "patch",
-		Short: "Install package updates and restart the services that need it",
+		Short: "Install updates of packages or container images",
 		Long: `patch fetches the package lists and plans the pending updates with exact versions. You
 confirm the plan as for apply. It respects holds and declared versions. It removes only
 unused old kernels, which the plan lists, and never the running or the newest one.
@@ -42,10 +43,13 @@ After the upgrade it restores managed resources that the packages changed, resta
 services that still map replaced libraries, and checks their health. It lists other processes
 that need a restart. Drift from before the patch is left to apply.
 
+` + imagesHelp + `
+
 Exit codes: 0 patched or nothing to do, 1 failed or unhealthy, 2 not converged or --dry-run
 found work, 3 not confirmed, 4 another apply is running.`,
 		Example: `  gyrum patch --dry-run
   gyrum patch --security --reboot
+  gyrum patch --images --project shop
   gyrum patch --versions libssl3=3.0.17-1~deb12u3,openssl=3.0.17-1~deb12u3`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -58,7 +62,7 @@ found work, 3 not confirmed, 4 another apply is running.`,
 			if _, err := system.Updates().ParseVersions(o.Versions); err != nil {
 				return usage("--versions: %w", err)
 			}
-			if err := a.checkApt(); err != nil {
+			if err := cmp.Or(a.checkImages(cmd), a.checkApt()); err != nil {
 				return err
 			}
 			if a.DryRun && (a.AutoConfirm || a.ConfirmPlan+a.planFile != "") {
@@ -71,8 +75,9 @@ found work, 3 not confirmed, 4 another apply is running.`,
 	f.BoolVar(&o.Security, "security", false, "install only security updates and what they need")
 	f.BoolVar(&o.Reboot, "reboot", false, "reboot at the end if that is due and everything else has succeeded")
 	a.addApt(cmd)
+	a.addImages(cmd)
 	f.StringSliceVar(&o.Versions, "versions", nil, "upgrade only to this `LIST` of NAME=VERSION, or none; if one is not available, change nothing")
-	f.BoolVar(&a.DryRun, "dry-run", false, "show the plan; change only the package lists")
+	f.BoolVar(&a.DryRun, "dry-run", false, "show the plan; only fetch the package lists or the images")
 	f.StringVar(&a.planFile, "plan", "", "execute the plan only if it is the one in this `FILE`, saved from patch --dry-run -o json")
 	f.BoolVar(&a.Rename, "rename", false, "bind this machine to the name in --host, replacing its previous name")
 	a.addConfirmation(cmd)

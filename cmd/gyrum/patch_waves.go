@@ -19,7 +19,7 @@ func (w *patchWaveFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&w.security, "security", false, "install only security updates and what they need")
 	f.BoolVar(&w.reboot, "reboot", false, "reboot each host on which that is due after its upgrade")
-	f.BoolVar(&w.dryRun, "dry-run", false, "show the plan; change only the package lists")
+	f.BoolVar(&w.dryRun, "dry-run", false, "show the plan, and install nothing")
 	f.IntVar(&w.MaxUnavailable, "max-unavailable", 1, "patch or reboot at most `N` hosts at the same time")
 	f.DurationVar(&w.RebootTimeout, "reboot-timeout", 10*time.Minute, "the `TIME` in which a host must be back and healthy")
 }

@@ -203,6 +203,8 @@ func (p *printer) repeat(o *change.Outcome, sel *selectionFlags) string {
 		return p.commandLine("cleanup", host)
 	case p.request.Kind != change.Patch:
 		return p.commandLine("apply", host, append(sel.Arguments(), p.request.repeated()...)...)
+	case patch.Images:
+		return p.commandLine("patch", host, p.request.repeatedImages()...)
 	}
 	args := append([]string{"--no-refresh"}, p.request.repeated()...) // it keeps the lists from which the plan was made
 	if patch.Fixed {

@@ -58,4 +58,6 @@ type Patch struct {
 	// Rebooting reports that the reboot is scheduled. BootID identifies the boot before it.
 	Rebooting bool   `json:"rebooting,omitempty"`
 	BootID    string `json:"boot_id,omitempty"`
+	// Images is set for a patch of container images. Such a patch looks at no package, and sets only Notes besides.
+	Images *Images `json:"images,omitempty"`
 }

@@ -44,6 +44,9 @@ func (r *run) apply(ctx context.Context, c engine.Config) (failed error) {
 			return err
 		}
 	}
+	if err := r.planImagesOfUndo(ctx, e); err != nil {
+		return err
+	}
 	if r.Rehearse {
 		if err := r.refuse(); err != nil && !r.DryRun { // the copy would refuse too
 			return r.notBegun(ctx, e, err)

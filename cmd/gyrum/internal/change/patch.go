@@ -28,10 +28,13 @@ func (r *run) planPatch(ctx context.Context, e *engine.Engine) error {
 	}
 	if err := r.refuse(); err != nil && !r.DryRun {
 		r.Patch.NoRefresh = true
-		if !r.AlwaysPlan || e.PlanPatch(ctx, r.Patch) != nil {
+		if !r.AlwaysPlan || r.Patch.Images || e.PlanPatch(ctx, r.Patch) != nil {
 			return err
 		}
 		return r.notBegun(ctx, e, err)
+	}
+	if r.Patch.Images {
+		return r.planImages(ctx, e)
 	}
 	r.Observer.Working("looking for updates")
 	r.Patch.Waiting = func(holder string) { r.Observer.Note("waiting up to %s for %s, which uses apt", r.PackageWait, holder) }

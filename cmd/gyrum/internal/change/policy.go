@@ -42,7 +42,9 @@ func (q Request) withPolicy(setting UndoOn) Request {
 }
 
 // isUndoable reports whether the host may undo the request by itself after its verdict. The undo of a patch would downgrade packages.
-func (q Request) isUndoable() bool { return q.Kind == Apply || q.Kind == Cleanup || q.Kind == Recover }
+func (q Request) isUndoable() bool {
+	return q.Kind == Apply || q.Kind == Cleanup || q.Kind == Recover || q.patchesImages()
+}
 
 // UndoesOutage reports whether the request asks for the undo of an outage.
 func (q Request) UndoesOutage() bool {

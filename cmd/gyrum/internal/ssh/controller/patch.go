@@ -54,6 +54,9 @@ func (c *Controller) Patch(words string, q change.Request, r Rollout, limits Pat
 	if err := s.selectHosts(words); err != nil {
 		return err
 	}
+	if q.Patch.Images {
+		return s.patchImages(r)
+	}
 	plan := s.planHosts()
 	if err := s.checkMachines(); err != nil {
 		return err

@@ -70,6 +70,9 @@ func heldBack(u drift.Update) string {
 
 // nothingPatched summarizes a patch without actions.
 func nothingPatched(p *drift.Patch) string {
+	if p.Images != nil && len(p.Images.Updates) > 0 {
+		return "nothing can be patched, " + findings.Count(len(p.Images.Updates), "image") + " held back"
+	}
 	if len(p.HeldBack) > 0 {
 		return "nothing can be patched, " + findings.Count(len(p.HeldBack), "update") + " held back"
 	}

@@ -1,0 +1,43 @@
+package main
+
+import "github.com/spf13/cobra"
+
+// imagesHelp is the paragraph on --images in the help of patch and ssh patch.
+const imagesHelp = `With --images, it updates the containers of the declared Compose projects in place of packages.
+It pulls their tags, and recreates the services whose tags have moved, with exactly the digests
+in the plan. --dry-run pulls too, but changes no container. undo_on applies as for apply.`
+
+// addImages adds the flags that patch and ssh patch share for container images.
+func (a *applyFlags) addImages(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.BoolVar(&a.Patch.Images, "images", false, "update the images of the declared Compose projects, in place of packages")
+	f.StringArrayVar(&a.Patch.Projects, "project", nil, "with --images, update only the project with this `NAME` or directory; can be repeated")
+	a.addUndoOn(cmd)
+}
+
+// checkImages refuses the flags that are only for images without --images, and those for packages with it.
+func (a *applyFlags) checkImages(cmd *cobra.Command) error {
+	for _, name := range []string{"project", "undo-on"} {
+		if !a.Patch.Images && cmd.Flags().Changed(name) {
+			return usage("--%s needs --images", name)
+		}
+	}
+	for _, name := range []string{"security", "reboot", "reboot-timeout", "versions", "no-refresh", "allow-releaseinfo-change", "lock-timeout"} {
+		if a.Patch.Images && cmd.Flags().Changed(name) {
+			return usage("--%s is for packages; leave it out, or patch them separately without --images", name)
+		}
+	}
+	if a.Patch.Images && a.Rehearse {
+		return usage("--rehearse cannot test --images, because a rehearsal runs no Docker")
+	}
+	return nil
+}
+
+// repeatedImages returns the arguments that plan a patch of images again.
+func (a *applyFlags) repeatedImages() []string {
+	args := append([]string{"--images"}, a.repeated()...)
+	for _, project := range a.Patch.Projects {
+		args = append(args, "--project", project)
+	}
+	return args
+}

@@ -1,0 +1,173 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/docker"
+)
+
+// Search finds the services whose tags have moved in their registries. It pulls each tag, and then points it back at the image that runs.
+type Search struct {
+	// Projects, unless empty, has the names, directories or ids of the only projects to look at.
+	Projects []string
+	// Digests, unless nil, has the only images to look at, each with the digest that stands for its tag.
+	Digests map[string]string
+
+	found drift.Images
+	notes []string
+	// newest has the results of the pulls by the names of the images.
+	newest map[string]drift.ImageVersion
+}
+
+// Run looks at some projects that are declared up. notes name the services that no patch can update.
+func (s *Search) Run(ctx context.Context, w Writer, projects []*drift.Resource) (found *drift.Images, notes []string, err error) {
+	s.found = drift.Images{Updates: []drift.ImageUpdate{}, Unknown: sortedSet(s.Projects)}
+	s.newest = map[string]drift.ImageVersion{}
+	for _, res := range projects {
+		err := s.addProject(ctx, w, res)
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", res.ID, err)
+		}
+	}
+	return &s.found, s.notes, nil
+}
+
+func (s *Search) addProject(ctx context.Context, w Writer, res *drift.Resource) error {
+	c, err := begin(ctx, w, res)
+	if err != nil {
+		return err
+	}
+	names := []string{c.name, c.declared.Path, c.declared.Path + "/", res.ID}
+	if len(s.Projects) > 0 && !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(s.Projects, name) }) {
+		return nil
+	}
+	s.found.Unknown = without(s.found.Unknown, names)
+	if len(c.containers) == 0 {
+		s.notes = append(s.notes, res.ID+" has no containers, so its images were not looked up")
+		return nil
+	}
+	err = c.resolve(ctx)
+	if err != nil {
+		return err
+	}
+	for _, service := range c.resolved.serviceNames() {
+		err := s.addService(ctx, c, service)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Search) addService(ctx context.Context, c *change, service string) error {
+	defined, own := c.resolved.Services[service], c.containersOf(service)
+	if !c.resolved.isPulled(service) || strings.Contains(defined.Image, "@") {
+		return nil
+	}
+	if len(own) == 0 {
+		s.notes = append(s.notes, fmt.Sprintf("%s of %s has no container, so its image was not looked up", service, c.res.ID))
+		return nil
+	}
+	running, err := c.image(ctx, own[0].ImageID)
+	if err != nil {
+		return err
+	}
+	u := drift.ImageUpdate{Resource: c.res.ID, Project: c.name, Service: service, Image: defined.Image, Data: own[0].WritableData()}
+	u.From = drift.ImageVersion{ID: own[0].ImageID, Digest: running.digestIn(defined.Image)}
+	if u.From.Digest != "" && slices.ContainsFunc(c.judged(), isBroken) {
+		s.found.Failing = append(s.found.Failing, u.From.Digest)
+	}
+	if own[0].Image != defined.Image {
+		u.HeldBack = "its files name another image than it runs; run " + advice.Command("apply") + " first"
+		s.found.Updates = append(s.found.Updates, u)
+		return nil
+	}
+	u.To, err = s.newestOf(ctx, c, defined, running)
+	if err != nil || u.To.ID == "" || !slices.ContainsFunc(own, func(k docker.Container) bool { return k.ImageID != u.To.ID }) {
+		return err
+	}
+	u.HeldBack, err = c.obstacleToUpdate(ctx, service)
+	s.found.Updates = append(s.found.Updates, u)
+	return err
+}
+
+func isBroken(c docker.Container) bool { return isAiling(c) || c.Condition == docker.Crashed }
+
+// newestOf returns the image that a service's tag stands for, or the zero value if the search leaves it alone.
+func (s *Search) newestOf(ctx context.Context, c *change, defined resolvedService, running localImage) (drift.ImageVersion, error) {
+	if s.Digests != nil {
+		return c.provide(ctx, drift.ImageVersion{Digest: s.Digests[defined.Image]}, defined.Platform)
+	}
+	newest, isKnown := s.newest[defined.Image]
+	if isKnown {
+		return newest, nil
+	}
+	tagged, err := c.image(ctx, defined.Image)
+	if err != nil {
+		return newest, err
+	}
+	if len(tagged.RepoDigests)+len(running.RepoDigests) == 0 {
+		s.notes = append(s.notes, defined.Image+" is left alone, because it does not come from a registry")
+	} else {
+		newest, err = c.peek(ctx, defined, tagged, running)
+	}
+	s.newest[defined.Image] = newest
+	return newest, err
+}
+
+// peek pulls a tag, and points it back at the image that a service runs. If another container runs the one that it had, it keeps that.
+func (c *change) peek(ctx context.Context, defined resolvedService, tagged, running localImage) (drift.ImageVersion, error) {
+	back := running.ID
+	if slices.ContainsFunc(c.all, func(k docker.Container) bool { return k.Image == defined.Image && k.ImageID == tagged.ID }) {
+		back = tagged.ID
+	}
+	failure := c.pull(ctx, defined.Image, defined.Platform)
+	ctx = context.WithoutCancel(ctx) // an interrupted pull may have moved the tag too
+	pulled, err := c.image(ctx, defined.Image)
+	if back != "" && back != pulled.ID {
+		err = cmp.Or(err, c.docker(ctx, "tag", "--", back, defined.Image))
+	}
+	return drift.ImageVersion{ID: pulled.ID, Digest: pulled.digestIn(defined.Image)}, cmp.Or(failure, err)
+}
+
+// digestIn returns one of an image's names with a digest, or "". It prefers one in the repository of a name.
+func (i localImage) digestIn(name string) string {
+	repository := name
+	if at := strings.LastIndex(name, ":"); at > strings.LastIndex(name, "/") {
+		repository = name[:at]
+	}
+	repository = strings.TrimPrefix(strings.TrimPrefix(repository, "docker.io/"), "library/")
+	digests := sortedSet(i.RepoDigests)
+	at := slices.IndexFunc(digests, func(digest string) bool { return strings.HasPrefix(digest, repository+"@") })
+	if at < 0 {
+		return cmp.Or(digests...)
+	}
+	return digests[at]
+}
+
+// obstacleToUpdate returns what else the recreation of a service would deploy, or "".
+func (c *change) obstacleToUpdate(ctx context.Context, service string) (string, error) {
+	var state Reply
+	err := c.describeChanges(&state)
+	if err != nil {
+		return "", err
+	}
+	if why := cmp.Or(c.obstacle, state.Outdated); why != "" {
+		return "its project is not as declared (" + why + "); run " + advice.Command("apply") + " first", nil
+	}
+	differences, err := c.resolved.differences(ctx, c.containersOf(c.resolved.withBorrowers([]string{service})...), func(ctx context.Context, args []string) (string, error) {
+		return c.dockerOutput(ctx, args...)
+	})
+	for _, d := range differences {
+		if len(d.Variables) > 0 {
+			return Difference{Service: d.Service, Variables: d.Variables}.String() + "; add what came from a shell to its environment file", err
+		}
+	}
+	return "", err
+}

@@ -1,0 +1,83 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/patch"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/status"
+)
+
+// planImages is PlanPatch for container images.
+func (e *Engine) planImages(ctx context.Context, o PatchOptions) error {
+	if e.tape != nil || e.config.Image {
+		return errors.New("only this machine can be patched")
+	}
+	var ids []string
+	for _, p := range e.containers().Projects {
+		if p.IsUp && p.Resource != "" {
+			ids = append(ids, p.Resource)
+		}
+	}
+	defer e.reader.Forget()
+	search := host.ImageSearch{Projects: o.Projects, Digests: o.Digests}
+	found, notes, err := host.NewWriter(e.reader, e.machine.Writing(), nil).FindImageUpdates(ctx, ids, search)
+	if err != nil {
+		return err
+	}
+	if len(ids) == 0 {
+		notes = append(notes, "the catalog declares no Compose project that is up on this host")
+	}
+	e.setImages(found.Updates, &drift.Patch{Versions: []string{}, Notes: notes, Images: found})
+	return nil
+}
+
+// PlanImageUndo is like PlanPatch for the undo of a run that has updated images, whose catalog the engine has. It does nothing for
+// another run. If down has the services of an outage, only their projects are taken back, and kept has the ids of the others.
+func (e *Engine) PlanImageUndo(items []drift.Item, down []string) (kept []string) {
+	updates := patch.UpdatesIn(items, down)
+	if len(updates) == 0 {
+		return nil
+	}
+	for i, u := range updates {
+		updates[i].From, updates[i].To = u.To, u.From
+	}
+	e.setImages(updates, nil)
+	for _, u := range patch.UpdatesIn(items, nil) {
+		if !slices.ContainsFunc(updates, func(undone drift.ImageUpdate) bool { return undone.Resource == u.Resource }) {
+			kept = append(kept, u.Resource)
+		}
+	}
+	return slices.Compact(kept)
+}
+
+func (e *Engine) setImages(updates []drift.ImageUpdate, summary *drift.Patch) {
+	images := &patch.Images{Docker: e.containers().Docker, Updates: updates}
+	e.patch = &patching{images: images, target: images.Target(e.target), summary: summary}
+}
+
+// applyImages is applyPatch for container images.
+func (e *Engine) applyImages(ctx context.Context, plain *apply.Options) (*apply.Result, error) {
+	o := e.optionsOfPatch(ctx, plain)
+	result, err := apply.Run(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	result.Plan.Patch = e.patch.summary
+	if result.After == nil {
+		return result, nil
+	}
+	result.Executed.Patch = e.patch.summary
+	if e.config.Partial {
+		run := status.Run{ID: result.Executed.RunID, At: result.After.FinishedAt, ExitCode: result.ExitCode(), Catalog: result.After.Catalog}
+		result.Err = errors.Join(result.Err, e.rememberApply(ctx, o.StateFS, run, result, plan.Selection{}))
+	} else if e.patch.check != nil {
+		e.rememberPatch(o, result)
+	}
+	return result, nil
+}
