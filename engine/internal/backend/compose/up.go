@@ -200,11 +200,11 @@ func (c *change) recreate(ctx context.Context, d deployment) error {
 	early := c.servicesWith(func(k docker.Container) bool {
 		return isForced(k) && len(c.resolved.Services[k.Compose.Service].borrowsFrom()) == 0
 	})
-	err := c.forServices(ctx, early, c.upArguments("--no-start", "--force-recreate")...) // the next up starts them in their order
+	err := c.create(ctx, early, "--force-recreate") // the next up starts them in their order
 	if err != nil {
 		return err
 	}
-	err = c.bringUp(ctx, d.changed)
+	err = c.replace(ctx, d.changed)
 	if err != nil {
 		return err
 	}
@@ -213,7 +213,7 @@ func (c *change) recreate(ctx context.Context, d deployment) error {
 		return err
 	}
 	late := c.servicesWith(func(k docker.Container) bool { return isForced(k) || c.hasLostNetwork(k) })
-	return c.bringUp(ctx, c.resolved.withBorrowers(late), "--force-recreate")
+	return c.replace(ctx, c.resolved.withBorrowers(late), "--force-recreate")
 }
 
 // bringUp runs compose up for some services, if there are any.

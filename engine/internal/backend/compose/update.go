@@ -99,7 +99,7 @@ func (c *change) replaceImages(ctx context.Context, updates []drift.ImageUpdate)
 			tags[u.Image] = u.To.ID
 			services = append(services, u.Service)
 		}
-		err := c.bringUp(ctx, c.resolved.withBorrowers(services), "--force-recreate")
+		err := c.replace(ctx, c.resolved.withBorrowers(services), "--force-recreate")
 		if err != nil {
 			return err
 		}

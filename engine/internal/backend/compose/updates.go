@@ -161,9 +161,7 @@ func (c *change) obstacleToUpdate(ctx context.Context, service string) (string, 
 	if why := cmp.Or(c.obstacle, state.Outdated); why != "" {
 		return "its project is not as declared (" + why + "); run " + advice.Command("apply") + " first", nil
 	}
-	differences, err := c.resolved.differences(ctx, c.containersOf(c.resolved.withBorrowers([]string{service})...), func(ctx context.Context, args []string) (string, error) {
-		return c.dockerOutput(ctx, args...)
-	})
+	differences, err := c.differencesOf(ctx, c.containersOf(c.resolved.withBorrowers([]string{service})...))
 	for _, d := range differences {
 		if len(d.Variables) > 0 {
 			return Difference{Service: d.Service, Variables: d.Variables}.String() + "; add what came from a shell to its environment file", err

@@ -117,6 +117,7 @@ func TestWhatAnUpTouches(t *testing.T) {
 	changeDB := func(s *shop) { s.redefine("image: db,", "image: db, user: x,") }
 	changeWeb := func(s *shop) { s.redefine(`A: "1"`, `A: "2"`) }
 	stopDB := func(s *shop) { s.db.Status = docker.Exited }
+	dependOnDB := func(s *shop) { s.redefine(`"web:1",`, `"web:1", depends_on: {db: {}},`) }
 	putWebBehindDB := func(s *shop) {
 		s.redefine(`"web:1",`, `"web:1", network_mode: "service:db",`)
 		s.web.NetworkOf = s.db.ID
@@ -142,8 +143,11 @@ func TestWhatAnUpTouches(t *testing.T) {
 		"its own tag has moved":         {steps{moveDB, changeDB}, "", "db would get another image, because the tag db has moved on this host"},
 		"an image that a command built": {steps{moveDB, changeDB, func(s *shop) { s.isLocal = true }}, recreate + "db", ""},
 		"a stopped one":                 {steps{moveDB, stopDB}, start + "db", ""},
-		"a stopped dependency": {steps{stopDB, func(s *shop) { s.redefine(`"web:1",`, `"web:1", depends_on: {db: {}},`) }},
-			start + "db; " + recreate + "web", ""},
+		"a stopped dependency":          {steps{stopDB, dependOnDB}, start + "db; up --no-start -- web; " + start + "web", ""},
+		"a running dependency":          {steps{dependOnDB}, "up --no-start -- web; " + start + "db web", ""},
+		"a dependency's tag has moved":  {steps{dependOnDB, moveDB}, "up --no-deps --no-start -- web; " + start + "db web", ""},
+		"a dependency has other variables": {steps{dependOnDB, func(s *shop) { s.variables = []string{"B=1"} }},
+			"up --no-deps --no-start -- web; " + start + "db web", ""},
 		"a removed container": {steps{func(s *shop) { s.db = docker.Container{} }}, recreate + "db", ""},
 		"a volume":            {steps{func(s *shop) { s.redefine("/srv/old", "/srv/new") }}, recreate + "db", ""},
 		"a pull policy": {steps{func(s *shop) { s.redefine("image: db,", "image: db, pull_policy: always,") }},
