@@ -166,7 +166,7 @@ func (c *Controller) stepAfterSuccess(q change.Request) nextStep {
 	undo := c.undoCommand(strings.TrimSpace(c.words), c.origin.Rollout)
 	canUndo := func(h *host) bool { return !h.reply.NothingToRestore }
 	switch {
-	case q.Kind == change.Patch || !slices.ContainsFunc(c.hostsWith(converged), canUndo):
+	case q.Kind == change.Patch && !q.Patch.Images, !slices.ContainsFunc(c.hostsWith(converged), canUndo):
 		return nextStep{}
 	case q.Kind == change.Undo:
 		return nextStep{"To reverse this undo", undo}
@@ -215,6 +215,12 @@ func (c *Controller) repeatCommand(q change.Request) string {
 	}
 	if q.Patch.Reboot {
 		args = append(args, "--reboot")
+	}
+	if q.Patch.Images {
+		args = append(args, "--images")
+	}
+	for _, project := range q.Patch.Projects {
+		args = append(args, "--project", tool.ShellQuote(project))
 	}
 	return strings.TrimSpace(c.command("", string(q.Kind), args...) + " " + c.words)
 }
