@@ -2,7 +2,6 @@ package ring3
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,11 +33,7 @@ services:
 
 // bootForCompose starts a host with Debian's Compose, or with a current one if GYRUM_COMPOSE is current.
 func bootForCompose(t testing.TB) *managed {
-	docker := realhost.DebianCompose
-	if os.Getenv("GYRUM_COMPOSE") == "current" {
-		docker = realhost.CurrentCompose
-	}
-	m := bootWithEmptyCatalog(t, "t", realhost.DockerOptions(t, docker, realhost.NewNetwork(t), realhost.NewRegistry(t)))
+	m := bootWithEmptyCatalog(t, "t", realhost.DockerOptions(t, composeOfTest(), realhost.NewNetwork(t), realhost.NewRegistry(t)))
 	m.put("hosts/t.yaml", "name: t\nroles: [t]\n")
 	return m
 }
@@ -67,9 +62,8 @@ func TestComposeProject(t *testing.T) {
 	m.exits(1, m.apply().result, "restrat")
 	m.prints("grep -c restrat /opt/store/compose.yaml", "0")
 	m.put(storeFileName, `services: {web: {image: "127.0.0.1:5000/web:wrong"}}`)
-	m.exits(1, m.apply().result, "no container was changed", "web:wrong")
+	m.exits(1, m.apply().result, "refused the new files", "web:wrong")
 	m.exits(2, m.check().result, storeID)
-	m.exits(0, m.undo().result)
 	m.put(storeFileName, storeFile)
 	m.exits(0, m.check().result)
 	m.prints(database, untouched)
