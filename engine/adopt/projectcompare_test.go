@@ -26,7 +26,9 @@ func TestContainersAreComparedWithWhatComposeResolves(t *testing.T) {
 		"a command of Compose 1":      {"    command: sh -c 'echo $$A'\n", same + `, "Cmd": ["sh", "-c", "echo $A"]`, "", []string{declared}},
 		"another command":             {"    command: [run, '']\n", same + `, "Cmd": ["run", "x"]`, "", []string{"other settings for command than", "ADMIN_KEY, ZONE"}},
 		"the same ports": {"    ports: ['127.0.0.1:81:80/tcp', {published: 82, target: 80}, {target: 83}]\n", same,
-			`"80/tcp": [{"HostPort": "81"}, {"HostPort": "82"}], "83/tcp": [{}]`, []string{declared}},
+			`"80/tcp": [{"HostIp": "127.0.0.1", "HostPort": "81"}, {"HostIp": "0.0.0.0", "HostPort": "82"}], "83/tcp": [{}]`, []string{declared}},
+		"another address":        {"    ports: [{host_ip: 0.0.0.0, published: '81'}]\n", same, `"80/tcp": [{"HostIp": "127.0.0.1", "HostPort": "81"}]`, []string{"settings for ports"}},
+		"more privileges":        {"    privileged: true\n    network_mode: host\n", same, "", []string{"settings for network_mode, privileged"}},
 		"another port and label": {"    ports: [{published: '81'}]\n    labels: {a: b}\n", same, `"80/tcp": [{"HostPort": "82"}]`, []string{"settings for labels, ports"}},
 		"another image":          {"", same, "", []string{"other settings for image than"}},
 		"rejected files":         {"rejected", same, "", []string{"its containers cannot be compared with its files: [secret] is no port"}},
@@ -65,5 +67,6 @@ func TestWhatBecomesOfMountedDirectoriesAndData(t *testing.T) {
 		withMounts(dockertest.Service("shop", "web"), "/opt/shop/conf:/conf:ro", "/opt/shop/site:/site:ro", "/opt/shop/init:/docker-entrypoint-initdb.d",
 			"/opt/shop/acme.json:/acme.json"))
 	expectParts(t, described(adoptAll(t, must(Read(t.Context(), h)), Declared{})), "{type: compose, path: /opt/shop, config_dirs: [conf]}",
-		"path: /opt/shop/site/index.html", "path: /opt/shop/init/users.sh", `path: /opt/shop/acme.json, content: "", once: true`, "!certificates")
+		"path: /opt/shop/site/index.html", "path: /opt/shop/init/users.sh", `path: /opt/shop/acme.json, content: "", once: true`, "!certificates",
+		"data: /opt/shop/acme.json: mounted")
 }

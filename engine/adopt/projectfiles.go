@@ -144,6 +144,7 @@ func (p *proposal) addProjectPath(r *Role, path string, kind use) {
 		r.Resources = append(r.Resources, p.m.folder(path, info))
 	case kind == mountedData && info.Mode().IsRegular():
 		r.Resources = append(r.Resources, emptyFile(path, info))
+		r.Omitted = append(r.Omitted, Omission{What: path, Reason: Data, Bytes: info.Size(), Detail: "mounted in a container; another host gets an empty file"})
 	case kind != mountedData:
 		if f := p.m.look(path); f != nil {
 			f.use, f.unread = kind, true

@@ -84,7 +84,8 @@ func TestComposeDeploysOnlyWhatHasChanged(t *testing.T) {
 	m.Shell("mkdir /srv/old /srv/new; chmod 600 /opt/media/acme.json; export ADMIN_NAME=ann; " + mediaCompose + "up -d")
 
 	// A variable from the shell keeps the project out of the catalog until it is in a file.
-	refused := m.inCatalog(0, "adopt", "app was created with other values of FIRST_USER than its files give it; no file sets ADMIN_NAME;")
+	refused := m.inCatalog(0, "adopt", "app was created with other values of FIRST_USER than its files give it; no file sets ADMIN_NAME;",
+		"/opt/media/acme.json (13 bytes): mounted")
 	m.saysNot(refused, "=ann", "vpn was", "stats was", "db was")
 	m.prints("grep -r 'type: compose' /c", "")
 	m.Shell("echo ADMIN_NAME=ann >/opt/media/.env")

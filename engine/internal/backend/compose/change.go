@@ -198,10 +198,13 @@ func (c *change) run(ctx context.Context, what, dir string, argv []string) (stri
 	if err == nil {
 		return stdout, nil
 	}
-	lines := strings.Split(withoutSecrets(c.w, c.EnvFiles, messages), "\n")
+	lines := slices.DeleteFunc(strings.Split(withoutSecrets(c.w, c.EnvFiles, messages), "\n"), progress().MatchString)
 	quoted := strings.Join(lines[max(0, len(lines)-quotedLines):], "\n")
 	return "", fault.New(fault.Of(err).Code, "%s failed: %s", what, cmp.Or(quoted, err.Error()))
 }
+
+// progress matches the lines in which Compose reports a step that has not failed.
+var progress = lazy.Regexp(`^\s*(Container|Network|Volume) \S+\s+(Running|Waiting|Healthy|Exited|(Creat|Recreat|Start|Restart|Stopp|Remov)(e|ing|ed))\s*$`)
 
 var secretName = lazy.Regexp(`(?i)pass|pwd|secret|token|key|credential|auth|dsn|_ur[li]$`)
 

@@ -1,10 +1,12 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 
@@ -71,7 +73,9 @@ type created struct {
 		User, Hostname, WorkingDir string
 	}
 	HostConfig struct {
-		PortBindings map[string][]struct{ HostPort string }
+		PortBindings map[string][]struct{ HostIP, HostPort string }
+		NetworkMode  string
+		Privileged   bool
 	}
 }
 
@@ -127,20 +131,22 @@ func (s resolvedService) otherVariables(container, image created) (names []strin
 	return sortedSet(names)
 }
 
-// otherFields compares the fields in which variables are common. Adopt compares the mounts itself.
+// otherFields compares the fields in which variables are common, or open access. Adopt compares the mounts itself.
 func (s resolvedService) otherFields(k docker.Container, container created) (names []string) {
 	has := container.Config
 	isOther := func(want, value string) bool { return want != "" && !isResolvedTo(want, value) }
 	isOtherLabel := func(key string) bool { return !isResolvedTo(s.Labels[key], has.Labels[key]) }
 	differs := map[string]bool{
-		"image":       isOther(s.Image, k.Image) && !strings.HasPrefix(k.Image, "sha256:"),
-		"command":     isOther(unquoted(s.Command), unquoted(strings.Join(has.Cmd, ""))),
-		"entrypoint":  isOther(unquoted(s.Entrypoint), unquoted(strings.Join(has.Entrypoint, ""))),
-		"user":        isOther(s.User, has.User),
-		"hostname":    isOther(s.Hostname, has.Hostname) && k.NetworkOf == "",
-		"working_dir": isOther(s.WorkingDir, has.WorkingDir),
-		"labels":      slices.ContainsFunc(slices.Collect(maps.Keys(s.Labels)), isOtherLabel),
-		"ports":       !slices.Equal(s.publishedPorts(), container.publishedPorts()),
+		"image":        isOther(s.Image, k.Image) && !strings.HasPrefix(k.Image, "sha256:"),
+		"command":      isOther(unquoted(s.Command), unquoted(strings.Join(has.Cmd, ""))),
+		"entrypoint":   isOther(unquoted(s.Entrypoint), unquoted(strings.Join(has.Entrypoint, ""))),
+		"user":         isOther(s.User, has.User),
+		"hostname":     isOther(s.Hostname, has.Hostname) && k.NetworkOf == "",
+		"working_dir":  isOther(s.WorkingDir, has.WorkingDir),
+		"labels":       slices.ContainsFunc(slices.Collect(maps.Keys(s.Labels)), isOtherLabel),
+		"privileged":   s.Privileged != container.HostConfig.Privileged,
+		"network_mode": (s.NetworkMode == "host") != (container.HostConfig.NetworkMode == "host"),
+		"ports":        !slices.Equal(s.publishedPorts(), container.publishedPorts()),
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(differs)), func(name string) bool { return !differs[name] })
 }
@@ -156,25 +162,32 @@ func unquoted(command any) string {
 	return strings.Map(drop, strings.Join(texts(command, ""), ""))
 }
 
-// publishedPorts returns the fixed ports of the host. Compose 1 prints one with an address as ADDRESS:PUBLISHED:TARGET.
-func (s resolvedService) publishedPorts() (ports []string) {
+// publishedPorts returns the addresses of the host at which the ports are published. Compose 1 prints one with an IP address as
+// ADDRESS:PUBLISHED:TARGET.
+func (s resolvedService) publishedPorts() (addresses []string) {
 	for _, port := range s.Ports {
-		if published := member(port, "published"); published != nil {
-			ports = append(ports, fmt.Sprint(published))
+		short, isShort := port.(string)
+		if !isShort {
+			addresses = append(addresses, hostAddress(cmp.Or(texts(port, "host_ip")...), fmt.Sprint(cmp.Or(member(port, "published"), ""))))
+			continue
 		}
-		short, _ := port.(string) // the long form has no parts
-		if parts := strings.Split(short, ":"); len(parts) > 1 {
-			ports = append(ports, parts[len(parts)-2])
-		}
+		parts := append([]string{"", ""}, strings.Split(short, ":")...)
+		published := len(parts) - 2
+		addresses = append(addresses, hostAddress(strings.Join(parts[min(2, published):published], ":"), parts[published]))
 	}
-	return without(ports, []string{"", "0"})
+	return sortedSet(addresses)
 }
 
-func (c created) publishedPorts() (ports []string) {
+func (c created) publishedPorts() (addresses []string) {
 	for _, bindings := range c.HostConfig.PortBindings {
 		for _, b := range bindings {
-			ports = append(ports, b.HostPort)
+			addresses = append(addresses, hostAddress(b.HostIP, b.HostPort))
 		}
 	}
-	return without(ports, []string{"", "0"})
+	return sortedSet(addresses)
+}
+
+// hostAddress returns one spelling of where a port is published.
+func hostAddress(ip, port string) string {
+	return net.JoinHostPort(cmp.Or(strings.Trim(ip, "[]"), "0.0.0.0"), cmp.Or(port, "0"))
 }

@@ -91,31 +91,39 @@ func (c *change) pullMissing(ctx context.Context, services []string) error {
 	return nil
 }
 
-// refuseMovedTags returns an error if the recreation of some services would give one another image under the same name. An image that
-// never was in a registry is exempt, because no patch would deploy it.
+// refuseMovedTags returns an error if the creation of some services' containers would give one another image under the same name.
 func (c *change) refuseMovedTags(ctx context.Context, services []string) error {
-	for _, k := range c.containersOf(services...) {
-		name := k.Compose.Service
-		if !c.resolved.isPulled(name) || k.Image != c.resolved.Services[name].Image {
-			continue
+	for _, name := range services {
+		was := c.record.Services[name]
+		update := "bring it up by hand to accept the new one" // a patch updates only containers
+		if own := c.containersOf(name); len(own) > 0 {
+			was = serviceRecord{Image: own[0].Image, ImageID: own[0].ImageID}
+			update = "update it first with " + advice.Command("patch", "--images")
 		}
-		tagged, err := c.image(ctx, k.Image)
+		hasMoved, err := c.hasMoved(ctx, name, was)
 		if err != nil {
 			return err
 		}
-		if tagged.ID == k.ImageID {
-			continue
-		}
-		running, err := c.image(ctx, k.ImageID)
-		if err != nil {
-			return err
-		}
-		if len(tagged.RepoDigests)+len(running.RepoDigests) > 0 {
-			return fault.New(fault.Invalid, "%s would get another image, because the tag %s has moved on this host; update it first with %s, "+
-				"or keep its image with docker tag %s %[2]s", name, c.shown(ctx, k.Image), advice.Command("patch", "--images"), ShortDigest(k.ImageID))
+		if hasMoved {
+			return fault.New(fault.Invalid, "%s would get another image, because the tag %s has moved on this host; %s, or keep its image with docker tag %s %[2]s",
+				name, c.shown(ctx, was.Image), update, ShortDigest(was.ImageID))
 		}
 	}
 	return nil
+}
+
+// hasMoved reports whether a service's tag points away from the image that it last had, and that the host still has. An image that never
+// was in a registry is exempt, because no patch would deploy it.
+func (c *change) hasMoved(ctx context.Context, service string, was serviceRecord) (bool, error) {
+	if !c.resolved.isPulled(service) || was.Image != c.resolved.Services[service].Image {
+		return false, nil
+	}
+	tagged, err := c.image(ctx, was.Image)
+	if err != nil || tagged.ID == was.ImageID {
+		return false, err
+	}
+	old, err := c.image(ctx, was.ImageID)
+	return old.ID != "" && len(tagged.RepoDigests)+len(old.RepoDigests) > 0, err
 }
 
 // ShortDigest returns the beginning of an image's id, or of the digest in its name, as Docker prints it.

@@ -48,6 +48,9 @@ type serviceRecord struct {
 	// Hash is the label config-hash of its containers, and Build the Digest of its Build.
 	Hash  string `json:"hash,omitempty"`
 	Build string `json:"build,omitempty"`
+	// Image and ImageID are those of its containers.
+	Image   string `json:"image,omitempty"`
+	ImageID string `json:"image_id,omitempty"`
 	// Anonymous has the targets of the anonymous volumes in its files. The others are those of its image.
 	Anonymous []string `json:"anonymous,omitempty"`
 }
@@ -87,7 +90,7 @@ func (p *project) newRecord(inputs map[string]Version) (record, error) {
 		if !p.mayBeActive(name) {
 			continue
 		}
-		service := serviceRecord{Containers: r.Services[name].Containers + 1, Hash: c.Compose.ConfigHash}
+		service := serviceRecord{Containers: r.Services[name].Containers + 1, Hash: c.Compose.ConfigHash, Image: c.Image, ImageID: c.ImageID}
 		if s := p.Services[name]; s != nil && s.Build != nil {
 			service.Build = s.Build.Digest
 		}

@@ -44,6 +44,7 @@ type resolvedService struct {
 	Command, Entrypoint any
 	Ports               []any
 	User, Hostname      string
+	Privileged          bool
 	WorkingDir          string `yaml:"working_dir"`
 }
 

@@ -128,6 +128,7 @@ func (c *change) rememberUpdate(ctx context.Context) error {
 		delete(r.Containers, old.ID)
 		for _, k := range successors {
 			service.Hash = k.Compose.ConfigHash
+			service.ImageID = k.ImageID
 			r.Containers[k.ID] = c.recordOf(k)
 		}
 		r.Services[old.Compose.Service] = service

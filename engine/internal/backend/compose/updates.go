@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/advice"
@@ -97,7 +98,11 @@ func (s *Search) addService(ctx context.Context, c *change, service string) erro
 	return err
 }
 
-func isBroken(c docker.Container) bool { return isAiling(c) || c.Condition == docker.Crashed }
+// isBroken also counts a container that Docker has just restarted, since one look at a young loop may not show that it is one.
+func isBroken(c docker.Container) bool {
+	hasJustExited := c.Restarts > 0 && time.Since(c.Finished) < time.Minute
+	return isAiling(c) || c.Condition == docker.Crashed || hasJustExited
+}
 
 // newestOf returns the image that a service's tag stands for, or the zero value if the search leaves it alone.
 func (s *Search) newestOf(ctx context.Context, c *change, defined resolvedService, running localImage) (drift.ImageVersion, error) {
