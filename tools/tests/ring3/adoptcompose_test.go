@@ -37,7 +37,7 @@ func TestAnAdoptedProjectIsKeptAndRehearsed(t *testing.T) {
 		t.Errorf("adopt lists what Docker makes by itself: %s", adopted)
 	}
 	m.prints("cd /c; grep -rl -e Hn52pQx8Lr3Vw7Tc -e 'an upload' .; grep -h 'type: compose' host-roles/pages.yaml",
-		"- {type: compose, path: /srv/wiki, name: pages, files: [prod.yml]}")
+		"- {type: compose, path: /srv/wiki, name: pages, files: [prod.yml], config_dirs: [conf]}")
 	m.exits(0, m.Try("cd /c; gyrum apply --auto-confirm"))
 	m.prints(started, before)
 

@@ -30,6 +30,7 @@ resources:
 `
 
 func TestImagesArePatched(t *testing.T) {
+	realhost.OneRelease(t)
 	t.Parallel()
 	network, registry := realhost.NewNetwork(t), realhost.NewRegistry(t)
 	publish := func(name, version string) { registry.Push(name, realhost.Image{Script: realhost.Serving(version)}) }
