@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/system"
+	"gyrum.ai/engine/internal/backend/compose"
 	"gyrum.ai/engine/internal/backend/jail"
 	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/plugin"
@@ -43,6 +44,8 @@ type Host struct {
 	programs program.Runner
 	docker   docker.Reader
 	foreign  []mounttab.Mount
+	// runDocker runs Docker's client and Compose. It is nil unless the host is this machine.
+	runDocker compose.Run
 }
 
 // name is the inverse of path.
@@ -153,6 +156,8 @@ type Machine struct {
 	mirrorIsSlow bool
 	// originals has the packages' versions of files by path, as far as they were looked for.
 	originals map[string]original
+	// undeployed has, by the name of a Compose project, how its containers differ from its files.
+	undeployed map[string]string
 }
 
 // Read finds out what is on a host.
@@ -173,12 +178,14 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	m.readServices()
 	m.readClusters(ctx)
 	m.readOffers(ctx)
+	m.compareProjects(ctx)
 	return m, nil
 }
 
 // ThisHost returns the machine that the program runs on.
 func ThisHost() Host {
 	h := Host{Root: "/", sockets: system.Sockets(), programs: jail.Runner{}, docker: docker.Local(), Run: runOnThisHost}
+	h.runDocker = runDockerOnThisHost
 	if program, err := os.Executable(); err == nil {
 		h.Skip = append(h.Skip, program)
 	}
