@@ -20,6 +20,8 @@ package gyrum
 	pattern?: string
 	// Whether the value may be left out or be empty. The other constraints apply only if it is set.
 	optional?: bool
+	// Whether the default of the list allows more than any entry does. A blank value is then an error, and does not count as left out.
+	restricts?: bool
 	// The constraints for the keys of a mapping.
 	keys?: #KeyFields
 	// The fields of each entry of a list, with their defaults; ~ means required.

@@ -79,8 +79,10 @@ import (
 	][0]
 	let mayBeUnset = optional && declared == "null"
 
-	// An empty field counts as left out, unless it could be a text.
-	let skipsEmpty = #at.named && type != "any" && type != "text" && !mayBeUnset
+	let restricts = len([for c in rules if c.restricts != _|_ if c.restricts {true}]) > 0
+
+	// An empty field counts as left out, unless it could be a text or restricts something.
+	let skipsEmpty = #at.named && type != "any" && type != "text" && !mayBeUnset && !restricts
 	let layers = [
 		if declared =~ "^[^n{]" {file: #in.file, value: #at.defaults[0]},
 		for l in #at.layers if !skipsEmpty || json.Marshal(l.value) != "null" {l},
@@ -88,7 +90,7 @@ import (
 	let top = [if len(layers) > 0 {layers[len(layers)-1]}, {file: "", value: null}][0]
 	let given = [if len(layers) == 0 if type == "mapping" if declared != "null" {"{}"}, json.Marshal(top.value)][0]
 	let isLoose = len(#at.defaults) == 0 && type == "any"
-	let isUnset = given == "null" && (mayBeUnset || isLoose)
+	let isUnset = given == "null" && (mayBeUnset || isLoose) && !(restricts && len(layers) > 0)
 	let fits = given =~ #accepted[type]
 
 	// The entries of a mapping.
@@ -116,6 +118,7 @@ import (
 		wrong: [
 			if !isUnset if !fits if len(layers) == 0 {["", #at.path, "missing-field: \(#at.path): the role requires this value"]},
 			if !isUnset if !fits if len(layers) > 0 {[top.file, #at.path, "wrong-type: \(#at.path): the role wants a value of the type \(type)"]},
+			if restricts if fits if size == 0 if given != "[]" {[top.file, #at.path, "wrong-value: \(#at.path): drop_values removes the last entry, which would allow more"]},
 			if !isOpen for s in settings if named[s.key] == _|_ let path = "\(#at.path).\((#printable & {#key: s.key}).text)" {
 				[s.file, path, "unknown-field: \(path): the role has no such value; it has \(strings.Join([for k, _ in named {k}], ", "))"]
 			},

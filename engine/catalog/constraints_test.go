@@ -75,6 +75,10 @@ func TestViolatedConstraints(t *testing.T) {
 		{"a missing field of an entry", "{users: []}", users, "users: [{name: a},\n  {shell: /a}]", "hosts/t.yaml:5:3: missing-field: values.r.users[1].name:"},
 		{"a wrong field of an entry", "{users: []}", users, "users: [{name: a,\n  shell: sh}]", "hosts/t.yaml:5:10: wrong-value: values.r.users[0].shell: sh is not allowed"},
 
+		{"a blank restriction", "{from: []}", "{from: {restricts: true}}", "from: ", "hosts/t.yaml:4:…values.r.from: this is empty, and leaving it out would allow more"},
+		{"a blank restriction of an entry", `{p: {"*": {from: []}}}`, "{p.*.from: {restricts: true}}", "p: {db: {from: ~}}", "hosts/t.yaml:4:…values.r.p.db.from: this is empty, and"},
+
+		{"a text that restricts", "{a: x}", "{a: {restricts: true}}", "", "host-roles/r.yaml:4:15: wrong-type: …restricts is for a list"},
 		{"a wrong default", "{a: 0}", "{a: {kind: port}}", "a: 1", "host-roles/r.yaml:3:13: wrong-value: values.a: the default is not a port"},
 		{"an empty default", "{a: ''}", "{a: {kind: url}}", "", "host-roles/r.yaml:3:13: …add optional: true"},
 		{"a wrong entry of a default", "{users: [{name: a, shell: sh}]}", users, "", "host-roles/r.yaml:3:35: wrong-value: values.users[0].shell:"},
@@ -90,6 +94,27 @@ func TestViolatedConstraints(t *testing.T) {
 		{"entries of a number", "{a: 1}", "{a.*: {min: 1}}", "", "host-roles/r.yaml:4:15: …only a list or a mapping has entries"},
 	} {
 		t.Run(c.name, func(t *testing.T) { wantOneError(t, constrained(t, c.defaults, c.constraints, "  []", c.set), c.want) })
+	}
+}
+
+func TestAHostAndTheRestrictionOfItsGroup(t *testing.T) {
+	for set, want := range map[string]string{
+		"":                                 "",
+		"values: {r: {from: []}}":          "",
+		"values: {r: {from: ~}}":           "hosts/t.yaml:4:…this is empty, and leaving it out would allow more",
+		"drop_values: {r: {from: [a]}}":    "",
+		"drop_values: {r: {from: [a, b]}}": "catalog.yaml:…drop_values removes the last entry",
+	} {
+		dir := fixture.NewCatalog(t, map[string]string{
+			"catalog.yaml":      "groups:\n  - {where: {tier: db}, values: {r: {from: [a, b]}}}\n",
+			"hosts/t.yaml":      "name: t\nroles: [r]\nlabels: {tier: db}\n" + set + "\n",
+			"host-roles/r.yaml": "role: r\nversion: 1\nvalues: {from: []}\nconstraints: {from: {restricts: true}}\nresources: []\n",
+		})
+		if want != "" {
+			wantOneError(t, dir, want)
+		} else if found := fixture.Lines(fixture.Open(t, dir).Validate()); len(found) > 0 {
+			t.Errorf("%q is refused: %q", set, found)
+		}
 	}
 }
 

@@ -50,6 +50,9 @@ func (c *compiler) constraint(n, key *document.Node, path string) *constraint {
 	if optional := n.Get("optional"); optional != nil {
 		rule.optional, _ = document.Boolean(optional.Text)
 	}
+	if restricts := n.Get("restricts"); restricts != nil {
+		rule.restricts, _ = document.Boolean(restricts.Text)
+	}
 	if format := schema.Definitions.Formats.Field(rule.kind); format != nil {
 		rule.format = &format.Value
 	}
@@ -129,6 +132,7 @@ func (c *compiler) attach(d *decl, rule *constraint) {
 		d.item = c.declare(rule.fields, nil, rule.path+".fields", "")
 	}
 	d.optional = d.optional || rule.optional
+	d.restricts = d.restricts || rule.restricts
 	d.constraints = append(slices.Clip(d.constraints), rule)
 }
 
@@ -174,6 +178,8 @@ func (c *compiler) checkFits(rule *constraint, d *decl) {
 		c.refuse(rule, document.RuleValue, "keys has no effect, because the mapping takes no further entries", `declare them with the key "*" under values`)
 	case rule.fields != nil && d.Kind != schema.List:
 		misfit("fields", "a list")
+	case rule.restricts && d.Kind != schema.List:
+		misfit("restricts", "a list")
 	case len(rule.choices)+len(rule.except) > 0 && isCollection:
 		c.refuse(rule, document.RuleType, "choices and except are for a single value", "add .* to the path for the entries")
 	}

@@ -33,6 +33,7 @@ type constraint struct {
 	pattern              string
 	whole                *regexp.Regexp // the pattern, anchored
 	optional             bool
+	restricts            bool
 	keys                 *constraint
 	fields               *document.Node
 	message              string

@@ -37,6 +37,9 @@ func isSet(n *document.Node) bool {
 func (r *renderer) resolve(d *decl, s *layers.Setting, path []string) *document.Node {
 	isEmpty := s == nil || s.Node.Kind == schema.Null
 	switch {
+	case s != nil && d.restricts && (isEmpty || s.IsEmptied):
+		r.refuse(d, path, emptyRestriction(d, s))
+		return d.Node
 	case isEmpty && d.leftOut():
 		return &document.Node{Kind: schema.Null, Text: unsetMark, Line: d.Line, Column: d.Column}
 	case s == nil && d.noDefault:
@@ -73,6 +76,17 @@ func (r *renderer) resolve(d *decl, s *layers.Setting, path []string) *document.
 	}
 	r.checkKeys(d, value, path)
 	return value
+}
+
+// emptyRestriction returns the problem of a list that has lost its last entry.
+func emptyRestriction(d *decl, s *layers.Setting) evaluate.Problem {
+	p := evaluate.Problem{Kind: document.RuleType, Rule: d.rule(),
+		Message: "this is empty, and leaving it out would allow more", Hint: "add an entry; write [] only if you mean that"}
+	if s.IsEmptied {
+		p.Kind = document.RuleValue
+		p.Message = "drop_values removes the last entry, which would allow more"
+	}
+	return p
 }
 
 // misleads reports whether a setting is a boolean for a text that a condition tests. The text "false" is not empty. path is the
@@ -222,7 +236,7 @@ func (ro *Role) addShapes(shape *evaluate.Shape, d *decl, s *layers.Setting, pat
 			continue
 		}
 		// An empty field counts as left out. That must not drop an entry such as a site, nor a host's way to unset a group's value.
-		staysEmpty := d.fields[name] == nil || of.leftOut()
+		staysEmpty := d.fields[name] == nil || of.leftOut() || of.restricts
 		if entry.Node.Kind == schema.Null && staysEmpty {
 			continue
 		}

@@ -32,7 +32,9 @@ type decl struct {
 	// noDefault is set if the default is ~. Node then has only the type that the constraints give the value.
 	noDefault bool
 	// optional is set if the value may be left out or be empty.
-	optional    bool
+	optional bool
+	// restricts is set for a list that allows more without an entry, so that it must not become empty by accident.
+	restricts   bool
 	constraints []*constraint
 	// isLabel is set for the label of a host, which is always a text.
 	isLabel bool

@@ -57,6 +57,7 @@ func (s *Setting) dropEntries(names []*document.Node) (misses []Miss) {
 			misses = append(misses, Miss{Name: name, Known: known})
 		case isList:
 			s.Node.Items = slices.DeleteFunc(s.Node.Items, func(item *document.Node) bool { return item.IsScalar() && item.Text == name.Text })
+			s.IsEmptied = len(s.Node.Items) == 0
 		default:
 			s.Fields = slices.DeleteFunc(s.Fields, func(f member) bool { return f.name == name.Text })
 		}

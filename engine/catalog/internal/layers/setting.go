@@ -21,6 +21,8 @@ type Setting struct {
 	File   string
 	Key    document.Field // the name of the setting, where Node is
 	Fields []member       // of a mapping, in the order in which they were set
+	// IsEmptied is set for a list from which Drop has removed the last entry.
+	IsEmptied bool
 	// Over has the values that this one replaced, the latest first.
 	Over []*Setting
 	// rivals has the values of other groups that differ. They are a conflict unless the host sets the value.

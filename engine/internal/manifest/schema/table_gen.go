@@ -23,6 +23,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 			{Name: "except", Doc: "Values that are not allowed.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "any"}}}}}}},
 			{Name: "pattern", Doc: "A regular expression (RE2) that the whole text must match.", Value: Value{Alts: []*Alt{&Alt{Kind: "string"}}}},
 			{Name: "optional", Doc: "Whether the value may be left out or be empty. The other constraints apply only if it is set.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}}},
+			{Name: "restricts", Doc: "Whether the default of the list allows more than any entry does. A blank value is then an error, and does not count as left out.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}}},
 			{Name: "keys", Doc: "The constraints for the keys of a mapping.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Def: "KeyFields", Fields: []FieldValue{
 				{Name: "kind", Doc: "The kind of each key; one of those that are a text.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"text", "integer", "number", "boolean", "list", "mapping", "secret", "regexp", "port", "line", "absolute_path", "dns_name", "ip_address", "host", "network", "url", "email", "account_name"}}}}},
 				{Name: "min_length", Doc: "The smallest number of characters.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 0, Max: 1000000}}, Hint: "an integer from 0 to 1000000"}},

@@ -1,5 +1,5 @@
 role: firewall
-version: 1
+version: 2
 description: A firewall for IPv4 and IPv6 that admits SSH and the ports that you list.
 values:
   # The open ports, by a name of your choice, such as {https: {port: 443}}. The ports of sshd are always open.
@@ -10,7 +10,7 @@ values:
       last_port: ~
       # tcp, udp or both.
       protocol: tcp
-      # The addresses and networks that may connect. Without an entry, all may.
+      # The addresses and networks that may connect. If you leave this out, all may.
       from: []
   # The same for the ports of sshd. Include the machine on which you run gyrum.
   ssh_from: []
@@ -19,7 +19,9 @@ constraints:
   ports.*.port: {kind: port}
   ports.*.last_port: {kind: port, optional: true}
   ports.*.protocol: {choices: [tcp, udp, both]}
+  ports.*.from: {restricts: true}
   ports.*.from.*: {kind: network}
+  ssh_from: {restricts: true}
   ssh_from.*: {kind: network}
 resources:
   # nft takes the names of protocols from netbase.
