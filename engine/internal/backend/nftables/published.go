@@ -47,6 +47,9 @@ func (t Table) SeesIPv4() bool { return t.Family == "ip" || t.Family == "inet" |
 // Closes reports whether a table's rules keep the public from a port of tcp or udp: they drop new connections, at most with exceptions for
 // some sources or interfaces. With forSome, such an exception counts as opening the port.
 func Closes(rules, protocol, port string, forSome bool) bool {
+	if NeedsSSHPorts(rules) { // a published port is not one of sshd's, and nothing is published on port 0
+		rules = usesSSHPorts().ReplaceAllLiteralString(rules, "0")
+	}
 	if protocol == "udp" {
 		rules = swapUDP.Replace(rules)
 	}

@@ -122,7 +122,7 @@ func State(ctx context.Context, r Host, res *drift.Resource) (Reply, error) {
 		if set := UncomparedSet(t.rules); set != "" {
 			reply.Warning = "a check does not notice if the declared elements of the dynamic set " + set + " are deleted; put them into a set of their own"
 		}
-		reply.Warning = cmp.Or(reply.Warning, otherTableWarning(ctx, r, t.Table, live))
+		reply.Warning = cmp.Or(reply.Warning, otherTableWarning(ctx, r, t.Table, live), unflushedWarning(r, res))
 	}
 	if len(reply.Rules) > maxEarlierRules {
 		reply.Rules = ""
