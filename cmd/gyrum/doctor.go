@@ -27,18 +27,25 @@ const doctorFindings = `  - failed or crash-looping units, and declared services
 
 For each problem, it suggests a command. doctor changes nothing.
 
+With --backups, it instead scans the host for data that no backup of its roles covers, and that
+the host record does not accept in accepted_differences.
+
 Exit codes: 0 healthy, 1 problems found.`
 
 func newDoctorCmd(p *program) *cobra.Command {
-	return &cobra.Command{
+	var backups bool
+	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Run health checks on this machine",
 		Long: `check compares the host with its catalog. doctor checks whether the host is healthy. It reports
 
 ` + doctorFindings,
-		Example: `  sudo gyrum doctor`,
+		Example: "  sudo gyrum doctor\n  sudo gyrum doctor --backups",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if backups {
+				return p.listDataWithoutBackup(cmd)
+			}
 			found := p.examine(cmd)
 			p.print(found, func() {
 				for _, f := range found {
@@ -54,6 +61,8 @@ func newDoctorCmd(p *program) *cobra.Command {
 			return nil
 		},
 	}
+	cmd.Flags().BoolVar(&backups, "backups", false, backupsUsage)
+	return cmd
 }
 
 // examine examines this machine. If its catalog cannot be used, it examines the rest and reports that too.

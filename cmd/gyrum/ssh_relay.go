@@ -49,6 +49,9 @@ func (r sshRelay) command(p *program, f *sshFlags) *cobra.Command {
 	if r.name == "rehearse" {
 		onFresh.add(cmd)
 	}
+	if r.name == "doctor" {
+		cmd.Flags().Bool("backups", false, backupsUsage)
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		words := strings.Join(args, " ")
 		if r.changes {
@@ -56,7 +59,7 @@ func (r sshRelay) command(p *program, f *sshFlags) *cobra.Command {
 		}
 		f.Release = onFresh.release
 		return f.control(cmd, p, func(c *controller.Controller) error {
-			return c.Relay(r.name, words, sel.Selection, append(onFresh.arguments(), forwarded(cmd, "diff")...)...)
+			return c.Relay(r.name, words, sel.Selection, append(onFresh.arguments(), forwarded(cmd, "diff", "backups")...)...)
 		})
 	}
 	if r.name == "rehearse" {

@@ -1,0 +1,44 @@
+package adoption
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
+	"gyrum.ai/engine/adopt"
+)
+
+// WithoutBackup returns the data on this machine that no backup covers, as Adopt lists it, and the failed queries that may hide more. It
+// writes nothing. accepted are the accepted differences of the host, and own are gyrum's directories.
+func (t *Target) WithoutBackup(ctx context.Context, accepted map[string]string, own ...string) ([]adopt.Omission, error) {
+	root, err := t.OpenCatalog()
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	known, backups, err := t.declared(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	host := hostscan.ThisHost(hostscan.CustomTypes(root.Name())...)
+	host.StateDir = t.StateDir
+	omitted, err := untilCancelled(ctx, func() ([]adopt.Omission, error) {
+		machine, err := adopt.Read(ctx, host)
+		if err != nil {
+			return nil, err
+		}
+		return Omitted(ctx, machine.Survey(known), machine.Facts(), backups, own...)
+	})
+	return slices.DeleteFunc(omitted, func(o adopt.Omission) bool { return !lacksBackup(o, backups, accepted) }), err
+}
+
+func lacksBackup(o adopt.Omission, backups *hostscan.Backups, accepted map[string]string) bool {
+	if o.Reason != adopt.Data {
+		// Containers are of the kind Unit.
+		mayHideData := func(kind hostscan.Kind) bool { return o.What == unread(hostscan.Unknown{Kind: kind}).What }
+		return slices.ContainsFunc([]hostscan.Kind{hostscan.Data, hostscan.Database, hostscan.Unit}, mayHideData)
+	}
+	isDumped := o.Directory != "" && backups.Covers(o.Directory)
+	return !isDumped && !hostscan.AcceptsLoss(accepted, cmp.Or(o.Directory, o.What))
+}
