@@ -9,13 +9,13 @@ import (
 )
 
 // backupClient has the packages that most hosts of these tests have.
-var backupClient = []string{"restic", "openssh-server", "ca-certificates", "curl", "nftables", "iproute2"}
+var backupClient = []string{"restic", "jq", "openssh-server", "ca-certificates", "curl", "nftables", "iproute2"}
 
-// bootForBackups starts a host that can install those packages, a web server and a database. /c is empty.
+// bootForBackups starts a host that can install those packages, a web server and two database servers. /c is empty.
 func bootForBackups(t *testing.T, name string, options realhost.Options, installed ...string) *managed {
 	t.Helper()
 	recipe := realhost.Base()
-	recipe.Archive = append([]string{"nginx", "postgresql"}, backupClient...)
+	recipe.Archive = append([]string{"nginx", "postgresql", "mariadb-server", "sudo"}, backupClient...)
 	recipe.Installed = installed
 	options.Recipe = &recipe
 	return bootWithEmptyCatalog(t, name, options)

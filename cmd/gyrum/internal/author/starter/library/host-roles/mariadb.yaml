@@ -1,5 +1,5 @@
 role: mariadb
-version: 3
+version: 4
 description: The distribution's MariaDB, with users, databases and nightly dumps.
 values:
   # The users, by name. A password is a reference, such as {secret_ref: "age:secrets/db.age"}.
@@ -93,6 +93,9 @@ resources:
       TimeoutStartSec=23h
   # The role restic starts this service, and includes its directory.
   - {type: symlink, path: /etc/backup-dumps/mariadb-backup.service, parents: true, target: "${value:backup_directory}"}
+  # restic-backup restore loads the dumps with this script.
+  - {type: file, path: /usr/local/sbin/mariadb-load, source: mariadb-load, mode: "0755"}
+  - {type: symlink, path: /etc/backup-dumps/mariadb-backup.load, parents: true, target: /usr/local/sbin/mariadb-load}
   - type: command
     id: command:mariadb-backup-test
     run: [/usr/local/sbin/mariadb-dump-all, "${value:backup_directory}", test]

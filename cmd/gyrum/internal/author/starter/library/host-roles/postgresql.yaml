@@ -1,5 +1,5 @@
 role: postgresql
-version: 4
+version: 5
 description: The distribution's PostgreSQL, with users, databases and nightly dumps.
 values:
   # The users, by name. A password is a reference, such as {secret_ref: "age:secrets/db.age"}.
@@ -120,6 +120,9 @@ resources:
       TimeoutStartSec=23h
   # The role restic starts this service, and includes its directory.
   - {type: symlink, path: /etc/backup-dumps/postgresql-backup.service, parents: true, target: "${value:backup_directory}"}
+  # restic-backup restore loads the dumps with this script.
+  - {type: file, path: /usr/local/sbin/postgresql-load, source: postgresql-load, mode: "0755"}
+  - {type: symlink, path: /etc/backup-dumps/postgresql-backup.load, parents: true, target: /usr/local/sbin/postgresql-load}
   - type: command
     id: command:postgresql-backup-test
     user: postgres

@@ -1,5 +1,5 @@
 role: restic
-version: 1
+version: 2
 description: Nightly backups of directories and database dumps with restic.
 values:
   # Where the snapshots go, such as sftp:backup@nas.example.org:/srv/restic, s3:https://s3.example.org/bucket or a directory on a mounted disk.
@@ -20,6 +20,8 @@ values:
   backup_at: "02:30"
   # The snapshots to keep: the last ones, and the last one of so many days, weeks, months and years. If all are 0, none is forgotten.
   keep: {last: 3, daily: 7, weekly: 4, monthly: 6, yearly: 0}
+  # How much of the repository each backup reads back to find damage, in percent. Some storage charges for that. 0 turns it off.
+  read_back_percent: 1
 constraints:
   repository: {kind: line, pattern: '/.+|sftp:[^-].+|rest:https?://[^@]+|(s3|b2|azure|gs|swift|rclone):[^@]+', message: 'Write an absolute path, or begin with sftp:, rest:, s3:, b2:, azure:, gs:, swift: or rclone:. A login belongs in env.'}
   password: {kind: secret}
@@ -34,19 +36,40 @@ constraints:
   keep.weekly: {min: 0, max: 100000}
   keep.monthly: {min: 0, max: 100000}
   keep.yearly: {min: 0, max: 100000}
+  read_back_percent: {min: 0, max: 100}
 backups:
   - paths: ["${value:paths...}", /var/lib/restic-backup]
     exclude: ["${value:exclude...}", "${value:repository}"]
   - {paths: ["/etc/backup-dumps/*.service"], exclude: ["${value:repository}"]}
 resources:
-  - {type: package, names: [ca-certificates, openssh-client]}
+  - {type: package, names: [ca-certificates, jq, openssh-client]}
   - {type: package, name: restic, recommends: false}
   - {type: file, path: /etc/restic/password, parents: true, mode: "0600", content: "${value:password}"}
   - {type: file, when: {ssh_key: {set: true}}, path: /etc/restic/ssh_key, mode: "0600", content: "${secret:key}\n", secrets: {key: "${value:ssh_key}"}}
   - {type: file, when: {ssh_known_hosts: {set: true}}, path: /etc/restic/known_hosts, content: "${value:ssh_known_hosts}\n"}
   - {type: env, path: /etc/restic/env, mode: "0600", vars: "${value:env}"}
   - {type: file, path: /etc/restic/settings, template: settings.tmpl}
+  - {type: file, path: /usr/local/lib/restic-backup/inventory.sh, parents: true, source: inventory.sh}
+  - {type: file, path: /usr/local/lib/restic-backup/restore.sh, parents: true, source: restore.sh}
+  - {type: file, path: /usr/local/lib/restic-backup/files.sh, parents: true, source: files.sh}
+  - {type: file, path: /usr/local/lib/restic-backup/entries.jq, parents: true, source: entries.jq}
+  - {type: file, path: /usr/local/lib/restic-backup/owners.sh, parents: true, source: owners.sh}
+  - {type: file, path: /usr/local/lib/restic-backup/databases.sh, parents: true, source: databases.sh}
   - {type: file, path: /usr/local/sbin/restic-backup, source: restic-backup, mode: "0755"}
+  # A restore starts this service, which waits until the restore has ended. It also runs at boot, in case of a power cut.
+  - type: file
+    path: /etc/systemd/system/restic-restore-logins.service
+    content: |
+      [Unit]
+      Description=Keep logins working after an interrupted restore
+      ConditionPathExists=/var/lib/restic-backup/repair-logins
+      StartLimitIntervalSec=0
+      [Service]
+      ExecStart=/usr/bin/flock /var/lib/restic-backup /bin/bash -c 'test ! -e repair-logins || exec bash repair-logins'
+      WorkingDirectory=/var/lib/restic-backup
+      [Install]
+      WantedBy=multi-user.target
+  - {type: systemd_unit, name: restic-restore-logins.service, enabled: true}
   - type: file
     path: /etc/systemd/system/restic-backup.service
     content: |
@@ -66,7 +89,7 @@ resources:
   - type: command
     id: command:restic-test
     run: [/usr/local/sbin/restic-backup, test]
-    run_on: ["file:/etc/restic/**", "env:/etc/restic/env", "file:/usr/local/sbin/restic-backup"]
+    run_on: ["file:/etc/restic/**", "env:/etc/restic/env", "file:/usr/local/sbin/restic-backup", "file:/usr/local/lib/restic-backup/*"]
   - type: file
     path: /etc/systemd/system/restic-backup.timer
     content: |
