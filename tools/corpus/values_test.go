@@ -48,6 +48,7 @@ func singles() []shape {
 		single(".*", object{"kind": "regexp"}, "a+", "*-dev"),
 		single(nil, object{"kind": "secret", "optional": true}, object{"secret_ref": "file:/s"}, object{}, 1),
 		single([]any{"a"}, nil, []any{}, []any{1, object{}}, "a", "a, b", ""),
+		single([]any{}, object{"restricts": true}, []any{}, []any{"a"}, nil),
 		single(object{}, object{"max_length": 1}, object{"a": nil}, object{"a": 1, "b": 2}, 1),
 	}
 }

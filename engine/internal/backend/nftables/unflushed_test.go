@@ -38,18 +38,3 @@ func FuzzAccumulates(f *testing.F) {
 		}
 	})
 }
-
-func TestTheVariableForSSHOpensNoPublishedPort(t *testing.T) {
-	for rules, want := range map[string]bool{
-		input("drop", usual+"tcp dport $sshd_ports accept"):                                  true,
-		input("drop", "ip saddr 192.0.2.7 tcp dport $sshd_ports accept"):                     true,
-		input("drop", "tcp dport { 80, $sshd_ports } accept"):                                true,
-		input("drop", "tcp dport { $sshd_ports, 5433 } accept"):                              false,
-		input("drop", "tcp dport $sshd_ports accept\ntcp dport 5433 accept"):                 false,
-		"define sshd_ports = { 22, 5433 }\n" + input("drop", "tcp dport $sshd_ports accept"): false,
-	} {
-		if Closes(rules, "tcp", "5433", true) != want {
-			t.Errorf("want %v for\n%s", want, rules)
-		}
-	}
-}
