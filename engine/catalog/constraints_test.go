@@ -102,6 +102,7 @@ func TestAHostAndTheRestrictionOfItsGroup(t *testing.T) {
 		"":                                 "",
 		"values: {r: {from: []}}":          "",
 		"values: {r: {from: ~}}":           "hosts/t.yaml:4:…this is empty, and leaving it out would allow more",
+		"values: {r: {from: [\n # a\n ]}}": "hosts/t.yaml:4:…this is empty, and leaving it out would allow more",
 		"drop_values: {r: {from: [a]}}":    "",
 		"drop_values: {r: {from: [a, b]}}": "catalog.yaml:…drop_values removes the last entry",
 	} {

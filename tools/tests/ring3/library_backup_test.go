@@ -70,6 +70,7 @@ func TestLibraryRestic(t *testing.T) {
 	h.failsAndForgetsNothing()
 	h.waitsForARestore()
 	h.createsOnlyInAnEmptyPlace()
+	h.findsDamage()
 	h.usesSFTP()
 
 	h.Shell("systemctl disable -q restic-backup.timer")
@@ -115,15 +116,21 @@ func (h resticHost) waitsForARestore() {
 	h.prints(countSnapshots, "4")
 	h.refuses("restic-backup restore", "is from a backup that failed")
 	h.Shell("restic-backup restore $(restic-backup restic snapshots --host t --tag gyrum | grep -oE '^[0-9a-f]{8}'); systemctl start restic-backup")
-	h.prints("cat /srv/link/page; "+countSnapshots, "old\n4")
+	// The restore has saved the dump that it has overwritten, and the last snapshot of the lost host stays.
+	h.prints("cat /srv/link/page; "+countSnapshots, "old\n6")
 	h.doctorReports("")
 
-	// So does a host that was reverted to an image from before its last backup.
+	// A host that was reverted to an image from before its last backup waits too.
 	h.Shell("sed -i '$d' /var/lib/restic-backup/record")
-	h.refuses("restic-backup run", "neither backs up nor forgets")
+	h.refuses("restic-backup run", "a second machine")
 	h.Shell("restic-backup resume; test ! -e /var/lib/job-notices/restic-backup.timer")
 	h.Shell("rm /srv/link/page; restic-backup restore; test -e /srv/link/page")
 	h.Shell("restic-backup restore latest --include /srv/link; test -L /srv/link")
+
+	// What a restore overwrites can be brought back, and it spares SSH keys also with --include.
+	h.Shell("echo old >/srv/link/authorized_keys; restic-backup run; echo newer | tee /srv/link/page >/srv/link/authorized_keys")
+	saved := h.Shell(`restic-backup restore latest --include '/srv/it*' | grep -oP 'saved in the snapshot \K[0-9a-f]+'`)
+	h.prints("cd /srv/link; cat page authorized_keys; restic-backup restore "+saved+" >/dev/null; cat page", "old\nnewer\nnewer")
 
 	// An unreadable file shows only after the snapshot has been made.
 	h.set("paths+=(/srv/unreadable)")
@@ -158,6 +165,17 @@ func (h resticHost) createsOnlyInAnEmptyPlace() {
 	h.secret("restic", "open-sesame")
 	h.converge()
 	h.Shell("mount --bind -o ro /srv/repository /srv/repository; ! timeout 5 restic-backup test; umount /srv/repository")
+}
+
+func (h resticHost) findsDamage() {
+	h.t.Helper()
+	h.set("paths=(/srv/link) repository=/srv/repository read_back_percent=100")
+	h.Shell(`head -c 1M /dev/urandom >/srv/link/large; restic-backup run
+		printf 12345678 | dd of="$(find /srv/repository/data -size +900k)" bs=1 seek=5000 conv=notrunc`)
+	h.refuses("restic-backup run", "the repository is damaged")
+	intact := h.Shell("md5sum /srv/link/large")
+	h.refuses("restic-backup restore", "may be the only good copies")
+	h.prints("md5sum /srv/link/large", intact)
 }
 
 func (h resticHost) usesSFTP() {

@@ -47,6 +47,11 @@ values:
 		m.Shell("systemctl " + verb + " nftables; nft list chain ip nat DOCKER; nft list chain inet firewall input")
 	}
 
+	// Without flush ruleset, each reload would add the administrator's own rules again.
+	m.Shell("cp /etc/nftables.conf /root; echo 'add rule inet filter input tcp dport 83 drop' >>/etc/nftables.conf")
+	m.warns(map[string]string{"nftables_table:inet#firewall": "firewall-gap"})
+	m.Shell("cp /root/nftables.conf /etc")
+
 	m.resources(`
 	- {type: file, path: /etc/ssh/sshd_config.d/port.conf, content: "Port 2222\n"}
 	- {type: systemd_unit, name: ssh.service, state: started, restart_on: ["file:/etc/ssh/sshd_config.d/port.conf"]}`)

@@ -35,7 +35,7 @@ const (
 
 // The first row that matches counts. $f is the file.
 var fileReaders = []fileReader{
-	{files: `/usr/local/sbin/.*|/etc/app/app.ini|/etc/(restic|gyrum-notify)/.*|/etc/nftables.conf|/etc/letsencrypt/renewal-hooks/.*|.*\.(html|py)|/etc/default/(app-|compose-|db-backup|edge-renew|app$).*`},
+	{files: `/usr/local/(sbin|lib/restic-backup)/.*|/etc/app/app.ini|/etc/(restic|gyrum-notify)/.*|/etc/nftables.conf|/etc/letsencrypt/renewal-hooks/.*|.*\.(html|py)|/etc/default/(app-|compose-|db-backup|edge-renew|app$).*`},
 	{files: `/etc/systemd/system/.*`, ask: `u=${f%.d/*}; systemd-analyze verify --man=no ${u##*/} 2>&1 | grep -F "$f:"`},
 	{files: `/etc/(nginx|letsencrypt/nginx|letsencrypt/sites)/.*`, ask: "nginx -t", needs: "nginx.service"},
 	{files: `/etc/ssh/.*`, ask: "mkdir -p /run/sshd; sshd -t", needs: "ssh.service"},

@@ -37,7 +37,7 @@ func isSet(n *document.Node) bool {
 func (r *renderer) resolve(d *decl, s *layers.Setting, path []string) *document.Node {
 	isEmpty := s == nil || s.Node.Kind == schema.Null
 	switch {
-	case s != nil && d.restricts && (isEmpty || s.IsEmptied):
+	case s != nil && d.restricts && (isEmpty || s.Node.CommentedOut || s.IsEmptied):
 		r.refuse(d, path, emptyRestriction(d, s))
 		return d.Node
 	case isEmpty && d.leftOut():

@@ -5,6 +5,7 @@ import (
 	"context"
 	"path"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
@@ -122,7 +123,10 @@ func State(ctx context.Context, r Host, res *drift.Resource) (Reply, error) {
 		if set := UncomparedSet(t.rules); set != "" {
 			reply.Warning = "a check does not notice if the declared elements of the dynamic set " + set + " are deleted; put them into a set of their own"
 		}
-		reply.Warning = cmp.Or(reply.Warning, otherTableWarning(ctx, r, t.Table, live), unflushedWarning(r, res))
+		reply.Warning = cmp.Or(reply.Warning, otherTableWarning(ctx, r, t.Table, live))
+		if unflushed := unflushedWarning(r, res); unflushed != "" {
+			reply.Warning = strings.TrimSuffix(unflushed+"; also, "+reply.Warning, "; also, ")
+		}
 	}
 	if len(reply.Rules) > maxEarlierRules {
 		reply.Rules = ""

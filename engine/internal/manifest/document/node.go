@@ -21,6 +21,8 @@ type Node struct {
 	Line, Column int
 	// Swallowed is set for an empty value that is followed by text such as #fff, which may be meant as the value.
 	Swallowed bool
+	// CommentedOut is set for an empty list that has a comment between its brackets.
+	CommentedOut bool
 	// Switch is set for yes, no, on and off without quotes, which are booleans in YAML 1.1 and strings in YAML 1.2.
 	Switch bool
 	// Template is the path of the file from which Text was rendered, if it was.

@@ -162,6 +162,7 @@ func (p *parser) convert(y *yaml.Node, depth int) *Node {
 		for _, c := range y.Content {
 			n.Items = append(n.Items, p.convert(c, depth+1))
 		}
+		n.CommentedOut = len(n.Items) == 0 && p.file.opensWithComment(y.Line, y.Column)
 	default:
 		n.Kind, n.Text = scalarKind(y), y.Value
 		if n.Kind == schema.String && y.Style == 0 && len(n.Text) > 1 && len(n.Text) < 4 {
@@ -296,4 +297,10 @@ func scalarKind(y *yaml.Node) schema.Kind {
 		return kind
 	}
 	return schema.String
+}
+
+// opensWithComment reports whether a bracket is at a position, and a comment follows it.
+func (f *File) opensWithComment(line, column int) bool {
+	rest, isBracket := strings.CutPrefix(f.from(line, column), "[")
+	return isBracket && strings.HasPrefix(strings.TrimLeft(rest, " \t\r\n"), "#")
 }

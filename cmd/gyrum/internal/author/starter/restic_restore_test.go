@@ -29,11 +29,16 @@ func (h backupHost) hasSnapshot(inventory string, entries ...saved) {
 		entries = append(entries, savedFile("var/lib/restic-backup/inventory"))
 		h.answers("restic.dump", "snapshot "+oldTag+"\n"+inventory)
 	}
-	listing := `{"struct_type":"snapshot"}`
+	listing, create := `{"struct_type":"snapshot"}`, ""
 	for _, e := range entries {
+		if e.kind == "file" && !strings.Contains(e.path, `\`) {
+			create += "touch $DIR/" + e.path + "\n"
+		}
 		listing += fmt.Sprintf("\n"+`{"name":"%s","type":%q,"path":"$DIR/%s","uid":%d,"gid":%d,"mode":%d}`, filepath.Base(e.path), e.kind, e.path, e.user, e.group, uint32(e.mode))
 	}
 	h.answers("restic.ls", listing)
+	h.put("create", create)
+	h.put("restic.restore", ". $DIR/create")
 }
 
 // withDatabases adds a service that makes dumps, and a stand-in for its loader.
@@ -69,6 +74,7 @@ func TestARefusedRestoreWritesNothing(t *testing.T) {
 		"a file for a directory":   {entry: savedFile("data"), want: "a directory here, but not in the snapshot"},
 		"a directory for a link":   {entry: saved{kind: "dir", path: "link"}, want: "a directory in the snapshot, but not here"},
 		"unsaved files":            {entry: savedFile("data/page"), command: "restic.backup", does: "exit 3", want: "could not be saved first"},
+		"a damaged repository":     {entry: savedFile("data/page"), command: "restic.dump", does: `[ "$3" != / ]`, want: "may be the only good copies"},
 		"no snapshot":              {command: "restic.snapshots", does: "echo []", want: "has no snapshot latest"},
 		"only what was replaced":   {command: "restic.snapshots", does: `echo '[{"id":"1","tags":["gyrum-before-restore"]}]'`, want: "has no snapshot latest"},
 		"an incomplete snapshot":   {command: "restic.snapshots", does: `echo '[{"id":"1","tags":["gyrum-incomplete","` + oldTag + `"]}]'`, want: "from a backup that failed"},
@@ -105,6 +111,7 @@ func TestARefusedRestoreWritesNothing(t *testing.T) {
 func TestARestoreFirstSavesWhatItOverwrites(t *testing.T) {
 	h := newBackupHost(t, oldSnapshots)
 	h.hasSnapshot("", savedFile("data/page"), savedFile("data/link"), savedFile("other"), savedFile("missing"))
+	h.put("data/.keep", "")
 	h.succeeds("restore")
 	if h.hasCalled("backup") {
 		t.Error("a restore that overwrites nothing has made a snapshot")
@@ -112,17 +119,30 @@ func TestARestoreFirstSavesWhatItOverwrites(t *testing.T) {
 
 	h.put("data/page", "newer")
 	h.put("other", "newer")
+	if err := os.Remove(filepath.Join(h.dir, "data/link")); err != nil {
+		t.Fatal(err)
+	}
 	h.link("data/link", "password")
 	h.put("restic.backup", `for a; do case $a in --files-from-raw=*) cp "${a#*=}" $DIR/saved ;; esac; done
 		test -L $DIR/data/link && echo '{"snapshot_id":"5a7ed000"}'`)
-	h.put("restic.restore", "test -e $DIR/saved && test ! -L $DIR/data/link")
+	h.put("restic.restore", "test -e $DIR/saved && test ! -L $DIR/data/link && . $DIR/create")
 	output := h.succeeds("restore")
 	paths := strings.ReplaceAll(h.read("saved"), h.dir, "")
-	if paths != "/data\x00/other\x00" || !strings.Contains(output, "5a7ed000") || !strings.Contains(h.calls("restic backup"), " --tag=gyrum-before-restore ") {
+	if paths != "/data\x00/missing\x00/other\x00" || !strings.Contains(output, "5a7ed000") || !strings.Contains(h.calls("restic backup"), " --tag=gyrum-before-restore ") {
 		t.Errorf("%q were saved with %s%s", paths, h.calls("restic backup"), output)
 	}
 	if !strings.Contains(output, "has no names of accounts") {
 		t.Errorf("the output does not mention the owners: %s", output)
+	}
+}
+
+func TestARestoreFailsIfAFileIsMissingAfterwards(t *testing.T) {
+	h := newBackupHost(t, oldSnapshots)
+	h.hasSnapshot("", savedFile("page"))
+	h.put("restic.restore", "")
+	h.refuses("page is missing after the restore", "restore")
+	if !strings.Contains(h.notice(), "has yet to bring back the files") {
+		t.Errorf("the notice is %q", h.notice())
 	}
 }
 
@@ -134,7 +154,7 @@ func TestARestoreSparesExistingKeys(t *testing.T) {
 	// The repeat must complete the file that the first attempt has begun.
 	h.put("restic.restore", "touch $DIR/data/ann/authorized_keys; exit 1")
 	h.refuses("Not all files were restored", "restore")
-	h.put("restic.restore", "")
+	h.put("restic.restore", ". $DIR/create")
 	h.succeeds("restore")
 	const first = "restic restore --target=/ --exclude=$DIR/var/lib/restic-backup --exclude=$DIR/data/ops/authorized_keys 01d00000\n"
 	h.wantCalls("restic restore", first+first)
@@ -146,7 +166,7 @@ func TestARestoreSparesExistingKeys(t *testing.T) {
 
 func TestOwnersFollowTheirNames(t *testing.T) {
 	h := newBackupHost(t, oldSnapshots)
-	h.answers("getent.passwd", "root:x:0:0::/nonexistent:\nann:x:1000:1000::/nonexistent:\nops:x:1001:1001::/nonexistent:")
+	h.answers("getent.passwd", "root:x:0:0::/nonexistent:\nann:x:1000:1000::/nonexistent:\nops:x:1001:1001::/nonexistent:\nimage:x:1002:1002::/nonexistent:")
 	h.answers("getent.group", "root:x:0:\nstaff:x:51:")
 	entries := []saved{
 		{kind: "dir", path: "data", user: 1000},
@@ -164,7 +184,7 @@ func TestOwnersFollowTheirNames(t *testing.T) {
 		h.put("calls", "")
 		output := h.succeeds("restore")
 		h.wantCalls("chown", "chown -h -- 1000:51 $DIR/data/ann\nchown -h -- 1001:0 $DIR/data $DIR/data/caf\xe9\n")
-		if !strings.Contains(output, "user 1002 (gone) has no account here") || !strings.Contains(output, "/data/volume keeps the numbers") {
+		if !strings.Contains(output, "user 1002 (gone) has no account here") || !strings.Contains(output, "the number of image") || !strings.Contains(output, "/data/volume keeps the numbers") {
 			t.Errorf("the output lacks what keeps its numbers: %s", output)
 		}
 	}

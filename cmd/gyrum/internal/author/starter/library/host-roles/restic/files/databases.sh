@@ -95,8 +95,10 @@ need_replaceable_databases() {
 dump_present_databases() {
 	local service
 	for service in "${services[@]}"; do
-		if ! systemctl start -- "$service" && [ -s "$work/$service.foreign" ]; then
-			fail "Nothing was restored, because $service could not save the present databases; see: journalctl -u $service. If one is beyond repair, drop it, and repeat the command."
+		if ! systemctl start -- "$service"; then
+			[ ! -s "$work/$service.foreign" ] ||
+				fail "Nothing was restored, because $service could not save the present databases; see: journalctl -u $service. If one is beyond repair, drop it, and repeat the command."
+			echo "The restore goes on, because it replaces only empty databases of $service, and those of an earlier attempt."
 		fi
 		note_dump_set "/etc/backup-dumps/$service"
 		fresh_dumps+=("$(realpath -e -- "/etc/backup-dumps/$service")")

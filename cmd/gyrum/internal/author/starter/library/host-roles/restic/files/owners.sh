@@ -4,14 +4,14 @@
 # because a person who cannot log in cannot repeat the restore.
 repairs=$state/repair-logins
 
-# Prints the commands that keep a directory of an account acceptable to sshd.
+# Prints the commands that keep a path of an account acceptable to sshd.
 keep_for_login() {
-	local user=$1 directory=$2
-	[ "$(stat -c %u -- "$directory")" != "$user" ] || echo "chown -h $user ${directory@Q}"
-	[ -z "$(find "$directory" -maxdepth 0 ! -perm /022)" ] || echo "chmod go-w ${directory@Q}"
+	local user=$1 path=$2
+	[ "$(stat -c %u -- "$path")" != "$user" ] || echo "chown -h $user ${path@Q}"
+	[ -z "$(find "$path" -maxdepth 0 ! -perm /022)" ] || echo "chmod go-w ${path@Q}"
 }
 
-# Without names in the snapshot, the users that make the dumps would lose their directories.
+# The users that make the dumps keep their directories, also if the snapshot has no names or the restore is interrupted.
 keep_for_dumps() {
 	local link directory owner
 	for link in "${dump_links[@]}"; do
@@ -31,8 +31,9 @@ protect_logins() {
 			[[ $home = /* && -e $home/.ssh/authorized_keys ]] || continue
 			keep_for_login "$user" "$home"
 			keep_for_login "$user" "$home/.ssh"
+			keep_for_login "$user" "$home/.ssh/authorized_keys"
 		done
-		[ -s "$work/inventory" ] || keep_for_dumps
+		keep_for_dumps
 		echo "rm ${repairs@Q}"
 	} >"$repairs.new"
 	sync "$repairs.new"
@@ -45,12 +46,13 @@ repair_logins() {
 	exec 8<&-
 }
 
-# Fills new_number and old_name for the users or the groups of the snapshot. Their keys are like "user 1000".
+# Fills new_number, old_name and present_name for the users or the groups of the snapshot. Their keys are like "user 1000".
 map_accounts() {
 	local kind=$1 database=$2 name number
 	local -A here=()
 	while IFS=: read -r name _ number _; do
 		here[$name]=${here[$name]-$number}
+		present_name[$kind $number]=${present_name[$kind $number]-$name}
 	done < <(getent "$database")
 	while read -r number name; do
 		[ -z "${new_number[$kind $number]-}" ] || continue
@@ -72,11 +74,22 @@ is_mounted() {
 	return 1
 }
 
+# An ACL names accounts by their numbers too. Those come from the disk, so they cannot be translated safely.
+mention_acls() {
+	local account first
+	for account in "${!new_number[@]}"; do
+		[ "${new_number[$account]}" != "${account#* }" ] || continue
+		first=$(cut -z -d/ -f5- "$work/entries" | (cd "$target/" && xargs -0 ls -ldnbU -- 2>/dev/null) | awk '$1 ~ /\+$/ && !seen++') || true
+		[ -z "$first" ] || echo "Some files have an ACL, whose numbers may mean other accounts here. Check them with getfacl. The first is: $first"
+		return
+	done
+}
+
 # Gives each restored file to the accounts with the names of its owners. The old numbers come from the snapshot and not from the disk, so
 # that accounts can have swapped theirs, and a repeat changes nothing.
 translate_owners() {
 	local type user group bits path owner account list
-	local -A new_number=() old_name=() mounted=() kept_mounts=() first_path=()
+	local -A new_number=() old_name=() present_name=() mounted=() kept_mounts=() first_path=()
 	if [ ! -s "$work/inventory" ]; then
 		echo 'This snapshot has no names of accounts, so its files keep the numbers of their owners. If an account has another number here, correct its files with chown.'
 		return
@@ -90,7 +103,6 @@ translate_owners() {
 	mkdir "$work/chown" "$work/chmod"
 	while IFS=/ read -r -d '' type user group bits path; do
 		path=/$path
-		[ -z "${kept_keys[$path]-}" ] || continue
 		[ ${#mounted[@]} = 0 ] || ! is_mounted "$path" || continue
 		for account in "user $user" "group $group"; do
 			[ -n "${new_number[$account]-}${first_path[$account]-}" ] || first_path[$account]=$target$path
@@ -112,6 +124,7 @@ translate_owners() {
 		echo "$target$path keeps the numbers of its owners, because a container has mounted it."
 	done | sort
 	for account in "${!first_path[@]}"; do
-		echo "The $account (${old_name[$account]-without a name}) has no account here, so its files keep that number, such as ${first_path[$account]@Q}."
+		echo "The $account (${old_name[$account]-without a name}) has no account here, so its files keep that number, such as ${first_path[$account]@Q}.${present_name[$account]+" Here, it is the number of ${present_name[$account]}."}"
 	done | sort
+	mention_acls
 }
