@@ -141,7 +141,7 @@ func TestARestoreFailsIfAFileIsMissingAfterwards(t *testing.T) {
 	h.hasSnapshot("", savedFile("page"))
 	h.put("restic.restore", "")
 	h.refuses("page is missing after the restore", "restore")
-	if !strings.Contains(h.notice(), "has yet to bring back the files") {
+	if !strings.Contains(h.notice(), "has yet to write the files") {
 		t.Errorf("the notice is %q", h.notice())
 	}
 }

@@ -73,7 +73,7 @@ remains() {
 	$is_whole || return 0
 	local repeat="restic-backup restore ${snapshot_id:0:8}"
 	! $may_replace || repeat+=' --replace-databases'
-	printf '%s\n' "a restore has yet to $1; it neither backs up nor forgets until that has succeeded" "$repeat" >"$unfinished.new"
+	printf '%s\n' "an unfinished restore has yet to $1; it neither backs up nor forgets until that has succeeded" "$repeat" >"$unfinished.new"
 	sync "$unfinished.new"
 	mv "$unfinished.new" "$unfinished"
 	leave_notice <"$unfinished"
@@ -101,7 +101,7 @@ restore() {
 	compare_with_disk
 	save_present_state
 
-	remains 'bring back the files and their owners, and to load the databases'
+	remains 'write the files with their owners, and to load the databases'
 	record_permitted_databases
 	protect_logins
 	restore_files
