@@ -5,6 +5,7 @@ import (
 	"context"
 	"path"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
@@ -123,6 +124,9 @@ func State(ctx context.Context, r Host, res *drift.Resource) (Reply, error) {
 			reply.Warning = "a check does not notice if the declared elements of the dynamic set " + set + " are deleted; put them into a set of their own"
 		}
 		reply.Warning = cmp.Or(reply.Warning, otherTableWarning(ctx, r, t.Table, live))
+		if unflushed := unflushedWarning(r, res); unflushed != "" {
+			reply.Warning = strings.TrimSuffix(unflushed+"; also, "+reply.Warning, "; also, ")
+		}
 	}
 	if len(reply.Rules) > maxEarlierRules {
 		reply.Rules = ""
