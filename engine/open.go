@@ -335,6 +335,15 @@ func (e *Engine) Compare(ctx context.Context, id string, limit int64) (c host.Co
 	return e.reader.Compare(ctx, &r, limit)
 }
 
+// CompareEntry is Compare for a resource that writes a line or a key into a shared file; see [host.Reader.CompareEntry].
+func (e *Engine) CompareEntry(ctx context.Context, id string, limit int64) (c host.Comparison, ok bool, err error) {
+	r, declared := e.Resource(id)
+	if !declared || e.reader == nil {
+		return c, false, nil
+	}
+	return e.reader.CompareEntry(ctx, &r, limit)
+}
+
 // Types returns all resource types of a store.
 func Types(store *plugin.Store) []drift.Type {
 	var types []drift.Type

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -70,12 +71,19 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 	if expands(res) {
 		c.Have, c.Private = r.redact(ctx, res, c.Have, c.Want), false
 	}
-	if unknown := r.withheld.Recognize(c.Want, c.Have); unknown != nil {
-		return Comparison{Private: c.Private}, true, unknown
+	c, unknown := r.hideKnownSecrets(ctx, c)
+	return c, true, cmp.Or(unknown, err)
+}
+
+// hideKnownSecrets returns a comparison without the values of the catalog's secrets. It has no contents if these cannot be found.
+func (r *Reader) hideKnownSecrets(ctx context.Context, c Comparison) (Comparison, error) {
+	err := r.withheld.Recognize(c.Want, c.Have)
+	if err != nil {
+		return Comparison{Private: c.Private}, err
 	}
 	known := r.knowSecrets(ctx)
 	c.Have, c.Want = []byte(known.Hide(string(c.Have))), []byte(known.Hide(string(c.Want)))
-	return c, true, err
+	return c, nil
 }
 
 // readOld reads the content at the path of a resource.
@@ -97,7 +105,7 @@ func (r *Reader) readOld(res *drift.Resource, c *Comparison, limit int64) (priva
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	if err == nil && res.Content == nil {
+	if err == nil && res.Content == nil && declaredVars(res) != nil {
 		c.Have, err = r.maskedEnv(res, envfile.Read(c.Have).Vars)
 	}
 	return r.hides(p, private), err

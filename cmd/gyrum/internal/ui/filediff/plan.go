@@ -46,7 +46,7 @@ func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail,
 		}
 	}
 	return func(it drift.Item) ([]string, string) {
-		switch block := p.block(it); {
+		switch block := append(p.replaced(ctx, it), p.block(it)...); {
 		case len(block) > 0 && d.Whole:
 			return block, ""
 		case len(block) > 0:
@@ -56,6 +56,21 @@ func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail,
 		}
 		return p.brief(ctx, it)
 	}
+}
+
+// replaced returns the host's lines that an item replaces in a shared file, as those of a diff. It has none where the plan would not show
+// the old lines of a whole file.
+func (p *planned) replaced(ctx context.Context, it drift.Item) []string {
+	isEdit := it.Action.Verb == drift.Write && it.Blocked == "" && !p.restores && it.Pruned == ""
+	if !isEdit || !p.Terminal && !p.Whole {
+		return nil
+	}
+	c, ok, err := p.engine.CompareEntry(ctx, it.Resource.ID, MaxSize)
+	showsPrivate := p.Whole && p.Private
+	if !ok || whyNoLines(c, err) != "" || c.Private && !showsPrivate {
+		return nil
+	}
+	return slices.DeleteFunc(withoutSecrets(c.Have, c.Want), func(line string) bool { return line[0] != '-' })
 }
 
 // block returns the declared lines that an item writes into a shared file, as those of a diff. An undo's may be private.
