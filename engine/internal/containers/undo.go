@@ -1,7 +1,6 @@
 package containers
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -33,7 +32,7 @@ func (x Examination) Risks(run Run) (risks []string) {
 	for _, s := range x.Services {
 		isDown := slices.Contains(run.Down, s.Subject)
 		isReverted := slices.Contains(run.NewImages, s.Subject)
-		if data := s.data(); isReverted && data != "" && !s.Project.UndoWithData {
+		if data := s.WritableData(); isReverted && data != "" && !s.Project.UndoWithData {
 			risks = append(risks, fmt.Sprintf("%s can write to %s, and the new version may have migrated that data%s", s.Subject, data, s.optIn()))
 		}
 		if isDown && s.Condition != docker.Loops && !slices.Contains(run.Executed, s.Project.Resource) {
@@ -41,20 +40,6 @@ func (x Examination) Risks(run Run) (risks []string) {
 		}
 	}
 	return risks
-}
-
-// data describes the first volume or path of the host to which a container can write, or returns "".
-func (s Service) data() string {
-	for _, m := range s.Mounts {
-		switch {
-		case !m.Writable || m.Kind == "tmpfs":
-		case m.Kind == "volume":
-			return "the volume at " + m.Destination
-		default:
-			return cmp.Or(m.Source, m.Destination)
-		}
-	}
-	return ""
 }
 
 func (s Service) optIn() string {

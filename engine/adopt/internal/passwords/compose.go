@@ -19,12 +19,12 @@ type Compose struct {
 // Variable is a use of a variable in one of Compose's files.
 type Variable struct {
 	Name string
-	// IsOptional is set if the file has a text for the case that it is not set, and IsPassword if it stands for a password.
-	IsOptional, IsPassword bool
+	// IsPassword is set if it stands for a password.
+	IsPassword bool
 }
 
 var (
-	substitution = lazy.Regexp(`\$\$|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)(:?[-+])?[^}]*\}`)
+	substitution = lazy.Regexp(`\$\$|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)[^}]*\}`)
 	definition   = lazy.Regexp(`^\s*(?:export\s+)?([\w.-]+)\s*[=:]\s*`)
 )
 
@@ -59,7 +59,7 @@ func (f File) Variables() (used []Variable, defined []string) {
 			probed := l
 			probed.text = l.text[:at[0]] + probe + l.text[at[1]:]
 			isPassword := slices.ContainsFunc(probed.passwords(), func(p Place) bool { return p.Value == probe })
-			used = append(used, Variable{Name: name, IsOptional: match[3] != "", IsPassword: isPassword})
+			used = append(used, Variable{Name: name, IsPassword: isPassword})
 		}
 	}
 	return used, defined
