@@ -5,6 +5,8 @@ package read
 import "gyrum.ai/plugins/guest"
 
 // Account looks up a user and a group, by name or by id; an empty one is left out.
+//
+// The capability is account. Its scope limits these arguments: user, group.
 func (h Host) Account(user, group string) (Accounts, *guest.Error) {
 	request := guest.Record()
 	if user != "" {
@@ -19,6 +21,8 @@ func (h Host) Account(user, group string) (Accounts, *guest.Error) {
 
 // CommandInputs lists what has changed since a command last succeeded: the resources in its run_on, and the command
 // itself.
+//
+// The capability is command_inputs. Its scope limits these arguments: id.
 func (h Host) CommandInputs(id string) (CommandInputs, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callCommandInputs(guest.Encode(request)))
@@ -26,6 +30,8 @@ func (h Host) CommandInputs(id string) (CommandInputs, *guest.Error) {
 }
 
 // ComposeState compares the containers of the resource's Compose project with its files. It never starts Docker.
+//
+// The capability is compose_state. Its scope limits these arguments: id.
 func (h Host) ComposeState(id string) (Compose, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callComposeState(guest.Encode(request)))
@@ -34,6 +40,8 @@ func (h Host) ComposeState(id string) (Compose, *guest.Error) {
 
 // ContentMatches compares a file's content, or a symlink's target, with what the resource declares, also if it is
 // private. The error has the code secret-unresolved if there is no value behind a reference.
+//
+// The capability is content_matches. Its scope limits these arguments: id.
 func (h Host) ContentMatches(id string) (Match, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callContentMatches(guest.Encode(request)))
@@ -41,6 +49,8 @@ func (h Host) ContentMatches(id string) (Match, *guest.Error) {
 }
 
 // DirectoryEntries lists the names in a directory. Of a private one it lists only the names that resources declare.
+//
+// The capability is directory_entries. Its scope limits these arguments: path.
 func (h Host) DirectoryEntries(path string) (Entries, *guest.Error) {
 	request := guest.Record("path", path)
 	v, err := guest.Reply(h.callDirectoryEntries(guest.Encode(request)))
@@ -48,6 +58,8 @@ func (h Host) DirectoryEntries(path string) (Entries, *guest.Error) {
 }
 
 // DownloadState finds out whether the declared download is at the resource's path, without the network.
+//
+// The capability is download_state. Its scope limits these arguments: id.
 func (h Host) DownloadState(id string) (Download, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callDownloadState(guest.Encode(request)))
@@ -55,6 +67,8 @@ func (h Host) DownloadState(id string) (Download, *guest.Error) {
 }
 
 // EntryState counts how often the resource's key is in its file, and how often with the declared value.
+//
+// The capability is entry_state. Its scope limits these arguments: id.
 func (h Host) EntryState(id string) (Line, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callEntryState(guest.Encode(request)))
@@ -62,6 +76,8 @@ func (h Host) EntryState(id string) (Line, *guest.Error) {
 }
 
 // EnvFile reads the resource's environment file as systemd would, and compares it with the declared variables.
+//
+// The capability is env_file. Its scope limits these arguments: id.
 func (h Host) EnvFile(id string) (EnvFile, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callEnvFile(guest.Encode(request)))
@@ -70,6 +86,8 @@ func (h Host) EnvFile(id string) (EnvFile, *guest.Error) {
 
 // FileDigest returns digest and size of a regular file. If the file is private and has not the declared content, the
 // digest is a keyed one, which only tells whether the content is still the same, and the size is 0.
+//
+// The capability is file_digest. Its scope limits these arguments: path.
 func (h Host) FileDigest(path string) (Digest, *guest.Error) {
 	request := guest.Record("path", path)
 	v, err := guest.Reply(h.callFileDigest(guest.Encode(request)))
@@ -77,6 +95,8 @@ func (h Host) FileDigest(path string) (Digest, *guest.Error) {
 }
 
 // FileStat describes what is at a path, without following a symlink in its last step.
+//
+// The capability is file_stat. Its scope limits these arguments: path.
 func (h Host) FileStat(path string) (Stat, *guest.Error) {
 	request := guest.Record("path", path)
 	v, err := guest.Reply(h.callFileStat(guest.Encode(request)))
@@ -84,6 +104,8 @@ func (h Host) FileStat(path string) (Stat, *guest.Error) {
 }
 
 // GitState compares the resource's git checkout with its commit, without the network and without running git.
+//
+// The capability is git_state. Its scope limits these arguments: id.
 func (h Host) GitState(id string) (Checkout, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callGitState(guest.Encode(request)))
@@ -92,6 +114,8 @@ func (h Host) GitState(id string) (Checkout, *guest.Error) {
 
 // GroupEntry returns the group with a name. With the declared gid, null for none, it also names the other group that
 // has this gid.
+//
+// The capability is group_entry. Its scope limits these arguments: name.
 func (h Host) GroupEntry(name string, gid guest.Value) (Group, *guest.Error) {
 	request := guest.Record("name", name)
 	if !gid.IsNull() {
@@ -102,6 +126,8 @@ func (h Host) GroupEntry(name string, gid guest.Value) (Group, *guest.Error) {
 }
 
 // HostnameState returns the running hostname and the one at boot.
+//
+// The capability is hostname_state. Its scope limits these arguments: id.
 func (h Host) HostnameState(id string) (Hostname, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callHostnameState(guest.Encode(request)))
@@ -109,6 +135,8 @@ func (h Host) HostnameState(id string) (Hostname, *guest.Error) {
 }
 
 // LineState describes the resource's line or block in its file.
+//
+// The capability is line_state. Its scope limits these arguments: id.
 func (h Host) LineState(id string) (Line, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callLineState(guest.Encode(request)))
@@ -116,6 +144,8 @@ func (h Host) LineState(id string) (Line, *guest.Error) {
 }
 
 // LocaleState finds out whether the resource's locale is generated, listed in /etc/locale.gen, and the default.
+//
+// The capability is locale_state. Its scope limits these arguments: id.
 func (h Host) LocaleState(id string) (Locale, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callLocaleState(guest.Encode(request)))
@@ -123,6 +153,8 @@ func (h Host) LocaleState(id string) (Locale, *guest.Error) {
 }
 
 // MountState compares the resource's mount point with the kernel's mount table and /etc/fstab.
+//
+// The capability is mount_state. Its scope limits these arguments: id.
 func (h Host) MountState(id string) (Mount, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callMountState(guest.Encode(request)))
@@ -131,6 +163,8 @@ func (h Host) MountState(id string) (Mount, *guest.Error) {
 
 // NftablesState compares the resource's table in the kernel, and the files that load it at boot, with the declared
 // rules.
+//
+// The capability is nftables_state. Its scope limits these arguments: id.
 func (h Host) NftablesState(id string) (Nftables, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callNftablesState(guest.Encode(request)))
@@ -138,6 +172,8 @@ func (h Host) NftablesState(id string) (Nftables, *guest.Error) {
 }
 
 // Package returns what dpkg knows of a package.
+//
+// The capability is package. Its scope limits these arguments: name.
 func (h Host) Package(name string) (Package, *guest.Error) {
 	request := guest.Record("name", name)
 	v, err := guest.Reply(h.callPackage(guest.Encode(request)))
@@ -145,6 +181,8 @@ func (h Host) Package(name string) (Package, *guest.Error) {
 }
 
 // PackageCompare returns the order of two versions by dpkg's rules.
+//
+// The capability is package_compare. Its scope is empty.
 func (h Host) PackageCompare(a, b string) (Order, *guest.Error) {
 	request := guest.Record("a", a, "b", b)
 	v, err := guest.Reply(h.callPackageCompare(guest.Encode(request)))
@@ -153,6 +191,8 @@ func (h Host) PackageCompare(a, b string) (Order, *guest.Error) {
 
 // PackageSimulate returns what a change of a package would do. State is present or absent; with an empty version apt
 // chooses one.
+//
+// The capability is package_simulate. Its scope limits these arguments: name.
 func (h Host) PackageSimulate(name, version, state string) (Simulation, *guest.Error) {
 	request := guest.Record("name", name, "state", state)
 	if version != "" {
@@ -163,6 +203,8 @@ func (h Host) PackageSimulate(name, version, state string) (Simulation, *guest.E
 }
 
 // PathExists finds out whether something is at a path, even a dangling symlink.
+//
+// The capability is path_exists. Its scope limits these arguments: path.
 func (h Host) PathExists(path string) (Found, *guest.Error) {
 	request := guest.Record("path", path)
 	v, err := guest.Reply(h.callPathExists(guest.Encode(request)))
@@ -170,6 +212,8 @@ func (h Host) PathExists(path string) (Found, *guest.Error) {
 }
 
 // PostgresDatabase reads the resource's database and its extensions from the local PostgreSQL server.
+//
+// The capability is postgres_database. Its scope limits these arguments: id.
 func (h Host) PostgresDatabase(id string) (PostgresDatabase, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callPostgresDatabase(guest.Encode(request)))
@@ -177,6 +221,8 @@ func (h Host) PostgresDatabase(id string) (PostgresDatabase, *guest.Error) {
 }
 
 // PostgresGrant compares the privileges of the resource's role with those in the local PostgreSQL server.
+//
+// The capability is postgres_grant. Its scope limits these arguments: id.
 func (h Host) PostgresGrant(id string) (PostgresGrant, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callPostgresGrant(guest.Encode(request)))
@@ -184,6 +230,8 @@ func (h Host) PostgresGrant(id string) (PostgresGrant, *guest.Error) {
 }
 
 // PostgresRole reads the resource's role from the local PostgreSQL server, and compares its password.
+//
+// The capability is postgres_role. Its scope limits these arguments: id.
 func (h Host) PostgresRole(id string) (PostgresRole, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callPostgresRole(guest.Encode(request)))
@@ -192,6 +240,8 @@ func (h Host) PostgresRole(id string) (PostgresRole, *guest.Error) {
 
 // ProgramQuery runs one of the queries in plugin.cue, with the resource's fields in its slots; the kernel keeps it
 // from writing.
+//
+// The capability is program_query. Its scope limits these arguments: id.
 func (h Host) ProgramQuery(id, query string) (Answer, *guest.Error) {
 	request := guest.Record("id", id, "query", query)
 	v, err := guest.Reply(h.callProgramQuery(guest.Encode(request)))
@@ -200,6 +250,8 @@ func (h Host) ProgramQuery(id, query string) (Answer, *guest.Error) {
 
 // ShadowEntry returns what /etc/shadow has of a user. It compares the hash of the password with the declared one. The
 // error has the code secret-unresolved if there is no value behind the reference.
+//
+// The capability is shadow_entry. Its scope limits these arguments: name.
 func (h Host) ShadowEntry(id, name string) (Shadow, *guest.Error) {
 	request := guest.Record("id", id, "name", name)
 	v, err := guest.Reply(h.callShadowEntry(guest.Encode(request)))
@@ -207,6 +259,8 @@ func (h Host) ShadowEntry(id, name string) (Shadow, *guest.Error) {
 }
 
 // SshKeyState finds out whether the resource's key is in the user's authorized_keys, and counts it as a line does.
+//
+// The capability is ssh_key_state. Its scope limits these arguments: user.
 func (h Host) SshKeyState(id, user string) (Key, *guest.Error) {
 	request := guest.Record("id", id, "user", user)
 	v, err := guest.Reply(h.callSshKeyState(guest.Encode(request)))
@@ -214,6 +268,8 @@ func (h Host) SshKeyState(id, user string) (Key, *guest.Error) {
 }
 
 // SysctlState returns the running value of the resource's kernel parameter, and the value that it gets at boot.
+//
+// The capability is sysctl_state. Its scope limits these arguments: id.
 func (h Host) SysctlState(id string) (Sysctl, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callSysctlState(guest.Encode(request)))
@@ -221,6 +277,8 @@ func (h Host) SysctlState(id string) (Sysctl, *guest.Error) {
 }
 
 // TimezoneState compares /etc/localtime and /etc/timezone with the resource's time zone.
+//
+// The capability is timezone_state. Its scope limits these arguments: id.
 func (h Host) TimezoneState(id string) (Timezone, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callTimezoneState(guest.Encode(request)))
@@ -228,6 +286,8 @@ func (h Host) TimezoneState(id string) (Timezone, *guest.Error) {
 }
 
 // TreeOwners counts the entries below the resource's directory that lack its owner, group or file_mode.
+//
+// The capability is tree_owners. Its scope limits these arguments: id.
 func (h Host) TreeOwners(id string) (Misowned, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callTreeOwners(guest.Encode(request)))
@@ -235,6 +295,8 @@ func (h Host) TreeOwners(id string) (Misowned, *guest.Error) {
 }
 
 // UfwState compares ufw's saved configuration and the rules in the kernel with the resource's rule or policy.
+//
+// The capability is ufw_state. Its scope limits these arguments: id.
 func (h Host) UfwState(id string) (Ufw, *guest.Error) {
 	request := guest.Record("id", id)
 	v, err := guest.Reply(h.callUfwState(guest.Encode(request)))
@@ -242,6 +304,8 @@ func (h Host) UfwState(id string) (Ufw, *guest.Error) {
 }
 
 // UndeclaredEntries lists what is in a directory although no resource of the host declares it.
+//
+// The capability is undeclared_entries. Its scope limits these arguments: path.
 func (h Host) UndeclaredEntries(path string) (Undeclared, *guest.Error) {
 	request := guest.Record("path", path)
 	v, err := guest.Reply(h.callUndeclaredEntries(guest.Encode(request)))
@@ -250,6 +314,8 @@ func (h Host) UndeclaredEntries(path string) (Undeclared, *guest.Error) {
 
 // Unit returns the state of a unit in systemd's words (systemctl(1), org.freedesktop.systemd1(5)), and whether the
 // unit runs from its inputs as they are now.
+//
+// The capability is unit. Its scope limits these arguments: name.
 func (h Host) Unit(id, name string) (Unit, *guest.Error) {
 	request := guest.Record("id", id, "name", name)
 	v, err := guest.Reply(h.callUnit(guest.Encode(request)))
@@ -258,6 +324,8 @@ func (h Host) Unit(id, name string) (Unit, *guest.Error) {
 
 // UserEntry returns a user. With the declared uid, null for none, it names the other user that has this uid; with
 // processes it finds out whether the user has running processes.
+//
+// The capability is user_entry. Its scope limits these arguments: name.
 func (h Host) UserEntry(name string, uid guest.Value, processes bool) (User, *guest.Error) {
 	request := guest.Record("name", name)
 	if !uid.IsNull() {

@@ -5,6 +5,8 @@ package write
 import "gyrum.ai/plugins/guest"
 
 // CommandRun runs the resource's command and returns its record; after a failure the record is the error's detail.
+//
+// The capability is command_run. Its scope limits these arguments: id.
 func (h Host) CommandRun(id string) (guest.Value, *guest.Error) {
 	request := guest.Record("id", id)
 	return guest.Reply(h.callCommandRun(guest.Encode(request)))
@@ -12,6 +14,8 @@ func (h Host) CommandRun(id string) (guest.Value, *guest.Error) {
 
 // ComposeChange brings the resource's Compose project up, stops it or removes its containers, as the resource
 // declares. Volumes and images stay.
+//
+// The capability is compose_change. Its scope limits these arguments: id.
 func (h Host) ComposeChange(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callComposeChange(guest.Encode(request)))
@@ -20,6 +24,8 @@ func (h Host) ComposeChange(id string) *guest.Error {
 
 // DirectoryClean removes what undeclared_entries lists: files and links, and directories only if the resource declares
 // force. It removes nothing if the list is not the one that was seen.
+//
+// The capability is directory_clean. Its scope limits these arguments: path.
 func (h Host) DirectoryClean(path string, names []string, digest string) *guest.Error {
 	request := guest.Record("path", path, "digest", digest)
 	request = request.With("names", guest.Strings(names))
@@ -28,6 +34,8 @@ func (h Host) DirectoryClean(path string, names []string, digest string) *guest.
 }
 
 // DirectoryMake makes a directory.
+//
+// The capability is directory_make. Its scope limits these arguments: path.
 func (h Host) DirectoryMake(path string, access Access) *guest.Error {
 	request := guest.Record("path", path, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
 	_, err := guest.Reply(h.callDirectoryMake(guest.Encode(request)))
@@ -35,6 +43,8 @@ func (h Host) DirectoryMake(path string, access Access) *guest.Error {
 }
 
 // DirectoryRemove removes a directory. It removes one that is not empty only if the resource declares force.
+//
+// The capability is directory_remove. Its scope limits these arguments: path.
 func (h Host) DirectoryRemove(path string) *guest.Error {
 	request := guest.Record("path", path)
 	_, err := guest.Reply(h.callDirectoryRemove(guest.Encode(request)))
@@ -42,6 +52,8 @@ func (h Host) DirectoryRemove(path string) *guest.Error {
 }
 
 // Download fetches the resource's file or archive, compares its digest, and only then puts it into its place.
+//
+// The capability is download. Its scope limits these arguments: path.
 func (h Host) Download(id, path string, access Access) *guest.Error {
 	request := guest.Record("id", id, "path", path, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
 	_, err := guest.Reply(h.callDownload(guest.Encode(request)))
@@ -49,6 +61,8 @@ func (h Host) Download(id, path string, access Access) *guest.Error {
 }
 
 // DownloadRemove removes a downloaded file, or a directory with an unpacked archive.
+//
+// The capability is download_remove. Its scope limits these arguments: path.
 func (h Host) DownloadRemove(path string) *guest.Error {
 	request := guest.Record("path", path)
 	_, err := guest.Reply(h.callDownloadRemove(guest.Encode(request)))
@@ -56,6 +70,8 @@ func (h Host) DownloadRemove(path string) *guest.Error {
 }
 
 // EntryRemove removes the resource's key from its file.
+//
+// The capability is entry_remove. Its scope limits these arguments: path.
 func (h Host) EntryRemove(id, path string) *guest.Error {
 	request := guest.Record("id", id, "path", path)
 	_, err := guest.Reply(h.callEntryRemove(guest.Encode(request)))
@@ -64,6 +80,8 @@ func (h Host) EntryRemove(id, path string) *guest.Error {
 
 // EntryWrite sets the resource's key in its file, in the declared format. It creates the file if the resource declares
 // create.
+//
+// The capability is entry_write. Its scope limits these arguments: path.
 func (h Host) EntryWrite(id, path string) *guest.Error {
 	request := guest.Record("id", id, "path", path)
 	_, err := guest.Reply(h.callEntryWrite(guest.Encode(request)))
@@ -71,6 +89,8 @@ func (h Host) EntryWrite(id, path string) *guest.Error {
 }
 
 // EnvReplace writes the resource's variables to its path atomically.
+//
+// The capability is env_replace. Its scope limits these arguments: path.
 func (h Host) EnvReplace(id, path string, access Access) *guest.Error {
 	request := guest.Record("id", id, "path", path, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
 	_, err := guest.Reply(h.callEnvReplace(guest.Encode(request)))
@@ -78,6 +98,8 @@ func (h Host) EnvReplace(id, path string, access Access) *guest.Error {
 }
 
 // FileMode changes the mode of what is at a path, if it is of that kind (file or directory).
+//
+// The capability is file_mode. Its scope limits these arguments: path.
 func (h Host) FileMode(path, mode, kind string) *guest.Error {
 	request := guest.Record("path", path, "mode", mode, "kind", kind)
 	_, err := guest.Reply(h.callFileMode(guest.Encode(request)))
@@ -86,6 +108,8 @@ func (h Host) FileMode(path, mode, kind string) *guest.Error {
 
 // FileOwner changes owner, group and then the mode, so that set-id bits survive, if what is at the path is of that
 // kind.
+//
+// The capability is file_owner. Its scope limits these arguments: path.
 func (h Host) FileOwner(path, kind string, access Access) *guest.Error {
 	request := guest.Record("path", path, "kind", kind, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
 	_, err := guest.Reply(h.callFileOwner(guest.Encode(request)))
@@ -93,6 +117,8 @@ func (h Host) FileOwner(path, kind string, access Access) *guest.Error {
 }
 
 // FileRemove removes a regular file or a symlink.
+//
+// The capability is file_remove. Its scope limits these arguments: path.
 func (h Host) FileRemove(path string) *guest.Error {
 	request := guest.Record("path", path)
 	_, err := guest.Reply(h.callFileRemove(guest.Encode(request)))
@@ -100,6 +126,8 @@ func (h Host) FileRemove(path string) *guest.Error {
 }
 
 // FileReplace writes the resource's own content to its path atomically.
+//
+// The capability is file_replace. Its scope limits these arguments: path.
 func (h Host) FileReplace(id, path string, access Access) *guest.Error {
 	request := guest.Record("id", id, "path", path, "mode", access.Mode, "owner", access.Owner, "group", access.Group)
 	_, err := guest.Reply(h.callFileReplace(guest.Encode(request)))
@@ -108,6 +136,8 @@ func (h Host) FileReplace(id, path string, access Access) *guest.Error {
 
 // GitCheckout fetches and checks out the resource's commit; it discards local changes only if the resource declares
 // force.
+//
+// The capability is git_checkout. Its scope limits these arguments: id.
 func (h Host) GitCheckout(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callGitCheckout(guest.Encode(request)))
@@ -115,6 +145,8 @@ func (h Host) GitCheckout(id string) *guest.Error {
 }
 
 // GitRemove removes a git checkout; one with local changes only if the resource declares force.
+//
+// The capability is git_remove. Its scope limits these arguments: id.
 func (h Host) GitRemove(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callGitRemove(guest.Encode(request)))
@@ -122,6 +154,8 @@ func (h Host) GitRemove(id string) *guest.Error {
 }
 
 // GroupAdd makes the group as the resource declares it.
+//
+// The capability is group_add. Its scope limits these arguments: name.
 func (h Host) GroupAdd(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	_, err := guest.Reply(h.callGroupAdd(guest.Encode(request)))
@@ -129,6 +163,8 @@ func (h Host) GroupAdd(id, name string) *guest.Error {
 }
 
 // GroupChange changes the gid of a group to the declared one.
+//
+// The capability is group_change. Its scope limits these arguments: name.
 func (h Host) GroupChange(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	_, err := guest.Reply(h.callGroupChange(guest.Encode(request)))
@@ -136,6 +172,8 @@ func (h Host) GroupChange(id, name string) *guest.Error {
 }
 
 // GroupRemove removes a group that is not any user's primary group.
+//
+// The capability is group_remove. Its scope limits these arguments: name.
 func (h Host) GroupRemove(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	_, err := guest.Reply(h.callGroupRemove(guest.Encode(request)))
@@ -143,6 +181,8 @@ func (h Host) GroupRemove(id, name string) *guest.Error {
 }
 
 // HostnameWrite sets the resource's hostname now and at boot.
+//
+// The capability is hostname_write. Its scope limits these arguments: id.
 func (h Host) HostnameWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callHostnameWrite(guest.Encode(request)))
@@ -150,6 +190,8 @@ func (h Host) HostnameWrite(id string) *guest.Error {
 }
 
 // LineRemove removes the resource's line or block from its file.
+//
+// The capability is line_remove. Its scope limits these arguments: path.
 func (h Host) LineRemove(id, path string) *guest.Error {
 	request := guest.Record("id", id, "path", path)
 	_, err := guest.Reply(h.callLineRemove(guest.Encode(request)))
@@ -157,6 +199,8 @@ func (h Host) LineRemove(id, path string) *guest.Error {
 }
 
 // LineWrite writes the resource's line or block into its file. It makes the file if the resource declares create.
+//
+// The capability is line_write. Its scope limits these arguments: path.
 func (h Host) LineWrite(id, path string) *guest.Error {
 	request := guest.Record("id", id, "path", path)
 	_, err := guest.Reply(h.callLineWrite(guest.Encode(request)))
@@ -164,6 +208,8 @@ func (h Host) LineWrite(id, path string) *guest.Error {
 }
 
 // LocaleRemove deletes the resource's locale and comments it out in /etc/locale.gen.
+//
+// The capability is locale_remove. Its scope limits these arguments: id.
 func (h Host) LocaleRemove(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callLocaleRemove(guest.Encode(request)))
@@ -171,6 +217,8 @@ func (h Host) LocaleRemove(id string) *guest.Error {
 }
 
 // LocaleWrite generates the resource's locale, lists it in /etc/locale.gen, and sets the declared default.
+//
+// The capability is locale_write. Its scope limits these arguments: id.
 func (h Host) LocaleWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callLocaleWrite(guest.Encode(request)))
@@ -178,6 +226,8 @@ func (h Host) LocaleWrite(id string) *guest.Error {
 }
 
 // MemberAdd adds a user to the group that the resource declares.
+//
+// The capability is member_add. Its scope limits these arguments: user.
 func (h Host) MemberAdd(id, user string) *guest.Error {
 	request := guest.Record("id", id, "user", user)
 	_, err := guest.Reply(h.callMemberAdd(guest.Encode(request)))
@@ -185,6 +235,8 @@ func (h Host) MemberAdd(id, user string) *guest.Error {
 }
 
 // MemberRemove removes a user from the group that the resource declares.
+//
+// The capability is member_remove. Its scope limits these arguments: user.
 func (h Host) MemberRemove(id, user string) *guest.Error {
 	request := guest.Record("id", id, "user", user)
 	_, err := guest.Reply(h.callMemberRemove(guest.Encode(request)))
@@ -192,6 +244,8 @@ func (h Host) MemberRemove(id, user string) *guest.Error {
 }
 
 // MountRemove unmounts the resource's file system, and removes its entry from /etc/fstab.
+//
+// The capability is mount_remove. Its scope limits these arguments: id.
 func (h Host) MountRemove(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callMountRemove(guest.Encode(request)))
@@ -199,6 +253,8 @@ func (h Host) MountRemove(id string) *guest.Error {
 }
 
 // MountWrite mounts or remounts the resource's file system, and writes its entry in /etc/fstab.
+//
+// The capability is mount_write. Its scope limits these arguments: id.
 func (h Host) MountWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callMountWrite(guest.Encode(request)))
@@ -206,6 +262,8 @@ func (h Host) MountWrite(id string) *guest.Error {
 }
 
 // NftablesRemove deletes the resource's table and the files that load it.
+//
+// The capability is nftables_remove. Its scope limits these arguments: id.
 func (h Host) NftablesRemove(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callNftablesRemove(guest.Encode(request)))
@@ -213,6 +271,8 @@ func (h Host) NftablesRemove(id string) *guest.Error {
 }
 
 // NftablesWrite replaces the resource's table in one transaction, and writes the files that load it at boot.
+//
+// The capability is nftables_write. Its scope limits these arguments: id.
 func (h Host) NftablesWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callNftablesWrite(guest.Encode(request)))
@@ -221,6 +281,8 @@ func (h Host) NftablesWrite(id string) *guest.Error {
 
 // PackageInstall installs a package and returns what changed. With a version it installs exactly that one; only with
 // downgrade may it replace a newer one.
+//
+// The capability is package_install. Its scope limits these arguments: name.
 func (h Host) PackageInstall(name, version string, downgrade bool) (guest.Value, *guest.Error) {
 	request := guest.Record("name", name)
 	if version != "" {
@@ -231,12 +293,16 @@ func (h Host) PackageInstall(name, version string, downgrade bool) (guest.Value,
 }
 
 // PackageRemove removes a package, keeps its configuration files, and returns what changed.
+//
+// The capability is package_remove. Its scope limits these arguments: name.
 func (h Host) PackageRemove(name string) (guest.Value, *guest.Error) {
 	request := guest.Record("name", name)
 	return guest.Reply(h.callPackageRemove(guest.Encode(request)))
 }
 
 // PostgresDatabaseDrop drops a PostgreSQL database, provided that the resource declares force.
+//
+// The capability is postgres_database_drop. Its scope limits these arguments: id.
 func (h Host) PostgresDatabaseDrop(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callPostgresDatabaseDrop(guest.Encode(request)))
@@ -245,6 +311,8 @@ func (h Host) PostgresDatabaseDrop(id string) *guest.Error {
 
 // PostgresDatabaseWrite creates or alters a PostgreSQL database as the resource declares it, and creates its
 // extensions.
+//
+// The capability is postgres_database_write. Its scope limits these arguments: id.
 func (h Host) PostgresDatabaseWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callPostgresDatabaseWrite(guest.Encode(request)))
@@ -252,6 +320,8 @@ func (h Host) PostgresDatabaseWrite(id string) *guest.Error {
 }
 
 // PostgresGrantRevoke revokes the PostgreSQL privileges that the resource declares absent.
+//
+// The capability is postgres_grant_revoke. Its scope limits these arguments: id.
 func (h Host) PostgresGrantRevoke(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callPostgresGrantRevoke(guest.Encode(request)))
@@ -259,6 +329,8 @@ func (h Host) PostgresGrantRevoke(id string) *guest.Error {
 }
 
 // PostgresGrantWrite grants and revokes PostgreSQL privileges as the resource declares them.
+//
+// The capability is postgres_grant_write. Its scope limits these arguments: id.
 func (h Host) PostgresGrantWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callPostgresGrantWrite(guest.Encode(request)))
@@ -266,6 +338,8 @@ func (h Host) PostgresGrantWrite(id string) *guest.Error {
 }
 
 // PostgresRoleDrop drops a PostgreSQL role that owns nothing.
+//
+// The capability is postgres_role_drop. Its scope limits these arguments: id.
 func (h Host) PostgresRoleDrop(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callPostgresRoleDrop(guest.Encode(request)))
@@ -273,6 +347,8 @@ func (h Host) PostgresRoleDrop(id string) *guest.Error {
 }
 
 // PostgresRoleWrite creates or alters a PostgreSQL role as the resource declares it.
+//
+// The capability is postgres_role_write. Its scope limits these arguments: id.
 func (h Host) PostgresRoleWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callPostgresRoleWrite(guest.Encode(request)))
@@ -280,6 +356,8 @@ func (h Host) PostgresRoleWrite(id string) *guest.Error {
 }
 
 // ProgramChange runs the commands that the plan shows for the resource, in order, until one fails.
+//
+// The capability is program_change. Its scope limits these arguments: id.
 func (h Host) ProgramChange(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callProgramChange(guest.Encode(request)))
@@ -287,6 +365,8 @@ func (h Host) ProgramChange(id string) *guest.Error {
 }
 
 // SshKeyRemove removes the resource's key from the user's authorized_keys.
+//
+// The capability is ssh_key_remove. Its scope limits these arguments: user.
 func (h Host) SshKeyRemove(id, user string) *guest.Error {
 	request := guest.Record("id", id, "user", user)
 	_, err := guest.Reply(h.callSshKeyRemove(guest.Encode(request)))
@@ -295,6 +375,8 @@ func (h Host) SshKeyRemove(id, user string) *guest.Error {
 
 // SshKeyWrite writes the resource's key into the user's authorized_keys. It makes the file and its directory if they
 // are missing.
+//
+// The capability is ssh_key_write. Its scope limits these arguments: user.
 func (h Host) SshKeyWrite(id, user string) *guest.Error {
 	request := guest.Record("id", id, "user", user)
 	_, err := guest.Reply(h.callSshKeyWrite(guest.Encode(request)))
@@ -302,6 +384,8 @@ func (h Host) SshKeyWrite(id, user string) *guest.Error {
 }
 
 // SymlinkMake makes the link as the resource declares it, with an owner and a group.
+//
+// The capability is symlink_make. Its scope limits these arguments: path.
 func (h Host) SymlinkMake(id, path, owner, group string) *guest.Error {
 	request := guest.Record("id", id, "path", path, "owner", owner, "group", group)
 	_, err := guest.Reply(h.callSymlinkMake(guest.Encode(request)))
@@ -309,6 +393,8 @@ func (h Host) SymlinkMake(id, path, owner, group string) *guest.Error {
 }
 
 // SymlinkOwner changes owner and group of a symlink, not of its target, by making the declared link again.
+//
+// The capability is symlink_owner. Its scope limits these arguments: path.
 func (h Host) SymlinkOwner(path, owner, group string) *guest.Error {
 	request := guest.Record("path", path, "owner", owner, "group", group)
 	_, err := guest.Reply(h.callSymlinkOwner(guest.Encode(request)))
@@ -316,6 +402,8 @@ func (h Host) SymlinkOwner(path, owner, group string) *guest.Error {
 }
 
 // SymlinkRemove removes a symlink, not its target.
+//
+// The capability is symlink_remove. Its scope limits these arguments: path.
 func (h Host) SymlinkRemove(path string) *guest.Error {
 	request := guest.Record("path", path)
 	_, err := guest.Reply(h.callSymlinkRemove(guest.Encode(request)))
@@ -324,6 +412,8 @@ func (h Host) SymlinkRemove(path string) *guest.Error {
 
 // SysctlRemove removes the persistent setting of the resource's kernel parameter, and restores the lines that it
 // overrode.
+//
+// The capability is sysctl_remove. Its scope limits these arguments: id.
 func (h Host) SysctlRemove(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callSysctlRemove(guest.Encode(request)))
@@ -331,6 +421,8 @@ func (h Host) SysctlRemove(id string) *guest.Error {
 }
 
 // SysctlWrite sets the resource's kernel parameter now and at boot.
+//
+// The capability is sysctl_write. Its scope limits these arguments: id.
 func (h Host) SysctlWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callSysctlWrite(guest.Encode(request)))
@@ -338,6 +430,8 @@ func (h Host) SysctlWrite(id string) *guest.Error {
 }
 
 // TimezoneWrite links /etc/localtime to the resource's time zone, and updates /etc/timezone if it exists.
+//
+// The capability is timezone_write. Its scope limits these arguments: id.
 func (h Host) TimezoneWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callTimezoneWrite(guest.Encode(request)))
@@ -345,6 +439,8 @@ func (h Host) TimezoneWrite(id string) *guest.Error {
 }
 
 // TreeChown gives the entries that tree_owners counts the resource's owner, group and file_mode.
+//
+// The capability is tree_chown. Its scope limits these arguments: path.
 func (h Host) TreeChown(id, path string) *guest.Error {
 	request := guest.Record("id", id, "path", path)
 	_, err := guest.Reply(h.callTreeChown(guest.Encode(request)))
@@ -352,6 +448,8 @@ func (h Host) TreeChown(id, path string) *guest.Error {
 }
 
 // UfwRemove deletes the resource's rule, or disables ufw if the resource declares the policy.
+//
+// The capability is ufw_remove. Its scope limits these arguments: id.
 func (h Host) UfwRemove(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callUfwRemove(guest.Encode(request)))
@@ -359,6 +457,8 @@ func (h Host) UfwRemove(id string) *guest.Error {
 }
 
 // UfwWrite saves and loads the resource's rule, or sets the policy and enables ufw.
+//
+// The capability is ufw_write. Its scope limits these arguments: id.
 func (h Host) UfwWrite(id string) *guest.Error {
 	request := guest.Record("id", id)
 	_, err := guest.Reply(h.callUfwWrite(guest.Encode(request)))
@@ -366,6 +466,8 @@ func (h Host) UfwWrite(id string) *guest.Error {
 }
 
 // UnitDisable keeps systemd from starting a unit at boot.
+//
+// The capability is unit_disable. Its scope limits these arguments: name.
 func (h Host) UnitDisable(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitDisable(guest.Encode(request)))
@@ -373,6 +475,8 @@ func (h Host) UnitDisable(name string) *guest.Error {
 }
 
 // UnitEnable makes systemd start a unit at boot.
+//
+// The capability is unit_enable. Its scope limits these arguments: name.
 func (h Host) UnitEnable(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitEnable(guest.Encode(request)))
@@ -380,6 +484,8 @@ func (h Host) UnitEnable(name string) *guest.Error {
 }
 
 // UnitMask makes it impossible to start a unit.
+//
+// The capability is unit_mask. Its scope limits these arguments: name.
 func (h Host) UnitMask(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitMask(guest.Encode(request)))
@@ -388,6 +494,8 @@ func (h Host) UnitMask(name string) *guest.Error {
 
 // UnitRefresh makes a running unit read its configuration again, as systemctl reload does, and checks that it keeps
 // running.
+//
+// The capability is unit_refresh. Its scope limits these arguments: name.
 func (h Host) UnitRefresh(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitRefresh(guest.Encode(request)))
@@ -395,6 +503,8 @@ func (h Host) UnitRefresh(name string) *guest.Error {
 }
 
 // UnitReload makes systemd read its unit files again.
+//
+// The capability is unit_reload. Its scope limits these arguments: name.
 func (h Host) UnitReload(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitReload(guest.Encode(request)))
@@ -402,6 +512,8 @@ func (h Host) UnitReload(name string) *guest.Error {
 }
 
 // UnitRestart restarts a unit and checks that it keeps running.
+//
+// The capability is unit_restart. Its scope limits these arguments: name.
 func (h Host) UnitRestart(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitRestart(guest.Encode(request)))
@@ -409,6 +521,8 @@ func (h Host) UnitRestart(name string) *guest.Error {
 }
 
 // UnitStart starts a unit and checks that it keeps running.
+//
+// The capability is unit_start. Its scope limits these arguments: name.
 func (h Host) UnitStart(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitStart(guest.Encode(request)))
@@ -416,6 +530,8 @@ func (h Host) UnitStart(name string) *guest.Error {
 }
 
 // UnitStop stops a unit.
+//
+// The capability is unit_stop. Its scope limits these arguments: name.
 func (h Host) UnitStop(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitStop(guest.Encode(request)))
@@ -423,6 +539,8 @@ func (h Host) UnitStop(name string) *guest.Error {
 }
 
 // UnitUnmask makes it possible again to start a unit.
+//
+// The capability is unit_unmask. Its scope limits these arguments: name.
 func (h Host) UnitUnmask(name string) *guest.Error {
 	request := guest.Record("name", name)
 	_, err := guest.Reply(h.callUnitUnmask(guest.Encode(request)))
@@ -430,6 +548,8 @@ func (h Host) UnitUnmask(name string) *guest.Error {
 }
 
 // UserAdd makes the user as the resource declares it, without a home directory.
+//
+// The capability is user_add. Its scope limits these arguments: name.
 func (h Host) UserAdd(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	_, err := guest.Reply(h.callUserAdd(guest.Encode(request)))
@@ -438,6 +558,8 @@ func (h Host) UserAdd(id, name string) *guest.Error {
 
 // UserChange changes these fields of a user to what the resource declares: uid, group, groups, home, shell, comment,
 // password, locked, expires.
+//
+// The capability is user_change. Its scope limits these arguments: name.
 func (h Host) UserChange(id, name string, fields []string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	request = request.With("fields", guest.Strings(fields))
@@ -446,6 +568,8 @@ func (h Host) UserChange(id, name string, fields []string) *guest.Error {
 }
 
 // UserRemove removes a user and leaves its home directory.
+//
+// The capability is user_remove. Its scope limits these arguments: name.
 func (h Host) UserRemove(id, name string) *guest.Error {
 	request := guest.Record("id", id, "name", name)
 	_, err := guest.Reply(h.callUserRemove(guest.Encode(request)))
