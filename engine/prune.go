@@ -17,16 +17,18 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/subpath"
 )
 
 // pruning is what the setting prune has added to the target.
 type pruning struct {
 	// keys has the baseline.KeyOf of each dropped resource, by the id of its removal.
 	keys map[string]string
-	// needs has undo.Removal.Needs, by the id of the removal.
+	// needs has the ids of the resources that a run must include in order to execute a removal, by the id of that removal.
 	needs map[string][]string
 	// isSuspended is set if the removals are unknown.
 	isSuspended bool
@@ -95,7 +97,10 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 	defer reader.CloseFolders()
 	for i := range resources {
 		r := &resources[i]
-		r.PrunedLast = r.Pruned != "" && !mayCollide(ctx, r, reader, e.target.Resources)
+		if r.Pruned != "" {
+			r.PrunedLast = !mayCollide(ctx, r, reader, e.target.Resources)
+			e.pruning.needs[r.ID] = append(e.pruning.needs[r.ID], stopsBefore(r, resources)...)
+		}
 	}
 	return resources, nil
 }
@@ -113,7 +118,23 @@ func mayCollide(ctx context.Context, removal *drift.Resource, reader *host.Reade
 	return host.IsTested(ctx, reader, name) || slices.ContainsFunc(declared, isProjectOfFile)
 }
 
-// withoutUnsafeRemovals adds to the ignored resources each removal that relies on a key which the selection leaves out.
+// stopsBefore returns the ids of the pruned units and projects that a removed file defines.
+func stopsBefore(removal *drift.Resource, resources []drift.Resource) (ids []string) {
+	kind, file := removal.Owned()
+	for i := range resources {
+		r := &resources[i]
+		if kind != drift.File || r.Pruned == "" {
+			continue
+		}
+		owned, name := r.Owned()
+		if owned == drift.Unit && systemdpath.Defines(file, name) || livestate.IsProject(r) && subpath.Below(file, r.Text("path")) {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids
+}
+
+// withoutUnsafeRemovals adds to the ignored resources each removal that relies on an action which the selection leaves out.
 func (e *Engine) withoutUnsafeRemovals(s plan.Selection) plan.Selection {
 	keeper := s.Keeper()
 	isLeftOut := func(id string) bool {
@@ -123,7 +144,7 @@ func (e *Engine) withoutUnsafeRemovals(s plan.Selection) plan.Selection {
 	for _, id := range slices.Sorted(maps.Keys(e.pruning.needs)) {
 		needs := e.pruning.needs[id]
 		if i := slices.IndexFunc(needs, isLeftOut); i >= 0 && !isLeftOut(id) {
-			s.Ignore = append(slices.Clone(s.Ignore), drift.Ignored{Resource: id, Reason: "this run leaves out " + needs[i] + ", which may have to replace it"})
+			s.Ignore = append(slices.Clone(s.Ignore), drift.Ignored{Resource: id, Reason: "this run leaves out " + needs[i] + ", which has to come first"})
 		}
 	}
 	return s

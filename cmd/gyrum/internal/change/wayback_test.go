@@ -277,6 +277,17 @@ func TestAPrunedUnitReturnsIfItsSuccessorExitsBeforeTheEnd(t *testing.T) {
 	})
 }
 
+func TestTheFileOfAUnitStaysIfTheRunLeavesOutItsStop(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		b.converge(prunes, lines(entry{kind: "unit", name: "old"}))
+		b.declareWith(prunes, kept)
+		q := apply()
+		q.Selection.Only = []string{"file"}
+		b.do(q).want(drift.ExitOK)
+		b.wantFacts(true, "/etc/systemd/system/old.service")
+	})
+}
+
 func TestAFileWithLinesOfOthersStays(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		const file = "/etc/app/lines"
