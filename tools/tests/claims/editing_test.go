@@ -68,6 +68,7 @@ func TestYAMLHasOneEditor(t *testing.T) {
 	onlyIn(t, encoding, []string{ // these write only new text
 		"engine/adopt/manifest.go",
 		"engine/bootstrap/cloudinit.go",
+		"engine/internal/backend/compose/resolved.go",
 		"engine/undo/undo.go",
 		"cmd/gyrum/internal/adopt/ansiblerun/share.go",
 	}, "encodes YAML: if it changes a user's file, use document.Update or catalog.SetFields")

@@ -103,11 +103,6 @@ func (r *resolution) differences(ctx context.Context, containers []docker.Contai
 	return all, nil
 }
 
-// isResolvedTo reports whether a value in the output of compose config, which doubles dollar signs, stands for a text.
-func isResolvedTo(value, text string) bool {
-	return value == text || strings.ReplaceAll(value, "$$", "$") == text
-}
-
 // otherVariables returns those that a container has with another value, lacks, or has in addition to those of its image.
 func (s resolvedService) otherVariables(container, image created) (names []string) {
 	has := map[string]string{}

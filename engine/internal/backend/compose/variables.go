@@ -48,3 +48,8 @@ func (v variables) expand(text string) string {
 		return value
 	})
 }
+
+// isResolvedTo reports whether a value in the output of compose config, which doubles dollar signs, stands for a text.
+func isResolvedTo(value, text string) bool {
+	return value == text || strings.ReplaceAll(value, "$$", "$") == text
+}
