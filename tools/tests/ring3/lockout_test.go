@@ -247,7 +247,7 @@ func TestNoLockouts(t *testing.T) {
 			o.isRestored()
 		}},
 		{name: "a cleanup that removes the login's key is undone", run: func(o outside) {
-			o.Shell("rm -r /var/lib/gyrum/runs /var/lib/gyrum/status.json")  // forget what the other scenarios have left
+			o.Shell("rm -rf /var/lib/gyrum/runs /var/lib/gyrum/status.json") // forget what the other scenarios have left
 			o.Shell("mkdir -p /home/nopw/.ssh; chown nopw: /home/nopw/.ssh") // so that the cleanup has only the key to remove
 			o.put("catalog.yaml", "strict: true\n")
 			o.applies(0, fmt.Sprintf("- {type: ssh_key, user: nopw, name: op, key: %q}", o.Shell("cat /etc/ssh/keys")))
