@@ -48,7 +48,7 @@ func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNew
 		logsIn = losses.mayUsePassword
 		administrators = now.administrators(logsIn)
 	}
-	if len(administrators) > 0 && len(after.administrators(logsIn)) > 0 {
+	if len(after.administrators(losses.hasKey))+len(after.administrators(logsIn)) > 0 {
 		return nil
 	}
 	needed := map[*thing]bool{}
