@@ -31,8 +31,8 @@ func UnknownProjects(names []string) error {
 }
 
 // planImagesOfUndo switches the engine to the old images if the request undoes a run that has updated some.
-func (r *run) planImagesOfUndo(_ context.Context, e *engine.Engine) error {
-	if r.Kind != Undo {
+func (r *run) planImagesOfUndo(e *engine.Engine) error {
+	if r.Origin.Undoes == "" { // also when the undo of a lock-out runs a command again
 		return nil
 	}
 	undone, err := r.state.Run(r.Origin.Undoes)
