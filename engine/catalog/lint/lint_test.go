@@ -176,7 +176,8 @@ func TestRedundantRoles(t *testing.T) {
 // Programs skip files with some names and say nothing.
 func TestCronSteps(t *testing.T) {
 	for schedule, warns := range map[string]bool{
-		"*/60 * * * *": true, "0 */24 * * *": true, "0 0 */45 * *": true, "0 0 1 */12 *": true, "0 1,9-17/10 * * *": true,
+		"0-9/30 * * * *": true, "0 */48 * * *": true, "0 0 */45 * *": true, "0 0 1 */18 *": true, "0 1,9-17/10 * * *": true,
+		"*/60 * * * *": false, "0 */24 * * *": false, "0 0 1 */12 *": false,
 		"*/59 */23 */30 */11 */7": false, "0 9-17/8 * * mon-fri/2": false, "@daily": false,
 	} {
 		var rules []string
