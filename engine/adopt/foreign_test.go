@@ -16,6 +16,6 @@ func TestFUSEAndNetworkFileSystemsAreNotEntered(t *testing.T) {
 	s := adoptAll(t, m, Declared{})
 	expectParts(t, described(s), "path: /etc/disk/own.conf", "!path: /etc/cluster", "!path: /srv/nas", "!/srv/nas/code")
 
-	named := must(m.Take([]string{"file:/etc/cluster/guests/100.conf"}, "", Declared{}))
+	named := must(adoptSome(t, m, []string{"file:/etc/cluster/guests/100.conf"}, "", Declared{}))
 	expectParts(t, string(named[0].YAML()), "memory: 512")
 }

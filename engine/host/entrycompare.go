@@ -34,6 +34,6 @@ func (r *Reader) CompareEntry(ctx context.Context, res *drift.Resource, limit in
 	if err != nil {
 		return Comparison{}, true, err
 	}
-	c, err = r.hideKnownSecrets(ctx, c)
+	c, err = c.withoutSecrets(ctx, r)
 	return c, true, err
 }

@@ -71,12 +71,12 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 	if expands(res) {
 		c.Have, c.Private = r.redact(ctx, res, c.Have, c.Want), false
 	}
-	c, unknown := r.hideKnownSecrets(ctx, c)
+	c, unknown := c.withoutSecrets(ctx, r)
 	return c, true, cmp.Or(unknown, err)
 }
 
-// hideKnownSecrets returns a comparison without the values of the catalog's secrets. It has no contents if these cannot be found.
-func (r *Reader) hideKnownSecrets(ctx context.Context, c Comparison) (Comparison, error) {
+// withoutSecrets returns the comparison without the values of the catalog's secrets. It has no contents if these cannot be found.
+func (c Comparison) withoutSecrets(ctx context.Context, r *Reader) (Comparison, error) {
 	err := r.withheld.Recognize(c.Want, c.Have)
 	if err != nil {
 		return Comparison{Private: c.Private}, err

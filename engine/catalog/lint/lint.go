@@ -134,7 +134,7 @@ func Rules() []catalog.Rule {
 		catalog.Rule{ID: inert.RuleStep, Title: "a step in a schedule fits its field",
 			Doc: "cron counts steps within one field and starts again each hour, day, month or week. A step above the field's range, such as " +
 				"*/45 for days, matches only the first value, and Debian 13's cron logs a warning. Write that value in place of the step, " +
-				"or use a systemd timer for a longer interval. A step that is the job's real interval, such as */60 for minutes, is no finding."},
+				"or use a systemd timer for a longer interval. A step that is the job's real interval, such as */60 for minutes, is not a finding."},
 		catalog.Rule{ID: inert.RuleJob, Title: "cron runs a job as it is written",
 			Doc: "cron accepts some jobs that never run, or that run another command. A range such as mon-sun or 22-9 matches nothing, so write " +
 				"1-7 or 22-23,0-9. A date such as 30 February never comes. An unescaped % ends the command, so write date +\\%F. With CRLF line " +
