@@ -108,7 +108,8 @@ var orphanFates = []struct {
 	{name: "untouched", goes: true},
 	{name: "updated", goes: true}, // the second apply has another declaration
 	{name: "found", found: "case $p in */link-*) ln -s /etc/shells $p;; */folder-*) mkdir -m 700 $p;; *) echo somebody >$p;; esac"},
-	{name: "healed", between: "case $p in */link-*) ln -sfn /etc/shells $p;; */folder-*) chmod 711 $p;; *) echo somebody >>$p;; esac"},
+	// The second apply overwrites this edit, so the thing is gyrum's again.
+	{name: "healed", between: "case $p in */link-*) ln -sfn /etc/shells $p;; */folder-*) chmod 711 $p;; *) echo B=somebody >>$p;; esac", goes: true},
 	{name: "edited", after: "case $p in */link-*) ln -sfn /etc/shells $p;; */folder-*) touch $p/file;; *) echo somebody >>$p;; esac"},
 	{name: "mode", after: "case $p in */link-*) chown -h bin $p;; *) chmod 711 $p;; esac"},
 	{name: "owner", after: "chown -h bin $p"},
