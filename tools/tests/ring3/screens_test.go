@@ -161,10 +161,21 @@ var varying = []struct {
 	{regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d`), "2026-01-01 12:00"},
 }
 
+var undoTimes = regexp.MustCompile(`web-1 \| (undoes the apply of .*)\n\nweb-2 \| (undoes the apply of .*)\n`)
+
+// inOneMinute returns the plan of an undo as it would be if the minute had not changed between the applies of the two hosts.
+func inOneMinute(transcript string) string {
+	match := undoTimes.FindStringSubmatch(transcript)
+	if match == nil || match[1] == match[2] {
+		return transcript
+	}
+	return strings.Replace(transcript, match[0], "all | "+match[1]+"\n", 1)
+}
+
 // compare asserts that a transcript is as in its golden file, and that only commands and hashes exceed the terminal.
 func (s screens) compare(name, command, transcript string) {
 	s.t.Helper()
-	got := "$ " + command + "\n" + strings.ReplaceAll(transcript, "\r", "")
+	got := "$ " + command + "\n" + inOneMinute(strings.ReplaceAll(transcript, "\r", ""))
 	for _, v := range varying {
 		got = v.pattern.ReplaceAllString(got, v.by)
 	}
