@@ -127,6 +127,7 @@ func TestLibraryRetiresSystemRoles(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)
 	m := bootForLibrary(t, "t", realhost.Options{}, "openssh-server", "curl")
+	m.addAdministrator() // a cleanup spares the last one
 	key := func(name string) string {
 		return m.Shell("ssh-keygen -q -t ed25519 -N '' -f /root/" + name + "; cat /root/" + name + ".pub")
 	}
