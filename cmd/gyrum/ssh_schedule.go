@@ -27,6 +27,7 @@ import (
 	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
+	"gyrum.ai/engine/undo"
 	"gyrum.ai/engine/updates"
 )
 
@@ -40,9 +41,20 @@ const (
 	scheduledDoctorLimit = 5 * time.Minute
 )
 
-// quietMoment is a time at which no apply runs. It is identified by the last apply before it.
+// quietMoment is a time at which no apply runs. It is identified by the last change before it.
 type quietMoment struct {
-	stateDir, lastApply string
+	stateDir, lastChange string
+}
+
+// lastChange identifies the last apply, and whether it awaits its confirmation. A confirmation disables a timer, and until its
+// daemon-reload, Debian 13's systemd reports every unit as outdated.
+func lastChange(stateDir string) string {
+	last, _ := journal.LastApply(local.FS(), stateDir) // the check reports a journal that cannot be read
+	pending, _ := undo.ReadPending(stateDir)           // doctor reports that error
+	if pending != nil {
+		return last + " unconfirmed"
+	}
+	return last
 }
 
 func isChanging(stateDir string) bool {
@@ -52,9 +64,9 @@ func isChanging(stateDir string) bool {
 // awaitQuiet returns when no apply runs.
 func awaitQuiet(ctx context.Context, stateDir string) (quietMoment, error) {
 	for {
-		last, _ := journal.LastApply(local.FS(), stateDir) // the check reports a journal that cannot be read
+		last := lastChange(stateDir)
 		if !isChanging(stateDir) {
-			return quietMoment{stateDir: stateDir, lastApply: last}, nil
+			return quietMoment{stateDir: stateDir, lastChange: last}, nil
 		}
 		if err := remote.Sleep(ctx, time.Second); err != nil {
 			return quietMoment{}, err
@@ -62,13 +74,9 @@ func awaitQuiet(ctx context.Context, stateDir string) (quietMoment, error) {
 	}
 }
 
-// isOver reports whether an apply has begun since. What a check has seen in the meantime may be a state between two actions.
+// isOver reports whether a change has begun since. What a check has seen in the meantime may be a state between two actions.
 func (m quietMoment) isOver() bool {
-	if isChanging(m.stateDir) {
-		return true
-	}
-	last, _ := journal.LastApply(local.FS(), m.stateDir)
-	return last != m.lastApply
+	return isChanging(m.stateDir) || lastChange(m.stateDir) != m.lastChange
 }
 
 // serveSchedule is gyrum-schedule.service. It never delays an apply: it waits for one, and begins again if one overtakes it. Whatever
@@ -81,7 +89,7 @@ func serveSchedule(ctx context.Context, p *program, args []string) error {
 		if err != nil || !host.HasUnits() || p.state().JoinedAs() != "" {
 			return nil // the service was stopped, or is no longer wanted
 		}
-		_, failure := runScheduled(ctx, scheduledCheckLimit, scheduledCheckChild, host.StateDir, moment.lastApply)
+		_, failure := runScheduled(ctx, scheduledCheckLimit, scheduledCheckChild, host.StateDir, moment.lastChange)
 		if failure == overtaken || moment.isOver() {
 			continue
 		}
@@ -232,7 +240,7 @@ func serveScheduledDoctor(ctx context.Context, p *program, args []string) error 
 
 // serveScheduledCheck checks the last applied catalog. Like gyrum check --save, it can write only to the state directory and the cache.
 func serveScheduledCheck(ctx context.Context, p *program, args []string) error {
-	moment := quietMoment{stateDir: args[0], lastApply: args[1]}
+	moment := quietMoment{stateDir: args[0], lastChange: args[1]}
 	c, err := p.scheduledConfig(schedule.Host{StateDir: moment.stateDir})
 	if err != nil {
 		return err

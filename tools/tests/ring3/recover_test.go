@@ -45,6 +45,7 @@ func alertsOf(server *managed) func(parts ...string) {
 	}))
 	return func(parts ...string) {
 		server.t.Helper()
+		server.Shell("systemctl reset-failed gyrum-schedule.service") // systemd allows five starts in ten seconds
 		server.Shell("systemctl start gyrum-schedule.service && systemctl start gyrum-schedule.service")
 		var got []string
 		for len(messages) > 0 {
