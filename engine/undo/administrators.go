@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/internal/effect/sshdconfig"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
 	"gyrum.ai/engine/internal/history/kinds"
+	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/passwd"
 	"gyrum.ai/internal/sudoers"
 )
@@ -125,9 +126,12 @@ func (l losses) mayUsePassword(u passwd.User) bool {
 	return err == nil && l.hasPassword(u) && (isAccepted || !config.Found)
 }
 
+// limitingOption matches the options of an SSH key that runs only one command, or that stops working.
+var limitingOption = lazy.Regexp(`(?i)(command|expiry-time)="`)
+
 // hasKey reports whether a user is known to keep or to get an SSH key that opens a shell.
 func (l losses) hasKey(u passwd.User) bool {
-	opensShell := func(line string) bool { return !strings.Contains(line, `command="`) }
+	opensShell := func(line string) bool { return !limitingOption().MatchString(line) }
 	stays := func(k storedKey) bool {
 		goes := slices.ContainsFunc(l.going, func(r *drift.Resource) bool {
 			return kinds.Of(r) == kinds.SSHKey && r.Text("user") == u.Name && authorizedkeys.Blob(r.Text("key")) == authorizedkeys.Blob(k.text)

@@ -68,6 +68,7 @@ func TestTheLastAdministratorKeepsItsLogin(t *testing.T) {
 		"an alias, and a password of root":           {files: map[string]string{"etc/sudoers": "A ALL=(ALL) ALL", "etc/shadow": "root:$y$hash:1::::::\n", "etc/ssh/sshd_config": "Port 22"}, going: []string{key("ops", "ann")}},
 		"an unreadable shadow file":                  {files: map[string]string{rootKeys: keyLine("eve"), "etc/shadow": "damaged"}, going: []string{account}},
 		"root's key is for backups":                  {files: map[string]string{rootKeys: `command="backup" ` + keyLine("eve")}, going: []string{account}},
+		"root's key expires":                         {files: map[string]string{rootKeys: `Expiry-Time="20200101" ` + keyLine("eve")}, going: []string{account}},
 		"root is not in AllowUsers":                  {files: map[string]string{rootKeys: keyLine("eve"), "etc/ssh/sshd_config": "AllowUsers ops"}, going: []string{account}},
 		"root's key is declared absent":              {files: map[string]string{rootKeys: keyLine("eve")}, going: []string{account}, declared: []string{strings.Replace(key("root", "eve"), "present", "absent", 1)}},
 		"the line with its sudo rule":                {files: map[string]string{"etc/sudoers": "ops ALL=ALL\n"}, going: []string{`{"type":"line","id":"rule","path":"/etc/sudoers","line":"ops ALL=ALL"}`}},
