@@ -124,6 +124,7 @@ func TestComposeDeploysOnlyWhatHasChanged(t *testing.T) {
 	m.inCatalog(1, apply, "web:misspelled")
 	m.prints("grep -c misspelled /opt/media/compose.yaml", "0")
 	m.Shell("cd /c/host-roles; cp media.yaml /tmp; echo '  - {type: command, id: \"command:later\", run: touch /tmp/later, creates: /tmp/later}' >>media.yaml")
+	m.Shell(mediaCompose + "stop db") // the project is then due anyway, so its item does not name the file
 	m.inCatalog(1, apply, "no container was changed")
 	m.Shell("cp /tmp/media.yaml /c/host-roles")
 	m.replace(mediaFile, "web:misspelled", "web:crash")

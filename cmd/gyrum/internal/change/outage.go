@@ -118,7 +118,11 @@ func (r *run) endOutage(ctx context.Context, id string, failure error) error {
 	case drift.ExitOK:
 		outage.Undone = true
 		r.outcome.Reverted = true
-		return exit.With(drift.ExitError, besides(failure, fmt.Errorf("%w, and was undone; correct the catalog before you apply again", outage)))
+		next := "correct the catalog before you apply again"
+		if r.patchesImages() {
+			next = "the next patch tries the same images, unless their tags have moved again"
+		}
+		return exit.With(drift.ExitError, besides(failure, fmt.Errorf("%w, and was undone; %s", outage, next)))
 	case drift.ExitRefused:
 		return r.outageRemains(id, failure)
 	}

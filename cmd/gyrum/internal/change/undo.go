@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/local"
@@ -16,6 +17,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/advice"
 )
 
 // undo applies a temporary catalog that declares the state before a run.
@@ -51,14 +53,30 @@ func (r *run) undo(ctx context.Context) error {
 		case len(result.Impossible) > 0:
 			err = fmt.Errorf("nothing of run %s can be undone", id)
 		default:
-			r.Observer.Note("run %s changed nothing", id)
+			r.Observer.Note("run %s changed nothing%s", id, r.wayFurtherBack(id))
 			err = r.idle(ctx, c)
 		}
 		return errors.Join(err, r.undone(ctx, id))
 	})
 }
 
-// noteEach gives each item a line of its own. A list would be shortened, and gyrum ssh omits the lines that a plan has had.
+// wayFurtherBack returns the end of a sentence with the command that undoes the last change before a run, or "" if there is none. The undo
+// does not go that far by itself, since a script may call it after each failed apply.
+func (r *run) wayFurtherBack(id string) (clause string) {
+	_ = journal.Backward(local.FS(), r.Config.StateDir, "", func(s journal.Summary, log *journal.Log) bool { // it is only advice
+		hasEffect := log != nil && slices.ContainsFunc(log.Records, func(record journal.Record) bool { return record.Effect != nil })
+		if s.RunID >= id || !mayHaveChanged(s) || !hasEffect {
+			return true
+		}
+		if !undo.IsUndo(log) {
+			clause = "; to undo the change before it, run " + advice.Command("undo", s.RunID)
+		}
+		return false
+	})
+	return clause
+}
+
+// noteEach prints each item on a line of its own. A list would be shortened, and gyrum ssh omits the lines that a plan has had.
 func (r *run) noteEach(lead string, items []string) {
 	for _, item := range items {
 		r.Observer.Note("%s %s", lead, item)

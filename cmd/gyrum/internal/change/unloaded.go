@@ -2,6 +2,7 @@ package change
 
 import (
 	"bytes"
+	"path"
 	"slices"
 
 	"gyrum.ai/cmd/gyrum/internal/local"
@@ -29,7 +30,7 @@ func (r *run) addUnloadedInputs(log *journal.Log) error {
 		}
 		left := leftUndone(earlier, triggered)
 		for i, it := range slices.Backward(earlier.Items) {
-			if slices.ContainsFunc(left, func(action drift.Item) bool { return isTriggeredBy(action, it.Resource.ID) }) {
+			if slices.ContainsFunc(left, func(action drift.Item) bool { return isTriggeredBy(action, it) }) {
 				prependItem(log, it, earlier.Effects(i))
 			}
 		}
@@ -55,8 +56,12 @@ func leftUndone(log *journal.Log, actions []drift.Item) (left []drift.Item) {
 }
 
 // isTriggeredBy reports whether a resource is an input of an action. BecauseOf alone lacks those of an action that was due anyway.
-func isTriggeredBy(action drift.Item, id string) bool {
-	declared := canonical.Members(action.Declared)
+func isTriggeredBy(action, input drift.Item) bool {
+	declared, id := canonical.Members(action.Declared), input.Resource.ID
+	dir := path.Dir(canonical.Members(input.Declared).Text("path"))
+	if action.Resource.Type == "compose" && dir == path.Clean(declared.Text("path")) {
+		return true
+	}
 	inputs := slices.Concat(declared.Get("run_on"), declared.Get("restart_on"), declared.Get("reload_on"))
 	return slices.Contains(action.BecauseOf, id) || bytes.Contains(inputs, canonical.AppendString(nil, id))
 }

@@ -247,6 +247,17 @@ func TestASecondRejectedSiteIsTakenBackToo(t *testing.T) {
 	})
 }
 
+func TestTheUndoOfARefusedApplyNamesTheChangeBeforeIt(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		good := b.converge("", lines(entry{kind: "site", name: "red", port: 8001}))
+		b.declare(kept, lines(entry{kind: "site", name: "red", port: 8001, hasTypo: true}))
+		b.do(apply()).want(drift.ExitError)
+		b.do(apply()).want(drift.ExitError)
+		b.do(undoOf("last")).want(drift.ExitOK, "changed nothing; to undo the change before it, run gyrum undo "+good.run())
+		b.wantFacts(true, changetest.Sites+"/red.conf")
+	})
+}
+
 func TestAKeyWhoseRevocationWasUndoneIsPruned(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		appendTo(b.Machine, annsKeys, publicKey("own")+"\n")
