@@ -241,7 +241,7 @@ func (e *Engine) applyPatch(ctx context.Context, plain *apply.Options) (*apply.R
 	return result, nil
 }
 
-// rememberPatch gives the status the check of the whole catalog, since the patch's own reports omit earlier drift.
+// rememberPatch records the check of the whole catalog in the status, since the patch's own reports omit earlier drift.
 func (e *Engine) rememberPatch(o *apply.Options, result *apply.Result) {
 	run := runOf(e.patch.check)
 	run.ID = result.Executed.RunID

@@ -10,7 +10,7 @@ import (
 	"gyrum.ai/engine/catalog"
 )
 
-// takenError says how to replace the catalog's own roles that have the names of some library roles. err is that of starter.AddRoles.
+// takenError explains how to replace the catalog's own roles that have the names of some library roles. err is that of starter.AddRoles.
 func takenError(roles []starter.Role, err error) error {
 	var taken []string
 	for _, r := range roles {

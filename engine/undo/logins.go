@@ -126,7 +126,8 @@ func (l *logins) keysOf(u passwd.User) (keys []storedKey, err error) {
 		text, unread := l.on.read(file)
 		err = errors.Join(err, unread)
 		for line := range strings.Lines(string(text)) {
-			if line = strings.TrimSpace(line); isKeyLine(line) {
+			line = strings.TrimSpace(line)
+			if isKeyLine(line) {
 				keys = append(keys, storedKey{file, line})
 			}
 		}

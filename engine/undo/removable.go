@@ -77,7 +77,8 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 				c.staying = append(c.staying, t)
 			}
 			isNeededFile := c.lastWayIn[t] && t.Kind == drift.File
-			if list == &c.Changed || isNeededFile || t.created && (t.Kind == drift.User || t.Kind == drift.AccountGroup) {
+			isOwnAccount := t.created && (t.Kind == drift.User || t.Kind == drift.AccountGroup)
+			if list == &c.Changed || isNeededFile || isOwnAccount {
 				c.leftovers = append(c.leftovers, t)
 			} else if t.staysChanged() {
 				c.edited = append(c.edited, t)

@@ -130,11 +130,12 @@ func probesOf(records map[string]recordPair, log *journal.Log) map[probed]json.R
 	return probes
 }
 
-// addProbes gives the services that are to run their earlier probes, so that the undo fails if they do not answer as they did.
+// addProbes adds their earlier probes to the services that are to run, so that the undo fails if they do not answer as they did.
 func (result *Result) addProbes(resources []map[string]any) {
 	for _, r := range resources {
 		probe, isKnown := result.probes[probed{fmt.Sprint(r["type"]), fmt.Sprint(cmp.Or(r["path"], r["name"]))}]
-		if !isKnown || r["state"] != "started" && r["state"] != "up" {
+		isToRun := r["state"] == "started" || r["state"] == "up"
+		if !isKnown || !isToRun {
 			continue
 		}
 		delete(r, "health")

@@ -56,7 +56,8 @@ const minJumble = 8
 func (t *Text) MarkDoubtful() { t.markDoubtful(t.IsPrivate) }
 
 func (t *Text) markDoubtful(isStrict bool) {
-	if t.isBinary || !isStrict && publicFileName().MatchString(path.Base(t.Path)) {
+	isPublicByName := !isStrict && publicFileName().MatchString(path.Base(t.Path))
+	if t.isBinary || isPublicByName {
 		return
 	}
 	hasPassword, continuesPublic := t.hasPassword(), false

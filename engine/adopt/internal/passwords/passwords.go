@@ -250,7 +250,8 @@ func (t *Text) doubts(isKeptAsItIs bool) (all []Doubt) {
 	for i, l := range marked.lines {
 		isDoubted := len(l.places) > len(t.lines[i].places) || isKeptAsItIs && (len(l.places) > 0 || t.speaksOfSecret(l))
 		l.text = l.rest()
-		if isDoubted || !l.isPublic && !t.isBinary && (l.isAmbiguous || l.isSuspect()) {
+		hasLostSecret := !l.isPublic && !t.isBinary && (l.isAmbiguous || l.isSuspect())
+		if isDoubted || hasLostSecret {
 			all = append(all, Doubt{Line: i + 1, Key: l.key()})
 		}
 	}

@@ -202,7 +202,8 @@ func (p *project) preferRecord(ctx context.Context) error {
 		}
 		planned, isPlanned := p.host.PlannedContent(ctx, source)
 		present, err := p.host.ReadSettings(source)
-		if err != nil || isPlanned && !bytes.Equal(planned, present) {
+		willChange := isPlanned && !bytes.Equal(planned, present)
+		if err != nil || willChange {
 			return err
 		}
 	}

@@ -19,7 +19,7 @@ var (
 	notARule = lazy.Regexp(`^(type\s.*|policy\s+accept|)$`)
 )
 
-// unflushedWarning says that the administrator's own rules pile up, if the role of a table takes flush ruleset out of their file.
+// unflushedWarning warns that the administrator's own rules pile up, if the role of a table takes flush ruleset out of their file.
 func unflushedWarning(r Host, table *drift.Resource) string {
 	removesFlush := func(res *drift.Resource) bool {
 		if res.Role != table.Role || res.Text("path") != serviceScript || res.Text("match") == "" {

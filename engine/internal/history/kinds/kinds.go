@@ -1,4 +1,4 @@
-// Package kinds says what each built-in type means to pruning and undo. It is the only place where they know types by name.
+// Package kinds defines what each built-in type means to pruning and undo. It is the only place where they know types by name.
 package kinds
 
 import "gyrum.ai/engine/drift"

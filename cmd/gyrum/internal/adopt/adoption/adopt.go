@@ -68,9 +68,7 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 	if err != nil {
 		return nil, err
 	}
-	host := hostscan.ThisHost(hostscan.CustomTypes(root.Name())...)
-	host.StateDir = t.StateDir
-	machine, err := untilCancelled(ctx, func() (*adopt.Machine, error) { return adopt.Read(ctx, host) })
+	machine, err := t.readMachine(ctx, root)
 	if err != nil {
 		return nil, err
 	}
@@ -129,6 +127,13 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		}
 	}
 	return result, t.record(ctx, result, known.Resources, len(things) == 0)
+}
+
+// readMachine scans this machine, with the custom types of a catalog.
+func (t *Target) readMachine(ctx context.Context, root *os.Root) (*adopt.Machine, error) {
+	host := hostscan.ThisHost(hostscan.CustomTypes(root.Name())...)
+	host.StateDir = t.StateDir
+	return untilCancelled(ctx, func() (*adopt.Machine, error) { return adopt.Read(ctx, host) })
 }
 
 // dropMissingRequires lets roles require only those that are written with them, or that the host has already.

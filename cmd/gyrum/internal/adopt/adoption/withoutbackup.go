@@ -21,13 +21,11 @@ func (t *Target) WithoutBackup(ctx context.Context, accepted map[string]string, 
 	if err != nil {
 		return nil, err
 	}
-	host := hostscan.ThisHost(hostscan.CustomTypes(root.Name())...)
-	host.StateDir = t.StateDir
+	machine, err := t.readMachine(ctx, root)
+	if err != nil {
+		return nil, err
+	}
 	omitted, err := untilCancelled(ctx, func() ([]adopt.Omission, error) {
-		machine, err := adopt.Read(ctx, host)
-		if err != nil {
-			return nil, err
-		}
 		return Omitted(ctx, machine.Survey(known), machine.Facts(), backups, own...)
 	})
 	return slices.DeleteFunc(omitted, func(o adopt.Omission) bool { return !lacksBackup(o, backups, accepted) }), err

@@ -62,12 +62,14 @@ func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail,
 // the old lines of a whole file.
 func (p *planned) replaced(ctx context.Context, it drift.Item) []string {
 	isEdit := it.Action.Verb == drift.Write && it.Blocked == "" && !p.restores && it.Pruned == ""
-	if !isEdit || !p.Terminal && !p.Whole {
+	showsOldLines := p.Terminal || p.Whole
+	if !isEdit || !showsOldLines {
 		return nil
 	}
 	c, ok, err := p.engine.CompareEntry(ctx, it.Resource.ID, MaxSize)
 	showsPrivate := p.Whole && p.Private
-	if !ok || whyNoLines(c, err) != "" || c.Private && !showsPrivate {
+	isHidden := c.Private && !showsPrivate
+	if !ok || whyNoLines(c, err) != "" || isHidden {
 		return nil
 	}
 	return slices.DeleteFunc(withoutSecrets(c.Have, c.Want), func(line string) bool { return line[0] != '-' })
