@@ -58,6 +58,9 @@ func (c Configuration) Missed(file string) (names []string) {
 }
 
 func matchesWhole(pattern, file string) bool {
+	if !hasFixedPrefix(pattern, file) {
+		return false
+	}
 	ok, err := path.Match(pattern, file)
 	return err == nil && ok
 }

@@ -214,10 +214,27 @@ func matchesAny(patterns []string, file string) bool {
 
 // matches reports whether a pattern matches a path or one of its parents.
 func matches(pattern, file string) bool {
+	if !hasFixedPrefix(pattern, file) {
+		return false
+	}
 	for ; len(file) > 1; file = path.Dir(file) {
 		if ok, _ := path.Match(pattern, file); ok {
 			return true
 		}
 	}
 	return false
+}
+
+// hasFixedPrefix reports whether a path begins with the part of a pattern before its first wildcard. Most paths belong to no service,
+// and this shows it after a few bytes.
+func hasFixedPrefix(pattern, file string) bool {
+	for i := range len(pattern) {
+		switch c := pattern[i]; {
+		case c == '*', c == '?', c == '[', c == '\\':
+			return true
+		case i == len(file), c != file[i]:
+			return false
+		}
+	}
+	return true
 }

@@ -157,3 +157,14 @@ func TestWhatAServiceLoadsFromADirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFixedPrefixExcludesNoMatch(t *testing.T) {
+	for pattern, file := range map[string]string{
+		"/etc/nginx": "/etc/nginx/conf.d/a.conf", "/etc/php/*/fpm": "/etc/php/8.2/fpm/php.ini", "/etc/rc?.d": "/etc/rc2.d/a",
+		"/etc/[ab].conf": "/etc/b.conf", `/etc/a\ b`: "/etc/a b", "/etc/motd": "/etc/motd",
+	} {
+		if !matches(pattern, file) || matches(pattern, "/etc") || matches(pattern, "/srv"+file) {
+			t.Errorf("%s must match %s, and nothing above or beside it", pattern, file)
+		}
+	}
+}
