@@ -27,8 +27,10 @@ func (e *Engine) addSteps(ctx context.Context, o *apply.Options) {
 				return err
 			}
 		}
+		diffsRecorded := make(chan error)
+		go func() { diffsRecorded <- e.recordDiffs(ctx, run, plan) }()
 		e.logError(keeper.begin(work, run, plan))
-		e.logError(e.recordDiffs(ctx, run, plan))
+		e.logError(<-diffsRecorded)
 		return nil
 	}
 	look := o.NewObserver

@@ -201,7 +201,26 @@ func (r *Resource) member(name string) []byte {
 	if !bytes.Contains(r.Declared, []byte(name)) {
 		return nil
 	}
+	if value := plainText(r.Declared, name); value != nil {
+		return value
+	}
 	return canonical.Members(r.Declared).Get(name)
+}
+
+// plainText returns the JSON value of an object's member if it is a string without escapes, and no nested object precedes it. Otherwise it
+// returns nil.
+func plainText(object []byte, name string) []byte {
+	key := `,"` + name + `":"`
+	at := bytes.Index(object, []byte(key))
+	if at < 1 || bytes.IndexByte(object[1:at], '{') >= 0 {
+		return nil
+	}
+	value := object[at+len(key)-1:]
+	length := bytes.IndexByte(value[1:], '"')
+	if length < 0 || bytes.IndexByte(value[:length+1], '\\') >= 0 {
+		return nil
+	}
+	return value[:length+2]
 }
 
 // Field returns the JSON value of a field that the engine interprets. It returns nil for any other field and for a missing one.

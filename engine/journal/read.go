@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"gyrum.ai/engine/drift"
@@ -105,12 +106,19 @@ type decodedLine struct {
 func decodeRun(raw []byte) decodedRun {
 	complete, torn := lines(raw)
 	run := decodedRun{make([]decodedLine, len(complete)), torn}
-	for i, line := range complete {
-		rec, ok := decode(line)
-		// Every earlier item takes up room in the file. A larger number is damage, and assemble must not fill that gap.
-		startsTooFar := rec.Plan != nil && rec.Plan.First > len(raw)
-		run.lines[i] = decodedLine{rec, line, ok && !startsTooFar}
+	const linesAtOnce = 500
+	var decoding sync.WaitGroup
+	for first := 0; first < len(complete); first += linesAtOnce {
+		decoding.Go(func() {
+			for i := first; i < min(first+linesAtOnce, len(complete)); i++ {
+				rec, ok := decode(complete[i])
+				// Every earlier item takes up room in the file. A larger number is damage, and assemble must not fill that gap.
+				startsTooFar := rec.Plan != nil && rec.Plan.First > len(raw)
+				run.lines[i] = decodedLine{rec, complete[i], ok && !startsTooFar}
+			}
+		})
 	}
+	decoding.Wait()
 	return run
 }
 

@@ -212,12 +212,17 @@ func (a Applied) index() (*appliedIndex, error) {
 		x, last = &appliedIndex{Edition: indexEdition, Things: map[string]indexed{}, Removed: map[string]bool{}, Generated: map[string]bool{}}, -1
 	}
 	x.Changing = slices.DeleteFunc(x.Changing, func(id string) bool { return id < ids[0] })
+	f.realDirs = map[string]string{}
 	for i := last + 1; i < len(ids); i++ {
 		log, err := journal.Read(f.system, a.StateDir, ids[i])
 		if err != nil {
 			return nil, err
 		}
-		x.add(f, log, a.Types())
+		var types []drift.Type
+		if len(log.Items) > 0 { // a run that has only begun has none, and the types take long to read
+			types = a.Types()
+		}
+		x.add(f, log, types)
 		if log.End != nil || i < len(ids)-1 { // otherwise it may still be running, and is read again
 			x.Last, x.modified = ids[i], true
 		}

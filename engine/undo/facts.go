@@ -41,6 +41,8 @@ type facts struct {
 	users  func() ([]passwd.User, error)
 	groups func() ([]passwd.Group, error)
 	logins func() *logins
+	// realDirs, unless nil, caches realPath by directory.
+	realDirs map[string]string
 }
 
 func factsOf(machine Machine) *facts {
@@ -126,7 +128,16 @@ func (f *facts) mayExist(name string) bool {
 }
 
 // realPath returns a path without symlinks to folders.
-func (f *facts) realPath(name string) string { return resolve(f.tree(), name) }
+func (f *facts) realPath(name string) string {
+	if f.realDirs == nil || name != path.Clean(name) {
+		return resolve(f.tree(), name)
+	}
+	dir := path.Dir(name)
+	if f.realDirs[dir] == "" {
+		f.realDirs[dir] = path.Dir(resolve(f.tree(), name))
+	}
+	return path.Join(f.realDirs[dir], path.Base(name))
+}
 
 func (f *facts) isSameFile(a, b string) bool {
 	first, _, errFirst := f.tree().Follow(a)

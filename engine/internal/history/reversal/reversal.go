@@ -233,6 +233,9 @@ func (c *Changed) undoPart() (*Restored, error) {
 
 // Parts names what a resource declares in things of others: the key of a user, and memberships.
 func Parts(res *drift.Resource) (parts []string) {
+	if res.Traits().OwnsA(drift.File) { // most resources do
+		return nil
+	}
 	var d struct {
 		Name, User, Group, Key string
 		Groups                 []string
