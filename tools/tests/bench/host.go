@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -49,7 +50,16 @@ func boot(s *session, binary, release string, rounds int, chosen []tool) *bench 
 	}})
 	b.Shell("systemctl disable -q --now cfengine3 puppet 2>/dev/null || true; mkdir -p /c/hosts /c/host-roles /etc/many; " +
 		"printf 'name: t\\nroles: [t]\\n' >/c/hosts/t.yaml; " + unitsOfWorkloads)
+	b.useNewSettings("gyrum", "/c")
+	if b.hasRelease { // it may not know the newer settings
+		b.useNewSettings(releaseName, releaseCatalog)
+	}
 	return b
+}
+
+// useNewSettings writes the settings of a program's new catalogs into a catalog.
+func (b *bench) useNewSettings(program, catalog string) {
+	b.Shell(fmt.Sprintf("%[1]s init /new-%[1]s --host t; mkdir -p %[2]s; grep -v ^roles: /new-%[1]s/catalog.yaml >%[2]s/catalog.yaml", program, catalog))
 }
 
 // plainFolder returns a new folder for the files that the tools write. The root of a test host is an overlay, on which gyrum must sync
@@ -91,6 +101,9 @@ func (b *bench) compare(r row) []figure {
 		case r.task == priming:
 			run.Command = b.primeCommand()
 		}
+		if t.name == "gyrum" && w.runs > 0 {
+			run.Prepare = fillJournal(t, w.runs) + run.Prepare
+		}
 		if t.name == "gyrum" && r.task.forget != "" {
 			run.Prepare += "rm -rf " + r.task.forget + "\n"
 		}
@@ -104,11 +117,18 @@ func (b *bench) compare(r row) []figure {
 		}
 		j.Jobs = append(j.Jobs, run)
 		if t.name == "gyrum" && b.hasRelease {
+			b.Shell("cp -r /c/hosts /c/host-roles " + releaseCatalog)
 			j.Jobs = append(j.Jobs, asRelease(run))
 		}
 	}
 	b.measure(jobs{Rounds: 1, Jobs: j.Jobs}) // warms the caches of every tool
 	return b.measure(j)
+}
+
+// fillJournal returns a shell command that repairs one file until the journal has some runs.
+func fillJournal(gyrum tool, runs int) string {
+	return fmt.Sprintf("while [ $(ls %s/runs | grep -c jsonl) -lt %d ]; do\nrm -f /etc/many/00000.conf\n%s >/dev/null\ndone\n",
+		stateDir, runs, strings.Join(gyrum.apply, " "))
 }
 
 // setUp brings the host to the state that a workload declares.
@@ -117,6 +137,7 @@ func (b *bench) setUp(w workload) {
 		return
 	}
 	b.Shell(b.current.undo(b.current.size()))
+	b.Shell("rm -rf " + stateDir + "*") // an apply would prune what the last workload has left
 	b.current = w
 	b.Write("/etc/bench.want", each(w.files, "./N.conf:value N\n"))
 	b.Write("/etc/bench.floor", floorPolicy(w))

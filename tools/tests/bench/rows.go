@@ -33,6 +33,7 @@ var (
 	coldCheck  = task{name: "check, empty cache", forget: cacheDir}
 	repair     = task{name: "repair of 1 %", apply: true, missing: 1, forget: traces}
 	firstApply = task{name: "first apply", apply: true, missing: 100, forget: traces + " " + stateDir}
+	laterApply = task{name: "the same after several such runs", apply: true, missing: 100, forget: traces}
 	coldApply  = task{name: "first apply, empty cache", apply: true, missing: 100, forget: cacheDir + " " + stateDir}
 	siteApply  = task{name: "apply, with nginx installed", apply: true, missing: 100, forget: traces}
 	undoing    = task{name: "undo of the first apply", apply: true, undo: true, missing: 100, forget: firstApply.forget}
@@ -61,11 +62,16 @@ func rowsOf(w workload, tasks ...task) (rows []row) {
 	return rows
 }
 
+var (
+	newHost = workload{name: "100 files, a new host", files: 100, runs: 1, alone: true}
+	oldHost = workload{name: "100 files, 300 runs in the journal", files: 100, runs: 300, alone: true}
+)
+
 var tables = []table{
 	{"first-run", slices.Concat(
 		rowsOf(workload{name: "8 types", files: 30, mixed: true}, coldCheck),
-		rowsOf(workload{name: "100 files", files: 100}, warmCheck, firstApply, coldApply),
-		rowsOf(workload{name: "1,000 files", files: 1000}, warmCheck, firstApply),
+		rowsOf(workload{name: "100 files", files: 100, runs: 1}, warmCheck, firstApply, coldApply),
+		rowsOf(workload{name: "1,000 files", files: 1000, runs: 1}, warmCheck, firstApply, laterApply),
 		rowsOf(workload{name: "3,000 files", files: 3000, alone: true}, warmCheck),
 		rowsOf(workload{name: "30,000 files", files: 30000, alone: true}, warmCheck),
 		rowsOf(workload{name: "none", files: 1, alone: true}, priming),
@@ -81,6 +87,8 @@ var tables = []table{
 		rowsOf(workload{name: "100 settings, 1,000 lines", settings: 100, alone: true}, firstApply),
 		rowsOf(workload{name: "1,000 settings, 10,000 lines", settings: 1000, alone: true}, firstApply),
 		rowsOf(workload{name: "5,000 files", files: 5000, alone: true}, firstApply, undoing),
+		rowsOf(newHost, warmCheck), rowsOf(oldHost, warmCheck),
+		rowsOf(newHost, repair), rowsOf(oldHost, repair),
 	), true},
 }
 

@@ -14,6 +14,8 @@ type workload struct {
 	files, packages, units int
 	// settings are keys of /etc/many/settings.ini, which has ten lines for each.
 	settings int
+	// runs is the number of applies that gyrum's journal has at least.
+	runs int
 	// example is set for the role gyrum-prober: a package, a folder, a file and a unit.
 	example bool
 	// tutorial is set for the role of the tutorial, which only gyrum and Ansible have.
