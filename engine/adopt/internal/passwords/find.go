@@ -99,7 +99,7 @@ var (
 	// soundsSecret is a quick test that every name of a secret passes.
 	soundsSecret = lazy.Regexp(`(?i)pass|pw|secret|token|key|cred|auth|pin|salt|seed|pepper|psk|community`)
 	// passwordName matches names that catalog.IsLiteralSecret does not know, such as Redis's requirepass.
-	passwordName = lazy.Regexp(`(?i)(pass(wd|word|phrase)?|pw|[a-z]pwd|masterauth|psk|preshared_?key|authtok|snmp_?community)$`)
+	passwordName = lazy.Regexp(`(?i)(pass(wd|wor[dt]|phrase)?|pw|[a-z]pwd|masterauth|psk|preshared_?key|authtok|snmp_?community)$`)
 	// tokenName matches names that mean a secret only if the value is random.
 	tokenName = lazy.Regexp(`(?i)(salt|pepper|auth|(auth|nonce|logged_in|app|encryption|signing)_?key)$`)
 	otherWord = lazy.Regexp(`(?i)((by|com|ask)pass|nopasswd|oldpwd)$`)

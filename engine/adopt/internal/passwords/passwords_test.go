@@ -42,6 +42,7 @@ func TestPasswordsBecomePlaceholders(t *testing.T) {
 		{"a.cnf", `password="a#b\"c"`, `password="${secret:a|json}"`, `a#b"c`},
 		{"a.yml", "db:\n  password: 'it''s'\n", "db:\n  password: '${secret:a|standard_sql}'\n", "it's"},
 		{"a.yml", "db: {user: a, password: one1, port: 1}", "db: {user: a, password: ${secret:a}, port: 1}", "one1"},
+		{"a.conf", "Passwort: geheim", "Passwort: ${secret:a}", "geheim"},
 		{"a.json", `{"user": "a", "dbPassword": "a\\b", "port": 1}`, `{"user": "a", "dbPassword": "${secret:a|json}", "port": 1}`, `a\b`},
 		{"a.php", `define('DB_PASSWORD', 'it\'s$');`, `define('DB_PASSWORD', '${secret:a|single_quoted}');`, "it's$"},
 		{"a.php", `$c['db']['pass'] = "a\$b";`, `$c['db']['pass'] = "${secret:a|double_quoted}";`, "a$b"},
