@@ -3,7 +3,12 @@ package host
 import (
 	"context"
 	"path"
+
+	"gyrum.ai/engine/internal/effect/readers"
 )
+
+// PartlyUndoing returns the context for an undo that cannot restore all files. Services test its changes as those of an apply.
+func PartlyUndoing(ctx context.Context) context.Context { return readers.PartlyUndoing(ctx) }
 
 // IsTested reports whether a validator or the test of a service reads a declared file together with others.
 func IsTested(ctx context.Context, r *Reader, file string) bool {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/local"
@@ -40,6 +41,10 @@ func (r *run) undo(ctx context.Context) error {
 		}
 		if r.attended && len(result.Impossible) > 0 {
 			r.ifIdle = fmt.Errorf("nothing was restored: what run %s changed either cannot be undone or is already as before", id)
+		}
+		leavesFile := slices.ContainsFunc(result.Impossible, func(line string) bool { return strings.HasPrefix(line, "file ") })
+		if r.attended && leavesFile { // such as the key of a certificate; the undo of a lock-out must go on regardless
+			ctx = host.PartlyUndoing(ctx)
 		}
 		switch r.outcome.Undoes = &run.Summary; {
 		case result.Resources > 0:

@@ -64,7 +64,7 @@ func (s *Survey) TestsOf(ctx context.Context, touched []Touched) []*Test {
 	tested, exempt := map[string]bool{}, map[string]bool{}
 	for _, t := range touched {
 		tested[t.Resource] = true
-		exempt[t.Path] = exempt[t.Path] || s.skipsTests(s.host.ByID(t.Resource))
+		exempt[t.Path] = exempt[t.Path] || s.skipsTests(ctx, s.host.ByID(t.Resource))
 	}
 	touched = slices.DeleteFunc(slices.Clone(touched), func(t Touched) bool { return exempt[t.Path] })
 	if len(touched) == 0 {
@@ -106,12 +106,20 @@ func (s *Survey) affects(ctx context.Context, t Touched, p resolvedPath, service
 	return service.Name == services.SSHD && res != nil && s.sshd.ConfiguredBy(ctx, res)
 }
 
-// skipsTests reports whether a resource opts out, or restores what was there before a run. Nothing may keep an undo from doing that.
-func (s *Survey) skipsTests(res *drift.Resource) bool {
+type partialUndoKey struct{}
+
+// PartlyUndoing returns the context for an undo that leaves some files as they are. The host has never had that mixture, so it is tested.
+func PartlyUndoing(ctx context.Context) context.Context {
+	return context.WithValue(ctx, partialUndoKey{}, true)
+}
+
+// skipsTests reports whether a resource opts out, or restores what was there before a run. Nothing may keep a whole undo from doing that.
+func (s *Survey) skipsTests(ctx context.Context, res *drift.Resource) bool {
+	isWholeUndo := s.undoing && ctx.Value(partialUndoKey{}) == nil
 	if res == nil {
-		return s.undoing
+		return isWholeUndo
 	}
-	restores := s.undoing && !strings.HasPrefix(res.Role, undorole.Cleanup)
+	restores := isWholeUndo && !strings.HasPrefix(res.Role, undorole.Cleanup)
 	optsOut := res.CustomTraits == nil && string(canonical.Members(res.Declared).Get("test_readers")) == "false"
 	return restores || optsOut
 }
