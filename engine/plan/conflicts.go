@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/format/authorizedkeys"
 )
 
 // otherNames is what the symlinks of the host say about the paths of resources, by their ids.
@@ -34,7 +36,7 @@ func (o *Options) otherNames() otherNames {
 	for _, r := range o.Target.Resources {
 		f := footprintOf(r, o.Type(r.Type))
 		written := f.path
-		if f.path == "" && f.present && o.PartOf != nil {
+		if f.path == "" && o.PartOf != nil && (f.present || o.isKeyOfDeclaredContent(&r)) {
 			f.path, f.shared = cleanPath(o.PartOf(&r)), true
 		}
 		if f.path == "" || f.path == "/" {
@@ -61,12 +63,29 @@ func (o *Options) otherNames() otherNames {
 					}
 					hint = "write the same path in both" // an apply keeps changes of one path apart
 				}
+				if r.Traits().Checks(drift.ConflictSSHKey) || other.Traits().Checks(drift.ConflictSSHKey) {
+					hint = "add or delete the key's line in the content of that file, and declare no ssh_key"
+				}
 				names.same[r.ID] = fmt.Sprintf("R7: on this host it is the same path as %s of role %s, namely %s: %s", other.ID, other.Role, real, hint)
 				break
 			}
 		}
 	}
 	return names
+}
+
+// isKeyOfDeclaredContent reports whether a resource is an SSH key that the declared content of its file has too.
+func (o *Options) isKeyOfDeclaredContent(r *drift.Resource) bool {
+	key, file := authorizedkeys.Blob(r.Text("key")), cleanPath(o.PartOf(r))
+	return key != "" && slices.ContainsFunc(o.Target.Resources, func(other drift.Resource) bool {
+		if other.Content == nil || cleanPath(other.Text("path")) != file || other.Enables("once") {
+			return false
+		}
+		content, _ := other.Content.Open() // the file's own item reports the error
+		return slices.ContainsFunc(strings.Split(string(content), "\n"), func(line string) bool {
+			return !strings.HasPrefix(strings.TrimSpace(line), "#") && authorizedkeys.Blob(line) == key
+		})
+	})
 }
 
 // realFolder returns a folder without symlinks. known has the results so far.
