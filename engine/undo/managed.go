@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/machine"
 	"gyrum.ai/engine/internal/history/baseline"
@@ -43,7 +44,8 @@ func (f *facts) managed(logs []*journal.Log, types []drift.Type) []*thing {
 			if (t.pruned || isRemovedPart) && undone[log.RunID] {
 				continue // an undo brings a key or a setting back with its file, so no later record has it
 			}
-			t.gone = state == "absent" || state == "stopped" && !t.isProject() || t.Declared == nil // only_declared removes what nobody declares
+			isSwitchedOff := state == "stopped" && !t.isProject() && string(canonical.Members(t.Declared).Get("enabled")) != "true"
+			t.gone = state == "absent" || isSwitchedOff || t.Declared == nil // only_declared removes what nobody declares
 			if t.gone && t.failed {
 				continue // it may be as the earlier runs have left it, which the host shows
 			}

@@ -258,6 +258,46 @@ func TestTheUndoOfARefusedApplyNamesTheChangeBeforeIt(t *testing.T) {
 	})
 }
 
+func TestAnUndoThatLeavesAFileDoesNotBreakItsService(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		const plain = changetest.Sites + "/plain.conf"
+		secret := "- {type: file, path: " + changetest.Sites + `/secret.conf, mode: "0600", content: {secret_ref: "file:/etc/secret"}}` + "\n"
+		b.setSecret("listen 1;\n")
+		b.converge("", secret, changetest.File(plain, "listen 2;\n"))
+		b.setSecret("listen 2;\n")
+		b.converge("", secret, changetest.File(plain, "listen 3;\n"))
+		b.do(undoOf("last")).want(drift.ExitError, "would not start")
+		b.wantContent(plain, "listen 3;\n")
+	})
+}
+
+func TestARevokedKeyConflictsWithTheFileThatHasIt(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		file := func(key string) string {
+			return fmt.Sprintf("- {type: file, path: %s, owner: bob, mode: '0600', content: %q}\n", bobsKeys, publicKey(key)+"\n")
+		}
+		revoked := fmt.Sprintf("- {type: ssh_key, user: bob, name: old, state: absent, key: %q}\n", publicKey("old"))
+		b.converge("", file("old"))
+		b.declare(kept, file("old"), revoked)
+		b.do(apply()).want(drift.ExitError, "delete the key's line")
+		b.converge("", file("new"))
+		b.converge("", file("new"), revoked)
+		b.wantContent(bobsKeys, publicKey("new")+"\n")
+	})
+}
+
+func TestAUnitThatAnUndoHasOnlyEnabledIsPruned(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "app2", hasTypo: true}))
+		b.do(apply()).want(drift.ExitError)
+		b.converge(prunes)
+		b.do(undoOf("last")).want(drift.ExitOK)
+		b.wantFacts(true, "app2.service")
+		b.converge(prunes)
+		b.wantFacts(false, "app2.service")
+	})
+}
+
 func TestAKeyWhoseRevocationWasUndoneIsPruned(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		appendTo(b.Machine, annsKeys, publicKey("own")+"\n")
