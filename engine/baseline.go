@@ -170,8 +170,8 @@ func (k *baselineKeeper) updateAdopted() error {
 
 // RecordAdopted checks the host, and records the resources that are in sync as an apply does, so that later plans recognize their manual
 // edits. adopted has the ids of the resources that gyrum adopt has just declared. Checks report if the catalog drops one of them, and a
-// cleanup never removes it. What an apply has put there remains gyrum's, so that an adopt into another catalog does not keep a cleanup from
-// removing it. RecordAdopted changes nothing but the state directory.
+// cleanup never removes it. What an apply has put there remains gyrum's, so that a cleanup of the catalog that owns it can
+// remove it. RecordAdopted changes nothing but the state directory.
 func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 	if err := e.AcceptInputs(ctx, nil); err != nil { // it creates the state directory and the key for digests
 		return err
@@ -194,7 +194,7 @@ func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 			b.Set(id, record)
 		}
 	})
-	return errors.Join(err, e.recordAccess(ctx), baseline.UpdateAdopted(e.machine.Writing().FS, e.StateDir(), func(a *baseline.Adopted) {
+	return errors.Join(err, e.recordAccess(ctx, isTracked), baseline.UpdateAdopted(e.machine.Writing().FS, e.StateDir(), func(a *baseline.Adopted) {
 		if a.Host != e.target.Host {
 			a.Host = e.target.Host
 			clear(a.Things)

@@ -217,13 +217,17 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 	return access, err
 }
 
-// recordAccess is for an adopt. It adds the access that the catalog declares to the record, which may be about another catalog.
-func (e *Engine) recordAccess(ctx context.Context) error {
+// recordAccess is for an adopt. It adds the access that the catalog declares to the record, which may be about another catalog. What
+// a catalog without an id has applied stays with that one.
+func (e *Engine) recordAccess(ctx context.Context, wasApplied func(*drift.Resource) bool) error {
 	access, unread := e.accessToRecord(ctx, false)
 	return errors.Join(unread, baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
 		next := *seen
 		next.Access = merged(seen.Access, access)
-		next.Owners = e.nextOwners(seen.Owners)
+		taken := slices.DeleteFunc(slices.Clone(e.declared.Resources), func(r drift.Resource) bool {
+			return wasApplied(&r) && seen.Owners[baseline.KeyOf(&r)] == ""
+		})
+		next.Owners = e.nextOwners(seen.Owners, taken)
 		return &next
 	}))
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"maps"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/history/baseline"
 )
 
@@ -25,15 +26,15 @@ func (e *Engine) owners() map[string]string {
 	return seen.Owners
 }
 
-// nextOwners returns the owners once this catalog has taken what it declares. A catalog without an id leaves its things without one.
-func (e *Engine) nextOwners(owners map[string]string) map[string]string {
+// nextOwners returns the owners once this catalog has taken some of its resources. A catalog without an id leaves its things without one.
+func (e *Engine) nextOwners(owners map[string]string, taken []drift.Resource) map[string]string {
 	id := e.catalog.ID()
 	if id == "" && len(owners) == 0 {
 		return nil
 	}
-	names := e.namesOf(e.declared.Resources)
-	for key := range e.declaredKeys() {
-		names[key] = isWhole
+	names := e.namesOf(taken)
+	for i := range taken {
+		names[baseline.KeyOf(&taken[i])] = isWhole
 	}
 	next := map[string]string{}
 	maps.Copy(next, owners)

@@ -320,7 +320,7 @@ func (e *Engine) recordDeclared(ctx context.Context, needless map[string]bool, o
 // cleanup, so that checks need not judge them again. needless has the ids of the removals that had nothing to do.
 func (e *Engine) nextPrunable(seen *baseline.Declared, needless map[string]bool) *baseline.Declared {
 	id, keys := e.catalog.ID(), e.declaredKeys()
-	next := &baseline.Declared{Host: e.target.Host, Owners: e.nextOwners(seen.Owners), Prunable: map[string]baseline.Prunable{}}
+	next := &baseline.Declared{Host: e.target.Host, Owners: e.nextOwners(seen.Owners, e.declared.Resources), Prunable: map[string]baseline.Prunable{}}
 	for key, entry := range seen.Prunable {
 		if seen.Owners[key] != id && !keys[key] {
 			next.Prunable[key] = entry
