@@ -65,7 +65,8 @@ var bootQuestions = []Capability{{Name: "boot_state", Side: Read, Keys: []string
 		"plugins/guest/read/host_wasip1.go": {"//go:wasmimport gyrum:read boot_state\n"},
 		"plugins/guest/read/host_native.go": {`h.Ask("boot_state", request)`},
 		"plugins/guest/read/capabilities.go": {
-			"// BootState returns how the host was started.\nfunc (h Host) BootState(path string, names []string) (Boot, *guest.Error) {\n",
+			"// BootState returns how the host was started.\n//\n// The capability is boot_state. Its scope limits these arguments: path.\n" +
+				"func (h Host) BootState(path string, names []string) (Boot, *guest.Error) {\n",
 			"if len(names) > 0 {\n", "// Boot is how the host was started.\ntype Boot struct{ guest.Value }\n",
 			"// Seconds counts from the start.\nfunc (b Boot) Seconds() int64 {", "func (b Boot) Stat() Stat {",
 		},

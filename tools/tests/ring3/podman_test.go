@@ -37,8 +37,9 @@ func TestPodmanRecipe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, section, _ := strings.Cut(string(page), "## Podman")
 	declare := func(version string, edits ...string) {
-		list := strings.TrimPrefix(strings.Split(string(page), "```")[1], "yaml")
+		list := strings.TrimPrefix(strings.Split(section, "```")[1], "yaml")
 		m.resources(strings.NewReplacer(append(edits, "registry.example.org/web:1", "docker-archive:/srv/web"+version)...).Replace(list))
 	}
 	onePass := func() {

@@ -123,13 +123,13 @@ func undoATable(m *managed) {
 	}
 
 	m.resources(table("skipped") + step)
-	m.saysNot(m.says(0, sshApply+" --skip command", "nothing in this run compiles", "transport was not compiled"), "declare")
+	m.saysNot(m.says(0, sshApply+" --skip command", "nothing in this run compiles", "transport was not compiled"), "declare the command", "declare that command")
 	m.converge()
 
 	// gyrum does not know what else this command does.
 	m.resources(table("other") + `- {type: command, id: "command:more", run: "postmap /etc/postfix/transport; date", run_on: ["file:/etc/postfix/transport"]}`)
 	m.converge()
-	m.saysNot(m.says(0, sshUndo, "cannot be undone", "nothing in this run compiles", "transport was not compiled"), "declare")
+	m.saysNot(m.says(0, sshUndo, "cannot be undone", "nothing in this run compiles", "transport was not compiled"), "declare the command", "declare that command")
 	m.prints(lookup, "other")
 	m.Shell("postmap /etc/postfix/transport")
 }
