@@ -76,7 +76,10 @@ func (e *Engine) droppedAccess() ([]undo.Remains, error) {
 	if e.dropsNoAccess.Load() {
 		return nil, nil
 	}
-	own := slices.DeleteFunc(slices.Clone(e.target.Resources), func(r drift.Resource) bool { return r.Pruned != "" })
+	own := e.target.Resources
+	if len(e.pruning.keys) > 0 {
+		own = slices.DeleteFunc(slices.Clone(own), func(r drift.Resource) bool { return r.Pruned != "" })
+	}
 	declared := sync.OnceValue(func() func(drift.ThingKind, string) bool { return e.declaredBy(own) })
 	remains, err := e.Applied().DroppedAccess(e.target.Host, own, declared)
 	if len(remains) > 0 {

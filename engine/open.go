@@ -226,6 +226,9 @@ func open(c Config, prepare func(*Engine) error) (*Engine, error) {
 	}
 	commit := sync.OnceValue(e.catalog.Commit)
 	go commit() // git answers while the manifests are read and the host is observed
+	if e.machine != nil && c.Machine == nil {
+		go e.Applied().ReadAhead()
+	}
 	e.catalog.Reserve(c.StateDir, c.CacheDir)
 	if e.machine != nil && !c.Image {
 		e.catalog.ExcusePatterns(e.Applied().HasHad)

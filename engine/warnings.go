@@ -96,8 +96,11 @@ var unitSection = lazy.Regexp(`(?m)^\[(Unit|Service|Socket|Timer|Mount|Automount
 func misnamedDropIn(r *drift.Resource) string {
 	_, file := r.Owned()
 	dir := path.Dir(file)
+	if r.Content == nil || r.Content.Open == nil || !systemdpath.Holds(dir) {
+		return ""
+	}
 	mayBeLinked := systemdpath.IsUnit(path.Base(file)) && path.Ext(dir) != ".d"
-	if r.Content == nil || r.Content.Open == nil || mayBeLinked || !systemdpath.Holds(dir) {
+	if mayBeLinked {
 		return ""
 	}
 	of, hasSuffix := strings.CutSuffix(path.Base(dir), ".d")

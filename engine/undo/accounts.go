@@ -6,6 +6,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livekind"
 	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/internal/history/kinds"
 )
 
 // endedOn is the day on which a dropped account expires. Unlike a locked password, an expiry also refuses SSH keys.
@@ -19,6 +20,9 @@ type loginSwitch struct {
 
 // switchOf returns the switch of an account. Its field is empty for any other resource.
 func switchOf(r *drift.Resource) loginSwitch {
+	if kinds.Of(r) == kinds.Other {
+		return loginSwitch{}
+	}
 	isRole := slices.ContainsFunc(r.Traits().Makes, func(m drift.Thing) bool { return m.Kind == livekind.DatabaseRole })
 	switch access := baseline.AccessOf(r); {
 	case access == baseline.Account:

@@ -3,6 +3,7 @@ package undo
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -190,6 +191,28 @@ func (t indexed) mayExist(f *facts) bool {
 	return true
 }
 
+var lastIndex state.Memo[appliedIndex]
+
+// cachedIndex returns a copy of the index in the cache. It is empty if that cannot be read.
+func (a Applied) cachedIndex() *appliedIndex {
+	if a.CacheDir == "" {
+		return &appliedIndex{}
+	}
+	cached, _ := lastIndex.Read(a.file(), cacheTree(), a.CacheDir)
+	x := *cached
+	x.Changing = slices.Clone(x.Changing)
+	x.Things = maps.Clone(x.Things)
+	x.Removed = maps.Clone(x.Removed)
+	x.Generated = maps.Clone(x.Generated)
+	return &x
+}
+
+// ReadAhead decodes the records that every check needs, so that the later calls find them ready.
+func (a Applied) ReadAhead() {
+	_, _ = baseline.ReadDeclared(a.facts().system, a.StateDir, "") // the later calls report errors
+	a.cachedIndex()
+}
+
 // index returns the cached index with the runs that have been added or pruned since.
 func (a Applied) index() (*appliedIndex, error) {
 	f := a.facts()
@@ -197,12 +220,7 @@ func (a Applied) index() (*appliedIndex, error) {
 	if err != nil || len(ids) == 0 {
 		return &appliedIndex{}, err
 	}
-	x := &appliedIndex{}
-	if a.CacheDir != "" {
-		if _, err := a.file().Read(cacheTree(), a.CacheDir, x); err != nil {
-			x = &appliedIndex{}
-		}
-	}
+	x := a.cachedIndex()
 	last, known := slices.BinarySearch(ids, x.Last)
 	var outdated map[string]indexed
 	if known && x.Edition != indexEdition {

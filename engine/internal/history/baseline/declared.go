@@ -137,10 +137,12 @@ func ResourceOf(declared json.RawMessage) drift.Resource {
 	return r
 }
 
-// ReadDeclared returns what applies have seen declared for a host. It has only the owners if the machine was another host then.
+var lastDeclared state.Memo[Declared]
+
+// ReadDeclared returns what applies have seen declared for a host. It has only the owners if the machine was another host then. The caller
+// must not change it.
 func ReadDeclared(system fsys.ReadFS, stateDir, host string) (*Declared, error) {
-	d := &Declared{}
-	_, err := state.Declared.Read(files.Own(system), stateDir, d)
+	d, err := lastDeclared.Read(state.Declared, files.Own(system), stateDir)
 	if err != nil || d.Host != host {
 		return &Declared{Host: host, Owners: d.Owners}, err
 	}

@@ -1,10 +1,8 @@
 package baseline
 
 import (
-	"bytes"
 	"crypto/rand"
 	"errors"
-	"io/fs"
 	"maps"
 	"reflect"
 	"sync"
@@ -20,40 +18,18 @@ import (
 // File reads and writes baseline.json. An apply reads it three times, so File decodes only a content that it has not seen last. The zero
 // value is ready for use.
 type File struct {
-	mu      sync.Mutex
-	content []byte
-	decoded *Baseline
+	// updating orders the updates within a process. A model of a host has no directory to lock.
+	updating sync.Mutex
+	memo     state.Memo[Baseline]
 }
 
 // Read returns the baseline of a host, brought up to date with the journal. It has no records if there is no file.
 func (f *File) Read(system fsys.ReadFS, stateDir string) (*Baseline, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	stored, err := f.stored(system, stateDir)
+	stored, err := f.memo.Read(state.Baseline, files.Own(system), stateDir)
 	if err != nil {
 		return nil, err
 	}
 	return stored.current(system, stateDir), nil
-}
-
-// stored returns what the file has. The caller holds mu, and must not change the result.
-func (f *File) stored(system fsys.ReadFS, stateDir string) (*Baseline, error) {
-	content, err := state.Baseline.ReadRaw(files.Own(system), stateDir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return &Baseline{}, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	if f.decoded != nil && bytes.Equal(content, f.content) {
-		return f.decoded, nil
-	}
-	b := &Baseline{}
-	if err := state.Baseline.Decode(stateDir, content, b); err != nil {
-		return nil, err
-	}
-	f.content, f.decoded = content, b
-	return b, nil
 }
 
 // current returns a copy of a stored baseline that has caught up with the journal.
@@ -72,14 +48,11 @@ func (b *Baseline) current(system fsys.ReadFS, stateDir string) *Baseline {
 // left alone.
 func (f *File) Update(system fsys.FS, stateDir string, change func(*Baseline)) error {
 	defer state.LockDir(stateDir)()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	stored, err := f.stored(system, stateDir)
+	f.updating.Lock()
+	defer f.updating.Unlock()
+	stored, err := f.memo.Read(state.Baseline, files.Own(system), stateDir)
 	if errors.Is(err, drift.ErrNewer) {
 		return err
-	}
-	if err != nil {
-		stored = &Baseline{}
 	}
 	b := stored.current(system, stateDir)
 	change(b)
@@ -102,6 +75,6 @@ func (f *File) Update(system fsys.FS, stateDir string, change func(*Baseline)) e
 	if err != nil {
 		return err
 	}
-	f.content, f.decoded = content, b
+	f.memo.Remember(content, b)
 	return state.Baseline.WriteRaw(files.WritableOwn(system), stateDir, content)
 }
