@@ -35,18 +35,34 @@ func init() { seed.Rapid() }
 //  3. After an undo that lists no exception, the host is as before the run.
 //  4. No apply, cleanup or advice removes what gyrum has not created, and no apply or cleanup the last key of the administrator.
 func TestAHostDependsOnItsCatalogAndNotOnItsHistory(t *testing.T) {
-	sequences := 12
-	if seed.Full() {
-		sequences = 10_000
-	} else if testing.Short() {
-		sequences = 4
-	}
-	if checks := flag.Lookup("rapid.checks"); checks.Value.String() == checks.DefValue {
-		if err := checks.Value.Set(strconv.Itoa(sequences)); err != nil {
-			t.Fatal(err)
-		}
-	}
 	store := changetest.Plugins(t)
+	switch {
+	case seed.Full():
+		for batch := range uint64(20) { // a failure ends only its batch
+			t.Run(fmt.Sprint(batch), func(t *testing.T) {
+				setFlag(t, "rapid.seed", fmt.Sprint(seed.Value()+batch*1_000_000))
+				checkSequences(t, store, 500)
+			})
+		}
+	case testing.Short():
+		checkSequences(t, store, 4)
+	default:
+		checkSequences(t, store, 12)
+	}
+}
+
+func setFlag(t *testing.T, name, value string) {
+	if err := flag.Set(name, value); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkSequences draws some sequences, or as many as -rapid.checks asks for.
+func checkSequences(t *testing.T, store *plugin.Store, sequences int) {
+	checks := flag.Lookup("rapid.checks")
+	if checks.Value.String() == checks.DefValue {
+		setFlag(t, checks.Name, strconv.Itoa(sequences))
+	}
 	rapid.Check(t, func(r *rapid.T) {
 		s := newSequence(sequenceT{TB: t, rapid: r}, store)
 		s.addKind("site")
@@ -361,12 +377,13 @@ func (s *sequence) judgeFailure(before hostFacts, r result) {
 	}
 }
 
-// cannotReturn reports whether gyrum has named a site whose port another one has by now.
+// cannotReturn reports whether gyrum has named a site whose port another one has by now, or a unit whose file is broken.
 func (s *sequence) cannotReturn(subject string, before hostFacts, r result) bool {
 	_, content, _ := strings.Cut(before[subject], `"`)
 	old := host.PathChange{Path: subject, Content: []byte(strings.ReplaceAll(content, `\n`, "\n"))}
 	_, notBack, _ := strings.Cut(r.text, "could not be put back")
-	return s.host.NginxError(old) != "" && strings.Contains(notBack, subject)
+	hasObstacle := s.host.NginxError(old) != "" || s.host.Units.Exits(subject)
+	return hasObstacle && strings.Contains(notBack, subject)
 }
 
 // judgeUndo judges the third property.
