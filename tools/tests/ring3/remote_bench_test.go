@@ -41,7 +41,7 @@ func (m *managed) number(script string) float64 {
 	return n
 }
 
-// BenchmarkOverSSH prints the table "Over SSH" of docs/dev/performance.md.
+// BenchmarkOverSSH prints the logins, bytes and CPU time of a check of 30 resources, for gyrum and for Ansible with Mitogen.
 func BenchmarkOverSSH(b *testing.B) {
 	network, recipe := realhost.NewNetwork(b), realhost.Base()
 	recipe.Suite, recipe.Archive = "trixie", []string{"openssh-server", "sudo", "ansible-core", "ansible-mitogen", "python3-apt"}

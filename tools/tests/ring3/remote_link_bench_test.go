@@ -89,7 +89,7 @@ func (s *slowLink) relay(listener net.Listener, host *managed) {
 	}
 }
 
-// BenchmarkOverSSHOnASlowLink prints the table "Over a slow link" of docs/dev/performance.md.
+// BenchmarkOverSSHOnASlowLink prints how long a role with 20 files takes when all connections share one slow link.
 func BenchmarkOverSSHOnASlowLink(b *testing.B) {
 	const hostCount, rounds = 10, 5
 	recipe := realhost.WithArchive()
