@@ -11,8 +11,8 @@ import (
 	"gyrum.ai/engine/internal/manifest/document"
 )
 
-// FromPackages returns a function that reports whether a file of the host comes from its packages: one of them ships it, or it was
-// last changed while the system or a package was being installed.
+// FromPackages returns a function that reports whether a file of the host comes from its packages: one of them ships it, it came
+// with the system, or it was last changed during the installation of a package and is where packages write.
 func FromPackages(h Host) (func(path string) bool, error) {
 	m := &Machine{host: h, installed: readInstallation(h)}
 	if err := m.readPackages(); err != nil {
@@ -24,7 +24,8 @@ func FromPackages(h Host) (func(path string) bool, error) {
 		if err != nil {
 			return false
 		}
-		return len(m.ownersOf(path)) > 0 || m.installed.came(info) || !m.betweenInstalls(changed(info))
+		byScript := packagesWrite(path) && !m.betweenInstalls(changed(info))
+		return len(m.ownersOf(path)) > 0 || m.installed.came(info) || byScript
 	}, nil
 }
 
