@@ -18,7 +18,7 @@ func TestRedirection(t *testing.T) {
 		{map[string]string{"/home/a/.gitconfig": "[include]\npath = ~/more\n", "/home/a/more": elsewhere + "[include]\npath = more\n"}, "insteadOf in /home/a/more"},
 		{map[string]string{own: "[include]\npath = more\n", "/srv/app/.git/more": "[remote \"origin\"]\nurl = /srv/other\n"}, "origin another URL"},
 		{map[string]string{"/etc/gitconfig": "[includeIf \"gitdir:/srv/\"]\npath = more\n", "/etc/more": elsewhere}, "insteadOf in /etc/more"},
-		{map[string]string{"/etc/gitconfig": "[includeIf \"gitdir:~/work/\"]\npath = more\n", "/etc/more": elsewhere}, ""},
+		{map[string]string{"/etc/gitconfig": "[includeIf \"gitdir:~/projects/\"]\npath = more\n", "/etc/more": elsewhere}, ""},
 		{map[string]string{"/etc/gitconfig": rewrite("git@a.example:", "https://a.example/")}, ""},
 		{map[string]string{"/etc/gitconfig": rewrite("ssh://git@a.example:2222/", "https://a.example/")}, ""},
 		{map[string]string{"/etc/gitconfig": elsewhere, own: rewrite("https://me:token@a.example/team/", "https://a.example/team/")}, ""},
