@@ -133,6 +133,9 @@ var continuedDocuments = map[string][]continuedDocument{
 	"commits":  {{stored: "history.json", now: "history.now"}},
 	"schedule": {{stored: "state/ssh/schedule/applied.json", now: "state/ssh/schedule/applied.json", added: "applies", newestFirst: true}},
 	"compose":  {{stored: "check.json", now: "check.now"}, {stored: "apply.json", now: "apply.now"}},
+	"owners":   {{stored: "history.json", now: "history.now"}},
+	"returned": {{stored: "history.json", now: "history.now"}},
+	"images":   {{stored: "patch.json", now: "patch.now"}},
 }
 
 // compareDocuments reports each stored value of a case that today's program has lost.

@@ -63,6 +63,9 @@ func continueCases(t *testing.T, h *realhost.Host, release string) {
 	if since(release, sixth) {
 		maps.Copy(cases, sixthCases)
 	}
+	if since(release, seventh) {
+		maps.Copy(cases, seventhCases)
+	}
 	files := archivedFiles(t, release)
 	for name, script := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -17,8 +17,11 @@ import (
 
 // releases lists the commits of the releases, oldest first, and versions has their numbers.
 var (
-	releases = []string{first, second, third, fourth, fifth, sixth}
-	versions = map[string]string{first: "0.1.0", second: "0.2.0", third: "0.3.0", fourth: "0.4.0", fifth: "0.5.0", sixth: "0.6.0"}
+	releases = []string{first, second, third, fourth, fifth, sixth, seventh}
+	versions = map[string]string{
+		first: "0.1.0", second: "0.2.0", third: "0.3.0", fourth: "0.4.0", fifth: "0.5.0", sixth: "0.6.0",
+		seventh: "0.7.0",
+	}
 )
 
 // hubStreams matches the directory of the hub's streams, and restoredStreams that of the hub which was restored from its backup.
@@ -156,6 +159,13 @@ var formats = map[string]map[string][2]string{
 		"baseline's last run": {"srv/cases/baseline/state/baseline.json", `"last_run"`},
 		// 0.2.0 has added this format, but no earlier archive has it.
 		"bootstrap claim": {"srv/cases/fetched/state/bootstrap/folder.json", "/srv/cases/fetched/into"},
+	},
+	seventh: {
+		"owners of things":  {"srv/cases/owners/state/declared.json", `"owners"`},
+		"catalog of a run":  {"srv/cases/owners/state/runs/*.jsonl", `"catalog":"shop"`},
+		"returned removals": {"srv/cases/returned/state/runs/*.jsonl", `"returns"`},
+		"resolved project":  {"srv/cases/images/state/projects.json", `"resolved"`},
+		"patch of images":   {"srv/cases/images/state/runs/*.jsonl", "image-differs"},
 	},
 }
 

@@ -35,6 +35,8 @@ const (
 	fifth = "b34f567e"
 	// sixth is the release with Compose projects, pruning and alerts.
 	sixth = "461ca3e3"
+	// seventh is the release with patches of images, and with several catalogs on one host.
+	seventh = "6e28233a"
 )
 
 // eachRelease runs a test for each archive in testdata.

@@ -44,6 +44,8 @@ resources: [{type: "file", path: "RELEASE", content: "a"}, {type: "sysctl", name
 	fileModeRole    = plainRole + "  - {type: directory, path: /srv/z, recursive: true, file_mode: '0600'}\n"
 	// 0.6.0 has added this field.
 	satisfiedRole = plainRole + "  - {type: package, name: plain, satisfied_by: [bash]}\n"
+	// 0.7.0 has added this one.
+	fallbackRole = satisfiedRole + "  - {type: package, name: with-conf, fallback: plain}\n"
 )
 
 // TestAPartlyUpgradedFleet runs the real programs of each release with those of the others.
@@ -78,6 +80,8 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.publish("0.5.0", valuesRole)
 	f.follows(today)
 	f.publish("0.6.0", valuesRole)
+	f.follows(today)
+	f.publish("0.7.0", valuesRole)
 	f.follows(today)
 	f.publish(today, absentValueRole)
 	f.follows(today)
@@ -118,6 +122,12 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	t.Log("a host of 0.6.0 follows that one without a new release")
 	f.upgrade("0.6.0")
 	f.follows("0.6.0")
+	f.publish(today, fallbackRole)
+	f.refuses("0.7.0")
+
+	t.Log("a host of 0.7.0 follows that one without a new release")
+	f.upgrade("0.7.0")
+	f.follows("0.7.0")
 
 	resource := newestResource(t)
 	if resource != "" {

@@ -30,8 +30,9 @@ func TestWrite(t *testing.T) {
 	}
 	h := boot(t, filepath.Join(*checkout, "bin"), realhost.Bind{Outside: work, Inside: "/w", Writable: true})
 	go http.Serve(h.Listen("127.0.0.1:80"), http.FileServer(http.Dir(work)))
-	for _, script := range []string{"write.sh", "write-0.3.0.sh", "write-0.4.0.sh", "write-0.5.0.sh", "write-0.6.0.sh"} {
-		h.Write("/root/"+script, read(t, "testdata/"+script))
+	scripts, _ := filepath.Glob("testdata/write*.sh")
+	for _, script := range scripts {
+		h.Write("/root/"+filepath.Base(script), read(t, script))
 	}
 	h.Shell("sh -x /root/write.sh " + *releaseName + " 2>&1")
 	z, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedBestCompression))

@@ -30,6 +30,7 @@ gyrum apply --auto-confirm $at
 systemctl disable site-hindered
 
 # The archive has a stand-in for Docker. Its daemon answers with the files in DIR/containers, and an up adds one container to them.
+# The file DIR/tag has the image that the tag web stands for, and a pull moves it.
 begin compose <<'END'
   - {type: file, path: DIR/shop/compose.yaml, parents: true, content: "services: {web: {image: web, profiles: [public], env_file: web.env, volumes: [/data]}}\n"}
   - {type: compose, path: DIR/shop, profiles: [public]}
@@ -46,13 +47,29 @@ case $path in
 *) cat /srv/cases/compose/containers/web ;;
 esac
 END
+printf %064d 1 >$dir/tag
+cat >$dir/bin/docker <<'END'
+#!/bin/sh
+cd /srv/cases/compose
+for name; do :; done
+case $1 in
+inspect) echo "[$(cat containers/web), {}]" ;;
+pull) printf %064d 2 >tag ;;
+tag) printf %s "${3#sha256:}" >tag ;;
+image)
+	id=${name##*:}
+	[ "$name" != web ] || id=$(cat tag)
+	echo "{\"ID\": \"sha256:$id\", \"RepoDigests\": [\"web@sha256:$id\"]}"
+	;;
+esac
+END
 cat >$dir/bin/docker-compose <<'END'
 #!/bin/sh
 cd /srv/cases/compose
 case " $* " in
 *" config "*) cat shop/compose.yaml ;;
 *" up "*)
-	id=$(printf %064d 1)
+	id=$(cat tag)
 	now=$(date -u +%FT%T.%NZ)
 	label=com.docker.compose
 	echo "[{\"Id\": \"$id\"}]" >containers/list
@@ -73,8 +90,7 @@ if [ "$1" = stop ]; then
 	rm /run/docker.sock /run/docker.pid /run/dockerd /usr/local/bin/docker /usr/local/bin/docker-compose
 	exit
 fi
-ln -s /bin/true /usr/local/bin/docker
-ln -s $bin/docker-compose /usr/local/bin
+ln -s $bin/docker $bin/docker-compose /usr/local/bin
 ln -s /usr/bin/systemd-socket-activate /run/dockerd # gyrum looks at the name of the process
 systemd-run --collect -u site-docker /run/dockerd --accept --inetd -l /run/docker.sock $bin/answer
 timeout 120 sh -c 'until grep -q " 00010000 .* /run/docker.sock$" /proc/net/unix; do sleep 0.1; done'

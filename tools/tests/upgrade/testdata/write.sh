@@ -10,6 +10,7 @@ has_pools() { later && [ "$release" != fc75bcda ]; }
 has_values() { has_pools && [ "$release" != 3c647696 ]; }
 has_baseline() { has_values && [ "$release" != c97673a1 ]; }
 has_compose() { has_baseline && [ "$release" != b34f567e ]; }
+has_owners() { has_compose && [ "$release" != 461ca3e3 ]; }
 drifts() { "$@" || [ $? = 2 ]; }
 role() { printf 'role: %s\nversion: 1\ndescription: A fixture.\nrequires: []\nmutually_exclusive: []\nresources:\n' "$1"; }
 await() { timeout 120 sh -c "until $1; do sleep 0.5; done"; }
@@ -156,6 +157,7 @@ if has_pools; then . /root/write-0.3.0.sh; fi
 if has_values; then . /root/write-0.4.0.sh; fi
 if has_baseline; then . /root/write-0.5.0.sh; fi
 if has_compose; then . /root/write-0.6.0.sh; fi
+if has_owners; then . /root/write-0.7.0.sh; fi
 
 cd /
 set -- srv/out srv/site srv/catalog srv/custom srv/killed srv/killed-state etc/gyrum* etc/systemd/system/site*.service var/lib/gyrum*

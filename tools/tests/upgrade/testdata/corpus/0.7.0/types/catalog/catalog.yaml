@@ -1,0 +1,2 @@
+id: shop
+roles: [site, tools]
