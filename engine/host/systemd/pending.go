@@ -35,13 +35,25 @@ func AwaitRestart(ctx context.Context, m Manager, p Properties) bool {
 		if err != nil || exitedAgain || now.ActiveState == "failed" {
 			return true
 		}
-		if now.ActiveState == "active" {
+		if now.ActiveState == "active" || wasStopped(ctx, m, p.ID, now) {
 			break
 		}
 	}
 	nextRun := verdict.Service{Phase: verdict.Running, Last: p.lastExit()}
 	awaitNextExit(ctx, m, p.ID, restarts, verdict.Stays(nextRun, verdict.AfterExit).Wait)
 	return true
+}
+
+// wasStopped reports whether a unit with this activity is inactive and has no job. A restart passes
+// through that state too, but its job remains while it waits for other units.
+func wasStopped(ctx context.Context, m Manager, name string, activity Properties) bool {
+	if activity.ActiveState != "inactive" {
+		return false
+	}
+
+	// Only the full properties have the job.
+	p, err := m.Properties(ctx, name)
+	return err == nil && p.ActiveState == "inactive" && p.Job == ""
 }
 
 // afterEndOfRun returns the properties of a service once systemd has cleaned up after a run that is ending. Only then does systemd
