@@ -75,7 +75,7 @@ authoring: build ## Test the tools for catalog authors: cue, pre-commit, editors
 race: build ## Run the concurrent packages under the race detector
 	@scripts/test race race-all
 
-ring3: build ## Run all tests on real hosts
+hosts: build ## Run all tests on real hosts
 	@scripts/test main-job hosts debian-13 ansible playbooks images bases roles large old-systemd
 
 fleet: build ## Boot a hub and five hosts, and roll out a change
@@ -96,7 +96,7 @@ ifndef BENCH
 	$(GO) run ./tools/tests/bench -set tutorial
 	$(GO) run ./tools/tests/bench -fresh
 	$(GO) run ./tools/tests/bench -start
-	$(GO) test -count=1 -timeout 45m -run NONE -bench OverSSH -benchtime 1x ./tools/tests/ring3
+	$(GO) test -count=1 -timeout 45m -run NONE -bench OverSSH -benchtime 1x ./tools/tests/hosts
 endif
 
 ##@ Check

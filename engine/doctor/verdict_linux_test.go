@@ -23,7 +23,8 @@ func cpuTimes(b *testing.B) (own, systemd float64) {
 	return float64(usage.Utime.Nano()+usage.Stime.Nano()) / 1e6, systemd / 1e6
 }
 
-// BenchmarkVerdict measures what the verdict adds to a local apply with 20 services. The benchmark of the same name in ring3 runs it.
+// BenchmarkVerdict measures what the verdict adds to a local apply with 20 services. The benchmark of the same name in
+// tools/tests/hosts runs it.
 func BenchmarkVerdict(b *testing.B) {
 	if _, err := os.Stat("/run/systemd/system"); err != nil || initroot.Check() != nil || os.Geteuid() != 0 {
 		b.Skip("needs systemd")

@@ -92,9 +92,9 @@ func smallBudget() budget {
 		jobs: []*job{
 			fixtures,
 			{name: "unit", group: unitGroup, dir: "engine", tests: []string{"TestUnit"}},
-			{name: "first", group: hostGroup, dir: ring3, tests: []string{"TestFirst"}, after: []*job{fixtures}},
-			{name: "second", group: hostGroup, dir: ring3, tests: []string{"TestSecond"}},
-			{name: "rare", group: rareGroup, dir: ring3, tests: []string{"TestRare"}},
+			{name: "first", group: hostGroup, dir: hosts, tests: []string{"TestFirst"}, after: []*job{fixtures}},
+			{name: "second", group: hostGroup, dir: hosts, tests: []string{"TestSecond"}},
+			{name: "rare", group: rareGroup, dir: hosts, tests: []string{"TestRare"}},
 			{name: "slow", group: slowGroup, dir: vm, tests: []string{"TestSlow"}},
 		},
 		costs: costs{
@@ -136,7 +136,7 @@ func TestSharesGrowInNumberAndKeepTheirJobs(t *testing.T) {
 	b := smallBudget()
 	b.costs["deleted"] = cost{part: 2, cpu: time.Second}
 	for i := range 60 {
-		added := &job{name: fmt.Sprint("new ", i), group: hostGroup, dir: ring3}
+		added := &job{name: fmt.Sprint("new ", i), group: hostGroup, dir: hosts}
 		added.result.cpu = time.Duration(random.Int64N(int64(shareBudget / 3)))
 		b.jobs = append(b.jobs, added)
 		before := maps.Clone(b.costs)
@@ -179,7 +179,7 @@ func TestAWarmCacheDoesNotLowerTheFigureOfACompilation(t *testing.T) {
 }
 
 func FuzzParseCosts(f *testing.F) {
-	f.Add("# comment\ncore 1.5 2 make vet\n3 0.01 9 ring3 TestA trixie\n- - 1200 vm bookworm\n")
+	f.Add("# comment\ncore 1.5 2 make vet\n3 0.01 9 hosts TestA trixie\n- - 1200 vm bookworm\n")
 	f.Add("0 1 1 name\ncore 1e99 1 name\ncore 1 1")
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed, err := parseCosts(text)

@@ -31,7 +31,7 @@ type group struct {
 }
 
 const (
-	ring3     = "tools/tests/ring3"
+	hosts     = "tools/tests/hosts"
 	packaging = "tools/tests/packaging"
 	upgrade   = "tools/tests/upgrade"
 	harness   = "tools/tests/realhost"
@@ -41,17 +41,17 @@ const (
 )
 
 // hostPackages boot real hosts. They run as root, with a job for each Debian release.
-var hostPackages = []string{harness, ring3, packaging, upgrade, "tools/tests/hostile", "tools/tests/envfile", vm, arm64}
+var hostPackages = []string{harness, hosts, packaging, upgrade, "tools/tests/hostile", "tools/tests/envfile", vm, arm64}
 
 // splitPackages take too long for one job, so each of their tests is a job. They prepare their fixtures with realhost.Fixtures.
-var splitPackages = []string{ring3, packaging}
+var splitPackages = []string{hosts, packaging}
 
 // product is what make test runs under -short.
 var product = []string{"cmd/gyrum", "cmd/gyrum-hub", "engine", "plugins", "cue", "bundle", "fleet", "internal", "tools/tests/claims"}
 
 // groups has every test exactly once, except that the race detector, fuzz and full run tests of other groups in their own way.
 var groups = []*group{
-	{name: "main-job", about: "the main job on a real host", tier: quick, packages: []string{ring3}, tests: []string{"TestRoundTripOfTheWorkedExample"}},
+	{name: "main-job", about: "the main job on a real host", tier: quick, packages: []string{hosts}, tests: []string{"TestRoundTripOfTheWorkedExample"}},
 	{name: "release", about: "make release and go install", tier: deep, packages: []string{"tools/tests/release"}, neverInALanding: true},
 	{name: "vm", about: "reboots and power cuts in a virtual machine", tier: deep, packages: []string{vm}, releases: firstRelease, timeout: 2 * time.Hour,
 		neverInALanding: true},
@@ -64,17 +64,17 @@ var groups = []*group{
 		packages: []string{packaging},
 		tests:    []string{"TestLintianReportsNothing", "TestAFleetWorksDuringAnUpgrade", "TestUpgradesKilledOnTheWay"}},
 	{name: "large", about: "patching a hub's fleet in waves, and the example stack on several hosts", tier: all,
-		packages: []string{packaging, ring3}, tests: []string{"TestPatchingInWaves", "TestExampleStack"}},
-	{name: "old-systemd", about: "Debian 11, whose programs are as old as those of Ubuntu 22.04", tier: all, packages: []string{ring3},
+		packages: []string{packaging, hosts}, tests: []string{"TestPatchingInWaves", "TestExampleStack"}},
+	{name: "old-systemd", about: "Debian 11, whose programs are as old as those of Ubuntu 22.04", tier: all, packages: []string{hosts},
 		tests: []string{"TestSystemd247", "TestDebian11"}},
 	{name: "toolchain", about: "the tools that generate and build modules, and custom types in Go and AssemblyScript", tier: all,
 		packages: []string{"tools/guestgen", "tools/pluginbuild", "tools/tests/owntype", "tools/tests/assemblyscript"}, neverInALanding: true},
 	{name: "playbooks", about: "the conversions from Ansible that are compared with Ansible on several hosts", tier: all,
-		packages: []string{ring3}, tests: []string{"TestRunningAnsibleKeepsTheEntriesOfOthers", "TestStaticConversionMatchesAnsible"}},
-	{name: "next-release-all", about: "the longer rehearsals of the next Debian release", tier: deep, packages: []string{ring3},
+		packages: []string{hosts}, tests: []string{"TestRunningAnsibleKeepsTheEntriesOfOthers", "TestStaticConversionMatchesAnsible"}},
+	{name: "next-release-all", about: "the longer rehearsals of the next Debian release", tier: deep, packages: []string{hosts},
 		tests:    []string{"TestTheNextReleaseOfAHostWithOldSettings", "TestTheNextReleaseBreaksThingsSilently", "TestTheNextReleaseOnAFreshSystem"},
 		releases: firstRelease, timeout: time.Hour, neverInALanding: true},
-	{name: "next-release", about: "a rehearsed upgrade to the next Debian release", tier: all, packages: []string{ring3}, tests: []string{"TestTheNextRelease"}, releases: firstRelease, timeout: time.Hour,
+	{name: "next-release", about: "a rehearsed upgrade to the next Debian release", tier: all, packages: []string{hosts}, tests: []string{"TestTheNextRelease"}, releases: firstRelease, timeout: time.Hour,
 		neverInALanding: true},
 	{name: "authoring", about: "cue, pre-commit and editors", tier: ci, packages: []string{"tools/tests/catalogs", "tools/tests/editor"}, shared: true},
 	{name: "sweeps", about: "the sweeps over manifests, and the conformance of the built modules", tier: ci, packages: []string{sweep, "tools/tests/conformance"}, shared: true},
@@ -83,12 +83,12 @@ var groups = []*group{
 	{name: "runner", about: "this program on small repositories", tier: ci, packages: []string{"tools/testrun"},
 		tests: []string{"TestVerdicts", "TestARunIsResumed"}, shared: true},
 	{name: "browser", about: "the hub's pages in Chromium", tier: ci, packages: []string{"cmd/gyrum-hub"}, tests: []string{"TestThePagesInABrowser"}, shared: true},
-	{name: "ansible", about: "conversions from Ansible", tier: ci, packages: []string{ring3}, tests: []string{"TestRunningAnsible"}},
-	{name: "images", about: "applies to images", tier: all, packages: []string{ring3}, tests: []string{"TestAnImage"}},
-	{name: "bases", about: "the base system of a fresh rehearsal", tier: all, packages: []string{ring3}, tests: []string{"TestAFreshBaseIsBuiltOnce"}},
-	{name: "roles", about: "the role library on real hosts", tier: ci, packages: []string{ring3}, tests: []string{"TestLibrary"}},
-	{name: "ubuntu", about: "a host with Ubuntu's defaults", tier: ci, packages: []string{ring3}, tests: []string{"TestUbuntuDefaults"}, releases: lastRelease},
-	{name: "debian-13", about: "programs that Debian 12 lacks", tier: ci, packages: []string{ring3},
+	{name: "ansible", about: "conversions from Ansible", tier: ci, packages: []string{hosts}, tests: []string{"TestRunningAnsible"}},
+	{name: "images", about: "applies to images", tier: all, packages: []string{hosts}, tests: []string{"TestAnImage"}},
+	{name: "bases", about: "the base system of a fresh rehearsal", tier: all, packages: []string{hosts}, tests: []string{"TestAFreshBaseIsBuiltOnce"}},
+	{name: "roles", about: "the role library on real hosts", tier: ci, packages: []string{hosts}, tests: []string{"TestLibrary"}},
+	{name: "ubuntu", about: "a host with Ubuntu's defaults", tier: ci, packages: []string{hosts}, tests: []string{"TestUbuntuDefaults"}, releases: lastRelease},
+	{name: "debian-13", about: "programs that Debian 12 lacks", tier: ci, packages: []string{hosts},
 		tests: []string{"TestPodmanRecipe", "TestAComposeProjectWithTheCurrentCompose"}, releases: lastRelease},
 	{name: "hosts", about: "all other tests on real hosts", tier: ci, packages: hostPackages},
 	{name: "unit", about: "unit and command-line tests", tier: quick, packages: product},

@@ -29,8 +29,8 @@ func TestWhatALandingRuns(t *testing.T) {
 		{runs: "unit", leftOut: "share 1: 1 jobs, which are listed above (GYRUM_SHARE=1 .ci/run)"},
 		{shares: []part{1}, runs: "fixtures unit first", leftOut: "Left out of share 2:\n    second\n"},
 		{shares: []part{1, 2}, runs: "fixtures unit first second"},
-		{shares: []part{2}, changed: map[string][]string{ring3: {"TestFirst"}}, runs: "fixtures unit first second"},
-		{changed: map[string][]string{ring3: {"TestRare"}, packaging: {"TestSecond"}}, runs: "unit rare"},
+		{shares: []part{2}, changed: map[string][]string{hosts: {"TestFirst"}}, runs: "fixtures unit first second"},
+		{changed: map[string][]string{hosts: {"TestRare"}, packaging: {"TestSecond"}}, runs: "unit rare"},
 		{changed: map[string][]string{vm: {"TestSlow"}}, runs: "unit", leftOut: "slow, although its tests have changed (make test SUITE=slow)"},
 		{unmeasured: "second", runs: "unit second"},
 	} {

@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// releasesByTest returns the releases on which some jobs run each test of ring3.
+// releasesByTest returns the releases on which some jobs run each test of the package hosts.
 func releasesByTest(jobs []*job) map[string]string {
 	releases := map[string]string{}
 	for _, j := range jobs {
-		if j.dir == ring3 {
+		if j.dir == hosts {
 			releases[j.tests[0]] = strings.TrimSpace(releases[j.tests[0]] + " " + j.release)
 		}
 	}
@@ -106,8 +106,8 @@ func TestAFailureIsShownIfAnotherPackageHasTheSameTest(t *testing.T) {
 
 func TestACaseOfTheCoreCannotSkipItsRelease(t *testing.T) {
 	r := report{selection: selection{tier: ci}, requireAll: true}
-	for name, want := range map[string]bool{"ring3 TestRoundTripOfTheWorkedExample trixie": true, "ring3 TestTutorial trixie": false} {
-		j := &job{name: name, group: hostGroup, dir: ring3, release: "trixie"}
+	for name, want := range map[string]bool{"hosts TestRoundTripOfTheWorkedExample trixie": true, "hosts TestTutorial trixie": false} {
+		j := &job{name: name, group: hostGroup, dir: hosts, release: "trixie"}
 		j.result.tests = []test{{name: "TestIt", action: "skip", reason: "runs on bookworm only"}}
 		if r.failed(j) != want {
 			t.Errorf("%s has failed: %t, want %t", name, !want, want)

@@ -1,6 +1,6 @@
 //go:build realhost
 
-// tools/tests/ring3 runs these as root on a host that it throws away, with a flat repository /srv/repo that carries gyrum-prober in the
+// tools/tests/hosts runs these as root on a host that it throws away, with a flat repository /srv/repo that carries gyrum-prober in the
 // versions 1.0-1, 1.1-1, 2.0~rc1-1 and 2.0-1, tiny-a, tiny-b (depends on tiny-a), tiny-virtual-provider (provides
 // tiny-virtual) and tiny-conf (with the configuration file /etc/tiny-conf.conf).
 

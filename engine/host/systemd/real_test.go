@@ -1,6 +1,6 @@
 //go:build realhost
 
-// tools/tests/ring3 runs these as root on a host that it throws away.
+// tools/tests/hosts runs these as root on a host that it throws away.
 
 package systemd
 

@@ -33,7 +33,7 @@ func TestTestsAdoptThroughAHelper(t *testing.T) {
 			t.Errorf("%s calls %s); use adoptAll or adoptSome", file, call)
 		}
 		runsCommands := strings.HasSuffix(file, ".txtar") || strings.HasPrefix(file, "tools/") && !strings.Contains(string(text), "realhost") &&
-			!strings.HasPrefix(file, "tools/tests/ring3/")
+			!strings.HasPrefix(file, "tools/tests/hosts/")
 		for _, command := range asCommand.FindAllString(string(text), -1) {
 			isExpectedToFail := strings.HasSuffix(file, ".txtar") && strings.HasPrefix(command, " ")
 			if runsCommands && !isExpectedToFail && !writesNoRoles.MatchString(command) {

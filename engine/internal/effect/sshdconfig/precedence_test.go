@@ -12,7 +12,7 @@ func loadAll(text, options string) (*Directives, error) {
 	}, options)
 }
 
-// TestUbuntuDefaults in tools/tests/ring3 lets sshd judge generated files.
+// TestUbuntuDefaults in tools/tests/hosts lets sshd judge generated files.
 func TestOverriding(t *testing.T) {
 	for text, want := range map[string]int{ // the line that wins over the last one
 		"K a\nk b": 1, "K yes\nK=YES": 0, "K /a\nK /A": 1, "Port 1\nPort 2": 0, "PermitRootLogin without-password\nPermitRootLogin prohibit-password": 0,

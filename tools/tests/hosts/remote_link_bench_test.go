@@ -1,0 +1,175 @@
+package hosts
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+const (
+	linkRoundTrip      = 50 * time.Millisecond
+	linkBytesPerSecond = 20e6 / 8
+)
+
+// lane is one direction of a slow link, which all connections share.
+type lane struct {
+	mu   sync.Mutex
+	free time.Time
+	sent int
+}
+
+// departure reserves the lane for some bytes, and returns when the last of them leaves.
+func (l *lane) departure(size int) time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if now := time.Now(); l.free.Before(now) {
+		l.free = now
+	}
+	l.free = l.free.Add(time.Duration(float64(size) / linkBytesPerSecond * float64(time.Second)))
+	l.sent += size
+	return l.free
+}
+
+func (l *lane) total() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.sent
+}
+
+// carry copies one direction of a connection, and then closes it.
+func (l *lane) carry(to, from net.Conn) {
+	type packet struct {
+		data    []byte
+		arrival time.Time
+	}
+	underWay := make(chan packet, 64)
+	go func() {
+		defer close(underWay)
+		for {
+			data := make([]byte, 16<<10)
+			n, err := from.Read(data)
+			if err != nil {
+				return
+			}
+			underWay <- packet{data: data[:n], arrival: l.departure(n).Add(linkRoundTrip / 2)}
+		}
+	}()
+	for p := range underWay {
+		time.Sleep(time.Until(p.arrival))
+		to.Write(p.data) // after an error, the other direction ends the connection
+	}
+	to.Close()
+}
+
+// slowLink connects a controller with the sshd of its hosts.
+type slowLink struct{ up, down lane }
+
+func (s *slowLink) relay(listener net.Listener, host *managed) {
+	for {
+		client, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		go func() {
+			time.Sleep(linkRoundTrip) // TCP's handshake
+			server, err := host.Dial("127.0.0.1:22")
+			if err != nil {
+				client.Close()
+				return
+			}
+			go s.down.carry(client, server)
+			s.up.carry(server, client)
+		}()
+	}
+}
+
+// BenchmarkOverSSHOnASlowLink prints how long a role with 20 files takes when all connections share one slow link.
+func BenchmarkOverSSHOnASlowLink(b *testing.B) {
+	const hostCount, rounds = 10, 5
+	recipe := realhost.WithArchive()
+	controller := bootSSH(b, "c", recipe, nil)
+	link := &slowLink{}
+	var hosts []*managed
+	config := "User nopw\nHostName 127.0.0.1\n"
+	for i := range hostCount {
+		name, port := fmt.Sprint("h", i), 2200+i
+		host := bootSSH(b, name, recipe, nil)
+		host.Write("/etc/ssh/keys", controller.Shell("cat /etc/ssh/keys")+"\n")
+		host.Shell("umount /var/cache/gyrum; systemd-run -q --wait loginctl enable-linger nopw\n" +
+			"sed -i /^Kex/d /etc/ssh/sshd_config.d/test.conf; systemctl restart ssh")
+		go link.relay(controller.Listen(fmt.Sprint("127.0.0.1:", port)), host)
+		config += fmt.Sprintf("Host %s\nPort %d\n", name, port)
+		controller.put("hosts/"+name+".yaml", "name: "+name+"\nroles: [t]\n")
+		hosts = append(hosts, host)
+	}
+	controller.Write("/home/op/.ssh/config", config)
+	version := 0
+	changeOneFile := func() {
+		version++
+		resources := fileWith("/srv/f0", fmt.Sprint("version ", version))
+		for i := 1; i < 20; i++ {
+			resources += fileWith(fmt.Sprint("/srv/f", i), "text")
+		}
+		controller.resources(resources)
+	}
+	changeOneFile()
+	controller.operator(0, "gyrum ssh apply 'host:h*' --auto-confirm")
+
+	fmt.Println("| hosts | task | time | against the login | sent |\n|---:|---|---:|---:|---:|")
+	for _, count := range []int{1, hostCount} {
+		filter := "'host:h*'"
+		if count == 1 {
+			filter = "h0"
+		}
+		var logins []string
+		for i := range count {
+			logins = append(logins, fmt.Sprintf("ssh h%d sudo true &", i))
+		}
+		var login time.Duration
+		for _, task := range []struct {
+			name, command string
+			rounds        int
+			prepare       func()
+		}{
+			{"`ssh HOST sudo true`", strings.Join(logins, " ") + " wait", rounds, func() {}},
+			{"first contact", "gyrum ssh check " + filter, max(1, rounds/count), func() { controller.operator(0, "gyrum ssh remove "+filter+"; rm -rf ~/.cache/gyrum") }},
+			{"check", "gyrum ssh check " + filter, rounds, func() {}},
+			{"apply of one file", "gyrum ssh apply --auto-confirm --waves 100% " + filter, rounds, changeOneFile},
+		} {
+			var times []time.Duration
+			var sent int
+			for range task.rounds {
+				task.prepare()
+				before := link.up.total()
+				times = append(times, controller.timeOf(task.command))
+				sent = link.up.total() - before
+			}
+			slices.Sort(times)
+			median := times[len(times)/2]
+			if login == 0 {
+				login = median
+			}
+			fmt.Printf("| %d | %s | %.2f s | %.1f × | %.2f MB |\n", count, task.name, median.Seconds(), float64(median)/float64(login), float64(sent)/1e6)
+		}
+		controller.operator(0, "gyrum ssh apply 'host:h*' --auto-confirm")
+	}
+	for _, host := range hosts {
+		host.prints("cat /srv/f0", fmt.Sprint("version ", version))
+	}
+}
+
+// timeOf returns how long a command of the operator takes, without the time to enter the host.
+func (m *managed) timeOf(command string) time.Duration {
+	out := m.operator(0, `set -e; began=$(date +%s%N); { `+command+`; } >/dev/null 2>&1; echo $(($(date +%s%N) - began))ns`)
+	took, err := time.ParseDuration(strings.TrimSpace(out))
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	return took
+}

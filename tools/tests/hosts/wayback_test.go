@@ -1,0 +1,98 @@
+package hosts
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// addAdministrator adds a user with a key and a sudo rule, so that other people's logins are not the last way in.
+func (m *managed) addAdministrator() {
+	m.Shell(`useradd -m -s /bin/sh chief; mkdir -p /etc/sudoers.d ~chief/.ssh
+		echo 'chief ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/chief; echo 'ssh-ed25519 ` + keyOf("chief") + `' >~chief/.ssh/authorized_keys`)
+}
+
+func TestPruningAndUndoMeetFailures(t *testing.T) {
+	t.Parallel()
+	realhost.OneRelease(t)
+	recipe := realhost.WithArchive()
+	recipe.Installed = []string{"openssh-server", "sudo", "nginx", "curl"}
+	host := bootSSH(t, "t", recipe, nil)
+	host.Shell("systemctl restart nginx")
+	const apply, check = "/opt/gyrum/gyrum apply --catalog /c --auto-confirm", "/opt/gyrum/gyrum check --catalog /c"
+	const kept = "- {type: file, path: /etc/kept, content: x}\n"
+	story := func(name string, run func(m *managed)) {
+		host.sshCase(name, func(m *managed) {
+			m.put("catalog.yaml", "prune: true\nundo_on: outage\nid: test\n")
+			run(m)
+		})
+	}
+
+	story("a site is renamed with a typo", func(m *managed) {
+		site := func(name, end string) string {
+			return fmt.Sprintf("- {type: directory, path: /srv/%s}\n- {type: file, path: /srv/%[1]s/index.html, content: %[1]s}\n"+
+				"- {type: file, path: /etc/nginx/conf.d/%[1]s.conf, content: 'server { listen 8080 default_server; root /srv/%[1]s%s }'}\n", name, end) +
+				"- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
+		}
+		m.resources(site("old", ";"))
+		m.exits(0, m.Try(apply))
+		m.resources(site("new", ""))
+		if out := m.says(1, "gyrum ssh apply --auto-confirm"); strings.Count(out, "would not") != 1 {
+			m.t.Errorf("the error is not printed once:\n%s", out)
+		}
+		m.prints("systemctl restart nginx; curl -s localhost:8080", "old")
+		m.resources(site("new", ";"))
+		m.exits(0, m.Try(apply))
+		m.prints("curl -s localhost:8080; ls /srv/old /etc/nginx/conf.d/old.conf 2>/dev/null || true", "new")
+	})
+
+	host.Write("/etc/app.conf", "pid /run/app.pid; daemon off; events {} http { server { listen 8081; return 200 app; } }\n")
+	unit := func(name, command, more string) string {
+		return fmt.Sprintf("- {type: file, path: /etc/systemd/system/%s.service, content: \"[Service]\\nExecStart=%s\\nRestart=always\\n\"}\n"+
+			"- {type: systemd_unit, name: %[1]s.service, state: started%[3]s}\n", name, command, more)
+	}
+	const serve, crashLate = "/usr/sbin/nginx -c /etc/app.conf", "/bin/sh -c 'sleep 4; exit 1'"
+	story("a unit is renamed with a wrong command", func(m *managed) {
+		m.resources(unit("app", serve, ""))
+		m.exits(0, m.Try(apply))
+		m.resources(unit("shop", "/bin/false", ""))
+		m.says(1, "gyrum ssh apply --auto-confirm", "what it had pruned is back", "systemd_unit:app.service")
+		m.prints("curl -s localhost:8081", "app")
+		m.says(0, "gyrum ssh undo --auto-confirm")
+		m.prints("curl -s localhost:8081; ls /etc/systemd/system/shop.service 2>/dev/null || true", "app")
+	})
+	story("a service exits after four seconds", func(m *managed) {
+		m.resources(unit("app", crashLate, ""))
+		m.exits(1, m.Try(apply), "and was undone")
+		m.prints("curl -s localhost:8081", "app")
+	})
+	story("the old version fails its probe", func(m *managed) {
+		m.resources(unit("app", serve, ", health: {tcp: 8081, timeout: 3s}"))
+		m.exits(0, m.Try(apply))
+		m.Shell("sed -i s/8081/8082/ /etc/app.conf")
+		m.resources(unit("app", "/bin/false", ""))
+		m.exits(1, m.Try(apply), "8081", "its undo has failed")
+	})
+
+	story("an edit of a job was overwritten", func(m *managed) {
+		m.resources(kept + "- {type: cron_job, name: nightly, schedule: '@daily', command: /bin/true}")
+		m.exits(0, m.Try(apply))
+		m.Shell("echo '# by hand' >>/etc/cron.d/nightly")
+		m.exits(0, m.Try(apply))
+		m.resources(kept)
+		m.exits(0, m.Try(apply))
+		m.Shell("test ! -e /etc/cron.d/nightly")
+	})
+	story("a key is added, undone and deleted", func(m *managed) {
+		m.Shell(`sed -i 's|/etc/ssh/keys|.ssh/authorized_keys /etc/ssh/keys|' /etc/ssh/sshd_config.d/test.conf
+			useradd -m ann; install -d -o ann -m 700 ~ann/.ssh; echo 'ssh-ed25519 ` + keyOf("own") + `' | install -o ann -m 600 /dev/stdin ~ann/.ssh/authorized_keys`)
+		m.resources(kept + "- {type: ssh_key, user: ann, name: guest, key: 'ssh-ed25519 " + keyOf("guest") + "'}")
+		m.exits(0, m.Try(apply))
+		m.Shell("/opt/gyrum/gyrum undo last --auto-confirm")
+		m.resources(kept)
+		m.Shell("/opt/gyrum/gyrum cleanup --catalog /c --auto-confirm")
+		m.saysNot(m.Shell(apply+" 2>&1; "+check+" 2>&1"), "authorized_keys")
+	})
+}
