@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -86,8 +87,10 @@ func lastCommitBeforeSpan(ctx context.Context) (base, error) {
 }
 
 // changedFiles returns the files that differ from a commit, including those that are not committed.
+// It leaves out a file that has only moved, even into a package of another name.
 func changedFiles(ctx context.Context, commit string) ([]string, error) {
-	tracked, err := git(ctx, "diff", "--name-only", "-z", "--no-renames", "--diff-filter=d", commit, "--")
+	counts, err := git(ctx, "diff", "--numstat", "-z", "--find-renames", "--ignore-matching-lines=^package [a-z0-9_]*$",
+		"--diff-filter=d", commit, "--")
 	if err != nil {
 		return nil, err
 	}
@@ -95,5 +98,17 @@ func changedFiles(ctx context.Context, commit string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return strings.FieldsFunc(tracked+untracked, func(r rune) bool { return r == 0 }), nil
+
+	files := strings.FieldsFunc(untracked, func(r rune) bool { return r == 0 })
+	for _, entry := range numstatEntry.FindAllStringSubmatch(counts, -1) {
+		hasOnlyMoved := strings.HasPrefix(entry[0], "0\t0\t\x00")
+		if !hasOnlyMoved {
+			files = append(files, entry[1])
+		}
+	}
+	return files, nil
 }
+
+// numstatEntry matches what git diff --numstat -z prints for a file: the added and the deleted
+// lines, the earlier name if it has moved, and the name, which is the submatch.
+var numstatEntry = regexp.MustCompile(`[-0-9]+\t[-0-9]+\t(?:\x00[^\x00]+\x00)?([^\x00]+)\x00`)

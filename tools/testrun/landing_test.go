@@ -147,6 +147,31 @@ func TestTheHistoryShowsWhichTestsHaveChanged(t *testing.T) {
 	}
 }
 
+func TestAFileThatHasOnlyMovedHasNotChanged(t *testing.T) {
+	enterNewRepository(t)
+	source := func(pkg, name string) string {
+		return "package " + pkg + "\n\n" + strings.Repeat("// A line of "+name+".\n", 20)
+	}
+	write(t, "old/moved_test.go", source("old", "moved"))
+	write(t, "old/edited_test.go", source("old", "edited"))
+	write(t, "old/testdata/script", "true\n")
+	write(t, "other/stays_test.go", source("other", "stays"))
+	before := commitAt(t, 0)
+
+	mustGit(t, "mv", "old", "new")
+	write(t, "new/moved_test.go", source("new", "moved"))
+	write(t, "new/edited_test.go", source("new", "edited")+"func TestMore() {}\n")
+	write(t, "new/testdata/binary file", "\x00")
+	write(t, "other/stays_test.go", source("other", "stays")+"func TestMore() {}\n")
+	commitAt(t, 1)
+
+	got, err := changedFiles(t.Context(), before)
+	want := []string{"new/edited_test.go", "new/testdata/binary file", "other/stays_test.go"}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("%q have changed, want %q: %v", got, want, err)
+	}
+}
+
 func TestTheCommitOrAVariableChoosesTheShare(t *testing.T) {
 	enterNewRepository(t)
 	chosen := map[part]bool{}
