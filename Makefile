@@ -10,8 +10,7 @@ SUITE         ?= quick
 
 # sudo drops Go's default location from PATH, and ordinary users lack the sbin directories.
 export PATH := $(PATH):/usr/local/go/bin:/usr/sbin:/sbin
-# The programs are built with -trimpath. Using it everywhere compiles each package once.
-export GOFLAGS += -trimpath -buildvcs=false
+export GOFLAGS := $(shell . scripts/env.sh; echo "$$GOFLAGS")
 export CGO_ENABLED = 0
 # Rarer garbage collection saves the compiler and the tests much CPU time.
 export GOGC ?= 300

@@ -1,5 +1,6 @@
 # Functions for the scripts in this directory, which run in the root of the repository.
 
+. scripts/env.sh
 : "${GO:=go}"
 
 # step TEXT announces the next step.

@@ -48,7 +48,7 @@ func TestWhatIsMadeWorks(t *testing.T) {
 		for _, args := range [][]string{{"vet", "./" + name}, {"test", "./" + name}} {
 			run(t, root, nil, args...)
 		}
-		run(t, root, []string{"GOOS=wasip1", "GOARCH=wasm"}, "build", "./"+name)
+		run(t, root, []string{"GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=-trimpath"}, "build", "./"+name)
 		for file, want := range map[string]string{
 			r.Record:             "Status: Draft · Date: 2026-12-01",
 			"cue/types.cue":      "\n\t" + name + ": {\n",
@@ -66,7 +66,7 @@ func run(t *testing.T, root string, env []string, args ...string) {
 	t.Helper()
 	cmd := exec.Command("go", args...)
 	cmd.Dir = filepath.Join(root, "plugins")
-	cmd.Env = append(append(os.Environ(), "GOWORK=off", "GOFLAGS=-trimpath"), env...)
+	cmd.Env = append(append(os.Environ(), "GOWORK=off"), env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go %v: %v\n%s", args, err, out)
 	}
