@@ -52,7 +52,8 @@ install: build ## Install gyrum (PREFIX, DESTDIR)
 
 ##@ Test
 
-test: modules build ## Run the unit tests, the command-line tests, and the main job on one real host (SUITE)
+test: modules ## Run the unit and command-line tests without the hub, and the main job on one real host (SUITE)
+	@scripts/build $(if $(filter quick,$(SUITE)),without-hub)
 	@scripts/test $(SUITE)
 
 test-all: modules build ## Run the checks and every test once, in about an hour; a repeat resumes the run
@@ -65,8 +66,8 @@ test-deep: modules build ## Run the rest, for hours: the other Debian release, f
 modules: ## Download the Go modules that the tests need
 	@. scripts/lib.sh; ! command -v $(GO) >/dev/null || for module in $(MODULES); do retry env GOWORK=off $(GO) -C $$module mod download || exit 1; done
 
-unit: build ## Run the unit tests and the command-line tests, also the slow ones
-	@scripts/test unit
+unit: build ## Run the unit tests and the command-line tests, also the slow ones and those of the hub
+	@scripts/test unit hub
 
 authoring: build ## Test the tools for catalog authors: cue, pre-commit, editors
 	@scripts/test authoring

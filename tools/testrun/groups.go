@@ -47,7 +47,10 @@ var hostPackages = []string{harness, hosts, packaging, upgrade, "tools/tests/hos
 var splitPackages = []string{hosts, packaging}
 
 // product is what make test runs under -short.
-var product = []string{"cmd/gyrum", "cmd/gyrum-hub", "engine", "plugins", "cue", "bundle", "fleet", "internal", "tools/tests/claims"}
+var product = []string{"cmd/gyrum", "engine", "plugins", "cue", "bundle", "internal", "tools/tests/claims"}
+
+// hub is the rest of the product. make test leaves it out, and so need not compile the NATS server.
+var hub = []string{"cmd/gyrum-hub", "fleet"}
 
 // groups has every test exactly once, except that the race detector, fuzz and full run tests of other groups in their own way.
 var groups = []*group{
@@ -92,6 +95,7 @@ var groups = []*group{
 		tests: []string{"TestPodmanRecipe", "TestAComposeProjectWithTheCurrentCompose"}, releases: lastRelease},
 	{name: "hosts", about: "all other tests on real hosts", tier: ci, packages: hostPackages},
 	{name: "unit", about: "unit and command-line tests", tier: quick, packages: product},
+	{name: "hub", about: "the unit tests of the hub and of the module fleet", tier: ci, packages: hub},
 	{name: "tools", about: "the manual and the repository's tools", tier: ci, packages: []string{"."}},
 	{name: "race", about: "the engine's concurrent packages under the race detector", tier: ci,
 		raced: []string{"engine/agent", "engine/apply", "engine/host", "fleet/member"}, shared: true},

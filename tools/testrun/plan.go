@@ -119,7 +119,11 @@ func compile(flags, dirs []string) command {
 
 // compiled returns the job that compiles the product and what its tests import.
 func (p *plan) compiled() *job {
-	return p.add("compile", preparation, compile([]string{"-test"}, product), p.primed())
+	dirs := product
+	if p.tier != quick {
+		dirs = slices.Concat(product, hub)
+	}
+	return p.add("compile", preparation, compile([]string{"-test"}, dirs), p.primed())
 }
 
 // primed returns the job that compiles the plugins into the cache that tests share. Without it, tests that start together would each

@@ -157,7 +157,7 @@ func enterSmallRepository(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, dir := range product {
+	for _, dir := range slices.Concat(product, hub) {
 		write(t, dir+"/p.go", "package p\n")
 	}
 }

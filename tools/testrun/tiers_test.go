@@ -94,6 +94,23 @@ func TestBatchesKeepEveryPackage(t *testing.T) {
 	}
 }
 
+func TestOnlyMakeTestLeavesOutTheHub(t *testing.T) {
+	packages := repositoryPackages(t)
+	for tier, want := range map[string]bool{"quick": false, "ci": true, "all": true} {
+		var arguments []string
+		for _, j := range jobsOfTier(t, packages, tier, 1) {
+			arguments = append(arguments, j.command.args...)
+		}
+
+		for _, pattern := range []string{"./cmd/gyrum-hub/...", "./cmd/gyrum-hub/internal/broker", "./fleet/approval"} {
+			got := slices.Contains(arguments, pattern)
+			if got != want {
+				t.Errorf("the tier %s has %s: %t, want %t", tier, pattern, got, want)
+			}
+		}
+	}
+}
+
 func TestAFailureIsShownIfAnotherPackageHasTheSameTest(t *testing.T) {
 	_, output := readEvents([]byte(`{"Action":"output","Package":"a","Test":"TestX","Output":"the reason\n"}
 {"Action":"fail","Package":"a","Test":"TestX"}
