@@ -1,5 +1,5 @@
 role: hello
-version: 3
+version: 1
 resources:
   - {type: package, name: nginx}
   - {type: file, path: /srv/hello/index.html, parents: true, content: "Hello!\n"}
