@@ -29,7 +29,7 @@ func TestALandingIsWithinItsBudget(t *testing.T) {
 	b := repositoryBudget(t)
 	faults := b.faults()
 	if len(faults) > 0 {
-		t.Errorf("%s:\n%s\nMeasure a job with scripts/test -measure -match=NAME GROUP. \"A landing\" in CONTRIBUTING.md explains the budgets.",
+		t.Errorf("%s:\n%s\nMeasure a job with scripts/test -measure -match=NAME GROUP. \"A landing\" in docs/dev/testing.md explains the budgets.",
 			costsFile, strings.Join(faults, "\n"))
 	}
 	for share := core; share <= b.costs.shares(); share++ {

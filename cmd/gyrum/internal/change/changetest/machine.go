@@ -87,7 +87,7 @@ func Plugins(t testing.TB) *plugin.Store {
 	if err != nil {
 		cache = t.TempDir()
 	}
-	store, err := engine.OpenPlugins(plugins.Modules(), filepath.Join(cache, "gyrum-package-tests"), nil) // see "Tests" in CONTRIBUTING.md
+	store, err := engine.OpenPlugins(plugins.Modules(), filepath.Join(cache, "gyrum-package-tests"), nil) // see docs/dev/testing.md
 	if err != nil {
 		t.Fatal(err)
 	}
