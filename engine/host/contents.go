@@ -111,7 +111,9 @@ func HasContent(system fsys.ReadFS, stateDir, p, digest string) (bool, error) {
 
 // ContentTest returns HasContent for many paths. It keeps their directories open until done is called.
 func ContentTest(system fsys.ReadFS, stateDir string) (has func(p, digest string) (bool, error), done func()) {
-	r := &Reader{own: files.Tree{FS: system, DirCache: &files.DirCache{}}, cfg: ReadConfig{StateDir: stateDir}}
+	own := files.Own(system)
+	own.DirCache = &files.DirCache{}
+	r := &Reader{own: own, cfg: ReadConfig{StateDir: stateDir}}
 	return r.hasContent, r.own.DirCache.Forget
 }
 
