@@ -220,6 +220,9 @@ func limitOf(t *testing.T, pid int, name string) string {
 
 // The process of a module must have limits, no environment, no inherited descriptors and no privileges.
 func TestAProcessHasWhatItNeeds(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root: has capabilities to give up")
+	}
 	secret, err := os.Open("/etc/passwd")
 	if err != nil {
 		t.Fatal(err)

@@ -242,6 +242,7 @@ func TestAnUndoRestoresTheFilesAndRestartsTheirService(t *testing.T) {
 }
 
 func TestACleanupRemovesOnlyUnmodifiedFiles(t *testing.T) {
+	changetest.NeedRoot(t)
 	onMachine(t, func(b *bench) {
 		dir := b.t.TempDir()
 		kept, edited, dropped := filepath.Join(dir, "kept"), filepath.Join(dir, "edited"), filepath.Join(dir, "dropped")

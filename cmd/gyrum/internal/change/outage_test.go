@@ -79,6 +79,7 @@ func TestEachPolicyIncludesTheOneBefore(t *testing.T) {
 }
 
 func TestWhatKeepsAnOutageFromBeingUndone(t *testing.T) {
+	changetest.NeedRoot(t)
 	synctest.Test(t, func(t *testing.T) {
 		store := changetest.Plugins(t)
 		for _, c := range fewerIfShort(t, []struct{ resource, objection string }{
@@ -184,6 +185,7 @@ func (b *bench) declareKey(settings, key string, more ...string) {
 }
 
 func TestAReplacedKeyIsKeptUntilTheVerdict(t *testing.T) {
+	changetest.NeedRoot(t)
 	onMachine(t, func(b *bench) {
 		b.declareKey(onOutage, "the first key")
 		b.do(apply()).want(drift.ExitOK)
@@ -203,6 +205,7 @@ func TestAReplacedKeyIsKeptUntilTheVerdict(t *testing.T) {
 }
 
 func TestTheRecommendedUndoStillHasTheKeyAfterTheNewLogin(t *testing.T) {
+	changetest.NeedRoot(t)
 	onMachine(t, func(b *bench) {
 		b.declareKey("", "the first key")
 		b.do(apply()).want(drift.ExitOK)

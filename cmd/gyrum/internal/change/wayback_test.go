@@ -171,6 +171,7 @@ func TestPruningStopsAProjectAndKeepsItsContainers(t *testing.T) {
 }
 
 func TestPruningSparesAFileThatAnUndoCouldNotRestore(t *testing.T) {
+	changetest.NeedRoot(t)
 	onServer(t, annsRule, func(b *bench) {
 		b.setSecret("the only copy")
 		b.converge(prunes, `- {type: file, path: /etc/app/tls.key, mode: "0600", content: {secret_ref: "file:/etc/secret"}}`+"\n")
@@ -259,6 +260,7 @@ func TestTheUndoOfARefusedApplyNamesTheChangeBeforeIt(t *testing.T) {
 }
 
 func TestAnUndoThatLeavesAFileDoesNotBreakItsService(t *testing.T) {
+	changetest.NeedRoot(t)
 	onServer(t, annsRule, func(b *bench) {
 		const plain = changetest.Sites + "/plain.conf"
 		secret := "- {type: file, path: " + changetest.Sites + `/secret.conf, mode: "0600", content: {secret_ref: "file:/etc/secret"}}` + "\n"
@@ -299,6 +301,7 @@ func TestAUnitThatAnUndoHasOnlyEnabledIsPruned(t *testing.T) {
 }
 
 func TestAKeyWhoseRevocationWasUndoneIsPruned(t *testing.T) {
+	changetest.NeedRoot(t)
 	onServer(t, annsRule, func(b *bench) {
 		appendTo(b.Machine, annsKeys, publicKey("own")+"\n")
 		key := lines(entry{kind: "guest", name: "red"})
@@ -406,6 +409,7 @@ func TestAnEarlierVersionOfAProgramDoesNotReturnByItself(t *testing.T) {
 }
 
 func TestAnUndoNamesTheAccessAndTheSecretsThatComeBack(t *testing.T) {
+	changetest.NeedRoot(t)
 	onServer(t, annsRule, func(b *bench) {
 		env := func(level string) string {
 			return `- {type: env, path: /etc/app/env, vars: {LEVEL: ` + level + `, TOKEN: {secret_ref: "file:/etc/secret"}}}` + "\n"

@@ -11,6 +11,7 @@ import (
 )
 
 func TestOnlyDataWithoutABackupIsADifference(t *testing.T) {
+	needRoot(t)
 	files := debian()
 	maps.Copy(files, map[string]string{
 		"/srv/site/page": "1", "/srv/site/cache/x": "1", "/srv/site2/page": "1", "/srv/link": "->site2",

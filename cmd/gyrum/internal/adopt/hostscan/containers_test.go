@@ -36,6 +36,7 @@ func withDocker(t *testing.T, more map[string]string, d inventory.Docker) *Inven
 }
 
 func TestAComparisonKnowsProjects(t *testing.T) {
+	needRoot(t)
 	const volume = "/var/lib/docker/volumes/shop_db/_data"
 	declared := map[string]string{"/opt/shop/compose.yaml": "services:", "/opt/shop/seed/a": "declared"}
 	files := map[string]string{volume + "/rows": "12345", "/var/lib/docker/overlay2/layer": "x", "/opt/shop/uploads/a": "123", "/etc/stacks/data/a": "1"}

@@ -15,6 +15,7 @@ var readableByOne = []byte{2, 0, 0, 0,
 	16, 0, 5, 0, 255, 255, 255, 255, 32, 0, 5, 0, 255, 255, 255, 255}
 
 func TestTheACLOfADirectoryIsComparedWhereverItIs(t *testing.T) {
+	needRoot(t)
 	take := func(dir string, withACL ...string) *Inventory {
 		root := t.TempDir()
 		for _, path := range []string{dir + "/below", "/proc/net", "/var/lib/dpkg"} {

@@ -83,7 +83,16 @@ func compareWith(live, rebuilt *Inventory, accepted map[string]string) (*Compari
 	return c, strings.Join(ids, ", ")
 }
 
+// needRoot skips a test whose directories must have the default owner, which is root.
+func needRoot(t *testing.T) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		t.Skip("needs root: a directory of another user is a difference")
+	}
+}
+
 func TestEachChangeOfAFileIsOneEntryOrSilent(t *testing.T) {
+	needRoot(t)
 	rebuilt := inventoryOf(t, debian(), nil)
 	for _, c := range [][3]string{
 		{"/etc/web/web.conf", "edited", "web file:/etc/web/web.conf"},

@@ -95,6 +95,14 @@ func Plugins(t testing.TB) *plugin.Store {
 	return store
 }
 
+// NeedRoot skips a test in which a machine reads secrets, or writes root's files to the real disk.
+func NeedRoot(t testing.TB) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		t.Skip("needs root: uses secrets or files that belong to root")
+	}
+}
+
 // NewMachine returns a machine on which everything works.
 func NewMachine(t testing.TB, store *plugin.Store, name string) *Machine {
 	t.Helper()

@@ -111,6 +111,7 @@ func TestAResumedSoakEndsLikeAnUninterruptedOne(t *testing.T) {
 }
 
 func TestACleanupWaitsForAFailedHost(t *testing.T) {
+	changetest.NeedRoot(t)
 	fail := func(f *fleet) {
 		cleanupStory{}.begin(f)
 		f.declare(site(changetest.Broken))

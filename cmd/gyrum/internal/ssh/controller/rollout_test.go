@@ -332,6 +332,7 @@ func TestARepeatFinishesARollout(t *testing.T) {
 }
 
 func TestAnUndoCoversWhatAnEarlierRunHasLeftUnloaded(t *testing.T) {
+	changetest.NeedRoot(t)
 	network := func(f *fleet, content string) { edit{file: networkSource, content: content}.begin(f) }
 	crash := func(f *fleet) {
 		f.once("a", "after an action", f.hosts["a"].kill)
@@ -460,6 +461,7 @@ func TestAnUndoTakesBackOneRollout(t *testing.T) {
 }
 
 func TestACleanupFollowsTheSameOrder(t *testing.T) {
+	changetest.NeedRoot(t)
 	withFleet(t, func(f *fleet) {
 		dir := f.t.TempDir() // a cleanup examines files on the disk
 		for _, name := range f.names {

@@ -74,6 +74,7 @@ type scene struct {
 // point, each accident and each detour occurs. Under -short, it chooses a story of each kind, and leaves out most points.
 // everyscene_test.go plays each accident at each point of each story.
 func TestSimulatedRollouts(t *testing.T) {
+	changetest.NeedRoot(t)
 	random := seed.Rand(t)
 	names := storyNames()
 	choose := sample
