@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/tool"
 )
 
 // keepOwner declares a package's directory that belongs to another account than root. Nothing shows
@@ -36,8 +37,9 @@ func (p *proposal) followParentOwners(r *Role) {
 		}
 
 		r.Resources[i].Set("owner", owner)
-		r.Notes = append(r.Notes, x.path()+" belongs to root, but "+owner+" could replace it, so gyrum cannot "+
-			"manage its content; the role gives it to "+owner+", or you can give its parents to root")
+		r.Notes = append(r.Notes, x.path()+" belongs to root, but "+owner+" could replace it, so checks fail. "+
+			"On the adopted host, give its parents to root and adopt again, or give it to "+owner+
+			" as the role does: chown -h "+tool.ShellQuote(owner)+" "+tool.ShellQuote(x.path()))
 	}
 }
 

@@ -25,11 +25,13 @@ var rebuiltByTest = []string{
 var plantedWarnings = map[string]string{
 	"TestMariaDBConfirmsUsersAndDatabases":  "which this type does not manage",
 	"TestADryRunAndAdoptReadDatabasesAlike": "line 1 decides in place of line",
+	"TestOneApplyRebuildsADrawnServer":      "timer.d/never.conf", // from quietTimers
 }
 
 var (
 	adoptCommand = regexp.MustCompile(`\bgyrum (ssh )?adopt\b`)
 	warning      = regexp.MustCompile(`(?i)\bwarn(ing|ings)?\b`)
+	advisedChown = regexp.MustCompile(`(?m)\bnote: .*: (chown -h .*)$`)
 )
 
 // adopts reports whether a command may write roles from a host. A playbook is no host.
@@ -83,6 +85,7 @@ func (h *Host) adopt(env []string, stdin string, command []string) Result {
 			continue
 		}
 		a := adoption{host: h, shell: command[:at], env: env, dir: words[0], args: words[1:]}
+		a.followAdvice(r.Stdout)
 		a.expectQuiet()
 		if !slices.Contains(rebuiltByTest, h.testName()) {
 			a.expectConvergence()
@@ -134,6 +137,23 @@ func (a adoption) isOfWholeHost() bool {
 func (a adoption) run(script string) Result {
 	enter := "set -e; cd " + tool.ShellQuote(a.dir) + "; cd " + tool.ShellQuote(cmp.Or(a.flag("--catalog"), ".")) + "; "
 	return a.host.exec(context.Background(), "", a.env, append(slices.Clone(a.shell), enter+script))
+}
+
+// followAdvice runs the commands on the adopted host that adopt's output requires before a check.
+func (a adoption) followAdvice(output string) {
+	t := a.host.t
+	t.Helper()
+	for _, match := range advisedChown.FindAllStringSubmatch(output, -1) {
+		command := match[1]
+		if a.isOverSSH() {
+			command = "ssh " + a.args[2] + " " + tool.ShellQuote(command)
+		}
+
+		r := a.run(command)
+		if r.Code != 0 {
+			t.Errorf("the advice of adopt fails: %s", r)
+		}
+	}
 }
 
 func (a adoption) expectQuiet() {
