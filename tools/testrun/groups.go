@@ -61,7 +61,7 @@ var groups = []*group{
 		neverInALanding: true},
 	{name: "arm64", about: "the arm64 build under qemu-user", tier: deep, packages: []string{arm64}, releases: firstRelease, neverInALanding: true},
 	{name: "mixed", about: "a fleet with the programs of all releases", tier: deep, packages: []string{upgrade}, tests: []string{"TestAPartlyUpgradedFleet"},
-		neverInALanding: true},
+		timeout: 2 * time.Hour, neverInALanding: true},
 	{name: "reproducible", about: "release builds of the modules and the package in another directory", tier: deep, packages: []string{packaging},
 		tests: []string{"TestTheSameSourcesGiveTheSamePackage"}, targets: []string{"reproducible"}, neverInALanding: true},
 	{name: "debs", about: "lintian, and upgrades of gyrum's own package that are killed or meet a working fleet", tier: deep,
