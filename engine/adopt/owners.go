@@ -38,7 +38,7 @@ func (p *proposal) followParentOwners(r *Role) {
 
 		r.Resources[i].Set("owner", owner)
 		r.Notes = append(r.Notes, x.path()+" belongs to root, but "+owner+" could replace it, so checks fail. "+
-			"On the adopted host, give its parents to root and adopt again, or give it to "+owner+
+			"On the adopted host, give its parents to root and adopt again, or inspect it and give it to "+owner+
 			" as the role does: chown -h "+tool.ShellQuote(owner)+" "+tool.ShellQuote(x.path()))
 	}
 }
