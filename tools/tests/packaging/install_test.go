@@ -92,6 +92,16 @@ func TestAPackageComesAndGoes(t *testing.T) {
 			t.Errorf("purge leaves %s", strings.Join(left, "\n"))
 		}
 	})
+	in("purge on a host of gyrum ssh", func(t *testing.T, h *realhost.Host) {
+		const state = "/var/lib/gyrum/ssh /var/lib/gyrum/runs /var/lib/gyrum-debs"
+		h.Shell("dpkg --unpack " + file(newer) + "; mkdir -p " + state)
+
+		said := h.Shell("dpkg --purge gyrum 2>&1")
+		if !strings.Contains(said, "needs its journal") {
+			t.Errorf("purge does not say what remains: %s", said)
+		}
+		h.Shell("rmdir " + state + " /var/lib/gyrum")
+	})
 	in("the hub's configuration", theHubKeepsItsConfiguration)
 }
 
