@@ -55,4 +55,19 @@ func TestAnArchiveWorksWithoutGo(t *testing.T) {
 	if damaged.Code == 0 || !strings.Contains(damaged.Stdout, "FAILED") {
 		t.Errorf("a damaged archive: %s", damaged)
 	}
+
+	for name, change := range map[string]string{
+		"another version": "mv $archive gyrum_0.0.1_linux_${archive##*_}",
+		"no helper": "tar -xzf $archive; rm */lib/gyrum/gyrum-link; " +
+			"tar -c ${archive%.tar.gz} | gzip -1 >$archive",
+		"no program for other hosts": "touch ${archive%_*}_riscv64.tar.gz",
+	} {
+		h.Shell("rm -rf /wrong; cp -r /dist /wrong; cd /wrong; archive=$(echo *.tar.gz); " + change +
+			"; sha256sum ./*.tar.gz >SHA256SUMS")
+
+		wrong := try("lint", "/wrong")
+		if wrong.Code == 0 || !strings.Contains(wrong.Stderr, "has exited with 1, not with 0") {
+			t.Errorf("an archive with %s: %s", name, wrong)
+		}
+	}
 }
