@@ -17,13 +17,19 @@ func TestATagPublishesItsFiles(t *testing.T) {
 		mkdir $W/bin; printf '#!/bin/sh\necho "gh $*"; cat\n' >$W/bin/gh; chmod +x $W/bin/gh`)
 
 	s.run(`cd $W/clone; fails packaging/assets v1.999.0`, "this commit has the version 1.999.0~rc.1")
-	s.run(`cd $W/clone; fails packaging/assets $TAG`, "its Go modules have no tags")
-	s.run(`cd $W/clone; git tag engine/$TAG; packaging/assets $TAG; packaging/try-archive lint dist`,
-		"gyrum 1.999.0~rc.1\n")
+	s.run(`cd $W/clone; packaging/module-commit $TAG >$W/derived
+		for module in $(sed '1d; /^engine$/d' $W/derived); do git tag $module/$TAG $(head -1 $W/derived); done
+		fails packaging/assets $TAG`, "the Go module engine has no tag")
+	s.run(`cd $W/clone; git tag engine/$TAG $(head -1 $W/derived)
+		echo >>README.md; git commit -qam "a fix"; git tag -f $TAG
+		fails packaging/assets $TAG`, "has other sources")
+	s.run(`cd $W/clone; git reset -q --hard HEAD^; git tag -f $TAG
+		packaging/assets $TAG; packaging/try-archive lint dist`, "gyrum 1.999.0~rc.1\n")
 
 	const publish = `cd $W/clone; PATH=$W/bin:$PATH; `
 	s.run(publish+`packaging/publish $TAG dist | tee $W/published; fails grep old $W/published`,
 		"gh release create v1.999.0-rc.1 --verify-tag", "--prerelease=true", "- A new thing.", " SHA256SUMS ",
 		"/gyrum_1.999.0.rc.1_amd64.deb", "/gyrum-hub_1.999.0.rc.1_amd64.deb", "/gyrum_1.999.0.rc.1_linux_amd64.tar.gz")
+	s.run(publish+`fails packaging/publish v1.999.0 dist`, "dist has another version")
 	s.run(publish+`echo >>dist/gyrum_1.999.0.rc.1_amd64.deb; fails packaging/publish $TAG dist`, "FAILED")
 }
