@@ -2,9 +2,11 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,15 +43,55 @@ func project(t *testing.T, edits []edit) string {
 	return dir
 }
 
-func TestEachKindOfBreak(t *testing.T) {
+// firstSnapshot returns the snapshot of the unchanged project.
+func firstSnapshot(t *testing.T) string {
 	if testing.Short() {
-		t.Skip("builds six programs")
+		t.Skip("builds several programs")
 	}
 	t.Setenv("GOWORK", "off")
-	snapshot := []string{filepath.Join(t.TempDir(), "v1")}
-	if err := run("record", project(t, nil), snapshot); err != nil {
+
+	first, err := inspect(project(t, nil))
+	if err != nil {
 		t.Fatal(err)
 	}
+
+	snapshot := filepath.Join(t.TempDir(), "v1")
+	err = first.save(snapshot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return snapshot
+}
+
+func TestASnapshotReplacesOnlyOneThatItCovers(t *testing.T) {
+	first := firstSnapshot(t)
+	dir := filepath.Dir(first)
+	second := filepath.Join(dir, "v2")
+	withoutFlag := project(t, []edit{{from: `"nats"`, to: `"broker"`}})
+	extended := project(t, []edit{{from: "func Close", to: "func New() {}\nfunc Close"}})
+
+	for _, step := range []struct{ name, source, snapshot, previous, refusal, kept string }{
+		{"a removed flag", withoutFlag, second, first, "flag gyrum-hub --nats", first},
+		{"no predecessor", extended, second, second, "no such file", first},
+		{"an addition", extended, second, first, "", second},
+		{"the same release again", extended, second, second, "", second},
+		{"that release without a flag of the first", withoutFlag, second, second, "flag gyrum-hub --nats", second},
+	} {
+		err := record(step.source, step.snapshot, step.previous)
+		isExpected := (err == nil) == (step.refusal == "") && strings.Contains(fmt.Sprint(err), step.refusal)
+		if !isExpected {
+			t.Errorf("%s: got %v, want the refusal %q", step.name, err, step.refusal)
+		}
+
+		kept, _ := filepath.Glob(dir + "/*")
+		if !slices.Equal(kept, []string{step.kept}) {
+			t.Fatalf("%s: the snapshots are %q, want only %s", step.name, kept, step.kept)
+		}
+	}
+}
+
+func TestEachKindOfBreak(t *testing.T) {
+	snapshot := firstSnapshot(t)
 
 	harmless := []edit{
 		{from: `Use: "check"`, to: `Use: "verify", Aliases: []string{"check"}`},
@@ -63,7 +105,7 @@ func TestEachKindOfBreak(t *testing.T) {
 		{from: "type Report struct {", to: "func New() {}\ntype Report struct {\nMore bool"},
 		{from: "func Help", to: "func Assist"},
 	}
-	if err := run("check", project(t, harmless), snapshot); err != nil {
+	if err := check(project(t, harmless), snapshot); err != nil {
 		t.Errorf("compatible changes: %v", err)
 	}
 
@@ -88,7 +130,7 @@ func TestEachKindOfBreak(t *testing.T) {
 		{"Read()", "Read(); Seek()", "Reader.Seek: added"},
 		{"engine/extra/", "engine/internal/extra/", "gyrum.ai/engine/extra: removed"},
 	}
-	err := run("check", project(t, harmful), snapshot)
+	err := check(project(t, harmful), snapshot)
 	for _, e := range harmful {
 		if err == nil || !strings.Contains(err.Error(), e.report) {
 			t.Errorf("%s to %s: want %q, got %v", e.from, e.to, e.report, err)

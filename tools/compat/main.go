@@ -1,8 +1,8 @@
 // Command compat records the public interface of a release, and reports what later sources break of it. scripts/compat runs it:
 //
-//	compat record SOURCE-DIR SNAPSHOT-DIR
+//	compat record SOURCE-DIR SNAPSHOT-DIR PREVIOUS-SNAPSHOT-DIR
 //	compat definitions SOURCE-DIR FILE
-//	compat check SOURCE-DIR SNAPSHOT-DIR...
+//	compat check SOURCE-DIR SNAPSHOT-DIR
 package main
 
 import (
@@ -10,43 +10,84 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
+const usage = `usage: compat check SOURCE-DIR SNAPSHOT-DIR
+       compat record SOURCE-DIR SNAPSHOT-DIR PREVIOUS-SNAPSHOT-DIR
+       compat definitions SOURCE-DIR FILE`
+
 func main() {
-	if len(os.Args) < 4 || !slices.Contains([]string{"check", "record", "definitions"}, os.Args[1]) {
-		fmt.Fprintln(os.Stderr, "usage: compat check|record|definitions SOURCE-DIR TARGET...")
+	args := os.Args[1:]
+	isCall := func(verb string, operands int) bool { return len(args) == 1+operands && args[0] == verb }
+
+	var err error
+	switch {
+	case isCall("check", 2):
+		err = check(args[1], args[2])
+	case isCall("record", 3):
+		err = record(args[1], args[2], args[3])
+	case isCall("definitions", 2):
+		err = recordDefinitions(args[1], args[2])
+	default:
+		fmt.Fprintln(os.Stderr, usage)
 		os.Exit(64)
 	}
-	if err := run(os.Args[1], os.Args[2], os.Args[3:]); err != nil {
+
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "compat:", err)
 		os.Exit(1)
 	}
 }
 
-func run(verb, source string, snapshots []string) error {
-	if verb == "definitions" {
-		return recordDefinitions(source, snapshots[0])
-	}
+// check returns an error that lists what the sources break of a snapshot.
+func check(source, snapshot string) error {
 	now, err := inspect(source)
 	if err != nil {
 		return err
 	}
-	if verb == "record" {
-		return now.save(snapshots[0])
+	return now.covers(snapshot)
+}
+
+// record replaces the previous snapshot with one of the sources, unless they break it. The newest
+// snapshot thus stands for all releases.
+func record(source, snapshot, previous string) error {
+	now, err := inspect(source)
+	if err != nil {
+		return err
 	}
-	var failures []error
-	for _, dir := range snapshots {
-		old, err := load(dir)
-		if err != nil {
-			return fmt.Errorf("%s: %w", dir, err)
-		}
-		if found := breaks(old, now); len(found) > 0 {
-			failures = append(failures, fmt.Errorf("incompatible with %s (see CONTRIBUTING.md):\n  %s", filepath.Base(dir), strings.Join(found, "\n  ")))
-		} else {
-			fmt.Printf("compatible with %s\n", filepath.Base(dir))
-		}
+
+	err = now.covers(previous)
+	isSameRelease := filepath.Clean(snapshot) == filepath.Clean(previous)
+	isRenewal := isSameRelease && errors.Is(err, errExportData)
+	isRefused := err != nil && !isRenewal
+	if isRefused {
+		return fmt.Errorf("nothing was recorded: %w", err)
 	}
-	return errors.Join(failures...)
+
+	err = now.save(snapshot)
+	if err != nil {
+		return err
+	}
+	if isSameRelease {
+		return nil
+	}
+	return os.RemoveAll(previous)
+}
+
+// covers returns an error unless the surface has all that a snapshot has.
+func (s *surface) covers(snapshot string) error {
+	old, err := load(snapshot)
+	if err != nil {
+		return fmt.Errorf("%s: %w", snapshot, err)
+	}
+
+	release := filepath.Base(snapshot)
+	found := breaks(old, s)
+	if len(found) > 0 {
+		return fmt.Errorf("incompatible with %s (see CONTRIBUTING.md):\n  %s", release, strings.Join(found, "\n  "))
+	}
+
+	fmt.Printf("compatible with %s\n", release)
+	return nil
 }

@@ -94,6 +94,9 @@ func (s *surface) save(dir string) error {
 	return errors.Join(os.WriteFile(filepath.Join(dir, surfaceFile), append(text, '\n'), 0o644), os.WriteFile(filepath.Join(dir, apiFile), api.Bytes(), 0o644))
 }
 
+// errExportData marks a snapshot whose export data this version of Go's tools cannot read.
+var errExportData = errors.New("record the release again")
+
 func load(dir string) (*surface, error) {
 	text, err := os.ReadFile(filepath.Join(dir, surfaceFile))
 	if err != nil {
@@ -112,7 +115,7 @@ func load(dir string) (*surface, error) {
 		}
 		p, err := gcexportdata.Read(bytes.NewReader(raw), files, imports, strings.TrimSuffix(entry.Name, ".x"))
 		if err != nil {
-			return nil, fmt.Errorf("%w; record the release again", err)
+			return nil, fmt.Errorf("%w; %w", err, errExportData)
 		}
 		s.api = append(s.api, p)
 	}

@@ -51,7 +51,7 @@ func continueRestoredHub(t *testing.T, h *realhost.Host, release string) {
 	}
 
 	contains(t, get("/infra/hosts/web-1"), "The host of the fixtures.")
-	if since(release, fifth) {
+	if since(release, "0.5.0") {
 		contains(t, get("/infra/hosts/web-1"), "A fixture.") // the description of its role
 	}
 

@@ -51,21 +51,24 @@ ran"`,
 		ls -di state/ssh/catalog-* | cmp before; test -z "$(find state/ssh -name 'job-*')"`,
 }
 
+// addedCases has the cases by the release whose archive was the first to have them.
+var addedCases = map[string]map[string]string{
+	"0.3.0": stateCases,
+	"0.4.0": fourthCases,
+	"0.5.0": fifthCases,
+	"0.6.0": sixthCases,
+	"0.7.0": seventhCases,
+}
+
 // continueCases opens the formats that came with 0.3.0 and later releases.
 func continueCases(t *testing.T, h *realhost.Host, release string) {
-	cases := maps.Clone(stateCases)
-	if since(release, fourth) {
-		maps.Copy(cases, fourthCases)
+	cases := map[string]string{}
+	for oldest, added := range addedCases {
+		if since(release, oldest) {
+			maps.Copy(cases, added)
+		}
 	}
-	if since(release, fifth) {
-		maps.Copy(cases, fifthCases)
-	}
-	if since(release, sixth) {
-		maps.Copy(cases, sixthCases)
-	}
-	if since(release, seventh) {
-		maps.Copy(cases, seventhCases)
-	}
+
 	files := archivedFiles(t, release)
 	for name, script := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -60,7 +60,7 @@ func TestCatalogsStayValid(t *testing.T) {
 
 func TestOnlyNewFeaturesAreBlocked(t *testing.T) {
 	t.Parallel()
-	f := unpack(t, first)
+	f := unpack(t, "0.1.0")
 	f.declare(
 		`{type: directory, path: SITE/new, OWNED}`,
 		`{type: file, path: SITE/new/file, content: applied, OWNED}`,
@@ -71,7 +71,7 @@ func TestOnlyNewFeaturesAreBlocked(t *testing.T) {
 	want := map[string]string{"directory": "undeclared_entries", "command": "path_exists", "download": "file_stat"}
 	for range 2 { // the second check finds the traces of the first
 		o := f.gyrum(1, "check -o json")
-		contains(t, o.all, "written for release "+versions[first])
+		contains(t, o.all, "written for release 0.1.0")
 		items := decode[drift.Report](t, o.stdout).Items
 		if len(items) != 5 {
 			t.Fatal(o.all)
@@ -105,7 +105,7 @@ func TestOnlyNewFeaturesAreBlocked(t *testing.T) {
 
 func TestExactLocks(t *testing.T) {
 	t.Parallel()
-	f := unpack(t, first)
+	f := unpack(t, "0.1.0")
 	f.edit(lockFile, `"lock": 1`, `"lock": 2, "exact": true`)
 	contains(t, f.gyrum(1, "check --replay srv/out/converged.tape").all, "the host was not checked")
 	f.gyrum(0, "lock")
@@ -120,7 +120,7 @@ func TestExactLocks(t *testing.T) {
 
 func TestStoredExactLock(t *testing.T) {
 	t.Parallel()
-	f := unpack(t, third)
+	f := unpack(t, "0.3.0")
 	const file, catalog = "srv/cases/exact/catalog/gyrum.lock", " --catalog srv/cases/exact/catalog"
 	stored, err := lock.Parse([]byte(f.read(file)))
 	if err != nil || !stored.Exact {
@@ -162,7 +162,7 @@ func TestSigningKeys(t *testing.T) {
 		t.Skip("each gyrum lock compiles the custom type")
 	}
 	t.Parallel()
-	f := unpack(t, first)
+	f := unpack(t, "0.1.0")
 	const lock, signature, catalog = "srv/custom/gyrum.lock", "plugins/x_note/apply.wasm.minisig", " --catalog srv/custom"
 	f.edit("srv/custom/host-roles/notes.yaml", "NOTES", f.path("srv/site"), "UID", "0", "GID", "0")
 	key := strings.Split(f.read("srv/custom/minisign.pub"), "\n")[1]

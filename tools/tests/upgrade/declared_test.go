@@ -43,7 +43,7 @@ func declaredFiles(t *testing.T) (all []state.File) {
 // placedName returns the name of a file together with that of its place, such as fleet/pool.json.
 func placedName(file state.File) string { return path.Join(placeNames[file.In], file.Name) }
 
-// isInFormats reports whether a pattern of any release, or of "next", ends in the name of a file.
+// isInFormats reports whether a pattern of any version ends in the name of a file.
 func isInFormats(file state.File) bool {
 	name := placedName(file)
 	depth := strings.Count(name, "/") + 1
@@ -68,7 +68,8 @@ func TestFormatsHaveAllStateFiles(t *testing.T) {
 		isForgotten := !isListed && reason == ""
 		hasStaleReason := isListed && reason != ""
 		if isForgotten {
-			t.Errorf(`formats lacks %s: list it under "next", or give the reason in unlistedFiles`, placedName(file))
+			t.Errorf("formats lacks %s: list it under the coming version, or give the reason in unlistedFiles",
+				placedName(file))
 		}
 		if hasStaleReason {
 			t.Errorf("formats has %s: remove it from unlistedFiles", placedName(file))

@@ -37,7 +37,7 @@ type reader struct {
 }
 
 func startReader(t *testing.T, release string) *reader {
-	program, err := oldrelease.Probe(repository, release, read(t, "testdata/probe.go.txt"))
+	program, err := oldrelease.Probe(repository, commits[release], read(t, "testdata/probe.go.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func startReader(t *testing.T, release string) *reader {
 			t.Error(err)
 		}
 	})
-	return &reader{t, versions[release], asking, json.NewDecoder(bufio.NewReader(answers))}
+	return &reader{t, release, asking, json.NewDecoder(bufio.NewReader(answers))}
 }
 
 func (r *reader) read(dir, host string) reading {
@@ -88,10 +88,9 @@ func TestReleasesAgreeOnCatalogs(t *testing.T) {
 	}
 	t.Parallel()
 	samples := collectSamples(t)
-	for _, release := range releases[1:] {
-		version := versions[release]
+	for _, version := range releases[1:] {
 		t.Run(version, func(t *testing.T) {
-			old, usable := startReader(t, release), 0
+			old, usable := startReader(t, version), 0
 			for _, s := range samples {
 				fitting := slices.IndexFunc(s.editions, func(e catalog.Edition) bool { return !compat.Before(version, e.Since) })
 				if fitting < 0 {
@@ -250,14 +249,14 @@ func resourcesIn(text string) []string {
 func TestTheCurrentVersionFollowsTheRecordedOnes(t *testing.T) {
 	t.Parallel()
 	newest := regexp.MustCompile(`(?m)^## ([0-9.]+)`).FindStringSubmatch(read(t, repository+"/CHANGELOG.md"))[1]
-	isRecorded := newest == versions[releases[len(releases)-1]]
+	isRecorded := newest == newestRelease
 	if !isRecorded && newest != compat.Current {
 		t.Errorf("set Current in internal/compat to %s", newest)
 	}
 	for _, release := range releases[1:] {
-		read(t, repository+"/engine/internal/manifest/schema/released/"+versions[release]+".json.gz")
-		if !compat.Before(versions[release], compat.Current) {
-			t.Errorf("%s is released: set Current in internal/compat to the coming version", versions[release])
+		read(t, repository+"/engine/internal/manifest/schema/released/"+release+".json.gz")
+		if !compat.Before(release, compat.Current) {
+			t.Errorf("%s is released: set Current in internal/compat to the coming version", release)
 		}
 	}
 }

@@ -13,15 +13,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/plugin/lock"
-)
-
-// releases lists the commits of the releases, oldest first, and versions has their numbers.
-var (
-	releases = []string{first, second, third, fourth, fifth, sixth, seventh}
-	versions = map[string]string{
-		first: "0.1.0", second: "0.2.0", third: "0.3.0", fourth: "0.4.0", fifth: "0.5.0", sixth: "0.6.0",
-		seventh: "0.7.0",
-	}
+	"gyrum.ai/internal/compat"
 )
 
 // hubStreams matches the directory of the hub's streams, and restoredStreams that of the hub which was restored from its backup.
@@ -30,10 +22,11 @@ const (
 	restoredStreams = "srv/cases/restored/hub/messages/jetstream/*/streams/"
 )
 
-// formats lists the stored formats by the release that added them. Each is a pattern for files in an archive, and a text that one of these
-// files has. List a new format under "next", which TestArchivesHaveAllFormats ignores until it is a release.
+// formats lists the stored formats and fields by the release that added them. Each is a pattern for
+// files in an archive, and a text that one of these files has. Only the releases in this table have
+// an archive. List a new format or field under the coming version.
 var formats = map[string]map[string][2]string{
-	first: {
+	"0.1.0": {
 		"catalog.yaml":   {"srv/catalog/catalog.yaml", "roles:"},
 		"host record":    {"srv/catalog/hosts/*.yaml", "name:"},
 		"role manifest":  {"srv/catalog/host-roles/*.yaml", "resources:"},
@@ -50,7 +43,7 @@ var formats = map[string]map[string][2]string{
 		"units.json 1":   {"var/lib/gyrum/units.json", `"version"`},
 		"digest.key":     {"var/lib/gyrum/digest.key", ""},
 	},
-	second: {
+	"0.2.0": {
 		"journal 2":          {"var/lib/gyrum/runs/*.jsonl", `"version":2`},
 		"journal head":       {"var/lib/gyrum/runs/head", ""},
 		"saved check":        {"var/lib/gyrum/runs/0*.json", "drift-report.v"},
@@ -80,7 +73,7 @@ var formats = map[string]map[string][2]string{
 		"release 1":          {hubStreams + "KV_DESIRED/msgs/*.blk", "release.v1.json"},
 		"approval 1":         {hubStreams + "KV_APPROVALS/msgs/*.blk", "approval.v1.json"},
 	},
-	third: {
+	"0.3.0": {
 		"lock 2":              {"srv/cases/exact/catalog/gyrum.lock", `"lock": 2`},
 		"recipients":          {"srv/cases/sealed/catalog/recipients", "host web-1 age1"},
 		"sealed copy":         {"srv/cases/sealed/state/contents/*.sealed", ""},
@@ -105,7 +98,7 @@ var formats = map[string]map[string][2]string{
 		"expanded template":   {"srv/cases/sealed/state/contents/*.template", "${secret:db}"},
 		"rollout progress":    {hubStreams + "KV_PROGRESS/msgs/*.blk", "results."},
 	},
-	fourth: {
+	"0.4.0": {
 		"origin of a .deb":         {"var/lib/gyrum-debs/*", " 1.0 "},
 		"hostname-set":             {"srv/cases/hostname/state/hostname-set", "hostname"},
 		"role-library.json":        {"srv/cases/library/catalog/role-library.json", "host-roles/sshd.yaml"},
@@ -119,7 +112,7 @@ var formats = map[string]map[string][2]string{
 		"host descriptions":        {restoredStreams + "KV_FILES/msgs/*.blk", "FILES.records"},
 		"restore marker":           {restoredStreams + "KV_PROGRESS/msgs/*.blk", "PROGRESS.restored"},
 	},
-	fifth: {
+	"0.5.0": {
 		"kept .deb":             {"var/lib/gyrum-debs/_files/kept/*.deb", "debian-binary"},
 		"kept .deb in a run":    {"srv/cases/kept/state/runs/*.jsonl", "_files/kept/"},
 		"failed-rollouts.json":  {"srv/cases/failed/state/failed-rollouts.json", `"findings"`},
@@ -145,7 +138,7 @@ var formats = map[string]map[string][2]string{
 		"scheduled units":       {"etc/systemd/system/gyrum-schedule.service", "serve-scheduled-check"},
 		"signed digest":         {"var/lib/gyrum/fleet/releases/*/.gyrum-digest", "sha256:"},
 	},
-	sixth: {
+	"0.6.0": {
 		"drift report 4":      {"srv/cases/compose/state/runs/0*.json", "drift-report.v4"},
 		"projects.json":       {"srv/cases/compose/state/projects.json", `"containers"`},
 		"pins.lock":           {"srv/cases/pins/catalog/pins.lock", "http://127.0.0.1/app.tar.gz"},
@@ -160,7 +153,7 @@ var formats = map[string]map[string][2]string{
 		// 0.2.0 has added this format, but no earlier archive has it.
 		"bootstrap claim": {"srv/cases/fetched/state/bootstrap/folder.json", "/srv/cases/fetched/into"},
 	},
-	seventh: {
+	"0.7.0": {
 		"owners of things":  {"srv/cases/owners/state/declared.json", `"owners"`},
 		"catalog of a run":  {"srv/cases/owners/state/runs/*.jsonl", `"catalog":"shop"`},
 		"returned removals": {"srv/cases/returned/state/runs/*.jsonl", `"returns"`},
@@ -182,8 +175,13 @@ func hasText(content []byte, text string) bool {
 
 // archivedFiles returns the regular files of an archive, by name.
 func archivedFiles(t *testing.T, release string) map[string][]byte {
+	return filesIn(t, archive(t, release))
+}
+
+// filesIn returns the regular files of a tar file, by name.
+func filesIn(t *testing.T, packed []byte) map[string][]byte {
 	files := map[string][]byte{}
-	for in := tar.NewReader(bytes.NewReader(archive(t, release))); ; {
+	for in := tar.NewReader(bytes.NewReader(packed)); ; {
 		header, err := in.Next()
 		if errors.Is(err, io.EOF) {
 			return files
@@ -202,12 +200,8 @@ func archivedFiles(t *testing.T, release string) map[string][]byte {
 
 func TestArchivesHaveAllFormats(t *testing.T) {
 	eachRelease(t, func(t *testing.T, release string) {
-		age := slices.Index(releases, release)
-		if age < 0 {
-			t.Fatal("add the release to releases and versions")
-		}
 		files := archivedFiles(t, release)
-		for _, since := range releases[:age+1] {
+		for _, since := range releases[:slices.Index(releases, release)+1] {
 			for name, format := range formats[since] {
 				if !slices.ContainsFunc(slices.Collect(maps.Keys(files)), func(file string) bool {
 					matches, _ := path.Match(format[0], file)
@@ -220,30 +214,42 @@ func TestArchivesHaveAllFormats(t *testing.T) {
 	})
 }
 
-// Every version but the newest needs an archive, a record of its plugins that matches its lock, and from 0.2.0 on a record of its interface.
+// Every release needs its catalogs in the corpus, and a record of its plugins that matches the lock
+// in its archive. The newest one has the only snapshot of the interface.
 func TestReleasesAreRecorded(t *testing.T) {
 	t.Parallel()
-	numbers := slices.Collect(maps.Values(versions))
-	for _, heading := range regexp.MustCompile(`(?m)^## ([0-9.]+) `).FindAllStringSubmatch(read(t, repository+"/CHANGELOG.md"), -1)[1:] {
-		if !slices.Contains(numbers, heading[1]) {
-			t.Errorf("version %s has no fixtures", heading[1])
+	snapshots := namesIn(repository + "/tools/compat/releases/*")
+	if !slices.Equal(snapshots, []string{newestRelease}) {
+		t.Errorf("tools/compat/releases has %q, want only %s", snapshots, newestRelease)
+	}
+
+	for version := range formats {
+		isKnown := slices.Contains(releases, version) || version == compat.Current
+		if !isKnown {
+			t.Errorf("formats has %q, which is neither a release nor the coming version", version)
 		}
 	}
+	archives := namesIn("testdata/*" + suffix)
+	if len(archives) != len(archivedReleases()) {
+		t.Errorf("testdata has the archives %q, and formats has the releases %q", archives, archivedReleases())
+	}
+
 	recorded := read(t, repository+"/plugins/dist/RELEASES")
 	for _, release := range releases {
+		contains(t, "\n"+recorded, "\n"+release+" ")
+		read(t, path.Join(corpusDir, release, "examples", release+".txt"))
+	}
+	for _, release := range archivedReleases() {
 		pinned, err := lock.Parse(archivedFiles(t, release)[lockFile])
 		if err != nil || len(pinned.Plugins) == 0 {
 			t.Fatalf("%s: %v", release, err)
 		}
 		for _, pin := range pinned.Plugins {
 			for _, digest := range []string{pin.Accept[0].Observe, pin.Accept[0].Apply} {
-				if !regexp.MustCompile(`(?m)^` + versions[release] + ` \S+ ` + strings.TrimPrefix(digest, "sha256:") + " ").MatchString(recorded) {
-					t.Errorf("plugins/dist/RELEASES lacks %s of %s", digest, versions[release])
+				if !regexp.MustCompile(`(?m)^` + release + ` \S+ ` + strings.TrimPrefix(digest, "sha256:") + " ").MatchString(recorded) {
+					t.Errorf("plugins/dist/RELEASES lacks %s of %s", digest, release)
 				}
 			}
-		}
-		if release != first {
-			read(t, repository+"/tools/compat/releases/"+versions[release]+"/surface.json")
 		}
 	}
 }

@@ -22,7 +22,8 @@ func TestHostsGoOn(t *testing.T) {
 		t.Skip(why)
 	}
 	realhost.OneRelease(t)
-	older := releases[:len(releases)-2]
+	archived := archivedReleases()
+	older := archived[:len(archived)-2]
 	sampled := older[seed.Rand(t).IntN(len(older))]
 	eachRelease(t, func(t *testing.T, release string) {
 		if slices.Contains(older, release) && release != sampled && !seed.Full() {
@@ -48,29 +49,24 @@ func TestHostsGoOn(t *testing.T) {
 		const killed = " --catalog /srv/killed --state-dir /srv/killed-state"
 		contains(t, h.Try("gyrum check -o json"+killed).Stdout, `"interrupted"`)
 		h.Shell("gyrum apply --auto-confirm" + killed + "; grep resumed /srv/site/resumed; systemctl start site-idle; test ! -e /srv/killed-state/reload-due.json")
-		if release == first {
+		if release == "0.1.0" {
 			return
 		}
 
 		h.Shell(`gyrum undo --auto-confirm --catalog /srv/catalog "$(cut -d '"' -f 4 /srv/out/pending.json)"; grep 'edited last' /srv/site/motd`)
 		bootstrapAgain(t, h)
-		if since(release, fifth) {
+		if since(release, "0.5.0") {
 			readSignedDigest(t, h)
 		}
 		continueFleet(t, h)
 		refuseNewer(t, h)
-		if release != second {
+		if release != "0.2.0" {
 			continueCases(t, h, release)
 		}
-		if since(release, fourth) {
+		if since(release, "0.4.0") {
 			continueRestoredHub(t, h, release)
 		}
 	})
-}
-
-// since reports whether a release is the given one or a later one.
-func since(release, oldest string) bool {
-	return slices.Index(releases, release) >= slices.Index(releases, oldest)
 }
 
 // bootstrapAgain checks that the stored markers are read. They are then written again to name the machine, with a new time and version.

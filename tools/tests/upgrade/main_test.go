@@ -1,9 +1,5 @@
 // Package upgrade opens what released versions of gyrum have stored. Each archive in testdata was written by the programs of one
-// release. To add one, build a checkout of the release, install minisign, and run as root:
-//
-//	go test -tags fixtures -run TestWrite . -release COMMIT -checkout DIRECTORY
-//
-// Then add the release to formats_test.go.
+// release. packaging/next-version adds one if formats_test.go lists a format for the release.
 package upgrade
 
 import (
@@ -25,29 +21,12 @@ import (
 const (
 	repository = "../../.."
 	suffix     = ".tar.zst"
-	// first is the release without a hub, an agent and undo. second is the one after it.
-	first, second = "32294f41", "fc75bcda"
-	// third is the release with pools, patches and gyrum ssh.
-	third = "3c647696"
-	// fourth is the release with values in YAML roles and the role library.
-	fourth = "c97673a1"
-	// fifth is the release with the baseline, rollouts over SSH and scheduled checks.
-	fifth = "b34f567e"
-	// sixth is the release with Compose projects, pruning and alerts.
-	sixth = "461ca3e3"
-	// seventh is the release with patches of images, and with several catalogs on one host.
-	seventh = "6e28233a"
 )
 
-// eachRelease runs a test for each archive in testdata.
+// eachRelease runs a test for each release that has an archive.
 func eachRelease(t *testing.T, test func(t *testing.T, release string)) {
 	t.Parallel()
-	files, _ := filepath.Glob("testdata/*" + suffix)
-	if len(files) < 2 {
-		t.Fatalf("fixtures are missing: %q", files)
-	}
-	for _, file := range files {
-		release := strings.TrimSuffix(filepath.Base(file), suffix)
+	for _, release := range archivedReleases() {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			test(t, release)
@@ -62,7 +41,7 @@ func archive(t *testing.T, release string) []byte {
 		t.Fatal(err)
 	}
 	defer z.Close()
-	raw, err := z.DecodeAll([]byte(read(t, "testdata/"+release+suffix)), nil)
+	raw, err := z.DecodeAll([]byte(read(t, archiveFile(release))), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

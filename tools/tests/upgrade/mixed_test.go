@@ -164,11 +164,11 @@ func bootMixedFleet(t *testing.T) *mixedFleet {
 	}
 	binds := []realhost.Bind{{Outside: programs(t), Inside: "/opt/today/bin"}, {Outside: units, Inside: "/opt/today/packaging"}}
 	for _, release := range releases[1:] {
-		dir, err := oldrelease.Programs(repository, release)
+		dir, err := oldrelease.Programs(repository, commits[release])
 		if err != nil {
 			t.Fatal(err)
 		}
-		binds = append(binds, realhost.Bind{Outside: dir, Inside: "/opt/" + versions[release]})
+		binds = append(binds, realhost.Bind{Outside: dir, Inside: "/opt/" + release})
 	}
 	h := boot(t, programs(t), binds...)
 	h.Shell(`mkdir -p /srv/out /srv/z /etc/gyrum-hub

@@ -83,7 +83,7 @@ func TestJournalsOpenWhole(t *testing.T) {
 // These files depend on the time, so the test reads them through their packages.
 func TestStatusPauseAndPendingUndo(t *testing.T) {
 	t.Parallel()
-	for _, release := range releases[1:] {
+	for _, release := range archivedReleases()[1:] {
 		t.Run(release, func(t *testing.T) { readStatus(t, unpack(t, release)) })
 	}
 }
@@ -108,7 +108,7 @@ func readStatus(t *testing.T, f *fixture) {
 
 func TestNewerFormatsAreRefusedAndKept(t *testing.T) {
 	t.Parallel()
-	f := unpack(t, second)
+	f := unpack(t, "0.2.0")
 	f.declare(`{type: file, path: SITE/new, content: new, OWNED}`)
 	const (
 		state  = "var/lib/gyrum/"
@@ -166,7 +166,7 @@ func TestNewerFormatsAreRefusedAndKept(t *testing.T) {
 func TestNoNewerStateFileStopsAnApplyHalfway(t *testing.T) {
 	t.Parallel()
 	const newer = `{"format":99,"version":99}`
-	f := unpack(t, second)
+	f := unpack(t, "0.2.0")
 	f.declare(`{type: file, path: SITE/new, content: new, OWNED}`, `{type: command, id: "command:last", run: [touch, SITE/last], creates: SITE/last}`)
 	run := strings.TrimSuffix(filepath.Base(f.newest("var/lib/gyrum/runs/*.jsonl")), ".jsonl") // the diffs of other runs are pruned
 	for _, declared := range state.Files(state.StateDir) {

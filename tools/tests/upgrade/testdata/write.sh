@@ -1,16 +1,12 @@
-# write.sh RELEASE runs on a test host that has the programs of a release. It makes them write every format that they know, and packs
+# write.sh VERSION runs on a test host that has the programs of a release. It makes them write every format that they know, and packs
 # the files into /w/fixture.tar. /srv/out has what the programs printed about them. All keys and secrets are made for this purpose only.
 set -eu
 release=$1
 export GYRUM_CATALOG=/srv/catalog
 out=/srv/out
 mkdir -p $out /srv/site /etc/gyrum/secrets
-later() { [ "$release" != 32294f41 ]; }
-has_pools() { later && [ "$release" != fc75bcda ]; }
-has_values() { has_pools && [ "$release" != 3c647696 ]; }
-has_baseline() { has_values && [ "$release" != c97673a1 ]; }
-has_compose() { has_baseline && [ "$release" != b34f567e ]; }
-has_owners() { has_compose && [ "$release" != 461ca3e3 ]; }
+since() { dpkg --compare-versions "$release" ge "$1"; }
+later() { since 0.2.0; }
 drifts() { "$@" || [ $? = 2 ]; }
 role() { printf 'role: %s\nversion: 1\ndescription: A fixture.\nrequires: []\nmutually_exclusive: []\nresources:\n' "$1"; }
 await() { timeout 120 sh -c "until $1; do sleep 0.5; done"; }
@@ -153,16 +149,14 @@ if strace -f -o /dev/null -P /srv/site -e inject=renameat,renameat2,linkat:signa
 	exit 1
 fi
 
-if has_pools; then . /root/write-0.3.0.sh; fi
-if has_values; then . /root/write-0.4.0.sh; fi
-if has_baseline; then . /root/write-0.5.0.sh; fi
-if has_compose; then . /root/write-0.6.0.sh; fi
-if has_owners; then . /root/write-0.7.0.sh; fi
+for added in $(printf '%s\n' /root/write-*.sh | sed 's/.*write-//; s/\.sh$//' | sort -V); do
+	if since "$added"; then . "/root/write-$added.sh"; fi
+done
 
 cd /
 set -- srv/out srv/site srv/catalog srv/custom srv/killed srv/killed-state etc/gyrum* etc/systemd/system/site*.service var/lib/gyrum*
 if later; then set -- "$@" etc/systemd/system/gyrum-* etc/default/gyrum; fi
-if has_pools; then set -- "$@" srv/cases; fi
-if has_values; then set -- "$@" var/lib/apt/periodic/gyrum-update-stamp; fi
-if has_baseline; then set -- "$@" opt/scheduled/gyrum-schedule/program.json; fi
+if since 0.3.0; then set -- "$@" srv/cases; fi
+if since 0.4.0; then set -- "$@" var/lib/apt/periodic/gyrum-update-stamp; fi
+if since 0.5.0; then set -- "$@" opt/scheduled/gyrum-schedule/program.json; fi
 tar --numeric-owner -cf /w/fixture.tar "$@"
