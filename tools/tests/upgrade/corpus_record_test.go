@@ -15,9 +15,8 @@ import (
 
 // TestRecordCorpus stores the results of a release's programs for its own catalogs and for those of earlier releases.
 func TestRecordCorpus(t *testing.T) {
-	if *releaseName == "" || *checkout == "" {
-		t.Fatal("give -release VERSION and -checkout DIRECTORY")
-	}
+	requireRelease(t)
+
 	release, bin, cache := *releaseName, filepath.Join(*checkout, "bin"), filepath.Join(*checkout, ".cache", "corpus")
 	if err := os.MkdirAll(cache, 0o700); err != nil {
 		t.Fatal(err)
@@ -40,7 +39,21 @@ func TestRecordCorpus(t *testing.T) {
 				text.WriteString(all.line(key) + "\n")
 			}
 			write(t, c.path(release+".txt"), text.String())
+			c.deleteRepeatedRecords(t)
 		})
+	}
+}
+
+// deleteRepeatedRecords deletes the results and the tapes of the records that add nothing.
+func (c corpusCatalog) deleteRepeatedRecords(t *testing.T) {
+	for _, release := range c.repeatedRecords(t) {
+		tapes, _ := filepath.Glob(c.path(tapeName(release, "*")))
+		for _, file := range append(tapes, c.path(release+".txt")) {
+			err := os.Remove(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
 	}
 }
 

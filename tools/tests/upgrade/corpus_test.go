@@ -25,14 +25,17 @@ func TestCorpus(t *testing.T) {
 	for _, c := range corpusCatalogs(t) {
 		t.Run(c.name(), func(t *testing.T) {
 			t.Parallel()
+			c.checkRecords(t)
+
 			listed := c.corrections(t, rows)
 			run := c.start(t, programs(t), cache)
 			common := run.withoutTapes()
 			var unlisted []string
-			for _, release := range c.releases {
+			for _, record := range c.records() {
 				now := maps.Clone(common)
-				run.replay(release, now)
-				then := parseResults(t, c.path(release+".txt"))
+				run.replay(record, now)
+				then := parseResults(t, c.path(record+".txt"))
+				release := c.lastCoveredBy(record)
 				for _, key := range then.differences(now) {
 					line := now.line(key)
 					i := slices.IndexFunc(listed, func(l correction) bool { return l.line == line && compareReleases(release, rows[l.row]) < 0 })
@@ -63,8 +66,6 @@ type corpusCatalog struct {
 }
 
 func corpusCatalogs(t *testing.T) (all []corpusCatalog) {
-	releases := namesIn(filepath.Join(corpusDir, "*.*.*"))
-	slices.SortFunc(releases, compareReleases)
 	for i, release := range releases {
 		for _, name := range namesIn(filepath.Join(corpusDir, release, "*")) {
 			all = append(all, corpusCatalog{filepath.Join(corpusDir, release, name), releases[i:]})
@@ -101,6 +102,55 @@ func (c corpusCatalog) path(name string) string { return filepath.Join(c.dir, na
 func (c corpusCatalog) has(name string) bool {
 	_, err := os.Stat(c.path(name))
 	return err == nil
+}
+
+// records returns the releases whose results are kept, oldest first.
+func (c corpusCatalog) records() []string {
+	var kept []string
+	for _, release := range c.releases {
+		if c.has(release + ".txt") {
+			kept = append(kept, release)
+		}
+	}
+	return kept
+}
+
+// lastCoveredBy returns the last release before the next record. All releases up to that one have
+// had the results of the given record.
+func (c corpusCatalog) lastCoveredBy(record string) string {
+	last := record
+	for _, release := range c.releases[slices.Index(c.releases, record)+1:] {
+		if c.has(release + ".txt") {
+			break
+		}
+		last = release
+	}
+	return last
+}
+
+// repeatedRecords returns the records before the newest that have their predecessor's results.
+func (c corpusCatalog) repeatedRecords(t *testing.T) []string {
+	var repeated []string
+	records := c.records()
+	for i := 1; i < len(records)-1; i++ {
+		if read(t, c.path(records[i]+".txt")) == read(t, c.path(records[i-1]+".txt")) {
+			repeated = append(repeated, records[i])
+		}
+	}
+	return repeated
+}
+
+// checkRecords requires the first record and the newest, and allows others only if they differ.
+func (c corpusCatalog) checkRecords(t *testing.T) {
+	for _, release := range []string{c.releases[0], newestRelease} {
+		if !c.has(release + ".txt") {
+			t.Errorf("%s has not recorded %s", release, c.dir)
+		}
+	}
+
+	for _, release := range c.repeatedRecords(t) {
+		t.Errorf("%s repeats the record before it: delete it and its tapes", c.path(release+".txt"))
+	}
 }
 
 // correctedRows returns the version that changed each case in the tables of docs/reference/changes.md.
