@@ -60,7 +60,7 @@ var groups = []*group{
 	{name: "vm", about: "reboots and power cuts in a virtual machine", tier: deep, packages: []string{vm}, releases: firstRelease, timeout: 2 * time.Hour,
 		neverInALanding: true},
 	{name: "arm64", about: "the arm64 build under qemu-user", tier: deep, packages: []string{arm64}, releases: firstRelease, neverInALanding: true},
-	{name: "mixed", about: "a fleet with the programs of all releases", tier: deep, packages: []string{upgrade}, tests: []string{"TestAPartlyUpgradedFleet"},
+	{name: "mixed", about: "a fleet with the programs of four releases", tier: deep, packages: []string{upgrade}, tests: []string{"TestAPartlyUpgradedFleet"},
 		timeout: 2 * time.Hour, neverInALanding: true},
 	{name: "reproducible", about: "release builds of the modules and the package in another directory", tier: deep, packages: []string{packaging},
 		tests: []string{"TestTheSameSourcesGiveTheSamePackage"}, targets: []string{"reproducible"}, neverInALanding: true},

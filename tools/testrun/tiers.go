@@ -85,5 +85,5 @@ func (s selection) leftOut() []string {
 			lines = append(lines, fmt.Sprintf("group %s: %s (%s)", g.name, g.about, tierCommands[g.tier]))
 		}
 	}
-	return append(lines, "hours of randomized tests with a new seed (make soak)")
+	return append(lines, "hours of randomized tests with a new seed, and the builds of all releases (make soak)")
 }

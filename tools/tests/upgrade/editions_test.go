@@ -80,15 +80,15 @@ type sample struct {
 	published string
 }
 
-// TestReleasesAgreeOnCatalogs compares the editions of many catalogs with what the code of each release really does with them. If it
+// TestReleasesAgreeOnCatalogs compares the editions of many catalogs with what the code of builtReleases really does with them. If it
 // fails for a new feature, give the feature a new field: the recorded definitions then show that it needs the coming version.
 func TestReleasesAgreeOnCatalogs(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it builds the catalog code of each release")
+		t.Skip("it builds the catalog code of earlier releases")
 	}
 	t.Parallel()
 	samples := collectSamples(t)
-	for _, version := range releases[1:] {
+	for _, version := range builtReleases() {
 		t.Run(version, func(t *testing.T) {
 			old, usable := startReader(t, version), 0
 			for _, s := range samples {

@@ -48,10 +48,16 @@ resources: [{type: "file", path: "RELEASE", content: "a"}, {type: "sysctl", name
 	fallbackRole = satisfiedRole + "  - {type: package, name: with-conf, fallback: plain}\n"
 )
 
-// TestAPartlyUpgradedFleet runs the real programs of each release with those of the others.
+// newFeatures has a role for each release after 0.5.0 that has added a field, oldest first.
+var newFeatures = []struct{ release, role string }{
+	{"0.6.0", satisfiedRole},
+	{"0.7.0", fallbackRole},
+}
+
+// TestAPartlyUpgradedFleet runs the real programs of builtReleases with each other.
 func TestAPartlyUpgradedFleet(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it builds the programs of each release")
+		t.Skip("it builds the programs of earlier releases")
 	}
 	if why := realhost.Missing(); why != "" {
 		t.Skip(why)
@@ -59,6 +65,8 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
 	f := bootMixedFleet(t)
+	built := builtReleases()
+	withMarkers := built[slices.Index(built, compat.LastWithoutMarkers)+1:]
 
 	t.Log("today's host follows the releases of all versions, also through an old hub")
 	f.startHub("0.3.0")
@@ -77,12 +85,10 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.follows(today)
 	f.publish("0.4.0", valuesRole)
 	f.follows(today)
-	f.publish("0.5.0", valuesRole)
-	f.follows(today)
-	f.publish("0.6.0", valuesRole)
-	f.follows(today)
-	f.publish("0.7.0", valuesRole)
-	f.follows(today)
+	for _, version := range withMarkers {
+		f.publish(version, valuesRole)
+		f.follows(today)
+	}
 	f.publish(today, absentValueRole)
 	f.follows(today)
 
@@ -112,22 +118,8 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.upgrade(today)
 	f.follows(today)
 
-	t.Log("a host of 0.5.0 follows today's releases, except those with a new feature")
-	f.publish(today, valuesRole)
-	f.join("0.5.0")
-	f.follows("0.5.0")
-	f.publish(today, satisfiedRole)
-	f.refuses("0.6.0")
-
-	t.Log("a host of 0.6.0 follows that one without a new release")
-	f.upgrade("0.6.0")
-	f.follows("0.6.0")
-	f.publish(today, fallbackRole)
-	f.refuses("0.7.0")
-
-	t.Log("a host of 0.7.0 follows that one without a new release")
-	f.upgrade("0.7.0")
-	f.follows("0.7.0")
+	t.Log("a later host follows today's releases, except those with a new feature")
+	f.upgradeThrough(withMarkers)
 
 	resource := newestResource(t)
 	if resource != "" {
@@ -144,6 +136,30 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.follows("0.2.0")
 	f.publish(today, plainRole+"  - {type: cron_job, name: old, state: absent}\n")
 	f.refuses("0.3.0")
+}
+
+// upgradeThrough takes a new host through some releases that read markers. It refuses a feature of
+// a later release, and follows that same catalog after its upgrade.
+func (f *mixedFleet) upgradeThrough(versions []string) {
+	f.publish(today, valuesRole)
+	f.join(versions[0])
+	f.follows(versions[0])
+
+	at := 0
+	for _, feature := range newFeatures {
+		f.publish(today, feature.role)
+		for !since(versions[at], feature.release) {
+			f.refuses(feature.release)
+			at++
+			f.upgrade(versions[at])
+		}
+		f.follows(versions[at])
+	}
+
+	for _, version := range versions[at+1:] {
+		f.upgrade(version)
+		f.follows(version)
+	}
 }
 
 // newestResource returns a resource that no release knows, as a list. It returns "" if the coming version has no new field or type yet.
@@ -163,7 +179,7 @@ func bootMixedFleet(t *testing.T) *mixedFleet {
 		t.Fatal(err)
 	}
 	binds := []realhost.Bind{{Outside: programs(t), Inside: "/opt/today/bin"}, {Outside: units, Inside: "/opt/today/packaging"}}
-	for _, release := range releases[1:] {
+	for _, release := range builtReleases() {
 		dir, err := oldrelease.Programs(repository, commits[release])
 		if err != nil {
 			t.Fatal(err)

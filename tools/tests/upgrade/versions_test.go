@@ -1,11 +1,15 @@
 package upgrade
 
 import (
+	"flag"
 	"os"
 	"regexp"
+	"slices"
 
 	"gyrum.ai/internal/compat"
 )
+
+var allReleases = flag.Bool("all-releases", false, "build every release, as make soak does")
 
 // releases has the released versions, oldest first, and commits has the short commit of each.
 var releases, commits = readReleases()
@@ -43,3 +47,12 @@ func archivedReleases() []string {
 }
 
 func archiveFile(release string) string { return "testdata/" + commits[release] + suffix }
+
+// builtReleases returns the releases whose code runs in the tests, oldest first: those whose limits
+// internal/compat names, and the newest. For make soak, it returns all that can join a hub.
+func builtReleases() []string {
+	if *allReleases {
+		return releases[slices.Index(releases, compat.FirstWithHub):]
+	}
+	return []string{compat.FirstWithHub, compat.FirstWithPools, compat.LastWithoutMarkers, newestRelease}
+}
