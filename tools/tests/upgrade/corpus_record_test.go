@@ -10,17 +10,17 @@ import (
 	"strings"
 	"testing"
 
+	"gyrum.ai/tools/internal/plugincache"
 	"gyrum.ai/tools/tests/realhost"
 )
 
 // TestRecordCorpus stores the results of a release's programs for its own catalogs and for those of earlier releases.
 func TestRecordCorpus(t *testing.T) {
-	requireRelease(t)
+	beginRecording(t)
 
-	release, bin, cache := *releaseName, filepath.Join(*checkout, "bin"), filepath.Join(*checkout, ".cache", "corpus")
-	if err := os.MkdirAll(cache, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	release := *releaseName
+	bin := filepath.Join(*checkout, "bin")
+	cache := plugincache.New(t)
 	if examples := filepath.Join(corpusDir, release, "examples", "catalog"); len(namesIn(examples)) == 0 {
 		copyExamples(t, examples)
 	}

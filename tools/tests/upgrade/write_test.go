@@ -23,8 +23,9 @@ var (
 	checkout    = flag.String("checkout", "", "the absolute path of its checkout, after make build")
 )
 
-// requireRelease ends a test unless the flags name a release and its checkout.
-func requireRelease(t *testing.T) {
+// beginRecording ends a test unless the flags name a release and its checkout. Afterwards, it
+// gives the files that root has recorded to the owner of the work tree.
+func beginRecording(t *testing.T) {
 	isNamed := commits[*releaseName] != "" && *checkout != ""
 	if !isNamed {
 		t.Fatal("give -checkout DIRECTORY, and -release with a version in packaging/released-commits")
@@ -34,12 +35,19 @@ func requireRelease(t *testing.T) {
 	if why != "" { // a skipped recording would look like a complete one
 		t.Fatal(why)
 	}
+
+	t.Cleanup(func() {
+		out, err := exec.Command("chown", "-Rh", "--reference=.", "testdata").CombinedOutput()
+		if err != nil {
+			t.Errorf("%v: %s", err, out)
+		}
+	})
 }
 
 // TestWrite runs the programs of a release on a test host. It packs what they store into testdata
 // if formats lists something for the release. Otherwise they must have stored nothing new.
 func TestWrite(t *testing.T) {
-	requireRelease(t)
+	beginRecording(t)
 
 	work := t.TempDir()
 	if out, err := exec.Command("sh", "testdata/prepare.sh", *checkout, work).CombinedOutput(); err != nil {

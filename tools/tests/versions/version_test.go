@@ -160,19 +160,49 @@ func TestACommitAfterAReleaseNeedsANewSection(t *testing.T) {
 	}
 }
 
-func TestNextVersionRecordsTheRelease(t *testing.T) {
-	t.Parallel()
+const starter = "cmd/gyrum/internal/author/starter"
+
+// recordableRepository is scratchRepository with the files that next-version reads. Its go command
+// only logs what it would record, and from which sources. It fails if an argument contains $FAIL.
+func recordableRepository(t *testing.T) func(script string) string {
 	run := scratchRepository(t)
 	run(`mkdir -p schemas plugins/dist; echo released >schemas/drift-item.v1.json; touch schemas/SHA256SUMS plugins/dist/RELEASES
 		echo go1.26.0 >plugins/dist/GOVERSION; echo 'aaaa  file.apply.wasm' >plugins/dist/SHA256SUMS
 		for file in $(cd "$SOURCE"; grep -l '^var version = ' ` + programSources + `); do
 			mkdir -p ${file%/*}; echo 'var version = "1.2.0"' >$file
 		done`)
+	run(`mkdir -p internal/compat; echo 'const Current = "1.2.0"' >internal/compat/compat.go
+		echo 'cp schemas/drift-item.v1.json .built' >scripts/build; echo .built >.gitignore
+		cp "$SOURCE/tools/tests/versions/testdata/go" .git/go
+		mkdir -p ` + starter + `; cd ` + starter + `; mkdir -p library earlier/1.0.0 earlier/1.1.0
+		echo old | tee library/same earlier/1.0.0/same earlier/1.1.0/changed
+		echo released | tee library/changed library/added`)
+
+	return func(script string) string {
+		t.Helper()
+		return run("export GO=$PWD/.git/go; " + script)
+	}
+}
+
+func TestNextVersionFreezesNoInterfaceOfACandidate(t *testing.T) {
+	t.Parallel()
+	run := recordableRepository(t)
+	commit(run, "1.2.0~rc.1"+dated)
+
+	run("packaging/next-version 1.2.0 HEAD")
+	run("grep '^1.2.0~rc.1 ' packaging/released-commits; test ! -e .git/recorded")
+	run("test ! -e " + starter + "/earlier/1.2.0~rc.1")
+}
+
+func TestNextVersionRecordsTheRelease(t *testing.T) {
+	t.Parallel()
+	run := recordableRepository(t)
 	commit(run, "1.2.0 (unreleased)")
 	wantRefusal(t, run, "packaging/next-version 1.3.0", "has no date")
 	commit(run, "1.2.0"+dated)
 	released := run("git rev-parse HEAD")
 	run("echo later >schemas/drift-item.v1.json; echo 'bbbb  file.apply.wasm' >plugins/dist/SHA256SUMS")
+	run("cd " + starter + "/library; echo later | tee same changed unreleased")
 	commit(run, "")
 
 	wantRefusal(t, run, "packaging/next-version v1.3", "usage")
@@ -181,7 +211,14 @@ func TestNextVersionRecordsTheRelease(t *testing.T) {
 	wantRefusal(t, run, "packaging/next-version 1.3.0 HEAD^^", "does not begin with")
 	run("git tag v1.2.0 HEAD^")
 	wantRefusal(t, run, "packaging/next-version 1.3.0 HEAD", "another commit")
+	wantRefusal(t, run, "FAIL='compat record' packaging/next-version 1.3.0", "has failed")
 	run("git diff --exit-code")
+
+	// After a late failure, only the same commit can be recorded again.
+	wantRefusal(t, run, "FAIL=TestRecordCorpus packaging/next-version 1.3.0", "has failed")
+	run("git tag -d v1.2.0; rm .git/recorded")
+	wantRefusal(t, run, "packaging/next-version 1.3.0 HEAD", "released-commits has another commit")
+	run("git tag v1.2.0 HEAD^")
 
 	run("packaging/next-version 1.3.0; git commit -qam next")
 	wantVersion(t, run, "1.3.0~4.g")
@@ -191,6 +228,11 @@ func TestNextVersionRecordsTheRelease(t *testing.T) {
 		"cat schemas/SHA256SUMS":                               run("echo released | sha256sum | cut -c-64") + "  drift-item.v1.json",
 		"grep '^## ' CHANGELOG.md":                             "## 1.3.0 (unreleased)\n## 1.2.0" + dated,
 		"grep -h '^var version' " + programSources + " | uniq": `var version = "1.3.0"`,
+
+		"cat internal/compat/compat.go":              `const Current = "1.3.0"`,
+		"cd " + starter + "/earlier/1.2.0; grep . *": "added:released\nchanged:released",
+
+		"cat .git/recorded": "record released\ndefinitions released\nTestWrite released\nTestRecordCorpus released",
 	} {
 		if got := run(command); got != want {
 			t.Errorf("%s prints %q, want %q", command, got, want)
