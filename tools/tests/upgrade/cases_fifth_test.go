@@ -136,6 +136,9 @@ var continuedDocuments = map[string][]continuedDocument{
 	"owners":   {{stored: "history.json", now: "history.now"}},
 	"returned": {{stored: "history.json", now: "history.now"}},
 	"images":   {{stored: "patch.json", now: "patch.now"}},
+	"projects": {{stored: "patch.json", now: "patch.now"}, {stored: "history.json", now: "history.now"}},
+	"granted":  {{stored: "state/declared.json", now: "declared.now"}},
+	"dropped":  {{stored: "state/baseline.json", now: "copy/baseline.json"}},
 }
 
 // compareDocuments reports each stored value of a case that today's program has lost.

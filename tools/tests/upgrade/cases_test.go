@@ -58,6 +58,7 @@ var addedCases = map[string]map[string]string{
 	"0.5.0": fifthCases,
 	"0.6.0": sixthCases,
 	"0.7.0": seventhCases,
+	"0.8.0": eighthCases,
 }
 
 // continueCases opens the formats that came with 0.3.0 and later releases.

@@ -148,6 +148,9 @@ func TestCustomTypesWorkUnchanged(t *testing.T) {
 			`content: "hello`, `tags: [a], rank: 9, extra: {a: b}, content: "hello`)
 		f.gyrum(0, "apply --auto-confirm --catalog srv/custom")
 		contains(t, f.read("srv/site/a"), "hello\n")
+		if since(release, "0.8.0") {
+			readSourceAndDefault(f)
+		}
 
 		valid := f.read(role)
 		for _, c := range [][3]string{{"[a]", "[]", "tags"}, {"[a]", `[""]`, "tags"}, {"rank: 9", "rank: 10", "rank"}, {"{a: b}", "{A: b}", "extra"}} {

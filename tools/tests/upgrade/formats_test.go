@@ -160,6 +160,20 @@ var formats = map[string]map[string][2]string{
 		"resolved project":  {"srv/cases/images/state/projects.json", `"resolved"`},
 		"patch of images":   {"srv/cases/images/state/runs/*.jsonl", "image-differs"},
 	},
+	"0.8.0": {
+		"granted groups":     {"srv/cases/granted/state/declared.json", `"x-groups"`},
+		"granted password":   {"srv/cases/granted/state/declared.json", `"x-password":"sha256:`},
+		"dropped field":      {"srv/cases/granted/state/status.json", `"revocation"`},
+		"dropped path":       {"srv/cases/dropped/state/baseline.json", `"dropped":true`},
+		"unconfirmed undo":   {"srv/cases/undoing/state/unconfirmed.json", `"undoes"`},
+		"restored accounts":  {"srv/cases/undoing/state/unconfirmed.json", `"restored"`},
+		"failed projects":    {"srv/cases/projects/state/failed-rollouts.json", `"projects":["blog"]`},
+		"undone projects":    {"srv/cases/projects/state/runs/*.jsonl", `"projects":["shop"]`},
+		"projects held back": {"srv/cases/projects/state/runs/*.jsonl", `"held_back":{`},
+		"projects down":      {"srv/cases/projects/state/runs/*.jsonl", `"down":{`},
+		"source of a type":   {"srv/custom/plugins/*/type.json", `"code"`},
+		"integer default":    {"srv/custom/plugins/*/type.json", `"copies"`},
+	},
 }
 
 // noContent stands in formats for a file that is empty, because only its time or its lock counts.

@@ -50,7 +50,8 @@ func TestWrite(t *testing.T) {
 	beginRecording(t)
 
 	work := t.TempDir()
-	if out, err := exec.Command("sh", "testdata/prepare.sh", *checkout, work).CombinedOutput(); err != nil {
+	out, err := exec.Command("sh", "testdata/prepare.sh", *checkout, work, *releaseName).CombinedOutput()
+	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	h := boot(t, filepath.Join(*checkout, "bin"), realhost.Bind{Outside: work, Inside: "/w", Writable: true})

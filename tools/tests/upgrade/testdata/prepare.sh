@@ -1,4 +1,5 @@
-# prepare.sh CHECKOUT WORK makes WORK/custom, a catalog with a type that is built with the SDK of a release and exported by its tools.
+# prepare.sh CHECKOUT WORK VERSION makes WORK/custom, a catalog with a type that is built with the SDK of a release
+# and exported by its tools.
 set -eu
 checkout=$1
 example=$checkout/tools/tests/owntype/testdata
@@ -24,6 +25,12 @@ sed -i -e 's/^package gyrum$/&\n\nimport "list"/' -e '/type!: "x_note"/a\
 		rank?: int \& >=1 \& <=9\
 		// Further data.\
 		extra?: {[=~"^[a-z]+$"]: string}' "$type/type.cue"
+if dpkg --compare-versions "$3" ge 0.8.0; then
+	echo 'package note' >"$type/note.go" # the export records a digest of such files
+	sed -i '/type!: "x_note"/a\
+		// How often to print it.\
+		copies: *3 | int \& >=1' "$type/type.cue"
+fi
 if [ -e "$checkout/bin/gyrum-eval" ]; then
 	"$checkout/bin/gyrum" plugin export --catalog custom
 else
