@@ -102,6 +102,10 @@ var (
 func fieldsIn(files map[string][]byte) map[string]bool {
 	fields := map[string]bool{}
 	for name, content := range files {
+		if filepath.Base(name) == "hub.tar" { // it has a part of the hub's store, depending on the moment
+			continue
+		}
+
 		kind := idInName.ReplaceAllString(filepath.Base(name), "*")
 		for _, field := range jsonField.FindAll(content, -1) {
 			fields[kind+" "+strings.TrimSuffix(string(field), ":")] = true
