@@ -41,6 +41,8 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 			back.Revoked = append(back.Revoked, t.String())
 		case t.Kind == drift.Unit && hasNewVersion:
 			back.Impossible = append(back.Impossible, t.String()+": it may run an earlier version of a program that has converted its data")
+		case t.Kind == drift.Unit && f.isRenamed(t, all, contents):
+			back.Impossible = append(back.Impossible, t.String()+": a new unit with the same [Service] section runs")
 		default:
 			pruned = append(pruned, t)
 		}

@@ -76,6 +76,29 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 		m.exits(1, m.Try(apply), "8081", "its undo has failed")
 	})
 
+	story("a site that no longer needs its backend has a typo", func(m *managed) {
+		site := func(location string) string {
+			return "- {type: file, path: /etc/nginx/conf.d/site.conf, " +
+				"content: 'server { listen 8090; location / { " + location + " } }'}\n" +
+				"- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
+		}
+		const work = "/bin/sleep infinity"
+		m.Write("/etc/api.conf",
+			"pid /run/api.pid; daemon off; events {} http { server { listen 8091; return 200 api; } }\n")
+		api := unit("api", "/usr/sbin/nginx -c /etc/api.conf", "")
+		m.resources(api + unit("worker", work, "") + site("proxy_pass http://127.0.0.1:8091;"))
+		m.exits(0, m.Try(apply))
+
+		m.resources(unit("renamed", work, "") + site("root /var/www/html"))
+		m.says(1, "gyrum ssh apply --auto-confirm", "what it had pruned is back", "These are new")
+		m.prints("systemctl restart nginx; curl -s localhost:8090", "api")
+		m.prints("systemctl is-active worker renamed", "inactive\nactive")
+
+		m.resources(unit("renamed", work, "") + site("root /var/www/html;"))
+		m.exits(0, m.Try(apply))
+		m.prints("systemctl is-active api worker renamed", "inactive\ninactive\nactive")
+	})
+
 	story("an edit of a job was overwritten", func(m *managed) {
 		m.resources(kept + "- {type: cron_job, name: nightly, schedule: '@daily', command: /bin/true}")
 		m.exits(0, m.Try(apply))

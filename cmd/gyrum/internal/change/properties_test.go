@@ -94,11 +94,18 @@ func unfinished(r result) (ids []string) {
 	return ids
 }
 
-// mustReturn reports whether the failure of an apply concerns a subject that it has pruned.
+// mustReturn reports whether a failed apply has to put back a subject that it has pruned.
 func (s *sequence) mustReturn(subject string, before hostFacts, r result) bool {
+	for _, id := range unfinished(r) {
+		kind, _, _ := strings.Cut(id, ":")
+		if kind != "command" && kind != "user" {
+			return true
+		}
+	}
+
 	switch {
-	case path.Dir(subject) == changetest.Sites:
-		return strings.Contains(strings.Join(unfinished(r), " "), "nginx")
+	case path.Dir(subject) == changetest.Sites || strings.HasPrefix(subject, "/srv/path-"):
+		return false
 	case strings.HasSuffix(subject, ".service"):
 		return slices.ContainsFunc(s.entries, func(e entry) bool {
 			unit := e.name + ".service"
@@ -107,8 +114,6 @@ func (s *sequence) mustReturn(subject string, before hostFacts, r result) bool {
 			})
 			return e.kind == "unit" && isSelected && !strings.Contains(before[unit], "running") && !s.host.Runs(unit)
 		})
-	case strings.HasPrefix(subject, "/srv/path-"):
-		return strings.Contains(strings.Join(unfinished(r), " "), strings.TrimSuffix(subject, "/page"))
 	}
 
 	// The other removals come last, so they precede only a failure that shows at the end.

@@ -17,9 +17,9 @@ import (
 	"gyrum.ai/engine/undo"
 )
 
-// putBack restores what a failed apply has pruned if the failure concerns it, apart from access.
-// Units, projects and tested files have to go before their successors come, and a service can fail
-// after the last action.
+// putBack restores what a failed apply has pruned, apart from access, unless the rest has
+// converged. Units, projects and tested files have to go before their successors come, and a
+// service can fail after the last action.
 func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Result) {
 	hasFailed := result.ExitCode() == drift.ExitError && !result.Interrupted
 	if !hasFailed || !slices.ContainsFunc(result.Executed.Items, hasPruned) {
@@ -54,7 +54,23 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 		r.Observer.List("The apply has failed, but these stay as it has pruned them, because they govern access:", written.Revoked)
 	}
 	r.Observer.List("The apply has failed, so what it had pruned is back:", restored)
+	if len(newlyStarted(slices.Collect(maps.Values(seen.last)))) > 0 {
+		r.Observer.List("These are new, and may run beside what is back:", newlyStarted(result.Executed.Items))
+	}
 	r.Observer.List("The apply has failed, and this could not be put back:", missing)
+}
+
+// newlyStarted returns the ids of the units and projects that did not run before their start.
+func newlyStarted(items []drift.Item) (ids []string) {
+	for _, it := range items {
+		was := canonical.Members(it.Observed)
+		hasRun := string(was.Get("active")) == "true" || was.Text("state") == "up"
+		if it.Action.Verb == drift.Start && wasBegun(it) && !hasRun {
+			ids = append(ids, it.Resource.ID)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // restorePruned applies the catalog of putBack. standing has the ids of the removals that stay.

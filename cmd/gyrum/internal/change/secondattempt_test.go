@@ -36,18 +36,6 @@ func TestARemovalStandsAfterAnUnrelatedFailure(t *testing.T) {
 	})
 }
 
-func TestOnlyTheRemovalThatAFailureConcernsReturns(t *testing.T) {
-	onServer(t, annsRule, func(b *bench) {
-		b.converge(prunes, lines(entry{kind: "unit", name: "old"}, entry{kind: "site", name: "old", port: 1}))
-
-		renamed := entry{kind: "site", name: "new", port: 1, hasTypo: true}
-		b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "new"}, renamed))
-		b.do(apply()).want(drift.ExitError)
-		b.wantFacts(true, changetest.Sites+"/old.conf", "/srv/old/index.html", "new.service")
-		b.wantFacts(false, "old.service")
-	})
-}
-
 func TestAPrunedUnitReturnsIfItsSuccessorIsHeldBack(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		b.converge(prunes, lines(entry{kind: "unit", name: "old"}))

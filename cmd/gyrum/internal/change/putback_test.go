@@ -1,0 +1,96 @@
+package change_test
+
+import (
+	"testing"
+
+	"gyrum.ai/cmd/gyrum/internal/change/changetest"
+	"gyrum.ai/engine/drift"
+)
+
+var siteWithTypo = lines(entry{kind: "site", name: "new", port: 1, hasTypo: true})
+
+func unitFile(name, text string) string { return changetest.File("/etc/systemd/system/"+name, text) }
+
+func startedUnit(name string) string {
+	return "- {type: systemd_unit, name: '" + name + "', state: started}\n"
+}
+
+func TestARemovalReturnsUnlessTheRestHasConverged(t *testing.T) {
+	const reload = `- {type: command, id: "command:reload", run: fail, run_on: ["file:/srv/client"]}` + "\n"
+	client := changetest.File("/srv/client", "another backend")
+	for name, c := range map[string]struct {
+		rest    string
+		returns bool
+	}{
+		"a refused site":           {siteWithTypo, true},
+		"a blocked file":           {"- {type: file, path: /srv/client, content: a, owner: nobody}\n", true},
+		"a file that is held back": {failingCommand + client, true},
+		"a failed reload":          {client + reload, true},
+		"a unit that exits":        {lines(entry{kind: "unit", name: "other", hasTypo: true}), true},
+		"a failed last command":    {client + failingCommand, false},
+		"a blocked account":        {"- {type: user, name: cy, group: missing}\n", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onServer(t, annsRule, func(b *bench) {
+				b.converge(prunes, lines(entry{kind: "unit", name: "api"}, entry{kind: "site", name: "old", port: 1}))
+
+				b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "new"}), c.rest)
+				r := b.do(apply()).want(drift.ExitError)
+				b.wantFacts(c.returns, "api.service", changetest.Sites+"/old.conf")
+				b.wantFacts(true, "new.service", "/srv/old/index.html")
+				if c.returns {
+					r.want(drift.ExitError, "systemd_unit:api.service", "beside what is back: systemd_unit:new.service")
+				}
+			})
+		})
+	}
+}
+
+func TestARenamedWorkerRunsOnce(t *testing.T) {
+	const work = "[Service]\nExecStart=/usr/sbin/daemon work%i\n"
+	worker := func(name string) string { return unitFile(name, "[Unit]\nDescription="+name+"\n"+work) }
+	job := func(name string) string {
+		return worker(name+".service") + unitFile(name+".timer", "[Timer]\nOnCalendar=daily\n")
+	}
+	otherQueue := "- {type: file, path: /etc/systemd/system/b.service.d/q.conf, parents: true, " +
+		`content: "[Service]\nEnvironment=QUEUE=2\n"}` + "\n"
+
+	for name, c := range map[string]struct {
+		old, oldFiles, new, newFiles string
+		returns                      bool
+	}{
+		"a service":        {"a.service", worker("a.service"), "b.service", worker("b.service"), false},
+		"a timer":          {"a.timer", job("a"), "b.timer", job("b"), false},
+		"another drop-in":  {"a.service", worker("a.service"), "b.service", worker("b.service") + otherQueue, true},
+		"another instance": {"w@1.service", worker("w@.service"), "w@2.service", worker("w@.service"), true},
+	} {
+		// A unit's exit shows only at the end, when the files of the old worker are gone.
+		for _, failure := range []string{siteWithTypo, lines(entry{kind: "unit", name: "other", hasTypo: true})} {
+			t.Run(name, func(t *testing.T) {
+				onServer(t, annsRule, func(b *bench) {
+					b.converge(prunes, c.oldFiles, startedUnit(c.old))
+
+					b.declareWith(prunes, kept, c.newFiles, startedUnit(c.new), failure)
+					r := b.do(apply()).want(drift.ExitError)
+					if b.Runs(c.old) != c.returns || !b.Runs(c.new) {
+						b.t.Errorf("the units are %v after:\n%s", b.Units.State(), r.text)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestAWorkerReturnsIfItExitsUnderItsNewName(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		const work = "[Service]\nExecStart=/usr/sbin/daemon work\n"
+		b.converge(prunes, unitFile("a.service", work), startedUnit("a.service"))
+
+		b.Units.Exits = func(unit string) bool { return unit == "b.service" }
+		b.declareWith(prunes, kept, unitFile("b.service", work), startedUnit("b.service"))
+		b.do(apply()).want(drift.ExitError)
+		if !b.Runs("a.service") {
+			b.t.Error("no worker runs")
+		}
+	})
+}
