@@ -30,13 +30,17 @@ func (h backupHost) hasSnapshot(inventory string, entries ...saved) {
 		h.answers("restic.dump", "snapshot "+oldTag+"\n"+inventory)
 	}
 	listing, create := `{"struct_type":"snapshot"}`, ""
+	var names []string
 	for _, e := range entries {
+		names = append(names, "$DIR/"+e.path)
 		if e.kind == "file" && !strings.Contains(e.path, `\`) {
 			create += "touch $DIR/" + e.path + "\n"
 		}
 		listing += fmt.Sprintf("\n"+`{"name":"%s","type":%q,"path":"$DIR/%s","uid":%d,"gid":%d,"mode":%d}`, filepath.Base(e.path), e.kind, e.path, e.user, e.group, uint32(e.mode))
 	}
 	h.answers("restic.ls", listing)
+	h.put("names", strings.Join(names, "\n")+"\n")
+	h.put("restic.diff", "sed 's/^/M    /' $DIR/names")
 	h.put("create", create)
 	h.put("restic.restore", ". $DIR/create")
 }
@@ -44,7 +48,8 @@ func (h backupHost) hasSnapshot(inventory string, entries ...saved) {
 // hasRawName gives the real bytes of a name that is not valid UTF-8. Call it after hasSnapshot.
 func (h backupHost) hasRawName(name string) {
 	h.t.Helper()
-	h.put("restic.ls", `[ "$2" = --json ] || exec echo $DIR/`+name+"\n"+h.read("restic.ls"))
+	h.put("restic.ls", `[ "$2" = --json ] || exec cat $DIR/names`+"\n"+h.read("restic.ls"))
+	h.put("names", strings.Replace(h.read("names"), strings.ToValidUTF8(name, `\ufffd`), name, 1))
 	h.put("create", h.read("create")+"touch $DIR/"+name+"\n")
 }
 

@@ -1,5 +1,5 @@
 role: restic
-version: 3
+version: 4
 description: Nightly backups of directories and database dumps with restic.
 values:
   # Where the snapshots go, such as sftp:backup@nas.example.org:/srv/restic, s3:https://s3.example.org/bucket or a directory on a mounted disk.
@@ -56,6 +56,9 @@ resources:
   - {type: file, path: /usr/local/lib/restic-backup/inventory.sh, parents: true, source: inventory.sh}
   - {type: file, path: /usr/local/lib/restic-backup/restore.sh, parents: true, source: restore.sh}
   - {type: file, path: /usr/local/lib/restic-backup/files.sh, parents: true, source: files.sh}
+  - {type: file, path: /usr/local/lib/restic-backup/changes.sh, parents: true, source: changes.sh}
+  - {type: file, path: /usr/local/lib/restic-backup/attributes.sh, parents: true, source: attributes.sh}
+  - {type: file, path: /usr/local/lib/restic-backup/writers.sh, parents: true, source: writers.sh}
   - {type: file, path: /usr/local/lib/restic-backup/entries.jq, parents: true, source: entries.jq}
   - {type: file, path: /usr/local/lib/restic-backup/owners.sh, parents: true, source: owners.sh}
   - {type: file, path: /usr/local/lib/restic-backup/databases.sh, parents: true, source: databases.sh}

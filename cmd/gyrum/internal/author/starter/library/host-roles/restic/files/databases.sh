@@ -194,7 +194,7 @@ load_databases() {
 
 # Fails with the dumps that are not loaded without errors, and with the next step.
 need_loaded_databases() {
-	local service file name missing='' held='' repeat="restic-backup restore ${snapshot_id:0:8}"
+	local service file name missing='' held=''
 	for service in "${services[@]}"; do
 		while IFS= read -r file; do
 			name=${file##*/}
@@ -214,7 +214,7 @@ need_loaded_databases() {
 	[ -z "$held" ] || echo "These dumps need your attention: ${held#, }." >&2
 	if [ -n "$missing" ]; then
 		remains "load ${missing#, }${held:+, and}${held#,}"
-		fail "These dumps are not loaded: ${missing#, }. Remove the cause. The next command loads only them: $repeat"
+		fail "These dumps are not loaded: ${missing#, }. Remove the cause. The next command loads only them: $(repeat_command)"
 	fi
 
 	remains "be completed by hand: ${held#, }" 'repair these databases, and then run restic-backup resume'

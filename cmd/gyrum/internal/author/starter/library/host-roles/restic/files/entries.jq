@@ -1,5 +1,6 @@
 # A part of restic-backup. It reads the output of restic ls --json, and prints what restic restore writes with the patterns in $includes and
-# $excludes, which have one on each line. Each entry is TYPE/USER/GROUP/BITS/PATH and a NUL. BITS restores the set-ID bits with chmod.
+# $excludes, which have one on each line. Each entry is TYPE/USER/GROUP/MODE/STAMP/PATH and a NUL.
+# MODE has four octal digits, and STAMP is SIZE,MTIME,CTIME.
 # A directory that is only on the way to a selected entry has the type "above".
 
 # The regular expression for the paths that a pattern matches, and for those below them.
@@ -17,10 +18,10 @@ def expressions: split("\n") | map(select(. != "") | expression);
 
 def matches($expressions): . as $path | any($expressions[]; . as $expression | $path | test($expression));
 
-def has_bit($bit): (. // 0) / pow(2; $bit) | floor % 2 == 1;
+def bits($lowest; $count): (. // 0) / pow(2; $lowest) | floor % pow(2; $count);
 
 # The mode has the bits of Go's fs.FileMode.
-def set_id_bits: [(select(has_bit(23)) | "u+s"), (select(has_bit(22)) | "g+s")] | join(",");
+def octal: "\(2 * bits(22; 2) + bits(20; 1))\(bits(6; 3))\(bits(3; 3))\(bits(0; 3))";
 
 ($includes | expressions) as $included
 | ($excludes | expressions) as $excluded
@@ -32,4 +33,4 @@ def set_id_bits: [(select(has_bit(23)) | "u+s"), (select(has_bit(22)) | "g+s")] 
       else {waiting: ($above + [$entry]), restored: []}
       end;
     .restored[])
-| "\(.type)/\(.uid)/\(.gid)/\(.mode | set_id_bits)\(.path)\u0000"
+| "\(.type)/\(.uid)/\(.gid)/\(.mode | octal)/\(.size // 0),\(.mtime),\(.ctime)\(.path)\u0000"

@@ -31,27 +31,34 @@ list_entries() {
 	include_logs
 	[ -s "$work/entries" ] || $is_whole || fail "The options select nothing in the snapshot. To list its files, run: restic-backup restic ls ${snapshot_id:0:8}"
 
-	# Only this list has the real bytes of such names.
 	if grep -qzF "$unknown_byte" "$work/entries"; then
-		with_lock ls "$snapshot_id" >"$work/names"
+		use_real_names
 	fi
 }
 
 # JSON has U+FFFD for each byte of a name that is not valid UTF-8.
 unknown_byte=$'\xef\xbf\xbd'
 
-# Prints the entries, and then the names on the disk for those with unknown bytes.
-entries() {
-	local any_byte=$'[\x80-\xff]' type user group bits path pattern name IFS=
-	cat "$work/entries"
-	while IFS=/ read -r -d '' type user group bits path; do
-		pattern=$(as_pattern "$target/$path")
-		for name in ${pattern//$unknown_byte/$any_byte}; do
-			grep -qaxF -- "${name#"$target"}" "$work/names" || continue
-			printf '%s\0' "$type/$user/$group/$bits${name#"$target"}"
+# Gives the entries their names from restic's plain list, which has the same order as its JSON.
+use_real_names() {
+	local entry path listed breaks lines IFS=$'\n'
+	with_lock ls --quiet "$snapshot_id" >"$work/names"
+	jq -j 'select(.path) | .path + "\u0000"' "$work/listing" >"$work/listed"
+
+	while IFS= read -r -d '' entry; do
+		path=/${entry#*/*/*/*/*/}
+		while IFS= read -r -d '' -u 3 listed; do
+			breaks=${listed//[!$'\n']/}
+			mapfile -t -n $((${#breaks} + 1)) -u 4 lines
+			[ "$listed" != "$path" ] || break
 		done
-	done < <(grep -zF "$unknown_byte" "$work/entries")
+		printf '%s\0' "${entry%"$path"}${lines[*]}"
+	done <"$work/entries" 3<"$work/listed" 4<"$work/names" >"$work/named"
+	mv "$work/named" "$work/entries"
 }
+
+# Prints the paths of the entries in its input.
+paths_of() { cut -z -d/ -f6- | sed -z 's,^,/,'; }
 
 # Prints the paths that the snapshot was made of.
 snapshot_paths() { jq -r '.paths[]' <<<"$snapshot"; }
@@ -66,7 +73,7 @@ need_mounted_paths() {
 	done < <(mount_points)
 }
 
-has_entry() { grep -qzxF -- "${1#/}" < <(cut -z -d/ -f5- "$work/entries"); }
+has_entry() { grep -qzxF -- "$1" < <(paths_of <"$work/entries"); }
 
 # A file that the user names exactly is exempt, and so are dumps.
 need_no_system_files() {
@@ -78,18 +85,22 @@ need_no_system_files() {
 		fail "The snapshot has $path, and would overwrite the running system. Restore the other paths," \
 			"or single files, with --include PATH, load the dumps with postgresql-load or mariadb-load," \
 			"and then run: restic-backup resume"
-	done < <(grep -zvE '^(dir|above)/' "$work/entries" | cut -z -d/ -f5- | sed -z 's,^,/,' | grep -zE "$system")
+	done < <(grep -zvE '^(dir|above)/' "$work/entries" | paths_of | grep -zE "$system")
 }
 
 is_key_file() { [[ $1 = */authorized_keys || $1 = */authorized_keys2 || $1 = */authorized_keys/* || $1 = */authorized_keys.d/* ]]; }
 
 is_new() { grep -qzxF -- "$1" "$new_paths"; }
 
-# Succeeds for a regular file that restic, its SSH client or a repeat may need. One with several
-# names is not among them, because restic 0.14 would delete it instead of linking it.
+# Succeeds for a regular file that can be opened for writing, which a running program cannot.
+can_overwrite() { [[ -f $1 && ! -L $1 ]] && true 2>/dev/null >>"$1"; }
+
+# Succeeds for a file that must be written in place: restic, its SSH client or a repeat may need it,
+# or a container has mounted its inode. One with several names is not among them, because restic
+# 0.14 would change the others too.
 must_stay() {
-	[[ $1 = /etc/* || $1 = /root/.* || $1 = /usr/local/*/restic-backup* ]] || return 1
-	[[ -f $1 && ! -L $1 && $(stat -c %h -- "$1") = 1 ]]
+	[[ $1 = /etc/* || $1 = /root/.* || $1 = /usr/local/*/restic-backup* || -n ${is_mount[$1]-} ]] || return 1
+	can_overwrite "$1" && [ "$(stat -c %h -- "$1")" = 1 ]
 }
 
 # Succeeds if a file begins like an SQLite database, its write-ahead log or its rollback journal.
@@ -105,13 +116,13 @@ stale_journals() {
 	done
 }
 
-# Sets kept_keys and kept_directories. It lists in $work what the restore overwrites, what it removes
-# first, what it adds to new_paths, and the stale journals.
+# Sets kept_keys and kept_directories. It lists in $work what the restore may overwrite, what it
+# adds to new_paths, and the stale journals.
 compare_with_disk() {
 	local type path here conflicts=()
 	declare -gA kept_keys=() kept_directories=()
 	touch "$new_paths"
-	while IFS=/ read -r -d '' type _ _ _ path; do
+	while IFS=/ read -r -d '' type _ _ _ _ path; do
 		here=$target/$path
 		[ "$type" != file ] || stale_journals "$here" >&6
 
@@ -129,11 +140,8 @@ compare_with_disk() {
 			conflicts+=("$here is a directory here, but not in the snapshot.")
 		else
 			printf '%s\0' "$here" >&3
-			if [ "$type" != file ] || ! must_stay "$here"; then
-				printf '%s\0' "$here" >&4
-			fi
 		fi
-	done < <(entries) 3>"$work/overwritten" 4>"$work/to-remove" 5>"$work/new-paths" 6>"$work/journals"
+	done <"$work/entries" 3>"$work/overwritten" 5>"$work/new-paths" 6>"$work/journals"
 	mapfile -d '' journals <"$work/journals"
 
 	[ ${#conflicts[@]} != 0 ] || return 0
@@ -156,8 +164,27 @@ paths_to_save() {
 	done <"$work/overwritten"
 }
 
+# Prints the id of a new snapshot. restic reads each file, since a damaged one can have its old time.
+make_snapshot() {
+	local filters=()
+	[[ $repository != /* ]] || filters+=("--exclude=$(as_pattern "$(realpath -m -- "$repository")")")
+	with_lock backup --json --quiet --force "--exclude=$last_password*" "$@" "${filters[@]}" |
+		jq -r '.snapshot_id // empty' ||
+		fail 'Nothing was restored, because the present files could not be saved first. Stop the programs that' \
+			'change them, check that the repository has room, and repeat the command.'
+}
+
+# Append-only storage refuses this, and so does the lock of another host.
+discard_snapshot() {
+	"${restic[@]}" unlock --quiet || true # an interrupted restore has left its lock
+	timeout -s INT 60 "${restic[@]}" forget --quiet "$1" &>/dev/null ||
+		echo "The snapshot ${1:0:8} is not needed. To delete it, run: restic-backup restic forget ${1:0:8}"
+}
+
+# Sets saved to the id of a snapshot with the present files, if there are any.
 save_present_state() {
-	local filters=() path saved
+	local filters=() path
+	saved=''
 	{
 		paths_to_save
 		for path in "${fresh_dumps[@]}" "${journals[@]}"; do
@@ -171,48 +198,80 @@ save_present_state() {
 	for path in "$inventory" "${fresh_dumps[@]}" "${journals[@]}"; do
 		filters+=("--exclude=!$(as_pattern "$path")")
 	done
-	[[ $repository != /* ]] || filters+=("--exclude=$(as_pattern "$(realpath -m -- "$repository")")")
 	write_inventory "$before_restore" "${dump_sets[@]}"
-	saved=$(with_lock backup --json --quiet --host="$host" --tag="$before_restore" --parent="$snapshot_id" "--exclude=$last_password*" "${filters[@]}" \
-		--files-from-raw="$work/to-save" -- "$inventory" | jq -r '.snapshot_id // empty') ||
-		fail 'Nothing was restored, because the present files could not be saved first. Stop the programs that change them, check that the repository has room, and repeat the command.'
-	# restic does not store again what the repository has, even if that is damaged.
-	with_lock dump "$saved" / >/dev/null ||
-		fail "Nothing was restored, because the repository is damaged, so that the present files may be the only good copies. Restore into an empty directory with --target, or repair the repository."
-	echo "What the restore overwrites is saved in the snapshot ${saved:0:8}, which never expires."
+	saved=$(make_snapshot --host="$host" --tag="$before_restore" "${filters[@]}" \
+		--files-from-raw="$work/to-save" "$inventory")
 }
 
-# Prints the regular files that restic writes.
-written_files() {
+# restic does not store again what the repository has, even if that is damaged.
+read_back_saved() {
+	[ -n "$saved" ] || return 0
+	with_lock dump "$saved" / >/dev/null ||
+		fail "Nothing was restored, because the repository is damaged, so that the present files may be the only good copies. Restore into an empty directory with --target, or repair the repository."
+}
+
+# Takes the SSH keys and the open files that stay out of a list of entries.
+drop_kept_entries() {
+	local entry path
+	while IFS= read -r -d '' entry; do
+		path=/${entry#*/*/*/*/*/}
+		[ -n "${kept_keys[$path]-}${skipped[$path]-}" ] || printf '%s\0' "$entry"
+	done <"$1" >"$1.new"
+	mv "$1.new" "$1"
+}
+
+# restic 0.14 replaces only a regular file that does not run, and only by another one.
+remove_changed_files() {
 	local type path
-	while IFS=/ read -r -d '' type _ _ _ path; do
-		[[ $type != file || -n ${kept_keys[/$path]-} || $path = *"$unknown_byte"* ]] || printf '%s\0' "$target/$path"
-	done < <(entries)
+	local -A is_mount=()
+	[ -s "$work/overwritten" ] || return 0
+	while IFS= read -r path; do
+		is_mount[$path]=1
+	done < <(inventory_lines "$inventory" mounted)
+
+	while IFS=/ read -r -d '' type _ _ _ _ path; do
+		case $type in
+		dir) ;;
+		file) must_stay "$target/$path" || printf '%s\0' "$target/$path" ;;
+		*) printf '%s\0' "$target/$path" ;;
+		esac
+	done <"$work/changed" >"$work/to-remove"
+	# After a failure of rm, restic must still write the files that are gone.
+	xargs -0 -r rm -f -- <"$work/to-remove" || true
+}
+
+# Another unfinished restore keeps its own new paths.
+forget_new_paths() {
+	local path
+	paths_of <"$work/entries" | while IFS= read -r -d '' path; do
+		printf '%s\0' "$target$path"
+	done | sort -z | comm -z -13 - <(sort -zu "$new_paths") >"$new_paths.new"
+	mv "$new_paths.new" "$new_paths"
 }
 
 restore_files() {
-	local path filters=("${includes[@]/#/--include=}" "${excludes[@]/#/--exclude=}") leave_out=--exclude=
-	[ ${#includes[@]} = 0 ] || leave_out='--include=!'
-	for path in "${left_out[@]}" "${!kept_keys[@]}"; do
-		filters+=("$leave_out$(as_pattern "$path")")
-	done
+	local type path
 	cat "$work/new-paths" >>"$new_paths"
 	sync "$new_paths"
+	drop_kept_entries "$work/changed"
+	drop_kept_entries "$work/doubtful"
 
 	for path in "${journals[@]}"; do
 		rm -f -- "$path"
 		echo "$path is saved and removed, because SQLite would apply it to the restored database."
 	done
-	# restic 0.14 replaces only a regular file, and only by another one. After a failure of rm, it
-	# must still write the files that are gone.
-	xargs -0 -r rm -f -- <"$work/to-remove" || true
-	(umask 022 && with_lock restore --target="$target/" "${filters[@]}" "${other_options[@]}" "$snapshot_id" >&2) ||
-		fail 'Not all files were restored. Remove the cause, and repeat the command.'
+	remove_changed_files
+	write_changes
 
-	while IFS= read -r -d '' path; do
-		[ -e "$path" ] ||
-			fail "$path is missing after the restore. Stop the programs that use it, and repeat the command."
-	done < <(written_files)
+	while IFS=/ read -r -d '' type _ _ _ _ path; do
+		[[ $type != file || -e $target/$path ]] ||
+			fail "$target/$path is missing after the restore. Stop the programs that use it, and run: $(repeat_command)"
+	done <"$work/changed"
+	repair_attributes
+
+	for path in "${!skipped[@]}"; do
+		echo "$target$path stays as it is, because ${skipped[$path]}."
+	done
 	for path in "${!kept_keys[@]}"; do
 		echo "$target$path stays as it is. To see the old keys, run: restic-backup restic dump ${snapshot_id:0:8} ${path@Q}"
 	done

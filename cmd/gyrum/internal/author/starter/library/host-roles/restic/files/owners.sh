@@ -89,7 +89,7 @@ mention_acls() {
 	local account first
 	for account in "${!new_number[@]}"; do
 		[ "${new_number[$account]}" != "${account#* }" ] || continue
-		first=$(cut -z -d/ -f5- "$work/entries" | (cd "$target/" && xargs -0 ls -ldnbU -- 2>/dev/null) | awk '$1 ~ /\+$/ && !seen++') || true
+		first=$(cut -z -d/ -f6- "$work/entries" | (cd "$target/" && xargs -0 ls -ldnbU -- 2>/dev/null) | awk '$1 ~ /\+$/ && !seen++') || true
 		[ -z "$first" ] || echo "Some files have an ACL, whose numbers may mean other accounts here. Check them with getfacl. The first is: $first"
 		return
 	done
@@ -98,7 +98,7 @@ mention_acls() {
 # Gives each restored file to the accounts with the names of its owners. The old numbers come from the snapshot and not from the disk, so
 # that accounts can have swapped theirs, and a repeat changes nothing.
 translate_owners() {
-	local type user group bits path owner account list
+	local type user group mode path owner account list
 	local -A new_number=() old_name=() present_name=() mounted=() kept_mounts=() first_path=()
 	if [ ! -s "$work/inventory" ]; then
 		echo 'This snapshot has no names of accounts, so its files keep the numbers of their owners. If an account has another number here, correct its files with chown.'
@@ -111,7 +111,7 @@ translate_owners() {
 	done < <(inventory_lines "$work/inventory" mounted)
 
 	mkdir "$work/chown" "$work/chmod"
-	while IFS=/ read -r -d '' type user group bits path; do
+	while IFS=/ read -r -d '' type user group mode _ path; do
 		path=/$path
 		[ -z "${kept_directories[$target$path]-}" ] || continue
 		[ ${#mounted[@]} = 0 ] || ! is_mounted "$path" || continue
@@ -122,8 +122,8 @@ translate_owners() {
 		[[ $owner != "$user:$group" && (-e $target$path || -L $target$path) ]] || continue
 		printf '%s\0' "$target$path" >>"$work/chown/$owner"
 		# chown clears the set-ID bits of a file.
-		[[ $type != file || -z $bits ]] || printf '%s\0' "$target$path" >>"$work/chmod/$bits"
-	done < <(entries)
+		[[ $type != file || $mode = [01]* ]] || printf '%s\0' "$target$path" >>"$work/chmod/$mode"
+	done <"$work/entries"
 	for list in "$work"/chown/*; do
 		xargs -0 chown -h -- "${list##*/}" <"$list"
 	done

@@ -87,15 +87,37 @@ read_steps() {
 	[ ! -e "$steps/files" ] || has_files=true
 }
 
+# Prints the options that select the files, as a shell reads them, one on each line.
+selection() {
+	local option value
+	for option in "${includes[@]/#/--include }" "${excludes[@]/#/--exclude }" ${target:+"--target $target"}; do
+		value=${option#* }
+		[[ $value != *[!A-Za-z0-9/._@-]* ]] || value="'${value//\'/\'\\\'\'}'"
+		printf ' %s %s\n' "${option%% *}" "$value"
+	done | grep -a . || $is_whole || echo ' --target /'
+}
+
+# The command has no --replace-databases, because the databases that the user has given up are on
+# record.
+repeat_command() { echo "restic-backup restore ${snapshot_id:0:8}$(selection | tr -d '\n')"; }
+
+# Prints the file that exists until this restore has succeeded. Each selection has its own.
+unfinished_file() {
+	if $is_whole; then
+		echo "$unfinished"
+	else
+		echo "$unfinished-$(selection | sed -E "s,/+('?)\$,\1," | sort -u | sha256sum | cut -c-16)"
+	fi
+}
+
 # Usage: remains WHAT [ADVICE]
-# Stops the backups, and tells doctor what remains to be done. The advice has no --replace-databases,
-# because the databases that the user has given up are on record.
+# Stops the backups, and tells doctor what remains to be done.
 remains() {
 	printf '%s\n' "an unfinished restore has yet to $1; it neither backs up nor forgets until that has succeeded" \
-		"${2-restic-backup restore ${snapshot_id:0:8}}" >"$unfinished.new"
+		"${2-$(repeat_command)}" >"$unfinished.new"
 	sync "$unfinished.new"
-	mv "$unfinished.new" "$unfinished"
-	leave_notice <"$unfinished"
+	mv "$unfinished.new" "$(unfinished_file)"
+	leave_notice <"$(unfinished_file)"
 }
 
 # From here on, the host changes, so what a restore of another snapshot has finished no longer holds.
@@ -113,7 +135,29 @@ write_files_with_owners() {
 	translate_owners >"$work/owners"
 	cat "$work/owners"
 	repair_logins
-	rm -f "$new_paths"
+	forget_new_paths
+}
+
+# A restore into another directory does not affect the backups.
+restore_selection() {
+	[ -n "$target" ] || remains 'write the selected files with their owners'
+	write_files_with_owners
+	echo "The files of the snapshot ${snapshot_id:0:8} are restored. No database was loaded."
+	# This host may have made newer dumps of its own, of empty databases.
+	inventory_lines "$work/inventory" dumps | sed -E 's,^\S+ (\S+) (.*),The dumps of this snapshot are \2/\1.*,'
+	[ -z "$target" ] || return 0
+
+	sync
+	rm "$(unfinished_file)"
+	may_back_up || true # it renews the notice
+}
+
+# All files of a snapshot include each selection from it.
+finish_selections() {
+	local file
+	for file in "$unfinished"-*; do
+		! grep -qF "restore ${snapshot_id:0:8} " "$file" || rm "$file"
+	done
 }
 
 restore() {
@@ -140,12 +184,14 @@ restore() {
 	fi
 	compare_with_disk
 	save_present_state
+	find_changes
+	need_no_writers
+	read_back_saved
+	need_no_writers # that may have taken hours
+	[ -z "$saved" ] || echo "What the restore overwrites is saved in the snapshot ${saved:0:8}, which never expires."
 
 	if ! $is_whole; then
-		write_files_with_owners
-		echo "The files of the snapshot ${snapshot_id:0:8} are restored. No database was loaded."
-		# This host may have made newer dumps of its own, of empty databases.
-		inventory_lines "$work/inventory" dumps | sed -E 's,^\S+ (\S+) (.*),The dumps of this snapshot are \2/\1.*,'
+		restore_selection
 		return
 	fi
 
@@ -153,6 +199,7 @@ restore() {
 	if ! $has_files; then
 		write_files_with_owners
 		sync
+		finish_selections
 		# A repeat prints these notes again, since the output of an interrupted restore may be lost.
 		cp "$work/owners" "$steps/files"
 		sync "$steps"
@@ -162,5 +209,10 @@ restore() {
 	need_loaded_databases
 	sync
 	resume
-	echo "The snapshot ${snapshot_id:0:8} is restored, and the backups go on."
+	if may_back_up; then
+		echo "The snapshot ${snapshot_id:0:8} is restored, and the backups go on."
+	else
+		echo "The snapshot ${snapshot_id:0:8} is restored, but the backups still wait for the reason above." \
+			'To go on regardless, run: restic-backup resume'
+	fi
 }

@@ -1,0 +1,91 @@
+# A part of restic-backup. It keeps a restore away from the files that running programs write to.
+
+# Sets writer_of, which has a process ID for each path of the snapshot or stale journal that is open
+# for writing, and has_stderr. It compares inodes, because a container has other paths.
+find_writers() {
+	local inode process descriptor path
+	local -A process_of=() is_stderr=()
+	declare -gA writer_of=() has_stderr=()
+
+	# The mode of such a link shows how the file is open. Processes end meanwhile, and the server of
+	# an unrelated file may be down.
+	while IFS=/ read -r inode _ process descriptor; do
+		process_of[$inode]=${process_of[$inode]-$process}
+		[ "$descriptor" != fd/2 ] || is_stderr[$inode]=1
+	done < <(find /proc/[0-9]*/{fd,map_files} -lname '/*' -perm -u=w \
+		-exec stat --cached=always -L -c %d:%i%n {} + 2>/dev/null)
+
+	while IFS=/ read -r -d '' inode path; do
+		[[ -n ${process_of[$inode]-} && -f /$path ]] || continue
+		path=/$path
+		writer_of[${path#"$target"}]=${process_of[$inode]}
+		has_stderr[${path#"$target"}]=${is_stderr[$inode]-}
+	done < <(cat "$work/overwritten" "$work/journals" | xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null)
+}
+
+program_of() { cat "/proc/$1/comm" 2>/dev/null || true; }
+
+# Prints what the user must stop in order to end a process.
+describe_process() {
+	local groups process name container='docker[-/]([0-9a-f]{64})' unit='/system\.slice/([^/]+\.slice/)*([^/]+\.service)'
+	process="the process $1 ($(program_of "$1"))"
+	groups=$(grep -sE '^0::|:name=systemd:' "/proc/$1/cgroup") || true
+
+	if [[ $groups =~ $container ]]; then
+		name=$(timeout 60 docker inspect --format '{{.Name}}' "${BASH_REMATCH[1]}") || name=${BASH_REMATCH[1]:0:12}
+		echo "the container ${name#/}"
+	elif [[ $groups =~ $unit && ${BASH_REMATCH[2]} != @(ssh|cron|atd).service ]]; then
+		echo "the unit ${BASH_REMATCH[2]}, with $process"
+	else
+		echo "$process"
+	fi
+}
+
+# A name is not enough, because databases call their binary journals logs too, and number them.
+is_log() {
+	local log_name='/logs?/|[/._-]log([._-][0-9][^/]*|\.txt)?$' numbered='/0[0-9]+\.log$'
+	[[ $1 != /var/log/* && -z ${has_stderr[$1]} ]] || return 0
+	[[ ${1,,} =~ $log_name && ! $1 =~ $numbered ]] || return 1
+	[ "$(tail -c 65536 -- "$target$1" | tr -cd '\0' | wc -c)" = 0 ]
+}
+
+# Prints the open files that the restore would change or remove. SQLite's journals are a part of
+# their database.
+endangered_files() {
+	local path
+	[ ${#writer_of[@]} != 0 ] || return 0
+	while IFS= read -r -d '' path; do
+		[ -z "${writer_of[${path:-/}]-}" ] || printf '%s\0' "$path"
+	done < <({
+		paths_of <"$work/changed"
+		printf '%s\0' "${journals[@]#"$target"}"
+	} | sed -znE 'p; s/-(wal|shm|journal)$//p') | sort -zu
+}
+
+# Sets skipped, which has the reason for each open file that stays. It fails for any other open one.
+need_no_writers() {
+	local path process
+	local -A file_of=()
+	declare -gA skipped=()
+	find_writers
+	endangered_files >"$work/endangered"
+
+	while IFS= read -r -d '' path; do
+		process=${writer_of[$path]}
+		if [[ $(program_of "$process") = @(dockerd|containerd) ]]; then
+			skipped[$path]="it is Docker's own"
+		elif is_log "$path"; then
+			skipped[$path]="it is an open log of $(describe_process "$process")"
+		else
+			file_of[$process]=${file_of[$process]-$target$path}
+		fi
+	done <"$work/endangered"
+	[ ${#file_of[@]} != 0 ] || return 0
+
+	for process in "${!file_of[@]}"; do
+		echo "${file_of[$process]} is open for writing. Stop $(describe_process "$process")."
+	done | sort >&2
+	discard_snapshot "$saved"
+	fail 'Nothing was restored, because running programs would lose data. Stop them and repeat the command,' \
+		'or select only other files with --include.'
+}
