@@ -2,6 +2,7 @@ package undo
 
 import (
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
@@ -37,7 +38,7 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 		case !t.pruned && !t.takenBack && t.isNew() && t.isInPlaceOfPruned(all):
 			pruned = append(pruned, t)
 		case !t.pruned || t.takenBack:
-		case t.revokes(keyFiles, a.StateDir):
+		case t.revokes(keyFiles, a.StateDir) || t.wasAllowList(a.StateDir):
 			back.Revoked = append(back.Revoked, t.String())
 		case t.Kind == drift.Unit && hasNewVersion:
 			back.Impossible = append(back.Impossible, t.String()+": it may run an earlier version of a program that has converted its data")
@@ -48,4 +49,20 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 		}
 	}
 	return back, back.write(f, dir, "What the failed run "+log.RunID+" has pruned.", pruned, readers, contents, unchanged)
+}
+
+// wasAllowList reports whether a file did nothing but admit clients to nginx or Apache.
+func (t *thing) wasAllowList(stateDir string) bool {
+	if t.OldContent() == "" || t.isDownload() {
+		return false
+	}
+
+	old, _, _ := t.contents(stateDir) // a content that cannot be read cannot return either
+	lines := entriesOf(old)
+	for _, line := range lines {
+		if !strings.HasPrefix(line, "allow ") && !strings.HasPrefix(line, "Require ip ") {
+			return false
+		}
+	}
+	return len(lines) > 0
 }

@@ -12,6 +12,12 @@ import (
 
 // isRenamed reports whether a run has started a unit that does the work of one which it has pruned.
 func (f *facts) isRenamed(pruned *thing, all []*thing, contents Copies) bool {
+	for _, t := range all {
+		if t.pruned && t.Name == strings.TrimSuffix(pruned.Name, ".service")+".socket" {
+			return false // the socket returns, and would start the service without a record
+		}
+	}
+
 	work := serviceSection(f.unitsBefore(all, contents), pruned.Name)
 	for _, t := range all {
 		isStarted := t.Kind == drift.Unit && !t.wasActive() && !t.failed
@@ -43,7 +49,8 @@ func (f *facts) unitsBefore(all []*thing, contents Copies) *unitfile.Finder {
 	return unitfile.NewFinder(source)
 }
 
-// serviceSection returns the [Service] section of a unit, or of the service that a timer starts.
+// serviceSection returns the [Service] section of a unit, or of the service that a timer starts. It
+// is sorted, and lacks the name in the log.
 func serviceSection(units *unitfile.Finder, name string) (lines []string) {
 	settings, _ := units.Find(name).Settings() // an unreadable unit equals no other
 	if job, isTimer := strings.CutSuffix(name, ".timer"); isTimer {
@@ -52,9 +59,10 @@ func serviceSection(units *unitfile.Finder, name string) (lines []string) {
 	}
 
 	for _, s := range settings.Expand(name).InEffect() {
-		if s.Section == "Service" {
+		if s.Section == "Service" && s.Key != "SyslogIdentifier" {
 			lines = append(lines, s.Key+"="+s.Value)
 		}
 	}
+	slices.Sort(lines)
 	return lines
 }

@@ -48,10 +48,13 @@ func TestARemovalReturnsUnlessTheRestHasConverged(t *testing.T) {
 
 func TestARenamedWorkerRunsOnce(t *testing.T) {
 	const work = "[Service]\nExecStart=/usr/sbin/daemon work%i\n"
-	worker := func(name string) string { return unitFile(name, "[Unit]\nDescription="+name+"\n"+work) }
+	worker := func(name string) string {
+		return unitFile(name, "[Unit]\nDescription="+name+"\n"+work+"SyslogIdentifier=%N\n")
+	}
 	job := func(name string) string {
 		return worker(name+".service") + unitFile(name+".timer", "[Timer]\nOnCalendar=daily\n")
 	}
+	socket := unitFile("a.socket", "[Socket]\nListenStream=81\n") + startedUnit("a.socket")
 	otherQueue := "- {type: file, path: /etc/systemd/system/b.service.d/q.conf, parents: true, " +
 		`content: "[Service]\nEnvironment=QUEUE=2\n"}` + "\n"
 
@@ -61,6 +64,7 @@ func TestARenamedWorkerRunsOnce(t *testing.T) {
 	}{
 		"a service":        {"a.service", worker("a.service"), "b.service", worker("b.service"), false},
 		"a timer":          {"a.timer", job("a"), "b.timer", job("b"), false},
+		"with its socket":  {"a.service", worker("a.service") + socket, "b.service", worker("b.service"), true},
 		"another drop-in":  {"a.service", worker("a.service"), "b.service", worker("b.service") + otherQueue, true},
 		"another instance": {"w@1.service", worker("w@.service"), "w@2.service", worker("w@.service"), true},
 	} {
@@ -92,5 +96,18 @@ func TestAWorkerReturnsIfItExitsUnderItsNewName(t *testing.T) {
 		if !b.Runs("a.service") {
 			b.t.Error("no worker runs")
 		}
+	})
+}
+
+func TestAListOfAllowedClientsDoesNotReturn(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		const list, site = changetest.Sites + "/guest.conf", changetest.Sites + "/internal.conf"
+		b.converge(prunes, changetest.File(list, "allow 192.0.2.1;\n"),
+			changetest.File(site, "listen 1;\nallow 192.0.2.2;\n"))
+
+		b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "other", hasTypo: true}))
+		b.do(apply()).want(drift.ExitError, "they govern access: file "+list)
+		b.wantFacts(false, list)
+		b.wantFacts(true, site)
 	})
 }
