@@ -90,7 +90,8 @@ func TestARestoreHarmsNothing(t *testing.T) {
 	story := func(name string, run func(h resticHost)) {
 		t.Run(name, func(t *testing.T) {
 			h := resticHost{host.in(t)}
-			h.Shell("mkdir -p /srv/site; mount -t tmpfs -o size=20M,mode=755 site /srv/site; cd /srv/site\n" + siteFiles)
+			h.Shell("mkdir -p /srv/site; mount -t tmpfs -o size=20M,mode=755 site /srv/site")
+			h.Shell("cd /srv/site; " + siteFiles)
 			t.Cleanup(func() { h.Shell("umount --lazy /srv/site; restic-backup resume") })
 			run(h)
 		})
@@ -101,7 +102,7 @@ func TestARestoreHarmsNothing(t *testing.T) {
 	story("a target", resticHost.sparesATarget)
 	story("attributes", func(h resticHost) { h.repairsTheSite("") })
 	story("more names than one command takes", func(h resticHost) {
-		h.repairsTheSite("mkdir many; cd many; seq -f %0250g 2400 | xargs touch")
+		h.repairsTheSite("mkdir many; cd many; seq -f %0250g 1000 | xargs touch")
 	})
 	story("an open database", resticHost.refusesAnOpenDatabase)
 	story("a container", resticHost.respectsContainers)
@@ -148,10 +149,10 @@ func (h resticHost) sparesATarget() {
 
 func (h resticHost) repairsTheSite(moreFiles string) {
 	const inodes = "cd /srv/site; stat -c '%n %i' photos/1 shared program queue \"$(printf 'caf\\350')\""
-	want := h.backUpSite("cp program updated; " + moreFiles)
+	want := h.backUpSite("cp program updated; install -m 600 photos/5 private; " + moreFiles)
 	h.Shell(`cd /srv/site; rm -r second empty two?lines "$(printf 'caf\351')"; rm -f many/*[0-6]
 		ln -sf photos/2 current; ln -f photos/3 photos/4; echo >>updated; setfacl -b shared; touch photos/1
-		chown -hR daemon .; chmod -R 777 .
+		ln -f private photos/5; chown -hR daemon .; chmod -R 777 .
 		for name in program updated; do systemd-run -q --collect -p Type=exec $PWD/$name infinity; done`)
 	before := h.Shell(inodes)
 
@@ -167,7 +168,7 @@ func (h resticHost) refusesAnOpenDatabase() {
 		h.await(rows + " | grep " + row)
 	}
 	h.backUpSite("touch app.log; sqlite3 app.db 'PRAGMA journal_mode=wal' 'CREATE TABLE t (r)'")
-	h.Shell("cd /srv/site; systemd-run -qd -u app sh -c \"exec sqlite3 -cmd '.timeout 60000' app.db <>queue >>app.log\"")
+	h.Shell(`cd /srv/site; systemd-run -qd -u app sh -c "exec sqlite3 -cmd '.timeout 60000' app.db <>queue >>app.log"`)
 	insert("one")
 	snapshots := h.Shell("rm /srv/site/video; " + countSnapshots)
 

@@ -38,6 +38,7 @@ func TestEachFailedSelectionHasItsOwnNotice(t *testing.T) {
 	h.succeeds("restore", "--exclude", "a")
 	h.advises(`restic-backup restore 01d00000 --include a/ --include 'it'\''s *'`)
 	h.refuses("has yet to write the selected files", "run")
+	h.refuses("*'\nThe backup had to wait.", "run")
 
 	h.succeeds("restore", "-i", "it's *", "-i", "a")
 	h.advises("restic-backup restore 01d00000")
@@ -100,6 +101,37 @@ func TestWhichOpenFilesPreventARestore(t *testing.T) {
 				t.Errorf("the file has %q after\n%s", h.read(c.file), h.calls("restic"))
 			}
 		})
+	}
+}
+
+func TestADeletedFileThatIsStillOpen(t *testing.T) {
+	h := newBackupHost(t, oldSnapshots)
+	h.hasSnapshot("", savedFile("app.log"), savedFile("data/db"))
+	for _, name := range []string{"app.log", "data/db"} {
+		h.put(name, "")
+		h.holdsOpen("3>>" + filepath.Join(h.dir, name))
+		h.remove(name)
+	}
+
+	h.refuses("data/db is open for writing", "restore")
+	h.remove("data")
+	h.refuses("data/db is open for writing", "restore")
+
+	h.put("restic.restore", "touch $DIR/app.log")
+	h.succeeds("restore", "-i", "app.log")
+}
+
+func TestARestoreWarnsOfAnOpenFileThatTheSnapshotLacks(t *testing.T) {
+	h := newBackupHost(t, oldSnapshots)
+	h.hasSnapshot("", savedFile("data/manifest"))
+	for _, name := range []string{"data/2.aof", "data/app.log", "other/db"} {
+		h.put(name, "")
+		h.holdsOpen("3>>" + filepath.Join(h.dir, name))
+	}
+
+	output := h.succeeds("restore")
+	if strings.Count(output, "Warning") != 1 || !strings.Contains(output, "2.aof is open for writing beside") {
+		t.Errorf("the output is: %s", output)
 	}
 }
 

@@ -26,6 +26,39 @@ is_idle() {
 	[ -z "${writer_of[$1]-}" ] && can_overwrite "$target$1"
 }
 
+# Gives a file an inode of its own if it has gained a name since the snapshot, as by deduplication.
+# Otherwise, another file would get its owner and mode.
+separate_new_links() {
+	local type user group mode stamp path inode links key copy
+	local -A key_of=() count_of=() separated=()
+	sed -zn '/^file/p' "$work/doubtful" >"$work/doubtful-files"
+	paths_of <"$work/doubtful-files" | below_target | xargs -0 -r stat -c '%d:%i %h' -- >"$work/inodes"
+
+	while IFS=/ read -r -d '' type user group mode stamp path && read -r -u 3 inode links; do
+		[[ $links != 1 && -z ${writer_of[/$path]-} ]] || continue
+		key="$links $inode $user $group $mode $stamp"
+		key_of[$target/$path]=$key
+		count_of[$key]=$((${count_of[$key]-0} + 1))
+	done <"$work/doubtful-files" 3<"$work/inodes"
+
+	for path in "${!key_of[@]}"; do
+		key=${key_of[$path]}
+		[ "${count_of[$key]}" -lt "${key%% *}" ] || continue
+		if [ -n "${separated[$key]-}" ]; then
+			ln -fT -- "${separated[$key]}" "$path"
+			continue
+		fi
+
+		copy=${path%/*}/.restic-backup.new
+		if ! cp -aT --remove-destination -- "$path" "$copy"; then
+			rm -f -- "$copy"
+			fail "$path cannot be separated from its new hard link. Remove the cause, and run: $(repeat_command)"
+		fi
+		mv -fT -- "$copy" "$path"
+		separated[$key]=$path
+	done
+}
+
 # Usage: choose_repairs [BYTES]
 # Lists the doubtful entries, and the written ones that may be their hard links. $work/by-restic has
 # the idle ones of at most this size, and $work/by-hand the others.
@@ -92,6 +125,8 @@ repair_in_place() {
 # This comes after all contents are written, or an intact file could become a link to a broken one.
 repair_attributes() {
 	[ -s "$work/doubtful" ] || return 0
+	separate_new_links
+
 	if compares_files; then
 		repair_in_place
 	else

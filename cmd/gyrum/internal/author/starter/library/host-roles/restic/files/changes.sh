@@ -3,7 +3,7 @@
 
 # How many bytes of patterns one run of restic gets. Linux limits a command line, and restic
 # compares each path with each pattern.
-batch_length=400000
+batch_length=150000
 
 # Writes what restic diff prints to $work/diff. The saved snapshot has the present files, but those
 # below a target have other paths there.

@@ -214,7 +214,8 @@ need_loaded_databases() {
 	[ -z "$held" ] || echo "These dumps need your attention: ${held#, }." >&2
 	if [ -n "$missing" ]; then
 		remains "load ${missing#, }${held:+, and}${held#,}"
-		fail "These dumps are not loaded: ${missing#, }. Remove the cause. The next command loads only them: $(repeat_command)"
+		fail "These dumps are not loaded: ${missing#, }. Remove the cause." \
+			"The next command loads only them: $(repeat_command)"
 	fi
 
 	remains "be completed by hand: ${held#, }" 'repair these databases, and then run restic-backup resume'

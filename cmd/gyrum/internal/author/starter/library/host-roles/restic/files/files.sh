@@ -60,6 +60,14 @@ use_real_names() {
 # Prints the paths of the entries in its input.
 paths_of() { cut -z -d/ -f6- | sed -z 's,^,/,'; }
 
+# Prints where the restore puts the paths in its input.
+below_target() {
+	local path
+	while IFS= read -r -d '' path; do
+		printf '%s\0' "$target$path"
+	done
+}
+
 # Prints the paths that the snapshot was made of.
 snapshot_paths() { jq -r '.paths[]' <<<"$snapshot"; }
 
@@ -242,10 +250,7 @@ remove_changed_files() {
 
 # Another unfinished restore keeps its own new paths.
 forget_new_paths() {
-	local path
-	paths_of <"$work/entries" | while IFS= read -r -d '' path; do
-		printf '%s\0' "$target$path"
-	done | sort -z | comm -z -13 - <(sort -zu "$new_paths") >"$new_paths.new"
+	paths_of <"$work/entries" | below_target | sort -z | comm -z -13 - <(sort -zu "$new_paths") >"$new_paths.new"
 	mv "$new_paths.new" "$new_paths"
 }
 
@@ -272,6 +277,7 @@ restore_files() {
 	for path in "${!skipped[@]}"; do
 		echo "$target$path stays as it is, because ${skipped[$path]}."
 	done
+	warn_of_neighbours
 	for path in "${!kept_keys[@]}"; do
 		echo "$target$path stays as it is. To see the old keys, run: restic-backup restic dump ${snapshot_id:0:8} ${path@Q}"
 	done

@@ -23,11 +23,57 @@ find_writers() {
 	done < <(cat "$work/overwritten" "$work/journals" | xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null)
 }
 
+# Sets neighbours, which has a process ID for each file other than a log that is open for writing in
+# a directory in which the restore writes. It adds the deleted ones to writer_of, because their
+# program would not use the restored file.
+find_neighbours() {
+	local inode process path name directory
+	local -A directory_at=() inode_of=()
+	declare -gA neighbours=()
+	while IFS=/ read -r -d '' inode path; do
+		directory_at[$inode]=/$path
+	done < <(sed -zn '/^file/p' "$work/changed" | paths_of | sed -z 's,[^/]*$,,' | sort -zu | below_target |
+		xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null)
+
+	while IFS=/ read -r -d '' _ _ process _ path; do
+		path=/$path
+		directory=/proc/$process/root${path%/*}/
+		[ -n "${inode_of[$directory]-}" ] ||
+			inode_of[$directory]=$(timeout 5 stat --cached=always -c %d:%i -- "$directory" 2>/dev/null || echo gone)
+		inode=${inode_of[$directory]}
+		[[ -n ${directory_at[$inode]-} || $inode = gone ]] || continue
+
+		path=${directory_at[$inode]-${path%/*}/}${path##*/}
+		[[ $path = "$target"/* ]] || continue
+		path=${path#"$target"}
+		name=${path% (deleted)}
+		! is_log "$name" || continue
+		[ "$name" = "$path" ] || writer_of[$name]=$process
+		[ "$inode" = gone ] || neighbours[$path]=$process
+	done < <(find /proc/[0-9]*/fd -lname '/*' ! -lname '/dev/*' ! -name 2 -perm -u=w -printf '%h%l\0' 2>/dev/null)
+}
+
+# A database may have moved on to a file that the snapshot lacks, as Redis does.
+warn_of_neighbours() {
+	local path process
+	local -A file_of=()
+	find_neighbours
+	for path in "${!neighbours[@]}"; do
+		[ -n "${writer_of[$path]-}" ] || file_of[${neighbours[$path]}]=$target$path
+	done
+
+	for process in "${!file_of[@]}"; do
+		echo "Warning: ${file_of[$process]} is open for writing beside restored files. If they belong together," \
+			"new data is being lost: stop $(describe_process "$process"), and restore them again." >&2
+	done
+}
+
 program_of() { cat "/proc/$1/comm" 2>/dev/null || true; }
 
 # Prints what the user must stop in order to end a process.
 describe_process() {
-	local groups process name container='docker[-/]([0-9a-f]{64})' unit='/system\.slice/([^/]+\.slice/)*([^/]+\.service)'
+	local groups process name
+	local container='docker[-/]([0-9a-f]{64})' unit='/system\.slice/([^/]+\.slice/)*([^/]+\.service)'
 	process="the process $1 ($(program_of "$1"))"
 	groups=$(grep -sE '^0::|:name=systemd:' "/proc/$1/cgroup") || true
 
@@ -35,7 +81,7 @@ describe_process() {
 		name=$(timeout 60 docker inspect --format '{{.Name}}' "${BASH_REMATCH[1]}") || name=${BASH_REMATCH[1]:0:12}
 		echo "the container ${name#/}"
 	elif [[ $groups =~ $unit && ${BASH_REMATCH[2]} != @(ssh|cron|atd).service ]]; then
-		echo "the unit ${BASH_REMATCH[2]}, with $process"
+		echo "the unit ${BASH_REMATCH[2]} with $process"
 	else
 		echo "$process"
 	fi
@@ -44,9 +90,9 @@ describe_process() {
 # A name is not enough, because databases call their binary journals logs too, and number them.
 is_log() {
 	local log_name='/logs?/|[/._-]log([._-][0-9][^/]*|\.txt)?$' numbered='/0[0-9]+\.log$'
-	[[ $1 != /var/log/* && -z ${has_stderr[$1]} ]] || return 0
+	[[ $1 != /var/log/* && -z ${has_stderr[$1]-} ]] || return 0
 	[[ ${1,,} =~ $log_name && ! $1 =~ $numbered ]] || return 1
-	[ "$(tail -c 65536 -- "$target$1" | tr -cd '\0' | wc -c)" = 0 ]
+	[ ! -f "$target$1" ] || [ "$(tail -c 65536 -- "$target$1" | tr -cd '\0' | wc -c)" = 0 ]
 }
 
 # Prints the open files that the restore would change or remove. SQLite's journals are a part of
@@ -68,6 +114,7 @@ need_no_writers() {
 	local -A file_of=()
 	declare -gA skipped=()
 	find_writers
+	find_neighbours
 	endangered_files >"$work/endangered"
 
 	while IFS= read -r -d '' path; do
@@ -85,7 +132,7 @@ need_no_writers() {
 	for process in "${!file_of[@]}"; do
 		echo "${file_of[$process]} is open for writing. Stop $(describe_process "$process")."
 	done | sort >&2
-	discard_snapshot "$saved"
+	[ -z "$saved" ] || discard_snapshot "$saved"
 	fail 'Nothing was restored, because running programs would lose data. Stop them and repeat the command,' \
 		'or select only other files with --include.'
 }
