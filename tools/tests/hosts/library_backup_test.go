@@ -21,6 +21,21 @@ func bootForBackups(t *testing.T, name string, options realhost.Options, install
 	return bootWithEmptyCatalog(t, name, options)
 }
 
+// makeCheapRepository makes a directory an empty repository with the password open-sesame. Its key
+// has the lowest cost of scrypt, which saves half a second in each run of restic.
+func (m *managed) makeCheapRepository(dir string) {
+	m.t.Helper()
+	m.Shell("rm -rf " + dir + "; mkdir -p " + dir)
+	for _, name := range []string{"config", "key"} {
+		content, err := readRepository("tools/tests/hosts/testdata/restic-repository/" + name)
+		if err != nil {
+			m.t.Fatal(err)
+		}
+		m.Write(dir+"/"+name, string(content))
+	}
+	m.Shell("cd " + dir + "; mkdir data index keys locks snapshots; mv key keys/$(sha256sum key | cut -c-64)")
+}
+
 // resticHost is a host with the role restic.
 type resticHost struct{ *managed }
 
@@ -62,6 +77,8 @@ func TestLibraryRestic(t *testing.T) {
 	h.declare("/srv/repository", `paths: [/srv/link], exclude: [cache, "*.gz", /srv/link/key, "/*/l*k/wild", link/relative], keep: {last: 1, daily: 0, weekly: 0, monthly: 0}`)
 	h.convergeWithoutWarnings()
 	h.doctorReports("")
+	h.Shell("restic-backup restic check")
+	h.makeCheapRepository("/srv/repository")
 	// An excluded file system need not be mounted.
 	h.Shell("echo 'none /srv/link/cache tmpfs noauto' >>/etc/fstab; systemctl start restic-backup")
 	h.prints("restic-backup restic ls latest | grep -E '^/srv/.*/|password'", "/srv/dumps/dump.gz\n/srv/it's a site/page")

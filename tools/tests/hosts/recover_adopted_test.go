@@ -120,6 +120,8 @@ func (p *recoveryPage) backsUpAdopted(server *managed, addDumps string) {
 	p.run()
 	laptop.Shell(`useradd -m nas; install -D -o nas /root/backup-key.pub ~nas/.ssh/authorized_keys
 		install -d -o nas /srv/restic`)
+	laptop.makeCheapRepository("/srv/restic/web-1") // in TestRecoverALostServer, the apply creates it
+	laptop.Shell("chown -R nas /srv/restic; cd /c; printf open-sesame | gyrum secret set restic")
 	hostKey := laptop.Shell("cut -d' ' -f2 /etc/ssh/ssh_host_ed25519_key.pub")
 	values := strings.NewReplacer("nas.example.org", laptop.Address(), "AAAA…", hostKey).Replace(p.next())
 	laptop.put("hosts/web-1.yaml", laptop.Shell("cat /c/hosts/web-1.yaml")+"\n"+values)

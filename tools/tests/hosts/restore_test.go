@@ -26,18 +26,15 @@ const (
 		getfacl shared empty`
 )
 
-// bootForRestores starts a host that backs up /srv/site and Docker's volumes. The repository's key
-// has the lowest cost of scrypt, which saves half a second in each run of restic.
+// bootForRestores starts a host that backs up /srv/site and Docker's volumes.
 func bootForRestores(t *testing.T) resticHost {
 	options := realhost.DockerOptions(t, realhost.DebianCompose, realhost.NewNetwork(t), realhost.NewRegistry(t))
 	options.Recipe.Installed = append(options.Recipe.Installed, "restic", "jq", "ca-certificates", "sqlite3")
 	options.Recipe.Archive = options.Recipe.Installed
-	empty := repository() + "/tools/tests/hosts/testdata/restic-repository"
-	options.Binds = append(options.Binds, realhost.Bind{Outside: empty, Inside: "/empty"})
 	h := resticHost{bootWithEmptyCatalog(t, "t", options)}
 
-	h.Shell(`cp -r /empty /srv/repository; cd /srv/repository; mkdir data index locks snapshots
-		install -d -m 700 /etc/gyrum /etc/gyrum/secrets; gyrum role add restic --catalog /c --host t
+	h.makeCheapRepository("/srv/repository")
+	h.Shell(`install -d -m 700 /etc/gyrum /etc/gyrum/secrets; gyrum role add restic --catalog /c --host t
 		ln -s /usr/local/sbin/restic-backup /usr/bin`)
 	h.secret("restic", "open-sesame")
 	h.declare("/srv/repository", "paths: [/srv/site, /var/lib/docker/volumes], read_back_percent: 0, "+
