@@ -80,6 +80,7 @@ func TestWhichOpenFilesPreventARestore(t *testing.T) {
 		"a log":                     {"access.log", "new", "3>>", "M    $DIR/access.log", skipped},
 		"standard error":            {"nohup.out", "new", "2>>", "M    $DIR/nohup.out", skipped},
 		"a binary journal":          {"tc.log", "new\x00", "3>>", "M    $DIR/tc.log", refused},
+		"a database among logs":     {"var/log/db", "SQLite format 3", "3<>", "M    $DIR/var/log/db", refused},
 		"a new numbered journal":    {"000003.log", "", "3>>", "M    $DIR/000003.log", refused},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -90,7 +90,11 @@ describe_process() {
 # A name is not enough, because databases call their binary journals logs too, and number them.
 is_log() {
 	local log_name='/logs?/|[/._-]log([._-][0-9][^/]*|\.txt)?$' numbered='/0[0-9]+\.log$'
-	[[ $1 != /var/log/* && -z ${has_stderr[$1]-} ]] || return 0
+	if [[ $1 = /var/log/* || -n ${has_stderr[$1]-} ]]; then
+		! is_sqlite "$target$1" || return 1
+		return 0
+	fi
+
 	[[ ${1,,} =~ $log_name && ! $1 =~ $numbered ]] || return 1
 	[ ! -f "$target$1" ] || [ "$(tail -c 65536 -- "$target$1" | tr -cd '\0' | wc -c)" = 0 ]
 }
