@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"time"
@@ -95,6 +96,7 @@ func (w *Writer) now() int64 {
 type inputEdit struct {
 	keys      []string // of the input log
 	needsLoad bool
+	removes   bool
 	// happened reports, after the effect, whether it changed anything.
 	happened func() bool
 }
@@ -127,24 +129,32 @@ func (w *Writer) logInputs(ctx context.Context, changes []*change) (end func(), 
 	if err != nil {
 		return func() {}, fmt.Errorf("recording the restarts that the change makes due: %w", err)
 	}
-	return func() { w.withdrawInputs(edits, before) }, nil
+	return func() { w.correctInputs(edits, before) }, nil
 }
 
-// withdrawInputs restores the earlier entries of inputs that stayed the same.
-func (w *Writer) withdrawInputs(edits []inputEdit, before map[string]InputChange) {
+// correctInputs restores the earlier entries of inputs that stayed the same. It dates the removals
+// again, because a removed file has no ctime to show that a unit has started just before it went.
+func (w *Writer) correctInputs(edits []inputEdit, before map[string]InputChange) {
+	corrected := maps.Clone(before)
 	for _, e := range edits {
-		if e.happened() {
-			for _, key := range e.keys {
-				delete(before, key)
+		if !e.happened() {
+			continue
+		}
+		for _, key := range e.keys {
+			delete(corrected, key)
+			if e.removes {
+				corrected[key] = InputChange{At: w.now(), NeedsLoad: e.needsLoad}
 			}
 		}
 	}
-	if len(before) == 0 {
+	if len(corrected) == 0 {
 		return
 	}
-	_ = w.editInputLog(func(log map[string]InputChange) { // a failure costs one needless restart
-		for key, was := range before {
-			if log[key] = was; was.At == 0 {
+
+	_ = w.editInputLog(func(log map[string]InputChange) { // after a failure, the restarts stay due
+		for key, c := range corrected {
+			log[key] = c
+			if c.At == 0 {
 				delete(log, key)
 			}
 		}
@@ -184,7 +194,9 @@ func (w *Writer) inputEditOf(ctx context.Context, c *change) inputEdit {
 		}}
 	}
 	was, _ := w.r.tree.Stat(c.Target)
-	return inputEdit{keys: w.changedPaths(c), needsLoad: c.file != nil && c.file.when != atOnce && w.needsReload(c), happened: func() bool {
+	needsLoad := c.file != nil && c.file.when != atOnce && w.needsReload(c)
+	removes := c.Name == "file_remove" || c.file != nil && c.file.final
+	return inputEdit{keys: w.changedPaths(c), needsLoad: needsLoad, removes: removes, happened: func() bool {
 		if c.err == nil {
 			return true
 		}

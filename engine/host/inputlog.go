@@ -17,9 +17,11 @@ const maxLoggedInputs = 20_000
 
 // InputChange is the last change that an apply made to an input. The zero value means that none is recorded.
 type InputChange struct {
-	// At is the time just before the change, in nanoseconds since the epoch. It also identifies the change.
+	// At is the time just before the change, or just after a removal or a command, in nanoseconds
+	// since the epoch. It also identifies the change.
 	At int64 `json:"at"`
-	// NeedsLoad is set if the change takes effect only after a daemon-reload. Loaded is the time of gyrum's first one after it.
+	// NeedsLoad is set if the change takes effect only after a daemon-reload. Loaded is when
+	// gyrum's first one after it had ended.
 	NeedsLoad bool  `json:"needs_load,omitempty"`
 	Loaded    int64 `json:"loaded,omitempty"`
 }

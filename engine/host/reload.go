@@ -73,7 +73,6 @@ func (w *Writer) reload(ctx context.Context, asked *unitChange) error {
 	}
 	defer w.r.cfg.Units.Forget()
 	e := Effect{Resource: asked.Resource, Name: DaemonReload, Target: asked.Path}
-	began := w.now()
 	err = w.effect(e, func() error { return w.cfg.Units.Reload(ctx) })
 	if err != nil {
 		return fault.Of(fmt.Errorf("daemon-reload: %w", err))
@@ -86,7 +85,10 @@ func (w *Writer) reload(ctx context.Context, asked *unitChange) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	if err := w.logLoad(began); err != nil {
+
+	// A service that has restarted since the request may still have got its old definition.
+	err = w.logLoad(w.now())
+	if err != nil {
 		return err
 	}
 	return w.writeMark(nil)

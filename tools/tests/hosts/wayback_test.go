@@ -69,6 +69,7 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 		m.prints("curl -s localhost:8081", "app")
 	})
 	story("the old version fails its probe", func(m *managed) {
+		m.Shell("systemctl reset-failed") // a service that was just in a loop has no outage
 		m.resources(unit("app", serve, ", health: {tcp: 8081, timeout: 3s}"))
 		m.exits(0, m.Try(apply))
 		m.Shell("sed -i s/8081/8082/ /etc/app.conf")
