@@ -29,6 +29,7 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 	keyFiles := f.keyFilesOf(log, types)
 	startsProgram := func(t *thing) bool { return t.Kind == drift.Unit && t.isNew() }
 	hasNewVersion := slices.ContainsFunc(all, (*thing).isDelivered) && slices.ContainsFunc(all, startsProgram)
+	renamed := f.renamedUnits(all, contents)
 	var pruned, readers []*thing
 	for _, t := range all {
 		switch {
@@ -42,7 +43,7 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 			back.Revoked = append(back.Revoked, t.String())
 		case t.Kind == drift.Unit && hasNewVersion:
 			back.Impossible = append(back.Impossible, t.String()+": it may run an earlier version of a program that has converted its data")
-		case t.Kind == drift.Unit && f.isRenamed(t, all, contents):
+		case t.Kind == drift.Unit && renamed[t.Name]:
 			back.Impossible = append(back.Impossible, t.String()+": a new unit with the same [Service] section runs")
 		default:
 			pruned = append(pruned, t)

@@ -2,7 +2,6 @@ package undo
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"strings"
 
@@ -10,23 +9,58 @@ import (
 	"gyrum.ai/internal/unitfile"
 )
 
-// isRenamed reports whether a run has started a unit that does the work of one which it has pruned.
-func (f *facts) isRenamed(pruned *thing, all []*thing, contents Copies) bool {
+// renamedUnits returns the pruned units that need not return, because new ones do their work.
+func (f *facts) renamedUnits(all []*thing, contents Copies) map[string]bool {
+	before := f.unitsBefore(all, contents)
+	renamed := map[string]bool{}
+	var returning []string
 	for _, t := range all {
-		if t.pruned && t.Name == strings.TrimSuffix(pruned.Name, ".service")+".socket" {
-			return false // the socket returns, and would start the service without a record
+		switch {
+		case !t.pruned || t.Kind != drift.Unit:
+		case f.hasNewWorker(all, serviceSection(before, t.Name)):
+			renamed[t.Name] = true
+		default:
+			returning = append(returning, t.Name)
 		}
 	}
 
-	work := serviceSection(f.unitsBefore(all, contents), pruned.Name)
+	// systemd would start these anyway. Without a record of that, no later apply would stop them.
+	for i := 0; i < len(returning); i++ {
+		for _, name := range startedBy(before, returning[i]) {
+			if renamed[name] {
+				delete(renamed, name)
+				returning = append(returning, name)
+			}
+		}
+	}
+	return renamed
+}
+
+// hasNewWorker reports whether a run has started a unit with this [Service] section that still runs.
+func (f *facts) hasNewWorker(all []*thing, work []string) bool {
 	for _, t := range all {
 		isStarted := t.Kind == drift.Unit && !t.wasActive() && !t.failed
-		if isStarted && len(work) > 0 && slices.Equal(work, serviceSection(f.unitFinder(), t.Name)) {
-			runs, err := f.runs(t.Name)
-			return err == nil && runs
+		isEqual := isStarted && len(work) > 0 && slices.Equal(work, serviceSection(f.unitFinder(), t.Name))
+		if !isEqual {
+			continue
+		}
+
+		runs, err := f.runs(t.Name)
+		if err == nil && runs {
+			return true
 		}
 	}
 	return false
+}
+
+// startedBy returns the units that a unit triggers or pulls in.
+func startedBy(units *unitfile.Finder, name string) []string {
+	settings, _ := units.Find(name).Settings() // an unreadable unit cannot return
+	started := []string{settings.Triggers(name)}
+	for _, key := range []string{"Requires", "Wants", "BindsTo", "Upholds"} {
+		started = append(started, settings.Expand(name).Words("Unit", key)...)
+	}
+	return started
 }
 
 // unitsBefore finds units in the files that a run has found, since it may have removed them.
@@ -53,8 +87,8 @@ func (f *facts) unitsBefore(all []*thing, contents Copies) *unitfile.Finder {
 // is sorted, and lacks the name in the log.
 func serviceSection(units *unitfile.Finder, name string) (lines []string) {
 	settings, _ := units.Find(name).Settings() // an unreadable unit equals no other
-	if job, isTimer := strings.CutSuffix(name, ".timer"); isTimer {
-		name = cmp.Or(settings.Expand(name).Last("Timer", "Unit"), job+".service")
+	if strings.HasSuffix(name, ".timer") {
+		name = settings.Triggers(name)
 		settings, _ = units.Find(name).Settings()
 	}
 

@@ -1,6 +1,8 @@
 package unitfile
 
 import (
+	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -146,6 +148,18 @@ func (all Settings) Words(section, key string) (words []string) {
 		words = append(words, Words(value)...)
 	}
 	return words
+}
+
+// Triggers returns the unit that a timer, a path unit or a socket starts, and "" for other units.
+func (all Settings) Triggers(unitName string) string {
+	suffix := path.Ext(unitName)
+	if !slices.Contains([]string{".timer", ".path", ".socket"}, suffix) {
+		return ""
+	}
+
+	all = all.Expand(unitName)
+	namesake := strings.TrimSuffix(unitName, suffix) + ".service"
+	return cmp.Or(all.Last("Timer", "Unit"), all.Last("Path", "Unit"), all.Last("Socket", "Service"), namesake)
 }
 
 // Expand resolves the specifiers that follow from the name of a system unit. more has further pairs of a specifier and its value. Other

@@ -54,7 +54,6 @@ func TestARenamedWorkerRunsOnce(t *testing.T) {
 	job := func(name string) string {
 		return worker(name+".service") + unitFile(name+".timer", "[Timer]\nOnCalendar=daily\n")
 	}
-	socket := unitFile("a.socket", "[Socket]\nListenStream=81\n") + startedUnit("a.socket")
 	otherQueue := "- {type: file, path: /etc/systemd/system/b.service.d/q.conf, parents: true, " +
 		`content: "[Service]\nEnvironment=QUEUE=2\n"}` + "\n"
 
@@ -64,7 +63,6 @@ func TestARenamedWorkerRunsOnce(t *testing.T) {
 	}{
 		"a service":        {"a.service", worker("a.service"), "b.service", worker("b.service"), false},
 		"a timer":          {"a.timer", job("a"), "b.timer", job("b"), false},
-		"with its socket":  {"a.service", worker("a.service") + socket, "b.service", worker("b.service"), true},
 		"another drop-in":  {"a.service", worker("a.service"), "b.service", worker("b.service") + otherQueue, true},
 		"another instance": {"w@1.service", worker("w@.service"), "w@2.service", worker("w@.service"), true},
 	} {
@@ -82,6 +80,46 @@ func TestARenamedWorkerRunsOnce(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// Otherwise systemd would start it without a record, and no later apply would stop it.
+func TestARenamedWorkerReturnsWithAUnitThatStartsIt(t *testing.T) {
+	unit := func(name, text string) string { return unitFile(name, text) + startedUnit(name) }
+	service := func(name, work, dependency string) string {
+		return unit(name+".service", "[Unit]\n"+dependency+"\n[Service]\nExecStart=/usr/sbin/daemon "+work+"\n")
+	}
+	api := service("api", "serve", "Requires=a.service")
+	renamedAPI := service("api2", "serve", "Requires=b.service")
+
+	for name, c := range map[string]struct {
+		old, new string
+		returns  bool
+	}{
+		"its socket":               {unit("a.socket", "[Socket]\nListenStream=81\n"), "", true},
+		"a socket of another name": {unit("s.socket", "[Socket]\nListenStream=81\nService=a.service\n"), "", true},
+		"a path unit":              {unit("a.path", "[Path]\nPathChanged=/srv\n"), "", true},
+		"a unit that requires it":  {api, "", true},
+		"a unit that follows it":   {service("api", "serve", "After=a.service"), "", false},
+		"a renamed unit":           {api, renamedAPI, false},
+		"through a renamed unit":   {api + service("web", "front", "Wants=api.service"), renamedAPI, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onServer(t, annsRule, func(b *bench) {
+				b.converge(prunes, service("a", "work", "Wants=api.service"), c.old)
+
+				b.declareWith(prunes, kept, service("b", "work", ""), c.new, siteWithTypo)
+				r := b.do(apply()).want(drift.ExitError)
+				if b.Runs("a.service") != c.returns || !b.Runs("b.service") {
+					b.t.Errorf("the units are %v after:\n%s", b.Units.State(), r.text)
+				}
+
+				b.converge(prunes, service("b", "work", ""), c.new)
+				if b.Runs("a.service") {
+					b.t.Error("the old worker runs after the corrected apply")
+				}
+			})
+		})
 	}
 }
 

@@ -135,13 +135,7 @@ func (s *Search) serviceOf(name string) string {
 		if err != nil || unit.File == "" || unit.Masked {
 			return ""
 		}
-		settings = settings.Expand(name)
-		starts = settings.Last("Timer", "Unit") + settings.Last("Path", "Unit") + settings.Last("Socket", "Service")
-	default:
-		return ""
-	}
-	if starts == "" {
-		return strings.TrimSuffix(name, path.Ext(name)) + ".service"
+		starts = settings.Triggers(name)
 	}
 	if path.Ext(starts) != ".service" {
 		return ""
