@@ -29,7 +29,9 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 	keyFiles := f.keyFilesOf(log, types)
 	startsProgram := func(t *thing) bool { return t.Kind == drift.Unit && t.isNew() }
 	hasNewVersion := slices.ContainsFunc(all, (*thing).isDelivered) && slices.ContainsFunc(all, startsProgram)
-	renamed := f.renamedUnits(all, contents)
+	dependents := f.dependentsOf(all, log, types)
+	renamed := f.renamedUnits(all, dependents, contents)
+
 	var pruned, readers []*thing
 	for _, t := range all {
 		switch {
@@ -49,7 +51,39 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 			pruned = append(pruned, t)
 		}
 	}
+
+	// systemd has stopped those that require a pruned unit.
+	for _, name := range f.dependentsOf(pruned, log, types) {
+		runs, err := f.runs(name)
+		if err == nil && !runs {
+			back.outages = append(back.outages, name)
+		}
+	}
 	return back, back.write(f, dir, "What the failed run "+log.RunID+" has pruned.", pruned, readers, contents, unchanged)
+}
+
+// dependentsOf returns the units in a run's plan that were running, are meant to run, and still
+// pull in one of the pruned things.
+func (f *facts) dependentsOf(things []*thing, log *journal.Log, types []drift.Type) (names []string) {
+	units := f.unitFinder()
+	for _, it := range log.Items {
+		unit := f.thingOf(it, types, false)
+		isMeantToRun := unit.Kind == drift.Unit && unit.resource().Text("state") == "started"
+		if !isMeantToRun {
+			continue
+		}
+
+		unit.Observed = log.Before(it.Resource.ID)
+		started := startedBy(units, unit.Name)
+		for _, t := range things {
+			dependsOnIt := t.pruned && unit.wasActive() && slices.Contains(started, t.Name)
+			if dependsOnIt {
+				names = append(names, unit.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // wasAllowList reports whether a file did nothing but admit clients to nginx or Apache.

@@ -10,10 +10,11 @@ import (
 )
 
 // renamedUnits returns the pruned units that need not return, because new ones do their work.
-func (f *facts) renamedUnits(all []*thing, contents Copies) map[string]bool {
+// dependents are the declared units that still need a pruned one.
+func (f *facts) renamedUnits(all []*thing, dependents []string, contents Copies) map[string]bool {
 	before := f.unitsBefore(all, contents)
 	renamed := map[string]bool{}
-	var returning []string
+	returning := slices.Clone(dependents)
 	for _, t := range all {
 		switch {
 		case !t.pruned || t.Kind != drift.Unit:
@@ -36,7 +37,7 @@ func (f *facts) renamedUnits(all []*thing, contents Copies) map[string]bool {
 	return renamed
 }
 
-// hasNewWorker reports whether a run has started a unit with this [Service] section that still runs.
+// hasNewWorker reports whether a newly started unit with this [Service] section runs.
 func (f *facts) hasNewWorker(all []*thing, work []string) bool {
 	for _, t := range all {
 		isStarted := t.Kind == drift.Unit && !t.wasActive() && !t.failed

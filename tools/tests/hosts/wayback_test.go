@@ -100,6 +100,24 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 		m.prints("systemctl is-active api worker renamed", "inactive\ninactive\nactive")
 	})
 
+	story("a service still requires a renamed worker", func(m *managed) {
+		const failing = "- {type: command, id: 'command:migrate', run: 'false', creates: /migrated}\n"
+		worker := func(name string) string { return unit(name, "/bin/sleep infinity", "") }
+		api := func(required string) string {
+			return unit("api", `/usr/sbin/nginx -c /etc/api.conf\n[Unit]\nRequires=`+required+`\n[Service]`, "")
+		}
+		m.resources(worker("renamed") + api("renamed.service"))
+		m.exits(0, m.Try(apply))
+
+		m.resources(worker("worker") + failing + api("worker.service"))
+		m.exits(1, m.Try(apply), "what it had pruned is back")
+		m.prints("curl -s localhost:8091", "api")
+
+		m.resources(worker("worker") + api("worker.service"))
+		m.exits(0, m.Try(apply))
+		m.prints("systemctl is-active api worker renamed", "active\nactive\ninactive")
+	})
+
 	story("an edit of a job was overwritten", func(m *managed) {
 		m.resources(kept + "- {type: cron_job, name: nightly, schedule: '@daily', command: /bin/true}")
 		m.exits(0, m.Try(apply))
