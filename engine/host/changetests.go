@@ -2,7 +2,6 @@ package host
 
 import (
 	"context"
-	"errors"
 	"path"
 
 	"gyrum.ai/engine/drift"
@@ -16,6 +15,7 @@ import (
 
 // validateFiles validates the changes of a group before the new files take their places. The directories of the group exist
 // already. If a validator refuses, validateFiles returns the first change that concerns it.
+// The error wraps ErrNoPreview if a validator has to run on the host itself.
 func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused *change, err error) {
 	var paths []readers.PathChange
 	for _, c := range changes {
@@ -33,13 +33,6 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 		refusals = w.prepareProjects(ctx, paths)
 	}
 	switch {
-	case errors.Is(err, ErrNoPreview):
-		for _, c := range changes {
-			if c.err == nil && w.r.readers.IsValidated(c.Target) {
-				c.note = "not validated: " + err.Error()
-			}
-		}
-		return nil, nil
 	case err != nil:
 		return changes[0], err
 	case len(refusals) == 0:

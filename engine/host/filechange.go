@@ -87,7 +87,12 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 		w.dropFiles(batch, changes, err)
 		return
 	}
-	if refused, err := w.validateFiles(ctx, changes); err != nil {
+	refused, err := w.validateFiles(ctx, changes)
+	var unvalidated []inPlace
+	if errors.Is(err, ErrNoPreview) {
+		unvalidated, err = w.prepareInPlace(ctx, changes)
+	}
+	if err != nil {
 		for _, c := range slices.Backward(changes) {
 			dropped := readers.Dropped{With: refused.Resource, IsUnrelated: c.file.isUnrelated}
 			w.dropFiles(batch, []*change{c}, fault.New(fault.Invalid, "%w", dropped))
@@ -114,6 +119,10 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 		}
 	}
 	w.endEffects(begun)
+
+	for _, role := range slices.Backward(unvalidated) {
+		role.validate(ctx)
+	}
 }
 
 // stageFiles does what can be done before the turn of each change. Many files are shared out to the processors.

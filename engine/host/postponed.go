@@ -39,6 +39,26 @@ func (p postponed) targets() (paths []string) {
 	return paths
 }
 
+// takeBack restores the old files of the changes that have happened.
+func (p postponed) takeBack(ctx context.Context) (err error) {
+	var possible []*change
+	for i, restore := range p.restores {
+		switch {
+		case restore == nil, p.done[i].err != nil:
+		case restore.err != nil:
+			err = restore.err
+		default:
+			possible = append(possible, restore)
+		}
+	}
+
+	(&Group{w: p.w, changes: possible}).perform(ctx)
+	for _, restore := range possible {
+		err = cmp.Or(restore.err, err)
+	}
+	return err
+}
+
 type postponedKey struct{}
 
 // Context returns a context in which a Writer may postpone validators.
@@ -80,10 +100,14 @@ func (p *Postponed) add(w *Writer, changes []*change, refusals []readers.Refusal
 		}
 		entry.done, entry.restores = append(entry.done, c), append(entry.restores, restore)
 	}
+	p.await(entry)
+	return w.readers.MarkUnvalidated(entry.targets(), true)
+}
+
+func (p *Postponed) await(entry postponed) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waiting = append(p.waiting, entry)
-	return w.readers.MarkUnvalidated(entry.targets(), true)
 }
 
 // join adds some changes to the postponed test of a service that reads them. That test fails already, so it has proved nothing about them.
@@ -156,14 +180,13 @@ func (p *Postponed) Run(ctx context.Context, ended func(resource string) bool, r
 // settle reports whether the entry's validators have decided.
 func (p *Postponed) settle(ctx context.Context, entry postponed, refused func(string, error)) bool {
 	w, changed := entry.w, map[string]bool{}
-	var restores []*change
 	for i, c := range entry.done {
 		if c.err == nil && entry.restores[i] != nil {
-			changed[path.Clean(c.Target)], restores = true, append(restores, entry.restores[i])
+			changed[path.Clean(c.Target)] = true
 		}
 	}
 	refusals, err := w.readers.ValidateAgain(ctx, changed)
-	if err == nil && len(refusals) == 0 && len(restores) > 0 {
+	if err == nil && len(refusals) == 0 && len(changed) > 0 {
 		w.r.CloseFolders()
 		refusals, err = w.readers.TestAgain(ctx, entry.tests)
 	}
@@ -173,11 +196,7 @@ func (p *Postponed) settle(ctx context.Context, entry postponed, refused func(st
 	if err == nil {
 		return len(refusals) == 0
 	}
-	(&Group{w: w, changes: restores}).perform(ctx)
-	outcome := errors.New("the old files were restored")
-	for _, c := range restores {
-		outcome = cmp.Or(c.err, outcome)
-	}
+	outcome := cmp.Or(entry.takeBack(ctx), errors.New("the old files were restored"))
 	for _, c := range entry.done {
 		if c.err == nil {
 			refused(c.Resource, errors.Join(err, outcome))

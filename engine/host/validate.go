@@ -41,6 +41,9 @@ const validateTime = time.Minute
 // Validation runs validators: the commands that check new files before these take their places.
 type Validation struct {
 	Preview Preview
+	// InPlace runs a declared validator on the host itself if Preview returns ErrNoPreview in an
+	// apply. If it is nil, the validator runs like a declared command.
+	InPlace func(context.Context, CommandSpec) (CommandOutcome, error)
 	// Env is the environment of the commands.
 	Env []string
 	// NotTested gets from ValidatePlan the reason why a resource's new files could not be judged. It may be nil.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -26,7 +27,7 @@ import (
 const credentials = "/run/gyrum-credentials"
 
 // provide gives a command what systemd would give the programs of its unit: directories, credentials, variables and the working
-// directory. It must run inside the copy or an image. Errors are left to the command, which fails if it needs what is missing.
+// directory. Errors are left to the command, which fails if it needs what is missing.
 func provide(spec host.CommandSpec) host.CommandSpec {
 	units := unitfile.NewFinder(unitfile.Disk())
 	for _, s := range servicesRunning(units, spec.Argv) {
@@ -69,8 +70,14 @@ func provide(spec host.CommandSpec) host.CommandSpec {
 	return spec
 }
 
-// InPlace runs a validator on the real files, which is acceptable only in an image that is being built.
+// inPlace admits one validator at a time, because they share the directory of credentials.
+var inPlace sync.Mutex
+
+// InPlace runs a validator on the real files, in an image or on a host that allows no copy.
 func InPlace(ctx context.Context, spec host.CommandSpec) (host.CommandOutcome, error) {
+	inPlace.Lock()
+	defer inPlace.Unlock()
+
 	defer os.RemoveAll(credentials)
 	return process.Commands{}.Run(ctx, provide(spec))
 }

@@ -144,8 +144,9 @@ func (h *Host) Writing() host.WriteConfig {
 	save := systemd.SaveRecords(files.NewWriteTree(fs, h.self), h.options.StateDir, uint32(os.Getegid()))
 	return host.WriteConfig{
 		FS: fs, Kernel: kernelWriter{}, Packages: h.packages, Units: systemd.NewWriter(h.units, h.bus, save, systemd.Sleep),
-		Commands: commands{}, Accounts: account.Tools{Lookup: h.accounts}, Validation: host.Validation{Preview: preview.Run, Env: process.CommandEnv(nil)}, CommandEnv: process.CommandEnv,
-		Offline: func() bool { return initroot.Check() != nil }, UnitLog: unitlog.Since,
+		Commands: commands{}, Accounts: account.Tools{Lookup: h.accounts}, CommandEnv: process.CommandEnv,
+		Validation: host.Validation{Preview: preview.Run, InPlace: preview.InPlace, Env: process.CommandEnv(nil)},
+		Offline:    func() bool { return initroot.Check() != nil }, UnitLog: unitlog.Since,
 		Programs: jail.Changer{},
 	}
 }

@@ -167,8 +167,31 @@ func applyEntry(summary journal.Summary, log *journal.Log) text.HistoryEntry {
 		}
 	}
 	hasFailed := slices.ContainsFunc(entry.Changed, func(c text.HistoryChange) bool { return c.Failed })
-	entry.Refused = hasFailed && summary.ExitCode != nil && (&Run{Log: log}).ChangedNothing()
+	entry.Refused = hasFailed && summary.ExitCode != nil && leftNoChange(log)
 	return entry
+}
+
+// leftNoChange reports whether an apply had no effect, apart from files that it has written for a
+// validator and then restored.
+func leftNoChange(log *journal.Log) bool {
+	effects := map[string][]*journal.Effect{}
+	for _, record := range log.Records {
+		if record.Effect != nil {
+			effects[record.Effect.Target] = append(effects[record.Effect.Target], record.Effect)
+		}
+	}
+
+	for _, ofTarget := range effects {
+		first := ofTarget[0]
+		last := ofTarget[len(ofTarget)-1]
+		hasOldContent := first.Before != "" && last.Before != first.Before && last.After == first.Before
+		isGoneAgain := first.Was.Kind == host.Nothing && last.Name == "file_remove"
+		isRestored := last.Error == "" && (hasOldContent || isGoneAgain)
+		if !isRestored {
+			return false
+		}
+	}
+	return len(log.Damage) == 0
 }
 
 // checkEntry returns the entry of a saved check with the manual edits that it was the first to see.

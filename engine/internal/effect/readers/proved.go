@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/internal/lazy"
 )
@@ -45,9 +46,9 @@ func (a *Apply) noteTests(tests []*Test, refusals []Refusal, notes []Note) {
 	}
 }
 
-// noteValidators is noteTests for the validators of some changed paths.
-func (a *Apply) noteValidators(changed map[string]bool, refusals []Refusal, notes []Note) {
-	for _, res := range a.survey.validatorsOf(changed) {
+// noteValidators is noteTests for the validators of some resources.
+func (a *Apply) noteValidators(validators []*drift.Resource, refusals []Refusal, notes []Note) {
+	for _, res := range validators {
 		isRefused := slices.ContainsFunc(refusals, func(r Refusal) bool { return r.Resource == res.ID })
 		isExcused := slices.ContainsFunc(notes, func(n Note) bool { return n.Resource == res.ID })
 		name := "Compose's validation"

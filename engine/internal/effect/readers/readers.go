@@ -183,6 +183,10 @@ type Apply struct {
 	survey  *Survey
 	writer  Writer
 	preview Preview
+	// OnHost runs declared validators on the host itself if preview cannot make a copy.
+	OnHost Preview
+	// marking guards the stored list of the paths whose validators are due.
+	marking sync.Mutex
 
 	// began is zero until the first change. obstaclesBefore are those of that time.
 	began           time.Time

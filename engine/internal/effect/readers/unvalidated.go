@@ -2,6 +2,7 @@ package readers
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -32,6 +33,9 @@ func (a *Apply) writeUnvalidated(paths map[string]bool) error {
 
 // MarkUnvalidated adds paths to the list of those whose validators are postponed, or removes them.
 func (a *Apply) MarkUnvalidated(targets []string, due bool) error {
+	a.marking.Lock()
+	defer a.marking.Unlock()
+
 	paths, err := a.readUnvalidated()
 	if err != nil || len(targets) == 0 {
 		return err
@@ -62,13 +66,19 @@ func (a *Apply) ValidateInterrupted(ctx context.Context) error {
 
 // ValidateAgain runs the validators that concern some cleaned paths, on the files as they are now.
 func (a *Apply) ValidateAgain(ctx context.Context, paths map[string]bool) ([]Refusal, error) {
-	failures, err := a.survey.runValidators(ctx, paths, nil, a.preview)
+	validators := a.survey.validatorsOf(paths)
+	failures, err := a.survey.runValidators(ctx, validators, nil, a.preview)
+	if errors.Is(err, ErrNoPreview) {
+		refusals, _, err := a.InPlace(paths).Validate(ctx)
+		return refusals, err
+	}
+
 	var refusals []Refusal
 	for _, f := range failures {
 		refusals = append(refusals, f.refusal(f.Text))
 	}
 	if err == nil {
-		a.noteValidators(paths, refusals, nil)
+		a.noteValidators(validators, refusals, nil)
 	}
 	return refusals, err
 }

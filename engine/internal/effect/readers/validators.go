@@ -36,7 +36,7 @@ func validatorLine(res *drift.Resource) ([]string, error) {
 func (a *Apply) Validate(ctx context.Context, changes []PathChange) ([]Refusal, []Note, error) {
 	refusals, notes, err := a.survey.validate(ctx, changes, a.preview)
 	if err == nil {
-		a.noteValidators(pathsOf(changes), refusals, notes)
+		a.noteValidators(a.survey.validatorsOf(pathsOf(changes)), refusals, notes)
 	}
 	return refusals, notes, err
 }
@@ -53,7 +53,7 @@ func pathsOf(changes []PathChange) map[string]bool {
 // meet either, and because it keeps its unit from loading what it rejects.
 func (s *Survey) validate(ctx context.Context, changes []PathChange, preview Preview) (refusals []Refusal, notes []Note, err error) {
 	changed := pathsOf(changes)
-	failures, err := s.runValidators(ctx, changed, changes, preview)
+	failures, err := s.runValidators(ctx, s.validatorsOf(changed), changes, preview)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -63,7 +63,7 @@ func (s *Survey) validate(ctx context.Context, changes []PathChange, preview Pre
 		switch {
 		case f.Unable:
 			notes = append(notes, f.notTested(couldNotRun))
-		case !f.Missing && !livestate.IsProject(s.host.ByID(f.resource)) && blamesOtherFiles(f.Output, f.command.Argv, changed):
+		case s.mayBeOldError(f, changed):
 			doubtful = append(doubtful, f)
 			commands = append(commands, f.command)
 		default:
@@ -90,6 +90,12 @@ func (s *Survey) validate(ctx context.Context, changes []PathChange, preview Pre
 	return refusals, notes, nil
 }
 
+// mayBeOldError reports whether a declared validator has objected only to files that do not change.
+func (s *Survey) mayBeOldError(f rejection, changed map[string]bool) bool {
+	isDeclared := !livestate.IsProject(s.host.ByID(f.resource))
+	return isDeclared && !f.Missing && blamesOtherFiles(f.Output, f.command.Argv, changed)
+}
+
 // rejection is a validator that has failed.
 type rejection struct {
 	resource string
@@ -112,12 +118,13 @@ func (s *Survey) validatorsOf(changed map[string]bool) []*drift.Resource {
 	})
 }
 
-// runValidators returns the validators of some paths that fail. changes are those that have not happened yet.
-func (s *Survey) runValidators(ctx context.Context, changed map[string]bool, changes []PathChange, preview Preview) ([]rejection, error) {
+// runValidators returns the validators that fail. changes are those that have not happened yet.
+func (s *Survey) runValidators(ctx context.Context, validators []*drift.Resource, changes []PathChange,
+	preview Preview) ([]rejection, error) {
 	var resources []string
 	var commands []Command
 	var hiders []func(string) string
-	for _, res := range s.validatorsOf(changed) {
+	for _, res := range validators {
 		var v compose.Validator
 		var err error
 		if livestate.IsProject(res) {

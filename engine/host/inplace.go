@@ -1,0 +1,152 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/effect/readers"
+)
+
+// This file validates changes after they have happened, on a host that allows no copy of itself.
+
+const inPlaceNote = "the validator ran on the host itself, so anything that it wrote stays"
+
+// inPlace holds the changed files of one role, which stay or go back together.
+type inPlace struct {
+	postponed
+	validation *readers.InPlace
+}
+
+// prepareInPlace remembers the old files of each role with a change that a validator checks. The
+// changes have not happened yet.
+func (w *Writer) prepareInPlace(ctx context.Context, changes []*change) ([]inPlace, error) {
+	var all []inPlace
+	for _, ofRole := range w.newContentsByRole(changes) {
+		changed := map[string]bool{}
+		for _, c := range ofRole {
+			changed[path.Clean(c.Target)] = true
+		}
+		role := inPlace{postponed{w: w, done: ofRole}, w.readers.InPlace(changed)}
+		for _, c := range ofRole {
+			isOnlyOfProject := w.r.readers.IsValidated(c.Target) && !role.validation.Checks(c.Target)
+			if isOnlyOfProject {
+				c.note = "not validated: " + ErrNoPreview.Error()
+			}
+		}
+		if !slices.ContainsFunc(role.targets(), role.validation.Checks) {
+			continue
+		}
+
+		for _, c := range ofRole {
+			restore, err := w.restoring(c)
+			if err != nil { // the old file may be too large, which matters only if the new one is refused
+				restore = &change{err: err}
+			}
+			role.restores = append(role.restores, restore)
+		}
+
+		err := role.validation.NoteOldErrors(ctx)
+		if err == nil {
+			err = w.readers.MarkUnvalidated(role.targets(), true)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, role)
+	}
+	return all, nil
+}
+
+// newContentsByRole returns the changes that write or remove a file, in the order of their roles.
+func (w *Writer) newContentsByRole(changes []*change) [][]*change {
+	var all [][]*change
+	indexes := map[string]int{}
+	for _, c := range changes {
+		res := w.r.resources[cmp.Or(c.file.with, c).Resource] // edits of one file are written together
+		isRestorable := c.err == nil && res != nil && c.file.content && !c.file.inTree
+		if !isRestorable {
+			continue
+		}
+
+		_, isKnown := indexes[res.Role]
+		if !isKnown {
+			indexes[res.Role] = len(all)
+			all = append(all, nil)
+		}
+		all[indexes[res.Role]] = append(all[indexes[res.Role]], c)
+	}
+	return all
+}
+
+// validate runs the validators on the new files, and restores the old ones if one refuses.
+func (v inPlace) validate(ctx context.Context) {
+	w := v.w
+	refusals, notes, err := v.validation.Validate(ctx)
+	later, _ := ctx.Value(postponedKey{}).(*Postponed)
+	first := later.standing(refusals)
+
+	switch {
+	case err != nil:
+		v.refuse(ctx, nil, err.Error())
+	case first != nil:
+		v.refuse(ctx, w.firstConcerned(v.done, *first), first.Message())
+	case len(refusals) > 0:
+		v.note("its validator is not installed yet, and runs on the host itself after " +
+			later.Installer(refusalOf(refusals[0])))
+		later.await(v.postponed)
+	default:
+		v.note(inPlaceNote)
+		w.addNotes(v.done, notes)
+		_ = w.readers.MarkUnvalidated(v.targets(), false) // otherwise the validators run once more
+	}
+}
+
+func (v inPlace) note(text string) {
+	for _, c := range v.done {
+		if v.validation.Checks(c.Target) {
+			c.addNote(text)
+		}
+	}
+}
+
+// refuse restores the old files, and fails their changes. refused is the one to blame, or nil.
+func (v inPlace) refuse(ctx context.Context, refused *change, why string) {
+	outcome := fault.New(fault.Invalid, "not changed: %s\nthe old files were restored; %s", why, inPlaceNote)
+	err := v.takeBack(context.WithoutCancel(ctx))
+	if err != nil {
+		outcome = fault.New(fault.Invalid, "%s\nthe old files could not be restored: %w", why, err)
+	} else {
+		_ = v.w.readers.MarkUnvalidated(v.targets(), false) // otherwise the validators run once more
+	}
+
+	for _, c := range v.done {
+		switch {
+		case c.err != nil:
+		case refused == nil, c == refused:
+			c.err = outcome
+		default:
+			c.err = fault.New(fault.Invalid, "%w", readers.Dropped{With: refused.Resource})
+		}
+	}
+}
+
+// onHost is a Preview without a copy and without changes.
+func (w *Writer) onHost(ctx context.Context, _ []PathChange, commands []CommandSpec) ([]CommandOutcome, error) {
+	run := w.cfg.Validation.InPlace
+	if run == nil {
+		run = w.cfg.Commands.Run
+	}
+
+	var outcomes []CommandOutcome
+	for _, spec := range commands {
+		outcome, err := run(ctx, spec)
+		if err != nil {
+			return nil, err
+		}
+		outcomes = append(outcomes, outcome)
+	}
+	return outcomes, nil
+}
