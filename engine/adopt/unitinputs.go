@@ -64,7 +64,10 @@ func (p *proposal) addInputs(r *Role, x *Resource, u *unit) {
 	for _, field := range slices.Sorted(maps.Keys(inputs)) {
 		x.Set(field, slices.Compact(slices.Sorted(slices.Values(inputs[field]))))
 	}
-	tested := slices.IndexFunc(u.services, func(s service) bool { return s.Test != "" })
+
+	// A validator runs as root, and possibly on the host itself. A test that needs the unit's user
+	// would leave files of root there, so it stays a built-in test.
+	tested := slices.IndexFunc(u.services, func(s service) bool { return s.Test != "" && !s.AsUnitUser })
 	if len(inputs) > 0 && tested >= 0 {
 		x.Set("validate", u.services[tested].Test)
 	}

@@ -67,14 +67,19 @@ resources:
       ! grep -vE '^\s*(#|$|(audit|silent|no_log_info|local_users_only|nodelay|even_deny_root)\s*$|(dir|deny|fail_interval|(root_)?unlock_time|admin_group)\s*=)'
       /etc/security/faillock.conf
   - {type: line, path: /etc/security/faillock.conf, key: unlock, line: "unlock_time = 600", match: '^unlock_time\s*='}
+  # pam-auth-update has no dry run, so these validators list the fields that the profiles use.
   - type: file
     path: /usr/share/pam-configs/faillock
     source: pam-configs/faillock
-    validate: "! DEBIAN_FRONTEND=noninteractive pam-auth-update --package 2>&1 | grep 'uninitialized value'"
+    validate: >-
+      ! grep -vE '^(\s|$|Name: |Default: (yes|no)$|Priority: [0-9]+$|(Auth|Account)(:|-Type: (Primary|Additional))$)'
+      /usr/share/pam-configs/faillock
   - type: file
     path: /usr/share/pam-configs/faillock-notify
     source: pam-configs/faillock-notify
-    validate: "! DEBIAN_FRONTEND=noninteractive pam-auth-update --package 2>&1 | grep 'uninitialized value'"
+    validate: >-
+      ! grep -vE '^(\s|$|Name: |Default: (yes|no)$|Priority: [0-9]+$|(Auth|Account)(:|-Type: (Primary|Additional))$)'
+      /usr/share/pam-configs/faillock-notify
   - type: command
     id: command:pam-auth-update
     run: pam-auth-update --package && grep -q pam_faillock /etc/pam.d/common-auth

@@ -1,5 +1,5 @@
 role: caddy
-version: 2
+version: 3
 description: Static sites and reverse proxies on Caddy, with automatic HTTPS.
 values:
   # The address to which the certificate authority sends notices.
@@ -36,7 +36,12 @@ resources:
     name: caddy.service
     state: started
     enabled: true
-    validate: caddy validate --config /etc/caddy/Caddyfile
+    # Caddy's test creates the log files, which must belong to its user, and keys, which must not stay.
+    validate: |-
+      caddy version >/dev/null || exit
+      data=$(runuser -u caddy -- mktemp -d) || exit
+      trap 'rm -rf "$data"' EXIT
+      runuser -u caddy -- env HOME="$data" caddy validate --config /etc/caddy/Caddyfile
     # A reload fails if the running Caddy has another admin address, as it has after the installation.
     restart_on: ["file:/etc/caddy/**"]
     health: {http: "http://127.0.0.1/", status: 404}

@@ -1,5 +1,5 @@
 role: mariadb
-version: 5
+version: 6
 description: The distribution's MariaDB, with users, databases and nightly dumps.
 values:
   # The users, by name. A password is a reference, such as {secret_ref: "age:secrets/db.age"}.
@@ -48,7 +48,9 @@ resources:
         echo 'max_connections must be a number up to 10000, or the server may lower it for lack of open files' >&2
         exit 1
       fi
-      messages=$(mariadbd --help --verbose --datadir="$(mktemp -d)" 2>&1 >/dev/null) || { echo "$messages" >&2; exit 1; }
+      data=$(mktemp -d) || exit
+      trap 'rm -rf "$data"' EXIT
+      messages=$(mariadbd --help --verbose --datadir="$data" 2>&1 >/dev/null) || { echo "$messages" >&2; exit 1; }
       ! echo "$messages" | grep -E "option '.*(adjusted to|wasn't recognized)|was removed|ignor" >&2
   - type: systemd_unit
     name: mariadb.service
