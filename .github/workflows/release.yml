@@ -4,6 +4,7 @@ name: Release
 on:
   push:
     tags: ["v[0-9]*"]
+  workflow_dispatch: # a trial, which needs no tag and publishes nothing
 
 permissions:
   contents: read
@@ -13,19 +14,22 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the version depends on the history and the tags
           persist-credentials: false
       - name: Read the Go version of the committed module digests
         id: go
         run: echo "version=$(sed 's/^go//' plugins/dist/GOVERSION)" >>"$GITHUB_OUTPUT"
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version: ${{ steps.go.outputs.version }}
           cache: false # a release uses nothing that another run has built
       - run: packaging/assets "$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v4
+        if: github.event_name == 'push'
+      - run: make archives
+        if: github.event_name == 'workflow_dispatch'
+      - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: dist
@@ -43,10 +47,10 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist
@@ -54,15 +58,16 @@ jobs:
 
   publish:
     needs: try
+    if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist

@@ -22,6 +22,11 @@ for module in $modules; do
 	[ ! -e LICENSE ] || cp LICENSE "$module"
 done
 
+# The programs embed only the packed copy of a module, in the commits that have one.
+for file in plugins/dist/*.wasm; do
+	[ ! -e "$file.delta" ] || rm "$file"
+done
+
 # go install passes no -ldflags.
 for file in $(grep -ls '^var version = "' cmd/*/*.go bundle/gyrum-eval/*.go fleet/gyrum-link/*.go); do
 	sed -e "s/^var version = \".*\"/var version = \"$program_version\"/" \

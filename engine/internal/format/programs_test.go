@@ -55,7 +55,8 @@ var programs = []program{
 	{name: "php.ini", command: "php", cases: 80, paths: []string{"/etc/php/8.2/cli/php.ini"}, sections: []string{"PHP", "s", "s", "t"}, flat: true, unquotes: true,
 		lines: append([]string{"K: 1", "[PATH=/x]"}, phpLines...), read: eachFile(readPHPINI)},
 	{name: "my.cnf", command: "my_print_defaults", cases: 250, paths: []string{"/etc/mysql/my.cnf", "/a.cnf"}, sections: []string{"mysqld", "server", "mariadb"},
-		bare: true, lists: true, flat: true, unquotes: true, lines: append([]string{"[client]", "K: 1"}, mysqlLines...), read: eachFile(readOptions("--mysqld"))},
+		bare: true, lists: true, flat: true, unquotes: true, lines: append([]string{"[client]", "K: 1"}, mysqlLines...),
+		read: eachFile(readOptions("mysqld", "server", "mariadb"))},
 	{name: "other.cnf", command: "my_print_defaults", cases: 150, paths: []string{"/a.cnf"}, sections: []string{"s"},
 		bare: true, lists: true, flat: true, unquotes: true, lines: append([]string{"[t]"}, mysqlLines...), read: eachFile(readOptions("s"))},
 }
@@ -120,9 +121,10 @@ func readPHPINI(t *testing.T, file string) (r reading) {
 }
 
 // readOptions returns the options that my_print_defaults prints, under the names by which the server knows them.
-func readOptions(group string) func(*testing.T, string) reading {
+func readOptions(groups ...string) func(*testing.T, string) reading {
 	return func(_ *testing.T, file string) reading {
-		out, err := exec.Command("my_print_defaults", "--defaults-file="+file, group).Output()
+		args := append([]string{"--defaults-file=" + file}, groups...)
+		out, err := exec.Command("my_print_defaults", args...).Output()
 		if err != nil {
 			return nil
 		}

@@ -78,7 +78,7 @@ func TestGoInstallOfARelease(t *testing.T) {
 	s.run(`cd $W/clone; git rm -q cue/nul; git commit -qm "a fix after the date"; head=$(git rev-parse HEAD)
 		make release ARCHITECTURES=
 		test "$(git rev-parse main v1.999.0 engine/v1.999.0^ | uniq)" = $head
-		test -z "$(git status --porcelain; git log main -- 'plugins/dist/*.wasm')"
+		test -z "$(git status --porcelain; git log main engine/v1.999.0 -- 'plugins/dist/*.wasm')"
 		git push -q $W/origin.git main v1.999.0 'refs/tags/*/v1.999.0'
 		go run ./tools/goproxy file://$W/origin.git v1.999.0 $W/proxy; diff -r $W/proxy dist/goproxy`)
 	// Without tags, goproxy derives the same modules from the sources.

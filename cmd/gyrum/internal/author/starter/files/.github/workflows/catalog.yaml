@@ -6,7 +6,7 @@ jobs:
   validate:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # ci/check compares roles with the branch into which the change will be merged
       # cue is enough. If gyrum is installed too, ci/check also uses it, and GitHub shows the findings next to the lines,
