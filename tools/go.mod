@@ -13,6 +13,7 @@ require (
 	gyrum.ai/cue v0.0.0
 	gyrum.ai/engine v0.0.0
 	gyrum.ai/fleet v0.0.0
+	mvdan.cc/sh/v3 v3.14.1
 )
 
 require (
@@ -25,7 +26,6 @@ require (
 	go.yaml.in/yaml/v4 v4.0.0-rc.2 // indirect
 	golang.org/x/tools/go/packages/packagestest v0.1.1-deprecated // indirect
 	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
-	mvdan.cc/sh/v3 v3.14.1 // indirect
 )
 
 require (

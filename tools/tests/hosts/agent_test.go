@@ -173,7 +173,8 @@ func TestTheAgentKnowsTheHost(t *testing.T) {
 		}
 	})
 	in("after a first check that failed", func(o *observed) {
-		o.Shell("systemctl stop gyrum-agent; rm /var/lib/gyrum/status.json; echo 'a: 1' >>/c/host-roles/t.yaml; ! gyrum check --save; sed -i '$d' /c/host-roles/t.yaml; systemctl start gyrum-agent")
+		o.Shell("systemctl stop gyrum-agent; rm /var/lib/gyrum/status.json; echo 'a: 1' >>/c/host-roles/t.yaml; ! gyrum check --save")
+		o.Shell("sed -i '$d' /c/host-roles/t.yaml; systemctl start gyrum-agent")
 		o.awaitOutput("gyrum status | grep -o 'No check\\|in sync' || true", "in sync")
 	})
 	in("enforced", enforced)

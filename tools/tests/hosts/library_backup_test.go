@@ -117,7 +117,9 @@ func (h resticHost) failsAndForgetsNothing() {
 	h.prints(countSnapshots, "4")
 
 	// systemd forgets a failure when the job runs again, and at a reboot.
-	h.Shell("rm /srv/broken /etc/systemd/system/srv-dumps-old.mount; mv /srv/repository /srv/away; ! systemctl start restic-backup; : >/etc/fstab")
+	h.Shell("rm /srv/broken /etc/systemd/system/srv-dumps-old.mount; mv /srv/repository /srv/away")
+	h.Shell("! systemctl start restic-backup")
+	h.Shell(": >/etc/fstab")
 	h.rebootCleanly()
 	h.doctorReports("restic-backup.service has failed")
 	h.refuses("restic-backup test", "it is gone")
@@ -181,7 +183,11 @@ func (h resticHost) createsOnlyInAnEmptyPlace() {
 	h.exits(1, h.apply().result, "wrong password")
 	h.secret("restic", "open-sesame")
 	h.converge()
-	h.Shell("mount --bind -o ro /srv/repository /srv/repository; ! timeout 5 restic-backup test; umount /srv/repository")
+
+	// restic gives up at once if the storage denies a write, but retries on a read-only mount.
+	h.Shell("chmod -R a-w /srv/repository")
+	h.refuses("setpriv --bounding-set=-dac_override restic-backup test", "Check that this host may write to it")
+	h.Shell("chmod -R u+w /srv/repository")
 }
 
 func (h resticHost) findsDamage() {

@@ -10,6 +10,7 @@ import (
 // holds fails the test unless a script succeeds. In it, "has PATH OPTIONS" asks findmnt.
 func (m *managed) holds(script string) {
 	m.t.Helper()
+	realhost.RefuseIgnoredNegation(m.t, script)
 	if r := m.Try(`set -ex; has() { findmnt -M "$1" -O "${2:-rw}"; }; gone() { test -z "$(findmnt -M "$1"; findmnt -s -M "$1")"; }; ` + script); r.Code != 0 {
 		m.t.Fatalf("%s\n%s", r, m.Try("cat /etc/fstab; grep /srv /proc/1/mountinfo").Stdout)
 	}

@@ -52,7 +52,9 @@ values:
 	// check runs one check after a script, and asserts the requests in their order.
 	check := func(script, requests string, parts ...string) {
 		t.Helper()
-		heard := m.Shell(": >/run/heard; " + script + "; systemctl reset-failed gyrum-schedule.service; systemctl start gyrum-schedule.service; cat /run/heard")
+		m.Shell(": >/run/heard; " + script)
+		m.Shell("systemctl reset-failed gyrum-schedule.service")
+		heard := m.Shell("systemctl start gyrum-schedule.service; cat /run/heard")
 		m.prints("grep -o '^[A-Z]* /[a-z]*' /run/heard | paste -s -d ,", requests)
 		for _, part := range parts {
 			if !strings.Contains(heard, part) || strings.Contains(heard, "needle") {

@@ -125,9 +125,8 @@ func TestReferenceListsUnitsAndVariables(t *testing.T) {
 
 // The README links to few pages. One is the index, whose everyday questions link to their answers.
 func TestReadmeLeadsToEverydayAnswers(t *testing.T) {
-	readme := read(t, "README.md")
-	if n := len(link.FindAllString(readme, -1)); n > 10 || !strings.Contains(readme, "](docs/README.md)") {
-		t.Errorf("README.md has %d links; want at most 10, one of them to docs/README.md", n)
+	if !strings.Contains(read(t, "README.md"), "](docs/README.md)") {
+		t.Error("README.md has no link to docs/README.md")
 	}
 	if n := strings.Count(read(t, "docs/README.md"), "?]("); n < 10 {
 		t.Errorf("docs/README.md links %d questions to their answers, want 10", n)

@@ -32,7 +32,8 @@ func TestAnArchiveWorksWithoutGo(t *testing.T) {
 	recipe.Installed = recipe.Archive
 	binds := []realhost.Bind{{Outside: dist, Inside: "/dist"}, {Outside: scripts, Inside: "/packaging"}}
 	h := realhost.Boot(t, realhost.Options{Recipe: &recipe, Hostname: "runner", Binds: binds})
-	h.Shell("! command -v go; useradd -m runner; echo 'runner ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/runner")
+	h.Shell("! command -v go")
+	h.Shell("useradd -m runner; echo 'runner ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/runner")
 	try := func(mode, dir string) realhost.Result {
 		return h.Run("runuser", "-u", "runner", "--", "/packaging/try-archive", mode, dir)
 	}

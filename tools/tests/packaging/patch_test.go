@@ -135,7 +135,9 @@ func (l *patchLab) killedPatch() {
 	const patch = "gyrum patch --auto-confirm --versions fatal=2"
 	l.mirror.Add("stable", realhost.Deb{Name: "fatal", Version: "1"},
 		realhost.Deb{Name: "fatal", Version: "2", Scripts: map[string]string{"postinst": "! systemctl -q is-active patching || systemctl kill -s KILL patching"}})
-	l.canary.Shell("apt-get -qq update; apt-get -qq install fatal=1; ! systemd-run --wait --collect -u patching " + patch + "; dpkg --configure -a")
+	l.canary.Shell("apt-get -qq update; apt-get -qq install fatal=1")
+	l.canary.Shell("! systemd-run --wait --collect -u patching " + patch)
+	l.canary.Shell("dpkg --configure -a")
 	l.run(0, "gyrum fleet check web-1")
 	const finding = "until gyrum patch runs again"
 	if status := l.await(finding); !strings.Contains(status.Stdout, "web-1   in sync, degraded") {

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"gyrum.ai/internal/seed"
 	"gyrum.ai/tools/tests/realhost"
@@ -20,8 +19,8 @@ func TestUpgradesKilledOnTheWay(t *testing.T) {
 	rounds := 4
 	if text := os.Getenv("GYRUM_SOAK_ROUNDS"); text != "" {
 		var err error
-		if rounds, err = strconv.Atoi(text); err != nil || rounds < 1 {
-			t.Fatalf("GYRUM_SOAK_ROUNDS=%q is not a number of rounds", text)
+		if rounds, err = strconv.Atoi(text); err != nil || rounds < 2 {
+			t.Fatalf("GYRUM_SOAK_ROUNDS=%q is not a number of at least 2 rounds", text)
 		}
 	}
 	h := boot(t, newDist(t).withOlder().withIndex().bind())
@@ -29,7 +28,6 @@ func TestUpgradesKilledOnTheWay(t *testing.T) {
 	h.Shell("apt-get update -qq; " + install("gyrum="+older))
 	h.Write("/etc/gyrum/catalog/hosts/t.yaml", "name: t\nroles: [t]\n")
 	apply := []string{"gyrum", "apply", "--catalog", "/etc/gyrum/catalog", "--auto-confirm", "-o", "json"}
-	whole, killed := time.Second, 0
 	random := seed.Rand(t)
 	for round := range rounds {
 		before, now := older, newer
@@ -38,20 +36,13 @@ func TestUpgradesKilledOnTheWay(t *testing.T) {
 		}
 		h.Write("/etc/gyrum/catalog/host-roles/t.yaml", fmt.Sprintf("role: t\nversion: 1\nresources:\n  - {type: package, name: gyrum, version: %q}\n", now))
 		if round%2 == 1 {
-			unit := fmt.Sprintf("upgrade-%d", round)
-			h.Shell("systemd-run --quiet --unit=" + unit + " " + strings.Join(apply, " "))
-			time.Sleep(whole/4 + time.Duration(random.Int64N(int64(whole)/2)))
-			if h.Try("systemctl kill --signal=KILL "+unit).Code == 0 {
-				killed++
-			}
+			killUpgrade(h, dpkgStates[random.IntN(len(dpkgStates))], apply)
 		}
-		begun := time.Now()
 		r := h.Run(apply...)
 		if r.Code != 0 {
 			t.Fatalf("upgrade %d to %s: %s", round, now, r)
 		}
 		if round%2 == 0 {
-			whole = time.Since(begun)
 			if want := fmt.Sprintf(`"upgraded":{"finished_by":%q,"installed":%q}`, before, now); strings.Count(r.Stdout, want) != 2 {
 				t.Errorf("the reports should say %s: %s", want, r.Stdout)
 			}
@@ -60,5 +51,18 @@ func TestUpgradesKilledOnTheWay(t *testing.T) {
 			t.Fatalf("after upgrade %d to %s: %s", round, now, state)
 		}
 	}
-	t.Logf("%d of %d upgrades were killed; a whole one takes %v", killed, rounds, whole)
+}
+
+// dpkgStates are the states through which an upgraded package passes.
+var dpkgStates = []string{"half-configured", "half-installed", "unpacked", "installed"}
+
+// killUpgrade kills an apply with all its programs when dpkg reports a state of gyrum's package.
+// The test fails unless that has happened.
+func killUpgrade(h *realhost.Host, state string, apply []string) {
+	h.Write("/etc/dpkg/dpkg.cfg.d/kill", fmt.Sprintf(
+		"status-logger=grep -q 'gyrum: %s$' && touch /run/killed && systemctl kill -s KILL upgrade\n", state))
+	h.Write("/etc/apt/apt.conf.d/kill", `DPkg::Post-Invoke {"sleep 300";};`) // apt must not end before the kill
+
+	h.Shell("! systemd-run --quiet --wait --collect --unit=upgrade " + strings.Join(apply, " "))
+	h.Shell("rm /run/killed /etc/dpkg/dpkg.cfg.d/kill /etc/apt/apt.conf.d/kill")
 }

@@ -93,6 +93,7 @@ func (h *Host) Try(script string) Result { return h.Run("sh", "-c", script) }
 // if the script fails.
 func (h *Host) Shell(script string) string {
 	h.t.Helper()
+	RefuseIgnoredNegation(h.t, script)
 	r := h.Run("sh", "-ec", script)
 	if r.Code != 0 {
 		h.t.Fatalf("in the host: %s\n%s", script, r)

@@ -102,6 +102,7 @@ func (g *guest) apply(resources string) {
 // try runs a shell script as root in the guest. The scripts of one boot share a connection, which ends with qemu.
 func (g *guest) try(script string) realhost.Result {
 	g.t.Helper()
+	realhost.RefuseIgnoredNegation(g.t, script)
 	cmd := exec.Command("ssh", "-F", "ssh_config", "-o", "ControlMaster=auto", "-o", "ControlPath=master", "-o", "ControlPersist=yes",
 		hostName, "set -e\n"+script)
 	cmd.Dir = g.dir
