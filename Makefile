@@ -23,6 +23,12 @@ ON_MACOS    = ./engine/... ./cmd/gyrum/... ./bundle/gyrum-eval ./fleet/gyrum-lin
 # vet and staticcheck compile every dependency for another platform, but read only its types.
 UNOPTIMIZED = GOFLAGS="$(GOFLAGS) '-gcflags=all=-N -l -dwarf=false'"
 MANIFESTS   = catalog.yaml 'hosts/*.yaml' 'host-roles/*.yaml' 'examples/**/*.yaml' 'cmd/gyrum/internal/author/starter/library/host-roles/*.yaml'
+LIBRARY     = cmd/gyrum/internal/author/starter/library/host-roles
+# Add each new shell script, unless one of these sources it.
+SCRIPTS     = $(LIBRARY)/restic/files/restic-backup \
+	$(LIBRARY)/postgresql/files/postgresql-backup $(LIBRARY)/postgresql/files/postgresql-load \
+	$(LIBRARY)/mariadb/files/mariadb-dump-all $(LIBRARY)/mariadb/files/mariadb-load \
+	scripts/contained tools/tests/upgrade/testdata/write-0.8.0.sh tools/tests/versions/testdata/go
 # These are the settings that gyrum init writes into a new catalog.
 YAMLFMT     = scripts/tool github.com/google/yamlfmt/cmd/yamlfmt@v0.21.0 -conf cmd/gyrum/internal/author/starter/files/.yamlfmt
 STATICCHECK = scripts/tool honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -89,6 +95,9 @@ soak: build ## Run the randomized tests on real hosts for hours, with a new seed
 vm: build ## Test reboots and power cuts in a virtual machine
 	@scripts/test vm
 
+contained: ## Run make quickstart and make test in a fresh clone, with the capabilities of a Docker container
+	@scripts/contained
+
 fuzz: build ## Run each fuzz target (FUZZTIME)
 	@scripts/test -fuzztime=$(FUZZTIME) fuzz
 
@@ -127,6 +136,9 @@ static: ## Run staticcheck for Linux, real hosts and WebAssembly
 # SA4023 takes the macOS stubs, which always fail, for a bug.
 static-macos: ## Run staticcheck for macOS
 	$(UNOPTIMIZED) GOOS=darwin GOARCH=arm64 $(STATICCHECK) -checks inherit,-U1000,-SA4023 $(ON_MACOS)
+
+shellcheck: ## Run shellcheck on the scripts for backups, and on newer ones
+	shellcheck --external-sources --check-sourced --source-path=SCRIPTDIR $(SCRIPTS)
 
 tidy: ## Check that each Go module is tidy
 	for module in $(MODULES); do GOWORK=off $(GO) -C $$module mod tidy -diff || exit 1; done

@@ -47,7 +47,7 @@ func TestTheFullRunIsWithinItsBudget(t *testing.T) {
 	}
 	faults := b.faultsOfAll()
 	if len(faults) > 0 {
-		t.Errorf("%s:\n%s\nMeasure a job with scripts/test -measure -match=NAME GROUP, or leave some of its cases to seed.Full.",
+		t.Errorf("%s:\n%s\nMeasure a job with scripts/test -measure -match=NAME GROUP. See docs/dev/testing.md.",
 			costsFile, strings.Join(faults, "\n"))
 	}
 	t.Logf("make test-all: %v", b.sum(b.jobs))

@@ -9,7 +9,7 @@ import (
 // group is a set of tests or checks that can be selected by name.
 type group struct {
 	name string
-	// about completes the line with which a smaller tier reports that it has left the group out.
+	// about completes the line with which -list reports that a smaller tier leaves the group out.
 	about string
 	// tier is the smallest tier that runs the group.
 	tier tier
@@ -112,8 +112,10 @@ var groups = []*group{
 	{name: "race-all", about: "the hub and the sandbox under the race detector", tier: deep, raced: []string{"cmd/gyrum-hub", "engine/plugin"}},
 	fuzz,
 	full,
-	{name: "check", about: "formatting, vet, staticcheck, generated files and compatibility", tier: ci,
-		targets: []string{"fmt", "vet", "static", "tidy", "generated", "lint", "compat", "clean-tree"}},
+	{name: "check", about: "formatting, vet, staticcheck, shellcheck, generated files and compatibility", tier: ci,
+		targets: []string{"fmt", "vet", "static", "shellcheck", "tidy", "generated", "lint", "compat", "clean-tree"}},
+	{name: "contained", about: "make quickstart and make test with the capabilities of a Docker container", tier: deep,
+		targets: []string{"contained"}},
 	{name: "cross", about: "builds for macOS, for arm64 and without the workspace", tier: deep, targets: []string{"cross", "static-macos", "standalone"}},
 }
 

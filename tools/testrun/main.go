@@ -44,7 +44,7 @@ func main() {
 	flag.IntVar(&o.stress, "stress", 0, "run each job this `number` of times, each with another seed, on a saturated CPU")
 	flag.StringVar(&o.plan.fuzzTime, "fuzztime", "2000x", "run each fuzz target for this `duration` or number of inputs")
 	flag.BoolVar(&o.measure, "measure", false, "write the times of the jobs that pass to "+costsFile+", and give new jobs a share")
-	flag.BoolVar(&o.list, "list", false, "print the jobs instead of running them")
+	flag.BoolVar(&o.list, "list", false, "print the jobs and what is left out, and run nothing")
 	flag.StringVar(&o.plan.noHosts, "no-hosts", "", "skip the tests on real hosts for this `reason`")
 	flag.StringVar(&o.plan.noRace, "no-race", "", "skip the race detector for this `reason`")
 	flag.Parse()
@@ -122,6 +122,9 @@ func run(ctx context.Context, o options) error {
 	if o.list {
 		for _, j := range jobs {
 			fmt.Fprintln(o.out, j.name)
+		}
+		for _, what := range p.leftOut() {
+			fmt.Fprintln(o.out, "left out:", what)
 		}
 		return nil
 	}

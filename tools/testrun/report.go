@@ -126,7 +126,7 @@ func (r *report) summary(jobs []*job, elapsed time.Duration) bool {
 		fmt.Fprintf(r.out, "%s  %s\n", times(wall[g], cpu[g]), g.name)
 	}
 	fmt.Fprintln(r.out)
-	for _, what := range slices.Concat(r.unselected, r.selection.leftOut()) {
+	for _, what := range slices.Concat(r.unselected, r.selection.otherTiers()) {
 		fmt.Fprintln(r.out, "left out:", what)
 	}
 	failures, skips := 0, 0

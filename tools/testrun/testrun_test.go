@@ -205,7 +205,7 @@ func TestIt(t *testing.T) {
 		{"ci", "skip", "", 0, true, "2 passed, 0 failed, 1 skipped"},
 		{"ci", "release", "1", 0, true, "1 passed, 0 failed, 0 skipped"},
 		{"ci", "", "1", 0, true,
-			"left out: group release: make release, go install and the release workflow (make test-deep)"},
+			"(make test-all)\nleft out: " + additions[deep] + " (make test-deep)\n"},
 		{"ci", "seed", "1", 0, true, "with GYRUM_SEED=7."},
 		{"all", "release", "1", 0, false, "skipped: tools/some TestIt: runs on trixie only"},
 		{"all", "rare", "1", 0, true, "2 passed, 0 failed, 0 skipped"},
@@ -221,6 +221,13 @@ func TestIt(t *testing.T) {
 		if (err == nil) != c.passes || !strings.Contains(out.String(), c.prints) || strings.Contains(out.String(), "noise") {
 			t.Errorf("step %d, %+v: %v\n%s", i, c, err, &out)
 		}
+	}
+
+	var out strings.Builder
+	err := run(t.Context(), options{names: []string{"ci"}, list: true, out: &out})
+	namesGroup := strings.Contains(out.String(), "left out: group release: make release")
+	if err != nil || !namesGroup {
+		t.Errorf("the list should name each group that is left out: %v\n%s", err, &out)
 	}
 }
 

@@ -67,6 +67,29 @@ func (s selection) includes(j *job) bool {
 	return true
 }
 
+// additions has what each tier runs beyond the smaller ones.
+var additions = map[tier]string{
+	ci:   "the checks, the hub, the slow unit tests, and some tests on real hosts",
+	all:  "the remaining tests with their usual samples, most of them on one Debian release",
+	deep: "the other Debian release, full sweeps, fuzzing, a virtual machine and release builds",
+}
+
+// otherTiers returns one line for each tier that runs something which this one does not.
+func (s selection) otherTiers() []string {
+	if s.tier == named {
+		return nil
+	}
+
+	var lines []string
+	for other := ci; other <= deep; other++ {
+		hasMore := other > s.tier || s.tier == deep && other == all
+		if hasMore {
+			lines = append(lines, fmt.Sprintf("%s (%s)", additions[other], tierCommands[other]))
+		}
+	}
+	return lines
+}
+
 // leftOut describes what a tier does not run, each with the smallest command that does.
 func (s selection) leftOut() []string {
 	var lines []string

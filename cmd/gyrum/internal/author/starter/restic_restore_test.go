@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -268,17 +266,5 @@ func TestWhichDumpsARestoreLoads(t *testing.T) {
 			h.succeeds("restore", "01d00000")
 			h.wantCalls("loader load", "loader load "+strings.ReplaceAll(c.want, "dumps/", "$DIR/dumps/")+"\n")
 		})
-	}
-}
-
-func TestShellcheckAcceptsTheScriptsOfBackups(t *testing.T) {
-	if _, err := exec.LookPath("shellcheck"); err != nil {
-		t.Skip("needs shellcheck")
-	}
-	scripts := strings.Fields("restic/files/restic-backup postgresql/files/postgresql-backup postgresql/files/postgresql-load mariadb/files/mariadb-dump-all mariadb/files/mariadb-load")
-	cmd := exec.Command("shellcheck", slices.Concat([]string{"--external-sources", "--check-sourced", "--source-path=SCRIPTDIR"}, scripts)...)
-	cmd.Dir = "library/host-roles"
-	if output, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("%v: %s", err, output)
 	}
 }
