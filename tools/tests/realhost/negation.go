@@ -2,14 +2,13 @@ package realhost
 
 import (
 	"strings"
-	"testing"
 
 	"mvdan.cc/sh/v3/syntax"
 )
 
 // RefuseIgnoredNegation fails the test if a script has a command with ! that cannot fail it.
 // The option -e does not apply to such a command, so sh -ec '! true; true' succeeds.
-func RefuseIgnoredNegation(t testing.TB, script string) {
+func RefuseIgnoredNegation(t T, script string) {
 	t.Helper()
 	command := ignoredNegation(script)
 	if command != "" {
