@@ -18,7 +18,7 @@ import (
 
 // The fixed draws. They name their recipes, so that a new recipe does not change them.
 const (
-	usualDraw    = "haproxy-front+apache-fpm+phpmyadmin+vendor-source"
+	usualDraw    = "edit-sshd+edit-exim+removed-edit-tftp+lose-log+phpmyadmin+edit-nsswitch+vendor-source+upgrade"
 	furtherDraws = "1 2 3 4 5"
 )
 
@@ -46,6 +46,26 @@ func TestOneApplyRebuildsADrawnServer(t *testing.T) {
 		words += " " + furtherDraws
 	}
 
+	runDraws(t, words, (*drawRun).rebuild)
+}
+
+// TestAdoptMissesNoEditOfADrawnServer has only the property of adoptedServer. It needs no probe and no
+// second host, so it can try more draws, on both Debian releases.
+func TestAdoptMissesNoEditOfADrawnServer(t *testing.T) {
+	t.Parallel()
+	words := "edit-auto-upgrades+edit-memcached+upgrade+lose-log"
+	if seed.Full() {
+		words += " 6 7 8 9 10"
+	}
+
+	runDraws(t, words, func(r *drawRun) (result, why string) {
+		_, result, why = r.adoptedServer(false)
+		return result, why
+	})
+}
+
+// runDraws tries the draws of some words, or those of GYRUM_DRAWS.
+func runDraws(t *testing.T, words string, try func(*drawRun) (result, why string)) {
 	all := readRecipes(t)
 	chosen := os.Getenv("GYRUM_DRAWS")
 	var draws []serverDraw
@@ -63,7 +83,7 @@ func TestOneApplyRebuildsADrawnServer(t *testing.T) {
 	for _, draw := range draws {
 		t.Run(draw.name, func(t *testing.T) {
 			t.Parallel()
-			record := recordedDraw(t, draw, system)
+			record := recordedDraw(t, draw, system, try)
 			if !strings.HasPrefix(record, drawPassed) {
 				t.Error(record)
 			}
@@ -74,27 +94,32 @@ func TestOneApplyRebuildsADrawnServer(t *testing.T) {
 // systemOffering returns a Debian that can install the packages of some recipes.
 func systemOffering(recipes []serverRecipe) realhost.Recipe {
 	packages := []string{"openssh-server", "sudo", "curl"}
+	var conflicting []string
 	for _, r := range recipes {
 		packages = append(packages, r.packages...)
+		conflicting = append(conflicting, r.conflicting...)
 	}
+	packages = slices.DeleteFunc(packages, func(name string) bool { return slices.Contains(conflicting, name) })
 	slices.Sort(packages)
+	slices.Sort(conflicting)
 
 	system := realhost.Base()
 	system.Archive = slices.Compact(packages)
+	system.Conflicting = slices.Compact(conflicting)
 	return system
 }
 
 // recordedDraw returns the result of a draw in one line, followed by its transcript.
-func recordedDraw(t *testing.T, draw serverDraw, system realhost.Recipe) string {
+func recordedDraw(t *testing.T, draw serverDraw, system realhost.Recipe, try func(*drawRun) (string, string)) string {
 	dir := cmp.Or(os.Getenv("GYRUM_DRAW_RECORDS"), t.TempDir())
-	file := filepath.Join(dir, draw.name+".txt")
+	file := filepath.Join(dir, strings.ReplaceAll(t.Name(), "/", "-")+"-"+system.Suite+".txt")
 	known, err := os.ReadFile(file)
 	if err == nil {
 		return string(known)
 	}
 
 	r := &drawRun{t: t, draw: draw, system: system, network: realhost.NewNetwork(t)}
-	result, why := r.run()
+	result, why := try(r)
 	record := fmt.Sprintf("%s: %s (%s)\n%s", result, why, draw, r.transcript.String())
 	err = os.WriteFile(file, []byte(record), 0o644)
 	if err != nil {
@@ -113,38 +138,64 @@ type drawRun struct {
 	transcript strings.Builder
 }
 
-func (r *drawRun) run() (result, why string) {
+// adoptedServer sets up the server and adopts it. Each file in /etc that a recipe has edited, and
+// that still has the edit, must be in a role or in the part of the report that is returned.
+func (r *drawRun) adoptedServer(withProbes bool) (listed, result, why string) {
 	r.controller = bootSSH(r.t, "t", r.system, r.network)
 	r.controller.Allow(30 * time.Minute)
-	old := r.boot("old")
+	old := r.boot("old", r.system)
+	defer old.PowerCut()
 	for _, recipe := range r.draw.recipes {
-		setUp := runRecipe(old, recipe, "setup")
+		setUp := runRecipe(old, recipe, notingEdits(r.t)+"note_edits; setup; note_edits")
 		if setUp.Code != 0 {
 			r.note("setup of "+recipe.name, setUp)
-			return drawUnusable, "the setup of " + recipe.name
+			return "", drawUnusable, "the setup of " + recipe.name
 		}
 	}
-	failing := r.probe(old, "")
-	if failing != "" {
-		return drawUnusable, failing
+	if withProbes {
+		failing := r.probe(old, "")
+		if failing != "" {
+			return "", drawUnusable, failing
+		}
 	}
 
 	adopted := r.operate("gyrum ssh adopt root@old")
-	r.operate("tail -n +1 hosts/*.yaml host-roles/*.yaml")
+	manifests := r.operate("tail -n +1 hosts/*.yaml host-roles/*.yaml")
 	if adopted.Code != 0 && adopted.Code != 2 {
-		return drawFailed, "adopt"
+		return "", drawFailed, "adopt"
 	}
-	listed, _, _ := strings.Cut(adopted.Stdout, "read these before you commit")
-	old.PowerCut()
+	listed, _, _ = strings.Cut(adopted.Stdout, "read these before you commit")
 
-	blank := r.boot("blank")
+	edited := old.Run("sh", "-ec", notingEdits(r.t)+"lasting_edits")
+	r.note("edited files", edited)
+	if edited.Code != 0 || edited.Stdout == "" {
+		return "", drawUnusable, "the list of edits"
+	}
+	lost := lostEdits(strings.Fields(edited.Stdout), manifests.Stdout, listed)
+	if len(lost) > 0 {
+		return "", drawSilentlyWrong, "adopt has lost " + strings.Join(lost, ", ")
+	}
+	return listed, drawPassed, "no edit is lost"
+}
+
+// rebuild applies the catalog of adoptedServer to a blank host. GYRUM_REBUILD_ON selects another
+// Debian release for that host.
+func (r *drawRun) rebuild() (result, why string) {
+	listed, result, why := r.adoptedServer(true)
+	if result != drawPassed {
+		return result, why
+	}
+
+	system := r.system
+	system.Suite = cmp.Or(os.Getenv("GYRUM_REBUILD_ON"), system.Suite)
+	blank := r.boot("blank", system)
 	const apply = "gyrum ssh apply blank --auto-confirm"
 	first := r.operate("sed -E '/^(name|ssh):/s/old/blank/' hosts/old.yaml >hosts/blank.yaml; " + apply)
 	if first.Code != 0 {
 		r.note("journal", blank.Try("journalctl -o cat -n 60 -p warning; systemctl --failed"))
 		return drawFailed, "the first apply"
 	}
-	failing = r.probe(blank, listed)
+	failing := r.probe(blank, listed)
 	if failing != "" {
 		return drawSilentlyWrong, failing
 	}
@@ -188,8 +239,7 @@ func vendorPackages() []realhost.Deb {
 }
 
 // boot starts a blank server that the controller can log in to.
-func (r *drawRun) boot(name string) *realhost.Host {
-	system := r.system
+func (r *drawRun) boot(name string, system realhost.Recipe) *realhost.Host {
 	system.Installed = []string{"openssh-server", "curl"}
 	binds := []realhost.Bind{ownCache(r.t)}
 	h := realhost.Boot(r.t, realhost.Options{Recipe: &system, Hostname: name, Network: r.network, Binds: binds})
@@ -209,16 +259,10 @@ func (r *drawRun) boot(name string) *realhost.Host {
 	return h
 }
 
-// atHumanSpeed keeps a recipe's edits out of the seconds in which dpkg runs. Its log has only whole
-// seconds, so adopt would leave those files for the administrator to decide.
-const atHumanSpeed = `cd /; alias apt-get=slow_apt_get
-slow_apt_get() { sleep 1; command apt-get "$@"; sleep 1; }
-`
-
-// runRecipe calls one function of a recipe, which ends at the first command that fails.
-func runRecipe(h *realhost.Host, recipe serverRecipe, function string) realhost.Result {
+// runRecipe runs commands that call the functions of a recipe, until the first one fails.
+func runRecipe(h *realhost.Host, recipe serverRecipe, commands string) realhost.Result {
 	env := []string{"DEBIAN_FRONTEND=noninteractive", "VENDOR=http://" + vendorAddress + "/"}
-	return h.RunWith(env, "", "sh", "-exc", atHumanSpeed+recipe.script+function)
+	return h.RunWith(env, "", "sh", "-exc", "cd /; alias apt-get=watched_apt_get\n"+recipe.script+commands)
 }
 
 // probe waits for all probes, and returns the first that never passes, or "". listed is the report

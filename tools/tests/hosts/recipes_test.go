@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // serverRecipe sets up one part of a server as an administrator would. It is a shell script in
@@ -22,16 +24,29 @@ type serverRecipe struct {
 	name, script string
 	// packages are those of Debian that setup installs.
 	packages []string
+	// conflicting are those of them that apt cannot install together with those of another recipe.
+	conflicting []string
 	// needs has words such as web=nginx. Recipes that give one key different values do not fit on
 	// one server.
 	needs []string
 	// data is text. If adopt's report has it, a second host need not pass probe_data.
 	data string
-	// isKeptBack is set by "# set: kept back". Only every third draw has such recipes, so that the
-	// product can be repaired with the other draws and scored with recipes that it has not met.
-	isKeptBack bool
+	// release is set if the recipe works on only one Debian release.
+	release string
+	// set is empty, keptBack or oneEdit.
+	set string
 }
 
+// The sets of recipes.
+const (
+	// keptBack recipes are only in every third draw, so that the product can be repaired with the
+	// other draws and scored with recipes that it has not met.
+	keptBack = "kept back"
+	// oneEdit recipes make a single edit to a file that a package's script has created.
+	oneEdit = "one edit"
+)
+
+// readRecipes returns the recipes for the Debian release of this run.
 func readRecipes(t *testing.T) []serverRecipe {
 	t.Helper()
 	files, err := filepath.Glob("testdata/recipes/*.sh")
@@ -51,15 +66,19 @@ func readRecipes(t *testing.T) []serverRecipe {
 			return value
 		}
 		all = append(all, serverRecipe{
-			name:       strings.TrimSuffix(filepath.Base(file), ".sh"),
-			script:     string(raw),
-			packages:   strings.Fields(field("packages")),
-			needs:      strings.Fields(field("needs")),
-			data:       field("data"),
-			isKeptBack: field("set") == "kept back",
+			name:        strings.TrimSuffix(filepath.Base(file), ".sh"),
+			script:      string(raw),
+			packages:    strings.Fields(field("packages")),
+			conflicting: strings.Fields(field("conflicting")),
+			needs:       strings.Fields(field("needs")),
+			data:        field("data"),
+			release:     field("release"),
+			set:         field("set"),
 		})
 	}
-	return all
+
+	isForOtherRelease := func(r serverRecipe) bool { return r.release != "" && r.release != realhost.Base().Suite }
+	return slices.DeleteFunc(all, isForOtherRelease)
 }
 
 // conflictsWith reports whether two recipes cannot be on one server.
@@ -81,15 +100,15 @@ type serverDraw struct {
 	recipes []serverRecipe
 }
 
-// drawServer returns four to seven compatible recipes. If the number is a multiple of three, three
-// of them are kept-back ones.
+// drawServer returns five to seven compatible recipes, with steps that age the server. Three recipes
+// make one edit each. If the number is a multiple of three, two others are kept-back ones.
 func drawServer(all []serverRecipe, number uint64) serverDraw {
 	random := rand.New(rand.NewPCG(number, 0))
-	size := 4 + random.IntN(4)
+	size := 5 + random.IntN(3)
 
 	var drawn []serverRecipe
-	fill := func(upTo int, keptBack bool) {
-		isOfOtherSet := func(r serverRecipe) bool { return r.isKeptBack != keptBack }
+	fill := func(upTo int, set string) {
+		isOfOtherSet := func(r serverRecipe) bool { return r.set != set }
 		candidates := slices.DeleteFunc(slices.Clone(all), isOfOtherSet)
 		for _, i := range random.Perm(len(candidates)) {
 			if len(drawn) < upTo && !slices.ContainsFunc(drawn, candidates[i].conflictsWith) {
@@ -97,16 +116,18 @@ func drawServer(all []serverRecipe, number uint64) serverDraw {
 			}
 		}
 	}
+	fill(3, oneEdit)
 	if number%3 == 0 {
-		fill(3, true)
+		fill(5, keptBack)
 	}
-	fill(size, false)
+	fill(size, "")
 
 	random.Shuffle(len(drawn), func(i, j int) { drawn[i], drawn[j] = drawn[j], drawn[i] })
-	return serverDraw{name: fmt.Sprint(number), recipes: drawn}
+	return serverDraw{name: fmt.Sprint(number), recipes: aged(drawn, all, random)}
 }
 
-// parseDraw returns the draw for a number, or for names of recipes that are joined by "+".
+// parseDraw returns the draw for a number, or for names of recipes and of ageingSteps that are
+// joined by "+".
 func parseDraw(t *testing.T, all []serverRecipe, word string) serverDraw {
 	t.Helper()
 	var number uint64
@@ -115,6 +136,7 @@ func parseDraw(t *testing.T, all []serverRecipe, word string) serverDraw {
 		return drawServer(all, number)
 	}
 
+	all = slices.Concat(all, ageingSteps(all))
 	draw := serverDraw{name: word}
 	for name := range strings.SplitSeq(word, "+") {
 		i := slices.IndexFunc(all, func(r serverRecipe) bool { return r.name == name })

@@ -14,11 +14,13 @@ import (
 )
 
 // rebuiltByTest names the tests that apply their new catalog to a blank host themselves, and then ask its services.
+// The last two leave that to TestOneApplyRebuildsADrawnServer.
 var rebuiltByTest = []string{
 	"TestAdoptDeclaresHoldsLingerAndCapabilities", "TestAdoptedPasswordsAreSharedSecrets",
 	"TestAdoptedRolesAreRightOnTheSecondDay", "TestAnAdoptedServerIsRebuilt", "TestExampleAdopt",
 	"TestAComposeProjectIsAdoptedAndDeployed", "TestAComposeProjectWithTheCurrentCompose",
 	"TestRecoverAnAdoptedServer", "TestOneApplyRebuildsADrawnServer", "TestAnAdoptedMailServerIsRotatedAndRebuilt",
+	"TestAdoptMissesNoEditOfADrawnServer", "TestAdoptTakesLittleFromAnUneditedOldServer",
 }
 
 // plantedWarnings has the text of the only warning that a test may get, because it has made its host deserve it.
@@ -26,6 +28,7 @@ var plantedWarnings = map[string]string{
 	"TestMariaDBConfirmsUsersAndDatabases":  "which this type does not manage",
 	"TestADryRunAndAdoptReadDatabasesAlike": "line 1 decides in place of line",
 	"TestOneApplyRebuildsADrawnServer":      "timer.d/never.conf", // from quietTimers
+	"TestAdoptMissesNoEditOfADrawnServer":   "timer.d/never.conf",
 }
 
 var (

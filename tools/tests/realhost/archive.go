@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -28,8 +29,8 @@ const (
 )
 
 // linkFromArchive links packages, with their dependencies and recommendations, into the directory repo. It returns their entries for the
-// repository's index.
-func linkFromArchive(ctx context.Context, bare, repo string, packages []string) ([]byte, error) {
+// repository's index. apt resolves each of the conflicting packages alone.
+func linkFromArchive(ctx context.Context, bare, repo string, packages, conflicting []string) ([]byte, error) {
 	if len(packages) == 0 {
 		return nil, nil
 	}
@@ -47,10 +48,22 @@ func linkFromArchive(ctx context.Context, bare, repo string, packages []string) 
 	}
 	defer held.Close()
 
+	err = Download(ctx, "chroot", a.dir, "apt-get", "update", "-qq", "--error-on=any")
+	if err != nil {
+		return nil, err
+	}
 	files, err := a.download(ctx, packages)
 	if err != nil {
 		return nil, err
 	}
+	for _, name := range conflicting {
+		more, err := a.download(ctx, []string{name})
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, slices.DeleteFunc(more, func(file string) bool { return slices.Contains(files, file) })...)
+	}
+
 	var index []byte
 	for _, file := range files {
 		entry, err := a.store(ctx, file)
@@ -69,12 +82,8 @@ func linkFromArchive(ctx context.Context, bare, repo string, packages []string) 
 // download returns the file names of all that the packages need on a bare system, and fetches those that the archive lacks.
 func (a archive) download(ctx context.Context, packages []string) ([]string, error) {
 	fmt.Fprintf(os.Stderr, "realhost: fetching %s and what they need, once\n", strings.Join(packages, ", "))
-	err := Download(ctx, "chroot", a.dir, "apt-get", "update", "-qq", "--error-on=any")
-	if err != nil {
-		return nil, err
-	}
 	install := append([]string{a.dir, "apt-get", "install", "-y", "-qq", "-o", "APT::Sandbox::User=root"}, packages...)
-	err = Download(ctx, "chroot", append(install, "--download-only", "-o", "Dir::Cache::archives="+downloadDir)...)
+	err := Download(ctx, "chroot", append(install, "--download-only", "-o", "Dir::Cache::archives="+downloadDir)...)
 	if err != nil {
 		return nil, err
 	}

@@ -28,6 +28,8 @@ type Recipe struct {
 	// Archive lists Debian's own packages that the repository offers too, with their dependencies and recommendations.
 	// They come from one archive for each release when the root is built, so that hosts need no network.
 	Archive []string `json:",omitempty"`
+	// Conflicting is like Archive, for packages that cannot be installed together.
+	Conflicting []string `json:",omitempty"`
 	// Installed lists packages of the repository that are installed, without their recommendations, before a host boots.
 	Installed []string `json:"-"`
 }
@@ -164,7 +166,7 @@ func (r Recipe) furnish(ctx context.Context, bare, dir string) error {
 	if err != nil {
 		return err
 	}
-	debian, err := linkFromArchive(ctx, bare, repo, r.Archive)
+	debian, err := linkFromArchive(ctx, bare, repo, r.Archive, r.Conflicting)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 # Apache changes from mod_php to PHP-FPM and the event MPM. A pool runs under a system account.
 # packages: apache2 libapache2-mod-php php-fpm
 # needs: web=apache
+# release: bookworm
 setup() {
 	apt-get install -y apache2 libapache2-mod-php
 	apt-get install -y php-fpm

@@ -1,5 +1,6 @@
 # Munin's node loses two plugins and gains two. A hand-made one reads rsyslog's auth.log, as a member of adm.
 # packages: munin-node rsyslog netcat-openbsd
+# data: /etc/munin/plugins
 # set: kept back
 setup() {
 	apt-get install -y --no-install-recommends munin-node rsyslog netcat-openbsd
@@ -27,5 +28,10 @@ probe() {
 	ask nodes | grep -x store.shop.example
 	ask 'fetch logins' | grep '^accepted.value [0-9]'
 	ask 'fetch ps_rsyslogd' | grep '^count.value [0-9]'
-	test "$(ask list | grep -cwE 'swap|entropy')" = 0
+}
+
+probe_data() {
+	plugins=$(printf 'list\nquit\n' | nc -w 20 127.0.0.1 4949)
+	echo "$plugins" | grep -w logins
+	test "$(echo "$plugins" | grep -cwE 'swap|entropy')" = 0
 }

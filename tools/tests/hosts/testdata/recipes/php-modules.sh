@@ -2,6 +2,7 @@
 # packages: nginx php-fpm php-apcu php-sqlite3
 # needs: web=nginx
 # set: kept back
+# release: bookworm
 setup() {
 	apt-get install -y nginx php-fpm php-apcu php-sqlite3
 	phpdismod ffi ftp

@@ -1,6 +1,7 @@
 # Postfix authenticates through Dovecot's socket in its own spool. The mailboxes belong to uid 5000.
 # packages: postfix dovecot-imapd
 # needs: mail=postfix
+# release: bookworm
 setup() {
 	debconf-set-selections <<-'END'
 		postfix postfix/main_mailer_type select Internet Site

@@ -1,5 +1,7 @@
 # PostgreSQL has a database with a German locale, and PgBouncer stands before it.
 # packages: locales postgresql pgbouncer
+# needs: postgres=german
+# release: bookworm
 # data: the contents of PostgreSQL database verein
 setup() {
 	apt-get install -y locales

@@ -1,5 +1,6 @@
 # vsftpd takes a scanner's uploads over TLS. Its virtual users have a PAM file of their own, and share one account.
 # packages: vsftpd libpam-pwdfile ssl-cert
+# needs: ftp=vsftpd
 # data: /srv/scans/copier
 # set: kept back
 setup() {

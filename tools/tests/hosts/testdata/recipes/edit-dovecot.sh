@@ -1,0 +1,12 @@
+# Dovecot gets another greeting. ucf manages that file.
+# packages: dovecot-imapd
+# set: one edit
+setup() {
+	apt-get install -y --no-install-recommends dovecot-imapd
+	echo 'login_greeting = Post office' >>/etc/dovecot/dovecot.conf
+	systemctl restart dovecot
+}
+
+probe() {
+	curl -svm 20 imap://127.0.0.1/ 2>&1 | grep 'Post office'
+}
