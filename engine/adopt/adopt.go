@@ -130,16 +130,22 @@ type Machine struct {
 	installed installation
 	// mentioned are the paths in /etc that the scripts of packages name.
 	mentioned map[string]bool
-	// namedBy has the packages of those scripts by path, and checksums the file with the digests of each such package.
-	namedBy   map[string][]string
-	checksums map[string]string
+	// namedBy has the packages of those scripts by path, and those for which ucf manages a path.
+	namedBy map[string][]string
+	// byDigest caches the files of all packages for packagedWithDigest.
+	byDigest map[string][]packagedFile
+	// leftovers has the removed packages by the paths that they have left in /etc.
+	leftovers map[string]*pkg
 	// links are the links that the scripts of packages make in /etc, by path.
 	links map[string]link
+	// scriptsLinks are further links of which a record shows that a script has made them.
+	scriptsLinks map[string]bool
 	// configured are the times in which dpkg configured packages.
 	configured []span
 	// installing are the times in which any step of dpkg may have written a file. logged is when its logs begin.
 	installing []span
 	logged     time.Time
+	log        installationLog
 	edges      []edge
 	own        ownWrites
 	clusters   []cluster
@@ -167,6 +173,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 		return nil, err
 	}
 	m.readScripts()
+	m.readLeftovers()
 	m.readConfigured()
 	m.readOwnWrites()
 	m.facts = h.Reader().Read(ctx, inventory.Packages, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances,

@@ -64,6 +64,7 @@ Description: not there any more
 		"/var/lib/dpkg/info/nginx.list":            "/.\n",
 		"/var/lib/dpkg/info/nginx-common.list":     "/etc\n/etc/nginx\n/etc/nginx/nginx.conf\n/etc/nginx/gone.conf\n/etc/nginx/mime.types\n/etc/nginx/sites-enabled\n/usr/lib/systemd/system/nginx.service\n",
 		"/var/lib/dpkg/info/nginx-common.postinst": "  ln -s /etc/nginx/sites-available/default /etc/nginx/sites-enabled/default\n  touch /etc/nginx/made-by-script\n",
+		"/var/lib/dpkg/info/nginx-common.md5sums":  sum("x\n") + "  usr/share/nginx/made-by-script\n",
 		"/etc/passwd":                             "root:x:0:0::/root:/bin/bash\ndeploy:x:1000:1000::/home/deploy:/bin/bash\nleft:x:150:150::/:/bin/false\n",
 		"/etc/group":                              "root:x:0:\ndeploy:x:1000:\nadm:x:4:deploy\nleft:x:150:\n",
 		"/etc/nginx/nginx.conf":                   "include sites-enabled/*;\n",

@@ -1,9 +1,6 @@
 package adopt
 
 import (
-	"bytes"
-	"crypto/md5" // dpkg records files by it
-	"fmt"
 	"os"
 	"path"
 	"slices"
@@ -12,7 +9,6 @@ import (
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/subpath"
 )
 
 // dpkg's log has whole seconds. A file from the second in which dpkg began or ended may be a package's, or somebody may have written it
@@ -147,19 +143,5 @@ func (m *Machine) writtenBesideDpkg(f *file) bool {
 	at := f.info.ModTime()
 	namesFile := func(name string) bool { return slices.Contains(m.namedBy[f.path], name) }
 	mayHaveWritten := func(e edge) bool { return e.has(at) && slices.ContainsFunc(e.packages, namesFile) }
-	return m.atEdge(at) && !toolWritten().MatchString(f.path) && !slices.ContainsFunc(m.edges, mayHaveWritten) && !m.isCopyOfPackaged(f)
-}
-
-// isCopyOfPackaged reports whether a file has the content of one in a package whose scripts name it, such as a template in /usr/share.
-func (m *Machine) isCopyOfPackaged(f *file) bool {
-	digest := fmt.Appendf(nil, "%x ", md5.Sum(f.raw))
-	return slices.ContainsFunc(m.namedBy[f.path], func(name string) bool {
-		sums, _ := os.ReadFile(m.checksums[name]) // a package need not have any
-		return bytes.Contains(sums, digest)
-	})
-}
-
-// isDoubtful reports whether nothing shows if a package or somebody else has written a configuration file.
-func (m *Machine) isDoubtful(f *file) bool {
-	return len(f.raw) > 0 && subpath.Within(f.path, "/etc") && m.atEdge(f.info.ModTime()) && !m.asShipped(f) && !m.isCopyOfPackaged(f)
+	return m.atEdge(at) && !toolWritten().MatchString(f.path) && !slices.ContainsFunc(m.edges, mayHaveWritten) && !m.isTemplate(f)
 }

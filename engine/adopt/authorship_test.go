@@ -57,13 +57,13 @@ func TestAFileFromAroundAnInstallationIsNotDropped(t *testing.T) {
 	}{
 		"while the script ran":             {written: "10:00:03.5", want: "the package's"},
 		"between unpacking and that":       {written: "10:00:01.5", want: "the package's"},
-		"in the last second":               {written: "10:00:06.887", want: "listed"},
-		"in the first second":              {written: "10:00:00.1", want: "listed"},
+		"in the last second":               {written: "10:00:06.887", want: "doubtful"},
+		"in the first second":              {written: "10:00:00.1", want: "doubtful"},
 		"in the first second, after dpkg":  {written: "10:00:00.7", want: "the package's"},
 		"a copy of a template":             {written: "10:00:06.887", content: template, want: "the package's"},
 		"while only another package ran":   {written: "10:01:03.5", want: "taken"},
 		"after a configuration has failed": {written: "10:02:30", want: "taken"},
-		"before the last write of dpkg":    {written: "10:03:02.2", want: "the package's"},
+		"before the last write of dpkg":    {written: "10:03:02.2", want: "doubtful"},
 		"after the last write of dpkg":     {written: "10:03:02.6", want: "taken"},
 		"by an apply":                      {written: "10:00:06.887", want: "taken", journal: action("file_write", scripted, "10:00:06.8", "10:00:06.9")},
 		"by a parallel role":               {written: "10:00:03.5", want: "taken", journal: action("file_write", scripted, "10:00:03.4", "10:00:03.6")},
@@ -84,12 +84,7 @@ func TestAFileFromAroundAnInstallationIsNotDropped(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.own.add(c.journal)
-		s, got := adoptAll(t, m, Declared{}), "the package's"
-		if s.Declares("file:" + scripted) {
-			got = "taken"
-		} else if !s.Covers(scripted) && s.Explain(scripted).Detail == sameSecond {
-			got = "listed"
-		}
+		got := fate(adoptAll(t, m, Declared{}), scripted)
 		if got != c.want {
 			t.Errorf("%s: the file is %s, want %s", name, got, c.want)
 		}

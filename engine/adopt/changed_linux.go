@@ -4,6 +4,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // changed returns when the content, the name or the attributes of a file changed last. Nobody can set this time.
@@ -12,6 +14,16 @@ func changed(info os.FileInfo) time.Time {
 		return time.Unix(s.Ctim.Unix())
 	}
 	return info.ModTime()
+}
+
+// directoryCreated returns when a directory was created, or zero if it is none or that is unknown.
+func directoryCreated(name string) time.Time {
+	var s unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_TYPE|unix.STATX_BTIME, &s)
+	if err != nil || s.Mask&unix.STATX_BTIME == 0 || s.Mode&unix.S_IFMT != unix.S_IFDIR {
+		return time.Time{}
+	}
+	return time.Unix(s.Btime.Sec, int64(s.Btime.Nsec))
 }
 
 // ownerOf returns the numbers of a file's user and group.

@@ -62,6 +62,7 @@ func (m *Machine) readConfigured() {
 	}
 	events := history(db)
 	m.readEdges(db, events, last)
+	m.log = readInstallationLog(events)
 	for i, e := range events {
 		if e.Action == "startup" && i > 0 && !continues(events[i-1], e) { // a step that failed has ended with its run
 			for _, from := range busy {

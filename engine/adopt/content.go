@@ -22,6 +22,9 @@ import (
 // addFile adds a file to a role. It gets its content from addContents, once the passwords of all files are known.
 func (r *Role) addFile(m *Machine, f *file) {
 	r.added, r.runsAs = append(r.added, f), append(r.runsAs, cronUsers(f)...)
+	if f.isDoubtful {
+		r.Notes = append(r.Notes, f.path+unprovenNote)
+	}
 	if f.tooLarge {
 		r.omit(f.path, Unsupported, "larger than 1 MiB; declare a package or a download")
 		return
@@ -214,6 +217,10 @@ func isLocal(dir string) bool {
 
 // brought reports whether Debian or a package brings a folder. A script of a package has made it if it still has a file from then.
 func (m *Machine) brought(dir string) bool {
+	if m.leftoverOf(dir) != nil {
+		return false
+	}
+
 	info, err := os.Stat(m.host.path(dir))
 	if standard().MatchString(dir) || len(m.ownersOf(dir)) > 0 || err == nil && (m.installed.came(info) || m.madeByPackage(info)) {
 		return true

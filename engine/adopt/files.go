@@ -39,6 +39,8 @@ type file struct {
 	plain, whole bool
 	// isDeclared is set if the catalog has the file as a secret.
 	isDeclared bool
+	// isDoubtful is set if it is adopted although it may have no edit.
+	isDoubtful bool
 	use        use
 }
 
@@ -57,7 +59,15 @@ func (m *Machine) changedFiles() []*file {
 				}
 				return nil
 			}
-			if f := m.look(path); f != nil && m.byHand(f) && (len(m.owners[path]) > 0 || !m.isWrittenByContainer(path)) {
+
+			f := m.look(path)
+			if f == nil || m.leftoverOf(path) != nil {
+				return nil
+			}
+			isByHand := m.byHand(f)
+			f.isDoubtful = !isByHand && m.isTakenInDoubt(f)
+			isChanged := isByHand || f.isDoubtful
+			if isChanged && (len(m.owners[path]) > 0 || !m.isWrittenByContainer(path)) {
 				found = append(found, f)
 			}
 			return nil
@@ -175,7 +185,8 @@ func (m *Machine) byHand(f *file) bool {
 		return false
 	}
 	byGyrum := m.writtenByGyrum(f)
-	if len(m.owners[f.path]) == 0 && m.madeByPackage(f.info) && !byGyrum {
+	mayBeMerged := m.shipped[f.path] != "" && m.isRewritten(f.path, f.info.ModTime()) // ucf's record decides
+	if len(m.owners[f.path]) == 0 && m.madeByPackage(f.info) && !byGyrum && !mayBeMerged {
 		return false
 	}
 	if f.target != "" {
@@ -193,13 +204,14 @@ func (m *Machine) byHand(f *file) bool {
 	if shipped, ok := m.shipped[f.path]; ok {
 		return shipped != digest
 	}
-	notByScript := byGyrum || !m.scripted(f.path) || m.betweenInstalls(f.info.ModTime()) || m.writtenBesideDpkg(f)
+	isScripted := m.scripted(f.path) || m.cameWithTemplate(f)
+	notByScript := byGyrum || !isScripted || m.betweenInstalls(f.info.ModTime()) || m.writtenBesideDpkg(f)
 	return len(m.owners[f.path]) == 0 && notByScript
 }
 
 // enabledByPackage reports whether a package made a link, and not an administrator.
 func (f *file) enabledByPackage(m *Machine) bool {
-	return sysfiles.EnabledByPackage(m.host.Root, f.path)
+	return m.scriptsLinks[f.path] || sysfiles.EnabledByPackage(m.host.Root, f.path)
 }
 
 // ownerOf returns the package that a file belongs to: the one that has it, or the only one that has its folder.

@@ -106,6 +106,7 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 	}
 	// A service does not read what only its cron job or its logrotate file names.
 	unread := from.unread || notRead().MatchString(from.path) && !strings.HasPrefix(from.path, "/etc/systemd/")
+	p.followLeftovers(r, path, unread)
 	if f := p.loose[path]; f != nil {
 		delete(p.loose, path)
 		f.unread = unread

@@ -46,7 +46,7 @@ type link struct {
 // readScripts notes which files the scripts of packages create, and how ucf knows the files that it manages for them.
 func (m *Machine) readScripts() {
 	m.mentioned, m.links, m.shipped = map[string]bool{}, map[string]link{}, map[string]string{}
-	m.namedBy, m.checksums = map[string][]string{}, map[string]string{}
+	m.namedBy = map[string][]string{}
 	for _, script := range pkgdb.Open(m.host.Root).Scripts() {
 		raw, _ := os.ReadFile(script.Path)
 		for _, name := range inScript().FindAllString(string(raw), -1) {
@@ -56,7 +56,6 @@ func (m *Machine) readScripts() {
 				m.namedBy[name] = append(m.namedBy[name], script.Package)
 			}
 		}
-		m.checksums[script.Package] = strings.TrimSuffix(script.Path, script.Kind) + "md5sums"
 		for _, made := range makesLink().FindAllStringSubmatch(string(raw), -1) {
 			if p := m.packages[script.Package]; p != nil && script.Kind == "postinst" {
 				m.links[made[2]] = link{made[1], p}
@@ -69,6 +68,14 @@ func (m *Machine) readScripts() {
 	for line := range strings.Lines(string(known)) {
 		if words := strings.Fields(line); len(words) == 2 {
 			m.shipped[words[1]] = words[0]
+		}
+	}
+
+	registry, _ := os.ReadFile(m.host.path("/var/lib/ucf/registry")) // PACKAGE PATH
+	for line := range strings.Lines(string(registry)) {
+		words := strings.Fields(line)
+		if len(words) == 2 {
+			m.namedBy[words[1]] = append(m.namedBy[words[1]], pkgdb.BaseName(words[0]))
 		}
 	}
 }

@@ -6,7 +6,11 @@ import (
 )
 
 func TestLeftOutFilesAreNamed(t *testing.T) {
-	m, err := Read(t.Context(), machine(t, map[string]string{"/etc/fstab": "x\n", "/etc/hosts": "x\n", "/etc/environment": ""}))
+	h := machine(t, map[string]string{
+		"/etc/fstab": "x\n", "/etc/hosts": "x\n", "/etc/environment": "", "/etc/nginx/made-by-script": "no template\n",
+	})
+	h.Run = replacing(h.Run, runningNginx, disabledNginx) // or its doubtful file would be taken
+	m, err := Read(t.Context(), h)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,8 +24,17 @@ func (p *proposal) linkSets() {
 		}
 		of := p.m.ownerOf(dir)
 		info, err := p.m.stat(dir)
-		isChanged := err == nil && info.IsDir() && p.m.betweenInstalls(info.ModTime())
-		if !isChanged || of == nil || of.base || p.declares(dir) {
+		if err != nil || !info.IsDir() || of == nil || of.base || p.declares(dir) {
+			continue
+		}
+
+		at := info.ModTime()
+		isUnknown := p.m.isBeforeLog(at) || anyHas(p.m.log.later, at)
+		if isUnknown && p.m.hasOnlyAddedLinks(dir) {
+			r := p.role(roleSystem, systemText)
+			r.omit(dir, Skipped, "another host also gets the links that someone may have removed here")
+		}
+		if !p.m.betweenInstalls(at) || !p.m.hasOnlyAddedLinks(dir) {
 			continue
 		}
 
@@ -41,16 +50,23 @@ func (p *proposal) linkSets() {
 	}
 }
 
-// undeclaredLinks returns resources for the links in a directory that no role has. It returns none
-// if the directory has anything else, or a link that a package ships.
+// hasOnlyAddedLinks reports whether a directory has links that no package ships, and nothing else.
+func (m *Machine) hasOnlyAddedLinks(dir string) bool {
+	entries, _ := os.ReadDir(m.host.path(dir)) // what cannot be read is not adopted
+	for _, e := range entries {
+		if e.Type() != os.ModeSymlink || len(m.ownersOf(filepath.Join(dir, e.Name()))) > 0 {
+			return false
+		}
+	}
+	return len(entries) > 0
+}
+
+// undeclaredLinks returns resources for the links in a directory that no role has.
 func (p *proposal) undeclaredLinks(dir string) (links []Resource) {
-	entries, _ := os.ReadDir(p.m.host.path(dir)) // what cannot be read is not adopted
+	entries, _ := os.ReadDir(p.m.host.path(dir))
 	for _, e := range entries {
 		f := p.m.look(filepath.Join(dir, e.Name()))
-		if f == nil || f.target == "" || len(p.m.ownersOf(f.path)) > 0 {
-			return nil
-		}
-		if !p.declares(f.path) {
+		if f != nil && !p.declares(f.path) {
 			links = append(links, p.m.fileResource(f))
 		}
 	}

@@ -57,6 +57,9 @@ func (m *Machine) findOriginal(f *file) original {
 	if digest == "" {
 		return original{}
 	}
+	if of == nil && len(m.packagedWithDigest(digest)) == 0 { // a script may have recorded an edited file
+		return original{isPackaged: true}
+	}
 	if m.asShipped(f) {
 		return original{raw: f.raw, isExact: true, isPackaged: true}
 	}
@@ -65,7 +68,9 @@ func (m *Machine) findOriginal(f *file) original {
 		candidates = append(candidates, f.path+suffix)
 	}
 	if of == nil {
-		candidates = append(candidates, m.packagedWithDigest(digest)...)
+		for _, template := range m.packagedWithDigest(digest) {
+			candidates = append(candidates, template.path)
+		}
 	}
 	for _, path := range candidates {
 		if raw, found := readWithDigest(m.host.path(path), digest); found {
@@ -84,16 +89,24 @@ func readWithDigest(name, digest string) ([]byte, bool) {
 	return raw, err == nil && fmt.Sprintf("%x", md5.Sum(raw)) == digest
 }
 
+// packagedFile is a file that the package of a name ships.
+type packagedFile struct{ of, path string }
+
 // packagedWithDigest returns the files of packages that have a digest, such as the template that ucf copied.
-func (m *Machine) packagedWithDigest(digest string) (paths []string) {
+func (m *Machine) packagedWithDigest(digest string) []packagedFile {
+	if m.byDigest != nil {
+		return m.byDigest[digest]
+	}
+
+	m.byDigest = map[string][]packagedFile{}
 	for _, list := range pkgdb.Open(m.host.Root).FileLists() {
 		raw, _ := os.ReadFile(strings.TrimSuffix(list.Path, ".list") + ".md5sums") // a package may have none
-		if _, rest, found := strings.Cut(string(raw), digest+"  "); found {
-			path, _, _ := strings.Cut(rest, "\n")
-			paths = append(paths, "/"+path)
+		for line := range strings.Lines(string(raw)) {
+			sum, path, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "  ")
+			m.byDigest[sum] = append(m.byDigest[sum], packagedFile{list.Package, "/" + path})
 		}
 	}
-	return paths
+	return m.byDigest[digest]
 }
 
 // downloadOriginal takes a conffile from its package, because dpkg keeps no copy.

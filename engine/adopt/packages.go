@@ -84,10 +84,19 @@ func (m *Machine) readPackages() error {
 			if info, err := os.Stat(list.Path); err == nil && !info.ModTime().After(m.installed.at) {
 				p.base = true
 			}
+			if p.base && !p.Essential && m.wasAddedLater(p) {
+				p.base = false
+			}
 			err = m.readOwned(p, list.Path)
 		}
 	}
 	return err
+}
+
+// wasAddedLater reports whether a package's own directory is younger than the installation. That
+// outlasts upgrades, and dpkg's log.
+func (m *Machine) wasAddedLater(p *pkg) bool {
+	return !m.installed.at.IsZero() && directoryCreated(m.host.path("/usr/share/doc/"+p.Name)).After(m.installed.settled)
 }
 
 // readOffers notes which of the packages that somebody installed came from a file. Without package lists, that is unknown.

@@ -89,7 +89,9 @@ func (m *Machine) ignoresPHPChanges(u *unit) bool {
 }
 
 // readPHPLinks adds the links of the PHP extensions that were disabled or removed. A new installation enables them.
+// It also notes which of the others a script has made.
 func (m *Machine) readPHPLinks() {
+	m.scriptsLinks = map[string]bool{}
 	records, _ := filepath.Glob(m.host.path("/var/lib/php/modules") + "/*/*/*_by_*/*") // VERSION/SAPI/STATE/EXTENSION
 	for _, record := range records {
 		parts := strings.Split(strings.TrimPrefix(m.host.name(record), "/var/lib/php/modules/"), "/")
@@ -97,6 +99,9 @@ func (m *Machine) readPHPLinks() {
 		target := "/etc/php/" + parts[0] + "/mods-available/" + name
 		text, err := os.ReadFile(m.host.path(target))
 		enabled, _ := filepath.Glob(m.host.path(dir) + "/*-" + name)
+		for _, name := range enabled {
+			m.scriptsLinks[m.host.name(name)] = parts[2] == "enabled_by_maint"
+		}
 		if err != nil || enabled != nil || len(m.owners[dir]) == 0 || parts[2] == "disabled_by_maint" {
 			continue
 		}

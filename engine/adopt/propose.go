@@ -43,6 +43,8 @@ type proposal struct {
 	// loose has the files that no role has yet, and claimed those that resources of other types replace.
 	loose   map[string]*file
 	claimed map[string]bool
+	// leftovers are the files of removed packages that no service is known to use.
+	leftovers map[string]*file
 	// repositories are the git checkouts by path.
 	repositories map[string]*repository
 	// composed are the Compose projects whose files are in the roles.
@@ -105,7 +107,7 @@ func (m *Machine) Propose(known Declared) []*Role { return m.Survey(known).Roles
 func (m *Machine) Survey(known Declared) *Survey {
 	p := m.newProposal(known)
 	p.isSurvey = true
-	files := m.changedFiles()
+	files := append(m.changedFiles(), p.usedLeftovers()...)
 	m.promote(files)
 	p.localUnits()
 	p.projects()
@@ -129,6 +131,7 @@ func (m *Machine) Survey(known Declared) *Survey {
 	p.attachedInstances()
 	p.furtherEdits()
 	p.linkProjects()
+	p.listLeftovers()
 	return p.survey(p.finished())
 }
 

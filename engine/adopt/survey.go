@@ -65,7 +65,7 @@ func (s *Survey) Provides(path string) bool { return s.paths[path] || s.p.tracke
 // Covers reports whether a path needs no further omission: it is declared or in Omitted, or a fresh installation has it too.
 func (s *Survey) Covers(path string) bool {
 	m := s.p.m
-	if s.Provides(path) || m.isRecompiled(path) {
+	if s.Provides(path) || m.isRecompiled(path) || m.leftoverOf(path) != nil {
 		return true
 	}
 	for dir, repo := range s.p.repositories {
@@ -92,10 +92,14 @@ func (s *Survey) Covers(path string) bool {
 		return false
 	case strings.HasPrefix(path, "/etc/ssh/ssh_host_"): // a fresh installation has others
 		return false
+	case m.isUnproven(f):
+		return m.claimedByUFW(f)
 	case f.target == "" && m.asShipped(f): // only its mode or its owner can have changed
 		return !m.betweenInstalls(changed(info)) || subpath.Within(path, "/etc/ufw") // ufw rewrites its files
-	case m.isDoubtful(f) || anyHas(m.own.byPath[path], info.ModTime()):
+	case anyHas(m.own.byPath[path], info.ModTime()):
 		return f.enabledByPackage(m) || m.claimedByUFW(f)
+	case f.target == "" && len(m.namedBy[path]) > 0 && m.isBeforeLog(info.ModTime()) && m.isTemplate(f):
+		return true
 	case m.scripted(path) && m.duringInstall(changed(info)) && !m.betweenInstalls(info.ModTime()): // a script copied it with its time
 		return true
 	}
@@ -155,11 +159,11 @@ func (s *Survey) Explain(path string) Omission {
 		return Omission{What: "the SSH host keys", Reason: ThisMachine}
 	case sysfiles.OfMachine(path) || slices.Contains([]string{"/etc/hosts", mounttab.Fstab, "/etc/apt/sources.list"}, path):
 		return omittedFile(f, ThisMachine, "")
-	case f.target == "" && m.asShipped(f):
+	case f.target == "" && m.asShipped(f) && !m.isUnproven(f):
 		return omittedFile(f, Skipped, "only its mode or owner differs from the package's")
-	case m.isDoubtful(f):
+	case m.isUnproven(f) && m.atEdge(f.info.ModTime()):
 		return omittedFile(f, Skipped, sameSecond)
-	case m.scripted(path):
+	case m.scripted(path) || m.isUnproven(f) && !generated(path):
 		return omittedFile(f, Skipped, byScript)
 	case len(m.ownersOf(path)) > 0 && !subpath.Within(path, "/etc"):
 		return omittedFile(f, Skipped, "it was edited, and an upgrade of its package replaces it")
@@ -184,5 +188,6 @@ func (m *Machine) LeftOut(known Declared) (notes []string) {
 
 // writtenLater reports whether a file has a content that neither the installation nor a package is known to have given it.
 func (m *Machine) writtenLater(f *file) bool {
-	return len(f.raw) > 0 && !m.installed.came(f.info) && !m.madeByPackage(f.info) && !m.asShipped(f)
+	isOfPackage := m.madeByPackage(f.info) || m.asShipped(f)
+	return len(f.raw) > 0 && !m.installed.came(f.info) && (!isOfPackage || m.isUnproven(f))
 }

@@ -166,7 +166,9 @@ func (m *Machine) switchedOn(u *unit) bool {
 
 // masked reports whether somebody masked the unit. Packages mask units too, in their own folder or by their scripts.
 func (m *Machine) masked(u *unit) bool {
-	return u.enabled == "masked" && strings.HasPrefix(u.file, "/etc/systemd/system/") && !m.mentioned[u.file]
+	_, err := m.stat("/var/lib/systemd/deb-systemd-helper-masked/" + u.name)
+	isByScript := m.mentioned[u.file] || err == nil
+	return u.enabled == "masked" && strings.HasPrefix(u.file, "/etc/systemd/system/") && !isByScript
 }
 
 // resource declares the run state of a unit, or returns false if there is nothing to say about it.

@@ -26,7 +26,14 @@ func (d Dpkg) Path(name string) string {
 	return filepath.Join(d.Root, cmp.Or(os.Getenv("DPKG_ADMINDIR"), "/var/lib/dpkg"), name)
 }
 
-func (d Dpkg) Installed() (all []Package, err error) {
+func (d Dpkg) Installed() ([]Package, error) { return d.inState("installed") }
+
+func (d Dpkg) Removed() []Package {
+	all, _ := d.inState("config-files") // Installed reports the error
+	return all
+}
+
+func (d Dpkg) inState(state string) (all []Package, err error) {
 	raw, err := os.ReadFile(d.Path("status"))
 	if err != nil {
 		return nil, fmt.Errorf("the list of installed packages cannot be read: %w", err)
@@ -36,7 +43,7 @@ func (d Dpkg) Installed() (all []Package, err error) {
 		return nil, fmt.Errorf("apt's list of automatically installed packages cannot be read: %w", err)
 	}
 	for s := range deb822.Stanzas(string(raw)) {
-		if !strings.HasSuffix(s["status"], " installed") {
+		if !strings.HasSuffix(s["status"], " "+state) {
 			continue
 		}
 		p := Package{Name: s["package"], Essential: s["essential"] == "yes", Automatic: automatic[s["package"]+":"+s["architecture"]],
@@ -126,7 +133,8 @@ func (d Dpkg) History() (events []Event) {
 		for line := range strings.Lines(log) { // DATE TIME [status] ACTION NAME:ARCHITECTURE …
 			if words := strings.Fields(strings.Replace(line, " status ", " ", 1)); len(words) >= 4 {
 				if at, err := time.ParseInLocation(time.DateTime, words[0]+" "+words[1], time.Local); err == nil {
-					events = append(events, Event{at, words[2], BaseName(words[3])})
+					isFirst := words[2] == "install" && slices.Contains(words, "<none>")
+					events = append(events, Event{at, words[2], BaseName(words[3]), isFirst})
 				}
 			}
 		}

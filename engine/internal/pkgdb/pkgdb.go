@@ -9,6 +9,8 @@ import (
 // Database is the inventory of a package manager. Package names have no architecture, except in Versions and Unfinished.
 type Database interface {
 	Installed() ([]Package, error)
+	// Removed returns the packages of which only the configuration files are left.
+	Removed() []Package
 	// FileLists returns the records that list the paths of each package, one on each line.
 	FileLists() []Record
 	// Scripts returns the maintainer scripts.
@@ -64,6 +66,8 @@ type Record struct{ Package, Kind, Path string }
 type Event struct {
 	At              time.Time
 	Action, Package string
+	// IsFirst is set for the installation of a package of which nothing was on the machine.
+	IsFirst bool
 }
 
 // Open returns the database of the machine whose files are below root.
