@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"path"
+	"slices"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
@@ -27,7 +28,7 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 			paths = append(paths, readers.PathChange{Path: c.Target}) // it will be removed
 		}
 	}
-	refusals, notes, err := w.readers.Validate(ctx, paths)
+	refusals, notes, err := w.readers.Validate(ctx, slices.Concat(paths, w.previewOfAccess(changes, w.isValidatedAccess)))
 	w.addNotes(changes, notes)
 	if err == nil && len(refusals) == 0 {
 		refusals = w.prepareProjects(ctx, paths)
@@ -50,7 +51,8 @@ func (w *Writer) testReaders(ctx context.Context, changes []*change, paths []rea
 		}
 	}
 	tests := w.r.readers.TestsOf(ctx, touchedBy(changes))
-	paths = append(paths, w.previewOfAccess(changes, tests)...)
+	isRead := func(c *change) bool { return readers.AnyReads(tests, c.Target) }
+	paths = append(paths, w.previewOfAccess(changes, isRead)...)
 	broken, notes, err := w.readers.Test(ctx, tests, paths)
 	if err == nil && len(broken) == 0 {
 		err = w.readers.NoteOpen(ctx, tests, paths)
@@ -160,11 +162,16 @@ type accessChange struct {
 	isDirectory bool
 }
 
-// previewOfAccess returns the new states of the paths that some services read and whose mode or ownership changes.
-func (w *Writer) previewOfAccess(changes []*change, tests []*readers.Test) []readers.PathChange {
+// isValidatedAccess reports whether a change gives a file with a validator another mode or owner.
+func (w *Writer) isValidatedAccess(c *change) bool {
+	return c.file.access != nil && !c.file.access.isDirectory && w.r.readers.HasDeclaredValidator(c.Target)
+}
+
+// previewOfAccess returns the new states of the paths whose mode or ownership some of the changes set.
+func (w *Writer) previewOfAccess(changes []*change, isWanted func(*change) bool) []readers.PathChange {
 	var paths []readers.PathChange
 	for _, c := range changes {
-		if c.err != nil || c.file.access == nil || !readers.AnyReads(tests, c.Target) {
+		if c.err != nil || c.file.access == nil || !isWanted(c) {
 			continue
 		}
 		if becomes, ok := w.withNewAccess(c, changes); ok {

@@ -100,6 +100,23 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 		refused.err = err
 		return
 	}
+
+	var waiting []*change
+	for _, role := range unvalidated {
+		waiting = append(waiting, role.removals...)
+	}
+	isWaiting := func(c *change) bool { return slices.Contains(waiting, c) }
+	w.makeChanges(ctx, batch, slices.DeleteFunc(slices.Clone(changes), isWaiting))
+	for _, role := range slices.Backward(unvalidated) {
+		role.validate(ctx)
+	}
+	if len(waiting) > 0 {
+		w.makeChanges(ctx, batch, waiting)
+	}
+}
+
+// makeChanges has staged changes happen, and records them.
+func (w *Writer) makeChanges(ctx context.Context, batch *files.Batch, changes []*change) {
 	var begun, made []*change
 	eachPossible(changes, func(c *change) {
 		if c.file.when != atOnce {
@@ -119,10 +136,6 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 		}
 	}
 	w.endEffects(begun)
-
-	for _, role := range slices.Backward(unvalidated) {
-		role.validate(ctx)
-	}
 }
 
 // stageFiles does what can be done before the turn of each change. Many files are shared out to the processors.

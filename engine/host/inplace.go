@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/subpath"
 )
 
 // This file validates changes after they have happened, on a host that allows no copy of itself.
@@ -18,18 +20,22 @@ const inPlaceNote = "the validator ran on the host itself, so anything that it w
 type inPlace struct {
 	postponed
 	validation *readers.InPlace
+	// held has the old files by the indexes of their changes.
+	held map[int]*heldFile
+	// removals are the role's removals of whole directories, which wait for the validators.
+	removals []*change
 }
 
 // prepareInPlace remembers the old files of each role with a change that a validator checks. The
 // changes have not happened yet.
 func (w *Writer) prepareInPlace(ctx context.Context, changes []*change) ([]inPlace, error) {
 	var all []inPlace
-	for _, ofRole := range w.newContentsByRole(changes) {
+	for _, ofRole := range w.restorableByRole(changes) {
 		changed := map[string]bool{}
 		for _, c := range ofRole {
 			changed[path.Clean(c.Target)] = true
 		}
-		role := inPlace{postponed{w: w, done: ofRole}, w.readers.InPlace(changed)}
+		role := inPlace{postponed: postponed{w: w, done: ofRole}, validation: w.readers.InPlace(changed)}
 		for _, c := range ofRole {
 			isOnlyOfProject := w.r.readers.IsValidated(c.Target) && !role.validation.Checks(c.Target)
 			if isOnlyOfProject {
@@ -55,28 +61,78 @@ func (w *Writer) prepareInPlace(ctx context.Context, changes []*change) ([]inPla
 		if err != nil {
 			return nil, err
 		}
+		role.removals = w.removalsThatCanWait(changes, w.roleOf(ofRole[0]))
 		all = append(all, role)
+	}
+
+	for i := range all {
+		all[i].holdOldFiles()
 	}
 	return all, nil
 }
 
-// newContentsByRole returns the changes that write or remove a file, in the order of their roles.
-func (w *Writer) newContentsByRole(changes []*change) [][]*change {
+// holdOldFiles keeps the regular files that will be replaced or removed.
+func (v *inPlace) holdOldFiles() {
+	changesAccess := map[string]bool{} // that would change the held file too
+	for _, c := range v.done {
+		changesAccess[c.Target] = changesAccess[c.Target] || c.file.access != nil
+	}
+
+	v.held = map[int]*heldFile{}
+	for i, c := range v.done {
+		if v.restores[i] == nil || c.Was.Kind != fsys.KindFile || changesAccess[c.Target] {
+			continue
+		}
+		held := v.w.hold(c.Target)
+		if held != nil {
+			v.held[i] = held
+		}
+	}
+}
+
+// removalsThatCanWait returns a role's removals of directories whose place no other change needs.
+// Nothing could restore them.
+func (w *Writer) removalsThatCanWait(changes []*change, role string) (removals []*change) {
+	for i, c := range changes {
+		isAtSamePlace := func(other *change) bool {
+			replacesParent := subpath.Within(c.Target, other.Target) && other.file.access == nil
+			return replacesParent || subpath.Within(other.Target, c.Target)
+		}
+		isRemoval := c.err == nil && c.file.final && w.roleOf(c) == role
+		if isRemoval && !slices.ContainsFunc(changes[i+1:], isAtSamePlace) {
+			removals = append(removals, c)
+		}
+	}
+	return removals
+}
+
+// roleOf returns the role of a change, or "". The edits of one file are written together.
+func (w *Writer) roleOf(c *change) string {
+	res := w.r.resources[cmp.Or(c.file.with, c).Resource]
+	if res == nil {
+		return ""
+	}
+	return res.Role
+}
+
+// restorableByRole returns the changes of single files, in the order of their roles.
+func (w *Writer) restorableByRole(changes []*change) [][]*change {
 	var all [][]*change
 	indexes := map[string]int{}
 	for _, c := range changes {
-		res := w.r.resources[cmp.Or(c.file.with, c).Resource] // edits of one file are written together
-		isRestorable := c.err == nil && res != nil && c.file.content && !c.file.inTree
-		if !isRestorable {
+		role := w.roleOf(c)
+		hasNewContent := c.file.content && !c.file.inTree
+		isOfFile := hasNewContent || w.isValidatedAccess(c)
+		if c.err != nil || role == "" || !isOfFile {
 			continue
 		}
 
-		_, isKnown := indexes[res.Role]
+		_, isKnown := indexes[role]
 		if !isKnown {
-			indexes[res.Role] = len(all)
+			indexes[role] = len(all)
 			all = append(all, nil)
 		}
-		all[indexes[res.Role]] = append(all[indexes[res.Role]], c)
+		all[indexes[role]] = append(all[indexes[role]], c)
 	}
 	return all
 }
@@ -84,6 +140,10 @@ func (w *Writer) newContentsByRole(changes []*change) [][]*change {
 // validate runs the validators on the new files, and restores the old ones if one refuses.
 func (v inPlace) validate(ctx context.Context) {
 	w := v.w
+	for _, held := range v.held {
+		defer held.release()
+	}
+
 	refusals, notes, err := v.validation.Validate(ctx)
 	later, _ := ctx.Value(postponedKey{}).(*Postponed)
 	first := later.standing(refusals)
@@ -114,6 +174,10 @@ func (v inPlace) note(text string) {
 
 // refuse restores the old files, and fails their changes. refused is the one to blame, or nil.
 func (v inPlace) refuse(ctx context.Context, refused *change, why string) {
+	for i, held := range v.held {
+		v.restores[i] = held.restoring(v.done[i])
+	}
+
 	outcome := fault.New(fault.Invalid, "not changed: %s\nthe old files were restored; %s", why, inPlaceNote)
 	err := v.takeBack(context.WithoutCancel(ctx))
 	if err != nil {
@@ -122,7 +186,7 @@ func (v inPlace) refuse(ctx context.Context, refused *change, why string) {
 		_ = v.w.readers.MarkUnvalidated(v.targets(), false) // otherwise the validators run once more
 	}
 
-	for _, c := range v.done {
+	for _, c := range slices.Concat(v.done, v.removals) {
 		switch {
 		case c.err != nil:
 		case refused == nil, c == refused:

@@ -175,6 +175,14 @@ func (w *Writer) changeUnits(ctx context.Context, changes []*change) {
 			}
 		}
 		w.changeDefinitions(ctx, definitions, jobs)
+		for _, c := range jobs {
+			unit := w.r.resources[c.Resource]
+			willLoad := c.err == nil && unit != nil && unitJobs[c.Name] != StopUnit
+			if willLoad {
+				c.err = w.readers.ValidateInputs(ctx, unit)
+			}
+		}
+
 		begun := ctx
 		if len(rest) > 0 {
 			begun = WhenStarted(ctx, func() {}) // there are more jobs to come

@@ -335,6 +335,11 @@ func (d *dir) Rename(from, to string) error {
 	return callOn("rename", func() error { return unix.Renameat(d.fd, from, d.fd, to) }, from, to)
 }
 
+// Link gives a file a second name in the directory. It follows no symlink.
+func (d *dir) Link(from, to string) error {
+	return callOn("link", func() error { return unix.Linkat(d.fd, from, d.fd, to, 0) }, from, to)
+}
+
 func (d *dir) Unlink(name string) error {
 	return callOn("unlink", func() error { return unix.Unlinkat(d.fd, name, 0) }, name)
 }

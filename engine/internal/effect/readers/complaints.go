@@ -96,6 +96,7 @@ func (s *Survey) complaintWarnings(ctx context.Context) map[string][]drift.Reaso
 		return s.complaints
 	}
 	s.complaints = map[string][]drift.Reason{}
+	s.warnOfUnvalidated()
 	recorded, err := s.readComplaints()
 	if err != nil && fault.Of(err).Code != fault.PermissionDenied {
 		recorded = []complaint{{From: fromNobody, Text: "gyrum cannot tell whether programs have complained about their files: " + err.Error()}}

@@ -7,14 +7,16 @@ import (
 	"path"
 	"slices"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/state"
 )
 
 // readUnvalidated returns the paths whose validators are postponed. They are stored, so that a kill does not lose them.
-func (a *Apply) readUnvalidated() (map[string]bool, error) {
+func (s *Survey) readUnvalidated() (map[string]bool, error) {
 	var list []string
-	if _, err := state.DueValidation.Read(a.survey.host.Tree(), a.survey.stateDir, &list); err != nil {
+	if _, err := state.DueValidation.Read(s.host.Tree(), s.stateDir, &list); err != nil {
 		return nil, err
 	}
 	paths := map[string]bool{}
@@ -36,7 +38,7 @@ func (a *Apply) MarkUnvalidated(targets []string, due bool) error {
 	a.marking.Lock()
 	defer a.marking.Unlock()
 
-	paths, err := a.readUnvalidated()
+	paths, err := a.survey.readUnvalidated()
 	if err != nil || len(targets) == 0 {
 		return err
 	}
@@ -49,7 +51,7 @@ func (a *Apply) MarkUnvalidated(targets []string, due bool) error {
 
 // ValidateInterrupted runs the validators that an interrupted apply had postponed. They stay due until they accept the files.
 func (a *Apply) ValidateInterrupted(ctx context.Context) error {
-	paths, err := a.readUnvalidated()
+	paths, err := a.survey.readUnvalidated()
 	if err != nil || len(paths) == 0 {
 		return err
 	}
@@ -58,10 +60,53 @@ func (a *Apply) ValidateInterrupted(ctx context.Context) error {
 		return err
 	}
 	if len(refusals) > 0 {
-		return fault.New(fault.Invalid, "%s refuses the files that an interrupted apply wrote; correct them in the catalog, or undo that run: %s",
-			refusals[0].Resource, refusals[0].Text)
+		return refusalOfOldFiles(refusals[0])
+	}
+	if a.survey.undoing { // it declares no validators
+		return nil
 	}
 	return a.writeUnvalidated(nil)
+}
+
+func refusalOfOldFiles(r Refusal) error {
+	const advice = "correct them in the catalog, or undo that run"
+	return fault.New(fault.Invalid, "%s refuses the files that an interrupted apply wrote; %s: %s", r.Resource, advice, r.Text)
+}
+
+// ValidateInputs runs the validators that are still due for the inputs of a unit, before it loads them.
+func (a *Apply) ValidateInputs(ctx context.Context, unit *drift.Resource) error {
+	paths, err := a.survey.readUnvalidated()
+	if err != nil || a.survey.undoing {
+		return err
+	}
+	maps.DeleteFunc(paths, func(p string, _ bool) bool { return !a.survey.dependsOn(unit, map[string]bool{p: true}) })
+	if len(paths) == 0 {
+		return nil
+	}
+
+	refusals, err := a.ValidateAgain(ctx, paths)
+	for _, r := range refusals {
+		if !r.Missing { // this apply may still install it
+			return refusalOfOldFiles(r)
+		}
+	}
+	return err
+}
+
+// warnOfUnvalidated adds a warning for each file whose validator is due. The caller holds complaining.
+func (s *Survey) warnOfUnvalidated() {
+	const text = "an earlier apply has written this file, and its validator has not accepted it; apply again"
+	paths, _ := s.readUnvalidated() // an apply reports the error
+	if len(paths) == 0 {
+		return
+	}
+
+	for _, res := range s.host.Resources() {
+		p := declares.Path(res)
+		if paths[p] && s.HasDeclaredValidator(p) {
+			s.complaints[res.ID] = append(s.complaints[res.ID], drift.Reason{Code: reasonComplaint, Text: text})
+		}
+	}
 }
 
 // ValidateAgain runs the validators that concern some cleaned paths, on the files as they are now.

@@ -171,6 +171,17 @@ func (s *Survey) IsValidated(p string) bool {
 	return slices.ContainsFunc(s.validated(), func(res *drift.Resource) bool { return s.dependsOn(res, paths) })
 }
 
+// HasDeclaredValidator is IsValidated without the built-in validation of Compose projects.
+func (s *Survey) HasDeclaredValidator(p string) bool {
+	paths := map[string]bool{path.Clean(p): true}
+	for _, res := range s.validated() {
+		if !livestate.IsProject(res) && s.dependsOn(res, paths) {
+			return true
+		}
+	}
+	return false
+}
+
 // unitOfValidator returns the unit that a resource's validator is for: the resource itself, or the only unit that has it as an input.
 func (s *Survey) unitOfValidator(res *drift.Resource) (unit string) {
 	if kind, name := res.Owned(); kind == drift.Unit {
