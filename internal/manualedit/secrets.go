@@ -30,7 +30,8 @@ func DecodedWords(text string) string {
 func HasBareToken(text string) bool {
 	for line := range strings.Lines(text) {
 		word := strings.TrimRight(strings.TrimSpace(line), "=") // the padding of base64
-		isWord := len(word) >= minToken && !strings.ContainsAny(word, " \t=")
+		namesInterpreter := strings.HasPrefix(word, "#!/")
+		isWord := len(word) >= minToken && !strings.ContainsAny(word, " \t=") && !namesInterpreter
 		if isWord && strings.ContainsFunc(word, unicode.IsLetter) && strings.ContainsFunc(word, unicode.IsDigit) {
 			return true
 		}

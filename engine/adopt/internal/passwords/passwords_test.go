@@ -287,6 +287,21 @@ func TestCommentsAndPublicKeysLeaveAFileReadable(t *testing.T) {
 	}
 }
 
+func TestAnInterpreterIsNoBareToken(t *testing.T) {
+	for line, isSecret := range map[string]bool{
+		"#!/home/deploy/shop/venv/bin/python3": false,
+		"#!/usr/bin/python3.11":                false,
+		"#!/usr/bin/php8.2":                    false,
+		"#!summer2026":                         true,
+		"#!/kQ7zX9vB2mW4pL8rT5yH":              true,
+	} {
+		got, values := separated(t, File{Path: "/home/deploy/run", Content: line + "\nimport sys\n", IsPrivate: true})
+		if (len(values) > 0) != isSecret {
+			t.Errorf("%s becomes %q", line, got)
+		}
+	}
+}
+
 func FuzzTemplate(f *testing.F) {
 	f.Add(uint8(0), "password = 'a''b' $${secret:x}\r\n", "a''b x")
 	f.Add(uint8(0), "${PASS:-a\rb}", "")
