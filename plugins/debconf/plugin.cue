@@ -62,6 +62,30 @@ let comparePasswords = ##"""
 
 	"""##
 
+// Some packages ask for a password with a question of the type string.
+let recognizePasswords = ##"""
+	sub isPassword {
+		my ($name, $type) = ($_[0], field($_[1], 'Type'));
+		return $type eq 'password' || $type eq 'string' && $name =~ /(passw(or)?d|passphrase|secret)\d*$/i;
+	}
+
+	"""##
+
+// The flag seen remains when a package erases the answer. Only an installed package has md5sums.
+let listPasswords = ##"""
+	%questions = (%questions, records('passwords'));
+	my %asked;
+	for my $name (sort keys %questions) {
+		my $question = $questions{$name};
+		next if field($question, 'Flags') !~ /\bseen\b/ || !isPassword($name, $templates{field($question, 'Template')});
+		push @{$asked{$_}}, $name for split /,\s*/, field($question, 'Owners');
+	}
+	my %installed = map { m{([^/:]+)(:[^/]+)?\.md5sums$} ? ($1 => 1) : () } glob '/var/lib/dpkg/info/*.md5sums';
+	for my $owner (grep { $installed{s/:.*//r} } sort keys %asked) {
+		print "the password that the installation of $owner has asked for (", join(', ', @{$asked{$owner}}), ")\n";
+	}
+	"""##
+
 let listAnswers = ##"""
 	for my $name (sort keys %questions) {
 		my $question = $questions{$name};
@@ -69,6 +93,7 @@ let listAnswers = ##"""
 		my $value = field($question, 'Value');
 		next if field($question, 'Flags') !~ /\bseen\b/ || field($template, 'Type') !~ /^(string|boolean|select|multiselect)$/;
 		next if $value eq '' || $value eq field($template, 'Default') || field($template, 'Description') eq 'Dummy template';
+		next if isPassword($name, $template);
 		my ($owner) = split /,/, field($question, 'Owners');
 		print "$owner\t$name\t$value\n";
 	}
@@ -100,7 +125,8 @@ plugin: {
 			value: {run: ["/usr/bin/perl", "-", "${question|word}"], input: readDatabase + withQuestions + describeTemplate + describeValue}
 			password: {run: ["/usr/bin/perl", "-", "${question|word}"], input: readDatabase + withQuestions + describeTemplate + describePassword}
 			compare: {run: ["/usr/bin/perl", "-"], input: readDatabase + comparePasswords, match: "${question|word} ${password|hex}\n"}
-			answers: {run: ["/usr/bin/perl", "-"], input: readDatabase + withQuestions + listAnswers}
+			answers: {run: ["/usr/bin/perl", "-"], input: readDatabase + withQuestions + recognizePasswords + listAnswers}
+			passwords: {run: ["/usr/bin/perl", "-"], input: readDatabase + withQuestions + recognizePasswords + listPasswords}
 		}
 		changes: {
 			set: {
@@ -128,6 +154,7 @@ plugin: {
 			query:      "answers"
 			pattern:    #"(?P<package>[^\t]+)\t(?P<question>[^\t]+)\t(?P<value>.*)"#
 			name:       "${question|word}"
+			omitted:    "passwords"
 			adopt_only: true
 		}
 	}
