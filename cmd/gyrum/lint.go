@@ -40,7 +40,7 @@ the commit before it if nothing has changed since HEAD. In CI, name the branch i
 the change will be merged: --since origin/main compares with the merge base.
 
 With -q, lint leaves out warnings, and they do not affect the exit code.
-Neither do those of the rules silent-slip and earlier-export.
+Neither do those of the rules silent-slip, earlier-export and unconfigured-package.
 
 Exit codes: 0 no findings, 1 findings.`,
 		Example: `  gyrum lint
@@ -83,7 +83,8 @@ func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format strin
 	if fix {
 		p.explainLinks(c.Root(), found)
 	}
-	isAdvice := func(f catalog.Finding) bool { return f.Rule == lint.RuleSlip || f.Rule == catalog.RuleEarlier }
+	advice := []string{lint.RuleSlip, catalog.RuleEarlier, "unconfigured-package"}
+	isAdvice := func(f catalog.Finding) bool { return slices.Contains(advice, f.Rule) }
 	found = slices.DeleteFunc(found, isAdvice)
 	if n := len(found); n > 0 {
 		return fmt.Errorf("%s in the catalog %s", plural(n, "finding"), p.flags.catalog)

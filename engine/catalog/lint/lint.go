@@ -119,6 +119,11 @@ func Rules() []catalog.Rule {
 				"file, and name that file in EnvironmentFile=. validate, check and apply warn about this too, and refuse the role if " +
 				"catalog.yaml has strict: true. If the whole content of the unit file is one secret, they only warn. The comment " +
 				"# lint:allow secret-in-unit directly above the resource allows it."},
+		catalog.Rule{ID: ruleUnconfigured, Title: "a package comes with the role that configures it",
+			Doc: "gyrum adopt repeats the packages of all roles in the role packages or packages-HOST. A host that " +
+				"has this role but lacks memcached still gets that package, and runs it with Debian's defaults. " +
+				"Add the missing role to the host, or delete the package from packages. The hosts that have the " +
+				"role memcached keep the package. This warning changes no exit code."},
 		catalog.Rule{ID: RuleConverted, Title: "no unconverted Ansible tasks remain",
 			Doc: "gyrum adopt --from-ansible leaves a comment that starts with \"Not converted\" for each task that it cannot translate. A " +
 				"host can be in sync with such a role and still differ from what the playbook sets up. Write resources that do what the " +
@@ -201,6 +206,7 @@ func (l *linter) findings() []catalog.Finding {
 	}
 	l.rendered()
 	l.acrossRoles()
+	l.unconfigured()
 	expired := c.Expired(time.Now())
 	for at, until := range expired {
 		l.warn(at, RuleExpired, "this rule has no effect since "+until, "remove it, or write a later date")
