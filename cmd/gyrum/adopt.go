@@ -151,7 +151,11 @@ func (p *program) adopt(cmd *cobra.Command, things []string, role string, plain 
 			result.Notes = append(result.Notes, "not adopted: "+adoption.Describe(o, p.caller.adoptCommand()))
 		}
 	}
-	p.print(result, func() { p.printAdopted(result) })
+	if target.Request != nil {
+		p.json(result) // the controller prints it, once it knows which roles it has written
+	} else {
+		p.print(result, func() { result.Print(p.out, p.caller.adoptCommand()) })
+	}
 	if len(result.Drift) > 0 {
 		return exit.With(drift.ExitDrift, nil)
 	}
@@ -180,41 +184,4 @@ func (p *program) openOrCreateCatalog() (*os.Root, error) {
 		p.say("created a catalog in %s; gyrum init %s adds editor schemas, hooks and a CI check", text.Clean(dir), tool.ShellQuote(dir))
 	}
 	return os.OpenRoot(dir)
-}
-
-func (p *program) printAdopted(result *adoption.Result) {
-	for _, name := range result.Written {
-		fmt.Fprintln(p.out, "wrote", name)
-	}
-	for _, name := range result.Secrets {
-		fmt.Fprintln(p.out, "stored the secret", name)
-	}
-	for _, name := range result.Kept {
-		fmt.Fprintf(p.out, "left host-roles/%s.yaml as it is, because it exists\n", name)
-	}
-	for _, note := range result.Notes {
-		fmt.Fprintln(p.out, "note:", text.Clean(note))
-	}
-	adoption.Print(p.out, result.Omitted, p.caller.adoptCommand())
-	for _, line := range result.Pending {
-		fmt.Fprintln(p.out, "drift until the first apply:", text.Clean(line))
-	}
-	adoption.PrintDiffering(p.out, result.Differing, p.caller.adoptCommand())
-	switch {
-	case len(result.Written) == 0 && len(result.Kept) > 0:
-	case len(result.Written) == 0:
-		fmt.Fprintln(p.out, "nothing was written: the manifests of this host declare everything that adopt would add")
-	case len(result.Drift) == 0 && len(result.Differing) > 0:
-		fmt.Fprintln(p.out, "checked: the new resources match this machine, but it is not in sync, because of the differences above")
-	case len(result.Drift) == 0 && len(result.Pending) > 0:
-		fmt.Fprintln(p.out, "checked: otherwise, this machine is in sync with the new roles")
-	case len(result.Drift) == 0:
-		fmt.Fprintln(p.out, "checked: this machine is in sync with the new roles")
-	default:
-		fmt.Fprintln(p.out, "checked: this machine is not in sync with the new roles:")
-		for _, line := range result.Drift {
-			fmt.Fprintln(p.out, "  "+text.Clean(line))
-		}
-	}
-	adoption.PrintReadable(p.out, result.Readable)
 }

@@ -17,7 +17,8 @@ func newSSHAdoptCmd(p *program, f *sshFlags) *cobra.Command {
 		Short: "Write roles from a whole host or single resources, or store its facts",
 		Long: `adopt runs gyrum adopt on each host and writes the roles into your catalog, which it creates if
 there is none. A new destination gets a host record, named after it or by --host. A role whose
-name other hosts use is written as ROLE-HOST. Secrets are encrypted for your key into
+name other hosts use is written as ROLE-HOST. If it has no secrets and equals a role of theirs,
+the record names that role instead. Secrets are encrypted for your key into
 secrets/HOST/, so that a second host can use them. Without a key that can decrypt, they stay on
 the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.
 

@@ -55,6 +55,11 @@ type Result struct {
 	Readable []adopt.Readable `json:"readable,omitempty"`
 	// Differing are the resources that were declared before and are not in sync.
 	Differing []Differing `json:"differing,omitempty"`
+	// Shared has the existing roles that the record names in place of equal new ones, each with the
+	// other hosts that have it.
+	Shared map[string][]string `json:"shared,omitempty"`
+	// MachineSpecific are the new resources that have an address or a name of this machine.
+	MachineSpecific []string `json:"machine_specific,omitempty"`
 }
 
 // Adopt writes roles for some resources of this machine, or for all, and checks them. own are gyrum's directories.
@@ -202,6 +207,7 @@ func (t *Target) declared(ctx context.Context, root *os.Root) (adopt.Declared, *
 func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.Root, *adopt.Role) error) (*Result, error) {
 	result := &Result{Written: []string{}, Secrets: []string{}, Kept: []string{}, Notes: []string{}, Omitted: []adopt.Omission{}, Drift: []string{}, Pending: []string{}}
 	var names []string
+	self := thisIdentity()
 	for _, r := range roles {
 		var moved []string
 		if t.Request != nil {
@@ -228,6 +234,7 @@ func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.R
 		result.Notes = append(result.Notes, r.Notes...)
 		result.Private = append(result.Private, r.PrivateFiles()...)
 		result.Readable = append(result.Readable, r.ReadableFiles()...)
+		result.MachineSpecific = append(result.MachineSpecific, self.resourcesIn(r)...)
 	}
 	slices.Sort(result.Secrets)
 	result.Secrets = slices.Compact(result.Secrets) // roles share passwords

@@ -78,6 +78,7 @@ func (t *Target) adoptUnprovided(ctx context.Context, result *Result, all []read
 		result.Secrets = appendNew(result.Secrets, more.Secrets...)
 		result.Private = appendNew(result.Private, more.Private...)
 		result.Readable = append(result.Readable, more.Readable...)
+		result.MachineSpecific = appendNew(result.MachineSpecific, more.MachineSpecific...)
 		result.Drift = appendNew(result.Drift, more.Drift...)
 		result.Pending = appendNew(result.Pending, more.Pending...)
 		result.Notes = append(result.Notes, "adopted because a service reads it: "+strings.Join(ids, ", "))

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -176,6 +177,8 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 	}
 	if r.TakenRoles = a.takenRoles(c, h, r.Files); a.Role != "" {
 		r.Args = append(r.Args, "--role="+a.Role)
+	} else {
+		r.Shareable = c.shareableRoles(h)
 	}
 	if a.Plain {
 		r.Args = append(r.Args, "--plain")
@@ -190,7 +193,50 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 	if h.result = c.call(h, r); h.result.Exit != drift.ExitOK && h.result.Exit != drift.ExitDrift {
 		return errors.New(h.result.Stderr)
 	}
-	return c.storeAdopted(r, h.result, receiver)
+	return c.storeAndReport(r, h.result, receiver)
+}
+
+// storeAndReport stores the reply to an adopt request, and replaces its output by the report.
+func (c *Controller) storeAndReport(r remote.Request, reply *remote.Reply, receiver *remote.Receiver) error {
+	var result adoption.Result
+	err := json.Unmarshal([]byte(reply.Stdout), &result)
+	if err != nil {
+		return fmt.Errorf("nothing was written: the host returned no report: %w", err)
+	}
+
+	shared, err := c.storeAdopted(r, reply, receiver)
+	if err != nil {
+		return err
+	}
+	for role, existing := range shared {
+		result.Share(role, existing, r.Shareable[existing])
+	}
+
+	var report strings.Builder
+	if c.JSON {
+		err = json.NewEncoder(&report).Encode(result)
+	} else {
+		result.Print(&report, "gyrum ssh adopt "+r.Host)
+	}
+	reply.Stdout = report.String()
+	return err
+}
+
+// shareableRoles returns the roles that a host neither has nor deactivates, each with its hosts.
+func (c *Controller) shareableRoles(h *host) map[string][]string {
+	hosts := map[string][]string{}
+	for _, name := range c.catalog.HostNames() {
+		roles, _ := c.catalog.Effective(name)
+		for _, r := range roles {
+			hosts[r.Name] = append(hosts[r.Name], name)
+		}
+	}
+
+	maps.DeleteFunc(hosts, func(_ string, names []string) bool { return slices.Contains(names, h.Name) })
+	for _, off := range c.catalog.Deactivated(h.Name) {
+		delete(hosts, off.Name)
+	}
+	return hosts
 }
 
 // adoptFacts asks a host for its facts, and writes them into its record.
@@ -219,12 +265,13 @@ func (c *Controller) adoptFacts(h *host, r remote.Request) error {
 }
 
 // storeAdopted writes the roles and the secrets of a reply into the catalog.
-func (c *Controller) storeAdopted(r remote.Request, reply *remote.Reply, receiver *remote.Receiver) error {
-	err := remote.StoreAdopted(c.Catalog, r, reply, c.Modules, receiver)
+func (c *Controller) storeAdopted(r remote.Request, reply *remote.Reply, receiver *remote.Receiver,
+) (shared map[string]string, err error) {
+	shared, err = remote.StoreAdopted(c.Catalog, r, reply, c.Modules, receiver)
 	if err == nil && receiver != nil && receiver.Pinned {
 		c.atConsole(func() { c.Say(secrets.PinnedNote) })
 	}
-	return err
+	return shared, err
 }
 
 // takenRoles returns the names that a host may not write to. It may extend a YAML role that only it has, or that --role names.

@@ -81,7 +81,8 @@ func (d *DryRun) save(c *Controller, h *host, r remote.Request) *remote.Reply {
 	}
 	reply := c.call(h, r)
 	if len(reply.Written) > 0 {
-		if err := c.storeAdopted(r, reply, receiver); err != nil {
+		_, err := c.storeAdopted(r, reply, receiver)
+		if err != nil {
 			reply.Exit, reply.Stderr = drift.ExitError, fmt.Sprintln(reply.Stderr+err.Error())
 		}
 	}

@@ -22,8 +22,10 @@ import (
 
 // StoreAdopted writes the roles that a host returned for an adopt request into the catalog in dir, and adds them to the host's
 // record. It writes nothing if they are invalid, or would affect other hosts or give this one their secrets.
-// receiver is nil unless the request asked for secrets.
-func StoreAdopted(dir string, r Request, reply *Reply, store *plugin.Store, receiver *Receiver) error {
+// receiver is nil unless the request asked for secrets. shared maps each role that was not written
+// to the equal one that the record names in its place.
+func StoreAdopted(dir string, r Request, reply *Reply, store *plugin.Store, receiver *Receiver,
+) (shared map[string]string, err error) {
 	written := reply.Written
 	ofRole := regexp.MustCompile(`^host-roles/([a-z0-9][a-z0-9_-]*)(\.yaml|/files/\PC+)$`)
 	ofSecret := regexp.MustCompile(`/[\w.-]+\.age$`)
@@ -36,7 +38,7 @@ func StoreAdopted(dir string, r Request, reply *Reply, store *plugin.Store, rece
 		}
 		m := ofRole.FindStringSubmatch(name)
 		if m == nil || !fs.ValidPath(name) || strings.Contains(strings.ToLower(name)+"/", "/.git/") || slices.Contains(r.TakenRoles, m[1]) {
-			return fmt.Errorf("nothing was written: the host returned %.200q, which does not belong to a role of its own", name)
+			return nil, fmt.Errorf("nothing was written: the host returned %.200q, which does not belong to a role of its own", name)
 		}
 		if m[2] == ".yaml" {
 			roles = append(roles, m[1])
@@ -46,15 +48,24 @@ func StoreAdopted(dir string, r Request, reply *Reply, store *plugin.Store, rece
 		return slices.Index(reply.RoleOrder, a) - slices.Index(reply.RoleOrder, b)
 	})
 
-	err := tryAdopted(r, written, roles, store)
+	shared = r.share(os.DirFS(dir), written, roles)
+	tried := maps.Clone(written)
+	for i, role := range roles {
+		if shared[role] != "" {
+			roles[i] = shared[role]
+			maps.Copy(tried, readRole(os.DirFS(dir), roles[i]))
+		}
+	}
+
+	err = tryAdopted(r, tried, roles, store)
 	if err == nil {
 		err = receiver.store(dir, r.Host, sealed)
 	}
 	if err != nil {
-		return fmt.Errorf("nothing was written: %w", err)
+		return nil, fmt.Errorf("nothing was written: %w", err)
 	}
 	maps.DeleteFunc(written, func(name string, _ []byte) bool { return path.Dir(name) == r.secretsDir() })
-	return addRoles(dir, r.Host, roles, written)
+	return shared, addRoles(dir, r.Host, roles, written)
 }
 
 // tryAdopted validates the roles in a catalog that has only what the host was sent.
