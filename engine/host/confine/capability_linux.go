@@ -20,7 +20,11 @@ func dropCapabilities(extra Extra) ([]string, error) {
 	if err := unix.Capget(&header, &data[0]); err != nil {
 		return nil, fmt.Errorf("reading them: %w", err)
 	}
-	const bit = uint32(1) << keptCapability
+
+	bit := uint32(1) << keptCapability
+	if data[0].Permitted&bit == 0 { // as in a Docker container, where only this one lets root read every file
+		bit = 1 << unix.CAP_DAC_OVERRIDE
+	}
 	data[0].Permitted &= bit | uint32(extra)
 	data[0].Effective = data[0].Permitted
 	data[0].Inheritable = 0

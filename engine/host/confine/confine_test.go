@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // A confined process cannot be unconfined, so each test runs the test binary again, and that one confines itself.
@@ -202,12 +204,18 @@ func TestAConfinedRootKeepsOneCapability(t *testing.T) {
 	own, other := scene(t)
 	got := again(t, "capabilities", own, other)
 	withoutCgo(t, got)
-	if s := got["status"]; !strings.HasSuffix(s, "; capabilities: dac_read_search") {
+
+	kept, bits := "dac_read_search", "0000000000000004"
+	isInBoundingSet, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, unix.CAP_DAC_READ_SEARCH, 0, 0, 0)
+	if isInBoundingSet == 0 {
+		kept, bits = "dac_override", "0000000000000002"
+	}
+	if s := got["status"]; !strings.HasSuffix(s, "; capabilities: "+kept) {
 		t.Errorf("status: %s", s)
 	}
 	for name, want := range map[string]string{
-		"own CapEff": "0000000000000004", "own CapPrm": "0000000000000004", "own NoNewPrivs": "1",
-		"a program's CapEff": "0000000000000004", "a program's CapPrm": "0000000000000004", "a program's NoNewPrivs": "1",
+		"own CapEff": bits, "own CapPrm": bits, "own NoNewPrivs": "1",
+		"a program's CapEff": bits, "a program's CapPrm": bits, "a program's NoNewPrivs": "1",
 		"change the owner": "refused", "mount": "refused", "read what is nobody's to read": "done",
 	} {
 		if got[name] != want {

@@ -30,12 +30,17 @@ func shell(script string) host.CommandSpec {
 	return host.CommandSpec{Argv: []string{"/bin/sh", "-c", script}, Env: process.CommandEnv(nil), Timeout: 20 * time.Second}
 }
 
+func needNamespaces(t *testing.T) {
+	t.Helper()
+	if exec.Command("unshare", "--mount", "--net", "--pid", "--fork", "true").Run() != nil {
+		t.Skip("needs root and namespaces, to make a copy of the machine")
+	}
+}
+
 // run returns the standard output of a script that sees the changes. Its last line is the exit status.
 func run(t *testing.T, changes []host.PathChange, script string) string {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Skip("only root can make a copy of the machine")
-	}
+	needNamespaces(t)
 	out, err := Run(t.Context(), changes, []host.CommandSpec{shell("exec 2>&1; " + script)})
 	if err != nil {
 		t.Fatal(err)
@@ -110,9 +115,7 @@ func TestACommandCannotLeaveTheCopy(t *testing.T) {
 }
 
 func TestEachCommandHasItsOwnOutcome(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can make a copy of the machine")
-	}
+	needNamespaces(t)
 	slow := host.CommandSpec{Argv: []string{"sleep", "60"}, Env: process.CommandEnv(nil), Timeout: 100 * time.Millisecond}
 	out, err := Run(t.Context(), nil, []host.CommandSpec{shell("exit 3"), {Argv: []string{"no-such-program"}, Env: process.CommandEnv(nil)}, slow, shell("echo ok")})
 	if err != nil {
@@ -124,9 +127,7 @@ func TestEachCommandHasItsOwnOutcome(t *testing.T) {
 }
 
 func TestNothingOutlivesACancelledPreview(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can make a copy of the machine")
-	}
+	needNamespaces(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	if _, err := Run(ctx, nil, []host.CommandSpec{shell("trap '' TERM; sleep 61.5")}); !errors.Is(err, context.DeadlineExceeded) {
