@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -14,7 +15,7 @@ func (u *Units) watchForLoop(ctx context.Context, p Properties) (watched, loops 
 	if !mayLoop(present) {
 		return false, false
 	}
-	present.Last = u.history(ctx, p.ID).LastEnd()
+	present.Last = u.lastEnd(ctx, p.ID)
 	answer := verdict.Stays(present, verdict.AfterExit)
 	if answer.Outlook != verdict.MustWait || !isPartOfLoop(present.Last, p.Restarts) {
 		return false, false
@@ -28,15 +29,41 @@ func (u *Units) watchForLoop(ctx context.Context, p Properties) (watched, loops 
 	case now.waitsToRestart():
 		return true, verdict.Stays(now.afterExit(), verdict.AfterExit).Fails()
 	}
-	return true, isPartOfLoop(u.history(ctx, p.ID).LastEnd(), now.Restarts)
+	return true, isPartOfLoop(u.lastEnd(ctx, p.ID), now.Restarts)
 }
 
-// mayLoop reports whether a running service was restarted so often, and so recently, that its last exit matters.
+// lastEnd returns how the latest run of a service has ended. A run that was too short to do any
+// work has failed, whatever its exit status.
+func (u *Units) lastEnd(ctx context.Context, unit string) verdict.Exit {
+	exit := u.history(ctx, unit).LastEnd()
+	if exit.Lasted > 0 && exit.Lasted < verdict.ShortestWork {
+		exit.Failure = cmp.Or(exit.Failure, "unknown")
+	}
+	return exit
+}
+
+// isBetweenFailures reports whether systemd is restarting a service whose last attempt has not
+// worked. A database that recovers from a crash after a long run is only starting.
+func (u *Units) isBetweenFailures(ctx context.Context, p Properties) bool {
+	isQueued := isDown(p) && p.Job == "start"
+	isOnItsWay := isQueued || p.inTransition() && p.Job != "stop"
+	if !isOnItsWay || p.Restarts == 0 || p.waitsToRestart() {
+		return false
+	}
+	if p.lastExit().Lasted < verdict.ShortestWork {
+		return true
+	}
+
+	// An attempt that fails before the service is active leaves the times of the last good run.
+	attempt, isKnown := u.history(ctx, p.ID).LastExit()
+	return isKnown && attempt.Start.UnixNano() > p.activeExit
+}
+
+// mayLoop reports whether a running service was restarted so recently that its last exit matters.
 func mayLoop(s verdict.Service) bool {
 	s.Last = verdict.Exit{Lasted: time.Hour, Failure: "unknown"} // no exit asks for a longer proof
 	isUnproven := verdict.Stays(s, verdict.AfterExit).Outlook == verdict.MustWait
-	isSuspect := verdict.Stays(s, verdict.InSurvey).Outlook == verdict.Loops
-	return s.Phase == verdict.Running && isUnproven && isSuspect
+	return s.Phase == verdict.Running && isUnproven && s.Restarts > 0
 }
 
 // isPartOfLoop reports whether a service has failed, and would have counted as in a loop if it had been seen right afterwards.

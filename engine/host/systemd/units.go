@@ -135,7 +135,8 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 	u.mu.Lock()
 	u.looks[q.Name] = unitLook{p, j}
 	u.mu.Unlock()
-	if loops && p.ActiveState == "active" {
+	isInLoop := loops && !isDown(p) || u.isBetweenFailures(ctx, p)
+	if isInLoop { // all phases of a loop are one state, so that they have one plan
 		p.ActiveState, p.SubState = "activating", "auto-restart" // as it was a moment ago; the pause can be shorter than a look
 	}
 	if state == "enabled" && u.lacksLinks(p) {

@@ -64,6 +64,7 @@ func fakeLastRun(t *testing.T, lasted time.Duration, failure string) string {
 
 func TestAServiceBetweenTwoCrashesDoesNotCountAsRunning(t *testing.T) {
 	const short = 1500 * time.Millisecond
+	const instant = 50 * time.Millisecond
 	for name, c := range map[string]struct {
 		age, lasted         time.Duration
 		restarts, later     uint32
@@ -77,7 +78,9 @@ func TestAServiceBetweenTwoCrashesDoesNotCountAsRunning(t *testing.T) {
 		"a time limit":      {lasted: short, failure: "timeout", restarts: 5, asks: true},
 		"a crash each week": {lasted: 168 * time.Hour, failure: "signal", restarts: 5, asks: true},
 		"old restarts":      {age: 11 * time.Second, lasted: short, failure: "exit-code", restarts: 5},
-		"few restarts":      {lasted: short, failure: "exit-code", restarts: 2},
+		"few restarts":      {lasted: short, failure: "exit-code", restarts: 2, asks: true},
+		"a new, fast loop":  {lasted: instant, failure: "exit-code", restarts: 1, later: 2, asks: true, watches: true, down: true},
+		"clean, fast exits": {lasted: instant, restarts: 5, later: 6, asks: true, watches: true, down: true},
 		"never restarted":   {},
 	} {
 		mark := fakeLastRun(t, c.lasted, c.failure)
