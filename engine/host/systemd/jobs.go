@@ -56,13 +56,9 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 		if u.Kind != host.StopUnit {
 			defer w.control.Hold(ctx, u.Name)()
 		}
-		ask := w.units.manager.Properties
-		if u.Kind == host.StartUnit {
-			ask = w.units.manager.Activity // limits asks for the rest when systemd works on the job
-		}
 		var err error
 		jobs[i].judgesOutage = host.JudgesOutages(ctx)
-		if jobs[i].before, err = ask(ctx, u.Name); err != nil {
+		if jobs[i].before, err = w.units.manager.Properties(ctx, u.Name); err != nil {
 			jobs[i].end(err)
 		}
 		if u.Kind != host.StopUnit && u.Query.Inspect != nil && err == nil {
@@ -81,11 +77,6 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 	for _, j := range socketsFirst(jobs) {
 		if !j.ended {
 			w.queue(ctx, j, jobs)
-		}
-	}
-	for _, j := range jobs {
-		if !j.ended {
-			w.limit(ctx, j)
 		}
 	}
 	for _, j := range jobs {
@@ -120,12 +111,10 @@ func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 		_ = w.ResetFailed(ctx, j.Name) // if that fails, the start says why
 		return
 	}
-	if j.Query.Inspect == nil || j.before.ActiveState != "failed" && !j.before.waitsToRestart() {
+	p := j.before
+	hasFailed := p.ActiveState == "failed" || p.isDueForRestart() || p.Restarts > 0
+	if j.Query.Inspect == nil || !hasFailed {
 		return // nobody knows what it runs from, or it has not failed
-	}
-	p, err := w.units.manager.Properties(ctx, j.Name)
-	if err != nil {
-		return
 	}
 	for _, name := range p.Triggers { // a socket fails if its service does too often, and would fail again at once
 		if by, err := w.units.manager.Activity(ctx, name); err == nil && by.ActiveState == "failed" {
@@ -134,6 +123,7 @@ func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 	}
 	inputs, _ := w.units.inputs(ctx, p, j.Query)
 	tried := min(p.InactiveEnter, cmp.Or(p.MainStart, p.InactiveEnter)) // an input may have been repaired during the last attempt
+	tried = min(tried, w.began.UnixNano())                              // a loop goes on between this apply's repair and its start
 	if j.Query.Health != nil || slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > tried }) {
 		_ = w.ResetFailed(ctx, j.Name)
 	}
@@ -148,7 +138,7 @@ func (w *Writer) queue(ctx context.Context, j *job, jobs []*job) {
 			j.end(nil)
 			return
 		}
-	case p.waitsToRestart():
+	case p.isDueForRestart():
 		j.Kind = host.RestartUnit // a start job would wait until RestartSec= is over; a restart job begins at once
 	}
 	if (j.Kind == host.RestartUnit || j.Kind == host.ReloadUnit) && w.isIncluded(ctx, j) {
@@ -160,6 +150,7 @@ func (w *Writer) queue(ctx context.Context, j *job, jobs []*job) {
 // submit passes the job on to systemd, and sets its wait.
 func (w *Writer) submit(ctx context.Context, j *job, jobs []*job) {
 	j.queued = time.Now()
+	j.bound = longestJob + j.before.StartTimeout + j.before.StopTimeout
 	wait, err := w.begin(ctx, j, jobs)
 	if err != nil {
 		j.end(err)
@@ -172,18 +163,12 @@ func (w *Writer) submit(ctx context.Context, j *job, jobs []*job) {
 	}
 }
 
-// limit sets how long the job may take.
-func (w *Writer) limit(ctx context.Context, j *job) {
-	p := j.before
-	if p.LoadState == "" { // it comes from Activity
-		p, _ = w.units.manager.Properties(ctx, j.Name) // without an answer, the usual limits hold
-	}
-	j.bound = longestJob + p.StartTimeout + p.StopTimeout
-}
-
 // isIncluded reports whether an earlier job has restarted the unit since Run began, or is about to.
 func (w *Writer) isIncluded(ctx context.Context, j *job) bool {
 	now, err := w.units.manager.Properties(ctx, j.Name)
+	if now.isDueForRestart() {
+		return false // it has exited by itself
+	}
 	restarts := now.Job != "" && !strings.HasPrefix(now.Job, "reload") // another unit can also pass on its reload
 	return err == nil && j.before.Running() && (now.Invocation != j.before.Invocation || j.before.Job == "" && (restarts || !now.Running()))
 }
@@ -191,10 +176,12 @@ func (w *Writer) isIncluded(ctx context.Context, j *job) bool {
 // awaitStart waits for the job of a unit that should start.
 func (w *Writer) awaitStart(ctx context.Context, j *job) {
 	result, late, err := j.wait()
-	if err == nil && result == "failed" && j.Kind == host.StartUnit && j.before.inTransition() {
-		// The job has only seen the end of an earlier attempt, which may have read files that have changed since.
-		j.Kind = host.RestartUnit
-		w.forgetFailure(ctx, j)
+	next := w.secondJob(ctx, j, result)
+	if err == nil && next != "" {
+		j.Kind = next
+		if next == host.RestartUnit {
+			w.forgetFailure(ctx, j)
+		}
 		if w.submit(ctx, j, nil); j.ended {
 			return
 		}
@@ -213,6 +200,36 @@ func (w *Writer) awaitStart(ctx context.Context, j *job) {
 	case result != "done":
 		j.end(fault.New(fault.Failed, "%s", w.failure(ctx, j, p, result)))
 	}
+}
+
+// secondJob returns what a unit still needs if its start has only joined an earlier attempt, which
+// may have read files that have changed since. It is empty if that attempt was good enough. The
+// attempt is never interrupted, because it may be a migration or the recovery of a database.
+func (w *Writer) secondJob(ctx context.Context, j *job, result string) host.UnitJobKind {
+	wasRestarted := j.before.Restarts > 0
+	isSuspect := wasRestarted || j.was.State == Stale || j.was.State == Outdated
+	switch {
+	case j.Kind != host.StartUnit:
+		return ""
+	case result == "failed" && j.before.inTransition():
+		return host.RestartUnit
+	case result != "done" || !isSuspect || j.Query.Inspect == nil:
+		return ""
+	}
+
+	// Its main process may have begun only after the change.
+	p, _, now, err := w.units.inspect(ctx, j.Query)
+	mayReload := p.CanReload && !wasRestarted // a run of a loop may not live to reload
+	hasExited := !p.Running() && p.mayRestart
+	switch {
+	case err != nil || p.Invocation != j.before.Invocation:
+		return ""
+	case now.State == Outdated && mayReload:
+		return host.ReloadUnit
+	case now.State == Stale, now.State == Outdated, hasExited:
+		return host.RestartUnit
+	}
+	return ""
 }
 
 // failure explains why a unit did not start or reload. p describes the unit after its job.

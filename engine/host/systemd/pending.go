@@ -78,6 +78,12 @@ func (p Properties) isEndingRun() bool {
 	return p.ActiveState == "deactivating" && p.Job == "" && p.mayRestart
 }
 
+// isDueForRestart reports whether a service has exited, and its pause has begun or is about to.
+func (p Properties) isDueForRestart() bool {
+	isEndingStart := p.ActiveState == "deactivating" && p.Job == "start" && p.mayRestart
+	return p.waitsToRestart() || p.isEndingRun() || isEndingStart
+}
+
 // awaitNextExit returns when a service is not active or has more restarts, or when the time is over. A service that fails regularly must
 // not pass for healthy because it was seen right after its start.
 func awaitNextExit(ctx context.Context, m Manager, name string, restarts uint32, limit time.Duration) {
