@@ -206,6 +206,25 @@ func TestARestartThatProvesUnnecessaryIsSkipped(t *testing.T) {
 	}
 }
 
+func TestALoopThatEndsDuringTheApplyStillGetsItsStart(t *testing.T) {
+	conf := file("/etc/a", "1")
+	for name, inputs := range map[string][]string{"the file is an input": {conf.ID}, "it is none": nil} {
+		t.Run(name, func(t *testing.T) {
+			service := unit("u.service", inputs...)
+			service.Loops = true
+			b := newBench(t, "r", conf, service)
+			b.after[conf.ID] = func() { b.units["u.service"] = map[string]string{conf.ID: "1"} }
+
+			result := b.apply()
+
+			same(t, "actions", b.did, []string{"write " + conf.ID, "start " + service.ID})
+			if code := result.ExitCode(); code != drift.ExitOK {
+				t.Errorf("exit code %d", code)
+			}
+		})
+	}
+}
+
 func TestWhatAProviderDidNotBringBlocksTheItem(t *testing.T) {
 	conf := file("/f", "1")
 	conf.Group = "g"

@@ -74,8 +74,15 @@ func (r *run) remainingInputs(s *plan.Step) drift.Changing {
 
 // compare takes what a member's resource is like just before its action. ours reports whether this run may have changed it.
 func (r *run) compare(m *member, now *plan.Step, ours bool) {
-	s, d := m.step, now.Decision
-	ours = ours || s.Decision.Reason.Code == "unhealthy" && (d == nil || d.Verb != drift.Start) // any action, or time, can heal a service
+	s := m.step
+	wasInLoop := s.IsUnit() && s.Decision.Reason.Code == "crash-loop"
+	if wasInLoop && isUp(now) {
+		now = s // its start resets the count of restarts, and watches whether this run lasts
+	}
+
+	d := now.Decision
+	wasUnwell := wasInLoop || s.Decision.Reason.Code == "unhealthy"
+	ours = ours || wasUnwell && (d == nil || d.Verb != drift.Start) // any action, or time, can heal a service
 	ours = ours || s.IsUnit() && failing(s.Decision) && failing(d)
 	isSpared := d != nil && d.Verb == drift.Noop && d.Reason.Code == "not-empty" // a service may write at any time
 	switch reason := now.Observation.Unobservable; {
@@ -144,6 +151,14 @@ func presentState(now *plan.Step) string {
 		return "it is as declared now"
 	}
 	return "now: " + now.Decision.Reason.Text
+}
+
+// isUp reports whether a unit that must run was found running, and needs at most a reload.
+func isUp(s *plan.Step) bool {
+	if s.Decision == nil {
+		return s.Observation.Unobservable == nil
+	}
+	return s.Decision.Reason.Code == "outdated" || s.Decision.Reason.Code == "freshness-unknown"
 }
 
 // failing reports whether a decision starts a service in one of the states that a crashing service passes through by itself.

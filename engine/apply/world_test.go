@@ -66,6 +66,8 @@ type spec struct {
 	Again  bool     `json:"again,omitempty"` // a command that is not idempotent
 	// Reloads makes a unit reload its inputs.
 	Reloads bool `json:"reloads,omitempty"`
+	// Loops makes a unit that does not run count as in a restart loop.
+	Loops bool `json:"loops,omitempty"`
 	// ServiceType is what systemd reports of a unit.
 	ServiceType string `json:"service_type,omitempty"`
 	// Creates and UnitFile enter no decision of the test's plugins.
@@ -220,6 +222,8 @@ func decide(s spec, in drift.DiffInput) *drift.Decision {
 			d.Verb, d.Reason.Code = drift.Stop, "package-may-start"
 		case s.State == "stopped":
 			return nil
+		case !seen.Active && s.Loops:
+			d.Verb, d.Reason.Code = drift.Start, "crash-loop"
 		case !seen.Active:
 			d.Verb, d.Params, d.Reason.Code = drift.Start, raw(`{"enable":true}`), "not-running"
 		case s.Reloads && facts.Stale != "", s.Reloads && len(in.Changing.Inputs) > 0:
