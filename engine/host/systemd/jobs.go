@@ -123,7 +123,8 @@ func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 	}
 	inputs, _ := w.units.inputs(ctx, p, j.Query)
 	tried := min(p.InactiveEnter, cmp.Or(p.MainStart, p.InactiveEnter)) // an input may have been repaired during the last attempt
-	tried = min(tried, w.began.UnixNano())                              // a loop goes on between this apply's repair and its start
+	// A loop goes on between this apply's repair and its start.
+	tried = min(tried, w.began.UnixNano())
 	if j.Query.Health != nil || slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > tried }) {
 		_ = w.ResetFailed(ctx, j.Name)
 	}

@@ -47,11 +47,11 @@ func TestAllPhasesOfALoopAreOneState(t *testing.T) {
 		lastAttempt time.Time
 		isLoop      bool
 	}{
-		"it has never come up":          {restarts: 1, isLoop: true},
-		"it fails since its last run":   {restarts: 2, hadWorked: true, lastAttempt: down.Add(time.Minute), isLoop: true},
-		"it recovers from one crash":    {restarts: 7, hadWorked: true, lastAttempt: up},
-		"it starts for the first time":  {},
-		"it starts after a manual stop": {hadWorked: true, lastAttempt: up},
+		"it has never come up":     {restarts: 1, isLoop: true},
+		"it fails since a run":     {restarts: 2, hadWorked: true, lastAttempt: down.Add(time.Minute), isLoop: true},
+		"it recovers from a crash": {restarts: 7, hadWorked: true, lastAttempt: up},
+		"its first start":          {},
+		"it was stopped by hand":   {hadWorked: true, lastAttempt: up},
 	} {
 		fakeFailedAttempt(t, c.lastAttempt)
 		for _, phase := range phases {
