@@ -218,6 +218,21 @@ func (a *accounts) groupResource(g group) Resource {
 	return r
 }
 
+// hasEarlierMember reports whether the group of a user's name has a member that is declared before
+// that user, and so needs the group first.
+func (a *accounts) hasEarlierMember(name string) bool {
+	at := slices.IndexFunc(a.groups, func(g group) bool { return g.name == name })
+	for _, u := range a.users {
+		if at < 0 || u.name == name {
+			return false
+		}
+		if a.byHand(u.name, u.uid) && slices.Contains(a.groups[at].members, u.name) {
+			return true
+		}
+	}
+	return false
+}
+
 // accountResources declares the groups and users that somebody made, groups first. Those with a declared id come last, since useradd
 // continues after the highest one.
 func (m *Machine) accountResources(wanted func(name string, id uint32) bool) []Resource {
@@ -226,7 +241,8 @@ func (m *Machine) accountResources(wanted func(name string, id uint32) bool) []R
 	for _, chosen := range []bool{false, true} {
 		for _, g := range a.groups {
 			isUser := slices.ContainsFunc(a.users, func(u user) bool { return u.name == g.name })
-			if a.byHand(g.name, g.gid) && a.chosen(g.gid) == chosen && (!isUser || chosen) && wanted(g.name, g.gid) {
+			isOwnResource := !isUser || chosen || a.hasEarlierMember(g.name)
+			if a.byHand(g.name, g.gid) && a.chosen(g.gid) == chosen && isOwnResource && wanted(g.name, g.gid) {
 				all = append(all, a.groupResource(g))
 			}
 		}
@@ -235,7 +251,7 @@ func (m *Machine) accountResources(wanted func(name string, id uint32) bool) []R
 		for _, u := range a.users {
 			if a.byHand(u.name, u.uid) && a.chosen(u.uid) == chosen && wanted(u.name, u.uid) {
 				x := a.userResource(u)
-				if a.chosen(u.gid) {
+				if a.chosen(u.gid) || a.hasEarlierMember(u.name) {
 					x.Set("group", a.groupName(u.gid))
 				}
 				all = append(append(all, x), m.homeOf(u)...)

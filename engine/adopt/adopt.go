@@ -136,6 +136,8 @@ type Machine struct {
 	byDigest map[string][]packagedFile
 	// leftovers has the removed packages by the paths that they have left in /etc.
 	leftovers map[string]*pkg
+	// leftAccounts are the system accounts that removed packages seem to have made.
+	leftAccounts map[string]bool
 	// links are the links that the scripts of packages make in /etc, by path.
 	links map[string]link
 	// scriptsLinks are further links of which a record shows that a script has made them.
@@ -173,7 +175,6 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 		return nil, err
 	}
 	m.readScripts()
-	m.readLeftovers()
 	m.readConfigured()
 	m.readOwnWrites()
 	m.facts = h.Reader().Read(ctx, inventory.Packages, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances,
@@ -181,6 +182,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	m.readAdoptOnly(ctx)
 	m.readUndeclarable(ctx)
 	m.readAccounts()
+	m.readLeftovers()
 	m.readUnits(ctx)
 	m.readServices()
 	m.readClusters(ctx)

@@ -71,6 +71,7 @@ func TestAFileFromAroundAnInstallationIsNotDropped(t *testing.T) {
 		"by the script after an apply":     {written: "10:00:03.5", want: "the package's", journal: action("file_write", scripted, "09:00:00", "09:00:01")},
 	} {
 		h := machine(t, map[string]string{"/var/log/dpkg.log": installations, scripted: cmp.Or(c.content, "x\n"),
+			"/etc/nginx/nginx.conf":                   "include " + scripted + ";\n",
 			"/var/lib/dpkg/info/nginx-common.md5sums": fmt.Sprintf("%x  usr/share/nginx/template\n", md5.Sum([]byte(template)))})
 		setTime := func(path, clock string) error {
 			return os.Chtimes(h.path(path), clockTime(t, clock), clockTime(t, clock))

@@ -15,12 +15,20 @@ import (
 )
 
 // readLeftovers notes the paths in /etc that only removed packages have, or name in their scripts.
+// It needs the accounts.
 func (m *Machine) readLeftovers() {
 	db := pkgdb.Open(m.host.Root)
 	removed := map[string]*pkg{}
 	for _, p := range db.Removed() {
 		if m.packages[p.Name] == nil { // another architecture of it can be installed
 			removed[p.Name] = &pkg{Package: p}
+		}
+	}
+
+	m.leftAccounts = map[string]bool{}
+	for _, script := range db.Scripts() {
+		if removed[script.Package] != nil {
+			m.noteLeftAccounts(script)
 		}
 	}
 
@@ -45,6 +53,57 @@ func (m *Machine) readLeftovers() {
 	maps.DeleteFunc(m.leftovers, func(path string, _ *pkg) bool {
 		return !subpath.Within(path, "/etc") || standard().MatchString(path) || len(m.owners[path]) > 0
 	})
+}
+
+// noteLeftAccounts notes the system accounts that the script of a removed package names, or with
+// whose name that of the package begins.
+func (m *Machine) noteLeftAccounts(script pkgdb.Record) {
+	raw, _ := os.ReadFile(script.Path) // without it, the accounts are adopted
+	isSeparator := func(r rune) bool { return strings.ContainsRune(" \t\n\"'=:;/", r) }
+	words := strings.FieldsFunc(commentLine().ReplaceAllString(string(raw), ""), isSeparator)
+
+	for _, g := range m.accounts.groups {
+		isNamed := slices.Contains(words, g.name) || strings.HasPrefix(script.Package, strings.TrimPrefix(g.name, "_"))
+		if isNamed && g.gid < firstPerson && m.accounts.byHand(g.name, g.gid) {
+			m.leftAccounts[g.name] = true
+		}
+	}
+}
+
+// isLeftAccount reports whether a group, and the user of that name, are only a removed package's.
+func (p *proposal) isLeftAccount(name string) bool {
+	if !p.m.leftAccounts[name] {
+		return false
+	}
+	for _, g := range p.m.accounts.groups {
+		if g.name == name && len(g.members) > 0 {
+			return false
+		}
+	}
+
+	for _, r := range p.roles {
+		paths := slices.Clone(r.directories)
+		for _, f := range r.added {
+			paths = append(paths, f.path, filepath.Dir(f.path))
+			if strings.Contains(f.path+string(f.raw), name) {
+				return false
+			}
+		}
+		if slices.ContainsFunc(paths, func(path string) bool { return p.m.belongsTo(path, name) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// belongsTo reports whether the owner or the group of a path has a name.
+func (m *Machine) belongsTo(path, name string) bool {
+	info, err := m.stat(path)
+	if err != nil {
+		return false
+	}
+	uid, gid := ownerOf(info)
+	return m.accounts.userName(uid) == name || m.accounts.groupName(gid) == name
 }
 
 // leftoverOf returns the removed package that has left a path or its directory, or nil.
@@ -149,12 +208,18 @@ func (p *proposal) listLeftovers() {
 		}
 	}
 
+	for name := range p.m.leftAccounts {
+		if p.isLeftAccount(name) {
+			unedited["the account "+name] = true
+		}
+	}
+
 	r := p.role(roleSystem, systemText)
 	for _, name := range slices.Sorted(maps.Keys(edited)) {
 		r.Omitted = append(r.Omitted, edited[name])
 	}
 	if len(unedited) > 0 {
 		names := strings.Join(slices.Sorted(maps.Keys(unedited)), ", ")
-		r.omit("the unedited files that removed packages have left in /etc", Skipped, names)
+		r.omit("the unedited leftovers of removed packages", Skipped, names)
 	}
 }

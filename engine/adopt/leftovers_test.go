@@ -82,3 +82,22 @@ func TestLeftoversAreInARoleOnlyIfSomethingUsesThem(t *testing.T) {
 		})
 	}
 }
+
+func TestTheAccountOfARemovedPackageIsAdoptedOnlyIfSomethingUsesIt(t *testing.T) {
+	const groups = "root:x:0:\ndeploy:x:1000:\nadm:x:4:deploy\nleft:x:150:"
+	for name, c := range map[string]struct {
+		path, content string
+		isAdopted     bool
+	}{
+		"unused":             {"/etc/group", groups + "\n", false},
+		"it has a member":    {"/etc/group", groups + "deploy\n", true},
+		"it is in a file":    {"/etc/nginx/nginx.conf", "user left;\n", true},
+		"no script names it": {"/var/lib/dpkg/info/web.postrm", "", true},
+	} {
+		files := map[string]string{"/var/lib/dpkg/info/web.postrm": "deluser left"}
+		files[c.path] = c.content
+		if withRemovedPackage(t, files, "app.service").Declares("user:left") != c.isAdopted {
+			t.Errorf("%s: want the account adopted: %v", name, c.isAdopted)
+		}
+	}
+}

@@ -17,6 +17,9 @@ func (p *proposal) linkSets() {
 	for path := range p.m.links {
 		isRecorded[filepath.Dir(path)] = true
 	}
+	for path := range p.m.scriptsLinks {
+		isRecorded[filepath.Dir(path)] = true
+	}
 
 	for _, dir := range slices.Sorted(maps.Keys(p.m.owners)) {
 		if !subpath.Within(dir, "/etc") || isRecorded[dir] || generated(dir+"/x") {
@@ -30,7 +33,7 @@ func (p *proposal) linkSets() {
 
 		at := info.ModTime()
 		isUnknown := p.m.isBeforeLog(at) || anyHas(p.m.log.later, at)
-		if isUnknown && p.m.hasOnlyAddedLinks(dir) {
+		if isUnknown && p.m.hasOnlyAddedLinks(dir) && !subpath.Within(dir, "/etc/runit") {
 			r := p.role(roleSystem, systemText)
 			r.omit(dir, Skipped, "another host also gets the links that someone may have removed here")
 		}

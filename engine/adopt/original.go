@@ -32,11 +32,11 @@ func (m *Machine) original(f *file) original {
 	return m.originals[f.path]
 }
 
-// samples returns the examples for a file that packages ship, such as the one from which PostgreSQL's tools make pg_hba.conf.
+// samples returns the templates and examples for a file that packages ship, such as the one from which PostgreSQL's tools make pg_hba.conf.
 func (m *Machine) samples(f *file) (all [][]byte) {
-	suffix := "/" + filepath.Base(f.path) + ".sample"
+	suffix := "/" + filepath.Base(f.path)
 	for path := range m.owners {
-		if !strings.HasSuffix(path, suffix) || !strings.HasPrefix(path, "/usr/share/") {
+		if !strings.HasSuffix(strings.TrimSuffix(path, ".sample"), suffix) || !strings.HasPrefix(path, "/usr/share/") {
 			continue
 		}
 		if _, raw, err := readFile(m.host.path(path)); err == nil {

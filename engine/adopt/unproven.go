@@ -173,7 +173,7 @@ func (m *Machine) configuresService(f *file) bool {
 	}
 
 	for _, u := range m.units {
-		isOfPackage := u.of != nil && sources[u.of.Source]
+		isOfPackage := len(u.services) == 0 && u.of != nil && sources[u.of.Source]
 		if u.isInUse() && (isOfPackage || u.isKnownToRead(f.path)) {
 			return true
 		}

@@ -55,6 +55,7 @@ func agedMachine(t *testing.T, files map[string]string, written map[string]strin
 		"/var/log/dpkg.log": dpkgRun(0, "install", "nginx-common", "<none>") + dpkgRun(2, "upgrade", "nginx-common", "1") +
 			dpkgRun(4, "install", "tree", "<none>") + dpkgRun(6, "upgrade", "tree", "1"),
 		"/var/lib/dpkg/info/nginx-common.postinst": "/etc/nginx/own.conf /etc/nginx/client.cnf",
+		"/etc/nginx/nginx.conf":                    "include /etc/nginx/o*.conf;\ninclude /etc/nginx/*.cnf;\ninclude /etc/nginx/instance/*;\n",
 		"/var/lib/dpkg/info/tree.postinst":         "/etc/tree.conf /etc/nginx/own.conf",
 		"/var/lib/dpkg/info/tree.list":             "/usr/share/nginx/own.conf\n",
 		"/var/lib/dpkg/info/nginx-common.md5sums": md5Of("template\n") + "  usr/share/nginx/own.conf\n" +
@@ -81,6 +82,8 @@ func TestOnlyAFirstInstallationOrATemplateProvesAFile(t *testing.T) {
 		recorded  string
 		isPrivate bool
 		isStopped bool
+		// isUnknown is set if the table of services lacks the unit.
+		isUnknown bool
 	}{
 		"from the first installation":     {written: firstInstallation, want: "the package's"},
 		"edited":                          {written: byHand, want: "taken"},
@@ -93,6 +96,8 @@ func TestOnlyAFirstInstallationOrATemplateProvesAFile(t *testing.T) {
 		"the template before the log":     {written: beforeLog, content: "template\n", want: "the package's"},
 		"edited into another template":    {written: upgrade, content: "variant\n", recorded: "same", want: "doubtful"},
 		"of a disabled service":           {written: upgrade, isStopped: true, want: "listed"},
+		"not loaded by its service":       {path: "/etc/nginx/unused", written: upgrade, want: "listed"},
+		"of an unknown service":           {path: "/etc/nginx/unused", written: upgrade, isUnknown: true, want: "doubtful"},
 		"of no service":                   {path: "/etc/tree.conf", written: "10:06:05", want: "listed"},
 		"of no service, and new":          {path: "/etc/tree.conf", written: "10:04:05", want: "the package's"},
 		"named by no script":              {path: "/etc/nginx/other.conf", written: upgrade, want: "doubtful"},
@@ -121,6 +126,9 @@ func TestOnlyAFirstInstallationOrATemplateProvesAFile(t *testing.T) {
 			h := agedMachine(t, files, map[string]string{path: c.written})
 			if c.isPrivate && os.Chmod(h.path(path), 0o600) != nil {
 				t.Fatal("chmod has failed")
+			}
+			if c.isUnknown {
+				h.Run = replacing(h.Run, "Id=nginx.service", "Id=other.service")
 			}
 			if c.isStopped {
 				h.Run = replacing(h.Run, runningNginx, disabledNginx)

@@ -12,7 +12,10 @@ const rootKeys = "/root/.ssh/authorized_keys"
 // users makes the role for the accounts that someone has added.
 func (p *proposal) users() {
 	a, r := &p.m.accounts, p.role(roleUsers, usersText)
-	for _, x := range p.m.accountResources(func(name string, id uint32) bool { return !p.has("user:"+name) && !p.has("group:"+name) }) {
+	isWanted := func(name string, _ uint32) bool {
+		return !p.has("user:"+name) && !p.has("group:"+name) && !p.isLeftAccount(name)
+	}
+	for _, x := range p.m.accountResources(isWanted) {
 		if x.Type == "user" && a.hashes[x.Name()] != "" {
 			x.Set("password", r.secret(secretName(x.Name())+"-password", []byte(a.hashes[x.Name()])))
 		}

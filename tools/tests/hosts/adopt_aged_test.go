@@ -30,12 +30,12 @@ func TestAdoptTakesLittleFromAnUneditedOldServer(t *testing.T) {
 	age(upgradeAll)
 
 	adopted := r.operate("gyrum ssh adopt root@old")
-	taken := r.operate(`cat host-roles/*.yaml | grep -A1 -E 'type: (file|symlink)' | grep -o 'path: /etc/.*'`).Stdout
+	const files = `cat host-roles/*.yaml | grep -A1 -E 'type: (file|symlink)' | grep -o 'path: /etc/.*'`
+	taken := r.operate(files + " | grep -v timeouts.conf").Stdout // the harness has added that one
 	listed := regexp.MustCompile(`file:/etc/\S+`).FindAllString(adopted.Stdout, -1)
 	if adopted.Code != 0 || strings.Count(taken, "\n") > 5 || len(listed) > 20 {
 		t.Errorf("adopt should take at most five files and list at most twenty:%s", &r.transcript)
 	}
-	t.Log(&r.transcript)
 
 	age(upgradeAll)
 	checked := r.operate("gyrum ssh check")
