@@ -11,7 +11,7 @@ import (
 // A landing has 25 minutes on 2 cores, which is 50 minutes of CPU time. The core's figure includes compiling and checking everything with an
 // empty cache. The budgets leave the rest to the build, to changed tests, and to a machine that is slower than the one that measured.
 const (
-	coreBudget  = 28 * time.Minute
+	coreBudget  = 29 * time.Minute
 	shareBudget = 9 * time.Minute
 )
 

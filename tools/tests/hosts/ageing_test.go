@@ -116,7 +116,7 @@ func lostEdits(edited []string, manifests, report string) (lost []string) {
 		case typeOfFile[file] != "":
 			declaration += "|type: " + typeOfFile[file]
 		case path.Dir(file) == "/etc/cron.d":
-			declaration += `|type: cron,?\s+name: ` + path.Base(file)
+			declaration += `|type: cron_job,?\s+name: ` + path.Base(file)
 		}
 
 		isDeclared := regexp.MustCompile(`(` + declaration + `)[\s,}]`).MatchString(manifests)
