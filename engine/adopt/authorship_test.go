@@ -44,6 +44,7 @@ func clockTime(t *testing.T, clock string) time.Time {
 }
 
 func TestAFileFromAroundAnInstallationIsNotDropped(t *testing.T) {
+	changedWhenWritten(t)
 	const scripted, template = "/etc/nginx/made-by-script", "from a template\n"
 	action := func(name, target, from, to string) []journal.Record {
 		return []journal.Record{

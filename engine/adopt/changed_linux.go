@@ -9,7 +9,7 @@ import (
 )
 
 // changed returns when the content, the name or the attributes of a file changed last. Nobody can set this time.
-func changed(info os.FileInfo) time.Time {
+var changed = func(info os.FileInfo) time.Time {
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
 		return time.Unix(s.Ctim.Unix())
 	}

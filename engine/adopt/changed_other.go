@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func changed(info os.FileInfo) time.Time { return info.ModTime() }
+var changed = func(info os.FileInfo) time.Time { return info.ModTime() }
 
 func directoryCreated(string) time.Time { return time.Time{} }
 

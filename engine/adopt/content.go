@@ -61,20 +61,28 @@ func (m *Machine) fileResource(f *file) Resource {
 	return x
 }
 
-// trust adds the command that makes programs trust an added certificate authority.
+// trust adds the command that makes programs trust an added certificate authority, or the list of them.
 func (r *Role) trust(m *Machine, f *file) {
+	const bundle = "/etc/ssl/certs/ca-certificates.crt"
 	name := strings.TrimSuffix(filepath.Base(f.path), ".crt")
-	link := "/etc/ssl/certs/" + name + ".pem"
-	if target, _ := os.Readlink(m.host.path(link)); target == f.path && subpath.Within(f.path, "/usr/local/share/ca-certificates") {
-		x := NewResource("command", "id", "command:trust-"+RoleName(name))
-		x.Set("run", "update-ca-certificates")
-		x.Set("creates", link)
-		x.Set("run_on", r.idsOf(f.path))
-		if !m.isNewer(f.path, "/etc/ssl/certs/ca-certificates.crt") {
-			r.upToDate = append(r.upToDate, x.ID())
-		}
-		r.Resources, r.needs = append(r.Resources, x), append(r.needs, "ca-certificates")
+	made := "/etc/ssl/certs/" + name + ".pem"
+	target, _ := os.Readlink(m.host.path(made))
+	isAdded := target == f.path && subpath.Within(f.path, "/usr/local/share/ca-certificates")
+	if f.path == "/etc/ca-certificates.conf" {
+		made = bundle
+	} else if !isAdded {
+		return
 	}
+
+	x := NewResource("command", "id", "command:trust-"+RoleName(name))
+	x.Set("run", "update-ca-certificates")
+	x.Set("creates", made)
+	x.Set("run_on", r.idsOf(f.path))
+	if !m.isNewer(f.path, bundle) {
+		r.upToDate = append(r.upToDate, x.ID())
+	}
+	r.Resources = append(r.Resources, x)
+	r.needs = append(r.needs, "ca-certificates")
 }
 
 // remark returns what people have to know about a file on another host.

@@ -132,6 +132,7 @@ func (m *Machine) Survey(known Declared) *Survey {
 	p.furtherEdits()
 	p.linkProjects()
 	p.listLeftovers()
+	p.listEditedGenerated()
 	return p.survey(p.finished())
 }
 
@@ -246,8 +247,10 @@ func (p *proposal) extended(module *pkg) *Role {
 func (p *proposal) packagedUnits() {
 	for _, name := range slices.Sorted(maps.Keys(p.m.units)) {
 		u := p.m.units[name]
+		isAddedSocket := strings.HasSuffix(name, ".socket") && p.m.switchedOn(u) // it may replace its service
+		isSwitched := isAddedSocket || p.m.switchedOff(u)
 		switch {
-		case p.m.masked(u) && (u.of == nil || u.of.base), u.of != nil && u.of.base && p.m.switchedOff(u):
+		case p.m.masked(u) && (u.of == nil || u.of.base), u.of != nil && u.of.base && isSwitched:
 			p.units[roleSystem] = append(p.units[p.role(roleSystem, systemText).Name], u)
 			continue
 		case u.of == nil || u.of.base || p.m.asInstalled(u), u.name == "ufw.service": // ufw_rule manages that one

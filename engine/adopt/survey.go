@@ -94,6 +94,8 @@ func (s *Survey) Covers(path string) bool {
 		return false
 	case m.isUnproven(f):
 		return m.claimedByUFW(f)
+	case m.differsOnAnotherHost(f) && !subpath.Within(path, "/etc/ufw"):
+		return false
 	case f.target == "" && m.asShipped(f): // only its mode or its owner can have changed
 		return !m.betweenInstalls(changed(info)) || subpath.Within(path, "/etc/ufw") // ufw rewrites its files
 	case anyHas(m.own.byPath[path], info.ModTime()):
@@ -159,7 +161,7 @@ func (s *Survey) Explain(path string) Omission {
 		return Omission{What: "the SSH host keys", Reason: ThisMachine}
 	case sysfiles.OfMachine(path) || slices.Contains([]string{"/etc/hosts", mounttab.Fstab, "/etc/apt/sources.list"}, path):
 		return omittedFile(f, ThisMachine, "")
-	case f.target == "" && m.asShipped(f) && !m.isUnproven(f):
+	case f.target == "" && m.asShipped(f) && !m.isUnproven(f) && !hasCredentials(f):
 		return omittedFile(f, Skipped, "only its mode or owner differs from the package's")
 	case m.isUnproven(f) && m.atEdge(f.info.ModTime()):
 		return omittedFile(f, Skipped, sameSecond)

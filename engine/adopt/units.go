@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/lazy"
@@ -119,13 +120,23 @@ func (r *Role) noteFailure(u *unit) {
 
 // readDefaults notes which units packages have enabled. Debian's deb-systemd-helper records their links.
 func (m *Machine) readDefaults() {
+	const records = "/var/lib/systemd/deb-systemd-helper-enabled"
 	m.defaults = map[string]bool{}
-	_ = filepath.WalkDir(m.host.path("/var/lib/systemd/deb-systemd-helper-enabled"), func(name string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() {
+	_ = filepath.WalkDir(m.host.path(records), func(name string, e fs.DirEntry, err error) error {
+		record := m.host.name(name)
+		if err == nil && !e.IsDir() && !m.isRecordedLater("/etc/systemd/system"+strings.TrimPrefix(record, records), record) {
 			m.defaults[filepath.Base(name)] = true
 		}
 		return nil
 	})
+}
+
+// isRecordedLater reports whether a link is older than its record. An upgrade also records the
+// links that someone else has made.
+func (m *Machine) isRecordedLater(link, record string) bool {
+	linkInfo, linkErr := m.stat(link)
+	recordInfo, recordErr := m.stat(record)
+	return linkErr == nil && recordErr == nil && recordInfo.ModTime().Sub(linkInfo.ModTime()) > time.Second
 }
 
 // asInstalled reports whether a unit that only helps a service is as its package has left it.

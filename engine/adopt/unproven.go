@@ -149,9 +149,43 @@ func (m *Machine) isTakenInDoubt(f *file) bool {
 	if isOfSystem || !m.isUnproven(f) || !m.configuresService(f) {
 		return false
 	}
+	return !hasCredentials(f) || settingsPath().MatchString(f.path)
+}
 
-	hasCredentials := isHidden(f) && (HasSecret(f.raw) || slices.Contains(f.raw, 0))
-	return !hasCredentials || settingsPath().MatchString(f.path)
+func hasCredentials(f *file) bool {
+	return f.target == "" && isHidden(f) && (HasSecret(f.raw) || slices.Contains(f.raw, 0))
+}
+
+// differsOnAnotherHost reports whether a script's file has credentials, which someone may have
+// typed for it, or has got another mode or owner since.
+func (m *Machine) differsOnAnotherHost(f *file) bool {
+	if f.target != "" || len(m.namedBy[f.path]) == 0 || len(m.owners[f.path]) > 0 {
+		return false
+	}
+
+	hasOwnCredentials := hasCredentials(f) && !m.isTemplate(f)
+	return hasOwnCredentials || m.betweenInstalls(changed(f.info))
+}
+
+// rootRange matches a range of subordinate IDs that useradd has not assigned.
+var rootRange = lazy.Regexp(`(?m)^root:`)
+
+// listEditedGenerated lists those files that usually need no report, and that seem to be edited.
+func (p *proposal) listEditedGenerated() {
+	r := p.role(roleSystem, systemText)
+	for _, path := range []string{"/etc/subuid", "/etc/subgid"} {
+		f := p.m.look(path)
+		if f != nil && rootRange().Match(f.raw) && !p.declares(path) {
+			r.omit(path, Skipped, "it has a range for root; declare that as a line")
+		}
+	}
+
+	for _, path := range []string{"/etc/ssl/certs/ssl-cert-snakeoil.pem", "/etc/ssl/private/ssl-cert-snakeoil.key"} {
+		f := p.m.look(path)
+		if f != nil && p.m.isUnproven(f) && !p.declares(path) {
+			r.Omitted = append(r.Omitted, omittedFile(f, Skipped, byScript))
+		}
+	}
 }
 
 // configuresService reports whether a file is for a service that runs or can start by itself. The

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // fate returns what adopt does with a file.
@@ -47,10 +48,19 @@ func dpkgRun(minute int, action, name, oldVersion string) string {
 
 func md5Of(text string) string { return fmt.Sprintf("%x", md5.Sum([]byte(text))) }
 
+// changedWhenWritten lets the inodes of all files have changed with their contents. A test cannot
+// set that time.
+func changedWhenWritten(t *testing.T) {
+	actual := changed
+	changed = os.FileInfo.ModTime
+	t.Cleanup(func() { changed = actual })
+}
+
 // agedMachine has the service of nginx-common, which was installed at 10:00 and upgraded at 10:02.
 // tree was installed at 10:04 and upgraded at 10:06.
 func agedMachine(t *testing.T, files map[string]string, written map[string]string) Host {
 	t.Helper()
+	changedWhenWritten(t)
 	all := map[string]string{
 		"/var/log/dpkg.log": dpkgRun(0, "install", "nginx-common", "<none>") + dpkgRun(2, "upgrade", "nginx-common", "1") +
 			dpkgRun(4, "install", "tree", "<none>") + dpkgRun(6, "upgrade", "tree", "1"),
@@ -86,6 +96,7 @@ func TestOnlyAFirstInstallationOrATemplateProvesAFile(t *testing.T) {
 		isUnknown bool
 	}{
 		"from the first installation":     {written: firstInstallation, want: "the package's"},
+		"generated for ucf then":          {written: firstInstallation, recorded: "same", want: "the package's"},
 		"edited":                          {written: byHand, want: "taken"},
 		"edited, and recorded since":      {written: byHand, recorded: "same", want: "doubtful"},
 		"rewritten by an upgrade":         {written: upgrade, want: "doubtful"},
@@ -168,5 +179,28 @@ func TestTheFilesOfAGeneratedInstanceAreDoubtfulWithoutALog(t *testing.T) {
 		if got != want {
 			t.Errorf("%s is %s, want %s", name, got, want)
 		}
+	}
+}
+
+func TestAdoptListsWhatAnInstallationDoesNotRepeat(t *testing.T) {
+	const credentials, certificate = "/etc/nginx/client.cnf", "/etc/ssl/certs/ssl-cert-snakeoil.pem"
+	for written, want := range map[string]bool{"10:00:05": false, "10:01:00": true} {
+		files := map[string]string{credentials: "password = Kq7x-19ab\n", certificate: "mine\n", "/etc/subuid": "root:500000:9\n"}
+		h := agedMachine(t, files, map[string]string{credentials: "10:00:05", certificate: written})
+		if os.Chmod(h.path(credentials), 0o600) != nil {
+			t.Fatal("chmod has failed")
+		}
+
+		s := readMachine(t, h).Survey(Declared{})
+		if s.Covers(credentials) || !s.Provides("/etc/subuid") || s.Provides(certificate) != want {
+			t.Errorf("with a certificate from %s, adopt lists %v", written, s.Omitted)
+		}
+	}
+
+	const own = "/etc/nginx/own.conf"
+	h := agedMachine(t, map[string]string{own: "generated\n"}, map[string]string{own: "10:00:05"})
+	changed = func(os.FileInfo) time.Time { return clockTime(t, "10:01:00") }
+	if readMachine(t, h).Survey(Declared{}).Covers(own) {
+		t.Error("a later change of the mode is not listed")
 	}
 }

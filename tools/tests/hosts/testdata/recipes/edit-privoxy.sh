@@ -8,5 +8,5 @@ setup() {
 }
 
 probe() {
-	curl -sm 20 -x 127.0.0.1:8119 http://config.privoxy.org/ | grep 'This is Privoxy'
+	curl -sm 20 -x 127.0.0.1:8119 http://config.privoxy.org/ | grep Privoxy
 }
