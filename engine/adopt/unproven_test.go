@@ -204,3 +204,17 @@ func TestAdoptListsWhatAnInstallationDoesNotRepeat(t *testing.T) {
 		t.Error("a later change of the mode is not listed")
 	}
 }
+
+func TestAnUpgradeDoesNotHideASocketThatSomeoneHasEnabled(t *testing.T) {
+	const record = "/var/lib/systemd/deb-systemd-helper-enabled/sockets.target.wants/nginx.socket"
+	const link = "/etc/systemd/system/sockets.target.wants/nginx.socket"
+	for enabled, isDeclared := range map[string]bool{"10:01:00": true, "10:02:05": false} {
+		h := agedMachine(t, map[string]string{record: "", link: ""}, map[string]string{record: "10:02:05", link: enabled})
+		h.Run = replacing(h.Run, "Id=nginx.service", "Id=nginx.socket")
+
+		got := readMachine(t, h).Survey(Declared{}).Declares("systemd_unit:nginx.socket")
+		if got != isDeclared {
+			t.Errorf("a socket that was enabled at %s is declared: %v", enabled, got)
+		}
+	}
+}

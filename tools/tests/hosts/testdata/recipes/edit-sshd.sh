@@ -1,6 +1,5 @@
 # sshd accepts only keys. An upgrade copies that setting into debconf and into ucf's record.
 # packages: 
-# needs: ssh=service
 # set: one edit
 setup() {
 	sed -i 's/^#PasswordAuthentication yes/PasswordAuthentication no/' /etc/ssh/sshd_config
