@@ -32,7 +32,8 @@ func (m *Machine) original(f *file) original {
 	return m.originals[f.path]
 }
 
-// samples returns the templates and examples for a file that packages ship, such as the one from which PostgreSQL's tools make pg_hba.conf.
+// samples returns the templates and examples for a file that packages ship, such as the one from
+// which PostgreSQL's tools make pg_hba.conf.
 func (m *Machine) samples(f *file) (all [][]byte) {
 	suffix := "/" + filepath.Base(f.path)
 	for path := range m.owners {

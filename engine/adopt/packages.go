@@ -96,7 +96,8 @@ func (m *Machine) readPackages() error {
 // wasAddedLater reports whether a package's own directory is younger than the installation. That
 // outlasts upgrades, and dpkg's log.
 func (m *Machine) wasAddedLater(p *pkg) bool {
-	return !m.installed.at.IsZero() && directoryCreated(m.host.path("/usr/share/doc/"+p.Name)).After(m.installed.settled)
+	created := directoryCreated(m.host.path("/usr/share/doc/" + p.Name))
+	return !m.installed.at.IsZero() && created.After(m.installed.settled)
 }
 
 // readOffers notes which of the packages that somebody installed came from a file. Without package lists, that is unknown.

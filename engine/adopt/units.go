@@ -124,7 +124,8 @@ func (m *Machine) readDefaults() {
 	m.defaults = map[string]bool{}
 	_ = filepath.WalkDir(m.host.path(records), func(name string, e fs.DirEntry, err error) error {
 		record := m.host.name(name)
-		if err == nil && !e.IsDir() && !m.isRecordedLater("/etc/systemd/system"+strings.TrimPrefix(record, records), record) {
+		link := "/etc/systemd/system" + strings.TrimPrefix(record, records)
+		if err == nil && !e.IsDir() && !m.isRecordedLater(link, record) {
 			m.defaults[filepath.Base(name)] = true
 		}
 		return nil

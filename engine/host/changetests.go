@@ -28,7 +28,9 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 			paths = append(paths, readers.PathChange{Path: c.Target}) // it will be removed
 		}
 	}
-	refusals, notes, err := w.readers.Validate(ctx, slices.Concat(paths, w.previewOfAccess(changes, w.isValidatedAccess)))
+
+	withAccess := slices.Concat(paths, w.previewOfAccess(changes, w.isValidatedAccess))
+	refusals, notes, err := w.readers.Validate(ctx, withAccess)
 	w.addNotes(changes, notes)
 	if err == nil && len(refusals) == 0 {
 		refusals = w.prepareProjects(ctx, paths)

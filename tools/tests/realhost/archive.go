@@ -61,7 +61,11 @@ func linkFromArchive(ctx context.Context, bare, repo string, packages, conflicti
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, slices.DeleteFunc(more, func(file string) bool { return slices.Contains(files, file) })...)
+		for _, file := range more {
+			if !slices.Contains(files, file) {
+				files = append(files, file)
+			}
+		}
 	}
 
 	var index []byte

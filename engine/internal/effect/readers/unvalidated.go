@@ -69,8 +69,9 @@ func (a *Apply) ValidateInterrupted(ctx context.Context) error {
 }
 
 func refusalOfOldFiles(r Refusal) error {
-	const advice = "correct them in the catalog, or undo that run"
-	return fault.New(fault.Invalid, "%s refuses the files that an interrupted apply wrote; %s: %s", r.Resource, advice, r.Text)
+	const text = "%s refuses the files that an interrupted apply wrote; " +
+		"correct them in the catalog, or undo that run: %s"
+	return fault.New(fault.Invalid, text, r.Resource, r.Text)
 }
 
 // ValidateInputs runs the validators that are still due for the inputs of a unit, before it loads them.
