@@ -116,13 +116,48 @@ func (p *proposal) allPackages() *Role {
 	slices.SortStableFunc(installs, func(a, b *pkg) int { return a.position - b.position })
 
 	r := &Role{Name: rolePackages, Description: packagesText}
-	p.repeatInTransactions(r, installs)
+	p.repeatInTransactions(r, p.m.providersFirst(installs))
 	for _, other := range p.sortedRoles() {
 		if slices.ContainsFunc(other.Resources, p.precedesPackages) {
 			r.Requires = append(r.Requires, other.Name)
 		}
 	}
 	return r
+}
+
+// providersFirst lets each package that dpkg's log lacks follow those that meet its needs. apt would
+// otherwise choose a default, such as Exim for cron on a server with Postfix.
+func (m *Machine) providersFirst(installs []*pkg) (ordered []*pkg) {
+	isPlaced := map[*pkg]bool{}
+	var place func(of *pkg)
+	place = func(of *pkg) {
+		if isPlaced[of] {
+			return
+		}
+		isPlaced[of] = true
+
+		needed := map[*pkg]bool{}
+		if of.position == 0 {
+			m.pull(needed, of, true)
+		}
+		for _, need := range slices.Collect(maps.Keys(needed)) {
+			if len(need.Provides) > 0 {
+				needed[m.asked(need)] = true
+			}
+		}
+
+		for _, other := range installs {
+			if needed[other] {
+				place(other)
+			}
+		}
+		ordered = append(ordered, of)
+	}
+
+	for _, of := range installs {
+		place(of)
+	}
+	return ordered
 }
 
 // repeatInTransactions declares packages in a role. apt configures adjacent ones in any order, so

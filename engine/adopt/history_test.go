@@ -95,6 +95,16 @@ func TestAServiceDoesNotNeedTheRoleWithAllPackages(t *testing.T) {
 	expectConvergence(t, lintedCatalog(t, []*Role{alpha}), []*Role{alpha}, blankHost(s.p.m, []*Role{alpha}))
 }
 
+func TestWithoutTheLogAPackageFollowsTheProviderOfItsNeed(t *testing.T) {
+	m := serverWithHistory(t, map[string]string{"/var/log/dpkg.log": "", "/var/log/dpkg.log.1": ""})
+	m.packages["alpha"].Recommends = [][]string{{"default-server", "httpd"}}
+	m.packages["nginx"].Provides = []string{"httpd"}
+	m.readProviders()
+
+	expectParts(t, string(adoptAll(t, m, Declared{}).InApplyOrder()[0].YAML()),
+		"  - {type: package, name: nginx}\n  - {type: package, name: alpha}\n")
+}
+
 func TestAPackageWithADatabaseFollowsItsServer(t *testing.T) {
 	m := serverWithHistory(t, nil)
 	m.packages["tree"].Depends = []string{"dbconfig-common"}

@@ -15,6 +15,7 @@ setup() {
 		>/etc/systemd/system/own-metrics.timer
 	install -d -o prometheus /var/lib/prometheus/node-exporter
 	systemctl enable --now own-metrics.timer
+	systemctl reset-failed # without a route, the alertmanager crashes with its default arguments
 	systemctl restart prometheus prometheus-alertmanager
 }
 
