@@ -20,7 +20,8 @@ const doctorFindings = `  - failed or crash-looping units, and declared services
   - jobs of declared timers that have failed, hang, are disabled or wait for you
   - ports on which a service no longer listens
   - secrets that cannot be read
-  - certificates that expire within three weeks
+  - certificates that expire within three weeks, also if only a running service still has them
+  - package lists of a security repository that have stopped arriving
   - full disks, a wrong clock, and a state directory that cannot be written
   - packages that an interrupted dpkg left unfinished, and an unfinished patch
   - queries that failed or timed out

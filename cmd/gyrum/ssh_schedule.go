@@ -23,6 +23,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/engine/host/system"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/plan"
@@ -39,11 +40,16 @@ const (
 	// These limits end a process that hangs. Their sum is less than the time after which an hourly check is overdue.
 	scheduledCheckLimit  = 20 * time.Minute
 	scheduledDoctorLimit = 5 * time.Minute
+	// dpkgWaitLimit is how long a check gives way to installations, one of which may hang.
+	dpkgWaitLimit = 20 * time.Minute
 )
 
 // quietMoment is a time at which no apply runs. It is identified by the last change before it.
 type quietMoment struct {
 	stateDir, lastChange string
+	// Until dpkgDeadline, no package may change either. packages identifies their state.
+	dpkgDeadline time.Time
+	packages     string
 }
 
 // lastChange identifies the last apply, and whether it awaits its confirmation. A confirmation disables a timer, and until its
@@ -61,12 +67,13 @@ func isChanging(stateDir string) bool {
 	return schedule.Host{StateDir: stateDir}.IsChanging() || local.State(stateDir).Applying() != nil
 }
 
-// awaitQuiet returns when no apply runs.
-func awaitQuiet(ctx context.Context, stateDir string) (quietMoment, error) {
+// awaitQuiet returns when no apply runs, and before a deadline also no installation of packages.
+func awaitQuiet(ctx context.Context, stateDir string, dpkgDeadline time.Time) (quietMoment, error) {
 	for {
-		last := lastChange(stateDir)
-		if !isChanging(stateDir) {
-			return quietMoment{stateDir: stateDir, lastChange: last}, nil
+		m := quietMoment{stateDir: stateDir, lastChange: lastChange(stateDir), dpkgDeadline: dpkgDeadline,
+			packages: system.Updates().UpdatesStamp()}
+		if !m.isOver() {
+			return m, nil
 		}
 		if err := remote.Sleep(ctx, time.Second); err != nil {
 			return quietMoment{}, err
@@ -76,6 +83,10 @@ func awaitQuiet(ctx context.Context, stateDir string) (quietMoment, error) {
 
 // isOver reports whether a change has begun since. What a check has seen in the meantime may be a state between two actions.
 func (m quietMoment) isOver() bool {
+	waitsForDpkg := time.Now().Before(m.dpkgDeadline)
+	if waitsForDpkg && (system.IsInstalling() || system.Updates().UpdatesStamp() != m.packages) {
+		return true
+	}
 	return isChanging(m.stateDir) || lastChange(m.stateDir) != m.lastChange
 }
 
@@ -84,8 +95,9 @@ func (m quietMoment) isOver() bool {
 func serveSchedule(ctx context.Context, p *program, args []string) error {
 	host := schedule.Host{StateDir: args[0]}
 	p.flags = commonFlags{stateDir: host.StateDir, format: choice{value: formatText}}
+	dpkgDeadline := time.Now().Add(dpkgWaitLimit)
 	for {
-		moment, err := awaitQuiet(ctx, host.StateDir)
+		moment, err := awaitQuiet(ctx, host.StateDir, dpkgDeadline)
 		if err != nil || !host.HasUnits() || p.state().JoinedAs() != "" {
 			return nil // the service was stopped, or is no longer wanted
 		}

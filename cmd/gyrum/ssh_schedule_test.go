@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"testing"
+	"time"
 
 	"gyrum.ai/internal/state"
 )
@@ -13,7 +14,7 @@ func TestAConfirmationOvertakesAScheduledCheck(t *testing.T) {
 	if err := os.WriteFile(pending, []byte(`{"format":1,"run":"01KBCD"}`), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	moment, err := awaitQuiet(t.Context(), stateDir)
+	moment, err := awaitQuiet(t.Context(), stateDir, time.Time{})
 	if err != nil || moment.isOver() {
 		t.Fatalf("the moment is over before anything has happened: %v", err)
 	}

@@ -2,8 +2,6 @@ package doctor
 
 import (
 	"context"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/system"
 	"gyrum.ai/engine/internal/patch"
@@ -30,14 +27,8 @@ import (
 	"gyrum.ai/internal/verdict"
 )
 
-const (
-	// expiresSoon is how long before its end a certificate is reported.
-	expiresSoon = 21 * 24 * time.Hour
-	// maxCertificate is the largest file in which a certificate is looked for.
-	maxCertificate = 1 << 20
-	// almostFull is the part of a disk, in percent, from which it is reported.
-	almostFull = 95
-)
+// almostFull is the part of a disk, in percent, from which it is reported.
+const almostFull = 95
 
 // secrets finds references that cannot be resolved.
 func secrets(ctx context.Context, m Machine) []Finding {
@@ -50,52 +41,6 @@ func secrets(ctx context.Context, m Machine) []Finding {
 		found = append(found, Finding{Kind: "secret", Subject: ref, What: fmt.Sprintf("the secret %s cannot be read: %v", ref, wrong[ref]), Next: "gyrum explain secret_ref"})
 	}
 	return found
-}
-
-// certificates finds certificates that have expired or will soon, among the managed files and those of Let's Encrypt.
-func certificates(_ context.Context, m Machine) []Finding {
-	issued, _ := filepath.Glob("/etc/letsencrypt/live/*/cert.pem")
-	var found []Finding
-	for _, path := range slices.Concat(m.Files, issued) {
-		if !slices.Contains([]string{".pem", ".crt", ".cer", ".cert"}, filepath.Ext(path)) {
-			continue
-		}
-		end, err := endOf(path)
-		if err != nil || end.Sub(m.Now) > expiresSoon {
-			continue
-		}
-		what := verdict.ExpiresSoon
-		if end.Before(m.Now) {
-			what = "expired on"
-		}
-		found = append(found, Finding{Kind: verdict.Certificate, Subject: path, Aspect: what,
-			What: fmt.Sprintf("the certificate %s %s %s", path, what, end.Format(time.DateOnly)),
-			Next: "openssl x509 -noout -subject -enddate -in " + path})
-	}
-	return found
-}
-
-// endOf returns when the first certificate in a file expires.
-func endOf(path string) (time.Time, error) {
-	tree := files.Tree{FS: fsys.System("/"), Self: uint32(os.Geteuid())}
-	_, real, err := tree.Follow(path) // Let's Encrypt has links
-	if err != nil {
-		return time.Time{}, err
-	}
-	raw, err := tree.Read(real, maxCertificate)
-	if err != nil {
-		return time.Time{}, err
-	}
-	for block, rest := pem.Decode(raw); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			certificate, err := x509.ParseCertificate(block.Bytes)
-			if err != nil {
-				return time.Time{}, err
-			}
-			return certificate.NotAfter, nil
-		}
-	}
-	return time.Time{}, errors.New("no certificate")
 }
 
 // mounted returns where the disks of this machine are mounted, the root first. Those of other machines are left out, because one that
@@ -238,6 +183,20 @@ func sources(ctx context.Context, m Machine) []Finding {
 	}
 	return []Finding{{Kind: "sources", What: "apt cannot read its sources, so no package can be installed or upgraded", Details: details,
 		Next: "grep -rE '^(deb|URIs)' /etc/apt/sources.list*"}}
+}
+
+// stalledLists finds security repositories from which apt no longer gets its lists.
+func stalledLists(ctx context.Context, m Machine) []Finding {
+	run := func(argv ...string) string {
+		printed, _ := tool.Output(ctx, time.Minute, argv...) // sources reports an apt that does not work
+		return printed
+	}
+
+	problems := pkgdb.Dpkg{}.StalledLists(run, m.Now)
+	if len(problems) == 0 {
+		return nil
+	}
+	return []Finding{{Kind: "package-lists", What: strings.Join(problems, "; "), Next: "apt-get update"}}
 }
 
 // clock finds a clock that is not synchronized, or that was set back.

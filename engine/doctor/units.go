@@ -195,6 +195,23 @@ func portsOf(ctx context.Context, units []string, orAny bool) map[string][]strin
 		return open
 	}
 	tables := sync.OnceValue(ports.TCP) // the kernel takes milliseconds for each
+	eachControlGroup(ctx, units, func(unit, dir string) {
+		sockets, hidden := ports.SocketsOf(dir)
+		if hidden && orAny {
+			sockets = nil
+		}
+		if sockets != nil && len(sockets) == 0 {
+			return
+		}
+		if found := ports.Listening(tables(), sockets); len(found) > 0 {
+			open[unit] = found
+		}
+	})
+	return open
+}
+
+// eachControlGroup calls a function for the control groups of some units.
+func eachControlGroup(ctx context.Context, units []string, visit func(unit, dir string)) {
 	_ = filepath.WalkDir("/sys/fs/cgroup", func(path string, e fs.DirEntry, err error) error {
 		switch {
 		case ctx.Err() != nil:
@@ -202,17 +219,7 @@ func portsOf(ctx context.Context, units []string, orAny bool) map[string][]strin
 		case err != nil || !e.IsDir() || !slices.Contains(units, e.Name()): // the control group of a unit has its name
 			return nil
 		}
-		sockets, hidden := ports.SocketsOf(path)
-		if hidden && orAny {
-			sockets = nil
-		}
-		if sockets != nil && len(sockets) == 0 {
-			return fs.SkipDir
-		}
-		if found := ports.Listening(tables(), sockets); len(found) > 0 {
-			open[e.Name()] = found
-		}
+		visit(e.Name(), path)
 		return fs.SkipDir
 	})
-	return open
 }

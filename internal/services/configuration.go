@@ -32,6 +32,8 @@ type Configuration struct {
 	WorkerUser string
 	// Tables are the lookup tables that must be compiled.
 	Tables []Table
+	// TLSPorts are the ports on which the configuration expects a TLS handshake first.
+	TLSPorts []uint16
 }
 
 // Loads reports whether the process reads a file when it starts or reloads.
@@ -97,6 +99,8 @@ type walk struct {
 	found   Configuration
 	// bases are the directories that directives such as crt-base have named for relative paths.
 	bases []string
+	// virtualHost has the addresses of the last such section.
+	virtualHost []string
 }
 
 // include reads the files that match a pattern, and those in the directories that do.
@@ -160,6 +164,7 @@ func (w *walk) follow(file string, words []string) {
 		return
 	}
 	w.noteSites(words)
+	w.noteTLS(words)
 	text := strings.ToLower(strings.Join(words, " "))
 	loads := slices.ContainsFunc(w.service.Loads, func(part string) bool { return strings.Contains(text, part) })
 	for i, word := range words[1:] {

@@ -72,6 +72,9 @@ type Service struct {
 	// LoadsDirectories are the words after which a directory stands for all its files. In any other, the program only looks files up.
 	LoadsDirectories []string
 
+	// TLSPorts are the ports on which the program expects a TLS handshake without being told to.
+	TLSPorts []uint16
+
 	// Serves are the directives that name the directories of sites, and Becomes is the one that names the user of the workers, in lower case.
 	Serves  []string
 	Becomes string

@@ -155,7 +155,8 @@ func dataRows() []Service {
 		Unloaded: []string{"/etc/dovecot/users", "/etc/dovecot/passwd"},
 		Main:     []string{"/etc/dovecot/dovecot.conf"},
 		Includes: []string{"!include", "!include_try"}, Loads: []string{"ssl_", ".conf.ext"},
-		Test: "doveconf -x >/dev/null", Trial: dovecotTrial,
+		TLSPorts: []uint16{993, 995},
+		Test:     "doveconf -x >/dev/null", Trial: dovecotTrial,
 		Worker: "config",
 	}, {
 		Name: "MariaDB", Package: "mariadb-server", Program: "/usr/sbin/mariadbd",

@@ -85,6 +85,9 @@ func Open(o Options) *Host {
 // Updates returns the read side of this machine's package manager.
 func Updates() host.PackageUpdates { return struct{ host.PackageUpdates }{&dpkg.Manager{}} }
 
+// IsInstalling reports whether a program is changing the packages of this machine. Only root sees that.
+func IsInstalling() bool { return dpkg.Running() }
+
 // Upgrader returns this machine's package manager. wait is as Options.PackageWait.
 func Upgrader(wait time.Duration) host.PackageUpgrader { return &dpkg.Manager{LockTimeout: wait} }
 

@@ -54,6 +54,17 @@ func (r Release) Security() bool {
 	return NamesSecurity(r["suite"]) || NamesSecurity(r["codename"]) || NamesSecurity(r["label"])
 }
 
+// validUntil returns when the repository promises to have published again, or zero.
+func (r Release) validUntil() time.Time {
+	for _, layout := range []string{"Mon, 2 Jan 2006 15:04:05 MST", "Mon, 2 Jan 2006 15:04:05 -0700"} {
+		until, err := time.Parse(layout, r["valid-until"])
+		if err == nil {
+			return until
+		}
+	}
+	return time.Time{}
+}
+
 // lists returns the files in apt's directory of package lists whose names end with a pattern.
 func (d Dpkg) lists(ending string) []string {
 	files, _ := filepath.Glob(filepath.Join(d.Root, "/var/lib/apt/lists/*"+ending))
@@ -108,12 +119,10 @@ func (d Dpkg) Caveats(now time.Time) (notes []string) {
 	origins := map[string]bool{}
 	for file, r := range d.releases() {
 		origins[r["origin"]] = true
-		for _, layout := range []string{"Mon, 2 Jan 2006 15:04:05 MST", "Mon, 2 Jan 2006 15:04:05 -0700"} {
-			if until, err := time.Parse(layout, r["valid-until"]); err == nil && until.Before(now) {
-				notes = append(notes, fmt.Sprintf("the package list of %s expired on %s, so it may lack updates",
-					cmp.Or(r["codename"], r["suite"], filepath.Base(file)), until.UTC().Format(time.DateOnly)))
-				break
-			}
+		until := r.validUntil()
+		if !until.IsZero() && until.Before(now) {
+			notes = append(notes, fmt.Sprintf("the package list of %s expired on %s, so it may lack updates",
+				cmp.Or(r["codename"], r["suite"], filepath.Base(file)), until.UTC().Format(time.DateOnly)))
 		}
 	}
 	slices.Sort(notes)

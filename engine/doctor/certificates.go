@@ -1,0 +1,197 @@
+package doctor
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"maps"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/engine/internal/backend/ports"
+	"gyrum.ai/internal/certfile"
+	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/verdict"
+)
+
+// expiresSoon is how long before its end a certificate is reported.
+const expiresSoon = 21 * 24 * time.Hour
+
+// certificates finds certificates that have expired or will soon, among the managed files and those
+// of Let's Encrypt.
+func certificates(_ context.Context, m Machine) []Finding {
+	issued, _ := filepath.Glob("/etc/letsencrypt/live/*/cert.pem")
+	var found []Finding
+	for _, path := range slices.Concat(m.Files, issued) {
+		if !certfile.HasUsualName(path) {
+			continue
+		}
+		certificate := certfile.First(readCertificates(path))
+		ends := endOf(certificate, m.Now)
+		if ends == "" {
+			continue
+		}
+		found = append(found, Finding{Kind: verdict.Certificate, Subject: path, Aspect: ends,
+			What: fmt.Sprintf("the certificate %s %s %s", path, ends, certificate.NotAfter.Format(time.DateOnly)),
+			Next: "openssl x509 -noout -subject -enddate -in " + path})
+	}
+	return found
+}
+
+// readCertificates returns nil for a file that cannot be read.
+func readCertificates(path string) []byte {
+	tree := files.Own(fsys.System("/"))
+	_, real, err := tree.Follow(path) // Let's Encrypt has links
+	if err != nil {
+		return nil
+	}
+
+	raw, _ := tree.Read(real, certfile.MaxSize)
+	return raw
+}
+
+// endOf returns the words before the last day of a certificate, or "" if that day is far or the
+// certificate is nil.
+func endOf(certificate *x509.Certificate, now time.Time) string {
+	switch {
+	case certificate == nil || certificate.NotAfter.Sub(now) > expiresSoon:
+		return ""
+	case certificate.NotAfter.Before(now):
+		return "expired on"
+	}
+	return verdict.ExpiresSoon
+}
+
+// presentedCertificates finds services that present an expiring certificate although their
+// configuration leads to a later one.
+func presentedCertificates(ctx context.Context, m Machine) (found []Finding) {
+	disk := services.Disk("/")
+	for _, service := range services.Installed(disk) {
+		if service.Unit == "" || len(service.Loads) == 0 {
+			continue
+		}
+		configuration := service.Configuration(disk)
+		addresses := tlsAddresses(ctx, service.Unit, slices.Concat(service.TLSPorts, configuration.TLSPorts))
+		if len(addresses) == 0 {
+			continue
+		}
+
+		s := &tlsService{Service: service, addresses: addresses, onDisk: map[string]*x509.Certificate{}, now: m.Now}
+		for _, pattern := range configuration.Loaded {
+			for _, file := range disk.Glob(pattern) {
+				certificate := certfile.OfServer(disk.Read(file))
+				if certificate != nil {
+					s.onDisk[file] = certificate
+				}
+			}
+		}
+		found = append(found, s.examine(ctx)...)
+	}
+	return found
+}
+
+// tlsAddresses returns where the processes of a unit listen on some ports.
+func tlsAddresses(ctx context.Context, unit string, tlsPorts []uint16) (addresses []netip.AddrPort) {
+	if len(tlsPorts) == 0 {
+		return nil
+	}
+
+	own := map[string]bool{}
+	eachControlGroup(ctx, []string{unit}, func(_, dir string) {
+		sockets, _ := ports.SocketsOf(dir)
+		maps.Copy(own, sockets)
+	})
+
+	for _, s := range ports.TCP() {
+		// A connection to the unspecified address reaches the loopback address.
+		isWanted := s.Listening && own[s.Inode] && slices.Contains(tlsPorts, s.Local.Port())
+		if isWanted && !slices.Contains(addresses, s.Local) {
+			addresses = append(addresses, s.Local)
+		}
+	}
+	return addresses
+}
+
+// tlsService is a running service with its certificates, by file.
+type tlsService struct {
+	services.Service
+	addresses []netip.AddrPort
+	onDisk    map[string]*x509.Certificate
+	now       time.Time
+}
+
+// examine asks for the first name of each certificate.
+func (s *tlsService) examine(ctx context.Context) (found []Finding) {
+	latest := map[string]string{} // the file for each name
+	for _, file := range slices.Sorted(maps.Keys(s.onDisk)) {
+		name := slices.Concat(s.onDisk[file].DNSNames, []string{s.onDisk[file].Subject.CommonName})[0]
+		name = strings.Replace(name, "*", "www", 1)
+		if latest[name] == "" || !s.onDisk[file].NotAfter.Before(s.onDisk[latest[name]].NotAfter) {
+			latest[name] = file
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for _, name := range slices.Sorted(maps.Keys(latest)) {
+		finding, ok := s.examineName(ctx, name, latest[name])
+		if ok {
+			found = append(found, finding)
+		}
+	}
+	return found
+}
+
+// examineName reports whether there is a finding about the certificate for a name.
+func (s *tlsService) examineName(ctx context.Context, name, file string) (Finding, bool) {
+	f := Finding{Kind: verdict.Certificate, Subject: file}
+	for _, address := range s.addresses {
+		argv := []string{"openssl", "s_client", "-connect", address.String()}
+		if name != "" {
+			argv = append(argv, "-servername", name)
+		}
+
+		// A server may refuse a name, or a client without a certificate.
+		printed, err := tool.Output(ctx, toolTime, argv...)
+		presented := certfile.First([]byte(printed))
+		isUnanswered := presented == nil && err != nil && tool.FailureOf(err) != tool.Exited
+		if isUnanswered {
+			f.What = fmt.Sprintf("it is unknown whether %s has loaded the certificate %s: %v", s.Unit, file, err)
+			f.Next = strings.Join(argv, " ")
+			return f, !s.hasStartedSince(ctx, file)
+		}
+
+		f.Aspect = endOf(presented, s.now)
+		wasRenewed := f.Aspect != "" && presented.NotAfter.Before(s.onDisk[file].NotAfter)
+		if wasRenewed && !slices.ContainsFunc(slices.Collect(maps.Values(s.onDisk)), presented.Equal) {
+			f.What = fmt.Sprintf("%s was renewed, but port %d of %s still presents a certificate that %s %s",
+				file, address.Port(), s.Unit, f.Aspect, presented.NotAfter.Format(time.DateOnly))
+			f.Next = fmt.Sprintf("systemctl %s %s", s.Load, s.Unit)
+			return f, true
+		}
+	}
+	return f, false
+}
+
+// hasStartedSince reports whether the service is known to be younger than a file.
+func (s *tlsService) hasStartedSince(ctx context.Context, file string) bool {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), toolTime)
+	defer cancel()
+	bus := &systemd.Bus{}
+	defer bus.Close()
+
+	unit, err := bus.Properties(ctx, s.Unit)
+	if err != nil {
+		return false
+	}
+	info, err := os.Stat(file)
+	return err == nil && info.ModTime().UnixNano() < unit.ActiveEnter
+}
