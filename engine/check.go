@@ -140,7 +140,9 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	if e.config.Partial {
 		warnings = e.unloaded
 	}
-	options.Warnings = func(s *plan.Step) []drift.Reason { return warnings(selected, s) }
+	options.Warnings = func(s *plan.Step) []drift.Reason {
+		return append(warnings(selected, s), e.skippedInputWarnings(s, o.Selection.Skip)...)
+	}
 	if e.tape != nil {
 		e.tape.setOptions(&options)
 		return options
@@ -151,7 +153,7 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	case e.config.Partial:
 		options.Guard, options.Doubts = e.reader.BeneathMounts, e.reader.Doubts
 	default:
-		options.Guard, options.Doubts = e.guardSSH, e.reader.Doubts
+		options.Guard, options.Doubts = e.guard, e.reader.Doubts
 	}
 	options.State, options.Resolve, options.PartOf = e.machine.Reading().FS, e.reader.Resolve, e.reader.KeyFile
 	if e.hasBaseline() && !e.config.Partial {
@@ -161,6 +163,13 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		options.Running = e.config.Locker
 	}
 	return options
+}
+
+// guard is plan.Options.Guard for the catalog of a host.
+func (e *Engine) guard(ctx context.Context, actions map[string]drift.Verb) ([]string, string) {
+	lockouts, whyLockout := e.guardSSH(ctx, actions)
+	certificates, whyCertificate := e.guardCertificates(ctx, actions)
+	return append(lockouts, certificates...), plan.JoinNotes(whyLockout, whyCertificate)
 }
 
 // withIgnored adds the resources that the catalog tells gyrum to leave alone at present.

@@ -24,6 +24,9 @@ const reasonDropIn = "undeclared-drop-in"
 func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
 	all := e.unloaded(ctx, s) // first, because the first warning of a resource becomes its reason
 	all = append(all, e.dockerWarnings(ctx, s)...)
+	if e.tape == nil {
+		all = slices.Concat(all, e.onceWarnings(ctx, s), e.certificateWarnings(ctx, s))
+	}
 	for _, f := range e.declared.Pitfalls(s.Resource.ID) {
 		all = append(all, drift.Reason{Code: f.Rule, Text: f.Message + "; " + f.Hint})
 	}

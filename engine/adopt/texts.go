@@ -63,7 +63,9 @@ func (p *proposal) addContents() {
 		}
 		f.addContent(p.m, v)
 	}
+	issued := p.m.issuedBlocks()
 	for _, f := range files {
+		f.leaveToCertbot(issued)
 		if f.obstacle != "" {
 			f.noteEncrypted(v)
 		}

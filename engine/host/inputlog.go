@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/state"
 )
@@ -79,6 +80,9 @@ func (r *Reader) InspectInput(p string) (InputFact, error) {
 	if err != nil {
 		return fact, err
 	}
+	declared := r.byPath[path.Clean(p)]
+	fact.Once = fact.Kind == fsys.KindFile && declared != nil && declared.Enables("once")
+
 	log, err := r.inputLog()
 	if err != nil || len(log.Changes) == 0 {
 		return fact, err

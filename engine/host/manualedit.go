@@ -9,7 +9,7 @@ import (
 )
 
 // ManualEdit returns the fields with which a resource would declare what the host has. item is the resource's item in a check. The
-// result has no secret of the catalog. With plain, it may have a new line that resembles one with a secret.
+// result has a secret only in its field Secret. With plain, it may have a new line that resembles one with a secret.
 func (r *Reader) ManualEdit(ctx context.Context, res *drift.Resource, item drift.Item, plain bool) manualedit.Edit {
 	return edits.Find(ctx, editsHost{liveReader{r}}, res, item, plain)
 }

@@ -137,6 +137,8 @@ type InputFact struct {
 	MTime, CTime int64
 	// Change is the last change that an apply made to the input.
 	Change InputChange
+	// Once is set for an existing file whose resource has once: true, so that the host may rewrite it.
+	Once bool
 }
 
 // PartlyEnabled is the UnitFileState of an enabled unit that lacks a link which its [Install] section asks for. systemd itself calls it

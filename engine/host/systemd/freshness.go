@@ -39,11 +39,23 @@ type Input struct {
 	MTime, CTime int64
 	// Change is the last change that an apply made to the input.
 	Change host.InputChange
+	// Once is set if the host may rewrite the file. Only Change then counts, unless it is a unit file.
+	Once bool
 }
 
 // has reports whether the input still has the digest of a record.
 func (in Input) has(digest string) bool {
 	return digest == in.Digest || digest != "" && digest == in.Other
+}
+
+// asLastApplied returns an input without the changes that the host has made. record may be nil.
+func (in Input) asLastApplied(record *Record) Input {
+	in.MTime = max(in.Change.At, 1)
+	in.CTime = in.MTime
+	if record != nil {
+		in.Other = record.Inputs[in.Name]
+	}
+	return in
 }
 
 // Record is what an apply stored about a unit that was fresh.
@@ -145,6 +157,10 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 }
 
 func checkInput(p Process, in Input, record *Record) string {
+	if in.Once && !in.UnitFile {
+		in = in.asLastApplied(record)
+	}
+
 	p.Loads = append(slices.Clip(p.Loads), in.Change.Loaded)
 	if in.Reload && !in.Absent && in.CTime != 0 && in.Change.At < p.Reloaded && p.knew(in, p.Reloaded) {
 		return Fresh

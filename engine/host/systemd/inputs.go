@@ -95,7 +95,7 @@ func (u *Units) file(q host.UnitQuery, name, path string) (Input, error) {
 		return Input{}, err
 	}
 	in := Input{Name: name, LeadsTo: fact.LeadsTo, Absent: !fact.Exists, Digest: fact.Digest, Other: fact.Other, MTime: fact.MTime, CTime: fact.CTime,
-		Change: fact.Change}
+		Change: fact.Change, Once: fact.Once}
 	if in.Absent {
 		in.Digest = absent
 	}
