@@ -10,8 +10,8 @@ import (
 )
 
 // ManualEdits returns the resources in the report of a check that were edited on the host, with what the host has in their place.
-// Unless named is empty, it is limited to those resources, and takes them also if the origin of their difference is unknown. With
-// plain, a new line may resemble one that has a secret.
+// Unless named is empty, it is limited to those resources, and takes them also if the host is not
+// known to have matched them. With plain, a new line may resemble one that has a secret.
 func (e *Engine) ManualEdits(ctx context.Context, report *drift.Report, named []string, plain bool) []manualedit.Edit {
 	edits := []manualedit.Edit{}
 	for _, item := range report.Items {
@@ -22,7 +22,7 @@ func (e *Engine) ManualEdits(ctx context.Context, report *drift.Report, named []
 		}
 
 		refusal := ""
-		isUnknown := item.Origin == origin.Unknown || item.Origin == ""
+		isUnknown := item.Origin == origin.Unknown || item.Origin == origin.New || item.Origin == ""
 		switch {
 		case item.Severity == drift.SeverityError && item.Blocked == "":
 			refusal = "it could not be observed: " + item.Reason.Text

@@ -12,10 +12,10 @@ import (
 // driftHelp describes --drift for adopt and ssh adopt.
 const driftHelp = `With --drift, adopt keeps manual edits of declared resources. An edit inside a value goes into
 the host's record, and any other into the role, its source or its template. adopt shows the
-change of the catalog and asks before it writes; the host does not change. It keeps an edit only
+change of the catalog and asks before it writes; no resource changes. It keeps an edit only
 if the catalog then renders exactly what the host has. If other hosts or entries of a loop would
 change too, it lists them and needs --role. TYPE:NAME limits it to those resources. It exits 2
-if it refuses an edit, and says why.`
+if it refuses an edit, and says why. A changed key or password hash goes into a new secret.`
 
 // driftFlags are the flags of adopt --drift.
 type driftFlags struct {
@@ -74,7 +74,7 @@ func (p *program) adoptDrift(cmd *cobra.Command, o keeping.Options) error {
 	}
 	defer modules.Close()
 	run := &keeping.Run{Options: o, Catalog: p.flags.catalog, Modules: modules, Host: host, Find: find, Out: p.out, Style: p.style(),
-		CheckCommand: p.commandLine("check", host)}
+		CheckCommand: p.commandLine("check", host), Secrets: keeping.SecretsOfThisHost()}
 	if p.flags.format.value == formatJSON {
 		run.PrintJSON = p.json
 	} else if term.IsTerminal(p.in) {

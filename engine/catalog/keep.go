@@ -36,6 +36,9 @@ func (c *Catalog) Keep(q manualedit.Request) (*manualedit.Patch, error) {
 			patch.Refused = append(patch.Refused, manualedit.Refusal{Resource: edit.Resource, Reason: err.Error()})
 			continue
 		}
+		if edit.Secret != nil {
+			edit.Fields = append(slices.Clip(edit.Fields), edit.Secret.AsField())
+		}
 		admitted = append(admitted, edit)
 	}
 	k.edits = admitted
@@ -121,7 +124,9 @@ func (k *keeper) admit(plan *HostPlan, edit manualedit.Edit) error {
 		return errors.New("no role lists it, because gyrum derives it from other declarations")
 	case k.base.inCUE[declared.Role]:
 		return fmt.Errorf("the role %s is written in CUE, which gyrum does not edit; change %s by hand", declared.Role, declared.Pos.File)
-	case edit.Content == nil && len(edit.Fields) == 0:
+	case edit.Secret != nil && (edit.Secret.Ref == "" || declared.Secrets[edit.Secret.Field].Name == ""):
+		return errors.New("the host has reported a secret for a field that has none")
+	case edit.Content == nil && edit.Secret == nil && len(edit.Fields) == 0:
 		return errors.New("no field of the resource can describe this difference")
 	}
 
@@ -259,13 +264,22 @@ func (k *keeper) try(declared *manifest.Declared, edit manualedit.Edit, changes 
 		err = fmt.Errorf("declaring it absent would also remove %s from this host; if it is an entry of a loop, delete the entry from the values", removed)
 	case broken >= 0:
 		err = fmt.Errorf("it contradicts the edit of %s", k.kept[broken].Resource)
-	case !maps.Equal(declared.Secrets, next.plan.declared(edit.Resource).Secrets):
+	case changesOtherSecrets(edit, declared, next.plan.declared(edit.Resource)):
 		err = errors.New("it would change which secrets the resource has")
 	default:
 		return next, nil
 	}
 	k.release(next)
 	return nil, err
+}
+
+// changesOtherSecrets reports whether two declarations differ in more secrets than that of an edit.
+func changesOtherSecrets(edit manualedit.Edit, before, after *manifest.Declared) bool {
+	expected := maps.Clone(before.Secrets)
+	if edit.Secret != nil {
+		expected[edit.Secret.Field] = after.Secrets[edit.Secret.Field]
+	}
+	return !maps.Equal(expected, after.Secrets)
 }
 
 // alsoRemoved returns a resource that a draft newly declares absent although nobody has removed it from the host, or "".

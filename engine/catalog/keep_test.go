@@ -172,6 +172,33 @@ func TestKeep(t *testing.T) {
 	}
 }
 
+func TestKeepGivesAChangedSecretANewReference(t *testing.T) {
+	t.Parallel()
+	files := maps.Clone(keptCatalog)
+	files["host-roles/own.yaml"] += `  - {type: user, name: bob, password: {secret_ref: "age:secrets/bob.age"}}` + "\n"
+	files["host-roles/web.yaml"] += `  - {type: file, path: /srv/key, content: {secret_ref: "file:/key"}}` + "\n"
+	opened := fixture.Open(t, fixture.NewCatalog(t, files))
+
+	changed := func(id, field string) manualedit.Edit {
+		return manualedit.Edit{Resource: id, Secret: &manualedit.Secret{Field: field, Ref: "age:secrets/a/new.age"}}
+	}
+	patch, err := opened.Keep(manualedit.Request{Host: "a", HasSecret: adopt.HasSecret, Edits: []manualedit.Edit{
+		changed("user:bob", "password"), changed("user:ann", "password"), changed("file:/srv/key", "content"),
+	}})
+	must(t, err)
+
+	const want = "[user:bob] [{user:ann the host has reported a secret for a field that has none  []} " +
+		"{file:/srv/key keeping it would also change other hosts or entries of the role web " +
+		"web [{b file:/srv/key content}]}]"
+	got := fmt.Sprint(patch.Kept, patch.Refused)
+	if got != want {
+		t.Fatalf("got %s", got)
+	}
+	if !strings.Contains(string(patch.Files[0].After), `password: {secret_ref: "age:secrets/a/new.age"}`) {
+		t.Errorf("the role is %s", patch.Files[0].After)
+	}
+}
+
 // FuzzKeep requires that any text is kept exactly or refused, and that an accepted one stays text.
 func FuzzKeep(f *testing.F) {
 	f.Add("start\npeer p1\n{{end}} ${value:port} {%if\n")

@@ -15,10 +15,29 @@ type Edit struct {
 	Content *[]byte `json:"content,omitempty"`
 	// Fields has the other fields that differ.
 	Fields []Field `json:"fields,omitempty"`
+	// Secret is set if a field that is one secret has another value on the host.
+	Secret *Secret `json:"secret,omitempty"`
+	// With has the other differing files that belong to the same certificate and key.
+	With []string `json:"with,omitempty"`
 	// NeedsDiscovery is set while adopt has yet to find the Fields.
 	NeedsDiscovery bool `json:"-"`
 	// Refusal is why the edit cannot be kept. If it is set, Content and Fields are empty.
 	Refusal string `json:"refusal,omitempty"`
+}
+
+// Secret is the value that a host has for a secret field.
+type Secret struct {
+	Field string `json:"field"`
+	// Value is encrypted while it is on its way to a controller.
+	Value []byte `json:"value"`
+	// Ref is the reference to the new secret that will have the value. A host cannot choose it.
+	Ref string `json:"-"`
+}
+
+// AsField returns the field with the reference.
+func (s *Secret) AsField() Field {
+	raw, _ := json.Marshal(map[string]string{"secret_ref": s.Ref}) // such a map always encodes
+	return Field{Name: s.Field, Value: raw}
 }
 
 // Field is a field of a resource with the value that describes the host.

@@ -27,7 +27,7 @@ func TestDriftKeepsWhatAdoptDiscovers(t *testing.T) {
 
 	m.Shell(`usermod -aG staff ann; usermod -d /srv/robert bob; gpasswd -d games adm; setfacl -m u:games:r /srv/share; setfacl -b /srv/plain
 		update-alternatives --set answer /bin/false; mariadb -e 'GRANT PROCESS ON *.* TO app@localhost'`)
-	m.operator(2, "gyrum ssh check", "overwrites 7 manual edits on t. To keep them, run: gyrum ssh adopt t --drift")
+	m.operator(2, "gyrum ssh check", "overwrites 7 manual edits on t. To keep 6 of them, run: gyrum ssh adopt t --drift")
 	m.operator(2, "cd ~/c; gyrum ssh adopt t --drift --auto-confirm", "kept 6 manual edits", "not kept: user:bob: gyrum does not keep edits of its field home")
 	m.operator(0, "cd ~/c; gyrum ssh apply --auto-confirm; gyrum ssh status; cat host-roles/t.yaml",
 		"groups: [adm, staff]", "group: adm, state: absent", "user:games:r--", "entries: []", `/bin/false`, "PROCESS ON *.*")

@@ -49,7 +49,7 @@ type Variable struct {
 }
 
 // Find returns the fields with which a resource would declare what the host has. item is the resource's item in a check. The
-// result has no secret of the catalog. With plain, it may have a new line that resembles one with a secret.
+// result has a secret only in its field Secret. With plain, it may have a new line that resembles one with a secret.
 func Find(ctx context.Context, h Host, res *drift.Resource, item drift.Item, plain bool) manualedit.Edit {
 	f := &finder{host: h, res: res, item: item, plain: plain, edit: manualedit.Edit{Resource: res.ID}}
 	if err := f.find(ctx); err != nil {
@@ -69,26 +69,42 @@ type finder struct {
 
 func (f *finder) add(field manualedit.Field) { f.edit.Fields = append(f.edit.Fields, field) }
 
+// kinds has the kind of file for each way of rendering whose edits can be kept.
+var kinds = map[string]string{
+	drift.RenderContent: fsys.KindFile, drift.RenderEnv: fsys.KindFile, drift.RenderLines: fsys.KindFile,
+	drift.RenderEntry: fsys.KindFile, drift.RenderSymlink: fsys.KindSymlink, drift.RenderDirectory: fsys.KindDirectory,
+}
+
+// obstacle returns what the item shows to be in the way. Any type that renders a file counts as a file.
+func (f *finder) obstacle() error {
+	d := manualedit.Difference{Type: f.res.Type, Declared: f.res.Declared, Observed: f.item.Observed,
+		Reason: f.item.Reason.Code}
+	if kinds[f.res.Traits().Render] != "" || f.res.Traits().OwnsA(drift.Unit) {
+		d.Type = "file"
+	}
+	for _, change := range f.item.Changes {
+		d.Changes = append(d.Changes, change.What)
+	}
+	return d.Obstacle()
+}
+
 func (f *finder) find(ctx context.Context) error {
+	err := f.obstacle()
 	traits := f.res.Traits()
-	if traits.OwnsA(drift.Unit) {
+	switch {
+	case err != nil:
+		return err
+	case traits.OwnsA(drift.Unit):
 		return f.unit()
-	}
-	if fields := manualedit.DiscoveredFields(f.res.Type); fields != nil {
-		return f.discoverable(fields)
-	}
-	kinds := map[string]string{
-		drift.RenderContent: fsys.KindFile, drift.RenderEnv: fsys.KindFile, drift.RenderLines: fsys.KindFile, drift.RenderEntry: fsys.KindFile,
-		drift.RenderSymlink: fsys.KindSymlink, drift.RenderDirectory: fsys.KindDirectory,
-	}
-	kind, isSupported := kinds[traits.Render]
-	if !isSupported {
-		return fmt.Errorf("gyrum does not keep edits of the type %s; change the role by hand", f.res.Type)
-	}
-	if declares.Absent(f.res) {
-		return errors.New("it is declared absent; remove it from the role, and adopt it")
+	case manualedit.DiscoveredFields(f.res.Type) != nil:
+		f.edit.NeedsDiscovery = true
+		if canonical.Members(f.item.Observed).Text("password") == "differs" {
+			f.edit.Secret = &manualedit.Secret{Field: "password"}
+		}
+		return nil
 	}
 
+	kind := kinds[traits.Render]
 	info, err := f.host.ResourceTree().Stat(declares.Path(f.res))
 	switch {
 	case err != nil:
@@ -130,24 +146,6 @@ func (f *finder) find(ctx context.Context) error {
 		return nil
 	}
 	return err
-}
-
-// discoverable leaves the edit to adopt, unless it concerns more than the fields that adopt can tell.
-func (f *finder) discoverable(fields []string) error {
-	comesOrGoes := declares.Absent(f.res) || f.item.Reason.Code == "missing"
-	if comesOrGoes && !slices.Contains(fields, "state") {
-		return errors.New("it was added or removed; change the role by hand")
-	}
-	if canonical.Members(f.item.Observed).Text("password") == "differs" {
-		return errors.New("its password has changed; store the new one with gyrum secret set")
-	}
-	for _, change := range f.item.Changes {
-		if canonical.Members(f.res.Declared).Get(change.What) != nil && !slices.Contains(fields, change.What) {
-			return fmt.Errorf("gyrum does not keep edits of its field %s; change the role by hand", change.What)
-		}
-	}
-	f.edit.NeedsDiscovery = true
-	return nil
 }
 
 // opensSecret reports whether a file with a secret has become readable for everybody.
@@ -250,12 +248,13 @@ func (f *finder) public(ctx context.Context, declared, edited string) (string, e
 }
 
 func (f *finder) content(ctx context.Context, content []byte) error {
-	ref, isSecret := f.res.Secrets["content"]
+	_, isSecret := f.res.Secrets["content"]
 	switch {
-	case isSecret && ref.Provider == "age":
-		return fmt.Errorf("its content is a secret; store the new one with gyrum secret set %s", ref.Name)
+	case isSecret && strings.TrimSpace(string(content)) == "":
+		return errors.New("the file is empty, and a secret cannot be")
 	case isSecret:
-		return fmt.Errorf("its content is a secret; store the new one in %s", ref)
+		f.edit.Secret = &manualedit.Secret{Field: "content", Value: content}
+		return nil
 	case f.res.Content == nil:
 		return errors.New("it declares no content; change the role by hand")
 	}

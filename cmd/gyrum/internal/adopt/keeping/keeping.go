@@ -78,7 +78,7 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 		case res.Role == schedule.Name:
 			found.Edits[i] = manualedit.Edit{Resource: edit.Resource, Refusal: "gyrum derives it from check_schedule; change that field instead"}
 		case edit.NeedsDiscovery:
-			found.Edits[i] = discover(machine, res)
+			found.Edits[i] = discover(machine, res, edit)
 		case o.Plain:
 			found.Doubts[res.ID], err = hostscan.ThisHost().DoubtsAbout(res, edit, machine)
 			if err != nil {
@@ -91,6 +91,7 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 			}
 		}
 	}
+	pairCertificates(e, report, found.Edits)
 	found.IsScheduled = slices.ContainsFunc(e.Target().Roles, func(r plan.Role) bool { return r.Name == schedule.Name })
 	if err := updateStatus(e, report); err != nil {
 		found.Unrecorded = err.Error()
@@ -103,15 +104,17 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 	return found, nil
 }
 
-// discover returns the edit of a resource as adopt would declare it.
-func discover(read func() (*adopt.Machine, error), res drift.Resource) manualedit.Edit {
-	edit := manualedit.Edit{Resource: res.ID}
+// discover completes the edit of a resource as adopt would declare it.
+func discover(read func() (*adopt.Machine, error), res drift.Resource, edit manualedit.Edit) manualedit.Edit {
 	machine, err := read()
 	if err == nil {
 		edit.Fields, err = machine.Redeclare(res)
 	}
+	if err == nil && edit.Secret != nil {
+		edit.Secret.Value, err = passwordHash(machine, res.Text("name"))
+	}
 	if err != nil {
-		edit.Refusal = err.Error()
+		return manualedit.Edit{Resource: res.ID, Refusal: err.Error()}
 	}
 	return edit
 }
@@ -140,6 +143,8 @@ type Run struct {
 	Host    string
 	// Find checks the host against the catalog as it is at that time.
 	Find func() (*Found, error)
+	// Secrets is where the changed secrets go.
+	Secrets SecretStore
 	// CheckCommand is the command that shows the host's other differences.
 	CheckCommand string
 
@@ -156,6 +161,8 @@ type result struct {
 	// Diffs has the lines of a unified diff, by file.
 	Diffs   map[string][]string `json:"diffs"`
 	Written bool                `json:"written"`
+	// Secrets has the references to the new secrets.
+	Secrets []string `json:"secrets,omitempty"`
 	// Differing lists the kept resources that are not in sync with the written catalog.
 	Differing []string `json:"differing"`
 }
@@ -178,11 +185,15 @@ func (r *Run) Do(ctx context.Context, found *Found) error {
 		if err := r.confirm(ctx, patch); err != nil {
 			return exit.With(drift.ExitRefused, err)
 		}
+		outcome.Secrets, err = r.storeSecrets(found.Edits, patch.Kept)
+		if err != nil {
+			return fmt.Errorf("no edit was kept, because a secret could not be stored: %w", err)
+		}
 		if err := write(r.Catalog, patch.Files); err != nil {
 			return err
 		}
 		outcome.Written = true
-		r.printWritten(patch)
+		r.printWritten(outcome)
 
 		// The check also shows the host that the new declarations are in sync, so that it recognizes their next edit.
 		found, err = r.Find()
@@ -230,7 +241,8 @@ func (r *Run) patch(found *Found) (*manualedit.Patch, *ruleScope, error) {
 			request.Edits = append(request.Edits, edit)
 		}
 	}
-	patch, err := c.Keep(request)
+	r.nameSecrets(c, request.Edits)
+	patch, err := keepPairs(c, request)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -109,8 +109,11 @@ func (r *Run) printIgnoreRules(refused []manualedit.Refusal, scope *ruleScope) {
 	}
 }
 
-func (r *Run) printWritten(patch *manualedit.Patch) {
-	for _, file := range patch.Files {
+func (r *Run) printWritten(outcome *result) {
+	for _, ref := range outcome.Secrets {
+		fmt.Fprintf(r.Out, "stored the new secret %s; the earlier one stays\n", text.Clean(ref))
+	}
+	for _, file := range outcome.Files {
 		fmt.Fprintln(r.Out, "wrote", text.Clean(file.Name))
 	}
 }

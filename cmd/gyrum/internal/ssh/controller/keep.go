@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/keeping"
+	"gyrum.ai/cmd/gyrum/internal/author/secrets"
 	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
 	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
@@ -33,7 +34,16 @@ func (a *Adoption) KeepEdits(c *Controller, o keeping.Options) error {
 	if c.JSON {
 		run.PrintJSON = c.PrintJSON
 	}
-	run.Find = func() (*keeping.Found, error) { return c.findEdits(h, o) }
+
+	r := c.request(h)
+	r.Kind, r.Edited, r.Plain = remote.Edits, o.Resources, o.Plain
+	receiver, err := remote.AskForSecrets(c.Catalog, &r, c.key, c.Getenv("USER"))
+	if err != nil {
+		return err
+	}
+	run.Secrets = c.secretsOfCatalog(r, receiver)
+
+	run.Find = func() (*keeping.Found, error) { return c.findEdits(h, r) }
 	found, err := run.Find()
 	if err != nil {
 		return err
@@ -41,14 +51,32 @@ func (a *Adoption) KeepEdits(c *Controller, o keeping.Options) error {
 	return run.Do(c.ctx, found)
 }
 
+// secretsOfCatalog returns the store for the secrets that a host has sealed for a request.
+func (c *Controller) secretsOfCatalog(r remote.Request, receiver *remote.Receiver) keeping.SecretStore {
+	newRef := func(name string) string {
+		return "age:" + r.TakeSecretName(name, func(string) bool { return false })
+	}
+
+	put := func(values map[string][]byte) error {
+		sealed := map[string][]byte{}
+		for ref, value := range values {
+			sealed[strings.TrimPrefix(ref, "age:")] = value
+		}
+		err := receiver.Store(c.Catalog, r.Host, sealed)
+		if err == nil && receiver != nil && receiver.Pinned {
+			c.Say(secrets.PinnedNote)
+		}
+		return err
+	}
+	return keeping.SecretStore{NewRef: newRef, Put: put}
+}
+
 // findEdits asks a host for its manual edits, with the catalog as it is now.
-func (c *Controller) findEdits(h *host, o keeping.Options) (*keeping.Found, error) {
+func (c *Controller) findEdits(h *host, r remote.Request) (*keeping.Found, error) {
 	if err := c.loadCatalog(); err != nil {
 		return nil, err
 	}
 	h.declared, h.findings = c.catalog.Host(h.Name)
-	r := c.request(h)
-	r.Kind, r.Edited, r.Plain = remote.Edits, o.Resources, o.Plain
 	c.each(readTimeout, func(h *host) { h.result = c.callWithCatalog(h, r) })
 	if h.result.Exit != drift.ExitOK {
 		return nil, errors.New(strings.TrimSpace(text.FromHost(h.Name, h.result.Stderr)))

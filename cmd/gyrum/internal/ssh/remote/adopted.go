@@ -59,7 +59,7 @@ func StoreAdopted(dir string, r Request, reply *Reply, store *plugin.Store, rece
 
 	err = tryAdopted(r, tried, roles, store)
 	if err == nil {
-		err = receiver.store(dir, r.Host, sealed)
+		err = receiver.Store(dir, r.Host, sealed)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("nothing was written: %w", err)

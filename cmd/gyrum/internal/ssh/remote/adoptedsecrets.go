@@ -25,6 +25,16 @@ func (q *Request) isNewSecret(name string) bool {
 	return path.Dir(name) == q.secretsDir() && !slices.ContainsFunc(q.TakenSecrets, func(taken string) bool { return strings.EqualFold(taken, name) })
 }
 
+// TakeSecretName returns the first numbered file for a secret that is free, or that mayShare allows.
+func (q *Request) TakeSecretName(base string, mayShare func(name string) bool) string {
+	name := q.secretsDir() + "/" + base + ".age"
+	for n := 2; !q.isNewSecret(name) && !mayShare(name); n++ {
+		name = fmt.Sprintf("%s/%s-%d.age", q.secretsDir(), base, n)
+	}
+	q.TakenSecrets = append(q.TakenSecrets, name)
+	return name
+}
+
 // MoveSecrets makes an adopted role refer to new files in the catalog, and returns their names. It returns none unless the controller
 // asked for the secrets.
 func (q *Request) MoveSecrets(r *adopt.Role) (names []string) {
@@ -35,37 +45,45 @@ func (q *Request) MoveSecrets(r *adopt.Role) (names []string) {
 		q.Secrets = map[string][]byte{}
 	}
 	r.MoveSecrets(func(base string, value []byte) string {
-		name := q.secretsDir() + "/" + base + ".age"
-		isShared := func() bool {
+		name := q.TakeSecretName(base, func(name string) bool { // another role may have the same password
 			return slices.Contains(q.moved, name) && len(value) > 0 && bytes.Equal(q.Secrets[name], value)
-		} // another role has the same password
-		for n := 2; !q.isNewSecret(name) && !isShared(); n++ {
-			name = fmt.Sprintf("%s/%s-%d.age", q.secretsDir(), base, n)
-		}
-		names, q.TakenSecrets, q.Secrets[name] = append(names, name), append(q.TakenSecrets, name), value
+		})
+		names = append(names, name)
+		q.Secrets[name] = value
 		q.moved = append(q.moved, name)
 		return "age:" + name
 	})
 	return names
 }
 
-// WriteSecrets encrypts moved secrets for the controller's login. SSH encrypts the reply, but sudo may log it.
+// Seal encrypts a secret for the controller's login. SSH encrypts the reply, but sudo may log it.
+func (q *Request) Seal(value []byte) ([]byte, error) {
+	if q.SecretsTo == "" {
+		return nil, errors.New("you have no key for its new secret (--identity), or the file recipients lacks it")
+	}
+	to, err := age.ParseX25519Recipient(q.SecretsTo)
+	if err != nil {
+		return nil, err
+	}
+
+	var sealed bytes.Buffer
+	w, err := age.Encrypt(&sealed, to)
+	if err != nil {
+		return nil, err
+	}
+	_, err = w.Write(value)
+	err = errors.Join(err, w.Close())
+	return sealed.Bytes(), err
+}
+
+// WriteSecrets seals moved secrets, and writes them into a catalog.
 func (q *Request) WriteSecrets(root *os.Root, names []string) error {
 	for _, name := range names {
-		to, err := age.ParseX25519Recipient(q.SecretsTo)
-		if err != nil {
+		sealed, err := q.Seal(q.Secrets[name])
+		if err = errors.Join(err, root.MkdirAll(q.secretsDir(), 0o700)); err != nil {
 			return err
 		}
-		var sealed bytes.Buffer
-		w, err := age.Encrypt(&sealed, to)
-		if err != nil {
-			return err
-		}
-		_, err = w.Write(q.Secrets[name])
-		if err = errors.Join(err, w.Close(), root.MkdirAll(q.secretsDir(), 0o700)); err != nil {
-			return err
-		}
-		if err := root.WriteFile(name, sealed.Bytes(), 0o600); err != nil {
+		if err := root.WriteFile(name, sealed, 0o600); err != nil {
 			return err
 		}
 	}
@@ -96,17 +114,20 @@ func AskForSecrets(dir string, q *Request, id *secrets.Identity, user string) (*
 		return nil, err
 	}
 	q.SecretsTo = key.Recipient().String()
-	entries, _ := os.ReadDir(filepath.Join(dir, q.secretsDir())) // it may be missing, and store never replaces a file
+	entries, _ := os.ReadDir(filepath.Join(dir, q.secretsDir())) // it may be missing, and Store never replaces a file
 	for _, e := range entries {
 		q.TakenSecrets = append(q.TakenSecrets, q.secretsDir()+"/"+e.Name())
 	}
 	return &Receiver{key: key, person: id.As(user)}, nil
 }
 
-// store encrypts the secrets that a host returned for the catalog's recipients.
-func (r *Receiver) store(dir, host string, sealed map[string][]byte) error {
+// Store encrypts the secrets that a host returned for the catalog's recipients.
+func (r *Receiver) Store(dir, host string, sealed map[string][]byte) error {
 	if len(sealed) == 0 {
 		return nil
+	}
+	if r == nil {
+		return errors.New("the host returned a secret that was not asked for")
 	}
 	v, err := secrets.Open(dir, nil)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/host/machine"
 	"gyrum.ai/engine/updates"
+	"gyrum.ai/internal/manualedit"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -86,6 +87,16 @@ func (s *Session) edits(ctx context.Context) error {
 	found, err := keeping.Find(ctx, e, keeping.Options{Resources: s.Request.Edited, Plain: s.Request.Plain})
 	if err != nil {
 		return err
+	}
+
+	for i, edit := range found.Edits {
+		if edit.Secret == nil {
+			continue
+		}
+		edit.Secret.Value, err = s.Request.Seal(edit.Secret.Value)
+		if err != nil {
+			found.Edits[i] = manualedit.Edit{Resource: edit.Resource, Refusal: err.Error()}
+		}
 	}
 	return json.NewEncoder(s.Stdout).Encode(found)
 }

@@ -7,7 +7,6 @@ import (
 
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/fleet/view"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/manualedit"
@@ -27,15 +26,14 @@ func Edits(items []drift.Item) []drift.Item {
 	return slices.DeleteFunc(slices.Clone(items), isOther)
 }
 
-// keptTypes are the types whose edits adopt --drift keeps without adopt's discovery.
-var keptTypes = []string{"file", "directory", "symlink", "env", "line", "setting", "systemd_unit"}
-
 // cannotKeep reports whether an item shows that adopt --drift would refuse its edit.
 func cannotKeep(it drift.Item) bool {
-	declared := canonical.Members(it.Declared)
-	isSupported := slices.Contains(keptTypes, it.Resource.Type) || manualedit.DiscoveredFields(it.Resource.Type) != nil
-	isSecret := canonical.Members(declared.Get("content")).Get("secret_ref") != nil
-	return !isSupported || isSecret || declared.Text("state") == "absent" || it.Origin != origin.Host
+	d := manualedit.Difference{Type: it.Resource.Type, Declared: it.Declared, Observed: it.Observed,
+		Reason: it.Reason.Code}
+	for _, change := range it.Changes {
+		d.Changes = append(d.Changes, change.What)
+	}
+	return it.Origin != origin.Host || d.Obstacle() != nil
 }
 
 // Overwrites returns the sentences about the manual edits that a plan overwrites, or "" if there

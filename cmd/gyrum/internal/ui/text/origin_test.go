@@ -13,7 +13,20 @@ func TestDriftIsRecommendedOnlyForEditsThatItKeeps(t *testing.T) {
 		return drift.Item{Resource: drift.ResourceRef{Type: typ}, Declared: []byte(declared), Origin: from}
 	}
 	file := edit("file", `{"content":"a"}`, origin.Host)
-	for _, kept := range []drift.Item{file, edit("user", "{}", origin.Host), edit("systemd_unit", "{}", origin.Host)} {
+	changed := func(typ, field string) drift.Item {
+		it := edit(typ, `{"`+field+`":"a"}`, origin.Host)
+		it.Changes = []drift.Change{{What: field}}
+		return it
+	}
+	deleted := edit("user", "{}", origin.Host)
+	deleted.Reason.Code = "missing"
+
+	for _, kept := range []drift.Item{
+		file,
+		edit("systemd_unit", "{}", origin.Host),
+		edit("file", `{"content":{"secret_ref":"age:a.age"}}`, origin.Host),
+		changed("user", "password"),
+	} {
 		if got := Overwrites([]drift.Item{kept}, "", "keep"); !strings.HasSuffix(got, "To keep it, run: keep") {
 			t.Errorf("%s: %s", kept.Resource.Type, got)
 		}
@@ -25,7 +38,9 @@ func TestDriftIsRecommendedOnlyForEditsThatItKeeps(t *testing.T) {
 		edit("cron_job", "{}", origin.Host),
 		edit("file", "{}", origin.Both),
 		edit("file", `{"state":"absent"}`, origin.Host),
-		edit("file", `{"content":{"secret_ref":"age:a.age"}}`, origin.Host),
+		changed("user", "home"),
+		changed("mysql_user", "password"),
+		deleted,
 	} {
 		if got := Overwrites([]drift.Item{refused}, "", "keep"); got != "This plan overwrites 1 manual edit." {
 			t.Errorf("%s %s: %s", refused.Resource.Type, refused.Declared, got)
