@@ -1,15 +1,11 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -46,6 +42,9 @@ can confirm it in four ways:
 If the plan has changed since it was confirmed, apply changes nothing and shows the
 new plan. At the end it observes everything again.
 
+With --keep-edits, or the answer keep, the plan leaves out what only the host has changed,
+unless the catalog removes or revokes it. If both have changed a resource, nothing is applied.
+
 With undo_on: outage in catalog.yaml, or --undo-on outage, apply undoes a change that has
 brought down a running service, and exits 1. If that undo would be incomplete, downgrade a
 package or restore revoked access, it prints the reason and the command instead. With failure,
@@ -75,6 +74,7 @@ func (a *applyFlags) addAll(p *program, cmd *cobra.Command) {
 	a.diffFlags.add(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&a.DryRun, "dry-run", false, "do the same as check")
+	f.BoolVar(&a.Selection.KeepEdits, "keep-edits", false, "skip the resources that only the host has changed")
 	a.addConfirmation(cmd)
 	f.BoolVar(&a.Rename, "rename", false, "let a machine that was applied as another host take the name of this record")
 	a.addConfirmWithin(cmd)
@@ -248,6 +248,10 @@ func (p *program) change(cmd *cobra.Command, a *applyFlags) (err error) {
 		r.Config.Catalog = cmp.Or(remote.LastCatalog(p.flags.stateDir), p.flags.catalog) // for custom types
 	}
 	outcome, err := r.Do(cmd.Context(), a.Request)
+	if errors.Is(err, change.ErrKeepEdits) {
+		a.Selection.KeepEdits = true
+		outcome, err = r.Do(cmd.Context(), a.Request)
+	}
 	if r.Confirmer.Approval != "" { // nobody on a member of a hub is meant to undo it
 		return err
 	}
@@ -256,27 +260,4 @@ func (p *program) change(cmd *cobra.Command, a *applyFlags) (err error) {
 
 func (p *program) runner(o change.Observer) change.Runner {
 	return change.Runner{Config: p.config(), Confirmer: confirmer(p), Upgraded: upgraded, Observer: o, AlwaysPlan: p.flags.format.value == formatJSON}
-}
-
-// confirmAt asks a question at the controlling terminal. It works even if the standard streams are redirected. Only the full word yes
-// confirms. Ctrl-C is a no.
-func (p *program) confirmAt(ctx context.Context, question string) (bool, error) {
-	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
-	if err != nil {
-		return false, err
-	}
-	defer tty.Close()
-	fmt.Fprintf(tty, "\n%s Type yes to confirm: ", question)
-	line, err := exit.UntilStopped(ctx, func() (string, error) { return bufio.NewReader(tty).ReadString('\n') })
-	if ctx.Err() != nil {
-		fmt.Fprintln(tty)
-		return false, nil
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return false, fmt.Errorf("the answer could not be read: %w", err)
-	}
-	if err != nil {
-		fmt.Fprintln(tty)
-	}
-	return strings.TrimSpace(line) == "yes", nil
 }

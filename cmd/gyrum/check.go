@@ -134,6 +134,16 @@ func (p *program) check(cmd *cobra.Command, sel *selectionFlags, flags checkFlag
 	defer e.Close()
 	narrow(e.Privileges())
 	bar.Say("checking " + e.Target().Host)
+
+	var kept change.KeptEdits
+	applyCommand := p.commandLine("apply", e.Target().Host, append(sel.Arguments(), flags.applyWith...)...)
+	if sel.KeepEdits {
+		err = kept.FindHere(cmd.Context(), e, &sel.Selection)
+		if err != nil {
+			return err
+		}
+	}
+
 	report, err := checkAndRecord(cmd.Context(), e, engine.CheckOptions{Selection: sel.Plan(), Simulate: flags.speculate}, tape)
 	bar.Close()
 	if err != nil {
@@ -156,7 +166,8 @@ func (p *program) check(cmd *cobra.Command, sel *selectionFlags, flags checkFlag
 	if flags.save { // before the output, which may wait for its reader
 		unsaved = e.SaveCheck(fsys.System("/"), report, sel.Plan())
 	}
-	p.printPlan(cmd.Context(), e, sel, report, p.commandLine("apply", e.Target().Host, append(sel.Arguments(), flags.applyWith...)...))
+	p.printPlan(cmd.Context(), e, sel, report, applyCommand)
+	p.noteKept(kept)
 	if !p.flags.image {
 		p.noteLeftovers(cmd.Context(), e, len(sel.Only) == 0)
 	}
@@ -173,6 +184,13 @@ func (p *program) check(cmd *cobra.Command, sel *selectionFlags, flags checkFlag
 		return exit.With(drift.ExitError, nil)
 	}
 	return exit.For(report)
+}
+
+// noteKept names the manual edits that --keep-edits concerns.
+func (p *program) noteKept(kept change.KeptEdits) {
+	for line := range strings.Lines(kept.String()) {
+		p.tell("%s", strings.TrimSpace(line))
+	}
 }
 
 // noteLeftovers names the dropped access that still works. With all, a note on the other dropped resources follows.

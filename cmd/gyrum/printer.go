@@ -69,6 +69,7 @@ func (p *printer) Planned(o *change.Outcome) {
 	p.bar.Pause()
 	sel := p.selection(o)
 	p.printPlan(p.ctx, o.Engine, sel, o.Plan, p.repeat(o, sel))
+	p.noteKept(o.Kept)
 }
 
 // selection returns the flags that select the resources of an outcome.
@@ -84,6 +85,7 @@ func (p *printer) selection(o *change.Outcome) *selectionFlags {
 func (p *printer) ask(o *change.Outcome) (bool, error) {
 	p.bar.Pause()
 	p.printPlan(p.ctx, o.Engine, p.selection(o), o.Plan, "")
+	p.noteKept(o.Kept)
 	p.planWasShown = !p.flags.quiet
 	isOffered := o.Undoes != nil && p.request.Kind != change.Undo // after an outage
 	if p.request.ConfirmWithin > 0 && !isOffered {
@@ -99,7 +101,12 @@ func (p *printer) ask(o *change.Outcome) (bool, error) {
 	if p.notTheHost != "" {
 		question = "Change this machine, " + text.Clean(p.notTheHost) + ", as if it were " + text.Clean(o.Plan.Host)
 	}
-	return p.confirmAt(p.ctx, question+text.Removing(text.Removals(o.Plan.Items))+text.Overwriting(text.Edits(o.Plan.Items)))
+
+	confirm := p.confirmAt
+	if p.request.Kind == change.Apply && !isOffered && change.HasEditsToKeep(o.Plan.Items) {
+		confirm = p.confirmOrKeep
+	}
+	return confirm(p.ctx, question+text.Removing(text.Removals(o.Plan.Items))+text.Overwriting(text.Edits(o.Plan.Items)))
 }
 
 func (p *printer) Executed(o *change.Outcome, it drift.Item) {
@@ -138,6 +145,7 @@ func (p *printer) Finished(o *change.Outcome) {
 		return
 	}
 	p.print(o.Result.After, func() { p.printVerdict(o) })
+	p.noteKept(o.Kept)
 	if p.request.Kind == change.Apply && o.Undoes == nil && !p.flags.image {
 		p.noteLeftovers(p.ctx, o.Engine, false)
 	}

@@ -99,6 +99,7 @@ func (f *sshFlags) control(cmd *cobra.Command, p *program, do func(*controller.C
 	console.Detail.Terminal = term.IsTerminal(p.out.f)
 	if !console.JSON && term.IsTerminal(p.in) {
 		console.Ask = p.confirmAt
+		console.AskOrKeep = p.confirmOrKeep
 	}
 	return controller.Run(cmd.Context(), o, console, do)
 }

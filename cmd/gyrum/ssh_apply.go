@@ -45,6 +45,9 @@ of that plan, also with --auto-confirm, and refuses if its plan has changed. No 
 than --waves allows. By default, no further host starts after one has failed. With --max-failures 2,
 the rollout stops only at the third, unless a host fails in the first of several waves.
 
+With --keep-edits, or the answer keep, each plan leaves out what only its host has changed, unless
+the catalog removes or revokes it. A host on which both have changed a resource is left out.
+
 A host on which a change has failed goes first and alone, and must pass. If it cannot, for example
 because it is unreachable, other hosts get no change of the same resources without --retry-failed.
 apply also refuses to take back a change from a commit that your checkout lacks. Run git pull in

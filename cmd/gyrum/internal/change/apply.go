@@ -48,6 +48,12 @@ func (r *run) apply(ctx context.Context, c engine.Config) (failed error) {
 	if err := r.planImagesOfUndo(e); err != nil {
 		return err
 	}
+	if r.Selection.KeepEdits {
+		err = r.outcome.Kept.FindHere(ctx, e, &r.Selection)
+		if err != nil {
+			return err
+		}
+	}
 	if r.Rehearse {
 		if err := r.refuse(); err != nil && !r.DryRun { // the copy would refuse too
 			return r.notBegun(ctx, e, err)

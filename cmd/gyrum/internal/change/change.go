@@ -104,6 +104,8 @@ type Outcome struct {
 	Pending string
 	// Projects, unless empty, has the only Compose projects that this undo reverts.
 	Projects []string
+	// Kept has the manual edits that an apply leaves out.
+	Kept KeptEdits
 	// Login is set if a request of gyrum ssh has changed the host.
 	Login *LoginReport
 	// Undone is set if the run to confirm or reject had been undone already.

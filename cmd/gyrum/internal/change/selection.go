@@ -12,7 +12,11 @@ import (
 )
 
 // Selection names resources as the flags of check and apply do.
-type Selection struct{ Only, Skip, Ignore, Rerun []string }
+type Selection struct {
+	Only, Skip, Ignore, Rerun []string
+	// KeepEdits also skips what only the host has changed, once KeptEdits.Find has found it.
+	KeepEdits bool
+}
 
 // Terms splits lists of roles and types, such as nginx,docker. An id may have a comma itself.
 func Terms(given []string) []string {
@@ -50,6 +54,9 @@ func (s Selection) Arguments() []string {
 	}
 	for _, v := range s.Rerun {
 		args = append(args, "--rerun="+v)
+	}
+	if s.KeepEdits {
+		args = append(args, "--keep-edits")
 	}
 	return args
 }

@@ -150,6 +150,8 @@ type result struct {
 	Dropped []string `json:"dropped,omitempty"`
 	// DroppedAccess lists the dropped keys, accounts, memberships and grants that still work, and the dropped units that still run.
 	DroppedAccess []leftover.Access `json:"dropped_access,omitempty"`
+	// KeptEdits lists the resources that --keep-edits has left out.
+	KeptEdits []string `json:"kept_edits,omitempty"`
 }
 
 // maxDocuments is the most that a local command prints: the two reports of an apply, and those of its undo.
@@ -161,6 +163,7 @@ func (c *Controller) finish(plan *jointPlan) error {
 	results, codes := []result{}, map[int]bool{}
 	for _, h := range c.hosts {
 		r := result{Host: h.Name, ExitCode: h.result.Exit, Output: []any{}, Messages: h.result.Stderr, Earlier: h.earlier()}
+		r.KeptEdits = h.kept.IDs
 		if h.planned != nil {
 			r.Dropped, r.DroppedAccess = h.planned.Dropped, h.planned.DroppedAccess
 		}

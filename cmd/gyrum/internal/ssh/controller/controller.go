@@ -74,6 +74,8 @@ type Console struct {
 	Rows func() int
 	// Ask is nil if nobody can be asked.
 	Ask func(ctx context.Context, question string) (bool, error)
+	// AskOrKeep, unless nil, is Ask with a second answer, for which it returns change.ErrKeepEdits.
+	AskOrKeep func(ctx context.Context, question string) (bool, error)
 }
 
 // Controller is one run of a command.

@@ -29,6 +29,8 @@ type host struct {
 	findings []catalog.Finding
 	// selection has the terms that exist on this host.
 	selection change.Selection
+	// kept has the manual edits that the selection skips for --keep-edits.
+	kept change.KeptEdits
 	// undecrypted lists the age secrets that the controller has no key for.
 	undecrypted []string
 	// schedule is how often the host should check itself.

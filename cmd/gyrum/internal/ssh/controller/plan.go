@@ -64,7 +64,7 @@ func (c *Controller) checkHosts(words string, q change.Request, flags []string) 
 		r.Rename, r.ListLost = q.Rename, q.ConfirmWithin > 0 || q.UndoOnFailure
 		r.Keep, r.Unconfirmed = q.Kind != "", !q.UndoOnFailure // the undo after a soak comes later
 		r.Ledger.Position = q.Kind != ""
-		h.setPlan(h.verified(c.callAndReview(h, r, c.callWithCatalog)))
+		h.makePlan(q.Selection.KeepEdits, func() *remote.Reply { return c.callAndReview(h, r, c.callWithCatalog) })
 		c.markFailed(h, q.Kind == "")
 		c.protect(h, q)
 		if q.Kind == change.Apply {
@@ -78,6 +78,23 @@ func (c *Controller) checkHosts(words string, q change.Request, flags []string) 
 	// A host without a plan might match, so it stays and is reported.
 	c.hosts = slices.DeleteFunc(c.hosts, func(h *host) bool { return h.planned.Plan != nil && !observed.Match(&h.Host, time.Now()) })
 	return c.showPlan(q), nil
+}
+
+// makePlan sets the plan of a host from a check, which is repeated without the edits that are kept.
+func (h *host) makePlan(keepEdits bool, call func() *remote.Reply) {
+	if !keepEdits {
+		h.setPlan(h.verified(call()))
+		return
+	}
+
+	conflict := h.kept.Find(&h.selection, func() (*drift.Report, error) {
+		h.setPlan(h.verified(call()))
+		return h.planned.Plan, nil
+	})
+	if conflict != nil {
+		h.kept = change.KeptEdits{}
+		h.setPlan(remote.Failure(conflict))
+	}
 }
 
 // verified returns the reply of a check, or a failure if it does not answer the question.
@@ -224,6 +241,7 @@ func (c *Controller) showPlan(q change.Request) *jointPlan {
 	})
 	c.noteLeftovers()
 	c.noteEdits(p)
+	c.noteKept()
 	return p
 }
 
@@ -281,4 +299,11 @@ func (c *Controller) noteEdits(p *jointPlan) {
 	keep := c.command(text.OneHost(hosts), "adopt", "--drift")
 	sentences := text.Overwrites(edits, text.Hosts(hosts, c.Verbose), keep)
 	fmt.Fprint(c.Out, "\n"+c.Style.Advice(sentences))
+}
+
+// noteKept names the manual edits that --keep-edits concerns.
+func (c *Controller) noteKept() {
+	for _, h := range c.hosts {
+		fmt.Fprint(c.Err, c.Style.WrappedFromHost(h.Name, h.kept.String()))
+	}
 }

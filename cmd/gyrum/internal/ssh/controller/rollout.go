@@ -38,7 +38,16 @@ func (c *Controller) Apply(words string, q change.Request, r Rollout) error {
 		h.reply = c.callWithCatalog(h, job)
 		c.logInAgain(h, q)
 	}
-	return c.rollOut(plan, q, r, steps{change: apply, judge: c.askForVerdict})
+	err = c.rollOut(plan, q, r, steps{change: apply, judge: c.askForVerdict})
+	if !errors.Is(err, change.ErrKeepEdits) {
+		return err
+	}
+
+	c.disconnect()
+	c.hosts = nil
+	c.awaited = nil
+	q.Selection.KeepEdits = true
+	return c.Apply(words, q, r)
 }
 
 // job returns the request that executes the plan which the host has shown.
@@ -85,7 +94,11 @@ func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves [][]stri
 		question += ", " + text.Hosts(waves[0], false) + " first"
 	}
 	edits, _ := c.edits(plan)
-	yes, err := c.Ask(c.ctx, question+text.Removing(c.removals(plan))+text.Overwriting(edits))
+	ask := c.Ask
+	if c.AskOrKeep != nil && q.Kind == change.Apply && change.HasEditsToKeep(edits) {
+		ask = c.AskOrKeep
+	}
+	yes, err := ask(c.ctx, question+text.Removing(c.removals(plan))+text.Overwriting(edits))
 	if err == nil && !yes {
 		return errors.New("the plan was not confirmed")
 	}
@@ -123,6 +136,9 @@ func (c *Controller) rollOut(plan *jointPlan, q change.Request, r Rollout, do st
 	}
 	c.shareRecords(planned)
 	if len(c.hostsAt(uninvolved)) < len(c.hosts) {
+		if !c.JSON {
+			c.noteKept()
+		}
 		c.printSummary(plan, q)
 	}
 	err = c.finishRollout(plan, q.Kind)
