@@ -328,8 +328,10 @@ func (u *upgrade) judgeDatabases() error {
 		version, name := fields[0], fields[1]
 		if u.isGone("postgresql-"+version) || strings.Contains(line, "binaries_missing") {
 			u.decide(Decision{Kind: OldDatabase, Subject: version + "/" + name,
-				Text:   fmt.Sprintf("the PostgreSQL cluster %s/%s stays on version %[1]s, which %[3]s does not update", version, name, u.to),
-				Advice: fmt.Sprintf("After the upgrade, back it up and run pg_upgradecluster %s %s.", version, name)})
+				Text: fmt.Sprintf("the PostgreSQL cluster %s/%s stays on version %[1]s, which %[3]s does not update", version, name, u.to),
+				Advice: fmt.Sprintf("After the upgrade, back it up, run pg_upgradecluster %s %s, "+
+					"and before the next apply replace its resources in the catalog, as docs/patching.md shows.",
+					version, name)})
 		}
 	}
 	return err
