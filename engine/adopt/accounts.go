@@ -37,6 +37,8 @@ type accounts struct {
 	scripts []map[string]bool
 	// hashes has the passwords that are set, by user.
 	hashes map[string]string
+	// baseShells has the shells that Debian gives its own users.
+	baseShells map[string]string
 	// expiry has the dates on which accounts expire, by user.
 	expiry map[string]string
 	// hasNetworkGroups is set if a directory server can add users to groups.
@@ -83,7 +85,9 @@ func (m *Machine) readAccounts() {
 	groups, _ := os.ReadFile(m.host.path("/usr/share/base-passwd/group.master"))
 	baseUsers, _ := passwd.ParseUsers(string(users))
 	baseGroups, _ := passwd.ParseGroups(string(groups))
+	a.baseShells = map[string]string{}
 	for _, u := range baseUsers {
+		a.baseShells[u.Name] = u.Shell
 		a.packaged[u.Name] = true
 	}
 	for _, g := range baseGroups {

@@ -105,6 +105,24 @@ func TestWithoutTheLogAPackageFollowsTheProviderOfItsNeed(t *testing.T) {
 		"  - {type: package, name: nginx}\n  - {type: package, name: alpha}\n")
 }
 
+func TestChangedShellsAndLocalDiversionsAreListed(t *testing.T) {
+	m := serverWithHistory(t, map[string]string{
+		"/usr/share/base-passwd/passwd.master": "root:*:0:0::/root:/bin/bash\nwww-data:*:33:33::/:/usr/sbin/nologin\n",
+		"/etc/passwd": "root:x:0:0::/root:/bin/bash\nwww-data:x:33:33::/:/bin/bash\n" +
+			"alpha:x:101:101::/:/bin/sh\nnginx:x:102:102::/:/bin/bash\n",
+		"/var/lib/dpkg/info/alpha.postinst": "adduser --system alpha\n",
+		"/var/lib/dpkg/info/nginx.postinst": "adduser --system --shell /bin/bash nginx\n",
+		"/var/lib/dpkg/diversions":          "/bin/sh\n/bin/sh.distrib\ndash\n/usr/bin/a\n/usr/bin/a.distrib\n:\n",
+	})
+
+	var listed strings.Builder
+	for _, o := range adoptAll(t, m, Declared{}).Omitted {
+		listed.WriteString(o.What + "\n")
+	}
+	expectParts(t, listed.String(), "/bin/bash of the user www-data", "/bin/sh of the user alpha",
+		"the diversion of /usr/bin/a\n", "!user root", "!user nginx", "!diversion of /bin/sh")
+}
+
 func TestAPackageWithADatabaseFollowsItsServer(t *testing.T) {
 	m := serverWithHistory(t, nil)
 	m.packages["tree"].Depends = []string{"dbconfig-common"}

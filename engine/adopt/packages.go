@@ -148,6 +148,14 @@ func (m *Machine) ownersOf(path string) []*pkg {
 
 var inUsr = lazy.Regexp(`^/(s?bin|lib\w*)(/|$)`)
 
+// listDiversions lists the files that someone has moved out of a package's way.
+func (p *proposal) listDiversions() {
+	for _, path := range (pkgdb.Dpkg{Root: p.m.host.Root}).LocalDiversions() {
+		r := p.role(roleSystem, systemText)
+		r.omit("the diversion of "+path, Unsupported, "declare a command that runs dpkg-divert")
+	}
+}
+
 // wanted returns the packages that somebody installed for themselves, sorted. Those that only other packages need are left out,
 // unless keep says that something of them was changed.
 func (m *Machine) wanted(keep func(*pkg) bool) []*pkg {

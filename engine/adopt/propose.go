@@ -133,6 +133,7 @@ func (m *Machine) Survey(known Declared) *Survey {
 	p.linkProjects()
 	p.listLeftovers()
 	p.listEditedGenerated()
+	p.listDiversions()
 	return p.survey(p.finished())
 }
 

@@ -35,6 +35,26 @@ func (p *proposal) users() {
 	p.rootKeys(r)
 	p.memberships(r)
 	p.assignedIDs(r)
+	p.listChangedShells(r)
+}
+
+// listChangedShells lists the accounts of Debian and of packages that someone has given a shell.
+func (p *proposal) listChangedShells(r *Role) {
+	a := &p.m.accounts
+	for _, u := range a.users {
+		original, isBase := a.baseShells[u.name]
+		isGiven := func(words map[string]bool) bool { return words[u.name] && words[u.shell] }
+		admitsLogins := !strings.HasSuffix(u.shell, "/nologin") && !strings.HasSuffix(u.shell, "/false")
+		isChanged := isBase && u.shell != original
+		if a.makers[u.name] != nil {
+			isChanged = admitsLogins && !slices.ContainsFunc(a.scripts, isGiven)
+		}
+
+		isDeclared := p.has("user:"+u.name) || p.declarer("user:"+u.name) != nil
+		if isChanged && !isDeclared {
+			r.omit("the shell "+u.shell+" of the user "+u.name, Skipped, "declare that user with this shell")
+		}
+	}
 }
 
 // assignedIDs lists the numeric ids that the role leaves to each host.

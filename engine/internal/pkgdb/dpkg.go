@@ -26,6 +26,18 @@ func (d Dpkg) Path(name string) string {
 	return filepath.Join(d.Root, cmp.Or(os.Getenv("DPKG_ADMINDIR"), "/var/lib/dpkg"), name)
 }
 
+// LocalDiversions returns the paths that an administrator has diverted.
+func (d Dpkg) LocalDiversions() (paths []string) {
+	raw, _ := os.ReadFile(d.Path("diversions")) // a host without any may lack the file
+	for entry := range slices.Chunk(strings.Split(string(raw), "\n"), 3) {
+		const noPackage = ":"
+		if len(entry) == 3 && entry[2] == noPackage {
+			paths = append(paths, entry[0])
+		}
+	}
+	return paths
+}
+
 func (d Dpkg) Installed() ([]Package, error) { return d.inState("installed") }
 
 func (d Dpkg) Removed() []Package {
