@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"gyrum.ai/engine/drift"
@@ -15,60 +14,72 @@ import (
 	"gyrum.ai/internal/certfile"
 )
 
-// guardCertificates is like plan.Options.Guard. It refuses to replace a valid certificate with an
-// expired one, and to replace the key of that valid certificate.
+// guardCertificates is like plan.Options.Guard. It refuses to replace a valid certificate whose
+// declaration has expired, and to replace its key, even if the selection leaves the certificate out.
 func (e *Engine) guardCertificates(ctx context.Context, actions map[string]drift.Verb) (ids []string, why string) {
-	var reasons, protected []string
-	pairs := map[string]string{}
+	replaced := map[string][]string{} // by certfile.Pair
 	for _, id := range slices.Sorted(maps.Keys(actions)) {
 		r, _ := e.Resource(id)
-		if actions[id] != drift.Write || !declaresContent(&r) {
-			continue
-		}
-
-		raw := e.smallFile(r.Text("path"))
-		pairs[id] = certfile.Pair(raw)
-		present := certfile.OfServer(raw)
-		if present == nil || e.now().After(present.NotAfter) {
-			continue
-		}
-
-		expired := e.expiredCertificate(ctx, &r)
-		if expired != nil {
-			ids = append(ids, id)
-			protected = append(protected, pairs[id])
-			const reason = "the catalog's certificate for %s expired on %s, and the host's is valid"
-			reasons = append(reasons, fmt.Sprintf(reason, r.Text("path"), expired.NotAfter.Format(time.DateOnly)))
+		if actions[id] == drift.Write && declaresContent(&r) {
+			pair := certfile.Pair(e.smallFile(r.Text("path")))
+			replaced[pair] = append(replaced[pair], id)
 		}
 	}
-	if len(ids) == 0 {
+	delete(replaced, "")
+	if len(replaced) == 0 {
 		return nil, ""
 	}
 
-	for id, pair := range pairs {
-		if pair != "" && slices.Contains(protected, pair) {
-			ids = append(ids, id)
+	for i := range e.target.Resources {
+		r := &e.target.Resources[i]
+		if !declaresContent(r) {
+			continue
+		}
+		raw := e.smallFile(r.Text("path"))
+		protected := replaced[certfile.Pair(raw)]
+		if len(protected) == 0 || !e.isValidCertificate(raw) {
+			continue
+		}
+
+		expired := e.expiredCertificate(ctx, r)
+		if expired != nil {
+			ids = append(ids, protected...)
+			why += fmt.Sprintf("the catalog's certificate for %s expired on %s, and the host's is valid; ",
+				r.Text("path"), expired.NotAfter.Format(time.DateOnly))
 		}
 	}
-	const advice = "; renew the catalog's, or add once: true to the certificate and its key if the host renews them"
-	return ids, strings.Join(reasons, "; ") + advice
+	if why == "" {
+		return nil, ""
+	}
+	return ids, why + "renew the catalog's, or add once: true to the certificate and its key if the host renews them"
 }
 
-// certificateWarnings returns the warning about a step that writes an expired certificate.
+func (e *Engine) isValidCertificate(raw []byte) bool {
+	certificate := certfile.OfServer(raw)
+	return certificate != nil && e.now().Before(certificate.NotAfter)
+}
+
+// certificateWarnings returns the warning about a step that creates an expired certificate, or about
+// a certificate with once: true that the host has replaced with something else.
 func (e *Engine) certificateWarnings(ctx context.Context, s *plan.Step) []drift.Reason {
 	r := &s.Resource
-	mayBeCertificate := r.Enables("once") || certfile.HasUsualName(r.Text("path"))
-	if !s.Acts() || s.Decision.Verb != drift.Write || !mayBeCertificate {
+	writes := s.Acts() && s.Decision.Verb == drift.Write
+	isLookedAt := r.Enables("once") || writes && certfile.HasUsualName(r.Text("path"))
+	if !isLookedAt || certfile.First(e.smallContent(ctx, r)) == nil {
 		return nil
 	}
 
+	raw := e.smallFile(r.Text("path"))
 	expired := e.expiredCertificate(ctx, r)
-	if expired == nil {
-		return nil
+	switch {
+	case writes && expired != nil && !e.isValidCertificate(raw):
+		text := "this certificate expired on " + expired.NotAfter.Format(time.DateOnly) +
+			"; restore or renew it afterwards, and reload the services that use it"
+		return []drift.Reason{{Code: "certificate-expired", Text: text}}
+	case !writes && raw != nil && certfile.First(raw) == nil:
+		return []drift.Reason{{Code: "certificate-lost", Text: "it no longer has a certificate; restore or renew it"}}
 	}
-	text := "this certificate expired on " + expired.NotAfter.Format(time.DateOnly) +
-		"; restore or renew it afterwards, and reload the services that use it"
-	return []drift.Reason{{Code: "certificate-expired", Text: text}}
+	return nil
 }
 
 // expiredCertificate returns the certificate that a resource declares if it has expired, or nil.
@@ -102,6 +113,9 @@ func (e *Engine) smallFile(path string) []byte {
 		return nil
 	}
 
-	raw, _ := tree.Read(real, certfile.MaxSize)
-	return raw
+	raw, err := tree.Read(real, certfile.MaxSize)
+	if err != nil {
+		return nil
+	}
+	return append([]byte{}, raw...) // an empty file is not nil
 }

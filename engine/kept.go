@@ -34,7 +34,7 @@ func (e *Engine) onceWarnings(ctx context.Context, s *plan.Step) []drift.Reason 
 	}
 
 	const text = "its content has changed in the catalog, but the host will not get it, because of once: true; " +
-		"to write it, delete the file on the host"
+		"to overwrite the host's file, apply once without that field"
 	return []drift.Reason{{Code: "once-changed", Text: text}}
 }
 

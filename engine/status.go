@@ -18,7 +18,8 @@ import (
 // rememberApply records an apply in the host's status. An apply of some resources can make a restart or a command due that it does not
 // cover. These are recorded too, or the status would keep calling them in sync.
 func (e *Engine) rememberApply(ctx context.Context, system fsys.FS, run status.Run, result *apply.Result, selection plan.Selection) error {
-	if e.config.Partial || result.Interrupted || len(result.Executed.Items) == 0 {
+	isIdle := len(result.Executed.Items) == 0 && len(selection.Skip) == 0
+	if e.config.Partial || result.Interrupted || isIdle {
 		return e.remember(system, run, result.After, selection, true)
 	}
 	checked, whole := e.checked(selection)
@@ -33,14 +34,15 @@ func (e *Engine) rememberApply(ctx context.Context, system fsys.FS, run status.R
 	return errors.Join(err, status.Record(system, e.StateDir(), run, &report, checked, whole, true), e.rememberAccess(system))
 }
 
-// dueOutside returns the drift of the resources that react to inputs and that a selection omits.
+// dueOutside returns the drift of the resources that a selection omits, as far as they react to
+// inputs or are skipped by their ids, as kept edits are.
 func (e *Engine) dueOutside(ctx context.Context, selection plan.Selection) ([]drift.Item, error) {
 	omitted, keeps := plan.Selection{Ignore: selection.Ignore}, selection.Keeper()
 	for _, r := range e.target.Resources {
 		if keeps(r) {
 			continue
 		}
-		if r.Traits().OwnsA(drift.Unit) || r.Field("run_on") != nil {
+		if r.Traits().OwnsA(drift.Unit) || r.Field("run_on") != nil || slices.Contains(selection.Skip, r.ID) {
 			omitted.Only = append(omitted.Only, r.ID)
 		}
 	}

@@ -27,5 +27,5 @@ func (f *adoptedFile) leaveToCertbot(issued map[string]bool) {
 	}
 
 	f.resource.Set("once", true)
-	f.role.omit(f.path, Data, "it is a copy from /etc/letsencrypt, and the catalog's will expire")
+	f.role.omit(f.path, Data, "it is a copy from /etc/letsencrypt, so the version in its role will expire")
 }

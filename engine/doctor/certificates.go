@@ -70,9 +70,16 @@ func endOf(certificate *x509.Certificate, now time.Time) string {
 	return verdict.ExpiresSoon
 }
 
-// presentedCertificates finds services that present an expiring certificate although their
-// configuration leads to a later one.
-func presentedCertificates(ctx context.Context, m Machine) (found []Finding) {
+// presentedCertificates finds services that present an expiring certificate although it was renewed,
+// or an expired one that is not among the findings so far.
+func presentedCertificates(ctx context.Context, m Machine, known []Finding) (found []Finding) {
+	var reported []*x509.Certificate
+	for _, f := range known {
+		if f.Kind == verdict.Certificate {
+			reported = append(reported, certfile.First(readCertificates(f.Subject)))
+		}
+	}
+
 	disk := services.Disk("/")
 	for _, service := range services.Installed(disk) {
 		if service.Unit == "" || len(service.Loads) == 0 {
@@ -84,7 +91,8 @@ func presentedCertificates(ctx context.Context, m Machine) (found []Finding) {
 			continue
 		}
 
-		s := &tlsService{Service: service, addresses: addresses, onDisk: map[string]*x509.Certificate{}, now: m.Now}
+		s := &tlsService{Service: service, addresses: addresses, onDisk: map[string]*x509.Certificate{}, now: m.Now,
+			reported: reported}
 		for _, pattern := range configuration.Loaded {
 			for _, file := range disk.Glob(pattern) {
 				certificate := certfile.OfServer(disk.Read(file))
@@ -126,6 +134,8 @@ type tlsService struct {
 	addresses []netip.AddrPort
 	onDisk    map[string]*x509.Certificate
 	now       time.Time
+	// reported has the certificates about which there is a finding.
+	reported []*x509.Certificate
 }
 
 // examine asks for the first name of each certificate.
@@ -142,17 +152,13 @@ func (s *tlsService) examine(ctx context.Context) (found []Finding) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for _, name := range slices.Sorted(maps.Keys(latest)) {
-		finding, ok := s.examineName(ctx, name, latest[name])
-		if ok {
-			found = append(found, finding)
-		}
+		found = append(found, s.examineName(ctx, name, latest[name])...)
 	}
 	return found
 }
 
-// examineName reports whether there is a finding about the certificate for a name.
-func (s *tlsService) examineName(ctx context.Context, name, file string) (Finding, bool) {
-	f := Finding{Kind: verdict.Certificate, Subject: file}
+// examineName returns the findings about what the service presents for the name of a file's certificate.
+func (s *tlsService) examineName(ctx context.Context, name, file string) (found []Finding) {
 	for _, address := range s.addresses {
 		argv := []string{"openssl", "s_client", "-connect", address.String()}
 		if name != "" {
@@ -163,22 +169,53 @@ func (s *tlsService) examineName(ctx context.Context, name, file string) (Findin
 		printed, err := tool.Output(ctx, toolTime, argv...)
 		presented := certfile.First([]byte(printed))
 		isUnanswered := presented == nil && err != nil && tool.FailureOf(err) != tool.Exited
-		if isUnanswered {
-			f.What = fmt.Sprintf("it is unknown whether %s has loaded the certificate %s: %v", s.Unit, file, err)
-			f.Next = strings.Join(argv, " ")
-			return f, !s.hasStartedSince(ctx, file)
+		if isUnanswered && !s.hasStartedSince(ctx, file) {
+			return append(found, Finding{Kind: verdict.Certificate, Subject: file, Next: strings.Join(argv, " "),
+				What: fmt.Sprintf("it is unknown whether %s has loaded the certificate %s: %v", s.Unit, file, err)})
 		}
 
-		f.Aspect = endOf(presented, s.now)
-		wasRenewed := f.Aspect != "" && presented.NotAfter.Before(s.onDisk[file].NotAfter)
-		if wasRenewed && !slices.ContainsFunc(slices.Collect(maps.Values(s.onDisk)), presented.Equal) {
-			f.What = fmt.Sprintf("%s was renewed, but port %d of %s still presents a certificate that %s %s",
-				file, address.Port(), s.Unit, f.Aspect, presented.NotAfter.Format(time.DateOnly))
+		ends := endOf(presented, s.now)
+		if ends == "" || slices.ContainsFunc(s.reported, presented.Equal) {
+			continue
+		}
+		f := Finding{Kind: verdict.Certificate, Subject: s.renewalOf(presented), Aspect: ends}
+		presents := fmt.Sprintf("port %d of %s still presents a certificate that %s %s", address.Port(), s.Unit, ends,
+			presented.NotAfter.Format(time.DateOnly))
+		switch {
+		case f.Subject != "":
+			f.What = f.Subject + " was renewed, but " + presents
 			f.Next = fmt.Sprintf("systemctl %s %s", s.Load, s.Unit)
-			return f, true
+		case ends == verdict.ExpiresSoon: // it may be a short-lived one
+			continue
+		default:
+			f.Subject = presented.Subject.String()
+			f.What = presents + ", for " + f.Subject
+			f.Next = strings.Join(argv, " ")
+		}
+
+		s.reported = append(s.reported, presented)
+		found = append(found, f)
+	}
+	return found
+}
+
+// renewalOf returns the file with a later certificate for the same subject or name. It returns "" if
+// there is none, or if the configuration still leads to the presented one.
+func (s *tlsService) renewalOf(presented *x509.Certificate) (renewal string) {
+	for _, file := range slices.Sorted(maps.Keys(s.onDisk)) {
+		other := s.onDisk[file]
+		sharesName := slices.ContainsFunc(other.DNSNames, func(name string) bool {
+			return slices.Contains(presented.DNSNames, name)
+		})
+		isForSame := sharesName || other.Subject.CommonName == presented.Subject.CommonName
+		switch {
+		case other.Equal(presented):
+			return ""
+		case isForSame && other.NotAfter.After(presented.NotAfter):
+			renewal = file
 		}
 	}
-	return f, false
+	return renewal
 }
 
 // hasStartedSince reports whether the service is known to be younger than a file.

@@ -66,7 +66,7 @@ func Examine(ctx context.Context, m Machine) []Finding {
 	found = append(found, down(ctx, m, surveyed.states)...)
 	found = append(found, brokenContainers(ctx, m)...)
 	found = append(found, jobs(ctx, m)...)
-	found = append(found, presentedCertificates(ctx, m)...)
+	found = append(found, presentedCertificates(ctx, m, found)...)
 	found = append(found, stalledLists(ctx, m)...)
 	var logged []*verdict.Finding
 	for _, f := range found {

@@ -2,6 +2,8 @@ package pkgdb
 
 import (
 	"bytes"
+	"fmt"
+	"net/url"
 	"os"
 	"path"
 	"path/filepath"
@@ -47,11 +49,13 @@ func (d Dpkg) StalledLists(run Run, now time.Time) (problems []string) {
 		release, hasList := releases[list]
 		suite := path.Base(path.Dir(uri))
 		isSecurity := release.Security() || NamesSecurity(suite)
-		if !isSecurity || hasList && current.After(due) {
-			continue
+		why := ""
+		switch {
+		case isSecurity && !hasList:
+			why = "apt has none"
+		case isSecurity && current.Before(due):
+			why = d.whyStalled(run, uri, list, release, now, due)
 		}
-
-		why := d.whyStalled(run, uri, list, release, now, due)
 		if why != "" {
 			problems = append(problems, "the package lists of "+suite+" have stopped arriving: "+why)
 		}
@@ -59,31 +63,21 @@ func (d Dpkg) StalledLists(run Run, now time.Time) (problems []string) {
 	return problems
 }
 
-// whyStalled returns "" if an old or missing list is as current as can be expected. Before due, apt
+// whyStalled returns "" if an old list is as current as can be expected. Before due, apt
 // should have made an attempt.
 func (d Dpkg) whyStalled(run Run, uri, list string, release Release, now, due time.Time) string {
 	until := release.validUntil()
 	hasExpired := !until.IsZero() && until.Before(now)
-	expired := "they expired on " + until.UTC().Format(time.DateOnly)
-	hasCredentials := strings.Contains(uri, "@") // every user can read a command line
-	switch {
-	case hasCredentials && hasExpired:
-		return expired
-	case hasCredentials:
-		return ""
-	}
 
 	published, publishedAt := download(run, uri)
-	local, _ := os.ReadFile(list) // it may be missing
+	local, _ := os.ReadFile(list) // releases has just read it
 	attempt := modified(filepath.Join(d.Root, attemptStamp))
 	wasMissed := attempt.Before(due) || attempt.After(publishedAt) || hasExpired && attempt.After(until)
 	switch {
 	case published == nil:
 		return "the repository cannot be reached"
-	case local == nil: // the source may be new
-		return ""
 	case bytes.Equal(local, published) && hasExpired:
-		return expired + ", and the repository has no later ones"
+		return "they expired on " + until.UTC().Format(time.DateOnly) + ", and the repository has no later ones"
 	case !bytes.Equal(local, published) && wasMissed:
 		return "those of " + modified(list).UTC().Format(time.DateOnly) + " are not the repository's latest"
 	}
@@ -99,7 +93,18 @@ func download(run Run, uri string) (content []byte, published time.Time) {
 	defer os.RemoveAll(dir)
 
 	file := filepath.Join(dir, "Release")
-	run("/usr/lib/apt/apt-helper", "download-file", uri, file)
+	argv := []string{"/usr/lib/apt/apt-helper", "download-file", uri, file}
+	parsed, err := url.Parse(uri)
+	if err == nil && parsed.User != nil { // every user can read a command line
+		password, _ := parsed.User.Password()
+		login := fmt.Sprintf("machine %s://%s login %s password %s\n", parsed.Scheme, parsed.Host,
+			parsed.User.Username(), password)
+		_ = os.WriteFile(dir+"/auth.conf", []byte(login), 0o600) // without it, the download fails
+		parsed.User = nil
+		argv = []string{argv[0], "-o", "Dir::Etc::netrc=" + dir + "/auth.conf", "download-file", parsed.String(), file}
+	}
+
+	run(argv...)
 	content, _ = os.ReadFile(file)
 	return content, modified(file)
 }

@@ -34,8 +34,7 @@ func TestStalledListsAreToldFromAQuietRepository(t *testing.T) {
 		"refused and expired": {local: expiring, remote: newer, list: 40, attempt: 1, want: "latest"},
 		"no runs":             {local: old, remote: newer, list: 40, attempt: 40, want: "latest"},
 		"frozen mirror":       {local: expiring, remote: expiring, list: 40, want: "expired on 2021-01-02"},
-		"new source":          {remote: old},
-		"never arrived":       {want: "cannot be reached"},
+		"never arrived":       {remote: old, want: "apt has none"},
 	} {
 		d := Dpkg{Root: t.TempDir()}
 		now := time.Now()
@@ -59,10 +58,13 @@ func TestStalledListsAreToldFromAQuietRepository(t *testing.T) {
 				return cmp.Or(c.settings, "interval='1'")
 			case "apt-get":
 				return "'http://a/dists/x/InRelease' a_dists_x_InRelease 0 \n" +
-					"'http://a/dists/x-security/InRelease' a_dists_x-security_InRelease 0 \n"
+					"'http://me:token@a/dists/x-security/InRelease' a_dists_x-security_InRelease 0 \n"
+			}
+			if strings.Contains(strings.Join(argv, " "), "token") {
+				t.Errorf("the password is in %q", argv)
 			}
 			if c.remote != "" {
-				write(argv[3], c.remote, c.remoteDate)
+				write(argv[len(argv)-1], c.remote, c.remoteDate)
 			}
 			return ""
 		}

@@ -31,7 +31,7 @@ echo bob:first-password | chpasswd
 runuser -u carl -- install -D -m 600 /etc/ssh/keys /home/carl/.ssh/authorized_keys
 
 echo 'APT::Periodic::Update-Package-Lists "1";' >/etc/apt/apt.conf.d/20periodic
-echo 'deb [trusted=yes] http://127.0.0.1:3142 old-security main' >/etc/apt/sources.list.d/security.list
+echo 'deb [trusted=yes] http://me:token@127.0.0.1:3142 old-security main' >/etc/apt/sources.list.d/security.list
 apt-get update -qq
 systemctl mask -q --now systemd-timedated`
 
@@ -83,7 +83,10 @@ func TestTheFirstYearOfAnAdoptedServer(t *testing.T) {
 
 func (y *firstYear) serveRepository(w http.ResponseWriter, r *http.Request) {
 	published := time.Now().AddDate(0, 0, -40).Truncate(24 * time.Hour)
+	_, password, _ := r.BasicAuth()
 	switch {
+	case password != "token":
+		http.Error(w, "who?", http.StatusUnauthorized)
 	case y.isRepositoryGone.Load():
 		http.Error(w, "gone", http.StatusServiceUnavailable)
 	case strings.HasSuffix(r.URL.Path, "/old-security/Release"):
@@ -155,6 +158,11 @@ func (y *firstYear) certbotRenews() {
 	y.hears(deployHook + "; systemctl reload nginx; touch " + copiedFiles)
 	y.holds(y.serves("8443", "/etc/nginx/copy"))
 
+	y.issue("/etc/undeclared", "", -1)
+	y.hears(`sed -n 's/8445/8446/; s|/nginx/own|/undeclared|gp' /etc/nginx/conf.d/sites.conf >/etc/nginx/conf.d/new.conf
+		systemctl restart nginx`, "port 8446 of nginx.service still presents a certificate that expired")
+	y.hears("rm /etc/nginx/conf.d/new.conf; systemctl restart nginx", "1 ended")
+
 	y.renew(-1)
 	y.hears("systemctl restart nginx", "cert.pem expired on")
 	y.renew(90)
@@ -166,7 +174,7 @@ func (y *firstYear) certbotRenews() {
 
 func (y *firstYear) othersEdit() {
 	y.issue("/etc/nginx/own", "", 90)
-	y.hears("systemctl reload nginx; echo bob:second-password | chpasswd; userdel -r carl",
+	y.hears("systemctl reload nginx; echo bob:second-password | chpasswd; usermod -aG sudo bob; userdel -r carl",
 		"own/cert.pem", "user:bob", "user:carl")
 	hostsWork := []probe{
 		y.probe("cat /etc/nginx/own/* /etc/shadow | md5sum", y.Shell("cat /etc/nginx/own/* /etc/shadow | md5sum")),
@@ -188,6 +196,10 @@ func (y *firstYear) othersEdit() {
 		"kept 3 manual edits", "privkey.pem-3.age", "not kept: user:carl")
 	y.operator(1, inYearCatalog+"grep -r -e 'PRIVATE KEY' -e '\\$y\\$' .")
 	y.operator(0, inYearCatalog+"ls secrets/t/nginx-privkey.pem-2.age")
+
+	y.Shell("gpasswd -d bob sudo") // this is an edit of what was kept, and not the catalog's earlier state
+	y.operator(0, inYearCatalog+"gyrum ssh apply --keep-edits --auto-confirm")
+	y.prints("id -Gn bob", "bob")
 
 	y.operator(0, inYearCatalog+`perl -0pi -e 's/^  - (?:(?!^  - ).)*carl(?:(?!^  - ).)*//gms' host-roles/users.yaml
 		echo '  - {type: user, name: carl, state: absent}' >>host-roles/users.yaml; gyrum ssh apply --auto-confirm`)

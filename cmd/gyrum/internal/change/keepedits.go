@@ -88,15 +88,18 @@ func editsIn(items []drift.Item) (k KeptEdits) {
 			from = origin.Unknown
 		}
 
+		closed := closedFields(it)
+		isRevoked := removes(it) || len(closed) > 0 && !changesMore(it, closed)
 		switch {
-		case revokes(it) && origin.IsEdit(from):
+		case isRevoked && origin.IsEdit(from):
 			k.Revoked = append(k.Revoked, id)
-		case revokes(it):
+		case isRevoked:
+		case len(closed) > 0 && origin.IsEdit(from): // another edit may be what keeps somebody out
+			k.conflicts = append(k.conflicts, conflict(id, "reopened on the host, and edited in other ways too"))
 		case from == origin.Host:
 			k.IDs = append(k.IDs, id)
 		case from == origin.Both, from == origin.Unknown && overwrites(it):
-			k.conflicts = append(k.conflicts,
-				fmt.Sprintf("  %s: %s; to leave it, add --skip %s", id, origin.Describe(from), tool.ShellQuote(id)))
+			k.conflicts = append(k.conflicts, conflict(id, origin.Describe(from)))
 		}
 	}
 	return k
@@ -108,13 +111,17 @@ func overwrites(it drift.Item) bool {
 	return !losesNothing && it.Severity == drift.SeverityDrift && it.Reason.Code != "missing"
 }
 
-// revokes reports whether an item removes something as the catalog demands, or closes an account.
-func revokes(it drift.Item) bool {
-	declared := canonical.Members(it.Declared)
-	if declared.Text("state") == "absent" || it.Pruned != "" {
-		return true
-	}
+func conflict(id, why string) string {
+	return fmt.Sprintf("  %s: %s; to leave it, add --skip %s", id, why, tool.ShellQuote(id))
+}
 
+func removes(it drift.Item) bool {
+	return canonical.Members(it.Declared).Text("state") == "absent" || it.Pruned != ""
+}
+
+// closedFields returns the fields with which an item takes an existing account's access away.
+func closedFields(it drift.Item) (fields []string) {
+	declared := canonical.Members(it.Declared)
 	closing := map[string]string{"locked": "true", "login": "false", "privileges": "[]"}
 	expires := declared.Text("expires")
 	if expires != "" && expires <= time.Now().UTC().Format(time.RFC3339) { // "never" sorts after each date
@@ -123,8 +130,19 @@ func revokes(it drift.Item) bool {
 
 	observed := canonical.Members(it.Observed)
 	for field, closed := range closing {
-		isReopened := string(declared.Get(field)) == closed && string(observed.Get(field)) != closed
-		if isReopened && it.Reason.Code != "missing" {
+		isOpen := string(declared.Get(field)) == closed && string(observed.Get(field)) != closed
+		if isOpen && it.Reason.Code != "missing" {
+			fields = append(fields, field)
+		}
+	}
+	return fields
+}
+
+// changesMore reports whether an item changes a declared field besides some and the password.
+func changesMore(it drift.Item, fields []string) bool {
+	for _, change := range it.Changes {
+		isField := canonical.Members(it.Declared).Get(change.What) != nil
+		if isField && change.What != "password" && !slices.Contains(fields, change.What) {
 			return true
 		}
 	}

@@ -8,7 +8,9 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/change/changetest"
+	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/certfile/certtest"
 	"gyrum.ai/internal/origin"
 )
@@ -61,6 +63,10 @@ func TestKeepEditsAppliesOnlyTheCatalogsChange(t *testing.T) {
 		if fmt.Sprint(kept.IDs, kept.Revoked) != "[file:/etc/app/app.conf] [file:/etc/banned]" {
 			b.t.Errorf("the result says: %s", kept)
 		}
+		known, err := status.Read(local.FS(), b.StateDir)
+		if err != nil || len(known.Differences) != 1 {
+			b.t.Errorf("the status lacks the edit: %+v, %v", known, err)
+		}
 
 		b.declare(changetest.File(motd, "three"), changetest.Site("changed too"), banned)
 		b.do(keepingEdits()).want(drift.ExitRefused, "add --skip file:/etc/app/app.conf")
@@ -82,6 +88,7 @@ func TestKeepEditsSortsItems(t *testing.T) {
 		"deleted account":        {origin.Host, drift.Write, "missing", `{"locked":true}`, "null", "kept"},
 		"password":               {origin.Host, drift.Write, "", `{"locked":true}`, `{"locked":true}`, "kept"},
 		"unlocked":               {origin.Host, drift.Write, "", `{"locked":true}`, `{"locked":false}`, "not kept"},
+		"unlocked without sudo":  {origin.Host, drift.Write, "", `{"groups":["sudo"],"locked":true}`, "{}", "nothing"},
 		"expiry lifted":          {origin.Host, drift.Write, "", `{"expires":"2020-01-01"}`, "{}", "not kept"},
 		"expiry set":             {origin.Host, drift.Write, "", `{"expires":"never"}`, "{}", "kept"},
 		"granted again":          {origin.Host, drift.Write, "", `{"privileges":[]}`, "{}", "not kept"},
@@ -94,7 +101,7 @@ func TestKeepEditsSortsItems(t *testing.T) {
 	} {
 		item := drift.Item{Resource: drift.ResourceRef{ID: "user:a"}, Origin: c.from,
 			Action: drift.Action{Verb: c.verb}, Severity: drift.SeverityDrift, Reason: drift.Reason{Code: c.reason},
-			Declared: []byte(c.declared), Observed: []byte(c.observed)}
+			Declared: []byte(c.declared), Observed: []byte(c.observed), Changes: []drift.Change{{What: "groups"}}}
 		var kept change.KeptEdits
 		var selection change.Selection
 		err := kept.Find(&selection, func() (*drift.Report, error) {
@@ -152,11 +159,18 @@ func TestAnExpiredCertificateReplacesNoValidOne(t *testing.T) {
 		b.overwrite("/etc/app/a.key", key.PEM)
 		b.overwrite(path, valid)
 		b.do(apply()).want(drift.ExitError)
+		skipping := apply()
+		skipping.Selection.Skip = []string{"file:" + path}
+		b.do(skipping).want(drift.ExitError)
 		b.wantContent(path, valid)
 		b.wantContent("/etc/app/a.key", key.PEM)
 		b.do(keepingEdits()).want(drift.ExitOK)
 
 		b.declare(changetest.File(path, expired+valid)) // a bundle of authorities
 		b.do(apply()).want(drift.ExitOK)
+
+		b.declare(strings.Replace(changetest.File(path, expired+valid), "{type: file,", "{type: file, once: true,", 1))
+		b.overwrite(path, "")
+		b.wantWarnings(apply(), "certificate-lost")
 	})
 }
