@@ -46,7 +46,7 @@ type file struct {
 
 // changedFiles returns what somebody changed, added or removed in /etc, /usr/local and the crontabs, sorted by path.
 func (m *Machine) changedFiles() []*file {
-	var found []*file
+	var found, unchanged []*file
 	for _, dir := range []string{"/etc", "/usr/local", crontab.UserDir} {
 		_ = filepath.WalkDir(m.host.path(dir), func(name string, e fs.DirEntry, err error) error {
 			if err != nil {
@@ -69,10 +69,13 @@ func (m *Machine) changedFiles() []*file {
 			isChanged := isByHand || f.isDoubtful
 			if isChanged && (len(m.owners[path]) > 0 || !m.isWrittenByContainer(path)) {
 				found = append(found, f)
+			} else if len(m.owners[path]) == 0 {
+				unchanged = append(unchanged, f)
 			}
 			return nil
 		})
 	}
+	found = append(found, otherHalves(found, unchanged)...)
 	for path, owners := range m.owners {
 		for _, p := range owners {
 			if p.Conffiles[path] == "" || m.host.isForeign(path) {
