@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/outcome"
 )
 
 // member is one step of a group on its way to a result.
@@ -37,7 +38,7 @@ func (m *member) finish(status drift.Status, why string) {
 
 // holdBack sets the result that another member's failure causes.
 func (m *member) holdBack(by string) {
-	m.finish(drift.Skipped, "held back: "+by)
+	m.finish(drift.Skipped, outcome.HeldBack(by))
 	m.left, m.heldBackBy = true, by
 	m.item.HeldBack = by[:max(0, strings.LastIndexByte(by, ' '))] // without how it ended
 }

@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/outcome"
 )
 
 // withoutLooking sets the result of a member if its action is not executed whatever the host is like now. The caller holds mu.
@@ -94,7 +95,7 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 		m.finish(drift.Blocked, fmt.Sprintf("it is no longer as it was when the plan was made (%s), and this run did not change it; "+
 			"check again and confirm the new plan", presentState(now)))
 	case d == nil:
-		m.finish(drift.Skipped, "not necessary any more: it is as declared")
+		m.finish(drift.Skipped, outcome.Needless)
 	case d.Blocked != "":
 		m.finish(drift.Blocked, d.Blocked)
 	case d.Severity == drift.SeverityError:

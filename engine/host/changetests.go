@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/outcome"
 )
 
 // This file describes the changes of a group to package readers, and stops those that it refuses.
@@ -107,7 +108,7 @@ func (w *Writer) refuseOrPostpone(ctx context.Context, changes []*change, refusa
 	for _, c := range changes {
 		c.file.isUnrelated = !w.concerns(*first, c)
 	}
-	return w.firstConcerned(changes, *first), fault.New(fault.Invalid, "not changed: %s", first.Message())
+	return w.firstConcerned(changes, *first), fault.New(fault.Invalid, "%s", outcome.Refused(first.Message()))
 }
 
 // concerns reports whether the validator or the test of a refusal checks a change.

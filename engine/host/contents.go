@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/outcome"
 	"gyrum.ai/internal/unconfirmed"
 )
 
@@ -245,7 +246,8 @@ func (w *Writer) placeOf(p string, s files.Stat, digest string) Place {
 func (w *Writer) keepContent(own files.WriteTree, p string, s files.Stat, digest string) error {
 	err := w.keepContentAs(own, p, s, digest, copyKind{total: &w.kept})
 	if err != nil && w.r.cfg.Unconfirmed {
-		return fmt.Errorf("not changed, because gyrum cannot keep the old content for an automatic undo; make room in %s, or pass --undo-on never: %w", w.r.cfg.StateDir, err)
+		why := outcome.NotChanged("because gyrum cannot keep the old content for an automatic undo")
+		return fmt.Errorf("%s; make room in %s, or pass --undo-on never: %w", why, w.r.cfg.StateDir, err)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/outcome"
 	"gyrum.ai/internal/subpath"
 )
 
@@ -178,10 +179,10 @@ func (v inPlace) refuse(ctx context.Context, refused *change, why string) {
 		v.restores[i] = held.restoring(v.done[i])
 	}
 
-	outcome := fault.New(fault.Invalid, "not changed: %s\nthe old files were restored; %s", why, inPlaceNote)
+	failure := fault.New(fault.Invalid, "%s\nthe old files were restored; %s", outcome.Refused(why), inPlaceNote)
 	err := v.takeBack(context.WithoutCancel(ctx))
 	if err != nil {
-		outcome = fault.New(fault.Invalid, "%s\nthe old files could not be restored: %w", why, err)
+		failure = fault.New(fault.Invalid, "%s\nthe old files could not be restored: %w", why, err)
 	} else {
 		_ = v.w.readers.MarkUnvalidated(v.targets(), false) // otherwise the validators run once more
 	}
@@ -190,7 +191,7 @@ func (v inPlace) refuse(ctx context.Context, refused *change, why string) {
 		switch {
 		case c.err != nil:
 		case refused == nil, c == refused:
-			c.err = outcome
+			c.err = failure
 		default:
 			c.err = fault.New(fault.Invalid, "%w", readers.Dropped{With: refused.Resource})
 		}

@@ -1,13 +1,14 @@
 package plan
 
 import (
-	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"sync"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 )
 
 // observe asks for the state of every resource and for a first decision, all types at once.
@@ -91,7 +92,14 @@ func Recheck(ctx context.Context, observer Observer, steps []*Step, remaining fu
 // because its package has started it. A reload would leave out the settings that a service takes
 // only at its start.
 func restartForReload(d drift.Decision) *drift.Decision {
-	d.Params = bytes.Replace(d.Params, []byte(`"reload":`), []byte(`"restart":`), 1)
+	var params map[string]json.RawMessage
+	_ = json.Unmarshal(d.Params, &params) // an action need not have any
+	if reload, ok := params["reload"]; ok {
+		params["restart"] = reload
+		delete(params, "reload")
+		d.Params, _ = canonical.Marshal(params) // it was decoded from JSON
+	}
+
 	d.Changes = slices.Clone(d.Changes)
 	for i := range d.Changes {
 		if d.Changes[i].What == "reload" {

@@ -20,11 +20,7 @@ func spareData(s *Step, d *drift.Decision) *drift.Decision {
 		return d
 	}
 
-	obstacle := d.Blocked
-	beforeForce, _, advisesForce := strings.Cut(d.Blocked, "force: true")
-	if advisesForce {
-		obstacle = beforeForce[:max(0, strings.LastIndex(beforeForce, "; "))]
-	}
+	obstacle, _, _ := strings.Cut(d.Blocked, "; ") // the rest is advice for the author of a manifest
 	isCleanup := strings.HasPrefix(s.Resource.Role, undorole.Cleanup) // its confirmed plan names such files
 	if canonical.Members(d.Params).Get("extra") != nil && !isCleanup {
 		obstacle = "it has files that are not from its archive"
@@ -35,10 +31,21 @@ func spareData(s *Step, d *drift.Decision) *drift.Decision {
 	case removesDirectory && obstacle != "":
 		reason := drift.Reason{Code: "not-empty", Text: "it stays, because " + obstacle}
 		return &drift.Decision{Verb: drift.Noop, Severity: drift.SeverityWarn, Reason: reason}
-	case advisesForce:
+	case d.Blocked != "" && needsForce(s, d):
 		reworded := *d // a cache may share it
 		reworded.Blocked = obstacle + "; move those files away, and repeat the command"
 		return &reworded
 	}
 	return d
+}
+
+// needsForce reports whether an action would discard or hide files that gyrum has not written.
+func needsForce(s *Step, d *drift.Decision) bool {
+	mount := s.mountState()
+	if mount.Discards || mount.Hides {
+		return true
+	}
+
+	clonesOverFiles := s.Resource.Traits().Render == drift.RenderGit && d.Reason.Code == "missing"
+	return d.Reason.Code == "not-empty" || clonesOverFiles || canonical.Members(d.Params).Get("discard") != nil
 }

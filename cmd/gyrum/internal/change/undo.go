@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/outcome"
 )
 
 // undo applies a temporary catalog that declares the state before a run.
@@ -78,7 +79,7 @@ func (r *run) undo(ctx context.Context) error {
 // failed. They are no objection to an automatic undo, because the service would then stay down.
 func leftReset(log *journal.Log) (ids []string) {
 	for _, it := range log.Items {
-		followsUnit := it.Result != nil && strings.HasPrefix(it.Result.Error, "held back: systemd_unit:")
+		followsUnit := it.Result != nil && outcome.IsHeldBackBy(it.Result.Error, "systemd_unit")
 		if followsUnit && strings.HasPrefix(it.Resource.Type, catalog.OwnPrefix) {
 			ids = append(ids, it.Resource.ID)
 		}

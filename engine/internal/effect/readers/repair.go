@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/outcome"
 	"gyrum.ai/internal/services"
 )
 
@@ -75,4 +76,4 @@ type Dropped struct {
 	IsUnrelated bool
 }
 
-func (d Dropped) Error() string { return "not changed, for the same reason as " + d.With }
+func (d Dropped) Error() string { return outcome.NotChanged("for the same reason as " + d.With) }

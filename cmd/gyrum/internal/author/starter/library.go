@@ -59,13 +59,16 @@ func Library() []Role {
 	return roles
 }
 
-// borrowedFiles returns the files of the role lender that another manifest names as a source, with
-// their paths in that other role. The library thus has one copy of each script for dumps.
+// dumpScripts are the files that the role of a database shares with its role for dumps.
+var dumpScripts = []string{"mariadb-dump-all", "mariadb-load", "postgresql-backup", "postgresql-load"}
+
+// borrowedFiles returns the dumpScripts of the role lender, with their paths in the role of another
+// manifest. The library thus has one copy of each.
 func borrowedFiles(all []File, lender string, manifest File) []File {
 	var borrowed []File
 	for _, f := range all {
 		name := path.Base(f.Path)
-		if roleOf(f.Path) == lender && strings.Contains(string(manifest.Data), "source: "+name+",") {
+		if roleOf(f.Path) == lender && slices.Contains(dumpScripts, name) {
 			f.Path = path.Join(rolesDir, roleOf(manifest.Path), "files", name)
 			borrowed = append(borrowed, f)
 		}

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/outcome"
 )
 
 // HostResult is how a change over SSH has ended on one host.
@@ -70,7 +71,7 @@ func BriefResult(it drift.Item) string {
 	switch status := it.Result.Status; {
 	case status == drift.Blocked && it.Severity == drift.SeverityError && it.Pass <= 1:
 		lines = append(lines, id+" is blocked, as the plan says")
-	case strings.HasPrefix(it.Result.Error, "not changed"):
+	case outcome.IsNotChanged(it.Result.Error):
 		lines = append(lines, id+" was "+errorOf(it))
 	case status != drift.Applied:
 		lines = append(lines, fmt.Sprintf("%s %s: %s", id, status, errorOf(it)))

@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/outcome"
 )
 
 // ResultPrinter formats the results of an apply one by one, in aligned columns.
@@ -57,7 +58,7 @@ func onlyWarns(it drift.Item) bool {
 
 // wasNeedless reports whether earlier actions have made the action of an item unnecessary.
 func wasNeedless(it drift.Item) bool {
-	return it.Result != nil && it.Result.Status == drift.Skipped && strings.HasSuffix(it.Result.Error, "it is as declared")
+	return it.Result != nil && it.Result.Status == drift.Skipped && it.Result.Error == outcome.Needless
 }
 
 // RepeatsPlan reports whether the result of an item adds nothing to its plan.

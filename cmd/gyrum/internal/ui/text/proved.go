@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/outcome"
 )
 
 // Proved returns what a converged apply has proved besides the state of its resources: the tests that its files have passed, and the
@@ -93,7 +94,7 @@ func declaresHealth(it drift.Item) bool {
 // nothing of the kind.
 func CanUndo(items []drift.Item) bool {
 	return slices.ContainsFunc(items, func(it drift.Item) bool {
-		wasBegun := it.Result != nil && it.Result.Status == drift.Failed && !strings.HasPrefix(it.Result.Error, "not changed")
+		wasBegun := it.Result != nil && it.Result.Status == drift.Failed && !outcome.IsNotChanged(it.Result.Error)
 		return it.Action.Verb != drift.Run && (wasBegun || (wasApplied(it) && !restarts(it)))
 	})
 }

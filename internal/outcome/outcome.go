@@ -1,0 +1,33 @@
+// Package outcome writes and recognizes the errors in the results of actions on which decisions
+// depend. Journals store them as text, so their wording is a format that must not change.
+package outcome
+
+import "strings"
+
+// Needless is the error of an action that earlier ones have made unnecessary.
+const Needless = "not necessary any more: it is as declared"
+
+const (
+	notChanged = "not changed"
+	refused    = notChanged + ": "
+	heldBack   = "held back: "
+)
+
+// NotChanged returns the error of an action that has failed before it had any effect.
+func NotChanged(clause string) string { return notChanged + ", " + clause }
+
+// Refused returns the error of an action whose file a validator or a service's test has refused.
+func Refused(why string) string { return refused + why }
+
+// IsNotChanged reports whether an error comes from NotChanged or Refused.
+func IsNotChanged(text string) bool { return strings.HasPrefix(text, notChanged) }
+
+// IsRefused reports whether an error comes from Refused.
+func IsRefused(text string) bool { return strings.HasPrefix(text, refused) }
+
+// HeldBack returns the error of an action that was not begun. cause begins with the id of the
+// resource that has failed.
+func HeldBack(cause string) string { return heldBack + cause }
+
+// IsHeldBackBy reports whether an error comes from HeldBack for a resource of some type.
+func IsHeldBackBy(text, typ string) bool { return strings.HasPrefix(text, HeldBack(typ+":")) }
