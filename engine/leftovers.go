@@ -228,7 +228,7 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 		case baseline.Account:
 			access[r.ID] = e.accountRecord(r, seen.Access[r.ID], observe)
 		default:
-			access[baseline.KeyOf(r)] = baseline.AccessRecord(r)
+			access[baseline.KeyOf(r)] = r.View
 		}
 	}
 	return access, err

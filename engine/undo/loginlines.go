@@ -9,7 +9,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/internal/sudoers"
 )
 
@@ -31,7 +30,7 @@ func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		admitted := l.admittedBy(file, line, owners)
-		isOfOthers := old.Traits().Shared && !managesLine(old, line) || baseline.LackedLine(old, line)
+		isOfOthers := old.Traits().Shared && !managesLine(old, line)
 		if len(admitted) == 0 || isOfOthers || slices.ContainsFunc(inFile, func(r drift.Resource) bool { return managesLine(&r, line) }) {
 			continue
 		}

@@ -37,15 +37,8 @@ func LockFile(f *os.File, how How) error {
 func Unlock(f *os.File) error { return errors.Join(LockFile(f, syscall.LOCK_UN), f.Close()) }
 
 // Lock opens and locks a file or directory that exists.
-func Lock(path string, how How) (*os.File, error) { return openLocked(path, os.O_RDONLY, how) }
-
-// CreateLock is Lock for a file that serves only as a lock. It creates a missing one.
-func CreateLock(path string, how How) (*os.File, error) {
-	return openLocked(path, os.O_RDONLY|os.O_CREATE, how)
-}
-
-func openLocked(path string, flags int, how How) (*os.File, error) {
-	f, err := os.OpenFile(path, flags, 0o600)
+func Lock(path string, how How) (*os.File, error) {
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}

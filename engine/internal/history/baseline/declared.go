@@ -1,7 +1,6 @@
 package baseline
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -99,35 +98,6 @@ func writesLoginLines(r *drift.Resource) bool {
 var accessOfKind = map[kinds.Kind]Access{
 	kinds.SSHKey: SSHKey, kinds.Account: Account, kinds.DatabaseAccount: DatabaseAccount, kinds.Membership: Membership, kinds.Grant: Grant,
 	kinds.Unit: RunningUnit,
-}
-
-// linesField is added to the stored declaration of a whole file with keys or sudo rules. It has a digest of each line.
-const linesField = "x-lines"
-
-// AccessRecord returns the entry of Declared.Access for a resource.
-func AccessRecord(r *drift.Resource) json.RawMessage {
-	hasPlainContent := r.Content != nil && r.Content.Open != nil && len(r.Secrets) == 0
-	var members map[string]any
-	if AccessOf(r) != LoginLines || r.Traits().Shared || !hasPlainContent || json.Unmarshal(r.View, &members) != nil {
-		return r.View
-	}
-	content, err := r.Content.Open()
-	if err != nil {
-		return r.View
-	}
-	digests := []string{}
-	for line := range bytes.Lines(content) {
-		digests = append(digests, canonical.Digest(bytes.TrimSpace(line)))
-	}
-	members[linesField] = digests
-	record, _ := json.Marshal(members) // it was decoded from JSON
-	return record
-}
-
-// LackedLine reports whether the file of a stored declaration is known not to have had a line, which has no indentation.
-func LackedLine(r *drift.Resource, line string) bool {
-	digests := r.Field(linesField)
-	return digests != nil && !bytes.Contains(digests, []byte(canonical.Digest([]byte(line))))
 }
 
 // CanReturn reports whether an entry of Declared.Access stays although its access is gone, since an

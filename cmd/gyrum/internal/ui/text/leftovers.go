@@ -67,7 +67,12 @@ func (s Style) StillWorks(a leftover.Access, hosts string, command func(name str
 	} else if a.IsUnit {
 		remedy += "; to keep it, run " + command(leftover.Cleanup)
 	}
-	return Clean(fmt.Sprintf("warning: %s is no longer in the catalog, but %s%s; %s", what, state, onHosts(hosts), remedy))
+	declared := "no longer"
+	if a.Line != "" || a.IsInFile { // somebody else may have written it into the dropped file
+		declared = "not"
+	}
+	return Clean(fmt.Sprintf("warning: %s is %s in the catalog, but %s%s; %s", what, declared, state,
+		onHosts(hosts), remedy))
 }
 
 // endingCommand words one of the two commands that can end dropped access.
