@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/lazy"
 )
@@ -85,7 +86,7 @@ func (m *Machine) readUnits(ctx context.Context) {
 // generated. A package enables its script, and disabling it leaves a link that stops it.
 func (m *Machine) readRunlevels(u *unit) {
 	for letter, state := range map[string]string{"S": "enabled", "K": "disabled"} {
-		links, _ := filepath.Glob(m.host.path("/etc/rc5.d/" + letter + "??" + filepath.Base(u.file)))
+		links, _ := filepath.Glob(m.host.path(systemdpath.RunlevelLinks(letter, filepath.Base(u.file))))
 		if len(links) > 0 {
 			u.enabled = state
 			m.defaults[u.name] = true

@@ -23,7 +23,7 @@ func initScript(p Properties) string {
 
 // scriptState returns the enable state of an init script. The manager only says that its unit is generated.
 func (u *Units) scriptState(script string) (string, error) {
-	links, err := u.Glob("/etc/rc[S5].d/S??" + script)
+	links, err := u.Glob(systemdpath.RunlevelLinks("S", script))
 	if err != nil || len(links) == 0 {
 		return "disabled", err
 	}

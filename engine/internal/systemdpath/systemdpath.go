@@ -185,3 +185,6 @@ func clean(file string) string {
 	}
 	return file
 }
+
+// RunlevelLinks returns the pattern for the links that start (S) or stop (K) an init script at boot.
+func RunlevelLinks(letter, script string) string { return "/etc/rc[S5].d/" + letter + "??" + script }
