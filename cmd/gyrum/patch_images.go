@@ -1,6 +1,12 @@
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"gyrum.ai/cmd/gyrum/internal/change/updated"
+)
 
 // imagesHelp is the paragraph on --images in the help of patch and ssh patch.
 const imagesHelp = `With --images, it updates the containers of the declared Compose projects in place of packages.
@@ -36,15 +42,7 @@ func (a *applyFlags) checkImages(cmd *cobra.Command) error {
 
 // repeatedImages returns the arguments that plan a patch of images again.
 func (a *applyFlags) repeatedImages() []string {
-	return withProjects(append([]string{"--images"}, a.repeated()...), a.Patch.Projects)
-}
-
-// withProjects adds --project for some projects to arguments that have yet to be quoted.
-func withProjects(args, projects []string) []string {
-	for _, project := range projects {
-		args = append(args, "--project", project)
-	}
-	return args
+	return slices.Concat([]string{"--images"}, a.repeated(), updated.Arguments(a.Patch.Projects))
 }
 
 // projectsHelp is the paragraph on --project in the help of undo and ssh undo.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/change/updated"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/term"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
@@ -207,7 +208,7 @@ func (p *printer) repeat(o *change.Outcome, sel *selectionFlags) string {
 	host, patch := o.Engine.Target().Host, p.request.Patch
 	switch {
 	case o.Undoes != nil:
-		return p.commandLine("undo", host, withProjects([]string{o.Undoes.RunID}, o.Projects)...)
+		return p.commandLine("undo", host, append([]string{o.Undoes.RunID}, updated.Arguments(o.Projects)...)...)
 	case p.request.Kind == change.Cleanup:
 		return p.commandLine("cleanup", host)
 	case p.request.Kind != change.Patch:

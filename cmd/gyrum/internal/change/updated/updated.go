@@ -81,10 +81,18 @@ func WhyKept(u drift.ImageUpdate, items []drift.Item, after *drift.Report) strin
 	return "it has not failed, and its old image may not read its data any more; an undo without --project includes it"
 }
 
-// Flags returns the arguments that restrict a command to some projects, quoted for a shell.
-func Flags(names []string) (args []string) {
+// Arguments returns those that restrict a command to some projects.
+func Arguments(names []string) (args []string) {
 	for _, name := range names {
-		args = append(args, "--project", tool.ShellQuote(name))
+		args = append(args, "--project", name)
+	}
+	return args
+}
+
+// Flags returns the Arguments, quoted for a shell.
+func Flags(names []string) (args []string) {
+	for _, arg := range Arguments(names) {
+		args = append(args, tool.ShellQuote(arg))
 	}
 	return args
 }
