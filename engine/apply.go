@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
@@ -25,6 +26,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 	if e.tape != nil {
 		return nil, errors.New("a tape can be checked, but not changed")
 	}
+	ctx = unitlog.WithUndone(ctx, e.undoneSince)
 	writing := e.machine.Writing()
 	var writer *host.Writer
 	options := &apply.Options{

@@ -10,6 +10,8 @@ import (
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/containers"
+	"gyrum.ai/engine/internal/effect/unitlog"
+	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -20,6 +22,7 @@ type examinedModel interface {
 
 // Snapshot returns what Examine finds, in the form that decides whether a change has made the host worse.
 func (e *Engine) Snapshot(ctx context.Context) verdict.Snapshot {
+	ctx = unitlog.WithUndone(ctx, e.undoneSince)
 	examined := e.containers().Examine(ctx)
 	ofContainers := examined.Snapshot()
 	for _, f := range e.projectsDown(ctx, examined) {
@@ -29,6 +32,28 @@ func (e *Engine) Snapshot(ctx context.Context) verdict.Snapshot {
 		return model.Snapshot(e.examined(ctx)).WithContainers(ofContainers)
 	}
 	return doctor.Snapshot(ctx, e.examined(ctx), e.ProbeUnits(ctx, false)).WithContainers(ofContainers)
+}
+
+// undoneSince returns the changes whose undo has ended after a time.
+func (e *Engine) undoneSince(since time.Time) (spans []unitlog.Span) {
+	undoneAt := map[string]time.Time{}
+	visit := func(s journal.Summary, log *journal.Log) bool {
+		if log == nil || log.Start == nil || s.ExitCode == nil {
+			return true
+		}
+		if end, ok := undoneAt[s.RunID]; ok {
+			spans = append(spans, unitlog.Span{From: s.StartedAt, To: end})
+			delete(undoneAt, s.RunID)
+		}
+
+		isRecent := s.FinishedAt.After(since)
+		if isRecent && log.Start.Origin.Undoes != "" && *s.ExitCode == drift.ExitOK {
+			undoneAt[log.Start.Origin.Undoes] = s.FinishedAt
+		}
+		return isRecent || len(undoneAt) > 0
+	}
+	e.logError(journal.Backward(e.machine.Reading().FS, e.StateDir(), "", visit))
+	return spans
 }
 
 // unitSnapshot is the part of Snapshot that takes only milliseconds.

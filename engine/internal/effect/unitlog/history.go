@@ -52,9 +52,35 @@ func Histories(ctx context.Context, names ...string) (map[string]verdict.History
 		if errs[i] != nil {
 			return nil, errs[i]
 		}
-		histories[name] = parseHistory(journals[i])
+		histories[name] = withoutUndone(ctx, parseHistory(journals[i]))
 	}
 	return histories, nil
+}
+
+// Span is the time from the beginning of a change until the end of its undo.
+type Span struct{ From, To time.Time }
+
+type undoneKey struct{}
+
+// WithUndone returns a context in which Histories omits the failures during changes that were undone,
+// because these say nothing about the habits of a service. undone returns those that ended after a time.
+func WithUndone(ctx context.Context, undone func(since time.Time) []Span) context.Context {
+	return context.WithValue(ctx, undoneKey{}, undone)
+}
+
+func withoutUndone(ctx context.Context, history verdict.History) verdict.History {
+	undone, ok := ctx.Value(undoneKey{}).(func(time.Time) []Span)
+	hasCrashed := func(run verdict.Run) bool { return run.Restarted && run.Failure != "" }
+	first := slices.IndexFunc(history, hasCrashed)
+	if !ok || first < 0 {
+		return history
+	}
+
+	spans := undone(history[first].End)
+	return slices.DeleteFunc(history, func(run verdict.Run) bool {
+		isDuring := func(s Span) bool { return run.End.After(s.From) && run.End.Before(s.To) }
+		return hasCrashed(run) && slices.ContainsFunc(spans, isDuring)
+	})
 }
 
 // readEvents returns systemd's latest messages about the life of a unit.
