@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/engine/internal/backend/timezone"
 	"gyrum.ai/engine/internal/pkgdb"
@@ -25,8 +26,47 @@ func (s *Survey) guessReaders(p string) []string {
 		return []string{"cron.service"} // it takes its zone when it starts
 	}
 	units := slices.Concat(s.commandLines()[p], s.unitsOfDirectory(p), s.unitOfDefaults(p))
+	units = slices.DeleteFunc(units, isTemplate)
 	slices.Sort(units)
 	return slices.Compact(units)
+}
+
+func isTemplate(unit string) bool { return strings.HasSuffix(unit, "@.service") }
+
+// undeclaredInstances returns the loaded instances whose template names a path, and that no resource
+// declares.
+func (s *Survey) undeclaredInstances(ctx context.Context, p string) (instances []string) {
+	loaded := sync.OnceValue(func() []string { return s.loadedInstances(ctx) })
+	for named, units := range s.commandLines() {
+		fixed, _, hasSpecifier := strings.Cut(named, "%")
+		if named != p && !(hasSpecifier && strings.HasPrefix(p, fixed)) {
+			continue
+		}
+		if !slices.ContainsFunc(units, isTemplate) {
+			continue
+		}
+
+		for _, unit := range loaded() {
+			prefix, instance, _ := strings.Cut(strings.TrimSuffix(unit, ".service"), "@")
+			read := strings.NewReplacer("%i", instance, "%I", instance).Replace(named)
+			if read == p && slices.Contains(units, prefix+"@.service") && s.host.UnitOwner(unit) == nil {
+				instances = append(instances, unit)
+			}
+		}
+	}
+	slices.Sort(instances)
+	return slices.Compact(instances)
+}
+
+// loadedInstances returns the instances of templates that systemd has loaded.
+func (s *Survey) loadedInstances(ctx context.Context) []string {
+	manager, isRunning := s.loads.(interface {
+		Instances(context.Context) []string
+	})
+	if !isRunning {
+		return nil
+	}
+	return manager.Instances(ctx)
 }
 
 // restartsWithout reports whether this run takes a path out of a service's unit file, and so restarts the service.
@@ -99,7 +139,7 @@ func (s *Survey) commandLines() map[string][]string {
 	for _, file := range slices.Concat(disk.Glob("/etc/systemd/system/*.service"), disk.Glob("/etc/systemd/system/*.service.d/*.conf")) {
 		unit := systemdpath.UnitOf(file)
 		isAlias := path.Base(disk.Resolve(file)) != path.Base(file)
-		if unit == "" || isAlias || strings.HasSuffix(unit, "@.service") {
+		if unit == "" || isAlias {
 			continue
 		}
 		for _, p := range pathsInUnit(disk.Read(file)) {

@@ -47,6 +47,12 @@ func (d dueLoad) sameSubject(other dueLoad) bool {
 // loadsNeededFor returns what a change of a path needs and this run does not do. A table is among them even if a command compiles it.
 func (s *Survey) loadsNeededFor(ctx context.Context, p string) []dueLoad {
 	all := s.loadsOfReaders(ctx, p)
+	for _, unit := range s.undeclaredInstances(ctx, p) {
+		if !s.declaresLoad(ctx, services.Service{Unit: unit}, p) {
+			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart})
+		}
+	}
+
 	leftOut := s.loadsLeftOut(ctx, p, all)
 	all = slices.DeleteFunc(all, func(guess dueLoad) bool { return slices.ContainsFunc(leftOut, guess.sameSubject) })
 	return append(all, leftOut...)

@@ -109,12 +109,14 @@ func (s *Survey) affects(ctx context.Context, t Touched, p resolvedPath, service
 
 type partialUndoKey struct{}
 
-// PartlyUndoing returns the context for an undo that leaves some files as they are. The host has never had that mixture, so it is tested.
+// PartlyUndoing returns the context for an undo that is tested, because other files may have changed
+// since its run.
 func PartlyUndoing(ctx context.Context) context.Context {
 	return context.WithValue(ctx, partialUndoKey{}, true)
 }
 
-// skipsTests reports whether a resource opts out, or restores what was there before a run. Nothing may keep a whole undo from doing that.
+// skipsTests reports whether a resource opts out, or restores what was there before a run. Nothing may
+// keep an automatic undo from doing that.
 func (s *Survey) skipsTests(ctx context.Context, res *drift.Resource) bool {
 	isWholeUndo := s.undoing && ctx.Value(partialUndoKey{}) == nil
 	if res == nil {
@@ -150,15 +152,12 @@ func (s *Survey) commandOf(test *Test) (Command, bool) {
 // instancesOf returns a path for each running or declared instance whose template the test of
 // systemd has to judge, because only a real unit shows whether that is valid. Other tests get none.
 func (s *Survey) instancesOf(ctx context.Context, test *Test) (paths []string) {
-	manager, isRunning := s.loads.(interface {
-		Instances(context.Context) []string
-	})
-	if !isRunning || test.service.Name != "systemd" {
+	if s.loads == nil || test.service.Name != "systemd" {
 		return nil
 	}
 
 	files := slices.Collect(maps.Keys(test.paths))
-	names := manager.Instances(ctx)
+	names := s.loadedInstances(ctx)
 	for _, res := range s.units() {
 		names = append(names, res.Text("name"))
 	}

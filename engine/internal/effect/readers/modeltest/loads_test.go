@@ -208,3 +208,20 @@ func TestATestThatSkippedAFileHasNotPassed(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInstanceThatWasStartedByHandIsNamed(t *testing.T) {
+	for file, named := range map[string]string{"/etc/w.env": "/etc/w.env", "/etc/w/1.env": "-/etc/w/%i.env"} {
+		s := &server{machine: newMachine(), running: []string{"w@1.service", "w@2.service", "other@1.service"}}
+		s.write(file, "old")
+		s.write(units+"w@.service", "[Service]\nEnvironmentFile="+named+"\n")
+		s.declare("file", file, "")
+		s.declare("systemd_unit", "w@2.service", `"state":"started","input":"`+file+`"`)
+
+		got := s.survey().Unloaded(t.Context(), s.resources[0], true)
+		if len(got) != 1 || !strings.Contains(got[0].Text, "w@1.service") {
+			t.Errorf("the plan for %s has the warnings %v", file, got)
+		}
+		s.change(t)
+		s.expectWarnings(t, "a check after the change of "+file, false, 1)
+	}
+}
