@@ -145,7 +145,7 @@ func (k *baselineKeeper) endApply(ctx context.Context) error {
 }
 
 // forgetDropped removes the records of the resources that the catalog has dropped. That of a path
-// stays for as long as the path does, for isAsLastDeclared.
+// or a line stays for as long as the path does, because it may have a kept edit.
 func (e *Engine) forgetDropped(b *baseline.Baseline) {
 	for id, record := range b.Records {
 		if e.declares(id) {
@@ -153,7 +153,11 @@ func (e *Engine) forgetDropped(b *baseline.Baseline) {
 		}
 
 		r := record.Resource(id)
-		exists, _, _ := files.Own(e.machine.Reading().FS).Exists(wholePathOf(&r)) // without a record, the path stays
+		path := wholePathOf(&r)
+		if r.Traits().Render == drift.RenderLines {
+			path = r.Text("path")
+		}
+		exists, _, _ := files.Own(e.machine.Reading().FS).Exists(path) // without a record, the path stays
 		record.Dropped = true
 		b.Records[id] = record
 		if !exists {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
 )
 
@@ -30,6 +31,8 @@ type Cleanup struct {
 	declared   func(drift.ThingKind, string) bool
 	// matchesLast is Applied.IsAsLastDeclared.
 	matchesLast func(id string, written json.RawMessage) bool
+	// lastRecords, unless nil, is the result of Applied.lastRecords.
+	lastRecords func() map[string]baseline.Record
 	// lastWayIn has what stays because an administrator may need it, and awaitsKeys what would if an apply added no declared key.
 	lastWayIn, awaitsKeys map[*thing]bool
 }

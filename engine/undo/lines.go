@@ -3,14 +3,17 @@ package undo
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/lines"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
 )
 
@@ -38,7 +41,9 @@ func (f *facts) linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
 // droppedLines returns the lines that no manifest declares any more. Without the setting prune, a cleanup knows only their file, unless a
 // manifest still declares something else of it.
 func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool) (dropped []*thing) {
-	for _, t := range c.on.knownLines(logs, types) {
+	known := c.on.knownLines(logs, types)
+	for _, t := range known {
+		c.followKeptEdit(t, known)
 		res := t.builtIn()
 		file, line := res.Text("path"), res.Text("line")
 		isOwnThing := c.successors != nil || declared(drift.File, file)
@@ -58,6 +63,34 @@ func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared
 	}
 	slices.SortFunc(dropped, func(a, b *thing) int { return cmp.Or(strings.Compare(a.id, b.id), strings.Compare(a.key(), b.key())) })
 	return dropped
+}
+
+// followKeptEdit gives a line or a block that has left its file the last declaration of its resource.
+// After an edit that the catalog has taken over, gyrum has never written that text.
+func (c *Cleanup) followKeptEdit(t *thing, known map[string]*thing) {
+	if t.gone || c.lastRecords == nil || t.isInFile() {
+		return
+	}
+
+	record, ok := c.lastRecords()[t.id]
+	last := record.Resource(t.id)
+	wasWritten := baseline.KeyOf(&last) != t.key() && known[baseline.KeyOf(&last)] != nil
+	if ok && !wasWritten && last.Text("state") != "absent" && last.Text("path") == t.resource().Text("path") {
+		t.Declared = last.Declared
+		t.declaredAs = baseline.KeyOf(&last)
+	}
+}
+
+// lastRecords returns a function that reads the declarations which the host has last matched.
+func (a Applied) lastRecords() func() map[string]baseline.Record {
+	return sync.OnceValue(func() map[string]baseline.Record {
+		b, err := new(baseline.File).Read(a.facts().system, a.StateDir)
+		if err != nil {
+			return nil // gyrum then knows only what it has written
+		}
+		maps.Copy(b.Records, baseline.Seen{CacheDir: a.CacheDir, StateDir: a.StateDir}.Read(b))
+		return b.Records
+	})
 }
 
 // knownLines returns the lines and blocks that the runs have written, by thing.key.

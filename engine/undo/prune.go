@@ -51,9 +51,20 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	defer a.save(x)
 	f := a.facts()
 	isPresent := hasID(p.Resources)
+	lastRecords := a.lastRecords()
+	allowsKeptEdit := func(t indexed) bool {
+		mayBeLine := t.Kind == "" && t.DeclaredAs != t.ID
+		if !mayBeLine || isPresent(t.ID) || x.Removed[t.ID] {
+			return false
+		}
+		last := lastRecords()[t.ID].Resource(t.ID)
+		return p.Allows(baseline.KeyOf(&last))
+	}
+
 	allowed := appliedIndex{Things: maps.Clone(x.Things)}
 	maps.DeleteFunc(allowed.Things, func(_ string, t indexed) bool {
-		return t.LostLogin || t.Kind == drift.Package || !p.Allows(t.DeclaredAs) && !p.Allows(t.ID)
+		isAllowed := p.Allows(t.DeclaredAs) || p.Allows(t.ID) || allowsKeptEdit(t)
+		return t.LostLogin || t.Kind == drift.Package || !isAllowed
 	})
 	stillDeclared := sync.OnceValue(func() func(drift.ThingKind, string) bool {
 		return f.withoutOtherKinds(p.Resources, p.Declared())
@@ -75,6 +86,7 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 
 	c := &Cleanup{on: f, successors: f.newSuccessors(p.Resources), resources: p.Resources, inApply: true}
 	c.matchesLast = a.IsAsLastDeclared
+	c.lastRecords = lastRecords
 	things, _ := c.undeclared(logs, a.Types(), declared)
 	lines := slices.DeleteFunc(c.droppedLines(logs, a.Types(), declared), func(t *thing) bool { return !p.Allows(t.declaredAs) })
 	c.judge(p.narrow(f, things), lines, declared, unchanged)
@@ -192,7 +204,7 @@ func depth(t *thing) int {
 
 // newCleanup returns a cleanup for a host with these resources.
 func (a Applied) newCleanup(resources []drift.Resource) *Cleanup {
-	c := &Cleanup{on: a.facts(), resources: resources, matchesLast: a.IsAsLastDeclared}
+	c := &Cleanup{on: a.facts(), resources: resources, matchesLast: a.IsAsLastDeclared, lastRecords: a.lastRecords()}
 	if a.Prunes {
 		c.successors = c.on.newSuccessors(resources)
 	}
