@@ -11,6 +11,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/outcome"
@@ -84,7 +85,8 @@ func (r *run) execute(ctx context.Context, acting []*member, started time.Time) 
 
 	reliesOnStopped := plan.Relying(stopped, &r.Target)
 	for i, m := range acting {
-		isOfRole := func(s *plan.Step) bool { return s.Resource.Role == m.step.Resource.Role }
+		role := m.step.Resource.Role
+		isOfRole := func(s *plan.Step) bool { return s.Resource.Role == role && !undorole.MixesRoles(role) }
 		switch {
 		case dropped[i].With == "":
 		case len(stopped) > 0 && !slices.ContainsFunc(stopped, isOfRole) && !reliesOnStopped(m.step):

@@ -22,6 +22,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/history/undorole"
+	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/advice"
 )
@@ -127,6 +128,7 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 	restored := map[string]bool{} // paths
 	unpacked, owners := newArchives(things), f.newOwnerNames(things)
 	steps := map[*thing]compileStep{}
+	keptKeys := keptKeysOf(things, contents)
 	for i, t := range slices.Backward(things) {
 		if step, found := compileStepOf(t); found && result.does != cleaning {
 			steps[t] = step
@@ -157,6 +159,9 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		}
 		if err == nil {
 			err = t.afterUnmount(things[:i])
+		}
+		if err == nil && r.Content != "" {
+			err = t.keyInTheWay(keptKeys)
 		}
 		if err == nil && r.Content != "" {
 			err = result.addContent(dir, i, r, contents)
@@ -266,13 +271,19 @@ func (t *thing) changedSince(unchanged Unchanged) bool {
 	return err != nil || !same
 }
 
-// isAsBefore reports whether a file that the run has pruned has its old content again.
+// isAsBefore reports whether a file has its old content again, or a new file or package is gone.
 func (t *thing) isAsBefore(unchanged Unchanged) bool {
-	if !t.pruned || t.OldContent() == "" {
-		return false
+	if t.Kind == drift.Package {
+		installed, err := t.on.installedPackages()
+		isInstalled := slices.ContainsFunc(installed, func(p pkgdb.Package) bool { return p.Name == pkgdb.BaseName(t.Name) })
+		return err == nil && t.isNew() && !isInstalled
 	}
+	if t.isNew() {
+		return !t.on.mayExist(t.Name)
+	}
+
 	same, err := unchanged(t.Name, t.OldContent())
-	return err == nil && same
+	return t.OldContent() != "" && err == nil && same
 }
 
 // writeRole writes the manifest of a role. It leaves out what no manifest can declare, such as a group with an unusual name, because that

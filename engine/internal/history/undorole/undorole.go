@@ -24,3 +24,6 @@ func RestoresFiles(role string) bool {
 func IsTemporary(role string) bool {
 	return strings.HasPrefix(role, Undo) || strings.HasPrefix(role, Redo) || strings.HasPrefix(role, Cleanup)
 }
+
+// MixesRoles reports whether a role has the files of all roles that an undone run has changed.
+func MixesRoles(role string) bool { return role == Undo+Files || role == Redo+Files }
