@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -136,6 +137,14 @@ func (a *applyFlags) repeated() (args []string) {
 	}
 	if a.ConfirmWithin > 0 {
 		args = append(args, "--confirm-within", a.ConfirmWithin.String())
+	}
+
+	usual := change.New(a.Kind)
+	if a.Parallel != usual.Parallel {
+		args = append(args, "--parallel", strconv.Itoa(a.Parallel))
+	}
+	if a.KeepDays != usual.KeepDays || a.KeepRuns != usual.KeepRuns {
+		args = append(args, "--keep-days", strconv.Itoa(a.KeepDays), "--keep-runs", strconv.Itoa(a.KeepRuns))
 	}
 	return args
 }

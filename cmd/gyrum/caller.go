@@ -37,6 +37,8 @@ type caller interface {
 	// adoptionRules returns the request that restricts the names and secrets of new roles, or nil.
 	adoptionRules() *remote.Request
 	failedRollouts() ledger.Failures
+	// commit returns that of a checkout on another machine, or "".
+	commit() string
 	// checkCatalog returns an error if the caller knows that the catalog cannot be used.
 	checkCatalog() error
 	// namesThisMachine reports whether --host is known to be the record of this machine.
@@ -49,6 +51,7 @@ type localCaller struct{}
 func (localCaller) messagePrefix() string           { return "gyrum: " }
 func (localCaller) adoptionRules() *remote.Request  { return nil }
 func (localCaller) failedRollouts() ledger.Failures { return nil }
+func (localCaller) commit() string                  { return "" }
 func (localCaller) checkCatalog() error             { return nil }
 func (localCaller) namesThisMachine() bool          { return false }
 
@@ -117,6 +120,7 @@ func (sshCaller) usageHint(string) string                 { return "" }
 func (sshCaller) namesThisMachine() bool                  { return true }
 func (c sshCaller) adoptionRules() *remote.Request        { return c.Request }
 func (c sshCaller) failedRollouts() ledger.Failures       { return c.FailedRollouts() }
+func (c sshCaller) commit() string                        { return c.Request.Commit }
 func (c sshCaller) adoptCommand(...string) string         { return "gyrum ssh adopt " + c.Request.Host }
 func (c sshCaller) commandInput(*os.File) ([]byte, error) { return c.Request.Input, nil }
 func (sshCaller) mayPrune(*program) bool                  { return true }
@@ -129,6 +133,7 @@ func (sshCaller) commandLine(_ *program, command, _ string, args []string) strin
 
 func (c sshCaller) showPlan(ctx context.Context, _ *program, e *engine.Engine, sel *selectionFlags, report *drift.Report, _ string) {
 	c.SetPlan(ctx, e, report)
+	c.Request.Detail.Edited = sel.edited
 	c.SetDiffs(ctx, e, report, sel.restores)
 }
 

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
+	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
@@ -240,6 +241,15 @@ func checkAndRecord(ctx context.Context, e *engine.Engine, o engine.CheckOptions
 // printPlan prints a plan as text or JSON. command is the one that executes it.
 func (p *program) printPlan(ctx context.Context, e *engine.Engine, sel *selectionFlags, report *drift.Report, command string) {
 	p.caller.showPlan(ctx, p, e, sel, report, command)
+	if sel.restores || p.flags.format.value != formatText {
+		return
+	}
+
+	ids, at := ledger.Journal(p.flags.stateDir).UndoneIn(report.Items)
+	if len(ids) > 0 {
+		p.say("this plan repeats a change that was undone at %s: %s; if that was on purpose, revert its commit",
+			at.Local().Format("2006-01-02 15:04 MST"), text.SomeNames(ids))
+	}
 }
 
 func (p *program) pageOptions(ctx context.Context, e *engine.Engine, sel *selectionFlags, report *drift.Report, command string) text.Options {
@@ -260,6 +270,7 @@ func (p *program) pageOptions(ctx context.Context, e *engine.Engine, sel *select
 		o.Unseen = "Some resources could not be observed, perhaps for lack of permission: run the same command with sudo."
 	}
 	detail := sel.detail(p.out)
+	detail.Edited = sel.edited
 	detail.Private = detail.Private || (detail.Whole && detail.Terminal && os.Geteuid() == 0)
 	o.Diff = filediff.OfPlan(ctx, e, report.Items, detail, sel.restores)
 	if !sel.restores {

@@ -166,6 +166,8 @@ type selectionFlags struct {
 	diffFlags
 	// restores is as for filediff.OfPlan.
 	restores bool
+	// edited is that of filediff.Detail.
+	edited []string
 }
 
 type diffFlags struct {

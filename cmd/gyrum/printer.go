@@ -2,10 +2,12 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/change/updated"
+	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/term"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
@@ -76,6 +78,7 @@ func (p *printer) Planned(o *change.Outcome) {
 // selection returns the flags that select the resources of an outcome.
 func (p *printer) selection(o *change.Outcome) *selectionFlags {
 	sel := &selectionFlags{diffFlags: p.request.diffFlags, restores: o.Undoes != nil || p.request.Kind == change.Cleanup}
+	sel.edited = o.EditedSince
 	if o.Undoes == nil {
 		sel.Selection = p.request.Selection
 	}
@@ -102,6 +105,7 @@ func (p *printer) ask(o *change.Outcome) (bool, error) {
 	if p.notTheHost != "" {
 		question = "Change this machine, " + text.Clean(p.notTheHost) + ", as if it were " + text.Clean(o.Plan.Host)
 	}
+	question += change.Despite(o.Objections)
 
 	confirm := p.confirmAt
 	if p.request.Kind == change.Apply && !isOffered && change.HasEditsToKeep(o.Plan.Items) {
@@ -169,6 +173,11 @@ func (p *printer) printVerdict(o *change.Outcome) {
 // conclude ends a local change with the state of the host and the next command. It prints the change's error before that, and returns
 // the exit code.
 func (p *printer) conclude(o *change.Outcome, failure error) error {
+	if o.IsRefused {
+		code, why := exit.Split(failure)
+		return exit.With(code, errors.Join(why, errors.New("to undo anyway, run "+p.repeatUndo(o))))
+	}
+
 	isPlain := o.Result != nil && o.Result.After != nil && !o.Result.Interrupted && o.Pending == "" && !p.flags.image
 	hasOwnAdvice := o.Outage != nil && !o.Reverted
 	isApply := p.request.Kind == change.Apply || p.request.Kind == change.Cleanup
@@ -177,7 +186,7 @@ func (p *printer) conclude(o *change.Outcome, failure error) error {
 	}
 	undo := ""
 	if text.CanUndo(o.Result.Executed.Items) {
-		undo = p.commandLine("undo", o.Result.After.Host, o.Result.Executed.RunID)
+		undo = p.safeUndo(o.Result.After.Host, o.Result.Executed.RunID)
 	}
 	if failure == nil {
 		if undo != "" && !p.flags.quiet {
@@ -203,12 +212,37 @@ func (p *printer) conclude(o *change.Outcome, failure error) error {
 	return exit.With(code, nil)
 }
 
+// safeUndo returns the command that undoes a run, unless that would return to a known failure. It
+// then returns the one for the first attempt, or "".
+func (p *printer) safeUndo(host, run string) string {
+	relapse := ledger.Journal(p.flags.stateDir).RelapseOf(run)
+	switch {
+	case relapse == nil:
+		return p.commandLine("undo", host, run)
+	case relapse.First != nil:
+		return p.commandLine("undo", host, relapse.First.ID)
+	}
+	return ""
+}
+
+// repeatUndo is repeat for an undo.
+func (p *printer) repeatUndo(o *change.Outcome) string {
+	args := append([]string{o.Undoes.RunID}, updated.Arguments(o.Projects)...)
+	if p.request.Kind == change.Undo {
+		args = append(args, p.request.repeated()...)
+	}
+	if o.IsRefused || p.request.Overrules { // the command confirms the plan that was just shown
+		args = append(args, "--allow-rollback")
+	}
+	return p.commandLine("undo", o.Engine.Target().Host, args...)
+}
+
 // repeat returns the command line that computes an outcome's plan again.
 func (p *printer) repeat(o *change.Outcome, sel *selectionFlags) string {
 	host, patch := o.Engine.Target().Host, p.request.Patch
 	switch {
 	case o.Undoes != nil:
-		return p.commandLine("undo", host, append([]string{o.Undoes.RunID}, updated.Arguments(o.Projects)...)...)
+		return p.repeatUndo(o)
 	case p.request.Kind == change.Cleanup:
 		return p.commandLine("cleanup", host)
 	case p.request.Kind != change.Patch:

@@ -3,10 +3,12 @@ package main
 import (
 	"errors"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
 	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
@@ -88,7 +90,8 @@ func (f *sshFlags) control(cmd *cobra.Command, p *program, do func(*controller.C
 	o := f.Options
 	o.Catalog, o.Host, o.StateDir, o.NoCache = p.flags.catalog, p.flags.host, p.flags.stateDir, p.flags.noCache
 	o.Build, o.Env, o.Getenv = buildID(), p.callerEnv, p.getenv
-	o.Flags = quoted(forwarded(cmd, "catalog", "ssh-config", "identity", "program-dir", "state-dir"))
+	o.Flags = quoted(forwarded(cmd, reachingFlags...))
+	o.Repeated = quoted(repeatedFlags(cmd))
 	if o.Modules, err = p.store(); err != nil {
 		return err
 	}
@@ -111,5 +114,35 @@ func forwarded(cmd *cobra.Command, names ...string) (args []string) {
 			args = append(args, "--"+name+"="+cmd.Flags().Lookup(name).Value.String())
 		}
 	}
+	return args
+}
+
+// reachingFlags are those without which no recommended command would reach the hosts.
+var reachingFlags = []string{"catalog", "ssh-config", "identity", "program-dir", "state-dir"}
+
+// repeatedFlags returns the user's flags that a recommended repeat keeps besides reachingFlags. A
+// new plan needs a new consent, and the controller names the hosts and what is undone.
+func repeatedFlags(cmd *cobra.Command) (args []string) {
+	omitted := []string{"auto-confirm", "confirm-plan", "plan", "allow-rollback", "host", "rollout", "run"}
+	cmd.Flags().Visit(func(flag *pflag.Flag) {
+		if slices.Contains(omitted, flag.Name) || slices.Contains(reachingFlags, flag.Name) {
+			return
+		}
+
+		values := []string{flag.Value.String()}
+		if list, ok := flag.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			switch flag.NoOptDefVal {
+			case "":
+				args = append(args, "--"+flag.Name, value)
+			case value:
+				args = append(args, "--"+flag.Name)
+			default:
+				args = append(args, "--"+flag.Name+"="+value)
+			}
+		}
+	})
 	return args
 }

@@ -108,6 +108,8 @@ the same command finishes it; once the rollout is undone, that command changes n
 An undo that locks you out is taken back, as an apply is, unless an account that it has restored
 can log in and use sudo. --undo-on never opts out.
 
+` + objectionsHelp + `
+
 An earlier rollout, or an undo, needs its ID. A rollout ends with that command, and gyrum ssh history -v
 lists them. --run undoes a single run of one host, by the ID at the end of its line in the history.
 
@@ -148,6 +150,7 @@ lists them. --run undoes a single run of one host, by the ID at the end of its l
 	a.diffFlags.add(cmd)
 	a.addWaves(cmd)
 	a.addProjects(cmd)
+	cmd.Flags().BoolVar(&a.AllowRollback, "allow-rollback", false, overrulesUsage)
 	cmd.Flags().StringVar(&a.Run, "run", "last", "undo the run with this `ID`")
 	cmd.Flags().StringVar(&rollout, "rollout", "", "undo the rollout with this `ID`")
 	return cmd

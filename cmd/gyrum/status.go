@@ -77,6 +77,8 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 	}
 	failed := p.caller.failedRollouts()
 	s.FailedRollouts = failed.Where(ledger.State.IsUnwell)
+	s.Relapses = ledger.Journal(p.flags.stateDir).Relapses(s.FailedRollouts...)
+	s.Commit = p.caller.commit()
 	s.Reminder = failed.Reminder(s.MayLack)
 	p.print(s, func() { fmt.Fprint(p.out, p.style().Status(s, now)) })
 	if s.Schedule.IsError() {

@@ -6,6 +6,13 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/change"
 )
 
+// objectionsHelp is the paragraph on --allow-rollback in the help of undo and ssh undo.
+const objectionsHelp = `Services test the restored files first. An undo that would discard later work needs a yes at the
+terminal, and so does the undo of the last change if a service has failed with the files before it.
+--allow-rollback overrules all three.`
+
+const overrulesUsage = "go on although the undo discards later work, returns to a failure, or fails a service's test"
+
 func newUndoCmd(p *program) *cobra.Command {
 	a := newApplyFlags(change.Undo)
 	cmd := &cobra.Command{
@@ -20,6 +27,8 @@ undo that was interrupted, "last" finishes it.
 
 An undo can remove your key or your sudo rule. With --confirm-within, the host takes it back
 unless you confirm it from a new login. gyrum ssh undo makes that login itself.
+
+` + objectionsHelp + `
 
 ` + projectsHelp,
 		Example: `  gyrum undo last
@@ -37,6 +46,7 @@ unless you confirm it from a new login. gyrum ssh undo makes that login itself.
 	a.addUndoOn(cmd)
 	a.addProjects(cmd)
 	a.diffFlags.add(cmd)
+	cmd.Flags().BoolVar(&a.Overrules, "allow-rollback", false, overrulesUsage)
 	return cmd
 }
 

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/engine/internal/manifest/placeholder"
 )
 
@@ -39,10 +40,12 @@ var (
 	ErrOnceSecret    = errors.New("the file has had a secret and is not shown")
 )
 
-// Compare returns the contents of a resource with a declared content or with variables. ok is false for any other one.
+// Compare returns the contents of a resource with a declared content or with variables, or of a
+// file that an undo removes. ok is false for any other one.
 func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) (c Comparison, ok bool, err error) {
 	once, vars := r.hadSecrets(pathOf(res)), declaredVars(res)
 	_, secret := res.Secrets["content"]
+	isRemovedByUndo := undorole.RestoresFiles(res.Role) && res.Traits().OwnsA(drift.File) && res.Text("state") == absent
 	switch {
 	case secret:
 		return c, true, ErrSecretContent
@@ -52,6 +55,9 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 		return c, false, nil
 	case !expands(res) && (slices.Contains(once, "content") || res.Content != nil && len(once) > 0):
 		return c, true, ErrOnceSecret
+	case isRemovedByUndo && len(once) > 0:
+		return c, true, ErrOnceSecret
+	case isRemovedByUndo: // nothing is wanted
 	case res.Content != nil && res.Content.Size > limit:
 		c.TooLarge = true
 	case res.Content != nil:

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/outcome"
 )
 
 // Postponed holds the validators that could not run because the plan has yet to install them. Their files take their places, since a
@@ -191,15 +192,15 @@ func (p *Postponed) settle(ctx context.Context, entry postponed, refused func(st
 		refusals, err = w.readers.TestAgain(ctx, entry.tests)
 	}
 	if first := p.standing(refusals); first != nil {
-		err = errors.New(first.Message())
+		err = outcome.LateRefusal(first.Message())
 	}
 	if err == nil {
 		return len(refusals) == 0
 	}
-	outcome := cmp.Or(entry.takeBack(ctx), errors.New("the old files were restored"))
+	restored := cmp.Or(entry.takeBack(ctx), errors.New("the old files were restored"))
 	for _, c := range entry.done {
 		if c.err == nil {
-			refused(c.Resource, errors.Join(err, outcome))
+			refused(c.Resource, errors.Join(err, restored))
 		}
 	}
 	return true

@@ -7,7 +7,8 @@ import (
 	"gyrum.ai/engine/internal/effect/readers"
 )
 
-// PartlyUndoing returns the context for an undo that cannot restore all files. Services test its changes as those of an apply.
+// PartlyUndoing returns the context for an undo that may lead to a mixture of files which the host
+// has never had. Services test its changes as those of an apply.
 func PartlyUndoing(ctx context.Context) context.Context { return readers.PartlyUndoing(ctx) }
 
 // IsTested reports whether a validator or the test of a service reads a declared file together with others.

@@ -275,8 +275,8 @@ func (t *thing) changedSince(unchanged Unchanged) bool {
 func (t *thing) isAsBefore(unchanged Unchanged) bool {
 	if t.Kind == drift.Package {
 		installed, err := t.on.installedPackages()
-		isInstalled := slices.ContainsFunc(installed, func(p pkgdb.Package) bool { return p.Name == pkgdb.BaseName(t.Name) })
-		return err == nil && t.isNew() && !isInstalled
+		isSame := func(p pkgdb.Package) bool { return p.Name == pkgdb.BaseName(t.Name) }
+		return err == nil && t.isNew() && !slices.ContainsFunc(installed, isSame)
 	}
 	if t.isNew() {
 		return !t.on.mayExist(t.Name)

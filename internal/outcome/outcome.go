@@ -31,3 +31,8 @@ func HeldBack(cause string) string { return heldBack + cause }
 
 // IsHeldBackBy reports whether an error comes from HeldBack for a resource of some type.
 func IsHeldBackBy(text, typ string) bool { return strings.HasPrefix(text, HeldBack(typ+":")) }
+
+// LateRefusal is the error of a test that has refused a file after its action.
+type LateRefusal string
+
+func (r LateRefusal) Error() string { return string(r) }

@@ -54,6 +54,10 @@ func (r *run) apply(ctx context.Context, c engine.Config) (failed error) {
 			return err
 		}
 	}
+	if err := r.object(ctx, e); err != nil {
+		r.AlwaysPlan = true
+		return r.notBegun(ctx, e, err)
+	}
 	if r.Rehearse {
 		if err := r.refuse(); err != nil && !r.DryRun { // the copy would refuse too
 			return r.notBegun(ctx, e, err)
@@ -141,6 +145,7 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 	g.conclude(result.Executed)
 	r.outcome.Plan, r.outcome.Result = nil, result
 	r.outcome.Changed = r.hasEffects(result.Executed)
+	r.outcome.IsRefused = r.testsUndo() && hasRefusal(result)
 	return nil
 }
 

@@ -66,6 +66,9 @@ type Request struct {
 	// Run is the run to undo, or the one to confirm. Reject makes Confirm undo it.
 	Run    string
 	Reject bool
+	// WasLast is set once Run has replaced the word last. Overrules is the --allow-rollback of an
+	// undo, which then has neither objections nor tests.
+	WasLast, Overrules bool
 	// Projects, unless empty, restricts the undo of a patch of images to some Compose projects.
 	Projects []string
 	// Harm has the findings of the soak of that run, for Recover. Down has further services that an undo must start.
@@ -112,6 +115,12 @@ type Outcome struct {
 	Undone bool
 	// Lost lists what an undo cannot restore.
 	Lost []string
+	// EditedSince lists the files and packages that have changed since the run that an undo reverts.
+	EditedSince []string
+	// Objections says what else an undo would do, as in "discard later work". IsRefused is set if
+	// that, or the test of a service, has stopped it. Request.Overrules allows both.
+	Objections []string
+	IsRefused  bool
 	// UndoesFailure is set if any failure of the plan is undone.
 	UndoesFailure bool
 	// Outage is set if the change has brought services down, and the request asks for their undo or its offer.
@@ -183,6 +192,8 @@ type run struct {
 	// attended is set for an undo that a user asked for. ifIdle, unless nil, is the error for a plan without actions.
 	attended bool
 	ifIdle   error
+	// isAskedFor is set for an undo that may be refused.
+	isAskedFor bool
 	// isGuardedUndo is set for an undo that is protected against lock-outs like an apply.
 	isGuardedUndo bool
 	// keepsSSH is set if the plan changes sshd or a firewall, and is meant to leave SSH reachable.

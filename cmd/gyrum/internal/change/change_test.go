@@ -114,6 +114,13 @@ func undoOf(run string) change.Request {
 	return q
 }
 
+// overruling is undoOf with --allow-rollback.
+func overruling(run string) change.Request {
+	q := undoOf(run)
+	q.Overrules = true
+	return q
+}
+
 func confirm(run string) change.Request { return change.Request{Kind: change.Confirm, Run: run} }
 
 func reject(run string) change.Request {

@@ -98,7 +98,7 @@ func (e entry) declare() (resources string, subjects []string) {
 	value := fmt.Sprint(e.name, e.version)
 	content := value
 	if e.hasTypo {
-		content = changetest.Broken
+		content = changetest.Broken + value
 	}
 	line := func(format string, args ...any) string { return "- {" + fmt.Sprintf(format, args...) + "}\n" }
 	switch e.kind {

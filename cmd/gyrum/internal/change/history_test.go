@@ -24,7 +24,7 @@ import (
 
 func init() { seed.Rapid() }
 
-// The test draws sequences of edits and commands, and judges four properties by what the model host has, not by gyrum's records:
+// The test draws sequences of edits and commands, and judges six properties by what the model host has, not by gyrum's records:
 //
 //  1. After an apply that converges, the host equals one that only ever had the last catalog, or gyrum has named each difference.
 //     A file that is exactly as gyrum has created it may not be such a difference.
@@ -33,6 +33,9 @@ func init() { seed.Rapid() }
 //  3. After an undo that lists no exception, the host is as before the run, with the data that was written since.
 //  4. No apply, cleanup, undo or advice removes what gyrum has not created, unless an undo names it, and no apply
 //     or cleanup the last key of the administrator.
+//  5. After the undo of a failed attempt, no further undo stops the repaired service unless it is
+//     overruled.
+//  6. No undo changes what a later successful apply has left, unless it is overruled.
 func TestAHostDependsOnItsCatalogAndNotOnItsHistory(t *testing.T) {
 	store := changetest.Plugins(t)
 	switch {
@@ -119,10 +122,14 @@ type sequence struct {
 	listed   string
 	// beforeRun is the host before the last run that changed it. It is nil after a manual edit.
 	beforeRun hostFacts
+	// work has the successful apply that has last changed each subject, and the state that it left.
+	work map[string]work
 }
 
+type work struct{ run, state string }
+
 func newSequence(t sequenceT, store *plugin.Store) *sequence {
-	s := &sequence{T: t.rapid, catalog: t.TempDir(), declared: map[string]bool{}}
+	s := &sequence{T: t.rapid, catalog: t.TempDir(), declared: map[string]bool{}, work: map[string]work{}}
 	s.settings = draw(s, "settings", "prune: true\n", "prune: true\n"+onOutage)
 	s.restartsNginx = rapid.Bool().Draw(s.T, "restarts nginx")
 	sudoers := draw(s, "sudoers", "ann ALL=(ALL) NOPASSWD: ALL\n", "User_Alias ADMINS = ann\nADMINS ALL=(ALL) NOPASSWD: ALL\n")
@@ -262,7 +269,7 @@ func (s *sequence) editByHand(e entry) {
 
 func (s *sequence) command() {
 	switch draw(s, "command", "apply", "try and revert", "apply", "apply and undo", "apply", "only", "cleanup", "undo",
-		"undo an older run", "write and undo", "revoke and undo") {
+		"undo an older run", "write and undo", "revoke and undo", "fail twice", "undo after later work") {
 	case "apply":
 		s.apply()
 	case "apply and undo":
@@ -301,6 +308,47 @@ func (s *sequence) command() {
 		s.entries = slices.Delete(s.entries, revoked, revoked+1)
 		s.apply()
 		s.undoOlder(added)
+	case "fail twice":
+		s.failTwice()
+	case "undo after later work":
+		kind := draw(s, "kind", "guest", "line", "setting")
+		s.addKind(kind)
+		s.apply()
+		added := s.runs[len(s.runs)-1]
+
+		s.addKind(kind)
+		s.apply()
+		s.undoOlder(added)
+	}
+}
+
+// failTwice breaks a service in two ways, undoes the first attempt, and then tries the undos that
+// remain. The failing command keeps the first undo from being automatic.
+func (s *sequence) failTwice() {
+	s.correct()
+	s.applied("unit")
+	s.apply()
+	at := slices.IndexFunc(s.entries, func(e entry) bool { return e.kind == "unit" })
+	unit := s.entries[at].name + ".service"
+	if !s.host.Runs(unit) {
+		return
+	}
+
+	settings := s.settings
+	s.settings = "prune: true\n"
+	s.entries[at].hasTypo = true
+	s.apply()
+	first := s.runs[len(s.runs)-1]
+	s.entries[at].version++
+	s.apply()
+	second := s.runs[len(s.runs)-1]
+	s.settings = settings
+
+	for _, run := range []string{first, draw(s, "next undo", second, "last")} {
+		r := s.do(undoOf(run))
+		if !s.host.Runs(unit) {
+			s.Fatalf("property 5: %s is down after the undo of %s: %s", unit, run, r.text)
+		}
 	}
 }
 
@@ -325,7 +373,24 @@ func (s *sequence) writeIntoNewDirectories() {
 // undoOlder undoes any run. That may fail, since later runs may have put something in its way.
 func (s *sequence) undoOlder(run string) {
 	before := factsOf(s.host)
-	s.judgeForeign(before, s.do(undoOf(run)))
+	later := maps.Clone(s.work)
+	r := s.do(undoOf(run))
+	s.judgeLaterWork(run, later, before)
+	if r.IsRefused {
+		r = s.do(overruling(run))
+	}
+	s.judgeForeign(before, r)
+}
+
+// noteWork remembers what a successful apply has changed, unless it has overwritten a manual edit.
+func (s *sequence) noteWork(q change.Request, before hostFacts, r result) {
+	now := factsOf(s.host)
+	for _, subject := range differences(before, now) {
+		delete(s.work, subject)
+		if q.Kind == change.Apply && r.code == drift.ExitOK && !strings.Contains(before[subject], "mine") {
+			s.work[subject] = work{r.run(), now[subject]}
+		}
+	}
 }
 
 // do writes the catalog, and executes a request.
@@ -341,6 +406,7 @@ func (s *sequence) do(q change.Request) result {
 		s.Fatal("property 4: the advice would delete data")
 	}
 
+	s.noteWork(q, before, r)
 	if r.Result != nil && len(r.Result.Executed.Items) > 0 {
 		s.beforeRun = before
 		if q.Kind == change.Apply {
@@ -414,6 +480,9 @@ func (s *sequence) undo() {
 	hadTypo := slices.ContainsFunc(slices.Collect(maps.Values(before)), func(state string) bool { return strings.Contains(state, changetest.Broken) })
 	beforeUndo := factsOf(s.host)
 	r := s.do(undoOf("last"))
+	if r.IsRefused && hadTypo {
+		r = s.do(overruling(r.Undoes.RunID))
+	}
 	s.judgeForeign(beforeUndo, r)
 	if r.code == drift.ExitOK {
 		s.judgeUndo(before, r)

@@ -167,3 +167,13 @@ func (s *sequence) judgeRemovals(before hostFacts, r result) {
 		s.Fatal("property 4: the only administrator has lost her last key")
 	}
 }
+
+// judgeLaterWork judges the sixth property after the undo of a run.
+func (s *sequence) judgeLaterWork(run string, all map[string]work, before hostFacts) {
+	now := factsOf(s.host)
+	for _, subject := range differences(before, now) {
+		if w := all[subject]; w.run > run && w.state == before[subject] {
+			s.Fatalf("property 6: %s was %q after run %s, and is %q", subject, w.state, w.run, now[subject])
+		}
+	}
+}

@@ -213,7 +213,7 @@ func TestAKeyThatAnOlderUndoRestoresIsReported(t *testing.T) {
 			b.converge(settings, cy)
 			b.wantAccess()
 
-			b.do(undoOf(second)).want(drift.ExitOK)
+			b.do(overruling(second)).want(drift.ExitOK)
 			b.wantFacts(true, bobsKeys+" bob0")
 			left := b.leftovers().Access
 			if len(left) != 1 || left[0].ID != "ssh_key:bob#bob" {

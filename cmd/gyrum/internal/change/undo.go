@@ -27,10 +27,12 @@ import (
 func (r *run) undo(ctx context.Context) error {
 	return r.withUndo(func(run *local.Run, result *undo.Result, c engine.Config) (err error) {
 		id := run.Summary.RunID
-		r.isGuardedUndo = r.needsGuard(id)
+		r.isAskedFor = r.mayRefuse(id)
+		r.isGuardedUndo = r.isAskedFor && r.UndoOn != Never
 		r.Origin.Undoes = id
 		r.Origin.Incomplete = len(result.Impossible) > 0
 		r.outcome.Lost = result.Impossible
+		r.outcome.EditedSince = result.Later
 		takesBackUndo := undo.IsUndo(run.Log) && !r.attended
 		if takesBackUndo { // nothing returns that was not there a moment ago
 			result.Returning = nil
@@ -50,8 +52,7 @@ func (r *run) undo(ctx context.Context) error {
 		if r.attended && len(result.Impossible) > 0 {
 			r.ifIdle = fmt.Errorf("nothing was restored: what run %s changed either cannot be undone or is already as before", id)
 		}
-		leavesFile := slices.ContainsFunc(result.Impossible, func(line string) bool { return strings.HasPrefix(line, "file ") })
-		if r.attended && leavesFile { // such as the key of a certificate; the undo of a lock-out must go on regardless
+		if r.testsUndo() {
 			ctx = host.PartlyUndoing(ctx)
 		}
 		switch r.outcome.Undoes = &run.Summary; {
@@ -95,7 +96,7 @@ func (r *run) wayFurtherBack(id string) (clause string) {
 		if s.RunID >= id || !mayHaveChanged(s) || !hasEffect {
 			return true
 		}
-		if !undo.IsUndo(log) {
+		if !undo.IsUndo(log) && r.journal().RelapseOf(s.RunID) == nil {
 			clause = "; to undo the change before it, run " + advice.Command("undo", s.RunID)
 		}
 		return false
@@ -245,6 +246,7 @@ func (r *run) runToUndo() (*local.Run, error) {
 		return r.state.Run(r.Run)
 	}
 	r.Run = run.Summary.RunID
+	r.WasLast = true
 	return run, nil
 }
 

@@ -13,11 +13,11 @@ import (
 
 // This file has what an undo needs to be protected against lock-outs like an apply.
 
-// needsGuard reports whether the undo of a run is protected. It is not if it only returns to the
-// state in which the login has just worked, or if the timer would undo that run anyway.
-func (r *run) needsGuard(id string) bool {
+// mayRefuse reports whether the undo of a run may be refused, or taken back after a lock-out. It
+// may not if it only ends a failed change, or if the timer would undo that run anyway.
+func (r *run) mayRefuse(id string) bool {
 	endsFailedChange := !r.attended || (r.Confirmer.Via == ViaSSH && r.AutoConfirm)
-	if endsFailedChange || r.UndoOn == Never {
+	if endsFailedChange {
 		return false
 	}
 

@@ -1,13 +1,11 @@
 package change
 
 import (
-	"bytes"
-	"path"
 	"slices"
 
 	"gyrum.ai/cmd/gyrum/internal/local"
+	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 )
@@ -34,7 +32,7 @@ func (r *run) addUnloadedInputs(log *journal.Log) error {
 		}
 		left := leftUndone(earlier, triggered)
 		for i, it := range slices.Backward(earlier.Items) {
-			if slices.ContainsFunc(left, func(action drift.Item) bool { return isTriggeredBy(action, it) }) {
+			if slices.ContainsFunc(left, func(action drift.Item) bool { return ledger.IsTriggeredBy(action, it) }) {
 				prependItem(log, it, earlier.Effects(i))
 			}
 		}
@@ -57,17 +55,6 @@ func leftUndone(log *journal.Log, actions []drift.Item) (left []drift.Item) {
 		}
 	}
 	return left
-}
-
-// isTriggeredBy reports whether a resource is an input of an action. BecauseOf alone lacks those of an action that was due anyway.
-func isTriggeredBy(action, input drift.Item) bool {
-	declared, id := canonical.Members(action.Declared), input.Resource.ID
-	dir := path.Dir(canonical.Members(input.Declared).Text("path"))
-	if action.Resource.Type == "compose" && dir == path.Clean(declared.Text("path")) {
-		return true
-	}
-	inputs := slices.Concat(declared.Get("run_on"), declared.Get("restart_on"), declared.Get("reload_on"))
-	return slices.Contains(action.BecauseOf, id) || bytes.Contains(inputs, canonical.AppendString(nil, id))
 }
 
 // prependItem makes an item with its effects the first of a run, as far as an undo reads it.

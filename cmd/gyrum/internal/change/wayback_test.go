@@ -293,7 +293,7 @@ func TestAUnitThatAnUndoHasOnlyEnabledIsPruned(t *testing.T) {
 		b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "app2", hasTypo: true}))
 		b.do(apply()).want(drift.ExitError)
 		b.converge(prunes)
-		b.do(undoOf("last")).want(drift.ExitOK)
+		b.do(overruling("last")).want(drift.ExitOK)
 		b.wantFacts(true, "app2.service")
 		b.converge(prunes)
 		b.wantFacts(false, "app2.service")

@@ -62,8 +62,9 @@ type Span struct{ From, To time.Time }
 
 type undoneKey struct{}
 
-// WithUndone returns a context in which Histories omits the failures during changes that were undone,
-// because these say nothing about the habits of a service. undone returns those that ended after a time.
+// WithUndone returns a context in which Histories omits the crashes during changes that were undone,
+// because these say nothing about the habits of a service. undone returns the changes whose undo
+// has ended after a time.
 func WithUndone(ctx context.Context, undone func(since time.Time) []Span) context.Context {
 	return context.WithValue(ctx, undoneKey{}, undone)
 }

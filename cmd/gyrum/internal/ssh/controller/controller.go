@@ -48,6 +48,8 @@ type Options struct {
 	Release string
 	// Flags are those of advice.Remote.
 	Flags []string
+	// Repeated has the user's other flags that a repeat of the command keeps, quoted for a shell.
+	Repeated []string
 	// NoAutomaticUndo is set if the user has given --confirm-within. With the time 0, a lock-out is not undone.
 	NoAutomaticUndo bool
 	// Build identifies this program, and Modules has its plugins.
@@ -91,6 +93,8 @@ type Controller struct {
 	hosts    []*host
 	// words are the filters that selected the hosts without a check, as arguments of a command that changes hosts.
 	words string
+	// allWords also has those that need a check.
+	allWords string
 	// reconnectTime replaces ConnectTimeout as the time in which a job's host may come back.
 	reconnectTime time.Duration
 	// reading guards the catalog and the key, and writing the console.
@@ -108,8 +112,9 @@ type Controller struct {
 	stored ledger.Failures
 	// awaited are the failures whose resources the plan changes on further hosts.
 	awaited ledger.Failures
-	// undone is the rollout that this one undoes, or "". unfinished is the advice after an earlier rollout has failed in this command.
-	undone     string
+	// undone has the flag that names what this rollout undoes, with its value.
+	undone []string
+	// unfinished is the advice after an earlier rollout has failed in this command.
 	unfinished nextStep
 	// printed has the results of the hosts so far.
 	printed []printedResult

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,6 +28,8 @@ type standing struct {
 	failureNote string
 	// records are those that the host has reported, also about other hosts.
 	records ledger.Failures
+	// relapses are those that the host has reported.
+	relapses ledger.Relapses
 	// goesFirst is set if the host must pass before others begin. owes are its records for whose proof they wait.
 	goesFirst bool
 	owes      ledger.Failures
@@ -133,6 +136,11 @@ func (c *Controller) callAndReview(h *host, r remote.Request, call func(*host, r
 // learn takes over the records in a host's reply. It stores only those about that host.
 func (c *Controller) learn(h *host, reply *remote.Reply) {
 	h.records = h.records.With(reply.Ledger.Failures...)
+	if h.relapses == nil {
+		h.relapses = ledger.Relapses{}
+	}
+	maps.Copy(h.relapses, reply.Ledger.Relapses)
+
 	own := reply.Ledger.Failures.Of(h.Name)
 	for i := range own {
 		own[i].Destination = c.address(h.Name)
@@ -149,7 +157,7 @@ func (c *Controller) showFailures() {
 	for _, h := range c.hosts {
 		own := c.knownFailures().Of(h.Name)
 		for _, attempts := range own.Where(ledger.State.IsUnwell).Attempts() {
-			h.failureNote += "\n" + c.describeAttempts(attempts)
+			h.failureNote += "\n" + c.describeAttempts(h, attempts)
 		}
 		if reminder := own.Reminder(h.repeats); reminder != "" && h.failureNote == "" {
 			h.failureNote = "\n" + reminder
@@ -165,14 +173,14 @@ func (c *Controller) showFailures() {
 }
 
 // describeAttempts returns the newest message of some failures with the same problem, and what to do about them.
-func (c *Controller) describeAttempts(attempts ledger.Failures) string {
+func (c *Controller) describeAttempts(h *host, attempts ledger.Failures) string {
 	newest := attempts[len(attempts)-1]
 	shown := attempts.Filter(func(f ledger.Failure) bool { return f.Why == newest.Why })[0]
 	changed := attempts.Filter(func(f ledger.Failure) bool { return !f.Unchanged })
 	if len(changed) == 0 {
 		return shown.String() + "\nthat rollout changed nothing; correct the cause, and apply again"
 	}
-	changed = changed.Filter(func(f ledger.Failure) bool { return !f.NothingToRestore })
+	changed = changed.Filter(func(f ledger.Failure) bool { return !f.NothingToRestore && !h.relapses.Has(f.Rollout) })
 	if len(changed) == 0 {
 		return shown.String() + "\ncorrect the cause, and apply again"
 	}

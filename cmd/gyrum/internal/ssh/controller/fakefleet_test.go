@@ -327,6 +327,7 @@ func within(d time.Duration) flag { return func(o *options) { o.ConfirmWithin = 
 func retryFailed(o *options)      { o.RetryFailed = true }
 func undoOnFailure(o *options)    { o.UndoOnFailure = true }
 func typesYes(o *options)         { o.atTerminal = true }
+func allowRollback(o *options)    { o.AllowRollback = true }
 func tolerant(o *options)         { o.MaxFailures = 9 }
 
 func parse(kind change.Kind, flags []flag) options {
@@ -359,6 +360,13 @@ func (f *fleet) undo(rollout string, flags ...flag) ending {
 	o := parse(change.Undo, flags)
 	o.Run = rollout
 	return f.run(func(c *controller.Controller) error {
+		if o.atTerminal {
+			o.AutoConfirm = false
+			c.Ask = func(_ context.Context, question string) (bool, error) {
+				c.Say("%s", question)
+				return true, nil
+			}
+		}
 		return c.Undo(o.filters, o.Request, o.Rollout, rollout != "last")
 	})
 }

@@ -33,6 +33,10 @@ type host struct {
 	kept change.KeptEdits
 	// undecrypted lists the age secrets that the controller has no key for.
 	undecrypted []string
+	// unfit has the lines that do not escape the value of a secret, by resource.
+	unfit map[string][]string
+	// cannotUndo is set if nothing of the host's run can be undone.
+	cannotUndo bool
 	// schedule is how often the host should check itself.
 	schedule schedule.Interval
 	// failOnProblems is the catalog's field of that name.
@@ -80,11 +84,12 @@ func parseFilters(words string) (*filters, error) {
 	return f, nil
 }
 
-// arguments returns the filters that need no check, for a command in which a bare word is a whole name.
-func (f *filters) arguments() string {
+// arguments returns the filters that need no check and some more, for a command in which a bare
+// word is a whole name.
+func (f *filters) arguments(more ...filter.Filter) string {
 	args := slices.Clone(f.anyOf)
 	dashes := ""
-	for _, part := range []filter.Filter{f.name, f.record, f.roles, f.resources} {
+	for _, part := range append([]filter.Filter{f.name, f.record, f.roles, f.resources}, more...) {
 		for word := range strings.FieldsSeq(part.String()) {
 			term, excludes := strings.CutPrefix(word, "-")
 			if excludes {
@@ -125,6 +130,7 @@ func (c *Controller) selectToCheck(words string) (filter.Filter, error) {
 		return filter.Filter{}, err
 	}
 	c.words = f.arguments()
+	c.allWords = f.arguments(f.observed)
 	for _, name := range c.catalog.HostNames() {
 		if h := c.loadHost(name, f); h != nil {
 			c.hosts = append(c.hosts, h)
@@ -258,6 +264,7 @@ func (c *Controller) attachCatalog(h *host, r *remote.Request) (err error) {
 	c.reading.Lock()
 	defer c.reading.Unlock()
 	r.Secrets, h.undecrypted, err = remote.Decrypt(c.key, h.declared.Resources, r.Files)
+	h.unfit = unfitLines(h.declared.Resources, r.Secrets)
 	return err
 }
 

@@ -239,6 +239,7 @@ func (c *Controller) showPlan(q change.Request) *jointPlan {
 		}
 		return "An automatic undo would not restore:\n  " + strings.Join(r.Lost, "\n  ")
 	})
+	c.warnOfUnfitSecrets()
 	c.noteLeftovers()
 	c.noteEdits(p)
 	c.noteKept()

@@ -33,6 +33,7 @@ func (c *Controller) Relay(command, words string, sel change.Selection, args ...
 		}
 		switch r := c.request(h, append([]string{command}, args...)...); command {
 		case "status":
+			r.Commit = c.commit().ID
 			h.result = c.status(h, r)
 		case "doctor":
 			h.result = c.doctor(h, r)

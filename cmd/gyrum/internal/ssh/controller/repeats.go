@@ -117,7 +117,11 @@ func (c *Controller) obstacleToProof(h *host, f ledger.Failure) string {
 	case h.stage == waiting:
 		return ""
 	case f.State() == ledger.Failed && !f.Unchanged:
-		return "is still broken and has nothing to apply. Repair it, correct the catalog, run " + c.undoCommand(f.Host, f.Rollout)
+		const remedy = "is still broken and has nothing to apply. Repair it, correct the catalog"
+		if rollout := h.safeUndo(f.Rollout); rollout != "" {
+			return remedy + ", run " + c.undoCommand(f.Host, rollout)
+		}
+		return remedy
 	case f.State() == ledger.Failed || slices.ContainsFunc(h.planned.Plan.Items, differs):
 		return "does not apply them. Correct the cause, or select these resources there"
 	case awaitsLogin && !c.canConfirm(h):

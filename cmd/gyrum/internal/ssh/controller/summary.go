@@ -2,17 +2,16 @@ package controller
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/change/updated"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/undo"
-	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -150,28 +149,57 @@ type nextStep struct{ advice, command string }
 // printSummary prints the end of a rollout. With JSON, only a failure gets its advice, as a message.
 func (c *Controller) printSummary(plan *jointPlan, q change.Request) {
 	hasFailed := c.hasFailures() || c.ctx.Err() != nil
-	var next nextStep
+	var steps []nextStep
 	switch {
 	case plan.Rollout == "" && c.unfinished.command != "":
-		next = c.unfinished
+		steps = append(steps, c.unfinished)
 	case plan.Rollout == "":
+	case hasFailed && q.Kind == change.Undo:
+		steps = c.stepsAfterFailedUndo(q)
 	case hasFailed:
-		next = c.stepAfterFailure(q)
+		steps = append(steps, c.stepAfterFailure(q))
 	case !c.Quiet && !c.JSON:
-		next = c.stepAfterSuccess(q)
+		steps = append(steps, c.stepAfterSuccess(q))
 	}
-	if !c.JSON {
-		fmt.Fprint(c.Out, "\n"+c.Style.Ending(c.summary(plan.soak, q.Kind), next.advice, next.command))
-	} else if next.command != "" {
-		c.Say("%s: %s", next.advice, next.command)
+	isWaiting := func(h *host) bool { return !h.cannotUndo }
+	if !hasFailed && slices.ContainsFunc(c.hostsWith(hadErrors, wasBlocked), isWaiting) {
+		steps = append(steps, nextStep{text.ToRepeat, c.repeatCommand(q)})
 	}
+
+	steps = slices.DeleteFunc(steps, func(s nextStep) bool { return s.command == "" })
+	if c.JSON {
+		for _, next := range steps {
+			c.Say("%s: %s", next.advice, next.command)
+		}
+		return
+	}
+
+	sentences := c.summary(plan.soak, q.Kind)
+	if slices.ContainsFunc(c.hostsWith(converged), (*host).undoesApply) {
+		sentences += " Revert the commit too, or the next apply repeats it."
+	}
+	fmt.Fprintln(c.Out)
+	if len(steps) == 0 {
+		steps = []nextStep{{}}
+	}
+	for _, next := range steps {
+		fmt.Fprint(c.Out, c.Style.Ending(sentences, next.advice, next.command))
+		sentences = ""
+	}
+}
+
+func (h *host) undoesApply() bool {
+	return h.planned.Ledger.ToUndo != nil && h.planned.Ledger.ToUndo.Kind == string(change.Apply)
 }
 
 func (c *Controller) stepAfterSuccess(q change.Request) nextStep {
 	undo := c.undoCommand(strings.TrimSpace(c.words), c.origin.Rollout)
 	canUndo := func(h *host) bool { return !h.reply.NothingToRestore }
+	wasRepaired := func(h *host) bool { return h.relapses.Has(c.origin.Rollout) }
 	switch {
 	case q.Kind == change.Patch && !q.Patch.Images, !slices.ContainsFunc(c.hostsWith(converged), canUndo):
+		return nextStep{}
+	case slices.ContainsFunc(c.hosts, wasRepaired):
 		return nextStep{}
 	case q.Kind == change.Undo:
 		return nextStep{"To reverse this undo", undo}
@@ -179,37 +207,79 @@ func (c *Controller) stepAfterSuccess(q change.Request) nextStep {
 	return nextStep{toUndo(c.hostsWith(converged)), undo}
 }
 
-func (c *Controller) stepAfterFailure(q change.Request) nextStep {
+// changedHosts returns those on which the rollout may have left something to undo.
+func (c *Controller) changedHosts() []*host {
 	changed := c.hostsWith(converged, keepsChange, awaitsTimer, unknown, stillRunning, unverified)
-	changed = slices.DeleteFunc(changed, func(h *host) bool { return h.reply.NothingToRestore || (h.reply.Run == "" && !h.detached) })
+	return slices.DeleteFunc(changed, func(h *host) bool {
+		return h.reply.NothingToRestore || (h.reply.Run == "" && !h.detached)
+	})
+}
+
+func (c *Controller) stepsAfterFailedUndo(q change.Request) []nextStep {
+	apply := c.command(strings.TrimSpace(c.words), "apply")
 	wasLockedOut := func(h *host) bool { return h.fault == loginFailed }
+	isRefused := func(h *host) bool { return h.reply.Ledger.IsRefused }
+	changed := c.changedHosts()
 	switch {
-	case q.Kind == change.Undo && slices.ContainsFunc(c.hostsWith(reverted), wasLockedOut):
-		return nextStep{undoLocksOut, c.command(strings.TrimSpace(c.words), "apply")}
-	case q.Kind == change.Undo && c.undone != "":
-		lead := withNewLogin("To complete the undo", changed)
-		return nextStep{lead, c.undoCommand(strings.TrimSpace(c.words), c.undone, q.Projects...)}
-	case q.Kind == change.Undo:
-		return nextStep{}
+	case slices.ContainsFunc(c.hostsWith(reverted), wasLockedOut):
+		return []nextStep{{undoLocksOut, apply}}
+	case slices.ContainsFunc(c.hostsAt(started), isRefused):
+		return []nextStep{
+			{"To undo although a test fails", c.repeatCommand(q, "--allow-rollback")},
+			{"To keep the service working, correct the catalog instead, and run", apply},
+		}
+	case len(c.hostsWith(keepsChange, unchanged)) > 0 && !slices.ContainsFunc(changed, (*host).hasNewLogin):
+		return []nextStep{{text.ToRepeat, c.repeatCommand(q)}}
+	}
+	return []nextStep{{withNewLogin("To complete the undo", changed), c.repeatCommand(q)}}
+}
+
+func (c *Controller) stepAfterFailure(q change.Request) nextStep {
+	changed := c.changedHosts()
+	undo := c.undoOfFailure(changed)
+	switch {
 	case q.Patch.Images && len(c.hostsWith(keepsChange, awaitsTimer)) > 0:
 		return c.undoOfFailedProjects()
 	case q.Patch.Images && c.ctx.Err() == nil: // what the other hosts have got works
-	case len(changed) > 0:
+	case undo != "":
 		c.warnOfRotations(changed)
-		filters := strings.TrimSpace(c.words)
-		rollout := c.origin.Rollout
-		if len(changed) == 1 {
-			filters = changed[0].Name
-			rollout = c.rolloutToUndo(changed[0])
-		}
-		return nextStep{toUndo(changed), c.undoCommand(filters, rollout)}
+		return nextStep{toUndo(changed), undo}
 	case c.ctx.Err() != nil:
 		return nextStep{}
 	}
 	return nextStep{text.ToRepeat, c.repeatCommand(q)}
 }
 
-// rolloutToUndo returns this rollout, or the failed one that it has only repeated.
+// undoOfFailure returns the commands that give up a failed change on some hosts, or "".
+func (c *Controller) undoOfFailure(changed []*host) string {
+	hosts := map[string][]string{}
+	for _, h := range changed {
+		rollout := c.rolloutToUndo(h)
+		hosts[rollout] = append(hosts[rollout], h.Name)
+	}
+	if len(changed) > 1 && len(hosts[c.origin.Rollout]) == len(changed) {
+		return c.undoCommand(strings.TrimSpace(c.words), c.origin.Rollout)
+	}
+
+	delete(hosts, "")
+	var commands []string
+	for _, rollout := range slices.Backward(slices.Sorted(maps.Keys(hosts))) {
+		commands = append(commands, c.undoCommand(strings.Join(hosts[rollout], " "), rollout))
+	}
+	return strings.Join(commands, " && ")
+}
+
+// safeUndo returns a rollout unless its undo would return to a known failure. It then returns the
+// first attempt, or "".
+func (h *host) safeUndo(rollout string) string {
+	if h.relapses.Has(rollout) {
+		return h.relapses[rollout]
+	}
+	return rollout
+}
+
+// rolloutToUndo returns this rollout, or the failed one that it has repeated or tried to repair. It
+// returns "" if each undo would return to a known failure.
 func (c *Controller) rolloutToUndo(h *host) string {
 	first := c.knownFailures().FirstAttempt(h.Name, c.origin.Rollout)
 	isNew := func(id string) bool {
@@ -217,9 +287,9 @@ func (c *Controller) rolloutToUndo(h *host) string {
 		return !hasFailed && !first.Touches(id)
 	}
 	if first.Rollout == "" || slices.ContainsFunc(h.causes(), isNew) {
-		return c.origin.Rollout
+		return h.safeUndo(c.origin.Rollout)
 	}
-	return first.Rollout
+	return h.safeUndo(first.Rollout)
 }
 
 // undoLocksOut is the advice after an undo that was taken back, as its repeat would be.
@@ -231,30 +301,19 @@ func toUndo(changed []*host) string { return withNewLogin(text.ToUndo, changed) 
 
 // withNewLogin adds to some advice that its command needs the new port or account of a host.
 func withNewLogin(advice string, changed []*host) string {
-	hasNewLogin := func(h *host) bool { return h.target.NewPort != 0 || (h.login != nil && h.login.successor != "") }
-	if slices.ContainsFunc(changed, hasNewLogin) {
+	if slices.ContainsFunc(changed, (*host).hasNewLogin) {
 		return advice + ", update the field ssh first, and run"
 	}
 	return advice
 }
 
-// repeatCommand returns the command that plans a request again.
-func (c *Controller) repeatCommand(q change.Request) string {
-	var args []string
-	for _, arg := range q.Selection.Arguments() {
-		args = append(args, tool.ShellQuote(arg))
-	}
-	if q.Patch.Security {
-		args = append(args, "--security")
-	}
-	if q.Patch.Reboot {
-		args = append(args, "--reboot")
-	}
-	if q.Patch.Images {
-		args = append(args, "--images")
-	}
-	args = append(args, updated.Flags(q.Patch.Projects)...)
-	return strings.TrimSpace(c.command("", string(q.Kind), args...) + " " + c.words)
+func (h *host) hasNewLogin() bool {
+	return h.target.NewPort != 0 || (h.login != nil && h.login.successor != "")
+}
+
+// repeatCommand returns the command that plans a request again, with some more flags.
+func (c *Controller) repeatCommand(q change.Request, more ...string) string {
+	return c.commandOn(strings.TrimSpace(c.allWords), string(q.Kind), slices.Concat(c.undone, c.Repeated, more)...)
 }
 
 // warnOfRotations names the accounts whose logins an undo of the hosts' plans would break.

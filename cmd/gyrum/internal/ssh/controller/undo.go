@@ -4,15 +4,18 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/change/updated"
+	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
 	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/tool"
 )
 
 // Undo is like Apply for the undo of one rollout, on the hosts that it has changed. q.Run is the ID of that rollout, or last for the
@@ -24,6 +27,7 @@ func (c *Controller) Undo(words string, q change.Request, r Rollout, onlyRollout
 	c.Style.Idle = "nothing to restore"
 	c.Style.OmitsRoles = true
 	q = q.WithSetting(c.catalog.Catalog)
+	q.Overrules = r.AllowRollback
 	c.each(readTimeout, func(h *host) {
 		c.planUndo(h, q, onlyRollout)
 		c.protect(h, q)
@@ -38,11 +42,20 @@ func (c *Controller) Undo(words string, q change.Request, r Rollout, onlyRollout
 		_ = c.finish(nil) // the refusal decides the exit code
 		return err
 	}
+	c.undone = []string{"--run", tool.ShellQuote(cmp.Or(target, q.Run))}
 	if target != "" {
 		c.keepOnly(target, onlyRollout)
 		defer c.noteFirstAttempts(target)
+		defer c.noteOtherRollouts(target)
 	}
-	return c.rollOut(c.showPlan(q), q, r, steps{change: func(h *host) {
+
+	plan := c.showPlan(q)
+	if objections := c.objections(); len(objections) > 0 && !q.Overrules && !c.asks(q) {
+		_ = c.finish(plan) // the refusal decides the exit code
+		return change.Refusal(fmt.Sprintf("this undo would %s. To undo anyway, run %s",
+			strings.Join(objections, " and "), c.repeatCommand(q, "--allow-rollback")))
+	}
+	return c.rollOut(plan, q, r, steps{change: func(h *host) {
 		own := q
 		own.Run = h.planned.Undoes
 		if run := h.planned.Ledger.ToUndo; run != nil {
@@ -63,6 +76,7 @@ func (c *Controller) planUndo(h *host, asked change.Request, onlyRollout bool) {
 	r.Ledger.OnlyRollout = onlyRollout
 	r.Ledger.Position = true
 	h.setPlan(c.callUndo(h, r))
+	h.cannotUndo = len(h.planned.Lost) > 0 && len(h.planned.Changes) == 0
 	h.planned.Lost = nil // its messages have that list
 }
 
@@ -119,6 +133,7 @@ func (c *Controller) keepOnly(target string, onlyRollout bool) {
 	for _, h := range c.hosts {
 		run := h.planned.Ledger.ToUndo
 		kept := &remote.Reply{Ledger: h.planned.Ledger}
+		kept.Ledger.Objections = nil
 		// A host that the rollout has not changed answers with an error if the ID could be that of a run too.
 		isUnknown := h.lost || (onlyRollout && h.planned.Exit != drift.ExitOK)
 		switch {
@@ -131,8 +146,9 @@ func (c *Controller) keepOnly(target string, onlyRollout bool) {
 			kept.Stderr = "already undone by " + run.UndoneBy
 			h.setPlan(kept)
 			isUndone = true
-		default:
-			c.undone = run.Rollout
+		}
+		if run != nil && run.Rollout == target {
+			c.undone = []string{"--rollout", target}
 		}
 	}
 	hasPlan := func(h *host) bool { return h.planned.Plan != nil || h.planned.Exit != drift.ExitOK }
@@ -146,13 +162,58 @@ func (c *Controller) keepOnly(target string, onlyRollout bool) {
 // noteFirstAttempts names the failed rollouts that an undone one has only repeated.
 func (c *Controller) noteFirstAttempts(target string) {
 	for _, h := range c.hosts {
-		run := h.planned.Ledger.ToUndo
-		isRepeat := run != nil && run.Identity() == target && run.FirstAttempt != ""
-		if isRepeat {
+		if run := h.runOf(target); run != nil && run.FirstAttempt != "" {
 			c.Say("that rollout repeated a failed one, whose change stays on %s; to undo that too, run %s",
 				h.Name, text.Clean(c.undoCommand(h.Name, run.FirstAttempt)))
 		}
 	}
+}
+
+// noteOtherRollouts names the hosts that have got the change of an undone rollout from another one.
+func (c *Controller) noteOtherRollouts(target string) {
+	var undone []ledger.Run
+	for _, h := range c.hosts {
+		if run := h.runOf(target); run != nil {
+			undone = append(undone, *run)
+		}
+	}
+
+	hosts := map[string][]string{}
+	for _, h := range c.hosts {
+		own := h.runOf(target)
+		for id, source := range h.planned.Ledger.Sources {
+			isSame := slices.ContainsFunc(undone, func(run ledger.Run) bool { return run.HasSameChange(id, source) })
+			isUndone := own != nil && own.Changes[id].Rollout != ""
+			if isSame && !isUndone && source.Rollout != "" && source.Rollout != target {
+				hosts[source.Rollout] = append(hosts[source.Rollout], h.Name)
+			}
+		}
+	}
+
+	for _, rollout := range slices.Backward(slices.Sorted(maps.Keys(hosts))) {
+		names := slices.Compact(hosts[rollout])
+		c.Say("the same change stays on %s, from another rollout; to undo that too, run %s",
+			listOfHosts(names), text.Clean(c.undoCommand(strings.Join(names, " "), rollout)))
+	}
+}
+
+// runOf returns the host's run of the rollout that is to be undone, or nil.
+func (h *host) runOf(target string) *ledger.Run {
+	if run := h.planned.Ledger.ToUndo; run != nil && run.Identity() == target {
+		return run
+	}
+	return nil
+}
+
+// objections returns those of all hosts against an undo.
+func (c *Controller) objections() (all []string) {
+	for _, h := range c.hosts {
+		for _, objection := range h.planned.Ledger.Objections {
+			all = append(all, text.Clean(objection))
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // dropPlans prints the errors of the hosts, and marks the others as refused.
@@ -178,11 +239,15 @@ func (c *Controller) commandToUndo(h *host, q change.Request) string {
 // undoCommand returns the command that undoes a rollout on the hosts that some filters select. With
 // projects, it takes back only their images.
 func (c *Controller) undoCommand(filters, rollout string, projects ...string) string {
-	args := append([]string{"--rollout", rollout}, updated.Flags(projects)...)
+	return c.commandOn(filters, "undo", append([]string{"--rollout", rollout}, updated.Flags(projects)...)...)
+}
+
+// commandOn is command for filters that may exclude hosts.
+func (c *Controller) commandOn(filters, name string, args ...string) string {
 	if strings.HasPrefix(filters, "-- ") { // flags cannot follow the dashes
-		return c.command("", "undo", args...) + " " + filters
+		return c.command("", name, args...) + " " + filters
 	}
-	return c.command(filters, "undo", args...)
+	return c.command(filters, name, args...)
 }
 
 // callUndo sends the catalog if it is usable, for its custom types. An undo must work without it too, and needs no secrets.

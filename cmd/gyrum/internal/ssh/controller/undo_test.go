@@ -1,6 +1,7 @@
 package controller_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -123,5 +124,108 @@ func TestGivingUpAfterARepeatedFailure(t *testing.T) {
 			f.wantContents(motd, "", "")
 			f.undo("last").lacks("repeated a failed one")
 		},
+	})
+}
+
+// breakTwice breaks the service with two different files, and returns the rollouts.
+func (f *fleet) breakTwice() (first string, second ending) {
+	for _, h := range f.hosts {
+		h.Units.Exits = func(unit string) bool {
+			return unit == changetest.App && strings.HasPrefix(h.Content(changetest.AppConfig), changetest.Broken)
+		}
+	}
+	f.declare(site(changetest.Broken))
+	first = f.apply().want(drift.ExitError).rollout()
+	f.declare(site(changetest.Broken+" again"), file(motd, "new"))
+	return first, f.apply().want(drift.ExitError)
+}
+
+func TestNoUndoReturnsToAKnownFailure(t *testing.T) {
+	runAll(t, map[string]func(*fleet){
+		"the undo of the first attempt ends both failures": func(f *fleet) {
+			first, second := f.breakTwice()
+			second.want(drift.ExitError, "To undo: gyrum ssh undo a --rollout "+first)
+			f.undo("last").want(drift.ExitRefused, "return to a known failure", "to go back before that failure")
+
+			f.undo(first).want(drift.ExitOK, "Revert the commit too", "in the catalog: file:/etc/motd, by root").
+				lacks("not recovered").lacks("To reverse")
+			f.handOver()
+			f.check("").want(drift.ExitDrift).lacks("ssh undo")
+			f.relay("status", "a").want(drift.ExitOK)
+			f.undo("last").want(drift.ExitRefused, "--allow-rollback")
+			f.wantWorking()
+		},
+		"the undo of a repair is not advised": func(f *fleet) {
+			f.breakTwice()
+			f.declare(site("fixed"))
+			f.apply().want(drift.ExitOK).lacks("ssh undo --")
+			f.undo("last").want(drift.ExitRefused, "return to a known failure")
+			f.wantContents(changetest.AppConfig, "fixed", "fixed")
+			f.undo("last", typesYes).want(drift.ExitOK, "and return to a known failure?")
+			f.wantContents(changetest.AppConfig, changetest.Broken+" again", changetest.Working)
+		},
+		"a failed soak is no later work": func(f *fleet) {
+			f.declare(site(leaky))
+			first := f.apply(soak(time.Minute)).want(drift.ExitError).rollout()
+			f.declare(site(changetest.Broken))
+			f.apply().want(drift.ExitError, "To undo: gyrum ssh undo a --rollout "+first)
+			f.undo(first).want(drift.ExitOK)
+			f.wantWorking()
+		},
+	})
+}
+
+func TestAnUndoOfAnOlderRollout(t *testing.T) {
+	runAll(t, map[string]func(*fleet){
+		"later work needs the flag": func(f *fleet) {
+			f.declare(file(motd, "ann"))
+			older := f.apply().want(drift.ExitOK).rollout()
+			f.declare(file(motd, "bob"))
+			later := f.apply().want(drift.ExitOK).rollout()
+
+			f.undo(older).want(drift.ExitRefused, "file:/etc/motd, by root in the apply "+later,
+				"run gyrum ssh undo --rollout "+older+" --allow-rollback").changed("")
+			f.undo(older, allowRollback).want(drift.ExitOK)
+			f.wantContents(motd, "", "")
+		},
+		"a test that refuses is not answered with the same command": func(f *fleet) {
+			const one, other = changetest.Sites + "/a.conf", changetest.Sites + "/b.conf"
+			for _, h := range f.hosts {
+				f.must(h.InstallNginx())
+				h.FS.AddFile(one, "listen 1;", 0o644)
+			}
+			f.declare(file(one, "listen 2;"))
+			older := f.apply().want(drift.ExitOK).rollout()
+			f.declare(file(one, "listen 2;"), file(other, "listen 1;"))
+			f.apply().want(drift.ExitOK)
+
+			f.undo(older).want(drift.ExitError, "--rollout "+older+" --allow-rollback", "and run: gyrum ssh apply").
+				lacks("To complete the undo")
+			f.wantContents(one, "listen 2;", "listen 2;")
+			f.undo(older, allowRollback).want(drift.ExitOK).lacks("not recovered")
+			f.check("").want(drift.ExitDrift).lacks("failed on")
+		},
+	})
+}
+
+func TestAChangeThatReachedItsHostsInTwoRollouts(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		f.declare(file(motd, "old"))
+		f.apply().want(drift.ExitOK).lacks("Once that is corrected")
+		f.declare(file(motd, "new"))
+		f.hosts["b"].down = true
+		first := f.apply().want(drift.ExitError, "To undo:", "Once that is corrected, run: gyrum ssh apply").rollout()
+		f.hosts["b"].down = false
+		f.apply().want(drift.ExitOK)
+
+		stays := "the same change stays on a, from another rollout; to undo that too, run gyrum ssh undo a --rollout "
+		f.undo("last").want(drift.ExitOK, stays+first)
+		f.undo("last").want(drift.ExitOK, "already undone", stays+first)
+
+		f.hosts["b"].down = true
+		f.undo(first).want(drift.ExitError, "Once that is corrected, run: gyrum ssh undo --rollout "+first)
+		f.hosts["b"].down = false
+		f.undo(first).want(drift.ExitOK).lacks("stays on")
+		f.wantContents(motd, "old", "old")
 	})
 }

@@ -89,8 +89,8 @@ func (c *Controller) resume(h *host, rollout string, kind change.Kind, step func
 		return
 	}
 	c.halted.Store(true)
-	if !h.isUndone() && !h.interrupted {
-		undo := c.undoCommand(h.Name, rollout, c.failedProjects(h)...)
+	if !h.isUndone() && !h.interrupted && h.safeUndo(rollout) != "" {
+		undo := c.undoCommand(h.Name, h.safeUndo(rollout), c.failedProjects(h)...)
 		c.atConsole(func() { c.unfinished = nextStep{text.ToUndo, undo} })
 	}
 }

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change/updated"
 	"gyrum.ai/engine/catalog"
@@ -25,8 +26,13 @@ type Run struct {
 	FirstAttempt string `json:"first_attempt,omitempty"`
 	// Projects has those values of an undo's --project whose images the run has updated.
 	Projects []string `json:"projects,omitempty"`
+	// Changes has what the run has taken from its catalog, by resource. IsFirst is set if no apply
+	// had changed the host before. Only the run to undo has them.
+	Changes map[string]Source `json:"changes,omitempty"`
+	IsFirst bool              `json:"is_first,omitempty"`
 
 	changed, succeeded bool
+	undoneAt           time.Time
 	via                string
 	log                *journal.Log
 }
@@ -40,6 +46,7 @@ type Journal string
 // find returns the newest run that matches, or nil. It reads no older ones.
 func (j Journal) find(matches func(Run) bool) (found *Run, err error) {
 	undoneBy := map[string]string{}
+	undoneAt := map[string]time.Time{}
 	err = journal.Backward(fsys.ReadOnly(fsys.System("/")), string(j), "", func(s journal.Summary, log *journal.Log) bool {
 		if log == nil || log.Start == nil {
 			return true
@@ -50,6 +57,7 @@ func (j Journal) find(matches func(Run) bool) (found *Run, err error) {
 			Rollout:   origin.Rollout,
 			Kind:      undo.KindOf(s),
 			UndoneBy:  undoneBy[s.RunID],
+			undoneAt:  undoneAt[s.RunID],
 			changed:   s.Executed+s.Interrupted > 0,
 			via:       s.Confirmed.Via,
 			succeeded: s.ExitCode != nil && *s.ExitCode == drift.ExitOK,
@@ -61,6 +69,7 @@ func (j Journal) find(matches func(Run) bool) (found *Run, err error) {
 		isWholeUndo := origin.Undoes != "" && len(origin.Projects) == 0
 		if isWholeUndo && run.succeeded && run.UndoneBy == "" {
 			undoneBy[origin.Undoes] = run.Identity()
+			undoneAt[origin.Undoes] = s.StartedAt
 		}
 		if matches(run) {
 			found = &run

@@ -25,6 +25,8 @@ type Review struct {
 
 	// confirmed are the later changes that this review has found to be confirmed, and soaked those that have passed their soak.
 	confirmed, soaked Failures
+	// own are the host's records.
+	own Failures
 }
 
 // Run stores the news of the controller and of the review, and returns all records that the host knows.
@@ -34,8 +36,9 @@ func (r Review) Run(news Failures) (Failures, error) {
 		return nil, err
 	}
 	r.Examine = sync.OnceValues(r.Examine)
+	r.own = all.Of(r.Host)
 	var reviewed Failures
-	for _, f := range slices.Backward(all.Of(r.Host)) {
+	for _, f := range slices.Backward(r.own) {
 		f, err := r.review(f)
 		if err != nil {
 			return nil, err
@@ -69,6 +72,8 @@ func (r *Review) review(f Failure) (Failure, error) {
 	case run != nil && run.UndoneBy != "":
 		f.Why = cmp.Or(f.Why, "the change was undone before it had passed")
 		return r.review(f.After(Recovered))
+	case state.IsUnwell() && run != nil && r.isCompletedUndo(run):
+		return f.After(Settled), nil
 	case state.IsUnwell():
 		return r.reviewHealth(f, isUnconfirmed), nil
 	case run == nil: // it has changed nothing
@@ -112,13 +117,40 @@ func (r *Review) reviewHealth(f Failure, isUnconfirmed bool) Failure {
 		return r.settle(f)
 	}
 	now, err := r.Examine()
-	if err != nil || len(verdict.Remaining(f.Findings, now)) > 0 { // a host that cannot be examined is not known to be well
+	if err != nil || len(verdict.Remaining(r.openFindings(f), now)) > 0 { // a host that cannot be examined is not known to be well
 		return f
 	}
 	if isProved || (!isUnconfirmed && f.hasNothingToProve(now)) {
 		return r.settle(f)
 	}
 	return f.After(Recovered)
+}
+
+// isCompletedUndo reports whether a run is an undo that another attempt has completed.
+func (r *Review) isCompletedUndo(run *Run) bool {
+	undoes := run.log.Start.Origin.Undoes
+	return undoes != "" && Journal(r.Dir).WasUndone(undoes)
+}
+
+// openFindings returns the findings of a failure, without the failed actions that it shares with an
+// earlier attempt which was undone since. These differ from the catalog only because of that undo.
+func (r *Review) openFindings(f Failure) []verdict.Finding {
+	open := slices.Clone(f.Findings)
+	for _, earlier := range r.own {
+		isShared := func(found verdict.Finding) bool {
+			isSame := func(other verdict.Finding) bool { return other.Subject == found.Subject }
+			return found.Kind == verdict.Drift && slices.ContainsFunc(earlier.Findings, isSame)
+		}
+		if earlier.Rollout >= f.Rollout || !slices.ContainsFunc(open, isShared) {
+			continue
+		}
+
+		run, _ := Journal(r.Dir).RunOf(earlier.Rollout) // the findings then stay
+		if run != nil && run.UndoneBy > f.Rollout {
+			open = slices.DeleteFunc(open, isShared)
+		}
+	}
+	return open
 }
 
 // hasNothingToProve reports whether a host that is well again runs the whole change, or has rejected it without harm and no longer needs it.

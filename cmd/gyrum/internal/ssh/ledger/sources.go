@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/origin"
 )
 
 // Source is where the last change of a resource came from.
@@ -18,6 +20,8 @@ type Source struct {
 	Catalog string `json:"catalog,omitempty"`
 	// Declaration is the result of the function of this name, or Undeclared after a cleanup or pruning.
 	Declaration string `json:"declaration"`
+	// Rollout is that of the run.
+	Rollout string `json:"rollout,omitempty"`
 }
 
 // Undeclared stands for the declaration of a resource that a host's catalog does not have.
@@ -44,26 +48,60 @@ func (j Journal) Sources() (map[string]Source, error) {
 		if r.UndoneBy != "" || r.Kind != "apply" && r.Kind != "cleanup" {
 			return false
 		}
-		source := Source{Clone: r.log.Start.Origin.Clone, Catalog: r.log.Start.Origin.Catalog, Ancestry: r.ancestry()}
-		for i, it := range r.log.Items {
-			id := cmp.Or(it.Pruned, it.Resource.ID)
-			if _, isKnown := sources[id]; isKnown || IsRestart(it) {
-				continue
-			}
-			intent := r.log.Intent(i)
-			hasChanged := it.Result != nil && it.Result.Status == drift.Applied || len(r.log.Effects(i)) > 0
-			if intent == nil || !hasChanged {
-				continue
-			}
-			source.Declaration = Undeclared
-			if r.Kind == "apply" && it.Pruned == "" {
-				source.Declaration = Declaration(it.Declared, intent.Ciphertexts)
-			}
-			sources[id] = source
-		}
+		r.addSources(sources, func(it drift.Item) bool { return !IsRestart(it) })
 		return false
 	})
 	return sources, err
+}
+
+// addSources adds those of the run's selected changes that a map lacks.
+func (r Run) addSources(sources map[string]Source, selects func(drift.Item) bool) {
+	from := r.log.Start.Origin
+	source := Source{Clone: from.Clone, Catalog: from.Catalog, Ancestry: r.ancestry(), Rollout: r.Rollout}
+	for i, it := range r.log.Items {
+		id := cmp.Or(it.Pruned, it.Resource.ID)
+		if _, isKnown := sources[id]; isKnown || !selects(it) {
+			continue
+		}
+		intent := r.log.Intent(i)
+		hasChanged := it.Result != nil && it.Result.Status == drift.Applied || len(r.log.Effects(i)) > 0
+		if intent == nil || !hasChanged {
+			continue
+		}
+		source.Declaration = Undeclared
+		if r.Kind == "apply" && it.Pruned == "" {
+			source.Declaration = Declaration(it.Declared, intent.Ciphertexts)
+		}
+		sources[id] = source
+	}
+}
+
+// ListChanges sets Changes and IsFirst.
+func (r *Run) ListChanges() {
+	r.Changes = map[string]Source{}
+	r.IsFirst = r.log.Start.Number == 0
+	if r.Kind != "apply" && r.Kind != "cleanup" {
+		return
+	}
+	r.addSources(r.Changes, func(it drift.Item) bool {
+		return it.Origin != origin.Host && it.Action.Verb != drift.Start && it.Action.Verb != drift.Run
+	})
+}
+
+// HasSameChange reports whether another host's last change of a resource is one that the run has
+// made too. The first apply of a new host repeats the whole past of the others, so only its own
+// commit counts.
+func (r Run) HasSameChange(id string, other Source) bool {
+	own, ok := r.Changes[id]
+	isSameRevision := own.Revision == other.Revision
+	isCommitted := own.Revision != "" && !strings.HasSuffix(own.Revision, "+dirty")
+	switch {
+	case !ok:
+		return false
+	case own.Declaration == other.Declaration:
+		return isSameRevision || !r.IsFirst
+	}
+	return isSameRevision && isCommitted // a template differs between hosts
 }
 
 // LastApply returns where the newest apply came from that has passed or changed something, and was not undone. It returns nil if

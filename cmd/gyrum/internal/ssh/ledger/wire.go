@@ -12,7 +12,7 @@ type Question struct {
 	Failures Failures
 	// Review asks for Answer.Failures and, with a plan, Answer.Sources. Position asks for Answer.Position. ReviewAfter is Review after a confirmation.
 	Review, ReviewAfter, Position bool
-	// FindUndo asks for Answer.ToUndo. With OnlyRollout, the ID in the request is not that of a run.
+	// FindUndo asks for Answer.ToUndo and Answer.Sources. With OnlyRollout, the ID in the request is not that of a run.
 	FindUndo, OnlyRollout bool
 	// Attempt is the record that the host stores before its change, and completes afterwards. SoakTime is how long that change soaks.
 	Attempt  *Failure
@@ -39,6 +39,11 @@ type Answer struct {
 	LastApply *catalog.Ancestry `json:"last_apply,omitempty"`
 	// ToUndo is the run that the undo is about. It is nil if the host has none, or if the request names a run itself.
 	ToUndo *Run `json:"to_undo,omitempty"`
+	// Objections and IsRefused are those of the change.Outcome of an undo.
+	Objections []string `json:"objections,omitempty"`
+	IsRefused  bool     `json:"is_refused,omitempty"`
+	// Relapses covers the rollout of the request, and those from which the host has not recovered.
+	Relapses Relapses `json:"relapses,omitempty"`
 	// Failed is the record of a change that has failed. Only replies of 0.5.0 have Harmless.
 	Failed   *Failure `json:"failed,omitempty"`
 	Harmless bool     `json:"harmless,omitempty"`

@@ -94,6 +94,8 @@ type Request struct {
 	Unconfirmed bool
 	// OldBoot, if set, makes Inspect fail unless the host has completed a boot with another ID.
 	OldBoot string
+	// Commit is that of the controller's checkout, for a status. It is empty outside git.
+	Commit string
 	// Ledger is about earlier rollouts and this one.
 	Ledger ledger.Question
 	// TakenRoles are the role names that adopt must not use.

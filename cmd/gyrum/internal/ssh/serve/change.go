@@ -35,11 +35,16 @@ func (s *Session) change(ctx context.Context) error {
 	s.reply.Outage = outcome.Outage
 	s.reply.Unchanged = !outcome.Changed
 	s.reply.Reverted = outcome.Reverted
+	s.reply.Ledger.Objections = outcome.Objections
+	s.reply.Ledger.IsRefused = outcome.IsRefused
 	if q.Reject || q.Kind == change.Undo {
 		s.reply.Lost = outcome.Lost
 	}
 	unrecorded := s.endAttempt(context.WithoutCancel(ctx), before, outcome.Result)
 	err = cmp.Or(err, unrecorded)
+	if attempt := s.Request.Ledger.Attempt; attempt != nil && outcome.Changed {
+		s.addRelapses(*attempt)
+	}
 	if outcome.Result != nil && outcome.Result.After != nil {
 		s.reply.Patch, s.reply.Run = outcome.Result.After.Patch, outcome.Result.Executed.RunID
 		s.reply.NothingToRestore = !text.CanUndo(outcome.Result.Executed.Items)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
@@ -69,7 +70,15 @@ func (s *Session) answer(all ledger.Failures, err error) error {
 		f.Applied = nil
 		s.reply.Ledger.Failures = s.reply.Ledger.Failures.With(f)
 	}
+	s.addRelapses(all.Of(s.Request.Host).Where(ledger.State.IsUnwell)...)
 	return err
+}
+
+// addRelapses tells the controller for which of some records it must not advise an undo.
+func (s *Session) addRelapses(records ...ledger.Failure) {
+	relapses := ledger.Journal(s.Request.StateDir).Relapses(records...)
+	maps.Copy(relapses, s.reply.Ledger.Relapses)
+	s.reply.Ledger.Relapses = relapses
 }
 
 // condition returns the health and the drift of this host. A request without a catalog uses the one that was uploaded last.
@@ -93,6 +102,7 @@ func (s *Session) condition(ctx context.Context) (verdict.Snapshot, error) {
 // findUndo replaces the run of an undo's request by the one that it stands for on this host. It reports whether that needs a plan.
 func (s *Session) findUndo(q *change.Request) (bool, error) {
 	runs := ledger.Journal(s.Request.StateDir)
+	s.reply.Ledger.Sources, _ = runs.Sources() // they only serve for advice
 	var run *ledger.Run
 	var err error
 	switch {
@@ -112,7 +122,9 @@ func (s *Session) findUndo(q *change.Request) (bool, error) {
 	}
 	failures, _ := failureStore(s.Request).Read() // they only serve for advice
 	run.FirstAttempt = failures.FirstAttempt(s.Request.Host, run.Rollout).Rollout
+	run.ListChanges()
 	s.reply.Ledger.ToUndo = run
+	q.WasLast = q.Run == "last"
 	q.Run = run.ID
 	q.Projects = run.Projects
 	if run.UndoneBy == "" {

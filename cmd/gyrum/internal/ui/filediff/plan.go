@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 )
 
 // Detail chooses what a plan shows of the files that it writes. By default, that is the first changed lines of each.
@@ -17,6 +18,8 @@ type Detail struct {
 	Whole, Private bool
 	// Terminal is set if a person reads the plan. Otherwise it may end up in a log, and gets the host's lines only with Whole.
 	Terminal bool
+	// Edited has the files that somebody has changed since the run that the plan undoes.
+	Edited []string `json:"-"`
 }
 
 const (
@@ -51,7 +54,7 @@ func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail,
 			return block, ""
 		case len(block) > 0:
 			return firstChanges(block, p.signs(it)), ""
-		case d.Whole:
+		case d.Whole && (it.Action.Verb == drift.Write || p.removesEdit(it)):
 			return allLines(ctx, e, it, d.Private, p.showsPartly(it))
 		}
 		return p.brief(ctx, it)
@@ -118,8 +121,13 @@ func (p *planned) writesText(it drift.Item) bool {
 	return isDeclared && res.Content != nil && !res.Traits().Shared
 }
 
+// removesEdit reports whether an item of an undo removes a file that somebody has edited.
+func (p *planned) removesEdit(it drift.Item) bool {
+	return it.Action.Verb == drift.Remove && slices.Contains(p.Edited, canonical.Members(it.Declared).Text("path"))
+}
+
 func (p *planned) brief(ctx context.Context, it drift.Item) (lines []string, remark string) {
-	if !p.writesText(it) {
+	if !p.writesText(it) && !p.removesEdit(it) {
 		return nil, ""
 	}
 	isOneOfMany := isAbsent(it) && len(p.created) > briefNewFiles

@@ -33,6 +33,10 @@ type Status struct {
 	UnfinishedPatch bool `json:"unfinished_patch,omitempty"`
 	// FailedRollouts are the rollouts of gyrum ssh from which the host has not recovered.
 	FailedRollouts ledger.Failures `json:"failed_rollouts,omitempty"`
+	// Relapses has those of them whose undo would return to a known failure.
+	Relapses ledger.Relapses `json:"-"`
+	// Commit is that of the controller's checkout, or "".
+	Commit string `json:"-"`
 	// Reminder is that of ledger.Failures.
 	Reminder string `json:"-"`
 	// Schedule is nil unless the host checks itself for gyrum ssh.
@@ -168,7 +172,7 @@ func (st Status) remarks(s Style, now time.Time) []string {
 		next := "Repair the host, or run " + advice.Command("undo", "--rollout", f.Rollout)
 		if f.Unchanged {
 			next = "It changed nothing; correct the cause, and apply again"
-		} else if f.NothingToRestore {
+		} else if f.NothingToRestore || st.Relapses.Has(f.Rollout) {
 			next = "Correct the cause, and apply again"
 		}
 		lines = append(lines, fmt.Sprintf("The %s. %s.", f, next))
@@ -183,6 +187,10 @@ func (st Status) remarks(s Style, now time.Time) []string {
 	}
 	if st.Outdated() {
 		lines = append(lines, "An undo or a cleanup has changed the host since that check. "+advice.Command("check", "--save")+" records what differs now.")
+	}
+	if used := strings.TrimSuffix(st.Check.Catalog.Revision, dirty); st.Commit != "" && used != "" && used != st.Commit {
+		lines = append(lines, fmt.Sprintf("The last check used commit %s, but your checkout has %s. %s shows what "+
+			"differs from that.", short(used), short(st.Commit), advice.Command("check", "--save")))
 	}
 	if st.Applying != "" {
 		lines = append(lines, "An apply runs now: "+st.Applying+".")

@@ -1,0 +1,108 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/outcome"
+)
+
+// This file has what speaks against an undo that a person asks for.
+
+// The values of Outcome.Objections.
+const (
+	discardsWork     = "discard later work"
+	returnsToFailure = "return to a known failure"
+)
+
+// Despite returns the part of the question about an undo that names its objections, or "".
+func Despite(objections []string) string {
+	if len(objections) == 0 {
+		return ""
+	}
+	return ", and " + strings.Join(objections, " and ")
+}
+
+func (r *run) journal() ledger.Journal { return ledger.Journal(r.Config.StateDir) }
+
+// object reports the objections against the undo whose catalog the engine has. It returns an error
+// unless somebody overrules them, or will be asked about them.
+func (r *run) object(ctx context.Context, e *engine.Engine) error {
+	if !r.isAskedFor || r.DryRun {
+		return nil
+	}
+
+	var objections []string
+	if r.noteRelapse() && r.WasLast { // whoever names a run has asked for the state before it
+		objections = append(objections, returnsToFailure)
+	}
+	if r.noteLaterWork(ctx, e) {
+		objections = append(objections, discardsWork)
+	}
+	r.outcome.Objections = objections
+
+	controllerDecides := r.Confirmer.Via == ViaSSH
+	if len(objections) == 0 || r.Overrules || r.asks() || controllerDecides {
+		return nil
+	}
+	r.outcome.IsRefused = true
+	return Refusal("this undo would " + strings.Join(objections, " and "))
+}
+
+// noteRelapse reports whether the undo returns to a known failure, and tells the user.
+func (r *run) noteRelapse() bool {
+	relapse := r.journal().RelapseOf(r.Origin.Undoes)
+	if relapse == nil {
+		return false
+	}
+
+	r.Observer.Note("the undo restores the %s with which %s has failed", relapse.Resource, relapse.Service)
+	if relapse.First != nil {
+		r.Observer.Note("to go back before that failure, run %s", advice.Command("undo", relapse.First.ID))
+	}
+	return true
+}
+
+// noteLaterWork reports whether the undo discards later work, and tells the user.
+func (r *run) noteLaterWork(ctx context.Context, e *engine.Engine) bool {
+	work, left, err := r.journal().LaterWork(r.Origin.Undoes, func() (actions []drift.Item) {
+		plan, err := e.Check(ctx, engine.CheckOptions{})
+		if err != nil { // the undo itself then fails in the same way
+			return nil
+		}
+		for _, it := range plan.Items {
+			if text.WouldExecute(it) {
+				actions = append(actions, it)
+			}
+		}
+		return actions
+	})
+	r.logError(err)
+	r.Observer.List("These changes of later failed runs stay until you revert them in the catalog:", left)
+	if len(work) == 0 {
+		return false
+	}
+
+	r.Observer.List("The undo discards this later work:", work)
+	r.Observer.Note("to keep it, revert only your commit in the catalog, and apply that")
+	return true
+}
+
+// testsUndo reports whether the request is an undo whose files are tested by their services.
+func (r *run) testsUndo() bool { return r.isAskedFor && !r.Overrules }
+
+// hasRefusal reports whether the test of a service has refused a file of a run.
+func hasRefusal(result *apply.Result) bool {
+	_, wasTakenBack := errors.AsType[outcome.LateRefusal](result.Err)
+	return wasTakenBack || slices.ContainsFunc(result.Executed.Items, func(it drift.Item) bool {
+		return it.Result != nil && outcome.IsRefused(it.Result.Error)
+	})
+}

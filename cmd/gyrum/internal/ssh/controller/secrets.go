@@ -1,0 +1,39 @@
+package controller
+
+import (
+	"slices"
+
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/drift"
+)
+
+// unfitLines returns the lines whose placeholders would not escape the values of some age secrets,
+// by resource.
+func unfitLines(resources []drift.Resource, values map[string][]byte) map[string][]string {
+	lines := map[string][]string{}
+	for i, r := range resources {
+		own := resources[i : i+1]
+		for _, file := range remote.EncryptedFiles(own) {
+			lines[r.ID] = append(lines[r.ID], catalog.UnfitLines(own, file, string(values[file]))...)
+		}
+	}
+	return lines
+}
+
+// warnOfUnfitSecrets names the lines that the plan would write with an unescaped secret.
+func (c *Controller) warnOfUnfitSecrets() {
+	var lines []string
+	for _, h := range c.hosts {
+		for id := range h.planned.Changes {
+			lines = append(lines, h.unfit[id]...)
+		}
+	}
+
+	slices.Sort(lines)
+	for _, line := range slices.Compact(lines) {
+		c.Say("warning: a secret has a space, a quote or another special character, which is not escaped in %s; "+
+			"add the filter for that file's syntax, such as ${secret:NAME|shell}", text.Clean(line))
+	}
+}
