@@ -93,6 +93,7 @@ func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves [][]stri
 	case len(waves) > 1:
 		question += ", " + text.Hosts(waves[0], false) + " first"
 	}
+	question += change.Despite(c.objections())
 	edits, _ := c.edits(plan)
 	ask := c.Ask
 	if c.AskOrKeep != nil && q.Kind == change.Apply && change.HasEditsToKeep(edits) {
