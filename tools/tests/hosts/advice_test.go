@@ -7,7 +7,8 @@ import (
 
 // This file tests one rule. A command that gyrum prints as the next step runs as printed. It
 // repairs what failed, or says what remains. It loses no data that was written meanwhile, and
-// brings down no service that worked. A repeat does only what remains.
+// brings down no service that worked. A repeat does only what remains. The same holds for each
+// further undo that gyrum then advises.
 
 // probe asks a host, not gyrum, whether something is true.
 type probe struct {
@@ -40,8 +41,8 @@ type advice struct {
 }
 
 // follow takes a step from an output, runs it unchanged at a terminal, confirms its plan, and then
-// repeats it. The operator runs gyrum ssh, and root runs every other command. It returns both
-// outputs.
+// repeats it. After an undo over SSH, it goes on until gyrum has no more advice. The operator runs
+// gyrum ssh, and root runs every other command. It returns the outputs of the step and its repeat.
 func (m *managed) follow(out string, a advice) (first, repeat string) {
 	m.t.Helper()
 	command := m.printedCommand(out, a.command)
@@ -55,6 +56,9 @@ func (m *managed) follow(out string, a advice) (first, repeat string) {
 		}
 	}
 	m.expectProbes(a.keeps, true, "after "+command, first)
+	if strings.HasPrefix(command, undoStep) {
+		m.followFurther(command, first, a)
+	}
 	m.expectProbes(a.repairs, true, "after "+command, first)
 
 	var later []probe
@@ -71,6 +75,32 @@ func (m *managed) follow(out string, a advice) (first, repeat string) {
 		m.expectProbes(probes, true, "after the repeat of "+command, repeat)
 	}
 	return first, repeat
+}
+
+// furtherUndo matches the advice to undo more, but no offer to reverse or to overrule.
+var furtherUndo = regexp.MustCompile(`(?:too, run|or run|To complete the undo:)\s+(gyrum\s+ssh\s+undo.*)`)
+
+// followFurther runs the undos that the output of a step, a check or the status advises, until there
+// are none. Each must succeed, and none may be advised again.
+func (m *managed) followFurther(command, out string, a advice) {
+	m.t.Helper()
+	followed := map[string]bool{command: true}
+	for {
+		asked := m.Run(asOperator("export COLUMNS=500; gyrum ssh check; gyrum ssh status")...)
+		out += asked.Stdout + asked.Stderr
+		found := furtherUndo.FindStringSubmatch(out)
+		if found == nil {
+			return
+		}
+
+		command = m.printedCommand(found[1], undoStep)
+		if followed[command] {
+			m.t.Fatalf("%s is advised again:\n%s", command, out)
+		}
+		followed[command] = true
+		out = m.runConfirmed(0, command)
+		m.expectProbes(a.keeps, true, "after "+command, out)
+	}
 }
 
 // expectProbes asserts that all probes hold, or that none does.

@@ -50,6 +50,10 @@ func TestTheAdviceAfterMixedFailures(t *testing.T) {
 	run("a key is replaced and another user is missing", keyIsReplaced)
 	run("a job changes and the user of another is missing", jobLacksItsUser)
 	run("one of two commands fails on the second host", commandFailsOnSecondHost)
+	run("a second attempt fails too", secondAttemptFailsToo)
+	run("a host is down during a rollout", hostIsDownDuringARollout)
+	run("a colleague builds on a rollout", colleagueBuildsOnARollout)
+	run("a certificate changes with its key", certificateChangesWithItsKey)
 	run("a local apply changes a service and a command fails", localApplyFailsHalfway)
 }
 

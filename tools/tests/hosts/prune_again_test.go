@@ -108,7 +108,7 @@ func olderUndoRestoresAKey(m *managed) {
 	m.operator(0, applyAll)
 	m.prints(logsIn, "no")
 
-	m.operator(0, undoAll+" --rollout "+second)
+	m.operator(0, undoAll+" --allow-rollback --rollout "+second)
 	m.prints(logsIn, "yes")
 	out := m.operator(2, checkAll, "ssh_key:guest#bob is no longer in the catalog, but still works")
 	m.follow(out, advice{command: "gyrum ssh apply", repairs: []probe{m.probe(logsIn, "no")}})
