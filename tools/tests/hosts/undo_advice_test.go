@@ -65,7 +65,7 @@ func colleagueBuildsOnARollout(p canaryPair) {
 	}
 	snippet := fileWith("/etc/nginx/snippets/p.conf", "autoindex on;")
 	site := siteAt(8008, "bob", "bob", "include snippets/p.conf;")
-	ofKey := p.t.printedCommand(p.rollOut(0, key("ann")+reloadedNginx), undoStep)
+	ofKey := p.t.printedCommand(p.rollOut(0, key("ann")), undoStep)
 	ofSnippet := p.rollOut(0, key("ann")+snippet+fileWith("/etc/note", "ann")+reloadedNginx)
 	p.rollOut(0, key("ann")+key("bob")+snippet+fileWith("/etc/note", "ann")+site+reloadedNginx)
 	works := append(p.probes("nginx -tq && curl -s localhost:8008", "bob"),
