@@ -241,14 +241,14 @@ func checkAndRecord(ctx context.Context, e *engine.Engine, o engine.CheckOptions
 // printPlan prints a plan as text or JSON. command is the one that executes it.
 func (p *program) printPlan(ctx context.Context, e *engine.Engine, sel *selectionFlags, report *drift.Report, command string) {
 	p.caller.showPlan(ctx, p, e, sel, report, command)
-	if sel.restores || p.flags.format.value != formatText {
+	if sel.restores || p.flags.quiet || p.flags.format.value != formatText {
 		return
 	}
 
 	ids, at := ledger.Journal(p.flags.stateDir).UndoneIn(report.Items)
 	if len(ids) > 0 {
-		p.say("this plan repeats a change that was undone at %s: %s; if that was on purpose, revert its commit",
-			at.Local().Format("2006-01-02 15:04 MST"), text.SomeNames(ids))
+		when := at.Local().Format("2006-01-02 15:04 MST")
+		p.list("This plan repeats a change that was undone at "+when+":", []string{text.SomeNames(ids)})
 	}
 }
 

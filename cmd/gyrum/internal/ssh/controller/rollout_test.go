@@ -435,9 +435,10 @@ func TestAnUndoTakesBackOneRollout(t *testing.T) {
 			f.declare(file(motd, "first"), site(changetest.Broken))
 			advised := f.apply().want(drift.ExitError, "To undo: gyrum ssh undo a --rollout").rollout()
 			f.handOver()
-			undo := f.undo("last").want(drift.ExitOK, "1 host converged", "not changed by").rollout()
+			f.undo("last").want(drift.ExitOK, "1 host converged", "not changed by").lacks("To reverse")
 			f.wantContents(changetest.AppConfig, changetest.Working, changetest.Working)
-			f.undo("last").want(drift.ExitOK, "already undone")
+			repeat := f.undo("last").want(drift.ExitOK, "already undone")
+			undo := regexp.MustCompile(`undone by (\w{26})`).FindStringSubmatch(repeat.output)[1]
 			f.undo(advised).want(drift.ExitOK, "already undone")
 			f.wantContents(motd, "first", "first")
 
