@@ -41,6 +41,15 @@ values:
 	m.convergeWithoutWarnings()
 	admits("22 80 81 8001\n22 80 82 8001")
 
+	// A role's own table cannot open a port.
+	const opens = "chain c { type filter hook input priority 0; tcp dport 83 accept; }"
+	m.resources(`- {type: nftables_table, family: inet, name: own, rules: "` + opens + `"}`)
+	m.exits(0, m.apply().result, "")
+	admits("22 80 81 8001\n22 80 82 8001")
+	m.warns(map[string]string{"nftables_table:inet#own": "firewall-gap"})
+	m.resources("- {type: nftables_table, family: inet, name: own, state: absent}")
+	m.converge()
+
 	// The rules of other programs stay.
 	m.Shell("nft 'add table ip nat; add chain ip nat DOCKER'")
 	for _, verb := range []string{"reload", "restart", "stop", "start"} {

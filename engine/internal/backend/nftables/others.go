@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"gyrum.ai/engine/drift"
 )
 
 // inputPolicies returns the policies of the filter chains that a listing has on the input hook.
@@ -16,7 +18,8 @@ func inputPolicies(listing string) (policies []string) {
 	return policies
 }
 
-// otherTableWarning names an undeclared table that drops incoming packets for a port which the listing of a table accepts, or returns "".
+// otherTableWarning names another table that drops incoming packets for a port which the listing
+// of a table accepts, or returns "".
 // A packet must pass the chains of all tables.
 func otherTableWarning(ctx context.Context, r Host, own Table, live string) string {
 	if len(inputPolicies(live)) == 0 {
@@ -25,7 +28,8 @@ func otherTableWarning(ctx context.Context, r Host, own Table, live string) stri
 	return OtherTableWarning(ctx, r, []Table{own}, acceptedPorts(live))
 }
 
-// OtherTableWarning is otherTableWarning for ports that some tables accept.
+// OtherTableWarning is otherTableWarning for ports that some tables accept. A port can have a
+// protocol, as in 53/udp.
 func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []string) string {
 	if len(accepted) == 0 {
 		return ""
@@ -34,15 +38,23 @@ func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []stri
 		overlaps := func(t Table) bool {
 			return other.Family == t.Family || other.Family == "inet" || t.Family == "inet" && strings.HasPrefix(other.Family, "ip")
 		}
-		if slices.Contains(own, other) || !slices.ContainsFunc(own, overlaps) || isDeclared(r, other) {
+		if slices.Contains(own, other) || !slices.ContainsFunc(own, overlaps) {
 			continue
 		}
 		rules, _, _ := r.LoadedRules(ctx, other) // only for a warning
-		if !slices.Contains(inputPolicies(rules), "drop") {
+		declared := declarationOf(r, other)
+		isRemoved := declared != nil && declared.Text("state") == "absent"
+		if isRemoved || !slices.Contains(inputPolicies(rules), "drop") {
 			continue
 		}
-		for _, port := range accepted {
-			if !slices.Contains(strings.FieldsFunc(rules, isNoDigit), port) {
+		for _, entry := range accepted {
+			port, protocol, _ := strings.Cut(entry, "/")
+			if declared != nil && overlooksIn(protocol, rules, port) {
+				return "the " + other.String() + " of the role " + declared.Role +
+					" drops incoming packets for the port " + port +
+					", so accepting it here has no effect; open it there too"
+			}
+			if declared == nil && !slices.Contains(strings.FieldsFunc(rules, isNoDigit), port) {
 				return "the undeclared " + other.String() + " drops incoming packets by default and does not name the port " + port +
 					", so accepting it here may have no effect; open it there too, or remove that table"
 			}
@@ -51,22 +63,39 @@ func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []stri
 	return ""
 }
 
-func isDeclared(r Host, t Table) bool {
+// declarationOf returns the resource that declares a table, or nil.
+func declarationOf(r Host, t Table) *drift.Resource {
 	for _, res := range r.Resources() {
 		if res.Text("family") == t.Family && res.Text("name") == t.Name {
-			return true
+			return res
 		}
 	}
-	return false
+	return nil
+}
+
+// overlooksIn is Overlooks for the protocol tcp or udp. Any other word stands for both.
+func overlooksIn(protocol, rules, port string) bool {
+	swapped := strings.NewReplacer("tcp", "udp", "udp", "tcp").Replace(rules)
+	admitsTCP := protocol != "udp" && !Overlooks(rules, port)
+	admitsUDP := protocol != "tcp" && !Overlooks(swapped, port)
+	return !admitsTCP && !admitsUDP
 }
 
 func isNoDigit(c rune) bool { return c < '0' || c > '9' }
 
-// acceptedPorts returns the destination ports in the rules of a listing that accept.
+// acceptedPorts returns the destination ports, with their protocols, in the rules of a listing that
+// accept. It skips the chains of other hooks than input.
 func acceptedPorts(listing string) (ports []string) {
+	isOtherHook := false
 	for line := range strings.Lines(listing) {
-		_, rest, found := strings.Cut(line, " dport ")
-		if !found || !strings.Contains(rest, " accept") {
+		switch first, _, _ := strings.Cut(strings.TrimSpace(line), " "); first {
+		case "chain":
+			isOtherHook = false
+		case "type":
+			isOtherHook = !inputHook().MatchString(line)
+		}
+		before, rest, found := strings.Cut(line, " dport ")
+		if isOtherHook || !found || !strings.Contains(rest, " accept") {
 			continue
 		}
 		end := " "
@@ -74,7 +103,10 @@ func acceptedPorts(listing string) (ports []string) {
 			end = "}"
 		}
 		if list, _, _ := strings.Cut(rest, end); !strings.HasPrefix(list, "@") {
-			ports = append(ports, strings.FieldsFunc(list, isNoDigit)...)
+			protocol := before[strings.LastIndexAny(before, " \t")+1:]
+			for _, port := range strings.FieldsFunc(list, isNoDigit) {
+				ports = append(ports, port+"/"+protocol)
+			}
 		}
 	}
 	return ports
