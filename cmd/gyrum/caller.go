@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ssh/serve"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/leftover"
@@ -43,6 +44,8 @@ type caller interface {
 	checkCatalog() error
 	// namesThisMachine reports whether --host is known to be the record of this machine.
 	namesThisMachine() bool
+	// locate returns a finding about the catalog in root with the place that the user can edit.
+	locate(root string, f catalog.Finding) (string, catalog.Finding)
 }
 
 // localCaller is a user or a unit of this machine.
@@ -54,6 +57,8 @@ func (localCaller) failedRollouts() ledger.Failures { return nil }
 func (localCaller) commit() string                  { return "" }
 func (localCaller) checkCatalog() error             { return nil }
 func (localCaller) namesThisMachine() bool          { return false }
+
+func (localCaller) locate(root string, f catalog.Finding) (string, catalog.Finding) { return root, f }
 
 func (localCaller) usageHint(command string) string {
 	return fmt.Sprintf("Run '%s --help' for usage.\n", command)
@@ -124,6 +129,15 @@ func (c sshCaller) commit() string                        { return c.Request.Com
 func (c sshCaller) adoptCommand(...string) string         { return "gyrum ssh adopt " + c.Request.Host }
 func (c sshCaller) commandInput(*os.File) ([]byte, error) { return c.Request.Input, nil }
 func (sshCaller) mayPrune(*program) bool                  { return true }
+
+// locate names the author's record for a fact of the machine. The lines of the host's copy differ.
+func (sshCaller) locate(root string, f catalog.Finding) (string, catalog.Finding) {
+	if f.Rule != catalog.RuleMachine {
+		return root, f
+	}
+	f.Pos = drift.Position{File: f.Pos.File}
+	return ".", f
+}
 
 func (c sshCaller) showLeftovers(_ *program, _ string, left leftover.Report) { c.SetLeftovers(left) }
 

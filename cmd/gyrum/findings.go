@@ -13,7 +13,10 @@ func (p *program) printFindings(found []catalog.Finding) (errs int) {
 	if p.flags.quiet {
 		found = slices.DeleteFunc(slices.Clone(found), func(f catalog.Finding) bool { return f.Severity == catalog.SeverityWarn })
 	}
-	_ = findings.Write(p.err, formatText, p.flags.catalog, found) // like other messages, these may be lost
+	for _, f := range found {
+		root, shown := p.caller.locate(p.flags.catalog, f)
+		_ = findings.Write(p.err, formatText, root, []catalog.Finding{shown}) // like other messages, these may be lost
+	}
 	return countErrors(found)
 }
 
