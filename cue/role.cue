@@ -124,7 +124,7 @@ package gyrum
 	labels?: [string]: string
 	// Whether the selection may be empty.
 	optional?: bool
-	// The name, labels and address of each selected host, sorted by name. gyrum fills it in.
+	// The name, labels, address and shared values of each selected host, sorted by name. gyrum fills it in.
 	hosts: _
 }
 

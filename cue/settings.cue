@@ -206,7 +206,9 @@ import (
 	// For each host: the files of its roles.
 	#carries: _
 
-	let groups = [if #catalog.groups[0] != _|_ for g in #catalog.groups if g.values != _|_ if g.where != _|_ if len(g.where) > 0 {g}]
+	// A group with more labels comes later, so that it replaces the values of a broader one.
+	let listed = [if #catalog.groups[0] != _|_ for g in #catalog.groups if g.values != _|_ if g.where != _|_ if len(g.where) >= 0 {g}]
+	let groups = [for size in list.Range(0, list.Max([0, for g in listed {len(g.where)}])+1, 1) for g in listed if len(g.where) == size {g}]
 
 	// For each host and each of its roles with values: what decides the values. Hosts that set none themselves share that.
 	let uses = [for f, roles in #carries for g, _ in roles if #files[g].values != _|_ if json.Marshal(#files[g].values) =~ "^[{]"

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +14,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
 )
@@ -39,8 +41,10 @@ To find changed roles, lint compares their resources with the git commit HEAD, o
 the commit before it if nothing has changed since HEAD. In CI, name the branch into which
 the change will be merged: --since origin/main compares with the merge base.
 
-With -q, lint leaves out warnings, and they do not affect the exit code.
-Neither do those of the rules silent-slip, earlier-export and unconfigured-package.
+In git's pre-commit hook, lint without --fix judges what the commit will contain.
+
+With -q, lint leaves out warnings, and they do not affect the exit code. Neither do those
+of the rules silent-slip, earlier-export, unconfigured-package and untracked-file.
 
 Exit codes: 0 no findings, 1 findings.`,
 		Example: `  gyrum lint
@@ -66,14 +70,18 @@ func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format strin
 			return err
 		}
 	}
-	found, err := lint.Catalog(c.Catalog, o)
+	found, err := lintFindings(c, o)
+	index := hookIndex(p.callerEnv)
+	judgesCommit := index != "" && !fix
+	if judgesCommit && err == nil {
+		found, err = p.lintStaged(c, index, o, found)
+	}
 	switch {
 	case errors.Is(err, lint.ErrRevision):
 		return usage("--since: %w", err)
 	case err != nil:
 		return err
 	}
-	found = slices.Concat(found, c.PluginFindings(), c.ReviewFindings(), publish.SignersFindings(p.flags.catalog))
 	if p.flags.quiet {
 		found = slices.DeleteFunc(found, func(f catalog.Finding) bool { return f.Severity == catalog.SeverityWarn })
 	}
@@ -83,13 +91,63 @@ func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format strin
 	if fix {
 		p.explainLinks(c.Root(), found)
 	}
-	advice := []string{lint.RuleSlip, catalog.RuleEarlier, "unconfigured-package"}
+	advice := []string{lint.RuleSlip, catalog.RuleEarlier, catalog.RuleUntracked, "unconfigured-package"}
 	isAdvice := func(f catalog.Finding) bool { return slices.Contains(advice, f.Rule) }
 	found = slices.DeleteFunc(found, isAdvice)
 	if n := len(found); n > 0 {
 		return fmt.Errorf("%s in the catalog %s", plural(n, "finding"), p.flags.catalog)
 	}
 	return nil
+}
+
+func lintFindings(c *engine.Catalog, o lint.Options) ([]catalog.Finding, error) {
+	found, err := lint.Catalog(c.Catalog, o)
+	return slices.Concat(found, c.PluginFindings(), c.ReviewFindings(), publish.SignersFindings(c.Root())), err
+}
+
+// hookIndex returns the index that git gives to the hooks of a commit, or "" outside of them.
+func hookIndex(env []string) string {
+	for _, variable := range env {
+		if index, ok := strings.CutPrefix(variable, "GIT_INDEX_FILE="); ok {
+			return index
+		}
+	}
+	return ""
+}
+
+// lintStaged returns the findings of the commit that git is making from an index. inDirectory has
+// those of the working directory, of which only the ones about files that git lacks are kept.
+func (p *program) lintStaged(c *engine.Catalog, index string, o lint.Options,
+	inDirectory []catalog.Finding) ([]catalog.Finding, error) {
+	dir, err := os.MkdirTemp("", "gyrum-staged-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	isWritten, lacking, err := c.Staged(index, dir)
+	if !isWritten {
+		return inDirectory, err
+	}
+
+	staged, err := p.openCatalogIn(dir)
+	if errors.Is(err, catalog.ErrNoCatalog) { // git tracks no manifest yet
+		return append(inDirectory, lacking...), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer staged.Close()
+	staged.SetEvaluator(evaluate.Fresh(staged.Evaluator()))
+	o.Checkout = c.Root()
+	found, err := lintFindings(staged, o)
+
+	for _, f := range inDirectory {
+		if f.Rule == catalog.RuleIgnored {
+			found = append(found, f)
+			lacking = slices.DeleteFunc(lacking, func(other catalog.Finding) bool { return other.Pos == f.Pos })
+		}
+	}
+	return append(found, distinctFindings(lacking)...), err
 }
 
 // explainLinks names the files with findings that --fix has left alone because they are symlinks.

@@ -101,13 +101,15 @@ func (p *program) types() (*typeset.Set, error) {
 }
 
 // openCatalog opens the catalog with its own types.
-func (p *program) openCatalog() (*engine.Catalog, error) {
+func (p *program) openCatalog() (*engine.Catalog, error) { return p.openCatalogIn(p.flags.catalog) }
+
+func (p *program) openCatalogIn(dir string) (*engine.Catalog, error) {
 	store, err := p.store()
 	if err != nil {
 		return nil, err
 	}
 	defer store.Close()
-	return engine.OpenCatalog(p.flags.catalog, store)
+	return engine.OpenCatalog(dir, store)
 }
 
 // runFunc is the type of cobra.Command.RunE.

@@ -20,7 +20,8 @@ the form file:line:column: rule: message, with a hint on the next line. check an
 validate only the files that their host uses.
 
 It warns about a ${secret:NAME} that stays literal text, a pattern of inputs that matches
-nothing, and a secret in a unit file. With strict: true in catalog.yaml, these are errors.
+nothing, a secret in a unit file, and a pin whose url or ref has changed. With strict: true
+in catalog.yaml, these are errors.
 
 Exit codes: 0 valid, 1 errors found.`,
 		Example: `  gyrum validate --catalog ./catalog

@@ -116,4 +116,4 @@ func (p *HostPlan) aloneSettings(now time.Time) *document.Node {
 }
 
 // selectedBy reports whether an entry of catalog.yaml is about the host. Without labels, it is about all.
-func (p *HostPlan) selectedBy(g *group) bool { return len(g.where) == 0 || g.has(p.record) }
+func (p *HostPlan) selectedBy(g *group) bool { return g.has(p.record) }

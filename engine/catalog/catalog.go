@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/pin"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/internal/manifest/document"
@@ -44,6 +45,13 @@ type Catalog struct {
 	partial func() map[string]*evaluation
 	// shared has the manifests that hosts with equal values have in common, by role and values.
 	shared files[*evaluation]
+	// base has the values that the base role declares, and sharedValues those of each host.
+	base         func() *expand.Role
+	sharedValues files[*expand.Shared]
+	// lock is nil if the catalog does not record the sources of its pins.
+	lock func() *pin.Lock
+	// unmet caches the findings of unmetConditions.
+	unmet files[struct{}]
 	// inventory reads all host records. Only a role that selects hosts needs it.
 	inventory func() (*inventory.Index, []Finding)
 	// dirtyHosts records, by commit, whether any host record differs from it.
@@ -118,6 +126,8 @@ func Open(root string) (*Catalog, error) {
 	c.partial = sync.OnceValue(c.withoutHost)
 	c.variants = sync.OnceValues(c.readVariants)
 	c.inventory = sync.OnceValues(c.readInventory)
+	c.base = sync.OnceValue(c.readBase)
+	c.lock = sync.OnceValue(func() *pin.Lock { return pin.ReadLock(r) })
 	return c, nil
 }
 

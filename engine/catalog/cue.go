@@ -11,6 +11,7 @@ import (
 
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/cuesource"
+	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/layers"
 	"gyrum.ai/engine/catalog/internal/manifest"
@@ -170,8 +171,27 @@ func (c *Catalog) evaluateRoles(hosts [][]*valuesOf, rec *catalogRecord, entry s
 			return false
 		}
 		of.selected, of.found = c.selectHosts(of.use.name, of.results[0].Selections)
+		asked := &lookups{catalog: c}
+		for _, m := range of.selected {
+			hosts := m.JSON
+			if of.source.NamesShared && c.sharesValues() {
+				hosts = expand.WithShared(m, asked.shared).JSON()
+			}
+			of.selectedJSON = append(of.selectedJSON, hosts)
+		}
+		of.found = slices.Concat(of.found, asked.ofShared)
 		return !HasErrors(of.found)
 	})
+}
+
+// hostInCUE returns what a role in CUE can read of its host.
+func (c *Catalog) hostInCUE(s *cuesource.Source, h *host) json.RawMessage {
+	doc := hostObject(h)
+	if !s.NamesShared || !c.sharesValues() {
+		return doc
+	}
+	shared, _ := c.sharedOn(h.name) // the base role reports its errors
+	return fmt.Appendf(doc[:len(doc)-1], `,"values":%s}`, shared.Values().JSON())
 }
 
 // selectHosts returns the hosts of each selection of a role. They are nil if the findings have an error.
@@ -209,15 +229,12 @@ func (c *Catalog) evaluateValues(hosts [][]*valuesOf, attempt string) {
 	ask := make([]evaluate.Host, len(hosts))
 	for i, roles := range hosts {
 		for _, of := range roles {
-			t := evaluate.Task{Source: of.source.Source}
+			t := evaluate.Task{Source: of.source.Source, Selected: of.selectedJSON}
 			if len(of.settings.Fields) > 0 {
 				t.Values = of.settings.Merged().JSON()
 			}
 			if of.source.Host {
-				t.Host = hostObject(of.host)
-			}
-			for _, m := range of.selected {
-				t.Selected = append(t.Selected, m.JSON)
+				t.Host = c.hostInCUE(of.source, of.host)
 			}
 			ask[i].Name, ask[i].Tasks = c.absolute(of.host.file)+attempt, append(ask[i].Tasks, t)
 			of.notations = of.settings.Notations("values." + of.use.name)
@@ -246,6 +263,8 @@ type valuesOf struct {
 	// selected has the hosts of the role's selections, and found the findings about them.
 	selected []*inventory.Match
 	found    []Finding
+	// selectedJSON is what the role can read of them.
+	selectedJSON []json.RawMessage
 }
 
 // manifest decodes the result of an evaluation. of is nil for a role without a host.
@@ -361,6 +380,11 @@ func (of *valuesOf) report(r *document.Report, role string, p evaluate.Problem) 
 // missingFact reports something that a role reads of its host and that the host's record does not have.
 func (of *valuesOf) missingFact(r *document.Report, role string, p evaluate.Problem) {
 	n, hint := of.host.record, "write it into the record of the host"
+	if len(p.Path) > 1 && p.Path[1] == "values" {
+		r.AddIn(p.File, p.Line, p.Column, RuleUnknown, "", strings.Join(p.Path, ".")+" does not exist",
+			expand.UndeclaredShared)
+		return
+	}
 	if known := factsBeside(p.Path[1:]); known != nil {
 		hint = cmp.Or(schema.DidYouMean(p.Path[len(p.Path)-1], known), "there are "+strings.Join(known, ", "))
 		r.AddIn(p.File, p.Line, p.Column, RuleUnknown, "", strings.Join(p.Path, ".")+": no host has this field", hint)

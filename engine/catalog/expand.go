@@ -1,14 +1,13 @@
 package catalog
 
 import (
+	"cmp"
 	"encoding/json"
 	"io/fs"
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/expand"
-	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/layers"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/validate"
@@ -45,7 +44,7 @@ func (c *Catalog) withValues(name string) (*expand.Role, []Finding) {
 	}
 	return c.compiled.get(name, func(name string) (*expand.Role, []Finding) {
 		y := c.yamlRole(name)
-		ro := expand.Compile(name, c.normalize(y.report.File, y.file).Root, &c.loader, y.report)
+		ro := expand.Compile(name, c.normalize(y.report.File, y.file).Root, c.base(), &c.loader, y.report)
 		return ro, exported(y.report.Findings)
 	})
 }
@@ -78,15 +77,26 @@ func (c *Catalog) withDefaults(name string) (*manifest.Role, []Finding) {
 		return nil, found
 	}
 	m := c.decodeExpanded(name, ro, ro.WithoutHost(), nil)
+	c.reviewPins(m.role, ro, expand.Request{Settings: &layers.Setting{}})
 	return m.role, m.findings
 }
 
 // converted returns the settings of a host, converted to the types of the role's defaults if it does not accept them as they are.
-func (c *Catalog) converted(ro *expand.Role, h *host, rec *catalogRecord, name string, set *layers.Setting) *layers.Setting {
+// The findings are the conflicts between its groups.
+func (c *Catalog) converted(ro *expand.Role, h *host, rec *catalogRecord, name string) (*layers.Setting, []Finding) {
+	set := c.settings(h, rec, name, nil)
+	conflicts := set.Conflicts(h.name, h.file, "values."+name)
 	if len(ro.Check(set)) == 0 {
-		return set
+		return set, exported(conflicts)
 	}
-	return c.settings(h, rec, name, ro.Wanted(set))
+
+	// The conversion drops empty fields, so a narrower group may no longer decide between two others.
+	wanted := ro.Wanted(set)
+	if len(conflicts) == 0 {
+		set = withRecord(groupSettings(h, rec, name, wanted), h, name, nil)
+		conflicts = set.Conflicts(h.name, h.file, "values."+name)
+	}
+	return c.settings(h, rec, name, wanted), exported(conflicts)
 }
 
 // expanded returns the manifest of a YAML role with values on a host.
@@ -95,55 +105,78 @@ func (c *Catalog) expanded(h *host, u use, rec *catalogRecord) *evaluation {
 	if ro == nil {
 		return &evaluation{findings: found}
 	}
-	set := c.settings(h, rec, u.name, nil)
-	if conflicts := set.Conflicts(h.name, h.file, "values."+u.name); len(conflicts) > 0 {
-		return &evaluation{findings: exported(conflicts)}
+	set, conflicts := c.converted(ro, h, rec, u.name)
+	if len(conflicts) > 0 {
+		return &evaluation{findings: conflicts}
 	}
 	if c.refusedSecret(h, set, u.name) {
 		return &evaluation{}
 	}
-	of := &valuesOf{host: h, use: u, settings: c.converted(ro, h, rec, u.name, set)}
+
+	of := &valuesOf{host: h, use: u, settings: set}
 	render := func(string) (*evaluation, []Finding) {
-		var ofSelections []Finding
-		result := ro.Render(of.settings, readable(h), h.file, func(selections []evaluate.Selection) (matches []*inventory.Match) {
-			matches, ofSelections = c.selectHosts(u.name, selections)
-			return matches
-		})
-		m := c.decodeExpanded(u.name, ro, result, of)
-		m.findings = append(m.findings, ofSelections...)
-		return m, nil
+		asked := &lookups{catalog: c, host: h, role: u.name}
+		request := asked.request(set)
+		m := c.decodeExpanded(u.name, ro, ro.Render(request), of)
+		m.findings = append(m.findings, asked.ofSelections...)
+		c.reviewPins(m.role, ro, request)
+		return m, asked.ofShared
 	}
 	var m *evaluation
 	if key := valuesKey(h, rec, u.name); key != "" && !ro.ReadsHost && len(ro.Check(of.settings)) == 0 { // a missing value is reported in each record
-		m, _ = c.shared.get(key, render)
+		m, found = c.shared.get(key, render)
 	} else {
-		m, _ = render("")
+		m, found = render("")
 	}
-	found = slices.Clone(m.findings)
+	return &evaluation{m.role, append(seenOn(h, m.findings), found...)}
+}
+
+// seenOn returns findings with the name of a host in those that are not about its record.
+func seenOn(h *host, found []Finding) []Finding {
+	found = slices.Clone(found)
 	for i, f := range found {
 		if f.Pos.File != h.file {
 			found[i].Hint = strings.TrimPrefix(f.Hint+"; seen with the values of host "+h.name, "; ")
 		}
 	}
-	return &evaluation{m.role, found}
+	return found
 }
 
-// unknownLabels warns about the conditions of a role that test a label which no host has.
-func (c *Catalog) unknownLabels(role string) []Finding {
-	ro, _ := c.withValues(role)
-	if ro == nil {
-		return nil
-	}
-	r := &document.Report{File: ro.File}
-	for _, label := range ro.Labels {
-		if !slices.ContainsFunc(c.hosts, func(name string) bool {
-			h, _ := c.host(name)
-			return h == nil || h.record.Get("labels").Get(label.Text) != nil
-		}) {
-			r.Warn(label, RuleValue, "when", "no host has the label "+label.Text+", so the condition has the same result on every host", "correct it, or delete the resource")
+// unmetConditions warns about the conditions of a role that test a label which no host has, or
+// else about those that no host meets.
+func (c *Catalog) unmetConditions(role string) []Finding {
+	_, found := c.unmet.get(role, func(role string) (struct{}, []Finding) {
+		ro, _ := c.withValues(role)
+		if ro == nil {
+			return struct{}{}, nil
+		}
+		r := &document.Report{File: ro.File}
+		for _, label := range ro.Labels {
+			if !slices.ContainsFunc(c.hosts, func(name string) bool {
+				h, _ := c.host(name)
+				return h == nil || h.record.Get("labels").Get(label.Text) != nil
+			}) {
+				r.Warn(label, RuleValue, "when",
+					"no host has the label "+label.Text+", so the condition has the same result on every host",
+					"correct it, or delete the resource")
+			}
+		}
+		if len(r.Findings) == 0 {
+			ro.WarnOfUnmet(c.records, r)
+		}
+		return struct{}{}, exported(r.Findings)
+	})
+	return found
+}
+
+// records yields the record of each host, or nil for one that cannot be read.
+func (c *Catalog) records(yield func(*document.Node) bool) {
+	for _, name := range c.hosts {
+		h, _ := c.host(name)
+		if !yield(cmp.Or(h, &host{}).record) {
+			return
 		}
 	}
-	return exported(r.Findings)
 }
 
 // refusedSecret reports whether the line that sets a value has a finding about a secret. Further findings could quote the secret.

@@ -7,9 +7,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/expand"
-	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/reverse"
 	"gyrum.ai/engine/catalog/internal/tree"
@@ -122,7 +120,7 @@ type site struct {
 	item []string
 	// compiled is nil for a role without values.
 	compiled *expand.Role
-	request  expand.TraceRequest
+	request  expand.Request
 }
 
 func (d *draft) siteOf(declared *manifest.Declared) (*site, error) {
@@ -139,12 +137,8 @@ func (d *draft) siteOf(declared *manifest.Declared) (*site, error) {
 	s.compiled, _ = c.withValues(declared.Role)
 	if s.compiled != nil {
 		rec, _ := c.catalog()
-		settings := c.converted(s.compiled, h, rec, declared.Role, c.settings(h, rec, declared.Role, nil))
-		s.request = expand.TraceRequest{Settings: settings, Host: readable(h), HostFile: h.file}
-		s.request.Selector = func(selections []evaluate.Selection) []*inventory.Match {
-			matches, _ := c.selectHosts(declared.Role, selections) // the plan has no errors
-			return matches
-		}
+		settings, _ := c.converted(s.compiled, h, rec, declared.Role) // the plan has no errors
+		s.request = (&lookups{catalog: c, host: h, role: declared.Role}).request(settings)
 	}
 	return s, nil
 }

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,7 +20,7 @@ func (c *Catalog) holds(f inert.Finding, ro *manifest.Role) bool {
 		return false
 	}
 	source, err := c.ReadFile(f.Of.Pos.File)
-	return err != nil || !inert.Allows(UTF8(source), f.Of.Pos.Line, f.Rule)
+	return err != nil || !inert.Allows(UTF8(source), f.Of.Pos.Line, cmp.Or(f.AllowedAs, f.Rule))
 }
 
 // noteInert records the declarations of a host that have no effect. found has the findings from reading its record and its roles.
@@ -37,7 +38,7 @@ func (p *HostPlan) noteInert(rec *catalogRecord, found []Finding) {
 			}
 		}
 		if p.catalog.TakesValues(u.Name) {
-			found = slices.Concat(found, p.catalog.unknownLabels(u.Name))
+			found = slices.Concat(found, p.catalog.unmetConditions(u.Name))
 		}
 	}
 	for _, f := range slices.Concat(found, labelsInAnotherCase(p.record, rec.groups, rec.file)) {

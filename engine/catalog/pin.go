@@ -7,11 +7,14 @@ import (
 
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/expand"
-	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/layers"
+	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/pin"
 	"gyrum.ai/engine/internal/manifest/document"
 )
+
+// RulePin is the rule of a pin that was resolved from another source than its resource names.
+const RulePin = manifest.RulePin
 
 // PinOptions control Pin.
 type PinOptions struct {
@@ -82,24 +85,38 @@ func (c *Catalog) Pin(ctx context.Context, o PinOptions) (*PinResult, error) {
 	return result, nil
 }
 
+func pinRequest(r expand.Request) expand.TraceRequest {
+	return expand.TraceRequest{Keys: pin.Results, Fields: pin.Fields, Request: r}
+}
+
+func pinResources(traced []expand.Traced, role, hostFile string) (resources []pin.Resource) {
+	for _, t := range traced {
+		resources = append(resources, pin.Resource{Traced: t, Role: role, HostFile: hostFile})
+	}
+	return resources
+}
+
+// reviewPins adds its outdated pins to the manifest, which may be nil, of a role with values.
+func (c *Catalog) reviewPins(decoded *manifest.Role, ro *expand.Role, request expand.Request) {
+	if decoded == nil || c.lock() == nil {
+		return
+	}
+	traced, _ := ro.Trace(pinRequest(request)) // rendering has reported the problems
+	c.lock().Review(decoded, pinResources(traced, decoded.Name, request.HostFile))
+}
+
 // tracePins returns the resources of a YAML role that can have a pin, for each host that has the role, or else with its defaults.
 func (c *Catalog) tracePins(role string) (resources []pin.Resource, found []Finding) {
-	request := expand.TraceRequest{Keys: pin.Results, Fields: pin.Fields, Settings: &layers.Setting{}}
-	add := func(traced []expand.Traced, hostFile string) {
-		for _, t := range traced {
-			resources = append(resources, pin.Resource{Traced: t, Role: role, HostFile: hostFile})
-		}
-	}
+	defaults := pinRequest(expand.Request{Settings: &layers.Setting{}})
 	file, report := c.parse(c.roleFile(role))
 	root := file.Required(report)
 	if root == nil {
 		return nil, exported(report.Findings)
 	}
 	if !c.TakesValues(role) {
-		add(expand.TraceWithoutValues(report.File, root, request), "")
-		return resources, nil
+		return pinResources(expand.TraceWithoutValues(report.File, root, defaults), role, ""), nil
 	}
-	compiled := expand.CompileUnfinished(role, root, &c.loader, report, pin.Results)
+	compiled := expand.CompileUnfinished(role, root, c.base(), &c.loader, report, pin.Results)
 	if compiled == nil {
 		return nil, exported(report.Findings)
 	}
@@ -118,15 +135,12 @@ func (c *Catalog) tracePins(role string) (resources []pin.Resource, found []Find
 			continue
 		}
 		isUsed = true
-		of := &valuesOf{host: h, use: uses[i], settings: c.converted(compiled, h, rec, role, c.settings(h, rec, role, nil))}
-		request.Settings, request.Host, request.HostFile = of.settings, readable(h), h.file
-		request.Selector = func(selections []evaluate.Selection) []*inventory.Match {
-			matches, ofSelections := c.selectHosts(role, selections)
-			found = append(found, ofSelections...)
-			return matches
-		}
-		traced, problems := compiled.Trace(request)
-		add(traced, h.file)
+		settings, _ := c.converted(compiled, h, rec, role)
+		of := &valuesOf{host: h, use: uses[i], settings: settings}
+		asked := &lookups{catalog: c, host: h, role: role}
+		traced, problems := compiled.Trace(pinRequest(asked.request(settings)))
+		resources = append(resources, pinResources(traced, role, h.file)...)
+		found = append(found, asked.ofSelections...)
 		r := &document.Report{File: compiled.File}
 		for _, p := range problems {
 			of.report(r, role, p)
@@ -134,8 +148,8 @@ func (c *Catalog) tracePins(role string) (resources []pin.Resource, found []Find
 		found = append(found, exported(r.Findings)...)
 	}
 	if !isUsed {
-		traced, _ := compiled.Trace(request) // without a host, required values are missing
-		add(traced, "")
+		traced, _ := compiled.Trace(defaults) // without a host, required values are missing
+		resources = pinResources(traced, role, "")
 	}
 	return resources, found
 }

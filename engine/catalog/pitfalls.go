@@ -32,8 +32,10 @@ func (p *HostPlan) Pitfalls(id string) []Finding { return p.pitfalls[id] }
 
 // ValidateWithPitfalls returns what Validate does, and the pitfalls that are only warnings because the catalog is not strict.
 func (c *Catalog) ValidateWithPitfalls() []Finding {
+	rules := []string{manifest.RulePlaceholder, manifest.RulePattern, manifest.RuleUnitSecret, manifest.RuleSlip,
+		RulePin}
 	return slices.DeleteFunc(c.all(), func(f Finding) bool {
-		return f.Severity == SeverityWarn && !slices.Contains([]string{manifest.RulePlaceholder, manifest.RulePattern, manifest.RuleUnitSecret, manifest.RuleSlip}, f.Rule)
+		return f.Severity == SeverityWarn && !slices.Contains(rules, f.Rule)
 	})
 }
 

@@ -87,7 +87,7 @@ func (c *Catalog) planOf(name string, h *host, rec *catalogRecord, evaluated map
 	if HasErrors(found) {
 		found = errorsOf(found)
 		Sort(found)
-		return nil, found
+		return nil, slices.Compact(found) // several roles can read a wrong value of the base role
 	}
 	p := &HostPlan{Host: name, catalog: c, record: h, roles: roles, files: usedFiles(h, uses, roles)}
 	places := map[string]int{}
@@ -230,7 +230,7 @@ func (c *Catalog) all() []Finding {
 	manifest.Parallel(len(c.roles), func(i int) { c.role(c.roles[i]) })
 	manifest.Parallel(len(c.roles), func(i int) {
 		if c.TakesValues(c.roles[i]) && carried[c.roles[i]] {
-			perRole[i] = c.unknownLabels(c.roles[i])
+			perRole[i] = c.unmetConditions(c.roles[i])
 			return // it was checked with the values of each host
 		}
 		ro, of := c.role(c.roles[i])

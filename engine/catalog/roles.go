@@ -99,7 +99,12 @@ func (c *Catalog) readRole(name string) (*manifest.Role, []Finding) {
 	}
 	n := c.normalize(r.File, f).Root
 	expand.RefuseWithoutValues(n, r)
+	var pinned []expand.Traced
+	if c.lock() != nil {
+		pinned = expand.TraceWithoutValues(r.File, n, pinRequest(expand.Request{}))
+	}
 	ro := c.loader.DecodeRole(name, n, r)
+	c.lock().Review(ro, pinResources(pinned, name, ""))
 	if ro.Normalized == nil && (!f.Plain || len(f.Forms) > 0 || path.Ext(r.File) != tree.Extension) {
 		ro.Normalized = sync.OnceValue(n.YAML)
 	}

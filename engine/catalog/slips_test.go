@@ -70,6 +70,7 @@ func TestConditionsWithNotAndWithoutValues(t *testing.T) {
 func TestSilentSlips(t *testing.T) {
 	const (
 		databases = "values: {databases: {blog: {}, my_shop: {}}, users: {}, clients: []}"
+		selects   = "values: {a: x}\nselections: {s: {}}"
 		source    = "- {type: file, path: /a, source: a.tmpl}"
 	)
 	when := func(condition string) string { return "- {type: group, name: second, when: " + condition + "}" }
@@ -102,6 +103,37 @@ func TestSilentSlips(t *testing.T) {
 
 		{"values: {port: 1}", source, "", "a\n{{ .values.port }}", "{{.values.port}} in host-roles/r/files/a.tmpl:2 stays literal text"},
 		{"values: {port: 1}", source, "", "{{ .Values.port }} {{ $labels.port }}", ""},
+
+		{selects, fileWith("{{range .selections.s}}{{.address}}{{end}}"), "", "",
+			"{{.selections.s}} stays literal text"},
+		{selects, fileWith("${selection:s.0.address}"), "", "", "${selection:s.0.address} stays literal text"},
+		{selects, fileWith("{{ $.host.values.a }}"), "", "", "{{.host.values.a}} stays literal text"},
+		{selects, "- {type: setting, format: json, path: /a, key: k, value: {'{{.host.name}}': 1}}", "", "",
+			"stays literal text"},
+		{selects, templated, "", "a\n${selection:s}", "a.tmpl:2: ${selection:s} stays literal text"},
+		{selects, source, "", "{{- range .selections.s }}", "{{.selections.s}} in host-roles/r/files/a.tmpl:1"},
+		{selects, source, "", "${host:values.a}", "${host:values.a} in host-roles/r/files/a.tmpl:1"},
+		{selects, templated, "values: {r: {a: '{{.host.name}}'}}", "{{.values.a}}",
+			"t.yaml:4: {{.host.name}} stays literal text in values.r.a"},
+		{selects, templated, "values: {r: {a: '${selection:s.0}'}}", "{{.values.a}}",
+			"stays literal text in values.r.a"},
+		{"values: {m: {}}", templated, "values: {r: {m: {'${host:name}': 1}}}", "", "stays literal text in values.r.m"},
+		{selects, templated, "", `{{"{{"}} .host.name }} {{range .selections.s}}{{end}}`, ""},
+		{selects, fileWith("{{ $labels.host.name }} {{ .Labels.each }} {{ $value }} ${selection:-a} " +
+			"${selection:0:1}"), "", "", ""},
+		{"", fileWith("{{.host.name}}"), "", "", "{{.host.name}} stays literal text"},
+		{"", fileWith("${selection:s.0.address}"), "", "", "stays literal text"},
+		{"", source, "", "${host:name}", "${host:name} stays literal text"},
+		{"", source, "", "{{range .selections.s}}", "stays literal text"},
+		{"", source, "", "${host.name} ${host:offset} ${selection:offset} {{ .host.ip }} $${host:name}", ""},
+		{"", "# lint:allow placeholder\n" + source, "", "{{.host.name}}", ""},
+
+		{"", when(`{host:labels.stage: production}`), "", "", "r.yaml:6: when: no host has labels.stage: production"},
+		{"", when(`{host:labels.stage: {not: production}}`), "", "", "the same result on every host"},
+		{"", when(`{host:labels.stage: prod, host:name: u}`), "", "", "no host has labels.stage: prod and name: u"},
+		{selects, "- {type: group, name: a, for_each: 'selection:s', when: {each:value.labels.stage: test}}", "", "",
+			"labels.stage: test"},
+		{"", when(`{host:labels.stage: [prod, test], host:labels.public: false}`), "", "", ""},
 
 		{databases, "", `values: {r: {users: {u: {grants: ["ALL ON blgo.*"]}}}}`, "", "hosts/t.yaml:4: values.r.users.u.grants[0] names the database blgo"},
 		{databases, "", `values: {r: {clients: [{database: blgo}]}}`, "", "did you mean blog"},

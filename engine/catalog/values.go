@@ -72,7 +72,7 @@ func (c *Catalog) Values(hostName, role string) ([]Value, []Finding, error) {
 	} else if compiled, of := c.withValues(role); compiled == nil {
 		found = of
 	} else {
-		set = c.converted(compiled, h, rec, role, set)
+		set, found = c.converted(compiled, h, rec, role)
 		all = compiled.Defaults(set)
 		withoutHost = all
 	}
@@ -109,7 +109,8 @@ func (c *Catalog) declaredInCUE(h *host, rec *catalogRecord, role string, set *l
 	if s == nil {
 		return nil, nil, nil, found
 	}
-	given, plain := evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Values: set.Merged().JSON()}, evaluate.Task{Source: s.Source, Host: hostObject(h), Settings: true, Partial: true}
+	given := evaluate.Task{Source: s.Source, Host: c.hostInCUE(s, h), Settings: true, Values: set.Merged().JSON()}
+	plain := evaluate.Task{Source: s.Source, Host: given.Host, Settings: true, Partial: true}
 	results := c.evaluate([]evaluate.Host{{Name: c.absolute(h.file), Tasks: []evaluate.Task{given, plain}}})[0]
 	if wanted := results[0].Wanted; wanted != nil {
 		set = c.settings(h, rec, role, wanted)
@@ -145,7 +146,7 @@ func (g *group) has(h *host) bool {
 			return false
 		}
 	}
-	return len(g.where) > 0
+	return true
 }
 
 // whereOf returns the group of hosts that an entry of catalog.yaml selects with where.
@@ -158,9 +159,6 @@ func (c *Catalog) readGroups(r *document.Report, n *document.Node) []group {
 	var out []group
 	for i, item := range n.List("groups") {
 		g := whereOf(item, "groups", i)
-		if g.at != nil && g.at.Kind == schema.Map && len(g.where) == 0 {
-			r.At(g.at, RuleValue, g.path, "a group without labels", "name a label that its hosts have; what holds for all hosts is a default of the role")
-		}
 		c.checkValues(r, g.values, fmt.Sprintf("groups[%d].values", i))
 		out = append(out, g)
 	}
@@ -169,7 +167,11 @@ func (c *Catalog) readGroups(r *document.Report, n *document.Node) []group {
 
 // settings returns the values that the groups and the record of a host set for a role.
 func (c *Catalog) settings(h *host, rec *catalogRecord, role string, wanted *evaluate.Shape) *layers.Setting {
-	all := groupSettings(h, rec, role, wanted)
+	return withRecord(groupSettings(h, rec, role, wanted), h, role, wanted)
+}
+
+// withRecord returns the result of groupSettings with what the record of a host drops and sets.
+func withRecord(all *layers.Setting, h *host, role string, wanted *evaluate.Shape) *layers.Setting {
 	all.Drop(role, h.record.Get(dropField).Get(role))
 	if n := h.record.Get("values").Get(role); n != nil && n.Kind == schema.Map {
 		all.Merge(role, layers.Normalized(n, wanted), LayerHost, h.file)
@@ -179,15 +181,17 @@ func (c *Catalog) settings(h *host, rec *catalogRecord, role string, wanted *eva
 
 // groupSettings returns a mapping with one entry: the values that the groups of a host set for a role.
 func groupSettings(h *host, rec *catalogRecord, role string, wanted *evaluate.Shape) *layers.Setting {
-	all := &layers.Setting{}
+	var offers []layers.Offer
 	for i := range rec.groups {
 		if g := &rec.groups[i]; g.has(h) {
 			if n := g.values.Get(role); n != nil && n.Kind == schema.Map {
-				all.Merge(role, layers.Normalized(n, wanted), LayerGroup, rec.file)
+				n = layers.Normalized(n, wanted)
+				values := document.Field{Name: role, Line: n.Line, Column: n.Column, Value: n}
+				offers = append(offers, layers.Offer{Field: values, Where: g.where})
 			}
 		}
 	}
-	return all
+	return layers.OfGroups(offers, LayerGroup, rec.file)
 }
 
 // dropField is the field of a host record that removes entries from the values of its groups.

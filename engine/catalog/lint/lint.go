@@ -9,6 +9,7 @@
 package lint
 
 import (
+	"cmp"
 	"io/fs"
 	"path"
 	"slices"
@@ -70,6 +71,14 @@ func Rules() []catalog.Rule {
 				"file, or use it in a resource. For host-roles/web/files/site.conf, write source: site.conf in the role web."},
 		catalog.Rule{ID: catalog.RuleIgnored, Title: "git does not ignore what the catalog needs",
 			Doc: "A clone would lack this file. Add it with git add --force. If it has secrets, use gyrum secret set."},
+		catalog.Rule{ID: catalog.RuleUntracked, Title: "the commit has the files that the catalog uses",
+			Doc: "In git's hook, lint judges what the commit will contain, and that lacks this file. Add it with " +
+				"git add. This warning changes no exit code, but the errors that the missing file causes do."},
+		catalog.Rule{ID: catalog.RulePin, Title: "a pin belongs to its url and ref",
+			Doc: "pins.lock records that this commit or digest was resolved from another url or ref, so hosts " +
+				"still get the old version. Run gyrum pin, and commit the result. To keep a checkout at its " +
+				"commit, remove its ref. " +
+				"validate, check and apply warn too, and refuse the role if catalog.yaml has strict: true."},
 		catalog.Rule{ID: catalog.RuleEarlier, Title: "types of earlier versions match their source and record",
 			Doc: "This finding of own-type changes no exit code until you run the type's script build again."},
 		catalog.Rule{ID: RuleLink, Title: "symlinks stay inside files/",
@@ -111,8 +120,10 @@ func Rules() []catalog.Rule {
 		catalog.Rule{ID: RuleSlip, Title: "conditions and templates mean what they seem to",
 			Doc: "The role is valid, but probably does not do what you meant: index names a key that the role does not declare, when " +
 				"compares with a text such as \"!prod\" or with one that the value's constraints exclude, a template takes the label \"false\" " +
-				"as true, a source has {{.values.name}}, or a grant or client names no declared database. The message says what to " +
-				"write instead. validate, check and apply warn too. These warnings change no exit code, even with strict: true."},
+				"as true, no host has the labels or the name in a condition, a reference such as {{.host.name}} or " +
+				"${selection:web} stays literal text, or a grant or client names no declared database. The message " +
+				"says what to write instead. " +
+				"validate, check and apply warn too. These warnings change no exit code, even with strict: true."},
 		catalog.Rule{ID: manifest.RuleUnitSecret, Title: "units hold no secrets",
 			Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of " +
 				"its file. systemd also expands each % in them. Put the secret into a resource of the type env, which writes an environment " +
@@ -176,13 +187,15 @@ type Options struct {
 	// Since is a git revision. Roles are compared with the merge base of Since and HEAD. If Since is empty, they are
 	// compared with HEAD, or with the commit before HEAD if host-roles/ has not changed since HEAD.
 	Since string
+	// Checkout is the directory in which git finds the revisions, if the catalog is a copy of it.
+	Checkout string
 }
 
 // Catalog returns all findings for a catalog, sorted. These are the errors and warnings of validation, and the warnings
 // of the rules in this package. Catalog returns an error if it cannot compare the catalog with Since.
 func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
 	l := newLinter(c)
-	err := l.versions(o.Since)
+	err := l.versions(cmp.Or(o.Checkout, c.Root()), o.Since)
 	return l.findings(), err
 }
 

@@ -81,8 +81,8 @@ func (r repository) changed(base string) ([]string, error) {
 
 // versions reports roles whose version went back, and changed roles whose version was not raised. If since is empty and
 // the catalog is not in a git checkout, there is nothing to compare with, and versions reports nothing.
-func (l *linter) versions(since string) error {
-	repo := repository{git.Checkout{Dir: l.catalog.Root()}}
+func (l *linter) versions(checkout, since string) error {
+	repo := repository{git.Checkout{Dir: checkout}}
 	base, err := repo.base(since)
 	if errors.Is(err, errNoGit) {
 		return nil

@@ -1,4 +1,4 @@
-// Package git runs the git command in a folder of a checkout. Nothing that it runs writes to the repository.
+// Package git runs the git command in a folder of a checkout. Nothing that it runs changes a branch or what is staged.
 package git
 
 import (

@@ -23,6 +23,8 @@ var (
 	embedding = lazy.Regexp(`@embed\([^)]*\b(?:file|glob)\s*=\s*"?([^",)]+)`)
 	// hostly matches a role that may declare the field host.
 	hostly = lazy.Regexp(`\bhost[")#]*\s*[?!:~]`)
+	// sharing matches the field values of something, as in host.values, but not a template's .values.
+	sharing = lazy.Regexp(`[\w\])](\.values\b|\["values"\])`)
 )
 
 // Source is a role in CUE with the files that it can use.
@@ -33,6 +35,8 @@ type Source struct {
 	Host bool
 	// Selects is true if the role may select other hosts.
 	Selects bool
+	// NamesShared is true if the role may name the values of the base role.
+	NamesShared bool
 }
 
 // Read reads a role in CUE, the packages that it imports and the files that it embeds. It reads nothing else: what an
@@ -61,6 +65,7 @@ func Read(d *tree.Directory, name string) (*Source, []document.Finding) {
 		text := string(raw)
 		s.Files[at] = text
 		s.Names = append(s.Names, at)
+		s.NamesShared = s.NamesShared || strings.Contains(text, "values") && sharing().MatchString(text)
 		if path.Ext(at) != tree.CueExtension {
 			continue
 		}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift/canonical"
@@ -36,6 +35,8 @@ type Role struct {
 	// Labels has the name of each label that a condition tests, at its position.
 	Labels []*document.Node
 
+	// base has the values of the base role. It is nil if they have errors.
+	base       *Role
 	root       *document.Node
 	values     *decl
 	items      []*item
@@ -51,6 +52,10 @@ type Role struct {
 	slips []manifest.Pitfall
 	// sources has the first placeholder in each file that a resource has named in source so far.
 	sources sync.Map
+	// hostLists caches the results of hostsOf.
+	hostLists sync.Map
+	// hostTests has the sets of conditions that some host should meet.
+	hostTests [][]condition
 }
 
 // item is an entry of resources: one resource, or a group of items.
@@ -108,13 +113,15 @@ type compiler struct {
 }
 
 // Compile checks all of a normalized role that does not depend on a host, whatever its conditions are. It returns nil if it reports an error.
-func Compile(name string, root *document.Node, l *manifest.Loader, r *document.Report) *Role {
-	return CompileUnfinished(name, root, l, r, nil)
+// base is the result of CompileBase.
+func Compile(name string, root *document.Node, base *Role, l *manifest.Loader, r *document.Report) *Role {
+	return CompileUnfinished(name, root, base, l, r, nil)
 }
 
 // CompileUnfinished is Compile for a role in which the fields with some names may still be wrong.
-func CompileUnfinished(name string, root *document.Node, l *manifest.Loader, r *document.Report, fields []string) *Role {
-	ro := &Role{File: r.File, root: root, templates: map[string]*tmpl{}, typeOf: l.Type}
+func CompileUnfinished(name string, root *document.Node, base *Role, l *manifest.Loader, r *document.Report,
+	fields []string) *Role {
+	ro := &Role{File: r.File, base: base, root: root, templates: map[string]*tmpl{}, typeOf: l.Type}
 	c := &compiler{Report: r, role: ro, name: name, loader: l}
 	(&validate.Checker{Report: r}).Structure(root.Without(backupsField), schema.Definitions.Role, "")
 	values := cmp.Or(root.Get("values"), &document.Node{Kind: schema.Map, Line: root.Line, Column: root.Column})
@@ -122,12 +129,13 @@ func CompileUnfinished(name string, root *document.Node, l *manifest.Loader, r *
 		ro.values = c.declare(values, nil, "values", "")
 		c.constraints(root.Get("constraints"))
 		ro.tested = &slot{decl: ro.values}
+		ro.testedHost = &slot{decl: recordDecl(base, scopeHost)}
 		c.selections(root.Get("selections"))
-		ro.testedHost = &slot{decl: hostDecl(inventory.Readable())}
 		ro.testedSelections = &slot{decl: ro.selectionsDecl()}
 		ro.items = c.items(root.List("resources"), "resources", 0)
 		if n := root.Get(backupsField); n != nil {
 			ro.backups = c.expr(expr{node: n, at: backupsField, def: &schema.Definitions.Role.Field(backupsField).Value}, "")
+			c.noteStray(n)
 		}
 	}
 	r.Findings = slices.DeleteFunc(r.Findings, func(f document.Finding) bool {
@@ -272,7 +280,7 @@ func (c *compiler) bind(r *ref, n *document.Node, at string) bool {
 	d, path := c.role.values, r.path
 	switch r.scope {
 	case scopeHost:
-		d, c.role.ReadsHost = hostDecl(inventory.Readable()), true
+		d, c.role.ReadsHost = c.role.testedHost.decl, true
 	case scopeEach:
 		i := slices.Index([]string{"key", "value"}, path[0])
 		if r.up >= len(c.loops) {
@@ -285,21 +293,36 @@ func (c *compiler) bind(r *ref, n *document.Node, at string) bool {
 		}
 		d, path = c.loops[len(c.loops)-1-r.up][i], path[1:]
 	}
+	sharedBy := ""
 	for _, name := range path {
 		next := d.field(name)
 		if next == nil {
 			hint := "declare it under values"
-			if d.Kind != schema.Map {
+			switch {
+			case d.Kind != schema.Map:
 				hint = "only a mapping has fields; " + toCUE
-			} else if r.scope == scopeHost {
+			case d.fields[sharedField] != nil && d.fields[sharedField].sharedBy != "":
+				hint = "there are " + strings.Join(d.names, ", ") + ", " + sharedField + "; " + toCUE
+			case sharedBy != "":
+				hint = UndeclaredShared
+			case r.scope == scopeHost:
 				hint = "there are " + strings.Join(d.names, ", ") + "; " + toCUE
 			}
 			c.At(n, document.RuleUnknown, at, r.String()+" does not exist", cmp.Or(schema.DidYouMean(name, d.names), hint))
 			return false
 		}
 		d = next
+		sharedBy = cmp.Or(sharedBy, d.sharedBy)
+		if sharedBy == scopeSelection && d.fields["secret_ref"] != nil {
+			c.At(n, document.RuleValue, at, r.String()+" is a secret of a selected host, which no role can read",
+				"give this host the secret too, and read it as a value of its own")
+			return false
+		}
 	}
 	r.decl = d
+	if sharedBy != "" {
+		c.slotsOf(r) // this records that the role names the shared values
+	}
 	return true
 }
 
@@ -323,6 +346,7 @@ func (c *compiler) loop(n *document.Node, at string) *expr {
 	kind := n.Kind
 	if kind != schema.String {
 		e = c.expr(expr{node: n}, at)
+		c.noteStray(n)
 		each(n, func(n *document.Node) {
 			if message, hint := unusable(n); message != "" {
 				c.At(n, document.RuleValue, at, message, hint)
@@ -353,6 +377,7 @@ func (c *compiler) conditions(it *item, when *document.Node, at string) {
 	if len(when.Fields) == 0 {
 		c.At(when, document.RuleType, at, "this is not a mapping of required values, and there are no expressions", "write when: {NAME: VALUE}; "+toCUE)
 	}
+	var plausible []condition
 	for _, f := range when.Fields {
 		key := &document.Node{Line: f.Line, Column: f.Column}
 		if f.Name == keywordNot && c.role.values.fields[keywordNot] == nil {
@@ -377,9 +402,13 @@ func (c *compiler) conditions(it *item, when *document.Node, at string) {
 			cond.set, cond.anyOf = &wanted, nil
 			c.slotsOf(cond.ref).markTested(cond.path[len(cond.path)-1])
 		}
+		slips := len(c.role.slips)
 		for _, want := range cond.anyOf {
 			c.checkWanted(cond.ref, want, at)
 			c.reviewWanted(cond.ref, want)
+		}
+		if len(c.role.slips) == slips {
+			plausible = append(plausible, cond)
 		}
 		if cond.scope == scopeEach && cond.up == 0 {
 			it.within = append(it.within, cond)
@@ -387,6 +416,7 @@ func (c *compiler) conditions(it *item, when *document.Node, at string) {
 			it.before = append(it.before, cond)
 		}
 	}
+	c.noteHostTests(plausible)
 }
 
 // wantedSet reads the condition {set: true} or {set: false}.
@@ -411,7 +441,7 @@ func (c *compiler) checkWanted(r *ref, want *document.Node, at string) {
 		want.Kind = schema.String
 	case message != "":
 		c.At(want, document.RuleValue, at, message, hint)
-	case d.Kind == schema.String && (r.scope == scopeHost || d.isLabel): // a label such as public: true
+	case d.Kind == schema.String && (r.isFact() || d.isLabel): // a label such as public: true
 		want.Kind = schema.String
 	case !d.accepts(want.Kind):
 		c.At(want, document.RuleType, at, r.String()+" is "+d.Kind.Article()+", so it is never "+want.Kind.Article(), "compare it with "+d.rule()+"; "+toCUE)

@@ -32,13 +32,13 @@ type writer struct {
 	loops    int
 	indent   int
 	// optional is set if the role has a value that can be unset.
-	optional   bool
-	selections []selection
+	optional bool
+	role     *Role
 }
 
 // CUE returns the role in CUE, unformatted. source is the role's file, for its comments.
 func (ro *Role) CUE(source []byte) string {
-	w := &writer{imports: map[string]bool{}, comments: map[int][]string{}, optional: ro.values.hasLeftOut(), selections: ro.selections}
+	w := &writer{imports: map[string]bool{}, comments: map[int][]string{}, optional: ro.values.hasLeftOut(), role: ro}
 	var doc yaml.Node
 	if yaml.Unmarshal(source, &doc) == nil {
 		w.collect(&doc)

@@ -186,8 +186,12 @@ func (w *writer) template(e *expr) string {
 		data += `, "host": host`
 	}
 	var selected []string
-	for _, s := range w.selections {
-		selected = append(selected, quote(s.key.Name)+": "+selectedHosts(s.key.Name))
+	for _, s := range w.role.selections {
+		hosts := selectedHosts(s.key.Name)
+		if w.role.selectsShared(s.key.Name) { // a role in CUE has to name the values to get them
+			hosts = "[for eachOf in " + hosts + ` {eachOf & {"values": eachOf.values}}]`
+		}
+		selected = append(selected, quote(s.key.Name)+": "+hosts)
 	}
 	if selected != nil {
 		data += `, "selections": {` + strings.Join(selected, ", ") + "}"

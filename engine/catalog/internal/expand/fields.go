@@ -45,6 +45,9 @@ func (c *compiler) resource(it *item, n *document.Node, at string) {
 	}
 	it.resource = e
 	each(n, func(n *document.Node) { it.action = cmp.Or(it.action, c.role.literalAction(n.Text)) })
+	if it.action == "" {
+		c.noteStray(n)
+	}
 	static := &document.Report{File: c.File}
 	(&validate.Checker{Report: static}).Structure(n, it.typ.Def, at)
 	for _, f := range static.Findings {
@@ -186,5 +189,6 @@ func notText(n *document.Node) (message, hint string) {
 	if n.Get("secret_ref") != nil {
 		return "the text would contain a secret reference, not the secret", "write ${secret:NAME} in the text, and pass the reference in the field secrets"
 	}
-	return n.Kind.Article() + " cannot be a part of a text", "name one field, loop with for_each, or use join or range in a template; " + toCUE
+	return n.Kind.Article() + " cannot be a part of a text",
+		"name one field, loop with for_each, or use join, range or toJson in a template; " + toCUE
 }

@@ -116,7 +116,8 @@ func (res *Result) Review(decoded *manifest.Role, report *document.Report) {
 	if res.by == nil {
 		return
 	}
-	decoded.Pitfalls = slices.Concat(decoded.Pitfalls, res.by.role.slips, res.by.falseTexts(), res.by.unknownDatabases())
+	decoded.Pitfalls = slices.Concat(decoded.Pitfalls, res.by.role.slips, res.by.falseTexts(),
+		res.by.unknownDatabases(), res.by.strayValues())
 	inserted := map[int][]insertion{}
 	for _, ins := range res.by.unescaped {
 		inserted[ins.resource] = append(inserted[ins.resource], ins)
@@ -187,8 +188,8 @@ func (d datum) search(wanted func(*document.Node) bool) datum {
 type misplaced struct {
 	line int
 	ref  *ref
-	// action is a name such as values.port in the syntax of a template, if the file has no placeholder.
-	action string
+	// stray is the first reference of another kind, if the file has no such placeholder.
+	stray string
 }
 
 // checkSource reports a placeholder in the source of a resource. It is an error if the role has what it names. It returns the
@@ -199,8 +200,9 @@ func (ro *Role) checkSource(d *manifest.Declared, report *document.Report) []man
 		cached, _ = ro.sources.LoadOrStore(d.Content.Source, ro.firstPlaceholder(d.Content))
 	}
 	found := cached.(misplaced)
-	if found.action != "" {
-		p := slip(d.Pos, fmt.Sprintf("a source is copied as it is, so {{.%s}} in %s:%d stays literal text", found.action, d.Content.Source, found.line),
+	if found.stray != "" {
+		p := slip(d.Pos, fmt.Sprintf("a source is copied as it is, so %s in %s:%d stays literal text", found.stray,
+			d.Content.Source, found.line),
 			`write template in place of source; for the literal text, write {{"{{"}} in a template`)
 		p.Of = d
 		return []manifest.Pitfall{p}
@@ -240,19 +242,19 @@ func (ro *Role) firstPlaceholder(content *drift.Content) (found misplaced) {
 			}
 		}
 		if found == (misplaced{}) {
-			found = ro.misplacedAction(line, number)
+			found = ro.misplacedStray(line, number)
 		}
 	}
 	return found
 }
 
-// misplacedAction returns the first action of a template in a line of a source. The result is empty if there is none.
-func (ro *Role) misplacedAction(line string, number int) misplaced {
-	action := ro.literalAction(line)
-	if action == "" {
+// misplacedStray returns the first stray reference in a line of a source. The result is empty if there is none.
+func (ro *Role) misplacedStray(line string, number int) misplaced {
+	stray := ro.stray(line, true, true)
+	if stray == "" {
 		return misplaced{}
 	}
-	return misplaced{line: number, action: action}
+	return misplaced{line: number, stray: stray}
 }
 
 // shellValue matches an assignment to a shell's variable value, and its uses that cannot be placeholders.

@@ -50,6 +50,9 @@ type ref struct {
 	wantsSplice bool
 }
 
+// isFact reports whether a reference names something in the host's record, and not a shared value.
+func (r *ref) isFact() bool { return r.scope == scopeHost && r.path[0] != sharedField }
+
 func (r *ref) String() string {
 	return schema.Clip(r.scope + ":" + strings.Repeat("parent.", r.up) + strings.Join(r.path, "."))
 }

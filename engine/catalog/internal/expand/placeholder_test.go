@@ -152,3 +152,17 @@ func TestAValueNeverBecomesASecret(t *testing.T) {
 		}
 	}
 }
+
+// Whatever is reported as a stray reference has its path in the text, and is one itself.
+func FuzzStray(f *testing.F) {
+	for _, seed := range []string{"${selection:s.0.address}", "{{range $.selections.s}}", "$${host:name}",
+		"{{ $labels.host.name }}"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		found := Stray(s)
+		if !strings.Contains(s, strings.Trim(found, "${}")) || Stray(found) != found {
+			t.Fatalf("%q has the reference %q", s, found)
+		}
+	})
+}

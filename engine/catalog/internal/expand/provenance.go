@@ -21,11 +21,10 @@ type Provenance struct {
 }
 
 // Provenance returns where a field comes from. index is the place of the resource in the rendered manifest, and path leads to the field.
-func (ro *Role) Provenance(q TraceRequest, index int, path []string) Provenance {
+func (ro *Role) Provenance(q Request, index int, path []string) Provenance {
 	r := ro.renderer(q.Settings)
-	r.host, r.hostFile = q.Host, q.HostFile
 	found := Provenance{IsComputed: true}
-	if ro.Selects() && !r.selectHosts(q.Selector) {
+	if !r.enter(q) {
 		return found
 	}
 	visited := 0

@@ -31,7 +31,7 @@ var (
 
 // Result is the manifest of a role on one host, or why there is none.
 type Result struct {
-	// Manifest is nil if there are Problems.
+	// Manifest is nil if there are Problems, or a function of the Request has reported an error.
 	Manifest *document.Node
 	Problems []evaluate.Problem
 	// Partial is set if a manifest without a host lacks its resources, because they need one.
@@ -65,7 +65,7 @@ type renderer struct {
 	role         *Role
 	settings     *layers.Setting
 	values, host *document.Node
-	hostFile     string
+	request      Request
 	problems     []evaluate.Problem
 	unknown      bool // something is missing that a host could have
 	resources    []*document.Node
@@ -75,10 +75,13 @@ type renderer struct {
 	templates map[*template.Template]*template.Template
 	data      any
 	hostData  any
-	// selected has the hosts of each selection by its name, and matches the same in the role's order.
+	// selected has the hosts of each selection by its name, matches the same in the role's order,
+	// and selectedData the same for templates.
 	selected     *document.Node
 	matches      []*inventory.Match
-	selectedData any
+	selectedData map[string]any
+	// lacksShared is set if the role reads the shared values of a host on which they are invalid.
+	lacksShared bool
 	// writing is the text that a template is writing.
 	writing output
 	// unescaped has what was written into texts without a filter.
@@ -103,16 +106,48 @@ func (ro *Role) renderer(settings *layers.Setting) *renderer {
 	return r
 }
 
-// Render returns the manifest for a host. host has what a role can read of the record in hostFile.
-func (ro *Role) Render(settings *layers.Setting, host *document.Node, hostFile string, selector Selector) *Result {
-	r := ro.renderer(settings)
-	r.host, r.hostFile = host, hostFile
-	for _, label := range host.Get("labels").Members() {
+// Request names the values and the host with which a role is rendered.
+type Request struct {
+	Settings *layers.Setting
+	// Host has what a role can read of the record in HostFile. It is nil for the role's defaults,
+	// and so are the functions.
+	Host     *document.Node
+	HostName string
+	HostFile string
+	Selector Selector
+	// Shared returns the values of the base role on a host, and reports their errors.
+	Shared func(host string) *Shared
+}
+
+// enter gives the renderer its host and the selected ones. It reports whether the expansion can go on.
+func (r *renderer) enter(q Request) bool {
+	r.request = q
+	r.host = q.Host
+	if q.Host == nil {
+		return !r.role.Selects()
+	}
+	if r.role.testedHost.namesShared() {
+		withShared := *q.Host
+		withShared.Fields = slices.Clip(withShared.Fields)
+		r.host = withShared.Add(sharedField, r.sharedOn(q.HostName).Values())
+	}
+	return !r.role.Selects() || r.selectHosts()
+}
+
+// Render returns the manifest for a host.
+func (ro *Role) Render(q Request) *Result {
+	r := ro.renderer(q.Settings)
+	own := r.problems
+	isReady := r.enter(q)
+	if r.lacksShared {
+		return &Result{Problems: own}
+	}
+	for _, label := range q.Host.Get("labels").Members() {
 		if message, hint := unusable(document.StringNode(label.Value.Text)); message != "" {
 			r.wrong(datum{label.Value, []string{scopeHost}}, ro.root, document.RuleValue, message, hint)
 		}
 	}
-	if ro.Selects() && !r.selectHosts(selector) {
+	if !isReady {
 		return &Result{Problems: r.problems}
 	}
 	return r.result()
@@ -284,13 +319,13 @@ func (r *renderer) matchesValue(c condition, in *entry) bool {
 
 // isLabels reports whether a datum is the labels of this host or of a selected one.
 func (d datum) isLabels() bool {
-	return len(d.path) > 1 && d.path[0] != "values" && d.path[len(d.path)-1] == "labels"
+	return len(d.path) > 1 && !d.isValue() && d.path[len(d.path)-1] == "labels"
 }
 
 // checkLabelSpelling refuses a label that misses a condition only because one of them says yes where the other says true.
 func (r *renderer) checkLabelSpelling(c condition, label datum) {
 	truth, isBoolean := document.Boolean(label.Text)
-	if !isBoolean || len(label.path) == 0 || label.path[0] == "values" || label.Kind != schema.String {
+	if !isBoolean || len(label.path) == 0 || label.isValue() || label.Kind != schema.String {
 		return
 	}
 	for _, want := range c.anyOf {
@@ -345,14 +380,15 @@ func (r *renderer) isUnset(e *expr, in *entry) bool {
 func (r *renderer) lookup(ref *ref, in *entry, at *document.Node) datum {
 	d, missing := r.find(ref, in)
 	switch {
-	case missing != nil && ref.scope == scopeHost:
+	case missing != nil && ref.scope == scopeHost && !d.isValue():
 		r.unknown = true
 		r.problems = append(r.problems, evaluate.Problem{Kind: document.RuleMissing, Path: append([]string{scopeHost}, ref.path...), Place: r.place(at)})
 	case isUnset(d.Node):
 		r.unknown = true
 		r.wrong(d, at, document.RuleMissing, "the optional value is not set, and a text needs it", "set it, or give the resource a condition with {set: true}")
 	case missing != nil && len(d.path) > 0 && d.path[0] == scopeSelection:
-		r.wrong(d, at, document.RuleMissing, "it has no "+schema.Printable(missing[0]), "write it into that host's record")
+		r.wrong(d, at, document.RuleMissing, "it has no "+schema.Printable(missing[0]),
+			"write it into that host's record, unless it is a secret, which other hosts cannot read")
 	case missing != nil:
 		r.unknown = true
 		r.wrong(d, at, document.RuleMissing, "it has no field "+schema.Printable(missing[0]), `set it, or declare a default in the role; the key "*" declares all entries of a mapping`)
@@ -376,18 +412,27 @@ func (r *renderer) wrong(d datum, at *document.Node, rule, message, hint string)
 type origin struct {
 	evaluate.Place
 	name string
+	// group has the labels of the group that sets it.
+	group layers.Where
 }
 
 func (r *renderer) origin(d datum) origin {
-	o := origin{r.place(d.Node), "the entry of for_each"}
+	o := origin{Place: r.place(d.Node), name: "the entry of for_each"}
 	if len(d.path) == 0 {
+		return o
+	}
+	if host, path := r.inShared(d); path != nil {
+		o = r.request.Shared(host).by.origin(datum{d.Node, path})
+		if d.path[0] == scopeSelection {
+			o.name += " of the host " + host
+		}
 		return o
 	}
 	if d.path[0] == scopeSelection {
 		return r.selectedOrigin(d.path[1:])
 	}
 	if o.name = d.path[0]; o.name == scopeHost {
-		o.File = r.hostFile
+		o.File = r.request.HostFile
 	} else {
 		o.name += "." + r.role.root.Str("role")
 		// What a group and the host both set is reported in the first of them, where the mapping begins.
@@ -396,6 +441,7 @@ func (r *renderer) origin(d datum) origin {
 		isStandIn := isSet && found && standsInFor(d.Node, s)
 		if isSet && !isStandIn {
 			o.File = s.File
+			o.group = s.Where
 		}
 	}
 	for _, name := range d.path[1:] {

@@ -48,7 +48,7 @@ func (ro *Role) selectionsDecl() *decl {
 	if !ro.Selects() {
 		return ofKind(schema.Map)
 	}
-	host := hostDecl(inventory.Readable())
+	host := recordDecl(ro.base, scopeSelection)
 	delete(host.fields, "machine")
 	host.names = []string{"name", "labels", "address"}
 	hosts := ofKind(schema.List)
@@ -74,7 +74,7 @@ func (c *compiler) selection(name string, n *document.Node, at string) *ref {
 }
 
 // selectHosts resolves the role's selections. It reports whether the expansion can go on.
-func (r *renderer) selectHosts(selector Selector) bool {
+func (r *renderer) selectHosts() bool {
 	var wanted []evaluate.Selection
 	for _, s := range r.role.selections {
 		wanted = append(wanted, r.criteria(s))
@@ -82,12 +82,46 @@ func (r *renderer) selectHosts(selector Selector) bool {
 	if r.failed() {
 		return false
 	}
-	r.matches = selector(wanted)
+	r.matches = r.request.Selector(wanted)
 	r.selected = &document.Node{Kind: schema.Map}
+	r.selectedData = map[string]any{}
 	for i, match := range r.matches {
-		r.selected.Add(r.role.selections[i].key.Name, match.Node())
+		name := r.role.selections[i].key.Name
+		hosts := r.hostsOf(match, r.role.selectsShared(name))
+		r.selected.Add(name, hosts.node)
+		r.selectedData[name] = hosts.data
 	}
 	return r.matches != nil
+}
+
+// selectsShared reports whether the role names the shared values of the hosts in a selection.
+func (ro *Role) selectsShared(name string) bool { return ro.testedSelections.named[name].namesShared() }
+
+// hostList has the hosts of a match for placeholders and for templates. Nothing changes them.
+type hostList struct {
+	node *document.Node
+	data any
+}
+
+// hostsOf converts a match once for all hosts, which would otherwise take quadratic time.
+func (r *renderer) hostsOf(match *inventory.Match, withShared bool) hostList {
+	type key struct {
+		match      *inventory.Match
+		withShared bool
+	}
+	if known, ok := r.role.hostLists.Load(key{match, withShared}); ok {
+		return known.(hostList)
+	}
+
+	hosts := hostList{node: match.Node()}
+	if withShared {
+		hosts.node = WithShared(match, r.sharedOn)
+	}
+	hosts.data = native(hosts.node)
+	if !r.lacksShared { // each host has to report that
+		r.role.hostLists.Store(key{match, withShared}, hosts)
+	}
+	return hosts
 }
 
 // criteria renders a selection. No criterion is ever left out, because that would select more hosts.
@@ -123,7 +157,7 @@ func (r *renderer) selectedOrigin(path []string) origin {
 		position, _ := strconv.Atoi(path[1]) // a loop has made it
 		host := r.matches[i].Hosts[position]
 		name := "the host " + host.Name + " in the selection " + s.key.Name
-		return origin{evaluate.Place{File: host.File, Line: 1, Column: 1}, name}
+		return origin{Place: evaluate.Place{File: host.File, Line: 1, Column: 1}, name: name}
 	}
-	return origin{r.place(r.role.root.Get("selections")), "the selection"}
+	return origin{Place: r.place(r.role.root.Get("selections")), name: "the selection"}
 }

@@ -35,7 +35,7 @@ func (c *compiler) reviewWanted(r *ref, want *document.Node) {
 		return
 	}
 	at := drift.Position{File: c.File, Line: want.Line, Column: want.Column}
-	isHostPattern := r.scope == scopeHost && strings.Contains(want.Text, "*")
+	isHostPattern := r.isFact() && strings.Contains(want.Text, "*")
 	if expression().MatchString(want.Text) || isHostPattern {
 		c.role.noteSlip(at, fmt.Sprintf("when compares %s with the literal text %q", r, schema.Clip(want.Text)),
 			"there are no expressions or patterns; write {not: VALUE} to exclude a value, or a list for several values")
@@ -113,7 +113,7 @@ func (r *renderer) falseTexts() (found []manifest.Pitfall) {
 }
 
 // readsAsFalse reports whether a datum is a text that a reader takes as false. A value gets such a text only in quotes, and words such
-// as "no" are then meant as text. A label is a text in any case.
+// as "no" are then meant as text. A label is a text in any case, and a shared value becomes one without an error.
 func readsAsFalse(d datum) bool {
 	if d.Kind != schema.String {
 		return false

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/validate"
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/engine/internal/manifest/schema"
 	"gyrum.ai/internal/lazy"
@@ -27,6 +28,8 @@ const (
 	printable = "_print"
 	// missingKey is the hint for a key that does not exist.
 	missingKey = `a template has .values, .host, .selections and, in a loop, .each; declare a default in the role, for the entries of a mapping under the key "*"`
+	// literalBraces is the hint for what may be the template of another program.
+	literalBraces = `for literal braces, write {{"{{"}}, as in {{"{{"}} $labels.instance }}`
 )
 
 var (
@@ -80,6 +83,12 @@ func (c *compiler) template(n *document.Node, at string) *tmpl {
 	} else {
 		c.checkNames(t, t.parsed.Root, true, n)
 	}
+	for i, line := range strings.Split(t.source, "\n") {
+		if found := c.role.stray(line, false, false); found != "" {
+			c.role.noteSlip(drift.Position{File: t.file, Line: i + 1, Column: 1}, found+" stays literal text",
+				StrayHint)
+		}
+	}
 	return t
 }
 
@@ -102,7 +111,7 @@ func (t *tmpl) parse() (line int, message, hint string) {
 	}
 	if err != nil {
 		line, _, message = explain(err)
-		return line, message, syntax + "; " + toCUE
+		return line, message, syntax + "; " + literalBraces + "; " + toCUE
 	}
 	return 0, "", ""
 }
@@ -213,6 +222,8 @@ func (r *renderer) execute(e *expr, in *entry, out *strings.Builder) {
 		hint = missingKey
 		if lacking := inventory.Lacking(r.matches, "undefined field: "+key); strings.Contains(lacking, " is missing in ") {
 			hint = lacking
+		} else if r.role.testedSelections.namesShared() {
+			hint = "in a selected host, .values has the values of the base role, without secrets; " + hint
 		}
 	}
 	if action == printable && errors.Is(err, errNoValue) {
@@ -245,9 +256,6 @@ func (r *renderer) templateData(e *expr, in *entry) map[string]any {
 		data[scopeEach] = r.nativeEntry(in)
 	}
 	if r.selected != nil {
-		if r.selectedData == nil {
-			r.selectedData = native(r.selected)
-		}
 		data["selections"] = r.selectedData
 	}
 	return data
@@ -275,6 +283,9 @@ func (r *renderer) setters(t *tmpl, line int, err error) (notes string) {
 				break
 			}
 			d = d.below(name, d.Get(name))
+		}
+		if len(d.path) == 1 {
+			continue // it is a shared value
 		}
 		add(d)
 		for _, f := range d.Fields { // a group and the host can each add entries

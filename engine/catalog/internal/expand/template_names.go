@@ -53,11 +53,19 @@ func (c *compiler) checkNames(t *tmpl, node parse.Node, atRoot bool, by *documen
 	if len(names) == 0 {
 		return
 	}
+	host := ofKind(schema.Map)
+	host.other = anything // only some records have some fields
+	host.fields = map[string]*decl{sharedField: c.role.testedHost.decl.fields[sharedField]}
 	d := &decl{Node: &document.Node{Kind: schema.Map}, names: []string{"values", scopeHost, scopeEach, "selections"},
-		fields: map[string]*decl{"values": c.role.values, scopeHost: anything, scopeEach: anything, "selections": c.role.selectionsDecl()}}
+		fields: map[string]*decl{"values": c.role.values, scopeHost: host, scopeEach: anything,
+			"selections": c.role.selectionsDecl()}}
+	undeclared := missingKey + "; " + literalBraces
 	for _, name := range names {
+		if d.sharedBy != "" {
+			undeclared = UndeclaredShared
+		}
 		if d.field(name) == nil {
-			hint := cmp.Or(schema.DidYouMean(name, d.names), missingKey)
+			hint := cmp.Or(schema.DidYouMean(name, d.names), undeclared)
 			c.AddIn(t.file, 1+strings.Count(t.source[:node.Position()], "\n"), 1, document.RuleMissing, "",
 				fmt.Sprintf("%s: there is no key %q", schema.Clip(node.String()), schema.Clip(name)), fmt.Sprintf("%s; %s:%d uses the template", hint, c.role.File, by.Line))
 			return

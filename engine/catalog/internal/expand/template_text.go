@@ -9,10 +9,12 @@ import (
 	"fmt"
 	"strings"
 	"text/template"
+
+	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // textFunctions are the names of the functions for texts. Each takes the text last, so that it can be piped to them.
-var textFunctions = []string{"split", "replace", "hasPrefix", "trimPrefix", "trimSuffix", "sha256"}
+var textFunctions = []string{"split", "replace", "hasPrefix", "trimPrefix", "trimSuffix", "sha256", "toJson"}
 
 // textFuncs returns the functions that textFunctions names.
 func (r *renderer) textFuncs() template.FuncMap {
@@ -23,6 +25,7 @@ func (r *renderer) textFuncs() template.FuncMap {
 		"trimPrefix": withAffix(r, strings.TrimPrefix),
 		"trimSuffix": withAffix(r, strings.TrimSuffix),
 		"sha256":     r.sha256,
+		"toJson":     r.toJSON,
 	}
 }
 
@@ -98,6 +101,27 @@ func (r *renderer) sha256(value any) (string, error) {
 	}
 	sum := sha256.Sum256(content)
 	return hex.EncodeToString(sum[:]), r.spend(1, len(content))
+}
+
+// toJSON returns a value as JSON on one line, with sorted keys.
+func (r *renderer) toJSON(value any) (string, error) {
+	if value == nil {
+		return "", errNoValue
+	}
+	var out strings.Builder
+	encoder := json.NewEncoder(&out)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(value)
+	if err != nil {
+		return "", err
+	}
+
+	text := strings.TrimSuffix(out.String(), "\n")
+	if strings.Contains(text, `{"secret_ref":`) || strings.Contains(text, `,"secret_ref":`) {
+		message, hint := notText((&document.Node{}).Add("secret_ref", &document.Node{}))
+		return "", errors.New(message + "; " + hint)
+	}
+	return text, r.spend(1, len(text))
 }
 
 // digested returns the bytes that stand for a value in its digest.

@@ -17,6 +17,8 @@ type Traced struct {
 	Definition *schema.Alt
 	// At is the place of the resource in its role.
 	At evaluate.Place
+	// Index is its place in the manifest.
+	Index int
 	// Fields has the fields by name, without those that the resource does not write.
 	Fields map[string]TracedField
 	// Unknown is a field that the type does not have, or "".
@@ -40,17 +42,15 @@ type TracedValue struct {
 	Name, Parent string
 	// At is where the role, a group or the host sets it.
 	At evaluate.Place
+	// Group has the labels of the group that sets it.
+	Group layers.Where
 }
 
 // TraceRequest selects the resources and fields to trace, and the host.
 type TraceRequest struct {
 	// Fields are traced in the resources of the built-in types that have one of the Keys.
 	Keys, Fields []string
-	// Settings, Host, HostFile and Selector are the arguments of Render. Host is nil for the role's defaults.
-	Settings *layers.Setting
-	Host     *document.Node
-	HostFile string
-	Selector Selector
+	Request
 }
 
 // definition returns the definition of a type if the request selects it, or else nil.
@@ -67,18 +67,19 @@ func (q TraceRequest) definition(typ string) *schema.Alt {
 func (ro *Role) Trace(q TraceRequest) ([]Traced, []evaluate.Problem) {
 	r := ro.renderer(q.Settings)
 	r.problems = nil
-	r.host, r.hostFile = q.Host, q.HostFile
-	if ro.Selects() && (q.Host == nil || !r.selectHosts(q.Selector)) {
+	if !r.enter(q.Request) {
 		return nil, r.problems
 	}
 
 	var traced []Traced
+	index := -1
 	r.visit = func(it *item, in *entry) {
+		index++
 		def := q.definition(it.node.Str("type"))
 		if def == nil {
 			return
 		}
-		t := Traced{Definition: def, At: r.place(it.node), Fields: map[string]TracedField{}}
+		t := Traced{Definition: def, At: r.place(it.node), Index: index, Fields: map[string]TracedField{}}
 		for i, field := range it.resource.node.Fields {
 			if slices.Contains(q.Fields, field.Name) {
 				t.Fields[field.Name] = r.trace(it.resource.children[i], in)
@@ -100,7 +101,9 @@ func (r *renderer) trace(e *expr, in *entry) TracedField {
 		last := len(ref.path) - 1
 		value := TracedValue{Name: ref.path[last], Parent: ref.scope + ":" + strconv.Itoa(ref.up) + ":" + strings.Join(ref.path[:last], ".")}
 		if missing == nil {
-			value.At = r.origin(d).Place
+			o := r.origin(d)
+			value.At = o.Place
+			value.Group = o.group
 		}
 		field.Values = append(field.Values, value)
 	}
@@ -119,12 +122,12 @@ func TraceWithoutValues(file string, root *document.Node, q TraceRequest) []Trac
 		return evaluate.Place{File: file, Line: n.Line, Column: n.Column}
 	}
 	var traced []Traced
-	for _, resource := range root.List("resources") {
+	for index, resource := range root.List("resources") {
 		def := q.definition(resource.Str("type"))
 		if def == nil {
 			continue
 		}
-		t := Traced{Definition: def, At: place(resource), Fields: map[string]TracedField{}}
+		t := Traced{Definition: def, At: place(resource), Index: index, Fields: map[string]TracedField{}}
 		for _, f := range resource.Fields {
 			if def.Field(f.Name) == nil {
 				t.Unknown = f.Name

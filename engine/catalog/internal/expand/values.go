@@ -38,6 +38,8 @@ type decl struct {
 	constraints []*constraint
 	// isLabel is set for the label of a host, which is always a text.
 	isLabel bool
+	// sharedBy is set for the values of the base role. It is the scope through which they are read.
+	sharedBy string
 }
 
 // anything stands for a value of which the role declares nothing.

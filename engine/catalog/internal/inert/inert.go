@@ -22,7 +22,8 @@ const (
 )
 
 // lasting has the rules whose warnings appear in the plans of the hosts that they concern. Each is also a reason code.
-var lasting = []string{RuleSkipped, RuleStep, RuleJob, RuleMode, manifest.RulePlaceholder, document.RuleValue}
+var lasting = []string{RuleSkipped, RuleStep, RuleJob, RuleMode, manifest.RulePlaceholder, manifest.RuleSlip,
+	document.RuleValue}
 
 // Lasts reports whether plans show the warnings of a rule.
 func Lasts(rule string) bool { return slices.Contains(lasting, rule) }
@@ -32,6 +33,8 @@ type Finding struct {
 	manifest.Pitfall
 	// WithoutValues is set if the finding holds only in a role that takes no values.
 	WithoutValues bool
+	// AllowedAs is the rule that a comment names to allow the finding, if that is not its own.
+	AllowedAs string
 }
 
 // finder collects the findings of one role.
@@ -45,8 +48,12 @@ func Find(ro *manifest.Role, dir *tree.Directory) []Finding {
 		if len(d.Wrong) > 0 {
 			continue
 		}
+		before := len(f.found)
 		f.placeholders(d)
-		f.source(d, dir)
+		source := f.source(d, dir)
+		if len(f.found) == before {
+			f.stray(d, source)
+		}
 		if d.Path != "" && d.Node.Str("state") != "absent" {
 			f.skipped(d)
 			f.program(d)

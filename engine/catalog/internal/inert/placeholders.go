@@ -48,17 +48,18 @@ func (f *finder) placeholders(d *manifest.Declared) {
 // maxScanned is the size of the largest source in which placeholders count.
 const maxScanned = 1 << 20
 
-// source reports a placeholder in a source of a role without values. It reads only the sources that mention values.
-func (f *finder) source(d *manifest.Declared, dir *tree.Directory) {
+// source reports a placeholder in a source of a role without values. It reads only the sources that mention values,
+// and returns what it has read.
+func (f *finder) source(d *manifest.Declared, dir *tree.Directory) []byte {
 	if d.Content == nil || d.Content.Size > maxScanned {
-		return
+		return nil
 	}
 	if _, mentions := dir.MentionsValues.Load(d.Content.Source); !mentions {
-		return
+		return nil
 	}
 	raw, err := d.Content.Open()
 	if err != nil {
-		return // validation reports it
+		return nil // validation reports it
 	}
 	literal := string(action().Find(raw))
 	if literal != "" {
@@ -70,5 +71,16 @@ func (f *finder) source(d *manifest.Declared, dir *tree.Directory) {
 	if literal != "" {
 		f.warn(d, manifest.RulePlaceholder, literal+" stays literal text in "+d.Content.Source,
 			"declare the role's values, and name the file in template in place of source"+orLiteral).WithoutValues = true
+	}
+	return raw
+}
+
+// stray reports any other reference in the fields or the source of a role without values.
+func (f *finder) stray(d *manifest.Declared, source []byte) {
+	literal := cmp.Or(expand.Stray(string(d.Declared)), expand.Stray(string(source)))
+	if literal != "" {
+		found := f.warn(d, manifest.RuleSlip, literal+" stays literal text", expand.StrayHint+orLiteral)
+		found.WithoutValues = true
+		found.AllowedAs = manifest.RulePlaceholder
 	}
 }

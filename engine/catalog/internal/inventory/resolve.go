@@ -67,7 +67,7 @@ func Lacking(matches []*Match, message string) string {
 	case len(files) == 0:
 		return ""
 	case !known:
-		return "a selected host has only name, address and the labels of its record"
+		return "a selected host has only name, address, labels and the values of the base role, without secrets"
 	}
 	return field + " is missing in " + strings.Join(files, ", ")
 }

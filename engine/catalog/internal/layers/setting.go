@@ -2,7 +2,6 @@
 package layers
 
 import (
-	"bytes"
 	"fmt"
 	"iter"
 	"slices"
@@ -21,12 +20,17 @@ type Setting struct {
 	File   string
 	Key    document.Field // the name of the setting, where Node is
 	Fields []member       // of a mapping, in the order in which they were set
+	// Where has the labels of the group that sets it.
+	Where Where
 	// IsEmptied is set for a list from which Drop has removed the last entry.
 	IsEmptied bool
 	// Over has the values that this one replaced, the latest first.
 	Over []*Setting
 	// rivals has the values of other groups that differ. They are a conflict unless the host sets the value.
 	rivals []*Setting
+	// isDisputed is set if a group sets it to something else than a mapping. The host's mapping then
+	// replaces it, whichever group wins.
+	isDisputed bool
 }
 
 type member struct {
@@ -114,7 +118,8 @@ func (s *Setting) Merge(name string, n *document.Node, layer, file string) {
 func (s *Setting) merge(key document.Field, layer, file string) {
 	name, n := key.Name, key.Value
 	old := s.Get(name)
-	if old != nil && old.Node.Kind == schema.Map && n.Kind == schema.Map {
+	takesEntries := old != nil && old.Node.Kind == schema.Map && !old.isDisputed
+	if takesEntries && n.Kind == schema.Map {
 		for _, f := range n.Fields {
 			old.merge(f, layer, file)
 		}
@@ -126,12 +131,6 @@ func (s *Setting) merge(key document.Field, layer, file string) {
 	}
 	if old == nil {
 		s.Fields = append(s.Fields, member{name, next})
-		return
-	}
-	if old.Layer == layer { // two groups
-		if !bytes.Equal(old.Merged().JSON(), next.Merged().JSON()) {
-			old.rivals = append(old.rivals, next)
-		}
 		return
 	}
 	next.Over = slices.Concat([]*Setting{old}, old.rivals, old.Over)
@@ -156,7 +155,7 @@ func (s *Setting) Position() drift.Position {
 	return drift.Position{File: s.File, Line: s.Node.Line, Column: s.Node.Column}
 }
 
-// Conflicts reports the values that two groups set differently.
+// Conflicts reports the values that two groups set differently, of which neither is narrower.
 func (s *Setting) Conflicts(host, file, at string) (out []document.Finding) {
 	if len(s.rivals) > 0 {
 		a, b := s.Position(), s.rivals[0].Position()

@@ -19,6 +19,7 @@ const (
 	RulePattern     = "unmatched-pattern"
 	RuleUnitSecret  = "secret-in-unit"
 	RuleSlip        = "silent-slip"
+	RulePin         = "outdated-pin"
 )
 
 // Pitfall is a valid declaration that converges without doing what its author meant.

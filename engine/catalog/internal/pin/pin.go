@@ -63,7 +63,7 @@ func Run(ctx context.Context, root *os.Root, resources []Resource, o Options) (c
 	for _, p := range pins {
 		p.formerSource = former.other(p)
 		if p.formerSource != "" && o.Check && !o.Update && p.Err == nil {
-			p.Err = fmt.Errorf("its %s was resolved from %s, and hosts still get that version; run gyrum pin", p.Field, withoutQuery(p.formerSource))
+			p.Err = errors.New(p.outdated() + "; run gyrum pin")
 		}
 		if p.Err == nil {
 			p.resolve(ctx, root, &answers, o.Update)
@@ -101,7 +101,11 @@ type pin struct {
 	// keyFile is the path of an apt key in the catalog, and key its new content.
 	keyFile string
 	key     []byte
-	// formerSource is what Old was resolved from, if the catalog has another source now.
+	// setter is the value at At. It is empty if the pin is no value.
+	setter expand.TracedValue
+	// deployed is the pin that hosts get. It differs from Old if it comes from a weaker layer.
+	deployed string
+	// formerSource is what deployed was resolved from, if the catalog has another source now.
 	formerSource string
 	// isResolved is set if New is the answer of a server.
 	isResolved bool

@@ -67,10 +67,10 @@ func (all records) index() formerSources {
 // other returns what a pin was resolved from, if that is not its present source. It returns "" for a pin without a record, such as
 // one that was written by hand.
 func (f formerSources) other(p *pin) string {
-	if f.known[record{p.Old, p.source.recorded()}] {
+	if f.known[record{p.deployed, p.source.recorded()}] {
 		return ""
 	}
-	return f.byPin[p.Old]
+	return f.byPin[p.deployed]
 }
 
 // updated returns the records after some pins have been written. If these are all pins of the catalog, it drops those of other pins.

@@ -44,6 +44,10 @@ func pinOf(res Resource) *pin {
 	isInherited := p.locate(url)
 
 	written := res.Fields[p.Field].Text
+	isChosenByHand := p.source.kind == gitRef && p.source.ref == ""
+	if !isChosenByHand {
+		p.deployed = written
+	}
 	if isInherited {
 		written = ""
 	}
@@ -95,8 +99,8 @@ func (p *pin) readCommit(written string) bool {
 // isHeld reports whether a host or a group sets the commit, but not what it would be resolved from.
 func (p *pin) isHeld() bool {
 	sources := slices.Concat(p.resource.Fields["url"].Values, p.resource.Fields["ref"].Values)
-	selects := func(value expand.TracedValue) bool { return p.layer(value.At) >= p.layer(p.At) }
-	return p.layer(p.At) > ofRole && !slices.ContainsFunc(sources, selects)
+	selects := func(value expand.TracedValue) bool { return !outranks(p.setter, value) }
+	return layer(p.At) > ofRole && !slices.ContainsFunc(sources, selects)
 }
 
 // nameKeyFile sets the file for an apt key. Without the field key, it is named after the server.
@@ -134,20 +138,22 @@ func (p *pin) locate(url expand.TracedField) (isInherited bool) {
 	}
 
 	own := field.Values[0]
-	p.At, p.name = own.At, own.Name
+	p.setter, p.name = own, own.Name
 	for _, value := range slices.Concat(url.Values, p.resource.Fields["ref"].Values) {
 		isSibling := value.Parent == own.Parent && value.At.File != ""
 		// In the role, the declared place can be the entry "*", which all entries share.
-		bothInRole := p.layer(value.At) == ofRole && p.layer(p.At) == ofRole && strings.HasPrefix(own.Parent, "each:")
-		if isSibling && (p.layer(value.At) > p.layer(p.At) || bothInRole) {
-			p.At = value.At
+		bothInRole := layer(value.At) == ofRole && layer(p.setter.At) == ofRole &&
+			strings.HasPrefix(own.Parent, "each:")
+		if isSibling && (outranks(value, p.setter) || bothInRole) {
+			p.setter = value
 		}
 	}
+	p.At = p.setter.At
 	if p.At.File == "" {
 		p.At, p.Err = field.At, fmt.Errorf("no value %s exists to write it to; declare one with the default ~", own.Name)
 		return false
 	}
-	return p.layer(p.At) > p.layer(own.At)
+	return outranks(p.setter, own)
 }
 
 // The layers that set values, from the weakest to the strongest.
@@ -158,14 +164,22 @@ const (
 	ofHost
 )
 
-func (p *pin) layer(at evaluate.Place) int {
-	switch at.File {
-	case "":
+func layer(at evaluate.Place) int {
+	switch {
+	case at.File == "":
 		return nowhere
-	case p.resource.At.File:
+	case path.Dir(at.File) == tree.RolesDir:
 		return ofRole
-	case p.resource.HostFile:
+	case path.Dir(at.File) == tree.HostsDir:
 		return ofHost
 	}
 	return ofGroup
+}
+
+// outranks reports whether a value comes from a stronger layer than another, or a narrower group.
+func outranks(a, b expand.TracedValue) bool {
+	if layer(a.At) == ofGroup && layer(b.At) == ofGroup {
+		return a.Group.Narrows(b.Group)
+	}
+	return layer(a.At) > layer(b.At)
 }

@@ -37,7 +37,7 @@ type Directory struct {
 	Blobs sync.Map // by file, the objectIDs of the bytes that were read
 	// Placeholders has, by source, the name in its first placeholder of a secret.
 	Placeholders sync.Map
-	// MentionsValues has the sources that may have a placeholder of a value as its keys.
+	// MentionsValues has the sources that may have a placeholder or an action of gyrum as its keys.
 	MentionsValues sync.Map
 	// Pending has contents that Read and Sources.Content return in place of those on disk, by file.
 	Pending map[string][]byte

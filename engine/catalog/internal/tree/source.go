@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -165,7 +166,10 @@ func (s *Sources) unreadable(file string, err error) *refusal {
 	return &refusal{file + " cannot be read: " + Bare(err).Error(), "read the file by hand; the disk or the file system may be damaged"}
 }
 
-// valueMentions is a writer that notices the beginning of a placeholder of a value.
+// scopeMarks begin the references to values, hosts, loops and selections, in both notations.
+var scopeMarks = bytes.Fields([]byte("${value: ${host: ${each: ${selection .values. .host. .each. .selections."))
+
+// valueMentions is a writer that notices one of the scopeMarks.
 type valueMentions struct {
 	found bool
 	// tail is the end of the last write, where such a beginning may be cut.
@@ -173,10 +177,11 @@ type valueMentions struct {
 }
 
 func (m *valueMentions) Write(p []byte) (int, error) {
-	const longest = len("${value:")
+	const longest = len(".selections.")
 	seam := append(m.tail, p[:min(len(p), longest)]...)
 	for _, text := range [][]byte{seam, p} {
-		m.found = m.found || bytes.Contains(text, []byte("${value:")) || bytes.Contains(text, []byte(".values."))
+		m.found = m.found || slices.ContainsFunc(scopeMarks,
+			func(mark []byte) bool { return bytes.Contains(text, mark) })
 	}
 	m.tail = append(m.tail[:0], p[max(0, len(p)-longest):]...)
 	return len(p), nil

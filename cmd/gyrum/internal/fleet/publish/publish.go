@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,8 +57,12 @@ func (p Publisher) Prepare() (*release.Builder, error) {
 		return nil, err
 	}
 	defer c.Close()
-	if found := append(c.Validate(), c.PluginFindings()...); catalog.HasErrors(found) {
-		p.Findings(found)
+	found := slices.DeleteFunc(c.ValidateWithPitfalls(), func(f catalog.Finding) bool {
+		return f.Severity == catalog.SeverityWarn && f.Rule != catalog.RulePin
+	})
+	p.Findings(found)
+	if ofPlugins := c.PluginFindings(); catalog.HasErrors(found) || catalog.HasErrors(ofPlugins) {
+		p.Findings(ofPlugins)
 		return nil, exit.With(drift.ExitError, errors.New("nothing was published"))
 	}
 	if c.Prunes() {
