@@ -1,0 +1,6 @@
+name: prod-2
+roles: []
+labels: {env: production}
+values:
+  host:
+    private_address: 10.0.0.12
