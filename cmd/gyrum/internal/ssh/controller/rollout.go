@@ -46,6 +46,7 @@ func (c *Controller) Apply(words string, q change.Request, r Rollout) error {
 	c.disconnect()
 	c.hosts = nil
 	c.awaited = nil
+	c.Repeated = append(c.Repeated, "--keep-edits")
 	q.Selection.KeepEdits = true
 	return c.Apply(words, q, r)
 }
