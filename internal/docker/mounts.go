@@ -5,38 +5,75 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
+	"path"
 	"strconv"
 	"strings"
 	"syscall"
 
 	"gyrum.ai/internal/mounttab"
+	"gyrum.ai/internal/subpath"
 )
 
-// DeletedMounts returns the bind mounts of a running container whose file or directory the host has
-// deleted. The container keeps the deleted one until it restarts, even if the path exists again.
-func (r Reader) DeletedMounts(c Container) (deleted []Mount, err error) {
-	if c.PID == 0 {
-		return nil, nil
+// ReplacedMounts returns the bind mounts of a running container whose source no longer leads to the
+// mounted file or directory, since that was deleted or renamed. The container keeps it until it
+// restarts. resolve returns a path of the host without symlinks.
+//
+// It compares mount tables, because a check may not look into the files of another process.
+func (r Reader) ReplacedMounts(c Container, resolve func(string) string) (replaced []Mount, err error) {
+	ofContainer, err := r.mountTable(c.PID)
+	if err != nil || len(ofContainer) == 0 {
+		return nil, err
+	}
+	daemon, err := r.daemonPID()
+	if err != nil {
+		return nil, err
+	}
+	ofDaemon, err := r.mountTable(daemon)
+	if err != nil {
+		return nil, err
 	}
 
-	text, err := os.ReadFile(r.path(mounttab.InfoPath(strconv.Itoa(c.PID))))
+	for _, m := range c.Mounts {
+		mounted, at := originOf(ofContainer, m.Destination)
+		if m.Kind != "bind" || at != m.Destination {
+			continue
+		}
+
+		// Paths in different file systems say nothing: the container may have mounted its own.
+		source, _ := originOf(ofDaemon, resolve(m.Source))
+		isElsewhere := mounted.Number == source.Number && mounted.Root != source.Root
+		if isElsewhere || strings.HasSuffix(mounted.Root, "//deleted") {
+			replaced = append(replaced, m)
+		}
+	}
+	return replaced, nil
+}
+
+// mountTable returns the mounts that a process sees, or none if it does not run.
+func (r Reader) mountTable(pid int) ([]mounttab.Mount, error) {
+	text, err := os.ReadFile(r.path(mounttab.InfoPath(strconv.Itoa(pid))))
 	hasEnded := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH) || errors.Is(err, syscall.EINVAL)
 	if hasEnded {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the mounts of the container %s: %w", c.Name, err)
+		return nil, fmt.Errorf("cannot read the mounts of Docker's process %d: %w", pid, err)
 	}
+	return mounttab.ParseInfo(string(text))
+}
 
-	table, err := mounttab.ParseInfo(string(text))
-	for _, m := range c.Mounts {
-		isDeleted := func(seen mounttab.Mount) bool {
-			return seen.Path == m.Destination && strings.HasSuffix(seen.Root, "//deleted")
+// originOf returns the file system of a path with the path's name in it, and the mount point.
+func originOf(table []mounttab.Mount, name string) (origin mounttab.Origin, at string) {
+	for _, m := range table {
+		if !subpath.Within(name, m.Path) || len(m.Path) < len(at) {
+			continue
 		}
-		if m.Kind == "bind" && slices.ContainsFunc(table, isDeleted) {
-			deleted = append(deleted, m)
+
+		at = m.Path
+		origin = mounttab.Origin{Number: m.Number, Root: m.Root}
+		if name != at {
+			origin.Root = path.Join(m.Root, strings.TrimPrefix(name, at))
 		}
 	}
-	return deleted, err
+	return origin, at
 }

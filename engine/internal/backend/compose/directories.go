@@ -77,11 +77,11 @@ func (p *project) directoryVersion(dir string) (Version, error) {
 	return version, nil
 }
 
-// recreatedDirectories returns the mounted directories that were deleted and created again since a
-// container was started. It still has the deleted ones, which are empty.
+// recreatedDirectories returns the mounted directories that were replaced by others since a
+// container was started. It still has the old ones.
 func (p *project) recreatedDirectories(c docker.Container) (dirs []string, err error) {
-	deleted, err := p.host.Docker().DeletedMounts(c)
-	for _, m := range deleted {
+	replaced, err := p.host.Docker().ReplacedMounts(c, p.resolved)
+	for _, m := range replaced {
 		s, _, unreadable := p.host.Tree().Follow(m.Source)
 		if unreadable == nil && s.Kind == fsys.KindDirectory {
 			dirs = append(dirs, path.Clean(m.Source))

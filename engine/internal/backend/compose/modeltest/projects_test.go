@@ -1,8 +1,10 @@
 package modeltest
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -98,22 +100,35 @@ func TestATagOfAnotherProjectIsBorrowed(t *testing.T) {
 	}
 }
 
-func TestARecreatedDirectoryIsStale(t *testing.T) {
-	for root, want := range map[string]string{"/opt/shop/site": "", "/opt/shop/site//deleted": "web"} {
+func TestAReplacedDirectoryIsStale(t *testing.T) {
+	const root = "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n"
+	const subvolume = root + "2 1 0:9 /@apps /opt rw - btrfs /dev/sdb1 rw\n"
+	for name, c := range map[string]struct{ ofDaemon, mounted, want string }{
+		"the same":              {root, "8:1 /opt/shop/site", ""},
+		"deleted":               {root, "8:1 /opt/shop/site//deleted", "web"},
+		"renamed":               {root, "8:1 /opt/shop/site.old", "web"},
+		"its parent is renamed": {root, "8:1 /opt/old/site", "web"},
+		"in a subvolume":        {subvolume, "0:9 /@apps/shop/site", ""},
+		"renamed in that":       {subvolume, "0:9 /@apps/shop/old", "web"},
+		"a mount point":         {root + "2 1 8:2 / /opt/shop/site rw - ext4 /dev/sda2 rw\n", "8:2 /", ""},
+		"the container's own":   {root, "0:50 /", ""},
+	} {
 		s := newShop(t)
 		s.edit("site/index.html", "one")
-		s.web.PID = os.Getpid()
+		s.web.PID = os.Getpid() + 1
 		s.web.Mounts = []docker.Mount{{Kind: "bind", Source: "/opt/shop/site", Destination: "/my site"}}
 		s.accept()
 
-		processes, _ := filepath.Glob(s.daemon.Reader.Root + "/proc/*") // the pattern is valid
-		table := "2 1 8:1 " + root + ` /my\040site rw - ext4 /dev/sda1 rw` + "\n"
-		err := os.WriteFile(processes[0]+"/mountinfo", []byte(table), 0o644)
-		if err != nil {
-			t.Fatal(err)
+		ofContainer := "3 1 " + c.mounted + ` /my\040site rw - ext4 /dev/sda1 rw` + "\n"
+		for pid, table := range map[int]string{os.Getpid(): c.ofDaemon, s.web.PID: ofContainer} {
+			dir := filepath.Join(s.daemon.Reader.Root, "proc", strconv.Itoa(pid))
+			err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/mountinfo", []byte(table), 0o644))
+			if err != nil {
+				t.Fatal(err)
+			}
 		}
-		if got := strings.Join(s.state().Restart, " "); got != want {
-			t.Errorf("with %s, it restarts %q", root, got)
+		if got := strings.Join(s.state().Restart, " "); got != c.want {
+			t.Errorf("%s: it restarts %q", name, got)
 		}
 	}
 }
