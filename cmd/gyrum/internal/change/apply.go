@@ -45,7 +45,7 @@ func (r *run) apply(ctx context.Context, c engine.Config) (failed error) {
 			return err
 		}
 	}
-	if err := r.planImagesOfUndo(e); err != nil {
+	if err := r.planImagesOfUndo(ctx, e); err != nil {
 		return err
 	}
 	if r.Selection.KeepEdits {

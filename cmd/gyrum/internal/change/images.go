@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -40,7 +41,7 @@ func UnknownProjects(names []string) error {
 }
 
 // planImagesOfUndo switches the engine to the old images if the request undoes a run that has updated some.
-func (r *run) planImagesOfUndo(e *engine.Engine) error {
+func (r *run) planImagesOfUndo(ctx context.Context, e *engine.Engine) error {
 	if r.Origin.Undoes == "" { // also when the undo of a lock-out runs a command again
 		return nil
 	}
@@ -57,9 +58,16 @@ func (r *run) planImagesOfUndo(e *engine.Engine) error {
 		r.Observer.Note("these projects work, and keep their new images: %s", strings.Join(kept, ", "))
 	}
 
+	keepsService := false
+	if len(r.Projects) > 0 {
+		now, err := docker.Local().Survey(ctx)
+		if err != nil {
+			return err
+		}
+		keepsService = e.KeepImages(updated.Keeper(items, undone.Log.After, now))
+	}
+
 	reverted := updated.Projects(items, r.Down)
-	whyKept := func(u drift.ImageUpdate) string { return updated.WhyKept(u, items, undone.Log.After) }
-	keepsService := len(r.Projects) > 0 && e.KeepImages(whyKept)
 	if keepsService || len(reverted) < len(updated.Projects(undone.Log.Items, nil)) {
 		r.Origin.Projects = reverted
 		r.outcome.Projects = reverted

@@ -5,7 +5,6 @@ package updated
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
@@ -60,25 +59,6 @@ func Failed(items []drift.Item, findings []verdict.Finding) []string {
 		return nil
 	}
 	return Projects(items, down)
-}
-
-// WhyKept returns why the undo of a project leaves a service its new image, or "". That is one with
-// data that has worked after the run, whose last report may be nil, while another updated one has
-// not.
-func WhyKept(u drift.ImageUpdate, items []drift.Item, after *drift.Report) string {
-	if u.Data == "" || after == nil || after.Verdict == nil {
-		return ""
-	}
-
-	hasFailed := func(other drift.ImageUpdate) bool {
-		subject := verdict.ContainerPrefix + other.Project + "/" + other.Service + "/"
-		isAbout := func(f verdict.Finding) bool { return strings.HasPrefix(f.Subject+"/", subject) }
-		return other.Resource == u.Resource && slices.ContainsFunc(after.Verdict.Findings, isAbout)
-	}
-	if hasFailed(u) || !slices.ContainsFunc(engine.ImageUpdatesIn(items, nil), hasFailed) {
-		return ""
-	}
-	return "it has not failed, and its old image may not read its data any more; an undo without --project includes it"
 }
 
 // Arguments returns those that restrict a command to some projects.
