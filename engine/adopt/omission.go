@@ -27,7 +27,7 @@ type Omission struct {
 	What   string `json:"what"`
 	Reason Reason `json:"reason"`
 	Detail string `json:"detail,omitempty"`
-	// Directory has the files of data whose What is no path.
+	// Directory is set for data that needs no mention if a backup covers this path.
 	Directory string `json:"-"`
 	// Bytes is the size of data, if it is known.
 	Bytes int64 `json:"bytes,omitempty"`

@@ -27,7 +27,7 @@ type Survey struct {
 }
 
 func (p *proposal) survey(roles []*Role) *Survey {
-	s := &Survey{Roles: roles, p: p, paths: p.claimed}
+	s := &Survey{Roles: roles, Omitted: p.outgrownFiles(), p: p, paths: p.claimed}
 	for _, r := range p.sortedRoles() {
 		s.Omitted = append(s.Omitted, r.Omitted...)
 		for _, x := range r.Resources {

@@ -1,0 +1,56 @@
+package adopt
+
+import (
+	"bytes"
+	"os"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/engine/internal/manifest/placeholder"
+)
+
+// outgrownFiles returns the files with once: true whose content is no longer the catalog's. They are
+// data, since another host would get only that first content.
+func (p *proposal) outgrownFiles() (all []Omission) {
+	for _, res := range p.known.Resources {
+		if !res.Enables("once") || !declares.Content(&res) {
+			continue
+		}
+		path := declares.Path(&res)
+		info, err := p.m.stat(path)
+		if err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+
+		first, err := p.known.contentOf(&res)
+		if err == nil && info.Size() == int64(len(first)) {
+			present, err := os.ReadFile(p.m.host.path(path))
+			if err == nil && bytes.Equal(present, first) {
+				continue
+			}
+		}
+		all = append(all, Omission{What: path, Reason: Data, Directory: path, Bytes: info.Size(),
+			Detail: "it has once: true, so another host gets only the catalog's content"})
+	}
+	return all
+}
+
+// contentOf returns what a resource writes into its file. A secret that cannot be read is empty.
+func (d Declared) contentOf(res *drift.Resource) ([]byte, error) {
+	if res.Content == nil {
+		return d.Secrets[res.Secrets["content"]], nil
+	}
+	raw, err := res.Content.Open()
+	if err != nil || !declares.Placeholders(res) {
+		return raw, err
+	}
+
+	values := map[string]string{}
+	for field, ref := range res.Secrets {
+		values[strings.TrimPrefix(field, "secrets.")] = secret.NewValue(d.Secrets[ref]).Variable()
+	}
+	text, err := placeholder.Expand(string(raw), values, "")
+	return []byte(text), err
+}
