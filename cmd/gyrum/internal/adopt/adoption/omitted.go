@@ -89,6 +89,7 @@ func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
 		case typ == "sysctl":
 			all = append(all, adopt.Omission{What: "the kernel parameter " + it.Name() + " = " + it.Value, Reason: adopt.Skipped,
 				Detail: "no file sets this value", Adopt: []string{it.ID}})
+		case typ == "data" && isListedData(s, it.Name()):
 		case typ == "data":
 			for _, part := range data(s, it) {
 				part.Detail = strings.Trim(part.Detail+"; "+it.Gap, "; ")
@@ -120,6 +121,11 @@ func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
 		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.What, b.What), cmp.Compare(a.Detail, b.Detail))
 	})
 	return slices.CompactFunc(all, func(a, b adopt.Omission) bool { return a.What == b.What && a.Detail == b.Detail })
+}
+
+// isListedData reports whether the survey has listed a file as data itself.
+func isListedData(s *adopt.Survey, path string) bool {
+	return slices.ContainsFunc(s.Omitted, func(o adopt.Omission) bool { return o.What == path && o.Directory == path })
 }
 
 // agingOptions returns the options of chage for the limits on a user's password, or "" if it has none.

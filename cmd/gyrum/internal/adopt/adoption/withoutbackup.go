@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
 	"gyrum.ai/engine/adopt"
@@ -28,7 +29,14 @@ func (t *Target) WithoutBackup(ctx context.Context, accepted map[string]string, 
 	omitted, err := untilCancelled(ctx, func() ([]adopt.Omission, error) {
 		return Omitted(ctx, machine.Survey(known), machine.Facts(), backups, own...)
 	})
-	return slices.DeleteFunc(omitted, func(o adopt.Omission) bool { return !lacksBackup(o, backups, accepted) }), err
+
+	omitted = slices.DeleteFunc(omitted, func(o adopt.Omission) bool { return !lacksBackup(o, backups, accepted) })
+	for i, o := range omitted {
+		if o.Directory != "" {
+			omitted[i].Detail = strings.Trim(o.Detail+"; "+backups.Gap(o.Directory), "; ")
+		}
+	}
+	return omitted, err
 }
 
 func lacksBackup(o adopt.Omission, backups *hostscan.Backups, accepted map[string]string) bool {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
 )
 
@@ -79,7 +80,8 @@ func (b *Backups) copiesAllOf(dir string) bool {
 		return false
 	}
 	return filepath.WalkDir(real, func(name string, _ fs.DirEntry, err error) error {
-		if err == nil && !anyHas(b.copies, strings.TrimPrefix(name, b.root)) {
+		name = strings.TrimPrefix(name, b.root)
+		if err == nil && !anyHas(b.copies, name) && !anyBelow(b.copies, name) {
 			return fs.ErrNotExist
 		}
 		return err
@@ -89,16 +91,25 @@ func (b *Backups) copiesAllOf(dir string) bool {
 // Covers reports whether a restore brings a path back. A copy of the files of a database does not count, because they change while
 // they are read.
 func (b *Backups) Covers(name string) bool {
-	return b != nil && (anyHas(b.dumps, name) || anyHas(b.copies, name) && !b.isOfDatabase(name))
+	if b == nil || inAnonymousVolume().MatchString(name) {
+		return false
+	}
+	return anyHas(b.dumps, name) || anyHas(b.copies, name) && !b.isOfDatabase(name)
 }
 
-// gap returns why a backup that names a path does not cover it, or "".
-func (b *Backups) gap(name string) string {
+// inAnonymousVolume matches the files of the volumes whose names Docker has drawn at random.
+var inAnonymousVolume = lazy.Regexp(`/volumes/[0-9a-f]{64}/_data(/|$)`)
+
+// Gap returns why it is not enough that a backup names a path which is not covered, or "".
+func (b *Backups) Gap(name string) string {
 	switch {
+	case inAnonymousVolume().MatchString(name):
+		return "no container of a new host would mount it, so give it a name: stop its container, copy its files " +
+			"with cp -a into a new volume PROJECT_NAME, and mount NAME in the Compose file, as docs/recover.md shows"
 	case b == nil:
 		return ""
-	case anyHas(b.copies, name):
-		return "a database counts only through a dump that is backed up"
+	case b.isOfDatabase(name):
+		return "a database counts only through a dump that is backed up, as docs/recover.md shows"
 	case slices.ContainsFunc(b.copies, func(c backup) bool { return c.names(name) }):
 		return "the backup excludes files"
 	}
@@ -107,8 +118,12 @@ func (b *Backups) gap(name string) string {
 
 // leadsTo reports whether a directory is above a path of a backup, whose restore creates it.
 func (b *Backups) leadsTo(dir string) bool {
+	return b != nil && (anyBelow(b.copies, dir) || anyBelow(b.dumps, dir))
+}
+
+func anyBelow(backups []backup, dir string) bool {
 	isBelow := func(p string) bool { return subpath.Below(p, dir) }
-	return b != nil && slices.ContainsFunc(slices.Concat(b.copies, b.dumps), func(c backup) bool { return slices.ContainsFunc(c.paths, isBelow) })
+	return slices.ContainsFunc(backups, func(c backup) bool { return slices.ContainsFunc(c.paths, isBelow) })
 }
 
 func anyHas(backups []backup, name string) bool {

@@ -2,6 +2,7 @@ package hostscan
 
 import (
 	"maps"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ func TestOnlyDataWithoutABackupIsADifference(t *testing.T) {
 		"/srv/site/page": "1", "/srv/site/cache/x": "1", "/srv/site2/page": "1", "/srv/link": "->site2",
 		"/var/lib/db/main/postmaster.opts": "1", "/var/lib/db/main/base/1": "1", "/var/dumps/a.gz": "1", "/srv/dumps.d/db.service": "->../../var/dumps",
 		"/srv/wiki/wiki.db": "1", "/srv/wiki/wiki.db-wal": "1", "/etc/letsencrypt/cert.pem": "1",
+		"/var/each/db/a.gz": "1",
 	})
 	copyOf := func(paths ...string) catalog.Backup { return catalog.Backup{Paths: paths} }
 	dump := catalog.Backup{Paths: []string{"/var/lib/db"}, DumpedTo: "/var/dumps"}
@@ -37,6 +39,10 @@ func TestOnlyDataWithoutABackupIsADifference(t *testing.T) {
 		"a dump that is saved": {backups: []catalog.Backup{dump, copyOf("/srv/dumps.d/*.service")}, covered: "data:/srv/dumps.d data:/var/dumps data:/var/lib/db"},
 		"an excluded dump":     {backups: []catalog.Backup{dump, {Paths: []string{"/var/dumps"}, Exclude: []string{"*.gz"}}}},
 		"certificates":         {backups: []catalog.Backup{copyOf("/etc")}, covered: "file:/etc/letsencrypt/cert.pem"},
+		"dumps in subdirectories": {
+			backups: []catalog.Backup{{Paths: dump.Paths, DumpedTo: "/var/each"}, copyOf("/var/each/*")},
+			covered: "data:/var/each data:/var/lib/db",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nothing := Catalog{Declares: func(string) bool { return false }, Adopt: func(...string) string { return "" }}
@@ -57,6 +63,27 @@ func TestOnlyDataWithoutABackupIsADifference(t *testing.T) {
 				t.Errorf("no difference has %q: %+v", test.gap, c.Differences)
 			}
 		})
+	}
+}
+
+func TestAnAnonymousVolumeIsNeverCovered(t *testing.T) {
+	const volumes = "/var/lib/docker/volumes/"
+	named, anonymous := volumes+"shop_queue/_data", volumes+strings.Repeat("b3", 32)+"/_data"
+	root := t.TempDir()
+	for _, dir := range []string{named, anonymous} {
+		if err := os.MkdirAll(root+dir, 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, paths := range [][]string{{volumes}, {named, anonymous}} {
+		b := backupsIn(root, []catalog.Backup{{Paths: paths}})
+		if !b.Covers(named+"/a") || b.Covers(anonymous) || b.Covers(anonymous+"/a") {
+			t.Errorf("%q must cover only the named volume", paths)
+		}
+		if gap := b.Gap(anonymous); !strings.Contains(gap, "give it a name") {
+			t.Errorf("the advice is %q", gap)
+		}
 	}
 }
 

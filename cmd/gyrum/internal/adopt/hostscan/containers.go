@@ -43,6 +43,9 @@ func (s *survey) addContainers() {
 		if data.Project != "" {
 			it.Application = adopt.RoleName(data.Project)
 		}
+		if inAnonymousVolume().MatchString(data.Path) { // also while it has no files
+			it.Gap = s.backups.Gap(data.Path)
+		}
 		if it.Files > 0 || data.IsWritten { // an empty one will get data
 			s.add(it)
 		}

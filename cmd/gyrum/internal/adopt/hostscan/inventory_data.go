@@ -94,7 +94,7 @@ func (s *survey) measure(top string) Item {
 		case !d.IsDir():
 			it.Files++
 			it.Size += info.Size()
-			it.Gap = cmp.Or(it.Gap, s.backups.gap(path))
+			it.Gap = cmp.Or(it.Gap, s.backups.Gap(path))
 		}
 		if len(it.Entries) == maxEntries || it.Size > maxHashed {
 			it.Entries = nil
