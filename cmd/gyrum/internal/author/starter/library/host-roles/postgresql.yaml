@@ -1,5 +1,5 @@
 role: postgresql
-version: 6
+version: 7
 description: The distribution's PostgreSQL, with users, databases and nightly dumps.
 values:
   # The users, by name. A password is a reference, such as {secret_ref: "age:secrets/db.age"}.
@@ -16,7 +16,7 @@ values:
   backup_directory: /var/backups/postgresql-dumps
   # When they are made, as in systemd's OnCalendar.
   backup_at: "02:30"
-  # After a successful backup, older dumps than this are deleted.
+  # Older dumps than this are deleted. If a backup fails, the newest dump of each database stays.
   keep_days: 14
 constraints:
   users: {keys: {kind: line, max_length: 63, except: [postgres], message: The role would take the rights of a superuser from postgres.}}

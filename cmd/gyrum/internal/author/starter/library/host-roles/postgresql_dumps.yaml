@@ -1,11 +1,11 @@
 role: postgresql_dumps
-version: 1
+version: 2
 description: Dumps of an adopted PostgreSQL for the role restic, and their loading in a restore.
 values:
   # Where the dumps go. Each backup of the role restic makes new ones.
   # The user postgres must be able to write to the directory.
   backup_directory: /var/backups/postgresql-dumps
-  # After a successful backup, older dumps than this are deleted.
+  # Older dumps than this are deleted. If a backup fails, the newest dump of each database stays.
   keep_days: 14
 constraints:
   backup_directory: {kind: absolute_path}
