@@ -8,7 +8,7 @@ values:
   password: ~
   # What to back up, such as [/srv/www]. The dumps of the library's roles for databases are always included.
   paths: []
-  # The database servers that you dump yourself, or whose loss you accept, such as [mariadb].
+  # The database servers that you dump yourself, or whose loss you accept, such as [mariadb] or a container's name.
   # Any other one without dumps fails the backup.
   accept_no_dumps: []
   # What to leave out, such as [/srv/www/*/cache, "*.tmp"]. A pattern that does not begin with / matches at any depth.
@@ -29,7 +29,7 @@ constraints:
   repository: {kind: line, pattern: '/.+|sftp:[^-].+|rest:https?://[^@]+|(s3|b2|azure|gs|swift|rclone):[^@]+', message: 'Write an absolute path, or begin with sftp:, rest:, s3:, b2:, azure:, gs:, swift: or rclone:. A login belongs in env.'}
   password: {kind: secret}
   paths.*: {kind: absolute_path, pattern: '/+[^/*][^*]*', message: 'Name the directories with data, without wildcards. The root directory would include /proc and /sys.'}
-  accept_no_dumps.*: {pattern: 'mysql|(mariadb|postgresql)(@\S+)?', message: 'Write mariadb, postgresql, or the name that the backup has printed.'}
+  accept_no_dumps.*: {pattern: '[A-Za-z0-9][A-Za-z0-9_.-]*(@\S+)?', message: 'Write mariadb, postgresql, or the name that the backup has printed.'}
   exclude.*: {kind: line, pattern: '[^!\[\]\\]+', message: 'Write a path or a name, in which *, ? and ** are the only wildcards.'}
   env: {keys: {pattern: '[A-Z][A-Z0-9_]*', except: [PATH, RESTIC_REPOSITORY, RESTIC_REPOSITORY_FILE, RESTIC_PASSWORD, RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND], message: Write a name in capitals. The repository and its password have their own values.}}
   ssh_key: {kind: secret, optional: true}
@@ -46,7 +46,7 @@ backups:
     exclude: ["${value:exclude...}", "${value:repository}"]
   - {paths: ["/etc/backup-dumps/*.service"], exclude: ["${value:repository}"]}
 resources:
-  - {type: package, names: [ca-certificates, jq, openssh-client]}
+  - {type: package, names: [ca-certificates, jq, openssh-client, procps]}
   - {type: package, name: restic, recommends: false}
   - {type: file, path: /etc/restic/password, parents: true, mode: "0600", content: "${value:password}"}
   - {type: file, when: {ssh_key: {set: true}}, path: /etc/restic/ssh_key, mode: "0600", content: "${secret:key}\n", secrets: {key: "${value:ssh_key}"}}

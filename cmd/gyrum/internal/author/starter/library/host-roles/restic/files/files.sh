@@ -96,6 +96,27 @@ need_no_system_files() {
 	done < <(grep -zvE '^(dir|above)/' "$work/entries" | paths_of | grep -zE "$system")
 }
 
+# A server would read its newer files together with the restored ones, and give wrong answers. Its
+# directory has one of these marks. A mark that the user names exactly is a single file.
+need_unmixed_databases() {
+	local mark directory aside marks='/(postmaster\.opts|ibdata1|aria_log_control|WiredTiger)$'
+	paths_of <"$work/entries" | sort -z >"$work/selected"
+	while IFS= read -r -d '' mark; do
+		directory=$target${mark%/*}
+		[ -d "$directory" ] || continue
+		! grep -qzxF -- "$mark" < <(printf '%s\0' "${includes[@]}") || continue
+		find "$directory" -type f -print0 | cut -z -b"$((${#target} + 1))-" | sort -z |
+			comm -z -23 - "$work/selected" >"$work/newer"
+		[ -s "$work/newer" ] || continue
+
+		aside=$directory.$EPOCHSECONDS
+		fail "Nothing was restored, because the database in $directory has files that the snapshot lacks, such as" \
+			"$target$(head -z -n 1 "$work/newer" | tr -d '\0'). Stop its server, move its files aside, and repeat the" \
+			"command. To move them, run: mkdir -m 700 ${aside@Q} &&" \
+			"find ${directory@Q} -mindepth 1 -maxdepth 1 -exec mv -t ${aside@Q} {} +"
+	done < <(grep -zE "$marks" "$work/selected")
+}
+
 is_key_file() { [[ $1 = */authorized_keys || $1 = */authorized_keys2 || $1 = */authorized_keys/* || $1 = */authorized_keys.d/* ]]; }
 
 is_new() { grep -qzxF -- "$1" "$new_paths"; }

@@ -177,6 +177,7 @@ restore() {
 
 	need_mounted_paths
 	[ -n "$target" ] || need_no_system_files
+	need_unmixed_databases
 	if $is_whole; then
 		choose_dumps
 		need_replaceable_databases
