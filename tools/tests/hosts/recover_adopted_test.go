@@ -87,10 +87,7 @@ func TestRecoverAnAdoptedServer(t *testing.T) {
 		return server
 	}
 
-	page := &recoveryPage{laptop: laptop}
-	for _, m := range regexp.MustCompile("(?s)```[a-z]+\n(.*?)```").FindAllStringSubmatch(string(guide), -1) {
-		page.blocks = append(page.blocks, m[1])
-	}
+	page := newRecoveryPage(laptop, string(guide))
 	server := bootServer(applications...)
 	server.Shell(handBuilt)
 	laptop.Shell("cd /c; gyrum ssh adopt root@web-1")
@@ -117,14 +114,7 @@ func TestRecoverAnAdoptedServer(t *testing.T) {
 func (p *recoveryPage) backsUpAdopted(server *managed, addDumps string) {
 	laptop := p.laptop
 	laptop.t.Helper()
-	p.run()
-	laptop.Shell(`useradd -m nas; install -D -o nas /root/backup-key.pub ~nas/.ssh/authorized_keys
-		install -d -o nas /srv/restic`)
-	laptop.makeCheapRepository("/srv/restic/web-1") // in TestRecoverALostServer, the apply creates it
-	laptop.Shell("chown -R nas /srv/restic; cd /c; printf open-sesame | gyrum secret set restic")
-	hostKey := laptop.Shell("cut -d' ' -f2 /etc/ssh/ssh_host_ed25519_key.pub")
-	values := strings.NewReplacer("nas.example.org", laptop.Address(), "AAAA…", hostKey).Replace(p.next())
-	laptop.put("hosts/web-1.yaml", laptop.Shell("cat /c/hosts/web-1.yaml")+"\n"+values)
+	p.addsRestic()
 
 	applyAndBackUp := p.blocks[0]
 	laptop.exits(1, p.try(), "restic-backup.service")
@@ -140,6 +130,20 @@ func (p *recoveryPage) backsUpAdopted(server *managed, addDumps string) {
 		laptop.t.Errorf("doctor lists databases that are dumped:\n%s", uncovered)
 	}
 	p.run() // the drill
+}
+
+// addsRestic runs the guide's first two blocks. The laptop stores the repository.
+func (p *recoveryPage) addsRestic() {
+	laptop := p.laptop
+	laptop.t.Helper()
+	p.run()
+	laptop.Shell(`useradd -m nas; install -D -o nas /root/backup-key.pub ~nas/.ssh/authorized_keys
+		install -d -o nas /srv/restic`)
+	laptop.makeCheapRepository("/srv/restic/web-1") // in TestRecoverALostServer, the apply creates it
+	laptop.Shell("chown -R nas /srv/restic; cd /c; printf open-sesame | gyrum secret set restic")
+	hostKey := laptop.Shell("cut -d' ' -f2 /etc/ssh/ssh_host_ed25519_key.pub")
+	values := strings.NewReplacer("nas.example.org", laptop.Address(), "AAAA…", hostKey).Replace(p.next())
+	laptop.put("hosts/web-1.yaml", laptop.Shell("cat /c/hosts/web-1.yaml")+"\n"+values)
 }
 
 // try runs the next block like run, but lets it fail.

@@ -17,6 +17,14 @@ type recoveryPage struct {
 	blocks []string
 }
 
+func newRecoveryPage(laptop *managed, text string) *recoveryPage {
+	page := &recoveryPage{laptop: laptop}
+	for _, m := range regexp.MustCompile("(?s)```[a-z]+\n(.*?)```").FindAllStringSubmatch(text, -1) {
+		page.blocks = append(page.blocks, m[1])
+	}
+	return page
+}
+
 func (p *recoveryPage) next() string {
 	p.laptop.t.Helper()
 	if len(p.blocks) == 0 {
@@ -72,10 +80,8 @@ func TestRecoverALostServer(t *testing.T) {
 	network := realhost.Options{Network: realhost.NewNetwork(t)}
 	laptop := bootForBackups(t, "laptop", network, backupClient...)
 	laptop.Allow(3 * realhost.Timeout) // one apply installs three servers
-	page := &recoveryPage{laptop: laptop}
-	for _, m := range regexp.MustCompile("(?s)```[a-z]+\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		page.blocks = append(page.blocks, m[1])
-	}
+	ofServer, _, _ := strings.Cut(string(text), composeSection)
+	page := newRecoveryPage(laptop, ofServer)
 	key := laptop.Shell(`ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519; cat /root/.ssh/id_ed25519.pub
 		printf 'StrictHostKeyChecking accept-new\nLogLevel ERROR\nBatchMode yes\n' >/root/.ssh/config`)
 	bootServer := func(installed ...string) *managed {

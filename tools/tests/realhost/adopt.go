@@ -19,6 +19,7 @@ var rebuiltByTest = []string{
 	"TestAdoptDeclaresHoldsLingerAndCapabilities", "TestAdoptedPasswordsAreSharedSecrets",
 	"TestAdoptedRolesAreRightOnTheSecondDay", "TestAnAdoptedServerIsRebuilt", "TestExampleAdopt",
 	"TestAComposeProjectIsAdoptedAndDeployed", "TestAComposeProjectWithTheCurrentCompose",
+	"TestRecoverAComposeProject",
 	"TestRecoverAnAdoptedServer", "TestOneApplyRebuildsADrawnServer", "TestAnAdoptedMailServerIsRotatedAndRebuilt",
 	"TestAdoptMissesNoEditOfADrawnServer", "TestAdoptTakesLittleFromAnUneditedOldServer",
 }

@@ -29,6 +29,8 @@ type Image struct {
 	HealthCheck string
 	// Volumes are the paths of its VOLUME instructions.
 	Volumes []string
+	// Layer, if set, is a tar file with further files.
+	Layer []byte
 }
 
 // Serving returns a script that serves the container's files on port 80, with text as the start page. It ends at once when it is stopped.
@@ -139,7 +141,6 @@ func (r *Registry) Push(name string, image Image) {
 	r.t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	layer := r.store("application/vnd.oci.image.layer.v1.tar", r.layer)
 	config := imageConfig{OS: "linux", Architecture: runtime.GOARCH}
 	config.Config.Cmd = []string{"/bin/sh", "-c", image.Script}
 	if image.HealthCheck != "" {
@@ -149,12 +150,20 @@ func (r *Registry) Push(name string, image Image) {
 	for _, volume := range image.Volumes {
 		config.Config.Volumes[volume] = struct{}{}
 	}
-	config.RootFS.Type, config.RootFS.DiffIDs = "layers", []string{layer.Digest}
+	config.RootFS.Type = "layers"
+	var layers []descriptor
+	for _, content := range [][]byte{r.layer, image.Layer} {
+		if content != nil {
+			layer := r.store("application/vnd.oci.image.layer.v1.tar", content)
+			layers = append(layers, layer)
+			config.RootFS.DiffIDs = append(config.RootFS.DiffIDs, layer.Digest)
+		}
+	}
 	manifest := r.encode(imageManifest{
 		SchemaVersion: 2,
 		MediaType:     manifestType,
 		Config:        r.store("application/vnd.oci.image.config.v1+json", r.encode(config)),
-		Layers:        []descriptor{layer},
+		Layers:        layers,
 	})
 	r.store(manifestType, manifest)
 	r.content[name] = manifest
