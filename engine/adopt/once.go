@@ -11,8 +11,8 @@ import (
 	"gyrum.ai/engine/internal/manifest/placeholder"
 )
 
-// outgrownFiles returns the files with once: true whose content is no longer the catalog's. They are
-// data, since another host would get only that first content.
+// outgrownFiles returns the files with once: true whose content is no longer the catalog's. They
+// are data, since another host would get only that first content.
 func (p *proposal) outgrownFiles() (all []Omission) {
 	for _, res := range p.known.Resources {
 		if !res.Enables("once") || !declares.Content(&res) {

@@ -29,12 +29,14 @@ func TestAFileThatIsWrittenOnceBecomesData(t *testing.T) {
 		"with another value": {withSecrets, "p=${secret:db}", "p=others", true},
 	} {
 		root := t.TempDir()
-		err := errors.Join(os.MkdirAll(root+"/var/lib/dpkg", 0o755), os.WriteFile(root+"/var/lib/dpkg/status", nil, 0o644),
+		err := errors.Join(os.MkdirAll(root+"/var/lib/dpkg", 0o755),
+			os.WriteFile(root+"/var/lib/dpkg/status", nil, 0o644),
 			os.WriteFile(root+"/app.db", []byte(c.present), 0o644))
 		if err != nil {
 			t.Fatal(err)
 		}
-		m, err := adopt.Read(t.Context(), adopt.Host{Root: root, Run: func(context.Context, ...string) string { return "" }})
+		host := adopt.Host{Root: root, Run: func(context.Context, ...string) string { return "" }}
+		m, err := adopt.Read(t.Context(), host)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,6 +12,9 @@ import (
 )
 
 func TestWhichDumpsExpire(t *testing.T) {
+	const failsForBad = `case "$PGDATABASE $*" in *bad*) exit 1; esac`
+	const writesFile = `for a; do case $a in --file=*) : >"${a#*=}"; esac; done`
+	expired := time.Now().AddDate(0, 0, -15)
 	const before = "1.bad 1.gone 1.shop 2.bad 2.shop"
 	for _, server := range []struct{ role, script, suffix, client, dumper string }{
 		{"postgresql", "postgresql-backup", ".dump", "psql", "pg_dump"},
@@ -23,7 +26,7 @@ func TestWhichDumpsExpire(t *testing.T) {
 			want           string
 		}{
 			"all succeed":        {want: "new.bad new.shop"},
-			"one fails":          {dumper: `case "$PGDATABASE $*" in *bad*) exit 1; esac`, want: "1.gone 2.bad new.shop"},
+			"one fails":          {dumper: failsForBad, want: "1.gone 2.bad new.shop"},
 			"the server is down": {client: "exit 1", want: "1.gone 2.bad 2.shop"},
 			"a restore":          {dumper: "exit 1", isHeld: true, want: before},
 		} {
@@ -32,7 +35,7 @@ func TestWhichDumpsExpire(t *testing.T) {
 				h.install("library/host-roles/" + server.role + "/files")
 				h.put(server.script, strings.Replace(h.read(server.script), "! -user root -o", "", 1))
 				h.put(server.client, "#!/bin/sh\n"+c.client+"\necho bad; echo shop")
-				h.put(server.dumper, "#!/bin/sh\n"+c.dumper+"\n"+`for a; do case $a in --file=*) : >"${a#*=}"; esac; done`)
+				h.put(server.dumper, "#!/bin/sh\n"+c.dumper+"\n"+writesFile)
 				h.put("pg_dumpall", "#!/bin/sh")
 				h.put("sync", "#!/bin/sh")
 				if c.isHeld {
@@ -41,7 +44,7 @@ func TestWhichDumpsExpire(t *testing.T) {
 				for _, dump := range strings.Fields(before) {
 					file := "dumps/20200101T00000" + strings.Replace(dump, ".", "Z.", 1) + server.suffix
 					h.put(file, "old")
-					if err := os.Chtimes(filepath.Join(h.dir, file), time.Time{}, time.Now().AddDate(0, 0, -15)); err != nil {
+					if err := os.Chtimes(filepath.Join(h.dir, file), expired, expired); err != nil {
 						t.Fatal(err)
 					}
 				}

@@ -78,13 +78,16 @@ func TestARestoreDoesNotMixTheFilesOfADatabase(t *testing.T) {
 			}
 
 			output, err := h.run(args...)
-			if (err != nil) != c.isRefused || h.hasCalled("restore") == c.isRefused || h.read(newer) == "" && c.isRefused {
+			if (err != nil) != c.isRefused || h.hasCalled("restore") == c.isRefused {
 				t.Fatalf("%v: %s", err, output)
 			}
 			if !c.isRefused {
 				return
 			}
 
+			if h.read(newer) != "newer" {
+				t.Fatal("the refusal has changed a file")
+			}
 			move := regexp.MustCompile(`run: (mkdir .*)`).FindStringSubmatch(output)
 			if move == nil || exec.Command("bash", "-c", move[1]).Run() != nil || h.has(newer) {
 				t.Fatalf("the advice does not work: %s", output)
