@@ -119,7 +119,7 @@ func TestKeep(t *testing.T) {
 		"a value in both places":        {edits: edits{contentEdit("/srv/twice", "a 81\nb 81\n")}, written: map[string]string{"hosts/a.yaml": "port: 81\n"}},
 		"a value in one of two places":  {edits: edits{contentEdit("/srv/twice", "a 81\nb 80\n")}, role: "web", report: "renders exactly"},
 		"a value that the role refuses": {edits: edits{contentEdit("/srv/twice", "a 9001\nb 9001\n")}, role: "web", report: "9001 is not allowed"},
-		"a key":                         {edits: edits{contentEdit("/srv/one.conf", "name uno\nroot /srv/one\n")}, role: "web", report: "neither a value nor literal"},
+		"a key":                         {edits: edits{contentEdit("/srv/one.conf", "name uno\nroot /srv/one\n")}, role: "web", report: "nor literal"},
 		"a shared template":             {edits: edits{contentEdit("/srv/main", "begin\npeer p1\npeer p2\n"+sites)}, report: "web [{b file:/srv/main content}]"},
 		"a shared template with its role": {edits: edits{contentEdit("/srv/main", "start\nnew {{x}}\npeer p1\npeer p2\n"+sites)}, role: "web",
 			written: map[string]string{"host-roles/web/files/main.tmpl": "start\nnew {{\"{\"}}{x}}\n{{- range", "host-roles/web.yaml": "version: 2"},

@@ -56,6 +56,9 @@ func TestRolesReadSharedValues(t *testing.T) {
 		{"- {type: file, for_each: 'selection:all', when: {each:value.name: u}, path: /a, template: a.tmpl}",
 			`{{toJson .each.value.values}}`,
 			fileWith(`{"admins":["ann","bob"],"domain":"example.org","free":{"a":[1]},"ip":"10.0.0.2","port":81}`)},
+		{templated, `{{hasPrefix "[{\"labels\":{},\"name\":\"t\",\"values\":{" (toJson .selections.all)}}`,
+			fileWith("true")},
+		{templated, `{{range .selections.all}}{{. | toJson | split "example.org" | len}}{{end}}`, fileWith("22")},
 
 		// A role that does not name the values gets the hosts as every release has given them.
 		{templated, `{{range $k, $_ := .host}}{{$k}} {{end}}{{range .selections.all}}{{len .}}{{end}}`,

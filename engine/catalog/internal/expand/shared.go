@@ -94,6 +94,33 @@ func (p *slot) namesShared() bool {
 	return p.decl.sharedBy != "" || p.unnamed.namesShared()
 }
 
+// nameShared names the shared values of the hosts among some slots, also of those in selections.
+func (all slots) nameShared() {
+	for _, p := range all {
+		switch {
+		case p.decl == nil:
+		case p.decl.isHost():
+			slots{p}.below(sharedField)
+		case p.decl.hasHosts():
+			slots{p}.entries().nameShared()
+		}
+	}
+}
+
+func (d *decl) isHost() bool {
+	return d != nil && d.fields[sharedField] != nil && d.fields[sharedField].sharedBy != ""
+}
+
+// hasHosts reports whether a declaration is a selection, or the mapping of all selections.
+func (d *decl) hasHosts() bool {
+	for _, field := range d.fields {
+		if field.item.isHost() {
+			return true
+		}
+	}
+	return d.item.isHost()
+}
+
 // sharedOn returns the shared values of a host, and notes whether they are usable.
 func (r *renderer) sharedOn(host string) *Shared {
 	shared := r.request.Shared(host)

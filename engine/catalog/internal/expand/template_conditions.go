@@ -171,6 +171,9 @@ func (f testFinder) evaluate(node parse.Node) term {
 		var result term
 		for _, command := range n.Cmds {
 			result.slots.markUsed()
+			if functionOf(command) == "toJson" {
+				result.slots.nameShared()
+			}
 			result = f.command(command)
 		}
 		return result
@@ -209,6 +212,9 @@ func (f testFinder) command(command *parse.CommandNode) term {
 		f.reviewOrder(function, args, int(command.Pos))
 		for _, arg := range args {
 			arg.slots.markUsed()
+			if function == "toJson" { // it writes a host whole
+				arg.slots.nameShared()
+			}
 		}
 	}
 	return term{}

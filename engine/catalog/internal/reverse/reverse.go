@@ -68,7 +68,8 @@ type Assignment struct {
 }
 
 // ErrUntraceable is the error for an edit that is neither in a value nor in literal text.
-var ErrUntraceable = errors.New("the edit changes text that is neither a value nor literal, such as the key of a loop's entry or a fact of the host")
+var ErrUntraceable = errors.New("the edit changes text that is neither a value of its role nor literal, such as " +
+	"the key of a loop's entry, a fact of the host or a shared value; change that by hand")
 
 // ErrInconsistent is the error for a text that is printed several times, and not edited in the same way everywhere.
 var ErrInconsistent = errors.New("the edited text or value is printed several times, and the edit does not change all of them alike")
