@@ -63,6 +63,17 @@ func TestAnUndoOfLaterWorkNeedsConsent(t *testing.T) {
 	})
 }
 
+func TestAnUndoNamesTheLaterFilesOfAUserThatItRemoves(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		account := lines(entry{kind: "account", name: "cy"})
+		first := b.converge("", account).run()
+		b.converge("", account, "- {type: file, path: /srv/notes, content: mine, owner: cy}\n")
+
+		b.do(undoOf(first)).want(drift.ExitRefused, "file:/srv/notes, by ")
+		b.wantFacts(true, "user:cy")
+	})
+}
+
 func TestWhatDoesNotBlockAnUndo(t *testing.T) {
 	const other = "/etc/app/other.conf"
 	site := func(config, more string) string {
@@ -109,6 +120,38 @@ func TestAPlainUndoDoesNotReturnToAFailure(t *testing.T) {
 		b.converge("", changetest.Site("later"))
 		b.do(undoOf("last")).want(drift.ExitOK).lacks("has failed")
 		b.wantContent(changetest.AppConfig, "fixed")
+	})
+}
+
+func TestTheFirstAttemptMayBeInAnotherFile(t *testing.T) {
+	const other = "/etc/app/other.conf"
+	site := func(config, more string) string {
+		return changetest.File(other, more) + strings.Replace(changetest.Site(config), "[", `["file:`+other+`", `, 1)
+	}
+	onMachine(t, func(b *bench) {
+		b.converge("", site("old", "old"))
+		b.declare(kept, site(changetest.Broken, "old"))
+		first := b.do(apply()).want(drift.ExitError).run()
+		b.declare(kept, site(changetest.Broken, "guess"))
+		b.do(apply()).want(drift.ExitError)
+
+		b.do(undoOf("last")).want(drift.ExitRefused, "to go back before that failure", first)
+		b.do(undoOf(first)).want(drift.ExitOK, "later failed runs stay", other)
+		b.wantContent(changetest.AppConfig, "old")
+	})
+}
+
+func TestAnUndoOfAModeWarnsOfLaterText(t *testing.T) {
+	const file = "/etc/app/app.env"
+	withMode := func(mode, content string) string {
+		return "- {type: file, path: " + file + ", mode: '" + mode + "', content: " + content + "}\n"
+	}
+	onMachine(t, func(b *bench) {
+		b.converge("", withMode("0644", "public"))
+		closed := b.converge("", withMode("0600", "public")).run()
+		b.converge("", withMode("0600", "private"))
+
+		b.do(undoOf(closed)).want(drift.ExitRefused, "may reveal a secret")
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change/updated"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/internal/origin"
 )
 
@@ -44,12 +45,12 @@ func (j Journal) LaterWork(id string, plan func() []drift.Item) (discarded, left
 		isWork := hasSucceeded || isCompleted
 		for _, c := range r.changes() {
 			line := cmp.Or(c.Pruned, c.Resource.ID) + ", " + r.author()
-			isReverted := c.isRevertedBy(reverting())
+			isReverted := c.isRevertedBy(reverting()) || c.losesAccountBy(reverting())
 			declaresNothingNew := c.Origin == origin.Host || c.Action.Verb == drift.Run
 			switch {
 			case declaresNothingNew:
 			case isWork && isReverted:
-				discarded = append(discarded, line)
+				discarded = append(discarded, line+c.exposureBy(reverting()))
 			case !isWork && !isReverted && !isAction(c.Item):
 				left = append(left, line)
 			}
@@ -70,6 +71,30 @@ func (c change) isRevertedBy(actions map[string]drift.Item) bool {
 		}
 	}
 	return false
+}
+
+// losesAccountBy reports whether one of some actions removes the user or the group of a change.
+func (c change) losesAccountBy(actions map[string]drift.Item) bool {
+	declared := canonical.Members(c.Declared)
+	accounts := []string{
+		"user:" + declared.Text("user"), "user:" + declared.Text("owner"), "group:" + declared.Text("group"),
+	}
+	for _, account := range accounts {
+		if actions[account].Action.Verb == drift.Remove {
+			return true
+		}
+	}
+	return false
+}
+
+// exposureBy returns a warning if one of some actions keeps what a change has written, and only
+// restores the mode or the owner of its file. Otherwise, it returns "".
+func (c change) exposureBy(actions map[string]drift.Item) string {
+	isAboutAccess := func(it drift.Item) bool { return it.Action.Verb == drift.Chmod || it.Action.Verb == drift.Chown }
+	if isAboutAccess(actions[subjectOf(c.Item)]) && !isAboutAccess(c.Item) {
+		return " (its text stays, but the earlier mode or owner may reveal a secret in it)"
+	}
+	return ""
 }
 
 // author says who has made the run, and from which commit.

@@ -53,6 +53,13 @@ func (j Journal) RelapseOf(id string) (relapse *Relapse) {
 			return false
 		}
 
+		isSameService := func(s failedService) bool { return relapse != nil && s.name == relapse.Service }
+		wasAttemptInOtherFile := j.hasFailed(r) && j.hasFailed(undone) && slices.ContainsFunc(failed, isSameService)
+		if wasAttemptInOtherFile && len(changes) > 0 {
+			relapse.First = j.firstAttempt(r)
+			return true
+		}
+
 		for _, c := range changes {
 			delete(open, subjectOf(c.Item))
 		}
