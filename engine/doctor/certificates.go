@@ -199,9 +199,10 @@ func (s *tlsService) examineName(ctx context.Context, name, file string) (found 
 	return found
 }
 
-// renewalOf returns the file with a later certificate for the same subject or name. It returns "" if
-// there is none, or if the configuration still leads to the presented one.
+// renewalOf returns the file with the latest certificate for the same subject or name. It returns ""
+// if none is later than the presented one, or if the configuration still leads to that.
 func (s *tlsService) renewalOf(presented *x509.Certificate) (renewal string) {
+	latest := presented.NotAfter
 	for _, file := range slices.Sorted(maps.Keys(s.onDisk)) {
 		other := s.onDisk[file]
 		sharesName := slices.ContainsFunc(other.DNSNames, func(name string) bool {
@@ -211,8 +212,9 @@ func (s *tlsService) renewalOf(presented *x509.Certificate) (renewal string) {
 		switch {
 		case other.Equal(presented):
 			return ""
-		case isForSame && other.NotAfter.After(presented.NotAfter):
+		case isForSame && other.NotAfter.After(latest):
 			renewal = file
+			latest = other.NotAfter
 		}
 	}
 	return renewal
