@@ -17,6 +17,8 @@ type Difference struct {
 	// Reason is the item's reason code, and Changes has the names of its changes.
 	Reason  string
 	Changes []string
+	// RendersFile makes any type count as a file.
+	RendersFile bool
 }
 
 // Obstacle returns why an edit cannot be kept, as far as a plan shows that. It returns nil otherwise.
@@ -27,6 +29,9 @@ func (d Difference) Obstacle() error {
 	isAbsent := string(declared["state"]) == `"absent"`
 	isMissing := d.Reason == "missing"
 
+	if d.RendersFile {
+		d.Type = "file"
+	}
 	fields := DiscoveredFields(d.Type)
 	switch {
 	case fields == nil && !slices.Contains(plainTypes, d.Type):

@@ -17,7 +17,8 @@ func TestTestsAdoptThroughAHelper(t *testing.T) {
 	writesNoRoles := regexp.MustCompile(`--(drift|machine|from-ansible|auto-confirm)\b`)
 	exempt := []string{
 		"engine/adopt/quiet_test.go", "tools/tests/claims/adopting_test.go",
-		"cmd/gyrum/internal/adopt/adoption/adoption_test.go", // it writes no catalog
+		// These write no catalog.
+		"cmd/gyrum/internal/adopt/adoption/adoption_test.go", "cmd/gyrum/internal/adopt/adoption/withoutbackup_test.go",
 		// These add single resources to a catalog that they have written themselves.
 		"tools/tests/upgrade/cases_fifth_test.go", "tools/tests/vm/kernel_test.go",
 	}

@@ -35,7 +35,7 @@ func (ro *Role) stray(text string, withPlaceholders, withActions bool) string {
 	for _, m := range placeholderMention().FindAllStringSubmatch(text, -1) {
 		scope, path := m[1], m[2]
 		isSelection := strings.HasPrefix(scope, scopeSelection)
-		isEscaped := strings.HasPrefix(m[0], "$$")
+		isEscaped := strings.HasPrefix(m[0], "$${")
 		roleLacksScope := isSelection && !ro.Selects() || scope == scopeValue && ro.values == nil
 		mayBeShell := roleLacksScope && !strings.Contains(path, ".") // as in ${value:offset}
 		isCandidate := (withPlaceholders || isSelection) && !isEscaped && !mayBeShell

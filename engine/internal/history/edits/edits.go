@@ -75,13 +75,11 @@ var kinds = map[string]string{
 	drift.RenderEntry: fsys.KindFile, drift.RenderSymlink: fsys.KindSymlink, drift.RenderDirectory: fsys.KindDirectory,
 }
 
-// obstacle returns what the item shows to be in the way. Any type that renders a file counts as a file.
+// obstacle returns what the item shows to be in the way.
 func (f *finder) obstacle() error {
 	d := manualedit.Difference{Type: f.res.Type, Declared: f.res.Declared, Observed: f.item.Observed,
 		Reason: f.item.Reason.Code}
-	if kinds[f.res.Traits().Render] != "" || f.res.Traits().OwnsA(drift.Unit) {
-		d.Type = "file"
-	}
+	d.RendersFile = kinds[f.res.Traits().Render] != "" || f.res.Traits().OwnsA(drift.Unit)
 	for _, change := range f.item.Changes {
 		d.Changes = append(d.Changes, change.What)
 	}
