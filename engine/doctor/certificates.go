@@ -91,17 +91,31 @@ func presentedCertificates(ctx context.Context, m Machine, known []Finding) (fou
 			continue
 		}
 
-		s := &tlsService{Service: service, addresses: addresses, onDisk: map[string]*x509.Certificate{}, now: m.Now,
-			reported: reported}
-		for _, pattern := range configuration.Loaded {
-			for _, file := range disk.Glob(pattern) {
-				certificate := certfile.OfServer(disk.Read(file))
-				if certificate != nil {
-					s.onDisk[file] = certificate
-				}
+		s := &tlsService{Service: service, addresses: addresses, onDisk: certificatesOf(disk, configuration),
+			now: m.Now, reported: reported}
+		found = append(found, s.examine(ctx)...)
+	}
+	return found
+}
+
+// certificatesOf returns the certificates that a service loads, by file. A link stands for its
+// target, because it keeps its name after a renewal.
+func certificatesOf(disk services.Files, configuration services.Configuration) map[string]*x509.Certificate {
+	found := map[string]*x509.Certificate{}
+	for _, pattern := range configuration.Loaded {
+		for _, file := range disk.Glob(pattern) {
+			certificate := certfile.OfServer(disk.Read(file))
+			if certificate != nil {
+				found[file] = certificate
 			}
 		}
-		found = append(found, s.examine(ctx)...)
+	}
+
+	for file := range found {
+		target := disk.Resolve(file)
+		if target != file {
+			delete(found, target)
+		}
 	}
 	return found
 }
