@@ -17,6 +17,11 @@ import (
 // guardCertificates is like plan.Options.Guard. It refuses to replace a valid certificate whose
 // declaration has expired, and to replace its key, even if the selection leaves the certificate out.
 func (e *Engine) guardCertificates(ctx context.Context, actions map[string]drift.Verb) (ids []string, why string) {
+	writes := slices.Contains(slices.Collect(maps.Values(actions)), drift.Write)
+	if !writes || !e.mayDeclareExpired(ctx) {
+		return nil, ""
+	}
+
 	replaced := map[string][]string{} // by certfile.Pair
 	for _, id := range slices.Sorted(maps.Keys(actions)) {
 		r, _ := e.Resource(id)
@@ -52,6 +57,19 @@ func (e *Engine) guardCertificates(ctx context.Context, actions map[string]drift
 		return nil, ""
 	}
 	return ids, why + "renew the catalog's, or add once: true to the certificate and its key if the host renews them"
+}
+
+// mayDeclareExpired reports whether the catalog may have an expired certificate. It reads neither
+// the host nor a secret.
+func (e *Engine) mayDeclareExpired(ctx context.Context) bool {
+	for i := range e.target.Resources {
+		r := &e.target.Resources[i]
+		_, isSecret := r.Secrets["content"]
+		if declaresContent(r) && (isSecret || e.expiredCertificate(ctx, r) != nil) {
+			return true
+		}
+	}
+	return false
 }
 
 func (e *Engine) isValidCertificate(raw []byte) bool {
