@@ -34,6 +34,8 @@ type Configuration struct {
 	Tables []Table
 	// TLSPorts are the ports on which the configuration expects a TLS handshake first.
 	TLSPorts []uint16
+	// Upstreams are the names of nginx's groups of servers.
+	Upstreams []string
 }
 
 // Loads reports whether the process reads a file when it starts or reloads.
@@ -165,6 +167,9 @@ func (w *walk) follow(file string, words []string) {
 	}
 	w.noteSites(words)
 	w.noteTLS(words)
+	if words[0] == "upstream" {
+		w.found.Upstreams = append(w.found.Upstreams, words[1])
+	}
 	text := strings.ToLower(strings.Join(words, " "))
 	loads := slices.ContainsFunc(w.service.Loads, func(part string) bool { return strings.Contains(text, part) })
 	for i, word := range words[1:] {

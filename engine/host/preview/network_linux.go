@@ -4,8 +4,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"os"
+	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"gyrum.ai/internal/services"
 )
 
 // answerNames makes every name of a machine lead to an address, although the copy reaches no name server. It must be called in the copy,
@@ -54,10 +57,22 @@ func nameAnswer(question []byte) []byte {
 		return nil
 	}
 	a := append([]byte{question[0], question[1], 0x81, 0x80, 0, 1, 0, 0, 0, 0, 0, 0}, question[header:end]...)
-	if binary.BigEndian.Uint16(question[end-typeAndClass:]) == 1 {
+	if labelsOf(services.NoHost) == string(question[header:end-typeAndClass]) {
+		a[3] |= 3 // no such name
+	} else if binary.BigEndian.Uint16(question[end-typeAndClass:]) == 1 {
 		a[7] = 1
 		a = append(a, 0xc0, header, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4)
 		a = append(a, anyName[:]...)
 	}
 	return a
+}
+
+// labelsOf returns a name as a question has it.
+func labelsOf(name string) string {
+	var encoded []byte
+	for label := range strings.SplitSeq(name+".", ".") {
+		encoded = append(encoded, byte(len(label)))
+		encoded = append(encoded, label...)
+	}
+	return string(encoded)
 }

@@ -29,6 +29,8 @@ type Test struct {
 	tested map[string]bool
 	// final is set if a change cannot be taken back, so that the test cannot wait for a later action.
 	final bool
+	// prelude has the shell commands that precede the test. They depend on the files before the change.
+	prelude string
 	// fstabBefore is the content of /etc/fstab before the change, if that is the file.
 	fstabBefore string
 	// before is how the test ended without the change, if it failed with it.
@@ -89,6 +91,7 @@ func (s *Survey) TestsOf(ctx context.Context, touched []Touched) []*Test {
 			found.final = found.final || t.isFinal()
 		}
 		if len(found.paths) > 0 {
+			found.prelude = service.HideUpstreams(diskFiles{s.host})
 			all = append(all, found)
 		}
 	}
@@ -145,7 +148,7 @@ func (s *Survey) commandOf(test *Test) (Command, bool) {
 			scripts = append(scripts, "("+script+")")
 		}
 	}
-	command.Argv = []string{"/bin/sh", "-c", strings.Join(scripts, " && ")}
+	command.Argv = []string{"/bin/sh", "-c", test.prelude + strings.Join(scripts, " && ")}
 	return command, len(scripts) > 0
 }
 
