@@ -63,9 +63,30 @@ func (t *thing) lostKeys(stateDir string) string {
 		return ""
 	}
 	old, present, _ := t.contents(stateDir) // the file is named anyway
+	return keysOnlyIn(old, present)
+}
+
+// nameAddedKeys adds to each file in Result.Later the SSH keys that it loses. The plan does not show
+// the lines of such a file, which is private.
+func (result *Result) nameAddedKeys(stateDir string, keyFiles map[string]bool) {
+	for _, t := range result.reverted {
+		at := slices.Index(result.Later, t.Name)
+		if at < 0 || !keyFiles[t.Name] {
+			continue
+		}
+
+		old, present, err := t.contents(stateDir)
+		if err == nil {
+			result.Later[at] += keysOnlyIn(present, old)
+		}
+	}
+}
+
+// keysOnlyIn names the SSH keys that one text has and another lacks, in parentheses, or returns "".
+func keysOnlyIn(text, other string) string {
 	var keys []string
-	for _, line := range entriesOf(old) {
-		if blob := authorizedkeys.Blob(line); blob != "" && !strings.Contains(present, blob) {
+	for _, line := range entriesOf(text) {
+		if blob := authorizedkeys.Blob(line); blob != "" && !strings.Contains(other, blob) {
 			_, comment, _ := strings.Cut(line, blob)
 			keys = append(keys, cmp.Or(strings.TrimSpace(comment), "..."+blob[max(0, len(blob)-8):]))
 		}

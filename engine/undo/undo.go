@@ -99,6 +99,7 @@ func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchan
 	result.probes = probesOf(records, log)
 	err := result.write(f, dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
 	result.Returning = a.returning(f, log, result.reverted, records)
+	result.nameAddedKeys(a.StateDir, f.keyFilesOf(log, a.Types()))
 	return result, err
 }
 

@@ -63,6 +63,15 @@ func TestAnUndoOfLaterWorkNeedsConsent(t *testing.T) {
 	})
 }
 
+func TestAnUndoNamesTheKeysThatSomebodyHasAdded(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		b.converge("", lines(entry{kind: "guest", name: "ann"}))
+		appendTo(b.Machine, bobsKeys, publicKey("by-hand")+"\n")
+
+		b.do(undoOf("last")).want(drift.ExitOK, bobsKeys+" (SSH key ann0, by-hand)")
+	})
+}
+
 func TestAnUndoNamesTheLaterFilesOfAUserThatItRemoves(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		account := lines(entry{kind: "account", name: "cy"})
