@@ -51,8 +51,10 @@ func TestTheAdviceAfterMixedFailures(t *testing.T) {
 	run("a job changes and the user of another is missing", jobLacksItsUser)
 	run("one of two commands fails on the second host", commandFailsOnSecondHost)
 	run("a second attempt fails too", secondAttemptFailsToo)
+	run("a second attempt changes another file", secondAttemptChangesAnotherFile)
 	run("a host is down during a rollout", hostIsDownDuringARollout)
 	run("a colleague builds on a rollout", colleagueBuildsOnARollout)
+	run("a site needs an upstream", siteNeedsAnUpstream)
 	run("a certificate changes with its key", certificateChangesWithItsKey)
 	run("a local apply changes a service and a command fails", localApplyFailsHalfway)
 }

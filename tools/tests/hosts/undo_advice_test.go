@@ -36,6 +36,32 @@ func secondAttemptFailsToo(p canaryPair) {
 	p.t.operator(2, checkAll, "repeats a change that was undone")
 }
 
+func secondAttemptChangesAnotherFile(p canaryPair) {
+	migration := func(name string) string {
+		return fmt.Sprintf("- {type: command, id: 'command:%s', run: 'touch /srv/%[1]s', creates: /srv/%[1]s}\n", name)
+	}
+	service := func(mode, local string) string {
+		return fileWith("/etc/till.env", "MODE="+mode) + fileWith("/etc/till.local", local) + `- type: file
+		  path: /etc/systemd/system/till.service
+		  content: "[Service]\nEnvironmentFile=/etc/till.env\nEnvironmentFile=/etc/till.local\n\
+		    ExecStart=sh -c 'test $$MODE = good && exec sleep 1d'\n"
+		- {type: systemd_unit, name: till.service, state: started}
+		`
+	}
+	p.rollOut(0, service("good", "LOG=info"))
+	p.rollOut(1, migration("first")+service("wrong", "LOG=info"))
+	out := p.rollOut(1, migration("first")+service("wrong", "LOG=debug"))
+
+	const works = "systemctl is-active till"
+	p.t.follow(out, advice{command: undoStep, repairs: []probe{p.u.probe(works, "active")}})
+
+	// The undo of a repair in another file would return to the failure.
+	p.rollOut(1, migration("second")+service("wrong", "LOG=info"))
+	p.t.saysNot(p.rollOut(0, migration("second")+service("wrong", "MODE=good")), "To undo")
+	p.t.operator(3, undoAll, "known failure")
+	p.u.prints(works, "active")
+}
+
 func hostIsDownDuringARollout(p canaryPair) {
 	const revision = ".gyrum-revision" // it stands for the commit of a checkout
 	defer screens{managed: p.t}.discard(revision)
@@ -83,6 +109,20 @@ func colleagueBuildsOnARollout(p canaryPair) {
 
 	p.t.resources(key("ann") + key("bob") + snippet + site + reloadedNginx)
 	p.t.follow(out, advice{command: applyStep, keeps: works, repairs: []probe{p.t.probe("cat /etc/note", "")}})
+}
+
+func siteNeedsAnUpstream(p canaryPair) {
+	upstream := fileWith("/etc/nginx/conf.d/pool.conf", "upstream pool { server 127.0.0.1:9; }")
+	site := siteAt(8008, "bob", "bob", "location /api { proxy_pass http://pool; }")
+	undo := p.t.printedCommand(p.rollOut(0, upstream+reloadedNginx), undoStep)
+	p.rollOut(0, upstream+site+reloadedNginx)
+
+	p.t.mentionsAll(p.t.runConfirmed(1, undo), `host not found in upstream "pool"`, "--allow-rollback")
+	p.shell("nginx -tq")
+
+	// The same change may delete the upstream together with its last use.
+	p.rollOut(0, fileWith("/etc/nginx/conf.d/pool.conf", "")+siteAt(8008, "bob", "bob", "")+reloadedNginx)
+	p.shell("nginx -tq")
 }
 
 func certificateChangesWithItsKey(p canaryPair) {

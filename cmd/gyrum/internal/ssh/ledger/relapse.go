@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"slices"
 
 	"gyrum.ai/engine/drift"
@@ -19,6 +20,7 @@ type Relapse struct {
 // none, or if the journal cannot be read: that must not keep anybody from an undo.
 func (j Journal) RelapseOf(id string) (relapse *Relapse) {
 	var undone Run
+	var firstChange string
 	open := map[string]bool{} // what that run has changed, until the run before it is found
 	_, _ = j.find(func(r Run) bool {
 		if r.ID > id {
@@ -29,6 +31,7 @@ func (j Journal) RelapseOf(id string) (relapse *Relapse) {
 			undone = r
 			for _, c := range changes {
 				open[subjectOf(c.Item)] = true
+				firstChange = cmp.Or(firstChange, c.Resource.ID)
 			}
 		}
 		if len(open) == 0 {
@@ -51,6 +54,14 @@ func (j Journal) RelapseOf(id string) (relapse *Relapse) {
 		}
 		if r.ID == id {
 			return false
+		}
+
+		// The journal lacks the implied inputs of a failed unit, so any change may be its repair.
+		for _, s := range failed {
+			if s.hasStayedDown && !j.hasFailed(undone) {
+				relapse = cmp.Or(relapse, &Relapse{Service: s.name, Resource: firstChange})
+				return true
+			}
 		}
 
 		isSameService := func(s failedService) bool { return relapse != nil && s.name == relapse.Service }
@@ -84,6 +95,8 @@ type failedService struct {
 	name string
 	// start is the run's item for it. Without one, any change of the run may be the cause.
 	start *drift.Item
+	// hasStayedDown is set if it has failed in the run, and a later one has found it failing.
+	hasStayedDown bool
 }
 
 func (s failedService) mayRead(input drift.Item) bool {
@@ -109,12 +122,15 @@ func (r Run) failedServices(other Run) (failed []failedService) {
 
 		hasWorkedSince := found == "input-changes"
 		isKnown := isEarlier && hasFailed && !hasWorkedSince
-		switch {
-		case isKnown && len(it.BecauseOf) == 0: // it was due anyway, so its inputs are not recorded
-			failed = append(failed, failedService{name: it.Resource.ID})
-		case isKnown || isFailing(found):
-			failed = append(failed, failedService{name: it.Resource.ID, start: &it})
+		if !isKnown && !isFailing(found) {
+			continue
 		}
+
+		service := failedService{name: it.Resource.ID, start: &it, hasStayedDown: isKnown && isFailing(found)}
+		if isKnown && len(it.BecauseOf) == 0 { // it was due anyway, so its inputs are not recorded
+			service.start = nil
+		}
+		failed = append(failed, service)
 	}
 
 	if isEarlier && !hasOwnFailure {
