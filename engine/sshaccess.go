@@ -8,7 +8,8 @@ import (
 	"gyrum.ai/engine/host"
 )
 
-// guardSSH is like plan.Options.Guard. It refuses all changes of sshd and the firewall if together they close SSH's last port.
+// guardSSH is like plan.Options.Guard. It refuses all changes of sshd and the firewall if together
+// they close SSH's last port.
 func (e *Engine) guardSSH(ctx context.Context, actions map[string]drift.Verb) ([]string, string) {
 	a, _ := host.Attend(ctx, func(ctx context.Context) (host.SSHAccess, error) { return e.reader.JudgeSSH(ctx, actions), nil }) // the caller notices the end of ctx
 	return a.Resources, a.Lockout

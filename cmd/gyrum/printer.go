@@ -111,7 +111,8 @@ func (p *printer) ask(o *change.Outcome) (bool, error) {
 	if p.request.Kind == change.Apply && !isOffered && change.HasEditsToKeep(o.Plan.Items) {
 		confirm = p.confirmOrKeep
 	}
-	return confirm(p.ctx, question+text.Removing(text.Removals(o.Plan.Items))+text.Overwriting(text.Edits(o.Plan.Items)))
+	question += text.Removing(text.Removals(o.Plan.Items)) + text.Overwriting(text.Edits(o.Plan.Items))
+	return confirm(p.ctx, question)
 }
 
 func (p *printer) Executed(o *change.Outcome, it drift.Item) {

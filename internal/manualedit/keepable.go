@@ -56,7 +56,8 @@ func (d Difference) Obstacle() error {
 	return nil
 }
 
-// DiscoveredFields returns the fields of a type whose edits are kept as adopt would declare them, or nil for any other type.
+// DiscoveredFields returns the fields of a type whose edits are kept as adopt would declare them,
+// or nil for any other type.
 func DiscoveredFields(typ string) []string {
 	switch typ {
 	case "user":

@@ -27,19 +27,7 @@ func TestABackupFailsLastForAContainerWithoutDumps(t *testing.T) {
 			h.withDatabases()
 			h.put("docker.ps", "echo shop_web_1; echo shop_db_1; "+c.dockerPS)
 			h.put("docker.top", `echo '1 tini'; [ "$2" != shop_db_1 ] || echo '7 `+c.program+"'")
-			h.put("settings", h.read("settings")+"accept_no_dumps=("+c.accepted+")\n")
-			if c.dumped != "" {
-				h.link("etc/backup-dumps/"+c.dumped+"-backup.service", "dumps")
-			}
-
-			if c.want == "" {
-				h.succeeds("run")
-			} else {
-				h.refuses(c.want, "run")
-			}
-			if !strings.Contains(h.calls("restic backup"), " --tag=gyrum,") || !h.hasCalled("forget") {
-				t.Errorf("the backup has not done its usual work:\n%s", h.calls("restic"))
-			}
+			h.backsUpAndJudgesDumps(c.dumped, c.accepted, c.want)
 		})
 	}
 }
@@ -94,5 +82,23 @@ func TestARestoreDoesNotMixTheFilesOfADatabase(t *testing.T) {
 			}
 			h.succeeds(args...)
 		})
+	}
+}
+
+// backsUpAndJudgesDumps asserts that a backup does its work, and then fails with want unless that is "".
+func (h backupHost) backsUpAndJudgesDumps(dumped, accepted, want string) {
+	h.t.Helper()
+	h.put("settings", h.read("settings")+"accept_no_dumps=("+accepted+")\n")
+	if dumped != "" {
+		h.link("etc/backup-dumps/"+dumped+"-backup.service", "dumps")
+	}
+
+	if want == "" {
+		h.succeeds("run")
+	} else {
+		h.refuses(want, "run")
+	}
+	if !strings.Contains(h.calls("restic backup"), " --tag=gyrum,") || !h.hasCalled("forget") {
+		h.t.Errorf("the backup has not done its usual work:\n%s", h.calls("restic"))
 	}
 }

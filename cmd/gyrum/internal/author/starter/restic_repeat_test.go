@@ -262,19 +262,7 @@ func TestABackupFailsLastForAServerWithoutDumps(t *testing.T) {
 			h.put("clusters", c.clusters)
 			h.put("systemctl.list-units", "cat $DIR/units")
 			h.put("pg_lsclusters.--no-header", "cat $DIR/clusters")
-			h.put("settings", h.read("settings")+"accept_no_dumps=("+c.accepted+")\n")
-			if c.dumped != "" {
-				h.link("etc/backup-dumps/"+c.dumped+"-backup.service", "dumps")
-			}
-
-			if c.want == "" {
-				h.succeeds("run")
-			} else {
-				h.refuses(c.want, "run")
-			}
-			if !strings.Contains(h.calls("restic backup"), " --tag=gyrum,") || !h.hasCalled("forget") {
-				t.Errorf("the backup has not done its usual work:\n%s", h.calls("restic"))
-			}
+			h.backsUpAndJudgesDumps(c.dumped, c.accepted, c.want)
 		})
 	}
 }

@@ -117,7 +117,8 @@ func (r *Review) reviewHealth(f Failure, isUnconfirmed bool) Failure {
 		return r.settle(f)
 	}
 	now, err := r.Examine()
-	if err != nil || len(verdict.Remaining(r.openFindings(f), now)) > 0 { // a host that cannot be examined is not known to be well
+	isKnownToBeWell := err == nil && len(verdict.Remaining(r.openFindings(f), now)) == 0
+	if !isKnownToBeWell {
 		return f
 	}
 	if isProved || (!isUnconfirmed && f.hasNothingToProve(now)) {

@@ -188,7 +188,9 @@ func (st Status) remarks(s Style, now time.Time) []string {
 	if st.Outdated() {
 		lines = append(lines, "An undo or a cleanup has changed the host since that check. "+advice.Command("check", "--save")+" records what differs now.")
 	}
-	if used := strings.TrimSuffix(st.Check.Catalog.Revision, dirty); st.Commit != "" && used != "" && used != st.Commit {
+	used := strings.TrimSuffix(st.Check.Catalog.Revision, dirty)
+	isOtherCommit := st.Commit != "" && used != "" && used != st.Commit
+	if isOtherCommit {
 		lines = append(lines, fmt.Sprintf("The last check used commit %s, but your checkout has %s. %s shows what "+
 			"differs from that.", short(used), short(st.Commit), advice.Command("check", "--save")))
 	}
