@@ -7,7 +7,7 @@ values:
     "*":
       # postgresql or mariadb.
       server: ~
-      # The volume or the mounted directory with the server's files, as gyrum doctor --backups lists it.
+      # The volume or the mounted directory with only the server's files, as gyrum doctor --backups lists it.
       data: ~
 constraints:
   containers: {keys: {pattern: '[A-Za-z0-9][A-Za-z0-9_.-]*'}}

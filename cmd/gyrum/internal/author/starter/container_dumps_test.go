@@ -1,0 +1,57 @@
+//go:build linux
+
+package starter
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// withContainerDumps installs the script of the example role, and a Docker whose container has the
+// database shop. It mounts the directory volume.
+func (h backupHost) withContainerDumps() {
+	h.t.Helper()
+	script, err := os.ReadFile("../../../../../examples/host-roles/container_dumps/files/container-dump")
+	if err != nil {
+		h.t.Fatal(err)
+	}
+
+	h.put("container-dump", strings.NewReplacer("/etc/", "$DIR/etc/", "/var/", "$DIR/var/").Replace(string(script)))
+	h.put("etc/backup-dumps/container-db-backup.load", "")
+	h.put("docker.ps", "echo 1d")
+	h.put("docker.inspect", "echo $DIR/volume")
+	h.put("docker.exec", "case $* in *datname* | *schema_name*) echo shop ;; esac")
+}
+
+func TestAContainersDataHasOnlyWhatIsDumped(t *testing.T) {
+	for name, c := range map[string]struct{ server, data, files, want string }{
+		"the mount":             {"postgresql", "volume", "postmaster.pid base/1", ""},
+		"a level above":         {"postgresql", "volume", "18/docker/postmaster.pid 18/docker/base/1", ""},
+		"uploads beside it":     {"postgresql", "volume", "db/postmaster.pid uploads/a", "uploads/a, which is in no dump"},
+		"only its directory":    {"postgresql", "volume/db", "db/postmaster.pid uploads/a", ""},
+		"another mount":         {"postgresql", "volume", "uploads/a", "uploads/a, which is in no dump"},
+		"no mount":              {"postgresql", "volume2", "postmaster.pid", "does not mount"},
+		"MariaDB":               {"mariadb", "volume", "ibdata1 mysql/db.opt sys/db.opt shop/db.opt", ""},
+		"an invisible database": {"mariadb", "volume", "ibdata1 shop/db.opt wiki/db.opt", "its login sees only 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newBackupHost(t, "[]")
+			h.withContainerDumps()
+			for _, file := range strings.Fields(c.files) {
+				h.put("volume/"+file, "")
+			}
+			h.link("etc/backup-dumps/container-db-backup.data", c.data)
+
+			dump := exec.Command("bash", filepath.Join(h.dir, "container-dump"), c.server, "db", "dump")
+			dump.Dir = t.TempDir()
+			dump.Env = []string{"PATH=" + h.dir + ":" + os.Getenv("PATH")}
+			output, err := dump.CombinedOutput()
+			if (err == nil) != (c.want == "") || !strings.Contains(string(output), c.want) {
+				t.Errorf("want the failure %q: %v: %s", c.want, err, output)
+			}
+		})
+	}
+}
