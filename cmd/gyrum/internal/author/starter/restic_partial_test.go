@@ -30,7 +30,6 @@ func TestEachFailedSelectionHasItsOwnNotice(t *testing.T) {
 	h.hasSnapshot("", savedFile("a"), savedFile("b"))
 	h.succeeds("resume")
 
-	h.failsToRestore()
 	h.failsToRestore("-i", "a/", "--include=it's *")
 	h.failsToRestore("--exclude", "a")
 	h.advises("restic-backup restore 01d00000 --exclude a")
@@ -38,8 +37,9 @@ func TestEachFailedSelectionHasItsOwnNotice(t *testing.T) {
 	h.succeeds("restore", "--exclude", "a")
 	h.advises(`restic-backup restore 01d00000 --include a/ --include 'it'\''s *'`)
 	h.refuses("has yet to write the selected files", "run")
-	h.refuses("*'\nThe backup had to wait.", "run")
 
+	h.failsToRestore()
+	h.refuses("01d00000\nThe backup had to wait.", "run")
 	h.succeeds("restore", "-i", "it's *", "-i", "a")
 	h.advises("restic-backup restore 01d00000")
 
@@ -47,6 +47,21 @@ func TestEachFailedSelectionHasItsOwnNotice(t *testing.T) {
 	h.advises("restic-backup restore 01d00000 --target /")
 	h.succeeds("restore")
 	h.succeeds("run")
+}
+
+func TestAFailedSelectionDoesNotStopTheBackups(t *testing.T) {
+	h := newBackupHost(t, oldSnapshots)
+	h.hasSnapshot("", savedFile("a"))
+	h.failsToRestore("-i", "a")
+	h.refuses("that this machine did not make", "run")
+
+	h.succeeds("resume")
+	h.failsToRestore("-i", "a")
+	h.refuses("restic-backup resume", "run")
+	if !strings.Contains(h.calls("restic backup"), " --tag=gyrum-incomplete,") || h.hasCalled("forget") {
+		t.Errorf("want an incomplete snapshot, and none forgotten:\n%s", h.calls("restic"))
+	}
+	h.advises("restic-backup restore 01d00000 --include a")
 }
 
 func TestAnotherSnapshotDoesNotFinishASelection(t *testing.T) {

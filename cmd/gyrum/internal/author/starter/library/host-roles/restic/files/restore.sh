@@ -111,9 +111,11 @@ unfinished_file() {
 }
 
 # Usage: remains WHAT [ADVICE]
-# Stops the backups, and tells doctor what remains to be done.
+# Tells the backups and doctor what remains to be done.
 remains() {
-	printf '%s\n' "an unfinished restore has yet to $1; it neither backs up nor forgets until that has succeeded" \
+	local effect='neither backs up nor forgets'
+	$is_whole || effect='marks its snapshots as incomplete and forgets none'
+	printf '%s\n' "an unfinished restore has yet to $1; it $effect until that has succeeded" \
 		"${2-$(repeat_command)}" >"$unfinished.new"
 	sync "$unfinished.new"
 	mv "$unfinished.new" "$(unfinished_file)"
