@@ -25,11 +25,18 @@ func TestABackupFailsLastForAContainerWithoutDumps(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newBackupHost(t, "[]")
 			h.withDatabases()
+			h.put("docker.sock", "")
 			h.put("docker.ps", "echo shop_web_1; echo shop_db_1; "+c.dockerPS)
 			h.put("docker.top", `echo '1 tini'; [ "$2" != shop_db_1 ] || echo '7 `+c.program+"'")
 			h.backsUpAndJudgesDumps(c.dumped, c.accepted, c.want)
 		})
 	}
+}
+
+func TestABackupIgnoresADockerThatIsNotRoots(t *testing.T) {
+	h := newBackupHost(t, "[]")
+	h.put("docker.ps", "exit 1")
+	h.succeeds("run")
 }
 
 func TestARestoreDoesNotMixTheFilesOfADatabase(t *testing.T) {
