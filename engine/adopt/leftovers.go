@@ -158,7 +158,11 @@ func (m *Machine) isStillUsed(f *file) bool {
 			return true
 		}
 	}
-	return isAptSource(f.path)
+
+	// Their readers load whatever is in such directories.
+	dir := filepath.Dir(f.path)
+	isDropIn := isCronFile(f.path) || strings.HasSuffix(dir, ".d") && m.leftoverOf(dir) == nil
+	return isAptSource(f.path) || isDropIn && m.mayBeEdited(f)
 }
 
 // usedLeftovers returns the leftovers that a service uses. The others join a role only if one of

@@ -83,6 +83,26 @@ func TestLeftoversAreInARoleOnlyIfSomethingUsesThem(t *testing.T) {
 	}
 }
 
+func TestAnEditedJobOrDropInOfARemovedPackageIsAdopted(t *testing.T) {
+	want := map[string]string{
+		"/etc/cron.daily/web":  "taken",
+		"/etc/logrotate.d/web": "taken",
+		"/etc/web/conf.d/shop": "listed",
+	}
+	files := map[string]string{"/var/lib/dpkg/info/web.list": "/etc/web\n/etc/cron.daily/web\n/etc/logrotate.d/web\n"}
+	for path := range want {
+		files[path] = "edited\n"
+	}
+
+	s := withRemovedPackage(t, files, "app.service")
+	for path, expected := range want {
+		got := fate(s, path)
+		if got != expected {
+			t.Errorf("%s is %s, want %s", path, got, expected)
+		}
+	}
+}
+
 func TestTheAccountOfARemovedPackageIsAdoptedOnlyIfSomethingUsesIt(t *testing.T) {
 	const groups = "root:x:0:\ndeploy:x:1000:\nadm:x:4:deploy\nleft:x:150:"
 	for name, c := range map[string]struct {
