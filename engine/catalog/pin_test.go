@@ -102,6 +102,23 @@ func TestOutdatedPins(t *testing.T) {
 	}
 }
 
+func TestACommentAllowsThePinOfAMirror(t *testing.T) {
+	digest := strings.Repeat("a", 64)
+	dir := fixture.NewCatalog(t, map[string]string{
+		"pins.lock":    digest + " https://b.invalid/1\n",
+		"catalog.yaml": "strict: true\n",
+		"host-roles/r.yaml": "role: r\nversion: 1\nvalues: {url: 'https://b.invalid/1'}\nresources:\n" +
+			"# lint:allow outdated-pin\n- {type: download, path: /a, url: '${value:url}', sha256: " + digest + "}\n",
+		"hosts/t.yaml": "name: t\nroles: [r]\nvalues: {r: {url: 'https://mirror.invalid/1'}}\n",
+	})
+
+	warnings := planWarnings(fixture.Plan(t, dir))
+	found := fixture.Open(t, dir).ValidateWithPitfalls()
+	if warnings != "" || len(found) > 0 {
+		t.Errorf("the plan has the warnings %q, and the catalog %v", warnings, found)
+	}
+}
+
 func TestPinsAreUnknownIfTheirRecordCannotBeRead(t *testing.T) {
 	dir := fixture.One(t, "- {type: git, path: /srv/a, url: 'file:///a', ref: v1, commit: "+strings.Repeat("a",
 		40)+"}\n")

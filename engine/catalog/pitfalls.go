@@ -159,7 +159,7 @@ func (f Finding) about(id string) Finding {
 func (c *Catalog) rolePitfalls(ro *manifest.Role, rec *catalogRecord, h *host, roles map[string]*manifest.Role) (found []Finding) {
 	for _, p := range ro.Pitfalls {
 		switch {
-		case p.IsExcusedBy(roles), c.allowsUnitSecret(p, ro):
+		case p.IsExcusedBy(roles), c.allows(p, ro):
 		case p.Of == nil:
 			found = append(found, rec.finding(p))
 		case p.Pattern == nil || c.match(p.Pattern, h, roles) == matchesNothing:
@@ -174,9 +174,10 @@ func (c *Catalog) rolePitfalls(ro *manifest.Role, rec *catalogRecord, h *host, r
 	return found
 }
 
-// allowsUnitSecret reports whether a pitfall is a secret in a unit that a comment allows, as on an adopted host.
-func (c *Catalog) allowsUnitSecret(p manifest.Pitfall, ro *manifest.Role) bool {
-	return p.Rule == manifest.RuleUnitSecret && !c.holds(inert.Finding{Pitfall: p}, ro)
+// allows reports whether a comment allows a pitfall that can be intended.
+func (c *Catalog) allows(p manifest.Pitfall, ro *manifest.Role) bool {
+	canBeIntended := p.Rule == manifest.RuleUnitSecret || p.Rule == RulePin
+	return canBeIntended && p.Of != nil && !c.holds(inert.Finding{Pitfall: p}, ro)
 }
 
 // notePitfalls records the pitfalls of a host's resources, and returns those that are errors.
@@ -196,7 +197,7 @@ func (p *HostPlan) notePitfalls(rec *catalogRecord) (errs []Finding) {
 				}
 			}
 			switch f := rec.finding(pit); {
-			case pit.IsExcusedBy(p.roles), p.catalog.allowsUnitSecret(pit, p.roles[u.Name]):
+			case pit.IsExcusedBy(p.roles), p.catalog.allows(pit, p.roles[u.Name]):
 			case pit.Pattern != nil && p.excuses(rec, pit, &f):
 			case pit.Of == nil:
 				p.addNear(f, u.Name)

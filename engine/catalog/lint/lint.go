@@ -77,7 +77,8 @@ func Rules() []catalog.Rule {
 		catalog.Rule{ID: catalog.RulePin, Title: "a pin belongs to its url and ref",
 			Doc: "pins.lock records that this commit or digest was resolved from another url or ref, so hosts " +
 				"still get the old version. Run gyrum pin, and commit the result. To keep a checkout at its " +
-				"commit, remove its ref. " +
+				"commit, remove its ref. For a mirror that gyrum pin cannot reach, write the comment " +
+				"# lint:allow outdated-pin directly above the resource. " +
 				"validate, check and apply warn too, and refuse the role if catalog.yaml has strict: true."},
 		catalog.Rule{ID: catalog.RuleEarlier, Title: "types of earlier versions match their source and record",
 			Doc: "This finding of own-type changes no exit code until you run the type's script build again."},

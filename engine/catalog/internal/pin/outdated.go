@@ -31,8 +31,9 @@ func (l *Lock) Review(decoded *roles.Role, resources []Resource) {
 		if p == nil || p.Err != nil {
 			continue
 		}
-		found := roles.Pitfall{Rule: roles.RulePin, OfValue: true, Hint: "run gyrum pin",
-			At: drift.Position{File: res.At.File, Line: res.At.Line, Column: res.At.Column}}
+		found := roles.Pitfall{Rule: roles.RulePin, OfValue: true,
+			Hint: "run gyrum pin; for a mirror that it cannot reach, allow it with # lint:allow outdated-pin",
+			At:   drift.Position{File: res.At.File, Line: res.At.Line, Column: res.At.Column}}
 		p.formerSource = l.former.other(p)
 		switch {
 		case l.err != nil:
