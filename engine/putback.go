@@ -2,30 +2,88 @@ package engine
 
 import (
 	"context"
+	"maps"
+	"path"
 	"slices"
 
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/internal/subpath"
 )
 
-// StandingRemovals returns the ids of the removals of a failed apply, if they stand. Otherwise they
-// are to be put back: nobody knows who connects to a unit, so any service that still has its old
-// configuration may need them.
-func (e *Engine) StandingRemovals(_ context.Context, result *apply.Result) (ids []string) {
-	if result.After == nil || hasServiceDown(result.After) {
-		return nil
-	}
-	if slices.ContainsFunc(unfinishedItems(result), e.mayConfigureService) {
+// StandingRemovals returns the ids of those removals of a failed apply that have nothing to do with
+// its failure. The other removals are to be put back.
+func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (ids []string) {
+	if result.After == nil {
 		return nil
 	}
 
+	unfinished := unfinishedItems(result)
+	hasLostReplacement := slices.ContainsFunc(result.Executed.Items, func(it drift.Item) bool {
+		isSame := func(other drift.Item) bool { return other.Resource.ID == it.Resource.ID }
+		return e.wasToStart(it) && slices.ContainsFunc(unfinished, isSame)
+	})
+	if hasLostReplacement {
+		return nil
+	}
+
+	var standing []drift.Item
+	var returning []string // paths
+	backends := e.neededBackends(result, unfinished)
+	down := slices.Concat(servicesDown(result.After), slices.Collect(maps.Values(backends)))
 	for _, it := range executedOf(result.Executed.Items) {
-		if it.Pruned != "" {
+		if it.Pruned == "" {
+			continue
+		}
+
+		r := e.resourceOfItem(it)
+		isConcerned := func(other drift.Item) bool { return e.concerns(ctx, other, it) }
+		mayHaveNeeded := func(service string) bool { return r.PrunedLast || e.belongsTo(ctx, it, service) }
+		_, isBackend := backends[r.ID]
+		if isBackend || slices.ContainsFunc(unfinished, isConcerned) || slices.ContainsFunc(down, mayHaveNeeded) {
+			returning = append(returning, e.pathOfItem(it))
+		} else {
+			standing = append(standing, it)
+		}
+	}
+
+	// A directory returns with its files, and a file with its directory.
+	for _, it := range standing {
+		own := e.pathOfItem(it)
+		isNested := func(other string) bool { return subpath.Within(own, other) || subpath.Within(other, own) }
+		if !slices.ContainsFunc(returning, isNested) {
 			ids = append(ids, it.Resource.ID)
 		}
 	}
 	return ids
 }
+
+// neededBackends returns the names of the pruned units and projects, by id, to which a service
+// with its old configuration may still connect.
+func (e *Engine) neededBackends(result *apply.Result, unfinished []drift.Item) map[string]string {
+	names := map[string]string{}
+	for _, it := range executedOf(result.Executed.Items) {
+		r := e.resourceOfItem(it)
+		mayConnect := func(other drift.Item) bool { return e.mayConfigureClient(other, r.Role) }
+		if it.Pruned != "" && isService(&r) && slices.ContainsFunc(unfinished, mayConnect) {
+			_, names[r.ID] = r.Owned()
+		}
+	}
+	return names
+}
+
+// mayConfigureClient reports whether an item is about a service, a command that reacts to a change,
+// or a path of a role.
+func (e *Engine) mayConfigureClient(it drift.Item, role string) bool {
+	r := e.resourceOfItem(it)
+	kind, _ := r.Owned()
+	return isService(&r) || len(inputsOf(&r, "run_on")) > 0 || kind.IsPath() && r.Role == role
+}
+
+func isService(r *drift.Resource) bool { return r.Traits().OwnsA(drift.Unit) || livestate.IsProject(r) }
 
 // unfinishedItems returns the resources that an apply has not brought in sync. A removal counts
 // only if its own action has failed.
@@ -46,28 +104,55 @@ func unfinishedItems(result *apply.Result) (items []drift.Item) {
 	return items
 }
 
-// hasServiceDown reports whether a service has gone down during an apply.
-func hasServiceDown(after *drift.Report) bool {
+// servicesDown returns the services that have gone down during an apply.
+func servicesDown(after *drift.Report) (services []string) {
 	if after.Verdict == nil {
-		return false
+		return nil
 	}
 
 	for _, finding := range after.Verdict.Findings {
 		if finding.ServiceDown() != "" {
-			return true
+			services = append(services, finding.ServiceDown())
 		}
 	}
-	return len(after.Verdict.Outages) > 0
+	return append(services, after.Verdict.Outages...)
 }
 
-// mayConfigureService reports whether an item is about anything but a package, an account, or a
-// command that reacts to no change.
-func (e *Engine) mayConfigureService(it drift.Item) bool {
+// wasToStart reports whether an item is about a unit or a project that is to run, and did not.
+func (e *Engine) wasToStart(it drift.Item) bool {
 	r := e.resourceOfItem(it)
-	if r.Traits().Reads("run_on") {
-		return len(inputsOf(&r, "run_on")) > 0
+	was := canonical.Members(it.Observed)
+	if livestate.IsProject(&r) {
+		return r.Text("state") == "up" && was.Text("state") != "up"
 	}
+	return r.Traits().OwnsA(drift.Unit) && r.Text("state") == "started" && string(was.Get("active")) != "true"
+}
 
-	kind, _ := r.Owned()
-	return !slices.Contains([]drift.ThingKind{drift.Package, drift.User, drift.AccountGroup}, kind)
+// concerns reports whether an item is at or below the path of a removal, or is about a service that
+// reads that path.
+func (e *Engine) concerns(ctx context.Context, it, removal drift.Item) bool {
+	r := e.resourceOfItem(it)
+	kind, name := r.Owned()
+	removed := e.pathOfItem(removal)
+	switch {
+	case it.Resource.ID == removal.Resource.ID || slices.Contains(it.BecauseOf, removal.Resource.ID):
+		return true
+	case kind == drift.Unit:
+		return e.isInput(removal.Resource.ID, it.Resource.ID) || e.belongsTo(ctx, removal, name)
+	case livestate.IsProject(&r):
+		return subpath.Below(removed, r.Text("path"))
+	case !kind.IsPath() || removed == "":
+		return false
+	}
+	return subpath.Within(name, removed) || host.AreTestedTogether(ctx, e.reader, name, removed)
+}
+
+// pathOfItem returns the path that the resource of an item owns, or "".
+func (e *Engine) pathOfItem(it drift.Item) string {
+	r := e.resourceOfItem(it)
+	kind, name := r.Owned()
+	if !kind.IsPath() {
+		return ""
+	}
+	return path.Clean(name)
 }

@@ -98,14 +98,16 @@ func unfinished(r result) (ids []string) {
 func (s *sequence) mustReturn(subject string, before hostFacts, r result) bool {
 	for _, id := range unfinished(r) {
 		kind, _, _ := strings.Cut(id, ":")
-		if kind != "command" && kind != "user" {
+		if strings.HasSuffix(subject, ".service") && slices.Contains([]string{"file", "systemd_unit"}, kind) {
 			return true
 		}
 	}
 
 	switch {
-	case path.Dir(subject) == changetest.Sites || strings.HasPrefix(subject, "/srv/path-"):
-		return false
+	case path.Dir(subject) == changetest.Sites:
+		return strings.Contains(strings.Join(unfinished(r), " "), "nginx")
+	case strings.HasPrefix(subject, "/srv/path-"):
+		return strings.Contains(strings.Join(unfinished(r), " "), strings.TrimSuffix(subject, "/page"))
 	case strings.HasSuffix(subject, ".service"):
 		return slices.ContainsFunc(s.entries, func(e entry) bool {
 			unit := e.name + ".service"

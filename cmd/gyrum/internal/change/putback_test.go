@@ -1,6 +1,8 @@
 package change_test
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"gyrum.ai/cmd/gyrum/internal/change/changetest"
@@ -15,20 +17,22 @@ func startedUnit(name string) string {
 	return "- {type: systemd_unit, name: '" + name + "', state: started}\n"
 }
 
-func TestARemovalReturnsUnlessTheRestHasConverged(t *testing.T) {
+const blockedFile = "- {type: file, path: /srv/client, content: a, owner: nobody}\n"
+
+func TestARemovalReturnsIfAServiceMayNeedIt(t *testing.T) {
 	const reload = `- {type: command, id: "command:reload", run: fail, run_on: ["file:/srv/client"]}` + "\n"
 	client := changetest.File("/srv/client", "another backend")
 	for name, c := range map[string]struct {
-		rest    string
-		returns bool
+		rest       string
+		unit, site bool
 	}{
-		"a refused site":           {siteWithTypo, true},
-		"a blocked file":           {"- {type: file, path: /srv/client, content: a, owner: nobody}\n", true},
-		"a file that is held back": {failingCommand + client, true},
-		"a failed reload":          {client + reload, true},
-		"a unit that exits":        {lines(entry{kind: "unit", name: "other", hasTypo: true}), true},
-		"a failed last command":    {client + failingCommand, false},
-		"a blocked account":        {"- {type: user, name: cy, group: missing}\n", false},
+		"a refused site":           {siteWithTypo, true, true},
+		"a blocked file":           {blockedFile, true, false},
+		"a file that is held back": {failingCommand + client, true, false},
+		"a failed reload":          {client + reload, true, false},
+		"a unit that exits":        {lines(entry{kind: "unit", name: "other", hasTypo: true}), true, true},
+		"a failed last command":    {client + failingCommand, false, false},
+		"a blocked account":        {"- {type: user, name: cy, group: missing}\n", false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onServer(t, annsRule, func(b *bench) {
@@ -36,14 +40,34 @@ func TestARemovalReturnsUnlessTheRestHasConverged(t *testing.T) {
 
 				b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "new"}), c.rest)
 				r := b.do(apply()).want(drift.ExitError)
-				b.wantFacts(c.returns, "api.service", changetest.Sites+"/old.conf")
+				b.wantFacts(c.unit, "api.service")
+				b.wantFacts(c.site, changetest.Sites+"/old.conf")
 				b.wantFacts(true, "new.service", "/srv/old/index.html")
-				if c.returns {
+				if c.unit {
 					r.want(drift.ExitError, "systemd_unit:api.service", "beside what is back: systemd_unit:new.service")
 				}
 			})
 		})
 	}
+}
+
+func TestAFileOfAnotherRoleBringsNoUnitBack(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		b.converge(prunes, lines(entry{kind: "unit", name: "mailer"}))
+
+		b.declareWith(prunes, kept)
+		for name, text := range map[string]string{
+			"host-roles/tools.yaml":     "role: tools\nversion: 1\nresources:\n" + blockedFile,
+			"hosts/" + b.Name + ".yaml": "name: " + b.Name + "\nroles: [site, tools]\n",
+		} {
+			err := os.WriteFile(filepath.Join(b.catalog, name), []byte(text), 0o644)
+			if err != nil {
+				b.t.Fatal(err)
+			}
+		}
+		b.do(apply()).want(drift.ExitError)
+		b.wantFacts(false, "mailer.service")
+	})
 }
 
 func TestARenamedWorkerRunsOnce(t *testing.T) {
