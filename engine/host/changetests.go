@@ -3,7 +3,6 @@ package host
 import (
 	"context"
 	"path"
-	"slices"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
@@ -30,8 +29,7 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 		}
 	}
 
-	withAccess := slices.Concat(paths, w.previewOfAccess(changes, w.isValidatedAccess))
-	refusals, notes, err := w.readers.Validate(ctx, withAccess)
+	refusals, notes, err := w.readers.Validate(ctx, paths)
 	w.addNotes(changes, notes)
 	if err == nil && len(refusals) == 0 {
 		refusals = w.prepareProjects(ctx, paths)
@@ -54,8 +52,7 @@ func (w *Writer) testReaders(ctx context.Context, changes []*change, paths []rea
 		}
 	}
 	tests := w.r.readers.TestsOf(ctx, touchedBy(changes))
-	isRead := func(c *change) bool { return readers.AnyReads(tests, c.Target) }
-	paths = append(paths, w.previewOfAccess(changes, isRead)...)
+	paths = append(paths, w.previewOfAccess(changes, tests)...)
 	broken, notes, err := w.readers.Test(ctx, tests, paths)
 	if err == nil && len(broken) == 0 {
 		err = w.readers.NoteOpen(ctx, tests, paths)
@@ -165,16 +162,12 @@ type accessChange struct {
 	isDirectory bool
 }
 
-// isValidatedAccess reports whether a change gives a file with a validator another mode or owner.
-func (w *Writer) isValidatedAccess(c *change) bool {
-	return c.file.access != nil && !c.file.access.isDirectory && w.r.readers.HasDeclaredValidator(c.Target)
-}
-
-// previewOfAccess returns the new states of the paths whose mode or ownership some of the changes set.
-func (w *Writer) previewOfAccess(changes []*change, isWanted func(*change) bool) []readers.PathChange {
+// previewOfAccess returns the new states of the paths that some services read and whose mode or
+// ownership changes.
+func (w *Writer) previewOfAccess(changes []*change, tests []*readers.Test) []readers.PathChange {
 	var paths []readers.PathChange
 	for _, c := range changes {
-		if c.err != nil || c.file.access == nil || !isWanted(c) {
+		if c.err != nil || c.file.access == nil || !readers.AnyReads(tests, c.Target) {
 			continue
 		}
 		if becomes, ok := w.withNewAccess(c, changes); ok {

@@ -74,14 +74,9 @@ func (w *Writer) prepareInPlace(ctx context.Context, changes []*change) ([]inPla
 
 // holdOldFiles keeps the regular files that will be replaced or removed.
 func (v *inPlace) holdOldFiles() {
-	changesAccess := map[string]bool{} // that would change the held file too
-	for _, c := range v.done {
-		changesAccess[c.Target] = changesAccess[c.Target] || c.file.access != nil
-	}
-
 	v.held = map[int]*heldFile{}
 	for i, c := range v.done {
-		if v.restores[i] == nil || c.Was.Kind != fsys.KindFile || changesAccess[c.Target] {
+		if v.restores[i] == nil || c.Was.Kind != fsys.KindFile {
 			continue
 		}
 		held := v.w.hold(c.Target)
@@ -123,8 +118,7 @@ func (w *Writer) restorableByRole(changes []*change) [][]*change {
 	for _, c := range changes {
 		role := w.roleOf(c)
 		hasNewContent := c.file.content && !c.file.inTree
-		isOfFile := hasNewContent || w.isValidatedAccess(c)
-		if c.err != nil || role == "" || !isOfFile {
+		if c.err != nil || role == "" || !hasNewContent {
 			continue
 		}
 
