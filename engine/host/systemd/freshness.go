@@ -39,7 +39,8 @@ type Input struct {
 	MTime, CTime int64
 	// Change is the last change that an apply made to the input.
 	Change host.InputChange
-	// Once is set if the host may rewrite the file. Only Change then counts, unless it is a unit file.
+	// Once is set if the host may rewrite the file. Only Change then makes a restart due, unless it
+	// is a unit file.
 	Once bool
 }
 
@@ -157,7 +158,8 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 }
 
 func checkInput(p Process, in Input, record *Record) string {
-	if in.Once && !in.UnitFile {
+	countsOnlyApplies := in.Once && !in.UnitFile && !in.Reload
+	if countsOnlyApplies {
 		in = in.asLastApplied(record)
 	}
 

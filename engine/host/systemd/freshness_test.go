@@ -18,6 +18,10 @@ func TestFreshness(t *testing.T) {
 		return Input{Name: "/etc/systemd/system/a.service", UnitFile: true, Digest: "u1", MTime: mtime, CTime: ctime}
 	}
 	again := func(in Input) Input { in.Reload = true; return in }
+	once := func(in Input) Input {
+		in.Once = true
+		return in
+	}
 	digest := func(in Input, d string) Input { in.Digest = d; return in }
 	running := Process{Running: true, Invocation: "now", Start: start, Loads: []int64{booted, lastLoad}}
 	with := func(change func(p *Process)) Process { p := running; change(&p); return p }
@@ -55,6 +59,8 @@ func TestFreshness(t *testing.T) {
 
 		{"it can read it again: newer", running, []Input{again(conf(450, 450))}, nil, "outdated /etc/a.conf"},
 		{"it can read it again: an old mtime set on new content", running, []Input{again(conf(50, 450))}, nil, "outdated /etc/a.conf"},
+		{"the host renews it", running, []Input{once(again(conf(450, 450)))}, nil, "outdated /etc/a.conf"},
+		{"the host rewrites it, and a reload does not help", running, []Input{once(conf(450, 450))}, nil, "fresh"},
 		{"it can read it again: older", running, []Input{again(conf(350, 350))}, nil, "fresh"},
 		{"it was reloaded since", with(func(p *Process) { p.Reloaded = 460 }), []Input{again(conf(450, 450))}, nil, "fresh"},
 		{"it was reloaded by hand since the record", with(func(p *Process) { p.Reloaded = 460 }), []Input{again(digest(conf(450, 450), "d2"))}, record("now", "/etc/a.conf", "d1"), "fresh"},

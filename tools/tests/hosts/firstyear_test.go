@@ -155,7 +155,7 @@ func (y *firstYear) isWell() {
 
 func (y *firstYear) certbotRenews() {
 	y.renew(90)
-	y.hears(deployHook + "; systemctl reload nginx; touch " + copiedFiles)
+	y.hears(deployHook + "; systemctl reload nginx")
 	y.holds(y.serves("8443", "/etc/nginx/copy"))
 
 	y.issue("/etc/undeclared", "", -1)
