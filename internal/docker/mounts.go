@@ -19,18 +19,18 @@ import (
 // restarts. resolve returns a path of the host without symlinks.
 //
 // It compares mount tables, because a check may not look into the files of another process.
-func (r Reader) ReplacedMounts(c Container, resolve func(string) string) (replaced []Mount, err error) {
+func (r Reader) ReplacedMounts(c Container, resolve func(string) string) (deleted, renamed []Mount, err error) {
 	ofContainer, err := r.mountTable(c.PID)
 	if err != nil || len(ofContainer) == 0 {
-		return nil, err
+		return nil, nil, err
 	}
 	daemon, err := r.daemonPID()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	ofDaemon, err := r.mountTable(daemon)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	for _, m := range c.Mounts {
@@ -42,11 +42,13 @@ func (r Reader) ReplacedMounts(c Container, resolve func(string) string) (replac
 		// Paths in different file systems say nothing: the container may have mounted its own.
 		source, _ := originOf(ofDaemon, resolve(m.Source))
 		isElsewhere := mounted.Number == source.Number && mounted.Root != source.Root
-		if isElsewhere || strings.HasSuffix(mounted.Root, "//deleted") {
-			replaced = append(replaced, m)
+		if strings.HasSuffix(mounted.Root, "//deleted") {
+			deleted = append(deleted, m)
+		} else if isElsewhere {
+			renamed = append(renamed, m)
 		}
 	}
-	return replaced, nil
+	return deleted, renamed, nil
 }
 
 // mountTable returns the mounts that a process sees, or none if it does not run.

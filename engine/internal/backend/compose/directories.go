@@ -80,12 +80,42 @@ func (p *project) directoryVersion(dir string) (Version, error) {
 // recreatedDirectories returns the mounted directories that were replaced by others since a
 // container was started. It still has the old ones.
 func (p *project) recreatedDirectories(c docker.Container) (dirs []string, err error) {
-	replaced, err := p.host.Docker().ReplacedMounts(c, p.resolved)
-	for _, m := range replaced {
+	deleted, renamed, err := p.host.Docker().ReplacedMounts(c, p.resolved)
+	for _, m := range slices.Concat(deleted, slices.DeleteFunc(renamed, p.isEmptied)) {
 		s, _, unreadable := p.host.Tree().Follow(m.Source)
 		if unreadable == nil && s.Kind == fsys.KindDirectory {
 			dirs = append(dirs, path.Clean(m.Source))
 		}
 	}
 	return dirs, err
+}
+
+// isEmptied reports whether a container may write to a renamed directory, and nothing is known to
+// have taken its place. A restart would then start a database without its data.
+func (p *project) isEmptied(m docker.Mount) bool {
+	source := p.resolved(m.Source)
+	names, _, _ := p.host.Tree().NamesUnchecked(source, 1) // it has none if it is missing
+	return m.Writable && len(names) == 0 && !isFile(p.host, source)
+}
+
+// emptiedWarnings returns a sentence for each such directory of a running container.
+func (p *project) emptiedWarnings() (warnings []string, err error) {
+	for _, c := range p.judged() {
+		if c.Status != docker.Up {
+			continue
+		}
+
+		_, renamed, err := p.host.Docker().ReplacedMounts(c, p.resolved)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, m := range renamed {
+			if p.isEmptied(m) {
+				warnings = append(warnings, c.Name+" uses a directory that was moved away from "+m.Source+
+					", and will lack its data after a restart; move it back, or correct the Compose file")
+			}
+		}
+	}
+	return warnings, nil
 }

@@ -47,7 +47,8 @@ type Reply struct {
 	Mounted []string `json:"mounted,omitempty"`
 	// Directories are the other paths that running containers mount. A change in them restarts nothing.
 	Directories []string `json:"directories,omitempty"`
-	// Warnings describe the volumes and networks that Compose has kept although they were redefined.
+	// Warnings describe the volumes and networks that Compose has kept although they were redefined,
+	// and the mounted data that was moved away.
 	Warnings []string `json:"warnings,omitempty"`
 	// After has other paths and ids whose changes come first.
 	After []string `json:"after,omitempty"`
@@ -103,6 +104,11 @@ func State(ctx context.Context, h Host, res *drift.Resource) (Reply, error) {
 	if err != nil {
 		return Reply{}, err
 	}
+	emptied, err := p.emptiedWarnings()
+	if err != nil {
+		return Reply{}, err
+	}
+	reply.Warnings = append(reply.Warnings, emptied...)
 	p.describeContainers(&reply)
 	if reply.Missing+reply.Stopped+reply.Looping+reply.Unhealthy != "" {
 		return reply, nil

@@ -100,6 +100,32 @@ func TestATagOfAnotherProjectIsBorrowed(t *testing.T) {
 	}
 }
 
+// hasMountTables sets the daemon's table, and the origin of what the web container has at /my site.
+func (s *shop) hasMountTables(ofDaemon, mounted string) {
+	ofContainer := "3 1 " + mounted + ` /my\040site rw - ext4 /dev/sda1 rw` + "\n"
+	for pid, table := range map[int]string{os.Getpid(): ofDaemon, s.web.PID: ofContainer} {
+		dir := filepath.Join(s.daemon.Reader.Root, "proc", strconv.Itoa(pid))
+		err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/mountinfo", []byte(table), 0o644))
+		if err != nil {
+			s.t.Fatal(err)
+		}
+	}
+}
+
+func TestDataThatWasMovedAwayRestartsNothing(t *testing.T) {
+	s := newShop(t)
+	s.FS.AddDir("/opt/shop/data", 0o755, 0, 0)
+	s.web.PID = os.Getpid() + 1
+	s.web.Mounts = []docker.Mount{{Kind: "bind", Source: "/opt/shop/data", Destination: "/my site", Writable: true}}
+	s.accept()
+	s.hasMountTables("1 0 8:1 / / rw - ext4 /dev/sda1 rw\n", "8:1 /srv/data")
+
+	state := s.state()
+	if len(state.Restart) > 0 || !strings.Contains(strings.Join(state.Warnings, ""), "moved away from /opt/shop/data") {
+		t.Errorf("it restarts %q, and warns: %q", state.Restart, state.Warnings)
+	}
+}
+
 func TestAReplacedDirectoryIsStale(t *testing.T) {
 	const root = "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n"
 	const subvolume = root + "2 1 0:9 /@apps /opt rw - btrfs /dev/sdb1 rw\n"
@@ -116,17 +142,10 @@ func TestAReplacedDirectoryIsStale(t *testing.T) {
 		s := newShop(t)
 		s.edit("site/index.html", "one")
 		s.web.PID = os.Getpid() + 1
-		s.web.Mounts = []docker.Mount{{Kind: "bind", Source: "/opt/shop/site", Destination: "/my site"}}
+		s.web.Mounts = []docker.Mount{{Kind: "bind", Source: "/opt/shop/site", Destination: "/my site", Writable: true}}
 		s.accept()
 
-		ofContainer := "3 1 " + c.mounted + ` /my\040site rw - ext4 /dev/sda1 rw` + "\n"
-		for pid, table := range map[int]string{os.Getpid(): c.ofDaemon, s.web.PID: ofContainer} {
-			dir := filepath.Join(s.daemon.Reader.Root, "proc", strconv.Itoa(pid))
-			err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/mountinfo", []byte(table), 0o644))
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
+		s.hasMountTables(c.ofDaemon, c.mounted)
 		if got := strings.Join(s.state().Restart, " "); got != c.want {
 			t.Errorf("%s: it restarts %q", name, got)
 		}
