@@ -111,7 +111,7 @@ Start in an empty directory, with a host that you can log in to as root or with 
 To manage this machine instead, use gyrum init, gyrum check and sudo gyrum apply.
 
 "gyrum explain" describes resource types, fields, rules and reason codes. The manual is in
-/usr/share/doc/gyrum/docs (under PREFIX after make install) and in docs/ of the source tree.
+/usr/share/doc/gyrum/docs (under PREFIX after make install), and in docs/ of an archive or a clone.
 
 Exit codes: 0 in sync or converged, 1 error, 2 drift found or not converged,
 3 plan refused or not confirmed, 4 another apply is running, 64 usage error.`,
