@@ -240,8 +240,8 @@ func (y *firstYear) catalogExpires(issued certtest.Key) {
 	y.Shell("mkdir /root/backup; mv " + copiedFiles + " /root/backup")
 	y.operator(0, inYearCatalog+"gyrum ssh apply --auto-confirm", "this certificate expired on")
 	y.Shell("cp -p /root/backup/* /etc/nginx/copy")
+	y.operator(1, inYearCatalog+"gyrum ssh doctor", "systemctl reload")
 	y.operator(0, inYearCatalog+"gyrum ssh apply --auto-confirm")
-	y.follow(y.operator(1, inYearCatalog+"gyrum ssh doctor"),
-		advice{command: "systemctl reload", repairs: []probe{y.serves("8443", "/etc/nginx/copy")}})
+	y.holds(y.serves("8443", "/etc/nginx/copy"))
 	y.isWell()
 }
