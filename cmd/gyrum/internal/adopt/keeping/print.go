@@ -58,6 +58,7 @@ func (r *Run) printPatch(outcome *result, scope *ruleScope) {
 		r.printEffects(refusal.Effects)
 		if refusal.Role != "" {
 			fmt.Fprintf(r.Out, "  to accept that, run the command again with --role %s\n", refusal.Role)
+			fmt.Fprintln(r.Out, "  to keep it only here, make it a value; until then, apply with --keep-edits")
 		}
 	}
 	if len(outcome.Refused) > 0 {
