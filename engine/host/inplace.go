@@ -5,13 +5,11 @@ import (
 	"context"
 	"path"
 	"slices"
-	"strings"
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/internal/outcome"
-	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/subpath"
 )
 
@@ -203,7 +201,7 @@ func (w *Writer) onHost(ctx context.Context, _ []PathChange, commands []CommandS
 
 	var outcomes []CommandOutcome
 	for _, spec := range commands {
-		spec.AsUnitUser = w.r.tree.Self == 0 && isTestOfUnitUser(spec)
+		spec.AsUnitUser = w.r.tree.Self == 0 && readers.IsTestOfUnitUser(spec.Argv, spec.Unit)
 		outcome, err := run(ctx, spec)
 		if err != nil {
 			return nil, err
@@ -211,13 +209,4 @@ func (w *Writer) onHost(ctx context.Context, _ []PathChange, commands []CommandS
 		outcomes = append(outcomes, outcome)
 	}
 	return outcomes, nil
-}
-
-// isTestOfUnitUser reports whether a validator starts with the built-in test of a service that runs
-// as its own user. As root, it would leave log files that the service cannot open.
-func isTestOfUnitUser(spec CommandSpec) bool {
-	line := strings.TrimPrefix(strings.Join(spec.Argv, " "), "/bin/sh -c ")
-	return slices.ContainsFunc(services.All(), func(s services.Service) bool {
-		return s.AsUnitUser && s.Test != "" && s.RunsIn(spec.Unit) && strings.HasPrefix(line, s.Test)
-	})
 }

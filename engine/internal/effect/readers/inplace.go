@@ -3,9 +3,11 @@ package readers
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/internal/services"
 )
 
 // InPlace runs the declared validators of some paths on the host itself, which allows no copy.
@@ -64,4 +66,13 @@ func (v *InPlace) Validate(ctx context.Context) (refusals []Refusal, notes []Not
 	}
 	v.apply.noteValidators(v.validators, refusals, notes)
 	return refusals, notes, nil
+}
+
+// IsTestOfUnitUser reports whether a validator starts with the built-in test of a service that runs
+// as its own user. As root, it would leave log files that the service cannot open.
+func IsTestOfUnitUser(argv []string, unit string) bool {
+	line := strings.TrimPrefix(strings.Join(argv, " "), "/bin/sh -c ")
+	return slices.ContainsFunc(services.All(), func(s services.Service) bool {
+		return s.AsUnitUser && s.Test != "" && s.RunsIn(unit) && strings.HasPrefix(line, s.Test)
+	})
 }
