@@ -66,8 +66,8 @@ func (t *thing) lostKeys(stateDir string) string {
 	return keysOnlyIn(old, present)
 }
 
-// nameAddedKeys adds to each file in Result.Later the SSH keys that it loses. The plan does not show
-// the lines of such a file, which is private.
+// nameAddedKeys adds to each file in Result.Later the SSH keys that it loses. The plan does not
+// show the lines of such a file, which is private.
 func (result *Result) nameAddedKeys(stateDir string, keyFiles map[string]bool) {
 	for _, t := range result.reverted {
 		at := slices.Index(result.Later, t.Name)

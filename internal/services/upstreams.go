@@ -9,9 +9,9 @@ import (
 // NoHost is the only hostname that does not resolve in the copy of a host, where the tests run.
 const NoHost = "no-host.invalid"
 
-// HideUpstreams returns shell commands after which the names of a service's present upstreams do not
-// resolve, or "". nginx takes the name of a deleted upstream for a hostname, so its test would pass
-// in the copy. The resolver applies these aliases only to names without a dot.
+// HideUpstreams returns shell commands after which the names of a service's present upstreams do
+// not resolve, or "". nginx takes the name of a deleted upstream for a hostname, so its test would
+// pass in the copy. The resolver applies these aliases only to names without a dot.
 func (s Service) HideUpstreams(files Files) string {
 	if s.Name != "nginx" {
 		return ""

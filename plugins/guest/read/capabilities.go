@@ -501,7 +501,7 @@ func (c Compose) Mounted() []string { return c.Value.Get("mounted").Texts() }
 // Directories are the other paths that running containers mount. A change in them restarts nothing.
 func (c Compose) Directories() []string { return c.Value.Get("directories").Texts() }
 
-// Warnings describe the volumes and networks that Compose has kept although they were redefined.
+// Warnings describe redefined volumes and networks that Compose has kept, and moved data.
 func (c Compose) Warnings() []string { return c.Value.Get("warnings").Texts() }
 
 // After has other paths and ids whose changes come first.

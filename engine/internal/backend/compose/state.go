@@ -47,8 +47,7 @@ type Reply struct {
 	Mounted []string `json:"mounted,omitempty"`
 	// Directories are the other paths that running containers mount. A change in them restarts nothing.
 	Directories []string `json:"directories,omitempty"`
-	// Warnings describe the volumes and networks that Compose has kept although they were redefined,
-	// and the mounted data that was moved away.
+	// Warnings describe redefined volumes and networks that Compose has kept, and moved data.
 	Warnings []string `json:"warnings,omitempty"`
 	// After has other paths and ids whose changes come first.
 	After []string `json:"after,omitempty"`

@@ -29,7 +29,7 @@ type Test struct {
 	tested map[string]bool
 	// final is set if a change cannot be taken back, so that the test cannot wait for a later action.
 	final bool
-	// prelude has the shell commands that precede the test. They depend on the files before the change.
+	// prelude has the shell commands that precede the test. They depend on the old files.
 	prelude string
 	// fstabBefore is the content of /etc/fstab before the change, if that is the file.
 	fstabBefore string

@@ -30,7 +30,7 @@ func TestAContainersDataHasOnlyWhatIsDumped(t *testing.T) {
 	for name, c := range map[string]struct{ server, data, files, want string }{
 		"the mount":             {"postgresql", "volume", "postmaster.pid base/1", ""},
 		"a level above":         {"postgresql", "volume", "18/docker/postmaster.pid 18/docker/base/1", ""},
-		"uploads beside it":     {"postgresql", "volume", "db/postmaster.pid uploads/a", "uploads/a, which is in no dump"},
+		"uploads beside it":     {"postgresql", "volume", "db/postmaster.pid uploads/a", "own directory, /"},
 		"only its directory":    {"postgresql", "volume/db", "db/postmaster.pid uploads/a", ""},
 		"another mount":         {"postgresql", "volume", "uploads/a", "uploads/a, which is in no dump"},
 		"no mount":              {"postgresql", "volume2", "postmaster.pid", "does not mount"},

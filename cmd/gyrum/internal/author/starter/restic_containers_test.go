@@ -92,7 +92,7 @@ func TestARestoreDoesNotMixTheFilesOfADatabase(t *testing.T) {
 	}
 }
 
-// backsUpAndJudgesDumps asserts that a backup does its work, and then fails with want unless that is "".
+// backsUpAndJudgesDumps asserts that a backup does its work, and then fails with want, if any.
 func (h backupHost) backsUpAndJudgesDumps(dumped, accepted, want string) {
 	h.t.Helper()
 	h.put("settings", h.read("settings")+"accept_no_dumps=("+accepted+")\n")
