@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -51,7 +52,7 @@ func (o outside) applies(code int, resources string, parts ...string) string {
 func withoutLeftovers(out string) string {
 	const prefix = " gyrum: "
 	messages := strings.Split(out, prefix)
-	isLeftover := func(message string) bool { return strings.Contains(message, "no longer in the catalog") }
+	isLeftover := regexp.MustCompile(`no longer in the catalog|is not in the catalog, but still works`).MatchString
 	return messages[0] + prefix + strings.Join(slices.DeleteFunc(messages[1:], isLeftover), prefix)
 }
 
