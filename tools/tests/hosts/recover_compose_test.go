@@ -163,6 +163,24 @@ func TestRecoverAComposeProject(t *testing.T) {
 	server.Shell("cd /opt/shop; cp -a html new; echo two >new/later; mv html html.old; mv new html")
 	laptop.inCatalog(0, "ssh apply --auto-confirm web-1", "restarted app")
 	server.answers(fromShop+"html/later", "two")
+
+	server.keepsADatabaseThatDoesNotLoad()
+}
+
+// keepsADatabaseThatDoesNotLoad loads a dump twice whose row violates a constraint. The advice must
+// name the copy that has the row.
+func (m *managed) keepsADatabaseThatDoesNotLoad() {
+	m.t.Helper()
+	const container = "$(docker ps -f name=db --format {{.Names}})"
+	const psql = "docker exec " + container + " psql -U shop -Atq "
+	m.Shell(psql + `-c 'CREATE DATABASE odd' -c '\c odd' -c "CREATE TABLE t (a text CHECK (current_schema IS NOT NULL))" \
+		-c "INSERT INTO t VALUES ('kept')"
+		docker exec ` + container + " pg_dump -U shop -Fc odd >/root/1.odd.dump")
+
+	const load = "/usr/local/sbin/container-dump postgresql " + container + " load /root/1.odd.dump 2>&1"
+	m.Shell("! " + load)
+	named := regexp.MustCompile(`before_restore_\w+`).FindString(m.Shell("! " + load))
+	m.prints(psql+"-c 'TABLE t' "+named, "kept")
 }
 
 func (m *managed) registryWithDatabases(t *testing.T) *realhost.Registry {
