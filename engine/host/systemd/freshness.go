@@ -49,6 +49,9 @@ func (in Input) has(digest string) bool {
 	return digest == in.Digest || digest != "" && digest == in.Other
 }
 
+// restartsOnlyForApplies reports whether the host's own change of the input makes no restart due.
+func (in Input) restartsOnlyForApplies() bool { return in.Once && !in.UnitFile && !in.Reload }
+
 // asLastApplied returns an input without the changes that the host has made. record may be nil.
 func (in Input) asLastApplied(record *Record) Input {
 	in.MTime = max(in.Change.At, 1)
@@ -117,12 +120,22 @@ type Freshness struct {
 // An input that the unit can read again is also fresh if it changed before the last reload. The journal may no longer have that reload.
 // Then the input counts as changed if it may have changed after the start: one reload too many does no harm. The same holds for a mount
 // whose line in /etc/fstab may have changed.
+//
+// If only the host has changed a file with Once, the unit is unknown and not stale, because the
+// process may have written that file itself.
 func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	if !p.Running {
 		return Freshness{State: NotRunning}
 	}
-	var stale, outdated, unknown []string
+	var stale, outdated, unknown, rewritten []string
 	for _, in := range inputs {
+		if in.restartsOnlyForApplies() {
+			if p.mayHaveMissedRewrite(in, record) {
+				rewritten = append(rewritten, in.Name)
+			}
+			in = in.asLastApplied(record)
+		}
+
 		switch state := checkInput(p, in, record); {
 		case in.Reload && state != Fresh && (state == Stale || !in.UnitFile || in.Generated):
 			outdated = append(outdated, in.Name)
@@ -145,11 +158,16 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	slices.Sort(stale)
 	slices.Sort(outdated)
 	slices.Sort(unknown)
+	slices.Sort(rewritten)
 	switch {
 	case len(stale) > 0:
 		return Freshness{Stale, stale, fmt.Sprintf("changed since it was started: %s", strings.Join(stale, ", "))}
 	case len(outdated) > 0:
 		return Freshness{Outdated, outdated, fmt.Sprintf("changed since it read them: %s", strings.Join(outdated, ", "))}
+	case len(rewritten) > 0:
+		const text = "the host has changed %s since the start; an apply restarts nothing for a file with " +
+			"once: true, so restart the unit unless it has made that change itself"
+		return Freshness{Unknown, rewritten, fmt.Sprintf(text, strings.Join(rewritten, ", "))}
 	case len(unknown) > 0:
 		return Freshness{Unknown, unknown,
 			fmt.Sprintf("there is no record that shows whether it was started before or after a change: %s", strings.Join(unknown, ", "))}
@@ -157,12 +175,15 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	return Freshness{State: Fresh}
 }
 
-func checkInput(p Process, in Input, record *Record) string {
-	countsOnlyApplies := in.Once && !in.UnitFile && !in.Reload
-	if countsOnlyApplies {
-		in = in.asLastApplied(record)
-	}
+// mayHaveMissedRewrite reports whether a file has changed since the process was started or reloaded.
+// A job that renews a file usually reloads its service, but no reload reads an environment file.
+func (p Process) mayHaveMissedRewrite(in Input, record *Record) bool {
+	isEnvironmentFile := strings.HasPrefix(in.Name, "/") // the other names are ids
+	in.Reload = !isEnvironmentFile
+	return checkInput(p, in, record) != Fresh
+}
 
+func checkInput(p Process, in Input, record *Record) string {
 	p.Loads = append(slices.Clip(p.Loads), in.Change.Loaded)
 	if in.Reload && !in.Absent && in.CTime != 0 && in.Change.At < p.Reloaded && p.knew(in, p.Reloaded) {
 		return Fresh

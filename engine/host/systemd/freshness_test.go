@@ -25,6 +25,8 @@ func TestFreshness(t *testing.T) {
 	digest := func(in Input, d string) Input { in.Digest = d; return in }
 	running := Process{Running: true, Invocation: "now", Start: start, Loads: []int64{booted, lastLoad}}
 	with := func(change func(p *Process)) Process { p := running; change(&p); return p }
+	reloaded := with(func(p *Process) { p.Reloaded = 460 })
+	rewritten := Input{Name: "file:/a", Once: true, Digest: "d2", MTime: 450, CTime: 450}
 	record := func(invocation string, pairs ...string) *Record {
 		r := &Record{Invocation: invocation, Inputs: map[string]string{}}
 		for i := 0; i < len(pairs); i += 2 {
@@ -60,7 +62,17 @@ func TestFreshness(t *testing.T) {
 		{"it can read it again: newer", running, []Input{again(conf(450, 450))}, nil, "outdated /etc/a.conf"},
 		{"it can read it again: an old mtime set on new content", running, []Input{again(conf(50, 450))}, nil, "outdated /etc/a.conf"},
 		{"the host renews it", running, []Input{once(again(conf(450, 450)))}, nil, "outdated /etc/a.conf"},
-		{"the host rewrites it, and a reload does not help", running, []Input{once(conf(450, 450))}, nil, "fresh"},
+		{"the host rewrites it", running, []Input{rewritten}, nil, "unknown file:/a"},
+		{"the host rewrites it, with a record", running, []Input{rewritten}, record("now", "file:/a", "d1"),
+			"unknown file:/a"},
+		{"the host only touches it", running, []Input{rewritten}, record("now", "file:/a", "d2"), "fresh"},
+		{"the host rewrites it, and reloads", reloaded, []Input{rewritten}, record("now", "file:/a", "d1"), "fresh"},
+		{"the host rewrites it, and restarts", with(func(p *Process) { p.Start = 460 }), []Input{rewritten},
+			record("before", "file:/a", "d1"), "fresh"},
+		{"the host rewrites an environment file, and reloads", reloaded, []Input{once(conf(450, 450))}, nil,
+			"unknown /etc/a.conf"},
+		{"the host rewrites it, and another file", running, []Input{rewritten, conf(450, 450)}, nil,
+			"stale /etc/a.conf"},
 		{"it can read it again: older", running, []Input{again(conf(350, 350))}, nil, "fresh"},
 		{"it was reloaded since", with(func(p *Process) { p.Reloaded = 460 }), []Input{again(conf(450, 450))}, nil, "fresh"},
 		{"it was reloaded by hand since the record", with(func(p *Process) { p.Reloaded = 460 }), []Input{again(digest(conf(450, 450), "d2"))}, record("now", "/etc/a.conf", "d1"), "fresh"},

@@ -126,6 +126,9 @@ func (w *Writer) newRecord(ctx context.Context, q host.UnitQuery, was Record, lo
 		}
 	case j.State == Unknown && w.units.withReload(nil, q.Name, p.Invocation) != nil:
 		// Nobody knows about the other inputs. Without this record, each apply would reload the unit again.
+		if was.Inputs != nil && was.Invocation == p.Invocation {
+			return w.units.withReload(&was, q.Name, p.Invocation), nil
+		}
 		return w.units.withReload(nil, q.Name, p.Invocation), nil
 	case was.Inputs != nil && isOutdated(was, p, j.inputs):
 		return &Record{}, nil

@@ -66,6 +66,26 @@ func TestReload(t *testing.T) {
 		reloads(m, "ac")
 	})
 
+	t.Run("a file in restart_on that the host renews", func(t *testing.T) {
+		m := m.in(t)
+		renewed := strings.Replace(rereader, "reload_on", "restart_on", 1)
+		m.resources(renewed + "\t- {type: file, path: /etc/rereader.d/b, content: first, once: true}\n")
+		m.Shell("echo d >/etc/rereader.d/b")
+
+		m.apply() // it must neither replace the process nor end the warning
+		warned := m.check()
+		if warned.code != 0 || warned.find("systemd_unit:rereader.service").Reason.Code != "freshness-unknown" {
+			t.Errorf("before the reload: %s", warned)
+		}
+
+		m.Shell("systemctl reload rereader.service; journalctl --sync")
+		reloads(m, "ad")
+		settled := m.check()
+		if len(settled.last().Items) != 0 {
+			t.Errorf("after the reload: %s", settled)
+		}
+	})
+
 	t.Run("a removed file", func(t *testing.T) {
 		m := m.in(t)
 		owned := strings.Replace(rereader, "rereader.d}", "rereader.d, only_declared: true}", 1)

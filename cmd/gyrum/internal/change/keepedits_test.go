@@ -131,9 +131,16 @@ func TestTheHostMayRewriteAFileWithOnce(t *testing.T) {
 
 		b.overwrite(changetest.AppConfig, "rewritten")
 		items := b.do(apply()).want(drift.ExitOK).Result.Executed.Items
-		if len(items) > 0 {
-			b.t.Errorf("the apply has items: %+v", items)
+		for _, it := range items {
+			if it.Severity != drift.SeverityWarn {
+				b.t.Errorf("the apply has an action: %+v", it)
+			}
 		}
+		b.wantWarnings(apply(), "freshness-unknown")
+
+		restart := apply()
+		restart.Selection.Rerun = []string{"systemd_unit:" + changetest.App}
+		b.do(restart).want(drift.ExitOK)
 
 		b.declare(site("rewritten"))
 		b.wantWarnings(apply())
