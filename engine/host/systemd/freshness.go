@@ -49,9 +49,6 @@ func (in Input) has(digest string) bool {
 	return digest == in.Digest || digest != "" && digest == in.Other
 }
 
-// restartsOnlyForApplies reports whether the host's own change of the input makes no restart due.
-func (in Input) restartsOnlyForApplies() bool { return in.Once && !in.UnitFile && !in.Reload }
-
 // asLastApplied returns an input without the changes that the host has made. record may be nil.
 func (in Input) asLastApplied(record *Record) Input {
 	in.MTime = max(in.Change.At, 1)
@@ -129,8 +126,9 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	}
 	var stale, outdated, unknown, rewritten []string
 	for _, in := range inputs {
-		if in.restartsOnlyForApplies() {
-			if p.mayHaveMissedRewrite(in, record) {
+		restartsOnlyForApplies := in.Once && !in.UnitFile && !in.Reload
+		if restartsOnlyForApplies {
+			if checkInput(p, in, record) != Fresh {
 				rewritten = append(rewritten, in.Name)
 			}
 			in = in.asLastApplied(record)
@@ -165,22 +163,14 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	case len(outdated) > 0:
 		return Freshness{Outdated, outdated, fmt.Sprintf("changed since it read them: %s", strings.Join(outdated, ", "))}
 	case len(rewritten) > 0:
-		const text = "the host has changed %s since the start; an apply restarts nothing for a file with " +
-			"once: true, so restart the unit unless it has made that change itself"
+		const text = "%s may have changed since the start, and an apply restarts nothing for a file with " +
+			"once: true; restart the unit, or move the file to reload_on if a reload reads it"
 		return Freshness{Unknown, rewritten, fmt.Sprintf(text, strings.Join(rewritten, ", "))}
 	case len(unknown) > 0:
 		return Freshness{Unknown, unknown,
 			fmt.Sprintf("there is no record that shows whether it was started before or after a change: %s", strings.Join(unknown, ", "))}
 	}
 	return Freshness{State: Fresh}
-}
-
-// mayHaveMissedRewrite reports whether a file has changed since the process was started or reloaded.
-// A job that renews a file usually reloads its service, but no reload reads an environment file.
-func (p Process) mayHaveMissedRewrite(in Input, record *Record) bool {
-	isEnvironmentFile := strings.HasPrefix(in.Name, "/") // the other names are ids
-	in.Reload = !isEnvironmentFile
-	return checkInput(p, in, record) != Fresh
 }
 
 func checkInput(p Process, in Input, record *Record) string {

@@ -271,10 +271,7 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 		return Properties{}, "", unitFreshness{}, err
 	}
 	running, record := u.process(q.Name, p, loads), u.withReload(u.record(q.Name), q.Name, p.Invocation)
-	j.Freshness = CheckFreshness(running, inputs, record)
-	mayBeRewritten := j.State == Unknown && slices.ContainsFunc(inputs, Input.restartsOnlyForApplies)
-	dependsOnReload := j.State == Outdated || mayBeRewritten
-	if dependsOnReload && u.Reloaded != nil {
+	if j.Freshness = CheckFreshness(running, inputs, record); j.State == Outdated && u.Reloaded != nil {
 		running.Reloaded = u.lastAcceptedReload(ctx, p)
 		j.Freshness = CheckFreshness(running, inputs, record)
 	}

@@ -69,7 +69,8 @@ func TestReload(t *testing.T) {
 	t.Run("a file in restart_on that the host renews", func(t *testing.T) {
 		m := m.in(t)
 		renewed := strings.Replace(rereader, "reload_on", "restart_on", 1)
-		m.resources(renewed + "\t- {type: file, path: /etc/rereader.d/b, content: first, once: true}\n")
+		const file = "\t- {type: file, path: /etc/rereader.d/b, content: first, once: true}\n"
+		m.resources(renewed + file)
 		m.Shell("echo d >/etc/rereader.d/b")
 
 		m.apply() // it must neither replace the process nor end the warning
@@ -78,7 +79,8 @@ func TestReload(t *testing.T) {
 			t.Errorf("before the reload: %s", warned)
 		}
 
-		m.Shell("systemctl reload rereader.service; journalctl --sync")
+		m.resources(rereader + file) // as the warning advises
+		m.converge()
 		reloads(m, "ad")
 		settled := m.check()
 		if len(settled.last().Items) != 0 {
