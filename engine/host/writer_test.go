@@ -83,7 +83,8 @@ func TestOtherEffectsOnFiles(t *testing.T) {
 // The value must be in the file and nowhere else: not in a reply, an effect, an error or the mark, and not in a
 // digest from which it could be guessed.
 func TestSecretsAreWrittenAndNotTold(t *testing.T) {
-	const value = "1234"
+	const value = "pin1234" // not hexadecimal, or a random HMAC could contain it
+	const envFile = "A=\"x y\"\nT=" + value + "\n"
 	file := declare(`{"type":"file","id":"file:/etc/s","path":"/etc/s","content":{"secret_ref":"file:/s"}}`)
 	env := declare(`{"type":"env","id":"env:/etc/e","path":"/etc/e","vars":{"A":"x y","T":{"secret_ref":"file:/s"}}}`)
 	s := newStage(t, file, env)
@@ -99,7 +100,7 @@ func TestSecretsAreWrittenAndNotTold(t *testing.T) {
 	if c, _ := s.fs.Content("/etc/s"); c != value {
 		t.Errorf("the file holds %q", c)
 	}
-	if c, _ := s.fs.Content("/etc/e"); c != "A=\"x y\"\nT=1234\n" {
+	if c, _ := s.fs.Content("/etc/e"); c != envFile {
 		t.Errorf("the environment file holds %q", c)
 	}
 	s.fs.Inject = func(call, _ string) error {
@@ -110,7 +111,8 @@ func TestSecretsAreWrittenAndNotTold(t *testing.T) {
 	}
 	told.WriteString(s.do("env_replace", replace("env:/etc/e", "/etc/e", "0640", "root", "root")))
 	s.holds(told.String(), "hmac-sha256:", `"code":"busy"`)
-	for _, leak := range []string{value, strings.TrimPrefix(canonical.Digest([]byte(value)), "sha256:"), strings.TrimPrefix(canonical.Digest([]byte("A=\"x y\"\nT=1234\n")), "sha256:")} {
+	digest := func(text string) string { return strings.TrimPrefix(canonical.Digest([]byte(text)), "sha256:") }
+	for _, leak := range []string{value, digest(value), digest(envFile)} {
 		if strings.Contains(told.String(), leak) {
 			t.Errorf("told %s", told.String())
 		}
