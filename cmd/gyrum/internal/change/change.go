@@ -196,6 +196,8 @@ type run struct {
 	isAskedFor bool
 	// isGuardedUndo is set for an undo that is protected against lock-outs like an apply.
 	isGuardedUndo bool
+	// isPartialUndo is set if the undo leaves some changes of its run.
+	isPartialUndo bool
 	// keepsSSH is set if the plan changes sshd or a firewall, and is meant to leave SSH reachable.
 	keepsSSH bool
 }

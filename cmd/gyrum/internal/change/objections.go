@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
@@ -40,11 +41,12 @@ func (r *run) object(ctx context.Context, e *engine.Engine) error {
 		return nil
 	}
 
+	actions := sync.OnceValue(func() []drift.Item { return actionsOf(ctx, e) })
 	var objections []string
-	if r.noteRelapse() && r.WasLast { // whoever names a run has asked for the state before it
+	if r.noteRelapse(actions) && r.WasLast { // whoever names a run has asked for the state before it
 		objections = append(objections, returnsToFailure)
 	}
-	if r.noteLaterWork(ctx, e) {
+	if r.noteLaterWork(actions) {
 		objections = append(objections, discardsWork)
 	}
 	r.outcome.Objections = objections
@@ -57,9 +59,28 @@ func (r *run) object(ctx context.Context, e *engine.Engine) error {
 	return Refusal("this undo would " + strings.Join(objections, " and "))
 }
 
+// actionsOf returns what the undo whose catalog the engine has would execute.
+func actionsOf(ctx context.Context, e *engine.Engine) (actions []drift.Item) {
+	plan, err := e.Check(ctx, engine.CheckOptions{})
+	if err != nil { // the undo itself then fails in the same way
+		return nil
+	}
+
+	for _, it := range plan.Items {
+		if text.WouldExecute(it) {
+			actions = append(actions, it)
+		}
+	}
+	return actions
+}
+
 // noteRelapse reports whether the undo returns to a known failure, and tells the user.
-func (r *run) noteRelapse() bool {
+func (r *run) noteRelapse(actions func() []drift.Item) bool {
 	relapse := r.journal().RelapseOf(r.Origin.Undoes)
+	mayKeepRepair := relapse != nil && r.isPartialUndo
+	if mayKeepRepair {
+		relapse = r.journal().RelapseBy(r.Origin.Undoes, actions())
+	}
 	if relapse == nil {
 		return false
 	}
@@ -72,19 +93,8 @@ func (r *run) noteRelapse() bool {
 }
 
 // noteLaterWork reports whether the undo discards later work, and tells the user.
-func (r *run) noteLaterWork(ctx context.Context, e *engine.Engine) bool {
-	work, left, err := r.journal().LaterWork(r.Origin.Undoes, func() (actions []drift.Item) {
-		plan, err := e.Check(ctx, engine.CheckOptions{})
-		if err != nil { // the undo itself then fails in the same way
-			return nil
-		}
-		for _, it := range plan.Items {
-			if text.WouldExecute(it) {
-				actions = append(actions, it)
-			}
-		}
-		return actions
-	})
+func (r *run) noteLaterWork(actions func() []drift.Item) bool {
+	work, left, err := r.journal().LaterWork(r.Origin.Undoes, actions)
 	r.logError(err)
 	r.Observer.List("These changes of later failed runs stay until you revert them in the catalog:", left)
 	if len(work) == 0 {

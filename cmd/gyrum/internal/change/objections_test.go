@@ -132,6 +132,42 @@ func TestAPlainUndoDoesNotReturnToAFailure(t *testing.T) {
 	})
 }
 
+func TestAnUndoThatKeepsTheRepairIsNotRefused(t *testing.T) {
+	changetest.NeedRoot(t)
+	const note = "/etc/app/note"
+	secretAt := func(path string) string {
+		return "- {type: file, path: " + path + ", mode: '0600', content: {secret_ref: 'file:/etc/secret'}}\n"
+	}
+	repair := func(b *bench, site func(version string) string) {
+		b.setSecret("old")
+		b.converge("", site("old"), changetest.File(note, "old"))
+
+		b.setSecret(changetest.Broken)
+		b.declare(kept, site(changetest.Broken), changetest.File(note, "old"))
+		b.do(apply()).want(drift.ExitError)
+
+		b.setSecret("fixed")
+		b.converge("", site("fixed"), changetest.File(note, "new"))
+	}
+
+	onMachine(t, func(b *bench) {
+		unit := strings.TrimPrefix(changetest.Site(""), changetest.File(changetest.AppConfig, ""))
+		repair(b, func(string) string { return secretAt(changetest.AppConfig) + unit })
+
+		b.do(undoOf("last")).want(drift.ExitOK, "cannot be undone").lacks("has failed")
+		b.wantContent(changetest.AppConfig, "fixed")
+		b.wantContent(note, "old")
+	})
+
+	// Here something else stays, and the repair would go.
+	onMachine(t, func(b *bench) {
+		repair(b, func(version string) string { return secretAt("/etc/app/key") + changetest.Site(version) })
+
+		b.do(undoOf("last")).want(drift.ExitRefused, "cannot be undone", changetest.AppConfig+" with which")
+		b.wantContent(changetest.AppConfig, "fixed")
+	})
+}
+
 func TestTheFirstAttemptMayBeInAnotherFile(t *testing.T) {
 	const other = "/etc/app/other.conf"
 	site := func(config, more string) string {

@@ -31,6 +31,7 @@ func (r *run) undo(ctx context.Context) error {
 		r.isGuardedUndo = r.isAskedFor && r.UndoOn != Never
 		r.Origin.Undoes = id
 		r.Origin.Incomplete = len(result.Impossible) > 0
+		r.isPartialUndo = len(result.Impossible)+len(result.Kept) > 0
 		r.outcome.Lost = result.Impossible
 		r.outcome.EditedSince = result.Later
 		takesBackUndo := undo.IsUndo(run.Log) && !r.attended

@@ -20,13 +20,7 @@ import (
 // and those of later failed runs that it would leave. plan returns the actions of that undo, and is
 // called only if there is a later run.
 func (j Journal) LaterWork(id string, plan func() []drift.Item) (discarded, left []string, err error) {
-	reverting := sync.OnceValue(func() map[string]drift.Item {
-		bySubject := map[string]drift.Item{}
-		for _, it := range plan() {
-			bySubject[subjectOf(it)] = it
-		}
-		return bySubject
-	})
+	reverting := sync.OnceValue(func() map[string]drift.Item { return bySubject(plan()) })
 
 	isCompleted := false // a later apply has finished what a failed one had begun
 	_, err = j.find(func(r Run) bool {
@@ -58,6 +52,14 @@ func (j Journal) LaterWork(id string, plan func() []drift.Item) (discarded, left
 		return false
 	})
 	return slices.Compact(discarded), slices.Compact(left), err
+}
+
+func bySubject(actions []drift.Item) map[string]drift.Item {
+	indexed := map[string]drift.Item{}
+	for _, it := range actions {
+		indexed[subjectOf(it)] = it
+	}
+	return indexed
 }
 
 // isRevertedBy reports whether one of some actions, by subjectOf, takes a change back.

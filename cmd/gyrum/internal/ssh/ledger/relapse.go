@@ -18,10 +18,22 @@ type Relapse struct {
 
 // RelapseOf returns the failure to which the undo of a run would return. It returns nil if there is
 // none, or if the journal cannot be read: that must not keep anybody from an undo.
-func (j Journal) RelapseOf(id string) (relapse *Relapse) {
+func (j Journal) RelapseOf(id string) *Relapse {
+	return j.relapseOf(id, func(change) bool { return false })
+}
+
+// RelapseBy is like RelapseOf for an undo that leaves a part of the run, and has these actions.
+func (j Journal) RelapseBy(id string, actions []drift.Item) *Relapse {
+	reverting := bySubject(actions)
+	return j.relapseOf(id, func(c change) bool { return !c.isRevertedBy(reverting) })
+}
+
+func (j Journal) relapseOf(id string, stays func(change) bool) (relapse *Relapse) {
 	var undone Run
 	var firstChange string
-	open := map[string]bool{} // what that run has changed, until the run before it is found
+	open := map[string]bool{}     // what that run has changed, until the run before it is found
+	restored := map[string]bool{} // the part of it that the undo takes back
+	repaired := map[string]bool{} // the services whose repair stays
 	_, _ = j.find(func(r Run) bool {
 		if r.ID > id {
 			return false
@@ -31,10 +43,14 @@ func (j Journal) RelapseOf(id string) (relapse *Relapse) {
 			undone = r
 			for _, c := range changes {
 				open[subjectOf(c.Item)] = true
-				firstChange = cmp.Or(firstChange, c.Resource.ID)
+				if !stays(c) {
+					restored[subjectOf(c.Item)] = true
+					firstChange = cmp.Or(firstChange, c.Resource.ID)
+				}
 			}
 		}
-		if len(open) == 0 {
+		nothingCanReturn := len(open) == 0 || len(restored) == 0
+		if nothingCanReturn {
 			return true
 		}
 
@@ -42,6 +58,11 @@ func (j Journal) RelapseOf(id string) (relapse *Relapse) {
 		for _, c := range changes {
 			at := slices.IndexFunc(failed, func(s failedService) bool { return s.mayRead(c.Item) })
 			if at >= 0 && open[subjectOf(c.Item)] {
+				if !restored[subjectOf(c.Item)] {
+					repaired[failed[at].name] = true
+					continue
+				}
+
 				relapse = &Relapse{Service: failed[at].name, Resource: c.Resource.ID}
 				if r.ID == id { // the run that has written it may follow
 					break
@@ -58,7 +79,8 @@ func (j Journal) RelapseOf(id string) (relapse *Relapse) {
 
 		// The journal lacks the implied inputs of a failed unit, so any change may be its repair.
 		for _, s := range failed {
-			if s.hasStayedDown && !j.hasFailed(undone) {
+			mayLoseRepair := s.hasStayedDown && !repaired[s.name] && !j.hasFailed(undone)
+			if mayLoseRepair {
 				relapse = cmp.Or(relapse, &Relapse{Service: s.name, Resource: firstChange})
 				return true
 			}
