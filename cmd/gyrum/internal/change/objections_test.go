@@ -132,40 +132,51 @@ func TestAPlainUndoDoesNotReturnToAFailure(t *testing.T) {
 	})
 }
 
-func TestAnUndoThatKeepsTheRepairIsNotRefused(t *testing.T) {
+func TestAPartialUndoAfterARepair(t *testing.T) {
 	changetest.NeedRoot(t)
 	const note = "/etc/app/note"
+	unit := strings.TrimPrefix(changetest.Site(""), changetest.File(changetest.AppConfig, ""))
 	secretAt := func(path string) string {
 		return "- {type: file, path: " + path + ", mode: '0600', content: {secret_ref: 'file:/etc/secret'}}\n"
 	}
-	repair := func(b *bench, site func(version string) string) {
-		b.setSecret("old")
-		b.converge("", site("old"), changetest.File(note, "old"))
-
-		b.setSecret(changetest.Broken)
-		b.declare(kept, site(changetest.Broken), changetest.File(note, "old"))
-		b.do(apply()).want(drift.ExitError)
-
-		b.setSecret("fixed")
-		b.converge("", site("fixed"), changetest.File(note, "new"))
+	inSecret := func(string) string { return secretAt(changetest.AppConfig) }
+	besideSecret := func(version string) string {
+		return secretAt("/etc/app/key") + changetest.File(changetest.AppConfig, version)
 	}
 
-	onMachine(t, func(b *bench) {
-		unit := strings.TrimPrefix(changetest.Site(""), changetest.File(changetest.AppConfig, ""))
-		repair(b, func(string) string { return secretAt(changetest.AppConfig) + unit })
+	for name, c := range map[string]struct {
+		config func(version string) string
+		// withRepair is what the repairing apply declares besides the configuration.
+		withRepair string
+		isRefused  bool
+	}{
+		"the repair stays":             {inSecret, changetest.File(note, "new"), false},
+		"the repair would go":          {besideSecret, "", true},
+		"the service would be stopped": {inSecret, unit, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, func(b *bench) {
+				b.setSecret("old")
+				b.converge("", c.config("old"), unit, changetest.File(note, "old"))
 
-		b.do(undoOf("last")).want(drift.ExitOK, "cannot be undone").lacks("has failed")
-		b.wantContent(changetest.AppConfig, "fixed")
-		b.wantContent(note, "old")
-	})
+				b.setSecret(changetest.Broken)
+				b.declare(kept, c.config(changetest.Broken), unit)
+				b.do(apply()).want(drift.ExitError)
 
-	// Here something else stays, and the repair would go.
-	onMachine(t, func(b *bench) {
-		repair(b, func(version string) string { return secretAt("/etc/app/key") + changetest.Site(version) })
+				b.setSecret("fixed")
+				b.converge("", c.config("fixed"), c.withRepair)
 
-		b.do(undoOf("last")).want(drift.ExitRefused, "cannot be undone", changetest.AppConfig+" with which")
-		b.wantContent(changetest.AppConfig, "fixed")
-	})
+				undone := b.do(undoOf("last"))
+				if c.isRefused {
+					undone.want(drift.ExitRefused, "cannot be undone", "known failure")
+				} else {
+					undone.want(drift.ExitOK, "cannot be undone").lacks("has failed")
+				}
+				b.wantContent(changetest.AppConfig, "fixed")
+				b.wantContent(note, "old")
+			})
+		})
+	}
 }
 
 func TestTheFirstAttemptMayBeInAnotherFile(t *testing.T) {

@@ -19,21 +19,23 @@ type Relapse struct {
 // RelapseOf returns the failure to which the undo of a run would return. It returns nil if there is
 // none, or if the journal cannot be read: that must not keep anybody from an undo.
 func (j Journal) RelapseOf(id string) *Relapse {
-	return j.relapseOf(id, func(change) bool { return false })
+	return j.relapseOf(id, func(change) bool { return true })
 }
 
 // RelapseBy is like RelapseOf for an undo that leaves a part of the run, and has these actions.
 func (j Journal) RelapseBy(id string, actions []drift.Item) *Relapse {
+	if slices.ContainsFunc(actions, isAction) { // it may stop a service although its repair stays
+		return j.RelapseOf(id)
+	}
+
 	reverting := bySubject(actions)
-	return j.relapseOf(id, func(c change) bool { return !c.isRevertedBy(reverting) })
+	return j.relapseOf(id, func(c change) bool { return c.isRevertedBy(reverting) })
 }
 
-func (j Journal) relapseOf(id string, stays func(change) bool) (relapse *Relapse) {
+func (j Journal) relapseOf(id string, isReverted func(change) bool) (relapse *Relapse) {
 	var undone Run
 	var firstChange string
-	open := map[string]bool{}     // what that run has changed, until the run before it is found
-	restored := map[string]bool{} // the part of it that the undo takes back
-	repaired := map[string]bool{} // the services whose repair stays
+	open := map[string]bool{} // what that run has changed, until the run before it is found
 	_, _ = j.find(func(r Run) bool {
 		if r.ID > id {
 			return false
@@ -42,15 +44,13 @@ func (j Journal) relapseOf(id string, stays func(change) bool) (relapse *Relapse
 		if r.ID == id {
 			undone = r
 			for _, c := range changes {
-				open[subjectOf(c.Item)] = true
-				if !stays(c) {
-					restored[subjectOf(c.Item)] = true
+				if isReverted(c) {
+					open[subjectOf(c.Item)] = true
 					firstChange = cmp.Or(firstChange, c.Resource.ID)
 				}
 			}
 		}
-		nothingCanReturn := len(open) == 0 || len(restored) == 0
-		if nothingCanReturn {
+		if len(open) == 0 {
 			return true
 		}
 
@@ -58,11 +58,6 @@ func (j Journal) relapseOf(id string, stays func(change) bool) (relapse *Relapse
 		for _, c := range changes {
 			at := slices.IndexFunc(failed, func(s failedService) bool { return s.mayRead(c.Item) })
 			if at >= 0 && open[subjectOf(c.Item)] {
-				if !restored[subjectOf(c.Item)] {
-					repaired[failed[at].name] = true
-					continue
-				}
-
 				relapse = &Relapse{Service: failed[at].name, Resource: c.Resource.ID}
 				if r.ID == id { // the run that has written it may follow
 					break
@@ -79,8 +74,7 @@ func (j Journal) relapseOf(id string, stays func(change) bool) (relapse *Relapse
 
 		// The journal lacks the implied inputs of a failed unit, so any change may be its repair.
 		for _, s := range failed {
-			mayLoseRepair := s.hasStayedDown && !repaired[s.name] && !j.hasFailed(undone)
-			if mayLoseRepair {
+			if s.hasStayedDown && !j.hasFailed(undone) {
 				relapse = cmp.Or(relapse, &Relapse{Service: s.name, Resource: firstChange})
 				return true
 			}
