@@ -144,6 +144,8 @@ func TestAPartialUndoAfterARepair(t *testing.T) {
 		return secretAt("/etc/app/key") + changetest.File(changetest.AppConfig, version)
 	}
 
+	const noteReader = "- {type: systemd_unit, name: ssh.service, state: started, restart_on: ['file:" + note + "']}\n"
+
 	for name, c := range map[string]struct {
 		config func(version string) string
 		// withRepair is what the repairing apply declares besides the configuration.
@@ -151,6 +153,7 @@ func TestAPartialUndoAfterARepair(t *testing.T) {
 		isRefused  bool
 	}{
 		"the repair stays":             {inSecret, changetest.File(note, "new"), false},
+		"another service restarts":     {inSecret, changetest.File(note, "new") + noteReader, false},
 		"the repair would go":          {besideSecret, "", true},
 		"the service would be stopped": {inSecret, unit, true},
 	} {

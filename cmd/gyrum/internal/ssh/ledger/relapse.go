@@ -24,7 +24,9 @@ func (j Journal) RelapseOf(id string) *Relapse {
 
 // RelapseBy is like RelapseOf for an undo that leaves a part of the run, and has these actions.
 func (j Journal) RelapseBy(id string, actions []drift.Item) *Relapse {
-	if slices.ContainsFunc(actions, isAction) { // it may stop a service although its repair stays
+	// A stop may take the service down although its repair stays, also as one of a unit that it needs.
+	isStop := func(it drift.Item) bool { return it.Action.Verb == drift.Stop }
+	if slices.ContainsFunc(actions, isStop) {
 		return j.RelapseOf(id)
 	}
 
