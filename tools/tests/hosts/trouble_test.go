@@ -190,7 +190,7 @@ func TestWhatTakesTooLongIsEnded(t *testing.T) {
 	m.unit("stubborn.service", "[Service]\nTimeoutStopSec=2\nExecStart=/bin/sh -c \"trap '' TERM; while :; do sleep 1; done\"\n")
 	m.Shell("systemctl start stubborn")
 	m.roles(
-		[3]string{"a", "", `- {type: command, id: "command:slow", run: "sleep 600 & sleep 600", creates: /var/never, timeout: "1s"}`},
+		[3]string{"a", "", `- {type: command, id: "command:slow", run: "sleep 3600 & sleep 3600", creates: /var/never, timeout: "1s"}`},
 		[3]string{"b", "", `- {type: systemd_unit, name: slow.service, state: started}`},
 		[3]string{"c", "", `- {type: systemd_unit, name: stubborn.service, state: stopped}`},
 	)
@@ -203,7 +203,7 @@ func TestWhatTakesTooLongIsEnded(t *testing.T) {
 			t.Errorf("%s: %q does not mention %s", id, text, want)
 		}
 	}
-	if got := m.Shell("pgrep -c -f 'sleep [6]00' || true"); got != "0" {
+	if got := m.Shell("pgrep -c -f 'sleep [3]600' || true"); got != "0" {
 		t.Errorf("%s processes of the command live on", got)
 	}
 }

@@ -18,7 +18,7 @@ const Path = "/opt/gyrum:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // Timeout limits one command, and a wait for work that a host does in the background. It only ends a test that hangs: on a busy machine,
 // a host gets a small share of a CPU.
-const Timeout = 5 * time.Minute
+const Timeout = 10 * time.Minute
 
 // Result is the result of a command.
 type Result struct {
@@ -44,14 +44,22 @@ func (h *Host) enter(env, command []string) []string {
 }
 
 func (h *Host) exec(ctx context.Context, stdin string, env, command []string) Result {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(h.timeout, Timeout))
+	limit := cmp.Or(h.timeout, Timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it ran for more than %v", limit))
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, "nsenter", h.enter(env, command)...)
 	cmd.Dir = "/"
 	cmd.WaitDelay = time.Second // a child left behind inside may hold the pipes open
 	var stdout, stderr bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), &stdout, &stderr
-	return resultOf(cmd.Run(), &stdout, &stderr)
+	r := resultOf(cmd.Run(), &stdout, &stderr)
+
+	wasKilled := r.Code != 0 && ctx.Err() != nil
+	if wasKilled {
+		r.Stderr += fmt.Sprintf("\nrealhost killed the command: %v", context.Cause(ctx))
+	}
+	return r
 }
 
 func resultOf(err error, stdout, stderr *bytes.Buffer) Result {

@@ -44,6 +44,19 @@ func TestHostIsAWholeDebian(t *testing.T) {
 	h.Shell("apt-get install -y -qq made-up >/dev/null 2>&1; dpkg-query -W made-up")
 }
 
+func TestACommandThatExceedsItsLimitSaysSo(t *testing.T) {
+	t.Parallel()
+	h := Boot(t, Options{})
+
+	h.Allow(time.Second)
+	defer h.Allow(Timeout)
+
+	r := h.Run("sleep", "infinity")
+	if !strings.Contains(r.Stderr, "it ran for more than 1s") {
+		t.Errorf("the result does not name the limit: %s", r)
+	}
+}
+
 func TestSnapshotSeesEveryChange(t *testing.T) {
 	t.Parallel()
 	h := Boot(t, Options{})
