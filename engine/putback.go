@@ -32,7 +32,7 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 
 	var standing []drift.Item
 	var returning []string // paths
-	backends := e.neededBackends(result, unfinished)
+	backends := e.neededBackends(ctx, result, unfinished)
 	down := slices.Concat(servicesDown(result.After), slices.Collect(maps.Values(backends)))
 	for _, it := range executedOf(result.Executed.Items) {
 		if it.Pruned == "" {
@@ -63,11 +63,11 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 
 // neededBackends returns the names of the pruned units and projects, by id, to which a service
 // with its old configuration may still connect.
-func (e *Engine) neededBackends(result *apply.Result, unfinished []drift.Item) map[string]string {
+func (e *Engine) neededBackends(ctx context.Context, result *apply.Result, unfinished []drift.Item) map[string]string {
 	names := map[string]string{}
 	for _, it := range executedOf(result.Executed.Items) {
 		r := e.resourceOfItem(it)
-		mayConnect := func(other drift.Item) bool { return e.mayConfigureClient(other, r.Role) }
+		mayConnect := func(other drift.Item) bool { return e.mayConfigureClient(ctx, other, r.Role) }
 		if it.Pruned != "" && isService(&r) && slices.ContainsFunc(unfinished, mayConnect) {
 			_, names[r.ID] = r.Owned()
 		}
@@ -76,11 +76,12 @@ func (e *Engine) neededBackends(result *apply.Result, unfinished []drift.Item) m
 }
 
 // mayConfigureClient reports whether an item is about a service, a command that reacts to a change,
-// or a path of a role.
-func (e *Engine) mayConfigureClient(it drift.Item, role string) bool {
+// a path of a role, or a file of a service that the catalog need not declare.
+func (e *Engine) mayConfigureClient(ctx context.Context, it drift.Item, role string) bool {
 	r := e.resourceOfItem(it)
-	kind, _ := r.Owned()
-	return isService(&r) || len(inputsOf(&r, "run_on")) > 0 || kind.IsPath() && r.Role == role
+	kind, name := r.Owned()
+	isConfiguration := kind.IsPath() && (r.Role == role || host.IsTested(ctx, e.reader, name))
+	return isService(&r) || len(inputsOf(&r, "run_on")) > 0 || isConfiguration
 }
 
 func isService(r *drift.Resource) bool { return r.Traits().OwnsA(drift.Unit) || livestate.IsProject(r) }

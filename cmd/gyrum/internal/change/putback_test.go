@@ -51,23 +51,33 @@ func TestARemovalReturnsIfAServiceMayNeedIt(t *testing.T) {
 	}
 }
 
-func TestAFileOfAnotherRoleBringsNoUnitBack(t *testing.T) {
-	onServer(t, annsRule, func(b *bench) {
-		b.converge(prunes, lines(entry{kind: "unit", name: "mailer"}))
+func TestAFileOfAnotherRoleBringsAUnitBackOnlyForAService(t *testing.T) {
+	for name, c := range map[string]struct {
+		resources string
+		returns   bool
+	}{
+		"a file that no service tests": {blockedFile, false},
+		"a site without its unit":      {changetest.File(changetest.Sites+"/proxy.conf", changetest.Broken), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onServer(t, annsRule, func(b *bench) {
+				b.converge(prunes, lines(entry{kind: "unit", name: "api"}))
 
-		b.declareWith(prunes, kept)
-		for name, text := range map[string]string{
-			"host-roles/tools.yaml":     "role: tools\nversion: 1\nresources:\n" + blockedFile,
-			"hosts/" + b.Name + ".yaml": "name: " + b.Name + "\nroles: [site, tools]\n",
-		} {
-			err := os.WriteFile(filepath.Join(b.catalog, name), []byte(text), 0o644)
-			if err != nil {
-				b.t.Fatal(err)
-			}
-		}
-		b.do(apply()).want(drift.ExitError)
-		b.wantFacts(false, "mailer.service")
-	})
+				b.declareWith(prunes, kept)
+				for name, text := range map[string]string{
+					"host-roles/other.yaml":     "role: other\nversion: 1\nresources:\n" + c.resources,
+					"hosts/" + b.Name + ".yaml": "name: " + b.Name + "\nroles: [site, other]\n",
+				} {
+					err := os.WriteFile(filepath.Join(b.catalog, name), []byte(text), 0o644)
+					if err != nil {
+						b.t.Fatal(err)
+					}
+				}
+				b.do(apply()).want(drift.ExitError)
+				b.wantFacts(c.returns, "api.service")
+			})
+		})
+	}
 }
 
 func TestARenamedWorkerRunsOnce(t *testing.T) {
