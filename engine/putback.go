@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/subpath"
 )
 
@@ -80,8 +81,27 @@ func (e *Engine) neededBackends(ctx context.Context, result *apply.Result, unfin
 func (e *Engine) mayConfigureClient(ctx context.Context, it drift.Item, role string) bool {
 	r := e.resourceOfItem(it)
 	kind, name := r.Owned()
+
+	// Within one role, even sshd may have a backend, such as a server for its keys.
+	isUnrelated := r.Role != role && hasNoBackends(kind, name)
+	if isUnrelated {
+		return false
+	}
+
 	isConfiguration := kind.IsPath() && (r.Role == role || host.IsTested(ctx, e.reader, name))
 	return isService(&r) || len(inputsOf(&r, "run_on")) > 0 || isConfiguration
+}
+
+// hasNoBackends reports whether a unit or a path is that of a known service without backends.
+func hasNoBackends(kind drift.ThingKind, name string) bool {
+	for _, s := range services.All() {
+		isItsUnit := kind == drift.Unit && s.RunsIn(name)
+		isItsFile := kind.IsPath() && s.Covers(path.Clean(name))
+		if isItsUnit || isItsFile {
+			return s.HasNoBackends
+		}
+	}
+	return false
 }
 
 func isService(r *drift.Resource) bool { return r.Traits().OwnsA(drift.Unit) || livestate.IsProject(r) }

@@ -17,6 +17,8 @@ func startedUnit(name string) string {
 	return "- {type: systemd_unit, name: '" + name + "', state: started}\n"
 }
 
+const blockedSSHD = "- {type: file, path: /etc/ssh/sshd_config, content: Port 22, owner: nobody, validate: sshd -t}\n"
+
 const blockedFile = "- {type: file, path: /srv/client, content: a, owner: nobody}\n"
 
 func TestARemovalReturnsIfAServiceMayNeedIt(t *testing.T) {
@@ -29,6 +31,7 @@ func TestARemovalReturnsIfAServiceMayNeedIt(t *testing.T) {
 		"a refused site":           {siteWithTypo, true, true},
 		"a blocked file":           {blockedFile, true, false},
 		"a file that is held back": {failingCommand + client, true, false},
+		"a blocked file of sshd":   {blockedSSHD, true, false},
 		"a failed reload":          {client + reload, true, false},
 		"a unit that exits":        {lines(entry{kind: "unit", name: "other", hasTypo: true}), true, true},
 		"a failed last command":    {client + failingCommand, false, false},
@@ -52,12 +55,22 @@ func TestARemovalReturnsIfAServiceMayNeedIt(t *testing.T) {
 }
 
 func TestAFileOfAnotherRoleBringsAUnitBackOnlyForAService(t *testing.T) {
+	const (
+		blockedRule = "- {type: file, path: /etc/sudoers.d/cy, content: a, owner: nobody, validate: visudo -c}\n"
+		waitingSSHD = "- {type: systemd_unit, name: ssh.service, state: started, restart_on: ['file:/srv/client']}\n"
+	)
+	refusedSite := changetest.File(changetest.Sites+"/proxy.conf", changetest.Broken)
+
 	for name, c := range map[string]struct {
 		resources string
 		returns   bool
 	}{
 		"a file that no service tests": {blockedFile, false},
-		"a site without its unit":      {changetest.File(changetest.Sites+"/proxy.conf", changetest.Broken), true},
+		"a site without its unit":      {refusedSite, true},
+		"a rule of sudo":               {blockedRule, false},
+		"a file of sshd":               {blockedSSHD, false},
+		"the unit of sshd":             {failingCommand + changetest.File("/srv/client", "a") + waitingSSHD, false},
+		"a rule of sudo and a site":    {blockedRule + refusedSite, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onServer(t, annsRule, func(b *bench) {
