@@ -127,7 +127,7 @@ func TestADryRunAndAdoptReadDatabasesAlike(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)
 	m := bootInstalled(t, "postgresql-15")
-	m.Shell("systemctl start postgresql@15-main")
+	m.Shell(realhost.QuietPostgres)
 	m.await("runuser -u postgres -- pg_isready -q")
 	m.Shell(`cd /; runuser -u postgres -- psql -qc "ALTER ROLE postgres PASSWORD 'open'"; mkdir /var/log/app; setfacl -m u:www-data:rwx /var/log/app`)
 	const dryRun = `cd /; gyrum rehearse --catalog /root/catalog %s -- env PGPASSWORD=open psql -qh 127.0.0.1 -U postgres ` +

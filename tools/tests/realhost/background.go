@@ -12,6 +12,13 @@ var QuietGit = []string{
 	"GIT_CONFIG_KEY_1=maintenance.auto", "GIT_CONFIG_VALUE_1=false",
 }
 
+// QuietPostgres is a script that restarts the cluster 15/main so that it writes only for clients.
+// By default, even an idle server writes to its write-ahead log 15 seconds after its start.
+const QuietPostgres = `
+printf '%s\n' autovacuum=off wal_level=minimal max_wal_senders=0 checkpoint_timeout=1d \
+	>/etc/postgresql/15/main/conf.d/quiet.conf
+systemctl restart postgresql@15-main`
+
 // quietServices act on the host by themselves, as fail2ban does when it bans a test's logins. If a recipe installs one, it is disabled
 // before the first boot. A test that needs it starts or enables it.
 var quietServices = []string{"fail2ban.service"}

@@ -181,7 +181,8 @@ func (d *deriver) judge(s *step, visible bool) {
 	case s.Query && !visible && !changingWord().MatchString(s.script()) && (!s.TouchedData || sqlQuery().MatchString(s.script())):
 		d.notCompared = append(d.notCompared, s.finding(s.Module, "taken for a query, because it has changed_when: false"))
 	case s.TouchedData:
-		d.refuse(s, s.Module, "it changes the data of a running service")
+		d.refuse(s, s.Module, "the data of a running service changed while it ran; "+
+			"ignore this if the service wrote that data in the background")
 	case !visible:
 		d.refuse(s, s.Module, "it changed no file, package, account or unit in the copy, so its purpose is unknown")
 	default:
