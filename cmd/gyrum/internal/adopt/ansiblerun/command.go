@@ -42,6 +42,7 @@ func SaveCommand(ctx context.Context, run *dryrun.DryRun, role, host string, dec
 		return nil, err
 	}
 
+	warnOfPossibleData(progress, first, run.Recording.Text)
 	result.NotCompared = append(result.NotCompared, Finding{Subject: "other hosts", Detail: "the role lacks what this machine had already, and replaces the whole content of its files"})
 	for _, findings := range [][]Finding{result.Differences, result.NotConverted, result.NotCompared} {
 		for i := range findings {
