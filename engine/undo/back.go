@@ -30,7 +30,7 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 	startsProgram := func(t *thing) bool { return t.Kind == drift.Unit && t.isNew() }
 	hasNewVersion := slices.ContainsFunc(all, (*thing).isDelivered) && slices.ContainsFunc(all, startsProgram)
 	dependents := f.dependentsOf(all, log, types)
-	renamed := f.renamedUnits(all, dependents, contents)
+	needless := f.needlessUnits(log, all, dependents, contents)
 
 	var pruned, readers []*thing
 	for _, t := range all {
@@ -45,8 +45,8 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 			back.Revoked = append(back.Revoked, t.String())
 		case t.Kind == drift.Unit && hasNewVersion:
 			back.Impossible = append(back.Impossible, t.String()+": it may run an earlier version of a program that has converted its data")
-		case t.Kind == drift.Unit && renamed[t.Name]:
-			back.Impossible = append(back.Impossible, t.String()+": a new unit with the same [Service] section runs")
+		case t.Kind == drift.Unit && needless[t.Name] != "":
+			back.Impossible = append(back.Impossible, t.String()+": "+needless[t.Name])
 		default:
 			pruned = append(pruned, t)
 		}

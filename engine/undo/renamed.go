@@ -6,20 +6,23 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/unitfile"
 )
 
-// renamedUnits returns the pruned units that need not return, because new ones do their work.
+// needlessUnits returns the pruned units that need not return, each with the reason.
 // dependents are the declared units that still need a pruned one.
-func (f *facts) renamedUnits(all []*thing, dependents []string, contents Copies) map[string]bool {
+func (f *facts) needlessUnits(log *journal.Log, all []*thing, dependents []string, contents Copies) map[string]string {
 	before := f.unitsBefore(all, contents)
-	renamed := map[string]bool{}
+	needless := map[string]string{}
 	returning := slices.Clone(dependents)
 	for _, t := range all {
 		switch {
 		case !t.pruned || t.Kind != drift.Unit:
 		case f.hasNewWorker(all, serviceSection(before, t.Name)):
-			renamed[t.Name] = true
+			needless[t.Name] = "a new unit with the same [Service] section runs"
+		case isFinishedJob(before, t.Name) && !hasMissedStart(log):
+			needless[t.Name] = "it is a oneshot service, and a start would repeat its command"
 		default:
 			returning = append(returning, t.Name)
 		}
@@ -28,13 +31,13 @@ func (f *facts) renamedUnits(all []*thing, dependents []string, contents Copies)
 	// systemd would start these anyway. Without a record of that, no later apply would stop them.
 	for i := 0; i < len(returning); i++ {
 		for _, name := range startedBy(before, returning[i]) {
-			if renamed[name] {
-				delete(renamed, name)
+			if needless[name] != "" {
+				delete(needless, name)
 				returning = append(returning, name)
 			}
 		}
 	}
-	return renamed
+	return needless
 }
 
 // hasNewWorker reports whether a newly started unit with this [Service] section runs.

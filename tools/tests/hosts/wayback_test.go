@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -116,6 +117,61 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 		m.resources(worker("worker") + api("worker.service"))
 		m.exits(0, m.Try(apply))
 		m.prints("systemctl is-active api worker renamed", "active\nactive\ninactive")
+	})
+
+	story("a job and a backend are retired beside a typo", func(m *managed) {
+		const typo = "- {type: file, path: /etc/nginx/conf.d/typo.conf, content: typo}\n"
+		const job = `- {type: file, path: /etc/systemd/system/seed.service, content: "[Service]\nType=oneshot\n` +
+			`RemainAfterExit=yes\nExecStart=/bin/cp /etc/kept /srv/data\n"}` + "\n" +
+			"- {type: systemd_unit, name: seed.service, state: started}\n"
+		backend := func(name string) string {
+			m.Write("/etc/"+name+".conf", fmt.Sprintf(
+				"pid /run/%s.pid; daemon off; events {} http { server { listen 8092; return 200 %[1]s; } }\n", name))
+			const atBoot = `\n[Install]\nWantedBy=multi-user.target\n[Service]`
+			return unit(name, "/usr/sbin/nginx -c /etc/"+name+".conf"+atBoot, ", enabled: true")
+		}
+		failToReplace := func() {
+			m.Shell("echo real >/srv/data")
+			m.resources(kept + backend("new") + typo)
+			m.exits(1, m.Try(apply), "could not be put back")
+			m.prints("cat /srv/data; curl -s localhost:8092", "real\nnew")
+			m.prints("systemctl is-enabled old new", "disabled\nenabled")
+			m.Shell("systemctl is-active old | grep -Ex 'inactive|failed'")
+		}
+		m.resources(kept + job + backend("old"))
+		m.exits(0, m.Try(apply))
+
+		failToReplace()
+		m.exits(0, m.Try("/opt/gyrum/gyrum undo last --catalog /c --auto-confirm"))
+		m.prints("systemctl is-enabled old; curl -s localhost:8092", "enabled\nold")
+
+		failToReplace()
+		m.resources(kept + backend("new"))
+		m.exits(0, m.Try(apply))
+		m.prints("cd /etc/systemd/system; ls new.service old.service seed.service 2>/dev/null || true", "new.service")
+	})
+
+	story("a reload has failed twice", func(m *managed) {
+		const nginx = "- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
+		const undo = "/opt/gyrum/gyrum undo --catalog /c --auto-confirm "
+		site := func(port int) string {
+			return fmt.Sprintf("- {type: file, path: /etc/nginx/conf.d/z.conf, "+
+				"content: 'server { listen %d; }'}\n", port)
+		}
+		m.resources(unit("worker", "/bin/sleep infinity", "") + site(8093) + nginx)
+		m.exits(0, m.Try(apply))
+
+		m.resources(site(22) + nginx) // sshd has this port
+		m.exits(1, m.Try(apply))
+		m.exits(1, m.Try(apply))
+		r := m.Try(undo + "last")
+		first := regexp.MustCompile(`the change before it, run .*\b(\w{26})\b`).FindStringSubmatch(r.Stdout + r.Stderr)
+		if first == nil {
+			m.t.Fatalf("the undo does not lead to the first attempt: %s", r)
+		}
+
+		m.exits(0, m.Try(undo+first[1]))
+		m.Shell("systemctl restart nginx; curl -s localhost:8093")
 	})
 
 	story("an edit of a job was overwritten", func(m *managed) {

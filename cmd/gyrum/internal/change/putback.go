@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/verdict"
 )
 
 // putBack restores what a failed apply has pruned, apart from access, unless the rest has
@@ -31,8 +32,13 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 	}
 	back := r.unattended(result.Executed.RunID)
 	back.Origin.Returns = back.Run
-	seen := &results{Observer: r.Observer, last: map[string]drift.Item{}}
+	seen := newResults(r.Observer)
 	back.Observer = seen
+
+	hasWorkingSuccessor := len(newlyStarted(result.Executed.Items)) > 0 && failedSuccessor(result) == ""
+	if hasWorkingSuccessor {
+		ctx = verdict.BesideSuccessor(ctx)
+	}
 	written, err := back.restorePruned(ctx, seen, e.StandingRemovals(ctx, result))
 
 	var restored, missing []string
@@ -54,10 +60,18 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 		r.Observer.List("The apply has failed, but these stay as it has pruned them, because they govern access:", written.Revoked)
 	}
 	r.Observer.List("The apply has failed, so what it had pruned is back:", restored)
-	if len(newlyStarted(slices.Collect(maps.Values(seen.last)))) > 0 {
+	if len(newlyStarted(slices.DeleteFunc(slices.Collect(maps.Values(seen.last)), hasProblem))) > 0 {
 		r.Observer.List("These are new, and may run beside what is back:", newlyStarted(result.Executed.Items))
 	}
 	r.Observer.List("The apply has failed, and this could not be put back:", missing)
+
+	if written == nil || !hasWorkingSuccessor {
+		return
+	}
+	err = back.stopAgain(ctx, written.Host, seen.failedReturns(result.Executed.Items))
+	if err != nil {
+		r.Observer.Note("a unit that could not be put back may still be enabled: %v", err)
+	}
 }
 
 // newlyStarted returns the ids of the units and projects that did not run before their start.
@@ -126,12 +140,15 @@ func failedSuccessor(result *apply.Result) string {
 		wasStarted := func(it drift.Item) bool {
 			return it.Resource.ID == left.Resource.ID && it.Action.Verb == drift.Start && wasBegun(it)
 		}
-		isDown := slices.Contains([]string{"not-running", "failed-state", "crash-loop", "unhealthy"}, left.Reason.Code)
-		if isDown && slices.ContainsFunc(executed, wasStarted) {
+		if isDown(left) && slices.ContainsFunc(executed, wasStarted) {
 			return left.Resource.ID
 		}
 	}
 	return ""
+}
+
+func isDown(it drift.Item) bool {
+	return slices.Contains([]string{"not-running", "failed-state", "crash-loop", "unhealthy"}, it.Reason.Code)
 }
 
 func hasPruned(it drift.Item) bool { return it.Pruned != "" && wasBegun(it) }
@@ -149,11 +166,20 @@ type results struct {
 	Observer
 	// last has the last item of each resource.
 	last map[string]drift.Item
+	// down has the ids of the resources whose last start has failed, or that have gone down since.
+	down map[string]bool
+}
+
+func newResults(o Observer) *results {
+	return &results{Observer: o, last: map[string]drift.Item{}, down: map[string]bool{}}
 }
 
 func (*results) Findings([]catalog.Finding) {}
 
-func (s *results) Executed(_ *Outcome, it drift.Item) { s.last[it.Resource.ID] = it }
+func (s *results) Executed(_ *Outcome, it drift.Item) {
+	s.last[it.Resource.ID] = it
+	s.down[it.Resource.ID] = it.Action.Verb == drift.Start && hasFailedAction(it)
+}
 
 // Finished notes the changes that a postponed test has taken back after their results.
 func (s *results) Finished(o *Outcome) {
@@ -161,6 +187,10 @@ func (s *results) Finished(o *Outcome) {
 		return
 	}
 	for _, left := range o.Result.After.Items {
+		if isDown(left) {
+			s.down[left.Resource.ID] = true
+		}
+
 		it, isKnown := s.last[left.Resource.ID]
 		if isKnown && left.Severity == drift.SeverityDrift && it.Result.Status == drift.Applied {
 			it.Result = &drift.Result{Status: drift.Failed, Error: "it collides with what the apply has changed"}

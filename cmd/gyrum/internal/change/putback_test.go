@@ -93,6 +93,37 @@ func TestAFileOfAnotherRoleBringsAUnitBackOnlyForAService(t *testing.T) {
 	}
 }
 
+func TestARetiredJobDoesNotRunAgain(t *testing.T) {
+	const job = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/sbin/daemon seed\n"
+	dependent := unitFile("api.service", "[Unit]\nRequires=seed.service\n[Service]\nExecStart=/usr/sbin/daemon\n") +
+		startedUnit("api.service")
+	successor := lines(entry{kind: "unit", name: "new"})
+
+	for name, c := range map[string]struct {
+		text, alsoPruned, rest string
+		returns                bool
+	}{
+		"a job":                   {job, "", siteWithTypo, false},
+		"beside a new unit":       {job, "", successor + siteWithTypo, false},
+		"a wrapper":               {job + "ExecStop=/usr/sbin/daemon down\n", "", siteWithTypo, true},
+		"a backend requires it":   {job, dependent, siteWithTypo, true},
+		"its successor exits":     {job, "", lines(entry{kind: "unit", name: "new", hasTypo: true}), true},
+		"its successor must wait": {job, "", failingCommand + successor, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onServer(t, annsRule, func(b *bench) {
+				b.converge(prunes, unitFile("seed.service", c.text), startedUnit("seed.service"), c.alsoPruned)
+
+				b.declareWith(prunes, kept, c.rest)
+				r := b.do(apply()).want(drift.ExitError)
+				if b.Runs("seed.service") != c.returns {
+					b.t.Errorf("the units are %v after:\n%s", b.Units.State(), r.text)
+				}
+			})
+		})
+	}
+}
+
 func TestARenamedWorkerRunsOnce(t *testing.T) {
 	const work = "[Service]\nExecStart=/usr/sbin/daemon work%i\n"
 	worker := func(name string) string {

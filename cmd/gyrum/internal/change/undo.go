@@ -65,6 +65,7 @@ func (r *run) undo(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
+			r.noteIdleUndo(run)
 		case len(result.Impossible) > 0:
 			err = fmt.Errorf("nothing of run %s can be undone", id)
 		case len(result.Kept) > 0:
@@ -88,6 +89,20 @@ func leftReset(log *journal.Log) (ids []string) {
 	}
 	return ids
 }
+
+// noteIdleUndo leads further back from a failed apply whose removals were put back already. Such an
+// apply may have repeated an earlier one, whose change stays. A controller gives its own advice.
+func (r *run) noteIdleUndo(run *local.Run) {
+	hasFailedToPrune := slices.ContainsFunc(run.Log.Items, hasPruned) &&
+		slices.ContainsFunc(run.Log.Items, hasFailedAction)
+	needsAdvice := hasFailedToPrune && r.attended && !r.outcome.Changed && r.Confirmer.Via != ViaSSH
+	if needsAdvice {
+		id := run.Summary.RunID
+		r.Observer.Note("nothing of run %s was left to undo%s", id, r.wayFurtherBack(id))
+	}
+}
+
+func hasFailedAction(it drift.Item) bool { return it.Result != nil && it.Result.Status == drift.Failed }
 
 // wayFurtherBack returns the end of a sentence with the command that undoes the last change before a run, or "" if there is none. The undo
 // does not go that far by itself, since a script may call it after each failed apply.

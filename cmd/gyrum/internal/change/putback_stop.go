@@ -1,0 +1,79 @@
+package change
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+)
+
+// stopAgain stops and disables the units that could not be put back. They would otherwise keep
+// restarting, and could take the port of a successor at the next boot.
+func (r *run) stopAgain(ctx context.Context, host string, units []drift.Item) error {
+	if len(units) == 0 {
+		return nil
+	}
+
+	var resources []map[string]any
+	for _, it := range units {
+		declared := canonical.Members(it.Declared)
+		stopped := map[string]any{"type": it.Resource.Type, "name": declared.Text("name"), "state": "stopped"}
+		if string(declared.Get("enabled")) == "true" {
+			stopped["enabled"] = false
+		}
+		resources = append(resources, stopped)
+	}
+
+	dir, err := r.workDir()
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+
+	role := units[0].Role // its name makes this run a part of the failed apply
+	for file, document := range map[string]map[string]any{
+		"hosts/" + host:      {"name": host, "roles": []string{role}},
+		"host-roles/" + role: {"role": role, "version": 1, "resources": resources},
+	} {
+		err = writeDocument(filepath.Join(dir, file+".yaml"), document)
+		if err != nil {
+			return err
+		}
+	}
+
+	r.Selection.Skip = nil
+	r.Observer = newResults(r.Observer)
+	return r.apply(ctx, r.partial(dir, host))
+}
+
+func writeDocument(file string, document map[string]any) error {
+	text, err := json.Marshal(document)
+	if err != nil {
+		return err
+	}
+
+	err = os.MkdirAll(filepath.Dir(file), 0o700)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o600)
+}
+
+// failedReturns returns the items of those units that an apply has pruned, and that are down after
+// the attempt to put them back.
+func (s *results) failedReturns(executed []drift.Item) (units []drift.Item) {
+	for _, id := range slices.Sorted(maps.Keys(s.last)) {
+		it := s.last[id]
+		isItsRemoval := func(other drift.Item) bool { return other.Resource.ID == id && hasPruned(other) }
+		hasFailed := it.Resource.Type == "systemd_unit" && s.down[id] && slices.ContainsFunc(executed, isItsRemoval)
+		if hasFailed {
+			units = append(units, it)
+		}
+	}
+	return units
+}
