@@ -69,8 +69,11 @@ func (e *Engine) neededBackends(ctx context.Context, result *apply.Result, unfin
 	for _, it := range executedOf(result.Executed.Items) {
 		r := e.resourceOfItem(it)
 		mayConnect := func(other drift.Item) bool { return e.mayConfigureClient(ctx, other, r.Role) }
-		if it.Pruned != "" && isService(&r) && slices.ContainsFunc(unfinished, mayConnect) {
-			_, names[r.ID] = r.Owned()
+		_, name := r.Owned()
+		mayHaveClients := isService(&r) && path.Ext(name) != ".timer"
+		isNeeded := it.Pruned != "" && mayHaveClients && slices.ContainsFunc(unfinished, mayConnect)
+		if isNeeded {
+			names[r.ID] = name
 		}
 	}
 	return names

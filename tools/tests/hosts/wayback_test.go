@@ -172,6 +172,11 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 
 		m.exits(0, m.Try(undo+first[1]))
 		m.Shell("systemctl restart nginx; curl -s localhost:8093")
+
+		r = m.Try(undo + first[1])
+		if strings.Contains(r.Stdout+r.Stderr, "the change before it") {
+			m.t.Errorf("a repeated undo leads to a good change: %s", r)
+		}
 	})
 
 	story("an edit of a job was overwritten", func(m *managed) {

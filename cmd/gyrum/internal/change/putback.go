@@ -70,7 +70,8 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 	}
 	err = back.stopAgain(ctx, written.Host, seen.failedReturns(result.Executed.Items))
 	if err != nil {
-		r.Observer.Note("a unit that could not be put back may still be enabled: %v", err)
+		r.Observer.Note("a unit that could not be put back may still be enabled (%v); "+
+			"run systemctl disable --now for it", err)
 	}
 }
 

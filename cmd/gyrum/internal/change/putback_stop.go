@@ -48,6 +48,12 @@ func (r *run) stopAgain(ctx context.Context, host string, units []drift.Item) er
 
 	r.Selection.Skip = nil
 	r.Observer = newResults(r.Observer)
+	err = r.apply(ctx, r.partial(dir, host))
+	if err == nil {
+		return nil
+	}
+
+	// The stop is blocked if a unit has reached its start limit since the plan. That state lasts.
 	return r.apply(ctx, r.partial(dir, host))
 }
 

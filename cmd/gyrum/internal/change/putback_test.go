@@ -124,6 +124,19 @@ func TestARetiredJobDoesNotRunAgain(t *testing.T) {
 	}
 }
 
+func TestARetiredTimerStaysStoppedAfterATypo(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		b.converge(prunes, unitFile("job.service", "[Service]\nExecStart=/usr/sbin/daemon\n"),
+			unitFile("job.timer", "[Timer]\nOnBootSec=1\n"), startedUnit("job.timer"))
+
+		b.declareWith(prunes, kept, siteWithTypo)
+		r := b.do(apply()).want(drift.ExitError)
+		if b.Runs("job.timer") {
+			b.t.Errorf("the timer runs after:\n%s", r.text)
+		}
+	})
+}
+
 func TestARenamedWorkerRunsOnce(t *testing.T) {
 	const work = "[Service]\nExecStart=/usr/sbin/daemon work%i\n"
 	worker := func(name string) string {

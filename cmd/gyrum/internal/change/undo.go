@@ -96,8 +96,14 @@ func (r *run) noteIdleUndo(run *local.Run) {
 	hasFailedToPrune := slices.ContainsFunc(run.Log.Items, hasPruned) &&
 		slices.ContainsFunc(run.Log.Items, hasFailedAction)
 	needsAdvice := hasFailedToPrune && r.attended && !r.outcome.Changed && r.Confirmer.Via != ViaSSH
-	if needsAdvice {
-		id := run.Summary.RunID
+	if !needsAdvice {
+		return
+	}
+
+	id := run.Summary.RunID
+	earlier, _ := r.state.Newest(func(s journal.Summary) bool { return s.RunID < id && mayHaveChanged(s) })
+	hasFailedBefore := earlier != nil && earlier.Log != nil && slices.ContainsFunc(earlier.Log.Items, hasFailedAction)
+	if hasFailedBefore {
 		r.Observer.Note("nothing of run %s was left to undo%s", id, r.wayFurtherBack(id))
 	}
 }
