@@ -5,18 +5,24 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"time"
 
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/backend/ports"
 	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/subpath"
 )
 
+// successorPatience is how long a new service may take to open a port before an old one returns.
+const successorPatience = 20 * time.Second
+
 // StandingRemovals returns the ids of those removals of a failed apply that have nothing to do with
-// its failure. The other removals are to be put back.
+// its failure. The other removals are to be put back. If they include a backend, it first waits
+// for the new services to open their ports.
 func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (ids []string) {
 	if result.After == nil {
 		return nil
@@ -51,6 +57,11 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 		}
 	}
 
+	mayWait := len(backends) > 0 && len(servicesDown(result.After)) == 0
+	if mayWait {
+		e.awaitSuccessors(ctx, result.Executed.Items)
+	}
+
 	// A directory returns with its files, and a file with its directory.
 	for _, it := range standing {
 		own := e.pathOfItem(it)
@@ -60,6 +71,33 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 		}
 	}
 	return ids
+}
+
+// awaitSuccessors waits until the services that an apply has newly started listen on a port.
+// Otherwise a unit that returns could take its old port from a successor that starts slowly.
+func (e *Engine) awaitSuccessors(ctx context.Context, executed []drift.Item) {
+	if e.config.Machine != nil {
+		return // only this machine's ports can be read
+	}
+
+	var units []string
+	for _, it := range executedOf(executed) {
+		r := e.resourceOfItem(it)
+		_, name := r.Owned()
+		probe, _ := host.HealthOf(&r) // the start has waited for it
+		mayBeStarting := e.wasToStart(it) && path.Ext(name) == ".service" && probe == nil
+		if mayBeStarting {
+			units = append(units, name)
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, successorPatience)
+	defer cancel()
+	for _, unit := range units {
+		for ctx.Err() == nil && ports.RunsWithoutPort(ctx, unit) {
+			time.Sleep(250 * time.Millisecond)
+		}
+	}
 }
 
 // neededBackends returns the names of the pruned units and projects, by id, to which a service

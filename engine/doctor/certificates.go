@@ -127,7 +127,7 @@ func tlsAddresses(ctx context.Context, unit string, tlsPorts []uint16) (addresse
 	}
 
 	own := map[string]bool{}
-	eachControlGroup(ctx, []string{unit}, func(_, dir string) {
+	ports.EachControlGroup(ctx, []string{unit}, func(_, dir string) {
 		sockets, _ := ports.SocketsOf(dir)
 		maps.Copy(own, sockets)
 	})

@@ -3,12 +3,10 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"io/fs"
 	"maps"
 	"math"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -157,7 +155,7 @@ func isEphemeral(port string) bool {
 
 // RememberPorts records on which ports the managed units accept connections. An apply calls it when it has ended.
 func RememberPorts(ctx context.Context, system fsys.FS, m Machine) error {
-	open := portsOf(ctx, m.Units, false)
+	open := ports.OfUnits(ctx, m.Units, false)
 	if len(open) == 0 {
 		return state.Ports.Remove(files.WritableOwn(system), m.StateDir)
 	}
@@ -170,7 +168,7 @@ func listening(ctx context.Context, m Machine) []Finding {
 	if known, err := state.Ports.Read(files.Own(fsys.System("/")), m.StateDir, &before); !known || err != nil {
 		return nil
 	}
-	now := portsOf(ctx, m.Units, true)
+	now := ports.OfUnits(ctx, m.Units, true)
 	var found []Finding
 	for _, unit := range slices.Sorted(maps.Keys(before)) {
 		if !slices.Contains(m.Units, unit) || unit == docker.Service { // its ports come and go with its containers
@@ -185,41 +183,4 @@ func listening(ctx context.Context, m Machine) []Finding {
 		}
 	}
 	return found
-}
-
-// portsOf returns the ports on which the processes of each unit accept connections. The agent's sandbox hides the file descriptors
-// of other processes; with orAny, such a unit gets all listening ports of the host.
-func portsOf(ctx context.Context, units []string, orAny bool) map[string][]string {
-	open := map[string][]string{}
-	if len(units) == 0 {
-		return open
-	}
-	tables := sync.OnceValue(ports.TCP) // the kernel takes milliseconds for each
-	eachControlGroup(ctx, units, func(unit, dir string) {
-		sockets, hidden := ports.SocketsOf(dir)
-		if hidden && orAny {
-			sockets = nil
-		}
-		if sockets != nil && len(sockets) == 0 {
-			return
-		}
-		if found := ports.Listening(tables(), sockets); len(found) > 0 {
-			open[unit] = found
-		}
-	})
-	return open
-}
-
-// eachControlGroup calls a function for the control groups of some units.
-func eachControlGroup(ctx context.Context, units []string, visit func(unit, dir string)) {
-	_ = filepath.WalkDir("/sys/fs/cgroup", func(path string, e fs.DirEntry, err error) error {
-		switch {
-		case ctx.Err() != nil:
-			return fs.SkipAll
-		case err != nil || !e.IsDir() || !slices.Contains(units, e.Name()): // the control group of a unit has its name
-			return nil
-		}
-		visit(e.Name(), path)
-		return fs.SkipDir
-	})
 }

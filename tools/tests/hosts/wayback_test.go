@@ -151,6 +151,41 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 		m.prints("cd /etc/systemd/system; ls new.service old.service seed.service 2>/dev/null || true", "new.service")
 	})
 
+	story("a backend has a slow successor", func(m *managed) {
+		const typo = "- {type: file, path: /etc/nginx/conf.d/typo.conf, content: typo}\n"
+		backend := func(name string, delay int) string {
+			m.Write("/etc/"+name+".conf", fmt.Sprintf(
+				"pid /run/%s.pid; daemon off; events {} http { server { listen 8094; return 200 %[1]s; } }\n", name))
+			return unit(name, fmt.Sprintf("/bin/sh -c 'sleep %d; exec nginx -c /etc/%s.conf'", delay, name), "")
+		}
+		m.resources(kept + backend("quick", 0))
+		m.exits(0, m.Try(apply))
+
+		m.resources(kept + backend("slow", 12) + typo)
+		m.exits(1, m.Try(apply))
+		m.prints("curl -s localhost:8094", "slow")
+
+		m.resources(kept + backend("quick", 0))
+		m.exits(0, m.Try(apply))
+		m.prints("curl -s localhost:8094", "quick")
+	})
+
+	story("a replacement is reverted at once", func(m *managed) {
+		const typo = "- {type: file, path: /etc/nginx/conf.d/typo.conf, content: typo}\n"
+		backend := func(name string) string {
+			command := "/usr/sbin/sshd -D -f /dev/null -p 8095 -o PidFile=/run/" + name // it gives up at once
+			return unit(name, command+`\nRestartSec=0\n[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=2\n[Service]`, "")
+		}
+		m.resources(kept + backend("first"))
+		m.exits(0, m.Try(apply))
+		m.resources(kept + backend("second") + typo)
+		m.exits(1, m.Try(apply), "could not be put back")
+
+		m.resources(kept + backend("first"))
+		m.exits(0, m.Try(apply))
+		m.prints("systemctl is-active first", "active")
+	})
+
 	story("a reload has failed twice", func(m *managed) {
 		const nginx = "- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
 		const undo = "/opt/gyrum/gyrum undo --catalog /c --auto-confirm "
