@@ -73,10 +73,6 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 			jobs[i].health = u.Query.Health
 			w.spareStarting(ctx, jobs[i])
 		}
-		endsARun := u.Kind == host.StopUnit && jobs[i].before.Running()
-		if endsARun {
-			w.hasStopped.Store(true)
-		}
 		if u.Kind == host.StartUnit || u.Kind == host.RestartUnit {
 			w.forgetFailure(ctx, jobs[i])
 		}
@@ -132,9 +128,7 @@ func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 	tried := min(p.InactiveEnter, cmp.Or(p.MainStart, p.InactiveEnter)) // an input may have been repaired during the last attempt
 	// A loop goes on between this apply's repair and its start.
 	tried = min(tried, w.began.UnixNano())
-	hasNewInput := slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > tried })
-	mayWorkNow := j.Query.Health != nil || hasNewInput || w.hasStopped.Load()
-	if mayWorkNow {
+	if j.Query.Health != nil || slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > tried }) {
 		_ = w.ResetFailed(ctx, j.Name)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"gyrum.ai/engine/host/fault"
@@ -32,8 +31,6 @@ type Writer struct {
 	// began precedes all changes of the apply. A later exit of a service is not its habit, because
 	// a file that the apply has written can cause it even before the restart.
 	began time.Time
-	// hasStopped is set once a running unit is stopped, which may free a failed unit's port.
-	hasStopped atomic.Bool
 }
 
 // NewWriter returns the changing side for the units of u. Tests replace Sleep, so that they do not have to wait.

@@ -180,6 +180,7 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 		m.exits(0, m.Try(apply))
 		m.resources(kept + backend("second") + typo)
 		m.exits(1, m.Try(apply), "could not be put back")
+		m.prints("systemctl show -P ActiveState first", "inactive")
 
 		m.resources(kept + backend("first"))
 		m.exits(0, m.Try(apply))

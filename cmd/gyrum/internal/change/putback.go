@@ -37,6 +37,7 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 
 	hasWorkingSuccessor := len(newlyStarted(result.Executed.Items)) > 0 && failedSuccessor(result) == ""
 	if hasWorkingSuccessor {
+		r.Observer.Note("checking whether something that was pruned must return; this can take half a minute")
 		ctx = verdict.BesideSuccessor(ctx)
 	}
 	written, err := back.restorePruned(ctx, seen, e.StandingRemovals(ctx, result))

@@ -7,9 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/tool"
 )
 
 // stopAgain stops and disables the units that could not be put back. They would otherwise keep
@@ -49,12 +51,28 @@ func (r *run) stopAgain(ctx context.Context, host string, units []drift.Item) er
 	r.Selection.Skip = nil
 	r.Observer = newResults(r.Observer)
 	err = r.apply(ctx, r.partial(dir, host))
-	if err == nil {
-		return nil
+	if err != nil {
+		// The stop is blocked if a unit has reached its start limit since the plan. That state lasts.
+		err = r.apply(ctx, r.partial(dir, host))
 	}
 
-	// The stop is blocked if a unit has reached its start limit since the plan. That state lasts.
-	return r.apply(ctx, r.partial(dir, host))
+	if err == nil {
+		r.forgetAttempts(ctx, units)
+	}
+	return err
+}
+
+// forgetAttempts clears the failures of stopped units that gyrum's own attempts have caused. Their
+// start limits would otherwise refuse an apply that returns to the old catalog.
+func (r *run) forgetAttempts(ctx context.Context, units []drift.Item) {
+	if r.Config.Machine != nil {
+		return // systemctl reaches only this machine
+	}
+
+	for _, it := range units {
+		name := canonical.Members(it.Declared).Text("name")
+		_, _ = tool.Systemctl(ctx, time.Minute, "reset-failed", name) // systemd may have unloaded it
+	}
 }
 
 func writeDocument(file string, document map[string]any) error {
