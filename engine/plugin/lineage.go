@@ -1,12 +1,15 @@
 package plugin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
 	"strings"
+
+	"gyrum.ai/internal/compat"
 )
 
 // Build identifies the two modules of a built-in type in one build of gyrum.
@@ -21,7 +24,7 @@ type Build struct {
 type Lineage struct {
 	// Reference has the digests that this program's sources have when they are built with the Go version that the repository names.
 	Reference map[string]Build
-	// Released has one entry for each release and Go version.
+	// Released has one entry for each release and Go version, oldest release first.
 	Released []map[string]Build
 }
 
@@ -39,10 +42,16 @@ func readLineage(modules fs.FS) (*Lineage, error) {
 	}
 	l := &Lineage{Reference: builds[""]}
 	delete(builds, "")
-	for _, name := range slices.Sorted(maps.Keys(builds)) {
+	for _, name := range slices.SortedFunc(maps.Keys(builds), compareBuilds) {
 		l.Released = append(l.Released, builds[name])
 	}
 	return l, nil
+}
+
+// compareBuilds orders names of the form "RELEASE GOVERSION". A candidate counts as its release.
+func compareBuilds(a, b string) int {
+	release := func(name string) string { return name[:strings.IndexAny(name, "~ ")] }
+	return cmp.Or(compat.Compare(release(a), release(b)), strings.Compare(a, b))
 }
 
 // parseSums adds lines of the form "[RELEASE GOVERSION] SHA256 TYPE.PHASE.wasm" to builds, by the optional columns and by type.

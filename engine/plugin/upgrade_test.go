@@ -24,6 +24,28 @@ func TestLineageKeepsBuildsApart(t *testing.T) {
 	}
 }
 
+// A lock is attributed to the first release that has its modules.
+func TestLineageBeginsWithTheOldestRelease(t *testing.T) {
+	want := []string{"0.1.0", "0.9.0", "0.10.0", "0.11.0~rc.1"}
+	table := ""
+	for _, release := range want {
+		table += release + " go1 a  file.observe.wasm\n"
+	}
+
+	lineage, err := readLineage(fstest.MapFS{"RELEASES": {Data: []byte(table)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var got []string
+	for _, builds := range lineage.Released {
+		got = append(got, builds["file"].Release)
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func FuzzLineage(f *testing.F) {
 	f.Add(someReleases)
 	f.Add("a  file.observe.wasm")
