@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/compat"
 )
 
 // shownEvents is how many events the hub reads for a page.
@@ -134,7 +135,13 @@ func (s *Server) healthPage(r *http.Request, _ *view.Session) (content, any, err
 	for name, n := range counts {
 		h.Versions = append(h.Versions, view.Version{Gyrum: name, Hosts: n})
 	}
-	slices.SortFunc(h.Versions, func(a, b view.Version) int { return cmp.Or(b.Hosts-a.Hosts, strings.Compare(a.Gyrum, b.Gyrum)) })
+	slices.SortFunc(h.Versions, byHostsAndAge)
 	p.HubHealth = h
 	return p, h, nil
+}
+
+// byHostsAndAge puts the version with more hosts first, or else the older one.
+func byHostsAndAge(a, b view.Version) int {
+	byAge := compat.Compare(compat.OfProgram(a.Gyrum, false), compat.OfProgram(b.Gyrum, false))
+	return cmp.Or(b.Hosts-a.Hosts, byAge, strings.Compare(a.Gyrum, b.Gyrum))
 }
