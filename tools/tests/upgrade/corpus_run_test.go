@@ -151,7 +151,7 @@ func (r *corpusRun) replay(release string, all results) {
 	}
 	for _, host := range r.hosts() {
 		recorded := slices.DeleteFunc(slices.Clone(r.releases), func(by string) bool {
-			return compareReleases(by, release) > 0 || !r.has(tapeName(by, host))
+			return !since(release, by) || !r.has(tapeName(by, host))
 		})
 		if len(recorded) == 0 {
 			r.t.Fatalf("no release up to %s has recorded the host %s", release, host)

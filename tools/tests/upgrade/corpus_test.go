@@ -2,7 +2,6 @@ package upgrade
 
 import (
 	"flag"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -38,11 +37,13 @@ func TestCorpus(t *testing.T) {
 				release := c.lastCoveredBy(record)
 				for _, key := range then.differences(now) {
 					line := now.line(key)
-					i := slices.IndexFunc(listed, func(l correction) bool { return l.line == line && compareReleases(release, rows[l.row]) < 0 })
+					i := slices.IndexFunc(listed, func(l correction) bool {
+						return l.line == line && !since(release, rows[l.row])
+					})
 					switch {
 					case i >= 0:
 						listed[i].occurs = true
-					case *acceptRow != "" && compareReleases(release, rows[*acceptRow]) < 0:
+					case *acceptRow != "" && !since(release, rows[*acceptRow]):
 						unlisted = append(unlisted, line)
 					default:
 						t.Errorf("an unlisted difference; see %s/README.md\n%7s: %s\n  today: %s", corpusDir, release, then.line(key), line)
@@ -84,15 +85,6 @@ func namesIn(pattern string) []string {
 		names[i] = filepath.Base(names[i])
 	}
 	return names
-}
-
-func compareReleases(a, b string) int {
-	numbers := func(release string) []int {
-		n := make([]int, 3)
-		_, _ = fmt.Sscanf(release, "%d.%d.%d", &n[0], &n[1], &n[2]) // any other text is older than all releases
-		return n
-	}
-	return slices.Compare(numbers(a), numbers(b))
 }
 
 func (c corpusCatalog) name() string { return filepath.Base(c.dir) + "@" + c.releases[0] }
