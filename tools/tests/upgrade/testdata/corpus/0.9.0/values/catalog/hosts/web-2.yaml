@@ -1,0 +1,3 @@
+name: web-2
+labels: {env: test}
+roles: [banner]
