@@ -68,6 +68,9 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	built := builtReleases()
 	withMarkers := built[slices.Index(built, compat.LastWithoutMarkers)+1:]
 
+	t.Log("the newest release takes today's version as a later one")
+	f.keepsTheLaterProgram()
+
 	t.Log("today's host follows the releases of all versions, also through an old hub")
 	f.startHub("0.3.0")
 	f.publish("0.2.0", plainRole)
@@ -136,6 +139,29 @@ func TestAPartlyUpgradedFleet(t *testing.T) {
 	f.follows("0.2.0")
 	f.publish(today, plainRole+"  - {type: cron_job, name: old, state: absent}\n")
 	f.refuses("0.3.0")
+}
+
+// keepsTheLaterProgram lets the newest release and today's version take turns with gyrum ssh. The
+// scheduled check must move to today's program, and stay with it.
+func (f *mixedFleet) keepsTheLaterProgram() {
+	f.h.Shell(`mkdir -p /srv/ssh/bin /srv/ssh/catalog/hosts /srv/ssh/catalog/host-roles
+		cd /srv/ssh
+		printf '#!/bin/sh\nfor command; do :; done\nexec sh -c "$command"\n' >bin/ssh
+		chmod +x bin/ssh
+		printf 'roles: [site]\ncheck_schedule: daily\n' >catalog/catalog.yaml
+		cp /srv/catalog/hosts/web-1.yaml catalog/hosts`)
+	f.h.Write("/srv/ssh/catalog/host-roles/site.yaml", strings.Replace(plainRole, "RELEASE", "/srv/ssh/file", 1))
+
+	for _, step := range []struct{ controller, scheduled string }{
+		{newestRelease, newestRelease},
+		{today, compat.Current},
+		{newestRelease, compat.Current},
+	} {
+		f.h.Shell("PATH=/srv/ssh/bin:$PATH /opt/" + step.controller + "/bin/gyrum ssh apply web-1 --auto-confirm " +
+			"--catalog /srv/ssh/catalog --state-dir /srv/ssh/state --program-dir /opt/uploads")
+		contains(f.t, f.h.Shell("/opt/uploads/gyrum-schedule/gyrum version"), "gyrum "+step.scheduled)
+	}
+	f.h.Shell("systemctl disable --now gyrum-schedule.timer")
 }
 
 // upgradeThrough takes a new host through some releases that read markers. It refuses a feature of

@@ -16,6 +16,7 @@ func TestTheHubNamesTheVersionThatAHostNeeds(t *testing.T) {
 		{"0+1408.g3c647696", refused, "the catalog needs gyrum 0.4.0, and this host has 0.3.0; upgrade gyrum there"},
 		{"0+1408.g3c647696", "", ""},
 		{"0.4.0+32.gc97673a19b79", refused, ""},
+		{"0.10.0", refused, ""},
 	} {
 		found := &Found{}
 		found.Gyrum, found.Protocol, found.Problem = c.reports, message.ProtocolPatch, c.problem

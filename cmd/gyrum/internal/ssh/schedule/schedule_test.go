@@ -161,6 +161,7 @@ func TestTheTimerKeepsTheLatestVersion(t *testing.T) {
 	must(t, h.KeepProgram(upload("first")))
 	for _, step := range []struct{ keptVersion, upload, want string }{
 		{"0.1.0", "upgrade", "upgrade"},
+		{"0.9.0", "two-digits", "two-digits"},
 		{compat.Current, "rebuilt", "rebuilt"},
 		{"99.0.0", "older", "rebuilt"},
 	} {
