@@ -61,7 +61,15 @@ func (r *run) recheck(members []*member) {
 		ours[i] = m.step.Derived || r.changes.Disturb(m.step) || m.step.IsUnit() && r.reloaded
 	}
 	r.mu.Unlock()
-	for i, now := range plan.Recheck(r.work, r.BeforeAction(r.work), steps, r.remainingInputs) {
+
+	changing := func(now *plan.Step) drift.Changing {
+		remaining := r.remainingInputs(now)
+		if r.hasStartedEarly(now) { // as for a rerun, the plugin restarts a unit that is its own input
+			remaining.Inputs = append(remaining.Inputs, now.Resource.ID)
+		}
+		return remaining
+	}
+	for i, now := range plan.Recheck(r.work, r.BeforeAction(r.work), steps, changing) {
 		r.compare(members[i], now, ours[i])
 	}
 }
@@ -114,6 +122,9 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 		it.Action = drift.Action{Verb: d.Verb, Params: d.Params}
 		it.Observed = plan.OrNull(now.Observation.Observed)
 		it.Reason, it.Changes = d.Reason, d.Changes // they belong to what was observed now
+		if d.Reason.Code == "input-changes" && r.hasStartedEarly(now) {
+			it.Reason.Text = startedEarly
+		}
 		if !plan.SameAction(s.Decision, d) {
 			it.Note = plan.JoinNotes(it.Note, "recomputed after earlier actions; the plan said "+string(s.Decision.Verb))
 		}

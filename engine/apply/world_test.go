@@ -45,6 +45,8 @@ type world struct {
 	settled   int
 	unsettled error
 	power     *hosttest.Power // when set, each action is an effect that it counts
+	// unitFacts, when set, replaces the facts of every unit.
+	unitFacts func(isActive bool) json.RawMessage
 }
 
 func newWorld() *world {
@@ -144,6 +146,9 @@ func (w *world) observe(s spec) drift.Observation {
 		}
 		o.Observed = raw(`{"active":%t,"enabled":true,"unit_file_present":true,"sub_state":"%d"}`, active, w.noise)
 		o.Facts = raw(`{"stale":%q,"service_type":%q}`, stale, s.ServiceType)
+		if w.unitFacts != nil {
+			o.Facts = w.unitFacts(active)
+		}
 		o.Inputs = s.Inputs
 		o.PackageMayStart = s.State == "stopped" && !active
 		return o

@@ -1,0 +1,70 @@
+package apply
+
+import (
+	"encoding/json"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/engine/plan"
+)
+
+// startedEarly is the reason of a restart that takes the place of a planned start.
+const startedEarly = "its package started it before the actions that precede its start"
+
+// hasStartedEarly reports whether a package has started a service that the plan starts only after
+// further changes. now is its step as it is just before the action.
+func (r *run) hasStartedEarly(now *plan.Step) bool {
+	if !now.IsUnit() || !r.startsStopped(now.Resource.ID) {
+		return false
+	}
+
+	unit := stateOf(now)
+	isPackagedService := unit.ServiceType != "" && !systemdpath.Local(unit.Fragment)
+	// A oneshot service that can reload holds a configuration, or stands for its instances. Any
+	// other is a command, which must not run twice.
+	isCommand := now.IsOneshot() && !unit.CanReload
+	mayRestart := isPackagedService && unit.CanStop && !isCommand
+
+	return mayRestart && r.hasActedAfterPackage(now.Resource.Roles())
+}
+
+// startsStopped reports whether the plan of the pass starts a unit that was missing or stopped.
+func (r *run) startsStopped(id string) bool {
+	for _, s := range r.pass.todo {
+		if s.Resource.ID == id && s.StartsUnit() {
+			return slices.Contains([]string{"inactive", "failed"}, stateOf(s).ActiveState)
+		}
+	}
+	return false
+}
+
+// hasActedAfterPackage reports whether the run has changed something that a new service may read.
+// It is unknown which package has brought the service. So the actions of its own roles count from
+// the first package on, and all others from the last one.
+func (r *run) hasActedAfterPackage(roles []string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	var hasInstalled, hasActed bool
+	for _, s := range r.begun {
+		switch {
+		case s.Resource.Traits().OwnsA(drift.Package):
+			hasInstalled = true
+			hasActed = false
+		case !hasInstalled, s.IsUnit():
+		case slices.ContainsFunc(s.Resource.Roles(), func(role string) bool { return slices.Contains(roles, role) }):
+			return true
+		default:
+			hasActed = true
+		}
+	}
+	return hasActed
+}
+
+// stateOf returns what a unit's step has observed.
+func stateOf(s *plan.Step) (state host.UnitState) {
+	_ = json.Unmarshal(s.Observation.Facts, &state) // facts of another form are not a unit's
+	return state
+}
