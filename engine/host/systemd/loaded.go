@@ -26,7 +26,8 @@ func (u *Units) ConfigurationLoaded(ctx context.Context, unit, worker string) (a
 	if worker != "" {
 		at = max(at, oldestWorker(strings.TrimSuffix(p.ID, ".service"), worker, p.MainPID))
 	}
-	return at, p.MainPID != 0 && !p.isJob(), nil
+	runs := p.MainPID != 0 || p.SubState == "running" // an init script may have no main process
+	return at, runs && !p.isJob(), nil
 }
 
 // isJob reports whether a service ends by itself, so that its next run reads its files again.

@@ -11,13 +11,14 @@ import (
 	"gyrum.ai/engine/internal/backend/timezone"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/unitfile"
 )
 
 const localUnits = "/etc/systemd/system/"
 
-// guessReaders returns the units that probably read a file of which the table knows nothing: those whose command line names it, and
-// those of the package that owns its directory.
+// guessReaders returns the units that probably read a file of which the table knows nothing: those
+// whose command line names it, those of the package that owns its directory, and its namesake.
 func (s *Survey) guessReaders(p string) []string {
 	if systemdpath.Holds(p) {
 		return s.undeclaredService(p)
@@ -25,7 +26,7 @@ func (s *Survey) guessReaders(p string) []string {
 	if p == timezone.Path {
 		return []string{"cron.service"} // it takes its zone when it starts
 	}
-	units := slices.Concat(s.commandLines()[p], s.unitsOfDirectory(p), s.unitOfDefaults(p))
+	units := slices.Concat(s.commandLines()[p], s.unitsOfDirectory(p), s.unitOfDefaults(p), s.unitOfSameName(p))
 	units = slices.DeleteFunc(units, isTemplate)
 	slices.Sort(units)
 	return slices.Compact(units)
@@ -169,6 +170,23 @@ func (s *Survey) unitOfDefaults(p string) []string {
 	}
 	unit := path.Base(p) + ".service"
 	if !slices.Contains(pathsInUnit(diskFiles{s.host}.Read("/lib/systemd/system/"+unit)), p) {
+		return nil
+	}
+	return []string{unit}
+}
+
+var namedAfterService = lazy.Regexp(`^/etc/(?:([^/]+)\.conf|([^/]+)\.d/[^/]+|default/([^/]+))$`)
+
+// unitOfSameName returns the declared service NAME for /etc/NAME.conf, /etc/NAME.d/* and
+// /etc/default/NAME. /etc/NAME is no hint, because it can also have the files of a client.
+func (s *Survey) unitOfSameName(p string) []string {
+	match := namedAfterService().FindStringSubmatch(p)
+	if match == nil {
+		return nil
+	}
+
+	unit := cmp.Or(match[1:]...) + ".service"
+	if s.host.UnitOwner(unit) == nil {
 		return nil
 	}
 	return []string{unit}

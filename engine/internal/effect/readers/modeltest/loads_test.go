@@ -138,6 +138,23 @@ func TestAnEnvironmentFileOfADeclaredServiceGetsNoWarning(t *testing.T) {
 	s.expectWarnings(t, "a plan that restarts it", true, 0)
 }
 
+func TestADeclaredServiceReadsTheFilesWithItsName(t *testing.T) {
+	for file, want := range map[string]int{
+		"/etc/cache.conf": 1, "/etc/cache.d/local": 1, "/etc/default/cache": 1,
+		"/etc/motd": 0, "/etc/cache/client.conf": 0, "/etc/other.d/cache.conf": 0, "/srv/etc/cache.conf": 0,
+	} {
+		s := &server{machine: newMachine(), running: []string{"cache.service"}}
+		s.write(file, "old")
+		s.declare("file", file, "")
+		s.expectWarnings(t, file+" without the service", true, 0)
+
+		s.declare("systemd_unit", "cache.service", `"state":"started"`)
+		s.expectWarnings(t, "a plan for "+file, true, want)
+		s.change(t)
+		s.expectWarnings(t, "a check of "+file, false, want)
+	}
+}
+
 func TestAPathUnitLoadsACertificate(t *testing.T) {
 	const file = "/etc/ssl/certs/www.pem"
 	s := &server{machine: newMachine(), running: []string{"nginx.service"}}
