@@ -139,6 +139,8 @@ type InputFact struct {
 	Change InputChange
 	// Once is set for an existing file whose resource has once: true, so that the host may rewrite it.
 	Once bool
+	// Renewable is set if such a file has a certificate or a private key.
+	Renewable bool
 }
 
 // PartlyEnabled is the UnitFileState of an enabled unit that lacks a link which its [Install] section asks for. systemd itself calls it

@@ -40,8 +40,10 @@ type Input struct {
 	// Change is the last change that an apply made to the input.
 	Change host.InputChange
 	// Once is set if the host may rewrite the file. Only Change then makes a restart due, unless it
-	// is a unit file.
+	// is a unit file or renewable.
 	Once bool
+	// renewable is set for a certificate or a private key with Once.
+	renewable bool
 }
 
 // has reports whether the input still has the digest of a record.
@@ -119,15 +121,21 @@ type Freshness struct {
 // whose line in /etc/fstab may have changed.
 //
 // If only the host has changed a file with Once, the unit is unknown and not stale, because the
-// process may have written that file itself.
+// process may have written that file itself. A certificate or a key does make it stale, until a
+// restart or a reload.
 func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	if !p.Running {
 		return Freshness{State: NotRunning}
 	}
 	var stale, outdated, unknown, rewritten []string
 	for _, in := range inputs {
-		restartsOnlyForApplies := in.Once && !in.UnitFile && !in.Reload
-		if restartsOnlyForApplies {
+		switch {
+		case !in.Once, in.UnitFile, in.Reload:
+		case in.renewable:
+			if p.hasReloaded(in) {
+				in = in.asLastApplied(record)
+			}
+		default:
 			if checkInput(p, in, record) != Fresh {
 				rewritten = append(rewritten, in.Name)
 			}
@@ -175,7 +183,7 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 
 func checkInput(p Process, in Input, record *Record) string {
 	p.Loads = append(slices.Clip(p.Loads), in.Change.Loaded)
-	if in.Reload && !in.Absent && in.CTime != 0 && in.Change.At < p.Reloaded && p.knew(in, p.Reloaded) {
+	if in.Reload && p.hasReloaded(in) {
 		return Fresh
 	}
 	if record != nil && in.Digest != "" {
@@ -211,6 +219,12 @@ func checkInput(p Process, in Input, record *Record) string {
 		return Fresh // dpkg has systemd read a unit file that it installs, but systemd remembers only its last load
 	}
 	return Unknown
+}
+
+// hasReloaded reports whether the last reload came after the last change of an input.
+func (p Process) hasReloaded(in Input) bool {
+	hasTime := !in.Absent && in.CTime != 0
+	return hasTime && in.Change.At < p.Reloaded && p.knew(in, p.Reloaded)
 }
 
 // missed reports whether the process started before an apply's change of the input took effect.

@@ -27,6 +27,10 @@ func TestFreshness(t *testing.T) {
 	with := func(change func(p *Process)) Process { p := running; change(&p); return p }
 	reloaded := with(func(p *Process) { p.Reloaded = 460 })
 	rewritten := Input{Name: "file:/a", Once: true, Digest: "d2", MTime: 450, CTime: 450}
+	renewed := rewritten
+	renewed.renewable = true
+	recreated := renewed
+	recreated.Change.At = 449
 	record := func(invocation string, pairs ...string) *Record {
 		r := &Record{Invocation: invocation, Inputs: map[string]string{}}
 		for i := 0; i < len(pairs); i += 2 {
@@ -62,6 +66,15 @@ func TestFreshness(t *testing.T) {
 		{"it can read it again: newer", running, []Input{again(conf(450, 450))}, nil, "outdated /etc/a.conf"},
 		{"it can read it again: an old mtime set on new content", running, []Input{again(conf(50, 450))}, nil, "outdated /etc/a.conf"},
 		{"the host renews it", running, []Input{once(again(conf(450, 450)))}, nil, "outdated /etc/a.conf"},
+		{"a renewed certificate", running, []Input{renewed}, record("now", "file:/a", "d1"), "stale file:/a"},
+		{"a renewed certificate without a record", running, []Input{renewed}, nil, "stale file:/a"},
+		{"a certificate that is copied again", running, []Input{renewed}, record("now", "file:/a", "d2"), "fresh"},
+		{"a reload after the renewal", reloaded, []Input{renewed}, record("now", "file:/a", "d1"), "fresh"},
+		{"a reload before the renewal", with(func(p *Process) { p.Reloaded = 440 }), []Input{renewed}, nil,
+			"stale file:/a"},
+		{"a restart after the renewal", with(func(p *Process) { p.Start = 460 }), []Input{renewed},
+			record("before", "file:/a", "d1"), "fresh"},
+		{"a reload after an apply wrote the certificate", reloaded, []Input{recreated}, nil, "stale file:/a"},
 		{"the host rewrites it", running, []Input{rewritten}, nil, "unknown file:/a"},
 		{"the host rewrites it, with a record", running, []Input{rewritten}, record("now", "file:/a", "d1"),
 			"unknown file:/a"},

@@ -96,6 +96,9 @@ func (u *Units) file(q host.UnitQuery, name, path string) (Input, error) {
 	}
 	in := Input{Name: name, LeadsTo: fact.LeadsTo, Absent: !fact.Exists, Digest: fact.Digest, Other: fact.Other, MTime: fact.MTime, CTime: fact.CTime,
 		Change: fact.Change, Once: fact.Once}
+	if fact.Renewable { // a user who cannot read the records cannot see a reload either
+		in.renewable = u.record(q.Name) != nil || !u.unreadable()
+	}
 	if in.Absent {
 		in.Digest = absent
 	}

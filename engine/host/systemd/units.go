@@ -271,7 +271,10 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 		return Properties{}, "", unitFreshness{}, err
 	}
 	running, record := u.process(q.Name, p, loads), u.withReload(u.record(q.Name), q.Name, p.Invocation)
-	if j.Freshness = CheckFreshness(running, inputs, record); j.State == Outdated && u.Reloaded != nil {
+	j.Freshness = CheckFreshness(running, inputs, record)
+	mayBeRenewed := j.State != Fresh && slices.ContainsFunc(inputs, func(in Input) bool { return in.renewable })
+	dependsOnReload := j.State == Outdated || mayBeRenewed
+	if dependsOnReload && u.Reloaded != nil {
 		running.Reloaded = u.lastAcceptedReload(ctx, p)
 		j.Freshness = CheckFreshness(running, inputs, record)
 	}
