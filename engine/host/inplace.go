@@ -3,11 +3,14 @@ package host
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/internal/outcome"
 	"gyrum.ai/internal/subpath"
@@ -192,6 +195,55 @@ func (v inPlace) refuse(ctx context.Context, refused *change, why string) {
 	}
 }
 
+// validateOnHost runs each validator as the user of its unit, because files that root creates could
+// stop the service. It repeats one that fails as root.
+func (w *Writer) validateOnHost(ctx context.Context, _ []readers.PathChange,
+	commands []readers.Command) (outcomes []readers.Outcome, err error) {
+	const warning = "warning: the validator passed only as root, so check the owners of the files that it " +
+		"has created; as the user %s, it failed with: %s"
+	run := Validation{Preview: w.onHost, Env: w.cfg.Validation.Env}.preview(w.r.knowSecrets)
+
+	for _, command := range commands {
+		user := w.validatingUser(command.Unit)
+		asUser := command
+		asUser.AsUnitUser = user != ""
+		first, err := run(ctx, nil, []readers.Command{asUser})
+		if err != nil {
+			return nil, err
+		}
+		if user == "" || !first[0].Failed {
+			outcomes = append(outcomes, first[0])
+			continue
+		}
+
+		asRoot, err := run(ctx, nil, []readers.Command{command})
+		if err != nil {
+			return nil, err
+		}
+		if !asRoot[0].Failed {
+			asRoot[0].Warning = fmt.Sprintf(warning, user, first[0].Text)
+		}
+		outcomes = append(outcomes, asRoot[0])
+	}
+	return outcomes, nil
+}
+
+// validatingUser returns the User= of a unit's service, or "" if a validator cannot or need not
+// change to that user.
+func (w *Writer) validatingUser(unit string) string {
+	if unit == "" || w.r.tree.Self != 0 {
+		return ""
+	}
+
+	service := strings.TrimSuffix(unit, path.Ext(unit)) + ".service"
+	settings, _ := livestate.DeclaredUnits(liveReader{w.r}).Find(service).Settings() // its item reports an error
+	user := settings.Expand(service).Last("Service", "User")
+	if user == "root" {
+		return ""
+	}
+	return user
+}
+
 // onHost is a Preview without a copy and without changes.
 func (w *Writer) onHost(ctx context.Context, _ []PathChange, commands []CommandSpec) ([]CommandOutcome, error) {
 	run := w.cfg.Validation.InPlace
@@ -201,7 +253,6 @@ func (w *Writer) onHost(ctx context.Context, _ []PathChange, commands []CommandS
 
 	var outcomes []CommandOutcome
 	for _, spec := range commands {
-		spec.AsUnitUser = w.r.tree.Self == 0 && readers.IsTestOfUnitUser(spec.Argv, spec.Unit)
 		outcome, err := run(ctx, spec)
 		if err != nil {
 			return nil, err

@@ -87,7 +87,7 @@ func NewWriter(r *Reader, cfg WriteConfig, on EffectFunc) *Writer {
 	w := &Writer{r: r, cfg: cfg, tree: tree, own: own, onEffect: on, editing: make(chan struct{}, 1), consumers: sync.OnceValue(r.findConsumers),
 		firstContents: map[string][]byte{}}
 	w.readers = readers.NewApply(r.readers, readersWriter{w}, cfg.Validation.preview(r.knowSecrets))
-	w.readers.OnHost = Validation{Preview: w.onHost, Env: cfg.Validation.Env}.preview(r.knowSecrets)
+	w.readers.OnHost = w.validateOnHost
 	return w
 }
 

@@ -12,7 +12,7 @@ import (
 // account returns the user and the groups of a service, or nil if it runs as root or as an unknown user. It sets HOME in vars, and hands the
 // service's credentials over to the user.
 func (s service) account(vars map[string]string) *host.CommandUser {
-	u, err := user.Lookup(s.last("User"))
+	u, err := s.lookUpUser()
 	if err != nil || u.Uid == "0" {
 		return nil
 	}
@@ -35,6 +35,15 @@ func (s service) account(vars map[string]string) *host.CommandUser {
 		_ = os.Lchown(file, int(account.UID), int(account.GID))
 	}
 	return account
+}
+
+// lookUpUser returns the account in the service's User=, which is a name or a number.
+func (s service) lookUpUser() (*user.User, error) {
+	u, err := user.Lookup(s.last("User"))
+	if err != nil {
+		return user.LookupId(s.last("User"))
+	}
+	return u, nil
 }
 
 func idOf(text string) uint32 {

@@ -96,7 +96,7 @@ func readRegular(file string) []byte {
 func (s service) makeDirectories() map[string]string {
 	vars := map[string]string{}
 	var uid, gid int
-	if u, err := user.Lookup(s.last("User")); err == nil {
+	if u, err := s.lookUpUser(); err == nil {
 		uid, _ = strconv.Atoi(u.Uid)
 		gid, _ = strconv.Atoi(u.Gid)
 	}

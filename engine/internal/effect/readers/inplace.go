@@ -3,11 +3,9 @@ package readers
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/internal/services"
 )
 
 // InPlace runs the declared validators of some paths on the host itself, which allows no copy.
@@ -51,7 +49,12 @@ func (v *InPlace) NoteOldErrors(ctx context.Context) error {
 // Validate runs the validators on the files as they are now.
 func (v *InPlace) Validate(ctx context.Context) (refusals []Refusal, notes []Note, err error) {
 	s := v.apply.survey
-	failures, err := s.runValidators(ctx, v.validators, nil, v.apply.OnHost)
+	var outcomes []Outcome
+	onHost := func(ctx context.Context, changes []PathChange, commands []Command) (_ []Outcome, err error) {
+		outcomes, err = v.apply.OnHost(ctx, changes, commands)
+		return outcomes, err
+	}
+	failures, err := s.runValidators(ctx, v.validators, nil, onHost)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -65,14 +68,11 @@ func (v *InPlace) Validate(ctx context.Context) (refusals []Refusal, notes []Not
 		}
 	}
 	v.apply.noteValidators(v.validators, refusals, notes)
-	return refusals, notes, nil
-}
 
-// IsTestOfUnitUser reports whether a validator starts with the built-in test of a service that runs
-// as its own user. As root, it would leave log files that the service cannot open.
-func IsTestOfUnitUser(argv []string, unit string) bool {
-	line := strings.TrimPrefix(strings.Join(argv, " "), "/bin/sh -c ")
-	return slices.ContainsFunc(services.All(), func(s services.Service) bool {
-		return s.AsUnitUser && s.Test != "" && s.RunsIn(unit) && strings.HasPrefix(line, s.Test)
-	})
+	for i, o := range outcomes {
+		if o.Warning != "" {
+			notes = append(notes, Note{Resource: v.validators[i].ID, Text: o.Warning})
+		}
+	}
+	return refusals, notes, nil
 }

@@ -38,6 +38,8 @@ type Outcome struct {
 	Unable bool
 	// Output is what it printed, and Text the end of that if it failed. Neither has secrets.
 	Output, Text string
+	// Warning is set if it has passed only when it was repeated as root.
+	Warning string
 }
 
 // Failure returns the outcome of a command that has failed with an output and an exit status.
@@ -72,7 +74,7 @@ type Refusal struct {
 	Test *Test
 }
 
-// Note is why a validator or a test has not judged a change, which is made all the same.
+// Note is why a validator or a test has not fully judged a change, which is made all the same.
 type Note struct {
 	// Resource and Test are those of a Refusal.
 	Resource string

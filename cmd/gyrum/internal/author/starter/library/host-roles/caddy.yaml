@@ -1,5 +1,5 @@
 role: caddy
-version: 3
+version: 4
 description: Static sites and reverse proxies on Caddy, with automatic HTTPS.
 values:
   # The address to which the certificate authority sends notices.
@@ -39,9 +39,10 @@ resources:
     # Caddy's test creates the log files, which must belong to its user, and keys, which must not stay.
     validate: |-
       caddy version >/dev/null || exit
-      data=$(runuser -u caddy -- mktemp -d) || exit
+      as_caddy() { if [ "$(id -u)" = 0 ]; then runuser -u caddy -- "$@"; else "$@"; fi; }
+      data=$(as_caddy mktemp -d) || exit
       trap 'rm -rf "$data"' EXIT
-      runuser -u caddy -- env HOME="$data" caddy validate --config /etc/caddy/Caddyfile
+      as_caddy env HOME="$data" caddy validate --config /etc/caddy/Caddyfile
     # A reload fails if the running Caddy has another admin address, as it has after the installation.
     restart_on: ["file:/etc/caddy/**"]
     health: {http: "http://127.0.0.1/", status: 404}
