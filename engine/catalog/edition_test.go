@@ -49,6 +49,8 @@ func TestTheVersionThatAResourceNeeds(t *testing.T) {
 		{resources: ini + "value: ftp, state: absent}", since: "0.4.0", reason: "a value with state: absent", misread: true},
 		{resources: "{type: directory, path: /srv/a, recursive: True, file_mode: '0600'}", since: "0.4.0", reason: "file_mode", misread: true},
 		{resources: "{type: setting, path: /a, format: json, key: k, value: {a: 1.0}}", since: "0.4.0", reason: "a whole number"},
+		{resources: "{type: file, path: /a, mode: '0600', content: '${secret:a|raw}', " +
+			"secrets: {a: {secret_ref: 'file:/b'}}}", since: "0.10.0", reason: "the filter raw"},
 	} {
 		p := fixture.Plan(t, roleOf(t, "", strings.Split(c.resources, "; ")...))
 		editions := p.Editions(time.Now())

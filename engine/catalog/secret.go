@@ -89,8 +89,6 @@ func (c *Catalog) noteCiphertexts(resources []drift.Resource) {
 	}
 }
 
-var cronOrUnit = lazy.Regexp(`^/(etc/(crontab$|cron\.d/|systemd/system/)|var/spool/cron/)`)
-
 // UnfitLines names the lines of some resources whose placeholders would not escape a special
 // character of a value, if the age secret in a file had that value. It exists for gyrum secret.
 func UnfitLines(resources []drift.Resource, file, value string) (places []string) {
@@ -102,8 +100,7 @@ func UnfitLines(resources []drift.Resource, file, value string) (places []string
 		}
 
 		isFile := func(name string) bool { return path.Clean(r.Secrets["secrets."+name].Name) == file }
-		readsPercent := cronOrUnit().MatchString(r.Text("path"))
-		for _, line := range placeholder.Unfit(text, isFile, strings.TrimRight(value, "\r\n"), readsPercent) {
+		for _, line := range placeholder.Unfit(r.Text("path"), text, isFile, strings.TrimRight(value, "\r\n")) {
 			places = append(places, fmt.Sprintf("line %d of %s (%s)", line, r.ID, r.Pos))
 		}
 	}

@@ -30,13 +30,11 @@ const (
 )
 
 var (
-	codeName        = lazy.Regexp(`\.(py|php|inc|rb|p[lm]|lua|[mc]?js|ts|json|html?|css|md)$`)
-	codeStart       = lazy.Regexp(`^(<\?php|#!.*\b(python|perl|ruby|php|node|lua))`)
-	shellName       = lazy.Regexp(`(\.(ba)?sh|/\.?(bashrc|profile))$`)
-	environmentName = lazy.Regexp(`^/etc/default/|[/._-]env(ironment)?(\.\w+)?$`)
-	unitName        = lazy.Regexp(`/systemd/.*(\.(service|socket|mount)|\.d/[^/]+\.conf)$`)
-	pgpassName      = lazy.Regexp(`pgpass(\.conf)?$`)
-	settingsName    = lazy.Regexp(`\.(ini|cnf|cfg|ya?ml|properties)$`)
+	codeName     = lazy.Regexp(`\.(py|php|inc|rb|p[lm]|lua|[mc]?js|ts|json|html?|css|md)$`)
+	codeStart    = lazy.Regexp(`^(<\?php|#!.*\b(python|perl|ruby|php|node|lua))`)
+	unitName     = lazy.Regexp(`/systemd/.*(\.(service|socket|mount)|\.d/[^/]+\.conf)$`)
+	pgpassName   = lazy.Regexp(`pgpass(\.conf)?$`)
+	settingsName = lazy.Regexp(`\.(ini|cnf|cfg|ya?ml|properties)$`)
 )
 
 func syntaxOf(path, text string) syntax {
@@ -46,9 +44,9 @@ func syntaxOf(path, text string) syntax {
 		return job
 	case codeName().MatchString(path), codeStart().MatchString(text):
 		return code
-	case shellName().MatchString(path), strings.HasPrefix(text, "#!"):
+	case placeholder.IsScript(path, text):
 		return shell
-	case environmentName().MatchString(path):
+	case placeholder.IsEnvironmentFile(path):
 		return environment
 	case unitName().MatchString(path):
 		return unit

@@ -8,23 +8,15 @@ import (
 	"gyrum.ai/engine/internal/manifest/placeholder"
 )
 
-// The filters that values have and secrets do not.
-const (
-	// filterSlug makes a name or an id of any text.
-	filterSlug = "slug"
-	// filterRaw changes nothing. It declares that the value is meant as syntax of the file.
-	filterRaw = "raw"
-)
+// filterSlug makes a name or an id of any text. Secrets do not have it.
+const filterSlug = "slug"
 
 // filters returns the names of the filters, which are also functions of templates.
-func filters() []string { return append(slices.Clone(placeholder.Filters), filterRaw, filterSlug) }
+func filters() []string { return append(slices.Clone(placeholder.Filters), filterSlug) }
 
 // filtered returns a value as a filter writes it after some text. An error has a message and a hint, separated by a semicolon.
 func filtered(before, value, filter string) (string, error) {
-	switch filter {
-	case filterRaw:
-		return value, nil
-	case filterSlug:
+	if filter == filterSlug {
 		return slug(value)
 	}
 	return placeholder.EscapeAfter(before, value, filter)

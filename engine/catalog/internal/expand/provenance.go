@@ -6,6 +6,7 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/reverse"
 	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/engine/internal/manifest/schema"
 )
 
@@ -130,6 +131,6 @@ func printedAs(value *reverse.Value, filter, before string) *reverse.Value {
 	line := before[strings.LastIndexByte(before, '\n')+1:]
 	beginsLine := strings.TrimSpace(line) == ""
 	value.Filter, value.Before = filter, before
-	value.IsBlock = value.IsBlock || filter == filterRaw && beginsLine
+	value.IsBlock = value.IsBlock || filter == placeholder.Raw && beginsLine
 	return value
 }

@@ -35,10 +35,14 @@ const (
 	// would not arrive unchanged.
 	Compose    = "compose"
 	ComposeEnv = "compose_env"
+	// Raw changes nothing. It declares that the file takes the value as it is.
+	Raw = "raw"
 )
 
 // Filters lists the filters.
-var Filters = []string{Cron, DoubleQuoted, JSON, Pgpass, Shell, SingleQuoted, SQL, StandardSQL, Systemd, URL, Compose, ComposeEnv}
+var Filters = []string{
+	Cron, DoubleQuoted, JSON, Pgpass, Shell, SingleQuoted, SQL, StandardSQL, Systemd, URL, Compose, ComposeEnv, Raw,
+}
 
 var errUnitSetting = errors.New("this setting of systemd cannot hold a line break, or a backslash at its end")
 

@@ -99,6 +99,9 @@ func TestUnfit(t *testing.T) {
 		{`curl -H "Token: ${secret:db|shell}"`, "a$b", true},
 		{"PASSWORD=${secret:db}", "~root/a", true},
 		{"@daily ping --token='${secret:db|cron}'", "5% $off", false},
+		{"ann:${secret:db}", "a\nb", true},
+		{"ann:${secret:db}", "a $b", false},
+		{"@daily ping ${secret:db|raw}", "5% $off", false},
 		{"mysqldump -p${secret:db}", "5%off", false},
 		{"mysqldump -p${secret:db}", "Summer-2024!+/=", false},
 		{"mysqldump -p${secret:db|shell}", "a $b", false},
@@ -108,10 +111,48 @@ func TestUnfit(t *testing.T) {
 		{"${secret:db}", "-----BEGIN KEY-----\nabc", false},
 		{"password = $${secret:db}", "a b", false},
 	} {
-		isCron := strings.HasPrefix(c.line, "@daily")
-		lines := Unfit("first\n"+c.line+"\n", func(name string) bool { return name == "db" }, c.value, isCron)
+		path := "/etc/app.conf"
+		if strings.HasPrefix(c.line, "@daily") {
+			path = "/etc/cron.d/app"
+		}
+		lines := Unfit(path, "first\n"+c.line+"\n", func(name string) bool { return name == "db" }, c.value)
 		if isNamed := len(lines) == 1 && lines[0] == 2; isNamed != c.isUnfit {
 			t.Errorf("%s with %q: got the lines %v", c.line, c.value, lines)
 		}
+	}
+}
+
+func TestAHashIsUnfitOnlyWhereVariablesExpand(t *testing.T) {
+	const hash = "$2a$14$abcdefghijklmnopqrstuv"
+	for _, c := range []struct {
+		path, text string
+		isUnfit    bool
+	}{
+		{"/etc/caddy/Caddyfile", "basicauth {\n ann ${secret:h}\n}", false},
+		{"/etc/mosquitto/passwd", "sensor1:${secret:h}", false},
+		{"/etc/dovecot/users", "ann:${secret:h}:1000:1000::/home/ann", false},
+		{"/etc/prometheus/web.yml", "basic_auth_users:\n  ann: ${secret:h}", false},
+		{"/srv/app/.env", "HASH='${secret:h}'", false},
+		{"/srv/app/.env", "hash=${secret:h}", true},
+		{"/etc/app.conf", "HASH=${secret:h}", true},
+		{"/root/setup", "#!/bin/sh\nchpasswd -e <<END\nann:${secret:h}\nEND", true},
+		{"/usr/local/bin/setup", "usermod -p ${secret:h} ann", true},
+		{"/srv/app/compose.yaml", "  HASH: ${secret:h}", true},
+		{"/srv/app/stack.yml", "services:\n  a:\n    command: ${secret:h}", true},
+		{"/srv/www/config.php", `$hash = "${secret:h}";`, true},
+		{"/etc/cron.d/app", "@daily root app ${secret:h}", true},
+	} {
+		lines := Unfit(c.path, c.text, func(string) bool { return true }, hash)
+		if (len(lines) > 0) != c.isUnfit {
+			t.Errorf("%s with %q: got the lines %v", c.path, c.text, lines)
+		}
+	}
+}
+
+func TestRawChangesNothing(t *testing.T) {
+	const value = `it's "5%" $\d`
+	got, err := Expand("${secret:a|raw}", map[string]string{"a": value}, "")
+	if got != value || err != nil {
+		t.Errorf("got %q, %v", got, err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/atomicfile"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/passwd"
@@ -169,9 +170,7 @@ func (v *Vault) CheckPlaces(file string, value []byte, isAllowed bool) error {
 		return nil
 	}
 	problem := "the value has a space, a quote or another special character, which is not escaped in " +
-		strings.Join(places, ", ") + "; choose letters and digits, or add the filter for that file's syntax, " +
-		"such as ${secret:NAME|shell} for a word of a script, " +
-		"or \"${secret:NAME|double_quoted}\" in an environment file"
+		strings.Join(places, ", ") + "; " + advice.UnescapedSecret
 
 	old, err := v.Value(file)
 	if err == nil && !isAllowed && len(catalog.UnfitLines(v.resources, file, string(old))) == 0 {

@@ -7,6 +7,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/advice"
 )
 
 // unfitLines returns the lines whose placeholders would not escape the values of some age secrets,
@@ -33,7 +34,7 @@ func (c *Controller) warnOfUnfitSecrets() {
 
 	slices.Sort(lines)
 	for _, line := range slices.Compact(lines) {
-		c.Say("warning: a secret has a space, a quote or another special character, which is not escaped in %s; "+
-			"add the filter for that file's syntax, such as ${secret:NAME|shell}", text.Clean(line))
+		c.Say("warning: a secret has a space, a quote or another special character, which is not escaped in %s; %s",
+			text.Clean(line), advice.UnescapedSecret)
 	}
 }
