@@ -10,7 +10,6 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/certfile"
 	"gyrum.ai/internal/state"
 )
 
@@ -99,12 +98,6 @@ func (r *Reader) InspectInput(p string) (InputFact, error) {
 		}
 	}
 	return fact, nil
-}
-
-// hasCertificateOrKey reports whether a file has one of them in the PEM format.
-func (r *Reader) hasCertificateOrKey(p string) bool {
-	raw, _ := r.own.Read(p, certfile.MaxSize) // a larger file is something else
-	return len(certfile.Blocks(raw, "CERTIFICATE")) > 0 || len(certfile.Blocks(raw, "PRIVATE KEY")) > 0
 }
 
 // definitionsOf returns the unit files and drop-ins of a unit that applies have changed, sorted.

@@ -181,6 +181,10 @@ func (w *Writer) changeUnits(ctx context.Context, changes []*change) {
 			if willLoad {
 				c.err = w.readers.ValidateInputs(ctx, unit)
 			}
+			willRestart := willLoad && c.err == nil && unitJobs[c.Name] == RestartUnit
+			if willRestart {
+				c.err = w.testRenewal(ctx, unit)
+			}
 		}
 
 		begun := ctx

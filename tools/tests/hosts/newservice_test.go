@@ -22,7 +22,7 @@ var newServices = []struct{ name, path, content string }{
 // bootForNewServices starts a host that can install newServices.
 func bootForNewServices(t *testing.T, installed ...string) *managed {
 	recipe := realhost.Base()
-	recipe.Archive = []string{"openssh-server", "sudo", "openssl"}
+	recipe.Archive = []string{"openssh-server", "sudo", "openssl", "nginx"}
 	for _, s := range newServices {
 		recipe.Archive = append(recipe.Archive, s.name)
 	}

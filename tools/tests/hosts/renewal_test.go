@@ -34,3 +34,35 @@ func TestAServicePresentsItsRenewedCertificate(t *testing.T) {
 		m.Await("openssl s_client -connect 127.0.0.1:8883 </dev/null | grep '^subject=.*v" + c.pair + "'")
 	}
 }
+
+func TestABrokenRenewalStopsNoService(t *testing.T) {
+	t.Parallel()
+	m := bootForNewServices(t, "nginx", "openssl")
+	m.Shell(makePairs + "; cp -r /srv/pairs/1 /srv/tls")
+	const role = `
+		- {type: file, path: /srv/tls/cert, content: unused, once: true}
+		- {type: file, path: /srv/tls/key, content: unused, once: true}
+		- type: file
+		  path: /etc/nginx/conf.d/tls.conf
+		  content: "server { listen 443 ssl; ssl_certificate /srv/tls/cert; ssl_certificate_key /srv/tls/key; }"
+		- type: systemd_unit
+		  name: nginx.service
+		  state: started
+		  restart_on: ["file:/srv/tls/**", "file:/etc/nginx/**"]
+	`
+	const presents = "openssl s_client -connect 127.0.0.1:443 </dev/null | grep ^subject=.*v"
+	m.resources(role)
+	m.operator(0, "gyrum ssh apply --auto-confirm")
+
+	m.Shell("cp /srv/pairs/2/cert /srv/tls") // the hook forgets the key
+	t.Log(m.operator(1, "gyrum ssh apply --auto-confirm", "nginx would not start", "renewed /srv/tls/cert"))
+	m.Shell(presents + "1")
+
+	m.resources(role + "  validate: nginx -t")
+	m.operator(1, "gyrum ssh apply --auto-confirm", "nginx.service refused")
+	m.Shell(presents + "1")
+
+	m.Shell("cp /srv/pairs/2/key /srv/tls")
+	m.operator(0, "gyrum ssh apply --auto-confirm")
+	m.Shell(presents + "2")
+}
