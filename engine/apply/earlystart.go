@@ -21,7 +21,8 @@ func (r *run) hasStartedEarly(now *plan.Step) bool {
 	}
 
 	unit := stateOf(now)
-	isPackagedService := unit.ServiceType != "" && !systemdpath.Local(unit.Fragment)
+	isLocal := unit.AliasOf == "" && systemdpath.Local(unit.Fragment) // packages put aliases into /etc
+	isPackagedService := unit.ServiceType != "" && !isLocal
 	// A oneshot service that can reload holds a configuration, or stands for its instances. Any
 	// other is a command, which must not run twice.
 	isCommand := now.IsOneshot() && !unit.CanReload

@@ -46,6 +46,10 @@ func TestTheStartOfAServiceThatItsPackageHasStarted(t *testing.T) {
 		"it is no service":               {declared: simplest, facts: `{"service_type":""}`},
 		"it is not a package's":          {declared: simplest, facts: `{"fragment":"/etc/systemd/system/web.service"}`},
 		"it is a command":                {declared: simplest, facts: `{"service_type":"oneshot"}`},
+		"it is declared by an alias": {
+			declared: simplest, restarts: true,
+			facts: `{"fragment":"/etc/systemd/system/web.service","alias_of":"server.service"}`,
+		},
 		"it stands for its instances": {
 			declared: simplest, facts: `{"service_type":"oneshot","can_reload":true}`, restarts: true,
 		},

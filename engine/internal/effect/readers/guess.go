@@ -229,6 +229,10 @@ func (s *Survey) unitsOfPackages(name string) []string {
 				units = append(units, path.Base(file))
 			}
 		}
+		hasOnlyInitScript := len(units) == 0 && slices.Contains(paths, "/etc/init.d/"+name)
+		if hasOnlyInitScript {
+			units = []string{name + ".service"}
+		}
 		if slices.Contains(paths, "/etc/"+name) && len(units) <= maxUnitsOfPackage {
 			all = append(all, units...)
 		}

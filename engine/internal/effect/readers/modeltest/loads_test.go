@@ -155,6 +155,15 @@ func TestADeclaredServiceReadsTheFilesWithItsName(t *testing.T) {
 	}
 }
 
+func TestAServiceWithAnInitScriptReadsItsPackagesDirectory(t *testing.T) {
+	const file = "/etc/radio/server.xml"
+	s := &server{machine: newMachine(), running: []string{"radio.service"}}
+	s.write(file, "old")
+	s.write("/var/lib/dpkg/info/radio.list", "/etc/radio\n/etc/init.d/radio\n")
+	s.declare("file", file, "")
+	s.expectWarnings(t, "a plan", true, 1)
+}
+
 func TestAPathUnitLoadsACertificate(t *testing.T) {
 	const file = "/etc/ssl/certs/www.pem"
 	s := &server{machine: newMachine(), running: []string{"nginx.service"}}
