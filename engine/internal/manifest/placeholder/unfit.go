@@ -21,7 +21,7 @@ var (
 	// expandingName matches other programs that expand variables, and Compose files.
 	expandingName = lazy.Regexp(`/s?bin/|\.(php|p[lm])$|compose[^/]*\.ya?ml$`)
 	// expandingText matches a Compose file, PHP, or a file of variables that a script may source.
-	expandingText = lazy.Regexp(`(?m)^(services:|<\?php|\s*export |[A-Z][A-Z0-9_]*=)`)
+	expandingText = lazy.Regexp(`(?m)^(services:|<\?php|\s*export |[A-Z][A-Z0-9_]*=|\w+=")`)
 	// passwordEntry matches a line of a password file, whose last field ends only with the line.
 	passwordEntry = lazy.Regexp(`^[\w.@-]+:\$\{secret:[\w-]+\}\r?$`)
 )
@@ -45,7 +45,7 @@ func expandsVariables(path, text string) bool {
 // any value. A password hash, or an entry of a password file, is unfit only where variables expand.
 func Unfit(path, text string, selects func(name string) bool, value string) (lines []int) {
 	readsPercent := cronOrUnit().MatchString(path)
-	isLiteral := !expandsVariables(path, text) && !strings.Contains(value, "\n")
+	isLiteral := !expandsVariables(path, text) && !strings.ContainsAny(value, "\n\\")
 	if isLiteral && passwd.HashMethod(value) != "" {
 		return nil
 	}
