@@ -186,10 +186,13 @@ func (s *Survey) unitOfSameName(p string) []string {
 	}
 
 	unit := cmp.Or(match[1:]...) + ".service"
-	if s.host.UnitOwner(unit) == nil {
-		return nil
+	for _, res := range s.units() { // UnitOwner would go through all resources for each file
+		_, name := res.Owned()
+		if name == unit {
+			return []string{unit}
+		}
 	}
-	return []string{unit}
+	return nil
 }
 
 // maxUnitsOfPackage is the number of services above which a package, such as systemd, gives no hint which of them reads a file.
