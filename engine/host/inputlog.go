@@ -82,7 +82,7 @@ func (r *Reader) InspectInput(p string) (InputFact, error) {
 	}
 	declared := r.byPath[path.Clean(p)]
 	fact.Once = fact.Kind == fsys.KindFile && declared != nil && declared.Enables("once")
-	fact.Renewable = fact.Once && r.hasCertificateOrKey(cmp.Or(fact.LeadsTo, r.realPath(p)))
+	fact.Renewable = fact.Once && r.readers.IsRenewable(path.Clean(p))
 
 	log, err := r.inputLog()
 	if err != nil || len(log.Changes) == 0 {

@@ -183,7 +183,10 @@ func (w *Writer) changeUnits(ctx context.Context, changes []*change) {
 			}
 			willRestart := willLoad && c.err == nil && unitJobs[c.Name] == RestartUnit
 			if willRestart {
-				c.err = w.testRenewal(ctx, unit)
+				c.err = w.readers.TestRenewal(ctx, unit, func() ([]string, error) {
+					state, err := w.r.unit(ctx, unitRequest{ID: unit.ID, Name: c.Target})
+					return state.StaleInputs, err
+				})
 			}
 		}
 
