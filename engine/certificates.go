@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/certfile"
+	"gyrum.ai/internal/problem"
 )
 
 // guardCertificates is like plan.Options.Guard. It refuses to replace a valid certificate whose
@@ -95,7 +96,8 @@ func (e *Engine) certificateWarnings(ctx context.Context, s *plan.Step) []drift.
 			"; restore or renew it afterwards, and reload the services that use it"
 		return []drift.Reason{{Code: "certificate-expired", Text: text}}
 	case !writes && raw != nil && certfile.First(raw) == nil:
-		return []drift.Reason{{Code: "certificate-lost", Text: "it no longer has a certificate; restore or renew it"}}
+		text := r.Text("path") + " no longer has a certificate; restore or renew it"
+		return []drift.Reason{{Code: problem.CertificateLost, Text: text, Problem: true}}
 	}
 	return nil
 }

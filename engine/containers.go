@@ -2,11 +2,13 @@ package engine
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/backend/compose"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/containers"
 	"gyrum.ai/engine/internal/manifest/declares"
@@ -14,6 +16,7 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/docker"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/unitfile"
 	"gyrum.ai/internal/verdict"
 )
@@ -79,6 +82,20 @@ func servicesOfUpdated(examined containers.Examination, updates []drift.ImageUpd
 		}
 	}
 	return subjects
+}
+
+// movedData returns the problems of a project whose containers use data that has left its place.
+func movedData(s *plan.Step) (all []drift.Reason) {
+	if !livestate.IsProject(&s.Resource) {
+		return nil
+	}
+
+	var project compose.Reply
+	_ = json.Unmarshal(s.Observation.Facts, &project) // one that was not observed has no facts
+	for _, text := range project.MovedData {
+		all = append(all, drift.Reason{Code: problem.DataMoved, Text: text, Problem: true})
+	}
+	return all
 }
 
 // dockerWarnings returns where a step's part of the firewall and Docker defeat each other.

@@ -375,7 +375,8 @@ func readersOf(resources []drift.Resource) map[string]map[string]string {
 }
 
 // NeedsRecord reports whether an apply is due even without changes, because later plans would
-// otherwise prune by an outdated record, or miss access that the catalog drops.
+// otherwise prune by an outdated record, miss access that the catalog drops, or repeat the note
+// about a rotated answer.
 func (e *Engine) NeedsRecord() bool {
 	system := e.machine.Reading().FS
 	seen, err := baseline.ReadDeclared(system, e.StateDir(), e.target.Host)
@@ -384,7 +385,8 @@ func (e *Engine) NeedsRecord() bool {
 	}
 
 	isCurrent := e.nextPrunable(seen, nil).SamePrunable(seen) && e.hasRecordedAccess(seen)
-	if isCurrent {
+	isRotated := func(r drift.Resource) bool { return e.hasRotatedAnswer(context.Background(), &r) }
+	if isCurrent && !slices.ContainsFunc(e.target.Resources, isRotated) {
 		return false
 	}
 

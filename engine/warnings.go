@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/backend/nftables"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/plan"
@@ -23,6 +21,7 @@ const reasonDropIn = "undeclared-drop-in"
 // warningsOf returns what is wrong with a resource although it may be in sync. It takes the whole catalog to know that, so no plugin can.
 func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
 	all := e.unloaded(ctx, s) // first, because the first warning of a resource becomes its reason
+	all = append(all, movedData(s)...)
 	all = append(all, e.dockerWarnings(ctx, s)...)
 	if e.tape == nil {
 		all = slices.Concat(all, e.onceWarnings(ctx, s), e.certificateWarnings(ctx, s))
@@ -41,10 +40,7 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
 			all = append(all, drift.Reason{Code: "overridden", Text: field + " applies to nothing here; add recursive: true"})
 		}
 	}
-	if owner := e.lacksAnswer(s); owner != "" {
-		all = append(all, drift.Reason{Code: "answer-unread", Text: owner + " was configured with another answer, so this one has no effect; run dpkg-reconfigure " +
-			owner + ", and if that resets the answer, declare the package's configuration files instead"})
-	}
+	all = append(all, e.answerWarnings(ctx, s)...)
 	if !s.IsUnit() || !bytes.Contains(s.Observation.Facts, []byte(`"local_drop_ins"`)) {
 		return all
 	}
@@ -119,21 +115,6 @@ func misnamedDropIn(r *drift.Resource) string {
 		return "the name of a drop-in must end in .conf"
 	}
 	return "the directory of a drop-in must have the whole name of its unit and .d, as in nginx.service.d"
-}
-
-// lacksAnswer returns the installed package that has not read the input which a resource declares for it, or "". A command that follows the
-// action may make the package read it.
-func (e *Engine) lacksAnswer(s *plan.Step) string {
-	field := livestate.Field(s.Resource.Traits(), livekind.PackageInput)
-	isBlocked := s.Decision != nil && s.Decision.Severity == drift.SeverityError
-	if field == "" || isBlocked || !bytes.Contains(s.Observation.Facts, []byte(`"unread":true`)) {
-		return ""
-	}
-	follows := func(r drift.Resource) bool { return bytes.Contains(r.Field("run_on"), []byte(`"`+s.Resource.ID+`"`)) }
-	if s.Acts() && slices.ContainsFunc(e.target.Resources, follows) {
-		return ""
-	}
-	return s.Resource.Text(field)
 }
 
 // accountsFor reports whether a resource manages or creates a drop-in, or an ignore rule names it.

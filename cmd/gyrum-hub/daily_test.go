@@ -22,6 +22,7 @@ import (
 	"gyrum.ai/fleet/signature"
 	"gyrum.ai/fleet/signature/signaturetest"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/leftover"
 )
 
 func TestInitWritesTheFirstConfiguration(t *testing.T) {
@@ -104,13 +105,23 @@ func TestADegradedHostIsNotReadyForPromotion(t *testing.T) {
 	if unready := f.fleet.Staged(time.Now()).Unready; len(unready) > 0 {
 		t.Fatalf("a healthy host: %q", unready)
 	}
+
 	r := s.report(1)
-	r.Number, r.Health.Findings = 2, []string{"backup.service has failed"}
+	r.Number = 2
+	r.Status.DroppedAccess = []leftover.Access{{ID: "ssh_key:root#dave", EndedBy: leftover.Cleanup}}
+	publish(t, f.broker.Conn, r)
+	f.await("deleted access degrades it", func(v *view.Fleet) bool { return v.Hosts[1].Health == view.Degraded })
+	wantText(t, f.get("/infra/hosts/web-2"), "root#dave is no longer in the catalog", "gyrum ssh cleanup web-2")
+	if unready := f.fleet.Staged(time.Now()).Unready; len(unready) > 0 {
+		t.Fatalf("the problem of a check holds back the promotion: %q", unready)
+	}
+
+	r.Number, r.Health.Findings = 3, []string{"backup.service has failed"}
 	publish(t, f.broker.Conn, r)
 	f.await("it is degraded", func(*view.Fleet) bool {
 		return strings.Join(f.fleet.Staged(time.Now()).Unready, "") == "web-2: degraded: backup.service has failed"
 	})
-	r.Number, r.Health = 3, nil
+	r.Number, r.Health = 4, nil
 	publish(t, f.broker.Conn, r)
 	f.await("its health is unknown", func(*view.Fleet) bool {
 		return strings.HasPrefix(strings.Join(f.fleet.Staged(time.Now()).Unready, ""), "web-2: its health is unknown")

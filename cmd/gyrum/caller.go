@@ -96,10 +96,12 @@ func (localCaller) showLeftovers(p *program, host string, left leftover.Report) 
 	command := func(name string) string { return p.commandLine(name, host) }
 	var warnings []string
 	for _, access := range left.Access {
-		warnings = append(warnings, p.style().StillWorks(access, "", command))
+		if access.IsProblem() || !p.flags.quiet {
+			warnings = append(warnings, p.style().StillWorks(access, "", command))
+		}
 	}
 	for _, warning := range slices.Compact(warnings) { // a log does not tell the lines of one file apart
-		p.say("%s", warning)
+		p.tell("%s", warning)
 	}
 	if len(left.Dropped) > 0 {
 		p.say("%s", text.Dropped(left, "", command("cleanup"), p.flags.verbose))

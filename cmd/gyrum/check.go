@@ -167,11 +167,11 @@ func (p *program) check(cmd *cobra.Command, sel *selectionFlags, flags checkFlag
 	if flags.save { // before the output, which may wait for its reader
 		unsaved = e.SaveCheck(fsys.System("/"), report, sel.Plan())
 	}
+	left := p.leftovers(cmd.Context(), e, len(sel.Only) == 0)
+	sel.accessProblems = leftover.CountProblems(left.Access)
 	p.printPlan(cmd.Context(), e, sel, report, applyCommand)
 	p.noteKept(kept)
-	if !p.flags.image {
-		p.noteLeftovers(cmd.Context(), e, len(sel.Only) == 0)
-	}
+	p.caller.showLeftovers(p, e.Target().Host, left)
 	for _, r := range refusals {
 		p.tell("%s refuses the new files: %s", r.Resource, r.Text)
 	}
@@ -194,11 +194,10 @@ func (p *program) noteKept(kept change.KeptEdits) {
 	}
 }
 
-// noteLeftovers names the dropped access that still works. With all, a note on the other dropped resources follows.
-func (p *program) noteLeftovers(ctx context.Context, e *engine.Engine, all bool) {
-	if !all && !e.MayDropAccess() {
-		p.caller.showLeftovers(p, e.Target().Host, leftover.Report{})
-		return
+// leftovers returns the dropped access that still works, and with all the other dropped resources.
+func (p *program) leftovers(ctx context.Context, e *engine.Engine, all bool) leftover.Report {
+	if p.flags.image || (!all && !e.MayDropAccess()) {
+		return leftover.Report{}
 	}
 	left, err := e.Leftovers(ctx)
 	if errors.Is(err, fs.ErrPermission) {
@@ -209,7 +208,7 @@ func (p *program) noteLeftovers(ctx context.Context, e *engine.Engine, all bool)
 	if !all {
 		left.Dropped = nil
 	}
-	p.caller.showLeftovers(p, e.Target().Host, left)
+	return left
 }
 
 // failedCheck records for the status that a check with --save has no report. Otherwise a host whose catalog is broken would look in sync
@@ -258,7 +257,9 @@ func (p *program) pageOptions(ctx context.Context, e *engine.Engine, sel *select
 		Keep:    p.commandLine("adopt", e.Target().Host, "--drift"),
 		Verbose: p.flags.verbose,
 		Quiet:   p.flags.quiet,
+		IsApply: sel.isApply,
 	}
+	o.AccessProblems = sel.accessProblems
 	if p.notTheHost != "" { // whoever has forgotten ssh would copy these
 		o.Command = ""
 		o.Keep = "gyrum ssh adopt " + e.Target().Host + " --drift"

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -9,9 +10,13 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -20,7 +25,8 @@ const doctorFindings = `  - failed or crash-looping units, and declared services
   - jobs of declared timers that have failed, hang, are disabled or wait for you
   - ports on which a service no longer listens
   - secrets that cannot be read
-  - certificates that expire within three weeks, also if only a running service still has them
+  - the problems that a check finds, such as a deleted key that still works
+  - certificates that expire soon, also if only a running service still has them
   - package lists of a security repository that have stopped arriving
   - full disks, a wrong clock, and a state directory that cannot be written
   - packages that an interrupted dpkg left unfinished, and an unfinished patch
@@ -74,12 +80,42 @@ func (p *program) examine(cmd *cobra.Command) []doctor.Finding {
 		e, err = p.openHost(cmd, p.configAsDeclared())
 		if err == nil {
 			defer e.Close()
-			return withContainerLogs(cmd.Context(), e, e.Examine(cmd.Context()))
+			found := withContainerLogs(cmd.Context(), e, e.Examine(cmd.Context()))
+			return append(found, checkForProblems(cmd.Context(), e)...)
 		}
 	}
 	found := doctor.Examine(cmd.Context(), doctor.Machine{StateDir: p.flags.stateDir, Now: time.Now(), Hide: local.Secrets().Hide})
 	return append(found, doctor.Finding{Kind: "catalog", What: "the catalog cannot be used, so managed files and secrets were not examined: " + err.Error(),
 		Next: "gyrum lint"})
+}
+
+// checkForProblems checks the host, and returns the warnings that are problems.
+func checkForProblems(ctx context.Context, e *engine.Engine) []doctor.Finding {
+	var now status.Status
+	report, unchecked := e.Check(ctx, engine.CheckOptions{})
+	if unchecked == nil {
+		now.Differences = status.After(nil, report)
+	}
+
+	left, unread := e.Leftovers(ctx)
+	now.DroppedAccess = left.Access
+
+	found := asFindings(now.Problems(text.EndingCommand))
+	err := errors.Join(unchecked, unread)
+	if err != nil {
+		found = append(found, doctor.Finding{Kind: verdict.Unanswered, Subject: "check", Next: advice.Command("check"),
+			What: "it is unknown whether a check finds problems: " + err.Error()})
+	}
+	return found
+}
+
+// asFindings returns the problems of a check in the form of doctor's own.
+func asFindings(problems []problem.Problem) (found []doctor.Finding) {
+	for _, p := range problems {
+		found = append(found, doctor.Finding{Kind: verdict.Kind(p.Code), Subject: p.Resource, Aspect: p.Fact,
+			What: p.Fact, Next: p.Remedy})
+	}
+	return found
 }
 
 // withContainerLogs adds the last log lines to the findings about containers. Only a person's request reads them.

@@ -168,6 +168,9 @@ type selectionFlags struct {
 	restores bool
 	// edited is that of filediff.Detail.
 	edited []string
+	// isApply marks the plan of an apply, and accessProblems counts the dropped access that still works.
+	isApply        bool
+	accessProblems int
 }
 
 type diffFlags struct {

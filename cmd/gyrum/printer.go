@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/rehearse"
 	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/leftover"
 )
 
 // printer is the change.Observer that writes to the program's outputs.
@@ -81,6 +82,7 @@ func (p *printer) selection(o *change.Outcome) *selectionFlags {
 	sel.edited = o.EditedSince
 	if o.Undoes == nil {
 		sel.Selection = p.request.Selection
+		sel.isApply = p.request.Kind == change.Apply
 	}
 	return sel
 }
@@ -150,16 +152,21 @@ func (p *printer) Finished(o *change.Outcome) {
 	if o.Result.After == nil { // the error says why
 		return
 	}
-	p.print(o.Result.After, func() { p.printVerdict(o) })
-	p.noteKept(o.Kept)
-	if p.request.Kind == change.Apply && o.Undoes == nil && !p.flags.image {
-		p.noteLeftovers(p.ctx, o.Engine, false)
+
+	var left leftover.Report
+	if p.selection(o).isApply {
+		left = p.leftovers(p.ctx, o.Engine, false)
 	}
+	p.print(o.Result.After, func() { p.printVerdict(o, left) })
+	p.noteKept(o.Kept)
+	p.caller.showLeftovers(p.program, o.Result.After.Host, left)
 }
 
-func (p *printer) printVerdict(o *change.Outcome) {
+func (p *printer) printVerdict(o *change.Outcome, left leftover.Report) {
 	page := text.Options{Verbose: p.flags.verbose, Quiet: p.flags.quiet, PlanWasShown: p.planWasShown && !p.flags.quiet, Places: p.places(o)}
-	page.Failed = p.flags.image && o.Result.Err != nil
+	page.IsApply = p.selection(o).isApply
+	page.AccessProblems = leftover.CountProblems(left.Access)
+	page.Failed = (p.flags.image && o.Result.Err != nil) || o.LeftDown != ""
 	page.Undoes = o.Undoes != nil && p.request.Kind != change.Undo
 	if !page.Undoes {
 		p.repeatCommand = p.repeat(o, p.selection(o))

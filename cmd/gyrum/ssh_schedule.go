@@ -30,6 +30,7 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/engine/updates"
+	"gyrum.ai/internal/advice"
 )
 
 const (
@@ -166,11 +167,14 @@ func (p *program) finishScheduledCheck(ctx context.Context, host schedule.Host, 
 	if failure != "" {
 		errs = append(errs, status.RecordFailure(fsys.System("/"), host.StateDir, status.Failure{Host: name, At: now, Error: failure}))
 	}
-	problems, err := host.RecordProblems(ctx, found, now)
-	errs = append(errs, err)
 	paused, err := pause.Read(local.FS(), host.StateDir, now)
 	errs = append(errs, err)
 	known, err := status.Read(local.FS(), host.StateDir)
+	errs = append(errs, err)
+
+	command := func(name string) string { return advice.Remote{Host: known.Host}.Command(name) }
+	found = append(found, asFindings(known.Problems(command))...)
+	problems, err := host.RecordProblems(ctx, found, now)
 	errs = append(errs, err)
 
 	outcome := schedule.Outcome{Host: name, At: now, Failed: failure != "" || known == nil, Problems: problems, Paused: paused != nil}

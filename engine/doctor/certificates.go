@@ -22,7 +22,7 @@ import (
 	"gyrum.ai/internal/verdict"
 )
 
-// expiresSoon is how long before its end a certificate is reported.
+// expiresSoon is how long before its end a certificate is reported at most.
 const expiresSoon = 21 * 24 * time.Hour
 
 // certificates finds certificates that have expired or will soon, among the managed files and those
@@ -62,12 +62,19 @@ func readCertificates(path string) []byte {
 // certificate is nil.
 func endOf(certificate *x509.Certificate, now time.Time) string {
 	switch {
-	case certificate == nil || certificate.NotAfter.Sub(now) > expiresSoon:
+	case certificate == nil || certificate.NotAfter.Sub(now) > noticePeriod(certificate):
 		return ""
 	case certificate.NotAfter.Before(now):
 		return "expired on"
 	}
 	return verdict.ExpiresSoon
+}
+
+// noticePeriod returns how long before its end a certificate is reported. ACME clients renew it when a
+// third of its lifetime is left.
+func noticePeriod(certificate *x509.Certificate) time.Duration {
+	lifetime := certificate.NotAfter.Sub(certificate.NotBefore)
+	return min(expiresSoon, max(0, lifetime/4))
 }
 
 // presentedCertificates finds services that present an expiring certificate although it was renewed,
@@ -222,7 +229,8 @@ func (s *tlsService) renewalOf(presented *x509.Certificate) (renewal string) {
 		sharesName := slices.ContainsFunc(other.DNSNames, func(name string) bool {
 			return slices.Contains(presented.DNSNames, name)
 		})
-		isForSame := sharesName || other.Subject.CommonName == presented.Subject.CommonName
+		name := presented.Subject.CommonName
+		isForSame := sharesName || (name != "" && name == other.Subject.CommonName)
 		switch {
 		case other.Equal(presented):
 			return ""

@@ -113,6 +113,11 @@ type Change struct {
 type Reason struct {
 	Code string `json:"code"`
 	Text string `json:"text"`
+	// Problem is set for a warning that states a fact, and therefore reaches alerts. Other warnings are
+	// notes.
+	Problem bool `json:"problem,omitempty"`
+	// AboutHost is set for a warning that no resource concerns, so that any item may carry it.
+	AboutHost bool `json:"about_host,omitempty"`
 }
 
 // Status is the result of an item in an apply, in one word.

@@ -3,6 +3,9 @@ package host
 import (
 	"slices"
 
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/effect/needs"
+	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/internal/passwd"
 )
 
@@ -12,6 +15,11 @@ type liveAccounts interface {
 	HeldGroups(uid uint32) map[uint32]bool
 	// Unconfirmed reports whether a source of passwd or group may answer "not found" only because it is offline.
 	Unconfirmed(database string) bool
+}
+
+// processGroups is another one. It returns the supplementary gids of a user's processes.
+type processGroups interface {
+	ProcessGroups(uid uint32) map[string][]uint32
 }
 
 // unconfirmed returns why something that a database lacks may exist nevertheless, or "".
@@ -38,6 +46,21 @@ func (r *Reader) retainedGroups(uid uint32, has map[uint32]bool) (names []string
 	}
 	slices.Sort(names)
 	return names
+}
+
+// missingGroups returns the warnings about services that lack a group which a resource declares.
+func missingGroups(r *Reader, res *drift.Resource) []drift.Reason {
+	live, hasProcesses := r.cfg.Accounts.(processGroups)
+	starts, hasServices := r.cfg.Units.(readers.StartTimes)
+	if !hasProcesses || !hasServices {
+		return nil
+	}
+
+	processes := func(user string) map[string][]uint32 {
+		entry, _ := r.cfg.Accounts.UserEntry(user) // the resource reports the error
+		return live.ProcessGroups(entry.UID)
+	}
+	return needs.Groups{Host: liveReader{r}, Processes: processes, StartedAt: starts.StartedAt}.Warnings(res)
 }
 
 // shadowIgnored returns why logins of a user do not go by /etc/shadow, or "".

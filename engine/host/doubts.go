@@ -47,6 +47,8 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 			add("", r.unkeptBuild(res))
 		case res.Text("state") == absent && verb == "":
 			add("still-needed", survey().Warning(res, true))
+		case givesGroups(res) && verb == "":
+			all = missingGroups(r, res)
 		case slices.Contains(res.Traits().Restores, "transient") && verb == "":
 			add("name-unresolved", r.unresolvedName(res.Text("name")))
 		case editsPart(res) && pathOf(res) == "/etc/hosts":
@@ -62,6 +64,11 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 		}
 		return all
 	}
+}
+
+// givesGroups reports whether a resource is a user or a membership.
+func givesGroups(res *drift.Resource) bool {
+	return res.Traits().OwnsA(drift.User) || res.Traits().Checks(drift.ConflictMembership)
 }
 
 // hiddenRule returns a warning if a resource declares a rule of pg_hba.conf that an earlier one hides, or "".

@@ -9,6 +9,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/undo"
 	"gyrum.ai/fleet/message"
 )
 
@@ -69,6 +70,7 @@ func (m *Member) applies(last string) []message.Apply {
 	var all []message.Apply
 	err := journal.Backward(m.System, m.StateDir, "", func(s journal.Summary, log *journal.Log) bool {
 		if log != nil && s.RunID <= last {
+			s.Kind = undo.KindOf(s)
 			all = append(all, message.Apply{ID: s.RunID, Kind: s.Kind, Started: s.StartedAt, Finished: s.FinishedAt, Executed: s.Executed, ExitCode: s.ExitCode,
 				By: cmp.Or(s.Confirmed.People, s.Confirmed.SudoUser, s.Confirmed.User), Approval: s.Confirmed.Approval})
 		}

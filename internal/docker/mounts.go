@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -14,23 +15,29 @@ import (
 	"gyrum.ai/internal/subpath"
 )
 
-// ReplacedMounts returns the bind mounts of a running container whose source no longer leads to the
-// mounted file or directory, since that was deleted or renamed. The container keeps it until it
-// restarts. resolve returns a path of the host without symlinks.
+// Replaced has the bind mounts whose source no longer leads to the mounted file or directory. The
+// container keeps that until it restarts.
+type Replaced struct {
+	Deleted, Renamed []Mount
+	// Elsewhere has those whose source now leads to another file system.
+	Elsewhere []Mount
+}
+
+// ReplacedMounts examines a running container. resolve returns a path of the host without symlinks.
 //
 // It compares mount tables, because a check may not look into the files of another process.
-func (r Reader) ReplacedMounts(c Container, resolve func(string) string) (deleted, renamed []Mount, err error) {
+func (r Reader) ReplacedMounts(c Container, resolve func(string) string) (found Replaced, err error) {
 	ofContainer, err := r.mountTable(c.PID)
 	if err != nil || len(ofContainer) == 0 {
-		return nil, nil, err
+		return found, err
 	}
 	daemon, err := r.daemonPID()
 	if err != nil {
-		return nil, nil, err
+		return found, err
 	}
 	ofDaemon, err := r.mountTable(daemon)
 	if err != nil {
-		return nil, nil, err
+		return found, err
 	}
 
 	for _, m := range c.Mounts {
@@ -39,16 +46,19 @@ func (r Reader) ReplacedMounts(c Container, resolve func(string) string) (delete
 			continue
 		}
 
-		// Paths in different file systems say nothing: the container may have mounted its own.
 		source, _ := originOf(ofDaemon, resolve(m.Source))
-		isElsewhere := mounted.Number == source.Number && mounted.Root != source.Root
-		if strings.HasSuffix(mounted.Root, "//deleted") {
-			deleted = append(deleted, m)
-		} else if isElsewhere {
-			renamed = append(renamed, m)
+		hasDevice := func(other mounttab.Mount) bool { return other.Number == mounted.Number }
+		isOfHost := slices.ContainsFunc(ofDaemon, hasDevice) // the container may have mounted its own
+		switch {
+		case strings.HasSuffix(mounted.Root, "//deleted"):
+			found.Deleted = append(found.Deleted, m)
+		case mounted.Number == source.Number && mounted.Root != source.Root:
+			found.Renamed = append(found.Renamed, m)
+		case mounted.Number != source.Number && isOfHost:
+			found.Elsewhere = append(found.Elsewhere, m)
 		}
 	}
-	return deleted, renamed, nil
+	return found, nil
 }
 
 // mountTable returns the mounts that a process sees, or none if it does not run.

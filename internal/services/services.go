@@ -85,6 +85,8 @@ type Service struct {
 	Test string
 	// Trial is a script that finds mistakes which Test misses. Both may run only in a private copy of the host.
 	Trial string
+	// TrialGetsPaths is set if the changed paths are its arguments.
+	TrialGetsPaths bool
 	// Inspection takes the place of both if the files stand alone. It is a script that gets some files as its arguments, prints each
 	// complaint as a line that names the file or its unit, and fails if the program rejects a file, or is Unusable.
 	Inspection string

@@ -36,7 +36,7 @@ func systemRows() []Service {
 		Main:      []string{"/etc/sudoers"},
 		Directory: "/etc", Includes: []string{"@include", "@includedir", "#include", "#includedir"},
 		// Without -f, visudo insists on the mode 0440, although sudo accepts others.
-		Test: "visudo -c -f /etc/sudoers",
+		Test: "visudo -c -f /etc/sudoers", Trial: sudoTrial, TrialGetsPaths: true,
 	}, {
 		Name: "rsyslog", Package: "rsyslog", Program: "/usr/sbin/rsyslogd",
 		Unit: "rsyslog.service", Aliases: []string{"syslog.service"}, Load: Restart,

@@ -78,3 +78,12 @@ const bindTrial = `case " $OPTIONS " in *" -u bind "*) setpriv --reuid=bind --re
 const fpmSocketsTrial = `php-fpm{1} -tt 2>&1 | sed -n 's|.*[[:space:]]listen = \(/.*\)/[^/]*$|\1|p' | while read -r directory; do
 	test -d "$directory" -o "$directory" = /run/php || { echo "the directory of a socket is missing: $directory" >&2; exit 1; }
 done`
+
+// sudoTrial finds a changed file that sudo ignores because of its owner or mode. Other files do not
+// count, or one that is ignored already would fail every test.
+const sudoTrial = `for file; do
+	test -f "$file" || continue
+	test -z "$(find -L "$file" ! -uid 0 -o -perm -002 -o -perm -020 ! -gid 0)" && continue
+	printf '%s\n' "$file: sudo ignores a file unless it belongs to root, and only root may write it" >&2
+	exit 1
+done`

@@ -109,6 +109,9 @@ func bringUp(s read.Compose, changing []string) *guest.Decision {
 	add("remove the containers of", s.Orphans())
 	add("scale down, removing", s.Containers())
 	add("leave behind the data in", s.Volumes())
+	if len(s.Stale()) > 0 {
+		d.Params = d.Params.With("restart_services", guest.Strings(s.Stale()))
+	}
 	if len(s.Orphans()) > 0 {
 		d.Params = d.Params.With("orphans", guest.Strings(s.Orphans()))
 	}

@@ -1,6 +1,7 @@
 package account
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -10,6 +11,20 @@ import (
 
 // HeldGroups returns the supplementary gids of a user's running processes. The value of a gid reports whether a login session has it.
 func (a *Accounts) HeldGroups(uid uint32) map[uint32]bool {
+	held := map[uint32]bool{}
+	for process, gids := range a.ProcessGroups(uid) {
+		cgroup, _ := os.ReadFile(process + "/cgroup")
+		session := strings.Contains(string(cgroup), ":/user.slice/")
+		for _, gid := range gids {
+			held[gid] = held[gid] || session
+		}
+	}
+	return held
+}
+
+// ProcessGroups returns the supplementary gids of a user's processes, by their directories in /proc.
+// Of the processes of one control group that have the same gids, it returns one.
+func (a *Accounts) ProcessGroups(uid uint32) map[string][]uint32 {
 	if a.Processes == nil || uid == 0 { // root's processes choose their groups
 		return nil
 	}
@@ -19,7 +34,9 @@ func (a *Accounts) HeldGroups(uid uint32) map[uint32]bool {
 	}
 	pids := a.pids[uid]
 	a.mu.Unlock()
-	held := map[uint32]bool{}
+
+	groups := map[string][]uint32{}
+	seen := map[string]bool{}
 	for _, pid := range pids {
 		status, _ := os.ReadFile("/proc/" + pid + "/status") // it may have ended
 		gids := statusIDs(string(status), "Groups")
@@ -27,19 +44,15 @@ func (a *Accounts) HeldGroups(uid uint32) map[uint32]bool {
 		if len(gids) == 0 || slices.ContainsFunc(statusIDs(string(status), "Uid"), func(id uint32) bool { return id != uid }) {
 			continue
 		}
+
 		cgroup, _ := os.ReadFile("/proc/" + pid + "/cgroup")
-		session := strings.Contains(string(cgroup), ":/user.slice/")
-		adds := slices.ContainsFunc(gids, func(gid uint32) bool {
-			inSession, known := held[gid]
-			return !known || session && !inSession
-		})
-		if adds && sharesRoot(pid) {
-			for _, gid := range gids {
-				held[gid] = held[gid] || session
-			}
+		key := fmt.Sprint(string(cgroup), gids)
+		if !seen[key] && sharesRoot(pid) {
+			seen[key] = true
+			groups["/proc/"+pid] = gids
 		}
 	}
-	return held
+	return groups
 }
 
 // pidsByUser lists the processes by their effective uid.

@@ -111,6 +111,8 @@ type Freshness struct {
 //   - its ctime is before the start, and for a unit file the manager read all unit files in between or a package installed it: fresh;
 //   - otherwise it is unknown.
 //
+// If the record of an earlier process decides, an input that was written after the start is unknown.
+//
 // The start is that of the main process, and for a unit file that of the unit.
 //
 // One stale input makes the unit stale, unless a reload is enough for all of them: then it is outdated. Otherwise one unknown input
@@ -127,7 +129,7 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	if !p.Running {
 		return Freshness{State: NotRunning}
 	}
-	var stale, outdated, unknown, rewritten []string
+	var stale, outdated, unknown, rewritten, restored []string
 	for _, in := range inputs {
 		switch {
 		case !in.Once, in.UnitFile, in.Reload:
@@ -149,6 +151,8 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 			stale = append(stale, in.Name)
 		case state == Unknown:
 			unknown = append(unknown, in.Name)
+		case p.mayHaveReadEdit(in, record):
+			restored = append(restored, in.Name)
 		}
 	}
 	if record != nil && record.Invocation == p.Invocation && p.Invocation != "" {
@@ -165,6 +169,7 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	slices.Sort(outdated)
 	slices.Sort(unknown)
 	slices.Sort(rewritten)
+	slices.Sort(restored)
 	switch {
 	case len(stale) > 0:
 		return Freshness{Stale, stale, fmt.Sprintf("changed since it was started: %s", strings.Join(stale, ", "))}
@@ -177,8 +182,26 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	case len(unknown) > 0:
 		return Freshness{Unknown, unknown,
 			fmt.Sprintf("there is no record that shows whether it was started before or after a change: %s", strings.Join(unknown, ", "))}
+	case len(restored) > 0:
+		const text = "%s was written after the start, so it may run with an edit that was taken back; restart the unit"
+		return Freshness{Unknown, restored, fmt.Sprintf(text, strings.Join(restored, ", "))}
 	}
 	return Freshness{State: Fresh}
+}
+
+// mayHaveReadEdit reports whether only the record of an earlier process vouches for an input that was
+// written after this one had read it.
+func (p Process) mayHaveReadEdit(in Input, record *Record) bool {
+	isOfEarlierProcess := record != nil && record.Invocation != p.Invocation
+	if !isOfEarlierProcess || in.Generated || p.Start == 0 {
+		return false
+	}
+
+	read := max(p.Start, p.MainStart)
+	if in.Reload {
+		read = max(read, p.Reloaded)
+	}
+	return min(in.MTime, in.CTime) > read
 }
 
 func checkInput(p Process, in Input, record *Record) string {

@@ -49,7 +49,9 @@ func TestFreshness(t *testing.T) {
 		{"nothing to be stale from", running, nil, nil, "fresh"},
 
 		{"record of this process, same digests", running, []Input{conf(500, 500)}, record("now", "/etc/a.conf", "d1"), "fresh"},
-		{"record of another process, same digests", running, []Input{conf(500, 500)}, record("old", "/etc/a.conf", "d1"), "fresh"},
+		{"record of another process, same digests", running, []Input{conf(350, 500)}, record("old", "/etc/a.conf", "d1"), "fresh"},
+		{"an edit was taken back after a restart", running, []Input{conf(500, 500)}, record("old", "/etc/a.conf", "d1"),
+			"unknown /etc/a.conf"},
 		{"a mere touch", running, []Input{conf(900, 900)}, record("now", "/etc/a.conf", "d1"), "fresh"},
 		{"record of this process, other digest", running, []Input{digest(conf(50, 50), "d2")}, record("now", "/etc/a.conf", "d1"), "stale /etc/a.conf"},
 		{"record of another process, other digest, changed before the start", running, []Input{digest(conf(350, 350), "d2")}, record("old", "/etc/a.conf", "d1"), "fresh"},

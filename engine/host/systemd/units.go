@@ -273,7 +273,8 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 	running, record := u.process(q.Name, p, loads), u.withReload(u.record(q.Name), q.Name, p.Invocation)
 	j.Freshness = CheckFreshness(running, inputs, record)
 	mayBeRenewed := j.State != Fresh && slices.ContainsFunc(inputs, func(in Input) bool { return in.renewable })
-	dependsOnReload := j.State == Outdated || mayBeRenewed
+	mayBeReloaded := j.State == Unknown && slices.ContainsFunc(inputs, func(in Input) bool { return in.Reload })
+	dependsOnReload := j.State == Outdated || mayBeRenewed || mayBeReloaded
 	if dependsOnReload && u.Reloaded != nil {
 		running.Reloaded = u.lastAcceptedReload(ctx, p)
 		j.Freshness = CheckFreshness(running, inputs, record)

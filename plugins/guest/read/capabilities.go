@@ -501,14 +501,20 @@ func (c Compose) Mounted() []string { return c.Value.Get("mounted").Texts() }
 // Directories are the other paths that running containers mount. A change in them restarts nothing.
 func (c Compose) Directories() []string { return c.Value.Get("directories").Texts() }
 
-// Warnings describe redefined volumes and networks that Compose has kept, and moved data.
+// Warnings describe redefined volumes and networks that Compose has kept.
 func (c Compose) Warnings() []string { return c.Value.Get("warnings").Texts() }
+
+// MovedData describes the mounts whose data a restart would change or lose.
+func (c Compose) MovedData() []string { return c.Value.Get("moved_data").Texts() }
 
 // After has other paths and ids whose changes come first.
 func (c Compose) After() []string { return c.Value.Get("after").Texts() }
 
 // Restart has the services whose containers are restarted unless they are recreated.
 func (c Compose) Restart() []string { return c.Value.Get("restart").Texts() }
+
+// Stale omits those of them that loop or are unhealthy, which can change at any moment.
+func (c Compose) Stale() []string { return c.Value.Get("stale").Texts() }
 
 // Orphans are the services that have containers, and that the files no longer define.
 func (c Compose) Orphans() []string { return c.Value.Get("orphans").Texts() }

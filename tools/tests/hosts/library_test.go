@@ -70,9 +70,9 @@ func (m *managed) lacksWarnings(output string) {
 	m.t.Helper()
 	rest := output
 	if strings.Contains(output, "apt-.timer.d/never.conf") { // the test host's own drop-in for apt's two timers
-		rest = strings.NewReplacer(" 2 warnings", "", "warnings:", "").Replace(output)
+		rest = strings.NewReplacer(" 2 notes", "", "warnings:", "").Replace(output)
 	}
-	if strings.Contains(rest, "warning") {
+	if realhost.HasWarning(rest) {
 		m.t.Errorf("the library causes a warning:\n%s", output)
 	}
 }

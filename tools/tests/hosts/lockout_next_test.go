@@ -33,10 +33,10 @@ func (o outside) isSilent(resources string) {
 	out := withoutLeftovers(o.applies(0, resources))
 	rest := out
 	if strings.Contains(out, "has not loaded the change") {
-		rest = strings.NewReplacer("warning: nothing makes ", "", "warnings:", "").Replace(out)
-		rest = regexp.MustCompile(`[;,] \d+ warnings?`).ReplaceAllString(rest, "") // the summary counts the same ones
+		rest = strings.NewReplacer("problem: ssh.service has not loaded", "", "warnings:", "").Replace(out)
+		rest = regexp.MustCompile(`\d+ (problem|note)s?`).ReplaceAllString(rest, "") // the summary counts the same ones
 	}
-	if strings.Contains(rest, "warning") {
+	if realhost.HasWarning(rest) {
 		o.t.Errorf("a harmless change warns: %s", out)
 	}
 }

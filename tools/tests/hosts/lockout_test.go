@@ -173,7 +173,7 @@ func TestNoLockouts(t *testing.T) {
 	guardsPort := func(o outside, firewall func(port string) string) {
 		o.applies(1, firewall("80"), lockout)
 		out := withoutLeftovers(o.applies(0, firewall("22"), "new login works"))
-		if strings.Count(out, "login") > 1 || strings.Contains(out, "warning") {
+		if strings.Count(out, "login") > 1 || realhost.HasWarning(out) {
 			o.t.Errorf("a harmless plan warns: %s", out)
 		}
 		o.applies(1, port+restart+firewall("22"), lockout, "port 2222")

@@ -44,7 +44,7 @@ values:
 `)
 	m.operator(0, `mkdir ~/s; cp -r catalog.yaml hosts host-roles ~/s; cd ~/s; gyrum role add notify --host t
 		for name in hook ping; do echo "http://127.0.0.1:8099/$name-token" | gyrum secret set $name || exit; done`)
-	if out := m.operator(0, gyrum+"apply --auto-confirm"); strings.Contains(out, "warning") {
+	if out := m.operator(0, gyrum+"apply --auto-confirm"); realhost.HasWarning(out) {
 		t.Errorf("the apply warns: %s", out)
 	}
 	m.Shell("systemctl start gyrum-schedule.service") // it waits for the check that follows the apply

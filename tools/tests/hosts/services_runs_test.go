@@ -63,7 +63,7 @@ func (m *managed) reloadNginx(header string) {
 func undoWithoutALoad(m *managed) {
 	m.resources(nginxHeader("one"))
 	m.says(0, sshApply+" -q", nginxLacks)
-	m.says(0, "gyrum ssh check -q", nginxLacks, "1 in sync; 1 warning", "t in sync, 1 warning")
+	m.says(0, "gyrum ssh check -q", nginxLacks, "1 in sync, 1 problem", "t in sync, 1 problem")
 	m.reloadNginx("one")
 
 	m.resources(nginxHeader("two"))
@@ -115,7 +115,7 @@ func undoATable(m *managed) {
 	m.resources(table("new") + step)
 	m.says(0, sshApply)
 	m.prints(lookup, "new")
-	m.saysNot(m.says(0, sshUndo, "command compile"), "cannot be undone", "warning")
+	m.saysNot(m.says(0, sshUndo, "command compile"), "cannot be undone", "warning", "1 note", "problem")
 	m.prints(lookup, "old")
 	m.resources(table("old") + step)
 	if o := m.check(); o.drifted() != "" {

@@ -34,7 +34,7 @@ var plantedWarnings = map[string]string{
 
 var (
 	adoptCommand = regexp.MustCompile(`\bgyrum (ssh )?adopt\b`)
-	warning      = regexp.MustCompile(`(?i)\bwarn(ing|ings)?\b`)
+	warning      = regexp.MustCompile(`(?i)\bwarn(ing|ings)?\b|\d (problem|note)|\bproblem: |gyrum: note: `)
 	advisedChown = regexp.MustCompile(`(?m)\bnote: .*: (chown -h .*)$`)
 )
 
@@ -176,7 +176,7 @@ func (a adoption) expectQuiet() {
 	const drift = 2 // the test decides whether it expects that
 	r := a.run(check)
 	planted := plantedWarnings[a.host.testName()]
-	hasOnlyPlanted := planted != "" && strings.Contains(r.Stdout, fmt.Sprintf(" %d warning", strings.Count(r.Stdout, planted)))
+	hasOnlyPlanted := planted != "" && strings.Contains(r.Stdout, fmt.Sprintf(" %d note", strings.Count(r.Stdout, planted)))
 	if r.Code != 0 && r.Code != drift || warning.MatchString(r.Stdout+r.Stderr) && !hasOnlyPlanted {
 		t.Errorf("the first check of the new catalog fails or warns: %s", r)
 	}
@@ -251,3 +251,6 @@ func (h *Host) optionsOfBlank(name string, withoutPackages bool) Options {
 	}
 	return options
 }
+
+// HasWarning reports whether an output of gyrum has or counts a problem or a note.
+func HasWarning(output string) bool { return warning.MatchString(output) }

@@ -50,6 +50,15 @@ func healthIn(r *message.Report) (health, finding string) {
 	return view.Healthy, ""
 }
 
+// Problems returns a sentence for each problem that the check of a host has found.
+func Problems(r *message.Report) (sentences []string) {
+	command := func(name string) string { return "gyrum ssh " + name + " " + r.Host }
+	for _, p := range r.Status.Problems(command) {
+		sentences = append(sentences, p.String())
+	}
+	return sentences
+}
+
 // shortCause is like short, but cuts the middle: the error of a failed command ends with its cause and with advice.
 func shortCause(text string) string {
 	const head = maxText / 3

@@ -76,14 +76,22 @@ type Found struct {
 	Ciphertexts map[string]string
 	// Health is one of the values of view.Host.Health, and Finding the first problem.
 	Health, Finding string
-	Updates         *drift.Updates
-	Dropped         int
+	// OnlyWarns is set if only the problems of its check degrade the host. They hold back no promotion.
+	OnlyWarns bool
+	Updates   *drift.Updates
+	Dropped   int
 }
 
 func foundIn(r *message.Report, sequence uint64) *Found {
 	f := &Found{Sequence: sequence, Number: r.Number, At: r.At, Gyrum: short(r.Gyrum), Protocol: r.Protocol, OS: short(r.Machine.OS), Problem: short(r.Problem), Paused: short(r.Paused), Approvals: r.Approvals}
 	f.Failure, f.Obstacle, f.Ciphertexts = shortCause(failureIn(r)), short(obstacleIn(r)), r.Ciphertexts
 	f.Health, f.Finding = healthIn(r)
+	problems := Problems(r)
+	if f.Health == view.Healthy && len(problems) > 0 {
+		f.Health = view.Degraded
+		f.Finding = shortCause(problems[0])
+		f.OnlyWarns = true
+	}
 	f.Updates, f.Dropped = updatesIn(r), max(r.Dropped, 0)
 	if s := r.Status; s != nil {
 		f.Apply, f.Ignored = s.Apply, s.Ignored

@@ -103,9 +103,9 @@ func (f *Fleet) Staged(now time.Time) *release.Staged {
 		hosts++
 		if state := h.state(now, f); state != filter.InSync && state != filter.Paused {
 			staged.Unready = append(staged.Unready, h.Name+": "+state.Name())
-		} else if h.Found.Health == view.Degraded {
+		} else if h.Found.Health == view.Degraded && !h.Found.OnlyWarns {
 			staged.Unready = append(staged.Unready, h.Name+": degraded: "+h.Found.Finding)
-		} else if h.Found.Health != view.Healthy {
+		} else if h.Found.Health == "" {
 			staged.Unready = append(staged.Unready, h.Name+": its health is unknown; upgrade gyrum there")
 		} else if id := f.openRollout(h); id != "" {
 			staged.Unready = append(staged.Unready, h.Name+": rollout "+id+" has not ended")

@@ -246,7 +246,7 @@ func sentence(v *view.Fleet) string {
 	case s[filter.Silent] > 0:
 		return do(s[filter.Silent], "host does", "hosts do") + " not report."
 	case s[filter.Error] > 0:
-		return do(s[filter.Error], "host needs", "hosts need") + " attention."
+		return do(s[filter.Error], "host has an error", "hosts have errors") + "."
 	case degraded > 0:
 		return do(degraded, "host is", "hosts are") + " degraded."
 	case s[filter.Drift] > 0:

@@ -193,7 +193,8 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 			p.Packages = report.Updates.Packages
 		}
 		if report.Health != nil && row.Health == view.Degraded {
-			p.Findings, p.Log = report.Health.Findings, report.Health.Log
+			p.Findings = slices.Concat(report.Health.Findings, fleet.Problems(report))
+			p.Log = report.Health.Log
 		}
 	}
 	if who.May(view.Admin) && h.Registration == nil {

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/change/chroot"
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
@@ -73,11 +74,53 @@ func (r *run) apply(ctx context.Context, c engine.Config) (failed error) {
 		r.Observer.Planned(&r.outcome)
 		return exit.For(r.outcome.Plan)
 	}
+	if r.isPlanRequest() {
+		return r.onlyPlan(ctx, e)
+	}
 	if err := r.execute(ctx, e); err != nil {
 		return err
 	}
 	defer r.releaseReplaced()
 	return r.finish(ctx, e)
+}
+
+// isPlanRequest reports whether a controller asks for the plan that its user is to confirm.
+func (r *run) isPlanRequest() bool {
+	return r.Confirmer.Via == ViaSSH && r.ConfirmPlan == "" && !r.AutoConfirm
+}
+
+// onlyPlan answers such a request. The engine would execute and record a plan that has no action.
+func (r *run) onlyPlan(ctx context.Context, e *engine.Engine) error {
+	err := r.refuse()
+	if err != nil {
+		return r.notBegun(ctx, e, err)
+	}
+	err = r.state.Applying()
+	if err != nil {
+		return exit.With(drift.ExitLocked, err)
+	}
+
+	plan, err := e.Check(ctx, engine.CheckOptions{Selection: r.Selection.Plan(), Simulate: true})
+	if err != nil {
+		return RunError(err, e.Target())
+	}
+
+	if len(plan.Items) == 0 { // no job follows that could report what stays wrong
+		r.noteLeftDown(ctx, e)
+		if r.outcome.LeftDown != "" {
+			return errors.New(r.outcome.LeftDown)
+		}
+		if r.ifIdle != nil {
+			return r.ifIdle
+		}
+	}
+
+	r.outcome.Plan = plan
+	r.Observer.Planned(&r.outcome)
+	if slices.ContainsFunc(plan.Items, text.WouldExecute) {
+		return Refusal("the plan is not confirmed")
+	}
+	return exit.For(plan)
 }
 
 // execute has the plan confirmed and executes it. Without an error, the outcome has a result.
@@ -198,6 +241,7 @@ func (r *run) finish(ctx context.Context, e *engine.Engine) error {
 	if (r.Kind == Apply || r.Kind == Cleanup) && !r.Config.Image && engine.UnfinishedPatch(e.StateDir()) {
 		r.Observer.Note("the last patch did not finish, so services may still use replaced libraries; run %s", advice.Command("patch"))
 	}
+	r.noteLeftDown(ctx, e)
 	r.Observer.Finished(&r.outcome)
 	defer r.putBack(ctx, e, result) // after any undo of the whole run
 	var failure error

@@ -115,6 +115,8 @@ type Outcome struct {
 	Undone bool
 	// Lost lists what an undo cannot restore.
 	Lost []string
+	// LeftDown is a sentence about the services that an undo leaves down, or "".
+	LeftDown string
 	// EditedSince lists the files and packages that have changed since the run that an undo reverts.
 	EditedSince []string
 	// Objections says what else an undo would do, as in "discard later work". IsRefused is set if
@@ -192,6 +194,8 @@ type run struct {
 	// attended is set for an undo that a user asked for. ifIdle, unless nil, is the error for a plan without actions.
 	attended bool
 	ifIdle   error
+	// mayStayDown has the services that had failed before the run that somebody asks to undo.
+	mayStayDown []string
 	// isAskedFor is set for an undo that may be refused.
 	isAskedFor bool
 	// isGuardedUndo is set for an undo that is protected against lock-outs like an apply.

@@ -53,6 +53,9 @@ func (r *run) undo(ctx context.Context) error {
 		if r.attended && len(result.Impossible) > 0 {
 			r.ifIdle = fmt.Errorf("nothing was restored: what run %s changed either cannot be undone or is already as before", id)
 		}
+		if r.isAskedFor && r.Confirmer.Approval == "" { // a failure would stop the rollout of a hub
+			r.mayStayDown = failedBefore(run.Log)
+		}
 		if r.testsUndo() {
 			ctx = host.PartlyUndoing(ctx)
 		}
@@ -73,6 +76,10 @@ func (r *run) undo(ctx context.Context) error {
 		default:
 			r.Observer.Note("run %s changed nothing%s", id, r.wayFurtherBack(id))
 			err = r.idle(ctx, c)
+		}
+
+		if r.outcome.LeftDown != "" && r.Confirmer.Via != ViaSSH { // a controller first goes on to other hosts
+			err = errors.New(r.outcome.LeftDown)
 		}
 		return errors.Join(err, r.undone(ctx, id))
 	})

@@ -80,8 +80,8 @@ func (p *project) directoryVersion(dir string) (Version, error) {
 // recreatedDirectories returns the mounted directories that were replaced by others since a
 // container was started. It still has the old ones.
 func (p *project) recreatedDirectories(c docker.Container) (dirs []string, err error) {
-	deleted, renamed, err := p.host.Docker().ReplacedMounts(c, p.resolved)
-	for _, m := range slices.Concat(deleted, slices.DeleteFunc(renamed, p.isEmptied)) {
+	replaced, err := p.host.Docker().ReplacedMounts(c, p.resolved)
+	for _, m := range slices.Concat(replaced.Deleted, slices.DeleteFunc(replaced.Renamed, p.isEmptied)) {
 		s, _, unreadable := p.host.Tree().Follow(m.Source)
 		if unreadable == nil && s.Kind == fsys.KindDirectory {
 			dirs = append(dirs, path.Clean(m.Source))
@@ -98,19 +98,24 @@ func (p *project) isEmptied(m docker.Mount) bool {
 	return m.Writable && len(names) == 0 && !isFile(p.host, source)
 }
 
-// emptiedWarnings returns a sentence for each such directory of a running container.
-func (p *project) emptiedWarnings() (warnings []string, err error) {
+// movedData returns a sentence for each such directory of a running container, and for each mount
+// whose source now leads to another file system. The copy there may be older.
+func (p *project) movedData() (warnings []string, err error) {
 	for _, c := range p.judged() {
 		if c.Status != docker.Up {
 			continue
 		}
 
-		_, renamed, err := p.host.Docker().ReplacedMounts(c, p.resolved)
+		replaced, err := p.host.Docker().ReplacedMounts(c, p.resolved)
 		if err != nil {
 			return nil, err
 		}
 
-		for _, m := range renamed {
+		for _, m := range replaced.Elsewhere {
+			warnings = append(warnings, c.Name+" still uses the file system that was at "+m.Source+
+				" when it started; stop the container, copy any newer data to the new place, and start it")
+		}
+		for _, m := range replaced.Renamed {
 			if p.isEmptied(m) {
 				warnings = append(warnings, c.Name+" uses a directory that was moved away from "+m.Source+
 					", and will lack its data after a restart; move it back, or correct the Compose file")

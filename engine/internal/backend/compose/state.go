@@ -47,12 +47,16 @@ type Reply struct {
 	Mounted []string `json:"mounted,omitempty"`
 	// Directories are the other paths that running containers mount. A change in them restarts nothing.
 	Directories []string `json:"directories,omitempty"`
-	// Warnings describe redefined volumes and networks that Compose has kept, and moved data.
+	// Warnings describe redefined volumes and networks that Compose has kept.
 	Warnings []string `json:"warnings,omitempty"`
+	// MovedData describes the mounts whose data a restart would change or lose.
+	MovedData []string `json:"moved_data,omitempty"`
 	// After has other paths and ids whose changes come first.
 	After []string `json:"after,omitempty"`
 	// Restart has the services whose containers are restarted unless they are recreated.
 	Restart []string `json:"restart,omitempty"`
+	// Stale omits those of them that loop or are unhealthy, which can change at any moment.
+	Stale []string `json:"stale,omitempty"`
 	// Orphans are the services that have containers, and that the files no longer define.
 	Orphans []string `json:"orphans,omitempty"`
 	// Inactive are the running services whose profiles are no longer active.
@@ -103,11 +107,10 @@ func State(ctx context.Context, h Host, res *drift.Resource) (Reply, error) {
 	if err != nil {
 		return Reply{}, err
 	}
-	emptied, err := p.emptiedWarnings()
+	reply.MovedData, err = p.movedData()
 	if err != nil {
 		return Reply{}, err
 	}
-	reply.Warnings = append(reply.Warnings, emptied...)
 	p.describeContainers(&reply)
 	if reply.Missing+reply.Stopped+reply.Looping+reply.Unhealthy != "" {
 		return reply, nil
@@ -236,11 +239,16 @@ func (p *project) describeChanges(reply *Reply) error {
 		if isCutOff {
 			altered = append(altered, c.Compose.Service+" is older than the container whose network it shares")
 		}
-		if len(stale) > 0 || isAiling(c) || isCutOff || p.needsRecreation(c) {
+		isStale := len(stale) > 0 || isCutOff || p.needsRecreation(c)
+		if isStale && !isAiling(c) {
+			reply.Stale = append(reply.Stale, c.Compose.Service)
+		}
+		if isStale || isAiling(c) {
 			reply.Restart = append(reply.Restart, c.Compose.Service)
 		}
 	}
 	reply.Restart = sortedSet(reply.Restart)
+	reply.Stale = sortedSet(reply.Stale)
 	isEdited := slices.ContainsFunc(p.configuration(), func(name string) bool { return versions[name].differs(p.record.Inputs[name]) })
 	switch reconfigured := servicesOf(p.reconfigured()); {
 	case len(changed) > 0:

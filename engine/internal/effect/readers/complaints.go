@@ -14,16 +14,14 @@ import (
 	"gyrum.ai/engine/internal/effect/runnable"
 	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/state"
 )
 
 // This file keeps what programs have had against the changes of applies, and decides whether that still holds.
 
-// The reason codes of the warnings.
-const (
-	reasonComplaint = "complaint"
-	reasonCannotRun = "cannot-run"
-)
+// reasonComplaint is the code of the warnings, apart from those about obstacles.
+const reasonComplaint = "complaint"
 
 // origin is how gyrum has learned of a complaint.
 type origin string
@@ -105,25 +103,17 @@ func (s *Survey) complaintWarnings(ctx context.Context) map[string][]drift.Reaso
 		reporter, isRelated := s.reporterOf(ctx, dueLoad{Path: c.Path, Resource: c.Resource, Unit: c.Unit})
 		warning := drift.Reason{Code: reasonComplaint, Text: c.Text}
 		if c.From == fromSearch {
-			warning.Code = reasonCannotRun
+			warning.Code = problem.CannotRun
+			warning.Problem = true
 		}
 		if !isRelated {
-			warning.Text = aboutTheHost + warning.Text
+			warning = aboutTheHost(warning)
 		}
-		if reporter != nil && !s.isNamedAsNeeded(c) {
+		if reporter != nil {
 			s.complaints[reporter.ID] = append(s.complaints[reporter.ID], warning)
 		}
 	}
 	return s.complaints
-}
-
-// isNamedAsNeeded reports whether an obstacle is a resource that is declared absent, whose own warning names the unit.
-func (s *Survey) isNamedAsNeeded(c complaint) bool {
-	return c.From == fromSearch && slices.ContainsFunc(s.host.Resources(), func(res *drift.Resource) bool {
-		_, name := res.Owned()
-		isNeed := c.Path == name || c.Path == "user "+name || c.Path == "group "+name
-		return isNeed && declares.Absent(res) && !res.Traits().Shared
-	})
 }
 
 // standing returns the complaints whose causes are not known to be gone.
@@ -184,10 +174,10 @@ func obstaclesOf(search *runnable.Search, selects func(unit string) bool) (all [
 	return all
 }
 
-// stateFor returns what a complaint about a file depends on, or "" if that is unknown. A service can be asked again after a new mode.
+// stateFor returns what a complaint about a file depends on, or "" if that is unknown.
 func (s *Survey) stateFor(c complaint) string {
 	content := s.stateAt(c.Path)
-	if content == "" || c.From == fromJournal {
+	if content == "" {
 		return content
 	}
 	found, _, err := s.host.Tree().Follow(c.Path)
@@ -200,7 +190,8 @@ func (s *Survey) stateFor(c complaint) string {
 // isUnchanged reports whether a file may still have what a program complained about.
 func (s *Survey) isUnchanged(c complaint) bool {
 	now := s.stateFor(c)
-	if now == "" || now == c.State {
+	content, _, _ := strings.Cut(now, " ") // up to 0.9.0, the state of a complaint from the journal has no more
+	if now == "" || now == c.State || content == c.State {
 		return true
 	}
 	return c.Line != "" && slices.ContainsFunc(s.linesOf(c.Path), func(line string) bool { return s.keyedDigest(line) == c.Line })

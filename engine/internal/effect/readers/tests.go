@@ -149,6 +149,9 @@ func (s *Survey) commandOf(test *Test) (Command, bool) {
 		}
 	}
 	command.Argv = []string{"/bin/sh", "-c", test.prelude + strings.Join(scripts, " && ")}
+	if service.TrialGetsPaths {
+		command.Argv = slices.Concat(command.Argv, []string{"sh"}, slices.Sorted(maps.Keys(test.paths)))
+	}
 	return command, len(scripts) > 0
 }
 

@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/services"
 )
 
@@ -17,12 +18,16 @@ import (
 
 // The reason codes of the warnings.
 const (
-	reasonNotLoaded   = "not-loaded"
-	reasonNotCompiled = "not-compiled"
+	reasonNotLoaded   = problem.NotLoaded
+	reasonNotCompiled = problem.NotCompiled
 )
 
-// aboutTheHost begins a warning that has no resource of its own.
-const aboutTheHost = "about the host, not this resource: "
+// aboutTheHost marks a warning that has no resource of its own.
+func aboutTheHost(warning drift.Reason) drift.Reason {
+	warning.Text = problem.AboutHost + warning.Text
+	warning.AboutHost = true
+	return warning
+}
 
 // Unloaded returns the warnings about services that have not loaded a resource's file, and about a table that is not compiled. If willChange
 // is set, they describe the change that an apply is about to make. Warnings about a file that is not declared go to the unit.
@@ -44,7 +49,8 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		if !isFirst || fault.Of(err).Code == fault.PermissionDenied {
 			return nil
 		}
-		return []drift.Reason{{Code: reasonNotLoaded, Text: "gyrum cannot tell whether services have loaded their changed files: " + err.Error()}}
+		text := "gyrum cannot tell whether services have loaded their changed files: " + err.Error()
+		return []drift.Reason{{Code: reasonNotLoaded, Text: text, AboutHost: true}}
 	}
 	var warnings []drift.Reason
 	for _, d := range recorded {
@@ -65,11 +71,12 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("gyrum cannot tell whether the change of %s is in effect: %v", d.Path, err)})
 		case due && !isBeingLoaded:
 			warning := d.warning()
+			warning.Problem = !d.Guessed
 			if d.Compiled != "" && s.lacksCompileStep(ctx, d.Path) {
 				warning.Text += ", and declare that command with run_on"
 			}
 			if !isRelated {
-				warning.Text = aboutTheHost + warning.Text
+				warning = aboutTheHost(warning)
 			}
 			warnings = append(warnings, warning)
 		}

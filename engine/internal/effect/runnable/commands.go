@@ -101,7 +101,8 @@ func (v *service) checkProgram(user access.User, program string) {
 	if !strings.ContainsAny(program, "/%$") && v.last("ExecSearchPath") == "" {
 		at := slices.IndexFunc(searchPath, func(dir string) bool { return v.isFile(path.Join(dir, program)) })
 		if at < 0 && !v.mayLack(program) {
-			v.add(program, fmt.Sprintf("%s cannot run its program %s, which is in no directory that systemd searches", v.name, program))
+			const text = "%s cannot run its program %s, which is in no directory that systemd searches"
+			v.add(program, fmt.Sprintf(text, v.name, program)+toProvide)
 		}
 		if at < 0 {
 			return
@@ -110,7 +111,8 @@ func (v *service) checkProgram(user access.User, program string) {
 	}
 	isInHome := subpath.Below(program, "/home") || subpath.Below(program, "/root")
 	if isInHome && user.UID != 0 && v.enables("ProtectHome") {
-		v.add(program, fmt.Sprintf("%s cannot run its program %s, because ProtectHome= hides it", v.name, program))
+		const text = "%s cannot run its program %s, because ProtectHome= hides it; move it, or change that setting"
+		v.add(program, fmt.Sprintf(text, v.name, program))
 	}
 	if !v.try(use{user: user, verb: "run its program", path: program, needs: access.Execute, isRequired: true}) {
 		return
@@ -168,7 +170,8 @@ func (v *service) checkInputs() {
 		inputs = slices.DeleteFunc(inputs, func(p string) bool { return known.Covers(p) && !config.Loads(p) })
 	}
 	for _, p := range inputs {
-		v.try(use{user: v.user, verb: "read its input", path: p, needs: access.Read})
+		v.try(use{user: v.user, verb: "read its input", path: p, needs: access.Read,
+			otherRemedy: ", or take the file out of restart_on and reload_on if the service does not read it"})
 	}
 }
 

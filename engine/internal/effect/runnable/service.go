@@ -28,6 +28,9 @@ type service struct {
 
 var root = access.User{Name: "root"}
 
+// toProvide ends the text about something that a service lacks.
+const toProvide = "; declare it, or correct or disable the unit"
+
 // dynamicID stands for the ids that systemd allocates. Nothing on the disk belongs to them.
 const dynamicID = 61184
 
@@ -54,7 +57,8 @@ func (v *service) hasOwnRoot() bool {
 func (v *service) checkRequirements() {
 	for _, name := range slices.Concat(v.settings.Words("Unit", "Requires"), v.settings.Words("Unit", "BindsTo")) {
 		if v.isMissing(name) {
-			v.add(name, fmt.Sprintf("%s cannot start, because it requires %s, which does not exist", v.name, name))
+			text := fmt.Sprintf("%s cannot start, because it requires %s, which does not exist", v.name, name)
+			v.add(name, text+toProvide)
 		}
 	}
 }
@@ -96,7 +100,7 @@ func (v *service) findUser() bool {
 	case isDynamic:
 		v.user, isKnown = access.User{Name: "a dynamic user", UID: dynamicID, GIDs: []uint32{dynamicID}}, true
 	default:
-		v.add("user "+name, fmt.Sprintf("%s cannot start, because its user %s does not exist", v.name, name))
+		v.add("user "+name, fmt.Sprintf("%s cannot start, because its user %s does not exist"+toProvide, v.name, name))
 	}
 	if err != nil || !isKnown || !v.addGroups(isDynamic) {
 		return false
@@ -125,7 +129,8 @@ func (v *service) addGroups(isDynamic bool) bool {
 		case exists:
 			v.user.GIDs = append(v.user.GIDs, gid)
 		case !isDynamic || name != primary:
-			v.add("group "+name, fmt.Sprintf("%s cannot start, because its group %s does not exist", v.name, name))
+			text := fmt.Sprintf("%s cannot start, because its group %s does not exist", v.name, name)
+			v.add("group "+name, text+toProvide)
 			return false
 		}
 	}
@@ -141,6 +146,8 @@ type use struct {
 	needs access.Permission
 	// isRequired is set if the path must exist.
 	isRequired bool
+	// otherRemedy continues the advice for a path that the user may not use.
+	otherRemedy string
 }
 
 // try records the obstacle to a use, and reports whether the path is there and usable.
@@ -167,9 +174,10 @@ func (v *service) try(u use) bool {
 		return true
 	case obstacle.Missing && (!u.isRequired || v.mayLack(u.path)):
 	case obstacle.Missing:
-		v.add(u.path, fmt.Sprintf("%s cannot %s %s, which does not exist", v.name, u.verb, u.path), u.path)
+		v.add(u.path, fmt.Sprintf("%s cannot %s %s, which does not exist"+toProvide, v.name, u.verb, u.path), u.path)
 	default:
-		v.add(u.path, fmt.Sprintf("%s cannot %s %s as %s: %s", v.name, u.verb, u.path, u.user.Name, obstacle.Describe(v.host)), obstacle.Path, u.path, real)
+		text := fmt.Sprintf("%s cannot %s %s as %s: %s", v.name, u.verb, u.path, u.user.Name, obstacle.Describe(v.host))
+		v.add(u.path, text+"; correct the mode or the owner"+u.otherRemedy, obstacle.Path, u.path, real)
 	}
 	return false
 }

@@ -165,6 +165,8 @@ func (v *Vault) CheckHash(file string, value []byte) error {
 // CheckPlaces notes the lines whose placeholders may not hold a new value of a file. Unless
 // isAllowed is set, it returns an error instead if the old value can be read, and had no such line.
 func (v *Vault) CheckPlaces(file string, value []byte, isAllowed bool) error {
+	v.noteAnswers(file)
+
 	places := distinct(catalog.UnfitLines(v.resources, file, string(value)))
 	if len(places) == 0 {
 		return nil
@@ -178,6 +180,21 @@ func (v *Vault) CheckPlaces(file string, value []byte, isAllowed bool) error {
 	}
 	v.Notes = append(v.Notes, "warning: "+file+": "+problem)
 	return nil
+}
+
+// noteAnswers notes the debconf resources that a new value of an existing file may not reach.
+func (v *Vault) noteAnswers(file string) {
+	var ids []string
+	for _, r := range v.resources {
+		if r.Type == "debconf" && path.Clean(r.Secrets["password"].Name) == file {
+			ids = append(ids, r.ID)
+		}
+	}
+
+	if len(ids) > 0 && v.Exists(file) {
+		v.Notes = append(v.Notes, "warning: an installed package does not read "+strings.Join(distinct(ids), ", ")+
+			" again, so its service keeps the old password; change that with the service's own tools")
+	}
 }
 
 var (

@@ -21,7 +21,7 @@ func (c *Controller) printOutcome(h *host, kind change.Kind) {
 	if c.JSON {
 		return
 	}
-	r := text.HostResult{Host: h.Name, Succeeded: h.succeeded(), Took: time.Since(h.began)}
+	r := text.HostResult{Host: h.Name, Succeeded: h.succeeded() && !h.isUnrepaired(), Took: time.Since(h.began)}
 	messages := h.news()
 	if r.Succeeded && c.Quiet && strings.TrimSpace(h.result.Stdout+messages) == "" {
 		return

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -31,11 +32,14 @@ func (c *Controller) noteLeftovers() {
 	}
 	var warnings []string
 	for _, access := range left.Access {
+		if c.Quiet && !access.IsProblem() {
+			continue
+		}
 		on := hostsWith[access]
 		warnings = append(warnings, c.Style.StillWorks(access, strings.Join(on, ", "), func(name string) string { return c.commandFor(on, name) }))
 	}
 	for _, warning := range slices.Compact(warnings) { // a log does not tell the lines of one file apart
-		c.Say("%s", warning)
+		fmt.Fprintln(c.Err, "gyrum: "+warning)
 	}
 	if len(hosts) > 0 {
 		slices.Sort(left.Dropped)

@@ -226,7 +226,17 @@ func (c *Controller) showPlan(q change.Request) *jointPlan {
 	if c.JSON {
 		return p
 	}
-	fmt.Fprint(c.Out, c.Style.SSHPlan(p.Fleet, p.steps, c.Verbose, c.Quiet && !willAsk))
+
+	isQuiet := c.Quiet && !willAsk
+	omitsNotes := q.Kind == change.Apply && !c.Verbose && !isQuiet
+	steps := p.steps
+	omitted := 0
+	if omitsNotes {
+		steps, omitted = c.withoutUnrelatedNotes(steps)
+	}
+	fmt.Fprint(c.Out, c.Style.SSHPlan(p.Fleet, steps, c.accessProblems(), c.Verbose, isQuiet))
+	fmt.Fprint(c.Out, text.OmittedNotes(omitted))
+
 	c.printOnce(func(r *remote.Reply) string {
 		if r.Plan == nil { // its row has the messages
 			return ""

@@ -35,7 +35,7 @@ func FuzzSSHPlan(f *testing.F) {
 		h.setPlan(r)
 		plan := groupPlans([]*host{h})
 		plan.Total = 1
-		shown := text.Style{Width: 80}.SSHPlan(plan.Fleet, plan.steps, true, false)
+		shown := text.Style{Width: 80}.SSHPlan(plan.Fleet, plan.steps, nil, true, false)
 		if strings.Contains(shown, "\x1b") || !strings.Contains(shown, h.Name) || strings.Count(shown, "\n  ") < len(plan.Changes) {
 			t.Errorf("%q", shown)
 		}
@@ -71,7 +71,7 @@ func TestAJointPlanReadsLikeALocalOne(t *testing.T) {
 		return it
 	}
 	plan := groupPlans([]*host{planned("a", reload), planned("b", chmod("0644", ""), run, reload), planned("c", install, chmod("0666", "only here"))})
-	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, false, false)
+	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, nil, false, false)
 	const want = `a, b, c: 4 changes
 
 web
@@ -96,7 +96,7 @@ func TestAHostWithAPendingMountIsNotCalledInSync(t *testing.T) {
 	h.planned.Plan.Items = []drift.Item{mount}
 	h.setPlan(h.planned)
 	plan := groupPlans([]*host{h})
-	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, false, false)
+	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, nil, false, false)
 	if strings.Contains(got, "in sync") || !strings.Contains(got, "1 pending until the next boot") {
 		t.Errorf("the summary must say pending:\n%s", got)
 	}
@@ -135,8 +135,8 @@ func TestTheSummaryCountsWarnings(t *testing.T) {
 	h.planned.Plan.Items = []drift.Item{warning("file:/a", "not-loaded"), warning("file:/b", "overridden")}
 	h.setPlan(h.planned)
 	plan := groupPlans([]*host{h, planned("b"), planned("c"), planned("d"), planned("e")})
-	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, false, true)
-	for _, want := range []string{"about not-loaded", "5 hosts: 5 in sync; 2 warnings\n", "a   in sync, 2 warnings\n"} {
+	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, nil, false, true)
+	for _, want := range []string{"about not-loaded", "5 hosts: 5 in sync, 2 notes\n", "a   in sync, 2 notes\n"} {
 		if !strings.Contains(got, want) || strings.Contains(got, "overridden") {
 			t.Errorf("want %q in the quiet plan:\n%s", want, got)
 		}

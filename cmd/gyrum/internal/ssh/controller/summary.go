@@ -24,6 +24,7 @@ const (
 	unaffected fate = iota
 	converged
 	keepsChange
+	unrepaired
 	awaitsTimer
 	reverted
 	unchanged
@@ -38,6 +39,7 @@ const (
 // clauses word the fates for one host, and for several if that differs.
 var clauses = map[fate]struct{ one, several string }{
 	keepsChange:  {one: "What was changed stays on %s"},
+	unrepaired:   {one: "The undo has not repaired %s"},
 	awaitsTimer:  {"%s undoes the change unless it is confirmed", "%s undo the change unless it is confirmed"},
 	reverted:     {one: "The change was undone on %s"},
 	unchanged:    {one: "Nothing has changed on %s"},
@@ -59,6 +61,8 @@ func (h *host) fate() fate {
 		return wasBlocked
 	case h.stage == waiting:
 		return notStarted
+	case h.isUnrepaired():
+		return unrepaired
 	case h.succeeded():
 		return converged
 	case h.interrupted && h.detached:
@@ -126,7 +130,7 @@ func (c *Controller) summary(soak time.Duration, kind change.Kind) string {
 	if len(parts) > 0 {
 		sentences = append(sentences, strings.Join(parts, ", ")+".")
 	}
-	return strings.Join(sentences, " ")
+	return strings.TrimSpace(strings.Join(append(sentences, c.remainingProblems()), " "))
 }
 
 // listOfHosts joins names as a sentence does.

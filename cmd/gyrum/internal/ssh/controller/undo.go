@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/verdict"
 )
 
 // Undo is like Apply for the undo of one rollout, on the hosts that it has changed. q.Run is the ID of that rollout, or last for the
@@ -78,6 +79,24 @@ func (c *Controller) planUndo(h *host, asked change.Request, onlyRollout bool) {
 	h.setPlan(c.callUndo(h, r))
 	h.cannotUndo = len(h.planned.Lost) > 0 && len(h.planned.Changes) == 0
 	h.planned.Lost = nil // its messages have that list
+}
+
+// isUnrepaired reports whether an undo has run to its end, but leaves a service down, or the host
+// with a failure of the resources that it has changed. That fails the command, and stops no other host.
+func (h *host) isUnrepaired() bool {
+	if h.planned.Undoes == "" || !h.succeeded() {
+		return false
+	}
+
+	for _, f := range h.unwell {
+		for id := range h.planned.Changes {
+			isSubject := func(found verdict.Finding) bool { return found.Resource == id || found.Subject == id }
+			if f.Touches(id) || slices.ContainsFunc(f.Findings, isSubject) {
+				return true
+			}
+		}
+	}
+	return h.reply.LeftDown != ""
 }
 
 // chooseUndo returns the identity of what the command undoes, or "" if the user has named a run.

@@ -155,6 +155,12 @@ func TestNoUndoReturnsToAKnownFailure(t *testing.T) {
 			f.undo("last").want(drift.ExitRefused, "--allow-rollback")
 			f.wantWorking()
 		},
+		"an undo that leaves the service down fails, and goes on": func(f *fleet) {
+			f.breakTwice()
+			f.declare(site("fixed"))
+			repair := f.apply().want(drift.ExitOK).rollout()
+			f.undo(repair).want(drift.ExitError, "The undo has not repaired a", "1 host converged").changed("a", "b")
+		},
 		"the undo of a repair is not advised": func(f *fleet) {
 			f.breakTwice()
 			f.declare(site("fixed"))

@@ -153,6 +153,10 @@ type Reply struct {
 	Expected map[string]string `json:"expected,omitempty"`
 	// Dropped lists what gyrum applied and the catalog no longer declares.
 	Dropped []string `json:"dropped,omitempty"`
+	// Problems counts those of the items in the plan, or in the check after a change.
+	Problems int `json:"problems,omitempty"`
+	// LeftDown is a sentence about the services that an undo leaves down, or "".
+	LeftDown string `json:"left_down,omitempty"`
 	// AllStay and DroppedAccess are the other fields of a leftover.Report.
 	AllStay       bool              `json:"all_stay,omitempty"`
 	DroppedAccess []leftover.Access `json:"dropped_access,omitempty"`

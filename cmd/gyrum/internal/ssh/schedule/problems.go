@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/doctor"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/state"
 	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
@@ -62,6 +63,9 @@ var isStarting = func(ctx context.Context, service string) bool {
 
 // mayLast reports whether a problem that an examination has not found may still exist.
 func mayLast(ctx context.Context, p Problem, found []doctor.Finding) bool {
+	if problem.IsCode(string(p.Kind)) { // the status keeps it for as long as checks fail
+		return false
+	}
 	if slices.ContainsFunc(found, func(f doctor.Finding) bool { return mayHide(f, p) }) {
 		return true
 	}

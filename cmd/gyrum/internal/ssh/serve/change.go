@@ -33,6 +33,7 @@ func (s *Session) change(ctx context.Context) error {
 	outcome, err := s.doWithSchedule(ctx, runner, q)
 	s.reply.Login, s.reply.Undone, s.reply.Pending = outcome.Login, outcome.Undone, outcome.Pending
 	s.reply.Outage = outcome.Outage
+	s.reply.LeftDown = outcome.LeftDown
 	s.reply.Unchanged = !outcome.Changed
 	s.reply.Reverted = outcome.Reverted
 	s.reply.Ledger.Objections = outcome.Objections
@@ -48,6 +49,7 @@ func (s *Session) change(ctx context.Context) error {
 	if outcome.Result != nil && outcome.Result.After != nil {
 		s.reply.Patch, s.reply.Run = outcome.Result.After.Patch, outcome.Result.Executed.RunID
 		s.reply.NothingToRestore = !text.CanUndo(outcome.Result.Executed.Items)
+		s.reply.Problems = text.CountWarnings(outcome.Result.After.Items...).Problems
 		s.reply.Applied = text.Applied(outcome.Result.Executed)
 		s.reply.Proved = text.Proved(outcome.Result.Executed, outcome.Result.After)
 		s.reply.Suspects = text.Suspects(outcome.Result.Executed, outcome.Result.After)

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
 	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
 	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
@@ -38,6 +39,7 @@ func (s *Session) SetPlan(ctx context.Context, e *engine.Engine, report *drift.R
 	reply.Machine = machineIdentity()
 	reply.SetPlan(report)
 	reply.Changes = changes
+	reply.Problems = text.CountWarnings(report.Items...).Problems
 	reply.NeedsRecord = len(changes) == 0 && e.NeedsRecord()
 	reply.Ledger.Interrupted = s.interruptedKinds(report)
 	reply.Access = remote.AccessOf(ctx, e, report)

@@ -280,7 +280,7 @@ func TestAVerdictDoesNotRepeatTheNoteOfAFailedAction(t *testing.T) {
 	it.Result = &drift.Result{Status: drift.Failed}
 	executed := &drift.Report{Items: []drift.Item{it}}
 	got := (Style{}).NewResultPrinter(executed.Items).Item(it) + (Style{}).Verdict(executed, after, Options{})
-	if strings.Count(got, "its links stay") != 1 || strings.Count(got, "  warning: nothing loads it") != 1 {
+	if strings.Count(got, "its links stay") != 1 || strings.Count(got, "  note: nothing loads it") != 1 {
 		t.Error(got)
 	}
 }

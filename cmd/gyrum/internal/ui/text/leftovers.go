@@ -36,47 +36,25 @@ func onHosts(hosts string) string {
 
 // StillWorks returns the warning about dropped access. hosts is empty for this machine, and command words a command of gyrum for them.
 func (s Style) StillWorks(a leftover.Access, hosts string, command func(name string) string) string {
-	what, state, end, declaration := a.ID, "still works", "revoke", "state: absent"
-	if a.EarlierKey != "" {
-		what = fmt.Sprintf("the earlier key of %s (%s)", a.ID, a.EarlierKey)
-		declaration += " under another name"
+	name := a.Name()
+	switch {
+	case a.Line != "" && s.Log:
+		name += " (-v shows the line)"
+	case a.Line != "":
+		name = fmt.Sprintf("the line %q of %s", a.Line, a.ID)
+	case a.EarlierKey != "":
+		name += " (" + a.EarlierKey + ")"
 	}
-	if a.Line != "" || a.IsInFile { // the file itself may have other people's keys
-		what = "a key or a sudo rule of " + a.ID
-		if a.Line != "" && s.Log {
-			what += " (-v shows the line)"
-		} else if a.Line != "" {
-			what = fmt.Sprintf("the line %q of %s", a.Line, a.ID)
-		}
-		declaration += " in a line resource of its own"
+
+	label := "note: "
+	if a.IsProblem() {
+		label = "problem: "
 	}
-	if a.Field != "" {
-		what = "the " + a.Field + " of " + a.ID
-	}
-	if a.IsUnit {
-		state, end, declaration = "still runs", "stop", "state: stopped and enabled: false"
-	}
-	if a.IsUnverified {
-		state = "could not be observed, so it may still work"
-	}
-	remedy := fmt.Sprintf("to %s it, declare it with %s, and apply", end, declaration)
-	if a.Field != "" {
-		remedy = "to revoke it, declare the user with " + a.Revocation + ", and apply"
-	} else if a.EndedBy != "" {
-		remedy = fmt.Sprintf("to %s it, run %s", end, command(a.EndedBy))
-	} else if a.IsUnit {
-		remedy += "; to keep it, run " + command(leftover.Cleanup)
-	}
-	declared := "no longer"
-	if a.Line != "" || a.IsInFile { // somebody else may have written it into the dropped file
-		declared = "not"
-	}
-	return Clean(fmt.Sprintf("warning: %s is %s in the catalog, but %s%s; %s", what, declared, state,
-		onHosts(hosts), remedy))
+	return Clean(label + a.Warning(name, onHosts(hosts), command))
 }
 
-// endingCommand words one of the two commands that can end dropped access.
-func endingCommand(name string) string {
+// EndingCommand words one of the two commands that can end dropped access.
+func EndingCommand(name string) string {
 	if name == leftover.Cleanup {
 		return advice.Command("cleanup")
 	}

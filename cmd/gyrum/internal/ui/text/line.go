@@ -178,7 +178,9 @@ func (s Style) remarks(b *strings.Builder, it drift.Item, always bool) {
 	if it.Blocked != "" {
 		showReason = always // the text of blocked is enough, because the change will not be made
 	}
-	if showReason && it.Reason.Text != "" && it.Reason.Text != it.Blocked {
+	if it.Reason.Problem {
+		s.warnings(b, []drift.Reason{it.Reason})
+	} else if showReason && it.Reason.Text != "" && it.Reason.Text != it.Blocked {
 		s.words(b, dim, "", shortReason(it.Reason))
 	}
 	s.origin(b, it.Origin, always)
@@ -194,7 +196,11 @@ func (s Style) remarks(b *strings.Builder, it drift.Item, always bool) {
 // warnings writes the warnings below an item.
 func (s Style) warnings(b *strings.Builder, warnings []drift.Reason) {
 	for _, w := range warnings {
-		s.words(b, yellow, "warning", w.Text)
+		if w.Problem {
+			s.words(b, red, "problem", w.Text)
+		} else {
+			s.words(b, yellow, "note", w.Text)
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/outcome"
+	"gyrum.ai/internal/problem"
 )
 
 // ResultPrinter formats the results of an apply one by one, in aligned columns.
@@ -53,7 +54,7 @@ func (f *ResultPrinter) Item(it drift.Item) string {
 
 // onlyWarns reports whether an executed item had no action. The verdict lists it among the warnings.
 func onlyWarns(it drift.Item) bool {
-	return it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop && it.Result != nil && it.Result.Status == drift.Skipped
+	return isWarning(it) && it.Result != nil && it.Result.Status == drift.Skipped
 }
 
 // wasNeedless reports whether earlier actions have made the action of an item unnecessary.
@@ -66,11 +67,12 @@ func RepeatsPlan(it drift.Item) bool {
 	return (wasApplied(it) || wasNeedless(it)) && it.Pass <= 1 && it.Result.Note == ""
 }
 
-// isWithoutEffect reports whether an item warns that a change has not reached its service. Even a quiet report shows that, because its
-// summary would otherwise claim too much.
+// isWithoutEffect reports whether an item has a problem, or warns that a change may not have reached
+// its service. Even a quiet report shows that, because its summary would otherwise claim too much.
 func isWithoutEffect(it drift.Item) bool {
-	isUnloaded := func(r drift.Reason) bool { return r.Code == "not-loaded" || r.Code == "not-compiled" }
-	return it.Severity == drift.SeverityWarn && (isUnloaded(it.Reason) || slices.ContainsFunc(it.Warnings, isUnloaded))
+	return slices.ContainsFunc(warningsOf(it), func(w drift.Reason) bool {
+		return w.Problem || (isWarning(it) && w.Code == problem.NotLoaded)
+	})
 }
 
 func (s Style) result(b *strings.Builder, it drift.Item, c columns) {

@@ -15,6 +15,10 @@ type Options struct {
 	Failed, Undoes bool
 	// PlanWasShown leaves the warnings of the plan out of a verdict.
 	PlanWasShown bool
+	// IsApply leaves out the notes about the roles that the plan does not change.
+	IsApply bool
+	// AccessProblems counts the dropped access that still works, which has no items.
+	AccessProblems int
 	// Places, unless nil, adds to each error where its resource is declared.
 	Places Places
 	// Command is the command line that applies the plan, without the hash. If it is empty, no command is shown.
@@ -45,17 +49,18 @@ func WouldExecute(it drift.Item) bool {
 // Plan returns the report of a check, or the plan of an apply, as text.
 func (s Style) Plan(r *drift.Report, o Options) string {
 	var b strings.Builder
-	s.summary(&b, r)
+	s.summary(&b, r, o.AccessProblems)
 	if len(r.Items) > 0 && !o.Quiet {
 		b.WriteString("\n")
 	}
 	s.interrupted(&b, r)
-	shown := r.Items
+	shown, omitted := o.withoutUnrelatedNotes(r.Items, r.Items)
 	if o.Quiet {
 		shown = slices.DeleteFunc(slices.Clone(shown), func(it drift.Item) bool { return it.Severity != drift.SeverityError && !isWithoutEffect(it) })
 	}
 	o.wholeChanges = true
 	s.items(&b, shown, o)
+	b.WriteString(omitted)
 	if o.Verbose {
 		s.inSync(&b, o.InSync)
 	}
@@ -127,8 +132,8 @@ func waitFor(n int) string {
 // fewAlike is how many resources with the same problem are listed one by one.
 const fewAlike = 3
 
-// problem returns why an item cannot be executed, and "" for other items.
-func problem(it drift.Item) string {
+// obstacle returns why an item cannot be executed, and "" for other items.
+func obstacle(it drift.Item) string {
 	if it.Blocked == "" && it.Reason.Code == "unobservable" {
 		return it.Reason.Text
 	}
@@ -139,11 +144,11 @@ func problem(it drift.Item) string {
 func collapse(items []drift.Item) (kept []drift.Item, alike map[string]int) {
 	alike = map[string]int{}
 	for _, it := range items {
-		alike[problem(it)]++
+		alike[obstacle(it)]++
 	}
 	seen := map[string]bool{}
 	for _, it := range items {
-		why := problem(it)
+		why := obstacle(it)
 		if why == "" || alike[why] <= fewAlike || !seen[why] {
 			kept = append(kept, it)
 		}
@@ -177,7 +182,7 @@ func (s Style) items(b *strings.Builder, items []drift.Item, o Options) {
 		s.planned(b, it, c, "", o)
 		s.wordsIfAny(b, dim, "", remark)
 		s.diff(b, lines)
-		if why := problem(it); why != "" && told[why] && !o.Verbose {
+		if why := obstacle(it); why != "" && told[why] && !o.Verbose {
 			s.words(b, dim, "", "the same problem as above")
 			s.warnings(b, it.Warnings)
 		} else {
@@ -190,7 +195,7 @@ func (s Style) items(b *strings.Builder, items []drift.Item, o Options) {
 		if n := wait[it.Resource.ID]; n > 0 && !o.Verbose {
 			s.words(b, dim, "", waitFor(n))
 		}
-		if why := problem(it); why != "" && alike[why] > fewAlike {
+		if why := obstacle(it); why != "" && alike[why] > fewAlike {
 			s.words(b, dim, "", fmt.Sprintf("%d more resources have the same problem (-v lists them)", alike[why]-1))
 		}
 	}
@@ -244,7 +249,7 @@ func (s Style) paragraph(b *strings.Builder, text string) {
 
 // summary writes the first line: the host, the numbers of changes, errors and warnings, and the time. What only waits for another
 // item is counted apart.
-func (s Style) summary(b *strings.Builder, r *drift.Report) {
+func (s Style) summary(b *strings.Builder, r *drift.Report, accessProblems int) {
 	took := ", " + Duration(r.FinishedAt.Sub(r.StartedAt))
 	if n := len(r.Ignored); n > 0 {
 		took = fmt.Sprintf(", %d ignored", n) + took
@@ -254,6 +259,7 @@ func (s Style) summary(b *strings.Builder, r *drift.Report) {
 	}
 	host := Clean(r.Host)
 	switch {
+	case accessProblems > 0:
 	case r.Patch != nil && len(r.Items) == 0:
 		b.WriteString(host + ": " + nothingPatched(r.Patch) + took + "\n")
 		return
@@ -268,12 +274,14 @@ func (s Style) summary(b *strings.Builder, r *drift.Report) {
 		return
 	}
 	n, held := map[drift.Severity]int{}, 0
+	inSync := r.Stats.InSync
 	for _, it := range r.Items {
 		if it.HeldBack != "" {
 			held++
-		} else {
+		} else if !isWarning(it) {
 			n[it.Severity]++
-			n[drift.SeverityWarn] += len(it.Warnings)
+		} else if !slices.Contains(unmadeChanges, it.Reason.Code) {
+			inSync++
 		}
 	}
 	var parts []string
@@ -285,10 +293,12 @@ func (s Style) summary(b *strings.Builder, r *drift.Report) {
 	add(n[drift.SeverityDrift], bold, findings.Count(n[drift.SeverityDrift], "change"))
 	add(n[drift.SeverityError], red, findings.Count(n[drift.SeverityError], "error"))
 	add(held, "", fmt.Sprintf("%d waiting", held))
-	add(n[drift.SeverityWarn], yellow, findings.Count(n[drift.SeverityWarn], "warning"))
 	if r.Patch == nil { // a patch has no items for earlier drift
-		add(r.Stats.InSync, "", fmt.Sprintf("%d in sync", r.Stats.InSync))
+		add(inSync, "", fmt.Sprintf("%d in sync", inSync))
 	}
+
+	warnings := CountWarnings(r.Items...).plus(Warnings{Problems: accessProblems, Notes: n[drift.SeverityWarn]})
+	parts = append(parts, s.warningCounts(warnings)...)
 	b.WriteString(host + ": " + strings.Join(parts, ", ") + took + "\n")
 }
 

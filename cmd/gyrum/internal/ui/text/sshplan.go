@@ -33,7 +33,8 @@ func Hosts(names []string, all bool) string {
 
 // SSHPlan returns a line for the hosts that have steps, the steps as in a local plan, and then what else there is to say about any host.
 // Unlike a hub's plan it includes warnings, because an apply also runs the commands that are only warnings in a check.
-func (s Style) SSHPlan(v view.Fleet, steps []Step, verbose, quiet bool) string {
+// access counts the dropped access that still works, by host.
+func (s Style) SSHPlan(v view.Fleet, steps []Step, access map[string]int, verbose, quiet bool) string {
 	if len(v.Hosts) == 0 {
 		return s.Fleet(&v, verbose, time.Time{})
 	}
@@ -41,21 +42,21 @@ func (s Style) SSHPlan(v view.Fleet, steps []Step, verbose, quiet bool) string {
 	shown := slices.DeleteFunc(slices.Clone(steps), func(step Step) bool { return quiet && !isWithoutEffect(step.Items[0]) })
 	named := hostsOf(v.Hosts, shown)
 	if len(named) > 0 {
-		s.paragraph(&b, headline(named, shown, verbose))
+		s.paragraph(&b, headline(named, shown, access, verbose))
 		b.WriteString("\n")
 	}
 	s.steps(&b, shown, named, verbose)
 
-	warnings, total := countWarnings(steps)
+	warnings, total := countWarnings(steps, access)
 	isNamed := func(h view.Host) bool { return slices.Contains(named, h.Name) }
 	rows := withoutProblemsOf(v.Hosts, shown)
 	allDiffer := !slices.ContainsFunc(rows, func(h view.Host) bool { return !isNamed(h) || h.State != filter.Drift })
 	if !allDiffer {
-		summary := s.countStates(&v)
-		if total > 0 && (quiet || len(named) == 0) {
-			summary += "; " + s.paint(yellow, findings.Count(total, "warning"))
+		if !quiet && len(named) > 0 { // the headline has counted them
+			total.Notes = 0
 		}
-		fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), summary)
+		summary := append([]string{s.countStates(&v)}, s.warningCounts(total)...)
+		fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), strings.Join(summary, ", "))
 	}
 	haveOneNote := !slices.ContainsFunc(rows, func(h view.Host) bool { return h.Note != rows[0].Note })
 	if allDiffer && haveOneNote {
@@ -86,19 +87,23 @@ func hostsOf(hosts []view.Host, steps []Step) (names []string) {
 }
 
 // headline returns the first line of a plan, such as "web-1, web-2: 2 changes".
-func headline(hosts []string, steps []Step, verbose bool) string {
-	var changes, problems, waiting, warnings int
+func headline(hosts []string, steps []Step, access map[string]int, verbose bool) string {
+	var changes, errors, waiting int
+	var warnings Warnings
+	byHost, _ := countWarnings(steps, access)
+	for _, name := range hosts {
+		warnings.Problems += byHost[name].Problems
+	}
+
 	for _, step := range steps {
 		it := step.Items[0]
-		warnings += len(it.Warnings)
+		warnings.Notes += CountWarnings(it).Notes
 		switch {
 		case it.HeldBack != "":
 			waiting++
 		case it.Severity == drift.SeverityError:
-			problems++
-		case it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop:
-			warnings++
-		default:
+			errors++
+		case !isWarning(it):
 			changes++
 		}
 	}
@@ -109,9 +114,9 @@ func headline(hosts []string, steps []Step, verbose bool) string {
 		}
 	}
 	add(changes, findings.Count(changes, "change"))
-	add(problems, findings.Count(problems, "error"))
+	add(errors, findings.Count(errors, "error"))
 	add(waiting, fmt.Sprintf("%d waiting", waiting))
-	add(warnings, findings.Count(warnings, "warning"))
+	counts = append(counts, Style{}.warningCounts(warnings)...)
 	names := SomeNames(hosts)
 	if verbose {
 		names = strings.Join(hosts, ", ")
@@ -147,17 +152,22 @@ func among(hosts, all []string, verbose bool) string {
 	return "on " + Hosts(hosts, verbose)
 }
 
-// countWarnings counts the warnings, and the items that only warn, for each host and for all.
-func countWarnings(steps []Step) (byHost map[string]int, total int) {
-	byHost = map[string]int{}
+// countWarnings counts the warnings of some steps and the dropped access, for each host and for all.
+func countWarnings(steps []Step, access map[string]int) (byHost map[string]Warnings, total Warnings) {
+	byHost = map[string]Warnings{}
+	for name, n := range access {
+		byHost[name] = Warnings{Problems: n}
+		total.Problems += n
+	}
+
 	for _, step := range steps {
 		for i, it := range step.Items {
-			byHost[step.Hosts[i]] += len(it.Warnings)
-			total += len(it.Warnings)
-			if it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop && it.Reason.Code != pending.Reason { // that one is a state
-				byHost[step.Hosts[i]]++
-				total++
+			n := CountWarnings(it)
+			if isWarning(it) && it.Reason.Code == pending.Reason { // that one is a state
+				n.Notes--
 			}
+			byHost[step.Hosts[i]] = byHost[step.Hosts[i]].plus(n)
+			total = total.plus(n)
 		}
 	}
 	return byHost, total
@@ -244,7 +254,7 @@ func (s Style) stepRemarks(b *strings.Builder, step Step, verbose bool) {
 
 // hostRows writes a row for each host. Unless all is set, hosts with the same note or many with the same row share one, and many in sync
 // have none.
-func (s Style) hostRows(b *strings.Builder, hosts []view.Host, warnings map[string]int, all bool) {
+func (s Style) hostRows(b *strings.Builder, hosts []view.Host, warnings map[string]Warnings, all bool) {
 	key := func(h view.Host) string { return fmt.Sprint(h.State, h.Differs, h.Pending, warnings[h.Name], h.Note) }
 	alike := map[string][]string{}
 	for _, h := range hosts {
@@ -254,9 +264,9 @@ func (s Style) hostRows(b *strings.Builder, hosts []view.Host, warnings map[stri
 	var remarks [][]string
 	width := 0
 	for _, h := range hosts {
-		var remark []string
-		if n := warnings[h.Name]; n > 0 {
-			remark = []string{findings.Count(n, "warning")}
+		remark := s.warningCounts(warnings[h.Name])
+		if warnings[h.Name].Problems > 0 {
+			h.Health = view.Degraded // for its sign
 		}
 		if names := alike[key(h)]; !all && (len(names) > fewAlike || h.Note != "") {
 			if h.Name != names[0] || h.State == filter.InSync && h.Note == "" && !h.Pending && remark == nil {

@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/pending"
+	"gyrum.ai/internal/problem"
 )
 
 // Status is what gyrum status prints.
@@ -62,6 +63,22 @@ func (st Status) problems() []schedule.Problem {
 	return st.Schedule.Problems
 }
 
+// currentProblems returns the problems that neither a difference nor a remark shows, and the number
+// of all.
+func (st Status) currentProblems() (others []schedule.Problem, total int) {
+	var shown []problem.Problem
+	if !st.Outdated() {
+		shown = st.Problems(EndingCommand)
+	}
+
+	for _, p := range st.problems() {
+		if !slices.ContainsFunc(shown, func(other problem.Problem) bool { return other.Fact == p.What }) {
+			others = append(others, p)
+		}
+	}
+	return others, len(shown) + len(others)
+}
+
 // Status returns the status of a host as text.
 func (s Style) Status(st Status, now time.Time) string {
 	var b strings.Builder
@@ -75,10 +92,10 @@ func (s Style) Status(st Status, now time.Time) string {
 	if n := len(st.Ignored); n > 0 {
 		ignored = fmt.Sprintf(", %d ignored", n)
 	}
-	problems := st.problems()
+	problems, total := st.currentProblems()
 	but, and := "", ""
-	if len(problems) > 0 {
-		count := s.paint(red, findings.Count(len(problems), "problem"))
+	if total > 0 {
+		count := s.paint(red, findings.Count(total, "problem"))
 		but, and = ", but has "+count, ", and has "+count
 	}
 	switch n := len(st.Differences) - warnings; {
@@ -144,6 +161,8 @@ func describe(d status.Difference) string {
 	switch {
 	case d.Blocked != "":
 		return d.Blocked
+	case d.Reason.Problem:
+		return "problem: " + d.Reason.Text
 	case d.Severity != drift.SeverityDrift:
 		return d.Reason.Text
 	case d.Cause == status.Catalog:
@@ -182,7 +201,7 @@ func (st Status) remarks(s Style, now time.Time) []string {
 	}
 	for _, access := range st.DroppedAccess {
 		if !st.Outdated() {
-			lines = append(lines, s.StillWorks(access, "", endingCommand))
+			lines = append(lines, s.StillWorks(access, "", EndingCommand))
 		}
 	}
 	if st.Outdated() {

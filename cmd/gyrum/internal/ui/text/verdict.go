@@ -35,7 +35,10 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 	case len(proofs) > 0 && !o.Quiet:
 		s.paragraph(&b, "proved: "+strings.Join(proofs, ", "))
 	}
-	fmt.Fprintf(&b, "%s: %s, host %s, %s\n", verdict, strings.Join(s.counts(executed, after), ", "), Clean(after.Host),
+
+	problems := Warnings{Problems: CountWarnings(after.Items...).Problems + o.AccessProblems}
+	counts := append(s.counts(executed, after), s.warningCounts(problems)...)
+	fmt.Fprintf(&b, "%s: %s, host %s, %s\n", verdict, strings.Join(counts, ", "), Clean(after.Host),
 		Duration(after.FinishedAt.Sub(executed.StartedAt)))
 	b.WriteString(s.Epilogue(after))
 	if line := checkout(after.Catalog.Checkout, after.FinishedAt); line != "" && !o.Quiet && !o.PlanWasShown {
@@ -52,7 +55,9 @@ func (s Style) Aftermath(executed, after *drift.Report, o Options) string {
 		s.heldBackByCause(&b, executed.Items)
 	}
 	if differences(after) > 0 || after.Patch == nil || after.Patch.Images != nil { // a held-back image is a warning
-		s.remaining(&b, unreported(executed, after, o), Options{Verbose: o.Verbose})
+		shown, omitted := o.withoutUnrelatedNotes(unreported(executed, after, o), executed.Items)
+		s.remaining(&b, shown, Options{Verbose: o.Verbose})
+		b.WriteString(omitted)
 	}
 	s.broken(&b, after)
 	if !o.Quiet {
@@ -123,7 +128,7 @@ func unreported(executed, after *drift.Report, o Options) (items []drift.Item) {
 		case it.Severity == drift.SeverityWarn:
 			hasNews = hasNews || !o.PlanWasShown || !hasWarned(earlier, it.Reason)
 		case hasFailed(earlier):
-			hasNews = hasNews || it.Note != "" || !strings.Contains(cmp.Or(earlier.Blocked, earlier.Result.Error), problem(it))
+			hasNews = hasNews || it.Note != "" || !strings.Contains(cmp.Or(earlier.Blocked, earlier.Result.Error), obstacle(it))
 		default:
 			hasNews = true
 		}

@@ -121,8 +121,8 @@ func TestDataThatWasMovedAwayRestartsNothing(t *testing.T) {
 	s.hasMountTables("1 0 8:1 / / rw - ext4 /dev/sda1 rw\n", "8:1 /srv/data")
 
 	state := s.state()
-	if len(state.Restart) > 0 || !strings.Contains(strings.Join(state.Warnings, ""), "moved away from /opt/shop/data") {
-		t.Errorf("it restarts %q, and warns: %q", state.Restart, state.Warnings)
+	if len(state.Restart) > 0 || !strings.Contains(strings.Join(state.MovedData, ""), "moved away from /opt/shop/data") {
+		t.Errorf("it restarts %q, and warns: %q", state.Restart, state.MovedData)
 	}
 }
 
@@ -137,6 +137,7 @@ func TestAReplacedDirectoryIsStale(t *testing.T) {
 		"in a subvolume":        {subvolume, "0:9 /@apps/shop/site", ""},
 		"renamed in that":       {subvolume, "0:9 /@apps/shop/old", "web"},
 		"a mount point":         {root + "2 1 8:2 / /opt/shop/site rw - ext4 /dev/sda2 rw\n", "8:2 /", ""},
+		"beneath a new disk":    {root + "2 1 8:2 / /opt/shop/site rw - ext4 /dev/sda2 rw\n", "8:1 /opt/shop/site", ""},
 		"the container's own":   {root, "0:50 /", ""},
 	} {
 		s := newShop(t)
@@ -148,6 +149,12 @@ func TestAReplacedDirectoryIsStale(t *testing.T) {
 		s.hasMountTables(c.ofDaemon, c.mounted)
 		if got := strings.Join(s.state().Restart, " "); got != c.want {
 			t.Errorf("%s: it restarts %q", name, got)
+		}
+		if got := strings.Join(s.state().Stale, " "); got != c.want {
+			t.Errorf("%s: the hash covers %q", name, got)
+		}
+		if got := s.state().MovedData; (len(got) > 0) != (name == "beneath a new disk") {
+			t.Errorf("%s: its problems are %q", name, got)
 		}
 	}
 }

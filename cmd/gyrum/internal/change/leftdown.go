@@ -1,0 +1,56 @@
+package change
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/verdict"
+)
+
+// failedBefore returns the services that a run was to start, and that had failed before it. Its undo
+// does not start them, so no item of that undo shows that they are down.
+func failedBefore(log *journal.Log) (services []string) {
+	for _, it := range log.Items {
+		declared := canonical.Members(it.Declared)
+		name := declared.Text("name")
+		if declared.Text("state") != "started" || !strings.HasSuffix(name, ".service") {
+			continue
+		}
+
+		before := canonical.Members(log.Before(it.Resource.ID))
+		hadFailed := slices.Contains([]string{"failed", "activating"}, before.Text("active_state"))
+		hadFile := string(before.Get("unit_file_present")) == "true"
+		if hadFailed && hadFile && !slices.Contains(services, name) {
+			services = append(services, name)
+		}
+	}
+	return services
+}
+
+// noteLeftDown sets Outcome.LeftDown.
+func (r *run) noteLeftDown(ctx context.Context, e *engine.Engine) {
+	if len(r.mayStayDown) == 0 {
+		return
+	}
+
+	now := e.Snapshot(ctx)
+	var down []string
+	for _, name := range r.mayStayDown {
+		isBroken := slices.ContainsFunc(now.Findings, func(f verdict.Finding) bool { return f.ServiceDown() == name })
+		if isBroken || !slices.Contains(now.Active, name) {
+			down = append(down, name)
+		}
+	}
+
+	if len(down) > 0 {
+		r.outcome.LeftDown = fmt.Sprintf("the undo leaves %s down, as before the undone change; correct the catalog "+
+			"and apply, or undo the change that caused the failure, which %s lists",
+			strings.Join(down, " and "), advice.Command("history", "-v"))
+	}
+}

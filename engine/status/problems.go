@@ -1,0 +1,31 @@
+package status
+
+import (
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/problem"
+)
+
+// Problems returns the warnings that state a fact, and the dropped access that still works. Their
+// texts have no line of a file. command words a command of gyrum for the host. s may be nil.
+func (s *Status) Problems(command func(name string) string) (all []problem.Problem) {
+	if s == nil {
+		return nil
+	}
+
+	for _, d := range s.Differences {
+		for _, warning := range append([]drift.Reason{d.Reason}, d.Warnings...) {
+			if warning.Problem && problem.IsCode(warning.Code) {
+				all = append(all, problem.Of(warning.Code, d.Resource.ID, warning.Text))
+			}
+		}
+	}
+
+	for _, access := range s.DroppedAccess {
+		if access.IsProblem() {
+			all = append(all, problem.Of(problem.DroppedAccess, access.ID, access.Warning(access.Name(), "", command)))
+		}
+	}
+	return slices.Compact(all) // the lines of one file have the same text
+}

@@ -1,0 +1,73 @@
+package leftover
+
+import "fmt"
+
+// IsProblem reports whether the access is known to work. Otherwise its warning is a note.
+func (a Access) IsProblem() bool { return !a.IsUnit && !a.IsUnverified }
+
+// CountProblems counts the problems among some access. The lines of one file are one problem.
+func CountProblems(all []Access) int {
+	names := map[string]bool{}
+	for _, a := range all {
+		if a.IsProblem() {
+			names[a.Name()] = true
+		}
+	}
+	return len(names)
+}
+
+func (a Access) isLine() bool { return a.Line != "" || a.IsInFile }
+
+// Name returns the words for the access, without the key or the rule itself.
+func (a Access) Name() string {
+	switch {
+	case a.Field != "":
+		return "the " + a.Field + " of " + a.ID
+	case a.isLine():
+		return "a key or a sudo rule of " + a.ID
+	case a.EarlierKey != "":
+		return "the earlier key of " + a.ID
+	}
+	return a.ID
+}
+
+// Warning says that the access with this name still works, and how to end that. place is empty or
+// names hosts, as in " on web-1", and command words a command of gyrum for them.
+func (a Access) Warning(name, place string, command func(name string) string) string {
+	declared := "no longer"
+	if a.isLine() { // somebody else may have written it into the dropped file
+		declared = "not"
+	}
+
+	state := "still works"
+	if a.IsUnverified {
+		state = "could not be observed, so it may still work"
+	} else if a.IsUnit {
+		state = "still runs"
+	}
+
+	text := fmt.Sprintf("%s is %s in the catalog, but %s%s; %s", name, declared, state, place, a.remedy(command))
+	if a.IsProblem() && a.EndedBy != Apply {
+		text += "; to keep it, declare it again"
+	}
+	return text
+}
+
+func (a Access) remedy(command func(name string) string) string {
+	switch {
+	case a.IsUnit && a.EndedBy != "":
+		return "to stop it, run " + command(a.EndedBy)
+	case a.IsUnit:
+		return "to stop it, declare it with state: stopped and enabled: false, and apply; to keep it, run " +
+			command(Cleanup)
+	case a.Field != "":
+		return "to revoke it, declare the user with " + a.Revocation + ", and apply"
+	case a.EndedBy != "":
+		return "to revoke it, run " + command(a.EndedBy)
+	case a.isLine(): // the file itself may have other people's keys
+		return "to revoke it, declare it with state: absent in a line resource of its own, and apply"
+	case a.EarlierKey != "":
+		return "to revoke it, declare it with state: absent under another name, and apply"
+	}
+	return "to revoke it, declare it with state: absent, and apply"
+}

@@ -1,0 +1,157 @@
+package hosts
+
+import (
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"gyrum.ai/internal/problem"
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// healthyRole has what the problems are made of.
+const healthyRole = `
+- {type: file, path: /usr/local/sbin/alert, mode: "0755", content: "#!/bin/sh\ncat >>/run/heard\n"}
+- {type: user, name: ann, groups: [sudo]}
+- {type: user, name: app, system: true}
+- {type: membership, user: app, group: adm}
+- {type: ssh_key, user: plain, name: old, key: KEY}
+- {type: file, path: /etc/app.conf, content: a, mode: "0644"}
+- type: file
+  path: /etc/systemd/system/app.service
+  content: "[Service]\nUser=app\nExecStart=/usr/bin/tail -f /etc/app.conf\n[Install]\nWantedBy=multi-user.target\n"
+- {type: systemd_unit, name: app.service, state: started, enabled: true}
+- {type: file, path: /srv/cert, source: cert, once: true}
+- type: file
+  path: /srv/shop/compose.yaml
+  content: "services: {web: {image: '127.0.0.1:5000/web:1', volumes: ['/srv/data:/data'], stop_signal: SIGKILL}}"
+- {type: compose, path: /srv/shop}
+`
+
+func bootForProblems(t *testing.T) *managed {
+	options := realhost.DockerOptions(t, realhost.DebianCompose, realhost.NewNetwork(t), realhost.NewRegistry(t))
+	options.Recipe.Archive = append(options.Recipe.Archive, "postfix")
+	options.Recipe.Installed = append(options.Recipe.Installed, "sudo")
+	m := bootWithEmptyCatalog(t, "t", options)
+	m.Shell(sshSetup + "\n" + makePairs)
+	m.Shell(`sed -i 's|/etc/ssh/keys|.ssh/authorized_keys &|' /etc/ssh/sshd_config.d/test.conf; systemctl reload ssh
+		ssh-keygen -q -t ed25519 -N '' -f /root/old
+		install -d -o plain /home/plain/.ssh; install -o plain -m 600 /root/old.pub /home/plain/.ssh/authorized_keys
+		DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends postfix
+		mkdir /srv/shop /srv/data; touch /run/heard
+		systemctl mask --now systemd-timedated; systemctl reset-failed`) // a container's clock may lack NTP
+
+	m.logInAs("nopw@t")
+	m.put("host-roles/t/files/cert", m.Shell("cat /srv/pairs/1/cert"))
+	m.put("catalog.yaml", "strict: true\nprune: true\nundo_on: outage\n"+
+		"check_schedule: daily\nfail_on_problems: true\nnotify: /usr/local/sbin/alert\n")
+	return m
+}
+
+// alerts runs a scheduled check, and returns what the host has sent since the last call.
+func (m *managed) alerts() string {
+	const check = "systemctl reset-failed gyrum-schedule.service; systemctl start gyrum-schedule.service;"
+	return m.Shell(check + check + "cat /run/heard; : >/run/heard") // the first may join one that is running
+}
+
+// alertsIn returns the lines of the alerts' sections that have a title.
+func alertsIn(heard, title string) string {
+	return strings.Join(regexp.MustCompile(title+`:\n(- .*\n)*`).FindAllString(heard+"\n", -1), "")
+}
+
+type doctorsFinding struct{ Kind, What, Next string }
+
+func (m *managed) doctorsFindings() []doctorsFinding {
+	var printed struct {
+		Results []struct{ Output [][]doctorsFinding }
+	}
+	r := m.Run(asOperator("gyrum ssh doctor -o json")...)
+	err := json.Unmarshal([]byte(r.Stdout), &printed)
+	if err != nil || r.Code != 1 {
+		m.t.Fatalf("doctor does not fail with findings: %v: %s", err, r)
+	}
+	return printed.Results[0].Output[0]
+}
+
+func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
+	t.Parallel()
+	m := bootForProblems(t)
+	role := strings.Replace(healthyRole, "KEY", m.Shell("cat /root/old.pub"), 1)
+	apply := func(says string, edits ...string) {
+		t.Helper()
+		role = strings.NewReplacer(edits...).Replace(role)
+		m.resources(role)
+		t.Log(m.operator(0, "gyrum ssh apply --auto-confirm -q --soak 1s", says))
+	}
+	apply("converged")
+	if heard := m.alerts(); heard != "" {
+		t.Fatalf("a healthy host has sent: %s", heard)
+	}
+
+	// repair gets the advice for each kind. An alert lists only seven problems, so there are two rounds.
+	seen := map[string]bool{}
+	round := func(count string, repair func(advice map[string]string)) {
+		t.Helper()
+		begun := alertsIn(m.alerts(), "New")
+		m.operator(0, "gyrum ssh check -q", "in sync, "+count)
+		m.exits(0, m.Try("gyrum check -q --catalog /c"), "in sync, "+count)
+		t.Log(m.operator(1, "gyrum ssh status", "but has "+count))
+
+		found := m.doctorsFindings()
+		advice := map[string]string{}
+		for _, f := range found {
+			advice[f.Kind] += f.Next
+			seen[f.Kind] = true
+		}
+		repair(advice)
+
+		ended := alertsIn(m.alerts(), "Ended")
+		for _, f := range found {
+			fact, _, _ := strings.Cut(f.What, ": ")
+			if !strings.Contains(begun, fact) || !strings.Contains(ended, fact) {
+				t.Errorf("%q lacks an alert:\n%s%s", fact, begun, ended)
+			}
+		}
+		m.operator(0, "gyrum ssh status && gyrum ssh doctor")
+	}
+
+	const logIn = "ssh -i /root/old plain@t true"
+	apply("t has 4 problems", ", groups: [sudo]", "", "- {type: ssh_key,", "# ssh_key", "group: adm}",
+		"group: adm, state: absent}\n- {type: membership, user: app, group: staff}")
+	m.Shell(logIn + " && sudo -l -U ann true")
+	round("4 problems", func(advice map[string]string) {
+		m.mentionsAll(advice[problem.DroppedAccess], "groups: []", "state: absent")
+		m.mentionsAll(advice[problem.GroupRetained], "restart the user's services")
+		apply("t has 2 problems", "name: ann", "name: ann, groups: []", "# ssh_key", "- {type: ssh_key, state: absent,")
+		m.Shell(strings.TrimPrefix(advice[problem.GroupMissing], "run "))
+	})
+	m.prints(logIn+" || sudo -l -U ann true || echo refused", "refused")
+	m.prints(`grep ^Groups /proc/$(systemctl show -P MainPID app)/status | grep -ow -e 4 -e 50`, "50")
+
+	role += `- {type: file, path: /etc/ssh/sshd_config.d/a.conf, content: "VersionAddendum loaded\n"}
+- {type: line, path: /etc/aliases, line: "shop: root"}`
+	m.Shell(": >/srv/cert; mount -t tmpfs new /srv/data; echo new >/srv/data/disk")
+	apply("t has 5 problems", `mode: "0644"`, `mode: "0600"`)
+	round("5 problems", func(advice map[string]string) {
+		compile, _, _ := strings.Cut(advice[problem.NotCompiled], ",")
+		m.Shell(strings.TrimPrefix(compile, "run "))
+		m.Shell(strings.TrimPrefix(advice[problem.NotLoaded], "run "))
+
+		m.mentionsAll(advice[problem.CertificateLost], "restore")
+		m.Shell("cp /srv/pairs/1/cert /srv/cert")
+		m.mentionsAll(advice[problem.DataMoved], "stop the container", "and start it")
+		m.Shell("docker start $(docker stop $(docker ps -q))")
+		m.mentionsAll(advice[problem.CannotRun], "correct the mode")
+		apply("converged", `mode: "0600"`, `mode: "0644"`)
+	})
+	m.prints("postalias -q shop /etc/aliases; docker exec $(docker ps -q) cat /data/disk", "root\nnew")
+	m.Shell("ssh-keyscan t 2>&1 | grep loaded && runuser -u app cat /etc/app.conf")
+
+	kinds := slices.Sorted(maps.Keys(seen))
+	if !slices.Equal(kinds, slices.Sorted(slices.Values(problem.Codes))) {
+		t.Errorf("the test has caused %v, and the problems are %v", kinds, problem.Codes)
+	}
+}
