@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/leftover"
+	"gyrum.ai/internal/problem"
 )
 
 // Leftovers returns what the catalog no longer declares and is still on the host.
@@ -27,6 +28,9 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 	remains, effects, err := e.observeAccess(ctx)
 	pruned := slices.Collect(maps.Values(e.pruning.keys))
 	for i, r := range remains {
+		if effects[i] == isRetained && !e.declares(r.Earlier.ID) { // the item of a removal has that warning
+			report.Access = append(report.Access, leftover.Access{ID: r.Earlier.ID, HeldBy: r.Earlier.Text("user")})
+		}
 		if effects[i] != works && effects[i] != mayWork {
 			continue
 		}
@@ -111,6 +115,8 @@ const (
 	mayWork
 	// isDormant is for what may work again, as when its server starts or its user is unlocked.
 	isDormant
+	// isRetained is for a membership that only running processes still have.
+	isRetained
 )
 
 // observeAccess returns the dropped access, and the present effect of each.
@@ -167,6 +173,8 @@ func (l look) effect() effect {
 	switch {
 	case !l.isDecided:
 		return mayWork
+	case l.decision != nil && l.decision.Reason.Code == problem.GroupRetained:
+		return isRetained
 	case isMatch(l.decision) || l.decision.Reason.Code == "program-missing":
 		return isGone
 	case l.Resource.Traits().OwnsA(drift.Unit) && string(observed.Get("active")) != "true":

@@ -30,6 +30,8 @@ type Access struct {
 	// field that ends it.
 	Field      string `json:"field,omitempty"`
 	Revocation string `json:"revocation,omitempty"`
+	// HeldBy is the user whose running processes still have a membership that was removed.
+	HeldBy string `json:"held_by,omitempty"`
 	// IsUnverified is set if it could not be observed.
 	IsUnverified bool `json:"unverified,omitempty"`
 	// EndedBy is Apply or Cleanup. It is empty if only a declaration ends it.

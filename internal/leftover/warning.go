@@ -60,6 +60,9 @@ func (a Access) remedy(command func(name string) string) string {
 	case a.IsUnit:
 		return "to stop it, declare it with state: stopped and enabled: false, and apply; to keep it, run " +
 			command(Cleanup)
+	case a.HeldBy != "":
+		return "to take it from running processes, run loginctl terminate-user " + a.HeldBy +
+			", and restart the user's services"
 	case a.Field != "":
 		return "to revoke it, declare the user with " + a.Revocation + ", and apply"
 	case a.EndedBy != "":

@@ -132,7 +132,7 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	m.prints(`grep ^Groups /proc/$(systemctl show -P MainPID app)/status | grep -ow -e 4 -e 50`, "50")
 
 	role += `- {type: file, path: /etc/ssh/sshd_config.d/a.conf, content: "VersionAddendum loaded\n"}
-- {type: line, path: /etc/aliases, line: "shop: root"}`
+- {type: line, path: /etc/aliases, key: shop, line: "shop: root"}`
 	m.Shell(": >/srv/cert; mount -t tmpfs new /srv/data; echo new >/srv/data/disk")
 	apply("t has 5 problems", `mode: "0644"`, `mode: "0600"`)
 	round("5 problems", func(advice map[string]string) {

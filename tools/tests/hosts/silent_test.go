@@ -95,10 +95,27 @@ func TestAResultOverSSHHidesNothing(t *testing.T) {
 		m.prints("cat /etc/app.conf", "bad")
 		t.Log(out)
 
-		m.Try("systemctl restart app")
+		m.Try("systemctl daemon-reload; systemctl restart app")
 		m.awaitState("app.service", "failed")
 		m.resources(role)
 		m.converge()
 		m.exits(1, m.Try("gyrum undo last --auto-confirm --allow-rollback"), "not converged", "leaves app.service down")
+	})
+
+	t.Run("a pruned membership that a process keeps", func(t *testing.T) {
+		m := m.in(t)
+		m.put("catalog.yaml", "prune: true\n")
+		m.Shell("rm /etc/sudoers.d/a")
+		m.resources(role + "\n- {type: membership, user: plain, group: adm}")
+		m.converge()
+		m.Shell("systemd-run --unit holder --service-type exec --uid plain sleep 1d")
+
+		m.resources(role)
+		for range 2 {
+			m.operator(0, apply, "1 problem")
+			m.operator(0, "gyrum ssh check -q", "in sync, 1 problem", "restart the user's services")
+		}
+		m.Shell("systemctl restart holder")
+		m.saysNot(m.operator(0, "gyrum ssh check"), "problem")
 	})
 }

@@ -159,7 +159,7 @@ func TestNoUndoReturnsToAKnownFailure(t *testing.T) {
 			f.breakTwice()
 			f.declare(site("fixed"))
 			repair := f.apply().want(drift.ExitOK).rollout()
-			f.undo(repair).want(drift.ExitError, "The undo has not repaired a", "1 host converged").changed("a", "b")
+			f.undo(repair).want(drift.ExitError, "The undo has not repaired a", "1 host converged").changed("a b")
 		},
 		"the undo of a repair is not advised": func(f *fleet) {
 			f.breakTwice()

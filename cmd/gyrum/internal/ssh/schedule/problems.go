@@ -28,6 +28,9 @@ type Problem struct {
 
 // key is the same as long as a problem lasts, whatever its text is.
 func (p Problem) key() string {
+	if problem.IsCode(string(p.Kind)) { // its warning can move to another resource
+		return string(p.Kind) + " " + p.Aspect
+	}
 	switch p.Kind {
 	case verdict.Failed, verdict.CrashLoop, verdict.Down: // a broken unit moves between them
 		return "outage " + p.Subject

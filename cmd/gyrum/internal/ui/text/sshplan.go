@@ -51,7 +51,7 @@ func (s Style) SSHPlan(v view.Fleet, steps []Step, access map[string]int, verbos
 	isNamed := func(h view.Host) bool { return slices.Contains(named, h.Name) }
 	rows := withoutProblemsOf(v.Hosts, shown)
 	allDiffer := !slices.ContainsFunc(rows, func(h view.Host) bool { return !isNamed(h) || h.State != filter.Drift })
-	if !allDiffer {
+	if !allDiffer || quiet {
 		if !quiet && len(named) > 0 { // the headline has counted them
 			total.Notes = 0
 		}
