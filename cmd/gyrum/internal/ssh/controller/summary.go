@@ -201,7 +201,7 @@ func (c *Controller) stepAfterSuccess(q change.Request) nextStep {
 	canUndo := func(h *host) bool { return !h.reply.NothingToRestore }
 	wasRepaired := func(h *host) bool { return h.relapses.Has(c.origin.Rollout) }
 	switch {
-	case q.Kind == change.Patch && !q.Patch.Images, !slices.ContainsFunc(c.hostsWith(converged), canUndo):
+	case q.Kind == change.Patch && !q.Patch.Images, !slices.ContainsFunc(c.hostsWith(converged, unrepaired), canUndo):
 		return nextStep{}
 	case slices.ContainsFunc(c.hosts, wasRepaired):
 		return nextStep{}

@@ -84,7 +84,8 @@ func (c *Controller) planUndo(h *host, asked change.Request, onlyRollout bool) {
 // isUnrepaired reports whether an undo has run to its end, but leaves a service down, or the host
 // with a failure of the resources that it has changed. That fails the command, and stops no other host.
 func (h *host) isUnrepaired() bool {
-	if h.planned.Undoes == "" || !h.succeeded() {
+	isUndo := h.planned != nil && h.planned.Undoes != ""
+	if !isUndo || !h.succeeded() {
 		return false
 	}
 

@@ -155,19 +155,14 @@ func TestNoUndoReturnsToAKnownFailure(t *testing.T) {
 			f.undo("last").want(drift.ExitRefused, "--allow-rollback")
 			f.wantWorking()
 		},
-		"an undo that leaves the service down fails, and goes on": func(f *fleet) {
-			f.breakTwice()
-			f.declare(site("fixed"))
-			repair := f.apply().want(drift.ExitOK).rollout()
-			f.undo(repair).want(drift.ExitError, "The undo has not repaired a", "1 host converged").changed("a b")
-		},
 		"the undo of a repair is not advised": func(f *fleet) {
 			f.breakTwice()
 			f.declare(site("fixed"))
 			f.apply().want(drift.ExitOK).lacks("ssh undo --")
 			f.undo("last").want(drift.ExitRefused, "return to a known failure")
 			f.wantContents(changetest.AppConfig, "fixed", "fixed")
-			f.undo("last", typesYes).want(drift.ExitOK, "and return to a known failure?")
+			f.undo("last", typesYes).want(drift.ExitError, "and return to a known failure?",
+				"✗ a   the undo leaves app.service down", "1 host converged. The undo has not repaired a.")
 			f.wantContents(changetest.AppConfig, changetest.Broken+" again", changetest.Working)
 		},
 		"a failed soak is no later work": func(f *fleet) {

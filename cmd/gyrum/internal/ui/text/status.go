@@ -149,6 +149,9 @@ func (s Style) differences(b *strings.Builder, all []status.Difference, now time
 	c := layout(items)
 	for i, d := range all {
 		s.item(b, itemGlyph(items[i]), d.Resource, c, "", []drift.Change{{What: describe(d) + ", " + ago(now, d.Since)}})
+		if d.Reason.Problem {
+			s.warnings(b, []drift.Reason{d.Reason})
+		}
 		s.warnings(b, d.Warnings)
 		if n := len(d.Returned); n > 1 {
 			s.words(b, yellow, "", fmt.Sprintf("it changed back %d times in the last 30 days; something else may manage it too", n))
@@ -162,7 +165,7 @@ func describe(d status.Difference) string {
 	case d.Blocked != "":
 		return d.Blocked
 	case d.Reason.Problem:
-		return "problem: " + d.Reason.Text
+		return "has a problem"
 	case d.Severity != drift.SeverityDrift:
 		return d.Reason.Text
 	case d.Cause == status.Catalog:
