@@ -47,6 +47,7 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 			add("", r.unkeptBuild(res))
 		case res.Text("state") == absent && verb == "":
 			add("still-needed", survey().Warning(res, true))
+			all = append(all, r.readers.OfAbsence(context.Background(), res)...)
 		case givesGroups(res) && verb == "":
 			all = missingGroups(r, res)
 		case slices.Contains(res.Traits().Restores, "transient") && verb == "":

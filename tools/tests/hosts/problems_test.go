@@ -77,6 +77,7 @@ func (m *managed) doctorsFindings() []doctorsFinding {
 }
 
 func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
+	realhost.OneRelease(t)
 	t.Parallel()
 	m := bootForProblems(t)
 	role := strings.Replace(healthyRole, "KEY", m.Shell("cat /root/old.pub"), 1)

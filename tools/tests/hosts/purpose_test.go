@@ -56,6 +56,7 @@ func (m *managed) removalsOfWhatAServiceNeeds() {
 	m.mustApply()
 	m.holds("! systemctl start job")
 	m.warns(map[string]string{"user:job": "still-needed", "group:spool": "still-needed", "directory:/srv/job": "still-needed"})
+	m.exits(1, m.Try("gyrum doctor --catalog /c"), "job.service cannot start, because its user job does not exist")
 	m.Shell("systemctl disable job; systemctl reset-failed")
 	m.warns(nil)
 

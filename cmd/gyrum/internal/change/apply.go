@@ -105,7 +105,8 @@ func (r *run) onlyPlan(ctx context.Context, e *engine.Engine) error {
 		return RunError(err, e.Target())
 	}
 
-	if len(plan.Items) == 0 { // no job follows that could report what stays wrong
+	acts := slices.ContainsFunc(plan.Items, text.WouldExecute)
+	if !acts && plan.ExitCode() == drift.ExitOK { // no job follows that could report what stays wrong
 		r.noteLeftDown(ctx, e)
 		if r.outcome.LeftDown != "" {
 			return errors.New(r.outcome.LeftDown)
@@ -117,7 +118,7 @@ func (r *run) onlyPlan(ctx context.Context, e *engine.Engine) error {
 
 	r.outcome.Plan = plan
 	r.Observer.Planned(&r.outcome)
-	if slices.ContainsFunc(plan.Items, text.WouldExecute) {
+	if acts {
 		return Refusal("the plan is not confirmed")
 	}
 	return exit.For(plan)

@@ -106,6 +106,10 @@ func (s *Survey) complaintWarnings(ctx context.Context) map[string][]drift.Reaso
 			warning.Code = problem.CannotRun
 			warning.Problem = true
 		}
+		if removed := s.absentNeed(c); removed != nil {
+			s.complaints[absenceKey(removed)] = append(s.complaints[absenceKey(removed)], warning)
+			continue
+		}
 		if !isRelated {
 			warning = aboutTheHost(warning)
 		}
@@ -114,6 +118,30 @@ func (s *Survey) complaintWarnings(ctx context.Context) map[string][]drift.Reaso
 		}
 	}
 	return s.complaints
+}
+
+// absentNeed returns the resource that declares absent what an obstacle lacks, or nil.
+func (s *Survey) absentNeed(c complaint) *drift.Resource {
+	if c.From != fromSearch {
+		return nil
+	}
+
+	for _, res := range s.host.Resources() {
+		_, name := res.Owned()
+		isNeed := c.Path == name || c.Path == "user "+name || c.Path == "group "+name
+		if isNeed && declares.Absent(res) && !res.Traits().Shared {
+			return res
+		}
+	}
+	return nil
+}
+
+func absenceKey(res *drift.Resource) string { return "the absence of " + res.ID }
+
+// OfAbsence returns the problems of the services that lack an absent resource. They follow that
+// resource's own warning, so Complaints omits them.
+func (s *Survey) OfAbsence(ctx context.Context, res *drift.Resource) []drift.Reason {
+	return s.complaintWarnings(ctx)[absenceKey(res)]
 }
 
 // standing returns the complaints whose causes are not known to be gone.

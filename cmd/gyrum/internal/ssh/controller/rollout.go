@@ -126,6 +126,7 @@ func (c *Controller) rollOut(plan *jointPlan, q change.Request, r Rollout, do st
 	mayBegin := c.finishEarlier(q, r)
 	if mayBegin {
 		c.applyWithoutChanges(plan, q, r)
+		c.undoWithoutChanges(q)
 	}
 	if mayBegin && len(plan.changes) > 0 {
 		if err := c.identify(plan, q.Kind); err != nil {

@@ -60,3 +60,30 @@ func (c *Controller) applyWithoutChanges(plan *jointPlan, q change.Request, r Ro
 		c.printResult(h)
 	})
 }
+
+// undoWithoutChanges executes the empty plan of an undo, as after a repair by hand. Otherwise the
+// host would keep the rollout's catalog and its failure on record.
+func (c *Controller) undoWithoutChanges(q change.Request) {
+	onlyShowsPlan := !q.AutoConfirm && q.ConfirmPlan == "" && c.Ask == nil
+	if q.Kind != change.Undo || onlyShowsPlan {
+		return
+	}
+
+	for _, h := range c.hostsAt(uninvolved) {
+		if h.planned.Plan == nil || h.planned.Exit != drift.ExitOK {
+			continue
+		}
+
+		empty := change.New(change.Undo)
+		empty.Run = h.planned.Undoes
+		empty.ConfirmPlan = h.planned.Plan.PlanHash
+		if run := h.planned.Ledger.ToUndo; run != nil {
+			empty.Projects = run.Projects
+		}
+		reply := c.callUndo(h, c.changeRequest(h, empty))
+		if reply.Exit != drift.ExitOK {
+			h.result = reply
+			c.printResult(h)
+		}
+	}
+}

@@ -140,6 +140,19 @@ func (f *fleet) breakTwice() (first string, second ending) {
 	return first, f.apply().want(drift.ExitError)
 }
 
+func TestAnUndoAfterARepairByHandIsRecorded(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		for _, content := range []string{"old", "new"} {
+			f.declare(file(motd, content))
+			f.apply().want(drift.ExitOK)
+		}
+		f.hosts["a"].FS.AddFile(motd, "old", 0o644)
+
+		f.undo("last").want(drift.ExitOK, "nothing to restore").lacks("already undone")
+		f.undo("last").want(drift.ExitOK, "already undone")
+	}, "a")
+}
+
 func TestNoUndoReturnsToAKnownFailure(t *testing.T) {
 	runAll(t, map[string]func(*fleet){
 		"the undo of the first attempt ends both failures": func(f *fleet) {
@@ -162,7 +175,7 @@ func TestNoUndoReturnsToAKnownFailure(t *testing.T) {
 			f.undo("last").want(drift.ExitRefused, "return to a known failure")
 			f.wantContents(changetest.AppConfig, "fixed", "fixed")
 			f.undo("last", typesYes).want(drift.ExitError, "and return to a known failure?",
-				"✗ a   the undo leaves app.service down", "1 host converged. The undo has not repaired a.")
+				"✗ a the undo leaves app.service down", "1 host converged. The undo has not repaired a.")
 			f.wantContents(changetest.AppConfig, changetest.Broken+" again", changetest.Working)
 		},
 		"a failed soak is no later work": func(f *fleet) {
