@@ -8,6 +8,7 @@ import (
 )
 
 func TestAResultOverSSHHidesNothing(t *testing.T) {
+	realhost.OneRelease(t)
 	t.Parallel()
 	m := bootSSH(t, "t", realhost.WithArchive(), nil)
 	m.Repository("/srv/repository", askingPackage,
