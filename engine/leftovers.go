@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/leftover"
 	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/runstate"
 )
 
 // Leftovers returns what the catalog no longer declares and is still on the host.
@@ -177,7 +178,7 @@ func (l look) effect() effect {
 		return isRetained
 	case isMatch(l.decision) || l.decision.Reason.Code == "program-missing":
 		return isGone
-	case l.Resource.Traits().OwnsA(drift.Unit) && string(observed.Get("active")) != "true":
+	case l.Resource.Traits().OwnsA(drift.Unit) && !runstate.Runs(l.Observation.Observed):
 		return isGone
 	case l.decision.Reason.Code == "server-stopped" || string(observed.Get("login")) == "false" || string(observed.Get("locked")) == "true":
 		return isDormant

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/journal"
@@ -23,15 +22,13 @@ func (e *Engine) ChangedService(ctx context.Context, items []drift.Item, service
 		return true
 	}
 	return slices.ContainsFunc(executed, func(it drift.Item) bool {
-		return it.Resource.ID == declaredBy || e.isInput(it.Resource.ID, declaredBy) || e.belongsTo(ctx, it, service)
+		return it.Resource.ID == declaredBy || e.isInput(it, declaredBy) || e.belongsTo(ctx, it, service)
 	})
 }
 
 // executedOf returns the items whose action was begun.
 func executedOf(items []drift.Item) []drift.Item {
-	return slices.DeleteFunc(slices.Clone(items), func(it drift.Item) bool {
-		return it.Result == nil || it.Result.Status != drift.Applied && it.Result.Status != drift.Failed
-	})
+	return slices.DeleteFunc(slices.Clone(items), func(it drift.Item) bool { return !it.WasBegun() })
 }
 
 // resourceOfItem returns the resource of an item, also if the catalog no longer has it.
@@ -51,14 +48,10 @@ func (e *Engine) UndoRisks(ctx context.Context, log *journal.Log) ([]string, err
 	return e.Applied().Risks(log, plan, e.machine.Reading().Packages), nil
 }
 
-// isInput reports whether a unit lists a resource in restart_on or reload_on.
-func (e *Engine) isInput(id, unitID string) bool {
-	unit, declared := e.Resource(unitID)
-	if !declared {
-		return false
-	}
-	inputs := string(unit.Field("restart_on")) + string(unit.Field("reload_on"))
-	return strings.Contains(inputs, string(canonical.AppendString(nil, id)))
+// isInput reports whether an item is an input of the declared unit with some id.
+func (e *Engine) isInput(it drift.Item, unitID string) bool {
+	unit, _ := e.Resource(unitID) // an unknown one has no inputs
+	return drift.Item{Declared: unit.Declared}.HasInput(it)
 }
 
 // belongsTo reports whether an item is about a service's unit, its package or one of its files, whatever the catalog says.

@@ -200,7 +200,7 @@ func (e *Engine) concerns(ctx context.Context, it, removal drift.Item) bool {
 	case it.Resource.ID == removal.Resource.ID || slices.Contains(it.BecauseOf, removal.Resource.ID):
 		return true
 	case kind == drift.Unit:
-		return e.isInput(removal.Resource.ID, it.Resource.ID) || e.belongsTo(ctx, removal, name)
+		return it.HasInput(removal) || e.belongsTo(ctx, removal, name)
 	case livestate.IsProject(&r):
 		return subpath.Below(removed, r.Text("path"))
 	case !kind.IsPath() || removed == "":

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 )
@@ -77,9 +76,4 @@ func (o *Options) withDefaults() *Options {
 		c.BeforeAction = c.NewObserver
 	}
 	return &c
-}
-
-// wasExecuted reports whether an item's action was begun, whatever came of it.
-func wasExecuted(it drift.Item) bool {
-	return it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)
 }

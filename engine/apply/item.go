@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/outcome"
+	"gyrum.ai/internal/runstate"
 )
 
 // withoutLooking sets the result of a member if its action is not executed whatever the host is like now. The caller holds mu.
@@ -175,5 +176,5 @@ func isUp(s *plan.Step) bool {
 
 // failing reports whether a decision starts a service in one of the states that a crashing service passes through by itself.
 func failing(d *drift.Decision) bool {
-	return d != nil && d.Verb == drift.Start && slices.Contains([]string{"unhealthy", "crash-loop", "failed-state"}, d.Reason.Code)
+	return d != nil && d.Verb == drift.Start && runstate.IsFailing(d.Reason.Code)
 }

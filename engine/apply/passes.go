@@ -109,6 +109,13 @@ func (r *run) runPass(p *plan.Plan, todo []*plan.Step, number int) {
 		r.pass.index[todo[i]] = first + i
 	}
 	record := journal.Plan{Pass: number, PlanHash: p.Report.PlanHash, First: first, Items: slices.Clone(r.items[first:])}
+	record.Inputs = map[string][]string{}
+	for _, it := range record.Items {
+		if len(it.ChangedInputs) > 0 {
+			record.Inputs[it.Resource.ID] = it.ChangedInputs
+		}
+	}
+
 	go func() { // while the first group is observed once more
 		defer close(r.pass.recorded)
 		_ = r.journal.Plan(record)

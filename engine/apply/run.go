@@ -104,7 +104,7 @@ func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, sta
 func (r *run) finish(result *Result) {
 	end := journal.End{ExitCode: result.ExitCode(), Interrupted: r.interrupted}
 	for _, it := range r.items {
-		if wasExecuted(it) {
+		if it.WasBegun() {
 			end.Executed++
 		}
 	}

@@ -59,6 +59,9 @@ type Item struct {
 	// Bound has the digests of the parts of the catalog that the action uses and Declared only names, such as encrypted secrets. It
 	// enters the change digest.
 	Bound map[string]string `json:"-"`
+	// ChangedInputs has the ids of the resource's declared and implied inputs that the plan changes,
+	// also if its action is due anyway. The journal keeps them beside the items.
+	ChangedInputs []string `json:"-"`
 	// Pass is the pass of the apply, counted from 1; zero in a check.
 	Pass int `json:"pass,omitempty"`
 }

@@ -148,6 +148,9 @@ func (l *Log) assemble() {
 			for len(l.Items) < rec.Plan.First {
 				l.Items = append(l.Items, drift.Item{})
 			}
+			for i, it := range rec.Plan.Items {
+				rec.Plan.Items[i].ChangedInputs = rec.Plan.Inputs[it.Resource.ID]
+			}
 			l.Items = append(l.Items[:rec.Plan.First], rec.Plan.Items...)
 		case rec.Intent != nil:
 			open[rec.Intent.Item] = drift.Interrupted{RunID: l.RunID, Resource: rec.Intent.Resource, Verb: rec.Intent.Action.Verb}
@@ -234,7 +237,7 @@ func (l *Log) Summary() Summary {
 		s.Kind = "patch"
 	}
 	for _, it := range l.Items {
-		if it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed) {
+		if it.WasBegun() {
 			s.Executed++
 		}
 	}

@@ -93,6 +93,8 @@ type Plan struct {
 	// First is the index of the first item in the run, as a reference RUN#ITEM counts.
 	First int          `json:"first"`
 	Items []drift.Item `json:"items"`
+	// Inputs has drift.Item.ChangedInputs, by the id of the resource. Releases before 0.10.0 lack it.
+	Inputs map[string][]string `json:"inputs,omitempty"`
 }
 
 // Intent announces the action of an item.

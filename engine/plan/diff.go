@@ -88,11 +88,14 @@ func diffUntilStable(ctx context.Context, observer Observer, steps []*Step, disp
 			diffType(ctx, observer, typ, some, func(s *Step) drift.Changing { return asked[s.position] })
 			for _, s := range some {
 				s.Derived = s.Decision != nil && !SameAction(first[s.position], s.Decision)
+				s.changedInputs = nil
+				for _, by := range changes.changersOf(s) {
+					s.changedInputs = append(s.changedInputs, by.Resource.ID)
+				}
+
 				s.becauseOf = nil
 				if s.Derived {
-					for _, by := range changes.changersOf(s) {
-						s.becauseOf = append(s.becauseOf, by.Resource.ID)
-					}
+					s.becauseOf = s.changedInputs
 				}
 			}
 		}

@@ -31,6 +31,8 @@ type Step struct {
 	OriginNote string
 	// becauseOf has the ids of the resources because of which a derived step exists.
 	becauseOf []string
+	// changedInputs has the ids of the inputs that other steps change.
+	changedInputs []string
 	// Follows are the steps that must come first although another role may hold them.
 	Follows []*Step
 
@@ -90,7 +92,7 @@ func (s *Step) item(host string) drift.Item {
 		Host: host, Role: s.Resource.Role, Resource: drift.ResourceRef{Type: s.Resource.Type, ID: s.Resource.ID},
 		Declared: s.Resource.Declared, Observed: OrNull(s.Observation.Observed), DiscoveredAt: s.observedAt, Idempotent: true,
 		BecauseOf: s.becauseOf, Note: s.note, Expected: s.expected, HeldBack: s.heldBackBy, Bound: s.Resource.Ciphertexts,
-		Origin: s.Origin,
+		Origin: s.Origin, ChangedInputs: s.changedInputs,
 	}
 	if reason := s.Observation.Unobservable; reason != nil {
 		it.Observed, it.Action, it.Severity, it.Reason = OrNull(nil), drift.Action{Verb: drift.Noop}, drift.SeverityError, *reason

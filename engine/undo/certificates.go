@@ -1,22 +1,17 @@
 package undo
 
 import (
-	"crypto"
-	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"io"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/certfile"
 )
-
-// maxPEM is the size in bytes of the largest file that may be a key or a chain of certificates.
-const maxPEM = 1 << 20
 
 // keptKey is a private key that stays, because its old content was not kept.
 type keptKey struct {
-	file   string
-	public interface{ Equal(crypto.PublicKey) bool }
+	file string
+	pair string // from certfile.Pair
 }
 
 // keptKeysOf returns the keys among some things that an undo cannot restore.
@@ -29,33 +24,19 @@ func keptKeysOf(things []*thing, contents Copies) (keys []keptKey) {
 			continue
 		}
 
-		for block, rest := pem.Decode(t.readPEM()); block != nil; block, rest = pem.Decode(rest) {
-			if signer, ok := parseKey(block.Bytes).(crypto.Signer); ok {
-				keys = append(keys, keptKey{t.Name, signer.Public().(interface{ Equal(crypto.PublicKey) bool })})
-			}
+		content := t.readPEM()
+		pair := certfile.Pair(content)
+		if pair != "" && len(certfile.Blocks(content, "PRIVATE KEY")) > 0 {
+			keys = append(keys, keptKey{t.Name, pair})
 		}
 	}
 	return keys
 }
 
-// parseKey returns a private key in any of its three formats, or nil.
-func parseKey(der []byte) any {
-	if key, err := x509.ParsePKCS8PrivateKey(der); err == nil {
-		return key
-	}
-	if key, err := x509.ParsePKCS1PrivateKey(der); err == nil {
-		return key
-	}
-	if key, err := x509.ParseECPrivateKey(der); err == nil {
-		return key
-	}
-	return nil
-}
-
 // readPEM returns the present content of a small file, or nil.
 func (t *thing) readPEM() []byte {
 	info, _, err := t.on.tree().Follow(t.Name)
-	if err != nil || t.Kind != drift.File || info.Size > maxPEM {
+	if err != nil || t.Kind != drift.File || info.Size > certfile.MaxSize {
 		return nil
 	}
 	content, _ := t.on.read(t.Name) // the test of its service still judges it
@@ -65,20 +46,9 @@ func (t *thing) readPEM() []byte {
 // keyInTheWay returns an error if the thing is the certificate of a key that stays.
 func (t *thing) keyInTheWay(keys []keptKey) error {
 	for _, key := range keys {
-		if key.file != t.Name && key.belongsTo(t.readPEM()) {
+		if key.file != t.Name && key.pair == certfile.Pair(t.readPEM()) {
 			return fmt.Errorf("it stays, because it belongs to the key %s", key.file)
 		}
 	}
 	return nil
-}
-
-// belongsTo reports whether a file has a certificate for the key.
-func (k keptKey) belongsTo(content []byte) bool {
-	for block, rest := pem.Decode(content); block != nil; block, rest = pem.Decode(rest) {
-		certificate, err := x509.ParseCertificate(block.Bytes)
-		if err == nil && k.public.Equal(certificate.PublicKey) {
-			return true
-		}
-	}
-	return false
 }

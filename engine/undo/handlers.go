@@ -44,7 +44,6 @@ func WriteHandler(dir string, log *journal.Log, number int) (id string, err erro
 
 func ranAsHandler(it drift.Item) bool {
 	declared := canonical.Members(it.Declared)
-	hasRun := it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)
 	hasOwnCondition := declared.Text("creates") != "" || declared.Text("removes") != ""
-	return hasRun && declared.Get("run_on") != nil && !hasOwnCondition
+	return it.WasBegun() && declared.Get("run_on") != nil && !hasOwnCondition
 }

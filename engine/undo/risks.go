@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/runstate"
 )
 
 // exclusion matches a line of a list of grants that keeps somebody out.
@@ -168,9 +169,7 @@ func (t *thing) revokesAccess() bool {
 	return false
 }
 
-func (t *thing) wasActive() bool {
-	return string(canonical.Members(t.Observed).Get("active")) == "true"
-}
+func (t *thing) wasActive() bool { return runstate.Runs(t.Observed) }
 
 func (t *thing) makes(kind drift.ThingKind) bool {
 	return slices.ContainsFunc(t.traits.Makes, func(made drift.Thing) bool { return made.Kind == kind })

@@ -173,7 +173,7 @@ func (m *Member) patchFailure(u *use, result *PatchResult) string {
 		return err.Error()
 	}
 	if result.Untouched && !slices.ContainsFunc(log.Items, func(it drift.Item) bool {
-		return it.Role != drift.PatchRole && it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)
+		return it.Role != drift.PatchRole && it.WasBegun()
 	}) {
 		u.Changed = false
 	}

@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/runstate"
 	"gyrum.ai/internal/unitfile"
 )
 
@@ -173,7 +174,7 @@ func (f Firewall) flushes(res *drift.Resource, observed []byte, action *drift.De
 // jobOf returns what systemd does for the action on a unit, or "" if the action changes only its files.
 func jobOf(observed []byte, action *drift.Decision) string {
 	params := canonical.Members(action.Params)
-	isActive := string(canonical.Members(observed).Get("active")) == "true"
+	isActive := runstate.Runs(observed)
 	switch {
 	case action.Verb == drift.Start && !isActive:
 		return "start"

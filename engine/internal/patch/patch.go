@@ -21,6 +21,7 @@ import (
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/updates"
+	"gyrum.ai/internal/runstate"
 	"gyrum.ai/internal/state"
 )
 
@@ -279,7 +280,7 @@ func (p *Patch) Summary(ctx context.Context, check *drift.Report) (*drift.Patch,
 			s.Drifted = append(s.Drifted, it.Resource.ID)
 		}
 		code := it.Reason.Code
-		down := code == "not-running" || code == "failed-state" || code == "crash-loop"
+		down := runstate.IsDown(code)
 		if code == "unhealthy" || code == "half-installed" || down && p.before.InSync[it.Resource.ID] != "" {
 			s.Failing = append(s.Failing, it.Resource.ID)
 		}

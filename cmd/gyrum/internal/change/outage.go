@@ -12,9 +12,9 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/runstate"
 )
 
 // Outage describes the services that a change has brought down.
@@ -86,8 +86,8 @@ func (r *run) endLateOutage(ctx context.Context) error {
 
 // wasInactive reports whether a run has found a declared unit inactive, or a declared project not up.
 func wasInactive(log *journal.Log, id string) bool {
-	before := canonical.Members(log.Before(id))
-	return string(before.Get("active")) == "false" || slices.Contains([]string{"stopped", "absent"}, before.Text("state"))
+	before := log.Before(id)
+	return before != nil && !runstate.Runs(before)
 }
 
 // endOutage undoes the change if the policy asks for that and nothing speaks against it, or if a person accepts the offer. failure is

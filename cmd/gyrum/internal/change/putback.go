@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/runstate"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -79,9 +80,7 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 // newlyStarted returns the ids of the units and projects that did not run before their start.
 func newlyStarted(items []drift.Item) (ids []string) {
 	for _, it := range items {
-		was := canonical.Members(it.Observed)
-		hasRun := string(was.Get("active")) == "true" || was.Text("state") == "up"
-		if it.Action.Verb == drift.Start && wasBegun(it) && !hasRun {
+		if it.Action.Verb == drift.Start && it.WasBegun() && !runstate.Runs(it.Observed) {
 			ids = append(ids, it.Resource.ID)
 		}
 	}
@@ -140,24 +139,16 @@ func failedSuccessor(result *apply.Result) string {
 	}
 	for _, left := range result.After.Items {
 		wasStarted := func(it drift.Item) bool {
-			return it.Resource.ID == left.Resource.ID && it.Action.Verb == drift.Start && wasBegun(it)
+			return it.Resource.ID == left.Resource.ID && it.Action.Verb == drift.Start && it.WasBegun()
 		}
-		if isDown(left) && slices.ContainsFunc(executed, wasStarted) {
+		if runstate.IsDown(left.Reason.Code) && slices.ContainsFunc(executed, wasStarted) {
 			return left.Resource.ID
 		}
 	}
 	return ""
 }
 
-func isDown(it drift.Item) bool {
-	return slices.Contains([]string{"not-running", "failed-state", "crash-loop", "unhealthy"}, it.Reason.Code)
-}
-
-func hasPruned(it drift.Item) bool { return it.Pruned != "" && wasBegun(it) }
-
-func wasBegun(it drift.Item) bool {
-	return it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)
-}
+func hasPruned(it drift.Item) bool { return it.Pruned != "" && it.WasBegun() }
 
 func hasProblem(it drift.Item) bool {
 	return it.Result.Status == drift.Failed || it.Result.Status == drift.Blocked || it.HeldBack != ""
@@ -189,7 +180,7 @@ func (s *results) Finished(o *Outcome) {
 		return
 	}
 	for _, left := range o.Result.After.Items {
-		if isDown(left) {
+		if runstate.IsDown(left.Reason.Code) {
 			s.down[left.Resource.ID] = true
 		}
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
@@ -32,7 +31,7 @@ func (r *run) addUnloadedInputs(log *journal.Log) error {
 		}
 		left := leftUndone(earlier, triggered)
 		for i, it := range slices.Backward(earlier.Items) {
-			if slices.ContainsFunc(left, func(action drift.Item) bool { return ledger.IsTriggeredBy(action, it) }) {
+			if slices.ContainsFunc(left, func(action drift.Item) bool { return action.HasInput(it) }) {
 				prependItem(log, it, earlier.Effects(i))
 			}
 		}

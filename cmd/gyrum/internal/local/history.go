@@ -156,12 +156,11 @@ func applyEntry(summary journal.Summary, log *journal.Log) text.HistoryEntry {
 	}
 	targets := targetsOfEffects(log)
 	for i, it := range log.Items {
-		wasBegun := it.Result == nil && log.Intent(i) != nil
-		wasExecuted := it.Result != nil && (it.Result.Status == drift.Applied || it.Result.Status == drift.Failed)
-		if wasBegun || wasExecuted {
+		wasInterrupted := it.Result == nil && log.Intent(i) != nil
+		if wasInterrupted || it.WasBegun() {
 			entry.Changed = append(entry.Changed, text.HistoryChange{
 				Resource: it.Resource.ID, Changes: it.Changes, Edit: origin.IsEdit(it.Origin),
-				Failed: wasBegun || it.Result.Status == drift.Failed,
+				Failed: wasInterrupted || it.Result.Status == drift.Failed,
 				Paths:  append(declaredPaths(it), targets[it.Resource.ID]...),
 			})
 		}

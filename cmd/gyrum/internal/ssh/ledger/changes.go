@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"bytes"
 	"cmp"
 	"path"
 	"slices"
@@ -53,20 +52,6 @@ func subjectOf(it drift.Item) string {
 // isAction reports whether an item starts, stops or runs something, and so writes no file or version.
 func isAction(it drift.Item) bool {
 	return slices.Contains([]drift.Verb{drift.Start, drift.Stop, drift.Run}, it.Action.Verb)
-}
-
-// IsTriggeredBy reports whether a resource is an input of an action. BecauseOf alone lacks those of
-// an action that was due anyway.
-func IsTriggeredBy(action, input drift.Item) bool {
-	declared := canonical.Members(action.Declared)
-	dir := path.Dir(canonical.Members(input.Declared).Text("path"))
-	if action.Resource.Type == "compose" && dir == path.Clean(declared.Text("path")) {
-		return true
-	}
-
-	id := input.Resource.ID
-	inputs := slices.Concat(declared.Get("run_on"), declared.Get("restart_on"), declared.Get("reload_on"))
-	return slices.Contains(action.BecauseOf, id) || bytes.Contains(inputs, canonical.AppendString(nil, id))
 }
 
 // outages returns the services that the run has brought down.

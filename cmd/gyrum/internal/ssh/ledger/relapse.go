@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/runstate"
 )
 
 // Relapse is a known failure to which the undo of a run would return.
@@ -74,7 +75,7 @@ func (j Journal) relapseOf(id string, isReverted func(change) bool) (relapse *Re
 			return false
 		}
 
-		// The journal lacks the implied inputs of a failed unit, so any change may be its repair.
+		// A failed unit may read files that are none of its inputs, so any change may be its repair.
 		for _, s := range failed {
 			if s.hasStayedDown && !j.hasFailed(undone) {
 				relapse = cmp.Or(relapse, &Relapse{Service: s.name, Resource: firstChange})
@@ -118,7 +119,7 @@ type failedService struct {
 }
 
 func (s failedService) mayRead(input drift.Item) bool {
-	return s.start == nil || IsTriggeredBy(*s.start, input)
+	return s.start == nil || s.start.HasInput(input)
 }
 
 // failedServices returns those that have failed in the run and not worked since, or that another
@@ -133,19 +134,19 @@ func (r Run) failedServices(other Run) (failed []failedService) {
 
 		found := reasonIn(other.log.Items, it.Resource.ID)
 		hasFailed := it.Result != nil && it.Result.Status == drift.Failed
-		if r.log.After != nil && isFailing(reasonIn(r.log.After.Items, it.Resource.ID)) {
+		if r.log.After != nil && runstate.IsFailing(reasonIn(r.log.After.Items, it.Resource.ID)) {
 			hasFailed = true
 		}
 		hasOwnFailure = hasOwnFailure || hasFailed
 
 		hasWorkedSince := found == "input-changes"
 		isKnown := isEarlier && hasFailed && !hasWorkedSince
-		if !isKnown && !isFailing(found) {
+		if !isKnown && !runstate.IsFailing(found) {
 			continue
 		}
 
-		service := failedService{name: it.Resource.ID, start: &it, hasStayedDown: isKnown && isFailing(found)}
-		if isKnown && len(it.BecauseOf) == 0 { // it was due anyway, so its inputs are not recorded
+		service := failedService{name: it.Resource.ID, start: &it, hasStayedDown: isKnown && runstate.IsFailing(found)}
+		if isKnown && len(it.BecauseOf) == 0 { // it was due anyway, so the cause need not be an input
 			service.start = nil
 		}
 		failed = append(failed, service)
@@ -167,10 +168,6 @@ func reasonIn(items []drift.Item, id string) string {
 		}
 	}
 	return ""
-}
-
-func isFailing(reason string) bool {
-	return slices.Contains([]string{"failed-state", "crash-loop", "unhealthy"}, reason)
 }
 
 // Relapses has the rollouts whose undo would return to a known failure, each with that of

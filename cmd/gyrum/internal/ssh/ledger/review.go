@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change/updated"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/runstate"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -249,5 +250,5 @@ func Harm(executed, after *drift.Report) (found []verdict.Finding) {
 
 // isMereDrift reports whether a finding is drift that does not mean that a service is out of order.
 func isMereDrift(found verdict.Finding) bool {
-	return found.Kind == verdict.Drift && !slices.Contains([]string{"unhealthy", "crash-loop", "failed-state", "not-running"}, found.Aspect)
+	return found.Kind == verdict.Drift && !runstate.IsDown(found.Aspect)
 }

@@ -1,0 +1,22 @@
+// Package runstate reads from the item of a unit or a Compose project whether that service works.
+package runstate
+
+import "encoding/json"
+
+// IsFailing reports whether a reason code is that of a service which has tried to work, and failed.
+func IsFailing(reason string) bool {
+	return reason == "failed-state" || reason == "crash-loop" || reason == "unhealthy"
+}
+
+// IsDown is like IsFailing, and also counts a service that merely does not run.
+func IsDown(reason string) bool { return IsFailing(reason) || reason == "not-running" }
+
+// Runs reports whether an observed record is that of an active unit, or of a project that is up.
+func Runs(observed json.RawMessage) bool {
+	var record struct {
+		Active bool
+		State  string
+	}
+	_ = json.Unmarshal(observed, &record) // a record of another form is not that of a service
+	return record.Active || record.State == "up"
+}
