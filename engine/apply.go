@@ -43,7 +43,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		StateFS: writing.FS, Locker: e.config.Locker,
 		NewExecutor: func(ctx context.Context, on host.EffectFunc) (apply.Executor, error) {
 			writer = host.NewWriter(e.reader, writing, on)
-			return executor{writer, e.store.RestrictedRequest(e.catalog.restrictions), e.patch}, nil
+			return executor{writer, e.store.RestrictedRequest(e.catalog.restrictions), e.patch, e}, nil
 		},
 		Settings: o.Settings,
 	}
@@ -75,6 +75,7 @@ type executor struct {
 	*host.Writer
 	request host.Request
 	patch   *patching
+	engine  *Engine
 }
 
 // Apply implements apply.Executor.
@@ -82,6 +83,7 @@ func (e executor) Apply(ctx context.Context, actions []drift.ApplyInput) []drift
 	if e.patch != nil {
 		return e.patch.Apply(ctx, e.Writer, actions, e.request)
 	}
+	defer e.engine.watchAddresses(actions)()
 	return e.Together(ctx, actions, e.request)
 }
 

@@ -30,6 +30,9 @@ type pruning struct {
 	keys map[string]string
 	// needs has the ids of the resources that a run must include in order to execute a removal, by the id of that removal.
 	needs map[string][]string
+	// redeclared is plan.Options.Redeclared, and switched is keyed by the ids of services.
+	redeclared map[string]bool
+	switched   map[string]switched
 	// isSuspended is set if the removals are unknown.
 	isSuspended bool
 }
@@ -77,8 +80,11 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 		return nil, err
 	}
 	resources := slices.Clone(e.target.Resources)
-	for i := range resources {
+	e.pruning.redeclared = map[string]bool{}
+	e.pruning.switched = map[string]switched{}
+	for i, r := range resources {
 		setFields(&resources[i], reopened[resources[i].ID])
+		e.pruning.redeclared[r.ID] = isService(&r) && baseline.SameDocument(seen.Access[r.ID], r.View)
 	}
 	e.pruning.keys = map[string]string{}
 	e.pruning.needs = map[string][]string{}

@@ -12,17 +12,16 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/backend/ports"
-	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/runstate"
 	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/verdict"
 )
 
-// successorPatience is how long a new service may take to open a port before an old one returns.
+// successorPatience is how long a new service may take to listen before an old one returns.
 const successorPatience = 20 * time.Second
 
 // StandingRemovals returns the ids of those removals of a failed apply that have nothing to do with
-// its failure. The other removals are to be put back. If they include a backend, it first waits
-// for the new services to open their ports.
+// its failure. The other removals are to be put back. Stop what ServicesInTheWay names first.
 func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (ids []string) {
 	if result.After == nil {
 		return nil
@@ -30,16 +29,12 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 
 	unfinished := unfinishedItems(result)
 	hasLostReplacement := slices.ContainsFunc(result.Executed.Items, func(it drift.Item) bool {
-		isSame := func(other drift.Item) bool { return other.Resource.ID == it.Resource.ID }
-		return e.wasToStart(it) && slices.ContainsFunc(unfinished, isSame)
+		return e.wasToStart(it) && hasFailed(result, it.Resource.ID)
 	})
-	if hasLostReplacement {
-		return nil
-	}
 
 	var standing []drift.Item
 	var returning []string // paths
-	backends := e.neededBackends(ctx, result, unfinished)
+	backends := e.returningServices(result)
 	down := slices.Concat(servicesDown(result.After), slices.Collect(maps.Values(backends)))
 	for _, it := range executedOf(result.Executed.Items) {
 		if it.Pruned == "" {
@@ -50,16 +45,12 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 		isConcerned := func(other drift.Item) bool { return e.concerns(ctx, other, it) }
 		mayHaveNeeded := func(service string) bool { return r.PrunedLast || e.belongsTo(ctx, it, service) }
 		_, isBackend := backends[r.ID]
-		if isBackend || slices.ContainsFunc(unfinished, isConcerned) || slices.ContainsFunc(down, mayHaveNeeded) {
+		isNeeded := slices.ContainsFunc(unfinished, isConcerned) || slices.ContainsFunc(down, mayHaveNeeded)
+		if isBackend || !isService(&r) && (isNeeded || hasLostReplacement) {
 			returning = append(returning, e.pathOfItem(it))
 		} else {
 			standing = append(standing, it)
 		}
-	}
-
-	mayWait := len(backends) > 0 && len(servicesDown(result.After)) == 0
-	if mayWait {
-		e.awaitSuccessors(ctx, result.Executed.Items)
 	}
 
 	// A directory returns with its files, and a file with its directory.
@@ -73,77 +64,116 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 	return ids
 }
 
-// awaitSuccessors waits until the services that an apply has newly started listen on a port.
-// Otherwise a unit that returns could take its old port from a successor that starts slowly.
-func (e *Engine) awaitSuccessors(ctx context.Context, executed []drift.Item) {
-	if e.config.Machine != nil {
-		return // only this machine's ports can be read
-	}
-
-	var units []string
-	for _, it := range executedOf(executed) {
-		r := e.resourceOfItem(it)
-		_, name := r.Owned()
-		probe, _ := host.HealthOf(&r) // the start has waited for it
-		mayBeStarting := e.wasToStart(it) && path.Ext(name) == ".service" && probe == nil
-		if mayBeStarting {
-			units = append(units, name)
-		}
-	}
-
+// ServicesInTheWay returns the ids of the new units and projects of a failed apply that have to stop
+// before the old ones return. It may wait for the new ones to listen.
+func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (ids []string) {
 	ctx, cancel := context.WithTimeout(ctx, successorPatience)
 	defer cancel()
-	for _, unit := range units {
-		for ctx.Err() == nil && ports.RunsWithoutPort(ctx, unit) {
-			time.Sleep(250 * time.Millisecond)
+
+	executed := executedOf(result.Executed.Items)
+	mayHaveMovedClient := false
+	var needed []string // by the services that work
+	for _, it := range executed {
+		if it.Action.Verb == drift.Start && !hasFailed(result, it.Resource.ID) {
+			mayHaveMovedClient = mayHaveMovedClient || !e.wasToStart(it)
+			needed = append(needed, e.Applied().StartedBy(unitOf(it))...)
 		}
+	}
+
+	for _, old := range executed {
+		was := e.pruning.switched[old.Resource.ID]
+		isUnreplaced := hasFailed(result, old.Successors...)
+		mayReturn := isUnreplaced
+		var inTheWay []string
+		for _, it := range executed {
+			if !slices.Contains(old.Successors, it.Resource.ID) {
+				continue
+			}
+			works := !hasFailed(result, it.Resource.ID)
+			if works && (!isUnreplaced || mayHaveMovedClient) {
+				e.awaitListener(ctx, it, was)
+			}
+
+			listeners, isWorker := e.listenersOf(it)
+			isBeside := len(listeners) > 0 && len(was.addresses) > 0 && !was.isTaken(listeners)
+			switch {
+			case works && was.isTaken(listeners):
+				mayReturn = false
+			case works && (!isWorker || slices.Contains(needed, unitOf(it))):
+			case isBeside && mayHaveMovedClient: // perhaps only its probe is wrong
+			default:
+				inTheWay = append(inTheWay, it.Resource.ID)
+			}
+		}
+		if mayReturn {
+			ids = append(ids, inTheWay...)
+		}
+	}
+	return ids
+}
+
+// ForgetFailures clears the failures of some stopped units, so that they are new to the next apply too.
+func (e *Engine) ForgetFailures(ctx context.Context, ids []string) {
+	for _, id := range ids {
+		r, _ := e.Resource(id)
+		_ = e.machine.Writing().Units.ResetFailed(ctx, r.Text("name")) // systemd knows no project or unloaded unit
 	}
 }
 
-// neededBackends returns the names of the pruned units and projects, by id, to which a service
-// with its old configuration may still connect.
-func (e *Engine) neededBackends(ctx context.Context, result *apply.Result, unfinished []drift.Item) map[string]string {
+// awaitListener keeps an old service from taking its address from a successor that starts slowly.
+func (e *Engine) awaitListener(ctx context.Context, it drift.Item, old switched) {
+	r := e.resourceOfItem(it)
+	mayBeStarting := path.Ext(unitOf(it)) == ".service" && r.Field("health") == nil
+	for mayBeStarting && len(old.addresses) > 0 && ctx.Err() == nil {
+		_, isWorker := e.listenersOf(it)
+		if !isWorker || old.isTaken(e.sockets().Listeners()) {
+			return
+		}
+		time.Sleep(250 * time.Millisecond)
+	}
+}
+
+// returningServices returns the names of the pruned units and projects that are to return, by id.
+func (e *Engine) returningServices(result *apply.Result) map[string]string {
 	names := map[string]string{}
-	for _, it := range executedOf(result.Executed.Items) {
-		r := e.resourceOfItem(it)
-		mayConnect := func(other drift.Item) bool { return e.mayConfigureClient(ctx, other, r.Role) }
-		_, name := r.Owned()
-		mayHaveClients := isService(&r) && path.Ext(name) != ".timer"
-		isNeeded := it.Pruned != "" && mayHaveClients && slices.ContainsFunc(unfinished, mayConnect)
-		if isNeeded {
-			names[r.ID] = name
+	listeners := e.sockets().Listeners()
+
+	// systemd starts what a returning unit pulls in. Without a record, no later apply would stop that.
+	var pulledIn []string
+	for _, it := range result.After.Items {
+		if runstate.IsDown(it.Reason.Code) {
+			pulledIn = append(pulledIn, e.Applied().StartedBy(unitOf(it))...)
+		}
+	}
+	for range e.pruning.switched {
+		for _, it := range executedOf(result.Executed.Items) {
+			was := e.pruning.switched[it.Resource.ID]
+			isMissed := len(was.addresses) > 0 || hasFailed(result, it.Successors...)
+			returns := isMissed && !was.isTaken(listeners) || slices.Contains(pulledIn, unitOf(it))
+			if it.Pruned != "" && returns {
+				names[it.Resource.ID] = unitOf(it)
+				pulledIn = append(pulledIn, was.pullsIn...)
+			}
 		}
 	}
 	return names
 }
 
-// mayConfigureClient reports whether an item is about a service, a command that reacts to a change,
-// a path of a role, or a file of a service that the catalog need not declare.
-func (e *Engine) mayConfigureClient(ctx context.Context, it drift.Item, role string) bool {
-	r := e.resourceOfItem(it)
-	kind, name := r.Owned()
-
-	// Within one role, even sshd may have a backend, such as a server for its keys.
-	isUnrelated := r.Role != role && hasNoBackends(kind, name)
-	if isUnrelated {
-		return false
+// hasFailed reports whether an apply has left one of some services failed, held back or down.
+func hasFailed(result *apply.Result, ids ...string) bool {
+	if result.After == nil {
+		return true
 	}
-
-	isConfiguration := kind.IsPath() && (r.Role == role || host.IsTested(ctx, e.reader, name))
-	return isService(&r) || len(inputsOf(&r, "run_on")) > 0 || isConfiguration
+	isBroken := func(f *verdict.Finding) bool { return slices.Contains(ids, f.Resource) }
+	isLeft := func(it drift.Item) bool {
+		isOnlyOutdated := it.Result == nil && runstate.Runs(it.Observed) && !runstate.IsDown(it.Reason.Code)
+		return slices.Contains(ids, it.Resource.ID) && !isOnlyOutdated
+	}
+	return slices.ContainsFunc(unfinishedItems(result), isLeft) || slices.ContainsFunc(result.After.Broken(), isBroken)
 }
 
-// hasNoBackends reports whether a unit or a path is that of a known service without backends.
-func hasNoBackends(kind drift.ThingKind, name string) bool {
-	for _, s := range services.All() {
-		isItsUnit := kind == drift.Unit && s.RunsIn(name)
-		isItsFile := kind.IsPath() && s.Covers(path.Clean(name))
-		if isItsUnit || isItsFile {
-			return s.HasNoBackends
-		}
-	}
-	return false
-}
+// unitOf returns the name of an item's unit, or "" for a project.
+func unitOf(it drift.Item) string { return canonical.Members(it.Declared).Text("name") }
 
 func isService(r *drift.Resource) bool { return r.Traits().OwnsA(drift.Unit) || livestate.IsProject(r) }
 
@@ -183,11 +213,7 @@ func servicesDown(after *drift.Report) (services []string) {
 // wasToStart reports whether an item is about a unit or a project that is to run, and did not.
 func (e *Engine) wasToStart(it drift.Item) bool {
 	r := e.resourceOfItem(it)
-	was := canonical.Members(it.Observed)
-	if livestate.IsProject(&r) {
-		return r.Text("state") == "up" && was.Text("state") != "up"
-	}
-	return r.Traits().OwnsA(drift.Unit) && r.Text("state") == "started" && string(was.Get("active")) != "true"
+	return isService(&r) && runstate.IsToStart(r.Text("state"), it.Observed)
 }
 
 // concerns reports whether an item is at or below the path of a removal, or is about a service that

@@ -217,7 +217,7 @@ func (r *run) end(members []*member) {
 	outcomes := make([]journal.Outcome, len(members))
 	for i, m := range members {
 		if m.item.Result.Status == drift.Failed {
-			if by := r.failures.HoldBack(m.step, &r.Target); by != "" {
+			if by := r.failures.HoldBack(m.step, &r.Target); by != "" && m.item.Action.Verb != drift.Start {
 				m.holdBack(by) // it failed because of another member, such as its folder
 			}
 			r.noteFailure(m)

@@ -14,6 +14,7 @@ import (
 // withoutLooking sets the result of a member if its action is not executed whatever the host is like now. The caller holds mu.
 func (r *run) withoutLooking(m *member) {
 	s, it := m.step, m.item
+	endsReplacement := !r.interrupted && s.StartsUnit() && slices.ContainsFunc(s.Follows, isPrunedStop)
 	switch {
 	case it.Severity == drift.SeverityError && it.Blocked != "":
 		m.finish(drift.Blocked, it.Blocked)
@@ -21,7 +22,7 @@ func (r *run) withoutLooking(m *member) {
 		m.finish(drift.Blocked, it.Reason.Text)
 	case r.broken != nil:
 		m.finish(drift.Skipped, "not begun: the journal can no longer be written")
-	case r.stop.Err() != nil && s.Acts():
+	case r.stop.Err() != nil && s.Acts() && !endsReplacement:
 		r.interrupted = true
 		m.finish(drift.Skipped, "not begun: the run was interrupted")
 	case !s.Acts():

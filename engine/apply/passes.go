@@ -121,8 +121,9 @@ func (r *run) runPass(p *plan.Plan, todo []*plan.Step, number int) {
 		_ = r.journal.Plan(record)
 	}()
 	defer func() { <-r.pass.recorded }()
-	groups := plan.Groups(todo, &r.Target, r.Parallel > 1)
-	if r.Parallel > 1 {
+	isParallel := r.Parallel > 1 && !slices.ContainsFunc(todo, isPrunedStop) // any role may have its clients
+	groups := plan.Groups(todo, &r.Target, isParallel)
+	if isParallel {
 		r.parallel(groups)
 	} else {
 		r.inTurn(groups)

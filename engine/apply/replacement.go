@@ -12,7 +12,9 @@ import (
 // restoreReplaced starts and enables again the units that the pass retired for a successor that then failed. A successor often needs the
 // old unit's port, so it cannot be tried first. No group is running. A pruned unit may have lost more than its state, and is left to the caller.
 func (r *run) restoreReplaced() {
-	failed := func(s *plan.Step) bool { return r.failed[s.Resource.ID] || r.failures.HoldBack(s, &r.Target) != "" }
+	failed := func(s *plan.Step) bool {
+		return r.failed[s.Resource.ID] || !slices.Contains(r.begun, s) && r.failures.HoldBack(s, &r.Target) != ""
+	}
 	for _, old := range r.pass.todo {
 		successor, before := old.Unreplaced(failed)
 		if successor == nil || old.Resource.Pruned != "" || r.broken != nil || !slices.Contains(r.begun, old) {
@@ -41,4 +43,8 @@ func (r *run) restore(s *plan.Step) error {
 		action := drift.Action{Verb: d.Verb, Params: d.Params}
 		return r.executor.Apply(r.work, []drift.ApplyInput{{Resource: s.Resource, Observation: now.Observation, Action: action}})[0].Err
 	}
+}
+
+func isPrunedStop(s *plan.Step) bool {
+	return s.Resource.Pruned != "" && s.Acts() && s.Decision.Verb == drift.Stop
 }

@@ -18,8 +18,8 @@ type Group struct {
 
 	number int
 	batch  string
-	// prunesLast is drift.Resource.PrunedLast of the steps.
-	prunesLast bool
+	// latest is the last step that acts.
+	latest *Step
 	// paths are those of the steps so far; true for a folder that the group makes.
 	paths map[string]bool
 	// shared are the paths of which the steps change only parts, such as single lines.
@@ -91,8 +91,12 @@ func (g *Group) takes(s *Step, of map[*Step]*Group) bool {
 	if !s.Acts() || len(g.paths) == 0 {
 		return true // it does nothing, or nothing was done yet
 	}
-	if g.batch == drift.BatchNone || s.batch() != g.batch || s.Resource.PrunedLast != g.prunesLast {
+	if g.batch == drift.BatchNone || s.batch() != g.batch || s.Resource.PrunedLast != g.latest.Resource.PrunedLast {
 		return false
+	}
+	stopsJob := s.prunesService() && s.IsOneshot() // with the address of another unit, it would run again
+	if stopsJob || s.prunesService() != g.latest.prunesService() || s.endsApply != g.latest.endsApply {
+		return false // the stops, the new starts and the other jobs of a replacement
 	}
 	if g.batch != drift.BatchFiles {
 		return !slices.ContainsFunc(s.Follows, func(other *Step) bool { return of[other] == g })
@@ -118,7 +122,8 @@ func (g *Group) add(s *Step) {
 	if !s.Acts() {
 		return
 	}
-	g.batch, g.prunesLast = s.batch(), s.Resource.PrunedLast
+	g.batch = s.batch()
+	g.latest = s
 	f := s.footprint
 	g.shared[f.path] = f.shared
 	g.paths[f.path] = f.kind == drift.Directory && s.Decision.Verb == drift.Write

@@ -18,6 +18,8 @@ type Failures struct {
 	byRole map[string]string
 	// first is the first cause. The failure of what is pruned last does not count, so that it keeps no key alive.
 	first string
+	// ended is the cause of a failed replacement, which holds back everything.
+	ended string
 }
 
 // Add enters a step. cause is the id of the resource that failed: the step's own, or the one that held it back.
@@ -29,6 +31,9 @@ func (f *Failures) Add(s *Step, cause string) {
 	first(f.byName, s.Resource.ID)
 	if !s.Resource.PrunedLast {
 		f.first = cmp.Or(f.first, cause)
+	}
+	if s.endsApply {
+		f.ended = cmp.Or(f.ended, cause)
 	}
 	for _, p := range []string{s.footprint.path, s.footprint.creates} {
 		if p != "" && s.footprint.present { // what stays although it should go stands in nobody's way
@@ -63,7 +68,7 @@ func definitionKey(d systemdpath.Definition) string {
 // waits, and the roles that require it. What is being replaced stays if its successor failed or will be held back.
 // What is pruned last stays after any failure.
 func (f *Failures) HoldBack(s *Step, target *Target) string {
-	cause := f.lacking(s, target)
+	cause := cmp.Or(f.lacking(s, target), f.ended)
 	if s.Resource.PrunedLast {
 		cause = cmp.Or(cause, f.first)
 	}

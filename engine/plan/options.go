@@ -70,6 +70,8 @@ type Options struct {
 	Selection Selection
 	// Executed has the steps whose actions this apply has begun, if the plan follows one of its passes.
 	Executed []*Step
+	// Redeclared has the ids of the units that the last apply has seen with the same declaration.
+	Redeclared map[string]bool
 	// Deferred is copied into the report.
 	Deferred []drift.Deferred
 	// Types describes the resource types. Every type of Target must be among them.

@@ -63,10 +63,11 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	}
 	noteWritersBeneath(steps)
 	o.addWarnings(steps)
-	p := &Plan{Steps: orderRemovals(order(steps, &o.Target)), Prior: <-prior, Checked: resources, host: o.Target.Host}
+	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, host: o.Target.Host}
 	findReplacements(steps)
 	keepForSkipped(ctx, o, observer, p.Steps)
 	retireLate(p.Steps)
+	p.Steps = o.orderRemovals(p.Steps)
 	markHeldBack(p.Steps, &o.Target)
 	o.guard(ctx, p.Steps)
 	if o.Origins != nil {

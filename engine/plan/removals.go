@@ -3,12 +3,15 @@ package plan
 import (
 	"slices"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/history/kinds"
+	"gyrum.ai/internal/runstate"
 )
 
-// orderRemovals moves the steps that prune something. A pruned unit or project stops before any other starts, which may need its port.
+// orderRemovals moves the steps that prune something. A pruned unit or project stops as late as it can.
 // Those with drift.Resource.PrunedLast come last, unless an earlier step needs them.
-func orderRemovals(ordered []*Step) []*Step {
+func (o *Options) orderRemovals(ordered []*Step) []*Step {
 	if !slices.ContainsFunc(ordered, func(s *Step) bool { return s.Resource.Pruned != "" }) {
 		return ordered
 	}
@@ -19,28 +22,77 @@ func orderRemovals(ordered []*Step) []*Step {
 			isNeeded[earlier] = isNeeded[earlier] || !isLast[s]
 		}
 	}
-	var before, stops, after, last []*Step
-	for _, s := range ordered {
-		switch {
-		case isLast[s]:
-			last = append(last, s)
-		case len(after) == 0 && !s.startsService():
-			before = append(before, s)
-		case s.Resource.Pruned != "" && s.isService():
-			stops = append(stops, s)
-		default:
-			after = append(after, s)
+	first := slices.DeleteFunc(slices.Clone(ordered), func(s *Step) bool { return isLast[s] })
+	for _, areJobs := range []bool{false, true} { // the stop of a job would take along what requires it
+		for _, s := range ordered {
+			if s.prunesService() && s.heldBackBy == "" && s.IsOneshot() == areJobs {
+				first = placeStop(first, s, o.successorsOf(s, first))
+			}
 		}
 	}
-	return slices.Concat(before, stops, after, last)
+	return append(first, slices.DeleteFunc(ordered, func(s *Step) bool { return !isLast[s] })...)
+}
+
+// successorsOf returns the new units and projects of an old one's role, or else those of all roles.
+func (o *Options) successorsOf(old *Step, steps []*Step) []*Step {
+	var all, ofRole []*Step
+	for _, s := range steps {
+		hadFailed := s.Decision != nil && runstate.IsFailing(s.Decision.Reason.Code)
+		isOldFailure := hadFailed && len(s.changedInputs) == 0 && o.Redeclared[s.Resource.ID]
+		if !runstate.IsToStart(s.footprint.state, s.Observation.Observed) || !s.isService() || isOldFailure {
+			continue
+		}
+
+		all = append(all, s)
+		if slices.Contains(old.Resource.Roles(), s.Resource.Role) {
+			ofRole = append(ofRole, s)
+		}
+	}
+	if len(ofRole) > 0 {
+		return ofRole
+	}
+	return all
+}
+
+// placeStop moves a stop to just before the first step that may need it, and lets it wait with that.
+func placeStop(steps []*Step, stop *Step, successors []*Step) []*Step {
+	from := slices.Index(steps, stop)
+	steps = slices.Delete(steps, from, from+1)
+	stop.awaitSuccessors(successors, steps)
+
+	for i, s := range steps {
+		isLater := i >= from && s.Acts() && !s.prunesService()
+		mayNeedPort := len(successors) == 0 && (s.StartsUnit() || isLater && (s.isService() || s.footprint.wide))
+		removesItsBasis := isLater && s.Decision.Verb == drift.Remove && s.footprint.kind != drift.File
+		needsStop := removesItsBasis || slices.Contains(s.Follows, stop)
+		if mayNeedPort {
+			stop.replacedBy = []*Step{s}
+		}
+		if mayNeedPort || needsStop || slices.Contains(successors, s) {
+			return slices.Insert(steps, i, stop)
+		}
+	}
+	stop.Resource.PrunedLast = true
+	return append(steps, stop)
+}
+
+// awaitSuccessors ties the stop of an old unit to the new ones. Their failure ends the apply, unless
+// a download precedes them: the old unit cannot return then, so its clients have to move.
+func (s *Step) awaitSuccessors(successors, steps []*Step) {
+	s.replacedBy = successors
+	hasDownload := false
+	for _, other := range steps {
+		kind := kinds.Of(&other.Resource)
+		hasDownload = hasDownload || other.Acts() && (kind == kinds.Download || kind == kinds.Checkout)
+		if slices.Contains(successors, other) && runstate.Runs(s.Observation.Observed) {
+			s.successors = append(s.successors, other.Resource.ID)
+			s.endsApply = true
+			other.endsApply = !hasDownload || !other.IsUnit()
+			other.Follows = append(other.Follows, s)
+		}
+	}
 }
 
 func (s *Step) isService() bool { return s.IsUnit() || livestate.IsProject(&s.Resource) }
 
-// startsService reports whether the step starts a unit that does not run yet, or brings a project up.
-func (s *Step) startsService() bool {
-	startsUnit := s.IsUnit() && s.StartsUnit()
-	isProject := livestate.IsProject(&s.Resource)
-	starts := startsUnit || isProject
-	return s.Acts() && s.Resource.Pruned == "" && starts
-}
+func (s *Step) prunesService() bool { return s.Resource.Pruned != "" && s.isService() && s.Acts() }

@@ -26,7 +26,7 @@ func findReplacements(steps []*Step) {
 		case s.IsUnit():
 			if arrives, retires := s.unitTransition(); arrives {
 				arriving = append(arriving, s)
-			} else if retires {
+			} else if retires && s.Resource.Pruned == "" {
 				retiring = append(retiring, s)
 			}
 		}

@@ -49,6 +49,8 @@ type Step struct {
 	heldBackBy string
 	// replacedBy are the steps that may bring the successor of what this one retires.
 	replacedBy []*Step
+	successors []string // as in drift.Item
+	endsApply  bool     // its failure holds back all later steps
 	// displaces is the step that removes an object of another kind at or above this one's path, or
 	// nil.
 	displaces *Step
@@ -92,7 +94,7 @@ func (s *Step) item(host string) drift.Item {
 		Host: host, Role: s.Resource.Role, Resource: drift.ResourceRef{Type: s.Resource.Type, ID: s.Resource.ID},
 		Declared: s.Resource.Declared, Observed: OrNull(s.Observation.Observed), DiscoveredAt: s.observedAt, Idempotent: true,
 		BecauseOf: s.becauseOf, Note: s.note, Expected: s.expected, HeldBack: s.heldBackBy, Bound: s.Resource.Ciphertexts,
-		Origin: s.Origin, ChangedInputs: s.changedInputs,
+		Origin: s.Origin, ChangedInputs: s.changedInputs, Successors: s.successors,
 	}
 	if reason := s.Observation.Unobservable; reason != nil {
 		it.Observed, it.Action, it.Severity, it.Reason = OrNull(nil), drift.Action{Verb: drift.Noop}, drift.SeverityError, *reason

@@ -6,6 +6,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/runstate"
 )
 
 // IsReturn reports whether a run has only put back what a failed apply had pruned. It counts as a part of that apply.
@@ -29,8 +30,6 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 	keyFiles := f.keyFilesOf(log, types)
 	startsProgram := func(t *thing) bool { return t.Kind == drift.Unit && t.isNew() }
 	hasNewVersion := slices.ContainsFunc(all, (*thing).isDelivered) && slices.ContainsFunc(all, startsProgram)
-	dependents := f.dependentsOf(all, log, types)
-	needless := f.needlessUnits(log, all, dependents, contents)
 
 	var pruned, readers []*thing
 	for _, t := range all {
@@ -45,15 +44,13 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 			back.Revoked = append(back.Revoked, t.String())
 		case t.Kind == drift.Unit && hasNewVersion:
 			back.Impossible = append(back.Impossible, t.String()+": it may run an earlier version of a program that has converted its data")
-		case t.Kind == drift.Unit && needless[t.Name] != "":
-			back.Impossible = append(back.Impossible, t.String()+": "+needless[t.Name])
 		default:
 			pruned = append(pruned, t)
 		}
 	}
 
 	// systemd has stopped those that require a pruned unit.
-	for _, name := range f.dependentsOf(pruned, log, types) {
+	for _, name := range a.dependentsOf(pruned, log, types) {
 		runs, err := f.runs(name)
 		if err == nil && !runs {
 			back.outages = append(back.outages, name)
@@ -62,24 +59,25 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 	return back, back.write(f, dir, "What the failed run "+log.RunID+" has pruned.", pruned, readers, contents, unchanged)
 }
 
+// StartedBy returns the units that a unit triggers or pulls in.
+func (a Applied) StartedBy(name string) []string {
+	settings, _ := a.facts().unitFinder().Find(name).Settings() // an unreadable unit cannot return
+	started := strings.Fields(settings.Triggers(name))
+	for _, key := range []string{"Requires", "Wants", "BindsTo", "Upholds"} {
+		started = append(started, settings.Expand(name).Words("Unit", key)...)
+	}
+	return started
+}
+
 // dependentsOf returns the units in a run's plan that were running, are meant to run, and still
 // pull in one of the pruned things.
-func (f *facts) dependentsOf(things []*thing, log *journal.Log, types []drift.Type) (names []string) {
-	units := f.unitFinder()
+func (a Applied) dependentsOf(things []*thing, log *journal.Log, types []drift.Type) (names []string) {
 	for _, it := range log.Items {
-		unit := f.thingOf(it, types, false)
+		unit := a.facts().thingOf(it, types, false)
 		isMeantToRun := unit.Kind == drift.Unit && unit.resource().Text("state") == "started"
-		if !isMeantToRun {
-			continue
-		}
-
-		unit.Observed = log.Before(it.Resource.ID)
-		started := startedBy(units, unit.Name)
-		for _, t := range things {
-			dependsOnIt := t.pruned && unit.wasActive() && slices.Contains(started, t.Name)
-			if dependsOnIt {
-				names = append(names, unit.Name)
-			}
+		isPulledIn := func(t *thing) bool { return t.wasActive() && slices.Contains(a.StartedBy(unit.Name), t.Name) }
+		if isMeantToRun && runstate.Runs(log.Before(it.Resource.ID)) && slices.ContainsFunc(things, isPulledIn) {
+			names = append(names, unit.Name)
 		}
 	}
 	slices.Sort(names)

@@ -177,14 +177,12 @@ func (f *facts) mayHaveAccount(kind drift.ThingKind, name string) bool {
 }
 
 // unitFinder finds the files of units.
-func (f *facts) unitFinder() *unitfile.Finder { return unitfile.NewFinder(f.unitSource()) }
-
-func (f *facts) unitSource() unitfile.Source {
+func (f *facts) unitFinder() *unitfile.Finder {
 	target := func(file string) string {
 		is, _ := f.tree().StatUnchecked(file) // reading the file reports the error
 		return is.Target
 	}
-	return unitfile.Source{Names: f.names, Target: target, Read: f.read}
+	return unitfile.NewFinder(unitfile.Source{Names: f.names, Target: target, Read: f.read})
 }
 
 // serviceFiles implements services.Files. What cannot be read names no further files.

@@ -139,6 +139,9 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		if err == nil && t.strategy == drift.Redeclare {
 			err = dropDerived(known, r.Declared)
 		}
+		if err == nil && result.does == returning && t.isProject() && t.isNew() {
+			r.Declared["state"] = "stopped" // its containers have its log, and may hold data
+		}
 		if err == nil && r.Declared["state"] != "absent" && t.below(unpacked) {
 			continue // it came with the archive, and goes with it
 		}

@@ -20,3 +20,8 @@ func Runs(observed json.RawMessage) bool {
 	_ = json.Unmarshal(observed, &record) // a record of another form is not that of a service
 	return record.Active || record.State == "up"
 }
+
+// IsToStart reports whether a service with this declared state is to run, and does not.
+func IsToStart(state string, observed json.RawMessage) bool {
+	return (state == "started" || state == "up") && !Runs(observed)
+}

@@ -74,8 +74,6 @@ type Service struct {
 
 	// TLSPorts are the ports on which the program expects a TLS handshake without being told to.
 	TLSPorts []uint16
-	// HasNoBackends is set if the program does not pass its work on to other units of the host.
-	HasNoBackends bool
 
 	// Serves are the directives that name the directories of sites, and Becomes is the one that names the user of the workers, in lower case.
 	Serves  []string

@@ -22,7 +22,7 @@ var table = sync.OnceValue(func() []Service {
 
 func systemRows() []Service {
 	return []Service{{
-		Name: SSHD, Package: "openssh-server", Program: "/usr/sbin/sshd", HasNoBackends: true,
+		Name: SSHD, Package: "openssh-server", Program: "/usr/sbin/sshd",
 		Unit: "ssh.service", Aliases: []string{"sshd.service"}, Load: Reload, RestartPaths: []string{"/etc/default/ssh"},
 		Paths:     []string{"/etc/ssh/sshd_config", "/etc/ssh/sshd_config.d", "/etc/ssh/ssh_host_*_key", "/etc/default/ssh"},
 		Unloaded:  []string{"/etc/ssh/ssh_host_*_key"},
@@ -31,7 +31,7 @@ func systemRows() []Service {
 		Test:  "sshd -t $SSHD_OPTS",
 		Stamp: "/run/sshd.pid",
 	}, {
-		Name: "sudo", Package: "sudo", Program: "/usr/sbin/visudo", HasNoBackends: true,
+		Name: "sudo", Package: "sudo", Program: "/usr/sbin/visudo",
 		Paths:     []string{"/etc/sudoers", "/etc/sudoers.d"},
 		Main:      []string{"/etc/sudoers"},
 		Directory: "/etc", Includes: []string{"@include", "@includedir", "#include", "#includedir"},
@@ -45,20 +45,20 @@ func systemRows() []Service {
 		Includes: []string{"$includeconfig", "include"}, Loads: []string{"netstreamdriver"},
 		Test: "rsyslogd -N1",
 	}, {
-		Name: "chrony", Package: "chrony", Program: "/usr/sbin/chronyd", HasNoBackends: true,
+		Name: "chrony", Package: "chrony", Program: "/usr/sbin/chronyd",
 		Unit: "chrony.service", Aliases: []string{"chronyd.service"}, Load: Restart,
 		Paths:    []string{"/etc/chrony", "/etc/default/chrony"},
 		Main:     []string{"/etc/chrony/chrony.conf", "/etc/default/chrony"},
 		Includes: []string{"include", "confdir", "sourcedir"}, Loads: []string{"keyfile", "ntsserver"}, IncludedNames: []string{"*.conf", "*.sources"},
 		Test: "chronyd -p >/dev/null",
 	}, {
-		Name: "fail2ban", Package: "fail2ban", Program: "/usr/bin/fail2ban-client", HasNoBackends: true,
+		Name: "fail2ban", Package: "fail2ban", Program: "/usr/bin/fail2ban-client",
 		Unit: "fail2ban.service", Load: Restart,
 		Paths: []string{"/etc/fail2ban"},
 		Main:  []string{"/etc/fail2ban/*.conf", "/etc/fail2ban/*.local", "/etc/fail2ban/*.d/*.conf", "/etc/fail2ban/*.d/*.local"},
 		Test:  "fail2ban-client -t",
 	}, {
-		Name: "logrotate", Package: "logrotate", Program: "/usr/sbin/logrotate", HasNoBackends: true,
+		Name: "logrotate", Package: "logrotate", Program: "/usr/sbin/logrotate",
 		Paths:    []string{"/etc/logrotate.conf", "/etc/logrotate.d"},
 		Trial:    logrotateTrial,
 		Includes: []string{"include"},

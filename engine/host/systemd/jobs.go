@@ -23,10 +23,8 @@ type job struct {
 	before Properties // of the unit before its job
 	// judgesOutage is set if an outage of the unit would be undone.
 	judgesOutage bool
-	// isBesideSuccessor is from verdict.IsBesideSuccessor.
-	isBesideSuccessor bool
-	bound             time.Duration
-	queued            time.Time
+	bound        time.Duration
+	queued       time.Time
 	// wait returns when the job has ended or bound is over; late is set then.
 	wait func() (result string, late bool, err error)
 	// first describes a started unit when its job has ended, and known the process that is watched, when all jobs have ended.
@@ -60,7 +58,6 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 		}
 		var err error
 		jobs[i].judgesOutage = host.JudgesOutages(ctx)
-		jobs[i].isBesideSuccessor = verdict.IsBesideSuccessor(ctx)
 		if jobs[i].before, err = w.units.manager.Properties(ctx, u.Name); err != nil {
 			jobs[i].end(err)
 		}
@@ -407,10 +404,6 @@ func (j *job) occasion() verdict.Occasion {
 	isBlindReload := j.Kind == host.ReloadUnit && (startsAtOnce || reportsStart)
 	isBlindStart := startsAtOnce && j.health == nil
 	if isBlindStart && j.Kind == host.RestartUnit && j.before.Running() && j.judgesOutage {
-		return verdict.AfterRestart
-	}
-	mayCollide := startsAtOnce && j.isBesideSuccessor && !j.before.Running() // the successor would answer a probe
-	if mayCollide {
 		return verdict.AfterRestart
 	}
 	if isBlindReload || isBlindStart {

@@ -97,12 +97,11 @@ func leftReset(log *journal.Log) (ids []string) {
 	return ids
 }
 
-// noteIdleUndo leads further back from a failed apply whose removals were put back already. Such an
+// noteIdleUndo leads further back from a failed apply of which nothing is left to undo. Such an
 // apply may have repeated an earlier one, whose change stays. A controller gives its own advice.
 func (r *run) noteIdleUndo(run *local.Run) {
-	hasFailedToPrune := slices.ContainsFunc(run.Log.Items, hasPruned) &&
-		slices.ContainsFunc(run.Log.Items, hasFailedAction)
-	needsAdvice := hasFailedToPrune && r.attended && !r.outcome.Changed && r.Confirmer.Via != ViaSSH
+	hasFailed := slices.ContainsFunc(run.Log.Items, hasFailedAction)
+	needsAdvice := hasFailed && r.attended && !r.outcome.Changed && r.Confirmer.Via != ViaSSH
 	if !needsAdvice {
 		return
 	}

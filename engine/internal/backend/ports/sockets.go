@@ -11,7 +11,9 @@ import (
 
 // SocketsOf returns the inodes of the sockets that the processes of a control group have open. hidden is set if it has processes
 // and none of their file descriptors can be read.
-func SocketsOf(group string) (sockets map[string]bool, hidden bool) {
+func SocketsOf(group string) (sockets map[string]bool, hidden bool) { return socketsOf(group, false) }
+
+func socketsOf(group string, withUnix bool) (sockets map[string]bool, hidden bool) {
 	sockets = map[string]bool{}
 	running, readable := false, false
 	_ = filepath.WalkDir(group, func(path string, _ fs.DirEntry, err error) error {
@@ -25,7 +27,7 @@ func SocketsOf(group string) (sockets map[string]bool, hidden bool) {
 			for _, file := range files {
 				target, _ := os.Readlink(file)
 				readable = readable || target != ""
-				if inode, ok := strings.CutPrefix(target, "socket:["); ok && !isUnixSocket(file) {
+				if inode, ok := strings.CutPrefix(target, "socket:["); ok && (withUnix || !isUnixSocket(file)) {
 					sockets[strings.TrimSuffix(inode, "]")] = true
 				}
 			}

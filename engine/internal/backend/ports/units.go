@@ -46,10 +46,3 @@ func EachControlGroup(ctx context.Context, units []string, visit func(unit, dir 
 		return fs.SkipDir
 	})
 }
-
-// RunsWithoutPort reports whether a unit has a control group and is not known to listen on a port.
-func RunsWithoutPort(ctx context.Context, unit string) bool {
-	runs := false
-	EachControlGroup(ctx, []string{unit}, func(_, _ string) { runs = true })
-	return runs && len(OfUnits(ctx, []string{unit}, false)) == 0
-}

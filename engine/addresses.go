@@ -1,0 +1,91 @@
+package engine
+
+import (
+	"maps"
+	"path"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/backend/ports"
+)
+
+// sockets is ports.Local, or a Machine that answers in its place.
+type sockets interface {
+	Listeners() map[string]string
+	SocketsOf(unit string) map[string]bool
+}
+
+func (e *Engine) sockets() sockets {
+	if model, ok := e.machine.(sockets); ok {
+		return model
+	}
+	return ports.Local{}
+}
+
+// switched is what an apply has seen of a pruned service at its stop, or of a later one at its start.
+type switched struct {
+	addresses map[string]bool   // that it has closed or opened
+	others    map[string]string // the listeners that the host has without it
+	pullsIn   []string          // units
+}
+
+// watchAddresses precedes a group of actions, and its result follows them.
+func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
+	first := &actions[0].Resource
+	isStop := first.Pruned != "" && actions[0].Action.Verb == drift.Stop
+	isNewProject := len(e.pruning.switched) > 0 && livestate.IsProject(first)
+	if !isStop && !isNewProject {
+		return func() {}
+	}
+
+	own := map[string]map[string]bool{}
+	isOwned := map[string]bool{}
+	for _, a := range actions {
+		_, name := a.Resource.Owned()
+		own[a.Resource.ID] = e.sockets().SocketsOf(strings.Replace(name, ".socket", ".service", 1))
+		maps.Copy(isOwned, own[a.Resource.ID])
+	}
+	with := e.sockets().Listeners()
+
+	return func() {
+		without := e.sockets().Listeners()
+		if !isStop {
+			with, without = without, with
+		}
+		for _, a := range actions {
+			_, name := a.Resource.Owned()
+			seen := switched{map[string]bool{}, without, e.Applied().StartedBy(name)}
+			for inode, address := range with {
+				// Docker, systemd or a unit that requires this one may have listened for it.
+				isItsOwn := own[a.Resource.ID][inode] || !isOwned[inode] && path.Ext(name) != ".timer"
+				if isItsOwn && without[inode] == "" {
+					seen.addresses[address] = true
+				}
+			}
+			e.pruning.switched[a.Resource.ID] = seen
+		}
+	}
+}
+
+// isTaken reports whether one of some listeners has taken an address of a stopped service.
+func (s switched) isTaken(listeners map[string]string) bool {
+	for inode, address := range listeners {
+		if s.addresses[address] && s.others[inode] == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// listenersOf returns the listeners of a new unit or project, and whether it works without any.
+func (e *Engine) listenersOf(it drift.Item) (listeners map[string]string, isWorker bool) {
+	name := unitOf(it)
+	own := e.sockets().SocketsOf(name)
+	listeners = e.sockets().Listeners()
+	maps.DeleteFunc(listeners, func(inode, address string) bool {
+		return !own[inode] && !e.pruning.switched[it.Resource.ID].addresses[address]
+	})
+	mayWork := name == "" || path.Ext(name) == ".timer" || path.Ext(name) == ".service" && own != nil
+	return listeners, mayWork && len(listeners) == 0
+}
