@@ -56,12 +56,18 @@ func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
 		for _, a := range actions {
 			_, name := a.Resource.Owned()
 			seen := switched{map[string]bool{}, without, e.Applied().StartedBy(name)}
+			indirect := map[string]bool{} // those of Docker, systemd, or a unit that requires this one
 			for inode, address := range with {
-				// Docker, systemd or a unit that requires this one may have listened for it.
-				isItsOwn := own[a.Resource.ID][inode] || !isOwned[inode] && path.Ext(name) != ".timer"
-				if isItsOwn && without[inode] == "" {
+				switch {
+				case without[inode] != "":
+				case own[a.Resource.ID][inode]:
 					seen.addresses[address] = true
+				case !isOwned[inode] && path.Ext(name) != ".timer":
+					indirect[address] = true
 				}
+			}
+			if len(seen.addresses) == 0 {
+				seen.addresses = indirect
 			}
 			e.pruning.switched[a.Resource.ID] = seen
 		}

@@ -112,7 +112,7 @@ func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (id
 	return ids
 }
 
-// ForgetFailures clears the failures of some stopped units, so that they are new to the next apply too.
+// ForgetFailures clears the failures of stopped units, so that they are new to the next apply.
 func (e *Engine) ForgetFailures(ctx context.Context, ids []string) {
 	for _, id := range ids {
 		r, _ := e.Resource(id)

@@ -91,6 +91,7 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 		now = s // its start resets the count of restarts, and watches whether this run lasts
 	}
 
+	ours = ours || s.IsUnit() && r.Origin.Returns != "" // a loop of the failed apply goes on
 	d := now.Decision
 	wasUnwell := wasInLoop || s.Decision.Reason.Code == "unhealthy"
 	ours = ours || wasUnwell && (d == nil || d.Verb != drift.Start) // any action, or time, can heal a service

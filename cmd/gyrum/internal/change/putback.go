@@ -38,16 +38,14 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 	ctx = context.WithoutCancel(ctx) // Ctrl-C ends only the wait
 	isInTheWay := func(it drift.Item) bool { return slices.Contains(inTheWay, it.Resource.ID) }
 	stop := r.takeBack(ctx, result, isInTheWay)
-	if len(stop.failed) > 0 { // a unit in a loop may have changed since the plan
-		stop = r.takeBack(ctx, result, isInTheWay)
-	}
 	r.Observer.List("These new services were stopped, so that the old ones can return:", stop.done)
 
 	standing := e.StandingRemovals(ctx, result)
 	back := r.takeBack(ctx, result, func(it drift.Item) bool {
 		return it.Pruned != "" && !slices.Contains(standing, it.Resource.ID)
 	})
-	r.Observer.List("The apply has failed, but these stay as it has pruned them, because they govern access:", back.revoked)
+	r.Observer.List("The apply has failed, but these stay as it has pruned them, because they govern access:",
+		back.revoked)
 	r.Observer.List("The apply has failed, so what it had pruned is back:", back.done)
 	r.Observer.List("The apply has failed, and this could not be put back:", slices.Concat(back.failed, back.impossible))
 

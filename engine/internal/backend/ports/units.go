@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+
+	"gyrum.ai/internal/procnet"
 )
 
 // OfUnits returns the ports on which the processes of each unit accept connections. The agent's
@@ -45,4 +47,16 @@ func EachControlGroup(ctx context.Context, units []string, visit func(unit, dir 
 		visit(e.Name(), path)
 		return fs.SkipDir
 	})
+}
+
+// Local reads the sockets of this machine.
+type Local struct{}
+
+// Listeners returns the address of each listening socket, by its inode.
+func (Local) Listeners() map[string]string { return procnet.Listeners() }
+
+// SocketsOf returns the inodes of a unit's sockets. It returns nil if the unit has no control group.
+func (Local) SocketsOf(unit string) (inodes map[string]bool) {
+	EachControlGroup(context.Background(), []string{unit}, func(_, dir string) { inodes, _ = socketsOf(dir, true) })
+	return inodes
 }
