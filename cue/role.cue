@@ -88,8 +88,9 @@ package gyrum
 	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
 	// Without `undo_on`, it also makes `gyrum ssh` undo a change that locks you out.
 	strict?: bool | error("true or false, without quotes")
-	// Which changes gyrum undoes automatically: those that lock you out over SSH, also those that bring a running service down, or all that fail.
-	undo_on?: "lockout" | "outage" | "failure" | error("lockout, outage or failure; only the flag --undo-on takes never")
+	// Which changes gyrum undoes automatically: those that lock you out over SSH, also those that bring a running service down,
+	// also those after which it answers its HTTP probe wrongly, or all that fail.
+	undo_on?: "lockout" | "outage" | "unhealthy" | "failure" | error("lockout, outage, unhealthy or failure; only the flag --undo-on takes never")
 	// Whether an apply removes what gyrum created and the catalog no longer declares, unless it holds data. Otherwise only a cleanup does.
 	prune?: bool | error("true or false, without quotes")
 	// How often hosts that are managed with `gyrum ssh` compare themselves with the last applied catalog; never if left out.

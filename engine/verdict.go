@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/containers"
 	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/engine/journal"
@@ -80,6 +82,8 @@ type judge struct {
 	// before is nil if there is nothing to judge.
 	before           *verdict.Snapshot
 	containersBefore containers.Examination
+	// passing has the HTTP probes that have passed before the first action, by resource.
+	passing map[string]host.UnitHealth
 	// hasSettled is set once the projects had their time to settle.
 	hasSettled bool
 	// processed has the items that have a result, and failed the resources whose action has failed.
@@ -114,6 +118,7 @@ func (j *judge) record(it drift.Item) {
 
 func (j *judge) observeBefore(ctx context.Context, plan *drift.Report) {
 	if j.engine.hasVerdict() {
+		j.passing = j.engine.passingProbes(ctx, plan)
 		j.containersBefore = j.engine.containers().Examine(ctx)
 		j.before = new(j.engine.unitSnapshot(ctx).WithContainers(j.containersBefore.Snapshot()).With(drift.Findings(plan.Items)))
 	}
@@ -143,6 +148,11 @@ func (j *judge) compare(ctx context.Context, after *drift.Report) error {
 	after.Verdict = &drift.Verdict{Verdict: verdict.Judge(*j.before, now, j.change), NewImages: verdict.NewImages(*j.before, now)}
 	for _, service := range verdict.Outages(*j.before, now, after.Verdict.Findings, j.failed) {
 		if e.ChangedService(ctx, j.processed, service, now.Units[service].Resource) {
+			after.Verdict.Outages = append(after.Verdict.Outages, service)
+		}
+	}
+	for _, service := range j.wronglyAnswering(ctx, watched) {
+		if !slices.Contains(after.Verdict.Outages, service) {
 			after.Verdict.Outages = append(after.Verdict.Outages, service)
 		}
 	}

@@ -48,8 +48,9 @@ unless the catalog removes or revokes it. If both have changed a resource, nothi
 
 With undo_on: outage in catalog.yaml, or --undo-on outage, apply undoes a change that has
 brought down a running service, and exits 1. If that undo would be incomplete, downgrade a
-package or restore revoked access, it prints the reason and the command instead. With failure,
-it undoes every failed apply as far as possible.
+package or restore revoked access, it prints the reason and the command instead. With unhealthy,
+the same holds if the service now answers its HTTP probe with a wrong status other than 503.
+With failure, it undoes every failed apply as far as possible.
 
 Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
 3 not confirmed, 4 another apply is running.`,

@@ -60,7 +60,7 @@ Every change is followed by a new login through sudo: on the new port if the pla
 with the new account if it replaces yours. If that fails, no further host starts. With undo_on in
 catalog.yaml, or --undo-on lockout, the first connection then undoes the change. If the change has
 cut that one too, the host undoes it after 2m. Without either, that holds in a strict catalog, or if
-you confirm at the terminal. --undo-on never opts out. The values outage and failure also undo
+you confirm at the terminal. --undo-on never opts out. The values after lockout also undo
 what they undo in gyrum apply. --confirm-within starts the timer for every plan.
 
 The host also fails if the login would not work after a reboot. A configuration that sshd has not

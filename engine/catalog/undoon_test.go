@@ -14,7 +14,7 @@ func TestThePolicyForUndosIsNoPartOfAHostsCatalog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, value := range []string{"lockout", "outage", "Failure"} {
+	for _, value := range []string{"lockout", "outage", "unhealthy", "Failure"} {
 		c := openWithSchedule(t, "undo_on: "+value, "")
 		p, found := c.Host("t")
 		if p == nil || c.UndoOn() != strings.ToLower(value) {

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"context"
 	"slices"
 	"strings"
 )
@@ -45,3 +46,13 @@ func (f Finding) ServiceDown() string {
 	}
 	return name
 }
+
+type answersKey struct{}
+
+// JudgingAnswers returns a context in which a wrong answer to an HTTP probe can be an outage too.
+func JudgingAnswers(ctx context.Context) context.Context {
+	return context.WithValue(ctx, answersKey{}, true)
+}
+
+// JudgesAnswers reports whether a context is from JudgingAnswers.
+func JudgesAnswers(ctx context.Context) bool { return ctx.Value(answersKey{}) != nil }

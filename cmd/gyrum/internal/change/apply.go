@@ -19,6 +19,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/verdict"
 )
 
 // LostTitle is the title of what Request.ConfirmWithin cannot protect.
@@ -169,6 +170,9 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 	r.Observer.Working("checking " + e.Target().Host)
 	if r.UndoesOutage() {
 		ctx = host.JudgingOutages(ctx)
+	}
+	if r.UndoesOutage() && r.UndoOn == OnUnhealthy { // failure undoes that anyway
+		ctx = verdict.JudgingAnswers(ctx)
 	}
 	result, err := e.Apply(ctx, o)
 	switch {

@@ -14,14 +14,15 @@ type UndoOn string
 
 // The policies.
 const (
-	Never     UndoOn = "never"
-	OnLockout UndoOn = "lockout"
-	OnOutage  UndoOn = "outage"
-	OnFailure UndoOn = "failure"
+	Never       UndoOn = "never"
+	OnLockout   UndoOn = "lockout"
+	OnOutage    UndoOn = "outage"
+	OnUnhealthy UndoOn = "unhealthy"
+	OnFailure   UndoOn = "failure"
 )
 
 // Policies lists the values of UndoOn. Each includes those before it.
-var Policies = []UndoOn{Never, OnLockout, OnOutage, OnFailure}
+var Policies = []UndoOn{Never, OnLockout, OnOutage, OnUnhealthy, OnFailure}
 
 // Includes reports whether a policy undoes everything that another one does.
 func (u UndoOn) Includes(other UndoOn) bool {

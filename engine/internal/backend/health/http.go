@@ -46,15 +46,24 @@ func (p Prober) get(ctx context.Context, raw string, want int, owners []string) 
 	}
 	_ = conn.SetDeadline(time.Now().Add(drainTime))
 	_, _ = io.Copy(io.Discard, response)
-	switch {
-	case status == want, want == 0 && status/100 == 2:
+	if status == want || want == 0 && status/100 == 2 {
 		return nil
-	case want != 0:
-		return fmt.Errorf("status %d, expected %d", status, want)
-	case status/100 == 3:
-		return fmt.Errorf("status %d; redirects are not followed, so expect it with status, or give the final URL", status)
 	}
-	return fmt.Errorf("status %d", status)
+	return WrongStatus{Got: status, Want: want}
+}
+
+// WrongStatus is the error for an answer with another status than the probe expects.
+type WrongStatus struct{ Got, Want int }
+
+func (w WrongStatus) Error() string {
+	switch {
+	case w.Want != 0:
+		return fmt.Sprintf("status %d, expected %d", w.Got, w.Want)
+	case w.Got/100 == 3:
+		return fmt.Sprintf("status %d; redirects are not followed, so expect it with status, or give the final URL",
+			w.Got)
+	}
+	return fmt.Sprintf("status %d", w.Got)
 }
 
 // parseURL returns the addresses and the port of a URL.

@@ -86,7 +86,8 @@ func Empty(dir string) error {
 
 const strictSetting = "# Refuse likely errors, such as a ${secret:NAME} that stays literal text.\nstrict: true\n"
 
-const undoSetting = "# Undo a change that locks you out or brings a running service down. The other values are lockout and failure.\nundo_on: outage\n"
+const undoSetting = "# Undo a change that locks you out or breaks a running service. " +
+	"The other values are lockout, outage and failure.\nundo_on: unhealthy\n"
 
 const pruneSetting = "# Let an apply remove what you delete from a role. Packages, data and whole roles are left to gyrum cleanup.\nprune: true\n"
 

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=schemas/catalog.v1.json
 # Refuse likely errors, such as a ${secret:NAME} that stays literal text.
 strict: true
-# Undo a change that locks you out or brings a running service down. The other values are lockout and failure.
-undo_on: outage
+# Undo a change that locks you out or breaks a running service. The other values are lockout, outage and failure.
+undo_on: unhealthy
 # Let an apply remove what you delete from a role. Packages, data and whole roles are left to gyrum cleanup.
 prune: true
 # Let gyrum ssh status exit with 1 while the scheduled check finds a problem, such as a failed unit.

@@ -1,0 +1,63 @@
+package engine
+
+import (
+	"context"
+	"errors"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/backend/health"
+	"gyrum.ai/engine/internal/containers"
+	"gyrum.ai/internal/runstate"
+	"gyrum.ai/internal/verdict"
+)
+
+// This file finds the services that a change has left running with wrong answers.
+
+// statusUnavailable is the HTTP status of a service that may be migrating its data.
+const statusUnavailable = 503
+
+// passingProbes returns the HTTP probes that running services pass before a plan acts on them, by id.
+func (e *Engine) passingProbes(ctx context.Context, plan *drift.Report) map[string]host.UnitHealth {
+	prober := e.machine.Reading().Prober
+	if prober == nil || !verdict.JudgesAnswers(ctx) {
+		return nil
+	}
+
+	passing := map[string]host.UnitHealth{}
+	for _, it := range plan.Items {
+		r := e.resourceOfItem(it)
+		probe, _ := host.HealthOf(&r) // the plan reports the error
+		mayPass := probe != nil && probe.HTTP != "" && runstate.Runs(it.Observed)
+		if mayPass && prober.Probe(ctx, *probe, nil) == nil {
+			passing[r.ID] = *probe
+		}
+	}
+	return passing
+}
+
+// wronglyAnswering returns the services that have passed their probe before the change, and whose
+// action has ended with a wrong answer to it. A project stands for its containers.
+func (j *judge) wronglyAnswering(ctx context.Context, watched containers.Examination) (services []string) {
+	for _, id := range j.failed {
+		probe, hasPassed := j.passing[id]
+		if !hasPassed {
+			continue
+		}
+		status, isWrong := errors.AsType[health.WrongStatus](j.engine.machine.Reading().Prober.Probe(ctx, probe, nil))
+		if !isWrong || status.Got == statusUnavailable {
+			continue
+		}
+
+		r, _ := j.engine.Resource(id)
+		if kind, name := r.Owned(); kind == drift.Unit {
+			services = append(services, name)
+		}
+		for _, s := range watched.Services {
+			if s.Project.Resource == id {
+				services = append(services, s.Subject)
+			}
+		}
+	}
+	return services
+}
