@@ -141,7 +141,8 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		warnings = e.unloaded
 	}
 	options.Warnings = func(s *plan.Step) []drift.Reason {
-		return append(warnings(selected, s), e.skippedInputWarnings(s, o.Selection.Skip)...)
+		return slices.Concat(warnings(selected, s), e.skippedInputWarnings(s, o.Selection.Skip),
+			skippedClientWarnings(s, o.Selection))
 	}
 	if e.tape != nil {
 		e.tape.setOptions(&options)

@@ -156,6 +156,17 @@ func (e *Engine) withoutUnsafeRemovals(s plan.Selection) plan.Selection {
 	return s
 }
 
+// skippedClientWarnings warns if a step prunes a service in a plan with a selection.
+func skippedClientWarnings(s *plan.Step, selection plan.Selection) []drift.Reason {
+	prunesService := s.Resource.Pruned != "" && isService(&s.Resource) && s.Acts()
+	if !prunesService || len(selection.Only)+len(selection.Skip) == 0 {
+		return nil
+	}
+
+	text := "what this plan leaves out may still use it; to keep it running, add --skip " + s.Resource.Pruned
+	return []drift.Reason{{Code: "prunes-in-selection", Text: text}}
+}
+
 // findRemovals returns the removals of those dropped resources that may be pruned.
 func (e *Engine) findRemovals(ctx context.Context, dropped map[string]baseline.Prunable) ([]undo.Removal, error) {
 	if len(dropped) == 0 {
