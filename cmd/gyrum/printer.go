@@ -159,7 +159,9 @@ func (p *printer) Finished(o *change.Outcome) {
 	}
 	p.print(o.Result.After, func() { p.printVerdict(o, left) })
 	p.noteKept(o.Kept)
-	p.caller.showLeftovers(p.program, o.Result.After.Host, left)
+	if p.selection(o).isApply { // an automatic undo must not replace what its apply has reported
+		p.caller.showLeftovers(p.program, o.Result.After.Host, left)
+	}
 }
 
 func (p *printer) printVerdict(o *change.Outcome, left leftover.Report) {

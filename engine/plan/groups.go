@@ -94,6 +94,10 @@ func (g *Group) takes(s *Step, of map[*Step]*Group) bool {
 	if g.batch == drift.BatchNone || s.batch() != g.batch || s.Resource.PrunedLast != g.latest.Resource.PrunedLast {
 		return false
 	}
+	isOtherRevocation := s.revokes != g.latest.revokes || s.revokes && s.Resource.Type != g.latest.Resource.Type
+	if isOtherRevocation {
+		return false // a test refuses all files of a group
+	}
 	stopsJob := s.prunesService() && s.IsOneshot() // with the address of another unit, it would run again
 	if stopsJob || s.prunesService() != g.latest.prunesService() || s.endsApply != g.latest.endsApply {
 		return false // the stops, the new starts and the other jobs of a replacement

@@ -66,8 +66,12 @@ func definitionKey(d systemdpath.Definition) string {
 // HoldBack returns the id of the failed resource that holds a step back, and an empty string if there is none. What lies below
 // the path of a failed resource waits for it, and so does what names it. After a package or a command, the rest of its role
 // waits, and the roles that require it. What is being replaced stays if its successor failed or will be held back.
-// What is pruned last stays after any failure.
+// What is pruned last stays after any failure, unless it is a revocation.
 func (f *Failures) HoldBack(s *Step, target *Target) string {
+	if s.revokes {
+		return ""
+	}
+
 	cause := cmp.Or(f.lacking(s, target), f.ended)
 	if s.Resource.PrunedLast {
 		cause = cmp.Or(cause, f.first)

@@ -5,16 +5,19 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/internal/runstate"
 )
 
-// orderRemovals moves the steps that prune something. A pruned unit or project stops as late as it can.
+// orderRemovals moves the steps that prune something. A service stops as late as it can.
 // Those with drift.Resource.PrunedLast come last, unless an earlier step needs them.
 func (o *Options) orderRemovals(ordered []*Step) []*Step {
 	if !slices.ContainsFunc(ordered, func(s *Step) bool { return s.Resource.Pruned != "" }) {
 		return ordered
 	}
+	markRevocations(ordered)
+
 	isLast, isNeeded := map[*Step]bool{}, map[*Step]bool{}
 	for _, s := range slices.Backward(ordered) {
 		isLast[s] = s.Resource.PrunedLast && !isNeeded[s]
@@ -31,6 +34,22 @@ func (o *Options) orderRemovals(ordered []*Step) []*Step {
 		}
 	}
 	return append(first, slices.DeleteFunc(ordered, func(s *Step) bool { return !isLast[s] })...)
+}
+
+// markRevocations lets the removals of keys and sudo rules come last, and depend on nothing.
+func markRevocations(steps []*Step) {
+	var items []drift.Item
+	for _, s := range steps {
+		it := s.item("")
+		it.Pruned = s.Resource.Pruned
+		items = append(items, it)
+	}
+
+	ids := baseline.Revocations(items)
+	for _, s := range steps {
+		s.revokes = slices.Contains(ids, s.Resource.ID)
+		s.Resource.PrunedLast = s.Resource.PrunedLast || s.revokes
+	}
 }
 
 // successorsOf returns the new units and projects of an old one's role, or else those of all roles.
@@ -80,14 +99,17 @@ func placeStop(steps []*Step, stop *Step, successors []*Step) []*Step {
 // a download precedes them: the old unit cannot return then, so its clients have to move.
 func (s *Step) awaitSuccessors(successors, steps []*Step) {
 	s.replacedBy = successors
-	hasDownload := false
+	var hasDownload, mayHaveMovedClient bool
 	for _, other := range steps {
 		kind := kinds.Of(&other.Resource)
 		hasDownload = hasDownload || other.Acts() && (kind == kinds.Download || kind == kinds.Checkout)
+		mayHaveMovedClient = mayHaveMovedClient || other.Acts() && other.Decision.Verb == drift.Start &&
+			runstate.Runs(other.Observation.Observed)
 		if slices.Contains(successors, other) && runstate.Runs(s.Observation.Observed) {
 			s.successors = append(s.successors, other.Resource.ID)
 			s.endsApply = true
-			other.endsApply = !hasDownload || !other.IsUnit()
+			mayAwaitNext := mayHaveMovedClient && other != successors[len(successors)-1]
+			other.endsApply = !mayAwaitNext && !(hasDownload && other.IsUnit())
 			other.Follows = append(other.Follows, s)
 		}
 	}

@@ -51,6 +51,8 @@ type Step struct {
 	replacedBy []*Step
 	successors []string // as in drift.Item
 	endsApply  bool     // its failure holds back all later steps
+	// revokes is set for one of baseline.Revocations.
+	revokes bool
 	// displaces is the step that removes an object of another kind at or above this one's path, or
 	// nil.
 	displaces *Step

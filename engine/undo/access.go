@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/journal"
 )
 
 // Remains is a key, an account, a membership, a grant, a unit, or a file or line with keys or sudo rules that the catalog no longer
@@ -138,4 +139,20 @@ func (a Applied) forgetUnits(c *Cleanup) error {
 		return nil
 	}
 	return baseline.UpdateDeclared(a.stateFS(), a.StateDir, c.Host, without)
+}
+
+// OmitRevocations hides from an undo that a run has pruned SSH keys and sudo rules, unless the run
+// has also granted access. It returns their ids.
+func OmitRevocations(log *journal.Log) (omitted []string) {
+	ids := baseline.Revocations(log.Items)
+	for i, it := range log.Items {
+		if !slices.Contains(ids, it.Resource.ID) || len(log.Effects(i)) == 0 {
+			continue
+		}
+		omitted = append(omitted, it.Pruned)
+		log.Records = slices.DeleteFunc(slices.Clone(log.Records), func(record journal.Record) bool {
+			return record.Effect != nil && record.Effect.Item == i
+		})
+	}
+	return omitted
 }

@@ -202,6 +202,10 @@ type run struct {
 	isGuardedUndo bool
 	// isPartialUndo is set if the undo leaves some changes of its run.
 	isPartialUndo bool
+	// keepsRevoked is set for the undo of an outage, which leaves the keys and sudo rules in revoked
+	// pruned.
+	keepsRevoked bool
+	revoked      []string
 	// keepsSSH is set if the plan changes sshd or a firewall, and is meant to leave SSH reachable.
 	keepsSSH bool
 }

@@ -108,6 +108,11 @@ func (r *run) reject(ctx context.Context, id string) error {
 
 // wasUndone reports whether an undo has changed the host after a run, and nothing else has since.
 func (r *run) wasUndone(id string) (bool, error) {
+	u, _ := readUnconfirmed(r.Config.StateDir) // without a record, the journal decides
+	if u.Run == id && u.Revokes {
+		return false, nil
+	}
+
 	newest, err := r.state.Newest(func(s journal.Summary) bool { return s.RunID == id || mayHaveChanged(s) })
 	if err != nil || newest == nil {
 		return false, err

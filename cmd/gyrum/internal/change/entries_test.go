@@ -124,6 +124,9 @@ func (e entry) declare() (resources string, subjects []string) {
 		return line(`type: cron_job, name: %s, schedule: "@daily", command: /bin/echo %s`, e.name, value), []string{"/etc/cron.d/" + e.name}
 	case "unit":
 		file := "/etc/systemd/system/" + e.name + ".service"
+		if e.port%2 == 1 { // the others are workers
+			content += fmt.Sprint(" --port=", e.port)
+		}
 		return changetest.File(file, "[Service]\nExecStart=/usr/sbin/daemon "+content+"\n[Install]\nWantedBy=multi-user.target\n") +
 			line("type: systemd_unit, name: %s.service, state: started, enabled: true", e.name), []string{file, e.name + ".service"}
 	case "key":

@@ -70,7 +70,7 @@ func (r *run) releaseReplaced() {
 	id := r.outcome.Result.Executed.RunID
 	switch outage := r.outcome.Outage; {
 	case outage != nil && !outage.Undone:
-		r.logError(markOutage(r.Config.StateDir, id))
+		r.logError(markUnconfirmed(r.Config.StateDir, id, func(u *unconfirmedRun) { u.Outage = true }))
 	case r.judgesOutage() && !r.awaitsConfirmation():
 		r.logError(forgetUnconfirmed(r.Config.StateDir, id))
 	}

@@ -29,7 +29,8 @@ func init() { seed.Rapid() }
 //  1. After an apply that converges, the host equals one that only ever had the last catalog, or gyrum has named each difference.
 //     A file that is exactly as gyrum has created it may not be such a difference.
 //  2. After a failed apply, nothing that it has pruned is missing if the failure concerns its service or its
-//     successor, except for access. After an unrelated failure, nothing returns.
+//     successor, except for access. After an unrelated failure, only a unit whose port is vacant
+//     returns.
 //  3. After an undo that lists no exception, the host is as before the run, with the data that was written since.
 //  4. No apply, cleanup, undo or advice removes what gyrum has not created, unless an undo names it, and no apply
 //     or cleanup the last key of the administrator.
@@ -122,6 +123,9 @@ type sequence struct {
 	listed   string
 	// beforeRun is the host before the last run that changed it. It is nil after a manual edit.
 	beforeRun hostFacts
+	// portsBefore and failedBefore describe the units before the last apply.
+	portsBefore  map[string]string
+	failedBefore map[string]bool
 	// work has the successful apply that has last changed each subject, and the state that it left.
 	work map[string]work
 }
@@ -435,6 +439,11 @@ func (s *sequence) apply(only ...string) {
 	s.commits = append(s.commits, slices.Clone(s.entries))
 	q := apply()
 	q.Selection.Only = only
+	s.portsBefore = s.host.Ports()
+	s.failedBefore = map[string]bool{}
+	for unit, state := range s.host.Units.State() {
+		s.failedBefore[unit] = strings.Contains(state, "failed")
+	}
 	before := factsOf(s.host)
 	r := s.do(q)
 	if r.Result == nil {

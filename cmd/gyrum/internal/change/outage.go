@@ -94,10 +94,11 @@ func wasInactive(log *journal.Log, id string) bool {
 // the error of the change, which may be nil.
 func (r *run) endOutage(ctx context.Context, id string, failure error) error {
 	outage := r.outcome.Outage
-	if err := r.unattended(id).examineUndo(ctx, outage); err != nil {
+	undoing := r.unattended(id)
+	undoing.keepsRevoked = r.UndoesOutage()
+	if err := undoing.examineUndo(ctx, outage); err != nil {
 		outage.Risks = append(outage.Risks, "it cannot be planned: "+err.Error())
 	}
-	undoing := r.unattended(id)
 	switch {
 	case r.UndoesOutage() && len(outage.Objections()) == 0:
 		r.announceUndo(outage.Error())

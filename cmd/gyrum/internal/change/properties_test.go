@@ -67,7 +67,10 @@ func (s *sequence) judgeFailure(before hostFacts, r result) {
 	isCommand := func(id string) bool { return strings.HasPrefix(id, "command:") }
 	hasTypo := slices.ContainsFunc(s.entries, func(e entry) bool { return e.hasTypo })
 	isUnrelated := !hasTypo && len(slices.DeleteFunc(unfinished(r), isCommand)) == 0
-	if isUnrelated && strings.Contains(r.text, "is back") {
+	hasBackend := slices.ContainsFunc(slices.Collect(maps.Keys(s.portsBefore)), func(unit string) bool {
+		return strings.Contains(r.text, "is back: systemd_unit:"+unit)
+	})
+	if isUnrelated && !hasBackend && strings.Contains(r.text, "is back") {
 		s.Fatal("property 2: a removal was put back after an unrelated failure")
 	}
 
@@ -96,30 +99,46 @@ func unfinished(r result) (ids []string) {
 
 // mustReturn reports whether a failed apply has to put back a subject that it has pruned.
 func (s *sequence) mustReturn(subject string, before hostFacts, r result) bool {
-	for _, id := range unfinished(r) {
-		kind, _, _ := strings.Cut(id, ":")
-		if strings.HasSuffix(subject, ".service") && slices.Contains([]string{"file", "systemd_unit"}, kind) {
-			return true
-		}
-	}
-
 	switch {
 	case path.Dir(subject) == changetest.Sites:
 		return strings.Contains(strings.Join(unfinished(r), " "), "nginx")
 	case strings.HasPrefix(subject, "/srv/path-"):
 		return strings.Contains(strings.Join(unfinished(r), " "), strings.TrimSuffix(subject, "/page"))
 	case strings.HasSuffix(subject, ".service"):
-		return slices.ContainsFunc(s.entries, func(e entry) bool {
-			unit := e.name + ".service"
-			isSelected := slices.ContainsFunc(r.Result.Executed.Items, func(it drift.Item) bool {
-				return it.Resource.ID == "systemd_unit:"+unit
-			})
-			return e.kind == "unit" && isSelected && !strings.Contains(before[unit], "running") && !s.host.Runs(unit)
-		})
+		return s.unitMustReturn(path.Base(subject), before, r)
 	}
 
 	// The other removals come last, so they precede only a failure that shows at the end.
 	return len(unfinished(r)) > 0 || strings.Contains(r.text, "is back")
+}
+
+// unitMustReturn reports whether a unit has run, and its port is vacant or its successor is down.
+func (s *sequence) unitMustReturn(unit string, before hostFacts, r result) bool {
+	if !strings.Contains(before[unit], "running") {
+		return false
+	}
+	if port := s.portsBefore[unit]; port != "" {
+		return !slices.Contains(slices.Collect(maps.Values(s.host.Ports())), port)
+	}
+
+	roles := map[string]string{}
+	for _, it := range r.Result.Executed.Items {
+		roles[strings.TrimPrefix(it.Resource.ID, "systemd_unit:")] = it.Role
+	}
+	var all, ofRole []bool // whether each new unit runs
+	for _, e := range s.entries {
+		name := e.name + ".service"
+		hadFailed := s.failedBefore[name] && roles["file:/etc/systemd/system/"+name] == ""
+		isSelected := e.kind == "unit" && roles[name] != ""
+		if !isSelected || hadFailed || strings.Contains(before[name], "running") {
+			continue
+		}
+		all = append(all, s.host.Runs(name))
+		if e.role == roles[unit] {
+			ofRole = append(ofRole, s.host.Runs(name))
+		}
+	}
+	return slices.Contains(ofRole, false) || len(ofRole) == 0 && slices.Contains(all, false)
 }
 
 // cannotReturn reports whether gyrum has named a site whose port another one has by now, or a unit

@@ -1,10 +1,12 @@
 package change_test
 
 import (
-	"os"
-	"path/filepath"
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 
+	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/change/changetest"
 	"gyrum.ai/engine/drift"
 )
@@ -17,201 +19,172 @@ func startedUnit(name string) string {
 	return "- {type: systemd_unit, name: '" + name + "', state: started}\n"
 }
 
-const blockedSSHD = "- {type: file, path: /etc/ssh/sshd_config, content: Port 22, owner: nobody, validate: sshd -t}\n"
-
 const blockedFile = "- {type: file, path: /srv/client, content: a, owner: nobody}\n"
 
-func TestARemovalReturnsIfAServiceMayNeedIt(t *testing.T) {
-	const reload = `- {type: command, id: "command:reload", run: fail, run_on: ["file:/srv/client"]}` + "\n"
-	client := changetest.File("/srv/client", "another backend")
-	for name, c := range map[string]struct {
-		rest       string
-		unit, site bool
-	}{
-		"a refused site":           {siteWithTypo, true, true},
-		"a blocked file":           {blockedFile, true, false},
-		"a file that is held back": {failingCommand + client, true, false},
-		"a blocked file of sshd":   {blockedSSHD, true, false},
-		"a failed reload":          {client + reload, true, false},
-		"a unit that exits":        {lines(entry{kind: "unit", name: "other", hasTypo: true}), true, true},
-		"a failed last command":    {client + failingCommand, false, false},
-		"a blocked account":        {"- {type: user, name: cy, group: missing}\n", false, false},
+// daemon declares a service. Further lines of its file may follow the arguments.
+func daemon(name, arguments string) string {
+	return unitFile(name+".service", "[Service]\nExecStart=/usr/sbin/daemon "+arguments+"\n") +
+		startedUnit(name+".service")
+}
+
+// wantRunning fails unless exactly these units run, besides those of the machine itself.
+func (b *bench) wantRunning(want string, r result) {
+	b.t.Helper()
+	var running []string
+	for _, unit := range slices.Sorted(maps.Keys(b.Units.State())) {
+		name := strings.TrimSuffix(unit, ".service")
+		if b.Runs(unit) && !slices.Contains([]string{"app", "ssh", "nginx"}, name) {
+			running = append(running, name)
+		}
+	}
+	if strings.Join(running, " ") != want {
+		b.t.Errorf("%q run, and not %q:\n%s", running, want, r.text)
+	}
+}
+
+func TestWhichUnitsRunAfterAFailedApply(t *testing.T) {
+	const oneshot = "\nType=oneshot\nRemainAfterExit=yes"
+	blue := daemon("blue", "--port=1")
+	green := daemon("green", "--port=2")
+	samePort := daemon("green", "--port=1")
+	old := daemon("old", "work")
+	renamed := daemon("new", "work")
+	exits := daemon("other", changetest.Broken)
+	timer := func(name string) string {
+		return unitFile(name+".service", "[Service]\nExecStart=/usr/sbin/daemon\n") +
+			unitFile(name+".timer", "[Timer]\nOnCalendar=daily\n") + startedUnit(name+".timer")
+	}
+
+	for name, c := range map[string]struct{ before, after, failure, running string }{
+		"a vacant port and a refused site":           {blue, green, siteWithTypo, "blue green"},
+		"a vacant port and a blocked file":           {blue, green, blockedFile, "blue green"},
+		"a vacant port and a command":                {old + blue, old, failingCommand, "blue old"},
+		"a port that is taken":                       {blue, samePort, siteWithTypo, "green"},
+		"a port that is taken and a unit that exits": {blue, samePort + renamed, exits, "green new"},
+		"a renamed worker":                           {old, renamed, siteWithTypo, "new"},
+		"a renamed worker beside a backend":          {old + blue, renamed, siteWithTypo, "blue new"},
+		"a renamed worker and a unit that exits":     {old, renamed, exits, "old"},
+		"a renamed worker and a unit that waits":     {old, renamed, failingCommand + green, "old"},
+		"a worker that has stopped":                  {blue + old, blue, failingCommand, "blue"},
+		"a worker whose stop is held back":           {old, "", siteWithTypo, "old"},
+		"a renamed timer":                            {timer("a"), timer("b"), siteWithTypo, "b.timer"},
+		"a renamed timer and a unit that exits":      {timer("a"), timer("b"), exits, "a.timer"},
+		"a job":                                      {daemon("seed", oneshot) + blue, green, siteWithTypo, "blue green"},
+		"a job whose successor exits":                {daemon("seed", oneshot), "", exits, "seed"},
+		"the socket of a backend": {
+			blue + unitFile("blue.socket", "[Socket]\nListenStream=1\n") + startedUnit("blue.socket"),
+			green, siteWithTypo, "blue blue.socket green",
+		},
+		"a worker that a backend pulls in": {
+			old + daemon("api", "\n[Unit]\nRequires=old.service") + daemon("web", "--port=1\n[Unit]\nWants=api.service"),
+			green, siteWithTypo, "api green old web",
+		},
+		"a worker that a backend only follows": {
+			old + daemon("web", "--port=1\n[Unit]\nAfter=old.service"), green, siteWithTypo, "green web",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onServer(t, annsRule, func(b *bench) {
-				b.converge(prunes, lines(entry{kind: "unit", name: "api"}, entry{kind: "site", name: "old", port: 1}))
-
-				b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "new"}), c.rest)
-				r := b.do(apply()).want(drift.ExitError)
-				b.wantFacts(c.unit, "api.service")
-				b.wantFacts(c.site, changetest.Sites+"/old.conf")
-				b.wantFacts(true, "new.service", "/srv/old/index.html")
-				if c.unit {
-					r.want(drift.ExitError, "systemd_unit:api.service", "beside what is back: systemd_unit:new.service")
-				}
+				b.converge(prunes, c.before)
+				b.declareWith(prunes, kept, c.after, c.failure)
+				b.wantRunning(c.running, b.do(apply()).want(drift.ExitError))
+				b.wantRunning("", b.converge(prunes))
 			})
 		})
 	}
 }
 
-func TestAFileOfAnotherRoleBringsAUnitBackOnlyForAService(t *testing.T) {
-	const (
-		blockedRule = "- {type: file, path: /etc/sudoers.d/cy, content: a, owner: nobody, validate: visudo -c}\n"
-		waitingSSHD = "- {type: systemd_unit, name: ssh.service, state: started, restart_on: ['file:/srv/client']}\n"
-	)
-	refusedSite := changetest.File(changetest.Sites+"/proxy.conf", changetest.Broken)
-
-	for name, c := range map[string]struct {
-		resources string
-		returns   bool
-	}{
-		"a file that no service tests": {blockedFile, false},
-		"a site without its unit":      {refusedSite, true},
-		"a rule of sudo":               {blockedRule, false},
-		"a file of sshd":               {blockedSSHD, false},
-		"the unit of sshd":             {failingCommand + changetest.File("/srv/client", "a") + waitingSSHD, false},
-		"a rule of sudo and a site":    {blockedRule + refusedSite, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			onServer(t, annsRule, func(b *bench) {
-				b.converge(prunes, lines(entry{kind: "unit", name: "api"}))
-
-				b.declareWith(prunes, kept)
-				for name, text := range map[string]string{
-					"host-roles/other.yaml":     "role: other\nversion: 1\nresources:\n" + c.resources,
-					"hosts/" + b.Name + ".yaml": "name: " + b.Name + "\nroles: [site, other]\n",
-				} {
-					err := os.WriteFile(filepath.Join(b.catalog, name), []byte(text), 0o644)
-					if err != nil {
-						b.t.Fatal(err)
-					}
-				}
-				b.do(apply()).want(drift.ExitError)
-				b.wantFacts(c.returns, "api.service")
-			})
-		})
-	}
-}
-
-func TestARetiredJobDoesNotRunAgain(t *testing.T) {
-	const job = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/sbin/daemon seed\n"
-	dependent := unitFile("api.service", "[Unit]\nRequires=seed.service\n[Service]\nExecStart=/usr/sbin/daemon\n") +
-		startedUnit("api.service")
-	successor := lines(entry{kind: "unit", name: "new"})
-
-	for name, c := range map[string]struct {
-		text, alsoPruned, rest string
-		returns                bool
-	}{
-		"a job":                   {job, "", siteWithTypo, false},
-		"beside a new unit":       {job, "", successor + siteWithTypo, false},
-		"a wrapper":               {job + "ExecStop=/usr/sbin/daemon down\n", "", siteWithTypo, true},
-		"a backend requires it":   {job, dependent, siteWithTypo, true},
-		"its successor exits":     {job, "", lines(entry{kind: "unit", name: "new", hasTypo: true}), true},
-		"its successor must wait": {job, "", failingCommand + successor, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			onServer(t, annsRule, func(b *bench) {
-				b.converge(prunes, unitFile("seed.service", c.text), startedUnit("seed.service"), c.alsoPruned)
-
-				b.declareWith(prunes, kept, c.rest)
-				r := b.do(apply()).want(drift.ExitError)
-				if b.Runs("seed.service") != c.returns {
-					b.t.Errorf("the units are %v after:\n%s", b.Units.State(), r.text)
-				}
-			})
-		})
-	}
-}
-
-func TestARetiredTimerStaysStoppedAfterATypo(t *testing.T) {
+func TestAFailedSuccessorEndsEachAttempt(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
-		b.converge(prunes, unitFile("job.service", "[Service]\nExecStart=/usr/sbin/daemon\n"),
-			unitFile("job.timer", "[Timer]\nOnBootSec=1\n"), startedUnit("job.timer"))
+		b.converge(prunes, daemon("old", "work"))
 
-		b.declareWith(prunes, kept, siteWithTypo)
-		r := b.do(apply()).want(drift.ExitError)
-		if b.Runs("job.timer") {
-			b.t.Errorf("the timer runs after:\n%s", r.text)
+		b.declareWith(prunes, kept, daemon("new", changetest.Broken), changetest.File("/srv/client", "new"))
+		for _, parallel := range []int{1, 4} {
+			q := apply()
+			q.Parallel = parallel
+			b.wantRunning("old", b.do(q).want(drift.ExitError))
+			b.wantFacts(false, "/srv/client")
 		}
 	})
 }
 
-func TestARenamedWorkerRunsOnce(t *testing.T) {
-	const work = "[Service]\nExecStart=/usr/sbin/daemon work%i\n"
-	worker := func(name string) string {
-		return unitFile(name, "[Unit]\nDescription="+name+"\n"+work+"SyslogIdentifier=%N\n")
-	}
-	job := func(name string) string {
-		return worker(name+".service") + unitFile(name+".timer", "[Timer]\nOnCalendar=daily\n")
-	}
-	otherQueue := "- {type: file, path: /etc/systemd/system/b.service.d/q.conf, parents: true, " +
-		`content: "[Service]\nEnvironment=QUEUE=2\n"}` + "\n"
+func TestAUnitThatHadFailedIsNoSuccessor(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		broken := daemon("other", changetest.Broken)
+		b.declareWith(prunes, kept, broken, daemon("old", "work"))
+		b.do(apply()).want(drift.ExitError)
 
-	for name, c := range map[string]struct {
-		old, oldFiles, new, newFiles string
-		returns                      bool
-	}{
-		"a service":        {"a.service", worker("a.service"), "b.service", worker("b.service"), false},
-		"a timer":          {"a.timer", job("a"), "b.timer", job("b"), false},
-		"another drop-in":  {"a.service", worker("a.service"), "b.service", worker("b.service") + otherQueue, true},
-		"another instance": {"w@1.service", worker("w@.service"), "w@2.service", worker("w@.service"), true},
-	} {
-		// A unit's exit shows only at the end, when the files of the old worker are gone.
-		for _, failure := range []string{siteWithTypo, lines(entry{kind: "unit", name: "other", hasTypo: true})} {
-			t.Run(name, func(t *testing.T) {
-				onServer(t, annsRule, func(b *bench) {
-					b.converge(prunes, c.oldFiles, startedUnit(c.old))
-
-					b.declareWith(prunes, kept, c.newFiles, startedUnit(c.new), failure)
-					r := b.do(apply()).want(drift.ExitError)
-					if b.Runs(c.old) != c.returns || !b.Runs(c.new) {
-						b.t.Errorf("the units are %v after:\n%s", b.Units.State(), r.text)
-					}
-				})
-			})
-		}
-	}
+		b.declareWith(prunes, kept, broken, daemon("new", "work"))
+		b.wantRunning("new", b.do(apply()).want(drift.ExitError))
+	})
 }
 
-// Otherwise systemd would start it without a record, and no later apply would stop it.
-func TestARenamedWorkerReturnsWithAUnitThatStartsIt(t *testing.T) {
-	unit := func(name, text string) string { return unitFile(name, text) + startedUnit(name) }
-	service := func(name, work, dependency string) string {
-		return unit(name+".service", "[Unit]\n"+dependency+"\n[Service]\nExecStart=/usr/sbin/daemon "+work+"\n")
-	}
-	api := service("api", "serve", "Requires=a.service")
-	renamedAPI := service("api2", "serve", "Requires=b.service")
+func TestANewWorkerStartsAgainIfTheOldOneCannotReturn(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		b.converge(prunes, daemon("old", "work"))
 
+		b.Units.Exits = func(unit string) bool { return unit != "new.service" }
+		b.declareWith(prunes, kept, daemon("new", "work"), daemon("other", ""))
+		b.wantRunning("new", b.do(apply()).want(drift.ExitError, "could not be put back"))
+	})
+}
+
+func TestASelectionWarnsIfItPrunesAUnit(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		b.converge(prunes, daemon("old", "work"))
+
+		b.declareWith(prunes, kept)
+		q := change.New(change.Apply)
+		b.wantWarnings(q)
+		q.Selection.Skip = []string{"file:" + motd}
+		b.wantWarnings(q, "prunes-in-selection")
+	})
+}
+
+func TestAFailureKeepsAKeyOnlyBesideAGrant(t *testing.T) {
+	const rule = "/etc/sudoers.d/bob"
 	for name, c := range map[string]struct {
-		old, new string
-		returns  bool
+		rest  string
+		stays bool
 	}{
-		"its socket":               {unit("a.socket", "[Socket]\nListenStream=81\n"), "", true},
-		"a socket of another name": {unit("s.socket", "[Socket]\nListenStream=81\nService=a.service\n"), "", true},
-		"a path unit":              {unit("a.path", "[Path]\nPathChanged=/srv\n"), "", true},
-		"a unit that requires it":  {api, "", true},
-		"a unit that follows it":   {service("api", "serve", "After=a.service"), "", false},
-		"a renamed unit":           {api, renamedAPI, false},
-		"through a renamed unit":   {api + service("web", "front", "Wants=api.service"), renamedAPI, true},
+		"a refused site":            {daemon("api", "") + siteWithTypo, false},
+		"a failed command":          {daemon("api", "") + failingCommand, false},
+		"a failed successor":        {daemon("new", changetest.Broken), false},
+		"an undone outage":          {daemon("api", changetest.Broken), false},
+		"a new user without groups": {failingCommand + lines(entry{kind: "account", name: "cy"}), false},
+		"a new key":                 {failingCommand + lines(entry{kind: "guest", name: "new"}), true},
+		"a new rule":                {failingCommand + changetest.File(rule+"2", "bob ALL=(ALL) ALL\n"), true},
+		"a new group":               {failingCommand + lines(entry{kind: "account", name: "cy", hasGroups: true}), true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onServer(t, annsRule, func(b *bench) {
-				b.converge(prunes, service("a", "work", "Wants=api.service"), c.old)
+				appendTo(b.Machine, annsKeys, publicKey("own")+"\n")
+				b.converge(prunes, daemon("api", "--port=1"), lines(entry{kind: "guest", name: "old"}),
+					changetest.File(rule, "bob ALL=(ALL) ALL\n"))
 
-				b.declareWith(prunes, kept, service("b", "work", ""), c.new, siteWithTypo)
-				r := b.do(apply()).want(drift.ExitError)
-				if b.Runs("a.service") != c.returns || !b.Runs("b.service") {
-					b.t.Errorf("the units are %v after:\n%s", b.Units.State(), r.text)
-				}
-
-				b.converge(prunes, service("b", "work", ""), c.new)
-				if b.Runs("a.service") {
-					b.t.Error("the old worker runs after the corrected apply")
-				}
+				b.declareWith(prunes+onOutage, kept, c.rest)
+				b.wantRunning("api", b.do(apply()).want(drift.ExitError))
+				b.wantFacts(c.stays, bobsKeys+" old0", rule)
 			})
 		})
 	}
+}
+
+func TestAFailedRepairInAnEnvironmentFileLeadsToTheFirstAttempt(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		declare := func(argument, variable string) {
+			b.declare(changetest.File("/srv/env", variable), daemon("api", argument+"\nEnvironmentFile=/srv/env"))
+		}
+		declare("", "A=1")
+		b.do(apply()).want(drift.ExitOK)
+		declare(changetest.Broken, "A=1")
+		first := b.do(apply()).want(drift.ExitError).run()
+		declare(changetest.Broken, "A=2")
+		b.do(apply()).want(drift.ExitError)
+
+		b.do(undoOf("last")).want(drift.ExitRefused, first)
+		b.wantRunning("api", b.do(undoOf(first)).want(drift.ExitOK))
+	})
 }
 
 func TestAWorkerReturnsIfItExitsUnderItsNewName(t *testing.T) {

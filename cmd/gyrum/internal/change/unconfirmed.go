@@ -37,6 +37,8 @@ type unconfirmedRun struct {
 	EndedAt      time.Time `json:"ended_at,omitzero"`
 	// Outage is set if the change has brought a service down, and was not undone.
 	Outage bool `json:"outage,omitempty"`
+	// Revokes is set if the change was undone except for its revocations.
+	Revokes bool `json:"revokes,omitempty"`
 	// Undoes is the run that the change undoes, if the host still has the copies of that run too.
 	Undoes string `json:"undoes,omitempty"`
 }
@@ -59,13 +61,13 @@ func (u unconfirmedRun) write(stateDir string) error {
 	return state.Unconfirmed.Write(state.OS, stateDir, u)
 }
 
-// markOutage sets Outage in the record of a run, if there is one.
-func markOutage(stateDir, run string) error {
+// markUnconfirmed edits the record of a run, if there is one.
+func markUnconfirmed(stateDir, run string, edit func(*unconfirmedRun)) error {
 	u, err := readUnconfirmed(stateDir)
 	if err != nil || u.Run != run {
 		return err
 	}
-	u.Outage = true
+	edit(&u)
 	return u.write(stateDir)
 }
 

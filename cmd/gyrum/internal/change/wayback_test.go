@@ -216,7 +216,7 @@ func TestAFailedApplyPutsBackWhatHadToGoFirst(t *testing.T) {
 		before := factsOf(b.Machine)
 		b.declareWith(prunes, kept, lines(entry{kind: "unit", name: "new", hasTypo: true}))
 		failed := b.do(apply()).want(drift.ExitError, "is back: systemd_unit:old.service", "is back: file:/etc/nginx/conf.d/old.conf")
-		if got := differences(before, factsOf(b.Machine)); !slices.Equal(got, []string{"/etc/systemd/system/new.service", "new.service"}) {
+		if got := differences(before, factsOf(b.Machine)); !slices.Equal(got, []string{"/etc/systemd/system/new.service", bobsKeys + " old0"}) {
 			b.t.Fatalf("%v differ:\n%s", got, failed.text)
 		}
 		if undone := b.do(undoOf("last")).want(drift.ExitOK); undone.Undoes.RunID != failed.run() || strings.Contains(undone.text, "changed again") {

@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin/lock"
 	"gyrum.ai/fleet/filter"
+	"gyrum.ai/internal/leftover"
 	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
 )
@@ -51,6 +52,8 @@ type host struct {
 	lost bool
 	standing
 	outcome
+	// toRevoke is the access that its plan prunes.
+	toRevoke []leftover.Access
 }
 
 // filters are the filters of a command line, by what it takes to decide them.

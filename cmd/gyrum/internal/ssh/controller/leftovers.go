@@ -30,8 +30,17 @@ func (c *Controller) noteLeftovers() {
 			left.AllStay = left.AllStay && h.planned.AllStay
 		}
 	}
+	c.warnOfAccess(left.Access, hostsWith)
+	if len(hosts) > 0 {
+		slices.Sort(left.Dropped)
+		left.Dropped = slices.Compact(left.Dropped)
+		c.Say("%s", text.Dropped(left, text.Hosts(hosts, c.Verbose), c.commandFor(hosts, "cleanup"), c.Verbose))
+	}
+}
+
+func (c *Controller) warnOfAccess(all []leftover.Access, hostsWith map[leftover.Access][]string) {
 	var warnings []string
-	for _, access := range left.Access {
+	for _, access := range all {
 		if c.Quiet && !access.IsProblem() {
 			continue
 		}
@@ -41,11 +50,27 @@ func (c *Controller) noteLeftovers() {
 	for _, warning := range slices.Compact(warnings) { // a log does not tell the lines of one file apart
 		fmt.Fprintln(c.Err, "gyrum: "+warning)
 	}
-	if len(hosts) > 0 {
-		slices.Sort(left.Dropped)
-		left.Dropped = slices.Compact(left.Dropped)
-		c.Say("%s", text.Dropped(left, text.Hosts(hosts, c.Verbose), c.commandFor(hosts, "cleanup"), c.Verbose))
+}
+
+// noteUnrevoked follows a failed rollout. It names the access that was to be pruned, and still works.
+func (c *Controller) noteUnrevoked() {
+	var all []leftover.Access
+	hostsWith := map[leftover.Access][]string{}
+	for _, h := range c.hosts {
+		for _, access := range h.toRevoke {
+			isGone := h.stage == started && h.reply.Run != "" && !slices.Contains(h.reply.DroppedAccess, access)
+			if isGone || access.IsUnit {
+				continue
+			}
+
+			access.IsUnverified = access.IsUnverified || slices.Contains([]fate{unknown, stillRunning}, h.fate())
+			if hostsWith[access] == nil {
+				all = append(all, access)
+			}
+			hostsWith[access] = append(hostsWith[access], h.Name)
+		}
 	}
+	c.warnOfAccess(all, hostsWith)
 }
 
 // omitPrunedAccess is for an apply, whose plan already shows the access that it ends.
@@ -55,7 +80,11 @@ func (h *host) omitPrunedAccess() {
 	}
 	h.planned.DroppedAccess = slices.DeleteFunc(h.planned.DroppedAccess, func(access leftover.Access) bool {
 		prunes := func(it drift.Item) bool { return it.Pruned == access.ID && text.WouldExecute(it) }
-		return access.EndedBy == leftover.Apply && slices.ContainsFunc(h.planned.Plan.Items, prunes)
+		isEnded := access.EndedBy == leftover.Apply && slices.ContainsFunc(h.planned.Plan.Items, prunes)
+		if isEnded && !slices.Contains(h.toRevoke, access) {
+			h.toRevoke = append(h.toRevoke, access)
+		}
+		return isEnded
 	})
 }
 

@@ -226,5 +226,8 @@ func (c *Controller) finishRollout(plan *jointPlan, kind change.Kind) error {
 	for _, h := range slices.Concat(c.hostsAt(waiting), c.hostsAt(blocked)) {
 		h.result = c.report(h, kind)
 	}
+	if c.hasFailures() {
+		c.noteUnrevoked()
+	}
 	return c.finish(plan)
 }

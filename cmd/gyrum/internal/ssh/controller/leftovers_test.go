@@ -1,0 +1,35 @@
+package controller_test
+
+import (
+	"testing"
+	"time"
+
+	"gyrum.ai/cmd/gyrum/internal/change/changetest"
+	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/leftover"
+)
+
+func TestAFailedRolloutNamesTheHostsThatKeepAccess(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		const grant = "/etc/app/grant"
+		f.settings = "prune: true\n"
+		f.declare(site("first"), file(grant, "bob"))
+		f.apply().want(drift.ExitOK)
+
+		for _, h := range f.hosts { // the model's program reports no leftovers by itself
+			h.script = func(r *remote.Request) *remote.Reply {
+				reply := h.handleItself(r)
+				if h.Content(grant) != "" {
+					reply.DroppedAccess = []leftover.Access{{ID: "file:" + grant, EndedBy: leftover.Apply}}
+				}
+				return reply
+			}
+		}
+		f.declare(site(changetest.Broken))
+		f.apply().want(drift.ExitError, "but still works on a, b;")
+
+		f.declare(site(leaky))
+		f.apply(soak(time.Minute)).want(drift.ExitError, "but still works on b;")
+	}, "a", "b")
+}

@@ -1,0 +1,31 @@
+package baseline
+
+import (
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/effect/gates"
+	"gyrum.ai/engine/internal/history/kinds"
+)
+
+// Revocations returns the ids of the SSH keys and sudo rules that a plan prunes, and that must go
+// whatever else fails. There are none if the plan also grants access, which may be their replacement.
+func Revocations(items []drift.Item) (ids []string) {
+	for _, it := range items {
+		r := drift.Resource{Type: it.Resource.Type, Declared: it.Declared}
+		kind, name := r.Owned()
+		holdsLogins := kind == drift.File && gates.Has(name, gates.HoldsLogins) && !gates.Has(name, gates.Restricts)
+		isLogin := holdsLogins || kinds.Of(&r) == kinds.SSHKey
+		hasGroups := canonical.Members(it.Declared).Get("groups") != nil
+		mayGiveSudo := AccessOf(&r) == Membership || AccessOf(&r) == Account && hasGroups
+
+		switch {
+		case it.Severity == drift.SeverityWarn:
+		case it.Pruned != "" && isLogin:
+			ids = append(ids, it.Resource.ID)
+		case it.Pruned != "" || r.Text("state") == "absent":
+		case isLogin || mayGiveSudo:
+			return nil
+		}
+	}
+	return ids
+}
