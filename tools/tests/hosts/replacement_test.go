@@ -1,140 +1,181 @@
 package hosts
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"gyrum.ai/tools/tests/realhost"
 )
 
-func TestTheSSHDRoleOnASocketActivatedHost(t *testing.T) {
-	t.Parallel()
-	m := bootInstalled(t, "openssh-server sudo")
-	key := m.Shell(`systemctl disable -q --now ssh.service; systemctl enable -q --now ssh.socket; test ! -e /run/sshd
-		ssh-keygen -q -t ed25519 -N '' -C test -f /root/key; cat /root/key.pub`)
-	m.resources(`- {type: file, path: /etc/ssh/sshd_config.d/a.conf, content: "MaxSessions 9\n", validate: sshd -t}`)
-	m.converge()
-	m.Shell("test ! -e /run/sshd")
+// replacementSetup installs the programs of the stories. They all report to /run/events, as does a
+// visitor who requests the site all the time, and notes each answer that differs from the last.
+const replacementSetup = `
+apt-get install -qy nginx sudo >/dev/null; systemctl restart nginx; cd /usr/local/bin
+cat >backend <<'E'
+#!/bin/sh
+# backend NAME ADDRESS [DELAY]
+echo "run:$1" >>/run/events; sleep "${3:-0}"; rm -f "/run/$1.sock"
+[ "$STATUS" != exit ] || exit 1
+echo "pid /run/$1.pid; daemon off; master_process off; events {} http { access_log off;
+	server { listen $2; location = / { return ${STATUS:-200} $1; } } }" >"/run/$1.conf"
+exec nginx -c "/run/$1.conf"
+E
+cat >worker <<'E'
+#!/bin/sh
+trap 'sleep 1; while [ -e /run/hold ]; do touch /run/stopping; sleep .1; done; echo "-$1" >>/run/events; exit' TERM
+echo "+$1" >>/run/events; sleep infinity & wait
+E
+cat >visitor <<'E'
+#!/usr/bin/python3
+import time, urllib.request
+last = None
+while True:
+    try: answer = urllib.request.urlopen("http://127.0.0.1:8090/").read().decode().strip()
+    except Exception: answer = "down"
+    if answer != last: print("site:" + answer, file=open("/run/events", "a"))
+    last = answer
+    time.sleep(.1)
+E
+chmod +x backend worker visitor; cp backend /var/www/html; systemd-run -q visitor`
 
-	for _, name := range []string{"host-roles/sshd.yaml", "host-roles/sshd/files/hardening.conf.tmpl"} {
-		text, err := readRepository("examples/" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		m.put(name, string(text))
-	}
-	m.put("hosts/t.yaml", "name: t\nroles: [sshd]\nvalues: {sshd: {tcp_forwarding: never, key: "+key+"}}\n")
-	if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), "never") || m.enabled("ssh.socket") != "enabled" {
-		t.Fatalf("ssh.socket is %s after %s", m.enabled("ssh.socket"), o)
-	}
-	m.replace("hosts/t.yaml", "tcp_forwarding: never, ", "")
-	if o := m.apply("--skip", "systemd_unit:ssh.service"); o.code != 2 || m.enabled("ssh.socket") != "enabled" {
-		t.Fatalf("ssh.socket is %s after %s", m.enabled("ssh.socket"), o)
-	}
-	m.converge()
-	if got := m.enabled("ssh.socket") + " " + m.enabled("ssh.service"); got != "disabled enabled" {
-		t.Errorf("socket and service are %s", got)
-	}
-	m.Shell("ssh -i /root/key -o BatchMode=yes -o StrictHostKeyChecking=no ops@127.0.0.1 true")
+// replacementReset removes all that a story has left, with gyrum's records of it.
+const replacementReset = `
+systemctl stop 's-*'; docker ps -aq | xargs -r docker rm -f
+rm -rf /etc/systemd/system/s-* /etc/systemd/system/*.wants/s-* /etc/nginx/conf.d/* /etc/sudoers.d/s-* /srv/* \
+	/var/lib/gyrum /run/stopping
+rm -rf /home/plain/.ssh; echo 'nopw ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/test
+systemctl daemon-reload; systemctl reset-failed; systemctl restart nginx`
+
+// replacementStory is one apply, and what the host must have seen of it.
+type replacementStory struct {
+	name string
+	// before and after are the resources. nextRole divides them into two roles.
+	before, after string
+	// prepare is run between the two applies, and command replaces the second one.
+	prepare, command string
+	undoOn           string
+	succeeds         bool
+
+	// site is the last answer. running has the sorted units that are active at the end.
+	site, running string
+	// order has events that must occur in this order, and never those that must not occur.
+	order, never string
+	// mayOverlap allows two workers at a time.
+	mayOverlap bool
+	// says is a part of the output, and holds a shell condition.
+	says, holds string
 }
 
-func TestTheOldThingStaysIfTheNewOneIsRefused(t *testing.T) {
+const (
+	nextRole     = "---\n"
+	storyRollout = "cd /c; runuser -u op -- /opt/gyrum/gyrum ssh apply --auto-confirm"
+	storyApply   = "/opt/gyrum/gyrum apply --catalog /c --auto-confirm"
+)
+
+func TestAReplacementKeepsTheSiteAndOneWorker(t *testing.T) {
+	t.Parallel()
 	realhost.OneRelease(t)
-	t.Parallel()
-	m := boot(t)
-	const service = "[Service]\nExecStart=/bin/sleep 600\n[Install]\nWantedBy=multi-user.target\n"
-	m.unit("old.service", service)
-	m.unit("new.service", service)
-	m.Shell("systemctl enable -q --now old.service; touch /srv/old.conf")
-	const (
-		old        = "- {type: systemd_unit, name: old.service, state: stopped, enabled: false}\n"
-		successor  = "- {type: systemd_unit, name: new.service, state: started, enabled: true, restart_on: ['file:/srv/**'], validate: grep good /srv/new.conf}\n"
-		bad        = "- {type: file, path: /srv/new.conf, content: bad}\n"
-		unresolved = "- {type: file, path: /srv/new.conf, mode: '0600', content: {secret_ref: 'file:/etc/missing'}}\n"
-	)
-	for _, list := range []string{
-		bad + old + successor, old + bad + successor, bad + successor + old, old + successor + bad,
-		old + "- {type: systemd_unit, name: typo.service, state: started}",
-		old + "- {type: file, path: /srv/old.conf, state: absent}\n" + unresolved + successor,
-	} {
-		m.resources(list)
-		if o := m.apply(); o.code != 1 || o.find("systemd_unit:old.service").status() != "skipped" || m.active("old.service") != "active" || m.enabled("old.service") != "enabled" {
-			t.Fatalf("%s\n%s", list, o)
-		}
-		m.Shell("test -e /srv/old.conf")
-	}
-	m.unit("broken.service", "[Service]\nExecStart=/bin/false\n")
-	for _, list := range []string{
-		old + "- {type: systemd_unit, name: broken.service, state: started}",
-		old + "- {type: command, id: 'command:between', run: touch /srv/between, creates: /srv/between}\n" + bad + successor,
-	} {
-		m.resources(list)
-		if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), "was restored") || m.active("old.service") != "active" || m.enabled("old.service") != "enabled" {
-			t.Fatalf("%s\n%s", list, o)
-		}
-	}
-	m.resources(old + strings.Replace(bad, "bad", "good", 1) + successor)
-	m.converge()
-	if got := m.active("old.service") + " " + m.active("new.service"); got != "inactive active" {
-		t.Errorf("old and new are %s", got)
+	host := bootForCompose(t)
+	host.Shell(replacementSetup)
+	host.Shell(strings.Replace(sshSetup, "AuthorizedKeysFile", "AuthorizedKeysFile .ssh/authorized_keys", 1))
+	host.addAdministrator()
+	host.put("hosts/t.yaml", "name: t\nssh: nopw@t\nroles: [a, b]\n")
+	digest := strings.Fields(host.Shell("sha256sum /var/www/html/backend"))[0]
+
+	all := slices.Concat(backendStories(digest), workerStories(), projectStories(), probeStories(), accessStories())
+	for _, story := range all {
+		t.Run(story.name, func(t *testing.T) { story.play(host.in(t)) })
 	}
 }
 
-// The same script is the unit's program and its validator, so systemd confirms what the validator must get.
-func TestAValidatorGetsWhatItsUnitGets(t *testing.T) {
-	t.Parallel()
-	m := boot(t)
-	m.Write("/srv/token", "token")
-	m.Write("/srv/verify", `set -ex
-		test "$A,$B,$C,$PWD,$RUNTIME_DIRECTORY" = "a one,from file,drop-in,/var/lib/app,/run/app-one"
-		test "$(stat -c %U:%a /run/app-one) $(cat $CREDENTIALS_DIRECTORY/t)" = "daemon:750 token"
-		test -d /var/log/app`)
-	m.put("host-roles/t/files/unit", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh /srv/verify\nUser=daemon\nEnvironment=\"A=a %i\" \\\n B=unit C=unit\n"+
-		"EnvironmentFile=/srv/app.env\nRuntimeDirectory=app-%i\nRuntimeDirectoryMode=0750\nStateDirectory=app\nLogsDirectory=app\nWorkingDirectory=%S/app\nLoadCredential=t:/srv/token\n")
-	m.resources(`
-	- {type: file, path: /etc/systemd/system/app@.service, source: unit}
-	- {type: directory, path: /etc/systemd/system/app@one.service.d}
-	- {type: file, path: /etc/systemd/system/app@one.service.d/c.conf, content: "[Service]\nEnvironment=C=drop-in\n"}
-	- {type: env, path: /srv/app.env, vars: {B: from file}, validate: sh /srv/verify}
-	- {type: systemd_unit, name: app@one.service, state: started, restart_on: ["env:/srv/app.env"], validate: sh /srv/verify}`)
-	if o := m.check("--validate"); o.code != 2 {
-		t.Errorf("check: %s", o)
+func (s replacementStory) play(m *managed) {
+	m.Shell(replacementReset)
+	m.put("catalog.yaml", "prune: true\nid: test\nundo_on: "+cmp.Or(s.undoOn, "outage")+"\n")
+	m.twoRoles(s.before)
+	m.exits(0, m.Try(storyApply))
+	m.awaitVisitor()
+	m.Shell(cmp.Or(s.prepare, "true"))
+	earlier := len(strings.Fields(m.Shell("cat /run/events")))
+
+	m.twoRoles(s.after)
+	began := time.Now()
+	result := m.Try(cmp.Or(s.command, storyApply))
+	site := m.awaitVisitor()
+	events := strings.Fields(m.Shell("cat /run/events"))
+	running := m.activeStoryUnits()
+	workers := mostWorkers(events, earlier)
+	m.t.Logf("exit code %d after %.0f s; site: %s; running: %s; most workers: %d; events: %s",
+		result.Code, time.Since(began).Seconds(), site, running, workers, events[earlier:])
+
+	if site != s.site || running != s.running {
+		m.t.Errorf("want the site %q and the units %q", s.site, s.running)
 	}
-	m.Shell("test ! -e /var/lib/app")
-	m.converge()
+	if workers > 1 && !s.mayOverlap {
+		m.t.Error("two workers have run at once")
+	}
+	s.judgeEvents(m.t, events[earlier:])
+	if s.holds != "" && m.Try(s.holds).Code != 0 {
+		m.t.Errorf("this does not hold: %s", s.holds)
+	}
+
+	output := strings.Join(strings.Fields(result.Stdout+result.Stderr), " ")
+	isAsExpected := (result.Code == 0) == s.succeeds && strings.Contains(output, s.says)
+	if !isAsExpected || m.t.Failed() {
+		m.t.Errorf("want success %t and the words %q: %s", s.succeeds, s.says, result)
+	}
 }
 
-func TestAValidatorThatThePlanInstalls(t *testing.T) {
-	realhost.OneRelease(t)
-	t.Parallel()
-	m := boot(t)
-	m.unit("a.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/cp /srv/a.conf /srv/read\n")
-	declare := func(content, validator string) {
-		m.Shell("rm -f /usr/local/bin/verify; echo old >/srv/a.conf")
-		m.resources(`
-		- {type: file, path: /srv/a.conf, content: ` + content + `, validate: ` + validator + ` good /srv/a.conf}
-		- {type: command, id: "command:install", run: cp /bin/grep /usr/local/bin/verify, creates: /usr/local/bin/verify}
-		- {type: systemd_unit, name: a.service, state: started, restart_on: ["file:/srv/a.conf"]}`)
-	}
-	for content, validator := range map[string]string{"bad": "verify", "good": "typo"} {
-		declare(content, validator)
-		if o := m.apply(); o.code != 1 || m.Shell("cat /srv/a.conf; test ! -e /srv/read") != "old" || !strings.Contains(o.String(), "restored") {
-			t.Errorf("%s with %s: %s", content, validator, o)
+func (s replacementStory) judgeEvents(t testing.TB, events []string) {
+	awaited := strings.Fields(s.order)
+	for _, event := range events {
+		if len(awaited) > 0 && event == awaited[0] {
+			awaited = awaited[1:]
+		}
+		if slices.Contains(strings.Fields(s.never), event) {
+			t.Errorf("%s has occurred", event)
 		}
 	}
-	m.resources(`
-	- {type: file, path: /srv/a.conf, content: bad, validate: late good /srv/a.conf}
-	- {type: command, id: "command:killed", run: "cp /bin/grep /usr/local/bin/late; kill -9 $PPID", creates: /usr/local/bin/late}`)
-	m.apply()
-	if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), "interrupted apply") {
-		t.Errorf("after a kill: %s", o)
+	if len(awaited) > 0 {
+		t.Errorf("want the order %s", s.order)
 	}
-	declare("good", "verify")
-	if o := m.check("--validate"); o.code != 2 {
-		t.Errorf("check: %s", o)
+}
+
+// mostWorkers returns how many workers have run at once since the event with some index.
+func mostWorkers(events []string, since int) (most int) {
+	running := map[string]bool{}
+	for i, event := range events {
+		switch event[0] {
+		case '+':
+			running[event[1:]] = true
+		case '-':
+			delete(running, event[1:])
+		}
+		if i >= since-1 {
+			most = max(most, len(running))
+		}
 	}
-	m.converge()
-	if got := m.Shell("gyrum history >/dev/null; cat /srv/read"); got != "good" {
-		t.Errorf("the service read %q", got)
+	return most
+}
+
+func (m *managed) twoRoles(resources string) {
+	first, second, _ := strings.Cut(resources, nextRole)
+	for role, list := range map[string]string{"a": first, "b": second} {
+		m.put("host-roles/"+role+".yaml", "role: "+role+"\nversion: 1\nresources:\n"+cmp.Or(list, " []\n"))
 	}
+}
+
+// awaitVisitor returns the answer of the site, once the visitor has noted it.
+func (m *managed) awaitVisitor() string {
+	const last = "grep ^site: /run/events | tail -1 | cut -d: -f2"
+	m.Await(`test "$(` + last + `)" = "$(curl -fs 127.0.0.1:8090 || echo down)"`)
+	return strings.TrimSpace(m.Shell(last))
+}
+
+// activeStoryUnits returns the short names of the stories' active units.
+func (m *managed) activeStoryUnits() string {
+	listed := m.Shell(`systemctl list-units --no-legend --state=active 's-*' | sed -E 's/^ *s-|\.service .*//g' | sort`)
+	return strings.Join(strings.Fields(listed), " ")
 }
