@@ -134,7 +134,8 @@ func (e *Engine) plan(ctx context.Context, o plan.Options) (*plan.Plan, error) {
 func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	options := plan.Options{
 		Target: e.target, Selection: e.withoutUnsafeRemovals(e.withIgnored(o.Selection)), Types: e.types(), Simulate: o.Simulate,
-		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random, Redeclared: e.pruning.redeclared,
+		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,
+		LastDeclared: e.pruning.lastDeclared,
 	}
 	selected, warnings := host.WithSelection(ctx, options.Selection.Keeper()), e.warningsOf
 	if e.config.Partial {

@@ -30,9 +30,9 @@ type pruning struct {
 	keys map[string]string
 	// needs has the ids of the resources that a run must include in order to execute a removal, by the id of that removal.
 	needs map[string][]string
-	// redeclared is plan.Options.Redeclared, and switched is keyed by the ids of services.
-	redeclared map[string]bool
-	switched   map[string]switched
+	// lastDeclared is that of plan.Options, and switched is keyed by the ids of services.
+	lastDeclared map[string]json.RawMessage
+	switched     map[string]switched
 	// isSuspended is set if the removals are unknown.
 	isSuspended bool
 }
@@ -80,11 +80,10 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 		return nil, err
 	}
 	resources := slices.Clone(e.target.Resources)
-	e.pruning.redeclared = map[string]bool{}
+	e.pruning.lastDeclared = seen.Access
 	e.pruning.switched = map[string]switched{}
-	for i, r := range resources {
+	for i := range resources {
 		setFields(&resources[i], reopened[resources[i].ID])
-		e.pruning.redeclared[r.ID] = isService(&r) && baseline.SameDocument(seen.Access[r.ID], r.View)
 	}
 	e.pruning.keys = map[string]string{}
 	e.pruning.needs = map[string][]string{}

@@ -26,6 +26,6 @@ func (it Item) HasInput(other Item) bool {
 	}
 
 	dir := path.Dir(canonical.Members(other.Declared).Text("path"))
-	isInProject := it.Resource.Type == "compose" && dir == path.Clean(declared.Text("path"))
+	isInProject := declared.Text("state") == "up" && dir == path.Clean(declared.Text("path"))
 	return isInProject || slices.Contains(inputs, other.Resource.ID)
 }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"context"
+	"encoding/json"
 	"io"
 	"path"
 	"slices"
@@ -70,8 +71,8 @@ type Options struct {
 	Selection Selection
 	// Executed has the steps whose actions this apply has begun, if the plan follows one of its passes.
 	Executed []*Step
-	// Redeclared has the ids of the units that the last apply has seen with the same declaration.
-	Redeclared map[string]bool
+	// LastDeclared has the declarations of units that the last apply has seen, by id.
+	LastDeclared map[string]json.RawMessage
 	// Deferred is copied into the report.
 	Deferred []drift.Deferred
 	// Types describes the resource types. Every type of Target must be among them.

@@ -29,7 +29,7 @@ func (o *Options) orderRemovals(ordered []*Step) []*Step {
 	for _, areJobs := range []bool{false, true} { // the stop of a job would take along what requires it
 		for _, s := range ordered {
 			if s.prunesService() && s.heldBackBy == "" && s.IsOneshot() == areJobs {
-				first = placeStop(first, s, o.successorsOf(s, first))
+				first = o.placeStop(first, s)
 			}
 		}
 	}
@@ -57,7 +57,8 @@ func (o *Options) successorsOf(old *Step, steps []*Step) []*Step {
 	var all, ofRole []*Step
 	for _, s := range steps {
 		hadFailed := s.Decision != nil && runstate.IsFailing(s.Decision.Reason.Code)
-		isOldFailure := hadFailed && len(s.changedInputs) == 0 && o.Redeclared[s.Resource.ID]
+		isOldFailure := hadFailed && len(s.changedInputs) == 0 &&
+			baseline.SameDocument(o.LastDeclared[s.Resource.ID], s.Resource.View)
 		if !runstate.IsToStart(s.footprint.state, s.Observation.Observed) || !s.isService() || isOldFailure {
 			continue
 		}
@@ -74,10 +75,11 @@ func (o *Options) successorsOf(old *Step, steps []*Step) []*Step {
 }
 
 // placeStop moves a stop to just before the first step that may need it, and lets it wait with that.
-func placeStop(steps []*Step, stop *Step, successors []*Step) []*Step {
+func (o *Options) placeStop(steps []*Step, stop *Step) []*Step {
 	from := slices.Index(steps, stop)
 	steps = slices.Delete(steps, from, from+1)
-	stop.awaitSuccessors(successors, steps)
+	successors := o.successorsOf(stop, steps)
+	o.awaitSuccessors(stop, successors, steps)
 
 	for i, s := range steps {
 		isLater := i >= from && s.Acts() && !s.prunesService()
@@ -95,21 +97,26 @@ func placeStop(steps []*Step, stop *Step, successors []*Step) []*Step {
 	return append(steps, stop)
 }
 
-// awaitSuccessors ties the stop of an old unit to the new ones. Their failure ends the apply, unless
-// a download precedes them: the old unit cannot return then, so its clients have to move.
-func (s *Step) awaitSuccessors(successors, steps []*Step) {
-	s.replacedBy = successors
-	var hasDownload, mayHaveMovedClient bool
+// awaitSuccessors ties the stop of a running unit to the new ones. Their failure ends the apply only
+// if the old unit can then work as before. Otherwise the later steps may be what keeps a site up.
+func (o *Options) awaitSuccessors(s *Step, successors, steps []*Step) {
+	old := drift.Item{Declared: o.LastDeclared[s.Resource.ID], ChangedInputs: s.changedInputs}
+	var hasRestarted, isOutdated bool
 	for _, other := range steps {
-		kind := kinds.Of(&other.Resource)
-		hasDownload = hasDownload || other.Acts() && (kind == kinds.Download || kind == kinds.Checkout)
-		mayHaveMovedClient = mayHaveMovedClient || other.Acts() && other.Decision.Verb == drift.Start &&
-			runstate.Runs(other.Observation.Observed)
-		if slices.Contains(successors, other) && runstate.Runs(s.Observation.Observed) {
-			s.successors = append(s.successors, other.Resource.ID)
-			s.endsApply = true
-			mayAwaitNext := mayHaveMovedClient && other != successors[len(successors)-1]
-			other.endsApply = !mayAwaitNext && !(hasDownload && other.IsUnit())
+		if other.Acts() && other.Resource.Pruned == "" {
+			kind := kinds.Of(&other.Resource)
+			isOutdated = isOutdated || kind == kinds.Download || kind == kinds.Checkout || old.HasInput(other.item(""))
+			hasRestarted = hasRestarted || other.Decision.Verb == drift.Start && other.runs()
+		}
+		if !slices.Contains(successors, other) || !s.runs() {
+			continue
+		}
+
+		other.endsApply = !hasRestarted && !isOutdated
+		s.endsApply = s.endsApply || !hasRestarted
+		s.successors = append(s.successors, other.Resource.ID)
+		if s.endsApply || other == successors[0] {
+			s.replacedBy = append(s.replacedBy, other)
 			other.Follows = append(other.Follows, s)
 		}
 	}
@@ -118,3 +125,5 @@ func (s *Step) awaitSuccessors(successors, steps []*Step) {
 func (s *Step) isService() bool { return s.IsUnit() || livestate.IsProject(&s.Resource) }
 
 func (s *Step) prunesService() bool { return s.Resource.Pruned != "" && s.isService() && s.Acts() }
+
+func (s *Step) runs() bool { return runstate.Runs(s.Observation.Observed) }

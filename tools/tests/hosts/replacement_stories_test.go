@@ -56,6 +56,12 @@ func backendStories(digest string) []replacementStory {
 	green := func(port int, fields ...string) string {
 		return storyUnit("green", fmt.Sprint("backend green ", port), fields...)
 	}
+	sharing := func(name string, port int, probed string) string {
+		const ifVacant = "\nExecStartPre=sh -c '! curl -s 127.0.0.1:$PORT'"
+		command := "backend " + name + " $PORT\nEnvironmentFile=/srv/env" + ifVacant
+		return storyFile("/srv/env", fmt.Sprint("PORT=", port)) + storyUnit(name, command, storyProbe(port, probed)) +
+			storySite(port)
+	}
 	crashing := storyUnit("green", "false", storyProbe(9002, ""))
 	idle := storyUnit("idle", "sleep infinity")
 	slow := storyUnit("green", "backend green 9001 12")
@@ -107,6 +113,11 @@ func backendStories(digest string) []replacementStory {
 			after: storySite(9002) + green(9002, storyProbe(9002, "typo")), site: "green", running: "blue green"},
 		{name: "the site comes first and another new unit crashes", before: storySite(9001) + storyBlue,
 			after: storySite(9002) + storyUnit("new", "false") + green(9002), site: "green", running: "blue green"},
+		{name: "a backend has moved and a new worker crashes", before: storyBlue + oldWorker + storySite(9001),
+			after: storyUnit("blue", "backend blue 9002") + storyUnit("new", "false") + storySite(9002),
+			site:  "blue", running: "blue old"},
+		{name: "a shared file has the new port and the probe is mistyped", before: sharing("blue", 9001, ""),
+			after: sharing("green", 9002, "typo"), site: "green", running: "green"},
 		{name: "the old backend cannot return", prepare: "echo STATUS=exit >/srv/env",
 			before: storyUnit("blue", "backend blue 9001\nEnvironmentFile=-/srv/env") + storySite(9001),
 			after:  green(9001, storyProbe(9001, "typo")) + storySite(9001),

@@ -108,6 +108,29 @@ func TestAFailedSuccessorEndsEachAttempt(t *testing.T) {
 	})
 }
 
+func TestAnApplyGoesOnIfTheOldStateIsGone(t *testing.T) {
+	reading := func(name, arguments, settings string) string {
+		return changetest.File("/srv/settings", settings) +
+			strings.Replace(daemon(name, arguments), "started", "started, restart_on: ['file:/srv/settings']", 1)
+	}
+	before := daemon("api", "--port=1") + reading("old", "work", "a")
+
+	for name, after := range map[string]string{
+		"a restart and a unit that exits": daemon("api", "--port=2") + daemon("new", changetest.Broken),
+		"a restart and a blocked unit":    daemon("api", "--port=2") + startedUnit("missing.service"),
+		"an input of the old unit":        daemon("api", "--port=1") + reading("new", changetest.Broken, "b"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			onServer(t, annsRule, func(b *bench) {
+				b.converge(prunes, before)
+				b.declareWith(prunes, kept, after, changetest.File("/srv/client", "new"))
+				b.wantRunning("api old", b.do(apply()).want(drift.ExitError))
+				b.wantFacts(true, "/srv/client")
+			})
+		})
+	}
+}
+
 func TestAUnitThatHadFailedIsNoSuccessor(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		broken := daemon("other", changetest.Broken)
