@@ -52,6 +52,8 @@ type baselineKeeper struct {
 	run, undoes string
 	// returns is the failed apply whose pruning it takes back, if any.
 	returns string
+	// revoked has the ids of the resources that an undo leaves pruned.
+	revoked []string
 	// whole is set if the apply covers all resources.
 	whole bool
 	// before has the records as they were before the first action.
@@ -65,6 +67,7 @@ type baselineKeeper struct {
 // newBaselineKeeper returns the keeper that records what an apply leaves, and lets it follow the plans of that apply.
 func (e *Engine) newBaselineKeeper(o *apply.Options) *baselineKeeper {
 	k := &baselineKeeper{engine: e, undoes: o.Origin.Undoes, returns: o.Origin.Returns, planned: map[string]json.RawMessage{}}
+	k.revoked = o.Origin.Revoked
 	k.whole = len(o.Selection.Only)+len(o.Selection.Skip) == 0
 	if e.hasBaseline() && !e.config.Partial {
 		o.Origins = func(ctx context.Context, _ plan.PriorState, checked []*plan.Step) {
@@ -118,7 +121,12 @@ func (k *baselineKeeper) endUndo(after *drift.Report) error {
 	if k.undoes == "" || after.ExitCode() != drift.ExitOK {
 		return nil
 	}
-	return k.engine.updateBaseline(func(b *baseline.Baseline) { b.Revert(k.undoes) })
+	return k.engine.updateBaseline(func(b *baseline.Baseline) {
+		b.Revert(k.undoes)
+		for _, id := range k.revoked { // their absence is no manual edit
+			delete(b.Records, id)
+		}
+	})
 }
 
 // endApply records the resources that are in sync, and forgets those that the catalog has dropped.

@@ -13,6 +13,8 @@ type Origin struct {
 	Projects []string `json:"projects,omitempty"`
 	// Returns is the failed apply whose pruning a run takes back.
 	Returns string `json:"returns,omitempty"`
+	// Revoked has the ids of the pruned keys and sudo rules that this undo leaves removed.
+	Revoked []string `json:"revoked,omitempty"`
 	// Incomplete is set if the undone run has changed something that no undo can restore.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Tree and Superseded are those of catalog.Ancestry. Only release 0.5.0 records Tree.

@@ -182,12 +182,16 @@ func TestAFailureKeepsAKeyOnlyBesideAGrant(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onServer(t, annsRule, func(b *bench) {
 				appendTo(b.Machine, annsKeys, publicKey("own")+"\n")
-				b.converge(prunes, daemon("api", "--port=1"), lines(entry{kind: "guest", name: "old"}),
-					changetest.File(rule, "bob ALL=(ALL) ALL\n"))
+				access := lines(entry{kind: "guest", name: "old"}) + changetest.File(rule, "bob ALL=(ALL) ALL\n")
+				b.converge(prunes, daemon("api", "--port=1"), access)
 
 				b.declareWith(prunes+onOutage, kept, c.rest)
 				b.wantRunning("api", b.do(apply()).want(drift.ExitError))
 				b.wantFacts(c.stays, bobsKeys+" old0", rule)
+
+				b.declareWith(prunes, kept, access)
+				b.do(keepingEdits()).want(drift.ExitOK)
+				b.wantFacts(true, bobsKeys+" old0", rule)
 			})
 		})
 	}

@@ -81,8 +81,8 @@ func (r *run) undo(ctx context.Context) error {
 		if r.outcome.LeftDown != "" && r.Confirmer.Via != ViaSSH { // a controller first goes on to other hosts
 			err = errors.New(r.outcome.LeftDown)
 		}
-		if len(r.revoked) > 0 { // they may still lock somebody out, so the run awaits its confirmation
-			r.noteEach("the undo has not restored the revoked", r.revoked)
+		if len(r.Origin.Revoked) > 0 { // they may still lock somebody out, so the run awaits its confirmation
+			r.noteEach("the undo has not restored the revoked", r.Origin.Revoked)
 			return errors.Join(err, markUnconfirmed(r.Config.StateDir, id, func(u *unconfirmedRun) { u.Revokes = true }))
 		}
 		return errors.Join(err, r.undone(ctx, id))
@@ -194,7 +194,7 @@ func (r *run) writeUndo(dir string, run *local.Run) (*undo.Result, error) {
 		run.Log.Records = r.withKeptEntries(run.Log)
 	}
 	if r.keepsRevoked {
-		r.revoked = undo.OmitRevocations(run.Log)
+		r.Origin.Revoked = undo.OmitRevocations(run.Log)
 	}
 	if len(r.Down) > 0 { // the journal lacks what a soak has found
 		run.Log.After = &drift.Report{Verdict: &drift.Verdict{Outages: r.Down}}
