@@ -26,7 +26,7 @@ func (e *Engine) sockets() sockets {
 // switched is what an apply has seen of a pruned service at its stop, or of a later one at its start.
 type switched struct {
 	addresses map[string]bool   // that it has closed or opened
-	others    map[string]string // the listeners that the host has without it
+	others    map[string]string // the host's listeners while it ran
 	pullsIn   []string          // units
 }
 
@@ -55,7 +55,7 @@ func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
 		}
 		for _, a := range actions {
 			_, name := a.Resource.Owned()
-			seen := switched{map[string]bool{}, without, e.Applied().StartedBy(name)}
+			seen := switched{map[string]bool{}, with, e.Applied().StartedBy(name)}
 			indirect := map[string]bool{} // those of Docker, systemd, or a unit that requires this one
 			for inode, address := range with {
 				switch {

@@ -87,8 +87,9 @@ func backendStories(digest string) []replacementStory {
 			after: idle + nextRole + build + green(9001) + storySite(9001),
 			site:  "green", running: "green idle", holds: "grep blue /srv/built"},
 		{name: "the backend moves to an earlier role", before: nextRole + blueSite, succeeds: true,
-			after: green(9001, storyProbe(9001, "")) + nextRole + idle + storySite(9001),
-			site:  "green", running: "green idle"},
+			after: storyUnit("green", "backend green 9001\nRestart=no", storyProbe(9001, "")) +
+				nextRole + idle + storySite(9001),
+			site: "green", running: "green idle"},
 		{name: "the build fails", before: idle + blueSite,
 			after: idle + storyFailure + green(9002) + nextRole + storySite(9002),
 			site:  "blue", running: "blue idle", never: "site:down run:blue"},

@@ -123,17 +123,20 @@ func (c *change) setResolution(text string) (err error) {
 // stop needs no files, since a plan may have removed them. If they are there, Compose stops the services in the order of their dependencies.
 func (c *change) stop(ctx context.Context) error {
 	// Docker would start such a container at the next boot.
-	err := c.each(ctx, c.containers, func(k docker.Container) bool { return k.RestartPolicy == "always" }, "update", "--restart=unless-stopped")
-	if err != nil {
-		return err
-	}
+	startsAtBoot := func(k docker.Container) bool { return k.RestartPolicy == "always" }
+	disable := func() error { return c.each(ctx, c.containers, startsAtBoot, "update", "--restart=unless-stopped") }
+	notDisabled := disable()
+
 	var inOrder error
 	if c.Missing == "" && c.formerDir == "" && findCompose(c.w) != nil {
 		_, inOrder = c.compose(ctx, "stop")
 	}
-	err = c.each(ctx, c.containers, isRunning, "stop")
+	err := c.each(ctx, c.containers, isRunning, "stop")
 	if err != nil {
 		return errors.Join(inOrder, err)
+	}
+	if notDisabled != nil { // Docker cannot update a container that is just exiting
+		return disable()
 	}
 	return nil
 }
