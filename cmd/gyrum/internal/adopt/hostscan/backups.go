@@ -47,11 +47,29 @@ func backupsIn(root string, declared []catalog.Backup) *Backups {
 		}
 	}
 	for _, d := range declared {
-		if d.DumpedTo != "" && b.copiesAllOf(d.DumpedTo) {
-			b.dumps = append(b.dumps, b.resolve(d))
+		if d.DumpedTo != "" {
+			b.dumps = append(b.dumps, b.resolveDumped(d))
 		}
 	}
 	return b
+}
+
+// resolveDumped is like resolve, but has only the paths whose dumps the copies cover.
+func (b *Backups) resolveDumped(declared catalog.Backup) backup {
+	dumped := b.resolve(declared)
+	if b.copiesAllOf(declared.DumpedTo) {
+		return dumped
+	}
+
+	// Beside a link NAME.data, the link NAME.service leads to the dumps of only that server.
+	dumped.paths = nil
+	for link, data := range dumped.targets {
+		name, ok := strings.CutSuffix(link, ".data")
+		if ok && b.copiesAllOf(name+".service") {
+			dumped.paths = append(dumped.paths, link, data)
+		}
+	}
+	return dumped
 }
 
 var globSyntax = strings.NewReplacer(`\`, `\\`, "[", `\[`)
@@ -108,6 +126,9 @@ func (b *Backups) Gap(name string) string {
 			"with cp -a into a new volume PROJECT_NAME, and mount NAME in the Compose file, as docs/recover.md shows"
 	case b == nil:
 		return ""
+	case b.exists(name + "-wal"):
+		return "a database counts only through a dump that is backed up, so let a timer run sqlite3's .backup, " +
+			"and declare its directory as dumped_to in the role's backups"
 	case b.isOfDatabase(name):
 		return "a database counts only through a dump that is backed up, as docs/recover.md shows"
 	case slices.ContainsFunc(b.copies, func(c backup) bool { return c.names(name) }):

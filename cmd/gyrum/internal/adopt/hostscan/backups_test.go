@@ -34,7 +34,7 @@ func TestOnlyDataWithoutABackupIsADifference(t *testing.T) {
 		"excluded by a link":   {backups: []catalog.Backup{{Paths: []string{"/srv/link"}, Exclude: []string{"/srv/link/page"}}}, covered: "data:/srv/link", gap: "the backup excludes files"},
 		"a second backup":      {backups: []catalog.Backup{{Paths: []string{"/srv/site"}, Exclude: []string{"cache"}}, copyOf("/srv/site/cache")}, covered: "data:/srv/site"},
 		"a database's files":   {backups: []catalog.Backup{copyOf("/var/lib/db")}, gap: "only through a dump"},
-		"an open SQLite":       {backups: []catalog.Backup{copyOf("/srv/wiki")}, gap: "only through a dump"},
+		"an open SQLite":       {backups: []catalog.Backup{copyOf("/srv/wiki")}, gap: "sqlite3's .backup"},
 		"a dump that stays":    {backups: []catalog.Backup{dump}},
 		"a dump that is saved": {backups: []catalog.Backup{dump, copyOf("/srv/dumps.d/*.service")}, covered: "data:/srv/dumps.d data:/var/dumps data:/var/lib/db"},
 		"an excluded dump":     {backups: []catalog.Backup{dump, {Paths: []string{"/var/dumps"}, Exclude: []string{"*.gz"}}}},
@@ -83,6 +83,33 @@ func TestAnAnonymousVolumeIsNeverCovered(t *testing.T) {
 		}
 		if gap := b.Gap(anonymous); !strings.Contains(gap, "give it a name") {
 			t.Errorf("the advice is %q", gap)
+		}
+	}
+}
+
+func TestEachContainerIsJudgedByItsOwnDumps(t *testing.T) {
+	root := t.TempDir()
+	for _, dir := range []string{"/links", "/shop", "/wiki", "/dumps/shop/a", "/dumps/wiki/a.gz", "/dumps/retired/a"} {
+		if err := os.MkdirAll(root+dir, 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for link, target := range map[string]string{
+		"shop.data": "../shop", "shop.service": "../dumps/shop",
+		"wiki.data": "../wiki", "wiki.service": "../dumps/wiki",
+	} {
+		if err := os.Symlink(target, root+"/links/"+link); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	b := backupsIn(root, []catalog.Backup{
+		{Paths: []string{"/links/*.data"}, DumpedTo: "/dumps"},
+		{Paths: []string{"/links/*.service"}, Exclude: []string{"*.gz"}},
+	})
+	for name, want := range map[string]bool{"/shop": true, "/wiki": false, "/dumps/retired": false} {
+		if b.Covers(name) != want {
+			t.Errorf("%s should be covered: %v", name, want)
 		}
 	}
 }
