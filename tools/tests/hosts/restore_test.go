@@ -69,7 +69,7 @@ const videoInOwnPack = "restic-backup run; head -c 6M /dev/urandom >video; resti
 func (h resticHost) interrupts(command, site string) {
 	h.t.Helper()
 	files := strings.ReplaceAll(siteChecksums, "/srv/site", site) + "; ls -i photos"
-	h.Shell("cd " + site + "; rm video shared first second")
+	h.Shell("cd " + site + "; rm video shared first second; touch lock") // a new restic now compares
 	intact := h.Shell(files)
 
 	pack := h.Shell("ls -t $(find /srv/repository/data -size +2M) | head -n 1")
@@ -174,6 +174,7 @@ func (h resticHost) refusesAnOpenDatabase() {
 	h.doctorReports("")
 
 	h.exits(0, h.Try("restic-backup restore latest --exclude 'app.db*'"), "app.log stays as it is")
+	h.Shell("rm /srv/site/video; " + restoreSite + " --exclude 'app.db*'")
 	insert("two")
 	h.await("grep two /srv/site/app.log")
 	h.prints("systemctl stop app; test -s /srv/site/video && "+rows, "one\ntwo")

@@ -16,6 +16,7 @@ type saved struct {
 	kind, path  string
 	user, group int
 	mode        fs.FileMode
+	inode       int
 }
 
 func savedFile(path string) saved { return saved{kind: "file", path: path} }
@@ -34,7 +35,8 @@ func (h backupHost) hasSnapshot(inventory string, entries ...saved) {
 		if e.kind == "file" && !strings.Contains(e.path, `\`) {
 			create += "touch $DIR/" + e.path + "\n"
 		}
-		listing += fmt.Sprintf("\n"+`{"name":"%s","type":%q,"path":"$DIR/%s","uid":%d,"gid":%d,"mode":%d}`, filepath.Base(e.path), e.kind, e.path, e.user, e.group, uint32(e.mode))
+		listing += fmt.Sprintf("\n"+`{"name":"%s","type":%q,"path":"$DIR/%s","uid":%d,"gid":%d,"mode":%d,"inode":%d}`,
+			filepath.Base(e.path), e.kind, e.path, e.user, e.group, uint32(e.mode), e.inode)
 	}
 	h.answers("restic.ls", listing)
 	h.put("names", strings.Join(names, "\n")+"\n")
@@ -100,6 +102,7 @@ func TestARefusedRestoreWritesNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newBackupHost(t, oldSnapshots)
 			h.withDatabases()
+			h.succeeds("resume") // the host is live
 			h.put("data/page", "newer")
 			h.link("link", "data")
 			entries := []saved{savedFile("dumps/20260101T000000Z.shop")}

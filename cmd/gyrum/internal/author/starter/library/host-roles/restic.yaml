@@ -1,5 +1,5 @@
 role: restic
-version: 4
+version: 5
 description: Nightly backups of directories and database dumps with restic.
 values:
   # Where the snapshots go, such as sftp:backup@nas.example.org:/srv/restic, s3:https://s3.example.org/bucket or a directory on a mounted disk.

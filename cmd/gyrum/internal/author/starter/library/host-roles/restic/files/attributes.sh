@@ -59,11 +59,11 @@ separate_new_links() {
 	done
 }
 
-# Usage: choose_repairs [BYTES]
+# Usage: choose_repairs BYTES
 # Lists the doubtful entries, and the written ones that may be their hard links. $work/by-restic has
 # the idle ones of at most this size, and $work/by-hand the others.
 choose_repairs() {
-	local type user group mode stamp path size list
+	local type user group mode stamp path list
 	local -A is_doubtful=()
 	while IFS=/ read -r -d '' _ _ _ _ stamp _; do
 		is_doubtful[$stamp]=1
@@ -71,9 +71,8 @@ choose_repairs() {
 
 	while IFS=/ read -r -d '' type user group mode stamp path; do
 		[[ -n ${is_doubtful[$stamp]-} && $type != dir ]] || continue
-		size=${stamp%%,*}
 		list=3
-		if [ "$size" -gt "${1-$size}" ]; then
+		if [ "${stamp%%,*}" -gt "$1" ]; then
 			echo "$target/$path keeps its ACL, extended attributes and hard links, for lack of room in ${work%/*}."
 		elif is_idle "/$path"; then
 			list=4
@@ -97,9 +96,11 @@ take_attributes_of_copies() {
 	find . -type l -printf '%P\0' | xargs -0 -r cp --archive --remove-destination --parents -t "$target/" --
 }
 
-# An old restic sets attributes only on the files that it writes, so it writes copies.
-repair_through_copies() {
+# restic has not seen these files, so it writes copies that have their attributes. This comes after
+# all contents are written, or an intact file could become a link to a broken one.
+repair_attributes() {
 	local batch batches room
+	[ -s "$work/doubtful" ] || return 0
 	room=$(($(stat -f -c '%a * %S' "$work") / 2))
 	choose_repairs "$room"
 
@@ -110,27 +111,5 @@ repair_through_copies() {
 		(cd "$work/copies" && take_attributes_of_copies)
 		rm -rf "$work/copies"
 	done
-}
-
-repair_in_place() {
-	local batch batches
-	choose_repairs
-
-	split_entries "$work/by-restic"
-	for batch in "${batches[@]}"; do
-		restore_batch "$batch" "$target"
-	done
-}
-
-# This comes after all contents are written, or an intact file could become a link to a broken one.
-repair_attributes() {
-	[ -s "$work/doubtful" ] || return 0
-	separate_new_links
-
-	if compares_files; then
-		repair_in_place
-	else
-		repair_through_copies
-	fi
 	set_attributes <"$work/by-hand"
 }

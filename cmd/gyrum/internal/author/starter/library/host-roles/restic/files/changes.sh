@@ -1,5 +1,5 @@
-# A part of restic-backup. It finds the files that a restore must write, and gives restic only
-# those, because restic 0.14 truncates each file that it gets, also an intact one.
+# A part of restic-backup. It finds the files that a restore must write, and gives an old restic
+# only those, because 0.14 truncates each file that it gets, also an intact one.
 
 # How many bytes of patterns one run of restic gets. Linux limits a command line, and restic
 # compares each path with each pattern.
@@ -98,19 +98,43 @@ restore_all_but_spared() {
 	local spared leave_out=--exclude=
 	[ ${#includes[@]} = 0 ] || leave_out='--include=!'
 	mapfile -d '' spared < <(as_patterns <"$work/spared")
-	run_restore --target="$target/" "${includes[@]/#/--include=}" "${excludes[@]/#/--exclude=}" \
+	run_restore --target="$target/" "${includes[@]/#/--include=}" "${excludes[@]/#/$leave_out}" \
 		"${spared[@]/#/$leave_out}"
+}
+
+# Prints the intact entries that restic could harm although it compares them: special files, open
+# ones, and further names of a written file, which it would link to that even if it is broken.
+delicate_entries() {
+	local type user group mode stamp path
+	local -A is_written=()
+	while IFS= read -r -d '' stamp; do
+		is_written[$stamp]=1
+	done < <(cut -z -d/ -f5 "$work/changed")
+
+	while IFS=/ read -r -d '' type user group mode stamp path; do
+		[[ $type != @(file|symlink) || -n ${writer_of[/$path]-}${is_written[$stamp]-} ]] || continue
+		printf '%s\0' "$type/$user/$group/$mode/$stamp/$path"
+	done <"$work/intact"
 }
 
 # Names the files to leave alone if those are few, as on a new server, and else the files to write.
 write_changes() {
 	local path batch batches
+	# A new restic repairs intact files in place, and compares faster than it matches many patterns.
+	if [[ -s $work/doubtful || $(wc -c <"$work/changed") -gt $batch_length ]] && compares_files; then
+		delicate_entries >"$work/delicate"
+		mv "$work/delicate" "$work/intact"
+	fi
+
 	for path in "${left_out[@]}" "${!kept_keys[@]}" "${!skipped[@]}"; do
 		printf '%s\0' "$path"
 	done >"$work/spared"
 	paths_of <"$work/intact" >>"$work/spared"
 	if [ "$(wc -c <"$work/spared")" -le $((batch_length / 4)) ]; then
 		restore_all_but_spared
+		# Only the spared files remain to be repaired.
+		sort -z "$work/intact" "$work/doubtful" | uniq -zd >"$work/unrepaired"
+		mv "$work/unrepaired" "$work/doubtful"
 		return
 	fi
 

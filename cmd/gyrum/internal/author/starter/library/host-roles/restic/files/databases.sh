@@ -46,6 +46,12 @@ dumps_in() {
 choose_set() {
 	local service=$1 time=$2 directory=$3 name
 	local -A chosen=()
+	if [[ $service = container-* && ! -e $(loader_of "$service") ]]; then
+		echo "The dumps $directory/$time.* are restored only as files, because container_dumps does not list" \
+			'their container.' >>"$work/notes"
+		return
+	fi
+
 	[ -e "$(loader_of "$service")" ] ||
 		fail "Nothing was restored, because this host cannot load the dumps of $service. Add its role or run gyrum role update, and apply."
 	while IFS= read -r name; do
@@ -88,7 +94,8 @@ call_loader() { LOAD_RECORD=$(record_of "$1") LOAD_RESULTS=$steps/$1 "$(loader_o
 foreign_databases() {
 	touch "$(record_of "$1")"
 	call_loader "$1" occupied "${@:2}" >"$work/occupied" ||
-		fail "The databases of $1 cannot be examined. Start their server, and repeat the command."
+		fail "The databases of $1 cannot be examined. Start their server, and repeat the command." \
+			'To restore only files, add --include PATH.'
 	grep -vxFf "$(record_of "$1")" "$work/occupied" || true
 }
 
@@ -120,12 +127,21 @@ choose_rest() {
 	[ ${#rest[@]} = 0 ] || rest+=("${shared[@]}")
 }
 
+# Succeeds if a server is down on a host that waits for its restore, where it may need a restored
+# file to start. On a live host, the files would become older than its databases.
+is_postponed() {
+	[ -e "$unfinished" ] || { ! owns_snapshots && ! has_backed_up; } || return 1
+	! call_loader "$1" occupied "$(head -n 1 "$work/$1")" >/dev/null || return 1
+	echo "The server of ${1%-backup.service} does not answer, so none of its dumps is loaded now." >>"$work/notes"
+}
+
 # Sets loading. A first attempt refuses a database that has tables. A repeat loads the others.
 need_replaceable_databases() {
 	local service found rest takes_all=true
 	! $has_files || takes_all=$may_replace
 
 	for service in "${services[@]}"; do
+		! is_postponed "$service" || continue
 		choose_rest "$service" "$takes_all"
 		[ ${#rest[@]} != 0 ] || continue
 		loading+=("$service")
@@ -187,9 +203,10 @@ load_databases() {
 	local service names=("${loading[@]%-backup.service}")
 	for service in "${loading[@]}"; do
 		remains "load the databases of ${names[*]}, which saves and replaces those that it has not finished"
-		load_dumps "$service"
+		is_postponed "$service" || load_dumps "$service"
 		names=("${names[@]:1}")
 	done
+	[ ! -e "$work/notes" ] || cat "$work/notes"
 }
 
 # Fails with the dumps that are not loaded without errors, and with the next step.
@@ -215,7 +232,7 @@ need_loaded_databases() {
 	if [ -n "$missing" ]; then
 		remains "load ${missing#, }${held:+, and}${held#,}"
 		fail "These dumps are not loaded: ${missing#, }. Remove the cause." \
-			"The next command loads only them: $(repeat_command)"
+			"The next command loads only them, and needs --replace-databases if they have tables: $(repeat_command)"
 	fi
 
 	remains "be completed by hand: ${held#, }" 'repair these databases, and then run restic-backup resume'

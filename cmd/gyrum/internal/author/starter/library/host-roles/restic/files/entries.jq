@@ -1,6 +1,6 @@
 # A part of restic-backup. It reads the output of restic ls --json, and prints what restic restore writes with the patterns in $includes and
 # $excludes, which have one on each line. Each entry is TYPE/USER/GROUP/MODE/STAMP/PATH and a NUL.
-# MODE has four octal digits, and STAMP is SIZE,MTIME,CTIME.
+# MODE has four octal digits, and STAMP is SIZE,MTIME,CTIME,INODE. An old restic lists no inode.
 # A directory that is only on the way to a selected entry has the type "above".
 
 # The regular expression for the paths that a pattern matches, and for those below them.
@@ -33,4 +33,4 @@ def octal: "\(2 * bits(22; 2) + bits(20; 1))\(bits(6; 3))\(bits(3; 3))\(bits(0; 
       else {waiting: ($above + [$entry]), restored: []}
       end;
     .restored[])
-| "\(.type)/\(.uid)/\(.gid)/\(.mode | octal)/\(.size // 0),\(.mtime),\(.ctime)\(.path)\u0000"
+| "\(.type)/\(.uid)/\(.gid)/\(.mode | octal)/\(.size // 0),\(.mtime),\(.ctime),\(.inode // "")\(.path)\u0000"

@@ -287,6 +287,7 @@ restore_files() {
 		echo "$path is saved and removed, because SQLite would apply it to the restored database."
 	done
 	remove_changed_files
+	separate_new_links
 	write_changes
 
 	while IFS=/ read -r -d '' type _ _ _ _ path; do

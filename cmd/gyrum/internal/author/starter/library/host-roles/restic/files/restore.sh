@@ -24,7 +24,6 @@ read_restore_options() {
 		esac
 		shift
 	done
-	[ ${#includes[@]} = 0 ] || [ ${#excludes[@]} = 0 ] || fail 'restic takes either --include or --exclude, but not both.'
 	[ ${#includes[@]} = 0 ] || has_negation || fail 'Before version 0.13, restic cannot spare SSH keys with --include. Use --exclude, or: restic-backup restic restore'
 	$is_whole || ! $may_replace || fail "Leave out --replace-databases, because only files are restored with: ${given[*]}"
 }

@@ -23,17 +23,38 @@ find_writers() {
 	done < <(cat "$work/overwritten" "$work/journals" | xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null)
 }
 
+# Sets directory_at, which has the directories in which the restore writes a file, by their inodes.
+find_directories() {
+	local inode path
+	declare -gA directory_at=()
+	while IFS=/ read -r -d '' inode path; do
+		directory_at[$inode]=/$path
+	done < <(sed -zn '/^file/p' "$work/changed" | paths_of |
+		grep -zvxFf <(printf '%s\n' "${!skipped[@]}" "${!kept_keys[@]}") | sed -z 's,[^/]*$,,' | sort -zu |
+		below_target | xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null)
+}
+
+# Names the services and containers that work in one of those directories. Redis, for one, keeps no
+# file open, and overwrites the restored one when it stops.
+name_working_directories() {
+	local inode process owner
+	find_directories
+	while IFS=/ read -r inode _ process _; do
+		[ "${directory_at[$inode]-/}" != / ] || continue
+		! cmp -s "/proc/$process/cgroup" /proc/self/cgroup || continue
+		owner=$(owner_of "$process") || continue
+		echo "The restore changes a file in ${directory_at[$inode]%/}, the working directory of $owner."
+	done < <(stat --cached=always -L -c %d:%i%n /proc/[0-9]*/cwd 2>/dev/null) | sort -u
+}
+
 # Sets neighbours, which has a process ID for each file other than a log that is open for writing in
 # a directory in which the restore writes. It adds the deleted ones to writer_of, because their
 # program would not use the restored file.
 find_neighbours() {
 	local inode process path name directory
-	local -A directory_at=() inode_of=()
+	local -A inode_of=()
 	declare -gA neighbours=()
-	while IFS=/ read -r -d '' inode path; do
-		directory_at[$inode]=/$path
-	done < <(sed -zn '/^file/p' "$work/changed" | paths_of | sed -z 's,[^/]*$,,' | sort -zu | below_target |
-		xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null)
+	find_directories
 
 	while IFS=/ read -r -d '' _ _ process _ path; do
 		path=/$path
@@ -66,25 +87,31 @@ warn_of_neighbours() {
 		echo "Warning: ${file_of[$process]} is open for writing beside restored files. If they belong together," \
 			"new data is being lost: stop $(describe_process "$process"), and restore them again." >&2
 	done
+	name_working_directories | sed 's/.*/Warning: & If it may overwrite the file, stop it, and restore again./' >&2
 }
 
 program_of() { cat "/proc/$1/comm" 2>/dev/null || true; }
 
-# Prints what the user must stop in order to end a process.
-describe_process() {
-	local groups process name
+# Usage: owner_of PROCESS [TEXT_AFTER_A_UNIT]
+# Prints the container or the service of a process, and fails if it has none of its own.
+owner_of() {
+	local groups name
 	local container='docker[-/]([0-9a-f]{64})' unit='/system\.slice/([^/]+\.slice/)*([^/]+\.service)'
-	process="the process $1 ($(program_of "$1"))"
 	groups=$(grep -sE '^0::|:name=systemd:' "/proc/$1/cgroup") || true
 
 	if [[ $groups =~ $container ]]; then
 		name=$(timeout 60 docker inspect --format '{{.Name}}' "${BASH_REMATCH[1]}") || name=${BASH_REMATCH[1]:0:12}
 		echo "the container ${name#/}"
-	elif [[ $groups =~ $unit && ${BASH_REMATCH[2]} != @(ssh|cron|atd).service ]]; then
-		echo "the unit ${BASH_REMATCH[2]} with $process"
 	else
-		echo "$process"
+		[[ $groups =~ $unit && ${BASH_REMATCH[2]} != @(ssh|cron|atd).service ]] && echo "the unit ${BASH_REMATCH[2]}${2-}"
 	fi
+}
+
+# Prints what the user must stop in order to end a process.
+describe_process() {
+	local process
+	process="the process $1 ($(program_of "$1"))"
+	owner_of "$1" " with $process" || echo "$process"
 }
 
 # A name is not enough, because databases call their binary journals logs too, and number them.
@@ -131,12 +158,15 @@ need_no_writers() {
 			file_of[$process]=${file_of[$process]-$target$path}
 		fi
 	done <"$work/endangered"
-	[ ${#file_of[@]} != 0 ] || return 0
 
 	for process in "${!file_of[@]}"; do
 		echo "${file_of[$process]} is open for writing. Stop $(describe_process "$process")."
-	done | sort >&2
+	done >"$work/writers"
+	! $is_whole || name_working_directories | sed 's/$/ Stop it./' >>"$work/writers"
+	[ -s "$work/writers" ] || return 0
+
+	sort -u "$work/writers" >&2
 	[ -z "$saved" ] || discard_snapshot "$saved"
 	fail 'Nothing was restored, because running programs would lose data. Stop them and repeat the command,' \
-		'or select only other files with --include.'
+		"or restore only other files, with --include PATH or --exclude 'FILE*' or both."
 }
