@@ -28,7 +28,7 @@ LIBRARY     = cmd/gyrum/internal/author/starter/library/host-roles
 SCRIPTS     = $(LIBRARY)/restic/files/restic-backup \
 	$(LIBRARY)/postgresql/files/postgresql-backup $(LIBRARY)/postgresql/files/postgresql-load \
 	$(LIBRARY)/mariadb/files/mariadb-dump-all $(LIBRARY)/mariadb/files/mariadb-load \
-	examples/host-roles/container_dumps/files/container-dump \
+	$(LIBRARY)/container_dumps/files/container-dump \
 	packaging/manual scripts/contained tools/tests/hosts/testdata/edits.sh \
 	tools/tests/upgrade/testdata/write-0.8.0.sh tools/tests/versions/testdata/go
 # These are the settings that gyrum init writes into a new catalog.

@@ -49,6 +49,7 @@ func editedCatalogs(t *testing.T) []string {
 	must(t, os.CopyFS(library, os.DirFS("../../cmd/gyrum/internal/author/starter/library")))
 	for _, server := range []string{"mariadb", "postgresql"} { // gyrum role add lends their scripts
 		must(t, os.CopyFS(library+"/host-roles/"+server+"_dumps", os.DirFS(library+"/host-roles/"+server)))
+		must(t, os.CopyFS(library+"/host-roles/container_dumps", os.DirFS(library+"/host-roles/"+server)))
 	}
 	must(t, os.Mkdir(library+"/hosts", 0o755))
 	roles, err := filepath.Glob(library + "/host-roles/*.yaml")

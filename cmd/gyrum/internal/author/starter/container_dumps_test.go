@@ -10,16 +10,17 @@ import (
 	"testing"
 )
 
-// withContainerDumps installs the script of the example role, and a Docker whose container has the
+// withContainerDumps installs the scripts of the role, and a Docker whose container has the
 // database shop. It mounts the directory volume.
 func (h backupHost) withContainerDumps() {
 	h.t.Helper()
-	script, err := os.ReadFile("../../../../../examples/host-roles/container_dumps/files/container-dump")
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	relocated := strings.NewReplacer("/etc/", "$DIR/etc/", "/var/", "$DIR/var/", "/usr/local/sbin", "$DIR",
+		"/usr/local/lib/container-dump", "$DIR", "! -user root -o -perm /022", "-false")
+	library := contents("library/host-roles")
+	h.put("container-dump", relocated.Replace(library["container_dumps/files/container-dump"]))
+	h.put("postgresql-dump", relocated.Replace(library["postgresql/files/postgresql-backup"]))
+	h.put("mariadb-dump", relocated.Replace(library["mariadb/files/mariadb-dump-all"]))
 
-	h.put("container-dump", strings.NewReplacer("/etc/", "$DIR/etc/", "/var/", "$DIR/var/").Replace(string(script)))
 	h.put("etc/backup-dumps/container-db-backup.load", "")
 	h.put("docker.ps", "echo 1d")
 	h.put("docker.inspect", "echo $DIR/volume")

@@ -13,7 +13,6 @@ import (
 
 func TestWhichDumpsExpire(t *testing.T) {
 	const failsForBad = `case "$PGDATABASE $*" in *bad*) exit 1; esac`
-	const writesFile = `for a; do case $a in --file=*) : >"${a#*=}"; esac; done`
 	expired := time.Now().AddDate(0, 0, -15)
 	const before = "1.bad 1.gone 1.shop 2.bad 2.shop"
 	for _, server := range []struct{ role, script, suffix, client, dumper string }{
@@ -35,7 +34,7 @@ func TestWhichDumpsExpire(t *testing.T) {
 				h.install("library/host-roles/" + server.role + "/files")
 				h.put(server.script, strings.Replace(h.read(server.script), "! -user root -o", "", 1))
 				h.put(server.client, "#!/bin/sh\n"+c.client+"\necho bad; echo shop")
-				h.put(server.dumper, "#!/bin/sh\n"+c.dumper+"\n"+writesFile)
+				h.put(server.dumper, "#!/bin/sh\n"+c.dumper)
 				h.put("pg_dumpall", "#!/bin/sh")
 				h.put("sync", "#!/bin/sh")
 				if c.isHeld {

@@ -50,26 +50,29 @@ func Library() []Role {
 			files:       own,
 		}
 
-		if server, ok := strings.CutSuffix(name, "_dumps"); ok {
-			role.files = append(role.files, borrowedFiles(files, server, f)...)
-			role.earlier = append(role.earlier, earlierFiles(earlier, server)...)
+		for _, borrowed := range borrowedFiles(files, name) {
+			role.earlier = append(role.earlier, earlierFiles(earlier, roleOf(borrowed.Path))...)
+			borrowed.Path = path.Join(rolesDir, name, "files", path.Base(borrowed.Path))
+			role.files = append(role.files, borrowed)
 		}
 		roles = append(roles, role)
 	}
 	return roles
 }
 
-// dumpScripts are the files that the role of a database shares with its role for dumps.
-var dumpScripts = []string{"mariadb-dump-all", "mariadb-load", "postgresql-backup", "postgresql-load"}
+// borrowedScripts has the files that each role for dumps takes from the roles of the databases. The
+// library thus has one copy of each.
+var borrowedScripts = map[string][]string{
+	"container_dumps":  {"mariadb-dump-all", "mariadb-load", "postgresql-backup", "postgresql-load"},
+	"mariadb_dumps":    {"mariadb-dump-all", "mariadb-load"},
+	"postgresql_dumps": {"postgresql-backup", "postgresql-load"},
+}
 
-// borrowedFiles returns the dumpScripts of the role lender, with their paths in the role of another
-// manifest. The library thus has one copy of each.
-func borrowedFiles(all []File, lender string, manifest File) []File {
+// borrowedFiles returns the borrowedScripts of a role, with their paths in the roles that lend them.
+func borrowedFiles(all []File, role string) []File {
 	var borrowed []File
 	for _, f := range all {
-		name := path.Base(f.Path)
-		if roleOf(f.Path) == lender && slices.Contains(dumpScripts, name) {
-			f.Path = path.Join(rolesDir, roleOf(manifest.Path), "files", name)
+		if slices.Contains(borrowedScripts[role], path.Base(f.Path)) {
 			borrowed = append(borrowed, f)
 		}
 	}

@@ -1,5 +1,5 @@
 role: container_dumps
-version: 1
+version: 2
 description: Dumps of PostgreSQL and MariaDB in containers for the role restic, and their loading in a restore.
 values:
   # The containers, by the names that docker ps prints.
@@ -16,6 +16,11 @@ constraints:
 backups:
   - {paths: ["/etc/backup-dumps/container-*.data"], dumped_to: /var/backups/container-dumps}
 resources:
+  # These are the scripts of the roles postgresql and mariadb, which a host may have in another version.
+  - {type: file, path: /usr/local/lib/container-dump/postgresql-load, parents: true, source: postgresql-load, mode: "0755"}
+  - {type: file, path: /usr/local/lib/container-dump/mariadb-load, source: mariadb-load, mode: "0755"}
+  - {type: file, path: /usr/local/lib/container-dump/postgresql-dump, source: postgresql-backup, mode: "0755"}
+  - {type: file, path: /usr/local/lib/container-dump/mariadb-dump, source: mariadb-dump-all, mode: "0755"}
   - {type: file, path: /usr/local/sbin/container-dump, source: container-dump, mode: "0755"}
   - for_each: containers
     resources:
