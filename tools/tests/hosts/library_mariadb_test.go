@@ -45,16 +45,16 @@ func TestLibraryMariaDB(t *testing.T) {
 
 func (m *managed) restoresMariaDBAsDocumented() {
 	m.t.Helper()
-	commands := m.documentedCommands("### Restore a MariaDB dump")
 	stamp := m.Shell("cd " + mariadbDumps + "; ls *.accounts.gz | cut -d. -f1")
-	commands = strings.ReplaceAll(commands, "20261227T023000Z", stamp)
+	commands := m.dumpRecipe("Replace a MariaDB database", 0, stamp) + " " + mariadbDumps + "/*.accounts.gz"
+	lastLine := "/usr/local/sbin/" + commands[strings.Index(commands, "mariadb-load"):]
 	m.mariadb("DROP DATABASE shop; DROP USER shop@localhost, shop@'127.0.0.%'")
-	for range 2 { // the second time over the existing database
-		m.Shell(commands)
+	for _, script := range []string{lastLine, commands} { // the second time over the existing database
+		m.Shell(script)
 		m.prints(asShop+"'CALL p'", "😀\t00FF0D0A")
 	}
-	m.Shell("cd " + mariadbDumps + "; head -c -200 " + stamp + ".shop.sql.gz >" + stamp + ".cut.sql.gz")
-	if cut := m.Try(strings.ReplaceAll(commands, ".shop.", ".cut.")); cut.Code == 0 {
+	m.Shell("cd " + mariadbDumps + "; head -c -200 " + stamp + ".shop.sql.gz >20200101T000000Z.shop.sql.gz")
+	if cut := m.Try(strings.ReplaceAll(lastLine, stamp, "20200101T000000Z")); cut.Code == 0 {
 		m.t.Errorf("an incomplete dump is restored: %s", cut)
 	}
 	m.prints(asShop+"'CALL p'", "😀\t00FF0D0A")

@@ -76,36 +76,19 @@ resources:
 	m.prints("runuser -u postgres -- psql -XAt -f /tmp/q.sql", value+"|"+value)
 }
 
-// documentedCommands returns the first block of commands after a heading of the page about roles.
-func (m *managed) documentedCommands(heading string) string {
-	m.t.Helper()
-	page, err := readRepository("docs/roles.md")
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	_, rest, _ := strings.Cut(string(page), heading)
-	_, rest, _ = strings.Cut(rest, "```sh\n")
-	commands, _, found := strings.Cut(rest, "```")
-	if !found {
-		m.t.Fatalf("docs/roles.md has no commands after %q", heading)
-	}
-	return commands
-}
-
 // restoresAsDocumented loses a database and its owner, and runs the commands of the manual.
 func (m *managed) restoresAsDocumented() {
 	m.t.Helper()
-	commands := m.documentedCommands("### Restore a dump")
 	stamp := m.Shell("cd /var/backups/postgresql-dumps; ls *.globals.sql | cut -d. -f1")
 	m.Shell("runuser -u postgres -- sh -ec 'dropdb copy; dropdb shop; dropuser shop'")
-	commands = strings.ReplaceAll(commands, "20261227T023000Z", stamp)
+	commands := m.dumpRecipe("Replace a PostgreSQL database", 0, stamp) + " /var/backups/postgresql-dumps/*.globals.sql"
 	for range 2 { // the second time over the existing database
 		m.Shell(commands)
 		m.prints("PGPASSWORD=open-sesame psql -XAtq -h 127.0.0.1 -U shop shop -c 'TABLE t'", "ü")
 	}
 
-	m.Shell("cd /var/backups/postgresql-dumps; head -c -20 " + stamp + ".shop.dump >" + stamp + ".cut.dump")
-	if cut := m.Try(strings.ReplaceAll(commands, ".shop.", ".cut.")); cut.Code == 0 {
+	m.Shell("cd /var/backups/postgresql-dumps; head -c -20 " + stamp + ".shop.dump >20200101T000000Z.shop.dump")
+	if cut := m.Try(strings.ReplaceAll(commands, stamp, "20200101T000000Z")); cut.Code == 0 {
 		m.t.Errorf("an incomplete dump is restored: %s", cut)
 	}
 	m.prints("PGPASSWORD=open-sesame psql -XAtq -h 127.0.0.1 -U shop shop -c 'TABLE t'", "ü")

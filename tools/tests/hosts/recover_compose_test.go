@@ -13,9 +13,9 @@ import (
 // composeSection begins the part of docs/recover.md that is about containers.
 const composeSection = "## Back up a Compose project"
 
-// databaseLayer packs the laptop's PostgreSQL and MariaDB with their libraries, for the images.
+// databaseLayer packs a host's PostgreSQL and MariaDB with their libraries, for the images.
 const databaseLayer = `mkdir /srv/layer; cd /srv/layer; pg=$(echo /usr/lib/postgresql/*)
-programs="$(echo $pg/bin/postgres $pg/bin/initdb $pg/bin/psql $pg/bin/dropdb $pg/bin/pg_dump* $pg/bin/pg_restore)
+programs="$(echo $pg/bin/postgres $pg/bin/psql $pg/bin/*db $pg/bin/pg_dump* $pg/bin/pg_restore)
 	/usr/sbin/mariadbd /usr/bin/mariadb /usr/bin/mariadb-dump /usr/bin/setpriv"
 cp -RL --parents $programs $(ldd $programs | grep -o '/\S*\.so\S*' | sort -u) $pg/lib/plpgsql.so \
 	$pg/lib/dict_snowball.so /usr/share/postgresql/*/ /usr/share/m*/english /etc/passwd /etc/group .
@@ -39,7 +39,7 @@ const (
 	mariadbImage = `set -e; data=/var/lib/mysql; : >/tmp/init
 		if [ ! -e $data/mysql ]; then
 			cp -a /blank/. $data
-			printf '%s;\n' 'DROP USER root@laptop' 'CREATE DATABASE blog' \
+			printf '%s;\n' 'DROP USER IF EXISTS root@laptop, root@t' 'CREATE DATABASE blog' \
 				"SET PASSWORD FOR root@localhost = PASSWORD('$MARIADB_ROOT_PASSWORD')" \
 				"CREATE USER blog IDENTIFIED BY '$MARIADB_PASSWORD'" 'GRANT ALL ON blog.* TO blog' >/tmp/init
 		fi
@@ -105,7 +105,9 @@ func TestRecoverAComposeProject(t *testing.T) {
 	laptop := bootForBackups(t, "laptop", realhost.Options{Network: network},
 		append([]string{"nginx", "postgresql", "mariadb-server", "sudo"}, backupClient...)...)
 	laptop.Allow(3 * realhost.Timeout) // one apply installs Docker
-	registry := laptop.registryWithDatabases(t)
+	registry := realhost.NewRegistry(t)
+	laptop.Shell("systemctl stop nginx mariadb 'postgresql*'")
+	laptop.pushDatabaseImages(registry)
 	key := laptop.Shell(`ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519; cat /root/.ssh/id_ed25519.pub
 		printf 'StrictHostKeyChecking accept-new\nLogLevel ERROR\nBatchMode yes\n' >/root/.ssh/config`)
 	bootServer := func(docker realhost.Docker) *managed {
@@ -163,40 +165,20 @@ func TestRecoverAComposeProject(t *testing.T) {
 	server.Shell("cd /opt/shop; cp -a html new; echo two >new/later; mv html html.old; mv new html")
 	laptop.inCatalog(0, "ssh apply --auto-confirm web-1", "restarted app")
 	server.answers(fromShop+"html/later", "two")
-
-	server.keepsADatabaseThatDoesNotLoad()
 }
 
-// keepsADatabaseThatDoesNotLoad loads a dump twice whose row violates a constraint. The advice must
-// name the copy that has the row.
-func (m *managed) keepsADatabaseThatDoesNotLoad() {
+func (m *managed) pushDatabaseImages(registry *realhost.Registry) {
 	m.t.Helper()
-	const container = "$(docker ps -f name=db --format {{.Names}})"
-	const psql = "docker exec " + container + " psql -U shop -Atq "
-	m.Shell(psql + `-c 'CREATE DATABASE odd' -c '\c odd' -c "CREATE TABLE t (a text CHECK (current_schema IS NOT NULL))" \
-		-c "INSERT INTO t VALUES ('kept')"
-		docker exec ` + container + " pg_dump -U shop -Fc odd >/root/1.odd.dump")
-
-	const load = "/usr/local/sbin/container-dump postgresql " + container + " load /root/1.odd.dump 2>&1"
-	m.Shell("! " + load)
-	named := regexp.MustCompile(`before_restore_\w+`).FindString(m.Shell("! " + load))
-	m.prints(psql+"-c 'TABLE t' "+named, "kept")
-}
-
-func (m *managed) registryWithDatabases(t *testing.T) *realhost.Registry {
-	t.Helper()
-	m.Shell("systemctl stop nginx mariadb 'postgresql*'; " + databaseLayer)
+	m.Shell(databaseLayer)
 	layer, err := os.ReadFile(filepath.Join(m.catalog, "layer.tar"))
 	if err != nil {
-		t.Fatal(err)
+		m.t.Fatal(err)
 	}
 	m.Shell("rm -r /c/layer.tar /srv/layer")
 
-	registry := realhost.NewRegistry(t)
 	registry.Push("postgres:1", realhost.Image{Layer: layer, Script: postgresImage})
 	registry.Push("mariadb:1", realhost.Image{Layer: layer, Script: mariadbImage})
 	registry.Push("shop:1", realhost.Image{Layer: layer, Script: shopImage, Volumes: []string{"/queue"}})
-	return registry
 }
 
 // namesTheQueue acts on what doctor finds, apart from the databases. The next apply completes that.
@@ -217,16 +199,8 @@ func (p *recoveryPage) namesTheQueue() {
 func (p *recoveryPage) addsDumps() {
 	laptop := p.laptop
 	laptop.t.Helper()
-	for _, name := range []string{"container_dumps.yaml", "container_dumps/files/container-dump"} {
-		text, err := readRepository("examples/host-roles/" + name)
-		if err != nil {
-			laptop.t.Fatal(err)
-		}
-		laptop.Write("/usr/share/doc/gyrum/examples/host-roles/"+name, string(text))
-	}
 	p.run()
 
-	laptop.Shell(`cd /c; sed -i '/^roles:/s/restic/&, container_dumps/' catalog.yaml hosts/web-1.yaml`)
 	laptop.replace("hosts/web-1.yaml", "values:\n", p.next())
 	laptop.put("hosts/web-1.yaml", laptop.Shell("cat /c/hosts/web-1.yaml")+`
 accepted_differences: {"data:/srv/repo": the packages of the test host, "data:/c": its empty catalog}

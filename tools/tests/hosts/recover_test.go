@@ -153,7 +153,8 @@ accepted_differences: {"data:/srv/repo": the packages of the test host, "data:/o
 	// restic 0.14 would delete this file instead of linking it.
 	server.Shell("touch /var/lib/app/uploads/second")
 
-	for _, step := range []string{"restic * backup *", "restic * restore *", "chown -h -- *", "awk *INSERT*", "runuser *dropdb*", "runuser *--create*"} {
+	for _, step := range []string{"restic * backup *", "restic * restore *", "chown -h -- *", "awk *INSERT*", "runuser *-o /dev/null -v name=*",
+		"runuser *--create --dbname*"} {
 		server.killsRestoreAfter(step)
 		server.await("! systemctl is-active -q restic-restore-logins")
 		laptop.prints("ssh ops@web-1 sudo whoami", "root")
