@@ -272,7 +272,9 @@ func (s dumpedServer) refusesARenamedDump() {
 }
 
 // The trigger of mariaDBShop names its database, and the view in stats is loaded before its table.
-const mariaDBShop = `CREATE TABLE orders AS SELECT 1 AS n;
+const mariaDBShop = `CREATE SEQUENCE numbers;
+	CREATE TABLE orders (n int DEFAULT nextval(numbers));
+	INSERT orders VALUES (1);
 	CREATE TABLE images AS SELECT REPEAT('x', 1000) FROM seq_1_to_6000;
 	CREATE TRIGGER shop.audit BEFORE DELETE ON shop.orders FOR EACH ROW SET @n = 1;
 	CREATE VIEW recent AS SELECT n FROM orders;
@@ -351,6 +353,8 @@ func (h resticHost) restoresAroundObstacles() {
 	if strings.Count(refused.Stderr, "Stop it") != 2 {
 		h.t.Errorf("other programs are named: %s", refused)
 	}
+
+	h.prints("ls /var/backups/container-dumps/shop-db-1/*.shop.dump | wc -l", "2") // the good one stays
 
 	servers := slices.Clone(dumpedServers)
 	for i := range servers {

@@ -63,6 +63,22 @@ func TestTheDumpsOfAnUnlistedContainerAreOnlyFiles(t *testing.T) {
 	}
 }
 
+func TestARefusedRestoreKeepsTheDumpsUntilTheNextBackup(t *testing.T) {
+	h := newRecovery(t)
+	h.succeeds("resume")
+	h.put("systemctl.start", "[ -e $DIR/var/lib/restic-backup.keep-dumps ] || touch $DIR/expired")
+	h.put("page/a directory", "")
+	h.refuses("Nothing was restored", "restore")
+	if h.has("expired") {
+		t.Error("the restore has let the dumps expire")
+	}
+
+	h.succeeds("run")
+	if !h.has("expired") {
+		t.Error("the dumps never expire")
+	}
+}
+
 func TestAnUnfinishedRestoreOfVersion4GoesOn(t *testing.T) {
 	h := newRecovery(t)
 	h.install("earlier/0.9.0/host-roles/restic/files")

@@ -62,10 +62,8 @@ paths_of() { cut -z -d/ -f6- | sed -z 's,^,/,'; }
 
 # Prints where the restore puts the paths in its input.
 below_target() {
-	local path
-	while IFS= read -r -d '' path; do
-		printf '%s\0' "$target$path"
-	done
+	local format=${target//\\/\\\\}
+	xargs -0 -r printf "${format//%/%%}%s\0"
 }
 
 # Prints the paths that the snapshot was made of.
@@ -242,6 +240,7 @@ read_back_saved() {
 # Takes the SSH keys and the open files that stay out of a list of entries.
 drop_kept_entries() {
 	local entry path
+	[ -n "${kept_keys[*]}${skipped[*]}" ] || return 0
 	while IFS= read -r -d '' entry; do
 		path=/${entry#*/*/*/*/*/}
 		[ -n "${kept_keys[$path]-}${skipped[$path]-}" ] || printf '%s\0' "$entry"

@@ -125,7 +125,6 @@ remains() {
 begin_whole_restore() {
 	find "$progress" -mindepth 1 -maxdepth 1 ! -path "$steps" ! -path "$new_paths" -exec rm -rf -- {} +
 	$has_files || remains 'write the files with their owners, and to load the databases'
-	touch "$keep_dumps"
 	spare "$snapshot"
 	record_permitted_databases
 }
@@ -182,6 +181,7 @@ restore() {
 	if $is_whole; then
 		choose_dumps
 		need_replaceable_databases
+		touch "$keep_dumps"
 		dump_present_databases
 	fi
 	compare_with_disk

@@ -20,7 +20,8 @@ find_writers() {
 		path=/$path
 		writer_of[${path#"$target"}]=${process_of[$inode]}
 		has_stderr[${path#"$target"}]=${is_stderr[$inode]-}
-	done < <(cat "$work/overwritten" "$work/journals" | xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null)
+	done < <(cat "$work/overwritten" "$work/journals" | xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null |
+		grep -zFf <(printf '%s/\n' "${!process_of[@]}"))
 }
 
 # Sets directory_at, which has the directories in which the restore writes a file, by their inodes.
@@ -87,7 +88,7 @@ warn_of_neighbours() {
 		echo "Warning: ${file_of[$process]} is open for writing beside restored files. If they belong together," \
 			"new data is being lost: stop $(describe_process "$process"), and restore them again." >&2
 	done
-	name_working_directories | sed 's/.*/Warning: & If it may overwrite the file, stop it, and restore again./' >&2
+	name_working_directories | sed 's/.*/Warning: & If that program writes the file, stop it and restore again./' >&2
 }
 
 program_of() { cat "/proc/$1/comm" 2>/dev/null || true; }
