@@ -247,13 +247,13 @@ func (s dumpedServer) postgreSQLStories() {
 	s.mentionsAll(output, "could not extend file")
 	s.getsTheCopyBack(output)
 
-	// The disk has room for only one.
+	// The disk has room for only one, and later also for one more segment of the write-ahead log.
 	s.fillDisk()
 	failed = s.Try(replace)
 	s.exits(1, failed, "MB free", "dropdb")
 	s.hasOrders("shop", "1 2")
 	s.runsAdvice(failed.Stderr)
-	s.Shell("mount -o remount,size=$(($(df -m --output=size " + s.data + " | tail -n 1) + 16))M " + s.data) // for its log
+	s.Shell("mount -o remount,size=$(($(df -m --output=size " + s.data + " | tail -n 1) + 16))M " + s.data)
 	s.Shell(replace)
 	s.makeRoomAndRestart()
 	s.hasOrders("shop", "1")

@@ -153,8 +153,10 @@ accepted_differences: {"data:/srv/repo": the packages of the test host, "data:/o
 	// restic 0.14 would delete this file instead of linking it.
 	server.Shell("touch /var/lib/app/uploads/second")
 
-	for _, step := range []string{"restic * backup *", "restic * restore *", "chown -h -- *", "awk *INSERT*", "runuser *-o /dev/null -v name=*",
-		"runuser *--create --dbname*"} {
+	const renaming = "runuser *-o /dev/null -v name=*"
+	for _, step := range []string{
+		"restic * backup *", "restic * restore *", "chown -h -- *", "awk *INSERT*", renaming, "runuser *--dbname=*",
+	} {
 		server.killsRestoreAfter(step)
 		server.await("! systemctl is-active -q restic-restore-logins")
 		laptop.prints("ssh ops@web-1 sudo whoami", "root")

@@ -17,7 +17,11 @@ backups:
   - {paths: ["/etc/backup-dumps/container-*.data"], dumped_to: /var/backups/container-dumps}
 resources:
   # These are the scripts of the roles postgresql and mariadb, which a host may have in another version.
-  - {type: file, path: /usr/local/lib/container-dump/postgresql-load, parents: true, source: postgresql-load, mode: "0755"}
+  - type: file
+    path: /usr/local/lib/container-dump/postgresql-load
+    parents: true
+    source: postgresql-load
+    mode: "0755"
   - {type: file, path: /usr/local/lib/container-dump/mariadb-load, source: mariadb-load, mode: "0755"}
   - {type: file, path: /usr/local/lib/container-dump/postgresql-dump, source: postgresql-backup, mode: "0755"}
   - {type: file, path: /usr/local/lib/container-dump/mariadb-dump, source: mariadb-dump-all, mode: "0755"}

@@ -104,7 +104,8 @@ owner_of() {
 		name=$(timeout 60 docker inspect --format '{{.Name}}' "${BASH_REMATCH[1]}") || name=${BASH_REMATCH[1]:0:12}
 		echo "the container ${name#/}"
 	else
-		[[ $groups =~ $unit && ${BASH_REMATCH[2]} != @(ssh|cron|atd).service ]] && echo "the unit ${BASH_REMATCH[2]}${2-}"
+		[[ $groups =~ $unit && ${BASH_REMATCH[2]} != @(ssh|cron|atd).service ]] &&
+			echo "the unit ${BASH_REMATCH[2]}${2-}"
 	fi
 }
 
