@@ -43,7 +43,8 @@ func (g Groups) Warnings(res *drift.Resource) (all []drift.Reason) {
 				continue
 			}
 
-			text := fmt.Sprintf("%s still runs as %s without the group %s; run systemctl restart %[1]s", unit, user, group)
+			const format = "%s still runs as %s without the group %s; run systemctl restart %[1]s"
+			text := fmt.Sprintf(format, unit, user, group)
 			all = append(all, drift.Reason{Code: problem.GroupMissing, Text: text, Problem: isCertain})
 		}
 	}

@@ -162,7 +162,8 @@ func TestWhichCommandLinesAreShown(t *testing.T) {
 			s := Style{Commands: verbose}
 			for name, got := range map[string]string{
 				"plan":     s.Plan(&drift.Report{Items: []drift.Item{it}}, Options{Verbose: verbose}),
-				"SSH plan": s.SSHPlan(fleet, []Step{{Hosts: []string{"web"}, Items: []drift.Item{it}}}, nil, verbose, false),
+				"SSH plan": s.SSHPlan(fleet, []Step{{Hosts: []string{"web"}, Items: []drift.Item{it}}},
+					nil, verbose, false),
 				"hub plan": s.FleetPlan(&fleet, true),
 				"result":   s.NewResultPrinter([]drift.Item{done}).Item(done),
 			} {
