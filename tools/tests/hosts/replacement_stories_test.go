@@ -218,7 +218,7 @@ func probeStories() []replacementStory {
 			site: "down", running: "blue"},
 		{name: "a change answers 503", undoOn: "unhealthy", before: well, after: answering("503", ""),
 			site: "down", running: "blue"},
-		{name: "a change does not answer", undoOn: "unhealthy", before: well, after: answering("444", ""),
+		{name: "a change does not answer", undoOn: "unhealthy", before: well, after: answering("mute", ""),
 			site: "down", running: "blue"},
 		{name: "a change mistypes the probe", undoOn: "unhealthy", before: well, after: answering("201", "typo"),
 			site: "blue", running: "blue", holds: "grep 201 /srv/env"},

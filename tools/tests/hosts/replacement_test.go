@@ -19,6 +19,7 @@ cat >backend <<'E'
 # backend NAME ADDRESS [DELAY]
 echo "run:$1" >>/run/events; sleep "${3:-0}"; rm -f "/run/$1.sock"
 [ "$STATUS" != exit ] || exit 1
+[ "$STATUS" != mute ] || exec sleep infinity
 echo "pid /run/$1.pid; daemon off; master_process off; events {} http { access_log off;
 	server { listen $2; location = / { return ${STATUS:-200} $1; } } }" >"/run/$1.conf"
 exec nginx -c "/run/$1.conf"
