@@ -161,7 +161,7 @@ func TestWhichCommandLinesAreShown(t *testing.T) {
 		for _, verbose := range []bool{false, true} {
 			s := Style{Commands: verbose}
 			for name, got := range map[string]string{
-				"plan":     s.Plan(&drift.Report{Items: []drift.Item{it}}, Options{Verbose: verbose}),
+				"plan": s.Plan(&drift.Report{Items: []drift.Item{it}}, Options{Verbose: verbose}),
 				"SSH plan": s.SSHPlan(fleet, []Step{{Hosts: []string{"web"}, Items: []drift.Item{it}}},
 					nil, verbose, false),
 				"hub plan": s.FleetPlan(&fleet, true),
