@@ -98,7 +98,7 @@ func TestAPublishedPortThatBypassesATable(t *testing.T) {
 			got := f.Warnings(t.Context(), &res, nil, nil)
 			warns := len(got) == 1 && strings.Contains(got[0].Text, "8080/"+c.protocol+" of shop-web-1")
 			if !Concerns(&res, false) || warns != c.warns {
-				t.Errorf("%s, %s: %q", name, res.Type, got)
+				t.Errorf("%s, %s: %+v", name, res.Type, got)
 			}
 		}
 	}
@@ -145,7 +145,7 @@ func TestAPlanThatFlushesDockersRules(t *testing.T) {
 		f := Firewall{Docker: dockertest.Start(t).Reader, Lister: c.kernel, Resources: append(c.others, c.res), Files: files(texts)}
 		got := f.Warnings(t.Context(), &c.res, []byte(`{"active":true}`), &c.action)
 		if !Concerns(&c.res, true) || (len(got) == 1) != c.warns {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("%s: %+v", name, got)
 		}
 	}
 }
