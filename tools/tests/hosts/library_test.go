@@ -68,8 +68,10 @@ func (m *managed) convergeWithoutWarnings() {
 
 func (m *managed) lacksWarnings(output string) {
 	m.t.Helper()
-	rest := output
-	if strings.Contains(output, "apt-.timer.d/never.conf") { // the test host's own drop-in for apt's two timers
+
+	// The test host has its own drop-in for apt's two timers. A later apply only counts those notes.
+	rest := strings.Replace(output, "\n2 notes about unchanged roles", "", 1)
+	if strings.Contains(output, "apt-.timer.d/never.conf") {
 		rest = strings.NewReplacer(" 2 notes", "", "warnings:", "").Replace(output)
 	}
 	if realhost.HasWarning(rest) {
