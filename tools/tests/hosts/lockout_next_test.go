@@ -33,7 +33,7 @@ func (o outside) isSilent(resources string) {
 	out := withoutLeftovers(o.applies(0, resources))
 	rest := out
 	if strings.Contains(out, "has not loaded the change") {
-		rest = strings.NewReplacer("problem: ssh.service has not loaded", "", "warnings:", "").Replace(out)
+		rest = regexp.MustCompile(`warnings:|problem: [^;]* has not loaded`).ReplaceAllString(out, "")
 		rest = regexp.MustCompile(`\d+ (problem|note)s?`).ReplaceAllString(rest, "") // the summary counts the same ones
 	}
 	if realhost.HasWarning(rest) {
