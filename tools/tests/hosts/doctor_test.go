@@ -62,14 +62,15 @@ func TestDoctorFindsWhatDoesNotWork(t *testing.T) {
 	}
 }
 
-// certificate returns a certificate that expires after some time.
+// certificate returns a certificate of 90 days that expires after some time.
 func certificate(t *testing.T, within time.Duration) string {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(within)}
+	end := time.Now().Add(within)
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: end.AddDate(0, 0, -90), NotAfter: end}
 	raw, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
