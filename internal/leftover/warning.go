@@ -31,7 +31,7 @@ func (a Access) Name() string {
 	return a.ID
 }
 
-// Warning says that the access with this name still works, and how to end that. place is empty or
+// Warning returns the sentence about the access with this name, and its remedy. place is empty or
 // names hosts, as in " on web-1", and command words a command of gyrum for them.
 func (a Access) Warning(name, place string, command func(name string) string) string {
 	declared := "no longer"

@@ -46,7 +46,8 @@ func (p Prober) get(ctx context.Context, raw string, want int, owners []string) 
 	}
 	_ = conn.SetDeadline(time.Now().Add(drainTime))
 	_, _ = io.Copy(io.Discard, response)
-	if status == want || want == 0 && status/100 == 2 {
+	isDefaultSuccess := want == 0 && status/100 == 2
+	if status == want || isDefaultSuccess {
 		return nil
 	}
 	return WrongStatus{Got: status, Want: want}
