@@ -43,7 +43,7 @@ func removalOf(r serverRecipe) serverRecipe {
 
 // ageingSteps returns all steps that can age a server.
 func ageingSteps(all []serverRecipe) []serverRecipe {
-	steps := []serverRecipe{upgradeAll, loseLog}
+	steps := []serverRecipe{cloudImage, releaseUpgrade, upgradeAll, loseLog}
 	for _, r := range all {
 		steps = append(steps, removalOf(r))
 	}

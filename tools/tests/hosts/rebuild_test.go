@@ -20,6 +20,7 @@ import (
 const (
 	usualDraw    = "edit-sshd+edit-exim+removed-edit-tftp+lose-log+phpmyadmin+edit-nsswitch+vendor-source+upgrade"
 	furtherDraws = "1 2 3 4 5"
+	upgradedDraw = "cloud-image+edit-sshd+msmtp-relay+opt-application+lose-log+release-upgrade"
 )
 
 // The results of a draw.
@@ -43,7 +44,7 @@ func TestOneApplyRebuildsADrawnServer(t *testing.T) {
 	t.Parallel()
 	words := usualDraw
 	if seed.Full() {
-		words += " " + furtherDraws
+		words += " " + furtherDraws + " " + upgradedDraw
 	}
 
 	runDraws(t, words, (*drawRun).rebuild)
@@ -76,7 +77,7 @@ func runDraws(t *testing.T, words string, try func(*drawRun) (result, why string
 		offered = append(offered, draw.recipes...)
 	}
 	if chosen != "" {
-		offered = all // so that all such runs share one root file system
+		offered = append(all, cloudImage) // so that all such runs share one root file system
 	}
 	system := systemOffering(offered)
 
@@ -143,10 +144,16 @@ type drawRun struct {
 func (r *drawRun) adoptedServer(withProbes bool) (listed, result, why string) {
 	r.controller = bootSSH(r.t, "t", r.system, r.network)
 	r.controller.Allow(30 * time.Minute)
-	old := r.boot("old", r.system)
+	var binds []realhost.Bind
+	if r.draw.has(releaseUpgrade) {
+		_, repository := r.system.NextRelease(r.t)
+		binds = append(binds, repository)
+	}
+
+	old := r.boot("old", r.system, binds...)
 	defer old.PowerCut()
 	for _, recipe := range r.draw.recipes {
-		setUp := runRecipe(old, recipe, notingEdits(r.t)+"note_edits; setup; note_edits")
+		setUp := r.setUp(old, recipe)
 		if setUp.Code != 0 {
 			r.note("setup of "+recipe.name, setUp)
 			return "", drawUnusable, "the setup of " + recipe.name
@@ -178,6 +185,28 @@ func (r *drawRun) adoptedServer(withProbes bool) (listed, result, why string) {
 	return listed, drawPassed, "no edit is lost"
 }
 
+// setUp runs one step of the draw, and notes its edits.
+func (r *drawRun) setUp(h *realhost.Host, step serverRecipe) realhost.Result {
+	result := runRecipe(h, step, notingEdits(r.t)+"note_edits; setup; note_edits")
+	for _, recipe := range r.draw.recipes {
+		isDue := step.name == releaseUpgrade.name && recipe.hasAfterUpgrade
+		if isDue && result.Code == 0 {
+			result = runRecipe(h, recipe, notingEdits(r.t)+"after_upgrade; note_edits")
+		}
+	}
+
+	if step.reboots && result.Code == 0 {
+		rebootServer(h)
+	}
+	return result
+}
+
+func rebootServer(h *realhost.Host) {
+	h.Try("systemctl reboot")
+	h.AwaitReboot()
+	h.PowerOn()
+}
+
 // rebuild applies the catalog of adoptedServer to a blank host. GYRUM_REBUILD_ON selects another
 // Debian release for that host.
 func (r *drawRun) rebuild() (result, why string) {
@@ -188,6 +217,10 @@ func (r *drawRun) rebuild() (result, why string) {
 
 	system := r.system
 	system.Suite = cmp.Or(os.Getenv("GYRUM_REBUILD_ON"), system.Suite)
+	if r.draw.has(releaseUpgrade) {
+		system, _ = r.system.NextRelease(r.t)
+	}
+
 	blank := r.boot("blank", system)
 	const apply = "gyrum ssh apply blank --auto-confirm"
 	first := r.operate("sed -E '/^(name|ssh):/s/old/blank/' hosts/old.yaml >hosts/blank.yaml; " + apply)
@@ -205,13 +238,12 @@ func (r *drawRun) rebuild() (result, why string) {
 		return drawFailed, "the second apply"
 	}
 
-	blank.Try("systemctl reboot")
-	blank.AwaitReboot()
-	blank.PowerOn()
+	rebootServer(blank)
 	failing = r.probe(blank, listed)
 	if failing != "" {
 		return drawSilentlyWrong, failing + " after a reboot"
 	}
+	r.operate("gyrum ssh check blank") // for the transcript
 	return drawPassed, "one apply"
 }
 
@@ -239,11 +271,14 @@ func vendorPackages() []realhost.Deb {
 }
 
 // boot starts a blank server that the controller can log in to.
-func (r *drawRun) boot(name string, system realhost.Recipe) *realhost.Host {
+func (r *drawRun) boot(name string, system realhost.Recipe, binds ...realhost.Bind) *realhost.Host {
 	system.Installed = []string{"openssh-server", "curl"}
-	binds := []realhost.Bind{ownCache(r.t)}
+	binds = append(binds, ownCache(r.t))
 	h := realhost.Boot(r.t, realhost.Options{Recipe: &system, Hostname: name, Network: r.network, Binds: binds})
 	h.Allow(30 * time.Minute)
+	if r.draw.has(cloudImage) {
+		h.Shell(localCloudInit)
+	}
 
 	key := r.controller.Shell("cat /etc/ssh/keys")
 	h.Shell("mkdir -p -m 700 /root/.ssh; echo '" + key + "' >/root/.ssh/authorized_keys")

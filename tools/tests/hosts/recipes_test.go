@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -18,6 +19,7 @@ import (
 //   - setup installs packages and configures them. $VENDOR is the URL of a second apt source.
 //   - probe asks the services, and fails unless they work.
 //   - probe_data is an optional probe that needs data.
+//   - after_upgrade is optional, and does what the upgrade to Debian 13 leaves to the administrator.
 //
 // Comments of the form "# NAME: VALUE" declare the fields.
 type serverRecipe struct {
@@ -35,6 +37,10 @@ type serverRecipe struct {
 	release string
 	// set is empty, keptBack or oneEdit.
 	set string
+	// hasAfterUpgrade is set if the script defines that function.
+	hasAfterUpgrade bool
+	// reboots is set if the server is rebooted after setup.
+	reboots bool
 }
 
 // The sets of recipes.
@@ -74,6 +80,8 @@ func readRecipes(t *testing.T) []serverRecipe {
 			data:        field("data"),
 			release:     field("release"),
 			set:         field("set"),
+
+			hasAfterUpgrade: strings.Contains(string(raw), "\nafter_upgrade()"),
 		})
 	}
 
@@ -101,7 +109,8 @@ type serverDraw struct {
 }
 
 // drawServer returns five to seven compatible recipes, with steps that age the server. Three recipes
-// make one edit each. If the number is a multiple of three, two others are kept-back ones.
+// make one edit each. If the number is a multiple of three, two others are kept-back ones. If it is
+// even, the server begins as a cloud image.
 func drawServer(all []serverRecipe, number uint64) serverDraw {
 	random := rand.New(rand.NewPCG(number, 0))
 	size := 5 + random.IntN(3)
@@ -123,15 +132,42 @@ func drawServer(all []serverRecipe, number uint64) serverDraw {
 	fill(size, "")
 
 	random.Shuffle(len(drawn), func(i, j int) { drawn[i], drawn[j] = drawn[j], drawn[i] })
-	return serverDraw{name: fmt.Sprint(number), recipes: aged(drawn, all, random)}
+	drawn = aged(drawn, all, random)
+	if number%2 == 0 {
+		drawn = slices.Insert(drawn, 0, cloudImage)
+	}
+	return serverDraw{name: fmt.Sprint(number), recipes: drawn}
 }
 
-// parseDraw returns the draw for a number, or for names of recipes and of ageingSteps that are
-// joined by "+".
+// drawUpgradedServer is drawServer with recipes for both Debian releases. The release upgrade
+// replaces a last upgradeAll, and precedes a last loseLog.
+func drawUpgradedServer(all []serverRecipe, number uint64) serverDraw {
+	needsOneRelease := func(r serverRecipe) bool { return r.release != "" }
+	draw := drawServer(slices.DeleteFunc(slices.Clone(all), needsOneRelease), number)
+	draw.name += "+" + releaseUpgrade.name
+
+	last := len(draw.recipes) - 1
+	if draw.recipes[last].name == loseLog.name {
+		draw.recipes = append(draw.recipes, loseLog)
+	}
+	draw.recipes[last] = releaseUpgrade
+	return draw
+}
+
+// has reports whether a recipe or a step is part of the draw.
+func (d serverDraw) has(step serverRecipe) bool {
+	return slices.ContainsFunc(d.recipes, func(r serverRecipe) bool { return r.name == step.name })
+}
+
+// parseDraw returns the draw for a number, for NUMBER+release-upgrade, or for names of recipes and
+// of ageingSteps that are joined by "+".
 func parseDraw(t *testing.T, all []serverRecipe, word string) serverDraw {
 	t.Helper()
-	var number uint64
-	_, err := fmt.Sscan(word, &number)
+	digits, isUpgraded := strings.CutSuffix(word, "+"+releaseUpgrade.name)
+	number, err := strconv.ParseUint(digits, 10, 64)
+	if err == nil && isUpgraded {
+		return drawUpgradedServer(all, number)
+	}
 	if err == nil {
 		return drawServer(all, number)
 	}

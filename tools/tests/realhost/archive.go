@@ -28,10 +28,11 @@ const (
 	poolDir = "/srv/pool"
 )
 
-// linkFromArchive links packages, with their dependencies and recommendations, into the directory repo. It returns their entries for the
-// repository's index. apt resolves each of the conflicting packages alone.
-func linkFromArchive(ctx context.Context, bare, repo string, packages, conflicting []string) ([]byte, error) {
-	if len(packages) == 0 {
+// linkFromArchive links a recipe's packages, with their dependencies and recommendations, into the
+// directory repo. It returns their entries for the repository's index. apt resolves each of the
+// conflicting packages alone.
+func linkFromArchive(ctx context.Context, bare, repo string, r Recipe) ([]byte, error) {
+	if len(r.Archive) == 0 {
 		return nil, nil
 	}
 	a := archive{dir: bare + "-archive"}
@@ -52,12 +53,18 @@ func linkFromArchive(ctx context.Context, bare, repo string, packages, conflicti
 	if err != nil {
 		return nil, err
 	}
-	files, err := a.download(ctx, packages)
-	if err != nil {
-		return nil, err
+
+	requests := [][]string{r.Archive}
+	for _, name := range r.Conflicting {
+		requests = append(requests, []string{name})
 	}
-	for _, name := range conflicting {
-		more, err := a.download(ctx, []string{name})
+	if r.Matching != "" {
+		requests = append(requests, []string{"--reinstall", r.Matching})
+	}
+
+	var files []string
+	for _, request := range requests {
+		more, err := a.download(ctx, request)
 		if err != nil {
 			return nil, err
 		}

@@ -30,6 +30,8 @@ type Recipe struct {
 	Archive []string `json:",omitempty"`
 	// Conflicting is like Archive, for packages that cannot be installed together.
 	Conflicting []string `json:",omitempty"`
+	// Matching is an apt pattern for further packages to offer, even if the bare system has them.
+	Matching string `json:",omitempty"`
 	// Installed lists packages of the repository that are installed, without their recommendations, before a host boots.
 	Installed []string `json:"-"`
 }
@@ -166,7 +168,7 @@ func (r Recipe) furnish(ctx context.Context, bare, dir string) error {
 	if err != nil {
 		return err
 	}
-	debian, err := linkFromArchive(ctx, bare, repo, r.Archive, r.Conflicting)
+	debian, err := linkFromArchive(ctx, bare, repo, r)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ note_edits() {
 		find /etc -type f -cnewer /run/etc-before/copied | while read -r file; do
 			line=$(diff -N "/run/etc-before$file" "$file" | grep '^[<>] .' | LC_ALL=C sort | tail -n 1)
 			[ -z "$line" ] || printf '%s %s\n' "$file" "$line"
-		done >>/run/edits
+		done >>/var/tmp/edits
 	fi
 	copy_etc
 }
@@ -38,5 +38,5 @@ lasting_edits() {
 		[ -f "$file" ] || continue
 		if grep -qxF -e "${line#? }" "$file"; then now='>'; else now='<'; fi
 		[ "$now" != "${line%% *}" ] || echo "$file"
-	done </run/edits | sort -u
+	done </var/tmp/edits | sort -u
 }

@@ -35,3 +35,5 @@ probe() {
 probe_data() {
 	curl -s 'http://127.0.0.1/wiki/doku.php?id=safety&do=export_raw' | grep goggles
 }
+
+after_upgrade() { a2enmod php8.4; }

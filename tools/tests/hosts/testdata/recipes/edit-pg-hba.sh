@@ -11,3 +11,10 @@ setup() {
 probe() {
 	runuser -u postgres -- psql -Atc 'SELECT address FROM pg_hba_file_rules' | grep 192.0.2.0
 }
+
+after_upgrade() {
+	if [ -d /etc/postgresql/17/main ]; then pg_dropcluster --stop 17 main; fi
+	pg_upgradecluster 15 main
+	pg_dropcluster 15 main
+	apt-get purge -y postgresql-15 postgresql-client-15
+}

@@ -9,3 +9,5 @@ setup() {
 probe() {
 	php -r 'echo get_cfg_var("date.timezone");' | grep Europe/
 }
+
+after_upgrade() { setup; }

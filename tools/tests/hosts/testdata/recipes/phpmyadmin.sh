@@ -18,3 +18,5 @@ probe() {
 	. /etc/dbconfig-common/phpmyadmin.conf
 	mariadb -u"$dbc_dbuser" -p"$dbc_dbpass" -e 'SELECT COUNT(*) FROM pma__bookmark' phpmyadmin
 }
+
+after_upgrade() { a2enmod php8.4; }
