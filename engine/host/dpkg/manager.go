@@ -46,7 +46,8 @@ func (m *Manager) Package(ctx context.Context, name string) (host.PackageState, 
 	}
 	providers := slices.Clone(db.providers[pkgdb.BaseName(name)])
 	if e == nil {
-		return host.PackageState{Virtual: len(providers) > 0, Providers: providers}, nil
+		isVirtual := len(providers) > 0 && m.isVirtual(ctx, name)
+		return host.PackageState{Virtual: isVirtual, Providers: providers}, nil
 	}
 	s := host.PackageState{
 		Known: true, Installed: e.installed(), Version: e.version, Status: e.statusWords(), Held: e.held(),
@@ -56,6 +57,18 @@ func (m *Manager) Package(ctx context.Context, name string) (host.PackageState, 
 		s.HalfNeeds, err = m.halfNeeds(ctx, e)
 	}
 	return s, err
+}
+
+// isVirtual reports whether apt knows that no package has a name. dpkg cannot tell, because one
+// package may provide the name of another, as base-files does for usr-is-merged.
+func (m *Manager) isVirtual(ctx context.Context, name string) bool {
+	install := keyOf(host.PackageChange{Name: name})
+	if _, known := m.simulated[install]; !known {
+		_ = m.simulateAll(ctx, []host.PackageChange{install}) // Simulate reports the error
+	}
+
+	reason := m.simulated[install].Reason
+	return reason != nil && reason.Code == fault.Virtual
 }
 
 // Compare orders two versions, as the function of the same name does.

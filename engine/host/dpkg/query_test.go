@@ -143,7 +143,7 @@ func TestWhichPackageANameMeans(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Known != tt.known || s.Installed != tt.installed || s.Version != tt.version || strings.Join(s.Providers, " ") != tt.providers || s.Virtual != (tt.providers != "") {
+		if s.Known != tt.known || s.Installed != tt.installed || s.Version != tt.version || strings.Join(s.Providers, " ") != tt.providers || s.Virtual && tt.providers == "" {
 			t.Errorf("%s: %+v", tt.name, s)
 		}
 	}

@@ -100,6 +100,19 @@ func TestProvidersOfAVirtualPackageAreNamed(t *testing.T) {
 	if o := m.apply(); o.code != 1 || !strings.Contains(o.find("package:mail-system").Blocked, "mail-one") {
 		t.Errorf("apply: %s", o)
 	}
+	o = m.check()
+	if o.find("package:mail-system").Reason.Code != "virtual-package" {
+		t.Errorf("check with a provider: %s", o)
+	}
+
+	// A real package can have a name that an installed one provides.
+	m.Publish(realhost.Deb{Name: "mail-system", Version: "1.0"})
+	m.Shell("rm -r /var/lib/apt/lists/*") // as on a new cloud server
+	o = m.apply()
+	if o.code != 0 {
+		t.Errorf("apply with a real package: %s", o)
+	}
+	m.prints("dpkg-query -Wf '${Version}' mail-system", "1.0")
 }
 
 // TestPackageNamesAreNoPatterns uses names that dpkg or apt would read as a pattern, an option or a version.
