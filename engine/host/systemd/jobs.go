@@ -252,7 +252,8 @@ func (w *Writer) failure(ctx context.Context, j *job, p Properties, result strin
 	case len(services) > 0:
 		// Stopping the service alone could end the only way to the host.
 		return fmt.Sprintf("%[1]s did not start, because systemd starts no socket while its service runs: "+
-			"run systemctl stop %[2]s && systemctl start %[1]s, and apply again", j.Name, strings.Join(services, " "))
+			"run sh -c 'systemctl stop %[2]s && systemctl start %[1]s' as root, and apply again",
+			j.Name, strings.Join(services, " "))
 	case result == "failed" && strings.HasSuffix(p.ID, ".service") && p.ActiveState == "failed" && p.Invocation != "" && p.Invocation == j.before.Invocation:
 		p.Result = "start-limit-hit" // systemd has not tried to start it, and its own word is about an earlier failure
 	}
