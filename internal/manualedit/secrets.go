@@ -4,6 +4,8 @@ import (
 	"encoding/base64"
 	"strings"
 	"unicode"
+
+	"gyrum.ai/internal/lazy"
 )
 
 // SecretAdvice ends the refusal of an edit that may have a new secret.
@@ -29,7 +31,7 @@ func DecodedWords(text string) string {
 // HasBareToken reports whether a line of a text is only one word with letters and digits. No name reveals whether that is a password.
 func HasBareToken(text string) bool {
 	for line := range strings.Lines(text) {
-		word := strings.TrimRight(strings.TrimSpace(line), "=") // the padding of base64
+		word := strings.TrimRight(withoutMarkup(strings.TrimSpace(line)), "=") // the padding of base64
 		namesInterpreter := strings.HasPrefix(word, "#!/")
 		isWord := len(word) >= minToken && !strings.ContainsAny(word, " \t=") && !namesInterpreter
 		if isWord && strings.ContainsFunc(word, unicode.IsLetter) && strings.ContainsFunc(word, unicode.IsDigit) {
@@ -37,6 +39,21 @@ func HasBareToken(text string) bool {
 		}
 	}
 	return false
+}
+
+var (
+	// markup matches a line that is XML, or the heading of a section.
+	markup = lazy.Regexp(`^<.*>$|^\[[\w.:-]+\]$`)
+	// plainMarkup matches such a heading, or a tag with any path, address or compound name after it.
+	plainMarkup = lazy.Regexp(`^\[.*|</?[A-Za-z_][\w.:-]*/?>((\w*[./:@-])+\w*)?`)
+)
+
+// withoutMarkup returns what may be a password in a line of markup, and any other line as it is.
+func withoutMarkup(line string) string {
+	if !markup().MatchString(line) {
+		return line
+	}
+	return plainMarkup().ReplaceAllString(line, "")
 }
 
 // AddedText returns the lines of an edited text in which a new secret may be.
