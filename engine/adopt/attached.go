@@ -87,7 +87,7 @@ func (p *proposal) roleWithPath(path string) *Role {
 		return nil
 	}
 	r := p.role(roleSystem, systemText)
-	p.needOneOf(r, owners)
+	p.needProvider(r, owners)
 	if !isProvided {
 		r.Resources = append(r.Resources, p.m.folder(path, info))
 	}

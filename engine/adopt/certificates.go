@@ -6,26 +6,8 @@ import (
 	"gyrum.ai/internal/certfile"
 )
 
-// issuedBlocks returns the certificates and keys that certbot has, or had before a renewal.
-func (m *Machine) issuedBlocks() map[string]bool {
-	issued := map[string]bool{}
-	names, _ := filepath.Glob(m.host.path("/etc/letsencrypt") + "/*/*/*.pem") // the pattern is valid
-	for _, name := range names {
-		_, raw, _ := readFile(name) // it fails for a link, whose target is among the names
-		for _, block := range certfile.Blocks(raw, "") {
-			issued[string(block)] = true
-		}
-	}
-	return issued
-}
-
-// leaveToCertbot lets the host rewrite a file if that is a copy of one of issuedBlocks.
-func (f *adoptedFile) leaveToCertbot(issued map[string]bool) {
-	blocks := certfile.Blocks(f.raw, "")
-	if len(blocks) == 0 || !issued[string(blocks[0])] {
-		return
-	}
-
+// leaveToCertbot lets the host rewrite a copy of one of certbot's files.
+func (f *adoptedFile) leaveToCertbot() {
 	f.resource.Set("once", true)
 	f.role.omit(f.path, Data, "it is a copy from /etc/letsencrypt, so the version in its role will expire")
 }

@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"os"
 	"testing"
 
 	"gyrum.ai/internal/certfile/certtest"
@@ -16,6 +17,12 @@ func TestACertificateIsAdoptedWithTheKeyThatAScriptNames(t *testing.T) {
 		"/etc/alpha/control.key":            key.PEM,
 		"/etc/alpha/other.key":              certtest.NewKey(t).PEM,
 	})
+	for _, name := range []string{"control.key", "other.key"} {
+		err := os.Chmod(m.host.path("/etc/alpha/"+name), 0o600)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
 
 	alpha := roleNamed(t, adoptAll(t, m, Declared{}), "alpha")
 	expectParts(t, string(alpha.YAML()), "/etc/alpha/control.pem", "/etc/alpha/control.key", "!other.key", "!once")

@@ -207,6 +207,9 @@ func (m *Machine) byHand(f *file) bool {
 	if shipped, ok := m.shipped[f.path]; ok {
 		return shipped != digest
 	}
+	if shipped := m.obsoleteDigest(f.path); shipped != "" {
+		return shipped != digest
+	}
 	isScripted := m.scripted(f.path) || m.cameWithTemplate(f)
 	notByScript := byGyrum || !isScripted || m.betweenInstalls(f.info.ModTime()) || m.writtenBesideDpkg(f)
 	return len(m.owners[f.path]) == 0 && notByScript

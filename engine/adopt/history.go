@@ -110,7 +110,8 @@ func (p *proposal) allPackages() *Role {
 			installing[other] = true
 		}
 	}
-	if len(installing) < 2 || p.hasPackagesFirst() {
+	isNeeded := len(installing) > 1 || len(installing) == 1 && p.sharesDependency
+	if !isNeeded || p.hasPackagesFirst() {
 		return nil
 	}
 	slices.SortStableFunc(installs, func(a, b *pkg) int { return a.position - b.position })

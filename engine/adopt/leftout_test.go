@@ -8,6 +8,7 @@ import (
 func TestLeftOutFilesAreNamed(t *testing.T) {
 	h := machine(t, map[string]string{
 		"/etc/fstab": "x\n", "/etc/hosts": "x\n", "/etc/environment": "", "/etc/nginx/made-by-script": "no template\n",
+		"/usr/sbin/nginx": "",
 	})
 	h.Run = replacing(h.Run, runningNginx, disabledNginx) // or its doubtful file would be taken
 	m, err := Read(t.Context(), h)

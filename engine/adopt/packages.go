@@ -123,6 +123,27 @@ func (m *Machine) readOffers(ctx context.Context) {
 
 func (m *Machine) unavailable(name string) bool { return len(m.offered) > 0 && !m.offered[name] }
 
+// isSuperseded reports whether apt offers other installed packages of a local package's source. A
+// release upgrade leaves old libraries that way.
+func (m *Machine) isSuperseded(p *pkg) bool {
+	for _, other := range m.packages {
+		isOffered := other.base || m.offered[other.Name]
+		if other.Source == p.Source && isOffered {
+			return true
+		}
+	}
+	return false
+}
+
+// obsoleteDigest returns the original digest of a configuration file that no package ships any
+// more, or "". A new installation lacks such a file.
+func (m *Machine) obsoleteDigest(path string) string {
+	if len(m.owners[path]) != 1 {
+		return ""
+	}
+	return m.owners[path][0].Obsolete[path]
+}
+
 // readOwned notes which files a package has.
 func (m *Machine) readOwned(p *pkg, list string) error {
 	raw, err := os.ReadFile(list)
@@ -168,7 +189,8 @@ func (m *Machine) wanted(keep func(*pkg) bool) []*pkg {
 	dropped := map[string]bool{}
 	for _, p := range all {
 		for _, other := range all {
-			if other != p && !dropped[other.Name] && !keep(p) && m.reaches(other, p.Name, map[string]bool{}) {
+			isDeclared := other != p && !dropped[other.Name] && !other.local
+			if isDeclared && !keep(p) && m.reaches(other, p.Name, map[string]bool{}) {
 				dropped[p.Name] = true
 			}
 		}
@@ -190,6 +212,17 @@ func (m *Machine) reaches(p *pkg, name string, seen map[string]bool) bool {
 		}
 	}
 	return false
+}
+
+// isInstalledByDefault reports whether a package is a standard one, or such a package needs it.
+func (m *Machine) isInstalledByDefault(p *pkg) bool {
+	seen := map[string]bool{}
+	for _, other := range m.packages {
+		if other.Standard && m.reaches(other, p.Name, seen) {
+			return true
+		}
+	}
+	return p.Standard
 }
 
 // called returns the package with a name that somebody installed, or the first one whose name begins with it, as docker-ce with docker.

@@ -40,6 +40,8 @@ type proposal struct {
 	only *Role
 	// isSurvey is set if the whole machine is adopted.
 	isSurvey bool
+	// sharesDependency is set if a role needs a package that only the package of another role brings.
+	sharesDependency bool
 	// loose has the files that no role has yet, and claimed those that resources of other types replace.
 	loose   map[string]*file
 	claimed map[string]bool
@@ -181,7 +183,8 @@ func (p *proposal) roleOf(f *file) *Role {
 			return p.ofPackage(u.of)
 		}
 	}
-	words := strings.FieldsFunc(strings.TrimPrefix(f.path, "/etc"), func(r rune) bool { return strings.ContainsRune("/._", r) })
+	below := strings.TrimPrefix(strings.TrimPrefix(f.path, "/usr/local"), "/etc")
+	words := strings.FieldsFunc(below, func(r rune) bool { return strings.ContainsRune("/._", r) })
 	for _, word := range slices.Backward(words) {
 		word = strings.TrimLeft(word, "0123456789-") // as in 50unattended-upgrades
 		if r := p.roles[RoleName(word)]; r != nil {
@@ -216,21 +219,34 @@ func (p *proposal) packages(files []*file) {
 			touched[p.m.asked(u.of).Name] = true
 		}
 	}
+
+	var unavailable []string
 	for _, pkg := range p.m.wanted(func(q *pkg) bool { return touched[q.Name] }) {
 		x := NewResource("package", "name", pkg.Name)
 		if p.has(x.ID()) {
 			continue
 		}
-		var r *Role
+
+		r := p.extended(pkg)
 		if touched[pkg.Name] || p.roles[RoleName(p.m.titleOf(pkg))] != nil {
 			r = p.ofPackage(pkg)
-		} else if r = p.extended(pkg); r == nil {
+		}
+		if pkg.local && (r == nil || p.m.isSuperseded(pkg)) {
+			unavailable = append(unavailable, pkg.Name)
+			continue
+		}
+		if r == nil {
 			r = p.role(roleTools, "Programs for the people who work on this host.")
 		}
 		if pkg.local {
 			r.omit("the .deb file of "+pkg.Name, Unsupported, "no apt source offers the package, so another host cannot install it as declared")
 		}
 		r.Resources = append(r.Resources, x)
+	}
+
+	if len(unavailable) > 0 {
+		p.role(roleSystem, systemText).omit("the packages "+strings.Join(unavailable, ", "), Unsupported,
+			"no apt source offers them; unless an upgrade has only left them behind, declare each with its .deb file")
 	}
 }
 
@@ -256,6 +272,8 @@ func (p *proposal) packagedUnits() {
 			continue
 		case u.of == nil || u.of.base || p.m.asInstalled(u), u.name == "ufw.service": // ufw_rule manages that one
 			continue
+		case u.of.Source == "cloud-init" && !isSwitched && !p.m.masked(u):
+			continue // it runs only at the boot of a cloud server, and a start could replace the host's keys
 		}
 		if r := p.roles[RoleName(p.m.titleOf(p.m.asked(u.of)))]; r != nil {
 			p.units[r.Name] = append(p.units[r.Name], u)

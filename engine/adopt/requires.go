@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -100,10 +101,43 @@ func (p *proposal) needPackage(r *Role, name string) {
 	p.repeatPackage(r, name)
 }
 
-// needOneOf is needPackage for any of some packages, which may also come as a dependency.
+// needOneOf is needPackage for any of some packages, which may also come as a dependency. If only an
+// unrelated service brings one, the role does not declare that service, which could then not be retired.
 func (p *proposal) needOneOf(r *Role, candidates []*pkg) {
-	if len(candidates) == 0 || slices.ContainsFunc(candidates, func(of *pkg) bool { return of.base || p.has("package:"+p.m.asked(of).Name) }) {
+	name, isUnrelated := p.packageFor(r, candidates)
+	if !isUnrelated {
+		p.needPackage(r, name)
 		return
+	}
+
+	p.sharesDependency = true
+	comment := "This package also brings " + candidates[0].Name + ", which the role " + r.Name + " needs."
+	other := p.declarer("package:" + name)
+	for i, x := range other.Resources {
+		if x.ID() == "package:"+name && !strings.Contains(x.Comment, comment) {
+			other.Resources[i].Comment = strings.TrimSpace(x.Comment + "\n" + comment)
+		}
+	}
+}
+
+// needProvider is needOneOf for the packages that create an account or a directory of the role. It
+// declares even another service, unless a default installation has the provider, as it has openssl.
+func (p *proposal) needProvider(r *Role, candidates []*pkg) {
+	if slices.ContainsFunc(candidates, p.m.isInstalledByDefault) {
+		p.needOneOf(r, candidates)
+		return
+	}
+
+	name, _ := p.packageFor(r, candidates)
+	p.needPackage(r, name)
+}
+
+// packageFor returns the package that gives a role one of some packages, or "" if it needs none.
+// isUnrelated is set for the package of another application, which only depends on one of them.
+func (p *proposal) packageFor(r *Role, candidates []*pkg) (name string, isUnrelated bool) {
+	isGiven := func(of *pkg) bool { return of.base || p.has("package:"+p.m.asked(of).Name) }
+	if len(candidates) == 0 || slices.ContainsFunc(candidates, isGiven) {
+		return "", false
 	}
 	brings := func(x Resource) bool {
 		asked := p.m.packages[x.Name()]
@@ -112,16 +146,29 @@ func (p *proposal) needOneOf(r *Role, candidates []*pkg) {
 		})
 	}
 	if slices.ContainsFunc(r.Resources, brings) {
-		return
+		return "", false
 	}
 
-	asked := slices.IndexFunc(candidates, func(of *pkg) bool { return !of.Automatic })
-	name := candidates[max(0, asked)].Name
-	other := p.find(brings)
-	if asked < 0 && other != nil { // a declared package must not be marked as automatic
-		name = other.Resources[slices.IndexFunc(other.Resources, brings)].Name()
+	for _, of := range candidates {
+		if !of.Automatic {
+			return of.Name, false
+		}
 	}
-	p.needPackage(r, name)
+
+	// A declared package must not be marked as automatic, so another one has to bring it.
+	for _, other := range p.sortedRoles() {
+		for _, x := range other.Resources {
+			if x.isRepeated || !brings(x) {
+				continue
+			}
+			hasSameSource := func(of *pkg) bool { return of.Source == p.m.packages[x.Name()].Source }
+			if other.Name == roleTools || slices.ContainsFunc(candidates, hasSameSource) {
+				return x.Name(), false
+			}
+			name = cmp.Or(name, x.Name())
+		}
+	}
+	return cmp.Or(name, candidates[0].Name), name != ""
 }
 
 // needReaders declares the packages without which the role's resources have no effect.
@@ -144,9 +191,9 @@ func (p *proposal) needProviders(r *Role) {
 			continue
 		}
 		if of := p.m.accounts.makers[name]; of != nil {
-			p.needOneOf(r, []*pkg{of})
+			p.needProvider(r, []*pkg{of})
 		} else if of := p.m.called(name); of != nil && slices.Contains(r.memberOf(), name) {
-			p.needOneOf(r, []*pkg{of})
+			p.needProvider(r, []*pkg{of})
 		}
 	}
 	seen := map[string]bool{}
@@ -157,7 +204,7 @@ func (p *proposal) needProviders(r *Role) {
 		for dir := filepath.Dir(x.path()); len(dir) > 1 && !seen[dir] && !standard().MatchString(dir); dir = filepath.Dir(dir) {
 			seen[dir] = true
 			if owners := p.m.ownersOf(dir); len(owners) > 0 {
-				p.needOneOf(r, owners)
+				p.needProvider(r, owners)
 				break
 			}
 		}

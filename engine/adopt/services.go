@@ -47,7 +47,8 @@ func (u *unit) inputField() string {
 	reloads := slices.ContainsFunc(u.services, func(s service) bool {
 		return s.Unit == u.name && len(s.Main) > 0 && s.LoadOf(s.Main[0]) == services.Reload
 	})
-	if reloads && u.canReload {
+	mayInheritSocket := u.triggered || u.hasAddedSocket // sshd cannot bind its port again at a reload
+	if reloads && u.canReload && !mayInheritSocket {
 		return services.Reload.Field()
 	}
 	return services.Restart.Field()

@@ -97,7 +97,8 @@ func (s *Survey) Covers(path string) bool {
 	case m.differsOnAnotherHost(f) && !subpath.Within(path, "/etc/ufw"):
 		return false
 	case f.target == "" && m.asShipped(f): // only its mode or its owner can have changed
-		return !m.betweenInstalls(changed(info)) || subpath.Within(path, "/etc/ufw") // ufw rewrites its files
+		mayDiffer := m.betweenInstalls(changed(info)) || m.hasUnprovenMode(f)
+		return !mayDiffer || subpath.Within(path, "/etc/ufw") // ufw rewrites its files
 	case anyHas(m.own.byPath[path], info.ModTime()):
 		return f.enabledByPackage(m) || m.claimedByUFW(f)
 	case f.target == "" && len(m.namedBy[path]) > 0 && m.isBeforeLog(info.ModTime()) && m.isTemplate(f):
@@ -162,10 +163,16 @@ func (s *Survey) Explain(path string) Omission {
 	case sysfiles.OfMachine(path) || slices.Contains([]string{"/etc/hosts", mounttab.Fstab, "/etc/apt/sources.list"}, path):
 		return omittedFile(f, ThisMachine, "")
 	case f.target == "" && m.asShipped(f) && !m.isUnproven(f) && !hasCredentials(f):
+		if m.hasUnprovenMode(f) {
+			return omittedFile(f, Skipped, "its mode or owner is unusual, and may differ from the package's")
+		}
 		return omittedFile(f, Skipped, "only its mode or owner differs from the package's")
 	case m.isUnproven(f) && m.atEdge(f.info.ModTime()):
 		return omittedFile(f, Skipped, sameSecond)
 	case m.scripted(path) || m.isUnproven(f) && !generated(path):
+		if hasCredentials(f) { // so that the command for the other files does not take it
+			return omittedFile(f, Skipped, byScript+", with credentials")
+		}
 		return omittedFile(f, Skipped, byScript)
 	case len(m.ownersOf(path)) > 0 && !subpath.Within(path, "/etc"):
 		return omittedFile(f, Skipped, "it was edited, and an upgrade of its package replaces it")

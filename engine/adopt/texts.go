@@ -12,6 +12,7 @@ import (
 
 	"gyrum.ai/engine/adopt/internal/passwords"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/certfile"
 )
 
 // minWord is the length below which an ordinary password is too common to be recognized by its value.
@@ -63,9 +64,11 @@ func (p *proposal) addContents() {
 		}
 		f.addContent(p.m, v)
 	}
-	issued := p.m.issuedBlocks()
+	issued := certfile.ReadIssued(p.m.host.Root)
 	for _, f := range files {
-		f.leaveToCertbot(issued)
+		if issued.HasCopyAt(p.m.host.path(f.path)) {
+			f.leaveToCertbot()
+		}
 		if f.obstacle != "" {
 			f.noteEncrypted(v)
 		}

@@ -26,6 +26,10 @@ type unit struct {
 	directory string
 	// triggered is true if a timer, a socket or a path starts the unit.
 	triggered bool
+	// hasAddedSocket is set for a service if someone has enabled its socket.
+	hasAddedSocket bool
+	// waitsForBoot is set for a socket that cannot start on a new host, where its service runs.
+	waitsForBoot bool
 	// sparesChildren is set if a stop ends only the main process.
 	sparesChildren bool
 	of             *pkg
@@ -59,6 +63,9 @@ func (m *Machine) readUnits(ctx context.Context) {
 		if !exists || strings.HasPrefix(file, "/run/") || generated(file) {
 			continue
 		}
+		if isInitScript && m.obsoleteDigest(file) != "" {
+			continue
+		}
 		u := &unit{
 			name: p.Get("Id"), file: strings.Replace(file, "/usr/lib/systemd/", "/lib/systemd/", 1), state: p.Get("ActiveState"),
 			enabled: p.Get("UnitFileState"), kind: p.Get("Type"), canReload: p.Get("CanReload") == "yes",
@@ -79,6 +86,21 @@ func (m *Machine) readUnits(ctx context.Context) {
 			u.of = owners[0]
 		}
 		m.units[u.name] = u
+	}
+	m.readReplacingSockets()
+}
+
+// readReplacingSockets finds the sockets that someone has enabled for a service which its package
+// starts directly.
+func (m *Machine) readReplacingSockets() {
+	for _, socket := range m.units {
+		stem, isSocket := strings.CutSuffix(socket.name, ".socket")
+		service := m.units[stem+".service"]
+		isAdded := isSocket && socket.enabled == "enabled" && !m.defaults[socket.name]
+		if isAdded && service != nil && m.defaults[service.name] {
+			service.hasAddedSocket = true
+			socket.waitsForBoot = service.state == "active" // otherwise its role stops the service
+		}
 	}
 }
 
@@ -200,7 +222,7 @@ func (m *Machine) unitResource(u *unit) (Resource, bool) {
 		return r, true
 	case !u.runs() && !starts:
 		return r, false
-	case u.runs():
+	case u.runs() && !u.waitsForBoot:
 		r.Set("state", "started")
 	}
 	if starts && !u.instance || u.enabled == "enabled" {

@@ -141,12 +141,12 @@ func (m *Machine) cameWithTemplate(f *file) bool {
 }
 
 // settingsPath matches the names of files that have settings, and not only credentials.
-var settingsPath = lazy.Regexp(`(conf|config|\.(cf|cfg|ini|ya?ml|toml))$|^/etc/default/`)
+var settingsPath = lazy.Regexp(`(conf|config|rc|\.(cf|cfg|ini|ya?ml|toml))$|^/etc/default/`)
 
-// isTakenInDoubt reports whether a file is unproven, and losing an edit of it would change a service.
+// isTakenInDoubt reports whether a file is unproven, and losing an edit of it would change a program.
 func (m *Machine) isTakenInDoubt(f *file) bool {
 	isOfSystem := generated(f.path) || toolWritten().MatchString(f.path)
-	if isOfSystem || !m.isUnproven(f) || !m.configuresService(f) {
+	if isOfSystem || !m.isUnproven(f) || !m.configuresProgram(f) {
 		return false
 	}
 	return !hasCredentials(f) || settingsPath().MatchString(f.path)
@@ -167,6 +167,15 @@ func (m *Machine) differsOnAnotherHost(f *file) bool {
 	return hasOwnCredentials || m.betweenInstalls(changed(f.info))
 }
 
+// hasUnprovenMode reports whether a packaged file has an unusual mode or owner, and dpkg's log does
+// not show that a first installation has set it. An upgrade keeps those of a configuration file.
+func (m *Machine) hasUnprovenMode(f *file) bool {
+	uid, gid := ownerOf(f.info)
+	isUsual := uid+gid == 0 && slices.Contains([]string{"0644", "0755"}, modeOf(f.info))
+	at := changed(f.info)
+	return !isUsual && (m.isBeforeLog(at) || m.isRewritten(f.path, at))
+}
+
 // rootRange matches a range of subordinate IDs that useradd has not assigned.
 var rootRange = lazy.Regexp(`(?m)^root:`)
 
@@ -183,14 +192,15 @@ func (p *proposal) listEditedGenerated() {
 	for _, path := range []string{"/etc/ssl/certs/ssl-cert-snakeoil.pem", "/etc/ssl/private/ssl-cert-snakeoil.key"} {
 		f := p.m.look(path)
 		if f != nil && p.m.isUnproven(f) && !p.declares(path) {
-			r.Omitted = append(r.Omitted, omittedFile(f, Skipped, byScript))
+			r.Omitted = append(r.Omitted, omittedFile(f, ThisMachine, byScript))
 		}
 	}
 }
 
-// configuresService reports whether a file is for a service that runs or can start by itself. The
-// table of services knows the files of some; for the others, all files of their packages count.
-func (m *Machine) configuresService(f *file) bool {
+// configuresProgram reports whether a file is for a package that someone has installed, or for a
+// service that runs or can start by itself. The table of services knows the files of some; for the
+// others, all files of their packages count.
+func (m *Machine) configuresProgram(f *file) bool {
 	sources := map[string]bool{}
 	for _, name := range m.namedBy[f.path] {
 		if m.packages[name] != nil {
@@ -206,6 +216,11 @@ func (m *Machine) configuresService(f *file) bool {
 		}
 	}
 
+	for _, p := range m.packages {
+		if sources[p.Source] && !p.Automatic && !p.base {
+			return true
+		}
+	}
 	for _, u := range m.units {
 		isOfPackage := len(u.services) == 0 && u.of != nil && sources[u.of.Source]
 		if u.isInUse() && (isOfPackage || u.isKnownToRead(f.path)) {

@@ -66,7 +66,7 @@ func agedMachine(t *testing.T, files map[string]string, written map[string]strin
 			dpkgRun(4, "install", "tree", "<none>") + dpkgRun(6, "upgrade", "tree", "1"),
 		"/var/lib/dpkg/info/nginx-common.postinst": "/etc/nginx/own.conf /etc/nginx/client.cnf",
 		"/etc/nginx/nginx.conf":                    "include /etc/nginx/o*.conf;\ninclude /etc/nginx/*.cnf;\ninclude /etc/nginx/instance/*;\n",
-		"/var/lib/dpkg/info/tree.postinst":         "/etc/tree.conf /etc/nginx/own.conf",
+		"/var/lib/dpkg/info/tree.postinst":         "/etc/tree.conf /etc/treerc /etc/nginx/own.conf",
 		"/var/lib/dpkg/info/tree.list":             "/usr/share/nginx/own.conf\n",
 		"/var/lib/dpkg/info/nginx-common.md5sums": md5Of("template\n") + "  usr/share/nginx/own.conf\n" +
 			md5Of("variant\n") + "  usr/share/nginx/own.conf-off\n" + md5Of("sample\n") + "  usr/share/nginx/ident.sample\n",
@@ -109,13 +109,16 @@ func TestOnlyAFirstInstallationOrATemplateProvesAFile(t *testing.T) {
 		"of a disabled service":           {written: upgrade, isStopped: true, want: "listed"},
 		"not loaded by its service":       {path: "/etc/nginx/unused", written: upgrade, want: "listed"},
 		"of an unknown service":           {path: "/etc/nginx/unused", written: upgrade, isUnknown: true, want: "doubtful"},
-		"of no service":                   {path: "/etc/tree.conf", written: "10:06:05", want: "listed"},
+		"of no service":                   {path: "/etc/tree.conf", written: "10:06:05", want: "doubtful"},
 		"of no service, and new":          {path: "/etc/tree.conf", written: "10:04:05", want: "the package's"},
 		"named by no script":              {path: "/etc/nginx/other.conf", written: upgrade, want: "doubtful"},
 		"named by no script, and old":     {path: "/etc/nginx/other.conf", written: beforeLog, want: "taken"},
 		"of the system, by a new package": {path: "/etc/nsswitch.conf", written: "10:04:05", want: "listed"},
 		"generated credentials": {
 			path: "/etc/nginx/client.cnf", content: "password = Kq7x-19ab\n", isPrivate: true, written: upgrade, want: "listed",
+		},
+		"settings of a program, with a password": {
+			path: "/etc/treerc", content: "password Kq7x-19ab\n", isPrivate: true, written: beforeLog, want: "doubtful",
 		},
 		"settings with a password": {content: "password = Kq7x-19ab\n", isPrivate: true, written: upgrade, want: "doubtful"},
 		"long, and recorded with its edit": {
@@ -129,6 +132,9 @@ func TestOnlyAFirstInstallationOrATemplateProvesAFile(t *testing.T) {
 			path := cmp.Or(c.path, own)
 			content := cmp.Or(c.content, "edit\n")
 			files := map[string]string{path: content}
+			if !c.isUnknown {
+				files["/usr/sbin/nginx"] = ""
+			}
 			if c.recorded != "" {
 				recorded := strings.Replace(c.recorded, "same", content, 1)
 				files["/var/lib/ucf/hashfile"] = md5Of(recorded) + "  " + path + "\n"

@@ -1,13 +1,20 @@
 // Package sysfiles classifies the files that no manifest should declare. Adoption, comparisons and dry runs share these lists.
 package sysfiles
 
-import "gyrum.ai/internal/lazy"
+import (
+	"strings"
+
+	"gyrum.ai/internal/lazy"
+)
 
 // Generated reports whether a program derives a file from other state, so that losing it loses nothing. Only these files may go unreported.
 func Generated(path string) bool { return generated().MatchString(path) }
 
 // OfMachine reports whether a file describes one machine: its identity, network, disks or boot. Reports list such files.
-func OfMachine(path string) bool { return ofMachine().MatchString(path) }
+func OfMachine(path string) bool {
+	decidesLogins := strings.HasPrefix(path, "/etc/ssh/sshd_config.d/") // even if cloud-init wrote it
+	return !decidesLogins && ofMachine().MatchString(path)
+}
 
 var generated = lazy.Whole(
 	// Accounts, which are read as such.
@@ -39,7 +46,7 @@ var ofMachine = lazy.Whole(
 	`/etc/(network|netplan|cloud|initramfs-tools|kernel|grub\.d|lvm|mdadm|iscsi|console-setup|dracut.*|vmware-tools|systemd/network)/.*`,
 	`/etc/NetworkManager/system-connections/.*`, `/etc/default/(grub.*|keyboard|console-setup|networking)`,
 	`/etc/apt/apt\.conf\.d/(00CDMountPoint|00trustcdrom|docker-.*)`, `/var/lib/(cloud|grub|initramfs-tools|NetworkManager|shim-signed)/.*`,
-	// A cloud image has its region's mirror, and cloud-init writes the provider's login settings.
+	// A cloud image has its region's mirror, and cloud-init writes the provider's settings.
 	`/etc/apt/sources\.list\.d/(ubuntu|debian)\.sources(\.curtin\.orig)?`, `/etc/apt/mirrors/.*`, `/etc/.*/\d\d-?(cloud-init|cloudimg|curtin)[^/]*`,
 	// The installation of gyrum itself.
 	`/etc/gyrum/.*`, `/opt/gyrum(-ssh)?/.*`, `/usr/(local/)?(bin|lib|libexec)/gyrum(-link|-eval|/.*)?`, `/etc/systemd/system/gyrum(-[a-z]+)?@?\.(service|socket|timer|path)`,

@@ -70,9 +70,13 @@ func (d Dpkg) inState(state string) (all []Package, err error) {
 		p.Size = kibibytes << 10
 		p.Summary, _, _ = strings.Cut(s["description"], "\n")
 		p.Source, _, _ = strings.Cut(cmp.Or(s["source"], p.Name), " ")
+		p.Obsolete = map[string]string{}
 		for line := range strings.Lines(s["conffiles"]) {
-			if words := strings.Fields(line); len(words) == 2 { // a third word marks an obsolete file
+			words := strings.Fields(line)
+			if len(words) == 2 {
 				p.Conffiles[words[0]] = words[1]
+			} else if len(words) == 3 && words[2] == "obsolete" {
+				p.Obsolete[words[0]] = words[1]
 			}
 		}
 		all = append(all, p)

@@ -55,6 +55,8 @@ type Package struct {
 	Recommends [][]string
 	// Conffiles has the MD5 digests of the configuration files as shipped, by path.
 	Conffiles map[string]string
+	// Obsolete is like Conffiles, for those that only an earlier version has shipped.
+	Obsolete map[string]string
 	// Size is the number of bytes that the package takes on the disk.
 	Size int64
 }
