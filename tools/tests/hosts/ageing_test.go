@@ -102,8 +102,10 @@ func notingEdits(t *testing.T) string {
 }
 
 var (
-	// derivedFile matches what tools write besides an edit: the accounts, bundles and backups.
-	derivedFile = regexp.MustCompile(`^/etc/(passwd|group|g?shadow|sub[ug]id)-?$|/ca-certificates\.crt$|\.dpkg-old$`)
+	// derivedFile matches what tools write besides an edit: the accounts, bundles, backups, and the
+	// list of PostgreSQL's versions that have a cluster.
+	derivedFile = regexp.MustCompile(`^/etc/(passwd|group|g?shadow|sub[ug]id)-?$|/ca-certificates\.crt$|\.dpkg-old$` +
+		`|/02autoremove-postgresql$`)
 	// typeOfFile has the types that declare a file's content without its path.
 	typeOfFile = map[string]string{"/etc/fstab": "mount", "/etc/locale.gen": "locale"}
 )

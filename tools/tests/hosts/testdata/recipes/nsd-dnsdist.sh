@@ -35,5 +35,5 @@ setup() {
 probe() {
 	host -W 1 -t A ns1.school.example 127.0.0.1 | grep 192.0.2.21
 	host -W 1 -t A grades.school.example 127.0.0.1 | grep REFUSED
-	nsd-control zonestatus school.example | grep 'state: master'
+	nsd-control zonestatus school.example | grep -E 'state: (master|primary)'
 }
