@@ -46,11 +46,13 @@ var (
 	markup = lazy.Regexp(`^<.*>$|^\[[\w.:-]+\]$`)
 	// plainMarkup matches such a heading, or a tag with any path, address or compound name after it.
 	plainMarkup = lazy.Regexp(`^\[.*|</?[A-Za-z_][\w.:-]*/?>((\w*[./:@-])+\w*)?`)
+	// unnamedValue matches an element whose meaning is in another line, if it is long enough for a password.
+	unnamedValue = lazy.Regexp(`(?i)<([\w:-]*value|string|item|arg)>[^<]{6}`)
 )
 
 // withoutMarkup returns what may be a password in a line of markup, and any other line as it is.
 func withoutMarkup(line string) string {
-	if !markup().MatchString(line) {
+	if !markup().MatchString(line) || unnamedValue().MatchString(line) {
 		return line
 	}
 	return plainMarkup().ReplaceAllString(line, "")
