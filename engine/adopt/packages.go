@@ -177,6 +177,33 @@ func (p *proposal) listDiversions() {
 	}
 }
 
+// listStandardPackages lists those that someone may have added to an image without an installer's log.
+func (p *proposal) listStandardPackages() {
+	if !p.m.installed.at.IsZero() {
+		return
+	}
+	isNeeded := map[string]bool{}
+	for _, of := range p.m.packages {
+		for _, name := range of.Depends {
+			isNeeded[name] = true
+		}
+	}
+
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(p.m.packages)) {
+		of := p.m.packages[name]
+		mayBeAdded := of.base && !of.Essential && !of.Automatic
+		isDeclared := p.has("package:"+name) || p.declarer("package:"+name) != nil
+		if mayBeAdded && !isDeclared && !isNeeded[name] {
+			names = append(names, name)
+		}
+	}
+	if len(names) > 0 {
+		p.role(roleSystem, systemText).omit("the standard packages "+strings.Join(names, ", "), Skipped,
+			"a minimal image may lack them; adopt those that you have installed, as package:NAME")
+	}
+}
+
 // wanted returns the packages that somebody installed for themselves, sorted. Those that only other packages need are left out,
 // unless keep says that something of them was changed.
 func (m *Machine) wanted(keep func(*pkg) bool) []*pkg {

@@ -136,7 +136,10 @@ func (m *Machine) Survey(known Declared) *Survey {
 	p.listLeftovers()
 	p.listEditedGenerated()
 	p.listDiversions()
-	return p.survey(p.finished())
+
+	roles := p.finished()
+	p.listStandardPackages()
+	return p.survey(roles)
 }
 
 // unclaimed returns the files that no live type replaces.

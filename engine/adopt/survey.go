@@ -160,6 +160,8 @@ func (s *Survey) Explain(path string) Omission {
 		return Omission{What: path, Reason: Unsupported, Detail: "it is compiled from " + m.sourceOf(path) + "; declare that file and a command that compiles it"}
 	case strings.HasPrefix(path, "/etc/ssh/ssh_host_"):
 		return Omission{What: "the SSH host keys", Reason: ThisMachine}
+	case sysfiles.OfMachine(path) && subpath.Within(path, "/etc/sudoers.d"):
+		return omittedFile(f, ThisMachine, "without it, the provider's user may lack sudo on another host")
 	case sysfiles.OfMachine(path) || slices.Contains([]string{"/etc/hosts", mounttab.Fstab, "/etc/apt/sources.list"}, path):
 		return omittedFile(f, ThisMachine, "")
 	case f.target == "" && m.asShipped(f) && !m.isUnproven(f) && !hasCredentials(f):

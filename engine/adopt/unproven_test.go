@@ -106,7 +106,7 @@ func TestOnlyAFirstInstallationOrATemplateProvesAFile(t *testing.T) {
 		"the template after an upgrade":   {written: upgrade, content: "template\n", want: "the package's"},
 		"the template before the log":     {written: beforeLog, content: "template\n", want: "the package's"},
 		"edited into another template":    {written: upgrade, content: "variant\n", recorded: "same", want: "doubtful"},
-		"of a disabled service":           {written: upgrade, isStopped: true, want: "listed"},
+		"of a disabled service":           {path: "/etc/nginx/off.conf", written: upgrade, isStopped: true, want: "listed"},
 		"not loaded by its service":       {path: "/etc/nginx/unused", written: upgrade, want: "listed"},
 		"of an unknown service":           {path: "/etc/nginx/unused", written: upgrade, isUnknown: true, want: "doubtful"},
 		"of no service":                   {path: "/etc/tree.conf", written: "10:06:05", want: "doubtful"},

@@ -149,3 +149,13 @@ func TestNoRoleStartsCloudInit(t *testing.T) {
 		}
 	}
 }
+
+func TestStandardPackagesAreListedWithoutTheInstallersLog(t *testing.T) {
+	files := map[string]string{"/var/lib/dpkg/status": installedStanza("wget", "Priority: standard", "Depends: lib") +
+		installedStanza("lib", "Priority: standard") + installedStanza("dash", "Essential: yes")}
+	listed := func() string { return fmt.Sprint(readMachine(t, machine(t, files)).Survey(Declared{}).Omitted) }
+	expectParts(t, listed(), "the standard packages wget ")
+
+	files["/var/log/bootstrap.log"] = ""
+	expectParts(t, listed(), "!wget")
+}
