@@ -20,7 +20,8 @@ func TestAdoptWithoutACatalog(t *testing.T) {
 	if got := m.Shell("tail -1 /etc/bash.bashrc"); got != "# mine" {
 		t.Errorf("the adopted file ends with %q", got)
 	}
-	if out := gyrum("adopt", "--catalog", "/srv/all"); !strings.Contains(out, "specific to this machine:\n") || !strings.Contains(out, "  /etc/hosts; gyrum adopt file:/etc/hosts adds it") {
+	if out := gyrum("adopt", "--catalog", "/srv/all"); !strings.Contains(out, "specific to this machine:\n") ||
+		!strings.Contains(out, " /etc/hosts") || strings.Contains(out, "file:/etc/machine-id") {
 		t.Errorf("adopt printed %s", out)
 	}
 

@@ -64,7 +64,7 @@ var shopProbes = []struct{ ask, want, omitted string }{
 	{`client: $TLS https://shop.test/uploads/invoice.pdf`, "invoice", "/var/www/site/uploads"},
 	{`cat /srv/shop/uploads/1.jpg`, "photo", "/srv/shop/uploads"},
 	{`cat /opt/vendor/tool.bin`, "blob", "/opt/vendor"},
-	{`getent hosts partner | xargs`, "192.0.2.99 partner", "/etc/hosts; gyrum ssh adopt old file:/etc/hosts adds it"},
+	{`getent hosts partner | xargs`, "192.0.2.99 partner", " /etc/hosts"},
 	{`getent shadow ann | cut -d: -f5`, "90", "the password aging of ann: declare a command that runs chage -M 90"},
 	{`stat -c %a /etc/cron.d`, "700", "the mode or owner of /etc/cron.d"},
 	{`systemctl get-default`, "multi-user.target", "/etc/systemd/system/default.target"},

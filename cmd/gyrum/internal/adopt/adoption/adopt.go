@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/certfile"
 	"gyrum.ai/internal/inventory"
 )
 
@@ -60,6 +61,8 @@ type Result struct {
 	Shared map[string][]string `json:"shared,omitempty"`
 	// MachineSpecific are the new resources that have an address or a name of this machine.
 	MachineSpecific []string `json:"machine_specific,omitempty"`
+	// LackingOnce are the declared copies of certbot's files that an apply would put back after a renewal.
+	LackingOnce []string `json:"lacking_once,omitempty"`
 }
 
 // Adopt writes roles for some resources of this machine, or for all, and checks them. own are gyrum's directories.
@@ -122,6 +125,9 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 	}
 	isDumped := func(o adopt.Omission) bool { return o.Directory != "" && backups.Covers(o.Directory) }
 	result.Omitted = append(result.Omitted, slices.DeleteFunc(omitted, isDumped)...)
+	if len(things) == 0 {
+		result.LackingOnce = lackingOnce(known.Resources, certfile.ReadIssued("/"))
+	}
 	notes, err := adopt.Excuse(root, roles)
 	if err != nil {
 		return nil, err
@@ -133,6 +139,18 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		}
 	}
 	return result, t.record(ctx, result, known.Resources, len(things) == 0)
+}
+
+// lackingOnce returns the ids of the files that are copies of certbot's, and whose content an apply sets.
+func lackingOnce(declared []drift.Resource, issued certfile.Issued) (ids []string) {
+	for _, res := range declared {
+		hasContent := res.Content != nil || res.Secrets["content"].Name != ""
+		isOverwritten := res.Type == "file" && hasContent && !res.Enables("once")
+		if isOverwritten && issued.HasCopyAt(res.Text("path")) {
+			ids = append(ids, res.ID)
+		}
+	}
+	return ids
 }
 
 // readMachine scans this machine, with the custom types of a catalog.

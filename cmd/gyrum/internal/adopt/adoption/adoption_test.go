@@ -48,8 +48,7 @@ func TestWhatIsNotDeclaredIsListed(t *testing.T) {
   /srv/large (2.3 GiB)
   6 files in /etc/letsencrypt: certbot renews the certificates; back them up with the other data
 not adopted, specific to this machine:
-  /etc/hosts; gyrum ssh adopt a file:/etc/hosts adds it
-  /etc/netplan/it's mine.yaml; gyrum ssh adopt a 'file:/etc/netplan/it'\''s mine.yaml' adds it
+  /etc/hosts, /etc/netplan/it's mine.yaml
   the SSH host keys
 not adopted, not supported:
   2 loaded iptables rules: another host gets only the rules that a declared file loads

@@ -52,7 +52,8 @@ func unread(u hostscan.Unknown) adopt.Omission {
 func Unwritten(r *adopt.Role) (all []adopt.Omission) {
 	for _, x := range r.Resources {
 		o := adopt.Omission{What: x.ID(), Reason: adopt.Skipped, Detail: "the role " + r.Name + " exists"}
-		if hostscan.ThisHost().CheckRequest([]string{x.ID()}, "") == nil {
+		exists := x.Text("state") != "absent" // otherwise the command for the whole role would fail
+		if exists && hostscan.ThisHost().CheckRequest([]string{x.ID()}, "") == nil {
 			o.Adopt, o.Role = []string{x.ID()}, r.Name
 		}
 		all = append(all, o)

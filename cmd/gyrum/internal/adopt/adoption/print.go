@@ -16,25 +16,85 @@ import (
 var headings = []struct {
 	reason adopt.Reason
 	text   string
+	// step is what the owner does about the list, as a format for text.
+	step string
 }{
-	{adopt.Data, "data that needs a backup"}, {adopt.ThisMachine, "specific to this machine"},
-	{adopt.Unsupported, "not supported"}, {adopt.Skipped, "for you to decide"},
+	{adopt.Data, "data that needs a backup", "back up what is listed as %q"},
+	{adopt.ThisMachine, "specific to this machine", "on a rebuilt host, set up by hand what you need of the list %q"},
+	{adopt.Unsupported, "not supported", "declare by hand what you need of the list %q"},
+	{adopt.Skipped, "for you to decide", "add your own changes from the list %q, or a rebuilt host lacks them"},
 }
 
-// maxIDs is the largest number of ids in a printed command.
+// maxIDs is the largest number of ids that one omission adds to a printed command.
 const maxIDs = 20
 
 // Print lists omissions by reason. command is how the user adopts more, such as "gyrum ssh adopt web-1".
 func Print(w io.Writer, omitted []adopt.Omission, command string) {
+	lines := mergePaths(omitted)
 	for _, h := range headings {
 		heading := "not adopted, " + h.text + ":\n"
-		for _, o := range omitted {
+		for _, o := range lines {
 			if o.Reason == h.reason {
-				fmt.Fprintf(w, "%s  %s\n", heading, Describe(o, command))
+				fmt.Fprintf(w, "%s  %s\n", heading, describe(o, command))
 				heading = ""
 			}
 		}
 	}
+}
+
+// mergePaths returns the printed omissions, with one for all that differ only in a path.
+func mergePaths(omitted []adopt.Omission) (merged []adopt.Omission) {
+	for _, o := range omitted {
+		o = printed(o)
+		at := slices.IndexFunc(merged, func(first adopt.Omission) bool { return differInPath(first, o) })
+		if at < 0 {
+			merged = append(merged, o)
+			continue
+		}
+		merged[at].What += ", " + o.What
+		merged[at].Adopt = slices.Concat(merged[at].Adopt, o.Adopt)
+	}
+	return merged
+}
+
+func differInPath(a, b adopt.Omission) bool {
+	havePaths := strings.Contains(a.What, "/") && strings.Contains(b.What, "/")
+	haveSameText := a.Reason == b.Reason && a.Detail == b.Detail
+	haveSameCommand := a.Role == b.Role && (len(a.Adopt) == 0) == (len(b.Adopt) == 0)
+	return havePaths && haveSameText && haveSameCommand
+}
+
+// printed returns an omission with its size in What, and with only the ids that the report offers.
+func printed(o adopt.Omission) adopt.Omission {
+	if o.Bytes > 0 {
+		o.What += " (" + hostscan.ByteSize(o.Bytes) + ")"
+	}
+	if o.Reason == adopt.ThisMachine || len(o.Adopt) > maxIDs {
+		o.Adopt = nil
+	}
+	return o
+}
+
+// mergeNotes returns one note for all that differ only in the path with which they begin.
+func mergeNotes(notes []string) (merged []string) {
+	paths := map[string][]string{}
+	position := map[string]int{}
+	for _, note := range notes {
+		path, rest, _ := strings.Cut(note, " ")
+		if !strings.HasPrefix(path, "/") {
+			merged = append(merged, note)
+			continue
+		}
+
+		paths[rest] = append(paths[rest], path)
+		if len(paths[rest]) == 1 {
+			position[rest] = len(merged)
+			merged = append(merged, note)
+		} else {
+			merged[position[rest]] = "each of " + strings.Join(paths[rest], ", ") + " " + rest
+		}
+	}
+	return merged
 }
 
 // PrintReadable lists the files that may have brought a secret into the catalog.
@@ -48,25 +108,29 @@ func PrintReadable(w io.Writer, files []adopt.Readable) {
 }
 
 // Describe words an omission on one line.
-func Describe(o adopt.Omission, command string) string {
+func Describe(o adopt.Omission, command string) string { return describe(printed(o), command) }
+
+func describe(o adopt.Omission, command string) string {
 	line := o.What
-	if o.Bytes > 0 {
-		line += " (" + hostscan.ByteSize(o.Bytes) + ")"
-	}
 	if o.Detail != "" {
 		line += ": " + o.Detail
 	}
-	if len(o.Adopt) > 0 && len(o.Adopt) <= maxIDs {
-		words := []string{command}
-		if o.Role != "" {
-			words = append(words, "--role", o.Role)
-		}
-		for _, id := range o.Adopt {
-			words = append(words, tool.ShellQuote(id))
-		}
-		line += "; " + strings.Join(words, " ") + " adds it"
+	if len(o.Adopt) > 0 {
+		line += "; " + commandFor(o, command) + " adds it"
 	}
 	return text.Clean(line)
+}
+
+// commandFor returns the command that adopts what was omitted.
+func commandFor(o adopt.Omission, command string) string {
+	words := []string{command}
+	if o.Role != "" {
+		words = append(words, "--role", o.Role)
+	}
+	for _, id := range o.Adopt {
+		words = append(words, tool.ShellQuote(id))
+	}
+	return strings.Join(words, " ")
 }
 
 // CheckPlain returns an error unless the arguments of adopt --plain are files.

@@ -38,10 +38,10 @@ func (result *Result) Print(w io.Writer, command string) {
 	for _, name := range result.Secrets {
 		fmt.Fprintln(w, "stored the secret", name)
 	}
-	for _, name := range result.Kept {
-		fmt.Fprintf(w, "left host-roles/%s.yaml as it is, because it exists\n", name)
+	if len(result.Kept) > 0 {
+		fmt.Fprintln(w, "left these roles as they are, because they exist:", strings.Join(result.Kept, ", "))
 	}
-	for _, note := range result.Notes {
+	for _, note := range mergeNotes(result.Notes) {
 		fmt.Fprintln(w, "note:", text.Clean(note))
 	}
 	if len(result.MachineSpecific) > 0 {
@@ -49,7 +49,8 @@ func (result *Result) Print(w io.Writer, command string) {
 			text.Clean(strings.Join(result.MachineSpecific, ", ")))
 	}
 
-	Print(w, result.Omitted, command)
+	isAmongSteps := func(o adopt.Omission) bool { return slices.Contains(result.Kept, o.Role) }
+	Print(w, slices.DeleteFunc(slices.Clone(result.Omitted), isAmongSteps), command)
 	for _, line := range result.Pending {
 		fmt.Fprintln(w, "drift until the first apply:", text.Clean(line))
 	}
@@ -58,6 +59,7 @@ func (result *Result) Print(w io.Writer, command string) {
 	hasNewRoles := len(result.Written)+len(result.Shared) > 0
 	switch {
 	case !hasNewRoles && len(result.Kept) > 0:
+		fmt.Fprintln(w, "no role was changed, but the existing roles lack resources that adopt would add")
 	case !hasNewRoles:
 		fmt.Fprintln(w, "nothing was written: the manifests of this host declare everything that adopt would add")
 	case len(result.Drift) == 0 && len(result.Differing) > 0:
@@ -73,4 +75,5 @@ func (result *Result) Print(w io.Writer, command string) {
 		}
 	}
 	PrintReadable(w, result.Readable)
+	result.printSteps(w, command)
 }

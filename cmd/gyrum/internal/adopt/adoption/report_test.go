@@ -1,6 +1,7 @@
 package adoption
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -20,5 +21,60 @@ func TestASharedRoleIsNotReportedAsWritten(t *testing.T) {
 		"checked: this machine is in sync with the new roles\n"
 	if got.String() != want {
 		t.Errorf("got\n%s", &got)
+	}
+}
+
+func TestLinesThatDifferInAPathBecomeOne(t *testing.T) {
+	skipped := func(path, detail string) adopt.Omission {
+		return adopt.Omission{What: path, Reason: adopt.Skipped, Detail: detail, Adopt: []string{"file:" + path}}
+	}
+	result := Result{
+		Notes: []string{"/etc/a is doubtful", "/etc/b is large", "/etc/c is doubtful"},
+		Omitted: []adopt.Omission{
+			skipped("/etc/d", "old"), skipped("/etc/e", "new"), skipped("/etc/it's", "old"),
+			{What: "/etc/machine-id", Reason: adopt.ThisMachine, Adopt: []string{"file:/etc/machine-id"}},
+		},
+	}
+
+	var got strings.Builder
+	result.Print(&got, "gyrum adopt")
+	const want = `note: each of /etc/a, /etc/c is doubtful
+note: /etc/b is large
+not adopted, specific to this machine:
+  /etc/machine-id
+not adopted, for you to decide:
+  /etc/d, /etc/it's: old; gyrum adopt file:/etc/d 'file:/etc/it'\''s' adds it
+  /etc/e: new; gyrum adopt file:/etc/e adds it
+`
+	if !strings.HasPrefix(got.String(), want) {
+		t.Errorf("got\n%s", &got)
+	}
+}
+
+func TestTheReportEndsWithAtMostTenLinesThatCompleteEveryRole(t *testing.T) {
+	one := []string{"file:/etc/cert.pem"}
+	result := Result{Notes: one, Drift: one, MachineSpecific: one, LackingOnce: one, Readable: []adopt.Readable{{}}}
+	for _, h := range headings {
+		result.Omitted = append(result.Omitted, adopt.Omission{What: "something", Reason: h.reason})
+	}
+
+	wanted := []string{"renewal: file:/etc/cert.pem"}
+	for i := range 12 {
+		role := &adopt.Role{Name: fmt.Sprint("role", i)}
+		for _, path := range []string{"/etc/a", "/etc/b"} {
+			role.Resources = append(role.Resources, adopt.NewResource("file", "path", path))
+		}
+		result.Kept = append(result.Kept, role.Name)
+		result.Omitted = append(result.Omitted, Unwritten(role)...)
+		wanted = append(wanted, "gyrum adopt --role "+role.Name+" file:/etc/a file:/etc/b")
+
+		var report strings.Builder
+		result.Print(&report, "gyrum adopt")
+		_, end, _ := strings.Cut(report.String(), "what to do now:")
+		for _, part := range wanted {
+			if !strings.Contains(end, part) || strings.Count(end, "\n") > 10 {
+				t.Fatalf("the end is too long, or lacks %q:%s", part, end)
+			}
+		}
 	}
 }

@@ -1,0 +1,76 @@
+package adoption
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/adopt"
+	"gyrum.ai/engine/catalog/findings"
+)
+
+// maxSteps is the number of lines that may follow the last heading of the report.
+const maxSteps = 9
+
+// printSteps ends the report with what the owner must do.
+func (result *Result) printSteps(w io.Writer, command string) {
+	steps := result.steps()
+	additions := result.additions(command)
+	if len(additions)+len(steps) > maxSteps {
+		additions = []string{strings.Join(additions, " && ")}
+	}
+
+	if len(additions)+len(steps) > 0 {
+		fmt.Fprintln(w, "what to do now:")
+	}
+	for _, addition := range additions {
+		fmt.Fprintln(w, "  unless you have left these out on purpose, run:", text.Clean(addition))
+	}
+	for _, step := range steps {
+		fmt.Fprintln(w, "  "+text.Clean(step))
+	}
+}
+
+// additions returns one command for each existing role that lacks resources.
+func (result *Result) additions(command string) (commands []string) {
+	for _, role := range result.Kept {
+		lacking := adopt.Omission{Role: role}
+		for _, o := range result.Omitted {
+			if o.Role == role {
+				lacking.Adopt = append(lacking.Adopt, o.Adopt...)
+			}
+		}
+		if len(lacking.Adopt) > 0 {
+			commands = append(commands, commandFor(lacking, command))
+		}
+	}
+	return commands
+}
+
+// steps returns one line for each part of the report that needs the owner.
+func (result *Result) steps() (steps []string) {
+	if len(result.LackingOnce) > 0 {
+		steps = append(steps, "add once: true to these copies of certbot's files, or an apply undoes their renewal: "+
+			strings.Join(result.LackingOnce, ", "))
+	}
+	if len(result.Readable) > 0 {
+		files := findings.Count(len(result.Readable), "file")
+		steps = append(steps, "before you commit, look for secrets in the "+files+" of the last list")
+	}
+	if len(result.Drift)+len(result.Differing)+len(result.Pending) > 0 {
+		steps = append(steps, "run a check, and read what the next apply would change on this machine")
+	}
+	if len(result.Notes)+len(result.MachineSpecific) > 0 {
+		steps = append(steps, `read the lines that begin with "note:"`)
+	}
+
+	for _, h := range headings {
+		isListed := slices.ContainsFunc(result.Omitted, func(o adopt.Omission) bool { return o.Reason == h.reason })
+		if isListed {
+			steps = append(steps, fmt.Sprintf(h.step, h.text))
+		}
+	}
+	return steps
+}
