@@ -217,13 +217,27 @@ func (m *Machine) configuresProgram(f *file) bool {
 	}
 
 	for _, p := range m.packages {
-		if sources[p.Source] && !p.Automatic && !p.base {
+		isAsked := !p.Automatic && !p.base
+		if sources[p.Source] && isAsked && !m.supportsKnownService(p.Source) {
 			return true
 		}
 	}
 	for _, u := range m.units {
 		isOfPackage := len(u.services) == 0 && u.of != nil && sources[u.of.Source]
 		if u.isInUse() && (isOfPackage || u.isKnownToRead(f.path)) {
+			return true
+		}
+	}
+	return false
+}
+
+// supportsKnownService reports whether a service of the table depends on a source package, as
+// PostgreSQL does on postgresql-common.
+func (m *Machine) supportsKnownService(source string) bool {
+	isOfSource := func(name string) bool { return m.packages[name] != nil && m.packages[name].Source == source }
+	for _, s := range m.services {
+		of := m.packages[s.Package]
+		if of != nil && slices.ContainsFunc(of.Depends, isOfSource) {
 			return true
 		}
 	}
