@@ -36,4 +36,7 @@ probe_data() {
 	curl -s 'http://127.0.0.1/wiki/doku.php?id=safety&do=export_raw' | grep goggles
 }
 
-after_upgrade() { a2enmod php8.4; }
+after_upgrade() {
+	a2dismod php8.2
+	a2enmod php8.4
+}

@@ -12,3 +12,6 @@ setup() {
 probe() {
 	curl -svm 20 ftp://127.0.0.1/ 2>&1 | grep '220.*Archive'
 }
+
+# Debian 13 needs further modules.
+after_upgrade() { cp /etc/proftpd/modules.conf.ucf-dist /etc/proftpd/modules.conf; }

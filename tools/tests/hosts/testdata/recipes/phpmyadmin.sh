@@ -19,4 +19,7 @@ probe() {
 	mariadb -u"$dbc_dbuser" -p"$dbc_dbpass" -e 'SELECT COUNT(*) FROM pma__bookmark' phpmyadmin
 }
 
-after_upgrade() { a2enmod php8.4; }
+after_upgrade() {
+	a2dismod php8.2
+	a2enmod php8.4
+}
