@@ -144,7 +144,7 @@ func TestNoRoleStartsCloudInit(t *testing.T) {
 		m.packages["nginx-common"].Source = "cloud-init"
 		m.units["nginx.service"].services = nil
 
-		if m.Survey(Declared{}).Declares("systemd_unit:nginx.service") != isDeclared {
+		if adoptAll(t, m, Declared{}).Declares("systemd_unit:nginx.service") != isDeclared {
 			t.Errorf("with %q, its unit is declared: %v", state, !isDeclared)
 		}
 	}
