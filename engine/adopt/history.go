@@ -142,7 +142,8 @@ func (m *Machine) providersFirst(installs []*pkg) (ordered []*pkg) {
 			m.pull(needed, of, true)
 		}
 		for _, need := range slices.Collect(maps.Keys(needed)) {
-			if len(need.Provides) > 0 {
+			// A package of another source only shares the dependency, and has not chosen it.
+			if len(need.Provides) > 0 && m.asked(need).Source == need.Source {
 				needed[m.asked(need)] = true
 			}
 		}

@@ -159,3 +159,14 @@ func TestStandardPackagesAreListedWithoutTheInstallersLog(t *testing.T) {
 	files["/var/log/bootstrap.log"] = ""
 	expectParts(t, listed(), "!wget")
 }
+
+func TestASharedLibraryDoesNotMoveAModuleBeforeItsServer(t *testing.T) {
+	m := serverWithHistory(t, map[string]string{
+		"/var/lib/dpkg/status": installedStanza("nginx") + installedStanza("alpha", "Depends: lib") +
+			installedStanza("of-image", "Depends: lib") + installedStanza("lib", "Provides: old-lib"),
+		"/var/lib/apt/extended_states": "Package: lib\nAuto-Installed: 1\n",
+	})
+
+	expectParts(t, string(adoptAll(t, m, Declared{}).InApplyOrder()[0].YAML()),
+		"  - {type: package, name: nginx}\n  - {type: package, name: alpha}\n")
+}
