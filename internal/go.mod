@@ -3,6 +3,6 @@ module gyrum.ai/internal
 go 1.26.0
 
 require (
-	github.com/coreos/go-systemd/v22 v22.7.0
-	golang.org/x/sys v0.50.0
+	github.com/coreos/go-systemd/v22 v22.8.0
+	golang.org/x/sys v0.51.0
 )
