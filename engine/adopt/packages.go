@@ -90,6 +90,11 @@ func (m *Machine) readPackages() error {
 			err = m.readOwned(p, list.Path)
 		}
 	}
+
+	// Every managed host has systemd, whose own units depend on the machine and on who is logged in.
+	if m.packages["systemd"] != nil {
+		m.packages["systemd"].base = true
+	}
 	return err
 }
 

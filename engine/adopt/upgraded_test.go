@@ -170,3 +170,17 @@ func TestASharedLibraryDoesNotMoveAModuleBeforeItsServer(t *testing.T) {
 	expectParts(t, string(adoptAll(t, m, Declared{}).InApplyOrder()[0].YAML()),
 		"  - {type: package, name: nginx}\n  - {type: package, name: alpha}\n")
 }
+
+func TestTheUnitsOfSystemdAreNotAdoptedWhenItWasInstalledLater(t *testing.T) {
+	h := machine(t, map[string]string{
+		"/var/lib/dpkg/status":            installedStanza("systemd"),
+		"/var/lib/dpkg/info/systemd.list": "/lib/systemd/system/systemd-remount-fs.service\n",
+	})
+	h.Run = answering(map[string]string{"show": "Id=systemd-remount-fs.service\nLoadState=loaded\nActiveState=active\n" +
+		"UnitFileState=enabled-runtime\nFragmentPath=/lib/systemd/system/systemd-remount-fs.service"})
+
+	s := adoptAll(t, readMachine(t, h), Declared{})
+	if s.Declares("systemd_unit:systemd-remount-fs.service") {
+		t.Error("the unit is declared")
+	}
+}
