@@ -15,7 +15,7 @@ import "list"
 #Role: close({
 	// The role's name; the same as the file's name without .yaml.
 	role!: _
-	// The role's version. Increment it whenever the resources change.
+	// The role's version. gyrum lint --fix raises it when the resources have changed.
 	version!: _
 	// The role's purpose.
 	description?: _

@@ -11,7 +11,7 @@ package gyrum
 #RoleFields: {
 	// The role's name; the same as the file's name without .yaml.
 	role!: #Name
-	// The role's version. Increment it whenever the resources change.
+	// The role's version. gyrum lint --fix raises it when the resources have changed.
 	version!: int & >=1 & <=2147483647 | error("an integer from 1")
 	// The role's purpose.
 	description?: string

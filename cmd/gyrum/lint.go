@@ -32,9 +32,10 @@ apply, commands without a reason, and changed roles with an unchanged version.
 "gyrum explain RULE" describes each rule. lint does not check the layout of manifests;
 use yamlfmt (https://github.com/google/yamlfmt) for that. gyrum init sets it up.
 
-With --fix, lint fixes what has only one solution: it rewrites forms that cue vet does
-not accept (.yml, enabled: yes, mode: 0640), quotes ambiguous words, adds a role to a host
-if another role of the host requires it, and corrects the modes of files. It changes only
+With --fix, lint fixes what has only one solution. It raises the version of a changed role,
+lists a host's new role in catalog.yaml, and adds a role to a host if another role of the
+host requires it. It rewrites forms that cue vet does not accept (.yml, enabled: yes,
+mode: 0640), quotes ambiguous words, and corrects the modes of files. It changes only
 what it would report without --fix, keeps comments, and lists the other findings.
 
 To find changed roles, lint compares their resources with the git commit HEAD, or with
@@ -44,7 +45,8 @@ the change will be merged: --since origin/main compares with the merge base.
 In git's pre-commit hook, lint without --fix judges what the commit will contain.
 
 With -q, lint leaves out warnings, and they do not affect the exit code. Neither do those
-of the rules silent-slip, earlier-export, unconfigured-package and untracked-file.
+of the rules silent-slip, earlier-export, unconfigured-package, unrecorded-pin and
+untracked-file.
 
 Exit codes: 0 no findings, 1 findings.`,
 		Example: `  gyrum lint
@@ -62,7 +64,7 @@ Exit codes: 0 no findings, 1 findings.`,
 
 func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format string) error {
 	if fix {
-		changed, err := lint.Fix(c.Catalog)
+		changed, err := lint.FixSince(c.Catalog, o.Since)
 		for _, name := range changed {
 			p.say("fixed %s", text.Clean(name))
 		}
@@ -91,7 +93,8 @@ func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format strin
 	if fix {
 		p.explainLinks(c.Root(), found)
 	}
-	advice := []string{lint.RuleSlip, catalog.RuleEarlier, catalog.RuleUntracked, "unconfigured-package"}
+	advice := []string{lint.RuleSlip, catalog.RuleEarlier, catalog.RuleUntracked, catalog.RuleUnrecorded,
+		"unconfigured-package"}
 	isAdvice := func(f catalog.Finding) bool { return slices.Contains(advice, f.Rule) }
 	found = slices.DeleteFunc(found, isAdvice)
 	if n := len(found); n > 0 {
@@ -102,6 +105,7 @@ func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format strin
 
 func lintFindings(c *engine.Catalog, o lint.Options) ([]catalog.Finding, error) {
 	found, err := lint.Catalog(c.Catalog, o)
+	found = append(found, c.UnrecordedPins()...)
 	return slices.Concat(found, c.PluginFindings(), c.ReviewFindings(), publish.SignersFindings(c.Root())), err
 }
 

@@ -37,6 +37,11 @@ Exit codes: 0 written or up to date, 1 something could not be pinned, or --check
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.Roles, o.Env = args, p.callerEnv
 			pin := func(c *engine.Catalog, _ []string) error {
+				if !o.Update {
+					for _, f := range c.UnrecordedPins(args...) {
+						p.say("%s", text.Clean(f.String()))
+					}
+				}
 				result, err := c.Pin(cmd.Context(), o)
 				if err != nil {
 					return err

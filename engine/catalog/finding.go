@@ -96,8 +96,8 @@ func Rules() []Rule {
 			"Every name in a host's roles, and in the field defaults of catalog.yaml, needs a manifest. For the role web, create " +
 				"host-roles/web.yaml or host-roles/web.cue, or correct the name."},
 		{"R2", "the list of roles is closed",
-			"If catalog.yaml has the field roles, that list must name exactly the manifests in host-roles/. Add a new role to the list, " +
-				"and remove the name of a role that you have deleted."},
+			"If catalog.yaml has the field roles, that list must name exactly the manifests in host-roles/. " +
+				"gyrum lint --fix adds a new role that a host has. Remove the name of a role that you have deleted."},
 		{"R3", "file names match their contents",
 			"The role web must be in host-roles/web.yaml, and the host web-1 in hosts/web-1.yaml. The extension .yml works too. Two files " +
 				"for one name are an error, and so is a manifest in a subdirectory such as hosts/prod/."},

@@ -35,7 +35,8 @@ func (c *Catalog) roleLinks(ro *manifest.Role, rec *catalogRecord, of map[string
 		}
 	}
 	if rec.closed && !rec.listed[ro.Name] {
-		r.Add(1, 1, "R2", "", "the role "+ro.Name+" is not in the closed list of "+rec.file, "add "+ro.Name+" to roles there, or delete the manifest")
+		r.Add(1, 1, "R2", "", "the role "+ro.Name+" is not in the closed list of "+rec.file,
+			"if a host has it, run gyrum lint --fix; otherwise add "+ro.Name+" to roles there, or delete the manifest")
 	}
 	for i := range ro.Resources {
 		if d := &ro.Resources[i]; d.UnitFile != "" {

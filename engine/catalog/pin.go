@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -10,11 +11,15 @@ import (
 	"gyrum.ai/engine/catalog/internal/layers"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/pin"
+	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/internal/manifest/document"
 )
 
 // RulePin is the rule of a pin that was resolved from another source than its resource names.
 const RulePin = manifest.RulePin
+
+// RuleUnrecorded is the rule of a commit that may not belong to its ref. It changes no exit code.
+const RuleUnrecorded = "unrecorded-pin"
 
 // PinOptions control Pin.
 type PinOptions struct {
@@ -83,6 +88,30 @@ func (c *Catalog) Pin(ctx context.Context, o PinOptions) (*PinResult, error) {
 		result.Changes = append(result.Changes, PinChange(change))
 	}
 	return result, nil
+}
+
+// UnrecordedPins warns of the commits with a ref of which pins.lock has no record. Without the
+// names of some roles, it reads all.
+func (c *Catalog) UnrecordedPins(roles ...string) (found []Finding) {
+	if len(roles) == 0 {
+		roles = c.roles
+	}
+	for _, role := range roles {
+		raw, _ := tree.ReadRegular(c.dir.Root, c.roleFile(role), document.MaxFile) // validation reports errors
+		if c.inCUE[role] || !bytes.Contains(raw, []byte("commit")) {               // tracing takes long with many hosts
+			continue
+		}
+
+		resources, _ := c.tracePins(role)
+		for _, p := range c.lock().Unrecorded(resources) {
+			r := &document.Report{File: p.At.File}
+			r.Warn(&document.Node{Line: p.At.Line, Column: p.At.Column}, RuleUnrecorded, "",
+				"hosts get this commit, and nothing shows that it belongs to "+p.Source,
+				"run gyrum pin --update "+role+", or remove the ref to keep the commit")
+			found = append(found, exported(r.Findings)...)
+		}
+	}
+	return found
 }
 
 func pinRequest(r expand.Request) expand.TraceRequest {

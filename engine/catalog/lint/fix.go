@@ -18,13 +18,17 @@ import (
 // execute bits from manifests, and removes the write permission for others from manifests and sources. Fix replaces
 // a file by a rename, so that readers never see half of it, and it follows no links. It returns the names of the
 // changed files, relative to the catalog's root.
-func Fix(c *catalog.Catalog) (changed []string, err error) {
+// It also raises the versions of changed roles, and lists the new roles of hosts in catalog.yaml.
+func Fix(c *catalog.Catalog) (changed []string, err error) { return FixSince(c, "") }
+
+// FixSince is Fix with the revision that Options.Since would name.
+func FixSince(c *catalog.Catalog, since string) (changed []string, err error) {
 	root, err := os.OpenRoot(c.Root())
 	if err != nil {
 		return nil, err
 	}
 	defer root.Close()
-	todo, err := faultsOf(c)
+	todo, err := faultsOf(c, since)
 	if err != nil {
 		return nil, err
 	}
@@ -67,21 +71,34 @@ type faults struct {
 	undecided map[string]bool
 	// required has the roles that each host record lacks.
 	required map[string][]string
+	// unlisted has the roles of hosts that the closed list lacks.
+	unlisted []string
+	// versions has the right version of each manifest with a wrong one.
+	versions map[string]int64
 }
 
 // faultsOf opens the catalog again, because a catalog keeps what it has read, and Fix is about to change it.
-func faultsOf(of *catalog.Catalog) (faults, error) {
+func faultsOf(of *catalog.Catalog, since string) (faults, error) {
 	c, err := of.Reopen()
 	if err != nil {
 		return faults{}, err
 	}
 	defer c.Close()
 	l := newLinter(c)
-	all := faults{reported: map[fault]bool{}, required: requiredRoles(c)}
+	_ = l.versions(c.Root(), since) // Catalog returns this error, which need not prevent the other fixes
+	all := faults{versions: l.wanted, reported: map[fault]bool{}, required: requiredRoles(c)}
 	for _, f := range l.findings() {
 		all.reported[fault{f.Pos.File, f.Rule}] = true
 	}
 	all.undecided = l.undecided
+
+	for _, name := range c.RoleNames() {
+		r := c.Role(name)
+		isUnlisted := r != nil && all.reported[fault{r.File, "R2"}]
+		if isUnlisted && isUsed(c, name) {
+			all.unlisted = append(all.unlisted, name)
+		}
+	}
 	return all, nil
 }
 
@@ -100,6 +117,12 @@ func (l *linter) fix(root *os.Root, name string, todo faults) (changed string, e
 	required := todo.required[tree.Stem(name)+tree.Extension]
 	if tree.IsYAML(name) && len(required) > 0 {
 		fixed, _ = AssignRoles(fixed, required) // if they cannot be added, the finding stays
+	}
+	if tree.Stem(name) == tree.Stem(tree.CatalogFile) && len(todo.unlisted) > 0 {
+		fixed, _ = AddRoles(fixed, todo.unlisted)
+	}
+	if todo.reported[fault{name, RuleVersion}] && todo.versions[name] > 0 {
+		fixed = withVersion(fixed, todo.versions[name])
 	}
 	hasWords := todo.reported[fault{name, RuleAmbiguous}] || !bytes.Equal(fixed, raw) // a fix can bring a new one
 	if tree.IsYAML(name) && hasWords && !todo.undecided[name] {

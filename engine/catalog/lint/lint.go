@@ -80,6 +80,10 @@ func Rules() []catalog.Rule {
 				"commit, remove its ref. For a mirror that gyrum pin cannot reach, write the comment " +
 				"# lint:allow outdated-pin directly above the resource. " +
 				"validate, check and apply warn too, and refuse the role if catalog.yaml has strict: true."},
+		catalog.Rule{ID: catalog.RuleUnrecorded, Title: "a commit with a ref was resolved from it",
+			Doc: "pins.lock has no record of this commit, so it may not belong to its ref, and a change of the ref " +
+				"has no effect. Run gyrum pin --update with the role's name. To keep the commit, remove its ref. " +
+				"This warning changes no exit code."},
 		catalog.Rule{ID: catalog.RuleEarlier, Title: "types of earlier versions match their source and record",
 			Doc: "This finding of own-type changes no exit code until you run the type's script build again."},
 		catalog.Rule{ID: RuleLink, Title: "symlinks stay inside files/",
@@ -177,7 +181,8 @@ func Rules() []catalog.Rule {
 			Doc: "A command with idempotent: false needs a reason, because every apply runs it. Add a sentence for the reports, as in " +
 				"reason: The cache must be rebuilt at each deployment. Without a reason, reports show the start of the role's description."},
 		catalog.Rule{ID: RuleVersion, Title: "a changed role has a higher version",
-			Doc: "If you change the resources of a role, raise the number in its field version. gyrum lint compares the role with the one in " +
+			Doc: "If you change the resources of a role, run gyrum lint --fix, which raises its version. " +
+				"gyrum lint compares the role with the one in " +
 				"git's HEAD or, if nothing has changed since, with the one in the commit before. With --since REVISION, it compares with the " +
 				"merge base of that revision."},
 	)
@@ -201,7 +206,8 @@ func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
 }
 
 func newLinter(c *catalog.Catalog) *linter {
-	return &linter{catalog: c, files: c.Files(), declaring: map[string][]declaration{}, undecided: map[string]bool{}}
+	return &linter{catalog: c, files: c.Files(), declaring: map[string][]declaration{}, undecided: map[string]bool{},
+		wanted: map[string]int64{}}
 }
 
 // findings applies the rules that need no earlier version, and returns all findings.
@@ -258,8 +264,10 @@ func (l *linter) findings() []catalog.Finding {
 // linter collects the findings for one catalog.
 type linter struct {
 	catalog *catalog.Catalog
-	files   fs.FS
-	found   []catalog.Finding
+	// wanted has the version that each manifest with a wrong one should have.
+	wanted map[string]int64
+	files  fs.FS
+	found  []catalog.Finding
 	// declaring maps the key of each resource to its declarations in all roles.
 	declaring map[string][]declaration
 	needs     []need

@@ -20,6 +20,18 @@ func requiredRoles(c *catalog.Catalog) map[string][]string {
 	return missing
 }
 
+// isUsed reports whether a host has a role, or will have it because another of its roles requires it.
+func isUsed(c *catalog.Catalog, role string) bool {
+	for _, host := range c.HostNames() {
+		uses, _ := c.Effective(host)
+		hasRole := slices.ContainsFunc(uses, func(u catalog.RoleUse) bool { return u.Name == role })
+		if hasRole || slices.Contains(c.MissingRoles(host), role) {
+			return true
+		}
+	}
+	return false
+}
+
 // AddRoles adds names to the roles of a host record or of catalog.yaml, unless they are there. A catalog.yaml without the field stays as it
 // is. The result is false if the field is written in a way that AddRoles cannot change.
 func AddRoles(raw []byte, names []string) (changed []byte, ok bool) {

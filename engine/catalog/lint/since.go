@@ -14,6 +14,8 @@ import (
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/git"
+	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // ErrRevision means that Options.Since does not lead to a commit to compare with.
@@ -121,12 +123,35 @@ func (l *linter) versions(checkout, since string) error {
 		switch {
 		case before == nil || now.Text == "" && (!now.Complete || !before.Complete):
 		case now.Version < before.Version:
-			l.warn(now.VersionAt, RuleVersion, fmt.Sprintf("the version went back from %d (in %s) to %d", before.Version, short, now.Version), fmt.Sprintf("write version: %d, or higher when the resources changed", before.Version))
+			const text = "the version went back from %d (in %s) to %d"
+			l.wantVersion(now, before.Version+1, fmt.Sprintf(text, before.Version, short, now.Version))
 		case now.Version == before.Version && !sameResources(now, before):
-			l.warn(now.VersionAt, RuleVersion, fmt.Sprintf("the resources changed since %s and the version is still %d", short, now.Version), fmt.Sprintf("write version: %d", now.Version+1))
+			const text = "the resources changed since %s and the version is still %d"
+			l.wantVersion(now, before.Version+1, fmt.Sprintf(text, short, now.Version))
 		}
 	}
 	return nil
+}
+
+// wantVersion reports the version of a role, and notes the right one for Fix, which cannot edit CUE.
+func (l *linter) wantVersion(r *catalog.RoleRecord, version int64, message string) {
+	hint := fmt.Sprintf("write version: %d", version)
+	if tree.IsYAML(r.File) {
+		hint = "run gyrum lint --fix, or " + hint
+		l.wanted[r.File] = version
+	}
+	l.warn(r.VersionAt, RuleVersion, message, hint)
+}
+
+// withVersion returns a manifest with another version, or unchanged if that cannot be edited.
+func withVersion(raw []byte, version int64) []byte {
+	changed, err := document.Update(raw, func(root *document.Node) error {
+		return root.Put([]string{"version"}, &document.Node{Kind: schema.Int, Text: fmt.Sprint(version)})
+	})
+	if err != nil {
+		return raw
+	}
+	return changed
 }
 
 // sameResources reports whether two manifests declare the same resources in the same order, with the same contents and

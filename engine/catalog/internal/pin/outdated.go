@@ -56,6 +56,18 @@ func (l *Lock) Review(decoded *roles.Role, resources []Resource) {
 	}
 }
 
+// Unrecorded returns the commits with a ref that the lock, which may be nil, does not have.
+func (l *Lock) Unrecorded(resources []Resource) (pins []Change) {
+	for _, p := range collect(resources) {
+		hasCommit := p.Err == nil && commitID().MatchString(p.deployed)
+		isRecorded := l != nil && l.former.byPin[p.deployed] != ""
+		if hasCommit && !isRecorded {
+			pins = append(pins, p.Change)
+		}
+	}
+	return pins
+}
+
 // outdated describes a pin that has a former source.
 func (p *pin) outdated() string {
 	return fmt.Sprintf("its %s was resolved from %s, and hosts still get that version",

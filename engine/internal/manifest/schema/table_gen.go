@@ -7,7 +7,7 @@ import "gyrum.ai/engine/drift"
 // Definitions is what files are judged by.
 var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "role", Required: true, Doc: "The role's name; the same as the file's name without .yaml.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr1}}}, Hint: "a role name: lower-case letters, digits, inner hyphens and underscores, at most 63"}},
-	{Name: "version", Required: true, Doc: "The role's version. Increment it whenever the resources change.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 2147483647}}, Hint: "an integer from 1"}},
+	{Name: "version", Required: true, Doc: "The role's version. gyrum lint --fix raises it when the resources have changed.", Value: Value{Alts: []*Alt{&Alt{Kind: "int", Min: 1, Max: 2147483647}}, Hint: "an integer from 1"}},
 	{Name: "description", Doc: "The role's purpose.", Value: Value{Alts: []*Alt{&Alt{Kind: "string"}}}},
 	{Name: "requires", Doc: "Roles that must be on the same host; they are applied before this one.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr1}}}, Hint: "a role name: lower-case letters, digits, inner hyphens and underscores, at most 63"}}}}},
 	{Name: "mutually_exclusive", Doc: "Roles that must not be on the same host.", Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr1}}}, Hint: "a role name: lower-case letters, digits, inner hyphens and underscores, at most 63"}}}}},
