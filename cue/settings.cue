@@ -63,7 +63,10 @@ import (
 
 	let rules = [for p in #at.patterns if #in.constraints[p] != _|_ {#in.constraints[p]}]
 	let optional = len([for c in rules if c.optional != _|_ if c.optional {true}]) > 0
-	let declared = [for d in #at.defaults {json.Marshal(d)}, "null"][0]
+	let written = [for d in #at.defaults {json.Marshal(d)}, "null"][0]
+
+	// A default that is one reference to the host has no type of its own.
+	let declared = [if written =~ #"^"\$\{host:[^|}]*\}"$"# {"null"}, written][0]
 	let type = [
 		if declared =~ "^-?[0-9]+$" {"integer"},
 		if declared =~ "^-?[0-9]" {"number"},
@@ -77,21 +80,25 @@ import (
 		] {t},
 		"any",
 	][0]
-	let mayBeUnset = optional && declared == "null"
+	let mayBeUnset = optional && (declared == "null" || written =~ #"^["\[].*\$\{host:"#)
 
 	let restricts = len([for c in rules if c.restricts != _|_ if c.restricts {true}]) > 0
 
 	// An empty field counts as left out, unless it could be a text or restricts something.
 	let skipsEmpty = #at.named && type != "any" && type != "text" && !mayBeUnset && !restricts
 	let layers = [
-		if declared =~ "^[^n{]" {file: #in.file, value: #at.defaults[0]},
+		if written =~ "^[^n{]" {file: #in.file, value: #at.defaults[0]},
 		for l in #at.layers if !skipsEmpty || json.Marshal(l.value) != "null" {l},
 	]
 	let top = [if len(layers) > 0 {layers[len(layers)-1]}, {file: "", value: null}][0]
 	let given = [if len(layers) == 0 if type == "mapping" if declared != "null" {"{}"}, json.Marshal(top.value)][0]
 	let isLoose = len(#at.defaults) == 0 && type == "any"
 	let isUnset = given == "null" && (mayBeUnset || isLoose) && !(restricts && len(layers) > 0)
-	let fits = given =~ #accepted[type]
+
+	// Only gyrum can tell what a reference to the host yields. The layers of a mapping are merged, so each counts.
+	let deciding = [given, if type == "mapping" for l in layers {json.Marshal(l.value)}]
+	let refers = strings.Join(deciding, "\n") =~ #"(?m)^["\[].*\$\{host:"#
+	let fits = !refers && given =~ #accepted[type]
 
 	// The entries of a mapping.
 	let isSecret = len([for c in rules if c.kind != _|_ if c.kind == "secret" {true}]) > 0
@@ -117,7 +124,7 @@ import (
 	out: {
 		wrong: [
 			if !isUnset if !fits if len(layers) == 0 {["", #at.path, "missing-field: \(#at.path): the role requires this value"]},
-			if !isUnset if !fits if len(layers) > 0 {[top.file, #at.path, "wrong-type: \(#at.path): the role wants a value of the type \(type)"]},
+			if !isUnset if !fits if !refers if len(layers) > 0 {[top.file, #at.path, "wrong-type: \(#at.path): the role wants a value of the type \(type)"]},
 			if restricts if fits if size == 0 if given != "[]" {[top.file, #at.path, "wrong-value: \(#at.path): drop_values removes the last entry, which would allow more"]},
 			if !isOpen for s in settings if named[s.key] == _|_ let path = "\(#at.path).\((#printable & {#key: s.key}).text)" {
 				[s.file, path, "unknown-field: \(path): the role has no such value; it has \(strings.Join([for k, _ in named {k}], ", "))"]

@@ -66,6 +66,9 @@ func valueTable(v catalog.Value) text.Table {
 	} else {
 		t.Rows = append(t.Rows, text.Row{Name: "set by", Note: layers[v.Layer], Text: place(v.At)})
 	}
+	if v.Written != nil {
+		t.Rows = append(t.Rows, text.Row{Name: "written as", Note: string(v.Written)})
+	}
 	for _, r := range v.Replaces {
 		t.Rows = append(t.Rows, text.Row{Name: "replaces", Note: string(r.Value), Text: layers[r.Layer] + ", " + place(r.At)})
 	}

@@ -86,14 +86,14 @@ func (c *Catalog) withDefaults(name string) (*manifest.Role, []Finding) {
 func (c *Catalog) converted(ro *expand.Role, h *host, rec *catalogRecord, name string) (*layers.Setting, []Finding) {
 	set := c.settings(h, rec, name, nil)
 	conflicts := set.Conflicts(h.name, h.file, "values."+name)
-	if len(ro.Check(set)) == 0 {
+	if len(ro.Check(expand.Request{Settings: set, Expand: c.expander(h, name)})) == 0 {
 		return set, exported(conflicts)
 	}
 
 	// The conversion drops empty fields, so a narrower group may no longer decide between two others.
 	wanted := ro.Wanted(set)
 	if len(conflicts) == 0 {
-		set = withRecord(groupSettings(h, rec, name, wanted), h, name, nil)
+		set = c.withRecord(c.groupSettings(h, rec, name, wanted), h, name, nil)
 		conflicts = set.Conflicts(h.name, h.file, "values."+name)
 	}
 	return c.settings(h, rec, name, wanted), exported(conflicts)
@@ -118,12 +118,15 @@ func (c *Catalog) expanded(h *host, u use, rec *catalogRecord) *evaluation {
 		asked := &lookups{catalog: c, host: h, role: u.name}
 		request := asked.request(set)
 		m := c.decodeExpanded(u.name, ro, ro.Render(request), of)
-		m.findings = append(m.findings, asked.ofSelections...)
+		m.findings = slices.Concat(m.findings, asked.ofSelections, c.unresolved(set, u.name))
 		c.reviewPins(m.role, ro, request)
 		return m, asked.ofShared
 	}
 	var m *evaluation
-	if key := valuesKey(h, rec, u.name); key != "" && !ro.ReadsHost && len(ro.Check(of.settings)) == 0 { // a missing value is reported in each record
+	key := valuesKey(h, rec, u.name)
+	// A missing value is reported in each record.
+	isShared := key != "" && !ro.ReadsHost && len(ro.Check(expand.Request{Settings: set})) == 0
+	if isShared {
 		m, found = c.shared.get(key, render)
 	} else {
 		m, found = render("")

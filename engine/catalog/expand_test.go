@@ -103,7 +103,7 @@ func TestWrongValues(t *testing.T) {
 		{"a misread default", "{a: 0755}", "  []", "", "", "host-roles/r.yaml:3:13: wrong-value: values.a: 0755 would be read as the octal number"},
 		{"a secret", "{password: ~}", "- {type: directory, path: '${value:password}'}", "password: hunter2-hunter2", "", "hosts/t.yaml:4:24: R11: values.r.password: a literal secret"},
 		{"a secret as the default", "{password: hunter2-hunter2}", "  []", "", "", "host-roles/r.yaml:3:20: R11: values.password: a literal secret"},
-		{"a placeholder in a default", "{a: '${host:name}'}", "  []", "", "", "host-roles/r.yaml:3:13: …not expanded again"},
+		{"a placeholder in a default", "{a: '${value:a}'}", "  []", "", "", "host-roles/r.yaml:3:13: …not expanded again"},
 		{"a reference in a text", "{a: ~}", "- {type: file, path: /a, content: 'x${value:a}'}", "a: {secret_ref: 'file:/s'}", "", "hosts/t.yaml:4:17: …a secret reference, not the secret; host-roles/r.yaml:5 uses it"},
 		{"a list in a text", "{a: []}", "- {type: file, path: /a, content: 'x${value:a}'}", "", "", "host-roles/r.yaml:5:35: …a list cannot be a part of a text…gyrum role to-cue"},
 		{"an unknown name", "{port: 80}", "- {type: directory, path: '/${value:prot}'}", "", "", "host-roles/r.yaml:5:27: …value:prot does not exist; did you mean port?"},
@@ -173,10 +173,10 @@ func wantOneError(t *testing.T, dir, want string) {
 }
 
 func TestValuesThatSilentlyDoNothing(t *testing.T) {
-	c := fixture.Open(t, withValues(t, "{a: x}", "- {type: group, name: a, when: {host:labels.stie: fra}}\n- {type: group, name: b, when: {host:labels.site: ams}}", "a: '${host:name}.example'", ""))
+	c := fixture.Open(t, withValues(t, "{a: x}", "- {type: group, name: a, when: {host:labels.stie: fra}}\n- {type: group, name: b, when: {host:labels.site: ams}}", "a: '${host:nmae}.example'", ""))
 	found := fixture.Lines(c.Warnings())
 	if len(found) != 2 || !strings.Contains(found[0], "r.yaml:5:") || !strings.Contains(found[0], "no host has the label stie") ||
-		!strings.Contains(found[1], "t.yaml:4:") || !strings.Contains(found[1], "${host:name} would stay as it is") {
+		!strings.Contains(found[1], "t.yaml:4:") || !strings.Contains(found[1], "${host:nmae} would stay as it is") {
 		t.Errorf("the warnings are %q", found)
 	}
 }

@@ -169,7 +169,7 @@ func (c *Catalog) carried(h *host, rec *catalogRecord, evaluated map[string]*eva
 	r := &document.Report{File: h.file}
 	uses := c.effective(h, rec, r)
 	c.unusedValues(h, uses, r)
-	checkDropped(h, rec, r)
+	c.checkDropped(h, rec, r)
 	manifest.Parallel(len(uses), func(i int) {
 		if !c.TakesValues(uses[i].name) {
 			c.role(uses[i].name)

@@ -5,6 +5,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/layers"
+	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/internal/manifest/document"
 )
 
@@ -44,11 +45,43 @@ func (c *Catalog) sharedOn(name string) (*expand.Shared, []Finding) {
 
 		r := &document.Report{File: c.base().File}
 		of := &valuesOf{host: h, use: use{name: BaseRole, at: h.record}, settings: set}
-		for _, p := range c.base().Check(set) {
+		for _, p := range c.base().Check(expand.Request{Settings: set}) {
 			of.report(r, BaseRole, p)
 		}
 		return shared, seenOn(h, exported(r.Findings))
 	})
+}
+
+// expandsValues reports whether the values of a role can refer to the host.
+func (c *Catalog) expandsValues(role string) bool { return role != BaseRole && !c.inCUE[role] }
+
+// expander returns the function that expands the references to a host in a value of a role.
+func (c *Catalog) expander(h *host, role string) func(*document.Node) *document.Node {
+	return func(value *document.Node) *document.Node {
+		if !c.expandsValues(role) || !expand.RefersToHost(value) {
+			return value
+		}
+
+		record := readable(h)
+		shared, _ := c.sharedOn(h.name) // the base role has these findings
+		if !shared.IsInvalid {
+			record.Add("values", shared.Values())
+		}
+		return expand.OnHost(value, record)
+	}
+}
+
+// unresolved warns of the references that a host's settings for a role still have.
+func (c *Catalog) unresolved(set *layers.Setting, role string) (found []Finding) {
+	if !c.expandsValues(role) {
+		return nil
+	}
+	expand.Unresolved(set, func(file string, n *document.Node, message, hint string) {
+		r := &document.Report{File: file}
+		r.Warn(n, manifest.RulePlaceholder, "values."+role, message, hint)
+		found = append(found, exported(r.Findings)...)
+	})
+	return found
 }
 
 // lookups answers what a role asks about hosts while it is rendered, and collects the findings.
@@ -62,7 +95,7 @@ type lookups struct {
 
 func (l *lookups) request(settings *layers.Setting) expand.Request {
 	return expand.Request{Settings: settings, Host: readable(l.host), HostName: l.host.name, HostFile: l.host.file,
-		Selector: l.selectHosts, Shared: l.shared}
+		Selector: l.selectHosts, Shared: l.shared, Expand: l.catalog.expander(l.host, l.role)}
 }
 
 func (l *lookups) selectHosts(selections []evaluate.Selection) (matches []*inventory.Match) {

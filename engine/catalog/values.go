@@ -41,8 +41,10 @@ type Value struct {
 type Source struct {
 	// Value is nil if the value is missing. A value that looks like a secret is replaced.
 	Value json.RawMessage `json:"value"`
-	Layer string          `json:"layer,omitempty"`
-	At    evaluate.Place  `json:"at"`
+	// Written is the value as its layer has it, if references to the host were expanded in it.
+	Written json.RawMessage `json:"written,omitempty"`
+	Layer   string          `json:"layer,omitempty"`
+	At      evaluate.Place  `json:"at"`
 }
 
 // Values returns all values that a role takes on a host, with where they come from. It works for wrong values, too. The error
@@ -88,6 +90,14 @@ func (c *Catalog) Values(hostName, role string) ([]Value, []Finding, error) {
 		v := Value{Name: strings.Join(append([]string{role}, r.Path...), "."), Rule: r.Rule, RuleAt: r.Place}
 		byRole := Source{Value: r.Value, Layer: LayerRole, At: v.RuleAt}
 		v.Source = byRole
+		if r.Value != nil {
+			written := document.FromJSON(r.Value)
+			expanded := c.expander(h, role)(written)
+			if expanded != written {
+				v.Written = r.Value
+				v.Value = expanded.JSON()
+			}
+		}
 		if in, is := set.At(r.Path); is {
 			v.Source = originOf(in, r.Path)
 			for _, o := range in.Over {
@@ -128,6 +138,8 @@ func originOf(s *layers.Setting, path []string) Source {
 	out := Source{Layer: s.Layer, At: evaluate.Place{File: s.File, Line: s.Node.Line, Column: s.Node.Column}, Value: s.Merged().JSON()}
 	if validate.SecretValue(path[len(path)-1], s.Node.Text) {
 		out.Value = canonical.AppendString(nil, schema.NotPrinted)
+	} else if s.Node.Written != nil {
+		out.Written = s.Node.Written.JSON()
 	}
 	return out
 }
@@ -167,25 +179,25 @@ func (c *Catalog) readGroups(r *document.Report, n *document.Node) []group {
 
 // settings returns the values that the groups and the record of a host set for a role.
 func (c *Catalog) settings(h *host, rec *catalogRecord, role string, wanted *evaluate.Shape) *layers.Setting {
-	return withRecord(groupSettings(h, rec, role, wanted), h, role, wanted)
+	return c.withRecord(c.groupSettings(h, rec, role, wanted), h, role, wanted)
 }
 
 // withRecord returns the result of groupSettings with what the record of a host drops and sets.
-func withRecord(all *layers.Setting, h *host, role string, wanted *evaluate.Shape) *layers.Setting {
+func (c *Catalog) withRecord(all *layers.Setting, h *host, role string, wanted *evaluate.Shape) *layers.Setting {
 	all.Drop(role, h.record.Get(dropField).Get(role))
 	if n := h.record.Get("values").Get(role); n != nil && n.Kind == schema.Map {
-		all.Merge(role, layers.Normalized(n, wanted), LayerHost, h.file)
+		all.Merge(role, layers.Normalized(c.expander(h, role)(n), wanted), LayerHost, h.file)
 	}
 	return cmp.Or(all.Get(role), all)
 }
 
 // groupSettings returns a mapping with one entry: the values that the groups of a host set for a role.
-func groupSettings(h *host, rec *catalogRecord, role string, wanted *evaluate.Shape) *layers.Setting {
+func (c *Catalog) groupSettings(h *host, rec *catalogRecord, role string, wanted *evaluate.Shape) *layers.Setting {
 	var offers []layers.Offer
 	for i := range rec.groups {
 		if g := &rec.groups[i]; g.has(h) {
 			if n := g.values.Get(role); n != nil && n.Kind == schema.Map {
-				n = layers.Normalized(n, wanted)
+				n = layers.Normalized(c.expander(h, role)(n), wanted)
 				values := document.Field{Name: role, Line: n.Line, Column: n.Column, Value: n}
 				offers = append(offers, layers.Offer{Field: values, Where: g.where})
 			}
@@ -198,9 +210,9 @@ func groupSettings(h *host, rec *catalogRecord, role string, wanted *evaluate.Sh
 const dropField = "drop_values"
 
 // checkDropped reports what a host drops and none of its groups sets. A misspelled name would leave the entry on the host.
-func checkDropped(h *host, rec *catalogRecord, r *document.Report) {
+func (c *Catalog) checkDropped(h *host, rec *catalogRecord, r *document.Report) {
 	for _, f := range h.record.Get(dropField).Members() {
-		for _, miss := range groupSettings(h, rec, f.Name, nil).Drop(f.Name, f.Value) {
+		for _, miss := range c.groupSettings(h, rec, f.Name, nil).Drop(f.Name, f.Value) {
 			at := dropField + miss.Path
 			if !miss.Name.IsScalar() {
 				r.At(miss.Name, RuleType, at, "this is "+miss.Name.Kind.Article()+", not the name of an entry", "write a list of names, such as sites: [test.example]")
@@ -212,7 +224,8 @@ func checkDropped(h *host, rec *catalogRecord, r *document.Report) {
 	}
 }
 
-// valuesKey returns a key that is equal for hosts with equal values for a role. It is empty if the host sets values itself.
+// valuesKey returns a key that is equal for hosts with equal values for a role. It is empty if the
+// host sets values itself, or if they refer to it.
 func valuesKey(h *host, rec *catalogRecord, role string) string {
 	if h.record.Get("values").Get(role) != nil || h.record.Get(dropField).Get(role) != nil {
 		return ""
@@ -220,6 +233,9 @@ func valuesKey(h *host, rec *catalogRecord, role string) string {
 	key := role
 	for i := range rec.groups {
 		if g := &rec.groups[i]; g.values.Get(role) != nil && g.has(h) {
+			if expand.RefersToHost(g.values.Get(role)) {
+				return ""
+			}
 			key += " " + strconv.Itoa(i)
 		}
 	}
@@ -238,7 +254,7 @@ func (c *Catalog) checkValues(r *document.Report, n *document.Node, at string) {
 		}
 		validate.ValueSecrets(r, f.Value, within, f.Name)
 		if !c.inCUE[f.Name] {
-			expand.Unexpanded(f.Value, func(n *document.Node, message, hint string) {
+			expand.Unexpanded(f.Name, f.Value, func(n *document.Node, message, hint string) {
 				r.Warn(n, manifest.RulePlaceholder, within, message, hint)
 			})
 		}

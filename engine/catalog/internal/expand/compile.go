@@ -126,10 +126,10 @@ func CompileUnfinished(name string, root *document.Node, base *Role, l *manifest
 	(&validate.Checker{Report: r}).Structure(root.Without(backupsField), schema.Definitions.Role, "")
 	values := cmp.Or(root.Get("values"), &document.Node{Kind: schema.Map, Line: root.Line, Column: root.Column})
 	if values.Kind == schema.Map {
+		ro.testedHost = &slot{decl: recordDecl(base, scopeHost)}
 		ro.values = c.declare(values, nil, "values", "")
 		c.constraints(root.Get("constraints"))
 		ro.tested = &slot{decl: ro.values}
-		ro.testedHost = &slot{decl: recordDecl(base, scopeHost)}
 		c.selections(root.Get("selections"))
 		ro.testedSelections = &slot{decl: ro.selectionsDecl()}
 		ro.items = c.items(root.List("resources"), "resources", 0)

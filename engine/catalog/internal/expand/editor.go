@@ -75,6 +75,14 @@ func (d *decl) editorSchema() *EditorSchema {
 		}
 		s.AllOf = append(s.AllOf, limits)
 	}
+
+	// Only gyrum can tell what a reference to the host yields.
+	s.If = &EditorSchema{Type: []string{"string"}, Pattern: hostReference().String()}
+	s.Else = &EditorSchema{Type: s.Type, AllOf: s.AllOf}
+	s.AllOf = nil
+	if s.Type != nil {
+		s.Type = appendNew(slices.Clone(s.Type), "string")
+	}
 	return s
 }
 

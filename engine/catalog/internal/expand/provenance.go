@@ -23,7 +23,7 @@ type Provenance struct {
 
 // Provenance returns where a field comes from. index is the place of the resource in the rendered manifest, and path leads to the field.
 func (ro *Role) Provenance(q Request, index int, path []string) Provenance {
-	r := ro.renderer(q.Settings)
+	r := ro.renderer(q)
 	found := Provenance{IsComputed: true}
 	if !r.enter(q) {
 		return found
@@ -72,7 +72,8 @@ func (r *renderer) provenance(e *expr, in *entry, path []string) Provenance {
 // isKey reports whether a reference yields the key of a loop's entry, which is not a value.
 func (r *ref) isKey() bool { return r.scope == scopeEach && r.path[0] == "key" }
 
-// settable returns a datum as a value that the host can set, or nil if it is not among the role's values.
+// settable returns a datum as a value that the host can set. It returns nil if it is not among the
+// role's values, or if setting it would replace a reference.
 func (r *renderer) settable(d datum) *reverse.Value {
 	if len(d.path) < 2 || d.path[0] != "values" {
 		return nil
@@ -89,6 +90,9 @@ func (r *renderer) settable(d datum) *reverse.Value {
 			break
 		}
 		n = n.Get(name)
+		if n != nil && n.Written != nil {
+			return nil
+		}
 	}
 	if set, isSet := r.settings.At(value.ListPath); isSet && value.List != nil {
 		value.List = set.Node // without the defaults of its entries

@@ -14,6 +14,9 @@ import (
 
 // listsOf returns the lists among some values whose names occur in a template.
 func (r *renderer) listsOf(d datum, e *expr, in *entry) (lists []reverse.List) {
+	if d.Written != nil {
+		return nil
+	}
 	name := d.path[len(d.path)-1]
 	if d.Kind == schema.List && strings.Contains(e.template.source, name) {
 		list := reverse.List{Node: d.Node, Insert: func(index int, item *document.Node) (*reverse.Value, *reverse.Text, func()) {

@@ -91,12 +91,13 @@ type renderer struct {
 }
 
 // Check returns what is wrong with the values that a host and its groups set.
-func (ro *Role) Check(settings *layers.Setting) []evaluate.Problem {
-	return ro.renderer(settings).problems
+func (ro *Role) Check(q Request) []evaluate.Problem {
+	return ro.renderer(q).problems
 }
 
-func (ro *Role) renderer(settings *layers.Setting) *renderer {
-	r := &renderer{role: ro, settings: settings}
+func (ro *Role) renderer(q Request) *renderer {
+	settings := q.Settings
+	r := &renderer{role: ro, settings: settings, request: q}
 	if settings.Node == nil {
 		settings = nil
 	}
@@ -115,11 +116,12 @@ type Request struct {
 	Selector Selector
 	// Shared returns the values of the base role on a host, and reports their errors.
 	Shared func(host string) *Shared
+	// Expand is OnHost for this host. Settings has been through it already.
+	Expand func(value *document.Node) *document.Node
 }
 
 // enter gives the renderer its host and the selected ones. It reports whether the expansion can go on.
 func (r *renderer) enter(q Request) bool {
-	r.request = q
 	r.host = q.Host
 	if q.Host == nil {
 		return !r.role.Selects()
@@ -134,7 +136,7 @@ func (r *renderer) enter(q Request) bool {
 
 // Render returns the manifest for a host.
 func (ro *Role) Render(q Request) *Result {
-	r := ro.renderer(q.Settings)
+	r := ro.renderer(q)
 	own := r.problems
 	isReady := r.enter(q)
 	if r.lacksShared {
@@ -156,7 +158,7 @@ func (ro *Role) WithoutHost() *Result {
 	if ro.Selects() {
 		return &Result{Manifest: ro.manifest(nil), Partial: true}
 	}
-	r := ro.renderer(&layers.Setting{})
+	r := ro.renderer(Request{Settings: &layers.Setting{}})
 	out := r.result()
 	if r.unknown {
 		return &Result{Manifest: ro.manifest(nil), Partial: true}

@@ -35,10 +35,18 @@ func isSet(n *document.Node) bool {
 
 // resolve returns a value with the defaults of what the setting, which may be nil, leaves out. Mappings are sorted by key.
 func (r *renderer) resolve(d *decl, s *layers.Setting, path []string) *document.Node {
+	if s == nil {
+		s = d.derivedOn(r.request)
+	}
 	isEmpty := s == nil || s.Node.Kind == schema.Null
 	switch {
 	case s != nil && d.restricts && (isEmpty || s.Node.CommentedOut || s.IsEmptied):
 		r.refuse(d, path, emptyRestriction(d, s))
+		return d.Node
+	case s == nil && d.derived != nil:
+		r.unknown = true
+		r.refuse(d, path, evaluate.Problem{Kind: document.RuleMissing, Rule: d.rule(),
+			Hint: "set it, or give the host what its default " + string(d.derived.JSON()) + " names"})
 		return d.Node
 	case isEmpty && d.leftOut():
 		return &document.Node{Kind: schema.Null, Text: unsetMark, Line: d.Line, Column: d.Column}
@@ -140,7 +148,7 @@ func (r *renderer) checkSpelling(d *decl, value *document.Node, path []string) {
 }
 
 func (r *renderer) resolveList(d *decl, s *layers.Setting, path []string) *document.Node {
-	out := &document.Node{Kind: schema.List, Line: s.Node.Line, Column: s.Node.Column}
+	out := &document.Node{Kind: schema.List, Line: s.Node.Line, Column: s.Node.Column, Written: s.Node.Written}
 	for i, item := range s.Items() {
 		out.Items = append(out.Items, r.resolve(d.item, item, append(path, strconv.Itoa(i))))
 	}
@@ -156,6 +164,7 @@ func (r *renderer) resolveMapping(d *decl, s *layers.Setting, path []string) *do
 	set := map[string]bool{}
 	if s != nil {
 		out.Line, out.Column = s.Node.Line, s.Node.Column
+		out.Written = s.Node.Written
 		for entry := range s.Entries() {
 			name := entry.Key.Name
 			set[name] = true

@@ -39,9 +39,9 @@ type Shared struct {
 func Share(base *Role, settings *layers.Setting) *Shared {
 	if base == nil {
 		empty := &Role{root: &document.Node{}, values: ofKind(schema.Map)}
-		return &Shared{by: empty.renderer(&layers.Setting{}), IsInvalid: true}
+		return &Shared{by: empty.renderer(Request{Settings: &layers.Setting{}}), IsInvalid: true}
 	}
-	r := base.renderer(settings)
+	r := base.renderer(Request{Settings: settings})
 	return &Shared{by: r, IsInvalid: r.failed()}
 }
 

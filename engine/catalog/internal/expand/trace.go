@@ -65,7 +65,7 @@ func (q TraceRequest) definition(typ string) *schema.Alt {
 // Trace returns resources without validating them, so it works while required values are missing. The problems are those that keep
 // loops and conditions from being evaluated.
 func (ro *Role) Trace(q TraceRequest) ([]Traced, []evaluate.Problem) {
-	r := ro.renderer(q.Settings)
+	r := ro.renderer(q.Request)
 	r.problems = nil
 	if !r.enter(q.Request) {
 		return nil, r.problems

@@ -31,6 +31,8 @@ type decl struct {
 	loose bool
 	// noDefault is set if the default is ~. Node then has only the type that the constraints give the value.
 	noDefault bool
+	// derived is the default if it refers to the host. noDefault is then set too.
+	derived *document.Node
 	// optional is set if the value may be left out or be empty.
 	optional bool
 	// restricts is set for a list that allows more without an entry, so that it must not become empty by accident.
@@ -88,6 +90,9 @@ func (c *compiler) declare(n *document.Node, base *decl, at, name string) *decl 
 			c.checkDefault(n, at)
 			validate.ValueSecrets(c.Report, n, at, name)
 		}
+		if c.name != baseRole && RefersToHost(n) {
+			return c.derived(n, at)
+		}
 		return d
 	}
 	d.fields = map[string]*decl{}
@@ -125,16 +130,7 @@ func (c *compiler) checkDefault(n *document.Node, at string) {
 			c.At(n, document.RuleValue, at, message, hint)
 		}
 	})
-	Unexpanded(n, func(n *document.Node, message, hint string) { c.At(n, document.RuleValue, at, message, hint) })
-}
-
-// Unexpanded reports each text in a value that has a placeholder.
-func Unexpanded(value *document.Node, report func(n *document.Node, message, hint string)) {
-	each(value, func(n *document.Node) {
-		if p := Placeholder(n.Text); p != "" {
-			report(n, "a value is not expanded again, so "+p+" would stay as it is", "write the placeholder in the resource; "+toCUE)
-		}
-	})
+	Unexpanded(c.name, n, func(n *document.Node, message, hint string) { c.At(n, document.RuleValue, at, message, hint) })
 }
 
 // each calls do for a node and everything in it.
@@ -194,6 +190,8 @@ func (ro *Role) Defaults(s *layers.Setting) (out []evaluate.Setting) {
 			v.Rule = d.rule()
 		}
 		switch {
+		case d.derived != nil:
+			v.Value = d.derived.JSON()
 		case d.leftOut():
 			v.Value = []byte("null")
 		case d.noDefault:

@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/lazy"
 )
 
 // IsLiteralSecret reports whether R11 would refuse a variable with this value, because of its name or its shape.
@@ -29,10 +30,13 @@ func ValueSecrets(r *document.Report, n *document.Node, at, name string) {
 		for _, item := range n.Items {
 			ValueSecrets(r, item, at, name)
 		}
-	case SecretValue(name, n.Text):
+	case SecretValue(name, n.Text) && !sharedValue().MatchString(n.Text):
 		r.At(n, "R11", at, "a literal secret", `write {secret_ref: "provider:name"}, and let the role pass that on`)
 	}
 }
+
+// sharedValue matches a text that only names a shared value, which can be a secret reference.
+var sharedValue = lazy.Regexp(`^\$\{host:values\.[\w./-]+\}$`)
 
 // SecretValue reports whether a value looks like a secret, by its name or its shape.
 func SecretValue(name, text string) bool {

@@ -27,6 +27,8 @@ type Node struct {
 	Switch bool
 	// Template is the path of the file from which Text was rendered, if it was.
 	Template string
+	// Written is the value with references from which the node was expanded, if it was.
+	Written *Node
 
 	alias *Node // the outermost alias that the node is a part of
 	wish  *wish // nil unless Update is to write the node in a certain way

@@ -1,0 +1,122 @@
+package catalog_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gyrum.ai/engine/catalog/testdata/fixture"
+	"gyrum.ai/internal/manualedit"
+)
+
+// referring returns a catalog in which the hosts t and u have a role with some defaults and
+// constraints, and get some values for it from a group.
+func referring(t *testing.T, defaults, constraints, values, template string) string {
+	files := sharing("", template, map[string]string{
+		"host-roles/r.yaml": fmt.Sprintf("role: r\nversion: 1\nvalues: {%s}\nconstraints: {%s}\nresources:\n%s\n",
+			defaults, constraints, templated),
+		"hosts/u.yaml": "name: u\nroles: [r]\nlabels: {n: '7'}\nvalues: {host: {ip: 10.0.0.2, " +
+			"token: {secret_ref: 'file:/u'}, free: {text: '${host:name}'}}}\n",
+	})
+	files["catalog.yaml"] += "- where: {}\n  values: {r: {" + values + "}}\n"
+	return fixture.NewCatalog(t, files)
+}
+
+func TestValuesAndDefaultsReferToTheHost(t *testing.T) {
+	for _, c := range []struct{ usual, constraint, value, want string }{
+		{"~", "kind: email", "'ops@${host:values.domain}'", `"ops@example.org"`},
+		{"x", "", "'${host:name} ${host:values.ip} ${host:values.domain|slug}'", `"u 10.0.0.2 example-org"`},
+		{"1", "kind: port", "'${host:values.port}'", "80"},
+		{"1", "kind: integer", "'${host:labels.n}'", "7"},
+		{"x", "kind: text", "'${host:values.port}'", `"80"`},
+		{"[]", "", "'${host:values.admins}'", `["ann","bob"]`},
+		{"[]", "", "['${host:name}', '${host:values.admins...}']", `["u","ann","bob"]`},
+		{"{}", "", "{b: ['${host:name}']}", `{"b":["u"]}`},
+		{"x", "", "'$$ $${host:name} $$${host:name} ${host:-a} ${HOME}'", `"$$ $${host:name} $$u ${host:-a} ${HOME}"`},
+		{"x", "", "'${host:name} ${host:a b}'", `"${host:name} ${host:a b}"`},
+	} {
+		for defaults, values := range map[string]string{c.usual: "a: " + c.value, c.value: ""} {
+			dir := referring(t, "a: "+defaults, "a: {"+c.constraint+"}", values, "{{toJson .values.a}}")
+			opened := fixture.Open(t, dir)
+			opened.Host("t") // u must not get its manifest
+			plan, found := opened.Host("u")
+			if plan == nil {
+				t.Errorf("%s with the default %s: %q", values, defaults, fixture.Lines(found))
+			} else if plan.Resources[0].Text("content") != c.want {
+				t.Errorf("%s with the default %s: got %s", values, defaults, plan.Resources[0].Text("content"))
+			}
+		}
+	}
+}
+
+func TestAValuePassesOnASharedSecret(t *testing.T) {
+	const value = "password: '${host:values.token}'"
+	for defaults, values := range map[string]string{"password: ~": value, value: ""} {
+		dir := referring(t, defaults, "password: {kind: secret}", values, "{{.values.password.secret_ref}}")
+		got := fixture.Plan(t, dir).Resources[0].Text("content")
+		if got != "file:/own" {
+			t.Errorf("%s: got %s", defaults, got)
+		}
+	}
+}
+
+func TestAReferenceThatDoesNotResolveStaysWithAWarning(t *testing.T) {
+	for value, want := range map[string]string{
+		"${host:values.domian}":    "${host:values.domian}",
+		"${host:labels.site}":      "${host:labels.site}",
+		"a ${host:values.admins}":  "a ${host:values.admins}",
+		"${host:values.admins.0}":  "${host:values.admins.0}",
+		"${host:name} ${value:a}":  "u ${value:a}",
+		"${host:values.free.text}": "${host:name}",
+	} {
+		opened := fixture.Open(t, referring(t, "a: x", "", "a: '"+value+"'", "{{.values.a}}"))
+		plan, found := opened.Host("u")
+		if plan == nil {
+			t.Fatal(fixture.Lines(found))
+		}
+		got := plan.Resources[0].Text("content")
+		if got != want {
+			t.Errorf("%s: got %s", value, got)
+		}
+
+		for _, said := range []string{fmt.Sprint(plan.Pitfalls("file:/a")), fmt.Sprint(opened.Warnings())} {
+			if !strings.Contains(said, "catalog.yaml:6") {
+				t.Errorf("%s: the warnings are %s", value, said)
+			}
+		}
+	}
+}
+
+func TestWrongReferencesInValues(t *testing.T) {
+	for _, c := range []struct{ defaults, constraints, values, want string }{
+		{"a: ~", "a: {kind: email}", "a: '${host:values.domain}'", "example.org is not allowed"},
+		{"a: '${host:values.domain}'", "a: {kind: email}", "", "wants an email address"},
+		{"a: '${host:values.domian}'", "", "", "did you mean domain?"},
+		{"a: '${host:labels.n}'", "", "", `its default "${host:labels.n}" names`},
+	} {
+		plan, found := fixture.Open(t, referring(t, c.defaults, c.constraints, c.values, "")).Host("t")
+		if plan != nil || !strings.Contains(fmt.Sprint(found), c.want) {
+			t.Errorf("%v: got %v", c, found)
+		}
+	}
+}
+
+func TestAnEditDoesNotReplaceAReference(t *testing.T) {
+	const value = "a: 'ops@${host:values.domain}', l: [x, '${host:name}'], b: plain"
+	const template = "mail {{.values.a}}\n{{range .values.l}}name {{.}}\n{{end}}b {{.values.b}}\n"
+	const rendered = "mail ops@example.org\nname x\nname t\nb plain\n"
+	for defaults, values := range map[string]string{"a: '', l: [], b: ''": value, value: ""} {
+		dir := referring(t, defaults, "", values, template)
+		for old, edited := range map[string]string{"ops": "me", "name x": "name y", "name t": "name t\nname z", "plain": "p"} {
+			edit := contentEdit("/a", strings.Replace(rendered, old, edited, 1))
+			patch, err := fixture.Open(t, dir).Keep(manualedit.Request{Host: "t", Edits: []manualedit.Edit{edit},
+				HasSecret: func([]byte) bool { return false }})
+			must(t, err)
+
+			isKept := len(patch.Files) > 0
+			if isKept != (old == "plain") {
+				t.Errorf("%s, %s: the patch is %s", defaults, edited, patch.Files)
+			}
+		}
+	}
+}
