@@ -42,8 +42,8 @@ With prune: true in catalog.yaml, what gyrum created and the catalog has dropped
 counts the other dropped resources, and a warning names each dropped key, account, membership
 and grant that still works, and each dropped unit that still runs.
 
-Below each resource, the plan says whether it was changed in the catalog, edited on the host, or
-both. A resource that is new in the catalog has that line only with -v.
+Below each resource, the plan says if it was edited on the host. With -v, it also says if the
+resource is new or has changed in the catalog.
 
 --record also writes a tape: gyrum's queries and the host's replies, without file contents or
 secrets. --replay checks a tape instead of this machine. It works anywhere, without root, and

@@ -192,7 +192,8 @@ func (d *diffFlags) add(cmd *cobra.Command) {
 
 // detail returns what a plan shows of files if it is printed to out.
 func (d *diffFlags) detail(out *output) filediff.Detail {
-	return filediff.Detail{Whole: d.diff, Private: d.showPrivate, Terminal: term.IsTerminal(out.f)}
+	return filediff.Detail{Whole: d.diff, Private: d.showPrivate, Terminal: term.IsTerminal(out.f),
+		Columns: term.Width(out.f)}
 }
 
 // addSelection adds only the flags that select resources.

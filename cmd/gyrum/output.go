@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 
+	"gyrum.ai/cmd/gyrum/internal/ui/term"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/terminal"
 )
 
@@ -28,6 +30,11 @@ func (o *output) Write(b []byte) (int, error) {
 		_, o.err = o.f.Write(o.filter.Safe(b))
 	}
 	return len(b), nil
+}
+
+// wrapped returns a message that is broken between words, if it goes to a terminal.
+func (o *output) wrapped(message string) string {
+	return text.Style{Width: term.Width(o.f)}.Wrapped(message)
 }
 
 // failed returns the error that lost data. It is nil if the reader of a pipe had exited.
@@ -59,6 +66,6 @@ func (p *program) print(v any, asText func()) {
 // list prints a title and some lines to standard error, unless there are none.
 func (p *program) list(title string, lines []string) {
 	if len(lines) > 0 {
-		fmt.Fprintf(p.err, "%s\n  %s\n", title, strings.Join(lines, "\n  "))
+		fmt.Fprintf(p.err, "%s\n  %s\n", p.err.wrapped(title), strings.Join(lines, "\n  "))
 	}
 }

@@ -15,12 +15,13 @@ import (
 
 // confirmAt asks a question at the controlling terminal. Only the full word yes confirms.
 func (p *program) confirmAt(ctx context.Context, question string) (bool, error) {
-	answer, err := answerTo(ctx, question+" Type yes to confirm: ")
+	answer, err := answerTo(ctx, p.err.wrapped(question+" Type yes to confirm:")+" ")
 	return answer == "yes", err
 }
 
 // confirmOrKeep is confirmAt with a second answer, for which it returns change.ErrKeepEdits.
 func (p *program) confirmOrKeep(ctx context.Context, question string) (bool, error) {
+	question = p.err.wrapped(question)
 	answer, err := answerTo(ctx, question+"\nType yes to confirm, or keep for a plan that keeps the edits: ")
 	if answer == "keep" {
 		return false, change.ErrKeepEdits

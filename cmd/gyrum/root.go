@@ -181,5 +181,5 @@ func (p *program) say(format string, args ...any) {
 
 // tell writes a message to standard error.
 func (p *program) tell(format string, args ...any) {
-	fmt.Fprintln(p.err, p.caller.messagePrefix()+fmt.Sprintf(format, args...))
+	fmt.Fprintln(p.err, p.err.wrapped(p.caller.messagePrefix()+fmt.Sprintf(format, args...)))
 }

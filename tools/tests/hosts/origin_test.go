@@ -22,7 +22,7 @@ func TestSSHManualEdits(t *testing.T) {
 		m.Shell("systemctl kill --signal=KILL idle.service")
 		m.await("systemctl is-failed idle.service")
 		declare("/bin/dash")
-		if out := m.operator(2, "gyrum ssh check", "changed in the catalog"); strings.Contains(out, "edit") {
+		if out := m.operator(2, "gyrum ssh check -v", "changed in the catalog"); strings.Contains(out, "edit") {
 			m.t.Errorf("neither a crash nor a change in the catalog is a manual edit: %s", out)
 		}
 

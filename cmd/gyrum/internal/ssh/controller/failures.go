@@ -178,7 +178,7 @@ func (c *Controller) describeAttempts(h *host, attempts ledger.Failures) string 
 	shown := attempts.Filter(func(f ledger.Failure) bool { return f.Why == newest.Why })[0]
 	changed := attempts.Filter(func(f ledger.Failure) bool { return !f.Unchanged })
 	if len(changed) == 0 {
-		return shown.String() + "\nthat rollout changed nothing; correct the cause, and apply again"
+		return shown.String() + "\nthat rollout changed nothing" // the catalog may have the correction by now
 	}
 	changed = changed.Filter(func(f ledger.Failure) bool { return !f.NothingToRestore && !h.relapses.Has(f.Rollout) })
 	if len(changed) == 0 {

@@ -48,7 +48,7 @@ func (c *Controller) warnOfAccess(all []leftover.Access, hostsWith map[leftover.
 		warnings = append(warnings, c.Style.StillWorks(access, strings.Join(on, ", "), func(name string) string { return c.commandFor(on, name) }))
 	}
 	for _, warning := range slices.Compact(warnings) { // a log does not tell the lines of one file apart
-		fmt.Fprintln(c.Err, "gyrum: "+warning)
+		fmt.Fprintln(c.Err, c.Style.Wrapped("gyrum: "+warning))
 	}
 }
 

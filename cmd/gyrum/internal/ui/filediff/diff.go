@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rogpeppe/go-internal/diff"
+	"golang.org/x/crypto/ssh"
 
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/adopt"
@@ -52,11 +53,29 @@ func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private, par
 	case whyNoLines(c, err) != "":
 		return nil, whyNoLines(c, err)
 	case c.Private && !private:
-		c.Have = c.FromCatalog()
+		c.Have = fromCatalog(c)
 	case partly:
 		c.Have = revealed(ctx, e, it, c.Have, c.Want)
 	}
 	return withoutSecrets(c.Have, c.Want), ""
+}
+
+// fromCatalog returns what a terminal may show of the host's private file: the catalog's text, and
+// the type and the comment of each SSH public key.
+func fromCatalog(c host.Comparison) []byte {
+	known := strings.Split(string(c.Want), "\n")
+	lines := strings.Split(string(c.Have), "\n")
+	for i, line := range lines {
+		key, comment, _, _, err := ssh.ParseAuthorizedKey([]byte(line))
+		if err == nil && !slices.Contains(known, line) {
+			lines[i] = strings.TrimSpace(key.Type() + " (hidden) " + comment)
+			known = append(known, lines[i])
+		}
+	}
+
+	c.Have = []byte(strings.Join(lines, "\n"))
+	c.Want = []byte(strings.Join(known, "\n"))
+	return c.FromCatalog()
 }
 
 // revealed returns the host's text of a file with placeholders as adopt --drift would print it. If

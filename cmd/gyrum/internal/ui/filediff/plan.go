@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
 )
@@ -18,17 +17,14 @@ type Detail struct {
 	Whole, Private bool
 	// Terminal is set if a person reads the plan. Otherwise it may end up in a log, and gets the host's lines only with Whole.
 	Terminal bool
+	// Columns is the width of that terminal, or 0.
+	Columns int
 	// Edited has the files that somebody has changed since the run that the plan undoes.
 	Edited []string `json:"-"`
 }
 
-const (
-	// briefLines is how many changed lines of a file a plan shows by default, and briefWidth how many characters of each.
-	briefLines = 10
-	briefWidth = 200
-	// briefNewFiles is how many files a plan can create and still show their lines by default.
-	briefNewFiles = 10
-)
+// briefNewFiles is how many files a plan can create and still show their lines by default.
+const briefNewFiles = 10
 
 // planned shows the files of one plan.
 type planned struct {
@@ -53,7 +49,7 @@ func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail,
 		case len(block) > 0 && d.Whole:
 			return block, ""
 		case len(block) > 0:
-			return firstChanges(block, p.signs(it)), ""
+			return firstChanges(block, p.signs(it), p.width()), ""
 		case d.Whole && (it.Action.Verb == drift.Write || p.removesEdit(it)):
 			return allLines(ctx, e, it, d.Private, p.showsPartly(it))
 		}
@@ -147,74 +143,18 @@ func (p *planned) brief(ctx context.Context, it drift.Item) (lines []string, rem
 	case whyNoLines(c, err) != "":
 		return nil, "(" + whyNoLines(c, err) + ")"
 	case isPrivate:
-		c.Have = c.FromCatalog()
+		c.Have = fromCatalog(c)
 	case p.showsPartly(it):
 		c.Have = revealed(ctx, p.engine, it, c.Have, c.Want)
 	}
-	return firstChanges(withoutSecrets(c.Have, c.Want), p.signs(it)), ""
+	return firstChanges(withoutSecrets(c.Have, c.Want), p.signs(it), p.width()), ""
 }
 
-// firstChanges returns the first lines of a unified diff that begin with one of some signs, and a last line that counts the other
-// changed ones. Added and removed lines get equal room.
-func firstChanges(diff []string, signs string) (lines []string) {
-	count := func(sign string) int {
-		return len(slices.DeleteFunc(slices.Clone(diff), func(line string) bool { return line[:1] != sign }))
+// width returns how many characters of a file's line fit beside the margin and the sign.
+func (d Detail) width() int {
+	const margin = 8
+	if d.Columns == 0 {
+		return briefWidth
 	}
-	added, removed := count("+"), count("-")
-	var roomForAdded, roomForRemoved int
-	if strings.Contains(signs, "-") {
-		roomForRemoved = min(removed, max(briefLines/2, briefLines-added))
-	}
-	if strings.Contains(signs, "+") {
-		roomForAdded = min(added, briefLines-roomForRemoved)
-	}
-	rest := restOfChanges(added-roomForAdded, removed-roomForRemoved)
-
-	// A missing line end matters only if it tells two lines apart.
-	showsLineEnd := count(`\`) == 1 && removed > 0
-	wasShown := false
-	for _, line := range diff {
-		switch sign := line[0]; {
-		case sign == '+' && roomForAdded > 0:
-			roomForAdded--
-		case sign == '-' && roomForRemoved > 0:
-			roomForRemoved--
-		case sign == '\\' && wasShown && showsLineEnd:
-			lines = append(lines, line)
-			continue
-		default:
-			wasShown = false
-			continue
-		}
-		wasShown = true
-		lines = append(lines, briefLine(line))
-	}
-	if rest != "" {
-		lines = append(lines, rest)
-	}
-	return lines
-}
-
-// briefLine sets the sign of a changed line apart from its text, and shortens a very long one.
-func briefLine(line string) string {
-	text := []rune(line[1:])
-	if len(text) > briefWidth {
-		return line[:1] + " " + string(text[:briefWidth]) + "... (--diff shows the rest)"
-	}
-	if strings.HasSuffix(line, " ") || strings.HasSuffix(line, "\t") {
-		return line[:1] + " " + string(text) + "(ends in white space)"
-	}
-	return strings.TrimSuffix(line[:1]+" "+string(text), " ")
-}
-
-func restOfChanges(added, removed int) string {
-	switch {
-	case added > 0 && removed > 0:
-		return fmt.Sprintf("(--diff also shows %d added and %s)", added, findings.Count(removed, "removed line"))
-	case added > 0:
-		return "(--diff also shows " + findings.Count(added, "added line") + ")"
-	case removed > 0:
-		return "(--diff also shows " + findings.Count(removed, "removed line") + ")"
-	}
-	return ""
+	return min(briefWidth, max(3*around, d.Columns-margin))
 }

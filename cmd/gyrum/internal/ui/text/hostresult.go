@@ -108,7 +108,7 @@ func (s Style) Ending(sentence, advice, command string) string {
 		s.paragraph(&b, sentence)
 	}
 	if s.Width > 0 && utf8.RuneCountInString(last) > s.Width {
-		last = advice + ":\n" + Clean(command)
+		last = s.Wrapped(advice+":") + "\n" + Clean(command)
 	}
 	if last != "" {
 		b.WriteString(last + "\n")
@@ -121,7 +121,7 @@ func (s Style) Advice(sentences string) string {
 	if s.Width > 0 && utf8.RuneCountInString(sentences) > s.Width {
 		sentences = strings.Replace(sentences, ". ", ".\n", 1)
 	}
-	return sentences + "\n"
+	return s.Wrapped(sentences) + "\n"
 }
 
 // The advice at the end of a change.

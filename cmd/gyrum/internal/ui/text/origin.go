@@ -13,9 +13,11 @@ import (
 	"gyrum.ai/internal/origin"
 )
 
-// origin writes where the difference of an item comes from. For a resource that is new, it does so only if verbose is set.
+// origin writes where the difference of an item comes from. For the catalog, which is the normal
+// case, it does so only if verbose is set.
 func (s Style) origin(b *strings.Builder, of string, verbose bool) {
-	if of != origin.New || verbose {
+	isNormal := of == origin.New || of == origin.Catalog
+	if !isNormal || verbose {
 		s.wordsIfAny(b, dim, "", origin.Describe(of))
 	}
 }

@@ -27,6 +27,19 @@ func (s Style) WrappedFromHost(host, output string) string {
 	return FromHost(host, wrapLines(output, max(30, s.Width-len(host+" | "))))
 }
 
+// Wrapped returns a message with its long lines broken between words. Indented lines are lists or
+// commands, and stay as they are.
+func (s Style) Wrapped(message string) string {
+	lines := strings.Split(message, "\n")
+	for i, line := range lines {
+		isSentence := line == strings.TrimSpace(line)
+		if s.Width > 0 && isSentence {
+			lines[i] = strings.TrimSuffix(wrapLines(line, s.Width), "\n")
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 // wrapLines breaks long lines between words, and indents their continuations.
 func wrapLines(output string, width int) string {
 	var b strings.Builder

@@ -231,9 +231,9 @@ func (s Style) inSync(b *strings.Builder, refs []drift.ResourceRef) {
 
 func (s Style) interrupted(b *strings.Builder, r *drift.Report) {
 	for _, i := range r.Interrupted {
-		fmt.Fprintf(b, "%s %s\n", s.glyph(gError), Clean(fmt.Sprintf("run %s was interrupted during %s of %s; the items "+
-			"below show the host as it is now",
-			i.RunID, i.Verb, i.Resource)))
+		const text = "run %s was interrupted during %s of %s; the items below show the host as it is now"
+		line := s.glyph(gError) + " " + Clean(fmt.Sprintf(text, i.RunID, i.Verb, i.Resource))
+		fmt.Fprintln(b, strings.Join(wrap(line, s.Width), "\n"))
 	}
 	if len(r.Interrupted) > 0 {
 		b.WriteString("\n")

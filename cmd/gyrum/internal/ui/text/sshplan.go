@@ -192,7 +192,7 @@ func (s Style) steps(b *strings.Builder, steps []Step, hosts []string, verbose b
 		if i == 0 || it.Role != items[i-1].Role {
 			s.heading(b, it.Role, i > 0)
 		}
-		hasLines := strings.IndexAny(step.Diff, "+-@") == 0
+		hasLines := strings.IndexAny(step.Diff, "+-@ ") == 0
 		s.planned(b, it, c, among(step.Hosts, hosts, verbose), Options{Verbose: verbose, wholeChanges: true, hasLines: hasLines})
 		if step.Diff != "" {
 			s.diff(b, strings.Split(strings.TrimRight(step.Diff, "\n"), "\n"))

@@ -127,6 +127,9 @@ func Duration(d time.Duration) string {
 	return fmt.Sprintf("%d min %02d s", sec/60, sec%60)
 }
 
+// colourCode matches what paint adds to a text.
+var colourCode = lazy.Regexp(`\x1b\w*\[\d+m`)
+
 // wrap breaks text at spaces into lines of up to width columns. A longer word gets a line of its own.
 func wrap(text string, width int) []string {
 	if width <= 0 {
@@ -136,7 +139,7 @@ func wrap(text string, width int) []string {
 	line, used := "", 0
 	for _, w := range strings.Fields(joinCommands(text)) {
 		w = splitCommand(w)
-		n := utf8.RuneCountInString(w)
+		n := utf8.RuneCountInString(colourCode().ReplaceAllString(w, ""))
 		if line != "" && used+1+n > width {
 			out, line, used = append(out, line), "", 0
 		}
@@ -148,14 +151,20 @@ func wrap(text string, width int) []string {
 	return append(out, line)
 }
 
-// advisedCommand matches a command of gyrum that a message recommends, up to the end of its clause.
-var advisedCommand = lazy.Regexp(`(?:run |with )gyrum [^;,\n]+|gyrum ssh [^;,\n]+`)
+// advisedCommand matches a command that a message recommends, up to the end of its clause.
+var advisedCommand = lazy.Regexp(`((?:run:? |with )(?:sudo )?gyrum|` +
+	`(?:sudo )?gyrum (?:adopt|apply|check|cleanup|confirm|explain|fleet|lint|patch|pin|plugin|role|secret|ssh|undo)|` +
+	`(?:run:? |with |: )(?:sudo|systemctl|journalctl|loginctl|docker|git|apt-get|dpkg|usermod|chown|chmod|ssh-keygen))` +
+	` (?: \.+ |[^;,.\n]|[;,.]\S)+`)
+
+// commandLead matches the words of such a match that precede the command.
+var commandLead = lazy.Regexp(`^(?:run:? |with |: )`)
 
 // joinCommands makes each recommended command one word, so that it can be copied from wrapped text. splitCommand restores its spaces.
 func joinCommands(text string) string {
 	return advisedCommand().ReplaceAllStringFunc(text, func(match string) string {
-		at := strings.Index(match, "gyrum ")
-		return match[:at] + strings.ReplaceAll(match[at:], " ", "\x00")
+		lead := commandLead().FindString(match)
+		return lead + strings.ReplaceAll(match[len(lead):], " ", "\x00")
 	})
 }
 

@@ -38,8 +38,9 @@ func (s Style) Verdict(executed, after *drift.Report, o Options) string {
 
 	problems := Warnings{Problems: CountWarnings(after.Items...).Problems + o.AccessProblems}
 	counts := append(s.counts(executed, after), s.warningCounts(problems)...)
-	fmt.Fprintf(&b, "%s: %s, host %s, %s\n", verdict, strings.Join(counts, ", "), Clean(after.Host),
+	summary := fmt.Sprintf("%s: %s, host %s, %s", verdict, strings.Join(counts, ", "), Clean(after.Host),
 		Duration(after.FinishedAt.Sub(executed.StartedAt)))
+	b.WriteString(strings.Join(wrap(summary, s.Width), "\n") + "\n")
 	b.WriteString(s.Epilogue(after))
 	if line := checkout(after.Catalog.Checkout, after.FinishedAt); line != "" && !o.Quiet && !o.PlanWasShown {
 		s.paragraph(&b, line)
