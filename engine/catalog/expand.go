@@ -112,13 +112,20 @@ func (c *Catalog) expanded(h *host, u use, rec *catalogRecord) *evaluation {
 	if c.refusedSecret(h, set, u.name) {
 		return &evaluation{}
 	}
+	unresolved := c.unresolved(set, u.name)
+	if len(unresolved) > 0 {
+		shared, errs := c.sharedOn(h.name)
+		if shared.IsInvalid { // that is the only mistake
+			return &evaluation{findings: errs}
+		}
+	}
 
 	of := &valuesOf{host: h, use: u, settings: set}
 	render := func(string) (*evaluation, []Finding) {
 		asked := &lookups{catalog: c, host: h, role: u.name}
 		request := asked.request(set)
 		m := c.decodeExpanded(u.name, ro, ro.Render(request), of)
-		m.findings = slices.Concat(m.findings, asked.ofSelections, c.unresolved(set, u.name))
+		m.findings = slices.Concat(m.findings, asked.ofSelections, unresolved)
 		c.reviewPins(m.role, ro, request)
 		return m, asked.ofShared
 	}

@@ -120,3 +120,18 @@ func TestAnEditDoesNotReplaceAReference(t *testing.T) {
 		}
 	}
 }
+
+func TestAReferenceNeitherLiftsARestrictionNorRepeatsAnError(t *testing.T) {
+	for _, value := range []string{"'${host:values.admins}'", "['${host:values.admins...}']"} {
+		for shared, want := range map[string]string{
+			"ip: 10.0.0.1, admins: []": "hosts/t.yaml:3:…would allow more",
+			"ip: wrong":                "hosts/t.yaml:3:…wrong is not allowed",
+		} {
+			wantOneError(t, fixture.NewCatalog(t, sharing("", "", map[string]string{
+				"host-roles/r.yaml": "role: r\nversion: 1\nvalues: {from: []}\nresources: []\n" +
+					"constraints: {from: {restricts: true}, from.*: {kind: account_name}}\n",
+				"hosts/t.yaml": "name: t\nroles: [r]\nvalues: {host: {" + shared + "}, r: {from: " + value + "}}\n",
+			})), want)
+		}
+	}
+}

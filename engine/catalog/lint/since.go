@@ -137,7 +137,7 @@ func (l *linter) versions(checkout, since string) error {
 func (l *linter) wantVersion(r *catalog.RoleRecord, version int64, message string) {
 	hint := fmt.Sprintf("write version: %d", version)
 	if tree.IsYAML(r.File) {
-		hint = "run gyrum lint --fix, or " + hint
+		hint = "run gyrum lint --fix and git add, or " + hint
 		l.wanted[r.File] = version
 	}
 	l.warn(r.VersionAt, RuleVersion, message, hint)

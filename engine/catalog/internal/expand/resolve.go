@@ -40,7 +40,7 @@ func (r *renderer) resolve(d *decl, s *layers.Setting, path []string) *document.
 	}
 	isEmpty := s == nil || s.Node.Kind == schema.Null
 	switch {
-	case s != nil && d.restricts && (isEmpty || s.Node.CommentedOut || s.IsEmptied):
+	case s != nil && d.restricts && (isEmpty || hasLostEntries(s)):
 		r.refuse(d, path, emptyRestriction(d, s))
 		return d.Node
 	case s == nil && d.derived != nil:
@@ -84,6 +84,12 @@ func (r *renderer) resolve(d *decl, s *layers.Setting, path []string) *document.
 	}
 	r.checkKeys(d, value, path)
 	return value
+}
+
+// hasLostEntries reports whether a list is empty although nobody has written it as [].
+func hasLostEntries(s *layers.Setting) bool {
+	isEmptyOnHost := s.Node.Written != nil && s.Node.Kind == schema.List && len(s.Node.Items) == 0
+	return s.Node.CommentedOut || s.IsEmptied || isEmptyOnHost
 }
 
 // emptyRestriction returns the problem of a list that has lost its last entry.
