@@ -47,21 +47,24 @@ type figure struct {
 // measure runs the jobs in turn, round by round, so that other work on the machine affects all of them.
 func measure(j jobs) ([]figure, error) {
 	runs := make([][]figure, len(j.Jobs))
-	for range j.Rounds {
-		for i, job := range j.Jobs {
-			f, err := one(job)
+	for round := range j.Rounds {
+		for turn := range j.Jobs {
+			i := (round + turn) % len(j.Jobs) // a job can suffer from the writes of the one before it
+			f, err := one(j.Jobs[i])
 			if err != nil {
 				return nil, err
 			}
-			first := f
-			if i > 0 {
-				first = runs[0][len(runs[0])-1]
-			}
-			f.WallTimes = float64(f.Wall) / float64(first.Wall)
-			f.ComputingTimes = float64(f.Computing) / float64(first.Computing)
 			runs[i] = append(runs[i], f)
 		}
+
+		first := runs[0][round]
+		for i := range j.Jobs {
+			f := &runs[i][round]
+			f.WallTimes = float64(f.Wall) / float64(first.Wall)
+			f.ComputingTimes = float64(f.Computing) / float64(first.Computing)
+		}
 	}
+
 	var figures []figure
 	for i, job := range j.Jobs {
 		figures = append(figures, figure{
