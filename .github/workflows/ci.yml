@@ -28,6 +28,10 @@ jobs:
         with:
           go-version: ${{ steps.go.outputs.version }}
           cache-dependency-path: "**/go.sum"
+      - uses: mamba-org/setup-micromamba@v2 # for the current Compose
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: .ci/run
         env:
           GYRUM_SHARE: ${{ contains('schedule workflow_dispatch', github.event_name) && 'all' || '' }}

@@ -140,7 +140,7 @@ func TestLibraryComposeKeepsDockersOwnPackages(t *testing.T) {
 
 func skipWithoutCurrentCompose(t *testing.T) {
 	if !realhost.HasCurrentCompose() {
-		t.Skip("runs on amd64 only")
+		t.Skip("needs amd64 and micromamba")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 )
@@ -56,22 +57,21 @@ func DockerOptions(t T, docker Docker, network *Network, registry *Registry) Opt
 }
 
 // currentCompose is conda-forge's build of Compose, which is statically linked.
-var currentCompose = struct{ URL, SHA256 string }{
-	URL:    "https://conda.anaconda.org/conda-forge/linux-64/docker-compose-5.5.1-hfc2019e_0.conda",
-	SHA256: "3e0d851dd1a79de75ae7b07d4821179dac2724d870a76b207a6832670bec1bc0",
+const currentCompose = "docker-compose=5.5.1=hfc2019e_0"
+
+// HasCurrentCompose reports whether CurrentCompose is available on this machine.
+func HasCurrentCompose() bool {
+	_, err := exec.LookPath("micromamba")
+	return err == nil && runtime.GOARCH == "amd64"
 }
 
-// HasCurrentCompose reports whether CurrentCompose is available for this machine's architecture.
-func HasCurrentCompose() bool { return runtime.GOARCH == "amd64" }
-
-// fetchCurrentCompose puts the program into dir/bin. A conda package is a zip file, whose member pkg-*.tar.zst has the files.
+// fetchCurrentCompose puts the program into dir/bin.
 func fetchCurrentCompose(dir string) error {
-	const script = `mkdir -p "$1"; cd "$1"
-curl -fsSL -o package.zip "$2"
-echo "$3  package.zip" | sha256sum --check --quiet
-unzip -p package.zip 'pkg-*.tar.zst' | tar --zstd -x bin/docker-compose
-rm package.zip`
-	return Download(context.Background(), "sh", "-ec", script, "fetch", dir, currentCompose.URL, currentCompose.SHA256)
+	const script = `mkdir -p "$1/bin"; rm -rf "$1/env"
+micromamba create -qy -r "$1/root" -p "$1/env" --override-channels -c conda-forge --no-deps "$2"
+cp "$1/env/bin/docker-compose" "$1/bin"
+rm -rf "$1/env" "$1/root"`
+	return Download(context.Background(), "sh", "-ec", script, "fetch", dir, currentCompose)
 }
 
 // prepareDocker serves the registry, and returns the mount for Docker's data. That data survives a reboot, and is outside the host's
