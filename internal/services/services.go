@@ -111,8 +111,13 @@ type Service struct {
 // Readers returns the services to whose configuration a clean absolute path can belong, whether or not they are installed.
 func Readers(file string) []Service {
 	var found []Service
-	for _, row := range All() {
-		s, ok := row.instanceAt(file)
+	rows := All()
+	for i := range rows {
+		mayRead := rows[i].Instances != "" || matchesAny(rows[i].Paths, file) // a row is too large to copy each
+		if !mayRead {
+			continue
+		}
+		s, ok := rows[i].instanceAt(file)
 		if ok && s.Covers(file) {
 			found = append(found, s)
 		}

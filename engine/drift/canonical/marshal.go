@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 )
 
 // maxExact is the largest integer up to which a JSON number represents every integer exactly (2^53).
@@ -40,6 +41,7 @@ var (
 	rawMessage    = reflect.TypeFor[json.RawMessage]()
 	jsonMarshaler = reflect.TypeFor[json.Marshaler]()
 	textMarshaler = reflect.TypeFor[encoding.TextMarshaler]()
+	timeType      = reflect.TypeFor[time.Time]()
 )
 
 func appendValue(dst []byte, v reflect.Value) ([]byte, error) {
@@ -55,7 +57,7 @@ func appendValue(dst []byte, v reflect.Value) ([]byte, error) {
 		return append(dst, "null"...), nil
 	case t == rawMessage:
 		return appendRaw(dst, v.Bytes())
-	case methods && t.Implements(jsonMarshaler):
+	case methods && t != timeType && t.Implements(jsonMarshaler): // the JSON of a time is its text
 		return appendPlain(dst, v)
 	case methods && t.Implements(textMarshaler):
 		text, err := v.Interface().(encoding.TextMarshaler).MarshalText()
@@ -64,6 +66,8 @@ func appendValue(dst []byte, v reflect.Value) ([]byte, error) {
 		return appendValue(dst, v.Elem())
 	case kind == reflect.String:
 		return AppendString(dst, v.String()), nil
+	case kind == reflect.Bool:
+		return strconv.AppendBool(dst, v.Bool()), nil
 	case v.CanInt() && (v.Int() > maxExact || v.Int() < -maxExact), v.CanUint() && v.Uint() > maxExact:
 		return nil, fmt.Errorf("integer %v is too large for a JSON number", v)
 	case v.CanInt():

@@ -27,7 +27,7 @@ var setAside = lazy.Regexp(`^(\.|README)|\.(disabled?|off|bak|old|orig|dist|exam
 // Unread returns the warning about a resource's file that its program never reads.
 func (s *Survey) Unread(ctx context.Context, res *drift.Resource, willChange bool) []drift.Reason {
 	file := declares.FilePath(res)
-	if s.undoing || !strings.HasPrefix(file, "/etc/") || declares.Absent(res) || setAside().MatchString(path.Base(file)) {
+	if s.undoing || !strings.HasPrefix(file, "/etc/") || declares.Absent(res) {
 		return nil
 	}
 	text := ""
@@ -37,7 +37,7 @@ func (s *Survey) Unread(ctx context.Context, res *drift.Resource, willChange boo
 	case !willChange: // otherwise the apply may bring the unit
 		text = s.missingUnit(file)
 	}
-	if text == "" {
+	if text == "" || setAside().MatchString(path.Base(file)) {
 		return nil
 	}
 	return []drift.Reason{{Code: reasonSkipped, Text: text}}

@@ -148,7 +148,13 @@ func UpdateDeclared(system fsys.FS, stateDir, host string, next func(*Declared) 
 	if err := state.DeclaredTypes.WriteRaw(tree, stateDir, []byte(types)); err != nil {
 		return err
 	}
-	return state.Declared.Write(tree, stateDir, d)
+
+	content, err := json.Marshal(d)
+	if err != nil {
+		return err
+	}
+	lastDeclared.Remember(content, d)
+	return state.Declared.WriteRaw(tree, stateDir, content)
 }
 
 // types returns the types that a plan needs in order to prune or observe what the catalog drops. Paths are removed as files.
