@@ -89,14 +89,23 @@ import (
 		(f): strings.Join(mine, "\u0000")
 	}}
 
+	// For each role: a regular expression for the ids that its resources could have. It is slow, so
+	// R9 uses it only for a reference that the rows lack.
+	let possible = {
+		for f, v in files if owned[f] != _|_ {(f): (#possibleIDs & {#resources: v.resources}).pattern}
+	}
+
 	// For each role: the ids in its restart_on, reload_on and run_on that are not its own resources. Patterns may match nothing.
+	// A resource in a loop or under a condition may not exist, so its references do not count.
 	let foreign = {
-		for f, v in files if f =~ "^host-roles/" if expanded[f] == _|_ if v.resources[0] != _|_ for x in v.resources if x.restart_on != _|_ || x.reload_on != _|_ || x.run_on != _|_ if (x.type & =~"^x_") == _|_
+		for f, v in files if f =~ "^host-roles/" if v.resources[0] != _|_ for x in v.resources if x.restart_on != _|_ || x.reload_on != _|_ || x.run_on != _|_ if (x.type & =~"^x_") == _|_
+		if x.for_each == _|_ if x.when == _|_
 		for refs in [if x.restart_on[0] != _|_ {x.restart_on}, if x.reload_on[0] != _|_ {x.reload_on}, if x.run_on[0] != _|_ {x.run_on}] for ref in refs
-		if (ref =~ "") != _|_ if ref !~ "[*]" if !strings.Contains(owned[f], "\u0000=\(ref)\u0000") let clean = [
-			if ref =~ "^[a-z]+:/" {"\(strings.SplitN(ref, ":", 2)[0]):\(path.Clean(strings.SplitN(ref, ":", 2)[1], path.Unix))"},
+		if (ref =~ "") != _|_ if ref !~ "[*]" if ref !~ #placeholder if !strings.Contains(owned[f], "\u0000=\(ref)\u0000") let clean = [
+			if ref =~ "^[a-z0-9_]+:/" {"\(strings.SplitN(ref, ":", 2)[0]):\(path.Clean(strings.SplitN(ref, ":", 2)[1], path.Unix))"},
 			ref,
-		][0] if !strings.Contains(owned[f], "\u0000=\(clean)\u0000") {(f): (clean): true}
+		][0] if !strings.Contains(owned[f], "\u0000=\(clean)\u0000")
+		if [if expanded[f] != _|_ {clean !~ possible[f]}, true][0] {(f): (clean): true}
 	}
 
 	// For each role: the users, groups and memberships that it declares absent, and the directories that it removes with everything in them.
@@ -213,7 +222,15 @@ import (
 		}
 	}
 	R9: {
-		for f, set in carries if len([for g, _ in set if cue[g] != _|_ || fixed[g] != _|_ {g}]) == 0 for r, _ in set if foreign[r] != _|_ for ref, _ in foreign[r] if len([for g, _ in set if owned[g] != _|_ for id in ["\(ref)\u0000", if strings.HasPrefix(ref, "file:") for part in ["line", "setting"] {"\(part)\(strings.TrimPrefix(ref, "file"))#"}] if strings.Contains(owned[g], "\u0000=\(id)") {g}]) == 0 let role = (#named & {#file: r}).name {
+		for f, set in carries
+		let rolesInCUE = [for g, _ in set if cue[g] != _|_ {g}]
+		if len(rolesInCUE) == 0
+		for r, _ in set if foreign[r] != _|_ for ref, _ in foreign[r]
+		let declaring = [for g, _ in set if owned[g] != _|_ if strings.Contains(owned[g], "\u0000=\(ref)\u0000") {g}]
+		if len(declaring) == 0
+		let possiblyDeclaring = [for g, _ in set if owned[g] != _|_ if ref =~ possible[g] {g}]
+		if len(possiblyDeclaring) == 0
+		let role = (#named & {#file: r}).name {
 			(f): (role): (ref): error("R9: the role \(role) names \([if ref =~ #name {ref}, strconv.Quote(ref)][0]) in restart_on, reload_on or run_on, and no role of this host declares it")
 		}
 	}
@@ -223,6 +240,45 @@ import (
 			if r != "host" if files["host-roles/\(r).yaml"] == _|_ {(f): "\(r)": error("R13: there is no role \(r) to activate or deactivate")}
 		}
 	}
+}
+
+// A regular expression for the ids that a role's resources could have on any host. Of an id with a
+// placeholder, only the text before the first one is known.
+#possibleIDs: {
+	#resources: _
+
+	// Groups nest at most three levels deep.
+	let second = [for x in #resources if x.resources[0] != _|_ for y in x.resources {y}]
+	let third = [for x in second if x.resources[0] != _|_ for y in x.resources {y}]
+	let fourth = [for x in third if x.resources[0] != _|_ for y in x.resources {y}]
+
+	// The ids as they are written, with their placeholders.
+	let written = [
+		for level in [#resources, second, third, fourth] for x in level if #keyedBy[x.type] != _|_
+		let keys = strings.Split(#keyedBy[x.type], "#")
+		for text in [if x[keys[0]] != _|_ {x[keys[0]]}, if x.names != _|_ for n in list.FlattenN([x.names], 1) {n}]
+		if (text =~ "") != _|_
+		let name = [if text =~ "^/" {path.Clean(text, path.Unix)}, text][0]
+		let parts = list.FlattenN([for key in keys[1:] if x[key] != _|_ {x[key]}], 1)
+		for id in [
+			if len(keys) == 1 {"\(x.type):\(name)"},
+			if len(keys) > 1 {"\(x.type):\(name)#\(strings.Join([for p in parts if (p & !="" & string) != _|_ {p}], "."))"},
+
+			// A file's id stands for its lines and settings too.
+			if #ownsPart[x.type] != _|_ {"file:\(name)"},
+
+			// CUE does not see the files in a directory's source.
+			if x.type == "directory" if x.source != _|_ for type in ["file", "directory", "symlink"] {"\(type):\(name)/${"},
+		] {id},
+		for level in [#resources, second, third, fourth] for x in level if (x.id =~ "") != _|_ {x.id},
+	]
+
+	// A placeholder can be empty, and a path then loses its last slash.
+	let quoted = regexp.QuoteMeta(strings.Join(written, "\u0000"))
+	let fromPlaceholder = #"(\\\$)+\\\{[^\x00]*"#
+	let openDirectories = regexp.ReplaceAll("/\(fromPlaceholder)", quoted, "(/.*)?")
+	let openEnds = regexp.ReplaceAll(fromPlaceholder, openDirectories, ".*")
+	pattern: "(?s)^(\(strings.Replace(openEnds, "\u0000", "|", -1)))$"
 }
 
 // The fields that make up the id of each type. judged.cue adds the types.
