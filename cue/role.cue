@@ -1,6 +1,6 @@
 // Package gyrum defines the files of a gyrum catalog: host records, role manifests, their resources, and the rules for links
 // between them. It has only definitions. The file catalog.cue in a catalog applies them to the catalog's files, so that
-// `cue vet -c .` validates the catalog without gyrum.
+// `cue vet -c .` finds some errors without gyrum.
 //
 // This file and types.cue are the source. tools/schemagen generates from them judged.cue (the definitions in the form that cue vet
 // validates fast), the JSON schemas, and the table with which gyrum validates.

@@ -28,7 +28,7 @@ The catalog contains
 
   - a host record for this machine (or for --host) with an example role
   - catalog.yaml, with strict, prune, fail_on_problems and undo_on unless there are manifests
-  - gyrum's definitions, with which "cue vet -c ." validates the catalog without gyrum
+  - gyrum's definitions, with which "cue vet -c ." finds some errors without gyrum
   - schemas and settings for editors
   - pre-commit hooks and a check for CI
   - a .gitattributes that keeps git from converting line ends

@@ -111,8 +111,12 @@ func TestTheCheckForCIAcceptsRolesInCUE(t *testing.T) {
 		must(t, tools, "ln", "-s", dirname, cue, ".")
 		cmd.Env = append(cmd.Env, "PATH="+tools)
 	}
-	r := command(t, dir, withoutGyrum, "sh", "ci/check")
-	if r.code != 0 || !strings.Contains(r.out, "not checked") || !strings.Contains(r.out, "host-roles/lb.cue") {
-		t.Errorf("without gyrum, the exit code is %d: %s", r.code, r.out)
+	for _, dir := range []string{dir, newCatalog(t)} {
+		r := command(t, dir, withoutGyrum, "sh", "ci/check")
+		for _, want := range []string{"not checked", "roles in CUE", "gyrum lint"} {
+			if r.code != 0 || !strings.Contains(r.out, want) {
+				t.Errorf("without gyrum, want exit code 0 and %q, got %d: %s", want, r.code, r.out)
+			}
+		}
 	}
 }

@@ -9,8 +9,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # ci/check compares roles with the branch into which the change will be merged
-      # cue is enough. If gyrum is installed too, ci/check also uses it, and GitHub shows the findings next to the lines,
-      # and what a pull request changes on each host in the summary of the job.
+      # cue finds only some errors, and ci/check says what it has not checked. Add a step that installs gyrum to check
+      # the rest. GitHub then shows the findings next to the lines, and each host's changes in the summary of the job.
       - uses: cue-lang/setup-cue@v1.0.1
         with:
           version: v0.17.1
