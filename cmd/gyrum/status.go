@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -17,6 +18,9 @@ import (
 	"gyrum.ai/engine/updates"
 	"gyrum.ai/internal/advice"
 )
+
+const unfinishedBootstrap = "the bootstrap of this host has failed or is still running; " +
+	"read journalctl -u gyrum-bootstrap, or repeat gyrum bootstrap if you started it yourself"
 
 func newStatusCmd(p *program) *cobra.Command {
 	var fetch, metrics bool
@@ -47,6 +51,9 @@ fail_on_problems: true in catalog.yaml, the problems that this check has found a
 				return local.Hint(err)
 			}
 			if known == nil {
+				if p.state().HasUnfinishedBootstrap(nil) {
+					return errors.New(unfinishedBootstrap)
+				}
 				return fmt.Errorf("no check or apply of this host is recorded yet; run %s", advice.Command("check", "--save"))
 			}
 			return p.showStatus(cmd, known, metrics)
@@ -81,6 +88,9 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 	s.Commit = p.caller.commit()
 	s.Reminder = failed.Reminder(s.MayLack)
 	p.print(s, func() { fmt.Fprint(p.out, p.style().Status(s, now)) })
+	if p.state().HasUnfinishedBootstrap(known.Apply) {
+		p.tell(unfinishedBootstrap)
+	}
 	if s.Schedule.IsError() {
 		return exit.With(drift.ExitError, nil)
 	}
