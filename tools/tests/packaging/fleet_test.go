@@ -65,6 +65,19 @@ func TestGuideToAFleet(t *testing.T) {
 		t.Errorf("these commands of the guide were not run: %q", f.todo)
 	}
 
+	f.run(`cd catalog; sed -i 's/a catalog/an amended commit/' host-roles/hello.yaml
+		git commit -q -a --amend --no-edit; git push -q --force https://git.example.org/catalog.git main`)
+	f.Shell("systemctl start follow-catalog.service; grep 'an amended commit' /etc/motd")
+
+	// The branch gains a submodule, and then moves it. A recursive git reset fails for a new one.
+	f.run(`git init -q -b main shared; git -C shared commit -q --allow-empty -m first; cd catalog
+		git -c protocol.file.allow=always submodule -q add https://git.example.org/shared`)
+	for _, name := range []string{"added", "moved"} {
+		f.run("cd shared; touch " + name + `; git add .; git commit -q -m next; cd ../catalog; git -C shared pull -q
+			git commit -q -a -m next; git push -q https://git.example.org/catalog.git main`)
+		f.Shell("systemctl start follow-catalog.service; test -e /etc/gyrum/catalog/shared/" + name)
+	}
+
 	// The base role of this repository also starts the agent.
 	role, err := os.ReadFile(filepath.Join(repository, "host-roles/host.yaml"))
 	if err != nil {
