@@ -6,6 +6,7 @@ import (
 	"maps"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -146,7 +147,26 @@ func (r *Reading) Observe(ctx context.Context, typ string, rs []drift.Resource) 
 		return observeRequest(batch), r.restrictions.restrict(talk, typ, ObservePhase), nil
 	}
 	f.broken = func(why drift.Reason) drift.Observation { return drift.Observation{Unobservable: &why} }
-	return f.all(ctx, rs)
+
+	observations, err := f.all(ctx, rs)
+	hasCustomQueries := strings.HasPrefix(typ, "x_") && p.manifest.Programs != nil
+	if hasCustomQueries && !r.verbatim {
+		explainConfinement(observations)
+	}
+	return observations, err
+}
+
+// explainConfinement adds the limits of a query to each failure that a plugin has reported, because
+// a program that meets them blames the host.
+func explainConfinement(observations []drift.Observation) {
+	for i, o := range observations {
+		if o.Unobservable == nil || o.Unobservable.Code != "unobservable" {
+			continue
+		}
+		reason := *o.Unobservable
+		reason.Text += " (note that a query cannot open a file for writing or use the network)"
+		observations[i].Unobservable = &reason
+	}
 }
 
 // askerFor returns the Querier for one type. If a has a method For, as a tape has, each type gets its own Querier.

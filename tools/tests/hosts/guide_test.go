@@ -49,6 +49,7 @@ func TestGuideToANewType(t *testing.T) {
 	}
 	m := &managed{t: t}
 	recipe := realhost.WithArchive()
+	recipe.Archive = append(recipe.Archive, "apache2-utils")
 	base, err := recipe.Build(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +87,30 @@ func TestGuideToANewType(t *testing.T) {
 	if got := m.Shell("cd /c && gyrum adopt x_diversion:/etc/issue 2>&1 && grep -r x_diversion host-roles"); !strings.Contains(got, "{type: x_diversion, file: /etc/issue}") {
 		t.Errorf("adopt wrote %s", got)
 	}
+	setAPassword(m, string(page))
 	restartADaemonWithASocket(m)
+}
+
+// setAPassword applies the guide's resources for x_login, and a second account.
+func setAPassword(m *managed, page string) {
+	_, resources, _ := strings.Cut(page, "```yaml\n")
+	resources, _, _ = strings.Cut(resources, "```")
+	m.Write("/c/host-roles/banner.yaml", "role: banner\nversion: 2\nresources:\n"+resources+
+		`  - {type: x_login, name: blog, password: {secret_ref: "file:/root/blog"}}`)
+	m.Shell("umask 077; echo other >/root/blog; touch /root/shop")
+
+	for _, password := range []string{"sesame", ` open\t$sesame "%s" `} {
+		m.Shell("printf '%s\n' '" + password + "' >/root/shop")
+		out := m.Shell("cd /c; gyrum apply --auto-confirm 2>&1; gyrum check")
+		if strings.Contains(out, "sesame") {
+			m.t.Errorf("the password is printed: %s", out)
+		}
+		m.Shell("htpasswd -vi /etc/htpasswd shop </root/shop; htpasswd -vb /etc/htpasswd blog other")
+	}
+
+	// This program works in a shell, but opens its file for writing.
+	m.Shell(`printf '#!/bin/sh\n: >>/etc/htpasswd\n' >/usr/bin/htpasswd; htpasswd`)
+	m.exits(1, m.Try("cd /c; gyrum check -o json"), "a query cannot open a file for writing or use the network")
 }
 
 // restartADaemonWithASocket applies the type in testdata/x_weight, whose daemon forgets its state.

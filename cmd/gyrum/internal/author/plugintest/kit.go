@@ -191,7 +191,24 @@ func declared(view json.RawMessage) drift.Resource {
 		ID   string `json:"id"`
 	}
 	_ = json.Unmarshal(view, &key) // the sandbox refuses a record that is not an object
-	return drift.Resource{Role: "r", Type: key.Type, ID: key.ID, Declared: view, View: view}
+	return drift.Resource{Role: "r", Type: key.Type, ID: key.ID, Declared: view, View: view, Secrets: secretsOf(view)}
+}
+
+// secretsOf returns the fields that are secret references. Without them, the engine would block
+// every change that has a slot for one.
+func secretsOf(view json.RawMessage) map[string]drift.SecretRef {
+	var fields map[string]any
+	_ = json.Unmarshal(view, &fields) // only an object has fields
+
+	secrets := map[string]drift.SecretRef{}
+	for field, value := range fields {
+		object, _ := value.(map[string]any)
+		if ref, ok := object["secret_ref"].(string); ok {
+			provider, name, _ := strings.Cut(ref, ":")
+			secrets[field] = drift.SecretRef{Provider: provider, Name: name}
+		}
+	}
+	return secrets
 }
 
 // resourceRequest is what diff and apply get for one resource.

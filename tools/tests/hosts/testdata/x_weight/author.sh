@@ -27,7 +27,7 @@ plugin: {
 	version:  1
 	abi:      1
 	verbs:    ["write"]
-	decision: "0002-x-weight"
+	decision: "0003-x-weight"
 	render:   "none"
 	undo:     "never"
 	observe: program_query: scope: ["id"]
@@ -79,6 +79,6 @@ END
 ./build
 cd ../..
 
-printf 'Status: Accepted\n\nx_weight has the query show and the change assign.\n' >docs/adr/0002-x-weight.md
+printf 'Status: Accepted\n\nx_weight has the query show and the change assign.\n' >docs/adr/0003-x-weight.md
 gyrum lock
 gyrum lint
