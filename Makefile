@@ -29,7 +29,7 @@ SCRIPTS     = $(LIBRARY)/restic/files/restic-backup \
 	$(LIBRARY)/postgresql/files/postgresql-backup $(LIBRARY)/postgresql/files/postgresql-load \
 	$(LIBRARY)/mariadb/files/mariadb-dump-all $(LIBRARY)/mariadb/files/mariadb-load \
 	$(LIBRARY)/container_dumps/files/container-dump \
-	packaging/manual scripts/contained tools/tests/hosts/testdata/edits.sh \
+	examples/prober-package.sh packaging/manual scripts/contained tools/tests/hosts/testdata/edits.sh \
 	tools/tests/upgrade/testdata/write-0.8.0.sh tools/tests/versions/testdata/go
 # These are the settings that gyrum init writes into a new catalog.
 YAMLFMT     = scripts/tool github.com/google/yamlfmt/cmd/yamlfmt@v0.21.0 -conf cmd/gyrum/internal/author/starter/files/.yamlfmt
@@ -200,5 +200,5 @@ man: build ## Write the man pages into bin/man
 picture: build ## Draw the picture in README.md; needs root
 	@scripts/pictures session
 
-pictures: build ## Take the screenshots in docs/hub/README.md; needs chromium and npm
+pictures: build ## Take the screenshots in docs/hub; needs chromium and npm
 	@scripts/pictures hub

@@ -31,7 +31,7 @@ Edit the catalog:
   explain        Describe a resource type, a field or a message
 
 Without ssh, these commands check or change this machine instead.
-There are also cleanup, doctor, pause, pin, init and fleet.
+There are also cleanup, doctor, pause, pin, init, bootstrap, plugin and fleet.
 "gyrum help all" lists every command, and "gyrum help COMMAND" describes one.
 `
 

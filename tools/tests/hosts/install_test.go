@@ -11,7 +11,7 @@ import (
 func bootWithCheckout(t *testing.T) *managed {
 	t.Helper()
 	m := bootDebian(t, "t", realhost.Bind{Outside: repository(), Inside: "/mnt"}, ownCache(t))
-	m.Shell(`useradd -m alice; mkdir /src; cd /mnt; cp -r bin scripts packaging docs examples schemas *.md LICENSE /src; chmod -R a+rX /src`)
+	m.Shell(`useradd -m alice; mkdir /src; cd /mnt; cp -r bin scripts packaging docs examples host-roles schemas *.md LICENSE /src; chmod -R a+rX /src`)
 	return m
 }
 
