@@ -113,7 +113,7 @@ func TestTheCheckForCIAcceptsRolesInCUE(t *testing.T) {
 	}
 	for _, dir := range []string{dir, newCatalog(t)} {
 		r := command(t, dir, withoutGyrum, "sh", "ci/check")
-		for _, want := range []string{"not checked", "roles in CUE", "gyrum lint"} {
+		for _, want := range []string{"not checked", "roles in CUE", "patterns", "gyrum lint"} {
 			if r.code != 0 || !strings.Contains(r.out, want) {
 				t.Errorf("without gyrum, want exit code 0 and %q, got %d: %s", want, r.code, r.out)
 			}
