@@ -77,7 +77,7 @@ modules: ## Download the Go modules that the tests need
 	@. scripts/lib.sh; ! command -v $(GO) >/dev/null || for module in $(MODULES); do retry env GOWORK=off $(GO) -C $$module mod download || exit 1; done
 
 unit: build ## Run the unit tests and the command-line tests, also the slow ones and those of the hub
-	@scripts/test unit library hub
+	@scripts/test unit slow library hub
 
 authoring: build ## Test the tools for catalog authors: cue, pre-commit, editors
 	@scripts/test authoring

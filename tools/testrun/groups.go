@@ -46,11 +46,11 @@ var hostPackages = []string{harness, hosts, packaging, upgrade, "tools/tests/hos
 // splitPackages take too long for one job, so each of their tests is a job. They prepare their fixtures with realhost.Fixtures.
 var splitPackages = []string{hosts, packaging}
 
-// product is what make test runs under -short.
+// product has what make test runs under -short, unless a group of a larger tier takes it.
 var product = []string{"cmd/gyrum", "engine", "plugins", "cue", "bundle", "internal", "tools/tests/claims"}
 
 // hub is the rest of the product. make test leaves it out, and so need not compile the NATS server.
-var hub = []string{"cmd/gyrum-hub", "fleet"}
+var hub = []string{"cmd/gyrum-hub", "cmd/gyrum/internal/fleet", "fleet"}
 
 // groups has every test exactly once, except that the race detector, fuzz and full run tests of other groups in their own way.
 var groups = []*group{
@@ -103,10 +103,14 @@ var groups = []*group{
 	{name: "debian-13", about: "programs that Debian 12 lacks", tier: ci, packages: []string{hosts},
 		tests: []string{"TestPodmanRecipe", "TestAComposeProjectWithTheCurrentCompose"}, releases: lastRelease},
 	{name: "hosts", about: "all other tests on real hosts", tier: ci, packages: hostPackages},
-	{name: "library", about: "the role library and its scripts, without a host", tier: quick,
+	{name: "library", about: "the role library and its scripts, without a host", tier: ci,
 		packages: []string{"cmd/gyrum/internal/author/starter"}, shared: true},
-	{name: "unit", about: "unit and command-line tests", tier: quick, packages: product},
+	{name: "slow", about: "simulated rollouts and undos, roles in CUE, rehearsals, and the tools for custom types", tier: ci,
+		packages: []string{"bundle", "cmd/gyrum/internal/change", "cmd/gyrum/internal/ssh/controller",
+			"cmd/gyrum/internal/ssh/rollback", "cmd/gyrum/internal/rehearse", "cmd/gyrum/internal/author/plugintest",
+			"cmd/gyrum/internal/author/scaffold"}},
 	{name: "hub", about: "the unit tests of the hub and of the module fleet", tier: ci, packages: hub},
+	{name: "unit", about: "unit and command-line tests", tier: quick, packages: product},
 	{name: "tools", about: "the manual and the repository's tools", tier: ci, packages: []string{"."}},
 	{name: "race", about: "the engine's concurrent packages under the race detector", tier: ci,
 		raced: []string{"engine/agent", "engine/apply", "engine/host", "fleet/member"}, shared: true},

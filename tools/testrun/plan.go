@@ -119,11 +119,11 @@ func compile(flags, dirs []string) command {
 
 // compiled returns the job that compiles the product and what its tests import.
 func (p *plan) compiled() *job {
-	dirs := product
-	if p.tier != quick {
-		dirs = slices.Concat(product, hub)
+	c := compile([]string{"-test"}, slices.Concat(product, hub))
+	if p.tier == quick {
+		c = compile([]string{"-test"}, nil) // addPackage adds those that the tier tests
 	}
-	return p.add("compile", preparation, compile([]string{"-test"}, dirs), p.primed())
+	return p.add("compile", preparation, c, p.primed())
 }
 
 // primed returns the job that compiles the plugins into the cache that tests share. Without it, tests that start together would each
@@ -144,6 +144,8 @@ const usualTimeout = 40 * time.Minute
 func (p *plan) addPackage(g *group, name string, pkg testPackage, tests []string, flags ...string) *job {
 	if p.tier == quick {
 		flags = append(flags, "-short")
+		compiling := &p.compiled().command
+		compiling.args = append(compiling.args, "./"+pkg.dir)
 	}
 	if g.timeout != 0 {
 		flags = append(flags, "-timeout="+g.timeout.String())
