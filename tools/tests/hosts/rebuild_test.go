@@ -228,6 +228,9 @@ func (r *drawRun) rebuild() (result, why string) {
 		r.note("journal", blank.Try("journalctl -o cat -n 60 -p warning; systemctl --failed"))
 		return drawFailed, "the first apply"
 	}
+	if strings.Contains(listed, " bind9-host,") { // on a cloud server, adopt only lists this client of the probes
+		blank.Shell("apt-get install -y --no-install-recommends bind9-host")
+	}
 	failing := r.probe(blank, listed)
 	if failing != "" {
 		return drawSilentlyWrong, failing
