@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/linediff"
 )
 
 // This file shortens a diff, whose secrets are hidden already, to what a plan shows by default.
@@ -124,15 +125,7 @@ func changedPart(line string, block []string) (from, to int) {
 			continue
 		}
 
-		other := []rune(candidate[1:])
-		shorter := min(len(text), len(other))
-		var before, after int
-		for before < shorter && text[before] == other[before] {
-			before++
-		}
-		for before+after < shorter && text[len(text)-1-after] == other[len(other)-1-after] {
-			after++
-		}
+		before, after := linediff.CommonEnds(text, []rune(candidate[1:]))
 		if len(text)-before-after < min(to-from, len(text)/2) {
 			from = before
 			to = len(text) - after
