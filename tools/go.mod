@@ -29,7 +29,7 @@ require (
 )
 
 require (
-	filippo.io/age v1.4.0
+	filippo.io/age v1.3.2
 	filippo.io/hpke v0.4.0 // indirect
 	github.com/coreos/go-systemd/v22 v22.8.0 // indirect
 	github.com/godbus/dbus/v5 v5.2.4 // indirect

@@ -26,7 +26,7 @@ require (
 require mvdan.cc/sh/v3 v3.15.0 // indirect
 
 require (
-	filippo.io/age v1.4.0 // indirect
+	filippo.io/age v1.3.2 // indirect
 	filippo.io/hpke v0.4.0 // indirect
 	github.com/antithesishq/antithesis-sdk-go v0.9.0-default-no-op // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
