@@ -64,7 +64,7 @@ var shopProbes = []struct{ ask, want, omitted string }{
 	{`client: $TLS https://shop.test/uploads/invoice.pdf`, "invoice", "/var/www/site/uploads"},
 	{`cat /srv/shop/uploads/1.jpg`, "photo", "/srv/shop/uploads"},
 	{`cat /opt/vendor/tool.bin`, "blob", "/opt/vendor"},
-	{`getent hosts partner | xargs`, "192.0.2.99 partner", " /etc/hosts"},
+	{`getent hosts partner | xargs`, "192.0.2.99 partner", "/etc/hosts"},
 	{`getent shadow ann | cut -d: -f5`, "90", "the password aging of ann: declare a command that runs chage -M 90"},
 	{`stat -c %a /etc/cron.d`, "700", "the mode or owner of /etc/cron.d"},
 	{`systemctl get-default`, "multi-user.target", "/etc/systemd/system/default.target"},
@@ -81,7 +81,9 @@ func (m *managed) probeShop(server *realhost.Host, listed string) {
 	env := fmt.Sprintf("cd /; A=%s; TLS=\"curl -s --cacert /home/op/shop.crt --resolve shop.test:443:$A\"; SQL='runuser -u postgres -- psql -Atc'\n", server.Address())
 	for _, p := range shopProbes {
 		if p.omitted != "" && listed != "" {
-			if !strings.Contains(listed, "|   "+p.omitted) {
+			// Entries that differ only in their path share a line.
+			isListed := strings.Contains(listed, "|   "+p.omitted) || strings.Contains(listed, ", "+p.omitted)
+			if !isListed {
 				m.t.Errorf("adopt does not list %q", p.omitted)
 			}
 			continue
