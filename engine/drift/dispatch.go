@@ -198,24 +198,25 @@ func (r *Resource) Text(field string) string { return canonical.TextOf(r.member(
 
 // member returns the JSON value of a declared field, or nil. Most fields that are asked for are missing, which shows without parsing.
 func (r *Resource) member(name string) []byte {
-	if !bytes.Contains(r.Declared, []byte(name)) {
+	at := bytes.Index(r.Declared, []byte(name))
+	if at < 0 {
 		return nil
 	}
-	if value := plainText(r.Declared, name); value != nil {
+	if value := plainText(r.Declared[:at], r.Declared[at+len(name):]); value != nil {
 		return value
 	}
 	return canonical.Members(r.Declared).Get(name)
 }
 
-// plainText returns the JSON value of an object's member if it is a string without escapes, and no nested object precedes it. Otherwise it
-// returns nil.
-func plainText(object []byte, name string) []byte {
-	key := `,"` + name + `":"`
-	at := bytes.Index(object, []byte(key))
-	if at < 1 || bytes.IndexByte(object[1:at], '{') >= 0 {
+// plainText gets the text of an object before and after a name. It returns the JSON value of that
+// member if it is a string without escapes, and no nested object precedes it. Otherwise it returns nil.
+func plainText(before, after []byte) []byte {
+	isNameOfText := bytes.HasSuffix(before, []byte(`,"`)) && bytes.HasPrefix(after, []byte(`":"`))
+	if !isNameOfText || bytes.IndexByte(before[1:], '{') >= 0 {
 		return nil
 	}
-	value := object[at+len(key)-1:]
+
+	value := after[len(`":`):]
 	length := bytes.IndexByte(value[1:], '"')
 	if length < 0 || bytes.IndexByte(value[:length+1], '\\') >= 0 {
 		return nil

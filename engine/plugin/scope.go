@@ -20,10 +20,12 @@ import (
 type scope struct {
 	grants map[string]Grant
 	views  []json.RawMessage
-	// reach maps a capability and the value of a key to resources. ids holds the ids of all resources, as JSON. Both
-	// are built at the first check, because a batch that a trace answers does not need them.
+	// records are the parsed views, and ids their ids as JSON. Both are built at the first check,
+	// because a batch that a trace answers does not need them.
+	records []fields
+	ids     map[string]bool
+	// reach maps a capability that has been called, and the value of a key, to resources.
 	reach map[string]map[string][]fields
-	ids   map[string]bool
 }
 
 // fields are the top-level members of a declared resource.
@@ -36,24 +38,33 @@ func newScope(grants map[string]Grant, views []json.RawMessage) *scope {
 func (s *scope) build() error {
 	s.reach = map[string]map[string][]fields{}
 	s.ids = map[string]bool{}
-	for name := range s.grants {
-		s.reach[name] = map[string][]fields{}
-	}
 	for _, v := range s.views {
 		f := fields{canonical.Members(v)}
 		if f.Object == nil {
 			return errors.New("a declared record is not a JSON object")
 		}
-		for name, g := range s.grants {
-			for _, field := range g.Scope {
-				for _, value := range f.words(field) {
-					s.reach[name][value] = append(s.reach[name][value], f)
-				}
-			}
-		}
+		s.records = append(s.records, f)
 		s.ids[string(f.Get("id"))] = true
 	}
 	return nil
+}
+
+// reachOf returns the resources by the values in the scope of a capability.
+func (s *scope) reachOf(capability string) map[string][]fields {
+	if s.reach[capability] != nil {
+		return s.reach[capability]
+	}
+
+	reach := make(map[string][]fields, len(s.records))
+	for _, f := range s.records {
+		for _, field := range s.grants[capability].Scope {
+			for _, value := range f.words(field) {
+				reach[value] = append(reach[value], f)
+			}
+		}
+	}
+	s.reach[capability] = reach
+	return reach
 }
 
 // words returns the values of a field that is a string or a list of strings. It returns nil for all other fields.
@@ -143,7 +154,7 @@ func (s *scope) reaches(capability string, g Grant, request fields) error {
 // resource has the value; refusal is why none of those that have it allows the request. It stops at the first that does, since
 // all resources of a batch may have the same owner.
 func (s *scope) owned(capability, value string, keys []string, request fields) (refusal error, ok bool) {
-	for _, o := range s.reach[capability][value] {
+	for _, o := range s.reachOf(capability)[value] {
 		if id := request.Get("id"); id != nil && !bytes.Equal(o.Get("id"), id) {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // A trace file holds the traces of one request. It starts with a line that names the format. Then come the SHA-256
@@ -23,27 +24,32 @@ var errTrace = errors.New("the cached result is corrupt")
 // encodeTraces returns the content of a trace file. It omits the last traces if the file would become too large. It
 // returns nil if the first trace alone is too large.
 func encodeTraces(key traceKey, traces []*trace) []byte {
-	var body []byte
-	n := 0
+	var encoded [][]byte
+	size := 0
 	for _, t := range traces[:min(len(traces), maxTraces)] {
 		one := encodeTrace(t)
-		if len(body)+len(one) > maxTraceBytes {
+		size += len(one)
+		if size > maxTraceBytes {
 			break
 		}
-		body = append(body, one...)
-		n++
+		encoded = append(encoded, one)
 	}
-	if n == 0 {
+	if len(encoded) == 0 {
 		return nil
 	}
-	return sealTrace(key, append(binary.AppendUvarint(nil, uint64(n)), body...))
+
+	count := binary.AppendUvarint(nil, uint64(len(encoded)))
+	return sealTrace(key, slices.Insert(encoded, 0, count)...)
 }
 
 // sealTrace returns the traces with the format, the checksum and the key in front.
-func sealTrace(key traceKey, traces []byte) []byte {
-	body := append(key[:len(key):len(key)], traces...)
-	sum := sha256.Sum256(body)
-	return append(append([]byte(traceMagic), sum[:]...), body...)
+func sealTrace(key traceKey, traces ...[]byte) []byte {
+	var sum [sha256.Size]byte
+	file := bytes.Join(slices.Insert(traces, 0, []byte(traceMagic), sum[:], key[:]), nil)
+
+	sum = sha256.Sum256(file[len(traceMagic)+len(sum):])
+	copy(file[len(traceMagic):], sum[:])
+	return file
 }
 
 func encodeTrace(t *trace) []byte {

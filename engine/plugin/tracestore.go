@@ -3,6 +3,7 @@ package plugin
 import (
 	"bytes"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -101,8 +102,7 @@ func (s *traceStore) load(box *sandbox, key traceKey) []*trace {
 func (s *traceStore) keep(box *sandbox, key traceKey, fresh *trace, known []*trace) {
 	s.writing.Go(func() {
 		path := s.file(box, key)
-		again := encodeTrace(fresh)
-		known = slices.DeleteFunc(slices.Clone(known), func(t *trace) bool { return bytes.Equal(encodeTrace(t), again) })
+		known = slices.DeleteFunc(slices.Clone(known), fresh.equals)
 		content := encodeTraces(key, append([]*trace{fresh}, known...))
 		if path == "" || content == nil {
 			return
@@ -136,4 +136,12 @@ func shrink(dir string, files int, size int64) {
 			_ = os.Remove(filepath.Join(dir, info.Name()))
 		}
 	}
+}
+
+func (t *trace) equals(other *trace) bool {
+	sameCall := func(a, b tracedCall) bool {
+		return a.reply == b.reply && a.capability == b.capability && bytes.Equal(a.request, b.request)
+	}
+	sameResult := func(a, b json.RawMessage) bool { return bytes.Equal(a, b) }
+	return slices.EqualFunc(t.calls, other.calls, sameCall) && slices.EqualFunc(t.results, other.results, sameResult)
 }
