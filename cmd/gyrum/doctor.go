@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,7 +26,7 @@ const doctorFindings = `  - failed or crash-looping units, and declared services
   - jobs of declared timers that have failed, hang, are disabled or wait for you
   - ports on which a service no longer listens
   - secrets that cannot be read
-  - the problems that a check finds, such as a deleted key that still works
+  - the problems that a check finds, such as a deleted key that still works (as root)
   - certificates that expire soon, also if only a running service still has them
   - package lists of a security repository that have stopped arriving
   - full disks, a wrong clock, and a state directory that cannot be written
@@ -81,7 +82,7 @@ func (p *program) examine(cmd *cobra.Command) []doctor.Finding {
 		if err == nil {
 			defer e.Close()
 			found := withContainerLogs(cmd.Context(), e, e.Examine(cmd.Context()))
-			return append(found, checkForProblems(cmd.Context(), e)...)
+			return append(found, checkForProblems(cmd.Context(), p.config())...)
 		}
 	}
 	found := doctor.Examine(cmd.Context(), doctor.Machine{StateDir: p.flags.stateDir, Now: time.Now(), Hide: local.Secrets().Hide})
@@ -90,8 +91,25 @@ func (p *program) examine(cmd *cobra.Command) []doctor.Finding {
 }
 
 // checkForProblems checks the host, and returns the warnings that are problems.
-func checkForProblems(ctx context.Context, e *engine.Engine) []doctor.Finding {
-	var now status.Status
+func checkForProblems(ctx context.Context, c engine.Config) []doctor.Finding {
+	now, err := checkedStatus(ctx, c)
+	found := asFindings(now.Problems(text.EndingCommand))
+	if err != nil {
+		found = append(found, doctor.Finding{Kind: verdict.Unanswered, Subject: "check", Next: advice.Command("check"),
+			What: "it is unknown whether a check finds problems: " + err.Error()})
+	}
+	return found
+}
+
+// checkedStatus opens an engine that prunes, as that of a check does. Otherwise it would advise a
+// cleanup for an old key that an apply keeps until the new one is in place.
+func checkedStatus(ctx context.Context, c engine.Config) (now status.Status, err error) {
+	e, err := engine.Open(c)
+	if err != nil {
+		return now, err
+	}
+	defer e.Close()
+
 	report, unchecked := e.Check(ctx, engine.CheckOptions{})
 	if unchecked == nil {
 		now.Differences = status.After(nil, report)
@@ -99,14 +117,10 @@ func checkForProblems(ctx context.Context, e *engine.Engine) []doctor.Finding {
 
 	left, unread := e.Leftovers(ctx)
 	now.DroppedAccess = left.Access
-
-	found := asFindings(now.Problems(text.EndingCommand))
-	err := errors.Join(unchecked, unread)
-	if err != nil {
-		found = append(found, doctor.Finding{Kind: verdict.Unanswered, Subject: "check", Next: advice.Command("check"),
-			What: "it is unknown whether a check finds problems: " + err.Error()})
+	if errors.Is(unread, fs.ErrPermission) { // only root can read those records
+		return now, unchecked
 	}
-	return found
+	return now, errors.Join(unchecked, unread)
 }
 
 // asFindings returns the problems of a check in the form of doctor's own.

@@ -34,6 +34,10 @@ func TestDoctorFindsWhatDoesNotWork(t *testing.T) {
 			t.Errorf("before anything broke: %s", healthy)
 		}
 	}
+	asUser := m.Try("runuser -u nobody -- " + strings.Join(doctor, " "))
+	m.exits(1, asUser, "the certificate /etc/web.crt expires")
+	m.saysNot(asUser.Stdout, "whether a check finds problems")
+
 	m.Shell("systemctl stop web.service") // it is not enabled, so systemd unloads it
 	m.exits(1, m.Run(doctor...), "web.service is declared as started, but is not running")
 	m.Shell("systemctl start bad.service loop.service flaps.service; mkdir -p /run/systemd/system/web.service.d")

@@ -110,6 +110,7 @@ func olderUndoRestoresAKey(m *managed) {
 
 	m.operator(0, undoAll+" --allow-rollback --rollout "+second)
 	m.prints(logsIn, "yes")
+	m.saysNot(m.operator(1, "gyrum ssh doctor", "to revoke it, run gyrum ssh apply"), "cleanup")
 	out := m.operator(2, checkAll, "ssh_key:guest#bob is no longer in the catalog, but still works")
 	m.follow(out, advice{command: "gyrum ssh apply", repairs: []probe{m.probe(logsIn, "no")}})
 }
