@@ -47,6 +47,16 @@ func TestWhichWarningsAnApplyPrints(t *testing.T) {
 	}
 }
 
+func TestAnApplySaysThatAnAbsentPackageIsStillProvided(t *testing.T) {
+	provided := drift.Item{Severity: drift.SeverityWarn, Action: drift.Action{Verb: drift.Noop},
+		Reason: drift.Reason{Code: "still-provided", Text: "is provided by postfix"}}
+
+	got := Style{}.Plan(&drift.Report{Items: []drift.Item{provided}}, Options{IsApply: true})
+	if !strings.Contains(got, "is provided by postfix") {
+		t.Errorf("the plan omits the note:\n%s", got)
+	}
+}
+
 func TestOnlyFactsAreProblemsOfTheStatus(t *testing.T) {
 	known := &status.Status{
 		Differences: []status.Difference{{Reason: drift.Reason{Code: "not-loaded", Text: "a guess"}}},
