@@ -101,6 +101,7 @@ func TestARestoreHarmsNothing(t *testing.T) {
 	story("more names than one command takes", func(h resticHost) {
 		h.repairsTheSite("mkdir many; cd many; seq -f %0250g 1000 | xargs touch")
 	})
+	story("a file that even root cannot write", resticHost.sparesAReadOnlyFile)
 	story("an open database", resticHost.refusesAnOpenDatabase)
 	story("a container", resticHost.respectsContainers)
 }
@@ -156,6 +157,12 @@ func (h resticHost) repairsTheSite(moreFiles string) {
 	h.Shell(restoreSite)
 	h.prints(siteState, want)
 	h.prints(inodes, before)
+}
+
+func (h resticHost) sparesAReadOnlyFile() {
+	want := h.backUpSite("mount -o bind,ro photos/1 photos/1")
+	h.Shell("cd /srv/site; echo edit >photos/2; chmod 666 photos/3; " + restoreSite)
+	h.prints(siteState, want)
 }
 
 func (h resticHost) refusesAnOpenDatabase() {

@@ -102,8 +102,8 @@ restore_all_but_spared() {
 		"${spared[@]/#/$leave_out}"
 }
 
-# Prints the intact entries that restic could harm although it compares them: special files, open
-# ones, and further names of a written file, which it would link to that even if it is broken.
+# Prints the intact entries that restic must not get although it compares them: special, open or
+# immutable files, and further names of a written file, which it would link even to a broken one.
 delicate_entries() {
 	local type user group mode stamp path
 	local -A is_written=()
@@ -112,7 +112,9 @@ delicate_entries() {
 	done < <(cut -z -d/ -f5 "$work/changed")
 
 	while IFS=/ read -r -d '' type user group mode stamp path; do
-		[[ $type != @(file|symlink) || -n ${writer_of[/$path]-}${is_written[$stamp]-} ]] || continue
+		if [[ $type = symlink || ($type = file && -w $target/$path) ]]; then
+			[[ -n ${writer_of[/$path]-}${is_written[$stamp]-} ]] || continue
+		fi
 		printf '%s\0' "$type/$user/$group/$mode/$stamp/$path"
 	done <"$work/intact"
 }
