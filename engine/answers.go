@@ -43,8 +43,8 @@ func (e *Engine) hasRotatedAnswer(ctx context.Context, r *drift.Resource) bool {
 	return earlier != nil && !earlier.Same(e.secretsOf(ctx, r))
 }
 
-// lacksAnswer returns the installed package that has not read the input which a resource declares for it, or "". A command that follows the
-// action may make the package read it.
+// lacksAnswer returns the installed package that has not read the input which a resource declares
+// for it, or "". A command that follows the action may make the package read it.
 func (e *Engine) lacksAnswer(s *plan.Step) string {
 	field := livestate.Field(s.Resource.Traits(), livekind.PackageInput)
 	isBlocked := s.Decision != nil && s.Decision.Severity == drift.SeverityError

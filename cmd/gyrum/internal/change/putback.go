@@ -47,7 +47,8 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 	r.Observer.List("The apply has failed, but these stay as it has pruned them, because they govern access:",
 		back.revoked)
 	r.Observer.List("The apply has failed, so what it had pruned is back:", back.done)
-	r.Observer.List("The apply has failed, and this could not be put back:", slices.Concat(back.failed, back.impossible))
+	r.Observer.List("The apply has failed, and this could not be put back:",
+		slices.Concat(back.failed, back.impossible))
 
 	// An old unit that cannot run would keep restarting, and could take a port at the next boot.
 	lost := r.takeBack(ctx, back.first, func(it drift.Item) bool {

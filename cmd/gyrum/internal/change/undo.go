@@ -83,7 +83,8 @@ func (r *run) undo(ctx context.Context) error {
 		}
 		if len(r.Origin.Revoked) > 0 { // they may still lock somebody out, so the run awaits its confirmation
 			r.noteEach("the undo has not restored the revoked", r.Origin.Revoked)
-			return errors.Join(err, markUnconfirmed(r.Config.StateDir, id, func(u *unconfirmedRun) { u.Revokes = true }))
+			unmarked := markUnconfirmed(r.Config.StateDir, id, func(u *unconfirmedRun) { u.Revokes = true })
+			return errors.Join(err, unmarked)
 		}
 		return errors.Join(err, r.undone(ctx, id))
 	})

@@ -130,7 +130,9 @@ func (c *compiler) checkDefault(n *document.Node, at string) {
 			c.At(n, document.RuleValue, at, message, hint)
 		}
 	})
-	Unexpanded(c.name, n, func(n *document.Node, message, hint string) { c.At(n, document.RuleValue, at, message, hint) })
+	Unexpanded(c.name, n, func(n *document.Node, message, hint string) {
+		c.At(n, document.RuleValue, at, message, hint)
+	})
 }
 
 // each calls do for a node and everything in it.

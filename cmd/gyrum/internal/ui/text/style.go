@@ -154,7 +154,8 @@ func wrap(text string, width int) []string {
 // advisedCommand matches a command that a message recommends, up to the end of its clause.
 var advisedCommand = lazy.Regexp(`((?:run:? |with )(?:sudo )?gyrum|` +
 	`(?:sudo )?gyrum (?:adopt|apply|check|cleanup|confirm|explain|fleet|lint|patch|pin|plugin|role|secret|ssh|undo)|` +
-	`(?:run:? |with |: )(?:sudo|systemctl|journalctl|loginctl|docker|git|apt-get|dpkg|usermod|chown|chmod|ssh-keygen))` +
+	`(?:run:? |with |: )` +
+	`(?:sudo|systemctl|journalctl|loginctl|docker|git|apt-get|dpkg|usermod|chown|chmod|ssh-keygen))` +
 	` (?: \.+ |[^;,.\n]|[;,.]\S)+`)
 
 // commandLead matches the words of such a match that precede the command.
