@@ -46,7 +46,9 @@ func TestChangedUnits(t *testing.T) {
 
 		declare("/run/k4.sock")
 		m.Shell("systemctl stop k.service k.socket; systemctl start k.service")
-		if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), "run systemctl stop k.service") {
+		const remedy = "run sh -c 'systemctl stop k.service && systemctl start k.socket'"
+		o := m.apply()
+		if o.code != 1 || !strings.Contains(o.String(), remedy) {
 			t.Errorf("a stopped socket whose service runs: %s", o)
 		}
 	})
