@@ -62,7 +62,7 @@ install: build ## Install gyrum (PREFIX, DESTDIR)
 
 ##@ Test
 
-test: modules ## Run the unit and command-line tests without the hub, and the main job on one real host (SUITE)
+test: modules ## Run the quick unit and command-line tests, and the main job on one real host (SUITE)
 	@scripts/build $(if $(filter quick,$(SUITE)),without-hub)
 	@scripts/test $(SUITE)
 
