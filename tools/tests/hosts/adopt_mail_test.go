@@ -40,9 +40,9 @@ func TestAnAdoptedMailServerIsRotatedAndRebuilt(t *testing.T) {
 	m.operator(1, "cd ~/new; gyrum secret generate --force secrets/old/dovecot-anna-hash.age", "password hash that begins with $6$")
 	m.operator(0, "cd ~/new; echo '"+old.Shell("openssl passwd -6 second1")+"' | gyrum secret set secrets/old/dovecot-anna-hash.age")
 	m.operator(0, "cd ~/new; echo second2 | gyrum secret set secrets/old/dovecot-scanner.age; echo second3 | gyrum secret set secrets/old/system-copier.age")
-	plan := m.operator(0, "cd ~/new; gyrum ssh apply old --auto-confirm", "1 host converged", "scanner:{PLAIN}${secret:dovecot-scanner}")
-	if strings.Contains(plan, "dovecot-alerts") {
-		t.Errorf("the plan names a secret that has not changed: %s", plan)
+	plan := m.operator(0, "cd ~/new; gyrum ssh apply old --auto-confirm", "1 host converged", "+ scanner:{PLAIN}${secret:dovecot-scanner}")
+	if strings.Contains(plan, "+ alerts:") { // it is a line of context
+		t.Errorf("the plan shows an unchanged secret as changed: %s", plan)
 	}
 	const logins = `doveadm auth test anna second1 && doveadm auth test scanner second2 && doveadm auth test alerts 'tall green needle' &&
 		RSYNC_PASSWORD=second3 rsync rsync://copier@127.0.0.1/scans/`
