@@ -92,18 +92,21 @@ func (p *planned) block(it drift.Item) (lines []string) {
 
 // signs returns the first characters of those lines of an item's diff that the plan may show by default.
 func (p *planned) signs(it drift.Item) string {
-	switch isOfHost := p.restores || it.Pruned != ""; {
+	switch {
 	case p.Terminal:
 		return "+-"
-	case isOfHost:
-		return ""
+	case p.showsCatalog(it):
+		return "+"
 	}
-	return "+"
+	return ""
 }
+
+// showsCatalog reports whether an item's new content is the catalog's, and not an earlier one.
+func (p *planned) showsCatalog(it drift.Item) bool { return !p.restores && it.Pruned == "" }
 
 // showsPartly reports whether the plan shows those lines of an item's private file that come from the catalog.
 func (p *planned) showsPartly(it drift.Item) bool {
-	return p.Terminal && !p.restores && it.Pruned == ""
+	return p.Terminal && p.showsCatalog(it)
 }
 
 func isAbsent(it drift.Item) bool { return len(it.Observed) == 0 || string(it.Observed) == "null" }
@@ -147,7 +150,12 @@ func (p *planned) brief(ctx context.Context, it drift.Item) (lines []string, rem
 	case p.showsPartly(it):
 		c.Have = revealed(ctx, p.engine, it, c.Have, c.Want)
 	}
-	return firstChanges(withoutSecrets(c.Have, c.Want), p.signs(it), p.width()), ""
+
+	diff := withoutSecrets(c.Have, c.Want)
+	if !p.showsCatalog(it) { // an unchanged line may have a password of which the catalog knows nothing
+		diff = slices.DeleteFunc(diff, func(line string) bool { return line[0] == ' ' })
+	}
+	return firstChanges(diff, p.signs(it), p.width()), ""
 }
 
 // width returns how many characters of a file's line fit beside the margin and the sign.
