@@ -118,26 +118,31 @@ func (l *linter) versions(checkout, since string) error {
 	defer was.Close()
 	was.SetEvaluator(evaluate.Fresh(l.catalog.Evaluator()))
 	short := base[:min(len(base), 12)]
+	fix := "gyrum lint --fix"
+	if since != "" {
+		fix += " --since " + short
+	}
+
 	for _, name := range changed {
 		now, before := l.catalog.Role(name), was.Role(name)
 		switch {
 		case before == nil || now.Text == "" && (!now.Complete || !before.Complete):
 		case now.Version < before.Version:
 			const text = "the version went back from %d (in %s) to %d"
-			l.wantVersion(now, before.Version+1, fmt.Sprintf(text, before.Version, short, now.Version))
+			l.wantVersion(now, before.Version+1, fix, fmt.Sprintf(text, before.Version, short, now.Version))
 		case now.Version == before.Version && !sameResources(now, before):
 			const text = "the resources changed since %s and the version is still %d"
-			l.wantVersion(now, before.Version+1, fmt.Sprintf(text, short, now.Version))
+			l.wantVersion(now, before.Version+1, fix, fmt.Sprintf(text, short, now.Version))
 		}
 	}
 	return nil
 }
 
 // wantVersion reports the version of a role, and notes the right one for Fix, which cannot edit CUE.
-func (l *linter) wantVersion(r *catalog.RoleRecord, version int64, message string) {
+func (l *linter) wantVersion(r *catalog.RoleRecord, version int64, fix, message string) {
 	hint := fmt.Sprintf("write version: %d", version)
 	if tree.IsYAML(r.File) {
-		hint = "run gyrum lint --fix and git add, or " + hint
+		hint = "run " + fix + " and git add, or " + hint
 		l.wanted[r.File] = version
 	}
 	l.warn(r.VersionAt, RuleVersion, message, hint)
