@@ -54,13 +54,13 @@ func (r *Run) printPatch(outcome *result, scope *ruleScope) {
 	}
 
 	for _, refusal := range outcome.Refused {
-		fmt.Fprintf(r.Out, "not kept: %s: %s\n", text.Clean(refusal.Resource), text.Clean(refusal.Reason))
+		fmt.Fprintln(r.Out, r.Style.Wrapped(text.Clean("not kept: "+refusal.Resource+": "+refusal.Reason)))
 		r.printEffects(refusal.Effects)
 		if refusal.Role != "" {
 			fmt.Fprintf(r.Out, "  to accept that, run the command again with --role %s\n", refusal.Role)
-			fmt.Fprintf(r.Out, "  to keep it only here, make it a value, or give this host its own role: "+
-				"copy the file and the directory of %[1]s in host-roles to %[1]s-%[2]s, "+
-				"and write that name in the copy's role field and in the host's record\n", refusal.Role, r.Host)
+			fmt.Fprintf(r.Out, "  to keep it only here, make it a value, or give this host its own role:\n"+
+				"    copy the file and the directory of %[1]s in host-roles to %[1]s-%[2]s,\n"+
+				"    and write that name in the copy's role field and in the host's record\n", refusal.Role, r.Host)
 			fmt.Fprintln(r.Out, "  until then, apply with --keep-edits")
 		}
 	}
@@ -101,7 +101,9 @@ func (r *Run) printIgnoreRules(refused []manualedit.Refusal, scope *ruleScope) {
 		hosts = "the hosts with these labels"
 	}
 
-	fmt.Fprintf(r.Out, "the next apply overwrites what is not kept; to leave it alone on %s for %d days, add to catalog.yaml:\nignore:\n", hosts, ignoreDays)
+	const lead = "the next apply overwrites what is not kept; to leave it alone on %s for %d days, add to catalog.yaml:"
+	fmt.Fprintln(r.Out, r.Style.Wrapped(fmt.Sprintf(lead, hosts, ignoreDays)))
+	fmt.Fprintln(r.Out, "ignore:")
 	for _, refusal := range refused {
 		fmt.Fprintf(r.Out, "  - resource: %s\n    reason: Edited by hand on %s.\n    until: %q\n", strconv.Quote(refusal.Resource), r.Host, until)
 		if len(where) > 0 {
