@@ -300,8 +300,8 @@ import (
 // The types whose resources own only a part of the file at their path.
 #ownsPart: {for t, k in #keyedBy if k =~ "^path#" {(t): true}}
 
-// A mount does not own the directory at its path.
-#ownsAs: mount: "mount"
+// These types do not own the directory or the file at their path.
+#ownsAs: {acl: "acl", compose: "compose", mount: "mount"}
 
 // A path that must be cleaned before it is compared, or that is invalid.
 #unclean: "//|/\\.?(/|$)|\\x00"
