@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/internal/backend/mount"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 
@@ -18,7 +19,7 @@ type Failures struct {
 	byRole map[string]string
 	// first is the first cause. The failure of what is pruned last does not count, so that it keeps no key alive.
 	first string
-	// ended is the cause of a failed replacement, which holds back everything.
+	// ended is the cause of a failed replacement, which holds back all but changes of logins.
 	ended string
 }
 
@@ -72,7 +73,10 @@ func (f *Failures) HoldBack(s *Step, target *Target) string {
 		return ""
 	}
 
-	cause := cmp.Or(f.lacking(s, target), f.ended)
+	cause := f.lacking(s, target)
+	if f.ended != "" && !baseline.GovernsLogins(&s.Resource) {
+		cause = cmp.Or(cause, f.ended)
+	}
 	if s.Resource.PrunedLast {
 		cause = cmp.Or(cause, f.first)
 	}

@@ -98,22 +98,29 @@ func (o *Options) placeStop(steps []*Step, stop *Step) []*Step {
 }
 
 // awaitSuccessors ties the stop of a running unit to the new ones. Their failure ends the apply only
-// if the old unit can then work as before. Otherwise the later steps may be what keeps a site up.
+// if all can then work as before, also after a boot. Otherwise the later steps may keep a site up.
 func (o *Options) awaitSuccessors(s *Step, successors, steps []*Step) {
 	old := drift.Item{Declared: o.LastDeclared[s.Resource.ID], ChangedInputs: s.changedInputs}
-	var hasRestarted, isOutdated bool
+	var ofRunning []string // the services that the plan restarts or reloads, and their inputs
+	for _, other := range steps {
+		if other.Acts() && other.Decision.Verb == drift.Start && other.runs() {
+			ofRunning = slices.Concat(ofRunning, other.changedInputs, []string{other.Resource.ID})
+		}
+	}
+
+	var hasChangedService, isOutdated bool
 	for _, other := range steps {
 		if other.Acts() && other.Resource.Pruned == "" {
 			kind := kinds.Of(&other.Resource)
 			isOutdated = isOutdated || kind == kinds.Download || kind == kinds.Checkout || old.HasInput(other.item(""))
-			hasRestarted = hasRestarted || other.Decision.Verb == drift.Start && other.runs()
+			hasChangedService = hasChangedService || slices.Contains(ofRunning, other.Resource.ID)
 		}
 		if !slices.Contains(successors, other) || !s.runs() {
 			continue
 		}
 
-		other.endsApply = !hasRestarted && !isOutdated
-		s.endsApply = s.endsApply || !hasRestarted
+		other.endsApply = !hasChangedService && !isOutdated
+		s.endsApply = s.endsApply || !hasChangedService
 		s.successors = append(s.successors, other.Resource.ID)
 		if s.endsApply || other == successors[0] {
 			s.replacedBy = append(s.replacedBy, other)

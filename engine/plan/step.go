@@ -50,7 +50,7 @@ type Step struct {
 	// replacedBy are the steps that may bring the successor of what this one retires.
 	replacedBy []*Step
 	successors []string // as in drift.Item
-	endsApply  bool     // its failure holds back all later steps
+	endsApply  bool     // its failure holds back the later steps
 	// revokes is set for one of baseline.Revocations.
 	revokes bool
 	// displaces is the step that removes an object of another kind at or above this one's path, or

@@ -12,6 +12,7 @@ import (
 const (
 	storyTypo    = "- {type: file, path: /etc/nginx/conf.d/typo.conf, content: typo}\n"
 	storyFailure = "- {type: command, id: 'command:fail', run: 'false', creates: /srv/never}\n"
+	storyNginx   = "- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
 	onlyBlueBoot = "systemctl is-enabled s-blue; test $(systemctl is-enabled s-green) = disabled"
 )
 
@@ -40,10 +41,11 @@ func storyProbe(port int, path string) string {
 
 func storySite(port int) string { return storySiteAt(fmt.Sprint("127.0.0.1:", port)) }
 
-func storySiteAt(backend string) string {
+func storySiteAt(backend string) string { return storySiteFile(backend) + storyNginx }
+
+func storySiteFile(backend string) string {
 	text := "server { listen 8090; access_log off; location / { proxy_pass http://" + backend + "; } }"
-	return storyFile("/etc/nginx/conf.d/site.conf", text) +
-		"- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
+	return storyFile("/etc/nginx/conf.d/site.conf", text)
 }
 
 // interruptedApply sends the signal of Ctrl-C to an apply once a shell condition holds.
@@ -114,6 +116,9 @@ func backendStories(digest string) []replacementStory {
 			after: storySite(9002) + green(9002, storyProbe(9002, "typo")), site: "green", running: "blue green"},
 		{name: "the site comes first and another new unit crashes", before: storySite(9001) + storyBlue,
 			after: storySite(9002) + storyUnit("new", "false") + green(9002), site: "green", running: "blue green"},
+		{name: "only the site's file comes first and a new worker crashes", before: oldWorker + blueSite,
+			after: storySiteFile("127.0.0.1:9002") + storyUnit("new", "false") + green(9002) + storyNginx,
+			site:  "green", running: "blue green old", holds: "systemctl restart nginx; curl -f 127.0.0.1:8090"},
 		{name: "a backend has moved and a new worker crashes", before: storyBlue + oldWorker + storySite(9001),
 			after: storyUnit("blue", "backend blue 9002") + storyUnit("new", "false") + storySite(9002),
 			site:  "blue", running: "blue old"},
@@ -244,6 +249,9 @@ func accessStories() []replacementStory {
 		{name: "gyrum's own sudo rule is revoked beside a crash", before: ownRule + answering("200", ""),
 			prepare: "rm /etc/sudoers.d/test", after: answering("exit", ""), command: storyRollout,
 			site: "blue", running: "blue", holds: "sudo -l -U nopw /bin/ls", says: "a new login works"},
+		{name: "a key is declared absent behind a crashing worker", before: oldWorker + key("guest") + blueSite,
+			after:   storyUnit("new", "false") + strings.Replace(key("guest"), "}", ", state: absent}", 1) + blueSite,
+			command: storyRollout, site: "blue", running: "blue old", holds: isRevoked},
 		{name: "a key is replaced behind a failure", before: before,
 			after: rule + answering("200", "") + storyFailure + key("other"), command: storyRollout,
 			site: "blue", running: "blue", holds: hasKey, says: "ssh_key:plain#guest is no longer in the catalog"},

@@ -114,11 +114,15 @@ func TestAnApplyGoesOnIfTheOldStateIsGone(t *testing.T) {
 			strings.Replace(daemon(name, arguments), "started", "started, restart_on: ['file:/srv/settings']", 1)
 	}
 	before := daemon("api", "--port=1") + reading("old", "work", "a")
+	api := startedUnit("api.service")
+	apiFile := strings.TrimSuffix(daemon("api", "--port=2"), api)
 
 	for name, after := range map[string]string{
 		"a restart and a unit that exits": daemon("api", "--port=2") + daemon("new", changetest.Broken),
 		"a restart and a blocked unit":    daemon("api", "--port=2") + startedUnit("missing.service"),
 		"an input of the old unit":        daemon("api", "--port=1") + reading("new", changetest.Broken, "b"),
+		"an input and a unit that exits":  apiFile + daemon("new", changetest.Broken) + api,
+		"an input and a blocked unit":     apiFile + startedUnit("missing.service") + api,
 	} {
 		t.Run(name, func(t *testing.T) {
 			onServer(t, annsRule, func(b *bench) {
@@ -195,6 +199,20 @@ func TestAFailureKeepsAKeyOnlyBesideAGrant(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAFailedSuccessorKeepsNoAccessThatIsDeclaredAbsent(t *testing.T) {
+	onServer(t, annsRule, func(b *bench) {
+		const rule = "/etc/sudoers.d/bob"
+		appendTo(b.Machine, annsKeys, publicKey("own")+"\n")
+		key := lines(entry{kind: "guest", name: "old"})
+		b.converge(prunes, daemon("old", "work"), key, changetest.File(rule, "bob ALL=(ALL) ALL\n"))
+
+		b.declareWith(prunes, kept, daemon("new", changetest.Broken), changetest.File("/srv/client", "new"),
+			strings.Replace(key, "}", ", state: absent}", 1), "- {type: file, path: "+rule+", state: absent}\n")
+		b.wantRunning("old", b.do(apply()).want(drift.ExitError))
+		b.wantFacts(false, bobsKeys+" old0", rule, "/srv/client")
+	})
 }
 
 func TestAFailedRepairInAnEnvironmentFileLeadsToTheFirstAttempt(t *testing.T) {

@@ -12,9 +12,7 @@ import (
 func Revocations(items []drift.Item) (ids []string) {
 	for _, it := range items {
 		r := drift.Resource{Type: it.Resource.Type, Declared: it.Declared}
-		kind, name := r.Owned()
-		holdsLogins := kind == drift.File && gates.Has(name, gates.HoldsLogins) && !gates.Has(name, gates.Restricts)
-		isLogin := holdsLogins || kinds.Of(&r) == kinds.SSHKey
+		isLogin := isKeyOrRule(&r)
 		hasGroups := canonical.Members(it.Declared).Get("groups") != nil
 		mayGiveSudo := AccessOf(&r) == Membership || AccessOf(&r) == Account && hasGroups
 
@@ -28,4 +26,16 @@ func Revocations(items []drift.Item) (ids []string) {
 		}
 	}
 	return ids
+}
+
+// GovernsLogins reports whether a resource is an SSH key, a sudo rule, a user or a membership,
+// whatever state it declares.
+func GovernsLogins(r *drift.Resource) bool {
+	return isKeyOrRule(r) || kinds.Of(r) == kinds.Account || kinds.Of(r) == kinds.Membership
+}
+
+func isKeyOrRule(r *drift.Resource) bool {
+	kind, name := r.Owned()
+	holdsLogins := kind == drift.File && gates.Has(name, gates.HoldsLogins) && !gates.Has(name, gates.Restricts)
+	return holdsLogins || kinds.Of(r) == kinds.SSHKey
 }
