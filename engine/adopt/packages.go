@@ -190,7 +190,7 @@ func (p *proposal) listStandardPackages() {
 	isNeeded := map[string]bool{}
 	for _, of := range p.m.packages {
 		for _, name := range of.Depends {
-			isNeeded[name] = true
+			isNeeded[name] = isNeeded[name] || of.base // another package may accept an alternative
 		}
 	}
 
@@ -285,6 +285,19 @@ func (m *Machine) asked(p *pkg) *pkg {
 		}
 	}
 	return cmp.Or(needing, p)
+}
+
+// topOfSource returns the package that brings p with the most of its source, as exim4-daemon-light
+// does for exim4-config. That is the program itself if only a recommendation has installed it.
+func (m *Machine) topOfSource(p *pkg) *pkg {
+	top := p
+	for _, name := range slices.Sorted(maps.Keys(m.packages)) {
+		other := m.packages[name]
+		if other.Source == p.Source && m.reaches(other, top.Name, map[string]bool{}) {
+			top = other
+		}
+	}
+	return top
 }
 
 // titleOf returns the name under which people know what a package belongs to. It is that of the source, or a shorter one that somebody

@@ -168,7 +168,7 @@ func (p *proposal) packageFor(r *Role, candidates []*pkg) (name string, isUnrela
 			name = cmp.Or(name, x.Name())
 		}
 	}
-	return cmp.Or(name, candidates[0].Name), name != ""
+	return cmp.Or(name, p.m.topOfSource(candidates[0]).Name), name != ""
 }
 
 // needReaders declares the packages without which the role's resources have no effect.

@@ -136,6 +136,23 @@ func TestARoleDeclaresAnotherServiceOnlyForItsAccountsAndDirectories(t *testing.
 	}
 }
 
+func TestAServiceThatWasOnlyRecommendedIsDeclaredWithItsProgram(t *testing.T) {
+	status := installedStanza("cron", "Priority: important", "Recommends: mail-daemon") +
+		installedStanza("mail-daemon", "Source: mail", "Depends: mail-base") +
+		installedStanza("mail-base", "Source: mail", "Depends: mail-config") +
+		installedStanza("mail-config", "Source: mail")
+	const mark = "Package: mail-%s\nAuto-Installed: 1\n\n"
+	h := machine(t, map[string]string{
+		"/var/lib/dpkg/status":                status,
+		"/var/lib/apt/extended_states":        fmt.Sprintf(mark+mark+mark, "daemon", "base", "config"),
+		"/var/lib/dpkg/info/mail-config.list": "/etc/mail\n",
+		"/etc/mail/relay.conf":                "a = 1\n",
+	})
+
+	mail := roleNamed(t, adoptAll(t, readMachine(t, h), Declared{}), "mail")
+	expectParts(t, string(mail.YAML()), "{type: package, name: mail-daemon}")
+}
+
 func TestNoRoleStartsCloudInit(t *testing.T) {
 	for state, isDeclared := range map[string]bool{runningNginx: false, disabledNginx: true} {
 		h := machine(t, nil)
@@ -152,9 +169,10 @@ func TestNoRoleStartsCloudInit(t *testing.T) {
 
 func TestStandardPackagesAreListedWithoutTheInstallersLog(t *testing.T) {
 	files := map[string]string{"/var/lib/dpkg/status": installedStanza("wget", "Priority: standard", "Depends: lib") +
-		installedStanza("lib", "Priority: standard") + installedStanza("dash", "Essential: yes")}
+		installedStanza("lib", "Priority: standard") + installedStanza("dash", "Essential: yes") +
+		installedStanza("cron", "Priority: important") + installedStanza("mail", "Depends: cron | systemd-sysv")}
 	listed := func() string { return fmt.Sprint(readMachine(t, machine(t, files)).Survey(Declared{}).Omitted) }
-	expectParts(t, listed(), "the standard packages wget ")
+	expectParts(t, listed(), "the standard packages cron, wget ")
 
 	files["/var/log/bootstrap.log"] = ""
 	expectParts(t, listed(), "!wget")
