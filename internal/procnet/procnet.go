@@ -135,8 +135,10 @@ func Listeners() map[string]string {
 			sockets, _ := Parse(Protocol(name[:3]), string(table))
 			for _, s := range sockets {
 				isServer := s.Listening && (s.Protocol == TCP || s.Local.Port() < firstEphemeral)
-				if isServer && (network == own || !s.Local.Addr().IsLoopback()) {
-					found[s.Inode] = fmt.Sprint(s.Protocol, s.Local.Port(), network)
+				if isServer && network == own {
+					found[s.Inode] = fmt.Sprint(s.Protocol, s.Local.Port())
+				} else if isServer && !s.Local.Addr().IsLoopback() {
+					found[s.Inode] = s.Inode // no other container takes it, even with the same namespace number
 				}
 			}
 		}
