@@ -190,7 +190,7 @@ func (p *proposal) listStandardPackages() {
 	isNeeded := map[string]bool{}
 	for _, of := range p.m.packages {
 		for _, name := range of.Depends {
-			isNeeded[name] = isNeeded[name] || of.base // another package may accept an alternative
+			isNeeded[name] = true
 		}
 	}
 

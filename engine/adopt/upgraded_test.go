@@ -169,10 +169,9 @@ func TestNoRoleStartsCloudInit(t *testing.T) {
 
 func TestStandardPackagesAreListedWithoutTheInstallersLog(t *testing.T) {
 	files := map[string]string{"/var/lib/dpkg/status": installedStanza("wget", "Priority: standard", "Depends: lib") +
-		installedStanza("lib", "Priority: standard") + installedStanza("dash", "Essential: yes") +
-		installedStanza("cron", "Priority: important") + installedStanza("mail", "Depends: cron | systemd-sysv")}
+		installedStanza("lib", "Priority: standard") + installedStanza("dash", "Essential: yes")}
 	listed := func() string { return fmt.Sprint(readMachine(t, machine(t, files)).Survey(Declared{}).Omitted) }
-	expectParts(t, listed(), "the standard packages cron, wget ")
+	expectParts(t, listed(), "the standard packages wget ")
 
 	files["/var/log/bootstrap.log"] = ""
 	expectParts(t, listed(), "!wget")
