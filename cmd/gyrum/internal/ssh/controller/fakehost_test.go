@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
@@ -41,6 +42,8 @@ type fakeHost struct {
 	down, closedByBoot bool
 	// hasLeaked makes the service exit.
 	hasLeaked bool
+	// leaking orders the timers of leakLater. Those of one apply all fire at the same instant.
+	leaking sync.Mutex
 	// held has the contents that the files of the catalog have had after any action, as "PATH CONTENT".
 	held map[string]bool
 	// atDeath is the state directory at the moment at which the host was killed, until it has rebooted.
@@ -81,6 +84,9 @@ func (h *fakeHost) crashApp() {
 func (h *fakeHost) leakLater() {
 	starts := h.Units.Starts(changetest.App)
 	time.AfterFunc(leakTime, func() {
+		h.leaking.Lock()
+		defer h.leaking.Unlock()
+
 		if h.Units.Starts(changetest.App) == starts && h.Content(changetest.AppConfig) == leaky {
 			h.crashApp()
 		}
