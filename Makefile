@@ -63,7 +63,7 @@ install: build ## Install gyrum (PREFIX, DESTDIR)
 ##@ Test
 
 test: modules ## Run the quick unit and command-line tests, and the main job on one real host (SUITE)
-	@scripts/build $(if $(filter quick,$(SUITE)),without-hub)
+	@scripts/build $(if $(filter quick,$(SUITE)),quick)
 	@scripts/test $(SUITE)
 
 test-all: modules build ## Run the checks and every test once, in about an hour; a repeat resumes the run

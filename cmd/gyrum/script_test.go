@@ -75,7 +75,9 @@ func evaluator(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(built); err != nil {
+	_, err = os.Stat(built)
+	isMissing := err != nil && !testing.Short() // the scripts that need it skip under -short
+	if isMissing {
 		t.Fatalf("%v; run make build", err)
 	}
 	own, err := exec.LookPath("gyrum")

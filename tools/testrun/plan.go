@@ -293,8 +293,17 @@ func (p *plan) root(release string) *job {
 func (p *plan) program(dir string) *job {
 	args := []string{goProgram(), "test", "-c", "-vet=off", "-gcflags=-l -dwarf=false", "-ldflags=-w", "-o", p.programPath(dir), "./" + dir}
 	c := command{args: args, background: true}
-	return p.add("compile "+path.Base(dir), preparation, c, p.primed())
+	return p.add("compile "+path.Base(dir), preparation, c, p.primed(), p.converter())
 }
+
+// converter returns the job that builds test2json. go tool would ignore GOFLAGS, and so compile the
+// standard library a second time.
+func (p *plan) converter() *job {
+	args := []string{goProgram(), "build", "-o", p.converterPath(), "cmd/test2json"}
+	return p.add("compile test2json", preparation, command{args: args, background: true})
+}
+
+func (p *plan) converterPath() string { return filepath.Join(p.work, "test2json") }
 
 func (p *plan) programPath(dir string) string { return filepath.Join(p.work, path.Base(dir)+".test") }
 
@@ -302,6 +311,6 @@ func (p *plan) programPath(dir string) string { return filepath.Join(p.work, pat
 func (p *plan) asRoot(g *group, dir, release, pattern string) command {
 	timeout := cmp.Or(g.timeout, usualTimeout).String()
 	return command{dir: dir, env: []string{"GYRUM_DEBIAN=" + release, "GYRUM_FIXTURES=" + p.work}, args: []string{
-		goProgram(), "tool", "test2json", "-t", strings.Repeat("../", strings.Count(dir, "/")+1) + "scripts/as-root",
+		p.converterPath(), "-t", strings.Repeat("../", strings.Count(dir, "/")+1) + "scripts/as-root",
 		p.programPath(dir), "-test.v=test2json", "-test.timeout=" + timeout, "-test.run=" + pattern}}
 }

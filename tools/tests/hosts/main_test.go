@@ -35,6 +35,10 @@ func prepare(dir string) error {
 	}
 	for _, name := range []string{"gyrum", "gyrum-eval", "gyrum-link"} {
 		binary, err := readRepository("bin/" + name)
+		isLeftOut := name == "gyrum-eval" && errors.Is(err, os.ErrNotExist) // by make test
+		if isLeftOut {
+			continue
+		}
 		if err != nil {
 			return fmt.Errorf("these tests need the built programs: run make build first: %w", err)
 		}
