@@ -107,7 +107,9 @@ func (e *Engine) remember(system fsys.FS, run status.Run, report *drift.Report, 
 func (e *Engine) rememberAccess(system fsys.FS) error {
 	var left leftover.Report
 	remains, err := e.droppedAccess()
-	if len(remains) > 0 {
+	fields, unread := e.droppedFields()
+	err = errors.Join(err, unread)
+	if len(remains)+len(fields) > 0 {
 		left, err = e.Leftovers(context.Background())
 	}
 	if err != nil {

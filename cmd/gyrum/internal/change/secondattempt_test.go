@@ -2,6 +2,7 @@ package change_test
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -12,6 +13,8 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/change/changetest"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/leftover"
 )
 
@@ -255,6 +258,23 @@ func TestAccessThatNeedsNoChangeIsRecorded(t *testing.T) {
 	})
 }
 
+// savedStatus returns the status after a scheduled check.
+func (b *bench) savedStatus() *status.Status {
+	e := b.open()
+	report, err := e.Check(b.t.Context(), engine.CheckOptions{})
+	if err != nil {
+		b.t.Fatal(err)
+	}
+
+	_, unsaved := e.UpdateCheck(b.FS, report, plan.Selection{}, nil)
+	saved, err := status.Read(b.FS, b.StateDir)
+	err = errors.Join(unsaved, err)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return saved
+}
+
 func TestDeletedGroupsAreReportedAndStay(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		const plain = "- {type: user, name: cy, shell: /bin/sh}\n"
@@ -265,6 +285,9 @@ func TestDeletedGroupsAreReportedAndStay(t *testing.T) {
 		b.converge(prunes, plain)
 		b.wantFacts(true, "sudo:cy")
 		b.wantAccess(warning)
+		if !slices.Contains(b.savedStatus().DroppedAccess, warning) {
+			b.t.Error("status and alerts do not know of the group")
+		}
 
 		b.converge(prunes, plain, "- {type: membership, user: cy, group: sudo}\n")
 		b.wantAccess()
