@@ -305,6 +305,12 @@ func (s dumpedServer) mariaDBStories() {
 		s.hasOrders("shop", "1 2")
 	}
 
+	s.Shell(s.sql("", "DROP DATABASE stats"))
+	// MariaDB cannot use a sequence under LOCK TABLES.
+	s.Shell("zcat -f " + dump + " " + s.dumps + "/*.stats.* | sed '/^LOCK TABLES /d' | " + s.client)
+	s.Shell(s.sql("stats", "SELECT n FROM orders") + " | grep -x 1")
+	s.Shell(s.sql("shop", "DROP TABLE images; INSERT orders VALUES (2)"))
+
 	replace := s.recipe(replaceHeading)
 	editDump := func(script string) {
 		s.Shell("sed '" + script + "' /root/good.sql | " + []string{"gzip", "cat"}[s.block] + " >" + dump)
