@@ -65,6 +65,23 @@ func startLoopback(addresses ...netip.Addr) error {
 	err := netlink.Start(netlink.Loopback)
 	for _, address := range addresses {
 		err = errors.Join(err, netlink.Assign(netlink.Loopback, netip.PrefixFrom(address.WithZone(""), address.BitLen())))
+		err = errors.Join(err, addLocalRoute(address))
 	}
+	return err
+}
+
+// addLocalRoute makes an address of lo reachable at once. For IPv6, the kernel adds its own route
+// in the background, which on a busy host is too late for the first connection.
+func addLocalRoute(address netip.Addr) error {
+	request := make([]byte, unix.SizeofRtMsg)
+	request[0] = netlink.Family(address)
+	request[1] = byte(address.BitLen())
+	request[4] = unix.RT_TABLE_LOCAL
+	request[6] = unix.RT_SCOPE_HOST
+	request[7] = unix.RTN_LOCAL
+	request = netlink.AppendAttribute(request, unix.RTA_DST, address.AsSlice())
+	request = netlink.AppendAttribute(request, unix.RTA_OIF, binary.NativeEndian.AppendUint32(nil, netlink.Loopback))
+
+	_, err := netlink.Ask(unix.RTM_NEWROUTE, unix.NLM_F_ACK|unix.NLM_F_CREATE|unix.NLM_F_REPLACE, request)
 	return err
 }
