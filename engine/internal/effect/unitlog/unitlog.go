@@ -128,13 +128,16 @@ func messages(journal string, since int64) (own, manager string) {
 		}
 	}
 	var all, ofFailure, systemd []string
+	invocation := ""
 	for _, e := range slices.Backward(entries) {
+		// A line that journald stores after the unit has ended names no invocation.
+		invocation = cmp.Or(e.About, e.From, invocation)
 		if e.PID == "1" {
 			systemd = append(systemd, e.text())
 			continue
 		}
 		all = append(all, e.text())
-		if failed != "" && cmp.Or(e.About, e.From) == failed {
+		if failed != "" && invocation == failed {
 			ofFailure = append(ofFailure, e.text())
 		}
 	}

@@ -19,6 +19,22 @@ func TestMessages(t *testing.T) {
 	}
 }
 
+func TestALineWithoutAnInvocationBelongsToTheRunBeforeIt(t *testing.T) {
+	const journal = `{"_PID":"9","MESSAGE":"of the next run"}
+{"_PID":"1","MESSAGE":"Started.","INVOCATION_ID":"c"}
+{"_PID":"8","MESSAGE":"later"}
+{"_PID":"1","MESSAGE":"Failed.","UNIT_RESULT":"exit-code","INVOCATION_ID":"b"}
+{"_PID":"8","MESSAGE":"late"}
+{"_PID":"7","MESSAGE":"in time","_SYSTEMD_INVOCATION_ID":"b"}
+{"_PID":"6","MESSAGE":"of an earlier run"}
+{"_PID":"1","MESSAGE":"Started.","INVOCATION_ID":"a"}`
+
+	own, _ := messages(journal, 0)
+	if own != "in time\nlate\nlater" {
+		t.Errorf("got %q", own)
+	}
+}
+
 func TestExcerpt(t *testing.T) {
 	long := strings.Repeat("x ", maxLength/2-2)
 	for text, want := range map[string]string{
