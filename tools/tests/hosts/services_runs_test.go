@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -163,18 +164,22 @@ func TestAdoptTakesWhatFollowsAnInstallation(t *testing.T) {
 	m := boot(t)
 	const awaitNewSecond = `sleep "$(date +%N | awk '{ printf "%.3f", 1 - $1 / 1e9 }')"`
 	var packages []realhost.Deb
-	for _, name := range []string{"applied", "scripted", "untouched"} {
+	for _, name := range []string{"applied", "scripted", "early", "untouched"} {
 		postinst := fmt.Sprintf("echo default >/etc/%s.cf\n%s", name, awaitNewSecond)
+		if name == "untouched" { // only a second in the middle of an installation proves the author
+			postinst = awaitNewSecond + "\n" + postinst
+		}
 		packages = append(packages, realhost.Deb{Name: name, Version: "1", Scripts: map[string]string{"postinst": postinst}})
 	}
 	m.Publish(packages...)
 	m.resources("- {type: package, name: applied}\n- {type: file, path: /etc/applied.cf, content: own}")
 	m.converge()
-	m.Shell("apt-get install -qq scripted; echo own >/etc/scripted.cf; apt-get install -qq untouched")
+	m.Shell("apt-get install -qq scripted; echo own >/etc/scripted.cf; apt-get install -qq early")
+	m.Shell("apt-get install -qq untouched")
 
 	out := m.Run("gyrum", "adopt", "--catalog", "/tmp/new", "--host", "t").Stdout
 	roles := m.Shell("cat /tmp/new/host-roles/*.yaml")
-	t.Log(out, m.Shell("stat -c '%n %y' /etc/*.cf; grep 'status installed' /var/log/dpkg.log | tail -3"))
+	t.Log(out, m.Shell("stat -c '%n %y' /etc/*.cf; grep 'status installed' /var/log/dpkg.log | tail -4"))
 	if !strings.Contains(roles, "/etc/applied.cf") {
 		t.Errorf("the file of the apply was not taken:\n%s", roles)
 	}
@@ -183,5 +188,11 @@ func TestAdoptTakesWhatFollowsAnInstallation(t *testing.T) {
 	}
 	if strings.Contains(roles, "/etc/untouched.cf") {
 		t.Errorf("the package's file was taken:\n%s", roles)
+	}
+
+	isMarked := regexp.MustCompile(`/etc/early\.cf.* is doubtful`).MatchString(out)
+	isTakenSilently := strings.Contains(roles, "/etc/early.cf") && !isMarked
+	if isTakenSilently {
+		t.Errorf("a package's file from the first second was taken without a mark:\n%s", out)
 	}
 }
