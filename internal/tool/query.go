@@ -39,6 +39,8 @@ type Query struct {
 	Merged bool
 	// Messages receives all messages in place of the answer and the error, for those that must be read whole or kept secret.
 	Messages io.Writer
+	// Thread is as Spec.Thread.
+	Thread Thread
 }
 
 // Answer is what a program has said. After an error it has what there was, and is no answer.
@@ -56,6 +58,7 @@ func (q Query) Run(ctx context.Context) (Answer, error) {
 	output := head{limit: q.Limit}
 	var messages tail
 	spec := Spec{Argv: q.Argv, Env: q.Env, Timeout: q.Timeout, Stdin: q.Stdin, Stdout: &output, Stderr: &messages}
+	spec.Thread = q.Thread
 	if q.Env == nil {
 		spec.Env = Env()
 	}

@@ -31,7 +31,12 @@ type Spec struct {
 	Stdout, Stderr io.Writer
 	// User runs the program; nil for the present user.
 	User *syscall.Credential
+	// Thread starts the program, which inherits its restrictions; nil for any thread.
+	Thread Thread
 }
+
+// Thread makes a call on one thread of the operating system, and waits until it has returned.
+type Thread func(call func())
 
 // End describes how a program ended.
 type End struct {
@@ -87,7 +92,11 @@ func Run(ctx context.Context, spec Spec) (End, error) {
 	begin := time.Now()
 	umask.Lock()
 	old := unix.Umask(0o022)
-	err = cmd.Start()
+	if spec.Thread == nil {
+		err = cmd.Start()
+	} else {
+		spec.Thread(func() { err = cmd.Start() })
+	}
 	unix.Umask(old)
 	umask.Unlock()
 	switch {

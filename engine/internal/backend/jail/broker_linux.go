@@ -4,13 +4,18 @@ package jail
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"sync"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"gyrum.ai/internal/tool"
 )
 
 // notification, response and replacement are the kernel's seccomp_notif, seccomp_notif_resp and seccomp_notif_addfd.
@@ -40,14 +45,16 @@ type broker struct {
 	listener *os.File
 	socket   string
 	serving  sync.WaitGroup
+	// parent starts the query.
+	parent tool.Thread
 	// dialed is set once the query has tried to connect to the socket.
 	dialed  bool
 	dialErr error
 }
 
-func startBroker(listener int, socket string) *broker {
+func startBroker(listener int, socket string, parent tool.Thread) *broker {
 	_ = unix.SetNonblock(listener, true) // the descriptor is valid
-	b := &broker{listener: os.NewFile(uintptr(listener), "seccomp"), socket: socket}
+	b := &broker{listener: os.NewFile(uintptr(listener), "seccomp"), socket: socket, parent: parent}
 	b.serving.Go(func() {
 		defer b.listener.Close() // further calls fail instead of waiting
 		raw, err := b.listener.SyscallConn()
@@ -98,7 +105,7 @@ func (b *broker) answerPending(listener uintptr) bool {
 
 // connect reports whether the caller's descriptor is now connected to the permitted socket.
 func (b *broker) connect(listener uintptr, call *notification) bool {
-	address, err := addressOf(call)
+	address, err := b.addressOf(call)
 	if err != nil {
 		b.dialErr = fmt.Errorf("gyrum needs access to /proc/PID/mem to confine a query with a socket: %v", err) // %v: a missing /proc is not a stopped server
 		return false
@@ -130,7 +137,7 @@ func (b *broker) handOver(listener uintptr, call *notification) error {
 		return err
 	}
 	defer unix.Close(fd)
-	flags := flagsOf(call)
+	flags := b.flagsOf(call)
 	if err := unix.SetNonblock(fd, flags&unix.O_NONBLOCK != 0); err != nil {
 		return err
 	}
@@ -147,9 +154,21 @@ func (b *broker) handOver(listener uintptr, call *notification) error {
 	}
 }
 
+// open opens a file in the caller's directory in /proc. Landlock can leave that to the query's
+// parent alone, because it gives each thread of a check its own domain. The parent is only the
+// second choice, because it lacks CAP_SYS_PTRACE, which Yama can demand.
+func (b *broker) open(call *notification, name string) (*os.File, error) {
+	path := fmt.Sprintf("/proc/%d/%s", call.pid, name)
+	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrPermission) {
+		b.parent(func() { file, err = os.Open(path) })
+	}
+	return file, err
+}
+
 // addressOf returns the path in the address of a call.
-func addressOf(call *notification) (string, error) {
-	memory, err := os.Open(fmt.Sprintf("/proc/%d/mem", call.pid))
+func (b *broker) addressOf(call *notification) (string, error) {
+	memory, err := b.open(call, "mem")
 	if err != nil {
 		return "", err
 	}
@@ -164,8 +183,14 @@ func addressOf(call *notification) (string, error) {
 }
 
 // flagsOf returns the flags of the descriptor in a call, or 0 if it is not open.
-func flagsOf(call *notification) (flags uint32) {
-	info, _ := os.ReadFile(fmt.Sprintf("/proc/%d/fdinfo/%d", call.pid, uint32(call.arguments[0])))
+func (b *broker) flagsOf(call *notification) (flags uint32) {
+	file, err := b.open(call, fmt.Sprintf("fdinfo/%d", uint32(call.arguments[0])))
+	if err != nil {
+		return 0
+	}
+	defer file.Close()
+
+	info, _ := io.ReadAll(file)
 	_, rest, _ := strings.Cut(string(info), "flags:")
 	_, _ = fmt.Sscanf(rest, "%o", &flags)
 	return flags

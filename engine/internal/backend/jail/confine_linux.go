@@ -10,28 +10,48 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"gyrum.ai/internal/tool"
 )
 
-// confined calls start on a thread that cannot write, so the processes that it starts cannot either. The thread ends afterwards. dialErr
-// is why a process could not be connected to socket, and err why start was not called.
-func confined(socket string, start func()) (dialErr, err error) {
-	listeners := make(chan int, 1)
-	ended := make(chan error, 1)
-	onDisposableThread(func() {
-		listener, err := confineThread(socket != "")
-		listeners <- listener
-		if err == nil {
-			start()
-		}
-		ended <- err
-	})
-	listener := <-listeners
-	if listener < 0 {
-		return nil, <-ended
+// confined gives run a thread that cannot write, so the processes that it starts cannot either. The
+// thread ends afterwards. dialErr is why a process could not be connected to socket, and err why
+// run was not called.
+func confined(socket string, run func(tool.Thread)) (dialErr, err error) {
+	thread, end := newThread()
+	defer end()
+
+	var listener int
+	thread(func() { listener, err = confineThread(socket != "") })
+	if err != nil {
+		return nil, err
 	}
-	b := startBroker(listener, socket)
-	err = <-ended
-	return b.stop(), err
+	if listener < 0 {
+		run(thread)
+		return nil, nil
+	}
+
+	b := startBroker(listener, socket, thread)
+	run(thread)
+	return b.stop(), nil
+}
+
+// newThread returns a thread that runs nothing but the calls that it is given.
+func newThread() (thread tool.Thread, end func()) {
+	calls := make(chan func())
+	returned := make(chan struct{})
+	onDisposableThread(func() {
+		for call := range calls {
+			call()
+			returned <- struct{}{}
+		}
+	})
+
+	thread = func(call func()) {
+		calls <- call
+		<-returned
+	}
+	return thread, func() { close(calls) }
 }
 
 // onDisposableThread calls f in the background, on a thread that ends with it. The main thread cannot end.

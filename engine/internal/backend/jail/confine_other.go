@@ -2,6 +2,10 @@
 
 package jail
 
-import "errors"
+import (
+	"errors"
 
-func confined(string, func()) (dialErr, err error) { return nil, errors.ErrUnsupported }
+	"gyrum.ai/internal/tool"
+)
+
+func confined(string, func(tool.Thread)) (dialErr, err error) { return nil, errors.ErrUnsupported }

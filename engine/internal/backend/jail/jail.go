@@ -40,7 +40,10 @@ func (Runner) Query(ctx context.Context, c program.Command, socket string) (prog
 	q := tool.Query{Argv: c.Argv, Timeout: queryTime, Stdin: strings.NewReader(c.Input), Limit: maxOutput}
 	var answer tool.Answer
 	var runErr error
-	dialErr, err := confined(socket, func() { answer, runErr = q.Run(ctx) })
+	dialErr, err := confined(socket, func(thread tool.Thread) {
+		q.Thread = thread
+		answer, runErr = q.Run(ctx)
+	})
 	switch {
 	case err != nil:
 		return program.Result{}, fault.New(fault.Unavailable, "%s was not run, because the kernel cannot confine it: %w", c.Argv[0], err)

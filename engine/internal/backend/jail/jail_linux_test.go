@@ -25,6 +25,14 @@ func TestMain(m *testing.M) {
 		fmt.Print(queryBelowAListener())
 		return
 	}
+	asksFromDomains := len(os.Args) == 3 && os.Args[1] == "domains"
+	if asksFromDomains {
+		err := queryFromSeparateDomains(os.Args[0], os.Args[2])
+		if err != nil {
+			fmt.Print(err)
+		}
+		return
+	}
 	if len(os.Args) != 4 || os.Args[1] != "dial" {
 		os.Exit(m.Run())
 	}
