@@ -264,6 +264,11 @@ func saveParameter(w Writer, p parameter) error {
 func setRunning(w Writer, p parameter, old string) error {
 	rejected := w.SetParameter(p.proc, p.running)
 	now, _, err := runningValue(w, p)
+	isCutSilently := rejected == nil && isCutShort(now, p.running)
+	if isCutSilently {
+		rejected = fault.New(fault.Invalid, "it reads only %q", now)
+	}
+
 	if rejected != nil {
 		if err == nil && now != old { // the kernel keeps the numbers that precede an invalid one
 			_ = w.SetParameter(p.proc, old)

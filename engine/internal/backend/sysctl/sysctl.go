@@ -40,6 +40,14 @@ func Equal(a, b string) bool {
 	})
 }
 
+// isCutShort reports whether the kernel has kept only the first words of a written value. For some
+// parameters, it ignores surplus numbers and still reports a complete write.
+func isCutShort(kept, written string) bool {
+	count := len(strings.Fields(kept))
+	words := strings.Fields(written)
+	return count > 0 && count < len(words) && Equal(kept, strings.Join(words[:count], " "))
+}
+
 // File is a configuration file.
 type File struct{ Path, Text string }
 

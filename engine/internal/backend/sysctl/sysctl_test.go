@@ -59,3 +59,24 @@ func TestResetBy(t *testing.T) {
 		}
 	}
 }
+
+func TestACutValueIsNoRewrittenOne(t *testing.T) {
+	for _, c := range []struct {
+		kept, written string
+		want          bool
+	}{
+		{"5", "5 6", true},
+		{"16 2", "0x10  2 3", true},
+		{"5", "5", false},
+		{"", "5 6", false},
+		{"3 4 1 7", "3 4", false},
+		{"1004", "1001", false},
+		{"8080-8081", "8081,8080", false},
+		{"reno cubic", "cubic reno reno", false},
+	} {
+		got := isCutShort(c.kept, c.written)
+		if got != c.want {
+			t.Errorf("%q of %q: got %v", c.kept, c.written, got)
+		}
+	}
+}
