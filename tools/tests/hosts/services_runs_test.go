@@ -162,7 +162,8 @@ func TestAdoptTakesWhatFollowsAnInstallation(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
 	m := boot(t)
-	const awaitNewSecond = `sleep "$(date +%N | awk '{ printf "%.3f", 1 - $1 / 1e9 }')"`
+	// Perl reads the same coarse clock as dpkg. That of date is up to a tick ahead.
+	const awaitNewSecond = `perl -e '$start = time; select undef, undef, undef, 0.01 while time == $start'`
 	var packages []realhost.Deb
 	for _, name := range []string{"applied", "scripted", "early", "untouched"} {
 		postinst := fmt.Sprintf("echo default >/etc/%s.cf\n%s", name, awaitNewSecond)
