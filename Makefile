@@ -30,7 +30,8 @@ SCRIPTS     = $(LIBRARY)/restic/files/restic-backup \
 	$(LIBRARY)/mariadb/files/mariadb-dump-all $(LIBRARY)/mariadb/files/mariadb-load \
 	$(LIBRARY)/container_dumps/files/container-dump \
 	examples/prober-package.sh packaging/manual scripts/contained tools/tests/hosts/testdata/edits.sh \
-	tools/tests/upgrade/testdata/write-0.8.0.sh tools/tests/versions/testdata/go
+	tools/tests/upgrade/testdata/write-0.8.0.sh tools/tests/upgrade/testdata/write-0.10.0.sh \
+	tools/tests/versions/testdata/go
 # These are the settings that gyrum init writes into a new catalog.
 YAMLFMT     = scripts/tool github.com/google/yamlfmt/cmd/yamlfmt@v0.21.0 -conf cmd/gyrum/internal/author/starter/files/.yamlfmt
 STATICCHECK = scripts/tool honnef.co/go/tools/cmd/staticcheck@v0.8.2

@@ -139,6 +139,7 @@ var continuedDocuments = map[string][]continuedDocument{
 	"projects": {{stored: "patch.json", now: "patch.now"}, {stored: "history.json", now: "history.now"}},
 	"granted":  {{stored: "state/declared.json", now: "declared.now"}},
 	"dropped":  {{stored: "state/baseline.json", now: "copy/baseline.json"}},
+	"problems": {{stored: "check.json", now: "check.now"}, {stored: "apply.json", now: "apply.now"}},
 }
 
 // compareDocuments reports each stored value of a case that today's program has lost.

@@ -53,12 +53,13 @@ ran"`,
 
 // addedCases has the cases by the release whose archive was the first to have them.
 var addedCases = map[string]map[string]string{
-	"0.3.0": stateCases,
-	"0.4.0": fourthCases,
-	"0.5.0": fifthCases,
-	"0.6.0": sixthCases,
-	"0.7.0": seventhCases,
-	"0.8.0": eighthCases,
+	"0.3.0":  stateCases,
+	"0.4.0":  fourthCases,
+	"0.5.0":  fifthCases,
+	"0.6.0":  sixthCases,
+	"0.7.0":  seventhCases,
+	"0.8.0":  eighthCases,
+	"0.10.0": tenthCases,
 }
 
 // continueCases opens the formats that came with 0.3.0 and later releases.

@@ -174,6 +174,17 @@ var formats = map[string]map[string][2]string{
 		"source of a type":   {"srv/custom/plugins/*/type.json", `"code"`},
 		"integer default":    {"srv/custom/plugins/*/type.json", `"copies"`},
 	},
+	"0.10.0": {
+		"inputs of a plan":       {"srv/cases/attempts/state/runs/*.jsonl", `"inputs":{"systemd_unit:`},
+		"revoked by an undo":     {"srv/cases/revoked/state/runs/*.jsonl", `"revoked":[`},
+		"unconfirmed revocation": {"srv/cases/revoked/state/unconfirmed.json", `"revokes":true`},
+		"problem in the status":  {"srv/cases/problems/state/status.json", `"problem":true`},
+		"problem in a run":       {"srv/cases/problems/state/runs/*.jsonl", `"problem":true`},
+		"note about the host":    {"srv/cases/problems/state/runs/0*.json", `"about_host":true`},
+		"held membership":        {"srv/cases/problems/state/status.json", `"held_by":"holder"`},
+		// A tape is compressed, so only its case shows that it has moved_data and stale.
+		"tape of a project": {"srv/cases/taped/host.tape", ""},
+	},
 }
 
 // noContent stands in formats for a file that is empty, because only its time or its lock counts.
