@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/internal/passwd"
 	"gyrum.ai/internal/problem"
@@ -29,7 +30,7 @@ func (g Groups) Warnings(res *drift.Resource) (all []drift.Reason) {
 	if res.Traits().OwnsA(drift.User) {
 		user = res.Text("name")
 		groups = nil
-		_ = json.Unmarshal(res.Field("groups"), &groups) // the field is optional
+		_ = json.Unmarshal(canonical.Members(res.Declared).Get("groups"), &groups) // the field is optional
 	}
 
 	for _, group := range groups {
