@@ -14,8 +14,19 @@ import (
 
 // This file finds the services that a change has left running with wrong answers.
 
-// statusUnavailable is the HTTP status of a service that may be migrating its data.
-const statusUnavailable = 503
+// These are HTTP statuses.
+const (
+	statusNotFound    = 404
+	firstServerError  = 500
+	statusUnavailable = 503
+)
+
+// showsOutage reports whether an unexpected status is that of a broken service. A redirect or a
+// refusal may be the purpose of the change, and an unavailable service may be migrating its data.
+func showsOutage(status int) bool {
+	isServerError := status >= firstServerError && status != statusUnavailable
+	return isServerError || status == statusNotFound
+}
 
 // passingProbes returns the HTTP probes that running services pass before a plan acts on them, by id.
 func (e *Engine) passingProbes(ctx context.Context, plan *drift.Report) map[string]host.UnitHealth {
@@ -45,7 +56,7 @@ func (j *judge) wronglyAnswering(ctx context.Context, watched containers.Examina
 			continue
 		}
 		status, isWrong := errors.AsType[health.WrongStatus](j.engine.machine.Reading().Prober.Probe(ctx, probe, nil))
-		if !isWrong || status.Got == statusUnavailable {
+		if !isWrong || !showsOutage(status.Got) {
 			continue
 		}
 

@@ -49,7 +49,7 @@ unless the catalog removes or revokes it. If both have changed a resource, nothi
 With undo_on: outage in catalog.yaml, or --undo-on outage, apply undoes a change that has
 brought down a running service, and exits 1. If that undo would be incomplete, downgrade a
 package or restore revoked access, it prints the reason and the command instead. With unhealthy,
-the same holds if the service now answers its HTTP probe with a wrong status other than 503.
+the same holds if the service now fails its HTTP probe with 404, or a 5xx status other than 503.
 With failure, it undoes every failed apply as far as possible.
 
 Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
