@@ -82,7 +82,8 @@ type Process struct {
 	Start int64
 	// MainStart is when the main process began, and zero if that is unknown. What ExecStartPre= has changed before is what it works with.
 	MainStart int64
-	// Reloaded is when the last reload began that systemd completed, and zero if that is unknown.
+	// Reloaded is when the service last loaded its files, with or without systemd, and zero if that
+	// is unknown.
 	Reloaded int64
 	// Loads are times at which the manager is known to have read all unit files, in nanoseconds since the epoch.
 	Loads []int64

@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -9,25 +10,57 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gyrum.ai/internal/services"
 )
 
 // ConfigurationLoaded returns when a unit last began to load its configuration, in nanoseconds since the epoch, or zero if it is not active.
-// worker names the processes that the service replaces at each load, if it does; they reveal a reload that bypassed systemd. The process of a
-// job does not count for hasProcess.
+// worker names the processes that the service replaces at each load, and may be empty for a known
+// service. The process of a job does not count for hasProcess.
 func (u *Units) ConfigurationLoaded(ctx context.Context, unit, worker string) (at int64, hasProcess bool, err error) {
 	p, err := u.manager.Properties(ctx, unit)
 	if err != nil || !p.Running() {
 		return 0, false, err
 	}
-	at = max(p.InactiveExit, p.MainStart)
-	if u.Reloaded != nil {
-		at = max(at, u.lastAcceptedReload(ctx, p))
+	at = max(p.InactiveExit, p.MainStart, u.lastLoad(ctx, p, worker))
+	runs := p.MainPID != 0 || p.SubState == "running" // an init script may have no main process
+	return at, runs && !p.isJob(), nil
+}
+
+// lastLoad returns the latest time at which a running service is known to have loaded its files, or
+// zero. The journal has the reloads by systemd. A known service also reveals the others, by its new
+// workers or by a file that it writes. worker is as for ConfigurationLoaded.
+func (u *Units) lastLoad(ctx context.Context, p Properties, worker string) (at int64) {
+	if u.hasJournal() {
+		at = u.lastAcceptedReload(ctx, p)
 	}
+
+	for _, known := range services.OfUnit(services.Disk("/"), p.ID) {
+		worker = cmp.Or(worker, known.Worker)
+		at = max(at, stampTime(known.Stamp, p.MainPID))
+	}
+
 	if worker != "" {
 		at = max(at, oldestWorker(strings.TrimSuffix(p.ID, ".service"), worker, p.MainPID))
 	}
-	runs := p.MainPID != 0 || p.SubState == "running" // an init script may have no main process
-	return at, runs && !p.isJob(), nil
+	return at
+}
+
+// stampTime returns when a service has written its stamp, or zero if it has none. A PID file counts
+// only if it names the main process, because a second sshd that somebody tries out writes it too.
+func stampTime(stamp string, mainPID uint32) int64 {
+	info, err := os.Stat(stamp)
+	if err != nil {
+		return 0
+	}
+
+	if filepath.Ext(stamp) == ".pid" {
+		pid, _ := os.ReadFile(stamp) // an unreadable file names no process
+		if strings.TrimSpace(string(pid)) != fmt.Sprint(mainPID) {
+			return 0
+		}
+	}
+	return info.ModTime().UnixNano()
 }
 
 // isJob reports whether a service ends by itself, so that its next run reads its files again.

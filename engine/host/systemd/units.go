@@ -276,7 +276,7 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 	mayBeReloaded := j.State == Unknown && slices.ContainsFunc(inputs, func(in Input) bool { return in.Reload })
 	dependsOnReload := j.State == Outdated || mayBeRenewed || mayBeReloaded
 	if dependsOnReload && u.Reloaded != nil {
-		running.Reloaded = u.lastAcceptedReload(ctx, p)
+		running.Reloaded = u.lastLoad(ctx, p, "")
 		j.Freshness = CheckFreshness(running, inputs, record)
 	}
 	if j.State == Outdated && u.unreadable() {

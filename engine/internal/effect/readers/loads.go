@@ -25,7 +25,8 @@ type dueLoad struct {
 	At  int64  `json:"at"`
 	Was string `json:"was,omitempty"`
 
-	// Unit has to load the file. Stamp and Worker are those of services.Service.
+	// Unit has to load the file. Stamp and Worker are those of services.Service. Only versions before
+	// 0.11.0 read Stamp from here.
 	Unit   string        `json:"unit,omitempty"`
 	Load   services.Load `json:"load,omitempty"`
 	Stamp  string        `json:"stamp,omitempty"`
@@ -162,11 +163,6 @@ func (s *Survey) isDue(ctx context.Context, d dueLoad) (bool, error) {
 	loaded, hasProcess, err := s.loads.ConfigurationLoaded(ctx, d.Unit, d.Worker)
 	if err != nil || loaded == 0 || d.Guessed && !hasProcess {
 		return false, err
-	}
-	if d.Stamp != "" {
-		if stamp, _, err := s.host.Tree().Follow(d.Stamp); err == nil { // without it, only systemd's times count, and the load stays due
-			loaded = max(loaded, stamp.MTime)
-		}
 	}
 	return loaded < d.At, nil
 }
