@@ -1,24 +1,16 @@
 package host
 
 import (
-	"bytes"
 	"math"
 	"path"
 	"strings"
 
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/backend/livestate"
 )
 
 // readSettings returns the content of another program's configuration file, or nil if there is none.
-func (r *Reader) readSettings(p string) ([]byte, error) {
-	s, real, err := r.own.Follow(p)
-	if err != nil || s.Kind != fsys.KindFile {
-		return nil, err
-	}
-	text := bytes.NewBuffer([]byte{})
-	err = r.own.CopyUnchecked(real, text)
-	return text.Bytes(), err
-}
+func (r *Reader) readSettings(p string) ([]byte, error) { return livestate.PresentText(r.own, p) }
 
 func hasWildcard(p string) bool { return strings.ContainsAny(p, "*?[") }
 

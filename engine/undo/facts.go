@@ -1,7 +1,6 @@
 package undo
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/internal/passwd"
@@ -72,15 +72,7 @@ func (a Applied) stateFS() fsys.FS {
 func (f *facts) tree() files.Tree { return files.Own(f.system) }
 
 // read returns the content of the regular file to which a path leads, or nil if there is none.
-func (f *facts) read(file string) ([]byte, error) {
-	is, real, err := f.tree().Follow(file)
-	if err != nil || is.Kind != fsys.KindFile {
-		return nil, err
-	}
-	text := bytes.NewBuffer([]byte{})
-	err = f.tree().CopyUnchecked(real, text)
-	return text.Bytes(), err
-}
+func (f *facts) read(file string) ([]byte, error) { return livestate.PresentText(f.tree(), file) }
 
 // parsed returns the entries of a file. After an error, it returns those that it could read.
 func parsed[Entry any](f *facts, file string, parse func(string) ([]Entry, error)) ([]Entry, error) {
@@ -177,13 +169,7 @@ func (f *facts) mayHaveAccount(kind drift.ThingKind, name string) bool {
 }
 
 // unitFinder finds the files of units.
-func (f *facts) unitFinder() *unitfile.Finder {
-	target := func(file string) string {
-		is, _ := f.tree().StatUnchecked(file) // reading the file reports the error
-		return is.Target
-	}
-	return unitfile.NewFinder(unitfile.Source{Names: f.names, Target: target, Read: f.read})
-}
+func (f *facts) unitFinder() *unitfile.Finder { return livestate.PresentUnits(f.tree()) }
 
 // serviceFiles implements services.Files. What cannot be read names no further files.
 type serviceFiles struct{ *facts }

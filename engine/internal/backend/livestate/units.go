@@ -1,6 +1,7 @@
 package livestate
 
 import (
+	"bytes"
 	"math"
 	"path"
 	"strings"
@@ -14,7 +15,34 @@ import (
 
 // UnitSource returns the unit files of a host, with the contents that read gives them. These may be those of a plan.
 func UnitSource(h Host, read func(file string) ([]byte, error)) unitfile.Source {
-	tree := h.Tree()
+	source := sourceIn(h.Tree(), read)
+	for _, res := range h.Resources() {
+		if file := res.Text("path"); strings.Contains(file, "/systemd/") {
+			source.Declared = append(source.Declared, path.Clean(file))
+		}
+	}
+	return source
+}
+
+// PresentUnits finds units by the files that a tree has now.
+func PresentUnits(tree files.Tree) *unitfile.Finder {
+	read := func(file string) ([]byte, error) { return PresentText(tree, file) }
+	return unitfile.NewFinder(sourceIn(tree, read))
+}
+
+// PresentText returns the content of the regular file to which a path leads, or nil if there is none.
+func PresentText(tree files.Tree, file string) ([]byte, error) {
+	is, real, err := tree.Follow(file)
+	if err != nil || is.Kind != fsys.KindFile {
+		return nil, err
+	}
+
+	text := bytes.NewBuffer([]byte{})
+	err = tree.CopyUnchecked(real, text)
+	return text.Bytes(), err
+}
+
+func sourceIn(tree files.Tree, read func(file string) ([]byte, error)) unitfile.Source {
 	source := unitfile.Source{Read: read}
 	source.Names = func(dir string) ([]string, error) { return namesIn(tree, dir) }
 	source.Target = func(file string) string {
@@ -23,11 +51,6 @@ func UnitSource(h Host, read func(file string) ([]byte, error)) unitfile.Source 
 			return "" // read reports it
 		}
 		return s.Target
-	}
-	for _, res := range h.Resources() {
-		if file := res.Text("path"); strings.Contains(file, "/systemd/") {
-			source.Declared = append(source.Declared, path.Clean(file))
-		}
 	}
 	return source
 }
