@@ -6,8 +6,10 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/backend/ports"
+	"gyrum.ai/internal/runstate"
 )
 
 // sockets is ports.Local, or a Machine that answers in its place.
@@ -28,6 +30,8 @@ type switched struct {
 	addresses map[string]bool   // that it has closed or opened
 	others    map[string]string // the host's listeners while it ran
 	pullsIn   []string          // units
+	// wasAtWork is set if it did something that has ended with its stop, unlike a finished job.
+	wasAtWork bool
 }
 
 // watchAddresses precedes a group of actions, and its result follows them.
@@ -55,7 +59,8 @@ func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
 		}
 		for _, a := range actions {
 			_, name := a.Resource.Owned()
-			seen := switched{map[string]bool{}, with, e.Applied().StartedBy(name)}
+			seen := switched{addresses: map[string]bool{}, others: with, pullsIn: e.Applied().StartedBy(name)}
+			seen.wasAtWork = runstate.Runs(a.Observation.Observed) && !e.isFinishedJob(name)
 			indirect := map[string]bool{} // those of Docker, systemd, or a unit that requires this one
 			for inode, address := range with {
 				switch {
@@ -72,6 +77,14 @@ func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
 			e.pruning.switched[a.Resource.ID] = seen
 		}
 	}
+}
+
+// isFinishedJob reports whether a unit is a command, such as an import, that a start would repeat.
+// One with ExecStop, such as a firewall, keeps something in effect. Its file must still exist.
+func (e *Engine) isFinishedJob(name string) bool {
+	units := livestate.PresentUnits(files.Own(e.machine.Reading().FS))
+	settings, _ := units.Find(name).Settings() // an unreadable unit cannot return
+	return settings.Last("Service", "Type") == "oneshot" && settings.Last("Service", "ExecStop") == ""
 }
 
 // isTaken reports whether one of some listeners has taken an address of a stopped service.

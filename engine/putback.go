@@ -81,6 +81,10 @@ func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (id
 	}
 
 	for _, old := range executed {
+		if old.Pruned == "" {
+			continue // the apply itself starts a declared unit again
+		}
+
 		was := e.pruning.switched[old.Resource.ID]
 		isUnreplaced := hasFailed(result, old.Successors...)
 		mayReturn := isUnreplaced
@@ -148,7 +152,8 @@ func (e *Engine) returningServices(result *apply.Result) map[string]string {
 	for range e.pruning.switched {
 		for _, it := range executedOf(result.Executed.Items) {
 			was := e.pruning.switched[it.Resource.ID]
-			isMissed := len(was.addresses) > 0 || hasFailed(result, it.Successors...)
+			hasNoSuccessor := was.wasAtWork && len(it.Successors) == 0
+			isMissed := len(was.addresses) > 0 || hasNoSuccessor || hasFailed(result, it.Successors...)
 			returns := isMissed && !was.isTaken(listeners) || slices.Contains(pulledIn, unitOf(it))
 			if it.Pruned != "" && returns {
 				names[it.Resource.ID] = unitOf(it)

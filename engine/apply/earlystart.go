@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/runstate"
 )
 
 // startedEarly is the reason of a restart that takes the place of a planned start.
@@ -28,7 +29,7 @@ func (r *run) hasStartedEarly(now *plan.Step) bool {
 	isCommand := now.IsOneshot() && !unit.CanReload
 	mayRestart := isPackagedService && unit.CanStop && !isCommand
 
-	return mayRestart && r.hasActedAfterPackage(now.Resource.Roles())
+	return mayRestart && r.hasActedAfterPackage(&now.Resource)
 }
 
 // startsStopped reports whether the plan of the pass starts a unit that was missing or stopped.
@@ -41,20 +42,25 @@ func (r *run) startsStopped(id string) bool {
 	return false
 }
 
-// hasActedAfterPackage reports whether the run has changed something that a new service may read.
-// It is unknown which package has brought the service. So the actions of its own roles count from
-// the first package on, and all others from the last one.
-func (r *run) hasActedAfterPackage(roles []string) bool {
+// hasActedAfterPackage reports whether the run has changed something that a new service may read,
+// or has freed a port that it may have missed. It is unknown which package has brought the service.
+// So stops and the actions of its own roles count from the first package on, and all others from
+// the last one.
+func (r *run) hasActedAfterPackage(service *drift.Resource) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
+	roles := service.Roles()
 	var hasInstalled, hasActed bool
-	for _, s := range r.begun {
+	for _, s := range slices.Concat(r.begun, r.pendingPredecessors(service.ID)) {
 		switch {
 		case s.Resource.Traits().OwnsA(drift.Package):
 			hasInstalled = true
 			hasActed = false
-		case !hasInstalled, s.IsUnit():
+		case !hasInstalled:
+		case s.Decision.Verb == drift.Stop && runstate.Runs(s.Observation.Observed):
+			return true
+		case s.IsUnit():
 		case slices.ContainsFunc(s.Resource.Roles(), func(role string) bool { return slices.Contains(roles, role) }):
 			return true
 		default:
@@ -62,6 +68,18 @@ func (r *run) hasActedAfterPackage(roles []string) bool {
 		}
 	}
 	return hasActed
+}
+
+// pendingPredecessors returns the stops that make way for a unit and have not begun, such as one in
+// the unit's own group. The caller holds mu.
+func (r *run) pendingPredecessors(id string) (stops []*plan.Step) {
+	for _, s := range r.pass.todo {
+		isPredecessor := slices.Contains(r.items[r.pass.index[s]].Successors, id)
+		if isPredecessor && !slices.Contains(r.begun, s) {
+			stops = append(stops, s)
+		}
+	}
+	return stops
 }
 
 // stateOf returns what a unit's step has observed.

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/verdict"
 )
 
 // maxPasses is how often an apply with AutoConfirm goes over the host.
@@ -108,6 +109,7 @@ func (r *run) runPass(p *plan.Plan, todo []*plan.Step, number int) {
 		r.items = append(r.items, it)
 		r.pass.index[todo[i]] = first + i
 	}
+	r.work = verdict.WithSuccessors(r.work, successorUnits(todo, r.items[first:]))
 	record := journal.Plan{Pass: number, PlanHash: p.Report.PlanHash, First: first, Items: slices.Clone(r.items[first:])}
 	record.Inputs = map[string][]string{}
 	for _, it := range record.Items {

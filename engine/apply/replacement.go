@@ -45,6 +45,23 @@ func (r *run) restore(s *plan.Step) error {
 	}
 }
 
+// successorUnits returns the names of the units among some steps that take the place of one which
+// their items stop.
+func successorUnits(steps []*plan.Step, items []drift.Item) (names []string) {
+	var ids []string
+	for i := range items {
+		ids = append(ids, items[i].Successors...)
+	}
+
+	for _, s := range steps {
+		if s.IsUnit() && slices.Contains(ids, s.Resource.ID) {
+			_, name := s.Resource.Owned()
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 func isPrunedStop(s *plan.Step) bool {
 	return s.Resource.Pruned != "" && s.Acts() && s.Decision.Verb == drift.Stop
 }

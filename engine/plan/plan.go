@@ -70,6 +70,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	p.Steps = o.orderRemovals(p.Steps)
 	markHeldBack(p.Steps, &o.Target)
 	o.guard(ctx, p.Steps)
+	announceEnds(p.Steps)
 	if o.Origins != nil {
 		o.Origins(ctx, p.Prior, steps)
 	}

@@ -99,6 +99,7 @@ func (o *Options) placeStop(steps []*Step, stop *Step) []*Step {
 
 // awaitSuccessors ties the stop of a running unit to the new ones. Their failure ends the apply only
 // if all can then work as before, also after a boot. Otherwise the later steps may keep a site up.
+// A new unit of another role never ends it, because it may have nothing to do with the old one.
 func (o *Options) awaitSuccessors(s *Step, successors, steps []*Step) {
 	old := drift.Item{Declared: o.LastDeclared[s.Resource.ID], ChangedInputs: s.changedInputs}
 	var ofRunning []string // the services that the plan restarts or reloads, and their inputs
@@ -119,12 +120,23 @@ func (o *Options) awaitSuccessors(s *Step, successors, steps []*Step) {
 			continue
 		}
 
-		other.endsApply = !hasChangedService && !isOutdated
-		s.endsApply = s.endsApply || !hasChangedService
+		if slices.Contains(s.Resource.Roles(), other.Resource.Role) {
+			other.endsApply = !hasChangedService && !isOutdated
+			s.endsApply = s.endsApply || !hasChangedService
+		}
 		s.successors = append(s.successors, other.Resource.ID)
 		if s.endsApply || other == successors[0] {
 			s.replacedBy = append(s.replacedBy, other)
 			other.Follows = append(other.Follows, s)
+		}
+	}
+}
+
+// announceEnds notes under each successor whether its failure ends the apply.
+func announceEnds(steps []*Step) {
+	for _, s := range steps {
+		if s.endsApply && s.Resource.Pruned == "" && s.heldBackBy == "" {
+			s.remark("if this fails, the apply ends here")
 		}
 	}
 }

@@ -33,8 +33,12 @@ func findReplacements(steps []*Step) {
 	}
 	for _, old := range retiring {
 		for _, s := range arriving {
-			if s.mayReplace(old) {
-				old.replacedBy = append(old.replacedBy, s)
+			if !s.mayReplace(old) {
+				continue
+			}
+			old.replacedBy = append(old.replacedBy, s)
+			if old.runs() && old.Decision.Verb == drift.Stop {
+				old.successors = append(old.successors, s.Resource.ID)
 			}
 		}
 	}

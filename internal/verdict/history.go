@@ -43,6 +43,10 @@ func (h History) begunBefore(t time.Time) History {
 	return h.filter(func(r Run) bool { return r.Start.Before(t) })
 }
 
+func (h History) since(t time.Time) History {
+	return h.filter(func(r Run) bool { return !r.Start.Before(t) })
+}
+
 func (h History) endedBefore(t time.Time) History {
 	return h.filter(func(r Run) bool { return r.hasEnded() && r.End.Before(t) })
 }

@@ -46,7 +46,8 @@ var occasions = [...]limits{
 	// systemd takes most services for started, or for reloaded, before they have read their configuration. One that rejects it exits
 	// within this time, and every apply that starts a service pays for it.
 	AfterStart: {rule: limits.mustNotExit, proof: 2 * time.Second},
-	// Where an outage is undone, a service that was running gets the time of a container. It may need some seconds to reach its database.
+	// Where an outage is undone, a service that was running, or its successor, gets the time of a
+	// container. It may need some seconds to reach its database.
 	AfterRestart: {rule: limits.mustNotExit, proof: 10 * time.Second},
 	// The service has reported that it is ready, or a probe will show that. It only must not have ended already.
 	AfterReadiness: {rule: limits.mustNotExit},

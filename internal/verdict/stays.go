@@ -71,6 +71,17 @@ type Service struct {
 	Changed time.Time
 	// Declared is set if the catalog says that the service runs.
 	Declared bool
+	// IsSuccessor is set if it has just taken the place of another service.
+	IsSuccessor bool
+}
+
+// endedAsUsual reports whether the service has exited since the change, and that is no harm. A
+// successor has no habit yet: it may recycle, and its earlier crashes were failed attempts.
+func (s Service) endedAsUsual() bool {
+	if s.IsSuccessor {
+		return s.Runs.since(s.Changed).EndedAsPlanned()
+	}
+	return s.Runs.EndedAsUsual(s.Changed)
 }
 
 // Outlook is whether a service stays up.
@@ -105,7 +116,7 @@ func Stays(s Service, on Occasion) Answer {
 // mustNotExit is the rule for a run that has to prove itself. Any exit counts, except the service's usual one.
 func (l limits) mustNotExit(s Service) Answer {
 	switch {
-	case s.Runs.EndedAsUsual(s.Changed):
+	case s.endedAsUsual():
 		return l.afterUsualExit(s)
 	case s.Phase == Starting:
 		return untilOverdue(s)

@@ -158,3 +158,22 @@ func TestAServiceOfWhichNothingIsKnownIsDown(t *testing.T) {
 		}
 	}
 }
+
+func TestASuccessorMayRecycleButNotCrashAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		runs History
+		want Outlook
+	}{
+		"its first run ends cleanly":       {History{exited(1, 5), running(5)}, StaysUp},
+		"it ends cleanly at once":          {History{exited(1, 1.5), running(2)}, Loops},
+		"its first run crashes":            {History{crashed(1, 5), running(5)}, Loops},
+		"it crashes as in two attempts":    {History{crashed(-20, -16), crashed(-10, -6), crashed(1, 5)}, Loops},
+		"the journal lacks the latest run": {History{exited(-10, -6)}, Loops},
+	} {
+		s := Service{Phase: Running, Replaced: true, Runs: c.runs, Changed: second(0), IsSuccessor: true}
+		got := Stays(s, AfterRestart).Outlook
+		if got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -23,8 +23,10 @@ type job struct {
 	before Properties // of the unit before its job
 	// judgesOutage is set if an outage of the unit would be undone.
 	judgesOutage bool
-	bound        time.Duration
-	queued       time.Time
+	// isSuccessor is set if the unit takes the place of one that was running.
+	isSuccessor bool
+	bound       time.Duration
+	queued      time.Time
 	// wait returns when the job has ended or bound is over; late is set then.
 	wait func() (result string, late bool, err error)
 	// first describes a started unit when its job has ended, and known the process that is watched, when all jobs have ended.
@@ -58,6 +60,7 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 		}
 		var err error
 		jobs[i].judgesOutage = host.JudgesOutages(ctx)
+		jobs[i].isSuccessor = verdict.IsSuccessor(ctx, u.Name)
 		if jobs[i].before, err = w.units.manager.Properties(ctx, u.Name); err != nil {
 			jobs[i].end(err)
 		}
@@ -362,6 +365,8 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 		Replaced: p.Invocation != j.first.Invocation || p.Restarts > j.first.Restarts,
 		Runs:     w.units.runsAfterExit(ctx, j.first, p),
 		Changed:  w.began,
+
+		IsSuccessor: j.isSuccessor,
 	}, j.occasion())
 	if answer.Outlook == verdict.MustWait {
 		return
@@ -404,7 +409,9 @@ func (j *job) occasion() verdict.Occasion {
 	// A reload that only sends a signal ends before the service has acted on it, and meanwhile the old configuration passes the probe.
 	isBlindReload := j.Kind == host.ReloadUnit && (startsAtOnce || reportsStart)
 	isBlindStart := startsAtOnce && j.health == nil
-	if isBlindStart && j.Kind == host.RestartUnit && j.before.Running() && j.judgesOutage {
+	isRestart := j.Kind == host.RestartUnit && j.before.Running()
+	replacesRunning := isRestart || j.isSuccessor && j.Kind != host.ReloadUnit
+	if isBlindStart && replacesRunning && j.judgesOutage {
 		return verdict.AfterRestart
 	}
 	if isBlindReload || isBlindStart {

@@ -90,3 +90,34 @@ func TestANewServiceRunsWithItsDeclaredFile(t *testing.T) {
 		}
 	}
 }
+
+func TestAPackagedSuccessorGetsItsPort(t *testing.T) {
+	t.Parallel()
+	const broker = "- {type: systemd_unit, name: broker.service, state: started}\n"
+	const install = "- {type: package, name: mosquitto, recommends: false}\n"
+	const start = "- {type: systemd_unit, name: mosquitto.service, state: started}\n"
+	stop := strings.Replace(broker, "started", "stopped", 1)
+	brokerFile := storyFile("/etc/systemd/system/broker.service",
+		"[Service]\nExecStart=systemd-socket-activate --accept --inetd --listen 127.0.0.1:1883 true\n")
+
+	m := bootForNewServices(t)
+	m.put("catalog.yaml", "prune: true\n")
+	m.put("hosts/t.yaml", "name: t\nssh: nopw@t\nroles: [a, b, c]\n")
+	for _, c := range []struct{ name, after string }{
+		{"the old unit is deleted", nextRole + install + start},
+		{"the old unit is declared stopped", brokerFile + install + stop + start},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			m := m.in(t)
+			m.Shell("apt-get purge -qy mosquitto; rm -rf /var/lib/gyrum")
+			m.storyRoles(brokerFile + broker)
+			m.operator(0, "gyrum ssh apply --auto-confirm")
+			m.Await(connectTo(1883))
+
+			m.storyRoles(c.after)
+			m.operator(0, "gyrum ssh apply --auto-confirm")
+			m.prints("systemctl is-active broker mosquitto", "inactive\nactive")
+			m.Shell(connectTo(1883))
+		})
+	}
+}

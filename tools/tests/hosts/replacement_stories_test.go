@@ -13,6 +13,7 @@ const (
 	storyTypo    = "- {type: file, path: /etc/nginx/conf.d/typo.conf, content: typo}\n"
 	storyFailure = "- {type: command, id: 'command:fail', run: 'false', creates: /srv/never}\n"
 	storyNginx   = "- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
+	storyJob     = "\nType=oneshot\nRemainAfterExit=yes\nRestart=no"
 	onlyBlueBoot = "systemctl is-enabled s-blue; test $(systemctl is-enabled s-green) = disabled"
 )
 
@@ -21,6 +22,7 @@ var (
 	blueSite  = storyBlue + storySite(9001)
 	oldWorker = storyUnit("old", "worker old")
 	newWorker = storyUnit("new", "worker new")
+	seedJob   = storyUnit("seed", "sh -c 'echo seed >>/run/events'"+storyJob)
 )
 
 func storyFile(path, content string) string {
@@ -79,6 +81,10 @@ func backendStories(digest string) []replacementStory {
 		{name: "that apply is undone", before: blueSite, after: crashing + storySite(9002), succeeds: true,
 			command: storyApply + " || /opt/gyrum/gyrum undo last --catalog /c --auto-confirm",
 			site:    "blue", running: "blue", holds: "test ! -e /etc/systemd/system/s-green.service"},
+		{name: "a renamed backend exits after four seconds, in each of three attempts", before: blueSite,
+			after:   storyUnit("green", "env STATUS=exit backend green 9001 4") + storySite(9001),
+			command: storyApply + " || " + storyApply + " || " + storyApply,
+			site:    "blue", running: "blue", holds: onlyBlueBoot},
 		{name: "a backend on the same port answers 500", before: blueSite,
 			after: storyUnit("green", "env STATUS=500 backend green 9001", storyProbe(9001, "")) + storySite(9001),
 			site:  "blue", running: "blue", holds: onlyBlueBoot},
@@ -140,10 +146,38 @@ func backendStories(digest string) []replacementStory {
 	}
 }
 
+// otherRoleStories delete a unit from a role that gets no new one.
+func otherRoleStories() []replacementStory {
+	site := blueSite + nextRole
+	exporter := storyUnit("exporter", "backend exporter 9100")
+	banner := storyFile("/etc/ssh/sshd_config.d/s-new.conf", "VersionAddendum hardened\n") +
+		"- {type: systemd_unit, name: ssh.service, state: started, reload_on: ['file:/etc/ssh/**']}\n"
+	client := storyUnit("app", "backend app 9003\nRestart=no\nExecStartPre=curl -fs 127.0.0.1:9004")
+
+	const closing = "INPUT -p tcp --dport 80 -j REJECT"
+	wall := storyUnit("wall", "iptables -I "+closing+"\nExecStop=iptables -D "+closing+storyJob)
+	mistypedRules := storyFile("/srv/rules", "*filter\n-A INPUT -j REJCT\nCOMMIT\n") +
+		"- {type: command, id: 'command:rules', run: 'iptables-restore -n /srv/rules', run_on: ['file:/srv/rules']}\n"
+
+	return []replacementStory{
+		{name: "a firewall's replacement has a typo", before: wall + site, after: site + mistypedRules,
+			site: "blue", running: "blue wall", holds: "! curl -s 127.0.0.1:80", says: "is back"},
+		{name: "a job is deleted before a failure", before: seedJob + site, after: site + mistypedRules,
+			site: "blue", running: "blue", never: "seed", says: "stay stopped: systemd_unit:s-seed.service"},
+		{name: "an unrelated application crashes before a change of sshd", before: exporter + site,
+			after: site + storyUnit("app", "false") + nextRole + banner, command: storyRollout,
+			site: "blue", running: "blue exporter", holds: "ssh-keyscan 127.0.0.1 2>&1 | grep hardened"},
+		{name: "an unrelated application needs a later database", before: exporter + site, succeeds: true,
+			after: site + client + nextRole + storyUnit("db", "backend db 9004"),
+			site:  "blue", running: "app blue db", holds: "curl -f 127.0.0.1:9003"},
+		{name: "a backend moves to another role and port, and crashes", before: storyBlue + nextRole + storySite(9001),
+			after: nextRole + storyUnit("green", "false") + storySite(9002), site: "down", running: "blue"},
+	}
+}
+
 func workerStories() []replacementStory {
-	const jobSettings = "\nType=oneshot\nRemainAfterExit=yes\nRestart=no"
-	job := storyUnit("seed", "sh -c 'echo seed >>/run/events'"+jobSettings)
-	fragile := storyUnit("fragile", "test ! -e /srv/broken"+jobSettings)
+	recycling := storyUnit("brief", "sh -c 'test -e /srv/ran && exec sleep infinity; touch /srv/ran; sleep 4'")
+	fragile := storyUnit("fragile", "test ! -e /srv/broken"+storyJob)
 	requiring := func(worker string) string {
 		return storyUnit("blue", "backend blue 9001\n[Unit]\nRequires=s-"+worker+".service") + storySite(9001)
 	}
@@ -151,6 +185,13 @@ func workerStories() []replacementStory {
 	return []replacementStory{
 		{name: "a worker is renamed", before: oldWorker + blueSite, after: newWorker + blueSite, succeeds: true,
 			site: "blue", running: "blue new", order: "-old +new", never: "site:down"},
+		{name: "a worker is stopped before its data is copied", before: oldWorker + blueSite, succeeds: true,
+			after: "- {type: systemd_unit, name: s-old.service, state: stopped, enabled: false}\n" +
+				"- {type: command, id: 'command:copy', creates: /srv/copy, " +
+				"run: \"sh -c 'touch /srv/copy; echo copy >>/run/events'\"}\n" + newWorker + blueSite,
+			site: "blue", running: "blue new", order: "-old copy +new"},
+		{name: "a renamed worker ends cleanly after a few seconds", before: oldWorker + blueSite, succeeds: true,
+			after: recycling + blueSite, site: "blue", running: "blue brief", never: "+old"},
 		{name: "a worker is renamed beside a typo", before: oldWorker + blueSite,
 			after: newWorker + storyTypo + blueSite, site: "blue", running: "blue new", never: "+old site:down"},
 		{name: "a worker is deleted beside a typo", before: oldWorker + blueSite, after: storyTypo + blueSite,
@@ -169,7 +210,7 @@ func workerStories() []replacementStory {
 		{name: "the backend already requires the new worker", before: oldWorker + requiring("old"),
 			after: newWorker + requiring("new") + storyUnit("other", "false"),
 			site:  "blue", running: "blue new"},
-		{name: "a job and a backend are retired beside a typo", before: job + blueSite,
+		{name: "a job and a backend are retired beside a typo", before: seedJob + blueSite,
 			after: storyUnit("green", "backend green 9001") + storyTypo + storySite(9001),
 			site:  "green", running: "green", never: "seed run:blue"},
 	}
@@ -216,7 +257,21 @@ func answering(status, probed string) string {
 
 func probeStories() []replacementStory {
 	well := answering("200", "")
+	probedSite := func(directive string) string {
+		text := "server { listen 8090; access_log off; location / { " + directive +
+			" proxy_pass http://127.0.0.1:9001; } }"
+		return storyBlue + storyFile("/etc/nginx/conf.d/site.conf", text) +
+			strings.Replace(storyNginx, "}", ", "+storyProbe(8090, "")+"}", 1)
+	}
+	const hasStatus = "curl -s -o /dev/null -w %{http_code} 127.0.0.1:8090 | grep "
+
 	return []replacementStory{
+		{name: "a site gets a password", undoOn: "unhealthy", before: probedSite(""),
+			after: probedSite("auth_basic staff; auth_basic_user_file /dev/null;"),
+			site:  "down", running: "blue", holds: hasStatus + "401"},
+		{name: "a site gets a redirect", undoOn: "unhealthy", before: probedSite(""),
+			after: probedSite("return 301 https://127.0.0.1/;"),
+			site:  "down", running: "blue", holds: hasStatus + "301"},
 		{name: "a change answers 500", undoOn: "unhealthy", before: well, after: answering("500", ""),
 			site: "blue", running: "blue", order: "site:down site:blue", says: "and was undone"},
 		{name: "a change answers 500 with undo_on outage", before: well, after: answering("500", ""),

@@ -46,14 +46,14 @@ chmod +x backend worker visitor; cp backend /var/www/html; systemd-run -q visito
 const replacementReset = `
 systemctl stop 's-*'; docker ps -aq | xargs -r docker rm -f
 rm -rf /etc/systemd/system/s-* /etc/systemd/system/*.wants/s-* /etc/nginx/conf.d/* /etc/sudoers.d/s-* /srv/* \
-	/var/lib/gyrum /run/stopping
+	/var/lib/gyrum /run/stopping /etc/ssh/sshd_config.d/s-*
 rm -rf /home/plain/.ssh; echo 'nopw ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/test
-systemctl daemon-reload; systemctl reset-failed; systemctl restart nginx`
+systemctl daemon-reload; systemctl reset-failed; systemctl restart nginx ssh`
 
 // replacementStory is one apply, and what the host must have seen of it.
 type replacementStory struct {
 	name string
-	// before and after are the resources. nextRole divides them into two roles.
+	// before and after are the resources. nextRole divides them into up to three roles.
 	before, after string
 	// prepare is run between the two applies, and command replaces the second one.
 	prepare, command string
@@ -79,15 +79,31 @@ const (
 func TestAReplacementKeepsTheSiteAndOneWorker(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)
+
+	// The stories mostly wait, so two hosts share them.
+	t.Run("backends", func(t *testing.T) {
+		t.Parallel()
+		host := bootForStories(t)
+		digest := strings.Fields(host.Shell("sha256sum /var/www/html/backend"))[0]
+		playStories(t, host, backendStories(digest), otherRoleStories())
+	})
+	t.Run("others", func(t *testing.T) {
+		t.Parallel()
+		playStories(t, bootForStories(t), workerStories(), projectStories(), probeStories(), accessStories())
+	})
+}
+
+func bootForStories(t *testing.T) *managed {
 	host := bootForCompose(t)
 	host.Shell(replacementSetup)
 	host.Shell(strings.Replace(sshSetup, "AuthorizedKeysFile", "AuthorizedKeysFile .ssh/authorized_keys", 1))
 	host.addAdministrator()
-	host.put("hosts/t.yaml", "name: t\nssh: nopw@t\nroles: [a, b]\n")
-	digest := strings.Fields(host.Shell("sha256sum /var/www/html/backend"))[0]
+	host.put("hosts/t.yaml", "name: t\nssh: nopw@t\nroles: [a, b, c]\n")
+	return host
+}
 
-	all := slices.Concat(backendStories(digest), workerStories(), projectStories(), probeStories(), accessStories())
-	for _, story := range all {
+func playStories(t *testing.T, host *managed, tables ...[]replacementStory) {
+	for _, story := range slices.Concat(tables...) {
 		t.Run(story.name, func(t *testing.T) { story.play(host.in(t)) })
 	}
 }
@@ -95,13 +111,13 @@ func TestAReplacementKeepsTheSiteAndOneWorker(t *testing.T) {
 func (s replacementStory) play(m *managed) {
 	m.Shell(replacementReset)
 	m.put("catalog.yaml", "prune: true\nid: test\nundo_on: "+cmp.Or(s.undoOn, "outage")+"\n")
-	m.twoRoles(s.before)
+	m.storyRoles(s.before)
 	m.exits(0, m.Try(storyApply))
 	m.awaitVisitor()
 	m.Shell(cmp.Or(s.prepare, "true"))
 	earlier := len(strings.Fields(m.Shell("cat /run/events")))
 
-	m.twoRoles(s.after)
+	m.storyRoles(s.after)
 	began := time.Now()
 	result := m.Try(cmp.Or(s.command, storyApply))
 	site := m.awaitVisitor()
@@ -161,9 +177,11 @@ func mostWorkers(events []string, since int) (most int) {
 	return most
 }
 
-func (m *managed) twoRoles(resources string) {
-	first, second, _ := strings.Cut(resources, nextRole)
-	for role, list := range map[string]string{"a": first, "b": second} {
+// storyRoles writes the roles a, b and c.
+func (m *managed) storyRoles(resources string) {
+	for _, role := range []string{"a", "b", "c"} {
+		var list string
+		list, resources, _ = strings.Cut(resources, nextRole)
 		m.put("host-roles/"+role+".yaml", "role: "+role+"\nversion: 1\nresources:\n"+cmp.Or(list, " []\n"))
 	}
 }
@@ -171,7 +189,7 @@ func (m *managed) twoRoles(resources string) {
 // awaitVisitor returns the answer of the site, once the visitor has noted it.
 func (m *managed) awaitVisitor() string {
 	const last = "grep ^site: /run/events | tail -1 | cut -d: -f2"
-	m.Await(`test "$(` + last + `)" = "$(curl -fs 127.0.0.1:8090 || echo down)"`)
+	m.Await(`test "$(` + last + `)" = "$(curl -fsL 127.0.0.1:8090 || echo down)"`)
 	return strings.TrimSpace(m.Shell(last))
 }
 

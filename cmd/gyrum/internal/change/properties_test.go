@@ -70,8 +70,12 @@ func (s *sequence) judgeFailure(before hostFacts, r result) {
 	hasBackend := slices.ContainsFunc(slices.Collect(maps.Keys(s.portsBefore)), func(unit string) bool {
 		return strings.Contains(r.text, "is back: systemd_unit:"+unit)
 	})
-	if isUnrelated && !hasBackend && strings.Contains(r.text, "is back") {
-		s.Fatal("property 2: a removal was put back after an unrelated failure")
+	for line := range strings.Lines(r.text) {
+		_, id, isBack := strings.Cut(strings.TrimSpace(line), "is back: ")
+		mayBeNeedless := isBack && isUnrelated && !hasBackend
+		if mayBeNeedless && !s.unitMustReturn(strings.TrimPrefix(id, "systemd_unit:"), before, r) {
+			s.Fatalf("property 2: %s was put back after an unrelated failure", id)
+		}
 	}
 
 	for _, it := range r.Result.Executed.Items {
@@ -112,7 +116,8 @@ func (s *sequence) mustReturn(subject string, before hostFacts, r result) bool {
 	return len(unfinished(r)) > 0 || strings.Contains(r.text, "is back")
 }
 
-// unitMustReturn reports whether a unit has run, and its port is vacant or its successor is down.
+// unitMustReturn reports whether a unit has run, and its port is vacant, or its successor is down or
+// does not exist.
 func (s *sequence) unitMustReturn(unit string, before hostFacts, r result) bool {
 	if !strings.Contains(before[unit], "running") {
 		return false
@@ -138,7 +143,10 @@ func (s *sequence) unitMustReturn(unit string, before hostFacts, r result) bool 
 			ofRole = append(ofRole, s.host.Runs(name))
 		}
 	}
-	return slices.Contains(ofRole, false) || len(ofRole) == 0 && slices.Contains(all, false)
+	if len(ofRole) > 0 {
+		return slices.Contains(ofRole, false)
+	}
+	return len(all) == 0 || slices.Contains(all, false)
 }
 
 // cannotReturn reports whether gyrum has named a site whose port another one has by now, or a unit

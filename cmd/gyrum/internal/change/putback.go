@@ -49,6 +49,7 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 	r.Observer.List("The apply has failed, so what it had pruned is back:", back.done)
 	r.Observer.List("The apply has failed, and this could not be put back:",
 		slices.Concat(back.failed, back.impossible))
+	r.Observer.List("The apply has failed, but these stay stopped:", stoppedAmong(result, standing))
 
 	// An old unit that cannot run would keep restarting, and could take a port at the next boot.
 	lost := r.takeBack(ctx, back.first, func(it drift.Item) bool {
@@ -65,6 +66,17 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 		failed = append(failed, again.failed...)
 	}
 	r.Observer.List("These could not be stopped or started again:", failed)
+}
+
+// stoppedAmong returns those of some removals that have stopped a running unit or project.
+func stoppedAmong(result *apply.Result, removals []string) (ids []string) {
+	for _, it := range result.Executed.Items {
+		hasStopped := isPrunedStop(it) && it.Result.Status == drift.Applied && runstate.Runs(it.Observed)
+		if hasStopped && slices.Contains(removals, it.Resource.ID) {
+			ids = append(ids, it.Resource.ID)
+		}
+	}
+	return ids
 }
 
 // takeBack reverts the chosen items of a run, which may be nil, as a part of the failed apply.

@@ -50,6 +50,7 @@ func TestWhichUnitsRunAfterAFailedApply(t *testing.T) {
 	old := daemon("old", "work")
 	renamed := daemon("new", "work")
 	exits := daemon("other", changetest.Broken)
+	firewall := daemon("wall", oneshot+"\nExecStop=/usr/sbin/daemon open")
 	timer := func(name string) string {
 		return unitFile(name+".service", "[Service]\nExecStart=/usr/sbin/daemon\n") +
 			unitFile(name+".timer", "[Timer]\nOnCalendar=daily\n") + startedUnit(name+".timer")
@@ -65,7 +66,9 @@ func TestWhichUnitsRunAfterAFailedApply(t *testing.T) {
 		"a renamed worker beside a backend":          {old + blue, renamed, siteWithTypo, "blue new"},
 		"a renamed worker and a unit that exits":     {old, renamed, exits, "old"},
 		"a renamed worker and a unit that waits":     {old, renamed, failingCommand + green, "old"},
-		"a worker that has stopped":                  {blue + old, blue, failingCommand, "blue"},
+		"a worker that has stopped":                  {blue + old, blue, failingCommand, "blue old"},
+		"a firewall that a command replaces":         {blue + firewall, blue, failingCommand, "blue wall"},
+		"a job that a command replaces":              {blue + daemon("seed", oneshot), blue, failingCommand, "blue"},
 		"a worker whose stop is held back":           {old, "", siteWithTypo, "old"},
 		"a renamed timer":                            {timer("a"), timer("b"), siteWithTypo, "b.timer"},
 		"a renamed timer and a unit that exits":      {timer("a"), timer("b"), exits, "a.timer"},
