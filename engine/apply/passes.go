@@ -134,17 +134,24 @@ func (r *run) runPass(p *plan.Plan, todo []*plan.Step, number int) {
 }
 
 // inTurn executes groups one after another. While the units of a group prove that they keep running, the next groups go on, except those
-// that may need one of the units.
+// that may need one of the units. Successors of one unit wait for each other only as for an ordinary
+// start, because what they replace is already down.
 func (r *run) inTurn(groups []*plan.Group) {
 	type watched struct {
 		*plan.Group
-		ended chan struct{}
+		prolonged, ended chan struct{}
 	}
 	var all []watched
-	for _, g := range groups {
+	for i, g := range groups {
 		all = slices.DeleteFunc(all, func(w watched) bool {
 			if slices.ContainsFunc(g.Steps, plan.Relying(w.Steps, &r.Target)) {
-				<-w.ended
+				if !r.sharesPredecessor(w.Group, groups[i:]) {
+					w.prolonged = nil
+				}
+				select {
+				case <-w.prolonged:
+				case <-w.ended:
+				}
 			}
 			select {
 			case <-w.ended:
@@ -157,15 +164,19 @@ func (r *run) inTurn(groups []*plan.Group) {
 			r.applyGroup(r.work, g)
 			continue
 		}
-		started, ended := make(chan struct{}), make(chan struct{})
+
+		started := make(chan struct{})
+		w := watched{Group: g, prolonged: make(chan struct{}), ended: make(chan struct{})}
+		ctx := host.WhenStarted(r.work, sync.OnceFunc(func() { close(started) }))
+		ctx = verdict.WhenProlonged(ctx, sync.OnceFunc(func() { close(w.prolonged) }))
 		go func() {
-			defer close(ended)
-			r.applyGroup(host.WhenStarted(r.work, sync.OnceFunc(func() { close(started) })), g)
+			defer close(w.ended)
+			r.applyGroup(ctx, g)
 		}()
 		select {
 		case <-started:
-			all = append(all, watched{g, ended})
-		case <-ended:
+			all = append(all, w)
+		case <-w.ended:
 		}
 	}
 	for _, w := range all {

@@ -62,6 +62,22 @@ func successorUnits(steps []*plan.Step, items []drift.Item) (names []string) {
 	return names
 }
 
+// sharesPredecessor reports whether a group and one of the later ones start successors of one unit.
+func (r *run) sharesPredecessor(g *plan.Group, later []*plan.Group) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for _, old := range r.pass.todo {
+		successors := r.items[r.pass.index[old]].Successors
+		isSuccessor := func(s *plan.Step) bool { return s.Acts() && slices.Contains(successors, s.Resource.ID) }
+		hasSuccessor := func(g *plan.Group) bool { return slices.ContainsFunc(g.Steps, isSuccessor) }
+		if len(successors) > 0 && hasSuccessor(g) && slices.ContainsFunc(later, hasSuccessor) {
+			return true
+		}
+	}
+	return false
+}
+
 func isPrunedStop(s *plan.Step) bool {
 	return s.Resource.Pruned != "" && s.Acts() && s.Decision.Verb == drift.Stop
 }

@@ -323,12 +323,29 @@ func (w *Writer) watch(ctx context.Context, jobs []*job) {
 		if spent == 0 {
 			host.Started(ctx)
 		}
+
 		step = min(2*step, time.Second)
+		if spent < verdict.AfterStart.Proof() {
+			step = min(step, verdict.AfterStart.Proof()-spent)
+		} else if awaitsOnlySuccessors(jobs) {
+			verdict.Prolonged(ctx)
+		}
 		if spent < until {
 			step = min(step, until-spent)
 		}
 		w.sleep(ctx, step-time.Since(began))
 	}
+}
+
+// awaitsOnlySuccessors reports whether all jobs have succeeded, apart from the watch over successors.
+func awaitsOnlySuccessors(jobs []*job) bool {
+	for _, j := range jobs {
+		isDecided := j.ended || j.isSuccessor
+		if j.err != nil || j.health != nil || !isDecided {
+			return false
+		}
+	}
+	return true
 }
 
 // watchOne looks at one of the units.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/change/changetest"
@@ -123,6 +124,7 @@ func TestASuccessorIsWatchedAsLongAsARestartedService(t *testing.T) {
 		"a rename":                  {onOutage, renamed, "", drift.ExitError, "old"},
 		"a move to another role":    {onOutage, "", daemon("other", "") + renamed, drift.ExitError, "old"},
 		"a second start":            {onOutage, "", renamed + changetest.File("/srv/x", ""), drift.ExitError, "old"},
+		"the first of two renames":  {onOutage, renamed + daemon("other", ""), "", drift.ExitError, "old"},
 		"a declared stop":           {onOutage, stopped + renamed, "", drift.ExitError, "old"},
 		"no successor":              {onOutage, old + renamed, "", drift.ExitOK, "new old"},
 		"no policy that would undo": {"", renamed, "", drift.ExitOK, "new"},
@@ -138,4 +140,29 @@ func TestASuccessorIsWatchedAsLongAsARestartedService(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSuccessorsDoNotWaitForEachOthersLongWatch(t *testing.T) {
+	const pause = time.Second
+	const ordinaryWatch = 5 * pause
+	const longWatch = 13 * pause
+
+	onServer(t, annsRule, func(b *bench) {
+		b.declareTwoRoles(prunes, daemon("a1", "")+daemon("a2", ""), "")
+		b.do(apply()).want(drift.ExitOK)
+
+		began := time.Now()
+		started := map[string]time.Duration{}
+		b.Units.Slept = func() { time.Sleep(pause) }
+		b.Units.Exits = func(unit string) bool {
+			started[unit] = time.Since(began)
+			return false
+		}
+		b.declareTwoRoles(prunes+onOutage, daemon("b1", "")+daemon("b2", ""), daemon("client", ""))
+		b.wantRunning("b1 b2 client", b.do(apply()).want(drift.ExitOK))
+
+		if started["b2.service"] != ordinaryWatch || started["client.service"] != ordinaryWatch+longWatch {
+			b.t.Errorf("the units have started after %v", started)
+		}
+	})
 }
