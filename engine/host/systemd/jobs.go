@@ -351,7 +351,10 @@ func awaitsOnlySuccessors(jobs []*job) bool {
 // watchOne looks at one of the units.
 func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 	p, err := w.units.manager.Activity(ctx, j.Name)
-	if err == nil && (spent == 0 || p.ActiveState != "active" || p.Invocation != j.known.Invocation || p.Restarts != j.known.Restarts) {
+	isActive := p.ActiveState == "active" && !p.waitsToRestart() // it can exit between the two answers
+	isSameRun := p.Invocation == j.known.Invocation && p.Restarts == j.known.Restarts
+	isAsKnown := spent > 0 && isActive && isSameRun
+	if err == nil && !isAsKnown {
 		p, err = w.units.settledProperties(ctx, j.Name) // it is new, or something is wrong with it
 	}
 	if err != nil {
