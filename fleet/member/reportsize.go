@@ -15,11 +15,8 @@ import (
 // keep showing the host's earlier state.
 func packWithinLimits(r *message.Report) ([]byte, error) {
 	body, fits, err := pack(r)
-	if err == nil && !fits { // people see all of it on the host
+	if err == nil && !fits { // the items stay whole, because an approver recomputes their digests
 		r.Diffs, r.Applied, r.Resources = nil, nil, nil
-		for i := range r.Items {
-			r.Items[i].Declared, r.Items[i].Observed = nil, nil
-		}
 		body, fits, err = pack(r)
 	}
 	if err == nil && !fits {

@@ -2,10 +2,12 @@ package member
 
 import (
 	"bytes"
+	"encoding/json"
 	"strings"
 	"testing"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/fleet/message"
 )
@@ -18,5 +20,25 @@ func TestAReportBeyondTheLimitsSaysSo(t *testing.T) {
 		if said, _, _ := strings.Cut(r.Problem, ","); err != nil || !fits || !bytes.Equal(body, again) || said != problem || (len(r.Items) == count) != (problem == "") {
 			t.Errorf("%d items: fits %v with %d, problem %q, %v", count, fits, len(r.Items), r.Problem, err)
 		}
+	}
+}
+
+func TestAShortenedReportCanBeApproved(t *testing.T) {
+	item := drift.Item{Severity: drift.SeverityDrift, Action: drift.Action{Verb: drift.Write}}
+	item.Resource = drift.ResourceRef{Type: "file", ID: "file:/srv/page"}
+	item.Declared = json.RawMessage(`{"mode":"0644"}`)
+	item.Observed = json.RawMessage(`{"exists":false}`)
+	r := &message.Report{Items: []drift.Item{item}}
+	r.Diffs = map[string]string{item.Resource.ID: strings.Repeat("+", message.MaxUnpacked)}
+	_, signed, err := plan.ChangeDigests(nil, r.Items)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := packWithinLimits(r); err != nil || r.Diffs != nil || r.Problem != "" {
+		t.Fatalf("the report has %d diffs and the problem %q: %v", len(r.Diffs), r.Problem, err)
+	}
+	if _, recomputed, err := plan.ChangeDigests(nil, r.Items); err != nil || recomputed != signed {
+		t.Errorf("the items have the digest %q, want %q: %v", recomputed, signed, err)
 	}
 }
