@@ -73,6 +73,7 @@ type fleet struct {
 	plugins *plugin.Store
 	names   []string
 	hosts   map[string]*fakeHost
+	variety variety
 	// settings is the content of catalog.yaml for the next catalog.
 	settings, catalog string
 	// home is the state directory of the controller.
@@ -117,13 +118,14 @@ func (f *fleet) must(err error) {
 // declare gives all hosts these resources.
 func (f *fleet) declare(resources ...string) {
 	f.catalog = changetest.Catalog(f.t, f.settings, strings.Join(resources, ""), f.names...)
+	f.declareVariety()
 	f.makeCanary(f.names[0])
 }
 
 // makeCanary gives one host the label rollout: first.
 func (f *fleet) makeCanary(canary string) {
 	for _, name := range f.names {
-		record := "name: " + name + "\nroles: [site]\n"
+		record := "name: " + name + "\n" + f.variety.rolesAndValues(name)
 		if name == canary {
 			record += "labels: {rollout: first}\n"
 		}

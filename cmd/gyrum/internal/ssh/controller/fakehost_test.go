@@ -87,7 +87,8 @@ func (h *fakeHost) leakLater() {
 		h.leaking.Lock()
 		defer h.leaking.Unlock()
 
-		if h.Units.Starts(changetest.App) == starts && h.Content(changetest.AppConfig) == leaky {
+		isLeaky := strings.HasPrefix(h.Content(changetest.AppConfig), leaky)
+		if h.Units.Starts(changetest.App) == starts && isLeaky {
 			h.crashApp()
 		}
 	})

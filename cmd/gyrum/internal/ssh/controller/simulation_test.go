@@ -56,6 +56,8 @@ func accidentsAt(host, point string) []accident {
 // scene is one rollout with one accident, and the commands that follow it.
 type scene struct {
 	story string
+	// draw is the seed of the differences between the hosts.
+	draw uint64
 	// point names the accident's place, and passed counts the points before it.
 	point    string
 	passed   int
@@ -154,11 +156,13 @@ func sample(all []scene) (chosen []scene) {
 func allScenes(t *testing.T, plugins *plugin.Store, random *rand.Rand, names []string) (scenes []scene) {
 	abandoned := slices.Index(storyNames(), names[0]) // tests of a few stories must not all begin with the same detour
 	for _, name := range names {
-		p := scene{story: name}.begin(newFleet(t, plugins))
+		draw := random.Uint64()
+		p := scene{story: name, draw: draw}.begin(newFleet(t, plugins))
 		passed := 0
 		p.at = func(h *fakeHost, point string) error {
 			for _, a := range accidentsAt(h.Name, point) {
 				s := scene{story: name, point: point, passed: passed, accident: a, delay: time.Duration(random.IntN(2)) * time.Hour}
+				s.draw = draw
 				s.byColleague = random.IntN(2) == 0
 				s.detour = detours[random.IntN(len(detours))]
 				s.isAbandoned = h.Name == "a" && a == killController && slices.Contains([]string{"after apply", "after cleanup", "after patch"}, point)
@@ -198,6 +202,7 @@ type performance struct {
 }
 
 func (s scene) begin(f *fleet) *performance {
+	f.vary(drawVariety(rand.New(rand.NewPCG(s.draw, 0)), f.names...))
 	p := &performance{scene: s, fleet: f, task: stories[s.story].begin(f)}
 	p.edit, _ = stories[s.story].(edit)
 	f.starting = p.verifyStart
@@ -243,8 +248,8 @@ func (s scene) play(f *fleet) {
 	}
 	p.require(!hasConverged && !p.runAndVerify(), "a bad change has converged")
 	p.awaitTimers()
-	held := p.edit.file + " " + p.edit.content
-	p.require(!f.hosts["a"].held[held] || !f.hosts["b"].held[held], "a bad change has reached a second host")
+	hasHeld := func(h *fakeHost) bool { return h.held[p.edit.file+" "+h.rendered("site", p.edit.content)] }
+	p.require(!hasHeld(f.hosts["a"]) || !hasHeld(f.hosts["b"]), "a bad change has reached a second host")
 	p.verifyUndo()
 
 	if f.hosts["a"].admitsLogin() && f.hosts["b"].admitsLogin() {

@@ -131,10 +131,10 @@ func (e edit) begin(f *fleet) task {
 		h.FS.AddFile("/home/README", "", 0o644)
 		h.FS.AddFile(keptFile, "kept", 0o644)
 	}
-	f.declare(e.resources(e.content), e.also)
+	f.declare(e.resources(f.variety.marked("site", e.content)), e.also)
 	return task{
 		run:    func() ending { return f.apply(e.flags...) },
-		isDone: func(h *fakeHost) bool { return h.Content(e.file) == e.content },
+		isDone: func(h *fakeHost) bool { return h.Content(e.file) == h.rendered("site", e.content) },
 	}
 }
 
@@ -169,11 +169,11 @@ func (cleanupStory) begin(f *fleet) task {
 type undoStory struct{ file string }
 
 func (s undoStory) begin(f *fleet) task {
-	f.declare(edit{file: s.file}.resources("regretted"))
+	f.declare(edit{file: s.file}.resources(f.variety.marked("site", "regretted")))
 	f.apply().want(drift.ExitOK)
 	return task{
 		run:    func() ending { return f.undo("last") },
-		isDone: func(h *fakeHost) bool { return h.Content(s.file) == changetest.Working },
+		isDone: func(h *fakeHost) bool { return h.Content(s.file) == h.oldContent() },
 	}
 }
 
