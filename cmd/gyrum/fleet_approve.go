@@ -23,6 +23,7 @@ import (
 	"gyrum.ai/fleet/operator"
 	"gyrum.ai/fleet/signature"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/waves"
 )
 
 // approveFlags are the flags of fleet approve.
@@ -52,9 +53,10 @@ name. --only and --skip select a subset of the changes. --change selects one cha
 restarts it triggers, on all hosts that need it. If the catalog requires more approvers, they
 run gyrum fleet approve ID.
 
-No wave is larger than --waves allows. Hosts with the label rollout: first come
-before the others, and those with rollout: last after them. The next wave begins, and the
-rollout ends, only when every host so far has passed a check and a health check after --soak.
+No wave is larger than --waves allows, and each changed role goes to one of its hosts first.
+Hosts with the label rollout: first come before the others, and those with rollout: last after
+them. The next wave begins, and the rollout ends, only when every host so far has passed a
+check and a health check after --soak.
 The rollout stops when more hosts fail, refuse or fall silent than --max-failures allows,
 or when one fails in the first of several waves. gyrum fleet stop stops it immediately. The
 approval ends with its rollout. Until then, approving the same change again is refused (exit 3).
@@ -116,8 +118,21 @@ func (a *approveFlags) text(v *view.Fleet, words string, now time.Time) (*approv
 	if err != nil {
 		return nil, nil, err
 	}
-	plans, labels := v.Plans(plan.Selection{Only: a.only, Skip: a.skip}), fleetplan.RolloutLabels(v)
-	return t, slices.Sorted(maps.Keys(plans)), t.SchedulePausedLast(plans, labels, a.waves, fleetplan.PausedHosts(v))
+
+	selection := plan.Selection{Only: a.only, Skip: a.skip}
+	r := waves.Rollout{Seed: t.ID, Sizes: a.waves, Plans: v.Plans(selection)}
+	if err := t.Schedule(r.Plans, nil, r.Sizes); err != nil { // for Changes and Targets
+		return nil, nil, err
+	}
+
+	hosts := slices.Sorted(maps.Keys(r.Plans))
+	selected := *v
+	selected.Keep(hosts, selection)
+	r.Roles = fleetplan.ChangedRoles(selected.Changes)
+	r.Labels = fleetplan.RolloutLabels(v)
+	r.Paused = fleetplan.PausedHosts(v)
+	t.Waves, err = r.Divide()
+	return t, hosts, err
 }
 
 func (p *program) approve(ctx context.Context, c *operator.Client, key, words string, a *approveFlags) error {

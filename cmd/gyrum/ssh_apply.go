@@ -11,9 +11,9 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
 	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
-	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/fleet/approval"
 )
 
 // sshRolloutFlags are the flags of the commands that change hosts in waves.
@@ -42,8 +42,9 @@ func newSSHApplyCmd(p *program, f *sshFlags) *cobra.Command {
 		Short: "Show one plan for the hosts, and execute it in waves after you confirm it",
 		Long: `apply checks the hosts, shows one plan and asks once. Each host then executes exactly its part
 of that plan, also with --auto-confirm, and refuses if its plan has changed. No wave is larger
-than --waves allows. By default, no further host starts after one has failed. With --max-failures 2,
-the rollout stops only at the third, unless a host fails in the first of several waves.
+than --waves allows, and each changed role goes to one of its hosts first. By default, no further
+host starts after one has failed. With --max-failures 2, the rollout stops only at the third,
+unless a host fails in the first of several waves.
 
 With --keep-edits, or the answer keep, each plan leaves out what only its host has changed, unless
 the catalog removes or revokes it. A host on which both have changed a resource is left out.
@@ -192,7 +193,7 @@ gyrum ssh apply takes it offline, so apply first.`,
 
 // prepare validates the flags and reads the file of --plan.
 func (a *sshRolloutFlags) prepare(cmd *cobra.Command, p *program) error {
-	if _, err := remote.Waves("", nil, nil, a.Waves); err != nil {
+	if _, err := approval.Waves(a.Waves, nil, 0); err != nil {
 		return usage("--waves: %w", err)
 	}
 	if a.MaxFailures < 0 || a.Soak < 0 {

@@ -70,6 +70,19 @@ func PausedHosts(v *view.Fleet) map[string]bool {
 	return paused
 }
 
+// ChangedRoles returns the roles in which each host has a change that can be applied.
+func ChangedRoles(changes []view.Change) map[string][]string {
+	roles := map[string][]string{}
+	for _, c := range changes {
+		for _, host := range c.Hosts {
+			if c.Digest != "" && !slices.Contains(roles[host], c.Role) {
+				roles[host] = append(roles[host], c.Role)
+			}
+		}
+	}
+	return roles
+}
+
 // Matches returns an error if the hub describes changes as something else than what their digests stand for.
 func Matches(ctx context.Context, c Hub, store *plugin.Store, words string, v *view.Fleet) error {
 	var items []drift.Item

@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
 	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/waves"
 )
 
 // Rollout is the pace of a change.
@@ -174,12 +176,17 @@ func (c *Controller) prepare(plan *jointPlan, q change.Request, r Rollout) ([][]
 		c.repeatFailedSoaks(plan)
 		c.soakRecovered(plan)
 	}
-	waves, err := remote.Waves(plan.PlanHash, plan.changes, labels, r.Waves)
+
+	hosts := waves.Rollout{Seed: plan.PlanHash, Sizes: r.Waves, Plans: plan.changes, Labels: labels}
+	if q.Kind == change.Apply {
+		hosts.Roles = fleetplan.ChangedRoles(plan.Changes)
+	}
+	divided, err := remote.Waves(hosts)
 	if err != nil {
 		return nil, err
 	}
-	waves = c.provingFirst(waves)
-	return waves, c.confirmed(plan, q, waves)
+	divided = c.provingFirst(divided)
+	return divided, c.confirmed(plan, q, divided)
 }
 
 func (c *Controller) runWaves(waves [][]string, plan *jointPlan, q change.Request, r Rollout, do steps) {

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gyrum.ai/fleet/approval"
+	"gyrum.ai/internal/waves"
 )
 
 // Each calls do for all items, at most forks at a time, and waits for them.
@@ -35,17 +35,18 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Waves divides hosts as a hub would, and also lists the last wave. seed decides the order; approval.Text.Schedule describes the rest.
-func Waves(seed string, changes, labels map[string]string, sizes []string) ([][]string, error) {
-	text := approval.Text{ID: seed}
-	if err := text.Schedule(changes, labels, sizes); err != nil {
+// Waves divides hosts as a hub would, and also lists the last wave.
+func Waves(r waves.Rollout) ([][]string, error) {
+	early, err := r.Divide()
+	if err != nil {
 		return nil, err
 	}
-	rest := maps.Clone(changes)
-	for _, host := range slices.Concat(text.Waves...) {
+
+	rest := maps.Clone(r.Plans)
+	for _, host := range slices.Concat(early...) {
 		delete(rest, host)
 	}
-	return append(text.Waves, slices.Sorted(maps.Keys(rest))), nil
+	return append(early, slices.Sorted(maps.Keys(rest))), nil
 }
 
 // Rollout changes hosts wave by wave. It does not know what the change is.

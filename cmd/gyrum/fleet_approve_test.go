@@ -1,0 +1,44 @@
+package main
+
+import (
+	"reflect"
+	"testing"
+	"time"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/fleet/approval"
+	"gyrum.ai/fleet/view"
+)
+
+func TestRolesSplitOnlyTheWavesOfAnApproval(t *testing.T) {
+	change := func(role, host string) view.Change {
+		return view.Change{Digest: role + host, Role: role, Severity: drift.SeverityDrift, Hosts: []string{host},
+			Resource: drift.ResourceRef{Type: "file", ID: "file:/etc/" + role}}
+	}
+	blocked := change("locked", "web-1")
+	blocked.Digest = ""
+	blocked.Hosts = []string{"web-1", "web-2"}
+	v := &view.Fleet{
+		Hosts: []view.Host{{Name: "db", Labels: map[string]string{"rollout": "first"}}, {Name: "web-1"}, {Name: "web-2"}},
+		Changes: []view.Change{change("db", "db"), change("web", "web-1"), change("web", "web-2"),
+			change("shop", "web-1"), change("blog", "web-2"), blocked},
+	}
+
+	for skipped, wantTogether := range map[string]bool{"shop": false, "web": true} {
+		flags := approveFlags{waves: []string{"1", "10%", "100%"}, skip: []string{skipped}}
+		text, hosts, err := flags.text(v, "", time.Now())
+		if err != nil || len(hosts) != 3 {
+			t.Fatalf("without %s: hosts %v: %v", skipped, hosts, err)
+		}
+		if together := text.Wave("web-1") == text.Wave("web-2"); together != wantTogether || text.Wave("db") != 0 {
+			t.Errorf("without %s: the waves are %v", skipped, text.Waves)
+		}
+
+		var byDigests approval.Text
+		err = byDigests.Schedule(v.Plans(plan.Selection{Skip: flags.skip}), nil, flags.waves)
+		if err != nil || !reflect.DeepEqual(text.Targets, byDigests.Targets) {
+			t.Errorf("without %s: the targets are %v, want %v: %v", skipped, text.Targets, byDigests.Targets, err)
+		}
+	}
+}
