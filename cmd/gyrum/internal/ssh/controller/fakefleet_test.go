@@ -26,8 +26,8 @@ import (
 const motd = "/etc/motd"
 
 var (
-	errTimedOut = fmt.Errorf("%w: Connection timed out", remote.ErrUnreachable)
-	errDenied   = fmt.Errorf("%w: Permission denied (publickey)", remote.ErrUnreachable)
+	errTimedOut = &remote.SSHError{Kind: remote.NoAnswer, Reason: "Connection timed out"}
+	errDenied   = &remote.SSHError{Kind: remote.Denied, Reason: "Permission denied (publickey)"}
 	errInjected = errors.New("an injected failure")
 )
 

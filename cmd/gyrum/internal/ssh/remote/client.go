@@ -71,6 +71,10 @@ type Target struct {
 	// singleAttempt leaves it to the caller to repeat a failed login.
 	singleAttempt bool
 	interactive   bool
+	// debug is set after a dropped connection, which may hide the refusal of a jump host. Logins then
+	// use -v, the only log level that ssh passes on. The first does not, because a control master
+	// that starts with -v keeps standard error open, which delays the end of the login.
+	debug bool
 }
 
 // CheckDestination returns an error for a destination that ssh, or a shell in a ProxyCommand, could read as anything else.

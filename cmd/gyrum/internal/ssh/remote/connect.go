@@ -2,7 +2,6 @@ package remote
 
 import (
 	"context"
-	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -23,7 +22,8 @@ func (c *Client) connect(ctx context.Context, t *Target) (l *login, platform str
 		t.env = env
 		l, platform, err = c.logIn(ctx, t, c.ConnectTimeout, asked, "-o", "BatchMode=yes")
 		t.env = nil
-		t.interactive = c.Terminal != nil && (err != nil && asked() || refusedLogin(err))
+		promptMayHelp := FailureOf(err) == Denied || FailureOf(err) == KeyUnverified
+		t.interactive = c.Terminal != nil && promptMayHelp
 		cleanUp()
 	}
 	if t.interactive {
@@ -55,8 +55,9 @@ func hasAskpass(env []string) bool {
 // maxDrops is how often a dropped connection is tried again.
 const maxDrops = 7
 
-// logIn tries again while sshd drops the connection, as it does at random beyond MaxStartups. giveUp may be nil.
-func (c *Client) logIn(ctx context.Context, t *Target, patience time.Duration, giveUp func() bool, options ...string) (*login, string, error) {
+// logIn tries again while sshd drops the connection, as it does at random beyond MaxStartups. asked, unless nil, reports
+// whether the ssh of a jump host was ended because it had a question.
+func (c *Client) logIn(ctx context.Context, t *Target, patience time.Duration, asked func() bool, options ...string) (*login, string, error) {
 	if t.NewConnection {
 		options = append(options, "-S", "none")
 	}
@@ -78,21 +79,19 @@ func (c *Client) logIn(ctx context.Context, t *Target, patience time.Duration, g
 			return l, platform, nil
 		}
 		l.close()
+
+		if asked != nil && asked() {
+			err = &SSHError{Denied, "ssh needs a terminal to ask a question, such as the password of a jump host"}
+		}
+		isDropped := FailureOf(err) == Dropped
+		t.debug = t.debug || isDropped
 		pause := min(250*time.Millisecond<<drops, 4*time.Second)
 		pause = pause/2 + rand.N(pause) // the dropped logins must not return together
-		if t.singleAttempt || !dropped(err) || giveUp != nil && giveUp() || drops == maxDrops || time.Until(deadline) < pause || Sleep(ctx, pause) != nil {
+		isLast := t.singleAttempt || drops == maxDrops || time.Until(deadline) < pause
+		if !isDropped || isLast || Sleep(ctx, pause) != nil {
 			return nil, "", err
 		}
 	}
-}
-
-// dropped reports whether sshd closed the connection before the login. ssh prints the same after a jump host has failed for another reason.
-func dropped(err error) bool {
-	has := func(texts ...string) bool {
-		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) })
-	}
-	return errors.Is(err, ErrUnreachable) && !refusedLogin(err) && has("_exchange_identification", "Connection closed by", "Connection reset by") &&
-		!has("connect to host", "Could not resolve", "open failed", "forwarding failed", "authentication failures", "Bad configuration")
 }
 
 // askpass ends the ssh that asks. If it only failed, ssh would send empty passwords, which can lock the account.

@@ -38,9 +38,6 @@ const (
 	sshFailed = 255
 )
 
-// ErrUnreachable marks an error of the connection, as opposed to one of a command.
-var ErrUnreachable = errors.New("unreachable")
-
 // login is a running ssh.
 type login struct {
 	ctx    context.Context
@@ -59,6 +56,8 @@ type login struct {
 	// isRoot is set when sudo has finished, so that nothing later can pass for its prompt.
 	isRoot atomic.Bool
 	stderr stderrWatcher
+	// debug is that of the Target.
+	debug bool
 }
 
 // remoteCommand returns the command for the login shell. It contains nothing from the catalog.
@@ -73,11 +72,16 @@ func (c *Client) remoteCommand(marker string) string {
 }
 
 func (c *Client) startLogin(ctx context.Context, t *Target, patience time.Duration, options ...string) (*login, error) {
-	l := &login{marker: "gyrum-" + rand.Text(), patience: patience}
+	l := &login{marker: "gyrum-" + rand.Text(), patience: patience, debug: t.debug}
 	l.ctx, l.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	l.bind(ctx)
 	l.stderr = stderrWatcher{login: l, password: func() (string, error) { return c.password(t) }}
-	args := append([]string{"ssh", "-T", "-o", "RemoteCommand=none", "-o", "ClearAllForwardings=yes"}, options...)
+	logLevel := "-oLogLevel=VERBOSE" // classify needs it, whatever the user's ssh_config sets
+	if l.debug {
+		logLevel = "-v"
+	}
+	args := []string{"ssh", "-T", logLevel, "-o", "RemoteCommand=none", "-o", "ClearAllForwardings=yes"}
+	args = append(args, options...)
 	if c.Config != "" {
 		args = append(args, "-F", c.Config)
 	}
@@ -97,7 +101,7 @@ func (c *Client) startLogin(ctx context.Context, t *Target, patience time.Durati
 	}
 	l.stdin, l.stdout, l.lines, l.wait = stdin, stdout, bufio.NewReader(l), sync.OnceValue(cmd.Wait)
 	l.watchdog = time.AfterFunc(patience, func() {
-		l.cancel(fmt.Errorf("%w: the host does not respond (--connect-timeout %s)", ErrUnreachable, c.ConnectTimeout))
+		l.cancel(&SSHError{NoAnswer, fmt.Sprintf("the host does not respond (--connect-timeout %s)", c.ConnectTimeout)})
 	})
 	err := errors.Join(inErr, outErr)
 	if err == nil {
@@ -186,7 +190,8 @@ func (l *login) explain() error {
 	if l.ctx.Err() != nil {
 		return context.Cause(l.ctx)
 	}
-	said := strings.Join(strings.Fields(string(l.stderr.tail)), " ")
+	stderr := chatter().ReplaceAllString(string(l.stderr.tail), "")
+	said := strings.Join(strings.Fields(stderr), " ")
 	if before, _, quotesScript := strings.Cut(said, " -c set -e;"); quotesScript {
 		said = before + "'; gyrum needs sudo for all commands"
 	}
@@ -194,7 +199,14 @@ func (l *login) explain() error {
 	var exit *exec.ExitError
 	switch {
 	case errors.As(ended, &exit) && (exit.ExitCode() == sshFailed || !exit.Exited()):
-		return fmt.Errorf("%w: %s", ErrUnreachable, cmp.Or(said, "the connection was closed"))
+		failed := &SSHError{NoAnswer, cmp.Or(said, "the connection was closed")}
+		if !l.isRoot.Load() {
+			failed.Kind = classify(stderr, l.debug)
+		}
+		if failed.Kind == AccountRefused { // some modules of PAM print no reason
+			failed.Reason += " (sshd does this when PAM refuses an account)"
+		}
+		return failed
 	case strings.Contains(said, "must have a tty"):
 		return errors.New(`sudo requires a terminal: add "Defaults:USER !requiretty" to sudoers, or log in as root`)
 	case strings.Contains(said, "No space left on device"):
@@ -215,7 +227,7 @@ type stderrWatcher struct {
 
 func (w *stderrWatcher) Write(p []byte) (int, error) {
 	w.login.count(len(p))
-	w.tail = append(w.tail, p...)
+	w.tail = debugLines().ReplaceAll(append(w.tail, p...), nil)
 	if _, after, found := bytes.Cut(w.tail, []byte(w.login.marker+promptSuffix)); found && !w.login.isRoot.Load() {
 		w.tail = after
 		if err := w.answer(); err != nil {

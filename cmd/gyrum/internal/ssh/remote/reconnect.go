@@ -2,10 +2,8 @@ package remote
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -21,7 +19,7 @@ var quickPauses = []time.Duration{time.Second, 3 * time.Second}
 // not repeated.
 func (c *Client) Reconnect(ctx context.Context, t *Target, r Request, within time.Duration) (*Reply, error) {
 	first := t.take(c)
-	reply, err := retry(ctx, within, t.Progress, func() (*Reply, error) { return c.tryPorts(ctx, t, r) })
+	reply, err := retry(ctx, within, r.Kind, t.Progress, func() (*Reply, error) { return c.tryPorts(ctx, t, r) })
 	if err != nil {
 		t.hold(c, first)
 	} else if first != nil {
@@ -30,11 +28,14 @@ func (c *Client) Reconnect(ctx context.Context, t *Target, r Request, within tim
 	return reply, err
 }
 
-func retry(ctx context.Context, within time.Duration, progress func(string), attempt func() (*Reply, error)) (*Reply, error) {
+func retry(ctx context.Context, within time.Duration, kind Kind, progress func(string),
+	attempt func() (*Reply, error)) (*Reply, error) {
 	began, wasQuiet := time.Now(), false
 	for i := 0; ; i++ {
 		reply, err := attempt()
-		if !Unanswered(err) || (wasQuiet && time.Since(began) >= within) {
+		// A job may have rebooted the host, and pam_nologin refuses accounts until it is up.
+		mayPass := Unanswered(err) || kind == Await && FailureOf(err) == AccountRefused
+		if !mayPass || (wasQuiet && time.Since(began) >= within) {
 			return reply, err
 		}
 		var interrupted error
@@ -70,23 +71,7 @@ func (c *Client) tryPorts(ctx context.Context, t *Target, r Request) (reply *Rep
 	return reply, err
 }
 
-// Unanswered reports whether an error is that of a connection which failed or ended without a refusal of the user or the host.
-func Unanswered(err error) bool {
-	return errors.Is(err, ErrUnreachable) && !refusedLogin(err) && !strings.Contains(err.Error(), "authentication failures")
-}
-
-// RefusedUser reports whether an error is that of a host which has accepted none of the user's credentials.
-func RefusedUser(err error) bool {
-	return errors.Is(err, ErrUnreachable) && (strings.Contains(err.Error(), "Permission denied") || strings.Contains(err.Error(), "authentication failures"))
-}
-
-// refusedLogin reports whether ssh failed to authenticate the user or the host.
-func refusedLogin(err error) bool {
-	return errors.Is(err, ErrUnreachable) &&
-		(strings.Contains(err.Error(), "Permission denied") || strings.Contains(err.Error(), "Host key verification failed"))
-}
-
 // mayBeRateLimited reports whether a login failed as it does beyond the limit of a firewall that the host is known to have.
 func (t *Target) mayBeRateLimited(err error) bool {
-	return t.RateLimited && !t.singleAttempt && errors.Is(err, ErrUnreachable) && strings.Contains(err.Error(), "Connection refused")
+	return t.RateLimited && !t.singleAttempt && FailureOf(err) == PortClosed
 }

@@ -14,24 +14,31 @@ import (
 func TestRetriesRespectRateLimits(t *testing.T) {
 	for _, c := range []struct {
 		failure error
+		request Kind
 		// seconds are the times of the attempts.
 		seconds []int
 	}{
-		{nil, []int{0}},
-		{fmt.Errorf("%w: Permission denied (publickey)", ErrUnreachable), []int{0}},
-		{fmt.Errorf("%w: Too many authentication failures", ErrUnreachable), []int{0}},
-		{errors.New("sudo rejected the password"), []int{0}},
-		{fmt.Errorf("%w: Connection refused", ErrUnreachable), []int{0, 1, 4, 35}},
+		{nil, Ping, []int{0}},
+		{&SSHError{Kind: Denied}, Ping, []int{0}},
+		{&SSHError{Kind: Denied}, Await, []int{0}},
+		{&SSHError{Kind: TooManyKeys}, Ping, []int{0}},
+		{&SSHError{Kind: KeyUnverified}, Ping, []int{0}},
+		{&SSHError{Kind: AccountRefused}, Ping, []int{0}},
+		{errors.New("sudo rejected the password"), Ping, []int{0}},
+		{&SSHError{Kind: AccountRefused}, Await, []int{0, 1, 4, 35}},
+		{&SSHError{Kind: PortClosed}, Ping, []int{0, 1, 4, 35}},
+		{&SSHError{Kind: Dropped}, Ping, []int{0, 1, 4, 35}},
+		{fmt.Errorf("%w; %w", &SSHError{Kind: NoAnswer}, errDetached), Ping, []int{0, 1, 4, 35}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			var seconds []int
-			_, err := retry(t.Context(), 10*time.Second, func(string) {}, func() (*Reply, error) {
+			_, err := retry(t.Context(), 10*time.Second, c.request, func(string) {}, func() (*Reply, error) {
 				seconds = append(seconds, int(time.Since(began).Seconds()))
 				return nil, c.failure
 			})
 			if err != c.failure || !slices.Equal(seconds, c.seconds) {
-				t.Errorf("%v: attempts at %v, and %v", c.failure, seconds, err)
+				t.Errorf("%s, %#v: attempts at %v, and %v", c.request, c.failure, seconds, err)
 			}
 		})
 	}

@@ -255,17 +255,3 @@ func TestAJobThatDiedIsReported(t *testing.T) {
 		t.Errorf("%+v", jobs)
 	}
 }
-
-func TestOnlyDroppedLoginsAreRepeated(t *testing.T) {
-	const closed = " kex_exchange_identification: Connection closed by remote host Connection closed by UNKNOWN port 65535"
-	for said, want := range map[string]bool{
-		closed: true, "Connection reset by 192.0.2.1 port 22": true, "Connection closed by 192.0.2.1 port 22": true,
-		"pw@jump: Permission denied (publickey)." + closed:                                  false,
-		"ssh: connect to host jump port 22: Connection refused" + closed:                    false,
-		"channel 0: open failed: connect failed: No route stdio forwarding failed" + closed: false,
-	} {
-		if dropped(fmt.Errorf("%w: %s", ErrUnreachable, said)) != want {
-			t.Errorf("%s: want %t", said, want)
-		}
-	}
-}
