@@ -120,6 +120,12 @@ func (c *Client) Call(ctx context.Context, t *Target, r Request) (*Reply, error)
 	return reply, err
 }
 
+// cannotExecute is the shell's status for a program that it may not start.
+const cannotExecute = "126"
+
+var errNoexec = errors.New(`sudo's option noexec keeps gyrum from starting programs: add "Defaults:USER !noexec" ` +
+	`at the end of sudoers and remove any tag NOEXEC from that user's rule, or log in as root`)
+
 // startSession logs in and starts the program.
 func (c *Client) startSession(ctx context.Context, t *Target) (*session, error) {
 	go c.Programs.prepareOwn()
@@ -129,6 +135,10 @@ func (c *Client) startSession(ctx context.Context, t *Target) (*session, error) 
 	}
 	if err != nil {
 		return nil, err
+	}
+	if platform == cannotExecute {
+		l.close()
+		return nil, errNoexec
 	}
 	program, err := c.Programs.find(platform)
 	if err == nil && c.Build == "" && program.path != c.Programs.Self {

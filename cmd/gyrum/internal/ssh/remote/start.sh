@@ -8,7 +8,8 @@ PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH;
 state=$2;
 connection=$3;
 fail() { echo "$*" >&2; exit 1; };
-echo "$0 $(uname -sm)";
+# The option noexec of sudo lets this shell start no program. The controller then gets the status 126.
+echo "$0 $(uname -sm || echo $?)";
 read -r digest wanted;
 umask 077;
 [ -d "$1" ] || mkdir -p "$1";
