@@ -35,12 +35,13 @@ type child struct {
 }
 
 var children = []child{
-	{bare: plugin.ServeModule}, // the module of a custom type
-	{bare: preview.Serve},      // validators on a copy of the files
-	{plain: tapes.Serve},       // the writer of check --record
-	{plain: rehearse.Serve},    // a copy of the machine
-	{plain: ansiblerun.Serve},  // Ansible or the proof of its roles inside that copy
-	{plain: dryrun.Serve},      // a command inside that copy
+	{bare: plugin.ServeModule},  // the module of a custom type
+	{bare: preview.Serve},       // validators on a copy of the files
+	{bare: remote.ServeAskpass}, // the question of a jump host
+	{plain: tapes.Serve},        // the writer of check --record
+	{plain: rehearse.Serve},     // a copy of the machine
+	{plain: ansiblerun.Serve},   // Ansible or the proof of its roles inside that copy
+	{plain: dryrun.Serve},       // a command inside that copy
 	{plain: query("serve-postgres-query", host.ServePostgres)}, // gyrum-postgres@.service
 	{plain: query("serve-firewall-query", serveFirewall)},      // gyrum-firewall@.service
 	{argument: hostagent.PatchOrderArgument, values: 1, run: servePatchOrder},

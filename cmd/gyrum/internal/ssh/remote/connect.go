@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -18,7 +19,7 @@ func (c *Client) connect(ctx context.Context, t *Target) (l *login, platform str
 		return c.logIn(ctx, t, c.ConnectTimeout, nil)
 	}
 	if !t.interactive {
-		env, asked, cleanUp := forbidPrompts(c.Env)
+		env, asked, cleanUp := forbidPrompts(c.Env, c.Programs.Self)
 		t.env = env
 		l, platform, err = c.logIn(ctx, t, c.ConnectTimeout, asked, "-o", "BatchMode=yes")
 		t.env = nil
@@ -94,29 +95,39 @@ func (c *Client) logIn(ctx context.Context, t *Target, patience time.Duration, a
 	}
 }
 
-// askpass ends the ssh that asks. If it only failed, ssh would send empty passwords, which can lock the account.
-const askpass = `#!/bin/sh
-[ "$SSH_ASKPASS_PROMPT" = none ] && exit
-: >"$0.asked"
-kill $PPID
-`
+// askpassName is the name of a link through which ssh runs this program to ask a question. A script
+// could not run from a temporary directory that is mounted noexec.
+const askpassName = "gyrum-askpass"
+
+// ServeAskpass returns unless the program runs as askpassName. It ends the ssh that asks. If it only
+// failed, ssh would send empty passwords, which can lock the account.
+func ServeAskpass() {
+	if filepath.Base(os.Args[0]) != askpassName {
+		return
+	}
+	if os.Getenv("SSH_ASKPASS_PROMPT") != "none" { // none is a notice, such as to touch a key
+		_ = os.WriteFile(os.Args[0]+".asked", nil, 0o600)
+		_ = syscall.Kill(os.Getppid(), syscall.SIGTERM)
+	}
+	os.Exit(0)
+}
 
 // forbidPrompts keeps the ssh of a jump host, which does not inherit BatchMode, from asking. It returns the environment for that,
 // and asked, which reports whether one has tried.
-func forbidPrompts(env []string) (silent []string, asked func() bool, cleanUp func()) {
+func forbidPrompts(env []string, self string) (silent []string, asked func() bool, cleanUp func()) {
 	dir, err := os.MkdirTemp("", "gyrum-ssh-")
 	if err != nil {
 		return env, func() bool { return false }, func() {} // only jump hosts with a password need it
 	}
-	script := filepath.Join(dir, "askpass")
-	if os.WriteFile(script, []byte(askpass), 0o700) == nil {
+	askpass := filepath.Join(dir, askpassName)
+	if os.Symlink(self, askpass) == nil {
 		if env == nil {
 			env = os.Environ()
 		}
-		env = append(slices.Clip(env), "SSH_ASKPASS="+script, "SSH_ASKPASS_REQUIRE=force")
+		env = append(slices.Clip(env), "SSH_ASKPASS="+askpass, "SSH_ASKPASS_REQUIRE=force")
 	}
 	return env, func() bool {
-		_, err := os.Stat(script + ".asked")
+		_, err := os.Stat(askpass + ".asked")
 		return err == nil
 	}, func() { _ = os.RemoveAll(dir) }
 }
