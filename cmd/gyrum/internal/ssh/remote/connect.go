@@ -56,9 +56,10 @@ func hasAskpass(env []string) bool {
 // maxDrops is how often a dropped connection is tried again.
 const maxDrops = 7
 
-// logIn tries again while sshd drops the connection, as it does at random beyond MaxStartups. asked, unless nil, reports
-// whether the ssh of a jump host was ended because it had a question.
-func (c *Client) logIn(ctx context.Context, t *Target, patience time.Duration, asked func() bool, options ...string) (*login, string, error) {
+// logIn tries again while sshd drops the connection, as it does at random beyond MaxStartups.
+// asked, unless nil, reports whether the ssh of a jump host was ended because it had a question.
+func (c *Client) logIn(ctx context.Context, t *Target, patience time.Duration, asked func() bool,
+	options ...string) (*login, string, error) {
 	if t.NewConnection {
 		options = append(options, "-S", "none")
 	}

@@ -70,7 +70,8 @@ var sshMessages = []struct {
 	{TooManyKeys, lazy.Regexp(`Received disconnect from .*authentication failures`)},
 	{KeyUnverified, lazy.Regexp(`Host key verification failed\.$`)},
 	{PortClosed, lazy.Regexp(`: Connection refused$`)},
-	{NoAnswer, lazy.Regexp(`ssh: connect to host |Could not resolve |open failed: |forwarding failed|Bad configuration`)},
+	{NoAnswer, lazy.Regexp(`ssh: connect to host `, `Could not resolve `, `open failed: `, `forwarding failed`,
+		`Bad configuration`)},
 	{Dropped, lazy.Regexp(`_exchange_identification: |banner exchange: .*Broken pipe|Connection reset by \S+ port`)},
 	{AccountRefused, lazy.Regexp(`Connection closed by \S+ port \d+$`)},
 }

@@ -45,7 +45,8 @@ func recordedFailures(t testing.TB) (all []recordedFailure) {
 func failingClient(t *testing.T, script, stderr string) (*Client, func() string) {
 	dir := t.TempDir()
 	put(t, dir+"/stderr", stderr)
-	put(t, dir+"/ssh", "#!/bin/sh\nPATH=/usr/bin:/bin; cd "+dir+"; echo $2 >>calls\n"+script+"\ncat stderr >&2; exit 255\n")
+	put(t, dir+"/ssh", "#!/bin/sh\nPATH=/usr/bin:/bin; cd "+dir+"; echo $2 >>calls\n"+
+		script+"\ncat stderr >&2; exit 255\n")
 	c := &Client{Env: []string{"PATH=" + dir}, ProgramDir: "/a", StateDir: "/b", ConnectTimeout: time.Minute,
 		Timeout: time.Minute, Programs: &Programs{Self: dir + "/ssh"}, Build: "own"}
 
@@ -92,12 +93,15 @@ func TestOnlyDroppedLoginsAreRepeated(t *testing.T) {
 		kind                        SSHFailure
 	}{
 		{"PAM", "", closed, verbose, AccountRefused},
-		{"too many keys", "", "Received disconnect from h port 22:2: Too many authentication failures\r\n", verbose, TooManyKeys},
+		{"too many keys", "", "Received disconnect from h port 22:2: Too many authentication failures\r\n",
+			verbose, TooManyKeys},
 		{"a local firewall", "", "ssh: connect to host h port 22: Permission denied\r\n", verbose, NoAnswer},
 		{"the repeat with prompts", "", denied, verbose + " " + verbose, Denied},
 		{"a drop, and then PAM", dropOnce, closed, verbose + " -v", AccountRefused},
-		{"the PAM of a jump host", "", "Connection closed by 192.0.2.1 port 22\r\n" + dropped, verbose + " -v", AccountRefused},
-		{"after the login", `all=$*; all=${all% /a /b}; echo "${all##* } Linux ` + ownMachine() + `"`, closed, verbose, NoAnswer},
+		{"the PAM of a jump host", "", "Connection closed by 192.0.2.1 port 22\r\n" + dropped,
+			verbose + " -v", AccountRefused},
+		{"after the login", `all=$*; all=${all% /a /b}; echo "${all##* } Linux ` + ownMachine() + `"`,
+			closed, verbose, NoAnswer},
 	} {
 		client, calls := failingClient(t, c.script, c.stderr)
 		client.Terminal = func(use func()) { use() }
