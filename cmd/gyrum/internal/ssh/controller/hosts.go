@@ -282,7 +282,8 @@ func (c *Controller) attachFiles(h *host, r *remote.Request) (err error) {
 	r.Types = h.checkedTypes()
 	r.Sources = map[string]*drift.Content{}
 	for _, res := range h.declared.Resources {
-		if res.Content != nil && res.Content.Source != "" {
+		// A rendered content has no stream. Its source, such as an apt key, is sent with the other files.
+		if res.Content != nil && res.Content.Stream != nil {
 			r.Sources[res.Content.Source] = res.Content
 		}
 	}
