@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/state"
 )
 
@@ -40,7 +41,7 @@ type Reply struct {
 	Boot string `json:"boot"`
 	// Warning says what may set another name at boot.
 	Warning string `json:"warning,omitempty"`
-	// Unresolved is set if /etc/hosts has the running name but not the declared one.
+	// Unresolved is set if /etc/hosts has the running name but not the declared one, and no resource adds that.
 	Unresolved bool `json:"unresolved,omitempty"`
 }
 
@@ -64,8 +65,27 @@ func State(ctx context.Context, r Host, res *drift.Resource) (Reply, error) {
 	name := res.Text("name")
 	reply := Reply{Running: livestate.Shown(running), Boot: Parse(string(boot)), Warning: bootWarning(r, name)}
 	hosts, _ := r.ReadSettings("/etc/hosts") // only for a note
-	reply.Unresolved = lists(string(hosts), reply.Running) && !lists(string(hosts), name)
+	reply.Unresolved = lists(string(hosts), reply.Running) && !lists(string(hosts), name) && !isAddedToHosts(r, name)
 	return reply, err
+}
+
+// isAddedToHosts reports whether a resource writes a name into /etc/hosts.
+func isAddedToHosts(r Host, name string) bool {
+	for _, res := range r.Resources() {
+		if declares.FilePath(res) != "/etc/hosts" || declares.Absent(res) {
+			continue
+		}
+
+		text := res.Text("line") + res.Text("block")
+		if res.Content != nil {
+			content, _ := res.Content.Open() // only for a note
+			text = string(content)
+		}
+		if lists(text, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // lists reports whether the text of /etc/hosts has a name.
