@@ -72,6 +72,8 @@ var groups = []*group{
 	{name: "large", about: "patching a hub's fleet in waves, the example stack, and a rebuilt shop", tier: deep,
 		packages: []string{packaging, hosts},
 		tests:    []string{"TestPatchingInWaves", "TestExampleStack", "TestAnAdoptedServerIsRebuilt"}},
+	{name: "routes", about: "the examples of the types by a local apply, over SSH and through a hub", tier: deep,
+		packages: []string{packaging}, tests: []string{"TestEveryRoute"}, releases: firstRelease, timeout: time.Hour},
 	{name: "old-systemd", about: "Debian 11, whose programs are as old as those of Ubuntu 22.04", tier: deep, packages: []string{hosts},
 		tests: []string{"TestSystemd247", "TestDebian11"}},
 	{name: "toolchain", about: "the tools that generate and build modules, and custom types in Go and AssemblyScript", tier: all,
