@@ -115,11 +115,16 @@ func (p *program) printRehearsal(out io.Writer, r *rehearse.Result) {
 	if len(r.Skipped) > 0 {
 		fmt.Fprintf(out, "\nSkipped, because %s: %s\n", copyjob.NoDocker, text.Clean(strings.Join(r.Skipped, ", ")))
 	}
+	if len(r.NotStarted) > 0 {
+		fmt.Fprintln(out, "\nThese units did not start in the copy:")
+	}
+	for _, line := range r.NotStarted {
+		fmt.Fprintf(out, "  %s\n", text.Clean(line))
+	}
 	if p.flags.quiet {
 		return
 	}
 	fmt.Fprintln(out, "\nNot tested: services that the catalog does not declare. The copy does not start them, so an apply can still break them.")
-	fmt.Fprint(out, p.style().List("did not start in the copy", r.NotStarted, p.flags.verbose))
 	fmt.Fprint(out, p.style().List("managed units that run", r.Running, p.flags.verbose))
 	fmt.Fprint(out, p.style().List("open ports", r.Listening, p.flags.verbose))
 	fmt.Fprint(out, p.style().List("more packages that change", r.MorePackages, p.flags.verbose))

@@ -106,12 +106,9 @@ func rehearse(ctx context.Context, o Options, shown bool) (*Result, error) {
 		r.Exit = end.Exit
 		return r, err
 	}
-	out := runWith(ctx, bytes.NewReader(o.Input), m.enter(argv))
-	if err := ctx.Err(); err != nil {
+	if err := m.apply(ctx, r, argv, o.Input); err != nil {
 		return nil, err
 	}
-	r.Exit, r.Messages = out.exit, out.err
-	r.readReports(out.out)
 	if r.Exit > 128 || r.Exit == drift.ExitOK && (r.After == nil || r.After.ExitCode() != drift.ExitOK) {
 		r.Exit = drift.ExitError // systemd-run also returns 0 if the copy shuts down
 		r.Messages += "\nThe apply in the copy ended early: something killed its processes or shut the copy down."
@@ -165,7 +162,7 @@ func copyMachine(size string) (*rootcopy.Copy, error) {
 }
 
 // readReports reads the two reports that an executed apply prints. An apply that refused prints one.
-func (r *Result) readReports(text string) {
+func readReports(text string) (executed, after *drift.Report) {
 	dec := json.NewDecoder(strings.NewReader(text))
 	var reports []*drift.Report
 	for {
@@ -175,9 +172,10 @@ func (r *Result) readReports(text string) {
 		}
 		reports = append(reports, report)
 	}
-	if len(reports) == 2 {
-		r.Executed, r.After = reports[0], reports[1]
+	if len(reports) != 2 {
+		return nil, nil
 	}
+	return reports[0], reports[1]
 }
 
 // boot starts systemd in the copy, without any network but a loopback interface of its own.

@@ -77,26 +77,13 @@ func (r *run) leaveOut(id, why string) {
 	r.notShown(id, why)
 }
 
-// unmetByContainer returns the condition about the kernel or the container because of which systemd has skipped a unit, or "".
-func (r *run) unmetByContainer(name string) string {
-	out, _ := r.system.Run(nil, conditionsTest(r.unitFiles(), name)...) // the next step reports an error
-	return unmetCondition(string(out.Stdout))
-}
-
-// unitFiles returns the unit files of the fresh system. What cannot be read counts as missing, and so excuses no unit.
-func (r *run) unitFiles() unitfile.Source {
-	ask := func(argv ...string) []byte {
-		out, err := r.system.Run(nil, argv...)
-		if err != nil || out.Exit != 0 {
-			return nil
-		}
-		return out.Stdout
+// inContainer runs a program in the system, as an uncontainable.System.
+func (r *run) inContainer(argv ...string) (string, int) {
+	out, err := r.system.Run(nil, argv...)
+	if err != nil {
+		return "", -1 // the next step reports the error
 	}
-	return unitfile.Source{
-		Names:  func(dir string) ([]string, error) { return strings.Fields(string(ask("ls", "-A", "--", dir))), nil },
-		Target: func(file string) string { return strings.TrimSpace(string(ask("readlink", "--", file))) },
-		Read:   func(file string) ([]byte, error) { return ask("cat", "--", file), nil },
-	}
+	return string(out.Stdout), out.Exit
 }
 
 // conditionsTest returns a command that prints the unmet conditions of a unit. systemd-analyze takes the name of a unit only from version
@@ -110,14 +97,6 @@ func conditionsTest(files unitfile.Source, name string) []string {
 		}
 	}
 	return argv
-}
-
-func unmetCondition(analysis string) string {
-	m := regexp.MustCompile(`(?m)\b(Condition(?:Virtualization|Capability|Security)=\S+|Condition\w+=\|?/(?:sys|proc)\b\S*) failed\.?$`).FindStringSubmatch(analysis)
-	if m == nil {
-		return ""
-	}
-	return m[1]
 }
 
 // probedAddresses returns the addresses of the host that its health probes use.

@@ -23,6 +23,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/own"
 	"gyrum.ai/engine/rehearse"
+	"gyrum.ai/internal/uncontainable"
 )
 
 // Where the fresh system has this program, the catalog and the compiled plugins.
@@ -236,34 +237,28 @@ func (r *run) must(argv ...string) error {
 // updateLists keeps an older base from asking for package versions that the mirror has dropped.
 func (r *run) updateLists(*Step) error { return r.must("apt-get", "update", "-qq") }
 
-// firstApply applies once more if all that failed are units that refuse to run in a container. It leaves those out.
+// firstApply applies again as long as all that failed are units that a container cannot run. It leaves those out.
 func (r *run) firstApply(s *Step) error {
-	err := r.apply(s)
-	if s.After == nil || s.Exit == drift.ExitOK {
-		return err
-	}
-	var refusing []string
-	for _, it := range s.After.Items {
-		res, _ := r.Engine.Resource(it.Resource.ID)
-		if kind, name := res.Owned(); kind == drift.Unit && it.Severity != drift.SeverityWarn {
-			if condition := r.unmetByContainer(name); condition != "" {
-				r.leaveOut(res.ID, "the unit does not start in a container: "+condition)
-				refusing = append(refusing, res.ID)
-			}
+	var earlier []drift.Item
+	for {
+		err := r.apply(s)
+		if s.Executed == nil {
+			return err
 		}
-	}
-	if len(refusing) == 0 || slices.ContainsFunc(s.Executed.Items, func(it drift.Item) bool {
-		return it.Result != nil && (it.Result.Status == drift.Failed || it.Result.Status == drift.Blocked) && !slices.Contains(refusing, it.Resource.ID)
-	}) {
-		return err
-	}
-	first := s.applied()
-	*s = Step{Name: s.Name}
-	if err = r.apply(s); s.Executed != nil {
-		s.Executed.Items = append(first, s.Executed.Items...)
+		s.Executed.Items = append(earlier, s.Executed.Items...)
 		s.Executed.Schema = drift.SchemaFor(s.Executed.Items)
+
+		units, areAllFailures := uncontainable.Find(s.printed, r.inContainer, nil)
+		for _, unit := range units {
+			r.leaveOut(unit.ID, unit.Reason)
+		}
+		if !areAllFailures {
+			return err
+		}
+
+		earlier = s.applied()
+		*s = Step{Name: s.Name}
 	}
-	return err
 }
 
 func (r *run) apply(s *Step) error {
@@ -279,6 +274,7 @@ func (r *run) apply(s *Step) error {
 		return errors.New(cmp.Or(strings.TrimSpace(out.Stderr), "the apply ended early: something killed its processes or shut the system down"))
 	}
 	s.Executed, s.After, s.Exit = executed, after, cmp.Or(out.Exit, after.ExitCode())
+	s.printed = out.Stdout
 	if message := strings.TrimSpace(out.Stderr); s.Exit != drift.ExitOK && message != "" {
 		return errors.New(message)
 	}

@@ -77,6 +77,8 @@ type Step struct {
 
 	// isEmpty is set if the step had nothing to test.
 	isEmpty bool
+	// printed has Executed and After as the apply has printed them.
+	printed []byte
 }
 
 func (s *Step) applied() []drift.Item {
