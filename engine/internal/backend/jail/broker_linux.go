@@ -106,13 +106,17 @@ func (b *broker) answerPending(listener uintptr) bool {
 // connect reports whether the caller's descriptor is now connected to the permitted socket.
 func (b *broker) connect(listener uintptr, call *notification) bool {
 	address, err := b.addressOf(call)
-	if err != nil {
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		// Yama can forbid reading any process. The address only spares the server stray calls,
+		// because no other socket is ever handed over.
+	case err != nil:
 		b.dialErr = fmt.Errorf("gyrum needs access to /proc/PID/mem to confine a query with a socket: %v", err) // %v: a missing /proc is not a stopped server
 		return false
-	}
-	if address != b.socket {
+	case address != b.socket:
 		return false
 	}
+
 	b.dialed = true
 	b.dialErr = b.handOver(listener, call)
 	return b.dialErr == nil
