@@ -170,5 +170,10 @@ func (m mount) overlay(at, layer string) error {
 	if err != nil {
 		return err
 	}
-	return unix.Mount("overlay", at, "overlay", unix.MS_NODEV, "lowerdir="+m.real+",upperdir="+upper+",workdir="+work)
+
+	err = unix.Mount("overlay", at, "overlay", unix.MS_NODEV, "lowerdir="+m.real+",upperdir="+upper+",workdir="+work)
+	if errors.Is(err, unix.ENODEV) {
+		return fmt.Errorf("the kernel module overlay is blocked or missing (%w); allow it in /etc/modprobe.d", err)
+	}
+	return err
 }
