@@ -64,6 +64,7 @@ func (c *Controller) status(h *host, r remote.Request) *remote.Reply {
 
 // doctor examines a host. If the host's part of the catalog has errors, it examines what it can without, and reports them too.
 func (c *Controller) doctor(h *host, r remote.Request) *remote.Reply {
+	h.target.Types = h.checkedTypes() // a full disk has no room for more modules than a check has brought
 	if h.declared != nil || h.target.Destination == "" {
 		return c.callWithCatalog(h, r)
 	}
