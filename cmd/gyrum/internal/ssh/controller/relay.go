@@ -31,6 +31,10 @@ func (c *Controller) Relay(command, words string, sel change.Selection, args ...
 		if slices.Contains([]string{"status", "history", "show", "remove"}, command) {
 			h.target.Types = noModules
 		}
+		// A full disk has no room for more modules than a check has brought. --backups asks every type for its list.
+		if command == "doctor" && len(args) == 0 {
+			h.target.Types = h.checkedTypes()
+		}
 		switch r := c.request(h, append([]string{command}, args...)...); command {
 		case "status":
 			r.Commit = c.commit().ID
@@ -64,7 +68,6 @@ func (c *Controller) status(h *host, r remote.Request) *remote.Reply {
 
 // doctor examines a host. If the host's part of the catalog has errors, it examines what it can without, and reports them too.
 func (c *Controller) doctor(h *host, r remote.Request) *remote.Reply {
-	h.target.Types = h.checkedTypes() // a full disk has no room for more modules than a check has brought
 	if h.declared != nil || h.target.Destination == "" {
 		return c.callWithCatalog(h, r)
 	}
