@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/uncontainable"
@@ -29,6 +30,8 @@ func (m *machine) apply(ctx context.Context, r *Result, argv []string, input []b
 
 		units, areAllFailures := uncontainable.Find([]byte(out.out), system(ctx, m.enter(nil)), system(ctx, nil))
 		for _, unit := range units {
+			isEarlierNote := func(line string) bool { return strings.HasPrefix(line, unit.Name+": ") }
+			r.NotStarted = slices.DeleteFunc(r.NotStarted, isEarlierNote)
 			r.NotStarted = append(r.NotStarted, unit.ID+" is not tested, because "+unit.Reason)
 			argv = append(argv, "--ignore="+unit.ID)
 		}

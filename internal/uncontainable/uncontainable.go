@@ -17,8 +17,8 @@ type System func(argv ...string) (output string, exit int)
 
 // Unit is a declared unit that a container cannot run.
 type Unit struct {
-	// ID is that of its resource. Reason names what the container lacks.
-	ID, Reason string
+	// ID is that of its resource, and Name that of the unit. Reason names what the container lacks.
+	ID, Name, Reason string
 }
 
 // report has the fields of a drift report that Find reads.
@@ -64,7 +64,7 @@ func Find(printed []byte, container, machine System) (units []Unit, areAllFailur
 			areAllFailures = false
 			continue
 		}
-		units = append(units, Unit{it.Resource.ID, "the unit does not start in a container: " + lacking})
+		units = append(units, Unit{it.Resource.ID, name, "the unit does not start in a container: " + lacking})
 	}
 	return units, areAllFailures && len(units) > 0
 }

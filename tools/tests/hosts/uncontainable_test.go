@@ -40,10 +40,14 @@ func TestARehearsalLeavesOutWhatOnlyAContainerCannotRun(t *testing.T) {
 	t.Run("running and new units", func(t *testing.T) {
 		m := host.in(t)
 		m.resources(running + needing("new", dongle) + after)
-		m.exits(0, m.Run(command("rehearse", "--quiet")...), "converged",
+		r := m.Run(command("rehearse", "--quiet")...)
+		m.exits(0, r, "converged",
 			"systemd_unit:metal.service is not tested", noContainer,
 			"systemd_unit:agent.service is not tested", device,
 			"systemd_unit:new.service is not tested", dongle)
+		if strings.Contains(r.Stdout, "agent.service: ") {
+			t.Errorf("a unit is listed twice: %s", r)
+		}
 
 		applied := strings.Join(statuses(m.rehearse().Executed), "\n")
 		for _, want := range []string{"file:/etc/systemd/system/new.service applied", "command:after applied"} {
