@@ -95,7 +95,7 @@ fleet: build ## Boot a hub and five hosts, and roll out a change
 soak: build ## Run the randomized tests on real hosts for hours, with a new seed (ROUNDS, SEQUENCES)
 	@GYRUM_SOAK_ROUNDS=$(ROUNDS) GYRUM_SOAK_SEQUENCES=$(SEQUENCES) scripts/test soak
 
-vm: build ## Test reboots and power cuts in a virtual machine
+vm: build ## Test Debian's kernels, reboots and power cuts in virtual machines
 	@scripts/test vm
 
 contained: ## Run make quickstart and make test in a fresh clone, with the capabilities of a Docker container

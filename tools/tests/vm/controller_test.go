@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,8 +12,12 @@ import (
 	"gyrum.ai/tools/tests/realhost"
 )
 
-// builtPrograms is where make build puts the programs, relative to this package.
-const builtPrograms = "../../../bin/"
+const (
+	// repository is relative to this package.
+	repository = "../../../"
+	// builtPrograms is where make build puts the programs.
+	builtPrograms = repository + "bin/"
+)
 
 // sshConfig has the directory of the guest and its port as arguments. The algorithms are those that an emulator computes fastest.
 const sshConfig = `Host ` + hostName + `
@@ -55,16 +60,21 @@ func (g *guest) declare(resources string) {
 	must(g.t, writeFiles(g.dir, map[string]string{"catalog/host-roles/test.yaml": role.String()}))
 }
 
-// startGyrum starts gyrum ssh with these arguments. It is killed if it still runs when the test ends.
+// startGyrum starts gyrum ssh with these arguments.
 func (g *guest) startGyrum(args ...string) *process {
 	g.t.Helper()
-	cmd := exec.Command(g.path("gyrum"), "ssh")
-	cmd.Args = append(cmd.Args, args...)
-	cmd.Args = append(cmd.Args,
-		"--ssh-config", g.path("ssh_config"), "--cache-dir", g.path("cache"), "--connect-timeout", limit.String(), "--timeout", limit.String())
+	flags := []string{"--ssh-config", g.path("ssh_config"), "--connect-timeout", limit.String(), "--timeout", limit.String()}
+	return g.startController(slices.Concat([]string{"ssh"}, args, flags)...)
+}
+
+// startController starts gyrum in the catalog. It is killed if it still runs when the test ends.
+func (g *guest) startController(args ...string) *process {
+	g.t.Helper()
+	cmd := exec.Command(g.path("gyrum"), args...)
+	cmd.Args = append(cmd.Args, "--cache-dir", g.path("cache"))
 	cmd.Dir = g.path("catalog")
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + g.dir, "LANG=C.UTF-8"}
-	g.t.Logf("gyrum ssh %s", strings.Join(args, " "))
+	g.t.Logf("gyrum %s", strings.Join(args, " "))
 	p := start(g.t, cmd)
 	g.t.Cleanup(p.kill)
 	return p

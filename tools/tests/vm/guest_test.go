@@ -1,5 +1,5 @@
 // Package vm manages a Debian virtual machine with gyrum ssh. It tests what a container cannot show: a real boot, disks, swap, a power
-// cut that loses the page cache, and a new kernel. The tests ask the guest for the result, not gyrum.
+// cut that loses the page cache, a new kernel, AppArmor and hardened kernels. The tests ask the guest for the result, not gyrum.
 //
 //	g := boot(t, disk{name: "data", megabytes: 64})
 //	g.apply(`- {type: sysctl, name: vm.swappiness, value: 7}`)
@@ -46,6 +46,7 @@ type guest struct {
 
 // machine is the state that a test and its subtests share.
 type machine struct {
+	model model
 	// dir has the disks, the console's log, the SSH configuration and the catalog.
 	dir string
 	// port is forwarded from 127.0.0.1 to the guest's sshd. The guest has no other network.
@@ -56,12 +57,19 @@ type machine struct {
 	qemu *process
 }
 
-// boot starts a new guest, which ends with the test. gyrum has never run on it, but its cache has the compiled plugins.
+// boot starts a small server, on Debian 12 only.
 func boot(t *testing.T, disks ...disk) *guest {
+	t.Helper()
+	realhost.OneRelease(t)
+	return smallServer.boot(t, disks...)
+}
+
+// boot starts a new guest, which ends with the test. gyrum has never run on it, but its cache has the compiled plugins.
+func (m model) boot(t *testing.T, disks ...disk) *guest {
 	t.Helper()
 	skipUnlessPossible(t)
 
-	g := &guest{t: t, machine: &machine{dir: t.TempDir(), port: reservePort(t), disks: disks}}
+	g := &guest{t: t, machine: &machine{model: m, dir: t.TempDir(), port: reservePort(t), disks: disks}}
 	t.Cleanup(func() {
 		g.powerCut()
 		if t.Failed() {
@@ -76,7 +84,6 @@ func boot(t *testing.T, disks ...disk) *guest {
 
 func skipUnlessPossible(t *testing.T) {
 	t.Helper()
-	realhost.OneRelease(t)
 	if testing.Short() {
 		t.Skip("takes many minutes")
 	}
@@ -112,13 +119,13 @@ const rootDiskScript = `ssh-keygen -q -t ed25519 -N '' -f key
 mkdir -p -m 700 root/root/.ssh
 cp key.pub root/root/.ssh/authorized_keys
 echo "` + hostName + ` $(cat root/etc/ssh/ssh_host_ed25519_key.pub)" >known_hosts
-mke2fs -q -t ext4 -E lazy_itable_init=0 -d root root.img 2G
+mke2fs -q -t ext4 -E lazy_itable_init=0 -d root root.img 4G
 rm -r root
 `
 
 func (g *guest) createDisks() {
 	g.t.Helper()
-	root, err := guestRoot(g.t.Context())
+	root, err := g.model.root(g.t.Context())
 	must(g.t, err)
 	must(g.t, realhost.Execute(g.t.Context(), "cp", "-a", "--reflink=auto", root, g.path("root")))
 	must(g.t, plugincache.Fill(g.path("root/var/cache/gyrum")))
@@ -143,7 +150,7 @@ func (g *guest) path(name string) string {
 // kernelArguments omit what is slow under emulation and of no concern to the tests.
 var kernelArguments = []string{
 	"root=/dev/nvme0n1", "rootwait", "ro", "console=ttyS0", "quiet", "systemd.show_status=error", "net.ifnames=0",
-	"mitigations=off", "nokaslr", "no_timer_check", "nosoftlockup", "cryptomgr.notests", "audit=0", "apparmor=0", "init_on_alloc=0",
+	"mitigations=off", "nokaslr", "no_timer_check", "nosoftlockup", "cryptomgr.notests", "init_on_alloc=0",
 }
 
 func (g *guest) qemuArguments() []string {
@@ -153,7 +160,7 @@ func (g *guest) qemuArguments() []string {
 		"-icount", "shift=1,sleep=on",
 		// These features decide which code wazero generates. With them, the guest can use the plugins that this machine has compiled.
 		"-cpu", "Nehalem,+bmi1,+bmi2,+abm",
-		"-smp", "1", "-m", "1536", "-nodefaults", "-display", "none", "-no-reboot",
+		"-smp", "1", "-m", "3072", "-nodefaults", "-display", "none", "-no-reboot",
 		"-serial", "file:console.log",
 		"-kernel", "vmlinuz", "-append", strings.Join(kernelArguments, " "),
 		"-device", "virtio-rng-pci",
@@ -167,7 +174,7 @@ func (g *guest) qemuArguments() []string {
 			"-drive", fmt.Sprintf("id=%s,file=%[1]s.img,format=raw,if=none,cache=unsafe", d.name),
 			"-device", fmt.Sprintf("virtio-blk-pci,drive=%s,serial=%[1]s", d.name))
 	}
-	return args
+	return append(args, g.model.devices...)
 }
 
 // bootLoaderScript extracts the kernel that Debian's link /vmlinuz names. debugfs exits with 0 after errors.
@@ -185,6 +192,10 @@ func (g *guest) powerOn() {
 	cmd.Dir = g.dir
 	g.qemu = start(g.t, cmd)
 	g.awaitConsole(bootedMessage, nil)
+
+	if !strings.Contains(g.console(), enforcingMessage) {
+		g.t.Fatal("AppArmor enforces no profile in the guest")
+	}
 }
 
 // powerCut stops the guest at once. Whatever it has not written to its disks is lost.
