@@ -12,7 +12,7 @@ type Failure int
 const (
 	Missing     Failure = iota + 1 // there is no such program
 	Invalid                        // it is no program, or its working directory is no directory
-	System                         // the kernel refused to start it or to wait for it
+	System                         // the kernel refused to start it or to wait for it, or output was lost
 	TimedOut                       // the timeout or the context's deadline has ended it
 	Interrupted                    // the context was canceled
 	Killed                         // a signal has ended it

@@ -62,7 +62,8 @@ const (
 var umask sync.Mutex
 
 // Run runs the program with umask 022, without standard input and in a session of its own. The error is an *Error and
-// means that the program could not be started. Only code that passes the end on needs Run; a Query also judges it.
+// means that the program could not be started, or that a writer lacks some of its output. Only code
+// that passes the end on needs Run; a Query also judges it.
 //
 // When the program has ended, Run returns within half a second, even if its children still run and keep the output
 // open. They are left alone. At the timeout, the whole process group gets SIGTERM, and five seconds later SIGKILL.
@@ -83,12 +84,20 @@ func Run(ctx context.Context, spec Spec) (End, error) {
 	cmd.Dir = cmp.Or(spec.Dir, "/")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = spec.Stdin, spec.Stdout, spec.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: spec.User}
-	cmd.WaitDelay = outputGrace
+	cmd.WaitDelay = outputGrace // a background child may keep the input open too
 	cmd.Cancel = func() error { // is called at the timeout, and Wait waits for it
 		timedOut = true
 		endGroup(cmd.Process.Pid)
 		return nil
 	}
+
+	var output pipes
+	finish := sync.OnceValue(output.finish)
+	defer finish()
+	if err := output.attach(cmd); err != nil {
+		return End{}, newError(System, err, "%s was not started: %v", spec.Argv[0], err)
+	}
+
 	begin := time.Now()
 	umask.Lock()
 	old := unix.Umask(0o022)
@@ -105,11 +114,17 @@ func Run(ctx context.Context, spec Spec) (End, error) {
 	case err != nil:
 		return End{}, startError(spec, cmd.Dir, err)
 	}
+
 	err = cmd.Wait()
+	lost := finish()
 	end := End{TimedOut: timedOut, Duration: time.Since(begin)}
 	if err != nil && cmd.ProcessState == nil {
 		return End{}, newError(System, err, "%s: waiting for it: %v", spec.Argv[0], err)
 	}
+	if lost != nil {
+		return End{}, newError(System, lost, "%s: a part of its output was lost: %v", spec.Argv[0], lost)
+	}
+
 	ws := cmd.ProcessState.Sys().(syscall.WaitStatus)
 	end.Exit = ws.ExitStatus()
 	if ws.Signaled() {

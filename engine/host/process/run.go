@@ -41,7 +41,8 @@ type End struct {
 }
 
 // Run runs the program with umask 022, without standard input and in a session of its own. The error is a fault and
-// means that the program could not be started. Its code is not-available if there is no such program.
+// means that the program could not be started, or that a writer lacks some of its output. Its code
+// is not-available if there is no such program.
 //
 // When the program has ended, Run returns within half a second, even if its children still run and keep the output
 // open. They are left alone. At the timeout, the whole process group gets SIGTERM, and five seconds later SIGKILL.

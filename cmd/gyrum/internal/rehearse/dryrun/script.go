@@ -2,16 +2,15 @@ package dryrun
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
-	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/tool"
 )
 
 // script is the job of a copy that runs any command.
@@ -29,18 +28,15 @@ func (c *script) name() string { return filepath.Base(c.Argv[0]) }
 
 // run runs the command with the environment that systemd gave this process.
 func (c *script) run(exit *int) error {
-	cmd := exec.Command(c.Argv[0], c.Argv[1:]...)
-	cmd.Env = append(strings.FieldsFunc(hostscan.ReadText("/proc/self/environ"), func(r rune) bool { return r == 0 }), "PWD="+c.Dir)
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Dir, bytes.NewReader(c.Input), frames(stdoutFrame), frames(stderrFrame)
-	cmd.WaitDelay = time.Second // a daemon may keep the output open
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := cmd.Run(); cmd.ProcessState == nil {
-		return fmt.Errorf("the command did not start in the copy: %w", err)
+	env := strings.FieldsFunc(hostscan.ReadText("/proc/self/environ"), func(r rune) bool { return r == 0 })
+	end, err := tool.Run(context.Background(), tool.Spec{
+		Argv: c.Argv, Env: append(env, "PWD="+c.Dir), Dir: c.Dir,
+		Stdin: bytes.NewReader(c.Input), Stdout: frames(stdoutFrame), Stderr: frames(stderrFrame),
+	})
+	if err != nil {
+		return fmt.Errorf("the command did not run in the copy: %w", err)
 	}
-	status := cmd.ProcessState.Sys().(syscall.WaitStatus)
-	if *exit = status.ExitStatus(); status.Signaled() {
-		*exit = 128 + int(status.Signal())
-	}
+	*exit = end.Exit
 	return nil
 }
 
