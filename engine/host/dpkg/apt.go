@@ -170,7 +170,7 @@ func (m *Manager) refresh(ctx context.Context, options ...string) {
 }
 
 // unfetched matches apt's warnings about package lists that it could not fetch or verify.
-var unfetched = lazy.Regexp(`(?m)^W: (Failed to fetch|An error occurred during the signature verification).*`)
+var unfetched = lazy.Regexp(`(?m)^W: (Failed to fetch|An error occurred during the signature verification).*(\n .*)*`)
 
 // Where apt keeps its lists and its sources, as Debian configures it.
 const (

@@ -7,20 +7,38 @@ import (
 	"strings"
 )
 
-// errorLines returns the error lines of apt and dpkg without the other output. If there are none, it returns the last
-// lines.
+var (
+	// errorMessage matches the warning directly before an error of apt or dpkg, if there is one, and
+	// that error with its indented lines.
+	errorMessage = lazy.Regexp(`(?m)^(W: .*\n)?((?:E: |dpkg: error).*(?:\n .*)*)`)
+	// failedFetch matches apt's report of a file that it could not fetch or verify, and the reason.
+	failedFetch = lazy.Regexp(`(?m)^Err:.*((?:\n .*)+)`)
+)
+
+// errorLines returns the errors of apt and dpkg with their reasons, and without the other output.
+// If there are none, it returns the last lines.
 func errorLines(words string) string {
-	var errs []string
-	for line := range strings.Lines(words) {
-		if strings.HasPrefix(line, "E: ") || strings.HasPrefix(line, "dpkg: error") {
-			errs = append(errs, line)
+	fetches := failedFetch().FindAllStringSubmatch(words, -1)
+	var errs string
+	for _, message := range errorMessage().FindAllStringSubmatch(words, -1) {
+		if fetches == nil { // then apt gives the reason as a warning
+			errs += message[1]
 		}
+		errs += oneLine(message[2]) + "\n"
 	}
-	if len(errs) == 0 {
+	if errs == "" {
 		return lastLines(words)
 	}
-	return lastLines(strings.Join(errs, ""))
+
+	for _, fetch := range fetches {
+		if !strings.Contains(errs, oneLine(fetch[1])) {
+			errs = oneLine(fetch[0]) + "\n" + errs
+		}
+	}
+	return lastLines(errs)
 }
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // progress matches the lines that apt and dpkg also print when everything goes well.
 var progress = lazy.Regexp(`^(Reading |Building |After this operation|Need to get |Get:|Fetched |\(Reading database|Selecting previously |` +

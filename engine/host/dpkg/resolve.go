@@ -284,5 +284,5 @@ func simulateCommand(ctx context.Context, options []string, command string, argu
 // unmet returns the dependencies and conflicts that a failed simulation lists, or else its errors.
 func unmet(a toolResult) string {
 	_, list, _ := strings.Cut(a.out, "have unmet dependencies:")
-	return cmp.Or(strings.Join(strings.Fields(list), " "), errorLines(a.err))
+	return cmp.Or(oneLine(list), errorLines(a.err))
 }

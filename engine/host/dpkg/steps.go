@@ -185,23 +185,10 @@ func parseShowpkg(out, name string) known {
 	return k
 }
 
-// brokenText returns apt's explanation of unmet dependencies: the packages that would break if apt lists them on
-// standard output, else its errors.
+// brokenText returns the dependencies and conflicts that a failed simulation lists, and its errors.
 func brokenText(a toolResult) string {
-	var names []string
-	for line := range strings.Lines(a.out) {
-		if name, why, ok := strings.Cut(strings.TrimSpace(line), " : "); ok && strings.Contains(why, "epends: ") &&
-			!strings.Contains(name, " ") {
-			names = append(names, name+" ("+strings.TrimSpace(why)+")")
-		}
-	}
-	if len(names) == 0 {
-		return lastLines(a.err)
-	}
-	if len(names) > 10 {
-		names = append(names[:10], "…")
-	}
-	return strings.Join(names, ", ")
+	_, list, _ := strings.Cut(a.out, "have unmet dependencies:")
+	return lastLines(list + errorLines(a.err))
 }
 
 // heldNeeds returns the held packages among the unmet dependencies that apt lists.
