@@ -46,14 +46,15 @@ var errProtocol = errors.New("the server sent a malformed message")
 // Error is an error that the server reported.
 type Error struct {
 	// State is the SQLSTATE code.
-	State, Message, Detail string
+	State, Message, Detail, Hint string
 }
 
 func (e *Error) Error() string {
-	if e.Detail == "" {
+	more := strings.TrimSpace(e.Detail + " " + e.Hint)
+	if more == "" {
 		return e.Message
 	}
-	return e.Message + " (" + strings.ReplaceAll(e.Detail, "\n", "; ") + ")"
+	return e.Message + " (" + strings.ReplaceAll(more, "\n", "; ") + ")"
 }
 
 // NotReady reports whether the server refused a login because it is starting or stopping.
@@ -187,7 +188,7 @@ func parseError(body []byte) *Error {
 			fields[field[0]] = strings.ToValidUTF8(field[1:], "?")
 		}
 	}
-	return &Error{State: fields['C'], Message: fields['M'], Detail: fields['D']}
+	return &Error{State: fields['C'], Message: fields['M'], Detail: fields['D'], Hint: fields['H']}
 }
 
 // identifier and literal quote a value for the statements that take no parameters.
