@@ -179,7 +179,7 @@ func (a *accounts) userResource(u user) Resource {
 	}
 	r.Set("shell", u.shell)
 	if strings.Trim(u.comment, ",") != "" {
-		r.Set("comment", u.comment)
+		r.setComment(u.comment)
 	}
 	if date := a.expiry[u.name]; date != "" {
 		r.Set("expires", date)
@@ -188,6 +188,17 @@ func (a *accounts) userResource(u user) Resource {
 		r.Set("system", true)
 	}
 	return r
+}
+
+// setComment declares the comment of a user if a manifest can. Otherwise the host keeps it as it is.
+func (r *Resource) setComment(comment string) {
+	commented := *r
+	commented.Set("comment", comment)
+	if commented.Invalid() == "" {
+		*r = commented
+	} else {
+		r.Comment = "No manifest can declare the comment of this user, so another host does not get it."
+	}
 }
 
 // spareIDs is how many accounts of its own another host may have.

@@ -44,6 +44,7 @@ type Host struct {
 	programs program.Runner
 	docker   docker.Reader
 	foreign  []mounttab.Mount
+	reserved []string
 	// runDocker runs Docker's client and Compose. It is nil unless the host is this machine.
 	runDocker compose.Run
 }
@@ -170,7 +171,7 @@ type Machine struct {
 
 // Read finds out what is on a host.
 func Read(ctx context.Context, h Host) (*Machine, error) {
-	m := &Machine{host: h.withForeignMounts(), installed: readInstallation(h), originals: map[string]original{}}
+	m := &Machine{host: h.withForeignMounts().withReserved(), installed: readInstallation(h), originals: map[string]original{}}
 	if err := m.readPackages(); err != nil {
 		return nil, err
 	}

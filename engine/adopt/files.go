@@ -187,6 +187,9 @@ func (m *Machine) byHand(f *file) bool {
 	if generated(f.path) || slices.Contains(m.host.Skip, f.path) || m.installed.came(f.info) {
 		return false
 	}
+	if f.isEmptyKeyring() {
+		return false
+	}
 	byGyrum := m.writtenByGyrum(f)
 	mayBeMerged := m.shipped[f.path] != "" && m.isRewritten(f.path, f.info.ModTime()) // ucf's record decides
 	if len(m.owners[f.path]) == 0 && m.madeByPackage(f.info) && !byGyrum && !mayBeMerged {
@@ -214,6 +217,9 @@ func (m *Machine) byHand(f *file) bool {
 	notByScript := byGyrum || !isScripted || m.betweenInstalls(f.info.ModTime()) || m.writtenBesideDpkg(f)
 	return len(m.owners[f.path]) == 0 && notByScript
 }
+
+// isEmptyKeyring reports whether the file is what apt-key leaves when it has deleted its last key.
+func (f *file) isEmptyKeyring() bool { return f.path == "/etc/apt/trusted.gpg" && f.info.Size() == 0 }
 
 // enabledByPackage reports whether a package made a link, and not an administrator.
 func (f *file) enabledByPackage(m *Machine) bool {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/internal/manifest/reserved"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
 	"gyrum.ai/internal/sysfiles"
@@ -104,6 +105,9 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 	if volatile().MatchString(path) || p.m.host.isForeign(path) || slices.Contains(p.m.host.Skip, path) {
 		return
 	}
+	if p.m.host.isReserved(path) { // this reads the path, which could block in a foreign file system
+		return
+	}
 	// A service does not read what only its cron job or its logrotate file names.
 	unread := from.unread || notRead().MatchString(from.path) && !strings.HasPrefix(from.path, "/etc/systemd/")
 	p.followLeftovers(r, path, unread)
@@ -181,6 +185,19 @@ func (h Host) resolved(path string) string {
 	return h.name(real)
 }
 
+// isReserved reports whether a path is in one of gyrum's directories, or leads there.
+func (h Host) isReserved(path string) bool {
+	return reserved.By(path, h.reserved) != "" || reserved.By(h.resolved(path), h.reserved) != ""
+}
+
+// withReserved returns the host with gyrum's directories, and the places to which they lead.
+func (h Host) withReserved() Host {
+	for _, dir := range reserved.Folders(h.StateDir) {
+		h.reserved = append(h.reserved, dir, h.resolved(dir))
+	}
+	return h
+}
+
 func (m *Machine) resolved(path string) string { return m.host.resolved(path) }
 
 // adoptable returns the file at a path if somebody put it there, it is not data, and nothing declares it.
@@ -209,7 +226,7 @@ func (p *proposal) addTree(r *Role, top string, web bool) {
 		case err != nil: // it stays undeclared, and is listed as such
 		case len(found)+len(dirs) > maxTree:
 			return fs.SkipAll
-		case e.IsDir() && p.m.host.isForeign(path):
+		case e.IsDir() && (p.m.host.isForeign(path) || p.m.host.isReserved(path)):
 			return fs.SkipDir
 		case e.IsDir() && path != top && (p.m.isCheckout(path) || sysfiles.Generated(path+"/x") || p.m.isWrittenByContainer(path)):
 			return fs.SkipDir

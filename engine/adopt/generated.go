@@ -20,7 +20,7 @@ func generated(path string) bool {
 var notProposed = lazy.Regexp(`^(` + strings.Join([]string{
 	`/etc/(hosts|fstab|localtime|timezone|papersize|locale\.gen|locale\.conf|shells|os-release|debian_version|lsb-release)`,
 	`/etc/(X11|udev|python3.*|emacs|letsencrypt|dpkg)/.*`, `/etc/(.*/)?\.git/.*`, `/etc/default/locale`, `/etc/ca-certificates\.conf.*`,
-	`/etc/apt/(sources\.list|trusted\.gpg)`, `.*\.(bak|orig|rej)`,
+	`/etc/apt/sources\.list`, `.*\.(bak|orig|rej)`,
 }, "|") + `)$`)
 
 // toolWritten matches the files that the scripts of packages write through other programs.

@@ -2,10 +2,12 @@ package adopt
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
@@ -99,7 +101,8 @@ func sentence(text string) string {
 	if text == "" {
 		return ""
 	}
-	return strings.ToUpper(text[:1]) + text[1:] + "."
+	letters := []rune(strings.ToValidUTF8(text, "?"))
+	return strings.ToUpper(string(letters[0])) + string(letters[1:]) + "."
 }
 
 // Propose returns a role for each application that somebody set up on the machine, sorted by name.
@@ -341,14 +344,15 @@ func (r *Role) leaveOutInvalid() {
 
 // Invalid returns why no manifest can declare the resource, or "".
 func (r Resource) Invalid() string {
-	text := r.yaml()
-	if strings.Contains(text, "binary ") {
-		return "it has a string that is not UTF-8"
+	for _, f := range r.fields {
+		if !utf8.ValidString(fmt.Sprint(f.value)) {
+			return "it has a string that is not UTF-8"
+		}
 	}
 	if strings.HasPrefix(r.Type, catalog.OwnPrefix) { // only its catalog knows its fields
 		return ""
 	}
-	if found := catalog.CheckResources([]byte(text)); r.Type != "" && len(found) > 0 {
+	if found := catalog.CheckResources([]byte(r.yaml())); r.Type != "" && len(found) > 0 {
 		return found[0].Message
 	}
 	return ""

@@ -77,7 +77,7 @@ func (s *Survey) Covers(path string) bool {
 	switch {
 	case err != nil:
 		return len(m.owners[path]) == 0 || m.partOfImage(path)
-	case m.installed.came(info):
+	case m.installed.came(info), info.IsDir() && m.host.isReserved(path):
 		return true
 	case info.IsDir():
 		return m.brought(path) || packagesWrite(path) && m.duringInstall(info.ModTime())
@@ -90,6 +90,8 @@ func (s *Survey) Covers(path string) bool {
 	switch {
 	case f == nil:
 		return false
+	case f.isEmptyKeyring():
+		return true
 	case strings.HasPrefix(path, "/etc/ssh/ssh_host_"): // a fresh installation has others
 		return false
 	case m.isUnproven(f):

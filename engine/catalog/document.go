@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
@@ -28,7 +29,11 @@ func CheckResources(list []byte) []Finding {
 	}
 	for _, n := range root.Items {
 		if t := schema.Definitions.Find(n.Str("type")); t.Def != nil {
-			(&validate.Checker{Report: r}).Structure(n, t.Def, "")
+			checker := &validate.Checker{Report: r}
+			checker.Structure(n, t.Def, "")
+			if len(r.Findings) == 0 {
+				manifest.CheckPlaces(checker, n, t)
+			}
 		}
 	}
 	return exported(r.Findings)

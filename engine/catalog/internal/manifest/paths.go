@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gyrum.ai/engine/catalog/internal/validate"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/engine/internal/manifest/reserved"
@@ -57,6 +58,17 @@ func (d *decoder) places(res *Declared, at string) {
 			d.At(v, document.RuleValue, at+".target", "the link points to itself", "write the path of the target")
 		}
 		d.reserved(v, p, at+".target")
+	}
+}
+
+// CheckPlaces reports the paths of a well-formed resource that no catalog may name.
+func CheckPlaces(c *validate.Checker, n *document.Node, of *schema.Type) {
+	d := decoder{Checker: c, catalog: &Loader{Reserved: reserved.Folders()}}
+	res := Declared{Node: n, Schema: of}
+	res.Type = n.Str("type")
+	d.Base = "resources[0]"
+	if _, ok := d.identify(&res, of.Def, d.Base); ok {
+		d.places(&res, d.Base)
 	}
 }
 
