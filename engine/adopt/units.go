@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/tool"
 )
 
 // unit is a unit that systemd has loaded.
@@ -138,7 +139,7 @@ func (r *Role) noteFailure(u *unit) {
 	if u.triggered {
 		advice = "repair it"
 	}
-	r.omit("the state of "+u.name, Skipped, "it has failed (journalctl -u "+u.name+" says why); "+advice)
+	r.omit("the state of "+u.name, Skipped, "it has failed (journalctl -u "+tool.ShellQuote(u.name)+" says why); "+advice)
 }
 
 // readDefaults notes which units packages have enabled. Debian's deb-systemd-helper records their links.

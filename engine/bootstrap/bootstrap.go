@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/tool"
 )
 
 // Bootstrap is the first run on a new machine.
@@ -113,7 +114,8 @@ func (b *Bootstrap) claim() error {
 		return err
 	}
 	if len(entries) > 0 {
-		return fmt.Errorf("%s has files that no bootstrap has put there: move them away, or use them with --catalog %[1]s", b.Folder)
+		return fmt.Errorf("%s has files that no bootstrap has put there: move them away, or use them with --catalog %s",
+			b.Folder, tool.ShellQuote(b.Folder))
 	}
 	return b.write(Marker{Stage: claimed, Done: "the directory belongs to gyrum bootstrap", Folder: b.Folder})
 }

@@ -41,7 +41,7 @@ func certificates(_ context.Context, m Machine) []Finding {
 		}
 		found = append(found, Finding{Kind: verdict.Certificate, Subject: path, Aspect: ends,
 			What: fmt.Sprintf("the certificate %s %s %s", path, ends, certificate.NotAfter.Format(time.DateOnly)),
-			Next: "openssl x509 -noout -subject -enddate -in " + path})
+			Next: "openssl x509 -noout -subject -enddate -in " + tool.ShellQuote(path)})
 	}
 	return found
 }
@@ -191,7 +191,7 @@ func (s *tlsService) examineName(ctx context.Context, name, file string) (found 
 		presented := certfile.First([]byte(printed))
 		isUnanswered := presented == nil && err != nil && tool.FailureOf(err) != tool.Exited
 		if isUnanswered && !s.hasStartedSince(ctx, file) {
-			return append(found, Finding{Kind: verdict.Certificate, Subject: file, Next: strings.Join(argv, " "),
+			return append(found, Finding{Kind: verdict.Certificate, Subject: file, Next: tool.ShellWords(argv),
 				What: fmt.Sprintf("it is unknown whether %s has loaded the certificate %s: %v", s.Unit, file, err)})
 		}
 
@@ -205,13 +205,13 @@ func (s *tlsService) examineName(ctx context.Context, name, file string) (found 
 		switch {
 		case f.Subject != "":
 			f.What = f.Subject + " was renewed, but " + presents
-			f.Next = fmt.Sprintf("systemctl %s %s", s.Load, s.Unit)
+			f.Next = fmt.Sprintf("systemctl %s %s", s.Load, tool.ShellQuote(s.Unit))
 		case ends == verdict.ExpiresSoon: // it may be a short-lived one
 			continue
 		default:
 			f.Subject = presented.Subject.String()
 			f.What = presents + ", for " + f.Subject
-			f.Next = strings.Join(argv, " ")
+			f.Next = tool.ShellWords(argv)
 		}
 
 		s.reported = append(s.reported, presented)

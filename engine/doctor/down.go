@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -23,10 +24,10 @@ func down(ctx context.Context, m Machine, states map[string]verdict.Unit) (found
 		}
 		p, err := bus.Properties(ctx, name) // the survey lacks aliases, and stopped units that systemd has unloaded
 		if err != nil {
-			return append(found, unanswered(name, name+" is running", err, "systemctl status "+name)...)
+			return append(found, unanswered(name, name+" is running", err, "systemctl status "+tool.ShellQuote(name))...)
 		}
 		if p.LoadState == "loaded" && p.ActiveState == "inactive" && p.Job == "" {
-			found = append(found, Finding{Kind: verdict.Down, Subject: name, What: name + " is declared as started, but is not running", Next: "systemctl status " + name})
+			found = append(found, Finding{Kind: verdict.Down, Subject: name, What: name + " is declared as started, but is not running", Next: "systemctl status " + tool.ShellQuote(name)})
 		}
 	}
 	return found

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/engine/internal/initroot"
+	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -46,7 +47,7 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 		found = append(found, notice(name)...)
 		timer, err := bus.Properties(ctx, name)
 		if err != nil {
-			return append(found, unanswered(name, "the job of "+name+" works", err, "systemctl status "+name)...)
+			return append(found, unanswered(name, "the job of "+name+" works", err, "systemctl status "+tool.ShellQuote(name))...)
 		}
 		if timer.ActiveState == "active" && slices.Contains(m.Enabled, name) {
 			found = append(found, disabled(ctx, bus, name)...)
@@ -54,7 +55,7 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 		for _, service := range timer.Triggers {
 			job, err := bus.Properties(ctx, service)
 			if err != nil {
-				return append(found, unanswered(service, service+" works", err, "systemctl status "+service)...)
+				return append(found, unanswered(service, service+" works", err, "systemctl status "+tool.ShellQuote(service))...)
 			}
 			found = append(found, hanging(job, m.Now)...)
 			// systemd forgets a failure at the next start, at a reboot, and with reset-failed.
@@ -71,12 +72,12 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 func disabled(ctx context.Context, bus *systemd.Bus, timer string) []Finding {
 	state, err := bus.FileState(ctx, timer)
 	if err != nil {
-		return unanswered(timer, timer+" is enabled", err, "systemctl is-enabled "+timer)
+		return unanswered(timer, timer+" is enabled", err, "systemctl is-enabled "+tool.ShellQuote(timer))
 	}
 	if state != "disabled" {
 		return nil
 	}
-	return []Finding{{Kind: stalled, Subject: timer, Aspect: "disabled", What: timer + " is disabled, so its job will not run after a reboot", Next: "systemctl enable " + timer}}
+	return []Finding{{Kind: stalled, Subject: timer, Aspect: "disabled", What: timer + " is disabled, so its job will not run after a reboot", Next: "systemctl enable " + tool.ShellQuote(timer)}}
 }
 
 // notice returns what a timer's job has left for a person.
@@ -89,12 +90,12 @@ func notice(timer string) []Finding {
 	}
 	raw, err := tree.Read(file, maxNotice)
 	if err != nil {
-		return unanswered(timer, "the job of "+timer+" works", err, "cat "+file)
+		return unanswered(timer, "the job of "+timer+" works", err, "cat "+tool.ShellQuote(file))
 	}
 	reason, next, _ := strings.Cut(strings.TrimSpace(string(raw)), "\n")
 	next, _, _ = strings.Cut(next, "\n")
 	if next == "" {
-		next = "systemctl status " + timer
+		next = "systemctl status " + tool.ShellQuote(timer)
 	}
 	return []Finding{{Kind: stalled, Subject: timer, Aspect: "notice", What: "the job of " + timer + " waits for you: " + reason, Next: next}}
 }
@@ -105,7 +106,7 @@ func hanging(job systemd.Properties, now time.Time) []Finding {
 	if job.ActiveState != "activating" || !isUnlimited || now.Sub(time.Unix(0, job.InactiveExit)) < longestJob {
 		return nil
 	}
-	return []Finding{{Kind: stalled, Subject: job.ID, Aspect: "hanging", Next: "systemctl status " + job.ID,
+	return []Finding{{Kind: stalled, Subject: job.ID, Aspect: "hanging", Next: "systemctl status " + tool.ShellQuote(job.ID),
 		What: job.ID + " has been running for more than a day: if that is intended, give it a TimeoutStartSec="}}
 }
 
@@ -120,7 +121,7 @@ func failedEarlier(ctx context.Context, names []string) (found []Finding) {
 	}
 	for _, name := range names {
 		if failure := lastFailure(histories[name]); failure != "" {
-			found = append(found, Finding{Kind: verdict.Failed, Subject: name, Next: "journalctl -u " + name,
+			found = append(found, Finding{Kind: verdict.Failed, Subject: name, Next: "journalctl -u " + tool.ShellQuote(name),
 				What: fmt.Sprintf("%s has failed (%s): no run has succeeded since", name, failure)})
 		}
 	}

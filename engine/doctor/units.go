@@ -24,6 +24,7 @@ import (
 	"gyrum.ai/engine/internal/manifest/reserved"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -78,7 +79,7 @@ func units(ctx context.Context, m Machine) ([]Finding, unitSurvey) {
 		if u.ActiveState == "active" && !isOfGyrumOrLogin(u.ID) {
 			s.active = append(s.active, u.ID)
 		}
-		f := Finding{Subject: u.ID, Next: "journalctl -u " + u.ID}
+		f := Finding{Subject: u.ID, Next: "journalctl -u " + tool.ShellQuote(u.ID)}
 		switch {
 		case u.ActiveState == "failed":
 			f.Kind = verdict.Failed
@@ -178,7 +179,7 @@ func listening(ctx context.Context, m Machine) []Finding {
 			if !slices.Contains(now[unit], port) && !isEphemeral(port) {
 				found = append(found, Finding{Kind: verdict.Port, Subject: unit, Aspect: port,
 					What: fmt.Sprintf("%s does not listen on %s any more; it did after the last apply", unit, port),
-					Next: "systemctl status " + unit})
+					Next: "systemctl status " + tool.ShellQuote(unit)})
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/own"
+	"gyrum.ai/internal/tool"
 )
 
 // The names in the state folder.
@@ -111,7 +112,7 @@ func Prepare(system fsys.FS, dir string) error {
 	if info.Mode&0o022 != 0 {
 		return fmt.Errorf(
 			"state directory: %s has mode %04o, so others can write to it: chmod 0700 %s, or name another with --state-dir",
-			dir, info.Mode, dir)
+			dir, info.Mode, tool.ShellQuote(dir))
 	}
 	return CheckLayout(system, dir)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/tool"
 )
 
 // findReplacements links each step that retires something to the steps that may bring its successor, so that the old thing stays if
@@ -78,7 +79,7 @@ func keepForSkipped(ctx context.Context, o *Options, observer Observer, steps []
 			observeType(ctx, observer, r.Type, []*Step{successor})
 			if arrives, _ := successor.unitTransition(); arrives {
 				old.heldBackBy = r.ID
-				old.remark("this run leaves out its successor; to retire it anyway, use --only " + old.Resource.ID)
+				old.remark("this run leaves out its successor; to retire it anyway, use --only " + tool.ShellQuote(old.Resource.ID))
 				break
 			}
 		}

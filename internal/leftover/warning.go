@@ -1,6 +1,10 @@
 package leftover
 
-import "fmt"
+import (
+	"fmt"
+
+	"gyrum.ai/internal/tool"
+)
 
 // IsProblem reports whether the access is known to work. Otherwise its warning is a note.
 func (a Access) IsProblem() bool { return !a.IsUnit && !a.IsUnverified }
@@ -61,7 +65,7 @@ func (a Access) remedy(command func(name string) string) string {
 		return "to stop it, declare it with state: stopped and enabled: false, and apply; to keep it, run " +
 			command(Cleanup)
 	case a.HeldBy != "":
-		return "to take it from running processes, run loginctl terminate-user " + a.HeldBy +
+		return "to take it from running processes, run loginctl terminate-user " + tool.ShellQuote(a.HeldBy) +
 			", and restart the user's services"
 	case a.Field != "":
 		return "to revoke it, declare the user with " + a.Revocation + ", and apply"

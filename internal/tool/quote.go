@@ -13,6 +13,15 @@ func ShellQuote(text string) string {
 	return "'" + InSingleQuotes(text) + "'"
 }
 
+// ShellWords returns texts as the words of a shell command.
+func ShellWords(texts []string) string {
+	words := make([]string, len(texts))
+	for i, text := range texts {
+		words[i] = ShellQuote(text)
+	}
+	return strings.Join(words, " ")
+}
+
 // InSingleQuotes escapes a text that a shell will read between single quotes.
 func InSingleQuotes(text string) string { return strings.ReplaceAll(text, "'", `'\''`) }
 

@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/tool"
 )
 
 // literalSecret reports an entry whose key means a secret. R11 does not refuse it, because programs also use such keys for other values.
@@ -29,7 +30,7 @@ func (l *linter) missingSecrets(d *declared) {
 			continue
 		}
 		if _, err := l.catalog.ReadFile(ref.Name); errors.Is(err, fs.ErrNotExist) {
-			l.warn(d.Pos, RuleMissing, d.ID+": "+ref.Name+" does not exist", "correct the name, or create the file with gyrum secret set "+ref.Name+" and commit it")
+			l.warn(d.Pos, RuleMissing, d.ID+": "+ref.Name+" does not exist", "correct the name, or create the file with gyrum secret set "+tool.ShellQuote(ref.Name)+" and commit it")
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/tool"
 )
 
 // maxLinks is how many symlinks a path may have. The kernel has the same limit (path_resolution(7)).
@@ -105,7 +106,8 @@ func (t Trust) CheckMode(p string, info fsys.Info) error {
 	if t == nil || open == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s can be written by others (mode %04o): chmod go-w %[1]s, or use another place", p, info.Mode)
+	return fmt.Errorf("%s can be written by others (mode %04o): chmod go-w %s, or use another place",
+		p, info.Mode, tool.ShellQuote(p))
 }
 
 // Folder resolves the path of a folder of this machine, in which other users can replace nothing of this user.

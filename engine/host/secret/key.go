@@ -7,6 +7,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/tool"
 )
 
 // keyFile is the name of the key in the state folder.
@@ -25,7 +26,8 @@ func LoadKey(tree files.Tree, stateDir string) (Key, bool, error) {
 	}
 	if s.Kind != fsys.KindFile || s.UID != 0 && s.UID != tree.Self || s.Mode&0o077 != 0 {
 		return Key{}, false, fault.New(fault.UnsafePath,
-			"%s is a %s of user %d with mode %04o, and only root may read it: run chown root %s and chmod 0600 %s", p, s.Kind, s.UID, s.Mode, p, p)
+			"%s is a %s of user %d with mode %04o, and only root may read it: run chown root %s and chmod 0600 %[5]s",
+			p, s.Kind, s.UID, s.Mode, tool.ShellQuote(p))
 	}
 	raw, err := tree.Read(p, keySize)
 	switch {

@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -254,9 +255,9 @@ func (w *Writer) failure(ctx context.Context, j *job, p Properties, result strin
 		return fmt.Sprintf("%s did not reload its configuration and runs with the old one: the job's result is %s%s", j.Name, result, logHint(j.Name, p))
 	case len(services) > 0:
 		// Stopping the service alone could end the only way to the host.
-		return fmt.Sprintf("%[1]s did not start, because systemd starts no socket while its service runs: "+
-			"run sh -c 'systemctl stop %[2]s && systemctl start %[1]s' as root, and apply again",
-			j.Name, strings.Join(services, " "))
+		script := "systemctl stop " + tool.ShellWords(services) + " && systemctl start " + tool.ShellQuote(j.Name)
+		return fmt.Sprintf("%s did not start, because systemd starts no socket while its service runs: "+
+			"run sh -c %s as root, and apply again", j.Name, tool.ShellQuote(script))
 	case result == "failed" && strings.HasSuffix(p.ID, ".service") && p.ActiveState == "failed" && p.Invocation != "" && p.Invocation == j.before.Invocation:
 		p.Result = "start-limit-hit" // systemd has not tried to start it, and its own word is about an earlier failure
 	}

@@ -114,11 +114,7 @@ type Command struct {
 
 // String returns the command in the notation of a shell, on one line.
 func (c Command) String() string {
-	words := make([]string, len(c.Argv))
-	for i, word := range c.Argv {
-		words[i] = tool.ShellQuote(word)
-	}
-	line := strings.Join(words, " ")
+	line := tool.ShellWords(c.Argv)
 	if c.Input != "" {
 		line += " <<< " + strings.ReplaceAll(strings.TrimSpace(c.Input), "\n", " ")
 	}

@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/tool"
 )
 
 // The paths that cron uses. It writes PIDFile when it starts.
@@ -31,7 +32,7 @@ func Refusal(s passwd.Shadow, now time.Time) string {
 	mustChange := s.Changed.Set && s.Changed.N == 0
 	tooOld := s.Changed.Set && s.Aging.Max.Set && passwd.Day(now)-s.Changed.N > s.Aging.Max.N
 	if mustChange || tooOld {
-		return "the password of " + s.Name + " has expired; set a new one, or end its ageing with chage -d -1 -M -1 " + s.Name
+		return "the password of " + s.Name + " has expired; set a new one, or end its ageing with chage -d -1 -M -1 " + tool.ShellQuote(s.Name)
 	}
 	return ""
 }

@@ -1,6 +1,9 @@
 package mount
 
-import "gyrum.ai/engine/internal/backend/livestate"
+import (
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/internal/tool"
+)
 
 // deferToBoot takes away the action in the kernel from a resource with next_boot. The mount is pending from the apply that writes the
 // entry until the next boot. A difference after that is an error, because another boot would not change it.
@@ -37,7 +40,7 @@ func (p *point) deferToBoot() error {
 		p.Pending = ""
 		p.Action, p.Lacks = action, lacks
 		p.refuse("no apply has changed the entry since the boot, and yet the mount differs; see systemctl status %s, and reboot or remove next_boot",
-			unitName(p.path))
+			tool.ShellQuote(unitName(p.path)))
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/internal/passwd"
 	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/tool"
 )
 
 // Groups finds the services that still run without a group that their user has got.
@@ -44,8 +45,8 @@ func (g Groups) Warnings(res *drift.Resource) (all []drift.Reason) {
 				continue
 			}
 
-			const format = "%s still runs as %s without the group %s; run systemctl restart %[1]s"
-			text := fmt.Sprintf(format, unit, user, group)
+			const format = "%s still runs as %s without the group %s; run systemctl restart %s"
+			text := fmt.Sprintf(format, unit, user, group, tool.ShellQuote(unit))
 			all = append(all, drift.Reason{Code: problem.GroupMissing, Text: text, Problem: isCertain})
 		}
 	}

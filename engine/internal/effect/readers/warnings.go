@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/tool"
 )
 
 // This file decides where and in which words a run reports the loads that are due. A run may see only a part of the host: it has a
@@ -89,7 +90,7 @@ func (d dueLoad) warning() drift.Reason {
 		return drift.Reason{Code: reasonNotCompiled, Text: fmt.Sprintf("%s was not compiled; run %s", d.Path, d.Command)}
 	}
 	if d.Setting != "" {
-		remedy := "run systemctl restart " + d.Unit
+		remedy := "run systemctl restart " + tool.ShellQuote(d.Unit)
 		if d.Command != "" {
 			remedy = d.Command + ", and " + remedy
 		}
@@ -99,7 +100,8 @@ func (d dueLoad) warning() drift.Reason {
 	if d.Guessed {
 		verb = "may not have"
 	}
-	return drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("%s %s loaded the change of %s; run systemctl %s %[1]s", d.Unit, verb, d.Path, d.Load)}
+	return drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("%s %s loaded the change of %s; run systemctl %s %s",
+		d.Unit, verb, d.Path, d.Load, tool.ShellQuote(d.Unit))}
 }
 
 type selectionKey struct{}
@@ -220,7 +222,8 @@ func (s *Survey) willBeUnloaded(ctx context.Context, res *drift.Resource, p stri
 
 func (s *Survey) willNotLoad(ctx context.Context, res *drift.Resource, d dueLoad) string {
 	if s.undoing || s.declaresLoad(withoutSelection(ctx), s.serviceOf(ctx, d.Unit), d.Path) {
-		return fmt.Sprintf("nothing in this run makes %s load this change; run systemctl %s %[1]s afterwards", d.Unit, d.Load)
+		return fmt.Sprintf("nothing in this run makes %s load this change; run systemctl %s %s afterwards",
+			d.Unit, d.Load, tool.ShellQuote(d.Unit))
 	}
 	return fmt.Sprintf("nothing makes %s load this change; add %s to the unit's %s", d.Unit, res.ID, d.Load.Field())
 }

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/internal/effect/access"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/unitfile"
 )
 
@@ -78,8 +79,8 @@ func (v *service) checkEnablement() {
 		if len(wanters) == 0 || file == "" || systemdpath.Packaged(file) || slices.ContainsFunc(wanters, mayStartIt) {
 			continue
 		}
-		const text = "%s does not start at boot, because it is enabled only for %s, which does not exist; correct its section [Install], and run systemctl reenable %[1]s"
-		v.add(wanters[0], fmt.Sprintf(text, name, wanters[0]), file)
+		const text = "%s does not start at boot, because it is enabled only for %s, which does not exist; correct its section [Install], and run systemctl reenable %s"
+		v.add(wanters[0], fmt.Sprintf(text, name, wanters[0], tool.ShellQuote(name)), file)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/tool"
 )
 
 // LeftOut describes what a rollout cannot bring into sync although it is selected: hosts without a usable report, and blocked resources.
@@ -155,12 +156,13 @@ func Covered(t *approval.Text, plans map[string]string) (hosts []string, err err
 			unseen = slices.DeleteFunc(unseen, func(c string) bool { return c == change })
 		}
 	}
+	selector := tool.ShellWords(strings.Fields(t.Hosts))
 	if len(unseen) > 0 && !t.ForNoHost() { // nobody could see what they are
-		return nil, fmt.Errorf("nothing was signed: the approval also has changes that no host needs now; begin a new one with gyrum fleet approve %s", t.Hosts)
+		return nil, fmt.Errorf("nothing was signed: the approval also has changes that no host needs now; begin a new one with gyrum fleet approve %s", selector)
 	}
 	for change, names := range t.Targets {
 		if i := slices.IndexFunc(names, func(name string) bool { return plans[name] != change }); i >= 0 {
-			return nil, fmt.Errorf("nothing was signed: the approval includes %q, which is silent or has another plan now; begin a new one with gyrum fleet approve %s", names[i], t.Hosts)
+			return nil, fmt.Errorf("nothing was signed: the approval includes %q, which is silent or has another plan now; begin a new one with gyrum fleet approve %s", names[i], selector)
 		}
 	}
 	return hosts, nil

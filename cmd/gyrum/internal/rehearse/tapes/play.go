@@ -21,6 +21,7 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin/tape"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/tool"
 )
 
 // Player checks tapes against a catalog. If Config names no host, it uses the host of each tape.
@@ -165,7 +166,7 @@ func (p Player) compareCase(ctx context.Context, v *CaseResult, update bool) err
 	found := drift.Summarize(report)
 	switch {
 	case c.Expect == nil && !update:
-		return errors.New("the case has no field expect; gyrum test --update " + v.Case + " writes it")
+		return errors.New("the case has no field expect; gyrum test --update " + tool.ShellQuote(v.Case) + " writes it")
 	case c.Expect != nil:
 		v.Differences = c.Compare(found)
 	}
