@@ -34,6 +34,7 @@ func TestEveryRoute(t *testing.T) {
 // routeLab has an operator's machine with a catalog, and a host for each route.
 type routeLab struct {
 	t        *testing.T
+	examples []*example
 	network  *realhost.Network
 	registry *realhost.Registry
 	web      *web
@@ -67,7 +68,7 @@ func routeRecipe(installed ...string) *realhost.Recipe {
 }
 
 func newRouteLab(t *testing.T) *routeLab {
-	l := &routeLab{t: t, network: realhost.NewNetwork(t), registry: realhost.NewRegistry(t),
+	l := &routeLab{t: t, examples: readExamples(t), network: realhost.NewNetwork(t), registry: realhost.NewRegistry(t),
 		web: newWeb(t), catalog: t.TempDir()}
 	err := os.Chmod(l.catalog, 0o755)
 	if err != nil {
@@ -153,10 +154,9 @@ func (l *routeLab) operate(script string) string {
 }
 
 func (l *routeLab) applyExamples() {
-	examples := readExamples(l.t)
-	l.writeRoles(examples)
+	l.writeRoles(l.examples)
 
-	for _, together := range l.schedule(examples) {
+	for _, together := range l.schedule(l.examples) {
 		l.t.Log("apply", rolesOf(together))
 		for _, r := range l.routes {
 			l.assign(r, together)
