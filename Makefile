@@ -87,7 +87,7 @@ race: build ## Run the concurrent packages under the race detector
 	@scripts/test race race-all
 
 hosts: build ## Run all tests on real hosts
-	@scripts/test main-job hosts debian-13 ansible playbooks images bases roles large old-systemd old-catalogs
+	@scripts/test main-job hosts debian-13 ansible playbooks images bases roles large routes old-systemd old-catalogs
 
 fleet: build ## Boot a hub and five hosts, and roll out a change
 	@scripts/test fleet
