@@ -124,6 +124,7 @@ const (
 func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, error) {
 	remains, err := e.droppedAccess()
 	effects := make([]effect, len(remains))
+	declared := sync.OnceValue(e.Declared)
 	for i, r := range remains { // one by one, since two keys can have one id
 		switch {
 		case r.IsClosed:
@@ -132,7 +133,7 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 			effects[i] = works
 		case baseline.AccessOf(&r.Earlier) == baseline.LoginLines:
 			effects[i] = mayWork
-		case !e.isInDeclaredFile(&r.Earlier):
+		case !e.isInDeclaredFile(&r.Earlier, declared):
 			effects[i] = e.observeEarlier(ctx, removedForms([]drift.Resource{r.Earlier}))[0].effect()
 		}
 	}
@@ -140,9 +141,9 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 }
 
 // isInDeclaredFile reports whether a resource is an SSH key in a file whose whole content the catalog declares.
-func (e *Engine) isInDeclaredFile(key *drift.Resource) bool {
+func (e *Engine) isInDeclaredFile(key *drift.Resource, declared func() func(drift.ThingKind, string) bool) bool {
 	file := e.reader.KeyFile(key)
-	return file != "" && e.Declared()("", "the content of "+file)
+	return file != "" && declared()("", "the content of "+file)
 }
 
 // removedForms returns the resources as they would be declared to end their access.

@@ -22,6 +22,7 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/tool"
 )
 
 // pruning is what the setting prune has added to the target.
@@ -100,11 +101,12 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 	}
 	reader := e.newReader(resources)
 	defer reader.CloseFolders()
+	services := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return !isService(&r) })
 	for i := range resources {
 		r := &resources[i]
 		if r.Pruned != "" {
 			r.PrunedLast = !mayCollide(ctx, r, reader, e.target.Resources)
-			e.pruning.needs[r.ID] = append(e.pruning.needs[r.ID], stopsBefore(r, resources)...)
+			e.pruning.needs[r.ID] = append(e.pruning.needs[r.ID], stopsBefore(r, services)...)
 		}
 	}
 	return resources, nil
@@ -162,7 +164,7 @@ func skippedClientWarnings(s *plan.Step, selection plan.Selection) []drift.Reaso
 		return nil
 	}
 
-	text := "what this plan leaves out may still use it; to keep it running, add --skip " + s.Resource.Pruned
+	text := "what this plan leaves out may still use it; to keep it running, add --skip " + tool.ShellQuote(s.Resource.Pruned)
 	return []drift.Reason{{Code: "prunes-in-selection", Text: text}}
 }
 

@@ -20,6 +20,7 @@ type displacement struct {
 // displacements returns those of the host's resources, whatever the selection.
 func (o *Options) displacements() (found []displacement) {
 	resources := o.Target.Resources
+	present := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return r.Text("state") == "absent" })
 	for i := range resources {
 		r := &resources[i]
 		if !isGenerated(r) {
@@ -32,7 +33,7 @@ func (o *Options) displacements() (found []displacement) {
 		}
 
 		_, name := r.Owned()
-		kind := pathkind.Needed(resources, name)
+		kind := pathkind.Needed(present, name)
 		if kind != "" {
 			found = append(found, displacement{removal: r.ID, path: f.path, kind: kind})
 		}

@@ -30,6 +30,7 @@ type Remains struct {
 // of Dropped.
 func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) ([]Remains, error) {
 	f := a.facts()
+	f.realDirs = map[string]string{}
 	known, err := a.knownAccess(f, hostName, resources, declared)
 	if err != nil {
 		return nil, err
@@ -41,13 +42,14 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 		return nil, nil
 	}
 	logins := f.logins()
+	declaredFiles := filesByBaseName(resources)
 	var found []Remains
 	for _, key := range slices.Sorted(maps.Keys(known)) {
 		r := baseline.ResourceOf(known[key])
 		_, isInherited := heirOf(&r, resources)
 		switch access := baseline.AccessOf(&r); {
 		case access == baseline.LoginLines:
-			working, closed, err := logins.undeclaredLines(&r, resources, declared())
+			working, closed, err := logins.undeclaredLines(&r, declaredFiles, declared())
 			if len(working)+len(closed) > 0 || err != nil {
 				found = append(found, Remains{Key: key, Earlier: r, IsClosed: len(working) == 0 && err == nil, Lines: working})
 			}

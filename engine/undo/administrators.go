@@ -2,7 +2,6 @@ package undo
 
 import (
 	"bytes"
-	"path"
 	"slices"
 	"strings"
 
@@ -19,24 +18,42 @@ import (
 // losses are the resources that go, with their last declarations or with those that remove them.
 type losses struct {
 	*logins
-	going []*drift.Resource
+	// ofUser has the accounts, memberships and SSH keys by their user, and ofFile the resources that
+	// own a file or a part of it by its real path.
+	ofUser, ofFile map[string][]*drift.Resource
 	// arriving are the declared SSH keys that count as there.
 	arriving []*drift.Resource
 	// isStrict counts no rule that asks a user for a password which the account lacks. PAM may admit the user in another way.
 	isStrict bool
 }
 
+// add counts a resource as gone.
+func (l losses) add(r *drift.Resource) {
+	switch kinds.Of(r) {
+	case kinds.Account:
+		l.ofUser[r.Text("name")] = append(l.ofUser[r.Text("name")], r)
+	case kinds.Membership, kinds.SSHKey:
+		l.ofUser[r.Text("user")] = append(l.ofUser[r.Text("user")], r)
+	}
+	if kind, name := r.Owned(); kind == drift.File {
+		file := l.on.realPath(name)
+		l.ofFile[file] = append(l.ofFile[file], r)
+	}
+}
+
 // lastWayIn returns those of some things that must stay, because no administrator is known to be able to log in without them. What the
 // declared resources remove counts as gone too. With countsNewKeys, the SSH keys among them count as there.
 func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNewKeys bool) map[*thing]bool {
 	after := losses{logins: l, isStrict: true}
+	after.ofUser = map[string][]*drift.Resource{}
+	after.ofFile = map[string][]*drift.Resource{}
 	for _, t := range things {
-		after.going = append(after.going, t.builtIn())
+		after.add(t.builtIn())
 	}
 	for i := range declared {
 		switch r := &declared[i]; {
 		case r.Text("state") == "absent":
-			after.going = append(after.going, r)
+			after.add(r)
 		case countsNewKeys && kinds.Of(r) == kinds.SSHKey:
 			after.arriving = append(after.arriving, r)
 		}
@@ -61,47 +78,44 @@ func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNew
 
 // administrators returns the users who are known to be able to log in, and to become root.
 func (l losses) administrators(logsIn func(losses, passwd.User) bool) []passwd.User {
+	rules := l.sudoRules()
+	isAccount := func(r *drift.Resource) bool { return kinds.Of(r) == kinds.Account }
 	return slices.DeleteFunc(slices.Clone(l.users), func(u passwd.User) bool {
-		isOpen := l.unknown == nil && !l.hasExpired(u.Name) && hasShell(u) && !l.has(kinds.Account, "name", u.Name)
-		return !isOpen || u.UID != 0 && !l.maySudo(u) || !l.passesSSHD(u) || !logsIn(l, u)
+		isOpen := l.unknown == nil && !l.hasExpired(u.Name) && hasShell(u) && !slices.ContainsFunc(l.ofUser[u.Name], isAccount)
+		return !isOpen || u.UID != 0 && !l.maySudo(u, rules) || !l.passesSSHD(u) || !logsIn(l, u)
 	})
-}
-
-// has reports whether a resource of a kind goes that has a value in a field.
-func (l losses) has(kind kinds.Kind, field, value string) bool {
-	return slices.ContainsFunc(l.going, func(r *drift.Resource) bool { return kinds.Of(r) == kind && r.Text(field) == value })
 }
 
 // losesLine reports whether a line of a file goes, alone or with that file.
 func (l losses) losesLine(file, line string) bool {
-	return slices.ContainsFunc(l.going, func(r *drift.Resource) bool {
-		kind, name := r.Owned()
-		isOfFile := kind == drift.File && path.Base(name) == path.Base(file) && l.on.realPath(name) == file
-		return isOfFile && (!r.Traits().Shared || managesLine(r, line))
-	})
+	return slices.ContainsFunc(l.ofFile[file], func(r *drift.Resource) bool { return !r.Traits().Shared || managesLine(r, line) })
 }
 
-func (l losses) maySudo(u passwd.User) bool {
+// sudoRules returns the entries of sudoers that stay.
+func (l losses) sudoRules() (rules []sudoers.Entry) {
+	for file, text := range l.sudoers {
+		left := slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool { return l.losesLine(file, strings.TrimSpace(line)) })
+		rules = append(rules, sudoers.Parse(strings.Join(left, ""))...)
+	}
+	return rules
+}
+
+func (l losses) maySudo(u passwd.User, rules []sudoers.Entry) bool {
 	names := []string{u.Name}
 	for _, group := range l.groupsOf(u) {
-		leaves := slices.ContainsFunc(l.going, func(r *drift.Resource) bool {
-			return kinds.Of(r) == kinds.Membership && r.Text("user") == u.Name && r.Text("group") == group
+		leaves := slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
+			return kinds.Of(r) == kinds.Membership && r.Text("group") == group
 		})
 		if !leaves {
 			names = append(names, "%"+group)
 		}
 	}
-	allows := func(e sudoers.Entry) bool {
-		canAuthenticate := !l.isStrict || e.NeedsNoPassword || l.hasPassword(u)
+
+	hasPassword := l.hasPassword(u)
+	return slices.ContainsFunc(rules, func(e sudoers.Entry) bool {
+		canAuthenticate := !l.isStrict || e.NeedsNoPassword || hasPassword
 		return e.IsUnrestricted && canAuthenticate && slices.ContainsFunc(e.Users, func(name string) bool { return slices.Contains(names, name) })
-	}
-	for file, text := range l.sudoers {
-		left := slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool { return l.losesLine(file, strings.TrimSpace(line)) })
-		if slices.ContainsFunc(sudoers.Parse(strings.Join(left, "")), allows) {
-			return true
-		}
-	}
-	return false
+	})
 }
 
 // passesSSHD reports whether sshd is known not to refuse a user whatever the credentials are.
@@ -133,8 +147,8 @@ var limitingOption = lazy.Regexp(`(?i)(command|expiry-time)="`)
 func (l losses) hasKey(u passwd.User) bool {
 	opensShell := func(line string) bool { return !limitingOption().MatchString(line) }
 	stays := func(k storedKey) bool {
-		goes := slices.ContainsFunc(l.going, func(r *drift.Resource) bool {
-			return kinds.Of(r) == kinds.SSHKey && r.Text("user") == u.Name && authorizedkeys.Blob(r.Text("key")) == authorizedkeys.Blob(k.text)
+		goes := slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
+			return kinds.Of(r) == kinds.SSHKey && authorizedkeys.Blob(r.Text("key")) == authorizedkeys.Blob(k.text)
 		})
 		return opensShell(k.text) && !goes && !l.losesLine(k.file, k.text)
 	}
@@ -146,10 +160,6 @@ func (l losses) hasKey(u passwd.User) bool {
 // mayNeed reports whether one of the administrators may need a resource in order to log in and become root. If none is known, anybody
 // may be one.
 func (l losses) mayNeed(administrators []passwd.User, r *drift.Resource) bool {
-	users := administrators
-	if len(users) == 0 {
-		users = l.users
-	}
 	concerns := func(name string) bool {
 		return len(administrators) == 0 || slices.ContainsFunc(administrators, func(u passwd.User) bool { return u.Name == name })
 	}
@@ -169,7 +179,7 @@ func (l losses) mayNeed(administrators []passwd.User, r *drift.Resource) bool {
 	file := l.on.realPath(name)
 	_, isSudoers := l.sudoers[file]
 	mayBeRead := len(administrators) == 0 && gates.Has(file, gates.HoldsLogins)
-	return isSudoers || mayBeRead || l.mayBeIncluded(file) || slices.ContainsFunc(users, func(u passwd.User) bool { return l.hasKeyFile(u, file) })
+	return isSudoers || mayBeRead || l.mayBeIncluded(file) || slices.ContainsFunc(l.keyOwners()[file], concerns)
 }
 
 // mayBeIncluded reports whether a file has a sudo rule for every command, or an alias, so that sudoers may include it.

@@ -79,6 +79,7 @@ func (a Applied) WriteCleanup(dir, hostName string, logs []*journal.Log, resourc
 		return nil, err
 	}
 	c := a.newCleanup(resources)
+	defer func() { c.on.realDirs = nil }() // the caller goes on to change the host
 	if err := c.writeCatalog(dir, hostName, logs, a.Types(), sparing(adopted, declared), unchanged); err != nil {
 		return nil, err
 	}

@@ -13,12 +13,12 @@ import (
 )
 
 // undeclaredLines returns the SSH keys and sudo rules that a dropped file, block or line has left, and that no resource declares. Those of
-// expired users are closed. After an error, there may be more.
-func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource, declared func(drift.ThingKind, string) bool) (working, closed []string, err error) {
+// expired users are closed. After an error, there may be more. byBaseName is from filesByBaseName.
+func (l *logins) undeclaredLines(old *drift.Resource, byBaseName map[string][]drift.Resource, declared func(drift.ThingKind, string) bool) (working, closed []string, err error) {
 	file := l.on.realPath(old.Text("path"))
-	inFile := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool {
-		kind, name := r.Owned()
-		return kind != drift.File || path.Base(name) != path.Base(file) || l.on.realPath(name) != file
+	inFile := slices.DeleteFunc(slices.Clone(byBaseName[path.Base(file)]), func(r drift.Resource) bool {
+		_, name := r.Owned()
+		return l.on.realPath(name) != file
 	})
 	isIgnored := len(inFile) == 0 && declared(drift.File, file)
 	isRemoved := slices.ContainsFunc(inFile, func(r drift.Resource) bool { return !r.Traits().Shared && r.Text("state") == "absent" })
@@ -48,6 +48,17 @@ func (l *logins) undeclaredLines(old *drift.Resource, resources []drift.Resource
 	return working, closed, errors.Join(err, l.unknown)
 }
 
+// filesByBaseName returns the resources that own a file or a part of one, by the name of that file.
+func filesByBaseName(resources []drift.Resource) map[string][]drift.Resource {
+	found := map[string][]drift.Resource{}
+	for _, r := range resources {
+		if kind, name := r.Owned(); kind == drift.File {
+			found[path.Base(name)] = append(found[path.Base(name)], r)
+		}
+	}
+	return found
+}
+
 // admittedBy returns whom a line of a file lets in or allows sudo, apart from the rules that sudo ships. owners is from ownersOfKeys.
 func (l *logins) admittedBy(file, line string, owners []string) []string {
 	_, isSudoers := l.sudoers[file]
@@ -62,14 +73,7 @@ func (l *logins) admittedBy(file, line string, owners []string) []string {
 }
 
 // ownersOfKeys returns the users whose keys sshd reads from a file.
-func (l *logins) ownersOfKeys(file string) (names []string) {
-	for _, u := range l.users {
-		if l.hasKeyFile(u, l.on.realPath(file)) {
-			names = append(names, u.Name)
-		}
-	}
-	return names
-}
+func (l *logins) ownersOfKeys(file string) []string { return l.keyOwners()[l.on.realPath(file)] }
 
 // hasDeclaredKey reports whether a resource declares the SSH key in a line for one of some users.
 func hasDeclaredKey(users []string, line string, declared func(drift.ThingKind, string) bool) bool {

@@ -27,6 +27,8 @@ type logins struct {
 	unknown error
 	// sshd caches the configuration for each user.
 	sshd map[string]func() (*sshdconfig.Config, error)
+	// keyOwners returns the result of findKeyOwners.
+	keyOwners func() map[string][]string
 }
 
 func (f *facts) readLogins() *logins {
@@ -35,6 +37,7 @@ func (f *facts) readLogins() *logins {
 	shadows, errShadows := parsed(f, passwd.ShadowFile, passwd.ParseShadows)
 	files, errFiles := sudoers.Files(f.glob)
 	l := &logins{on: f, users: users, groups: groups, shadows: shadows, sudoers: map[string]string{}, sshd: map[string]func() (*sshdconfig.Config, error){}}
+	l.keyOwners = sync.OnceValue(l.findKeyOwners)
 	l.unknown = errors.Join(errUsers, errGroups, errShadows, errFiles)
 	for _, file := range files {
 		text, err := f.read(file)
@@ -110,10 +113,16 @@ func (l *logins) keyFiles(u passwd.User) (files []string, err error) {
 	return files, err
 }
 
-// hasKeyFile reports whether sshd is known to read a user's keys from a file, which has no symlinks in its path.
-func (l *logins) hasKeyFile(u passwd.User, file string) bool {
-	files, _ := l.keyFiles(u) // the default files remain
-	return slices.Contains(files, file)
+// findKeyOwners returns the users by the real paths of the files from which sshd is known to read their keys.
+func (l *logins) findKeyOwners() map[string][]string {
+	owners := map[string][]string{}
+	for _, u := range l.users {
+		files, _ := l.keyFiles(u) // the default files remain
+		for _, file := range files {
+			owners[file] = append(owners[file], u.Name)
+		}
+	}
+	return owners
 }
 
 // storedKey is a line of a file with SSH keys.

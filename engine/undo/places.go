@@ -23,12 +23,14 @@ type linkReplay struct {
 	tree files.Tree
 	// targets has the symlinks that the run changes. A target is "" while there is no link.
 	targets map[string]string
+	// present caches presentTarget.
+	present map[string]string
 }
 
 // placesOf returns the places of those effects whose paths led through a symlink that the run changed.
 func (f *facts) placesOf(log *journal.Log, types []drift.Type, tree files.Tree) map[*journal.Effect]string {
 	tree.Self = f.tree().Self
-	replay := linkReplay{tree, map[string]string{}}
+	replay := linkReplay{tree: tree, targets: map[string]string{}, present: map[string]string{}}
 	for _, rec := range log.Records {
 		e := rec.Effect
 		changesLink := e != nil && e.Phase == "before" && (e.Name == "symlink_make" || e.Was.Kind == fsys.KindSymlink)
@@ -54,9 +56,11 @@ func (f *facts) placesOf(log *journal.Log, types []drift.Type, tree files.Tree) 
 			begun[e.Target] = replay.follow(e.Target)
 		}
 		places[e] = begun[e.Target]
+		if e.Phase != "after" || e.Error != "" {
+			continue
+		}
 		at := resolve(tree, e.Target)
-		_, isLink := replay.targets[at]
-		if isLink && e.Phase == "after" && e.Error == "" {
+		if _, isLink := replay.targets[at]; isLink {
 			replay.targets[at] = f.thingOf(log.Items[e.Item], types, false).resource().LinkTarget()
 		}
 	}
@@ -69,9 +73,12 @@ func (r linkReplay) follow(name string) string {
 	links, isReplayed := 0, false
 	for len(rest) > 1 && links <= maxLinks {
 		at, rest = path.Join(at, rest[0]), rest[1:]
+		if _, isKnown := r.present[at]; !isKnown {
+			r.present[at] = r.presentTarget(at)
+		}
 		target, changes := r.targets[at]
 		if !changes {
-			target = r.presentTarget(at)
+			target = r.present[at]
 		}
 		if target == "" {
 			continue

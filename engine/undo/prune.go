@@ -50,6 +50,7 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	}
 	defer a.save(x)
 	f := a.facts()
+	f.realDirs = map[string]string{}
 	isPresent := hasID(p.Resources)
 	lastRecords := a.lastRecords()
 	allowsKeptEdit := func(t indexed) bool {
@@ -205,6 +206,7 @@ func depth(t *thing) int {
 // newCleanup returns a cleanup for a host with these resources.
 func (a Applied) newCleanup(resources []drift.Resource) *Cleanup {
 	c := &Cleanup{on: a.facts(), resources: resources, matchesLast: a.IsAsLastDeclared, lastRecords: a.lastRecords()}
+	c.on.realDirs = map[string]string{}
 	if a.Prunes {
 		c.successors = c.on.newSuccessors(resources)
 	}

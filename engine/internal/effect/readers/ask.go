@@ -45,6 +45,7 @@ var (
 // Begin notes the state of the host before the first change.
 func (a *Apply) Begin() {
 	a.began = time.Now()
+	a.survey.isChanging.Store(true)
 	a.search = a.survey.newSearch()
 	a.obstaclesBefore = obstaclesOf(a.search, func(string) bool { return true })
 }

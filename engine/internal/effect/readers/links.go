@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/internal/subpath"
@@ -37,12 +38,23 @@ func (s *Survey) leadsThrough(patterns []string, p resolvedPath) bool {
 		return false
 	}
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		if subpath.Below(pattern, p.declared) {
-			return true
-		}
-		files := diskFiles{s.host}.Glob(pattern)
-		return p.isLink && slices.ContainsFunc(files, func(file string) bool { return slices.Contains(s.linksOn(file), p.real) })
+		return subpath.Below(pattern, p.declared) || p.isLink && slices.Contains(s.linksTo(pattern), p.real)
 	})
+}
+
+// linksTo returns the symlinks on the way to the files of a pattern.
+func (s *Survey) linksTo(pattern string) []string {
+	find := sync.OnceValue(func() (links []string) {
+		for _, file := range (diskFiles{s.host}).Glob(pattern) {
+			links = append(links, s.linksOn(file)...)
+		}
+		return links
+	})
+	if s.isChanging.Load() {
+		return find()
+	}
+	cached, _ := s.links.LoadOrStore(pattern, find)
+	return cached.(func() []string)()
 }
 
 // linksOn returns the symlinks that the kernel follows to open a file.

@@ -124,6 +124,11 @@ type Survey struct {
 	byCommandLine, ofDirectory map[string][]string
 	due                        *recordedLoads
 
+	// links has a function for each pattern that returns the result of linksTo. It is not used once
+	// an apply has set isChanging, because any effect can outdate it.
+	links      sync.Map
+	isChanging atomic.Bool
+
 	// complaining guards the result of complaintWarnings.
 	complaining sync.Mutex
 	complaints  map[string][]drift.Reason
@@ -153,6 +158,7 @@ func (s *Survey) resourcesWith(selects func(*drift.Resource) bool) func() []*dri
 
 // Forget drops the cached answers.
 func (s *Survey) Forget() {
+	s.links.Clear()
 	s.complaining.Lock()
 	s.complaints = nil
 	s.complaining.Unlock()
