@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gyrum.ai/plugins/guest"
+	"gyrum.ai/plugins/internal/shell"
 	"gyrum.ai/plugins/internal/warning"
 )
 
@@ -79,14 +80,7 @@ func text(run guest.Value) string {
 	}
 	var all string
 	for _, argument := range run.Texts() {
-		all = guest.Join(all, " ", quoted(argument))
+		all = guest.Join(all, " ", shell.Quote(argument))
 	}
 	return all
-}
-
-func quoted(argument string) string {
-	if argument != "" && !strings.ContainsAny(argument, " \t\r\n\"'`\\$&;|<>(){}[]*?!#~^") {
-		return argument
-	}
-	return "'" + strings.ReplaceAll(argument, "'", `'\''`) + "'"
 }

@@ -5,6 +5,7 @@ import (
 
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
+	"gyrum.ai/plugins/internal/shell"
 	"gyrum.ai/plugins/internal/warning"
 )
 
@@ -17,7 +18,7 @@ func Diff(in guest.Input) *guest.Decision {
 	case is && !absent:
 		return nil
 	case !is && absent && has(u, "retained", group):
-		return warning.Retained(user, []string{group})
+		return warning.Retained(shell.Quote(user), []string{group})
 	case !is && absent:
 		return warning.Decision("account-unverified", u.Unconfirmed())
 	}

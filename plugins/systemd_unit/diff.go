@@ -6,6 +6,7 @@ import (
 
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
+	"gyrum.ai/plugins/internal/shell"
 )
 
 // unit is one unit, as it is declared and as it was observed.
@@ -103,7 +104,7 @@ func (u unit) blocked() (outcome, bool) {
 	case load == "not-found" && !u.NeedDaemonReload():
 		return need("not-found", "does not exist"), true
 	case (load == "bad-setting" || load == "error") && !u.NeedDaemonReload():
-		return wrong("bad-unit", "has a unit file that systemd cannot load; run systemctl status "+u.name()+" to see why"), true
+		return wrong("bad-unit", "has a unit file that systemd cannot load; run systemctl status "+shell.Quote(u.name())+" to see why"), true
 	case u.declared.Has("unit_file") && !u.UnitFilePresent():
 		return need("unit-file-missing", "its unit file "+u.declared.GetText("unit_file")+" does not exist"), true
 	}
