@@ -5,8 +5,11 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/systemctl"
+	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/uncontainable"
 )
 
@@ -28,7 +31,7 @@ func (m *machine) apply(ctx context.Context, r *Result, argv []string, input []b
 		r.Executed.Items = append(earlier, r.Executed.Items...)
 		r.Executed.Schema = drift.SchemaFor(r.Executed.Items)
 
-		units, areAllFailures := uncontainable.Find([]byte(out.out), system(ctx, m.enter(nil)), system(ctx, nil))
+		units, areAllFailures := uncontainable.Find([]byte(out.out), system(ctx, m.enter(nil)), thisMachine(ctx))
 		for _, unit := range units {
 			isEarlierNote := func(line string) bool { return strings.HasPrefix(line, unit.Name+": ") }
 			r.NotStarted = slices.DeleteFunc(r.NotStarted, isEarlierNote)
@@ -43,6 +46,13 @@ func (m *machine) apply(ctx context.Context, r *Result, argv []string, input []b
 			return it.Result == nil || it.Result.Status != drift.Applied
 		})
 	}
+}
+
+func thisMachine(ctx context.Context) *uncontainable.Machine {
+	return &uncontainable.Machine{Run: system(ctx, nil), IsActive: func(unit string) bool {
+		state, _ := tool.Systemctl(ctx, time.Minute, "is-active", "--", unit) // an unknown state excuses no unit
+		return systemctl.IsActive(state)
+	}}
 }
 
 // system returns the copy that a command enters, or this machine if there is no command.

@@ -15,6 +15,13 @@ import (
 // System runs a program in a container or on the machine. exit is -1 if that is impossible.
 type System func(argv ...string) (output string, exit int)
 
+// Machine is the host of which a container is a copy.
+type Machine struct {
+	Run System
+	// IsActive reports whether a unit, which may be a device, is known to be active.
+	IsActive func(unit string) bool
+}
+
 // Unit is a declared unit that a container cannot run.
 type Unit struct {
 	// ID is that of its resource, and Name that of the unit. Reason names what the container lacks.
@@ -36,7 +43,7 @@ type report struct {
 
 // Find returns such units from the two reports that an apply has printed, and whether nothing else
 // has failed. If machine is not nil, a unit counts only if it could start there.
-func Find(printed []byte, container, machine System) (units []Unit, areAllFailures bool) {
+func Find(printed []byte, container System, machine *Machine) (units []Unit, areAllFailures bool) {
 	var executed, after report
 	reports := json.NewDecoder(bytes.NewReader(printed))
 	if reports.Decode(&executed) != nil || reports.Decode(&after) != nil {
@@ -75,10 +82,10 @@ var ofMachine = lazy.Regexp(`\w(Virtualization|Capability|Security|KernelCommand
 
 // obstacle returns the needs of a unit that only the container fails to meet. It returns "" if
 // there are none, or if anything else keeps the unit from starting too.
-func obstacle(unit string, container, machine System) string {
+func obstacle(unit string, container System, machine *Machine) string {
 	var unmet []string
 	for _, n := range container.needs(unit) {
-		_, exit := container(n.test...)
+		exit := container.test(n)
 		if exit == 0 {
 			continue
 		}
@@ -94,21 +101,47 @@ func obstacle(unit string, container, machine System) string {
 	return strings.Join(unmet, ", ")
 }
 
-// need is something without which systemd does not start a unit. test succeeds if it is met.
+// need is a device or some conditions, without which systemd does not start a unit.
 type need struct {
-	text string
-	test []string
+	text       string
+	device     string
+	conditions []string
+}
+
+// test returns 0 if the conditions of a need are met. A container has no devices.
+func (s System) test(n need) (exit int) {
+	if n.device != "" {
+		return 1
+	}
+	_, exit = s(append([]string{"systemd-analyze", "condition"}, n.conditions...)...)
+	return exit
+}
+
+// unitFiles returns the unit files of a system. What cannot be read counts as missing, and so excuses no unit.
+func (s System) unitFiles() unitfile.Source {
+	ask := func(argv ...string) string {
+		output, exit := s(argv...)
+		if exit != 0 {
+			return ""
+		}
+		return output
+	}
+	return unitfile.Source{
+		Names:  func(dir string) ([]string, error) { return strings.Fields(ask("ls", "-A", "--", dir)), nil },
+		Target: func(file string) string { return strings.TrimSpace(ask("readlink", "--", file)) },
+		Read:   func(file string) ([]byte, error) { return []byte(ask("cat", "--", file)), nil },
+	}
 }
 
 // needs returns the devices that a unit requires, and its conditions and assertions.
 func (s System) needs(unit string) (needs []need) {
-	files, _ := s("systemctl", "cat", "--", unit) // an unreadable unit needs nothing, and so is not excused
-	settings := unitfile.Parse(unit, []byte(files)).InEffect().Expand(unit)
+	settings, _ := unitfile.NewFinder(s.unitFiles()).Find(unit).Settings() // an unreadable unit is not excused
+	settings = settings.InEffect().Expand(unit)
 
 	for _, key := range []string{"Requires", "Requisite", "BindsTo"} {
 		for other := range strings.FieldsSeq(strings.Join(settings.Values("Unit", key), " ")) { // Words would unescape
 			if strings.HasSuffix(other, ".device") {
-				needs = append(needs, need{key + "=" + other, []string{"systemctl", "is-active", "--", other}})
+				needs = append(needs, need{text: key + "=" + other, device: other})
 			}
 		}
 	}
@@ -130,15 +163,14 @@ func (s System) needs(unit string) (needs []need) {
 }
 
 func conditions(lines ...string) need {
-	return need{strings.Join(lines, " "), append([]string{"systemd-analyze", "condition"}, lines...)}
+	return need{text: strings.Join(lines, " "), conditions: lines}
 }
 
-// meets reports whether a system meets a need, or did so when the running unit was started.
-func (s System) meets(unit string, n need) bool {
-	if _, exit := s(n.test...); exit == 0 {
+// meets reports whether the machine meets a need, or did so when the running unit was started.
+func (m *Machine) meets(unit string, n need) bool {
+	hasDevice := n.device != "" && m.IsActive(n.device)
+	if hasDevice || m.Run.test(n) == 0 {
 		return true
 	}
-
-	_, exit := s("systemctl", "is-active", "--", unit)
-	return exit == 0 && slices.ContainsFunc(s.needs(unit), func(own need) bool { return own.text == n.text })
+	return m.IsActive(unit) && slices.ContainsFunc(m.Run.needs(unit), func(own need) bool { return own.text == n.text })
 }
