@@ -126,7 +126,7 @@ func TestTheKeysOfAptKeyAreAdopted(t *testing.T) {
 	for content, isAdopted := range map[string]bool{"\x98\x33\x04a key": true, "": false} {
 		m := must(Read(t.Context(), machine(t, map[string]string{keyring: content, keyring + "~": content})))
 		s := adoptAll(t, m, Declared{})
-		if s.Declares("file:"+keyring) != isAdopted || s.Declares("file:"+keyring+"~") {
+		if s.Declares("file:"+keyring) != isAdopted || s.Declares("file:"+keyring+"~") || !s.Covers(keyring) {
 			t.Errorf("with %q, the roles declare %v", content, s.paths)
 		}
 	}
