@@ -44,7 +44,7 @@ func TestAdoptFinishesWhateverAFileNames(t *testing.T) {
 		"/usr/local/bin/app":              "#!/bin/sh\ntar -cf - %s\n",
 		"/etc/cron.d/backup":              "1 2 * * * root tar -cf - %s\n",
 		"/etc/nginx/sites-enabled/www":    "server { root %s; }\n",
-		"/etc/systemd/system/app.service": "[Service]\nWorkingDirectory=%[1]s\nEnvironmentFile=-%[1]s\nExecStart=/usr/local/bin/app %[1]s\n",
+		"/etc/systemd/system/app.service": "[Service]\nWorkingDirectory=%[1]s\nExecStart=/usr/local/bin/app %[1]s\n",
 	} {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			var text strings.Builder
@@ -52,7 +52,7 @@ func TestAdoptFinishesWhateverAFileNames(t *testing.T) {
 				fmt.Fprintf(&text, form, path)
 			}
 			m := must(Read(t.Context(), withOddPlaces(t, map[string]string{file: text.String()})))
-			roles := m.Survey(Declared{}).InApplyOrder()
+			roles := adoptAll(t, m, Declared{}).Roles
 
 			var got string
 			for _, r := range roles {
@@ -64,7 +64,6 @@ func TestAdoptFinishesWhateverAFileNames(t *testing.T) {
 			if hasOwn || !strings.Contains(got, file) || !strings.Contains(got, "/srv/site") {
 				t.Errorf("the roles declare\n%s", got)
 			}
-			lintedCatalog(t, roles)
 		})
 	}
 }

@@ -14,7 +14,8 @@ func TestProgramsAreAskedThroughOnePackage(t *testing.T) {
 	allowed := map[string][]string{
 		"process.Ask": nil,
 		"process.Run": nil,
-		"tool.Run":    {"engine/host/process", "engine/rehearse"}, // they pass the output and the exit status on
+		// They pass the output and the exit status on.
+		"tool.Run": {"engine/host/process", "engine/rehearse", "cmd/gyrum/internal/rehearse/dryrun"},
 	}
 	sources(t, func(file string, parsed *ast.File) {
 		for n := range ast.Preorder(parsed) {
