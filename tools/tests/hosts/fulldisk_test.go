@@ -8,7 +8,7 @@ import (
 
 func TestDoctorExaminesAHostWithAFullDisk(t *testing.T) {
 	t.Parallel()
-	m := bootSSH(t, "t", realhost.WithArchive(), nil)
+	m := bootSSH(t, "t", realhost.Library(), nil)
 	m.Shell("mkdir -p /var/lib/gyrum; mount -t tmpfs -o size=150m,mode=700 none /var/lib/gyrum")
 	m.resources("- {type: file, path: /etc/motd, content: hello}")
 	const fill = "cat /dev/zero >/var/lib/gyrum/filler || true"
