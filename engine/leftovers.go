@@ -125,7 +125,9 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 	remains, err := e.droppedAccess()
 	effects := make([]effect, len(remains))
 	declared := sync.OnceValue(e.Declared)
-	for i, r := range remains { // one by one, since two keys can have one id
+	batches := map[string][]int{}
+	hasID := map[string]bool{}
+	for i, r := range remains {
 		switch {
 		case r.IsClosed:
 			effects[i] = isDormant
@@ -134,7 +136,25 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 		case baseline.AccessOf(&r.Earlier) == baseline.LoginLines:
 			effects[i] = mayWork
 		case !e.isInDeclaredFile(&r.Earlier, declared):
-			effects[i] = e.observeEarlier(ctx, removedForms([]drift.Resource{r.Earlier}))[0].effect()
+			// Two keys can have one id, and a declared resource is hidden while its id is observed.
+			batch := r.Earlier.Type
+			now, isInTarget := e.Resource(r.Earlier.ID)
+			isDeclared := isInTarget && now.Pruned == ""
+			if isDeclared || hasID[r.Earlier.ID] {
+				batch = r.Key
+			}
+			hasID[r.Earlier.ID] = true
+			batches[batch] = append(batches[batch], i)
+		}
+	}
+
+	for _, indexes := range batches {
+		var earlier []drift.Resource
+		for _, i := range indexes {
+			earlier = append(earlier, remains[i].Earlier)
+		}
+		for n, look := range e.observeEarlier(ctx, removedForms(earlier)) {
+			effects[indexes[n]] = look.effect()
 		}
 	}
 	return remains, effects, err
@@ -198,20 +218,48 @@ func (e *Engine) observeEarlier(ctx context.Context, earlier []drift.Resource) [
 	reader := e.newReader(append(others, earlier...))
 	defer reader.CloseFolders()
 	observer := e.store.Reading(ctx, reader, plugin.Restricted(e.catalog.restrictions))
+
 	looks := make([]look, len(earlier))
+	byType := map[string][]*look{}
 	for i, r := range earlier {
 		looks[i].Resource = r
-		observations, err := observer.Observe(ctx, r.Type, earlier[i:i+1])
-		if err != nil || len(observations) != 1 || observations[0].Unobservable != nil {
-			continue
-		}
-		looks[i].Observation = observations[0]
-		decisions, err := observer.Diff(ctx, r.Type, []drift.DiffInput{looks[i].DiffInput})
-		if err == nil && len(decisions) == 1 {
-			looks[i].decision, looks[i].isDecided = decisions[0], true
-		}
+		byType[r.Type] = append(byType[r.Type], &looks[i])
+	}
+	for typ, ofType := range byType {
+		decide(ctx, observer, typ, ofType)
 	}
 	return looks
+}
+
+// decide completes looks that have their resources. Those that cannot be observed stay undecided.
+func decide(ctx context.Context, observer *plugin.Reading, typ string, looks []*look) {
+	var resources []drift.Resource
+	for _, l := range looks {
+		resources = append(resources, l.Resource)
+	}
+	observations, err := observer.Observe(ctx, typ, resources)
+	if err != nil || len(observations) != len(looks) {
+		return
+	}
+
+	var observed []*look
+	var inputs []drift.DiffInput
+	for i, l := range looks {
+		if observations[i].Unobservable == nil {
+			l.Observation = observations[i]
+			observed = append(observed, l)
+			inputs = append(inputs, l.DiffInput)
+		}
+	}
+	decisions, err := observer.Diff(ctx, typ, inputs)
+	if err != nil || len(decisions) != len(observed) {
+		return
+	}
+
+	for i, l := range observed {
+		l.decision = decisions[i]
+		l.isDecided = true
+	}
 }
 
 // accessToRecord returns baseline.Declared.Access for the present catalog. If observe is set, it omits the dropped access that is gone.
