@@ -97,7 +97,7 @@ func (p *program) printRehearsal(out io.Writer, r *rehearse.Result) {
 		return
 	}
 	if !p.flags.quiet {
-		fmt.Fprintf(out, "Copied this machine in %s. The machine itself does not change.\n\n", text.Duration(r.Boot))
+		fmt.Fprintf(out, "Copied this machine in %s. The rehearsal changes only the copy.\n\n", text.Duration(r.Boot))
 	}
 	results := p.style().NewResultPrinter(r.Executed.Items)
 	for _, it := range r.Executed.Items {
