@@ -54,5 +54,6 @@ func (e *Engine) probeUnit(ctx context.Context, res *drift.Resource, end time.Ti
 	}
 	_, name := res.Owned()
 	log := unitlog.Latest(ctx, name, func(text string) string { return e.reader.Hide(ctx, text) })
-	return []doctor.Finding{{Kind: verdict.Probe, Subject: name, What: name + doctor.FailsProbe, Details: append([]string{why}, log...), Next: "journalctl -u " + tool.ShellQuote(name)}}
+	return []doctor.Finding{{Kind: verdict.Probe, Subject: name, What: name + doctor.FailsProbe,
+		Details: append([]string{why}, log...), Next: "journalctl -u " + tool.ShellQuote(name)}}
 }

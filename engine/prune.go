@@ -164,7 +164,8 @@ func skippedClientWarnings(s *plan.Step, selection plan.Selection) []drift.Reaso
 		return nil
 	}
 
-	text := "what this plan leaves out may still use it; to keep it running, add --skip " + tool.ShellQuote(s.Resource.Pruned)
+	text := "what this plan leaves out may still use it; " +
+		"to keep it running, add --skip " + tool.ShellQuote(s.Resource.Pruned)
 	return []drift.Reason{{Code: "prunes-in-selection", Text: text}}
 }
 

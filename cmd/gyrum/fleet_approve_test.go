@@ -20,7 +20,9 @@ func TestRolesSplitOnlyTheWavesOfAnApproval(t *testing.T) {
 	blocked.Digest = ""
 	blocked.Hosts = []string{"web-1", "web-2"}
 	v := &view.Fleet{
-		Hosts: []view.Host{{Name: "db", Labels: map[string]string{"rollout": "first"}}, {Name: "web-1"}, {Name: "web-2"}},
+		Hosts: []view.Host{
+			{Name: "db", Labels: map[string]string{"rollout": "first"}}, {Name: "web-1"}, {Name: "web-2"},
+		},
 		Changes: []view.Change{change("db", "db"), change("web", "web-1"), change("web", "web-2"),
 			change("shop", "web-1"), change("blog", "web-2"), blocked},
 	}

@@ -171,7 +171,11 @@ type Machine struct {
 
 // Read finds out what is on a host.
 func Read(ctx context.Context, h Host) (*Machine, error) {
-	m := &Machine{host: h.withForeignMounts().withReserved(), installed: readInstallation(h), originals: map[string]original{}}
+	m := &Machine{
+		host:      h.withForeignMounts().withReserved(),
+		installed: readInstallation(h),
+		originals: map[string]original{},
+	}
 	if err := m.readPackages(); err != nil {
 		return nil, err
 	}

@@ -13,8 +13,10 @@ import (
 // withOddPlaces returns a machine with gyrum's directories, links into them, and names that are not UTF-8.
 func withOddPlaces(t *testing.T, files map[string]string) Host {
 	for _, name := range []string{
-		"/var/lib/gyrum/runs/last.yaml", "/var/cache/gyrum/a.conf", "/etc/gyrum/secrets/token.conf", "/etc/gyrum/signers",
-		"/srv/state/runs/last.yaml", "/srv/caf\xe9/menu.conf", "/srv/site/caf\xe9.html", "/proc/1/a.conf", "/dev/shm/a.conf",
+		"/var/lib/gyrum/runs/last.yaml", "/var/cache/gyrum/a.conf",
+		"/etc/gyrum/secrets/token.conf", "/etc/gyrum/signers",
+		"/srv/state/runs/last.yaml", "/srv/caf\xe9/menu.conf", "/srv/site/caf\xe9.html",
+		"/proc/1/a.conf", "/dev/shm/a.conf",
 	} {
 		files[name] = "text\n"
 	}
@@ -22,11 +24,14 @@ func withOddPlaces(t *testing.T, files map[string]string) Host {
 	h.StateDir = "/srv/state"
 
 	for link, target := range map[string]string{
-		"/srv/to-state": "../var/lib/gyrum", "/srv/to-parent": "../var/lib", "/srv/to-root": "..", "/srv/to-proc": "../proc/1",
-		"/srv/to-latin": "caf\xe9", "/srv/loop": "loop", "/srv/site/runs": "/var/lib/gyrum/runs", "/srv/to-moved": "state",
+		"/srv/to-state": "../var/lib/gyrum", "/srv/to-parent": "../var/lib",
+		"/srv/to-root": "..", "/srv/to-proc": "../proc/1",
+		"/srv/to-latin": "caf\xe9", "/srv/loop": "loop",
+		"/srv/site/runs": "/var/lib/gyrum/runs", "/srv/to-moved": "state",
 		"/srv/secret.conf": "../etc/gyrum/secrets/token.conf", "/srv/below": "below/more",
 	} {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(h.path(link)), 0o755), os.Symlink(target, h.path(link))); err != nil {
+		err := errors.Join(os.MkdirAll(filepath.Dir(h.path(link)), 0o755), os.Symlink(target, h.path(link)))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -34,11 +39,15 @@ func withOddPlaces(t *testing.T, files map[string]string) Host {
 }
 
 func TestAdoptFinishesWhateverAFileNames(t *testing.T) {
-	paths := strings.Fields("/ /var /var/lib /etc /var/lib/gyrum /var/lib/gyrum/ /var/lib/gyrum/runs /var/lib/gyrum/runs/last.yaml " +
-		"/var/lib/gyrum/missing/x /var/lib/../lib//gyrum /var/cache/gyrum /etc/gyrum /etc/gyrum/secrets /etc/gyrum/secrets/token.conf " +
-		"/etc/gyrum/signers /srv/state /srv/state/runs/last.yaml /proc /proc/1/a.conf /dev /dev/shm/a.conf /srv/caf\xe9/menu.conf " +
+	paths := strings.Fields("/ /var /var/lib /etc /var/lib/gyrum /var/lib/gyrum/ " +
+		"/var/lib/gyrum/runs /var/lib/gyrum/runs/last.yaml " +
+		"/var/lib/gyrum/missing/x /var/lib/../lib//gyrum /var/cache/gyrum " +
+		"/etc/gyrum /etc/gyrum/secrets /etc/gyrum/secrets/token.conf " +
+		"/etc/gyrum/signers /srv/state /srv/state/runs/last.yaml " +
+		"/proc /proc/1/a.conf /dev /dev/shm/a.conf /srv/caf\xe9/menu.conf " +
 		"/srv/site /srv/site/runs /srv/to-state /srv/to-state/runs/last.yaml /srv/to-parent/gyrum /srv/to-root " +
-		"/srv/to-root/var/lib/gyrum /srv/to-proc/a.conf /srv/to-latin/menu.conf /srv/to-moved/runs /srv/loop /srv/loop/x " +
+		"/srv/to-root/var/lib/gyrum /srv/to-proc/a.conf /srv/to-latin/menu.conf " +
+		"/srv/to-moved/runs /srv/loop /srv/loop/x " +
 		"/srv/below /srv/secret.conf /srv/" + strings.Repeat("x", 5000))
 	for file, form := range map[string]string{
 		"/usr/local/bin/app":              "#!/bin/sh\ntar -cf - %s\n",
@@ -70,7 +79,9 @@ func TestAdoptFinishesWhateverAFileNames(t *testing.T) {
 
 func TestALinkThatNoManifestCanDeclareIsListed(t *testing.T) {
 	h := machine(t, nil)
-	links := map[string]string{"/etc/token": "gyrum/secrets/token", "/usr/local/runs": "/var/lib/gyrum/runs", "/etc/loop": "loop"}
+	links := map[string]string{
+		"/etc/token": "gyrum/secrets/token", "/usr/local/runs": "/var/lib/gyrum/runs", "/etc/loop": "loop",
+	}
 	for link, target := range links {
 		if err := os.Symlink(target, h.path(link)); err != nil {
 			t.Fatal(err)
@@ -87,7 +98,8 @@ func TestALinkThatNoManifestCanDeclareIsListed(t *testing.T) {
 
 func TestAUserIsAdoptedWithAnyComment(t *testing.T) {
 	for comment, isDeclared := range map[string]bool{
-		"Owner of the binary cache": true, "!!binary x": true, "J\u00fcrgen, Room #1,,": true, "${host} {{ x }}": true, " 'a\" ": true,
+		"Owner of the binary cache": true, "!!binary x": true, "J\u00fcrgen, Room #1,,": true,
+		"${host} {{ x }}": true, " 'a\" ": true,
 		"J\xfcrgen": false, "a\tb": false, "\x1b[1mbold": false,
 	} {
 		t.Run(fmt.Sprintf("%q", comment), func(t *testing.T) {
@@ -104,14 +116,17 @@ func TestAUserIsAdoptedWithAnyComment(t *testing.T) {
 }
 
 func TestACronJobMayHaveTheWordBinary(t *testing.T) {
-	got, _ := proposed(t, machine(t, map[string]string{"/etc/cron.d/purge": "1 2 * * * root echo purge binary logs\n"}), Declared{})
+	files := map[string]string{"/etc/cron.d/purge": "1 2 * * * root echo purge binary logs\n"}
+	got, _ := proposed(t, machine(t, files), Declared{})
 	if !strings.Contains(got, "type: cron_job") {
 		t.Errorf("the manifests are\n%s", got)
 	}
 }
 
 func TestAUnitIsAdoptedWithAnyDescription(t *testing.T) {
-	for description, want := range map[string]string{"\u00fcber app": "\u00dcber app.", "J\xfcrgen's app": "J?rgen's app."} {
+	for description, want := range map[string]string{
+		"\u00fcber app": "\u00dcber app.", "J\xfcrgen's app": "J?rgen's app.",
+	} {
 		unit := "[Unit]\nDescription=" + description + "\n[Service]\nExecStart=/usr/local/bin/app\n"
 		got, _ := proposed(t, machine(t, map[string]string{"/etc/systemd/system/app.service": unit}), Declared{})
 		if !strings.Contains(got, "description: "+want) {

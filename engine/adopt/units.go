@@ -139,7 +139,8 @@ func (r *Role) noteFailure(u *unit) {
 	if u.triggered {
 		advice = "repair it"
 	}
-	r.omit("the state of "+u.name, Skipped, "it has failed (journalctl -u "+tool.ShellQuote(u.name)+" says why); "+advice)
+	r.omit("the state of "+u.name, Skipped,
+		"it has failed (journalctl -u "+tool.ShellQuote(u.name)+" says why); "+advice)
 }
 
 // readDefaults notes which units packages have enabled. Debian's deb-systemd-helper records their links.

@@ -11,7 +11,8 @@ import (
 func (s Source) clone(ctx context.Context, dir string) error {
 	argv := []string{"git"}
 	if run(ctx, "git", "-C", "/", "config", "--get", "core.sshCommand") != nil {
-		argv = append(argv, "-c", "core.sshCommand=ssh -o BatchMode=yes -o LogLevel=INFO") // QUIET would hide the reason
+		// QUIET would hide the reason
+		argv = append(argv, "-c", "core.sshCommand=ssh -o BatchMode=yes -o LogLevel=INFO")
 	}
 	place := s.Place
 	if filepath.IsAbs(place) && !strings.HasSuffix(place, bundle) {

@@ -209,7 +209,8 @@ func unchanged(folder string) error {
 		return fmt.Errorf("%s is not replaced, because it cannot be checked for local changes: %w; if it has none, remove the directory", folder, err)
 	}
 	if changed {
-		return errors.New(folder + " has local changes: save them elsewhere and remove the directory, or use them with --catalog " + tool.ShellQuote(folder))
+		return errors.New(folder + " has local changes: save them elsewhere and remove the directory, " +
+			"or use them with --catalog " + tool.ShellQuote(folder))
 	}
 	return nil
 }

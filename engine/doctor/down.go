@@ -24,10 +24,13 @@ func down(ctx context.Context, m Machine, states map[string]verdict.Unit) (found
 		}
 		p, err := bus.Properties(ctx, name) // the survey lacks aliases, and stopped units that systemd has unloaded
 		if err != nil {
-			return append(found, unanswered(name, name+" is running", err, "systemctl status "+tool.ShellQuote(name))...)
+			next := "systemctl status " + tool.ShellQuote(name)
+			return append(found, unanswered(name, name+" is running", err, next)...)
 		}
 		if p.LoadState == "loaded" && p.ActiveState == "inactive" && p.Job == "" {
-			found = append(found, Finding{Kind: verdict.Down, Subject: name, What: name + " is declared as started, but is not running", Next: "systemctl status " + tool.ShellQuote(name)})
+			found = append(found, Finding{Kind: verdict.Down, Subject: name,
+				What: name + " is declared as started, but is not running",
+				Next: "systemctl status " + tool.ShellQuote(name)})
 		}
 	}
 	return found

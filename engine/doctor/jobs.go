@@ -47,7 +47,8 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 		found = append(found, notice(name)...)
 		timer, err := bus.Properties(ctx, name)
 		if err != nil {
-			return append(found, unanswered(name, "the job of "+name+" works", err, "systemctl status "+tool.ShellQuote(name))...)
+			next := "systemctl status " + tool.ShellQuote(name)
+			return append(found, unanswered(name, "the job of "+name+" works", err, next)...)
 		}
 		if timer.ActiveState == "active" && slices.Contains(m.Enabled, name) {
 			found = append(found, disabled(ctx, bus, name)...)
@@ -55,7 +56,8 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 		for _, service := range timer.Triggers {
 			job, err := bus.Properties(ctx, service)
 			if err != nil {
-				return append(found, unanswered(service, service+" works", err, "systemctl status "+tool.ShellQuote(service))...)
+				next := "systemctl status " + tool.ShellQuote(service)
+				return append(found, unanswered(service, service+" works", err, next)...)
 			}
 			found = append(found, hanging(job, m.Now)...)
 			// systemd forgets a failure at the next start, at a reboot, and with reset-failed.
@@ -77,7 +79,9 @@ func disabled(ctx context.Context, bus *systemd.Bus, timer string) []Finding {
 	if state != "disabled" {
 		return nil
 	}
-	return []Finding{{Kind: stalled, Subject: timer, Aspect: "disabled", What: timer + " is disabled, so its job will not run after a reboot", Next: "systemctl enable " + tool.ShellQuote(timer)}}
+	return []Finding{{Kind: stalled, Subject: timer, Aspect: "disabled",
+		What: timer + " is disabled, so its job will not run after a reboot",
+		Next: "systemctl enable " + tool.ShellQuote(timer)}}
 }
 
 // notice returns what a timer's job has left for a person.
@@ -106,7 +110,8 @@ func hanging(job systemd.Properties, now time.Time) []Finding {
 	if job.ActiveState != "activating" || !isUnlimited || now.Sub(time.Unix(0, job.InactiveExit)) < longestJob {
 		return nil
 	}
-	return []Finding{{Kind: stalled, Subject: job.ID, Aspect: "hanging", Next: "systemctl status " + tool.ShellQuote(job.ID),
+	return []Finding{{Kind: stalled, Subject: job.ID, Aspect: "hanging",
+		Next: "systemctl status " + tool.ShellQuote(job.ID),
 		What: job.ID + " has been running for more than a day: if that is intended, give it a TimeoutStartSec="}}
 }
 
@@ -121,7 +126,8 @@ func failedEarlier(ctx context.Context, names []string) (found []Finding) {
 	}
 	for _, name := range names {
 		if failure := lastFailure(histories[name]); failure != "" {
-			found = append(found, Finding{Kind: verdict.Failed, Subject: name, Next: "journalctl -u " + tool.ShellQuote(name),
+			found = append(found, Finding{Kind: verdict.Failed, Subject: name,
+				Next: "journalctl -u " + tool.ShellQuote(name),
 				What: fmt.Sprintf("%s has failed (%s): no run has succeeded since", name, failure)})
 		}
 	}

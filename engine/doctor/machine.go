@@ -72,8 +72,10 @@ func disks(_ context.Context, m Machine) []Finding {
 			used uint64
 			next string
 		}{
-			{"of its space", percentUsed(s.Blocks, s.Bfree, s.Bavail), "du -xh --max-depth=2 " + tool.ShellQuote(dir) + " | sort -h | tail"},
-			{"of its inodes", percentUsed(s.Files, s.Ffree, s.Ffree), "du -x --inodes --max-depth=2 " + tool.ShellQuote(dir) + " | sort -n | tail"},
+			{"of its space", percentUsed(s.Blocks, s.Bfree, s.Bavail),
+				"du -xh --max-depth=2 " + tool.ShellQuote(dir) + " | sort -h | tail"},
+			{"of its inodes", percentUsed(s.Files, s.Ffree, s.Ffree),
+				"du -x --inodes --max-depth=2 " + tool.ShellQuote(dir) + " | sort -n | tail"},
 		} {
 			if part.used >= almostFull {
 				found = append(found, Finding{Kind: "disk", Subject: dir, Aspect: part.what,

@@ -20,7 +20,9 @@ type displacement struct {
 // displacements returns those of the host's resources, whatever the selection.
 func (o *Options) displacements() (found []displacement) {
 	resources := o.Target.Resources
-	present := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return r.Text("state") == "absent" })
+	present := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool {
+		return r.Text("state") == "absent"
+	})
 	for i := range resources {
 		r := &resources[i]
 		if !isGenerated(r) {

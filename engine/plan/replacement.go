@@ -79,7 +79,8 @@ func keepForSkipped(ctx context.Context, o *Options, observer Observer, steps []
 			observeType(ctx, observer, r.Type, []*Step{successor})
 			if arrives, _ := successor.unitTransition(); arrives {
 				old.heldBackBy = r.ID
-				old.remark("this run leaves out its successor; to retire it anyway, use --only " + tool.ShellQuote(old.Resource.ID))
+				old.remark("this run leaves out its successor; " +
+					"to retire it anyway, use --only " + tool.ShellQuote(old.Resource.ID))
 				break
 			}
 		}

@@ -50,7 +50,8 @@ type Result struct {
 	// Executed and After are the two reports of the apply. They are nil if it refused to begin.
 	Executed *drift.Report `json:"executed"`
 	After    *drift.Report `json:"after"`
-	// NotStarted are the units that run on the machine and did not start in the copy, each with the reason. It also has the
+	// NotStarted are the units that run on the machine and did not start in the copy,
+	// each with the reason. It also has the
 	// declared units that were left out, because only a container cannot run them.
 	NotStarted []string `json:"not_started"`
 	// Skipped is for the caller, and has the ids of the resources that it has left out because a copy runs no Docker.

@@ -81,20 +81,25 @@ func (l losses) administrators(logsIn func(losses, passwd.User) bool) []passwd.U
 	rules := l.sudoRules()
 	isAccount := func(r *drift.Resource) bool { return kinds.Of(r) == kinds.Account }
 	return slices.DeleteFunc(slices.Clone(l.users), func(u passwd.User) bool {
-		isOpen := l.unknown == nil && !l.hasExpired(u.Name) && hasShell(u) && !slices.ContainsFunc(l.ofUser[u.Name], isAccount)
+		isOpen := l.unknown == nil && !l.hasExpired(u.Name) && hasShell(u) &&
+			!slices.ContainsFunc(l.ofUser[u.Name], isAccount)
 		return !isOpen || u.UID != 0 && !l.maySudo(u, rules) || !l.passesSSHD(u) || !logsIn(l, u)
 	})
 }
 
 // losesLine reports whether a line of a file goes, alone or with that file.
 func (l losses) losesLine(file, line string) bool {
-	return slices.ContainsFunc(l.ofFile[file], func(r *drift.Resource) bool { return !r.Traits().Shared || managesLine(r, line) })
+	return slices.ContainsFunc(l.ofFile[file], func(r *drift.Resource) bool {
+		return !r.Traits().Shared || managesLine(r, line)
+	})
 }
 
 // sudoRules returns the entries of sudoers that stay.
 func (l losses) sudoRules() (rules []sudoers.Entry) {
 	for file, text := range l.sudoers {
-		left := slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool { return l.losesLine(file, strings.TrimSpace(line)) })
+		left := slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool {
+			return l.losesLine(file, strings.TrimSpace(line))
+		})
 		rules = append(rules, sudoers.Parse(strings.Join(left, ""))...)
 	}
 	return rules

@@ -31,7 +31,8 @@ func TestTheRuleOfTheLastAdministratorGrowsLinearly(t *testing.T) {
 			files["etc/sudoers.d/"+name] = name + " ALL=(ALL) NOPASSWD: ALL\n"
 			files["home/"+name+"/.ssh/authorized_keys"] = keyLine(name)
 			for _, file := range []string{"/etc/sudoers.d/" + name, "/srv/" + name + ".conf"} {
-				going = append(going, createdThing(fmt.Sprintf(`{"type":"file","id":"file:%s","path":%[1]q,"state":"present"}`, file)))
+				resource := fmt.Sprintf(`{"type":"file","id":"file:%s","path":%[1]q,"state":"present"}`, file)
+				going = append(going, createdThing(resource))
 			}
 		}
 		for file, content := range files {

@@ -121,7 +121,9 @@ func (f *facts) abandons(r, earlier *drift.Resource) bool {
 // judgeLine plans the removal of a dropped line, or lists it.
 func (c *Cleanup) judgeLine(t *thing) {
 	file := c.on.realPath(t.resource().Text("path"))
-	goesWithFile := slices.ContainsFunc(c.planned, func(other *thing) bool { return other.Kind == drift.File && other.key() == file })
+	goesWithFile := slices.ContainsFunc(c.planned, func(other *thing) bool {
+		return other.Kind == drift.File && other.key() == file
+	})
 	why := ""
 	switch {
 	case goesWithFile:

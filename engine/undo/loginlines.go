@@ -14,7 +14,9 @@ import (
 
 // undeclaredLines returns the SSH keys and sudo rules that a dropped file, block or line has left, and that no resource declares. Those of
 // expired users are closed. After an error, there may be more. byBaseName is from filesByBaseName.
-func (l *logins) undeclaredLines(old *drift.Resource, byBaseName map[string][]drift.Resource, declared func(drift.ThingKind, string) bool) (working, closed []string, err error) {
+func (l *logins) undeclaredLines(
+	old *drift.Resource, byBaseName map[string][]drift.Resource, declared func(drift.ThingKind, string) bool,
+) (working, closed []string, err error) {
 	file := l.on.realPath(old.Text("path"))
 	inFile := slices.DeleteFunc(slices.Clone(byBaseName[path.Base(file)]), func(r drift.Resource) bool {
 		_, name := r.Owned()

@@ -49,7 +49,8 @@ func TestDroppedFilesAndLinesThatStillAdmitSomebody(t *testing.T) {
 		"an edited line":               {old: line(eve), resources: []drift.Resource{line(fay)}, want: []string{eve}},
 		"a line in a declared file":    {old: line(eve), declared: "the content of " + team},
 	} {
-		got, _, _ := factsBelow(root).logins().undeclaredLines(&c.old, filesByBaseName(c.resources), func(_ drift.ThingKind, name string) bool { return name == c.declared })
+		declared := func(_ drift.ThingKind, name string) bool { return name == c.declared }
+		got, _, _ := factsBelow(root).logins().undeclaredLines(&c.old, filesByBaseName(c.resources), declared)
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

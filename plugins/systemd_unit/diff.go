@@ -104,7 +104,8 @@ func (u unit) blocked() (outcome, bool) {
 	case load == "not-found" && !u.NeedDaemonReload():
 		return need("not-found", "does not exist"), true
 	case (load == "bad-setting" || load == "error") && !u.NeedDaemonReload():
-		return wrong("bad-unit", "has a unit file that systemd cannot load; run systemctl status "+shell.Quote(u.name())+" to see why"), true
+		return wrong("bad-unit", "has a unit file that systemd cannot load; "+
+			"run systemctl status "+shell.Quote(u.name())+" to see why"), true
 	case u.declared.Has("unit_file") && !u.UnitFilePresent():
 		return need("unit-file-missing", "its unit file "+u.declared.GetText("unit_file")+" does not exist"), true
 	}

@@ -84,9 +84,12 @@ func (l *linter) manifestMode(name string) {
 		return
 	}
 	if mode := info.Mode().Perm(); mode&0o002 != 0 {
-		l.warn(drift.Position{File: name}, RuleMode, fmt.Sprintf("the file is world-writable (mode %04o)", mode), "chmod o-w "+tool.ShellQuote(name))
+		l.warn(drift.Position{File: name}, RuleMode, fmt.Sprintf("the file is world-writable (mode %04o)", mode),
+			"chmod o-w "+tool.ShellQuote(name))
 	} else if mode&0o111 != 0 {
-		l.warn(drift.Position{File: name}, RuleMode, fmt.Sprintf("a manifest must not be executable (mode %04o)", mode), "chmod a-x "+tool.ShellQuote(name))
+		l.warn(drift.Position{File: name}, RuleMode,
+			fmt.Sprintf("a manifest must not be executable (mode %04o)", mode),
+			"chmod a-x "+tool.ShellQuote(name))
 	}
 }
 
@@ -142,7 +145,8 @@ func (l *linter) sources(r *catalog.RoleRecord) {
 				return nil
 			}
 		case mode&0o002 != 0:
-			l.warn(at, RuleMode, fmt.Sprintf("this path is world-writable (mode %04o)", mode), "chmod o-w "+tool.ShellQuote(name))
+			l.warn(at, RuleMode, fmt.Sprintf("this path is world-writable (mode %04o)", mode),
+				"chmod o-w "+tool.ShellQuote(name))
 		}
 		if e.IsDir() || quiet(path.Base(name)) {
 			return nil

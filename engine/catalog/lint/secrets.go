@@ -30,7 +30,9 @@ func (l *linter) missingSecrets(d *declared) {
 			continue
 		}
 		if _, err := l.catalog.ReadFile(ref.Name); errors.Is(err, fs.ErrNotExist) {
-			l.warn(d.Pos, RuleMissing, d.ID+": "+ref.Name+" does not exist", "correct the name, or create the file with gyrum secret set "+tool.ShellQuote(ref.Name)+" and commit it")
+			l.warn(d.Pos, RuleMissing, d.ID+": "+ref.Name+" does not exist",
+				"correct the name, or create the file with gyrum secret set "+tool.ShellQuote(ref.Name)+
+					" and commit it")
 		}
 	}
 }

@@ -27,7 +27,8 @@ func Serve() {
 	switch {
 	case errors.Is(err, io.EOF):
 		os.Exit(0)
-	case errors.Is(err, unix.EPERM), errors.Is(err, unix.EACCES), errors.Is(err, unix.EINVAL), errors.Is(err, unix.ENODEV):
+	case errors.Is(err, unix.EPERM), errors.Is(err, unix.EACCES),
+		errors.Is(err, unix.EINVAL), errors.Is(err, unix.ENODEV):
 		a.NotAllowed = err.Error()
 	default:
 		a.Failed = err.Error()

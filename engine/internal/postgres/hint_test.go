@@ -15,7 +15,9 @@ func TestAnErrorHasTheHintOfTheServer(t *testing.T) {
 	}
 
 	err := change(func(c *Conn) error { return c.PutDatabase("shop", Settings{Owner: Superuser, ConnectionLimit: -1}) })
-	for _, part := range []string{"collation version mismatch", "version 1.0", "ALTER DATABASE template1 REFRESH COLLATION VERSION"} {
+	for _, part := range []string{
+		"collation version mismatch", "version 1.0", "ALTER DATABASE template1 REFRESH COLLATION VERSION",
+	} {
 		if !strings.Contains(fmt.Sprint(err), part) {
 			t.Errorf("the error lacks %q: %v", part, err)
 		}

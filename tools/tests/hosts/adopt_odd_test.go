@@ -17,7 +17,8 @@ ln -s $latin /srv/latin; ln -s /var/lib/gyrum /srv/state; ln -s /proc/self /srv/
 ln -s gyrum/secrets/token.conf /etc/token.conf
 cat >/usr/local/bin/backup <<END
 #!/bin/sh
-tar -czf /var/backups/state.tgz /var/lib/gyrum /var/lib/gyrum/ssh /var/cache/gyrum /etc/gyrum /etc/gyrum/secrets/token.conf
+tar -czf /var/backups/state.tgz /var/lib/gyrum /var/lib/gyrum/ssh /var/cache/gyrum \
+/etc/gyrum /etc/gyrum/secrets/token.conf
 ls / /var/lib /proc /proc/self/mem /dev/zero /srv/$latin /srv/latin/menu.conf /srv/state/runs /srv/self/mem /srv/loop/x
 END
 chmod 755 /usr/local/bin/backup
@@ -28,7 +29,8 @@ func TestAdoptOfAnOddServer(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t) // apt 3 has no apt-key
 	m := bootSSH(t, "t", realhost.WithArchive(), nil)
-	const index, keyring, source = "main/binary-all/Packages", "/etc/apt/trusted.gpg", "/etc/apt/sources.list.d/vendor.list"
+	const index, keyring = "main/binary-all/Packages", "/etc/apt/trusted.gpg"
+	const source = "/etc/apt/sources.list.d/vendor.list"
 	m.Shell(oddServer)
 	m.Write(keyring, "") // as after apt-key del
 	m.Repository("/srv/vendor", realhost.Deb{Name: "app", Version: "1"})

@@ -64,7 +64,8 @@ func TestAnErrorHasTheReasonOfApt(t *testing.T) {
 		private = "echo 'deb http://ann:" + password + "@127.0.0.1:8080/ ./' >private.list"
 	)
 	source := func(uri, key string) string {
-		return fmt.Sprintf("- {type: apt_source, path: /etc/apt/sources.list.d/vendor.sources, uris: [%q], suites: [stable], "+
+		return fmt.Sprintf("- {type: apt_source, path: /etc/apt/sources.list.d/vendor.sources, "+
+			"uris: [%q], suites: [stable], "+
 			"components: [main], key: %s}\n%s", uri, key, app)
 	}
 	oneLine := func(r realhost.Result) string { return strings.Join(strings.Fields(r.Stdout+r.Stderr), " ") }
@@ -74,7 +75,8 @@ func TestAnErrorHasTheReasonOfApt(t *testing.T) {
 		{"no server", "", source("http://127.0.0.1:8081/", "wrong"), update, `Connection refused`},
 		{"no such suite", "", source("http://127.0.0.1:8080/", "wrong"), update, `404 Not Found`},
 		{"a password", private, app, update, `404 Not Found`},
-		{"dependencies", update, "- {type: package, name: needy}", "apt-get -s install needy", `Depends: lost-two \(>= 2\)`},
+		{"dependencies", update, "- {type: package, name: needy}", "apt-get -s install needy",
+			`Depends: lost-two \(>= 2\)`},
 		{"a conflict", update, "- {type: package, name: torn}", "apt-get -s install torn", `foe : Conflicts: rival`},
 	} {
 		m.Shell("cd /etc/apt/sources.list.d; rm -f vendor.sources private.list; " + c.before)

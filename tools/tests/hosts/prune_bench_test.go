@@ -26,11 +26,13 @@ const ofOnePerson = `- {type: user, name: NAME, shell: /bin/bash, home: /home/NA
 // bootWithManyPeople starts a host with sudo, whose catalog prunes and has 2,200 resources for 200 users.
 func bootWithManyPeople(t testing.TB) *managed {
 	m := bootSSH(t, "t", realhost.WithArchive(), nil)
-	m.Shell("mkdir /etc/people; install -D /etc/ssh/keys ~nopw/.ssh/authorized_keys; rm /etc/ssh/sshd_config.d/test.conf")
+	m.Shell("mkdir /etc/people; install -D /etc/ssh/keys ~nopw/.ssh/authorized_keys; " +
+		"rm /etc/ssh/sshd_config.d/test.conf")
 
 	var list strings.Builder
 	for i := range 200 {
-		key := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "\x00\x00\x00\x0bssh-ed25519\x00\x00\x00\x20%032d", i))
+		blob := fmt.Appendf(nil, "\x00\x00\x00\x0bssh-ed25519\x00\x00\x00\x20%032d", i)
+		key := base64.StdEncoding.EncodeToString(blob)
 		list.WriteString(strings.NewReplacer("NAME", fmt.Sprintf("person%03d", i), "KEY", key).Replace(ofOnePerson))
 	}
 	m.put("catalog.yaml", "prune: true\n")

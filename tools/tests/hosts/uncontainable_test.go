@@ -69,7 +69,8 @@ func TestARehearsalLeavesOutWhatOnlyAContainerCannotRun(t *testing.T) {
 		"another condition is not met":     needing("bad", dongle+"\nConditionPathExists=/etc/missing"),
 		"the unit cannot be enabled":       strings.Replace(needing("bad", dongle), "WantedBy", "#", 1),
 		"a running unit gets a wrong need": needing("metal", "ConditionPathExists=/dev/missing"),
-		"another unit fails":               needing("new", dongle) + strings.Replace(needing("bad", ""), "/bin/sleep", "/missing", 1),
+		"another unit fails": needing("new", dongle) +
+			strings.Replace(needing("bad", ""), "/bin/sleep", "/missing", 1),
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := host.in(t)

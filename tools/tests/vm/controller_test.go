@@ -63,7 +63,9 @@ func (g *guest) declare(resources string) {
 // startGyrum starts gyrum ssh with these arguments.
 func (g *guest) startGyrum(args ...string) *process {
 	g.t.Helper()
-	flags := []string{"--ssh-config", g.path("ssh_config"), "--connect-timeout", limit.String(), "--timeout", limit.String()}
+	flags := []string{
+		"--ssh-config", g.path("ssh_config"), "--connect-timeout", limit.String(), "--timeout", limit.String(),
+	}
 	return g.startController(slices.Concat([]string{"ssh"}, args, flags)...)
 }
 

@@ -1,5 +1,6 @@
 // Package vm manages a Debian virtual machine with gyrum ssh. It tests what a container cannot show: a real boot, disks, swap, a power
-// cut that loses the page cache, a new kernel, AppArmor and hardened kernels. The tests ask the guest for the result, not gyrum.
+// cut that loses the page cache, a new kernel, AppArmor and hardened kernels.
+// The tests ask the guest for the result, not gyrum.
 //
 //	g := boot(t, disk{name: "data", megabytes: 64})
 //	g.apply(`- {type: sysctl, name: vm.swappiness, value: 7}`)

@@ -82,7 +82,8 @@ WantedBy=multi-user.target
 `,
 }
 
-// downloadScript runs in the guest's root. It downloads the packages in $1 for their installation, and adds those in $2 to the local
+// downloadScript runs in the guest's root.
+// It downloads the packages in $1 for their installation, and adds those in $2 to the local
 // repository, with what they need besides.
 const downloadScript = `apt-get update -qq --error-on=any
 apt-get install -qq --download-only --no-install-recommends $1
@@ -91,7 +92,8 @@ apt-get install -qq --print-uris --no-install-recommends $1 $2 | cut -d' ' -f2 |
 	xargs -r apt-get download -qq -o APT::Sandbox::User=root
 `
 
-// olderKernelScript runs in the guest's root. It adds the metapackage, the current kernel and the one before it to the local repository,
+// olderKernelScript runs in the guest's root.
+// It adds the metapackage, the current kernel and the one before it to the local repository,
 // and writes the older kernel's name to /older-kernel.
 const olderKernelScript = `current=$(apt-cache depends ` + kernelMetapackage + ` | sed -n 's/^ *Depends: //p')
 older=$(apt-cache pkgnames linux-image- | grep '[0-9]-cloud-amd64$' | sort -V | grep -x -B1 -F "$current" | head -1)
@@ -104,7 +106,8 @@ cd /srv/repo
 apt-get download -qq -o APT::Sandbox::User=root ` + kernelMetapackage + ` "$current" "$older"
 `
 
-// installScript installs the downloaded packages in $2 into the root $1, removes the mirror, and installs the packages in $3 from the
+// installScript installs the downloaded packages in $2 into the root $1,
+// removes the mirror, and installs the packages in $3 from the
 // local repository. It runs in its own namespaces.
 const installScript = `cd "$1"
 mount -t proc proc proc
@@ -192,7 +195,8 @@ func downloadPackages(ctx context.Context, base, root, installed, offered string
 	return realhost.Download(ctx, "chroot", root, "sh", "-ec", downloadScript, "download", installed, offered)
 }
 
-// downloadOlderKernel runs olderKernelScript, and returns a metapackage for the older kernel. A mirror keeps earlier kernels, but no
+// downloadOlderKernel runs olderKernelScript, and returns a metapackage for the older kernel.
+// A mirror keeps earlier kernels, but no
 // earlier metapackage.
 func downloadOlderKernel(ctx context.Context, root string) (realhost.Deb, error) {
 	if err := realhost.Download(ctx, "chroot", root, "sh", "-ec", olderKernelScript); err != nil {

@@ -6,11 +6,13 @@ import "strings"
 // the same source. TestTheStockMachineHasEveryLiveType in tools/tests/claims reports a missing one.
 var liveTypes = []struct{ resources, script, want string }{
 	{`- {type: package, name: haveged, hold: true}`, "apt-mark showhold", "haveged"},
-	{`- {type: systemd_unit, name: e2scrub_all.service, masked: true}`, "systemctl is-enabled e2scrub_all.service || true", "masked"},
+	{`- {type: systemd_unit, name: e2scrub_all.service, masked: true}`,
+		"systemctl is-enabled e2scrub_all.service || true", "masked"},
 	{`- {type: group, name: crew, gid: 3000}
 	  - {type: user, name: carol}
 	  - {type: membership, user: admin, group: crew}`, "getent group crew; id -un carol", "crew:x:3000:admin\ncarol"},
-	{`- {type: ssh_key, user: admin, name: laptop, key: ` + publicKey + `}`, "grep -c '" + publicKey + "' ~admin/.ssh/authorized_keys", "1"},
+	{`- {type: ssh_key, user: admin, name: laptop, key: ` + publicKey + `}`,
+		"grep -c '" + publicKey + "' ~admin/.ssh/authorized_keys", "1"},
 	{`- {type: line, path: /etc/hosts, key: stock, line: 127.0.1.1 stock}
 	  - {type: hostname, name: stock}`, "hostname", "stock"},
 	{`- {type: timezone, name: Asia/Tokyo}`, "date +%Z", "JST"},
@@ -19,8 +21,10 @@ var liveTypes = []struct{ resources, script, want string }{
 	{`- {type: kernel_module, name: dummy}`, "ls -d /sys/module/dummy", "/sys/module/dummy"},
 	{`- {type: swap, path: /swapfile, size: 8M}`, "swapon --show=NAME --noheadings", "/swapfile"},
 	{`- {type: mount, path: /srv/scratch, device: tmpfs, fstype: tmpfs}`, "findmnt -no FSTYPE /srv/scratch", "tmpfs"},
-	{`- {type: acl, path: /srv/origin, entries: ["user:nobody:r-x"]}`, "getfacl -p /srv/origin | grep nobody", "user:nobody:r-x"},
-	{`- {type: alternative, name: pager, choice: /bin/more}`, "update-alternatives --query pager | grep Status", "Status: manual"},
+	{`- {type: acl, path: /srv/origin, entries: ["user:nobody:r-x"]}`,
+		"getfacl -p /srv/origin | grep nobody", "user:nobody:r-x"},
+	{`- {type: alternative, name: pager, choice: /bin/more}`,
+		"update-alternatives --query pager | grep Status", "Status: manual"},
 	{`- {type: debconf, package: debconf, question: debconf/priority, value: critical}`,
 		"echo get debconf/priority | debconf-communicate", "0 critical"},
 	{`- {type: git, path: /srv/checkout, url: /srv/origin, commit: ` + originCommit + `}`,
@@ -28,7 +32,8 @@ var liveTypes = []struct{ resources, script, want string }{
 	{`- {type: nftables_table, family: inet, name: edge, rules: "chain input { tcp dport 8002 drop; }"}`,
 		"nft list table inet edge | grep dport", "tcp dport 8002 drop"},
 	{`- {type: ufw_rule, name: ssh, port: 22, proto: tcp}
-	  - {type: ufw_rule, name: default, policy: reject}`, "iptables -S ufw-user-input | grep -o 'dport 22'", "dport 22"},
+	  - {type: ufw_rule, name: default, policy: reject}`,
+		"iptables -S ufw-user-input | grep -o 'dport 22'", "dport 22"},
 	{`- {type: mysql_database, name: shop}
 	  - {type: mysql_user, name: shop, host: localhost, socket: true, grants: ["SELECT ON shop.*"]}`,
 		`mariadb -Ne "SELECT Db FROM mysql.db WHERE User = 'shop'" shop`, "shop"},
@@ -37,7 +42,8 @@ var liveTypes = []struct{ resources, script, want string }{
 	  - {type: postgres_grant, role: report, database: shop, objects: database, privileges: [CREATE]}`,
 		`cd /; runuser -u postgres -- psql -Atc "SELECT has_database_privilege('report', 'shop', 'CREATE')"`, "t"},
 	{`- {type: compose, path: /srv/idle}`,
-		"cat /proc/$(docker inspect -f '{{.State.Pid}}' $(docker ps -q))/attr/apparmor/current", "docker-default (enforce)"},
+		"cat /proc/$(docker inspect -f '{{.State.Pid}}' $(docker ps -q))/attr/apparmor/current",
+		"docker-default (enforce)"},
 }
 
 // publicKey has no private key any more.

@@ -32,7 +32,8 @@ func Refusal(s passwd.Shadow, now time.Time) string {
 	mustChange := s.Changed.Set && s.Changed.N == 0
 	tooOld := s.Changed.Set && s.Aging.Max.Set && passwd.Day(now)-s.Changed.N > s.Aging.Max.N
 	if mustChange || tooOld {
-		return "the password of " + s.Name + " has expired; set a new one, or end its ageing with chage -d -1 -M -1 " + tool.ShellQuote(s.Name)
+		return "the password of " + s.Name + " has expired; " +
+			"set a new one, or end its ageing with chage -d -1 -M -1 " + tool.ShellQuote(s.Name)
 	}
 	return ""
 }

@@ -51,7 +51,8 @@ func (c *changer) remountDeclared(ctx context.Context) error {
 	c.reverts = append(c.reverts, func() error { return c.restoreOptions(ctx, before) })
 	if err := c.remount(ctx, want, c.inherited(*c.now), data); err != nil {
 		if c.live.fstype == "tmpfs" && strings.Contains(c.Lacks, "size=") {
-			return fmt.Errorf("%w; a tmpfs cannot become smaller than its files, so compare size with df %s", err, tool.ShellQuote(c.path))
+			return fmt.Errorf("%w; a tmpfs cannot become smaller than its files, so compare size with df %s",
+				err, tool.ShellQuote(c.path))
 		}
 		return err
 	}

@@ -79,7 +79,8 @@ func (v *service) checkEnablement() {
 		if len(wanters) == 0 || file == "" || systemdpath.Packaged(file) || slices.ContainsFunc(wanters, mayStartIt) {
 			continue
 		}
-		const text = "%s does not start at boot, because it is enabled only for %s, which does not exist; correct its section [Install], and run systemctl reenable %s"
+		const text = "%s does not start at boot, because it is enabled only for %s, which does not exist; " +
+			"correct its section [Install], and run systemctl reenable %s"
 		v.add(wanters[0], fmt.Sprintf(text, name, wanters[0], tool.ShellQuote(name)), file)
 	}
 }

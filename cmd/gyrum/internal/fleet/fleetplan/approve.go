@@ -158,11 +158,14 @@ func Covered(t *approval.Text, plans map[string]string) (hosts []string, err err
 	}
 	selector := tool.ShellWords(strings.Fields(t.Hosts))
 	if len(unseen) > 0 && !t.ForNoHost() { // nobody could see what they are
-		return nil, fmt.Errorf("nothing was signed: the approval also has changes that no host needs now; begin a new one with gyrum fleet approve %s", selector)
+		return nil, fmt.Errorf("nothing was signed: the approval also has changes that no host needs now; "+
+			"begin a new one with gyrum fleet approve %s", selector)
 	}
 	for change, names := range t.Targets {
 		if i := slices.IndexFunc(names, func(name string) bool { return plans[name] != change }); i >= 0 {
-			return nil, fmt.Errorf("nothing was signed: the approval includes %q, which is silent or has another plan now; begin a new one with gyrum fleet approve %s", names[i], selector)
+			return nil, fmt.Errorf("nothing was signed: the approval includes %q, "+
+				"which is silent or has another plan now; "+
+				"begin a new one with gyrum fleet approve %s", names[i], selector)
 		}
 	}
 	return hosts, nil
