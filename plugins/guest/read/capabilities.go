@@ -735,7 +735,7 @@ func (h Hostname) Boot() string { return h.Value.GetText("boot") }
 // Warning says what may set another name at boot.
 func (h Hostname) Warning() string { return h.Value.GetText("warning") }
 
-// Unresolved is set if /etc/hosts has the running name but not the declared one.
+// Unresolved is set if /etc/hosts has the running name but not the declared one, and no resource adds that.
 func (h Hostname) Unresolved() bool { return h.Value.Get("unresolved").True() }
 
 // Key is a key in the user's authorized_keys.
