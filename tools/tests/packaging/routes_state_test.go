@@ -42,9 +42,10 @@ var questions = map[string]string{
 	"unit file": `systemctl list-unit-files --no-legend --state=enabled,disabled,masked | awk '{ print $1, $2 }' |
 		grep -Ev '^gyrum-(agent|bootstrap|check|link|metrics)\.'`,
 	"password": "cut -d: -f1,2,4- /etc/shadow",
-	// Logins and requests on D-Bus start some services for a while.
+	// Logins, requests on D-Bus and the queries of an agent's check start some services for a while.
 	"service": `systemctl list-units --no-legend --plain --type=service --state=active,failed | awk '{ print $1, $3 }' |
-		grep -Ev '^(gyrum-(agent|link)|user@|user-runtime-dir@|systemd-(hostnamed|localed|timedated))'`,
+		grep -Ev '^gyrum-(agent|link|postgres@|firewall@)' |
+		grep -Ev '^(user@|user-runtime-dir@|systemd-(hostnamed|localed|timedated))'`,
 	"PostgreSQL": `runuser -u postgres -- pg_dumpall --schema-only --no-role-passwords | grep -Ev '^\\(un)?restrict '`,
 	"MariaDB": `mariadb-dump --system=users --skip-comments
 		mariadb-dump --no-data --skip-comments --databases shop`,
