@@ -411,7 +411,8 @@ import "list"
 	format?: _
 	// Tells this catalog from others that manage the same host. Only the catalog that last declared a thing removes it.
 	id?: _
-	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
+	// Whether an unexpanded `${secret:NAME}`, a misspelled reference in a value, a pattern of inputs that
+	// matches nothing, and a secret in a unit file are errors instead of warnings.
 	// Without `undo_on`, it also makes `gyrum ssh` undo a change that locks you out.
 	strict?: _
 	// Which changes gyrum undoes automatically: those that lock you out over SSH, also those that bring a running service down,

@@ -85,7 +85,8 @@ package gyrum
 	format?: int & >=1 & <=1 | error("1; a later format needs a newer gyrum")
 	// Tells this catalog from others that manage the same host. Only the catalog that last declared a thing removes it.
 	id?: =~"^[a-z][a-z0-9-]{0,62}$" | error("a lower-case letter, then lower-case letters, digits and hyphens, at most 63 in all")
-	// Whether an unexpanded `${secret:NAME}`, a pattern of inputs that matches nothing, and a secret in a unit file are errors instead of warnings.
+	// Whether an unexpanded `${secret:NAME}`, a misspelled reference in a value, a pattern of inputs that
+	// matches nothing, and a secret in a unit file are errors instead of warnings.
 	// Without `undo_on`, it also makes `gyrum ssh` undo a change that locks you out.
 	strict?: bool | error("true or false, without quotes")
 	// Which changes gyrum undoes automatically: those that lock you out over SSH, also those that bring a running service down,

@@ -112,7 +112,7 @@ func (c *Catalog) expanded(h *host, u use, rec *catalogRecord) *evaluation {
 	if c.refusedSecret(h, set, u.name) {
 		return &evaluation{}
 	}
-	unresolved := c.unresolved(set, u.name)
+	unresolved := c.unresolved(set, rec, u.name)
 	if len(unresolved) > 0 {
 		shared, errs := c.sharedOn(h.name)
 		if shared.IsInvalid { // that is the only mistake

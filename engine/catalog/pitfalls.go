@@ -199,6 +199,8 @@ func (p *HostPlan) notePitfalls(rec *catalogRecord) (errs []Finding) {
 			switch f := rec.finding(pit); {
 			case pit.IsExcusedBy(p.roles), p.catalog.allows(pit, p.roles[u.Name]):
 			case pit.Pattern != nil && p.excuses(rec, pit, &f):
+			case pit.Of == nil && f.Severity == SeverityError:
+				errs = append(errs, f)
 			case pit.Of == nil:
 				p.addNear(f, u.Name)
 			case f.Severity == SeverityError:

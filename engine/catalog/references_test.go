@@ -1,7 +1,9 @@
 package catalog_test
 
 import (
+	"bytes"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -33,7 +35,7 @@ func TestValuesAndDefaultsReferToTheHost(t *testing.T) {
 		{"[]", "", "['${host:name}', '${host:values.admins...}']", `["u","ann","bob"]`},
 		{"{}", "", "{b: ['${host:name}']}", `{"b":["u"]}`},
 		{"x", "", "'$$ $${host:name} $$${host:name} ${host:-a} ${HOME}'", `"$$ $${host:name} $$u ${host:-a} ${HOME}"`},
-		{"x", "", "'${host:name} ${host:a b}'", `"${host:name} ${host:a b}"`},
+		{"x", "", "'${host.name} ${values.length} ${host:0:3}'", `"${host.name} ${values.length} ${host:0:3}"`},
 	} {
 		for defaults, values := range map[string]string{c.usual: "a: " + c.value, c.value: ""} {
 			dir := referring(t, "a: "+defaults, "a: {"+c.constraint+"}", values, "{{toJson .values.a}}")
@@ -62,10 +64,8 @@ func TestAValuePassesOnASharedSecret(t *testing.T) {
 
 func TestAReferenceThatDoesNotResolveStaysWithAWarning(t *testing.T) {
 	for value, want := range map[string]string{
-		"${host:values.domian}":    "${host:values.domian}",
 		"${host:labels.site}":      "${host:labels.site}",
 		"a ${host:values.admins}":  "a ${host:values.admins}",
-		"${host:values.admins.0}":  "${host:values.admins.0}",
 		"${host:name} ${value:a}":  "u ${value:a}",
 		"${host:values.free.text}": "${host:name}",
 	} {
@@ -82,6 +82,51 @@ func TestAReferenceThatDoesNotResolveStaysWithAWarning(t *testing.T) {
 		for _, said := range []string{fmt.Sprint(plan.Pitfalls("file:/a")), fmt.Sprint(opened.Warnings())} {
 			if !strings.Contains(said, "catalog.yaml:6") {
 				t.Errorf("%s: the warnings are %s", value, said)
+			}
+		}
+	}
+}
+
+// A strict catalog refuses what no host could resolve. Any other keeps its result, and warns.
+func TestAMisspelledReferenceIsRefused(t *testing.T) {
+	const malformed = "a malformed reference"
+	for _, c := range []struct{ defaults, values, want string }{
+		{"a: x", "a: 'shop.${host:values.domian}'", "did you mean domain?"},
+		{"a: x", "a: '${host:domain}'", "write ${host:values.NAME}"},
+		{"a: x", "a: '${host:values.admins.0}'", "no host can have that name"},
+		{"a: x", "a: 'shop.${host:values.domain'", malformed},
+		{"a: x", "a: '${host:name} ${host:a b}'", malformed},
+		{"a: x", "a: '${ host:values.domain }'", malformed},
+		{"a: x", "a: '${host.values.domain}'", malformed},
+		{"a: x", "a: '${values.domain}'", malformed},
+		{"a: x", "a: '${host:name|upper-case}'", malformed},
+		{"a: []", "a: [x, '${host:name']", malformed},
+		{"a: {}", "a: {b: {c: '${host:name'}}", malformed},
+		{"a: 'shop.${host:values.domain'", "", malformed},
+	} {
+		dir := referring(t, c.defaults, "", c.values, "{{toJson .values.a}}")
+		strict := fixture.Open(t, dir)
+		plan, found := strict.Host("u")
+		for _, said := range []string{fmt.Sprint(found), fmt.Sprint(strict.Validate())} {
+			if plan != nil || !strings.Contains(said, c.want) {
+				t.Errorf("%v: a strict catalog has the errors %s", c, said)
+			}
+		}
+
+		settings, err := os.ReadFile(dir + "/catalog.yaml")
+		must(t, err)
+		must(t, os.WriteFile(dir+"/catalog.yaml", bytes.Replace(settings, []byte("true"), []byte("false"), 1), 0o644))
+		lenient := fixture.Open(t, dir)
+		plan, found = lenient.Host("u")
+		if plan == nil {
+			t.Fatal(c, fixture.Lines(found))
+		}
+		if !strings.Contains(plan.Resources[0].Text("content"), "${") {
+			t.Errorf("%v: the content is %s", c, plan.Resources[0].Text("content"))
+		}
+		for _, said := range []string{fmt.Sprint(plan.Pitfalls("file:/a")), fmt.Sprint(lenient.Warnings())} {
+			if !strings.Contains(said, c.want) {
+				t.Errorf("%v: the warnings are %s", c, said)
 			}
 		}
 	}

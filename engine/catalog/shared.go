@@ -5,7 +5,6 @@ import (
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/layers"
-	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/internal/manifest/document"
 )
 
@@ -71,16 +70,18 @@ func (c *Catalog) expander(h *host, role string) func(*document.Node) *document.
 	}
 }
 
-// unresolved warns of the references that a host's settings for a role still have.
-func (c *Catalog) unresolved(set *layers.Setting, role string) (found []Finding) {
+// unresolved reports the references that a host's settings for a role still have. A strict catalog
+// refuses those that no host could resolve.
+func (c *Catalog) unresolved(set *layers.Setting, rec *catalogRecord, role string) (found []Finding) {
 	if !c.expandsValues(role) {
 		return nil
 	}
-	expand.Unresolved(set, func(file string, n *document.Node, message, hint string) {
-		r := &document.Report{File: file}
-		r.Warn(n, manifest.RulePlaceholder, "values."+role, message, hint)
-		found = append(found, exported(r.Findings)...)
-	})
+
+	for _, p := range expand.Unresolved(set, c.base()) {
+		f := rec.finding(p)
+		f.Path = "values." + role
+		found = append(found, f)
+	}
 	return found
 }
 

@@ -47,23 +47,6 @@ func Unexpanded(role string, value *document.Node, report func(n *document.Node,
 	})
 }
 
-// Unresolved reports the references to the host that are left in expanded settings.
-func Unresolved(s *layers.Setting, report func(file string, n *document.Node, message, hint string)) {
-	for entry := range s.Entries() {
-		Unresolved(entry, report)
-	}
-	if s.Node == nil || s.Node.Kind == schema.Map {
-		return
-	}
-
-	referencesIn(s.Node, func(n *document.Node, r *ref) {
-		if r.scope == scopeHost {
-			report(s.File, n, "${"+r.String()+"} would stay as it is, because the host has nothing that fits there",
-				"correct the name, or set it for the host; a list or a mapping cannot be a part of a text")
-		}
-	})
-}
-
 // OnHost returns a copy of a value in which each reference that a host can resolve is expanded.
 // host is its record with the shared values. All other text stays as it is.
 func OnHost(value, host *document.Node) *document.Node {

@@ -133,6 +133,7 @@ func (c *compiler) checkDefault(n *document.Node, at string) {
 	Unexpanded(c.name, n, func(n *document.Node, message, hint string) {
 		c.At(n, document.RuleValue, at, message, hint)
 	})
+	c.role.slips = append(c.role.slips, malformedReferences(c.File, n, c.role.base)...)
 }
 
 // each calls do for a node and everything in it.
