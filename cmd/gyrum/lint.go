@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
+	"gyrum.ai/internal/alerts"
 )
 
 func newLintCmd(p *program) *cobra.Command {
@@ -45,8 +46,8 @@ the change will be merged: --since origin/main compares with the merge base.
 In git's pre-commit hook, lint without --fix judges what the commit will contain.
 
 With -q, lint leaves out warnings, and they do not affect the exit code. Neither do those
-of the rules silent-slip, earlier-export, unconfigured-package, unrecorded-pin and
-untracked-file.
+of the rules silent-slip, earlier-export, unconfigured-package, no-alerts,
+unrecorded-pin and untracked-file.
 
 Exit codes: 0 no findings, 1 findings.`,
 		Example: `  gyrum lint
@@ -94,7 +95,7 @@ func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format strin
 		p.explainLinks(c.Root(), found)
 	}
 	advice := []string{lint.RuleSlip, catalog.RuleEarlier, catalog.RuleUntracked, catalog.RuleUnrecorded,
-		"unconfigured-package"}
+		"unconfigured-package", alerts.RuleSilent}
 	isAdvice := func(f catalog.Finding) bool { return slices.Contains(advice, f.Rule) }
 	found = slices.DeleteFunc(found, isAdvice)
 	if n := len(found); n > 0 {

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/alerts"
 )
 
 func newRoleListCmd(p *program) *cobra.Command {
@@ -59,6 +60,7 @@ func newRoleAddCmd(p *program) *cobra.Command {
 		Short: "Copy roles from the library into the catalog",
 		Long: `add copies roles into host-roles/, and prints their values with the defaults. With --host,
 it also adds them to that host's record. It creates the record and the catalog if necessary.
+For the role notify, it also writes the settings that the host lacks for alerts.
 
 The copies belong to the catalog: you can edit them, and an upgrade of gyrum does not change
 them. add overwrites no file. Commit role-library.json, by which role update recognizes edits.`,
@@ -109,6 +111,9 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 				}
 				p.say("%s written; next, %s under values (~ is required)", plural(len(written), "file"), next)
 			})
+			if slices.Contains(roleNames(roles), alerts.Role) {
+				return p.turnOnAlerts(root)
+			}
 			return nil
 		},
 	}

@@ -3,10 +3,15 @@ package catalog
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
+	"slices"
 	"strconv"
+	"strings"
 
+	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/alerts"
 )
 
 const (
@@ -97,4 +102,30 @@ func (p *HostPlan) notifyErrors() []Finding {
 		}
 	}
 	return exported(r.Findings)
+}
+
+// silentNotify warns of a host that has the library's role notify, although nothing runs its program.
+// Only gyrum ssh reads the settings, so it spares a catalog with a hub.
+func (c *Catalog) silentNotify(h *host, rec *catalogRecord, roles map[string]*manifest.Role) []Finding {
+	isProgram := func(d manifest.Declared) bool { return d.ID == "file:"+alerts.Program }
+	hasRole := roles[alerts.Role] != nil && slices.ContainsFunc(roles[alerts.Role].Resources, isProgram)
+	p := &HostPlan{catalog: c, record: h}
+	isDecided := h.record.Get(notifyField) != nil || rec.notify != nil || p.schedule() == "never"
+	if !hasRole || isDecided || p.IsPool() || c.hasHub() {
+		return nil
+	}
+
+	settings := strings.Join(alerts.Missing(p.schedule(), ""), " and ")
+	r := &document.Report{File: h.file}
+	r.Warn(h.record, alerts.RuleSilent, "", h.name+" has the role notify, but sends no alerts",
+		"write "+settings+" in this record or in "+rec.file)
+	return exported(r.Findings)
+}
+
+// hasHub reports whether the catalog has one of the files that a hub needs.
+func (c *Catalog) hasHub() bool {
+	return slices.ContainsFunc([]string{"hub.url", "signers"}, func(name string) bool {
+		_, err := fs.Stat(c.Files(), name)
+		return err == nil
+	})
 }

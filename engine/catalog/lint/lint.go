@@ -22,6 +22,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/alerts"
 )
 
 // The rules that this package adds to those of the manifest reader.
@@ -120,7 +121,8 @@ func Rules() []catalog.Rule {
 				"characters that systemd would interpret, such as %. In the field validate, write the file's path instead of %s, because " +
 				"the command sees the new file at that path. ${secret:db} needs the field secrets in its resource, as in secrets: {db: " +
 				"{secret_ref: \"age:secrets/db.age\"}}. Without that field, validate, check and apply warn too, and refuse the role if " +
-				"catalog.yaml has strict: true. Plans and checks warn of the other placeholders. The comment # lint:allow placeholder " +
+				"catalog.yaml has strict: true. The same holds for a misspelled reference to the host in a value. " +
+				"Plans and checks warn of the other placeholders. The comment # lint:allow placeholder " +
 				"directly above a resource permits a literal {{ name }} in it and, in a role without values, any placeholder of a value in it or its source."},
 		catalog.Rule{ID: RuleSlip, Title: "conditions and templates mean what they seem to",
 			Doc: "The role is valid, but probably does not do what you meant: index names a key that the role does not declare, when " +
@@ -140,6 +142,10 @@ func Rules() []catalog.Rule {
 				"has this role but lacks memcached still gets that package, and runs it with Debian's defaults. " +
 				"Add the missing role to the host, or delete the package from packages. The hosts that have the " +
 				"role memcached keep the package. This warning changes no exit code."},
+		catalog.Rule{ID: alerts.RuleSilent, Title: "a host with the role notify sends alerts",
+			Doc: "The role only installs a program. A host runs it if catalog.yaml or its record has check_schedule, " +
+				"and notify: " + alerts.Program + ". If the host is meant to send no alerts, or starts the " +
+				"program in another way, write notify: never. This warning changes no exit code."},
 		catalog.Rule{ID: RuleConverted, Title: "no unconverted Ansible tasks remain",
 			Doc: "gyrum adopt --from-ansible leaves a comment that starts with \"Not converted\" for each task that it cannot translate. A " +
 				"host can be in sync with such a role and still differ from what the playbook sets up. Write resources that do what the " +
