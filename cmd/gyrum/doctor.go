@@ -28,7 +28,8 @@ const doctorFindings = `  - failed or crash-looping units, and declared services
   - secrets that cannot be read
   - the problems that a check finds, such as a deleted key that still works (as root)
   - certificates that expire soon, also if only a running service still has them
-  - package lists of a security repository that have stopped arriving
+  - package lists of a security repository that have stopped arriving, and automatic
+    updates without such a repository
   - full disks, a wrong clock, and a state directory that cannot be written
   - packages that an interrupted dpkg left unfinished, and an unfinished patch
   - queries that failed or timed out

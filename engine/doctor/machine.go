@@ -187,11 +187,19 @@ func sources(ctx context.Context, m Machine) []Finding {
 		Next: "grep -rE '^(deb|URIs)' /etc/apt/sources.list*"}}
 }
 
-// stalledLists finds security repositories from which apt no longer gets its lists.
+// stalledLists finds a missing security repository, and those from which apt no longer gets lists.
 func stalledLists(ctx context.Context, m Machine) []Finding {
 	run := func(argv ...string) string {
 		printed, _ := tool.Output(ctx, time.Minute, argv...) // sources reports an apt that does not work
 		return printed
+	}
+
+	suite := pkgdb.Dpkg{}.MissingSecuritySuite(run)
+	if suite != "" {
+		source := tool.ShellQuote("deb http://security.debian.org/debian-security " + suite + " main")
+		return []Finding{{Kind: "package-lists",
+			What: "apt has no security repository, so unattended-upgrades installs no security updates",
+			Next: "echo " + source + " >>/etc/apt/sources.list.d/security.list && apt-get update"}}
 	}
 
 	problems := pkgdb.Dpkg{}.StalledLists(run, m.Now)

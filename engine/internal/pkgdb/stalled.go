@@ -32,6 +32,69 @@ func (d Dpkg) StalledLists(run Run, now time.Time) (problems []string) {
 	}
 
 	due := now.Add(-interval - patience)
+	for _, r := range d.repositories(run) {
+		why := ""
+		switch {
+		case r.isSecurity() && !r.hasList:
+			why = "apt has none"
+		case r.isSecurity() && current.Before(due):
+			why = d.whyStalled(run, r.uri, r.list, r.release, now, due)
+		}
+		if why != "" {
+			problems = append(problems, "the package lists of "+r.suite()+" have stopped arriving: "+why)
+		}
+	}
+	return problems
+}
+
+// MissingSecuritySuite returns the suite with the security updates of a stable Debian that installs
+// updates by itself and has no security repository. For any other host, it returns "".
+func (d Dpkg) MissingSecuritySuite(run Run) string {
+	if !d.upgradesByItself(run) {
+		return ""
+	}
+
+	suite := ""
+	for _, r := range d.repositories(run) {
+		if r.isSecurity() {
+			return ""
+		}
+		isStable := r.release["origin"] == "Debian" && r.release["version"] != ""
+		if isStable {
+			codename, _, _ := strings.Cut(r.release["codename"], "-")
+			suite = codename + "-security"
+		}
+	}
+	return suite
+}
+
+// upgradesByItself reports whether apt's daily job runs unattended-upgrades.
+func (d Dpkg) upgradesByItself(run Run) bool {
+	_, err := os.Stat(filepath.Join(d.Root, "/usr/bin/unattended-upgrade"))
+	if err != nil {
+		return false
+	}
+
+	_, isSet := updateInterval(run("apt-config", "shell", "enable", "APT::Periodic::Enable",
+		"interval", "APT::Periodic::Unattended-Upgrade"))
+	timer := strings.TrimSpace(run("systemctl", "show", "--property=UnitFileState", "--value", "apt-daily-upgrade.timer"))
+	return isSet && timer != "disabled" && timer != "masked"
+}
+
+// repository is one of apt's sources.
+type repository struct {
+	// uri is the URL of its Release file, and list the path of apt's copy.
+	uri, list string
+	hasList   bool
+	release   Release
+}
+
+func (r repository) suite() string { return path.Base(path.Dir(r.uri)) }
+
+func (r repository) isSecurity() bool { return r.release.Security() || NamesSecurity(r.suite()) }
+
+// repositories returns those from which apt-get update would fetch lists.
+func (d Dpkg) repositories(run Run) (all []repository) {
 	releases := d.releases()
 	for line := range strings.Lines(run("apt-get", "update", "--print-uris")) {
 		uri, rest, _ := strings.Cut(strings.TrimPrefix(line, "'"), "' ")
@@ -47,20 +110,9 @@ func (d Dpkg) StalledLists(run Run, now time.Time) (problems []string) {
 		}
 
 		release, hasList := releases[list]
-		suite := path.Base(path.Dir(uri))
-		isSecurity := release.Security() || NamesSecurity(suite)
-		why := ""
-		switch {
-		case isSecurity && !hasList:
-			why = "apt has none"
-		case isSecurity && current.Before(due):
-			why = d.whyStalled(run, uri, list, release, now, due)
-		}
-		if why != "" {
-			problems = append(problems, "the package lists of "+suite+" have stopped arriving: "+why)
-		}
+		all = append(all, repository{uri: uri, list: list, hasList: hasList, release: release})
 	}
-	return problems
+	return all
 }
 
 // whyStalled returns "" if an old list is as current as can be expected. Before due, apt
@@ -119,7 +171,7 @@ func modified(file string) time.Time {
 }
 
 // updateInterval parses what apt-config shell prints for enable and interval. It reports whether
-// apt's daily job updates the lists.
+// apt's daily job does that task.
 func updateInterval(settings string) (time.Duration, bool) {
 	_, value, _ := strings.Cut(settings, "interval='")
 	value, _, _ = strings.Cut(value, "'")

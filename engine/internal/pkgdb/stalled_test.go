@@ -85,3 +85,50 @@ func FuzzUpdateInterval(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyAutomaticUpdatesNeedASecurityRepository(t *testing.T) {
+	const stable = "Origin: Debian\nVersion: 12.5\nCodename: x\n"
+	for name, c := range map[string]struct {
+		release, settings, timer, otherSuite string
+		isRemoved                            bool
+		want                                 string
+	}{
+		"stable":                  {release: stable, want: "x-security"},
+		"only its point updates":  {release: strings.Replace(stable, "x", "x-updates", 1), want: "x-security"},
+		"the suite of Debian 10":  {release: stable, otherSuite: "x/updates", want: "x-security"},
+		"with the repository":     {release: stable, otherSuite: "x-security"},
+		"unstable":                {release: "Origin: Debian\nCodename: sid\n"},
+		"a private archive":       {release: "Origin: shop\nVersion: 1\nCodename: x\n"},
+		"upgrades are off":        {release: stable, settings: "interval='0'"},
+		"the daily job is off":    {release: stable, settings: "enable='0'\ninterval='1'"},
+		"the timer is off":        {release: stable, timer: "disabled\n"},
+		"the program was removed": {release: stable, isRemoved: true},
+	} {
+		d := Dpkg{Root: t.TempDir()}
+		files := map[string]string{
+			"/var/lib/apt/lists/a_dists_x_InRelease": c.release,
+			// A list stays until the next update, although its source is gone.
+			"/var/lib/apt/lists/gone_InRelease": "Codename: x-security\n",
+		}
+		if !c.isRemoved {
+			files["/usr/bin/unattended-upgrade"] = ""
+		}
+		for file, text := range files {
+			err := errors.Join(os.MkdirAll(filepath.Dir(d.Root+file), 0o755), os.WriteFile(d.Root+file, []byte(text), 0o644))
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		answers := map[string]string{
+			"apt-config": cmp.Or(c.settings, "interval='1'"),
+			"systemctl":  cmp.Or(c.timer, "enabled\n"),
+			"apt-get": "'http://a/dists/x/InRelease' a_dists_x_InRelease 0 \n" +
+				"'http://b/dists/" + cmp.Or(c.otherSuite, "vendor") + "/InRelease' b_InRelease 0 \n",
+		}
+		got := d.MissingSecuritySuite(func(argv ...string) string { return answers[argv[0]] })
+		if got != c.want {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
