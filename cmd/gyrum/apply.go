@@ -17,6 +17,8 @@ import (
 	"gyrum.ai/engine/drift"
 )
 
+const renameHelp = "let a machine that was applied as another host take the name of this record"
+
 // applyFlags are the flags of the commands that change this machine.
 type applyFlags struct {
 	change.Request
@@ -78,7 +80,7 @@ func (a *applyFlags) addAll(p *program, cmd *cobra.Command) {
 	f.BoolVar(&a.DryRun, "dry-run", false, "do the same as check")
 	f.BoolVar(&a.Selection.KeepEdits, "keep-edits", false, "skip the resources that only the host has changed")
 	a.addConfirmation(cmd)
-	f.BoolVar(&a.Rename, "rename", false, "let a machine that was applied as another host take the name of this record")
+	f.BoolVar(&a.Rename, "rename", false, renameHelp)
 	a.addConfirmWithin(cmd)
 	a.addUndoOn(cmd)
 	f.BoolVar(&a.UndoOnFailure, "undo-on-failure", false, "like --undo-on failure, but without turning on the undo of a lock-out")

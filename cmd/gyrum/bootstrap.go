@@ -22,7 +22,8 @@ import (
 
 // bootstrapFlags are the flags of bootstrap.
 type bootstrapFlags struct {
-	into string
+	into   string
+	rename bool
 	// cloudInit is the host for which to print user-data. The others are for that only.
 	cloudInit, repository, key, deb string
 }
@@ -82,6 +83,7 @@ Exit codes: those of apply.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.into, "into", "/etc/gyrum/catalog", "`DIR` for the fetched catalog")
+	flags.BoolVar(&f.rename, "rename", false, renameHelp)
 	flags.StringVar(&f.cloudInit, "cloud-init", "", "print user-data for cloud-init on the new machine `HOST`")
 	flags.StringVar(&f.repository, "repository", "", "user-data: install gyrum from the apt repository at this `URL`")
 	flags.StringVar(&f.key, "key", "", "user-data: the `FILE` with the public key of that repository")
@@ -165,6 +167,7 @@ func (p *program) bootstrap(cmd *cobra.Command, f *bootstrapFlags) error {
 			use(folder)
 			a := newApplyFlags(change.Apply)
 			a.AutoConfirm, a.PackageWait = true, packageWait
+			a.Rename = f.rename
 			if err := p.change(cmd, a); err != nil {
 				return err
 			}
