@@ -341,6 +341,22 @@ func (s dumpedServer) mariaDBStories() {
 	s.Shell(replace + "\nrm /root/*.shop.*")
 	s.hasOrders("shop", "1")
 	s.refusesARenamedDump()
+	s.loadsALongRow()
+}
+
+// loadsALongRow loads a row that exceeds max_allowed_packet in its dump, and a table after it.
+func (s dumpedServer) loadsALongRow() {
+	limit := s.sql("", "SELECT @@GLOBAL.max_allowed_packet")
+	before := s.Shell(limit)
+	s.Shell(s.sql("shop", "CREATE TABLE blobs (b LONGBLOB); INSERT blobs VALUES (REPEAT(CHAR(0), 9000000))"))
+	s.Shell("systemctl start " + s.service)
+	s.Shell(s.sql("shop", "DELETE FROM blobs; DELETE FROM orders"))
+
+	s.Shell(s.recipe(replaceHeading) + "\nrm /root/*.shop.*")
+	s.prints(s.sql("shop", "SELECT LENGTH(b) FROM blobs"), "9000000")
+	s.hasOrders("shop", "1")
+	s.prints(limit, before)
+	s.Shell(s.sql("shop", "DROP TABLE blobs"))
 }
 
 // restoresAroundObstacles restores beside Redis, a container that works in a restored directory, and
