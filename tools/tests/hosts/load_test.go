@@ -354,7 +354,7 @@ func (s dumpedServer) loadsALongRow() {
 
 	s.Shell(s.recipe(replaceHeading) + "\nrm /root/*.shop.*")
 	s.prints(s.sql("shop", "SELECT LENGTH(b) FROM blobs"), "9000000")
-	s.hasOrders("shop", "1")
+	s.hasOrders("shop", "1 2")
 	s.prints(limit, before)
 	s.Shell(s.sql("shop", "DROP TABLE blobs"))
 }
