@@ -335,7 +335,10 @@ func (e *Engine) Compare(ctx context.Context, id string, limit int64) (c host.Co
 	if !declared || e.reader == nil {
 		return c, false, nil
 	}
-	return e.reader.Compare(ctx, &r, limit)
+
+	c, ok, err = e.reader.Compare(ctx, &r, limit)
+	c.WasDeclared = c.Private && e.wasDeclared(id, c.Have)
+	return c, ok, err
 }
 
 // CompareEntry is Compare for a resource that writes a line or a key into a shared file; see [host.Reader.CompareEntry].

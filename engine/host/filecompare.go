@@ -25,6 +25,9 @@ type Comparison struct {
 	Private bool
 	// WillBePrivate is the result of Reader.IsPrivate, which also covers a file that does not exist yet.
 	WillBePrivate bool
+	// WasDeclared reports whether Have is private, and is the content without secrets that the
+	// catalog declared when the host last matched it. Only Engine.Compare sets it.
+	WasDeclared bool
 	// TooLarge reports whether one of the contents is larger than the limit. Then both are empty.
 	TooLarge bool
 }

@@ -106,5 +106,5 @@ func TestLinesHaveOneDiff(t *testing.T) {
 		"internal/linediff/linediff.go",
 		"engine/catalog/suggest/suggest.go", // it measures the distance between two names
 	}, "aligns two sequences: use internal/linediff")
-	onlyIn(t, importing, []string{"cmd/gyrum/internal/ui/filediff/diff.go"}, "imports a diff: use internal/linediff, or filediff.Between to print one")
+	onlyIn(t, importing, nil, "imports a diff: use internal/linediff, or filediff.Between to print one")
 }

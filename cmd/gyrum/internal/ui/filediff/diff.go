@@ -9,7 +9,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/rogpeppe/go-internal/diff"
 	"golang.org/x/crypto/ssh"
 
 	"gyrum.ai/engine"
@@ -60,9 +59,13 @@ func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private, par
 	return withoutSecrets(c.Have, c.Want), ""
 }
 
-// fromCatalog returns what a terminal may show of the host's private file: the catalog's text, and
-// the type and the comment of each SSH public key.
+// fromCatalog returns what a terminal may show of the host's private file: the catalog's present or
+// last text, and the type and the comment of each SSH public key.
 func fromCatalog(c host.Comparison) []byte {
+	if c.WasDeclared {
+		return c.Have
+	}
+
 	known := strings.Split(string(c.Want), "\n")
 	lines := strings.Split(string(c.Have), "\n")
 	for i, line := range lines {
@@ -129,12 +132,6 @@ func limited(lines []string) (first []string, remark string) {
 		return lines[:MaxLines], fmt.Sprintf("the first %d of %d lines:", MaxLines, len(lines))
 	}
 	return lines, ""
-}
-
-// Between returns the lines of a unified diff. It hides nothing.
-func Between(before, after []byte) []string {
-	lines := strings.Split(strings.TrimSuffix(string(diff.Diff("", before, "", after)), "\n"), "\n")
-	return lines[min(3, len(lines)):] // the first three only have file names
 }
 
 // IsText reports whether people can read a content as lines.
