@@ -88,18 +88,18 @@ var marks = map[string]string{compare.Added: "+", compare.Removed: "-", compare.
 func textChanges(r compare.Result) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, summaryOfChanges(r))
-	for _, g := range r.Groups {
-		fmt.Fprintf(&b, "\n%s: %s\n", plural(len(g.Hosts), "host"), someHosts(g.Hosts))
-		for _, c := range g.Changes {
-			fmt.Fprintf(&b, "  %s %s", marks[c.Change], text.Clean(c.ID))
+	for _, g := range printedGroups(r) {
+		fmt.Fprintf(&b, "\n%s: %s\n", plural(len(g[0].hosts), "host"), someHosts(g[0].hosts))
+		for _, c := range g {
+			fmt.Fprintf(&b, "  %s %s", marks[c.Change.Change], text.Clean(c.ID))
 			if c.Role != "" {
 				fmt.Fprintf(&b, " (%s)", c.Role)
 			}
-			if fields := changedFields(c); fields != "" {
+			if fields := changedFields(c.Change); fields != "" {
 				fmt.Fprintf(&b, ": %s", text.Clean(fields))
 			}
 			b.WriteByte('\n')
-			for _, l := range filediff.Changed(c) {
+			for _, l := range c.lines() {
 				fmt.Fprintf(&b, "      %s\n", text.Clean(l))
 			}
 		}
@@ -122,7 +122,7 @@ func changedFields(c compare.Change) string {
 	var out []string
 	for _, f := range c.Fields {
 		switch {
-		case f.Name == "content", f.Name == "source", f.Name == "sha256":
+		case isContentField(f.Name):
 			if len(out) == 0 || out[0] != "content" {
 				out = append([]string{"content"}, out...)
 			}
@@ -139,15 +139,16 @@ func changedFields(c compare.Change) string {
 func markdownChanges(r compare.Result) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "**%s**\n", summaryOfChanges(r))
-	for _, g := range r.Groups {
-		fmt.Fprintf(&b, "\n<details open><summary>%s: %s</summary>\n\n```diff\n", plural(len(g.Hosts), "host"), someHosts(g.Hosts))
-		for _, c := range g.Changes {
-			sign := marks[c.Change]
-			if c.Change == compare.Changed {
+	for _, g := range printedGroups(r) {
+		hosts := g[0].hosts
+		fmt.Fprintf(&b, "\n<details open><summary>%s: %s</summary>\n\n```diff\n", plural(len(hosts), "host"), someHosts(hosts))
+		for _, c := range g {
+			sign := marks[c.Change.Change]
+			if c.Change.Change == compare.Changed {
 				sign = "#"
 			}
-			fmt.Fprintln(&b, strings.TrimSpace(strings.Join([]string{sign, c.ID, changedFields(c)}, " ")))
-			for _, l := range filediff.Changed(c) {
+			fmt.Fprintln(&b, strings.TrimSpace(strings.Join([]string{sign, c.ID, changedFields(c.Change)}, " ")))
+			for _, l := range c.lines() {
 				fmt.Fprintln(&b, strings.ReplaceAll(l, "```", "` ` `"))
 			}
 		}

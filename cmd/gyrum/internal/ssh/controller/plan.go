@@ -215,6 +215,7 @@ func groupPlans(hosts []*host) *jointPlan {
 	rank := order.ranks()
 	slices.SortStableFunc(p.Changes, func(a, b view.Change) int { return rank[a.Resource.ID] - rank[b.Resource.ID] })
 	slices.SortStableFunc(p.steps, func(a, b text.Step) int { return rank[a.Items[0].Resource.ID] - rank[b.Items[0].Resource.ID] })
+	p.steps = joinEqual(p.steps, hosts)
 	return p
 }
 

@@ -1,0 +1,92 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/drift"
+)
+
+// joinEqual joins the steps that make the same change to a file whose other lines differ between
+// the hosts. That concerns only the text of a plan.
+func joinEqual(steps []text.Step, hosts []*host) (joined []text.Step) {
+	restarts := restartsOf(hosts)
+	index := map[string]int{}
+	for _, step := range steps {
+		key := equalityKey(step, restarts)
+		at, isKnown := index[key]
+		if key == "" || !isKnown {
+			index[key] = len(joined)
+			joined = append(joined, step)
+			continue
+		}
+
+		first := &joined[at]
+		first.Diff = filediff.Common(first.Diff, step.Diff)
+		first.Hosts = slices.Clone(first.Hosts) // the change in JSON shares them
+		for i, name := range step.Hosts {
+			place, _ := slices.BinarySearch(first.Hosts, name)
+			first.Hosts = slices.Insert(first.Hosts, place, name)
+			first.Items = slices.Insert(first.Items, place, step.Items[i])
+		}
+	}
+	return joined
+}
+
+// hostResource names a resource of a host.
+type hostResource struct{ host, id string }
+
+// restartsOf describes the restarts, reloads and commands that the change of each resource causes.
+func restartsOf(hosts []*host) map[hostResource]string {
+	restarts := map[hostResource]string{}
+	for _, h := range hosts {
+		if h.planned.Plan == nil {
+			continue
+		}
+		for _, it := range h.planned.Plan.Items {
+			for _, cause := range it.BecauseOf {
+				restarts[hostResource{h.Name, cause}] += fmt.Sprintf("%q %q", it.Resource.ID, it.Changes)
+			}
+		}
+	}
+	return restarts
+}
+
+// equalityKey returns a text that is the same for steps that can be joined, or "". A step is joined
+// only if it shows its whole change, and all its hosts have the same.
+func equalityKey(step text.Step, restarts map[hostResource]string) string {
+	first := step.Items[0]
+	lines, isComplete := filediff.AllChanges(step.Diff)
+	traits := drift.TraitsOf(first.Resource.Type)
+	isWholeFile := traits.OwnsA(drift.File) && !traits.Shared
+	keepsContent := first.Action.Verb == drift.Chmod || first.Action.Verb == drift.Chown
+	if !isWholeFile || !isComplete && !keepsContent {
+		return ""
+	}
+
+	describe := func(i int) string {
+		return describeChange(step.Items[i]) + restarts[hostResource{step.Hosts[i], first.Resource.ID}]
+	}
+	description := describe(0)
+	for i := range step.Items {
+		if describe(i) != description {
+			return ""
+		}
+	}
+	return description + lines
+}
+
+// describeChange returns what an item does to a file apart from its content.
+func describeChange(it drift.Item) string {
+	parts := []string{it.Resource.ID, it.Role, string(it.Action.Verb), string(it.Severity), it.Reason.Code,
+		it.Blocked, it.Origin, filediff.Access(it.Declared)}
+	for _, change := range it.Changes {
+		if !strings.HasPrefix(change.What, "content") {
+			parts = append(parts, change.What, change.From, change.To)
+		}
+	}
+	return fmt.Sprintf("%q", parts)
+}
