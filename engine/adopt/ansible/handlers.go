@@ -169,10 +169,15 @@ func (c *converter) handle(h handler, name string) error {
 			inputs = append(inputs, id)
 		}
 	}
-	if len(inputs) == 0 {
+
+	switch {
+	case len(inputs) > 0:
+		r.Set(field, inputs)
+	case r.Value("enabled") == true: // nothing restarts the unit, but the handler still enables it
+		r = r.Without(func(name string, _ any) bool { return name == field })
+	default:
 		return err
 	}
-	r.Set(field, inputs)
 	return cmp.Or(c.attach(r), err)
 }
 
@@ -194,7 +199,8 @@ func reaction(module string, a *arguments) (r adopt.Resource, field string, err 
 		return r, "", err
 	}
 	field = map[string]string{"restarted": "restart_on", "reloaded": "reload_on"}[a.text("state")]
-	if field == "" || a.get("enabled", "masked") != nil {
+	turnsOff := units[0].Value("enabled") == false || units[0].Value("masked") == true
+	if field == "" || turnsOff {
 		return r, "", errors.New("it does something other than restart or reload a unit")
 	}
 	return units[0], field, nil
@@ -210,6 +216,9 @@ func (c *converter) attach(r adopt.Resource) error {
 		}
 		if list[at].Text("state") == "stopped" || list[at].Value("masked") == true {
 			return errors.New("a task stops or masks its unit")
+		}
+		if list[at].Value("enabled") == false && r.Value("enabled") == true {
+			return errors.New("it enables a unit that a task disables")
 		}
 		list[at] = list[at].With(r)
 		if r.Type != "command" && slices.ContainsFunc(list[at:], func(later adopt.Resource) bool { return later.Value("run_on") != nil }) {
