@@ -165,9 +165,13 @@ func (s *step) keyFile(home string) string {
 
 // isInNewHome reports whether a path is a copy from /etc/skel or a generated key, for which fillHome declares commands.
 func (d *deriver) isInNewHome(s *step, path string) bool {
-	home := d.State.Facts.Users[s.arg("name", "user")].Home
+	user := d.State.Facts.Users[s.arg("name", "user")]
+	home := user.Home
 	if key := s.keyFile(home); key != "" && strings.TrimSuffix(path, ".pub") == key {
 		return true
+	}
+	if d.State.At(home, d.machine).UID != user.UID {
+		return false // the user cannot copy anything there, as in a chroot for SFTP
 	}
 	rest, inHome := strings.CutPrefix(path, home+"/")
 	_, copied := s.Files[path]

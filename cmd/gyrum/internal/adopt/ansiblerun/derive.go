@@ -65,6 +65,7 @@ func derive(r *recording, o Options, machine func(string) hostscan.Entry) (*deri
 		d.convert(s)
 	}
 	d.declareFiles()
+	d.placeAfterHomes()
 	d.declareRemovals()
 	d.declareFirewall()
 	d.connectHandlers()

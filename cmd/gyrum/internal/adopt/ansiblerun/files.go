@@ -160,7 +160,9 @@ func (d *deriver) declarePath(path string, h *history, s *step) []*item {
 		}
 	} else {
 		it.at = d.place(h.managers[0])
-		if h.last != nil && (h.last != h.generator || h.last.is(packageModules)) {
+		if d.isMadeWithUser(path) {
+			it.at = max(it.at, d.placeOfOwners(e))
+		} else if h.last != nil && (h.last != h.generator || h.last.is(packageModules)) {
 			it.at = max(it.at, d.place(h.last)) // its final owner may not exist earlier
 		}
 	}

@@ -23,13 +23,14 @@ func (d *deriver) ownsTree(s *step, root string) bool {
 	if top.Kind != hostscan.Directory || d.byID["git:"+root] != nil || !owner && top.UID != 0 || !group && top.GID != 0 { // keep gives a new directory to root
 		return false
 	}
+	precedesTask := d.paths[root].last != s || d.isMadeWithUser(root)
 	for path, h := range d.paths {
 		e := d.State.Files[path]
 		if path == root || !subpath.Within(path, root) || e.Kind == hostscan.Absent {
 			continue
 		}
 		declared := len(h.managers) > 1 || len(h.managers) == 1 && h.managers[0] != s
-		late := h.generator != nil && d.paths[root].last != s // the directory may be applied before the entry exists
+		late := h.generator != nil && precedesTask // the directory may be applied before the entry exists
 		if d.byID["git:"+path] != nil || !declared && (late || owner && e.UID != top.UID || group && e.GID != top.GID) {
 			return false
 		}
