@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -115,6 +116,9 @@ func printMigration(out io.Writer, both string, written *adoption.Result, m *ans
 		}
 		for i, f := range findings {
 			fmt.Fprintln(out, "  "+text.Clean(f.Subject+": "+f.Detail))
+			for line := range strings.Lines(f.Output) {
+				fmt.Fprintln(out, "      output: "+text.Clean(strings.TrimSuffix(line, "\n")))
+			}
 			if f.Task != "" && (i+1 == len(findings) || findings[i+1].Task != f.Task || findings[i+1].Source != f.Source) {
 				fmt.Fprintln(out, "      task: "+text.Clean(f.Task+" ("+f.Source+")"))
 			}
@@ -122,6 +126,20 @@ func printMigration(out io.Writer, both string, written *adoption.Result, m *ans
 	}
 	list("not compared", m.NotCompared)
 	list("not converted", m.NotConverted)
+
+	var failures []ansiblerun.Finding
+	for _, f := range m.Differences {
+		if f.Failed {
+			failures = append(failures, f)
+		}
+	}
+	if len(failures) > 0 { // most differences only follow from what the apply has held back
+		list("failed in the second copy", failures)
+		fmt.Fprintf(out, "\ndifferent: the apply failed and left %s, %d not converted\n",
+			plural(len(m.Differences), "difference"), len(m.NotConverted))
+		return
+	}
+
 	list("differences", m.Differences)
 	if m.Equivalent {
 		fmt.Fprintln(out, "\nequivalent: "+both+" give the same files, packages, accounts and units")

@@ -38,7 +38,8 @@ func (d *deriver) compare(second, control *recording) *comparison {
 	c := &comparison{}
 	for _, f := range second.Failures {
 		if it := d.byID[f.Subject]; it != nil {
-			f = it.steps[0].finding(f.Subject, f.Detail)
+			f.Task = it.steps[0].title()
+			f.Source = it.steps[0].Source
 		}
 		c.differences = append(c.differences, f)
 	}

@@ -64,6 +64,9 @@ type Finding struct {
 	Detail  string `json:"detail"`
 	Task    string `json:"task,omitempty"`
 	Source  string `json:"source,omitempty"`
+	// Failed marks a failure of the apply in the second copy. Output is what its command printed.
+	Failed bool   `json:"failed,omitempty"`
+	Output string `json:"output,omitempty"`
 }
 
 // Migrate converts a playbook and verifies the result. It writes nothing on the machine.
@@ -124,7 +127,9 @@ func (c copies) verify(ctx context.Context, first *recording, o Options) (*Resul
 func (d *deriver) publish(findings []Finding) []Finding {
 	clean, seen := []Finding{}, map[Finding]bool{}
 	for _, f := range findings {
-		f = Finding{d.hidden.Redact(f.Subject), d.hidden.Redact(f.Detail), d.hidden.Redact(f.Task), d.hidden.Redact(f.Source)}
+		for _, field := range []*string{&f.Subject, &f.Detail, &f.Task, &f.Source, &f.Output} {
+			*field = d.hidden.Redact(*field)
+		}
 		if !seen[f] {
 			clean, seen[f] = append(clean, f), true
 		}

@@ -13,6 +13,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/rehearse/copyjob"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/inventory"
@@ -74,7 +75,8 @@ func (p *proof) apply(tracker *hostscan.Tracker, out *recording) error {
 	cmd.Stdout, cmd.Stderr = &reports, &messages
 	if err := cmd.Run(); err != nil {
 		if out.Failures = failures(&reports); out.Failures == nil {
-			out.Failures = []Finding{{Subject: "gyrum apply", Detail: cmp.Or(strings.TrimSpace(messages.String()), err.Error())}}
+			why := cmp.Or(strings.TrimSpace(messages.String()), err.Error())
+			out.Failures = []Finding{{Subject: "gyrum apply", Detail: why, Failed: true}}
 		}
 	}
 	out.State.Facts = tracker.Settle(func(now inventory.Facts) bool {
@@ -103,7 +105,8 @@ func failures(reports *bytes.Buffer) (found []Finding) {
 			if it.Result == nil {
 				found = append(found, Finding{Subject: it.Resource.ID, Detail: "the apply did not converge: " + cmp.Or(it.Blocked, it.Reason.Text)})
 			} else if why := cmp.Or(it.Result.Error, it.Blocked); why != "" && it.Result.Status != drift.Applied {
-				found = append(found, Finding{Subject: it.Resource.ID, Detail: "the apply failed: " + why})
+				found = append(found, Finding{Subject: it.Resource.ID, Detail: "the apply failed: " + why,
+					Failed: it.Result.Status != drift.Skipped, Output: text.CommandOutput(it.Result.Output)})
 			}
 		}
 	}

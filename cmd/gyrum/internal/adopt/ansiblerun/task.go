@@ -152,7 +152,7 @@ func (t *task) title() string {
 }
 
 func (t *task) finding(subject, detail string) Finding {
-	return Finding{subject, detail, t.title(), t.Source}
+	return Finding{Subject: subject, Detail: detail, Task: t.title(), Source: t.Source}
 }
 
 // namedPaths returns the paths that a step manages, with symlinks resolved as its module does. It runs in the copy.

@@ -130,6 +130,15 @@ const outputLines = 10
 // outputLine is a line that a command has printed.
 type outputLine struct{ stream, text string }
 
+// CommandOutput returns the lines of a failed command that an apply shows, as one text.
+func CommandOutput(raw json.RawMessage) string {
+	var lines []string
+	for _, line := range outputOf(raw) {
+		lines = append(lines, line.text)
+	}
+	return strings.Join(lines, "\n")
+}
+
 // outputOf returns the last lines that a failed command printed.
 func outputOf(raw json.RawMessage) (lines []outputLine) {
 	var printed struct{ Stdout, Stderr struct{ Head, Tail string } }
