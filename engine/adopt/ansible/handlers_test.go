@@ -27,7 +27,8 @@ func TestAHandlerThatAlsoEnablesItsUnit(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			handlers := "handlers: [{name: h, systemd: name=web " + c.handler + "}]"
-			role := converted(t, map[string]string{"site.yml": "- {hosts: all, tasks: [" + c.tasks + "], " + handlers + "}"})
+			playbook := "- {hosts: all, tasks: [" + c.tasks + "], " + handlers + "}"
+			role := converted(t, map[string]string{"site.yml": playbook})
 
 			declarations, comment, _ := strings.Cut(role, "# Not converted")
 			_, unit, _ := strings.Cut(declarations, "name: web.service")

@@ -30,7 +30,8 @@ func playbookWithHome(uid, gid uint32) *recording {
 		},
 		Contents: map[string][]byte{profile: []byte("a")},
 		State: hostscan.State{
-			Files: map[string]hostscan.Entry{home: final, profile: copied, home + "/done": copied, "/etc/skel/.profile": aFile},
+			Files: map[string]hostscan.Entry{home: final, profile: copied, home + "/done": copied,
+				"/etc/skel/.profile": aFile},
 			Facts: inventory.Facts{
 				Users: map[string]inventory.User{"root": {Name: "root"},
 					"app": {Name: "app", UID: 1000, Group: "app", Home: home, Shell: "/bin/sh"}},
