@@ -107,7 +107,7 @@ func (p *HostPlan) notifyErrors() []Finding {
 // silentNotify warns of a host that has the library's role notify, although nothing runs its program.
 // Only gyrum ssh reads the settings, so it spares a catalog with a hub.
 func (c *Catalog) silentNotify(h *host, rec *catalogRecord, roles map[string]*manifest.Role) []Finding {
-	isProgram := func(d manifest.Declared) bool { return d.ID == "file:"+alerts.Program }
+	isProgram := func(d manifest.Declared) bool { return d.Text("path") == alerts.Program }
 	hasRole := roles[alerts.Role] != nil && slices.ContainsFunc(roles[alerts.Role].Resources, isProgram)
 	p := &HostPlan{catalog: c, record: h}
 	isDecided := h.record.Get(notifyField) != nil || rec.notify != nil || p.schedule() == "never"

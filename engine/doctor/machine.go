@@ -195,7 +195,7 @@ func stalledLists(ctx context.Context, m Machine) []Finding {
 	}
 
 	suite := pkgdb.Dpkg{}.MissingSecuritySuite(run)
-	if suite != "" {
+	if suite != "" && !isOff(ctx, "apt-daily-upgrade.timer") {
 		source := tool.ShellQuote("deb http://security.debian.org/debian-security " + suite + " main")
 		return []Finding{{Kind: "package-lists",
 			What: "apt has no security repository, so unattended-upgrades installs no security updates",
@@ -207,6 +207,12 @@ func stalledLists(ctx context.Context, m Machine) []Finding {
 		return nil
 	}
 	return []Finding{{Kind: "package-lists", What: strings.Join(problems, "; "), Next: "apt-get update"}}
+}
+
+// isOff reports whether somebody has disabled or masked a unit.
+func isOff(ctx context.Context, unit string) bool {
+	state, _ := tool.Systemctl(ctx, toolTime, "is-enabled", unit) // without systemd, cron starts apt's job
+	return state == "disabled" || state == "masked"
 }
 
 // clock finds a clock that is not synchronized, or that was set back.

@@ -47,8 +47,8 @@ func (d Dpkg) StalledLists(run Run, now time.Time) (problems []string) {
 	return problems
 }
 
-// MissingSecuritySuite returns the suite with the security updates of a stable Debian that installs
-// updates by itself and has no security repository. For any other host, it returns "".
+// MissingSecuritySuite returns the suite with the security updates of a stable Debian that is set
+// to install updates by itself and has no security repository. For any other host, it returns "".
 func (d Dpkg) MissingSecuritySuite(run Run) string {
 	if !d.upgradesByItself(run) {
 		return ""
@@ -77,8 +77,7 @@ func (d Dpkg) upgradesByItself(run Run) bool {
 
 	_, isSet := updateInterval(run("apt-config", "shell", "enable", "APT::Periodic::Enable",
 		"interval", "APT::Periodic::Unattended-Upgrade"))
-	timer := strings.TrimSpace(run("systemctl", "show", "--property=UnitFileState", "--value", "apt-daily-upgrade.timer"))
-	return isSet && timer != "disabled" && timer != "masked"
+	return isSet
 }
 
 // repository is one of apt's sources.

@@ -89,9 +89,9 @@ func FuzzUpdateInterval(f *testing.F) {
 func TestOnlyAutomaticUpdatesNeedASecurityRepository(t *testing.T) {
 	const stable = "Origin: Debian\nVersion: 12.5\nCodename: x\n"
 	for name, c := range map[string]struct {
-		release, settings, timer, otherSuite string
-		isRemoved                            bool
-		want                                 string
+		release, settings, otherSuite string
+		isRemoved                     bool
+		want                          string
 	}{
 		"stable":                  {release: stable, want: "x-security"},
 		"only its point updates":  {release: strings.Replace(stable, "x", "x-updates", 1), want: "x-security"},
@@ -101,7 +101,6 @@ func TestOnlyAutomaticUpdatesNeedASecurityRepository(t *testing.T) {
 		"a private archive":       {release: "Origin: shop\nVersion: 1\nCodename: x\n"},
 		"upgrades are off":        {release: stable, settings: "interval='0'"},
 		"the daily job is off":    {release: stable, settings: "enable='0'\ninterval='1'"},
-		"the timer is off":        {release: stable, timer: "disabled\n"},
 		"the program was removed": {release: stable, isRemoved: true},
 	} {
 		d := Dpkg{Root: t.TempDir()}
@@ -122,7 +121,6 @@ func TestOnlyAutomaticUpdatesNeedASecurityRepository(t *testing.T) {
 
 		answers := map[string]string{
 			"apt-config": cmp.Or(c.settings, "interval='1'"),
-			"systemctl":  cmp.Or(c.timer, "enabled\n"),
 			"apt-get": "'http://a/dists/x/InRelease' a_dists_x_InRelease 0 \n" +
 				"'http://b/dists/" + cmp.Or(c.otherSuite, "vendor") + "/InRelease' b_InRelease 0 \n",
 		}

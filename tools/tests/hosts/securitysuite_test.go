@@ -35,6 +35,10 @@ func TestAutomaticUpdatesNeedASecurityRepository(t *testing.T) {
 	m.operator(0, "gyrum ssh apply --auto-confirm && gyrum ssh doctor")
 
 	m.Write("/etc/apt/apt.conf.d/20auto-upgrades", "APT::Periodic::Unattended-Upgrade \"1\";\n")
+	m.Shell("systemctl disable -q apt-daily-upgrade.timer")
+	m.operator(0, "gyrum ssh doctor")
+
+	m.Shell("systemctl enable -q apt-daily-upgrade.timer")
 	found := m.operator(1, "gyrum ssh doctor", "apt has no security repository")
 
 	hasList := m.probe("apt-get indextargets --format '$(SITE) $(CODENAME)' | grep security | sort -u",
