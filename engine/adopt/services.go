@@ -23,7 +23,9 @@ func (m *Machine) readServices() {
 	}
 	for _, u := range m.units {
 		for _, s := range services.OfUnit(files, u.name) {
-			u.services = append(u.services, service{s, s.Configuration(files)})
+			if s.Inspection == "" { // systemd's own daemons follow systemdConfiguration
+				u.services = append(u.services, service{s, s.Configuration(files)})
+			}
 		}
 	}
 }

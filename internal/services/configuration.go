@@ -77,7 +77,7 @@ const maxFiles = 5000
 // Configuration follows the includes from the main files, and returns what they refer to. It does not know the grammar of any program: it
 // looks at the first word of each statement, and at the words that are paths.
 func (s Service) Configuration(files Files) Configuration {
-	w := walk{service: s, files: files, seen: map[string]bool{}}
+	w := walk{service: s, files: files, seen: map[string]bool{}, included: map[string]bool{}}
 	for _, pattern := range s.Main {
 		w.include(pattern)
 	}
@@ -99,6 +99,8 @@ type walk struct {
 	files   Files
 	seen    map[string]bool
 	found   Configuration
+	// included has the patterns that were followed. Most of AppArmor's profiles include the same ones.
+	included map[string]bool
 	// bases are the directories that directives such as crt-base have named for relative paths.
 	bases []string
 	// virtualHost has the addresses of the last such section.
@@ -107,6 +109,11 @@ type walk struct {
 
 // include reads the files that match a pattern, and those in the directories that do.
 func (w *walk) include(pattern string) {
+	if w.included[pattern] {
+		return
+	}
+	w.included[pattern] = true
+
 	names := w.service.IncludedNames
 	if len(names) == 0 {
 		names = []string{"*"}
@@ -162,7 +169,7 @@ func (w *walk) follow(file string, words []string) {
 		}
 		return
 	}
-	if strings.HasPrefix(words[0], "#") {
+	if strings.HasPrefix(words[0], "#") || w.service.OnlyIncludes {
 		return
 	}
 	w.noteSites(words)

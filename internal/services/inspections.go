@@ -22,35 +22,43 @@ const (
 )
 
 func inspectedRows() []Service {
+	const runsAtBoot = "the program keeps nothing in memory, and runs at each boot"
 	rows := []Service{{
 		Name: "systemd", Program: "/usr/bin/systemd-analyze",
+		WhyNoUnit:  "each file belongs to the unit that it defines",
 		Paths:      unitfile.Directories(),
 		Inspection: unitsInspection,
 	}, {
 		Name: "the service manager", Program: "/lib/systemd/systemd",
+		WhyNoUnit:  "the manager is no unit, and reads its files at each boot",
 		Paths:      slices.Concat(ownFiles("system"), ownFiles("user")),
 		Inspection: managerInspection,
 	}, {
 		Name: "systemd-tmpfiles", Program: "/bin/systemd-tmpfiles",
+		WhyNoUnit:  runsAtBoot,
 		Paths:      []string{"/etc/tmpfiles.d/*.conf", "/usr/lib/tmpfiles.d/*.conf"},
 		Inspection: tmpfilesInspection,
 	}, {
 		Name: "systemd-sysusers", Program: "/bin/systemd-sysusers",
+		WhyNoUnit:  "the program keeps nothing in memory, and reads all files at its next run",
 		Paths:      []string{"/etc/sysusers.d/*.conf", "/usr/lib/sysusers.d/*.conf"},
 		Inspection: sysusersInspection,
 	}, {
 		Name: "systemd-sysctl", Program: "/lib/systemd/systemd-sysctl",
+		WhyNoUnit:  runsAtBoot,
 		Paths:      []string{"/etc/sysctl.d/*.conf", "/etc/sysctl.conf"},
 		Inspection: sysctlInspection,
 	}, {
 		Name: "cron", Program: "/usr/sbin/cron",
+		WhyNoUnit:  "cron notices a changed table by itself",
 		Paths:      []string{crontab.SystemFile, crontab.SystemDir, crontab.UserDir},
 		Inspection: cronInspection, withoutProgram: `crontab() { true; }; inspect "$@"`,
 	}}
 	for _, name := range []string{"journald", "logind", "networkd", "resolved", "timesyncd"} {
 		rows = append(rows, Service{
 			Name: "systemd-" + name, Program: "/lib/systemd/systemd-" + name,
-			Paths:      ownFiles(name),
+			Unit: "systemd-" + name + ".service", Load: Restart,
+			Paths: ownFiles(name), Main: ownFiles(name),
 			Inspection: "name=" + name + "\n" + daemonInspection,
 		})
 	}

@@ -7,6 +7,7 @@ package services
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,11 +48,15 @@ type Service struct {
 
 	// Unit is the unit that a catalog declares. It is empty if no process keeps the configuration in memory.
 	Unit string
+	// WhyNoUnit says why no unit must load the files. A row has either this or Unit.
+	WhyNoUnit string
 	// Aliases are other units whose restart or reload reaches the same process.
 	Aliases []string
 	// Load is what makes the unit use a changed file. RestartPaths are the exceptions for which a reload may not be enough.
 	Load         Load
 	RestartPaths []string
+	// LoadCommands matches the commands that load the files without the unit. It may be nil.
+	LoadCommands func() *regexp.Regexp
 
 	// Paths are the patterns of the files that can belong to the configuration. Unloaded are those among them that the unit does not load,
 	// because they belong to a client, or are read for each request.
@@ -65,6 +70,8 @@ type Service struct {
 	Directory string
 	// Includes are the directives that include other files, in lower case.
 	Includes []string
+	// OnlyIncludes is set if the program opens no other path that its files name.
+	OnlyIncludes bool
 	// Loads are parts of the directives whose files the process keeps in memory, such as certificates, in lower case.
 	Loads []string
 	// IncludedNames are the patterns of the names that the program reads in an included directory, if it does not read all.

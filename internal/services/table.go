@@ -4,14 +4,20 @@ import (
 	"slices"
 	"sync"
 
+	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/mounttab"
 )
 
 // The names of the rows that other packages know more about.
 const (
-	SSHD  = "sshd"
-	Fstab = "fstab"
+	SSHD     = "sshd"
+	Fstab    = "fstab"
+	AppArmor = "AppArmor"
 )
+
+// loadsProfiles matches the commands that give the kernel a profile of AppArmor, or take one from it.
+var loadsProfiles = lazy.Regexp(`\baa-(enforce|complain|disable)\b|` +
+	`\bapparmor_parser\b[^;&|\n]*\s(-[A-Za-z]*[arR][A-Za-z]*|--add|--replace|--reload|--remove)\b`)
 
 // All returns the rows of the table. The caller must not modify them.
 func All() []Service { return table() }
@@ -32,11 +38,22 @@ func systemRows() []Service {
 		Stamp: "/run/sshd.pid",
 	}, {
 		Name: "sudo", Package: "sudo", Program: "/usr/sbin/visudo",
+		WhyNoUnit: "sudo reads its files at each use",
 		Paths:     []string{"/etc/sudoers", "/etc/sudoers.d"},
 		Main:      []string{"/etc/sudoers"},
 		Directory: "/etc", Includes: []string{"@include", "@includedir", "#include", "#includedir"},
 		// Without -f, visudo insists on the mode 0440, although sudo accepts others.
 		Test: "visudo -c -f /etc/sudoers", Trial: sudoTrial, TrialGetsPaths: true,
+	}, {
+		Name: AppArmor, Package: "apparmor", Program: "/sbin/apparmor_parser",
+		Unit: "apparmor.service", Load: Reload, LoadCommands: loadsProfiles,
+		Paths: []string{"/etc/apparmor.d"},
+		// A reload does not remove a profile from the kernel, so it does not apply a link in disable.
+		Unloaded:  []string{"/etc/apparmor.d/disable"},
+		Main:      []string{"/etc/apparmor.d/*", "/etc/apparmor.d/force-complain/*"},
+		Directory: "/etc/apparmor.d", Includes: []string{"include", "#include"}, OnlyIncludes: true,
+		// --names would be faster, but misses a malformed pattern and an unknown variable.
+		Test: "apparmor_parser --skip-kernel-load --skip-cache --quiet /etc/apparmor.d",
 	}, {
 		Name: "rsyslog", Package: "rsyslog", Program: "/usr/sbin/rsyslogd",
 		Unit: "rsyslog.service", Aliases: []string{"syslog.service"}, Load: Restart,
@@ -59,9 +76,10 @@ func systemRows() []Service {
 		Test:  "fail2ban-client -t",
 	}, {
 		Name: "logrotate", Package: "logrotate", Program: "/usr/sbin/logrotate",
-		Paths:    []string{"/etc/logrotate.conf", "/etc/logrotate.d"},
-		Trial:    logrotateTrial,
-		Includes: []string{"include"},
+		WhyNoUnit: "logrotate reads its files at each run",
+		Paths:     []string{"/etc/logrotate.conf", "/etc/logrotate.d"},
+		Trial:     logrotateTrial,
+		Includes:  []string{"include"},
 	}, {
 		Name: "netfilter-persistent", Package: "netfilter-persistent", Program: "/usr/sbin/netfilter-persistent",
 		Unit: "netfilter-persistent.service", Aliases: []string{"iptables.service", "ip6tables.service"}, Load: Restart,
@@ -72,7 +90,8 @@ func systemRows() []Service {
 	}, {
 		// No program can test this file. The engine mounts each new entry where nothing else sees it.
 		Name: Fstab, Package: "mount", Program: "/bin/mount",
-		Paths: []string{mounttab.Fstab},
+		WhyNoUnit: "the file describes the next boot",
+		Paths:     []string{mounttab.Fstab},
 	}}
 }
 
@@ -114,8 +133,9 @@ func webRows() []Service {
 		Stamp: "/run/php/php{1}-fpm.pid",
 	}, {
 		Name: "PHP {1}", Package: "php{1}-cli", Program: "/usr/bin/php{1}", Instances: "/etc/php/*",
-		Paths: []string{"/etc/php/{1}/cli", "/etc/php/{1}/mods-available"},
-		Trial: phpTrial("cli"),
+		WhyNoUnit: "the command reads its files at each run",
+		Paths:     []string{"/etc/php/{1}/cli", "/etc/php/{1}/mods-available"},
+		Trial:     phpTrial("cli"),
 	}, {
 		Name: "Caddy", Package: "caddy", Program: "/usr/bin/caddy",
 		Unit: "caddy.service", Load: Reload,

@@ -58,6 +58,10 @@ func (t *Test) LoadedBy(res *drift.Resource) bool {
 
 // loadsService reports whether a script seems to reload or restart a service: it has both such a verb and one of the service's names.
 func loadsService(script string, s services.Service) bool {
+	if s.LoadCommands != nil && s.LoadCommands().MatchString(script) {
+		return true
+	}
+
 	has := func(word string) bool { return word != "" && word != "." && strings.Contains(script, word) }
 	names := []string{path.Base(s.Program)}
 	for _, unit := range s.Units() {
