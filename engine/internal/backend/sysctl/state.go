@@ -96,8 +96,14 @@ func (p parameter) edit(text string) string {
 	return Restore(text, p.key)
 }
 
+// Settings reads configuration files. One that does not exist is empty.
+type Settings interface {
+	Glob(pattern string) ([]string, error)
+	ReadSettings(path string) ([]byte, error)
+}
+
 // readFiles returns the files that systemd-sysctl reads, in order, and those that sysctl --system and ufw load after them.
-func readFiles(r livestate.Host) (boot, late []File, err error) {
+func readFiles(r Settings) (boot, late []File, err error) {
 	byName := map[string]string{}
 	for _, dir := range slices.Backward(Dirs) {
 		paths, err := r.Glob(dir + "/*.conf")
@@ -116,7 +122,7 @@ func readFiles(r livestate.Host) (boot, late []File, err error) {
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		boot = append(boot, read(byName[name]))
 	}
-	late = append(late, read("/etc/sysctl.conf"))
+	late = append(late, read(ConfPath))
 	if p := (&ufw.Saved{Defaults: read(ufw.DefaultsPath).Text}).Setting("IPT_SYSCTL"); path.IsAbs(p) {
 		late = append(late, read(p))
 	}

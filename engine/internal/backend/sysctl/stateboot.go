@@ -19,11 +19,44 @@ type bootOrder struct {
 	text, obstacle string
 }
 
-func bootOrderOf(r livestate.Host, p parameter, boot, late []File) (o bootOrder) {
-	late = late[1:] // /etc/sysctl.conf counts at boot only through a link in sysctl.d
+// loadedAtBoot returns those of the late files that a boot loads: ufw's, if that is enabled.
+func loadedAtBoot(r Settings, late []File) []File {
 	if conf, _ := r.ReadSettings(ufw.ConfPath); !(&ufw.Saved{Conf: string(conf)}).Enabled() {
-		late = nil
+		return nil
 	}
+	return late[1:] // /etc/sysctl.conf counts at boot only through a link in sysctl.d
+}
+
+// BootMissesConf reports whether no boot reads ConfPath, and it has a setting that the files of a
+// boot do not repeat.
+func BootMissesConf(r Settings) (bool, error) {
+	boot, late, err := readFiles(r)
+	if err != nil {
+		return false, err
+	}
+
+	conf := late[0]
+	loaded := slices.Concat(boot, loadedAtBoot(r, late))
+	if slices.ContainsFunc(loaded, func(f File) bool { return f.Text == conf.Text }) { // as through a link
+		return false, nil
+	}
+
+	for line := range strings.Lines(conf.Text) {
+		s := parse(line)
+		if !s.assigns {
+			continue
+		}
+		wanted, _ := Winner([]File{conf}, s.key)
+		atBoot, from := Winner(loaded, s.key)
+		if from == "" || !Equal(wanted, atBoot) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+func bootOrderOf(r livestate.Host, p parameter, boot, late []File) (o bootOrder) {
+	late = loadedAtBoot(r, late)
 	if o = p.orderIn(boot, late); !o.resets && o.obstacle == "" {
 		return o
 	}

@@ -11,6 +11,9 @@ import (
 // Dirs lists the configuration directories. A file hides those of the same name in later directories.
 var Dirs = []string{"/etc/sysctl.d", "/run/sysctl.d", "/usr/local/lib/sysctl.d", "/usr/lib/sysctl.d", "/lib/sysctl.d"}
 
+// ConfPath is the file that sysctl -p loads. systemd reads it only through a link in one of Dirs.
+const ConfPath = "/etc/sysctl.conf"
+
 // Key returns the path of a parameter below /proc/sys. If the first separator of the name is a dot, dots and slashes are swapped.
 func Key(name string) string {
 	if i := strings.IndexAny(name, "./"); i >= 0 && name[i] == '.' {

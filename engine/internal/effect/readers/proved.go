@@ -1,6 +1,7 @@
 package readers
 
 import (
+	"context"
 	"maps"
 	"path"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/backend/sysctl"
 	"gyrum.ai/internal/lazy"
 )
 
@@ -31,7 +33,7 @@ func (a *Apply) noteResult(name string, passed bool, subjects ...string) {
 }
 
 // noteTests records the results of some tests. One with a note has not run, or has failed without the change too.
-func (a *Apply) noteTests(tests []*Test, refusals []Refusal, notes []Note) {
+func (a *Apply) noteTests(ctx context.Context, tests []*Test, refusals []Refusal, notes []Note) {
 	for _, test := range tests {
 		if _, hasCommand := a.survey.commandOf(test); !hasCommand {
 			continue
@@ -41,8 +43,10 @@ func (a *Apply) noteTests(tests []*Test, refusals []Refusal, notes []Note) {
 		command := strings.TrimSuffix(strings.TrimSuffix(test.service.Test, " >/dev/null"), " $SSHD_OPTS")
 		// An inspection has a remark if its program has objected to a file, or has judged none.
 		hasRemark := test.service.Inspection != "" && test.remarks != ""
+		isUnread := test.Reads(sysctl.ConfPath) && a.survey.bootMissesSysctlConf(ctx)
+		provesNothing := isExcused || hasRemark || isUnread
 		name := nameOfTest(command, "the test of "+test.service.Name)
-		a.noteResult(name, !isRefused && !isExcused && !hasRemark, slices.Collect(maps.Keys(test.paths))...)
+		a.noteResult(name, !isRefused && !provesNothing, slices.Collect(maps.Keys(test.paths))...)
 	}
 }
 

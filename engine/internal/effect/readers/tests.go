@@ -232,7 +232,7 @@ func (t *Test) refusal(output string) Refusal {
 	switch {
 	case t.service.Name == services.Fstab:
 		consequence = "the next boot would fail: "
-	case t.service.Unit == "":
+	case t.service.Unit == "", t.service.Inspection != "", t.service.Name == services.AppArmor:
 		consequence = t.service.Name + " would reject its configuration: "
 	}
 	return Refusal{Resource: t.resource, Text: consequence + strings.ReplaceAll(output, "\r", ""), Test: t}
@@ -312,7 +312,7 @@ func (a *Apply) Test(ctx context.Context, tests []*Test, paths []PathChange) (br
 	if err != nil {
 		return nil, nil, err
 	}
-	a.noteTests(tests, broken, notes)
+	a.noteTests(ctx, tests, broken, notes)
 	if len(broken) == 0 {
 		a.notePassed(tests)
 	}
@@ -330,7 +330,7 @@ func (a *Apply) TestAgain(ctx context.Context, tests []*Test) ([]Refusal, error)
 	failures, err := a.survey.runTests(ctx, tests, nil, a.preview)
 	refusals, notes := judge(failures) // an old error that remains is no reason to restore the old files
 	if err == nil {
-		a.noteTests(tests, refusals, notes)
+		a.noteTests(ctx, tests, refusals, notes)
 	}
 	for _, test := range tests {
 		if test.service.Name != services.Fstab {

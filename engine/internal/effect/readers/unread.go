@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/backend/sysctl"
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/lazy"
@@ -29,6 +30,9 @@ func (s *Survey) Unread(ctx context.Context, res *drift.Resource, willChange boo
 	file := declares.FilePath(res)
 	if s.undoing || !strings.HasPrefix(file, "/etc/") || declares.Absent(res) {
 		return nil
+	}
+	if file == sysctl.ConfPath {
+		return s.unreadSysctlConf(ctx, res, willChange)
 	}
 	text := ""
 	switch {
