@@ -22,9 +22,10 @@ type readersHost struct{ liveReader }
 func newSurvey(r *Reader) *readers.Survey {
 	loads, _ := r.cfg.Units.(readers.LoadTimes)
 	starts, _ := r.cfg.Units.(readers.StartTimes)
+	confinement, _ := r.cfg.Units.(readers.Confinement)
 	journal, running := runningSystem(r)
 	return readers.NewSurvey(readers.Config{Host: readersHost{liveReader{r}}, SSHD: r.sshd, StateDir: r.cfg.StateDir, Loads: loads, Starts: starts, Undoing: r.cfg.Undoing,
-		Journal: journal, Running: running})
+		Journal: journal, Running: running, Confinement: confinement})
 }
 
 func (r liveReader) ByID(id string) *drift.Resource { return r.resources[id] }

@@ -29,6 +29,7 @@ import (
 	"gyrum.ai/engine/internal/backend/health"
 	"gyrum.ai/engine/internal/backend/jail"
 	"gyrum.ai/engine/internal/backend/selinux"
+	"gyrum.ai/engine/internal/effect/apparmor"
 	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/internal/docker"
@@ -99,7 +100,7 @@ func (h *Host) tree() files.Tree {
 func (h *Host) Reading() host.ReadConfig {
 	return host.ReadConfig{
 		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts, Firewall: firewallLister{}, Sockets: sockets{},
-		Packages: listedPackages{h.packages}, Units: loggedUnits{h.units}, Secrets: h.secrets,
+		Packages: listedPackages{h.packages}, Units: loggedUnits{Units: h.units}, Secrets: h.secrets,
 		Labels:   &selinux.Policy{},
 		Mounts:   initMounts{},
 		Programs: jail.Runner{},
@@ -108,8 +109,12 @@ func (h *Host) Reading() host.ReadConfig {
 	}
 }
 
-// loggedUnits is the read side of the service manager, with its journal.
-type loggedUnits struct{ host.Units }
+// loggedUnits is the read side of the service manager, with its journal and with what
+// confines its services.
+type loggedUnits struct {
+	host.Units
+	apparmor.Kernel
+}
 
 func (loggedUnits) Log(ctx context.Context, args ...string) (string, error) {
 	return tool.Journal(ctx, append([]string{"--boot", "--output=cat"}, args...)...)

@@ -35,6 +35,8 @@ const (
 	fromNewWarning origin = "new-warning"
 	// fromSearch is an obstacle that package runnable has found.
 	fromSearch origin = "search"
+	// fromDenial is a file that AppArmor has kept from a service.
+	fromDenial origin = "denial"
 	// fromNobody is a question that could not be asked. The next apply forgets it.
 	fromNobody origin = "unanswered"
 )
@@ -99,9 +101,14 @@ func (s *Survey) complaintWarnings(ctx context.Context) map[string][]drift.Reaso
 	if err != nil && fault.Of(err).Code != fault.PermissionDenied {
 		recorded = []complaint{{From: fromNobody, Text: "gyrum cannot tell whether programs have complained about their files: " + err.Error()}}
 	}
-	for _, c := range s.standing(ctx, recorded) {
+	denials, err := s.denials(ctx)
+	if err != nil {
+		text := "gyrum cannot tell whether AppArmor denies services their files: " + err.Error()
+		denials = append(denials, complaint{From: fromNobody, Text: text})
+	}
+	for _, c := range withUncovered(s.standing(ctx, recorded), denials) {
 		reporter, isRelated := s.reporterOf(ctx, dueLoad{Path: c.Path, Resource: c.Resource, Unit: c.Unit})
-		warning := drift.Reason{Code: reasonComplaint, Text: c.Text}
+		warning := drift.Reason{Code: reasonComplaint, Text: c.Text, Problem: c.From == fromDenial}
 		if c.From == fromSearch {
 			warning.Code = problem.CannotRun
 			warning.Problem = true
@@ -165,6 +172,10 @@ func (s *Survey) standing(ctx context.Context, recorded []complaint) (all []comp
 			}
 			if obstacles[at].Text != "" {
 				c.Text = obstacles[at].Text
+			}
+		case c.From == fromDenial:
+			if s.isDenialOver(ctx, c) {
+				continue
 			}
 		case c.isRepeated():
 		case c.Path != "" && !s.isUnchanged(c):
@@ -269,25 +280,36 @@ func (a *Apply) RecordComplaints(ctx context.Context) error {
 	}
 	all = slices.DeleteFunc(all, func(c complaint) bool {
 		_, isEdited := a.edited[c.Path]
-		return c.From == fromNobody || c.From == fromInspection || c.isRepeated() || isEdited && c.From != fromSearch
+		isOutdated := isEdited && c.From != fromSearch && c.From != fromDenial
+		return c.From == fromNobody || c.From == fromInspection || c.isRepeated() || isOutdated
 	})
 	found := slices.Concat(a.inspect(ctx, recorded), a.heardFromTests(ctx), a.repeatTests(ctx, recorded),
 		a.searchJournal(ctx, recorded), a.newObstacles(ctx))
-	for _, c := range found {
-		if !slices.ContainsFunc(all, c.isCoveredBy) {
-			all = append(all, c)
-		}
-	}
+	denials, _ := s.denials(ctx) // each check asks again, and reports an error
+	all = withUncovered(all, slices.Concat(denials, found))
 	if !isDamaged && slices.Equal(all, recorded) {
 		return nil
 	}
 	return a.writeComplaints(all)
 }
 
+// withUncovered appends the found complaints that no earlier one covers.
+func withUncovered(all, found []complaint) []complaint {
+	for _, c := range found {
+		if !slices.ContainsFunc(all, c.isCoveredBy) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
 // isCoveredBy reports whether another complaint is the same one, or the more reliable source for the same file.
 func (c complaint) isCoveredBy(other complaint) bool {
 	if c.Path != other.Path {
 		return false
+	}
+	if other.From == fromDenial {
+		return c.From == fromJournal || c.From == fromDenial && c.Unit == other.Unit
 	}
 	if c.From == fromJournal && (other.From == fromInspection || other.From == fromTest || other.From == fromNewWarning) {
 		return true

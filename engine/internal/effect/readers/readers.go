@@ -89,6 +89,14 @@ type StartTimes interface {
 	StartedAt(ctx context.Context, unit string) (int64, error)
 }
 
+// Confinement is a running kernel that knows what AppArmor allows, as apparmor.Kernel does.
+type Confinement interface {
+	// ConfinedServices returns the profiles of the processes of each service that has a confined one.
+	ConfinedServices() map[string][]string
+	// Forbids reports whether a profile is known to forbid the reading of a path without symlinks.
+	Forbids(profile, file string) bool
+}
+
 // Config is the parts of a Survey.
 type Config struct {
 	Host     Host
@@ -97,9 +105,10 @@ type Config struct {
 	// Loads and Starts are nil unless the system runs.
 	Loads  LoadTimes
 	Starts StartTimes
-	// Journal and Running are nil for a model or an image.
-	Journal unitlog.Journal
-	Running runnable.Host
+	// Journal, Running and Confinement are nil for a model or an image.
+	Journal     unitlog.Journal
+	Running     runnable.Host
+	Confinement Confinement
 	// Undoing is set for the temporary catalog of an undo.
 	Undoing bool
 }
@@ -114,6 +123,8 @@ type Survey struct {
 	journal  unitlog.Journal
 	running  runnable.Host
 	undoing  bool
+	// confinement may be nil.
+	confinement Confinement
 	// units returns the resources that declare units, and validated those with a validator.
 	units, validated func() []*drift.Resource
 
@@ -139,6 +150,7 @@ func NewSurvey(cfg Config) *Survey {
 	s := &Survey{host: cfg.Host, sshd: cfg.SSHD, stateDir: cfg.StateDir, loads: cfg.Loads, starts: cfg.Starts, undoing: cfg.Undoing}
 	s.journal = cfg.Journal
 	s.running = cfg.Running
+	s.confinement = cfg.Confinement
 	s.units = s.resourcesWith(func(res *drift.Resource) bool { return res.Traits().OwnsA(drift.Unit) })
 	s.validated = s.resourcesWith(isValidated)
 	return s

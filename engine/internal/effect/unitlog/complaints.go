@@ -114,6 +114,16 @@ func OfLoad(ctx context.Context, j Journal, unit string, before time.Time) (bega
 	return began, messagesOf(slices.DeleteFunc(entries, isOfAnotherRun)), err
 }
 
+// OfKernel returns the messages and audit records of the kernel during a load that began at a time.
+func OfKernel(ctx context.Context, j Journal, began time.Time) (logged []string, err error) {
+	entries, err := query(ctx, j, "--since="+tool.JournalTime(began.Add(-lateRecord)),
+		"--until="+tool.JournalTime(began.Add(loadTime)), "_TRANSPORT=kernel", "_TRANSPORT=audit")
+	for _, e := range entries {
+		logged = append(logged, e.text())
+	}
+	return logged, err
+}
+
 // Line returns a message as a report may show it. hide replaces known secrets.
 func Line(text string, hide func(string) string) string {
 	return strings.Join(excerpt(text, hide), " ")

@@ -1,0 +1,80 @@
+// Package apparmor finds out which services AppArmor confines, and which files it keeps from them.
+package apparmor
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gyrum.ai/internal/lazy"
+)
+
+// Kernel answers for the running kernel of this machine.
+type Kernel struct{}
+
+// ownCgroup matches the cgroup of a service's own processes. Those of its containers are below it.
+var ownCgroup = lazy.Regexp(`(?m):/system\.slice/(?:[^/\n]+\.slice/)*([^/\n]+\.service)$`)
+
+// ConfinedServices returns the profiles of the processes of each service that has a confined one.
+// The profile "" stands for the processes that are not confined.
+func (Kernel) ConfinedServices() map[string][]string {
+	ofManager, err := os.ReadFile("/proc/1/attr/current")
+	if err != nil {
+		return nil // the kernel has no security module
+	}
+
+	services := map[string][]string{}
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	for _, process := range processes {
+		label, err := os.ReadFile(process + "/attr/current")
+		cgroup, _ := os.ReadFile(process + "/cgroup")
+		service := ownCgroup().FindStringSubmatch(string(cgroup))
+		if err != nil || service == nil { // it may have ended
+			continue
+		}
+
+		profile, isEnforced := strings.CutSuffix(strings.TrimSpace(string(label)), " (enforce)")
+		isOfContainer := string(label) == string(ofManager)
+		if !isEnforced || isOfContainer {
+			profile = ""
+		}
+		if !slices.Contains(services[service[1]], profile) {
+			services[service[1]] = append(services[service[1]], profile)
+		}
+	}
+
+	for unit, profiles := range services {
+		if slices.Equal(profiles, []string{""}) {
+			delete(services, unit)
+		}
+	}
+	return services
+}
+
+// The parts of a query, as aa_query_label(2) makes it.
+const (
+	queryFile = "/sys/kernel/security/apparmor/.access"
+	classFile = 2
+	mayRead   = 4
+)
+
+// Forbids reports whether a loaded profile is known to forbid the reading of a path without
+// symlinks. The query changes nothing.
+func (Kernel) Forbids(profile, file string) bool {
+	query, err := os.OpenFile(queryFile, os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	defer query.Close()
+
+	_, err = fmt.Fprintf(query, "label\x00%s\x00%c%s", profile, classFile, file)
+	if err != nil {
+		return false
+	}
+
+	var allowed, denied uint32
+	_, err = fmt.Fscanf(query, "allow %v\ndeny %v\n", &allowed, &denied)
+	return err == nil && allowed&^denied&mayRead == 0
+}
