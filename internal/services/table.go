@@ -52,8 +52,9 @@ func systemRows() []Service {
 		Unloaded:  []string{"/etc/apparmor.d/disable"},
 		Main:      []string{"/etc/apparmor.d/*", "/etc/apparmor.d/force-complain/*"},
 		Directory: "/etc/apparmor.d", Includes: []string{"include", "#include"}, OnlyIncludes: true,
-		// --names would be faster, but misses a malformed pattern and an unknown variable.
-		Test: "apparmor_parser --skip-kernel-load --skip-cache --quiet /etc/apparmor.d",
+		// --names would be faster, but misses a malformed pattern and an unknown variable. Without
+		// a list of features, the parser asks for a kernel patch, because a copy has no securityfs.
+		Test: "apparmor_parser --skip-kernel-load --skip-cache --quiet --kernel-features /dev/null /etc/apparmor.d",
 	}, {
 		Name: "rsyslog", Package: "rsyslog", Program: "/usr/sbin/rsyslogd",
 		Unit: "rsyslog.service", Aliases: []string{"syslog.service"}, Load: Restart,

@@ -61,7 +61,8 @@ const (
 )
 
 // Forbids reports whether a loaded profile is known to forbid the reading of a path without
-// symlinks. The query changes nothing.
+// symlinks. The query changes nothing, but it is a write, so a check that confines itself gets no
+// answer.
 func (Kernel) Forbids(profile, file string) bool {
 	query, err := os.OpenFile(queryFile, os.O_RDWR, 0)
 	if err != nil {

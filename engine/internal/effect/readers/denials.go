@@ -18,7 +18,7 @@ import (
 // This file finds the declared files that AppArmor has kept from a service at a start or a reload.
 // Checks look for them too, because the load may come after the apply.
 
-// denials returns the complaints about the latest loads of the confined services.
+// denials returns the complaints about the latest loads of the confined services. It may repeat one.
 func (s *Survey) denials(ctx context.Context) (all []complaint, err error) {
 	if s.confinement == nil || s.journal == nil {
 		return nil, nil
@@ -26,24 +26,20 @@ func (s *Survey) denials(ctx context.Context) (all []complaint, err error) {
 
 	confined := s.confinement.ConfinedServices()
 	for _, unit := range slices.Sorted(maps.Keys(confined)) {
-		denied, err := s.deniedAtLoad(ctx, unit, confined[unit])
+		found, err := s.denialsOf(ctx, unit, confined[unit])
 		if err != nil {
 			return all, err
 		}
-		for _, d := range denied {
-			file := s.declaredAs(path.Clean(d.Path))
-			if file != "" {
-				all = append(all, s.complaintOfDenial(ctx, unit, file, d))
-			}
-		}
+		all = append(all, found...)
 	}
 	return all, nil
 }
 
-// deniedAtLoad returns what a unit could not read when it last started or reloaded. The journal may
-// lack the kernel's record, because of auditd or a rate limit. So an objection of the service counts
-// too, if its profile forbids the file that it names.
-func (s *Survey) deniedAtLoad(ctx context.Context, unit string, profiles []string) (all []apparmor.Denial, err error) {
+// denialsOf returns the complaints about the latest load of one service. The journal may lack the
+// kernel's record, because of auditd or a rate limit. So an objection of the service counts too, if
+// its only profile forbids the file that it names. It comes first, because its repetition shows a
+// later denial.
+func (s *Survey) denialsOf(ctx context.Context, unit string, profiles []string) (all []complaint, err error) {
 	began, logged, err := unitlog.OfLoad(ctx, s.journal, unit, time.Now())
 	if err != nil || began.IsZero() {
 		return nil, err
@@ -53,31 +49,32 @@ func (s *Survey) deniedAtLoad(ctx context.Context, unit string, profiles []strin
 		return nil, err
 	}
 
-	for _, record := range records {
-		d, isDenial := apparmor.DenialIn(record)
-		if isDenial && slices.Contains(profiles, d.Profile) && !slices.Contains(all, d) {
-			all = append(all, d)
-		}
-	}
-
 	names := namesOf(slices.Collect(maps.Keys(s.resourcesByPath())))
 	for _, message := range logged {
 		m, found := names.in(message.Text)
 		objects := found && (message.IsWarning || m.objects())
-		if !objects || !s.forbids(profiles, m.file) {
+		if !objects || len(profiles) > 1 {
 			continue
 		}
+
 		d := apparmor.Denial{Profile: profiles[0], Path: diskFiles{s.host}.Resolve(m.file)}
-		if !slices.Contains(all, d) {
-			all = append(all, d)
+		if s.confinement.Forbids(d.Profile, d.Path) {
+			c := s.complaintOfDenial(ctx, unit, m.file, d)
+			c.Message = s.keyedDigest(identity(message.Text))
+			all = append(all, c)
+		}
+	}
+
+	for _, record := range records {
+		d, isDenial := apparmor.DenialIn(record)
+		if !isDenial || !slices.Contains(profiles, d.Profile) {
+			continue
+		}
+		if file := s.declaredAs(path.Clean(d.Path)); file != "" {
+			all = append(all, s.complaintOfDenial(ctx, unit, file, d))
 		}
 	}
 	return all, nil
-}
-
-// forbids reports whether the processes of a service have one profile, which forbids a file.
-func (s *Survey) forbids(profiles []string, file string) bool {
-	return len(profiles) == 1 && s.confinement.Forbids(profiles[0], diskFiles{s.host}.Resolve(file))
 }
 
 // declaredAs returns the path by which the catalog declares one without symlinks, or "".
@@ -109,19 +106,8 @@ func (s *Survey) complaintOfDenial(ctx context.Context, unit, file string, d app
 	return c
 }
 
-// isDenialOver reports whether a recorded denial has lost its subject, or its unit has loaded again.
-// That load cannot have read a file that is still forbidden, whatever the journal has of it.
+// isDenialOver reports whether a recorded denial has lost its subject, or its unit has loaded again
+// without objecting. If the kernel has logged it again, denials finds it again.
 func (s *Survey) isDenialOver(ctx context.Context, c complaint) bool {
-	if s.stateAt(c.Path) == absent || s.staysStopped(c.Unit) {
-		return true
-	}
-	if s.loads == nil || s.confinement == nil {
-		return false
-	}
-
-	loaded, _, err := s.loads.ConfigurationLoaded(ctx, c.Unit, "")
-	if err != nil || loaded < c.At {
-		return false
-	}
-	return !s.forbids(s.confinement.ConfinedServices()[c.Unit], c.Path) || !s.ServiceReads(ctx, c.Unit, c.Path)
+	return s.stateAt(c.Path) == absent || s.staysStopped(c.Unit) || s.isWithdrawn(ctx, c)
 }
