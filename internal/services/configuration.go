@@ -99,7 +99,7 @@ type walk struct {
 	files   Files
 	seen    map[string]bool
 	found   Configuration
-	// included has the patterns that were followed. Most of AppArmor's profiles include the same ones.
+	// included has the patterns that were followed. AppArmor's profiles repeat many.
 	included map[string]bool
 	// bases are the directories that directives such as crt-base have named for relative paths.
 	bases []string

@@ -30,7 +30,7 @@ func inspectedRows() []Service {
 		Inspection: unitsInspection,
 	}, {
 		Name: "the service manager", Program: "/lib/systemd/systemd",
-		WhyNoUnit:  "the manager is no unit, and reads its files at each boot",
+		WhyNoUnit:  "the manager is not a unit, and reads its files at each boot",
 		Paths:      slices.Concat(ownFiles("system"), ownFiles("user")),
 		Inspection: managerInspection,
 	}, {
@@ -50,7 +50,7 @@ func inspectedRows() []Service {
 		Inspection: sysctlInspection,
 	}, {
 		Name: "cron", Program: "/usr/sbin/cron",
-		WhyNoUnit:  "cron notices a changed table by itself",
+		WhyNoUnit:  "cron notices a changed table automatically",
 		Paths:      []string{crontab.SystemFile, crontab.SystemDir, crontab.UserDir},
 		Inspection: cronInspection, withoutProgram: `crontab() { true; }; inspect "$@"`,
 	}}

@@ -15,7 +15,7 @@ const (
 	AppArmor = "AppArmor"
 )
 
-// loadsProfiles matches the commands that give the kernel a profile of AppArmor, or take one from it.
+// loadsProfiles matches the commands that load or unload a profile of AppArmor.
 var loadsProfiles = lazy.Regexp(`\baa-(enforce|complain|disable)\b|` +
 	`\bapparmor_parser\b[^;&|\n]*\s(-[A-Za-z]*[arR][A-Za-z]*|--add|--replace|--reload|--remove)\b`)
 
@@ -48,7 +48,7 @@ func systemRows() []Service {
 		Name: AppArmor, Package: "apparmor", Program: "/sbin/apparmor_parser",
 		Unit: "apparmor.service", Load: Reload, LoadCommands: loadsProfiles,
 		Paths: []string{"/etc/apparmor.d"},
-		// A reload does not remove a profile from the kernel, so it does not apply a link in disable.
+		// A reload unloads no profile, so it does not apply a link in disable.
 		Unloaded:  []string{"/etc/apparmor.d/disable"},
 		Main:      []string{"/etc/apparmor.d/*", "/etc/apparmor.d/force-complain/*"},
 		Directory: "/etc/apparmor.d", Includes: []string{"include", "#include"}, OnlyIncludes: true,

@@ -38,7 +38,8 @@ var localRules = lazy.Regexp(`(?m)^\s*#?include\s+(?:if exists\s+)?<(local/[^>]+
 // PlaceForRules returns the file in which a profile takes a further rule, or else a description.
 func PlaceForRules(files services.Files, profile string) string {
 	const directory = "/etc/apparmor.d/"
-	head := regexp.MustCompile(`(?m)^\s*(profile\s+)?"?` + regexp.QuoteMeta(strings.ToValidUTF8(profile, "")) + `"?\s.*\{`)
+	name := regexp.QuoteMeta(strings.ToValidUTF8(profile, ""))
+	head := regexp.MustCompile(`(?m)^\s*(profile\s+)?"?` + name + `"?\s.*\{`)
 	for _, file := range files.Glob(directory + "*") {
 		text := files.Read(file)
 		if !head.Match(text) {

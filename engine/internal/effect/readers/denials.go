@@ -18,7 +18,7 @@ import (
 // This file finds the declared files that AppArmor has kept from a service at a start or a reload.
 // Checks look for them too, because the load may come after the apply.
 
-// denials returns the complaints about the latest loads of the confined services. It may repeat one.
+// denials returns the complaints about the latest loads of confined services. It may repeat one.
 func (s *Survey) denials(ctx context.Context) (all []complaint, err error) {
 	if s.confinement == nil || s.journal == nil {
 		return nil, nil
@@ -65,11 +65,14 @@ func (s *Survey) denialsOf(ctx context.Context, unit string, profiles []string) 
 		}
 	}
 
+	seen := map[apparmor.Denial]bool{}
 	for _, record := range records {
 		d, isDenial := apparmor.DenialIn(record)
-		if !isDenial || !slices.Contains(profiles, d.Profile) {
+		if !isDenial || seen[d] || !slices.Contains(profiles, d.Profile) {
 			continue
 		}
+
+		seen[d] = true
 		if file := s.declaredAs(path.Clean(d.Path)); file != "" {
 			all = append(all, s.complaintOfDenial(ctx, unit, file, d))
 		}
@@ -100,9 +103,10 @@ func (s *Survey) complaintOfDenial(ctx context.Context, unit, file string, d app
 	}
 
 	load := cmp.Or(s.serviceOf(ctx, unit).LoadOf(file), services.Restart)
+	place := apparmor.PlaceForRules(diskFiles{s.host}, d.Profile)
 	c.Text = fmt.Sprintf("AppArmor's profile %s has denied %s the reading of %s; add the rule '\"%s\" r,' to %s, "+
 		"and run systemctl reload apparmor.service && systemctl %s %s",
-		d.Profile, unit, file, d.Path, apparmor.PlaceForRules(diskFiles{s.host}, d.Profile), load, tool.ShellQuote(unit))
+		d.Profile, unit, file, d.Path, place, load, tool.ShellQuote(unit))
 	return c
 }
 

@@ -91,7 +91,7 @@ type StartTimes interface {
 
 // Confinement is a running kernel that knows what AppArmor allows, as apparmor.Kernel does.
 type Confinement interface {
-	// ConfinedServices returns the profiles of the processes of each service that has a confined one.
+	// ConfinedServices returns the profiles of each service that has a confined process.
 	ConfinedServices() map[string][]string
 	// Forbids reports whether a profile is known to forbid the reading of a path without symlinks.
 	Forbids(profile, file string) bool
