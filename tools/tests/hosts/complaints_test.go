@@ -144,6 +144,8 @@ func warnOfIgnoredKeys(t *testing.T, m *managed) {
 	expectReport(t, "after an edit of another line", m.check(), 0, "Unknown key")
 	m.Shell("sed -i /LimitNoFile/d /etc/systemd/system/cron.service.d/t.conf")
 	m.resources(files())
+	expectReport(t, "the corrected files", m.apply(), 0, "systemd-journald.service has not loaded")
+	m.Shell("systemctl try-restart systemd-journald systemd-logind")
 	m.converge()
 	m.Shell("test ! -e /var/lib/gyrum/complaints.json")
 }

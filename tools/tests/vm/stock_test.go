@@ -41,6 +41,7 @@ func TestAStockMachine(t *testing.T) {
 	t.Run("the kernel", func(t *testing.T) { g.in(t).isStock() })
 	t.Run("the README", func(t *testing.T) { g.in(t).followsTheREADME() })
 	t.Run("live types", func(t *testing.T) { g.in(t).managesLiveTypes() })
+	t.Run("AppArmor", func(t *testing.T) { g.in(t).reportsWhatAppArmorDenies() })
 	t.Run("Yama", func(t *testing.T) { g.in(t).worksWithYama() })
 	t.Run("no overlay", func(t *testing.T) { g.in(t).worksWithoutOverlay() })
 }
