@@ -24,6 +24,9 @@ type Cleanup struct {
 	adopted            []string // the ids of the adopted resources that no manifest declares
 	staying            []*thing // the units and directories that stay
 
+	// inUse has the dropped resources that stay because something needs them.
+	inUse []drift.Resource
+
 	// successors is set if the catalog has prune: true, with which more goes. inApply is set for the part that an apply prunes.
 	successors *successors
 	inApply    bool

@@ -77,6 +77,9 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 			if t.Kind == drift.Unit || t.Kind == drift.Directory {
 				c.staying = append(c.staying, t)
 			}
+			if list == &c.InUse {
+				c.inUse = append(c.inUse, *t.builtIn())
+			}
 			isNeededFile := c.lastWayIn[t] && t.Kind == drift.File
 			isOwnAccount := t.created && t.Kind == drift.User && c.on.logins().mayWork(t.Name)
 			if list == &c.Changed || isNeededFile || isOwnAccount {
@@ -242,6 +245,11 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 	}
 	if pkgdb.BaseName(t.Name) == "sudo" && !c.on.logins().rootHasPassword() {
 		return &c.InUse, "it refuses its removal while root has no password"
+	}
+	for _, r := range slices.Concat(c.inUse, c.resources) {
+		if kinds.Needs(&r, pkgdb.BaseName(t.Name)) {
+			return &c.InUse, r.ID + " still needs it"
+		}
 	}
 	units := known.units[pkgdb.BaseName(t.Name)]
 	for _, file := range units {

@@ -41,5 +41,20 @@ var byType = map[string]Kind{
 	"user":           Account,
 }
 
+// packages has the Debian package without which the resources of a type do not work.
+var packages = map[string]string{
+	"acl":            "acl",
+	"cron_job":       "cron",
+	"git":            "git",
+	"kernel_module":  "kmod",
+	"locale":         "locales",
+	"nftables_table": "nftables",
+	"timezone":       "tzdata",
+	"ufw_rule":       "ufw",
+}
+
+// Needs reports whether a resource needs a package.
+func Needs(r *drift.Resource, name string) bool { return packages[r.Type] == name && r.Text("state") != "absent" }
+
 // Of returns the kind of a resource.
 func Of(r *drift.Resource) Kind { return byType[r.Type] }
