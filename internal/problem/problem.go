@@ -18,11 +18,13 @@ const (
 	GroupMissing    = "group-missing"
 	DataMoved       = "old-definition"
 	DroppedAccess   = "dropped-access"
+	ACLMasked       = "acl-masked"
 )
 
 // Codes has all of them.
 var Codes = []string{
 	CannotRun, NotLoaded, NotCompiled, CertificateLost, GroupRetained, GroupMissing, DataMoved, DroppedAccess,
+	ACLMasked,
 }
 
 // IsCode reports whether a warning with a code can be a problem.

@@ -96,7 +96,7 @@ func Diff(in guest.Input) *guest.Decision {
 	}
 	steps = slices.Concat(steps, accessSteps(access, wantAccess), defaultSteps(defaults, wantDefaults))
 	if len(steps) == 0 {
-		return maskWarning(access, wantAccess)
+		return nil
 	}
 
 	d := live.Decide("write", "attributes-differ", "its entries are not as declared", steps...)
@@ -187,17 +187,6 @@ func defaultSteps(have, wanted list) []guest.Value {
 		steps = append(steps, live.Step("modify_default", "list", wanted.String()))
 	}
 	return steps
-}
-
-// maskWarning returns a warning if the mode takes away what an entry grants, and the declaration does not ask for that.
-func maskWarning(have, wanted list) *guest.Decision {
-	limited := have.masked()
-	if limited == "" || wanted.has("mask:") {
-		return nil
-	}
-	text := "the group's part of the mode, " + have.permissionsOf("mask:") + ", limits " + limited +
-		"; widen the mode of the path's resource, or add an entry such as mask::rwx if it has none"
-	return &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: guest.Reason{Code: "overridden", Text: text}}
 }
 
 // Apply runs the commands of the plan.

@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/effect/access"
+	"gyrum.ai/internal/problem"
 )
 
 // Host is the machine that has the path of an ACL.
@@ -31,8 +32,12 @@ func (h Host) Warnings(res *drift.Resource, isSet bool) (all []drift.Reason) {
 			text = "gyrum cannot tell whether the ACL has its effect: " + err.Error()
 		}
 		if text != "" {
-			all = append(all, drift.Reason{Code: code, Text: text})
+			all = append(all, drift.Reason{Code: code, Text: text, Problem: err == nil && problem.IsCode(code)})
 		}
+	}
+	if isSet {
+		text, err := h.masked(entries, p)
+		add(problem.ACLMasked, text, err)
 	}
 	for _, e := range entries {
 		text, err := h.unreachable(e, p, isSet)
