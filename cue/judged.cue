@@ -139,7 +139,7 @@ import "list"
 				if [if x.state == _|_ {true}, (x.state & "present") != _|_][0] if x.target == _|_ {["target", "missing-field", "target: it is required"]},
 			] {w},
 			if x.type == "user" for w in [
-				if (x.create_home & true) != _|_ if x.home == _|_ {["home", "missing-field", "home: it is required"]},
+				if (x.create_home & true) != _|_ if x.home == _|_ if (x.system & true) != _|_ {["home", "missing-field", "system: a system account needs home for create_home; give home: the directory's path, such as /var/lib/NAME"]},
 				if (x.create_home & true) != _|_ if (x.home & =~"^/+nonexistent(/.*)?$") != _|_ {["nonexistent", "fields", "/nonexistent must not exist, because system accounts share it; name another home, or leave create_home out"]},
 			] {w},
 			if x.type == "download" for w in [

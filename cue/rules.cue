@@ -18,6 +18,7 @@ package gyrum
 	// The rule holds only where a field has this value, given or by default.
 	when?: [string]: string | bool
 	// The field is refused or needed only beside this one. With need, a built-in type can name a field inside a mapping, such as health.status.
+	// With need, a field whose default is false counts only where it is true.
 	beside?: string
 	// The field is refused only where it matches this regular expression. The hint may use its groups, as $1.
 	matching?: string

@@ -348,7 +348,7 @@ import (
 		groups?: [...#ExistingAccount | error("the name of a group")]
 		// The path of the home directory. gyrum never moves a home directory.
 		home?: #Directory & !~"[\\x00-\\x1f\\x7f:]" | error("an absolute path, without .. elements, colons or control characters")
-		// Whether a missing `home` is created, empty and with mode 0700, along with its parents. An existing one is never changed.
+		// Whether a missing home directory is created, empty and with mode 0700, along with its parents. An existing one is never changed. With `system: true`, it needs `home`.
 		create_home?: bool | error("true or false, without quotes")
 		// The login shell.
 		shell?: #Path & !~"[\\x00-\\x1f\\x7f:]" | error("an absolute path, without .. elements, colons or control characters")
@@ -366,7 +366,11 @@ import (
 		state: *"present" | "absent" | error("present or absent")
 
 		#rules: {
-			home: {need: ["home"], when: create_home: true, message: "create_home needs home", hint: "give home: the directory's path, such as /home/NAME"}
+			home: {
+				need: ["home"], when: create_home: true, beside: "system"
+				message: "a system account needs home for create_home"
+				hint:    "give home: the directory's path, such as /var/lib/NAME"
+			}
 			nonexistent: {
 				refuse: "home", matching: "^/+nonexistent(/.*)?$", when: create_home: true
 				message: "/nonexistent must not exist, because system accounts share it", hint: "name another home, or leave create_home out"

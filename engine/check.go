@@ -192,10 +192,10 @@ func (e *Engine) now() time.Time {
 }
 
 // observer returns an observer of the host.
-func (e *Engine) observer(ctx context.Context, options ...plugin.Option) *plugin.Reading {
+func (e *Engine) observer(ctx context.Context, options ...plugin.Option) plan.Observer {
 	if e.asker == host.Querier(e.reader) { // otherwise there is a tape
 		options = append(options, plugin.Parallel())
 	}
 	options = append(options, plugin.Restricted(e.catalog.restrictions))
-	return e.store.Reading(ctx, countingAsker{Querier: e.asker, usage: &e.usage}, options...)
+	return e.withHomeAdvice(ctx, e.store.Reading(ctx, countingAsker{Querier: e.asker, usage: &e.usage}, options...))
 }

@@ -156,6 +156,7 @@ func Open(c Config) (*Engine, error) {
 		return nil, err
 	}
 	e.warnings = append(e.warnings, e.catalog.types.UpgradeNotes(e.catalog.plugins(typesOf(e.target.Resources)))...)
+	e.addHomes()
 	if c.Image {
 		if err := e.openImage(); err != nil {
 			e.Close()

@@ -73,6 +73,7 @@ func OpenTape(c Config, t *tape.Tape) (*Engine, error) {
 		recorded.NoRemote = recorded.Revision != "" && recorded.BehindUpstream == nil && e.Catalog().NoRemote
 		e.target.Catalog, e.target.Checkout = recorded, nil
 	}
+	e.target.Resources = withRecordedHomes(e.target.Resources, t)
 	e.tape = &player{t.Player(e.target.Resources), t.Header}
 	e.asker = e.tape.Player
 	return e, nil
@@ -119,6 +120,7 @@ func sameAs(p *catalog.HostPlan, t *tape.Tape) (sum [sha256.Size]byte, err error
 func (c *Catalog) replay(ctx context.Context, p *catalog.HostPlan, t *tape.Tape) (*drift.Report, error) {
 	commit := func() *catalog.Commit { return &catalog.Commit{} }
 	e := &Engine{config: Config{Host: p.Host, StateDir: DefaultStateDir}, catalog: c, store: c.store, target: targetOf(p, commit), declared: p}
+	e.target.Resources = withRecordedHomes(e.target.Resources, t)
 	resources := slices.Clone(e.target.Resources)
 	for i := range resources {
 		resources[i].Ciphertexts = nil // the caller compares them

@@ -320,7 +320,10 @@ func spanning(r Rule, def Alt) object {
 	if outer, inner, nested := strings.Cut(r.Beside, "."); nested {
 		return object{{"if", is(outer, member{"required", []string{inner}})}, {"then", holds}}
 	}
-	if r.Beside != "" {
+	if r.isBesideFlag(def) {
+		isTrue := append(object{{"required", []string{r.Beside}}}, is(r.Beside, member{"const", true})...)
+		holds = object{{"if", isTrue}, {"then", holds}}
+	} else if r.Beside != "" {
 		return object{{"if", object{{"required", []string{r.Beside}}}}, {"then", holds}}
 	}
 	if r.If == "" {

@@ -145,7 +145,9 @@ func across(r Rule, def Alt) string {
 			add("(x.%s & %s) == _|_", r.Refuse, cueLiteral(d))
 		}
 	}
-	if r.Beside != "" {
+	if r.isBesideFlag(def) {
+		add("(x.%s & true) != _|_", r.Beside)
+	} else if r.Beside != "" {
 		add("x.%s != _|_", r.Beside)
 	}
 	return rule(strings.Join(conditions, " "), r.name, name, told)

@@ -37,6 +37,12 @@ func (r *Rule) told() string {
 	return cmp.Or(r.brief, r.Message+"; "+r.Hint)
 }
 
+// isBesideFlag reports whether the rule needs a field only where a field with the default false is true.
+func (r *Rule) isBesideFlag(def Alt) bool {
+	beside := def.field(r.Beside)
+	return r.Need != nil && beside != nil && beside.Default == false
+}
+
 // readRules reads the value of #rules.
 func readRules(f *ast.Field) ([]Rule, error) {
 	value := cuecontext.New().BuildExpr(f.Value)

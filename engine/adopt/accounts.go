@@ -46,7 +46,7 @@ type accounts struct {
 }
 
 // firstPerson and lastPerson are the numbers that Debian gives to people (policy 9.2.2).
-const firstPerson, lastPerson = 1000, 59999
+const firstPerson, lastPerson = passwd.FirstPerson, passwd.LastPerson
 
 // lastDebian ends the range above those that Debian reserves.
 const lastDebian = 65535

@@ -86,6 +86,10 @@ type userReply struct {
 	JoinsGroup bool `json:"joins_group,omitempty"`
 	// SudoRule is an undeclared sudoers file with a rule for the group that a new user would get by its name, "" for none.
 	SudoRule string `json:"sudo_rule,omitempty"`
+	// NewHome is the home directory that a declared user would get if it does not exist yet, else "".
+	NewHome string `json:"new_home,omitempty"`
+	// Homeless reports whether that directory neither exists nor is declared.
+	Homeless bool `json:"homeless,omitempty"`
 }
 
 // checkHome returns an error if the home folder that a resource declares for a user is gyrum's own.
@@ -122,6 +126,7 @@ func (r *Reader) userEntry(_ context.Context, q userEntryRequest) (userReply, er
 		return reply, err
 	} else {
 		reply.Unconfirmed = r.unconfirmed("passwd")
+		r.describeNewHome(q.Name, &reply)
 	}
 	if err := r.hiddenMemberships(q.Name, e, &reply); err != nil {
 		return reply, err
@@ -228,7 +233,7 @@ func (w *Writer) userAdd(ctx context.Context, q ownRequest) (done, error) {
 	u := UserSpec{Name: d.Name, UID: d.UID, Group: d.Group, Groups: d.Groups, Home: d.Home, Shell: d.Shell, System: d.System,
 		Comment: d.Comment, Locked: d.Locked, Expires: d.Expires, Password: d.password}
 	if u.System { // by default, nobody can log in to a system account
-		u.Home, u.Shell = cmp.Or(u.Home, noHome), cmp.Or(u.Shell, "/usr/sbin/nologin")
+		u.Home, u.Shell = cmp.Or(u.Home, passwd.NoHome), cmp.Or(u.Shell, "/usr/sbin/nologin")
 	}
 	return w.changeAccount(q, "user_add", err, func() error { return w.cfg.Accounts.AddUser(ctx, u) })
 }

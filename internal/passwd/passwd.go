@@ -19,6 +19,12 @@ const (
 	GroupShadowFile = "/etc/gshadow"
 )
 
+// NoHome is the default home directory of a system account. It must not exist.
+const NoHome = "/nonexistent"
+
+// FirstPerson and LastPerson are the numbers that Debian gives to people (policy 9.2.2).
+const FirstPerson, LastPerson = 1000, 59999
+
 // Files returns the paths of all account files.
 func Files() []string { return []string{UsersFile, GroupsFile, ShadowFile, GroupShadowFile} }
 

@@ -19,6 +19,11 @@ func implied(p place.Place) *guest.Decision {
 	switch {
 	case !home && (p.Stat.Exists() || p.Stat.BadParent().Path() != ""):
 		return nil // the resource below it reports what is in the way
+	case home && p.Path() == "/nonexistent": // the catalog refuses it as a declared home
+		d := p.Missing(params)
+		d.Blocked = "/nonexistent must not exist, because system accounts share it; give the user " +
+			p.Declared.GetText("owner") + " another home, or leave create_home out"
+		return d
 	case !p.Stat.Exists():
 		d := p.Missing(params)
 		d.Changes = append(append([]guest.Change{{What: "create", To: kind + " directory"}}, guest.Set(params, "mode")...), guest.Change{To: owner})

@@ -23,7 +23,9 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Needs = []guest.Need{{Kind: guest.NeedUser, Name: user, Text: "the user " + user + " does not exist; declare it before this"}}
 	}
 	if key.Home() != "" {
-		d.Needs = append(d.Needs, guest.Need{Kind: guest.NeedPath, Name: key.Home(), Text: "the home directory " + key.Home() + " does not exist; declare it as a directory before this"})
+		text := "the home directory " + key.Home() + " does not exist; declare the user " + user +
+			" with create_home: true before this"
+		d.Needs = append(d.Needs, guest.Need{Kind: guest.NeedPath, Name: key.Home(), Text: text})
 	}
 	ignored := key.Ignored()
 	if ignored == "" && key.Open() != "" {

@@ -71,7 +71,19 @@ func add(in guest.Input, u read.User) *guest.Decision {
 	case u.JoinsGroup():
 		d.Note = "its primary group is the existing group " + name + ", with all rights of that group"
 	}
+	d.Note = guest.Join(d.Note, "; ", missingHome(in.Declared, u))
 	return taken(in, u, d)
+}
+
+// missingHome returns the note about a new user who gets no home directory, or "".
+func missingHome(declared guest.Value, u read.User) string {
+	switch {
+	case !u.Homeless() || declared.Get("system").True() || declared.Get("create_home").True():
+		return ""
+	case declared.Has("create_home") || u.NewHome() == "/nonexistent":
+		return "it gets no home directory"
+	}
+	return "it gets no home directory; add create_home: true to create " + u.NewHome()
 }
 
 func change(in guest.Input, u read.User) *guest.Decision {

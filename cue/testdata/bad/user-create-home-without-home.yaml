@@ -1,4 +1,4 @@
 role: t
 version: 1
 resources:
-  - {type: user, name: a, create_home: true}
+  - {type: user, name: a, create_home: true, system: true}

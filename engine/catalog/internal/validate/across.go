@@ -60,6 +60,9 @@ func (f *fields) lacks(r *schema.Rule) bool {
 	}
 	outer, within, nested := strings.Cut(r.Beside, ".")
 	beside := f.n.Get(outer)
+	if f.def.Field(outer).Fallback() == "false" && !strings.EqualFold(f.text(outer), "true") {
+		return false
+	}
 	return beside != nil && document.Right(f.Wrong, outer) && (!nested || beside.Get(within) != nil) && !slices.ContainsFunc(r.Need, func(name string) bool {
 		if inner, nested := strings.CutPrefix(name, outer+"."); nested {
 			return beside.Get(inner) != nil

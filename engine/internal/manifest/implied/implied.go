@@ -33,12 +33,34 @@ func enables(r *drift.Resource, field string) bool {
 		string(canonical.Members(r.Declared).Get(field)) == "true" && r.Text("state") != "absent"
 }
 
-// HomeOf returns the home directory of a user with create_home, and "" for any other resource.
+// HomeOf returns the declared home directory of a user with create_home, and "" for any other resource.
 func HomeOf(r *drift.Resource) string {
-	if !enables(r, "create_home") {
+	if !enables(r, "create_home") || r.Text("home") == "" {
 		return ""
 	}
 	return path.Clean(r.Text("home"))
+}
+
+// HasOpenHome reports whether a resource is a user with create_home whose home only the host knows.
+func HasOpenHome(r drift.Resource) bool { return enables(&r, "create_home") && r.Text("home") == "" }
+
+// Complete adds the open homes to a result of Insert. onHost returns the home of a user, or "" if
+// it is unknown.
+func Complete(resources []drift.Resource, onHost func(user string) string) []drift.Resource {
+	if !slices.ContainsFunc(resources, HasOpenHome) {
+		return resources
+	}
+
+	listed := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return r.ImpliedBy != nil })
+	return insert(listed, func(r *drift.Resource) string {
+		if !HasOpenHome(*r) {
+			return HomeOf(r)
+		}
+		if home := onHost(r.Text("name")); path.IsAbs(home) {
+			return path.Clean(home)
+		}
+		return ""
+	})
 }
 
 // Insert returns the resources with their implied directories: parents before the first resource that needs them, and a home after its
@@ -47,11 +69,15 @@ func Insert(resources []drift.Resource) []drift.Resource {
 	if !slices.ContainsFunc(resources, func(r drift.Resource) bool { return enables(&r, "parents") || HomeOf(&r) != "" }) {
 		return resources
 	}
+	return insert(resources, HomeOf)
+}
+
+func insert(resources []drift.Resource, homeOf func(*drift.Resource) string) []drift.Resource {
 	l := list{declared: map[string]bool{"/": true}, homes: map[string]bool{}, index: map[string]int{}}
 	for i := range resources {
 		if kind, name := resources[i].Owned(); kind.IsPath() {
 			l.declared[path.Clean(name)] = true
-		} else if home := HomeOf(&resources[i]); home != "" {
+		} else if home := homeOf(&resources[i]); home != "" {
 			l.homes[home] = true
 		}
 	}
@@ -61,7 +87,7 @@ func Insert(resources []drift.Resource) []drift.Resource {
 			l.addParents(r.Text("path"), r)
 		}
 		l.all = append(l.all, *r)
-		if home := HomeOf(r); home != "" && !l.declared[home] {
+		if home := homeOf(r); home != "" && !l.declared[home] {
 			l.addParents(home, r)
 			l.add(home, r, map[string]string{"implied": Home, "owner": r.Text("name")})
 		}

@@ -347,7 +347,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 		{Name: "group", Doc: "The primary group; if omitted, a new user gets a group with the same name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr38}, Def: "Account"}}, Hint: "a user or group name, or a numeric id below 4294967295, in quotes"}},
 		{Name: "groups", Doc: "The supplementary groups, exactly these; unmanaged if omitted.", Restricts: true, Value: Value{Alts: []*Alt{&Alt{Kind: "list", Items: &Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr38}, Reject: []*Pattern{&expr63}, Def: "ExistingAccount"}}, Hint: "the name of a group"}}}}},
 		{Name: "home", Doc: "The path of the home directory. gyrum never moves a home directory.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr26}, Reject: []*Pattern{&expr28, &expr65}, Def: "Directory"}}, Hint: "an absolute path, without .. elements, colons or control characters"}},
-		{Name: "create_home", Doc: "Whether a missing `home` is created, empty and with mode 0700, along with its parents. An existing one is never changed.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
+		{Name: "create_home", Doc: "Whether a missing home directory is created, empty and with mode 0700, along with its parents. An existing one is never changed. With `system: true`, it needs `home`.", Value: Value{Alts: []*Alt{&Alt{Kind: "bool"}}, Hint: "true or false, without quotes"}},
 		{Name: "shell", Doc: "The login shell.", Restricts: true, Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr26, &expr27}, Reject: []*Pattern{&expr28, &expr65}, Def: "Path"}}, Hint: "an absolute path, without .. elements, colons or control characters"}},
 		{Name: "comment", Doc: "The GECOS field, such as the full name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Reject: []*Pattern{&expr30, &expr66}, Def: "Text"}}, Hint: "a string without colons, control characters and literal secrets (R11)"}},
 		{Name: "password", Doc: "A secret reference to the password hash, as printed by mkpasswd. Unmanaged if omitted.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Fields: []FieldValue{
@@ -360,7 +360,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	}}, Synonyms: []string{"account"}, Traits: drift.Traits{Binds: []string{"comment", "exists", "expires", "group", "groups", "home", "locked", "password", "shell", "uid"}, Owns: &drift.Thing{Kind: "user", Field: "name"}, Makes: []drift.Thing{
 		{Kind: "group", Field: "name", Unless: "group"},
 	}, Dispatch: drift.Dispatch{Render: "none", Interprets: []string{"group"}, Conflicts: []string{"account_id", "accounts"}, Batch: "none", Undo: "restore", Cleanup: "never"}}, Rules: []Rule{
-		{Hint: "give home: the directory's path, such as /home/NAME", If: "create_home", Is: "true", Message: "create_home needs home", Need: []string{"home"}},
+		{Beside: "system", Hint: "give home: the directory's path, such as /var/lib/NAME", If: "create_home", Is: "true", Message: "a system account needs home for create_home", Need: []string{"home"}},
 		{Hint: "name another home, or leave create_home out", If: "create_home", Is: "true", Matching: &expr69, Message: "/nonexistent must not exist, because system accounts share it", Refuse: "home"},
 	}},
 	{Name: "download", Doc: "A file or unpacked archive from a URL, pinned by its digest.", Def: &Alt{Kind: "struct", Fields: []FieldValue{
