@@ -51,6 +51,8 @@ func TestTheVersionThatAResourceNeeds(t *testing.T) {
 		{resources: "{type: setting, path: /a, format: json, key: k, value: {a: 1.0}}", since: "0.4.0", reason: "a whole number"},
 		{resources: "{type: file, path: /a, mode: '0600', content: '${secret:a|raw}', " +
 			"secrets: {a: {secret_ref: 'file:/b'}}}", since: "0.10.0", reason: "the filter raw"},
+		{resources: "{type: user, name: a, home: /home/a, create_home: true}", since: "0.4.0"},
+		{resources: "{type: user, name: a, create_home: true}", since: "0.11.0", reason: "this combination of fields"},
 	} {
 		p := fixture.Plan(t, roleOf(t, "", strings.Split(c.resources, "; ")...))
 		editions := p.Editions(time.Now())

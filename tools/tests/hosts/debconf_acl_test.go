@@ -128,7 +128,7 @@ func (m *managed) grantsByACL() {
 	// An entry never widens the mode, and an undo restores a mode that a declared mask has widened.
 	m.Shell("install -m 600 /dev/null /srv/closed")
 	m.resources(`- {type: acl, path: /srv/closed, entries: ["user:ann:r"]}`)
-	m.convergeWith("acl:/srv/closed", "overridden")
+	m.convergeWith("acl:/srv/closed", "acl-masked")
 	m.prints("stat -c %a /srv/closed; setfacl -b /srv/closed", "600")
 	m.resources(`- {type: acl, path: /srv/closed, entries: ["user:ann:r", "mask::r", "group::r"]}`)
 	m.converge()

@@ -33,8 +33,8 @@ const healthyRole = `
 
 func bootForProblems(t *testing.T) *managed {
 	options := realhost.DockerOptions(t, realhost.DebianCompose, realhost.NewNetwork(t), realhost.NewRegistry(t))
-	options.Recipe.Archive = append(options.Recipe.Archive, "postfix")
-	options.Recipe.Installed = append(options.Recipe.Installed, "sudo")
+	options.Recipe.Archive = append(options.Recipe.Archive, "postfix", "acl")
+	options.Recipe.Installed = append(options.Recipe.Installed, "sudo", "acl")
 	m := bootWithEmptyCatalog(t, "t", options)
 	m.Shell(sshSetup + "\n" + makePairs)
 	m.Shell(`sed -i 's|/etc/ssh/keys|.ssh/authorized_keys &|' /etc/ssh/sshd_config.d/test.conf; systemctl reload ssh
@@ -92,7 +92,7 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 		t.Fatalf("a healthy host has sent: %s", heard)
 	}
 
-	// repair gets the advice for each kind. An alert lists only seven problems, so there are two rounds.
+	// repair gets the advice for each kind. An alert lists only seven problems, so there are several rounds.
 	seen := map[string]bool{}
 	round := func(count string, repair func(advice map[string]string)) {
 		t.Helper()
@@ -150,6 +150,15 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	})
 	m.prints("postalias -q shop /etc/aliases; docker exec $(docker ps -q) cat /data/disk", "root\nnew")
 	m.Shell("ssh-keyscan t 2>&1 | grep loaded && runuser -u app cat /etc/app.conf")
+
+	m.Shell("mkdir /srv/uploads")
+	role += "\n" + `- {type: acl, path: /srv/uploads, entries: ["user:ann:rwx"]}` + "\n"
+	apply("t has 1 problem")
+	round("1 problem", func(advice map[string]string) {
+		m.mentionsAll(advice[problem.ACLMasked], `"mask::rwx"`)
+		apply("converged", `"user:ann:rwx"`, `"user:ann:rwx", "mask::rwx"`)
+	})
+	m.Shell("runuser -u ann touch /srv/uploads/own")
 
 	kinds := slices.Sorted(maps.Keys(seen))
 	if !slices.Equal(kinds, slices.Sorted(slices.Values(problem.Codes))) {

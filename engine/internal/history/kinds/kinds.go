@@ -54,7 +54,9 @@ var packages = map[string]string{
 }
 
 // Needs reports whether a resource needs a package.
-func Needs(r *drift.Resource, name string) bool { return packages[r.Type] == name && r.Text("state") != "absent" }
+func Needs(r *drift.Resource, name string) bool {
+	return packages[r.Type] == name && r.Text("state") != "absent"
+}
 
 // Of returns the kind of a resource.
 func Of(r *drift.Resource) Kind { return byType[r.Type] }
