@@ -34,7 +34,7 @@ func (e *Engine) addHomes() {
 	e.target.Resources = implied.Complete(e.target.Resources, onHost)
 }
 
-// askHome returns the home that a user has or will get, or "". The user's resource reports an error.
+// askHome returns the home that a user has or will get, or "". Its resource reports an error.
 func askHome(ctx context.Context, reader *host.Reader, user string) string {
 	request, _ := canonical.Marshal(map[string]string{"name": user})
 	reply, _ := reader.Ask(ctx, "user_entry", request)
@@ -92,7 +92,7 @@ func (a homeAdviser) Diff(ctx context.Context, typ string, in []drift.DiffInput)
 	return decisions, err
 }
 
-// advice returns "" if a need is no home.
+// advice returns "" if a need is not a home.
 func (a homeAdviser) advice(need drift.Need) string {
 	switch {
 	case !path.IsAbs(need.Name):
@@ -112,8 +112,8 @@ func (a homeAdviser) advice(need drift.Need) string {
 	return fact + "declare the user " + a.users()[need.Name] + " with create_home: true before this"
 }
 
-// usersByHome returns the people and the users with a declared home. It omits other system accounts,
-// whose homes are often directories of a package, such as /var/www.
+// usersByHome returns the people and the users with a declared home. It omits other system
+// accounts, whose homes are often directories of a package, such as /var/www.
 func (e *Engine) usersByHome(ctx context.Context) map[string]string {
 	users := map[string]string{}
 	text, _ := files.Own(e.machine.Reading().FS).Read(passwd.UsersFile, maxAccountFile) // it only improves advice

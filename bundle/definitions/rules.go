@@ -37,7 +37,7 @@ func (r *Rule) told() string {
 	return cmp.Or(r.brief, r.Message+"; "+r.Hint)
 }
 
-// isBesideFlag reports whether the rule needs a field only where a field with the default false is true.
+// isBesideFlag reports whether the rule is a need beside a field whose default is false.
 func (r *Rule) isBesideFlag(def Alt) bool {
 	beside := def.field(r.Beside)
 	return r.Need != nil && beside != nil && beside.Default == false

@@ -86,7 +86,7 @@ type userReply struct {
 	JoinsGroup bool `json:"joins_group,omitempty"`
 	// SudoRule is an undeclared sudoers file with a rule for the group that a new user would get by its name, "" for none.
 	SudoRule string `json:"sudo_rule,omitempty"`
-	// NewHome is the home directory that a declared user would get if it does not exist yet, else "".
+	// NewHome is the home directory that a declared but missing user would get, else "".
 	NewHome string `json:"new_home,omitempty"`
 	// Homeless reports whether that directory neither exists nor is declared.
 	Homeless bool `json:"homeless,omitempty"`

@@ -30,7 +30,7 @@ func (w *Writer) makeImplied(ctx context.Context, res *drift.Resource, mode stri
 				err = fault.New(fault.Invalid, "there is no user %s", name)
 			}
 			if d, _ := w.r.declaredUser(name); err == nil && d.Home == "" && path.Clean(u.Home) != dir {
-				err = fault.New(fault.Invalid, "%s has got the home %s since the plan was made; apply again", name, u.Home)
+				err = fault.New(fault.Invalid, "%s has the home %s by now; apply again", name, u.Home)
 			}
 			if err != nil {
 				return err

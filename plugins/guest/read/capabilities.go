@@ -1549,7 +1549,7 @@ func (u User) JoinsGroup() bool { return u.Value.Get("joins_group").True() }
 // SudoRule is an undeclared sudoers file with a rule for the group that a new user would get by its name, "" for none.
 func (u User) SudoRule() string { return u.Value.GetText("sudo_rule") }
 
-// NewHome is the home directory that a declared user would get if it does not exist yet, else "".
+// NewHome is the home directory that a declared but missing user would get, else "".
 func (u User) NewHome() string { return u.Value.GetText("new_home") }
 
 // Homeless reports whether that directory neither exists nor is declared.

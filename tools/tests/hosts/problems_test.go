@@ -92,7 +92,8 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 		t.Fatalf("a healthy host has sent: %s", heard)
 	}
 
-	// repair gets the advice for each kind. An alert lists only seven problems, so there are several rounds.
+	// repair gets the advice for each kind. An alert lists only seven problems, so there are
+	// several rounds.
 	seen := map[string]bool{}
 	round := func(count string, repair func(advice map[string]string)) {
 		t.Helper()

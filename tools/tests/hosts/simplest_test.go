@@ -9,7 +9,7 @@ import (
 	"gyrum.ai/tools/tests/realhost"
 )
 
-// TestTheSimplestDeclarationsTakeEffect asks the kernel, sshd and locale about ACLs, homes and a cleanup.
+// TestTheSimplestDeclarationsTakeEffect asks the host about ACLs, homes and the cleanup of a locale.
 func TestTheSimplestDeclarationsTakeEffect(t *testing.T) {
 	t.Parallel()
 	recipe := realhost.Base()

@@ -92,7 +92,8 @@ func TestTheHomeOfANewAccountComesAndGoes(t *testing.T) {
 			t.Fatal("the undo has left the home")
 		}
 
-		for _, user := range []string{"- {type: user, name: jim, home: /home/jim, create_home: true}\n", jimWithHome, ""} {
+		const spelledOut = "- {type: user, name: jim, home: /home/jim, create_home: true}\n"
+		for _, user := range []string{spelledOut, jimWithHome, ""} {
 			b.converge(prunes, user)
 			b.do(confirmed(change.Cleanup)).want(drift.ExitOK)
 			if b.accessTo("/home/jim") != "1002 700" {

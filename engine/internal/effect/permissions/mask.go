@@ -74,7 +74,8 @@ func (h Host) unmasking(entries List, p string, stat files.Stat, needed access.P
 	case by == h.Owner(p):
 		remedy = fmt.Sprintf("write mode: %q in %s", widerMode, by.ID)
 	default: // a wider mode of the tree would open its other paths too
-		remedy = fmt.Sprintf("declare {type: %s, path: %q, mode: %q, owner: keep, group: keep}", stat.Kind, p, widerMode)
+		const resource = "{type: %s, path: %q, mode: %q, owner: keep, group: keep}"
+		remedy = fmt.Sprintf("declare "+resource, stat.Kind, p, widerMode)
 	}
 
 	// On a new host, the owning group would get the whole of a declared mode.
@@ -88,8 +89,8 @@ func (h Host) unmasking(entries List, p string, stat files.Stat, needed access.P
 	return remedy, err
 }
 
-// declaredMode returns the mode that the resource of a path, or else the nearest recursive directory,
-// declares for it. The mode is "" or keep if it is unmanaged.
+// declaredMode returns the mode that the resource of a path, or else the nearest recursive
+// directory, declares for it. The mode is "" or keep if it is unmanaged.
 func (h Host) declaredMode(p string, stat files.Stat) (by *drift.Resource, mode string) {
 	if by = h.Owner(p); by != nil && by.Text("mode") != "" {
 		return by, by.Text("mode")

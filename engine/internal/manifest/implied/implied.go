@@ -33,7 +33,7 @@ func enables(r *drift.Resource, field string) bool {
 		string(canonical.Members(r.Declared).Get(field)) == "true" && r.Text("state") != "absent"
 }
 
-// HomeOf returns the declared home directory of a user with create_home, and "" for any other resource.
+// HomeOf returns the declared home of a user with create_home, and "" for any other resource.
 func HomeOf(r *drift.Resource) string {
 	if !enables(r, "create_home") || r.Text("home") == "" {
 		return ""
