@@ -57,7 +57,8 @@ func TestDefinitionsAreOfOneVersion(t *testing.T) {
 			isExported := name == "role.cue" || name == "judged.cue"
 			hasOtherOldFile = hasOtherOldFile || !isExported && text != current[name]
 		}
-		if hasOtherOldFile {
+		hasOldRoleFile := before["role.cue"] != current["role.cue"] // otherwise nothing is mixed
+		if hasOtherOldFile && hasOldRoleFile {
 			write(t, f.path(mixed+definitions+"role.cue"), current["role.cue"])
 			contains(t, f.gyrum(0, "plugin export --catalog mixed").all, "gyrum init --update")
 			contains(t, f.gyrum(1, "plugin export --check --catalog mixed").all, "gyrum init --update")
