@@ -19,12 +19,13 @@ const (
 	DataMoved       = "old-definition"
 	DroppedAccess   = "dropped-access"
 	ACLMasked       = "acl-masked"
+	Complaint       = "complaint"
 )
 
 // Codes has all of them.
 var Codes = []string{
 	CannotRun, NotLoaded, NotCompiled, CertificateLost, GroupRetained, GroupMissing, DataMoved, DroppedAccess,
-	ACLMasked,
+	ACLMasked, Complaint,
 }
 
 // IsCode reports whether a warning with a code can be a problem.

@@ -21,7 +21,7 @@ import (
 // This file keeps what programs have had against the changes of applies, and decides whether that still holds.
 
 // reasonComplaint is the code of the warnings, apart from those about obstacles.
-const reasonComplaint = "complaint"
+const reasonComplaint = problem.Complaint
 
 // origin is how gyrum has learned of a complaint.
 type origin string
