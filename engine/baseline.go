@@ -68,7 +68,7 @@ type baselineKeeper struct {
 	run, undoes string
 	// returns is the failed apply whose pruning it takes back, if any.
 	returns string
-	// revoked has the ids of the resources that an undo leaves pruned.
+	// revoked has the ids of the resources that an undo leaves removed.
 	revoked []string
 	// whole is set if the apply covers all resources.
 	whole bool

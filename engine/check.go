@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/engine/undo"
 )
 
 // CheckOptions are the options of a check.
@@ -158,6 +159,9 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		options.Guard, options.Doubts = e.guard, e.reader.Doubts
 	}
 	options.State, options.Resolve, options.PartOf = e.machine.Reading().FS, e.reader.Resolve, e.reader.KeyFile
+	if !e.config.Image {
+		options.LastLogins = undo.Applied{Machine: e.config.Machine}.LastLogins
+	}
 	if e.hasBaseline() && !e.config.Partial {
 		options.Origins = e.originsOfCheck
 	}

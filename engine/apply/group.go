@@ -42,6 +42,7 @@ func (m *member) holdBack(by string) {
 	m.finish(drift.Skipped, outcome.HeldBack(by))
 	m.left, m.heldBackBy = true, by
 	m.item.HeldBack = by[:max(0, strings.LastIndexByte(by, ' '))] // without how it ended
+	m.item.Warnings = slices.Concat(m.item.Warnings, m.step.WarningsIfHeld())
 }
 
 // applyGroup executes the actions of a group together, or records why they are not executed. The intents of all of them are

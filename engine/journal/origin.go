@@ -13,7 +13,7 @@ type Origin struct {
 	Projects []string `json:"projects,omitempty"`
 	// Returns is the failed apply whose pruning a run takes back.
 	Returns string `json:"returns,omitempty"`
-	// Revoked has the ids of the pruned keys and sudo rules that this undo leaves removed.
+	// Revoked has the ids of the keys and sudo rules that this undo leaves removed.
 	Revoked []string `json:"revoked,omitempty"`
 	// Incomplete is set if the undone run has changed something that no undo can restore.
 	Incomplete bool `json:"incomplete,omitempty"`

@@ -67,8 +67,12 @@ func definitionKey(d systemdpath.Definition) string {
 // HoldBack returns the id of the failed resource that holds a step back, and an empty string if there is none. What lies below
 // the path of a failed resource waits for it, and so does what names it. After a package or a command, the rest of its role
 // waits, and the roles that require it. What is being replaced stays if its successor failed or will be held back.
-// What is pruned last stays after any failure, unless it is a revocation.
+// What is pruned last stays after any failure, unless it is a revocation. So does an absent key or
+// sudo rule that the last administrator needs.
 func (f *Failures) HoldBack(s *Step, target *Target) string {
+	if f.first != "" && s.isStillNeeded != nil && s.isStillNeeded() {
+		return f.first
+	}
 	if s.revokes {
 		return ""
 	}

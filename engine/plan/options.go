@@ -94,6 +94,9 @@ type Options struct {
 	Doubts func() func(res *drift.Resource, verb drift.Verb) []drift.Reason
 	// Guard gets the verbs of all actions by resource id, and returns those that must not be executed together, and why. It may be nil.
 	Guard func(ctx context.Context, actions map[string]drift.Verb) (ids []string, why string)
+	// LastLogins gets the removals of a plan, and returns the ids of those that an administrator may
+	// need if none is left without them. It may be nil.
+	LastLogins func(going []drift.Resource) map[string]bool
 	// Origins gets the steps of all checked resources, also of those that are in sync, and sets their Origin. It may be nil.
 	Origins func(ctx context.Context, prior PriorState, checked []*Step)
 	// Running reports whether an apply is under way. It is the kernel's lock file when nil.

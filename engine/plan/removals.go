@@ -13,10 +13,11 @@ import (
 // orderRemovals moves the steps that prune something. A service stops as late as it can.
 // Those with drift.Resource.PrunedLast come last, unless an earlier step needs them.
 func (o *Options) orderRemovals(ordered []*Step) []*Step {
+	markRevocations(ordered)
+	o.markLastLogins(ordered)
 	if !slices.ContainsFunc(ordered, func(s *Step) bool { return s.Resource.Pruned != "" }) {
 		return ordered
 	}
-	markRevocations(ordered)
 
 	isLast, isNeeded := map[*Step]bool{}, map[*Step]bool{}
 	for _, s := range slices.Backward(ordered) {
@@ -34,22 +35,6 @@ func (o *Options) orderRemovals(ordered []*Step) []*Step {
 		}
 	}
 	return append(first, slices.DeleteFunc(ordered, func(s *Step) bool { return !isLast[s] })...)
-}
-
-// markRevocations lets the removals of keys and sudo rules come last, and depend on nothing.
-func markRevocations(steps []*Step) {
-	var items []drift.Item
-	for _, s := range steps {
-		it := s.item("")
-		it.Pruned = s.Resource.Pruned
-		items = append(items, it)
-	}
-
-	ids := baseline.Revocations(items)
-	for _, s := range steps {
-		s.revokes = slices.Contains(ids, s.Resource.ID)
-		s.Resource.PrunedLast = s.Resource.PrunedLast || s.revokes
-	}
 }
 
 // successorsOf returns the new units and projects of an old one's role, or else those of all roles.

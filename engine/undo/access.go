@@ -143,7 +143,7 @@ func (a Applied) forgetUnits(c *Cleanup) error {
 	return baseline.UpdateDeclared(a.stateFS(), a.StateDir, c.Host, without)
 }
 
-// OmitRevocations hides from an undo that a run has pruned SSH keys and sudo rules, unless the run
+// OmitRevocations hides from an undo that a run has removed SSH keys and sudo rules, unless the run
 // has also granted access. It returns their ids.
 func OmitRevocations(log *journal.Log) (omitted []string) {
 	ids := baseline.Revocations(log.Items)
@@ -151,7 +151,7 @@ func OmitRevocations(log *journal.Log) (omitted []string) {
 		if !slices.Contains(ids, it.Resource.ID) || len(log.Effects(i)) == 0 {
 			continue
 		}
-		omitted = append(omitted, it.Pruned)
+		omitted = append(omitted, cmp.Or(it.Pruned, it.Resource.ID))
 		log.Records = slices.DeleteFunc(slices.Clone(log.Records), func(record journal.Record) bool {
 			return record.Effect != nil && record.Effect.Item == i
 		})

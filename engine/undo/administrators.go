@@ -44,9 +44,7 @@ func (l losses) add(r *drift.Resource) {
 // lastWayIn returns those of some things that must stay, because no administrator is known to be able to log in without them. What the
 // declared resources remove counts as gone too. With countsNewKeys, the SSH keys among them count as there.
 func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNewKeys bool) map[*thing]bool {
-	after := losses{logins: l, isStrict: true}
-	after.ofUser = map[string][]*drift.Resource{}
-	after.ofFile = map[string][]*drift.Resource{}
+	after := l.newLosses()
 	for _, t := range things {
 		after.add(t.builtIn())
 	}
@@ -58,15 +56,8 @@ func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNew
 			after.arriving = append(after.arriving, r)
 		}
 	}
-	// If an administrator has a key, only keys count: nobody may know the passwords any more.
-	now := losses{logins: l}
-	logsIn := losses.hasKey
-	administrators := now.administrators(logsIn)
-	if len(administrators) == 0 {
-		logsIn = losses.mayUsePassword
-		administrators = now.administrators(logsIn)
-	}
-	if len(after.administrators(losses.hasKey))+len(after.administrators(logsIn)) > 0 {
+	administrators, isLockedOut := after.lockedOut()
+	if !isLockedOut {
 		return nil
 	}
 	needed := map[*thing]bool{}
@@ -74,6 +65,42 @@ func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNew
 		needed[t] = after.mayNeed(administrators, t.builtIn())
 	}
 	return needed
+}
+
+// LastLogins returns the ids of those removals that an administrator may need, if none is known to
+// be able to log in after all of them.
+func (a Applied) LastLogins(going []drift.Resource) map[string]bool {
+	after := a.facts().logins().newLosses()
+	for i := range going {
+		after.add(&going[i])
+	}
+
+	administrators, isLockedOut := after.lockedOut()
+	needed := map[string]bool{}
+	for i := range going {
+		needed[going[i].ID] = isLockedOut && after.mayNeed(administrators, &going[i])
+	}
+	return needed
+}
+
+func (l *logins) newLosses() losses {
+	return losses{
+		logins: l, isStrict: true,
+		ofUser: map[string][]*drift.Resource{}, ofFile: map[string][]*drift.Resource{},
+	}
+}
+
+// lockedOut returns the present administrators, and whether none is known after the losses.
+func (l losses) lockedOut() (administrators []passwd.User, isLockedOut bool) {
+	// If an administrator has a key, only keys count: nobody may know the passwords any more.
+	now := losses{logins: l.logins}
+	logsIn := losses.hasKey
+	administrators = now.administrators(logsIn)
+	if len(administrators) == 0 {
+		logsIn = losses.mayUsePassword
+		administrators = now.administrators(logsIn)
+	}
+	return administrators, len(l.administrators(losses.hasKey))+len(l.administrators(logsIn)) == 0
 }
 
 // administrators returns the users who are known to be able to log in, and to become root.

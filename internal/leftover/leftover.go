@@ -16,6 +16,9 @@ const (
 	Cleanup = "cleanup"
 )
 
+// NotRevoked is the code of the warning about an absent key or sudo rule that an apply holds back.
+const NotRevoked = "not-revoked"
+
 // Access is a key, an account, a membership or a grant that still works, or a unit that still runs.
 type Access struct {
 	ID     string `json:"id"`

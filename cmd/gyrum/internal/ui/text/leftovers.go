@@ -53,6 +53,18 @@ func (s Style) StillWorks(a leftover.Access, hosts string, command func(name str
 	return Clean(label + a.Warning(name, onHosts(hosts), command))
 }
 
+// unrevoked warns of the absent keys and sudo rules that an apply has held back to its end.
+func (s Style) unrevoked(b *strings.Builder, executed []drift.Item) {
+	for i, it := range executed {
+		isSame := func(later drift.Item) bool { return later.Resource.ID == it.Resource.ID }
+		for _, w := range it.Warnings {
+			if w.Code == leftover.NotRevoked && !slices.ContainsFunc(executed[i+1:], isSame) {
+				s.paragraph(b, "warning: "+w.Text)
+			}
+		}
+	}
+}
+
 // EndingCommand words one of the two commands that can end dropped access.
 func EndingCommand(name string) string {
 	if name == leftover.Cleanup {

@@ -55,6 +55,7 @@ func (s Style) Aftermath(executed, after *drift.Report, o Options) string {
 	if !o.Verbose && !o.Quiet {
 		s.heldBackByCause(&b, executed.Items)
 	}
+	s.unrevoked(&b, executed.Items)
 	if differences(after) > 0 || after.Patch == nil || after.Patch.Images != nil { // a held-back image is a warning
 		shown, omitted := o.withoutUnrelatedNotes(unreported(executed, after, o), executed.Items)
 		s.remaining(&b, shown, Options{Verbose: o.Verbose})
