@@ -29,10 +29,17 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 	remains, effects, err := e.observeAccess(ctx)
 	pruned := slices.Collect(maps.Values(e.pruning.keys))
 	for i, r := range remains {
+		if r.IsClosed && baseline.AccessOf(&r.Earlier) == baseline.Account {
+			report.Access = append(report.Access, e.openSession(&r.Earlier)...)
+		}
 		if effects[i] == isRetained && !e.declares(r.Earlier.ID) { // the item of a removal has that warning
 			report.Access = append(report.Access, leftover.Access{ID: r.Earlier.ID, HeldBy: r.Earlier.Text("user")})
 		}
 		if effects[i] != works && effects[i] != mayWork {
+			continue
+		}
+		if r.Copy != nil {
+			report.Access = append(report.Access, e.accessOfCopy(r))
 			continue
 		}
 		access := leftover.Access{ID: r.Earlier.ID, IsUnit: baseline.AccessOf(&r.Earlier) == baseline.RunningUnit, IsUnverified: effects[i] == mayWork}
@@ -41,6 +48,10 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 			access.EndedBy = leftover.Apply
 		} else if slices.Contains(removable, r.Key) {
 			access.EndedBy = leftover.Cleanup
+		}
+		if r.HasReturned && access.EndedBy == "" {
+			report.Access = append(report.Access, leftover.Access{ID: r.Earlier.ID, HasReturned: true})
+			continue
 		}
 		if e.declares(access.ID) && baseline.AccessOf(&r.Earlier) == baseline.SSHKey {
 			access.EarlierKey = e.earlierKey(&r.Earlier)
@@ -127,8 +138,12 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 	declared := sync.OnceValue(e.Declared)
 	batches := map[string][]int{}
 	hasID := map[string]bool{}
+	var copies []int
 	for i, r := range remains {
 		switch {
+		case r.Copy != nil:
+			effects[i] = works
+			copies = append(copies, i)
 		case r.IsClosed:
 			effects[i] = isDormant
 		case baseline.AccessOf(&r.Earlier) == baseline.Account || len(r.Lines) > 0:
@@ -156,6 +171,9 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 		for n, look := range e.observeEarlier(ctx, removedForms(earlier)) {
 			effects[indexes[n]] = look.effect()
 		}
+	}
+	for _, i := range e.ignoredCopies(ctx, remains, copies) {
+		effects[i] = isDormant
 	}
 	return remains, effects, err
 }
@@ -274,7 +292,8 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 	}
 	access := map[string]json.RawMessage{}
 	for i, r := range remains {
-		if !observe || effects[i] != isGone {
+		isLeft := !observe || effects[i] != isGone
+		if isLeft && r.Copy == nil {
 			access[r.Key] = r.Earlier.Declared
 		}
 	}

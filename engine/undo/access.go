@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/leftover"
 )
 
 // Remains is a key, an account, a membership, a grant, a unit, or a file or line with keys or sudo rules that the catalog no longer
@@ -24,6 +25,10 @@ type Remains struct {
 	IsClosed bool
 	// Lines has the keys or sudo rules of a file, a block or a line that are known to work.
 	Lines []string
+	// HasReturned is set for a file of sudo rules that an apply has removed, and that is there again.
+	HasReturned bool
+	// Copy is set if the remains are not Earlier itself, but its SSH key in another account.
+	Copy *leftover.KeyCopy
 }
 
 // DroppedAccess returns the remains of what applies have changed or seen declared, and of what adopt has declared. The arguments are those
@@ -31,14 +36,20 @@ type Remains struct {
 func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) ([]Remains, error) {
 	f := a.facts()
 	f.realDirs = map[string]string{}
-	known, err := a.knownAccess(f, hostName, resources, declared)
+	x, err := a.index()
+	if err != nil {
+		return nil, err
+	}
+	defer a.save(x)
+	known, err := a.knownAccess(f, x, hostName, resources, declared)
 	if err != nil {
 		return nil, err
 	}
 	for i := range resources {
 		delete(known, baseline.KeyOf(&resources[i]))
 	}
-	if len(known) == 0 {
+	revoked := revokedKeys(known, resources, declared)
+	if len(known)+len(revoked) == 0 {
 		return nil, nil
 	}
 	logins := f.logins()
@@ -50,28 +61,37 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 		switch access := baseline.AccessOf(&r); {
 		case access == baseline.LoginLines:
 			working, closed, err := logins.undeclaredLines(&r, declaredFiles, declared())
-			if len(working)+len(closed) > 0 || err != nil {
-				found = append(found, Remains{Key: key, Earlier: r, IsClosed: len(working) == 0 && err == nil, Lines: working})
+			if len(working)+len(closed) == 0 && err == nil {
+				continue
+			}
+
+			hasReturned := len(working) > 0 && baseline.IsSudoDropIn(&r) && x.hasRemoved(r.Text("path"))
+			if !hasReturned || !f.isOfPackage(r.Text("path")) {
+				isClosed := len(working) == 0 && err == nil
+				found = append(found, Remains{Key: key, Earlier: r, IsClosed: isClosed, Lines: working, HasReturned: hasReturned})
 			}
 		case access != baseline.NoAccess && !isInherited && !isStillDeclared(&r, declared()):
 			found = append(found, Remains{Key: key, Earlier: r, IsClosed: logins.isClosed(&r)})
 		}
 	}
-	return found, nil
+	return append(found, logins.copiesOf(revoked, found, declared)...), nil
+}
+
+// hasRemoved reports whether the last change of a file was its removal.
+func (x *appliedIndex) hasRemoved(file string) bool {
+	return x.Things[string(drift.File)+":"+file].PrunedBy != ""
 }
 
 // knownAccess returns the last declarations of all access, by baseline.KeyOf.
-func (a Applied) knownAccess(f *facts, hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (map[string]json.RawMessage, error) {
+func (a Applied) knownAccess(
+	f *facts, x *appliedIndex, hostName string, resources []drift.Resource,
+	declared func() func(drift.ThingKind, string) bool,
+) (map[string]json.RawMessage, error) {
 	system := f.system
 	seen, err := baseline.ReadDeclared(system, a.StateDir, hostName)
 	if err != nil {
 		return nil, err
 	}
-	x, err := a.index()
-	if err != nil {
-		return nil, err
-	}
-	defer a.save(x)
 	known := map[string]json.RawMessage{}
 	for _, t := range x.Things {
 		isAccepted := t.Kind == drift.Unit && t.Listed

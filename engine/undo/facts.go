@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -224,6 +225,17 @@ func (f *facts) installedPackages() ([]pkgdb.Package, error) {
 		return nil, nil
 	}
 	return pkgdb.Open("/").Installed()
+}
+
+// isOfPackage reports whether an installed package ships a file. Only this machine has those.
+func (f *facts) isOfPackage(file string) bool {
+	if f.machine != nil {
+		return false
+	}
+	return slices.ContainsFunc(pkgdb.Open("/").FileLists(), func(list pkgdb.Record) bool {
+		paths, _ := f.read(list.Path) // the file then counts as nobody's
+		return bytes.Contains(paths, []byte("\n"+file+"\n"))
+	})
 }
 
 // cacheTree returns the tree with the cache, which belongs to this process whatever its machine is.

@@ -27,6 +27,8 @@ type logins struct {
 	unknown error
 	// sshd caches the configuration for each user.
 	sshd map[string]func() (*sshdconfig.Config, error)
+	// sshdFiles reads each file of that configuration once for all users.
+	sshdFiles sshdconfig.Source
 	// keyOwners returns the result of findKeyOwners.
 	keyOwners func() map[string][]string
 }
@@ -37,6 +39,7 @@ func (f *facts) readLogins() *logins {
 	shadows, errShadows := parsed(f, passwd.ShadowFile, passwd.ParseShadows)
 	files, errFiles := sudoers.Files(f.glob)
 	l := &logins{on: f, users: users, groups: groups, shadows: shadows, sudoers: map[string]string{}, sshd: map[string]func() (*sshdconfig.Config, error){}}
+	l.sshdFiles = sshdconfig.Source{Read: oncePerPath(f.read), Glob: oncePerPath(f.glob)}
 	l.keyOwners = sync.OnceValue(l.findKeyOwners)
 	l.unknown = errors.Join(errUsers, errGroups, errShadows, errFiles)
 	for _, file := range files {
@@ -45,6 +48,17 @@ func (f *facts) readLogins() *logins {
 		l.unknown = errors.Join(l.unknown, err)
 	}
 	return l
+}
+
+// oncePerPath returns a function that remembers the answers of another one.
+func oncePerPath[Answer any](ask func(string) (Answer, error)) func(string) (Answer, error) {
+	answers := map[string]func() (Answer, error){}
+	return func(name string) (Answer, error) {
+		if answers[name] == nil {
+			answers[name] = sync.OnceValues(func() (Answer, error) { return ask(name) })
+		}
+		return answers[name]()
+	}
 }
 
 func (l *logins) user(name string) (passwd.User, bool) {
@@ -96,7 +110,8 @@ func (l *logins) isPrimaryGroup(user, group string) bool {
 // sshdFor returns sshd's configuration for a user. After an error, it has sshd's defaults for the rest.
 func (l *logins) sshdFor(u passwd.User) (*sshdconfig.Config, error) {
 	if l.sshd[u.Name] == nil {
-		source := sshdconfig.Source{Read: l.on.read, Glob: l.on.glob, Groups: func() ([]string, error) { return l.groupsOf(u), nil }}
+		source := l.sshdFiles
+		source.Groups = func() ([]string, error) { return l.groupsOf(u), nil }
 		l.sshd[u.Name] = sync.OnceValues(func() (*sshdconfig.Config, error) { return sshdconfig.Load(source, "", u.Name) })
 	}
 	return l.sshd[u.Name]()

@@ -16,6 +16,15 @@ const (
 	Cleanup = "cleanup"
 )
 
+// KeyCopy is a line with a revoked SSH key in a file that sshd reads for an account.
+type KeyCopy struct {
+	Account, File string
+	// Line is empty if the file could not be examined.
+	Line string
+	// IsShared is set if sshd reads the file for other accounts too.
+	IsShared bool
+}
+
 // NotRevoked is the code of the warning about an absent key or sudo rule that an apply holds back.
 const NotRevoked = "not-revoked"
 
@@ -35,6 +44,16 @@ type Access struct {
 	Revocation string `json:"revocation,omitempty"`
 	// HeldBy is the user whose running processes still have a membership that was removed.
 	HeldBy string `json:"held_by,omitempty"`
+	// Opens is another account that a revoked SSH key opens, and KeyFile the file that has it. If
+	// several accounts share that file, Opens is the first one, and IsInFile is set.
+	Opens   string `json:"opens,omitempty"`
+	KeyFile string `json:"key_file,omitempty"`
+	// SessionOf is a deleted user who is still logged in. IsOutsideLogind is set if systemd-logind
+	// does not know such a session.
+	SessionOf       string `json:"session_of,omitempty"`
+	IsOutsideLogind bool   `json:"outside_logind,omitempty"`
+	// HasReturned is set for a file of sudo rules that an apply had removed.
+	HasReturned bool `json:"returned,omitempty"`
 	// IsUnverified is set if it could not be observed.
 	IsUnverified bool `json:"unverified,omitempty"`
 	// EndedBy is Apply or Cleanup. It is empty if only a declaration ends it.

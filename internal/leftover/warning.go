@@ -14,7 +14,7 @@ func CountProblems(all []Access) int {
 	names := map[string]bool{}
 	for _, a := range all {
 		if a.IsProblem() {
-			names[a.Name()] = true
+			names[a.Name()+" "+a.KeyFile] = true
 		}
 	}
 	return len(names)
@@ -27,7 +27,9 @@ func (a Access) Name() string {
 	switch {
 	case a.Field != "":
 		return "the " + a.Field + " of " + a.ID
-	case a.isLine():
+	case a.Opens != "" && a.EarlierKey == "":
+		return "the revoked key of " + a.ID
+	case a.isLine() && a.Opens == "":
 		return "a key or a sudo rule of " + a.ID
 	case a.EarlierKey != "":
 		return "the earlier key of " + a.ID
@@ -38,6 +40,16 @@ func (a Access) Name() string {
 // Warning returns the sentence about the access with this name, and its remedy. place is empty or
 // names hosts, as in " on web-1", and command words a command of gyrum for them.
 func (a Access) Warning(name, place string, command func(name string) string) string {
+	switch {
+	case a.Opens != "":
+		return a.copyWarning(name, place)
+	case a.SessionOf != "":
+		return a.sessionWarning(name, place)
+	case a.HasReturned:
+		return name + " was removed, but has returned" + place + ", and its sudo rules work; " +
+			"to revoke them, declare the file with state: absent, and apply; to keep them, declare it again"
+	}
+
 	declared := "no longer"
 	if a.isLine() { // somebody else may have written it into the dropped file
 		declared = "not"
@@ -55,6 +67,29 @@ func (a Access) Warning(name, place string, command func(name string) string) st
 		text += "; to keep it, declare it again"
 	}
 	return text
+}
+
+func (a Access) copyWarning(name, place string) string {
+	if a.IsUnverified {
+		return fmt.Sprintf("%s may still open the account %s%s, because %s cannot be read; look for the key there",
+			name, a.Opens, place, a.KeyFile)
+	}
+
+	remedy := "delete its line from " + a.KeyFile
+	if !a.IsInFile { // an ssh_key never edits a file of several accounts
+		remedy = "declare it for " + a.Opens + " with state: absent and apply, or " + remedy
+	}
+	return fmt.Sprintf("%s still opens the account %s%s; to revoke it, %s; to keep it, declare it for %[2]s",
+		name, a.Opens, place, remedy)
+}
+
+func (a Access) sessionWarning(name, place string) string {
+	end := "loginctl terminate-user "
+	if a.IsOutsideLogind {
+		end = "pkill -KILL -u "
+	}
+	return name + " is deleted, but still has an open session" + place + ", which can run commands; " +
+		"to end it, run " + end + tool.ShellQuote(a.SessionOf)
 }
 
 func (a Access) remedy(command func(name string) string) string {

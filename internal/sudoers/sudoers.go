@@ -22,6 +22,9 @@ func Files(glob func(pattern string) ([]string, error)) ([]string, error) {
 	return append(dropIns, mainFile, mainFile+"-rs"), err
 }
 
+// IsDropIn reports whether a file is in the directory that sudoers usually includes.
+func IsDropIn(file string) bool { return path.Dir(file) == dropInDir }
+
 // Entry is a rule, or the definition of a User_Alias.
 type Entry struct {
 	// Users has users, %groups and aliases, as they are written. For a definition, they are its members.

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/problem"
 )
 
 // failureIn returns why an apply or a rollout failed on a host that has not recovered since, or "".
@@ -50,13 +52,31 @@ func healthIn(r *message.Report) (health, finding string) {
 	return view.Healthy, ""
 }
 
-// Problems returns a sentence for each problem that the check of a host has found.
+// Problems returns a sentence for each problem that the check of a host has found, those of dropped
+// access first.
 func Problems(r *message.Report) (sentences []string) {
 	command := func(name string) string { return "gyrum ssh " + name + " " + r.Host }
+	var others []string
 	for _, p := range r.Status.Problems(command) {
-		sentences = append(sentences, p.String())
+		if p.Code == problem.DroppedAccess {
+			sentences = append(sentences, p.String())
+		} else {
+			others = append(others, p.String())
+		}
 	}
-	return sentences
+	return append(sentences, others...)
+}
+
+// warningIn returns the first problem of a host's check with the number of the others, or "".
+func warningIn(r *message.Report) string {
+	problems := Problems(r)
+	switch len(problems) {
+	case 0:
+		return ""
+	case 1:
+		return shortCause(problems[0])
+	}
+	return fmt.Sprintf("%s (1 of %d problems)", shortCause(problems[0]), len(problems))
 }
 
 // shortCause is like short, but cuts the middle: the error of a failed command ends with its cause and with advice.

@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/release"
 	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/leftover"
 	"gyrum.ai/internal/pending"
 )
 
@@ -78,6 +79,9 @@ type Found struct {
 	Health, Finding string
 	// OnlyWarns is set if only the problems of its check degrade the host. They hold back no promotion.
 	OnlyWarns bool
+	// Warning has the problems of its check in one text, and Access counts those of dropped access.
+	Warning string
+	Access  int
 	Updates   *drift.Updates
 	Dropped   int
 }
@@ -86,15 +90,16 @@ func foundIn(r *message.Report, sequence uint64) *Found {
 	f := &Found{Sequence: sequence, Number: r.Number, At: r.At, Gyrum: short(r.Gyrum), Protocol: r.Protocol, OS: short(r.Machine.OS), Problem: short(r.Problem), Paused: short(r.Paused), Approvals: r.Approvals}
 	f.Failure, f.Obstacle, f.Ciphertexts = shortCause(failureIn(r)), short(obstacleIn(r)), r.Ciphertexts
 	f.Health, f.Finding = healthIn(r)
-	problems := Problems(r)
-	if f.Health == view.Healthy && len(problems) > 0 {
+	f.Warning = warningIn(r)
+	if f.Health == view.Healthy && f.Warning != "" {
 		f.Health = view.Degraded
-		f.Finding = shortCause(problems[0])
+		f.Finding = f.Warning
 		f.OnlyWarns = true
 	}
 	f.Updates, f.Dropped = updatesIn(r), max(r.Dropped, 0)
 	if s := r.Status; s != nil {
 		f.Apply, f.Ignored = s.Apply, s.Ignored
+		f.Access = leftover.CountProblems(s.DroppedAccess)
 	}
 	if s := r.Status; s != nil && s.Check != nil {
 		f.Checked, f.Code, f.Digest, f.Revision = true, s.Check.ExitCode, s.Check.Catalog.Digest, s.Check.Catalog.Revision
@@ -103,6 +108,14 @@ func foundIn(r *message.Report, sequence uint64) *Found {
 		}
 	}
 	return f
+}
+
+// findings returns the first finding of the host, and the problems of its check behind it.
+func (f *Found) findings() string {
+	if f.OnlyWarns || f.Finding == "" || f.Warning == "" {
+		return f.Finding
+	}
+	return f.Finding + "; also, " + f.Warning
 }
 
 // silent reports whether a host that has reported before is not heard any more. After a start, the hub waits for the first heartbeats.
@@ -219,14 +232,14 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 		row.Reported = r.At
 	}
 	if row.State != filter.Silent && row.Stale == "" {
-		row.Sync, row.Health, row.Finding = h.sync(), r.Health, r.Finding
+		row.Sync, row.Health, row.Finding = h.sync(), r.Health, r.findings()
 		row.Updates, row.Dropped = r.Updates, r.Dropped
 	}
 	row.Note = cmp.Or(row.Note, r.Problem, row.Stale, r.Failure, r.Obstacle, r.Paused)
 	if row.Note == "" && row.Pending {
 		row.Note = "a mount is " + pending.State
 	}
-	if row.Note == "" && row.Dropped > 0 {
+	if row.Note == "" && row.Dropped > 0 && r.Access == 0 { // in a list, a note hides the finding
 		row.Note = fmt.Sprintf("the catalog no longer has %s that gyrum managed; to review and remove, run gyrum ssh cleanup %s",
 			findings.Count(row.Dropped, "resource"), h.Name)
 	}

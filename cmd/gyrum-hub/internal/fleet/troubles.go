@@ -18,6 +18,8 @@ const hostError, hostDegraded, hostRecovered = "host-error", "host-degraded", "h
 type troubles struct {
 	// Kinds has the last event of each host.
 	Kinds map[string]string `json:"kinds"`
+	// Access has Found.Access of each host, unless that is 0.
+	Access map[string]int `json:"access,omitempty"`
 	// Sequence is that of the newest report that the writer knew. A hub that is behind it would undo the change.
 	Sequence uint64 `json:"sequence"`
 	revision uint64
@@ -37,10 +39,11 @@ func (h *Host) trouble(last string, now time.Time, f *Fleet) string {
 }
 
 // noteTroubles records which hosts have got an error, have become degraded, or have recovered from both.
+// More dropped access is an event also on a host that already had another trouble.
 func (f *Fleet) noteTroubles(ctx context.Context, s *store.Store, now time.Time) error {
 	changed, causes := map[string][]string{}, map[string]string{}
 	f.mu.RLock()
-	known, next := f.troubled, troubles{Kinds: map[string]string{}, Sequence: f.sequence}
+	known, next := f.troubled, troubles{Kinds: map[string]string{}, Access: map[string]int{}, Sequence: f.sequence}
 	for _, h := range f.order {
 		if h.Found == nil {
 			continue
@@ -50,20 +53,30 @@ func (f *Fleet) noteTroubles(ctx context.Context, s *store.Store, now time.Time)
 		if kind != "" {
 			next.Kinds[h.Name] = kind
 		}
+		if h.Found.Access > 0 {
+			next.Access[h.Name] = h.Found.Access
+		}
+
+		becomesDegraded := kind == hostDegraded && kind != known.Kinds[h.Name]
+		if h.Found.Access > known.Access[h.Name] && !becomesDegraded {
+			changed[hostDegraded] = append(changed[hostDegraded], h.Name)
+			causes[hostDegraded] = h.Found.Warning
+		}
 		switch kind {
 		case known.Kinds[h.Name]:
 			continue
 		case hostError:
 			causes[kind] = h.row(now, f).Note
 		case hostDegraded:
-			causes[kind] = h.Found.Finding
+			causes[kind] = h.Found.findings()
 		default:
 			kind = hostRecovered
 		}
 		changed[kind] = append(changed[kind], h.Name)
 	}
 	f.mu.RUnlock()
-	if next.Sequence < known.Sequence || maps.Equal(next.Kinds, known.Kinds) {
+	isSame := maps.Equal(next.Kinds, known.Kinds) && maps.Equal(next.Access, known.Access)
+	if next.Sequence < known.Sequence || isSame {
 		return nil
 	}
 	if err := replaceShared(ctx, s, troubledKey, next, known.revision); err != nil {

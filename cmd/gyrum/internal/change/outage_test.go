@@ -88,7 +88,7 @@ func TestWhatKeepsAnOutageFromBeingUndone(t *testing.T) {
 			{`{type: package, name: db, version: "1"}`, ""},
 			{`{type: package, name: tool}`, ""},
 			{`{type: package, name: db, state: absent, purge: true}`, "which were purged"},
-			{`{type: ssh_key, name: k, user: root, key: "` + annsKey + `", state: absent}`, "revoked through file " + keys},
+			{`{type: ssh_key, name: k, user: root, key: "` + annsKey + `", state: absent}`, ""},
 			{`{type: ssh_key, name: k, user: root, key: "` + bobsKey + `"}`, ""},
 			{`{type: file, path: ` + keys + `, mode: "0600", content: "` + bobsKey + `\n"}`, "revoked through file " + keys},
 			{`{type: file, path: /etc/app/htpasswd, content: "ann:x\n"}`, "revoked through file /etc/app/htpasswd"},

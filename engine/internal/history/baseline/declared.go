@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/internal/history/reversal"
 	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/sudoers"
 )
 
 // Declared is what applies have seen declared, whether or not they had to change it. It is apart from the baseline, because every check
@@ -102,13 +103,18 @@ var accessOfKind = map[kinds.Kind]Access{
 
 // CanReturn reports whether an entry of Declared.Access stays although its access is gone, since an
 // undo or a person can restore that unnoticed. A unit is no access. A pattern or a whole file may
-// get the lines of others.
+// get the lines of others, unless it is a drop-in of sudo.
 func CanReturn(record json.RawMessage) bool {
 	r := ResourceOf(record)
 	if AccessOf(&r) == LoginLines {
-		return r.Text("match") == "" && r.Traits().Shared
+		return r.Text("match") == "" && r.Traits().Shared || IsSudoDropIn(&r)
 	}
 	return AccessOf(&r) != RunningUnit
+}
+
+// IsSudoDropIn reports whether a resource is a whole file in /etc/sudoers.d.
+func IsSudoDropIn(r *drift.Resource) bool {
+	return !r.Traits().Shared && sudoers.IsDropIn(r.Text("path"))
 }
 
 // ResourceOf returns the resource of a built-in type that has a stored declaration. It has neither a content nor secrets.

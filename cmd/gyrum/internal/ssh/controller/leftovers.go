@@ -73,6 +73,27 @@ func (c *Controller) noteUnrevoked() {
 	c.warnOfAccess(all, hostsWith)
 }
 
+// noteNewAccess follows a rollout. It names the problems that the plan did not have, such as the
+// open session of a user whom the apply has deleted.
+func (c *Controller) noteNewAccess() {
+	var all []leftover.Access
+	hostsWith := map[leftover.Access][]string{}
+	for _, h := range c.hostsAt(started) {
+		for _, access := range h.reply.DroppedAccess {
+			wasNamed := slices.Contains(h.planned.DroppedAccess, access) || slices.Contains(h.toRevoke, access)
+			if wasNamed || !access.IsProblem() {
+				continue
+			}
+
+			if hostsWith[access] == nil {
+				all = append(all, access)
+			}
+			hostsWith[access] = append(hostsWith[access], h.Name)
+		}
+	}
+	c.warnOfAccess(all, hostsWith)
+}
+
 // omitPrunedAccess is for an apply, whose plan already shows the access that it ends.
 func (h *host) omitPrunedAccess() {
 	if h.planned.Plan == nil {

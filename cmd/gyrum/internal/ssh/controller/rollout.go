@@ -236,5 +236,6 @@ func (c *Controller) finishRollout(plan *jointPlan, kind change.Kind) error {
 	if c.hasFailures() {
 		c.noteUnrevoked()
 	}
+	c.noteNewAccess()
 	return c.finish(plan)
 }

@@ -1,0 +1,95 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/format/authorizedkeys"
+	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/leftover"
+)
+
+// Access can outlast its revocation: as a copy of a key in another account, or as an open session.
+
+// accessOfCopy describes remains that are a copy of a key.
+func (e *Engine) accessOfCopy(r undo.Remains) leftover.Access {
+	access := leftover.Access{
+		ID: r.Earlier.ID, Opens: r.Copy.Account, KeyFile: r.Copy.File,
+		IsInFile: r.Copy.IsShared, IsUnverified: r.Copy.Line == "",
+	}
+
+	now, _ := e.Resource(access.ID) // a missing one has no key
+	present := authorizedkeys.Blob(now.Text("key"))
+	if present != "" && present != authorizedkeys.Blob(r.Earlier.Text("key")) {
+		access.EarlierKey = r.Earlier.Text("key")
+	}
+	return access
+}
+
+// ignoredCopies returns the indexes of those copies among some remains that sshd would ignore if
+// they were declared, as it does one in RevokedKeys.
+func (e *Engine) ignoredCopies(ctx context.Context, remains []undo.Remains, copies []int) (ignored []int) {
+	var keys []drift.Resource
+	var asked []int
+	for _, i := range copies {
+		place := remains[i].Copy
+		if place.Line == "" || place.IsShared {
+			continue
+		}
+
+		name := fmt.Sprint("revoked-copy-", i)
+		declared, _ := json.Marshal(map[string]string{ // texts can be encoded
+			"type": "ssh_key", "id": "ssh_key:" + place.Account + "#" + name,
+			"user": place.Account, "name": name, "key": place.Line, "state": "present",
+		})
+		keys = append(keys, baseline.ResourceOf(declared))
+		asked = append(asked, i)
+	}
+
+	for n, look := range e.observeEarlier(ctx, keys) {
+		if look.decision != nil && look.decision.Reason.Code == "key-ignored" {
+			ignored = append(ignored, asked[n])
+		}
+	}
+	return ignored
+}
+
+// loginService matches the control group of a login for which PAM has asked systemd-logind for no
+// session.
+var loginService = lazy.Regexp(`/(sshd?|(serial-|container-)?getty)(@[^/]*)?\.service\n`)
+
+// openSession returns the access of a dropped user who is still logged in. The user's services and
+// cron jobs are no session, and neither is a lingering user manager.
+func (e *Engine) openSession(user *drift.Resource) (found []leftover.Access) {
+	accounts := e.machine.Reading().Accounts
+	live, hasProcesses := accounts.(interface {
+		ProcessGroups(uid uint32) map[string][]uint32
+	})
+	if !hasProcesses {
+		return nil
+	}
+
+	name := user.Text("name")
+	entry, err := accounts.UserEntry(name)
+	if err != nil || !entry.Exists {
+		return nil
+	}
+
+	ownSession := fmt.Sprintf("/user-%d.slice/session-", entry.UID)
+	for process := range live.ProcessGroups(entry.UID) {
+		cgroup, _ := os.ReadFile(process + "/cgroup") // it may have ended
+		switch {
+		case loginService().Match(cgroup):
+			return []leftover.Access{{ID: user.ID, SessionOf: name, IsOutsideLogind: true}}
+		case strings.Contains(string(cgroup), ownSession):
+			found = []leftover.Access{{ID: user.ID, SessionOf: name}}
+		}
+	}
+	return found
+}
