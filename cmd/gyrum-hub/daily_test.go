@@ -75,6 +75,29 @@ func TestEventsAboutTheConditionOfAHost(t *testing.T) {
 	}
 }
 
+func TestNoOtherTroubleHidesDroppedAccess(t *testing.T) {
+	f, s, hook := hookedFleet(t, "host-degraded")
+	r := s.report(1)
+	r.Number = 2
+	r.Health.Findings = []string{"backup.service has failed"}
+	publish(t, f.broker.Conn, r)
+	nextEvent(t, hook.accepted, "host-degraded", "web-2")
+
+	r.Number++
+	r.Dropped = 1
+	r.Status.DroppedAccess = []leftover.Access{{ID: "ssh_key:root#dave"}}
+	publish(t, f.broker.Conn, r)
+	wantText(t, nextEvent(t, hook.accepted, "host-degraded", "web-2").Text, "root#dave")
+	wantText(t, f.fleet.View(filter.Filter{}, time.Now()).Hosts[1].Finding, "backup.service", "root#dave")
+	wantText(t, f.get("/infra/hosts"), "root#dave")
+
+	r.Number++
+	r.Problem = "the catalog is invalid"
+	r.Status.DroppedAccess = append(r.Status.DroppedAccess, leftover.Access{ID: "user:eve", SessionOf: "eve"})
+	publish(t, f.broker.Conn, r)
+	wantText(t, nextEvent(t, hook.accepted, "host-degraded", "web-2").Text, "1 of 2 problems")
+}
+
 func TestARestoreIsAnEvent(t *testing.T) {
 	f, _, hook := hookedFleet(t)
 	id := f.approve(f.fleet.View(filter.Filter{}, time.Now()), "", nil, nil)

@@ -185,6 +185,13 @@ var formats = map[string]map[string][2]string{
 		// A tape is compressed, so only its case shows that it has moved_data and stale.
 		"tape of a project": {"srv/cases/taped/host.tape", ""},
 	},
+	"0.11.0": {
+		"copy of a revoked key":  {"srv/cases/access/state/status.json", `"opens":"root","key_file":"`},
+		"open session":           {"srv/cases/access/state/status.json", `"session_of":"`},
+		"session outside logind": {"srv/cases/access/state/status.json", `"outside_logind":true`},
+		"returned sudo rules":    {"srv/cases/access/state/status.json", `"returned":true`},
+		"hosts with access":      {restoredStreams + "KV_PROGRESS/msgs/*.blk", `"access":{`},
+	},
 }
 
 // noContent stands in formats for a file that is empty, because only its time or its lock counts.

@@ -1,0 +1,145 @@
+package hosts
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+const (
+	evesRule   = "eve ALL=(ALL) NOPASSWD: ALL"
+	evesDropIn = `- {type: file, path: /etc/sudoers.d/eve, mode: "0440", content: "` + evesRule + `\n"}` + "\n"
+	applyBySSH = "gyrum ssh apply --auto-confirm"
+)
+
+// TestRevokedAccessIsGoneOrAProblem asks sshd and sudo. Each part begins where the one before has
+// ended.
+func TestRevokedAccessIsGoneOrAProblem(t *testing.T) {
+	t.Parallel()
+	m := bootSSH(t, "t", realhost.WithArchive(), nil)
+	m.Shell(`install -D /etc/ssh/keys ~nopw/.ssh/authorized_keys; chown -R nopw: ~nopw
+		sed -i /^AuthorizedKeysFile/d /etc/ssh/sshd_config.d/test.conf
+		systemctl restart ssh; ssh-keygen -q -t ed25519 -N '' -f /srv/dave`)
+	m.put("catalog.yaml", "prune: true\n")
+
+	m.revokesAfterAFailure()
+	m.findsCopiesOfAKey()
+	m.findsTheSession("eve", "loginctl terminate-user eve")
+	m.findsReturnedSudoRules()
+	m.Shell("sed -i /pam_systemd/d /etc/pam.d/common-session")
+	m.findsTheSession("fay", "pkill -KILL -u fay")
+}
+
+func (m *managed) davesKey(user, state string) string {
+	return fmt.Sprintf("- {type: ssh_key, user: %s, name: dave, state: %s, key: %s}\n", user, state,
+		strings.TrimSpace(m.Shell("cat /srv/dave.pub")))
+}
+
+func (m *managed) wantDaveAs(user, answer string) {
+	m.t.Helper()
+	m.prints("ssh -i /srv/dave "+user+"@t echo open || echo refused", answer)
+}
+
+func (m *managed) wantNoProblem() {
+	m.t.Helper()
+	if said := m.operator(0, "gyrum ssh check"); strings.Contains(said, "problem") {
+		m.t.Fatalf("the host has a problem: %s", said)
+	}
+}
+
+// saysAll asserts that some output has the parts, wherever its lines are wrapped.
+func (m *managed) saysAll(said string, parts ...string) {
+	m.t.Helper()
+	m.t.Log(said)
+	m.mentionsAll(strings.Join(strings.Fields(said), " "), parts...)
+}
+
+func (m *managed) revokesAfterAFailure() {
+	m.resources(m.davesKey("plain", "present"))
+	m.operator(0, applyBySSH)
+	m.wantDaveAs("plain", "open")
+
+	own := strings.TrimSpace(m.Shell("cat /etc/ssh/keys"))
+	m.resources("- {type: command, id: 'command:successor', run: 'false', creates: /srv/never}\n" +
+		m.davesKey("plain", "absent") + "- {type: ssh_key, user: nopw, name: op, state: absent, key: " + own + "}")
+	m.saysAll(m.operator(1, applyBySSH), "ssh_key:nopw#op is not revoked, because no administrator")
+	m.wantDaveAs("plain", "refused")
+	m.operator(0, "ssh nopw@t sudo true")
+}
+
+func (m *managed) findsCopiesOfAKey() {
+	m.resources(m.davesKey("plain", "present"))
+	m.operator(0, applyBySSH)
+	const copyToRoot = "install -D -m 600 /srv/dave.pub /root/.ssh/authorized_keys"
+	m.Shell(copyToRoot)
+	m.resources("")
+	m.saysAll(m.operator(0, applyBySSH), "the revoked key of ssh_key:plain#dave still opens the account root",
+		"declare it for root with state: absent", "t has 1 problem")
+	m.wantDaveAs("plain", "refused")
+	m.wantDaveAs("root", "open")
+
+	const restart = "; systemctl reset-failed ssh; systemctl restart ssh"
+	for _, obstacle := range []string{
+		"echo PermitRootLogin no >/etc/ssh/sshd_config.d/a.conf",
+		"echo RevokedKeys /srv/dave.pub >/etc/ssh/sshd_config.d/a.conf",
+		"chmod 777 /root/.ssh",
+		`sed -i 's/^/command="echo Please login as debian;sleep 0;exit 142" /' /root/.ssh/authorized_keys`,
+	} {
+		m.Shell(obstacle + restart)
+		m.prints("ssh -i /srv/dave root@t echo open | grep -c open", "0")
+		m.wantNoProblem()
+		m.Shell("rm -rf /etc/ssh/sshd_config.d/a.conf /root/.ssh; " + copyToRoot + restart)
+	}
+
+	m.saysAll(m.operator(0, "gyrum ssh check"), "still opens the account root")
+	m.resources(m.davesKey("root", "absent"))
+	m.operator(0, applyBySSH)
+	m.wantDaveAs("root", "refused")
+	m.wantNoProblem()
+
+	m.Shell("install -d ~pw/.ssh; ln -s authorized_keys ~pw/.ssh/authorized_keys")
+	m.saysAll(m.operator(0, "gyrum ssh check"), "may still open the account pw")
+	m.Shell("rm ~pw/.ssh/authorized_keys")
+}
+
+// findsTheSession deletes a user who is logged in and has a service.
+func (m *managed) findsTheSession(user, remedy string) {
+	m.resources("- {type: user, name: " + user + ", shell: /bin/sh, home: /home/" + user + ", create_home: true}\n" +
+		m.davesKey(user, "present") + strings.ReplaceAll(evesDropIn, "eve", user))
+	m.operator(0, applyBySSH)
+	m.Shell("systemd-run -q --uid " + user + " sleep infinity; systemd-run -q -u session-of-" + user +
+		" ssh -i /srv/dave " + user + "@t 'while sleep 0.1; do touch alive; done'")
+	m.await("test -e /home/" + user + "/alive")
+
+	m.resources("")
+	m.saysAll(m.operator(0, applyBySSH), "user:"+user+" is deleted, but still has an open session on t", "run "+remedy)
+	m.wantDaveAs(user, "refused")
+	m.Shell("rm /home/" + user + "/alive")
+	m.await("test -e /home/" + user + "/alive")
+
+	m.Shell(remedy)
+	m.await("! systemctl is-active -q session-of-" + user + " && ! pgrep -u " + user + " -f 'alive|sshd|sleep 0'")
+	m.Shell("systemctl reset-failed")
+	m.wantNoProblem()
+}
+
+func (m *managed) findsReturnedSudoRules() {
+	const asEve = "runuser -u eve -- sudo -n id -un || echo refused"
+	m.Shell("usermod -e '' eve; echo '" + evesRule + "' >/etc/sudoers.d/eve")
+	m.prints(asEve, "root")
+	m.saysAll(m.operator(0, "gyrum ssh check"), "file:/etc/sudoers.d/eve was removed, but has returned on t",
+		"declare the file with state: absent")
+
+	m.resources("- {type: file, path: /etc/sudoers.d/eve, state: absent}")
+	m.operator(0, applyBySSH)
+	m.prints(asEve, "refused")
+	m.wantNoProblem()
+
+	m.resources("")
+	m.Publish(realhost.Deb{Name: "agent", Version: "1",
+		Files: map[string]string{"/etc/sudoers.d/eve": "plain ALL=(root) NOPASSWD: /usr/bin/id\n"}})
+	m.Shell("apt-get -qq install agent; runuser -u plain -- sudo -n id")
+	m.wantNoProblem()
+}
