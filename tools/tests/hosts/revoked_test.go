@@ -25,6 +25,7 @@ func TestRevokedAccessIsGoneOrAProblem(t *testing.T) {
 	m.put("catalog.yaml", "prune: true\n")
 
 	m.revokesAfterAFailure()
+	m.undoesAnOutage()
 	m.findsCopiesOfAKey()
 	m.findsTheSession("eve", "loginctl terminate-user eve")
 	m.findsReturnedSudoRules()
@@ -61,12 +62,36 @@ func (m *managed) revokesAfterAFailure() {
 	m.operator(0, applyBySSH)
 	m.wantDaveAs("plain", "open")
 
-	own := strings.TrimSpace(m.Shell("cat /etc/ssh/keys"))
 	m.resources("- {type: command, id: 'command:successor', run: 'false', creates: /srv/never}\n" +
-		m.davesKey("plain", "absent") + "- {type: ssh_key, user: nopw, name: op, state: absent, key: " + own + "}")
+		m.davesKey("plain", "absent") + m.withoutOwnKey())
 	m.saysAll(m.operator(1, applyBySSH), "ssh_key:nopw#op is not revoked, because no administrator")
 	m.wantDaveAs("plain", "refused")
 	m.operator(0, "ssh nopw@t sudo true")
+}
+
+// withoutOwnKey declares the only key of the only administrator absent.
+func (m *managed) withoutOwnKey() string {
+	key := strings.TrimSpace(m.Shell("cat /etc/ssh/keys"))
+	return "- {type: ssh_key, user: nopw, name: op, state: absent, key: " + key + "}\n"
+}
+
+func (m *managed) undoesAnOutage() {
+	service := func(program string) string {
+		return `- {type: file, path: /etc/systemd/system/app.service, content: "[Service]\nExecStart=` + program + `\n"}
+- {type: systemd_unit, name: app.service, state: started}` + "\n"
+	}
+	m.resources(m.davesKey("plain", "present") + service("sleep infinity"))
+	m.operator(0, applyBySSH)
+
+	m.resources(m.davesKey("plain", "absent") + service("false"))
+	m.saysAll(m.operator(1, applyBySSH+" --undo-on outage"), "not restored the revoked ssh_key:plain#dave")
+	m.prints("systemctl is-active app", "active")
+	m.wantDaveAs("plain", "refused")
+
+	// This key goes before anything has failed, so only the undo of the lock-out can bring it back.
+	m.resources(m.withoutOwnKey() + service("false"))
+	m.t.Log(m.operator(1, applyBySSH+" --undo-on outage --confirm-within 20s"))
+	m.await("runuser -u op -- ssh nopw@t sudo systemctl is-active app")
 }
 
 func (m *managed) findsCopiesOfAKey() {
