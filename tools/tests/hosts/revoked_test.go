@@ -18,7 +18,7 @@ const (
 // ended.
 func TestRevokedAccessIsGoneOrAProblem(t *testing.T) {
 	t.Parallel()
-	m := bootSSH(t, "t", realhost.WithArchive(), nil)
+	m := bootSSH(t, "t", lockoutRecipe(), nil)
 	m.Shell(`install -D /etc/ssh/keys ~nopw/.ssh/authorized_keys; chown -R nopw: ~nopw
 		sed -i /^AuthorizedKeysFile/d /etc/ssh/sshd_config.d/test.conf
 		systemctl restart ssh; ssh-keygen -q -t ed25519 -N '' -f /srv/dave`)
