@@ -68,7 +68,9 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 			hasReturned := len(working) > 0 && baseline.IsSudoDropIn(&r) && x.hasRemoved(r.Text("path"))
 			if !hasReturned || !f.isOfPackage(r.Text("path")) {
 				isClosed := len(working) == 0 && err == nil
-				found = append(found, Remains{Key: key, Earlier: r, IsClosed: isClosed, Lines: working, HasReturned: hasReturned})
+				found = append(found, Remains{
+					Key: key, Earlier: r, IsClosed: isClosed, Lines: working, HasReturned: hasReturned,
+				})
 			}
 		case access != baseline.NoAccess && !isInherited && !isStillDeclared(&r, declared()):
 			found = append(found, Remains{Key: key, Earlier: r, IsClosed: logins.isClosed(&r)})

@@ -82,8 +82,8 @@ type Found struct {
 	// Warning has the problems of its check in one text, and Access counts those of dropped access.
 	Warning string
 	Access  int
-	Updates   *drift.Updates
-	Dropped   int
+	Updates *drift.Updates
+	Dropped int
 }
 
 func foundIn(r *message.Report, sequence uint64) *Found {
