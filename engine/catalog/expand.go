@@ -221,7 +221,7 @@ func (c *Catalog) decodeExpanded(name string, ro *expand.Role, result *expand.Re
 	if result.Manifest == nil {
 		return &evaluation{findings: exported(r.Findings)}
 	}
-	decoded := c.loader.DecodeRole(name, result.Manifest, r)
+	decoded := c.loader.DecodeExpanded(name, result.Manifest, result.Loops, r)
 	decoded.Partial, decoded.Sources, decoded.Selects = result.Partial, ro.Sources(), ro.Selects()
 	result.Review(decoded, r)
 	for i, f := range r.Findings {

@@ -64,10 +64,10 @@ func (l *linter) resources(r *catalog.RoleRecord) []*declared {
 	for i := range r.Resources {
 		all[i] = decode(&r.Resources[i])
 	}
-	dirs := map[string][]int{} // the positions in the list of each directory that should exist
-	for i, d := range all {
+	dirs := map[string]int{} // the first position in the list of each directory that should exist
+	for i, d := range slices.Backward(all) {
 		if d.traits.OwnsA(drift.Directory) && d.present() && implied.KindOf(&r.Resources[i]) != implied.Parent { // most of those exist, such as /etc
-			dirs[path.Clean(d.Path)] = append(dirs[path.Clean(d.Path)], i)
+			dirs[path.Clean(d.Path)] = i
 		}
 	}
 	for i, d := range all {
@@ -85,13 +85,11 @@ func (l *linter) resources(r *catalog.RoleRecord) []*declared {
 
 // above returns the index of the first directory that is p itself or a parent of p. It considers only directories that
 // are listed after the given index, and returns -1 if there is none.
-func above(p string, dirs map[string][]int, after int) int {
+func above(p string, dirs map[string]int, after int) int {
 	first := -1
 	for p = path.Clean(p); ; p = path.Dir(p) {
-		for _, i := range dirs[p] {
-			if i > after && (first < 0 || i < first) {
-				first = i
-			}
+		if i, isDeclared := dirs[p]; isDeclared && i > after && (first < 0 || i < first) {
+			first = i
 		}
 		if p == path.Dir(p) {
 			return first
@@ -162,7 +160,7 @@ func (l *linter) placeholders(d *declared) {
 var environment = lazy.Regexp(`(?m)^[ \t]*EnvironmentFile[ \t]*=[ \t]*-?(/\S+)`)
 
 // order reports a resource that is listed before another resource that it needs.
-func (l *linter) order(r *catalog.RoleRecord, all []*declared, dirs map[string][]int, i int) {
+func (l *linter) order(r *catalog.RoleRecord, all []*declared, dirs map[string]int, i int) {
 	d := all[i]
 	say := func(later *declared, reason string) {
 		l.warn(d.Pos, RuleOrder, fmt.Sprintf("%s comes before %s (line %d), %s", d.ID, later.ID, later.Pos.Line, reason), "list "+d.ID+" after it")

@@ -34,6 +34,8 @@ type Result struct {
 	Problems []evaluate.Problem
 	// Partial is set if a manifest without a host lacks its resources, because they need one.
 	Partial bool
+	// Loops numbers the outermost loop of each resource, from 1. It has 0 for one outside of loops.
+	Loops []int
 
 	uses [][]use // by resource
 	by   *renderer
@@ -86,6 +88,9 @@ type renderer struct {
 	unescaped []insertion
 	// actions has the field action of each resource's item.
 	actions []string
+	// loops is Result.Loops, and outerLoops the number of outermost loops so far.
+	loops      []int
+	outerLoops int
 	// visit, unless it is nil, is called for each resource in place of rendering it.
 	visit func(it *item, in *entry)
 }
@@ -175,7 +180,8 @@ func (r *renderer) result() *Result {
 	if r.failed() {
 		return &Result{Problems: r.problems}
 	}
-	return &Result{Manifest: r.role.manifest(r.resources).Add(backupsField, backups), uses: r.uses, by: r}
+	manifest := r.role.manifest(r.resources).Add(backupsField, backups)
+	return &Result{Manifest: manifest, Loops: r.loops, uses: r.uses, by: r}
 }
 
 func (ro *Role) manifest(resources []*document.Node) *document.Node {
@@ -228,6 +234,10 @@ func (r *renderer) items(items []*item, in *entry) {
 }
 
 func (r *renderer) loop(it *item, in *entry) {
+	if in == nil {
+		r.outerLoops++
+	}
+
 	var over datum
 	if it.over.whole {
 		if r.isUnset(it.over, in) {
@@ -274,6 +284,11 @@ func (r *renderer) body(it *item, in *entry) {
 	r.checkSecretsAreSet(it.resource, n.Str("content"), in)
 	r.resources, r.uses = append(r.resources, n), append(r.uses, uses)
 	r.actions = append(r.actions, it.action)
+	loop := 0
+	if in != nil {
+		loop = r.outerLoops
+	}
+	r.loops = append(r.loops, loop)
 	if r.proceed(it.node, 0) {
 		validate.Normalizer{File: &document.File{}, Type: r.role.typeOf}.Resource(n, "resources")
 	}

@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -169,7 +170,7 @@ func (d *decoder) overrides(items []*document.Node) overrides {
 				continue
 			}
 			if info, err := d.sources().Root.Stat(path.Join(dir.Str("source"), rest)); err == nil && !info.IsDir() {
-				found[p] = n
+				found[p] = cmp.Or(found[p], n) // a loop may repeat it
 			}
 		}
 	}

@@ -33,6 +33,7 @@ var laterMeanings = []laterMeaning{
 	{since: "0.4.0", what: "the definition of the custom type", usedBy: (*Declared).hasLaterDefinition},
 	{since: "0.6.0", what: "the variable $sshd_ports", usedBy: func(d *Declared) bool { return nftables.NeedsSSHPorts(d.Node.Str("rules")) }},
 	{since: "0.10.0", what: "the filter raw for a secret", usedBy: (*Declared).hasRawSecret},
+	{since: "0.11.0", what: "a declaration that a loop repeats", usedBy: func(d *Declared) bool { return d.repeated }},
 }
 
 // Misread reports whether a release before 0.4.0 would accept one of the role's resources and do something else.

@@ -96,6 +96,8 @@ type Declared struct {
 	// UnitFile is the cleaned value of unit_file.
 	UnitFile string
 	present  bool
+	// repeated is set if a loop has repeated a declaration of the resource's item.
+	repeated bool
 	// Wrong lists the fields that have a finding, as paths below the resource. A resource with a wrong field is kept
 	// only so that other resources can be checked against it.
 	Wrong []string
@@ -143,6 +145,12 @@ func (d *Declared) At(field string) string {
 
 // DecodeRole checks and decodes a role manifest, whatever it was written in.
 func (l *Loader) DecodeRole(name string, n *document.Node, r *document.Report) *Role {
+	return l.DecodeExpanded(name, n, nil, r)
+}
+
+// DecodeExpanded is DecodeRole for a manifest with loops. loops numbers the outermost loop of each
+// item, from 1. Identical declarations from one loop are one resource, in the place of the first.
+func (l *Loader) DecodeExpanded(name string, n *document.Node, loops []int, r *document.Report) *Role {
 	ck := &validate.Checker{Report: r}
 	ck.Structure(n, schema.Definitions.Role, "")
 	validate.Stem(r, n, "role", name)
@@ -164,6 +172,7 @@ func (l *Loader) DecodeRole(name string, n *document.Node, r *document.Report) *
 	ro.Resources = make([]Declared, 0, len(list.Items))
 	ahead := d.ahead(list.Items)
 	overrides := d.overrides(list.Items)
+	repeats := &repeats{loops: loops, first: map[loopDeclaration]int{}, repeated: map[int]bool{}}
 	plain := &document.Node{Kind: schema.List} // the list with one resource per package, and without derived fields
 	for i, item := range list.Items {
 		items := []*document.Node{item}
@@ -176,6 +185,7 @@ func (l *Loader) DecodeRole(name string, n *document.Node, r *document.Report) *
 		if hasNames(item) || plain.Items[len(plain.Items)-1] != item {
 			ro.Normalized = sync.OnceValue(func() []byte { return n.Without("resources").Add("resources", plain).YAML() })
 		}
+		items = repeats.drop(i, items)
 		if overrides.has(item) {
 			continue
 		}
@@ -197,6 +207,9 @@ func (l *Loader) DecodeRole(name string, n *document.Node, r *document.Report) *
 			ro.add(res, r)
 			items = append(items, overrides.amend(d.within(&res, items[0] == item))...)
 		}
+	}
+	for i := range ro.Resources {
+		ro.Resources[i].repeated = repeats.repeated[ro.Resources[i].Index]
 	}
 	architectures(ro, r)
 	ro.Pitfalls = l.pitfalls(ro)
