@@ -162,6 +162,7 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	if !e.config.Image {
 		options.LastLogins = undo.Applied{Machine: e.config.Machine}.LastLogins
 	}
+	options.Unremovable = e.reader.Unremovable
 	if e.hasBaseline() && !e.config.Partial {
 		options.Origins = e.originsOfCheck
 	}

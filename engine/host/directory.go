@@ -3,7 +3,9 @@ package host
 import (
 	"context"
 	"path"
+	"strings"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 )
 
@@ -78,6 +80,39 @@ func (w *Writer) directoryRemove(ctx context.Context, q pathRequest) (done, erro
 // removedTree is the removal of a directory with everything in it.
 func removedTree(p string) fileChange {
 	return fileChange{when: inTurn, final: true, write: on(func(t files.WriteTree) error { return t.RemoveTree(p) })}
+}
+
+// Unremovable returns why a forced removal by a resource would be refused now, or "" if nothing that
+// can be read says so. A resource removes its directory if it is absent, and otherwise the undeclared
+// directories in it. The text has no private name.
+func (r *Reader) Unremovable(res *drift.Resource) string {
+	dir := path.Clean(res.Text("path"))
+	trees := []string{dir}
+	if res.Text("state") != "absent" {
+		trees = nil
+		names, _, _ := r.undeclared(dir) // the observation has reported an error
+		for _, name := range names {
+			if strings.HasSuffix(name, "/") {
+				trees = append(trees, path.Join(dir, name))
+			}
+		}
+	}
+
+	for _, tree := range trees {
+		moved, refusal := r.tree.MovedDirectory(tree)
+		if refusal == nil {
+			continue
+		}
+
+		above, err := r.tree.Stat(path.Dir(moved))
+		isPublic := moved == dir || err == nil && !above.Private
+		if !isPublic {
+			return "a non-root user could have moved a directory into " + dir +
+				": inspect what this would remove, then remove it yourself"
+		}
+		return refusal.Error()
+	}
+	return ""
 }
 
 // forced reports whether the resource at a path declares force: that gyrum may remove what it otherwise leaves alone.

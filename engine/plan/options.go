@@ -97,6 +97,9 @@ type Options struct {
 	// LastLogins gets the removals of a plan, and returns the ids of those that an administrator may
 	// need if none is left without them. It may be nil.
 	LastLogins func(going []drift.Resource) map[string]bool
+	// Unremovable returns why the host would now refuse a forced removal by a resource, or "". It may
+	// be nil.
+	Unremovable func(*drift.Resource) string
 	// Origins gets the steps of all checked resources, also of those that are in sync, and sets their Origin. It may be nil.
 	Origins func(ctx context.Context, prior PriorState, checked []*Step)
 	// Running reports whether an apply is under way. It is the kernel's lock file when nil.

@@ -68,6 +68,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	keepForSkipped(ctx, o, observer, p.Steps)
 	retireLate(p.Steps)
 	p.Steps = o.orderRemovals(p.Steps)
+	o.blockUnremovable(p.Steps)
 	markHeldBack(p.Steps, &o.Target)
 	o.guard(ctx, p.Steps)
 	announceEnds(p.Steps)

@@ -37,8 +37,35 @@ func (t WriteTree) RemoveTree(p string) error {
 	return explain(p, r.dir.Sync())
 }
 
+// MovedDirectory returns the directory, at or below a path, because of which RemoveTree would refuse
+// it as one that a user could have moved, and that refusal. It returns "" and nil if there is none,
+// or if the tree cannot be read that far.
+func (t Tree) MovedDirectory(p string) (dir string, refusal error) {
+	at, err := t.parentOf(p, false)
+	if err != nil {
+		return "", nil
+	}
+	defer at.close()
+	info, err := at.dir.Lstat(at.base)
+	if err != nil {
+		return "", nil
+	}
+
+	left := maxTree
+	moved, _ := errors.AsType[movedError](t.checkTree(at.dir, at.base, p, info.Dev, &left))
+	return moved.path, moved.error
+}
+
+// movedError is the refusal of checkMover, with the path of the directory.
+type movedError struct {
+	error
+	path string
+}
+
+func (e movedError) Unwrap() error { return e.error }
+
 // checkTree returns an error if a directory must not be removed with everything in it. left is how many more entries it can have.
-func (t WriteTree) checkTree(parent fsys.ReadDir, name, p string, dev uint64, left *int) error {
+func (t Tree) checkTree(parent fsys.ReadDir, name, p string, dev uint64, left *int) error {
 	if err := checkMount(parent, name, p); err != nil {
 		return err
 	}
@@ -92,8 +119,9 @@ func (t Tree) checkMover(parent fsys.ReadDir, dir fsys.Info, p string, names []s
 	if len(names) == 0 || (t.trusted(above.UID) || above.UID == dir.UID) && (!open(above) || open(dir)) {
 		return nil
 	}
-	return fault.New(fault.UnsafePath, "%s is not empty, and a non-root user could have moved it there: inspect its contents, then remove it "+
-		"yourself", printable(p))
+	refusal := fault.New(fault.UnsafePath, "%s is not empty, and a non-root user could have moved it there: "+
+		"inspect its contents, then remove it yourself", printable(p))
+	return movedError{refusal, p}
 }
 
 // checkMount returns an error if something is mounted on a name in a directory.

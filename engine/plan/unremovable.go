@@ -1,0 +1,88 @@
+package plan
+
+import (
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/history/kinds"
+	"gyrum.ai/internal/subpath"
+)
+
+// blockUnremovable blocks the steps whose forced removal the host would refuse, unless an earlier
+// action can change that.
+func (o *Options) blockUnremovable(ordered []*Step) {
+	if o.Unremovable == nil {
+		return
+	}
+
+	for i, s := range ordered {
+		if !s.Acts() || !s.removesTrees() {
+			continue
+		}
+		why := o.Unremovable(&s.Resource)
+		if why == "" {
+			continue
+		}
+
+		s.keepOwner(ordered[i+1:])
+		if slices.ContainsFunc(ordered[:i], s.mayBeChangedBy) {
+			s.remark("unless an earlier action changes the directory, this fails: " + why)
+		} else {
+			s.blocked = why
+		}
+	}
+}
+
+// removesTrees reports whether the action removes directories with their contents, as they are now.
+func (s *Step) removesTrees() bool {
+	isForcedDirectory := s.footprint.kind == drift.Directory && s.Resource.Enables("force")
+	if !isForcedDirectory || s.Resource.CustomTraits != nil {
+		return false
+	}
+
+	params := canonical.Members(s.Decision.Params)
+	switch {
+	case s.footprint.present: // with only_declared, the directory first gets its mode and owner
+		return params.Get("remove") != nil && len(canonical.Members(params.Get("from"))) == 0
+	case kinds.Of(&s.Resource) == kinds.Download: // the list of an archive vouches for its own files
+		return params.Get("extra") != nil
+	}
+	return true
+}
+
+// mayBeChangedBy reports whether an earlier action may change the owners, modes or entries of the
+// step's directory, or of a directory above it.
+func (s *Step) mayBeChangedBy(earlier *Step) bool {
+	if !earlier.Acts() {
+		return false
+	}
+
+	f := earlier.footprint
+	runsPrograms := f.wide || earlier.isService() || earlier.Resource.CustomTraits != nil
+	changesUser := f.kind == drift.User && f.present // usermod changes the owners in a home
+	if runsPrograms || changesUser {
+		return true
+	}
+
+	for _, p := range []string{earlier.place(), cleanPath(earlier.Resource.Text("path"))} {
+		for _, dir := range []string{s.place(), s.footprint.path} {
+			if p != "" && (subpath.Within(p, dir) || subpath.Within(dir, p)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// keepOwner makes a later removal of the directory's owner in the same role depend on the step.
+// Otherwise the files that stay would belong to the next user who gets that id.
+func (s *Step) keepOwner(later []*Step) {
+	owner := string(drift.User) + ":" + canonical.Members(s.Observation.Observed).Text("owner")
+	for _, other := range later {
+		removesOwner := other.Resource.ID == owner && !other.footprint.present
+		if removesOwner && slices.Contains(s.Resource.Roles(), other.Resource.Role) {
+			other.Follows = append(other.Follows, s)
+		}
+	}
+}
