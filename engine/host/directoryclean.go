@@ -30,11 +30,11 @@ var undeclaredCapabilities = []Capability{
 // undeclaredReply lists what is in a directory although no resource declares it.
 type undeclaredReply struct {
 	// Names are sorted, and readable text even if a name is not. That of a folder ends in a slash. Of a private directory there is a dot in
-	// place of each name.
+	// place of each name. Of a very long list, only the first names and that of the first folder are not dots.
 	Names []string `json:"names"`
 	// More reports whether there are others. Then nothing can be removed.
 	More bool `json:"more,omitempty"`
-	// Digest is a keyed digest of the names in a private directory, "" for others.
+	// Digest is a keyed digest of the names in a private directory, a plain one for a very long list, and "" for others.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -45,20 +45,48 @@ func (r *Reader) undeclaredEntries(_ context.Context, q pathRequest) (undeclared
 	}
 	s, err := r.tree.Stat(q.Path)
 	if err != nil || !s.Private {
-		for i, name := range names {
-			names[i] = canonical.Text(name)
-		}
-		return undeclaredReply{Names: names, More: more}, err
+		return publicEntries(names, more), err
 	}
 	reply := undeclaredReply{Names: []string{}, More: more, Digest: r.keyed([]byte(strings.Join(names, "\x00")))}
 	for _, name := range names {
-		hidden := "."
-		if strings.HasSuffix(name, "/") {
-			hidden = "./"
-		}
-		reply.Names = append(reply.Names, hidden)
+		reply.Names = append(reply.Names, hiddenName(name))
 	}
 	return reply, nil
+}
+
+// A list of names with more than maxListed bytes is cut to about shortList bytes, to fit into a report.
+const (
+	maxListed = 16 << 10
+	shortList = 2 << 10
+)
+
+// publicEntries returns the reply for a directory whose names everybody may read.
+func publicEntries(names []string, more bool) undeclaredReply {
+	for i, name := range names {
+		names[i] = canonical.Text(name)
+	}
+	all := strings.Join(names, "\x00")
+	if len(all) <= maxListed {
+		return undeclaredReply{Names: names, More: more}
+	}
+
+	firstFolder := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix(name, "/") })
+	size := 0
+	for i, name := range names {
+		if size > shortList && i != firstFolder {
+			names[i] = hiddenName(name)
+		}
+		size += len(name)
+	}
+	return undeclaredReply{Names: names, More: more, Digest: canonical.Digest([]byte(all))}
+}
+
+// hiddenName returns what a reply has in place of a name.
+func hiddenName(name string) string {
+	if strings.HasSuffix(name, "/") {
+		return "./"
+	}
+	return "."
 }
 
 // Spare keeps things from being removed only because no resource manages them: the paths that resources make besides, and what ignored
@@ -67,11 +95,14 @@ func (r *Reader) Spare(made func() []string, ignored func(p string, folder bool)
 	r.made, r.ignored = made, ignored
 }
 
+// maxSpared is how many ignored entries, sockets and the like a directory can have besides.
+const maxSpared = 100_000
+
 // undeclared returns the names of files, links and folders in a directory that lead to no resource. That of a folder ends in a slash.
 func (r *Reader) undeclared(p string) (names []string, more bool, err error) {
 	dirs := r.spellings(path.Clean(p))
 	declared := r.declaredIn(dirs)
-	all, more, err := r.tree.Names(p, maxEntries+len(declared))
+	all, more, err := r.tree.Names(p, maxEntries+len(declared)+maxSpared)
 	names = []string{}
 	for _, name := range all {
 		if declared[name] {
@@ -87,6 +118,9 @@ func (r *Reader) undeclared(p string) (names []string, more bool, err error) {
 			names = append(names, name+"/")
 		case kind == fsys.KindFile, kind == fsys.KindSymlink: // a socket or a fifo belongs to the program that made it
 			names = append(names, name)
+		}
+		if len(names) > maxEntries {
+			return names[:maxEntries], true, nil
 		}
 	}
 	return names, more, err

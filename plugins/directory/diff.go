@@ -38,8 +38,8 @@ func Diff(in guest.Input) *guest.Decision {
 // owners.
 func removeUndeclared(in guest.Input, p place.Place, names []string) *guest.Decision {
 	d := p.Rewrite(p.Params().With("remove", guest.Strings(names)), guest.Object(),
-		guest.Reason{Code: "undeclared", Text: "no resource declares " + shown(p, names)})
-	d.Changes = append([]guest.Change{{What: "remove", To: shown(p, names)}}, d.Changes...)
+		guest.Reason{Code: "undeclared", Text: "no resource declares " + shown(names, namesInReason)})
+	d.Changes = append([]guest.Change{{What: "remove", To: shown(names, len(names))}}, d.Changes...)
 	if digest := in.Observed.Get("digest"); !digest.IsNull() {
 		d.Params = d.Params.With("digest", digest)
 	}
@@ -56,15 +56,29 @@ func removeUndeclared(in guest.Input, p place.Place, names []string) *guest.Deci
 	return d
 }
 
-// shown returns all names, or their number if they are private.
-func shown(p place.Place, names []string) string {
-	if !p.Stat.Private() {
-		return guest.Shown(guest.Strings(names))
+// namesInReason is how many undeclared entries a reason names.
+const namesInReason = 10
+
+// shown returns the first names, and counts the others. It names none for which the host sent a dot.
+func shown(names []string, most int) string {
+	var listed []string
+	for _, name := range names {
+		isHidden := name == "." || name == "./"
+		if !isHidden && len(listed) < most {
+			listed = append(listed, name)
+		}
 	}
-	if len(names) == 1 {
+
+	rest := guest.Shown(guest.Int(int64(len(names) - len(listed))))
+	switch {
+	case len(listed) == len(names):
+		return guest.Shown(guest.Strings(listed))
+	case len(listed) > 0:
+		return guest.Shown(guest.Strings(listed)) + " and " + rest + " more"
+	case len(names) == 1:
 		return "1 entry"
 	}
-	return guest.Shown(guest.Int(int64(len(names)))) + " entries"
+	return rest + " entries"
 }
 
 // remove returns the decision to remove a directory. It is blocked unless the directory is empty or the rest of the
