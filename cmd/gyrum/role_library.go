@@ -24,7 +24,7 @@ func newRoleListCmd(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the roles of gyrum's library",
-		Long:    `list prints the roles that gyrum role add can copy into a catalog. With --verbose, it also prints their values and constraints.`,
+		Long:    `list prints the roles that gyrum role add can copy into a catalog. With --verbose, it also prints their values.`,
 		Example: `  gyrum role list`,
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -32,7 +32,7 @@ func newRoleListCmd(p *program) *cobra.Command {
 			p.print(map[string]any{"roles": roles}, func() {
 				for _, r := range roles {
 					if p.flags.verbose {
-						p.printValues(r)
+						fmt.Fprintln(p.out, r.Form())
 					} else {
 						fmt.Fprintf(p.out, "%-16s %s\n", r.Name, r.Description)
 					}
@@ -41,17 +41,6 @@ func newRoleListCmd(p *program) *cobra.Command {
 			return nil
 		},
 	}
-}
-
-func (p *program) printValues(r starter.Role) {
-	fmt.Fprintf(p.out, "# %s\n%s:\n%s\n", r.Description, r.Name, r.Values)
-	if r.Constraints != "" { // as comments, so that the output can be pasted into a host record
-		fmt.Fprintln(p.out, "  # Constraints:")
-		for line := range strings.SplitSeq(r.Constraints, "\n") {
-			fmt.Fprintf(p.out, "  # %s\n", line)
-		}
-	}
-	fmt.Fprintln(p.out)
 }
 
 func newRoleAddCmd(p *program) *cobra.Command {
@@ -103,13 +92,13 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 					return
 				}
 				for _, r := range roles {
-					p.printValues(r)
+					fmt.Fprintln(p.out, r.Form())
 				}
-				next := "list the roles in a host's record, and set their values there"
+				next := "list the roles in a host's record, and set their values"
 				if p.flags.host != "" {
 					next = "set the values in " + catalog.Locate(root.FS(), "hosts/"+p.flags.host+".yaml")
 				}
-				p.say("%s written; next, %s under values (~ is required)", plural(len(written), "file"), next)
+				p.say("%s written; next, %s under values", plural(len(written), "file"), next)
 			})
 			if slices.Contains(roleNames(roles), alerts.Role) {
 				return p.turnOnAlerts(root)
