@@ -152,6 +152,8 @@ func (v *Vault) CheckHash(file string, value []byte) error {
 	method := passwd.HashMethod(string(old))
 	hasHashName := hashName().MatchString(path.Base(file))
 	switch {
+	case passwd.HashMethod(string(value)) == "" && v.isOnlyForPostgreSQL(file):
+		return nil
 	case method != "" && !passwd.CanReplaceHash(string(old), string(value)):
 		return fmt.Errorf("it is a password hash that begins with %s, and the new value is not a complete hash of that kind", method)
 	case method != "", !hasHashName, passwd.HashMethod(string(value)) != "":
@@ -160,6 +162,24 @@ func (v *Vault) CheckHash(file string, value []byte) error {
 		return errors.New("its name says that it is a password hash, and the new value does not look like one of its kind")
 	}
 	return nil
+}
+
+// isOnlyForPostgreSQL reports whether a file is used only as the password of PostgreSQL roles, which
+// take a password as well as its verifier.
+func (v *Vault) isOnlyForPostgreSQL(file string) bool {
+	isUsed := false
+	for _, r := range v.resources {
+		for _, ref := range r.Secrets {
+			if ref.Provider != "age" || path.Clean(ref.Name) != file {
+				continue
+			}
+			if r.Type != "postgres_role" {
+				return false
+			}
+			isUsed = true
+		}
+	}
+	return isUsed
 }
 
 // CheckPlaces notes the lines whose placeholders may not hold a new value of a file. Unless
