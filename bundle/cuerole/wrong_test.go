@@ -11,6 +11,8 @@ import (
 	"gyrum.ai/engine/catalog"
 )
 
+const secretAdvice = `{secret_ref: "age:secrets/NAME.age"}, and store the value with gyrum secret set NAME`
+
 // files is a catalog with one role in CUE for two hosts. Each test changes some of it.
 var files = map[string]string{
 	"hosts/web-1.yaml": `name: web-1
@@ -122,17 +124,17 @@ var wrongInputs = []struct {
 	{"values without a role", "hosts/web-1.yaml", "{web: {port: 8443}}", "{port: 8443}",
 		"hosts/web-1.yaml:4:16: wrong-type: values.port: this is a number, not a mapping; write name: value, a field a line"},
 	{"a secret by its name", "hosts/web-1.yaml", "port: 8443", "db_password: hunter2-values",
-		`hosts/web-1.yaml:4:29: R11: values.web.db_password: a literal secret; write {secret_ref: "provider:name"}, and let the role pass that on`},
+		`hosts/web-1.yaml:4:29: R11: values.web.db_password: a literal secret; write ` + secretAdvice},
 	{"a secret by its shape", "catalog.yaml", "mode: fast", "mode: [hunter2-values, AKIAHUNTER2VALUES000]",
-		`catalog.yaml:5:43: R11: groups[1].values.web.mode: a literal secret; write {secret_ref: "provider:name"}, and let the role pass that on`},
+		`catalog.yaml:5:43: R11: groups[1].values.web.mode: a literal secret; write ` + secretAdvice},
 	{"a reference that leads nowhere", "hosts/web-1.yaml", "port: 8443", "token: {secret_ref: hunter2-values}",
 		"hosts/web-1.yaml:4:36: R11: values.web.token.secret_ref: this value is not allowed; write file:/absolute/path, credential:NAME, age:path/in/catalog or exec:NAME"},
 	{"a secret that the role puts into a file", "hosts/web-1.yaml", "port: 8443", "sites: {b.example: {root: /AKIAHUNTER2VALUES000}}",
-		`hosts/web-1.yaml:4:42: R11: values.web.sites.b.example.root: a literal secret; write {secret_ref: "provider:name"}, and let the role pass that on`},
+		`hosts/web-1.yaml:4:42: R11: values.web.sites.b.example.root: a literal secret; write ` + secretAdvice},
 	{"a secret as a default", "host-roles/web.cue", "// end", `#DB: {user: string | *"shop", password: string | *"hunter2-values"}`,
-		`host-roles/web.cue:35:1: R11: a literal secret (by its name); take it out, and let the host give {secret_ref: "provider:name"}`},
+		`host-roles/web.cue:35:1: R11: a literal secret (by its name); take it out, let the host give ` + secretAdvice},
 	{"a secret in the role", "host-roles/web.cue", `"safe" | *"safe"`, `"AKIAHUNTER2VALUES000" | *"safe"`,
-		`host-roles/web.cue:31:1: R11: a literal secret (by its shape); take it out, and let the host give {secret_ref: "provider:name"}`},
+		`host-roles/web.cue:31:1: R11: a literal secret (by its shape); take it out, let the host give ` + secretAdvice},
 	{"a label that the host lacks", "host-roles/web.cue", "// more", `{type: "file", path: "/srv/\(host.labels.rack)", content: ""},`,
 		"hosts/web-1.yaml:3:9: missing-field: labels.rack: the role web reads it (host-roles/web.cue:23); write it into the record of the host"},
 	{"a machine that is not recorded", "host-roles/web.cue", "// more", `{type: "file", path: "/srv/\(host.machine.arch)", content: ""},`,

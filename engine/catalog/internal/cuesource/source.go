@@ -118,7 +118,8 @@ func secretLine(file, text string) []document.Finding {
 		default:
 			continue
 		}
-		r.Add(n, 1, "R11", "", "a literal secret (by its "+by+")", `take it out, and let the host give {secret_ref: "provider:name"}`)
+		r.Add(n, 1, "R11", "", "a literal secret (by its "+by+")",
+			"take it out, let the host give "+validate.SecretAdvice)
 		break
 	}
 	return r.Findings

@@ -27,7 +27,10 @@ const (
 	// printable is the function through which every action prints.
 	printable = "_print"
 	// missingKey is the hint for a key that does not exist.
-	missingKey = `a template has .values, .host, .selections and, in a loop, .each; declare a default in the role, for the entries of a mapping under the key "*"`
+	missingKey = "a template has .values, .host, .selections and, in a loop, .each; " + declareDefault
+	// declareDefault says how a value gets a key that it lacks.
+	declareDefault = `declare a default in the role, for the entries of a mapping under the key "*", ` +
+		"and for those of a list as constraints: {LIST: {fields: {KEY: DEFAULT}}}"
 	// literalBraces is the hint for what may be the template of another program.
 	literalBraces = `for literal braces, write {{"{{"}}, as in {{"{{"}} $labels.instance }}`
 )

@@ -127,10 +127,10 @@ func (l *Loader) unexpanded(d *Declared) (Pitfall, bool) {
 			Hint: "only the text of a file, line or setting can have placeholders; write the secret into a file or an env, and read it from there"}
 		switch {
 		case f.Name == "vars" && d.Traits().Render == drift.RenderEnv:
-			p.Hint = `write {secret_ref: "provider:name"} as the whole value of the variable`
+			p.Hint = `write {secret_ref: "age:secrets/NAME.age"} as the whole value of the variable`
 		case expandable && d.Traits().Reads("secrets"):
 			p.Message = fmt.Sprintf("${secret:%s} stays literal text without the field secrets", name)
-			p.Hint = fmt.Sprintf(`add secrets: {%s: {secret_ref: "provider:name"}}; to keep the text, write $${secret:%[1]s} and add secrets: {}`, name)
+			p.Hint = fmt.Sprintf(`add secrets: {%s: {secret_ref: "age:secrets/NAME.age"}}; to keep the text, write $${secret:%[1]s} and add secrets: {}`, name)
 		}
 		return p, true
 	}

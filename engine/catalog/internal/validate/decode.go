@@ -81,7 +81,7 @@ func (d *Decoder) mapping(n *document.Node, into reflect.Value, def *schema.Alt,
 			d.Decode(f.Value, value, schema.Join(path, f.Name))
 			into.SetMapIndex(reflect.ValueOf(f.Name).Convert(into.Type().Key()), value)
 		} else if def.Field(f.Name) == nil {
-			d.labelled(&f, def, path)
+			d.labelled(n, &f, def, path)
 		} else {
 			for field, value := range into.Fields() {
 				if keyOf(field) == f.Name {

@@ -35,7 +35,7 @@ func (c *Checker) Structure(n *document.Node, a *schema.Alt, path string) {
 		at := schema.Join(path, f.Name)
 		switch def := a.Field(f.Name); {
 		case def == nil:
-			c.labelled(f, a, path)
+			c.labelled(n, f, a, path)
 		case f.Value.Kind == schema.Null && (def.Restricts || slices.Contains(restrictingHere(n), f.Name)):
 			c.At(f.Value, document.RuleType, at, "this is empty, and leaving it out would allow more", emptyHint(&def.Value)+"; delete the field only if you mean that")
 		default:
@@ -51,7 +51,7 @@ func (c *Checker) Structure(n *document.Node, a *schema.Alt, path string) {
 
 // labelled checks a field that has no definition of its own. It uses the labels that match the field's name. A field
 // that matches no label is unknown.
-func (c *Checker) labelled(f *document.Field, a *schema.Alt, path string) {
+func (c *Checker) labelled(n *document.Node, f *document.Field, a *schema.Alt, path string) {
 	at, known := schema.Join(path, f.Name), false
 	if c.silent > 0 && f.Value.Kind == schema.Null {
 		at = schema.Join(path, "") // a name without a value may be a part of a secret
@@ -75,7 +75,8 @@ func (c *Checker) labelled(f *document.Field, a *schema.Alt, path string) {
 		return
 	}
 	names := a.Names()
-	hint := cmp.Or(c.ansibleKeyword(f.Name, a), schema.DidYouMean(f.Name, names))
+	unused := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return n.Get(name) != nil })
+	hint := cmp.Or(c.ansibleKeyword(f.Name, a), schema.DidYouMean(f.Name, unused))
 	if hint == "" && len(names) > 0 {
 		hint = "the fields here are " + strings.Join(names, ", ")
 	}
@@ -147,10 +148,10 @@ func (c *Checker) text(n *document.Node, v *schema.Value, alts []*schema.Alt, pa
 	message := c.Quoted(n) + " is not allowed"
 	switch {
 	case rule == "R11" && strings.Contains(v.Hint, "literal secret"):
-		what, write, _ := strings.Cut(strings.TrimPrefix(v.Hint, "R11: "), "; ")
-		message, hint = what, write
+		message, _, _ = strings.Cut(strings.TrimPrefix(v.Hint, "R11: "), "; ")
+		hint = "write " + SecretAdvice
 	case secret:
-		rule, message, hint = "R11", "a literal secret (by its shape)", `write {secret_ref: "provider:name"}`
+		rule, message, hint = "R11", "a literal secret (by its shape)", "write "+SecretAdvice
 	case c.jinja(n) != "":
 		hint = c.jinja(n)
 	case n.Text == "template" && slices.Contains(words, "systemd_unit"):
@@ -201,9 +202,9 @@ func (c *Checker) kind(n *document.Node, v *schema.Value, path string) {
 		}
 	}
 	if strings.HasPrefix(v.Hint, "R11: ") && wants[schema.Map] {
-		hint := `write {secret_ref: "provider:name"}`
+		hint := "write " + SecretAdvice
 		if wants[schema.String] {
-			hint = `write a string in quotes or {secret_ref: "provider:name"}`
+			hint = "write a string in quotes or " + SecretAdvice
 		}
 		c.At(n, document.RuleType, path, "this is "+n.Kind.Article(), hint)
 		return
@@ -227,6 +228,8 @@ func (c *Checker) kind(n *document.Node, v *schema.Value, path string) {
 		hint = "write a decimal number without a leading zero"
 	case wants[schema.List] && n.Kind == schema.String && c.silent == 0 && schema.Clip(n.Text) == n.Text && len(several(n.Text, v.Of(schema.List))) > 0:
 		message, hint = "this could be one item or several", "write a list: ["+strings.Join(several(n.Text, v.Of(schema.List)), ", ")+"]"
+	case len(v.Alts) == 1 && v.Alts[0].Def == "SecretRef":
+		hint = "write " + SecretAdvice
 	case strings.HasPrefix(v.Hint, "R11: ") && strings.Contains(v.Hint, "; "):
 		_, hint, _ = strings.Cut(v.Hint, "; ")
 	case v.Hint != "":

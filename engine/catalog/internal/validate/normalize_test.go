@@ -190,7 +190,7 @@ func TestAnEmptyFieldNeverAllowsMore(t *testing.T) {
 
 // Each field of each definition gets wrong values of many kinds. Every value that a hint then shows must be accepted there.
 func TestEveryValueInAHintIsAccepted(t *testing.T) {
-	shown := regexp.MustCompile(`(\{secret_ref: "provider:name"\})|did you mean (\S+)\?|such as ([^ ",#]+)$|write a list: (.*)|(\[\])|[^:] ("[^"]*")|quotes: ("[^"]*")|write (\w+) or (\w+)(?:$|[;,])`)
+	shown := regexp.MustCompile(`(\{secret_ref: "(?:provider:name|age:secrets/NAME.age)"\})|did you mean (\S+)\?|such as ([^ ",#]+)$|write a list: (.*)|(\[\])|[^:] ("[^"]*")|quotes: ("[^"]*")|write (\w+) or (\w+)(?:$|[;,])`)
 	tried := 0
 	var visit func(v *schema.Value, name string)
 	visit = func(v *schema.Value, name string) {

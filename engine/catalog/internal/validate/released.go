@@ -36,7 +36,7 @@ func UnknownFields(release *schema.Release, n *document.Node, then, today *schem
 		c := &Checker{Report: &document.Report{}}
 		switch {
 		case was == nil:
-			c.labelled(given, then, "")
+			c.labelled(n, given, then, "")
 		case is == nil || !release.Unchanged(was, is):
 			c.Value(given.Value, &was.Value, given.Name)
 		}

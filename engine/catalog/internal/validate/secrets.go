@@ -10,6 +10,9 @@ import (
 	"gyrum.ai/internal/lazy"
 )
 
+// SecretAdvice ends a hint that says what to write in place of a literal secret.
+const SecretAdvice = `{secret_ref: "age:secrets/NAME.age"}, and store the value with gyrum secret set NAME`
+
 // IsLiteralSecret reports whether R11 would refuse a variable with this value, because of its name or its shape.
 func IsLiteralSecret(name, value string) bool {
 	c := &Checker{Report: &document.Report{}}
@@ -31,7 +34,7 @@ func ValueSecrets(r *document.Report, n *document.Node, at, name string) {
 			ValueSecrets(r, item, at, name)
 		}
 	case SecretValue(name, n.Text) && !sharedValue().MatchString(n.Text):
-		r.At(n, "R11", at, "a literal secret", `write {secret_ref: "provider:name"}, and let the role pass that on`)
+		r.At(n, "R11", at, "a literal secret", "write "+SecretAdvice)
 	}
 }
 

@@ -59,7 +59,7 @@ func TestSuggestions(t *testing.T) {
 		{"nothing for a text", "{type: group, name: }", `give a value, in quotes if it begins with #`},
 		{"a list for variables", "{type: env, path: /a, vars: [a]}", `write a mapping of variables, NAME: "value" each`},
 		{"an invalid variable name", "{type: env, path: /a, vars: {my-var: \"1\"}}", "write a variable name"},
-		{"a literal secret", "{type: env, path: /a, vars: {DB_PASSWORD: hunter2}}", `write {secret_ref: "provider:name"}`},
+		{"a literal secret", "{type: env, path: /a, vars: {DB_PASSWORD: hunter2}}", "store the value with gyrum secret set NAME"},
 		{"a path that is relative", "{type: file, path: a/b, content: x}", "write an absolute path"},
 		{"a duration without a unit", "{type: command, id: \"command:a\", run: a, creates: /a, timeout: \"90\"}", `write a duration such as "90s"`},
 		{"a text for a resource", "curl", "write - type: ... and the type's fields"},
