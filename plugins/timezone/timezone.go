@@ -31,7 +31,7 @@ func Diff(in guest.Input) *guest.Decision {
 	case s.Differs():
 		d.Reason = guest.Reason{Code: "default-differs", Text: "the time zone is " + zone + ", declared " + name}
 		d.Changes = []guest.Change{{What: "zone", From: zone, To: name}}
-		warning.Note(d, "running services, such as cron, may keep the old zone until they restart")
+		warning.Note(d, "running services may keep the old zone until they restart")
 	case s.Stale():
 		d.Reason = guest.Reason{Code: "default-differs", Text: "/etc/timezone names another zone"}
 		d.Changes = []guest.Change{{What: "update", To: "/etc/timezone"}}

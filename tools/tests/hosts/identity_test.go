@@ -8,7 +8,7 @@ import (
 // TestHostnameTimezoneAndLocale asks hostname, date, locale and a login, also after manual changes and a reboot.
 func TestHostnameTimezoneAndLocale(t *testing.T) {
 	t.Parallel()
-	m := bootInstalled(t, "locales")
+	m := bootInstalled(t, "locales cron")
 	const (
 		all = `- {type: hostname, name: db-1.example.org}
 			- {type: timezone, name: Asia/Kolkata}
@@ -33,6 +33,7 @@ func TestHostnameTimezoneAndLocale(t *testing.T) {
 	m.printsWords(ask+month, declared)
 	m.printsWords("locale -a | grep -x xx_XX; test ! -e /etc/timezone || grep -qx Asia/Kolkata /etc/timezone", "xx_XX")
 	m.exits(0, m.Run("gyrum", "check", "--catalog", "/c"), "t is in sync")
+	m.prints("systemctl is-active cron; gyrum check --catalog /c | grep cron", "active") // cron follows the zone
 	m.exits(0, m.Run("gyrum", "undo", "last", "--catalog", "/c", "--auto-confirm"))
 	m.printsWords(ask+month, before)
 	if now := m.Shell(kept); now != found {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/internal/backend/timezone"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/lazy"
@@ -22,9 +21,6 @@ const localUnits = "/etc/systemd/system/"
 func (s *Survey) guessReaders(p string) []string {
 	if systemdpath.Holds(p) {
 		return s.undeclaredService(p)
-	}
-	if p == timezone.Path {
-		return []string{"cron.service"} // it takes its zone when it starts
 	}
 	units := slices.Concat(s.commandLines()[p], s.unitsOfDirectory(p), s.unitOfDefaults(p), s.unitOfSameName(p))
 	units = slices.DeleteFunc(units, isTemplate)
