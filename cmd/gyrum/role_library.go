@@ -94,11 +94,11 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 				for _, r := range roles {
 					fmt.Fprintln(p.out, r.Form())
 				}
-				next := "list the roles in a host's record, and set their values"
+				next := "list the roles in a host's record, and set their values there"
 				if p.flags.host != "" {
 					next = "set the values in " + catalog.Locate(root.FS(), "hosts/"+p.flags.host+".yaml")
 				}
-				p.say("%s written; next, %s under values", plural(len(written), "file"), next)
+				p.say("%s written; next, %s, under the key values", plural(len(written), "file"), next)
 			})
 			if slices.Contains(roleNames(roles), alerts.Role) {
 				return p.turnOnAlerts(root)

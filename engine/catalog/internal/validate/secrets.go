@@ -33,6 +33,7 @@ func ValueSecrets(r *document.Report, n *document.Node, at, name string) {
 		for _, item := range n.Items {
 			ValueSecrets(r, item, at, name)
 		}
+	case n.Kind == schema.Null: // its text is ~
 	case SecretValue(name, n.Text) && !sharedValue().MatchString(n.Text):
 		r.At(n, "R11", at, "a literal secret", "write "+SecretAdvice)
 	}
