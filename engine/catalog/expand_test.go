@@ -95,7 +95,7 @@ func TestWrongValues(t *testing.T) {
 		{"a refused default", "{port: 99999}", ufw, "", "", "host-roles/r.yaml:7:9: wrong-value: …host-roles/r.yaml:3 sets values.r.port"},
 		{"a refused item", "{a: []}", "- {type: package, names: '${value:a}'}", "a: [vim, X]", "", "hosts/t.yaml:4:23: wrong-value: …host-roles/r.yaml:5 uses values.r.a[1]"},
 		{"a refused key", "{a: {}}", "- {type: group, for_each: a, name: '${each:key}'}", "a: {x y: 1}", "", "hosts/t.yaml:4:18: wrong-value: …host-roles/r.yaml:5 uses values.r.a"},
-		{"twice", "{a: []}", "- {type: group, for_each: a, name: '${each:value}'}", "a: [x, x]", "", "host-roles/r.yaml:5:3: R7: …hosts/t.yaml:4 sets values.r.a[1]"},
+		{"twice", "{a: []}", "- {type: file, for_each: a, path: '/${each:value}', content: 'n${each:key}'}", "a: [x, x]", "", "host-roles/r.yaml:5:3: R7: …hosts/t.yaml:4 sets values.r.a[1]"},
 		{"an empty entry", "{a: {'*': {b: 1}}}", "  []", "a: {x: }", "", "hosts/t.yaml:4:…write {} for the defaults"},
 		{"a misread number", "{a: ~}", "  []", "a: 8.10", "", `hosts/t.yaml:4:17: wrong-value: values.r.a: 8.10 would be written as 8.1; write "8.10"`},
 		{"a switch without a type", "{a: {}}", "  []", "a: {php: no}", "", `hosts/t.yaml:4:23: wrong-value: values.r.a.php: no could be a boolean or a text; write false, or "no"`},

@@ -172,7 +172,7 @@ func (l *Loader) DecodeExpanded(name string, n *document.Node, loops []int, r *d
 	ro.Resources = make([]Declared, 0, len(list.Items))
 	ahead := d.ahead(list.Items)
 	overrides := d.overrides(list.Items)
-	repeats := &repeats{loops: loops, first: map[loopDeclaration]int{}, repeated: map[int]bool{}}
+	repeats := &repeats{loops: loops, seen: map[uint64][]declaration{}, repeated: map[int]bool{}}
 	plain := &document.Node{Kind: schema.List} // the list with one resource per package, and without derived fields
 	for i, item := range list.Items {
 		items := []*document.Node{item}
