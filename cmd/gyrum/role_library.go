@@ -22,9 +22,10 @@ import (
 
 func newRoleListCmd(p *program) *cobra.Command {
 	return &cobra.Command{
-		Use:     "list",
-		Short:   "List the roles of gyrum's library",
-		Long:    `list prints the roles that gyrum role add can copy into a catalog. With --verbose, it also prints their values.`,
+		Use:   "list",
+		Short: "List the roles of gyrum's library",
+		Long: `list prints the roles that gyrum role add can copy into a catalog. With --verbose, it also
+prints their values.`,
 		Example: `  gyrum role list`,
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -96,9 +97,9 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 				}
 				next := "list the roles in a host's record, and set their values there"
 				if p.flags.host != "" {
-					next = "set the values in " + catalog.Locate(root.FS(), "hosts/"+p.flags.host+".yaml")
+					next = "set the values in " + catalog.Locate(root.FS(), "hosts/"+p.flags.host+".yaml") + " under values"
 				}
-				p.say("%s written; next, %s, under the key values", plural(len(written), "file"), next)
+				p.say("%s written; next, %s", plural(len(written), "file"), next)
 			})
 			if slices.Contains(roleNames(roles), alerts.Role) {
 				return p.turnOnAlerts(root)

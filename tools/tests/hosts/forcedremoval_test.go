@@ -33,7 +33,8 @@ func TestThePlanOfAForcedRemovalHolds(t *testing.T) {
 	m.resources("- {type: directory, path: /srv/old/disk, parents: true, mode: keep}\n" + mount + "}\n")
 	m.operator(0, apply, "1 host converged")
 	m.Shell("cd /srv/old/disk; mkdir -m 775 shared; mkdir -m 755 shared/notes; touch shared/notes/a ../file")
-	m.resources(mount + ", state: absent, force: true}\n- {type: directory, path: /srv/old, state: absent, force: true}\n")
+	m.resources(mount + ", state: absent, force: true}\n" +
+		"- {type: directory, path: /srv/old, state: absent, force: true}\n")
 	m.operator(0, apply, "1 host converged")
 	m.prints("findmnt /srv/old/disk; ls -d /srv/old", "")
 }

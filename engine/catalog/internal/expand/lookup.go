@@ -64,7 +64,8 @@ func (r *renderer) lookup(ref *ref, in *entry, at *document.Node) datum {
 			"write it into that host's record, unless it is a secret, which other hosts cannot read")
 	case missing != nil:
 		r.unknown = true
-		r.wrong(d, at, document.RuleMissing, "it has no field "+schema.Printable(missing[0]), "set it, or "+declareDefault)
+		r.wrong(d, at, document.RuleMissing, "it has no field "+schema.Printable(missing[0]),
+			"set it, or "+declareDefault)
 	case d.Kind == schema.Null:
 		r.wrong(d, at, document.RuleMissing, "the value is empty", `give a value, or "" for an empty string`)
 	}

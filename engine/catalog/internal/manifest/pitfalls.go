@@ -130,7 +130,8 @@ func (l *Loader) unexpanded(d *Declared) (Pitfall, bool) {
 			p.Hint = `write {secret_ref: "age:secrets/NAME.age"} as the whole value of the variable`
 		case expandable && d.Traits().Reads("secrets"):
 			p.Message = fmt.Sprintf("${secret:%s} stays literal text without the field secrets", name)
-			p.Hint = fmt.Sprintf(`add secrets: {%s: {secret_ref: "age:secrets/NAME.age"}}; to keep the text, write $${secret:%[1]s} and add secrets: {}`, name)
+			p.Hint = fmt.Sprintf(`add secrets: {%s: {secret_ref: "age:secrets/NAME.age"}}; `+
+				`to keep the text, write $${secret:%[1]s} and add secrets: {}`, name)
 		}
 		return p, true
 	}

@@ -75,8 +75,12 @@ func (c *Checker) labelled(n *document.Node, f *document.Field, a *schema.Alt, p
 		return
 	}
 	names := a.Names()
-	unused := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return n.Get(name) != nil })
-	hint := cmp.Or(c.ansibleKeyword(f.Name, a), schema.DidYouMean(f.Name, unused))
+	// A field such as etype is no misspelling of the type that the resource has.
+	meant := names
+	if n.Get("type") != nil {
+		meant = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "type" })
+	}
+	hint := cmp.Or(c.ansibleKeyword(f.Name, a), schema.DidYouMean(f.Name, meant))
 	if hint == "" && len(names) > 0 {
 		hint = "the fields here are " + strings.Join(names, ", ")
 	}

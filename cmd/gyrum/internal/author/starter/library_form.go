@@ -49,7 +49,7 @@ func (f *form) fields(mapping *yaml.Node, indent, prefix string) {
 		}
 
 		name := key.Value
-		remark := f.rules[prefix+name].remark(value)
+		remark := f.rules[prefix+name].remark(prefix+name, value)
 		if name == "*" {
 			name = `"*"`
 			remark = " # one entry for each name: replace the *, or delete the entry"
@@ -83,11 +83,16 @@ func (f *form) comment(indent, text string) {
 	fmt.Fprintln(f, line)
 }
 
-// remark returns the comment at the end of the line of a value with this default, or "".
-func (r valueRule) remark(value *yaml.Node) string {
+// databasePassword is optional by its constraint, but the roles require it of a user who is present.
+const databasePassword = "users.*.password"
+
+// remark returns the comment at the end of the line of a value with this name and default, or "".
+func (r valueRule) remark(name string, value *yaml.Node) string {
 	var parts []string
 	switch {
 	case value.Tag != "!!null":
+	case name == databasePassword:
+		parts = append(parts, "required unless absent")
 	case r.Optional:
 		parts = append(parts, "optional")
 	default:
