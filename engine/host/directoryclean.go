@@ -30,7 +30,7 @@ var undeclaredCapabilities = []Capability{
 // undeclaredReply lists what is in a directory although no resource declares it.
 type undeclaredReply struct {
 	// Names are sorted, and readable text even if a name is not. That of a folder ends in a slash. Of a private directory there is a dot in
-	// place of each name. Of a very long list, only the first names and that of the first folder are not dots.
+	// place of each name. The same holds for the end of a very long list.
 	Names []string `json:"names"`
 	// More reports whether there are others. Then nothing can be removed.
 	More bool `json:"more,omitempty"`

@@ -1390,13 +1390,13 @@ func (u Ufw) Warning() string { return u.Value.GetText("warning") }
 type Undeclared struct{ guest.Value }
 
 // Names are sorted, and readable text even if a name is not. That of a folder ends in a slash. Of a private directory
-// there is a dot in place of each name.
+// there is a dot in place of each name. The same holds for the end of a very long list.
 func (u Undeclared) Names() []string { return u.Value.Get("names").Texts() }
 
 // More reports whether there are others. Then nothing can be removed.
 func (u Undeclared) More() bool { return u.Value.Get("more").True() }
 
-// Digest is a keyed digest of the names in a private directory, "" for others.
+// Digest is a keyed digest of the names in a private directory, a plain one for a very long list, and "" for others.
 func (u Undeclared) Digest() string { return u.Value.GetText("digest") }
 
 // Unit is the state of a unit in systemd's words, and whether the unit runs from its inputs as they are now.
