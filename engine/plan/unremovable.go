@@ -25,7 +25,6 @@ func (o *Options) blockUnremovable(ordered []*Step) {
 			continue
 		}
 
-		s.keepOwner(ordered[i+1:])
 		if slices.ContainsFunc(ordered[:i], s.mayBeChangedBy) {
 			s.remark("unless an earlier action changes the directory, this fails: " + why)
 		} else {
@@ -73,16 +72,4 @@ func (s *Step) mayBeChangedBy(earlier *Step) bool {
 		}
 	}
 	return false
-}
-
-// keepOwner makes a later removal of the directory's owner in the same role depend on the step.
-// Otherwise the files that stay would belong to the next user who gets that id.
-func (s *Step) keepOwner(later []*Step) {
-	owner := string(drift.User) + ":" + canonical.Members(s.Observation.Observed).Text("owner")
-	for _, other := range later {
-		removesOwner := other.Resource.ID == owner && !other.footprint.present
-		if removesOwner && slices.Contains(s.Resource.Roles(), other.Resource.Role) {
-			other.Follows = append(other.Follows, s)
-		}
-	}
 }

@@ -16,13 +16,13 @@ func TestThePlanOfAForcedRemovalHolds(t *testing.T) {
 		user  = "- {type: user, name: ann, state: absent}\n"
 	)
 
-	// The owner of a tree that must stay is not removed after it.
+	// A tree that must stay does not keep its owner's account open.
 	m.Shell(`useradd -m ann; chmod 755 /home/ann
 		runuser -u ann -- sh -ec 'cd; mkdir -m 775 shared; mkdir -m 755 shared/notes; touch shared/notes/a'`)
 	m.resources(home + user)
-	m.operator(1, "gyrum ssh check t", "/home/ann/shared/notes is not empty", "1 resource waits for it")
+	m.operator(1, "gyrum ssh check t", "/home/ann/shared/notes is not empty", "1 change, 1 error")
 	m.operator(1, apply)
-	m.holds("id ann && test -e /home/ann/shared/notes/a")
+	m.prints("getent passwd ann; ls /home/ann/shared/notes", "a")
 
 	m.Shell("rm -r /home/ann/shared/notes")
 	m.operator(0, apply, "1 host converged")
