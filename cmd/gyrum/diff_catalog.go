@@ -141,7 +141,8 @@ func markdownChanges(r compare.Result) string {
 	fmt.Fprintf(&b, "**%s**\n", summaryOfChanges(r))
 	for _, g := range printedGroups(r) {
 		hosts := g[0].hosts
-		fmt.Fprintf(&b, "\n<details open><summary>%s: %s</summary>\n\n```diff\n", plural(len(hosts), "host"), someHosts(hosts))
+		fmt.Fprintf(&b, "\n<details open><summary>%s: %s</summary>\n\n```diff\n",
+			plural(len(hosts), "host"), someHosts(hosts))
 		for _, c := range g {
 			sign := marks[c.Change.Change]
 			if c.Change.Change == compare.Changed {

@@ -97,7 +97,8 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 				}
 				next := "list the roles in a host's record, and set their values there"
 				if p.flags.host != "" {
-					next = "set the values in " + catalog.Locate(root.FS(), "hosts/"+p.flags.host+".yaml") + " under values"
+					record := catalog.Locate(root.FS(), "hosts/"+p.flags.host+".yaml")
+					next = "set the values in " + record + " under values"
 				}
 				p.say("%s written; next, %s", plural(len(written), "file"), next)
 			})

@@ -136,7 +136,8 @@ func (c *Catalog) allHosts(rec *catalogRecord) (found [][]Finding, carried map[s
 				more = append(more, c.rolePitfalls(ro, rec, h, roles)...)
 			}
 		}
-		found[i] = slices.Concat(found[i], more, labelsInAnotherCase(h, groups, rec.file), c.silentNotify(h, rec, roles))
+		found[i] = slices.Concat(found[i], more, labelsInAnotherCase(h, groups, rec.file),
+			c.silentNotify(h, rec, roles))
 		if c.sendsAlerts(h) { // only the host's plan shows whether it has the program
 			_, errs := c.planOf(c.hosts[i], h, rec, evaluated)
 			found[i] = append(found[i], errs...)

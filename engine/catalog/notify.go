@@ -104,8 +104,8 @@ func (p *HostPlan) notifyErrors() []Finding {
 	return exported(r.Findings)
 }
 
-// silentNotify warns of a host that has the library's role notify, although nothing runs its program.
-// Only gyrum ssh reads the settings, so it spares a catalog with a hub.
+// silentNotify warns of a host that has the library's role notify, although nothing runs its
+// program. Only gyrum ssh reads the settings, so it spares a catalog with a hub.
 func (c *Catalog) silentNotify(h *host, rec *catalogRecord, roles map[string]*manifest.Role) []Finding {
 	isProgram := func(d manifest.Declared) bool { return d.Text("path") == alerts.Program }
 	hasRole := roles[alerts.Role] != nil && slices.ContainsFunc(roles[alerts.Role].Resources, isProgram)

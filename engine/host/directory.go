@@ -82,9 +82,9 @@ func removedTree(p string) fileChange {
 	return fileChange{when: inTurn, final: true, write: on(func(t files.WriteTree) error { return t.RemoveTree(p) })}
 }
 
-// Unremovable returns why a forced removal by a resource would be refused now, or "" if nothing that
-// can be read says so. A resource removes its directory if it is absent, and otherwise the undeclared
-// directories in it. The text has no private name.
+// Unremovable returns why a forced removal by a resource would be refused now, or "" if nothing
+// that can be read says so. A resource removes its directory if it is absent, and otherwise the
+// undeclared directories in it. The text has no private name.
 func (r *Reader) Unremovable(res *drift.Resource) string {
 	dir := path.Clean(res.Text("path"))
 	trees := []string{dir}

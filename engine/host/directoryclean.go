@@ -34,7 +34,8 @@ type undeclaredReply struct {
 	Names []string `json:"names"`
 	// More reports whether there are others. Then nothing can be removed.
 	More bool `json:"more,omitempty"`
-	// Digest is a keyed digest of the names in a private directory, a plain one for a very long list, and "" for others.
+	// Digest is a keyed digest of the names in a private directory, a plain one for a very long
+	// list, and "" for others.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -54,7 +55,8 @@ func (r *Reader) undeclaredEntries(_ context.Context, q pathRequest) (undeclared
 	return reply, nil
 }
 
-// A list of names with more than maxListed bytes is cut to about shortList bytes, to fit into a report.
+// A list of names with more than maxListed bytes is cut to about shortList bytes, to fit into a
+// report.
 const (
 	maxListed = 16 << 10
 	shortList = 2 << 10

@@ -94,11 +94,11 @@ type Options struct {
 	Doubts func() func(res *drift.Resource, verb drift.Verb) []drift.Reason
 	// Guard gets the verbs of all actions by resource id, and returns those that must not be executed together, and why. It may be nil.
 	Guard func(ctx context.Context, actions map[string]drift.Verb) (ids []string, why string)
-	// LastLogins gets the removals of a plan, and returns the ids of those that an administrator may
-	// need if none is left without them. It may be nil.
+	// LastLogins gets the removals of a plan, and returns the ids of those that an administrator
+	// may need if none is left without them. It may be nil.
 	LastLogins func(going []drift.Resource) map[string]bool
-	// Unremovable returns why the host would now refuse a forced removal by a resource, or "". It may
-	// be nil.
+	// Unremovable returns why the host would now refuse a forced removal by a resource, or "". It
+	// may be nil.
 	Unremovable func(*drift.Resource) string
 	// Origins gets the steps of all checked resources, also of those that are in sync, and sets their Origin. It may be nil.
 	Origins func(ctx context.Context, prior PriorState, checked []*Step)

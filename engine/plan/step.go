@@ -53,8 +53,8 @@ type Step struct {
 	endsApply  bool     // its failure holds back the later steps
 	// revokes is set for one of baseline.Revocations.
 	revokes bool
-	// isStillNeeded is set for an absent key or sudo rule that the last administrator needs. It asks
-	// the host again, because an earlier action may have brought a successor.
+	// isStillNeeded is set for an absent key or sudo rule that the last administrator needs. It
+	// asks the host again, because an earlier action may have brought a successor.
 	isStillNeeded func() bool
 	// displaces is the step that removes an object of another kind at or above this one's path, or
 	// nil.

@@ -25,7 +25,8 @@ type Remains struct {
 	IsClosed bool
 	// Lines has the keys or sudo rules of a file, a block or a line that are known to work.
 	Lines []string
-	// HasReturned is set for a file of sudo rules that an apply has removed, and that is there again.
+	// HasReturned is set for a file of sudo rules that an apply has removed, and that is there
+	// again.
 	HasReturned bool
 	// Copy is set if the remains are not Earlier itself, but its SSH key in another account.
 	Copy *leftover.KeyCopy

@@ -59,7 +59,8 @@ func removeUndeclared(in guest.Input, p place.Place, names []string) *guest.Deci
 // namesInReason is how many undeclared entries a reason names.
 const namesInReason = 10
 
-// shown returns the first names, and counts the others. It names none for which the host sent a dot.
+// shown returns the first names, and counts the others. It names none for which the host sent a
+// dot.
 func shown(names []string, most int) string {
 	var listed []string
 	for _, name := range names {

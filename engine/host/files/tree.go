@@ -37,9 +37,9 @@ func (t WriteTree) RemoveTree(p string) error {
 	return explain(p, r.dir.Sync())
 }
 
-// MovedDirectory returns the directory, at or below a path, because of which RemoveTree would refuse
-// it as one that a user could have moved, and that refusal. It returns "" and nil if there is none,
-// or if the tree cannot be read that far.
+// MovedDirectory returns the directory, at or below a path, because of which RemoveTree would
+// refuse it as one that a user could have moved, and that refusal. It returns "" and nil if there
+// is none, or if the tree cannot be read that far.
 func (t Tree) MovedDirectory(p string) (dir string, refusal error) {
 	at, err := t.parentOf(p, false)
 	if err != nil {

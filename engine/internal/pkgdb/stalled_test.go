@@ -113,7 +113,8 @@ func TestOnlyAutomaticUpdatesNeedASecurityRepository(t *testing.T) {
 			files["/usr/bin/unattended-upgrade"] = ""
 		}
 		for file, text := range files {
-			err := errors.Join(os.MkdirAll(filepath.Dir(d.Root+file), 0o755), os.WriteFile(d.Root+file, []byte(text), 0o644))
+			err := errors.Join(os.MkdirAll(filepath.Dir(d.Root+file), 0o755),
+				os.WriteFile(d.Root+file, []byte(text), 0o644))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -38,7 +38,8 @@ func TestATerminalShowsTheCatalogsOldLines(t *testing.T) {
 		}
 	}
 	for _, flag := range []string{"", " --diff"} {
-		out := m.operator(2, atTerminal("gyrum ssh check"+flag), "retention=100GB", "token: (hidden)", "has had a secret")
+		out := m.operator(2, atTerminal("gyrum ssh check"+flag),
+			"retention=100GB", "token: (hidden)", "has had a secret")
 		keeps("CANARY", out)
 		keeps("size 1", out)
 

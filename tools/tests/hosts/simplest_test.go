@@ -9,7 +9,8 @@ import (
 	"gyrum.ai/tools/tests/realhost"
 )
 
-// TestTheSimplestDeclarationsTakeEffect asks the host about ACLs, homes and the cleanup of a locale.
+// TestTheSimplestDeclarationsTakeEffect asks the host about ACLs, homes and the cleanup of a
+// locale.
 func TestTheSimplestDeclarationsTakeEffect(t *testing.T) {
 	t.Parallel()
 	recipe := realhost.Base()

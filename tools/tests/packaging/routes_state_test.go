@@ -42,7 +42,8 @@ var questions = map[string]string{
 	"unit file": `systemctl list-unit-files --no-legend --state=enabled,disabled,masked | awk '{ print $1, $2 }' |
 		grep -Ev '^gyrum-(agent|bootstrap|check|link|metrics)\.'`,
 	"password": "cut -d: -f1,2,4- /etc/shadow",
-	// Logins, requests on D-Bus and the queries of an agent's check start some services for a while.
+	// Logins, requests on D-Bus and the queries of an agent's check start some services for a
+	// while.
 	"service": `systemctl list-units --no-legend --plain --type=service --state=active,failed | awk '{ print $1, $3 }' |
 		grep -Ev '^gyrum-(agent|link|postgres@|firewall@)' |
 		grep -Ev '^(user@|user-runtime-dir@|systemd-(hostnamed|localed|timedated))'`,

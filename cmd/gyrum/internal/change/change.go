@@ -202,7 +202,8 @@ type run struct {
 	isGuardedUndo bool
 	// isPartialUndo is set if the undo leaves some changes of its run.
 	isPartialUndo bool
-	// keepsRevoked is set for the undo of an outage, which leaves revoked keys and sudo rules removed.
+	// keepsRevoked is set for the undo of an outage, which leaves revoked keys and sudo rules
+	// removed.
 	keepsRevoked bool
 	// keepsSSH is set if the plan changes sshd or a firewall, and is meant to leave SSH reachable.
 	keepsSSH bool

@@ -164,8 +164,8 @@ func (v *Vault) CheckHash(file string, value []byte) error {
 	return nil
 }
 
-// isOnlyForPostgreSQL reports whether a file is used only as the password of PostgreSQL roles, which
-// take a password as well as its verifier.
+// isOnlyForPostgreSQL reports whether a file is used only as the password of PostgreSQL roles,
+// which take a password as well as its verifier.
 func (v *Vault) isOnlyForPostgreSQL(file string) bool {
 	isUsed := false
 	for _, r := range v.resources {

@@ -83,7 +83,8 @@ func (f *form) comment(indent, text string) {
 	fmt.Fprintln(f, line)
 }
 
-// databasePassword is optional by its constraint, but the roles require it of a user who is present.
+// databasePassword is optional by its constraint, but the roles require it of a user who is
+// present.
 const databasePassword = "users.*.password"
 
 // remark returns the comment at the end of the line of a value with this name and default, or "".

@@ -65,7 +65,7 @@ func TestChangesThatDifferAreNotJoined(t *testing.T) {
 		"mode":         declare("0644", "0640"),
 		"group":        declare("root", "adm"),
 		"owner":        declare(`"root"}`, `"www"}`),
-		"old mode":     func(n *namedFile) { n.file.Changes = []drift.Change{{What: "mode", From: "0666", To: "0644"}} },
+		"old mode":     func(n *namedFile) { n.file.Changes = []drift.Change{{What: "mode", From: "0666"}} },
 		"origin":       func(n *namedFile) { n.file.Origin = "both" },
 		"restart":      func(n *namedFile) { n.unit.Changes = []drift.Change{{What: "restart"}} },
 		"no reload":    func(n *namedFile) { n.unit.BecauseOf = nil },
