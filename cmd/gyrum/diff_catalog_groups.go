@@ -37,18 +37,22 @@ func printedGroups(r compare.Result) (groups [][]printedChange) {
 }
 
 func joinedChanges(r compare.Result) (joined []printedChange) {
-	index := map[string]int{}
+	index := map[string][]int{}
 	for _, g := range r.Groups {
 		for _, change := range g.Changes {
 			c := printedChange{Change: change, hosts: g.Hosts, diff: strings.Join(filediff.Changed(change), "\n")}
 			key := c.equalityKey()
-			at, isKnown := index[key]
-			if key == "" || !isKnown {
-				index[key] = len(joined)
+			changesSamePlace := func(at int) bool {
+				return key != "" && filediff.HaveSameOrder(joined[at].After.Content, c.After.Content)
+			}
+			match := slices.IndexFunc(index[key], changesSamePlace)
+			if match < 0 {
+				index[key] = append(index[key], len(joined))
 				joined = append(joined, c)
 				continue
 			}
 
+			at := index[key][match]
 			joined[at].hosts = slices.Concat(joined[at].hosts, c.hosts)
 			slices.Sort(joined[at].hosts)
 			joined[at].diff = filediff.Common(joined[at].diff, c.diff)

@@ -99,6 +99,7 @@ func TestAMisspelledReferenceIsRefused(t *testing.T) {
 		{"a: x", "a: '${ host:values.domain }'", malformed},
 		{"a: x", "a: '${host.values.domain}'", malformed},
 		{"a: x", "a: '${values.domain}'", malformed},
+		{"a: x", "a: '${hosts:values.domain}'", malformed},
 		{"a: x", "a: '${host:name|upper-case}'", malformed},
 		{"a: []", "a: [x, '${host:name']", malformed},
 		{"a: {}", "a: {b: {c: '${host:name'}}", malformed},

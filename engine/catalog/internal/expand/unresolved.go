@@ -14,7 +14,7 @@ import (
 
 // meantReference matches what begins like a reference to the host, unlike the ${host.name} and
 // ${host:-a} of other programs. Its groups are the dollar signs, and the name in ${values.NAME}.
-var meantReference = lazy.Regexp(`(\$+)\{ *(?:host *: *[A-Za-z]|host\.values\.|values[.:](\w+))`)
+var meantReference = lazy.Regexp(`(\$+)\{ *(?:host *: *[A-Za-z]|(?:host\.|\w+:)values\.|values[.:](\w+))`)
 
 // Unresolved returns the references to the host that are left in expanded settings. Only those that
 // another host might resolve are uncertain. base is nil if the shared values are unknown.

@@ -14,17 +14,23 @@ import (
 // the hosts. That concerns only the text of a plan.
 func joinEqual(steps []text.Step, hosts []*host) (joined []text.Step) {
 	restarts := restartsOf(hosts)
-	index := map[string]int{}
+	index := map[string][]int{}
 	for _, step := range steps {
 		key := equalityKey(step, restarts)
-		at, isKnown := index[key]
-		if key == "" || !isKnown {
-			index[key] = len(joined)
+		if key == "" {
 			joined = append(joined, step)
 			continue
 		}
 
-		first := &joined[at]
+		changesSamePlace := func(at int) bool { return filediff.HaveSameOrder(contentOf(joined[at]), contentOf(step)) }
+		match := slices.IndexFunc(index[key], changesSamePlace)
+		if match < 0 {
+			index[key] = append(index[key], len(joined))
+			joined = append(joined, step)
+			continue
+		}
+
+		first := &joined[index[key][match]]
 		first.Diff = filediff.Common(first.Diff, step.Diff)
 		first.Hosts = slices.Clone(first.Hosts) // the change in JSON shares them
 		for i, name := range step.Hosts {
@@ -34,6 +40,16 @@ func joinEqual(steps []text.Step, hosts []*host) (joined []text.Step) {
 		}
 	}
 	return joined
+}
+
+// contentOf returns the declared content of a step's file on one of its hosts, or nil.
+func contentOf(step text.Step) *drift.Content {
+	for _, r := range step.Places {
+		if r.ID == step.Items[0].Resource.ID {
+			return r.Content
+		}
+	}
+	return nil
 }
 
 // hostResource names a resource of a host.

@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 )
 
@@ -94,5 +95,27 @@ func TestChangesThatMayDifferAreNotJoined(t *testing.T) {
 		if count != 2 {
 			t.Errorf("%q: the plan is\n%s", diff, shown)
 		}
+	}
+}
+
+func TestTheSameLineInAnotherSectionIsAnotherChange(t *testing.T) {
+	declaring := func(name, content string) *host {
+		change := usualChange()
+		change.diff = "  allow 10.0.0.0/8\n+ allow all"
+		h := change.on(name)
+		open := func() ([]byte, error) { return []byte("# " + name + "\n" + content), nil }
+		h.declared = &catalog.HostPlan{Resources: []drift.Resource{{ID: "file:/f", Content: &drift.Content{Open: open}}}}
+		return h
+	}
+	const (
+		status = "[status]\nallow 10.0.0.0/8\n"
+		admin  = "[admin]\nallow 10.0.0.0/8\n"
+		added  = "allow all\n"
+	)
+
+	count, shown := timesShown(declaring("a", status+added+admin), declaring("b", status+admin+added),
+		declaring("c", "two more\nlines\n"+status+added+admin))
+	if count != 2 || !strings.Contains(shown, "on a, c\n") {
+		t.Errorf("the plan is\n%s", shown)
 	}
 }

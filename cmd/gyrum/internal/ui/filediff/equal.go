@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/linediff"
 )
 
 // This file lets one diff stand for the equal changes of files that differ in other lines.
@@ -58,4 +60,36 @@ func Common(diff, other string) string {
 func Access(declared json.RawMessage) string {
 	fields := canonical.Members(declared)
 	return fmt.Sprintf("%s %s %s", fields.Get("mode"), fields.Get("owner"), fields.Get("group"))
+}
+
+// HaveSameOrder reports whether two declared contents, which may be nil, have their common lines in
+// the same order. If not, the same changed lines may stand in different sections of the two.
+func HaveSameOrder(one, other *drift.Content) bool {
+	if one == nil || other == nil {
+		return true
+	}
+	mine := linesOf(one)
+	theirs := linesOf(other)
+
+	hunks := linediff.Hunks(mine, theirs)
+	isOnlyMine := map[string]bool{}
+	for _, h := range hunks {
+		for _, line := range mine[h.From:h.To] {
+			isOnlyMine[line] = true
+		}
+	}
+
+	for _, h := range hunks {
+		for _, line := range theirs[h.NewFrom:h.NewTo] {
+			if isOnlyMine[line] {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func linesOf(c *drift.Content) []string {
+	text, _ := c.Open() // the catalog has read it before
+	return slices.Collect(strings.Lines(string(text)))
 }
