@@ -17,19 +17,25 @@ const startedEarly = "its package started it before the actions that precede its
 // hasStartedEarly reports whether a package has started a service that the plan starts only after
 // further changes. now is its step as it is just before the action.
 func (r *run) hasStartedEarly(now *plan.Step) bool {
-	if !now.IsUnit() || !r.startsStopped(now.Resource.ID) {
+	if !now.IsUnit() || !r.startsStopped(now.Resource.ID) || !isRestartable(now) {
 		return false
 	}
 
-	unit := stateOf(now)
-	isLocal := unit.AliasOf == "" && systemdpath.Local(unit.Fragment) // packages put aliases into /etc
-	isPackagedService := unit.ServiceType != "" && !isLocal
-	// A oneshot service that can reload holds a configuration, or stands for its instances. Any
-	// other is a command, which must not run twice.
-	isCommand := now.IsOneshot() && !unit.CanReload
-	mayRestart := isPackagedService && unit.CanStop && !isCommand
+	mayHaveMissed := isPackaged(stateOf(now)) && r.hasActedAfterPackage(&now.Resource)
+	return mayHaveMissed || r.isLoadDue(now) && r.mayRestart(now)
+}
 
-	return mayRestart && r.hasActedAfterPackage(&now.Resource)
+// isRestartable reports whether a step is that of a service which may be started twice.
+func isRestartable(s *plan.Step) bool {
+	unit := stateOf(s)
+	// A package's oneshot service that can reload holds a configuration, or stands for its instances.
+	// Any other is a command, which must not run twice.
+	isCommand := s.IsOneshot() && !(unit.CanReload && isPackaged(unit))
+	return unit.ServiceType != "" && unit.CanStop && !isCommand
+}
+
+func isPackaged(unit host.UnitState) bool {
+	return unit.AliasOf != "" || !systemdpath.Local(unit.Fragment) // packages put aliases into /etc
 }
 
 // startsStopped reports whether the plan of the pass starts a unit that was missing or stopped.

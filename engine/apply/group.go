@@ -30,6 +30,8 @@ type member struct {
 	heldBackBy string
 	// sharesCause reports that it has failed for the same reason as heldBackBy, not through it.
 	sharesCause bool
+	// note is added to the result of its action.
+	note string
 }
 
 // finish sets the result of the member.
@@ -45,9 +47,15 @@ func (m *member) holdBack(by string) {
 	m.item.Warnings = slices.Concat(m.item.Warnings, m.step.WarningsIfHeld())
 }
 
-// applyGroup executes the actions of a group together, or records why they are not executed. The intents of all of them are
-// on disk before the first effect, and their outcomes after the last one.
+// applyGroup executes a group, after the restarts that it may need.
 func (r *run) applyGroup(ctx context.Context, g *plan.Group) {
+	r.restartNewServices(g)
+	r.executeGroup(ctx, g)
+}
+
+// executeGroup executes the actions of a group together, or records why they are not executed. The
+// intents of all of them are on disk before the first effect, and their outcomes after the last one.
+func (r *run) executeGroup(ctx context.Context, g *plan.Group) {
 	members := r.chooseMembers(g)
 	started := r.Now()
 	for acting := r.begin(members); len(acting) > 0; {
@@ -72,6 +80,7 @@ func (r *run) execute(ctx context.Context, acting []*member, started time.Time) 
 	var stopped []*plan.Step
 	for i, m := range acting {
 		m.item.Result = &drift.Result{Status: drift.Applied, Note: outputs[i].Note, DurationMS: took}
+		m.item.Result.Note = plan.JoinNotes(m.note, m.item.Result.Note)
 		m.item.Result.Output = withoutEmpty(outputs[i].Output)
 		if err := outputs[i].Err; err != nil {
 			m.item.Result.Status, m.item.Result.Error = drift.Failed, err.Error()

@@ -66,13 +66,15 @@ func (r *run) recheck(members []*member) {
 
 	changing := func(now *plan.Step) drift.Changing {
 		remaining := r.remainingInputs(now)
-		if r.hasStartedEarly(now) { // as for a rerun, the plugin restarts a unit that is its own input
+		// As for a rerun, the plugin restarts a unit that is its own input.
+		if r.isRestarted(now.Resource.ID) || r.hasStartedEarly(now) {
 			remaining.Inputs = append(remaining.Inputs, now.Resource.ID)
 		}
 		return remaining
 	}
 	for i, now := range plan.Recheck(r.work, r.BeforeAction(r.work), steps, changing) {
 		r.compare(members[i], now, ours[i])
+		r.noteStart(members[i], now)
 	}
 }
 
@@ -127,6 +129,10 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 		it.Reason, it.Changes = d.Reason, d.Changes // they belong to what was observed now
 		if d.Reason.Code == "input-changes" && r.hasStartedEarly(now) {
 			it.Reason.Text = startedEarly
+		}
+		if r.isRestarted(s.Resource.ID) {
+			it.Reason.Text = startedBeforeFile
+			m.note = startedBeforeFile
 		}
 		if !plan.SameAction(s.Decision, d) {
 			it.Note = plan.JoinNotes(it.Note, "recomputed after earlier actions; the plan said "+string(s.Decision.Verb))

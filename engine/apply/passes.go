@@ -22,6 +22,7 @@ const maxStages = 8
 
 // pass is one way through the steps of a plan.
 type pass struct {
+	number  int
 	hash    string // of the pass's plan
 	todo    []*plan.Step
 	index   map[*plan.Step]int  // of its item among the run's items
@@ -103,7 +104,7 @@ func (r *run) remaining(p *plan.Plan, number int) []*plan.Step {
 func (r *run) runPass(p *plan.Plan, todo []*plan.Step, number int) {
 	first := len(r.items)
 	r.pass = pass{hash: p.Report.PlanHash, todo: todo, index: map[*plan.Step]int{}, changes: plan.ChangesOf(todo), done: map[*plan.Step]bool{},
-		recorded: make(chan struct{})}
+		number: number, recorded: make(chan struct{})}
 	for i, it := range p.Items(todo) {
 		it.Pass = number
 		r.items = append(r.items, it)
@@ -131,6 +132,7 @@ func (r *run) runPass(p *plan.Plan, todo []*plan.Step, number int) {
 		r.inTurn(groups)
 	}
 	r.startAgain()
+	r.restartNewServices(nil)
 }
 
 // inTurn executes groups one after another. While the units of a group prove that they keep running, the next groups go on, except those
@@ -144,7 +146,8 @@ func (r *run) inTurn(groups []*plan.Group) {
 	var all []watched
 	for i, g := range groups {
 		all = slices.DeleteFunc(all, func(w watched) bool {
-			if slices.ContainsFunc(g.Steps, plan.Relying(w.Steps, &r.Target)) {
+			isNeeded := slices.ContainsFunc(g.Steps, plan.Relying(w.Steps, &r.Target))
+			if isNeeded || slices.ContainsFunc(w.Steps, r.missesFile) {
 				if !r.sharesPredecessor(w.Group, groups[i:]) {
 					w.prolonged = nil
 				}

@@ -28,8 +28,12 @@ type run struct {
 	confirmed []*plan.Step
 	pass      pass
 	postponed host.Postponed
+	// restarting lets the groups that may use a new service wait for its restart.
+	restarting sync.Mutex
 
 	mu sync.Mutex
+	// newServices has the services that the run has started, by id.
+	newServices map[string]newService
 	// lacking has the first resource that was blocked by each missing thing.
 	lacking     map[string]string
 	items       []drift.Item    // of all passes
@@ -54,6 +58,7 @@ func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, sta
 	}
 	r := &run{Options: o, stop: ctx, work: context.WithoutCancel(ctx), journal: j, confirmed: p.Steps,
 		items: []drift.Item{}, failed: map[string]bool{}, ranOnce: map[string]bool{}, lacking: map[string]string{}}
+	r.newServices = map[string]newService{}
 	r.postponed.Installer = r.installer
 	o.Prior = func() plan.PriorState { return plan.PriorState{State: j.State()} }
 	if o.Begun != nil && p.Acts() {

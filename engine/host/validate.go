@@ -158,6 +158,9 @@ func (w *Writer) ForgetLoaded(ctx context.Context) error {
 	return errors.Join(w.readers.ForgetLoaded(ctx), w.readers.RecordComplaints(ctx))
 }
 
+// Loads returns what this apply knows about the files that services have yet to load.
+func (w *Writer) Loads() readers.Loads { return w.readers }
+
 // ServiceReads reports whether the service of a unit is known or guessed to read a path.
 func (r *Reader) ServiceReads(ctx context.Context, unit, p string) bool {
 	return r.readers.ServiceReads(ctx, unit, p)

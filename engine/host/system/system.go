@@ -34,6 +34,7 @@ import (
 	"gyrum.ai/engine/internal/initroot"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/unitfile"
 )
 
 // Options has the places of gyrum's files.
@@ -127,6 +128,13 @@ func (loggedUnits) Sync(ctx context.Context) error { return tool.SyncJournal(ctx
 func (loggedUnits) Instances(ctx context.Context) []string {
 	names, _ := tool.Systemctl(ctx, time.Minute, "show", "--property=Id", "--value", "*@*")
 	return strings.Fields(names)
+}
+
+// Dependents returns the units to which systemd passes on the restart of a unit.
+func (loggedUnits) Dependents(ctx context.Context, unit string) ([]string, error) {
+	const properties = "--property=RequiredBy,RequisiteOf,BoundBy,ConsistsOf"
+	names, err := tool.Systemctl(ctx, time.Minute, "show", properties, "--value", "--", unit)
+	return unitfile.Words(names), err
 }
 
 // Resolves reports whether the name service switch finds an address for a name. A lookup that fails or hangs finds none, as it will
