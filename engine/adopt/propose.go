@@ -149,7 +149,7 @@ func (m *Machine) Survey(known Declared) *Survey {
 func (p *proposal) unclaimed(files []*file) []*file {
 	return slices.DeleteFunc(slices.Clone(files), func(f *file) bool {
 		if f.info != nil && f.target == "" && !slices.Contains(p.known.Paths, f.path) {
-			p.claimed[f.path] = p.m.claimedByUFW(f) || p.m.isMadeByInstance(drift.File, f.path) ||
+			p.claimed[f.path] = p.m.isMadeByQuadlet(f.path) || p.m.claimedByUFW(f) || p.m.isMadeByInstance(drift.File, f.path) ||
 				sysctlFile().MatchString(f.path) && p.parameters(f)
 		}
 		return p.claimed[f.path]
@@ -175,7 +175,7 @@ func (p *proposal) roleOf(f *file) *Role {
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.units)) {
 		for _, u := range p.units[name] {
-			if u.file == f.path || slices.Contains(p.m.mentions(u), f.path) {
+			if u.file == f.path || u.usesQuadlet(f.path) || slices.Contains(p.m.mentions(u), f.path) {
 				return p.roles[name]
 			}
 		}

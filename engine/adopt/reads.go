@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/internal/quadlet"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/subpath"
@@ -35,6 +36,9 @@ type reading struct {
 func (m *Machine) readingOf(u *unit) *reading {
 	r := &reading{m: m, u: u, directories: m.programDirectories(u), named: map[string]bool{}, ofJobs: m.namedByJobs()}
 	sources := slices.Concat([]string{u.file}, u.dropIns)
+	if len(u.quadlets) > 0 { // that file also has the settings of drop-ins, and no relative paths
+		sources = append(sources, filepath.Join(quadlet.GeneratedDir, u.quadlets[0].Name))
+	}
 	if len(u.services) > 0 {
 		for _, source := range sources {
 			for _, path := range m.namesIn(source) {
@@ -144,7 +148,7 @@ func (r *reading) includes(x Resource, isOwn bool) bool {
 		return false
 	case x.Type == "git":
 		return u.local() && isOwn || r.runsFrom(path) || u.runsPHP() && r.m.hasPHP(path)
-	case !x.isFile():
+	case !x.isFile(), quadlet.IsDefinition(path): // those that count are inputs without being listed
 		return false
 	case slices.Contains(u.environment, path) || u.loads(path):
 		return true

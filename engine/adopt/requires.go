@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/internal/quadlet"
 	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/services"
@@ -21,6 +22,9 @@ var typePackages = map[string]string{"cron_job": "cron", "git": "git", "ufw_rule
 func (m *Machine) readerOf(path string) string {
 	if isCronFile(path) {
 		return "cron"
+	}
+	if quadlet.IsDefinition(path) {
+		return "podman"
 	}
 	for _, s := range services.Readers(path) {
 		isShared := slices.ContainsFunc(m.owners[filepath.Dir(path)], func(p *pkg) bool { return p.base })
@@ -249,7 +253,7 @@ func (p *proposal) link(all []*Role) {
 				if u.local() && u.runs() {
 					named := strings.Fields(strings.ReplaceAll(p.m.unitText(u), "=", " "))
 					others = append(append(others, p.roles[roleTools]), having(func(x Resource) bool {
-						return x.Type == "systemd_unit" && slices.Contains(named, x.Name())
+						return x.Type == "systemd_unit" && slices.Contains(named, x.Name()) || u.usesQuadlet(x.path())
 					})...)
 				}
 			}

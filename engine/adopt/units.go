@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/engine/internal/quadlet"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/lazy"
@@ -35,6 +36,8 @@ type unit struct {
 	sparesChildren bool
 	of             *pkg
 	services       []service
+	// quadlets are the generated service of a container, and those of its images, volumes and networks.
+	quadlets []quadlet.Service
 }
 
 // readUnits asks systemd about all units that can be declared.
@@ -57,7 +60,8 @@ func (m *Machine) readUnits(ctx context.Context) {
 	for _, p := range shown {
 		file := p.Get("FragmentPath")
 		isInitScript := filepath.Dir(p.Get("SourcePath")) == "/etc/init.d"
-		if isInitScript {
+		isContainer := quadlet.RunsContainers(p.Get("SourcePath"))
+		if isInitScript || isContainer {
 			file = p.Get("SourcePath")
 		}
 		exists := p.Get("LoadState") == "loaded" || p.Get("LoadState") == "masked"
@@ -75,6 +79,9 @@ func (m *Machine) readUnits(ctx context.Context) {
 		}
 		if isInitScript {
 			m.readRunlevels(u)
+		}
+		if isContainer {
+			m.readQuadlet(u)
 		}
 		startsAtBoot := u.enabled == "enabled" && u.state == "active" && u.kind != "oneshot" // MariaDB does, and has a socket too
 		u.triggered = p.Get("TriggeredBy") != "" && !startsAtBoot
@@ -119,7 +126,8 @@ func (m *Machine) readRunlevels(u *unit) {
 
 // local reports whether somebody added the unit to this machine.
 func (u *unit) local() bool {
-	return strings.HasPrefix(u.file, "/etc/systemd/system/") && u.of == nil && u.enabled != "masked"
+	isAdded := strings.HasPrefix(u.file, "/etc/systemd/system/") || systemdpath.Quadlet(u.file)
+	return isAdded && u.of == nil && u.enabled != "masked"
 }
 
 // runs reports whether the unit is meant to run, and not only started by another one or once at boot.

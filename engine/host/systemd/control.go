@@ -11,6 +11,23 @@ import (
 
 // Job queues a job. If the context of wait ends first, systemd continues the job.
 func (b *Bus) Job(ctx context.Context, kind host.UnitJobKind, name string) (wait func(context.Context) (string, error), err error) {
+	return b.jobInMode(ctx, kind, name, "replace")
+}
+
+// restartAlone restarts a unit without the units that require it, and returns the job's result.
+func (b *Bus) restartAlone(ctx context.Context, name string) (string, error) {
+	wait, err := b.jobInMode(ctx, host.RestartUnit, name, "ignore-requirements")
+	if err != nil {
+		return "", err
+	}
+
+	bounded, cancel := context.WithTimeout(ctx, longestJob)
+	defer cancel()
+	return wait(bounded)
+}
+
+// jobInMode is Job with one of the modes of systemctl's --job-mode.
+func (b *Bus) jobInMode(ctx context.Context, kind host.UnitJobKind, name, mode string) (wait waiter, err error) {
 	j := &queuedJob{bus: b, kind: kind, unit: name, done: make(chan string, 1)}
 	ask := (*sysd.Conn).StartUnitContext
 	switch kind {
@@ -26,7 +43,7 @@ func (b *Bus) Job(ctx context.Context, kind host.UnitJobKind, name string) (wait
 		ask = (*sysd.Conn).ReloadUnitContext
 	}
 	err = b.change(ctx, name, func(ctx context.Context, conn *sysd.Conn) (err error) {
-		j.id, err = ask(conn, ctx, name, "replace", j.done)
+		j.id, err = ask(conn, ctx, name, mode, j.done)
 		return err
 	})
 	if err != nil {

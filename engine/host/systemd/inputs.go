@@ -48,6 +48,9 @@ func (u *Units) inputs(ctx context.Context, p Properties, q host.UnitQuery) ([]I
 			add(in, err)
 		}
 	}
+	for _, image := range u.imagesOf(p) {
+		add(u.imageInput(q, image))
+	}
 	for _, e := range p.EnvironmentFiles {
 		paths := []string{e.Pattern}
 		if strings.ContainsAny(e.Pattern, "*?[") {

@@ -77,6 +77,9 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 		if u.Kind == host.StartUnit || u.Kind == host.RestartUnit {
 			w.forgetFailure(ctx, jobs[i])
 		}
+		if err := w.pullImages(ctx, jobs[i]); err != nil {
+			jobs[i].end(err)
+		}
 	}
 	for _, j := range socketsFirst(jobs) {
 		if !j.ended {

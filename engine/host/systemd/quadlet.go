@@ -2,11 +2,13 @@ package systemd
 
 import (
 	"context"
+	"path"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/quadlet"
 	"gyrum.ai/engine/internal/systemdpath"
 )
 
@@ -51,4 +53,79 @@ func (u *Units) switchQuadlet(p Properties, verb string) error {
 		return fault.New(fault.Failed, "%s is generated from %s: to enable it, add an [Install] section with WantedBy=multi-user.target there", p.ID, p.Source)
 	}
 	return fault.New(fault.Failed, "%s is generated from %s: to disable it, remove the [Install] section there", p.ID, p.Source)
+}
+
+// generated implements quadlet.Read.
+func (u *Units) generated(file string) []byte {
+	if u.Read == nil {
+		return nil
+	}
+	text, _ := u.Read(file) // most units are not generated
+	return text
+}
+
+// imagesOf returns the services of the image quadlets that a unit's quadlet names.
+func (u *Units) imagesOf(p Properties) []quadlet.Service {
+	if !quadlet.RunsContainers(p.Source) {
+		return nil
+	}
+	service, _ := quadlet.Find(u.generated, p.ID)
+	return service.Images(u.generated)
+}
+
+// imageInput returns the input that stands for an image quadlet together with its drop-ins.
+func (u *Units) imageInput(q host.UnitQuery, image quadlet.Service) (Input, error) {
+	return u.unitFile(Properties{Source: image.Source}, q, path.Join(quadlet.GeneratedDir, image.Name))
+}
+
+// quadletFiles returns the quadlets of a unit's images, and the declared drop-ins of those and of its own.
+func (u *Units) quadletFiles(p Properties, q host.UnitQuery) (files []string) {
+	if !systemdpath.Quadlet(p.Source) || q.Declared == nil {
+		return nil
+	}
+
+	patterns := quadlet.Service{Source: p.Source}.DropIns()
+	for _, image := range u.imagesOf(p) {
+		files = append(files, image.Source)
+		patterns = append(patterns, image.DropIns()...)
+	}
+	for _, pattern := range patterns {
+		files = append(files, q.Declared(pattern)...)
+	}
+	return files
+}
+
+// pullImages runs the services of a container's changed image quadlets again, because systemd does
+// not. The old container keeps running meanwhile, and also if that fails.
+func (w *Writer) pullImages(ctx context.Context, j *job) error {
+	bus, ok := w.control.(*Bus)
+	if !ok || j.Kind == host.StopUnit || j.Query.Inspect == nil {
+		return nil
+	}
+
+	for _, image := range w.units.imagesOf(j.before) {
+		in, err := w.units.imageInput(j.Query, image)
+		if err != nil {
+			return err
+		}
+		p, err := w.units.manager.Properties(ctx, image.Name)
+		if err != nil {
+			return err
+		}
+		isOutdated := p.Running() && p.InactiveExit <= in.CTime
+		if !isOutdated && !slices.Contains(j.was.Inputs, in.Name) {
+			continue
+		}
+
+		_ = w.ResetFailed(ctx, image.Name) // if that fails, the start says why
+		result, err := bus.restartAlone(ctx, image.Name)
+		if err != nil {
+			return err
+		}
+		if result != "done" {
+			return fault.New(fault.Failed, "%s was left as it is, because %s did not get its image%s",
+				j.Name, image.Name, logHint(image.Name, p))
+		}
+	}
+	return nil
 }

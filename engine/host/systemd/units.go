@@ -262,6 +262,7 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 	if p.Source != "" && systemdpath.Generated(p.Fragment) {
 		j.names = append(j.names, p.Source) // such as /etc/fstab, of which systemd makes the unit's file
 	}
+	j.names = append(j.names, u.quadletFiles(p, q)...)
 	if !p.Running() {
 		j.Freshness = CheckFreshness(Process{}, inputs, nil)
 		return p, state, j, nil

@@ -35,6 +35,9 @@ type dueLoad struct {
 	Setting string `json:"setting,omitempty"`
 	// Guessed is set if the table has no row for the unit.
 	Guessed bool `json:"guessed,omitempty"`
+	// Redefines is set if the unit creates a volume or a network, which no restart changes. Guessed is
+	// set with it, so that versions before 0.11.0 ignore the record.
+	Redefines bool `json:"redefines,omitempty"`
 
 	// Compiled is the file that Command makes of a table. With Setting, Command is what to do before the restart, or "".
 	Compiled string `json:"compiled,omitempty"`
@@ -47,7 +50,7 @@ func (d dueLoad) sameSubject(other dueLoad) bool {
 
 // loadsNeededFor returns what a change of a path needs and this run does not do. A table is among them even if a command compiles it.
 func (s *Survey) loadsNeededFor(ctx context.Context, p string) []dueLoad {
-	all := s.loadsOfReaders(ctx, p)
+	all := append(s.loadsOfReaders(ctx, p), s.loadsOfQuadlet(ctx, p)...)
 	for _, unit := range s.undeclaredInstances(ctx, p) {
 		if !s.declaresLoad(ctx, services.Service{Unit: unit}, p) {
 			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart})
@@ -156,6 +159,9 @@ func (s *Survey) isDue(ctx context.Context, d dueLoad) (bool, error) {
 	isAsLoaded := d.Was != "" && d.Was == s.stateAt(d.Path)
 	if s.loads == nil || isAsLoaded {
 		return false, nil
+	}
+	if d.Redefines {
+		return s.hasOldDefinition(d)
 	}
 	if d.Setting != "" {
 		return s.isRestartDue(ctx, d)

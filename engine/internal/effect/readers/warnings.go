@@ -61,7 +61,7 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		}
 		isDriftOfUnit := d.Unit != "" && d.Setting == "" && s.declaresLoad(ctx, s.serviceOf(ctx, d.Unit), d.Path)
 		isWrongGuess := d.Guessed && s.namesReader(withoutSelection(ctx), d.Path)
-		if isDriftOfUnit || isWrongGuess {
+		if (isDriftOfUnit || isWrongGuess) && !d.Redefines {
 			continue
 		}
 		reloader := s.reloaderOf(ctx, d)
@@ -71,7 +71,7 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		case err != nil:
 			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("gyrum cannot tell whether the change of %s is in effect: %v", d.Path, err)})
 		case due && !isBeingLoaded:
-			warning := d.warning()
+			warning := s.warningOf(d)
 			warning.Problem = !d.Guessed
 			if d.Compiled != "" && s.lacksCompileStep(ctx, d.Path) {
 				warning.Text += ", and declare that command with run_on"
@@ -207,6 +207,8 @@ func (s *Survey) willBeUnloaded(ctx context.Context, res *drift.Resource, p stri
 	var warnings []drift.Reason
 	for _, d := range s.loadsNeededFor(ctx, p) {
 		switch {
+		case d.Redefines && s.mayRun(ctx, d) && !s.returnsToLoaded(ctx, res, d):
+			warnings = append(warnings, s.warningOf(d))
 		case d.Compiled == "" && s.mayRun(ctx, d) && !s.returnsToLoaded(ctx, res, d) && s.reloaderOf(ctx, d) == "":
 			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: s.willNotLoad(ctx, res, d)})
 		case d.Compiled != "" && !declares.Absent(res) && !s.hasCompileStep(ctx, p):

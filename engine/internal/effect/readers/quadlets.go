@@ -1,0 +1,120 @@
+package readers
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/engine/internal/quadlet"
+	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/unitfile"
+)
+
+// loadsOfQuadlet returns the containers that nothing restarts for a change of a quadlet, and the
+// volumes and networks that it redefines.
+func (s *Survey) loadsOfQuadlet(ctx context.Context, p string) (all []dueLoad) {
+	if !quadlet.IsDefinition(p) || s.keepsSettings(ctx, p) {
+		return nil
+	}
+	disk := diskFiles{s.host}
+	isMadeFrom := func(service quadlet.Service) bool { return service.IsMadeFrom(p) || disk.Resolve(service.Source) == p }
+
+	var units []string
+	for _, file := range disk.Glob(quadlet.GeneratedDir + "/*.service") {
+		units = append(units, path.Base(file))
+	}
+	if slices.ContainsFunc(units, isTemplate) {
+		units = append(slices.DeleteFunc(units, isTemplate), s.loadedInstances(ctx)...)
+	}
+	slices.Sort(units)
+
+	for _, unit := range slices.Compact(units) {
+		service, _ := quadlet.Find(disk.Read, unit)
+		isDaemon := quadlet.RunsContainers(service.Source) && service.Settings.Last("Service", "Type") != "oneshot"
+		isChanged := isDaemon && slices.ContainsFunc(append(service.Images(disk.Read), service), isMadeFrom)
+		switch {
+		case service.Created() != "" && isMadeFrom(service):
+			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart, Guessed: true, Redefines: true})
+		case isChanged && !s.followsItsFiles(unit) && !s.declaresLoad(ctx, services.Service{Unit: unit}, p):
+			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart})
+		}
+	}
+	return all
+}
+
+// keepsSettings reports whether a change of a quadlet leaves alone all that Podman runs or creates.
+func (s *Survey) keepsSettings(ctx context.Context, p string) bool {
+	owner := s.host.Owner(p)
+	if owner == nil || declares.FilePath(owner) != p || s.host.KeepsContent(owner) {
+		return false
+	}
+	planned, err := s.host.Planned(ctx, owner, nil)
+	if err != nil || planned.Content == nil {
+		return false
+	}
+
+	settings := func(text []byte) unitfile.Settings {
+		isForSystemd := func(one unitfile.Setting) bool { return one.Section == "Unit" || one.Section == "Install" }
+		return slices.DeleteFunc(unitfile.Parse("", text), isForSystemd)
+	}
+	return slices.Equal(settings(diskFiles{s.host}.Read(p)), settings(planned.Content))
+}
+
+// followsItsFiles reports whether the catalog restarts a unit when its definition changes, or stops it.
+func (s *Survey) followsItsFiles(unit string) bool {
+	res := s.host.UnitOwner(unit)
+	return res != nil && (res.Text("state") != "" || res.Field("restart_on") != nil || res.Field("reload_on") != nil)
+}
+
+// hasOldDefinition reports whether a volume or a network was created before its quadlet changed.
+func (s *Survey) hasOldDefinition(d dueLoad) (bool, error) {
+	disk := diskFiles{s.host}
+	service, _ := quadlet.Find(disk.Read, d.Unit)
+	place := service.Place(disk.Read)
+	if place == "" {
+		return false, nil
+	}
+
+	created, _, err := s.host.Tree().Follow(place)
+	return created.Exists && created.MTime < d.At, err
+}
+
+// warningOf returns the warning for a due load. That of a quadlet depends on what Podman has made of it.
+func (s *Survey) warningOf(d dueLoad) drift.Reason {
+	isOfContainer := quadlet.IsDefinition(d.Path) && !d.Guessed && !s.followsItsFiles(d.Unit)
+	if !isOfContainer && !d.Redefines {
+		return d.warning()
+	}
+
+	disk := diskFiles{s.host}
+	service, isGenerated := quadlet.Find(disk.Read, d.Unit)
+	unit := tool.ShellQuote(d.Unit)
+
+	if d.Redefines {
+		kind := strings.TrimPrefix(path.Ext(service.Source), ".")
+		text := fmt.Sprintf("the %s %s keeps its old definition; to recreate it empty, run systemctl stop %s "+
+			"and podman %[1]s rm %[2]s, and start its containers again", kind, service.Created(), unit)
+		return drift.Reason{Code: problem.DataMoved, Text: text}
+	}
+	if !isGenerated {
+		const text = "%s still runs, although Podman no longer generates it from %s; " +
+			"run systemctl stop %s, or correct the quadlet and restart it"
+		return drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf(text, d.Unit, d.Path, unit)}
+	}
+
+	var restarts []string
+	for _, image := range service.Images(disk.Read) {
+		if image.IsMadeFrom(d.Path) {
+			restarts = append(restarts, image.Name)
+		}
+	}
+	text := fmt.Sprintf("%s has not loaded the change of %s; run systemctl restart %s",
+		d.Unit, d.Path, tool.ShellWords(append(restarts, d.Unit)))
+	return drift.Reason{Code: reasonNotLoaded, Text: text}
+}
