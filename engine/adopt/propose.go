@@ -175,7 +175,7 @@ func (p *proposal) roleOf(f *file) *Role {
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.units)) {
 		for _, u := range p.units[name] {
-			if u.file == f.path || u.usesQuadlet(f.path) || slices.Contains(p.m.mentions(u), f.path) {
+			if u.file == f.path || p.m.isOnlyUser(u, f.path) || slices.Contains(p.m.mentions(u), f.path) {
 				return p.roles[name]
 			}
 		}

@@ -18,7 +18,12 @@ func (m *Machine) readGenerated(file string) []byte {
 // generated. It is enabled if the generator has made the links of an [Install] section.
 func (m *Machine) readQuadlet(u *unit) {
 	service, _ := quadlet.Find(m.readGenerated, u.name)
-	u.quadlets = append([]quadlet.Service{service}, service.Required(m.readGenerated)...)
+	u.quadlets = []quadlet.Service{service}
+	for _, required := range service.Required(m.readGenerated) {
+		if !quadlet.RunsContainers(required.Source) {
+			u.quadlets = append(u.quadlets, required)
+		}
+	}
 
 	links, _ := filepath.Glob(m.host.path(quadlet.GeneratedDir + "/*.*/" + u.name))
 	if len(links) > 0 {
@@ -29,6 +34,20 @@ func (m *Machine) readQuadlet(u *unit) {
 // usesQuadlet reports whether a file defines a unit's container, or something that it needs.
 func (u *unit) usesQuadlet(path string) bool {
 	return slices.ContainsFunc(u.quadlets, func(s quadlet.Service) bool { return s.IsMadeFrom(path) })
+}
+
+// isOnlyUser reports whether a unit uses a quadlet that no other one does. A shared one stays in
+// Podman's role, because the roles of two containers cannot require each other.
+func (m *Machine) isOnlyUser(u *unit, path string) bool {
+	if !u.usesQuadlet(path) {
+		return false
+	}
+	for _, other := range m.units {
+		if other != u && other.usesQuadlet(path) {
+			return false
+		}
+	}
+	return true
 }
 
 // isMadeByQuadlet reports whether Podman has written a file for the network quadlet of a container.

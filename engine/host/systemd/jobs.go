@@ -89,6 +89,7 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 	for _, j := range jobs {
 		if !j.ended && j.Kind != host.StopUnit {
 			w.awaitStart(ctx, j)
+			w.awaitContainers(ctx, j)
 		}
 	}
 	for _, j := range jobs {

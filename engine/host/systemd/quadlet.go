@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
@@ -128,4 +129,24 @@ func (w *Writer) pullImages(ctx context.Context, j *job) error {
 		}
 	}
 	return nil
+}
+
+// awaitContainers waits for the containers to which systemd passes on the restart of a container. Their
+// starts come after the end of that job.
+func (w *Writer) awaitContainers(ctx context.Context, j *job) {
+	if j.Kind != host.RestartUnit || !quadlet.RunsContainers(j.before.Source) {
+		return
+	}
+	bounded, cancel := context.WithDeadline(ctx, j.queued.Add(j.bound))
+	defer cancel()
+
+	for _, name := range w.stopWith(ctx, []string{j.Name}) {
+		for bounded.Err() == nil {
+			p, err := w.units.manager.Properties(ctx, name)
+			if err != nil || p.Job == "" || !quadlet.RunsContainers(p.Source) {
+				break // the final check reports what has come of it
+			}
+			w.sleep(bounded, 100*time.Millisecond)
+		}
+	}
 }

@@ -35,9 +35,6 @@ type dueLoad struct {
 	Setting string `json:"setting,omitempty"`
 	// Guessed is set if the table has no row for the unit.
 	Guessed bool `json:"guessed,omitempty"`
-	// Redefines is set if the unit creates a volume or a network, which no restart changes. Guessed is
-	// set with it, so that versions before 0.11.0 ignore the record.
-	Redefines bool `json:"redefines,omitempty"`
 
 	// Compiled is the file that Command makes of a table. With Setting, Command is what to do before the restart, or "".
 	Compiled string `json:"compiled,omitempty"`
@@ -160,7 +157,7 @@ func (s *Survey) isDue(ctx context.Context, d dueLoad) (bool, error) {
 	if s.loads == nil || isAsLoaded {
 		return false, nil
 	}
-	if d.Redefines {
+	if s.redefines(d) {
 		return s.hasOldDefinition(d)
 	}
 	if d.Setting != "" {

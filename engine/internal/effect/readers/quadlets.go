@@ -40,7 +40,7 @@ func (s *Survey) loadsOfQuadlet(ctx context.Context, p string) (all []dueLoad) {
 		isChanged := isDaemon && slices.ContainsFunc(append(service.Images(disk.Read), service), isMadeFrom)
 		switch {
 		case service.Created() != "" && isMadeFrom(service):
-			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart, Guessed: true, Redefines: true})
+			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart, Guessed: true})
 		case isChanged && !s.followsItsFiles(unit) && !s.declaresLoad(ctx, services.Service{Unit: unit}, p):
 			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart})
 		}
@@ -72,23 +72,28 @@ func (s *Survey) followsItsFiles(unit string) bool {
 	return res != nil && (res.Text("state") != "" || res.Field("restart_on") != nil || res.Field("reload_on") != nil)
 }
 
+// redefines reports whether a record is that of a volume or a network, which no restart changes. It is
+// marked as guessed, so that it is no problem, and earlier versions ignore it.
+func (s *Survey) redefines(d dueLoad) bool {
+	if !d.Guessed || !quadlet.IsDefinition(d.Path) {
+		return false
+	}
+	service, _ := quadlet.Find(diskFiles{s.host}.Read, d.Unit)
+	return service.Created() != ""
+}
+
 // hasOldDefinition reports whether a volume or a network was created before its quadlet changed.
 func (s *Survey) hasOldDefinition(d dueLoad) (bool, error) {
 	disk := diskFiles{s.host}
 	service, _ := quadlet.Find(disk.Read, d.Unit)
-	place := service.Place(disk.Read)
-	if place == "" {
-		return false, nil
-	}
-
-	created, _, err := s.host.Tree().Follow(place)
+	created, _, err := s.host.Tree().Follow(service.Place(disk.Read))
 	return created.Exists && created.MTime < d.At, err
 }
 
 // warningOf returns the warning for a due load. That of a quadlet depends on what Podman has made of it.
 func (s *Survey) warningOf(d dueLoad) drift.Reason {
 	isOfContainer := quadlet.IsDefinition(d.Path) && !d.Guessed && !s.followsItsFiles(d.Unit)
-	if !isOfContainer && !d.Redefines {
+	if !isOfContainer && !s.redefines(d) {
 		return d.warning()
 	}
 
@@ -96,7 +101,7 @@ func (s *Survey) warningOf(d dueLoad) drift.Reason {
 	service, isGenerated := quadlet.Find(disk.Read, d.Unit)
 	unit := tool.ShellQuote(d.Unit)
 
-	if d.Redefines {
+	if s.redefines(d) {
 		kind := strings.TrimPrefix(path.Ext(service.Source), ".")
 		text := fmt.Sprintf("the %s %s keeps its old definition; to recreate it empty, run systemctl stop %s "+
 			"and podman %[1]s rm %[2]s, and start its containers again", kind, service.Created(), unit)

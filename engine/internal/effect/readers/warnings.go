@@ -61,7 +61,7 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		}
 		isDriftOfUnit := d.Unit != "" && d.Setting == "" && s.declaresLoad(ctx, s.serviceOf(ctx, d.Unit), d.Path)
 		isWrongGuess := d.Guessed && s.namesReader(withoutSelection(ctx), d.Path)
-		if (isDriftOfUnit || isWrongGuess) && !d.Redefines {
+		if (isDriftOfUnit || isWrongGuess) && !s.redefines(d) {
 			continue
 		}
 		reloader := s.reloaderOf(ctx, d)
@@ -207,7 +207,7 @@ func (s *Survey) willBeUnloaded(ctx context.Context, res *drift.Resource, p stri
 	var warnings []drift.Reason
 	for _, d := range s.loadsNeededFor(ctx, p) {
 		switch {
-		case d.Redefines && s.mayRun(ctx, d) && !s.returnsToLoaded(ctx, res, d):
+		case s.redefines(d) && s.mayRun(ctx, d) && !s.returnsToLoaded(ctx, res, d):
 			warnings = append(warnings, s.warningOf(d))
 		case d.Compiled == "" && s.mayRun(ctx, d) && !s.returnsToLoaded(ctx, res, d) && s.reloaderOf(ctx, d) == "":
 			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: s.willNotLoad(ctx, res, d)})
