@@ -94,6 +94,8 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 	}
 
 	ours = ours || s.IsUnit() && r.Origin.Returns != "" // a loop of the failed apply goes on
+	hasFailedSince := s.IsUnit() && r.Origin.Undoes != "" && stateOf(now).ActiveState == "failed"
+	ours = ours || hasFailedSince // a loop of the undone apply has reached the limit on starts
 	d := now.Decision
 	wasUnwell := wasInLoop || s.Decision.Reason.Code == "unhealthy"
 	ours = ours || wasUnwell && (d == nil || d.Verb != drift.Start) // any action, or time, can heal a service
