@@ -149,8 +149,8 @@ func (m *Machine) Survey(known Declared) *Survey {
 func (p *proposal) unclaimed(files []*file) []*file {
 	return slices.DeleteFunc(slices.Clone(files), func(f *file) bool {
 		if f.info != nil && f.target == "" && !slices.Contains(p.known.Paths, f.path) {
-			p.claimed[f.path] = p.m.isMadeByQuadlet(f.path) || p.m.claimedByUFW(f) || p.m.isMadeByInstance(drift.File, f.path) ||
-				sysctlFile().MatchString(f.path) && p.parameters(f)
+			p.claimed[f.path] = p.m.claimedByUFW(f) || p.m.isMadeByInstance(drift.File, f.path) ||
+				p.m.isMadeByQuadlet(f.path) || sysctlFile().MatchString(f.path) && p.parameters(f)
 		}
 		return p.claimed[f.path]
 	})

@@ -36,7 +36,8 @@ type unit struct {
 	sparesChildren bool
 	of             *pkg
 	services       []service
-	// quadlets are the generated service of a container, and those of its images, volumes and networks.
+	// quadlets are the generated service of a container, and those of its images, volumes and
+	// networks.
 	quadlets []quadlet.Service
 }
 

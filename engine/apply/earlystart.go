@@ -28,8 +28,8 @@ func (r *run) hasStartedEarly(now *plan.Step) bool {
 // isRestartable reports whether a step is that of a service which may be started twice.
 func isRestartable(s *plan.Step) bool {
 	unit := stateOf(s)
-	// A package's oneshot service that can reload holds a configuration, or stands for its instances.
-	// Any other is a command, which must not run twice.
+	// A package's oneshot service that can reload holds a configuration, or stands for its
+	// instances. Any other is a command, which must not run twice.
 	isCommand := s.IsOneshot() && !(unit.CanReload && isPackaged(unit))
 	return unit.ServiceType != "" && unit.CanStop && !isCommand
 }

@@ -54,7 +54,8 @@ func (r *run) applyGroup(ctx context.Context, g *plan.Group) {
 }
 
 // executeGroup executes the actions of a group together, or records why they are not executed. The
-// intents of all of them are on disk before the first effect, and their outcomes after the last one.
+// intents of all of them are on disk before the first effect, and their outcomes after the last
+// one.
 func (r *run) executeGroup(ctx context.Context, g *plan.Group) {
 	members := r.chooseMembers(g)
 	started := r.Now()

@@ -79,7 +79,8 @@ func (u *Units) imageInput(q host.UnitQuery, image quadlet.Service) (Input, erro
 	return u.unitFile(Properties{Source: image.Source}, q, path.Join(quadlet.GeneratedDir, image.Name))
 }
 
-// quadletFiles returns the quadlets of a unit's images, and the declared drop-ins of those and of its own.
+// quadletFiles returns the quadlets of a unit's images, and the declared drop-ins of those and of
+// its own.
 func (u *Units) quadletFiles(p Properties, q host.UnitQuery) (files []string) {
 	if !systemdpath.Quadlet(p.Source) || q.Declared == nil {
 		return nil
@@ -131,8 +132,8 @@ func (w *Writer) pullImages(ctx context.Context, j *job) error {
 	return nil
 }
 
-// awaitContainers waits for the containers to which systemd passes on the restart of a container. Their
-// starts come after the end of that job.
+// awaitContainers waits for the containers to which systemd passes on the restart of a container.
+// Their starts come after the end of that job.
 func (w *Writer) awaitContainers(ctx context.Context, j *job) {
 	if j.Kind != host.RestartUnit || !quadlet.RunsContainers(j.before.Source) {
 		return

@@ -1,5 +1,6 @@
-// Package quadlet reads the services that Podman has generated from its quadlets (podman-systemd.unit(5)).
-// They show what no name does, such as the result of ServiceName= or of a drop-in.
+// Package quadlet reads the services that Podman has generated from its quadlets
+// (podman-systemd.unit(5)). They show what no name does, such as the result of ServiceName= or of a
+// drop-in.
 package quadlet
 
 import (
@@ -35,7 +36,8 @@ func Find(read Read, name string) (Service, bool) {
 	return Service{}, false
 }
 
-// Required returns the services of the quadlets that this one names, such as its image and its volumes.
+// Required returns the services of the quadlets that this one names, such as its image and its
+// volumes.
 func (s Service) Required(read Read) (all []Service) {
 	for _, name := range s.Settings.Words("Unit", "Requires") {
 		if other, ok := Find(read, name); ok {
@@ -74,7 +76,8 @@ func (s Service) IsMadeFrom(file string) bool {
 	})
 }
 
-// RunsContainers reports whether a file is the quadlet of a container, a pod or a Kubernetes manifest.
+// RunsContainers reports whether a file is the quadlet of a container, a pod or a Kubernetes
+// manifest.
 func RunsContainers(file string) bool {
 	return systemdpath.Quadlet(file) && slices.Contains([]string{".container", ".pod", ".kube"}, path.Ext(file))
 }

@@ -63,7 +63,8 @@ func TestANewServiceGetsTheFilesThatFollowItsUnit(t *testing.T) {
 		m.Shell("systemctl stop nginx")
 		// Its test waits for the command, which may bring the certificate.
 		const site = "server { listen 12305 ssl; ssl_certificate /root/none.pem; ssl_certificate_key /root/none.key; }"
-		m.storyRoles(start("nginx") + storyFile("/etc/nginx/conf.d/b.conf", site) + run("ask", connectTo(12301)))
+		m.storyRoles(start("nginx") + run("wait", "true") +
+			storyFile("/etc/nginx/conf.d/b.conf", site) + run("ask", connectTo(12301)))
 		m.operator(1, apply, "the old files were restored")
 		m.Shell("test -e /root/ask && " + connectTo(12301))
 	})
@@ -79,7 +80,7 @@ func TestANewServiceGetsTheFilesThatFollowItsUnit(t *testing.T) {
 		advice          string
 	}{
 		{"a job that requires it starts after the restart", start("nginx") + site(12311) + job, 12311, ""},
-		{"a job that requires it does not run twice", start("nginx") + job + site(12312), 12312, "systemctl reload nginx.service"},
+		{"that job does not run twice", start("nginx") + job + site(12312), 12312, "systemctl reload nginx.service"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := m.in(t)

@@ -49,7 +49,9 @@ func bootForPodman(t *testing.T, installed ...string) *managed {
 	m.Host = realhost.Boot(t, realhost.Options{
 		Recipe: &recipe, Hostname: "t", Containers: true,
 		Network: realhost.NewNetwork(t), Registry: realhost.NewRegistry(t),
-		Binds: []realhost.Bind{{Outside: m.catalog, Inside: "/c"}, ownCache(t), {Outside: program, Inside: "/opt/gyrum"}},
+		Binds: []realhost.Bind{
+			{Outside: m.catalog, Inside: "/c"}, ownCache(t), {Outside: program, Inside: "/opt/gyrum"},
+		},
 	})
 	m.Shell(`mkdir -p /etc/containers/containers.conf.d /etc/containers/registries.conf.d
 		printf '[containers]\npids_limit=0\n' >/etc/containers/containers.conf.d/test.conf
@@ -76,7 +78,8 @@ func (m *managed) followAdvice(report string, patterns ...string) {
 	}
 }
 
-// lacksProblem asserts that doctor, after some shell commands, finds nothing but the test host's clock.
+// lacksProblem asserts that doctor, after some shell commands, finds nothing but the test host's
+// clock.
 func (m *managed) lacksProblem(before string) {
 	m.t.Helper()
 	report := m.Run(asOperator(before + "gyrum ssh doctor")...)

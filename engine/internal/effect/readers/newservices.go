@@ -8,8 +8,8 @@ import (
 
 // Loads tells an apply whether to restart a service that it has started.
 type Loads interface {
-	// IsDue reports whether the service of a unit has yet to load a file that it is known or guessed
-	// to read.
+	// IsDue reports whether the service of a unit has yet to load a file that it is known or
+	// guessed to read.
 	IsDue(ctx context.Context, unit string) bool
 	// MayRestart reports whether the service's files are complete and tested, and its restart would
 	// disturb no other unit. pending are the files that the apply has yet to change.
@@ -45,8 +45,8 @@ func (a *Apply) MayRestart(ctx context.Context, unit string, pending []string) b
 	return !slices.ContainsFunc(pending, reads) && !a.disturbsOthers(ctx, unit)
 }
 
-// disturbsOthers reports whether systemd would pass the restart of a unit on to a job, which must not
-// run twice, or to a service that ran before the apply. It also does if that is unknown.
+// disturbsOthers reports whether systemd would pass the restart of a unit on to a job, which must
+// not run twice, or to a service that ran before the apply. It also does if that is unknown.
 func (a *Apply) disturbsOthers(ctx context.Context, unit string) bool {
 	manager, isRunning := a.survey.loads.(interface {
 		Dependents(ctx context.Context, unit string) ([]string, error)

@@ -23,7 +23,9 @@ func (s *Survey) loadsOfQuadlet(ctx context.Context, p string) (all []dueLoad) {
 		return nil
 	}
 	disk := diskFiles{s.host}
-	isMadeFrom := func(service quadlet.Service) bool { return service.IsMadeFrom(p) || disk.Resolve(service.Source) == p }
+	isMadeFrom := func(service quadlet.Service) bool {
+		return service.IsMadeFrom(p) || disk.Resolve(service.Source) == p
+	}
 
 	var units []string
 	for _, file := range disk.Glob(quadlet.GeneratedDir + "/*.service") {
@@ -66,14 +68,15 @@ func (s *Survey) keepsSettings(ctx context.Context, p string) bool {
 	return slices.Equal(settings(diskFiles{s.host}.Read(p)), settings(planned.Content))
 }
 
-// followsItsFiles reports whether the catalog restarts a unit when its definition changes, or stops it.
+// followsItsFiles reports whether the catalog restarts a unit when its definition changes, or stops
+// it.
 func (s *Survey) followsItsFiles(unit string) bool {
 	res := s.host.UnitOwner(unit)
 	return res != nil && (res.Text("state") != "" || res.Field("restart_on") != nil || res.Field("reload_on") != nil)
 }
 
-// redefines reports whether a record is that of a volume or a network, which no restart changes. It is
-// marked as guessed, so that it is no problem, and earlier versions ignore it.
+// redefines reports whether a record is that of a volume or a network, which no restart changes. It
+// is marked as guessed, so that it is no problem, and earlier versions ignore it.
 func (s *Survey) redefines(d dueLoad) bool {
 	if !d.Guessed || !quadlet.IsDefinition(d.Path) {
 		return false
@@ -90,7 +93,8 @@ func (s *Survey) hasOldDefinition(d dueLoad) (bool, error) {
 	return created.Exists && created.MTime < d.At, err
 }
 
-// warningOf returns the warning for a due load. That of a quadlet depends on what Podman has made of it.
+// warningOf returns the warning for a due load. That of a quadlet depends on what Podman has made
+// of it.
 func (s *Survey) warningOf(d dueLoad) drift.Reason {
 	isOfContainer := quadlet.IsDefinition(d.Path) && !d.Guessed && !s.followsItsFiles(d.Unit)
 	if !isOfContainer && !s.redefines(d) {
