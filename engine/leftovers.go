@@ -325,7 +325,7 @@ func (e *Engine) hasRecordedAccess(seen *baseline.Declared) bool {
 			return false
 		}
 	}
-	return true
+	return len(seen.FileKeys.With(e.declared.Resources)) == len(seen.FileKeys)
 }
 
 // recordAccess is for an adopt. It adds the access that the catalog declares to the record, which may be about another catalog. What
@@ -335,6 +335,7 @@ func (e *Engine) recordAccess(ctx context.Context, wasApplied func(*drift.Resour
 	return errors.Join(unread, baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
 		next := *seen
 		next.Access = merged(seen.Access, access)
+		next.FileKeys = seen.FileKeys.With(e.declared.Resources)
 		taken := slices.DeleteFunc(slices.Clone(e.declared.Resources), func(r drift.Resource) bool {
 			return wasApplied(&r) && seen.Owners[baseline.KeyOf(&r)] == ""
 		})

@@ -327,6 +327,7 @@ func (e *Engine) recordDeclared(ctx context.Context, needless map[string]bool, o
 			return unread == nil && !e.isOfOtherCatalog(next.Owners, key) && !baseline.CanReturn(record)
 		})
 		next.Access = merged(kept, access)
+		next.FileKeys = seen.FileKeys.With(e.declared.Resources)
 		return next
 	})
 	if err != nil {

@@ -42,14 +42,18 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 		return nil, err
 	}
 	defer a.save(x)
-	known, err := a.knownAccess(f, x, hostName, resources, declared)
+	seen, err := baseline.ReadDeclared(f.system, a.StateDir, hostName)
+	if err != nil {
+		return nil, err
+	}
+	known, err := a.knownAccess(f, x, seen, resources, declared)
 	if err != nil {
 		return nil, err
 	}
 	for i := range resources {
 		delete(known, baseline.KeyOf(&resources[i]))
 	}
-	revoked := revokedKeys(known, resources, declared)
+	revoked := revokedKeys(known, seen.FileKeys, resources, declared)
 	if len(known)+len(revoked) == 0 {
 		return nil, nil
 	}
@@ -87,14 +91,11 @@ func (x *appliedIndex) hasRemoved(file string) bool {
 
 // knownAccess returns the last declarations of all access, by baseline.KeyOf.
 func (a Applied) knownAccess(
-	f *facts, x *appliedIndex, hostName string, resources []drift.Resource,
+	f *facts, x *appliedIndex, seen *baseline.Declared, resources []drift.Resource,
 	declared func() func(drift.ThingKind, string) bool,
 ) (map[string]json.RawMessage, error) {
 	system := f.system
-	seen, err := baseline.ReadDeclared(system, a.StateDir, hostName)
-	if err != nil {
-		return nil, err
-	}
+	hostName := seen.Host
 	known := map[string]json.RawMessage{}
 	for _, t := range x.Things {
 		isAccepted := t.Kind == drift.Unit && t.Listed

@@ -14,12 +14,22 @@ import (
 	"gyrum.ai/internal/passwd"
 )
 
-// revokedKeys returns the declarations of the SSH keys that the catalog has dropped or declares
-// absent, and gives to nobody, by authorizedkeys.Blob. dropped is keyed by baseline.KeyOf.
+// revokedKeys returns the declarations of the SSH keys that the catalog has dropped, has deleted
+// from a file or declares absent, and gives to nobody, by authorizedkeys.Blob. dropped is keyed by
+// baseline.KeyOf.
 func revokedKeys(
-	dropped map[string]json.RawMessage, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool,
+	dropped map[string]json.RawMessage, wereInFiles baseline.FileKeys, resources []drift.Resource,
+	declared func() func(drift.ThingKind, string) bool,
 ) map[string]drift.Resource {
+	areInFiles := baseline.FileKeys{}.With(resources)
 	revoked := map[string]drift.Resource{}
+	for blob, key := range wereInFiles {
+		_, isStillThere := areInFiles[blob]
+		if !isStillThere && !isLeftToOthers(key.Path, resources, declared()) {
+			revoked[blob] = key.AsResource()
+		}
+	}
+
 	for _, key := range slices.Sorted(maps.Keys(dropped)) {
 		r := baseline.ResourceOf(dropped[key])
 		for _, blob := range blobsOf(&r) {
@@ -30,7 +40,7 @@ func revokedKeys(
 		}
 	}
 
-	var given []string
+	given := slices.Collect(maps.Keys(areInFiles))
 	for i := range resources {
 		r := &resources[i]
 		for _, blob := range blobsOf(r) {
@@ -46,6 +56,18 @@ func revokedKeys(
 		delete(revoked, blob)
 	}
 	return revoked
+}
+
+// isLeftToOthers reports whether a file's keys are unknown rather than revoked: the catalog manages
+// it without a readable content, or ignores it, or another catalog declares it.
+func isLeftToOthers(file string, resources []drift.Resource, declared func(drift.ThingKind, string) bool) bool {
+	for i := range resources {
+		r := &resources[i]
+		if _, name := r.Owned(); name == file {
+			return r.Content == nil && r.Text("state") != "absent"
+		}
+	}
+	return declared(drift.File, file)
 }
 
 // blobsOf returns the SSH keys that a key, a line or a block names, whatever state it declares.

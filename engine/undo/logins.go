@@ -160,7 +160,7 @@ func (l *logins) keysOf(u passwd.User) (keys []storedKey, err error) {
 }
 
 func isKeyLine(line string) bool {
-	return !strings.HasPrefix(line, "#") && authorizedkeys.Blob(line) != ""
+	return authorizedkeys.WithoutOptions(line) != ""
 }
 
 // works reports whether somebody can log in as a user, or that is unknown.

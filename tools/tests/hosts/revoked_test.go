@@ -31,6 +31,7 @@ func TestRevokedAccessIsGoneOrAProblem(t *testing.T) {
 	m.findsReturnedSudoRules()
 	m.Shell("sed -i /pam_systemd/d /etc/pam.d/common-session")
 	m.findsTheSession("fay", "pkill -KILL -u fay")
+	m.findsACopyOfAnAdoptedKey()
 }
 
 func (m *managed) davesKey(user, state string) string {
@@ -127,6 +128,25 @@ func (m *managed) findsCopiesOfAKey() {
 	m.Shell("install -d ~pw/.ssh; ln -s authorized_keys ~pw/.ssh/authorized_keys")
 	m.saysAll(m.operator(0, "gyrum ssh check"), "may still open the account pw")
 	m.Shell("rm ~pw/.ssh/authorized_keys")
+}
+
+// findsACopyOfAnAdoptedKey deletes a line from a file of keys that adopt has declared.
+func (m *managed) findsACopyOfAnAdoptedKey() {
+	const inCopy = "cd ~/s && "
+	m.Shell(`useradd -m -p '*' gil; ssh-keygen -q -t ed25519 -N '' -C gil@laptop -f /srv/gil
+		install -D -m 600 /srv/gil.pub ~gil/.ssh/authorized_keys; chown -R gil: ~gil`)
+	m.operator(0, "cp -r /c ~/s; "+inCopy+"gyrum ssh adopt t file:/home/gil/.ssh/authorized_keys")
+
+	m.Shell("install -D -m 600 /srv/gil.pub /root/.ssh/authorized_keys")
+	output := m.operator(0, inCopy+"grep -rl gil@laptop host-roles | xargs sed -i 's/ssh-ed25519 .* gil@laptop/# none/'; "+
+		applyBySSH)
+	m.saysAll(output, "authorized_keys#gil@laptop still opens the account root", "delete its line from /root/.ssh")
+	m.prints("for user in gil root; do ssh -i /srv/gil $user@t id -un; done", "root")
+
+	m.Shell("sed -i /gil@laptop/d /root/.ssh/authorized_keys")
+	if said := m.operator(0, inCopy+"gyrum ssh check"); strings.Contains(said, "problem") {
+		m.t.Errorf("the problem has not ended: %s", said)
+	}
 }
 
 // findsTheSession deletes a user who is logged in and has a service.

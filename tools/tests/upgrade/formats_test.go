@@ -190,6 +190,7 @@ var formats = map[string]map[string][2]string{
 		"open session":           {"srv/cases/access/state/status.json", `"session_of":"`},
 		"session outside logind": {"srv/cases/access/state/status.json", `"outside_logind":true`},
 		"returned sudo rules":    {"srv/cases/access/state/status.json", `"returned":true`},
+		"keys in files":          {"srv/cases/access/state/declared.json", `"file_keys":{`},
 		"hosts with access":      {restoredStreams + "KV_PROGRESS/msgs/*.blk", `"access":{`},
 	},
 }

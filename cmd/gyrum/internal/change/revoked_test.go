@@ -172,6 +172,62 @@ func TestWhichCopiesOfARevokedKeyAreAProblem(t *testing.T) {
 	}
 }
 
+// Adopt declares whole files of keys, so that is where most keys are deleted.
+func TestACopyOfAKeyThatWasDeletedFromAFile(t *testing.T) {
+	changetest.NeedRoot(t)
+	annsFile := func(names ...string) string {
+		content := ""
+		for _, name := range names {
+			content += "no-pty " + publicKey(name) + "\n"
+		}
+		return changetest.File(annsKeys, content)
+	}
+	for name, c := range map[string]struct {
+		resources string
+		isProblem bool
+	}{
+		"deleted":             {resources: annsFile("ann"), isProblem: true},
+		"still there":         {resources: annsFile("ann", "dave", "new")},
+		"moved to an ssh_key": {resources: annsFile("ann") + keyOf("bob", "dave", "present")},
+		"left to its owner":   {resources: "- {type: file, path: " + annsKeys + ", mode: \"0644\"}\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onServer(t, annsRule, func(b *bench) {
+				b.converge(prunes, annsFile("ann", "dave"))
+				appendTo(b.Machine, bobsKeys, publicKey("dave")+"\n"+publicKey("own")+"\n")
+				b.wantAccess()
+
+				b.converge(prunes, c.resources)
+				if !c.isProblem {
+					b.wantAccess()
+					return
+				}
+
+				b.wantAccess(leftover.Access{ID: "file:" + annsKeys + "#dave", Opens: "bob", KeyFile: bobsKeys})
+				b.converge(prunes, c.resources, keyOf("bob", "dave", "absent"))
+				b.wantText(false, bobsKeys, "dave")
+				b.wantAccess()
+			})
+		})
+	}
+}
+
+func TestOnlyTheOldKeysOfAPrunedFileAreRemembered(t *testing.T) {
+	changetest.NeedRoot(t)
+	onServer(t, annsRule, func(b *bench) {
+		appendTo(b.Machine, annsKeys, publicKey("ann")+"\n")
+		const second = bobsKeys + "2"
+		b.converge(prunes, changetest.File(second, publicKey("dave")+"\n"))
+		b.converge(prunes)
+		b.converge(prunes, changetest.File("/srv/later", "change"))
+
+		b.FS.AddFile(second, publicKey("own")+"\n", 0o600)
+		b.wantAccess()
+		b.FS.AddFile(second, publicKey("dave")+"\n", 0o600)
+		b.wantAccess(leftover.Access{ID: "file:" + second + "#dave", Opens: "bob", KeyFile: second})
+	})
+}
+
 func TestACopyOfADeletedLineIsNamedOnce(t *testing.T) {
 	changetest.NeedRoot(t)
 	onServer(t, annsRule, func(b *bench) {

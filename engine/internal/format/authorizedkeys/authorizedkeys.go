@@ -3,6 +3,7 @@ package authorizedkeys
 
 import (
 	"regexp"
+	"strings"
 
 	"gyrum.ai/engine/host/lines"
 	"gyrum.ai/internal/lazy"
@@ -16,6 +17,17 @@ func Blob(line string) string {
 		return found[1]
 	}
 	return ""
+}
+
+// WithoutOptions returns the type, the key and the comment of a line, or "" if it has no key or is
+// commented out.
+func WithoutOptions(line string) string {
+	line = strings.TrimSpace(line)
+	found := blob().FindStringIndex(line)
+	if found == nil || strings.HasPrefix(line, "#") {
+		return ""
+	}
+	return line[found[0]:]
 }
 
 // Key is the lines.Part of a key. The same key with other options or another comment is the same line, unless it is commented out.

@@ -30,6 +30,8 @@ type Declared struct {
 	// Access has the declarations that AccessOf accepts. A dropped one stays for as long as it may
 	// work or return.
 	Access map[string]json.RawMessage `json:"access,omitempty"`
+	// FileKeys has every SSH key that the declared content of a file has had.
+	FileKeys FileKeys `json:"file_keys,omitempty"`
 }
 
 // Prunable is a resource that may be pruned once the catalog drops it.
@@ -146,7 +148,7 @@ func UpdateDeclared(system fsys.FS, stateDir, host string, next func(*Declared) 
 	}
 	d := next(stored)
 	isSame := err == nil && d.SamePrunable(stored) && maps.EqualFunc(d.Access, stored.Access, SameDocument)
-	if isSame {
+	if isSame && maps.Equal(d.FileKeys, stored.FileKeys) {
 		return nil
 	}
 	tree := files.WritableOwn(system)
