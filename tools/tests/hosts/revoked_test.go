@@ -138,8 +138,8 @@ func (m *managed) findsACopyOfAnAdoptedKey() {
 	m.operator(0, "cp -r /c ~/s; "+inCopy+"gyrum ssh adopt t file:/home/gil/.ssh/authorized_keys")
 
 	m.Shell("install -D -m 600 /srv/gil.pub /root/.ssh/authorized_keys")
-	output := m.operator(0, inCopy+"grep -rl gil@laptop host-roles | xargs sed -i 's/ssh-ed25519 .* gil@laptop/# none/'; "+
-		applyBySSH)
+	m.operator(0, inCopy+"grep -rl gil@laptop host-roles | xargs sed -i 's/ssh-ed25519 .* gil@laptop/# none/'")
+	output := m.operator(0, inCopy+applyBySSH)
 	m.saysAll(output, "authorized_keys#gil@laptop still opens the account root", "delete its line from /root/.ssh")
 	m.prints("for user in gil root; do ssh -i /srv/gil $user@t id -un; done", "root")
 

@@ -104,7 +104,8 @@ func TestTheSameLineInAnotherSectionIsAnotherChange(t *testing.T) {
 		change.diff = "  allow 10.0.0.0/8\n+ allow all"
 		h := change.on(name)
 		open := func() ([]byte, error) { return []byte("# " + name + "\n" + content), nil }
-		h.declared = &catalog.HostPlan{Resources: []drift.Resource{{ID: "file:/f", Content: &drift.Content{Open: open}}}}
+		file := drift.Resource{ID: "file:/f", Content: &drift.Content{Open: open}}
+		h.declared = &catalog.HostPlan{Resources: []drift.Resource{file}}
 		return h
 	}
 	const (
