@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
 	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/leftover"
@@ -45,7 +46,7 @@ func (e *Engine) ignoredCopies(ctx context.Context, remains []undo.Remains, copi
 
 		name := fmt.Sprint("revoked-copy-", i)
 		declared, _ := json.Marshal(map[string]string{ // texts can be encoded
-			"type": "ssh_key", "id": "ssh_key:" + place.Account + "#" + name,
+			"type": kinds.KeyType, "id": kinds.KeyType + ":" + place.Account + "#" + name,
 			"user": place.Account, "name": name, "key": place.Line, "state": "present",
 		})
 		keys = append(keys, baseline.ResourceOf(declared))

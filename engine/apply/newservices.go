@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -42,7 +43,7 @@ func (r *run) noteStart(m *member, now *plan.Step) {
 	if !isNew || !isRestartable(now) || r.loads() == nil {
 		return
 	}
-	isFile := func(input string) bool { return strings.HasPrefix(strings.TrimPrefix(input, "file:"), "/") }
+	isFile := func(input string) bool { return path.IsAbs(strings.TrimPrefix(input, string(drift.File)+":")) }
 	lacksInput := slices.ContainsFunc(r.remainingInputs(now).Inputs, isFile)
 
 	r.mu.Lock()

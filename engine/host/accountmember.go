@@ -86,19 +86,6 @@ func (r *Reader) homeOfNew(user string) (string, error) {
 	return path.Join("/", base, user), err
 }
 
-// describeNewHome adds the home that a new user would get, and whether anything provides it.
-func (r *Reader) describeNewHome(user string, reply *userReply) {
-	home, err := r.homeOfNew(user)
-	if err != nil || home == "" {
-		return // useradd reports the error
-	}
-
-	reply.NewHome = path.Clean(home)
-	s, err := r.tree.Stat(reply.NewHome)
-	isDeclared := r.byPath[reply.NewHome] != nil && r.removals[reply.NewHome] != r.byPath[reply.NewHome]
-	reply.Homeless = err == nil && !s.Exists && !isDeclared
-}
-
 // noteMembership indexes a membership resource by its user.
 func (r *Reader) noteMembership(res *drift.Resource) {
 	if res.Traits().Checks(drift.ConflictMembership) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -126,7 +127,15 @@ func (r *Reader) userEntry(_ context.Context, q userEntryRequest) (userReply, er
 		return reply, err
 	} else {
 		reply.Unconfirmed = r.unconfirmed("passwd")
-		r.describeNewHome(q.Name, &reply)
+
+		home, unknown := r.homeOfNew(q.Name) // useradd reports that error
+		if unknown == nil && home != "" {
+			reply.NewHome = path.Clean(home)
+			s, err := r.tree.Stat(reply.NewHome)
+			owner := r.byPath[reply.NewHome]
+			isDeclared := owner != nil && r.removals[reply.NewHome] != owner
+			reply.Homeless = err == nil && !s.Exists && !isDeclared
+		}
 	}
 	if err := r.hiddenMemberships(q.Name, e, &reply); err != nil {
 		return reply, err

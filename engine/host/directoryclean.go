@@ -103,7 +103,11 @@ const maxSpared = 100_000
 // undeclared returns the names of files, links and folders in a directory that lead to no resource. That of a folder ends in a slash.
 func (r *Reader) undeclared(p string) (names []string, more bool, err error) {
 	dirs := r.spellings(path.Clean(p))
-	declared := r.declaredIn(dirs)
+	declared := map[string]bool{} // the names that lead to a resource, by whatever links a manifest names it
+	for _, dir := range dirs {
+		maps.Copy(declared, r.managed.get(r)[dir])
+	}
+
 	all, more, err := r.tree.Names(p, maxEntries+len(declared)+maxSpared)
 	names = []string{}
 	for _, name := range all {
@@ -134,15 +138,6 @@ func (r *Reader) spellings(dir string) []string {
 		return []string{dir, real}
 	}
 	return []string{dir}
-}
-
-// declaredIn returns the names in a directory that lead to the path of a resource, by whatever links a manifest names it.
-func (r *Reader) declaredIn(dirs []string) map[string]bool {
-	names := map[string]bool{}
-	for _, dir := range dirs {
-		maps.Copy(names, r.managed.get(r)[dir])
-	}
-	return names
 }
 
 // managedPaths has the paths that the resources write or make, as they are declared and without symlinks among their parents.

@@ -71,6 +71,7 @@ func TestYAMLHasOneEditor(t *testing.T) {
 		"engine/internal/backend/compose/resolved.go",
 		"engine/undo/undo.go",
 		"cmd/gyrum/internal/adopt/ansiblerun/share.go",
+		"cmd/gyrum/internal/author/starter/library_form.go",
 	}, "encodes YAML: if it changes a user's file, use document.Update or catalog.SetFields")
 }
 

@@ -34,12 +34,15 @@ var byType = map[string]Kind{
 	"nftables_table": Ruleset,
 	"postgres_grant": Grant,
 	"postgres_role":  DatabaseAccount,
-	"ssh_key":        SSHKey,
+	KeyType:          SSHKey,
 	"sysctl":         KernelSetting,
 	"systemd_unit":   Unit,
 	"ufw_rule":       FirewallRule,
 	"user":           Account,
 }
+
+// KeyType is the type whose resources are of the kind SSHKey.
+const KeyType = "ssh_key"
 
 // packages has the Debian package without which the resources of a type do not work.
 var packages = map[string]string{
