@@ -41,7 +41,11 @@ func (s *Survey) installedServices(ctx context.Context) []installedService {
 		var all []installedService
 		declared := declaredFiles{diskFiles: diskFiles{s.host}, catalog: s.host, ctx: ctx, at: s.resourcesByPath()}
 		for _, service := range services.Installed(diskFiles{s.host}) {
-			all = append(all, installedService{service, service.Configuration(declared)})
+			installed := installedService{Service: service}
+			if service.Inspection == "" { // its files name no others
+				installed.config = service.Configuration(declared)
+			}
+			all = append(all, installed)
 		}
 		s.installed = &all
 	}
