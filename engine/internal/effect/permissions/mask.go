@@ -92,12 +92,14 @@ func (h Host) unmasking(entries List, p string, stat files.Stat, needed access.P
 // declaredMode returns the mode that the resource of a path, or else the nearest recursive
 // directory, declares for it. The mode is "" or keep if it is unmanaged.
 func (h Host) declaredMode(p string, stat files.Stat) (by *drift.Resource, mode string) {
-	if by = h.Owner(p); by != nil && by.Text("mode") != "" {
+	by = h.Owner(p)
+	if by != nil && by.Text("mode") != "" {
 		return by, by.Text("mode")
 	}
 
 	for dir := path.Dir(p); len(dir) > 1; dir = path.Dir(dir) {
-		switch by = h.Owner(dir); {
+		by = h.Owner(dir)
+		switch {
 		case by == nil || !by.Enables("recursive"):
 		case stat.Kind == fsys.KindDirectory:
 			return by, by.Text("directory_mode")

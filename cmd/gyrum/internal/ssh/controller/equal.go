@@ -79,7 +79,8 @@ func equalityKey(step text.Step, restarts map[hostResource]string) string {
 	traits := drift.TraitsOf(first.Resource.Type)
 	isWholeFile := traits.OwnsA(drift.File) && !traits.Shared
 	keepsContent := first.Action.Verb == drift.Chmod || first.Action.Verb == drift.Chown
-	if !isWholeFile || !isComplete && !keepsContent {
+	showsAll := isComplete || keepsContent
+	if !isWholeFile || !showsAll {
 		return ""
 	}
 
