@@ -78,9 +78,9 @@ func text(run guest.Value) string {
 	if run.Kind() == guest.KindString {
 		return strings.TrimRight(run.Text(), "\n")
 	}
-	var all string
+	var all []string
 	for _, argument := range run.Texts() {
-		all = guest.Join(all, " ", shell.Quote(argument))
+		all = append(all, shell.Quote(argument))
 	}
-	return all
+	return strings.Join(all, " ")
 }

@@ -148,10 +148,11 @@ func withWarnings(d *guest.Decision, s read.Compose, changing []string) *guest.D
 
 // unwatched returns the mounted directories in which the plan changes something that is no input.
 func unwatched(s read.Compose, changing []string) []string {
+	inputs := s.Inputs()
 	return slices.DeleteFunc(s.Directories(), func(dir string) bool {
 		return !slices.ContainsFunc(changing, func(id string) bool {
 			_, path, _ := strings.Cut(id, ":")
-			return strings.HasPrefix(path+"/", dir+"/") && !slices.Contains(s.Inputs(), id)
+			return strings.HasPrefix(path+"/", dir+"/") && !slices.Contains(inputs, id)
 		})
 	})
 }

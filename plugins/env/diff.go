@@ -136,9 +136,11 @@ func (c changes) text() string {
 		}
 		text = guest.Join(text, ", ", name+" is not as declared")
 	}
+	var unset []string
 	for _, name := range c.unset {
-		text = guest.Join(text, ", ", name+" is not declared")
+		unset = append(unset, name+" is not declared")
 	}
+	text = guest.Join(text, ", ", guest.Words(unset))
 	if c.others != "" {
 		text = guest.Join(text, ", ", c.others+" are not declared")
 	}

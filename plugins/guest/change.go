@@ -51,11 +51,11 @@ func Shown(v Value) string {
 	case v.Kind() == KindList && len(v.Items()) == 0:
 		return "none"
 	case v.Kind() == KindList:
-		var all string
+		var all []string
 		for _, item := range v.Items() {
-			all = Join(all, ",", Shown(item))
+			all = append(all, Shown(item))
 		}
-		return all
+		return joinAll(all, ",")
 	case v.Has("secret_ref"):
 		return "secret " + v.GetText("secret_ref")
 	}

@@ -9,10 +9,16 @@ func Join(a, separator, b string) string {
 }
 
 // Words joins texts with commas.
-func Words(texts []string) string {
-	var all string
+func Words(texts []string) string { return joinAll(texts, ", ") }
+
+// joinAll is Join for any number of texts. A loop with Join would copy the whole text in each round.
+func joinAll(texts []string, separator string) string {
+	var all []byte
 	for _, t := range texts {
-		all = Join(all, ", ", t)
+		if len(all) > 0 && t != "" {
+			all = append(all, separator...)
+		}
+		all = append(all, t...)
 	}
-	return all
+	return string(all)
 }

@@ -204,14 +204,15 @@ func drop(in guest.Input) *guest.Decision {
 	}
 	d := live.Decide("remove", "present", "exists, declared absent", live.Step("drop"))
 	d.Changes = []guest.Change{{What: "drop with its privileges"}}
-	objects := ""
+	var objects []string
 	for _, row := range live.Rows(in.Facts.GetText("definitions"), "\t", 2) {
 		if !slices.Contains(in.Inputs, databasePrefix+row[0]) {
-			objects = guest.Join(objects, ", ", row[1])
+			objects = append(objects, row[1])
 		}
 	}
-	if objects != "" {
-		d.Blocked = "it is the definer of " + objects + ", which would fail without it; drop them, or create them again with another DEFINER"
+	if len(objects) > 0 {
+		d.Blocked = "it is the definer of " + guest.Words(objects) +
+			", which would fail without it; drop them, or create them again with another DEFINER"
 	}
 	return d
 }

@@ -99,12 +99,14 @@ func (u unit) reload() outcome {
 
 // canReadAgain reports whether a reload is enough when an input changes.
 func (u unit) canReadAgain(input string) bool {
-	if at := slices.Index(u.Inputs(), input); at > 0 && strings.HasPrefix(input, "/") {
-		input = u.Inputs()[at-1] // a link in reload_on leads to it
+	isInput := func(id guest.Value) bool { return id.Text() == input }
+
+	inputs := u.Get("inputs").Items()
+	if at := slices.IndexFunc(inputs, isInput); at > 0 && strings.HasPrefix(input, "/") {
+		input = inputs[at-1].Text() // a link in reload_on leads to it
 	}
-	named := func(field string) bool {
-		return slices.ContainsFunc(u.declared.Get(field).Items(), func(id guest.Value) bool { return id.Text() == input })
-	}
+
+	named := func(field string) bool { return slices.ContainsFunc(u.declared.Get(field).Items(), isInput) }
 	return named("reload_on") && !named("restart_on")
 }
 

@@ -128,9 +128,8 @@ func indirectGroups(in guest.Input, u read.User) *guest.Decision {
 	if !in.Declared.Has("groups") || !u.Local() {
 		return nil
 	}
-	extra := slices.DeleteFunc(u.Get("indirect").Texts(), func(g string) bool {
-		return slices.Contains(in.Declared.Get("groups").Texts(), g) || slices.Contains(u.Get("joined").Texts(), g)
-	})
+	declared := append(in.Declared.Get("groups").Texts(), u.Get("joined").Texts()...)
+	extra := slices.DeleteFunc(u.Get("indirect").Texts(), func(g string) bool { return slices.Contains(declared, g) })
 	reason := guest.Reason{Code: "unobservable", Text: u.Unverified()}
 	if len(extra) > 0 {
 		reason = guest.Reason{Code: "account-differs", Text: "another source in nsswitch.conf adds the user to " + words(extra) + "; remove that there, or declare it"}
@@ -163,8 +162,9 @@ func difference(in guest.Input, u read.User, field string) (found guest.Value, t
 	case field == "groups":
 		want := wanted(in, u)
 		// A membership that a resource of its own declares does not count here, unless this one declares it too.
+		joined := u.Get("joined").Texts()
 		have := slices.DeleteFunc(u.Get("groups").Texts(), func(g string) bool {
-			return slices.Contains(u.Get("joined").Texts(), g) && !slices.Contains(want, g)
+			return slices.Contains(joined, g) && !slices.Contains(want, g)
 		})
 		for _, g := range u.Get("indirect").Texts() {
 			if slices.Contains(want, g) {

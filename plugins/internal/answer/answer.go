@@ -40,14 +40,14 @@ func Cut(text, separator string) (before, after string) {
 
 // Join is strings.Join, whose package would add its Unicode tables to a module.
 func Join(parts []string, separator string) string {
-	text := ""
+	var text []byte
 	for i, part := range parts {
 		if i > 0 {
-			text += separator
+			text = append(text, separator...)
 		}
-		text += part
+		text = append(text, part...)
 	}
-	return text
+	return string(text)
 }
 
 // Await is live.Await for a program without a server. Its decision lists the declared values of some fields, since it has no difference
