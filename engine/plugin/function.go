@@ -19,7 +19,6 @@ import (
 type function[In, Out any] struct {
 	reading *Reading
 	pair    *pair
-	box     *sandbox // the module that runs
 	export  string
 	// request returns the body of a request. The dialogue is nil if the guest may not call any capability.
 	request func([]In) ([]byte, *dialogue, error)
@@ -41,7 +40,7 @@ const (
 // all calls the function for any number of resources, in batches.
 func (f *function[In, Out]) all(ctx context.Context, in []In) ([]Out, error) {
 	f.reading.begin(f.pair, len(in))
-	f.box = f.reading.moduleFor(f.pair, len(in))
+	box := f.reading.moduleFor(f.pair, len(in))
 	size, processors := most, 1
 	if f.reading.parallel {
 		processors = runtime.GOMAXPROCS(0)
@@ -56,7 +55,7 @@ func (f *function[In, Out]) all(ctx context.Context, in []In) ([]Out, error) {
 		slots <- struct{}{}
 		running.Go(func() {
 			defer func() { <-slots }()
-			parts[i], errs[i] = host.Attend(ctx, func(ctx context.Context) ([]Out, error) { return f.batch(ctx, batch) })
+			parts[i], errs[i] = host.Attend(ctx, func(ctx context.Context) ([]Out, error) { return f.batch(ctx, box, batch) })
 		})
 	}
 	running.Wait()
@@ -70,16 +69,25 @@ func (f *function[In, Out]) all(ctx context.Context, in []In) ([]Out, error) {
 
 // batch calls the function with a batch. If the plugin fails, batch calls the function again for each resource alone,
 // so that one bad record does not hide the results of the others. All these calls count towards the type's time.
-func (f *function[In, Out]) batch(ctx context.Context, in []In) ([]Out, error) {
+func (f *function[In, Out]) batch(ctx context.Context, box *sandbox, in []In) ([]Out, error) {
 	limits := f.reading.store.limits
-	out, broken, err := f.try(ctx, in, limits.batchTime(), true)
+	if box.standsFor != nil {
+		// The interpreter is too slow for a large input, which the compiled module then gets.
+		out, broken, err := f.try(ctx, box, in, limits.interpretedTime(), true)
+		if err != nil || broken == nil {
+			return out, err
+		}
+		box = box.standsFor
+	}
+
+	out, broken, err := f.try(ctx, box, in, limits.batchTime(), true)
 	if err != nil || broken == nil {
 		return out, err
 	}
 	for one := range slices.Chunk(in, 1) {
 		var result []Out
-		if len(in) > 1 && f.box.failed == nil {
-			if result, broken, err = f.try(ctx, one, limits.singleTime(), false); err != nil {
+		if len(in) > 1 && box.failed == nil {
+			if result, broken, err = f.try(ctx, box, one, limits.singleTime(), false); err != nil {
 				return nil, err
 			}
 		}
@@ -92,13 +100,15 @@ func (f *function[In, Out]) batch(ctx context.Context, in []In) ([]Out, error) {
 }
 
 // try calls the function once, within the remaining time of the type.
-func (f *function[In, Out]) try(ctx context.Context, in []In, limit time.Duration, first bool) ([]Out, *Broken, error) {
+func (f *function[In, Out]) try(
+	ctx context.Context, module *sandbox, in []In, limit time.Duration, first bool,
+) ([]Out, *Broken, error) {
 	r := f.reading
 	limit = min(limit, r.left(f.pair, 0))
 	if limit <= 0 {
 		return nil, f.pair.observe.broken(fmt.Sprintf("its time for this run is used up, %v for every %d resources", r.store.limits.Time, r.store.limits.Batch), nil), nil
 	}
-	out, used, err := f.answer(ctx, in, limit, first)
+	out, used, err := f.answer(ctx, module, in, limit, first)
 	r.left(f.pair, used)
 	if b, ok := errors.AsType[*Broken](err); ok {
 		return nil, b, nil
@@ -108,7 +118,9 @@ func (f *function[In, Out]) try(ctx context.Context, in []In, limit time.Duratio
 
 // answer returns the results from a trace if the host still gives the same replies. Otherwise it calls the guest. It
 // stores a new trace only if first is set, which is not so for the calls after a failure.
-func (f *function[In, Out]) answer(ctx context.Context, in []In, limit time.Duration, first bool) ([]Out, time.Duration, error) {
+func (f *function[In, Out]) answer(
+	ctx context.Context, module *sandbox, in []In, limit time.Duration, first bool,
+) ([]Out, time.Duration, error) {
 	r, box := f.reading, f.pair.observe
 	body, talk, err := f.request(in)
 	if err != nil {
@@ -145,7 +157,7 @@ func (f *function[In, Out]) answer(ctx context.Context, in []In, limit time.Dura
 	r.noteRun(f.pair)
 	var results []json.RawMessage
 	var out []Out
-	used, err := f.box.run(ctx, request{
+	used, err := module.run(ctx, request{
 		export: f.export, body: body, talk: talk, budget: r.store.limits.budget(len(in)), limit: limit, alone: fresh != nil,
 		accept: func(answer []byte) (err error) {
 			if results, err = readResults(answer); err == nil {

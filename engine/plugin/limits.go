@@ -51,6 +51,9 @@ func DefaultLimits() Limits {
 func (l Limits) batchTime() time.Duration  { return l.Time / 2 }
 func (l Limits) singleTime() time.Duration { return l.Time / 10 }
 
+// interpretedTime is how long an interpreted call may take before its module is compiled after all.
+func (l Limits) interpretedTime() time.Duration { return l.Time / 30 }
+
 // Every call may use this much in addition, so that a batch with a single resource has enough.
 const (
 	basisCalls = 32

@@ -37,6 +37,9 @@ type Manifest struct {
 	// refuses to load a module with another digest. If Digests is empty, the engine computes the digests from the
 	// module files.
 	Digests map[Phase]string `json:"digests,omitempty"`
+
+	// smallRuntime is set if the build has given the modules the small runtime.
+	smallRuntime bool
 }
 
 // Grant is one capability that a phase may import.
@@ -122,8 +125,9 @@ var (
 // invalid, for example if it grants an unknown capability.
 func ParseManifest(raw []byte) (*Manifest, error) {
 	var file struct {
-		Format int       `json:"format"`
-		Plugin *Manifest `json:"plugin"`
+		Format       int       `json:"format"`
+		Plugin       *Manifest `json:"plugin"`
+		SmallRuntime bool      `json:"small_runtime"`
 	}
 	dec := json.NewDecoder(bytes.NewReader(raw))
 	dec.DisallowUnknownFields()
@@ -140,6 +144,7 @@ func ParseManifest(raw []byte) (*Manifest, error) {
 	if dec.More() {
 		return nil, fmt.Errorf("plugin manifest: something follows the record")
 	}
+	file.Plugin.smallRuntime = file.SmallRuntime
 	return file.Plugin, file.Plugin.check()
 }
 

@@ -6,11 +6,12 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 )
 
-// memory reserves address space for the largest memory that an instance may have. The kernel provides the pages when
-// they are used. So the memory is never copied when it grows, and it is not part of Go's heap.
+// memory reserves address space for the memory of an instance. The kernel provides the pages when they are used. So
+// the memory is rarely copied when it grows, and it is not part of Go's heap.
 type memory struct {
-	// space has the current size as its length, and the limit as its capacity.
+	// space has the current size as its length, and the reserved size as its capacity.
 	space []byte
+	limit uint64
 	// spare holds the memories of the module's closed instances. Clearing one costs much less than its page faults.
 	spare chan []byte
 }
@@ -21,29 +22,54 @@ const (
 	maxSpareBytes = 8 << 20
 )
 
+// firstReservation is enough for nearly every instance. A host that does not overcommit memory counts
+// each reservation in full, so a higher limit is reserved only when it is needed.
+const firstReservation = 64 << 20
+
 // Allocate implements experimental.MemoryAllocator.
 func (m *memory) Allocate(_, limit uint64) experimental.LinearMemory {
+	m.limit = limit
 	select {
 	case m.space = <-m.spare:
 		clear(m.space)
 	default:
-		var err error
-		m.space, err = syscall.Mmap(-1, 0, int(limit), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON|syscall.MAP_NORESERVE)
-		if err != nil {
-			m.space = make([]byte, limit) // use Go's heap if the kernel cannot reserve the address space
-		} else {
-			preferLargePages(m.space)
+		size := min(limit, firstReservation)
+		m.space = reserve(size)
+		if m.space == nil {
+			m.space = make([]byte, size) // use Go's heap if the kernel cannot reserve the address space
 		}
 	}
 	m.space = m.space[:0]
 	return m
 }
 
-// Reallocate returns the first size bytes of the memory, or nil if the memory is smaller.
-func (m *memory) Reallocate(size uint64) []byte {
-	if size > uint64(cap(m.space)) {
+// reserve returns nil if the kernel refuses.
+func reserve(size uint64) []byte {
+	const flags = syscall.MAP_PRIVATE | syscall.MAP_ANON | syscall.MAP_NORESERVE
+	space, err := syscall.Mmap(-1, 0, int(size), syscall.PROT_READ|syscall.PROT_WRITE, flags)
+	if err != nil {
 		return nil
 	}
+	preferLargePages(space)
+	return space
+}
+
+// Reallocate returns the first size bytes of the memory, or nil if the memory cannot be so large.
+func (m *memory) Reallocate(size uint64) []byte {
+	if size > m.limit {
+		return nil
+	}
+
+	if size > uint64(cap(m.space)) {
+		larger := reserve(min(2*size, m.limit))
+		if larger == nil {
+			return nil
+		}
+		copy(larger, m.space)
+		unmap(m.space)
+		m.space = larger
+	}
+
 	m.space = m.space[:size]
 	return m.space
 }

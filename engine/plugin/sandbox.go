@@ -167,7 +167,7 @@ func (s *sandbox) config() wazero.RuntimeConfig {
 	}
 	return c.
 		WithCloseOnContextDone(!s.brakes). // otherwise the only way to stop a loop within the process
-		WithMemoryLimitPages(s.limits.Pages).
+		WithMemoryLimitPages(s.maxPages()).
 		WithDebugInfoEnabled(false)
 }
 

@@ -49,6 +49,9 @@ func main() {
 		fmt.Fprintln(os.Stderr, "pluginbuild:", err)
 		os.Exit(1)
 	}
+	if !b.small {
+		fmt.Fprintln(os.Stderr, "pluginbuild:", b.untestedNotice())
+	}
 	if !*quiet {
 		fmt.Printf("%d modules, %d of them built anew in %.1f s; %s\n", len(b.modules), b.built, time.Since(start).Seconds(), said)
 	}

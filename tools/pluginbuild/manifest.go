@@ -22,7 +22,7 @@ func manifests(records []record) ([]*plugin.Manifest, error) {
 	return list, nil
 }
 
-// export writes each plugin.cue as JSON into dist, with the digests of the type's modules.
+// export writes each plugin.cue as JSON into dist, with the digests and the runtime of the type's modules.
 func (b *build) export() error {
 	for _, t := range b.types {
 		t.Digests = map[plugin.Phase]string{}
@@ -31,7 +31,7 @@ func (b *build) export() error {
 				t.Digests[m.Phase] = "sha256:" + m.sum
 			}
 		}
-		raw, err := json.MarshalIndent(map[string]any{"plugin": t}, "", "  ")
+		raw, err := json.MarshalIndent(map[string]any{"plugin": t, "small_runtime": b.small}, "", "  ")
 		if err != nil {
 			return err
 		}

@@ -23,8 +23,7 @@ func (b *build) sums(check, adopt bool) (said string, err error) {
 	sort.Slice(lines, func(i, j int) bool { return lines[i][64:] < lines[j][64:] })
 	want := []byte(strings.Join(lines, ""))
 	have, _ := os.ReadFile(file)
-	recorded, _ := os.ReadFile(versionFile)
-	version := strings.TrimSpace(string(recorded))
+	version := b.recordedVersion()
 	switch same := bytes.Equal(have, want); {
 	case same:
 		return "SHA256SUMS agrees", nil
@@ -39,6 +38,12 @@ func (b *build) sums(check, adopt bool) (said string, err error) {
 		return "", err
 	}
 	return "SHA256SUMS is written", b.writeIfOther(versionFile, []byte(b.version+"\n"))
+}
+
+// recordedVersion returns the version of Go with which SHA256SUMS was made, or "".
+func (b *build) recordedVersion() string {
+	recorded, _ := os.ReadFile(filepath.Join(b.dist, "GOVERSION"))
+	return strings.TrimSpace(string(recorded))
 }
 
 // differing returns the lines of want that have does not contain.

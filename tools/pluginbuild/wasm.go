@@ -30,10 +30,11 @@ func changes() map[byte]func([]byte) ([]byte, error) {
 
 var errModule = errors.New("it is not a module as Go's linker writes it")
 
-// finish changes a module that Go's linker has written: its code is optimized and gets brakes, and its data is merged.
-func finish(name string) error {
+// finish changes a module that Go's linker has written: its code gets brakes, and its data is merged.
+// With the small runtime, the code is optimized first.
+func (b *build) finish(name string) error {
 	raw, err := os.ReadFile(name)
-	if err == nil {
+	if err == nil && b.small {
 		raw, err = optimize(raw)
 	}
 	if err == nil {

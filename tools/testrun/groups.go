@@ -77,6 +77,8 @@ var groups = []*group{
 		packages: []string{packaging}, tests: []string{"TestEveryRoute"}, releases: firstRelease, timeout: time.Hour},
 	{name: "old-systemd", about: "Debian 11, whose programs are as old as those of Ubuntu 22.04", tier: deep, packages: []string{hosts},
 		tests: []string{"TestSystemd247", "TestDebian11"}},
+	{name: "modules", about: "the built modules against the same code without WebAssembly", tier: ci,
+		packages: []string{"tools/pluginbuild"}, tests: []string{"TestModulesSendTheSameBytesAsNativeCode"}},
 	{name: "toolchain", about: "the tools that generate and build modules, and custom types in Go and AssemblyScript", tier: all,
 		packages: []string{"tools/guestgen", "tools/pluginbuild", "tools/tests/owntype", "tools/tests/assemblyscript"}, neverInALanding: true},
 	{name: "playbooks", about: "the conversions from Ansible that are compared with Ansible on several hosts", tier: deep,
