@@ -112,8 +112,13 @@ func (w *Writer) verify(ctx context.Context, jobs []*job) {
 
 // awaitHealth waits until one invocation of a unit has passed its probe for long enough. It fails as soon as the unit exits.
 func (w *Writer) awaitHealth(ctx context.Context, j *job) error {
+	end := time.Now().Add(j.health.Timeout)
+	if j.nginx.isProven { // the site keeps the time that the watch has not used
+		end = end.Add(verdict.AfterStart.Proof())
+	}
+
 	var since time.Time // of the first in a row of passed probes
-	for known, end := j.known, time.Now().Add(j.health.Timeout); ; Sleep(ctx, probeInterval) {
+	for known := j.known; ; Sleep(ctx, probeInterval) {
 		failure := w.units.Probe(ctx, *j.health, portOwners(known, *j.health))
 		p, err := w.units.settledProperties(ctx, j.Name)
 		if ctx.Err() != nil {

@@ -41,6 +41,8 @@ type job struct {
 	renewed int
 	// health is the probe to wait for, or nil.
 	health *host.UnitHealth
+	// nginx is the progress of a reload, if the service is nginx.
+	nginx nginxReload
 }
 
 // end sets the result.
@@ -51,6 +53,7 @@ func (j *job) end(err error) { j.ended, j.err = true, err }
 // After that, it checks that the started units keep running. Services of the types simple, exec, idle and forking must run
 // for two seconds after the last job has ended. Any other unit must only be active. A unit that is inactive, failed or
 // missing counts as stopped. After a start or restart, a health probe takes the place of the two seconds.
+// After a reload of nginx, they end as soon as it has provably replaced its workers.
 func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 	defer w.units.Forget()
 	jobs := make([]*job, len(wanted))
@@ -158,6 +161,10 @@ func (w *Writer) queue(ctx context.Context, j *job, jobs []*job) {
 
 // submit passes the job on to systemd, and sets its wait.
 func (w *Writer) submit(ctx context.Context, j *job, jobs []*job) {
+	if j.Kind == host.ReloadUnit {
+		j.nginx = beforeReload(j.before.MainPID)
+	}
+
 	j.queued = time.Now()
 	j.bound = longestJob + j.before.StartTimeout + j.before.StopTimeout
 	wait, err := w.begin(ctx, j, jobs)
@@ -331,6 +338,9 @@ func (w *Writer) watch(ctx context.Context, jobs []*job) {
 
 		step = min(2*step, time.Second)
 		if spent < verdict.AfterStart.Proof() {
+			if slices.ContainsFunc(jobs, (*job).awaitsWorkers) {
+				step = nginxStep
+			}
 			step = min(step, verdict.AfterStart.Proof()-spent)
 		} else if awaitsOnlySuccessors(jobs) {
 			verdict.Prolonged(ctx)
@@ -341,6 +351,9 @@ func (w *Writer) watch(ctx context.Context, jobs []*job) {
 		w.sleep(ctx, step-time.Since(began))
 	}
 }
+
+// awaitsWorkers reports whether nginx may yet prove the job's reload.
+func (j *job) awaitsWorkers() bool { return !j.ended && len(j.nginx.old) > 0 }
 
 // awaitsOnlySuccessors reports whether all jobs have succeeded, apart from the watch over successors.
 func awaitsOnlySuccessors(jobs []*job) bool {
@@ -355,6 +368,7 @@ func awaitsOnlySuccessors(jobs []*job) bool {
 
 // watchOne looks at one of the units.
 func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
+	j.nginx.look()
 	p, err := w.units.manager.Activity(ctx, j.Name)
 	isActive := p.ActiveState == "active" && !p.waitsToRestart() // it can exit between the two answers
 	isSameRun := p.Invocation == j.known.Invocation && p.Restarts == j.known.Restarts
@@ -429,6 +443,10 @@ func (w *Writer) noteInputs(ctx context.Context, j *job, p Properties) {
 
 // occasion returns whether systemd's word that the job is done proves anything about the unit.
 func (j *job) occasion() verdict.Occasion {
+	if j.nginx.isProven {
+		return verdict.AfterReadiness
+	}
+
 	startsAtOnce := slices.Contains([]string{"simple", "exec", "idle", "forking"}, j.first.Type)
 	reportsStart := j.first.Type == "notify" || j.first.Type == "dbus"
 	// A reload that only sends a signal ends before the service has acted on it, and meanwhile the old configuration passes the probe.

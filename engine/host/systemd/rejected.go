@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,7 +41,7 @@ func ReloadRejected(ctx context.Context, mainPID uint32, since time.Time) (evide
 // ReloadEvidence is ReloadRejected with an error for a journal that does not answer.
 func ReloadEvidence(ctx context.Context, mainPID uint32, since time.Time) (evidence string, logged bool, err error) {
 	pid := fmt.Sprint(mainPID)
-	if strings.HasPrefix(processTitle("/proc/"+pid), "nginx: master process") {
+	if isNginx(pid) {
 		evidence, logged = nginxEvidence(pid, since)
 		return evidence, logged, nil
 	}
@@ -82,22 +82,13 @@ func hasWorkerFrom(master string, before time.Time) bool {
 		return false
 	}
 	limit := before.Sub(booted) - 2*tick
-	dirs, _ := filepath.Glob("/proc/[0-9]*")
-	for _, dir := range dirs {
-		if processTitle(dir) != "nginx: worker process" {
-			continue
-		}
-		if parent, started, ok := processOrigin(dir); ok && parent == master && started < limit {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(workersOf(master).serving, func(w nginxWorker) bool { return w.started < limit })
 }
 
 // errorLog returns the name of the file that is a process's standard error, and its end if it was written to since a time.
 func errorLog(pid string, since time.Time) (name, tail string) {
 	const length = 4096
-	fd := "/proc/" + pid + "/fd/2"
+	fd := procDir + "/" + pid + "/fd/2"
 	info, err := os.Stat(fd)
 	if err != nil || !info.Mode().IsRegular() {
 		return "its error log", ""
@@ -148,6 +139,11 @@ func (w *Writer) awaitReload(ctx context.Context, j *job, p Properties) error {
 		evidence, logged, err := w.units.reloadEvidence(ctx, p, j.queued)
 		if err != nil {
 			return fault.New(fault.CodeOf(err), "%s was reloaded, but it is unknown whether it accepted its configuration: %w", j.Name, err)
+		}
+		if evidence == "" && j.nginx.hasLostWorkers() {
+			name, _ := errorLog(j.nginx.master, j.queued)
+			return fault.New(fault.Failed, "%s serves nothing, because its new worker processes have exited; see %s",
+				j.Name, name)
 		}
 		if evidence == "" {
 			return nil
