@@ -157,7 +157,7 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 		return g.begin(ctx, run, plan)
 	}
 	o.Ended = func() error {
-		_ = e.RememberPorts(ctx) // the agent examines the host as soon as the lock is free; finish repeats it
+		r.logError(e.RememberPorts(ctx)) // the agent examines the host as soon as the lock is free
 		return g.end(context.WithoutCancel(ctx))
 	}
 	o.Progress = func(it drift.Item) {
@@ -238,9 +238,8 @@ func (r *run) idle(ctx context.Context, c engine.Config) error {
 // finish reports the result, and undoes the apply if the policy asks for that.
 func (r *run) finish(ctx context.Context, e *engine.Engine) error {
 	result := r.outcome.Result
-	if len(result.Executed.Items) > 0 {
-		r.logError(e.RememberPorts(ctx))
-	} else if r.ifIdle != nil && result.ExitCode() == drift.ExitOK {
+	isIdle := len(result.Executed.Items) == 0 && result.ExitCode() == drift.ExitOK
+	if isIdle && r.ifIdle != nil {
 		return r.ifIdle
 	}
 	if (r.Kind == Apply || r.Kind == Cleanup) && !r.Config.Image && engine.UnfinishedPatch(e.StateDir()) {

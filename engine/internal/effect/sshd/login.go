@@ -75,7 +75,7 @@ func (srv *Server) LoginAfterReboot(ctx context.Context, user string) string {
 			return why
 		}
 	}
-	if p := srv.ports(ctx, nil, nil); len(p.configured) > 0 && len(p.boot) == 0 {
+	if p := srv.portsInFiles(ctx, nil, nil); len(p.configured) > 0 && len(p.boot) == 0 {
 		return "neither " + sshService + " nor " + sshSocket + " is enabled"
 	}
 	return ""

@@ -34,6 +34,8 @@ type portPlan struct {
 	// configured are those of the files, whether sshd runs or not. bySocket is set if ssh.socket has them.
 	configured []string
 	bySocket   bool
+	// owner is the unit that listens.
+	owner unitPlan
 }
 
 // Judge predicts the effect of actions, which are verbs by resource id. Without actions, it describes the host as it is. What
@@ -99,7 +101,30 @@ func (srv *Server) ConfiguredBy(ctx context.Context, res *drift.Resource) bool {
 }
 
 // ports returns the ports that some resources leave. There are none if sshd is not installed, or its files cannot be read.
-func (srv *Server) ports(ctx context.Context, acting []*drift.Resource, actions map[string]drift.Verb) (p portPlan) {
+func (srv *Server) ports(ctx context.Context, acting []*drift.Resource, actions map[string]drift.Verb) portPlan {
+	p := srv.portsInFiles(ctx, acting, actions)
+	restarts := func(res *drift.Resource) bool { return restartsSSHD().MatchString(declares.Script(res)) }
+
+	switch {
+	case !p.owner.active:
+	case p.owner.starts || slices.ContainsFunc(acting, restarts):
+		p.running = p.configured
+	case len(acting) > 0:
+		p.running = srv.ports(ctx, nil, nil).running
+	default:
+		if srv.running != nil {
+			p.running = srv.running.SSHPorts()
+		}
+		if len(p.running) == 0 {
+			p.running = p.configured
+		}
+	}
+	return p
+}
+
+// portsInFiles is ports without the running ones, for which the kernel has to list all its sockets.
+func (srv *Server) portsInFiles(ctx context.Context, acting []*drift.Resource, actions map[string]drift.Verb) portPlan {
+	var p portPlan
 	source := srv.plannedFiles(ctx, acting, func(string, string, []byte) {})
 	options, err := srv.optionsIn(source)
 	source.Groups = func() ([]string, error) { return nil, nil } // no Match block sets a port
@@ -117,24 +142,11 @@ func (srv *Server) ports(ctx context.Context, acting []*drift.Resource, actions 
 	} else if service.enabled {
 		p.boot = config.Ports()
 	}
-	owner := service
+	p.owner = service
 	p.configured, p.bySocket = config.Ports(), socket.active
 	if p.bySocket {
-		p.configured, owner = listens, socket
-	}
-	switch {
-	case !owner.active:
-	case owner.starts || slices.ContainsFunc(acting, func(res *drift.Resource) bool { return restartsSSHD().MatchString(declares.Script(res)) }):
-		p.running = p.configured
-	case len(acting) > 0:
-		p.running = srv.ports(ctx, nil, nil).running
-	default:
-		if srv.running != nil {
-			p.running = srv.running.SSHPorts()
-		}
-		if len(p.running) == 0 {
-			p.running = p.configured
-		}
+		p.configured = listens
+		p.owner = socket
 	}
 	return p
 }
@@ -183,7 +195,7 @@ func (srv *Server) socketPorts(source sshdconfig.Source) (ports []string, err er
 // PossiblePorts returns the ports on which sshd listens, or will once all resources are applied. Judge knows which of them a plan leaves.
 func (srv *Server) PossiblePorts(ctx context.Context) []string {
 	now := srv.ports(ctx, nil, nil)
-	return slices.Concat(srv.ports(ctx, srv.host.Resources(), nil).configured, now.running, now.configured)
+	return slices.Concat(srv.portsInFiles(ctx, srv.host.Resources(), nil).configured, now.running, now.configured)
 }
 
 // DeclaredPorts returns the ports that sshd's files and an enabled ssh.socket have once all resources are applied. They are the same
@@ -231,4 +243,6 @@ func (srv *Server) socketStaysEnabled(ctx context.Context) bool {
 const packagedInclude = "Include /etc/ssh/sshd_config.d/*.conf\n"
 
 // BootPorts returns the ports on which sshd will listen after the next boot.
-func (srv *Server) BootPorts(ctx context.Context) []string { return srv.ports(ctx, nil, nil).boot }
+func (srv *Server) BootPorts(ctx context.Context) []string {
+	return srv.portsInFiles(ctx, nil, nil).boot
+}
