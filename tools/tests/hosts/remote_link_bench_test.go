@@ -1,8 +1,11 @@
 package hosts
 
 import (
+	"flag"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -89,10 +92,10 @@ func (s *slowLink) relay(listener net.Listener, host *managed) {
 	}
 }
 
-// BenchmarkOverSSHOnASlowLink prints how long a role with 20 files takes when all connections share one slow link.
-func BenchmarkOverSSHOnASlowLink(b *testing.B) {
-	const hostCount, rounds = 10, 5
+// bootBehindSlowLink starts a controller, and the hosts h0, h1 and so on with some packages.
+func bootBehindSlowLink(b *testing.B, hostCount int, packages ...string) (*managed, []*managed, *slowLink) {
 	recipe := realhost.WithArchive()
+	recipe.Installed = packages
 	controller := bootSSH(b, "c", recipe, nil)
 	link := &slowLink{}
 	var hosts []*managed
@@ -109,6 +112,13 @@ func BenchmarkOverSSHOnASlowLink(b *testing.B) {
 		hosts = append(hosts, host)
 	}
 	controller.Write("/home/op/.ssh/config", config)
+	return controller, hosts, link
+}
+
+// BenchmarkOverSSHOnASlowLink prints how long a role with 20 files takes when all connections share one slow link.
+func BenchmarkOverSSHOnASlowLink(b *testing.B) {
+	const hostCount, rounds = 10, 5
+	controller, hosts, link := bootBehindSlowLink(b, hostCount)
 	version := 0
 	changeOneFile := func() {
 		version++
@@ -162,6 +172,85 @@ func BenchmarkOverSSHOnASlowLink(b *testing.B) {
 	for _, host := range hosts {
 		host.prints("cat /srv/f0", fmt.Sprint("version ", version))
 	}
+}
+
+var (
+	earlierRelease = flag.String("release", "", "an earlier gyrum, for BenchmarkAReloadOfNginx")
+	reloadRounds   = flag.Int("rounds", 15, "the rounds of BenchmarkAReloadOfNginx")
+)
+
+// BenchmarkAReloadOfNginx compares an apply over the slow link with that of an earlier release.
+// Each program has hosts of its own, so that neither meets the other's upload, cache or journal.
+func BenchmarkAReloadOfNginx(b *testing.B) {
+	if *earlierRelease == "" {
+		b.Skip("name an earlier gyrum with -release")
+	}
+	earlier := bootNginxFleet(b, *earlierRelease)
+	present := bootNginxFleet(b, filepath.Join(program, "gyrum"))
+	fleets := []*nginxFleet{earlier, present}
+
+	fmt.Println("| hosts | earlier release | this build | ratio | its range |\n|---:|---:|---:|---:|---:|")
+	for _, count := range []int{1, 3} {
+		for _, fleet := range fleets {
+			fleet.reload(count) // it uploads the program and fills the caches
+		}
+
+		seconds := map[*nginxFleet][]float64{}
+		var ratios []float64
+		for round := range *reloadRounds {
+			slices.Reverse(fleets)
+			for _, fleet := range fleets {
+				before := fleet.link.up.total()
+				seconds[fleet] = append(seconds[fleet], fleet.reload(count).Seconds())
+				if sent := fleet.link.up.total() - before; sent > 200e3 {
+					b.Fatalf("a warm apply has sent %d bytes", sent)
+				}
+			}
+			ratios = append(ratios, seconds[present][round]/seconds[earlier][round])
+		}
+		fmt.Printf("| %d | %.2f s | %.2f s | %.2f | %.2f to %.2f |\n", count, medianOf(seconds[earlier]),
+			medianOf(seconds[present]), medianOf(ratios), slices.Min(ratios), slices.Max(ratios))
+	}
+}
+
+func medianOf(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
+
+// nginxFleet is a controller with three web servers.
+type nginxFleet struct {
+	controller *managed
+	hosts      []*managed
+	link       *slowLink
+	version    int
+}
+
+func bootNginxFleet(b *testing.B, gyrum string) *nginxFleet {
+	binary, err := os.ReadFile(gyrum)
+	if err != nil {
+		b.Fatal(err)
+	}
+
+	fleet := &nginxFleet{}
+	fleet.controller, fleet.hosts, fleet.link = bootBehindSlowLink(b, 3, "nginx", "curl")
+	fleet.controller.Write("/srv/gyrum", string(binary))
+	fleet.controller.Shell("chmod 755 /srv/gyrum")
+	return fleet
+}
+
+// reload changes the site of the first hosts, and returns how long the apply has taken.
+func (f *nginxFleet) reload(count int) time.Duration {
+	f.version++
+	f.controller.resources(nginxSite(fmt.Sprint("v", f.version)))
+	filter := "'host:h*'"
+	if count == 1 {
+		filter = "h0"
+	}
+
+	took := f.controller.timeOf("/srv/gyrum ssh apply --auto-confirm " + filter)
+
+	for _, host := range f.hosts[:count] {
+		host.prints("curl -s 127.0.0.1:8080", fmt.Sprint("v", f.version))
+	}
+	return took
 }
 
 // timeOf returns how long a command of the operator takes, without the time to enter the host.
