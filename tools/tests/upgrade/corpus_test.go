@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/tools/internal/plugincache"
 )
 
-var acceptRow = flag.String("accept", "", "list the corpus's unlisted differences under this row of docs/reference/changes.md, given by its first column")
+var acceptRow = flag.String("accept", "", "list the corpus's unlisted differences under the upgrade step that has this phrase")
 
 // corpusDir has a directory for each release, with the catalogs that were written for it. Its README.md describes the files.
 const corpusDir = "testdata/corpus"
@@ -20,13 +20,19 @@ const corpusDir = "testdata/corpus"
 // TestCorpus compares today's results for each catalog with those of every release that has recorded it.
 func TestCorpus(t *testing.T) {
 	t.Parallel()
-	rows, cache := correctedRows(t), plugincache.New(t)
+	steps := readUpgradeSteps(t)
+	cache := plugincache.New(t)
+	acceptedIn := ""
+	if *acceptRow != "" {
+		acceptedIn = steps.versionOf(t, *acceptRow)
+	}
+
 	for _, c := range corpusCatalogs(t) {
 		t.Run(c.name(), func(t *testing.T) {
 			t.Parallel()
 			c.checkRecords(t)
 
-			listed := c.corrections(t, rows)
+			listed := c.corrections(t, steps)
 			run := c.start(t, programs(t), cache)
 			common := run.withoutTapes()
 			var unlisted []string
@@ -38,12 +44,12 @@ func TestCorpus(t *testing.T) {
 				for _, key := range then.differences(now) {
 					line := now.line(key)
 					i := slices.IndexFunc(listed, func(l correction) bool {
-						return l.line == line && !since(release, rows[l.row])
+						return l.line == line && !since(release, l.version)
 					})
 					switch {
 					case i >= 0:
 						listed[i].occurs = true
-					case *acceptRow != "" && !since(release, rows[*acceptRow]):
+					case *acceptRow != "" && !since(release, acceptedIn):
 						unlisted = append(unlisted, line)
 					default:
 						t.Errorf("an unlisted difference; see %s/README.md\n%7s: %s\n  today: %s", corpusDir, release, then.line(key), line)
@@ -145,47 +151,58 @@ func (c corpusCatalog) checkRecords(t *testing.T) {
 	}
 }
 
-// correctedRows returns the version that changed each case in the tables of docs/reference/changes.md.
-func correctedRows(t *testing.T) map[string]string {
-	rows := map[string]string{}
-	for section := range strings.SplitSeq(read(t, repository+"/docs/reference/changes.md"), "\n## ") {
-		heading, text, _ := strings.Cut(section, "\n")
-		version, isVersion := strings.CutPrefix(heading, "Version ")
-		if !isVersion {
-			continue
-		}
-		for line := range strings.Lines(text) {
-			if cells := strings.Split(line, "|"); len(cells) > 2 {
-				rows[strings.TrimSpace(cells[1])] = version
-			}
+// upgradeStep is a list item under "Before you upgrade" in the changelog, on one line.
+type upgradeStep struct{ version, text string }
+
+type upgradeSteps []upgradeStep
+
+func readUpgradeSteps(t *testing.T) (steps upgradeSteps) {
+	for section := range strings.SplitSeq(read(t, repository+"/CHANGELOG.md"), "\n## ") {
+		version, _, _ := strings.Cut(section, " ")
+		_, list, _ := strings.Cut(section, "\n### Before you upgrade")
+		list, _, _ = strings.Cut(list, "\n### ")
+
+		for item := range strings.SplitSeq(list, "\n- ") {
+			steps = append(steps, upgradeStep{version, strings.Join(strings.Fields(item), " ")})
 		}
 	}
-	if *acceptRow != "" && rows[*acceptRow] == "" {
-		t.Fatalf("docs/reference/changes.md has no corrected result %q", *acceptRow)
+	return steps
+}
+
+// versionOf returns the version of the only step that has a phrase, in upper or lower case.
+func (steps upgradeSteps) versionOf(t *testing.T, phrase string) string {
+	t.Helper()
+	var versions []string
+	for _, step := range steps {
+		if strings.Contains(strings.ToLower(step.text), strings.ToLower(phrase)) {
+			versions = append(versions, step.version)
+		}
 	}
-	return rows
+
+	if len(versions) != 1 {
+		t.Fatalf("%d upgrade steps in CHANGELOG.md have the phrase %q, want 1", len(versions), phrase)
+	}
+	return versions[0]
 }
 
 const correctedFile, rowPrefix = "corrected.txt", "row: "
 
-// correction is a line of today's results that may differ from those of earlier releases, with the row that says so.
+// correction is a line of today's results that may differ from those of the releases before version.
 type correction struct {
-	row, line string
-	occurs    bool
+	version, line string
+	occurs        bool
 }
 
-func (c corpusCatalog) corrections(t *testing.T, rows map[string]string) (all []correction) {
+func (c corpusCatalog) corrections(t *testing.T, steps upgradeSteps) (all []correction) {
 	if !c.has(correctedFile) {
 		return nil
 	}
-	row := ""
+	version := ""
 	for line := range strings.SplitSeq(read(t, c.path(correctedFile)), "\n") {
-		if name, isRow := strings.CutPrefix(line, rowPrefix); isRow {
-			if row = name; rows[row] == "" {
-				t.Errorf("%s: docs/reference/changes.md has no corrected result %q", c.path(correctedFile), row)
-			}
+		if phrase, isRow := strings.CutPrefix(line, rowPrefix); isRow {
+			version = steps.versionOf(t, phrase)
 		} else if line != "" {
-			all = append(all, correction{row: row, line: line})
+			all = append(all, correction{version: version, line: line})
 		}
 	}
 	return all
