@@ -7,10 +7,10 @@ import (
 	"net/netip"
 	"os"
 	"strings"
-	"testing"
 	"time"
 
 	"gyrum.ai/engine/internal/initroot"
+	"gyrum.ai/internal/testbinary"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -27,7 +27,7 @@ const (
 // in a test binary, whose machine is not the host under test.
 func askNameServers(ctx context.Context) <-chan verdict.Resolver {
 	result := make(chan verdict.Resolver, 1)
-	if initroot.Check() != nil || testing.Testing() {
+	if initroot.Check() != nil || testbinary.IsRunning() {
 		result <- verdict.NotAsked
 		return result
 	}

@@ -17,8 +17,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"testing"
 	"time"
+
+	"gyrum.ai/internal/testbinary"
 )
 
 // Socket is the path of the daemon's socket.
@@ -62,7 +63,7 @@ type Reader struct {
 
 // Local returns the reader for this machine. In a test binary it returns the zero value, so that no test sees the developer's containers.
 func Local() Reader {
-	if testing.Testing() {
+	if testbinary.IsRunning() {
 		return Reader{}
 	}
 	return Reader{Root: "/"}
