@@ -39,7 +39,7 @@ func (e *Engine) resourceOfItem(it drift.Item) drift.Resource {
 	return drift.Resource{Type: it.Resource.Type, ID: it.Resource.ID, Declared: it.Declared}
 }
 
-// UndoRisks returns undo.Risks for the undo of a run, whose catalog the engine has.
+// UndoRisks returns undo.Applied.Risks for the undo of a run, whose catalog the engine has.
 func (e *Engine) UndoRisks(ctx context.Context, log *journal.Log) ([]string, error) {
 	plan, err := e.Check(ctx, CheckOptions{})
 	if err != nil {

@@ -26,9 +26,12 @@ var takes = map[string]func(p *proposal, name string) (*Role, []Resource, error)
 }
 
 // CheckRequest returns an error for arguments of Take that are wrong on any machine. Reading a machine can take a minute.
+//
+// Deprecated: Use [Host.CheckRequest].
 func CheckRequest(ids []string, role string) error { return Host{}.CheckRequest(ids, role) }
 
-// CheckRequest is like the function CheckRequest, and also accepts the types that list their instances on this host.
+// CheckRequest returns an error for arguments of Take that are wrong, without reading the machine.
+// It accepts the types that list their instances on this host.
 func (h Host) CheckRequest(ids []string, role string) error {
 	types := slices.Collect(maps.Keys(takes))
 	for _, m := range h.Types {

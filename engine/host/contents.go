@@ -63,6 +63,8 @@ func (r *Reader) isKept(ref drift.SecretRef) bool {
 }
 
 // ReadContent returns a content that an apply replaced.
+//
+// Deprecated: Use [CopyContent], which does not hold the content in memory.
 func ReadContent(system fsys.ReadFS, stateDir, digest string) ([]byte, error) {
 	var content bytes.Buffer
 	if err := CopyContent(system, stateDir, digest, &content); err != nil {
@@ -71,7 +73,8 @@ func ReadContent(system fsys.ReadFS, stateDir, digest string) ([]byte, error) {
 	return content.Bytes(), nil
 }
 
-// CopyContent is like ReadContent, but streams the content. After an error, the caller must discard what was written.
+// CopyContent writes a content that an apply replaced to w. After an error, the caller must discard
+// what was written.
 func CopyContent(system fsys.ReadFS, stateDir, digest string, w io.Writer) error {
 	return CopyContentOf(system, stateDir, "", digest, w)
 }
@@ -104,13 +107,17 @@ func CopyContentOf(system fsys.ReadFS, stateDir, p, digest string, w io.Writer) 
 
 // HasContent reports whether a path has the content with a digest that an effect recorded. An empty digest stands for no
 // content, as that of a missing file.
+//
+// Deprecated: Use [ContentTest].
 func HasContent(system fsys.ReadFS, stateDir, p, digest string) (bool, error) {
 	has, done := ContentTest(system, stateDir)
 	defer done()
 	return has(p, digest)
 }
 
-// ContentTest returns HasContent for many paths. It keeps their directories open until done is called.
+// ContentTest returns a function that reports whether a path has the content with a digest that an
+// effect recorded. An empty digest stands for no content, as that of a missing file. The
+// directories of the paths stay open until done is called.
 func ContentTest(system fsys.ReadFS, stateDir string) (has func(p, digest string) (bool, error), done func()) {
 	own := files.Own(system)
 	own.DirCache = &files.DirCache{}

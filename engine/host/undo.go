@@ -62,9 +62,12 @@ func (c *Changed) OldContent() string { return c.internal().OldContent() }
 
 // Parts names what a resource declares in things of others: the key of a user, and memberships. Resources that declare the same have
 // the same name for it, whatever their ids are.
+//
+// Deprecated: Use [PartsOf], which takes a resource of any type.
 func Parts(declared json.RawMessage) []string {
 	return PartsOf(&drift.Resource{Type: canonical.Members(declared).Text("type"), Declared: declared})
 }
 
-// PartsOf is like Parts, for a resource of any type.
+// PartsOf names what a resource declares in shared objects, such as a user's key or a membership.
+// Resources that declare the same part have the same name for it, whatever their ids are.
 func PartsOf(res *drift.Resource) (parts []string) { return reversal.Parts(res) }

@@ -23,12 +23,16 @@ var exclusion = lazy.Regexp(`\breject\b|[\s,:=]!`)
 
 // Risks lists why a person should decide about the undo of a run, apart from what it cannot restore: it would fail, return to an earlier
 // version of a program, or restore access that the run may have revoked. plan is that of the undo, and machine is the host.
+//
+// Deprecated: Use [Applied.Risks].
 func Risks(log *journal.Log, types []drift.Type, plan *drift.Report, machine host.ReadConfig) []string {
 	a := Applied{StateDir: machine.StateDir, Types: func() []drift.Type { return types }, Machine: reading{machine}}
 	return a.Risks(log, plan, machine.Packages)
 }
 
-// Risks is like the function Risks.
+// Risks lists why a person should decide about the undo of a run, apart from what it cannot
+// restore: it would fail, return to an earlier version of a program, or restore access that the run
+// may have revoked. plan is that of the undo.
 func (a Applied) Risks(log *journal.Log, plan *drift.Report, packages host.Packages) []string {
 	f, types := a.facts(), a.Types()
 	things := f.thingsOf(log, types, false, &Result{})

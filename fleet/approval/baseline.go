@@ -8,6 +8,8 @@ import (
 )
 
 // NewFinding returns the first health finding that a host did not have before a change, or "".
+//
+// Deprecated: Use the field Verdict in the last report of an apply, which has the new findings.
 func NewFinding(before, now []string) string {
 	snapshot := func(sentences []string) (s verdict.Snapshot) {
 		for _, text := range sentences {

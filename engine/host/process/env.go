@@ -54,6 +54,8 @@ func IgnoreCaller() {
 
 // Path returns the PATH for tools that gyrum itself runs: gyrum's own PATH, followed by the standard folders. dpkg
 // refuses to work without the sbin folders, which are often missing in the PATH of a timer or an ordinary user.
+//
+// Deprecated: Use [ToolEnv], whose result has this PATH.
 func Path() string { return tool.Path() }
 
 // ToolEnv returns the environment for a tool whose output gyrum parses. It sets the C locale, so that messages have
