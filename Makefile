@@ -29,7 +29,7 @@ SCRIPTS     = $(LIBRARY)/restic/files/restic-backup \
 	$(LIBRARY)/postgresql/files/postgresql-backup $(LIBRARY)/postgresql/files/postgresql-load \
 	$(LIBRARY)/mariadb/files/mariadb-dump-all $(LIBRARY)/mariadb/files/mariadb-load \
 	$(LIBRARY)/container_dumps/files/container-dump \
-	examples/prober-package.sh packaging/manual scripts/contained tools/tests/hosts/testdata/edits.sh \
+	examples/prober-package.sh packaging/changelog packaging/manual scripts/contained tools/tests/hosts/testdata/edits.sh \
 	tools/tests/upgrade/testdata/write-0.8.0.sh tools/tests/upgrade/testdata/write-0.10.0.sh \
 	tools/tests/versions/testdata/go
 # These are the settings that gyrum init writes into a new catalog.

@@ -210,6 +210,13 @@ func TestNoLockouts(t *testing.T) {
 			o.applies(0, socket+ufw("2222"), "moved to port 2222")
 			o.logsIn("2222")
 		}},
+		{name: "ufw would close the port at the next boot", run: func(o outside) {
+			o.Shell("ufw allow 22/tcp; ufw --force enable; systemctl enable -q ufw")
+			o.applies(0, "- {type: file, path: /etc/unrelated, content: a}")
+			const closes = "sed -i s/ACCEPT$/DROP/ /etc/ufw/user.rules; touch /etc/closed-at-boot"
+			o.applies(1, `- {type: command, id: "command:edit", run: "`+closes+`", creates: /etc/closed-at-boot}`,
+				"the firewall rules of ufw.service drop connections from 192.0.2.2 to port 22")
+		}},
 		{name: "ufw", inFull: true, run: func(o outside) { guardsPort(o, ufw) }},
 		{name: "nftables", run: func(o outside) { guardsPort(o, table) }},
 		{name: "ufw is enabled for the new port", inFull: true, run: func(o outside) {

@@ -41,7 +41,7 @@ func (hostLogin) Watch(ctx context.Context, e *engine.Engine, c loginpath.Connec
 	w.sshd = loginpath.ObserveSSHD(ctx, e.SSHDCommand(), LoginUser(), c)
 	w.admits = loginpath.ObserveAdmission(ctx, LoginUser(), w.sshd)
 	w.service = loginpath.ObserveService(ctx)
-	w.boot = loginpath.ObserveBoot(ctx, c)
+	w.boot = loginpath.ObserveBoot(ctx, c, loginpath.Boot{})
 	w.wasOpen = e.SSHDAfterReboot(ctx) == ""
 	return w.compare
 }
@@ -95,7 +95,7 @@ func (w *loginWatch) judgeNextStart(ctx context.Context, sshd loginpath.SSHD) {
 	if w.wasOpen {
 		w.judgeSSHD(ctx, sshd)
 	}
-	for _, forecast := range loginpath.ObserveBoot(ctx, next).Judge(w.boot) {
+	for _, forecast := range loginpath.ObserveBoot(ctx, next, w.boot).Judge(w.boot) {
 		w.addForecast(forecast)
 	}
 }

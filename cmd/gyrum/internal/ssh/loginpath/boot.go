@@ -18,15 +18,16 @@ type Boot struct {
 	firewall bootFirewall
 }
 
-// ObserveBoot returns what the host's files would set up for a connection.
-func ObserveBoot(ctx context.Context, c Connection) (b Boot) {
+// ObserveBoot returns what the host's files would set up for a connection. earlier is the zero
+// value, or an observation from before a change, for the same address.
+func ObserveBoot(ctx context.Context, c Connection, earlier Boot) (b Boot) {
 	if !c.Known() {
 		return b
 	}
 	device, _ := describeAddress(c.Server.Addr())
 	route := routeTo(c)
 	var firewall sync.WaitGroup
-	firewall.Go(func() { b.firewall = observeBootFirewall(ctx, c, cmp.Or(route.device, device)) })
+	firewall.Go(func() { b.firewall = observeBootFirewall(ctx, c, cmp.Or(route.device, device), earlier.firewall) })
 	b.network = observeBootNetwork(ctx, c, device, route)
 	firewall.Wait()
 	return b

@@ -22,6 +22,10 @@ type bootFirewall struct {
 	// problem is the reason why they could not be loaded for the test, or "".
 	problem    string
 	connection Connection
+
+	// rules are what the loaders have loaded, and stamp is the ufwStamp from before that.
+	rules packetfilter.Boot
+	stamp string
 }
 
 func (b bootFirewall) judge(before bootFirewall) Forecast {
@@ -39,18 +43,24 @@ func (b bootFirewall) judge(before bootFirewall) Forecast {
 	return Forecast{}
 }
 
-// observeBootFirewall follows the connection's packets through the rules of the next boot.
-func observeBootFirewall(ctx context.Context, c Connection, device string) bootFirewall {
+// observeBootFirewall follows the connection's packets through the rules of the next boot. It does
+// not load them again if they are certainly those of an earlier observation.
+func observeBootFirewall(ctx context.Context, c Connection, device string, earlier bootFirewall) bootFirewall {
 	loaders, err := packetfilter.Loaders(ctx)
 	noteGap(ctx, err) // without systemd, there are none
-	b := bootFirewall{loaders: loaders, connection: c}
-	inCopy := host.Validation{Preview: preview.Run, Env: process.ToolEnv()}
-	boot, err := packetfilter.LoadBoot(ctx, loaders, c.Server.Addr(), inCopy.RunScripts)
-	if err != nil {
-		b.problem = err.Error()
-		return b
+	b := bootFirewall{loaders: loaders, connection: c, stamp: ufwStamp("", loaders), rules: earlier.rules}
+
+	isUnchanged := b.stamp != "" && b.stamp == earlier.stamp && earlier.problem == ""
+	if !isUnchanged {
+		inCopy := host.Validation{Preview: preview.Run, Env: process.ToolEnv()}
+		b.rules, err = packetfilter.LoadBoot(ctx, loaders, c.Server.Addr(), inCopy.RunScripts)
+		if err != nil {
+			b.problem = err.Error()
+			return b
+		}
 	}
-	b.problem = boot.Failure
-	b.dropped, b.chain = boot.Drops(c.through(device))
+
+	b.problem = b.rules.Failure
+	b.dropped, b.chain = b.rules.Drops(c.through(device))
 	return b
 }
