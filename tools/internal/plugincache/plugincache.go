@@ -1,4 +1,4 @@
-// Package plugincache shares the compiled built-in plugins between tests. Compiling them takes half a minute of CPU time.
+// Package plugincache shares the compiled built-in plugins between tests. Compiling them takes several seconds of CPU time.
 package plugincache
 
 import (
