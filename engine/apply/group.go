@@ -50,6 +50,7 @@ func (m *member) holdBack(by string) {
 // applyGroup executes a group, after the restarts that it may need.
 func (r *run) applyGroup(ctx context.Context, g *plan.Group) {
 	r.restartNewServices(g)
+	r.noteCommands(g)
 	r.executeGroup(ctx, g)
 }
 

@@ -24,6 +24,8 @@ type newService struct {
 	// lacksInput is set if it has started before the pass has written one of its unit's inputs.
 	lacksInput  bool
 	isRestarted bool
+	// isInUse is set once a command may have given it a state that a restart would lose.
+	isInUse bool
 }
 
 // loads returns what the executor knows about the files that services read, or nil.
@@ -64,7 +66,7 @@ func (r *run) missesFile(s *plan.Step) bool {
 	service, isNew := r.newServices[s.Resource.ID]
 	r.mu.Unlock()
 
-	return isNew && (service.lacksInput || r.isLoadDue(s))
+	return isNew && (service.lacksInput || !service.isInUse && r.isLoadDue(s))
 }
 
 // isLoadDue reports whether the service of a unit's step is recorded to lack a change.
@@ -92,6 +94,23 @@ func (r *run) restartNewServices(next *plan.Group) {
 		isTime := next == nil || !service.isRestarted && slices.ContainsFunc(next.Steps, mayUse)
 		if isTime && r.mayRestart(service.now) {
 			r.executeGroup(r.work, r.addRestart(service))
+		}
+	}
+}
+
+// noteCommands remembers which new services the commands of a group may use.
+func (r *run) noteCommands(g *plan.Group) {
+	for _, s := range g.Steps {
+		if !s.Acts() || declares.Script(&s.Resource) == "" {
+			continue
+		}
+		for _, service := range r.startedServices() {
+			if plan.Relying([]*plan.Step{service.planned}, &r.Target)(s) {
+				service.isInUse = true
+				r.mu.Lock()
+				r.newServices[service.planned.Resource.ID] = service
+				r.mu.Unlock()
+			}
 		}
 	}
 }

@@ -58,6 +58,16 @@ func TestANewServiceGetsTheFilesThatFollowItsUnit(t *testing.T) {
 		m.prints(askCache("get k")+" | grep kept", "kept")
 	})
 
+	t.Run("a service keeps what a command has given it", func(t *testing.T) {
+		m := m.in(t)
+		m.Shell("systemctl stop memcached; sed -i s/12310/12300/ /etc/memcached.conf")
+		m.storyRoles(start("memcached") +
+			run("initialize", "until "+connectTo(12300)+"; do sleep 0.1; done; "+askCache(`set k 0 0 4\r\nkept`)) +
+			memcached("-p 12300 -m 32"))
+		m.operator(0, apply)
+		m.prints(askCache("get k")+" | grep kept", "kept")
+	})
+
 	t.Run("a refused file is not loaded", func(t *testing.T) {
 		m := m.in(t)
 		m.Shell("systemctl stop nginx")
