@@ -83,9 +83,9 @@ func blobsOf(r *drift.Resource) (blobs []string) {
 	return blobs
 }
 
-// onlyPrints matches the option of a key that prints a message in place of a login, as that of
-// root does on a cloud image.
-var onlyPrints = lazy.Regexp(`(?i)command="(\s*(echo|sleep|exit)\b(\\"|[^";&|$` + "`" + `])*;?)+"`)
+// forcedCommand matches the option of a key that runs one program in place of a login. Such lines
+// belong to a program such as Gitea, or print a message, as that of root does on a cloud image.
+var forcedCommand = lazy.Regexp(`(?i)(^|,)command="`)
 
 // copiesOf returns the remains of revoked keys in the files of all local accounts, apart from those
 // that the catalog declares or that are among the found ones. One more stands for all files that
@@ -112,7 +112,7 @@ func (l *logins) copiesOf(
 			line = strings.TrimSpace(line)
 			blob := authorizedkeys.Blob(line)
 			earlier, isRevoked := revoked[blob]
-			if !isRevoked || !isKeyLine(line) || onlyPrints().MatchString(line) {
+			if !isRevoked || !isKeyLine(line) || forcedCommand().MatchString(line) {
 				continue
 			}
 

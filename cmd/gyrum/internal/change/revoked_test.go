@@ -132,7 +132,8 @@ func TestWhichCopiesOfARevokedKeyAreAProblem(t *testing.T) {
 		isProblem                   bool
 	}{
 		"a copy":              {line: key, isProblem: true},
-		"a forced command":    {line: `command="echo hello; bash" ` + key, isProblem: true},
+		"a forced command":    {line: `command="gitea serv key-1",restrict ` + key},
+		"other options":       {line: `from="10.0.0.1" ` + key, isProblem: true},
 		"a cloud image":       {line: message + key},
 		"a comment":           {line: "# " + key},
 		"another key":         {line: publicKey("own")},
