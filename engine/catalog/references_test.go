@@ -65,6 +65,7 @@ func TestAValuePassesOnASharedSecret(t *testing.T) {
 func TestAReferenceThatDoesNotResolveStaysWithAWarning(t *testing.T) {
 	for value, want := range map[string]string{
 		"${host:labels.site}":      "${host:labels.site}",
+		"${host:localhost}:8080":   "${host:localhost}:8080",
 		"a ${host:values.admins}":  "a ${host:values.admins}",
 		"${host:name} ${value:a}":  "u ${value:a}",
 		"${host:values.free.text}": "${host:name}",
@@ -92,7 +93,6 @@ func TestAMisspelledReferenceIsRefused(t *testing.T) {
 	const malformed = "a malformed reference"
 	for _, c := range []struct{ defaults, values, want string }{
 		{"a: x", "a: 'shop.${host:values.domian}'", "did you mean domain?"},
-		{"a: x", "a: '${host:domain}'", "write ${host:values.NAME}"},
 		{"a: x", "a: '${host:values.admins.0}'", "no host can have that name"},
 		{"a: x", "a: 'shop.${host:values.domain'", malformed},
 		{"a: x", "a: '${host:name} ${host:a b}'", malformed},

@@ -16,8 +16,9 @@ import (
 // ${host:-a} of other programs. Its groups are the dollar signs, and the name in ${values.NAME}.
 var meantReference = lazy.Regexp(`(\$+)\{ *(?:host *: *[A-Za-z]|(?:host\.|\w+:)values\.|values[.:](\w+))`)
 
-// Unresolved returns the references to the host that are left in expanded settings. Only those that
-// another host might resolve are uncertain. base is nil if the shared values are unknown.
+// Unresolved returns the references to the host that are left in expanded settings. Those that
+// another host might resolve, or that may be another program's, are uncertain. base is nil if the
+// shared values are unknown.
 func Unresolved(s *layers.Setting, base *Role) (found []manifest.Pitfall) {
 	for entry := range s.Entries() {
 		found = append(found, Unresolved(entry, base)...)
@@ -43,7 +44,9 @@ func unresolved(file string, n *document.Node, r *ref, base *Role) manifest.Pitf
 		if d.field(name) == nil {
 			hint := cmp.Or(schema.DidYouMean(name, d.names), "for a shared value, write ${host:values.NAME}, and "+
 				UndeclaredShared)
-			return valuePitfall(file, n, stays+"no host can have that name", hint)
+			p := valuePitfall(file, n, stays+"no host can have that name", hint)
+			p.Uncertain = r.path[0] != "values" // Spring writes a default as ${host:localhost}
+			return p
 		}
 		d = d.field(name)
 	}
