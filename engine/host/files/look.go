@@ -118,6 +118,15 @@ func (t Tree) Follow(p string) (s Stat, real string, err error) {
 	if _, err := cleanPath(p); err != nil {
 		return Stat{}, "", err
 	}
+
+	// Most paths name a regular file without any symlink, and its directory is often open already.
+	if resolved, err := t.Resolve(p); err == nil && resolved == p {
+		s, err = t.stat(p, true, true)
+		if err == nil && s.Kind == fsys.KindFile {
+			return s, p, nil
+		}
+	}
+
 	t.note(p)
 	w := walker{Tree: t, unchecked: true}
 	if err := w.begin(); err != nil {
