@@ -21,6 +21,7 @@ type readingHand struct {
 }
 
 func (h *readingHand) Loads() readers.Loads { return h }
+func (h *readingHand) LookAhead()           {}
 
 func (h *readingHand) IsDue(_ context.Context, unit string) bool {
 	h.mu.Lock()

@@ -61,11 +61,15 @@ func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, sta
 	r.newServices = map[string]newService{}
 	r.postponed.Installer = r.installer
 	o.Prior = func() plan.PriorState { return plan.PriorState{State: j.State()} }
-	if o.Begun != nil && p.Acts() {
-		err = o.Begun(j.ID(), p.Report)
+
+	r.executor, err = o.NewExecutor(r.work, r.effect)
+	var looking sync.WaitGroup
+	defer looking.Wait()
+	if err == nil && p.Acts() && r.loads() != nil {
+		looking.Go(r.loads().LookAhead) // while the next steps wait for the disk
 	}
-	if err == nil {
-		r.executor, err = o.NewExecutor(r.work, r.effect)
+	if err == nil && p.Acts() && o.Begun != nil {
+		err = o.Begun(j.ID(), p.Report)
 	}
 	if err != nil {
 		err = fmt.Errorf("nothing was done: %w", err)

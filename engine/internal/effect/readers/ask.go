@@ -46,9 +46,11 @@ var (
 func (a *Apply) Begin() {
 	a.began = time.Now()
 	a.survey.isChanging.Store(true)
-	a.search = a.survey.newSearch()
-	a.obstaclesBefore = obstaclesOf(a.search, func(string) bool { return true })
+	a.search, a.obstaclesBefore = a.firstSearch()
 }
+
+// LookAhead implements Loads.
+func (a *Apply) LookAhead() { a.firstSearch() }
 
 // MayLoad notes that a service may start or reload in this apply.
 func (a *Apply) MayLoad() { a.mayHaveLoaded.Store(true) }

@@ -6,8 +6,11 @@ import (
 	"strings"
 )
 
-// Loads tells an apply whether to restart a service that it has started.
+// Loads is what an apply asks about services, such as whether to restart one that it has started.
 type Loads interface {
+	// LookAhead examines the services as they are before the first effect. That effect waits for it,
+	// or else examines them itself.
+	LookAhead()
 	// IsDue reports whether the service of a unit has yet to load a file that it is known or
 	// guessed to read.
 	IsDue(ctx context.Context, unit string) bool

@@ -211,6 +211,8 @@ type Apply struct {
 	search          *runnable.Search
 	obstaclesBefore []runnable.Obstacle
 	mayHaveLoaded   atomic.Bool
+	// firstSearch finds those obstacles when it is first called.
+	firstSearch func() (*runnable.Search, []runnable.Obstacle)
 	// edited has the id of the resource that changed each file last.
 	edited map[string]string
 	// passing guards passed, which has the last tests that each file has passed, open, and results.
@@ -224,6 +226,11 @@ type Apply struct {
 
 // NewApply returns the Apply for the host of a survey.
 func NewApply(survey *Survey, writer Writer, preview Preview) *Apply {
+	firstSearch := sync.OnceValues(func() (*runnable.Search, []runnable.Obstacle) {
+		search := survey.newSearch()
+		return search, obstaclesOf(search, func(string) bool { return true })
+	})
+
 	return &Apply{survey: survey, writer: writer, preview: preview, edited: map[string]string{}, passed: map[string][]*Test{},
-		results: map[string][]string{}}
+		results: map[string][]string{}, firstSearch: firstSearch}
 }
