@@ -118,7 +118,7 @@ func (w *Writer) testRemovalOfTree(ctx context.Context, e Effect) error {
 
 // testAtOnce is testReaders for changes that are in no group. It passes their notes on to the outcome of the action.
 func (w *Writer) testAtOnce(ctx context.Context, changes []*change, paths []readers.PathChange) error {
-	_, err := w.testReaders(ctx, changes, paths)
+	_, err := w.testReaders(ctx, changes, w.r.readers.TestsOf(ctx, touchedBy(changes)), paths)
 	g, hasOutcome := ctx.Value(notesKey{}).(*Group)
 	for _, c := range changes {
 		if hasOutcome && c.note != "" {

@@ -17,7 +17,9 @@ import (
 // validateFiles validates the changes of a group before the new files take their places. The directories of the group exist
 // already. If a validator refuses, validateFiles returns the first change that concerns it.
 // The error wraps ErrNoPreview if a validator has to run on the host itself.
-func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused *change, err error) {
+func (w *Writer) validateFiles(
+	ctx context.Context, changes []*change, tests []*readers.Test,
+) (refused *change, err error) {
 	var paths []readers.PathChange
 	for _, c := range changes {
 		switch {
@@ -38,20 +40,21 @@ func (w *Writer) validateFiles(ctx context.Context, changes []*change) (refused 
 	case err != nil:
 		return changes[0], err
 	case len(refusals) == 0:
-		return w.testReaders(ctx, changes, paths)
+		return w.testReaders(ctx, changes, tests, paths)
 	}
 	return w.refuseOrPostpone(ctx, changes, refusals)
 }
 
 // testReaders runs the tests of the services that read the targets of some changes. paths are the new states of the targets. If a
 // test refuses, testReaders returns the first change that concerns it.
-func (w *Writer) testReaders(ctx context.Context, changes []*change, paths []readers.PathChange) (refused *change, err error) {
+func (w *Writer) testReaders(
+	ctx context.Context, changes []*change, tests []*readers.Test, paths []readers.PathChange,
+) (refused *change, err error) {
 	for _, c := range changes {
 		if c.err == nil && c.file.final {
 			paths = append(paths, readers.PathChange{Path: c.Target})
 		}
 	}
-	tests := w.r.readers.TestsOf(ctx, touchedBy(changes))
 	paths = append(paths, w.previewOfAccess(changes, tests)...)
 	broken, notes, err := w.readers.Test(ctx, tests, paths)
 	if err == nil && len(broken) == 0 {

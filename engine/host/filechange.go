@@ -83,11 +83,18 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 	batch := w.tree.Batch(len(changes))
 	defer batch.Close()
 	w.stageFiles(ctx, batch, changes)
-	if err := batch.Sync(); err != nil {
+
+	var tests []*readers.Test
+	var looking sync.WaitGroup
+	looking.Go(func() { tests = w.r.readers.TestsOf(ctx, touchedBy(changes)) }) // while the disk works
+	err := batch.Sync()
+	looking.Wait()
+	if err != nil {
 		w.dropFiles(batch, changes, err)
 		return
 	}
-	refused, err := w.validateFiles(ctx, changes)
+
+	refused, err := w.validateFiles(ctx, changes, tests)
 	var unvalidated []inPlace
 	if errors.Is(err, ErrNoPreview) {
 		unvalidated, err = w.prepareInPlace(ctx, changes)
