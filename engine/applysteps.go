@@ -40,8 +40,10 @@ func (e *Engine) addSteps(ctx context.Context, o *apply.Options) {
 	}
 	o.Verify = func(after *drift.Report) error {
 		unhealthy := e.endPatch(ctx, after)
-		e.logError(keeper.end(work, after))
+		recorded := make(chan error)
+		go func() { recorded <- keeper.end(work, after) }() // while the judge waits for systemd
 		worse := judge.compare(ctx, after)
+		e.logError(<-recorded)
 		return errors.Join(unhealthy, worse, e.noteProjectsDown(ctx, after))
 	}
 }
