@@ -11,6 +11,11 @@ import (
 // markRevocations lets the removals of keys and sudo rules depend on nothing. The pruned ones come
 // last, and the absent ones keep their declared place.
 func markRevocations(steps []*Step) {
+	mayRevoke := func(s *Step) bool { return s.Resource.Pruned != "" || s.Resource.Text("state") == "absent" }
+	if !slices.ContainsFunc(steps, mayRevoke) {
+		return
+	}
+
 	var items []drift.Item
 	for _, s := range steps {
 		it := s.item("")

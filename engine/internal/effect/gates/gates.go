@@ -30,7 +30,8 @@ var table = []struct {
 	pattern func() *regexp.Regexp
 	uses    Use
 }{
-	{lazy.Regexp(`/authorized_keys|^/etc/ssh/.*keys`), Grants | HoldsLogins},
+	{lazy.Regexp(`/authorized_keys`), Grants | HoldsLogins},
+	{lazy.Regexp(`^/etc/ssh/.*keys`), Grants | HoldsLogins},
 	{lazy.Regexp(`^/etc/sudoers`), Grants | HoldsLogins},
 	{lazy.Regexp(`^/etc/(passwd|shadow|group)$`), Grants | AffectsLogin},
 	{lazy.Regexp(`/(authorized_principals[^/]*|[^/]*htpasswd[^/]*|pg_(hba|ident)\.conf|users\.acl)$`), Grants},

@@ -176,6 +176,9 @@ var namedAfterService = lazy.Regexp(`^/etc/(?:([^/]+)\.conf|([^/]+)\.d/[^/]+|def
 // unitOfSameName returns the declared service NAME for /etc/NAME.conf, /etc/NAME.d/* and
 // /etc/default/NAME. /etc/NAME is no hint, because it can also have the files of a client.
 func (s *Survey) unitOfSameName(p string) []string {
+	if len(s.units()) == 0 {
+		return nil
+	}
 	match := namedAfterService().FindStringSubmatch(p)
 	if match == nil {
 		return nil
