@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/term"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/rehearse"
@@ -195,11 +196,12 @@ func (p *printer) conclude(o *change.Outcome, failure error) error {
 		return failure
 	}
 	undo := ""
-	if text.CanUndo(o.Result.Executed.Items) {
-		undo = p.safeUndo(o.Result.After.Host, o.Result.Executed.RunID)
+	needsAdvice := failure != nil || !p.flags.quiet
+	if needsAdvice && text.CanUndo(o.Result.Executed.Items) {
+		undo = p.safeUndo(o.Result)
 	}
 	if failure == nil {
-		if undo != "" && !p.flags.quiet {
+		if undo != "" {
 			fmt.Fprint(p.out, p.style().Ending("", text.ToUndo, undo))
 		}
 		return nil
@@ -224,11 +226,12 @@ func (p *printer) conclude(o *change.Outcome, failure error) error {
 
 // safeUndo returns the command that undoes a run, unless that would return to a known failure. It
 // then returns the one for the first attempt, or "".
-func (p *printer) safeUndo(host, run string) string {
-	relapse := ledger.Journal(p.flags.stateDir).RelapseOf(run)
+func (p *printer) safeUndo(result *apply.Result) string {
+	host := result.After.Host
+	relapse := ledger.Journal(p.flags.stateDir).RelapseAfter(result.Plan, result.Executed)
 	switch {
 	case relapse == nil:
-		return p.commandLine("undo", host, run)
+		return p.commandLine("undo", host, result.Executed.RunID)
 	case relapse.First != nil:
 		return p.commandLine("undo", host, relapse.First.ID)
 	}

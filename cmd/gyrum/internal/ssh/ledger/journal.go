@@ -44,10 +44,13 @@ func (r Run) Identity() string { return cmp.Or(r.Rollout, r.ID) }
 type Journal string
 
 // find returns the newest run that matches, or nil. It reads no older ones.
-func (j Journal) find(matches func(Run) bool) (found *Run, err error) {
+func (j Journal) find(matches func(Run) bool) (*Run, error) { return j.findAmong("", matches) }
+
+// findAmong is find for the runs whose ID has a prefix. It knows of no undo by another run.
+func (j Journal) findAmong(prefix string, matches func(Run) bool) (found *Run, err error) {
 	undoneBy := map[string]string{}
 	undoneAt := map[string]time.Time{}
-	err = journal.Backward(fsys.ReadOnly(fsys.System("/")), string(j), "", func(s journal.Summary, log *journal.Log) bool {
+	err = journal.Backward(fsys.ReadOnly(fsys.System("/")), string(j), prefix, func(s journal.Summary, log *journal.Log) bool {
 		if log == nil || log.Start == nil {
 			return true
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/runstate"
 )
 
@@ -21,6 +23,32 @@ type Relapse struct {
 // none, or if the journal cannot be read: that must not keep anybody from an undo.
 func (j Journal) RelapseOf(id string) *Relapse {
 	return j.relapseOf(id, func(change) bool { return true })
+}
+
+// RelapseAfter is RelapseOf for a run of which the caller has the first plan and the executed
+// items. It reads that run only if a service has failed before it.
+func (j Journal) RelapseAfter(plan, executed *drift.Report) *Relapse {
+	planned := Run{ID: executed.RunID, log: &journal.Log{Items: plan.Items}}
+	own := Run{ID: executed.RunID, log: &journal.Log{Items: executed.Items}}
+	if len(own.failedServices(planned)) == 0 && j.followsSuccess(planned) {
+		return nil
+	}
+	return j.RelapseOf(executed.RunID)
+}
+
+// followsSuccess reports whether a run is the newest one, and the one before it, if any, has
+// brought the host into sync and left no failed service.
+func (j Journal) followsSuccess(r Run) bool {
+	ids, err := journal.Applies(fsys.ReadOnly(fsys.System("/")), string(j))
+	if err != nil || len(ids) == 0 || ids[len(ids)-1] != r.ID {
+		return false
+	}
+	if len(ids) == 1 {
+		return true
+	}
+
+	before, _ := j.findAmong(ids[len(ids)-2], func(Run) bool { return true })
+	return before != nil && before.hasConverged() && len(before.failedServices(r)) == 0
 }
 
 // RelapseBy is like RelapseOf for an undo that leaves a part of the run, and has these actions.
