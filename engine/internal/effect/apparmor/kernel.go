@@ -25,13 +25,12 @@ func (Kernel) ConfinedServices() map[string][]string {
 		return nil // the kernel has no security module
 	}
 
-	services := map[string][]string{}
+	profiles := map[string]string{}
+	isAnyConfined := false
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, process := range processes {
 		label, err := os.ReadFile(process + "/attr/current")
-		cgroup, _ := os.ReadFile(process + "/cgroup")
-		service := ownCgroup().FindStringSubmatch(string(cgroup))
-		if err != nil || service == nil { // it may have ended
+		if err != nil { // it may have ended
 			continue
 		}
 
@@ -40,7 +39,18 @@ func (Kernel) ConfinedServices() map[string][]string {
 		if !isEnforced || isOfContainer {
 			profile = ""
 		}
-		if !slices.Contains(services[service[1]], profile) {
+		profiles[process] = profile
+		isAnyConfined = isAnyConfined || profile != ""
+	}
+	if !isAnyConfined {
+		return nil
+	}
+
+	services := map[string][]string{}
+	for process, profile := range profiles {
+		cgroup, _ := os.ReadFile(process + "/cgroup")
+		service := ownCgroup().FindStringSubmatch(string(cgroup))
+		if service != nil && !slices.Contains(services[service[1]], profile) {
 			services[service[1]] = append(services[service[1]], profile)
 		}
 	}
