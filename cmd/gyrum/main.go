@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/debug"
+	"sync"
 	"syscall"
 
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
@@ -29,7 +30,7 @@ func main() {
 	}
 	exit.CrashBySignal()
 	defer exit.ReportCrash()
-	collectLater()
+	collectLater(16) // most commands have ended by then
 	callerEnv := os.Environ()
 	process.IgnoreCaller()
 	for _, c := range children {
@@ -49,16 +50,24 @@ func main() {
 	os.Exit(<-ended)
 }
 
-// collectLater puts the first garbage collection off until the program uses 16 MB. Most commands have ended by then.
-func collectLater() {
-	usual := debug.SetGCPercent(400)
-	runtime.SetFinalizer(new([16]byte), func(*[16]byte) { debug.SetGCPercent(usual) }) // the first collection calls it
+// usualGCPercent is the setting of GOGC.
+var usualGCPercent = sync.OnceValue(func() int { return debug.SetGCPercent(100) })
+
+// collectLater puts the next garbage collection off until the heap has some megabytes.
+func collectLater(megabytes int) {
+	usual := usualGCPercent()
+	debug.SetGCPercent(megabytes * 100 / 4) // at 100 %, Go begins at 4 MB
+
+	runtime.SetFinalizer(new([16]byte), func(*[16]byte) { debug.SetGCPercent(usual) }) // the collection calls it
 }
 
-// collectLessOften lets the heap grow by a further 16 MB between garbage collections, until end is called. An apply makes much garbage and
-// keeps little. The collector counts the ballast as live, but it is never written, so it takes no memory.
+// collectLessOften lets the heap grow by a further 24 MB between garbage collections, until end is
+// called. An apply makes much garbage and keeps little, and one of 100 files needs no collection. The
+// collector counts the ballast as live, but it is never written, so it takes no memory.
 func collectLessOften() (end func()) {
-	ballast := make([]byte, 8<<20)
+	const ballastMB = 24
+	collectLater(ballastMB + 32)
+	ballast := make([]byte, ballastMB<<20)
 	return func() { runtime.KeepAlive(ballast) }
 }
 
