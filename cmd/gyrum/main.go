@@ -62,8 +62,8 @@ func collectLater(megabytes int) {
 }
 
 // collectLessOften lets the heap grow by a further 24 MB between garbage collections, until end is
-// called. An apply makes much garbage and keeps little, and one of 100 files needs no collection. The
-// collector counts the ballast as live, but it is never written, so it takes no memory.
+// called. An apply makes much garbage and keeps little, and one of 100 files needs no collection.
+// The collector counts the ballast as live, but it is never written, so it takes no memory.
 func collectLessOften() (end func()) {
 	const ballastMB = 24
 	collectLater(ballastMB + 32)

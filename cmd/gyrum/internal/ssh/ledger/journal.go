@@ -50,7 +50,8 @@ func (j Journal) find(matches func(Run) bool) (*Run, error) { return j.findAmong
 func (j Journal) findAmong(prefix string, matches func(Run) bool) (found *Run, err error) {
 	undoneBy := map[string]string{}
 	undoneAt := map[string]time.Time{}
-	err = journal.Backward(fsys.ReadOnly(fsys.System("/")), string(j), prefix, func(s journal.Summary, log *journal.Log) bool {
+	system := fsys.ReadOnly(fsys.System("/"))
+	err = journal.Backward(system, string(j), prefix, func(s journal.Summary, log *journal.Log) bool {
 		if log == nil || log.Start == nil {
 			return true
 		}
