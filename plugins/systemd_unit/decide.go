@@ -76,9 +76,9 @@ func (u unit) restart() outcome {
 	case !u.restartable():
 		return fine()
 	case u.Freshness() == "stale":
-		return change("stale", "runs from inputs that changed after it was started: "+guest.Words(u.StaleInputs()))
+		return change("stale", "runs from inputs that changed after it was started: "+listed(u.StaleInputs()))
 	case len(inputs) > 0:
-		return change("input-changes", "this plan changes its inputs: "+guest.Words(inputs))
+		return change("input-changes", "this plan changes its inputs: "+listed(inputs))
 	}
 	return fine()
 }
@@ -90,11 +90,23 @@ func (u unit) reload() outcome {
 	case !u.restartable():
 		return fine()
 	case u.Freshness() == "outdated":
-		return change("outdated", "has not read its configuration since this changed: "+guest.Words(u.StaleInputs()))
+		return change("outdated", "has not read its configuration since this changed: "+listed(u.StaleInputs()))
 	case len(inputs) > 0:
-		return change("input-changes", "this plan changes what it reads: "+guest.Words(inputs))
+		return change("input-changes", "this plan changes what it reads: "+listed(inputs))
 	}
 	return fine()
+}
+
+// listed joins the names of inputs. A reason has a limited length, so it counts those beyond 8 KiB.
+func listed(inputs []string) string {
+	length := 0
+	for i, input := range inputs {
+		length += len(input) + len(", ")
+		if length > 8<<10 {
+			return guest.Words(inputs[:i]) + " and " + guest.Shown(guest.Int(int64(len(inputs)-i))) + " more"
+		}
+	}
+	return guest.Words(inputs)
 }
 
 // canReadAgain reports whether a reload is enough when an input changes.
