@@ -15,7 +15,8 @@ import (
 // Declared returns a function that reports whether a resource of the host manages a thing, another catalog owns it, or the catalog
 // tells gyrum to leave it alone.
 // Two paths that lead to the same place through symlinks are the same thing, as are a package with and without the machine's own
-// architecture. Without a kind, the name is one of host.PartsOf, a file with SSH keys, the id of a resource, "the content of PATH",
+// architecture. Without a kind, the name is one of host.PartsOf, a file with SSH keys, the id of a resource,
+// "the content of PATH",
 // or "the line TEXT in PATH".
 func (e *Engine) Declared() func(drift.ThingKind, string) bool {
 	return e.declaredBy(e.target.Resources)

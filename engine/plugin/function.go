@@ -55,7 +55,9 @@ func (f *function[In, Out]) all(ctx context.Context, in []In) ([]Out, error) {
 		slots <- struct{}{}
 		running.Go(func() {
 			defer func() { <-slots }()
-			parts[i], errs[i] = host.Attend(ctx, func(ctx context.Context) ([]Out, error) { return f.batch(ctx, box, batch) })
+			parts[i], errs[i] = host.Attend(ctx, func(ctx context.Context) ([]Out, error) {
+				return f.batch(ctx, box, batch)
+			})
 		})
 	}
 	running.Wait()
@@ -87,7 +89,8 @@ func (f *function[In, Out]) batch(ctx context.Context, box *sandbox, in []In) ([
 	for one := range slices.Chunk(in, 1) {
 		var result []Out
 		if len(in) > 1 && box.failed == nil {
-			if result, broken, err = f.try(ctx, box, one, limits.singleTime(), false); err != nil {
+			result, broken, err = f.try(ctx, box, one, limits.singleTime(), false)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -21,7 +21,8 @@ func TestAReasonCountsWhatItCannotName(t *testing.T) {
 	}
 	declared := guest.Record("name", "a.service", "state", "started").With("reload_on", guest.List(inputs...))
 	facts := guest.Record("load_state", "loaded", "active_state", "active", "freshness", "outdated").
-		With("stale_inputs", guest.List(inputs...)).With("can_start", guest.Bool(true)).With("can_reload", guest.Bool(true))
+		With("stale_inputs", guest.List(inputs...)).
+		With("can_start", guest.Bool(true)).With("can_reload", guest.Bool(true))
 
 	reason := Diff(guest.Input{Declared: declared, Facts: facts}).Reason.Text
 	if len(reason) > 16<<10 || !strings.HasSuffix(reason, "file:/etc/nginx/sites/0247.conf and 752 more") {

@@ -14,7 +14,7 @@ import (
 	"gyrum.ai/plugins/corpus"
 )
 
-// A module frees no memory. These tests run what a garbage collector used to make possible.
+// A module frees no memory. These tests run inputs that make much garbage.
 
 // fits fails if the modules need more than a number of MiB for an input, or answer it wrongly.
 func (c *comparison) fits(input corpus.Case, copies int, limit uint32) {
@@ -38,8 +38,8 @@ func TestAFullBatchOfLargeObservations(t *testing.T) {
 func TestOneResourceWithThousandsOfEntries(t *testing.T) {
 	smallBuild(t)
 	// The lists of the other types are short: a module has few options, and a server few extensions.
-	types := []string{"command", "directory", "env", "git", "line", "mysql_user", "package", "postgres_grant", "ssh_key",
-		"systemd_unit", "user"}
+	types := []string{"command", "directory", "env", "git", "line", "mysql_user", "package", "postgres_grant",
+		"ssh_key", "systemd_unit", "user"}
 	for _, typ := range types {
 		t.Run(typ, func(t *testing.T) {
 			t.Parallel()
@@ -55,7 +55,8 @@ func TestOneResourceWithThousandsOfEntries(t *testing.T) {
 // largest memory of an instance.
 func watchedStore(t *testing.T) (ctx context.Context, store *plugin.Store, peak *atomic.Int64) {
 	smallBuild(t)
-	store, err := plugin.NewStore(plugins.Modules(), plugin.CacheConfig{}, func(line string) { t.Log(line) }, plugin.ProgramsOwn())
+	log := func(line string) { t.Log(line) }
+	store, err := plugin.NewStore(plugins.Modules(), plugin.CacheConfig{}, log, plugin.ProgramsOwn())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +81,7 @@ func TestAnApplyOfManyActionsNeedsLittleMemory(t *testing.T) {
 	var want []string
 	for n := range 20_001 {
 		path := fmt.Sprint("/", n)
-		view := fmt.Appendf(nil, `{"id":"symlink:%s","path":%q,"state":"present","target":"a","type":"symlink"}`, path, path)
+		view := fmt.Appendf(nil, `{"id":"symlink:%s","path":%q,"target":"a","type":"symlink"}`, path, path)
 		actions = append(actions, drift.ApplyInput{
 			Resource: drift.Resource{Type: "symlink", ID: "symlink:" + path, View: view, Declared: view},
 			Action:   drift.Action{Verb: "write", Params: []byte(`{"group":"root","owner":"root","target":"a"}`)},

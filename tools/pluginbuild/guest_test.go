@@ -57,7 +57,8 @@ func loadBare(t *testing.T, file string) *bareModule {
 		if builders[from] == nil {
 			builders[from] = m.runtime.NewHostModuleBuilder(from)
 		}
-		builders[from].NewFunctionBuilder().WithGoModuleFunction(m.imported(name), f.ParamTypes(), f.ResultTypes()).Export(name)
+		builders[from].NewFunctionBuilder().
+			WithGoModuleFunction(m.imported(name), f.ParamTypes(), f.ResultTypes()).Export(name)
 	}
 	for _, b := range builders {
 		if _, err := b.Instantiate(t.Context()); err != nil {
@@ -91,7 +92,8 @@ func (m *bareModule) call(export string, ask corpus.Ask, request []byte) ([]byte
 	ctx := m.t.Context()
 	if m.instance == nil {
 		var err error
-		m.instance, err = m.runtime.InstantiateModule(ctx, m.compiled, wazero.NewModuleConfig().WithStartFunctions("_initialize"))
+		config := wazero.NewModuleConfig().WithStartFunctions("_initialize")
+		m.instance, err = m.runtime.InstantiateModule(ctx, m.compiled, config)
 		if err != nil {
 			m.t.Fatal(err)
 		}

@@ -25,7 +25,7 @@ import (
 	mysqluser "gyrum.ai/plugins/mysql_user"
 	nftablestable "gyrum.ai/plugins/nftables_table"
 	pkg "gyrum.ai/plugins/package"
-	postgresdatabase "gyrum.ai/plugins/postgres_database"
+	pgdatabase "gyrum.ai/plugins/postgres_database"
 	postgresgrant "gyrum.ai/plugins/postgres_grant"
 	postgresrole "gyrum.ai/plugins/postgres_role"
 	"gyrum.ai/plugins/setting"
@@ -64,7 +64,7 @@ var nativeLogic = map[string]corpus.Logic{
 	"mysql_user":        {Observe: mysqluser.Observe, Diff: mysqluser.Diff, Apply: mysqluser.Apply},
 	"nftables_table":    {Observe: nftablestable.Observe, Diff: nftablestable.Diff, Apply: nftablestable.Apply},
 	"package":           {Observe: pkg.Observe, Diff: pkg.Diff, Apply: pkg.Apply},
-	"postgres_database": {Observe: postgresdatabase.Observe, Diff: postgresdatabase.Diff, Apply: postgresdatabase.Apply},
+	"postgres_database": {Observe: pgdatabase.Observe, Diff: pgdatabase.Diff, Apply: pgdatabase.Apply},
 	"postgres_grant":    {Observe: postgresgrant.Observe, Diff: postgresgrant.Diff, Apply: postgresgrant.Apply},
 	"postgres_role":     {Observe: postgresrole.Observe, Diff: postgresrole.Diff, Apply: postgresrole.Apply},
 	"setting":           {Observe: setting.Observe, Diff: setting.Diff, Apply: setting.Apply},

@@ -36,7 +36,8 @@ func conversation(p corpus.Plugin, c corpus.Case, copies int) (sent []string) {
 		return replies[question]
 	}
 	batchOf := func(resource guest.Value) []byte {
-		return guest.Encode(guest.Object().With("resources", guest.List(slices.Repeat([]guest.Value{resource}, copies)...)))
+		resources := slices.Repeat([]guest.Value{resource}, copies)
+		return guest.Encode(guest.Object().With("resources", guest.List(resources...)))
 	}
 	firstResult := func(answer []byte, status int32) guest.Value {
 		if status == crashed {
@@ -48,7 +49,8 @@ func conversation(p corpus.Plugin, c corpus.Case, copies int) (sent []string) {
 	}
 
 	seen := firstResult(p.Observe(ask, batchOf(c.Declared)))
-	state := guest.Object().With("declared", c.Declared).With("observed", seen.Get("observed")).With("facts", seen.Get("facts"))
+	state := guest.Object().With("declared", c.Declared).
+		With("observed", seen.Get("observed")).With("facts", seen.Get("facts"))
 	decision := firstResult(p.Diff(batchOf(state.With("changing", c.Changing))))
 	if !decision.IsNull() {
 		firstResult(p.Apply(ask, batchOf(state.With("action", decision))))

@@ -55,7 +55,8 @@ func runProgram(t *testing.T, b *build, source string) (string, error) {
 	defer r.Close(t.Context())
 	wasi_snapshot_preview1.MustInstantiate(t.Context(), r)
 	var out strings.Builder
-	_, err = r.InstantiateWithConfig(t.Context(), raw, wazero.NewModuleConfig().WithStderr(&out).WithStartFunctions("_initialize"))
+	config := wazero.NewModuleConfig().WithStderr(&out).WithStartFunctions("_initialize")
+	_, err = r.InstantiateWithConfig(t.Context(), raw, config)
 	if err != nil {
 		out.WriteString("it has failed")
 	}

@@ -1,4 +1,5 @@
-// Package plugincache shares the compiled built-in plugins between tests. Compiling them takes several seconds of CPU time.
+// Package plugincache shares the compiled built-in plugins between tests. Compiling them
+// takes several seconds of CPU time.
 package plugincache
 
 import (

@@ -12,7 +12,8 @@ import (
 	"gyrum.ai/tools/internal/plugincache"
 )
 
-var acceptRow = flag.String("accept", "", "list the corpus's unlisted differences under the upgrade step that has this phrase")
+var acceptRow = flag.String("accept", "",
+	"list the corpus's unlisted differences under the upgrade step that has this phrase")
 
 // corpusDir has a directory for each release, with the catalogs that were written for it. Its README.md describes the files.
 const corpusDir = "testdata/corpus"

@@ -20,7 +20,8 @@ import (
 // Outage describes the services that a change has brought down.
 type Outage struct {
 	Services []string `json:"services"`
-	// Lost lists what the undo cannot restore, and Risks has those of Engine.UndoRisks and of containers. Either keeps it from being automatic.
+	// Lost lists what the undo cannot restore, and Risks has those of Engine.UndoRisks and of containers.
+	// Either keeps it from being automatic.
 	Lost  []string `json:"lost,omitempty"`
 	Risks []string `json:"risks,omitempty"`
 	// Undone is set if the undo has ended the outage.

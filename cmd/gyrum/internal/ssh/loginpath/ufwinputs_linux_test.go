@@ -7,7 +7,8 @@ import (
 
 func TestUfwIsLoadedAgainIfItsRulesMayHaveChanged(t *testing.T) {
 	const installed = `mkdir -p etc/ufw etc/default etc/alternatives etc/systemd/system run/systemd/system srv
-		touch etc/ufw/user.rules etc/ufw/before.init etc/default/ufw srv/rules; ln -s ../../srv/rules etc/ufw/after.rules`
+		touch etc/ufw/user.rules etc/ufw/before.init etc/default/ufw srv/rules
+		ln -s ../../srv/rules etc/ufw/after.rules`
 	// A file's times have the resolution of the kernel's tick.
 	const nextTick = `touch then; until touch now; test now -nt then; do :; done`
 	ufw := []string{"ufw.service"}
