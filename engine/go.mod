@@ -3,7 +3,7 @@ module gyrum.ai/engine
 go 1.26.0
 
 require (
-	filippo.io/age v1.4.0
+	filippo.io/age v1.3.2
 	github.com/coreos/go-systemd/v22 v22.8.0
 	github.com/godbus/dbus/v5 v5.2.4
 	github.com/klauspost/compress v1.21.0

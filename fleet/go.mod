@@ -18,7 +18,7 @@ require (
 )
 
 require (
-	filippo.io/age v1.4.0 // indirect
+	filippo.io/age v1.3.2 // indirect
 	filippo.io/hpke v0.4.0 // indirect
 	github.com/coder/websocket v1.8.17
 	github.com/coreos/go-systemd/v22 v22.8.0 // indirect

@@ -3,11 +3,11 @@ module gyrum.ai/cmd/gyrum
 go 1.26.0
 
 require (
-	filippo.io/age v1.4.0
+	filippo.io/age v1.3.2
 	github.com/klauspost/compress v1.21.0
 	github.com/rogpeppe/go-internal v1.16.0
 	github.com/spf13/cobra v1.10.2
-	github.com/spf13/pflag v1.1.0
+	github.com/spf13/pflag v1.0.10
 	golang.org/x/crypto v0.62.0
 	golang.org/x/sys v0.51.0
 	golang.org/x/term v0.49.0
