@@ -77,7 +77,12 @@ func TestUbuntuDefaults(t *testing.T) {
 		m.resources("- {type: package, name: firefox}")
 		m.converge()
 	})
-	t.Run("the main job", func(t *testing.T) { host.in(t).roundTrip(t) })
+	t.Run("the main job", func(t *testing.T) {
+		// It counts systemd's jobs, and logind queues some for a user ten seconds after the last login.
+		m := host.in(t)
+		m.Await(`test -z "$(systemctl list-units --no-legend 'user@*' 'user-*')"`)
+		m.roundTrip(t)
+	})
 	host.sshCase("the role sshd", (*managed).closeRootWithTheRole)
 }
 
