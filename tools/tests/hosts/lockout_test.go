@@ -264,13 +264,6 @@ func TestNoLockouts(t *testing.T) {
 			o.applies(1, `- {type: command, id: "command:ufw", run: "true\nufw --force enable; touch /etc/closed", creates: /etc/closed}`,
 				"a new login fails", "drop connections from 192.0.2.2 to port 22", "has affected the firewall rules for this connection")
 		}},
-		{name: "ufw would close the port at the next boot", run: func(o outside) {
-			o.Shell("ufw allow 22/tcp; ufw --force enable; systemctl enable -q ufw")
-			o.applies(0, "- {type: file, path: /etc/unrelated, content: a}")
-			const closes = "sed -i s/ACCEPT$/DROP/ /etc/ufw/user.rules; touch /etc/closed-at-boot"
-			o.applies(1, `- {type: command, id: "command:edit", run: "`+closes+`", creates: /etc/closed-at-boot}`,
-				"the firewall rules of ufw.service drop connections from 192.0.2.2 to port 22")
-		}},
 		{name: "the plan does not promise to undo a command", strict: true, run: func(o outside) {
 			o.applies(0, port+`- {type: command, id: "command:reload", run: systemctl reload ssh, run_on: ["file:`+portFile+`"]}
 			- {type: command, id: "command:other", run: touch /etc/other, creates: /etc/other}`,

@@ -6,14 +6,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"gyrum.ai/internal/passwd"
 )
 
 // ufwInputs are the files on which the rules depend that ufw.service loads: its own, the programs,
 // and the names that a rule can use.
 var ufwInputs = []string{
 	"/etc/ufw/*", "/etc/default/ufw", "/lib/ufw/*", "/lib/systemd/system/ufw.service",
-	"/etc/alternatives", "/var/lib/dpkg/status",
-	"/etc/hosts", "/etc/services", "/etc/passwd", "/etc/group",
+	"/etc/alternatives", "/usr/sbin/ip*tables*",
+	"/etc/hosts", "/etc/services", passwd.UsersFile, passwd.GroupsFile,
 }
 
 // ufwStamp returns a text that changes whenever the rules of the next boot may change. It returns ""
