@@ -29,9 +29,11 @@ func TestPruningAfterEditsAndUndos(t *testing.T) {
 }
 
 const (
-	checkAll   = "gyrum ssh check"
-	runsNginx  = "- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
-	fetchesURL = "systemctl restart nginx; curl -s localhost:8080 || echo nothing"
+	checkAll  = "gyrum ssh check"
+	runsNginx = "- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/**']}\n"
+
+	// systemd allows five starts in ten seconds, and reset-failed clears its counter.
+	fetchesURL = "systemctl reset-failed nginx; systemctl restart nginx; curl -s localhost:8080 || echo nothing"
 )
 
 func keptEditIsPruned(m *managed) {
