@@ -8,7 +8,6 @@ require (
 	github.com/klauspost/compress v1.21.0
 	github.com/minio/highwayhash v1.0.4
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3
-	golang.org/x/exp v0.0.0-20250620022241-b7579e27df2b
 	gyrum.ai/bundle v0.0.0
 	gyrum.ai/cue v0.0.0
 	gyrum.ai/engine v0.0.0
@@ -24,7 +23,6 @@ require (
 	github.com/pb33f/ordered-map/v2 v2.3.1 // indirect
 	github.com/ulikunitz/xz v0.5.18 // indirect
 	go.yaml.in/yaml/v4 v4.0.0-rc.2 // indirect
-	golang.org/x/tools/go/packages/packagestest v0.1.1-deprecated // indirect
 	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
 )
 

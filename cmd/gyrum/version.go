@@ -20,7 +20,7 @@ import (
 )
 
 // version is the first version in CHANGELOG.md. make replaces it with the output of packaging/version, which names the commit of a version that is not a release.
-var version = "0.11.0"
+var version = "0.12.0"
 
 // sourceSum is the output of packaging/sources. It is empty after a plain go build.
 var sourceSum string

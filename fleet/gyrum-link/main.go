@@ -15,7 +15,7 @@ import (
 )
 
 // version is set like the version of gyrum.
-var version = "0.11.0"
+var version = "0.12.0"
 
 func main() {
 	if len(os.Args) == 2 && os.Args[1] == "--version" {

@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"testing"
+	"time"
 
 	"gyrum.ai/fleet/view"
 	"gyrum.ai/tools/tests/realhost"
@@ -43,6 +44,7 @@ func continueRestoredHub(t *testing.T, h *realhost.Host, release string) {
 	const session = operator + "unset GYRUM_HUB; export GYRUM_CATALOG=" + dir + "/catalog; "
 	files := archivedFiles(t, release)
 	renewStreams(h, files, restoredStreams)
+	started := time.Now()
 	h.Shell(session + `systemd-run --collect -u hub /opt/gyrum/gyrum-hub --config ` + dir + `/config.yaml --state-dir ` + dir + `/hub
 		await "gyrum fleet status --csv web-1 | grep web-1"`)
 	defer h.Shell("systemctl stop hub")
@@ -61,6 +63,11 @@ func continueRestoredHub(t *testing.T, h *realhost.Host, release string) {
 	}
 	now := leftOut(decode[[]view.Rollout](t, get("/infra/rollouts.json")))
 	keeps(t, "left_out", reencode(t, then), reencode(t, now))
+
+	if since(release, "0.11.0") {
+		contains(t, get("/infra/hosts/web-1"), "membership:daemon#site")
+		announcesNoAccessAgain(t, decode[[]view.Event](t, get("/infra/events.json")), started)
+	}
 }
 
 // leftOut returns what rollouts have left out, by their ids.

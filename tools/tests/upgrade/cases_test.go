@@ -60,6 +60,7 @@ var addedCases = map[string]map[string]string{
 	"0.7.0":  seventhCases,
 	"0.8.0":  eighthCases,
 	"0.10.0": tenthCases,
+	"0.11.0": eleventhCases,
 }
 
 // continueCases opens the formats that came with 0.3.0 and later releases.

@@ -31,6 +31,7 @@ cd $dir/catalog
 export GYRUM_CATALOG=$PWD
 unset GYRUM_HUB
 echo 'description: The host of the fixtures.' >>hosts/web-1.yaml
+if since 0.11.0; then echo '  - {type: membership, user: daemon, group: site}' >>host-roles/site.yaml; fi
 cp /srv/cases/fleet/signers .
 mkdir /root/aside
 mv /var/lib/gyrum /root/aside/state
@@ -50,6 +51,11 @@ await "gyrum fleet status --csv web-1 | grep -q ,error,"
 gyrum fleet approve web-1 --yes --soak 1s --why 'all but the token' --wait || true # the host keeps its error
 grep approved $dir/file
 await "! systemctl list-units --state=active,activating 'gyrum-apply@*' | grep -q gyrum-apply"
+if since 0.11.0; then # the hub records that it has announced the dropped membership
+	sed -i /membership/d host-roles/site.yaml
+	gyrum fleet publish
+	await "GYRUM_HUB=$(cat hub.url) /srv/cases/get /infra/events.json | grep -q 'degraded.*membership:daemon'"
+fi
 systemctl stop gyrum-agent
 GYRUM_HUB=$(cat hub.url) /srv/cases/get /infra/rollouts.json >$dir/rollouts.json
 systemctl disable --now gyrum-hub

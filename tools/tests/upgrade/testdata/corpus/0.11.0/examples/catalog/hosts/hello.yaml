@@ -1,0 +1,3 @@
+name: hello
+description: Any Debian machine.
+roles: [hello]

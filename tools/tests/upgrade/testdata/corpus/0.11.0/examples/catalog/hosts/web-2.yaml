@@ -1,0 +1,3 @@
+name: web-2
+roles: [web]
+labels: {site: fra}

@@ -1,0 +1,3 @@
+name: web-3
+roles: [web]
+labels: {site: ams}

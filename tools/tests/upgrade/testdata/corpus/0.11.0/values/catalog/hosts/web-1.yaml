@@ -1,0 +1,2 @@
+name: web-1
+roles: [site]
