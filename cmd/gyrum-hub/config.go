@@ -20,7 +20,7 @@ type config struct {
 	Format      int             `yaml:"format" doc:"Version of the file format. A hub refuses a newer one."`
 	Listen      string          `yaml:"listen" doc:"Address and port for HTTPS. Hosts, browsers and gyrum fleet need no other port."`
 	PublicURL   string          `yaml:"public_url" doc:"URL at which clients reach the hub, without a path. Links and the OIDC redirect use it. Default: address with the port of listen."`
-	Messages    string          `yaml:"messages" doc:"Address and port of the embedded NATS server, for gyrum-hub backup and for hosts without WebSocket support."`
+	Messages    string          `yaml:"messages" doc:"Address and port of the embedded NATS server, which gyrum-hub backup uses."`
 	Address     string          `yaml:"address" doc:"Hostname or IP address at which hosts reach this machine directly. Default: the host of public_url, or of listen."`
 	Certificate string          `yaml:"certificate" doc:"PEM file with the certificate chain for browsers, reloaded when it changes. Hosts pin the hub's own key instead. Default: self-signed."`
 	Key         string          `yaml:"key" doc:"PEM file with the private key of certificate."`

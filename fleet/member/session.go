@@ -183,7 +183,7 @@ func (m *Member) locate(ctx context.Context, link Link) error {
 	defer cancel()
 	var e message.Endpoint
 	if Call(ctx, link, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: message.EndpointPath}, nil, &e) != nil || len(e.URLs) == 0 || m.uses(e) {
-		return nil // the outage is reported already, and an older hub does not have this path
+		return nil // the outage is reported already
 	}
 	m.URLs, m.MessagesPin = e.URLs, e.Pin
 	return state.Membership.Write(state.OS, string(m.folder), m.Membership)

@@ -147,7 +147,7 @@ type PolicyStatus struct {
 	Published string `json:"published,omitempty"`
 	// Staged is set if the newest release is for some hosts only.
 	Staged *Staged `json:"staged,omitempty"`
-	// Versions has the names of the hosts that have reported, by their version of gyrum. Hubs before 0.5.0 omit it.
+	// Versions has the names of the hosts that have reported, by their version of gyrum.
 	Versions map[string][]string `json:"versions,omitempty"`
 }
 

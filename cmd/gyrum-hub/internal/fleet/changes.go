@@ -29,7 +29,7 @@ type shared map[string]*one
 // add adds what differs on a host, as its report has it.
 func (s shared) add(r *message.Report) []difference {
 	var all []difference
-	for _, c := range view.ChangesOf(r) {
+	for _, c := range ChangesOf(r) {
 		if c.Severity == drift.SeverityWarn && c.Digest == "" {
 			continue
 		}

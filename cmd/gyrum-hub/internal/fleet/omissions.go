@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/fleet/view"
 )
 
-// KeepLeftOut stores what an approval selects but cannot change. It is neither in the signed text, where an older cosigner would drop it,
+// KeepLeftOut stores what an approval selects but cannot change. It is neither in the signed text, because only the hub knows it,
 // nor in the record, which every host can read.
 func (f *Fleet) KeepLeftOut(ctx context.Context, s *store.Store, v *approval.Valid) error {
 	all := f.omissions(v, time.Now())
@@ -53,8 +53,8 @@ func (f *Fleet) omissions(v *approval.Valid, now time.Time) []view.Omission {
 	}
 	var hosts []string
 	for _, h := range selected.Hosts {
-		unknown := h.State == filter.Silent || h.State == filter.New
-		if (v.Patch != nil && (unknown || h.Behind || !h.CanPatch) || changed[h.Name] && (unknown || !h.CanUndo)) && v.ChangeOf(h.Name) == "" {
+		unknown := h.State == filter.Silent || h.State == filter.New || h.Outdated
+		if (v.Patch != nil && (unknown || h.Behind) || changed[h.Name] && unknown) && v.ChangeOf(h.Name) == "" {
 			hosts = append(hosts, h.Name)
 		}
 	}

@@ -328,7 +328,7 @@ func (s *Server) itemPage(r *http.Request, who *view.Session) (content, any, err
 		return nil, nil, refuse(http.StatusNotFound, "there is no such report")
 	}
 	report.Host = message.HostOf(strings.TrimPrefix(stored.Subject, message.ReportPrefix))
-	items := view.ChangesOf(report)
+	items := fleet.ChangesOf(report)
 	if index < 0 || index >= len(items) {
 		return nil, nil, refuse(http.StatusNotFound, "the report has no item %d", index)
 	}

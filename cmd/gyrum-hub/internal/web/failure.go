@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
 	"gyrum.ai/fleet/filter"
 	"gyrum.ai/fleet/message"
 	"gyrum.ai/fleet/view"
@@ -53,7 +54,7 @@ func (s *Server) leftOnHost(who *view.Session, host view.Host, report *message.R
 	if host.State != filter.Error {
 		return nil
 	}
-	v := &view.Fleet{Hosts: []view.Host{host}, Changes: view.ChangesOf(report)}
+	v := &view.Fleet{Hosts: []view.Host{host}, Changes: fleet.ChangesOf(report)}
 	rollouts := s.currentRollouts(v, who)
 	left := map[string]bool{}
 	for i := range v.Changes {

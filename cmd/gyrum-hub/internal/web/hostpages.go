@@ -217,7 +217,7 @@ func byRole(report *message.Report) []roleItems {
 		return &roles[i]
 	}
 	differs := map[string]bool{}
-	items := view.ChangesOf(report)
+	items := fleet.ChangesOf(report)
 	for i := range items {
 		c := &items[i]
 		if c.Severity == drift.SeverityWarn && c.Digest == "" && c.Reason.Code == "" {

@@ -23,7 +23,7 @@ func (s *Server) planPatch(r *http.Request, _ *view.Session, q view.PatchQuery) 
 		return nil, refuse(http.StatusNotFound, "the hub does not know this host")
 	case host.State == filter.Silent || host.State == filter.New:
 		return view.PatchPlan{Error: host.State.Name()}, nil
-	case !host.CanPatch:
+	case host.Outdated:
 		return view.PatchPlan{Error: "its gyrum is too old; upgrade it, or use gyrum ssh patch"}, nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), planTimeout)

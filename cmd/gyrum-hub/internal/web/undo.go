@@ -24,7 +24,7 @@ func (s *Server) planUndo(r *http.Request, _ *view.Session, _ struct{}) (any, er
 		return nil, refuse(http.StatusNotFound, "the hub does not know this host")
 	case host.State == filter.Silent || host.State == filter.New:
 		return view.UndoPlan{Error: host.State.Name()}, nil
-	case !host.CanUndo:
+	case host.Outdated:
 		return view.UndoPlan{Error: "its gyrum is too old; upgrade it, or run gyrum undo on the host"}, nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), planTimeout)

@@ -1,8 +1,10 @@
 package fleetplan
 
 import (
+	"context"
 	"slices"
 	"testing"
+	"time"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
@@ -25,6 +27,35 @@ func TestWhatARolloutLeavesOut(t *testing.T) {
 	if got := LeftOut(v, plan.Selection{Skip: []string{"file:/skipped"}}); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestAHostThatIsTooOldForTheCatalogIsLeftOutAtOnce(t *testing.T) {
+	old := view.Host{Name: "old", State: filter.Error, Behind: true, Outdated: true}
+	old.ReleasedAt = time.Now()
+	old.Reported = old.ReleasedAt
+	hub := &countingHub{fleet: view.Fleet{Hosts: []view.Host{old}}}
+
+	v, err := CaughtUp(t.Context(), hub, "", t.Errorf)
+	if err != nil || hub.asked != 1 {
+		t.Fatalf("the hub was asked %d times: %v", hub.asked, err)
+	}
+
+	want := []string{"old: gyrum is too old for the published catalog; upgrade it"}
+	if got := LeftOut(v, plan.Selection{}); !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+// countingHub always has the same hosts.
+type countingHub struct {
+	fleet view.Fleet
+	asked int
+}
+
+func (h *countingHub) Get(_ context.Context, _ string, out any) error {
+	h.asked++
+	*out.(*view.Fleet) = h.fleet
+	return nil
 }
 
 func TestACosignerSeesAllOfAnUndo(t *testing.T) {

@@ -77,7 +77,7 @@ func CaughtUp(ctx context.Context, c Hub, words string, say func(string, ...any)
 		var behind []string
 		recent := false
 		for _, h := range v.Hosts {
-			if h.Behind && h.State != filter.Silent {
+			if h.Behind && h.State != filter.Silent && !h.Outdated {
 				behind, recent = append(behind, h.Name), recent || time.Since(h.ReleasedAt).Abs() < catchUp
 			}
 			unreported := h.Reported.IsZero() || h.State == filter.New && h.Stale == ""
