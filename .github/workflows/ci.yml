@@ -19,7 +19,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # the compatibility tests build earlier releases
+          fetch-depth: 0 # the version and the changed tests follow from the history
           persist-credentials: false
       - name: Read the Go version of the committed module digests
         id: go
