@@ -14,6 +14,7 @@ require (
 	golang.org/x/crypto v0.62.0
 	golang.org/x/sys v0.51.0
 	gopkg.in/yaml.v3 v3.0.1
+	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78
 	pgregory.net/rapid v1.3.0
 )
 
@@ -22,7 +23,6 @@ require mvdan.cc/sh/v3 v3.15.0
 require (
 	filippo.io/hpke v0.4.0 // indirect
 	gyrum.ai/internal v0.0.0
-	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
 )
 
 replace gyrum.ai/internal => ../internal

@@ -247,17 +247,23 @@ func TestAProcessHasWhatItNeeds(t *testing.T) {
 	if env, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)); err == nil && len(env) > 0 {
 		t.Errorf("its environment is %q", env)
 	}
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		t.Fatal(err)
+	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", pid))
+	if err != nil || len(threads) < 2 {
+		t.Fatal(threads, err)
 	}
-	for _, want := range []string{"NoNewPrivs:\t1", "CapPrm:\t0000000000000000", "CapEff:\t0000000000000000"} {
-		if !strings.Contains(string(status), want) {
-			t.Errorf("it lacks %q", want)
+	for _, thread := range threads {
+		status, err := os.ReadFile(thread)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if os.Getuid() == 0 && !strings.Contains(string(status), "Uid:\t65534\t65534\t65534\t65534") {
-		t.Errorf("as root it is not nobody:\n%s", status)
+		for _, want := range []string{"NoNewPrivs:\t1", "CapPrm:\t0000000000000000", "CapEff:\t0000000000000000"} {
+			if !strings.Contains(string(status), want) {
+				t.Errorf("%s lacks %q", thread, want)
+			}
+		}
+		if os.Getuid() == 0 && !strings.Contains(string(status), "Uid:\t65534\t65534\t65534\t65534") {
+			t.Errorf("as root it is not nobody:\n%s", status)
+		}
 	}
 	if os.Getuid() != 0 {
 		return // only root can read the descriptors of the process

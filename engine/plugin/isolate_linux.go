@@ -1,13 +1,14 @@
 package plugin
 
 import (
-	"errors"
 	"os"
 	"strconv"
 	"syscall"
 	"unsafe"
 
+	"github.com/landlock-lsm/go-landlock/landlock"
 	"golang.org/x/sys/unix"
+	"kernel.org/pub/linux/libs/security/libcap/psx"
 )
 
 // ownProgram returns a path to the running program. The path stays valid if the program's file was replaced by a newer
@@ -41,12 +42,12 @@ func isolate() error {
 			}
 		}
 	}
-	if _, _, errno := syscall.AllThreadsSyscall6(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0, 0); errno == unix.ENOTSUP {
-		return nil // with cgo, Go cannot make this call on all threads
-	} else if errno != 0 {
+
+	_, _, errno := psx.Syscall6(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0, 0)
+	if errno != 0 {
 		return errno
 	}
-	_, _, errno := syscall.AllThreadsSyscall(unix.SYS_CAPSET, uintptr(unsafe.Pointer(&header)), uintptr(unsafe.Pointer(&none[0])), 0)
+	_, _, errno = psx.Syscall3(unix.SYS_CAPSET, uintptr(unsafe.Pointer(&header)), uintptr(unsafe.Pointer(&none[0])), 0)
 	if errno != 0 {
 		return errno
 	}
@@ -68,17 +69,9 @@ func closeInherited() error {
 
 // forbidFiles removes all rights to files that the first version of Landlock controls. It does nothing if the kernel
 // has no Landlock, or a container's seccomp filter hides it.
+//
+// With cgo, psx kills a process that cannot list its threads in /proc. go-landlock allows that
+// listing on the kernels where it needs psx.
 func forbidFiles() error {
-	attr := unix.LandlockRulesetAttr{Handled_access_fs: unix.LANDLOCK_ACCESS_FS_MAKE_SYM<<1 - 1}
-	set, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, uintptr(unsafe.Pointer(&attr)), unsafe.Sizeof(attr.Handled_access_fs), 0)
-	if errors.Is(errno, unix.ENOSYS) || errors.Is(errno, unix.EOPNOTSUPP) || errors.Is(errno, unix.EPERM) {
-		return nil
-	} else if errno != 0 {
-		return errno
-	}
-	defer unix.Close(int(set))
-	if _, _, errno := syscall.AllThreadsSyscall(unix.SYS_LANDLOCK_RESTRICT_SELF, set, 0, 0); errno != 0 {
-		return errno
-	}
-	return nil
+	return landlock.V1.BestEffort().RestrictPaths()
 }

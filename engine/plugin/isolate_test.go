@@ -9,24 +9,38 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
-	"syscall"
 	"testing"
 
-	"golang.org/x/sys/unix"
+	ll "github.com/landlock-lsm/go-landlock/landlock/syscall"
 )
 
 // The process of a module must reach no file, not even one that every user may read or a folder that every user may
 // write to. A process cannot leave its isolation, so a second test process isolates itself and tries.
 func TestAnIsolatedProcessReachesNoFile(t *testing.T) {
-	if _, _, errno := syscall.AllThreadsSyscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION); errno != 0 {
-		t.Skipf("needs Landlock and a build without cgo: %v", errno)
+	if _, err := ll.LandlockGetABIVersion(); err != nil {
+		t.Skipf("needs Landlock: %v", err)
 	}
 	dir := os.Getenv("GYRUM_TEST_ISOLATED")
 	if dir != "" {
+		onOtherThread := make(chan error)
+		isolated := make(chan struct{})
+		go func() {
+			runtime.LockOSThread()
+			onOtherThread <- nil
+			<-isolated
+			_, err := os.ReadFile(filepath.Join(dir, "open"))
+			onOtherThread <- err
+		}()
+		<-onOtherThread
+
 		if err := isolate(); err != nil {
 			t.Fatal(err)
 		}
+		close(isolated)
+
+		fmt.Printf("another thread refused: %v\n", errors.Is(<-onOtherThread, fs.ErrPermission))
 		_, read := os.ReadFile(filepath.Join(dir, "open"))
 		_, list := os.ReadDir(dir)
 		write := os.WriteFile(filepath.Join(dir, "made"), nil, 0o600)
@@ -47,7 +61,7 @@ func TestAnIsolatedProcessReachesNoFile(t *testing.T) {
 	again := exec.Command(os.Args[0], "-test.run=^TestAnIsolatedProcessReachesNoFile$")
 	again.Env = append(os.Environ(), "GYRUM_TEST_ISOLATED="+dir)
 	out, err := again.CombinedOutput()
-	if err != nil || strings.Count(string(out), "refused: true\n") != 4 {
+	if err != nil || strings.Count(string(out), "refused: true\n") != 5 {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -1,12 +1,11 @@
 package confine
 
 import (
-	"errors"
 	"fmt"
-	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+	"kernel.org/pub/linux/libs/security/libcap/psx"
 )
 
 // keptCapability is the one capability that a check needs as root: to read files whatever their mode is.
@@ -29,7 +28,7 @@ func dropCapabilities(extra Extra) ([]string, error) {
 	data[0].Effective = data[0].Permitted
 	data[0].Inheritable = 0
 	data[1] = unix.CapUserData{}
-	_, _, errno := syscall.AllThreadsSyscall(unix.SYS_CAPSET, uintptr(unsafe.Pointer(&header)), uintptr(unsafe.Pointer(&data[0])), 0)
+	_, _, errno := psx.Syscall3(unix.SYS_CAPSET, uintptr(unsafe.Pointer(&header)), uintptr(unsafe.Pointer(&data[0])), 0)
 	if errno != 0 {
 		return nil, fmt.Errorf("capset: %w", errno)
 	}
@@ -59,12 +58,9 @@ func ReadsFirewall() bool {
 // process without CAP_SYS_ADMIN may not restrict itself, and a program that it starts as uid 0 would get every
 // capability back.
 func setNoNewPrivs() error {
-	_, _, errno := syscall.AllThreadsSyscall6(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0, 0)
-	switch errno {
-	case 0:
-		return nil
-	case unix.ENOTSUP: // C code may have threads that the Go runtime does not know
-		return errors.New("this binary was built with cgo, which rules it out; build it with CGO_ENABLED=0")
+	_, _, errno := psx.Syscall6(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0, 0)
+	if errno != 0 {
+		return fmt.Errorf("no_new_privs: %w", errno)
 	}
-	return fmt.Errorf("no_new_privs: %w", errno)
+	return nil
 }

@@ -9,7 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -78,6 +80,7 @@ func within(what string, args []string) {
 	begin := time.Now()
 	s := Reading(args[:1]...)
 	spent := time.Since(begin)
+	fmt.Println("all threads:", threadPrivileges())
 	close(stop)
 	threads.Wait()
 	fmt.Println("status:", s)
@@ -143,6 +146,22 @@ func within(what string, args []string) {
 	}
 }
 
+// threadPrivileges returns what the kernel reports about the privileges of this process's threads.
+// A line that several threads have appears once.
+func threadPrivileges() string {
+	var found []string
+	files, _ := filepath.Glob("/proc/self/task/*/status")
+	for _, file := range files {
+		status, _ := os.ReadFile(file) // a thread may have ended
+		found = append(found, privilegeLine.FindAllString(string(status), -1)...)
+	}
+
+	slices.Sort(found)
+	return strings.Join(slices.Compact(found), " ")
+}
+
+var privilegeLine = regexp.MustCompile(`(?m)^(CapEff|CapPrm|NoNewPrivs):.*`)
+
 func scene(t *testing.T) (own, other string) {
 	t.Helper()
 	own, other = t.TempDir(), t.TempDir()
@@ -155,22 +174,12 @@ func scene(t *testing.T) (own, other string) {
 	return own, other
 }
 
-// withoutCgo ends the test if the binary was built with cgo, which cannot confine itself. make test builds without
-// cgo.
-func withoutCgo(t *testing.T, got map[string]string) {
-	t.Helper()
-	if strings.Contains(got["status"], "built with cgo") {
-		t.Skip("needs CGO_ENABLED=0")
-	}
-}
-
 func TestAConfinedProcessWritesBelowItsFolderOnly(t *testing.T) {
 	if _, err := landlockABI(); err != nil {
 		t.Skip("needs Landlock: " + err.Error())
 	}
 	own, other := scene(t)
 	got := again(t, "writes", own, other)
-	withoutCgo(t, got)
 	if s := got["status"]; !strings.Contains(s, "writes only below "+own) {
 		t.Errorf("status: %s", s)
 	}
@@ -203,7 +212,6 @@ func TestAConfinedRootKeepsOneCapability(t *testing.T) {
 	}
 	own, other := scene(t)
 	got := again(t, "capabilities", own, other)
-	withoutCgo(t, got)
 
 	kept, bits := "dac_read_search", "0000000000000004"
 	isInBoundingSet, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, unix.CAP_DAC_READ_SEARCH, 0, 0, 0)
@@ -217,6 +225,7 @@ func TestAConfinedRootKeepsOneCapability(t *testing.T) {
 		"own CapEff": bits, "own CapPrm": bits, "own NoNewPrivs": "1",
 		"a program's CapEff": bits, "a program's CapPrm": bits, "a program's NoNewPrivs": "1",
 		"change the owner": "refused", "mount": "refused", "read what is nobody's to read": "done",
+		"all threads": "CapEff:\t" + bits + " CapPrm:\t" + bits + " NoNewPrivs:\t1",
 	} {
 		if got[name] != want {
 			t.Errorf("%s: %q, want %s", name, got[name], want)
