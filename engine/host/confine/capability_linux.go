@@ -58,6 +58,11 @@ func ReadsFirewall() bool {
 // process without CAP_SYS_ADMIN may not restrict itself, and a program that it starts as uid 0 would get every
 // capability back.
 func setNoNewPrivs() error {
+	err := checkThreadList()
+	if err != nil {
+		return err
+	}
+
 	_, _, errno := psx.Syscall6(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0, 0)
 	if errno != 0 {
 		return fmt.Errorf("no_new_privs: %w", errno)

@@ -24,6 +24,7 @@ func TestABuildWithCgoConfinesItself(t *testing.T) {
 		"engine/host/confine": {
 			"TestAConfinedProcessWritesBelowItsFolderOnly",
 			"TestAConfinedRootKeepsOneCapability",
+			"TestAProcessWithoutProcGoesOn",
 		},
 		"engine/plugin": {"TestAnIsolatedProcessReachesNoFile", "TestAProcessHasWhatItNeeds"},
 	} {
