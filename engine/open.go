@@ -148,7 +148,8 @@ func (e *CatalogError) Error() string {
 func Open(c Config) (*Engine, error) {
 	e, err := open(c, func(e *Engine) (err error) {
 		if e.machine = c.Machine; e.machine == nil {
-			e.machine, err = thisMachine(e.config, e.catalog) // it connects to systemd while the manifests are read
+			// The machine connects to systemd while the manifests are read.
+			e.machine, err = thisMachine(e.config, e.catalog, e.store.Cache())
 		}
 		return err
 	})
@@ -230,7 +231,7 @@ func open(c Config, prepare func(*Engine) error) (*Engine, error) {
 	if e.machine != nil && c.Machine == nil {
 		go e.Applied().ReadAhead()
 	}
-	e.catalog.Reserve(c.StateDir, c.CacheDir)
+	e.catalog.Reserve(c.StateDir, c.CacheDir, e.store.Cache())
 	if e.machine != nil && !c.Image {
 		e.catalog.ExcusePatterns(e.Applied().HasHad)
 	}

@@ -41,6 +41,8 @@ import (
 type Options struct {
 	// StateDir is gyrum's state folder, absolute.
 	StateDir string
+	// CacheDir is the cache directory in use, absolute. It is empty if there is none.
+	CacheDir string
 	// Catalog reads a file of the catalog by its path relative to the root. It is needed for age secrets, and nil if
 	// there is no catalog.
 	Catalog func(name string) ([]byte, error)
@@ -102,6 +104,7 @@ func (h *Host) Reading() host.ReadConfig {
 	return host.ReadConfig{
 		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts, Firewall: firewallLister{}, Sockets: sockets{},
 		Packages: listedPackages{h.packages}, Units: loggedUnits{Units: h.units}, Secrets: h.secrets,
+		CacheDir: h.options.CacheDir,
 		Labels:   &selinux.Policy{},
 		Mounts:   initMounts{},
 		Programs: jail.Runner{},
