@@ -21,10 +21,7 @@
 // The package writes no files. It must not depend on the state of the host, on plugins or on CUE.
 package catalog
 
-import (
-	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/internal/manifest/document"
-)
+import "gyrum.ai/engine/internal/manifest/document"
 
 // These limits keep the cost of refusing bad input low. Ship larger files in Debian packages.
 const (
@@ -32,7 +29,4 @@ const (
 	MaxFile = document.MaxFile
 	// MaxSource is the size up to which a release holds a source in memory, in bytes. Larger ones are streamed, up to drift.MaxContentSize.
 	MaxSource = 1 << 20
-	// MaxInline is the maximum size of a content that a declared record shows in full, in bytes. The record shows a
-	// larger content as its digest and size.
-	MaxInline = manifest.MaxInline
 )

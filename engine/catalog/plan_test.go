@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/testdata/fixture"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/envfile"
@@ -192,7 +193,7 @@ func TestVariablesHoldWhatSystemdReads(t *testing.T) {
 }
 
 func TestLargeContentIsShownByDigest(t *testing.T) {
-	text := strings.Repeat("0123456789abcdef", catalog.MaxInline/16)
+	text := strings.Repeat("0123456789abcdef", manifest.MaxInline/16)
 	p := fixture.Plan(t, fixture.One(t, fmt.Sprintf("  - {type: file, path: /a, content: %q}\n  - {type: file, path: /b, content: %q}\n", text, text+"x")))
 	if !strings.Contains(string(p.Resources[0].Declared), text) {
 		t.Error("a content of 64 KiB is not shown")

@@ -6,14 +6,7 @@ import (
 	"strings"
 )
 
-// The schemas of reports. Each allows the resource types of the one before, and more.
-const (
-	SchemaReportV1 = "https://gyrum.ai/schemas/drift-report.v1.json"
-	SchemaReportV2 = "https://gyrum.ai/schemas/drift-report.v2.json"
-	SchemaReportV3 = "https://gyrum.ai/schemas/drift-report.v3.json"
-	SchemaReportV4 = "https://gyrum.ai/schemas/drift-report.v4.json"
-)
-
+// The schemas of reports are numbered. Each allows the resource types of the one before, and more.
 const (
 	reportSchemaPrefix = "https://gyrum.ai/schemas/drift-report.v"
 	reportSchemaSuffix = ".json"

@@ -6,13 +6,19 @@ import (
 	"testing"
 )
 
+const (
+	schemaV1 = "https://gyrum.ai/schemas/drift-report.v1.json"
+	schemaV2 = "https://gyrum.ai/schemas/drift-report.v2.json"
+	schemaV3 = "https://gyrum.ai/schemas/drift-report.v3.json"
+)
+
 func TestAReportNamesTheLowestSchemaOfItsTypes(t *testing.T) {
 	for types, want := range map[string]string{
-		"":                       SchemaReportV1,
-		"file command":           SchemaReportV1,
-		"file user":              SchemaReportV2,
-		"postgres_database file": SchemaReportV2,
-		"x_own file":             SchemaReportV2,
+		"":                       schemaV1,
+		"file command":           schemaV1,
+		"file user":              schemaV2,
+		"postgres_database file": schemaV2,
+		"x_own file":             schemaV2,
 		"hologram":               reportSchema(newestSchema),
 		"user hologram x_own":    reportSchema(newestSchema),
 	} {
@@ -28,7 +34,7 @@ func TestAReportNamesTheLowestSchemaOfItsTypes(t *testing.T) {
 }
 
 func TestReadersKnowTheSchemasOfReports(t *testing.T) {
-	for _, schema := range []string{SchemaReportV1, SchemaReportV2, SchemaReportV3} {
+	for _, schema := range []string{schemaV1, schemaV2, schemaV3} {
 		if err := CheckReportSchema(schema); err != nil || !IsReport(schema) {
 			t.Errorf("%s is refused: %v", schema, err)
 		}

@@ -70,7 +70,10 @@ func unlisted(adopted map[string]baseline.Thing) []string {
 	return ids
 }
 
-// WriteCleanup is like the function WriteCleanup. It also lists the adopted resources that the catalog has dropped, and removes none of them.
+// WriteCleanup writes a catalog that removes what applies created and no manifest declares any
+// more. declared reports whether a manifest declares a thing now. logs are all applies of the host,
+// the oldest first. It also lists the adopted resources that the catalog has dropped, and removes
+// none of them.
 func (a Applied) WriteCleanup(dir, hostName string, logs []*journal.Log, resources []drift.Resource, declared func(drift.ThingKind, string) bool,
 	unchanged Unchanged,
 ) (*Cleanup, error) {

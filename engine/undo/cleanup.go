@@ -43,15 +43,6 @@ type Cleanup struct {
 // noOtherAdministrator is why a thing in Cleanup.lastWayIn stays.
 const noOtherAdministrator = "no administrator is known who could log in without it"
 
-// WriteCleanup writes a catalog that removes what applies created and no manifest declares any more. declared reports whether a
-// manifest declares a thing now. logs are all applies of the host, the oldest first.
-func WriteCleanup(dir, hostName string, logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool,
-	unchanged Unchanged,
-) (*Cleanup, error) {
-	c := &Cleanup{on: factsOf(nil)}
-	return c, c.writeCatalog(dir, hostName, logs, types, declared, unchanged)
-}
-
 func (c *Cleanup) writeCatalog(dir, hostName string, logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool,
 	unchanged Unchanged,
 ) error {

@@ -14,20 +14,9 @@ import (
 	"gyrum.ai/engine/host"
 )
 
-// Contents returns a content that a run replaced, by its digest. private is the reference to a content that not every user
-// may read; the catalog then has only the reference.
-type Contents func(digest string) (content []byte, private string, err error)
-
-// Copies is like Contents, but writes the content to w unless it is private.
+// Copies writes a content that a run replaced to w, by its digest. For a content that not every
+// user may read, it returns a reference instead; the catalog then has only the reference.
 type Copies func(digest string, w io.Writer) (private string, err error)
-
-func (c Contents) copy(digest string, w io.Writer) (string, error) {
-	content, private, err := c(digest)
-	if err == nil && private == "" {
-		_, err = w.Write(content)
-	}
-	return private, err
-}
 
 // lostInCopy returns what does not come back if a file is replaced by a copy in order to restore only its owner and mode.
 func (t *thing) lostInCopy(r *host.Restored) string {

@@ -240,10 +240,3 @@ func (f *facts) isOfPackage(file string) bool {
 
 // cacheTree returns the tree with the cache, which belongs to this process whatever its machine is.
 func cacheTree() files.Tree { return files.Own(fsys.ReadOnly(fsys.System("/"))) }
-
-// reading is a Machine that is only asked.
-type reading struct{ config host.ReadConfig }
-
-func (r reading) Reading() host.ReadConfig { return r.config }
-
-func (reading) Writing() host.WriteConfig { return host.WriteConfig{} }

@@ -170,5 +170,12 @@ func TestARenamedFirewallRuleStays(t *testing.T) {
 	}
 }
 
+// reading is a Machine that is only asked.
+type reading struct{ config host.ReadConfig }
+
+func (r reading) Reading() host.ReadConfig { return r.config }
+
+func (reading) Writing() host.WriteConfig { return host.WriteConfig{} }
+
 // factsBelow returns the facts of a machine whose files are below a directory.
 func factsBelow(root string) *facts { return factsOf(reading{host.ReadConfig{FS: fsys.System(root)}}) }

@@ -209,8 +209,9 @@ func withRecorded(types []drift.Type, log *journal.Log) []drift.Type {
 	return types
 }
 
-// CopyTypes copies those custom types of the runs from a catalog to dir whose own plugin takes their changes back. Call it before Write
-// or WriteCleanup. These report the resources of missing types as impossible.
+// CopyTypes copies those custom types of the runs from a catalog to dir whose own plugin takes
+// their changes back. Call it before WriteUndo or WriteCleanup. These report the resources of
+// missing types as impossible.
 func CopyTypes(dir, from string, logs ...*journal.Log) error {
 	c, err := owntype.Open(from)
 	if err != nil {

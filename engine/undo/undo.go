@@ -1,7 +1,7 @@
 // Package undo turns a recorded apply into a catalog that declares the state before it. Applying this catalog undoes the
 // run, with a plan, a hash and a record like every other apply.
 //
-//	catalog, err := undo.Write(dir, log, types, contents)
+//	result, err := applied.WriteUndo(dir, log, contents, unchanged)
 //	// then open dir with engine.Open and apply it
 package undo
 
@@ -71,17 +71,7 @@ type Result struct {
 // Unchanged reports whether a path still has the content with a digest.
 type Unchanged func(path, digest string) (bool, error)
 
-// Write writes a catalog into an empty folder. types are the resource types of the run.
-func Write(dir string, log *journal.Log, types []drift.Type, contents Contents, unchanged Unchanged) (*Result, error) {
-	return WriteStreamed(dir, log, types, contents.copy, unchanged)
-}
-
-// WriteStreamed is like Write, but holds no content in memory.
-func WriteStreamed(dir string, log *journal.Log, types []drift.Type, contents Copies, unchanged Unchanged) (*Result, error) {
-	return Applied{Types: func() []drift.Type { return types }}.WriteUndo(dir, log, contents, unchanged)
-}
-
-// WriteUndo is like WriteStreamed.
+// WriteUndo writes the catalog that undoes a run into an empty folder.
 func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchanged Unchanged) (*Result, error) {
 	if err := checkStart(log); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package undo
 
 import (
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -50,10 +51,16 @@ func FuzzRecords(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		contents := func(string) ([]byte, string, error) { return []byte("old"), "", nil }
+		contents := func(_ string, w io.Writer) (string, error) {
+			_, err := io.WriteString(w, "old")
+			return "", err
+		}
 		unchanged := func(string, string) (bool, error) { return true, nil }
-		_, _ = Write(dir, log, types, contents, unchanged) // a record can be damaged so that this fails
-		_, _ = WriteCleanup(dir, "t", []*journal.Log{log}, types, func(drift.ThingKind, string) bool { return false }, unchanged)
+		declared := func(drift.ThingKind, string) bool { return false }
+		applied := Applied{StateDir: state, Types: func() []drift.Type { return types }}
+
+		_, _ = applied.WriteUndo(dir, log, contents, unchanged) // a record can be damaged so that this fails
+		_, _ = applied.WriteCleanup(dir, "t", []*journal.Log{log}, nil, declared, unchanged)
 		_ = filepath.WalkDir(base, func(name string, e os.DirEntry, err error) error {
 			if err == nil && !e.IsDir() && !strings.HasPrefix(name, dir+"/") && !strings.HasPrefix(name, state+"/") {
 				t.Errorf("it wrote %s", strings.TrimPrefix(name, base))

@@ -132,7 +132,8 @@ func TestAReportIsValidUnderItsSchemaAndNoEarlierOne(t *testing.T) {
 	for _, resourceType := range types {
 		report := reportAbout(t, resourceType)
 		named := report.Schema
-		for _, schema := range []string{drift.SchemaReportV1, drift.SchemaReportV2, drift.SchemaReportV3} {
+		for _, version := range []string{"v1", "v2", "v3"} {
+			schema := "https://gyrum.ai/schemas/drift-report." + version + ".json"
 			report.Schema = schema
 			err := validateAsNamed(t, report)
 			if schema < named && err == nil {

@@ -392,7 +392,7 @@ func TestUnreadableIsNoAbsence(t *testing.T) {
 			return nil
 		}
 		tree := files.Tree{FS: fs}
-		_, _, err := tree.Digest("/d/f")
+		_, err := tree.Sum("/d/f", files.MaxContent)
 		if err == nil || fault.Of(err).Code != fault.PermissionDenied || !errors.Is(err, syscall.EACCES) {
 			t.Errorf("%s: got %v", call, err)
 		}

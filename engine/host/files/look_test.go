@@ -1,6 +1,7 @@
 package files_test
 
 import (
+	"io"
 	"testing"
 
 	"gyrum.ai/engine/host/fault"
@@ -170,11 +171,14 @@ func TestDigestAndRead(t *testing.T) {
 	for _, w := range worlds(t, false) {
 		w.file("/f", "\xff\x00\r\n", 0o600)
 		w.link("/l", "f")
-		sha, size, err := w.Digest("/f")
-		if err != nil || size != 4 || sha != "6375a1044d294c4efc761ce86b9c48d451d11bcf9ef4b586f56d833edb18f6da" {
-			t.Errorf("%s: got %s, %d, %v", w.name, sha, size, err)
+		sha, err := w.Sum("/f", files.MaxContent)
+		if err != nil || sha != "6375a1044d294c4efc761ce86b9c48d451d11bcf9ef4b586f56d833edb18f6da" {
+			t.Errorf("%s: got %s, %v", w.name, sha, err)
 		}
-		if _, _, err := w.Digest("/l"); err == nil {
+		if size, _, err := w.Copy("/f", io.Discard, files.MaxContent); err != nil || size != 4 {
+			t.Errorf("%s: got %d bytes, %v", w.name, size, err)
+		}
+		if _, err := w.Sum("/l", files.MaxContent); err == nil {
 			t.Errorf("%s: a symlink was followed", w.name)
 		}
 		if _, err := w.Read("/f", 3); err == nil {

@@ -20,24 +20,8 @@ const MaxContent = 8 << 20
 // end if it has more in it than it says.
 var ErrTooLarge = errors.New("larger than the limit")
 
-// Digest returns the lower-case hexadecimal SHA-256 digest and the size of a regular file. If the file is larger than
-// MaxContent, the error wraps ErrTooLarge and there is only a size.
-func (t Tree) Digest(p string) (sha string, size int64, err error) {
-	sha, size, _, err = t.DigestWithAccess(p)
-	return sha, size, err
-}
-
-// DigestWithAccess is Digest. It also reports whether the content is private, as ReadWithAccess does.
-func (t Tree) DigestWithAccess(p string) (sha string, size int64, private bool, err error) {
-	hash := sha256.New()
-	size, private, err = t.copyTo(p, hash, MaxContent, false)
-	if err != nil {
-		return "", size, private, err
-	}
-	return hex.EncodeToString(hash.Sum(nil)), size, private, nil
-}
-
-// Sum returns the digest of a regular file up to a limit of its own.
+// Sum returns the lower-case hexadecimal SHA-256 digest of a regular file. If the file is larger
+// than limit bytes, the error wraps ErrTooLarge.
 func (t Tree) Sum(p string, limit int64) (string, error) {
 	hash := sha256.New()
 	if _, _, err := t.copyTo(p, hash, limit, false); err != nil {

@@ -3,6 +3,7 @@ package files_test
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"testing"
 
 	"gyrum.ai/engine/host/files"
@@ -56,7 +57,7 @@ func TestFilesOfOneDirectoryTakeOneWalk(t *testing.T) {
 		if err != nil || s.Exists != exists {
 			t.Errorf("%s: %+v, %v", p, s, err)
 		}
-		if _, _, err := tree.Digest(p); (err == nil) != exists {
+		if _, err := tree.Sum(p, files.MaxContent); (err == nil) != exists {
 			t.Errorf("%s: %v", p, err)
 		}
 	}
@@ -73,8 +74,8 @@ func TestFilesOfOneDirectoryTakeOneWalk(t *testing.T) {
 		t.Error(err)
 	}
 	fs.AddFile("/etc/d/a", "other", 0o600)
-	if sha, size, err := tree.Digest("/etc/d/a"); err != nil || size != 5 || c.opened != 4 {
-		t.Errorf("%s %d %v after opening %d directories", sha, size, err, c.opened)
+	if size, _, err := tree.Copy("/etc/d/a", io.Discard, files.MaxContent); err != nil || size != 5 || c.opened != 4 {
+		t.Errorf("%d bytes and %v after opening %d directories", size, err, c.opened)
 	}
 	// After Forget, a directory that replaced the cached one is found.
 	fs.AddLink("/etc/d", "/etc/e", 0)

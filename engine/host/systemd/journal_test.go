@@ -35,9 +35,9 @@ func TestAReloadWhoseLogCannotBeReadFails(t *testing.T) {
 		if (err != nil) != (want != "") || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v", script, err)
 		}
-		evidence, _ := ReloadRejected(t.Context(), p.MainPID, j.queued)
-		if (evidence != "") != (want != "") {
-			t.Errorf("%s: the evidence is %q", script, evidence)
+		evidence, _, err := ReloadEvidence(t.Context(), p.MainPID, j.queued)
+		if (evidence != "" || err != nil) != (want != "") {
+			t.Errorf("%s: the evidence is %q: %v", script, evidence, err)
 		}
 	}
 }

@@ -28,17 +28,9 @@ var (
 	bindFailed   = lazy.Regexp(`bind\(\) to \S+ failed \(\d+: [\w ]+\)`)
 )
 
-// ReloadRejected returns the evidence that a service has not taken up a reload that began at since, or "". logged reports whether the
-// service wrote an error; otherwise it may still be loading. If the journal does not answer, the evidence says so.
-func ReloadRejected(ctx context.Context, mainPID uint32, since time.Time) (evidence string, logged bool) {
-	evidence, logged, err := ReloadEvidence(ctx, mainPID, since)
-	if err != nil {
-		return "its log cannot be read: " + err.Error(), true
-	}
-	return evidence, logged
-}
-
-// ReloadEvidence is ReloadRejected with an error for a journal that does not answer.
+// ReloadEvidence returns the evidence that a service has not taken up a reload that began at since,
+// or "". logged reports whether the service wrote an error; otherwise it may still be loading. The
+// error means that the journal does not answer.
 func ReloadEvidence(ctx context.Context, mainPID uint32, since time.Time) (evidence string, logged bool, err error) {
 	pid := fmt.Sprint(mainPID)
 	if isNginx(pid) {
@@ -56,7 +48,7 @@ func ReloadEvidence(ctx context.Context, mainPID uint32, since time.Time) (evide
 	return fmt.Sprintf("it logged %q", phrase), true, nil
 }
 
-// nginxEvidence is ReloadRejected for the master process of nginx.
+// nginxEvidence is ReloadEvidence for the master process of nginx.
 func nginxEvidence(pid string, since time.Time) (evidence string, logged bool) {
 	if !hasWorkerFrom(pid, since) {
 		return "", false
@@ -108,14 +100,10 @@ func errorLog(pid string, since time.Time) (name, tail string) {
 
 // reloadEvidence asks the function that the configuration has for it. There is no evidence without one, or without a main process.
 func (u *Units) reloadEvidence(ctx context.Context, p Properties, since time.Time) (evidence string, logged bool, err error) {
-	switch {
-	case p.MainPID == 0:
-	case u.Evidence != nil:
-		return u.Evidence(ctx, p.MainPID, since)
-	case u.Rejected != nil:
-		evidence, logged = u.Rejected(ctx, p.MainPID, since)
+	if p.MainPID == 0 || u.Evidence == nil {
+		return "", false, nil
 	}
-	return evidence, logged, nil
+	return u.Evidence(ctx, p.MainPID, since)
 }
 
 // lastAcceptedReload returns when the last reload began, or zero if that is unknown or the service may have rejected it.

@@ -43,7 +43,7 @@ type startInfo struct {
 	sameDefinition bool
 }
 
-// Config has what Units needs besides the manager. Every field is required, except Read, Reloaded, Evidence, Rejected and Probe.
+// Config has what Units needs besides the manager. Every field is required, except Read, Reloaded, Evidence and Probe.
 type Config struct {
 	Packages host.Packages // for the packages that restart_on names
 	// Records returns the stored records, as LoadRecords does.
@@ -56,8 +56,6 @@ type Config struct {
 	Reloaded func(ctx context.Context, unit string) int64
 	// Evidence is as ReloadEvidence.
 	Evidence func(ctx context.Context, mainPID uint32, since time.Time) (evidence string, logged bool, err error)
-	// Rejected is as ReloadRejected. It is asked only without Evidence.
-	Rejected func(ctx context.Context, mainPID uint32, since time.Time) (evidence string, logged bool)
 	// Probe returns why a service is unhealthy, or nil. owners are the units that may own its port; nil allows all.
 	Probe func(ctx context.Context, h host.UnitHealth, owners []string) error
 }

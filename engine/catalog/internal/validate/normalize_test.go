@@ -86,7 +86,7 @@ func TestAFormGivesThePlanOfItsTidyForm(t *testing.T) {
 				if fixture.Plan(t, withRole(t, saved)).Digest != want {
 					t.Errorf("another plan for %q", saved)
 				}
-				if got := catalog.Tidy(roleFile, []byte(saved)); string(got) != tidy {
+				if got, _ := new(catalog.Catalog).Tidy(roleFile, []byte(saved)); string(got) != tidy {
 					t.Fatalf("got\n%q, want\n%q", got, tidy)
 				}
 			}
@@ -175,7 +175,7 @@ func TestAnEmptyFieldNeverAllowsMore(t *testing.T) {
 				if found := catalog.CheckResources([]byte(text)); len(found) != 1 || !strings.Contains(found[0].String(), field+": this is empty, and leaving it out would allow more") {
 					t.Errorf("%s: %v", text, found)
 				}
-				if tidy := catalog.Tidy(roleFile, []byte(head+text)); string(tidy) != head+text {
+				if tidy, _ := new(catalog.Catalog).Tidy(roleFile, []byte(head+text)); string(tidy) != head+text {
 					t.Errorf("lint --fix writes %s", tidy)
 				}
 			}
@@ -271,7 +271,7 @@ func keepsMeaning(t *testing.T, raw []byte) {
 	if before == nil || before.Kind != schema.Map {
 		return
 	}
-	tidy := catalog.Tidy(roleFile, raw)
+	tidy, _ := new(catalog.Catalog).Tidy(roleFile, raw)
 	for _, after := range []*document.Node{read(tidy), document.Parse(&document.Report{}, before.YAML())} {
 		if after == nil || !bytes.Equal(before.JSON(), after.JSON()) {
 			t.Errorf("%q became %q and %q", raw, tidy, before.YAML())
