@@ -36,7 +36,7 @@ role: "r", version: 1, resources: [
 				t.Errorf("%s: %v", name, found)
 				return
 			}
-			files, err := p.Alone(time.Now())
+			files, err := p.Alone(time.Now(), nil)
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
 				return

@@ -120,7 +120,7 @@ func TestAHostReceivesOnlyWhatItsRolesRender(t *testing.T) {
 	if p == nil {
 		t.Fatal(found)
 	}
-	alone, err := p.Alone(time.Now())
+	alone, err := p.Alone(time.Now(), nil)
 	if text := fmt.Sprintf("%s", alone); err != nil || len(alone) != 2 || !strings.Contains(text, "192.0.2.1") ||
 		strings.Contains(text, "192.0.2.99") || strings.Contains(text, "rack") || strings.Contains(text, "address") {
 		t.Errorf("%s, %v", text, err)

@@ -58,7 +58,7 @@ func (f *patchFleet) propose(timeout string, hosts ...string) string {
 			versions[host] = []string{"libssl3=3.0.17-1"}
 		}
 		x.Patch = &approval.Patch{Reboot: true, RebootTimeout: timeout, MaxUnavailable: 1}
-		noError(f.t, x.Schedule(x.Patch.Assign(versions), nil, []string{"100%"}))
+		noError(f.t, x.Schedule(x.Patch.Assign(versions), nil, []string{"100%"}, nil))
 	})
 }
 

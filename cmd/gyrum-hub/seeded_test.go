@@ -209,7 +209,7 @@ func (w *world) approveShown() {
 	a := &shown{contents: w.motd + " " + w.secret, hosts: v.Plans(plan.Selection{}), applied: map[string]time.Time{}, doomed: map[string]string{}}
 	w.approve(v, "role:web", nil, func(x *approval.Text) {
 		x.Soak = seededSoak.String()
-		if err := x.Schedule(a.hosts, map[string]string{seededHosts[w.random.IntN(3)]: "first"}, []string{"1", "100%"}); err != nil {
+		if err := x.Schedule(a.hosts, map[string]string{seededHosts[w.random.IntN(3)]: "first"}, []string{"1", "100%"}, nil); err != nil {
 			w.t.Fatal(err)
 		}
 		w.mu.Lock()

@@ -94,7 +94,7 @@ func TestAnUndoIsApprovedLikeAnyChange(t *testing.T) {
 	undo := func() string {
 		return f.approve(&view.Fleet{}, "", nil, func(x *approval.Text) {
 			x.Undo = applied
-			_ = x.Schedule(map[string]string{"web-1": shown.Digest(applied)}, nil, []string{"100%"})
+			_ = x.Schedule(map[string]string{"web-1": shown.Digest(applied)}, nil, []string{"100%"}, nil)
 		})
 	}
 	none := func(when string) {

@@ -38,7 +38,7 @@ func TestRolesSplitOnlyTheWavesOfAnApproval(t *testing.T) {
 		}
 
 		var byDigests approval.Text
-		err = byDigests.Schedule(v.Plans(plan.Selection{Skip: flags.skip}), nil, flags.waves)
+		err = byDigests.Schedule(v.Plans(plan.Selection{Skip: flags.skip}), nil, flags.waves, nil)
 		if err != nil || !reflect.DeepEqual(text.Targets, byDigests.Targets) {
 			t.Errorf("without %s: the targets are %v, want %v: %v", skipped, text.Targets, byDigests.Targets, err)
 		}

@@ -102,7 +102,7 @@ func (p *program) patchFleet(ctx context.Context, c *operator.Client, key, words
 	}
 	t.Why = cmp.Or(t.Why, map[bool]string{true: "security updates", false: "package updates"}[w.security])
 	t.Patch = &approval.Patch{Reboot: w.reboot, RebootTimeout: w.RebootTimeout.String(), MaxUnavailable: w.MaxUnavailable}
-	if err := t.SchedulePausedLast(t.Patch.Assign(versions), fleetplan.RolloutLabels(v), a.waves, fleetplan.PausedHosts(v)); err != nil {
+	if err := t.Schedule(t.Patch.Assign(versions), fleetplan.RolloutLabels(v), a.waves, fleetplan.PausedHosts(v)); err != nil {
 		return err
 	}
 	if p.flags.format.value == formatText {

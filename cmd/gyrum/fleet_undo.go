@@ -86,7 +86,7 @@ func (p *program) undoRollout(ctx context.Context, c *operator.Client, key, id, 
 	a.why = cmp.Or(a.why, "undo of "+id)
 	t, err := a.newText(words, time.Now())
 	if err == nil {
-		err = t.SchedulePausedLast(digests, labels, a.waves, fleetplan.PausedHosts(v))
+		err = t.Schedule(digests, labels, a.waves, fleetplan.PausedHosts(v))
 	}
 	if err != nil {
 		return usage("%w", err)

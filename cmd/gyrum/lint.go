@@ -65,7 +65,7 @@ Exit codes: 0 no findings, 1 findings.`,
 
 func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format string) error {
 	if fix {
-		changed, err := lint.FixSince(c.Catalog, o.Since)
+		changed, err := lint.Fix(c.Catalog, o.Since)
 		for _, name := range changed {
 			p.say("fixed %s", text.Clean(name))
 		}

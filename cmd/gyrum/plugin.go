@@ -179,7 +179,7 @@ func newPluginPrimeCmd(p *program) *cobra.Command {
 				}
 			}
 			bar.Say("compiling the plugins")
-			failed := store.PrimeTypes(types...)
+			failed := store.Prime(types...)
 			bar.Close()
 			for _, file := range slices.Sorted(maps.Keys(failed)) {
 				fmt.Fprintf(p.err, "gyrum: %s: %s\n", file, failed[file])

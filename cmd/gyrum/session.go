@@ -78,7 +78,7 @@ func (p *program) confine(extra confine.Extra, folders ...string) (begin func(ca
 		if cache != "" {
 			folders = append([]string{cache}, folders...)
 		}
-		status = confine.ReadingWith(extra, folders...)
+		status = confine.Reading(extra, folders...)
 		os.Setenv("TMPDIR", status.Temp)
 		if extra == 0 {
 			p.log(status.String())

@@ -65,7 +65,7 @@ func TestValuesRenderAsThePlainRole(t *testing.T) {
 				t.Fatalf("got\n%s\nwant\n%s", got.Manifests()[0].YAML, want.Manifests()[0].YAML)
 			}
 			// This is what SSH and a hub send. It has no values, so no version expands it again.
-			files, err := got.Alone(time.Now())
+			files, err := got.Alone(time.Now(), nil)
 			withoutDerived := derivedOfCronJob.ReplaceAllString(string(want.Manifests()[0].YAML), "")
 			if sent := string(files["host-roles/r.yaml"]); err != nil || len(files) != 2 || sent != withoutDerived || strings.Contains(string(files["hosts/t.yaml"]), "values:") {
 				t.Errorf("a host gets %s (%v)", files, err)

@@ -113,7 +113,7 @@ func TestAnUnsetValueAllowsNoMore(t *testing.T) {
 func TestAHostIsSentTheWarningsAboutValues(t *testing.T) {
 	const unit = "- {type: file, path: /etc/systemd/system/a.service, content: 'Environment=W=${value:a}'}"
 	whole := fixture.Plan(t, withValues(t, "{a: x}", unit, "a: dump-%H", ""))
-	files, err := whole.Alone(time.Now())
+	files, err := whole.Alone(time.Now(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -153,7 +153,7 @@ func TestAHostDropsEntriesOfItsGroup(t *testing.T) {
 	const resources = templated + "\n- {type: group, for_each: l, name: '${each:value}'}"
 	dir := grouped(t, resources, "drop_values: {r: {m: [a.example], l: x}}")
 	wantRendered(t, dir, "- {type: file, path: /a, content: '31'}\n- {type: group, name: 'y'}")
-	if files, err := fixture.Plan(t, dir).Alone(time.Now()); err != nil || strings.Contains(string(files["hosts/t.yaml"]), "drop") {
+	if files, err := fixture.Plan(t, dir).Alone(time.Now(), nil); err != nil || strings.Contains(string(files["hosts/t.yaml"]), "drop") {
 		t.Errorf("a host gets %s (%v)", files, err)
 	}
 	wantOneError(t, grouped(t, resources, "drop_values: {r: {m: [a.exampel]}}"), "hosts/t.yaml:4:23: wrong-value: drop_values.r.m: no group of this host sets the entry a.exampel; did you mean a.example?")

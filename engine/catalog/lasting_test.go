@@ -38,7 +38,7 @@ func TestPlansWarnOfDeclarationsWithoutEffect(t *testing.T) {
 			"host-roles/r.yaml":     "role: r\nversion: 1\n" + c.head + "resources:\n" + c.resources + "\n",
 			"host-roles/other.yaml": "role: other\nversion: 1\n" + values + "resources: []\n",
 		}))
-		files, err := whole.Alone(time.Now())
+		files, err := whole.Alone(time.Now(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,7 +19,7 @@ func TestPackageNamesRenderAsSinglePackages(t *testing.T) {
 	if curl := short.Resources[1]; curl.ID != "package:curl" || curl.Pos.Line != 7 {
 		t.Errorf("%s is at %s", curl.ID, curl.Pos)
 	}
-	files, err := short.Alone(time.Now())
+	files, err := short.Alone(time.Now(), nil)
 	if got, want := string(files["host-roles/r.yaml"]), string(long.Manifests()[0].YAML); err != nil || got != want {
 		t.Errorf("a host gets\n%s\nwant\n%s (%v)", got, want, err)
 	}

@@ -42,7 +42,7 @@ func TestNotifyNamesADeclaredProgram(t *testing.T) {
 		if p != nil {
 			notify, heartbeat := p.AlertPrograms()
 			got = fmt.Sprint([]string{notify, heartbeat})
-			files, err := p.Alone(time.Now())
+			files, err := p.Alone(time.Now(), nil)
 			if err != nil || strings.Contains(fmt.Sprintf("%s", files), "notify") {
 				t.Errorf("%+v: the host's part is %q, %v", test, files, err)
 			}

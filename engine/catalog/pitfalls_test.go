@@ -94,7 +94,7 @@ func TestAHostsPartOfAStrictCatalog(t *testing.T) {
 	for settings, want := range map[string]string{"strict: true": "x-gyrum-strict: true\n", "strict: false": ""} {
 		fixture.Write(t, filepath.Join(dir, "catalog.yaml"), settings)
 		whole := fixture.Plan(t, dir)
-		files, err := whole.Alone(time.Now())
+		files, err := whole.Alone(time.Now(), nil)
 		if err != nil || string(files["catalog.yaml"]) != want {
 			t.Fatalf("%q, %v", files["catalog.yaml"], err)
 		}

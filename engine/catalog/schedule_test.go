@@ -51,7 +51,7 @@ func TestTheScheduleConcernsOnlyTheController(t *testing.T) {
 		if p == nil || contact.CheckSchedule != test.want {
 			t.Fatalf("%+v: %+v, %v", test, contact, found)
 		}
-		files, err := p.Alone(time.Now())
+		files, err := p.Alone(time.Now(), nil)
 		if without == nil {
 			without = files
 		}

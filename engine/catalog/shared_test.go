@@ -82,7 +82,7 @@ func TestRolesReadSharedValues(t *testing.T) {
 // sentPart returns the files that a host gets over SSH or from a hub.
 func sentPart(t *testing.T, plan *catalog.HostPlan) map[string]string {
 	t.Helper()
-	files, err := plan.Alone(time.Now())
+	files, err := plan.Alone(time.Now(), nil)
 	must(t, err)
 	texts := map[string]string{}
 	for name, raw := range files {

@@ -10,7 +10,7 @@ import (
 // Hosts of a hub get the same files and digest with and without the setting, so older ones do not refuse them.
 func TestThePolicyForUndosIsNoPartOfAHostsCatalog(t *testing.T) {
 	without, _ := openWithSchedule(t, "", "").Host("t")
-	want, err := without.Alone(time.Now())
+	want, err := without.Alone(time.Now(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,7 +20,7 @@ func TestThePolicyForUndosIsNoPartOfAHostsCatalog(t *testing.T) {
 		if p == nil || c.UndoOn() != strings.ToLower(value) {
 			t.Fatalf("%s: %q, %v", value, c.UndoOn(), found)
 		}
-		files, err := p.Alone(time.Now())
+		files, err := p.Alone(time.Now(), nil)
 		sameSettings := string(p.Settings(time.Now())) == string(without.Settings(time.Now()))
 		if err != nil || !reflect.DeepEqual(files, want) || p.Digest != without.Digest || !sameSettings {
 			t.Errorf("%s: the host's part is %q, %v", value, files, err)

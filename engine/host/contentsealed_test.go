@@ -21,7 +21,7 @@ func TestWhyASealedCopyCannotBeRead(t *testing.T) {
 	for path, want := range map[string]string{"/etc/changed": "undo later runs first", "/etc/removed": "was not kept"} {
 		digest := key.Digest([]byte(path))
 		s.fs.AddFile(strings.TrimPrefix(host.KeptPrivately(stateDir, digest), "file:")+".sealed", path+"\x00sealed with an earlier content", 0o600)
-		err := host.CopyContentOf(s.fs, stateDir, path, digest, io.Discard)
+		err := host.CopyContent(s.fs, stateDir, path, digest, io.Discard)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", path, err)
 		}

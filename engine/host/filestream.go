@@ -30,7 +30,8 @@ func (r *Reader) streamed(res *drift.Resource) *drift.Content {
 	if err != nil || s.Size <= streamAbove || s.UID != r.cfg.Self || s.Mode&0o077 != 0 {
 		return nil
 	}
-	return &drift.Content{Size: s.Size, Stream: func(w io.Writer) error { return CopyContent(r.own.FS, r.cfg.StateDir, digest, w) }}
+	stream := func(w io.Writer) error { return CopyContent(r.own.FS, r.cfg.StateDir, "", digest, w) }
+	return &drift.Content{Size: s.Size, Stream: stream}
 }
 
 // compareLimit returns the size up to which the file with these names is read. Only a large declared content raises it, so that the

@@ -24,7 +24,7 @@ func benchResources(n int) ([]drift.Resource, *fakeHost) {
 // BenchmarkLoad loads a module that was built with Go from the cache.
 func BenchmarkLoad(b *testing.B) {
 	dir := filepath.Join(sharedDir(b), "cache")
-	probeStore(b, DefaultLimits()).Prime()
+	probeStore(b, DefaultLimits()).Prime("probe")
 	for b.Loop() {
 		s := newTestStore(b, probeModules(b), CacheConfig{Dir: dir}, DefaultLimits())
 		if err := s.types["probe"].observe.ready(); err != nil {

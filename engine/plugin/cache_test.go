@@ -23,14 +23,14 @@ func cacheTry(t *testing.T, dir string) string {
 	t.Helper()
 	var mu sync.Mutex
 	var log []string
-	s, err := NewStoreWithin(fstest.MapFS{
+	s, err := NewStore(fstest.MapFS{
 		"probe.json":         {Data: []byte(probeManifest)},
 		"probe.observe.wasm": {Data: tinyModule},
-	}, CacheConfig{Dir: dir}, testLimits(), func(line string) {
+	}, CacheConfig{Dir: dir}, func(line string) {
 		mu.Lock()
 		defer mu.Unlock()
 		log = append(log, line)
-	}, ProgramsOwn())
+	}, ProgramsOwn(), WithLimits(testLimits()))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ import (
 // foreignStore returns a store whose modules are not part of the program, so they run in separate processes.
 func foreignStore(t testing.TB, files fs.FS, limits Limits) *Store {
 	t.Helper()
-	s, err := NewStoreWithin(files, CacheConfig{}, limits, func(line string) { t.Logf("store: %s", line) })
+	s, err := NewStore(files, CacheConfig{}, func(line string) { t.Logf("store: %s", line) }, WithLimits(limits))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -361,7 +361,8 @@ func TestAProgramThatServesNoModules(t *testing.T) {
 // The cache must not contain code that was compiled in the separate process of a module.
 func TestTheCacheHoldsNoCodeOfOthers(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cache")
-	s, err := NewStoreWithin(emptyFS{}, CacheConfig{Dir: dir}, testLimits(), func(line string) { t.Error(line) }, ProgramsOwn())
+	log := func(line string) { t.Error(line) }
+	s, err := NewStore(emptyFS{}, CacheConfig{Dir: dir}, log, ProgramsOwn(), WithLimits(testLimits()))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -98,7 +98,7 @@ func sharedDir(t testing.TB) string {
 
 func newTestStore(t testing.TB, files fs.FS, c CacheConfig, limits Limits) *Store {
 	t.Helper()
-	s, err := NewStoreWithin(files, c, limits, func(line string) { t.Logf("store: %s", line) }, ProgramsOwn())
+	s, err := NewStore(files, c, func(line string) { t.Logf("store: %s", line) }, ProgramsOwn(), WithLimits(limits))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,12 +46,12 @@ func TestTheTracesOfALargeHostFit(t *testing.T) {
 	}
 }
 
-func TestPrimeTypes(t *testing.T) {
+func TestPrime(t *testing.T) {
 	s := newTestStore(t, probeModules(t), CacheConfig{Dir: tracedDir(t)}, testLimits())
-	if failed := s.PrimeTypes("nosuch"); !errors.Is(failed["nosuch"], ErrNoPlugin) || len(s.Loaded()) > 0 {
+	if failed := s.Prime("nosuch"); !errors.Is(failed["nosuch"], ErrNoPlugin) || len(s.Loaded()) > 0 {
 		t.Errorf("failed %v, loaded %v", failed, s.Loaded())
 	}
-	if failed := s.PrimeTypes("probe"); len(failed) > 0 || !slices.Equal(s.Loaded(), []string{"probe.apply", "probe.observe"}) {
+	if failed := s.Prime("probe"); len(failed) > 0 || !slices.Equal(s.Loaded(), []string{"probe.apply", "probe.observe"}) {
 		t.Errorf("failed %v, loaded %v", failed, s.Loaded())
 	}
 }

@@ -54,16 +54,14 @@ func (p *pair) module(phase Phase) *sandbox {
 // itself. The store runs them in this process. It runs all other modules in separate processes; see ServeModule.
 func ProgramsOwn() StoreOption { return func(s *Store) { s.own = true } }
 
+// WithLimits replaces the default limits.
+func WithLimits(limits Limits) StoreOption { return func(s *Store) { s.limits = limits } }
+
 // NewStore returns a store with the plugins in modules. Each plugin has the files <type>.json, <type>.observe.wasm and
 // <type>.apply.wasm. NewStore reads only the manifests, which are the JSON files; with ProgramsOwn, each is read when its
 // type is first used. The store calls log with one line for each problem that makes it slower but is not an error.
 func NewStore(modules fs.FS, c CacheConfig, log func(string), options ...StoreOption) (*Store, error) {
-	return NewStoreWithin(modules, c, DefaultLimits(), log, options...)
-}
-
-// NewStoreWithin is like NewStore, with other limits than the default ones.
-func NewStoreWithin(modules fs.FS, c CacheConfig, limits Limits, log func(string), options ...StoreOption) (*Store, error) {
-	s := &Store{types: map[string]*pair{}, limits: limits}
+	s := &Store{types: map[string]*pair{}, limits: DefaultLimits()}
 	for _, o := range options {
 		o(s)
 	}
@@ -259,11 +257,9 @@ func (s *Store) Loaded() []string {
 	return out
 }
 
-// Prime loads every module of every type, so that the cache has their native code. It returns the errors by file name.
-func (s *Store) Prime() map[string]error { return s.PrimeTypes(slices.Collect(maps.Keys(s.types))...) }
-
-// PrimeTypes is like Prime for some types. The error for an unknown type has the type's name as its key.
-func (s *Store) PrimeTypes(types ...string) map[string]error {
+// Prime loads the modules of some types, so that the cache has their native code. It returns the
+// errors by file name. The error for an unknown type has the type's name as its key.
+func (s *Store) Prime(types ...string) map[string]error {
 	failed := map[string]error{}
 	for _, typ := range types {
 		p, err := s.pair(typ)

@@ -83,7 +83,7 @@ var address = regexp.MustCompile(`\b0x[0-9a-f]+`)
 func tracedDir(t testing.TB) string {
 	t.Helper()
 	shared := filepath.Join(sharedDir(t), "cache")
-	probeStore(t, testLimits()).Prime()
+	probeStore(t, testLimits()).Prime("probe")
 	dir := filepath.Join(t.TempDir(), "cache")
 	if err := os.CopyFS(filepath.Join(dir, compiledDir), os.DirFS(filepath.Join(shared, compiledDir))); err != nil {
 		t.Fatal(err)

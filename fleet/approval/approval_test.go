@@ -229,7 +229,7 @@ func TestLabelsOrderWaves(t *testing.T) {
 		for i := range 1 + random.IntN(12) {
 			plans[fmt.Sprint(i)], labels[fmt.Sprint(i)] = fmt.Sprint(random.IntN(3)), order[random.IntN(3)]
 		}
-		if err := x.Schedule(plans, labels, [][]string{{"1", "10%", "100%"}, {"50%", "100%"}, {"100%"}}[seed%3]); err != nil {
+		if err := x.Schedule(plans, labels, [][]string{{"1", "10%", "100%"}, {"50%", "100%"}, {"100%"}}[seed%3], nil); err != nil {
 			t.Fatal(err)
 		}
 		for a := range plans {

@@ -14,7 +14,7 @@ import (
 
 func patchText(t *testing.T, versions map[string][]string) Text {
 	text := Text{ID: "01MA1EBZ7M3K5V9Q2W8XN4RTYD", Soak: "0s", NotAfter: time.Now().Add(time.Hour), Patch: &Patch{MaxUnavailable: 1, RebootTimeout: "1m"}}
-	if err := text.Schedule(text.Patch.Assign(versions), nil, []string{"1", "100%"}); err != nil {
+	if err := text.Schedule(text.Patch.Assign(versions), nil, []string{"1", "100%"}, nil); err != nil {
 		t.Fatal(err)
 	}
 	return text

@@ -20,7 +20,7 @@ func TestNoWaveExceedsItsSize(t *testing.T) {
 		for i := range hosts {
 			plans[fmt.Sprint(i)], labels[fmt.Sprint(i)] = fmt.Sprint(random.IntN(kinds)), []string{"", "first", "last"}[random.IntN(1+int(seed%3))]
 		}
-		if err := x.Schedule(plans, labels, []string{fmt.Sprint(first), fmt.Sprint(second), "100%"}); err != nil {
+		if err := x.Schedule(plans, labels, []string{fmt.Sprint(first), fmt.Sprint(second), "100%"}, nil); err != nil {
 			t.Fatal(err)
 		}
 		ends, done := map[int]bool{}, 0
@@ -53,7 +53,7 @@ func TestWavesForDifferentPlans(t *testing.T) {
 		for i, plan := range plans {
 			byHost[fmt.Sprint(i)] = string(plan)
 		}
-		if err := x.Schedule(byHost, nil, []string{"1", "100%"}); err != nil {
+		if err := x.Schedule(byHost, nil, []string{"1", "100%"}, nil); err != nil {
 			t.Fatal(err)
 		}
 		for _, wave := range x.Waves {
@@ -76,7 +76,7 @@ func TestPausedHostsHoldUpNoOtherHostOfTheirLabel(t *testing.T) {
 			host := fmt.Sprint(i)
 			plans[host], labels[host], paused[host] = fmt.Sprint(random.IntN(3)), []string{"", "first", "last"}[random.IntN(3)], random.IntN(3) == 0
 		}
-		if err := x.SchedulePausedLast(plans, labels, []string{"1", "10%", "100%"}, paused); err != nil {
+		if err := x.Schedule(plans, labels, []string{"1", "10%", "100%"}, paused); err != nil {
 			t.Fatal(err)
 		}
 		rank := map[string]int{"first": -1, "last": 1}

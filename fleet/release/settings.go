@@ -14,7 +14,7 @@ func (e *Entry) SettingsID() string { return fmt.Sprintf("%.16s", e.Files[settin
 
 // SettingsID returns what Entry.SettingsID would for a release of the plan at the given time.
 func SettingsID(p *catalog.HostPlan, at time.Time) (string, error) {
-	files, err := p.AloneWithout(at, largeSources(p))
+	files, err := p.Alone(at, largeSources(p))
 	if files[settingsFile] == nil {
 		return "", err
 	}

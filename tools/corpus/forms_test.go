@@ -19,7 +19,7 @@ func TestForms(t *testing.T) {
 			dir := unpack(t, file)
 			c, before, forms := inspect(t, dir)
 			if len(forms) > 0 {
-				if _, err := lint.Fix(c); err != nil {
+				if _, err := lint.Fix(c, ""); err != nil {
 					t.Fatal(err)
 				}
 				if _, after, left := inspect(t, dir); len(left) > 0 || !slices.Equal(before, after) {

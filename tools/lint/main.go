@@ -44,7 +44,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 // check returns the findings of a catalog. With fix, it fixes the catalog first.
 func check(c *catalog.Catalog, fix bool, o lint.Options, stderr io.Writer) ([]catalog.Finding, error) {
 	if fix {
-		changed, err := lint.Fix(c)
+		changed, err := lint.Fix(c, "")
 		for _, name := range changed {
 			fmt.Fprintln(stderr, "lint: fixed", name)
 		}

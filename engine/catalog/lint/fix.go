@@ -19,10 +19,8 @@ import (
 // a file by a rename, so that readers never see half of it, and it follows no links. It returns the names of the
 // changed files, relative to the catalog's root.
 // It also raises the versions of changed roles, and lists the new roles of hosts in catalog.yaml.
-func Fix(c *catalog.Catalog) (changed []string, err error) { return FixSince(c, "") }
-
-// FixSince is Fix with the revision that Options.Since would name.
-func FixSince(c *catalog.Catalog, since string) (changed []string, err error) {
+// since is as Options.Since.
+func Fix(c *catalog.Catalog, since string) (changed []string, err error) {
 	root, err := os.OpenRoot(c.Root())
 	if err != nil {
 		return nil, err

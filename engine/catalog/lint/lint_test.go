@@ -308,7 +308,7 @@ func TestFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	changed, err := lint.Fix(c)
+	changed, err := lint.Fix(c, "")
 	if err != nil || !slices.Equal(changed, []string{"hosts/t.yaml", "host-roles/r.yaml", "host-roles/r/files/sub/b"}) {
 		t.Fatalf("changed %v, %v", changed, err)
 	}
@@ -489,7 +489,7 @@ func FuzzCatalog(f *testing.F) {
 		}
 		defer c.Close()
 		p, _ := c.Host("t")
-		if _, err := lint.Fix(c); err != nil {
+		if _, err := lint.Fix(c, ""); err != nil {
 			t.Fatal(err)
 		}
 		after := judge(t, dir, "")
@@ -531,7 +531,7 @@ func TestFixAddsRequiredRoles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = lint.Fix(c)
+		_, err = lint.Fix(c, "")
 		got, _ := os.ReadFile(filepath.Join(dir, "hosts/t.yaml"))
 		if err != nil || string(got) != want {
 			t.Errorf("%v, got\n%s\nwant\n%s", err, got, want)

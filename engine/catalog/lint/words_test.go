@@ -18,7 +18,7 @@ func fix(t testing.TB, dir string) (changed []string) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	changed, err = lint.Fix(c)
+	changed, err = lint.Fix(c, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -338,7 +338,7 @@ func (t *Type) load() []Problem {
 		return []Problem{{t.path(pluginJSON), err.Error()}}
 	}
 	var problems []Problem
-	failed := store.Prime()
+	failed := store.Prime(t.Manifest.Type)
 	for _, phase := range []plugin.Phase{plugin.ObservePhase, plugin.ApplyPhase} {
 		if err := failed[t.Name+"."+string(phase)+".wasm"]; err != nil {
 			problems = append(problems, Problem{t.path(string(phase) + ".wasm"), err.Error()})

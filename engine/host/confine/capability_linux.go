@@ -41,7 +41,7 @@ func dropCapabilities(extra Extra) ([]string, error) {
 	return names, nil
 }
 
-// Narrow drops the capabilities that ReadingWith kept, except for these.
+// Narrow drops the capabilities that Reading kept, except for these.
 func (s *Status) Narrow(extra Extra) {
 	if s.NoDrop == nil && len(s.Capabilities) > 0 {
 		s.Capabilities, s.NoDrop = dropCapabilities(extra)

@@ -78,7 +78,7 @@ func within(what string, args []string) {
 	started.Wait()
 	open, _ := os.Create(args[1] + "/open")
 	begin := time.Now()
-	s := Reading(args[:1]...)
+	s := Reading(0, args[:1]...)
 	spent := time.Since(begin)
 	fmt.Println("all threads:", threadPrivileges())
 	close(stop)

@@ -2,7 +2,7 @@
 // capabilities that let root do more than read. This also holds for every program that the process starts, and it
 // cannot be undone.
 //
-//	status := confine.Reading("/var/cache/gyrum")
+//	status := confine.Reading(0, "/var/cache/gyrum")
 //	fmt.Println(status) // confined: landlock abi 4, writes only below /var/cache/gyrum; capabilities: dac_read_search
 //
 // It protects against mistakes, in gyrum and in the programs that a check runs. It does not stop an attacker: a

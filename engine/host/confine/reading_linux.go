@@ -13,14 +13,12 @@ var writableDevices = []string{os.DevNull, "/dev/tpmrm0"}
 // Reading confines the whole process, with all its threads and every program that it will start, to reading. From
 // then on it can write only below the folders, which must exist, and into files that are already open. Root keeps the
 // one capability to read everything. If the kernel supports only Landlock or only dropping capabilities, Reading does
-// that part, and the status names what is missing.
+// that part, and the status names what is missing. It keeps the extra capabilities if the process
+// has them.
 //
 // Landlock does not cover everything. The process can still change mode, owner, times and attributes of its user's
 // files, and can still talk to sockets.
-func Reading(folders ...string) Status { return ReadingWith(0, folders...) }
-
-// ReadingWith is like Reading, but keeps extra capabilities if the process has them.
-func ReadingWith(extra Extra, folders ...string) Status {
+func Reading(extra Extra, folders ...string) Status {
 	initroot.KeepMountTable()
 	s := Status{Writable: folders}
 	if err := setNoNewPrivs(); err != nil {

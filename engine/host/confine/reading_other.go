@@ -10,13 +10,10 @@ import (
 )
 
 // Reading confines nothing outside Linux. The error in the status reports that.
-func Reading(folders ...string) Status {
+func Reading(_ Extra, folders ...string) Status {
 	err := fmt.Errorf("%s has no Landlock: %w", runtime.GOOS, errors.ErrUnsupported)
 	return Status{NoLandlock: err, NoDrop: err, Writable: folders, Temp: os.TempDir()}
 }
-
-// ReadingWith is Reading.
-func ReadingWith(_ Extra, folders ...string) Status { return Reading(folders...) }
 
 // Narrow does nothing.
 func (*Status) Narrow(Extra) {}

@@ -227,7 +227,7 @@ func (r *run) copies(log *journal.Log) undo.Copies {
 		if private != "" {
 			w = io.Discard
 		}
-		return private, host.CopyContentOf(r.files(), r.Config.StateDir, paths[digest], digest, w)
+		return private, host.CopyContent(r.files(), r.Config.StateDir, paths[digest], digest, w)
 	}
 }
 

@@ -99,7 +99,7 @@ func TestAliasesAndTagsAreExpandedForHosts(t *testing.T) {
 	typed, tidy := variants("- «&a ¦»{type: file, path: /a, owner: a, content: «!!str 1.10¦'1.10'»}\n" +
 		"- {path: /b, «<<: [{owner: b}, *a]¦type: file, owner: b, content: '1.10'»}\n- {type: file, path: /c, content: \"\\tx\\n y\\n\"}\n")
 	p := fixture.Plan(t, fixture.NewCatalog(t, map[string]string{"hosts/t.yml": "name: t\nroles:\n", "catalog.yml": "defaults: r\n", "host-roles/r.yml": typed}))
-	files, err := p.Alone(time.Now())
+	files, err := p.Alone(time.Now(), nil)
 	if err != nil || bytes.ContainsAny(files[roleFile], "&*!<") || string(files["hosts/t.yaml"]) != "name: t\nroles: [r]\n" {
 		t.Fatalf("%q, %v", files, err)
 	}

@@ -111,7 +111,8 @@ func unknownCapability(cases []corpus.Case) error {
 // useless.
 func playCases(ctx context.Context, typ string, modules fs.FS, cache string, limits plugin.Limits, cases []corpus.Case,
 	options []plugin.StoreOption) (wrong []string, stopped bool, err error) {
-	store, err := plugin.NewStoreWithin(modules, plugin.CacheConfig{Dir: cache}, limits, func(string) {}, options...)
+	options = append(slices.Clip(options), plugin.WithLimits(limits))
+	store, err := plugin.NewStore(modules, plugin.CacheConfig{Dir: cache}, func(string) {}, options...)
 	if err != nil {
 		return nil, false, err
 	}

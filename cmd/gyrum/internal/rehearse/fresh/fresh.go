@@ -203,7 +203,7 @@ func (r *run) compilePlugins(resources []drift.Resource) {
 		types[res.Type] = true
 	}
 	if store.Cache() != "" {
-		store.PrimeTypes(slices.Collect(maps.Keys(types))...) // the apply reports a module that cannot be loaded
+		store.Prime(slices.Collect(maps.Keys(types))...) // the apply reports a module that cannot be loaded
 	}
 }
 

@@ -291,7 +291,7 @@ func (c *Controller) attachFiles(h *host, r *remote.Request) (err error) {
 		delete(r.Sources, name) // the controller reads these itself
 	}
 	now := time.Now()
-	if r.Files, err = c.catalog.AloneWithout(h.declared, now, r.Sources); err != nil {
+	if r.Files, err = c.catalog.Alone(h.declared, now, r.Sources); err != nil {
 		return err
 	}
 	h.declared.AddSSHSettings(r.Files, now)
