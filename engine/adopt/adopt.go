@@ -31,8 +31,8 @@ import (
 type Host struct {
 	// Root is the folder of its files, / for this machine.
 	Root string
-	// Run returns what a command printed, or "" if it failed.
-	Run func(ctx context.Context, argv ...string) string
+	// Run returns what a command printed, and why it failed.
+	Run func(ctx context.Context, argv ...string) (string, error)
 	// Skip lists files that are never adopted, such as gyrum itself.
 	Skip []string
 	// Types has the manifests of the types that may list their instances.

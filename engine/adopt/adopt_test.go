@@ -95,9 +95,9 @@ Description: not there any more
 			t.Fatal(err)
 		}
 	}
-	h.Run = func(_ context.Context, argv ...string) string {
+	h.Run = func(_ context.Context, argv ...string) (string, error) {
 		if argv[1] != "show" {
-			return ""
+			return "", nil
 		}
 		return `Id=nginx.service
 LoadState=loaded
@@ -112,7 +112,7 @@ ActiveState=active
 UnitFileState=disabled
 FragmentPath=/etc/systemd/system/app.service
 EnvironmentFiles=/etc/default/app (ignore_errors=no)
-CanReload=no`
+CanReload=no`, nil
 	}
 	return h
 }

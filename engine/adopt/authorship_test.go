@@ -2,7 +2,6 @@ package adopt
 
 import (
 	"cmp"
-	"context"
 	"crypto/md5"
 	"errors"
 	"fmt"
@@ -95,10 +94,7 @@ func TestAFileFromAroundAnInstallationIsNotDropped(t *testing.T) {
 
 func TestAFailedServiceIsListedAndKeepsItsInputs(t *testing.T) {
 	h := machine(t, nil)
-	run := h.Run
-	h.Run = func(ctx context.Context, argv ...string) string {
-		return strings.ReplaceAll(run(ctx, argv...), "ActiveState=active", "ActiveState=failed")
-	}
+	h.Run = replacing(h.Run, "ActiveState=active", "ActiveState=failed")
 	m, got := accounted(t, h)
 	mustHave(t, got, "omitted: the state of nginx.service", "omitted: the state of app.service", "file:/etc/nginx/**")
 	roles, err := adoptSome(t, m, []string{"systemd_unit:nginx"}, "", Declared{})

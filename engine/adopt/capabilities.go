@@ -47,7 +47,7 @@ func (p *proposal) addSetcap(r *Role, path, input string) bool {
 	if p.has(setcapID(path)) || p.declarer(setcapID(path)) != nil {
 		return false
 	}
-	line := strings.TrimSpace(p.m.host.Run(context.Background(), "getcap", path))
+	line := strings.TrimSpace(p.m.host.output(context.Background(), "getcap", path))
 	capabilities, found := strings.CutPrefix(line, path+" ")
 	if !found {
 		return false

@@ -24,7 +24,7 @@ func (h Host) Reader() *inventory.Reader {
 	h = h.withForeignMounts()
 	return &inventory.Reader{
 		Root:           h.Root,
-		Run:            h.query,
+		Run:            h.Run,
 		Installed:      h.installed,
 		ListPackages:   h.listPackages,
 		ListInstances:  h.listInstances,
@@ -35,29 +35,17 @@ func (h Host) Reader() *inventory.Reader {
 	}
 }
 
-// failureKey is the context key of an *error. Host.Run has no result for an error, so the Run of ThisHost stores it there.
-type failureKey struct{}
-
-// query calls Run, and returns why the command failed if Run reports that.
-func (h Host) query(ctx context.Context, argv ...string) (string, error) {
-	var failure error
-	out := h.Run(context.WithValue(ctx, failureKey{}, &failure), argv...)
-	return out, failure
-}
-
-// runOnThisHost is the Run of ThisHost.
-func runOnThisHost(ctx context.Context, argv ...string) string {
-	out, err := runTool(ctx, argv)
-	if failure, wanted := ctx.Value(failureKey{}).(*error); wanted {
-		*failure = err
-	}
+// output returns what a command printed, for questions to which a failure is as good as no answer.
+func (h Host) output(ctx context.Context, argv ...string) string {
+	out, _ := h.Run(ctx, argv...)
 	return out
 }
 
 // toolTime is how long a command that answers a question may take.
 const toolTime = 2 * time.Minute
 
-func runTool(ctx context.Context, argv []string) (string, error) {
+// runOnThisHost is the Run of ThisHost.
+func runOnThisHost(ctx context.Context, argv ...string) (string, error) {
 	if argv[0] == "systemctl" {
 		if err := initroot.Check(); err != nil { // the answer would describe the host around a chroot
 			return "", fmt.Errorf("systemd cannot be asked: %w", err)

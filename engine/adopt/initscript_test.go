@@ -15,12 +15,12 @@ func TestTheStateOfAnInitScriptIsAdopted(t *testing.T) {
 			"/var/lib/dpkg/info/tree.list": "/etc/init.d/tree\n/lib/systemd/system/tree.service\n",
 			"/etc/rc5.d/" + tt.link:        "",
 		})
-		h.Run = func(_ context.Context, argv ...string) string {
+		h.Run = func(_ context.Context, argv ...string) (string, error) {
 			if argv[1] != "show" {
-				return ""
+				return "", nil
 			}
 			return "Id=tree.service\nLoadState=loaded\nUnitFileState=generated\nSourcePath=/etc/init.d/tree\n" +
-				"FragmentPath=/run/systemd/generator.late/tree.service\nActiveState=" + tt.state
+				"FragmentPath=/run/systemd/generator.late/tree.service\nActiveState=" + tt.state, nil
 		}
 
 		expectParts(t, string(roleNamed(t, adoptAll(t, readMachine(t, h), Declared{}), "tree").YAML()), tt.want)

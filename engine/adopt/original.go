@@ -122,7 +122,7 @@ func (m *Machine) downloadOriginal(of *pkg, path, digest string) ([]byte, bool) 
 	defer os.RemoveAll(dir)
 	ctx, cancel := context.WithTimeout(context.Background(), downloadTime)
 	defer cancel()
-	run := func(argv ...string) string { return m.host.Run(ctx, argv...) }
+	run := func(argv ...string) string { return m.host.output(ctx, argv...) }
 	copied := pkgdb.Open(m.host.Root).Extract(run, of.Name, path, dir)
 	m.mirrorIsSlow = ctx.Err() != nil
 	return readWithDigest(copied, digest)

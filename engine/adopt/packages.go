@@ -117,7 +117,7 @@ func (m *Machine) readOffers(ctx context.Context) {
 		}
 	}
 	m.offered = map[string]bool{}
-	for line := range strings.Lines(m.host.Run(ctx, argv...)) {
+	for line := range strings.Lines(m.host.output(ctx, argv...)) {
 		name, _, _ := strings.Cut(line, "|")
 		m.offered[pkgdb.BaseName(strings.TrimSpace(name))] = true
 	}

@@ -271,12 +271,12 @@ func TestAUnitThatBringsAProjectUpIsNotRestartedForIt(t *testing.T) {
 func TestDockerRestartsOnlyForItsOwnSettings(t *testing.T) {
 	h := dockerHost(t, map[string]string{"/etc/docker/daemon.json": "{}\n", "/etc/docker/old/compose.yaml": webOnly, "/etc/docker/containerd.toml": "x\n",
 		"/var/lib/dpkg/info/docker-ce.list": "/etc/docker\n/lib/systemd/system/docker.service\n/lib/systemd/system/containerd.service\n"})
-	h.Run = func(_ context.Context, argv ...string) string {
+	h.Run = func(_ context.Context, argv ...string) (string, error) {
 		if argv[1] != "show" {
-			return ""
+			return "", nil
 		}
 		const unit = "Id=%[1]s\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled\nFragmentPath=/lib/systemd/system/%[1]s\n\n"
-		return fmt.Sprintf(unit, "docker.service") + fmt.Sprintf(unit, "containerd.service")
+		return fmt.Sprintf(unit, "docker.service") + fmt.Sprintf(unit, "containerd.service"), nil
 	}
 	var inputs []string
 	for _, x := range roleNamed(t, adoptAll(t, must(Read(t.Context(), h)), Declared{}), "docker").Resources {

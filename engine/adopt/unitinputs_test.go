@@ -14,15 +14,15 @@ import (
 // withUnits makes systemd report some more running units, each as its name and further properties.
 func withUnits(h Host, units ...string) Host {
 	others := h.Run
-	h.Run = func(ctx context.Context, argv ...string) string {
-		shown := others(ctx, argv...)
+	h.Run = func(ctx context.Context, argv ...string) (string, error) {
+		shown, err := others(ctx, argv...)
 		if shown == "" {
-			return ""
+			return "", err
 		}
 		for _, u := range units {
 			shown += "\n\nId=" + strings.ReplaceAll(u, " ", "\n") + "\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled"
 		}
-		return shown
+		return shown, err
 	}
 	return h
 }

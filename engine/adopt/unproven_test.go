@@ -166,11 +166,12 @@ const (
 	disabledNginx = "ActiveState=inactive\nUnitFileState=disabled"
 )
 
-type runFunc = func(context.Context, ...string) string
+type runFunc = func(context.Context, ...string) (string, error)
 
 func replacing(run runFunc, old, new string) runFunc {
-	return func(ctx context.Context, argv ...string) string {
-		return strings.ReplaceAll(run(ctx, argv...), old, new)
+	return func(ctx context.Context, argv ...string) (string, error) {
+		out, err := run(ctx, argv...)
+		return strings.ReplaceAll(out, old, new), err
 	}
 }
 

@@ -16,7 +16,7 @@ func installedStanza(name string, fields ...string) string {
 
 // answering returns a Run that has an output for each subcommand.
 func answering(outputs map[string]string) runFunc {
-	return func(_ context.Context, argv ...string) string { return outputs[argv[1]] }
+	return func(_ context.Context, argv ...string) (string, error) { return outputs[argv[1]], nil }
 }
 
 func TestAPackageThatNoSourceOffersIsDeclaredOnlyWithItsFiles(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 type PackageUpdates interface {
 	Packages
 	// Updates returns the installed packages that have a newer candidate or security version. It fails if a source has no list.
-	Updates(ctx context.Context) ([]drift.Update, error)
+	// The notes say why the host may need further updates.
+	Updates(ctx context.Context) (updates []drift.Update, notes []string, err error)
 	// UpdatesStamp returns a text that changes whenever the result of Updates may. An empty one proves nothing.
 	UpdatesStamp() string
 	// ListsTime returns when the security lists were last known to be current, or zero if there are none.
@@ -25,10 +26,11 @@ type PackageUpdates interface {
 // PackageUpgrader installs updates.
 type PackageUpgrader interface {
 	PackageUpdates
-	// Refresh fetches all package lists.
-	Refresh(ctx context.Context) error
-	// PlanUpgrade returns every package that an upgrade changes, and the updates that are held back.
-	PlanUpgrade(ctx context.Context, q UpgradeRequest) (changes, heldBack []drift.Update, err error)
+	// Refresh fetches all package lists. allowReleaseInfoChange accepts a repository's new origin,
+	// label or codename.
+	Refresh(ctx context.Context, allowReleaseInfoChange bool) error
+	// PlanUpgrade returns what an upgrade would do.
+	PlanUpgrade(ctx context.Context, q UpgradeRequest) (*UpgradePlan, error)
 	// Upgrade makes exactly these changes in one transaction, and marks some packages as automatically installed.
 	Upgrade(ctx context.Context, changes []drift.Update, automatic []string) error
 }
@@ -41,6 +43,17 @@ type UpgradeRequest struct {
 	Versions map[string]string
 	// Keep returns why a package must be neither installed nor upgraded, or "". It is required.
 	Keep func(name string) string
+	// Removable reports whether a package may be removed if it belongs to an unused kernel. If it is
+	// nil, none is removed.
+	Removable func(name string) bool
+}
+
+// UpgradePlan is what an upgrade would do.
+type UpgradePlan struct {
+	// Changes has every package that changes, and HeldBack the updates that are held back.
+	Changes, HeldBack []drift.Update
+	// Notes say why the host may need further updates.
+	Notes []string
 }
 
 // UpgradePackages runs a transaction that changes the targets of the effects. Like every change of packages, it is recorded in the

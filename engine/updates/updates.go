@@ -68,12 +68,11 @@ func (r *Reader) ask(ctx context.Context) (answer, error) {
 	if stamp != "" && answerVersion+stamp == r.last.Stamp {
 		return r.last, nil
 	}
-	var extra pkgdb.Upgrade
-	packages, err := system.Updates().Updates(extra.In(ctx))
+	packages, notes, err := system.Updates().Updates(ctx)
 	if err != nil {
 		return answer{}, err
 	}
-	r.last = answer{answerVersion + stamp, packages, extra.Notes}
+	r.last = answer{answerVersion + stamp, packages, notes}
 	if r.CacheDir != "" {
 		_ = state.Updates.Write(baseline.CacheTree(), r.CacheDir, r.last) // the next process is only slower
 	}

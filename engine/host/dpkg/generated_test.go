@@ -16,7 +16,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/internal/seed"
 )
 
@@ -196,13 +195,15 @@ func (w *aptWorld) apt(args ...string) map[string]string {
 // plan returns the versions of a plan and its held-back updates, after apt has confirmed that they are a transaction.
 func (w *aptWorld) plan(q host.UpgradeRequest) (map[string]string, []drift.Update) {
 	q.Keep = func(name string) string { return map[string]string{w.kept: "kept"}[name] }
-	extra := pkgdb.Upgrade{Removable: func(string) bool { return true }}
-	changes, heldBack, err := (&Manager{arch: "amd64"}).PlanUpgrade(extra.In(w.Context()), q)
+	q.Removable = func(string) bool { return true }
+	plan, err := (&Manager{arch: "amd64"}).PlanUpgrade(w.Context(), q)
 	if err != nil {
 		w.Fatal(err)
 	}
-	if noted := strings.Contains(fmt.Sprint(extra.Notes), "apt skips"); q.Versions == nil && noted != (w.suites["foreign"] != "") {
-		w.Errorf("notes: %q", extra.Notes)
+	changes, heldBack := plan.Changes, plan.HeldBack
+	noted := strings.Contains(fmt.Sprint(plan.Notes), "apt skips")
+	if q.Versions == nil && noted != (w.suites["foreign"] != "") {
+		w.Errorf("notes: %q", plan.Notes)
 	}
 	to, args := map[string]string{}, []string{"-s", "--no-install-recommends", "install"}
 	for _, u := range changes {
@@ -223,7 +224,7 @@ func (w *aptWorld) judge(security bool) {
 	listed := func(updates []drift.Update, name, version string, security bool) bool {
 		return slices.ContainsFunc(updates, func(u drift.Update) bool { return u.Name == name && !older(u.To, version) && (u.Security || !security) })
 	}
-	pending, err := (&Manager{arch: "amd64"}).Updates(w.Context())
+	pending, _, err := (&Manager{arch: "amd64"}).Updates(w.Context())
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -296,18 +297,17 @@ func TestDoubtfulListsAreRefusedOrNoted(t *testing.T) {
 	if len(lists) != 1 || os.Remove(lists[0]) != nil {
 		t.Fatalf("cannot remove the security list among %q", lists)
 	}
-	if _, err := m.Updates(t.Context()); code(err) != ListsMissing {
+	if _, _, err := m.Updates(t.Context()); code(err) != ListsMissing {
 		t.Errorf("a missing list: %v", err)
 	}
 
 	delete(w.suites, "stable-security")
 	w.publish("Test")
 	w.write("var/lib/dpkg/status", w.status+stanza("local", "install ok installed", "1", "amd64")+"\n")
-	var extra pkgdb.Upgrade
-	_, err := (&Manager{arch: "amd64"}).Updates(extra.In(t.Context()))
+	_, notes, err := (&Manager{arch: "amd64"}).Updates(t.Context())
 	for _, want := range []string{"no package list is from a security repository", "a newer version of local,"} {
-		if err != nil || !strings.Contains(fmt.Sprint(extra.Notes), want) {
-			t.Errorf("%q is missing in %q: %v", want, extra.Notes, err)
+		if err != nil || !strings.Contains(fmt.Sprint(notes), want) {
+			t.Errorf("%q is missing in %q: %v", want, notes, err)
 		}
 	}
 }

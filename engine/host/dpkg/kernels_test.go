@@ -6,7 +6,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/pkgdb"
 )
 
 func TestAHalfInstalledKernelReplacesNone(t *testing.T) {
@@ -20,10 +19,15 @@ func TestAHalfInstalledKernelReplacesNone(t *testing.T) {
 	w.write("var/lib/dpkg/status", status)
 	w.write("var/lib/apt/extended_states", marks)
 	w.running = "1.0.0-1-test"
-	m, extra := &Manager{arch: "amd64"}, pkgdb.Upgrade{Removable: func(string) bool { return true }}
-	changes, _, err := m.PlanUpgrade(extra.In(t.Context()), host.UpgradeRequest{Keep: func(string) string { return "" }})
-	if got := fmt.Sprint(exactArguments(changes)); err != nil || got != "[linux-image-1.0.0-2-test=none linux-image-1.0.0-4-test=4 linux-image-test=1]" {
-		t.Error(got, err)
+	q := host.UpgradeRequest{Keep: func(string) string { return "" }, Removable: func(string) bool { return true }}
+	m := &Manager{arch: "amd64"}
+	plan, err := m.PlanUpgrade(t.Context(), q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "[linux-image-1.0.0-2-test=none linux-image-1.0.0-4-test=4 linux-image-test=1]"
+	if got := fmt.Sprint(exactArguments(plan.Changes)); got != want {
+		t.Error(got)
 	}
 	for _, name := range []string{"linux-image-1.0.0-1-test", "linux-image-1.0.0-3-test", "linux-image-test"} {
 		if err := m.Upgrade(t.Context(), []drift.Update{{Name: name, To: drift.NoVersion}}, nil); code(err) != Broken {

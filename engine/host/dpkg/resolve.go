@@ -47,31 +47,32 @@ type resolver struct {
 
 // PlanUpgrade returns every package that an upgrade changes, including new dependencies and what dpkg left unfinished, and the
 // updates that are held back. Both are sorted by name.
-func (m *Manager) PlanUpgrade(ctx context.Context, q host.UpgradeRequest) (changes, heldBack []drift.Update, err error) {
+func (m *Manager) PlanUpgrade(ctx context.Context, q host.UpgradeRequest) (*host.UpgradePlan, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for deadline := time.Now().Add(m.lockTimeout()); Running(); time.Sleep(200 * time.Millisecond) {
 		if ctx.Err() != nil || time.Now().After(deadline) {
-			return nil, nil, fault.New(fault.Busy, "%s still uses apt or dpkg after %v; try again when it has finished, or raise --lock-timeout",
+			return nil, fault.New(fault.Busy, "%s still uses apt or dpkg after %v; try again when it has finished, or raise --lock-timeout",
 				cmp.Or(pkgdb.Dpkg{}.Holder(), "another process"), m.lockTimeout())
 		}
 	}
-	r := &resolver{UpgradeRequest: q}
-	if r.inventory, err = m.inventory(ctx, slices.Collect(maps.Keys(q.Versions))...); err != nil {
-		return nil, nil, err
+	inv, err := m.inventory(ctx, slices.Collect(maps.Keys(q.Versions))...)
+	if err != nil {
+		return nil, err
 	}
+	r := &resolver{inventory: inv, UpgradeRequest: q}
 	if q.Versions != nil {
 		r.phased = nil // the versions were chosen elsewhere
 	}
 	wanted, err := r.wanted()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if len(q.Versions) > 0 {
 		file, err := r.writePreferences()
 		defer os.Remove(file)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		r.options = []string{"-o", "Dir::Etc::preferences=" + file}
 	}
@@ -80,26 +81,30 @@ func (m *Manager) PlanUpgrade(ctx context.Context, q host.UpgradeRequest) (chang
 	}
 	if len(wanted) > 0 || r.db.unfinished() {
 		if err := r.add(ctx, wanted); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	extra := pkgdb.UpgradeOf(ctx)
-	if extra.Removable != nil && (len(r.steps) > 0 || r.db.unfinished() || slices.Contains(slices.Collect(maps.Values(q.Versions)), drift.NoVersion)) {
-		if err := r.removeKernels(ctx, extra.Removable); err != nil {
-			return nil, nil, err
+	namesRemoval := slices.Contains(slices.Collect(maps.Values(q.Versions)), drift.NoVersion)
+	if q.Removable != nil && (len(r.steps) > 0 || r.db.unfinished() || namesRemoval) {
+		if err := r.removeKernels(ctx, q.Removable); err != nil {
+			return nil, err
 		}
 	}
-	changes, heldBack = r.result()
-	if err := checkBoot(changes); err != nil {
-		return nil, nil, err
+
+	plan := &host.UpgradePlan{}
+	plan.Changes, plan.HeldBack = r.result()
+	if err := checkBoot(plan.Changes); err != nil {
+		return nil, err
 	}
+
 	if q.Versions == nil {
-		r.noteLimits(extra)
+		plan.Notes = r.limits()
 	}
 	if others := slices.DeleteFunc(r.others, r.steps.installs); len(others) > 0 {
-		extra.Note("not from a security repository, and so left out: the updates of %s", joinNames(others))
+		plan.Notes = append(plan.Notes,
+			"not from a security repository, and so left out: the updates of "+joinNames(others))
 	}
-	return changes, heldBack, nil
+	return plan, nil
 }
 
 // wanted returns the selected updates that are not held back by themselves.

@@ -43,14 +43,14 @@ func allTargets(ctx context.Context) (string, error) {
 }
 
 // Refresh fetches the package lists. Unlike apt, it fails if a repository cannot be reached.
-func (m *Manager) Refresh(ctx context.Context) error {
+func (m *Manager) Refresh(ctx context.Context, allowReleaseInfoChange bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, err := allTargets(ctx); err != nil {
 		return err
 	}
 	var options []string
-	if pkgdb.UpgradeOf(ctx).AllowReleaseInfoChange {
+	if allowReleaseInfoChange {
 		options = []string{"--allow-releaseinfo-change"}
 	}
 	if m.refresh(ctx, options...); m.notFetched == nil {
@@ -61,14 +61,14 @@ func (m *Manager) Refresh(ctx context.Context) error {
 
 // Updates returns the installed packages that have a newer candidate or a newer version in a security list, sorted by name. It writes
 // nothing. It fails if the list of a source was not fetched, since that source may have updates.
-func (m *Manager) Updates(ctx context.Context) ([]drift.Update, error) {
+func (m *Manager) Updates(ctx context.Context) (updates []drift.Update, notes []string, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	inv, err := m.inventory(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var updates []drift.Update
+
 	for _, name := range slices.Sorted(maps.Keys(inv.entries)) {
 		if u, hidden := inv.hiddenFix(name); hidden {
 			updates = append(updates, u)
@@ -76,8 +76,7 @@ func (m *Manager) Updates(ctx context.Context) ([]drift.Update, error) {
 			updates = append(updates, u)
 		}
 	}
-	inv.noteLimits(pkgdb.UpgradeOf(ctx))
-	return updates, nil
+	return updates, inv.limits(), nil
 }
 
 // inventory is the installed packages and what the package lists offer for them, by apt's names.
@@ -166,13 +165,14 @@ func (inv *inventory) hiddenFix(name string) (drift.Update, bool) {
 	return u, u.To != ""
 }
 
-// noteLimits notes why the machine may need updates that the package lists do not show.
-func (inv *inventory) noteLimits(u *pkgdb.Upgrade) {
+// limits returns why the machine may need updates that the package lists do not show.
+func (inv *inventory) limits() (notes []string) {
 	if len(inv.security) == 0 && !hasSecurityList(inv.targets) {
-		u.Note("no package list is from a security repository, so no update counts as a security update")
+		notes = append(notes, "no package list is from a security repository, so no update counts as a security update")
 	}
 	if len(inv.skipped) > 0 {
-		u.Note("apt skips %s: the repository lacks the component or the architecture", joinNames(inv.skipped))
+		notes = append(notes,
+			"apt skips "+joinNames(inv.skipped)+": the repository lacks the component or the architecture")
 	}
 	var kernels, orphans []string
 	tracked := false
@@ -190,11 +190,13 @@ func (inv *inventory) noteLimits(u *pkgdb.Upgrade) {
 		return slices.ContainsFunc(kernels, func(release string) bool { return pkgdb.OfKernel(name, release) })
 	})
 	if len(orphans) > 0 {
-		u.Note("no repository has the installed or a newer version of %s, so their updates are unknown", joinNames(orphans))
+		notes = append(notes,
+			"no repository has the installed or a newer version of "+joinNames(orphans)+", so their updates are unknown")
 	}
 	if len(kernels) > 0 && !tracked {
-		u.Note("new kernels are not counted or installed without a metapackage such as linux-image-amd64")
+		notes = append(notes, "new kernels are not counted or installed without a metapackage such as linux-image-amd64")
 	}
+	return notes
 }
 
 // update describes the change of a package to a version.

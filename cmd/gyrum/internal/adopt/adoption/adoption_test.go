@@ -38,7 +38,7 @@ func TestWhatIsNotDeclaredIsListed(t *testing.T) {
 			inventory.Items = append(inventory.Items, hostscan.Item{ID: "file:" + path})
 		}
 	}
-	m, err := adopt.Read(t.Context(), adopt.Host{Root: root, Run: func(context.Context, ...string) string { return "" }})
+	m, err := adopt.Read(t.Context(), adopt.Host{Root: root, Run: runNothing})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,3 +63,6 @@ not adopted, for you to decide:
 		t.Errorf("got\n%s", &got)
 	}
 }
+
+// runNothing is the Run of a host whose commands print nothing.
+func runNothing(context.Context, ...string) (string, error) { return "", nil }

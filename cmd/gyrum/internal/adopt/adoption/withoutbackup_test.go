@@ -1,7 +1,6 @@
 package adoption
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -35,7 +34,7 @@ func TestAFileThatIsWrittenOnceBecomesData(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		host := adopt.Host{Root: root, Run: func(context.Context, ...string) string { return "" }}
+		host := adopt.Host{Root: root, Run: runNothing}
 		m, err := adopt.Read(t.Context(), host)
 		if err != nil {
 			t.Fatal(err)
