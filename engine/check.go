@@ -67,8 +67,8 @@ func (e *Engine) Validate(ctx context.Context, report *drift.Report, preview hos
 			return installer != ""
 		}
 		it := &report.Items[i]
-		if test, ok := r.ServiceTest(); ok {
-			installer = repairer(test, acting)
+		if r.Test != nil {
+			installer = repairer(r, acting)
 		}
 		if first := cmp.Or(e.firstWide(report.Items[:i]), installer); first != "" {
 			it.Note = "validate can check the new files only after " + first + "; now it says: " + r.Text
@@ -96,9 +96,9 @@ func (e *Engine) installer(r host.Refusal, items []drift.Item, acting []drift.Re
 }
 
 // repairer returns the id of a resource whose action may make the test of a service pass, or "".
-func repairer(test host.ServiceTest, acting []drift.Resource) string {
+func repairer(refusal host.Refusal, acting []drift.Resource) string {
 	for i := range acting {
-		if !acting[i].PrunedLast && test.MayPassAfter(&acting[i]) {
+		if !acting[i].PrunedLast && refusal.MayPassAfter(&acting[i]) {
 			return acting[i].ID
 		}
 	}

@@ -14,8 +14,8 @@ import (
 func (r *run) installer(missing host.Refusal) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if test, ok := missing.ServiceTest(); ok {
-		return r.repairer(test)
+	if missing.Test != nil {
+		return r.repairer(missing)
 	}
 	for _, s := range slices.Backward(r.pass.todo) {
 		if !r.pass.done[s] && s.Resource.ID != missing.Resource && s.MayInstall(missing.Runs) && r.failures.HoldBack(s, &r.Target) == "" {
@@ -27,16 +27,16 @@ func (r *run) installer(missing host.Refusal) string {
 
 // repairer returns the id of the last action that has not ended and may make a service's test pass, or "". Actions after one that makes the
 // service load its files come too late. The caller holds mu.
-func (r *run) repairer(test host.ServiceTest) (id string) {
+func (r *run) repairer(refusal host.Refusal) (id string) {
 	for _, s := range r.pass.todo {
 		if r.pass.done[s] || !s.Acts() || s.Resource.PrunedLast || r.failures.HoldBack(s, &r.Target) != "" {
 			continue
 		}
-		if test.LoadedBy(&s.Resource) {
+		if refusal.Test.LoadedBy(&s.Resource) {
 			break
 		}
 		isMade := s.Resource.Traits().OwnsA(drift.Directory) && slices.Contains(r.begun, s) // a group makes its directories before the test
-		if !isMade && test.MayPassAfter(&s.Resource) {
+		if !isMade && refusal.MayPassAfter(&s.Resource) {
 			id = s.Resource.ID
 		}
 	}

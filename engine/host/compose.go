@@ -51,13 +51,9 @@ func (w *Writer) prepareProjects(ctx context.Context, changes []readers.PathChan
 
 // previewOf returns the output of a command with its secrets, unlike Validation.preview.
 func (w *Writer) previewOf(changes []readers.PathChange) compose.Run {
-	var paths []PathChange
-	for _, c := range changes {
-		paths = append(paths, PathChange(c))
-	}
 	return func(ctx context.Context, argv []string) (string, error) {
 		spec := validatorSpec(readers.Command{Argv: argv, WholeOutput: true}, w.cfg.Validation.Env)
-		ended, err := w.cfg.Validation.Preview(ctx, paths, []CommandSpec{spec})
+		ended, err := w.cfg.Validation.Preview(ctx, changes, []CommandSpec{spec})
 		if err != nil {
 			return "", err
 		}

@@ -153,7 +153,7 @@ func (v inPlace) validate(ctx context.Context) {
 		v.refuse(ctx, w.firstConcerned(v.done, *first), first.Message())
 	case len(refusals) > 0:
 		v.note("its validator is not installed yet, and runs on the host itself after " +
-			later.Installer(refusalOf(refusals[0])))
+			later.Installer(refusals[0]))
 		later.await(v.postponed)
 	default:
 		v.note(inPlaceNote)

@@ -70,7 +70,7 @@ func (p *Postponed) Context(ctx context.Context) context.Context {
 // standing returns the first refusal that is not merely a validator which has yet to be installed, or nil.
 func (p *Postponed) standing(refusals []readers.Refusal) *readers.Refusal {
 	for i, r := range refusals {
-		if p == nil || !r.MayWait() || p.Installer(refusalOf(r)) == "" {
+		if p == nil || !r.MayWait() || p.Installer(r) == "" {
 			return &refusals[i]
 		}
 	}
@@ -95,9 +95,9 @@ func (p *Postponed) add(w *Writer, changes []*change, refusals []readers.Refusal
 		if err != nil {
 			return err
 		}
-		c.note = "its validator is not installed yet, and runs after " + p.Installer(refusalOf(refusals[i]))
+		c.note = "its validator is not installed yet, and runs after " + p.Installer(refusals[i])
 		if failed := refusals[i].Test; failed != nil {
-			c.note = "the test of " + failed.Service() + " runs again after " + p.Installer(refusalOf(refusals[i]))
+			c.note = "the test of " + failed.Service() + " runs again after " + p.Installer(refusals[i])
 		}
 		entry.done, entry.restores = append(entry.done, c), append(entry.restores, restore)
 	}

@@ -96,15 +96,11 @@ func (a readersWriter) TryMounts(ctx context.Context, before, after string) erro
 // preview returns a readers.Preview that hides the known secrets in what the commands print.
 func (v Validation) preview(known func(context.Context) *secret.Known) readers.Preview {
 	return func(ctx context.Context, changes []readers.PathChange, commands []readers.Command) ([]readers.Outcome, error) {
-		var paths []PathChange
-		for _, c := range changes {
-			paths = append(paths, PathChange(c))
-		}
 		var specs []CommandSpec
 		for _, command := range commands {
 			specs = append(specs, validatorSpec(command, v.Env))
 		}
-		ended, err := v.Preview(ctx, paths, specs)
+		ended, err := v.Preview(ctx, changes, specs)
 		if err != nil {
 			return nil, err
 		}

@@ -10,20 +10,10 @@ import (
 	"gyrum.ai/internal/passwd"
 )
 
-// SSHAccess is what some actions do to the ports on which the host can be reached by SSH.
-type SSHAccess struct {
-	// Resources are those that change sshd or a firewall.
-	Resources []string
-	// Before and After are the ports on which sshd listens and that no firewall closes by accident.
-	Before, After []string
-	// Lockout is the reason why the actions would close the last such port, now or after a reboot.
-	Lockout string
-}
-
 // JudgeSSH predicts the effect of actions, which are verbs by resource id. Without actions, it describes the host as it is. What
 // cannot be read leads to no lock-out: the resources concerned report that themselves.
-func (r *Reader) JudgeSSH(ctx context.Context, actions map[string]drift.Verb) SSHAccess {
-	return SSHAccess(r.sshd.Judge(ctx, actions))
+func (r *Reader) JudgeSSH(ctx context.Context, actions map[string]drift.Verb) sshd.Access {
+	return r.sshd.Judge(ctx, actions)
 }
 
 // AffectsLogin reports whether a resource has one of the names that are known to matter for a user's login by SSH.

@@ -13,19 +13,7 @@ import (
 )
 
 // PathChange is one path as it will be.
-type PathChange struct {
-	Path string
-	// From is the path of a new file that waits to take this place. If it is set, the fields below are not used.
-	From string
-	// Kind is file, directory or symlink, as package fsys names them. It is empty if nothing will be at the path.
-	Kind string
-	// Content is the content of a file, Target the target of a symlink.
-	Content []byte
-	Target  string
-	Mode    uint32
-	UID     uint32
-	GID     uint32
-}
+type PathChange = readers.PathChange
 
 // Preview runs commands on a copy of the host on which changes have already been made. It returns an outcome for each
 // command. The error wraps ErrNoPreview if the host does not allow such a copy.
@@ -50,43 +38,8 @@ type Validation struct {
 	NotTested func(resource, reason string)
 }
 
-// Refusal is what a validator has against new files.
-type Refusal struct {
-	// Resource is the id of the resource that declares the validator.
-	Resource string
-	Text     string
-	// Missing reports that the validator needs a program that is not installed.
-	Missing bool
-
-	// test is set if the refusal comes from the test of a service, which no resource declares.
-	test *readers.Test
-}
-
-func refusalOf(r readers.Refusal) Refusal {
-	return Refusal{Resource: r.Resource, Text: r.Text, Missing: r.Missing, test: r.Test}
-}
-
-func (r Refusal) internal() readers.Refusal {
-	return readers.Refusal{Resource: r.Resource, Text: r.Text, Missing: r.Missing, Test: r.test}
-}
-
-// Runs reports whether the validator's error names a program at or below a path.
-func (r Refusal) Runs(p string) bool { return r.internal().Runs(p) }
-
-// ServiceTest is the failed test of a service that reads changed files.
-type ServiceTest struct{ refusal readers.Refusal }
-
-// ServiceTest returns the test from which a refusal comes, and false if it comes from a declared validator.
-func (r Refusal) ServiceTest() (ServiceTest, bool) {
-	return ServiceTest{r.internal()}, r.test != nil
-}
-
-// MayPassAfter reports whether the action of another resource may make the test pass. That holds for a package or a command, which can bring
-// anything, for an account or a path that the error names, and for another file of the service.
-func (t ServiceTest) MayPassAfter(res *drift.Resource) bool { return t.refusal.MayPassAfter(res) }
-
-// LoadedBy reports whether the action of a resource makes the service load its files.
-func (t ServiceTest) LoadedBy(res *drift.Resource) bool { return t.refusal.Test.LoadedBy(res) }
+// Refusal is what a validator or the test of a service has against new files.
+type Refusal = readers.Refusal
 
 // ValidatePlan runs the validators that concern the resources, as if an apply had already made them as declared. It does not
 // change the host. The error wraps ErrNoPreview if the host allows no copy of its files.
@@ -95,7 +48,7 @@ func (r *Reader) ValidatePlan(ctx context.Context, resources []drift.Resource, v
 	if err != nil {
 		return nil, err
 	}
-	found, notes, err := r.readers.TestPlan(ctx, changes, resources, v.preview(r.knowSecrets))
+	refusals, notes, err := r.readers.TestPlan(ctx, changes, resources, v.preview(r.knowSecrets))
 	if err != nil {
 		return nil, err
 	}
@@ -103,10 +56,6 @@ func (r *Reader) ValidatePlan(ctx context.Context, resources []drift.Resource, v
 		if v.NotTested != nil {
 			v.NotTested(note.Resource, note.Text)
 		}
-	}
-	var refusals []Refusal
-	for _, refusal := range found {
-		refusals = append(refusals, refusalOf(refusal))
 	}
 	return refusals, nil
 }

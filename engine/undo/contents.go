@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/internal/history/reversal"
 )
 
 // Copies writes a content that a run replaced to w, by its digest. For a content that not every
@@ -19,7 +19,7 @@ import (
 type Copies func(digest string, w io.Writer) (private string, err error)
 
 // lostInCopy returns what does not come back if a file is replaced by a copy in order to restore only its owner and mode.
-func (t *thing) lostInCopy(r *host.Restored) string {
+func (t *thing) lostInCopy(r *reversal.Restored) string {
 	if r.Declared["type"] != "file" || r.Declared["state"] == "absent" || r.Content != "" || len(t.Effects) == 0 {
 		return ""
 	}
@@ -39,7 +39,7 @@ func (t *thing) lostInCopy(r *host.Restored) string {
 }
 
 // addContent writes the content of a file to the role's folder.
-func (result *Result) addContent(dir string, number int, r *host.Restored, contents Copies) error {
+func (result *Result) addContent(dir string, number int, r *reversal.Restored, contents Copies) error {
 	name := fmt.Sprintf("%d-%s", number, path.Base(r.Declared["path"].(string)))
 	file := filepath.Join(dir, "host-roles", result.roleOf(drift.File, nil), "files", name)
 	if err := write(file, nil); err != nil {

@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/internal/history/reversal"
 	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/engine/journal"
 )
@@ -82,12 +83,12 @@ func (t *thing) resource() *drift.Resource {
 func (t *thing) isCustom() bool { return strings.HasPrefix(t.id, catalog.OwnPrefix) }
 
 // takeBack returns the resource that reverts the thing. The error says why there is none.
-func (t *thing) takeBack(cleanup bool) (*host.Restored, error) {
+func (t *thing) takeBack(cleanup bool) (*reversal.Restored, error) {
 	switch {
 	case t.losesLogin:
-		return &host.Restored{Declared: t.withoutLogin()}, nil
+		return &reversal.Restored{Declared: t.withoutLogin()}, nil
 	case t.losesDefault:
-		return &host.Restored{Declared: t.withoutDefault()}, nil
+		return &reversal.Restored{Declared: t.withoutDefault()}, nil
 	case t.strategy == drift.Redeclare:
 		return t.redeclare(cleanup)
 	case t.strategy == drift.Never && !t.traits.Wide:
@@ -105,7 +106,7 @@ func (t *thing) takeBack(cleanup bool) (*host.Restored, error) {
 }
 
 // redeclare returns the same resource with its earlier state: absent if nothing was observed, and otherwise with the observed values.
-func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
+func (t *thing) redeclare(cleanup bool) (*reversal.Restored, error) {
 	declared, was := fieldsOf(t.Declared), fieldsOf(t.Observed)
 	lost := t.dropIrreversible(declared, was)
 	switch {
@@ -121,7 +122,7 @@ func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
 		if _, list := declared["value"].([]any); t.traits.Reads("dialect") && (!list || declared["format"] != "ini") {
 			delete(declared, "value") // it would limit the removal; of a key that repeats, the values of others stay
 		}
-		return &host.Restored{Declared: declared}, nil
+		return &reversal.Restored{Declared: declared}, nil
 	case declared["state"] == "absent":
 		declared["state"] = "present"
 	case len(t.traits.Restores) == 0:
@@ -135,7 +136,7 @@ func (t *thing) redeclare(cleanup bool) (*host.Restored, error) {
 			delete(declared, field)
 		}
 	}
-	return &host.Restored{Declared: declared, Lost: lost}, nil
+	return &reversal.Restored{Declared: declared, Lost: lost}, nil
 }
 
 // dropIrreversible removes the fields that must not be declared again, and returns what an undo cannot bring back.

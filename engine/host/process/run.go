@@ -29,31 +29,20 @@ type Spec struct {
 	User *host.CommandUser
 }
 
-// End describes how a program ended.
-type End struct {
-	// Exit is the exit status, or 128 plus the signal's number if a signal ended the program.
-	Exit int
-	// Signal is the name of that signal, such as SIGKILL.
-	Signal string
-	// TimedOut is set if Run ended the program because of Timeout or the context.
-	TimedOut bool
-	Duration time.Duration
-}
-
 // Run runs the program with umask 022, without standard input and in a session of its own. The error is a fault and
 // means that the program could not be started, or that a writer lacks some of its output. Its code
 // is not-available if there is no such program.
 //
 // When the program has ended, Run returns within half a second, even if its children still run and keep the output
 // open. They are left alone. At the timeout, the whole process group gets SIGTERM, and five seconds later SIGKILL.
-func Run(ctx context.Context, spec Spec) (End, error) {
+func Run(ctx context.Context, spec Spec) (tool.End, error) {
 	s := tool.Spec{Argv: spec.Argv, Env: spec.Env, Dir: spec.Dir, Timeout: spec.Timeout, Stdin: spec.Stdin, Stdout: spec.Stdout, Stderr: spec.Stderr}
 	if u := spec.User; u != nil {
 		s.User = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
 	}
 	end, err := tool.Run(ctx, s)
 	if err != nil {
-		return End{}, fault.Of(err)
+		return tool.End{}, fault.Of(err)
 	}
-	return End(end), nil
+	return end, nil
 }

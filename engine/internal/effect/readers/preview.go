@@ -8,11 +8,14 @@ import (
 	"strings"
 )
 
-// PathChange is one path as it will be. Its fields are those of host.PathChange.
+// PathChange is one path as it will be.
 type PathChange struct {
-	Path    string
-	From    string
-	Kind    string
+	Path string
+	// From is the path of a new file that waits to take this place. If it is set, the fields below are not used.
+	From string
+	// Kind is file, directory or symlink, as package fsys names them. It is empty if nothing will be at the path.
+	Kind string
+	// Content is the content of a file, Target the target of a symlink.
 	Content []byte
 	Target  string
 	Mode    uint32

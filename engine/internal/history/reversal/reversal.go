@@ -1,5 +1,6 @@
-// Package reversal derives the resource that takes back what an apply did to one thing. It reads nothing from the host. Its types have
-// the fields of those with the same names in engine/host, which describes them.
+// Package reversal derives the resource that takes back what an apply did to one thing. It reads nothing from the host.
+// Effect and Changed have fields of the types with the same names in engine/host, which describes
+// them.
 package reversal
 
 import (
@@ -16,11 +17,15 @@ import (
 	"gyrum.ai/engine/internal/format/authorizedkeys"
 )
 
-// Place is what was at a path before an effect.
+// Place is what was at a path before an effect. The journal stores it.
 type Place struct {
-	Kind, Mode string
-	UID, GID   uint32
-	Target     string
+	// Kind is file, directory or symlink, as package fsys names them, or Nothing.
+	Kind string `json:"kind,omitempty"`
+	Mode string `json:"mode,omitempty"`
+	UID  uint32 `json:"uid"`
+	GID  uint32 `json:"gid"`
+	// Target is the target of a symlink.
+	Target string `json:"target,omitempty"`
 }
 
 // Nothing is the kind of a place without a file.
@@ -34,8 +39,12 @@ type Effect struct {
 
 // Restored is a resource that brings back an earlier state.
 type Restored struct {
-	Declared      map[string]any
-	Content, Lost string
+	// Declared is the resource as a manifest declares it.
+	Declared map[string]any
+	// Content is the digest of the file's content. It is empty if the resource has none.
+	Content string
+	// Lost says what does not come back with the resource. It is empty if everything does.
+	Lost string
 }
 
 // Changed is a thing that an apply has changed, or will change.
