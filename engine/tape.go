@@ -37,7 +37,6 @@ func (e *Engine) Record(ctx context.Context, o CheckOptions) (*drift.Report, *ta
 		Only: o.Selection.Only, Skip: o.Selection.Skip, Applies: p.Prior.Number, Interrupted: p.Prior.Interrupted,
 		Found: drift.Summarize(p.Report),
 	}
-	h.Catalog.NoRemote = false // older programs refuse a tape with a field that they do not know
 	for _, t := range options.Types {
 		h.Plugins = append(h.Plugins, moduleOf(t))
 	}
@@ -70,6 +69,7 @@ func OpenTape(c Config, t *tape.Tape) (*Engine, error) {
 	if e.target.Catalog.Digest == t.Header.Catalog.Digest {
 		// The catalog has the same content as the recorded one. Only the tape knows from which commit it came.
 		recorded := t.Header.Catalog
+		// Tapes of 0.11.0 and earlier releases do not record NoRemote.
 		recorded.NoRemote = recorded.Revision != "" && recorded.BehindUpstream == nil && e.Catalog().NoRemote
 		e.target.Catalog, e.target.Checkout = recorded, nil
 	}

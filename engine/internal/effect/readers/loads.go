@@ -25,11 +25,9 @@ type dueLoad struct {
 	At  int64  `json:"at"`
 	Was string `json:"was,omitempty"`
 
-	// Unit has to load the file. Stamp and Worker are those of services.Service. Only versions before
-	// 0.11.0 read Stamp from here.
+	// Unit has to load the file. Worker is that of services.Service.
 	Unit   string        `json:"unit,omitempty"`
 	Load   services.Load `json:"load,omitempty"`
-	Stamp  string        `json:"stamp,omitempty"`
 	Worker string        `json:"worker,omitempty"`
 	// Setting is a changed setting that only a restart applies, or the kind of a file that a reload skips, or "".
 	Setting string `json:"setting,omitempty"`
@@ -71,7 +69,7 @@ func (s *Survey) loadsOfReaders(ctx context.Context, p string) []dueLoad {
 				all = append(all, dueLoad{Path: p, Compiled: t.Compiled, Command: strings.Join(t.Command, " ")})
 			}
 		}
-		due := dueLoad{Path: p, Unit: service.Unit, Load: service.LoadOf(p), Stamp: service.Stamp, Worker: service.Worker}
+		due := dueLoad{Path: p, Unit: service.Unit, Load: service.LoadOf(p), Worker: service.Worker}
 		isLoaded := service.config.Loads(p) || service.config.Loads(real) || s.host.Owner(p) != nil && s.leadsThrough(service.config.Loaded, resolved)
 		isInspected := service.Inspection != "" && service.Covers(p)
 		loads := due.Load != services.AtEachUse && (isLoaded || isInspected)
