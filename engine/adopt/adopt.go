@@ -2,7 +2,7 @@
 // since Debian was installed, and returns a role for each application: its package, its files, its units.
 //
 //	m, err := adopt.Read(ctx, adopt.Host{Root: "/", Run: run})
-//	roles := m.Propose(adopt.Declared{})
+//	roles := m.Survey(adopt.Declared{}).Roles
 //
 // The package reads the machine. Write stores what it found in a catalog. Only StoreSecrets writes to the machine: values that must
 // not be in a catalog.

@@ -1,6 +1,6 @@
 package adopt
 
-// Applications returns the application of each installed package. It is named like the role that Propose would write for it.
+// Applications returns the application of each installed package. It is named like the role that Survey would write for it.
 func Applications(h Host) (map[string]string, error) {
 	m := &Machine{host: h, installed: readInstallation(h)}
 	err := m.readPackages()

@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/internal/sysfiles"
 )
 
-// generated reports whether Propose leaves a file out.
+// generated reports whether Survey leaves a file out.
 func generated(path string) bool {
 	return sysfiles.Generated(path) || sysfiles.OfMachine(path) || notProposed().MatchString(path)
 }
