@@ -23,7 +23,7 @@ type Comparison struct {
 	Have, Want []byte
 	// Private reports whether some user of the host may not read the old content.
 	Private bool
-	// WillBePrivate is the result of Reader.IsPrivate, which also covers a file that does not exist yet.
+	// WillBePrivate is like Private, but also covers a file that does not exist yet.
 	WillBePrivate bool
 	// WasDeclared reports whether Have is private, and is the content without secrets that the
 	// catalog declared when the host last matched it. Only Engine.Compare sets it.

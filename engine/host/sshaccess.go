@@ -22,10 +22,10 @@ func (r *Reader) AffectsLogin(ctx context.Context, res *drift.Resource, user str
 	return r.sshd.AffectsLogin(ctx, res, user)
 }
 
-// LoginAfterReboot returns why sshd will refuse a user once it has read its files again, or "" if no reason is known. Without a user,
-// it returns only reasons that hold for everybody.
-func (r *Reader) LoginAfterReboot(ctx context.Context, user string) string {
-	return r.sshd.LoginAfterReboot(ctx, user)
+// LoginAfterReboot returns why nobody could log in by SSH after a reboot, or "" if no reason is
+// known.
+func (r *Reader) LoginAfterReboot(ctx context.Context) string {
+	return r.sshd.LoginAfterReboot(ctx)
 }
 
 // SSHDCommand returns the command line with which ssh.service starts sshd. Options that cannot be read are left out.

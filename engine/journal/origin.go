@@ -17,8 +17,9 @@ type Origin struct {
 	Revoked []string `json:"revoked,omitempty"`
 	// Incomplete is set if the undone run has changed something that no undo can restore.
 	Incomplete bool `json:"incomplete,omitempty"`
-	// Tree and Superseded are those of catalog.Ancestry. Only release 0.5.0 records Tree.
-	Tree       string   `json:"tree,omitempty"`
+	// Tree is the ID of the catalog's directory in the commit. Only release 0.5.0 records it.
+	Tree string `json:"tree,omitempty"`
+	// Superseded is that of catalog.Ancestry.
 	Superseded []string `json:"superseded,omitempty"`
 	// Committed is the date of the catalog's commit, in seconds since 1970.
 	Committed int64 `json:"committed,omitempty"`

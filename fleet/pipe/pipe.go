@@ -48,7 +48,7 @@ type Message struct {
 
 // The methods and statuses of HTTP that gyrum uses. The package net/http would make gyrum larger and every command slower.
 const (
-	Get, Post, Put, Delete = "GET", "POST", "PUT", "DELETE"
+	Get, Post, Put = "GET", "POST", "PUT"
 
 	StatusOK, StatusUnauthorized, StatusForbidden = 200, 401, 403
 )

@@ -1,12 +1,11 @@
 package claims
 
 import (
-	"go/ast"
 	"slices"
 	"testing"
 )
 
-// A second rule for old checkouts would have to ask git how two commits are related, or use the comparison of whole catalogs.
+// A second rule for old checkouts would have to ask git how two commits are related.
 func TestOneRuleJudgesAnOldCheckout(t *testing.T) {
 	allowed := []string{
 		"engine/catalog/history.go",
@@ -17,13 +16,6 @@ func TestOneRuleJudgesAnOldCheckout(t *testing.T) {
 		relatesCommits := slices.Contains([]string{"merge-base", "--is-ancestor", "--ancestry-path", "--walk-reflogs"}, text)
 		if relatesCommits && !slices.Contains(allowed, file) {
 			t.Errorf("%s has %q: use catalog.History", file, text)
-		}
-	}, productModules...)
-	sources(t, func(file string, parsed *ast.File) {
-		for n := range ast.Preorder(parsed) {
-			if call, is := n.(*ast.SelectorExpr); is && call.Sel.Name == "MissingFrom" {
-				t.Errorf("%s compares whole catalogs: use package rollback", file)
-			}
 		}
 	}, productModules...)
 }

@@ -8,12 +8,10 @@ import (
 )
 
 // gyrum ssh tests the firewall of the next boot once, for its own connection, and lets a test login decide whether sshd admits its user.
-// The predictions remain only for the programs that use the engine as a library.
 func TestTheNextBootIsTestedOnce(t *testing.T) {
 	callers := map[string][]string{
-		"LoadBoot":            {"cmd/gyrum/internal/ssh/loginpath/bootfirewall.go", "engine/host/nftablesboot.go"},
-		"FirewallAfterReboot": {"engine/sshaccess.go"},
-		"LoginAfterReboot":    {"engine/sshaccess.go", "engine/host/sshaccess.go"},
+		"LoadBoot":         {"cmd/gyrum/internal/ssh/loginpath/bootfirewall.go"},
+		"LoginAfterReboot": {"engine/sshaccess.go", "engine/host/sshaccess.go"},
 	}
 	sources(t, func(file string, parsed *ast.File) {
 		for n := range ast.Preorder(parsed) {

@@ -60,7 +60,6 @@ func TestStateHasOneStore(t *testing.T) {
 			"engine/rehearse", "cmd/gyrum/internal/adopt/ansiblerun", // in a temporary copy of a host
 			"cmd/gyrum-hub/internal/backup", "cmd/gyrum-hub/internal/keys",
 			"fleet/message", "fleet/operator", // URLs
-			"engine/host", // the released constant UnitRecordFile
 		}},
 	} {
 		pattern := regexp.MustCompile(c.use)
@@ -69,9 +68,8 @@ func TestStateHasOneStore(t *testing.T) {
 			if !pattern.MatchString(u.text) {
 				continue
 			}
-			isOtherFileOfHost := path.Dir(u.file) == "engine/host" && u.text != `"`+state.Units.Name+`"`
 			used[path.Dir(u.file)] = true
-			if !slices.Contains(c.allowed, path.Dir(u.file)) || isOtherFileOfHost {
+			if !slices.Contains(c.allowed, path.Dir(u.file)) {
 				t.Errorf("%s has %s: %s", u.file, u.text, c.instead)
 			}
 		}

@@ -9,10 +9,9 @@ import (
 	"testing"
 )
 
-// process.Ask loses the error, and whoever calls a Run has to judge the program's end again.
+// Whoever calls a Run has to judge the program's end again.
 func TestProgramsAreAskedThroughOnePackage(t *testing.T) {
 	allowed := map[string][]string{
-		"process.Ask": nil,
 		"process.Run": nil,
 		// They pass the output and the exit status on.
 		"tool.Run": {"engine/host/process", "engine/rehearse", "cmd/gyrum/internal/rehearse/dryrun"},

@@ -59,22 +59,9 @@ func (srv *Server) AffectsLogin(ctx context.Context, res *drift.Resource, user s
 	return slices.Contains(slices.Concat(f.keyPaths(), f.others, f.shared), p)
 }
 
-// LoginAfterReboot returns why sshd will refuse a user once it has read its files again, or "" if no reason is known. Without a user,
-// it returns only reasons that hold for everybody.
-func (srv *Server) LoginAfterReboot(ctx context.Context, user string) string {
-	if user != "" {
-		entry, err := srv.host.User(user)
-		if err != nil || !entry.Exists {
-			return ""
-		}
-		config, err := srv.configFor(entry)
-		if err != nil || !config.Found {
-			return ""
-		}
-		if why := refusesUser(config, entry); why != "" {
-			return why
-		}
-	}
+// LoginAfterReboot returns why nobody could log in by SSH after a reboot, or "" if no reason is
+// known.
+func (srv *Server) LoginAfterReboot(ctx context.Context) string {
 	if p := srv.portsInFiles(ctx, nil, nil); len(p.configured) > 0 && len(p.boot) == 0 {
 		return "neither " + sshService + " nor " + sshSocket + " is enabled"
 	}

@@ -149,7 +149,9 @@ func (w *team) change(dir, command, want string) {
 	start := journal.Start{Origin: OriginOf(dir, opened.Commit().ID)}
 	start.Catalog.Revision = plan.Revision(opened.Commit())
 	if isOld {
-		start.Origin = journal.Origin{Tree: catalog.AncestryOf(dir).Tree, Committed: start.Origin.Committed}
+		tree, err := exec.Command("git", "-C", dir, "rev-parse", "HEAD:./").Output()
+		w.must(err)
+		start.Origin = journal.Origin{Tree: strings.TrimSpace(string(tree)), Committed: start.Origin.Committed}
 	}
 	if isOld && command == "cleanup" {
 		start = journal.Start{}
