@@ -18,7 +18,7 @@ type printedChange struct {
 }
 
 // printedGroups returns the changes that the same hosts have, the most hosts first. Unlike in JSON,
-// the same change to a file appears once, even if the file's other lines differ between the hosts.
+// the same diff of a file appears once, even if the file's other lines differ between the hosts.
 func printedGroups(r compare.Result) (groups [][]printedChange) {
 	changes := joinedChanges(r)
 	slices.SortStableFunc(changes, func(a, b printedChange) int {
@@ -55,7 +55,6 @@ func joinedChanges(r compare.Result) (joined []printedChange) {
 			at := index[key][match]
 			joined[at].hosts = slices.Concat(joined[at].hosts, c.hosts)
 			slices.Sort(joined[at].hosts)
-			joined[at].diff = filediff.Common(joined[at].diff, c.diff)
 		}
 	}
 	return joined
@@ -66,13 +65,12 @@ func (c printedChange) equalityKey() string {
 	if c.Before == nil || c.After == nil || c.Before.Content == nil || c.After.Content == nil {
 		return ""
 	}
-	lines, isComplete := filediff.AllChanges(c.diff)
 	keepsContent := c.Before.Content.SHA256 == c.After.Content.SHA256
-	if !isComplete && !keepsContent {
+	if !filediff.ShowsWholeChange(c.diff) && !keepsContent {
 		return ""
 	}
 
-	parts := []string{c.ID, c.Role, lines, filediff.Access(c.After.Declared)}
+	parts := []string{c.ID, c.Role, c.diff, filediff.Access(c.After.Declared)}
 	for _, f := range c.Fields {
 		if !isContentField(f.Name) {
 			parts = append(parts, f.Name, string(f.From), string(f.To))

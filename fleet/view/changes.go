@@ -80,10 +80,8 @@ func described(c *Change) string {
 	for _, x := range c.Changes {
 		put(x.What, x.To)
 	}
-	for line := range strings.Lines(c.Diff) { // the lines around a change can differ
-		if line[0] == '+' || line[0] == '-' {
-			put(line)
-		}
+	if c.Diff != "" {
+		put(c.Diff) // with its context, because the digest lacks the old content of a private file
 	}
 	return hex.EncodeToString(all.Sum(nil)[:10])
 }

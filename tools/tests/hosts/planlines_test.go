@@ -75,7 +75,7 @@ func TestAChangeToFilesWithTheHostsNameAppearsOnce(t *testing.T) {
 version: 1
 values: {}
 resources:
-  - {type: file, path: /etc/app.conf, mode: "0640", content: "name = ${host:name}\nport = `+port+`\n"}
+  - {type: file, path: /etc/app.conf, mode: "0640", content: "name = ${host:name}\n[app]\nport = `+port+`\n"}
   - {type: file, path: /etc/systemd/system/app.service, content: "[Service]\nExecStart=sleep infinity\n"}
   - {type: systemd_unit, name: app.service, state: started, restart_on: ["file:/etc/app.conf"]}
   - {type: command, id: "command:copy", run: "cp /etc/app.conf /run", run_on: ["file:/etc/app.conf"]}
@@ -92,6 +92,6 @@ resources:
 	}
 
 	m.operator(0, atTerminal("gyrum ssh apply --waves 100%", "Type yes", "yes"))
-	m.prints("cat /run/app.conf", "name = t\nport = 2")
-	other.prints("cat /run/app.conf", "name = u\nport = 2")
+	m.prints("cat /run/app.conf", "name = t\n[app]\nport = 2")
+	other.prints("cat /run/app.conf", "name = u\n[app]\nport = 2")
 }

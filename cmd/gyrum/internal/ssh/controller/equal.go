@@ -10,8 +10,8 @@ import (
 	"gyrum.ai/engine/drift"
 )
 
-// joinEqual joins the steps that make the same change to a file whose other lines differ between
-// the hosts. That concerns only the text of a plan.
+// joinEqual joins the steps that print the same diff, with the same context, for a file whose other
+// lines differ between the hosts. That concerns only the text of a plan.
 func joinEqual(steps []text.Step, hosts []*host) (joined []text.Step) {
 	restarts := restartsOf(hosts)
 	index := map[string][]int{}
@@ -31,7 +31,6 @@ func joinEqual(steps []text.Step, hosts []*host) (joined []text.Step) {
 		}
 
 		first := &joined[index[key][match]]
-		first.Diff = filediff.Common(first.Diff, step.Diff)
 		first.Hosts = slices.Clone(first.Hosts) // the change in JSON shares them
 		for i, name := range step.Hosts {
 			place, _ := slices.BinarySearch(first.Hosts, name)
@@ -75,11 +74,10 @@ func restartsOf(hosts []*host) map[hostResource]string {
 // only if it shows its whole change, and all its hosts have the same.
 func equalityKey(step text.Step, restarts map[hostResource]string) string {
 	first := step.Items[0]
-	lines, isComplete := filediff.AllChanges(step.Diff)
 	traits := drift.TraitsOf(first.Resource.Type)
 	isWholeFile := traits.OwnsA(drift.File) && !traits.Shared
 	keepsContent := first.Action.Verb == drift.Chmod || first.Action.Verb == drift.Chown
-	showsAll := isComplete || keepsContent
+	showsAll := filediff.ShowsWholeChange(step.Diff) || keepsContent
 	if !isWholeFile || !showsAll {
 		return ""
 	}
@@ -93,7 +91,7 @@ func equalityKey(step text.Step, restarts map[hostResource]string) string {
 			return ""
 		}
 	}
-	return description + lines
+	return description + step.Diff
 }
 
 // describeChange returns what an item does to a file apart from its content.

@@ -30,7 +30,7 @@ func usualChange() namedFile {
 			Declared: json.RawMessage(`{"group":"root","mode":"0644","owner":"root"}`), Origin: "catalog"},
 		unit: drift.Item{Resource: drift.ResourceRef{ID: "systemd_unit:u"}, Action: drift.Action{Verb: drift.Start},
 			BecauseOf: []string{"file:/f"}, Changes: []drift.Change{{What: "reload"}}},
-		diff: "  name = HOST\n- port = 1\n+ port = 2\n  end",
+		diff: "  [server]\n- port = 1\n+ port = 2\n  end",
 	}
 }
 
@@ -44,12 +44,20 @@ func timesShown(hosts ...*host) (int, string) {
 func TestAnEqualChangeAppearsOnce(t *testing.T) {
 	other := usualChange()
 	other.diff = "- port = 1\n+ port = 3"
-	hosts := []*host{usualChange().on("a"), other.on("b"), usualChange().on("c")}
+	besideName := usualChange()
+	besideName.diff = "  name = HOST\n- port = 1\n+ port = 2\n  end"
+	hosts := []*host{
+		usualChange().on("a"), other.on("b"), usualChange().on("c"), besideName.on("d"), besideName.on("e"),
+	}
 
 	count, shown := timesShown(hosts...)
-	const want = "on a, c\n      - port = 1\n      + port = 2\n        end\n"
-	if count != 2 || !strings.Contains(shown, want) {
-		t.Errorf("the plan is\n%s", shown)
+	const change = "      - port = 1\n      + port = 2\n        end\n"
+	for _, start := range []string{
+		"on a, c\n        [server]\n", "on d\n        name = d\n", "on e\n        name = e\n",
+	} {
+		if count != 4 || !strings.Contains(shown, start+change) {
+			t.Errorf("want four changes, and one %q; the plan is\n%s", start, shown)
+		}
 	}
 	for _, change := range groupPlans(hosts).Changes {
 		if change.Resource.ID == "file:/f" && len(change.Hosts) != 1 {
@@ -118,5 +126,39 @@ func TestTheSameLineInAnotherSectionIsAnotherChange(t *testing.T) {
 		declaring("c", "two more\nlines\n"+status+added+admin))
 	if count != 2 || !strings.Contains(shown, "on a, c\n") {
 		t.Errorf("the plan is\n%s", shown)
+	}
+}
+
+func TestEachHostsChangeIsShownInItsOwnPlace(t *testing.T) {
+	for name, diffs := range map[string][2]string{
+		"an added line":   {"  [public]\n+ guest ok\n  [finance]", "  [finance]\n+ guest ok\n  path"},
+		"a removed line":  {"  [public]\n- guest ok\n  [finance]", "  [finance]\n- guest ok\n  path"},
+		"the other side":  {"+ guest ok\n  [finance]", "  [finance]\n+ guest ok"},
+		"the second part": {"  a\n+ x\n...\n  b\n+ y", "  a\n+ x\n...\n  c\n+ y"},
+		"only the number": {"@@ -1,1 +1,2 @@\n }\n+allow all;", "@@ -9,1 +9,2 @@\n }\n+allow all;"},
+	} {
+		// Private files with the same new content have the same digest, whatever they had before.
+		for _, hasSameDigest := range []bool{false, true} {
+			var hosts []*host
+			for i, host := range []string{"a", "b"} {
+				change := usualChange()
+				change.diff = diffs[i]
+				h := change.on(host)
+				if hasSameDigest {
+					h.planned.Plan.Items[0].Changes = []drift.Change{{What: "content"}}
+					h.planned.Changes = map[string]string{"file:/f": "sha256:" + strings.Repeat("0", 64)}
+				}
+				hosts = append(hosts, h)
+			}
+
+			_, shown := timesShown(hosts...)
+			words := strings.Join(strings.Fields(shown), " ")
+			for i, h := range hosts {
+				want := "on " + h.Name + " " + strings.Join(strings.Fields(diffs[i]), " ")
+				if !strings.Contains(words, want) {
+					t.Errorf("%s, same digest %t: want %q in\n%s", name, hasSameDigest, want, shown)
+				}
+			}
+		}
 	}
 }

@@ -21,9 +21,10 @@ func isChanged(line string) bool { return strings.IndexAny(line, "+-") == 0 }
 // isContext reports whether a line of a diff only says where a change is.
 func isContext(line string) bool { return strings.IndexAny(line, " @") == 0 || line == omitted }
 
-// AllChanges returns the changed lines of a printed diff, and reports whether they are the whole
+// ShowsWholeChange reports whether a printed diff has changed lines, and these are the whole
 // change. They are not if a line has a gap, or if the diff has a remark instead of some lines.
-func AllChanges(diff string) (changes string, isComplete bool) {
+func ShowsWholeChange(diff string) bool {
+	hasChange := false
 	for line := range strings.SplitSeq(diff, "\n") {
 		if isContext(line) {
 			continue
@@ -32,28 +33,11 @@ func AllChanges(diff string) (changes string, isComplete bool) {
 		isRemark := !isChanged(line) && !strings.HasPrefix(line, `\`)
 		hasGap := slices.ContainsFunc(gaps, func(gap string) bool { return strings.Contains(line, gap) })
 		if isRemark || hasGap {
-			return "", false
+			return false
 		}
-		changes += line + "\n"
+		hasChange = true
 	}
-	return changes, changes != ""
-}
-
-// Common returns a printed diff without the unchanged lines and headers that another one lacks.
-func Common(diff, other string) string {
-	theirs := strings.Split(other, "\n")
-	var lines []string
-	for line := range strings.SplitSeq(diff, "\n") {
-		if isContext(line) && !slices.Contains(theirs, line) {
-			line = omitted
-		}
-
-		separatesNothing := line == omitted && (len(lines) == 0 || lines[len(lines)-1] == omitted)
-		if !separatesNothing {
-			lines = append(lines, line)
-		}
-	}
-	return strings.TrimSuffix(strings.Join(lines, "\n"), "\n"+omitted)
+	return hasChange
 }
 
 // Access describes the mode, the owner and the group in the declaration of a file.

@@ -113,8 +113,9 @@ func TestRenamedBlocksKeepTheirOtherLines(t *testing.T) {
 	}
 
 	shown := firstChanges(Between([]byte(blocks("old")), []byte(blocks("new"))), "+-", 72)
-	got, isComplete := AllChanges(strings.Join(shown, "\n"))
-	if got != "- [old0]\n+ [new0]\n- [old1]\n+ [new1]\n- [old2]\n+ [new2]\n" || !isComplete {
+	isComplete := ShowsWholeChange(strings.Join(shown, "\n"))
+	got := strings.Join(slices.DeleteFunc(slices.Clone(shown), isContext), "\n")
+	if got != "- [old0]\n+ [new0]\n- [old1]\n+ [new1]\n- [old2]\n+ [new2]" || !isComplete {
 		t.Errorf("the plan shows %q", shown)
 	}
 }
