@@ -2,6 +2,8 @@ package main
 
 import (
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,6 +43,37 @@ func TestRolesSplitOnlyTheWavesOfAnApproval(t *testing.T) {
 		err = byDigests.Schedule(v.Plans(plan.Selection{Skip: flags.skip}), nil, flags.waves, nil)
 		if err != nil || !reflect.DeepEqual(text.Targets, byDigests.Targets) {
 			t.Errorf("without %s: the targets are %v, want %v: %v", skipped, text.Targets, byDigests.Targets, err)
+		}
+	}
+}
+
+func TestAnApprovalHasACanaryForAConditionalResource(t *testing.T) {
+	for _, path := range []string{"/etc/tls.conf", "/etc/tls/HOST.conf"} {
+		change := func(path, digest string, hosts ...string) view.Change {
+			return view.Change{Digest: digest, Role: "web", Severity: drift.SeverityDrift, Hosts: hosts,
+				Resource: drift.ResourceRef{Type: "file", ID: "file:" + path}}
+		}
+		all := []string{"plain-1", "plain-2", "tls-1", "tls-2", "tls-3"}
+		withTLS := all[2:]
+
+		v := &view.Fleet{Changes: []view.Change{change("/etc/web.conf", "common", all...)}}
+		for _, host := range all {
+			v.Hosts = append(v.Hosts, view.Host{Name: host})
+		}
+		for _, host := range withTLS {
+			v.Changes = append(v.Changes, change(strings.ReplaceAll(path, "HOST", host), "for "+host, host))
+		}
+
+		flags := approveFlags{waves: []string{"1", "10%", "100%"}}
+		text, _, err := flags.text(v, "", time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		waves := []int{text.Wave(withTLS[0]), text.Wave(withTLS[1]), text.Wave(withTLS[2])}
+		slices.Sort(waves)
+		if waves[0] == waves[1] {
+			t.Errorf("two hosts try %s together: %v", path, text.Waves)
 		}
 	}
 }

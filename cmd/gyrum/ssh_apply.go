@@ -42,9 +42,9 @@ func newSSHApplyCmd(p *program, f *sshFlags) *cobra.Command {
 		Short: "Show one plan for the hosts, and execute it in waves after you confirm it",
 		Long: `apply checks the hosts, shows one plan and asks once. Each host then executes exactly its part
 of that plan, also with --auto-confirm, and refuses if its plan has changed. No wave is larger
-than --waves allows, and each changed role goes to one of its hosts first. By default, no further
-host starts after one has failed. With --max-failures 2, the rollout stops only at the third,
-unless a host fails in the first of several waves.
+than --waves allows, and each changed role and resource goes to one of its hosts first. By
+default, no further host starts after one has failed. With --max-failures 2, the rollout stops
+only at the third, unless a host fails in the first of several waves.
 
 With --keep-edits, or the answer keep, each plan leaves out what only its host has changed, unless
 the catalog removes or revokes it. A host on which both have changed a resource is left out.

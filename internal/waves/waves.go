@@ -20,8 +20,9 @@ type Rollout struct {
 	Labels map[string]string
 	// Paused hosts follow the others of their label, because their wave waits for the end of the pause.
 	Paused map[string]bool
-	// Roles has the roles that an apply changes, each once. It is nil for other rollouts.
-	Roles map[string][]string
+	// Subjects has the set of the roles and resources that an apply changes. It is nil for other
+	// rollouts.
+	Subjects map[string]map[string]bool
 }
 
 // Turn returns a text by which equal hosts are sorted.
@@ -31,10 +32,11 @@ func Turn(seed, host string) string {
 }
 
 // Divide returns the waves but the last, which has all other hosts. No wave exceeds its size:
-// labels, plans and roles only order the hosts, and split waves further.
+// labels, plans and subjects only order the hosts, and split waves further.
 //
-// Unless Sizes has one entry, each plan and each role that hosts share has a canary, which has an
-// earlier wave than the others of those hosts. Without Roles, the first wave is not split for that.
+// Unless Sizes has one entry, each plan and each subject that hosts share has a canary, which has
+// an earlier wave than the others of those hosts. Without Subjects, the first wave is not split for
+// that.
 func (r Rollout) Divide() ([][]string, error) {
 	limits, err := Ends(r.Sizes, len(r.Plans), 1)
 	if err != nil {
@@ -59,7 +61,7 @@ func (r Rollout) Divide() ([][]string, error) {
 
 			d.add(canaries)
 			waiting = others
-			maySplit := done > 0 || r.Roles != nil
+			maySplit := done > 0 || r.Subjects != nil
 			if len(r.Sizes) > 1 && maySplit {
 				ends = append(ends, len(d.order))
 			}
@@ -69,8 +71,8 @@ func (r Rollout) Divide() ([][]string, error) {
 	return Split(d.order, ends), nil
 }
 
-// trial is what a canary tries: a plan, or the change of a role.
-type trial struct{ plan, role string }
+// trial is what a canary tries: a plan, or the change of a subject.
+type trial struct{ plan, subject string }
 
 // division is the state of Divide.
 type division struct {
@@ -141,8 +143,8 @@ func (d *division) pickCanaries(waiting []string, room int) (canaries, others []
 func (d *division) openTrials(waiting []string) map[string][]trial {
 	changing := map[string]int{}
 	for _, host := range waiting {
-		for _, role := range d.Roles[host] {
-			changing[role]++
+		for subject := range d.Subjects[host] {
+			changing[subject]++
 		}
 	}
 
@@ -151,9 +153,9 @@ func (d *division) openTrials(waiting []string) map[string][]trial {
 		if plan := d.Plans[host]; d.sharing[plan] > 1 && !d.tried[trial{plan: plan}] {
 			trials[host] = append(trials[host], trial{plan: plan})
 		}
-		for _, role := range d.Roles[host] {
-			if changing[role] > 1 && !d.tried[trial{role: role}] {
-				trials[host] = append(trials[host], trial{role: role})
+		for subject := range d.Subjects[host] {
+			if changing[subject] > 1 && !d.tried[trial{subject: subject}] {
+				trials[host] = append(trials[host], trial{subject: subject})
 			}
 		}
 	}
@@ -165,8 +167,8 @@ func (d *division) add(hosts []string) {
 	d.order = append(d.order, hosts...)
 	for _, host := range hosts {
 		d.tried[trial{plan: d.Plans[host]}] = true
-		for _, role := range d.Roles[host] {
-			d.tried[trial{role: role}] = true
+		for subject := range d.Subjects[host] {
+			d.tried[trial{subject: subject}] = true
 		}
 	}
 }

@@ -18,15 +18,15 @@ var usualSizes = []string{"1", "10%", "100%"}
 func drawHosts(random *rand.Rand, hosts, roles int) Rollout {
 	r := Rollout{Seed: fmt.Sprint(random.Uint64()), Sizes: usualSizes}
 	r.Plans = map[string]string{}
-	r.Roles = map[string][]string{}
+	r.Subjects = map[string]map[string]bool{}
 	variants := 1 + random.IntN(hosts)
 	for i := range hosts {
 		host := fmt.Sprint("host-", i)
+		r.Subjects[host] = map[string]bool{}
 		for _, role := range random.Perm(roles)[:1+random.IntN(min(roles, 3))] {
-			r.Roles[host] = append(r.Roles[host], fmt.Sprint("role-", role))
+			r.Subjects[host][fmt.Sprint("role-", role)] = true
 		}
-		slices.Sort(r.Roles[host])
-		r.Plans[host] = fmt.Sprint(r.Roles[host], random.IntN(variants))
+		r.Plans[host] = fmt.Sprint(slices.Sorted(maps.Keys(r.Subjects[host])), random.IntN(variants))
 	}
 	return r
 }
@@ -81,7 +81,7 @@ func verifyCanaries(t *testing.T, r Rollout, waveOf map[string]int) {
 	t.Helper()
 	wavesOf := map[string][]int{}
 	for host, plan := range r.Plans {
-		for _, shared := range append([]string{plan}, r.Roles[host]...) {
+		for _, shared := range slices.AppendSeq([]string{plan}, maps.Keys(r.Subjects[host])) {
 			wavesOf[shared] = append(wavesOf[shared], waveOf[host])
 		}
 	}
@@ -153,10 +153,14 @@ func TestTheSizesOfWaves(t *testing.T) {
 		"a large first wave is split": {"w w w w w", "3,100%", "[1 2]"},
 		"one entry":                   {"w w k k k", "100%", "[]"},
 	} {
-		r := Rollout{Sizes: strings.Split(c.sizes, ","), Plans: map[string]string{}, Roles: map[string][]string{}}
+		r := Rollout{Sizes: strings.Split(c.sizes, ","), Plans: map[string]string{}}
+		r.Subjects = map[string]map[string]bool{}
 		for i, roles := range strings.Fields(c.hosts) {
 			r.Plans[fmt.Sprint(i)] = fmt.Sprint(i)
-			r.Roles[fmt.Sprint(i)] = strings.Split(roles, "")
+			r.Subjects[fmt.Sprint(i)] = map[string]bool{}
+			for _, role := range roles {
+				r.Subjects[fmt.Sprint(i)][string(role)] = true
+			}
 		}
 
 		early, err := r.Divide()

@@ -71,17 +71,25 @@ func PausedHosts(v *view.Fleet) map[string]bool {
 	return paused
 }
 
-// ChangedRoles returns the roles in which each host has a change that can be applied.
-func ChangedRoles(changes []view.Change) map[string][]string {
-	roles := map[string][]string{}
+// Subjects returns the roles and the resources in which each host has a change that can be applied.
+// An id with the host's name also stands for those that have other hosts' names in its place.
+func Subjects(changes []view.Change) map[string]map[string]bool {
+	subjects := map[string]map[string]bool{}
 	for _, c := range changes {
+		if c.Digest == "" {
+			continue
+		}
+
 		for _, host := range c.Hosts {
-			if c.Digest != "" && !slices.Contains(roles[host], c.Role) {
-				roles[host] = append(roles[host], c.Role)
+			if subjects[host] == nil {
+				subjects[host] = map[string]bool{}
 			}
+			subjects[host][c.Role] = true
+			subjects[host][c.Resource.ID] = true // it has a colon, unlike a role
+			subjects[host][strings.ReplaceAll(c.Resource.ID, host, "${host:name}")] = true
 		}
 	}
-	return roles
+	return subjects
 }
 
 // Matches returns an error if the hub describes changes as something else than what their digests stand for.

@@ -179,7 +179,7 @@ func (c *Controller) prepare(plan *jointPlan, q change.Request, r Rollout) ([][]
 
 	hosts := waves.Rollout{Seed: plan.PlanHash, Sizes: r.Waves, Plans: plan.changes, Labels: labels}
 	if q.Kind == change.Apply {
-		hosts.Roles = fleetplan.ChangedRoles(plan.Changes)
+		hosts.Subjects = fleetplan.Subjects(plan.Changes)
 	}
 	divided, err := remote.Waves(hosts)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -505,6 +506,32 @@ func TestAPausedHostIsNoCanary(t *testing.T) {
 		f.apply().want(drift.ExitRefused, "2 hosts converged. a was left out because applies are blocked")
 		f.wantContents(motd, "", "new", "new")
 	}, "a", "b", "c")
+}
+
+// The two plain hosts share a plan. Each of the others has a plan of its own.
+func TestAConditionalResourceHasACanary(t *testing.T) {
+	const conditional = "when: {host:name: {not: [plain-1, plain-2]}}"
+	for _, path := range []string{"/etc/tls.conf", "/etc/tls-${host:name}.conf"} {
+		withFleet(t, func(f *fleet) {
+			f.declare(file(motd, "new"),
+				`- {type: file, path: "`+path+`", content: "${host:name}", `+conditional+"}\n")
+			f.makeCanary("")
+
+			var starts []time.Time
+			f.starting = func() { starts = append(starts, time.Now()) }
+			ended := f.apply(soak(time.Minute)).want(drift.ExitOK)
+
+			var withTLS []time.Time
+			for i, name := range f.started {
+				if strings.HasPrefix(name, "tls") {
+					withTLS = append(withTLS, starts[i])
+				}
+			}
+			if len(withTLS) != 3 || withTLS[1].Sub(withTLS[0]) < time.Minute {
+				f.t.Fatalf("two hosts have got %s before one had passed:\n%s", path, ended.output)
+			}
+		}, "plain-1", "plain-2", "tls-1", "tls-2", "tls-3")
+	}
 }
 
 func TestOnlyAConfirmedPlanIsRolledOut(t *testing.T) {
