@@ -3,7 +3,6 @@ package engine
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,23 +31,10 @@ func (e *Engine) recordsOf(ctx context.Context, checked []*plan.Step) map[string
 	return records
 }
 
-// wasDeclared reports whether a text is the content, without secrets, that a resource declared when
-// an apply or a check last found it in sync.
-func (e *Engine) wasDeclared(id string, text []byte) bool {
-	b, err := e.baseline.Read(e.machine.Reading().FS, e.StateDir())
-	if err != nil {
-		return false
-	}
-
-	digest := fmt.Sprintf("%x", sha256.Sum256(text))
-	hasText := func(r baseline.Record) bool {
-		return r.Secrets == nil && r.Content != nil && r.Content.SHA256 == digest
-	}
-	return hasText(b.Records[id]) || hasText(e.seen().Read(b)[id])
-}
-
 // updateBaseline lets change modify the baseline, including what checks have seen since it was written.
 func (e *Engine) updateBaseline(change func(*baseline.Baseline)) error {
+	defer e.lastTexts.forget()
+
 	err := e.baseline.Update(e.machine.Writing().FS, e.StateDir(), func(b *baseline.Baseline) {
 		for id, record := range e.seen().Read(b) {
 			b.Set(id, record)

@@ -133,6 +133,8 @@ func (e *Engine) plan(ctx context.Context, o plan.Options) (*plan.Plan, error) {
 
 // planOptions returns the options for a plan. No writer can be reached from them.
 func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
+	e.lastTexts.forget() // other processes may have checked or applied since the last plan
+
 	options := plan.Options{
 		Target: e.target, Selection: e.withoutUnsafeRemovals(e.withIgnored(o.Selection)), Types: e.types(), Simulate: o.Simulate,
 		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,

@@ -112,6 +112,8 @@ type Engine struct {
 	machine  Machine
 	reader   *host.Reader
 	baseline baseline.File
+	// lastTexts serves wasDeclared.
+	lastTexts lastTexts
 	// asker answers the questions of the plugins. It is the reader, a recorder in front of the reader, or a tape.
 	asker host.Querier
 	usage usage
