@@ -27,6 +27,7 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 	}
 	report := leftover.Report{Dropped: dropped, AllStay: len(removable) == 0}
 	remains, effects, err := e.observeAccess(ctx)
+	e.Applied().MarkLastKeys(remains, e.target.Resources)
 	pruned := slices.Collect(maps.Values(e.pruning.keys))
 	for i, r := range remains {
 		if r.IsClosed && baseline.AccessOf(&r.Earlier) == baseline.Account {

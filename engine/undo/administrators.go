@@ -21,11 +21,17 @@ type losses struct {
 	// ofUser has the accounts, memberships and SSH keys by their user, and ofFile the resources that
 	// own a file or a part of it by its real path.
 	ofUser, ofFile map[string][]*drift.Resource
+	// lines has single lines that go, and blobs the SSH keys that go from all files.
+	lines map[fileLine]bool
+	blobs map[string]bool
 	// arriving are the declared SSH keys that count as there.
 	arriving []*drift.Resource
 	// isStrict counts no rule that asks a user for a password which the account lacks. PAM may admit the user in another way.
 	isStrict bool
 }
+
+// fileLine is a line of the file with a real path.
+type fileLine struct{ file, text string }
 
 // add counts a resource as gone.
 func (l losses) add(r *drift.Resource) {
@@ -116,7 +122,7 @@ func (l losses) administrators(logsIn func(losses, passwd.User) bool) []passwd.U
 
 // losesLine reports whether a line of a file goes, alone or with that file.
 func (l losses) losesLine(file, line string) bool {
-	return slices.ContainsFunc(l.ofFile[file], func(r *drift.Resource) bool {
+	return l.lines[fileLine{file, line}] || slices.ContainsFunc(l.ofFile[file], func(r *drift.Resource) bool {
 		return !r.Traits().Shared || managesLine(r, line)
 	})
 }
@@ -182,7 +188,7 @@ func (l losses) hasKey(u passwd.User) bool {
 		goes := slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
 			return kinds.Of(r) == kinds.SSHKey && authorizedkeys.Blob(r.Text("key")) == authorizedkeys.Blob(k.text)
 		})
-		return opensShell(k.text) && !goes && !l.losesLine(k.file, k.text)
+		return opensShell(k.text) && !goes && !l.blobs[authorizedkeys.Blob(k.text)] && !l.losesLine(k.file, k.text)
 	}
 	arrives := func(r *drift.Resource) bool { return r.Text("user") == u.Name && opensShell(r.Text("key")) }
 	keys, err := l.keysOf(u)

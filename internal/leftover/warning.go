@@ -75,6 +75,12 @@ func (a Access) copyWarning(name, place string) string {
 			name, a.Opens, place, a.KeyFile)
 	}
 
+	if a.IsLastKey {
+		return fmt.Sprintf("%s still opens the account %s%s, but removing it may lock out the last administrator; "+
+			"to keep it, declare it for %[2]s; to revoke it, first give an administrator another key, "+
+			"and log in with that", name, a.Opens, place)
+	}
+
 	remedy := "delete its line from " + a.KeyFile
 	if !a.IsInFile { // an ssh_key never edits a file of several accounts
 		remedy = "declare it for " + a.Opens + " with state: absent and apply, or " + remedy

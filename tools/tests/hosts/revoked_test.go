@@ -31,6 +31,7 @@ func TestRevokedAccessIsGoneOrAProblem(t *testing.T) {
 	m.findsReturnedSudoRules()
 	m.Shell("sed -i /pam_systemd/d /etc/pam.d/common-session")
 	m.findsTheSession("fay", "pkill -KILL -u fay")
+	m.keepsTheOperatorsKey()
 	m.findsACopyOfAnAdoptedKey()
 }
 
@@ -128,6 +129,36 @@ func (m *managed) findsCopiesOfAKey() {
 	m.Shell("install -d ~pw/.ssh; ln -s authorized_keys ~pw/.ssh/authorized_keys")
 	m.saysAll(m.operator(0, "gyrum ssh check"), "may still open the account pw")
 	m.Shell("rm ~pw/.ssh/authorized_keys")
+}
+
+// keepsTheOperatorsKey takes the only administrator's only key from another account, and follows
+// both remedies.
+func (m *managed) keepsTheOperatorsKey() {
+	const lastKey = "may lock out the last administrator"
+	keyFor := func(user string) string {
+		return fmt.Sprintf("- {type: ssh_key, user: %s, name: op, key: %s}\n", user,
+			strings.TrimSpace(m.Shell("cat /etc/ssh/keys")))
+	}
+	m.resources(keyFor("plain"))
+	m.operator(0, applyBySSH)
+
+	m.resources("")
+	m.saysAll(m.operator(0, applyBySSH), "the revoked key of ssh_key:plain#op still opens the account nopw", lastKey)
+	m.saysAll(m.operator(0, "gyrum ssh check"), lastKey, "to keep it, declare it for nopw", "1 problem")
+	m.saysAll(m.operator(1, "gyrum ssh doctor"), lastKey, "first give an administrator another key")
+
+	m.resources(m.davesKey("nopw", "present"))
+	m.saysAll(m.operator(0, applyBySSH), "delete its line from /home/nopw/.ssh/authorized_keys")
+	m.Shell("cd ~nopw/.ssh; cp authorized_keys /srv/both; grep -vFf /etc/ssh/keys /srv/both >authorized_keys")
+	m.operator(255, "ssh nopw@t true")
+	m.prints("ssh -i /srv/dave nopw@t sudo id -un", "root")
+
+	m.Shell("cat /srv/both >~nopw/.ssh/authorized_keys")
+	m.resources(keyFor("nopw"))
+	m.operator(0, applyBySSH)
+	m.wantNoProblem()
+	m.operator(0, "ssh nopw@t sudo true")
+	m.operator(255, "ssh plain@t true")
 }
 
 // findsACopyOfAnAdoptedKey deletes a line from a file of keys that adopt has declared.

@@ -10,6 +10,23 @@ import (
 	"gyrum.ai/internal/leftover"
 )
 
+func TestHostsWhoseAdviceForAKeyDiffersAreNamedApart(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		for name, h := range f.hosts {
+			h.script = func(r *remote.Request) *remote.Reply {
+				reply := h.handleItself(r)
+				reply.DroppedAccess = []leftover.Access{
+					{ID: "ssh_key:deploy#op", Opens: "admin", KeyFile: "/keys", IsLastKey: name == "b"},
+				}
+				return reply
+			}
+		}
+
+		f.declare(file(motd, "new"))
+		f.apply().want(drift.ExitOK, "admin on a, c; to revoke it", "admin on b, but removing it may lock out")
+	}, "a", "b", "c")
+}
+
 func TestAFailedRolloutNamesTheHostsThatKeepAccess(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		const grant = "/etc/app/grant"
