@@ -122,7 +122,8 @@ func (s stream) Close() error {
 	return s.socket.CloseNow()
 }
 
-// natsDialer reaches NATS through the hub's HTTPS port. It falls back to the NATS port for a cluster whose hubs are down.
+// natsDialer reaches NATS through the hub's HTTPS port. It falls back to the NATS port for a
+// cluster whose hubs are down.
 type natsDialer struct {
 	hub pipe.Hub
 	// relayed describes the last connection. nats.go makes one at a time.

@@ -13,8 +13,8 @@ import (
 	"gyrum.ai/fleet/view"
 )
 
-// KeepLeftOut stores what an approval selects but cannot change. It is neither in the signed text, because only the hub knows it,
-// nor in the record, which every host can read.
+// KeepLeftOut stores what an approval selects but cannot change. It is neither in the signed text,
+// because only the hub knows it, nor in the record, which every host can read.
 func (f *Fleet) KeepLeftOut(ctx context.Context, s *store.Store, v *approval.Valid) error {
 	all := f.omissions(v, time.Now())
 	if len(all)+len(f.LeftOut(v.ID)) == 0 {

@@ -28,7 +28,8 @@ func LeftOut(v *view.Fleet, s plan.Selection) (lines []string) {
 	return lines
 }
 
-// Conflict returns an error if an approval must wait for a running rollout. The hub checks that too, but only after the signature.
+// Conflict returns an error if an approval must wait for a running rollout. The hub checks that
+// too, but only after the signature.
 func Conflict(t *approval.Text, all []view.Rollout) error {
 	for _, r := range all {
 		if err := t.Conflict(&r.Text); err != nil && r.Record.State == approval.Running {
@@ -179,7 +180,8 @@ func Covered(t *approval.Text, plans map[string]string) (hosts []string, err err
 	return hosts, nil
 }
 
-// CoversOnly reports whether each change of an undo is the plan of all its hosts. A second signer would not see any other.
+// CoversOnly reports whether each change of an undo is the plan of all its hosts. A second signer
+// would not see any other.
 func CoversOnly(t *approval.Text, plans map[string]*view.UndoPlan) bool {
 	return t.ForNoHost() || !slices.ContainsFunc(t.Changes, func(change string) bool {
 		return len(t.Targets[change]) == 0 || slices.ContainsFunc(t.Targets[change], func(host string) bool { return plans[host].Digest(t.Undo) != change })

@@ -20,7 +20,8 @@ type Failure struct {
 	Destination string    `json:"destination,omitempty"`
 	At          time.Time `json:"at"`
 	Why         string    `json:"why"`
-	// Changes has a key for each resource that the rollout changes on the host. Only the records of release 0.5.0 have values.
+	// Changes has a key for each resource that the rollout changes on the host. Only the records of
+	// release 0.5.0 have values.
 	Changes map[string][]string `json:"changes,omitempty"`
 	// Partial is set if --only or --skip has left out resources.
 	Partial bool `json:"partial,omitempty"`

@@ -40,8 +40,8 @@ type Applied struct {
 	Copy string `json:"copy"`
 	// Digest is that of the directory's files.
 	Digest string `json:"digest"`
-	// LastRun was the newest run in the journal when the catalog was stored. It is later than Run if the apply has changed nothing.
-	// Version 0.11.0 needs it to accept the catalog.
+	// LastRun was the newest run in the journal when the catalog was stored. It is later than Run
+	// if the apply has changed nothing. Version 0.11.0 needs it to accept the catalog.
 	LastRun string `json:"last_run"`
 }
 
