@@ -48,12 +48,12 @@ func TestRolesSplitOnlyTheWavesOfAnApproval(t *testing.T) {
 }
 
 func TestAnApprovalHasACanaryForAConditionalResource(t *testing.T) {
-	for _, path := range []string{"/etc/tls.conf", "/etc/tls/HOST.conf"} {
+	for _, path := range []string{"/etc/tls.conf", "/etc/tls/HOST.conf", "/HOST/HOST.conf", "/app-mariadb-HOST"} {
 		change := func(path, digest string, hosts ...string) view.Change {
 			return view.Change{Digest: digest, Role: "web", Severity: drift.SeverityDrift, Hosts: hosts,
 				Resource: drift.ResourceRef{Type: "file", ID: "file:" + path}}
 		}
-		all := []string{"plain-1", "plain-2", "tls-1", "tls-2", "tls-3"}
+		all := []string{"plain-1", "plain-2", "app", "db", "mail"}
 		withTLS := all[2:]
 
 		v := &view.Fleet{Changes: []view.Change{change("/etc/web.conf", "common", all...)}}

@@ -87,10 +87,25 @@ func Subjects(changes []view.Change) map[string]map[string]bool {
 			}
 			subjects[host][c.Role] = true
 			subjects[host][c.Resource.ID] = true // it has a colon, unlike a role
-			subjects[host][strings.ReplaceAll(c.Resource.ID, host, "${host:name}")] = true
+			for _, id := range withNameAsReference(c.Resource.ID, host) {
+				subjects[host][id] = true
+			}
 		}
 	}
 	return subjects
+}
+
+// withNameAsReference returns the ways in which a role may have written an id that has the host's
+// name: with a reference in each single place, or in all. The name db also occurs in mariadb.
+func withNameAsReference(id, host string) []string {
+	const reference = "${host:name}"
+	forms := []string{strings.ReplaceAll(id, host, reference)}
+	for at := range len(id) {
+		if rest, isName := strings.CutPrefix(id[at:], host); isName {
+			forms = append(forms, id[:at]+reference+rest)
+		}
+	}
+	return forms
 }
 
 // Matches returns an error if the hub describes changes as something else than what their digests stand for.
