@@ -36,9 +36,10 @@ func Check(ctx context.Context, c *operator.Client, words string, wait time.Dura
 		v.Unknown = map[string]string{}
 		waiting := false
 		for _, h := range v.Hosts {
+			hasRefused := h.Behind && h.State == filter.Error
 			if !h.Reported.After(last[h.Name]) {
 				v.Unknown[h.Name], waiting = cmp.Or(unreliable(&h), "no check within --wait"), waiting || !away[h.Name]
-			} else if h.State == filter.OldCatalog {
+			} else if h.State == filter.OldCatalog || hasRefused {
 				v.Unknown[h.Name] = "the host does not have the newest catalog"
 			}
 		}
