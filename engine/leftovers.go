@@ -27,7 +27,7 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 	}
 	report := leftover.Report{Dropped: dropped, AllStay: len(removable) == 0}
 	remains, effects, err := e.observeAccess(ctx)
-	e.Applied().MarkLastKeys(remains, e.target.Resources)
+	e.Applied().MarkLastLogins(remains, e.target.Resources)
 	pruned := slices.Collect(maps.Values(e.pruning.keys))
 	for i, r := range remains {
 		if r.IsClosed && baseline.AccessOf(&r.Earlier) == baseline.Account {
@@ -49,6 +49,8 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 			access.EndedBy = leftover.Apply
 		} else if slices.Contains(removable, r.Key) {
 			access.EndedBy = leftover.Cleanup
+		} else {
+			access.IsLastLogin = r.IsLastLogin
 		}
 		if r.HasReturned && access.EndedBy == "" {
 			report.Access = append(report.Access, leftover.Access{ID: r.Earlier.ID, HasReturned: true})

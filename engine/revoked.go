@@ -22,7 +22,7 @@ import (
 func (e *Engine) accessOfCopy(r undo.Remains) leftover.Access {
 	access := leftover.Access{
 		ID: r.Earlier.ID, Opens: r.Copy.Account, KeyFile: r.Copy.File,
-		IsInFile: r.Copy.IsShared, IsUnverified: r.Copy.Line == "", IsLastKey: r.Copy.IsLastKey,
+		IsInFile: r.Copy.IsShared, IsUnverified: r.Copy.Line == "", IsLastLogin: r.IsLastLogin,
 	}
 
 	now, _ := e.Resource(access.ID) // a missing one has no key

@@ -30,6 +30,9 @@ type Remains struct {
 	HasReturned bool
 	// Copy is set if the remains are not Earlier itself, but its SSH key in another account.
 	Copy *leftover.KeyCopy
+	// IsLastLogin is set if no administrator is known to be able to log in once all remains are gone,
+	// and one may need these.
+	IsLastLogin bool
 }
 
 // DroppedAccess returns the remains of what applies have changed or seen declared, and of what adopt has declared. The arguments are those

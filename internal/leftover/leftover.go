@@ -23,9 +23,6 @@ type KeyCopy struct {
 	Line string
 	// IsShared is set if sshd reads the file for other accounts too.
 	IsShared bool
-	// IsLastKey is set if no administrator is known to be able to log in once all revoked access
-	// has ended, and one may need this line.
-	IsLastKey bool
 }
 
 // NotRevoked is the code of the warning about an absent key or sudo rule that an apply holds back.
@@ -51,8 +48,9 @@ type Access struct {
 	// several accounts share that file, Opens is the first one, and IsInFile is set.
 	Opens   string `json:"opens,omitempty"`
 	KeyFile string `json:"key_file,omitempty"`
-	// IsLastKey is set if the last administrator may need that key in order to log in.
-	IsLastKey bool `json:"last_key,omitempty"`
+	// IsLastLogin is set if the last administrator may need the access in order to log in and become
+	// root.
+	IsLastLogin bool `json:"last_login,omitempty"`
 	// SessionOf is a deleted user who is still logged in. IsOutsideLogind is set if systemd-logind
 	// does not know such a session.
 	SessionOf       string `json:"session_of,omitempty"`

@@ -62,6 +62,12 @@ func (a Access) Warning(name, place string, command func(name string) string) st
 		state = "still runs"
 	}
 
+	if a.IsLastLogin {
+		return fmt.Sprintf("%s is %s in the catalog, but %s%s, and removing it may lock out the last administrator; "+
+			"to keep it, declare it again; otherwise, first log in as an administrator without it, and only then, %s",
+			name, declared, state, place, a.remedy(command))
+	}
+
 	text := fmt.Sprintf("%s is %s in the catalog, but %s%s; %s", name, declared, state, place, a.remedy(command))
 	if a.IsProblem() && a.EndedBy != Apply {
 		text += "; to keep it, declare it again"
@@ -75,10 +81,10 @@ func (a Access) copyWarning(name, place string) string {
 			name, a.Opens, place, a.KeyFile)
 	}
 
-	if a.IsLastKey {
+	if a.IsLastLogin {
 		return fmt.Sprintf("%s still opens the account %s%s, but removing it may lock out the last administrator; "+
 			"to keep it, declare it for %[2]s; to revoke it, first give an administrator another key, "+
-			"and log in with that", name, a.Opens, place)
+			"log in with that, and only then remove this one from %[4]s", name, a.Opens, place, a.KeyFile)
 	}
 
 	remedy := "delete its line from " + a.KeyFile

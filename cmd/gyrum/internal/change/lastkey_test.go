@@ -139,6 +139,40 @@ func TestWhichCopiesTheLastAdministratorNeeds(t *testing.T) {
 	}
 }
 
+// An operator who has declared the last key, as the advice says, may delete it again later.
+func TestDroppedAccessThatTheLastAdministratorNeeds(t *testing.T) {
+	changetest.NeedRoot(t)
+	key := keyOf("ann", "op", "present")
+	rule := changetest.File("/etc/sudoers.d/ann", annsRule)
+	for name, c := range map[string]struct {
+		sudoers, before, after string
+		isLast                 bool
+	}{
+		"the only key":         {sudoers: annsRule, before: key, isLast: true},
+		"a line with that key": {sudoers: annsRule, before: lineIn(annsKeys, publicKey("op"), "present"), isLast: true},
+		"the only sudo rule":   {before: key + rule, after: key, isLast: true},
+		"one of two keys":      {sudoers: annsRule, before: key + keyOf("ann", "own", "present"), after: key},
+		"another user's key":   {sudoers: annsRule, before: key + keyOf("bob", "own", "present"), after: key},
+		"no administrator":     {before: key},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onServer(t, c.sudoers, func(b *bench) {
+				b.converge("", c.before)
+				b.converge("", c.after)
+
+				found := b.leftovers().Access
+				if len(found) != 1 {
+					t.Fatalf("the dropped access is %+v", found)
+				}
+				warning := found[0].Warning(found[0].Name(), "", text.EndingCommand)
+				if strings.Contains(warning, "may lock out the last administrator") != c.isLast {
+					t.Errorf("the warning is %q", warning)
+				}
+			})
+		})
+	}
+}
+
 func TestTheLastKeyInAFileOfSeveralAccounts(t *testing.T) {
 	changetest.NeedRoot(t)
 	onServer(t, bobsRule+"\n", func(b *bench) {

@@ -16,7 +16,7 @@ func TestHostsWhoseAdviceForAKeyDiffersAreNamedApart(t *testing.T) {
 			h.script = func(r *remote.Request) *remote.Reply {
 				reply := h.handleItself(r)
 				reply.DroppedAccess = []leftover.Access{
-					{ID: "ssh_key:deploy#op", Opens: "admin", KeyFile: "/keys", IsLastKey: name == "b"},
+					{ID: "ssh_key:deploy#op", Opens: "admin", KeyFile: "/keys", IsLastLogin: name == "b"},
 				}
 				return reply
 			}
