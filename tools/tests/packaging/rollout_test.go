@@ -107,7 +107,8 @@ func (l *rolloutLab) failingCanaries() {
 			}
 			l.hosts[0].Shell("systemctl kill -s KILL " + c.unit)
 		}
-		status := l.await(id + "   stopped, 1 of 3")
+		l.await(id + "   stopped, 1 of 3")
+		status := l.await(id + "   stopped, 1 of 3") // the first may have read the hosts before the stop
 		_, note, _ := strings.Cut(status.Stdout, "rollout failed:")
 		if note, _, _ = strings.Cut(note, "web-2"); status.Code != 1 || !strings.Contains(note, c.cause) {
 			l.t.Errorf("the canary should have an error with %q: %s", c.cause, status)
