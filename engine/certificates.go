@@ -97,7 +97,7 @@ func (e *Engine) certificateWarnings(ctx context.Context, s *plan.Step) []drift.
 		return []drift.Reason{{Code: "certificate-expired", Text: text}}
 	case !writes && raw != nil && certfile.First(raw) == nil:
 		text := r.Text("path") + " no longer has a certificate; restore or renew it"
-		return []drift.Reason{{Code: problem.CertificateLost, Text: text, Problem: true}}
+		return []drift.Reason{{Code: problem.CertificateLost, Text: text}}
 	}
 	return nil
 }

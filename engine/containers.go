@@ -93,7 +93,7 @@ func movedData(s *plan.Step) (all []drift.Reason) {
 	var project compose.Reply
 	_ = json.Unmarshal(s.Observation.Facts, &project) // one that was not observed has no facts
 	for _, text := range project.MovedData {
-		all = append(all, drift.Reason{Code: problem.DataMoved, Text: text, Problem: true})
+		all = append(all, drift.Reason{Code: problem.DataMoved, Text: text})
 	}
 	return all
 }

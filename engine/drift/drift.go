@@ -119,11 +119,21 @@ type Change struct {
 type Reason struct {
 	Code string `json:"code"`
 	Text string `json:"text"`
-	// Problem is set for a warning that states a fact, and therefore reaches alerts. Other warnings are
-	// notes.
+	// Problem is set for a warning whose code has ClassProblem. Other warnings are notes. Only the plan
+	// sets it, so whoever finds something chooses no more than the code.
 	Problem bool `json:"problem,omitempty"`
+	// Predicted is set for a warning about what an action will leave, which is not a problem yet.
+	Predicted bool `json:"-"`
 	// AboutHost is set for a warning that no resource concerns, so that any item may carry it.
 	AboutHost bool `json:"about_host,omitempty"`
+}
+
+// Predictions marks warnings as being about what an action will leave, and returns them.
+func Predictions(warnings []Reason) []Reason {
+	for i := range warnings {
+		warnings[i].Predicted = true
+	}
+	return warnings
 }
 
 // Status is the result of an item in an apply, in one word.

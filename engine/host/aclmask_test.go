@@ -79,7 +79,7 @@ func TestAMaskedEntryIsAProblemWithItsRemedy(t *testing.T) {
 			found := host.NewReader(reading, resources).Doubts()(&resources[0], "")
 
 			remedy := ""
-			if i := slices.IndexFunc(found, func(r drift.Reason) bool { return r.Problem }); i >= 0 {
+			if i := slices.IndexFunc(found, func(r drift.Reason) bool { return r.Code == problem.ACLMasked }); i >= 0 {
 				remedy = problem.Of(found[i].Code, "", found[i].Text).Remedy
 			}
 			if remedy != c.remedy {

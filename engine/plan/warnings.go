@@ -24,7 +24,7 @@ func (o *Options) addWarnings(steps []*Step) {
 		switch {
 		case doubts == nil:
 		case s.Acts():
-			warnings = append(warnings, doubts(&s.Resource, s.Decision.Verb)...)
+			warnings = append(warnings, drift.Predictions(doubts(&s.Resource, s.Decision.Verb))...)
 		case !s.reported() || s.Decision != nil && s.Decision.Severity == drift.SeverityWarn:
 			warnings = append(warnings, doubts(&s.Resource, "")...)
 		}
@@ -32,6 +32,16 @@ func (o *Options) addWarnings(steps []*Step) {
 			s.Decision = &drift.Decision{Verb: drift.Noop, Severity: drift.SeverityWarn, Reason: warnings[0]}
 		}
 		s.warnings = append(s.warnings, warnings...)
+	}
+}
+
+// classify marks the warnings of an item that are problems.
+func classify(it *drift.Item) {
+	isWarning := it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop
+	it.Reason.Problem = isWarning && drift.IsProblemCode(it.Reason.Code)
+
+	for i, w := range it.Warnings {
+		it.Warnings[i].Problem = !w.Predicted && drift.IsProblemCode(w.Code)
 	}
 }
 

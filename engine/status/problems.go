@@ -16,7 +16,7 @@ func (s *Status) Problems(command func(name string) string) (all []problem.Probl
 
 	for _, d := range s.Differences {
 		for _, warning := range append([]drift.Reason{d.Reason}, d.Warnings...) {
-			if warning.Problem && problem.IsCode(warning.Code) {
+			if warning.Problem {
 				all = append(all, problem.Of(warning.Code, d.Resource.ID, warning.Text))
 			}
 		}

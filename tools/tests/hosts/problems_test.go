@@ -161,9 +161,9 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	})
 	m.Shell("runuser -u ann touch /srv/uploads/own")
 
-	seen[problem.Complaint] = true // it needs AppArmor, so TestAStockMachine causes it
-	kinds := slices.Sorted(maps.Keys(seen))
-	if !slices.Equal(kinds, slices.Sorted(slices.Values(problem.Codes))) {
-		t.Errorf("the test has caused %v, and the problems are %v", kinds, problem.Codes)
+	want := []string{problem.ACLMasked, problem.CannotRun, problem.CertificateLost, problem.DroppedAccess,
+		problem.GroupMissing, problem.GroupRetained, problem.NotCompiled, problem.NotLoaded, problem.DataMoved}
+	if kinds := slices.Sorted(maps.Keys(seen)); !slices.Equal(kinds, want) {
+		t.Errorf("the test has caused %v, want %v", kinds, want)
 	}
 }

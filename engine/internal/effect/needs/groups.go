@@ -47,7 +47,11 @@ func (g Groups) Warnings(res *drift.Resource) (all []drift.Reason) {
 
 			const format = "%s still runs as %s without the group %s; run systemctl restart %s"
 			text := fmt.Sprintf(format, unit, user, group, tool.ShellQuote(unit))
-			all = append(all, drift.Reason{Code: problem.GroupMissing, Text: text, Problem: isCertain})
+			warning := drift.Reason{Code: problem.Uncertain, Text: text}
+			if isCertain {
+				warning.Code = problem.GroupMissing
+			}
+			all = append(all, warning)
 		}
 	}
 	return all

@@ -29,10 +29,11 @@ func (h Host) Warnings(res *drift.Resource, isSet bool) (all []drift.Reason) {
 	entries, defaults := Declared(res)
 	add := func(code, text string, err error) {
 		if err != nil {
+			code = problem.Uncertain
 			text = "gyrum cannot tell whether the ACL has its effect: " + err.Error()
 		}
 		if text != "" {
-			all = append(all, drift.Reason{Code: code, Text: text, Problem: err == nil && problem.IsCode(code)})
+			all = append(all, drift.Reason{Code: code, Text: text})
 		}
 	}
 	if isSet {

@@ -21,7 +21,7 @@ import (
 // This file keeps what programs have had against the changes of applies, and decides whether that still holds.
 
 // reasonComplaint is the code of the warnings, apart from those about obstacles.
-const reasonComplaint = problem.Complaint
+const reasonComplaint = "complaint"
 
 // origin is how gyrum has learned of a complaint.
 type origin string
@@ -108,10 +108,12 @@ func (s *Survey) complaintWarnings(ctx context.Context) map[string][]drift.Reaso
 	}
 	for _, c := range withUncovered(s.standing(ctx, recorded), denials) {
 		reporter, isRelated := s.reporterOf(ctx, dueLoad{Path: c.Path, Resource: c.Resource, Unit: c.Unit})
-		warning := drift.Reason{Code: reasonComplaint, Text: c.Text, Problem: c.From == fromDenial}
-		if c.From == fromSearch {
+		warning := drift.Reason{Code: reasonComplaint, Text: c.Text}
+		switch c.From {
+		case fromDenial:
+			warning.Code = problem.FileDenied
+		case fromSearch:
 			warning.Code = problem.CannotRun
-			warning.Problem = true
 		}
 		if removed := s.absentNeed(c); removed != nil {
 			s.complaints[absenceKey(removed)] = append(s.complaints[absenceKey(removed)], warning)

@@ -27,7 +27,7 @@ func (s *Survey) unreadSysctlConf(ctx context.Context, res *drift.Resource, will
 	if !isFirst || !s.bootMissesSysctlConf(ctx) {
 		return nil
 	}
-	return []drift.Reason{{Code: reasonNotLoaded, Text: unreadSysctlConf, Problem: !willChange}}
+	return []drift.Reason{{Code: reasonNotLoaded, Text: unreadSysctlConf, Predicted: willChange}}
 }
 
 // bootMissesSysctlConf is sysctl.BootMissesConf for the host with its declared files in place.

@@ -34,14 +34,14 @@ func aboutTheHost(warning drift.Reason) drift.Reason {
 // is set, they describe the change that an apply is about to make. Warnings about a file that is not declared go to the unit.
 func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange bool) []drift.Reason {
 	if p := declares.FilePath(res); p != "" && willChange {
-		return s.willBeUnloaded(ctx, res, p)
+		return drift.Predictions(s.willBeUnloaded(ctx, res, p))
 	}
 	if willChange && declares.Tree(res) {
 		var warnings []drift.Reason
 		for _, file := range s.loadedFilesIn(ctx, res) {
 			warnings = append(warnings, s.willBeUnloaded(ctx, res, file)...)
 		}
-		return slices.Compact(warnings)
+		return drift.Predictions(slices.Compact(warnings))
 	}
 	recorded, err := s.recordedLoads()
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 			return nil
 		}
 		text := "gyrum cannot tell whether services have loaded their changed files: " + err.Error()
-		return []drift.Reason{{Code: reasonNotLoaded, Text: text, AboutHost: true}}
+		return []drift.Reason{{Code: problem.MaybeNotLoaded, Text: text, AboutHost: true}}
 	}
 	var warnings []drift.Reason
 	for _, d := range recorded {
@@ -69,10 +69,13 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		due, err := s.isDue(ctx, d)
 		switch {
 		case err != nil:
-			warnings = append(warnings, drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf("gyrum cannot tell whether the change of %s is in effect: %v", d.Path, err)})
+			text := fmt.Sprintf("gyrum cannot tell whether the change of %s is in effect: %v", d.Path, err)
+			warnings = append(warnings, drift.Reason{Code: problem.MaybeNotLoaded, Text: text})
 		case due && !isBeingLoaded:
 			warning := s.warningOf(d)
-			warning.Problem = !d.Guessed
+			if d.Guessed {
+				warning.Code = problem.MaybeNotLoaded
+			}
 			if d.Compiled != "" && s.lacksCompileStep(ctx, d.Path) {
 				warning.Text += ", and declare that command with run_on"
 			}

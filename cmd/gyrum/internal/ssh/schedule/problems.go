@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/doctor"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/state"
 	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
@@ -28,7 +28,7 @@ type Problem struct {
 
 // key is the same as long as a problem lasts, whatever its text is.
 func (p Problem) key() string {
-	if problem.IsCode(string(p.Kind)) { // its warning can move to another resource
+	if drift.IsProblemCode(string(p.Kind)) { // its warning can move to another resource
 		return string(p.Kind) + " " + p.Aspect
 	}
 	switch p.Kind {
@@ -66,7 +66,7 @@ var isStarting = func(ctx context.Context, service string) bool {
 
 // mayLast reports whether a problem that an examination has not found may still exist.
 func mayLast(ctx context.Context, p Problem, found []doctor.Finding) bool {
-	if problem.IsCode(string(p.Kind)) { // the status keeps it for as long as checks fail
+	if drift.IsProblemCode(string(p.Kind)) { // the status keeps it for as long as checks fail
 		return false
 	}
 	if slices.ContainsFunc(found, func(f doctor.Finding) bool { return mayHide(f, p) }) {

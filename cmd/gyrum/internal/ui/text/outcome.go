@@ -71,7 +71,7 @@ func RepeatsPlan(it drift.Item) bool {
 // its service. Even a quiet report shows that, because its summary would otherwise claim too much.
 func isWithoutEffect(it drift.Item) bool {
 	return slices.ContainsFunc(warningsOf(it), func(w drift.Reason) bool {
-		return w.Problem || (isWarning(it) && w.Code == problem.NotLoaded)
+		return w.Problem || (isWarning(it) && w.Code == problem.MaybeNotLoaded)
 	})
 }
 

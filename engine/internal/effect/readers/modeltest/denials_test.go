@@ -12,7 +12,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/internal/problem"
 )
 
 // These messages are from Debian 12.
@@ -85,7 +84,7 @@ func (c *confined) apply(t *testing.T) {
 func (c *confined) expectProblems(t *testing.T, when string, want int) []drift.Reason {
 	t.Helper()
 	got := c.survey().Complaints(t.Context(), c.resources[0], false)
-	missesAlerts := func(r drift.Reason) bool { return !r.Problem || !problem.IsCode(r.Code) }
+	missesAlerts := func(r drift.Reason) bool { return !drift.IsProblemCode(r.Code) }
 	if len(got) != want || slices.ContainsFunc(got, missesAlerts) {
 		t.Fatalf("%s: got %+v, want %d problems", when, got, want)
 	}

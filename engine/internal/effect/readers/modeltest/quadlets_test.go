@@ -49,7 +49,7 @@ func TestAChangedQuadletOfAnUndeclaredServiceIsAProblem(t *testing.T) {
 		for _, warning := range s.survey().Unloaded(t.Context(), s.resources[0], false) {
 			_, units, _ := strings.Cut(warning.Text, "run systemctl restart ")
 			restarts = append(restarts, units)
-			if !warning.Problem {
+			if !drift.IsProblemCode(warning.Code) || warning.Predicted {
 				t.Errorf("%+v: this is no problem: %s", c, warning.Text)
 			}
 		}
