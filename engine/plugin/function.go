@@ -161,7 +161,8 @@ func (f *function[In, Out]) answer(
 	var results []json.RawMessage
 	var out []Out
 	used, err := module.run(ctx, request{
-		export: f.export, body: body, talk: talk, budget: r.store.limits.budget(len(in)), limit: limit, alone: fresh != nil,
+		export: f.export, body: body, talk: talk, limit: limit, alone: fresh != nil,
+		budget: r.store.limits.budget(len(in)).growWith(body),
 		accept: func(answer []byte) (err error) {
 			if results, err = readResults(answer); err == nil {
 				out, err = readEach(results, len(in), f.read)

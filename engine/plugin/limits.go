@@ -75,6 +75,16 @@ func (l Limits) budget(resources int) *budget {
 	}
 }
 
+// entryBytes is the size of the shortest entry of a list in JSON, with its comma.
+const entryBytes = len(`"a",`)
+
+// growWith allows one more call for each entry that a request of this size can list, so that a
+// plugin can ask about every entry of a declaration.
+func (b *budget) growWith(request []byte) *budget {
+	b.Calls += len(request) / entryBytes
+	return b
+}
+
 // call subtracts one capability call and its request from the budget. It returns an error if the budget is exceeded.
 func (b *budget) call(request int) error {
 	if b.Calls--; b.Calls < 0 {

@@ -102,6 +102,19 @@ func TestNamesAreInTheOrderOfUTF16(t *testing.T) {
 	}
 }
 
+func TestEachMemberIsFound(t *testing.T) {
+	names := []string{"m", "", "\uffff", "a", "😀", "aa", "é", "z", "\ue000"}
+	object := Object()
+	for i, added := range names {
+		object = object.WithText(added, "of "+added)
+		for j, name := range names {
+			if object.Has(name) != (j <= i) || (object.GetText(name) == "of "+name) != (j <= i) {
+				t.Errorf("%q in %s: %q", name, Encode(object), object.GetText(name))
+			}
+		}
+	}
+}
+
 func TestObjectsAreNotChangedOnceMade(t *testing.T) {
 	one := Record("b", "1")
 	two := one.WithText("a", "2").With("b", Int(3))

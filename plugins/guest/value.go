@@ -103,12 +103,9 @@ func (n *node) put(f Field) {
 // the order of RFC 8785, so Encode does not have to sort them.
 func (v Value) With(name string, value Value) Value {
 	old := v.Fields()
-	at := 0
-	for at < len(old) && byName(old[at].Name, name) < 0 {
-		at++
-	}
+	at, found := search(old, name)
 	rest := at
-	if at < len(old) && old[at].Name == name {
+	if found {
 		rest++
 	}
 	fields := make([]Field, 0, len(old)+1)
@@ -132,12 +129,28 @@ func (v Value) IsNull() bool { return v.node == nil }
 
 // Get returns a member of an object. It returns null when there is no such member or the value is not an object.
 func (v Value) Get(name string) Value {
-	for _, f := range v.Fields() {
-		if f.Name == name {
-			return f.Value
+	fields := v.Fields()
+	at, found := search(fields, name)
+	if !found {
+		return Null
+	}
+	return fields[at].Value
+}
+
+// search finds a name among sorted members by bisection. If it is missing, at is where it belongs.
+func search(fields []Field, name string) (at int, found bool) {
+	for end := len(fields); at < end; {
+		middle := (at + end) / 2
+		switch order := byName(fields[middle].Name, name); {
+		case order == 0:
+			return middle, true
+		case order < 0:
+			at = middle + 1
+		default:
+			end = middle
 		}
 	}
-	return Null
+	return at, false
 }
 
 // GetText returns the text of a member, or "" when the member is not a string.
@@ -145,12 +158,8 @@ func (v Value) GetText(name string) string { return v.Get(name).Text() }
 
 // Has reports whether an object has a member.
 func (v Value) Has(name string) bool {
-	for _, f := range v.Fields() {
-		if f.Name == name {
-			return true
-		}
-	}
-	return false
+	_, found := search(v.Fields(), name)
+	return found
 }
 
 // Fields returns the members of an object, sorted by name.
