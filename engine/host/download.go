@@ -70,6 +70,8 @@ type downloadReply struct {
 	Extra []string `json:"extra,omitempty"`
 	// Refused says why a directory that is declared absent must stay.
 	Refused string `json:"refused,omitempty"`
+	// URLChanged reports whether gyrum has fetched the declared digest from another URL.
+	URLChanged bool `json:"url_changed,omitempty"`
 }
 
 func (r *Reader) downloadState(ctx context.Context, res *drift.Resource) (downloadReply, error) {

@@ -85,6 +85,8 @@ type PackageState struct {
 	DebDigest string `json:"deb_digest,omitempty"`
 	// KeptDeb is the path of gyrum's copy of that file, if it has one.
 	KeptDeb string `json:"kept_deb,omitempty"`
+	// URLChanged reports whether gyrum has fetched the declared digest from another URL.
+	URLChanged bool `json:"url_changed,omitempty"`
 	// Reinstall reports whether an undo has to replace that file by a repository's build, even of the same version.
 	Reinstall bool `json:"reinstall,omitempty"`
 	// Substitutes are the installed providers that no resource declares.

@@ -565,6 +565,9 @@ func (d Download) Extra() []string { return d.Value.Get("extra").Texts() }
 // Refused says why a directory that is declared absent must stay.
 func (d Download) Refused() string { return d.Value.GetText("refused") }
 
+// URLChanged reports whether gyrum has fetched the declared digest from another URL.
+func (d Download) URLChanged() bool { return d.Value.Get("url_changed").True() }
+
 // Entries lists the names in a directory.
 type Entries struct{ guest.Value }
 
@@ -1023,6 +1026,9 @@ func (p Package) DebDigest() string { return p.Value.GetText("deb_digest") }
 
 // KeptDeb is the path of gyrum's copy of that file, if it has one.
 func (p Package) KeptDeb() string { return p.Value.GetText("kept_deb") }
+
+// URLChanged reports whether gyrum has fetched the declared digest from another URL.
+func (p Package) URLChanged() bool { return p.Value.Get("url_changed").True() }
 
 // Reinstall reports whether an undo has to replace that file by a repository's build, even of the same version.
 func (p Package) Reinstall() bool { return p.Value.Get("reinstall").True() }
