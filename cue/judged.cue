@@ -329,7 +329,7 @@ import "list"
 	check_schedule?: _
 	// The program that gets the host's alerts, in place of the catalog's notify.
 	notify?: _
-	// What `gyrum rehearse --compare` accepts: the reason for each entry, by its id, in which * matches any text.
+	// The problems and the entries of `gyrum rehearse --compare` that you intend: the reason for each, by its id.
 	accepted_differences?: _
 	// Free-form labels. The groups in catalog.yaml select hosts by them, and roles can read them.
 	labels?: _

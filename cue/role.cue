@@ -58,7 +58,7 @@ package gyrum
 	check_schedule?: "hourly" | "daily" | "weekly" | "never" | error("hourly, daily, weekly or never")
 	// The program that gets the host's alerts, in place of the catalog's notify.
 	notify?: =~"^(never|(/[A-Za-z0-9_][A-Za-z0-9_.+@-]*)+)$" | error("never, or the absolute path of a declared program, without spaces and arguments")
-	// What `gyrum rehearse --compare` accepts: the reason for each entry, by its id, in which * matches any text.
+	// The problems and the entries of `gyrum rehearse --compare` that you intend: the reason for each, by its id.
 	accepted_differences?: [string]: =~"[^ \t\n]" | error("the reason why the host may differ")
 	// Free-form labels. The groups in catalog.yaml select hosts by them, and roles can read them.
 	labels?: [string]: string

@@ -70,7 +70,10 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 	}
 
 	fields, unread := e.droppedFields()
-	report.Access = append(report.Access, fields...)
+	accepted := problem.Accepted(e.declared.AcceptedDifferences())
+	report.Access = slices.DeleteFunc(append(report.Access, fields...), func(a leftover.Access) bool {
+		return accepted.Reason(problem.DroppedAccess, a.ID) != ""
+	})
 	return report, errors.Join(err, unread)
 }
 

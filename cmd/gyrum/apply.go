@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/term"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/problem"
 )
 
 const renameHelp = "let a machine that was applied as another host take the name of this record"
@@ -25,6 +26,8 @@ type applyFlags struct {
 	diffFlags
 	planFile string
 	undoOn   choice
+	// failsForProblems makes remaining problems the exit code of a change that has succeeded.
+	failsForProblems bool
 }
 
 func newApplyFlags(kind change.Kind) *applyFlags { return &applyFlags{Request: change.New(kind)} }
@@ -54,8 +57,8 @@ package or restore revoked access, it prints the reason and the command instead.
 the same holds if the service now fails its HTTP probe with 404, or a 5xx status other than 503.
 With failure, it undoes every failed apply as far as possible.
 
-Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
-3 not confirmed, 4 another apply is running.`,
+Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged or a problem
+remains, 3 not confirmed, 4 another apply is running.`,
 		Example: `  gyrum apply
   gyrum apply --confirm-plan sha256:…
   gyrum check -o json > plan.json; gyrum apply --plan plan.json`,
@@ -64,6 +67,7 @@ Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged,
 			if a.DryRun {
 				return p.check(cmd, &selectionFlags{Selection: a.Selection, diffFlags: a.diffFlags}, checkFlags{speculate: true, applyWith: a.repeated()})
 			}
+			a.failsForProblems = p.getenv(problem.PassVariable) != "1"
 			return p.change(cmd, a)
 		},
 	}
@@ -264,10 +268,13 @@ func (p *program) change(cmd *cobra.Command, a *applyFlags) (err error) {
 		a.Selection.KeepEdits = true
 		outcome, err = r.Do(cmd.Context(), a.Request)
 	}
-	if r.Confirmer.Approval != "" { // nobody on a member of a hub is meant to undo it
-		return err
+	if r.Confirmer.Approval == "" { // nobody on a member of a hub is meant to undo it
+		err = out.conclude(outcome, err)
 	}
-	return out.conclude(outcome, err)
+	if err == nil && a.failsForProblems {
+		return exit.ForProblems(out.problems)
+	}
+	return err
 }
 
 func (p *program) runner(o change.Observer) change.Runner {

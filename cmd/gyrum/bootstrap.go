@@ -66,7 +66,7 @@ The Debian package has gyrum-bootstrap.service, which runs this until it succeed
 installs gyrum and starts that unit. In this mode a git URL may contain credentials,
 https://USER:PASSWORD@HOST/…, which the machine then keeps in /root/.netrc.
 
-Exit codes: those of apply.`,
+Exit codes: those of apply, except that a remaining problem does not count.`,
 		Example: `  sudo gyrum bootstrap --catalog https://git.example.org/catalog.git --host web-1
   gyrum bootstrap --cloud-init web-1 --catalog https://git.example.org/catalog.git \
     --repository http://packages.example.org/gyrum --key gyrum.asc >user-data`,

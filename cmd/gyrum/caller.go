@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
 	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
 	"gyrum.ai/cmd/gyrum/internal/ssh/serve"
+	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
@@ -31,6 +32,8 @@ type caller interface {
 	// showPlan presents a plan that this command line executes, and showLeftovers what the catalog no longer declares.
 	showPlan(ctx context.Context, p *program, e *engine.Engine, sel *selectionFlags, report *drift.Report, command string)
 	showLeftovers(p *program, host string, left leftover.Report)
+	// exitForProblems returns the error of a check that has found nothing but some problems.
+	exitForProblems(count int) error
 	// mayPrune reports whether the setting prune counts.
 	mayPrune(p *program) bool
 	// commandInput returns the input for the command of a rehearsal.
@@ -108,6 +111,8 @@ func (localCaller) showLeftovers(p *program, host string, left leftover.Report) 
 	}
 }
 
+func (localCaller) exitForProblems(count int) error { return exit.ForProblems(count) }
+
 // mayPrune is false for a member of a hub, even one with a catalog of its own. Its commands must plan what its agent shows the approvers.
 func (localCaller) mayPrune(p *program) bool { return !p.state().IsMember() }
 
@@ -131,6 +136,9 @@ func (c sshCaller) commit() string                        { return c.Request.Com
 func (c sshCaller) adoptCommand(...string) string         { return "gyrum ssh adopt " + c.Request.Host }
 func (c sshCaller) commandInput(*os.File) ([]byte, error) { return c.Request.Input, nil }
 func (sshCaller) mayPrune(*program) bool                  { return true }
+
+// exitForProblems leaves them to the controller, whose decisions must not depend on a problem.
+func (sshCaller) exitForProblems(int) error { return nil }
 
 // locate names the author's record for a fact of the machine. The lines of the host's copy differ.
 func (sshCaller) locate(root string, f catalog.Finding) (string, catalog.Finding) {

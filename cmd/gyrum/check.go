@@ -49,8 +49,8 @@ resource is new or has changed in the catalog.
 secrets. --replay checks a tape instead of this machine. It works anywhere, without root, and
 produces the same report and plan, but cannot say where a difference comes from.
 
-Exit codes: 0 in sync, 2 drift found, 1 a resource could not be observed or an action
-is blocked.`,
+Exit codes: 0 in sync, 2 drift or a problem found, 1 a resource could not be observed or an
+action is blocked.`,
 		Example: `  gyrum check
   gyrum check --catalog ./catalog --host web-1 --diff
   gyrum check -o json --only package
@@ -184,7 +184,13 @@ func (p *program) check(cmd *cobra.Command, sel *selectionFlags, flags checkFlag
 	if len(refusals) > 0 {
 		return exit.With(drift.ExitError, nil)
 	}
-	return exit.For(report)
+	return p.exitOfCheck(report, sel.accessProblems)
+}
+
+// exitOfCheck returns the exit code of a check as an error.
+func (p *program) exitOfCheck(report *drift.Report, accessProblems int) error {
+	problems := text.CountWarnings(report.Items...).Problems + accessProblems
+	return cmp.Or(exit.For(report), p.caller.exitForProblems(problems))
 }
 
 // noteKept names the manual edits that --keep-edits concerns.

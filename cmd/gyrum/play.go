@@ -5,7 +5,6 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/engine"
 )
 
@@ -43,5 +42,5 @@ func (p *program) checkTape(cmd *cobra.Command, sel *selectionFlags, flags check
 	}
 	p.printPlan(cmd.Context(), e, sel, report, p.commandLine("apply", e.Target().Host, sel.Arguments()...))
 	p.say("%s", tapes.Summary(e, sel.Plan(), t.Header, report))
-	return exit.For(report)
+	return p.exitOfCheck(report, 0)
 }

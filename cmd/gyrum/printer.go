@@ -34,6 +34,8 @@ type printer struct {
 	forController bool
 	// repeatCommand plans the request again.
 	repeatCommand string
+	// problems counts those with which an apply has ended.
+	problems int
 }
 
 func (p *program) newPrinter(ctx context.Context, a *applyFlags) *printer {
@@ -157,6 +159,7 @@ func (p *printer) Finished(o *change.Outcome) {
 	var left leftover.Report
 	if p.selection(o).isApply {
 		left = p.leftovers(p.ctx, o.Engine, false)
+		p.problems = text.CountWarnings(o.Result.After.Items...).Problems + leftover.CountProblems(left.Access)
 	}
 	p.print(o.Result.After, func() { p.printVerdict(o, left) })
 	p.noteKept(o.Kept)

@@ -68,8 +68,8 @@ The host also fails if the login would not work after a reboot. A configuration 
 read is tested with sshd -i, and saved firewall rules in a private network namespace. The network's
 configuration must still give the host its address. Where gyrum cannot prove this, it warns.
 
-Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged, 3 not confirmed,
-4 another apply is running.`,
+Exit codes: 0 converged, 1 a host failed or is unreachable, 2 not converged or a problem
+remains, 3 not confirmed, 4 another apply is running.`,
 		Example: `  gyrum ssh apply role:web
   gyrum ssh apply web-1 --only firewall --confirm-within 2m
   gyrum ssh check -o json >plan.json; gyrum ssh apply --plan plan.json`,

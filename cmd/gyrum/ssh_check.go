@@ -17,8 +17,8 @@ func newSSHCheckCmd(p *program, f *sshFlags) *cobra.Command {
 
 A host on which a rollout has failed is not in sync until it is well again or the change is undone.
 
-Exit codes: 0 all in sync, 2 drift found, 1 a host is unreachable, has an error or has not
-recovered from a rollout.`,
+Exit codes: 0 all in sync, 2 drift or a problem found, 1 a host is unreachable, has an error or
+has not recovered from a rollout.`,
 		Example: `  gyrum ssh check
   gyrum ssh check role:web --diff
   gyrum ssh check -o json >plan.json`,

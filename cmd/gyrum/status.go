@@ -35,8 +35,8 @@ Pending updates, the age of the package lists and a due reboot are shown, but ar
 Running gyrum without a command prints the same as gyrum status.
 
 Exit codes: those of the last check, 2 if an undo or a cleanup came after it, or 1 if the
-check that check_schedule asks for has failed, is overdue or could not deliver an alert. With
-fail_on_problems: true in catalog.yaml, the problems that this check has found also cause 1.`,
+check that check_schedule asks for has failed, is overdue or could not deliver an alert. The
+findings of its doctor also cause 1, unless catalog.yaml has fail_on_problems: false.`,
 		Example: `  gyrum status
   gyrum status --fetch -o json`,
 		Args: noArgs,
@@ -100,5 +100,5 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 	if len(s.FailedRollouts) > 0 && known.ExitCode() == drift.ExitOK {
 		return exit.With(drift.ExitError, nil)
 	}
-	return exit.For(known)
+	return exit.For(s.Status)
 }

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/problem"
 )
 
 // BaseRole is the role that every host of a catalog carries when the catalog has it. It comes before all others.
@@ -92,6 +93,8 @@ type Options struct {
 	Warnings func(*Step) []drift.Reason
 	// Doubts is called once for each plan. Its result returns the warnings that take a look at the rest of the host. It may be nil.
 	Doubts func() func(res *drift.Resource, verb drift.Verb) []drift.Reason
+	// Accepted turns some problems into notes.
+	Accepted problem.Accepted
 	// Guard gets the verbs of all actions by resource id, and returns those that must not be executed together, and why. It may be nil.
 	Guard func(ctx context.Context, actions map[string]drift.Verb) (ids []string, why string)
 	// LastLogins gets the removals of a plan, and returns the ids of those that an administrator

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/problem"
 )
 
 // Plan is what one look at a host found, and what an apply would do about it.
@@ -20,7 +21,8 @@ type Plan struct {
 	// Checked are the resources that the plan looked at.
 	Checked []drift.Resource
 
-	host string
+	host     string
+	accepted problem.Accepted
 }
 
 // Acts reports whether an apply of the plan would change the host.
@@ -64,6 +66,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	noteWritersBeneath(steps)
 	o.addWarnings(steps)
 	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, host: o.Target.Host}
+	p.accepted = o.Accepted
 	findReplacements(steps)
 	keepForSkipped(ctx, o, observer, p.Steps)
 	retireLate(p.Steps)

@@ -57,6 +57,7 @@ func (p *Plan) Items(steps []*Step) []drift.Item {
 	items := make([]drift.Item, 0, len(steps))
 	for _, s := range steps {
 		it := s.item(p.host)
+		p.classify(&it)
 		it.Pruned = s.Resource.Pruned
 		if it.Pruned != "" && s.Acts() {
 			it.Reason.Text, it.Origin = "pruned, because catalog.yaml has prune: true", origin.Dropped

@@ -36,12 +36,25 @@ func (o *Options) addWarnings(steps []*Step) {
 }
 
 // classify marks the warnings of an item that are problems.
-func classify(it *drift.Item) {
-	isWarning := it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop
-	it.Reason.Problem = isWarning && drift.IsProblemCode(it.Reason.Code)
+func (p *Plan) classify(it *drift.Item) {
+	mark := func(warning *drift.Reason) {
+		if warning.Predicted || !drift.IsProblemCode(warning.Code) {
+			return
+		}
 
-	for i, w := range it.Warnings {
-		it.Warnings[i].Problem = !w.Predicted && drift.IsProblemCode(w.Code)
+		reason := p.accepted.Reason(warning.Code, it.Resource.ID)
+		warning.Problem = reason == ""
+		if reason != "" {
+			fact, _, _ := strings.Cut(warning.Text, "; ")
+			warning.Text = fact + "; accepted: " + reason
+		}
+	}
+
+	if it.Severity == drift.SeverityWarn && it.Action.Verb == drift.Noop {
+		mark(&it.Reason)
+	}
+	for i := range it.Warnings {
+		mark(&it.Warnings[i])
 	}
 }
 

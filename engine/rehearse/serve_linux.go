@@ -24,6 +24,7 @@ import (
 	"gyrum.ai/engine/internal/backend/ports"
 	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/procnet"
 	"gyrum.ai/internal/systemctl"
 	"gyrum.ai/internal/tool"
@@ -94,7 +95,7 @@ func rehearse(ctx context.Context, o Options, shown bool) (*Result, error) {
 	}
 	// systemd starts the program, with the few rights that it has in a container.
 	argv := append([]string{"systemd-run", "--quiet", "--pipe", "--wait", "--collect", "--service-type=exec", "--working-directory=" + o.Dir,
-		"--setenv=HOME=/root", "--", o.Program}, o.Arguments...)
+		"--setenv=HOME=/root", "--setenv=" + problem.Pass, "--", o.Program}, o.Arguments...)
 	if o.Inspect {
 		var out bytes.Buffer
 		end, err := tool.Run(ctx, tool.Spec{Argv: m.enter(argv), Env: tool.Env(), Stdin: bytes.NewReader(o.Input), Stdout: &out, Stderr: os.Stderr})

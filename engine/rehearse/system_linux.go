@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host/rootcopy"
+	"gyrum.ai/internal/problem"
 )
 
 // servicesTime limits how long all services may take to start or to stop.
@@ -108,7 +109,8 @@ func (s *server) serve(ctx context.Context, q request) (Output, error) {
 		}
 	}
 	out := runWith(ctx, bytes.NewReader(q.Input), s.machine.enter(append([]string{"systemd-run", "--quiet", "--pipe", "--wait", "--collect",
-		"--unit=gyrum-rehearsal-" + rand.Text(), "--service-type=exec", "--setenv=HOME=/root", "--property=EnvironmentFile=-" + EnvironmentFile, "--"}, literally(q.Argv)...)))
+		"--unit=gyrum-rehearsal-" + rand.Text(), "--service-type=exec", "--setenv=HOME=/root", "--setenv=" + problem.Pass,
+		"--property=EnvironmentFile=-" + EnvironmentFile, "--"}, literally(q.Argv)...)))
 	return Output{out.exit, []byte(out.out), out.err}, nil
 }
 

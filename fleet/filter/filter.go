@@ -26,7 +26,7 @@ const (
 	Silent State = "silent"
 	// Error is a host on which something could not be checked, or cannot be applied.
 	Error State = "error"
-	// Drift is a host that differs from the catalog.
+	// Drift is a host that differs from the catalog, or whose check has found a problem.
 	Drift State = "drift"
 	// New is a host that has not reported yet, or whose newest report the hub lacks, as after a restore.
 	New State = "new"

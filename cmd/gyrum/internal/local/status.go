@@ -21,7 +21,7 @@ import (
 
 // Status adds to the last known drift what else the machine has stored about its applies, and the state of the catalog in dir.
 func (s State) Status(known *status.Status, dir string, now time.Time) (out text.Status, err error) {
-	out = text.Status{Status: known, Catalog: catalog.CheckoutOf(dir, known.Host)}
+	out = text.Status{Status: known.WithProblemsInCode(), Catalog: catalog.CheckoutOf(dir, known.Host)}
 	if out.Interrupted, err = s.interrupted(known); err == nil {
 		out.Paused, err = pause.Read(FS(), string(s), now)
 	}

@@ -60,7 +60,7 @@ var Definitions = Table{Role: &Alt{Kind: "struct", Fields: []FieldValue{
 	{Name: "ssh", Doc: "Where `gyrum ssh` logs in: an alias of your ssh_config, [USER@]HOST or ssh://[USER@]HOST[:PORT]. The default is the host's name.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr4}}}, Hint: "an SSH destination such as admin@192.0.2.7 or ssh://admin@web.example.org:2222; put options into ssh_config"}},
 	{Name: "check_schedule", Doc: "How often the host checks itself, in place of the catalog's check_schedule.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Enum: []string{"hourly", "daily", "weekly", "never"}}}, Hint: "hourly, daily, weekly or never"}},
 	{Name: "notify", Doc: "The program that gets the host's alerts, in place of the catalog's notify.", Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr5}}}, Hint: "never, or the absolute path of a declared program, without spaces and arguments"}},
-	{Name: "accepted_differences", Doc: "What `gyrum rehearse --compare` accepts: the reason for each entry, by its id, in which * matches any text.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Labels: []Label{
+	{Name: "accepted_differences", Doc: "The problems and the entries of `gyrum rehearse --compare` that you intend: the reason for each, by its id.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Labels: []Label{
 		{Value: Value{Alts: []*Alt{&Alt{Kind: "string", Match: []*Pattern{&expr6}}}, Hint: "the reason why the host may differ"}},
 	}}}}},
 	{Name: "labels", Doc: "Free-form labels. The groups in catalog.yaml select hosts by them, and roles can read them.", Value: Value{Alts: []*Alt{&Alt{Kind: "struct", Labels: []Label{

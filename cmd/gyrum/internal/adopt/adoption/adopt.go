@@ -48,6 +48,8 @@ type Result struct {
 	Omitted []adopt.Omission `json:"omitted"`
 	// Drift are the resources that are not in sync.
 	Drift []string `json:"drift"`
+	// Problems are those that the check of the new roles has found.
+	Problems []string `json:"problems,omitempty"`
 	// Pending are those that describe the machine correctly, but are in sync only after an apply.
 	Pending []string `json:"pending"`
 	// Private are the paths of the files that are encrypted whole although adopt found no password in them.
@@ -290,6 +292,12 @@ func (t *Target) prove(ctx context.Context, result *Result, roles []*adopt.Role)
 			result.Pending = append(result.Pending, item.Resource.ID+": "+why)
 		} else if item.Severity != drift.SeverityWarn {
 			result.Drift = append(result.Drift, item.Resource.ID+" "+item.Reason.Text)
+		}
+
+		for _, warning := range append([]drift.Reason{item.Reason}, item.Warnings...) {
+			if warning.Problem {
+				result.Problems = append(result.Problems, item.Resource.ID+": "+warning.Text)
+			}
 		}
 	}
 	acceptUnits(ctx, e, result, report, selection)

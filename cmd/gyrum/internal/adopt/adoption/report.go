@@ -54,6 +54,9 @@ func (result *Result) Print(w io.Writer, command string) {
 	for _, line := range result.Pending {
 		fmt.Fprintln(w, "drift until the first apply:", text.Clean(line))
 	}
+	for _, line := range result.Problems {
+		fmt.Fprintln(w, "problem:", text.Clean(line))
+	}
 	PrintDiffering(w, result.Differing, command)
 
 	hasNewRoles := len(result.Written)+len(result.Shared) > 0
@@ -64,6 +67,8 @@ func (result *Result) Print(w io.Writer, command string) {
 		fmt.Fprintln(w, "nothing was written: the manifests of this host declare everything that adopt would add")
 	case len(result.Drift) == 0 && len(result.Differing) > 0:
 		fmt.Fprintln(w, "checked: the new resources match this machine, but it is not in sync, because of the differences above")
+	case len(result.Drift) == 0 && len(result.Problems) > 0:
+		fmt.Fprintln(w, "checked: the new roles match this machine, but it has the problems above")
 	case len(result.Drift) == 0 && len(result.Pending) > 0:
 		fmt.Fprintln(w, "checked: otherwise, this machine is in sync with the new roles")
 	case len(result.Drift) == 0:

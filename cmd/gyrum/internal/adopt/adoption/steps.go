@@ -62,6 +62,9 @@ func (result *Result) steps() (steps []string) {
 	if len(result.Drift)+len(result.Differing)+len(result.Pending) > 0 {
 		steps = append(steps, "run a check, and read what the next apply would change on this machine")
 	}
+	if len(result.Problems) > 0 {
+		steps = append(steps, `end or accept what the lines that begin with "problem:" name; a check prints their ids`)
+	}
 	if len(result.Notes)+len(result.MachineSpecific) > 0 {
 		steps = append(steps, `read the lines that begin with "note:"`)
 	}

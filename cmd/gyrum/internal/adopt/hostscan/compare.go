@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/inventory"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/subpath"
 	"gyrum.ai/internal/verdict"
 )
@@ -148,7 +149,7 @@ func (c *Comparison) accept(found []Difference, reasons map[string]string) {
 				used, found[i].Reason = true, cmp.Or(d.Reason, reasons[pattern])
 			}
 		}
-		if !used {
+		if !used && !strings.HasPrefix(pattern, problem.IDPrefix) {
 			c.Unused = append(c.Unused, pattern)
 		}
 	}

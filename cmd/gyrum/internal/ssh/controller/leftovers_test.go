@@ -23,7 +23,7 @@ func TestHostsWhoseAdviceForAKeyDiffersAreNamedApart(t *testing.T) {
 		}
 
 		f.declare(file(motd, "new"))
-		f.apply().want(drift.ExitOK, "admin on a, c; to revoke it", "admin on b, but removing it may lock out")
+		f.apply().want(drift.ExitDrift, "admin on a, c; to revoke it", "admin on b, but removing it may lock out")
 	}, "a", "b", "c")
 }
 

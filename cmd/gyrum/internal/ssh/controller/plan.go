@@ -55,6 +55,7 @@ func (c *Controller) checkHosts(words string, q change.Request, flags []string) 
 	if err := c.selectResources(q.Selection); err != nil {
 		return nil, err
 	}
+	c.failsForProblems = true
 	err = c.planAndReview(func(h *host) {
 		h.target.Types = h.checkedTypes()
 		if q.Kind != "" {
@@ -70,6 +71,7 @@ func (c *Controller) checkHosts(words string, q change.Request, flags []string) 
 		if q.Kind == change.Apply {
 			h.omitPrunedAccess()
 		}
+		h.markProblems()
 	})
 	if err != nil {
 		return nil, err

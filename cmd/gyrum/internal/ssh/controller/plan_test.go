@@ -132,12 +132,12 @@ func TestTheSummaryCountsWarnings(t *testing.T) {
 		}
 	}
 	h := planned("a")
-	h.planned.Plan.Items = []drift.Item{warning("file:/a", "not-loaded"), warning("file:/b", "overridden")}
+	h.planned.Plan.Items = []drift.Item{warning("file:/a", "maybe-not-loaded"), warning("file:/b", "overruled")}
 	h.setPlan(h.planned)
 	plan := groupPlans([]*host{h, planned("b"), planned("c"), planned("d"), planned("e")})
 	got := text.Style{}.SSHPlan(plan.Fleet, plan.steps, nil, false, true)
-	for _, want := range []string{"about not-loaded", "5 hosts: 5 in sync, 2 notes\n", "a   in sync, 2 notes\n"} {
-		if !strings.Contains(got, want) || strings.Contains(got, "overridden") {
+	for _, want := range []string{"about maybe-not-loaded", "5 hosts: 5 in sync, 2 notes\n", "a   in sync, 2 notes\n"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "overruled") {
 			t.Errorf("want %q in the quiet plan:\n%s", want, got)
 		}
 	}

@@ -58,8 +58,8 @@ func TestAccessIsNamedToACloneThatIsBehindUntilItHasApplied(t *testing.T) {
 		}
 		const warning = "ssh_key:ops#bob is no longer in the catalog, but still works on a"
 		f.shell("git checkout -q -")
-		f.check("").want(drift.ExitOK, "run git pull", warning)
-		f.apply(func(o *options) { o.AllowRollback = true }).want(drift.ExitOK)
-		f.check("").want(drift.ExitOK, warning, "gyrum ssh cleanup a").lacks("git pull")
+		f.check("").want(drift.ExitDrift, "run git pull", warning)
+		f.apply(func(o *options) { o.AllowRollback = true }).want(drift.ExitDrift)
+		f.check("").want(drift.ExitDrift, warning, "gyrum ssh cleanup a").lacks("git pull")
 	})
 }

@@ -98,6 +98,9 @@ func (c *Controller) summary(soak time.Duration, kind change.Kind) string {
 	var sentences, parts []string
 	if n := len(c.hostsWith(converged)); n > 0 {
 		sentence := findings.Count(n, "host") + " converged"
+		if c.remainingProblems() != "" {
+			sentence = "The change succeeded on " + findings.Count(n, "host")
+		}
 		hasLeftChanges := func(h *host) bool { return len(h.reply.Lost) > 0 }
 		if slices.ContainsFunc(c.hostsWith(converged), hasLeftChanges) {
 			sentence += ", except for what cannot be undone"

@@ -209,9 +209,9 @@ func TestAnUndoOfAnOlderRollout(t *testing.T) {
 				h.FS.AddFile(one, "listen 1;", 0o644)
 			}
 			f.declare(file(one, "listen 2;"))
-			older := f.apply().want(drift.ExitOK).rollout()
+			older := f.apply().want(drift.ExitDrift).rollout() // nothing reloads nginx
 			f.declare(file(one, "listen 2;"), file(other, "listen 1;"))
-			f.apply().want(drift.ExitOK)
+			f.apply().want(drift.ExitDrift)
 
 			f.undo(older).want(drift.ExitError, "--rollout "+older+" --allow-rollback", "and run: gyrum ssh apply").
 				lacks("To complete the undo")

@@ -6,6 +6,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/fleet/filter"
 	"gyrum.ai/internal/leftover"
 )
 
@@ -43,21 +44,41 @@ func (c *Controller) accessProblems() map[string]int {
 	return counts
 }
 
-// remainingProblems returns a sentence about the problems of the hosts that a rollout leaves in
-// sync, or "".
+// problems counts those of a host's last check: the one after its change, or else that of its plan.
+func (h *host) problems() int {
+	last := h.planned
+	if h.stage == started {
+		last = h.reply
+	}
+	return last.Problems + leftover.CountProblems(last.DroppedAccess)
+}
+
+// markProblems shows a host whose plan has problems as one that differs.
+func (h *host) markProblems() {
+	hasNoDrift := h.State == filter.InSync || h.State == filter.Paused
+	if hasNoDrift && h.problems() > 0 {
+		h.State = filter.Drift
+	}
+}
+
+// exitCode returns the code that a host's result has for the user. Its own lacks the problems,
+// because decisions read it.
+func (c *Controller) exitCode(h *host) int {
+	if c.failsForProblems && h.result.Exit == drift.ExitOK && h.problems() > 0 {
+		return drift.ExitDrift
+	}
+	return h.result.Exit
+}
+
+// remainingProblems returns a sentence about the problems of the hosts that a rollout leaves without
+// drift, or "".
 func (c *Controller) remainingProblems() string {
 	var names []string
 	total := 0
 	for _, h := range c.hostsWith(converged, unaffected) {
-		last := h.planned
-		if h.stage == started {
-			last = h.reply
-		}
-
-		n := last.Problems + leftover.CountProblems(last.DroppedAccess)
-		if n > 0 {
+		if h.problems() > 0 {
 			names = append(names, h.Name)
-			total += n
+			total += h.problems()
 		}
 	}
 

@@ -26,9 +26,12 @@ type Problem struct {
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
+// IsOfDoctor reports whether only doctor finds the problem, and no check.
+func (p Problem) IsOfDoctor() bool { return !drift.IsProblemCode(string(p.Kind)) }
+
 // key is the same as long as a problem lasts, whatever its text is.
 func (p Problem) key() string {
-	if drift.IsProblemCode(string(p.Kind)) { // its warning can move to another resource
+	if !p.IsOfDoctor() { // its warning can move to another resource
 		return string(p.Kind) + " " + p.Aspect
 	}
 	switch p.Kind {
@@ -66,7 +69,7 @@ var isStarting = func(ctx context.Context, service string) bool {
 
 // mayLast reports whether a problem that an examination has not found may still exist.
 func mayLast(ctx context.Context, p Problem, found []doctor.Finding) bool {
-	if drift.IsProblemCode(string(p.Kind)) { // the status keeps it for as long as checks fail
+	if !p.IsOfDoctor() { // the status keeps it for as long as checks fail
 		return false
 	}
 	if slices.ContainsFunc(found, func(f doctor.Finding) bool { return mayHide(f, p) }) {

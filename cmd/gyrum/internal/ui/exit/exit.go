@@ -80,3 +80,12 @@ func UntilStopped[T any](ctx context.Context, read func() (T, error)) (T, error)
 		return none, interrupted
 	}
 }
+
+// ForProblems returns the error of a check or an apply that ends with nothing but some problems, or
+// nil if there are none.
+func ForProblems(count int) error {
+	if count == 0 {
+		return nil
+	}
+	return With(drift.ExitDrift, nil)
+}

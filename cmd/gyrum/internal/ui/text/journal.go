@@ -151,7 +151,7 @@ func (s Style) Item(e Entry) string {
 	if it.Result != nil && it.Blocked == "" && it.Note != "" && it.Result.Status == drift.Applied {
 		s.words(&b, dim, "note", it.Note)
 	}
-	s.warnings(&b, it.Warnings)
+	s.warnings(&b, it.Resource, it.Warnings)
 	s.recordedDiff(&b, it, e.Diff)
 	s.record(&b, "declared", it.Declared)
 	s.record(&b, "observed", it.Observed)

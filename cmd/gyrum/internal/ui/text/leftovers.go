@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/leftover"
+	"gyrum.ai/internal/problem"
 )
 
 // Dropped returns the note on resources that the catalog no longer declares. hosts is empty for this machine.
@@ -46,11 +47,11 @@ func (s Style) StillWorks(a leftover.Access, hosts string, command func(name str
 		name += " (" + a.EarlierKey + ")"
 	}
 
-	label := "note: "
+	warning := a.Warning(name, onHosts(hosts), command)
 	if a.IsProblem() {
-		label = "problem: "
+		return Clean("problem: " + warning + " (id: " + problem.ID(problem.DroppedAccess, a.ID) + ")")
 	}
-	return Clean(label + a.Warning(name, onHosts(hosts), command))
+	return Clean("note: " + warning)
 }
 
 // unrevoked warns of the absent keys and sudo rules that an apply has held back to its end.

@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/problem"
 )
 
 // resultWidth is the width of the column for results, such as 0.12 s or skipped.
@@ -179,7 +180,7 @@ func (s Style) remarks(b *strings.Builder, it drift.Item, always bool) {
 		showReason = always // the text of blocked is enough, because the change will not be made
 	}
 	if it.Reason.Problem {
-		s.warnings(b, []drift.Reason{it.Reason})
+		s.warnings(b, it.Resource, []drift.Reason{it.Reason})
 	} else if showReason && it.Reason.Text != "" && it.Reason.Text != it.Blocked {
 		s.words(b, dim, "", shortReason(it.Reason))
 	}
@@ -190,14 +191,15 @@ func (s Style) remarks(b *strings.Builder, it drift.Item, always bool) {
 		note = shortNote(it)
 	}
 	s.wordsIfAny(b, dim, "note", note)
-	s.warnings(b, it.Warnings)
+	s.warnings(b, it.Resource, it.Warnings)
 }
 
 // warnings writes the warnings below an item.
-func (s Style) warnings(b *strings.Builder, warnings []drift.Reason) {
+func (s Style) warnings(b *strings.Builder, of drift.ResourceRef, warnings []drift.Reason) {
 	for _, w := range warnings {
 		if w.Problem {
 			s.words(b, red, "problem", w.Text)
+			s.words(b, dim, "id", problem.ID(w.Code, of.ID))
 		} else {
 			s.words(b, yellow, "note", w.Text)
 		}

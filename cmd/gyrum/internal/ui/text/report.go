@@ -184,7 +184,7 @@ func (s Style) items(b *strings.Builder, items []drift.Item, o Options) {
 		s.diff(b, lines)
 		if why := obstacle(it); why != "" && told[why] && !o.Verbose {
 			s.words(b, dim, "", "the same problem as above")
-			s.warnings(b, it.Warnings)
+			s.warnings(b, it.Resource, it.Warnings)
 		} else {
 			s.remarks(b, it, o.Verbose)
 			told[why] = true
@@ -293,11 +293,11 @@ func (s Style) summary(b *strings.Builder, r *drift.Report, accessProblems int) 
 	add(n[drift.SeverityDrift], bold, findings.Count(n[drift.SeverityDrift], "change"))
 	add(n[drift.SeverityError], red, findings.Count(n[drift.SeverityError], "error"))
 	add(held, "", fmt.Sprintf("%d waiting", held))
-	if r.Patch == nil { // a patch has no items for earlier drift
-		add(inSync, "", fmt.Sprintf("%d in sync", inSync))
-	}
 
 	warnings := CountWarnings(r.Items...).plus(Warnings{Problems: accessProblems, Notes: n[drift.SeverityWarn]})
+	if r.Patch == nil { // a patch has no items for earlier drift
+		add(inSync, "", fmt.Sprintf("%d %s", inSync, warnings.unchanged()))
+	}
 	parts = append(parts, s.warningCounts(warnings)...)
 	b.WriteString(host + ": " + strings.Join(parts, ", ") + took + "\n")
 }

@@ -16,7 +16,6 @@ import (
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/advice"
 	"gyrum.ai/internal/pending"
-	"gyrum.ai/internal/problem"
 )
 
 // Status is what gyrum status prints.
@@ -63,20 +62,15 @@ func (st Status) problems() []schedule.Problem {
 	return st.Schedule.Problems
 }
 
-// currentProblems returns the problems that neither a difference nor a remark shows, and the number
-// of all.
-func (st Status) currentProblems() (others []schedule.Problem, total int) {
-	var shown []problem.Problem
-	if !st.Outdated() {
-		shown = st.Problems(EndingCommand)
-	}
-
+// currentProblems returns the findings of doctor, and counts the problems of the last check, which
+// the differences and the remarks show.
+func (st Status) currentProblems() (ofDoctor []schedule.Problem, ofCheck int) {
 	for _, p := range st.problems() {
-		if !slices.ContainsFunc(shown, func(other problem.Problem) bool { return other.Fact == p.What }) {
-			others = append(others, p)
+		if p.IsOfDoctor() {
+			ofDoctor = append(ofDoctor, p)
 		}
 	}
-	return others, len(shown) + len(others)
+	return ofDoctor, len(st.Problems(EndingCommand))
 }
 
 // Status returns the status of a host as text.
@@ -92,7 +86,8 @@ func (s Style) Status(st Status, now time.Time) string {
 	if n := len(st.Ignored); n > 0 {
 		ignored = fmt.Sprintf(", %d ignored", n)
 	}
-	problems, total := st.currentProblems()
+	problems, ofCheck := st.currentProblems()
+	total := len(problems) + ofCheck
 	but, and := "", ""
 	if total > 0 {
 		count := s.paint(red, findings.Count(total, "problem"))
@@ -109,6 +104,8 @@ func (s Style) Status(st Status, now time.Time) string {
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(red, "has not recovered from a rollout"))
 	case st.Schedule.Problem() != "":
 		fmt.Fprintf(&b, "%s had no drift, but %s. ", host, s.paint(red, st.Schedule.Problem()))
+	case ofCheck > 0:
+		fmt.Fprintf(&b, "%s has no drift%s. ", host, but)
 	case slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return d.Reason.Code == pending.Reason }):
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(yellow, "a mount is pending until the next boot"))
 	default:
@@ -150,9 +147,9 @@ func (s Style) differences(b *strings.Builder, all []status.Difference, now time
 	for i, d := range all {
 		s.item(b, itemGlyph(items[i]), d.Resource, c, "", []drift.Change{{What: describe(d) + ", " + ago(now, d.Since)}})
 		if d.Reason.Problem {
-			s.warnings(b, []drift.Reason{d.Reason})
+			s.warnings(b, d.Resource, []drift.Reason{d.Reason})
 		}
-		s.warnings(b, d.Warnings)
+		s.warnings(b, d.Resource, d.Warnings)
 		if n := len(d.Returned); n > 1 {
 			s.words(b, yellow, "", fmt.Sprintf("it changed back %d times in the last 30 days; something else may manage it too", n))
 		}

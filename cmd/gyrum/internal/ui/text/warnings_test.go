@@ -34,10 +34,10 @@ func TestWhichWarningsAnApplyPrints(t *testing.T) {
 		{Style{}.Verdict(executed, after, Options{IsApply: true}), "unrelated",
 			[]string{"of-the-role", "problem: a-fact", "of-the-host", "unmade", "caused", "1 note about", "1 problem"}},
 		{Style{}.Verdict(executed, after, Options{IsApply: true, Quiet: true, AccessProblems: 1}), "note",
-			[]string{"a-fact", "in sync, 2 problems"}},
+			[]string{"a-fact", "problems remain", "as declared, 2 problems"}},
 		{Style{}.Verdict(executed, after, Options{IsApply: true, Verbose: true}), "note about", []string{"unrelated"}},
 		{Style{}.Plan(executed, Options{IsApply: true}), "unrelated", []string{"of-the-role", "1 note about"}},
-		{Style{}.Plan(after, Options{}), "note about", []string{"unrelated", "in sync, 1 problem, 5 notes"}},
+		{Style{}.Plan(after, Options{}), "note about", []string{"unrelated", "as declared, 1 problem, 5 notes"}},
 	} {
 		for _, want := range c.want {
 			if !strings.Contains(c.got, want) || strings.Contains(c.got, c.omits) {

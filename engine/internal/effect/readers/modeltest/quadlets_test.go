@@ -3,6 +3,8 @@ package modeltest
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/engine/drift"
 )
 
 const quadlets = "/etc/containers/systemd/"

@@ -1,0 +1,35 @@
+package problem
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// IDPrefix begins the id of each problem.
+const IDPrefix = "problem:"
+
+// ID returns the name by which a host record accepts a problem.
+func ID(code, resource string) string { return IDPrefix + code + ":" + resource }
+
+// Accepted has the accepted differences of a host record, which are reasons by id.
+type Accepted map[string]string
+
+// Reason returns why a problem is accepted, or "". A * matches any text only in the place of the
+// resource, so that no pattern accepts a kind of problem that its author did not know.
+func (a Accepted) Reason(code, resource string) string {
+	for _, id := range slices.Sorted(maps.Keys(a)) {
+		pattern, hasCode := strings.CutPrefix(id, ID(code, ""))
+		if hasCode && matches(pattern, resource) {
+			return a[id]
+		}
+	}
+	return ""
+}
+
+func matches(pattern, text string) bool {
+	expression := `(?s)^` + strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, `.*`) + `$`
+	isMatch, _ := regexp.MatchString(expression, text) // only invalid UTF-8 fails, and matches nothing
+	return isMatch
+}
