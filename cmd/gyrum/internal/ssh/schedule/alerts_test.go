@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/state"
 	"gyrum.ai/internal/verdict"
 )
@@ -61,6 +62,8 @@ func (a *alerting) check(things string) string {
 		switch thing {
 		case "failed":
 			found = append(found, doctor.Finding{Kind: verdict.Failed, Subject: "a.service", What: "a.service has failed", Details: []string{"needle"}})
+		case "unloaded":
+			found = append(found, doctor.Finding{Kind: problem.NotLoaded, Subject: "file:/a", What: "it is not loaded"})
 		case "loop":
 			found = append(found, doctor.Finding{Kind: verdict.CrashLoop, Subject: "a.service", What: "a.service crashes"})
 		case "disk":
@@ -211,6 +214,10 @@ func TestProblemsAreErrorsOnlyIfTheCatalogAsksForIt(t *testing.T) {
 		a.check("")
 		if s := a.State(time.Now()); s.IsError() || s.Problems == nil {
 			t.Errorf("a healthy host has %+v", s)
+		}
+		a.check("unloaded")
+		if s := a.State(time.Now()); s.IsError() || len(s.Problems) != 1 {
+			t.Errorf("the problem of a check is an error, and not a difference: %+v", s)
 		}
 		a.check("failed")
 		if s := a.State(time.Now()); s.IsError() != asks || len(s.Problems) != 1 {

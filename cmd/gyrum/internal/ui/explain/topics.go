@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/problem"
 )
 
 // The kinds of topic.
@@ -39,6 +40,8 @@ type Topic struct {
 	Field    *catalog.FieldDoc  `json:"field,omitempty"`
 	Verbs    []string           `json:"verbs,omitempty"`
 	Decision string             `json:"decision,omitempty"`
+	// Class is set for a reason code.
+	Class drift.Class `json:"class,omitempty"`
 }
 
 // Summary returns the meaning in a few words.
@@ -84,10 +87,12 @@ func Topics(set *typeset.Set) []Topic {
 	}{{KindReason, drift.Reasons()}, {KindVerb, drift.VerbWords()}, {KindSeverity, drift.SeverityWords()}, {KindStatus,
 		drift.StatusWords()}} {
 		for _, w := range words.list {
-			if slices.ContainsFunc(out, func(t Topic) bool { return t.Kind == KindRule && t.Name == w.Name }) {
-				continue // reports use the id of a rule as a reason code
+			rule := slices.IndexFunc(out, func(t Topic) bool { return t.Kind == KindRule && t.Name == w.Name })
+			if rule >= 0 { // reports use the id of a rule as a reason code
+				out[rule].Class = w.Class
+				continue
 			}
-			out = append(out, Topic{Kind: words.kind, Name: w.Name, Title: w.Title, Doc: w.Doc})
+			out = append(out, Topic{Kind: words.kind, Name: w.Name, Title: w.Title, Doc: w.Doc, Class: w.Class})
 		}
 	}
 	for _, term := range terms() {
@@ -108,7 +113,13 @@ func (t Topic) Page() text.Page {
 	case t.Kind == KindTerm:
 		return text.Page{Title: t.Name, Words: []string{t.Doc}}
 	}
-	return text.Page{Title: fmt.Sprintf("%s: %s", t.Name, t.Summary()), Words: []string{t.Doc}}
+
+	page := text.Page{Title: fmt.Sprintf("%s: %s", t.Name, t.Summary()), Words: []string{t.Doc}}
+	if t.Class == drift.ClassProblem {
+		page.Words = append(page.Words, "In a check, this is a problem, so the host is not in sync. To accept it, add "+
+			problem.ID(t.Name, "RESOURCE")+" with a reason to accepted_differences in the host record.")
+	}
+	return page
 }
 
 func (t Topic) recordPage() text.Page {
