@@ -45,7 +45,7 @@ func (m *managed) restartsDaemonsOfSystemd() {
 	m.Shell("systemctl start systemd-logind; systemctl stop systemd-networkd")
 
 	m.resources(resources)
-	m.operator(0, "gyrum ssh apply --auto-confirm", "has 2 problems",
+	m.operator(2, "gyrum ssh apply --auto-confirm", "has 2 problems",
 		"run systemctl restart systemd-journald.service", "run systemctl restart systemd-logind.service")
 	m.prints(stores, "info\nerr")
 
@@ -79,10 +79,10 @@ func (m *managed) reportsAnUnreadSysctlConf() {
 
 	m.Shell("rm -f /etc/sysctl.d/99-sysctl.conf")
 	m.prints(atBoot, "64")
-	m.operator(0, "gyrum ssh check", "in sync, 1 problem", unread, "declare "+link)
+	m.operator(2, "gyrum ssh check", "differs, 1 problem", unread, "declare "+link)
 
 	m.resources(parts)
-	output := m.operator(0, "gyrum ssh apply --auto-confirm", "has 1 problem")
+	output := m.operator(2, "gyrum ssh apply --auto-confirm", "has 1 problem")
 	if strings.Contains(output, "passed") {
 		m.t.Errorf("the apply claims a test: %s", output)
 	}

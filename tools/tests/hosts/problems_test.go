@@ -85,7 +85,12 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 		t.Helper()
 		role = strings.NewReplacer(edits...).Replace(role)
 		m.resources(role)
-		t.Log(m.operator(0, "gyrum ssh apply --auto-confirm -q --soak 1s", says))
+
+		code := 2
+		if says == "converged" {
+			code = 0
+		}
+		t.Log(m.operator(code, "gyrum ssh apply --auto-confirm -q --soak 1s", says))
 	}
 	apply("converged")
 	if heard := m.alerts(); heard != "" {
@@ -98,9 +103,9 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	round := func(count string, repair func(advice map[string]string)) {
 		t.Helper()
 		begun := alertsIn(m.alerts(), "New")
-		m.operator(0, "gyrum ssh check -q", "in sync, "+count)
-		m.exits(0, m.Try("gyrum check -q --catalog /c"), "in sync, "+count)
-		t.Log(m.operator(1, "gyrum ssh status", "but has "+count))
+		m.operator(2, "gyrum ssh check -q", "differs, "+count)
+		m.exits(2, m.Try("gyrum check -q --catalog /c"), "as declared, "+count)
+		t.Log(m.operator(2, "gyrum ssh status", "but has "+count))
 
 		found := m.doctorsFindings()
 		advice := map[string]string{}

@@ -102,7 +102,7 @@ func (m *managed) findsCopiesOfAKey() {
 	const copyToRoot = "install -D -m 600 /srv/dave.pub /root/.ssh/authorized_keys"
 	m.Shell(copyToRoot)
 	m.resources("")
-	m.saysAll(m.operator(0, applyBySSH), "the revoked key of ssh_key:plain#dave still opens the account root",
+	m.saysAll(m.operator(2, applyBySSH), "the revoked key of ssh_key:plain#dave still opens the account root",
 		"declare it for root with state: absent", "t has 1 problem")
 	m.wantDaveAs("plain", "refused")
 	m.wantDaveAs("root", "open")
@@ -120,7 +120,7 @@ func (m *managed) findsCopiesOfAKey() {
 		m.Shell("rm -rf /etc/ssh/sshd_config.d/a.conf /root/.ssh; " + copyToRoot + restart)
 	}
 
-	m.saysAll(m.operator(0, "gyrum ssh check"), "still opens the account root")
+	m.saysAll(m.operator(2, "gyrum ssh check"), "still opens the account root")
 	m.resources(m.davesKey("root", "absent"))
 	m.operator(0, applyBySSH)
 	m.wantDaveAs("root", "refused")
@@ -143,12 +143,12 @@ func (m *managed) keepsTheOperatorsKey() {
 	m.operator(0, applyBySSH)
 
 	m.resources("")
-	m.saysAll(m.operator(0, applyBySSH), "the revoked key of ssh_key:plain#op still opens the account nopw", lastKey)
-	m.saysAll(m.operator(0, "gyrum ssh check"), lastKey, "to keep it, declare it for nopw", "1 problem")
+	m.saysAll(m.operator(2, applyBySSH), "the revoked key of ssh_key:plain#op still opens the account nopw", lastKey)
+	m.saysAll(m.operator(2, "gyrum ssh check"), lastKey, "to keep it, declare it for nopw", "1 problem")
 	m.saysAll(m.operator(1, "gyrum ssh doctor"), lastKey, "first give an administrator another key")
 
 	m.resources(m.davesKey("nopw", "present"))
-	m.saysAll(m.operator(0, applyBySSH), "delete its line from /home/nopw/.ssh/authorized_keys")
+	m.saysAll(m.operator(2, applyBySSH), "delete its line from /home/nopw/.ssh/authorized_keys")
 	m.Shell("cd ~nopw/.ssh; cp authorized_keys /srv/both; grep -vFf /etc/ssh/keys /srv/both >authorized_keys")
 	m.operator(255, "ssh nopw@t true")
 	m.prints("ssh -i /srv/dave nopw@t sudo id -un", "root")
@@ -170,7 +170,7 @@ func (m *managed) findsACopyOfAnAdoptedKey() {
 
 	m.Shell("install -D -m 600 /srv/gil.pub /root/.ssh/authorized_keys")
 	m.operator(0, inCopy+"grep -rl gil@laptop host-roles | xargs sed -i 's/ssh-ed25519 .* gil@laptop/# none/'")
-	output := m.operator(0, inCopy+applyBySSH)
+	output := m.operator(2, inCopy+applyBySSH)
 	m.saysAll(output, "authorized_keys#gil@laptop still opens the account root", "delete its line from /root/.ssh")
 	m.prints("for user in gil root; do ssh -i /srv/gil $user@t id -un; done", "root")
 

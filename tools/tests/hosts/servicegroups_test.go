@@ -29,9 +29,9 @@ func TestAServiceThatLacksAGroupOfItsUserIsAProblem(t *testing.T) {
 	expectNoItem()
 
 	m.resources(fmt.Sprintf(role, "adm, staff"))
-	m.operator(0, "gyrum ssh apply --auto-confirm", "has 1 problem")
+	m.operator(2, "gyrum ssh apply --auto-confirm", "has 1 problem")
 	m.Shell("! " + hasStaff)
-	m.operator(0, "gyrum ssh check", "without the group staff", "systemctl restart app.service")
+	m.operator(2, "gyrum ssh check", "without the group staff", "systemctl restart app.service")
 
 	m.Shell("systemctl restart app.service")
 	m.Await(hasStaff)

@@ -113,8 +113,8 @@ func TestAResultOverSSHHidesNothing(t *testing.T) {
 
 		m.resources(role)
 		for range 2 {
-			m.operator(0, apply, "1 problem")
-			m.operator(0, "gyrum ssh check -q", "in sync, 1 problem", "restart the user's services")
+			m.operator(2, apply, "1 problem")
+			m.operator(2, "gyrum ssh check -q", "differs, 1 problem", "restart the user's services")
 		}
 		m.Shell("systemctl restart holder")
 		m.saysNot(m.operator(0, "gyrum ssh check"), "problem")

@@ -54,8 +54,13 @@ func (m *managed) endsMaskedEntries() {
 		m.resources(resources)
 		m.operator(0, applyOverSSH, says)
 	}
+	applyMasked := func(resources string) {
+		m.t.Helper()
+		m.resources(resources)
+		m.operator(2, applyOverSSH, "t has 1 problem")
+	}
 
-	apply(acl("/srv/a"), "t has 1 problem")
+	applyMasked(acl("/srv/a"))
 	writers("/srv/a", "")
 	apply(acl("/srv/a", m.quotedRemedies()...), "converged")
 	writers("/srv/a", "ann")
@@ -63,21 +68,21 @@ func (m *managed) endsMaskedEntries() {
 	// A later chmod hides the owning group's entry too, and the remedy does not bring it back.
 	apply(acl("/srv/a"), "")
 	m.Shell("setfacl -m g::rwx /srv/a; chmod 700 /srv/a")
-	m.exits(0, m.Try("gyrum check -q --save --catalog /c"), "in sync, 1 problem")
-	m.operator(0, "gyrum ssh status", "but has 1 problem")
+	m.exits(2, m.Try("gyrum check -q --save --catalog /c"), "as declared, 1 problem")
+	m.operator(2, "gyrum ssh status", "but has 1 problem")
 	writers("/srv/a", "")
 	apply(acl("/srv/a", m.quotedRemedies()...), "converged")
 	writers("/srv/a", "ann")
 
 	const directory = "- {type: directory, path: /srv/b, group: games, mode: "
-	apply(directory+"\"0755\"}\n"+acl("/srv/b"), "t has 1 problem")
+	applyMasked(directory+"\"0755\"}\n"+acl("/srv/b"))
 	remedies := m.quotedRemedies()
 	m.Shell("rmdir /srv/b") // the remedy holds for a new host too
 	apply(directory+remedies[0]+"}\n"+acl("/srv/b", remedies[1:]...), "converged")
 	writers("/srv/b", "ann")
 
 	const tree = "- {type: directory, path: /srv/tree, group: games, recursive: true, file_mode: '0640'}\n"
-	apply(tree+acl("/srv/tree/f"), "t has 1 problem")
+	applyMasked(tree+acl("/srv/tree/f"))
 	remedies = m.quotedRemedies()
 	apply(tree+"- "+remedies[0]+"\n"+acl("/srv/tree/f", remedies[1:]...), "converged")
 	writers("/srv/tree/f", "ann")

@@ -11,7 +11,7 @@ import (
 var eleventhCases = map[string]string{
 	// This host has none of the three problems, so they can come only from the status. Only the
 	// record of the declarations shows that the file had the key which another account has too.
-	"access": `exits 0 gyrum status $at
+	"access": `exits 2 gyrum status $at
 		tr -s ' \n' ' ' <said >words
 		grep 'has 3 problems' words
 		grep 'ssh_key:leaver#laptop still opens the account root; .* from /root/.ssh/authorized_keys' words

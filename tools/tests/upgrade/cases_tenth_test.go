@@ -36,7 +36,7 @@ var tenthCases = map[string]string{
 	// The status counts one of its two warnings as a problem, and names the holder of a group.
 	"problems": `gyrum show $(basename state/runs/0*.json .json) -o json $at >check.now
 		gyrum show $(basename $(ls state/runs/*.jsonl | tail -n 1) .jsonl) -o json $at >apply.now
-		exits 0 gyrum status $at
+		exits 2 gyrum status $at
 		grep 'has 2 problems' said
 		grep 'problem: running processes of holder still have the group adm' said
 		grep 'problem: membership:holder#site .* run loginctl terminate-user holder' said`,

@@ -39,13 +39,13 @@ func (g *guest) reportsWhatAppArmorDenies() {
 
 	g.shell(confinedScript)
 	g.declare(liveResources() + confinedResources)
-	g.ends(run("apply", "--auto-confirm"), 0,
+	g.ends(run("apply", "--auto-confirm"), 2,
 		"problem: "+denied+"; add the rule "+rule+" to "+local+", and run "+reloads)
 	g.shell("test ! -e /run/copier.conf")
 
 	g.declare(liveResources() + confinedResources + "\n- {type: file, path: " + local + ", content: " + rule + "}")
 	only = append(only, "--only=file:"+local)
-	g.ends(run("apply", "--auto-confirm"), 0, "problem: "+unloaded)
+	g.ends(run("apply", "--auto-confirm"), 2, "problem: "+unloaded)
 
 	g.shell(reloads)
 	g.prints("cat /run/copier.conf", "declared")
