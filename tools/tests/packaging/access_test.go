@@ -28,7 +28,7 @@ func TestDroppedAccessReachesTheHub(t *testing.T) {
 	h.Await("test -e /home/eve/here")
 
 	l.declareAccess("")
-	l.publish("in sync")
+	l.publish("1 differs")
 	l.awaitWords("is no longer in the catalog, but still works")
 	h.Shell("ssh -i /srv/dave deploy@localhost sudo true")
 	l.poll(h, operatorEnv+"gyrum fleet status -o json", "(1 of 4 problems)")
