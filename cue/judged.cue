@@ -412,17 +412,18 @@ import "list"
 	// Tells this catalog from others that manage the same host. Only the catalog that last declared a thing removes it.
 	id?: _
 	// Whether an unexpanded `${secret:NAME}`, a misspelled reference in a value, a pattern of inputs that
-	// matches nothing, and a secret in a unit file are errors instead of warnings.
-	// Without `undo_on`, it also makes `gyrum ssh` undo a change that locks you out.
+	// matches nothing, and a secret in a unit file are errors instead of warnings, and whether a local apply
+	// fails if it breaks a service that the catalog does not declare; true if left out.
 	strict?: _
-	// Which changes gyrum undoes automatically: those that lock you out over SSH, also those that bring a running service down,
-	// also those after which it answers its HTTP probe wrongly, or all that fail.
+	// Which changes gyrum undoes automatically: none, those that lock you out, also those that bring a running
+	// service down, also those after which it answers its HTTP probe wrongly, or all that fail; unhealthy if left out.
 	undo_on?: _
 	// Whether an apply removes what gyrum created and the catalog no longer declares, unless it holds data. Otherwise only a cleanup does.
 	prune?: _
 	// How often hosts that are managed with `gyrum ssh` compare themselves with the last applied catalog; never if left out.
 	check_schedule?: _
-	// Whether `gyrum ssh status` exits with 1 while the scheduled check finds a problem, such as a failed unit.
+	// Whether `gyrum ssh status` exits with 1 while the scheduled check has a finding of `gyrum doctor`, such as a
+	// failed unit; true if left out.
 	fail_on_problems?: _
 	// A declared program that gets a summary on its standard input when the scheduled check finds drift or a problem, and when that ends.
 	notify?: _
@@ -450,7 +451,7 @@ import "list"
 		if Self.format != _|_ if (Self.format & (int & >=1 & <=1)) == _|_ {format: error("\([if (Self.format & (int)) == _|_ {"wrong-type"}, "wrong-value"][0]): format: 1; a later format needs a newer gyrum")}
 		if Self.id != _|_ if (Self.id & (=~"^[a-z][a-z0-9-]{0,62}$")) == _|_ {id: error("\([if (Self.id & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): id: a lower-case letter, then lower-case letters, digits and hyphens, at most 63 in all")}
 		if Self.strict != _|_ if (Self.strict & (bool)) == _|_ {strict: error("\([if (Self.strict & (bool)) == _|_ {"wrong-type"}, "wrong-value"][0]): strict: true or false, without quotes")}
-		if Self.undo_on != _|_ if (Self.undo_on & =~"^(lockout|outage|unhealthy|failure)$") == _|_ {undo_on: error("\([if (Self.undo_on & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): undo_on: lockout, outage, unhealthy or failure; only the flag --undo-on takes never")}
+		if Self.undo_on != _|_ if (Self.undo_on & =~"^(never|lockout|outage|unhealthy|failure)$") == _|_ {undo_on: error("\([if (Self.undo_on & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): undo_on: never, lockout, outage, unhealthy or failure")}
 		if Self.prune != _|_ if (Self.prune & (bool)) == _|_ {prune: error("\([if (Self.prune & (bool)) == _|_ {"wrong-type"}, "wrong-value"][0]): prune: true or false, without quotes")}
 		if Self.check_schedule != _|_ if (Self.check_schedule & =~"^(hourly|daily|weekly|never)$") == _|_ {check_schedule: error("\([if (Self.check_schedule & (string)) == _|_ {"wrong-type"}, "wrong-value"][0]): check_schedule: hourly, daily, weekly or never")}
 		if Self.fail_on_problems != _|_ if (Self.fail_on_problems & (bool)) == _|_ {fail_on_problems: error("\([if (Self.fail_on_problems & (bool)) == _|_ {"wrong-type"}, "wrong-value"][0]): fail_on_problems: true or false, without quotes")}

@@ -86,17 +86,18 @@ package gyrum
 	// Tells this catalog from others that manage the same host. Only the catalog that last declared a thing removes it.
 	id?: =~"^[a-z][a-z0-9-]{0,62}$" | error("a lower-case letter, then lower-case letters, digits and hyphens, at most 63 in all")
 	// Whether an unexpanded `${secret:NAME}`, a misspelled reference in a value, a pattern of inputs that
-	// matches nothing, and a secret in a unit file are errors instead of warnings.
-	// Without `undo_on`, it also makes `gyrum ssh` undo a change that locks you out.
+	// matches nothing, and a secret in a unit file are errors instead of warnings, and whether a local apply
+	// fails if it breaks a service that the catalog does not declare; true if left out.
 	strict?: bool | error("true or false, without quotes")
-	// Which changes gyrum undoes automatically: those that lock you out over SSH, also those that bring a running service down,
-	// also those after which it answers its HTTP probe wrongly, or all that fail.
-	undo_on?: "lockout" | "outage" | "unhealthy" | "failure" | error("lockout, outage, unhealthy or failure; only the flag --undo-on takes never")
+	// Which changes gyrum undoes automatically: none, those that lock you out, also those that bring a running
+	// service down, also those after which it answers its HTTP probe wrongly, or all that fail; unhealthy if left out.
+	undo_on?: "never" | "lockout" | "outage" | "unhealthy" | "failure" | error("never, lockout, outage, unhealthy or failure")
 	// Whether an apply removes what gyrum created and the catalog no longer declares, unless it holds data. Otherwise only a cleanup does.
 	prune?: bool | error("true or false, without quotes")
 	// How often hosts that are managed with `gyrum ssh` compare themselves with the last applied catalog; never if left out.
 	check_schedule?: "hourly" | "daily" | "weekly" | "never" | error("hourly, daily, weekly or never")
-	// Whether `gyrum ssh status` exits with 1 while the scheduled check finds a problem, such as a failed unit.
+	// Whether `gyrum ssh status` exits with 1 while the scheduled check has a finding of `gyrum doctor`, such as a
+	// failed unit; true if left out.
 	fail_on_problems?: bool | error("true or false, without quotes")
 	// A declared program that gets a summary on its standard input when the scheduled check finds drift or a problem, and when that ends.
 	notify?: =~"^(never|(/[A-Za-z0-9_][A-Za-z0-9_.+@-]*)+)$" | error("never, or the absolute path of a declared program, without spaces and arguments")

@@ -1,6 +1,5 @@
 # Roles to copy. `gyrum validate --catalog examples` validates them; the tests on real hosts
 # apply them from Debian's own packages.
-strict: true
 roles: [edge, lb, app, db, db_firewall, hello, web, shop, nginx, docker, sshd, hardening, node_exporter]
 # The hosts of a site have the same web sites.
 groups:

@@ -36,7 +36,7 @@ Every other difference is listed with the reason: data that needs a backup, spec
 machine, not supported, or for you to decide. Finally, adopt checks the new roles, and exits 2
 if the machine is not in sync with them.
 
-adopt creates a strict catalog if there is none, and adds new roles to the host record. Existing
+adopt creates a catalog if there is none, and adds new roles to the host record. Existing
 roles are unchanged, and declared resources are skipped. Passwords, and values that may be secrets,
 are stored in /etc/gyrum/secrets, readable only by root, and files have ${secret:NAME} in their
 place. Keys are stored there whole. Adopt cannot recognize every secret, so read the files that

@@ -51,11 +51,11 @@ new plan. At the end it observes everything again.
 With --keep-edits, or the answer keep, the plan leaves out what only the host has changed,
 unless the catalog removes or revokes it. If both have changed a resource, nothing is applied.
 
-With undo_on: outage in catalog.yaml, or --undo-on outage, apply undoes a change that has
-brought down a running service, and exits 1. If that undo would be incomplete, downgrade a
-package or restore revoked access, it prints the reason and the command instead. With unhealthy,
-the same holds if the service now fails its HTTP probe with 404, or a 5xx status other than 503.
-With failure, it undoes every failed apply as far as possible.
+apply undoes a change, and exits 1, if it has brought down a running service, or if the service
+now fails its HTTP probe with 404, or a 5xx status other than 503. If that undo would be
+incomplete, downgrade a package or restore revoked access, it prints the reason and the command
+instead. undo_on in catalog.yaml, or --undo-on, makes it undo less, or with failure, every failed
+apply as far as possible.
 
 Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged or a problem
 remains, 3 not confirmed, 4 another apply is running.`,
@@ -104,7 +104,7 @@ func (a *applyFlags) addUndoOn(cmd *cobra.Command) {
 	for _, policy := range change.Policies {
 		a.undoOn.of = append(a.undoOn.of, string(policy))
 	}
-	cmd.Flags().Var(&a.undoOn, "undo-on", "when to undo the changes automatically; each value includes those before it (undo_on of catalog.yaml)")
+	cmd.Flags().Var(&a.undoOn, "undo-on", "when to undo the changes automatically; each value includes those before it (undo_on of catalog.yaml, or unhealthy)")
 }
 
 // resolveUndoOn checks that no other flag contradicts --undo-on.

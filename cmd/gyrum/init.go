@@ -27,7 +27,7 @@ func newInitCmd(p *program) *cobra.Command {
 The catalog contains
 
   - a host record for this machine (or for --host) with an example role
-  - catalog.yaml, with strict, prune, fail_on_problems and undo_on unless there are manifests
+  - catalog.yaml, with prune: true unless there are manifests
   - gyrum's definitions, with which "cue vet -c ." finds some errors without gyrum
   - schemas and settings for editors
   - pre-commit hooks and a check for CI

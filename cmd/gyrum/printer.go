@@ -96,24 +96,19 @@ func (p *printer) ask(o *change.Outcome) (bool, error) {
 	p.printPlan(p.ctx, o.Engine, p.selection(o), o.Plan, "")
 	p.noteKept(o.Kept)
 	p.planWasShown = !p.flags.quiet
-	isOffered := o.Undoes != nil && p.request.Kind != change.Undo // after an outage
-	if p.request.ConfirmWithin > 0 && !isOffered {
+	if p.request.ConfirmWithin > 0 {
 		p.List(change.LostTitle, o.Engine.Lost(p.ctx, o.Plan))
 	} else if o.UndoesFailure {
 		p.List("If the apply fails, this cannot be undone:", o.Engine.Lost(p.ctx, o.Plan))
 	}
-	question := "Apply this plan to host "
-	if isOffered {
-		question = "Undo the change on host "
-	}
-	question += text.Clean(o.Plan.Host)
+	question := "Apply this plan to host " + text.Clean(o.Plan.Host)
 	if p.notTheHost != "" {
 		question = "Change this machine, " + text.Clean(p.notTheHost) + ", as if it were " + text.Clean(o.Plan.Host)
 	}
 	question += change.Despite(o.Objections)
 
 	confirm := p.confirmAt
-	if p.request.Kind == change.Apply && !isOffered && change.HasEditsToKeep(o.Plan.Items) {
+	if p.request.Kind == change.Apply && change.HasEditsToKeep(o.Plan.Items) {
 		confirm = p.confirmOrKeep
 	}
 	question += text.Removing(text.Removals(o.Plan.Items)) + text.Overwriting(text.Edits(o.Plan.Items))

@@ -58,11 +58,10 @@ An apply continues if the connection drops or you press Ctrl-C. The same command
 result, and makes the new login and waits for the soak that were left out.
 
 Every change is followed by a new login through sudo: on the new port if the plan moves sshd, and
-with the new account if it replaces yours. If that fails, no further host starts. With undo_on in
-catalog.yaml, or --undo-on lockout, the first connection then undoes the change. If the change has
-cut that one too, the host undoes it after 2m. Without either, that holds in a strict catalog, or if
-you confirm at the terminal. --undo-on never opts out. The values after lockout also undo
-what they undo in gyrum apply. --confirm-within starts the timer for every plan.
+with the new account if it replaces yours. If that fails, no further host starts, and the first
+connection undoes the change. If the change has cut that one too, the host undoes it after 2m. An
+outage is undone as in gyrum apply. --undo-on never opts out of both. --confirm-within starts the
+timer for every plan.
 
 The host also fails if the login would not work after a reboot. A configuration that sshd has not
 read is tested with sshd -i, and saved firewall rules in a private network namespace. The network's

@@ -220,6 +220,7 @@ func (p *program) scheduledConfig(host schedule.Host) (engine.Config, error) {
 	}
 	p.flags = commonFlags{catalog: host.Catalog(applied), host: applied.Host, stateDir: host.StateDir, format: choice{value: formatText}}
 	c := p.config()
+	c.Derived = true
 	c.OwnRole, c.SecretDigests = applied.Role, applied.Secrets
 	return c, nil
 }

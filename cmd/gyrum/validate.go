@@ -19,9 +19,9 @@ func newValidateCmd(p *program) *cobra.Command {
 the form file:line:column: rule: message, with a hint on the next line. check and apply
 validate only the files that their host uses.
 
-It warns about a ${secret:NAME} that stays literal text, a pattern of inputs that matches
-nothing, a secret in a unit file, and a pin whose url or ref has changed. With strict: true
-in catalog.yaml, these are errors.
+It refuses a ${secret:NAME} that stays literal text, a pattern of inputs that matches
+nothing, a secret in a unit file, and a pin whose url or ref has changed. With strict: false
+in catalog.yaml, these are warnings.
 
 Exit codes: 0 valid, 1 errors found.`,
 		Example: `  gyrum validate --catalog ./catalog

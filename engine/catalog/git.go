@@ -53,7 +53,8 @@ type Commit struct {
 	released bool
 }
 
-// RevisionFile has the commit of a catalog that was delivered without git.
+// RevisionFile has the commit of a catalog that was delivered without git. It is empty in the state
+// of a pool, which it only marks as delivered.
 const RevisionFile = ".gyrum-revision"
 
 // releasedCommit returns the commit that RevisionFile names.
@@ -65,7 +66,7 @@ func releasedCommit(dir string) *Commit {
 	defer root.Close()
 	raw, err := tree.ReadRegular(root, RevisionFile, 100)
 	info, wrong := root.Stat(RevisionFile)
-	if err != nil || wrong != nil {
+	if err != nil || wrong != nil || len(raw) == 0 {
 		return &Commit{}
 	}
 	return &Commit{ID: schema.OneLine(strings.TrimSpace(string(raw))), Fetched: info.ModTime().UTC().Truncate(time.Second), released: true}

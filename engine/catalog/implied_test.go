@@ -37,7 +37,7 @@ func TestImpliedDirectories(t *testing.T) {
 			"directory:/a directory:/a/b file:/a/b/f command:c"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p := fixture.Plan(t, fixture.One(t, c.resources+"\n"))
+			p := fixture.Plan(t, withSettings(t, "strict: false", c.resources+"\n"))
 			if got := idsOf(p.Resources, plan.Selection{}); got != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}

@@ -80,7 +80,9 @@ func TestTextsThatAreNotWhatTheySeem(t *testing.T) {
 		{"- {type: file, path: /a, source: a.tmpl}", "x", "${value:b}", "${value:b} would stay literal text"},
 		{"- {type: file, path: /a, source: a.tmpl}", "x", "${host:offset} ${value:-a} $${value:a}", ""},
 	} {
-		opened := fixture.Open(t, withValues(t, "{a: x}", c.resources, "a: '"+c.value+"'", c.template))
+		dir := withValues(t, "{a: x}", c.resources, "a: '"+c.value+"'", c.template)
+		fixture.Write(t, dir+"/catalog.yaml", "strict: false")
+		opened := fixture.Open(t, dir)
 		found := strings.Join(fixture.Lines(opened.ValidateWithPitfalls()), "\n")
 		if len(opened.Validate()) > 0 || (found == "") != (c.want == "") || !strings.Contains(found, c.want) {
 			t.Errorf("%s with %s: the findings are %q", c.resources, c.value, found)

@@ -60,7 +60,7 @@ func TestOutdatedPins(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			files := map[string]string{
 				"pins.lock":            commit + " " + url + " v1\n" + digest + " https://b.invalid/1\n",
-				"catalog.yaml":         c.settings + "id: a\n",
+				"catalog.yaml":         c.settings + "id: a\nstrict: false\n",
 				"host-roles/host.yaml": "role: host\nversion: 1\n" + values + "\nresources: []\n",
 				"host-roles/r.yaml": "role: r\nversion: 1\n" + c.head +
 					"\nresources:\n- {type: group, name: a}\n" + c.resource + "\n",
@@ -86,7 +86,7 @@ func TestOutdatedPins(t *testing.T) {
 			}
 
 			strict := maps.Clone(files)
-			strict["catalog.yaml"] += "strict: true\n"
+			strict["catalog.yaml"] = c.settings + "id: a\n"
 			opened := fixture.Open(t, fixture.NewCatalog(t, strict))
 			if plan, found := opened.Host("t"); (plan == nil) != c.isOutdated || len(opened.Validate()) != len(found) {
 				t.Errorf("a strict catalog has the errors %v", found)

@@ -423,6 +423,7 @@ func TestPatternsOfInputs(t *testing.T) {
 		`"directory:/srv/s"`: `["directory:/srv/s","directory:/srv/s/d","file:/srv/s/z","file:/srv/s/d/b"]`,
 	} {
 		p := fixture.Plan(t, fixture.NewCatalog(t, map[string]string{
+			"catalog.yaml": "strict: false\n",
 			"hosts/t.yaml": "name: t\nroles: [a, b]\n",
 			"host-roles/a.yaml": "role: a\nversion: 1\nresources:\n- {type: package, name: nginx-common}\n- {type: file, path: /etc/n/a, content: ''}\n" +
 				"- {type: file, path: /etc/n/d/b, content: ''}\n- {type: systemd_unit, name: n.service, state: started, reload_on: [" + list + "]}\n",

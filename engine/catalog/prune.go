@@ -9,7 +9,6 @@ import (
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // The keys of catalog.yaml with which gyrum ssh passes on what a hub's release must not have.
@@ -97,16 +96,14 @@ func (p *HostPlan) excuses(rec *catalogRecord, pit manifest.Pitfall, f *Finding)
 // AddSSHSettings adds the settings that only gyrum ssh passes on to the files that Alone has returned for the same time.
 func (p *HostPlan) AddSSHSettings(files map[string][]byte, now time.Time) {
 	c := p.catalog
-	if !c.Prunes() && c.ID() == "" && len(p.unproven) == 0 {
-		return
-	}
-	settings := withoutStrict(p.aloneSettings(now))
+	settings := p.aloneSettings(now).Without("strict")
+	settings.Add(strictKey, boolNode(p.Strict())) // it also shows that the catalog is derived
 	settings.AddList(unprovenKey, p.unproven)
 	if c.ID() != "" {
 		settings.Add(idKey, document.StringNode(c.ID()))
 	}
 	if c.Prunes() {
-		settings.Add(pruneKey, &document.Node{Kind: schema.Bool, Text: "true"})
+		settings.Add(pruneKey, boolNode(true))
 		if err := c.PruneObstacle(); err != nil {
 			settings.Add(pruneObstacleKey, document.StringNode(err.Error()))
 		}

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Hosts of a hub get the same files and digest with and without the setting, so older ones do not refuse them.
-func TestThePolicyForUndosIsNoPartOfAHostsCatalog(t *testing.T) {
+// Hosts of a hub get the same files and digest with the default and with the values that include it.
+func TestTheDefaultPolicyForUndosIsNoPartOfAHostsCatalog(t *testing.T) {
 	without, _ := openWithSchedule(t, "", "").Host("t")
 	want, err := without.Alone(time.Now(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, value := range []string{"lockout", "outage", "unhealthy", "Failure"} {
+	for _, value := range []string{"unhealthy", "Failure"} {
 		c := openWithSchedule(t, "undo_on: "+value, "")
 		p, found := c.Host("t")
 		if p == nil || c.UndoOn() != strings.ToLower(value) {
@@ -29,7 +29,7 @@ func TestThePolicyForUndosIsNoPartOfAHostsCatalog(t *testing.T) {
 }
 
 func TestAnUnknownPolicyForUndosIsAnError(t *testing.T) {
-	for _, value := range []string{"never", "true", "outages", "[lockout, outage]", ""} {
+	for _, value := range []string{"none", "true", "outages", "[lockout, outage]", ""} {
 		p, found := openWithSchedule(t, "undo_on: "+value, "").Host("t")
 		if p != nil || !strings.Contains(found[0].String(), "undo_on") {
 			t.Errorf("%q: %v", value, found)

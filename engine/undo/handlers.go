@@ -38,8 +38,7 @@ func WriteHandler(dir string, log *journal.Log, number int) (id string, err erro
 	if err := writeYAML(filepath.Join(dir, "host-roles", role+".yaml"), manifest); err != nil {
 		return "", err
 	}
-	record := map[string]any{"name": log.Start.Host, "roles": []string{role}}
-	return it.Resource.ID, writeYAML(filepath.Join(dir, "hosts", log.Start.Host+".yaml"), record)
+	return it.Resource.ID, writeRecord(dir, log.Start.Host, []string{role})
 }
 
 func ranAsHandler(it drift.Item) bool {

@@ -18,6 +18,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
@@ -234,7 +235,15 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 			return err
 		}
 	}
-	return writeYAML(filepath.Join(dir, "hosts", result.Host+".yaml"), map[string]any{"name": result.Host, "roles": names})
+	return writeRecord(dir, result.Host, names)
+}
+
+// writeRecord completes the catalog in dir with the host's record and the settings.
+func writeRecord(dir, host string, roles []string) error {
+	if err := write(filepath.Join(dir, "catalog.yaml"), []byte(catalog.DerivedSettings)); err != nil {
+		return err
+	}
+	return writeYAML(filepath.Join(dir, "hosts", host+".yaml"), map[string]any{"name": host, "roles": roles})
 }
 
 // isRunning reports whether the unit of a thing is known to run. If systemd does not answer, the undo must not start the unit, and

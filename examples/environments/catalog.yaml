@@ -1,5 +1,4 @@
 # Three hosts in staging and production. Each fact stands once, as a value of the base role, host.
-strict: true
 roles: [host, accounts, app, lb, monitoring]
 defaults: [accounts, app]
 groups:

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/fleet/approval"
 	"gyrum.ai/internal/state"
 )
@@ -80,6 +81,9 @@ func (m *Member) converge(ctx context.Context, offered json.RawMessage, fetch fe
 	}
 	dir := filepath.Join(string(m.folder), approvedDir)
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), m.unpack(ctx, dir, approved.Files, fetch)); err != nil {
+		return false, err
+	}
+	if err := os.WriteFile(filepath.Join(dir, catalog.RevisionFile), nil, 0o600); err != nil {
 		return false, err
 	}
 	return true, m.applyState(ctx, v, dir, next, previous)

@@ -80,7 +80,7 @@ func Rules() []catalog.Rule {
 				"still get the old version. Run gyrum pin, and commit the result. To keep a checkout at its " +
 				"commit, remove its ref. For a mirror that gyrum pin cannot reach, write the comment " +
 				"# lint:allow outdated-pin directly above the resource. " +
-				"validate, check and apply warn too, and refuse the role if catalog.yaml has strict: true."},
+				"validate, check and apply refuse the role too, unless catalog.yaml has strict: false."},
 		catalog.Rule{ID: catalog.RuleUnrecorded, Title: "a commit with a ref was resolved from it",
 			Doc: "pins.lock has no record of this commit, so it may not belong to its ref, and a change of the ref " +
 				"has no effect. Run gyrum pin --update with the role's name. To keep the commit, remove its ref. " +
@@ -110,8 +110,8 @@ func Rules() []catalog.Rule {
 				"whole directory, including future files."},
 		catalog.Rule{ID: RulePattern, Title: "patterns match something",
 			Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. A pattern with a typo, such " +
-				"as file:/etc/ngnix/**, triggers nothing, so correct or delete it. validate, check and apply warn about it too, and refuse it " +
-				"if catalog.yaml has strict: true. lint also reports an entry under ignore in catalog.yaml that matches no resource, if a " +
+				"as file:/etc/ngnix/**, triggers nothing, so correct or delete it. validate, check and apply refuse it too, " +
+				"unless catalog.yaml has strict: false. lint also reports an entry under ignore in catalog.yaml that matches no resource, if a " +
 				"resource has a similar name."},
 		catalog.Rule{ID: RuleFilled, Title: "no unexpanded placeholders",
 			Doc: "The text has a placeholder that gyrum would not replace, so it would reach the host literally. In place of Ansible's {{ " +
@@ -120,8 +120,8 @@ func Rules() []catalog.Rule {
 				"instead. {{.values.name}} works only in a template. In a unit file, write ${value:name|systemd} if the value has " +
 				"characters that systemd would interpret, such as %. In the field validate, write the file's path instead of %s, because " +
 				"the command sees the new file at that path. ${secret:db} needs the field secrets in its resource, as in secrets: {db: " +
-				"{secret_ref: \"age:secrets/db.age\"}}. Without that field, validate, check and apply warn too, and refuse the role if " +
-				"catalog.yaml has strict: true. The same holds for a misspelled reference to the host in a value. " +
+				"{secret_ref: \"age:secrets/db.age\"}}. Without that field, validate, check and apply refuse the role too, unless " +
+				"catalog.yaml has strict: false. The same holds for a misspelled reference to the host in a value. " +
 				"Plans and checks warn of the other placeholders. The comment # lint:allow placeholder " +
 				"directly above a resource permits a literal {{ name }} in it and, in a role without values, any placeholder of a value in it or its source."},
 		catalog.Rule{ID: RuleSlip, Title: "conditions and templates mean what they seem to",
@@ -130,12 +130,12 @@ func Rules() []catalog.Rule {
 				"as true, no host has the labels or the name in a condition, a reference such as {{.host.name}} or " +
 				"${selection:web} stays literal text, or a grant or client names no declared database. The message " +
 				"says what to write instead. " +
-				"validate, check and apply warn too. These warnings change no exit code, even with strict: true."},
+				"validate, check and apply warn too. These warnings change no exit code."},
 		catalog.Rule{ID: manifest.RuleUnitSecret, Title: "units hold no secrets",
 			Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of " +
 				"its file. systemd also expands each % in them. Put the secret into a resource of the type env, which writes an environment " +
-				"file, and name that file in EnvironmentFile=. validate, check and apply warn about this too, and refuse the role if " +
-				"catalog.yaml has strict: true. If the whole content of the unit file is one secret, they only warn. The comment " +
+				"file, and name that file in EnvironmentFile=. validate, check and apply refuse the role too, unless " +
+				"catalog.yaml has strict: false. If the whole content of the unit file is one secret, they only warn. The comment " +
 				"# lint:allow secret-in-unit directly above the resource allows it."},
 		catalog.Rule{ID: ruleUnconfigured, Title: "a package comes with the role that configures it",
 			Doc: "gyrum adopt repeats the packages of all roles in the role packages or packages-HOST. A host that " +

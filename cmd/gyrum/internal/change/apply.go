@@ -202,7 +202,7 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 func (r *run) failIfWorse(result *apply.Result) {
 	code, broken := result.ExitCode(), result.After.Broken()
 	switch {
-	case code != drift.ExitError && r.outcome.Outage != nil && r.UndoesOutage():
+	case code != drift.ExitError && r.outcome.Outage != nil:
 		result.Err = r.outcome.Outage
 		result.After.Verdict.Fails = len(broken) > 0
 	case code == drift.ExitDrift && failedSuccessor(result) != "":

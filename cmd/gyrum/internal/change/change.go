@@ -45,8 +45,6 @@ type Request struct {
 	// UndoOn is the policy for automatic undos. UndoOnFailure is its last level alone, without the protection of the login.
 	UndoOn        UndoOn
 	UndoOnFailure bool
-	// OffersUndo is set if there is no policy and a person has confirmed the plan, who then decides about the undo of an outage.
-	OffersUndo bool
 	// ConfirmWithin is the time until an unconfirmed apply is undone, or 0.
 	ConfirmWithin time.Duration
 	// GuardLogin is like ConfirmWithin, but only for a change that turns out to affect what the login of gyrum ssh depends on.
@@ -125,7 +123,7 @@ type Outcome struct {
 	IsRefused  bool
 	// UndoesFailure is set if any failure of the plan is undone.
 	UndoesFailure bool
-	// Outage is set if the change has brought services down, and the request asks for their undo or its offer.
+	// Outage is set if the change has brought services down, and the request asks for their undo.
 	Outage *Outage
 }
 

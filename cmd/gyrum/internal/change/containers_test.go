@@ -27,7 +27,7 @@ func TestTheOutageOfAnUndeclaredContainer(t *testing.T) {
 	}{
 		{docker.Mount{Kind: "bind", Source: motd}, drift.ExitError, "has brought down container proxy, and was undone"},
 		{docker.Mount{Kind: "bind", Source: "/etc", Writable: true}, drift.ExitError, "has brought down container proxy, and was undone"},
-		{docker.Mount{Kind: "bind", Source: "/srv"}, drift.ExitOK, ""},
+		{docker.Mount{Kind: "bind", Source: "/srv"}, drift.ExitError, "container proxy does not stay up"},
 	} {
 		b := newBench(t, store)
 		healthy := dockertest.Plain("proxy")

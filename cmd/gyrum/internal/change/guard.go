@@ -62,16 +62,16 @@ func (r *run) awaitsConfirmation() bool {
 
 // keepsReplaced reports whether the host keeps the secrets and the downloads that the change replaces, until its confirmation or its
 // verdict.
-func (r *run) keepsReplaced() bool { return r.awaitsConfirmation() || r.judgesOutage() }
+func (r *run) keepsReplaced() bool { return r.awaitsConfirmation() || r.UndoesOutage() }
 
 // releaseReplaced deletes those copies after the verdict, unless a confirmation does that. If an outage remains, they outlast even the
-// confirmation, so that the undo which gyrum has recommended or offered can restore them.
+// confirmation, so that the undo which gyrum has recommended can restore them.
 func (r *run) releaseReplaced() {
 	id := r.outcome.Result.Executed.RunID
 	switch outage := r.outcome.Outage; {
 	case outage != nil && !outage.Undone:
 		r.logError(markUnconfirmed(r.Config.StateDir, id, func(u *unconfirmedRun) { u.Outage = true }))
-	case r.judgesOutage() && !r.awaitsConfirmation():
+	case r.UndoesOutage() && !r.awaitsConfirmation():
 		r.logError(forgetUnconfirmed(r.Config.StateDir, id))
 	}
 }

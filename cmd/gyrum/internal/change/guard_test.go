@@ -148,7 +148,7 @@ func TestAChangeWithoutItsTimer(t *testing.T) {
 
 func TestAFailedApplyIsUndoneOnRequest(t *testing.T) {
 	onMachine(t, func(b *bench) {
-		b.declare(changetest.Site(changetest.Broken))
+		b.declareWith(keepsOutage, changetest.Site(changetest.Broken))
 		q := apply()
 		q.UndoOnFailure = true
 		b.do(q).want(drift.ExitError, "was undone")
@@ -178,7 +178,7 @@ func TestALaterLoginMayConfirmOnlyWhatIsNotLeftToTheTimer(t *testing.T) {
 			b.t.Errorf("after the confirmation: %+v", u)
 		}
 
-		b.declare(changetest.Site(changetest.Broken))
+		b.declareWith(keepsOutage, changetest.Site(changetest.Broken))
 		b.doWith(b.Runner(b.catalog, change.ViaSSH), applyWithin(time.Minute)).want(drift.ExitError)
 		if u := awaited(); !u.WillRevert() || u.Login != nil {
 			b.t.Errorf("after a failure: %+v", u)

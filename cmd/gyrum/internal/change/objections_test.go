@@ -99,7 +99,7 @@ func TestWhatDoesNotBlockAnUndo(t *testing.T) {
 			b.converge("", site("new", ""))
 		},
 		"a later attempt that has failed": func(b *bench) {
-			b.declare(kept, site(changetest.Broken, ""))
+			b.declareWith(keepsOutage, kept, site(changetest.Broken, ""))
 			b.do(apply()).want(drift.ExitError)
 		},
 	} {
@@ -119,7 +119,7 @@ func TestWhatDoesNotBlockAnUndo(t *testing.T) {
 func TestAPlainUndoDoesNotReturnToAFailure(t *testing.T) {
 	onMachine(t, func(b *bench) {
 		b.converge("", changetest.Site("old"))
-		b.declare(kept, changetest.Site(changetest.Broken))
+		b.declareWith(keepsOutage, kept, changetest.Site(changetest.Broken))
 		b.do(apply()).want(drift.ExitError)
 		b.converge("", changetest.Site("fixed"))
 
@@ -163,7 +163,7 @@ func TestAPartialUndoAfterARepair(t *testing.T) {
 				b.converge("", c.config("old"), unit, changetest.File(note, "old"))
 
 				b.setSecret(changetest.Broken)
-				b.declare(kept, c.config(changetest.Broken), unit)
+				b.declareWith(keepsOutage, kept, c.config(changetest.Broken), unit)
 				b.do(apply()).want(drift.ExitError)
 
 				b.setSecret("fixed")
@@ -189,9 +189,9 @@ func TestTheFirstAttemptMayBeInAnotherFile(t *testing.T) {
 	}
 	onMachine(t, func(b *bench) {
 		b.converge("", site("old", "old"))
-		b.declare(kept, site(changetest.Broken, "old"))
+		b.declareWith(keepsOutage, kept, site(changetest.Broken, "old"))
 		first := b.do(apply()).want(drift.ExitError).run()
-		b.declare(kept, site(changetest.Broken, "guess"))
+		b.declareWith(keepsOutage, kept, site(changetest.Broken, "guess"))
 		b.do(apply()).want(drift.ExitError)
 
 		b.do(undoOf("last")).want(drift.ExitRefused, "to go back before that failure", first)

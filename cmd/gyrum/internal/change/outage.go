@@ -42,16 +42,10 @@ func (o *Outage) Objections() []string {
 	return slices.Concat(lost, o.Risks)
 }
 
-// ObjectionsTitle precedes the objections against an undo that is offered.
-const ObjectionsTitle = "Before you undo the change, note that:"
-
-// judgesOutage reports whether an outage leads to an undo or the offer of one. The host then keeps what the change replaces.
-func (r *run) judgesOutage() bool { return r.UndoesOutage() || r.OffersUndo }
-
 // noteOutage adds the outage of the last report to the outcome, if it matters to the request.
 func (r *run) noteOutage(ctx context.Context, e *engine.Engine, result *apply.Result) {
 	v := result.After.Verdict
-	if v != nil && len(v.Outages) > 0 && r.judgesOutage() {
+	if v != nil && len(v.Outages) > 0 && r.UndoesOutage() {
 		r.outcome.Outage = &Outage{Services: v.Outages, Risks: e.ContainerRisks(ctx, result.Executed.Items, result.After, v.Outages)}
 	}
 }
@@ -91,29 +85,21 @@ func wasInactive(log *journal.Log, id string) bool {
 	return before != nil && !runstate.Runs(before)
 }
 
-// endOutage undoes the change if the policy asks for that and nothing speaks against it, or if a person accepts the offer. failure is
-// the error of the change, which may be nil.
+// endOutage undoes the change if nothing speaks against that. failure is the error of the change,
+// which may be nil.
 func (r *run) endOutage(ctx context.Context, id string, failure error) error {
 	outage := r.outcome.Outage
 	undoing := r.unattended(id)
-	undoing.keepsRevoked = r.UndoesOutage()
+	undoing.keepsRevoked = true
 	if err := undoing.examineUndo(ctx, outage); err != nil {
 		outage.Risks = append(outage.Risks, "it cannot be planned: "+err.Error())
 	}
-	switch {
-	case r.UndoesOutage() && len(outage.Objections()) == 0:
-		r.announceUndo(outage.Error())
-	case r.UndoesOutage():
-		r.Observer.List("The undo is not automatic, because:", outage.Objections())
+	if objections := outage.Objections(); len(objections) > 0 {
+		r.Observer.List("The undo is not automatic, because:", objections)
 		return r.outageRemains(id, failure)
-	case r.Ask == nil: // the controller makes the offer
-		return failure
-	default:
-		r.Observer.Note("%s; the next plan undoes it", outage)
-		r.Observer.List(ObjectionsTitle, outage.Risks)
-		undoing.AutoConfirm = false
 	}
 
+	r.announceUndo(outage.Error())
 	code, why := exit.Split(undoing.restore(ctx))
 	r.dropPending()
 	switch code {

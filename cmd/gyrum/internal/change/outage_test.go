@@ -19,9 +19,11 @@ import (
 
 const (
 	onOutage = "undo_on: outage\n"
-	keys     = "/root/.ssh/authorized_keys"
-	annsKey  = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl"
-	bobsKey  = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAfuCHKVTjquxvt6CM6tdG4SLp1Btn/nOeHHE5UOzRdf"
+	// keepsOutage leaves a service down for what a test does next.
+	keepsOutage = "undo_on: lockout\n"
+	keys        = "/root/.ssh/authorized_keys"
+	annsKey     = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl"
+	bobsKey     = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAfuCHKVTjquxvt6CM6tdG4SLp1Btn/nOeHHE5UOzRdf"
 )
 
 // brokenSite brings the service down, and failingFile only fails.
@@ -51,8 +53,9 @@ func TestEachPolicyIncludesTheOneBefore(t *testing.T) {
 			// undoes is what the policy undoes besides lock-outs.
 			undoes string
 		}{
-			{},
-			{settings: "strict: true"},
+			{undoes: "outage"},
+			{settings: "undo_on: never"},
+			{settings: "strict: false", undoes: "outage"},
 			{settings: "undo_on: lockout"},
 			{settings: onOutage, undoes: "outage"},
 			{settings: "undo_on: Outage", undoes: "outage"},
@@ -141,7 +144,7 @@ func TestWhichServicesCountAsAnOutage(t *testing.T) {
 			{about: "it was down before", resources: brokenSite, wasDown: true, code: drift.ExitError},
 			{about: "the plan stops it", resources: changetest.File(changetest.AppConfig, changetest.Broken) +
 				"- {type: systemd_unit, name: " + changetest.App + ", state: stopped}\n"},
-			{about: "it crashes for another reason", crashes: true},
+			{about: "it crashes for another reason", crashes: true, code: drift.ExitError},
 			{about: "it is undeclared, and reads a changed file", resources: changetest.File(changetest.AppConfig, changetest.Broken), crashes: true,
 				code: drift.ExitError, undone: true},
 		} {
@@ -198,7 +201,7 @@ func TestAReplacedKeyIsKeptUntilTheVerdict(t *testing.T) {
 		b.wantContent(changetest.AppKey, "the second key")
 		b.wantSettled()
 
-		b.declareKey("", changetest.Broken+" key")
+		b.declareKey(keepsOutage, changetest.Broken+" key")
 		b.do(apply()).want(drift.ExitError)
 		b.wantSettled()
 	})
@@ -234,19 +237,16 @@ func TestTheUndoOfAnOutageStopsTheTimer(t *testing.T) {
 	})
 }
 
-func TestWithoutAPolicyAPersonIsOfferedTheUndo(t *testing.T) {
+func TestAPersonIsAskedOnlyAboutThePlan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := changetest.Plugins(t)
 		for _, c := range []struct {
 			settings, resources string
-			answers             []bool
 			undone              bool
 		}{
-			{resources: brokenSite, answers: []bool{true, true}, undone: true},
-			{resources: brokenSite, answers: []bool{true, false}},
-			{resources: failingFile, answers: []bool{true}},
-			{settings: "undo_on: lockout", resources: brokenSite, answers: []bool{true}},
-			{settings: onOutage, resources: brokenSite, answers: []bool{true}, undone: true},
+			{resources: brokenSite, undone: true},
+			{resources: failingFile},
+			{settings: "undo_on: never", resources: brokenSite},
 		} {
 			b := newBench(t, store)
 			b.declareWith(c.settings, changetest.File(motd, "new"), c.resources)
@@ -254,10 +254,10 @@ func TestWithoutAPolicyAPersonIsOfferedTheUndo(t *testing.T) {
 			questions := 0
 			runner.Ask = func(*change.Outcome) (bool, error) {
 				questions++
-				return questions <= len(c.answers) && c.answers[questions-1], nil
+				return true, nil
 			}
 			b.doWith(runner, change.New(change.Apply)).want(drift.ExitError)
-			if questions != len(c.answers) {
+			if questions != 1 {
 				t.Fatalf("%+v: %d questions", c, questions)
 			}
 			b.wantUndone(c.undone)

@@ -9,7 +9,8 @@ import (
 	"gyrum.ai/engine/catalog"
 )
 
-// UndoOn is the policy for automatic undos: the flag --undo-on, or the setting undo_on of catalog.yaml. It is empty without both.
+// UndoOn is the policy for automatic undos: the flag --undo-on, or else the setting undo_on of
+// catalog.yaml. It is empty where the setting does not count.
 type UndoOn string
 
 // The policies.
@@ -52,24 +53,19 @@ func (q Request) UndoesOutage() bool {
 	return q.isUndoable() && (q.UndoOn.Includes(OnOutage) || q.UndoOnFailure)
 }
 
-// LeavesUndoToPerson reports whether no policy decides about an outage, so that a person who confirms the plan is offered its undo.
-func (q Request) LeavesUndoToPerson() bool {
-	return q.isUndoable() && q.UndoOn == "" && !q.UndoOnFailure
-}
-
-// adoptPolicy settles the policy of the request, and whether the person who confirms its plan is offered the undo of an outage. The
-// setting does not count for a rollout of a hub, whose approvers sign whether a host may undo it, nor for an image. The host's part
-// of a catalog has no setting, since the controller sends it in the request.
+// adoptPolicy settles the policy of the request. The setting does not count for an image. The
+// approvers of a hub's rollout sign whether a host may undo a failure, so only never counts there.
 func (r *run) adoptPolicy(ctx context.Context) {
-	if !r.isUndoable() || r.Confirmer.Approval != "" || r.Config.Image {
+	if !r.isUndoable() || r.Config.Image {
 		return
 	}
+
 	setting, err := exit.UntilStopped(ctx, func() (UndoOn, error) { return settingOf(r.Config.Catalog) })
 	r.logError(err) // the engine reports what is wrong with the catalog
-	r.Request = r.withPolicy(setting)
-	if r.asks() && r.LeavesUndoToPerson() {
-		r.OffersUndo = true
+	if r.Confirmer.Approval != "" && setting != Never {
+		return
 	}
+	r.Request = r.withPolicy(setting)
 	r.outcome.UndoesFailure = r.UndoOnFailure
 }
 

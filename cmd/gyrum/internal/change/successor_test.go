@@ -127,7 +127,7 @@ func TestASuccessorIsWatchedAsLongAsARestartedService(t *testing.T) {
 		"the first of two renames":  {onOutage, renamed + daemon("other", ""), "", drift.ExitError, "old"},
 		"a declared stop":           {onOutage, stopped + renamed, "", drift.ExitError, "old"},
 		"no successor":              {onOutage, old + renamed, "", drift.ExitOK, "new old"},
-		"no policy that would undo": {"", renamed, "", drift.ExitOK, "new"},
+		"no policy that would undo": {keepsOutage, renamed, "", drift.ExitOK, "new"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onServer(t, annsRule, func(b *bench) {

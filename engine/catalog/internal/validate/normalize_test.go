@@ -25,7 +25,9 @@ const (
 )
 
 func withRole(t testing.TB, text string) string {
-	return fixture.NewCatalog(t, map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", roleFile: text})
+	return fixture.NewCatalog(t, map[string]string{
+		"catalog.yaml": "strict: false\n", "hosts/t.yaml": "name: t\nroles: [r]\n", roleFile: text,
+	})
 }
 
 var choice = regexp.MustCompile(`(?s)«(.*?)¦(.*?)»`)

@@ -66,7 +66,7 @@ func Init(dir, host, version string) (*Result, error) {
 	return result, result.create(root, files)
 }
 
-// Empty creates a strict catalog without hosts and roles. In a directory that has roles or settings, it only adds hosts/.
+// Empty creates a catalog without hosts and roles. In a directory that has roles or settings, it only adds hosts/.
 func Empty(dir string) error {
 	if err := os.MkdirAll(filepath.Join(dir, hostsDir), 0o755); err != nil {
 		return err
@@ -84,6 +84,7 @@ func Empty(dir string) error {
 	return new(Result).create(root, files)
 }
 
+// Earlier releases wrote strictSetting, undoSetting and problemsSetting, which are now the defaults.
 const strictSetting = "# Refuse likely errors, such as a ${secret:NAME} that stays literal text.\nstrict: true\n"
 
 const undoSetting = "# Undo a change that locks you out or breaks a running service. " +
@@ -95,6 +96,7 @@ const problemsSetting = "# Let gyrum ssh status exit with 1 while the scheduled 
 
 // emptySettings are the contents that Empty gives catalog.yaml, in this release and in earlier ones.
 var emptySettings = []string{
+	pruneSetting + scheduleOffer,
 	strictSetting + undoSetting + pruneSetting + problemsSetting + scheduleOffer,
 	strictSetting + undoSetting + pruneSetting + scheduleOffer, strictSetting + undoSetting + scheduleOffer, strictSetting + scheduleOffer, strictSetting,
 }

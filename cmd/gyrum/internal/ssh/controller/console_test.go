@@ -72,7 +72,7 @@ func TestAnOutageStaysIfItsUndoMayRestoreAccess(t *testing.T) {
 
 func TestAServiceOutsideThePlanStopsARollout(t *testing.T) {
 	withFleet(t, func(f *fleet) {
-		f.settings = ""
+		f.settings = "strict: false"
 		f.declare(file(motd, "new"))
 		f.once("a", "after an action", f.hosts["a"].crashApp)
 		f.apply().want(drift.ExitError, "app.service has failed", "b was not started").changed("a")

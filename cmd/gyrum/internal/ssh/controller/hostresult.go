@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/change"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/drift"
 )
 
 // This file prints the result of each host as it arrives.
@@ -109,10 +108,4 @@ func (c *Controller) withoutRepetition(host, result string) string {
 		return result
 	}
 	return "the same as on " + c.printed[at].host
-}
-
-// printOffered prints the result of an undo that the user has accepted after a failure.
-func (c *Controller) printOffered(h *host) {
-	r := text.HostResult{Host: h.Name, Succeeded: h.undo.reply.Exit == drift.ExitOK, Took: time.Since(h.began), Text: h.result.Stderr}
-	c.atConsole(func() { fmt.Fprint(c.Out, c.Style.HostResult(r, len(h.Name))) })
 }

@@ -30,7 +30,7 @@ func TestHostsWhoseAdviceForAKeyDiffersAreNamedApart(t *testing.T) {
 func TestAFailedRolloutNamesTheHostsThatKeepAccess(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		const grant = "/etc/app/grant"
-		f.settings = "prune: true\n"
+		f.settings = "prune: true\nundo_on: lockout\n"
 		f.declare(site("first"), file(grant, "bob"))
 		f.apply().want(drift.ExitOK)
 

@@ -20,8 +20,6 @@ const loginTime = 2 * time.Minute
 type protection struct {
 	// undoes is set if a change after which the login fails is undone.
 	undoes bool
-	// offersUndo is that of change.Request.
-	offersUndo bool
 	// confirmWithin and guardLogin are those of change.Request.
 	confirmWithin, guardLogin time.Duration
 	// note is what the plan says about it, or "".
@@ -33,12 +31,9 @@ func (p protection) timer() time.Duration { return cmp.Or(p.confirmWithin, p.gua
 
 // protect decides how a host's plan is protected. q has no kind for a check.
 func (c *Controller) protect(h *host, q change.Request) {
-	asks := c.asks(q)
-	strict := h.declared == nil || h.declared.Strict() // an undo also runs if the catalog has errors
 	optedOut := c.NoAutomaticUndo && q.ConfirmWithin == 0
-	isProtected := q.UndoOn.Includes(change.OnLockout) || q.UndoOn == "" && (strict || asks)
+	isProtected := q.UndoOn.Includes(change.OnLockout)
 	h.protection = protection{undoes: q.Kind != "" && isProtected && !optedOut, confirmWithin: q.ConfirmWithin}
-	h.offersUndo = asks && q.LeavesUndoToPerson()
 	if h.undoes && q.ConfirmWithin == 0 {
 		h.guardLogin = loginTime
 	}

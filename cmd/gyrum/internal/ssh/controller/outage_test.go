@@ -55,18 +55,20 @@ func TestAnOutageIsUndoneAndStopsTheRollout(t *testing.T) {
 	})
 }
 
-func TestTheUndoOfAnOutageIsOfferedAfterATypedYes(t *testing.T) {
+func TestAnOutageIsUndoneByDefault(t *testing.T) {
 	withFleet(t, func(f *fleet) {
-		f.declare(changetest.Site(changetest.Broken), changetest.File("/etc/hosts.deny", "ALL: 192.0.2.9"))
-		f.applyAndAnswer([]bool{true, true}).want(drift.ExitError, "note that it may restore access", "was undone").lacks("To undo")
+		f.settings = ""
+		f.declare(changetest.Site(changetest.Broken))
+		f.apply().want(drift.ExitError, "and was undone").changed("a").lacks("To undo")
 		f.wantWorking()
 
 		f.declare(changetest.Site(leaky))
-		f.applyAndAnswer([]bool{true, true}, soak(time.Minute)).want(drift.ExitError, "was undone")
+		f.applyAndAnswer([]bool{true}, soak(time.Minute)).want(drift.ExitError, "and was undone")
 		f.wantWorking()
 
+		f.settings = "undo_on: never"
 		f.declare(changetest.Site(changetest.Broken))
-		f.applyAndAnswer([]bool{true, false}).want(drift.ExitError, "To undo: gyrum ssh undo a --rollout")
+		f.applyAndAnswer([]bool{true}).want(drift.ExitError, "To undo: gyrum ssh undo a --rollout")
 		f.wantContents(changetest.AppConfig, changetest.Broken, changetest.Working)
 	})
 }
@@ -77,13 +79,14 @@ func TestWhichPoliciesUndoALockout(t *testing.T) {
 		flag     flag
 		undone   bool
 	}{
-		{"", undoOn(""), false},
-		{"strict: true", undoOn(""), true},
+		{"", undoOn(""), true},
+		{"undo_on: never", undoOn(""), false},
+		{"strict: false", undoOn(""), true},
 		{"undo_on: lockout", undoOn(""), true},
 		{"undo_on: outage", undoOn(""), true},
 		{"", undoOn(change.OnFailure), true},
-		{"", undoOnFailure, false},
-		{"strict: true\nundo_on: failure", undoOn(change.Never), false},
+		{"undo_on: never", undoOnFailure, false},
+		{"undo_on: failure", undoOn(change.Never), false},
 	}) {
 		withFleet(t, func(f *fleet) {
 			f.settings = c.settings

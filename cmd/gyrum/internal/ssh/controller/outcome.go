@@ -145,7 +145,6 @@ func (c *Controller) conclude(h *host, kind change.Kind) bool {
 	c.recordOutcome(h)
 	h.result = c.report(h, kind)
 	c.printOutcome(h, kind)
-	c.offerUndo(h)
 	return h.succeeded()
 }
 

@@ -58,7 +58,6 @@ func (c *Controller) job(h *host, q change.Request) remote.Request {
 	q.ConfirmPlan, q.AutoConfirm, q.ConfirmWithin = h.planned.Plan.PlanHash, false, h.confirmWithin
 	q.HashConfirmed = c.confirmedBy
 	q.GuardLogin = h.guardLogin
-	q.OffersUndo = h.offersUndo
 	c.Transport.Follow(c.ctx, &h.target, h.planned.Access)
 	q.Origin = c.origin
 	r := c.changeRequest(h, q)

@@ -193,7 +193,7 @@ func TestARefusalNeedsAHostThatCannotGiveTheProof(t *testing.T) {
 			f.check("host:a").want(drift.ExitError, "app.service has failed")
 		},
 		"a lock-out that stays is known to the other hosts": func(f *fleet) {
-			f.settings = ""
+			f.settings = "undo_on: never"
 			f.declare(file(motd, "new"))
 			f.apply().want(drift.ExitOK)
 			f.declare(lockout)
@@ -207,7 +207,7 @@ func TestARefusalNeedsAHostThatCannotGiveTheProof(t *testing.T) {
 			f.apply().want(drift.ExitOK).changed("b")
 		},
 		"a lock-out at the next boot outlasts other changes": func(f *fleet) {
-			f.settings = ""
+			f.settings = "undo_on: never"
 			closed := file(changetest.BootFirewall, changetest.Broken)
 			f.declare(closed)
 			f.apply().want(drift.ExitError, "at the latest after a reboot").changed("a")

@@ -32,7 +32,7 @@ func (c *Controller) afterSoak(h *host, q change.Request, judge func(*host)) {
 		undo.Projects = c.failedProjects(h)
 		undo.AutoConfirm = true
 		c.undoChange(h, undo)
-	case mayUndo && h.fault == worse && (q.UndoesOutage() || h.offersUndo):
+	case mayUndo && h.fault == worse && q.UndoesOutage():
 		c.recoverAfterSoak(h, q)
 	}
 }

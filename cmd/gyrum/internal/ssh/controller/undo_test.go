@@ -27,9 +27,9 @@ func TestWhichPoliciesTakeBackAnUndoThatLocksOut(t *testing.T) {
 	}{
 		{"undo_on: outage", "", true},
 		{"undo_on: outage", change.Never, false},
-		{"strict: true", "", true},
-		{"", change.OnLockout, true},
-		{"", "", false},
+		{"", "", true},
+		{"undo_on: never", change.OnLockout, true},
+		{"undo_on: never", "", false},
 		{"no such setting", "", true},
 	}) {
 		withFleet(t, func(f *fleet) {

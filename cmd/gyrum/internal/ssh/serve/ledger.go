@@ -85,6 +85,7 @@ func (s *Session) addRelapses(records ...ledger.Failure) {
 func (s *Session) condition(ctx context.Context) (verdict.Snapshot, error) {
 	c := s.program.Config()
 	c.Catalog = cmp.Or(s.Request.Catalog, remote.LastCatalog(s.Request.StateDir), c.Catalog)
+	c.Derived = true
 	e, err := engine.Open(c)
 	if err != nil {
 		return verdict.Snapshot{}, err

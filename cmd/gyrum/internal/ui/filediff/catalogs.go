@@ -27,6 +27,7 @@ func OpenVersion(worktree, version string, store *plugin.Store) (c *engine.Catal
 		os.RemoveAll(dir)
 		return nil, nil, err
 	}
+	c.MarkDerived()
 	c.SetEvaluator(evaluate.Fresh(c.Evaluator()))
 	return c, func() {
 		c.Close()

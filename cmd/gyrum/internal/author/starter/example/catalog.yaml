@@ -1,12 +1,6 @@
 # yaml-language-server: $schema=schemas/catalog.v1.json
-# Refuse likely errors, such as a ${secret:NAME} that stays literal text.
-strict: true
-# Undo a change that locks you out or breaks a running service. The other values are lockout, outage and failure.
-undo_on: unhealthy
 # Let an apply remove what you delete from a role. Packages, data and whole roles are left to gyrum cleanup.
 prune: true
-# Let gyrum ssh status exit with 1 while the scheduled check finds a problem, such as a failed unit.
-fail_on_problems: true
 # Let hosts that are managed with gyrum ssh check themselves: hourly, daily or weekly. gyrum ssh status shows the result.
 # check_schedule: daily
 # All roles of this catalog. Each of them has a manifest in host-roles/.
