@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
@@ -14,6 +15,7 @@ import (
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/leftover"
+	"gyrum.ai/internal/problem"
 )
 
 // Access can outlast its revocation: as a copy of a key in another account, or as an open session.
@@ -54,7 +56,7 @@ func (e *Engine) ignoredCopies(ctx context.Context, remains []undo.Remains, copi
 	}
 
 	for n, look := range e.observeEarlier(ctx, keys) {
-		if look.decision != nil && look.decision.Reason.Code == "key-ignored" {
+		if look.decision != nil && slices.Contains([]string{problem.KeyIgnored, problem.Overruled}, look.decision.Reason.Code) {
 			ignored = append(ignored, asked[n])
 		}
 	}

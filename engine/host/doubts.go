@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/engine/internal/effect/variables"
 	"gyrum.ai/engine/internal/history/undorole"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/state"
 )
 
@@ -55,13 +56,13 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 		case editsPart(res) && pathOf(res) == "/etc/hosts":
 			add("boot-uncertain", hostname.HostsWarning(liveReader{r}))
 		case path.Base(pathOf(res)) == hba.FileName:
-			add("overridden", hiddenRule(r, res, verb != ""))
+			all = hiddenRule(r, res, verb != "")
 		case livestate.BorrowsPath(res):
 			all = aclHost(r).Warnings(res, verb == "")
 		case editsPart(res) && verb == "":
-			add("overridden", variables.LaterLine(liveReader{r}, res))
+			all = variables.LaterLine(liveReader{r}, res)
 		case res.Traits().Render == drift.RenderEnv:
-			add("overridden", variables.LaterFile(liveReader{r}, res))
+			add(problem.Overridden, variables.LaterFile(liveReader{r}, res))
 		}
 		return all
 	}
@@ -72,11 +73,12 @@ func givesGroups(res *drift.Resource) bool {
 	return res.Traits().OwnsA(drift.User) || res.Traits().Checks(drift.ConflictMembership)
 }
 
-// hiddenRule returns a warning if a resource declares a rule of pg_hba.conf that an earlier one hides, or "".
-func hiddenRule(r *Reader, res *drift.Resource, willChange bool) string {
+// hiddenRule returns a warning if a resource declares a rule of pg_hba.conf that an earlier one hides.
+func hiddenRule(r *Reader, res *drift.Resource, willChange bool) []drift.Reason {
 	if res.Text("state") == absent {
-		return ""
+		return nil
 	}
+
 	text, err := r.readSettings(pathOf(res))
 	if willChange {
 		var planned readers.PathChange
@@ -84,16 +86,30 @@ func hiddenRule(r *Reader, res *drift.Resource, willChange bool) string {
 		text = planned.Content
 	}
 	if err != nil {
-		return "" // the resource reports it
+		return nil // the resource reports it
 	}
-	if res.Content != nil && !editsPart(res) {
-		return hba.Warning(string(text), string(text))
+
+	own := res.Text("line") + res.Text("block")
+	isWhole := res.Content != nil && !editsPart(res)
+	if isWhole {
+		own = string(text)
 	}
-	warning := hba.Warning(string(text), res.Text("line")+res.Text("block"))
-	if warning != "" && res.Text("before")+res.Text("after") == "" {
-		warning += ", and declare its place, as in after: '^# TYPE'"
+	hidden := hba.Find(string(text), own)
+	if len(hidden) == 0 {
+		return nil
 	}
-	return warning
+
+	for _, h := range hidden {
+		if isWhole || (liveReader{r}).DeclaresLine(pathOf(res), text, h.By) {
+			continue
+		}
+		warning := h.String() + " and reload PostgreSQL"
+		if res.Text("before")+res.Text("after") == "" {
+			warning += ", and declare its place, as in after: '^# TYPE'"
+		}
+		return []drift.Reason{{Code: problem.Overridden, Text: warning}}
+	}
+	return []drift.Reason{{Code: problem.Overruled, Text: hidden[0].String()}}
 }
 
 // unresolvedName returns a warning if gyrum has set a hostname that does not resolve, or "".

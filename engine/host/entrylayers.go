@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/internal/effect/layers"
 	"gyrum.ai/engine/internal/format"
 	"gyrum.ai/engine/internal/format/ini"
+	"gyrum.ai/internal/problem"
 )
 
 // configFiles reads the files that a program reads besides a declared one.
@@ -33,15 +34,31 @@ func (c configFiles) Text(p string) (*format.Text, error) {
 	})
 }
 
-// overrideOf returns a note if another file may override an INI entry, and an error if one does. A file that the catalog declares causes
-// only the note: the override may be intended, or the plan may end it.
-func (r *Reader) overrideOf(e ini.Entry, text *format.Text) (note string, err error) {
-	o, err := layers.Find(e, text, configFiles{r})
+// addOverride adds to a reply that another file overrides an INI entry, or may. It returns an error
+// if an undeclared file does. The plan may still change a declared one.
+func (r *Reader) addOverride(reply *lineReply, e ini.Entry, text *format.Text) error {
+	files := configFiles{r}
+	o, err := layers.Find(e, text, files)
 	switch {
 	case err != nil:
-		return "cannot tell whether another file overrides the key: " + err.Error(), nil
-	case o.Certain && r.byPath[o.Path] == nil && r.byPath[configFiles{r}.Resolve(o.Path)] == nil:
-		return "", fault.New(fault.Invalid, "%s", o.Text)
+		reply.Note = "cannot tell whether another file overrides the key: " + err.Error()
+		return nil
+	case !o.Certain:
+		reply.Note = cmp.Or(o.Text, reply.Note)
+		return nil
+	case r.byPath[o.Path] == nil && r.byPath[files.Resolve(o.Path)] == nil:
+		return fault.New(fault.Invalid, "%s", o.Text)
 	}
-	return o.Text, nil
+
+	later, err := files.Text(o.Path)
+	if err != nil {
+		return err
+	}
+
+	reply.Overridden = o.Text
+	reply.OverriddenCode = problem.Overridden
+	if (liveReader{r}).DeclaresLine(o.Path, later.Bytes, o.Line) {
+		reply.OverriddenCode = problem.Overruled
+	}
+	return nil
 }

@@ -96,6 +96,8 @@ type statReply struct {
 	JobWarning string `json:"job_warning,omitempty"`
 	// Overridden is why sshd does not use the content that is declared at the path, or "".
 	Overridden string `json:"overridden,omitempty"`
+	// OverriddenCode is the reason code for Overridden.
+	OverriddenCode string `json:"overridden_code,omitempty"`
 }
 
 // Mode formats permission bits as every report shows them: four octal digits.
@@ -110,7 +112,8 @@ func (r *Reader) fileStat(ctx context.Context, q pathRequest) (statReply, error)
 	conflict, cerr := aptfiles.Conflict(ctx, aptHost{liveReader{r}}, q.Path)
 	reply.Refused = cmp.Or(r.refused(q.Path, s), r.unusableHome(q.Path, s), conflict)
 	if res := r.byPath[q.Path]; res != nil && !editsPart(res) {
-		reply.Overridden = r.sshd.Override(ctx, res)
+		why := r.sshd.Override(ctx, res)
+		reply.Overridden, reply.OverriddenCode = why.Text, why.Code
 	}
 	reply.Unlisted = r.unlistedSource(ctx, q.Path, s)
 	job, jerr := cron.Describe(ctx, cronHost{liveReader{r}}, q.Path, s)

@@ -206,13 +206,13 @@ func (declared entryOf) inspect(r *Reader, ctx context.Context, res *drift.Resou
 	case lines.UTF16(text.Bytes):
 		return lineReply{}, fault.New(fault.Invalid, "%s is encoded in UTF-16: convert it to UTF-8, or declare the whole file", p)
 	}
-	reply := lineReply{Overridden: r.sshd.Override(ctx, res)}
+	why := r.sshd.Override(ctx, res)
+	reply := lineReply{Overridden: why.Text, OverriddenCode: why.Code}
 	if reply.State, reply.Note, err = entry.Examine(text); err != nil {
 		return lineReply{}, fault.New(fault.Invalid, "%s: %w", p, err)
 	}
 	if e, is := entry.(ini.Entry); is {
-		note, err := r.overrideOf(e, text)
-		reply.Note = cmp.Or(note, reply.Note)
+		err := r.addOverride(&reply, e, text)
 		return reply, err
 	}
 	if part, is := entry.(format.Lines); is {

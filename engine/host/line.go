@@ -34,8 +34,10 @@ type lineReply struct {
 	TooLarge bool `json:"too_large,omitempty"`
 	// Note says why a program may read something else from the file than the counts suggest. Only entry_state sets it.
 	Note string `json:"note,omitempty"`
-	// Overridden is why sshd does not use the declared part of its configuration, or "".
+	// Overridden is why a program does not use the declared part of its configuration, or "".
 	Overridden string `json:"overridden,omitempty"`
+	// OverriddenCode is the reason code for Overridden.
+	OverriddenCode string `json:"overridden_code,omitempty"`
 	// Misplaced reports whether the line or block is on the wrong side of the line that after or before matches.
 	Misplaced bool `json:"misplaced,omitempty"`
 }
@@ -53,7 +55,7 @@ func (r *Reader) managedPart(ctx context.Context, res *drift.Resource) (format.E
 		}
 		return re
 	}
-	rule := lines.Rule{Match: compile(d.Match), After: compile(d.After), Before: compile(d.Before)}
+	rule := lines.Rule{Match: compile(d.Match), After: compile(d.After), Before: compile(d.Before), Place: r.sshd.PlaceOf(res)}
 	switch {
 	case err != nil:
 		return nil, misusef("%s: %w", res.ID, err)
@@ -61,7 +63,7 @@ func (r *Reader) managedPart(ctx context.Context, res *drift.Resource) (format.E
 		if d.Block, err = r.expandLines(ctx, res, d.Block, true, nil); err != nil {
 			return nil, err
 		}
-		block := lines.Block{Name: d.Key, Comment: cmp.Or(d.Comment, "#"), Text: d.Block, After: rule.After, Before: rule.Before}
+		block := lines.Block{Name: d.Key, Comment: cmp.Or(d.Comment, "#"), Text: d.Block, After: rule.After, Before: rule.Before, Place: rule.Place}
 		entry := format.Lines{Part: lines.AfterBOM{Part: block}, After: rule.After, Before: rule.Before}
 		if d.State != absent {
 			entry.Damage = block.Damage

@@ -59,7 +59,7 @@ func (r liveReader) Shadow(name string) (passwd.Shadow, error) { return r.shadow
 // Shadow returns the entry of a user with the expiry date that the apply will give it.
 func (r sshdHost) Shadow(name string) (passwd.Shadow, error) {
 	entry, err := r.shadow(name)
-	user := r.resources[typeUser+":"+name]
+	user := r.DeclaredUser(name)
 	if user != nil && user.Text("expires") != "" {
 		day, unlimited := time.Parse(time.DateOnly, user.Text("expires"))
 		entry.Expires = passwd.Days{N: passwd.Day(day), Set: unlimited == nil}
@@ -70,6 +70,8 @@ func (r sshdHost) Shadow(name string) (passwd.Shadow, error) {
 func (r sshdHost) CreatesFile(res *drift.Resource) bool  { return newFile(res) != nil }
 func (r sshdHost) HomeOfNew(name string) (string, error) { return r.homeOfNew(name) }
 func (r sshdHost) GroupName(gid uint32) (string, error)  { return r.cfg.Accounts.GroupName(gid) }
+
+func (r sshdHost) DeclaredUser(name string) *drift.Resource { return r.resources[typeUser+":"+name] }
 
 func (r sshdHost) WrongLabel(p, kind string) (have, want string, err error) {
 	return r.wrongLabel(p, kind)

@@ -26,7 +26,7 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Reason = guest.Reason{Code: "secret-unresolved", Text: text}
 		d.Blocked = text
 	}
-	d = place.WithOverride(d, p.Stat.Overridden())
+	d = place.WithOverride(d, p.Stat.OverriddenCode(), p.Stat.Overridden())
 	if in.Declared.GetText("type") != "file" { // the types that build on this one have more urgent findings
 		return d
 	}

@@ -173,11 +173,11 @@ func (s server) neverMatches(host string) string {
 	case count(host, "/") > 0:
 		return networkMistake(host)
 	case consistsOf(host, digits+".") && (!isIPv4 || formatIPv4(address) != host):
-		return host + " is not an IPv4 address with four numbers and without leading zeros"
+		return host + " is not an IPv4 address with four numbers and without leading zeros; correct host"
 	case host == "0.0.0.0" || host == "::":
 		return host + " is an address to listen on, and no client has it; write % for every client"
 	case isIPv4 && (address>>28 == 0xe || address == ^uint32(0)):
-		return "no client has a multicast or broadcast address"
+		return "no client has a multicast or broadcast address; write the address of a client"
 	case hasPort(host):
 		return "the host of an account has no port; remove it"
 	case count(host, ":") > 0 && !canBeIPv6(host):

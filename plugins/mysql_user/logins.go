@@ -101,33 +101,44 @@ type server struct {
 	accounts [][]string
 }
 
-// obstacle returns why clients that the declaration admits do not get the account, or "".
-func (s server) obstacle(declared guest.Value, own login, rivals []login) string {
+// overriddenBy returns the problem that keeps clients from an account.
+func overriddenBy(text string) guest.Reason { return guest.Reason{Code: "overridden", Text: text} }
+
+// obstacle returns why clients that the declaration admits do not get the account. The text is empty
+// if they do.
+func (s server) obstacle(declared guest.Value, own login, rivals []login) guest.Reason {
 	if why := s.neverMatches(own.host); why != "" {
-		return "no client can match the account, because " + why
+		return overriddenBy("no client can match the account, because " + why)
 	}
 	if declared.Get("socket").True() && !socketClient.matches(own.host) {
-		return "nobody can log in, because socket: true works only through the socket; write host: localhost"
+		return overriddenBy("nobody can log in, because socket: true works only through the socket; write host: localhost")
 	}
 	if !declaresLogin(declared) && len(own.methods) == 0 {
-		return "" // it is not meant for logins
+		return guest.Reason{} // it is not meant for logins
 	}
 	if own.defect != "" && declaresLogin(declared) {
-		return "nobody can log in, because " + own.defect + "; correct that with ALTER USER"
+		return overriddenBy("nobody can log in, because " + own.defect + "; correct that with ALTER USER")
 	}
+
+	var intended guest.Reason
 	text, named := "", 0
 	for _, rival := range rivals {
 		why := s.hiding(own, rival, declared.Get("socket").True())
-		if why == "" {
-			continue
+		switch {
+		case why == "":
+		case rival.standing == "declared":
+			intended = guest.Reason{Code: "overruled", Text: why}
+		case named == maxNamed:
+			return overriddenBy(text + "; further accounts hide it too")
+		default:
+			named++
+			text = guest.Join(text, "; ", why)
 		}
-		named++
-		if named > maxNamed {
-			return text + "; further accounts hide it too"
-		}
-		text = guest.Join(text, "; ", why)
 	}
-	return text
+	if text == "" {
+		return intended
+	}
+	return overriddenBy(text)
 }
 
 // hiding describes how a rival takes clients from the account, or returns "". A rival that the catalog declares is meant to take some,
@@ -147,10 +158,10 @@ func (s server) hiding(own, rival login, socketOnly bool) string {
 	}
 	text := "the account " + rival.String() + " hides it for logins from " + clients[at].String()
 	if rival.standing == "other" && rival.name == "" {
-		return text + ", so remove that anonymous account with DROP USER"
+		return text + "; remove that anonymous account with DROP USER"
 	}
 	if rival.standing == "other" {
-		return text + ", so declare that account too, or declare it absent"
+		return text + "; declare that account too, or declare it absent"
 	}
 	keepsSome := slices.ContainsFunc(clients, func(c client) bool { return !c.matches(rival.host) })
 	isTwin := rival.credential == own.credential && slices.Equal(rival.grantsIn(s.accounts), own.grantsIn(s.accounts))
@@ -158,5 +169,5 @@ func (s server) hiding(own, rival login, socketOnly bool) string {
 	if keepsSome || isTwin || mayBecomeTwin {
 		return ""
 	}
-	return text + " and has another login or other privileges, so declare both alike, or choose another host"
+	return text + " and has another login or other privileges; declare both alike, or choose another host"
 }

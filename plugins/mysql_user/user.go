@@ -82,7 +82,8 @@ func observeAccount(output string, declared guest.Value) guest.Observation {
 	own, rivals := parseLogins(output, declared)
 	if !isAbsent(declared) {
 		s := server{resolvesNames: o.Facts.GetText("skip_name_resolve") != "1", accounts: rows}
-		o.Facts = o.Facts.WithText("overridden", s.obstacle(declared, own, rivals))
+		why := s.obstacle(declared, own, rivals)
+		o.Facts = o.Facts.WithText("overridden", why.Text).WithText("overridden_code", why.Code)
 	}
 	at := slices.IndexFunc(rows, own.isIn)
 	if at < 0 {
@@ -123,29 +124,36 @@ func Diff(in guest.Input) *guest.Decision {
 		warning.Add(d, overridden)
 		return mariadb.UnlessReplica(in, d)
 	}
-	unmanaged := relevantUnmanaged(in)
-	if unmanaged != "" {
-		unmanaged = "the account also has " + unmanaged + ", which this type does not manage"
-	}
-	if overridden == "" {
-		return warning.Decision("attributes-differ", unmanaged)
-	}
-	return warning.Decision("overridden", guest.Join(overridden, "; ", unmanaged))
+	return doubt(in, guest.Reason{Code: in.Facts.GetText("overridden_code"), Text: overridden})
 }
 
-// relevantUnmanaged returns what the account has beyond its fields, as far as that defeats a field that is declared.
-func relevantUnmanaged(in guest.Input) string {
-	relevant := ""
+// doubt warns of an account that is as declared, but allows less or more.
+func doubt(in guest.Input, obstacle guest.Reason) *guest.Decision {
+	further := ""
 	for _, item := range live.Split(in.Facts.GetText("unmanaged"), ", ") {
-		if item == aLock && in.Declared.Has("locked") {
-			continue
-		}
-		preventsLogin := item == aLock || item == "an expired password"
-		if in.Declared.Has("grants") || declaresLogin(in.Declared) && preventsLogin {
-			relevant = guest.Join(relevant, ", ", item)
+		switch {
+		case item == aLock && in.Declared.Has("locked"):
+		case item == aLock && declaresLogin(in.Declared):
+			obstacle = overriddenBy("the account has a lock, so nobody can log in; declare locked: false, or locked: true if that is intended")
+		case item == "an expired password" && in.Declared.Has("password"):
+			obstacle = overriddenBy("the account has an expired password; set it again with ALTER USER, and add PASSWORD EXPIRE NEVER")
+		case in.Declared.Has("grants"):
+			further = guest.Join(further, ", ", item)
 		}
 	}
-	return relevant
+	if further != "" {
+		further = "the account also has " + further + ", which this type does not manage"
+	}
+
+	if obstacle.Text == "" {
+		return warning.Decision("option-unmanaged", further)
+	}
+	if in.Declared.Get("locked").True() { // nobody is meant to log in
+		obstacle.Code = "overruled"
+	}
+	d := warning.Decision(obstacle.Code, obstacle.Text)
+	warning.Add(d, further)
+	return d
 }
 
 // action has the steps of a decision, and their descriptions for people.

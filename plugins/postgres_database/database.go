@@ -46,7 +46,7 @@ func decide(in guest.Input) *guest.Decision {
 		d = postgres.Create(summary)
 	default:
 		if d = alter(in, db); d == nil {
-			return warning.Decision("overridden", db.Warning())
+			return warning.Decision("option-unmanaged", db.Warning())
 		}
 	}
 	postgres.RequireRoles(d, in, db.MissingRoles())

@@ -2,6 +2,7 @@
 package postgresgrant
 
 import (
+	"cmp"
 	"slices"
 
 	"gyrum.ai/plugins/guest"
@@ -49,7 +50,7 @@ func decide(in guest.Input) *guest.Decision {
 	case !absent && (g.Missing() != "" || len(g.MissingRoles()) > 0):
 		d.Reason = guest.Reason{Code: "missing", Text: "its role, database or schema does not exist"}
 	default:
-		return warning.Decision("privileges-indirect", g.Warning())
+		return warning.Decision(cmp.Or(g.WarningCode(), "privileges-indirect"), g.Warning())
 	}
 	if absent {
 		d.Verb = "remove"

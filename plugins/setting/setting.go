@@ -21,7 +21,8 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 
 // Diff compares the key with its declaration.
 func Diff(in guest.Input) *guest.Decision {
-	return place.WithOverride(place.WithSecrets(in, decide(in)), read.Line{Value: in.Facts.Get("line")}.Overridden())
+	l := read.Line{Value: in.Facts.Get("line")}
+	return place.WithOverride(place.WithSecrets(in, decide(in)), l.OverriddenCode(), l.Overridden())
 }
 
 func decide(in guest.Input) *guest.Decision {

@@ -1,6 +1,8 @@
 package sshkey
 
 import (
+	"cmp"
+
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/internal/warning"
@@ -29,12 +31,13 @@ func Diff(in guest.Input) *guest.Decision {
 	}
 	ignored := key.Ignored()
 	if ignored == "" && key.Open() != "" {
-		ignored = "sshd ignores the file, because users other than " + user + " can write to " + key.Open() + "; it must belong to " + user + ", and only the owner may write to it, as with mode 0700"
+		ignored = "sshd ignores the file, because users other than " + user + " can write to " + key.Open() +
+			"; give it to " + user + " or root, and run chmod go-w " + key.Open()
 	}
 	warning.Add(d, ignored)
 	switch {
 	case in.Observed.Get("same").True():
-		return warning.Decision("key-ignored", ignored)
+		return warning.Decision(cmp.Or(key.Code(), "key-ignored"), ignored)
 	case there:
 		d.Changes[0].What = "replace by"
 		d.Reason = guest.Reason{Code: "line-differs", Text: "the key has other options or another comment"}
@@ -61,11 +64,13 @@ func revoke(key read.Key, line string) *guest.Decision {
 	case key.Shared() != "":
 		files = []string{key.Shared()}
 		d.Blocked = "sshd reads " + key.Shared() + " for other users too; remove the key there, for example with an absent line"
+	case key.Accepted() != "":
+		return warning.Decision(cmp.Or(key.Code(), "key-unverified"), key.Accepted())
 	case key.Unverified():
 		return &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: guest.Reason{Code: "key-unverified",
 			Text: "sshd's AuthorizedKeysCommand may still supply the key; remove it at that source, and list it in sshd's RevokedKeys file"}}
 	default:
-		return warning.Decision("key-unverified", key.Accepted())
+		return nil
 	}
 	if d.Params = guest.Record("path", files[0]); len(files) > 1 {
 		d.Params = d.Params.With("copies", guest.Strings(files[1:]))

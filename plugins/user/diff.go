@@ -40,6 +40,9 @@ func doubt(in guest.Input, u read.User) *guest.Decision {
 	if ignored == "" && in.Declared.Has("groups") {
 		return warning.Retained(in.Declared.GetText("name"), u.Retained())
 	}
+	if u.Local() { // logins certainly do not use the declared fields
+		return warning.Decision("overridden", ignored)
+	}
 	return warning.Decision("account-unverified", ignored)
 }
 

@@ -25,8 +25,9 @@ type Block struct {
 	Name, Comment string
 	// Text has the lines.
 	Text string
-	// After and Before are as in Rule.
+	// After, Before and Place are as in Rule.
 	After, Before *regexp.Regexp
+	Place         func(text []byte) int
 }
 
 func (b Block) begin() string { return comment(b.Comment, "BEGIN gyrum "+b.Name) }
@@ -39,7 +40,7 @@ func (b Block) lines() []string {
 
 // rule inserts the whole block as if it were one line.
 func (b Block) rule(text []byte) Rule {
-	return Rule{Line: strings.Join(b.lines(), lineEnd(text)), After: b.After, Before: b.Before}
+	return Rule{Line: strings.Join(b.lines(), lineEnd(text)), After: b.After, Before: b.Before, Place: b.Place}
 }
 
 // beginsWith reports whether a text begins with these lines, and how long they are without the last line end.

@@ -12,6 +12,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 )
 
 // Rule selects the managed lines: every line that equals Line or matches Match.
@@ -22,6 +23,9 @@ type Rule struct {
 	// After and Before match the line next to which a new line is inserted. At most one of them is set. Without one,
 	// a new line is appended to the text.
 	After, Before *regexp.Regexp
+	// Place may be nil. Without an anchor, it returns the offset of a new line: the start of a line,
+	// or the end of the text.
+	Place func(text []byte) int
 }
 
 // State describes the managed line in a text.
@@ -71,6 +75,8 @@ func (r Rule) Put(text []byte) ([]byte, error) {
 		return nil, fmt.Errorf("line and match find %d different lines; write a match that finds exactly one", s.Managed)
 	case s.Managed == 0 && r.anchor() != nil && s.Anchors != 1:
 		return nil, fmt.Errorf("after or before matches %d lines; write an expression that matches exactly one", s.Anchors)
+	case s.Managed == 0 && r.anchor() == nil:
+		return r.insert(text), nil
 	}
 	out := make([]byte, 0, len(text)+len(r.Line)+4)
 	for l := range bytes.Lines(text) {
@@ -95,10 +101,16 @@ func (r Rule) Put(text []byte) ([]byte, error) {
 			out = append(out, l...)
 		}
 	}
-	if s.Managed == 0 && r.anchor() == nil {
-		out = append(append(endLastLine(out, text), r.Line...), lineEnd(text)...)
-	}
 	return out, nil
+}
+
+// insert adds a line that has no anchor.
+func (r Rule) insert(text []byte) []byte {
+	at := len(text)
+	if r.Place != nil {
+		at = r.Place(text)
+	}
+	return slices.Concat(endLastLine(text[:at:at], text), []byte(r.Line), []byte(lineEnd(text)), text[at:])
 }
 
 // Remove returns the text without the managed lines. Unlike Put, it accepts several different ones, since none of

@@ -74,6 +74,8 @@ type Privileges struct {
 	Everywhere []string
 	// Barred reports whether it may log in, but not connect to the database.
 	Barred bool
+	// Shared reports whether it is PUBLIC or has members.
+	Shared bool
 	// Columns lists the privileges that it has on single columns.
 	Columns []string
 	// Reaches reports whether it has USAGE on the schema, and SchemaExists whether there is one.
@@ -150,6 +152,7 @@ SELECT json_build_object(
   'barred', (SELECT rolcanlogin AND NOT has_database_privilege(r.oid, db.oid, 'CONNECT') FROM pg_authid r, db WHERE r.oid IN (SELECT oid FROM grantee)),
   'columns', ARRAY(SELECT DISTINCT privilege_type FROM judged o JOIN pg_attribute ON attrelid = o.oid AND $4 = 'tables' AND NOT attisdropped,
     aclexplode(attacl) a WHERE a.grantee IN (SELECT oid FROM grantee) ORDER BY 1),
+  'shared', EXISTS (SELECT FROM grantee g WHERE g.oid = 0 OR EXISTS (SELECT FROM pg_auth_members WHERE roleid = g.oid)),
   'reaches', (SELECT has_schema_privilege(rolname, ns.oid, 'USAGE') FROM grantee, ns))`
 
 func (c *Conn) privileges(s Scope) (p *Privileges, err error) {

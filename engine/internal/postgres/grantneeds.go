@@ -52,22 +52,30 @@ func (c *Conn) prerequisites(s Scope) (lacks Prerequisites, err error) {
 	return lacks, err
 }
 
-// warning returns why the role cannot use some of the privileges, or "".
-func (p Prerequisites) warning(privileges []string) string {
-	has := func(names ...string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(privileges, name) })
-	}
+func hasAny(privileges []string, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(privileges, name) })
+}
+
+// ofSessions returns why the role's usual sessions cannot use some of the privileges, or "".
+func (p Prerequisites) ofSessions(privileges []string) string {
 	switch {
 	case p.Refused:
 		return "the role cannot log in, because its password has expired or its connection limit is 0"
-	case p.ReadOnly && has("INSERT", "UPDATE", "DELETE", "TRUNCATE", "CREATE"):
+	case p.ReadOnly && hasAny(privileges, "INSERT", "UPDATE", "DELETE", "TRUNCATE", "CREATE"):
 		return "the role cannot write, because default_transaction_read_only is on for it; \\drds in psql shows where"
-	case len(p.Sequences) > 0 && has("INSERT"):
-		return "the role cannot insert rows without USAGE on the sequence " + advice.Some(p.Sequences, 5) + "; add a grant with objects: sequences"
-	case len(p.Hidden) > 0 && has("SELECT", "INSERT", "UPDATE", "DELETE"):
-		return "row-level security hides all rows of " + advice.Some(p.Hidden, 5) + " from the role; create a policy for it"
-	case len(p.Views) > 0 && has("SELECT"):
-		return "the role cannot read the view " + advice.Some(p.Views, 5) + ": its owner, or with security_invoker the role, lacks SELECT on a table in it"
+	}
+	return ""
+}
+
+// ofTables returns why the role cannot use some of the privileges on some tables, or "".
+func (p Prerequisites) ofTables(privileges []string) string {
+	switch {
+	case len(p.Sequences) > 0 && hasAny(privileges, "INSERT"):
+		return "the role cannot insert rows without USAGE on the sequence " + advice.Some(p.Sequences, 5) + "; add a grant with objects: sequences and privileges: [USAGE]"
+	case len(p.Hidden) > 0 && hasAny(privileges, "SELECT", "INSERT", "UPDATE", "DELETE"):
+		return "row-level security hides all rows of " + advice.Some(p.Hidden, 5) + " from the role; admit the role with CREATE POLICY"
+	case len(p.Views) > 0 && hasAny(privileges, "SELECT"):
+		return "the role cannot read the view " + advice.Some(p.Views, 5) + "; grant SELECT on the tables in it to its owner, or with security_invoker to the role"
 	}
 	return ""
 }

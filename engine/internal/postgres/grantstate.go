@@ -183,35 +183,6 @@ func (d *DeclaredGrant) changes(p *Privileges) (all []grantChange, err error) {
 	return all, err
 }
 
-// warning returns why the role can do more or less than the declaration suggests, or "".
-func (d *DeclaredGrant) warning(p *Privileges) string {
-	named := d.named(p)
-	denied, left := without(p.All, named), slices.Concat(p.Columns, p.Usable)
-	if d.State == "absent" {
-		denied = named
-	}
-	if d.State == "absent" || len(named) == 0 {
-		left = slices.Concat(left, p.Effective)
-	}
-	later, exact := without(denied, without(denied, p.Everywhere)), d.OnlyDeclared || d.State == "absent"
-	switch left = without(denied, without(denied, left)); {
-	case d.Previous != "":
-	case len(left) > 0 && exact:
-		return "the role still has " + strings.Join(left, ", ") + ": on columns, through PUBLIC or a membership, or as an owner or superuser"
-	case len(later) > 0 && exact:
-		return "the role gets " + strings.Join(later, ", ") + " on new " + d.Objects + " from default privileges for all schemas or for PUBLIC; \\ddp in psql lists them"
-	case d.State != "absent" && len(named) > 0 && d.Objects != "database" && p.Barred:
-		return "the role cannot use them without CONNECT on the database; add a grant with objects: database"
-	case d.State != "absent" && len(named) > 0 && d.inSchema() && !p.Reaches:
-		return "the role cannot use them without USAGE on the schema; add a grant with objects: schema"
-	case d.State != "absent" && d.Objects == "schema" && slices.Contains(named, "CREATE") && !p.Reaches:
-		return "the role cannot use the objects that it creates without USAGE on the schema; add that privilege"
-	case d.State != "absent" && len(named) > 0:
-		return p.Lacks.warning(named)
-	}
-	return ""
-}
-
 // GrantReply is what a role may do with the objects that a resource names.
 type GrantReply struct {
 	// Running reports whether the server runs. Otherwise nothing is known.
@@ -233,6 +204,8 @@ type GrantReply struct {
 	Obstacle string `json:"obstacle,omitempty"`
 	// Warning says why the role can do more or less than is declared.
 	Warning string `json:"warning,omitempty"`
+	// WarningCode is the reason code for Warning.
+	WarningCode string `json:"warning_code,omitempty"`
 }
 
 func declaredGrant(res *drift.Resource) (d DeclaredGrant, err error) {
@@ -336,7 +309,8 @@ func GrantState(ctx context.Context, r Host, res *drift.Resource) (GrantReply, e
 	for _, c := range changes {
 		reply.Changes = append(reply.Changes, c.describe(d.Scope))
 	}
-	reply.Warning = d.warning(p)
+	why := d.warning(r, res, p)
+	reply.Warning, reply.WarningCode = why.Text, why.Code
 	return reply, nil
 }
 

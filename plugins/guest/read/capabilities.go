@@ -654,6 +654,9 @@ func (e EnvFile) JobWarning() string { return e.Value.GetText("job_warning") }
 // Overridden is why sshd does not use the content that is declared at the path, or "".
 func (e EnvFile) Overridden() string { return e.Value.GetText("overridden") }
 
+// OverriddenCode is the reason code for Overridden.
+func (e EnvFile) OverriddenCode() string { return e.Value.GetText("overridden_code") }
+
 // Vars maps the variables that the file sets to their values. A secret has match, differs, absent or unresolved in
 // place of a value, and a variable that is not declared has present. In a private file every declared variable has
 // match or differs.
@@ -775,8 +778,11 @@ func (k Key) Shared() string { return k.Value.GetText("shared") }
 // Unverified reports whether sshd's AuthorizedKeysCommand may still supply an absent key.
 func (k Key) Unverified() bool { return k.Value.Get("unverified").True() }
 
-// Accepted is why a running sshd with other options may still accept an absent key, else "".
+// Accepted is why a running sshd with other options still accepts an absent key, or may, else "".
 func (k Key) Accepted() string { return k.Value.GetText("accepted") }
+
+// Code is the reason code for Ignored or Accepted.
+func (k Key) Code() string { return k.Value.GetText("code") }
 
 // Line describes the managed line in a file, and nothing else of the file.
 type Line struct{ guest.Value }
@@ -796,8 +802,11 @@ func (l Line) TooLarge() bool { return l.Value.Get("too_large").True() }
 // Note says why a program may read something else from the file than the counts suggest. Only entry_state sets it.
 func (l Line) Note() string { return l.Value.GetText("note") }
 
-// Overridden is why sshd does not use the declared part of its configuration, or "".
+// Overridden is why a program does not use the declared part of its configuration, or "".
 func (l Line) Overridden() string { return l.Value.GetText("overridden") }
+
+// OverriddenCode is the reason code for Overridden.
+func (l Line) OverriddenCode() string { return l.Value.GetText("overridden_code") }
 
 // Misplaced reports whether the line or block is on the wrong side of the line that after or before matches.
 func (l Line) Misplaced() bool { return l.Value.Get("misplaced").True() }
@@ -1120,6 +1129,9 @@ func (p PostgresGrant) Obstacle() string { return p.Value.GetText("obstacle") }
 // Warning says why the role can do more or less than is declared.
 func (p PostgresGrant) Warning() string { return p.Value.GetText("warning") }
 
+// WarningCode is the reason code for Warning.
+func (p PostgresGrant) WarningCode() string { return p.Value.GetText("warning_code") }
+
 // PostgresRole is a PostgreSQL role, without its password verifier.
 type PostgresRole struct{ guest.Value }
 
@@ -1304,6 +1316,9 @@ func (s Stat) JobWarning() string { return s.Value.GetText("job_warning") }
 
 // Overridden is why sshd does not use the content that is declared at the path, or "".
 func (s Stat) Overridden() string { return s.Value.GetText("overridden") }
+
+// OverriddenCode is the reason code for Overridden.
+func (s Stat) OverriddenCode() string { return s.Value.GetText("overridden_code") }
 
 // Sysctl is the state of a kernel parameter.
 type Sysctl struct{ guest.Value }

@@ -111,12 +111,12 @@ func (m *managed) grantsByACL() {
 	m.Shell("install -d -m 700 /srv/locked; install -m 640 /dev/null /srv/locked/file")
 	m.resources(`- {type: acl, path: /srv/locked/file, entries: ["user:ann:r"]}`)
 	m.convergeWith("acl:/srv/locked/file", "path-unreachable")
-	m.prints("runuser -u ann -- test -r /srv/locked/file || echo no; chmod 711 /srv/locked; runuser -u ann -- test -r /srv/locked/file", "no")
+	m.prints("runuser -u ann -- test -r /srv/locked/file || echo no; setfacl -m user:ann:--x /srv/locked; runuser -u ann -- test -r /srv/locked/file", "no")
 	m.warns(nil)
 	const widened = `
 		- {type: directory, path: /srv/locked, group: ann, mode: "0770"}
 		- {type: acl, path: /srv/locked, entries: ["user:nobody:rx"]}`
-	m.Shell("chmod 750 /srv/locked; setfacl -m u:nobody:rx /srv/locked")
+	m.Shell("setfacl -b /srv/locked; chmod 750 /srv/locked; setfacl -m u:nobody:rx /srv/locked")
 	m.resources(widened)
 	m.convergeWith("acl:/srv/locked", "overridden")
 	m.prints("runuser -u ann -- test -w /srv/locked || echo no", "no")

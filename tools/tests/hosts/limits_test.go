@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -16,7 +17,7 @@ func (m *managed) warns(want map[string]string) {
 			m.t.Errorf("%s: want the warning %s, got %s %v", id, code, it.Severity, it.Reason)
 		}
 	}
-	if o.code != 0 || len(o.last().Items) != len(want) {
+	if o.code != exitCodeWith(want) || len(o.last().Items) != len(want) {
 		m.t.Errorf("want %d warnings, got %s\n%s", len(want), o.drifted(), o)
 	}
 }
@@ -24,10 +25,21 @@ func (m *managed) warns(want map[string]string) {
 // convergeWith is converge for a host on which one warning remains.
 func (m *managed) convergeWith(id, code string) {
 	m.t.Helper()
-	if o := m.apply(); o.code != 0 {
-		m.t.Fatalf("apply does not converge: %s", o)
+	want := map[string]string{id: code}
+	if o := m.apply(); o.code != exitCodeWith(want) {
+		m.t.Fatalf("apply does not end with the warning %s: %s", code, o)
 	}
-	m.warns(map[string]string{id: code})
+	m.warns(want)
+}
+
+// exitCodeWith returns the exit code for a host that has nothing but warnings, with their codes by id.
+func exitCodeWith(warnings map[string]string) int {
+	for _, code := range warnings {
+		if drift.IsProblemCode(code) {
+			return 2
+		}
+	}
+	return 0
 }
 
 // Each case is in sync at first. After spoil, the host's own programs show that the declaration misses its purpose.
@@ -75,7 +87,7 @@ func TestLimitsOfTypesAreReported(t *testing.T) {
 		{"membership:ann#crew", "user: ann, group: crew, state: absent", holds("ann", "system"), "group-retained"},
 		{"user:bob", "name: bob, groups: []", holds("bob", "user"), "group-retained"},
 		{"user:daemon", "name: daemon, groups: []", "systemd-run -p Type=exec --uid=daemon -p SupplementaryGroups=crew sleep infinity", ""},
-		{"user:eve", "name: eve, locked: true", "sed -i 's/^eve:x:/eve::/' /etc/passwd; passwd -S eve >/dev/null; runuser -u ann -- su eve -c true </dev/null", "account-unverified"},
+		{"user:eve", "name: eve, locked: true", "sed -i 's/^eve:x:/eve::/' /etc/passwd; passwd -S eve >/dev/null; runuser -u ann -- su eve -c true </dev/null", "overridden"},
 		{"systemd_unit:door.service", "name: door.service, state: stopped", "systemctl start door.socket", "started-by-other"},
 		{"systemd_unit:static.service", "name: static.service, enabled: false",
 			"mkdir -p /lib/systemd/system/multi-user.target.wants; ln -s /etc/systemd/system/static.service /lib/systemd/system/multi-user.target.wants/; " +

@@ -70,7 +70,11 @@ func TestPostgreSQLConfirmsGrants(t *testing.T) {
 		{"REVOKE CONNECT ON DATABASE shop FROM PUBLIC, ROLE_", "GRANT CONNECT ON DATABASE shop TO PUBLIC, ROLE_", "without CONNECT"},
 	} {
 		sql(strings.ReplaceAll(c[0], "ROLE_", quoted))
-		if o := m.check(); o.code != 0 || !strings.Contains(o.result.Stdout, c[2]) {
+		code := 0
+		if c[2] == "without CONNECT" {
+			code = 2
+		}
+		if o := m.check(); o.code != code || !strings.Contains(o.result.Stdout, c[2]) {
 			t.Errorf("%s: want the warning %q: %s", c[0], c[2], o)
 		}
 		sql(strings.ReplaceAll(c[1], "ROLE_", quoted))

@@ -136,7 +136,7 @@ func (m *managed) grantsOnSingleObjects() {
 		has_function_privilege('app', '"F"(int, text)', 'EXECUTE'), has_function_privilege('app', 'p()', 'EXECUTE')`
 	tables := grant("tables", "SELECT") + grant("table:orders", "SELECT, INSERT")
 	m.resources(tables + grant("functions", "EXECUTE") + grant("function:p", ""))
-	m.convergeWith("postgres_grant:app#shop.public.table:orders", "privileges-indirect") // the sequence of id
+	m.convergeWith("postgres_grant:app#shop.public.table:orders", "grant-unusable") // the sequence of id
 	if got := m.sql("shop", may); got != "t|f|t|f" {
 		m.t.Errorf("after the apply: %s", got)
 	}

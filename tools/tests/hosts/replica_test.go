@@ -43,7 +43,7 @@ func (m *managed) mariadbReplicaWaits() {
 		- {type: mysql_database, name: shop}
 		- {type: mysql_user, name: app, host: localhost, password: {secret_ref: "file:/root/password"}, grants: ["SELECT,INSERT ON shop.*"]}`)
 	waiting := map[string]string{"mysql_database:shop": "replica", app: "replica"}
-	m.exits(0, m.Run(command("apply", "--auto-confirm")...), "waits for the primary")
+	m.exits(2, m.Run(command("apply", "--auto-confirm")...), "waits for the primary")
 	m.mariadb("STOP ALL SLAVES")
 	m.warns(waiting)
 	m.mariadb("START ALL SLAVES")
@@ -84,7 +84,7 @@ func (m *managed) mariadbAccountsThatDoNotWork() {
 		CREATE DEFINER = ann@'%' PROCEDURE shop.p() SELECT 1; CREATE DEFINER = ann@'%' EVENT shop.e ON SCHEDULE EVERY 1 DAY DO SELECT 1`)
 	accounts := map[string]struct{ host, warning string }{
 		"both_ways": {"localhost", ""}, "network": {"127.0.0.0/255.0.0.0", ""}, "moved": {"%", "overridden"}, "cidr": {"127.0.0.0/8", "overridden"},
-		"limited": {"%", "overridden"}, "expired": {"%", "attributes-differ"},
+		"limited": {"%", "overridden"}, "expired": {"%", "overridden"},
 	}
 	resources, warnings := "", map[string]string{}
 	for name, a := range accounts {
@@ -173,7 +173,7 @@ func TestAPostgreSQLStandbyWaits(t *testing.T) {
 			- {type: postgres_grant, role: app, database: shop, objects: database, privileges: [CREATE], port: PORT}`, "PORT", port))
 	}
 	declare("5433")
-	m.exits(0, m.Run(command("apply", "--auto-confirm")...), "waits for the primary")
+	m.exits(2, m.Run(command("apply", "--auto-confirm")...), "waits for the primary")
 	m.warns(map[string]string{"postgres_role:app": "replica", "postgres_database:shop": "replica", "postgres_grant:app#shop.database": "replica"})
 	declare("5432")
 	m.converge()

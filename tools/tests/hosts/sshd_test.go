@@ -37,11 +37,11 @@ func TestSSHDKeywordsWhoseFirstValueDoesNotWin(t *testing.T) {
 	m := bootInstalled(t, "openssh-server")
 	const dir = "/etc/ssh/sshd_config.d/"
 	m.Shell("systemctl stop ssh; mkdir -p /run/sshd")
-	for _, c := range []struct{ keyword, own, other string }{
-		{"MaxStartups", "11:30:60", "12:30:60"},
-		{"PerSourceNetBlockSize", "24:64", "16:64"},
-		{"PerSourceMaxStartups", "5", "7"},
-		{"AllowUsers", "root", "daemon"},
+	for _, c := range []struct{ keyword, own, other, code string }{
+		{"MaxStartups", "11:30:60", "12:30:60", "overridden"},
+		{"PerSourceNetBlockSize", "24:64", "16:64", "overridden"},
+		{"PerSourceMaxStartups", "5", "7", "overridden"},
+		{"AllowUsers", "root", "daemon", "list-extended"},
 	} {
 		m.Write(dir+"50.conf", c.keyword+" "+c.own+"\n")
 		m.resources("- {type: file, path: " + dir + "50.conf, content: \"" + c.keyword + " " + c.own + "\\n\"}\n")
@@ -49,7 +49,7 @@ func TestSSHDKeywordsWhoseFirstValueDoesNotWin(t *testing.T) {
 			m.Write(dir+file, c.keyword+" "+c.other+"\n")
 			effective := m.Shell("/usr/sbin/sshd -T | sed -n 's/^" + strings.ToLower(c.keyword) + " //p'")
 			o := m.check()
-			if warned := o.find("file:"+dir+"50.conf").Reason.Code == "overridden"; warned != (effective != c.own) {
+			if warned := o.find("file:"+dir+"50.conf").Reason.Code == c.code; warned != (effective != c.own) {
 				t.Errorf("with %s in %s, sshd has %q: %s", c.keyword, file, effective, o)
 			}
 			m.Shell("rm " + dir + file)
@@ -128,7 +128,7 @@ func TestKeysAreWhereSSHDReadsThem(t *testing.T) {
 		configure(m, "")
 		m.resources(declare("i", "absent"))
 		login(m, "i", true)
-		m.warns(map[string]string{"ssh_key:i#k": "key-unverified"})
+		m.warns(map[string]string{"ssh_key:i#k": "key-accepted"})
 		m.Shell("rm /etc/ssh/i.wrapped")
 		m.warns(nil)
 		m.Shell("install -o i /root/key.pub /home/i/.ssh/authorized_keys")

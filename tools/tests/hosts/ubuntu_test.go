@@ -95,7 +95,7 @@ func (m *managed) loseToCloudInit() {
 	m.Shell("systemctl stop ssh.service") // a running sshd would add warnings that it has not loaded the files; its socket stays
 	m.resources(losers)
 	o := m.apply()
-	if o.code != 0 || len(o.last().Items) != 3 {
+	if o.code != 2 || len(o.last().Items) != 3 {
 		m.t.Fatalf("apply: %s", o)
 	}
 	for _, it := range o.last().Items {
@@ -143,7 +143,7 @@ func (m *managed) generatedSSHDConfigurations() {
 		m.resources(resource)
 		o := m.apply()
 		used := m.Shell("mkdir -p /run/sshd; sshd -T -C user=root,host=h,addr=127.0.0.1 | sed -n 's/^" + strings.ToLower(keyword) + " //p'")
-		if o.code != 0 || (o.drifted() == "") != (used == "9") {
+		if o.code != 0 && o.code != 2 || (o.code == 0) != (used == "9") || (o.drifted() == "") != (used == "9") {
 			m.t.Fatalf("%s\n%s\nsshd uses %s: %s", script, resource, used, o)
 		}
 		if used == "9" {

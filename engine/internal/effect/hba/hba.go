@@ -24,9 +24,19 @@ type rule struct {
 	method string
 }
 
-// Warning returns why the first hidden rule among the own lines of a file has no effect, or "". It quotes no line, since options can
-// have passwords.
-func Warning(file, own string) string {
+// Hidden is a rule that does not decide about some or all of its connections.
+type Hidden struct {
+	// Line is its line, and By that of the earlier rule that decides.
+	Line, By int
+}
+
+// String describes the rule and the remedy. It quotes no line, since options can have passwords.
+func (h Hidden) String() string {
+	return fmt.Sprintf("PostgreSQL takes the first rule that matches, so line %d decides in place of line %d; move line %[2]d above it", h.By, h.Line)
+}
+
+// Find returns the hidden rules among the own lines of a file, once for each rule that hides them.
+func Find(file, own string) (all []Hidden) {
 	declared := parse(own)
 	rules := parse(file)
 	for i, r := range rules {
@@ -35,15 +45,15 @@ func Warning(file, own string) string {
 		}
 		for _, earlier := range rules[:i] {
 			isCovered := earlier.covers(r)
-			if isCovered && earlier.method == r.method {
-				break
+			if isCovered && earlier.method != r.method || earlier.admitsPartOf(r) {
+				all = append(all, Hidden{Line: r.number, By: earlier.number})
 			}
-			if isCovered || earlier.admitsPartOf(r) {
-				return fmt.Sprintf("PostgreSQL takes the first rule that matches, so line %d decides in place of line %d; move line %[2]d above it", earlier.number, r.number)
+			if isCovered {
+				break
 			}
 		}
 	}
-	return ""
+	return all
 }
 
 func (r rule) equals(other rule) bool {

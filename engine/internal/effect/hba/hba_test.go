@@ -1,6 +1,7 @@
 package hba
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -33,11 +34,11 @@ func TestARuleBelowOneThatMatchesFirst(t *testing.T) {
 		"hostssl mail +staff db.example.org reject": "",
 		"# local shop app trust":                    "",
 	} {
-		got := Warning(debian+line+"\n", line)
-		if !strings.Contains(got, want) || want == "" && got != "" {
+		got := fmt.Sprint(Find(debian+line+"\n", line))
+		if !strings.Contains(got, want) || want == "" && got != "[]" {
 			t.Errorf("%s: got %q, want %q", line, got, want)
 		}
-		if got := Warning(line+"\n"+debian, line); got != "" {
+		if got := Find(line+"\n"+debian, line); got != nil {
 			t.Errorf("%s at the top: %s", line, got)
 		}
 	}
@@ -47,9 +48,9 @@ func FuzzWarning(f *testing.F) {
 	f.Add(debian)
 	f.Add("host a b 1.2.3.4 255.0.0.0\nlocal \"a b\nhost a, \\")
 	f.Fuzz(func(t *testing.T, text string) {
-		if got := Warning(text, ""); got != "" {
+		if got := Find(text, ""); got != nil {
 			t.Errorf("without own lines: %s", got)
 		}
-		Warning(text, text)
+		Find(text, text)
 	})
 }

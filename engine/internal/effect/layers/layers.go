@@ -22,6 +22,7 @@ type Files interface {
 // Override is a line in another file that the program reads after an entry's own.
 type Override struct {
 	Path string
+	Line int
 	// Text describes the line and the remedy. It is empty if nothing overrides the entry.
 	Text string
 	// Certain is set if a present entry has no effect.
@@ -50,7 +51,7 @@ func Find(e ini.Entry, text *format.Text, host Files) (Override, error) {
 					verb = "also sets"
 				}
 				text := fmt.Sprintf("line %d of %s %s %s; declare the setting for that file, or remove that line", v.Line, c.paths[i], verb, e.Key)
-				return Override{c.paths[i], text, c.certain && v.Certain}, nil
+				return Override{c.paths[i], v.Line, text, c.certain && v.Certain}, nil
 			}
 			if v.Final {
 				break

@@ -1,6 +1,7 @@
 package permissions
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -27,84 +28,96 @@ type Host struct {
 func (h Host) Warnings(res *drift.Resource, isSet bool) (all []drift.Reason) {
 	p := path.Clean(res.Text("path"))
 	entries, defaults := Declared(res)
-	add := func(code, text string, err error) {
+	add := func(why drift.Reason, err error) {
 		if err != nil {
-			code = problem.Uncertain
-			text = "gyrum cannot tell whether the ACL has its effect: " + err.Error()
+			why = drift.Reason{Code: problem.Uncertain, Text: "gyrum cannot tell whether the ACL has its effect: " + err.Error()}
 		}
-		if text != "" {
-			all = append(all, drift.Reason{Code: code, Text: text})
+		if why.Text != "" {
+			all = append(all, why)
 		}
 	}
 	if isSet {
 		text, err := h.masked(entries, p)
-		add(problem.ACLMasked, text, err)
+		add(drift.Reason{Code: problem.ACLMasked, Text: text}, err)
 	}
 	for _, e := range entries {
-		text, err := h.unreachable(e, p, isSet)
-		add("path-unreachable", text, err)
-		if text == "" && isSet {
-			text, err = h.disregarded(e, p)
-			add("overridden", text, err)
+		why, err := h.unreachable(e, p, isSet)
+		add(why, err)
+		if why.Text == "" && isSet {
+			add(h.disregarded(e, p))
 		}
 	}
 	for _, e := range defaults {
 		isJudged := slices.ContainsFunc(entries, func(other Entry) bool { return other.Tag == e.Tag && other.Name == e.Name })
 		if !isJudged {
-			text, err := h.unreachable(e, p+"/.", isSet) // what inherits the entry is inside
-			add("path-unreachable", text, err)
+			add(h.unreachable(e, p+"/.", isSet)) // what inherits the entry is inside
 		}
 	}
-	add("overridden", h.narrowGroup(entries, p), nil)
+	add(drift.Reason{Code: problem.Overridden, Text: h.narrowGroup(entries, p)}, nil)
 	return all
 }
 
 // unreachable returns a warning if none of the users to whom an entry grants something gets as far as a path. Before the action, it
 // disregards an obstacle that the plan may remove.
-func (h Host) unreachable(e Entry, p string, isSet bool) (string, error) {
+func (h Host) unreachable(e Entry, p string, isSet bool) (why drift.Reason, err error) {
 	if e.Name == "" || e.Grants == 0 {
-		return "", nil
+		return why, nil
 	}
 	users, err := h.Users(e)
 	if err != nil {
-		return "", err
+		return why, err
 	}
-	text := ""
+
 	for _, u := range slices.Backward(users) {
 		o, err := access.Find(h.Disk, u, p, access.Reach)
 		if err != nil || o == nil || o.Missing || !isSet && h.Declares(o.Path) {
-			return "", err
+			return drift.Reason{}, err
 		}
-		text = fmt.Sprintf("%s has no effect, because %s cannot enter a directory on the way: %s; give that directory an acl with %s",
-			e, u.Name, o.Describe(h.Names), Entry{e.Tag, e.Name, access.Execute})
+
+		passage := Entry{e.Tag, e.Name, access.Execute}
+		why.Code = "path-unreachable"
+		remedy := fmt.Sprintf("run setfacl -m %s %s", passage, o.Path)
+		if h.Declares(o.Path) {
+			why.Code = problem.Overruled
+			remedy = fmt.Sprintf("give that directory an acl with %s", passage)
+		}
+		why.Text = fmt.Sprintf("%s has no effect, because %s cannot enter a directory on the way: %s; %s", e, u.Name, o.Describe(h.Names), remedy)
 	}
-	return text, nil
+	return why, nil
 }
 
 // disregarded returns a warning if the kernel decides about a named user without the user's entry.
-func (h Host) disregarded(e Entry, p string) (string, error) {
+func (h Host) disregarded(e Entry, p string) (why drift.Reason, err error) {
 	if e.Tag != "user" || e.Name == "" {
-		return "", nil
+		return why, nil
 	}
 	users, err := h.Users(e)
 	if err != nil || len(users) == 0 || users[0].UID == 0 {
-		return "", err
+		return why, err
 	}
 	u := users[0]
 	stat, err := h.Tree().Stat(p)
 	if err != nil || !stat.Exists {
-		return "", err
+		return why, err
 	}
-	if stat.UID == u.UID {
-		if access.Permission(stat.Mode>>6&7) == e.Grants {
-			return "", nil
+
+	why.Code = problem.Overridden
+	if owner := h.Owner(p); owner != nil && cmp.Or(owner.Text("mode"), "keep") != "keep" {
+		why.Code = problem.Overruled
+	}
+
+	ofOwner := access.Permission(stat.Mode >> 6 & 7)
+	switch {
+	case stat.UID == u.UID && ofOwner != e.Grants:
+		why.Text = fmt.Sprintf("%s has no effect, because %s owns the path and gets the owner's digit of the mode %04o; remove the entry, or change the mode", e, u.Name, stat.Mode)
+		if e.Grants&^ofOwner&^access.Execute == 0 { // setfacl -R leaves such entries, and the owner lacks nothing
+			why.Code = problem.Uncertain
 		}
-		return fmt.Sprintf("%s has no effect, because %s owns the path and gets the owner's digit of the mode %04o; remove the entry, or change the mode", e, u.Name, stat.Mode), nil
+	case stat.UID != u.UID && stat.Mode&0o070 == 0 && access.Permission(stat.Mode&7)&^e.Grants != 0 && !slices.Contains(u.GIDs, stat.GID):
+		why.Text = fmt.Sprintf("%s denies nothing, because the kernel disregards an ACL while the group's digit of the mode is 0; change the mode %04o to %04o",
+			e, stat.Mode, stat.Mode|stat.Mode&7<<3)
 	}
-	if stat.Mode&0o070 == 0 && access.Permission(stat.Mode&7)&^e.Grants != 0 && !slices.Contains(u.GIDs, stat.GID) {
-		return fmt.Sprintf("%s denies nothing, because the kernel disregards an ACL while the group's digit of the mode is 0; change the mode %04o", e, stat.Mode), nil
-	}
-	return "", nil
+	return why, nil
 }
 
 // narrowGroup returns a warning if the owning group lacks what the declared mode would give it on a new host.

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"path"
 	"slices"
-	"strings"
-	"time"
 
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/lines"
-	"gyrum.ai/engine/internal/effect/sshdconfig"
+	"gyrum.ai/internal/problem"
 )
 
 // maxKeyFile is the size in bytes of the largest file with keys that is read.
@@ -23,7 +21,7 @@ type KeyState struct {
 	Copies                    []string
 	Shared                    string
 	Unverified                bool
-	Accepted                  string
+	Accepted, Code            string
 }
 
 // Inspect finds out whether a key is in the user's files, and whether sshd accepts it.
@@ -49,7 +47,11 @@ func (srv *Server) Inspect(f Key) (KeyState, error) {
 	}
 	reply.Copies, err = srv.keyCopies(f)
 	if !f.absent {
-		reply.Open, reply.Ignored = srv.openToOthers(f), cmp.Or(srv.whyIgnored(f), srv.whyRefused(f), srv.ignoredByListener(f))
+		reply.Open = srv.openToOthers(f)
+		why := decisive(slices.Concat(srv.whyIgnored(f), srv.whyRefused(f), srv.ignoredByListener(f)))
+		if reply.Open == "" || why.Code != problem.Uncertain {
+			reply.Ignored, reply.Code = why.Text, why.Code
+		}
 		return reply, nil
 	}
 	if reply.Managed > 0 || len(reply.Copies) > 0 {
@@ -62,7 +64,8 @@ func (srv *Server) Inspect(f Key) (KeyState, error) {
 			reply.Shared = p
 		}
 	}
-	reply.Accepted = srv.acceptedByListener(f)
+	why := srv.acceptedByListener(f)
+	reply.Accepted, reply.Code = why.Text, why.Code
 	reply.Unverified = !f.config.Always("authorizedkeyscommand", "none", "none") && !srv.revoked(f)
 	return reply, err
 }
@@ -96,96 +99,4 @@ func (srv *Server) keyCopies(f Key) (copies []string, unread error) {
 		}
 	}
 	return copies, unread
-}
-
-// openToOthers returns what sshd's StrictModes objects to. Debian's sshd accepts that a user's own group can write.
-func (srv *Server) openToOthers(f Key) string {
-	if f.config.Always("strictmodes", "no", "yes") {
-		return ""
-	}
-	for _, p := range f.keyPaths() {
-		s, _, err := srv.host.ResourceTree().Follow(p)
-		if err == nil && s.Exists && s.UID != 0 && s.UID != f.User.UID {
-			return p // the owner can always write to it
-		}
-		if err != nil || !s.Exists || s.Mode&0o022 == 0 {
-			continue
-		}
-		if group, err := srv.host.GroupName(s.GID); s.Mode&0o002 != 0 || err != nil || group != f.User.Name {
-			return p
-		}
-	}
-	return ""
-}
-
-// whyIgnored returns why sshd will not accept the key although it is in its file, or "" if no reason is known.
-func (srv *Server) whyIgnored(f Key) string {
-	switch refused := refusesUser(f.config, f.User); {
-	case !f.config.Found:
-		return ""
-	case !f.read:
-		return "sshd does not read " + f.Path + ": add a per-user file to AuthorizedKeysFile, such as .ssh/authorized_keys or /etc/ssh/keys/%u"
-	case f.config.Always("pubkeyauthentication", "no", "yes"):
-		return "sshd has PubkeyAuthentication no for " + f.User.Name
-	case refused != "":
-		return refused
-	case srv.revoked(f):
-		return "the key is in sshd's RevokedKeys file"
-	}
-	if f.config.Always("usepam", "no", "no") {
-		if entry, err := srv.host.Shadow(f.User.Name); err == nil && entry.Locked() {
-			return "with UsePAM no, sshd refuses a locked account: run usermod -p '*' " + f.User.Name + " to allow keys only"
-		}
-	}
-	for _, p := range f.keyPaths() {
-		s, real, err := srv.host.ResourceTree().Follow(p)
-		if err != nil || !s.Exists {
-			continue
-		}
-		needed := uint32(0o011)
-		if p == f.Path {
-			needed = 0o044
-			if have, want, err := srv.host.WrongLabel(real, s.Kind); err == nil && want != "" {
-				return "sshd may be denied " + p + ", whose SELinux label is " + have + ": run restorecon on it"
-			}
-		}
-		if f.User.UID != 0 && s.UID != f.User.UID && s.Mode&needed == 0 {
-			return "sshd reads keys as " + f.User.Name + ", who has no access to " + p
-		}
-	}
-	return ""
-}
-
-// revoked reports whether sshd's RevokedKeys file lists the key as text. An unreadable list proves nothing.
-func (srv *Server) revoked(f Key) bool {
-	return !slices.ContainsFunc(f.config.Possible("revokedkeys", "none"), func(s sshdconfig.Setting) bool {
-		text, err := srv.host.ReadSettings(s.Args[0])
-		return err != nil || f.Line.Inspect(text).Managed == 0
-	})
-}
-
-// whyRefused returns why sshd refuses a login with a key that it finds, or "".
-func (srv *Server) whyRefused(f Key) string {
-	if !f.config.Found {
-		return ""
-	}
-	allowsKeys := func(s sshdconfig.Setting) bool {
-		return s.Args[0] == "any" || strings.Contains(strings.Join(s.Args, " "), "publickey")
-	}
-	namesAlgorithms := !f.config.Always("pubkeyacceptedalgorithms", "", "") || !f.config.Always("pubkeyacceptedkeytypes", "", "")
-	switch {
-	case !slices.ContainsFunc(f.config.Possible("authenticationmethods", "any"), allowsKeys):
-		return "sshd's AuthenticationMethods lacks publickey"
-	case f.User.UID == 0 && f.config.Always("permitrootlogin", "forced-commands-only", "") && !strings.Contains(strings.ToLower(f.Line.Line), `command="`):
-		return "sshd has PermitRootLogin forced-commands-only, and the key has no command option"
-	case strings.Contains(f.Line.Line, "ssh-dss AAAA") && !namesAlgorithms:
-		return "sshd does not accept DSA keys; use an Ed25519 key"
-	}
-	if shell, _, err := srv.host.Tree().Follow(f.User.Shell); err == nil && !shell.Exists {
-		return "sshd refuses " + f.User.Name + ", whose shell " + f.User.Shell + " does not exist"
-	}
-	if entry, err := srv.host.Shadow(f.User.Name); err == nil && entry.Expired(time.Now()) {
-		return "the account " + f.User.Name + " has expired; renew it, or declare the key absent"
-	}
-	return ""
 }

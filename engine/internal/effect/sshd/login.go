@@ -10,7 +10,6 @@ import (
 	"gyrum.ai/engine/internal/backend/nftables"
 	"gyrum.ai/engine/internal/backend/ufw"
 	"gyrum.ai/engine/internal/effect/gates"
-	"gyrum.ai/engine/internal/effect/sshdconfig"
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/lazy"
 )
@@ -64,17 +63,6 @@ func (srv *Server) AffectsLogin(ctx context.Context, res *drift.Resource, user s
 func (srv *Server) LoginAfterReboot(ctx context.Context) string {
 	if p := srv.portsInFiles(ctx, nil, nil); len(p.configured) > 0 && len(p.boot) == 0 {
 		return "neither " + sshService + " nor " + sshSocket + " is enabled"
-	}
-	return ""
-}
-
-// refusesUser returns the setting that keeps a user out with any credentials and from any address, or "".
-func refusesUser(config *sshdconfig.Config, entry User) string {
-	if entry.UID == 0 && config.Always("permitrootlogin", "no", "prohibit-password") {
-		return "sshd has PermitRootLogin no"
-	}
-	if excluded, _ := config.Excluded(); excluded != "" {
-		return "sshd's " + excluded + " keeps " + entry.Name + " out"
 	}
 	return ""
 }

@@ -1,204 +1,151 @@
 package sshd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/effect/sshdconfig"
 	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/internal/linediff"
+	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/problem"
 )
 
-const sshdDropIns = "/etc/ssh/sshd_config.d/"
+// reasonWidened is the note that sshd admits more than a declared list does.
+const reasonWidened = "list-extended"
 
-// plannedConfig is sshd's configuration as it will be when all resources are applied.
-type plannedConfig struct {
-	*sshdconfig.Directives
-	err error
-	// texts has the contents by real path, and real the real path of each of the Files.
-	texts map[string][]byte
-	real  map[string]string
-}
-
-// declaredConfig is planConfig with a cache.
-func (srv *Server) declaredConfig(ctx context.Context) *plannedConfig {
-	srv.mu.Lock()
-	defer srv.mu.Unlock()
-	if srv.planned == nil {
-		srv.planned = srv.planConfig(ctx)
-	}
-	return srv.planned
-}
-
-// mayConfigure keeps the checks of other files from reading sshd's configuration.
-func mayConfigure(p string) bool { return strings.Contains(p, "ssh") }
-
-func (srv *Server) planConfig(ctx context.Context) *plannedConfig {
-	s := &plannedConfig{Directives: &sshdconfig.Directives{}, texts: map[string][]byte{}, real: map[string]string{}}
-	files := srv.plannedFiles(ctx, srv.host.Resources(), func(p, real string, text []byte) { s.real[p], s.texts[real] = real, text })
-	options, err := srv.options()
-	if err != nil {
-		s.err = err
-		return s
-	}
-	s.Directives, err = sshdconfig.LoadAll(files, options)
-	// OpenSSH 9.8, which has split off sshd-session, takes the first value.
-	session, _, unknown := srv.host.Tree().Exists("/usr/lib/openssh/sshd-session")
-	s.LastSourceLimitWins = !session
-	s.err = cmp.Or(err, unknown)
-	return s
-}
-
-// plannedFiles returns sshd's files as they will be when some resources are applied. It calls seen for each file that is read.
-func (srv *Server) plannedFiles(ctx context.Context, resources []*drift.Resource, seen func(p, real string, text []byte)) sshdconfig.Source {
-	declared, paths := map[string][]*drift.Resource{}, []string{}
-	for _, res := range resources {
-		if p := declares.Path(res); mayConfigure(p) {
-			declared[srv.host.RealPath(p)], paths = append(declared[srv.host.RealPath(p)], res), append(paths, p)
-		}
-	}
-	read := func(p string) (text []byte, err error) {
-		real := srv.host.RealPath(p)
-		if found, target, err := srv.host.Tree().Follow(p); err == nil && found.Exists && declared[real] == nil { // reading it reports the error
-			real = target
-		}
-		text, err = srv.plannedText(ctx, p, declared[real])
-		seen(p, real, text)
-		return text, err
-	}
-	glob := func(pattern string) ([]string, error) {
-		found, err := srv.host.Glob(pattern)
-		for _, p := range paths {
-			if matches, _ := path.Match(pattern, p); matches && path.Base(p)[0] != '.' {
-				found = append(found, p)
-			}
-		}
-		slices.Sort(found)
-		return slices.Compact(found), err
-	}
-	return sshdconfig.Source{Read: read, Glob: glob}
-}
-
-// plannedText returns the content of a file after its resources are applied, or nil if there will be none. A resource that cannot be
-// applied changes nothing, and reports that itself.
-func (srv *Server) plannedText(ctx context.Context, p string, resources []*drift.Resource) ([]byte, error) {
-	text, err := srv.host.ReadSettings(p)
-	for _, res := range resources {
-		switch {
-		case !declares.Part(res) && declares.Absent(res):
-			return nil, nil
-		case declares.Content(res) && !srv.host.KeepsContent(res):
-			if content, failure := srv.host.Content(ctx, res); failure == nil {
-				text, err = append([]byte{}, content...), nil
-			}
-		}
-	}
-	for _, res := range resources {
-		if !declares.Part(res) || text == nil && !srv.host.CreatesFile(res) {
-			continue
-		}
-		entry, failure := srv.host.Part(ctx, res)
-		if failure != nil {
-			continue
-		}
-		edit := entry.Put
-		if declares.Absent(res) {
-			edit = entry.Remove
-		}
-		if edited, failure := edit(text); failure == nil {
-			text = edited
-		}
-	}
-	return text, err
-}
-
-// ownLines returns the lines of a file that a resource declares, by number.
-func (srv *Server) ownLines(ctx context.Context, res *drift.Resource, text []byte) map[int]string {
-	var rest []byte
-	if declares.Part(res) {
-		entry, err := srv.host.Part(ctx, res)
-		if err == nil {
-			rest, err = entry.Remove(text)
-		}
-		if err != nil {
-			return nil // the resource reports it
-		}
-	}
-	split := func(text []byte) []string { return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n") }
-	all, own := split(text), map[int]string{}
-	for i, other := range linediff.Kept(all, split(rest)) {
-		if other < 0 {
-			own[i+1] = all[i]
-		}
-	}
-	return own
-}
-
-// declaresLine reports whether a resource declares the line of a directive, or its whole file.
-func (srv *Server) declaresLine(s *plannedConfig, d sshdconfig.Directive) bool {
-	real := s.real[d.File]
-	return slices.ContainsFunc(srv.host.Resources(), func(res *drift.Resource) bool {
-		if !mayConfigure(declares.Path(res)) || srv.host.RealPath(declares.Path(res)) != real || !declares.Part(res) && !declares.Content(res) {
-			return false
-		}
-		return srv.ownLines(context.Background(), res, s.texts[real])[d.Line] != ""
-	})
-}
-
-// Override returns why sshd will not use what a resource declares in one of its configuration files, or "". It quotes no value.
-func (srv *Server) Override(ctx context.Context, res *drift.Resource) string {
+// Override returns why sshd will not use what a resource declares in one of its configuration
+// files. The text is empty if there is no such reason. It quotes no value.
+func (srv *Server) Override(ctx context.Context, res *drift.Resource) drift.Reason {
 	p := declares.Path(res)
 	if !mayConfigure(p) || declares.Absent(res) || !declares.Part(res) && (!declares.Content(res) || srv.host.KeepsContent(res)) {
-		return ""
+		return drift.Reason{}
 	}
-	s, real := srv.declaredConfig(ctx), srv.host.RealPath(p)
+
+	s := srv.declaredConfig(ctx)
+	real := srv.host.RealPath(p)
 	text, read := s.texts[real]
 	standard := p == sshdconfig.Main || strings.HasPrefix(p, sshdDropIns)
 	switch {
 	case s.err != nil && (read || standard):
-		return "cannot tell whether sshd uses these values: " + s.err.Error()
-	case !read && standard && len(s.Files) > 0 && !slices.ContainsFunc(s.All, func(d sshdconfig.Directive) bool { return slices.Contains(d.Args, p) }):
-		return "sshd does not read this file: no Include line of " + s.Files[0] + " matches it"
+		return reason(problem.Uncertain, "cannot tell whether sshd uses these values: %v", s.err)
+	case !read && standard && s.Skips(p):
+		return unread(p, s.Files[0])
 	case !read:
-		return ""
+		return drift.Reason{}
 	}
-	own := srv.ownLines(ctx, res, text)
-	placed := !declares.Part(res) || res.Text("after") != "" || res.Text("before") != ""
-	var found []string
+
+	own := srv.host.OwnLines(ctx, res, text)
+	var found []drift.Reason
 	for _, d := range s.All {
-		line := own[d.Line]
-		if s.real[d.File] != real || line == "" {
+		if s.real[d.File] != real || own[d.Line] == "" {
 			continue
 		}
-		indented := line[0] == ' ' || line[0] == '\t'
-		name := fmt.Sprint("line ", d.Line)
-		if len(res.Secrets) == 0 {
-			name = strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' || c == '=' })[0]
-		}
-		wider, widened := s.Widening(d, func(other sshdconfig.Directive) bool { return srv.declaresLine(s, other) })
-		switch winner, lost := s.Overriding(d); {
-		case d.Rejected():
-			found = append(found, fmt.Sprintf("sshd will not start, because %s is not allowed in the Match block at %s:%d", name, d.Match.File, d.Match.Line))
-		case lost && winner.File == "":
-			found = append(found, "sshd ignores "+name+" here, because its command line sets another value")
-		case lost:
-			found = append(found, fmt.Sprintf("sshd ignores %s here, because %s:%d sets another value that wins", name, winner.File, winner.Line))
-		case widened && wider.File != "":
-			found = append(found, fmt.Sprintf("sshd adds the undeclared values at %s:%d to %s; remove or declare that line", wider.File, wider.Line, name))
-		case standard && d.Match.File != "" && d.Match.File != d.File:
-			return fmt.Sprintf("sshd includes this file only for the Match block at %s:%d; move the Include line to the top", d.Match.File, d.Match.Line)
-		case d.Match.File == d.File && own[d.Match.Line] == "" && !placed && !indented:
-			found = append(found, fmt.Sprintf("%s applies only to the Match block at %s:%d (indent it if that is intended)", name, d.File, d.Match.Line))
+		why := srv.overrideOf(s, res, own, d)
+		if why.Text != "" && !slices.Contains(found, why) {
+			found = append(found, why)
 		}
 	}
+	return summary(found)
+}
+
+func reason(code, format string, args ...any) drift.Reason {
+	return drift.Reason{Code: code, Text: fmt.Sprintf(format, args...)}
+}
+
+// unread returns the problem of a file in sshd's usual places that is not a part of the
+// configuration in another one.
+func unread(p, main string) drift.Reason {
+	const lead = "sshd does not read this file, because no Include line of %s matches it; "
+	if strings.HasPrefix(p, sshdDropIns) && !strings.HasSuffix(p, ".conf") {
+		return reason(problem.Overridden, lead+"give it a name that ends in .conf", main)
+	}
+
+	pattern := p
+	if p != sshdconfig.Main {
+		pattern = p[:strings.LastIndex(p, "/")] + "/*.conf"
+	}
+	return reason(problem.Overridden, lead+"add Include %s at the top of that file and reload sshd", main, pattern)
+}
+
+// summary joins the reasons of a resource's lines. If some are problems, it omits the others.
+func summary(found []drift.Reason) drift.Reason {
+	if len(found) == 0 {
+		return drift.Reason{}
+	}
+
+	code := found[max(0, slices.IndexFunc(found, isProblem))].Code
+	var texts []string
+	for _, why := range found {
+		if isProblem(why) == drift.IsProblemCode(code) {
+			texts = append(texts, why.Text)
+		}
+	}
+
 	const most = 5
-	if len(found) > most {
-		found = append(found[:most], fmt.Sprint(len(found)-most, " more lines have no effect"))
+	if len(texts) > most {
+		texts = append(texts[:most], fmt.Sprint(len(texts)-most, " more lines have no effect"))
 	}
-	return strings.Join(found, "; ")
+	return drift.Reason{Code: code, Text: strings.Join(texts, "; ")}
+}
+
+func isProblem(why drift.Reason) bool { return drift.IsProblemCode(why.Code) }
+
+// overrideOf judges a directive in one of a resource's own lines.
+func (srv *Server) overrideOf(s *plannedConfig, res *drift.Resource, own map[int]string, d sshdconfig.Directive) drift.Reason {
+	line := own[d.Line]
+	name := fmt.Sprint("line ", d.Line)
+	if len(res.Secrets) == 0 {
+		name = strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' || c == '=' })[0]
+	}
+
+	isDeclared := func(at sshdconfig.Position) bool {
+		if at.File == "" {
+			return srv.declaresOptions()
+		}
+		return srv.host.DeclaresLine(at.File, s.texts[s.real[at.File]], at.Line)
+	}
+	wider, widened := s.Widening(d, func(other sshdconfig.Directive) bool { return isDeclared(other.Position) })
+	winner, lost := s.Overriding(d)
+	isRestricted := d.Match.File != "" && !s.HoldsForAll(d)
+	isInDropIn := strings.HasPrefix(d.File, sshdDropIns) && strings.HasSuffix(d.File, ".conf")
+
+	switch {
+	case d.Rejected():
+		return reason(problem.Overridden, "sshd will not start, because %s is not allowed in the Match block at %s; move it above that line", name, d.Match)
+	case lost && isDeclared(winner.Position):
+		return reason(problem.Overruled, "sshd ignores %s here, because %s sets another value that wins, as declared", name, winner.Position)
+	case lost && winner.File == "":
+		return reason(problem.Overridden, "sshd ignores %s here, because its command line sets another value; remove that option from %s or %s and restart sshd",
+			name, sshdDefaults, sshService)
+	case lost:
+		return reason(problem.Overridden, "sshd ignores %s here, because %s sets another value that wins; remove that line and reload sshd", name, winner.Position)
+	case isRestricted && d.Match.File != d.File && isInDropIn:
+		code := problem.Overridden
+		if owner := srv.host.Owner(d.Match.File); owner != nil && declares.Content(owner) {
+			code = problem.Overruled
+		}
+		return reason(code, "sshd includes this file only for the Match block at %s; move the Include line to the top and reload sshd", d.Match)
+	case isRestricted && d.Match.File == d.File && own[d.Match.Line] == "" && srv.isMeantForAll(res, line):
+		return reason(problem.Overridden, "%s applies only to the Match block at %s; move it above the first Match line and reload sshd, or declare it indented if that is intended",
+			name, d.Match)
+	case widened && wider.File != "":
+		return reason(reasonWidened, "sshd adds the undeclared values at %s to %s; remove or declare that line", wider.Position, name)
+	}
+	return drift.Reason{}
+}
+
+// declaresOptions reports whether a resource declares a file with sshd's command line.
+func (srv *Server) declaresOptions() bool {
+	return slices.ContainsFunc(srv.host.Resources(), func(res *drift.Resource) bool {
+		p := declares.Path(res)
+		unit, _ := systemdpath.DefinitionAt(p) // any other path has no unit
+		if declares.Absent(res) || p != sshdDefaults && unit.Name != sshService {
+			return false
+		}
+		text, _ := srv.host.ReadSettings(p) // the resource reports it
+		return strings.Contains(string(text), "-o")
+	})
 }

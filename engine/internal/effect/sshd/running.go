@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/effect/sshdconfig"
+	"gyrum.ai/internal/problem"
 )
 
 // otherListeners returns the running sshd processes whose options are not those in ssh.service, such as one behind a wrapper script.
@@ -48,54 +50,71 @@ func (srv *Server) fileWithKey(f Key, paths ...string) (found string, unread err
 	return "", unread
 }
 
-// acceptedByListener returns why a running sshd may accept a key that is in none of the files of ssh.service, or "".
-func (srv *Server) acceptedByListener(f Key) string {
+// acceptedByListener returns why a running sshd accepts a key that is in none of the files of
+// ssh.service, or may. The text is empty if none does.
+func (srv *Server) acceptedByListener(f Key) (guess drift.Reason) {
 	for _, l := range srv.otherListeners() {
-		sshd := "the sshd that runs in " + l.Unit
-		there, err := srv.keyFileFor(l, f)
-		if err != nil {
-			return "gyrum cannot read the configuration of " + sshd + ", which may accept the key"
+		why := srv.acceptedBy(l, f)
+		if isProblem(why) {
+			return why
 		}
-		if excluded, _ := there.config.Excluded(); excluded != "" || srv.revoked(there) {
-			continue
-		}
-		p, err := srv.fileWithKey(f, slices.Concat([]string{there.Path}, there.others, there.shared)...)
-		if err != nil {
-			return "gyrum cannot read the key files of " + sshd + ", which may accept the key"
-		}
-		if p != "" {
-			return sshd + " still reads the key from " + p + "; remove it there, for example with an absent line"
-		}
-		if !there.config.Always("authorizedkeyscommand", "none", "none") {
-			return sshd + " has an AuthorizedKeysCommand, which may still supply the key; list it in that sshd's RevokedKeys file"
-		}
+		guess = cmp.Or(guess, why)
 	}
-	return ""
+	return guess
 }
 
-// ignoredByListener returns why the sshd that runs in ssh.service does not accept a key, although the unit's files suggest it, or "".
-func (srv *Server) ignoredByListener(f Key) string {
+func (srv *Server) acceptedBy(l sshdconfig.Listener, f Key) drift.Reason {
+	const unverified = "key-unverified"
+	sshd := "the sshd that runs in " + l.Unit
+	there, err := srv.keyFileFor(l, f)
+	if err != nil {
+		return reason(unverified, "gyrum cannot read the configuration of %s, which may accept the key", sshd)
+	}
+	if len(srv.whyExcluded(there)) > 0 || srv.revoked(there) {
+		return drift.Reason{}
+	}
+
+	p, err := srv.fileWithKey(f, slices.Concat([]string{there.Path}, there.others, there.shared)...)
+	switch {
+	case err != nil:
+		return reason(unverified, "gyrum cannot read the key files of %s, which may accept the key", sshd)
+	case p != "":
+		return reason("key-accepted", "%s still reads the key from %s; remove it there, for example with an absent line", sshd, p)
+	case !there.config.Always("authorizedkeyscommand", "none", "none"):
+		return reason(unverified, "%s has an AuthorizedKeysCommand, which may still supply the key; list it in that sshd's RevokedKeys file", sshd)
+	}
+	return drift.Reason{}
+}
+
+// ignoredByListener returns why the sshd that runs in ssh.service does not accept a key, although
+// the unit's files suggest it.
+func (srv *Server) ignoredByListener(f Key) (all []drift.Reason) {
 	for _, l := range srv.otherListeners() {
 		if l.Unit != "ssh.service" {
 			continue
 		}
-		const cause = "the running sshd has other options than ssh.service shows: "
-		there, err := srv.keyFileFor(l, f)
-		if err != nil {
-			return cause + "gyrum cannot read its configuration"
-		}
-		if there.Path != f.Path {
-			p, err := srv.fileWithKey(f, append(there.shared, there.Path)...)
-			switch {
-			case err != nil:
-				return cause + "gyrum cannot read its key files"
-			case p == "":
-				return cause + "it reads " + there.Path + "; restart it, or move the options of a wrapper script into the unit"
-			}
-		}
-		if why := srv.whyIgnored(there); why != "" {
-			return cause + why
+		for _, why := range srv.ignoredBy(l, f) {
+			why.Text = "the running sshd has other options than ssh.service shows: " + why.Text
+			all = append(all, why)
 		}
 	}
-	return ""
+	return all
+}
+
+func (srv *Server) ignoredBy(l sshdconfig.Listener, f Key) []drift.Reason {
+	there, err := srv.keyFileFor(l, f)
+	if err != nil {
+		return []drift.Reason{reason(problem.Uncertain, "gyrum cannot read its configuration")}
+	}
+
+	if there.Path != f.Path {
+		p, err := srv.fileWithKey(f, append(there.shared, there.Path)...)
+		switch {
+		case err != nil:
+			return []drift.Reason{reason(problem.Uncertain, "gyrum cannot read its key files")}
+		case p == "":
+			return []drift.Reason{refusal(false, "it reads "+there.Path, "restart it, or move the options of a wrapper script into the unit")}
+		}
+	}
+	return srv.whyIgnored(there)
 }

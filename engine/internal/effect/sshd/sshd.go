@@ -33,6 +33,10 @@ type Host interface {
 type Catalog interface {
 	Content(ctx context.Context, res *drift.Resource) ([]byte, error)
 	Part(ctx context.Context, res *drift.Resource) (format.Entry, error)
+	// OwnLines returns the lines of a text that a resource declares, by number.
+	OwnLines(ctx context.Context, res *drift.Resource, text []byte) map[int]string
+	// DeclaresLine reports whether some resource declares a line of a file that has a text.
+	DeclaresLine(file string, text []byte, number int) bool
 	// KeepsContent reports whether a resource leaves the content of its existing file alone.
 	KeepsContent(res *drift.Resource) bool
 	// CreatesFile reports whether a resource that declares a part of a file creates a missing one.
@@ -45,6 +49,8 @@ type Accounts interface {
 	User(name string) (User, error)
 	// HomeOfNew returns the home directory that a declared user will get, or "" if no resource declares the user.
 	HomeOfNew(name string) (string, error)
+	// DeclaredUser returns the resource that declares a user, or nil.
+	DeclaredUser(name string) *drift.Resource
 	Shadow(name string) (passwd.Shadow, error)
 	GroupName(gid uint32) (string, error)
 }

@@ -13,6 +13,14 @@ type Position struct {
 	Line int
 }
 
+// String describes the position for people.
+func (p Position) String() string {
+	if p.File == "" {
+		return "its command line"
+	}
+	return p.File + ":" + strconv.Itoa(p.Line)
+}
+
 // Directive is a keyword with its arguments.
 type Directive struct {
 	Position
@@ -41,6 +49,12 @@ func LoadAll(source Source, options string) (*Directives, error) {
 	return c.everyone, c.load(options)
 }
 
+// Skips reports whether there is a configuration, and it neither includes nor names a file.
+func (d *Directives) Skips(file string) bool {
+	isNamed := slices.ContainsFunc(d.All, func(other Directive) bool { return slices.Contains(other.Args, file) })
+	return len(d.Files) > 0 && !slices.Contains(d.Files, file) && !isNamed
+}
+
 var aliases = map[string]string{
 	"challengeresponseauthentication": "kbdinteractiveauthentication", "skeyauthentication": "kbdinteractiveauthentication",
 	"dsaauthentication": "pubkeyauthentication", "pubkeyacceptedkeytypes": "pubkeyacceptedalgorithms",
@@ -49,7 +63,7 @@ var aliases = map[string]string{
 
 // The first value does not win for these keywords: they add up, the last one wins, or sshd ignores them.
 var notFirst = strings.Fields(`acceptenv allowgroups allowusers denygroups denyusers hostcertificate hostkey ipqos listenaddress port
-	streamlocalbindmask protocol uselogin useprivilegeseparation rsaauthentication`)
+	persourcepenalties streamlocalbindmask protocol uselogin useprivilegeseparation rsaauthentication`)
 
 // The last value wins for these keywords.
 var lastValue = []string{"maxstartups", "persourcenetblocksize"}
@@ -109,6 +123,17 @@ func (d *Directives) Overriding(own Directive) (winner Directive, found bool) {
 		same = func(a, b string) bool { return seconds(a) == seconds(b) }
 	}
 	return winner, found && !slices.EqualFunc(winner.Args, own.Args, same)
+}
+
+// HoldsForAll reports whether a directive outside Match blocks has the same effect as another one.
+func (d *Directives) HoldsForAll(own Directive) bool {
+	return slices.ContainsFunc(d.All, func(other Directive) bool {
+		if other.criteria != "" || other.Keyword != own.Keyword || !slices.EqualFunc(other.Args, own.Args, sameArgument) {
+			return false
+		}
+		_, lost := d.Overriding(other)
+		return !lost
+	})
 }
 
 // Rejected reports whether sshd refuses to start because the directive is in a Match block.

@@ -26,6 +26,8 @@ type Source struct {
 
 // Setting is one line of the configuration.
 type Setting struct {
+	// At is the zero value for a default too.
+	At   Position
 	Args []string
 	// Personal reports whether the line is in a Match block that names only this user.
 	Personal bool
@@ -148,7 +150,7 @@ func (c *Config) add(at Position, keyword string, args []string, in scope) {
 	case in.inMatch:
 		into = c.matched
 	}
-	into[keyword] = append(into[keyword], Setting{args, in.personal})
+	into[keyword] = append(into[keyword], Setting{at, args, in.personal})
 }
 
 // criteria yields the criteria of a Match line in lower case, each with its list of patterns.
@@ -206,6 +208,18 @@ func (c *Config) Possible(keyword string, byDefault ...string) []Setting {
 		effective = lines[0]
 	}
 	return append([]Setting{effective}, c.conditional[keyword]...)
+}
+
+// Sources returns the lines that decide about a keyword whatever the connection is.
+func (c *Config) Sources(keyword string) (all []Position) {
+	lines := c.lines(keyword)
+	if !slices.Contains(notFirst, keyword) {
+		lines = lines[:min(1, len(lines))]
+	}
+	for _, line := range lines {
+		all = append(all, line.At)
+	}
+	return all
 }
 
 // Always reports whether a keyword has a value for every connection.
