@@ -23,7 +23,8 @@ func TestLaterFilesOverrideASetting(t *testing.T) {
 		{php, "PHP", "k", "", files{phpD + "9.ini": "k=2"}, blocked},
 		{php, "PHP", "k", "", files{phpD + "1.ini": "k=2", phpD + "9.ini": "[x]\nk=On", phpD + "z.ini.bak": "k=2"}, ""},
 		{php, "PHP", "k", "", files{phpD + "9.ini": "[PATH=/x]\nk=2"}, ""},
-		{php, "PHP", "k", "", files{phpD + "declared.ini": "k=2"}, noted},
+		{php, "PHP", "k", "", files{phpD + "declared.ini": "k=2"}, "overruled"},
+		{php, "PHP", "other", "", files{phpD + "declared.ini": "k=2\nother=2"}, "overridden"},
 		{php, "PHP", "extension", "", files{phpD + "9.ini": "extension=ftp"}, ""},
 		{php, "PHP", "extension", `,"state":"absent"`, files{phpD + "9.ini": "extension=1.so"}, noted},
 		{phpD + "5.ini", "PHP", "k", "", files{php: "k=2", phpD + "1.ini": "k=2"}, ""},
@@ -57,6 +58,8 @@ func TestLaterFilesOverrideASetting(t *testing.T) {
 		reply, got := s.ask("entry_state", `{"id":"setting:a"}`), ""
 		if strings.Contains(reply, `"note":"line `) {
 			got = noted
+		} else if _, code, isOverridden := strings.Cut(reply, `"overridden_code":"`); isOverridden {
+			got, _, _ = strings.Cut(code, `"`)
 		} else if strings.Contains(reply, " overrides "+c.key) {
 			got = blocked
 		} else if reply != `{"anchors":0,"managed":1,"same":1}` {
