@@ -200,6 +200,8 @@ func (f *fleet) Call(ctx context.Context, t *remote.Target, r remote.Request) (*
 		return nil, ctx.Err()
 	case cut != nil || wasKilled || !h.isReachable():
 		return nil, errTimedOut
+	case !isOpen && h.isGoingDown:
+		return nil, &remote.SSHError{Kind: remote.AccountRefused, Reason: "Connection closed"}
 	case !isOpen && !h.admitsLogin():
 		return nil, errDenied
 	}

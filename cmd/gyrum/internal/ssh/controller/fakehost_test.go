@@ -40,6 +40,8 @@ type fakeHost struct {
 	running string
 	// down is set while the host is off the network. closedByBoot is set once it has booted with a broken firewall.
 	down, closedByBoot bool
+	// isGoingDown is set while a scheduled shutdown makes PAM refuse logins.
+	isGoingDown bool
 	// hasLeaked makes the service exit.
 	hasLeaked bool
 	// leaking orders the timers of leakLater. Those of one apply all fire at the same instant.
@@ -103,7 +105,9 @@ func (h *fakeHost) serve(sent remote.Request) *remote.Reply {
 		return remote.Failure(errInjected)
 	}
 	switch r.Kind {
-	case remote.Ping, remote.Remove:
+	case remote.Ping:
+		return &remote.Reply{GoingDown: h.isGoingDown}
+	case remote.Remove:
 		return &remote.Reply{}
 	case remote.Await:
 		h.unreported = ""

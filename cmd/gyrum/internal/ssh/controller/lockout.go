@@ -94,6 +94,9 @@ func (c *Controller) logInAgain(h *host, q change.Request) {
 	case err != nil && c.ctx.Err() != nil:
 		c.fail(h, loginInterrupted, err)
 		return
+	case h.login.Affected == "" && c.isGoingDown(h, err):
+		c.fail(h, goingDown, errGoingDown)
+		return
 	case err != nil:
 		c.fail(h, loginFailed, err)
 		if h.undoes {
@@ -118,7 +121,19 @@ func (c *Controller) undoLockout(h *host, run string) {
 	if !h.lost {
 		c.Transport.Follow(c.ctx, &h.target, nil)
 		h.undo.stillRefused = c.ping(h)
+		h.undo.isGoingDown = c.isGoingDown(h, h.undo.stillRefused)
 	}
+}
+
+var errGoingDown = errors.New("a new login is untested, because the host is going down; once it is back, run the same command again")
+
+// isGoingDown asks through the open connection whether a scheduled shutdown explains a refused login.
+func (c *Controller) isGoingDown(h *host, refusal error) bool {
+	if remote.FailureOf(refusal) != remote.AccountRefused {
+		return false
+	}
+	reply, err := c.Transport.Call(c.ctx, &h.target, remote.Request{Kind: remote.Ping, Host: h.Name, Keep: true})
+	return err == nil && reply.GoingDown
 }
 
 // ping makes a new login. The earlier connection stays open if that fails.

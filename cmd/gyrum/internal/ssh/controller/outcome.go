@@ -35,6 +35,8 @@ const (
 	// All further faults stop a rollout, whatever Rollout.MaxFailures allows.
 	connectionLost
 	loginInterrupted
+	// goingDown leaves the new login to the next command, as an interruption does.
+	goingDown
 	loginFailed
 	confirmationRefused
 	unreachable
@@ -89,6 +91,8 @@ type undoing struct {
 	lost bool
 	// stillRefused is the error of a new login after the undo of a lock-out.
 	stillRefused error
+	// isGoingDown is set if a scheduled shutdown explains that error.
+	isGoingDown bool
 }
 
 func (o *outcome) succeeded() bool { return o.fault == noFault && o.reply.Exit == drift.ExitOK }

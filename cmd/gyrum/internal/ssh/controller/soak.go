@@ -17,6 +17,11 @@ const afterTheSoak = "after the soak"
 func (c *Controller) afterSoak(h *host, q change.Request, judge func(*host)) {
 	h.moment = afterTheSoak
 	err := c.ping(h)
+	if c.isGoingDown(h, err) {
+		c.fail(h, goingDown, errGoingDown)
+		return
+	}
+
 	if err != nil {
 		c.fail(h, loginFailed, err)
 	} else {

@@ -122,7 +122,7 @@ func (s *Server) execute(ctx context.Context, o *order) (*Reply, error) {
 	o.StateDir, o.Program = s.StateDir, s.Self
 	switch o.Kind {
 	case Ping:
-		return &Reply{}, nil
+		return &Reply{GoingDown: isGoingDown()}, nil
 	case Trial:
 		return s.serveTrial()
 	case Await:
