@@ -44,7 +44,6 @@ func TestUndeclaredContainersAreJudged(t *testing.T) {
 	t.Log("a mounted file brings the container down")
 	m.resources(`- {type: file, path: /srv/conf/mode, content: bad}
 - {type: command, id: "command:pause", run: sleep 1, run_on: ["file:/srv/conf/mode"]}`)
-	m.put("catalog.yaml", "strict: true")
 	m.exits(1, m.Try(apply), "container picky does not stay up", "fatal: unknown mode")
 	m.exits(1, m.Try(doctor), "container picky does not stay up", "fatal: unknown mode", "docker logs picky")
 

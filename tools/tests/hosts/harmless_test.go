@@ -62,7 +62,7 @@ func TestDeclaredWorkersMayRecycle(t *testing.T) {
 	// The failures between the write and the restart come from this apply, so they are no habit.
 	m.Write("/run/await.sh", "until test $(journalctl -u brief | grep -c 'Failed with') -ge 3; do sleep 0.2; done")
 	declare("bad", "- {type: command, id: 'command:slow', run: 'sh /run/await.sh; touch /run/ok', creates: /run/ok}\n")
-	m.operator(1, applyAll, "brief.service")
+	m.operator(1, applyAll+" --undo-on lockout", "brief.service")
 }
 
 // TestAWorkerMayStopSlowly checks and restarts a worker that spends much of its time between the end of one run and the next start.

@@ -42,11 +42,11 @@ func (o outside) bootFirewall() {
 
 	// The listing is longer than the output that is kept of other commands, and needs an interface of the host.
 	long := strings.Repeat("iif lan tcp dport 80 counter accept\n", 500)
-	o.put("catalog.yaml", "strict: true\n")
+	o.protect(true)
 	dropping := file(included, long+"tcp dport 22 drop\n"+long+"accept\n")
 	o.applies(1, dropping, closes, undoneAtOnce)
 	o.prints("cat "+included, "tcp dport 22 accept")
-	o.put("catalog.yaml", "strict: false\n")
+	o.protect(false)
 	judged(1, strings.Replace(dropping, "dport 80", "dport 81", 1), closes)
 	judged(0, file(included, "nonsense\n")) // nft rejects it, so nothing is closed
 

@@ -84,7 +84,7 @@ func TestTheNextStartIsJudged(t *testing.T) {
 		{name: "the undo removes the firewall's programs", run: outside.firstFirewall, inFull: true}, // the last, because it removes nft
 	}) {
 		host.Shell(resetNetwork)
-		c.strict = true
+		c.protected = true
 		host.runCase(c)
 	}
 }

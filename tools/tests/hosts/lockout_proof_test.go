@@ -51,7 +51,7 @@ func TestTheLoginIsProved(t *testing.T) {
 	host := bootOutside(t)
 
 	host.runCases([]lockoutCase{
-		{name: "ordinary resources lock out and are undone", strict: true, run: func(o outside) {
+		{name: "ordinary resources lock out and are undone", protected: true, run: func(o outside) {
 			o.Shell("install -d -o nopw /home/nopw/.ssh; install -o nopw /etc/ssh/keys /home/nopw/.ssh/authorized_keys; : >/etc/ssh/keys")
 			for _, resource := range sampleVariants(o.t, []string{
 				`- {type: line, path: /etc/environment, key: p, line: "PATH=$PATH:/opt/app/bin", create: "0644"}`,
@@ -66,7 +66,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.applies(1, `- {type: file, path: /home/nopw/.ssh/authorized_keys, content: ""}`, undoneAtOnce)
 			o.isRestored()
 		}},
-		{name: "a crash after the keys are gone leaves the timer", strict: true, run: func(o outside) {
+		{name: "a crash after the keys are gone leaves the timer", protected: true, run: func(o outside) {
 			o.Shell("rm -f /run/waits")
 			controller := o.startApply(fileWith("/etc/ssh/keys", "# nobody") +
 				`- {type: command, id: "command:wait", run: "touch /run/waits; sleep infinity", creates: /run/waits}`)
@@ -76,7 +76,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.prints("cat /etc/ssh/keys", "# nobody")
 			o.isUndoneByTimer()
 		}},
-		{name: "only an apply warns of what no undo restores", strict: true, inFull: true, run: func(o outside) {
+		{name: "only an apply warns of what no undo restores", protected: true, inFull: true, run: func(o outside) {
 			o.Shell("truncate -s 65M /etc/sudoers.d/too.large")
 			defer o.Shell("rm /etc/sudoers.d/too.large")
 			o.resources("- {type: directory, path: /etc/sudoers.d, state: absent, force: true}")
@@ -85,8 +85,8 @@ func TestTheLoginIsProved(t *testing.T) {
 				o.t.Errorf("a check warns: %s", out)
 			}
 		}},
-		{name: "downloads and removed directories come back", strict: true, run: outside.treesComeBack},
-		{name: "replaced secrets are kept until the confirmation", strict: true, run: func(o outside) {
+		{name: "downloads and removed directories come back", protected: true, run: outside.treesComeBack},
+		{name: "replaced secrets are kept until the confirmation", protected: true, run: func(o outside) {
 			o.Shell("mkdir -p /etc/gyrum; umask 077; echo '# needle-one' | cat - /etc/ssh/keys >/etc/gyrum/keys")
 			const keys = `- {type: file, path: /etc/ssh/keys, mode: "0644", content: {secret_ref: "file:/etc/gyrum/keys"}}`
 			o.applies(0, keys)
@@ -105,7 +105,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.isRestored()
 			o.Shell("rm /var/lib/gyrum/secret-places.json")
 		}},
-		{name: "a configuration that sshd has not read is tested", strict: true, run: func(o outside) {
+		{name: "a configuration that sshd has not read is tested", protected: true, run: func(o outside) {
 			o.Shell("systemd-run -q -u squatter systemd-socket-activate -l 2200 true")
 			defer o.Shell("systemctl stop squatter")
 			type mistake struct{ settings, reason string }
@@ -123,7 +123,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.Shell("systemctl restart ssh")
 			o.isRestored()
 		}},
-		{name: "root's login is closed on purpose", strict: true, run: func(o outside) {
+		{name: "root's login is closed on purpose", protected: true, run: func(o outside) {
 			o.logInAs("root@192.0.2.1")
 			o.operator(0, "ssh -O exit nopw@192.0.2.1") // its ControlPath is the same for all users
 			o.Shell("cp /etc/ssh/keys /root/key")
@@ -139,7 +139,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.operator(0, "ssh -S none "+patiently+"admin@192.0.2.1 sudo -n true")
 			o.isRestored()
 		}},
-		{name: "a controller that goes away leaves harmless changes", strict: true, run: func(o outside) {
+		{name: "a controller that goes away leaves harmless changes", protected: true, run: func(o outside) {
 			const rules = "- {type: ufw_rule, name: ssh, proto: tcp, port: 22}\n%s- {type: ufw_rule, name: default, policy: deny}\n"
 			o.applies(0, fmt.Sprintf(rules, ""))
 			o.abandons(fmt.Sprintf(rules, "- {type: ufw_rule, name: web, proto: tcp, port: 80}\n") +
@@ -151,7 +151,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			`)
 			o.prints("ls "+pendingFile+"; systemctl is-active gyrum-undo.timer; ufw status | grep -c '^80/tcp '; nft list tables | grep f2b", "inactive\n2\ntable inet f2b")
 		}},
-		{name: "a harmless apply that outlasts the timer stays, and leaves no failed unit", strict: true, run: func(o outside) {
+		{name: "a harmless apply that outlasts the timer stays, and leaves no failed unit", protected: true, run: func(o outside) {
 			o.Shell("rm -f /run/go /run/waits")
 			controller := o.startApply(`- {type: file, path: /etc/sudoers.d/long, mode: "0440", content: "plain ALL=/bin/true\n"}
 			- {type: command, id: "command:wait", run: "touch /run/waits; until test -e /run/go; do sleep .1; done", creates: /run/waits}`)
@@ -164,13 +164,13 @@ func TestTheLoginIsProved(t *testing.T) {
 			}
 			o.prints("ls /etc/sudoers.d/long; systemctl is-active gyrum-undo.service", "/etc/sudoers.d/long\ninactive")
 		}},
-		{name: "the timer undoes a removed key without the controller", strict: true, inFull: true, run: func(o outside) {
+		{name: "the timer undoes a removed key without the controller", protected: true, inFull: true, run: func(o outside) {
 			o.abandons(fileWith("/etc/ssh/keys", "# nobody"))
 			o.operator(255, newLogin+"22 true")
 			o.isUndoneByTimer()
 			o.operator(0, "gyrum ssh history", "the host has undone it")
 		}},
-		{name: "the timer undoes a change that cuts the first connection", strict: true, run: func(o outside) {
+		{name: "the timer undoes a change that cuts the first connection", protected: true, run: func(o outside) {
 			o.Write("/etc/systemd/system/lan.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh /etc/lan\n")
 			const working = "ip addr flush dev lan; ip route flush type blackhole; ip addr add 192.0.2.1/24 dev lan"
 			const unit = `- {type: systemd_unit, name: lan.service, state: started, restart_on: ["file:/etc/lan"]}`
@@ -190,7 +190,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			}
 		}},
 		{name: "either the confirmation or the timer wins", run: outside.confirmationRaces},
-		{name: "sshd's penalty for the refused login is no lock-out", strict: true, run: func(o outside) {
+		{name: "sshd's penalty for the refused login is no lock-out", protected: true, run: func(o outside) {
 			if o.Try("sshd -T | grep -q ^persourcepenalties").Code != 0 {
 				o.t.Skip("runs on releases with OpenSSH 9.8 or later, which has penalties")
 			}
@@ -199,7 +199,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.Shell("journalctl --sync; journalctl -u ssh -o cat | grep 'drop connection.*penalty'")
 			o.isRestored()
 		}},
-		{name: "a rate limit is no lock-out", strict: true, run: func(o outside) {
+		{name: "a rate limit is no lock-out", protected: true, run: func(o outside) {
 			o.Shell("mv /home/op/.ssh/config /root/ssh_config")
 			defer o.Shell("mv /root/ssh_config /home/op/.ssh/config")
 			logins := o.logged("Accepted publickey")

@@ -59,8 +59,8 @@ func withoutLeftovers(out string) string {
 // lockoutCase is a subtest on a shared host. It must not depend on a case that the usual run may leave out.
 type lockoutCase struct {
 	name string
-	// strict is the setting of the catalog with which the case begins.
-	strict bool
+	// protected is set if the case begins with the default of undo_on, and not with never.
+	protected bool
 	// variantOf is set if other cases prove the same mechanism. The usual run has one of them.
 	variantOf lockoutMechanism
 	// inFull is set if the usual run proves the mechanism without this case.
@@ -112,11 +112,20 @@ func (o outside) runCase(c lockoutCase) {
 	o.t.(*testing.T).Run(c.name, func(t *testing.T) {
 		o := outside{o.in(t)}
 		o.Shell(outsideReset)
-		o.put("catalog.yaml", fmt.Sprintf("strict: %t\n", c.strict))
+		o.protect(c.protected)
 		o.logInAs("nopw@192.0.2.1")
 		o.operator(0, "ssh -O exit nopw@192.0.2.1; ssh "+patiently+"nopw@192.0.2.1 true")
 		c.run(o)
 	})
+}
+
+// protect gives the catalog the default of undo_on, or never.
+func (o outside) protect(isOn bool) {
+	settings := "undo_on: never\n"
+	if isOn {
+		settings = "{}\n"
+	}
+	o.put("catalog.yaml", settings)
 }
 
 // lockoutRecipe returns the recipe of a host with firewalls, for bootSSH. Every release has its packages.
@@ -183,10 +192,10 @@ func TestNoLockouts(t *testing.T) {
 		o.prints("ls "+portFile, "")
 		o.logsIn("22")
 
+		o.protect(true)
 		o.applies(1, firewall("2222")+strings.Replace(port, "2222", `2222\nNonsense yes`, 1)+restart, "sshd would not start", "locked out SSH", "was undone")
 		o.logsIn("22")
 
-		o.put("catalog.yaml", "strict: true\n")
 		out = o.applies(0, firewall("2222")+port+restart, "if the new login fails, the change is undone", "moved to port 2222", "ssh: ssh://nopw@192.0.2.1:2222", "1 host converged")
 		if strings.Contains(out, undoLimit) {
 			o.t.Errorf("all of this plan can be undone: %s", out)
@@ -216,7 +225,7 @@ func TestNoLockouts(t *testing.T) {
 			o.applies(0, port+restart+ufw("2222"), "moved to port 2222")
 			o.logsIn("2222")
 		}},
-		{name: "sshd would not start", variantOf: brokenLoginProgram, run: func(o outside) {
+		{name: "sshd would not start", variantOf: brokenLoginProgram, protected: true, run: func(o outside) {
 			o.applies(1, "- {type: line, path: /etc/ssh/sshd_config, key: typo, line: PermitRootLogin never}", "sshd would not start")
 			o.Shell("cmp /root/sshd_config /etc/ssh/sshd_config; printf 'One x\\nTwo x\\n' >" + portFile)
 			o.resources("- {type: file, path: " + portFile + ", content: Two x}") // it was broken before
@@ -226,7 +235,7 @@ func TestNoLockouts(t *testing.T) {
 			- {type: systemd_unit, name: ssh.service, state: started, restart_on: ["file:/etc/default/ssh"]}`, "was undone")
 			o.logsIn("22")
 		}},
-		{name: "a harmless plan is proved past the control master", strict: true, run: func(o outside) {
+		{name: "a harmless plan is proved past the control master", protected: true, run: func(o outside) {
 			logins := o.logged("Accepted publickey")
 			o.applies(0, "- {type: file, path: /etc/harmless, content: a}\n- {type: user, name: other}\n- {type: file, path: /home/nopw/notes, content: a}")
 			if n := o.logged("Accepted publickey") - logins; n != 1 {
@@ -238,19 +247,19 @@ func TestNoLockouts(t *testing.T) {
 			o.applies(1, fmt.Sprintf("- {type: ssh_key, user: nopw, name: op, key: %q, state: absent}", key), "a new login failed", "the changes stay", "✗ t")
 			o.operator(255, newLogin+"22 true")
 		}},
-		{name: "--confirm-within 0 opts out", variantOf: unprotectedLockout, strict: true, run: func(o outside) {
+		{name: "--confirm-within 0 opts out", variantOf: unprotectedLockout, protected: true, run: func(o outside) {
 			o.resources(noKeys)
 			o.operator(1, "gyrum ssh apply --auto-confirm --confirm-within 0", "the changes stay")
 			o.prints("ls /var/lib/gyrum/pending.json", "")
 		}},
-		{name: "a strict catalog undoes broken sudo", variantOf: brokenLoginProgram, strict: true, run: func(o outside) {
+		{name: "broken sudo is undone", variantOf: brokenLoginProgram, protected: true, run: func(o outside) {
 			o.applies(1, `- {type: file, path: /etc/sudoers.d/z, mode: "0440", content: "Defaults:nopw requiretty\n"}`, undoneAtOnce)
 			o.isRestored()
 		}},
 		{name: "a cleanup that removes the login's key is undone", run: func(o outside) {
 			o.Shell("rm -rf /var/lib/gyrum/runs /var/lib/gyrum/status.json") // forget what the other scenarios have left
 			o.Shell("mkdir -p /home/nopw/.ssh; chown nopw: /home/nopw/.ssh") // so that the cleanup has only the key to remove
-			o.put("catalog.yaml", "strict: true\n")
+			o.protect(true)
 			o.applies(0, fmt.Sprintf("- {type: ssh_key, user: nopw, name: op, key: %q}", o.Shell("cat /etc/ssh/keys")))
 			o.Shell(": >/etc/ssh/keys")
 			o.addAdministrator() // otherwise the cleanup spares the key
@@ -264,7 +273,7 @@ func TestNoLockouts(t *testing.T) {
 			o.applies(1, `- {type: command, id: "command:ufw", run: "true\nufw --force enable; touch /etc/closed", creates: /etc/closed}`,
 				"a new login fails", "drop connections from 192.0.2.2 to port 22", "has affected the firewall rules for this connection")
 		}},
-		{name: "the plan does not promise to undo a command", strict: true, run: func(o outside) {
+		{name: "the plan does not promise to undo a command", protected: true, run: func(o outside) {
 			o.applies(0, port+`- {type: command, id: "command:reload", run: systemctl reload ssh, run_on: ["file:`+portFile+`"]}
 			- {type: command, id: "command:other", run: touch /etc/other, creates: /etc/other}`,
 				"opts out) "+undoLimit+" this plan", "would not restore: t | command:reload")
@@ -276,16 +285,16 @@ func TestNoLockouts(t *testing.T) {
 			o.applies(1, fmt.Sprintf(allow, "op"), "a test against it failed", "To undo: gyrum ssh undo t --rollout")
 			o.applies(1, fmt.Sprintf(allow, "pw"), "a test against it failed") // it is still no configuration that admits the login
 			o.Shell("rm " + portFile)
-			o.put("catalog.yaml", "strict: true\n")
+			o.protect(true)
 			o.applies(1, "- {type: systemd_unit, name: ssh.service, enabled: false}", "nor ssh.socket is enabled", undoneAtOnce)
 			o.prints("systemctl is-enabled ssh", "enabled")
 		}},
-		{name: "a plan that was confirmed at the terminal is undone", run: func(o outside) {
+		{name: "a plan that was confirmed at the terminal is undone", protected: true, run: func(o outside) {
 			o.resources(noKeys)
 			o.operator(1, atTerminal("gyrum ssh apply", "Type yes", "yes"), undoneAtOnce)
 			o.isRestored()
 		}},
-		{name: "an unrelated failure is not undone", strict: true, run: func(o outside) {
+		{name: "an unrelated failure is not undone", protected: true, run: func(o outside) {
 			o.applies(1, table("22")+`- {type: command, id: "command:fail", run: "false", creates: /etc/never}`, "stay")
 			o.prints("ls /var/lib/gyrum/pending.json; nft list tables | grep edge", "table inet edge")
 		}},

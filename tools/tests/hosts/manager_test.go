@@ -83,7 +83,7 @@ func reexecDuringJobs(m *managed) {
 		if c[2] == "" {
 			m.mustApply()
 			m.printsWords("cat /run/reexec", c[1])
-		} else if o := m.apply(); o.code != 1 || !strings.Contains(o.result.Stdout, c[2]) {
+		} else if o := m.apply("--undo-on=never"); o.code != 1 || !strings.Contains(o.result.Stdout, c[2]) {
 			m.t.Errorf("%s: %s", c[1], o)
 		}
 	}

@@ -34,7 +34,7 @@ func TestNginxServesItsNewConfigurationWhenTheWatchEnds(t *testing.T) {
 	}
 	fails := func(message string) {
 		t.Helper()
-		if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), message) {
+		if o := m.apply("--undo-on=never"); o.code != 1 || !strings.Contains(o.String(), message) {
 			t.Fatalf("want %q: %s", message, o)
 		}
 	}

@@ -50,7 +50,7 @@ func TestAnOutageIsUndone(t *testing.T) {
 		})
 	}
 
-	withSite("a reload kills Apache", "undo_on: outage", func(m *managed) {
+	withSite("a reload kills Apache", "{}", func(m *managed) {
 		m.declareApache("new", "right", missingAddress)
 		m.exits(1, m.Try(local), "could not bind to address 192.0.2.99", "has brought down apache2.service, and was undone")
 	})
@@ -60,18 +60,13 @@ func TestAnOutageIsUndone(t *testing.T) {
 		m.saysNot(out, "To undo", "too late")
 		m.saysNot(m.says(2, "gyrum ssh check"), "repair the host")
 	})
-	withSite("a wrong key", "strict: true", func(m *managed) {
+	withSite("a wrong key", "undo_on: never", func(m *managed) {
 		m.declareApache("old", "wrong", "")
 		m.exits(1, m.Try(local+" --undo-on outage"), "do not match", "and was undone")
 	})
-	withSite("the undo of a wrong key is offered over SSH", "strict: true", func(m *managed) {
+	withSite("a wrong key over SSH", "{}", func(m *managed) {
 		m.declareApache("old", "wrong", "")
-		m.operator(1, atTerminal("gyrum ssh apply", "Type yes", "yes", "Undo the change", "yes"), "was undone")
-	})
-	withSite("the undo is offered locally", "strict: true", func(m *managed) {
-		m.declareApache("new", "right", missingAddress)
-		r := m.Try(atTerminal("/opt/gyrum/gyrum apply --catalog /c", "Type yes", "yes", "Undo the change", "yes"))
-		m.exits(1, r, "and was undone")
+		m.operator(1, atTerminal("gyrum ssh apply", "Type yes", "yes"), "was undone")
 	})
 	withSite("a command keeps the undo from being automatic", "undo_on: outage", func(m *managed) {
 		m.resources(`

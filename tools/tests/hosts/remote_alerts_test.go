@@ -35,7 +35,7 @@ func TestAHostSendsAlerts(t *testing.T) {
 	m.Shell(`chmod 755 /usr/sbin/sendmail; echo 200 >/run/answer; touch /run/heard /run/mailed; mkdir -p /var/lib/prometheus/node-exporter
 		systemctl start listener.socket; systemctl mask --now systemd-timedated; systemctl reset-failed`) // a container's clock may lack NTP
 	m.resources("\t- {type: file, path: /etc/plain, content: one}")
-	m.put("catalog.yaml", "strict: true\ncheck_schedule: daily\nfail_on_problems: true\nnotify: /usr/local/sbin/gyrum-notify\n")
+	m.put("catalog.yaml", "check_schedule: daily\nnotify: /usr/local/sbin/gyrum-notify\n")
 	m.put("hosts/t.yaml", `name: t
 ssh: nopw@t
 roles: [t]

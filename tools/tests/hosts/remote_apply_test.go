@@ -164,7 +164,7 @@ func TestSSHApplies(t *testing.T) {
 		m.operator(0, "gyrum ssh apply --auto-confirm --confirm-within 1h")
 		m.prints("cat /etc/kept; systemctl is-active gyrum-undo.timer", "ainactive")
 		m.resources(`- {type: file, path: /etc/ssh/keys, content: "# nobody\n"}`)
-		m.operator(1, "gyrum ssh apply --auto-confirm --confirm-within 1h", "a new login failed")
+		m.operator(1, "gyrum ssh apply --auto-confirm --confirm-within 1h --undo-on never", "a new login failed")
 		m.operator(255, "ssh -S none nopw@t true")
 
 		// The timer's program survives both remove and the uploads of newer versions.

@@ -40,7 +40,7 @@ func TestHostsCheckThemselves(t *testing.T) {
 		traces  = "ls -d /etc/systemd/system/gyrum-schedule.* /etc/systemd/system/*/gyrum-schedule.* " + metrics + "; systemctl is-active gyrum-schedule.timer"
 	)
 	declare := func(schedule, plain, more string) {
-		m.put("catalog.yaml", schedule+"\nstrict: true\n")
+		m.put("catalog.yaml", schedule+"\nfail_on_problems: false\n")
 		m.resources("\t- {type: file, path: /etc/plain, content: " + plain + "}" + more)
 		m.operator(0, "mkdir -p ~/s; cp -r catalog.yaml hosts host-roles ~/s")
 	}
@@ -206,7 +206,7 @@ func TestScheduledChecksAndManualEdits(t *testing.T) {
 		t.Run(name, func(t *testing.T) { run(m.in(t)) })
 	}
 	m.unit("idle.service", "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n")
-	m.put("catalog.yaml", "check_schedule: weekly\n")
+	m.put("catalog.yaml", "check_schedule: weekly\nfail_on_problems: false\n")
 	m.operator(0, `mkdir ~/s; cp -r catalog.yaml hosts host-roles ~/s; cd ~/s; for name in a db; do echo "needle-$name" | gyrum secret set $name || exit; done`)
 	m.resources(`
 	- {type: file, path: /etc/plain, content: "one\n"}

@@ -97,7 +97,7 @@ func TestSecretsInsideFiles(t *testing.T) {
 	rotate(3)
 	m.Shell("cp /srv/app.json /srv/former")
 	declare(2, "cat /srv/app.json /srv/former; false")
-	has(run(1, "apply", "--auto-confirm"), `{"plain": "[secret]", "url": "[secret]"}`)
+	has(run(1, "apply", "--auto-confirm", "--undo-on=never"), `{"plain": "[secret]", "url": "[secret]"}`)
 	declare(2, "true")
 	run(0, "apply", "--auto-confirm")
 	rotate(4)
@@ -107,6 +107,7 @@ func TestSecretsInsideFiles(t *testing.T) {
 
 	m.Shell("sed -i 's/^port = 2/port = CANARY1/; s/^password/# moved/' /srv/app.ini")
 	has(run(2, "check", "--diff", "--show-private"), "-port = (hidden)")
+	m.put("catalog.yaml", "strict: false\n")
 	m.resources(`- {type: file, path: /srv/app.json, content: "${secret:db}"}` + "\n- {type: env, path: /srv/app.ini, vars: {port: x}}")
 	run(2, "check", "--diff", "--show-private", "--record", "/srv/tapes/b")
 	run(0, "apply", "--auto-confirm", "-o", "json")

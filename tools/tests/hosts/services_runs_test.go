@@ -150,7 +150,7 @@ func reloadToDeath(m *managed) {
 	m.resources(`- {type: file, path: /etc/php/8.2/fpm/pool.d/b.conf, test_readers: false,` +
 		` content: "[b]\nuser=www-data\nlisten=/run/nodir/b.sock\npm=static\npm.max_children=1\n"}
 		- {type: systemd_unit, name: php8.2-fpm.service, state: started, reload_on: ["file:/etc/php/8.2/fpm/pool.d/b.conf"]}`)
-	o := m.apply()
+	o := m.apply("--undo-on=never")
 	expectReport(m.t, "the reload", o, 1, "when it was reloaded")
 	if unit := o.find("systemd_unit:php8.2-fpm.service"); unit.status() != "failed" || !strings.Contains(unit.Result.Error, "unable to bind") {
 		m.t.Errorf("the action lacks the failure or its reason: %s\n%s", o, m.Shell("journalctl -u php8.2-fpm -n 20; tail /var/log/php8.2-fpm.log"))

@@ -89,7 +89,7 @@ func TestAResultOverSSHHidesNothing(t *testing.T) {
 		m := m.in(t)
 		for _, content := range []string{`"bad"`, `"worse"`} {
 			m.resources(strings.Replace(role, `"good"`, content, 1))
-			m.operator(1, apply)
+			m.operator(1, apply+" --undo-on lockout")
 		}
 		out := m.operator(1, "gyrum ssh undo --auto-confirm --allow-rollback", "leaves app.service down")
 		m.saysNot(out, "converged")

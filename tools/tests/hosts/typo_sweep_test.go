@@ -305,7 +305,7 @@ func (m *managed) applyAll(all []declaration) (o outcome, objects bool) {
 		m.t.Fatal(err)
 	}
 	m.put("host-roles/t.yaml", string(role))
-	o = m.apply()
+	o = m.apply("--undo-on=never")
 	return o, o.code != 0 || strings.Contains(o.result.Stdout, `"complaint"`)
 }
 

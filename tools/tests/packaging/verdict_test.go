@@ -215,7 +215,7 @@ func TestAllRoutesJudgeAlike(t *testing.T) {
 	l.hosts[1].Write("/root/.ssh/authorized_keys", l.hub.Shell("cat ~/.ssh/id_ed25519.pub"))
 	l.hosts[1].Shell("mkdir -p /etc/ssh; touch /etc/ssh/ssh_host_rsa_key; DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends openssh-server; systemctl start ssh")
 	l.hub.Write("/root/.ssh/config", "StrictHostKeyChecking accept-new\nLogLevel ERROR\nKexAlgorithms curve25519-sha256\n")
-	l.hub.Write("/srv/catalog/catalog.yaml", "strict: true\n")
+	l.hub.Write("/srv/catalog/catalog.yaml", "undo_on: lockout\n") // the harm must stay
 	for _, h := range l.hosts {
 		l.hub.Write("/srv/catalog/hosts/"+h.Name()+".yaml", "name: "+h.Name()+"\nssh: root@"+h.Address()+"\nroles: [web]\n")
 	}
