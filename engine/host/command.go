@@ -37,6 +37,8 @@ type CommandSpec struct {
 	Unit string
 	// AsUnitUser makes a Preview run the command as the unit's user.
 	AsUnitUser bool `json:",omitempty"`
+	// MayOpenAll lets that user open every file, as root may.
+	MayOpenAll bool `json:",omitempty"`
 	// OwnAddresses makes a Preview offer only the addresses on which a program of the host could listen. It implies LikeHost.
 	OwnAddresses bool `json:",omitempty"`
 	// LikeHost makes a Preview copy the host's interfaces, addresses and ipsets. Without it, the network is as empty as at a boot.

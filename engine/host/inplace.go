@@ -196,7 +196,7 @@ func (v inPlace) refuse(ctx context.Context, refused *change, why string) {
 }
 
 // validateOnHost runs each validator as the user of its unit, because files that root creates could
-// stop the service. It repeats one that fails as root.
+// stop the service. It repeats one that fails with root's access to files, and only then as root.
 func (w *Writer) validateOnHost(ctx context.Context, _ []readers.PathChange,
 	commands []readers.Command) (outcomes []readers.Outcome, err error) {
 	const warning = "warning: the validator passed only as root, so check the owners of the files that it " +
@@ -213,6 +213,16 @@ func (w *Writer) validateOnHost(ctx context.Context, _ []readers.PathChange,
 		}
 		if user == "" || !first[0].Failed {
 			outcomes = append(outcomes, first[0])
+			continue
+		}
+
+		asUser.MayOpenAll = true
+		second, err := run(ctx, nil, []readers.Command{asUser})
+		if err != nil {
+			return nil, err
+		}
+		if !second[0].Failed {
+			outcomes = append(outcomes, second[0])
 			continue
 		}
 

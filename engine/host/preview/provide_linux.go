@@ -3,6 +3,7 @@ package preview
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"os/user"
@@ -44,6 +45,10 @@ func provide(spec host.CommandSpec) host.CommandSpec {
 	if spec.AsUnitUser {
 		spec.User = s.account(vars)
 	}
+	if spec.User != nil && spec.MayOpenAll {
+		spec.Argv = append(openingAll(spec.User), spec.Argv...)
+		spec.User = nil
+	}
 	for _, assignment := range s.words("Environment") {
 		if name, value, ok := strings.Cut(assignment, "="); ok {
 			vars[name] = value
@@ -68,6 +73,17 @@ func provide(spec host.CommandSpec) host.CommandSpec {
 		spec.Dir = dir
 	}
 	return spec
+}
+
+// openingAll returns the beginning of a command line that runs as a user whom no mode stops. The
+// files that it creates belong to that user.
+func openingAll(u *host.CommandUser) []string {
+	groups := fmt.Sprint(u.GID)
+	for _, id := range u.Groups {
+		groups += fmt.Sprint(",", id)
+	}
+	return []string{"setpriv", fmt.Sprint("--reuid=", u.UID), fmt.Sprint("--regid=", u.GID), "--groups=" + groups,
+		"--inh-caps=+dac_override", "--ambient-caps=+dac_override", "--"}
 }
 
 // inPlace admits one validator at a time, because they share the directory of credentials.

@@ -18,6 +18,7 @@ func TestAValidatorWithoutACopyLeavesTheLogToItsService(t *testing.T) {
 	for _, c := range []struct{ log, user, prefix, warning string }{
 		{log: "first", user: "app"},
 		{log: "second", user: "4321"},
+		{log: "private", user: "app", prefix: "cat /etc/shadow >/dev/null && "},
 		{log: "third", user: "app", prefix: "runuser -u app -- ", warning: "may not be used by non-root users"},
 	} {
 		m.resources(`

@@ -27,7 +27,7 @@ type PathChange struct {
 type Command struct {
 	Argv                     []string
 	Unit                     string
-	AsUnitUser, OwnAddresses bool
+	AsUnitUser, MayOpenAll, OwnAddresses bool
 	// WholeOutput keeps all of the standard output.
 	WholeOutput bool
 }
